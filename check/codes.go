@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -135,6 +136,14 @@ func Edits(a, b string) int {
 }
 
 // severities shortens the rows of the table.
+// inScope gives the scope to those codes of a table that do not name their own.
+func inScope(scope Scope, table []Code) []Code {
+	for i := range table {
+		table[i].Scope = cmp.Or(table[i].Scope, scope)
+	}
+	return table
+}
+
 func severities(s ...finding.Severity) []finding.Severity { return s }
 
 const (

@@ -3,20 +3,20 @@ package check
 import "kafsck/finding"
 
 // dirCodes are about the files, identities and metadata of nodes, rather than about a single log.
-var dirCodes = []Code{
-	{Code: finding.FileUnreadable, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "The owner of the log directory may not read some files or directories, or may not write those that Kafka opens for writing.",
+var dirCodes = inScope(ScopeLogDir, []Code{
+	{Code: finding.FileUnreadable, Severities: severities(damage), Meaning: "The owner of the log directory may not read some files or directories, or may not write those that Kafka opens for writing.",
 		How:   "A restore, an upgrade or a tool ran as another user, or someone ran chmod. The contents may be intact.",
 		Kafka: "Opening fails with an IOException: the log directory goes offline, and with one log directory the broker stops. A .log is opened when its partition is loaded.",
 		Do: "In the copy that you will start, give everything to the broker's user: chown -R USER:GROUP LOGDIR, then chmod -R u+rwX LOGDIR. " +
 			"Files that kafsck itself could not read are reported separately as errors.",
 		WhyNotRepaired: "a repair does not change permissions"},
-	{Code: finding.DiskFull, Scope: ScopeLogDir, Severities: severities(warning, damage), When: "a warning if the broker still runs, if space has been freed, or if the disk holds several brokers",
+	{Code: finding.DiskFull, Severities: severities(warning, damage), When: "a warning if the broker still runs, if space has been freed, or if the disk holds several brokers",
 		Meaning:        "The file system of a log directory has less than 1% and less than 1 GiB free, or no free inodes, or the server log shows that a write found no space.",
 		How:            "A topic grew faster than its retention allows for, partitions were moved here, or other files share the disk.",
 		Kafka:          "Takes the log directory offline at the first failed write, and stops if it was the last one or holds the metadata log. A start fails in the same way, before retention frees anything.",
 		Do:             "Enlarge the volume, or run kafsck usage on the broker: it shows what to move away and which setting keeps the disk from filling again. Do not delete files by hand.",
 		WhyNotRepaired: "a repair frees no space"},
-	{Code: finding.RecoveryWillScan, Normal: true, Scope: ScopeLogDir, Severities: severities(note), Meaning: "The next start is unclean, and the broker must scan older segments as well as the active ones before it serves clients.",
+	{Code: finding.RecoveryWillScan, Normal: true, Severities: severities(note), Meaning: "The next start is unclean, and the broker must scan older segments as well as the active ones before it serves clients.",
 		How: "The broker was killed while its recovery points were out of date. Kafka writes them once a minute, at a clean shutdown, and after loading all logs. " +
 			"If a start is killed before that, the next one repeats the scan.",
 		Kafka: "Scans each log from the segment with its recovery point to the end, and rebuilds the indexes. " +
@@ -24,7 +24,7 @@ var dirCodes = []Code{
 		Do: "Let the start finish; raise the timeout of whatever restarts the broker. " +
 			"kafsck check --level batches checks every CRC beforehand and changes nothing. " +
 			"Do not raise recovery points by hand, because that would hide any damage. kafsck repair plan --all raises them after such a check."},
-	{Code: finding.StartUnsafe, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "The next start fails, may fail or drops records, for a reason that no other finding covers.",
+	{Code: finding.StartUnsafe, Severities: severities(damage), Meaning: "The next start fails, may fail or drops records, for a reason that no other finding covers.",
 		How:   "A meta.properties that contradicts the cluster metadata, or a combination of faults that are each harmless.",
 		Kafka: "Stops, takes the log directory offline, or serves only some of the records in the files.",
 		Do:    "Copy the directory before any start, and correct the named file. kafsck predict start shows what a start does."},
@@ -33,16 +33,16 @@ var dirCodes = []Code{
 		Kafka:          "Fails in the same way until the cause is removed.",
 		Do:             "Remove the cause that the message names. Do not delete or format anything in the log directory to get past it. The finding ends once the log shows a successful start.",
 		WhyNotRepaired: "it comes from the server log; damage to the files has findings of its own"},
-	{Code: finding.JournalReadOffset, Scope: ScopeLogDir, Severities: severities(note, damage), When: "a note if the offset is in the journal",
+	{Code: finding.JournalReadOffset, Severities: severities(note, damage), When: "a note if the offset is in the journal",
 		Meaning: "The committed read offset of Graylog's journal is not a number, or lies beyond the end of the journal.",
 		How:     "A power cut or a full disk, or segments were deleted while graylog2-committed-read-offset was kept.",
 		Kafka:   "Is not involved. Graylog does not start without a number, and skips new messages up to an offset that is too high.",
 		Do:      "Stop Graylog, and correct the file as the finding says. Do not delete the journal, which holds the unprocessed messages."},
-	{Code: finding.ForeignFiles, Scope: ScopeLogDir, Severities: severities(note), Meaning: "Partition directories hold files that are not Kafka's.",
+	{Code: finding.ForeignFiles, Severities: severities(note), Meaning: "Partition directories hold files that are not Kafka's.",
 		How:   "Backups made by hand, log rotation, or an interrupted copy.",
 		Kafka: "Ignores them. Neither retention nor a restart frees their space.",
 		Do:    "Check their contents, then move them out of the log directory."},
-	{Code: finding.DeletedFilesRemain, Normal: true, Scope: ScopeLogDir, Severities: severities(note), Meaning: "Files that were renamed to .deleted still take up space.",
+	{Code: finding.DeletedFilesRemain, Normal: true, Severities: severities(note), Meaning: "Files that were renamed to .deleted still take up space.",
 		How:   "Normal for a minute after retention, compaction or a truncation. They stay if the broker stops first, or if their directory is renamed meanwhile (KAFKA-16424).",
 		Kafka: "Tries to remove them once, after file.delete.delay.ms. After that, only a restart removes them.",
 		Do:    "If the files remain on a running broker, restart it. Run kafsck predict start first, because they may be the last copy of lost records."},
@@ -59,23 +59,23 @@ var dirCodes = []Code{
 		Kafka:          "Refuses to start (\"Stored node id doesn't match\").",
 		Do:             "Find out whose partitions the directory holds before you change anything: kafsck ls lists them, and kafsck history shows who had which replica. If the copies were only misplaced, use one folder per broker.",
 		WhyNotRepaired: "only you know which node the disk belongs to"},
-	{Code: finding.BootstrapCheckpointDamaged, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "bootstrap.checkpoint is damaged: a CRC, the header, the footer or a record is invalid.",
+	{Code: finding.BootstrapCheckpointDamaged, Severities: severities(damage), Meaning: "bootstrap.checkpoint is damaged: a CRC, the header, the footer or a record is invalid.",
 		How: "A power cut, a full disk, or a bad copy.",
 		Kafka: "Reads the file at startup, and fails to start if a record cannot be decoded. The content matters only to a cluster that has no metadata log yet. " +
 			"Kafka 4.3 reads the file only if the metadata directory has no 00000000000000000000-0000000000.checkpoint.",
 		Do: "Replace it with the file from another node of the cluster, in the copy that you will start. kafsck dump shows its contents."},
-	{Code: finding.MetadataSnapshotMissing, Traits: MetadataSnapshot | MetadataFile, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "The metadata log starts above offset 0, and no snapshot in this directory covers the earlier offsets.",
+	{Code: finding.MetadataSnapshotMissing, Traits: MetadataSnapshot | MetadataFile, Severities: severities(damage), Meaning: "The metadata log starts above offset 0, and no snapshot in this directory covers the earlier offsets.",
 		How:            "Snapshots deleted by hand to free space, or not restored.",
 		Kafka:          "Refuses to open the log: \"Inconsistent snapshot state\". The node does not start.",
 		Do:             "Copy the snapshot from another node of the same cluster. Snapshots with the same end offset and epoch are equivalent on all nodes. Otherwise refetch all the metadata. " + rebuildNode,
 		WhyNotRepaired: metadataFromQuorum},
-	{Code: finding.MetadataSnapshotUnusable, Traits: MetadataSnapshot | MetadataFile, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "A snapshot of the cluster metadata has damaged batches, no header, or no footer.",
+	{Code: finding.MetadataSnapshotUnusable, Traits: MetadataSnapshot | MetadataFile, Severities: severities(damage), Meaning: "A snapshot of the cluster metadata has damaged batches, no header, or no footer.",
 		How:   "A power cut, a full disk, a bad copy, or bit rot.",
 		Kafka: "Opens the directory without an error if a snapshot's file name covers the log start. It then fails when it loads the newest snapshot.",
 		Do: "If an older snapshot is intact and the log continues from it, move the damaged one away in the copy that you will start. " +
 			"Otherwise copy it from another node, or refetch all the metadata. " + rebuildNode,
 		WhyNotRepaired: metadataFromQuorum},
-	{Code: finding.MetadataSnapshotConflict, Traits: MetadataSnapshot | MetadataFile, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "A snapshot contradicts the metadata log next to it: the raft epoch differs, or the content differs from a replay of the log.",
+	{Code: finding.MetadataSnapshotConflict, Traits: MetadataSnapshot | MetadataFile, Severities: severities(damage), Meaning: "A snapshot contradicts the metadata log next to it: the raft epoch differs, or the content differs from a replay of the log.",
 		How:            "A snapshot restored from a different time or node, a changed record, or a bug.",
 		Kafka:          "Does not compare them. A node that starts from the snapshot ends up with different metadata than one that replays the log.",
 		Do:             "Compare with the other nodes (pass all their directories to kafsck check and kafsck history), then let this one refetch the metadata. " + rebuildNode,
@@ -131,9 +131,9 @@ var dirCodes = []Code{
 		How:   "__remote_log_metadata is not among the inputs.",
 		Kafka: "Kafka is not affected. This finding concerns only the inputs.",
 		Do:    "Add the brokers that hold __remote_log_metadata, or give a list: kafsck check --remote-segments PARTITION=FILE."},
-	{Code: finding.RemoteIndexCacheCorrupt, Plan: warning, Scope: ScopeLogDir, Severities: severities(warning), Meaning: "A file in remote-log-index-cache is not a valid index: its entries are incomplete or out of order.",
+	{Code: finding.RemoteIndexCacheCorrupt, Plan: warning, Severities: severities(warning), Meaning: "A file in remote-log-index-cache is not a valid index: its entries are incomplete or out of order.",
 		How:      "A crash while the index was downloaded, or a bad file in the remote store (KAFKA-15511, KAFKA-15401).",
 		Kafka:    "Current releases check the index on load and download it again. Older releases keep the invalid index, so every read of that segment fails.",
 		Do:       "The file is a cache: kafsck repair plan removes it, and the broker refetches it. Local segments are not affected. If the finding recurs, the index in the remote store is bad.",
 		DoByHand: "Local segments are not affected. If the finding recurs, the index in the remote store is bad."},
-}
+})

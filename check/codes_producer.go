@@ -44,30 +44,30 @@ var recordCodes = []Code{
 }
 
 // producerCodes are about the batches and markers of one producer, in the order of the log.
-var producerCodes = []Code{
-	{Code: finding.SequenceGap, Scope: ScopeSegment, Severities: severities(warning), Meaning: "A batch of an idempotent producer skips sequence numbers after the previous batch, but no offset is missing between the two.",
+var producerCodes = inScope(ScopeSegment, []Code{
+	{Code: finding.SequenceGap, Severities: severities(warning), Meaning: "A batch of an idempotent producer skips sequence numbers after the previous batch, but no offset is missing between the two.",
 		How: "The leader lost a write that the producer did not retry, an old broker did not check, or records were assembled by hand. " +
 			"kafsck does not report it for compacted topics, across missing bytes or offsets, or after a day without writes (when the broker forgets the producer).",
 		Kafka:          "A leader rejects such a batch from a client (OutOfOrderSequenceException); followers, recovery and readers do not check. Nothing fails.",
 		Do:             "kafsck diff shows whether another replica has the batches in between; the producer's own log shows whether it sent them.",
 		WhyNotRepaired: "the batches have valid CRCs, and it is unknown what is missing"},
-	{Code: finding.SequenceRepeat, Scope: ScopeSegment, Severities: severities(warning), Meaning: "A batch of an idempotent producer repeats sequence numbers from lower offsets: its records may be duplicates.",
+	{Code: finding.SequenceRepeat, Severities: severities(warning), Meaning: "A batch of an idempotent producer repeats sequence numbers from lower offsets: its records may be duplicates.",
 		How: "The broker did not recognize a retry. Causes include a lost producer snapshot, a repeated append (KAFKA-7866), and a client older than 2.4 " +
 			"that restarted at sequence 0 in the same epoch.",
 		Kafka:          "A leader drops a repeat of any of a producer's last five batches and rejects other repeats. Followers, recovery and readers do not check: consumers read the records twice.",
 		Do:             "kafsck dump --records --offsets A..B shows both batches. Compare their values before you treat them as duplicates.",
 		WhyNotRepaired: "the batches have valid CRCs, so they were written this way"},
-	{Code: finding.ProducerEpochRegression, Scope: ScopeSegment, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
+	{Code: finding.ProducerEpochRegression, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
 		Meaning:        "A batch or marker has an older producer epoch than an earlier one from the same producer: a fenced producer wrote to the log.",
 		How:            "A leader that had lost the producer's state, records assembled by hand, or a damaged header with a matching CRC.",
 		Kafka:          "A leader rejects it from a client (InvalidProducerEpochException). Recovery logs a warning and treats the older epoch as current, so the real producer is then rejected and the fenced one accepted.",
 		Do:             "kafsck dump shows the producer's batches, and kafsck txns shows their transactions; kafsck diff shows whether the other replicas match.",
 		WhyNotRepaired: "the batches have valid CRCs, so they were written this way"},
-	{Code: finding.CoordinatorEpochRegression, Scope: ScopeSegment, Severities: severities(note), Meaning: "A transaction marker has an older coordinator epoch than the producer's previous marker.",
+	{Code: finding.CoordinatorEpochRegression, Severities: severities(note), Meaning: "A transaction marker has an older coordinator epoch than the producer's previous marker.",
 		How:   "A marker from a coordinator that had already been replaced (KAFKA-9144), or a recreated __transaction_state.",
 		Kafka: "A leader rejects it from a coordinator (TransactionCoordinatorFencedException); recovery and followers accept it. Nothing fails.",
 		Do:    "Nothing."},
-	{Code: finding.TransactionMarkerInvalid, Scope: ScopeSegment, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
+	{Code: finding.TransactionMarkerInvalid, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
 		Meaning: "The CRC of a producer's control batch is valid, but its record is not an ABORT or COMMIT marker.",
 		How:     "A third-party client or proxy, or an edit with a new CRC.",
 		Kafka: "If recovery reaches the batch, it truncates the log there or aborts the start, depending on the record's type. kafsck predict start shows which. " +
@@ -86,4 +86,4 @@ var producerCodes = []Code{
 			"Do not move the offset in cleaner-offset-checkpoint past the damage, or the records below it will never be compacted.",
 		WhyNotRepaired: "the damage that blocks the log cleaner has its own finding",
 		DoByHand:       "Compaction resumes only after a restart. Do not move the offset in cleaner-offset-checkpoint past the damage, or the records below it will never be compacted."},
-}
+})
