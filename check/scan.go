@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"kafsck/finding"
@@ -68,8 +69,7 @@ func recoveryPoint(d *logdir.LogDir, p *logdir.Partition) int64 {
 // scanOf counts the segments from the one that holds the recovery point on.
 func scanOf(d *logdir.LogDir, p *logdir.Partition) toScan {
 	x, from := toScan{dir: p}, recoveryPoint(d, p)
-	for i := len(p.Segments) - 1; i >= 0; i-- {
-		seg := p.Segments[i]
+	for _, seg := range slices.Backward(p.Segments) {
 		if seg.Log == nil || seg.Suffix != logdir.NoSuffix {
 			continue
 		}

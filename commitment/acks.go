@@ -119,8 +119,7 @@ type AckRun struct {
 func (w *Acks) Cuts(from, to int64) []int64 {
 	var out []int64
 	for _, r := range w.Runs {
-		out = append(out, inside(r.From, from, to)...)
-		out = append(out, inside(r.To, from, to)...)
+		out = appendInside(out, from, to, r.From, r.To)
 	}
 	return out
 }

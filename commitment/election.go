@@ -30,7 +30,7 @@ type CleanElection struct {
 func (w *CleanElection) Cuts(from, to int64) []int64 {
 	var out []int64
 	for _, s := range w.After {
-		out = append(out, inside(s.Start, from, to)...)
+		out = appendInside(out, from, to, s.Start)
 	}
 	return out
 }

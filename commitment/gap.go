@@ -27,10 +27,9 @@ type GapBelowWatermark struct {
 
 // Cuts implements Witness.
 func (w *GapBelowWatermark) Cuts(from, to int64) []int64 {
-	out := inside(w.Value, from, to)
+	out := appendInside(nil, from, to, w.Value)
 	for _, g := range w.Gaps {
-		out = append(out, inside(g.From, from, to)...)
-		out = append(out, inside(g.To, from, to)...)
+		out = appendInside(out, from, to, g.From, g.To)
 	}
 	return out
 }

@@ -107,9 +107,12 @@ func Weigh(evidence []Evidence) Grade {
 	return grade
 }
 
-func inside(offset, from, to int64) []int64 {
-	if from < offset && offset < to {
-		return []int64{offset}
+// appendInside appends those offsets that would split [from, to).
+func appendInside(cuts []int64, from, to int64, offsets ...int64) []int64 {
+	for _, offset := range offsets {
+		if from < offset && offset < to {
+			cuts = append(cuts, offset)
+		}
 	}
-	return nil
+	return cuts
 }

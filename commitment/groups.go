@@ -56,7 +56,7 @@ type GroupCommits struct {
 func (w *GroupCommits) Cuts(from, to int64) []int64 {
 	var out []int64
 	for _, g := range w.Highest {
-		out = append(out, inside(g.Offset, from, to)...)
+		out = appendInside(out, from, to, g.Offset)
 	}
 	return out
 }

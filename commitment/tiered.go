@@ -21,8 +21,7 @@ type TieredSegment struct {
 func (w *Tiered) Cuts(from, to int64) []int64 {
 	var out []int64
 	for _, s := range w.Segments {
-		out = append(out, inside(s.From, from, to)...)
-		out = append(out, inside(s.To, from, to)...)
+		out = appendInside(out, from, to, s.From, s.To)
 	}
 	return out
 }

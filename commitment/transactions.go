@@ -30,8 +30,7 @@ func (w *Transactions) Cuts(from, to int64) []int64 {
 	var out []int64
 	for _, r := range w.Runs {
 		if w.highest(r.Copy) == r {
-			out = append(out, inside(r.From, from, to)...)
-			out = append(out, inside(r.To, from, to)...)
+			out = appendInside(out, from, to, r.From, r.To)
 		}
 	}
 	return out

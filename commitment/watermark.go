@@ -41,10 +41,9 @@ func (t *FileTime) before(e int32) bool {
 
 // Cuts implements Witness.
 func (w *HighWatermark) Cuts(from, to int64) []int64 {
-	out := inside(w.Value, from, to)
+	out := appendInside(nil, from, to, w.Value)
 	for _, s := range w.Silent {
-		out = append(out, inside(s.From, from, to)...)
-		out = append(out, inside(s.To, from, to)...)
+		out = appendInside(out, from, to, s.From, s.To)
 	}
 	return out
 }
@@ -81,7 +80,7 @@ type LogStart struct {
 }
 
 // Cuts implements Witness.
-func (w *LogStart) Cuts(from, to int64) []int64 { return inside(w.Value, from, to) }
+func (w *LogStart) Cuts(from, to int64) []int64 { return appendInside(nil, from, to, w.Value) }
 
 // Testify implements Witness.
 func (w *LogStart) Testify(p *Piece) (Evidence, bool) {

@@ -8,6 +8,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -211,12 +212,7 @@ func guessLeader(p *model.Partition) error {
 		return nil
 	}
 	newest := p.LatestEpoch()
-	var tied []*model.Copy
-	for _, c := range live {
-		if c.Log.LatestEpoch() == newest {
-			tied = append(tied, c)
-		}
-	}
+	tied := lists.Filter(live, func(c *model.Copy) bool { return c.Log.LatestEpoch() == newest })
 	for i, a := range tied {
 		for _, b := range tied[i+1:] {
 			ds, err := diff.Pair(a.Content(), b.Content(), diff.Options{Ruler: -1, Compacted: r.Policy == model.CompactPolicy})

@@ -141,12 +141,7 @@ func (p Partition) elect() int32 {
 	if len(clean) == 0 {
 		clean = p.ELR
 	}
-	var order []int32
-	for _, b := range slices.Concat([]int32{p.Leader}, p.Replicas) {
-		if slices.Contains(clean, b) {
-			order = append(order, b)
-		}
-	}
+	order := lists.Filter(slices.Concat([]int32{p.Leader}, p.Replicas), func(b int32) bool { return slices.Contains(clean, b) })
 	if len(clean) == 0 && p.Rules.ELR {
 		order = append(order, p.LastKnown)
 	}

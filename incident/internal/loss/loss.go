@@ -102,12 +102,9 @@ func Sort(list []model.Loss) {
 // Under finds and grades the records that some copy holds and leader lacks. retried are those that leader
 // has at another offset.
 func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []replica.Span, err error) {
-	var holders []*model.Copy
-	for _, c := range j.p.Copies {
-		if c != leader && c.Readable() && c.State != replica.Cleaned && !c.Log.Empty() {
-			holders = append(holders, c)
-		}
-	}
+	holders := lists.Filter(j.p.Copies, func(c *model.Copy) bool {
+		return c != leader && c.Readable() && c.State != replica.Cleaned && !c.Log.Empty()
+	})
 	compacted := j.p.Compacted()
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end

@@ -157,13 +157,7 @@ func (r *Rates) links(f *model.FollowerCatchup) []link {
 	if f.State == model.FollowerFuture {
 		return []link{{"move", f.Follower}}
 	}
-	var out []link
-	for _, l := range []link{{"follower", f.Follower}, {"leader", f.Leader}} {
-		if r.given(l.side) > 0 || r.InForce.lists(l, f.Topic, f.Number) {
-			out = append(out, l)
-		}
-	}
-	return out
+	return lists.Filter([]link{{"follower", f.Follower}, {"leader", f.Leader}}, func(l link) bool { return r.given(l.side) > 0 || r.InForce.lists(l, f.Topic, f.Number) })
 }
 
 // time computes how long each replica takes while all share the throttles. raised overrides the rates of some

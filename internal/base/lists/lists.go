@@ -77,3 +77,13 @@ func MaxBy[T any, K cmp.Ordered](list []T, key func(T) K) T { return slices.MaxF
 func by[T any, K cmp.Ordered](key func(T) K) func(a, b T) int {
 	return func(a, b T) int { return cmp.Compare(key(a), key(b)) }
 }
+
+// Filter returns the items for which keep is true, or nil if there are none.
+func Filter[T any](list []T, keep func(T) bool) (out []T) {
+	for _, x := range list {
+		if keep(x) {
+			out = append(out, x)
+		}
+	}
+	return out
+}

@@ -170,12 +170,12 @@ func (b *builder) addFindings(list []finding.Finding) {
 // findingsIn returns the findings of a partition directory that have one of the codes. Notes count only with
 // BuildOptions.All.
 func (b *builder) findingsIn(p *logdir.Partition, codes ...finding.Code) []*locatedFinding {
-	return where(b.findingsByDir[p], func(x *locatedFinding) bool { return b.wants(x, codes...) })
+	return lists.Filter(b.findingsByDir[p], func(x *locatedFinding) bool { return b.wants(x, codes...) })
 }
 
 // findingsOfRoot is findingsIn for a whole root.
 func (b *builder) findingsOfRoot(t *assemble.Target, codes ...finding.Code) []*locatedFinding {
-	return where(b.findings, func(x *locatedFinding) bool { return x.target == t && b.wants(x, codes...) })
+	return lists.Filter(b.findings, func(x *locatedFinding) bool { return x.target == t && b.wants(x, codes...) })
 }
 
 func (b *builder) wants(x *locatedFinding, codes ...finding.Code) bool {
@@ -212,16 +212,6 @@ func refuse(list []*locatedFinding, why string) {
 	for _, x := range list {
 		x.refusal = why
 	}
-}
-
-// where returns the findings that satisfy a condition.
-func where(list []*locatedFinding, match func(*locatedFinding) bool) (out []*locatedFinding) {
-	for _, x := range list {
-		if match(x) {
-			out = append(out, x)
-		}
-	}
-	return out
 }
 
 // answer records that an action repairs these findings.

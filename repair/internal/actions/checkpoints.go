@@ -6,6 +6,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -168,7 +169,7 @@ func (b *builder) removeStaleLines(t *assemble.Target) {
 		if file == nil || file.Malformed != nil || t.Dir.Incomplete {
 			continue
 		}
-		list := where(b.findingsOfRoot(t, finding.CheckpointEntryOrphan, finding.CleanerCheckpointForForeignPartition), func(x *locatedFinding) bool {
+		list := lists.Filter(b.findingsOfRoot(t, finding.CheckpointEntryOrphan, finding.CleanerCheckpointForForeignPartition), func(x *locatedFinding) bool {
 			return x.Concerns(file.File.Path)
 		})
 		if len(list) == 0 {

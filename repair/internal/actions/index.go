@@ -43,14 +43,14 @@ func (w *dirPlanner) rebuildIndexes() {
 	if w.swapping() || len(w.findingsIn(w.dir, finding.SegmentOffsetOverflow)) > 0 {
 		return // splitting a segment rebuilds its indexes
 	}
-	list := where(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
+	list := lists.Filter(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
 		return indexAnomalies[x.Code] != "" && (w.wants(x, x.Code) || w.survivesStart(x))
 	})
 	lists.SortStableBy(list, func(a *locatedFinding) finding.Code { return a.Code })
 	faulty := w.faultyIndexes(list)
 	var useless []plan.Edit
 	for _, ext := range lists.SortedKeys(indexKinds) {
-		repairs := where(list, func(x *locatedFinding) bool { return w.concerns(x, ext) })
+		repairs := lists.Filter(list, func(x *locatedFinding) bool { return w.concerns(x, ext) })
 		var edits []plan.Edit
 		var stayMissing []*locatedFinding
 		for _, name := range faulty {
@@ -62,7 +62,7 @@ func (w *dirPlanner) rebuildIndexes() {
 				// Kafka creates the indexes of an empty segment when it needs them, but cannot fill one of 0 bytes.
 				useless = append(useless, assemble.Remove(assemble.FilePath(w.dir, name)))
 			default:
-				stayMissing = where(repairs, func(x *locatedFinding) bool {
+				stayMissing = lists.Filter(repairs, func(x *locatedFinding) bool {
 					return x.Code == finding.IndexMissing || x.Code == finding.TimeIndexMissing
 				})
 			}
@@ -73,9 +73,9 @@ func (w *dirPlanner) rebuildIndexes() {
 		harm := words.If(slices.ContainsFunc(repairs, w.survivesStart),
 			"a start would create an empty one and never fill it, so retention and lookups by time would use the modification time of the .log", "")
 		dismiss(stayMissing) // the indexes of empty segments stay missing in the result
-		w.addEdits(indexKinds[ext], edits, where(repairs, func(x *locatedFinding) bool { return !slices.Contains(stayMissing, x) }), worstSummary(stayMissing), harm)
+		w.addEdits(indexKinds[ext], edits, lists.Filter(repairs, func(x *locatedFinding) bool { return !slices.Contains(stayMissing, x) }), worstSummary(stayMissing), harm)
 	}
-	w.addEdits(plan.RemoveFile, useless, where(list, func(x *locatedFinding) bool { return x.Code == finding.ZeroCapacityIndex }),
+	w.addEdits(plan.RemoveFile, useless, lists.Filter(list, func(x *locatedFinding) bool { return x.Code == finding.ZeroCapacityIndex }),
 		"the broker creates the indexes of an empty segment itself, and may log a harmless ERROR when it does")
 	w.removeOrphans()
 }
@@ -154,7 +154,7 @@ func (w *dirPlanner) startReads(segment int) bool {
 
 // removeOrphans removes indexes without a .log. If they show that records are lost, they stay as the only evidence.
 func (w *dirPlanner) removeOrphans() {
-	harmless := where(w.findingsIn(w.dir, finding.IndexOrphan), func(x *locatedFinding) bool { return x.Severity < finding.Loss })
+	harmless := lists.Filter(w.findingsIn(w.dir, finding.IndexOrphan), func(x *locatedFinding) bool { return x.Severity < finding.Loss })
 	var edits []plan.Edit
 	for _, seg := range w.dir.Segments {
 		for _, f := range current(seg.Index, seg.TimeIndex, seg.TxnIndex) {

@@ -25,7 +25,7 @@ var (
 
 func (w *dirPlanner) repairLog() {
 	// In the copy of a running broker, a harmless tail is a write that was under way.
-	tails := where(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
+	tails := lists.Filter(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
 		return slices.Contains(tailCodes, x.Code) && (!w.copy.Hot() || w.wants(x, x.Code))
 	})
 	list := append(tails, w.findingsIn(w.dir, logCodes...)...)
@@ -69,7 +69,7 @@ func (w *dirPlanner) repairLog() {
 	w.restored, w.lacking = r.Restored, r.Lacking
 	w.addDerivedEdits(r)
 	r.Unresolved[finding.IndexOrphan] = slices.ContainsFunc(logedit.Orphans(w.dir), func(base int64) bool { return !w.rebuilt[base] })
-	resolved := where(list, func(x *locatedFinding) bool { return !r.Unresolved[x.Code] })
+	resolved := lists.Filter(list, func(x *locatedFinding) bool { return !r.Unresolved[x.Code] })
 	cause := cmp.Or(worstSummary(resolved), worstSummary(list), "another replica has the latest values of some keys, and this one lacks them")
 	answer(&r.Action, append(resolved, w.resolvedDivergences(values)...)...)
 	if cut != nil && r.Truncated {
@@ -86,7 +86,7 @@ func (w *dirPlanner) resolvedDivergences(values []replica.Span) []*locatedFindin
 	if len(values) == 0 || len(differences) != len(values) || slices.ContainsFunc(values, func(v replica.Span) bool { return !spans.Contains(w.restored, v.From, v.To) }) {
 		return nil
 	}
-	return where(w.findingsByName[w.p.Name], func(x *locatedFinding) bool {
+	return lists.Filter(w.findingsByName[w.p.Name], func(x *locatedFinding) bool {
 		return x.At.TopicID == w.p.TopicID && w.wants(x, finding.Divergence, finding.AckedRecordsOnlyOn)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -71,7 +72,7 @@ func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*log
 		w.beforeSwap()
 	}
 	// The output was checked as if it were the log, so those findings go away with it.
-	dismiss(where(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
+	dismiss(lists.Filter(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
 		return slices.ContainsFunc(output, func(f *logdir.File) bool { return f.Path == x.At.File }) ||
 			w.swapPlanned && (x.Code == finding.SegmentOverlap || x.Code == finding.IndexPointsNowhere)
 	}))
@@ -131,7 +132,7 @@ func (w *dirPlanner) finishCleaning(list []*locatedFinding, swaps, deleted []*lo
 	}
 	w.addEdits(plan.FinishCleaning, append(edits, w.remove(deleted...)...), list)
 	w.swapPlanned = true
-	dismiss(where(w.findingsByDir[w.dir], func(x *locatedFinding) bool { return x.Code == finding.ProducerSnapshotStray && x.At.From < to }))
+	dismiss(lists.Filter(w.findingsByDir[w.dir], func(x *locatedFinding) bool { return x.Code == finding.ProducerSnapshotStray && x.At.From < to }))
 }
 
 // resolveRenames finishes or undoes the renaming of a segment's files.

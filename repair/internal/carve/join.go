@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 )
 
 // step is a possible link from run a to run b, with its score.
@@ -124,12 +125,7 @@ func (c *imageScan) chainFits(a, b *run) bool {
 
 // headsByOffset returns the runs without a predecessor, by first offset.
 func (c *imageScan) headsByOffset() []*run {
-	var heads []*run
-	for _, r := range c.runs {
-		if r.copyOf == nil && r.prev == nil {
-			heads = append(heads, r)
-		}
-	}
+	heads := lists.Filter(c.runs, func(r *run) bool { return r.copyOf == nil && r.prev == nil })
 	slices.SortFunc(heads, func(x, y *run) int { return cmp.Or(cmp.Compare(x.from, y.from), cmp.Compare(x.index, y.index)) })
 	return heads
 }

@@ -201,13 +201,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 
 // siblings returns the partition's other live and future directories.
 func siblings(p *incident.Partition, c *incident.Copy) []*incident.Copy {
-	var out []*incident.Copy
-	for _, o := range p.Copies {
-		if o != c && o.State.Served() {
-			out = append(out, o)
-		}
-	}
-	return out
+	return lists.Filter(p.Copies, func(o *incident.Copy) bool { return o != c && o.State.Served() })
 }
 
 // Regenerates reports whether a broker uses, or will use, the leader-epoch-checkpoint of this copy.
