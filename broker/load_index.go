@@ -315,27 +315,28 @@ func (x *timeIndex) reset() {
 // maybeAppend is TimeIndex.maybeAppend.
 func (x *timeIndex) maybeAppend(timestamp, offset int64, skipFullCheck bool) error {
 	const most = maxIndexBytes / timeEntrySize
+	f := x.f
 	switch {
 	case !skipFullCheck && x.entries >= most-1:
-		return throw(unchecked, "IllegalArgumentException", x.f.name, "the time index is full")
+		return throw(unchecked, "IllegalArgumentException", f.name, "the time index is full")
 	case x.entries > 0 && offset < x.lastOffset:
-		return throw(invalidOffset, "InvalidOffsetException", x.f.name, "offset %d is out of order after %d", offset, x.lastOffset)
+		return throw(invalidOffset, "InvalidOffsetException", f.name, "offset %d is out of order after %d", offset, x.lastOffset)
 	case x.entries > 0 && timestamp < x.lastTimestamp:
-		return throw(unchecked, "IllegalStateException", x.f.name, "timestamp %d is out of order after %d", timestamp, x.lastTimestamp)
+		return throw(unchecked, "IllegalStateException", f.name, "timestamp %d is out of order after %d", timestamp, x.lastTimestamp)
 	case timestamp <= x.lastTimestamp:
 		return nil
 	}
 	if rel := offset - x.base; rel < 0 || rel > math.MaxInt32 {
-		return throw(unchecked, "IndexOffsetOverflowException", x.f.name, "offset %d does not fit in the index", offset)
+		return throw(unchecked, "IndexOffsetOverflowException", f.name, "offset %d does not fit in the index", offset)
 	}
-	if !x.f.isBuilt { // entries that were there stay, and are not looked at again
-		x.f.isBuilt, x.f.times = true, nil
-		x.f.src, x.f.held = nil, 0
+	if !f.isBuilt { // entries that were there stay, and are not looked at again
+		f.isBuilt, f.times = true, nil
+		f.src, f.held = nil, 0
 	}
-	for int64(len(x.f.times)) < x.entries {
-		x.f.times = append(x.f.times, timeEntry{})
+	for int64(len(f.times)) < x.entries {
+		f.times = append(f.times, timeEntry{})
 	}
-	x.f.times = append(x.f.times, timeEntry{timestamp, int32(offset - x.base)})
+	f.times = append(f.times, timeEntry{timestamp, int32(offset - x.base)})
 	x.entries++
 	x.lastTimestamp, x.lastOffset = timestamp, offset
 	return nil

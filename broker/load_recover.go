@@ -33,12 +33,13 @@ func (l *loader) recoverLog() (end, recoveryPoint int64, err error) {
 		}
 	}
 	kept := false
+	logStart := l.in.LogStart
 	if n := len(l.segments); n > 0 {
 		if end, err = l.readNextOffset(l.segments[n-1]); err != nil {
 			return 0, 0, err
 		}
-		if kept = end >= l.in.LogStart; !kept {
-			why := "the log ends at offset " + itoa(end) + ", below the log start offset " + itoa(l.in.LogStart) + " in log-start-offset-checkpoint."
+		if kept = end >= logStart; !kept {
+			why := "the log ends at offset " + itoa(end) + ", below the log start offset " + itoa(logStart) + " in log-start-offset-checkpoint."
 			all := l.segments
 			l.segments = nil
 			for _, s := range all {
@@ -49,11 +50,11 @@ func (l *loader) recoverLog() (end, recoveryPoint int64, err error) {
 			if err := l.epochs.clear(); err != nil {
 				return 0, 0, err
 			}
-			l.producers.clear(l.in.LogStart, "every segment is deleted.")
+			l.producers.clear(logStart, "every segment is deleted.")
 		}
 	}
 	if len(l.segments) == 0 {
-		s, err := l.openSegment(l.in.LogStart, "")
+		s, err := l.openSegment(logStart, "")
 		if err != nil {
 			return 0, 0, err
 		}

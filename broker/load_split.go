@@ -56,12 +56,13 @@ func (l *loader) split(s *modelSegment) error {
 
 // splitOff copies batches from a position on into a new segment with the suffix .cleaned.
 func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end int64, err error) {
-	first, ok, err := l.next(s.log, pos, s.log.size)
+	source := s.log
+	first, ok, err := l.next(source, pos, source.size)
 	if err != nil {
 		return nil, 0, err
 	}
 	if !ok {
-		return nil, 0, throwAt(unchecked, "NoSuchElementException", s.log.name, pos, "the segment to be split ends within a batch")
+		return nil, 0, throwAt(unchecked, "NoSuchElementException", source.name, pos, "the segment to be split ends within a batch")
 	}
 	base, err := l.baseOffset(&first)
 	if err != nil {
@@ -74,7 +75,7 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 	if err != nil {
 		return nil, 0, err
 	}
-	*f = modelFile{name: f.name, src: s.log.src, off: s.log.off + pos, made: true}
+	*f = modelFile{name: f.name, src: source.src, off: source.off + pos, made: true}
 	part = &modelSegment{base: base, suffix: ".cleaned", log: f}
 	index, err := l.offsetIndex(part)
 	if err != nil {
@@ -86,7 +87,7 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 		return part, 0, err
 	}
 	for end = pos; ; {
-		w, ok, err := l.next(s.log, end, s.log.size)
+		w, ok, err := l.next(source, end, source.size)
 		if err != nil {
 			return part, 0, err
 		}
@@ -101,7 +102,7 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 			break
 		}
 		if w.Magic < 0 || w.Magic > 2 {
-			return part, 0, throwAt(unchecked, "CorruptRecordException", s.log.name, w.Pos, "magic %d", w.Magic)
+			return part, 0, throwAt(unchecked, "CorruptRecordException", source.name, w.Pos, "magic %d", w.Magic)
 		}
 		t, err := l.maxTimestamp(&w)
 		if err != nil {
@@ -124,7 +125,7 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 		end = w.End()
 	}
 	if end == pos {
-		return part, 0, throwAt(unchecked, "IllegalStateException", s.log.name, pos, "Failed to append records")
+		return part, 0, throwAt(unchecked, "IllegalStateException", source.name, pos, "Failed to append records")
 	}
 	f.held, f.size = end-pos, end-pos
 	if err := times.maybeAppend(part.maxTimestamp, part.maxOffset, true); err != nil {

@@ -254,14 +254,15 @@ func (s *starter) loadAll(ctx context.Context) error {
 // load loads one partition directory.
 func (s *starter) load(ctx context.Context, d *StartedDir, sp *StartedPartition) {
 	p := sp.Partition
-	if s.opt.Only != nil && !s.opt.Only(p) {
+	opt := &s.opt
+	if opt.Only != nil && !opt.Only(p) {
 		sp.Skipped, sp.Loaded = true, &Loaded{Outcome: OK}
 		return
 	}
 	in := LoadInput{
-		Version: s.opt.Version, Clean: d.Clean, NowMs: s.opt.NowMs,
+		Version: opt.Version, Clean: d.Clean, NowMs: opt.NowMs,
 		// KafkaServer starts its LogManager with isStray = false, and knows topics without an id.
-		KeepStray:     s.opt.KeepStray || s.out.ZooKeeper,
+		KeepStray:     opt.KeepStray || s.out.ZooKeeper,
 		RecoveryPoint: d.line(d.LogDir.RecoveryPoints, p),
 		LogStart:      d.line(d.LogDir.LogStarts, p),
 		HighWatermark: d.line(d.LogDir.HighWatermarks, p),
@@ -271,16 +272,16 @@ func (s *starter) load(ctx context.Context, d *StartedDir, sp *StartedPartition)
 	} else {
 		in.findUndated = true
 		var unread []logdir.UnreadRange
-		if s.opt.Unread != nil {
-			unread = s.opt.Unread(p)
+		if opt.Unread != nil {
+			unread = opt.Unread(p)
 		}
 		sp.Loaded, sp.Err = loadWithout(ctx, p, in, unread)
 	}
-	if bad := logdir.BadSectors(p.AllFiles()); s.opt.Access && bad != nil {
+	if bad := logdir.BadSectors(p.AllFiles()); opt.Access && bad != nil {
 		sp.Loaded, sp.Err = nil, bad[0] // Kafka gets an error where the model saw zeros
 	}
-	if s.opt.Progress != nil {
-		s.opt.Progress(p.LogBytes())
+	if opt.Progress != nil {
+		opt.Progress(p.LogBytes())
 	}
 }
 

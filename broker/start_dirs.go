@@ -116,24 +116,25 @@ func (s *starter) strays() {
 	}
 	for _, d := range s.out.Dirs {
 		for _, sp := range d.Partitions {
-			if sp.Loaded == nil || sp.Loaded.Outcome != OK && sp.Loaded.Outcome != BecomesStray {
+			loaded := sp.Loaded
+			if loaded == nil || loaded.Outcome != OK && loaded.Outcome != BecomesStray {
 				continue
 			}
 			if st := sp.Partition.State; st == logdir.Stray || st == logdir.Delete {
 				continue
 			}
 			switch why := s.member(sp); {
-			case sp.Loaded.Outcome == BecomesStray:
+			case loaded.Outcome == BecomesStray:
 				sp.Stray = "it has no partition.metadata, and so no topic id"
 			case why == "":
 			case s.opt.Version.DeletesStrays():
-				sp.Loaded.Outcome, sp.Stray = DirAsDeletion, why
+				loaded.Outcome, sp.Stray = DirAsDeletion, why
 				if !s.opt.Version.Before(3, 6) {
 					sp.Unsure = "Kafka 3.6.0 deletes such a directory; 3.6.1 and later rename it to -stray"
 				}
 			default:
-				sp.Loaded.Outcome, sp.Stray = BecomesStray, why
-				sp.Loaded.Actions = append(sp.Loaded.Actions, Action{Action: ActRenameStray, File: ".", Why: why})
+				loaded.Outcome, sp.Stray = BecomesStray, why
+				loaded.Actions = append(loaded.Actions, Action{Action: ActRenameStray, File: ".", Why: why})
 			}
 		}
 	}
@@ -186,7 +187,8 @@ func (s *starter) duplicates() {
 
 // settle gives every partition the outcome that it meets in the end.
 func (s *starter) settle() {
-	for _, d := range s.out.Dirs {
+	out := s.out
+	for _, d := range out.Dirs {
 		for _, sp := range d.Partitions {
 			if sp.Err != nil {
 				s.fail(sp.Partition.Dir, sp.Err)
@@ -194,11 +196,11 @@ func (s *starter) settle() {
 			}
 			switch sp.Loaded.Outcome {
 			case BrokerAborts:
-				if d.Reached && !s.out.BeforeLogs {
+				if d.Reached && !out.BeforeLogs {
 					s.abort(sp.Partition.Dir, "%s", sp.Loaded.Why)
 				}
 			case DirOffline:
-				if d.Reached && !s.out.BeforeLogs {
+				if d.Reached && !out.BeforeLogs {
 					d.offline(sp.Partition.Dir, "%s", sp.Loaded.Why)
 				}
 			}
@@ -208,18 +210,18 @@ func (s *starter) settle() {
 			s.fail(d.Metadata.Partition.Dir, d.Metadata.Err)
 		}
 	}
-	for _, d := range s.out.Dirs {
+	for _, d := range out.Dirs {
 		s.highWatermarks(d)
 		s.cleanerOffsets(d)
-		if d.Outcome != OK && s.out.Outcome == OK {
-			s.out.Outcome, s.out.Where, s.out.Why = DirOffline, d.Where, d.Why
+		if d.Outcome != OK && out.Outcome == OK {
+			out.Outcome, out.Where, out.Why = DirOffline, d.Where, d.Why
 		}
 	}
-	for _, d := range s.out.Dirs {
+	for _, d := range out.Dirs {
 		for _, sp := range d.Partitions {
 			switch {
-			case s.out.Outcome == BrokerAborts:
-				sp.Outcome, sp.Why = BrokerAborts, sentence(s.out.Where, s.out.Why)
+			case out.Outcome == BrokerAborts:
+				sp.Outcome, sp.Why = BrokerAborts, sentence(out.Where, out.Why)
 			case d.Outcome == DirOffline:
 				sp.Outcome, sp.Why = DirOffline, sentence(d.Where, d.Why)
 			case sp.Loaded != nil:

@@ -70,15 +70,16 @@ func refusedMeta(ld *logdir.LogDir) bool {
 // log.dirs. The configuration is not among the inputs: the directory with __cluster_metadata-0 tells,
 // and where none has one the first is taken, which is not sure.
 func (s *starter) metadataDir() (dir *StartedDir, sure bool) {
-	for _, d := range s.out.Dirs {
+	dirs := s.out.Dirs
+	for _, d := range dirs {
 		if d.LogDir.Metadata != nil {
 			return d, true
 		}
 	}
-	if len(s.out.Dirs) == 0 {
+	if len(dirs) == 0 {
 		return nil, false
 	}
-	return s.out.Dirs[0], len(s.out.Dirs) == 1
+	return dirs[0], len(dirs) == 1
 }
 
 // metadataIdentity ends the start where the meta.properties of the metadata log directory does not

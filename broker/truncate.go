@@ -98,13 +98,14 @@ func (t *truncating) run() {
 
 // cut truncates the follower if it ends above an offset, and reports whether its end or its epochs changed.
 func (t *truncating) cut(to int64, how Cut) bool {
-	end, entries := t.f.LogEnd, len(t.f.Epochs)
+	f := &t.f
+	end, entries := f.LogEnd, len(f.Epochs)
 	t.how = how
-	t.f.LogEnd = min(to, t.f.LogEnd)
-	t.f.Epochs = t.f.Epochs.TruncateFromEnd(t.f.LogEnd)
-	t.f.HighWatermark = min(t.f.HighWatermark, t.f.LogEnd)
-	t.f.LogStart = min(t.f.LogStart, t.f.LogEnd)
-	return t.f.LogEnd < end || len(t.f.Epochs) < entries
+	f.LogEnd = min(to, f.LogEnd)
+	f.Epochs = f.Epochs.TruncateFromEnd(f.LogEnd)
+	f.HighWatermark = min(f.HighWatermark, f.LogEnd)
+	f.LogStart = min(f.LogStart, f.LogEnd)
+	return f.LogEnd < end || len(f.Epochs) < entries
 }
 
 // endBeforeKIP279 is LeaderEpochFileCache.endOffsetFor of 0.11 to 1.1: it knows
@@ -136,14 +137,15 @@ func (t *truncating) ask(watermark int64) {
 // agree is AbstractFetcherThread.getOffsetTruncationState: where to cut when the
 // leader says that its epoch e ends at end, and whether that was the last question.
 func (t *truncating) agree(e int32, end int64) (to int64, done bool) {
-	mine, myEnd := t.f.Epochs.EndOffsetFor(e, t.f.LogEnd)
+	logEnd := t.f.LogEnd
+	mine, myEnd := t.f.Epochs.EndOffsetFor(e, logEnd)
 	switch {
 	case myEnd < 0:
-		return min(end, t.f.LogEnd), true
+		return min(end, logEnd), true
 	case mine != e:
-		return min(myEnd, t.f.LogEnd), false
+		return min(myEnd, logEnd), false
 	}
-	return min(myEnd, end, t.f.LogEnd), true
+	return min(myEnd, end, logEnd), true
 }
 
 // fetch fetches until the leader accepts the offset. Since 2.8 the fetch carries the
@@ -182,15 +184,16 @@ func (t *truncating) fetch() {
 // outOfRange is what a follower does about OFFSET_OUT_OF_RANGE. It reports whether
 // anything changed.
 func (t *truncating) outOfRange() bool {
+	start := t.leader.LogStart
 	switch {
 	case t.rebuild:
 		return false // only a leader whose start lies above its end can say so again
 	case t.leader.LogEnd < t.f.LogEnd:
 		t.cut(t.leader.LogEnd, CutByLeaderEnd)
 		return true
-	case t.leader.LogStart > t.f.LogEnd:
+	case start > t.f.LogEnd:
 		t.how, t.rebuild, t.cutTo = CutByRebuild, true, t.f.LogEnd
-		t.f.LogStart, t.f.LogEnd, t.f.HighWatermark, t.f.Epochs = t.leader.LogStart, t.leader.LogStart, t.leader.LogStart, nil
+		t.f.LogStart, t.f.LogEnd, t.f.HighWatermark, t.f.Epochs = start, start, start, nil
 		return true
 	}
 	return false

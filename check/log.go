@@ -285,13 +285,14 @@ func newView(l *replica.Log, s Subject) *view {
 // start removes that batch too.
 func keptEnd(l *replica.Log) int64 {
 	end, last := l.LogEndOffset, len(l.Segments)-1
-	for i := range l.Anomalies.Kept {
-		zeros := &l.Anomalies.Kept[i]
+	anomalies := l.Anomalies.Kept
+	for i := range anomalies {
+		zeros := &anomalies[i]
 		if zeros.Kind != replica.ZeroTail || zeros.Segment != last {
 			continue
 		}
-		for k := range l.Anomalies.Kept {
-			if a := &l.Anomalies.Kept[k]; holdsZeros(a, zeros) && a.From >= 0 {
+		for k := range anomalies {
+			if a := &anomalies[k]; holdsZeros(a, zeros) && a.From >= 0 {
 				end = min(end, a.From)
 			}
 		}

@@ -69,19 +69,20 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	if _, named := m.Properties["cluster.id"]; m.Version >= 1 && !named {
 		lacks = append(lacks, "the cluster id")
 	}
+	file := d.MetaFile.Path
 	switch {
 	case d.MetaFile.Size == 0 || len(m.Properties) == 0 && m.Malformed == nil:
-		f := raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), "meta.properties is empty", finding.About(d.MetaFile.Path, ", %s", inBytes(d.MetaFile.Size)))
+		f := raise(finding.MetaPropertiesMissing, damage, s.At(file), "meta.properties is empty", finding.About(file, ", %s", inBytes(d.MetaFile.Size)))
 		f.Kafka = "Fails to start, because the file has no node id."
 		return []finding.Finding{f}
 	case len(lacks) > 0:
 		summary := "meta.properties lacks " + words.List(lacks)
-		return []finding.Finding{raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), summary, finding.About(d.MetaFile.Path, ", %s", inBytes(d.MetaFile.Size)))}
+		return []finding.Finding{raise(finding.MetaPropertiesMissing, damage, s.At(file), summary, finding.About(file, ", %s", inBytes(d.MetaFile.Size)))}
 	case m.Malformed != nil:
-		return []finding.Finding{raise(finding.MetaPropertiesMalformed, damage, s.At(d.MetaFile.Path), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),
-			badLine(d.MetaFile.Path, m.Malformed))}
+		return []finding.Finding{raise(finding.MetaPropertiesMalformed, damage, s.At(file), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),
+			badLine(file, m.Malformed))}
 	case m.Version >= 1 && m.ClusterID == "":
-		f := raise(finding.MetaPropertiesMissing, note, s.At(d.MetaFile.Path), "cluster.id is empty in meta.properties")
+		f := raise(finding.MetaPropertiesMissing, note, s.At(file), "cluster.id is empty in meta.properties")
 		f.Kafka, f.Next = "Starts with an empty cluster id.", "No action is needed if it is empty on all nodes of the cluster."
 		return []finding.Finding{f}
 	}

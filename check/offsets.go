@@ -60,6 +60,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 	}
 	hw, end := l.HighWatermark, l.LogEndOffset
 	var f finding.Finding
+	flushed := l.RecoveryPoint
 	switch {
 	case hw != nil && *hw > end:
 		at := s.At(l.HighWatermarkFile.Path)
@@ -72,16 +73,16 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 			evidence = fileList(left)
 		}
 		evidence = append([]finding.Evidence{mismatch(l.HighWatermarkFile.Path, fmt.Sprintf("at most the log end, %d", end), fmt.Sprint(*hw))}, evidence...)
-		if l.RecoveryPoint != nil && *l.RecoveryPoint > end {
-			evidence = append(evidence, says("the recovery point shows that the log had been flushed up to offset %d", *l.RecoveryPoint))
+		if flushed != nil && *flushed > end {
+			evidence = append(evidence, says("the recovery point shows that the log had been flushed up to offset %d", *flushed))
 		}
 		f = raise(code, loss, at, summary, evidence...)
-	case l.RecoveryPoint != nil && *l.RecoveryPoint > end && len(l.Segments) > 0:
+	case flushed != nil && *flushed > end && len(l.Segments) > 0:
 		file := l.Partition.LogDir.RecoveryPoints.File.Path
 		at := s.At(file)
-		at.From, at.To = end, *l.RecoveryPoint
-		f = raise(finding.RecoveryPointBeyondEnd, warning, at, fmt.Sprintf("this replica had flushed up to offset %d, but its log ends at %d", *l.RecoveryPoint, end),
-			mismatch(file, fmt.Sprintf("at most the log end, %d", end), fmt.Sprint(*l.RecoveryPoint)))
+		at.From, at.To = end, *flushed
+		f = raise(finding.RecoveryPointBeyondEnd, warning, at, fmt.Sprintf("this replica had flushed up to offset %d, but its log ends at %d", *flushed, end),
+			mismatch(file, fmt.Sprintf("at most the log end, %d", end), fmt.Sprint(*flushed)))
 	default:
 		return nil
 	}

@@ -52,8 +52,9 @@ func (v *view) cleanerStuck() []finding.Finding {
 		return nil // reported as cleaner-position-out-of-range
 	}
 	first := -1
-	for i := range l.Anomalies.Kept {
-		a := &l.Anomalies.Kept[i]
+	anomalies := l.Anomalies.Kept
+	for i := range anomalies {
+		a := &anomalies[i]
 		if a.File != nil || !stopsCleaner(a) {
 			continue
 		}
@@ -61,14 +62,14 @@ func (v *view) cleanerStuck() []finding.Finding {
 		if a.From < 0 {
 			behind = a.Segment == n-1 || l.Segments[a.Segment+1].BaseOffset > position
 		}
-		if behind && (first < 0 || earlier(a, &l.Anomalies.Kept[first])) {
+		if behind && (first < 0 || earlier(a, &anomalies[first])) {
 			first = i
 		}
 	}
 	if first < 0 {
 		return nil
 	}
-	a := l.Anomalies.Kept[first]
+	a := anomalies[first]
 	dirty, segments := int64(0), 0
 	for i, s := range l.Segments {
 		if i == n-1 || l.Segments[i+1].BaseOffset > position {

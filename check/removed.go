@@ -13,11 +13,12 @@ import (
 // such entries, but they have a line in log-start-offset-checkpoint too.
 func (v *view) oldestRemoved() []finding.Finding {
 	l := v.log
-	if l.State != replica.Live || len(l.Segments) == 0 || len(l.Checkpoint) == 0 || l.Partition.EpochsFile == nil || l.Partition.OmittedSegments() > 0 {
+	dir := l.Partition
+	if l.State != replica.Live || len(l.Segments) == 0 || len(l.Checkpoint) == 0 || dir.EpochsFile == nil || dir.OmittedSegments() > 0 {
 		return nil
 	}
 	first, entry := l.Segments[0].BaseOffset, l.Checkpoint[0]
-	if _, known := l.Partition.LogDir.LogStarts.Line(l.Partition); known || l.Partition.LogDir.LogStarts == nil || entry.StartOffset >= first {
+	if _, known := dir.LogDir.LogStarts.Line(dir); known || dir.LogDir.LogStarts == nil || entry.StartOffset >= first {
 		return nil
 	}
 	if len(l.Lineage) == 0 || l.Lineage[0].Epoch < entry.Epoch || first < 0 || entry.StartOffset < 0 {
@@ -27,5 +28,5 @@ func (v *view) oldestRemoved() []finding.Finding {
 	at.From, at.To = entry.StartOffset, first
 	return []finding.Finding{raise(finding.OldestSegmentRemoved, note, at,
 		fmt.Sprintf("the log starts at offset %d; %s were removed by hand, or the broker was killed while deleting them", first, span(entry.StartOffset, first)),
-		finding.Evidence{Place: finding.InFile(l.Partition.EpochsFile.Path), Claim: l.Partition.EpochsFile.Path + ", first entry", Want: fmt.Sprintf("an offset of at least %d, since the broker updates the entry when it deletes old segments", first), Got: fmt.Sprintf("epoch %d from offset %d", entry.Epoch, entry.StartOffset)})}
+		finding.Evidence{Place: finding.InFile(dir.EpochsFile.Path), Claim: dir.EpochsFile.Path + ", first entry", Want: fmt.Sprintf("an offset of at least %d, since the broker updates the entry when it deletes old segments", first), Got: fmt.Sprintf("epoch %d from offset %d", entry.Epoch, entry.StartOffset)})}
 }

@@ -25,17 +25,18 @@ func (v *view) inSeconds() []finding.Finding {
 		if !parse.LooksLikeSeconds(ms) {
 			continue
 		}
+		file := s.Log.Path
 		if n++; n == 1 {
-			f = raise(finding.TimestampInSeconds, note, v.s.At(s.Log.Path), "")
+			f = raise(finding.TimestampInSeconds, note, v.s.At(file), "")
 		}
 		// No clock is needed: the question is whether the segment was due when it was written.
 		alone := broker.StoredLog{Segments: []broker.StoredSegment{{Size: 1, MaxTimestamp: ms}}}
 		if broker.Retention(&alone, v.retention(), ms*1000).Segments() > 0 {
 			f.Severity = warning
 		}
-		if f.AddFile(s.Log.Path); n <= maxExamples {
-			claim := fmt.Sprintf("%s: Kafka reads the largest timestamp, %d, as %s; taken as seconds, it is %s", s.Log.Path, ms, date(ms), date(ms*1000))
-			f.Evidence = append(f.Evidence, finding.Evidence{Claim: claim, Place: finding.InFile(s.Log.Path)})
+		if f.AddFile(file); n <= maxExamples {
+			claim := fmt.Sprintf("%s: Kafka reads the largest timestamp, %d, as %s; taken as seconds, it is %s", file, ms, date(ms), date(ms*1000))
+			f.Evidence = append(f.Evidence, finding.Evidence{Claim: claim, Place: finding.InFile(file)})
 		}
 	}
 	if n == 0 {

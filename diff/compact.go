@@ -57,8 +57,9 @@ func pairCompacted(a, b Content, from, to int64, opt Options) ([]Divergence, err
 	case d.endsForked:
 		f := &found[len(d.conflicts)-1]
 		for i := range f.Sides {
-			f.Sides[i].To = max(f.Sides[i].To, ends[i])
-			f.Sides[i].Epochs = union(f.Sides[i].Epochs, c[i].Lineage().In(f.From, ends[i]))
+			side := &f.Sides[i]
+			side.To = max(side.To, ends[i])
+			side.Epochs = union(side.Epochs, c[i].Lineage().In(f.From, ends[i]))
 		}
 		f.To = max(ends[0], ends[1])
 	default:

@@ -307,11 +307,12 @@ func withoutOverlap(a, b Content, opt Options) []Divergence {
 		d := r.divergence()
 		d.CommonEnd = common
 		for i := range d.Sides {
-			d.Sides[i].To = max(ends[i], d.From)
-			d.Sides[i].Epochs = epochsOf(contents[i], d.From, ends[i])
+			side := &d.Sides[i]
+			side.To = max(ends[i], d.From)
+			side.Epochs = epochsOf(contents[i], d.From, ends[i])
 			if ends[i] <= d.From { // this side ends before the other begins, so show its offsets after the fork
-				d.Sides[i].From, d.Sides[i].To = max(common, starts[i]), ends[i]
-				d.Sides[i].Epochs = epochsOf(contents[i], d.Sides[i].From, ends[i])
+				side.From, side.To = max(common, starts[i]), ends[i]
+				side.Epochs = epochsOf(contents[i], side.From, ends[i])
 			}
 		}
 		d.To = max(ends[0], ends[1])

@@ -240,30 +240,31 @@ func (c *comparer) confirmed(e Entry) bool {
 // because the log start moved.
 func (c *comparer) head(kept Cache) {
 	in := &c.in
-	c.visible = kept.TruncateFromStart(in.LogStart)
+	logStart := in.LogStart
+	c.visible = kept.TruncateFromStart(logStart)
 	if len(kept) == 0 {
 		return
 	}
 	c.firstWritten = c.visible[0].StartOffset
 	below := len(kept) - len(c.visible) // entries cut off altogether
 	first := kept[below]
-	if first.StartOffset < in.LogStart {
+	if first.StartOffset < logStart {
 		c.firstWritten = first.StartOffset
 		if below > 0 {
-			c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "this entry and %d more start below the log start, %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", below, in.LogStart)
+			c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "this entry and %d more start below the log start, %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", below, logStart)
 			return
 		}
-		c.fine(BelowStart, first.Epoch, first.StartOffset, "", "the log start is %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", in.LogStart)
+		c.fine(BelowStart, first.Epoch, first.StartOffset, "", "the log start is %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", logStart)
 		return
 	}
 	if below > 0 { // the first remaining entry starts exactly at the log start
-		c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "%d entries, from this one on, are below the log start, %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", below, in.LogStart)
+		c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "%d entries, from this one on, are below the log start, %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", below, logStart)
 	}
-	if f, ok := c.batches.first[first.Epoch]; ok && first.StartOffset == in.LogStart && f < in.LogStart {
+	if f, ok := c.batches.first[first.Epoch]; ok && first.StartOffset == logStart && f < logStart {
 		if f == in.FirstBatch && first.StartOffset <= in.FirstBatchLast {
-			c.fine(AtStart, first.Epoch, first.StartOffset, "", "the first batch starts at %d, and the log start, %d, is inside it; records were deleted up to there, or the replica was rebuilt from the leader's log start", f, in.LogStart)
+			c.fine(AtStart, first.Epoch, first.StartOffset, "", "the first batch starts at %d, and the log start, %d, is inside it; records were deleted up to there, or the replica was rebuilt from the leader's log start", f, logStart)
 		} else {
-			c.fine(AtStart, first.Epoch, first.StartOffset, "", "retention or DeleteRecords moved the log start to %d, inside this epoch; its batches on disk start at %d", in.LogStart, f)
+			c.fine(AtStart, first.Epoch, first.StartOffset, "", "retention or DeleteRecords moved the log start to %d, inside this epoch; its batches on disk start at %d", logStart, f)
 		}
 	}
 }

@@ -91,12 +91,13 @@ func (j judge) afterHandover(i int) {
 
 // restartsOfLeader finds a leader that registered again before the controller had fenced it.
 func (j judge) restartsOfLeader(i int) {
-	state := &j.p.Changes[i]
+	changes := j.p.Changes
+	state := &changes[i]
 	run := runAt(j.cluster, state.Leader, state.Offset)
 	if run == nil || !run.Replaced.Recorded() || j.indexAt(run.Replaced.Offset) != i {
 		return
 	}
-	if next := i + 1; next < len(j.p.Changes) && (j.p.Changes[next].FromSnapshot || j.p.Changes[next].Uncertain) {
+	if next := i + 1; next < len(changes) && (changes[next].FromSnapshot || changes[next].Uncertain) {
 		return // records in between are missing
 	}
 	if j.allCrashed(state.ISR, state.Offset) {
@@ -122,12 +123,13 @@ func (j judge) syncedRun(broker int32, offset int64) *model.Run {
 		return nil
 	}
 	previous, i := runAt(j.cluster, broker, run.Registered.Offset-1), j.indexAt(run.Registered.Offset)
-	if previous == nil || i < 0 || j.p.Changes[i].Leader < 0 || !slices.Contains(j.p.Changes[i].ISR, broker) {
+	changes := j.p.Changes
+	if previous == nil || i < 0 || changes[i].Leader < 0 || !slices.Contains(changes[i].ISR, broker) {
 		return run
 	}
 	soon := run.Registered.TimeMs + noticedMs
-	leader := runAt(j.cluster, j.p.Changes[i].Leader, j.p.Changes[i].Offset)
-	if leader == nil || !leader.Down.Recorded() || leader.Down.TimeMs > soon || j.p.Changes[j.indexAt(offset)].TimeMs > soon {
+	leader := runAt(j.cluster, changes[i].Leader, changes[i].Offset)
+	if leader == nil || !leader.Down.Recorded() || leader.Down.TimeMs > soon || changes[j.indexAt(offset)].TimeMs > soon {
 		return run
 	}
 	return previous
@@ -145,19 +147,20 @@ func (j judge) addPast(c model.Crash, elected *kraft.Change) {
 
 // pending judges the newest state. outage is the change since which nobody leads, or -1.
 func (j judge) pending(outage int) {
-	last := len(j.p.Changes) - 1
+	changes := j.p.Changes
+	last := len(changes) - 1
 	if len(j.cluster.Runs) == 0 {
-		j.beforeFirstStart(&j.p.Changes[last])
+		j.beforeFirstStart(&changes[last])
 		return
 	}
 	at, offset, ms := outage, j.cluster.State.EndOffset, j.cluster.State.EndTimeMs
 	if outage < 0 {
-		if j.serves(j.p.Changes[last].Leader) {
+		if j.serves(changes[last].Leader) {
 			return
 		}
 		at = last
 	} else {
-		offset, ms = j.p.Changes[outage].Offset, j.p.Changes[outage].TimeMs
+		offset, ms = changes[outage].Offset, changes[outage].TimeMs
 	}
 	unclean := j.inputs.UncleanSetting(j.cluster, j.p.Topic).Enabled
 	if !j.allCrashed(j.inSync(at), offset) {

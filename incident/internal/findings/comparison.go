@@ -69,17 +69,18 @@ func reportStuckFollowers(p *model.Partition) bool {
 				return false
 			}
 		}
+		file := leader.Log.Segments[a.Segment].Log.Path
 		for i := range p.Findings {
 			f := &p.Findings[i]
-			if f.Count == 1 && f.At.Broker == leader.Broker.Name && f.At.File == leader.Log.Segments[a.Segment].Log.Path && f.At.Position == a.Position {
+			if f.Count == 1 && f.At.Broker == leader.Broker.Name && f.At.File == file && f.At.Position == a.Position {
 				p.Findings = slices.Delete(p.Findings, i, i+1)
 				break
 			}
 		}
 		f := addRangeFinding(p, finding.LeaderBatchBadFollowersStuck, finding.Loss, leader, a.From, leader.Log.LogEndOffset,
 			fmt.Sprintf("the log of %[2]s is damaged at offset %[1]d, and the followers cannot fetch past it; only the leader has %[3]s", a.From, describeLeader(p), words.Offsets(a.To, leader.Log.LogEndOffset)),
-			finding.About(leader.Log.Segments[a.Segment].Log.Path, " position %d, %s bytes, %s: %s", a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
-		f.At.File, f.At.Position, f.At.Length = leader.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
+			finding.About(file, " position %d, %s bytes, %s: %s", a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
+		f.At.File, f.At.Position, f.At.Length = file, a.Position, a.Length
 		if d := leader.Log.Partition.LogDir; !d.CleanShutdown && !d.Bare && !d.Partial && !d.Incomplete {
 			const save = "Do not start this broker. It has no clean shutdown marker, so a start may truncate the log at this batch (see kafsck predict start). " +
 				"The later records exist nowhere else, so save them first (kafsck dump --records --offsets)"
@@ -328,36 +329,37 @@ func reportLeaderBehind(p *model.Partition) {
 	if longest == nil {
 		return
 	}
+	from := longest.From
 	if !counts {
 		if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.Divergence }) {
-			addRangeFinding(p, finding.Divergence, finding.Warning, longest.B, longest.From, longest.To,
-				fmt.Sprintf("broker %s has %s, which the leader lacks; there is no proof that they were committed", longest.B.Broker.Name, words.Offsets(longest.From, longest.To)), evidence...)
+			addRangeFinding(p, finding.Divergence, finding.Warning, longest.B, from, longest.To,
+				fmt.Sprintf("broker %s has %s, which the leader lacks; there is no proof that they were committed", longest.B.Broker.Name, words.Offsets(from, longest.To)), evidence...)
 		}
 		return
 	}
 	if leader.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {
-		addRangeFinding(p, finding.ReplicaAheadOfLeader, finding.Loss, longest.B, longest.From, longest.To,
-			fmt.Sprintf("broker %s has %s more offsets than %s (%s) in the same leader epoch, so the leader lost the end of its log", longest.B.Broker.Name, words.Comma(longest.To-longest.From), describeLeader(p), words.Offsets(longest.From, longest.To)), evidence...)
+		addRangeFinding(p, finding.ReplicaAheadOfLeader, finding.Loss, longest.B, from, longest.To,
+			fmt.Sprintf("broker %s has %s more offsets than %s (%s) in the same leader epoch, so the leader lost the end of its log", longest.B.Broker.Name, words.Comma(longest.To-from), describeLeader(p), words.Offsets(from, longest.To)), evidence...)
 		return
 	}
 	// Offsets that two or more replicas held may have been acknowledged to acks=all
 	// producers with min.insync.replicas 2; those of one replica to acks=1 producers.
 	var ends []int64
 	for _, c := range p.Live() {
-		if c.Readable() && c != leader && c.Log.LogEndOffset > longest.From {
+		if c.Readable() && c != leader && c.Log.LogEndOffset > from {
 			ends = append(ends, c.Log.LogEndOffset)
 		}
 	}
 	slices.Sort(ends)
 	slices.Reverse(ends)
-	estimate := []finding.Evidence{model.Evidencef("with acks=1, up to %s records (those in the longest log)", words.Comma(ends[0]-longest.From))}
+	estimate := []finding.Evidence{model.Evidencef("with acks=1, up to %s records (those in the longest log)", words.Comma(ends[0]-from))}
 	if len(ends) > 1 {
-		estimate = append(estimate, model.Evidencef("with acks=all and min.insync.replicas=2, up to %s records (those on at least two replicas)", words.Comma(ends[1]-longest.From)))
+		estimate = append(estimate, model.Evidencef("with acks=all and min.insync.replicas=2, up to %s records (those on at least two replicas)", words.Comma(ends[1]-from)))
 	} else {
 		estimate = append(estimate, model.Evidencef("with acks=all and min.insync.replicas=2, no records, provided that every replica is among the inputs"))
 	}
-	addRangeFinding(p, finding.UncleanElectionEstimate, finding.Loss, longest.B, longest.From, longest.To,
-		fmt.Sprintf("broker %s leads in epoch %d but lacks up to %s records from offset %d on, which other replicas have from earlier epochs", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)
+	addRangeFinding(p, finding.UncleanElectionEstimate, finding.Loss, longest.B, from, longest.To,
+		fmt.Sprintf("broker %s leads in epoch %d but lacks up to %s records from offset %d on, which other replicas have from earlier epochs", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-from), from), append(estimate, evidence...)...)
 }
 
 // addClaim adds evidence that names no file.

@@ -251,17 +251,18 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 	if replica.CompareRecency(a.Log, b.Log) < 0 {
 		keep, other = b, a
 	}
+	otherEnd := other.Log.LogEndOffset
 	switch epoch := keep.Log.LatestEpoch(); {
 	case epoch != other.Log.LatestEpoch():
 		why = fmt.Sprintf("its latest epoch is %d, while the other directory's is %d", epoch, other.Log.LatestEpoch())
-	case keep.Log.LogEndOffset != other.Log.LogEndOffset:
-		why = fmt.Sprintf("both have epoch %d, and it ends at offset %d while the other directory ends at %d", epoch, keep.Log.LogEndOffset, other.Log.LogEndOffset)
+	case keep.Log.LogEndOffset != otherEnd:
+		why = fmt.Sprintf("both have epoch %d, and it ends at offset %d while the other directory ends at %d", epoch, keep.Log.LogEndOffset, otherEnd)
 	default:
 		f.Next = fmt.Sprintf("Both have the same epoch and end offset: keep either %s or %s, and move the other out of the log directory.", a.Dir, b.Dir)
 		return
 	}
 	f.Next = fmt.Sprintf("Keep %s: %s. Move %s out of the log directory, and keep it until the broker is running again.", keep.Dir, why, other.Dir)
-	if other.Log.LogEndOffset > keep.Log.LogEndOffset {
-		f.Next += fmt.Sprintf(" The directory to move has the longer log (it ends at %d). kafsck loss shows its extra records.", other.Log.LogEndOffset)
+	if otherEnd > keep.Log.LogEndOffset {
+		f.Next += fmt.Sprintf(" The directory to move has the longer log (it ends at %d). kafsck loss shows its extra records.", otherEnd)
 	}
 }

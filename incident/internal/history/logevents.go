@@ -164,11 +164,12 @@ func (t *Timeline) files(p *model.Partition, c *model.Copy) {
 		t.at(&e, f.ModTime.UnixMilli(), FileClock, idOf(c.Broker))
 		t.add(e)
 	}
-	n := len(c.Log.Segments)
+	log := c.Log
+	n := len(log.Segments)
 	if n == 0 {
 		return
 	}
-	first, last := c.Log.Segments[0].Log, c.Log.Segments[n-1].Log
+	first, last := log.Segments[0].Log, log.Segments[n-1].Log
 	on := " on broker " + c.Broker.Name
 	switch c.State {
 	case replica.Deleted, replica.Replaced:
@@ -179,17 +180,17 @@ func (t *Timeline) files(p *model.Partition, c *model.Copy) {
 		row(TimeSetAside, last, fmt.Sprintf("%s%s (%s) last written", path.Base(last.Path), on, c.State))
 		return
 	}
-	row(TimeFile, last, fmt.Sprintf("%s%s last written: log end %d", path.Base(last.Path), on, c.Log.LogEndOffset))
-	if dir := c.Log.Partition; dir != nil {
+	row(TimeFile, last, fmt.Sprintf("%s%s last written: log end %d", path.Base(last.Path), on, log.LogEndOffset))
+	if dir := log.Partition; dir != nil {
 		says := "leader-epoch-checkpoint" + on + " written"
-		if k := len(c.Log.Checkpoint); k > 0 {
-			says += fmt.Sprintf(": newest entry is epoch %d from offset %d", c.Log.Checkpoint[k-1].Epoch, c.Log.Checkpoint[k-1].StartOffset)
+		if k := len(log.Checkpoint); k > 0 {
+			says += fmt.Sprintf(": newest entry is epoch %d from offset %d", log.Checkpoint[k-1].Epoch, log.Checkpoint[k-1].StartOffset)
 		}
 		row(TimeCheckpoint, dir.EpochsFile, says)
 		row(TimeFile, dir.MetaFile, "partition.metadata"+on+" written: the directory was created")
 	}
-	if hw := c.Log.HighWatermark; hw != nil {
-		row(TimeCheckpoint, c.Log.HighWatermarkFile, fmt.Sprintf("replication-offset-checkpoint%s written: high watermark %d", on, *hw))
+	if hw := log.HighWatermark; hw != nil {
+		row(TimeCheckpoint, log.HighWatermarkFile, fmt.Sprintf("replication-offset-checkpoint%s written: high watermark %d", on, *hw))
 	}
 }
 

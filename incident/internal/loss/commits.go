@@ -36,12 +36,13 @@ func (j *Finder) PlacedCommits() []placed {
 	if j.isInternalTopic() || j.commitsIrrelevant() {
 		return nil
 	}
-	reach := highestOffsetSeen(j.p)
+	p := j.p
+	reach := highestOffsetSeen(p)
 	groups := j.topics.Groups(j.ctx)
-	if slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean }) && topics.LacksEvidence(groups, j.p) {
+	if slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean }) && topics.LacksEvidence(groups, p) {
 		j.notChecked("__consumer_offsets has too many commits without a leader epoch to keep in memory")
 	}
-	commits := groups.CommitsOf(j.p)
+	commits := groups.CommitsOf(p)
 	j.placed = make([]placed, 0, len(commits))
 	for _, c := range commits {
 		if c.Deleted || c.Pending || c.Offset < 0 {
@@ -53,13 +54,13 @@ func (j *Finder) PlacedCommits() []placed {
 		}
 		switch {
 		case c.LeaderEpoch >= 0:
-			if !topics.RecreatedSince(j.p, &c) {
+			if !topics.RecreatedSince(p, &c) {
 				j.placed = append(j.placed, placed{c, c.LeaderEpoch, false})
 			}
 		default:
-			if e, ok := epochInForce(j.p, c.CommitMs); ok {
+			if e, ok := epochInForce(p, c.CommitMs); ok {
 				j.placed = append(j.placed, placed{c, e, true})
-			} else if !topics.RecreatedSince(j.p, &c) {
+			} else if !topics.RecreatedSince(p, &c) {
 				j.unplaced = append(j.unplaced, c)
 			}
 		}

@@ -54,24 +54,25 @@ func findRepairSources(p *model.Partition, leader *model.Copy, losses []model.Lo
 // repairSources names the brokers from which a repair fills all holes in [from, to) of c. It returns nil
 // if there is no hole, or if one cannot be filled or was not examined.
 func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []model.BrokerRef, err error) {
-	if c.Log.Sparse || c.Log.Swapped || to > c.Log.LogEndOffset {
+	log := c.Log
+	if log.Sparse || log.Swapped || to > log.LogEndOffset {
 		return nil, nil
 	}
 	var others []*replica.Log
-	copyOf := map[*replica.Log]*model.Copy{c.Log: c}
+	copyOf := map[*replica.Log]*model.Copy{log: c}
 	for _, o := range p.ReadableLive() {
 		if o.Broker != c.Broker && !o.Log.Swapped && !o.Log.Sparse {
 			others, copyOf[o.Log] = append(others, o.Log), o
 		}
 	}
 	read := &logread.Reader{Ctx: context.Background()}
-	t := splice.NewTarget(read, c.Log, false)
+	t := splice.NewTarget(read, log, false)
 	t.Blocks = func(l *replica.Log, from, to int64) iter.Seq[replica.Block] {
 		return logread.Each(read, copyOf[l].Content().Blocks(from, to))
 	}
 	var h splice.Hole
 	var bytes int64
-	for b := range t.Blocks(c.Log, intactBefore(t, from), c.Log.LogEndOffset) {
+	for b := range t.Blocks(log, intactBefore(t, from), log.LogEndOffset) {
 		if bytes += b.Length; bytes > maxMendBytes || b.Flaws == 0 && b.Base < h.From {
 			return nil, read.Err()
 		}
@@ -80,7 +81,7 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 			continue
 		}
 		if h.Next, h.To = &b, b.Base; h.Prev != nil && (h.Headers != nil || h.From < h.To) {
-			donors, err := donorsFor(c.Log, h.Span, others)
+			donors, err := donorsFor(log, h.Span, others)
 			if err != nil {
 				return nil, err
 			}

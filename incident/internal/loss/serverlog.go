@@ -18,31 +18,32 @@ import (
 // truncationTraces returns the records that brokers truncated according to their server logs, and that the leader does
 // not have. It also tells the account which truncated offsets are no loss.
 func (j *Finder) truncationTraces(a *account) (out []model.Loss, err error) {
-	leader, all := a.leader, truncationsOf(j.p.ServerLines)
+	p := j.p
+	leader, all := a.leader, truncationsOf(p.ServerLines)
 	for _, t := range all {
-		if afterTheCopies(j.p, leader, &t) {
+		if afterTheCopies(p, leader, &t) {
 			j.ignored.add(&t)
 			continue
 		}
-		inferFollowedEpoch(j.p, leader, &t)
-		epochs := epochsCut(j.p, leader, &t)
-		lost, err := lostOf(leader, &t, epochs, j.p.Compacted())
+		inferFollowedEpoch(p, leader, &t)
+		epochs := epochsCut(p, leader, &t)
+		lost, err := lostOf(leader, &t, epochs, p.Compacted())
 		if err != nil {
 			return nil, err
 		}
 		if len(lost) == 0 {
 			continue
 		}
-		explained, err := explainedOffsets(j.p, leader, &t, epochs, all)
+		explained, err := explainedOffsets(p, leader, &t, epochs, all)
 		if err != nil {
 			return nil, err
 		}
 		for _, s := range explained {
-			a.explained = append(a.explained, truncationTrace(j.p, leader, &t, s, epochs))
+			a.explained = append(a.explained, truncationTrace(p, leader, &t, s, epochs))
 		}
 		for _, s := range lost {
 			for _, piece := range t.pieces(s) {
-				l := truncationTrace(j.p, leader, &t, piece, epochs)
+				l := truncationTrace(p, leader, &t, piece, epochs)
 				if lost, err := withoutResent(leader, t.to, &l); err != nil {
 					return nil, err
 				} else if lost {
@@ -125,7 +126,8 @@ func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 // another epoch there. Without epochs, the offsets count only if the line shows a fork, or if the leader is the broker
 // that truncated them or the one that it followed.
 func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) ([]replica.Span, error) {
-	from, to := max(t.to, leader.Log.LogStartOffset), t.end
+	log := leader.Log
+	from, to := max(t.to, log.LogStartOffset), t.end
 	switch {
 	case to < 0 && t.split:
 		to = t.watermark // nothing shows that records lay above it
@@ -136,7 +138,7 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) (
 		return nil, nil
 	}
 	whole := []replica.Span{{From: from, To: to}}
-	if t.epoch < 0 || leader.Log.LatestEpoch() < 0 {
+	if t.epoch < 0 || log.LatestEpoch() < 0 {
 		if compacted {
 			return nil, nil // without epochs, records that the leader has cleaned away look lost
 		}
@@ -150,17 +152,17 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) (
 		return nil, nil
 	}
 	wasCut := func(e int32) bool { return e < t.epoch && (len(epochs) == 0 || slices.Contains(epochs, e)) }
-	for _, r := range leader.Log.Lineage {
+	for _, r := range log.Lineage {
 		if wasCut(r.Epoch) {
 			whole = spans.Remove(whole, r.From, r.To)
 		}
 	}
 	if compacted {
 		// The cleaner may have removed all batches of an epoch, or those at its ends.
-		for i, e := range leader.Log.Loaded {
-			to := leader.Log.LogEndOffset
-			if i+1 < len(leader.Log.Loaded) {
-				to = leader.Log.Loaded[i+1].StartOffset
+		for i, e := range log.Loaded {
+			to := log.LogEndOffset
+			if i+1 < len(log.Loaded) {
+				to = log.Loaded[i+1].StartOffset
 			}
 			if wasCut(e.Epoch) {
 				whole = spans.Remove(whole, e.StartOffset, to)

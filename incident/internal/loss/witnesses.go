@@ -293,11 +293,12 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 // firstElectionIn returns the election of the first epoch after e that has batches in a log, and where they
 // begin. It is nil if there is none, or if retention or compaction may have moved that beginning.
 func firstElectionIn(p *model.Partition, log *model.Copy, e int32) (*kraft.Change, int64) {
-	i := slices.IndexFunc(log.Log.Lineage, func(r epoch.Range) bool { return r.Epoch > e })
-	if i <= 0 || log.Log.Lineage[i-1].To != log.Log.Lineage[i].From {
+	lineage := log.Log.Lineage
+	i := slices.IndexFunc(lineage, func(r epoch.Range) bool { return r.Epoch > e })
+	if i <= 0 || lineage[i-1].To != lineage[i].From {
 		return nil, 0
 	}
-	run := log.Log.Lineage[i]
+	run := lineage[i]
 	k := slices.IndexFunc(p.Metadata.Part.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == run.Epoch && c.Leader >= 0 })
 	if k < 0 {
 		return nil, 0

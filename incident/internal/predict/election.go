@@ -75,17 +75,18 @@ func planOf(p *model.Partition) (out planned, ok bool) {
 		if !c.Copy.Broker.Known {
 			continue
 		}
+		candidate := c.Copy.Broker.ID
 		if i < l.Best || !worse(c, best) {
 			if c.Eligible && out.kind == model.Automatic {
-				out.equals = append(out.equals, c.Copy.Broker.ID)
+				out.equals = append(out.equals, candidate)
 			}
-			if out.kind != model.Unclean || !slices.Contains(l.Ahead(out.wanted), c.Copy.Broker.ID) {
-				asked[c.Copy.Broker.ID] = true
+			if out.kind != model.Unclean || !slices.Contains(l.Ahead(out.wanted), candidate) {
+				asked[candidate] = true
 			}
 		}
 		ok = ok || worse(c, best)
-		out.more[c.Copy.Broker.ID] = Cost{max(0, c.Lost[commitment.Yes]-best.Lost[commitment.Yes]), max(0, c.Lost[commitment.Unknown]-best.Lost[commitment.Unknown])}
-		dangerous(c.Copy.Broker.ID)
+		out.more[candidate] = Cost{max(0, c.Lost[commitment.Yes]-best.Lost[commitment.Yes]), max(0, c.Lost[commitment.Unknown]-best.Lost[commitment.Unknown])}
+		dangerous(candidate)
 	}
 	for i := range l.Absent {
 		if id := l.Absent[i].Broker; slices.Contains(l.Replicas, id) && !slices.Contains(l.Electable(), id) {

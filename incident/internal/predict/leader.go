@@ -51,34 +51,35 @@ type leaderPrediction struct {
 }
 
 func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, error) {
-	l := &model.Leadership{Version: w.version, Repaired: w.opt.Repaired, Hint: w.hint, Epoch: w.p.LatestEpoch(), Leader: -1}
-	l.ZooKeeper = w.p.Cluster.StateFromZooKeeper()
-	for _, c := range w.p.ReadableLive() {
+	p := w.p
+	l := &model.Leadership{Version: w.version, Repaired: w.opt.Repaired, Hint: w.hint, Epoch: p.LatestEpoch(), Leader: -1}
+	l.ZooKeeper = p.Cluster.StateFromZooKeeper()
+	for _, c := range p.ReadableLive() {
 		s, err := w.start(ctx, c)
 		if err != nil {
 			return nil, err
 		}
 		l.OldFormat = l.OldFormat || c.Log.HasLegacy && len(c.Log.Loaded) == 0
 		w.starts = append(w.starts, s)
-		if kind, certain := agreement.Of(w.p, c); certain && kind.Outdated() {
+		if kind, certain := agreement.Of(p, c); certain && kind.Outdated() {
 			l.ZooKeeperOlder = true
 		}
 	}
-	if last := w.p.Metadata.Last(); last != nil {
-		l.Known, l.Epoch = !w.p.Stale, max(l.Epoch, last.LeaderEpoch)
+	if last := p.Metadata.Last(); last != nil {
+		l.Known, l.Epoch = !p.Stale, max(l.Epoch, last.LeaderEpoch)
 		l.Replicas, l.Leader, l.ISR, l.ELR, l.LastKnownELR = last.Replicas, last.Leader, last.ISR, last.ELR, last.LastKnownELR
 	}
-	if id, ok := w.inc.Options.Leaders[w.p.Name]; ok {
+	if id, ok := w.inc.Options.Leaders[p.Name]; ok {
 		l.Leader = id
-	} else if l.Known && (l.Leader < 0 || w.p.PendingCrash() != nil) {
-		outlook := crash.Outlook(w.p, false)
-		l.Leader, l.MayLead, l.Awaited, l.Extend = -1, append([]int32{}, outlook.MayLead...), outlook.Awaited, w.p.NeedsExtension()
-	} else if l.Known && slices.Contains(w.p.Cluster.Dead, l.Leader) { // the controller has not replaced it yet
-		l.MayLead = slices.DeleteFunc(append([]int32{}, l.ISR...), func(id int32) bool { return slices.Contains(w.p.Cluster.Dead, id) })
+	} else if l.Known && (l.Leader < 0 || p.PendingCrash() != nil) {
+		outlook := crash.Outlook(p, false)
+		l.Leader, l.MayLead, l.Awaited, l.Extend = -1, append([]int32{}, outlook.MayLead...), outlook.Awaited, p.NeedsExtension()
+	} else if l.Known && slices.Contains(p.Cluster.Dead, l.Leader) { // the controller has not replaced it yet
+		l.MayLead = slices.DeleteFunc(append([]int32{}, l.ISR...), func(id int32) bool { return slices.Contains(p.Cluster.Dead, id) })
 		l.Leader = -1
 	}
-	if w.p.Cluster.State != nil && w.p.Metadata.Topic != nil {
-		l.Unclean = w.uncleanSetting(w.p.Metadata.Topic.Name)
+	if p.Cluster.State != nil && p.Metadata.Topic != nil {
+		l.Unclean = w.uncleanSetting(p.Metadata.Topic.Name)
 	}
 	w.absent(l)
 	for i := range w.starts {
@@ -93,7 +94,7 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, e
 	rankCandidates(l)
 	if best := l.Recommended(); best != nil {
 		for i := range best.Followers {
-			if err := loss.FindKeptRepairSources(w.p, best.Copy, best.Followers[i].Copy, best.Followers[i].Kept); err != nil {
+			if err := loss.FindKeptRepairSources(p, best.Copy, best.Followers[i].Copy, best.Followers[i].Kept); err != nil {
 				return nil, err
 			}
 		}

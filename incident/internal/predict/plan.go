@@ -95,11 +95,12 @@ func (s BrokerElections) Elects() bool { return len(s.Automatic)+len(s.Unclean)+
 func (e *ElectionPlan) Course() *Course {
 	out := &Course{}
 	stop := map[int32]bool{}
+	cl := e.Cluster
 	for i := range e.list {
 		if x := &e.list[i]; x.kind == model.Unclean && x.leader >= 0 {
 			stop[x.leader] = true
 			for _, id := range x.before {
-				if !isDown(e.Cluster, id) {
+				if !isDown(cl, id) {
 					stop[id] = true
 				}
 			}
@@ -107,7 +108,7 @@ func (e *ElectionPlan) Course() *Course {
 	}
 	var open []*planned
 	nodes, source := map[int32]bool{}, map[string]UncleanTopic{}
-	out.Offline = !takesRequests(e.Cluster)
+	out.Offline = !takesRequests(cl)
 	for _, copied := range e.list {
 		x := &copied
 		// Only a running cluster can change a topic's setting, so the first broker to start is elected.
@@ -127,7 +128,7 @@ func (e *ElectionPlan) Course() *Course {
 			nodes[id] = true
 		}
 		for _, id := range x.byUnclean {
-			if isDown(e.Cluster, id) {
+			if isDown(cl, id) {
 				nodes[id] = true
 			}
 		}
@@ -139,17 +140,17 @@ func (e *ElectionPlan) Course() *Course {
 		out.Unset = append(out.Unset, source[name])
 	}
 	out.Stop = lists.SortedKeys(stop)
-	out.order(open, nodes, func(id int32) bool { return !stop[id] && !isDown(e.Cluster, id) })
+	out.order(open, nodes, func(id int32) bool { return !stop[id] && !isDown(cl, id) })
 	for i, s := range out.Starts {
 		if i > 0 && !stop[s.Broker] && slices.ContainsFunc(open, func(x *planned) bool {
-			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && isDown(e.Cluster, s.Broker) && !slices.Contains(x.awaited, s.Broker)
+			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && isDown(cl, s.Broker) && !slices.Contains(x.awaited, s.Broker)
 		}) {
 			out.Hold = append(out.Hold, s.Broker)
 		}
 	}
 	slices.Sort(out.Hold)
-	if m := e.Cluster.Metadata; m != nil {
-		out.voters(e.Cluster, m)
+	if m := cl.Metadata; m != nil {
+		out.voters(cl, m)
 	}
 	return out
 }

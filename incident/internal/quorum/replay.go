@@ -29,8 +29,9 @@ type obstacle struct {
 // may be nil if nothing is damaged.
 func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 	from := int64(0)
-	if n := len(c.Log.Snapshots); n > 0 {
-		newest := c.Log.Snapshots[n-1]
+	log := c.Log
+	if n := len(log.Snapshots); n > 0 {
+		newest := log.Snapshots[n-1]
 		from = newest.EndOffset
 		for _, f := range c.Dir.Snapshots {
 			if f.Name == newest.Name && !newest.Complete {
@@ -38,22 +39,22 @@ func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 			}
 		}
 	}
-	if from < c.Log.StartOffset {
+	if from < log.StartOffset {
 		return obstacle{file: c.Dir.Dir, why: "no snapshot covers the offsets before the start of the metadata log", certain: true}
 	}
-	end := c.Log.EndOffset
+	end := log.EndOffset
 	if loaded != nil {
 		end = loaded.LogEndOffset
-		if end >= from && loaded.Epochs.Latest() > c.Log.RaftEpoch {
+		if end >= from && loaded.Epochs.Latest() > log.RaftEpoch {
 			return obstacle{file: c.Dir.Dir, why: "log recovery takes the raft epoch of a damaged batch header as the latest epoch, so this log appears to diverge from those of other nodes"}
 		}
-		for _, d := range c.Log.Damaged {
+		for _, d := range log.Damaged {
 			if end >= from && isReplayed(c.Dir, d, loaded.Segments, from) {
 				return obstacle{file: path.Join(c.Dir.Dir, d.File), why: "recovery leaves a damaged batch in the metadata log, and the node replays it"}
 			}
 		}
 	}
-	for _, g := range c.Log.Gaps {
+	for _, g := range log.Gaps {
 		if from < g.To && g.To < end {
 			return obstacle{file: c.Dir.Dir, why: "the node replays a metadata log that lacks " + words.Offsets(g.From, g.To)}
 		}

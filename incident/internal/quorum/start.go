@@ -101,32 +101,33 @@ func (st *Starter) Suspects(node *logdir.Broker, v broker.Version) bool {
 
 // worstObstacle returns the first certain obstacle, or else the first of any kind.
 func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version) (worst obstacle) {
-	all := settingsObstacles(st.cl, node, v)
+	cl := st.cl
+	all := settingsObstacles(cl, node, v)
 	if !st.AnyRelease {
-		all = append(all, refusedProperties(st.cl, node, v, st.ReleaseNamed), releaseObstacle(st.cl, node, v), st.refusedSettings(node, v), remoteStorageOff(st.cl, node, v))
+		all = append(all, refusedProperties(cl, node, v, st.ReleaseNamed), releaseObstacle(cl, node, v), st.refusedSettings(node, v), remoteStorageOff(cl, node, v))
 	}
 	for _, d := range node.Dirs {
-		if len(st.cl.Bootstraps[d].Damage) > 0 && d.Metadata != nil {
+		if len(cl.Bootstraps[d].Damage) > 0 && d.Metadata != nil {
 			all = append(all, obstacle{file: d.Bootstrap.Path, why: "it is damaged, and Kafka reads it at every start, even if the metadata log is intact", certain: surelyUnusable(d.Bootstrap, false)})
 		}
 	}
-	if file, why := agreement.OtherClusterID(st.cl, node); file != "" {
+	if file, why := agreement.OtherClusterID(cl, node); file != "" {
 		all = append(all, obstacle{file: file, why: why, certain: true, advice: check.Next(finding.ZooKeeperClusterID)})
 	}
-	all = append(all, zooKeeperObstacle(st.cl, node))
-	state, ok := metadataAfterStart(st.inc, st.cl, node)
+	all = append(all, zooKeeperObstacle(cl, node))
+	state, ok := metadataAfterStart(st.inc, cl, node)
 	all = append(all, state.unusable)
-	if ok && state.dir != nil && state.end == 0 && len(model.VoterIDs(st.cl)) == 0 && !neverStarted(st.cl) && !beginsMigration(st.cl, node) {
+	if ok && state.dir != nil && state.end == 0 && len(model.VoterIDs(cl)) == 0 && !neverStarted(cl) && !beginsMigration(cl, node) {
 		all = append(all, obstacle{file: state.dir.Dir, why: "the metadata log is empty. If this node is the only voter, the node either fails to start or renames every partition to -stray"})
 	}
-	if f, file := settingsOf(st.cl, node); metadataAbsent(st.cl, node) && f.HasRole(serverprops.Controller) && len(f.Voters()) == 0 && allDirsGiven(st.cl, node) {
+	if f, file := settingsOf(cl, node); metadataAbsent(cl, node) && f.HasRole(serverprops.Controller) && len(f.Voters()) == 0 && allDirsGiven(cl, node) {
 		all = append(all, obstacle{file: file, why: "it makes this node a controller, but none of its directories has a metadata log. If the node is the only voter, it either never comes up or renames every partition to -stray",
 			advice: "Copy the directories before any start, and look for __cluster_metadata-0 on the other nodes and in backups. If there is none, use kafsck repair plan --rebuild-metadata."})
 	}
 	if st.lost == nil && state.dir != nil {
-		all = append(all, electionObstacle(st.inc, st.cl, node, state.dir))
+		all = append(all, electionObstacle(st.inc, cl, node, state.dir))
 	}
-	for _, o := range append(all, identityObstacles(st.inc, st.cl, node)...) {
+	for _, o := range append(all, identityObstacles(st.inc, cl, node)...) {
 		if worst.why == "" || o.certain && (!worst.certain || worst.late && !o.late) {
 			worst = o
 		}

@@ -62,18 +62,19 @@ func (g *Groups) misplaced(r *commitRow) bool {
 
 // withCoordinator corrects what a group finds at its position, if the coordinator will not serve that commit.
 func (l *viewList) withCoordinator(x *placedRow, m Meeting) Meeting {
-	g, owner := l.groups, l.groups.ownerOf(x.row)
+	row := x.row
+	g, owner := l.groups, l.groups.ownerOf(row)
 	stop, stopped := g.unloadable[owner]
 	if !stopped {
-		stop, stopped = l.unstable[x.row.key]
+		stop, stopped = l.unstable[row.key]
 	}
 	switch {
-	case x.row.deleted || x.pending || m.Kind == OtherTopic:
-	case g.misplaced(x.row):
+	case row.deleted || x.pending || m.Kind == OtherTopic:
+	case g.misplaced(row):
 		return Meeting{Kind: CommitLost, LogStart: m.LogStart, LogEnd: m.LogEnd, Lag: -1, From: -1, Epoch: -1, Broker: m.Broker, Basis: m.Basis,
-			Skip: WillSkip, SkipFrom: x.row.offset, SkipTo: max(m.LogEnd, x.row.offset),
+			Skip: WillSkip, SkipFrom: row.offset, SkipTo: max(m.LogEnd, row.offset),
 			Why: fmt.Sprintf("the commit is in partition %d of __consumer_offsets, but that topic now has %d partitions, so the coordinator looks in partition %d",
-				g.store.files[x.row.file].partition, g.totals[owner.cluster], owner.partition)}
+				g.store.files[row.file].partition, g.totals[owner.cluster], owner.partition)}
 	case stopped:
 		m.Stop = stop
 	}

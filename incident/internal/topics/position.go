@@ -307,21 +307,22 @@ func (c *Commit) locateIn(l *model.Copy, p *model.Partition, m *Meeting) {
 // That happens when a second unclean election returns to the first leader. Unless a copy of that branch shows
 // the exact offset, at is the lowest possible one.
 func (c *Commit) branchPoint(l *model.Copy, p *model.Partition, e int32) (at int64, exact, ok bool) {
-	if e <= 0 || l.Log.Lineage.Has(e) {
+	lineage := l.Log.Lineage
+	if e <= 0 || lineage.Has(e) {
 		return 0, false, false
 	}
 	for _, other := range p.Copies {
 		if other.Readable() && other.Log.Lineage.Has(e) {
-			if met := epoch.Meet(l.Log.Lineage, other.Log.Lineage); met.Parted && met.Epochs[0] < e && met.Epochs[1] <= e {
+			if met := epoch.Meet(lineage, other.Log.Lineage); met.Parted && met.Epochs[0] < e && met.Epochs[1] <= e {
 				return met.Offset, true, true
 			}
 		}
 	}
-	i := slices.IndexFunc(l.Log.Lineage, func(r epoch.Range) bool { return r.From < c.Reach() && c.Reach() <= r.To })
-	if i < 0 || l.Log.Lineage[i].Epoch < 0 || l.Log.Lineage[i].Epoch > e {
+	i := slices.IndexFunc(lineage, func(r epoch.Range) bool { return r.From < c.Reach() && c.Reach() <= r.To })
+	if i < 0 || lineage[i].Epoch < 0 || lineage[i].Epoch > e {
 		return 0, false, false
 	}
-	run := l.Log.Lineage[i]
+	run := lineage[i]
 	// The epoch of a share group, or one known by its time, may just be one in which nothing was written.
 	left := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && run.Epoch < x.LeaderEpoch && x.LeaderEpoch <= e })
 	unrecorded := c.Checked() && c.Offset < run.To && e < l.Log.LatestEpoch() && (len(p.Changes) == 0 || p.Changes[0].LeaderEpoch > e)

@@ -138,17 +138,18 @@ func (c *remoteCollector) end() {
 	c.b.mu.Lock()
 	defer c.b.mu.Unlock()
 	have := map[wire.UUID]bool{}
+	all := c.b.r
 	if !c.from {
 		// Other copies add only what the authoritative copy has never heard of.
-		for i := range c.b.r.Segments {
-			if c.b.r.Segments[i].Cluster == c.p.Cluster {
-				have[c.b.r.Segments[i].ID] = true
+		for i := range all.Segments {
+			if all.Segments[i].Cluster == c.p.Cluster {
+				have[all.Segments[i].ID] = true
 			}
 		}
 	}
 	for _, s := range c.list {
 		if !have[s.ID] {
-			c.b.r.Segments = append(c.b.r.Segments, s)
+			all.Segments = append(all.Segments, s)
 		}
 	}
 }

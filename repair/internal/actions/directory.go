@@ -99,9 +99,10 @@ func (w *dirPlanner) addEdits(kind plan.Kind, edits []plan.Edit, repairs []*loca
 func (w *dirPlanner) readInFull() bool { return len(w.log.Unread) == 0 && !w.log.FromBundle() }
 
 func (w *dirPlanner) recordFacts() *dirFacts {
-	f := &dirFacts{dir: w.dir, start: w.log.LogStartOffset, end: w.log.LogEndOffset, epoch: w.log.Lineage.Latest(), partlyRead: len(w.log.Unread) > 0}
-	if n := len(w.log.Segments); n > 0 {
-		f.first, f.last = w.log.Segments[0].BaseOffset, w.log.Segments[n-1].BaseOffset
+	log := w.log
+	f := &dirFacts{dir: w.dir, start: log.LogStartOffset, end: log.LogEndOffset, epoch: log.Lineage.Latest(), partlyRead: len(log.Unread) > 0}
+	if n := len(log.Segments); n > 0 {
+		f.first, f.last = log.Segments[0].BaseOffset, log.Segments[n-1].BaseOffset
 	}
 	w.dirs[w.t] = append(w.dirs[w.t], f)
 	w.compareWithSurvivor(f)

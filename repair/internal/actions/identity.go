@@ -20,12 +20,13 @@ import (
 // writePartitionMeta writes partition.metadata with the topic id that the other replicas or the metadata have.
 func (w *dirPlanner) writePartitionMeta() {
 	list := w.findingsIn(w.dir, finding.PartitionMetadataMissing, finding.PartitionMetadataMalformed)
-	if len(list) == 0 || w.p.TopicID == "" {
+	id := w.p.TopicID
+	if len(list) == 0 || id == "" {
 		return
 	}
 	var from []string
 	for _, o := range w.p.Copies {
-		if o.Log != nil && o.Log.Partition != w.dir && o.Log.Partition.HasTopicID && o.Log.Partition.TopicID.String() == w.p.TopicID {
+		if o.Log != nil && o.Log.Partition != w.dir && o.Log.Partition.HasTopicID && o.Log.Partition.TopicID.String() == id {
 			from = append(from, "broker "+o.Broker.Name)
 		}
 	}
@@ -33,8 +34,8 @@ func (w *dirPlanner) writePartitionMeta() {
 		from = append(from, "the cluster metadata")
 	}
 	if slices.Sort(from); len(from) > 0 {
-		a := plan.Action{Kind: plan.WritePartitionMeta, Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), w.p.TopicID)}}
-		w.add(a, list, w.p.TopicID, "this is the topic's id according to "+words.List(slices.Compact(from)))
+		a := plan.Action{Kind: plan.WritePartitionMeta, Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), id)}}
+		w.add(a, list, id, "this is the topic's id according to "+words.List(slices.Compact(from)))
 	}
 }
 

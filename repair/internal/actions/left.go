@@ -82,12 +82,13 @@ func concernsOneFile(x *locatedFinding) bool {
 // relativeFile returns the finding's file relative to its root.
 func relativeFile(x *locatedFinding) string {
 	name := x.At.File
+	root := x.target.Dir.Path
 	switch {
 	case x.dir != nil && (name == x.dir.Dir || plan.IsBelow(name, x.dir.Dir)):
 		return path.Join(assemble.DirName(x.dir), name[len(x.dir.Dir):])
-	case plan.IsBelow(name, x.target.Dir.Path) && x.target.Dir.Path != ".":
-		return name[len(x.target.Dir.Path)+1:]
-	case name == x.target.Dir.Path:
+	case plan.IsBelow(name, root) && root != ".":
+		return name[len(root)+1:]
+	case name == root:
 		return ""
 	}
 	return name

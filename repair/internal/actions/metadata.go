@@ -31,11 +31,12 @@ func (b *builder) restoreMetadata() {
 			continue
 		}
 		a, numbers := plan.Action{Kind: plan.RestoreMetadata, Confirm: true, Edits: b.metadataEdits(&r)}, incident.StateNumbering{}
+		end := r.Log.EndOffset
 		subject := fmt.Sprintf("%s is rebuilt from %s, up to %s (%s). Stop every node, put all restored directories in place, start the controllers, then the brokers",
-			MetadataDir, r.Source.Dir, numbers.Position(r.Log.EndOffset-1), time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339))
+			MetadataDir, r.Source.Dir, numbers.Position(end-1), time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339))
 		missing := "later changes to topics, configurations and leaders are missing, so be sure to include the disks of all brokers, copied after they stopped"
 		if r.Source == r.Target.Metadata {
-			subject, missing = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files have the complete metadata, up to offset %d", MetadataDir, r.Log.EndOffset-1), ""
+			subject, missing = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files have the complete metadata, up to offset %d", MetadataDir, end-1), ""
 		}
 		if m := r.Target.Meta; !r.DirectoryID.IsZero() && m.DirectoryID != r.DirectoryID.String() {
 			a.Edits = append(a.Edits, assemble.WriteKRaftMeta(m.NodeID, m.ClusterID, r.DirectoryID))
@@ -43,7 +44,7 @@ func (b *builder) restoreMetadata() {
 		}
 		answer(&a, answers...)
 		dismiss(forgotten) // a lost vote cannot be restored
-		b.addTo(t, nil, a, nil, subject, r.Why, missing, words.If(r.Reached > r.Log.EndOffset, "the result lacks at least "+numbers.Positions(r.Log.EndOffset, r.Reached), ""))
+		b.addTo(t, nil, a, nil, subject, r.Why, missing, words.If(r.Reached > end, "the result lacks at least "+numbers.Positions(end, r.Reached), ""))
 	}
 }
 
@@ -51,6 +52,7 @@ func (b *builder) restoreMetadata() {
 // A start rebuilds the other files. quorum-state records the node's own vote, so it is neither copied nor removed.
 func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit) {
 	keep := map[string]bool{"quorum-state": true, "partition.metadata": true}
+	own := r.Target.Metadata
 	for f := range r.Source.AllFiles() {
 		if ext := path.Ext(f.Name); ext != ".log" && ext != ".checkpoint" {
 			continue
@@ -58,21 +60,21 @@ func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit)
 		if slices.ContainsFunc(r.Log.Snapshots, func(s kraft.Snapshot) bool { return s.Name == f.Name && !s.Complete }) {
 			continue
 		}
-		if r.Source == r.Target.Metadata {
+		if r.Source == own {
 			keep[f.Name] = true
 			continue
 		}
 		e := plan.Edit{Op: plan.Compose, File: path.Join(MetadataDir, f.Name), Pieces: b.MetadataFile(r.Source, f)}
 		edits, keep[f.Name] = append(edits, e), true
 	}
-	if r.Target.Metadata != nil {
-		for f := range r.Target.Metadata.AllFiles() {
+	if own != nil {
+		for f := range own.AllFiles() {
 			if !keep[f.Name] {
 				edits = append(edits, assemble.Remove(path.Join(MetadataDir, f.Name)))
 			}
 		}
 	}
-	if m := r.Target.Metadata; len(r.Voters) > 1 && (m == nil || m.QuorumStateFile == nil) {
+	if m := own; len(r.Voters) > 1 && (m == nil || m.QuorumStateFile == nil) {
 		edits = append(edits, plan.Edit{Op: plan.Write, File: path.Join(MetadataDir, "quorum-state"), Text: new(freshQuorumState(r))})
 	}
 	return edits

@@ -27,7 +27,8 @@ func (w *dirPlanner) divergenceCut() *truncation {
 	if w.copy.State != replica.Live || w.copy.Extra || w.copy.Hot() { // a running follower truncates by itself
 		return nil
 	}
-	ruled := w.p.Ruling.Leader != nil && w.p.Ruling.Judged && !w.p.Ruling.Guess
+	ruling := &w.p.Ruling
+	ruled := ruling.Leader != nil && ruling.Judged && !ruling.Guess
 	from := int64(-1)
 	for i := range w.p.Divergences {
 		d := &w.p.Divergences[i]
@@ -50,7 +51,7 @@ func (w *dirPlanner) divergenceCut() *truncation {
 		return nil
 	}
 	// Damage can hide the first offsets at which the logs differ, but the leader epochs still show them.
-	if leader := w.p.Ruling.LeaderCopy; ruled && leader != nil && leader.Readable() && w.log.HasFlaws() {
+	if leader := ruling.LeaderCopy; ruled && leader != nil && leader.Readable() && w.log.HasFlaws() {
 		if r := epoch.Relate(w.log.LeaderEpochs(), leader.Log.LeaderEpochs()); r.Kind == epoch.Diverged && r.SharedEnd >= 0 {
 			from = min(from, r.SharedEnd)
 		}
@@ -67,7 +68,7 @@ func (w *dirPlanner) divergenceCut() *truncation {
 		}
 	}
 	if ruled {
-		t.why = fmt.Sprintf("broker %s is the leader (%s), and this log cannot follow it beyond offset %d, where they diverge", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
+		t.why = fmt.Sprintf("broker %s is the leader (%s), and this log cannot follow it beyond offset %d, where they diverge", ruling.Leader.Name, ruling.Why, from)
 		return t
 	}
 	// An export saves what the baseline lacks. The steps confirm a truncation because that export has its records.

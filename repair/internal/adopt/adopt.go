@@ -55,8 +55,9 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 	release, hint := cl.ReleaseFor(opt.Kafka, opt.KafkaNamed)
 	b := &planner{assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, release, opt.Now), inc.Case, opt.Typed), inc, cl, opt}
 	b.AddBundles(inc.Case)
-	if b.Plan.Adopted = new(plan.Adopted); hint != nil {
-		b.Plan.KafkaWhy = hint.Why
+	p := b.Plan
+	if p.Adopted = new(plan.Adopted); hint != nil {
+		p.KafkaWhy = hint.Why
 	}
 	waiting := &NotReady{Kafka: release, Running: b.brokersRun()}
 	var topics []*topic
@@ -81,14 +82,14 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 	if waiting.Running { // checked last, so that nobody stops a cluster for a plan that is then refused
 		return nil, waiting
 	}
-	for i := range b.Plan.Actions {
-		b.Plan.Adopted.Actions = append(b.Plan.Adopted.Actions, b.Plan.Actions[i].ID)
+	for i := range p.Actions {
+		p.Adopted.Actions = append(p.Adopted.Actions, p.Actions[i].ID)
 	}
 	b.confirmTogether()
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
-	return b.Plan, b.Plan.Validate()
+	return p, p.Validate()
 }
 
 // brokersRun reports whether a broker with partitions is running, or was when it was copied.
@@ -149,7 +150,8 @@ func (b *planner) planTopic(t *topic) error {
 				"raise it to %d with kafka-topics.sh --alter --partitions, and stop them again", t.Topic, number, words.Count(len(target.replicas), "partition", "partitions"), t.old.partitionCount())
 		}
 	}
-	b.Plan.Adopted.AssignmentUnknown = b.Plan.Adopted.AssignmentUnknown || !target.assigned
+	adopted := b.Plan.Adopted
+	adopted.AssignmentUnknown = adopted.AssignmentUnknown || !target.assigned
 	result := plan.AdoptedTopic{Name: t.Topic, OldID: t.old.id, NewID: t.newID, Stamp: t.stamp}
 	config := b.cluster.TopicConfig(t.Topic)
 	for _, number := range target.numbers() {
@@ -183,7 +185,7 @@ func (b *planner) planTopic(t *topic) error {
 	}
 	result.RetentionUnknown = config.LogSettings(false).Delete && config.Get(clusterstate.RetentionMs).Assumed
 	result.Brokers = slices.Compact(slices.Sorted(slices.Values(result.Brokers)))
-	b.Plan.Adopted.Topics = append(b.Plan.Adopted.Topics, result)
+	adopted.Topics = append(adopted.Topics, result)
 	return b.Err()
 }
 

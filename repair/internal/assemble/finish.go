@@ -14,8 +14,9 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	if err := b.Failure(); err != nil {
 		return err
 	}
-	for i := range b.Plan.Actions {
-		a := &b.Plan.Actions[i]
+	p := b.Plan
+	for i := range p.Actions {
+		a := &p.Actions[i]
 		b.Roots[a.Root].repaired = true
 		for _, e := range a.Edits {
 			for _, x := range e.Pieces {
@@ -26,19 +27,19 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	b.prunePromises()
 	for _, t := range b.Roots {
 		if !t.repaired && len(t.Inputs) == 0 {
-			if t.Index = -1; b.Plan.Salvaged == nil && !t.Spec.Bundle && !t.Spec.Collected {
-				b.Plan.Unused = append(b.Plan.Unused, t.Spec.Path)
+			if t.Index = -1; p.Salvaged == nil && !t.Spec.Bundle && !t.Spec.Collected {
+				p.Unused = append(p.Unused, t.Spec.Path)
 			}
 			continue
 		}
-		if (t.repaired || b.Plan.Salvaged != nil) && t.Dir.InUse() && !t.Spec.New {
+		if (t.repaired || p.Salvaged != nil) && t.Dir.InUse() && !t.Spec.New {
 			return &Running{Dir: t.Dir.Path}
 		}
-		t.Index, t.Spec.Source = len(b.Plan.Roots), !t.repaired && !t.Spec.New
-		b.Plan.Roots = append(b.Plan.Roots, t.Spec)
+		t.Index, t.Spec.Source = len(p.Roots), !t.repaired && !t.Spec.New
+		p.Roots = append(p.Roots, t.Spec)
 	}
-	for i := range b.Plan.Actions {
-		a := &b.Plan.Actions[i]
+	for i := range p.Actions {
+		a := &p.Actions[i]
 		a.Root = b.Roots[a.Root].Index
 		for j := range a.Edits {
 			for k := range a.Edits[j].Pieces {
@@ -47,16 +48,16 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 			}
 		}
 	}
-	for i := range b.Plan.Promises {
-		b.Plan.Promises[i].Root = b.Roots[b.Plan.Promises[i].Root].Index
+	for i := range p.Promises {
+		p.Promises[i].Root = b.Roots[p.Promises[i].Root].Index
 	}
-	LinkPromises(b.Plan)
-	for i := range b.Plan.Left {
-		if r := b.Plan.Left[i].Root; r != nil {
+	LinkPromises(p)
+	for i := range p.Left {
+		if r := p.Left[i].Root; r != nil {
 			if n := b.Roots[*r].Index; n >= 0 {
 				*r = n
 			} else {
-				b.Plan.Left[i].Root = nil
+				p.Left[i].Root = nil
 			}
 		}
 	}

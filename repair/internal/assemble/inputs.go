@@ -26,8 +26,9 @@ type hashJob struct {
 // file that the actions use.
 func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 	var used plan.Footprint
-	for i := range b.Plan.Actions {
-		used.Add(&b.Plan.Actions[i])
+	p := b.Plan
+	for i := range p.Actions {
+		used.Add(&p.Actions[i])
 	}
 	var jobs []hashJob
 	var total int64
@@ -36,7 +37,7 @@ func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 			continue
 		}
 		if t.Spec.Bundle {
-			b.Plan.Inputs = append(b.Plan.Inputs, b.hashMembers(t)...)
+			p.Inputs = append(p.Inputs, b.hashMembers(t)...)
 			continue
 		}
 		dir, prefix, bad := t.Dir.Root, "", t.unreadable()
@@ -54,19 +55,19 @@ func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 			case !t.repaired && !t.Inputs[name], logdir.IsRepairFile(name):
 				continue
 			case f.Odd != "":
-				b.Plan.Left = append(b.Plan.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "check it by hand"})
+				p.Left = append(p.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "check it by hand"})
 				continue
 			case t.Inputs[name] || used.Uses(t.Index, name):
-				jobs, total = append(jobs, hashJob{len(b.Plan.Inputs), t, f}), total+min(f.Size, plan.TailBytes)
+				jobs, total = append(jobs, hashJob{len(p.Inputs), t, f}), total+min(f.Size, plan.TailBytes)
 			}
-			b.Plan.Inputs = append(b.Plan.Inputs, plan.PlanInput{Root: t.Index, File: name, Size: f.Size, SHA256: plan.NotHashed, Unreadable: bad[name]})
+			p.Inputs = append(p.Inputs, plan.PlanInput{Root: t.Index, File: name, Size: f.Size, SHA256: plan.NotHashed, Unreadable: bad[name]})
 		}
 	}
 	if begin != nil {
 		begin(total)
 	}
 	for _, j := range jobs {
-		if !b.Check(j.hash(&b.Plan.Inputs[j.input])) {
+		if !b.Check(j.hash(&p.Inputs[j.input])) {
 			break
 		}
 		if progress != nil {

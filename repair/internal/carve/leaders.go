@@ -48,13 +48,14 @@ func (c *imageScan) leaders() map[string]leadership {
 func (c *imageScan) rankByLeader() {
 	rulers := c.leaders()
 	newest, logs := map[string]int32{}, map[string]int{}
-	for i := range c.result.Logs {
-		l := &c.result.Logs[i]
+	carved := c.result.Logs
+	for i := range carved {
+		l := &carved[i]
 		newest[l.Partition] = max(newest[l.Partition], l.Epochs.Latest())
 		logs[l.Partition]++
 	}
-	for i := range c.result.Logs {
-		l := &c.result.Logs[i]
+	for i := range carved {
+		l := &carved[i]
 		r, ok := rulers[l.Partition]
 		if !ok || l.Partition == "" || newest[l.Partition] > r.epoch {
 			continue
@@ -69,14 +70,14 @@ func (c *imageScan) rankByLeader() {
 			}
 		}
 	}
-	for i := range c.result.Logs {
-		l := &c.result.Logs[i]
+	for i := range carved {
+		l := &carved[i]
 		if l.inLeader == 0 || l.hasLatestEpoch || logs[l.Partition] < 2 {
 			continue
 		}
 		first := true // whether this log matches the leader's log better than all others
-		for k := range c.result.Logs {
-			if o := &c.result.Logs[k]; k != i && o.Partition == l.Partition && (o.hasLatestEpoch || o.leaderShare() >= l.leaderShare()) {
+		for k := range carved {
+			if o := &carved[k]; k != i && o.Partition == l.Partition && (o.hasLatestEpoch || o.leaderShare() >= l.leaderShare()) {
 				first = false
 			}
 		}

@@ -39,9 +39,10 @@ func (c *imageScan) buildLogs() {
 		}
 		return chain
 	}
+	result := c.result
 	for _, r := range c.runs {
 		if r.copyOf != nil {
-			c.result.Again += r.batches
+			result.Again += r.batches
 		}
 	}
 	c.sortEdges()
@@ -55,20 +56,20 @@ func (c *imageScan) buildLogs() {
 		}
 	}
 	owner := make([]int, len(c.runs))
-	c.result.Logs = make([]CarvedLog, 0, len(heads))
+	result.Logs = make([]CarvedLog, 0, len(heads))
 	for _, r := range heads {
 		chain := chainOf(r)
 		l := c.summarize(chain)
 		c.nameLog(&l, chain, rivals)
-		c.result.Logs = append(c.result.Logs, l)
+		result.Logs = append(result.Logs, l)
 	}
 	c.rankByLeader()
-	slices.SortStableFunc(c.result.Logs, func(a, b CarvedLog) int {
+	slices.SortStableFunc(result.Logs, func(a, b CarvedLog) int {
 		return cmp.Or(cmp.Compare(b2i(a.Partition == ""), b2i(b.Partition == "")), cmp.Compare(a.Partition, b.Partition), compareRank(&a, &b), cmp.Compare(a.Pieces[0].Pos, b.Pieces[0].Pos))
 	})
 	used, named := map[string]bool{}, map[string]int{}
-	for i := range c.result.Logs {
-		l := &c.result.Logs[i]
+	for i := range result.Logs {
+		l := &result.Logs[i]
 		l.Number = i + 1
 		if l.Partition != "" && !used[l.Partition] && isPartitionDir(l.Partition) {
 			l.Dir = l.Partition
@@ -86,18 +87,18 @@ func (c *imageScan) buildLogs() {
 		}
 	}
 	n := 0
-	for i := range c.result.Logs {
-		for l := &c.result.Logs[i]; l.Dir == ""; n++ {
+	for i := range result.Logs {
+		for l := &result.Logs[i]; l.Dir == ""; n++ {
 			if dir := fmt.Sprintf("%s-%d", CarvedTopic, n); !used[dir] {
 				l.Dir, used[dir] = dir, true
 			}
 		}
 	}
-	for i := range c.result.Logs {
-		c.noteConflicts(&c.result.Logs[i], owner)
+	for i := range result.Logs {
+		c.noteConflicts(&result.Logs[i], owner)
 	}
-	for i := range c.result.Apart {
-		p := &c.result.Apart[i]
+	for i := range result.Apart {
+		p := &result.Apart[i]
 		*p = pieceOf(p.run)
 	}
 }

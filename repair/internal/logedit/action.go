@@ -59,9 +59,10 @@ func (s *editor) describe() {
 		s.changedAt(first.Base)
 	}
 	if s.Truncated {
-		s.use(truncate, words.Offsets(s.cut.From, s.cut.To),
-			plan.PlanLoss{From: s.cut.From, To: s.cut.To, Records: new(s.cutRecords), HeldBy: s.holders(s.Holders(s.cut.To), s.cut.From, s.cut.To)})
-		s.changedAt(s.cut.From)
+		cut := &s.cut
+		s.use(truncate, words.Offsets(cut.From, cut.To),
+			plan.PlanLoss{From: cut.From, To: cut.To, Records: new(s.cutRecords), HeldBy: s.holders(s.Holders(cut.To), cut.From, cut.To)})
+		s.changedAt(cut.From)
 	}
 	if s.Action.Kind == plan.CutTail && s.TornTail != nil {
 		s.Evidence = append(s.Evidence, s.describeTornTail(s.TornTail.At))

@@ -71,6 +71,7 @@ func (v *validator) checkRoots() error {
 	roots := v.plan.Roots
 	for i := range roots {
 		r, at := &roots[i], fmt.Sprintf("root %d", i)
+		name := r.Name
 		switch {
 		case r.New && (r.Path != "" || r.Source):
 			return malformed(at, "a new root cannot have a path or be a source")
@@ -84,16 +85,16 @@ func (v *validator) checkRoots() error {
 			return malformed(at, "a root that is a file must be a source")
 		case r.Bundle && (!r.Source || r.Partition || r.File):
 			return malformed(at, "a root that is a bundle must be a source")
-		case r.Name == "." && r.Partition:
-		case !IsRelative(r.Name):
-			return malformed(at, "name %q is not a path below the output", r.Name)
-		case slices.Contains(ReservedNames, strings.Split(r.Name, "/")[0]):
-			return malformed(at, "name %q is reserved", r.Name)
+		case name == "." && r.Partition:
+		case !IsRelative(name):
+			return malformed(at, "name %q is not a path below the output", name)
+		case slices.Contains(ReservedNames, strings.Split(name, "/")[0]):
+			return malformed(at, "name %q is reserved", name)
 		}
 		for j := range i {
 			o := &roots[j]
-			if o.Name == r.Name || !o.Source && !r.Source && (IsBelow(o.Name, r.Name) || IsBelow(r.Name, o.Name)) {
-				return malformed(at, "name %q is the same as that of root %d, or one is inside the other", r.Name, j)
+			if o.Name == name || !o.Source && !r.Source && (IsBelow(o.Name, name) || IsBelow(name, o.Name)) {
+				return malformed(at, "name %q is the same as that of root %d, or one is inside the other", name, j)
 			}
 		}
 	}
@@ -120,25 +121,26 @@ func (v *validator) checkInputs() error {
 	}
 	for i := range v.plan.Inputs {
 		in, at := &v.plan.Inputs[i], fmt.Sprintf("input %d", i)
+		root := in.Root
 		switch {
-		case in.Root < 0 || in.Root >= len(v.plan.Roots):
-			return malformed(at, "there is no root %d", in.Root)
-		case v.plan.Roots[in.Root].New:
-			return malformed(at, "root %d is new and cannot have inputs", in.Root)
-		case !v.inside(in.Root, in.File):
-			return malformed(at, "file %q is not a path below root %d", in.File, in.Root)
+		case root < 0 || root >= len(v.plan.Roots):
+			return malformed(at, "there is no root %d", root)
+		case v.plan.Roots[root].New:
+			return malformed(at, "root %d is new and cannot have inputs", root)
+		case !v.inside(root, in.File):
+			return malformed(at, "file %q is not a path below root %d", in.File, root)
 		case in.Size < 0:
 			return malformed(at, "size %d", in.Size)
 		case len(in.SHA256) != 64 || !isHex(in.SHA256):
 			return malformed(at, "sha256 %q: expected 64 hexadecimal digits", in.SHA256)
 		case in.TailSHA256 != "" && (len(in.TailSHA256) != 64 || !isHex(in.TailSHA256) || in.Size < TailBytes):
 			return malformed(at, "tailSha256 %q: expected 64 hexadecimal digits, for a file of at least %d bytes", abbreviate(in.TailSHA256), TailBytes)
-		case v.files[FileKey{in.Root, in.File}] != nil:
-			return malformed(at, "file %q of root %d appears twice", in.File, in.Root)
+		case v.files[FileKey{root, in.File}] != nil:
+			return malformed(at, "file %q of root %d appears twice", in.File, root)
 		}
-		v.files[FileKey{in.Root, in.File}] = in
+		v.files[FileKey{root, in.File}] = in
 		for dir := path.Dir(in.File); dir != "."; dir = path.Dir(dir) {
-			v.folders[FileKey{in.Root, dir}] = true
+			v.folders[FileKey{root, dir}] = true
 		}
 	}
 	return nil
@@ -205,44 +207,45 @@ var opFields = map[Op][]string{Compose: {"pieces", "stamp"}, Write: {"text"}, Re
 
 // checkEdit returns what is wrong with an edit, or "".
 func (v *validator) checkEdit(a *Action, e *Edit) string {
-	if opFields[e.Op] == nil {
-		return fmt.Sprintf("unknown op %q", e.Op)
+	op := e.Op
+	if opFields[op] == nil {
+		return fmt.Sprintf("unknown op %q", op)
 	}
 	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil, e.Batches != nil, e.Stamp != nil, e.KeepBelow != 0}
 	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept", "batches", "stamp", "keepBelow"} {
-		if present[i] && !slices.Contains(opFields[e.Op], name) {
-			return fmt.Sprintf("%s has no field %q", e.Op, name)
+		if present[i] && !slices.Contains(opFields[op], name) {
+			return fmt.Sprintf("%s has no field %q", op, name)
 		}
 	}
 	switch known := v.files[FileKey{a.Root, e.File}] != nil; {
-	case e.Op == Keep:
+	case op == Keep:
 		return v.checkKeep(a, e)
 	case !v.inside(a.Root, e.File):
 		return fmt.Sprintf("not a path below root %d", a.Root)
-	case e.Op == Write && e.Text == nil, e.Op == Line && e.Line == nil:
-		return fmt.Sprintf("%s needs the field %q", e.Op, opFields[e.Op][0])
-	case e.Op == Write && len(*e.Text) > MaxTextFile:
+	case op == Write && e.Text == nil, op == Line && e.Line == nil:
+		return fmt.Sprintf("%s needs the field %q", op, opFields[op][0])
+	case op == Write && len(*e.Text) > MaxTextFile:
 		return "the text is too long"
-	case !known && (e.Op == Rename || e.Op == Remove && !v.anyBelow(a.Root, e.File) && !a.MovesForeignFolders()):
-		return "there is no such input file to " + string(e.Op)
-	case e.Op == Rename && !v.inside(a.Root, e.To):
+	case !known && (op == Rename || op == Remove && !v.anyBelow(a.Root, e.File) && !a.MovesForeignFolders()):
+		return "there is no such input file to " + string(op)
+	case op == Rename && !v.inside(a.Root, e.To):
 		return fmt.Sprintf("the new name %q is not a path below root %d", e.To, a.Root)
 	case e.To == e.File:
 		return "\"to\" is the same as the file's name"
 	case e.Stamp != nil && (a.Kind != Adopt || e.Stamp.LeaderEpoch < 0 || e.Stamp.AddToProducerID < 0 || path.Ext(e.File) != ".log"):
 		return "only an \"adopt\" action can have a stamp, whose numbers cannot be negative, and only in a .log"
-	case e.Op == WriteMetadata:
+	case op == WriteMetadata:
 		r, name := v.plan.Rebuilt, path.Base(e.File)
 		if a.Kind != RebuildMetadata || r == nil || name != r.SnapshotName() && name != r.LogName() {
 			return "only a \"rebuild-metadata\" action can write metadata, and the file must be named after the offset and epoch under \"rebuilt\""
 		}
-	case e.Op == Compose:
+	case op == Compose:
 		return v.checkPieces(a, e)
-	case e.Op == Generate:
+	case op == Generate:
 		return checkGenerate(a, e)
-	case e.Op == Rebuild:
+	case op == Rebuild:
 		return v.checkRebuild(a, e)
-	case e.Op == Line:
+	case op == Line:
 		return e.Line.problem(e.File)
 	}
 	return ""

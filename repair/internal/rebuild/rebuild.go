@@ -72,7 +72,8 @@ func (b *planner) plan() error {
 	if err != nil {
 		return err
 	}
-	b.result.Offset, b.result.Epoch = b.result.Offset+1, b.result.Epoch+1
+	result := b.result
+	result.Offset, result.Epoch = result.Offset+1, result.Epoch+1
 	b.leaveDamage(b.inc.Findings())
 	onDisk, err := b.survey()
 	if err != nil {
@@ -106,11 +107,11 @@ func (b *planner) plan() error {
 	b.findHanging()
 	for _, node := range b.cluster.Brokers {
 		if reinstate.HasPartitions(node) {
-			b.result.Brokers = append(b.result.Brokers, node.ID)
+			result.Brokers = append(result.Brokers, node.ID)
 		}
 	}
-	b.result.AbsentBrokers = slices.Compact(slices.Sorted(slices.Values(b.result.AbsentBrokers)))
-	b.result.NextProducerID = b.producerID + b.producerMargin
+	result.AbsentBrokers = slices.Compact(slices.Sorted(slices.Values(result.AbsentBrokers)))
+	result.NextProducerID = b.producerID + b.producerMargin
 	return nil
 }
 

@@ -84,7 +84,8 @@ func (w *partitionBuilder) compareDamage(a, b *source) int {
 // metadata.
 func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 	e := x.log.Lineage.Latest()
-	if e < 0 || len(x.log.Epochs) == 0 || x.log.Epochs.Has(e) {
+	epochs := x.log.Epochs
+	if e < 0 || len(epochs) == 0 || epochs.Has(e) {
 		return e
 	}
 	rest := int32(-1)
@@ -93,13 +94,13 @@ func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 			rest = max(rest, r.Epoch)
 			continue
 		}
-		if said := x.log.Epochs.EpochFor(r.From); said < 0 || said != x.log.Epochs.EpochFor(r.To-1) {
+		if said := epochs.EpochFor(r.From); said < 0 || said != epochs.EpochFor(r.To-1) {
 			return e
 		}
 		if w.Find(x.copy.Log, r.From, func(b *replica.Block) bool { return placement.Flawless(b) && b.Next() != r.To }) != nil {
 			return e
 		}
-		rest = max(rest, x.log.Epochs.EpochFor(r.From))
+		rest = max(rest, epochs.EpochFor(r.From))
 	}
 	for _, o := range w.sources {
 		if o != x && (o.log.Lineage.Has(e) || o.log.Epochs.Has(e)) {

@@ -169,7 +169,8 @@ func (w *partitionBuilder) planFiles() {
 		w.note("no copy has the topic id, so the result has no partition.metadata; Kafka 3.8 and later rename such a directory to -stray")
 	}
 	w.chooseHighWatermark()
-	if n.HighWatermark = w.report.HighWatermark; r.Spec.Partition {
+	report := &w.report
+	if n.HighWatermark = report.HighWatermark; r.Spec.Partition {
 		w.note("no copy has a meta.properties with node and cluster ids, so the result is only a partition directory; a broker scans the log once when it starts")
 	}
 	if o.suspectEpochs > 0 {
@@ -178,13 +179,13 @@ func (w *partitionBuilder) planFiles() {
 	}
 	w.noteUncomparedTail()
 	w.noteWideEnd()
-	w.report.Root, w.report.LogStartOffset, w.report.LogEndOffset = r.Index, o.start, o.end
-	w.report.Batches, w.report.Bytes = o.batches, o.bytes
+	report.Root, report.LogStartOffset, report.LogEndOffset = r.Index, o.start, o.end
+	report.Batches, report.Bytes = o.batches, o.bytes
 	if !o.legacy {
-		w.report.Records = &o.records
+		report.Records = &o.records
 	}
 	promise := n.Promise(r.Index)
-	w.report.Epochs = promise.Epochs
+	report.Epochs = promise.Epochs
 	if w.p.TopicID != "" || w.opt.Kafka.Before(3, 8) { // without a topic id, Kafka 3.8 and later set the directory aside instead of loading it
 		w.Plan.Promises = append(w.Plan.Promises, promise)
 	}
