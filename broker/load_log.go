@@ -239,8 +239,8 @@ func (l *loader) swapIn(swaps []string) error {
 		}
 		if base, err := offsetFromFileName(name); err == nil && base >= least && base < most {
 			l.remove(name, "a complete .swap file replaces the segments that start in offsets "+itoa(least)+"–"+itoa(most-1)+".")
-			if n := len(l.out.Actions); n > 0 {
-				l.out.Actions[n-1].Replaced = true
+			if last := lists.LastOrNil(l.out.Actions); last != nil {
+				last.Replaced = true
 			}
 		}
 	}

@@ -147,8 +147,8 @@ func (s *starter) snapshots(p *logdir.Partition, l *Loaded) {
 		return
 	}
 	newest, epoch := kept[len(kept)-1], int32(0)
-	if n := len(l.Epochs); n > 0 {
-		epoch = l.Epochs[n-1].Epoch
+	if last := lists.LastOrNil(l.Epochs); last != nil {
+		epoch = last.Epoch
 	}
 	if newest.epoch > epoch || newest.epoch == epoch && newest.offset > l.LogEndOffset {
 		restart(l, newest)

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -90,8 +91,8 @@ func recordRuns(sides [2]Content, c *chunk) (runs []recordRun, ok bool, err erro
 				r.from, r.to, r.first[i] = head[i].offset, head[i].offset+1, head[i].block
 			}
 		}
-		if n := len(runs); n > 0 && runs[n-1].held == r.held && runs[n-1].same == r.same && runs[n-1].to <= r.from {
-			runs[n-1].to = r.to
+		if last := lists.LastOrNil(runs); last != nil && last.held == r.held && last.same == r.same && last.to <= r.from {
+			last.to = r.to
 		} else {
 			runs = append(runs, r)
 		}

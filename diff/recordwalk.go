@@ -7,6 +7,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -261,7 +262,7 @@ func (s *walkSide) forkedAway(e *entry, passed int32, next *entry) bool {
 	if cached := s.cache.EpochFor(e.offset); cached <= ahead {
 		passed = max(passed, cached)
 	}
-	if n := len(s.lineage); n > 0 && e.offset < s.lineage[n-1].To {
+	if last := lists.LastOrNil(s.lineage); last != nil && e.offset < last.To {
 		ahead = min(ahead, s.latestEpoch)
 	}
 	at := e.block.Epoch

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/lists"
 )
 
 // Entry is one line of leader-epoch-checkpoint: the first offset written, or
@@ -35,7 +36,7 @@ func (c Cache) Assign(e int32, o int64) Cache { return slices.Clone(c).assign(e,
 
 // assign is like Assign, but changes the cache in place.
 func (c Cache) assign(e int32, o int64) Cache {
-	if n := len(c); n > 0 && c[n-1].Epoch == e && o >= c[n-1].StartOffset {
+	if last := lists.LastOrNil(c); last != nil && last.Epoch == e && o >= last.StartOffset {
 		return c
 	}
 	keep := len(c)

@@ -23,8 +23,8 @@ type Lineage []Range
 // epoch (-1: message formats before v2) are added too, so that their offsets
 // are not mistaken for a hole.
 func (l Lineage) Add(epoch int32, from, to int64) Lineage {
-	if n := len(l); n > 0 && l[n-1].Epoch == epoch {
-		l[n-1].To = max(l[n-1].To, to)
+	if last := lists.LastOrNil(l); last != nil && last.Epoch == epoch {
+		last.To = max(last.To, to)
 		return l
 	}
 	return append(l, Range{Epoch: epoch, From: from, To: to})

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math/bits"
 	"slices"
+
+	"kafsck/internal/base/lists"
 )
 
 // maxWindows limits the memory of a fingerprint. When a log needs more windows, they are made wider.
@@ -84,11 +86,11 @@ func (f *Fingerprint) widen() {
 	out := f.windows[:0]
 	for _, w := range f.windows {
 		w.key >>= 1
-		if n := len(out); n > 0 && out[n-1].key == w.key {
-			out[n-1].Sum += w.Sum
-			out[n-1].Count += w.Count
-			out[n-1].maxTime = max(out[n-1].maxTime, w.maxTime)
-			out[n-1].Flawed = out[n-1].Flawed || w.Flawed
+		if last := lists.LastOrNil(out); last != nil && last.key == w.key {
+			last.Sum += w.Sum
+			last.Count += w.Count
+			last.maxTime = max(last.maxTime, w.maxTime)
+			last.Flawed = last.Flawed || w.Flawed
 			continue
 		}
 		out = append(out, w)

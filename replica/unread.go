@@ -5,6 +5,7 @@ import (
 	"math"
 	"sort"
 
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica/internal/block"
 	"kafsck/replica/internal/probe"
@@ -25,8 +26,8 @@ func (l *Log) UnreadBytes() (bytes int64) {
 // ReadToEndFrom returns the offset after the last range that a quick read skipped. Everything from that
 // offset to the log end was read. It returns 0 after a full read.
 func (l *Log) ReadToEndFrom() int64 {
-	if n := len(l.Unread); n > 0 {
-		return l.Unread[n-1].To
+	if last := lists.LastOrNil(l.Unread); last != nil {
+		return last.To
 	}
 	return 0
 }

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/serverlog"
 )
 
@@ -136,12 +137,12 @@ func (j judge) lossShownBy(kind commitment.Kind, from *int64) bool {
 // down cleanly after all, when no controller was there to record it.
 func (j judge) startedClean(c *model.Crash) bool {
 	runs := j.cluster.Runs[c.Leader]
-	i := slices.IndexFunc(runs, func(r model.Run) bool { return slices.Contains(c.Processes, r.Process) })
-	if i < 0 || !runs[i].Replaced.Recorded() {
+	run, found := lists.Find(runs, func(r model.Run) bool { return slices.Contains(c.Processes, r.Process) })
+	if !found || !run.Replaced.Recorded() {
 		return false
 	}
-	to := runs[i].Replaced.TimeMs + model.ClockMargin.Milliseconds()
-	from := max(runs[i].Registered.TimeMs+model.ClockMargin.Milliseconds(), to-longestLoadMs)
+	to := run.Replaced.TimeMs + model.ClockMargin.Milliseconds()
+	from := max(run.Registered.TimeMs+model.ClockMargin.Milliseconds(), to-longestLoadMs)
 	clean := false
 	for _, line := range j.inputs.Lines.Others[j.cluster] {
 		if line.Broker != c.Leader || line.TimeMs < from || line.TimeMs > to {

@@ -9,6 +9,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -23,11 +24,10 @@ func CheckJournal(p *model.Partition) {
 	}
 	c := p.ReadableLive()[0]
 	dir := c.Log.Partition.LogDir
-	at := slices.IndexFunc(dir.Unknown, func(f *logdir.File) bool { return f.Name == readOffsetFile && f.Size > 0 })
-	if at < 0 || dir.Collected != nil { // a bundle has only the file's name
+	file, found := lists.Find(dir.Unknown, func(f *logdir.File) bool { return f.Name == readOffsetFile && f.Size > 0 })
+	if !found || dir.Collected != nil { // a bundle has only the file's name
 		return
 	}
-	file := dir.Unknown[at]
 	const maxBytes = 1 << 20
 	data, err := file.ReadAll(maxBytes)
 	if err != nil {

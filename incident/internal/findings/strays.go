@@ -127,9 +127,9 @@ func liveDirsNamed(p *model.Partition) (out []*logdir.Partition) {
 // holdsAll reports whether a live directory has the records of a copy, apart from those below its log start offset.
 func holdsAll(ctx context.Context, p *model.Partition, live *logdir.Partition, c *model.Copy) (bool, error) {
 	var log *replica.Log
-	if at := slices.IndexFunc(p.Copies, func(o *model.Copy) bool { return o.Dir == live.Dir && o.State == replica.Live }); at >= 0 {
-		log = p.Copies[at].Log
-		if !p.Copies[at].Readable() {
+	if known, found := lists.Find(p.Copies, func(o *model.Copy) bool { return o.Dir == live.Dir && o.State == replica.Live }); found {
+		log = known.Log
+		if !known.Readable() {
 			return false, nil
 		}
 	} else {

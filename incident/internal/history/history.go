@@ -199,8 +199,8 @@ func (h *History) reach() {
 			r.Snapshot = s.Source.FileOf(r.From - 1)
 		}
 		r.Oldest, r.OldestMs = r.From, r.FromMs
-		if n := len(s.Gaps); n > 0 && s.Gaps[n-1].To > r.From {
-			r.From, r.FromMs, r.Snapshot = min(s.Gaps[n-1].To, r.To), -1, ""
+		if last := lists.LastOrNil(s.Gaps); last != nil && last.To > r.From {
+			r.From, r.FromMs, r.Snapshot = min(last.To, r.To), -1, ""
 		}
 		h.Reach = r
 		return
@@ -215,8 +215,8 @@ func (h *History) reach() {
 			r.OldestMs = s.TimeMs
 		}
 	}
-	if n := len(l.Gaps); n > 0 && l.Gaps[n-1].To > r.From {
-		r.From, r.Snapshot = l.Gaps[n-1].To, ""
+	if last := lists.LastOrNil(l.Gaps); last != nil && last.To > r.From {
+		r.From, r.Snapshot = last.To, ""
 	}
 	for _, s := range l.Snapshots {
 		if s.Used && s.EndOffset == r.From {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // LostKnown is the outcome of an election whose losses the files of --known list.
@@ -17,13 +18,13 @@ func (p *PartitionHistory) joinKnown(x *model.Partition) {
 		if len(x.Errors) > 0 || !slices.Contains(x.Known.Elections, epoch) || slices.ContainsFunc(u.Losses, func(l model.Loss) bool { return l.Counts() }) {
 			continue
 		}
-		at := slices.IndexFunc(x.Known.Losses, func(k model.KnownLoss) bool {
+		listed, found := lists.Find(x.Known.Losses, func(k model.KnownLoss) bool {
 			crash := x.CrashBefore(&k.Loss)
 			return k.State != model.KnownHarmless && (k.Loss.Election != nil && k.Loss.Election.Epoch == epoch || crash != nil && crash.LeaderEpoch == epoch)
 		})
 		switch {
-		case at >= 0:
-			u.Lost, u.Why = LostKnown, x.Known.Losses[at].File+" lists the loss as "+string(x.Known.Losses[at].State)
+		case found:
+			u.Lost, u.Why = LostKnown, listed.File+" lists the loss as "+string(listed.State)
 		case slices.ContainsFunc(x.Crashes, func(c model.Crash) bool { return c.SettledBy == model.SettledByKnown && c.LeaderEpoch == epoch }):
 			u.Lost, u.Why = LostKnown, "this crash is listed in a --known file"
 		case u.Lost == LostUnknown && !x.Ruling.Judged:

@@ -183,8 +183,8 @@ func (t *Timeline) files(p *model.Partition, c *model.Copy) {
 	row(TimeFile, last, fmt.Sprintf("%s%s last written: log end %d", path.Base(last.Path), on, log.LogEndOffset))
 	if dir := log.Partition; dir != nil {
 		says := "leader-epoch-checkpoint" + on + " written"
-		if k := len(log.Checkpoint); k > 0 {
-			says += fmt.Sprintf(": newest entry is epoch %d from offset %d", log.Checkpoint[k-1].Epoch, log.Checkpoint[k-1].StartOffset)
+		if newest := lists.LastOrNil(log.Checkpoint); newest != nil {
+			says += fmt.Sprintf(": newest entry is epoch %d from offset %d", newest.Epoch, newest.StartOffset)
 		}
 		row(TimeCheckpoint, dir.EpochsFile, says)
 		row(TimeFile, dir.MetaFile, "partition.metadata"+on+" written: the directory was created")

@@ -2,12 +2,12 @@ package loss
 
 import (
 	"math"
-	"slices"
 
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -88,9 +88,9 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 			grade = commitment.Yes
 			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "these records were acknowledged to an acks=all producer, but no copy has them"}}
 		}
-		if n := len(out); n > 0 && *out[n-1].To == a.Offset && out[n-1].Acknowledged == acked {
-			out[n-1].To = new(a.Offset + 1)
-			out[n-1].Records = new(*out[n-1].To - *out[n-1].From)
+		if newest := lists.LastOrNil(out); newest != nil && *newest.To == a.Offset && newest.Acknowledged == acked {
+			newest.To = new(a.Offset + 1)
+			newest.Records = new(*newest.To - *newest.From)
 			continue
 		}
 		l := trace(new(a.Offset), new(a.Offset+1), grade, model.CauseUnknown, proof...)
@@ -102,8 +102,8 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 
 // comparable returns an acknowledged value as the records of the copies show it.
 func (j *Finder) comparable(value string) string {
-	if i := slices.IndexFunc(j.p.Copies, (*model.Copy).Readable); i >= 0 {
-		return j.p.Copies[i].Log.Comparable(value)
+	if c, found := lists.Find(j.p.Copies, (*model.Copy).Readable); found {
+		return c.Log.Comparable(value)
 	}
 	return value
 }

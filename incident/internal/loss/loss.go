@@ -257,8 +257,8 @@ func subtract(list []diff.Gone, ranges []replica.Span) (out []diff.Gone) {
 // appendLoss joins a loss to the one before it when they touch and every answer
 // is the same.
 func appendLoss(list []model.Loss, l model.Loss) []model.Loss {
-	if n := len(list); n > 0 && canJoin(&list[n-1], &l) {
-		joinLoss(&list[n-1], &l)
+	if last := lists.LastOrNil(list); last != nil && canJoin(last, &l) {
+		joinLoss(last, &l)
 		return list
 	}
 	return append(list, l)

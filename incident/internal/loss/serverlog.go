@@ -86,11 +86,11 @@ func inferFollowedEpoch(p *model.Partition, leader *model.Copy, t *truncation) {
 	if t.epoch >= 0 || !t.split {
 		return
 	}
-	i := slices.IndexFunc(leader.Log.Lineage, func(r epoch.Range) bool { return r.Epoch >= 0 && r.From == t.to && t.to > 0 })
-	if i < 0 {
+	run, found := lists.Find(leader.Log.Lineage, func(r epoch.Range) bool { return r.Epoch >= 0 && r.From == t.to && t.to > 0 })
+	if !found {
 		return
 	}
-	e := leader.Log.Lineage[i].Epoch
+	e := run.Epoch
 	if p.Metadata.Part != nil && slices.ContainsFunc(p.Metadata.Part.Changes, func(c kraft.Change) bool { return c.LeaderEpoch > e && (c.Unclean || c.Uncertain) }) {
 		return
 	}

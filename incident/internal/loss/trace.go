@@ -130,8 +130,8 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 			if b.Epoch >= 0 {
 				l.Epochs = []int32{b.Epoch}
 			}
-			if n := len(out); n > 0 && *out[n-1].To == s.From && out[n-1].Committed == l.Committed && out[n-1].Records != nil && l.Records != nil {
-				out[n-1].To, out[n-1].Records = l.To, new(*out[n-1].Records+*l.Records)
+			if last := lists.LastOrNil(out); last != nil && *last.To == s.From && last.Committed == l.Committed && last.Records != nil && l.Records != nil {
+				last.To, last.Records = l.To, new(*last.Records+*l.Records)
 				continue
 			}
 			out = append(out, l)

@@ -11,6 +11,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -50,8 +51,8 @@ func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.G
 			r := commitment.TransactionRun{From: x.span.From, To: x.span.To, Copy: h.Index,
 				Claim:  fmt.Sprintf("they belong to a committed transaction of %s (producer id %d, epoch %d; matched %s); the coordinator wrote CompleteCommit, so all in-sync replicas had the commit markers", t.TransactionalID, t.ProducerID, x.epoch, how),
 				Source: fmt.Sprintf("%s, __transaction_state-%d offset %d", t.Last.File, t.Last.Partition, t.Last.Offset)}
-			if n := len(w.Runs); n > 0 && w.Runs[n-1].Copy == r.Copy && w.Runs[n-1].To == r.From && w.Runs[n-1].Claim == r.Claim && w.Runs[n-1].Source == r.Source {
-				w.Runs[n-1].To = r.To
+			if last := lists.LastOrNil(w.Runs); last != nil && last.Copy == r.Copy && last.To == r.From && last.Claim == r.Claim && last.Source == r.Source {
+				last.To = r.To
 				continue
 			}
 			w.Runs = append(w.Runs, r)

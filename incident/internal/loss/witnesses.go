@@ -396,8 +396,8 @@ func (j *Finder) ackWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 				}
 			}
 			answer := log.Answer(j.p.Name, r.Offset, r.Value)
-			if n := len(w.Runs); n > 0 && w.Runs[n-1].Copy == h.Index && w.Runs[n-1].To == r.Offset && w.Runs[n-1].Answer == answer {
-				w.Runs[n-1].To++
+			if last := lists.LastOrNil(w.Runs); last != nil && last.Copy == h.Index && last.To == r.Offset && last.Answer == answer {
+				last.To++
 				continue
 			}
 			w.Runs = append(w.Runs, commitment.AckRun{From: r.Offset, To: r.Offset + 1, Copy: h.Index, Answer: answer})

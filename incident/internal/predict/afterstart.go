@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/check"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -52,13 +53,12 @@ func addCut(t *model.CutTotals, c *model.Copy, segment int, x broker.Action, pos
 // the start, so anyone who asks about a start needs to know it too.
 func predictFollowing(inc *model.Inputs, p *model.Partition, dir *logdir.Partition, ps *model.PartitionStart) error {
 	r := &p.Ruling
-	at := slices.IndexFunc(p.Copies, func(c *model.Copy) bool {
+	me, found := lists.Find(p.Copies, func(c *model.Copy) bool {
 		return c.State == replica.Live && (!c.Extra || model.OtherCopyOfBroker(p, c)) && p.DirOf(c) == dir
 	})
-	if at < 0 || !p.Copies[at].Readable() || ps.Loaded.Outcome != broker.OK || r.Removed || p.Metadata.Foreign {
+	if !found || !me.Readable() || ps.Loaded.Outcome != broker.OK || r.Removed || p.Metadata.Foreign {
 		return nil
 	}
-	me := p.Copies[at]
 	mine := ps.State(me.Broker.ID)
 	mine.Legacy = model.UsesOldFormat(me, ps.Start.Version)
 	if err := belowWatermark(inc, p, me, ps); err != nil {

@@ -7,6 +7,7 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -41,8 +42,8 @@ func (c *clipped) Differing(o diff.Content) []replica.Span {
 	slices.SortFunc(spans, func(a, b replica.Span) int { return int(min(max(a.From-b.From, -1), 1)) })
 	var out []replica.Span
 	for _, s := range spans {
-		if n := len(out); n > 0 && s.From <= out[n-1].To {
-			out[n-1].To = max(out[n-1].To, s.To)
+		if last := lists.LastOrNil(out); last != nil && s.From <= last.To {
+			last.To = max(last.To, s.To)
 			continue
 		}
 		out = append(out, s)

@@ -14,6 +14,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
 	"kafsck/incident/internal/reader"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -238,7 +239,7 @@ func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []rep
 		}
 		ranges = spans.Intersect(ranges, loss.SpansOf(missing))
 	}
-	if n := len(c.Log.Lineage); c.State == replica.Live && (n == 0 || c.Log.Lineage[n-1].To >= c.Log.LogStartOffset) {
+	if last := lists.LastOrNil(c.Log.Lineage); c.State == replica.Live && (last == nil || last.To >= c.Log.LogStartOffset) {
 		// Records below the log start have expired already, so nobody misses them. If the entire log lies below it, the
 		// log start offset itself is in doubt, and the records count.
 		ranges = spans.Clip(ranges, c.Log.LogStartOffset, max(c.Log.LogEndOffset, c.Log.LogStartOffset))

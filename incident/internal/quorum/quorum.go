@@ -84,14 +84,14 @@ func brokersAreAhead(inc *model.Inputs, cl *model.Cluster) bool {
 	}
 	end := int64(0)
 	for _, id := range model.VoterIDs(cl) {
-		at := slices.IndexFunc(cl.MetadataCopies, func(c model.MetadataDir) bool { return c.Broker.Known && c.Broker.ID == id })
-		if at < 0 || cl.MetadataCopies[at].Log.EndOffset >= cl.Metadata.EndOffset {
+		own, found := lists.Find(cl.MetadataCopies, func(c model.MetadataDir) bool { return c.Broker.Known && c.Broker.ID == id })
+		if !found || own.Log.EndOffset >= cl.Metadata.EndOffset {
 			return false
 		}
-		end = max(end, cl.MetadataCopies[at].Log.EndOffset)
+		end = max(end, own.Log.EndOffset)
 	}
 	for _, p := range cl.Metadata.Partitions {
-		if n := len(p.Changes); n > 0 && p.Changes[n-1].Offset >= end && !p.Changes[n-1].FromSnapshot {
+		if last := lists.LastOrNil(p.Changes); last != nil && last.Offset >= end && !last.FromSnapshot {
 			return true
 		}
 	}

@@ -53,9 +53,9 @@ func appliedOffset(cl *model.Cluster, b *logdir.Broker) int64 {
 			if p.Epochs != nil && len(p.Epochs.Entries) > 0 {
 				epoch = lists.Last(p.Epochs.Entries).Epoch
 			}
-			at := slices.IndexFunc(known.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == epoch })
-			if at >= 0 && !known.Changes[at].FromSnapshot && !known.Changes[at].Uncertain {
-				applied = max(applied, known.Changes[at].Offset)
+			change, found := lists.Find(known.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == epoch })
+			if found && !change.FromSnapshot && !change.Uncertain {
+				applied = max(applied, change.Offset)
 			}
 		}
 	}

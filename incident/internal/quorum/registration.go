@@ -26,8 +26,8 @@ func identityObstacles(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) [
 
 func wrongCluster(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obstacle {
 	twin := twinCluster(inc, cl)
-	if at := slices.IndexFunc(inc.Clusters, func(o *model.Cluster) bool { return o != cl && formerCluster(inc, o) == cl }); twin == nil && at >= 0 {
-		twin = inc.Clusters[at]
+	if former, found := lists.Find(inc.Clusters, func(o *model.Cluster) bool { return o != cl && formerCluster(inc, o) == cl }); twin == nil && found {
+		twin = former
 	}
 	if twin == nil || keepsMajority(model.VoterIDs(cl), twin.Brokers) {
 		return obstacle{}

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -30,8 +31,8 @@ type obstacle struct {
 func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 	from := int64(0)
 	log := c.Log
-	if n := len(log.Snapshots); n > 0 {
-		newest := log.Snapshots[n-1]
+	if last := lists.LastOrNil(log.Snapshots); last != nil {
+		newest := *last
 		from = newest.EndOffset
 		for _, f := range c.Dir.Snapshots {
 			if f.Name == newest.Name && !newest.Complete {

@@ -131,11 +131,11 @@ func (g *Groups) Steps(p *model.Partition) (out []Step) {
 // Follow gives each group its pipeline, and marks the positions that the pipeline has to go back from.
 func (vs GroupViews) Follow(pipelines []*Pipeline) {
 	for _, p := range pipelines {
-		i := slices.IndexFunc(vs, func(v *GroupView) bool { return v.Cluster == p.Cluster && v.Group == p.ID() })
-		if i < 0 {
+		view, found := lists.Find(vs, func(v *GroupView) bool { return v.Cluster == p.Cluster && v.Group == p.ID() })
+		if !found {
 			continue
 		}
-		v, l := vs[i], vs[i].list
+		v, l := view, view.list
 		v.Pipeline = &p.Pipeline
 		for k := v.from; k < v.to; k++ {
 			x := &l.placed[k]

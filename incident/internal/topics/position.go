@@ -7,6 +7,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -318,11 +319,10 @@ func (c *Commit) branchPoint(l *model.Copy, p *model.Partition, e int32) (at int
 			}
 		}
 	}
-	i := slices.IndexFunc(lineage, func(r epoch.Range) bool { return r.From < c.Reach() && c.Reach() <= r.To })
-	if i < 0 || lineage[i].Epoch < 0 || lineage[i].Epoch > e {
+	run, found := lists.Find(lineage, func(r epoch.Range) bool { return r.From < c.Reach() && c.Reach() <= r.To })
+	if !found || run.Epoch < 0 || run.Epoch > e {
 		return 0, false, false
 	}
-	run := lineage[i]
 	// The epoch of a share group, or one known by its time, may just be one in which nothing was written.
 	left := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && run.Epoch < x.LeaderEpoch && x.LeaderEpoch <= e })
 	unrecorded := c.Checked() && c.Offset < run.To && e < l.Log.LatestEpoch() && (len(p.Changes) == 0 || p.Changes[0].LeaderEpoch > e)

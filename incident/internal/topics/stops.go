@@ -5,6 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // StopCause says what keeps a consumer from reading on.
@@ -72,8 +73,8 @@ func hangsIn(f *finding.Finding, c *model.Copy) bool {
 
 // addDamage joins adjacent damaged batches, so that one reset gets past all of them.
 func (o *obstacles) addDamage(s Stop) {
-	if n := len(o.damage); n > 0 && o.damage[n-1].To >= s.From && o.damage[n-1].IntactOn == s.IntactOn {
-		o.damage[n-1].To = max(o.damage[n-1].To, s.To)
+	if last := lists.LastOrNil(o.damage); last != nil && last.To >= s.From && last.IntactOn == s.IntactOn {
+		last.To = max(last.To, s.To)
 		return
 	}
 	o.damage = append(o.damage, s)

@@ -11,6 +11,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 )
 
@@ -290,8 +291,8 @@ func (g *Groups) sortedOthers() []Commit {
 
 // coordinatorOf is the partition of __consumer_offsets that has the members of a share group.
 func (g *Groups) coordinatorOf(c *Commit) int32 {
-	if i := slices.IndexFunc(g.States, func(s *GroupState) bool { return s.Cluster == c.Cluster && s.Group == c.Group }); i >= 0 {
-		return g.States[i].Partition
+	if state, found := lists.Find(g.States, func(s *GroupState) bool { return s.Cluster == c.Cluster && s.Group == c.Group }); found {
+		return state.Partition
 	}
 	return internaltopic.PartitionFor(c.Group, cmp.Or(g.Total(c.Cluster), defaultOffsetsPartitions))
 }
@@ -315,7 +316,7 @@ func (l *viewList) place(s *commitStore, wants func(*commitRow) bool) (groups in
 		if !wants(r) {
 			continue
 		}
-		if n := len(l.placed); n == 0 || !s.sameGroup(l.placed[n-1].row, r) {
+		if last := lists.LastOrNil(l.placed); last == nil || !s.sameGroup(last.row, r) {
 			groups++
 		}
 		l.placed = append(l.placed, placedRow{row: r})

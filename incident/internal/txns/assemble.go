@@ -34,8 +34,8 @@ type transaction struct {
 }
 
 func (t *transaction) part(l *tracedLog) *part {
-	if i := slices.IndexFunc(t.parts, func(p *part) bool { return p.log == l }); i >= 0 {
-		return t.parts[i]
+	if known, found := lists.Find(t.parts, func(p *part) bool { return p.log == l }); found {
+		return known
 	}
 	return nil
 }

@@ -154,12 +154,12 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 			continue // a hole in the log, or records that extending the replica restores
 		}
 		add(at, 0)
-		i := slices.IndexFunc(p.Copies, func(c *model.Copy) bool {
+		holder, found := lists.Find(p.Copies, func(c *model.Copy) bool {
 			return c.Readable() && hasTransactions(c.Log) && slices.ContainsFunc(x.Copies, func(r model.CopyRef) bool { return r.Broker == c.Broker && r.State == c.State })
 		})
-		if i >= 0 && x.To != nil {
-			p.Copies[i].Log.Fingerprint.Coarsen()
-			l.lost = append(l.lost, lostRange{*x.From, *x.To, p.Copies[i].Log})
+		if found && x.To != nil {
+			holder.Log.Fingerprint.Coarsen()
+			l.lost = append(l.lost, lostRange{*x.From, *x.To, holder.Log})
 		}
 	}
 	lists.SortBy(l.cuts, func(a cut) int64 { return a.offset })

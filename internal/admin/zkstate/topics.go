@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 )
@@ -94,7 +95,7 @@ func (r *replayer) setTopic(name string, w *write) (valid bool) {
 		p := t.partition(number)
 		p.assignments = slices.DeleteFunc(p.assignments, func(a assignment) bool { return a.Zxid > w.Zxid })
 		members := r.members.share(kraft.Members{Replicas: replicas, Adding: node.Adding[number], Removing: node.Removing[number]})
-		if n := len(p.assignments); n == 0 || p.assignments[n-1].members != members {
+		if last := lists.LastOrNil(p.assignments); last == nil || last.members != members {
 			p.assignments = append(p.assignments, assignment{w.Moment, w.fromSnapshot, members})
 		}
 	}
@@ -147,19 +148,19 @@ func (r *replayer) setPartition(path Path, w *write) (valid bool) {
 		return true // the topic was created in a gap, or this belongs to an earlier topic of the name
 	}
 	p := t.partition(path.Number)
-	if n := len(p.states); n > 0 && !w.supersedes(p.states[n-1].Offset) {
+	if last := lists.LastOrNil(p.states); last != nil && !w.supersedes(last.Offset) {
 		return true
 	}
 	for n := len(p.states); n > 0 && p.states[n-1].Offset > w.Zxid; n-- {
 		p.states = p.states[:n-1] // ZooKeeper has discarded this transaction
 	}
-	if n := len(p.states); n > 0 && p.states[n-1].Offset == w.Zxid {
+	if last := lists.LastOrNil(p.states); last != nil && last.Offset == w.Zxid {
 		return true
 	}
 	s, valid := r.parseState(w.data)
 	if !valid {
-		if n := len(p.states); n > 0 {
-			p.states[n-1].Uncertain = true
+		if last := lists.LastOrNil(p.states); last != nil {
+			last.Uncertain = true
 		}
 		return false
 	}

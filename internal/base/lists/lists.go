@@ -87,3 +87,20 @@ func Filter[T any](list []T, keep func(T) bool) (out []T) {
 	}
 	return out
 }
+
+// LastOrNil returns a pointer to the last item, or nil if the list is empty.
+func LastOrNil[T any](list []T) *T {
+	if len(list) == 0 {
+		return nil
+	}
+	return &list[len(list)-1]
+}
+
+// Find returns the first item that matches.
+func Find[T any](list []T, match func(T) bool) (item T, found bool) {
+	i := slices.IndexFunc(list, match)
+	if i < 0 {
+		return item, false
+	}
+	return list[i], true
+}

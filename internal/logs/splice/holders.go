@@ -6,6 +6,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
@@ -165,8 +166,8 @@ func (h *history) compare(other *replica.Log) (parts []Part, err error) {
 			}
 		}
 	}
-	if n := len(other.Lineage); n > 0 {
-		add(other.Lineage[n-1].To, gap)
+	if last := lists.LastOrNil(other.Lineage); last != nil {
+		add(last.To, gap)
 	}
 	add(h.in.To, Absent)
 	return parts, nil

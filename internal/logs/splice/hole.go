@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -38,8 +39,8 @@ func (h *Hole) offer(p *Patch, b *replica.Block) Offer {
 	o := Offer{Span: replica.Span{From: b.Base, To: b.Next()}, Epoch: b.Epoch, SameTopic: true,
 		Hole: Bounds{h.Span, -1, math.MaxInt32, h.Prev == nil, h.Next == nil},
 		Twin: slices.ContainsFunc(h.Headers, func(d replica.Block) bool { return Twins(b, &d) })}
-	if n := len(p.Runs); n > 0 {
-		o.Hole.Before = p.Runs[n-1].Epoch
+	if last := lists.LastOrNil(p.Runs); last != nil {
+		o.Hole.Before = last.Epoch
 	} else if h.Prev != nil {
 		o.Hole.Before = h.Prev.Epoch
 	}

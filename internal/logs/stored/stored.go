@@ -80,8 +80,8 @@ func (l *Log) readCheckpoints() {
 	if offset, found := d.CleanerOffsets.Line(l.dir); found {
 		l.CleanedTo = offset
 	}
-	if n := len(l.Segments); n > 0 {
-		active := l.Segments[n-1]
+	if last := lists.LastOrNil(l.Segments); last != nil {
+		active := *last
 		l.LogStart, l.LogEnd = max(l.LogStart, l.Segments[0].Base), active.Base+min(active.Size, 1)
 	}
 }

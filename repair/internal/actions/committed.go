@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/splice"
 	"kafsck/repair/internal/plan"
@@ -50,8 +51,8 @@ func (w *dirPlanner) intactOffsets(from, to int64) []replica.Span {
 		if !b.Whole() || lo >= hi {
 			continue
 		}
-		if k := len(out) - 1; k >= 0 && (out[k].To >= lo || w.log.Sparse) {
-			out[k].To = max(out[k].To, hi)
+		if last := lists.LastOrNil(out); last != nil && (last.To >= lo || w.log.Sparse) {
+			last.To = max(last.To, hi)
 		} else {
 			out = append(out, replica.Span{From: lo, To: hi})
 		}

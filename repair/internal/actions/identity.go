@@ -9,6 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -198,13 +199,12 @@ func (b *builder) moveDuplicateAside(x *locatedFinding) {
 // compareWithSurvivor splits the offsets of a broker's second live directory by whether the surviving one has
 // them, and names the other brokers that have the rest.
 func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
-	at := slices.IndexFunc(w.p.Copies, func(c *incident.Copy) bool {
+	stays, found := lists.Find(w.p.Copies, func(c *incident.Copy) bool {
 		return c.State == replica.Live && !c.Extra && c.Broker == w.copy.Broker && c.Readable()
 	})
-	if !w.copy.Extra || at < 0 || !w.copy.Broker.Known {
+	if !w.copy.Extra || !found || !w.copy.Broker.Known {
 		return
 	}
-	stays := w.p.Copies[at]
 	gone, err := diff.Missing(stays.Content(), w.copy.Content(), 0, w.p.Ruling.Policy == "compact")
 	w.Check(err)
 	for _, g := range gone {
@@ -219,8 +219,8 @@ func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 				l.HeldBy = append(l.HeldBy, o.Broker.ID)
 			}
 		}
-		if n := len(f.losses); n > 0 && f.losses[n-1].To == l.From && slices.Equal(f.losses[n-1].HeldBy, l.HeldBy) {
-			f.losses[n-1].To = l.To
+		if last := lists.LastOrNil(f.losses); last != nil && last.To == l.From && slices.Equal(last.HeldBy, l.HeldBy) {
+			last.To = l.To
 			continue
 		}
 		f.losses = append(f.losses, l)

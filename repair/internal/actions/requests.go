@@ -6,6 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -80,11 +81,11 @@ func (w *dirPlanner) cutOffset(t *Truncation) (at int64, refusal string) {
 		return 0, w.copy.Dir + " has an unfinished compaction or rename; plan and apply its repair first"
 	}
 	if at = t.Offset; t.Epoch != nil {
-		i := slices.IndexFunc(w.log.Lineage, func(r epoch.Range) bool { return r.Epoch > *t.Epoch })
-		if i < 0 {
+		later, found := lists.Find(w.log.Lineage, func(r epoch.Range) bool { return r.Epoch > *t.Epoch })
+		if !found {
 			return 0, fmt.Sprintf("no batch of %s has an epoch above %d (the latest is %d)", w.copy.Dir, *t.Epoch, w.log.Lineage.Latest())
 		}
-		at = w.log.Lineage[i].From
+		at = later.From
 	}
 	if start, end := w.log.LogStartOffset, w.log.LogEndOffset; at < start || at >= end {
 		return 0, fmt.Sprintf("%s starts at offset %d and ends at %d, so it cannot be truncated at %d", w.copy.Dir, start, end, at)

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"io"
 	"math"
-	"slices"
 
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
@@ -65,13 +64,13 @@ func (b *Planner) MetadataFile(dir *logdir.Partition, f *logdir.File) (pieces []
 		return []plan.Piece{{Root: b.ByDir[dir.Dir].Index, File: FilePath(dir, f.Name), Length: f.Size}}
 	}
 	for _, l := range dir.Collected.Supplements() {
-		i := slices.IndexFunc(l.Files, func(o bundle.File) bool {
+		stored, found := lists.Find(l.Files, func(o bundle.File) bool {
 			return o.Name == f.Name && o.Size == f.Size && o.ModifiedUs == f.ModTime.UnixMicro()
 		})
-		if i < 0 || int64(len(l.Files[i].Chunks)) != (f.Size-1)/bundle.ChunkSize+1 {
+		if !found || int64(len(stored.Chunks)) != (f.Size-1)/bundle.ChunkSize+1 {
 			continue
 		}
-		for n, ref := range l.Files[i].Chunks {
+		for n, ref := range stored.Chunks {
 			pieces = append(pieces, b.memberPiece(l.LogDir.Bundle, ref, dir.LogDir.Broker.ID, 0, min(bundle.ChunkSize, f.Size-int64(n)*bundle.ChunkSize)))
 		}
 		return pieces

@@ -14,6 +14,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/placement"
@@ -153,8 +154,8 @@ func (b *Planner) EarlierRoot(dir *logdir.Partition, typed func(string) string) 
 	if d.Partial {
 		only, shown = dir, dir.Dir
 	}
-	if i := slices.IndexFunc(b.Roots, func(t *Target) bool { return t.Dir == d && t.Partition == only }); i >= 0 {
-		return b.Roots[i]
+	if known, found := lists.Find(b.Roots, func(t *Target) bool { return t.Dir == d && t.Partition == only }); found {
+		return known
 	}
 	t := b.AddRoot(identified(plan.Root{Name: b.UniqueName("earlier"), Path: typed(shown), Partition: only != nil, Earlier: true}, d), d)
 	t.Partition = only
@@ -258,8 +259,8 @@ func (b *Planner) Piece(c *incident.Copy, e placement.Extent) plan.Piece {
 
 // AppendPiece appends x, or extends the last piece if x continues it.
 func AppendPiece(list []plan.Piece, x plan.Piece) []plan.Piece {
-	if k := len(list) - 1; k >= 0 && list[k].Root == x.Root && list[k].File == x.File && list[k].Position+list[k].Length == x.Position {
-		list[k].Length += x.Length
+	if last := lists.LastOrNil(list); last != nil && last.Root == x.Root && last.File == x.File && last.Position+last.Length == x.Position {
+		last.Length += x.Length
 		return list
 	}
 	return append(list, x)

@@ -52,8 +52,8 @@ func (d *draft) entryOf(e int32) *EpochEntry {
 }
 
 func (d *draft) latest() int32 {
-	if n := len(d.entries); n > 0 {
-		return d.entries[n-1].Epoch
+	if last := lists.LastOrNil(d.entries); last != nil {
+		return last.Epoch
 	}
 	return -1
 }

@@ -87,8 +87,8 @@ func (s *editor) lastHole() *hole {
 // keepBatch adds a batch to the bytes that stay. A stretch ends at every hole, so that a patch can go between.
 func (s *editor) keepBatch(b *replica.Block, suspect *hole) {
 	h, e := s.lastHole(), placement.ExtentOf(b)
-	if k := len(s.keep) - 1; k >= 0 && s.keep[k].suspect == suspect && s.keep[k].End() == e.Place && (h == nil || h.Place != e.Place) {
-		s.keep[k].Length += b.Length
+	if last := lists.LastOrNil(s.keep); last != nil && last.suspect == suspect && last.End() == e.Place && (h == nil || h.Place != e.Place) {
+		last.Length += b.Length
 	} else {
 		s.keep = append(s.keep, stretch{e, suspect})
 	}

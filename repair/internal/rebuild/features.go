@@ -37,13 +37,13 @@ var lastWithZooKeeper = release(3, 9)
 // chooseFeatures sets the feature levels, and the oldest release that can run them.
 func (b *planner) chooseFeatures(remnants []remnant) error {
 	v, levels := broker.Latest, map[string]int16{}
-	known := slices.IndexFunc(remnants, func(r remnant) bool { return len(r.Features[plan.MetadataVersion]) > 0 })
+	remnant, found := lists.Find(remnants, func(r remnant) bool { return len(r.Features[plan.MetadataVersion]) > 0 })
 	switch {
 	case b.opt.KafkaNamed:
 		v = b.opt.Kafka
-	case known >= 0:
-		for name := range remnants[known].Features {
-			levels[name], _ = remnants[known].FeatureAt(clusterstate.Now, name)
+	case found:
+		for name := range remnant.Features {
+			levels[name], _ = remnant.FeatureAt(clusterstate.Now, name)
 		}
 		v, b.Plan.KafkaWhy = incident.FirstRelease(levels[plan.MetadataVersion]), "the older metadata have the features of that release"
 	case b.result.FromZooKeeper:

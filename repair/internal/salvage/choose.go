@@ -34,17 +34,17 @@ func (w *partitionBuilder) chooseReference() {
 func (w *partitionBuilder) leaderOrNewest(usable []*source) (*source, string) {
 	r := &w.p.Ruling
 	live := where(usable, func(x *source) bool { return x.copy.State == replica.Live && !x.copy.Extra })
-	leader := slices.IndexFunc(live, func(x *source) bool { return r.Leader != nil && x.copy.Broker == *r.Leader })
+	leader, found := lists.Find(live, func(x *source) bool { return r.Leader != nil && x.copy.Broker == *r.Leader })
 	// The leader is guessed from the latest epochs, so one flipped bit in a header may have decided the guess.
 	flipped := slices.ContainsFunc(usable, func(x *source) bool { return w.latestCredibleEpoch(x) != x.log.Lineage.Latest() })
 	why, doubt := r.Why, words.If(r.Judged, "", "; "+r.Reason)
 	switch {
-	case leader >= 0 && !r.Guess:
-		return live[leader], fmt.Sprintf("%s leads (%s)%s", live[leader].name(), why, doubt)
-	case leader >= 0 && !flipped:
-		equal := where(live, func(x *source) bool { return w.compareHistories(x, live[leader]) == 0 })
-		best := slices.MinFunc(slices.Insert(equal, 0, live[leader]), w.compareDamage)
-		return best, best.name() + ": " + words.If(best == live[leader], why, "guess "+r.Grounds+", then the least damaged one") + doubt
+	case found && !r.Guess:
+		return leader, fmt.Sprintf("%s leads (%s)%s", leader.name(), why, doubt)
+	case found && !flipped:
+		equal := where(live, func(x *source) bool { return w.compareHistories(x, leader) == 0 })
+		best := slices.MinFunc(slices.Insert(equal, 0, leader), w.compareDamage)
+		return best, best.name() + ": " + words.If(best == leader, why, "guess "+r.Grounds+", then the least damaged one") + doubt
 	case flipped:
 		why = "a leader epoch was ignored, because it occurs in only one batch and nothing confirms it"
 	case r.Leader != nil:

@@ -2,7 +2,6 @@ package salvage
 
 import (
 	"math"
-	"slices"
 	"sort"
 
 	"kafsck/diff"
@@ -73,8 +72,8 @@ func (w *partitionBuilder) findVanished(x *source) {
 		case seg.Index == nil || seg.Index.Suffix != logdir.NoSuffix:
 		case seg.Log == nil:
 			gone := replica.Span{From: seg.BaseOffset, To: math.MaxInt64}
-			if i := slices.IndexFunc(x.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset > gone.From }); i >= 0 {
-				gone.To = x.log.Segments[i].BaseOffset
+			if seg, found := lists.Find(x.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset > gone.From }); found {
+				gone.To = seg.BaseOffset
 			}
 			x.vanished = append(x.vanished, gone)
 		case x.rank == 0 && x.atRest():

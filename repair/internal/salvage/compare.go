@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/placement"
@@ -188,8 +189,8 @@ func identical(a, b *replica.Block) bool {
 
 // keepSame records that the result has the same bytes as the batch b.
 func (x *source) keepSame(b *replica.Block) {
-	if k := len(x.same) - 1; k >= 0 && x.same[k].End() == placement.PlaceOf(b) {
-		x.same[k].Length += b.Length
+	if last := lists.LastOrNil(x.same); last != nil && last.End() == placement.PlaceOf(b) {
+		last.Length += b.Length
 		return
 	}
 	x.same = append(x.same, placement.ExtentOf(b))

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
@@ -91,8 +92,8 @@ func (x *source) remainder(seg int) (parts []zone) {
 	at, end := placement.Place{Segment: seg}, placement.Place{Segment: seg, Position: x.log.Segments[seg].Log.Size}
 	// damagedBefore returns the last part if it is damaged and ends where the next one begins, or else nil.
 	damagedBefore := func() *zone {
-		if k := len(parts) - 1; k >= 0 && parts[k].why == zoneDamaged && parts[k].End() == at {
-			return &parts[k]
+		if newest := lists.LastOrNil(parts); newest != nil && newest.why == zoneDamaged && newest.End() == at {
+			return newest
 		}
 		return nil
 	}

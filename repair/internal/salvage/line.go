@@ -307,8 +307,8 @@ func appendRun(line []lineRun, x *source, b *replica.Block, sparse bool) []lineR
 
 // end returns the offset after the line's last batch.
 func (w *partitionBuilder) end() int64 {
-	if n := len(w.line); n > 0 {
-		return w.line[n-1].to
+	if last := lists.LastOrNil(w.line); last != nil {
+		return last.to
 	}
 	return math.MinInt64
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 
+	"kafsck/internal/base/lists"
 	"kafsck/replica/internal/block"
 )
 
@@ -154,7 +155,7 @@ func (r *inflatedRuns) add(b *block.Block) {
 		r.accepted, r.lower = append(r.accepted, c), r.lower[:0]
 		return
 	}
-	if k := len(r.lower); k > 0 && c.base < r.lower[k-1].next {
+	if last := lists.LastOrNil(r.lower); last != nil && c.base < last.next {
 		r.lower = r.lower[:0]
 	}
 	if len(r.lower) > maxInflated {
