@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
@@ -21,8 +22,7 @@ func ExplainChecksums(ctx context.Context, l *replica.Log) error {
 		return nil
 	}
 	tried, bytes := 0, int64(0)
-	for i := range l.Anomalies.Kept {
-		a := &l.Anomalies.Kept[i]
+	for a := range lists.Pointers(l.Anomalies.Kept) {
 		if a.Kind != replica.BadChecksum || a.Detail != "" {
 			continue
 		}

@@ -74,8 +74,7 @@ func diagnose(broker string, run serverlog.Run) FailedStart {
 		x.Quote = lists.Last(run.Failure.Lines)
 	}
 	for _, table := range tables {
-		for i := range run.Errors {
-			e := &run.Errors[i]
+		for e := range lists.Pointers(run.Errors) {
 			if m, ok := matchMessage(table, strings.Join(slices.Concat(e.Lines, e.Frames), " ")); ok {
 				x.Message = m
 				x.Quote = m.quote(e.Lines)

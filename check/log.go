@@ -240,8 +240,7 @@ func LogWith(l *replica.Log, s Subject, load Loader) []finding.Finding {
 // merge adds a finding, to one of the same code and severity if there is one: two
 // kinds of anomaly may have one cause.
 func merge(list []finding.Finding, f finding.Finding) []finding.Finding {
-	for i := range list {
-		o := &list[i]
+	for o := range lists.Pointers(list) {
 		if o.Code != f.Code || o.Severity != f.Severity {
 			continue
 		}
@@ -286,13 +285,12 @@ func newView(l *replica.Log, s Subject) *view {
 func keptEnd(l *replica.Log) int64 {
 	end, last := l.LogEndOffset, len(l.Segments)-1
 	anomalies := l.Anomalies.Kept
-	for i := range anomalies {
-		zeros := &anomalies[i]
+	for zeros := range lists.Pointers(anomalies) {
 		if zeros.Kind != replica.ZeroTail || zeros.Segment != last {
 			continue
 		}
-		for k := range anomalies {
-			if a := &anomalies[k]; holdsZeros(a, zeros) && a.From >= 0 {
+		for a := range lists.Pointers(anomalies) {
+			if holdsZeros(a, zeros) && a.From >= 0 {
 				end = min(end, a.From)
 			}
 		}

@@ -71,8 +71,8 @@ func missingMetadata(l *kraft.Log) []kraft.Gap {
 // wholeSnapshot is the newest snapshot that a start may use, nil without one.
 func wholeSnapshot(l *kraft.Log) *kraft.Snapshot {
 	var whole *kraft.Snapshot
-	for i := range l.Snapshots {
-		if x := &l.Snapshots[i]; x.Complete && x.EndOffset >= l.StartOffset && !setAside(x.Name) {
+	for x := range lists.Pointers(l.Snapshots) {
+		if x.Complete && x.EndOffset >= l.StartOffset && !setAside(x.Name) {
 			whole = x
 		}
 	}
@@ -85,8 +85,7 @@ func wholeSnapshot(l *kraft.Log) *kraft.Snapshot {
 func MetadataFiles(p *logdir.Partition, name string) []finding.Finding {
 	s := Subject{Broker: name}
 	out := Names(p, s, false)
-	for i := range out {
-		f := &out[i]
+	for f := range lists.Pointers(out) {
 		switch f.Code {
 		case finding.EpochFileMalformed:
 			f.Next = "Delete the file in the copy that you will start. Kafka then rebuilds it from the metadata log."

@@ -8,6 +8,7 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -44,8 +45,7 @@ func correctEpochs(ctx context.Context, p *model.Partition) {
 // suspectEpochs returns the epoch corrections for one log.
 func suspectEpochs(p *model.Partition, c *model.Copy) ([]replica.Doubt, error) {
 	var out []replica.Doubt
-	for i := range c.Log.ShortRuns {
-		r := &c.Log.ShortRuns[i]
+	for r := range lists.Pointers(c.Log.ShortRuns) {
 		if epoch.Cache(c.Log.Checkpoint).Has(r.Epoch) {
 			flipped, err := flippedAtEdge(p, c, r)
 			if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/serverlog"
 )
 
@@ -51,8 +52,7 @@ func loggedLeaders(p *model.Partition) []*model.LogLine {
 	copied := copiedAt(p)
 	var reported []*model.LogLine
 	lines := p.ServerLines
-	for i := range lines {
-		l := &lines[i]
+	for l := range lists.Pointers(lines) {
 		if l.Kind != serverlog.LeaderKnown || l.Leader == serverlog.NotSaid || l.Epoch < p.LatestEpoch() || l.TimeMs < 0 || copied >= 0 && l.TimeMs > copied {
 			continue
 		}

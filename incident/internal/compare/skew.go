@@ -79,8 +79,8 @@ func BeyondEnd(p *model.Partition, c *model.Copy, to int64) bool {
 
 // AddUndetermined records a range as undetermined. It joins ranges that have the same broker and reason.
 func AddUndetermined(p *model.Partition, c *model.Copy, from, to int64, why string) {
-	for i := range p.Undetermined {
-		if u := &p.Undetermined[i]; u.Broker == c.Broker && u.Why == why {
+	for u := range lists.Pointers(p.Undetermined) {
+		if u.Broker == c.Broker && u.Why == why {
 			u.From, u.To = min(u.From, from), max(u.To, to)
 			return
 		}

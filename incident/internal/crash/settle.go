@@ -18,8 +18,7 @@ const longestLoadMs = 14 * 60_000
 func Settle(in *model.Inputs, p *model.Partition) {
 	j := judge{in, p.Cluster, p}
 	p.Crashes = slices.DeleteFunc(p.Crashes, j.replacedByElection)
-	for i := range p.Crashes {
-		c := &p.Crashes[i]
+	for c := range lists.Pointers(p.Crashes) {
 		end, known := j.survivingEnd(c)
 		if c.AcksGiven = in.Options.Acks != nil; known {
 			c.End = &end

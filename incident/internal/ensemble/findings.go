@@ -43,8 +43,8 @@ func (e ensemble) otherFaults(s *zkstate.Server) (out []finding.Finding) {
 	stops := func(path string) bool {
 		return slices.ContainsFunc(s.NextStart.Obstacles, func(o zookeeper.Obstacle) bool { return o.Path == path })
 	}
-	for i := range s.Logs {
-		if log := &s.Logs[i]; len(log.Damage) > 0 && !stops(log.File.Path) {
+	for log := range lists.Pointers(s.Logs) {
+		if len(log.Damage) > 0 && !stops(log.File.Path) {
 			out = append(out, e.damagedLog(s, log))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 )
@@ -15,8 +16,8 @@ func BlameBadSectors(list []finding.Finding, failed []logdir.PathError) {
 		if !rofs.IsBadSectors(e) {
 			continue
 		}
-		for i := range list {
-			if f := &list[i]; f.Concerns(e.Path) && !slices.ContainsFunc(f.Evidence, func(x finding.Evidence) bool { return x == zerosOf(e) }) {
+		for f := range lists.Pointers(list) {
+			if f.Concerns(e.Path) && !slices.ContainsFunc(f.Evidence, func(x finding.Evidence) bool { return x == zerosOf(e) }) {
 				f.Severity, f.Evidence = min(f.Severity, finding.Damage), append(f.Evidence, zerosOf(e))
 				f.Summary += " (unreadable sectors count as zeros)"
 				f.Kafka = "Gets an IOException when it reads a bad sector, and takes the log directory offline."

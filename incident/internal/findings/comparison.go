@@ -105,8 +105,7 @@ func reportForks(p *model.Partition) {
 	severity, n := finding.Note, 0
 	var first *model.Divergence
 	var evidence []finding.Evidence
-	for i := range p.Divergences {
-		d := &p.Divergences[i]
+	for d := range lists.Pointers(p.Divergences) {
 		if d.A.Broker == d.B.Broker {
 			continue // reported as duplicate-partition-dirs
 		}
@@ -158,8 +157,8 @@ func forkSeverity(p *model.Partition, d *model.Divergence) (severity finding.Sev
 	if !d.Ruled {
 		return finding.Damage, true
 	}
-	for i := range p.Losses {
-		if l := &p.Losses[i]; l.Committed == commitment.Yes && lossOverlaps(l, d) {
+	for l := range lists.Pointers(p.Losses) {
+		if l.Committed == commitment.Yes && lossOverlaps(l, d) {
 			return finding.Loss, true
 		}
 	}
@@ -189,8 +188,7 @@ func reportCommittedLoss(p *model.Partition) {
 	from, to, n := int64(-1), int64(-1), 0
 	var holder *model.Copy
 	notePendingSwap(p)
-	for i := range p.Losses {
-		l := &p.Losses[i]
+	for l := range lists.Pointers(p.Losses) {
 		if p.Pending(l) {
 			continue // reported as interrupted-swap
 		}
@@ -245,8 +243,7 @@ func onlyDuplicateHolds(p *model.Partition, leader *model.Copy, l *model.Loss) b
 func notePendingSwap(p *model.Partition) {
 	var others []string
 	n := 0
-	for i := range p.Losses {
-		l := &p.Losses[i]
+	for l := range lists.Pointers(p.Losses) {
 		if !p.Pending(l) {
 			continue
 		}
@@ -260,8 +257,7 @@ func notePendingSwap(p *model.Partition) {
 	if n == 0 {
 		return
 	}
-	for i := range p.Findings {
-		f := &p.Findings[i]
+	for f := range lists.Pointers(p.Findings) {
 		switch {
 		case f.Code != finding.InterruptedSwap || f.At.Broker != p.Ruling.LeaderCopy.Broker.Name:
 		case len(others) > 0:
@@ -311,8 +307,7 @@ func reportLeaderBehind(p *model.Partition) {
 	}
 	var longest *model.Divergence
 	var evidence []finding.Evidence
-	for i := range p.Divergences {
-		d := &p.Divergences[i]
+	for d := range lists.Pointers(p.Divergences) {
 		if d.Kind != diff.LeaderBehind || !d.Ruled || d.CopiedLater {
 			continue
 		}

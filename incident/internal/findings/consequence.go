@@ -15,6 +15,7 @@ import (
 	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -146,8 +147,7 @@ func escalate(list []finding.Finding, at finding.Location, effect, why string, c
 	if slices.ContainsFunc(list, func(f finding.Finding) bool { return isDamage(f) && causes(f.At.File) }) {
 		return list
 	}
-	for i := range list {
-		f := &list[i]
+	for f := range lists.Pointers(list) {
 		if code, _ := check.Lookup(f.Code); f.Severity == finding.Warning && causes(f.At.File) && slices.Contains(code.Severities, finding.Damage) {
 			f.Severity, f.Summary = finding.Damage, f.Summary+"; "+effect
 			return list

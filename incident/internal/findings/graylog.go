@@ -48,8 +48,8 @@ func CheckJournal(p *model.Partition) {
 	default:
 		f.Severity = finding.Note
 		f.Summary = fmt.Sprintf("Graylog has processed the journal up to offset %d, and has %s to read", last, words.Count(end-min(max(last+1, c.Log.LogStartOffset), end), "message", "messages"))
-		for i := range p.Findings {
-			p.Findings[i].Evidence = slices.Insert(p.Findings[i].Evidence, 0, model.Evidencef("%s", f.Summary))
+		for earlier := range lists.Pointers(p.Findings) {
+			earlier.Evidence = slices.Insert(earlier.Evidence, 0, model.Evidencef("%s", f.Summary))
 		}
 	}
 	p.Findings = append(p.Findings, f)

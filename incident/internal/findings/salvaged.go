@@ -6,6 +6,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // markSalvageGaps marks the gaps that kafsck salvage has listed, since searching the copies again is
@@ -19,8 +20,8 @@ func markSalvageGaps(inc *model.Inputs, p *model.Partition) {
 		if len(gaps) == 0 {
 			continue
 		}
-		for i := range p.Findings {
-			if f := &p.Findings[i]; f.At.Broker == c.Broker.Name && check.Has(f.Code, check.Gap) {
+		for f := range lists.Pointers(p.Findings) {
+			if f.At.Broker == c.Broker.Name && check.Has(f.Code, check.Gap) {
 				markListedGap(f, gaps)
 			}
 		}

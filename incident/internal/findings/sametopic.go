@@ -11,6 +11,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
@@ -192,8 +193,7 @@ func sameTopic(inc *model.Inputs, odd *logdir.Partition) *finding.Evidence {
 
 // addSameTopicEvidence adds evidence to the findings about topic ids: whether the records belong to the same topic.
 func addSameTopicEvidence(inc *model.Inputs, list []finding.Finding) {
-	for i := range list {
-		f := &list[i]
+	for f := range lists.Pointers(list) {
 		if f.Code != finding.TopicIDMismatch {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // checkAgainstZooKeeper reports how ZooKeeper disagrees with the directories of a partition. It returns
@@ -45,8 +46,8 @@ func blameOlderZooKeeper(p *model.Partition) {
 	if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.ZooKeeperOlder }) {
 		return
 	}
-	for i := range p.Findings {
-		if f := &p.Findings[i]; last != nil && f.Code == finding.EpochRangeMissing && f.At.Epoch > last.LeaderEpoch {
+	for f := range lists.Pointers(p.Findings) {
+		if last != nil && f.Code == finding.EpochRangeMissing && f.At.Epoch > last.LeaderEpoch {
 			f.Evidence = []finding.Evidence{model.Evidencef("the broker dropped the entry of epoch %d when ZooKeeper gave it the lower epoch %d", f.At.Epoch, last.LeaderEpoch)}
 			f.Next, f.Unrepairable = "Correct the leader epoch in ZooKeeper first, or the broker drops the entry again.", true
 		}

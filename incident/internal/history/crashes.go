@@ -7,6 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // findCrashes judges each partition by the metadata alone. Join refines that with its logs.
@@ -28,14 +29,13 @@ func (h *History) findCrashes(in *model.Inputs) {
 // its own log loses nothing only if that log is complete.
 func (p *PartitionHistory) joinCrashes(x *model.Partition) {
 	p.Crashes = nil
-	for i := range x.Crashes {
-		c := &x.Crashes[i]
+	for c := range lists.Pointers(x.Crashes) {
 		if p.history == nil || !p.history.within(c.TimeMs) {
 			continue
 		}
 		p.Crashes = append(p.Crashes, *c)
-		for k := range p.Unclean {
-			if u := &p.Unclean[k]; p.Changes[u.Index].LeaderEpoch == c.LeaderEpoch && !c.Single {
+		for u := range lists.Pointers(p.Unclean) {
+			if p.Changes[u.Index].LeaderEpoch == c.LeaderEpoch && !c.Single {
 				u.afterCrash(x, c)
 			}
 		}
@@ -43,8 +43,8 @@ func (p *PartitionHistory) joinCrashes(x *model.Partition) {
 }
 
 func (u *UncleanElection) afterCrash(x *model.Partition, c *model.Crash) {
-	for i := range x.Losses {
-		if l := &x.Losses[i]; l.Cause == model.CauseCrash && x.CrashBefore(l) == c {
+	for l := range lists.Pointers(x.Losses) {
+		if l.Cause == model.CauseCrash && x.CrashBefore(l) == c {
 			u.Losses = append(u.Losses, *l)
 		}
 	}

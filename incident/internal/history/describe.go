@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/zkstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -134,8 +135,7 @@ func (h *History) Happened(p *PartitionHistory, i int) string {
 // The setting may be that of the topic, a broker or the cluster. The controller clears the ELR when it changes
 // (KIP-966).
 func (h *History) minISRSet(topic string, from int64, at *kraft.Change) bool {
-	for i := range h.State.Configs {
-		c := &h.State.Configs[i]
+	for c := range lists.Pointers(h.State.Configs) {
 		if c.Name == "min.insync.replicas" && !c.FromSnapshot && c.TimeMs == at.TimeMs && c.Offset > from && c.Offset < at.Offset && (c.ResourceType != kraft.ResourceTopic || c.ResourceName == topic) {
 			return true
 		}

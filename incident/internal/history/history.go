@@ -178,8 +178,7 @@ func (h *History) merge(cl *model.Cluster) {
 	if !cl.JoinReported {
 		h.Errors = append(h.Errors, j.Errors...)
 	}
-	for i := range j.Copies {
-		c := &j.Copies[i]
+	for c := range lists.Pointers(j.Copies) {
 		x := MetadataCopy{Broker: c.Broker, Dir: c.Dir.Dir, Log: c.Log, Line: c.Line, LagMs: -1}
 		x.LagRecords = max(h.Log.EndOffset-c.Log.EndOffset, 0)
 		if h.Log.EndTimeMs >= 0 && c.Log.EndTimeMs >= 0 {
@@ -280,8 +279,7 @@ func (h *History) events() {
 			add(e)
 		}
 	}
-	for i := range l.Configs {
-		c := &l.Configs[i]
+	for c := range lists.Pointers(l.Configs) {
 		if !slices.Contains(historyConfigs, c.Name) || c.ResourceType == kraft.ResourceTopic && !source[c.ResourceName] {
 			continue
 		}
@@ -356,8 +354,8 @@ func (h *History) backwards() {
 		}
 	}
 	for _, p := range h.Partitions {
-		for i := range p.Changes {
-			if c := &p.Changes[i]; !c.FromSnapshot && c.TimeMs >= 0 && h.within(c.TimeMs) {
+		for c := range lists.Pointers(p.Changes) {
+			if !c.FromSnapshot && c.TimeMs >= 0 && h.within(c.TimeMs) {
 				all = append(all, stamp{c.Offset, c.TimeMs})
 			}
 		}

@@ -12,8 +12,7 @@ const LostKnown Lost = "known"
 
 // joinKnown corrects the elections whose losses --known has removed from x.
 func (p *PartitionHistory) joinKnown(x *model.Partition) {
-	for i := range p.Unclean {
-		u := &p.Unclean[i]
+	for u := range lists.Pointers(p.Unclean) {
 		epoch := p.Changes[u.Index].LeaderEpoch
 		if len(x.Errors) > 0 || !slices.Contains(x.Known.Elections, epoch) || slices.ContainsFunc(u.Losses, func(l model.Loss) bool { return l.Counts() }) {
 			continue

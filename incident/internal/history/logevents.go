@@ -114,9 +114,9 @@ func (t *Timeline) writesOf(p *model.Partition, c *model.Copy) ([]TimelineEvent,
 
 // leaderOfEpoch is who led in an epoch by the metadata, -1 unknown.
 func leaderOfEpoch(changes []kraft.Change, e int32) int32 {
-	for i := range changes {
-		if changes[i].LeaderEpoch == e && changes[i].Leader >= 0 {
-			return changes[i].Leader
+	for change := range lists.Pointers(changes) {
+		if change.LeaderEpoch == e && change.Leader >= 0 {
+			return change.Leader
 		}
 	}
 	return -1
@@ -203,8 +203,7 @@ func idOf(b model.BrokerRef) int32 {
 
 // traces adds the losses that no copy has, at the time of the election that ended their epochs.
 func (t *Timeline) traces(p *model.Partition) {
-	for i := range p.Losses {
-		l := &p.Losses[i]
+	for l := range lists.Pointers(p.Losses) {
 		if l.Basis != "trace" {
 			continue
 		}
@@ -227,8 +226,8 @@ func (t *Timeline) traces(p *model.Partition) {
 		if len(l.Epochs) > 0 {
 			newest := slices.Max(l.Epochs)
 			e.Epoch = newest
-			for k := range p.Changes {
-				if c := &p.Changes[k]; c.LeaderWritten && c.Leader >= 0 && c.LeaderEpoch > newest {
+			for c := range lists.Pointers(p.Changes) {
+				if c.LeaderWritten && c.Leader >= 0 && c.LeaderEpoch > newest {
 					if h := t.ids[p.Cluster]; h != nil && h.State != nil {
 						t.at(&e, c.TimeMs, ControllerClock, h.Controller(c.Offset))
 						e.Says = "with this election: " + e.Says

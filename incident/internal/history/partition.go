@@ -222,8 +222,7 @@ func (p *PartitionHistory) findUnclean(h *History) {
 // Join attaches the losses of a judged partition to its unclean elections.
 func (p *PartitionHistory) Join(x *model.Partition) {
 	p.Here = true
-	for i := range p.Unclean {
-		u := &p.Unclean[i]
+	for u := range lists.Pointers(p.Unclean) {
 		if !u.SameLeader && p.Topic.RemovedAt < 0 {
 			p.joinOne(u, x)
 		}
@@ -252,8 +251,7 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 		tell(LostUnknown, "the metadata is older than the logs")
 		return
 	}
-	for i := range x.Losses {
-		l := &x.Losses[i]
+	for l := range lists.Pointers(x.Losses) {
 		if l.Cause == model.CauseUnclean && p.lostBy(l) == u.Index {
 			u.Losses = append(u.Losses, *l)
 		}
@@ -306,8 +304,7 @@ func (p *PartitionHistory) lostBy(l *model.Loss) int {
 		return -1
 	}
 	newest := slices.Max(l.Epochs)
-	for i := range p.Unclean {
-		u := &p.Unclean[i]
+	for u := range lists.Pointers(p.Unclean) {
 		if !u.SameLeader && p.Changes[u.Index].LeaderEpoch > newest {
 			return u.Index
 		}
@@ -412,8 +409,8 @@ type cut struct{ offset, ms int64 }
 // minISRCuts are the changes of min.insync.replicas, in metadata order.
 func (h *History) minISRCuts() []cut {
 	var out []cut
-	for i := range h.State.Configs {
-		if c := &h.State.Configs[i]; c.Name == "min.insync.replicas" {
+	for c := range lists.Pointers(h.State.Configs) {
+		if c.Name == "min.insync.replicas" {
 			out = append(out, cut{c.Offset, c.TimeMs})
 		}
 	}

@@ -133,8 +133,7 @@ func (t *Timeline) add(e TimelineEvent) {
 // inOrder keeps rows in their given order even where their clock ran backwards.
 func inOrder(list []TimelineEvent) {
 	latest := int64(-1)
-	for i := range list {
-		e := &list[i]
+	for e := range lists.Pointers(list) {
 		if e.key >= 0 && e.key < latest {
 			e.Backwards = true
 		}
@@ -146,8 +145,7 @@ func inOrder(list []TimelineEvent) {
 // metadata adds the events of a history, in metadata order.
 func (t *Timeline) metadata(h *History) {
 	var list []TimelineEvent
-	for i := range h.Events {
-		x := &h.Events[i]
+	for x := range lists.Pointers(h.Events) {
 		e := event(h.Cluster, x.Kind)
 		e.MetadataOffset, e.Says = x.Offset, x.Says()
 		if x.Broker >= 0 {
@@ -213,8 +211,7 @@ const (
 func (t *Timeline) ServerLogs(ctx context.Context) {
 	byFile := map[string][]TimelineEvent{}
 	take := func(cl *model.Cluster, partition, topicID string, lines []model.LogLine) {
-		for i := range lines {
-			l := &lines[i]
+		for l := range lists.Pointers(lines) {
 			e := event(cl, TimeServerLog)
 			e.Partition, e.TopicID, e.Epoch, e.Source, e.rank = partition, topicID, l.Epoch, l.Source(), rankServerLog
 			e.line = int64(l.Line)

@@ -10,14 +10,13 @@ import (
 // nameAbsentHolders sets AskFor on each loss that an election caused and that no given copy holds. It names the brokers
 // whose disks may still have the records.
 func nameAbsentHolders(p *model.Partition) {
-	for i := range p.Losses {
-		l := &p.Losses[i]
+	for l := range lists.Pointers(p.Losses) {
 		if l.Election == nil || len(l.Copies) > 0 || !l.Counts() {
 			continue
 		}
-		for k := range p.Changes {
-			if p.Changes[k].Offset == l.Election.Offset {
-				l.AskFor = model.AbsentHolders(p, &p.Changes[k])
+		for change := range lists.Pointers(p.Changes) {
+			if change.Offset == l.Election.Offset {
+				l.AskFor = model.AbsentHolders(p, change)
 			}
 		}
 	}
@@ -37,9 +36,9 @@ func nameAbsentReplicas(p *model.Partition, leader *model.Copy, losses []model.L
 		given := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Broker.Known && c.Broker.ID == id })
 		return given || relabelled || serving && slices.Contains(last.ISR, id)
 	})
-	for i := range losses {
+	for l := range lists.Pointers(losses) {
 		// A defect in the leader's log has the same size whichever replicas are given.
-		if l := &losses[i]; len(absent) > 0 && l.Counts() && !isInLeadingHistory(l) && l.Cause != model.CauseRecordLoss {
+		if len(absent) > 0 && l.Counts() && !isInLeadingHistory(l) && l.Cause != model.CauseRecordLoss {
 			l.MayHaveMore = absent
 		}
 	}

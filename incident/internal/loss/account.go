@@ -7,6 +7,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
@@ -82,8 +83,8 @@ func (a *account) addAcknowledged(traces ...model.Loss) {
 func (a *account) covered(t *model.Loss) []replica.Span {
 	list := slices.Clone(a.retried)
 	for _, losses := range [][]model.Loss{a.held, a.explained} {
-		for i := range losses {
-			if l := &losses[i]; a.sameHistory(l, t) {
+		for l := range lists.Pointers(losses) {
+			if a.sameHistory(l, t) {
 				list = append(list, replica.Span{From: *l.From, To: *l.To})
 			}
 		}
@@ -172,8 +173,8 @@ func (a *account) losses() []model.Loss {
 	list := slices.Concat(a.held, joinTraces(a.traces), open)
 	Sort(list)
 	commitEarlier(a.p, list)
-	for i := range list {
-		if l := &list[i]; l.Basis == "trace" {
+	for l := range lists.Pointers(list) {
+		if l.Basis == "trace" {
 			l.DataRecords = l.Records
 		}
 	}
@@ -184,8 +185,7 @@ func (a *account) losses() []model.Loss {
 // to them and returns true. Otherwise it makes the trace begin after the records that copies hold.
 func (a *account) absorb(open *model.Loss) bool {
 	first := int64(math.MaxInt64)
-	for i := range a.traces {
-		t := &a.traces[i]
+	for t := range lists.Pointers(a.traces) {
 		if isInLeadingHistory(t) || !a.sameHistory(t, open) || open.From != nil && *t.To <= *open.From {
 			continue
 		}

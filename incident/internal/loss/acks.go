@@ -111,8 +111,7 @@ func (j *Finder) comparable(value string) string {
 // blameElections names the unclean election as the cause where its epoch has replaced acknowledged
 // records, or begins where they do.
 func blameElections(p *model.Partition, leader *model.Copy, losses []model.Loss) {
-	for i := range losses {
-		l := &losses[i]
+	for l := range lists.Pointers(losses) {
 		if l.Basis != "trace" || l.Cause != model.CauseUnknown || l.Acknowledged == commitment.AckedUnknown {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -86,8 +87,7 @@ func removingElection(p *model.Partition, leader *model.Copy, offset int64, e in
 		return nil
 	}
 	var firstPossible *kraft.Change
-	for i := range changes {
-		c := &changes[i]
+	for c := range lists.Pointers(changes) {
 		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
 			continue
 		}

@@ -205,8 +205,8 @@ func (j *Finder) readAfterFork(leader *model.Copy, c *placed) []model.Loss {
 	}
 	out := readTraces(j.p, c, s)
 	cause, election := traceCause(j.p, leader, s.From, c.Epoch)
-	for i := range out {
-		out[i].Epochs, out[i].Cause, out[i].Election = []int32{c.Epoch}, cause, election
+	for l := range lists.Pointers(out) {
+		l.Epochs, l.Cause, l.Election = []int32{c.Epoch}, cause, election
 	}
 	return out
 }

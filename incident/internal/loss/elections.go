@@ -92,8 +92,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 		}
 	}
 	// Files that the old leader has set aside may show the loss as well.
-	for i := range p.Losses {
-		x := &p.Losses[i]
+	for x := range lists.Pointers(p.Losses) {
 		reported := slices.ContainsFunc(x.HeldBy, func(b model.BrokerRef) bool { return b.Known && b.ID == loser })
 		if reported && slices.ContainsFunc(x.Epochs, func(e int32) bool { return slices.Contains(epochs, e) }) {
 			return model.Loss{}, false

@@ -6,6 +6,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/resend"
 	"kafsck/replica"
@@ -18,8 +19,8 @@ func explainedOffsets(p *model.Partition, leader *model.Copy, t *truncation, epo
 	// Retention or a client had deleted the records below the broker's log start offset. They are lost only if
 	// another broker still had them.
 	out := []replica.Span{{From: t.to, To: t.firstKept(p)}}
-	for i := range all {
-		if other := &all[i]; other.epoch == t.epoch && other.firstKept(p) < other.end {
+	for other := range lists.Pointers(all) {
+		if other.epoch == t.epoch && other.firstKept(p) < other.end {
 			out = spans.Remove(out, other.firstKept(p), other.end)
 		}
 	}

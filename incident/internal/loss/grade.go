@@ -6,6 +6,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -71,8 +72,8 @@ func (g *grader) grade(x part) ([]model.Loss, error) {
 				// Most batches of a long tail get the answer of the one before.
 				if n := len(out); n > 0 && *out[n-1].To == from && !atCut && b.Epoch == last.Epoch && g.sameISR(&last, b.MaxTimestamp) {
 					l := &out[n-1]
-					for i := range l.Evidence {
-						if e := &l.Evidence[i]; e.To == from {
+					for e := range lists.Pointers(l.Evidence) {
+						if e.To == from {
 							e.To = to
 						}
 					}
@@ -107,8 +108,8 @@ func (g *grader) gradePiece(l model.Loss, p *commitment.Piece, unsure bool) mode
 		// clean election therefore proves nothing against them.
 		l.Evidence = slices.DeleteFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.CleanElectionKind })
 	}
-	for i := range l.Evidence {
-		l.Evidence[i].From, l.Evidence[i].To = p.From, p.To
+	for proof := range lists.Pointers(l.Evidence) {
+		proof.From, proof.To = p.From, p.To
 	}
 	l.Committed = commitment.Weigh(l.Evidence)
 	for _, w := range g.witnesses {

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -27,8 +28,8 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 		}
 	}
 	defer func() {
-		for i := range losses {
-			if l := &losses[i]; l.GroupsUnknown == "" {
+		for l := range lists.Pointers(losses) {
+			if l.GroupsUnknown == "" {
 				l.GroupsUnknown = j.unplacedIn(l)
 			}
 		}
@@ -42,20 +43,18 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 		now[c.Group] = c
 	}
 	shares := readers.ShareStates()
-	for i := range losses {
-		l := &losses[i]
+	for l := range lists.Pointers(losses) {
 		if l.From == nil {
 			continue
 		}
 		read := map[string]int64{}
-		for k := range list {
-			c := &list[k]
+		for c := range lists.Pointers(list) {
 			if c.Offset > *l.From && OnHistoryOf(losses, l, c.Epoch) {
 				read[c.Group] = max(read[c.Group], c.Offset)
 			}
 		}
-		for k := range shares {
-			if c := &shares[k]; c.Reach() > *l.From && OnHistoryOf(losses, l, c.LeaderEpoch) {
+		for c := range lists.Pointers(shares) {
+			if c.Reach() > *l.From && OnHistoryOf(losses, l, c.LeaderEpoch) {
 				read[c.Group] = max(read[c.Group], c.Reach())
 			}
 		}
@@ -83,8 +82,8 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 // returns "" if there are none.
 func (j *Finder) unplacedIn(l *model.Loss) string {
 	var groups []string
-	for i := range j.unplaced {
-		if c := &j.unplaced[i]; l.From != nil && c.Offset > *l.From && !slices.Contains(groups, c.Group) && !slices.ContainsFunc(l.Groups, func(g model.GroupLoss) bool { return g.Group == c.Group }) {
+	for c := range lists.Pointers(j.unplaced) {
+		if l.From != nil && c.Offset > *l.From && !slices.Contains(groups, c.Group) && !slices.ContainsFunc(l.Groups, func(g model.GroupLoss) bool { return g.Group == c.Group }) {
 			groups = append(groups, c.Group)
 		}
 	}

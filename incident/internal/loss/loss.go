@@ -113,8 +113,8 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		if err != nil {
 			return nil, nil, err
 		}
-		for i := range list {
-			if g := &list[i]; g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
+		for g := range lists.Pointers(list) {
+			if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
 				g.Reason = diff.Rotten
 			}
 		}

@@ -248,8 +248,7 @@ func neverCommitted(p *model.Partition, t *truncation, epochs []int32) (commitme
 	}
 	e := slices.Min(epochs)
 	reached, last := false, (*kraft.Change)(nil)
-	for i := range p.Metadata.Part.Changes {
-		c := &p.Metadata.Part.Changes[i]
+	for c := range lists.Pointers(p.Metadata.Part.Changes) {
 		reached = reached || c.LeaderEpoch == e
 		if c.LeaderEpoch <= e || c.LeaderEpoch > t.epoch || !c.LeaderWritten || c.Leader < 0 {
 			continue

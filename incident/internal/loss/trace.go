@@ -47,8 +47,7 @@ func (j *Finder) addTraces(a *account) error {
 // markUnclassified marks the traces that may include transaction markers and aborted records. A producer
 // also gets acknowledgements for a transaction that it aborts later.
 func markUnclassified(leader *model.Copy, losses []model.Loss) (err error) {
-	for i := range losses {
-		l := &losses[i]
+	for l := range lists.Pointers(losses) {
 		if l.Basis == "trace" && l.Records != nil && !isInLeadingHistory(l) {
 			if l.Unclassified, err = transactionsNear(leader, *l.From); err != nil {
 				return err

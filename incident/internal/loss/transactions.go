@@ -42,8 +42,7 @@ func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.G
 		if err != nil {
 			return nil, err
 		}
-		for i := range runs {
-			x := &runs[i]
+		for x := range lists.Pointers(runs) {
 			t, how, ok := j.completeCommit(x)
 			if !ok {
 				continue

@@ -81,8 +81,7 @@ func (f *follower) forget() {
 func truncationsOf(lines []model.LogLine) []truncation {
 	brokers := map[int32]*follower{}
 	var out []truncation
-	for i := range lines {
-		l := &lines[i]
+	for l := range lists.Pointers(lines) {
 		f := brokers[l.Broker]
 		if f == nil {
 			f = newFollower()

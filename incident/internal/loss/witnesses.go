@@ -249,9 +249,9 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 				return nil, err
 			}
 			windows := w.Epochs[b.Epoch]
-			for i := range windows {
-				if b.Whole() && windows[i].FromMs <= b.MaxTimestamp && b.MaxTimestamp < windows[i].ToMs {
-					windows[i].Wrote = true
+			for window := range lists.Pointers(windows) {
+				if b.Whole() && window.FromMs <= b.MaxTimestamp && b.MaxTimestamp < window.ToMs {
+					window.Wrote = true
 				}
 			}
 		}
@@ -322,8 +322,7 @@ func nextElection(p *model.Partition, e int32) (next *kraft.Change, clean bool) 
 	}
 	clean, reached := true, false
 	changes := p.Metadata.Part.Changes
-	for i := range changes {
-		c := &changes[i]
+	for c := range lists.Pointers(changes) {
 		reached = reached || c.LeaderEpoch == e
 		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
 			continue

@@ -167,8 +167,7 @@ func (p *CatchupPlan) time(raised map[link]float64) {
 	var budgets []float64
 	var flows []broker.Flow
 	var of []*TimedCatchup
-	for i := range p.Followers {
-		t := &p.Followers[i]
+	for t := range lists.Pointers(p.Followers) {
 		if !needsTime(&t.FollowerCatchup) {
 			t.Seconds = 0
 			continue
@@ -199,8 +198,8 @@ func (p *CatchupPlan) time(raised map[link]float64) {
 	for i, a := range broker.CatchUpTimes(flows, budgets, p.Rates.DeleteDelay.Seconds()) {
 		of[i].Seconds, of[i].early = a.Seconds, a.Fetched
 	}
-	for i := range p.Followers {
-		if t := &p.Followers[i]; t.Way == broker.Stuck {
+	for t := range lists.Pointers(p.Followers) {
+		if t.Way == broker.Stuck {
 			t.Seconds = math.Inf(1)
 		}
 	}
@@ -215,8 +214,7 @@ func (p *CatchupPlan) chainMoves() {
 		id        string
 	}
 	own := map[key]float64{}
-	for i := range p.Followers {
-		t := &p.Followers[i]
+	for t := range lists.Pointers(p.Followers) {
 		k := key{t.Follower, t.Partition, t.TopicID}
 		if t.State != model.FollowerFuture {
 			own[k] = t.Seconds
@@ -228,8 +226,7 @@ func (p *CatchupPlan) chainMoves() {
 
 // total adds up the replicas of each follower. Moves between disks get a total of their own.
 func (p *CatchupPlan) total() {
-	for i := range p.Followers {
-		t := &p.Followers[i]
+	for t := range lists.Pointers(p.Followers) {
 		moves := t.State == model.FollowerFuture
 		n := len(p.Brokers)
 		if n == 0 || p.Brokers[n-1].Follower != t.Follower || p.Brokers[n-1].Moves != moves {
@@ -246,8 +243,8 @@ func (p *CatchupPlan) total() {
 		b.CutBytes += t.CutBytes
 		b.DeletedBytes += t.DeletedBytes
 		b.Write += t.Write
-		for k := range t.Lost {
-			b.Lost[t.Lost[k].Committed] += t.Lost[k].Records
+		for gone := range lists.Pointers(t.Lost) {
+			b.Lost[gone.Committed] += gone.Records
 		}
 		p.limit(b, t)
 		if t.Way == broker.Stuck {
@@ -298,8 +295,8 @@ func laterOf(a, b float64) float64 {
 // of yields the followers of one total.
 func (p *CatchupPlan) of(b *BrokerCatchup) []*TimedCatchup {
 	var out []*TimedCatchup
-	for i := range p.Followers {
-		if t := &p.Followers[i]; t.Follower == b.Follower && (t.State == model.FollowerFuture) == b.Moves {
+	for t := range lists.Pointers(p.Followers) {
+		if t.Follower == b.Follower && (t.State == model.FollowerFuture) == b.Moves {
 			out = append(out, t)
 		}
 	}
@@ -378,8 +375,7 @@ func (p *CatchupPlan) needs() {
 	}
 	again := &CatchupPlan{Rates: p.Rates, Followers: slices.Clone(p.Followers)}
 	again.time(raised)
-	for i := range p.Brokers {
-		b := &p.Brokers[i]
+	for b := range lists.Pointers(p.Brokers) {
 		if b.Never == 0 {
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -93,8 +94,8 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, e
 	w.cutShort(l)
 	rankCandidates(l)
 	if best := l.Recommended(); best != nil {
-		for i := range best.Followers {
-			if err := loss.FindKeptRepairSources(p, best.Copy, best.Followers[i].Copy, best.Followers[i].Kept); err != nil {
+		for f := range lists.Pointers(best.Followers) {
+			if err := loss.FindKeptRepairSources(p, best.Copy, f.Copy, f.Kept); err != nil {
 				return nil, err
 			}
 		}
@@ -118,8 +119,8 @@ func electionEpoch(l *model.Leadership, c *model.Candidacy) int32 {
 // cutShort finds the replicas that end below their own high watermark, and lists each for the candidates that lack
 // its missing records too.
 func (w *leaderPrediction) cutShort(l *model.Leadership) {
-	for i := range w.starts {
-		c, state := w.starts[i].copy, &w.starts[i].asIs
+	for start := range lists.Pointers(w.starts) {
+		c, state := start.copy, &start.asIs
 		hw := c.Log.HighWatermark
 		if hw == nil || *hw <= state.LogEnd || state.LogEnd < c.Log.LogEndOffset || c.End != model.EndFinal {
 			continue
@@ -128,8 +129,7 @@ func (w *leaderPrediction) cutShort(l *model.Leadership) {
 		if f := c.Log.HighWatermarkFile; f != nil {
 			short.File = f.Path
 		}
-		for k := range l.Candidates {
-			x := &l.Candidates[k]
+		for x := range lists.Pointers(l.Candidates) {
 			if x.State.LogEnd >= *hw && model.Continues(x.Copy, c) {
 				continue
 			}
@@ -145,8 +145,8 @@ func (w *leaderPrediction) absent(l *model.Leadership) {
 		eligible = l.ELR
 	}
 	var holders []int32
-	for i := range w.p.Changes {
-		if c := &w.p.Changes[i]; c.Unclean {
+	for c := range lists.Pointers(w.p.Changes) {
+		if c.Unclean {
 			holders = append(holders, model.AbsentHolders(w.p, c)...)
 		}
 	}
@@ -261,9 +261,9 @@ func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Lo
 		}
 		return losses, later, nil
 	}
-	for i := range w.p.Candidates {
-		if w.p.Candidates[i].Leader == c.Broker {
-			return w.p.Candidates[i].Losses, later, nil
+	for candidate := range lists.Pointers(w.p.Candidates) {
+		if candidate.Leader == c.Broker {
+			return candidate.Losses, later, nil
 		}
 	}
 	losses, _, err = w.losses.Under(c)

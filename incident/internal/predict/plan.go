@@ -96,8 +96,8 @@ func (e *ElectionPlan) Course() *Course {
 	out := &Course{}
 	stop := map[int32]bool{}
 	cl := e.Cluster
-	for i := range e.list {
-		if x := &e.list[i]; x.kind == model.Unclean && x.leader >= 0 {
+	for x := range lists.Pointers(e.list) {
+		if x.kind == model.Unclean && x.leader >= 0 {
 			stop[x.leader] = true
 			for _, id := range x.before {
 				if !isDown(cl, id) {

@@ -39,8 +39,7 @@ func Throttles(inc *model.Inputs, p *CatchupPlan) []ThrottleInForce {
 		entities[layer] = lists.AppendNew(entities[layer], name)
 	}
 	source := map[string]bool{}
-	for i := range p.Followers {
-		f := &p.Followers[i]
+	for f := range lists.Pointers(p.Followers) {
 		add("broker", f.Follower.Name)
 		add("broker", f.Leader.Name)
 		if !source[f.Topic] {

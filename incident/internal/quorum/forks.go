@@ -27,8 +27,7 @@ import (
 func MetadataFindings(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 	var out []finding.Finding
 	doubts := map[*kraft.Log]string{}
-	for i := range cl.MetadataCopies {
-		c := &cl.MetadataCopies[i]
+	for c := range lists.Pointers(cl.MetadataCopies) {
 		var differences []kraft.SnapshotDifference
 		if !inc.Options.FilesOnly && worthComparing(c.Log) {
 			var err error
@@ -125,8 +124,7 @@ type metadataBatch struct {
 func forkAt(copies []model.JoinedCopy, at int64, doubts map[*kraft.Log]string) (*check.MetadataFork, error) {
 	k := &check.MetadataFork{Offset: at, Record: -1}
 	var found []*metadataBatch
-	for i := range copies {
-		c := &copies[i]
+	for c := range lists.Pointers(copies) {
 		if c.Line.ForkAt >= 0 && c.Line.ForkAt < at {
 			continue
 		}
@@ -155,8 +153,8 @@ func forkAt(copies []model.JoinedCopy, at int64, doubts map[*kraft.Log]string) (
 		return nil, nil // batched differently; history compares the records
 	}
 	k.Record = firstOther(found)
-	for i := range k.Sides {
-		k.Sides[i].Says = found[k.Sides[i].Content].says(found, k.Record)
+	for side := range lists.Pointers(k.Sides) {
+		side.Says = found[side.Content].says(found, k.Record)
 	}
 	count := map[int]int{}
 	for _, s := range k.Sides {
@@ -311,8 +309,7 @@ func (m *metadataRecord) beside(others []metadataRecord) string {
 	}
 	var names []string // the fields that another record of the same type lacks, or has with another value
 	alone := true
-	for i := range others {
-		o := &others[i]
+	for o := range lists.Pointers(others) {
 		if o.words != m.words || o.fields == nil {
 			continue
 		}

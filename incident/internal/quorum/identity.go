@@ -16,8 +16,7 @@ import (
 // SuggestMetaProperties adds to the findings about a damaged meta.properties the values that other inputs give for it,
 // each with its source. It never invents an id.
 func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir, list []finding.Finding) {
-	for i := range list {
-		f := &list[i]
+	for f := range lists.Pointers(list) {
 		if f.Severity == finding.Note || f.Code != finding.MetaPropertiesMissing && f.Code != finding.MetaPropertiesMalformed {
 			continue
 		}

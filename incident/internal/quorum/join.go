@@ -10,6 +10,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -103,8 +104,7 @@ func JoinMetadata(inc *model.Inputs, cl *model.Cluster) {
 	j := cl.Joined()
 	inc.Errors, cl.JoinReported = append(inc.Errors, j.Errors...), true
 	var reported []string
-	for i := range j.Copies {
-		c := &j.Copies[i]
+	for c := range lists.Pointers(j.Copies) {
 		if c.Line.ForkAt >= 0 {
 			inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteMetadata, Paths: []string{c.Dir.Dir, newest.Dir.Dir}, Text: fmt.Sprintf(
 				"the copies of the metadata log disagree: that of broker %s (%q) differs from %s on. Only the newest copy, from broker %s (%q), is used. See kafsck history",
@@ -132,9 +132,9 @@ func from(c *model.MetadataDir) string {
 
 // newestCopy is the copy that Cluster.Metadata was taken from.
 func newestCopy(cl *model.Cluster) *model.MetadataDir {
-	for i := range cl.MetadataCopies {
-		if cl.MetadataCopies[i].Log == cl.Metadata {
-			return &cl.MetadataCopies[i]
+	for c := range lists.Pointers(cl.MetadataCopies) {
+		if c.Log == cl.Metadata {
+			return c
 		}
 	}
 	return nil
@@ -146,8 +146,7 @@ func joinAddsAnything(cl *model.Cluster, newest *model.MetadataDir) bool {
 	l := newest.Log
 	damaged := len(l.Damaged) > 0 || len(l.Gaps) > 0
 	from := oldestMetadata(newest.Dir, false)
-	for i := range cl.MetadataCopies {
-		c := &cl.MetadataCopies[i]
+	for c := range lists.Pointers(cl.MetadataCopies) {
 		other := c.Log != l
 		if other && (damaged || diverges(l, c.Log)) || from > 0 && oldestMetadata(c.Dir, true) < from {
 			return true
@@ -169,15 +168,13 @@ func diverges(newest, l *kraft.Log) bool {
 	of := map[int32]*kraft.RaftLeader{}
 	epoch := newest.RaftEpoch // the epoch at l's end is at most this one, if no earlier election is known
 	elected := false
-	for i := range newest.Leaders {
-		e := &newest.Leaders[i]
+	for e := range lists.Pointers(newest.Leaders) {
 		of[e.RaftEpoch] = e
 		if e.Offset < l.EndOffset {
 			epoch, elected = e.RaftEpoch, true
 		}
 	}
-	for i := range l.Leaders {
-		e := &l.Leaders[i]
+	for e := range lists.Pointers(l.Leaders) {
 		if o := of[e.RaftEpoch]; o != nil && (o.Offset != e.Offset || o.TimeMs != e.TimeMs || o.LeaderID != e.LeaderID) {
 			return true
 		}

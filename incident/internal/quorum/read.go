@@ -158,8 +158,8 @@ func readMetadataLog(p *logdir.Partition, how kraft.Input, work *model.Work) (*k
 		return nil, err
 	}
 	in.CompareSnapshots, in.SkipPartitions = how.CompareSnapshots, how.SkipPartitions
-	for i := range in.Logs {
-		in.Logs[i].R = countingReader{in.Logs[i].R, work}
+	for file := range lists.Pointers(in.Logs) {
+		file.R = countingReader{file.R, work}
 	}
 	return kraft.Read(in)
 }

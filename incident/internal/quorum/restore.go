@@ -7,6 +7,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -91,8 +92,7 @@ func IntactState(inc *model.Inputs, cl *model.Cluster) *clusterstate.State {
 // newestSoundMetadata picks the newest copy whose log is undamaged and that holds the whole state, or nil.
 // reached is the highest offset that any copy once had.
 func newestSoundMetadata(inc *model.Inputs, cl *model.Cluster) (best *model.MetadataDir, reached int64) {
-	for i := range cl.MetadataCopies {
-		c := &cl.MetadataCopies[i]
+	for c := range lists.Pointers(cl.MetadataCopies) {
 		s, ok := metadataAfterStart(inc, cl, c.Dir.LogDir.Broker)
 		reached = max(reached, s.reached)
 		conflict := slices.ContainsFunc(check.MetadataSnapshots(c.Dir, "", c.Log, nil), func(f finding.Finding) bool { return f.Code == finding.MetadataSnapshotConflict })

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
 )
@@ -56,9 +57,9 @@ func (g *Groups) topicNames(inc *model.Inputs) map[wire.UUID]string {
 
 func (g *Groups) nameAssignedTopics(names map[wire.UUID]string) {
 	for _, s := range g.States {
-		for i := range s.Members {
-			for k := range s.Members[i].Assigned {
-				if a := &s.Members[i].Assigned[k]; a.Topic == "" {
+		for member := range lists.Pointers(s.Members) {
+			for k := range member.Assigned {
+				if a := &member.Assigned[k]; a.Topic == "" {
 					a.Topic = names[a.TopicID]
 				}
 			}

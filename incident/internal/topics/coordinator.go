@@ -192,8 +192,8 @@ func (c *stateCollector) record(r *internalRecord) {
 		}
 	}
 	if t.Status == internaltopic.TransactionPrepareCommit || t.Status == internaltopic.TransactionPrepareAbort {
-		for i := range s.decisions {
-			if d := &s.decisions[i]; d.UpdateMs == t.UpdateMs && d.Status == t.Status && d.ProducerEpoch == t.ProducerEpoch {
+		for d := range lists.Pointers(s.decisions) {
+			if d.UpdateMs == t.UpdateMs && d.Status == t.Status && d.ProducerEpoch == t.ProducerEpoch {
 				return // seen in another copy
 			}
 		}

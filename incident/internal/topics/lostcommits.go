@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 )
@@ -38,8 +39,8 @@ func KeepsPositions(topic string) bool {
 func GapIn(p *model.Partition) (gap CommitGap, ok bool) {
 	topic, _ := internaltopic.TopicOf(p.Topic)
 	gap = CommitGap{Cluster: p.Cluster, Topic: topic, Partition: p.Number, Cause: GapLoss, Held: true}
-	for i := range p.Losses {
-		if l := &p.Losses[i]; l.Counts() && !p.AwaitsStart(l) {
+	for l := range lists.Pointers(p.Losses) {
+		if l.Counts() && !p.AwaitsStart(l) {
 			ok, gap.Held = true, gap.Held && len(l.Copies) > 0
 			if p.CrashBefore(l) != nil {
 				gap.Cause = GapCrash

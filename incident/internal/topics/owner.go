@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 )
 
@@ -83,8 +84,7 @@ func (l *viewList) withCoordinator(x *placedRow, m Meeting) Meeting {
 
 // meetCoordinators applies withCoordinator to every position, also to those whose logs are not among the inputs.
 func (l *viewList) meetCoordinators() {
-	for i := range l.placed {
-		x := &l.placed[i]
+	for x := range lists.Pointers(l.placed) {
 		if m := l.withCoordinator(x, l.meetings[x.meeting]); m != l.meetings[x.meeting] {
 			l.meet(x, m)
 		}
@@ -99,8 +99,7 @@ func (l *viewList) findUnstable(p *model.Partition) {
 		if leader == nil || !hangsIn(&f, leader) {
 			continue
 		}
-		for i := range l.store.pending {
-			r := &l.store.pending[i]
+		for r := range lists.Pointers(l.store.pending) {
 			if l.groups.ownerOf(r) == (coordinatorShard{p.Cluster, p.Number}) && f.At.From <= r.recordOffset && r.recordOffset < f.At.To {
 				l.unstable[r.key] = Stop{Cause: StopPendingCommit, From: f.At.From, To: f.At.To}
 			}

@@ -42,9 +42,9 @@ func addSorted(list []string, name string) []string {
 func (t *Source) Pipelines(ctx context.Context) []*Pipeline {
 	g := t.Groups(ctx)
 	s, found := g.store, map[groupID]*Pipeline{}
-	for i := range s.parts {
-		for k := range s.parts[i].n {
-			r := s.parts[i].at(k)
+	for part := range lists.Pointers(s.parts) {
+		for k := range part.n {
+			r := part.at(k)
 			if r.txn == 0 {
 				continue
 			}
@@ -68,8 +68,8 @@ func (t *Source) Pipelines(ctx context.Context) []*Pipeline {
 	})
 	for _, p := range list {
 		logged := t.TransactionLog(ctx).Transactions
-		for i := range logged {
-			if l := &logged[i]; p.Producers[l.ProducerID] && l.Last.Cluster == p.Cluster {
+		for l := range lists.Pointers(logged) {
+			if p.Producers[l.ProducerID] && l.Last.Cluster == p.Cluster {
 				for _, x := range l.Partitions {
 					p.AddOutput(x.Topic)
 				}
@@ -105,8 +105,7 @@ func (g *Groups) Steps(p *model.Partition) (out []Step) {
 		list := byGroup[group]
 		slices.SortStableFunc(list, func(a, b Step) int { return byAge(a.Commit, b.Commit) })
 		var kept, either, newest int64
-		for i := range list {
-			x := &list[i]
+		for x := range lists.Pointers(list) {
 			if x.From = kept; x.Lost {
 				x.From = either
 			} else {

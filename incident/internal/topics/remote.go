@@ -9,6 +9,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
 )
@@ -104,8 +105,8 @@ func (c *remoteCollector) record(r *internalRecord) {
 		return
 	}
 	if e.PartitionDelete {
-		for i := range c.list {
-			if s := &c.list[i]; s.TopicID == e.TopicID && s.Partition == e.Partition {
+		for s := range lists.Pointers(c.list) {
+			if s.TopicID == e.TopicID && s.Partition == e.Partition {
 				s.PartitionDeleted = true
 			}
 		}
@@ -141,9 +142,9 @@ func (c *remoteCollector) end() {
 	all := c.b.r
 	if !c.from {
 		// Other copies add only what the authoritative copy has never heard of.
-		for i := range all.Segments {
-			if all.Segments[i].Cluster == c.p.Cluster {
-				have[all.Segments[i].ID] = true
+		for known := range lists.Pointers(all.Segments) {
+			if known.Cluster == c.p.Cluster {
+				have[known.ID] = true
 			}
 		}
 	}

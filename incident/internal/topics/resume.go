@@ -80,8 +80,7 @@ func byAge(a, b Commit) int {
 // forksOf picks the losses at which the leader's log was cut, as opposed to holes in it.
 func forksOf(p *model.Partition, leader *model.Copy, losses []model.Loss) []Fork {
 	var out []Fork
-	for i := range losses {
-		l := &losses[i]
+	for l := range lists.Pointers(losses) {
 		if !l.Counts() || l.From == nil || len(l.Epochs) == 0 || l.Cause == model.CauseDamage {
 			continue
 		}
@@ -164,8 +163,8 @@ func (r *Readers) Meet(now *Commit) Meeting {
 	if m.Kind != LostEpoch {
 		read = 0 // a group may well be rewound on purpose
 	}
-	for i := range history {
-		if c := &history[i]; r.g.AsOf.includes(c.RecordOffset, c.AtMs) && r.g.isLost(c) {
+	for c := range lists.Pointers(history) {
+		if r.g.AsOf.includes(c.RecordOffset, c.AtMs) && r.g.isLost(c) {
 			then := r.placed(c)
 			t.noteLostReads(c, then)
 			read = max(read, then.sharedEnd(c))

@@ -57,8 +57,7 @@ func obstaclesIn(p *model.Partition) *obstacles {
 			o.addDamage(Stop{Cause: StopDamage, From: a.From, To: a.To, IntactOn: intactOn(p, a.From), MoreReplicas: more})
 		}
 	}
-	for i := range p.Findings {
-		f := &p.Findings[i]
+	for f := range lists.Pointers(p.Findings) {
 		if hangsIn(f, o.leader) && (o.hanging.Cause == "" || f.At.From < o.hanging.From) {
 			o.hanging = Stop{Cause: StopTransaction, From: f.At.From, To: f.At.To}
 		}

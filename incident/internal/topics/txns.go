@@ -78,9 +78,9 @@ func (l *TransactionLog) ByProducer(cl *model.Cluster, producerID int64) []Logge
 
 func (l *TransactionLog) where(match func(*LoggedTransaction) bool) []LoggedTransaction {
 	var out []LoggedTransaction
-	for i := range l.Transactions {
-		if match(&l.Transactions[i]) {
-			out = append(out, l.Transactions[i])
+	for t := range lists.Pointers(l.Transactions) {
+		if match(t) {
+			out = append(out, *t)
 		}
 	}
 	return out
@@ -161,9 +161,9 @@ func (l *LoggedTransaction) begins(t *internaltopic.Transaction) bool {
 
 // join adds partitions to those known.
 func (l *LoggedTransaction) join(p internaltopic.TopicPartitions) {
-	for i := range l.Partitions {
-		if l.Partitions[i].Topic == p.Topic {
-			l.Partitions[i].Partitions = lists.AppendNew(l.Partitions[i].Partitions, p.Partitions...)
+	for known := range lists.Pointers(l.Partitions) {
+		if known.Topic == p.Topic {
+			known.Partitions = lists.AppendNew(known.Partitions, p.Partitions...)
 			return
 		}
 	}

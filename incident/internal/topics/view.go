@@ -245,8 +245,8 @@ func (g *Groups) Views(f GroupFilter) GroupViews {
 			}
 		}
 	}
-	for i := range s.pending {
-		if r := &s.pending[i]; wants(r) {
+	for r := range lists.Pointers(s.pending) {
+		if wants(r) {
 			v, at := find(view(r)), uint32(len(l.placed))
 			if v.pendingFrom == v.pendingBehind {
 				v.pendingFrom = at

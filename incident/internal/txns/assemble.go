@@ -144,8 +144,7 @@ func (p *producerLog) assemble(producer int64) []*transaction {
 	logged := len(list)
 	lists.SortStableBy(p.events, func(a event) int64 { return a.atMs })
 	var current *transaction // the newest transaction that __transaction_state lacks
-	for i := range p.events {
-		e := &p.events[i]
+	for e := range lists.Pointers(p.events) {
 		t := nearest(list[:logged], e)
 		if t == nil || current != nil && t.startMs < current.startMs {
 			// An offset commit precedes the markers, so it begins a new transaction.

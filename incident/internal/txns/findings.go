@@ -9,6 +9,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -28,14 +29,12 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) []f
 	j.judgeOpen(ctx, p, tx)
 	p.Errors = append(p.Errors, slices.Concat(j.Errors(), tx.Errors)...) // a failed read can hide a hanging transaction
 	var out []finding.Finding
-	for i := range tx.Copies {
-		c := &tx.Copies[i]
+	for c := range lists.Pointers(tx.Copies) {
 		if !isReplica(c.Copy) {
 			continue
 		}
 		n := 0
-		for k := range c.Open {
-			x := &c.Open[k]
+		for x := range lists.Pointers(c.Open) {
 			if !x.Hanging {
 				continue
 			}

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
@@ -24,8 +25,7 @@ type hanging struct {
 // because a shorter replica may merely be lagging.
 func (j *hanging) all(copies []CopyTransactions) {
 	var ref *CopyTransactions
-	for i := range copies {
-		c := &copies[i]
+	for c := range lists.Pointers(copies) {
 		if !isReplica(c.Copy) {
 			continue
 		}
@@ -40,8 +40,8 @@ func (j *hanging) all(copies []CopyTransactions) {
 	if ref != nil {
 		j.copy(ref, nil)
 	}
-	for i := range copies {
-		if c := &copies[i]; c != ref {
+	for c := range lists.Pointers(copies) {
+		if c != ref {
 			j.copy(c, ref)
 		}
 	}
@@ -73,8 +73,8 @@ func (c *CopyTransactions) holding(t *replica.Transaction) *OpenTransaction {
 	if c == nil {
 		return nil
 	}
-	for i := range c.Open {
-		if x := &c.Open[i]; x.ProducerID == t.ProducerID && x.First == t.First {
+	for x := range lists.Pointers(c.Open) {
+		if x.ProducerID == t.ProducerID && x.First == t.First {
 			return x
 		}
 	}

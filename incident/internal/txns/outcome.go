@@ -117,8 +117,7 @@ func (o *outcomes) truncated(c *model.Copy, x *replica.Transaction) bool {
 
 // marker finds the marker of x in the other copies, preferring a live replica. It returns nil if none has it.
 func (o *outcomes) marker(c *model.Copy, x *replica.Transaction) (found *heldMarker) {
-	for i := range o.copies {
-		other := &o.copies[i]
+	for other := range lists.Pointers(o.copies) {
 		if other.lacksEnd(x) {
 			continue
 		}

@@ -116,9 +116,9 @@ func (c *clusterTrace) trace(ctx context.Context) {
 	for _, l := range c.logs {
 		if l.kept != nil && len(l.cuts) > 0 {
 			c.fail(l, l.dateCuts(ctx))
-			for i := range l.cuts {
-				c.narrow(ctx, l, &l.cuts[i])
-				c.sinceMs = min(c.sinceMs, l.cuts[i].beforeMs)
+			for x := range lists.Pointers(l.cuts) {
+				c.narrow(ctx, l, x)
+				c.sinceMs = min(c.sinceMs, x.beforeMs)
 			}
 		}
 		if l.reads != nil {
@@ -190,8 +190,7 @@ func (c *clusterTrace) firstAffected(reads []read) int64 {
 		offset int64
 	}
 	homes, lastBefore, ms := map[int32]*tracedLog{}, map[homeCut]int64{}, int64(math.MaxInt64)
-	for i := range reads {
-		r := &reads[i]
+	for r := range lists.Pointers(reads) {
 		if r.Lost || r.lostFrom < r.Offset {
 			ms = min(ms, r.AtMs)
 		}
@@ -247,8 +246,8 @@ func (c *clusterTrace) gather(ctx context.Context, reads []read) {
 		p.events[index[key]].reads = append(p.events[index[key]].reads, r)
 	}
 	logged := c.source.TransactionLog(ctx).Transactions
-	for i := range logged {
-		if l := &logged[i]; l.Last.Cluster == c.cluster && len(l.Partitions) > 0 && l.StartMs >= 0 && l.Last.TimeMs >= since {
+	for l := range lists.Pointers(logged) {
+		if l.Last.Cluster == c.cluster && len(l.Partitions) > 0 && l.StartMs >= 0 && l.Last.TimeMs >= since {
 			p := c.producer(l.ProducerID)
 			p.logged = append(p.logged, l)
 		}

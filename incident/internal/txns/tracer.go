@@ -178,8 +178,8 @@ func (l *tracedLog) dateCuts(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for i := range l.cuts {
-			if c := &l.cuts[i]; x.EndsWithin(c.offset) {
+		for c := range lists.Pointers(l.cuts) {
+			if x.EndsWithin(c.offset) {
 				c.beforeMs = max(c.beforeMs, x.MarkerMs)
 			} else if x.Marker >= 0 {
 				c.afterMs = min(c.afterMs, x.MarkerMs)

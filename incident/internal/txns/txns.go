@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -170,8 +171,7 @@ func abortPrefix(p *model.Partition) []string {
 // Keep drops the open transactions and missing markers for which keep returns false. The state passed to keep is "open"
 // or "hanging" for an open transaction. For a missing marker, it is the state of the transaction that the marker ended.
 func (t *Transactions) Keep(keep func(state string, x *replica.Transaction, transactionalID string) bool) {
-	for i := range t.Copies {
-		c := &t.Copies[i]
+	for c := range lists.Pointers(t.Copies) {
 		c.Open = slices.DeleteFunc(c.Open, func(x OpenTransaction) bool { return !keep(x.StateText(), &x.Transaction, x.TransactionalID) })
 	}
 	missing := slices.DeleteFunc(t.Missing, func(m MissingMarker) bool { return !keep(string(m.State), &m.Transaction, "") })

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 )
@@ -95,8 +96,7 @@ type configKey struct {
 // buildIndexes runs on first use, so that a State can be written as a plain literal.
 func (s *State) buildIndexes() {
 	s.configs, s.byName = map[configKey][]*ConfigChange{}, map[string][]*Topic{}
-	for i := range s.Configs {
-		c := &s.Configs[i]
+	for c := range lists.Pointers(s.Configs) {
 		key := configKey{c.ResourceType, c.ResourceName, c.Name}
 		s.configs[key] = append(s.configs[key], c)
 	}

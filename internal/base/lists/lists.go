@@ -3,6 +3,7 @@ package lists
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 )
@@ -103,4 +104,15 @@ func Find[T any](list []T, match func(T) bool) (item T, found bool) {
 		return item, false
 	}
 	return list[i], true
+}
+
+// Pointers yields a pointer to each item, so that a loop can change the items and need not copy them.
+func Pointers[T any](list []T) iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		for i := range list {
+			if !yield(&list[i]) {
+				return
+			}
+		}
+	}
 }

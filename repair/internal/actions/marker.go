@@ -33,8 +33,8 @@ func (b *builder) protectOtherLogs() error {
 			continue
 		}
 		var removers []*plan.Action
-		for i := range b.Plan.Actions {
-			if a := &b.Plan.Actions[i]; a.Root == t.Index && slices.ContainsFunc(a.Edits, removes(plan.CleanMarker)) {
+		for a := range lists.Pointers(b.Plan.Actions) {
+			if a.Root == t.Index && slices.ContainsFunc(a.Edits, removes(plan.CleanMarker)) {
 				removers = append(removers, a)
 			}
 		}
@@ -165,8 +165,8 @@ func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 // refuseRescan returns the error for a rescan that would make the next start truncate other logs.
 func (b *builder) refuseRescan(a *plan.Action, harmed string) error {
 	why := fmt.Sprintf("this would remove the clean shutdown marker, and the next start would then truncate %s. Repair that log or move it away first", harmed)
-	for i := range b.opt.Rescan {
-		if t := &b.opt.Rescan[i]; fmt.Sprintf("%s-%d", t.Topic, t.Partition) == a.Partition {
+	for t := range lists.Pointers(b.opt.Rescan) {
+		if fmt.Sprintf("%s-%d", t.Topic, t.Partition) == a.Partition {
 			return &Uncut{t.Typed, why}
 		}
 	}

@@ -56,8 +56,7 @@ func (b *builder) estimateStartReads() {
 			total[t] += recoveryBytes(p)
 		}
 	}
-	for i := range b.Plan.Actions {
-		a := &b.Plan.Actions[i]
+	for a := range lists.Pointers(b.Plan.Actions) {
 		t := b.Roots[a.Root]
 		if t.Partition != nil || a.Dir == "" || a.Kind == plan.FixLine {
 			continue

@@ -74,8 +74,7 @@ func (w *dirPlanner) setRebuildSources(before int) {
 	for i := range actions {
 		a := &actions[i]
 		usable := w.usableSnapshots(a, writer)
-		for j := range a.Edits {
-			e := &a.Edits[j]
+		for e := range lists.Pointers(a.Edits) {
 			ext, at := path.Ext(e.File), offsetOf(e.File)
 			if e.Op != plan.Rebuild || ext != ".snapshot" && ext != ".txnindex" {
 				continue

@@ -7,6 +7,7 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
@@ -30,8 +31,7 @@ func (w *dirPlanner) divergenceCut() *truncation {
 	ruling := &w.p.Ruling
 	ruled := ruling.Leader != nil && ruling.Judged && !ruling.Guess
 	from := int64(-1)
-	for i := range w.p.Divergences {
-		d := &w.p.Divergences[i]
+	for d := range lists.Pointers(w.p.Divergences) {
 		mine := 0
 		switch {
 		case d.A == w.copy:

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/repair/internal/plan"
 )
 
@@ -15,8 +16,7 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 		return err
 	}
 	p := b.Plan
-	for i := range p.Actions {
-		a := &p.Actions[i]
+	for a := range lists.Pointers(p.Actions) {
 		b.Roots[a.Root].repaired = true
 		for _, e := range a.Edits {
 			for _, x := range e.Pieces {
@@ -38,26 +38,25 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 		t.Index, t.Spec.Source = len(p.Roots), !t.repaired && !t.Spec.New
 		p.Roots = append(p.Roots, t.Spec)
 	}
-	for i := range p.Actions {
-		a := &p.Actions[i]
+	for a := range lists.Pointers(p.Actions) {
 		a.Root = b.Roots[a.Root].Index
-		for j := range a.Edits {
-			for k := range a.Edits[j].Pieces {
-				x := &a.Edits[j].Pieces[k]
+		for edit := range lists.Pointers(a.Edits) {
+			for k := range edit.Pieces {
+				x := &edit.Pieces[k]
 				x.Root = b.Roots[x.Root].Index
 			}
 		}
 	}
-	for i := range p.Promises {
-		p.Promises[i].Root = b.Roots[p.Promises[i].Root].Index
+	for promise := range lists.Pointers(p.Promises) {
+		promise.Root = b.Roots[promise.Root].Index
 	}
 	LinkPromises(p)
-	for i := range p.Left {
-		if r := p.Left[i].Root; r != nil {
+	for left := range lists.Pointers(p.Left) {
+		if r := left.Root; r != nil {
 			if n := b.Roots[*r].Index; n >= 0 {
 				*r = n
 			} else {
-				p.Left[i].Root = nil
+				left.Root = nil
 			}
 		}
 	}
@@ -68,8 +67,7 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 // changes. A directory that is removed whole needs none.
 func (b *Planner) prunePromises() {
 	changed := map[plan.FileKey]bool{}
-	for i := range b.Plan.Actions {
-		a := &b.Plan.Actions[i]
+	for a := range lists.Pointers(b.Plan.Actions) {
 		if !slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.Op == plan.Remove && e.File == a.Dir }) {
 			changed[plan.At(a.Root, a.Dir)] = true
 		}
@@ -102,8 +100,7 @@ func LinkPromises(p *plan.Plan) {
 			byDir[plan.At(a.Root, a.Dir)] = append(byDir[plan.At(a.Root, a.Dir)], i)
 		}
 	}
-	for i := range p.Promises {
-		x := &p.Promises[i]
+	for x := range lists.Pointers(p.Promises) {
 		indexes := slices.Concat(byDir[plan.At(x.Root, x.Dir)], byDir[plan.At(x.Root, "")], byPartition[plan.At(x.Root, x.Partition)])
 		slices.Sort(indexes)
 		x.Actions = []string{}
@@ -134,8 +131,7 @@ func SetContentID(p *plan.Plan) error {
 		r.Path = ""
 		content.Roots = append(content.Roots, r)
 	}
-	for i := range p.Actions {
-		a := &p.Actions[i]
+	for a := range lists.Pointers(p.Actions) {
 		edits := slices.Clone(a.Edits)
 		for j := range edits {
 			edits[j].Kept = nil // Kept only describes, in prose, what the edit moves to lost+found

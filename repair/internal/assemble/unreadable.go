@@ -43,8 +43,8 @@ func (b *Planner) ConfirmUnreadable() {
 				continue
 			}
 			changes := func(e plan.Edit) bool { return e.File == name || e.To == name || e.File == path.Dir(name) }
-			for i := range b.Plan.Actions {
-				if a := &b.Plan.Actions[i]; a.Root == t.Index && slices.ContainsFunc(a.Edits, changes) {
+			for a := range lists.Pointers(b.Plan.Actions) {
+				if a.Root == t.Index && slices.ContainsFunc(a.Edits, changes) {
 					sectors := rofs.BadSectors{Ranges: *bad[name]}
 					a.Confirm = true
 					a.Why += ". The disk cannot read " + sectors.Bytes() + " of " + path.Base(name) + ", so what they hold is unknown, and they count as zeros"

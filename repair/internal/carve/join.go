@@ -95,8 +95,8 @@ func (c *imageScan) linkUnrivalled() bool {
 		return cmp.Or(cmp.Compare(y.score, x.score), cmp.Compare(x.a.index, y.a.index), cmp.Compare(x.b.index, y.b.index))
 	})
 	taken := false
-	for i := range steps {
-		if s := &steps[i]; s.a.next == nil && s.b.prev == nil && c.chainFits(s.a, s.b) {
+	for s := range lists.Pointers(steps) {
+		if s.a.next == nil && s.b.prev == nil && c.chainFits(s.a, s.b) {
 			c.link(s.a, s.b, c.explainStep(s))
 			taken = true
 		}

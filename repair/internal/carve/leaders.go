@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
 
@@ -49,13 +50,11 @@ func (c *imageScan) rankByLeader() {
 	rulers := c.leaders()
 	newest, logs := map[string]int32{}, map[string]int{}
 	carved := c.result.Logs
-	for i := range carved {
-		l := &carved[i]
+	for l := range lists.Pointers(carved) {
 		newest[l.Partition] = max(newest[l.Partition], l.Epochs.Latest())
 		logs[l.Partition]++
 	}
-	for i := range carved {
-		l := &carved[i]
+	for l := range lists.Pointers(carved) {
 		r, ok := rulers[l.Partition]
 		if !ok || l.Partition == "" || newest[l.Partition] > r.epoch {
 			continue

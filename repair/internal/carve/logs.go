@@ -97,8 +97,7 @@ func (c *imageScan) buildLogs() {
 	for i := range result.Logs {
 		c.noteConflicts(&result.Logs[i], owner)
 	}
-	for i := range result.Apart {
-		p := &result.Apart[i]
+	for p := range lists.Pointers(result.Apart) {
 		*p = pieceOf(p.run)
 	}
 }

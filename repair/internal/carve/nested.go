@@ -3,6 +3,7 @@ package carve
 import (
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/placement"
 )
 
@@ -66,7 +67,7 @@ func (c *imageScan) excludeNested() {
 	}
 	c.runs = stay
 	c.sigs = slices.DeleteFunc(c.sigs, func(s runSignature) bool { return moved[s.run] < 0 })
-	for i := range c.sigs {
-		c.sigs[i].run = moved[c.sigs[i].run]
+	for sig := range lists.Pointers(c.sigs) {
+		sig.run = moved[sig.run]
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"kafsck/broker"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -42,8 +43,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 	p.Inputs = []plan.PlanInput{{Root: 1, File: name, Size: t.Size, SHA256: t.SHA256}}
 	p.Salvaged = &plan.Salvaged{Type: "salvage", Version: 1, Partitions: []plan.SalvagedPartition{}}
 	ids := t.topicIDs()
-	for i := range t.Logs {
-		l := &t.Logs[i]
+	for l := range lists.Pointers(t.Logs) {
 		n := l.newLog(name, t.SHA256, ids)
 		root := 0
 		if l.Place > 0 { // the source is root 1
@@ -99,8 +99,7 @@ func (l *CarvedLog) reason() string {
 // topicIDs returns the known topic ids by topic name.
 func (t *Carving) topicIDs() map[string]string {
 	ids := map[string]string{}
-	for i := range t.Logs {
-		l := &t.Logs[i]
+	for l := range lists.Pointers(t.Logs) {
 		if d, err := logdir.ParseDirName(l.Dir); err == nil && l.Partition == l.Dir && l.TopicID != "" {
 			ids[d.Topic] = l.TopicID
 		}
@@ -157,8 +156,7 @@ func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
 // keepExcluded returns the edits that save the pieces outside any log.
 func (t *Carving) keepExcluded(p *plan.Plan, name string) []plan.Edit {
 	var out []plan.Edit
-	for i := range t.Apart {
-		a := &t.Apart[i]
+	for a := range lists.Pointers(t.Apart) {
 		x := plan.Piece{Root: 1, File: name, Position: a.Pos, Length: a.Len}
 		k := &plan.Kept{From: &a.From, To: &a.To, Why: fmt.Sprintf("embedded: it is inside a damaged batch at position %d, so it is part of a record's value", a.Outer)}
 		if a.Snapshot {

@@ -43,9 +43,9 @@ func (d *draft) has(e epoch.Entry) bool {
 
 // entryOf returns the entry of an epoch, or nil if there is none.
 func (d *draft) entryOf(e int32) *EpochEntry {
-	for i := range d.entries {
-		if d.entries[i].Epoch == e {
-			return &d.entries[i]
+	for entry := range lists.Pointers(d.entries) {
+		if entry.Epoch == e {
+			return entry
 		}
 	}
 	return nil

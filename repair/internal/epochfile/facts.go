@@ -10,6 +10,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
@@ -212,8 +213,7 @@ func (f *facts) contradiction(e epoch.Entry) string {
 // findUnconfirmedEpochs notes the epochs that only one header field supports. Package incident has already
 // corrected those that are contradicted; the rest are used.
 func findUnconfirmedEpochs(p *incident.Partition, f *facts) {
-	for i := range f.log.ShortRuns {
-		r := &f.log.ShortRuns[i]
+	for r := range lists.Pointers(f.log.ShortRuns) {
 		if r.Batches > 1 || f.fromFile.Has(r.Epoch) || confirmed(p, f, r) {
 			continue
 		}

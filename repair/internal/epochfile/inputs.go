@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
 	"kafsck/segment"
@@ -82,8 +83,7 @@ func hashInput(dir *logdir.Partition, f *logdir.File) (Input, []byte, error) {
 // error is a failed read.
 func (p *EpochPlan) Verify() error {
 	var seen []*logdir.Partition
-	for i := range p.Inputs {
-		in := &p.Inputs[i]
+	for in := range lists.Pointers(p.Inputs) {
 		if err := in.verify(); err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -40,8 +41,8 @@ func (s *editor) preallocated(h *hole) bool {
 
 // LostValues returns the offsets at which another replica has the latest value of a key and c does not.
 func LostValues(p *incident.Partition, c *incident.Copy) (out []replica.Span) {
-	for i := range p.Divergences {
-		if d := &p.Divergences[i]; d.Kind == diff.RecordLoss && (d.Bad == 0 && d.A == c || d.Bad == 1 && d.B == c) {
+	for d := range lists.Pointers(p.Divergences) {
+		if d.Kind == diff.RecordLoss && (d.Bad == 0 && d.A == c || d.Bad == 1 && d.B == c) {
 			out = append(out, replica.Span{From: d.From, To: d.To})
 		}
 	}

@@ -152,8 +152,7 @@ func (out *Result) append(p *partition, n plan.NewBatch) {
 func (r *Resolver) gather(read *logread.Reader, coordinator *incident.TransactionLog) *producers {
 	all := &producers{byID: map[producerKey]*producer{}}
 	newest := map[string]*producer{} // by cluster and transactional id
-	for i := range coordinator.Transactions {
-		t := &coordinator.Transactions[i]
+	for t := range lists.Pointers(coordinator.Transactions) {
 		if !r.survives(t) {
 			continue
 		}

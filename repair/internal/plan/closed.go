@@ -8,6 +8,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"kafsck/internal/base/lists"
 )
 
 // ClosedSegments summarizes the inputs of a partition directory that no action uses and whose names sort before a given
@@ -56,10 +58,10 @@ func (p *Plan) FoldClosedSegments() {
 func (p *Plan) firstListedSegments() map[FileKey]string {
 	var used Footprint
 	removed := map[FileKey]bool{}
-	for i := range p.Actions {
-		used.Add(&p.Actions[i])
-		for _, e := range p.Actions[i].Edits {
-			removed[At(p.Actions[i].Root, e.File)] = e.Op == Remove
+	for action := range lists.Pointers(p.Actions) {
+		used.Add(action)
+		for _, e := range action.Edits {
+			removed[At(action.Root, e.File)] = e.Op == Remove
 		}
 	}
 	stem := func(file string) string {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -19,8 +20,8 @@ func (a *Action) Carried() bool { return !a.Confirm || a.Confirmed }
 // Carried yields the actions that are carried out, in order.
 func (p *Plan) Carried() iter.Seq[*Action] {
 	return func(yield func(*Action) bool) {
-		for i := range p.Actions {
-			if a := &p.Actions[i]; a.Carried() && !yield(a) {
+		for a := range lists.Pointers(p.Actions) {
+			if a.Carried() && !yield(a) {
 				return
 			}
 		}
@@ -42,8 +43,8 @@ func (p *Plan) Inseparable() []string {
 // Unconfirmed returns the actions that still need confirmation.
 func (p *Plan) Unconfirmed() []*Action {
 	var out []*Action
-	for i := range p.Actions {
-		if a := &p.Actions[i]; !a.Carried() {
+	for a := range lists.Pointers(p.Actions) {
+		if !a.Carried() {
 			out = append(out, a)
 		}
 	}
@@ -82,8 +83,8 @@ func (p *Plan) Select(only, skip []string) error {
 	p.untilStable(func(a *Action, need string) bool { return keep[a.ID] && mark(keep, need) })
 	p.untilStable(func(a *Action, need string) bool { return skipped[need] && mark(skipped, a.ID) })
 	p.Actions = slices.DeleteFunc(p.Actions, func(a Action) bool { return skipped[a.ID] || len(only) > 0 && !keep[a.ID] })
-	for i := range p.Actions {
-		if a := &p.Actions[i]; a.Confirmed || a.Confirm && selected[a.ID] {
+	for a := range lists.Pointers(p.Actions) {
+		if a.Confirmed || a.Confirm && selected[a.ID] {
 			if a.Confirmed = true; len(a.After) > 0 {
 				p.confirm(func(id string) bool { return slices.Contains(a.After, id) })
 			}
@@ -95,8 +96,7 @@ func (p *Plan) Select(only, skip []string) error {
 // named returns the IDs of the actions that names match, by ID or by kind.
 func (p *Plan) named(names []string) (map[string]bool, error) {
 	byName := map[string][]string{}
-	for i := range p.Actions {
-		a := &p.Actions[i]
+	for a := range lists.Pointers(p.Actions) {
 		byName[a.ID] = append(byName[a.ID], a.ID)
 		byName[string(a.Kind)] = append(byName[string(a.Kind)], a.ID)
 	}
@@ -123,9 +123,9 @@ func (p *Plan) Confirm(ids ...string) error {
 func (p *Plan) untilStable(step func(a *Action, need string) bool) {
 	for changed := true; changed; {
 		changed = false
-		for i := range p.Actions {
-			for _, id := range p.Actions[i].After {
-				changed = step(&p.Actions[i], id) || changed
+		for action := range lists.Pointers(p.Actions) {
+			for _, id := range action.After {
+				changed = step(action, id) || changed
 			}
 		}
 	}
@@ -138,8 +138,8 @@ func mark(set map[string]bool, id string) (added bool) {
 }
 
 func (p *Plan) confirm(match func(id string) bool) {
-	for i := range p.Actions {
-		if a := &p.Actions[i]; match(a.ID) {
+	for a := range lists.Pointers(p.Actions) {
+		if match(a.ID) {
 			a.Confirmed = a.Confirm
 		}
 	}
@@ -170,12 +170,12 @@ func (p *Plan) DropOvertaken() (dropped []Overtaken) {
 				})
 			}
 			stays := map[string]bool{}
-			for i := range p.Actions {
-				stays[p.Actions[i].ID] = !inside(&p.Actions[i])
+			for action := range lists.Pointers(p.Actions) {
+				stays[action.ID] = !inside(action)
 			}
 			p.untilStable(func(a *Action, need string) bool { return stays[a.ID] && mark(stays, need) })
-			for i := range p.Actions {
-				if a := &p.Actions[i]; !stays[a.ID] {
+			for a := range lists.Pointers(p.Actions) {
+				if !stays[a.ID] {
 					dropped = append(dropped, Overtaken{ID: a.ID, By: g.ID, Dir: e.File})
 				}
 			}
@@ -186,8 +186,8 @@ func (p *Plan) DropOvertaken() (dropped []Overtaken) {
 		return slices.ContainsFunc(dropped, func(d Overtaken) bool { return d.ID == id })
 	}
 	p.Actions = slices.DeleteFunc(p.Actions, func(a Action) bool { return over(a.ID) })
-	for i := range p.Promises {
-		p.Promises[i].Actions = slices.DeleteFunc(p.Promises[i].Actions, over)
+	for promise := range lists.Pointers(p.Promises) {
+		promise.Actions = slices.DeleteFunc(promise.Actions, over)
 	}
 	return dropped
 }

@@ -356,8 +356,7 @@ func (v *validator) anyBelow(root int, dir string) bool {
 
 // checkDependencies checks the dependencies that the actions list in After.
 func (v *validator) checkDependencies() error {
-	for i := range v.plan.Actions {
-		a := &v.plan.Actions[i]
+	for a := range lists.Pointers(v.plan.Actions) {
 		for _, id := range a.After {
 			b := v.actions[id]
 			switch {
@@ -430,8 +429,7 @@ func (v *validator) checkConflicts() error {
 	claims := map[FileKey][]claim{}
 	gone := map[FileKey]claim{}
 	for a := range v.plan.Carried() {
-		for j := range a.Edits {
-			e := &a.Edits[j]
+		for e := range lists.Pointers(a.Edits) {
 			if e.Op == Keep {
 				continue
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
@@ -52,8 +53,7 @@ func (b *planner) identifyDirs() error {
 // meta.properties of ZooKeeper.
 func (b *planner) planNodes() {
 	homes := map[*logdir.LogDir]bool{}
-	for i := range b.result.Controllers {
-		c := &b.result.Controllers[i]
+	for c := range lists.Pointers(b.result.Controllers) {
 		root := b.controllerRoot(c.ID)
 		if c.Root = root.Spec.Name; b.result.Dynamic() {
 			c.DirectoryID = b.directoryIDs[root.Dir]

@@ -157,8 +157,8 @@ func (b *planner) assign(d *diskPartition, older *kraft.Change) (p plan.RebuiltP
 // placeEmpty assigns each partition that has no copy to the brokers of another partition of its topic.
 func (b *planner) placeEmpty(partitions []plan.RebuiltPartition) {
 	model := partitions[slices.IndexFunc(partitions, func(p plan.RebuiltPartition) bool { return len(p.Replicas) > 0 })]
-	for i := range partitions {
-		if p := &partitions[i]; len(p.Replicas) == 0 {
+	for p := range lists.Pointers(partitions) {
+		if len(p.Replicas) == 0 {
 			p.Replicas, p.Leader, p.Directories = model.Replicas, model.Leader, make([]wire.UUID, len(model.Replicas))
 		}
 	}

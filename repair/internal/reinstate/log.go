@@ -6,6 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
@@ -103,8 +104,7 @@ func (l *Log) Action(kind plan.Kind, t *assemble.Target) (plan.Action, plan.Prom
 	}
 	a := plan.Action{Kind: kind, Root: t.Index, Partition: promise.Partition, Dir: promise.Dir, Edits: l.withKeptFiles(promise.Dir, l.Edits(false))}
 	written := map[string]bool{}
-	for i := range a.Edits {
-		e := &a.Edits[i]
+	for e := range lists.Pointers(a.Edits) {
 		written[e.File] = true
 		switch {
 		case e.Op == plan.Compose && len(e.Pieces) > 0:

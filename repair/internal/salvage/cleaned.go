@@ -31,8 +31,8 @@ func (w *partitionBuilder) noteRevivedKeys() {
 			continue
 		}
 		var spans []replica.Span
-		for i := range w.line {
-			if r := &w.line[i]; r.src == x {
+		for r := range lists.Pointers(w.line) {
+			if r.src == x {
 				spans = append(spans, replica.Span{From: r.from, To: r.to})
 			}
 		}

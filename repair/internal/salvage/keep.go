@@ -34,8 +34,7 @@ func (w *partitionBuilder) addAction() {
 			entry.SameBytes += s.Length
 		}
 	}
-	for i := range w.line {
-		r := &w.line[i]
+	for r := range lists.Pointers(w.line) {
 		entry := &w.report.Copies[r.src.index]
 		entry.Taken += r.blocks
 		entry.TakenBytes += r.Length
@@ -64,8 +63,8 @@ func (w *partitionBuilder) describe() string {
 		return fmt.Sprintf("an empty log that continues at offset %d", o.end)
 	}
 	var from []string
-	for i := range w.report.Copies {
-		if c := &w.report.Copies[i]; c.Taken > 0 {
+	for c := range lists.Pointers(w.report.Copies) {
+		if c.Taken > 0 {
 			from = append(from, fmt.Sprintf("%s of broker %s", words.Count(c.Taken, "batch", "batches"), c.Broker))
 		}
 	}
@@ -126,8 +125,8 @@ func (w *partitionBuilder) keepRemainder(x *source, seg int, entry *plan.Salvage
 	f := x.log.Segments[seg].Log
 	name := assemble.FilePath(x.log.Partition, f.Name)
 	parts := x.remainder(seg)
-	for i := range parts {
-		if z := &parts[i]; z.why == zoneDamaged {
+	for z := range lists.Pointers(parts) {
+		if z.why == zoneDamaged {
 			z.Length = w.trimZeros(x, seg, z.Position, z.Length)
 		}
 	}

@@ -76,8 +76,8 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
-	for i := range b.Plan.Salvaged.Partitions {
-		if x := &b.Plan.Salvaged.Partitions[i]; x.Root >= 0 {
+	for x := range lists.Pointers(b.Plan.Salvaged.Partitions) {
+		if x.Root >= 0 {
 			x.Root = b.Roots[x.Root].Index
 		}
 	}
