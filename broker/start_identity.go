@@ -25,7 +25,6 @@ import (
 // The caller compares the ids with server.properties; see StartOptions.Refusal.
 func (s *starter) identity() {
 	var ids []*logdir.LogDir
-	parsed := 0
 	zk := s.out.ZooKeeper
 	for _, d := range s.out.Dirs {
 		ld := d.LogDir
@@ -44,10 +43,9 @@ func (s *starter) identity() {
 			d.offline(ld.MetaFile.Path, "meta.properties is malformed: %s", ld.Meta.Malformed)
 			continue
 		}
-		parsed++
 		ids = append(ids, ld)
 	}
-	if parsed == 0 {
+	if len(ids) == 0 {
 		for _, d := range s.out.Dirs {
 			if d.Outcome != OK && !zk {
 				s.abort(d.Where, "%s, and no log directory has a meta.properties that can be read (RuntimeException: No readable meta.properties files found)", d.Why)

@@ -341,7 +341,7 @@ func (v *view) judge(r rule) []finding.Finding {
 		if d.code == "" {
 			continue
 		}
-		if s := v.log.State; !s.Served() && d.severity > finding.Warning {
+		if !v.log.State.Served() && d.severity > finding.Warning {
 			d.severity = finding.Warning // no broker reads these files again
 		}
 		if v.log.State == replica.Deleted {

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 )
 
 // Message leads from Kafka's own words to the findings that cause them. `kafsck explain`, the judgement of a server log
@@ -21,7 +22,9 @@ type Message struct {
 }
 
 // Messages returns the table. A text belongs to the first row that matches it.
-func Messages() []Message { return slices.Concat(causeMessages, runningMessages, effectMessages, []Message{gaveUp}) }
+func Messages() []Message {
+	return slices.Concat(causeMessages, runningMessages, effectMessages, []Message{gaveUp})
+}
 
 var messagePatterns = sync.OnceValue(func() map[string]*regexp.Regexp {
 	compiled := map[string]*regexp.Regexp{}
@@ -42,21 +45,11 @@ func LookupMessage(text string) (Message, bool) {
 	if m, ok := matchMessage(Messages(), text); ok || len(text) < minFragment {
 		return m, ok
 	}
-	for _, m := range Messages() {
-		if strings.Contains(strings.ToLower(m.Says), strings.ToLower(text)) {
-			return m, true
-		}
-	}
-	return Message{}, false
+	return lists.Find(Messages(), func(m Message) bool { return strings.Contains(strings.ToLower(m.Says), strings.ToLower(text)) })
 }
 
 func matchMessage(table []Message, text string) (Message, bool) {
-	for _, m := range table {
-		if m.matches(text) {
-			return m, true
-		}
-	}
-	return Message{}, false
+	return lists.Find(table, func(m Message) bool { return m.matches(text) })
 }
 
 // quote returns the innermost line of an error that matches the row, or else the innermost one.

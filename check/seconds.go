@@ -12,8 +12,7 @@ import (
 
 // retention returns the settings by which a broker deletes the log's segments when they are old.
 func (v *view) retention() *broker.LogConfig {
-	served := v.log.State.Served()
-	return &broker.LogConfig{Delete: served && (!v.s.Compacted || v.s.AlsoDeletes), RetentionMs: cmp.Or(v.s.RetentionMs, defaultRetention.Milliseconds()), RetentionBytes: -1}
+	return &broker.LogConfig{Delete: v.log.State.Served() && (!v.s.Compacted || v.s.AlsoDeletes), RetentionMs: cmp.Or(v.s.RetentionMs, defaultRetention.Milliseconds()), RetentionBytes: -1}
 }
 
 // inSeconds reports segments whose largest timestamp is a plausible date only as a number of seconds.

@@ -1,16 +1,15 @@
 package check
 
-import "slices"
+import (
+	"slices"
+
+	"kafsck/internal/base/lists"
+)
 
 // LookupTerm explains a term that appears in results but is not a finding: a kind of difference between replicas, a
 // cause of a loss, or a reason why a segment stays on the disk.
 func LookupTerm(name string) (Code, bool) {
-	all := slices.Concat(terms, usageTerms)
-	i := slices.IndexFunc(all, func(c Code) bool { return string(c.Code) == name })
-	if i < 0 {
-		return Code{}, false
-	}
-	return all[i], true
+	return lists.Find(slices.Concat(terms, usageTerms), func(c Code) bool { return string(c.Code) == name })
 }
 
 const saveFirst = "Keep the brokers that hold the records stopped until kafsck export --lost has saved them."

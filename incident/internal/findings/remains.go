@@ -43,7 +43,7 @@ func remainsOfTopic(p *model.Partition, why model.Removal, copies []*model.Copy)
 	// LogManager.deleteLogs takes the delay from the broker's defaults, whatever the topic had set.
 	defaults := p.Cluster.TopicConfig("")
 	for _, c := range copies {
-		addBroker(r, c.Broker)
+		r.Brokers = lists.AppendNew(r.Brokers, c.Broker)
 		r.Missed = r.Missed || c.State == replica.Live
 		pending := c.State == replica.Live && (p.Cluster.DeletionPending(p.Topic) || p.Cluster.Metadata != nil && p.Cluster.DeletesStrays())
 		if r.Pending = r.Pending || pending; pending || c.State == replica.Delete {
@@ -71,7 +71,7 @@ func remainsOfRetention(p *model.Partition) *model.Remains {
 	r := &model.Remains{Why: model.RemovedByRetention}
 	for _, c := range live {
 		if p.EarlierOf(c, start).Deleted != nil {
-			addBroker(r, c.Broker)
+			r.Brokers = lists.AppendNew(r.Brokers, c.Broker)
 			addDelay(r, p.Config().OnBroker(c.Broker.ID))
 		}
 	}
@@ -89,10 +89,6 @@ func remainsOfRetention(p *model.Partition) *model.Remains {
 		return nil
 	}
 	return r
-}
-
-func addBroker(r *model.Remains, b model.BrokerRef) {
-	r.Brokers = lists.AppendNew(r.Brokers, b)
 }
 
 func addDelay(r *model.Remains, config clusterstate.TopicConfig) {

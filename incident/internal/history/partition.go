@@ -390,16 +390,8 @@ func (p *PartitionHistory) until(h *History, i int) int64 {
 
 // difference returns what left a list and what joined it.
 func difference(before, after []int32) (left, joined []int32) {
-	for _, id := range before {
-		if !slices.Contains(after, id) {
-			left = append(left, id)
-		}
-	}
-	for _, id := range after {
-		if !slices.Contains(before, id) {
-			joined = append(joined, id)
-		}
-	}
+	left = lists.Filter(before, func(id int32) bool { return !slices.Contains(after, id) })
+	joined = lists.Filter(after, func(id int32) bool { return !slices.Contains(before, id) })
 	return left, joined
 }
 

@@ -34,8 +34,7 @@ func findRepairSources(p *model.Partition, leader *model.Copy, losses []model.Lo
 	if own.State != replica.Live || p.Compacted() {
 		return nil
 	}
-	for i := range lists.Head(losses, maxMends) {
-		l := &losses[i]
+	for l := range lists.Pointers(lists.Head(losses, maxMends)) {
 		if !l.Counts() || l.Basis != "copy" || !cut && l.Cause != model.CauseDamage && l.Cause != model.CauseMissingRange {
 			continue
 		}
@@ -131,8 +130,7 @@ func intactBefore(t *splice.Target, at int64) int64 {
 
 // FindKeptRepairSources finds the replicas that can repair the ranges in which follower and leader differ.
 func FindKeptRepairSources(p *model.Partition, leader, follower *model.Copy, kept []model.KeptRange) error {
-	for i := range lists.Head(kept, maxMends) {
-		k := &kept[i]
+	for k := range lists.Pointers(lists.Head(kept, maxMends)) {
 		if k.Kind != diff.Damaged && k.Kind != diff.MissingRange {
 			continue
 		}

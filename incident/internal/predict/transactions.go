@@ -28,10 +28,9 @@ func (w *leaderPrediction) findBrokenTransactions(ctx context.Context, out *mode
 		if err != nil {
 			return err
 		}
-		if any, err := markersFrom(h, cut); err != nil || !any {
-			if err != nil {
-				return err
-			}
+		if any, err := markersFrom(h, cut); err != nil {
+			return err
+		} else if !any {
 			continue
 		}
 		if !asked {

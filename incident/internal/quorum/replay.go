@@ -31,8 +31,7 @@ type obstacle struct {
 func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 	from := int64(0)
 	log := c.Log
-	if last := lists.LastOrNil(log.Snapshots); last != nil {
-		newest := *last
+	if newest := lists.LastOrNil(log.Snapshots); newest != nil {
 		from = newest.EndOffset
 		for _, f := range c.Dir.Snapshots {
 			if f.Name == newest.Name && !newest.Complete {

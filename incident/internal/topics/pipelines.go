@@ -130,11 +130,11 @@ func (g *Groups) Steps(p *model.Partition) (out []Step) {
 // Follow gives each group its pipeline, and marks the positions that the pipeline has to go back from.
 func (vs GroupViews) Follow(pipelines []*Pipeline) {
 	for _, p := range pipelines {
-		view, found := lists.Find(vs, func(v *GroupView) bool { return v.Cluster == p.Cluster && v.Group == p.ID() })
+		v, found := lists.Find(vs, func(v *GroupView) bool { return v.Cluster == p.Cluster && v.Group == p.ID() })
 		if !found {
 			continue
 		}
-		v, l := view, view.list
+		l := v.list
 		v.Pipeline = &p.Pipeline
 		for k := v.from; k < v.to; k++ {
 			x := &l.placed[k]

@@ -140,8 +140,8 @@ func (v *GroupView) Len() (positions, pending int) {
 	return int(v.to-v.from) + len(v.otherPositions()), int(v.pendingBehind - v.pendingFrom)
 }
 
-// count counts the positions that are not deleted and that satisfy a condition.
-func (v *GroupView) count(is func(m *Meeting) bool) int {
+// Count counts the positions, other than deleted ones, for which is returns true.
+func (v *GroupView) Count(is func(m *Meeting) bool) int {
 	n := 0
 	for i := v.from; i < v.to; i++ {
 		if x := &v.list.placed[i]; !x.row.deleted && is(&v.list.meetings[x.meeting]) {
@@ -156,29 +156,26 @@ func (v *GroupView) count(is func(m *Meeting) bool) int {
 	return n
 }
 
-// Count counts the positions, other than deleted ones, for which is returns true.
-func (v *GroupView) Count(is func(m *Meeting) bool) int { return v.count(is) }
-
 // Harmed counts the positions at which the group is reset or misses records.
-func (v *GroupView) Harmed() int { return v.count((*Meeting).Harmful) }
+func (v *GroupView) Harmed() int { return v.Count((*Meeting).Harmful) }
 
 // ReadLost counts the positions at which the group has resumed after reading records that were lost.
-func (v *GroupView) ReadLost() int { return v.count((*Meeting).ReadLost) }
+func (v *GroupView) ReadLost() int { return v.Count((*Meeting).ReadLost) }
 
 // Live counts positions that are not deleted.
-func (v *GroupView) Live() int { return v.count(func(*Meeting) bool { return true }) }
+func (v *GroupView) Live() int { return v.Count(func(*Meeting) bool { return true }) }
 
 // Absent counts positions into partitions of which no copy is among the inputs.
-func (v *GroupView) Absent() int { return v.count(func(m *Meeting) bool { return m.Absent }) }
+func (v *GroupView) Absent() int { return v.Count(func(m *Meeting) bool { return m.Absent }) }
 
 // Ahead counts the positions that were committed after their log was copied from a running broker.
 func (v *GroupView) Ahead() int {
-	return v.count(func(m *Meeting) bool { return m.Kind == InLog && m.Lag < 0 })
+	return v.Count(func(m *Meeting) bool { return m.Kind == InLog && m.Lag < 0 })
 }
 
 // Finds counts positions by what they find.
 func (v *GroupView) Finds(kind MeetingKind) int {
-	return v.count(func(m *Meeting) bool { return m.Kind == kind })
+	return v.Count(func(m *Meeting) bool { return m.Kind == kind })
 }
 
 // GroupFilter says which groups and positions are wanted; a nil function takes all.

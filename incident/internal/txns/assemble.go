@@ -34,10 +34,8 @@ type transaction struct {
 }
 
 func (t *transaction) part(l *tracedLog) *part {
-	if known, found := lists.Find(t.parts, func(p *part) bool { return p.log == l }); found {
-		return known
-	}
-	return nil
+	known, _ := lists.Find(t.parts, func(p *part) bool { return p.log == l })
+	return known
 }
 
 // decided reports whether __transaction_state shows the transaction as no longer ongoing, and so lists all its

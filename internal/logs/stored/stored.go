@@ -80,8 +80,7 @@ func (l *Log) readCheckpoints() {
 	if offset, found := d.CleanerOffsets.Line(l.dir); found {
 		l.CleanedTo = offset
 	}
-	if last := lists.LastOrNil(l.Segments); last != nil {
-		active := *last
+	if active := lists.LastOrNil(l.Segments); active != nil {
 		l.LogStart, l.LogEnd = max(l.LogStart, l.Segments[0].Base), active.Base+min(active.Size, 1)
 	}
 }

@@ -74,7 +74,7 @@ func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit)
 			}
 		}
 	}
-	if m := own; len(r.Voters) > 1 && (m == nil || m.QuorumStateFile == nil) {
+	if len(r.Voters) > 1 && (own == nil || own.QuorumStateFile == nil) {
 		edits = append(edits, plan.Edit{Op: plan.Write, File: path.Join(MetadataDir, "quorum-state"), Text: new(freshQuorumState(r))})
 	}
 	return edits

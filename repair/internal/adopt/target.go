@@ -33,11 +33,8 @@ func currentTopic(cl *incident.Cluster, name string) *kraft.Topic {
 	if cl.State == nil {
 		return nil
 	}
-	list := cl.State.TopicByName(name)
-	if i := slices.IndexFunc(list, func(t *kraft.Topic) bool { return t.RemovedAt < 0 }); i >= 0 {
-		return list[i]
-	}
-	return nil
+	current, _ := lists.Find(cl.State.TopicByName(name), func(t *kraft.Topic) bool { return t.RemovedAt < 0 })
+	return current
 }
 
 // newID returns the id of the current topic of this name, and whether one exists. partitions must be the partitions
