@@ -9,7 +9,7 @@ import (
 )
 
 // Without returns a copy of list without the items for which drop is true.
-func Without[T any](list []T, drop func(T) bool) []T {
+func Without[S ~[]T, T any](list S, drop func(T) bool) S {
 	return slices.DeleteFunc(slices.Clone(list), drop)
 }
 
