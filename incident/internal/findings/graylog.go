@@ -23,6 +23,8 @@ func CheckJournal(p *model.Partition) {
 		return
 	}
 	c := p.ReadableLive()[0]
+	// A repair leaves a gap, which Graylog reads past. It remains a loss until Graylog has done so.
+	p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.OffsetGap || f.Code == finding.SegmentGap })
 	dir := c.Log.Partition.LogDir
 	file, found := lists.Find(dir.Unknown, func(f *logdir.File) bool { return f.Name == readOffsetFile && f.Size > 0 })
 	if !found || dir.Collected != nil { // a bundle has only the file's name

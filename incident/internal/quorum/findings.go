@@ -80,6 +80,22 @@ func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) 
 	if !q.Nodes[b].lost() {
 		return
 	}
+	strays := q.strays(cl)
+	if q.resumes(cl) {
+		f.Kafka = "Starts from the newest snapshot. It keeps the topics, and forgets the changes after that snapshot."
+		f.Next = "Look for a backup of the removed files, and put them back. If there is none, keep a copy of the directory and accept the loss: the node can start from its snapshot."
+		return
+	}
+	f.Kafka = "Starts without the lost metadata. Brokers rename the directories of topics that the metadata no longer has to -stray; before 3.6.1 they delete them."
+	if len(strays) > 0 {
+		f.Severity = max(f.Severity, finding.Damage)
+		names := words.Some(lists.SortedKeys(strays), 3)
+		f.Summary += words.If(cl.DeletesStrays(), "; a start deletes "+names, "; a start renames "+names+" to -stray")
+	}
+}
+
+// strays returns the names of the partitions that the quorum no longer knows after its start.
+func (q *Loss) strays(cl *model.Cluster) map[string]bool {
 	strays := map[string]bool{}
 	for _, o := range cl.Brokers {
 		for _, d := range o.Dirs {
@@ -90,12 +106,13 @@ func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) 
 			}
 		}
 	}
-	f.Kafka = "Starts without the lost metadata. Brokers rename the directories of topics that the metadata no longer has to -stray; before 3.6.1 they delete them."
-	if len(strays) > 0 {
-		f.Severity = max(f.Severity, finding.Damage)
-		names := words.Some(lists.SortedKeys(strays), 3)
-		f.Summary += words.If(cl.DeletesStrays(), "; a start deletes "+names, "; a start renames "+names+" to -stray")
-	}
+	return strays
+}
+
+// resumes reports whether a cluster's only node has lost its metadata segments, and has a snapshot that knows all of its
+// partitions.
+func (q *Loss) resumes(cl *model.Cluster) bool {
+	return cl.Metadata == nil && cl.IsAlone() && q.ForgetsFrom > 0 && len(q.strays(cl)) == 0
 }
 
 // lastCopies says where the metadata survive, apart from node b and the voters of q, which may be nil.

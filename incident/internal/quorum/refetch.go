@@ -21,7 +21,7 @@ func FindRefetching(inc *model.Inputs, cl *model.Cluster) {
 // mustRefetch reports whether a node has lost metadata, or has some that newer ones contradict. A copy
 // that merely ends earlier than the others is normal.
 func mustRefetch(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) bool {
-	if len(cl.MetadataCopies) == 0 || !slices.ContainsFunc(b.Dirs, formattedForKRaft) {
+	if len(cl.MetadataCopies) == 0 || cl.IsAlone() || !slices.ContainsFunc(b.Dirs, formattedForKRaft) {
 		return false
 	}
 	s, ok := metadataAfterStart(inc, cl, b)

@@ -64,7 +64,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 			return broker.MemberUnknown
 		}
 	}
-	if lost != nil {
+	if lost != nil && !lost.resumes(cl) {
 		if state, ok := lost.Nodes[node]; ok && state.lost() {
 			s.MetadataLoss = lost.Describe(node)
 		}
