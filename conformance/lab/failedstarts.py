@@ -7,7 +7,6 @@ OUT/healthy.log is the log of the first run. The failure "denied" needs root."""
 
 import fcntl
 import os
-import resource
 import shutil
 import socket
 import subprocess
@@ -53,8 +52,8 @@ class Start:
         properties = self.dir.with_name("failing.properties")
         properties.write_text("".join(f"{key}={value}\n" for key, value in self.config.items()))
         with log.open("w") as out:
-            process = subprocess.Popen([*self.lab.java(), "-Xmx256m", *self.lab.program(1), str(properties)], stdout=out, stderr=out, user=self.user,
-                                       preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (self.open_files, self.open_files)))
+            command = ["prlimit", f"--nofile={self.open_files}", *self.lab.java(), "-Xmx256m", *self.lab.program(1), str(properties)]
+            process = subprocess.Popen(command, stdout=out, stderr=out, user=self.user)
         end = time.time() + 60
         while process.poll() is None and time.time() < end:
             if "Kafka Server started" in log.read_text(errors="replace"):
