@@ -1,0 +1,21 @@
+//go:build broker
+
+package conformance
+
+import (
+	"os/exec"
+	"testing"
+)
+
+// TestLiveOneBrokerAlone runs lab/onebroker.py with KRaft and with ZooKeeper.
+func TestLiveOneBrokerAlone(t *testing.T) {
+	for _, args := range [][]string{
+		{"target/lab", t.TempDir(), "20940"},
+		{"target/lab-3.9.1", t.TempDir(), "20950", "--zookeeper"},
+	} {
+		out, err := exec.Command("python3", append([]string{"-B", "lab/onebroker.py", buildKafsck(t)}, args...)...).CombinedOutput()
+		if t.Logf("%s", out); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
