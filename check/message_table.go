@@ -33,7 +33,7 @@ var causeMessages = []Message{
 	{"java.nio.file.AccessDeniedException", `AccessDeniedException|Permission denied|Operation not permitted`, codes(finding.FileUnreadable),
 		"The broker's user has no permission for a file. A restore or a tool ran as root, or the container runs Kafka as another user.",
 		"Give the directory to the user that runs Kafka: chown -R USER:GROUP LOGDIR, then chmod -R u+rwX LOGDIR. In Kubernetes, set fsGroup.", keepIntact},
-	{"Input/output error", `Input/output error|Read-only file system|Structure needs cleaning|Stale (NFS )?file handle|unsafe memory access`, failedOnly,
+	{"Input/output error", `Input/output error|Read-only file system|Structure needs cleaning|Stale (NFS )?file handle|unsafe memory access`, codes(finding.StartFailed, finding.LogBytesZeroed),
 		"The disk or its file system fails, or is mounted read-only. An unsafe memory access can also mean a full disk.",
 		"Look at dmesg and df. If the disk fails, copy it with ddrescue to a new one, and check the copy.", "Do not run fsck on the only copy, and do not format the disk before the other replicas are checked."},
 	{"Too many open files", `Too many open files`, failedOnly,

@@ -134,6 +134,8 @@ func always(add func(*runbook)) stage {
 // order lists the stages of every incident, and afterStart are the last of them.
 var order = append([]stage{
 	(*runbook).finishRepairs,
+	(*runbook).removeCauses,
+	(*runbook).repairAlone,
 	always((*runbook).keepDeleted),
 	(*runbook).askWhoRuns,
 	(*runbook).awaitRepairedInputs,
@@ -173,6 +175,9 @@ func Steps(s State) steps.List {
 		r.run(afterStart)
 		return Secured(r.list, r.CommandConfig)
 	}
+	if r.Metadata.Journal && len(r.Unfinished) == 0 {
+		return r.repairJournal()
+	}
 	if r.isIncident() {
 		r.toStart = verdict.Union(r.restart.Stopped, slices.Concat(r.repaired(), r.repairedBefore())...)
 	} else if s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb) {
@@ -182,6 +187,7 @@ func Steps(s State) steps.List {
 	ended = r.keepFirst() || ended
 	if at := slices.IndexFunc(r.list, asksForFiles); at >= 0 {
 		r.list[at].Text += r.inputsPlace()
+		r.offerOwnCheck(&r.list[at])
 	}
 	return Secured(append(r.keepStopped(ended), r.list...), r.CommandConfig)
 }
@@ -244,7 +250,7 @@ func (r *runbook) assumedRunning() []incident.BrokerRef {
 	if !combined || !suspect || settled || begun {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), func(b incident.BrokerRef) bool { return slices.Contains(x.Stopped, b) || r.isProvedRunning(b) })
+	return slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), func(b incident.BrokerRef) bool { return slices.Contains(r.toStart, b) || r.isProvedRunning(b) })
 }
 
 // Warning returns the "DO NOT START" warning for the first line of a verdict, and the brokers that it applies to. word

@@ -25,7 +25,7 @@ const (
 	followsLeaders
 	// plannedFromAllDisks means that a plan has read all brokers' disks, which has no result unless they are stopped.
 	plannedFromAllDisks
-	// onlyReplica means that the other replicas are stopped, and that their directories are moved away before they start.
+	// onlyReplica means that there are no other replicas, or that they are stopped, and that their directories are moved away before they start.
 	onlyReplica
 )
 

@@ -25,6 +25,8 @@ type Metadata struct {
 	// Rebuildable is set if a cluster has no metadata, but the inputs have the complete log directories of several of
 	// its brokers.
 	Rebuildable bool
+	// Journal is set if the inputs are Graylog's journal, which never has metadata.
+	Journal bool
 	// Refetching are the nodes that must fetch their metadata log from the controllers again.
 	Refetching []incident.BrokerRef
 }
@@ -51,6 +53,7 @@ func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
 		m.Rebuildable = m.Rebuildable || len(cl.MetadataCopies) == 0 && cl.ZooKeeper == nil && len(cl.Brokers) > 1 && !slices.ContainsFunc(cl.Brokers, incomplete)
 	}
 	m.ZooKeeper = m.ZooKeeper && !kraft
+	m.Journal = len(clusters) == 1 && clusters[0].IsGraylogJournal()
 	return m
 }
 

@@ -33,6 +33,8 @@ type Restart struct {
 	Hanging []Hanging
 	// Blocking are the node-level findings that make a start unsafe and that no plan repairs.
 	Blocking []finding.Finding
+	// Failed are the starts that failed according to the server logs. They block nothing, since only a start ends them.
+	Failed []finding.Finding
 	// Unchecked are the brokers whose missing disks are needed to check the start.
 	Unchecked []int32
 	// Elections are the partitions that may stay without a leader because they wait for a dead broker.
@@ -195,7 +197,9 @@ func (r *Restart) addFindings(list []finding.Finding) {
 // addNodeFindings adds findings that belong to no partition. Topics that were set aside do not block a start.
 func (r *Restart) addNodeFindings(list []finding.Finding) {
 	for i := range list {
-		if f := &list[i]; f.Severity >= finding.Damage && !check.Planned(f) && f.Code != finding.TopicsSetAside {
+		if f := &list[i]; f.Code == finding.StartFailed {
+			r.Failed = append(slices.Clip(r.Failed), *f)
+		} else if f.Severity >= finding.Damage && !check.Planned(f) && f.Code != finding.TopicsSetAside {
 			r.Blocking = append(slices.Clip(r.Blocking), *f)
 		} else if f.Code != finding.TopicsSetAside {
 			r.addFindings(list[i : i+1])
