@@ -123,7 +123,7 @@ func (s *starter) compareIDs(ids []*logdir.LogDir, zk bool) {
 			continue
 		}
 		id := strings.TrimRight(m.DirectoryID, "=")
-		if u, err := wire.ParseUUID(id); err == nil && reservedDirectory(u) {
+		if u, err := wire.ParseUUID(id); err == nil && u.IsReservedDirectory() {
 			s.abort(at, "its directory.id %s is reserved (Invalid reserved directory ID)", m.DirectoryID)
 		}
 		if other := seen[id]; other != nil {
@@ -131,12 +131,6 @@ func (s *starter) compareIDs(ids []*logdir.LogDir, zk bool) {
 		}
 		seen[id] = cmp.Or(seen[id], x)
 	}
-}
-
-// reservedDirectory reports whether Kafka keeps an id for itself: the 100 lowest
-// (DirectoryId.reserved; MIGRATING, UNASSIGNED and LOST are 2, 0 and 1).
-func reservedDirectory(u wire.UUID) bool {
-	return [15]byte(u[:15]) == [15]byte{} && u[15] < 100
 }
 
 // zooKeeper reports whether the broker belongs to a cluster with ZooKeeper: its meta.properties have
@@ -149,7 +143,7 @@ func (s *starter) zooKeeper() bool {
 		return true
 	}
 	for _, d := range s.out.Dirs {
-		if d.LogDir.Metadata != nil || d.LogDir.Meta != nil && d.LogDir.Meta.Malformed == nil && d.LogDir.Meta.Version >= 1 {
+		if d.LogDir.Metadata != nil || d.LogDir.HasMeta() && d.LogDir.Meta.Version >= 1 {
 			return false
 		}
 	}

@@ -16,11 +16,9 @@ import (
 // identified yields the log directories whose meta.properties could be read and parsed.
 func identified(c *logdir.Case) []*logdir.LogDir {
 	var out []*logdir.LogDir
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			if d.Meta != nil && d.Meta.Malformed == nil {
-				out = append(out, d)
-			}
+	for _, d := range c.LogDirs() {
+		if d.HasMeta() {
+			out = append(out, d)
 		}
 	}
 	return out
@@ -91,7 +89,7 @@ func directoryIDs(c *logdir.Case) []finding.Finding {
 		if id == "" {
 			continue
 		}
-		if u, err := wire.ParseUUID(id); err == nil && reservedDirectory(u) {
+		if u, err := wire.ParseUUID(id); err == nil && u.IsReservedDirectory() {
 			out = append(out, raise(finding.DirectoryID, damage, Subject{Broker: d.Broker.String()}.At(d.MetaFile.Path), fmt.Sprintf("directory.id %s is reserved by Kafka", id),
 				mismatch(d.MetaFile.Path, "a random id", id)))
 			continue
@@ -152,7 +150,7 @@ func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 	var with, without []*logdir.LogDir
 	for _, d := range b.Dirs {
 		switch {
-		case d.Meta == nil || d.Meta.Malformed != nil:
+		case !d.HasMeta():
 		case d.Meta.DirectoryID == "":
 			without = append(without, d)
 		default:
@@ -168,10 +166,4 @@ func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 	f.Kafka = "Kafka 3.7 and later generate one at startup."
 	f.Next = "Nothing."
 	return []finding.Finding{f}
-}
-
-// reservedDirectory reports whether Kafka reserves an id, as it does MIGRATING, UNASSIGNED and LOST
-// (DirectoryId.reserved).
-func reservedDirectory(u wire.UUID) bool {
-	return [15]byte(u[:15]) == [15]byte{} && u[15] < 100
 }

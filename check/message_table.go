@@ -175,4 +175,4 @@ var effectMessages = []Message{
 
 // gaveUp is of use only for a pasted line. In a log, the exception after it says more.
 var gaveUp = Message{"Exiting Kafka due to fatal exception", `Exiting Kafka|Fatal error during \w+ startup|fatal fault|fatal error while waiting`, failedOnly,
-		"This line only says that the broker gives up. The exception after it, or the first ERROR of that start, has the cause.", unknownFailure.Do, keepAll}
+	"This line only says that the broker gives up. The exception after it, or the first ERROR of that start, has the cause.", unknownFailure.Do, keepAll}

@@ -188,7 +188,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 	voters := Voters(nodes, newest)
 	for _, n := range nodes {
 		d := n.Dir
-		if d.Incomplete || d.Partial || d.Meta == nil || d.Meta.Malformed != nil || d.Meta.Version < 1 {
+		if d.Incomplete || d.Partial || !d.HasMeta() || d.Meta.Version < 1 {
 			continue
 		}
 		p := d.Metadata

@@ -233,13 +233,9 @@ func (r *historyRun) checkSelection() error {
 			return nil
 		}
 		metadata = metadata || h.State != nil
-		for _, b := range h.Cluster.Brokers {
-			for _, d := range b.Dirs {
-				for _, p := range d.Partitions {
-					if r.o.input.Selects(p.Topic, p.Partition) {
-						return nil
-					}
-				}
+		for p := range h.Cluster.AllPartitions() {
+			if r.o.input.Selects(p.Topic, p.Partition) {
+				return nil
 			}
 		}
 	}

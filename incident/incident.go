@@ -109,11 +109,9 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	inc := &Incident{Case: c, opt: opt, slots: reader.NewReadSlots(&opt)}
 	in := inc.inputs()
 	reader.Open(in)
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			if d.Metadata != nil {
-				in.Errors = append(in.Errors, unreported(logdir.BadSectors(d.Metadata.AllFiles()), c.Errors)...)
-			}
+	for _, d := range c.LogDirs() {
+		if d.Metadata != nil {
+			in.Errors = append(in.Errors, unreported(logdir.BadSectors(d.Metadata.AllFiles()), c.Errors)...)
 		}
 	}
 	in.Errors = append(in.Errors, known.Foreign(opt.Known, in.Clusters)...)

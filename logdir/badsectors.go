@@ -68,17 +68,15 @@ func (c *Case) FailingDirs() (list []FailingDir) {
 	c.bad.mu.RLock()
 	paths := slices.Sorted(maps.Keys(c.bad.byPath))
 	c.bad.mu.RUnlock()
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			x := FailingDir{Dir: d}
-			for _, path := range paths {
-				if name, below := strings.CutPrefix(path, joinShown(d.Path, "")); below {
-					x.Files = append(x.Files, name)
-				}
+	for _, d := range c.LogDirs() {
+		x := FailingDir{Dir: d}
+		for _, path := range paths {
+			if name, below := strings.CutPrefix(path, joinShown(d.Path, "")); below {
+				x.Files = append(x.Files, name)
 			}
-			if x.Files != nil && d.Origin() != "" {
-				list = append(list, x)
-			}
+		}
+		if x.Files != nil && d.Origin() != "" {
+			list = append(list, x)
 		}
 	}
 	return list

@@ -1,9 +1,11 @@
 package logdir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 	"time"
 
@@ -30,16 +32,22 @@ type Case struct {
 // partition is not among them ([LogDir.Metadata]).
 func (c *Case) AllPartitions() iter.Seq[*Partition] {
 	return func(yield func(*Partition) bool) {
-		for _, b := range c.Brokers {
-			for _, d := range b.Dirs {
-				for _, p := range d.Partitions {
-					if !yield(p) {
-						return
-					}
+		for _, d := range c.LogDirs() {
+			for _, p := range d.Partitions {
+				if !yield(p) {
+					return
 				}
 			}
 		}
 	}
+}
+
+// LogDirs returns the log directories of all brokers.
+func (c *Case) LogDirs() (dirs []*LogDir) {
+	for _, b := range c.Brokers {
+		dirs = append(dirs, b.Dirs...)
+	}
+	return dirs
 }
 
 // Close releases the directories that the case holds open. Files opened before stay usable.
@@ -101,40 +109,26 @@ const (
 	NoteZooKeeper
 )
 
+var noteNames = map[NoteKind]string{
+	NoteSymlink:     "symlink",
+	NoteLive:        "live",
+	NoteClusters:    "clusters",
+	NoteDuplicate:   "duplicate",
+	NoteBroker:      "broker",
+	NoteName:        "name",
+	NoteLimit:       "limit",
+	NoteGroupCommit: "group-commit",
+	NoteServerLog:   "server-log",
+	NoteMetadata:    "metadata",
+	NoteRepaired:    "repaired",
+	NoteBundles:     "bundles",
+	NoteNewerKafka:  "newer-kafka",
+	NoteZooKeeper:   "zookeeper",
+	NoteChanged:     "changed",
+}
+
 func (k NoteKind) String() string {
-	switch k {
-	case NoteSymlink:
-		return "symlink"
-	case NoteLive:
-		return "live"
-	case NoteClusters:
-		return "clusters"
-	case NoteDuplicate:
-		return "duplicate"
-	case NoteBroker:
-		return "broker"
-	case NoteName:
-		return "name"
-	case NoteLimit:
-		return "limit"
-	case NoteGroupCommit:
-		return "group-commit"
-	case NoteServerLog:
-		return "server-log"
-	case NoteMetadata:
-		return "metadata"
-	case NoteRepaired:
-		return "repaired"
-	case NoteBundles:
-		return "bundles"
-	case NoteNewerKafka:
-		return "newer-kafka"
-	case NoteZooKeeper:
-		return "zookeeper"
-	case NoteChanged:
-		return "changed"
-	}
-	return fmt.Sprintf("NoteKind(%d)", uint8(k))
+	return cmp.Or(noteNames[k], fmt.Sprintf("NoteKind(%d)", uint8(k)))
 }
 
 // Note is something that is neither damage nor a failed read.
@@ -162,6 +156,16 @@ func (b *Broker) String() string {
 		return strconv.Itoa(int(b.ID))
 	}
 	return b.Name
+}
+
+// HasPartitions reports whether the node has a partition directory. A dedicated controller has none.
+func (b *Broker) HasPartitions() bool {
+	return slices.ContainsFunc(b.Dirs, func(d *LogDir) bool { return len(d.Partitions) > 0 })
+}
+
+// HasMetadataLog reports whether one of the node's directories has __cluster_metadata-0.
+func (b *Broker) HasMetadataLog() bool {
+	return slices.ContainsFunc(b.Dirs, func(d *LogDir) bool { return d.Metadata != nil })
 }
 
 // LogDir is one entry of a broker's log.dirs.
@@ -213,9 +217,12 @@ type LogDir struct {
 	files []*File
 }
 
+// HasMeta reports whether the directory has a meta.properties that Kafka can parse.
+func (d *LogDir) HasMeta() bool { return d.Meta != nil && d.Meta.Malformed == nil }
+
 // AllFiles yields the entries of the directory itself in name order, known and unknown, without the
 // partitions. Directories among them have Mode.IsDir.
-func (d *LogDir) AllFiles() iter.Seq[*File] { return values(d.files) }
+func (d *LogDir) AllFiles() iter.Seq[*File] { return slices.Values(d.files) }
 
 // CheckpointFile is an offset checkpoint and where it came from.
 type CheckpointFile struct {
@@ -238,14 +245,4 @@ func (f *CheckpointFile) Line(p *Partition) (int64, bool) {
 		}
 	}
 	return f.Lookup(p.Topic, p.Partition)
-}
-
-func values[T any](s []T) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		for _, v := range s {
-			if !yield(v) {
-				return
-			}
-		}
-	}
 }

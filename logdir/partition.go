@@ -3,6 +3,7 @@ package logdir
 import (
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 
 	"kafsck/checkpoint"
@@ -102,7 +103,7 @@ func (p *Partition) OddLogs() []*File {
 }
 
 // AllFiles yields every entry of the directory in name order, known and unknown.
-func (p *Partition) AllFiles() iter.Seq[*File] { return values(p.files) }
+func (p *Partition) AllFiles() iter.Seq[*File] { return slices.Values(p.files) }
 
 // Suffix is what a file name ends in while segments are replaced or deleted.
 type Suffix uint8

@@ -153,7 +153,7 @@ func (d *discovery) setAside(ld *LogDir, f *folder, e *entry) bool {
 	if !ok || !d.recovers() || dn.Topic == metadataTopic || repairFolder.MatchString(e.name) {
 		return false
 	}
-	child := d.list(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
+	child := d.listChild(f, e)
 	if child.kind() != partitionFolder {
 		return false
 	}

@@ -74,7 +74,7 @@ func (d *discovery) holdsRecords(f *folder, e *entry, depth int) (holds bool, er
 			return false, err
 		}
 	default:
-		below = d.list(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
+		below = d.listChild(f, e)
 	}
 	d.folders++
 	for i := range below.entries {

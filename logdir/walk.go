@@ -257,7 +257,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 			}
 			continue
 		}
-		child := d.list(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
+		child := d.listChild(f, e)
 		d.report(child)
 		children[e.name] = child
 		switch child.kind() {
@@ -443,4 +443,9 @@ const UnfinishedRepair = "unfinished-repair.kafsck-"
 // file of a backup for which there was no room beside the directory. Kafka ignores such files.
 func IsRepairFile(name string) bool {
 	return strings.HasPrefix(name, UnfinishedRepair) || strings.HasPrefix(name, ".originals") && strings.Contains(name, ".kafsck-")
+}
+
+// listChild lists a folder inside f.
+func (d *discovery) listChild(f *folder, e *entry) *folder {
+	return d.list(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
 }

@@ -63,15 +63,13 @@ func (j *JSON) LogDirs(c *logdir.Case) {
 
 func unknownFiles(c *logdir.Case) []*logdir.File {
 	out := slices.Clone(c.Unknown)
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			out = append(out, d.Unknown...)
-			for _, p := range d.Partitions {
-				out = append(out, p.Unknown...)
-			}
-			if d.Metadata != nil {
-				out = append(out, d.Metadata.Unknown...)
-			}
+	for _, d := range c.LogDirs() {
+		out = append(out, d.Unknown...)
+		for _, p := range d.Partitions {
+			out = append(out, p.Unknown...)
+		}
+		if d.Metadata != nil {
+			out = append(out, d.Metadata.Unknown...)
 		}
 	}
 	return out

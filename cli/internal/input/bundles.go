@@ -89,20 +89,18 @@ func BundleFiles(c *logdir.Case) (bundles, dirs []string) {
 			bundles = append(bundles, b.Path)
 		}
 	}
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			if d.Collected == nil {
-				add(nil, d.HostPath)
-			} else {
-				add(d.Collected.LogDir.Bundle, "")
+	for _, d := range c.LogDirs() {
+		if d.Collected == nil {
+			add(nil, d.HostPath)
+		} else {
+			add(d.Collected.LogDir.Bundle, "")
+		}
+		for _, p := range PartitionsOf(d) {
+			if p.Collected == nil {
+				continue
 			}
-			for _, p := range PartitionsOf(d) {
-				if p.Collected == nil {
-					continue
-				}
-				for _, l := range p.Collected.Supplements() {
-					add(l.LogDir.Bundle, "")
-				}
+			for _, l := range p.Collected.Supplements() {
+				add(l.LogDir.Bundle, "")
 			}
 		}
 	}

@@ -101,10 +101,8 @@ func OpenArchivesEarly(a *console.App, paths []string) {
 
 // AllPartitions returns every partition directory of c, including those of the metadata log.
 func AllPartitions(c *logdir.Case) (list []*logdir.Partition) {
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			list = append(list, PartitionsOf(d)...)
-		}
+	for _, d := range c.LogDirs() {
+		list = append(list, PartitionsOf(d)...)
 	}
 	return list
 }

@@ -14,12 +14,10 @@ import (
 func Locate(c *logdir.Case) func(string) string {
 	type place struct{ shown, host string }
 	var places []place
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			places = append(places, place{d.Path, d.HostPath})
-			if d.Metadata != nil {
-				places = append(places, place{d.Metadata.Dir, d.Metadata.HostPath})
-			}
+	for _, d := range c.LogDirs() {
+		places = append(places, place{d.Path, d.HostPath})
+		if d.Metadata != nil {
+			places = append(places, place{d.Metadata.Dir, d.Metadata.HostPath})
 		}
 	}
 	for p := range c.AllPartitions() {

@@ -100,17 +100,15 @@ func RepairedAfterCrash(c *logdir.Case) bool {
 	}
 	var repaired time.Time
 	seen := map[string]time.Time{}
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			if d.InUse() {
-				return false
-			}
-			if d.Metadata != nil {
-				state = slices.AppendSeq(state, d.Metadata.AllFiles())
-			}
-			if at := lastCrashRepair(d, seen); at.After(repaired) {
-				repaired = at
-			}
+	for _, d := range c.LogDirs() {
+		if d.InUse() {
+			return false
+		}
+		if d.Metadata != nil {
+			state = slices.AppendSeq(state, d.Metadata.AllFiles())
+		}
+		if at := lastCrashRepair(d, seen); at.After(repaired) {
+			repaired = at
 		}
 	}
 	return !repaired.IsZero() && !slices.ContainsFunc(state, func(f *logdir.File) bool { return f.ModTime.After(repaired) })

@@ -57,10 +57,8 @@ func ArchivesOf(c *logdir.Case) (list []*archive.Archive) {
 			list = append(list, a)
 		}
 	}
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			add(archive.Of(d.FS))
-		}
+	for _, d := range c.LogDirs() {
+		add(archive.Of(d.FS))
 	}
 	return list
 }
@@ -123,9 +121,7 @@ func (u *Unpacking) Paths(c *logdir.Case, args []string) (paths []string) {
 	for _, arg := range args {
 		_, rest, packed := archive.Split(arg)
 		holdsArchive := slices.ContainsFunc(u.places, func(p unpacked) bool { return console.Within(p.archive, arg) })
-		holdsDir := slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool {
-			return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return !d.Archived() && console.Within(d.HostPath, arg) })
-		})
+		holdsDir := slices.ContainsFunc(c.LogDirs(), func(d *logdir.LogDir) bool { return !d.Archived() && console.Within(d.HostPath, arg) })
 		if whole = whole || holdsArchive; holdsDir || !holdsArchive && (!packed || rest != ".") {
 			paths = append(paths, NotFlag(u.PlaceOf(arg)))
 		}

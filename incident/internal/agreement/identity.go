@@ -19,7 +19,7 @@ import (
 func OtherClusterID(cl *model.Cluster, b *logdir.Broker) (path, why string) {
 	for _, d := range b.Dirs {
 		switch zk := cl.ZooKeeper; {
-		case !cl.UsesZooKeeper() || d.Meta == nil || d.Meta.Malformed != nil || d.Meta.ClusterID == "":
+		case !cl.UsesZooKeeper() || !d.HasMeta() || d.Meta.ClusterID == "":
 		case cl.EmptyZooKeeper != nil:
 			return d.MetaFile.Path, fmt.Sprintf("its cluster.id is %q, but if %s is its ZooKeeper, the broker finds none there and makes another",
 				d.Meta.ClusterID, cl.EmptyZooKeeper.Name())

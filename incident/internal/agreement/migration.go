@@ -19,7 +19,7 @@ func migrationLeft(cl *model.Cluster) bool {
 // copy of ZooKeeper's. It would then write them to ZooKeeper (KRaftMigrationDriver).
 func OverwritesZooKeeper(cl *model.Cluster, b *logdir.Broker) bool {
 	return migrationLeft(cl) && slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
-		return d.Meta != nil && d.Meta.Malformed == nil && d.Meta.Version == 1 && len(d.Partitions) == 0
+		return d.HasMeta() && d.Meta.Version == 1 && len(d.Partitions) == 0
 	})
 }
 

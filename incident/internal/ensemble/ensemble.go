@@ -111,11 +111,9 @@ func candidates(inc *model.Inputs, cl *model.Cluster) []candidate {
 }
 
 func usesOnlyKRaft(cl *model.Cluster) bool {
-	for _, b := range cl.Brokers {
-		for _, d := range b.Dirs {
-			if d.Meta == nil || d.Meta.Malformed != nil || d.Meta.Version == 0 {
-				return false
-			}
+	for _, d := range cl.LogDirs() {
+		if !d.HasMeta() || d.Meta.Version == 0 {
+			return false
 		}
 	}
 	return true

@@ -9,7 +9,6 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -81,7 +80,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 				continue
 			}
 			r := absentReplica{name: name}
-			if i < len(last.Directories) && namesDisk(last.Directories[i]) && h.disks != nil && !h.disks[last.Directories[i].String()] {
+			if i < len(last.Directories) && !last.Directories[i].IsReservedDirectory() && h.disks != nil && !h.disks[last.Directories[i].String()] {
 				r.disk = last.Directories[i].String()
 			}
 			// If the disk is among the inputs, the directory may have been created after the copy, or the entire topic
@@ -101,10 +100,6 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 	}
 	return out
 }
-
-// namesDisk reports whether a directory id is that of a disk. Kafka reserves the 100 lowest for replicas that
-// are unassigned, migrating or lost.
-func namesDisk(id wire.UUID) bool { return [15]byte(id[:15]) != [15]byte{} || id[15] >= 100 }
 
 // knowsAssignment reports whether a broker can have created its replica. It cannot if its own copy of the
 // metadata ends before the assignment, as when a topic is created while it is down. A broker without such a

@@ -88,7 +88,7 @@ func kraftBroker(d *logdir.LogDir) bool {
 		return d.Meta != nil && d.Meta.Version >= 1
 	}
 	return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.LogDir) bool {
-		return o.Metadata != nil || o.Meta != nil && o.Meta.Malformed == nil && o.Meta.Version >= 1
+		return o.Metadata != nil || o.HasMeta() && o.Meta.Version >= 1
 	})
 }
 

@@ -112,13 +112,9 @@ func isUnserved(ctx context.Context, inc *model.Inputs, p *model.Partition, c *m
 
 // liveDirsNamed returns the live directories with the name of a partition, whatever their topic id.
 func liveDirsNamed(p *model.Partition) (out []*logdir.Partition) {
-	for _, b := range p.Cluster.Brokers {
-		for _, d := range b.Dirs {
-			for _, dir := range d.Partitions {
-				if dir.Partition == p.Number && dir.State == logdir.Live && dir.Topic == p.Topic {
-					out = append(out, dir)
-				}
-			}
+	for dir := range p.Cluster.AllPartitions() {
+		if dir.Partition == p.Number && dir.State == logdir.Live && dir.Topic == p.Topic {
+			out = append(out, dir)
 		}
 	}
 	return out

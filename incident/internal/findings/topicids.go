@@ -29,23 +29,19 @@ const maxNames = 5
 func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 	byID := map[wire.UUID][]*logdir.Partition{}
 	var order []wire.UUID
-	for _, b := range cl.Brokers {
-		for _, d := range b.Dirs {
-			for _, p := range d.Partitions {
-				switch {
-				case !p.HasTopicID || p.TopicCut || p.State != logdir.Live && p.State != logdir.Future:
-					continue
-				case inc.Options.Match != nil && !inc.Options.Match(p.Topic, p.Partition):
-					continue
-				case cl.State != nil && cl.State.Topics[p.TopicID] != nil:
-					continue
-				}
-				if byID[p.TopicID] == nil {
-					order = append(order, p.TopicID)
-				}
-				byID[p.TopicID] = append(byID[p.TopicID], p)
-			}
+	for p := range cl.AllPartitions() {
+		switch {
+		case !p.HasTopicID || p.TopicCut || p.State != logdir.Live && p.State != logdir.Future:
+			continue
+		case inc.Options.Match != nil && !inc.Options.Match(p.Topic, p.Partition):
+			continue
+		case cl.State != nil && cl.State.Topics[p.TopicID] != nil:
+			continue
 		}
+		if byID[p.TopicID] == nil {
+			order = append(order, p.TopicID)
+		}
+		byID[p.TopicID] = append(byID[p.TopicID], p)
 	}
 	var out []finding.Finding
 	for _, id := range order {

@@ -155,7 +155,7 @@ func (h *History) Unreadable() []model.BrokerRef {
 		return nil
 	}
 	for _, b := range h.Cluster.Brokers {
-		if slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) {
+		if b.HasMetadataLog() {
 			out = append(out, h.Cluster.BrokerRefs[b])
 		}
 	}

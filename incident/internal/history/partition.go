@@ -155,24 +155,20 @@ func (h *History) logsAhead(cl *model.Cluster) {
 			byName[p.Name] = p
 		}
 	}
-	for _, b := range cl.Brokers {
-		for _, ld := range b.Dirs {
-			for _, dir := range ld.Partitions {
-				if dir.State != logdir.Live || dir.Epochs == nil || dir.Epochs.Malformed != nil {
-					continue
-				}
-				p := byName[dir.Name()]
-				if dir.HasTopicID && (p == nil || p.TopicID() != "") {
-					p = byID[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
-				}
-				if p == nil {
-					continue
-				}
-				for _, e := range dir.Epochs.Entries {
-					if e.Epoch > p.Last().LeaderEpoch {
-						p.Ahead = max(p.Ahead, e.Epoch)
-					}
-				}
+	for dir := range cl.AllPartitions() {
+		if dir.State != logdir.Live || dir.Epochs == nil || dir.Epochs.Malformed != nil {
+			continue
+		}
+		p := byName[dir.Name()]
+		if dir.HasTopicID && (p == nil || p.TopicID() != "") {
+			p = byID[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
+		}
+		if p == nil {
+			continue
+		}
+		for _, e := range dir.Epochs.Entries {
+			if e.Epoch > p.Last().LeaderEpoch {
+				p.Ahead = max(p.Ahead, e.Epoch)
 			}
 		}
 	}

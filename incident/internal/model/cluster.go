@@ -1,6 +1,7 @@
 package model
 
 import (
+	"iter"
 	"slices"
 
 	"kafsck/broker"
@@ -131,8 +132,8 @@ func (cl *Cluster) Broker(id int32) *logdir.Broker {
 // registration as a broker.
 func (cl *Cluster) IsDedicatedController(b *logdir.Broker) bool {
 	return cl.State != nil && b.IDKnown && cl.State.Brokers[b.ID] == nil &&
-		slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) &&
-		!slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
+		b.HasMetadataLog() &&
+		!b.HasPartitions()
 }
 
 // VoterIDs returns the node ids of the voters in the metadata quorum, or nothing if no input names them.
@@ -161,17 +162,25 @@ func QuorumNodes(cl *Cluster) []check.MetadataNode {
 	var out []check.MetadataNode
 	for _, b := range cl.Brokers {
 		ref := cl.BrokerRefs[b]
-		with := slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
+		with := b.HasMetadataLog()
 		for i, d := range b.Dirs {
 			if d.Metadata == nil && (with || i > 0) {
 				continue
 			}
 			n := check.MetadataNode{Name: ref.Name, ID: ref.ID, Known: ref.Known, Dir: d}
-			if d.Meta != nil && d.Meta.Malformed == nil {
+			if d.HasMeta() {
 				n.Directory = d.Meta.DirectoryID
 			}
 			out = append(out, n)
 		}
 	}
 	return out
+}
+
+// LogDirs returns the log directories of the cluster's nodes.
+func (cl *Cluster) LogDirs() []*logdir.LogDir { return (&logdir.Case{Brokers: cl.Brokers}).LogDirs() }
+
+// AllPartitions yields the partition directories of the cluster's nodes.
+func (cl *Cluster) AllPartitions() iter.Seq[*logdir.Partition] {
+	return (&logdir.Case{Brokers: cl.Brokers}).AllPartitions()
 }

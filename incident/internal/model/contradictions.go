@@ -23,7 +23,7 @@ func (cl *Cluster) Contradicts(v broker.Version) []string {
 			old = append(old, cl.BrokerRefs[b])
 		}
 		for _, d := range b.Dirs {
-			kraft = kraft || d.Metadata != nil || d.Meta != nil && d.Meta.Malformed == nil && d.Meta.Version == 1
+			kraft = kraft || d.Metadata != nil || d.HasMeta() && d.Meta.Version == 1
 			for _, p := range d.Partitions {
 				if p.HasTopicID {
 					ids++

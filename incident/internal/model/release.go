@@ -162,13 +162,13 @@ func (cl *Cluster) StateFromZooKeeper() bool {
 
 // UsesZooKeeper reports whether a broker's directories were written in ZooKeeper mode, outside a migration to KRaft.
 func UsesZooKeeper(b *logdir.Broker) bool {
-	return !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) && FormattedForZooKeeper(b)
+	return !b.HasMetadataLog() && FormattedForZooKeeper(b)
 }
 
 // FormattedForZooKeeper reports whether a broker has a meta.properties of version 0. It keeps that version
 // during a migration, until it is restarted in KRaft mode.
 func FormattedForZooKeeper(b *logdir.Broker) bool {
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
-		return d.Meta != nil && d.Meta.Malformed == nil && len(d.Meta.Properties) > 0 && d.Meta.Version == 0
+		return d.HasMeta() && len(d.Meta.Properties) > 0 && d.Meta.Version == 0
 	})
 }

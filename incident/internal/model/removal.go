@@ -121,13 +121,9 @@ func (p *Partition) Tiered() bool { return p.Config().Get(clusterstate.RemoteSto
 
 // Namesakes returns the directories of other topics that have or had the name of this partition.
 func (p *Partition) Namesakes() (out []*logdir.Partition) {
-	for _, b := range p.Cluster.Brokers {
-		for _, d := range b.Dirs {
-			for _, dir := range d.Partitions {
-				if dir.Partition == p.Number && dir.Topic == p.Topic && !slices.ContainsFunc(p.Dirs, func(m ReplicaDir) bool { return m.Dir == dir }) {
-					out = append(out, dir)
-				}
-			}
+	for dir := range p.Cluster.AllPartitions() {
+		if dir.Partition == p.Number && dir.Topic == p.Topic && !slices.ContainsFunc(p.Dirs, func(m ReplicaDir) bool { return m.Dir == dir }) {
+			out = append(out, dir)
 		}
 	}
 	return out

@@ -26,7 +26,7 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 		if lost != nil {
 			_, fatal = lost.Nodes[b]
 		}
-		if ok && s.dir != nil && !reported && (s.end < s.reached || s.noSegments || s.lost() && (fatal || hasPartitions(b))) {
+		if ok && s.dir != nil && !reported && (s.end < s.reached || s.noSegments || s.lost() && (fatal || b.HasPartitions())) {
 			summary := "the metadata log is empty"
 			if s.fetched {
 				summary = "this metadata log ends earlier than the brokers' copies of it. It was truncated or restored from a backup, or this node was copied before the brokers"
@@ -97,13 +97,9 @@ func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) 
 // strays returns the names of the partitions that the quorum no longer knows after its start.
 func (q *Loss) strays(cl *model.Cluster) map[string]bool {
 	strays := map[string]bool{}
-	for _, o := range cl.Brokers {
-		for _, d := range o.Dirs {
-			for _, p := range d.Partitions {
-				if p.State == logdir.Live && q.Forgets(cl, p) {
-					strays[p.Name()] = true
-				}
-			}
+	for p := range cl.AllPartitions() {
+		if p.State == logdir.Live && q.Forgets(cl, p) {
+			strays[p.Name()] = true
 		}
 	}
 	return strays

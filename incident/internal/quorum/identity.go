@@ -79,7 +79,7 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 }
 
 func wholeMeta(d *logdir.LogDir) bool {
-	return d.Meta != nil && d.Meta.Malformed == nil && d.Meta.HasNodeID && d.Meta.ClusterID != ""
+	return d.HasMeta() && d.Meta.HasNodeID && d.Meta.ClusterID != ""
 }
 
 // otherCluster is the cluster.id in the meta.properties of all other log directories, "" where there is

@@ -29,7 +29,7 @@ func mustRefetch(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) bool {
 	case !ok:
 		return false
 	case s.end == 0: // a node that was only formatted has nothing to lose
-		return s.reached > 0 || hasPartitions(b)
+		return s.reached > 0 || b.HasPartitions()
 	case s.lost() || own != nil && diverges(cl.Metadata, own):
 		return true
 	}

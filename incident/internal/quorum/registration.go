@@ -46,7 +46,7 @@ func keepsMajority(voters []int32, without []*logdir.Broker) bool {
 
 // isRegistered reports whether a directory is in the current registration of a broker.
 func isRegistered(m *kraft.Log, id int32, d *logdir.LogDir) bool {
-	if m.Brokers[id] == nil || d.Meta == nil || d.Meta.Malformed != nil {
+	if m.Brokers[id] == nil || !d.HasMeta() {
 		return false
 	}
 	last := lists.Last(m.Brokers[id].Events)

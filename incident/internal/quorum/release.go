@@ -44,7 +44,7 @@ func releaseObstacle(cl *model.Cluster, b *logdir.Broker, v broker.Version) obst
 const migrateFirst = "Start it with ZooKeeper on Kafka 3.9 or older, and migrate the cluster to KRaft from there. Do not format the directories."
 
 func formattedForKRaft(d *logdir.LogDir) bool {
-	return d.Meta != nil && d.Meta.Malformed == nil && d.Meta.Version == 1
+	return d.HasMeta() && d.Meta.Version == 1
 }
 
 // metaFile is the path of a node's first meta.properties, or else of its first directory.

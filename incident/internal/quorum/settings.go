@@ -24,7 +24,7 @@ func MatchProperties(inc *model.Inputs, cl *model.Cluster) {
 		alone := !slices.ContainsFunc(inc.Case.Brokers, func(o *logdir.Broker) bool { return o.String() != b.String() })
 		if len(own) == 0 && alone && len(cl.Properties) == 1 {
 			f := serverprops.Settings(cl.Properties[0].Values)
-			if !(f.Only(serverprops.Controller) && hasPartitions(b) || f.Only(serverprops.Broker) && cl.IsDedicatedController(b)) {
+			if !(f.Only(serverprops.Controller) && b.HasPartitions() || f.Only(serverprops.Broker) && cl.IsDedicatedController(b)) {
 				own = cl.Properties
 			}
 		}
@@ -32,10 +32,6 @@ func MatchProperties(inc *model.Inputs, cl *model.Cluster) {
 			cl.OwnProperties[b] = own[0]
 		}
 	}
-}
-
-func hasPartitions(b *logdir.Broker) bool {
-	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
 }
 
 // settingsOf returns a node's server.properties and its name. The settings are nil if it was not given.
@@ -142,7 +138,7 @@ func contradictorySettings(f serverprops.Settings) obstacle {
 // storedID returns the first directory of a node whose meta.properties has an id, or nil.
 func storedID(b *logdir.Broker) *logdir.LogDir {
 	for _, d := range b.Dirs {
-		if d.Meta != nil && d.Meta.Malformed == nil && d.Meta.HasNodeID {
+		if d.HasMeta() && d.Meta.HasNodeID {
 			return d
 		}
 	}
@@ -214,7 +210,7 @@ func nodeList(ids []int32) string {
 // wrongRoles finds a node that is configured without a role that its directories or the quorum need.
 func wrongRoles(cl *model.Cluster, f serverprops.Settings, b *logdir.Broker) obstacle {
 	switch {
-	case f.Only(serverprops.Controller) && hasPartitions(b):
+	case f.Only(serverprops.Controller) && b.HasPartitions():
 		return obstacle{why: "process.roles makes this node only a controller, so it serves none of the partitions in its directories", advice: "Add broker to process.roles."}
 	case f.Only(serverprops.Broker) && b.IDKnown && slices.Contains(storedVoters(cl), b.ID):
 		return obstacle{why: "process.roles makes this node only a broker, but it is a voter. The quorum has to elect a leader without it", advice: "Add controller to process.roles."}

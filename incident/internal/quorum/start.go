@@ -69,7 +69,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 			s.MetadataLoss = lost.Describe(node)
 		}
 	}
-	if hasMetadataLog(node) {
+	if node.HasMetadataLog() {
 		s.MetadataLoss = cmp.Or(st.overruled, s.MetadataLoss, ownQuorum(cl, node))
 	}
 	if agreement.OverwritesZooKeeper(cl, node) {
@@ -87,7 +87,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 		s.DoubtFile, s.Doubt = worst.file, worst.why
 	}
 	s.Refetches = slices.Contains(cl.Refetching, ref)
-	s.QuorumUnknown = s.Refetches && lost == nil && worst.why == "" && !s.Stops() && !hasIntactMajority(cl) && hasMetadataLog(node)
+	s.QuorumUnknown = s.Refetches && lost == nil && worst.why == "" && !s.Stops() && !hasIntactMajority(cl) && node.HasMetadataLog()
 	if s.Doubt != "" || worst.certain && s.Why == worst.why {
 		s.Advice, s.OldestRelease = worst.advice, worst.oldest
 	}
@@ -137,7 +137,7 @@ func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version) (worst o
 
 // refusedSettings judges the stored settings once for all brokers. A controller does not read them.
 func (st *Starter) refusedSettings(node *logdir.Broker, v broker.Version) obstacle {
-	if !hasPartitions(node) && (st.cl.State == nil || st.cl.State.Brokers[node.ID] == nil) {
+	if !node.HasPartitions() && (st.cl.State == nil || st.cl.State.Brokers[node.ID] == nil) {
 		return obstacle{}
 	}
 	if _, judged := st.refused[v]; !judged {
@@ -186,10 +186,6 @@ func (st *Starter) MarkBlocked(starts []*model.BrokerStart) {
 		}
 		s.Blocked = blocked && !s.ZooKeeper || s.BlockedBy != nil
 	}
-}
-
-func hasMetadataLog(node *logdir.Broker) bool {
-	return slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
 }
 
 // metadataAbsent reports whether a KRaft node with partitions is given without any metadata log.

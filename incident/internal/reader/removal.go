@@ -12,13 +12,9 @@ import (
 // liveTopics returns, for each topic name, the ids in its current directories. The zero id stands for none.
 func liveTopics(cl *model.Cluster) map[string][]wire.UUID {
 	ids := map[string][]wire.UUID{}
-	for _, b := range cl.Brokers {
-		for _, d := range b.Dirs {
-			for _, p := range d.Partitions {
-				if p.State == logdir.Live && !slices.Contains(ids[p.Topic], p.TopicID) {
-					ids[p.Topic] = append(ids[p.Topic], p.TopicID)
-				}
-			}
+	for p := range cl.AllPartitions() {
+		if p.State == logdir.Live && !slices.Contains(ids[p.Topic], p.TopicID) {
+			ids[p.Topic] = append(ids[p.Topic], p.TopicID)
 		}
 	}
 	return ids

@@ -74,12 +74,8 @@ func indexServerLogs(inc *model.Inputs) {
 // partitionNames are the partitions that a cluster's directories or metadata know.
 func partitionNames(cl *model.Cluster) map[string]bool {
 	out := map[string]bool{}
-	for _, b := range cl.Brokers {
-		for _, d := range b.Dirs {
-			for _, p := range d.Partitions {
-				out[p.Name()] = true
-			}
-		}
+	for p := range cl.AllPartitions() {
+		out[p.Name()] = true
 	}
 	if cl.State != nil {
 		for id := range cl.State.Partitions {
@@ -173,13 +169,9 @@ func topicNames(inc *model.Inputs, cl *model.Cluster) map[string]string {
 			out[id.String()] = t.Name
 		}
 	}
-	for _, b := range cl.Brokers {
-		for _, d := range b.Dirs {
-			for _, p := range d.Partitions {
-				if p.HasTopicID {
-					out[p.TopicID.String()] = p.Topic
-				}
-			}
+	for p := range cl.AllPartitions() {
+		if p.HasTopicID {
+			out[p.TopicID.String()] = p.Topic
 		}
 	}
 	return out

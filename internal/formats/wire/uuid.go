@@ -44,3 +44,7 @@ func ParseUUID(s string) (UUID, error) {
 	}
 	return u, nil
 }
+
+// IsReservedDirectory reports whether a directory id names no disk. Kafka keeps the 100 lowest for replicas that are
+// unassigned, migrating or lost (DirectoryId.reserved).
+func (u UUID) IsReservedDirectory() bool { return [15]byte(u[:15]) == [15]byte{} && u[15] < 100 }

@@ -34,17 +34,15 @@ func (b *planner) identifyDirs() error {
 	if b.clusterID = b.cluster.ID; b.clusterID == "" { // brokers before 2.4 do not store it
 		b.clusterID = newID().String()
 	}
-	for _, node := range b.cluster.Brokers {
-		for _, d := range node.Dirs {
-			if d.Meta == nil || d.Meta.Malformed != nil || !d.Meta.HasNodeID {
-				return reinstate.Refuse("%s has no meta.properties that names its node. Repair that first with kafsck repair plan", d.Path)
-			}
-			id, err := wire.ParseUUID(d.Meta.DirectoryID)
-			if fromZooKeeper := d.Meta.Version == 0; err != nil && (fromZooKeeper || b.result.Dynamic()) {
-				id = newID()
-			}
-			b.directoryIDs[d], b.result.FromZooKeeper = id, b.result.FromZooKeeper || d.Meta.Version == 0
+	for _, d := range b.cluster.LogDirs() {
+		if !d.HasMeta() || !d.Meta.HasNodeID {
+			return reinstate.Refuse("%s has no meta.properties that names its node. Repair that first with kafsck repair plan", d.Path)
 		}
+		id, err := wire.ParseUUID(d.Meta.DirectoryID)
+		if fromZooKeeper := d.Meta.Version == 0; err != nil && (fromZooKeeper || b.result.Dynamic()) {
+			id = newID()
+		}
+		b.directoryIDs[d], b.result.FromZooKeeper = id, b.result.FromZooKeeper || d.Meta.Version == 0
 	}
 	return nil
 }

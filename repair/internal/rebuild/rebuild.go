@@ -118,11 +118,9 @@ func (b *planner) plan() error {
 // refuseRunning refuses the directories of a running node. Copies of running brokers are accepted, because without
 // metadata a killed broker cannot be distinguished from a running one.
 func (b *planner) refuseRunning() error {
-	for _, node := range b.cluster.Brokers {
-		for _, d := range node.Dirs {
-			if d.InUse() {
-				return &assemble.Running{Dir: d.Path}
-			}
+	for _, d := range b.cluster.LogDirs() {
+		if d.InUse() {
+			return &assemble.Running{Dir: d.Path}
 		}
 	}
 	return nil

@@ -383,13 +383,9 @@ func (t *History) steps() steps.List {
 func (t *History) dirs() int {
 	n := 0
 	for _, h := range t.Histories {
-		for _, b := range h.Cluster.Brokers {
-			for _, d := range b.Dirs {
-				for _, p := range d.Partitions {
-					if p.State == logdir.Live {
-						n++
-					}
-				}
+		for p := range h.Cluster.AllPartitions() {
+			if p.State == logdir.Live {
+				n++
 			}
 		}
 	}

@@ -64,15 +64,13 @@ func (f *changeList) openRecord(row int, ctl ui.Control) {
 		return
 	}
 	for _, m := range f.h.Copies {
-		for _, b := range f.h.Cluster.Brokers {
-			for _, d := range b.Dirs {
-				if d.Metadata == nil || d.Metadata.Dir != m.Dir || c.Offset >= m.Log.EndOffset {
-					continue
-				}
-				if l := batches.LiveLog(d.Metadata); l != nil && l.Segments[0].BaseOffset <= c.Offset {
-					ctl.Open(batches.RecordsAt(l, c.Offset))
-					return
-				}
+		for _, d := range f.h.Cluster.LogDirs() {
+			if d.Metadata == nil || d.Metadata.Dir != m.Dir || c.Offset >= m.Log.EndOffset {
+				continue
+			}
+			if l := batches.LiveLog(d.Metadata); l != nil && l.Segments[0].BaseOffset <= c.Offset {
+				ctl.Open(batches.RecordsAt(l, c.Offset))
+				return
 			}
 		}
 	}

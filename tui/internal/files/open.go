@@ -51,22 +51,20 @@ func fileNamed(w *state.Session, path string) (*logdir.Partition, *logdir.File) 
 	if path == "" || w.Source == nil {
 		return nil, nil
 	}
-	for _, b := range w.Source.Incident.Case.Brokers {
-		for _, ld := range b.Dirs {
-			for _, p := range append(slices.Clip(ld.Partitions), ld.Metadata) {
-				if p == nil || p.Dir != "." && !strings.HasPrefix(path, p.Dir+"/") && len(ld.Partitions) > 1 {
-					continue
-				}
-				for f := range p.AllFiles() {
-					if f.Path == path {
-						return p, f
-					}
+	for _, ld := range w.Source.Incident.Case.LogDirs() {
+		for _, p := range append(slices.Clip(ld.Partitions), ld.Metadata) {
+			if p == nil || p.Dir != "." && !strings.HasPrefix(path, p.Dir+"/") && len(ld.Partitions) > 1 {
+				continue
+			}
+			for f := range p.AllFiles() {
+				if f.Path == path {
+					return p, f
 				}
 			}
-			for f := range ld.AllFiles() {
-				if f.Path == path && !f.Mode.IsDir() {
-					return &logdir.Partition{LogDir: ld, Topic: "__cluster_metadata"}, f
-				}
+		}
+		for f := range ld.AllFiles() {
+			if f.Path == path && !f.Mode.IsDir() {
+				return &logdir.Partition{LogDir: ld, Topic: "__cluster_metadata"}, f
 			}
 		}
 	}

@@ -257,14 +257,12 @@ type Source struct {
 // SingleDirectory returns the directory if the user named just one partition, metadata log or segment, and else nil.
 func (w *Session) SingleDirectory() *logdir.Partition {
 	var dirs []*logdir.Partition
-	for _, b := range w.Source.Incident.Case.Brokers {
-		for _, d := range b.Dirs {
-			if !d.Bare && !d.Partial || d.Collected != nil {
-				return nil
-			}
-			if dirs = append(dirs, d.Partitions...); d.Metadata != nil {
-				dirs = append(dirs, d.Metadata)
-			}
+	for _, d := range w.Source.Incident.Case.LogDirs() {
+		if !d.Bare && !d.Partial || d.Collected != nil {
+			return nil
+		}
+		if dirs = append(dirs, d.Partitions...); d.Metadata != nil {
+			dirs = append(dirs, d.Metadata)
 		}
 	}
 	if len(dirs) != 1 {
@@ -275,11 +273,9 @@ func (w *Session) SingleDirectory() *logdir.Partition {
 
 // MetadataDirectory returns the largest copy of the metadata log, or nil.
 func (w *Session) MetadataDirectory() (dir *logdir.Partition) {
-	for _, b := range w.Source.Incident.Case.Brokers {
-		for _, d := range b.Dirs {
-			if d.Metadata != nil && (dir == nil || d.Metadata.LogBytes() > dir.LogBytes()) {
-				dir = d.Metadata
-			}
+	for _, d := range w.Source.Incident.Case.LogDirs() {
+		if d.Metadata != nil && (dir == nil || d.Metadata.LogBytes() > dir.LogBytes()) {
+			dir = d.Metadata
 		}
 	}
 	return dir
