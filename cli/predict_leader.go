@@ -11,7 +11,6 @@ import (
 	"kafsck/broker"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
-	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -101,13 +100,7 @@ func predictLeaderCase(ctx context.Context, a *console.App, cmd *cobra.Command, 
 	opt.Compare, opt.Hanging = true, true
 	opt.Leadership = &incident.LeaderOptions{
 		Version: broker.Version(o.kafka), VersionGiven: cmd.Flags().Changed("kafka"), Repaired: o.withRepair != "",
-		Regenerate: func(ctx context.Context, p *incident.Partition, c *incident.Copy) (epoch.Cache, error) {
-			plan, err := repair.PlanEpochs(ctx, p, c, repair.EpochOptions{})
-			if err != nil {
-				return nil, err
-			}
-			return plan.Cache(), nil
-		},
+		Regenerate: repair.RegeneratedEpochs,
 	}
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {

@@ -74,7 +74,7 @@ func (d *discovery) reportMembers(in *input, shown string) {
 	if slices.ContainsFunc(a.Replaced, func(name string) bool { return path.Base(name) == "meta.properties" }) {
 		d.fail(shown, errors.New("several log directories were packed under one name and overwrite each other; pack each in a folder of its own"))
 	} else if len(a.Replaced) > 0 {
-		d.note(NoteDuplicate, []string{shown}, fmt.Sprintf("%q has several versions of %s; the last one is used", shown, quoted(a.Replaced)))
+		d.note(NoteDuplicate, []string{shown}, "%q has several versions of %s; the last one is used", shown, quoted(a.Replaced))
 	}
 }
 
@@ -86,7 +86,7 @@ func (d *discovery) preferUnpacked() {
 			return packed.ld.Archived() && !fd.ld.Archived() && sameDisk(member{packed, d.identify(packed)}, member{fd, d.identify(fd)})
 		})
 		if i >= 0 {
-			d.note(NoteDuplicate, []string{packed.ld.Path, all[i].ld.Path}, fmt.Sprintf("%q is skipped, and its unpacked copy %q is used instead", packed.ld.Path, all[i].ld.Path))
+			d.note(NoteDuplicate, []string{packed.ld.Path, all[i].ld.Path}, "%q is skipped, and its unpacked copy %q is used instead", packed.ld.Path, all[i].ld.Path)
 		}
 		return i >= 0
 	})

@@ -3,7 +3,6 @@ package logdir
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -44,8 +43,8 @@ func idFromName(name string) (int32, bool) {
 	if m == nil || dateAtEnd.MatchString(name) {
 		return 0, false
 	}
-	n, err := strconv.ParseInt(m[1], 10, 64)
-	if err != nil || n > math.MaxInt32 {
+	n, err := strconv.ParseInt(m[1], 10, 32)
+	if err != nil {
 		return 0, false
 	}
 	return int32(n), true
@@ -62,7 +61,7 @@ func (d *discovery) identify(fd *found) identity {
 		if meta.HasNodeID {
 			is.id, is.known, is.source = meta.NodeID, true, "meta.properties"
 			if asked != nil && asked.ID != meta.NodeID {
-				d.note(NoteBroker, []string{fd.ld.Path}, fmt.Sprintf("%q is broker %d according to its meta.properties, so --broker %d=%q was ignored", fd.ld.Path, meta.NodeID, asked.ID, asked.Path))
+				d.note(NoteBroker, []string{fd.ld.Path}, "%q is broker %d according to its meta.properties, so --broker %d=%q was ignored", fd.ld.Path, meta.NodeID, asked.ID, asked.Path)
 			}
 			return is
 		}
@@ -173,7 +172,7 @@ func (d *discovery) assignBrokers() {
 			if m.is.known && !noted {
 				noted = true
 				other := members[b][0].fd.ld
-				d.note(NoteDuplicate, []string{other.Path, fd.ld.Path}, fmt.Sprintf("%q and %q both have broker id %d and are treated as separate copies: %s", other.Path, fd.ld.Path, m.is.id, why))
+				d.note(NoteDuplicate, []string{other.Path, fd.ld.Path}, "%q and %q both have broker id %d and are treated as separate copies: %s", other.Path, fd.ld.Path, m.is.id, why)
 			}
 		}
 		if home == nil {
@@ -203,10 +202,7 @@ func (d *discovery) assignBrokers() {
 // sameNode reports whether an identity may belong to the broker. The ids must be equal, or both unknown with the same
 // name, and the clusters must not differ.
 func sameNode(b *Broker, is identity) bool {
-	if !sameCluster(identity{clusterID: b.ClusterID}, is) {
-		return false
-	}
-	if b.IDKnown != is.known {
+	if !sameCluster(identity{clusterID: b.ClusterID}, is) || b.IDKnown != is.known {
 		return false
 	}
 	if is.known {
@@ -252,14 +248,8 @@ func sameCluster(a, b identity) bool {
 // distinctDisks reports whether two directories lie side by side, are named like disks and share
 // no partition. With one directory.id they then have a copied meta.properties.
 func distinctDisks(a, b member) bool {
-	if !a.is.disk || !b.is.disk || path.Dir(a.fd.name) != path.Dir(b.fd.name) || a.fd.ld.Metadata != nil && b.fd.ld.Metadata != nil {
-		return false
-	}
-	live := map[string]bool{}
-	for _, p := range a.fd.ld.Partitions {
-		live[p.Name()] = live[p.Name()] || p.State == Live
-	}
-	return !slices.ContainsFunc(b.fd.ld.Partitions, func(p *Partition) bool { return p.State == Live && live[p.Name()] })
+	besideEachOther := a.is.disk && b.is.disk && path.Dir(a.fd.name) == path.Dir(b.fd.name)
+	return besideEachOther && shared(a, b) == ""
 }
 
 // apart explains why two directories of one node cannot be two of its disks. It returns "" if they can.
@@ -355,7 +345,7 @@ func (d *discovery) noteClusters() {
 		paths = append(paths, where[id]...)
 		parts = append(parts, fmt.Sprintf("%q (%s)", id, quoted(where[id])))
 	}
-	d.note(NoteClusters, paths, fmt.Sprintf("directories of %d clusters: %s", len(ids), strings.Join(parts, ", ")))
+	d.note(NoteClusters, paths, "directories of %d clusters: %s", len(ids), strings.Join(parts, ", "))
 }
 
 // quoted names the first few of many paths.

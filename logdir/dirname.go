@@ -48,9 +48,6 @@ var suffixed = []struct {
 //	x-delete-0                                           x-delete, 0, live
 //	foo-future                                           error: the ending, but not the form
 func ParseDirName(name string) (DirName, error) {
-	if name == "" || !strings.Contains(name, "-") {
-		return DirName{}, errors.New("no \"-\" between topic and partition")
-	}
 	var d DirName
 	rest := name
 	for _, s := range suffixed {
@@ -109,12 +106,6 @@ func parseJavaInt(s string) (int32, bool) {
 // digitValue is Character.digit(r, 10). Unicode keeps the ten digits of a script together, from zero on, so the
 // distance from the start of a range gives the value.
 func digitValue(r rune) (int64, bool) {
-	if '0' <= r && r <= '9' {
-		return int64(r - '0'), true
-	}
-	if r > math.MaxUint16 {
-		return 0, false
-	}
 	for _, rg := range unicode.Nd.R16 {
 		if rune(rg.Lo) <= r && r <= rune(rg.Hi) && rg.Stride == 1 {
 			return int64(r-rune(rg.Lo)) % 10, true

@@ -168,7 +168,7 @@ func (d *discovery) finish() (*Case, error) {
 	for i, used := range d.used {
 		if !used {
 			b := d.opt.BrokerIDs[i]
-			d.note(NoteBroker, []string{b.Path}, fmt.Sprintf("--broker %d=%q was ignored, because it matches no log directory without a broker id", b.ID, b.Path))
+			d.note(NoteBroker, []string{b.Path}, "--broker %d=%q was ignored, because it matches no log directory without a broker id", b.ID, b.Path)
 			if d.opt.Opener != nil {
 				d.fail(b.Path, fmt.Errorf("--broker %d names no log directory among the inputs; give that directory as a PATH too", b.ID))
 			}
@@ -193,7 +193,7 @@ func (d *discovery) openInputs(paths []string) []*input {
 next:
 	for _, p := range paths {
 		if isBackupAmong(p, paths) {
-			d.note(NoteDuplicate, []string{p}, fmt.Sprintf("%q has the originals from before a repair, and was not read", p))
+			d.note(NoteDuplicate, []string{p}, "%q has the originals from before a repair, and was not read", p)
 			continue
 		}
 		info, err := d.opt.Opener.Stat(p)
@@ -214,7 +214,7 @@ next:
 		}
 		for _, earlier := range inputs {
 			if archive.SameFile(earlier.info, info) {
-				d.note(NoteDuplicate, []string{earlier.given, p}, fmt.Sprintf("%q and %q are the same; it was read once", earlier.given, p))
+				d.note(NoteDuplicate, []string{earlier.given, p}, "%q and %q are the same; it was read once", earlier.given, p)
 				continue next
 			}
 		}
@@ -281,17 +281,17 @@ func plainError(err error) error {
 
 func (d *discovery) noteLimits() {
 	if d.tooMany != "" {
-		d.note(NoteLimit, []string{d.tooMany}, fmt.Sprintf("there are more than %d folders to search; those from %q on were skipped", d.maxFolders, d.tooMany))
+		d.note(NoteLimit, []string{d.tooMany}, "there are more than %d folders to search; those from %q on were skipped", d.maxFolders, d.tooMany)
 		d.fail(d.tooMany, errors.New("too many folders to search; give a PATH closer to the log directories"))
 	}
 	if n := len(d.tooDeep); n > 0 {
-		d.note(NoteLimit, d.tooDeep, fmt.Sprintf("%d folders are nested too deeply and were skipped, starting with %q; give a PATH closer to the log directories", n, d.tooDeep[0]))
+		d.note(NoteLimit, d.tooDeep, "%d folders are nested too deeply and were skipped, starting with %q; give a PATH closer to the log directories", n, d.tooDeep[0])
 		d.fail(d.tooDeep[0], errors.New("nested too deeply; give a PATH closer to the log directories"))
 	}
 }
 
-func (d *discovery) note(kind NoteKind, paths []string, text string) {
-	d.c.Notes = append(d.c.Notes, Note{Kind: kind, Paths: paths, Text: text})
+func (d *discovery) note(kind NoteKind, paths []string, format string, args ...any) {
+	d.c.Notes = append(d.c.Notes, Note{Kind: kind, Paths: paths, Text: fmt.Sprintf(format, args...)})
 }
 
 func (d *discovery) progress(found, listed int) {

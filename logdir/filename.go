@@ -50,21 +50,11 @@ func cutSuffix(name string) (string, Suffix) {
 // then opens the file with that number in 20 digits. So "7.log" does not hold offset 7: the broker
 // would make a new, empty 00000000000000000007.log. Such names are unknown here.
 func parseFileName(name string) fileName {
-	f := fileName{base: -1, epoch: -1}
-	switch name {
-	case "leader-epoch-checkpoint":
-		f.kind = KindEpochs
-		return f
-	case "partition.metadata":
-		f.kind = KindPartitionMetadata
-		return f
-	case "quorum-state":
-		f.kind = KindQuorumState
-		return f
-	case "leader-epoch-checkpoint.tmp", "partition.metadata.tmp", "quorum-state.tmp":
-		f.kind, f.why = KindTemporary, whyTemporary
+	f := parseFixedName(name, partitionFiles)
+	if f.kind != KindOther {
 		return f
 	}
+	f.why = ""
 	rest, suffix := cutSuffix(name)
 	if prefix, ok := strings.CutSuffix(rest, ".checkpoint"); ok && (suffix == NoSuffix || suffix == Deleted) {
 		if end, epoch, ok := parseSnapshotID(prefix); ok {
@@ -105,12 +95,7 @@ func parseBaseOffset(s string) (base int64, why string) {
 		return -1, "no base offset before the first dot"
 	}
 	digits := strings.TrimLeft(s, "+-")
-	for _, c := range []byte(digits) {
-		if c < '0' || c > '9' {
-			return -1, fmt.Sprintf("%q before the first dot is not a number", s)
-		}
-	}
-	if digits == "" || len(s)-len(digits) > 1 {
+	if digits == "" || strings.Trim(digits, "0123456789") != "" || len(s)-len(digits) > 1 {
 		return -1, fmt.Sprintf("%q before the first dot is not a number", s)
 	}
 	if s[0] == '-' {
@@ -132,16 +117,8 @@ func parseSnapshotID(s string) (end int64, epoch int32, ok bool) {
 		return 0, 0, false
 	}
 	end, why := parseBaseOffset(s[:20])
-	if why != "" {
-		return 0, 0, false
-	}
-	for _, c := range []byte(s[21:]) {
-		if c < '0' || c > '9' {
-			return 0, 0, false
-		}
-	}
-	e, err := strconv.ParseInt(s[21:], 10, 32)
-	if err != nil {
+	e, err := strconv.ParseUint(s[21:], 10, 31)
+	if why != "" || err != nil {
 		return 0, 0, false
 	}
 	return end, int32(e), true
@@ -160,16 +137,21 @@ var logDirFiles = map[string]Kind{
 
 // parseLogDirFile classifies a file that is directly in a log directory.
 func parseLogDirFile(name string) fileName {
-	f := fileName{base: -1, epoch: -1}
-	if k, ok := logDirFiles[name]; ok {
-		f.kind = k
-		return f
+	return parseFixedName(name, logDirFiles)
+}
+
+// partitionFiles are the files of a partition directory that have fixed names.
+var partitionFiles = map[string]Kind{"leader-epoch-checkpoint": KindEpochs, "partition.metadata": KindPartitionMetadata, "quorum-state": KindQuorumState}
+
+// parseFixedName recognises one of the known names, and an unfinished write of it.
+func parseFixedName(name string, known map[string]Kind) fileName {
+	f := fileName{kind: known[name], base: -1, epoch: -1}
+	if original, ok := strings.CutSuffix(name, ".tmp"); ok && known[original] != KindOther {
+		f.kind = KindTemporary
+		f.why = whyTemporary
+	} else if f.kind == KindOther {
+		f.why = whyUnused
 	}
-	if known, ok := strings.CutSuffix(name, ".tmp"); ok && logDirFiles[known] != KindOther {
-		f.kind, f.why = KindTemporary, whyTemporary
-		return f
-	}
-	f.why = whyUnused
 	return f
 }
 

@@ -177,7 +177,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 func (d *discovery) knownLogDir(fd *found) bool {
 	for _, other := range d.dirs {
 		if !other.alone && archive.SameFile(other.info, fd.info) {
-			d.note(NoteDuplicate, []string{other.ld.Path, fd.ld.Path}, fmt.Sprintf("%q and %q are the same directory; it was read once", other.ld.Path, fd.ld.Path))
+			d.note(NoteDuplicate, []string{other.ld.Path, fd.ld.Path}, "%q and %q are the same directory; it was read once", other.ld.Path, fd.ld.Path)
 			return true
 		}
 	}
@@ -273,7 +273,7 @@ func (d *discovery) probeLock(ld *LogDir, file *File) {
 		if pid > 0 {
 			by = fmt.Sprintf("process %d", pid)
 		}
-		d.note(NoteLive, []string{ld.Path}, fmt.Sprintf("%q is in use: %s holds the lock on %q, so files may change while they are read", ld.Path, by, file.Path))
+		d.note(NoteLive, []string{ld.Path}, "%q is in use: %s holds the lock on %q, so files may change while they are read", ld.Path, by, file.Path)
 	}
 }
 

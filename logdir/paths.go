@@ -26,7 +26,7 @@ func (d *discovery) partitionInput(in *input) {
 		f.shown = base
 	}
 	if v, ok := d.seen(in.info); ok && v.part != nil {
-		d.note(NoteDuplicate, []string{v.part.Dir, f.shown}, fmt.Sprintf("%q and %q are the same directory; it was read once", v.part.Dir, f.shown))
+		d.note(NoteDuplicate, []string{v.part.Dir, f.shown}, "%q and %q are the same directory; it was read once", v.part.Dir, f.shown)
 		return
 	}
 	d.report(f)
@@ -74,7 +74,7 @@ func (d *discovery) isArchive(in *input) bool {
 }
 
 func (d *discovery) noteName(shown, base string, err error) {
-	d.note(NoteName, []string{shown}, fmt.Sprintf("the name of %q is not TOPIC-PARTITION (%v), so it is treated as topic %q, partition -1", shown, err, base))
+	d.note(NoteName, []string{shown}, "the name of %q is not TOPIC-PARTITION (%v), so it is treated as topic %q, partition -1", shown, err, base)
 }
 
 // alone makes up a log directory for a partition or file that is not in one.
@@ -236,7 +236,7 @@ func (d *discovery) addFile(p *Partition, file *File) {
 			return
 		}
 		if f.Name == file.Name {
-			d.note(NoteDuplicate, []string{f.Path, file.Path}, fmt.Sprintf("%q and %q are the same file; it was read once", f.Path, file.Path))
+			d.note(NoteDuplicate, []string{f.Path, file.Path}, "%q and %q are the same file; it was read once", f.Path, file.Path)
 			return
 		}
 	}

@@ -129,7 +129,7 @@ func (d *discovery) reportUnused() {
 		d.note(NoteName, d.appleDoubles[:1], fmt.Sprintf("files named ._* were made by macOS and are ignored (%d, such as %q); delete them before a broker starts on this copy", len(d.appleDoubles), d.appleDoubles[0]))
 	}
 	if len(d.compressed) > 0 {
-		d.note(NoteName, d.compressed, fmt.Sprintf("decompressed for reading: %s; a broker cannot read such files until you decompress them", quoted(d.compressed)))
+		d.note(NoteName, d.compressed, "decompressed for reading: %s; a broker cannot read such files until you decompress them", quoted(d.compressed))
 	}
 }
 

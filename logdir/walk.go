@@ -325,7 +325,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 
 // nameless notes a folder that has the files of a partition, but is left out because its name is not that of one.
 func (d *discovery) nameless(f *folder, err error) (why string) {
-	d.note(NoteName, []string{f.shown}, fmt.Sprintf("%q has partition files, but was skipped because its name is not TOPIC-PARTITION (%v); to read it, give it as a PATH of its own", f.shown, err))
+	d.note(NoteName, []string{f.shown}, "%q has partition files, but was skipped because its name is not TOPIC-PARTITION (%v); to read it, give it as a PATH of its own", f.shown, err)
 	return notPartition(err)
 }
 
@@ -361,7 +361,7 @@ func (d *discovery) later(f *folder, e *entry, then func(child *folder)) {
 	d.links = append(d.links, func() {
 		at := joinShown(f.shown, e.name)
 		if _, ok := d.seen(e.info); ok {
-			d.note(NoteSymlink, []string{at}, fmt.Sprintf("symbolic link %q points to a directory that is already among the inputs", at))
+			d.note(NoteSymlink, []string{at}, "symbolic link %q points to a directory that is already among the inputs", at)
 			return
 		}
 		if f.behindLink {

@@ -1,7 +1,6 @@
 package logdir
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -63,7 +62,7 @@ func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
 		return claimed
 	}
 	if f.name != "." && name != zooKeeperFolder && strings.HasPrefix(name, zooKeeperFolder) {
-		d.note(NoteZooKeeper, []string{f.shown}, fmt.Sprintf("%q was skipped, because ZooKeeper reads only %s; to use it, give it as a PATH of its own", f.shown, zooKeeperFolder))
+		d.note(NoteZooKeeper, []string{f.shown}, "%q was skipped, because ZooKeeper reads only %s; to use it, give it as a PATH of its own", f.shown, zooKeeperFolder)
 		return claimed
 	}
 	dir := &ZooKeeperDir{Path: f.shown, HostPath: f.in.hostPath(f.name), Bundle: archive.BundleOf(f.in.fsys)}
@@ -91,7 +90,7 @@ func (d *discovery) zooKeeperInLogDir(f *folder) bool {
 		return false
 	}
 	d.zooKeeperDir(f)
-	d.note(NoteZooKeeper, []string{f.shown}, fmt.Sprintf("%q is ZooKeeper's, but the broker takes it for a partition and may rename or delete it; give ZooKeeper a dataDir outside log.dirs", f.shown))
+	d.note(NoteZooKeeper, []string{f.shown}, "%q is ZooKeeper's, but the broker takes it for a partition and may rename or delete it; give ZooKeeper a dataDir outside log.dirs", f.shown)
 	return true
 }
 

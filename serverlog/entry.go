@@ -57,6 +57,7 @@ type Entry struct {
 
 	mark   mark
 	broker int32
+	order  int64 // the latest time of its file so far
 }
 
 // entryReader collects the entries of a file.

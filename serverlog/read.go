@@ -179,24 +179,19 @@ const maxTopics = 100_000
 
 func (f *File) take(h *head, l *line, opt *Options) {
 	e, c, ok := parse(h, l.cut)
-	if c.broker >= 0 {
-		if _, known := f.Brokers[c.broker]; known || len(f.Brokers) < maxNames {
-			f.Brokers[c.broker]++
-		}
+	writer := c.broker
+	if ok && writer < 0 { // the text names its writer (0.10: "Broker 1 received …")
+		writer = e.Broker
+	}
+	if _, known := f.Brokers[writer]; writer >= 0 && (known || len(f.Brokers) < maxNames) {
+		f.Brokers[writer]++
 	}
 	if !ok {
-		if id, found := cluster(h.text); found && !l.cut && len(f.Clusters) < maxNames && !slices.Contains(f.Clusters, id) {
-			f.Clusters = append(f.Clusters, id)
-		}
-		if v, found := version(h.text); found && !l.cut && len(f.Versions) < maxNames && !slices.Contains(f.Versions, v) {
-			f.Versions = append(f.Versions, v)
+		if !l.cut {
+			f.Clusters = withNamed(f.Clusters, h.text, "Cluster ID = ") // KafkaServer
+			f.Versions = withNamed(f.Versions, h.text, "Kafka version") // AppInfoParser; 2.0 and before: "Kafka version : X"
 		}
 		return
-	}
-	if e.Broker >= 0 && c.broker < 0 { // the text names its writer (0.10: "Broker 1 received …")
-		if _, known := f.Brokers[e.Broker]; known || len(f.Brokers) < maxNames {
-			f.Brokers[e.Broker]++
-		}
 	}
 	if e.Topic != "" && opt.Match != nil && !opt.Match(e.Topic, e.Partition) {
 		return
@@ -264,23 +259,14 @@ func (f *File) settle(opt Options) {
 // Names lists the broker ids that the lines name as their own, ascending.
 func (f *File) Names() []int32 { return slices.Sorted(maps.Keys(f.Brokers)) }
 
-// cluster reads "Cluster ID = X" (KafkaServer).
-func cluster(text string) (string, bool) {
-	rest, found := strings.CutPrefix(text, "Cluster ID = ")
-	if !found {
-		return "", false
+// withNamed adds the word that follows a prefix of text to a list, unless the list has it or is full.
+func withNamed(list []string, text, prefix string) []string {
+	const maxLength = 64
+	rest, found := strings.CutPrefix(text, prefix)
+	word, _, _ := strings.Cut(strings.TrimLeft(rest, " :"), " ")
+	named := found && word != "" && len(word) <= maxLength
+	if !named || len(list) == maxNames || slices.Contains(list, word) {
+		return list
 	}
-	id, _, _ := strings.Cut(rest, " ")
-	return strings.Clone(id), id != "" && len(id) <= 64
-}
-
-// version reads "Kafka version: X" (AppInfoParser; 2.0 and before: "Kafka version :
-// X").
-func version(text string) (string, bool) {
-	rest, found := strings.CutPrefix(text, "Kafka version")
-	if !found {
-		return "", false
-	}
-	v, _, _ := strings.Cut(strings.TrimLeft(rest, " :"), " ")
-	return strings.Clone(v), v != "" && len(v) <= 64
+	return append(list, strings.Clone(word))
 }

@@ -89,22 +89,15 @@ func errorsAround(entries []Entry, at int, running bool) (list []Entry) {
 // mergeEntries orders the entries of several files by time, but never those of one file: clocks run backwards, files do
 // not.
 func mergeEntries(files []*File) (list []Entry) {
-	type timed struct {
-		Entry
-		latest int64
-	}
-	var all []timed
 	for _, f := range files {
 		latest := f.FirstMs
 		for _, e := range f.entries.list {
 			e.File = f.Name
 			latest = max(latest, e.TimeMs)
-			all = append(all, timed{e, latest})
+			e.order = latest
+			list = append(list, e)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b timed) int { return cmp.Compare(a.latest, b.latest) })
-	for _, e := range all {
-		list = append(list, e.Entry)
-	}
+	slices.SortStableFunc(list, func(a, b Entry) int { return cmp.Compare(a.order, b.order) })
 	return list
 }

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
+	"regexp"
 
 	"kafsck/checkpoint"
 	"kafsck/internal/base/exit"
@@ -68,7 +68,7 @@ func OpenImage(name string) (*Image, error) {
 		return nil, err
 	}
 	s := &Image{ReaderAt: f, Close: func() { f.Close(); rofs.Close(fsys) }, Size: info.Size(), info: info, Hole: rofs.Holes(f)}
-	if d, err := logdir.ParseDirName(filepath.Base(folder)); err == nil && isSegmentLog(filepath.Base(host)) {
+	if d, err := logdir.ParseDirName(filepath.Base(folder)); err == nil && segmentLog.MatchString(filepath.Base(host)) {
 		s.Within, s.Dir = fmt.Sprintf("%s-%d", d.Topic, d.Partition), filepath.Dir(folder)
 		if b, err := rofs.ReadFile(fsys, "partition.metadata", 1<<16); err == nil {
 			if m := checkpoint.ParsePartitionMetadata(b); m.Malformed == nil {
@@ -79,12 +79,8 @@ func OpenImage(name string) (*Image, error) {
 	return s, nil
 }
 
-// isSegmentLog reports whether name is that of a segment's .log file, with or without a suffix such
-// as .deleted.
-func isSegmentLog(name string) bool {
-	number, rest, _ := strings.Cut(name, ".")
-	return len(number) == 20 && strings.Trim(number, "0123456789") == "" && (rest == "log" || strings.HasPrefix(rest, "log."))
-}
+// segmentLog matches the name of a segment's .log, also with a suffix.
+var segmentLog = regexp.MustCompile(`^\d{20}\.log(\.|$)`)
 
 // Changed describes how the file changed during the scan, or returns "".
 func (s *Image) Changed(name string) string {

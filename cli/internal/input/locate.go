@@ -12,23 +12,15 @@ import (
 // would type. Displayed paths are relative to a PATH argument, and begin with that argument's base
 // name when there are several.
 func Locate(c *logdir.Case) func(string) string {
-	type place struct{ shown, host string }
-	var places []place
+	dirs := map[string]string{} // the place on this machine, by shown path
+	onDisk := false
 	for _, d := range c.LogDirs() {
-		places = append(places, place{d.Path, d.HostPath})
-		if d.Metadata != nil {
-			places = append(places, place{d.Metadata.Dir, d.Metadata.HostPath})
-		}
+		dirs[d.Path] = d.HostPath
+		onDisk = onDisk || d.HostPath != ""
 	}
-	for p := range c.AllPartitions() {
-		places = append(places, place{p.Dir, p.HostPath})
-	}
-	dirs, onDisk := map[string]string{}, 0
-	for _, p := range places {
-		dirs[p.shown] = p.host
-		if p.host != "" {
-			onDisk++
-		}
+	for _, p := range AllPartitions(c) {
+		dirs[p.Dir] = p.HostPath
+		onDisk = onDisk || p.HostPath != ""
 	}
 	typed := TypedPaths(c.Inputs)
 	return func(shown string) string {
@@ -50,7 +42,7 @@ func Locate(c *logdir.Case) func(string) string {
 				return s
 			}
 		}
-		if len(dirs) > 0 && onDisk == 0 && len(c.Inputs) == 1 {
+		if len(dirs) > 0 && !onDisk && len(c.Inputs) == 1 {
 			return NotFlag(filepath.Join(c.Inputs[0], filepath.FromSlash(shown))) // the inputs are an embedded tree, not on disk
 		}
 		return shown

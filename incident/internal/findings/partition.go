@@ -263,7 +263,7 @@ func brokersWithData(inc *model.Inputs) (n int) {
 func addFinding(p *model.Partition, code finding.Code, sev finding.Severity, broker, file, summary, next string) {
 	p.Findings = append(p.Findings, finding.Finding{
 		Code: code, Severity: sev, Count: 1, Summary: summary, Next: cmp.Or(next, check.Next(code)),
-		At: finding.Location{Partition: p.Name, TopicID: p.TopicID, Broker: broker, File: file, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1},
+		At: check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: broker}.At(file),
 	})
 }
 

@@ -3,7 +3,6 @@ package findings
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/check"
 	"kafsck/finding"
@@ -55,10 +54,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 		}
 		slices.Sort(names)
 		reported := lists.Head(names, maxNames)
-		text := words.List(reported)
-		if n := len(names) - len(reported); n > 0 {
-			text = fmt.Sprintf("%s and %d more", strings.Join(reported, ", "), n)
-		}
+		text := words.Some(names, maxNames)
 		odd := list[len(list)-1]
 		f := finding.Finding{Code: finding.TopicIDMismatch, Severity: finding.Damage, Count: 1, Kafka: copiedIDKafka, Next: copiedIDNext,
 			At:      check.Subject{Partition: odd.Name(), TopicID: id.String(), Broker: cl.BrokerRefs[odd.LogDir.Broker].Name}.At(odd.MetaFile.Path),

@@ -200,7 +200,7 @@ func twinCluster(inc *model.Inputs, cl *model.Cluster) *model.Cluster {
 // formerCluster finds the cluster in which the nodes of cl were voters before they were formatted
 // with a new cluster.id, as a container does that starts on an empty volume.
 func formerCluster(inc *model.Inputs, cl *model.Cluster) *model.Cluster {
-	hasBeenUsed := slices.ContainsFunc(cl.Brokers, hasPartitions)
+	hasBeenUsed := slices.ContainsFunc(cl.Brokers, (*logdir.Broker).HasPartitions)
 	if cl.ID == "" || hasBeenUsed || cl.Metadata != nil && len(cl.Metadata.Topics) > 0 {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +32,7 @@ func indexServerLogs(inc *model.Inputs) {
 		}
 		cl, why := clusterOf(inc, f)
 		if cl == nil {
-			noteLog(inc, f, "ignored: "+why)
+			noteLog(inc, f, "ignored: %s", why)
 			if !garbled {
 				inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: errors.New("server log not used: " + why)})
 			}
@@ -57,7 +58,7 @@ func indexServerLogs(inc *model.Inputs) {
 		}
 		describeLog(inc, f)
 		if about == 0 && serverlog.LastRun(f).Failure == nil {
-			noteLog(inc, f, fmt.Sprintf("was not useful: none of its %d lines is about a selected partition. Is it from another cluster or another time?", f.Lines))
+			noteLog(inc, f, "was not useful: none of its %d lines is about a selected partition. Is it from another cluster or another time?", f.Lines)
 		}
 	}
 	for _, cl := range inc.Clusters {
@@ -138,10 +139,10 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	var matching, proved []*model.Cluster
 	for _, cl := range candidates {
 		same, other := topicIDsIn(inc, cl, f)
-		if same > 0 {
+		if same {
 			proved = append(proved, cl)
 		}
-		if same > 0 || other == 0 {
+		if same || !other {
 			matching = append(matching, cl)
 		}
 	}
@@ -177,26 +178,16 @@ func topicNames(inc *model.Inputs, cl *model.Cluster) map[string]string {
 	return out
 }
 
-// topicIDsIn counts the topics of a server log that have the same id as in a cluster, and those that have the same name
+// topicIDsIn reports whether a topic of a server log has the same id as in a cluster, and whether one has the same name
 // but another id.
-func topicIDsIn(inc *model.Inputs, cl *model.Cluster, f *serverlog.File) (same, other int) {
+func topicIDsIn(inc *model.Inputs, cl *model.Cluster, f *serverlog.File) (same, other bool) {
 	names := topicNames(inc, cl)
-	byName := map[string]bool{}
-	for _, n := range names {
-		byName[n] = true
-	}
-	seen := map[string]bool{}
-	for i := range f.Events {
-		e := &f.Events[i]
-		if e.TopicID == "" || seen[e.TopicID] {
-			continue
-		}
-		seen[e.TopicID] = true
-		switch {
-		case names[e.TopicID] != "":
-			same++
-		case e.Topic != "" && byName[e.Topic]:
-			other++
+	known := slices.Sorted(maps.Values(names))
+	for _, e := range f.Events {
+		_, hasName := slices.BinarySearch(known, e.Topic)
+		if e.TopicID != "" {
+			same = same || names[e.TopicID] != ""
+			other = other || hasName && names[e.TopicID] == ""
 		}
 	}
 	return same, other
@@ -207,10 +198,7 @@ func nodeIDs(inc *model.Inputs, cl *model.Cluster) []int32 {
 	if cl.State == nil {
 		return nil
 	}
-	var out []int32
-	for id := range cl.State.Brokers {
-		out = append(out, id)
-	}
+	out := slices.Collect(maps.Keys(cl.State.Brokers))
 	for _, b := range cl.Brokers {
 		if b.IDKnown {
 			out = append(out, b.ID)
@@ -219,17 +207,17 @@ func nodeIDs(inc *model.Inputs, cl *model.Cluster) []int32 {
 	return out
 }
 
-func noteLog(inc *model.Inputs, f *serverlog.File, text string) {
-	inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{f.Name}, Text: fmt.Sprintf("server log %q %s", f.Name, text)})
+func noteLog(inc *model.Inputs, f *serverlog.File, format string, args ...any) {
+	inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{f.Name}, Text: fmt.Sprintf("server log %q ", f.Name) + fmt.Sprintf(format, args...)})
 }
 
 // describeLog says what a reader should know before believing the lines of a file.
 func describeLog(inc *model.Inputs, f *serverlog.File) {
 	if f.Dropped > 0 {
-		noteLog(inc, f, fmt.Sprintf("is too large: %d of its lines about partitions were skipped; narrow the run with --topic or --partition", f.Dropped))
+		noteLog(inc, f, "is too large: %d of its lines about partitions were skipped; narrow the run with --topic or --partition", f.Dropped)
 	}
 	if f.Long > 0 {
-		noteLog(inc, f, fmt.Sprintf("has %d overlong lines; only the first 16 KiB of each were read", f.Long))
+		noteLog(inc, f, "has %d overlong lines; only the first 16 KiB of each were read", f.Long)
 	}
 	if f.NewestFirst {
 		noteLog(inc, f, "has its newest lines first, so it was read in reverse order")
@@ -239,7 +227,7 @@ func describeLog(inc *model.Inputs, f *serverlog.File) {
 		if f.Backwards > 1 {
 			times = fmt.Sprintf("%d times", f.Backwards)
 		}
-		noteLog(inc, f, fmt.Sprintf("has a clock that goes backwards (%s, by up to %s); lines are taken in file order", times, time.Duration(f.BackwardsMs)*time.Millisecond))
+		noteLog(inc, f, "has a clock that goes backwards (%s, by up to %s); lines are taken in file order", times, time.Duration(f.BackwardsMs)*time.Millisecond)
 	}
 	if len(f.Brokers) != 1 && slices.ContainsFunc(f.Events, func(e serverlog.Event) bool { return e.Broker < 0 && e.Topic != "" }) {
 		noteLog(inc, f, "has lines that do not show which broker wrote them; if they are all from one broker, use --server-log ID=FILE")

@@ -96,7 +96,7 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 func (b *planner) brokersRun() bool {
 	return slices.ContainsFunc(b.cluster.Brokers, func(node *logdir.Broker) bool {
 		hot := slices.ContainsFunc(b.inc.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b.cluster.BrokerRefs[node] })
-		return reinstate.HasPartitions(node) && (hot || slices.ContainsFunc(node.Dirs, (*logdir.LogDir).InUse))
+		return node.HasPartitions() && (hot || slices.ContainsFunc(node.Dirs, (*logdir.LogDir).InUse))
 	})
 }
 

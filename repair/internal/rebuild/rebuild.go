@@ -106,7 +106,7 @@ func (b *planner) plan() error {
 	b.takeOverOlder()
 	b.findHanging()
 	for _, node := range b.cluster.Brokers {
-		if reinstate.HasPartitions(node) {
+		if node.HasPartitions() {
 			result.Brokers = append(result.Brokers, node.ID)
 		}
 	}

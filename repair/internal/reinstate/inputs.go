@@ -42,7 +42,7 @@ func Refuse(format string, args ...any) error { return &Refused{Why: fmt.Sprintf
 // of its nodes, each given once, or they are refused. earlier may be nil.
 func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
 	clusters := lists.Without(inc.Clusters, func(cl *incident.Cluster) bool {
-		return !slices.ContainsFunc(cl.Brokers, HasPartitions)
+		return !slices.ContainsFunc(cl.Brokers, (*logdir.Broker).HasPartitions)
 	})
 	switch err := cmp.Or(failedRead(inc), failedRead(earlier)); {
 	case err != nil:
@@ -74,9 +74,4 @@ func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
 
 func describe(cl *incident.Cluster) string {
 	return words.If(cl.ID == "", "one without a cluster id", cl.ID)
-}
-
-// HasPartitions reports whether a node has any partition directory. A dedicated controller has none.
-func HasPartitions(b *logdir.Broker) bool {
-	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
 }

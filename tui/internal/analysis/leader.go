@@ -2,11 +2,9 @@ package analysis
 
 import (
 	"cmp"
-	"context"
 	"strings"
 
 	"kafsck/commitment"
-	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
@@ -32,13 +30,7 @@ func leaderOptions(w *state.Session) func(*incident.Options) {
 		o.Leadership = &incident.LeaderOptions{
 			Version:      release,
 			VersionGiven: given,
-			Regenerate: func(ctx context.Context, p *incident.Partition, c *incident.Copy) (epoch.Cache, error) {
-				plan, err := repair.PlanEpochs(ctx, p, c, repair.EpochOptions{})
-				if err != nil {
-					return nil, err
-				}
-				return plan.Cache(), nil
-			},
+			Regenerate:   repair.RegeneratedEpochs,
 		}
 	}
 }
