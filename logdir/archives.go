@@ -26,7 +26,7 @@ func (d *LogDir) Archived() bool { return archive.Of(d.FS) != nil }
 
 // enter lists the top directory of the archive e.
 func (d *discovery) enter(f *folder, e *entry) (*folder, error) {
-	name, shown := joinName(f.name, e.name), joinShown(f.shown, e.name)
+	name, shown := f.nameOf(e.name), f.shownOf(e.name)
 	in := &input{given: f.in.given, host: f.in.hostPath(name), name: f.in.fullName(name), prefix: shown}
 	var err error
 	if in.fsys, err = d.opt.Opener.Enter(f.in.fsys, name, cmp.Or(in.host, in.name)); err != nil {
@@ -43,7 +43,7 @@ func (d *discovery) enter(f *folder, e *entry) (*folder, error) {
 func (d *discovery) searchArchive(f *folder, e *entry, depth int) (handled bool, unknown []*File) {
 	top, err := d.enter(f, e)
 	if err != nil {
-		d.fail(joinShown(f.shown, e.name), err)
+		d.fail(f.shownOf(e.name), err)
 		return true, nil
 	}
 	d.reportMembers(top.in, top.shown)

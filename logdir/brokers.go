@@ -44,10 +44,7 @@ func idFromName(name string) (int32, bool) {
 		return 0, false
 	}
 	n, err := strconv.ParseInt(m[1], 10, 32)
-	if err != nil {
-		return 0, false
-	}
-	return int32(n), true
+	return int32(n), err == nil
 }
 
 // identify takes a broker's identity from meta.properties, then from Options.BrokerIDs, then from the folder's name. It

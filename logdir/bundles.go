@@ -64,7 +64,7 @@ func (p *Partition) Relist(fsys rofs.FS) (*Partition, []PathError) {
 // LockHolder reports whether another process holds the directory's .lock now, and which; pid is 0
 // if the system does not say.
 func (d *LogDir) LockHolder() (pid int, held bool) {
-	f, err := d.FS.Open(joinName(d.Root, ".lock"))
+	f, err := d.FS.Open(path.Join(d.Root, ".lock"))
 	if err != nil {
 		return 0, false
 	}

@@ -80,7 +80,7 @@ func (d *discovery) inspect(f *folder, e *entry) content {
 		return content{}
 	}
 	if e.content == nil {
-		c := contentOf(f.in.fsys, joinName(f.name, e.name), e.name)
+		c := contentOf(f.in.fsys, f.nameOf(e.name), e.name)
 		e.content = &c
 	}
 	return *e.content
@@ -98,7 +98,7 @@ func IsData(fsys FS, name string) bool {
 
 // expand points e at the decompressed content of its file.
 func (d *discovery) expand(f *folder, e *entry) {
-	file, err := f.in.fsys.Open(joinName(f.name, e.name))
+	file, err := f.open(e.name)
 	if err == nil {
 		defer file.Close()
 		e.expanded, err = d.opt.Opener.Expand(io.NewSectionReader(file, 0, e.info.Size()), e.name, e.info)

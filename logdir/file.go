@@ -3,7 +3,6 @@ package logdir
 import (
 	"fmt"
 	"io/fs"
-	"path"
 	"time"
 
 	"kafsck/internal/files/rofs"
@@ -121,5 +120,3 @@ func joinShown(dir, name string) string {
 	}
 	return dir + "/" + name
 }
-
-func joinName(dir, name string) string { return path.Join(dir, name) }

@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"kafsck/internal/files/rofs"
+	"path"
 )
 
 // Cached lists the files in a remote-log-index-cache, by name: indexes of remote segments that
@@ -21,7 +22,7 @@ func (f *File) Cached() ([]*File, error) {
 	for _, e := range entries {
 		file := &File{
 			Name: e.Name(), Path: joinShown(f.Path, e.Name()), Size: -1, Mode: e.Type(),
-			Kind: KindOther, BaseOffset: -1, Epoch: -1, Suffix: SuffixOf(e.Name()), fsys: f.fsys, name: joinName(f.name, e.Name()),
+			Kind: KindOther, BaseOffset: -1, Epoch: -1, Suffix: SuffixOf(e.Name()), fsys: f.fsys, name: path.Join(f.name, e.Name()),
 		}
 		info, statErr := rofs.Stat(f.fsys, file.name)
 		if statErr != nil {

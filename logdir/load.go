@@ -24,11 +24,11 @@ const (
 
 // newFile describes an entry. Its name in the folder is fn's.
 func (d *discovery) newFile(f *folder, e *entry, fn fileName) *File {
-	shown := joinShown(f.shown, e.name)
+	shown := f.shownOf(e.name)
 	file := &File{
 		Name: endOf(shown, e.name), Path: shown, Size: -1, Mode: e.mode, Link: e.link,
 		Kind: fn.kind, Suffix: fn.suffix, BaseOffset: fn.base, Epoch: fn.epoch, Why: fn.why,
-		fsys: f.in.fsys, name: endOf(shown, joinName(f.name, e.name)), bad: d.bad,
+		fsys: f.in.fsys, name: endOf(shown, f.nameOf(e.name)), bad: d.bad,
 	}
 	if e.info != nil {
 		file.Size, file.ModTime, file.Mode, file.Owner = e.info.Size(), e.info.ModTime(), e.info.Mode(), recordedOwner(e.info)
@@ -133,8 +133,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 			}
 			d.checkUnused(f, e)
 		case e.name == indexCacheDir:
-			file := d.newFile(f, e, fileName{kind: KindRemoteIndexCache, base: -1, epoch: -1, why: "cached indexes of remote segments; holds no partition"})
-			ld.files, ld.Unknown = append(ld.files, file), append(ld.Unknown, file)
+			d.foreignDir(ld, f, e, "cached indexes of remote segments; holds no partition").Kind = KindRemoteIndexCache
 		case e.link:
 			d.later(f, e, func(child *folder) {
 				if !d.zooKeeperInLogDir(child) {
@@ -156,7 +155,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 			}
 			if child == nil {
 				if prefetched == nil {
-					prefetched = readFolder(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
+					prefetched = f.readChild(e.name, e.info)
 				}
 				child = d.recovered(prefetched)
 				d.report(child)
@@ -189,9 +188,10 @@ func notPartition(err error) string {
 }
 
 // foreignDir lists a directory in a log directory that is no partition.
-func (d *discovery) foreignDir(ld *LogDir, f *folder, e *entry, why string) {
-	file := d.newFile(f, e, fileName{base: -1, epoch: -1, why: why})
+func (d *discovery) foreignDir(ld *LogDir, f *folder, e *entry, why string) *File {
+	file := d.newFile(f, e, otherFile(why))
 	ld.files, ld.Unknown = append(ld.files, file), append(ld.Unknown, file)
+	return file
 }
 
 // logDirFile loads an entry of a log directory that is not a directory, or that has the name of a known file.

@@ -21,10 +21,7 @@ import (
 func (d *discovery) partitionInput(in *input) {
 	f := in.top
 	base := lastParts(in.name, 1)
-	f.shown = in.prefix
-	if f.shown == "" {
-		f.shown = base
-	}
+	f.shown = cmp.Or(in.prefix, base)
 	if v, ok := d.seen(in.info); ok && v.part != nil {
 		d.note(NoteDuplicate, []string{v.part.Dir, f.shown}, "%q and %q are the same directory; it was read once", v.part.Dir, f.shown)
 		return
@@ -56,7 +53,7 @@ func (d *discovery) partitionInput(in *input) {
 		fd = d.alone(in, in.shown("."), f.info)
 	} else {
 		// The tree of the log directory serves for its partitions too.
-		f.in, f.name = fd.in, joinName(fd.ld.Root, filepath.Base(in.host))
+		f.in, f.name = fd.in, path.Join(fd.ld.Root, filepath.Base(in.host))
 	}
 	fd.paths = append(fd.paths, in.name, filepath.ToSlash(in.host))
 	p := d.partition(f, dn)
@@ -125,10 +122,7 @@ func (d *discovery) logDirAround(in *input) *found {
 			e.link, e.mode = true, fs.ModeSymlink
 			e.info, e.err = rofs.Stat(fsys, known)
 		}
-		if e.err != nil {
-			e.info, f.incomplete = nil, true
-		}
-		f.entries = append(f.entries, e)
+		f.add(e)
 	}
 	if f.kind() != logDirFolder {
 		rofs.Close(fsys)
@@ -156,10 +150,7 @@ func (d *discovery) fileInput(in *input) {
 	}
 	d.looked = true
 	base := filepath.Base(in.host)
-	shown := in.prefix
-	if shown == "" {
-		shown = base
-	}
+	shown := cmp.Or(in.prefix, base)
 	parent := &folder{in: &input{given: in.given, host: dir, name: path.Dir(in.name), fsys: fsys}, name: "."}
 	e := &entry{name: base, info: in.info}
 	if d.recovers() {

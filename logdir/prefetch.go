@@ -28,7 +28,7 @@ func prefetch(f *folder, listed map[string]*folder) (next func() *folder, stop f
 		if _, err := ParseDirName(name); err != nil || link || info == nil || !info.IsDir() || listed[name] != nil {
 			return nil
 		}
-		child := readFolder(f.in, joinName(f.name, name), joinShown(f.shown, name), info, f.behindLink)
+		child := f.readChild(name, info)
 		child.prefetchTextFiles()
 		return child
 	}))
@@ -43,7 +43,7 @@ func prefetch(f *folder, listed map[string]*folder) (next func() *folder, stop f
 func (f *folder) prefetchTextFiles() {
 	for _, name := range []string{"leader-epoch-checkpoint", "partition.metadata"} {
 		if e := f.entry(name); e != nil && !e.link && e.unusable() == "" && e.info.Size() <= maxPrefetched {
-			e.text, _ = rofs.ReadFile(rofs.Listed(f.in.fsys), joinName(f.name, name), maxPrefetched)
+			e.text, _ = rofs.ReadFile(rofs.Listed(f.in.fsys), f.nameOf(name), maxPrefetched)
 		}
 	}
 }

@@ -103,12 +103,12 @@ func (d *discovery) recoverSingle(f *folder, e *entry) {
 
 // redundant reports whether e is a copy of a segment beside it, or of its start.
 func (d *discovery) redundant(f *folder, e *entry) bool {
-	original, err := f.in.fsys.Open(joinName(f.name, fmt.Sprintf("%020d.log", baseOf(e.name, d.inspect(f, e)))))
+	original, err := f.open(fmt.Sprintf("%020d.log", baseOf(e.name, d.inspect(f, e))))
 	if err != nil {
 		return false
 	}
 	defer original.Close()
-	file, err := f.in.fsys.Open(joinName(f.name, e.name))
+	file, err := f.open(e.name)
 	if err != nil {
 		return false
 	}

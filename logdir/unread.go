@@ -21,7 +21,7 @@ type leftOut struct {
 
 func (d *discovery) leaveOut(f *folder, name string, why error) {
 	if d.opt.Opener != nil {
-		d.leftOut = append(d.leftOut, leftOut{f.in.hostPath(joinName(f.name, name)), PathError{joinShown(f.shown, name), why}})
+		d.leftOut = append(d.leftOut, leftOut{f.in.hostPath(f.nameOf(name)), PathError{f.shownOf(name), why}})
 	}
 }
 
@@ -126,7 +126,7 @@ func (d *discovery) reportUnused() {
 		d.c.Errors = append(d.c.Errors, d.emptyPaths...)
 	}
 	if len(d.appleDoubles) > 0 {
-		d.note(NoteName, d.appleDoubles[:1], fmt.Sprintf("files named ._* were made by macOS and are ignored (%d, such as %q); delete them before a broker starts on this copy", len(d.appleDoubles), d.appleDoubles[0]))
+		d.note(NoteName, d.appleDoubles[:1], "files named ._* were made by macOS and are ignored (%d, such as %q); delete them before a broker starts on this copy", len(d.appleDoubles), d.appleDoubles[0])
 	}
 	if len(d.compressed) > 0 {
 		d.note(NoteName, d.compressed, "decompressed for reading: %s; a broker cannot read such files until you decompress them", quoted(d.compressed))

@@ -67,10 +67,7 @@ func (in *input) shown(name string) string {
 	if name != "." {
 		return joinShown(in.prefix, name)
 	}
-	if in.prefix == "" {
-		return "."
-	}
-	return in.prefix
+	return cmp.Or(in.prefix, ".")
 }
 
 // fullName is the absolute name of a folder as the user would write it.
@@ -111,14 +108,11 @@ func readFolder(in *input, name, shown string, info fs.FileInfo, behindLink bool
 		}
 		e := entry{name: de.Name(), mode: de.Type(), link: de.Type()&fs.ModeSymlink != 0}
 		if e.link {
-			e.info, e.err = rofs.Stat(in.fsys, joinName(name, e.name))
+			e.info, e.err = rofs.Stat(in.fsys, path.Join(name, e.name))
 		} else {
 			e.info, e.err = de.Info()
 		}
-		if e.err != nil {
-			e.info, f.incomplete = nil, true
-		}
-		f.entries = append(f.entries, e)
+		f.add(e)
 	}
 	return f
 }
@@ -133,12 +127,11 @@ func (d *discovery) report(f *folder) {
 		if e.err == nil {
 			continue
 		}
-		at := joinShown(f.shown, e.name)
-		if e.link && refusedLink(e.err) {
-			d.fail(at, notFollowed(e.err))
-			continue
+		err := e.err
+		if e.link && refusedLink(err) {
+			err = notFollowed(err)
 		}
-		d.fail(at, e.err)
+		d.fail(f.shownOf(e.name), err)
 	}
 }
 
@@ -253,7 +246,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 		if d.folders++; d.folders > d.maxFolders {
 			why[e.name] = fmt.Sprintf("skipped: the limit of %d folders was reached", d.maxFolders)
 			if d.tooMany == "" {
-				d.tooMany = joinShown(f.shown, e.name)
+				d.tooMany = f.shownOf(e.name)
 			}
 			continue
 		}
@@ -285,12 +278,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 	if bare {
 		// Partition directories without any file of a log directory beside them.
 		rest := *f
-		rest.entries = nil
-		for _, e := range f.entries {
-			if !claimed[e.name] {
-				rest.entries = append(rest.entries, e)
-			}
-		}
+		rest.entries = slices.DeleteFunc(slices.Clone(f.entries), func(e entry) bool { return claimed[e.name] })
 		d.logDir(&rest, children)
 		found = true
 	} else {
@@ -303,7 +291,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 			continue
 		}
 		child := children[e.name]
-		fn := fileName{kind: KindOther, base: -1, epoch: -1, why: why[e.name]}
+		fn := otherFile(why[e.name])
 		if child != nil && child.kind() == partitionFolder {
 			_, err := ParseDirName(e.name)
 			fn.why = d.nameless(child, err)
@@ -359,7 +347,7 @@ func (d *discovery) seen(info fs.FileInfo) (visit, bool) {
 // its own name, and a link to it is only noted.
 func (d *discovery) later(f *folder, e *entry, then func(child *folder)) {
 	d.links = append(d.links, func() {
-		at := joinShown(f.shown, e.name)
+		at := f.shownOf(e.name)
 		if _, ok := d.seen(e.info); ok {
 			d.note(NoteSymlink, []string{at}, "symbolic link %q points to a directory that is already among the inputs", at)
 			return
@@ -368,7 +356,7 @@ func (d *discovery) later(f *folder, e *entry, then func(child *folder)) {
 			d.fail(at, notFollowed(errors.New("it was itself reached through a symbolic link")))
 			return
 		}
-		child := d.list(f.in, joinName(f.name, e.name), at, e.info, true)
+		child := d.list(f.in, f.nameOf(e.name), at, e.info, true)
 		d.report(child)
 		then(child)
 	})
@@ -391,7 +379,7 @@ func (d *discovery) linked(f, child *folder, depth int) {
 		d.logDir(child, nil)
 	case partitionFolder:
 		if _, err := ParseDirName(path.Base(child.name)); err != nil {
-			d.c.Unknown = append(d.c.Unknown, d.newFile(f, child.asEntry(), fileName{base: -1, epoch: -1, why: d.nameless(child, err)}))
+			d.c.Unknown = append(d.c.Unknown, d.newFile(f, child.asEntry(), otherFile(d.nameless(child, err))))
 			return
 		}
 		d.partitionEntry(d.bareLogDir(f), child)
@@ -401,7 +389,7 @@ func (d *discovery) linked(f, child *folder, depth int) {
 			found, unknown = d.container(child, depth+1)
 		}
 		if !found {
-			unknown = []*File{d.newFile(f, child.asEntry(), fileName{base: -1, epoch: -1, why: "no log directory in it"})}
+			unknown = []*File{d.newFile(f, child.asEntry(), otherFile("no log directory in it"))}
 		}
 		d.c.Unknown = append(d.c.Unknown, unknown...)
 	}
@@ -447,5 +435,27 @@ func IsRepairFile(name string) bool {
 
 // listChild lists a folder inside f.
 func (d *discovery) listChild(f *folder, e *entry) *folder {
-	return d.list(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
+	return d.recovered(f.readChild(e.name, e.info))
 }
+
+// nameOf returns the path of an entry inside the input's file system.
+func (f *folder) nameOf(entry string) string { return path.Join(f.name, entry) }
+
+// shownOf returns the shown path of an entry.
+func (f *folder) shownOf(entry string) string { return joinShown(f.shown, entry) }
+
+func (f *folder) open(entry string) (rofs.File, error) { return f.in.fsys.Open(f.nameOf(entry)) }
+
+func (f *folder) readChild(entry string, info fs.FileInfo) *folder {
+	return readFolder(f.in, f.nameOf(entry), f.shownOf(entry), info, f.behindLink)
+}
+
+func (f *folder) add(e entry) {
+	if e.err != nil {
+		e.info, f.incomplete = nil, true
+	}
+	f.entries = append(f.entries, e)
+}
+
+// otherFile is the reading of an entry that a broker does not use, for the reason why.
+func otherFile(why string) fileName { return fileName{kind: KindOther, base: -1, epoch: -1, why: why} }

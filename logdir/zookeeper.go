@@ -71,7 +71,7 @@ func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
 	}
 	claimed["."] = true
 	for _, e := range own {
-		dir.Files, claimed[e.name] = append(dir.Files, d.newFile(f, e, fileName{base: -1, epoch: -1})), true
+		dir.Files, claimed[e.name] = append(dir.Files, d.newFile(f, e, otherFile(""))), true
 	}
 	d.c.ZooKeeper = append(d.c.ZooKeeper, dir)
 	return claimed
@@ -99,7 +99,7 @@ func (d *discovery) zooKeeperBelow(parent *folder, e *entry, depth int) {
 	if depth == 0 || !e.isDir() || e.link || isSetAside(e.name) {
 		return
 	}
-	f := readFolder(parent.in, joinName(parent.name, e.name), joinShown(parent.shown, e.name), e.info, parent.behindLink)
+	f := parent.readChild(e.name, e.info)
 	d.report(f)
 	if f.holdsZooKeeper() {
 		d.zooKeeperDir(f)
@@ -110,7 +110,7 @@ func (d *discovery) zooKeeperBelow(parent *folder, e *entry, depth int) {
 }
 
 func (f *folder) startsLikeZooKeeper(e *entry) bool {
-	file, err := f.in.fsys.Open(joinName(f.name, e.name))
+	file, err := f.open(e.name)
 	if err != nil {
 		return false
 	}
