@@ -154,6 +154,9 @@ func parseInt(s []byte) (int32, bool) {
 	return int32(n), ok
 }
 
+// ParseInt is parseInt for the other names and texts that Kafka reads as numbers.
+func ParseInt(s string) (int32, bool) { return parseInt([]byte(s)) }
+
 // parseLong is java.lang.Long.parseLong(s, 10).
 func parseLong(s []byte) (int64, bool) {
 	return parseJava(s, math.MaxInt64)

@@ -3,10 +3,10 @@ package logdir
 import (
 	"errors"
 	"fmt"
-	"math"
 	"regexp"
 	"strings"
-	"unicode"
+
+	"kafsck/checkpoint"
 )
 
 const (
@@ -26,18 +26,8 @@ type DirName struct {
 	TopicCut  bool // the name is as long as a name may be: Topic may be only a beginning
 }
 
-// javaNonSpace is Java's \S: any character but space, \t, \n, \x0B, \f, \r.
-const javaNonSpace = `([^ \t\n\x0b\f\r]+)`
-
-var suffixed = []struct {
-	suffix  string
-	state   DirState
-	pattern *regexp.Regexp
-}{
-	{"-delete", Delete, regexp.MustCompile(`^` + javaNonSpace + `-` + javaNonSpace + `\.` + javaNonSpace + `-delete$`)},
-	{"-future", Future, regexp.MustCompile(`^` + javaNonSpace + `-` + javaNonSpace + `\.` + javaNonSpace + `-future$`)},
-	{"-stray", Stray, regexp.MustCompile(`^` + javaNonSpace + `-` + javaNonSpace + `\.` + javaNonSpace + `-stray$`)},
-}
+// suffixed is the form of a name that ends in a state. \v makes the class equal to Java's \S.
+var suffixed = regexp.MustCompile(`^[^\s\v]+-[^\s\v]+\.[^\s\v]+-(delete|future|stray)$`)
 
 // ParseDirName parses the name of a partition directory as LocalLog.parseTopicPartitionName does: a
 // broker refuses to start with a directory for which this gives an error. The characters of the
@@ -50,15 +40,16 @@ var suffixed = []struct {
 func ParseDirName(name string) (DirName, error) {
 	var d DirName
 	rest := name
-	for _, s := range suffixed {
-		if !strings.HasSuffix(name, s.suffix) {
+	for _, state := range []DirState{Delete, Future, Stray} {
+		suffix := "-" + state.String()
+		if !strings.HasSuffix(name, suffix) {
 			continue
 		}
-		if !s.pattern.MatchString(name) {
-			return DirName{}, fmt.Errorf("ends in %q but is not TOPIC-PARTITION.ID%s", s.suffix, s.suffix)
+		if !suffixed.MatchString(name) {
+			return DirName{}, fmt.Errorf("ends in %q but is not TOPIC-PARTITION.ID%[1]s", suffix)
 		}
-		d.State = s.state
-		d.TopicCut = len(name) == maxDirName && s.state != Future
+		d.State = state
+		d.TopicCut = len(name) == maxDirName && state != Future
 		rest = name[:strings.LastIndexByte(name, '.')]
 		break
 	}
@@ -74,42 +65,10 @@ func ParseDirName(name string) (DirName, error) {
 	if number == "" {
 		return DirName{}, errors.New("no partition number after the last \"-\"")
 	}
-	p, ok := parseJavaInt(number)
+	p, ok := checkpoint.ParseInt(number)
 	if !ok {
 		return DirName{}, fmt.Errorf("partition %q is not a number", number)
 	}
 	d.Topic, d.Partition = topic, p
 	return d, nil
-}
-
-// parseJavaInt is Integer.parseInt for text that cannot begin with "-": an optional "+", then
-// decimal digits of any script in the Basic Multilingual Plane, without overflow.
-func parseJavaInt(s string) (int32, bool) {
-	s = strings.TrimPrefix(s, "+")
-	if s == "" {
-		return 0, false
-	}
-	var n int64
-	for _, r := range s {
-		digit, ok := digitValue(r)
-		if !ok {
-			return 0, false
-		}
-		n = n*10 + digit
-		if n > math.MaxInt32 {
-			return 0, false
-		}
-	}
-	return int32(n), true
-}
-
-// digitValue is Character.digit(r, 10). Unicode keeps the ten digits of a script together, from zero on, so the
-// distance from the start of a range gives the value.
-func digitValue(r rune) (int64, bool) {
-	for _, rg := range unicode.Nd.R16 {
-		if rune(rg.Lo) <= r && r <= rune(rg.Hi) && rg.Stride == 1 {
-			return int64(r-rune(rg.Lo)) % 10, true
-		}
-	}
-	return 0, false
 }

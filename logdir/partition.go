@@ -1,7 +1,6 @@
 package logdir
 
 import (
-	"fmt"
 	"iter"
 	"slices"
 	"strconv"
@@ -22,17 +21,7 @@ const (
 )
 
 func (s DirState) String() string {
-	switch s {
-	case Live:
-		return "live"
-	case Future:
-		return "future"
-	case Delete:
-		return "delete"
-	case Stray:
-		return "stray"
-	}
-	return fmt.Sprintf("DirState(%d)", uint8(s))
+	return [...]string{Live: "live", Future: "future", Delete: "delete", Stray: "stray"}[s]
 }
 
 // Partition is one partition directory: one replica, or what is left of one.
@@ -116,17 +105,7 @@ const (
 )
 
 func (s Suffix) String() string {
-	switch s {
-	case NoSuffix:
-		return ""
-	case Deleted:
-		return ".deleted"
-	case Swap:
-		return ".swap"
-	case Cleaned:
-		return ".cleaned"
-	}
-	return fmt.Sprintf("Suffix(%d)", uint8(s))
+	return [...]string{Deleted: ".deleted", Swap: ".swap", Cleaned: ".cleaned"}[s]
 }
 
 // Segment is the files of one base offset that belong together.

@@ -68,21 +68,12 @@ func parseHead(b []byte, zone *time.Location) (h head, ok bool) {
 func (h *head) setMessage(s string) {
 	for range 8 {
 		s = strings.TrimLeft(s, " \t|:-]")
-		switch {
-		case s == "":
-			h.message, h.text = "", ""
-			return
-		case s[0] == '[' && !isContext(s[1:]):
-			// A thread's name; but [topic,0] begins no message.
-			end := closingBracket(s)
-			if end < 0 {
-				h.message, h.text = s, s
-				return
-			}
-			s = s[end+1:]
-			continue
-		case s[0] == '(':
+		// A thread's name; but [topic,0] begins no message.
+		if bracket := strings.HasPrefix(s, "[") && !isContext(s[1:]); bracket || strings.HasPrefix(s, "(") {
 			end := strings.IndexByte(s, ')')
+			if bracket {
+				end = closingBracket(s)
+			}
 			if end < 0 {
 				h.message, h.text = s, s
 				return

@@ -47,10 +47,9 @@ func (l *lines) next() (line, error) {
 	}
 	l.buf = l.buf[:0]
 	l.n++
-	cut, any := false, false
+	cut := false
 	for {
 		chunk, err := l.r.ReadSlice('\n')
-		any = any || len(chunk) > 0
 		ended := err == nil
 		if ended {
 			chunk = chunk[:len(chunk)-1]
@@ -60,22 +59,19 @@ func (l *lines) next() (line, error) {
 			cut = true
 		}
 		l.buf = append(l.buf, chunk...)
+		if errors.Is(err, bufio.ErrBufferFull) {
+			continue
+		}
+		if cut {
+			l.long++
+		}
+		l.err = err
 		switch {
 		case ended:
-			if cut {
-				l.long++
-			}
 			return line{n: l.n, bytes: bytes.TrimSuffix(l.buf, []byte{'\r'}), cut: cut}, nil
-		case errors.Is(err, bufio.ErrBufferFull):
-		case any:
-			l.err = err
-			if cut {
-				l.long++
-			}
+		case len(l.buf) > 0:
 			return line{n: l.n, bytes: l.buf, cut: true}, nil
-		default:
-			l.err = err
-			return line{n: l.n}, err
 		}
+		return line{n: l.n}, err
 	}
 }

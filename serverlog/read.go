@@ -94,6 +94,7 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 		f.Err = err
 		return f, fmt.Errorf("%s: %w", name, err)
 	}
+	defer f.settle(opt)
 	last, newest := int64(-1), head{timeMs: -1}
 	for {
 		l, err := in.next()
@@ -102,14 +103,12 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 			break
 		}
 		if err != nil {
-			f.settle(opt)
 			f.Err = fmt.Errorf("line %d: %w", l.n, err)
 			return f, fmt.Errorf("%s %w", name, f.Err)
 		}
 		f.Lines = l.n
 		f.Binary = f.Binary || l.n == 1 && bytes.IndexByte(l.bytes, 0) >= 0
 		if l.n%4096 == 0 && ctx.Err() != nil {
-			f.settle(opt)
 			return f, ctx.Err()
 		}
 		h, ok := parseHead(l.bytes, opt.Zone)
@@ -133,7 +132,6 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 		}
 		f.take(&h, &l, &opt)
 	}
-	f.settle(opt)
 	return f, nil
 }
 
