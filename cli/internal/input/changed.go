@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/overlap"
@@ -103,7 +104,10 @@ func (x *Changes) Notes() []logdir.Note {
 	text := fmt.Sprintf("%s %s while it was read", x.paths[0], x.first)
 	if x.n > 1 {
 		text = fmt.Sprintf("%s .log files changed while they were read: %s %s; ", words.Comma(x.n), x.paths[0], x.first)
-		text += "also " + words.List(x.paths[1:]) + words.If(x.n > len(x.paths), ", among others", "")
+		text += "also " + strings.Join(x.paths[1:], ", ")
+		if more := x.n - len(x.paths); more > 0 {
+			text += fmt.Sprintf(" and %s more", words.Comma(more))
+		}
 	}
 	text += ". A process is writing here, so the results for the ends of these logs may be out of date. A copy, or the files of a stopped broker, would be certain."
 	return []logdir.Note{{Kind: logdir.NoteChanged, Paths: x.paths, Text: text}}
