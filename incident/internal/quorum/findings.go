@@ -108,7 +108,8 @@ func (q *Loss) strays(cl *model.Cluster) map[string]bool {
 // resumes reports whether a cluster's only node has lost its metadata segments, and has a snapshot that knows all of its
 // partitions.
 func (q *Loss) resumes(cl *model.Cluster) bool {
-	return cl.Metadata == nil && cl.IsAlone() && q.ForgetsFrom > 0 && len(q.strays(cl)) == 0
+	snapshotOnly := cl.Metadata == nil && q.ForgetsFrom > 0
+	return snapshotOnly && cl.IsAlone() && cl.Brokers[0].HasPartitions() && len(q.strays(cl)) == 0
 }
 
 // lastCopies says where the metadata survive, apart from node b and the voters of q, which may be nil.
