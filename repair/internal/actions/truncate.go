@@ -56,6 +56,12 @@ func (w *dirPlanner) divergenceCut() *truncation {
 			from = min(from, r.SharedEnd)
 		}
 	}
+	// If retention has removed the leader's side of the fork, the logs first differ inside a batch. Kafka drops that batch.
+	for b, err := range w.log.Blocks(from, from+1) {
+		if err == nil && b.Whole() {
+			from = min(from, b.Base)
+		}
+	}
 	t := &truncation{from: from}
 	for _, x := range w.findingsByName[w.p.Name] {
 		if x.Code == finding.Divergence && x.At.From >= from {
