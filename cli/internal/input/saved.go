@@ -228,6 +228,9 @@ func (x *SavedFile) readReceipt(path string) error {
 			return r.Outcomes[receipt.Missing]+r.Outcomes[receipt.Undecided]+r.Outcomes[receipt.Held] > 0
 		})
 	}
+	if r.OpenGroups != nil {
+		x.Reset = *r.OpenGroups == 0
+	}
 	for partition := range x.counts {
 		x.Restored = x.Restored && accounted[partition]
 	}

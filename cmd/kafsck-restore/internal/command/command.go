@@ -22,6 +22,7 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/buildinfo"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/outfile"
@@ -85,14 +86,16 @@ type session struct {
 	*options
 	stdout, stderr    io.Writer
 	file, receiptFile string
-	last              bool // no other file follows
-	progress          *progress
-	lost              *lostfile.Export
-	client            *cluster.Client
-	restore           *restore.Restore
-	groups            []*restore.Group
-	state             *restore.State
-	aborted           []restore.Hanging
+	// openGroups is as in the receipt.
+	openGroups *int
+	last       bool // no other file follows
+	progress   *progress
+	lost       *lostfile.Export
+	client     *cluster.Client
+	restore    *restore.Restore
+	groups     []*restore.Group
+	state      *restore.State
+	aborted    []restore.Hanging
 }
 
 // run returns an error only if nothing was sent.
@@ -196,6 +199,9 @@ func (s *session) send(ctx context.Context) (r result, err error) {
 	if ctx.Err() != nil && failure != nil {
 		failure = exit.ErrInterrupted
 	}
+	if failure == nil && len(s.state.Unknown) == 0 {
+		s.openGroups = new(len(lists.Filter(s.groups, (*restore.Group).Open)))
+	}
 	written, err := s.writeReceipt()
 	if failure != nil || err != nil {
 		return s.stopped(failure, err), nil
@@ -267,7 +273,7 @@ func (s *session) readReceipt() (*receipt.Receipt, error) {
 }
 
 func (s *session) writeReceipt() (*receipt.Receipt, error) {
-	r, err := s.restore.Receipt(receipt.Header{Program: program + " " + buildinfo.This().Version, WrittenMs: time.Now().UnixMilli(), Export: s.file})
+	r, err := s.restore.Receipt(receipt.Header{Program: program + " " + buildinfo.This().Version, WrittenMs: time.Now().UnixMilli(), Export: s.file, OpenGroups: s.openGroups})
 	var text bytes.Buffer
 	if err == nil {
 		err = r.Write(&text)
