@@ -192,6 +192,10 @@ func (s *session) notePlan(plan *repair.Plan, out string) {
 	p.Applied = append(slices.Clip(p.Applied), runbook.Planned{File: out})
 	plan.Files = runbook.PlanFiles(p.Applied)
 	plan.Continuation = p.Continuation()
+	plan.Continuation.ModifiedUs = map[string]int64{}
+	for _, b := range s.c.Brokers {
+		plan.Continuation.ModifiedUs[b.String()] = repairrun.ModifiedUs(b)
+	}
 }
 
 // findIncidents looks for the folders of this cluster's incidents in the directory that the steps write to. A closed one
@@ -207,6 +211,9 @@ func (s *session) findIncidents(cmd *cobra.Command, args []string, opt *incident
 			name = f.Path
 			open = true
 		case f.ClusterID != "" && cmd.Name() != "report" && !cmd.Flags().Changed(beforeFlag) && !slices.Contains(filesOf(cmd, "known"), f.Path):
+			if !s.app.Quiet {
+				s.app.Complain("note: the losses of the closed incident %s count as known", f.Path)
+			}
 			opt.Known = cmp.Or(opt.Known, new(incident.KnownList))
 			err = cmp.Or(err, cmd.Flags().Set("known", f.Path), input.AddKnown(s.app, opt.Known, f.Path))
 		}

@@ -31,10 +31,14 @@ func IsUnapplied(p *repair.Plan, c *logdir.Case) bool {
 		if sizes == nil {
 			continue
 		}
+		planned := p.Made.UnixMicro()
+		if x := p.Continuation; x != nil && x.ModifiedUs[b.String()] > 0 {
+			planned = x.ModifiedUs[b.String()]
+		}
+		if ModifiedUs(b) > planned {
+			return false
+		}
 		for _, d := range b.Dirs {
-			if d.NewestModTime.After(p.Made) {
-				return false
-			}
 			for _, dir := range d.Partitions {
 				for f := range dir.AllFiles() {
 					sizes[path.Join(path.Base(dir.Dir), f.Name)] = f.Size
@@ -50,6 +54,18 @@ func IsUnapplied(p *repair.Plan, c *logdir.Case) bool {
 		size, listed := changed[*id][in.File]
 		return listed && size != in.Size && path.Ext(in.File) == ".log"
 	})
+}
+
+// ModifiedUs returns when a broker's files were last changed. A repair keeps their times, but not those of the log
+// directories.
+func ModifiedUs(b *logdir.Broker) (newest int64) {
+	for _, d := range b.Dirs {
+		newest = max(newest, d.NewestModTime.UnixMicro())
+		if d.Self != nil {
+			newest = max(newest, d.Self.ModTime.UnixMicro())
+		}
+	}
+	return newest
 }
 
 // FindPatches adds to a plan the patches that were written from it, if they are among the files.
