@@ -41,8 +41,8 @@ func (s *session) earlierEvidence(cmd *cobra.Command) ([][]string, error) {
 	return nil, nil
 }
 
-// checkClosing runs the closing check, if the flags or the folder call for it. What the first evidence has shown as gone
-// from all disks counts as known afterwards.
+// checkClosing runs the closing check, if the flags or the folder call for it. The losses of the first evidence count as
+// known afterwards. Unless the check has passed, that holds only for those of which no copy is left.
 func (s *session) checkClosing(cmd *cobra.Command, in *input.Options) error {
 	if !s.opt.Compare || cmd.Flags().Lookup(savedFlag) == nil {
 		return nil
@@ -83,7 +83,11 @@ func (s *session) checkClosing(cmd *cobra.Command, in *input.Options) error {
 	s.firstLosses = lines.Bytes()
 	s.app.ComplainAll(x.Check.Errors)
 	s.dropFinishedResets(cmd.Context())
-	return s.opt.Known.ReadGone("the first evidence", bytes.NewReader(s.firstLosses))
+	read := s.opt.Known.Read
+	if x.Check.Fails() || x.Check.Incomplete() {
+		read = s.opt.Known.ReadGone
+	}
+	return read("the first evidence", bytes.NewReader(s.firstLosses))
 }
 
 // openEarlier opens one evidence for a verdict. It stays open as long as the session.

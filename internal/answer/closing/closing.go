@@ -73,6 +73,17 @@ type Gap struct {
 	Unsearched bool
 }
 
+// add counts the missing records among the offsets [from, to). The gap spans only such offsets.
+func (g *Gap) add(from, to, records int64, searched bool) {
+	if g.Records > 0 {
+		from = min(from, g.From)
+		to = max(to, g.To)
+	}
+	g.Span = replica.Span{From: from, To: to}
+	g.Records += records
+	g.Unsearched = g.Unsearched || !searched
+}
+
 // OpenTransaction is a transaction without a marker in the new log.
 type OpenTransaction struct {
 	Topic     string

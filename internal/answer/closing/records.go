@@ -25,10 +25,9 @@ type content struct {
 
 // record is a record of the first evidence that the new log does not have at its old offset.
 type record struct {
-	content
-	writtenMs int64
-	gap       *Gap
-	fate      Fate
+	located
+	gap  *Gap
+	fate Fate
 }
 
 // recordsOf yields the offset, the time and the content of each record of a batch. An error ends it.
@@ -36,7 +35,7 @@ func recordsOf(l *replica.Log, b *replica.Block, d *batch.Decompressor) iter.Seq
 	return func(yield func(located, error) bool) {
 		l.CompareWithBundles(false)
 		for r, err := range l.RecordsOf(b, d) {
-			x := located{content{key: string(r.Key), value: string(r.Value), timestamp: r.Timestamp}, r.Offset, r.Timestamp}
+			x := located{content{key: string(r.Key), value: string(r.Value), timestamp: r.Timestamp}, r.Offset, r.Timestamp, b.Attributes.Transactional()}
 			if len(r.Headers) > 0 {
 				x.headers = string(r.Headers[0].Value)
 			}
@@ -53,6 +52,18 @@ func recordsOf(l *replica.Log, b *replica.Block, d *batch.Decompressor) iter.Seq
 type located struct {
 	content
 	offset, writtenMs int64
+	transactional     bool
+}
+
+// identities returns the contents by which a record is found again. A pipeline that repeats a transaction gives its
+// records new timestamps.
+func (r located) identities() []content {
+	if !r.transactional {
+		return []content{r.content}
+	}
+	untimed := r.content
+	untimed.timestamp = math.MinInt64
+	return []content{r.content, untimed}
 }
 
 // receiptRange is what a receipt says about one range.
@@ -116,8 +127,9 @@ func (a *account) addPiece(x keep.Piece, producer *int64) {
 		a.Fates[Expired] += size(spans.Clip(open, from, expiredBelow))
 		n := size(spans.Clip(open, expiredBelow, to))
 		n -= a.takeLeftOut(x.Epoch, from, n, exact)
-		gap.Records += n
-		gap.Unsearched = gap.Unsearched || n > 0
+		if n > 0 {
+			gap.add(from, to, n, false)
+		}
 	}
 	d := batch.NewDecompressor(batch.DefaultLimit)
 	next := x.From
@@ -146,11 +158,11 @@ func (a *account) addPiece(x keep.Piece, producer *int64) {
 				from = r.offset + 1
 				switch {
 				case len(unsettled(r.offset, from)) == 0: // it can supersede another record
-					a.pending = append(a.pending, record{r.content, r.writtenMs, gap, Restored})
+					a.pending = append(a.pending, record{r, gap, Restored})
 				case r.offset < expiredBelow:
 					a.Fates[Expired]++
 				case a.takeLeftOut(x.Epoch, r.offset, 1, true) == 0:
-					a.pending = append(a.pending, record{r.content, r.writtenMs, gap, Missing})
+					a.pending = append(a.pending, record{r, gap, Missing})
 				}
 			}
 		}
@@ -215,8 +227,7 @@ func (a *account) search() {
 			a.Fates[r.fate]++
 			continue
 		}
-		r.gap.Records++
-		r.gap.Unsearched = r.gap.Unsearched || !searched
+		r.gap.add(r.offset, r.offset+1, 1, searched)
 	}
 	for _, gap := range a.gaps {
 		if a.Accepts(a.old.Topic) {
@@ -240,7 +251,9 @@ func (a *account) searchLeader() (searched bool) {
 			continue
 		}
 		left++
-		byContent[r.content] = append(byContent[r.content], r)
+		for _, c := range r.identities() {
+			byContent[c] = append(byContent[c], r)
+		}
 		if a.old.Compacted() {
 			byKey[r.key] = append(byKey[r.key], r)
 		}
@@ -275,9 +288,13 @@ func (a *account) searchLeader() (searched bool) {
 				searched = false
 				break
 			}
-			if same := byContent[found.content]; len(same) > 0 {
-				settle(same[0], Restored)
-				byContent[found.content] = same[1:]
+			for _, c := range found.identities() {
+				same := byContent[c]
+				if at := slices.IndexFunc(same, func(r *record) bool { return r.fate != Restored }); at >= 0 {
+					settle(same[at], Restored)
+					byContent[c] = same[at+1:]
+					break
+				}
 			}
 			if byKey[found.key] == nil {
 				continue

@@ -29,7 +29,7 @@ func withClosing(v *verdict.Case, list []Headline) []Headline {
 	h := Headline{Class: verdict.Undetermined, Word: notClosed, Closing: true}
 	faults := slices.DeleteFunc(slices.Clone(list), func(h Headline) bool { return h.Class == verdict.OK && (r != nil || !h.Deleted) })
 	switch {
-	case x.Outdated:
+	case x.Outdated, r != nil && r.Outdated && r.Fails():
 		h.Text = "these inputs are from before the restore, and do not show its result"
 	case r == nil && len(faults) > 0, r == nil && !x.Open:
 		return list
@@ -42,7 +42,7 @@ func withClosing(v *verdict.Case, list []Headline) []Headline {
 		h.Text = words.Count(len(r.Open), "transaction", "transactions") + " from before the recovery still " + words.Plural(len(r.Open), "blocks", "block") + " read_committed consumers"
 	case r.Incomplete():
 		h.Text = "the first evidence could not be compared for " + words.Count(len(r.Unchecked)+len(r.Errors), "partition or file", "partitions or files")
-	case x.Open || v.Status() != 0:
+	case x.Open || v.Class() > verdict.Warning:
 		h.Text = accounted + ", but " + words.If(len(faults) > 0, "something else is wrong", "steps are left")
 	default:
 		h.Class = verdict.OK
@@ -68,7 +68,7 @@ func missingSentence(r *closing.Result) string {
 // ClosingLines returns the rows below the headline of the closing check.
 func ClosingLines(x *verdict.Closing) (out Lines) {
 	r := x.Check
-	if r == nil {
+	if r == nil || r.Outdated && r.Fails() {
 		return nil
 	}
 	missing := r.Topics()
@@ -89,8 +89,11 @@ func ClosingLines(x *verdict.Closing) (out Lines) {
 	add("topics", strings.Join(words.First(topics, shownTopics), "; "))
 	add("not compared", words.Some(r.Unchecked, shownTopics))
 	add("records", strings.Join(fates, ", "))
-	if x.Gone.Partitions > 0 {
+	if x.Gone.Lost().Records > 0 {
 		add("lost for good", x.Gone.Phrase()+", which no disk had")
+	} else if x.Gone.Partitions > 0 {
+		add("not known", "whether records are lost that no disk had")
 	}
+	add("from now on", words.If(x.Closed, "give this folder to --known, so that later runs do not report these losses again", ""))
 	return out
 }

@@ -101,7 +101,7 @@ func (r *runbook) close() {
 			Command = visible.Command(kafkacmd.Transactions("find-hanging", t.Topic, t.Partition)...)
 		r.closeOnNewInputs("")
 	case x != nil && len(x.Unchecked) > 0:
-		r.closeOnNewInputs("Wait until " + words.Few(x.Unchecked, examples) + words.Plural(len(x.Unchecked), " has a leader. ", " have leaders. "))
+		r.closeOnNewInputs("The inputs have no leader of " + words.Few(x.Unchecked, examples) + ". Wait for one, if there is none yet. ")
 	case unrestored:
 		known := r.Out(knownFile)
 		r.add(steps.Close, closeTitle, nil, "Record what is lost on all disks or undetermined, so that it is not reported again.").
