@@ -126,7 +126,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 	replan := report.Replan{Adopt: r.adopt, With: slices.Concat(r.with, args), Bundles: s.scope.Bundles != ""}
 	if waiting, ok := errors.AsType[*repair.NotReady](err); ok && !a.Quiet {
 		s.progress.Finish()
-		t := &report.AdoptionSteps{NotReady: waiting, Replan: replan}
+		t := &report.AdoptionSteps{NotReady: waiting, Replan: replan, Paths: s.paths}
 		if !a.JSON {
 			a.Fail(exit.Refused)
 			return finishError(ctx, t.Print(a.Stdout))

@@ -205,7 +205,7 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 		tell(a, "collected %s into %s", what, words.Bytes(size))
 		return nil
 	}
-	next := runbook.AfterCollect(!x.Supplement && len(x.zooKeeper) == 0 && slices.ContainsFunc(x.dirs, (*logDir).usesZooKeeper))
+	next := runbook.AfterCollect(len(x.zooKeeper) == 0 && slices.ContainsFunc(x.dirs, (*logDir).usesZooKeeper), x.Supplement)
 	_, err := fmt.Fprintf(a.Stdout, "Collected %s into %s (%s). %s\n%s\n", what, visible.Escape(out), words.Bytes(size), holds, strings.Join(next.Lines(true), "\n"))
 	return err
 }

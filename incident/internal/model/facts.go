@@ -41,6 +41,8 @@ type Facts struct {
 
 	// Unkept are the records that some replica lacks, and that no bundle has.
 	Unkept []RecordRange
+	// Trusted is the leader, if some of its records need no keeping only because it runs.
+	Trusted []BrokerRef
 	// Written is the period in which the permanently lost records were written.
 	Written Period
 

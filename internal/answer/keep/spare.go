@@ -72,6 +72,16 @@ func Unkept(p *incident.Partition) (list []Piece) {
 	})
 }
 
+// TrustedLeader returns the running leader whose records Unkept leaves out although another replica lacks some, or nil.
+func TrustedLeader(p *incident.Partition) *incident.Copy {
+	_, leader := survivorsOf(p)
+	lacksSome := func(c *incident.Copy) bool { return len(Intact(p, leader).Without(afterStart(p, c))) > 0 }
+	if leader == nil || !slices.ContainsFunc(p.ReadableLive(), lacksSome) {
+		return nil
+	}
+	return leader
+}
+
 // survivorsOf returns the logs of which any may be the only one that is left. A leader that still runs is not a
 // prediction, and then only its log counts.
 func survivorsOf(p *incident.Partition) (list []Holding, leader *incident.Copy) {

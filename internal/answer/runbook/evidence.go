@@ -212,7 +212,8 @@ func (r *runbook) inputsPlace() string {
 // askWhoRuns ends the list with a question if the steps depend on brokers that may be running or not. The folder keeps
 // the answer.
 func (r *runbook) askWhoRuns() (ends bool) {
-	if r.Folder == nil || len(r.Unsure) == 0 || len(r.toStart)+len(r.restart.Dead) == 0 {
+	isOpen := len(r.Unsure) > 0 && len(r.Down) == 0
+	if r.Folder == nil || !isOpen || len(r.toStart)+len(r.restart.Dead) == 0 {
 		return false
 	}
 	n := len(r.Unsure)
@@ -281,7 +282,11 @@ func (r *runbook) addLateEvidence() (ends bool) {
 
 // AfterCollect returns the steps to follow after collecting one node's bundle. needsZooKeeper is set if the cluster
 // keeps its state in ZooKeeper.
-func AfterCollect(needsZooKeeper bool) (list steps.List) {
+func AfterCollect(needsZooKeeper, supplement bool) (list steps.List) {
+	if supplement {
+		addTo(&list, steps.AddInput, "run kafsck on the bundles", nil, "Copy this bundle back to the others, and go on with the steps that asked for it.")
+		return list
+	}
 	if needsZooKeeper {
 		addTo(&list, steps.AddInput, "collect ZooKeeper's data", nil, "On a ZooKeeper server, run kafsck collect on its dataDir and dataLogDir.")
 	}

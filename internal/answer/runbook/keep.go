@@ -33,7 +33,7 @@ func (r *runbook) keepFirst() (ends bool) {
 	if r.FolderExists {
 		at = 0
 	}
-	isClosingCheck := r.Folder == nil && r.check() != nil && len(r.restart.Unkept) == 0
+	isClosingCheck := r.Folder == nil && r.check() != nil && !r.list.Has(steps.Stop, steps.Repair, steps.Start, steps.Elect)
 	if at < 0 || len(r.Unfinished) > 0 || r.Unfiltered != "" || isClosingCheck {
 		return false
 	}
@@ -41,7 +41,7 @@ func (r *runbook) keepFirst() (ends bool) {
 	r.list = r.list[:at]
 	if r.Folder == nil {
 		r.openFolder(rest)
-	} else if r.keepInFolder() {
+	} else if r.keepInFolder(rest) {
 		return true
 	}
 	r.list = append(r.list, rest...)
@@ -75,6 +75,14 @@ func holdersOf(list []incident.RecordRange) (brokers []incident.BrokerRef) {
 	return brokers
 }
 
+// stoppedLeaders returns the leaders that the steps start, although their records were left unkept as those of a running one.
+func (r *runbook) stoppedLeaders(later steps.List) []incident.BrokerRef {
+	return slices.DeleteFunc(slices.Clone(r.restart.Trusted), func(b incident.BrokerRef) bool {
+		starts := slices.Contains(r.toStart, b) || slices.Contains(later.Brokers(steps.Start), b.ID)
+		return !starts || slices.Contains(slices.Concat(r.Down, r.Locked), b.ID)
+	})
+}
+
 // openFolder adds the step that makes the incident's folder, if records are in danger or the later steps have to remember
 // something. Whoever gives the progress as flags needs the folder only for the records.
 func (r *runbook) openFolder(later steps.List) {
@@ -82,7 +90,7 @@ func (r *runbook) openFolder(later steps.List) {
 	byFlags := len(r.Exports)+len(PlanFiles(r.plans())) > 0
 	remembers := later.Has(steps.Save, steps.Close) && !byFlags
 	switch {
-	case len(unkept) == 0 && !remembers && !r.FolderExists:
+	case len(unkept)+len(r.stoppedLeaders(later)) == 0 && !remembers && !r.FolderExists:
 	case r.NewFolder != "":
 		text := words.If(r.FolderExists, "Go on with the incident of this cluster that is still open.", "Keep the evidence in a folder for this incident.")
 		if len(unkept) > 0 && !r.FolderExists {
@@ -97,7 +105,13 @@ func (r *runbook) openFolder(later steps.List) {
 }
 
 // keepInFolder ends the list with the steps that bring the records in danger into the folder, if it lacks any.
-func (r *runbook) keepInFolder() (ends bool) {
+func (r *runbook) keepInFolder(later steps.List) (ends bool) {
+	if leaders := r.stoppedLeaders(later); len(leaders) > 0 {
+		s := r.add(steps.Keep, "keep the records", leaders, "The next steps need %s stopped, which the files do not show. Make sure of that, and keep the records that other replicas lack.", narrate.Brokers(leaders))
+		s.Command = r.Again("", "--keep", r.Folder.Path, "--down", words.Join(ids(leaders), ","))
+		s.Continues = true
+		return true
+	}
 	unkept := r.unkept()
 	if len(unkept) == 0 {
 		return false

@@ -34,7 +34,7 @@ type Replan struct {
 
 // steps returns the steps that stop the brokers and plan again. The command has --stopped, because the last of several
 // combined nodes cannot shut down cleanly without its quorum, and then looks as if it were running.
-func (r Replan) steps(out string) (list steps.List) {
+func (r Replan) steps(c *Commands) (list steps.List) {
 	parts := []string{"kafsck", "repair", "plan"}
 	for _, topic := range r.Adopt {
 		parts = append(parts, "--adopt", topic)
@@ -42,15 +42,21 @@ func (r Replan) steps(out string) (list steps.List) {
 	for _, path := range r.With {
 		parts = append(parts, "--with", path)
 	}
+	into := newCopies
+	inputs := newCopies
+	if f := c.Folder; f != nil {
+		into = f.NextEvidence
+		inputs = f.Path
+	}
 	addTo(&list, steps.Stop, "stop the brokers", nil, "Stop all brokers. Dedicated controllers and ZooKeeper may keep running.")
-	addTo(&list, steps.Copy, "copy the log directories", nil, "%s of every broker into a new folder, %s.", words.If(r.Bundles, "Collect a bundle", "Copy the log directories"), newCopies)
+	addTo(&list, steps.Copy, "copy the log directories", nil, "%s of every node into a new folder, %s.", words.If(r.Bundles, "Collect a bundle", "Copy the log directories"), into)
 	s := addTo(&list, steps.Plan, "plan the adoption", nil, "Plan the adoption.")
-	s.Command, s.Continues = visible.Command(append(parts, "--stopped", "--out", out, newCopies)...), true
+	s.Command, s.Continues = visible.Command(append(parts, "--stopped", "--out", c.Out(planFile), inputs)...), true
 	return list
 }
 
 // BeforeAdoption returns what must happen on the cluster before an adoption can be planned.
-func BeforeAdoption(x *repair.NotReady, replan Replan) (list steps.List) {
+func BeforeAdoption(x *repair.NotReady, c *Commands, replan Replan) (list steps.List) {
 	if x.InUse {
 		list = append(list, delayDeletes(kafkacmd.DelayDeletes(x.Kafka, deleteDelayMs), "A running broker is about to remove the -delete directories. Delay that now."))
 		if replan.Bundles {
@@ -68,7 +74,7 @@ func BeforeAdoption(x *repair.NotReady, replan Replan) (list steps.List) {
 		addTo(&list, steps.CreateTopic, "create the topics", nil, "%sCreate topic %s again.",
 			words.If(i == 0, "Stop the topics' producers and consumers, because nothing may be written before the adoption. ", ""), t.Name).Command = CreateCommand(x.Kafka, t)
 	}
-	return append(list, replan.steps(planFile)...)
+	return append(list, replan.steps(c)...)
 }
 
 // CreateCommand returns the command that creates a topic.
@@ -100,7 +106,7 @@ func AfterReinstatePlan(p *Planned, c *Commands, replan Replan) (list steps.List
 				addTo(&list, steps.Setting, "change the settings", nil, "Change the settings of %s.", t.Name).Command = visible.Command(kafkacmd.SetTopic(releaseOf(p.Plan), t.Name, settings...)...)
 			}
 		}
-		return append(list, replan.steps(c.Out(planFile))...)
+		return append(list, replan.steps(c)...)
 	}
 	if p.File != "" {
 		return steps.List{applyStep(p.Plan, p.File, c.Out, false, nil)}
@@ -129,7 +135,14 @@ func afterAdoption(p *repair.Plan) (list steps.List) {
 	addTo(&list, steps.Clients, "start the clients", nil, "Restart the clients. The files show no position %s in the old topic; auto.offset.reset decides where such a group reads.",
 		words.If(len(resets) > 0, "of any other group", "of a group"))
 	addTo(&list, steps.UndoSetting, "undo the settings", nil, "Turn retention on again once it would delete nothing that you need.")
-	return append(list, undoDeleteDelay(releaseOf(p)))
+	list = append(list, undoDeleteDelay(releaseOf(p)))
+	if c := p.Continuation; c != nil && c.Incident != "" {
+		closing := runbook{State: State{Commands: Commands{Again: OnPaths(c.Incident)}}}
+		closing.Folder = &Folder{Path: c.Incident, NextEvidence: c.Evidence}
+		closing.closeOnNewInputs("")
+		list = append(list, closing.list...)
+	}
+	return list
 }
 
 // beforeFirstStart returns the steps that prepare the nodes for rebuilt metadata. patched is set if the inputs do not

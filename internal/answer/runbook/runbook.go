@@ -92,7 +92,7 @@ func StateOf(inc *incident.Incident, c *verdict.Case, commands Commands) State {
 
 // isRunning reports whether a broker was copied while it ran.
 func (s *State) isRunning(b incident.BrokerRef) bool {
-	return slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b })
+	return b.Known && slices.Contains(s.Running, b.ID) || slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b })
 }
 
 // isProvedRunning is like isRunning, but leaves out a broker whose files could also be those of a crash.

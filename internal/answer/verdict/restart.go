@@ -19,6 +19,8 @@ type Restart struct {
 	Unsaved []incident.BrokerRef
 	// ToSave are those records. Unkept are the records that some replica lacks, whatever is lost.
 	ToSave, Unkept []incident.RecordRange
+	// Trusted are the leaders with records that need no keeping only because they run.
+	Trusted []incident.BrokerRef
 	// Leads counts the partitions that each broker leads.
 	Leads map[int32]int
 	// Damaged are the brokers whose files a repair plan changes, apart from extensions. Forked are those of them that
@@ -91,6 +93,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	r.Unchecked = sortedIDs(r.Unchecked, f.Unchecked...)
 	r.Guessed = r.Guessed || p.Ruling.Guess && len(Parts(p)) > 0
 	r.Unkept = append(r.Unkept, f.Unkept...)
+	r.Trusted = Union(r.Trusted, f.Trusted...)
 	if p.Ruling.Leader != nil {
 		if r.Leads == nil {
 			r.Leads = map[int32]int{}

@@ -87,4 +87,7 @@ func findUnkept(p *incident.Partition, f *incident.Facts) {
 		r.InBundle = x.Copy.Log.FromBundle()
 		f.Unkept = append(f.Unkept, r)
 	}
+	if c := keep.TrustedLeader(p); c != nil {
+		f.Trusted = []incident.BrokerRef{c.Broker}
+	}
 }

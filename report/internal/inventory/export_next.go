@@ -15,7 +15,7 @@ import (
 // A partition without a leader has lost nothing yet, so leaving it out does not count.
 func (e *Export) SavedAll() bool {
 	t := &e.totals
-	return e.Lost && !e.Redacted && !e.Partial && !e.Selected && e.Unread == 0 && t.found.TornCopies == 0 && len(t.leftOut) == t.leaderless &&
+	return e.Lost && !e.Redacted && !e.Partial && e.Unread == 0 && t.found.TornCopies == 0 && len(t.leftOut) == t.leaderless &&
 		t.written.Lost().All() > 0 && !slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
 }
 
@@ -24,7 +24,7 @@ func (e *Export) savedHeadline(what string) string {
 	if e.noCopy() > 0 || len(e.totals.found.Advice.AskFor) > 0 {
 		return "SAVED  " + what + ": all that these inputs can recover"
 	}
-	return "SAVED  " + what + words.If(e.Scope.Quick.SkippedLogs > 0, ": all that this quick run found", ": all that were lost")
+	return "SAVED  " + what + words.If(e.Scope.Quick.SkippedLogs > 0, ": all that this quick run found", ": all that were lost") + words.If(e.Selected, " in the selected partitions", "")
 }
 
 // AddExposed records an aborted transaction that began in the offsets [from, to) before a fork,

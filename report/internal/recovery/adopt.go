@@ -30,11 +30,14 @@ type Replan struct {
 type AdoptionSteps struct {
 	*repair.NotReady
 	Replan Replan
+	// Paths builds follow-up commands. It may be nil.
+	Paths *page.Paths
 }
 
 // Steps returns them.
 func (t *AdoptionSteps) Steps() steps.List {
-	return runbook.BeforeAdoption(t.NotReady, runbook.Replan(t.Replan))
+	commands := page.Commands(t.Paths)
+	return runbook.BeforeAdoption(t.NotReady, &commands, runbook.Replan(t.Replan))
 }
 
 // Print writes the verdict and the steps.
