@@ -14,6 +14,7 @@ class Evidence:
     def __init__(self, lab: Cluster, draw: Draw, desk: Path, kafsck: Path) -> None:
         self.lab, self.draw, self.desk, self.kafsck = lab, draw, desk, kafsck
         self.folder = ""  # of the latest copies or bundles; empty for the real directories
+        self.incident = ""  # the incident's folder, once a step has made it
         self.gatherings = 0
         self.partial = False
 
@@ -37,6 +38,12 @@ class Evidence:
         self.partial = bool(left_out)
         return " ".join([*flags, self.folder])
 
+    def kept_in(self, incident: str) -> None:
+        """From now on, further evidence goes into the incident's folder, which has its own copy of the bundles."""
+        if not self.incident and self.draw.evidence == "bundles":
+            self.folder = f"{incident}/evidence-1"
+        self.incident = incident
+
     def nodes(self) -> list[int]:
         return list(filter(self.lab.has_disk, self.lab.all_ids()))
 
@@ -44,6 +51,8 @@ class Evidence:
         """Fill a folder anew, one node after the other, while those that are up go on running. A snapshot copies all at one instant."""
         if not name:
             return
+        if self.incident and not name.endswith("-COPIES"):
+            name = f"{self.incident}/evidence-{len(list(self.desk.glob(f'{self.incident}/evidence-?'))) + 1}"
         self.folder, self.partial, folder = name, False, self.desk / name
         self.gatherings += 1
         if folder.exists():

@@ -221,6 +221,7 @@ class Judge:
         readable = {row["id"] for row in final}
         gone = [row for row in self.promised() if row["topic"] != "state" and row["id"] not in readable]
         known = re.findall(r"--known \S+", next((command for command in operator.commands[::-1] if "--known" in command), ""))
+        known += ["--known", operator.evidence.incident] * bool(operator.evidence.incident)
         _, output = operator.execute(" ".join(["kafsck --json ../last", *known]))
         lines = [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
         reported = {line["partition"] for line in operator.seen if line["type"] in ("loss", "crash", "undetermined")}

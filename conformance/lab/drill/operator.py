@@ -119,6 +119,11 @@ class Operator:
         if step.kind == "reset-groups" and not step.command and step.instead:  # a pipeline's reset that causes duplicates
             self.rewound = True
             return replace(step, command=step.instead[0])
+        if running := step.offer("--running"):  # the question who runs
+            if all(map(self.lab.alive, step.brokers)):
+                return running
+            if not self.lab.running():
+                return step.offer("--stopped") or step
         if step.kind == "keep-stopped" and not self.lab.running() and (stopped := step.offer("--stopped")):
             return stopped
         down = [f"--down {n}" for n in step.brokers if not self.lab.alive(n)]
@@ -130,7 +135,9 @@ class Operator:
 
     def answer(self, step: Step) -> Step:
         asked, lab = self.asked, self.lab
-        if dead := [n for n in step.brokers if not lab.has_disk(n) and f"--dead {n}" not in asked.command]:
+        if self.evidence.incident:
+            asked = Step("inspect", f"kafsck {self.evidence.incident}", continues=True)
+        if dead := [n for n in step.brokers if not lab.has_disk(n) and not any(f"--dead {n}" in command for command in self.commands[-1:] + [asked.command])]:
             return replace(asked, command=asked.command + "".join(f" --dead {n}" for n in dead))
         if self.evidence.partial:
             self.evidence.gather(self.evidence.folder)
@@ -146,7 +153,7 @@ class Operator:
             raise self.stuck(step)
         self.answered.append((asked, step))
         if not self.evidence.folder and self.answered.count((asked, step)) == 2:  # the real directories have not helped
-            asked = replace(asked, command=re.sub(rf" {re.escape(lab.root)}/\S+", "", asked.command) + " copies")
+            asked = replace(asked, command=re.sub(rf" {re.escape(lab.root)}/\S+", "", asked.command) + " copies" * (not self.evidence.incident))
             self.evidence.folder = "copies"
         self.evidence.gather(self.evidence.folder, snapshot=True)
         return asked
@@ -189,7 +196,7 @@ class Operator:
                 users = itertools.takewhile(lambda later: later.kind != "copy", self.todo)
                 self.evidence.gather("NEW-COPIES" if any("NEW-COPIES" in later.command for later in users) else self.evidence.folder)
         # The lab writes server.properties at each start, and the judge starts the clients.
-        elif step.kind not in ("keep-stopped", "format", "setting", "undo-setting", "restart-clients"):
+        elif step.kind not in ("keep-stopped", "keep", "format", "setting", "undo-setting", "restart-clients"):
             raise self.stuck(step)
 
     def start(self, nodes: list[int]) -> None:
@@ -245,6 +252,8 @@ class Operator:
             added = [s for s in steps if s.kind in ADDS.get(step.kind, ()) and s.command != step.command and (s.command or s.kind == "reset-groups" and s.instead)]
             added = [s for s in added if s.kind != "create-topic" or all(s.command != other.command for other in self.todo)]
             self.todo = self.todo + added if step.kind == "save" else added + self.todo
+        if folder := re.search(r"--keep (\S+)", step.command):
+            self.evidence.kept_in(folder[1])
         self.bring_back(step)
         time.sleep(2 * (step.kind == "create-topic"))  # no person types faster than the brokers learn of a topic
 
