@@ -41,8 +41,8 @@ var outcomes = map[string]struct {
 	"lost":               {[]string{"LOST"}, []int{1, 3}},
 }
 
-// warning matches the lines before the verdict, which name the brokers that must not start.
-var warning = regexp.MustCompile(`^DO NOT START .*\n( .*\n)*`)
+// warning matches the lines before the verdict, which warn of a start or an election.
+var warning = regexp.MustCompile(`^(DO NOT .*\n( .*\n)*)+`)
 
 // agreedHeadline fails unless text, JSON, browser and exit code give one verdict on dir.
 func agreedHeadline(t *testing.T, dir string) string {

@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
+)
+
+// desk is a working directory with a recording in the folder "in".
+type desk struct {
+	*testing.T
+	dir string
+}
+
+func deskWith(t *testing.T, recording string) desk {
+	d := desk{t, t.TempDir()}
+	if err := os.Rename(fixture.Unpack(t, recording), filepath.Join(d.dir, "in")); err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+// expect runs a command line, and checks its exit code and its words. A word after "!" must be absent.
+func (d desk) expect(line string, code int, want ...string) string {
+	d.Helper()
+	got, out, errs := shellIn(d.T, d.dir, line)
+	text := strings.Join(strings.Fields(out+errs), " ")
+	if got != code || slices.ContainsFunc(want, func(w string) bool { return strings.Contains(text, strings.TrimPrefix(w, "!")) == (w[0] == '!') }) {
+		d.Errorf("%s: want exit code %d and %q, got %d:\n%.3000s%s", line, code, want, got, out, errs)
+	}
+	return out
+}
+
+func TestSavedIsRead(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "unclean-election/stage-b")
+	other := fixture.Unpack(t, "divergence/stage-b")
+	d.expect("touch empty.jsonl && kafsck export --lost --redact --out redacted.jsonl in && kafsck export --lost --offsets 100..109 --out part.jsonl in", 0)
+	shellIn(t, d.dir, "kafsck export --lost --out other.jsonl "+other)
+	for _, file := range []string{"nope.jsonl", "empty.jsonl", "redacted.jsonl", "other.jsonl"} {
+		d.expect("kafsck --saved "+file+" in", exit.Usage, file, "!Start broker")
+	}
+	d.expect("kafsck --saved part.jsonl --json in", exit.Findings, "90 lost records are not in part.jsonl", `"keepStopped":[1]`)
+	d.expect("kafsck export --lost --out all.jsonl in", 0)
+	d.expect("kafsck --saved all.jsonl --json in", exit.Findings, `"keepStopped":[]`, "kafsck-restore all.jsonl", `!"kind":"save"`)
+}
+
+func TestAppliedIsHeldAgainstTheInputs(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "recovery-power-loss/power")
+	d.expect("kafsck repair plan -q --out plan.json in", exit.Findings)
+	d.expect("kafsck --applied plan.json in", exit.Findings|exit.Incomplete, "from before plan.json was applied", "!plan-2.json", "!Start brokers")
+	d.expect("kafsck repair apply -q plan.json --in-place", 0)
+	d.expect("kafsck --json --applied plan.json in", exit.Incomplete, `"kind":"start"`, `"kind":"restart-clients"`)
+}
+
+func TestFolderRemembers(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "unclean-election/stage-b")
+	files := func() string { return d.expect("find . -type f | sort", 0) }
+	before := files()
+	d.expect("kafsck --json in", exit.Findings, `"resume":"kafsck --keep incident-1 in"`)
+	if files() != before {
+		t.Error("a verdict has written a file")
+	}
+
+	d.expect("kafsck --keep incident-1 in", exit.Findings, "Say whether broker 2 was running")
+	first := d.expect("kafsck --running 2 incident-1", exit.Findings, "Next: kafsck export --lost --out incident-1/lost.jsonl incident-1")
+	before = files()
+	for _, again := range []string{"kafsck incident-1", "kafsck --keep incident-1 in", "kafsck --running 2 incident-1"} {
+		if d.expect(again, exit.Findings) != first || files() != before {
+			t.Errorf("%s has changed the steps or the folder", again)
+		}
+	}
+	d.expect("kafsck in", exit.Findings, "still open", "Next: kafsck --keep incident-1 in")
+
+	// A colleague has only the folder.
+	d.expect("rm -r in && mv incident-1 moved", 0)
+	d.expect("kafsck --json moved", exit.Findings, `"resume":"kafsck moved"`, "kafsck export --lost --out moved/lost.jsonl moved")
+	d.expect("kafsck export --lost --out moved/lost.jsonl moved", 0, "SAVED 100 lost records")
+	d.expect("kafsck moved", exit.Findings, "Next: Start broker 1", "kafsck-restore moved", "kafsck --close moved")
+	d.expect("kafsck --close moved", exit.Findings, "NOT CLOSED 100 records")
+}
+
+// Broker 1 is named as the leader although it is not, and its loss is declared known.
+func TestRecordsAreKeptWhateverIsPredicted(t *testing.T) {
+	t.Parallel()
+	for _, flags := range []string{"--leader unclean-demo-0=1", "--known known.jsonl"} {
+		d := deskWith(t, "unclean-election/stage-b")
+		first := rawReplicas(t, filepath.Join(d.dir, "in"))
+		shellIn(t, d.dir, "kafsck loss --json in > known.jsonl; kafsck --keep incident-1 "+flags+" in")
+		kept := keptBelow(t, filepath.Join(d.dir, "incident-1"))
+		holder := first[0]
+		if last := holder.batches[len(holder.batches)-1]; last.last != 199 || !kept.has(holder.partition, last) {
+			t.Errorf("with %s, the batch %+v of %s is not kept", flags, last, holder.dir)
+		}
+	}
+}
+
+// The brokers were started without a repair, and the shortest logs were elected.
+func TestClosingCheckMissesWhatAStartDestroyed(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "recovery-power-loss")
+	const missing = "NOT CLOSED 1,019 records of the first evidence are missing"
+	d.expect("kafsck --before in/power in/power-restarted", exit.Findings, missing, "Next: kafsck export --missing")
+	shellIn(t, d.dir, "kafsck loss --json in/power > first.jsonl; kafsck loss --json in/power-restarted > last.jsonl")
+	d.expect("kafsck --before in/power --known first.jsonl --known last.jsonl in/power-restarted", exit.Findings, missing)
+	d.expect("kafsck --before in/power --accept-loss '*' in/power-restarted", 0, "1,019 accepted")
+	d.expect("kafsck --before in/power-restarted in/power", exit.Usage, "newer than")
+
+	d.expect("for s in power power-restarted; do mkdir $s; for n in 1 2 3; do kafsck collect -q --quick in/$s/broker-$n/d* --out $s/broker-$n.kafsck; done; done", 0)
+	d.expect("kafsck --before power power-restarted", exit.Findings, "NOT CLOSED")
+}
+
+func TestClosingCheckFindsRestoredRecordsByTheirContent(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "recovery-recovered")
+	_, out, _ := shellIn(t, d.dir, "kafsck --json --before in/incident in/recovered")
+	at := slices.IndexFunc(lines(t, out), func(l map[string]any) bool { return l["type"] == "closing" })
+	if at < 0 {
+		t.Fatalf("no closing line:\n%.2000s", out)
+	}
+	if l := lines(t, out)[at]; fmt.Sprint(l["missing"], " ", l["restored"]) != "0 2543" {
+		t.Errorf("the closing line is %v", l)
+	}
+}
+
+// Broker 1 serves 33 partitions, and an extension would gain no committed record.
+func TestServingBrokerIsNotStoppedForNothing(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "zookeeper-busy/incident")
+	d.expect("kafsck export --lost --json --out lost.jsonl in", 0, "--saved lost.jsonl")
+	for _, flags := range []string{"", "--down 1", "--stopped"} {
+		d.expect("kafsck --json --saved lost.jsonl "+flags+" in", exit.Findings|exit.Incomplete, `!"kind":"stop"`, "kafsck-restore lost.jsonl")
+	}
+}
