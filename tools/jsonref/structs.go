@@ -61,7 +61,12 @@ func lineType(info *types.Info, node ast.Node) string {
 		if name := lineType(info, value); name != "" && st.Field(i).Embedded() {
 			return name
 		}
-		if name, _ := jsonTag(st, i); name == "type" {
+		name, _ := jsonTag(st, i)
+		if call, ok := value.(*ast.CallExpr); ok && st.Field(i).Embedded() && len(call.Args) > 0 {
+			name = "type" // the functions that begin a line take its type first
+			value = call.Args[0]
+		}
+		if name == "type" {
 			if v := info.Types[value].Value; v != nil && v.Kind() == constant.String {
 				return constant.StringVal(v)
 			}
