@@ -11,7 +11,9 @@ import (
 // one of the known findings reports from the same log, as that of a full disk does.
 func FailedStarts(inc *model.Inputs, known []finding.Finding) (list []finding.Finding) {
 	for _, x := range inc.Lines.FailedStarts {
-		if !slices.ContainsFunc(known, func(f finding.Finding) bool { return f.At.Broker == x.Broker && slices.Contains(x.Message.Codes, f.Code) }) {
+		if !slices.ContainsFunc(known, func(f finding.Finding) bool {
+			return f.At.Broker == x.Broker && slices.Contains(x.Message.Codes, f.Code)
+		}) {
 			list = append(list, x.Finding())
 		}
 	}
