@@ -74,6 +74,7 @@ func (l *Log) startAfterUnread(start walk.Start, from int64) walk.Start {
 	}
 	finder := probe.NewFinder(l.Segments)
 	defer finder.Close()
+	finder.Flushed = 0 // after a crash the index may be empty, and following the headers reads less than a walk
 	if b, ok := finder.AtOrBefore(from); ok && b.Segment == u.Segment && b.Position > u.Position && b.Position < u.End() {
 		return walk.Start{Segment: b.Segment, Position: b.Position, Offset: b.BaseOffset, Epoch: u.Epoch}
 	}
