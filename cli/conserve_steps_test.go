@@ -201,7 +201,7 @@ func (o *operator) next(list []printedStep) (command string, starts bool) {
 			return "", true
 		case s.Kind == "add-input" && len(s.Instead) > 1 && strings.Contains(s.Instead[0].Command, "--running"):
 			return s.Instead[o.random.IntN(2)].Command, false
-		case s.OnBroker || s.Kind == "restore" || s.Kind == "close":
+		case s.OnBroker || slices.Contains([]string{"manual", "restore", "close"}, s.Kind):
 			return "", false
 		case s.Continues:
 			return s.Command, false
