@@ -226,6 +226,10 @@ func (r *runbook) applyPlanned() (ends bool) {
 		r.list = append(r.list, AfterPatches(&repair.Done{Plan: p.Plan}, p.PatchDir, p.Patches)...)
 		return true
 	default:
+		needsChoice := func(a *repair.Action) bool { return a.Kind != repair.Extend && a.Kind != repair.Truncate }
+		if len(r.Applied) > 1 && slices.ContainsFunc(p.Plan.Unconfirmed(), needsChoice) {
+			r.add(steps.Manual, "decide on the skipped actions", nil, "Earlier repairs have not settled this. Decide on the actions that need confirmation, or the steps ask for the same plan again.")
+		}
 		if len(p.Patches) > 0 {
 			r.list = append(r.list, patchSteps(p.PatchDir, p.Patches)...)
 		} else {
