@@ -14,6 +14,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/logs/copywindow"
@@ -206,7 +207,12 @@ func (run *incidentRun) applyStatements(cmd *cobra.Command, inc *incident.Incide
 			isSet[[2]string{s.Flag, s.Value}] = !resetFlag(cmd, s.Flag)
 		}
 	}
-	list := folder.Current(slices.Concat(run.Statements, run.fresh), inc)
+	// A statement on whether a broker runs says nothing about evidence that lacks the broker.
+	earlier := lists.Without(run.Statements, func(s folder.Statement) bool {
+		isGiven := func(b *logdir.Broker) bool { return b.String() == s.Value }
+		return (s.Flag == "down" || s.Flag == "running") && !slices.ContainsFunc(inc.Case.Brokers, isGiven)
+	})
+	list := folder.Current(slices.Concat(earlier, run.fresh), inc)
 	for _, path := range run.Known() {
 		list = append(list, folder.Statement{Flag: "known", Value: path})
 	}
