@@ -87,8 +87,8 @@ func TestAdviceOnABusyCluster(t *testing.T) {
 	}
 
 	out := filepath.Join(t.TempDir(), "elections")
-	expectProse(t, "predict leader", broken, 1, `A \(recommended\).*no outage B elect.*export --lost`)
-	expectProse(t, "predict leader --out "+out, broken, 1, "Stop broker")
+	expectProse(t, "predict leader", broken, 1, `A \(recommended\).*no outage B elect.*save the lost records`)
+	expectProse(t, "predict leader --out "+out, inFolder(t, broken), 1, "Stop broker")
 	files, _ := filepath.Glob(filepath.Join(out, "elect-*.json"))
 	if len(files) != 1 {
 		t.Fatalf("election files %v", files)
@@ -265,8 +265,8 @@ func TestAnEntireISRIsJudgedAsStopped(t *testing.T) {
 	rewrite(t, dir+"/broker-1"+segment, corruptBatch(3))
 	rewrite(t, dir+"/broker-3"+segment, corruptBatch(9))
 	rewrite(t, dir+"/broker-5"+segment, func(b []byte) []byte { return b[:9000] })
-	expectProse(t, "", dir, 1, "Stop any of brokers 1, 3 and 5 .* kafsck --stopped", "![Ss]tart brokers")
-	expectProse(t, "--stopped", dir, 3, "extends every replica")
+	expectProse(t, "--json", dir, 1, "Stop any of brokers 1, 3 and 5 .*kafsck --stopped", "![Ss]tart brokers")
+	expectProse(t, "--stopped --json", dir, 3, "extends every replica")
 }
 
 // Broker 3 would start with an empty log of orders-9, and Kafka may elect it.

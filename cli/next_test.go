@@ -40,7 +40,7 @@ func (f adviceFollower) follow(from, text string) {
 			continue
 		}
 		f.seen[command] = true
-		if i := slices.IndexFunc(args, func(arg string) bool { return arg == "--out" || arg == "--patches" }); i >= 0 {
+		if i := slices.IndexFunc(args, func(arg string) bool { return arg == "--out" || arg == "--patches" || arg == "--keep" }); i >= 0 && !filepath.IsAbs(args[i+1]) {
 			slash := args[i+1][len(strings.TrimSuffix(args[i+1], "/")):] // it asks for a folder
 			args[i+1] = filepath.Join(f.TempDir(), filepath.Base(args[i+1])) + slash
 		}
@@ -58,7 +58,7 @@ func (f adviceFollower) follow(from, text string) {
 				f.Fatal(err)
 			}
 		}
-		emptyPlan := strings.HasPrefix(command, "repair plan") && !strings.Contains(out, "kafsck repair apply")
+		emptyPlan := strings.HasPrefix(command, "repair plan") && !strings.Contains(out, "kafsck repair apply") && !strings.Contains(out, "kafsck --keep")
 		if strings.HasPrefix(out, "NOT YET") { // an adoption waits for a step on the cluster
 			continue
 		}
