@@ -158,11 +158,13 @@ func (w *Session) Advice() (lines narrate.Lines) {
 	}
 	list := w.Steps()
 	for i, s := range list {
+		// An export destroys nothing, so in the browser it can come before the incident's folder.
+		saves := s.Kind == steps.Save || s.Kind == steps.Keep && list[i+1:].Has(steps.Save)
 		switch {
 		case s.Kind == steps.KeepStopped:
 			lines.At(narrate.LevelWarning, "", s.Text)
 		case !w.Complete || i != list.Next():
-		case s.Kind == steps.Save && w.Recoverable():
+		case saves && w.Recoverable():
 			lines.Add("", "Press e to save the lost records.")
 		default:
 			lines.Add("", s.Text)
