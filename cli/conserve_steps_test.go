@@ -59,7 +59,7 @@ func TestStepsKeepEveryRecord(t *testing.T) {
 			for i, r := range now {
 				now[i].runs = starts && !slices.ContainsFunc(o.started, func(id int) bool { return strings.Contains(r.dir, fmt.Sprint("/broker-", id, "/")) })
 			}
-			for dir, list := range unkeptBatches(recorded, first, now, keptBelow(t, o.work), starts) {
+			for dir, list := range unkeptBatches(recorded, first, now, keptBelow(t, o.work).withBackupsBelow(root), starts) {
 				t.Errorf("%d batches of %s are not kept, the first of them %+v", len(list), dir, list[0])
 			}
 			t.Logf("start %v after:\n%s", starts, strings.Join(o.history, "\n"))

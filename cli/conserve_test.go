@@ -109,6 +109,8 @@ func (r *rawReplica) hasCleaned(b rawBatch) bool {
 type keptRecords struct {
 	batches  map[rawBatch]bool
 	exported map[exportedRecord]bool
+	// backups are the batches that repairs have set aside on the brokers.
+	backups map[rawBatch]bool
 }
 
 type exportedRecord struct {
@@ -118,7 +120,7 @@ type exportedRecord struct {
 }
 
 func keptBelow(t *testing.T, folder string) keptRecords {
-	k := keptRecords{map[rawBatch]bool{}, map[exportedRecord]bool{}}
+	k := keptRecords{map[rawBatch]bool{}, map[exportedRecord]bool{}, map[rawBatch]bool{}}
 	_ = filepath.WalkDir(folder, func(path string, _ fs.DirEntry, _ error) error { // the folder may not exist
 		switch filepath.Ext(path) {
 		case ".kafsck":
@@ -129,6 +131,18 @@ func keptBelow(t *testing.T, folder string) keptRecords {
 				if json.Unmarshal(line, &r) == nil {
 					k.exported[r] = true
 				}
+			}
+		}
+		return nil
+	})
+	return k
+}
+
+func (k keptRecords) withBackupsBelow(root string) keptRecords {
+	_ = filepath.WalkDir(root, func(path string, e fs.DirEntry, _ error) error { // rawReplicas has read this tree
+		if strings.Contains(path[len(root):], ".kafsck-") && strings.Contains(e.Name(), ".log") {
+			for _, b := range rawBatches(sure(os.ReadFile(path))) {
+				k.backups[b] = true
 			}
 		}
 		return nil
@@ -179,7 +193,10 @@ func unkeptBatches(recorded, first, now []rawReplica, kept keptRecords, starts b
 		undamaged := slices.DeleteFunc(slices.Clone(recorded), isOther)
 		for _, b := range old.batches {
 			hasRecords := !b.control && b.records > 0 && !slices.ContainsFunc(undamaged, func(r rawReplica) bool { return r.hasCleaned(b) })
-			if hasRecords && !survives(b, replicas, starts) && !kept.has(old.partition, b) {
+			// The checksum does not cover the offset. A batch that has lost it is part of no log, but must not be destroyed.
+			misplaced := !slices.ContainsFunc(undamaged, func(r rawReplica) bool { return r.has[b] })
+			isKept := kept.has(old.partition, b) || misplaced && kept.backups[b]
+			if hasRecords && !survives(b, replicas, starts) && !isKept {
 				unkept[old.dir] = append(unkept[old.dir], b)
 			}
 		}
