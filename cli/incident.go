@@ -83,8 +83,9 @@ func acceptFolders(a *console.App, cmd *cobra.Command) {
 func folderOf(a *console.App, cmd *cobra.Command, args []string) (*folder.Folder, error) {
 	name, _ := cmd.Flags().GetString(keepFlag)
 	at := slices.IndexFunc(args, folder.Is)
+	keepsElsewhere := at >= 0 && name != "" && filepath.Clean(name) != filepath.Clean(args[at])
 	switch {
-	case at >= 0 && (len(args) > 1 || name != "" && filepath.Clean(name) != filepath.Clean(args[0])):
+	case at >= 0 && len(args) > 1, keepsElsewhere:
 		return nil, exit.Usagef("%s is the folder of an incident, which has to be the only PATH", args[at]).Hint("put further inputs into its newest folder evidence-N")
 	case at >= 0:
 		return folder.Open(args[0])
@@ -217,7 +218,8 @@ func (run *incidentRun) applyStatements(cmd *cobra.Command, inc *incident.Incide
 		list = append(list, folder.Statement{Flag: "known", Value: path})
 	}
 	for _, s := range list {
-		if cmd.Flags().Lookup(s.Flag) == nil || typed[s.Flag] || s.Flag == quickFlag && refusesQuick(cmd) {
+		refused := s.Flag == quickFlag && refusesQuick(cmd)
+		if cmd.Flags().Lookup(s.Flag) == nil || typed[s.Flag] || refused {
 			continue
 		}
 		run.supplied[s.Flag] = true
@@ -243,7 +245,8 @@ func resetFlag(cmd *cobra.Command, name string) (wasReset bool) {
 // refusesQuick reports whether this use of a verb has to read everything.
 func refusesQuick(cmd *cobra.Command) bool {
 	given := cmd.Flags().Changed
-	return given("adopt") || given("rebuild-metadata") || cmd.Name() == "export" && !given("lost") && !given("missing")
+	exportsAll := cmd.Name() == "export" && !given("lost") && !given("missing")
+	return given("adopt") || given("rebuild-metadata") || exportsAll
 }
 
 // statementsIn splits the flags of a command line into one statement for each value.

@@ -205,12 +205,13 @@ func (s *session) findIncidents(cmd *cobra.Command, args []string, opt *incident
 		return "", false, nil
 	}
 	list, name := folder.Beside(console.OutsideOf(args), s.c.Brokers[0].ClusterID)
+	usesKnown := cmd.Name() != "report" && !cmd.Flags().Changed(beforeFlag)
 	for _, f := range list {
 		switch {
 		case !f.Closed():
 			name = f.Path
 			open = true
-		case f.ClusterID != "" && cmd.Name() != "report" && !cmd.Flags().Changed(beforeFlag) && !slices.Contains(filesOf(cmd, "known"), f.Path):
+		case usesKnown && f.ClusterID != "" && !slices.Contains(filesOf(cmd, "known"), f.Path):
 			if !s.app.Quiet {
 				s.app.Complain("note: the losses of the closed incident %s count as known", f.Path)
 			}

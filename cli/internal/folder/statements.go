@@ -41,7 +41,8 @@ func StartedSince(inc *incident.Incident, m Moment, id int32) bool {
 	later := func(e kraft.BrokerEvent) bool {
 		// A snapshot has the time at which it was made, but a broker's epoch is the offset of its registration.
 		byOffset := e.FromSnapshot && m.Offset > 0 && e.BrokerEpoch >= m.Offset
-		return e.Kind == kraft.Registered && (byOffset || !e.FromSnapshot && e.TimeMs > m.TimeMs)
+		byTime := !e.FromSnapshot && e.TimeMs > m.TimeMs
+		return e.Kind == kraft.Registered && (byOffset || byTime)
 	}
 	for _, cl := range inc.Clusters {
 		if cl.State == nil {
@@ -90,7 +91,8 @@ func Current(list []Statement, inc *incident.Incident) (current []Statement) {
 			continue
 		}
 		current = slices.DeleteFunc(current, func(old Statement) bool {
-			return old.Flag == "running" && (s.Flag == "stopped" || s.Flag == "down" && s.Value == old.Value)
+			contradicts := s.Flag == "stopped" || s.Flag == "down" && s.Value == old.Value
+			return old.Flag == "running" && contradicts
 		})
 		current = append(current, s)
 	}

@@ -127,7 +127,8 @@ func (a *account) otherBatches(c *incident.Copy, shared keep.Holding) keep.Holdi
 func sameBatch(old, now *replica.Log, offset int64) (same, known bool) {
 	x := batchAt(old, offset)
 	y := batchAt(now, offset)
-	return x != nil && y != nil && x.SameRecords(y), x != nil && y != nil
+	known = x != nil && y != nil
+	return known && x.SameRecords(y), known
 }
 
 func batchAt(l *replica.Log, offset int64) *replica.Block {

@@ -107,7 +107,8 @@ func Intact(p *incident.Partition, c *incident.Copy) Holding {
 		// A segment that lost its end in a crash leaves a gap too, but only where nothing was flushed or cleaned.
 		leftByCleaner := compacted && (a.Kind == replica.Gap || a.From < max(cleaned, flushed(l)))
 		gap := (a.Kind == replica.Gap || a.Kind == replica.SegmentGap) && !leftByCleaner
-		if a.File == nil && a.From >= 0 && (gap || slices.Contains(damage, a.Kind)) {
+		lacksRecords := gap || slices.Contains(damage, a.Kind)
+		if a.File == nil && a.From >= 0 && lacksRecords {
 			h.Remove(a.From, a.To)
 		}
 	}

@@ -14,7 +14,8 @@ import (
 // afterOutage reports whether all brokers of a partition were down, and may come back with shorter logs.
 func (r *runbook) afterOutage() bool {
 	endsOutage := func(p Planned) bool { return p.Plan.AfterCrash != nil || p.Plan.Rebuilt != nil }
-	return r.Case.Extension.Needed || slices.ContainsFunc(r.Applied, endsOutage) || r.Pending != nil && endsOutage(*r.Pending)
+	planned := slices.ContainsFunc(r.Applied, endsOutage) || r.Pending != nil && endsOutage(*r.Pending)
+	return r.Case.Extension.Needed || planned
 }
 
 // firstExtension returns what the first plan after a crash has found, or nil. Only that plan has seen the logs as the
@@ -63,7 +64,8 @@ func (r *runbook) resetAfterRestore(x verdict.Export, newest bool) {
 	if x.Records != nil && !x.HasReaders {
 		return
 	}
-	if r.electsBest() || !newest || x.Records != nil && len(readers) == 0 {
+	onlyInExport := x.Records != nil && len(readers) == 0
+	if r.electsBest() || !newest || onlyInExport {
 		who = "Stop the consumers of the groups that the restore has named, if any, and move those groups"
 	} else if len(readers) == 0 {
 		return

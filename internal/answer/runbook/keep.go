@@ -34,7 +34,8 @@ func (r *runbook) keepFirst() (ends bool) {
 		at = 0
 	}
 	isClosingCheck := r.Folder == nil && r.check() != nil && !r.list.Has(steps.Stop, steps.Repair, steps.Start, steps.Elect)
-	if at < 0 || len(r.Unfinished) > 0 || r.Unfiltered != "" || isClosingCheck {
+	isPartial := len(r.Unfinished) > 0 || r.Unfiltered != ""
+	if at < 0 || isPartial || isClosingCheck {
 		return false
 	}
 	rest := slices.Clone(r.list[at:])

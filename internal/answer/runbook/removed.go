@@ -119,7 +119,9 @@ func (r *runbook) deliberate(topics []verdict.TopicRemains) []steps.Alternative 
 // one. If the replicas had diverged, no single broker shows which value of a key is the latest. A broker that was down
 // during the deletion does not know of it.
 func (r *runbook) collectDeleted(topics []verdict.TopicRemains) bool {
-	if sum := verdict.SumRemains(topics); sum.InBundle && r.Folder == nil && (sum.Diverged || sum.Missed) {
+	sum := verdict.SumRemains(topics)
+	differ := sum.Diverged || sum.Missed
+	if sum.InBundle && r.Folder == nil && differ {
 		return r.addCollection(sum.Brokers, true)
 	}
 	return false

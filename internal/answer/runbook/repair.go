@@ -239,7 +239,8 @@ func (r *runbook) applyPlanned() (ends bool) {
 		// A second plan can only be made from the result, and only this plan shows which open transactions were committed.
 		after := p.Plan.AfterCrash
 		leavesWork := len(p.Forks) > 0 || p.Diverged || p.Skips
-		if leavesWork || after != nil && (slices.ContainsFunc(after.Unextended, disordered) || hasCommitted(after.Transactions)) {
+		needsResult := after != nil && (slices.ContainsFunc(after.Unextended, disordered) || hasCommitted(after.Transactions))
+		if leavesWork || needsResult {
 			r.list = append(r.list, verdictOnNewInputs("", r.progress().Continuation(), after != nil)...)
 			return true
 		}
