@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
+	"kafsck/internal/files/incidentdir"
 	"kafsck/repair"
 	"kafsck/segment"
 )
@@ -60,7 +61,7 @@ func (s *session) readExports(cmd *cobra.Command) error {
 	named := filesOf(cmd, savedFlag)
 	files := slices.Clone(named)
 	if s.run != nil {
-		files = append(files, s.run.Exports()...)
+		files = append(files, incidentdir.Exports(s.run.Path)...)
 	}
 	for i, name := range files {
 		if slices.Index(files, name) < i {

@@ -12,25 +12,22 @@ package folder
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"kafsck/cli/internal/console"
+	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/files/textfile"
 )
 
 const (
-	headerFile = "incident.json"
 	closedFile = "closed.jsonl"
 	headerType = "kafsck-incident"
 	version    = 1
@@ -53,7 +50,7 @@ type Folder struct {
 }
 
 // Is reports whether a path is the folder of an incident.
-func Is(path string) bool { return exists(filepath.Join(path, headerFile)) }
+func Is(path string) bool { return incidentdir.Is(path) }
 
 func exists(path string) bool {
 	_, err := os.Lstat(path)
@@ -63,7 +60,7 @@ func exists(path string) bool {
 // Open reads the folder at path.
 func Open(path string) (*Folder, error) {
 	var h header
-	if err := readDocument(filepath.Join(path, headerFile), &h); err != nil {
+	if err := readDocument(filepath.Join(path, incidentdir.Header), &h); err != nil {
 		return nil, err
 	}
 	if h.Type != headerType || h.Version != version {
@@ -81,47 +78,31 @@ func Create(path, clusterID string, inputs []string) (*Folder, error) {
 	}
 	defer dir.Discard()
 	f := &Folder{Path: filepath.Clean(path), ClusterID: clusterID}
-	return f, commit(dir, headerFile, header{headerType, version, clusterID})
+	return f, commit(dir, incidentdir.Header, header{headerType, version, clusterID})
 }
 
 // Beside returns the folders of a cluster's incidents in a directory, and a name for the next one.
 func Beside(dir, clusterID string) (list []*Folder, next string) {
-	here := Folder{Path: dir}
-	for _, path := range here.Files("incident-*") {
+	for _, path := range incidentdir.Files(dir, "incident-*") {
 		if f, err := Open(path); err == nil && f.ClusterID == clusterID {
 			list = append(list, f)
 		}
 	}
-	return list, here.unused("incident")
+	return list, unused(dir, "incident")
 }
 
 // unused returns the path of the entry "stem-N" with the lowest number that is not taken.
-func (f *Folder) unused(stem string) string {
+func unused(dir, stem string) string {
 	for n := 1; ; n++ {
-		if path := filepath.Join(f.Path, fmt.Sprint(stem, "-", n)); !exists(path) {
+		if path := filepath.Join(dir, fmt.Sprint(stem, "-", n)); !exists(path) {
 			return path
 		}
 	}
 }
 
-// Files returns the entries whose names match the patterns. Those of one pattern are in the order in which they were
-// numbered.
-func (f *Folder) Files(patterns ...string) (paths []string) {
-	for _, pattern := range patterns {
-		names, _ := fs.Glob(os.DirFS(f.Path), pattern) // only a malformed pattern fails
-		slices.SortFunc(names, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
-		for _, name := range names {
-			paths = append(paths, filepath.Join(f.Path, name))
-		}
-	}
-	return paths
-}
+// Files returns the entries whose names match the patterns, in the order in which they were numbered.
+func (f *Folder) Files(patterns ...string) []string { return incidentdir.Files(f.Path, patterns...) }
 
-// Exports returns the exports that the steps have written, oldest first.
-func (f *Folder) Exports() []string {
-	paths := f.Files("deleted*", "stray*", "lost*.jsonl", "lost*.parquet", "dropped*.jsonl")
-	return slices.DeleteFunc(paths, func(path string) bool { return filepath.Ext(path) == ".receipt" })
-}
 
 // Receipts returns the receipts of the restores.
 func (f *Folder) Receipts() []string { return f.Files("*.receipt", "stated-*/*/*.receipt") }
