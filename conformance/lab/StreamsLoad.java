@@ -11,6 +11,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.connect.cli.ConnectDistributed;
 import org.apache.kafka.streams.CloseOptions;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
@@ -19,7 +21,8 @@ import org.apache.kafka.streams.kstream.Materialized;
 /**
  * The clients of streamsdrill.py: a producer of clicks, and two Kafka Streams applications that count them for each page.
  * "alo" has the default guarantee, and "eos" is exactly-once. A client runs while the file run-NAME exists, and idle-NAME
- * shows that it has stopped.
+ * shows that it has stopped. An application that fails removes its file run-NAME. The file worker.properties starts a
+ * distributed Connect worker, and client.properties says how all of them connect.
  *
  * <p>usage: StreamsLoad.java BOOTSTRAP DIRECTORY SEED
  */
@@ -30,9 +33,19 @@ public class StreamsLoad {
         connection.load(Files.newBufferedReader(root.resolve("client.properties")));
         connection.put("bootstrap.servers", args[0]);
         new Thread(() -> click(connection, root, new Random(Long.parseLong(args[2])))).start();
+        if (Files.exists(root.resolve("worker.properties"))) {
+            Map<String, String> worker = Utils.propsToStringMap(Utils.loadProps(root.resolve("worker.properties").toString()));
+            for (String prefix : List.of("", "producer.", "consumer.", "admin.")) {
+                connection.forEach((name, value) -> worker.put(prefix + name, value.toString()));
+            }
+            new Thread(() -> new ConnectDistributed().startConnect(worker)).start();
+        }
         Map<String, KafkaStreams> running = new HashMap<>();
         while (true) {
             for (String name : List.of("alo", "eos")) {
+                if (running.containsKey(name) && running.get(name).state() == KafkaStreams.State.ERROR) {
+                    Files.deleteIfExists(root.resolve("run-" + name));
+                }
                 boolean wanted = Files.exists(root.resolve("run-" + name));
                 if (wanted && !running.containsKey(name)) {
                     running.put(name, count(name, connection, root));
@@ -74,6 +87,7 @@ public class StreamsLoad {
         Properties p = new Properties();
         p.putAll(connection);
         p.put("application.id", name);
+        p.put("session.timeout.ms", 12000);
         p.put("state.dir", root.resolve("state").toString());
         p.put("default.key.serde", Serdes.StringSerde.class);
         p.put("default.value.serde", Serdes.StringSerde.class);
