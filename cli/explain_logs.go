@@ -89,6 +89,6 @@ func explainLogs(a *console.App, cmd *cobra.Command, logs []*serverlog.File) err
 }
 
 func writeAdvice(a *console.App, text narrate.Blocks, next steps.List) error {
-	text.Verbatim(next.Lines(true)...)
+	text.Verbatim(next.After(nil, true)...)
 	return writeTerms(a, text, false)
 }

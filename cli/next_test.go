@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	// A command follows "Next:" or the end of a sentence. Other lines begin with kafsck only where a sentence wraps.
-	advisedCommand  = regexp.MustCompile(`(?m)(?:^: |[.:]\n +)kafsck (.*?)(?: +\(.*)?$`)
+	// A command follows "Next:" or "$". Other lines begin with kafsck only where a sentence wraps.
+	advisedCommand  = regexp.MustCompile(`(?m)^(?:Next:| +\$) kafsck (.*?)(?: +\(.*)?$`)
 	placeholderWord = regexp.MustCompile(`^(FILE|ID|LOGS|NEW-COPIES|LOGDIR\.\.\.)$`)
 	emptyAnswer     = regexp.MustCompile(`^(NOTHING|NO REPAIR|no replica)`)
 )
@@ -28,7 +28,7 @@ type adviceFollower struct {
 }
 
 func (f adviceFollower) follow(from, text string) {
-	_, advice, found := strings.Cut(text, "\nNext")
+	_, advice, found := strings.Cut(text, "\n->")
 	if !found {
 		return
 	}

@@ -77,7 +77,7 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 		if answersLoss := verb == "" || verb == "loss"; strings.Contains(texts[verb], "Z.\nLOST ") != answersLoss || strings.Contains(texts[verb], "recoverable") != answersLoss {
 			t.Errorf("kafsck %s does not answer its own question:\n%s", verb, texts[verb])
 		}
-		next := words.If(verb == "history", "Next: kafsck "+dir, "Then: save the lost records") // history reads too little for the steps
+		next := words.If(verb == "history", "Next: kafsck "+dir, "Then: 3. save the lost records") // history reads too little for the steps
 		for _, want := range []string{" " + words.Comma(committed) + " committed records", next} {
 			if !strings.Contains(texts[verb], want) {
 				t.Errorf("kafsck %s lacks %q:\n%s", verb, want, texts[verb])

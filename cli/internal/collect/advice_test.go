@@ -12,17 +12,17 @@ import (
 
 func TestSuggestedCommandsFitBundles(t *testing.T) {
 	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
-	kafsck(t, collectAll(t, stage)).want(t, 1, "Next: kafsck --keep", "Then: collect the lost records")
+	kafsck(t, collectAll(t, stage)).want(t, 1, "Next: kafsck --keep", "Then: 3. collect the lost records")
 	kafsck(t, "--json", collectAll(t, stage, "--quick")).want(t, 1, "On broker 1, collect", "kafsck collect LOGDIR... --quick --with-records --out NEW.kafsck")
-	kafsck(t, collectAll(t, stage, "--quick", "--with-records")).want(t, 1, "Then: save the lost records")
+	kafsck(t, collectAll(t, stage, "--quick", "--with-records")).want(t, 1, "Then: 3. save the lost records")
 	bundles := collectAll(t, stage, "--with-records")
-	kafsck(t, bundles).want(t, 1, "Then: save the lost records")
+	kafsck(t, bundles).want(t, 1, "Then: 3. save the lost records")
 	kafsck(t, "history", bundles).want(t, 1, "From 3 bundles")
 
 	write(t, stage+"/broker-2/unclean-demo-0/leader-epoch-checkpoint", make([]byte, 20))
 	bundles = collectAll(t, stage)
 	kafsck(t, "--partition", "unclean-demo-0", bundles).want(t, 1, "Next: kafsck collect LOGDIR... --with-records")
-	kafsck(t, collectAll(t, stage, "--with-records")).want(t, 1, "; plan the repair")
+	kafsck(t, collectAll(t, stage, "--with-records")).want(t, 1, "; 4. plan the repair")
 }
 
 func TestMissingDetailIsNoAgreement(t *testing.T) {

@@ -206,7 +206,7 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 		return nil
 	}
 	next := runbook.AfterCollect(len(x.zooKeeper) == 0 && slices.ContainsFunc(x.dirs, (*logDir).usesZooKeeper), x.Supplement)
-	_, err := fmt.Fprintf(a.Stdout, "Collected %s into %s (%s). %s\n%s\n", what, visible.Escape(out), words.Bytes(size), holds, strings.Join(next.Lines(true), "\n"))
+	_, err := fmt.Fprintf(a.Stdout, "Collected %s into %s (%s). %s\n%s\n", what, visible.Escape(out), words.Bytes(size), holds, strings.Join(next.After(nil, true), "\n"))
 	return err
 }
 

@@ -45,7 +45,7 @@ ADDS = {
     "save": ("create-topic", "restore"),
     "close": (),
 }
-RESTORE_COMMAND = re.compile(r"^(?:Next: | {6})((?:kafsck-restore|kafka-\w+\.sh) .*)", re.MULTILINE)
+RESTORE_COMMAND = re.compile(r"^(?:Next: | {4}\$ )((?:kafsck-restore|kafka-\w+\.sh) .*)", re.MULTILINE)
 UNFILLED = re.compile(r"\b(HOST|LOGDIR|DEVICE)\b")
 
 

@@ -68,8 +68,14 @@ func AsChoice(reset steps.Step, p *groupreset.Pipeline) steps.Step {
 func crashResets(after *repair.AfterCrash, provide fileFor) steps.List {
 	notes := map[string]string{}
 	for _, p := range after.Pipelines {
-		notes[p.Group] = fmt.Sprintf(" It commits inside transactions, and %s up to %s of %s twice.",
-			words.If(len(p.Rewinds) > 0, "then writes its lost output again, and", "writes"), words.Count(p.Duplicates, "record", "records"), words.Some(p.Outputs, examples))
+		var effects []string
+		if len(p.Rewinds) > 0 {
+			effects = append(effects, "its lost output again")
+		}
+		if p.Duplicates > 0 {
+			effects = append(effects, "up to "+words.Records(p.Duplicates)+" of "+words.Some(p.Outputs, examples)+" twice")
+		}
+		notes[p.Group] = " It commits inside transactions" + words.Prefixed(", and then writes ", words.List(effects)) + "."
 	}
 	return resetSteps(after.Resets, notes, provide)
 }

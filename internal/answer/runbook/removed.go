@@ -20,7 +20,7 @@ const (
 	// deleteDelayMs gives the operator time to copy the files of a deleted topic.
 	deleteDelayMs = 60 * 60 * 1000
 
-	exportStepsLast = " Go on with this list, and take the steps that the export prints after the last one."
+	exportStepsLast = " Finish this list before you take the steps that the export prints."
 )
 
 // keepDeleted adds a step that keeps the running brokers from removing the files of deleted topics. It comes first,

@@ -89,50 +89,66 @@ func (l List) Next() int {
 	return slices.IndexFunc(l, func(s Step) bool { return s.Kind != KeepStopped })
 }
 
-// Sentence returns Text. If an action has no command, it says so, because the reader would look for one.
-func (s Step) Sentence() string {
-	return s.Text + words.If(s.Command == "" && s.Kind != KeepStopped, " (No command.)", "")
-}
-
 // The prefixes have the same width, so that sentences and commands line up.
 const (
-	nextPrefix = "Next: "
-	thenPrefix = "Then: "
-	indent     = "      "
+	nextPrefix    = "Next: "
+	thenPrefix    = "Then: "
+	commandPrefix = "    $ "
+	indent        = "      "
 )
 
-// Lines lays out the list. "Next:" marks the first action. Unless all is set, the steps after a command that prints
-// them again are only named, since their details may change by then.
-func (l List) Lines(all bool) (out []string) {
+// Lines lays out the list below a heading. An arrow marks the first action, and "Next:" its command, which scripts look
+// for. Unless all is set, the steps after a command that prints them again are only named, since their details may
+// change by then.
+func (l List) Lines(all bool) []string {
+	if len(l) == 0 {
+		return nil
+	}
+	out := []string{"Steps:"}
 	next := l.Next()
-	for i := range l {
-		s := &l[i]
-		number, command := fmt.Sprintf("%4d. ", i+1), indent
-		if i == next && s.Command == "" {
-			number = nextPrefix
-		} else if i == next {
-			command = nextPrefix
-		}
-		out = append(out, Wrap(number, s.Sentence())...)
+	for i, s := range l {
+		out = append(out, Wrap(fmt.Sprintf("%2s%2d. ", words.If(i == next, "->", ""), i+1), s.Text)...)
 		if s.Command != "" {
-			out = append(out, command+visible.Escape(s.Command))
+			out = append(out, words.If(i == next, nextPrefix, commandPrefix)+visible.Escape(s.Command))
 		}
 		for _, a := range s.Instead {
-			out = append(append(out, Wrap(indent, a.Text)...), indent+visible.Escape(a.Command))
+			out = append(out, Wrap(indent, a.Text)...)
+			out = append(out, commandPrefix+visible.Escape(a.Command))
 		}
-		if rest := l[i+1:]; s.Continues && !all && len(rest) > 0 {
-			return append(out, Wrap(thenPrefix, rest.titles()+". The last command above prints these steps.")...)
+		if s.Continues && !all && i+1 < len(l) {
+			out[0] = fmt.Sprintf("Steps (the command of step %d prints the later ones in full):", i+1)
+			return append(out, l.preview(i+1)...)
 		}
 	}
 	return out
 }
 
-func (l List) titles() string {
-	var titles []string
-	for _, s := range l {
-		titles = append(titles, s.Title)
+// After returns text, an empty line and Lines.
+func (l List) After(text []string, all bool) []string {
+	text = slices.Clip(text)
+	if len(l) > 0 && (len(text) == 0 || text[len(text)-1] != "") {
+		text = append(text, "")
 	}
-	return strings.Join(slices.Compact(titles), "; ")
+	return append(text, l.Lines(all)...)
+}
+
+// preview names the steps from an index on. It never parts a title from its number.
+func (l List) preview(from int) (out []string) {
+	width := min(words.Width(), screenWidth)
+	for i := from; i < len(l); i++ {
+		first := i
+		for i+1 < len(l) && l[i+1].Title == l[first].Title {
+			i++
+		}
+		item := fmt.Sprint(first+1, words.If(i > first, fmt.Sprint("–", i+1), ""), ". ", l[i].Title, words.If(i+1 < len(l), ";", ""))
+		last := len(out) - 1
+		if escaped := visible.Escape(item); last >= 0 && visible.Width(out[last]+escaped) < width {
+			out[last] += " " + escaped
+		} else {
+			out = append(out, Wrap(words.If(last < 0, thenPrefix, indent), item)...)
+		}
+	}
+	return out
 }
 
 // screenWidth is the width of the screen that a verdict with its steps must fit.

@@ -146,7 +146,7 @@ func (t *Groups) next() (out []string) {
 	if resets := t.resets(); len(resets) > 0 {
 		out = append([]string{""}, page.Wrap("", t.resetAdvice(resets))...)
 	}
-	return append(out, t.Steps().Lines(page.ShowsAll(t.Paths))...)
+	return t.Steps().After(out, page.ShowsAll(t.Paths))
 }
 
 // resetAdvice says what the resets cost.

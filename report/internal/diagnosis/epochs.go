@@ -362,9 +362,8 @@ func (t *Epochs) Print(w io.Writer) error {
 	if t.defects+t.parted+t.suspect > 0 || t.repair {
 		next = runbook.ToVerdict(page.Commands(t.Paths))
 	}
-	if !t.All && page.ShouldFold(t.Paths, len(t.blocks), slices.Concat(out, next.Lines(false))) {
+	if !t.All && page.ShouldFold(t.Paths, len(t.blocks), next.After(out, false)) {
 		out = slices.Concat(out[:headlines], page.EventRows(t.Paths, t.events.List()), t.topics.Lines("PROBLEM"), out[bottom:], page.UnfoldHint(t.Paths, t.topics.Example(), "epochs"))
 	}
-	out.Add(next.Lines(false)...)
-	return page.Write(w, out)
+	return page.Write(w, next.After(out, false))
 }

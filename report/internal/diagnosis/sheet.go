@@ -134,7 +134,7 @@ type sheet struct {
 // lines lays out the sheet. If the details do not fit, every section keeps its headline, and the sections take turns
 // filling the remaining lines with their rows.
 func (s *sheet) lines() []string {
-	end := append(slices.Clone(s.bottom), s.steps.Lines(page.ShowsAll(s.paths))...)
+	end := s.steps.After(s.bottom, page.ShowsAll(s.paths))
 	all := slices.Clone(s.top)
 	for i := range s.sections {
 		all = append(all, s.sections[i].inFull()...)

@@ -399,5 +399,5 @@ func (t *Leaders) next() []string {
 	if t.Out != "" && !t.elections.Needed() {
 		out = append(out, "No election is advised, so nothing was written.")
 	}
-	return append(out, t.Steps().Lines(page.ShowsAll(t.Paths) || t.Out != "")...)
+	return t.Steps().After(out, page.ShowsAll(t.Paths) || t.Out != "")
 }

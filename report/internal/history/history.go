@@ -115,7 +115,7 @@ func (t *History) lines(folded bool) []string {
 	if folded {
 		say(page.UnfoldHint(t.Paths, example, "history")...)
 	}
-	return append(out, t.steps().Lines(false)...)
+	return t.steps().After(out, false)
 }
 
 // isQuiet reports whether nothing has happened to any partition of a cluster, and the user has not asked for details.

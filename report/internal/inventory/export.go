@@ -263,7 +263,7 @@ func (e *Export) Print(w io.Writer) error {
 	} else {
 		b.WriteString(details.String())
 	}
-	for _, line := range append(e.pendingDeletions(), e.Steps().Lines(page.ShowsAll(e.Paths))...) {
+	for _, line := range e.Steps().After(e.pendingDeletions(), page.ShowsAll(e.Paths)) {
 		fmt.Fprintln(&b, line)
 	}
 	_, err := io.WriteString(w, b.String())

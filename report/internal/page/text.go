@@ -3,6 +3,7 @@ package page
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"kafsck/incident"
@@ -46,8 +47,9 @@ func Paragraphs(blocks ...[]string) (out []string) {
 	return out
 }
 
-// Write prints lines.
+// Write prints lines. Where two parts both bring an empty line, it prints one.
 func Write(w io.Writer, lines []string) error {
+	lines = slices.CompactFunc(slices.Clone(lines), func(a, b string) bool { return a == "" && b == "" })
 	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
 	return err
 }

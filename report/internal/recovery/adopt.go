@@ -56,7 +56,7 @@ func (t *AdoptionSteps) Print(w io.Writer) error {
 	if t.Perishable && !t.InUse {
 		out = append(out, page.Wrap("  ", "These inputs must be copies, because a running broker removes -delete directories. If they are not, copy them now, and give the copies to --with.")...)
 	}
-	return page.Write(w, slices.Concat(out, creationNotes(t.Create), t.Steps().Lines(true)))
+	return page.Write(w, t.Steps().After(slices.Concat(out, creationNotes(t.Create)), true))
 }
 
 // creationNotes says how the new topics differ from the old ones.

@@ -182,5 +182,5 @@ func (t *Applied) next() (out []string) {
 	if backups := t.Done.Backups; len(backups) > 0 { // keep the command inside a sentence, so that it is not mistaken for a step
 		out = []string{"Until a broker starts, this can be reverted with " + visible.Command("kafsck", "repair", "undo", backups[0])}
 	}
-	return append(out, t.Steps().Lines(true)...)
+	return t.Steps().After(out, true)
 }

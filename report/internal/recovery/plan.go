@@ -289,7 +289,7 @@ func (t *RepairPlan) next() (out []string) {
 	if t.Out != "" {
 		out = append(out, page.Written(t.Out))
 	}
-	return append(out, t.Steps().Lines(page.ShowsAll(t.Paths))...)
+	return t.Steps().After(out, page.ShowsAll(t.Paths))
 }
 
 // flags returns the flags of this run that selected what to plan.

@@ -142,7 +142,7 @@ func (w *Session) Details() (lines []string) {
 	}
 	for i, s := range w.Steps() {
 		if w.Complete || s.Kind == steps.KeepStopped {
-			lines = append(lines, "", fmt.Sprintf("%d. %s", i+1, s.Sentence())+words.Prefixed(" ", s.Command))
+			lines = append(lines, "", fmt.Sprintf("%d. %s", i+1, s.Text)+words.Prefixed(" ", s.Command))
 			for _, other := range s.Instead {
 				lines = append(lines, other.Text+" "+other.Command)
 			}
