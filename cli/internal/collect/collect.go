@@ -74,7 +74,8 @@ type job struct {
 	dir    *logDir
 	ranges []bundle.Range // the offsets to collect, in a supplement
 	result bundle.Done
-	// skippedBytes is what a quick read left out of the directory's own log.
+	// unread is what a quick read left out of the directory's own log, and skippedBytes is its size.
+	unread       []logdir.UnreadRange
 	skippedBytes int64
 }
 

@@ -60,7 +60,7 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 	if err == nil && !x.Supplement && l.OlderSegments == 0 {
 		// Ignore the error: an unreadable index is already reported, and kafsck usage works without
 		// these facts.
-		facts.Stored, _ = stored.Collect(x.ctx, s.Partition)
+		facts.Stored, _ = stored.Collect(x.ctx, s.Partition, j.unread)
 	}
 	if err != nil {
 		facts = &bundle.Facts{Error: err.Error()}
@@ -86,7 +86,6 @@ func (x *collection) collector(src replica.Source) *replica.Collector {
 
 func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, sources []replica.Source, progress replica.Progress) (clean bool, err error) {
 	p, routine := sources[0].Partition, false
-	var unread []logdir.UnreadRange
 	for i, listed := 0, len(sources); i < len(sources); i++ {
 		src := sources[i]
 		c := x.collector(src)
@@ -106,7 +105,8 @@ func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, so
 		}
 		if facts.Logs = append(facts.Logs, saved); i == 0 {
 			clean, routine = onlyRoutineAnomalies(log), startIsRoutine(log)
-			unread, j.skippedBytes = log.Unread, log.UnreadBytes()
+			j.unread = log.Unread
+			j.skippedBytes = log.UnreadBytes()
 		}
 		// Overlapping segments can be harmless: the cleaner may have been replacing them while they
 		// were read. That can be decided only later, by comparing with the other brokers' replicas.
@@ -126,11 +126,11 @@ func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, so
 		}
 	}
 	if !routine && len(l.Errors) == 0 && (p.State == logdir.Live || p.State == logdir.Future) {
-		facts.Loads, err = broker.CollectLoadsWithout(x.ctx, p, unread)
+		facts.Loads, err = broker.CollectLoadsWithout(x.ctx, p, j.unread)
 		if err == nil && p.Epochs != nil && p.Epochs.Malformed != nil {
 			repaired := *p
 			repaired.Epochs = new(checkpoint.EpochFile)
-			facts.RepairedLoads, err = broker.CollectLoadsWithout(x.ctx, &repaired, unread)
+			facts.RepairedLoads, err = broker.CollectLoadsWithout(x.ctx, &repaired, j.unread)
 		}
 	}
 	return clean, err

@@ -12,9 +12,9 @@ import (
 // ErrOlderSegments is returned by Read if a bundle has only the newest segments of the directory.
 var ErrOlderSegments = errors.New("collect --since left out the oldest segments; collect without it, or run kafsck usage on the broker")
 
-// Collect reads everything that a Log can hold, to be kept in a bundle.
-func Collect(ctx context.Context, dir *logdir.Partition) (*bundle.Stored, error) {
-	l, err := Read(ctx, dir, dir.LogDir.CleanShutdown)
+// Collect reads everything that a Log can hold, to be kept in a bundle. unread are the ranges that a quick read has skipped.
+func Collect(ctx context.Context, dir *logdir.Partition, unread []logdir.UnreadRange) (*bundle.Stored, error) {
+	l, err := readWithout(ctx, dir, dir.LogDir.CleanShutdown, unread)
 	if err != nil {
 		return nil, err
 	}

@@ -41,7 +41,7 @@ func (l *Log) readDate(ctx context.Context, i int, rebuilt bool) error {
 		}
 		return nil
 	}
-	t, err := readTail(ctx, files, last == nil)
+	t, err := l.readTail(ctx, files, last == nil)
 	if err != nil {
 		return err
 	}
@@ -110,8 +110,8 @@ type tail struct {
 
 // readTail reads the batch headers from the last entry of the offset index on, or every header if
 // all is true. The time index covers the earlier batches, because Kafka appends to both indexes at
-// once.
-func readTail(ctx context.Context, s *logdir.Segment, all bool) (t tail, err error) {
+// once. Where the indexes are lost, it begins after the bytes that a quick read has skipped.
+func (l *Log) readTail(ctx context.Context, s *logdir.Segment, all bool) (t tail, err error) {
 	position := func(entry []byte) int64 { return int64(binary.BigEndian.Uint32(entry[4:])) }
 	last, unused, err := lastEntry(s.Index, segment.IndexEntrySize, func(e []byte) bool { return position(e) < s.Log.Size })
 	if err != nil {
@@ -127,7 +127,13 @@ func readTail(ctx context.Context, s *logdir.Segment, all bool) (t tail, err err
 			return t, err
 		}
 	}
-	err = walk(ctx, s.Log, 0, add)
+	from := int64(0)
+	for _, u := range l.unread {
+		if u.File == s.Log.Name && u.End() < s.Log.Size {
+			from = u.End()
+		}
+	}
+	err = walk(ctx, s.Log, from, add)
 	return t, err
 }
 

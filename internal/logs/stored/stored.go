@@ -33,17 +33,22 @@ type Log struct {
 
 	dir      *logdir.Partition
 	endKnown bool
+	unread   []logdir.UnreadRange
 	// batchTimes is the largest timestamp of each segment's batches, which only a bundle has.
 	batchTimes []int64
 }
 
 // Read reads the date of each segment. clean says whether the broker starts as after a clean shutdown.
 func Read(ctx context.Context, dir *logdir.Partition, clean bool) (*Log, error) {
+	return readWithout(ctx, dir, clean, nil)
+}
+
+func readWithout(ctx context.Context, dir *logdir.Partition, clean bool, unread []logdir.UnreadRange) (*Log, error) {
 	files, err := ownSegments(dir)
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{dir: dir, Files: files}
+	l := &Log{dir: dir, Files: files, unread: unread}
 	l.Segments, l.OpenTransaction = make([]broker.StoredSegment, len(files)), -1
 	for i, f := range files {
 		l.Segments[i] = broker.StoredSegment{Base: f.BaseOffset, Size: max(f.Log.Size, 0), MaxTimestamp: -1, FirstTimestamp: -1, ModifiedMs: f.Log.ModTime.UnixMilli()}
@@ -97,7 +102,7 @@ func (l *Log) ReadEnd(ctx context.Context) error {
 	if l.endKnown || len(l.Files) == 0 {
 		return nil
 	}
-	t, err := readTail(ctx, lists.Last(l.Files), false)
+	t, err := l.readTail(ctx, lists.Last(l.Files), false)
 	l.LogEnd, l.endKnown = t.end, err == nil
 	return err
 }
@@ -193,7 +198,7 @@ func (l *Log) WithTimeIndexes(ctx context.Context) (broker.StoredLog, error) {
 		switch s := &dated.Segments[i]; {
 		case s.MaxTimestamp >= 0:
 		case l.dir.Collected == nil:
-			t, err := readTail(ctx, l.Files[i], false)
+			t, err := l.readTail(ctx, l.Files[i], false)
 			if err != nil {
 				return dated, err
 			}

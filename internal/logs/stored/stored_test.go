@@ -3,9 +3,11 @@ package stored
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 	"testing"
 	"testing/fstest"
 
+	"kafsck/batch"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -77,5 +79,28 @@ func TestLastEntryOfPreallocatedIndexes(t *testing.T) {
 				t.Errorf("%d of %d entries: got %x and %d unused bytes, %v", used, count, entry, unused, err)
 			}
 		}
+	}
+}
+
+// After a power cut the indexes of the active segment can be empty. The skipped bytes are zeroed here, so a read of them
+// would end the log early.
+func TestCollectDoesNotReadWhatAQuickReadSkipped(t *testing.T) {
+	const name = "00000000000000000000"
+	data := slices.Clone(fixture.Tree(t, "unclean-election")["stage-b/broker-1/unclean-demo-0/"+name+".log"].Data)
+	var starts []int64
+	var last batch.Header
+	for at := int64(0); at < int64(len(data)); at += last.Size() {
+		var err error
+		if last, err = batch.ParseHeader(data[at:]); err != nil {
+			t.Fatal(err)
+		}
+		starts = append(starts, at)
+	}
+	skipped := logdir.UnreadRange{File: name + ".log", Position: starts[1], Length: starts[len(starts)-1] - starts[1]}
+	clear(data[skipped.Position:skipped.End()])
+	c := discover(t, fstest.MapFS{"t-0/" + name + ".log": {Data: data}, "t-0/" + name + ".index": {}, "t-0/" + name + ".timeindex": {}})
+	got, err := Collect(t.Context(), c.Brokers[0].Dirs[0].Partitions[0], []logdir.UnreadRange{skipped})
+	if err != nil || got.End != last.NextOffset() || got.Segments[0][2] != last.MaxTimestamp {
+		t.Errorf("got %+v and %v, want the end %d and the time %d", got, err, last.NextOffset(), last.MaxTimestamp)
 	}
 }
