@@ -80,6 +80,8 @@ func TestFolderRemembers(t *testing.T) {
 	}
 	d.expect("kafsck in", exit.Findings, "still open", "Next: kafsck --keep incident-1 in")
 
+	d.expect("cp -r incident-1 cut && : > cut/evidence-1.kept/broker-1.tails.kafsck && kafsck cut", exit.Incomplete, "broker-1.tails.kafsck is missing or incomplete", "!Start broker")
+
 	// A colleague has only the folder.
 	d.expect("rm -r in && mv incident-1 moved", 0)
 	d.expect("kafsck --json moved", exit.Findings, `"resume":"kafsck moved"`, "kafsck export --lost --out moved/lost.jsonl moved")

@@ -103,7 +103,6 @@ func unused(dir, stem string) string {
 // Files returns the entries whose names match the patterns, in the order in which they were numbered.
 func (f *Folder) Files(patterns ...string) []string { return incidentdir.Files(f.Path, patterns...) }
 
-
 // Receipts returns the receipts of the restores.
 func (f *Folder) Receipts() []string { return f.Files("*.receipt", "stated-*/*/*.receipt") }
 

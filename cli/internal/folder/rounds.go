@@ -11,6 +11,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/outfile"
 )
 
@@ -61,17 +62,52 @@ func (f *Folder) readRounds() error {
 			return err
 		}
 		for _, kept := range r.kept {
-			var ranges verdict.Saved
-			if err := readDocument(filepath.Join(kept, rangesFile), &ranges); err != nil {
+			records, err := readKept(kept)
+			if err != nil {
 				return err
 			}
-			r.Kept.Merge(ranges)
+			r.Kept.Merge(records)
 		}
 		if r.filled || len(r.Outside) > 0 {
 			f.Rounds = append(f.Rounds, r)
 		}
 	}
 	return nil
+}
+
+// keptList is the content of rangesFile.
+type keptList struct {
+	// Bundles has the size of each bundle in bytes.
+	Bundles map[string]int64 `json:"bundles"`
+	Records verdict.Saved    `json:"records"`
+}
+
+// readKept returns the records in a folder of kept bundles. A start relies on them, so it checks that the bundles are
+// still there and complete.
+func readKept(dir string) (verdict.Saved, error) {
+	var list keptList
+	if err := readDocument(filepath.Join(dir, rangesFile), &list); err != nil {
+		return nil, err
+	}
+	for _, name := range lists.SortedKeys(list.Bundles) {
+		path := filepath.Join(dir, name)
+		if info, err := os.Stat(path); err != nil || info.Size() != list.Bundles[name] {
+			return nil, fmt.Errorf("%s is missing or incomplete. Copy the incident's folder again. If no broker has started yet, you can remove %s instead, and keep the records again", path, dir)
+		}
+	}
+	return list.Records, nil
+}
+
+// keptFile counts the bytes of a bundle for keptList.
+type keptFile struct {
+	io.WriteCloser
+	name  string
+	sizes map[string]int64
+}
+
+func (f keptFile) Write(p []byte) (int, error) {
+	f.sizes[f.name] += int64(len(p))
+	return f.WriteCloser.Write(p)
 }
 
 // Latest returns the newest round.
@@ -187,10 +223,15 @@ func (r *Round) Keep(records verdict.Saved, write func(create func(name string) 
 	}
 	defer dir.Discard()
 	dir.Private = true
-	if err := write(func(name string) (io.WriteCloser, error) { return dir.Create(name) }); err != nil {
+	list := keptList{Bundles: map[string]int64{}, Records: records}
+	create := func(name string) (io.WriteCloser, error) {
+		file, err := dir.Create(name)
+		return keptFile{file, name, list.Bundles}, err
+	}
+	if err := write(create); err != nil {
 		return err
 	}
-	if err := commit(dir, rangesFile, records); err != nil {
+	if err := commit(dir, rangesFile, list); err != nil {
 		return err
 	}
 	r.kept = append(r.kept, path)
