@@ -311,8 +311,7 @@ func unsureBrokers(inc *incident.Incident) []incident.BrokerRef {
 func brokersWhere(inc *incident.Incident, is func(*incident.Cluster, *logdir.Broker, copywindow.Window) bool) (list []incident.BrokerRef) {
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
-			hasPartitions := slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
-			if b.IDKnown && hasPartitions && is(cl, b, cl.Disks[b].Window) {
+			if b.IDKnown && b.HasPartitions() && is(cl, b, cl.Disks[b].Window) {
 				list = append(list, cl.BrokerRefs[b])
 			}
 		}

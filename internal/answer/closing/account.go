@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/keep"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
@@ -183,7 +184,7 @@ func (a *account) findOpen(sources []*incident.Copy) {
 	}
 	for _, t := range a.leader.Log.Txns.Open {
 		if slices.ContainsFunc(sources, func(c *incident.Copy) bool { return a.holds(c, t.First) }) {
-			a.Open = appendNew(a.Open, OpenTransaction{a.now.Topic, a.now.Number, t.First})
+			a.Open = lists.AppendNew(a.Open, OpenTransaction{a.now.Topic, a.now.Number, t.First})
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/keep"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
@@ -176,7 +177,7 @@ func (x *check) judge(inc *incident.Incident) {
 	}
 	for _, u := range append(found, tracer.Finish(x.ctx).Unmarked...) {
 		key := [2]string{u.Partition, u.TopicID}
-		x.commits[key] = appendNew(x.commits[key], u)
+		x.commits[key] = lists.AppendNew(x.commits[key], u)
 	}
 }
 
@@ -227,7 +228,7 @@ func (x *check) partition(old, now *incident.Partition) {
 	}
 	if a.leader == nil && (now != nil || x.hasTopic(old.Topic)) {
 		if len(keep.Sources(old)) > 0 && !x.Accepts(old.Topic) {
-			x.Unchecked = appendNew(x.Unchecked, old.Name)
+			x.Unchecked = lists.AppendNew(x.Unchecked, old.Name)
 		}
 		return
 	}
@@ -236,7 +237,7 @@ func (x *check) partition(old, now *incident.Partition) {
 	// The records may have been sent to a topic of another name.
 	settled := x.Fates[Restored] > before[Restored] && x.Fates[Missing] == before[Missing]
 	if now == nil && !settled && !x.Accepts(old.Topic) {
-		x.NotBack = appendNew(x.NotBack, old.Topic)
+		x.NotBack = lists.AppendNew(x.NotBack, old.Topic)
 	}
 }
 
@@ -253,13 +254,6 @@ func (x *check) hasTopic(name string) bool {
 		}
 	}
 	return false
-}
-
-func appendNew[T comparable](list []T, item T) []T {
-	if slices.Contains(list, item) {
-		return list
-	}
-	return append(list, item)
 }
 
 // failed records a read that the check needed.
