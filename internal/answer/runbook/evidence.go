@@ -45,6 +45,7 @@ func (r *runbook) addEvidence() (ends bool) {
 		s := r.add(steps.AddInput, moreTitle, verdict.BrokerNamed(x.Broker), "On %s: %s", words.If(x.Broker == "", "each broker", "broker "+x.Broker), text)
 		s.Command = x.Command
 		s.OnBroker = true
+		s.OnlyHeaders = true
 	}
 	return r.runAgain()
 }
@@ -107,10 +108,7 @@ func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
 		words.Plural(n, "the bundle", "the bundles"), who, why, words.Plural(n, "that disk is", "one of those disks is"), words.Plural(n, disks[0].Name, "ID"))
 }
 
-const (
-	whoRunsTitle = "say who runs"
-	moreTitle    = "collect more"
-)
+const moreTitle = "collect more"
 
 const kraft, zooKeeper = "a controller's __cluster_metadata-0", "ZooKeeper's version-2 directory"
 
@@ -218,8 +216,9 @@ func (r *runbook) askWhoRuns() (ends bool) {
 	}
 	n := len(r.Unsure)
 	named := func(flag string) string { return r.Again("", flag, words.Join(ids(r.Unsure), ",")) }
-	s := r.add(steps.AddInput, whoRunsTitle, r.Unsure, "Say whether %s running when %s copied. The files do not show it.",
+	s := r.add(steps.AddInput, "say who runs", r.Unsure, "Say whether %s running when %s copied. The files do not show it.",
 		narrate.Brokers(r.Unsure)+words.Plural(n, " was", " were"), words.Plural(n, "it was", "they were"))
+	s.Question = true
 	s.Instead = []steps.Alternative{{Text: "If so:", Command: named("--running")}, {Text: "If all brokers were down:", Command: r.Again("", "--stopped")}}
 	if n > 1 {
 		s.Instead = append(s.Instead, steps.Alternative{Text: "If only some were down, give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")})

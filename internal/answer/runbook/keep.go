@@ -23,7 +23,7 @@ func mayDestroy(s steps.Step) bool {
 	case steps.Save, steps.Stop, steps.Plan, steps.Repair, steps.Format, steps.StartController, steps.Start, steps.Elect:
 		return true
 	}
-	return s.OnBroker && s.Kind != steps.Copy && s.Title != moreTitle
+	return s.OnBroker && s.Kind != steps.Copy && !s.OnlyHeaders
 }
 
 // keepFirst puts the steps that keep the records in danger before the first step that may destroy some. It works on

@@ -193,7 +193,7 @@ func Steps(s State) steps.List {
 }
 
 func asksForFiles(s steps.Step) bool {
-	return s.Kind == steps.AddInput && s.Command == "" && s.Title != whoRunsTitle
+	return s.Kind == steps.AddInput && s.Command == "" && !s.Question
 }
 
 func (r *runbook) run(stages []stage) (ended bool) {

@@ -57,6 +57,9 @@ type Step struct {
 	// Continues means that Command prints the remaining steps, which then replace those of this list.
 	Continues bool          `json:"continues,omitempty"`
 	Instead   []Alternative `json:"instead,omitempty"`
+	// Question means that the step asks for one of its alternatives, and not for files. OnlyHeaders means that it collects
+	// no records. Both matter only while the list is built.
+	Question, OnlyHeaders bool `json:"-"`
 }
 
 // Alternative is a command that can replace a step. Text says when to prefer it.
