@@ -1,0 +1,170 @@
+package cli
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/testing/fixture"
+	"kafsck/logdir"
+	"kafsck/repair"
+)
+
+// TestLawsOfTheSteps crosses each recorded incident with everything that the operator can have stated or done.
+func TestLawsOfTheSteps(t *testing.T) {
+	t.Parallel()
+	stages := smallStages
+	if fixture.Exhaustive() {
+		stages = slices.Concat(smallStages, largeStages)
+	}
+	for _, chosen := range stages {
+		stage, flags, _ := strings.Cut(chosen, " ")
+		t.Run(stage, func(t *testing.T) {
+			t.Parallel()
+			c, err := logdir.Discover([]string{fixture.Unpack(t, stage)}, logdir.Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			for _, stated := range statementsOn(c, flags) {
+				base, plan := judgedWith(t, c, stated)
+				for _, p := range progressesFrom(stated, base.Case, plan) {
+					state := base
+					state.Progress = p
+					if broken := brokenLaw(&state, runbook.Steps(state)); broken != "" {
+						t.Fatalf("%s\nprogress: %+v\nfolder: %+v\n%s", broken, p, p.Folder, strings.Join(runbook.Steps(state).Lines(true), "\n"))
+					}
+				}
+			}
+		})
+	}
+}
+
+// statementsOn returns what the operator can say about who runs. These change the verdict, and not only the steps.
+func statementsOn(c *logdir.Case, flags string) (list []runbook.Progress) {
+	var dead []int32
+	if found := regexp.MustCompile(`--dead (\d+)`).FindStringSubmatch(flags); found != nil {
+		id, _ := strconv.Atoi(found[1])
+		dead = []int32{int32(id)}
+	}
+	list = []runbook.Progress{{Dead: dead}, {Dead: dead, Stopped: true}, {Dead: dead, NoOutage: true}}
+	brokers := slices.DeleteFunc(slices.Clone(c.Brokers), func(b *logdir.Broker) bool { return !b.IDKnown || !b.HasPartitions() })
+	for _, b := range brokers[:min(len(brokers), fixture.Size(1, 1, 9))] {
+		list = append(list, runbook.Progress{Dead: dead, Down: []int32{b.ID}}, runbook.Progress{Dead: dead, Running: []int32{b.ID}})
+	}
+	return list
+}
+
+// judgedWith returns the state of some inputs and their repair plan, which is nil if the planner refuses.
+func judgedWith(t *testing.T, c *logdir.Case, stated runbook.Progress) (runbook.State, *repair.Plan) {
+	inc := incident.Open(c, withTriageChecks(incident.Options{Stopped: stated.Stopped, Down: stated.Down, Running: stated.Running, Dead: stated.Dead, NoOutage: stated.NoOutage}))
+	v := verdict.Begin(inc, inc.Findings(), finding.Warning)
+	for p := range inc.Partitions(t.Context()) {
+		p.Facts = verdict.FactsOf(p)
+		v.Add(p)
+	}
+	plan, _ := repair.Build(t.Context(), inc, repair.BuildOptions{})
+	return runbook.StateOf(inc, v, runbook.Commands{Again: runbook.OnPaths("in"), Paths: []string{"in"}, NewFolder: "incident-1"}), plan
+}
+
+func savedOf(ranges []incident.RecordRange) verdict.Saved {
+	saved := verdict.Saved{}
+	for _, x := range ranges {
+		epochs := x.Epochs
+		if len(epochs) == 0 {
+			epochs = []int32{0}
+		}
+		for _, epoch := range epochs {
+			saved.Of(x.Partition, x.TopicID).Add(epoch, x.From, x.To)
+		}
+	}
+	return saved
+}
+
+// progressesFrom returns every combination of exports, plans, folders and freed space.
+func progressesFrom(stated runbook.Progress, v *verdict.Case, plan *repair.Plan) (list []runbook.Progress) {
+	list = []runbook.Progress{stated}
+	cross := func(changes ...func(*runbook.Progress)) {
+		for _, p := range slices.Clone(list) {
+			for _, change := range changes {
+				changed := p
+				change(&changed)
+				list = append(list, changed)
+			}
+		}
+	}
+	lost := v.Restart.ToSave
+	export := func(records []incident.RecordRange, restored bool) func(*runbook.Progress) {
+		return func(p *runbook.Progress) {
+			p.Exports = []verdict.Export{{File: "lost.jsonl", Records: savedOf(records), Restored: restored}}
+		}
+	}
+	if len(lost) > 0 {
+		cross(export(lost[:(len(lost)+1)/2], false), export(lost, false), export(lost, true))
+	}
+	if plan != nil && len(plan.Actions) > 0 {
+		planned := runbook.Planned{Plan: plan, File: "plan.json"}
+		cross(func(p *runbook.Progress) { p.Pending = &planned }, func(p *runbook.Progress) { p.Applied = []runbook.Planned{planned} })
+	}
+	folder := func(outside bool, kept verdict.Saved) func(*runbook.Progress) {
+		return func(p *runbook.Progress) {
+			p.Folder = &runbook.Folder{Path: "in", Evidence: "in/evidence-1", NextEvidence: "in/evidence-2", Outside: outside, Kept: kept, KeepLimit: -1}
+		}
+	}
+	cross(folder(false, nil), folder(true, nil), folder(true, savedOf(v.Restart.Unkept)))
+	cross(func(p *runbook.Progress) { p.Freed = []int32{v.Seen.Brokers[0].ID} })
+	return list
+}
+
+// brokenLaw returns the first law that a list of steps breaks, or "".
+func brokenLaw(s *runbook.State, list steps.List) string {
+	exported := verdict.Saved{}
+	for _, x := range s.Exports {
+		exported.Merge(x.Records)
+	}
+	kept := verdict.Saved{}
+	kept.Merge(exported)
+	if s.Folder != nil {
+		kept.Merge(s.Folder.Kept)
+	}
+	allKept := s.Folder != nil && !s.Folder.Outside || kept.Has(savedOf(s.Case.Restart.Unkept))
+	userRecords := slices.DeleteFunc(slices.Clone(s.Case.Restart.ToSave), func(x incident.RecordRange) bool { return x.Internal })
+	allExported := exported.Has(savedOf(userRecords))
+
+	isExport := func(x steps.Step) bool { return strings.HasPrefix(x.Command, "kafsck export --lost") }
+	start := slices.IndexFunc(list, func(x steps.Step) bool { return x.Kind == steps.Start })
+	before := list[:max(start, 0)]
+	after := list[len(before):]
+	unrestored := slices.ContainsFunc(s.Exports, func(x verdict.Export) bool { return !x.Restored }) || slices.ContainsFunc(list, isExport)
+	next := list.Next()
+	switch {
+	case start >= 0 && !allKept && !before.Has(steps.Keep):
+		return "a start precedes the keeping of records that some replica lacks"
+	case start >= 0 && !allExported && !slices.ContainsFunc(before, isExport):
+		return "a start precedes the export of lost records"
+	case start >= 0 && (after.Has(steps.Keep) || slices.ContainsFunc(after, isExport)):
+		return "records are saved after a start"
+	case unrestored && list.Has(steps.Close) && !list.Has(steps.Restore):
+		return "the incident is closed without the restore of an export"
+	case next < 0:
+		return ""
+	case list[next].Continues && list[next].Command == s.Again("", s.Flags()...):
+		return "the first step repeats this command, although nothing has changed"
+	case isExport(list[next]) && len(s.Applied) == 0 && len(s.Exports) > 0 && exported.Has(savedOf(s.Case.Restart.ToSave)):
+		return "the export is asked for again"
+	}
+	for _, id := range list[next : next+1].Brokers(steps.Stop) {
+		if s.Stopped || slices.Contains(s.Down, id) && len(list[next].Brokers) == 1 {
+			return fmt.Sprint("broker ", id, " is stopped again")
+		}
+	}
+	return ""
+}
