@@ -194,6 +194,10 @@ func (r *runbook) plan(flags []string) {
 	if r.needsExtension() {
 		text, brokers = "Plan the repair that extends every replica to the longest copy. This changes nothing yet.", r.toStart
 	}
+	mayBeEmpty := r.needsExtension() && !r.Case.Extension.Possible && !hint.Planned
+	if mayBeEmpty {
+		text = "No replica can be extended. Let a plan check whether the start needs another repair, an abort or a reset. This changes nothing yet."
+	}
 	planned := brokers
 	if forks := r.Planned.forksToChoose(); len(forks) > 0 {
 		text, planned = historyChoice(forks)
@@ -203,7 +207,7 @@ func (r *runbook) plan(flags []string) {
 	if hint.Salvage && r.Planned == nil {
 		s.Instead = []steps.Alternative{{Text: "Or combine several damaged replicas into one log:", Command: r.Again("salvage")}}
 	}
-	r.add(steps.Repair, "apply the plan", brokers, "Apply the plan with the command that it prints.")
+	r.add(steps.Repair, "apply the plan"+words.If(mayBeEmpty, " only if it says so", ""), brokers, "Apply the plan with the command that it prints%s.", words.If(mayBeEmpty, ", if any", ""))
 }
 
 func (r *runbook) applyPlanned() (ends bool) {

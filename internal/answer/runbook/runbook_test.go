@@ -79,3 +79,28 @@ func TestWhichStepsFollow(t *testing.T) {
 			[]string{"start [1]", "format", "start [2]"}},
 	}.CheckIncident(t, incident.Options{}, stepsOf)
 }
+
+// After an unclean election and a crash, a plan may have only the truncations that Kafka makes anyway.
+func TestARepairIsPromisedOnlyIfAReplicaCanBeExtended(t *testing.T) {
+	scenario.Rules[string]{
+		{"One replica is shorter", `
+			create 1,2
+			fence 2 ; change isr=1 ; fence 1 ; leader none
+			replica 1 e0:0..6
+			replica 2 e0:0..10 ; hw 10`,
+			"apply the plan"},
+		{"The replicas have diverged", `
+			create 1,2
+			change isr=1
+			stop 1 ; leader 2 isr=2
+			fence 2 ; leader none
+			replica 1 e0:0..10 ; hw 10 ; clean
+			replica 2 e0:0..5 e1:5..7 ; hw 9`,
+			"apply the plan only if it says so"},
+	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) string {
+		c := verdict.Begin(inc, nil, finding.Warning)
+		c.Add(scenario.Partition(t, inc))
+		list := runbook.Steps(runbook.StateOf(inc, c, runbook.Commands{Again: runbook.OnPaths("in")}))
+		return list[slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == steps.Repair })].Title
+	})
+}
