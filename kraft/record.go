@@ -20,7 +20,7 @@ var (
 	ErrFrameVersion = errors.New("unsupported frame version")
 	// ErrVersion: the type is known, and this version of it is not.
 	ErrVersion = schema.ErrVersion
-	// ErrUnknownType: no release up to 4.4 writes this apiKey.
+	// ErrUnknownType: no known release writes this apiKey.
 	ErrUnknownType = errors.New("unknown record type")
 )
 
@@ -43,6 +43,15 @@ type Record struct {
 // The error wraps ErrFrameVersion or ErrUnknownType (then APIKey and Version are those
 // read), or is a *wire.Error with a position in value. No bytes may follow the message.
 func DecodeRecord(value []byte) (Record, error) {
+	rec, err := decodeWith(recordTypes, value)
+	isConfig := err == nil && rec.APIKey == keyConfig
+	if isConfig && secretConfig(rec.body.Text("name")) && !rec.body.IsNull("value") {
+		return decodeWith(secretConfigTypes, value)
+	}
+	return rec, err
+}
+
+func decodeWith(types map[uint32]*recordType, value []byte) (Record, error) {
 	var rec Record
 	r := wire.Make(value)
 	frame := r.Uvarint()
@@ -53,7 +62,7 @@ func DecodeRecord(value []byte) (Record, error) {
 	if err := r.Err(); err != nil {
 		return rec, err
 	}
-	kind, known := recordTypes[rec.APIKey]
+	kind, known := types[rec.APIKey]
 	if !known {
 		return rec, fmt.Errorf("%w: apiKey %d", ErrUnknownType, rec.APIKey)
 	}
@@ -67,9 +76,6 @@ func DecodeRecord(value []byte) (Record, error) {
 		if oldErr == nil {
 			rec.body, err = old, nil
 		}
-	}
-	if err == nil && rec.APIKey == keyConfig && secretConfig(rec.body.Text("name")) && !rec.body.IsNull("value") {
-		rec.body, err = decodeWhole(r, &secretConfigRecord, rec.Version)
 	}
 	return rec, err
 }

@@ -56,7 +56,7 @@ func redactBatch(v batch.View) batch.View {
 			schema.Mask(v.Payload())
 			break
 		}
-		redactRecord(r.Value)
+		redactRecord(bundledTypes, r.Value)
 	}
 	binary.BigEndian.PutUint32(v.Raw[crcAt:], v.ComputedCRC())
 	return v
@@ -65,20 +65,19 @@ func redactBatch(v batch.View) batch.View {
 // frameSize is the size of the frame version, type and version of a record.
 const frameSize = 3
 
-// isMaskedUnregistration recognises an UnregisterControllerRecord in a bundle.
-func isMaskedUnregistration(value []byte) bool {
-	if len(value) <= frameSize || value[1] != keyUnregisterController {
+// isMaskedType recognises a record in a bundle whose type only the decoder knows.
+func isMaskedType(rec *Record, value []byte) bool {
+	if rec.kind == nil || bundledTypes[rec.APIKey] != nil {
 		return false
 	}
 	masked := bytes.Clone(value)
-	redactRecord(masked)
-	return bytes.Equal(masked, value)
+	redactRecord(bundledTypes, masked)
+	return len(value) > frameSize && bytes.Equal(masked, value)
 }
 
-func redactRecord(value []byte) {
-	rec, err := DecodeRecord(value)
-	// The first bundles were written before UnregisterControllerRecord was known, so it stays masked.
-	if err != nil || rec.APIKey == keyUnregisterController {
+func redactRecord(types map[uint32]*recordType, value []byte) {
+	rec, err := decodeWith(types, value)
+	if err != nil {
 		schema.Mask(value[min(len(value), frameSize):])
 		return
 	}

@@ -90,7 +90,7 @@ func (p *replayer) record(at origin, value []byte) error {
 	if !at.fromSnapshot {
 		p.count(rec, err)
 	}
-	if isMaskedUnregistration(value) {
+	if isMaskedType(&rec, value) {
 		p.other(at, rec, value)
 		return nil
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/formats/schema"
 	"kafsck/internal/formats/wire"
 )
 
@@ -22,14 +21,14 @@ func secretConfig(name string) bool {
 	return slices.ContainsFunc(secretConfigs, func(end string) bool { return name == end || strings.HasSuffix(name, "."+end) })
 }
 
-// secretConfigRecord is ConfigRecord with a value that is not to be shown.
-var secretConfigRecord = func() schema.Message {
+// secretConfigTypes has ConfigRecord with a value that is not to be shown.
+var secretConfigTypes = func() map[uint32]*recordType {
 	m := recordTypes[keyConfig].message
 	m.Fields = slices.Clone(m.Fields)
 	for i := range m.Fields {
 		m.Fields[i].Secret = m.Fields[i].Name == "value"
 	}
-	return m
+	return map[uint32]*recordType{keyConfig: {recordTypes[keyConfig].name, m}}
 }()
 
 // HoldsSecret reports whether the value of a metadata record holds what MarshalJSON replaces: the

@@ -78,7 +78,7 @@ var supportedFeatures = fields{
 }
 
 // recordTypes are those of Kafka 4.4.0, all flexible. Fields are in the order of
-// Kafka's schemas, which is the order on the wire for those not tagged.
+// Kafka's schemas, which is the order on the wire for those not tagged. Bundles mask what is added here; see unmasked.
 var recordTypes = map[uint32]*recordType{
 	keyRegisterBroker: {"REGISTER_BROKER_RECORD", schema.Message{Name: "RegisterBrokerRecord", Max: 4, Fields: fields{
 		brokerIDField,
