@@ -1,7 +1,7 @@
 // Package broker says what Kafka itself would do with a replica's files and with
 // its followers: load them at its start, become leader, truncate, fetch. It is a
 // model, written down as functions over facts, and tested against Kafka's own
-// code, never against itself.
+// code up to Kafka 4.4, never against itself.
 //
 //	files --- Load ----> State --- BecomeLeader ---> State of the leader
 //	                       |                            |

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/internal/base/releases"
 	"kafsck/segment"
 )
 
@@ -14,7 +15,7 @@ type Version struct{ Major, Minor int }
 
 // Latest is the newest release that is modelled. It is assumed where nobody says otherwise, and
 // it stands in for later releases.
-var Latest = Version{4, 4}
+var Latest = Version{releases.Newest.Major, releases.Newest.Minor}
 
 // ParseVersion reads "4", "3.9", "2.8.2". A missing minor number is the newest known release of
 // that major one. Releases after Latest are accepted; see Version.Newer.
@@ -27,12 +28,13 @@ func ParseVersion(s string) (Version, error) {
 		}
 		numbers = append(numbers, n)
 	}
-	v := Version{numbers[0], lastMinor[numbers[0]]}
+	v := Version{numbers[0], lastMinor(numbers[0])}
 	if len(numbers) > 1 {
 		v.Minor = numbers[1]
 	}
 	// A major number of two digits is more likely a slip, such as 39 for 3.9.
-	if v.Before(0, 8) || v.Major > 9 || v.Minor > lastMinor[v.Major] && !v.Newer() {
+	neverReleased := v.Minor > lastMinor(v.Major) && !v.Newer()
+	if v.Before(0, 8) || v.Major > 9 || neverReleased {
 		return Version{}, errRelease
 	}
 	return v, nil
@@ -40,8 +42,15 @@ func ParseVersion(s string) (Version, error) {
 
 var errRelease = errors.New("expected a Kafka release of 0.8 or later, such as 3.9")
 
-// lastMinor is the newest minor release of each major one.
-var lastMinor = map[int]int{0: 11, 1: 1, 2: 8, 3: 9, 4: Latest.Minor}
+// lastMinor returns the newest minor release of a major one, or 0.
+func lastMinor(major int) (minor int) {
+	for _, r := range releases.All {
+		if r.Major == major {
+			minor = r.Minor
+		}
+	}
+	return minor
+}
 
 // Newer reports whether v is later than every release that is modelled.
 func (v Version) Newer() bool { return Latest.Before(v.Major, v.Minor) }

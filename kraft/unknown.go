@@ -3,11 +3,13 @@ package kraft
 import (
 	"errors"
 	"slices"
+
+	"kafsck/internal/base/releases"
 )
 
 // NewestMetadataVersion is the highest level of the feature metadata.version that this package
-// knows: the last one of Kafka 4.4.
-const NewestMetadataVersion = 33
+// knows.
+const NewestMetadataVersion = releases.NewestLevel
 
 // MetadataVersion returns the last level of the feature metadata.version; ok is false without one.
 func (l *Log) MetadataVersion() (level int16, ok bool) {

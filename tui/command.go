@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/internal/base/releases"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -125,8 +126,12 @@ func (a *app) runCommand(text string) error {
 
 // releaseCommand implements ":kafka 3.9", which makes the screens redo their predictions for that release.
 func (a *app) releaseCommand() ui.Command {
+	var names []string
+	for _, r := range slices.Backward(releases.All) {
+		names = append(names, r.String())
+	}
 	return ui.Command{Name: "kafka", Args: "RELEASE", Help: "predict starts and leaders for this release; no argument resets it",
-		Complete: oneOf("4.4", "4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
+		Complete: oneOf(names...),
 		Run: func(arg string, _ ui.Control) error {
 			v := a.opt.Kafka
 			if arg != "" {

@@ -19,7 +19,7 @@ from jvm import Jvm
 from kafkalab import HERE
 
 from .cluster import PATIENCE, Cluster, ZooKeeperCluster
-from .drawing import Draw, draw
+from .drawing import NEWEST, Draw, draw
 from .evidence import Evidence
 from .faults import Faults
 from .judge import Judge
@@ -84,7 +84,7 @@ def run_seed(seed: int, args: argparse.Namespace) -> str:
     out = Path(tempfile.mkdtemp(prefix=f"{seed}-", dir=args.out)).resolve()
     with open(out / "lab.txt", "w", buffering=1) as log, contextlib.redirect_stdout(log), contextlib.redirect_stderr(log):
         (out / "lab").mkdir()
-        libs = args.libs if drawn.release == "4.4" else args.old_libs
+        libs = args.libs if drawn.release == NEWEST else args.old_libs
         jvm = Jvm(libs, out / "lab")
         lab = (ZooKeeperCluster if drawn.quorum == "zookeeper" else Cluster)(drawn, libs, jvm, args.port)
         signal.alarm(args.limit)
@@ -126,7 +126,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python3 -m drill", description=__doc__)
     parser.add_argument("seeds", type=parse_seeds, help="such as 1-40,57")
     parser.add_argument("--draw", action="store_true", help="only print the draws")
-    parser.add_argument("--libs", type=Path, default=TARGET / "lab", help="the directory with the jars of Kafka 4.4")
+    parser.add_argument("--libs", type=Path, default=TARGET / "lab", help=f"the directory with the jars of Kafka {NEWEST}")
     parser.add_argument("--old-libs", type=Path, default=TARGET / "lab-3.9.1", help="the directory with the jars of Kafka 3.9")
     parser.add_argument("--bin", type=Path, help="the directory with kafsck and kafsck-restore (default: build them)")
     parser.add_argument("--out", type=Path, default=TARGET / "runs", help="where each run gets a directory")

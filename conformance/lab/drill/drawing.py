@@ -3,7 +3,8 @@
 import random
 from dataclasses import dataclass
 
-CLUSTERS = [("4.4", "combined"), ("4.4", "separate")] * 2 + [("3.9", "combined"), ("3.9", "separate"), ("3.9", "zookeeper")]
+NEWEST = "4.4"
+CLUSTERS = [(NEWEST, "combined"), (NEWEST, "separate")] * 2 + [("3.9", "combined"), ("3.9", "separate"), ("3.9", "zookeeper")]
 FAULTS = {"power": 5, "unclean": 4, "dead": 2, "full": 1, "unreadable": 1.5, "deleted": 1.5, "metadata": 1.5}  # with their weights
 MEANWHILE = ("reassignment", "partitions", "lag", "restart")
 EVIDENCE = {"copies": 3, "copies-without-times": 2, "some-nodes": 1, "some-topics": 1, "bundles": 3, "directories": 2}

@@ -8,29 +8,14 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/admin/clusterstate"
-	"kafsck/kraft"
+	"kafsck/internal/base/releases"
 	"kafsck/logdir"
 )
 
-// metadataReleases maps each Kafka release to the first level of metadata.version that it introduced, newest first.
-// It follows MetadataVersion in Kafka 4.4.0.
-var metadataReleases = []struct {
-	level   int16
-	release broker.Version
-}{
-	{kraft.NewestMetadataVersion + 1, broker.Version{Major: 4, Minor: 5}},
-	{31, broker.Version{Major: 4, Minor: 4}}, {30, broker.Version{Major: 4, Minor: 3}}, {28, broker.Version{Major: 4, Minor: 2}},
-	{26, broker.Version{Major: 4, Minor: 1}}, {22, broker.Version{Major: 4, Minor: 0}}, {21, broker.Version{Major: 3, Minor: 9}},
-	{20, broker.Version{Major: 3, Minor: 8}}, {15, broker.Version{Major: 3, Minor: 7}}, {12, broker.Version{Major: 3, Minor: 6}},
-	{9, broker.Version{Major: 3, Minor: 5}}, {8, broker.Version{Major: 3, Minor: 4}}, {4, broker.Version{Major: 3, Minor: 3}},
-}
-
 // FirstRelease returns the oldest release that knows a level of metadata.version.
 func FirstRelease(level int16) broker.Version {
-	for _, x := range metadataReleases {
-		if level >= x.level {
-			return x.release
-		}
+	if r, ok := releases.First(level); ok {
+		return broker.Version{Major: r.Major, Minor: r.Minor}
 	}
 	return broker.Version{Major: 3}
 }
@@ -89,10 +74,8 @@ func (cl *Cluster) metadataRelease() (level int16, release broker.Version, ok bo
 		return 0, release, false
 	}
 	level, ok = cl.State.FeatureAt(clusterstate.Now, "metadata.version")
-	for _, x := range metadataReleases {
-		if ok && level >= x.level {
-			return level, x.release, true
-		}
+	if _, known := releases.First(level); ok && known {
+		return level, FirstRelease(level), true
 	}
 	return 0, release, false
 }

@@ -78,7 +78,7 @@ func brokerSetting(t valueType, defaultValue string) definition {
 }
 
 // definitions follows Kafka's ServerTopicConfigSynonyms, LogConfig, ServerLogConfigs and CleanerConfig. It has every
-// topic setting of Kafka 2.4 and later.
+// topic setting of Kafka 2.4 to 4.4.
 var definitions = map[string]definition{
 	// Retention.
 	CleanupPolicy:                     topicSetting(policies, "delete", "log.cleanup.policy"),

@@ -1,38 +1,23 @@
 package rebuild
 
 import (
+	"maps"
 	"slices"
 
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/releases"
 	"kafsck/logdir"
 	"kafsck/repair/internal/actions"
 	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
 )
 
-// defaults lists the feature levels that kafka-storage.sh format chooses, each with the first release that chooses
-// them. It omits eligible.leader.replicas.version and kraft.version.
-var defaults = []struct {
-	since broker.Version
-	name  string
-	level int16
-}{
-	{release(3, 3), plan.MetadataVersion, 7}, {release(3, 4), plan.MetadataVersion, 8}, {release(3, 5), plan.MetadataVersion, 11},
-	{release(3, 6), plan.MetadataVersion, 14}, {release(3, 7), plan.MetadataVersion, 19}, {release(3, 8), plan.MetadataVersion, 20},
-	{release(3, 9), plan.MetadataVersion, 21}, {release(4, 0), plan.MetadataVersion, 25}, {release(4, 1), plan.MetadataVersion, 27},
-	{release(4, 2), plan.MetadataVersion, 29}, {release(4, 3), plan.MetadataVersion, 30}, {release(4, 4), plan.MetadataVersion, 33},
-	{release(4, 0), "group.version", 1}, {release(4, 0), "transaction.version", 2},
-	{release(4, 2), "share.version", 1}, {release(4, 2), "streams.version", 1}, {release(4, 4), "share.version", 2},
-}
-
-func release(major, minor int) broker.Version { return broker.Version{Major: major, Minor: minor} }
-
 // lastWithZooKeeper is the release that is assumed for brokers that ran with ZooKeeper. Kafka 4 can run its
 // metadata too.
-var lastWithZooKeeper = release(3, 9)
+var lastWithZooKeeper = broker.Version{Major: 3, Minor: 9}
 
 // chooseFeatures sets the feature levels, and the oldest release that can run them.
 func (b *planner) chooseFeatures(remnants []remnant) error {
@@ -55,9 +40,10 @@ func (b *planner) chooseFeatures(remnants []remnant) error {
 		return reinstate.Refuse("kafsck writes metadata for Kafka 3.3 and later, not for %s. Upgrade the brokers, and name that release with --kafka", v)
 	}
 	if len(levels) == 0 {
-		for _, f := range defaults {
-			if !v.Before(f.since.Major, f.since.Minor) {
-				levels[f.name] = f.level
+		for _, r := range releases.All {
+			if !v.Before(r.Major, r.Minor) {
+				levels[plan.MetadataVersion] = r.DefaultLevel
+				maps.Copy(levels, r.Features)
 			}
 		}
 	}
