@@ -1,6 +1,6 @@
 """Run the drill for some seeds, one after the other, and print the draw and the result of each.
 
-The exit code has bit 1 for a WRONG and bit 2 for a LAB FAILED. The directory of a run that did not pass is kept.
+The exit code has bit 1 for a wrong result, SILENT or LOUD, and bit 2 for a LAB FAILED. The directory of a run that did not pass is kept.
 """
 
 import argparse
@@ -22,31 +22,35 @@ from .cluster import PATIENCE, Cluster, ZooKeeperCluster
 from .drawing import NEWEST, Draw, draw
 from .evidence import Evidence
 from .faults import Faults
-from .judge import Judge
+from .judge import UNKEPT, Judge
 from .load import Load
-from .operator import Operator, Refusal, Wrong
+from .operator import Operator, Refusal
 
 TARGET = Path(HERE).parent / "target"
-EXIT_BITS = {"PASSED": 0, "REFUSED": 0, "WRONG": 1, "LAB FAILED": 2}
+EXIT_BITS = {"PASSED": 0, "REFUSED": 0, "LOUD": 1, "SILENT": 1, "LAB FAILED": 2}
 
 
 class OutOfTime(BaseException):
     """The run has reached its limit. No wait of the lab catches this."""
 
 
-def recover(operator: Operator, judge: Judge, arguments: str) -> list[str]:
-    """Take the steps and judge them. Return the refusal, if there is one."""
+def recover(operator: Operator, judge: Judge, arguments: str) -> tuple[str, list[str]]:
+    """Take the steps and judge them. Return the result, and why the steps did not reach their end."""
     try:
         operator.follow(arguments)
     except Refusal as refusal:
         judge.check_recoverable(operator)
-        return [str(refusal)]
-    except Wrong as wrong:
-        judge.objections.append(str(wrong))
-        if operator.lab.stopped():  # otherwise the clients can still show what the failure costs
-            return []
-    judge.check_service(operator)
-    return []
+        return "LOUD" if judge.objections else "REFUSED", [str(refusal)]
+    except Exception as error:  # noqa: BLE001 (a cluster that does not serve is the fault of the steps)
+        traceback.print_exc()
+        judge.check_recoverable(operator)
+        return "LOUD", [str(error)]
+    try:
+        judge.check_service(operator)
+    except Exception as error:  # noqa: BLE001 (as above)
+        traceback.print_exc()
+        judge.objections.append(str(error))
+    return "SILENT" if judge.objections else "PASSED", []
 
 
 def run(lab: Cluster, drawn: Draw, out: Path, programs: Path) -> tuple[str, str]:
@@ -57,8 +61,9 @@ def run(lab: Cluster, drawn: Draw, out: Path, programs: Path) -> tuple[str, str]
     lab.up()
     load.create_topics()
     load.warm_up()
+    settings = lab.settings()
     faults.cause()
-    judge = Judge(lab, load, drawn, out)
+    judge = Judge(lab, load, drawn, out, settings)
     if drawn.evidence in ("bundles", "directories"):  # whoever copies a failing disk has already rescued it
         faults.make_unreadable()
     (out / "desk").mkdir()
@@ -67,15 +72,10 @@ def run(lab: Cluster, drawn: Draw, out: Path, programs: Path) -> tuple[str, str]
     evidence.record(out / "first", out / "recording.tar.zst")
     operator = Operator(lab, load, evidence, drawn, programs)
     operator.execute(f"kafsck {arguments}")  # the text, for whoever reads the transcript
-    try:
-        refusals = recover(operator, judge, arguments)
-    except Exception as error:  # noqa: BLE001 (from here on, a cluster that does not serve is the fault of the steps)
-        traceback.print_exc()
-        refusals = []
-        judge.objections.append(str(error))
+    result, causes = recover(operator, judge, arguments)
     judge.figures |= {"chose-duplicates": 1} if operator.chose_duplicates() else {}
     figures = " ".join(f"{name}={value}" for name, value in ({"commands": len(operator.commands)} | judge.figures).items())
-    return "WRONG" if judge.objections else "REFUSED" if refusals else "PASSED", "; ".join([figures, *judge.objections, *refusals])
+    return result, "; ".join([figures, *causes, *judge.objections])
 
 
 def run_seed(seed: int, args: argparse.Namespace) -> str:
@@ -98,19 +98,25 @@ def run_seed(seed: int, args: argparse.Namespace) -> str:
             lab.close()
         if result != "LAB FAILED":
             jvm.save_archive()
-    if result == "WRONG":  # whoever reads the log of a CI run does not have the directory
+    if result in ("LOUD", "SILENT"):  # whoever reads the log of a CI run does not have the directory
         print(*(out / "transcript.txt").read_text().splitlines()[-80:], sep="\n")
     if result == "PASSED" and not args.keep:
         shutil.rmtree(out)
     kept = f" (kept: {out})" * out.exists()
-    return f"{result} seed={seed} {time.time() - start:.0f}s [{drawn}] {' '.join(details.split())}{kept}"
+    return f"{result} seed={seed} faults={len(drawn.faults)} {time.time() - start:.0f}s [{drawn}] {' '.join(details.split())}{kept}"
 
 
 def summary(lines: list[str]) -> str:
-    commands = [int(found[1]) for line in lines if (found := re.search(r"\] commands=(\d+)", line))]
-    counts = ", ".join(f"{sum(line.startswith(result) for line in lines)} {result}" for result in EXIT_BITS)
-    chose = sum("chose-duplicates" in line for line in lines)
-    return f"{counts}; {chose} with a choice of duplicates; median of {statistics.median(commands or [0]):g} commands"
+    def sum_up(part: list[str]) -> str:
+        commands = [int(found[1]) for line in part if (found := re.search(r"\] commands=(\d+)", line))]
+        counts = ", ".join(f"{sum(line.startswith(result) for line in part)} {result}" for result in EXIT_BITS)
+        chose = sum("chose-duplicates" in line for line in part)
+        unkept = sum(UNKEPT in line for line in part)
+        return f"{counts}; {unkept} with unkept records; {chose} with a choice of duplicates; median of {statistics.median(commands or [0]):g} commands"
+
+    one = [line for line in lines if " faults=1 " in line]
+    several = [line for line in lines if " faults=1 " not in line]
+    return f"one fault: {sum_up(one)}\nseveral: {sum_up(several)}\nall: {sum_up(lines)}"
 
 
 def parse_seeds(text: str) -> list[int]:

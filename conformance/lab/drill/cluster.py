@@ -8,6 +8,7 @@ from pathlib import Path
 
 from jvm import Jvm
 from loadlab import LoadCluster, Shape, ZooKeeperLoadCluster
+from secured import Security
 from workload import Row, read_rows
 
 from .drawing import Draw
@@ -39,6 +40,20 @@ class Cluster(LoadCluster):
         self.failing_dir = ""  # the log directory that has an unreadable sector
         self.last_kill = 0.0
         self.controllers_only: set[int] = set()  # the combined nodes that run without their broker
+        self.security = Security(self) if draw.secured else None
+
+    def up(self) -> None:
+        super().up()
+        if self.security:
+            self.security.grant()
+
+    def address(self) -> str:
+        """Return what the operator puts for HOST:9092."""
+        return self.security.bootstrap() if self.security else self.bootstrap()
+
+    def settings(self) -> dict[str, str]:
+        """Return the value of every setting, under "OWNER NAME". The owner is a topic or the id of a broker."""
+        return dict(self.retry("settings")["settings"])
 
     def config(self, n: int) -> dict[str, object]:
         config = super().config(n)

@@ -7,6 +7,8 @@ NEWEST = "4.4"
 CLUSTERS = [(NEWEST, "combined"), (NEWEST, "separate")] * 2 + [("3.9", "combined"), ("3.9", "separate"), ("3.9", "zookeeper")]
 FAULTS = {"power": 5, "unclean": 4, "dead": 2, "full": 1, "unreadable": 1.5, "deleted": 1.5, "metadata": 1.5}  # with their weights
 MEANWHILE = ("reassignment", "partitions", "lag", "restart")
+HABITS = {"slow": 0.1, "repeats": 0.25, "forgets": 0.35}  # with their chances
+STREAMS_FAULTS = ("unclean", "power", "deleted")
 EVIDENCE = {"copies": 3, "copies-without-times": 2, "some-nodes": 1, "some-topics": 1, "bundles": 3, "directories": 2}
 
 
@@ -29,6 +31,10 @@ class Draw:
     evidence: str
     quick: bool
     server_logs: bool
+    habits: tuple[str, ...]  # the operator takes minutes, repeats a step, or loses the terminal
+    secured: bool
+    clients_survive: bool  # they run through a power cut
+    streams: bool  # the applications and the cluster are those of streamsdrill.py
 
     def random(self, purpose: str) -> random.Random:
         """Each purpose has its own generator, so that the timing of one cannot change the choices of another."""
@@ -58,24 +64,28 @@ class Draw:
         return len(self.outages) <= spare and (shows_space or "full" not in self.faults)
 
     def __str__(self) -> str:
+        habits = list(self.habits) or ["-"]
+        if self.streams:
+            return f"{self.release} secured streams | {self.faults[0]} | {' '.join(habits)}"
         details = {
-            "power": self.power,
+            "power": self.power + ",clients-survive" * self.clients_survive,
             "unclean": f"{self.elections},{'allowed' if self.unclean_allowed else 'forced'}",
             "deleted": f"{self.deleted},{'adopt' if self.adopt else 'export'}",
         } | {fault: str(n) for fault, n in self.victims.items()}
         parts = [
-            [self.release, self.quorum, f"brokers={len(self.brokers)}", f"dirs={self.dirs}"],
+            [self.release, self.quorum, f"brokers={len(self.brokers)}", f"dirs={self.dirs}", *["secured"] * self.secured],
             [*self.topics, *self.groups],
             [f"{fault}({details[fault]})" if fault in details else fault for fault in self.faults],
             list(self.meanwhile) or ["-"],
             [self.evidence, "quick" if self.quick else "full", *["server-logs"] * self.server_logs],
+            habits,
         ]
         return " | ".join(map(" ".join, parts))
 
 
 def draw(seed: int) -> Draw:
     rng = random.Random(seed)
-    count = rng.choice([1, 1, 2, 2, 3])
+    count = rng.choice([1, 1, 1, 2, 2, 3])
     faults: set[str] = set()
     while len(faults) < count:
         faults.update(rng.choices(list(FAULTS), list(FAULTS.values())))
@@ -105,4 +115,8 @@ def draw_around(seed: int, faults: tuple[str, ...], rng: random.Random) -> Draw:
         evidence=rng.choices(list(EVIDENCE), list(EVIDENCE.values()))[0],
         quick=rng.random() < 0.5,
         server_logs=rng.random() < 0.4,
+        habits=tuple(habit for habit, chance in HABITS.items() if rng.random() < chance),
+        secured=rng.random() < 0.25,
+        clients_survive=rng.random() < 0.3 and "power" in faults,
+        streams=rng.random() < 0.15 and release == NEWEST and len(faults) == 1 and faults[0] in STREAMS_FAULTS,
     )

@@ -23,6 +23,9 @@ class Evidence:
         draw = self.draw
         flags = ["--quick"] * (draw.quick and draw.evidence != "bundles") + ["--server-log", LOGS] * draw.server_logs
         self.copy_logs()
+        if self.lab.security:
+            self.lab.security.write_properties(self.desk / "client.properties")
+            flags += ["--command-config", "client.properties"]
         if draw.evidence == "directories":
             return " ".join(flags + [self.lab.node_dir(n) for n in self.nodes()])
         self.gather("bundles" if draw.evidence == "bundles" else "copies")

@@ -51,7 +51,7 @@ class Faults:
             if name in self.draw.faults + self.draw.meanwhile:
                 self.lab.say("--", event.__name__)
                 event()
-        if not self.lab.running():
+        if not self.lab.running() and not self.draw.clients_survive:
             self.load.stop_all()
         self.lab.wait_noticed()
 
@@ -160,7 +160,8 @@ class Faults:
         lab, now = self.lab, time.time()
         brokers = lab.running()
         lab.kill_at_once(brokers)
-        self.load.stop_all()
+        if not self.draw.clients_survive:
+            self.load.stop_all()
         for n in brokers:
             for replica in lab.replica_dirs(n):
                 # Files are written back independently, so no broker has the longest copy of every partition.

@@ -12,8 +12,10 @@ from .cluster import BALLAST, Cluster
 from .drawing import Draw
 from .load import COPIER, Load
 from .operator import Operator
+from .statements import reported_ranges, stated_duplicates
 
 COMPACTED = ("state-", "__")
+UNKEPT = "records are neither readable nor kept"
 
 
 def place(row: Row) -> str:
@@ -60,8 +62,9 @@ def open_copies(disks: list[Row]) -> set[str]:
 
 
 class Judge:
-    def __init__(self, lab: Cluster, load: Load, draw: Draw, out: Path) -> None:
-        """Note what the disks hold just before kafsck first runs."""
+    def __init__(self, lab: Cluster, load: Load, draw: Draw, out: Path, settings: dict[str, str]) -> None:
+        """Note what the disks hold just before kafsck first runs. settings are those from before the faults."""
+        self.settings = settings
         self.lab, self.load, self.draw, self.out = lab, load, draw, out
         self.acks_before = len(load.acks.rows())
         self.disks = lab.freeze(out / "first")
@@ -89,16 +92,18 @@ class Judge:
         return [row for row in self.promised() if row["transaction"] in proved and (row["id"] in self.held or row["id"] in later)]
 
     def check_recoverable(self, operator: Operator) -> None:
-        """After a refusal, every record must still be on a disk or in an export."""
+        """If the steps do not reach their end, every record must still be on a disk, or come out of the first evidence."""
         if self.lab.failing_dir:  # cp could not copy it
             self.lab.replace_failing_dir(Path(self.lab.root, "before-failing"))
         self.load.stop_all()  # what they wrote from now on would be due, but not in the copy
         due = [row for row in self.due() if row["topic"] != "state"] + list(self.last_values().values())
         left = {row.get("id") for row in written(self.lab.freeze(self.out / "last"))}
+        kept = operator.evidence.incident and f"{operator.evidence.incident} --missing"
+        operator.execute(f"kafsck export {kept or 'copies --lost'} --out kept.jsonl")
         lines = [json.loads(line) for file in operator.desk.rglob("*.jsonl") for line in file.read_text().splitlines()]
         saved = {(row["partition"], row["offset"]) for row in lines if row.get("type") == "record"}
         gone = [row for row in due if row["id"] not in left and (partition_of(row), row["offset"]) not in saved]
-        self.object("records are gone after the refusal", map(place, gone))
+        self.object(UNKEPT, map(place, gone))
 
     def check_service(self, operator: Operator) -> None:
         """Put the cluster back to use. The groups that are stopped start only after the lost offsets have been used again."""
@@ -118,6 +123,7 @@ class Judge:
         self.check_keys(final)
         self.check_groups(operator, final, [row for row in read if row["topic"] == "mirror"])
         self.check_replicas()
+        self.check_settings(operator)
         self.check_reports(operator, final)
 
     def check_transactions_end(self, topics: list[str]) -> None:
@@ -186,18 +192,26 @@ class Judge:
         exposed = open_copies(self.disks) if "unclean" in draw.faults else set()
         twice = [name for name, count in copies.items() if count > 1 + (name in exposed)]
         self.figures["copied-twice"] = len(twice)
-        # The copier can only be exact if its commits survive, and its input keeps its identity.
-        sent_again = "deleted" in draw.faults and draw.deleted == "orders" and not any("--adopt" in command for command in operator.commands)
-        if "power" in draw.faults or sent_again:
-            return
-        # An operator who has chosen duplicates may get as many as the restores have stated. Each speaks of its own export.
-        said = " ".join(" ".join(operator.restores).split())
-        stated: Counter[str] = Counter()
-        for count, receipt in re.findall(r"Up to ([\d,]+) records? of its output will exist twice.*?Receipt: (\S+)", said):
-            stated[receipt] = max(stated[receipt], int(count.replace(",", "")))
-        unlimited = operator.rewound or "writes all that output twice too" in said
-        if not (operator.chose_duplicates() and (unlimited or len(twice) <= stated.total())):
-            self.object("orders were copied twice", twice)
+        stated = stated_duplicates(COPIER, operator.restores, operator.seen)
+        if len(twice) > stated:
+            self.object(f"orders were copied twice, where {stated} were stated", twice)
+
+    def check_settings(self, operator: Operator) -> None:
+        """A setting may differ only if the output has named it, or has said that a topic has lost its settings."""
+        if self.draw.quorum == "zookeeper" and "metadata" in self.draw.faults:
+            return  # the cluster has moved to KRaft
+        printed = " ".join([*(row["text"] for row in operator.seen if row["type"] == "step"), *(output for _, output in operator.restores)])
+        printed = " ".join(printed.split())
+        without_settings = set(self.draw.topics) if "whose settings were lost" in printed else set()
+        if "deleted" in self.draw.faults and "other settings" in printed:
+            without_settings.add(self.draw.deleted)
+        unnamed = []
+        for key, value in self.lab.settings().items():
+            owner, name = key.split()
+            excused = owner in without_settings or name in printed or "throttled" in name  # the lab sets the throttles
+            if self.settings.get(key, value) != value and not excused:
+                unnamed.append(f"{key} ({value} for {self.settings[key]})")
+        self.object("settings have changed", unnamed)
 
     def check_replicas(self) -> None:
         """Compare the replicas below each high watermark. Compaction runs at another time on each."""
@@ -224,11 +238,14 @@ class Judge:
         known += ["--known", operator.evidence.incident] * bool(operator.evidence.incident)
         _, output = operator.execute(" ".join(["kafsck --json ../last", *known]))
         lines = [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
-        reported = {line["partition"] for line in operator.seen if line["type"] in ("loss", "crash", "undetermined")}
-        reported |= {line["partition"] for line in operator.seen if line["type"] == "ruling" and not line["judged"]}
-        reported |= {part["partition"] for line in operator.seen if line["type"] == "partial-transaction" for part in line["parts"]}
-        self.object("lost records were never reported", (place(row) for row in gone if partition_of(row) not in reported))
         without_commit = {row["id"] for row in gone} & self.held - {row["id"] for row in self.due()}
+        ranges = reported_ranges(operator.seen)
+
+        def is_reported(row: Row) -> bool:
+            """Of a record that a disk held without its commit, only the marker is lost, which came after it."""
+            return any(row["offset"] < end and (start <= row["offset"] or row["id"] in without_commit) for start, end in ranges[partition_of(row)])
+
+        self.object("lost records are in no reported range", (place(row) for row in gone if not is_reported(row)))
         self.figures |= {"on-no-disk": sum(row["id"] not in self.held for row in gone), "commit-on-no-disk": len(without_commit)}
         last = next((line for line in lines if line["type"] == "verdict"), {"class": "missing", "headline": output[-200:]})
         may_say = ("ok", "warning", "undetermined", *(("lost", "maybe-lost") if gone and not known else ()))

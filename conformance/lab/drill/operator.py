@@ -1,4 +1,4 @@
-"""The person on call, who carries out the `step` lines of kafsck's JSON output and reads no prose.
+"""The person on call, who runs the verdict's `resume` and the `step` lines that it leads to, and reads no other prose than the restore's.
 
 The operator knows the hosts, the paths and the release, which disks and metadata are gone, and whether the brokers are down.
 Asked to choose between duplicates in a pipeline's output and missing records, the operator accepts the duplicates.
@@ -22,6 +22,7 @@ from workload import Row
 from .cluster import PATIENCE, Cluster
 from .drawing import Draw
 from .evidence import LOGS, Evidence
+from .habits import Habits
 from .load import Load
 
 MAX_COMMANDS = 50
@@ -81,8 +82,9 @@ class Operator:
         self.commands: list[str] = []
         self.runs: Counter[tuple[str, int | None]] = Counter()  # by command and host
         self.seen: list[Row] = []  # all JSON lines that kafsck has printed
-        self.asked = Step("inspect")  # the command that printed the present list
-        self.restores: list[str] = []  # the output of each kafsck-restore
+        self.resume = Step("inspect")  # as the last verdict has named it
+        self.habits = Habits(draw)
+        self.restores: list[tuple[int, str]] = []  # how many exports there were, and the output, for each kafsck-restore
         self.rewound = False  # the operator has chosen to move back a pipeline that kept running
         self.answered: list[tuple[Step, Step]] = []
         tools = Path(lab.root, "bin")
@@ -94,7 +96,8 @@ class Operator:
 
     def follow(self, arguments: str) -> None:
         """Get the verdict, and take all steps that it leads to."""
-        self.todo = [Step("inspect", f"kafsck {arguments}", continues=True)]
+        self.resume = Step("inspect", f"kafsck {arguments}", continues=True)
+        self.todo = [self.resume]
         while self.todo:
             step = self.choose(self.todo.pop(0))
             if len(self.commands) >= MAX_COMMANDS or self.runs[step.command, step.host] > 5:
@@ -102,12 +105,21 @@ class Operator:
             if step.kind == "setting" and step.command and not self.lab.has_quorum():
                 self.waiting.append(step)
                 continue
+            if self.evidence.incident and step.kind != "setting":  # that step says that it is urgent
+                self.habits.take_minutes()
             self.prepare(step)
             if step.command:
                 self.run(step)
             else:
                 self.note(f"\n({step.kind} {list(step.brokers)})\n")
                 self.by_hand(step)
+            if step.command and step.kind != "copy" and self.habits.shows("repeats"):
+                self.note("\n(repeats the command)\n")
+                self.execute(self.filled_in(step), step.host)
+            if self.todo and step.kind != "keep-stopped" and self.habits.shows("forgets"):
+                self.note("\n(loses the terminal)\n")
+                self.todo = [self.resume]
+                self.waiting = []
         # Without the metadata, nothing shows that a broker with a dead disk ever existed.
         if stopped := [n for n in self.lab.stopped() if self.lab.has_disk(n) or "metadata" not in self.draw.faults]:
             raise Wrong(f"no step starts brokers {stopped}")
@@ -134,9 +146,8 @@ class Operator:
         return self.answer(step) if step.kind == "add-input" and not step.command else step
 
     def answer(self, step: Step) -> Step:
-        asked, lab = self.asked, self.lab
-        if self.evidence.incident:
-            asked = Step("inspect", f"kafsck {self.evidence.incident}", continues=True)
+        asked = self.resume
+        lab = self.lab
         if dead := [n for n in step.brokers if not lab.has_disk(n) and not any(f"--dead {n}" in command for command in self.commands[-1:] + [asked.command])]:
             return replace(asked, command=asked.command + "".join(f" --dead {n}" for n in dead))
         if self.evidence.partial:
@@ -164,8 +175,11 @@ class Operator:
         return (Wrong if goes_on else Refusal)(f"the step {step.kind} cannot be carried out: {step.text}")
 
     def prepare(self, step: Step) -> None:
-        if step.kind == "reset-groups":
+        executes = step.command.startswith("kafsck-restore ") and "--execute" in step.command
+        if step.kind == "reset-groups" or executes and self.restores and re.search(r"\b[Ss]top\b", self.restores[-1][1]):
             self.load.stop_groups()
+        elif step.kind == "restart-clients":
+            self.load.stop_all()
         elif step.kind == "create-topic" or step.kind == "stop" and set(step.brokers or self.lab.brokers) >= set(self.lab.running()):
             self.load.stop_all()
         elif step.kind == "elect" and self.lab.running():  # instead of repeating it until the stopped leaders are fenced
@@ -204,7 +218,8 @@ class Operator:
         lab, later = self.lab, [step.kind for step in self.todo if step.kind in ("start", "elect")]
         for n in sorted(nodes, reverse=True):  # a separate controller has the highest id
             lab.start(n)
-        lab.within(PATIENCE, lab.serves)
+        if lab.within(PATIENCE, lab.serves) and lab.security and "metadata" in self.draw.faults:
+            lab.security.grant()  # as a super user would
         if not later:
             lab.wait_in_sync()
         elif later[0] == "start":
@@ -225,6 +240,11 @@ class Operator:
             return
         printed = [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
         self.seen += printed
+        for row in printed:
+            if row["type"] == "verdict" and row["resume"] and step.host is None:
+                self.resume = replace(self.resume, command=row["resume"])
+        if step.command.startswith("kafsck-restore "):
+            self.restores.append((len(list(self.desk.glob("*/*.jsonl"))), output))
         steps = steps_in(printed, step.host, self.lab.brokers)
         restores = step.command.startswith("kafsck-restore ") and ("--execute" in step.command or code != 0)
         if restores and self.follow_restore(self.filled_in(step), code, output, step.host):
@@ -247,7 +267,7 @@ class Operator:
         elif code != REFUSED and code not in self.exit_codes(step):
             raise Wrong(f"exit code {code} from {step.command}")
         if step.continues:
-            self.todo, self.asked = steps, step
+            self.todo = steps
         else:
             added = [s for s in steps if s.kind in ADDS.get(step.kind, ()) and s.command != step.command and (s.command or s.kind == "reset-groups" and s.instead)]
             added = [s for s in added if s.kind != "create-topic" or all(s.command != other.command for other in self.todo)]
@@ -269,7 +289,6 @@ class Operator:
 
     def follow_restore(self, ran: str, code: int, output: str, host: int | None) -> bool:
         """kafsck-restore prints its steps only as text. Take their commands next, and report whether there are any."""
-        self.restores.append(output)
         commands = [command for command in RESTORE_COMMAND.findall(output) if "--duplicates avoid" not in command]
         if code == REFUSED and all(set(command.split()) <= set(ran.split()) for command in commands):  # a repetition removes no obstacle
             return False
@@ -311,7 +330,7 @@ class Operator:
             self.evidence.copy_logs()
         if "HOST:9092" in text and not lab.running():
             raise Wrong(f"no broker is up for {text}")
-        text = text.replace("--controller ID", " ".join(f"--controller {n}" for n in lab.voters())).replace("HOST:9092", lab.bootstrap())
+        text = text.replace("--controller ID", " ".join(f"--controller {n}" for n in lab.voters())).replace("HOST:9092", lab.address())
         text = text.replace("MIN-ISR", str(lab.s["config"].get("min.insync.replicas", 1)))
         if UNFILLED.search(text):
             raise Wrong(f"the operator cannot fill in {text}")

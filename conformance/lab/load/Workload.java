@@ -8,6 +8,7 @@ import java.util.concurrent.*;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.common.*;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** LabClient with the operations of a cluster under load: applications that keep running, and the final reads. */
@@ -39,6 +40,7 @@ public class Workload {
             case "read": return read(q);
             case "disk": return Disk.list(q);
             case "states": return states(q);
+            case "settings": return settings(q);
             case "members": return members(q);
             case "send": return Steps.send(q);
             case "addPartition": return Steps.addPartition(q);
@@ -130,6 +132,20 @@ public class Workload {
     }
 
     interface Question<T> { T answer(Admin admin) throws Exception; }
+
+    /** Returns the value of every setting of each topic and broker, under "OWNER NAME". */
+    static ObjectNode settings(ObjectNode q) throws Exception {
+        return ask(q, admin -> {
+            List<ConfigResource> owners = new ArrayList<>();
+            admin.listTopics().names().get().forEach(name -> owners.add(new ConfigResource(ConfigResource.Type.TOPIC, name)));
+            admin.describeCluster().nodes().get().forEach(node -> owners.add(new ConfigResource(ConfigResource.Type.BROKER, node.idString())));
+            ObjectNode reply = object();
+            ObjectNode settings = reply.putObject("settings");
+            admin.describeConfigs(owners).all().get().forEach((owner, config) ->
+                config.entries().forEach(entry -> settings.put(owner.name() + " " + entry.name(), entry.value())));
+            return reply;
+        });
+    }
 
     /** Returns the leader and ISR of every partition and, on request, its high watermark and last stable offset. */
     static ObjectNode states(ObjectNode q) throws Exception {
