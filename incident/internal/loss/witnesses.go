@@ -226,7 +226,9 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 		type cut struct{ offset, ms int64 }
 		cuts := []cut{{c.Offset, c.TimeMs}}
 		for _, cfg := range m.Configs {
-			if cfg.Name == clusterstate.MinISR && cfg.Offset > c.Offset && cfg.Offset < endOffset && !cfg.FromSnapshot {
+			inside := cfg.Offset > c.Offset && cfg.Offset < endOffset && !cfg.FromSnapshot
+			ofOtherTopic := cfg.ResourceType == kraft.ResourceTopic && cfg.ResourceName != j.p.Metadata.Topic.Name
+			if inside && cfg.Name == clusterstate.MinISR && !ofOtherTopic {
 				cuts = append(cuts, cut{cfg.Offset, cfg.TimeMs})
 			}
 		}

@@ -321,13 +321,8 @@ func (t *InternalTopic) Total(cl *model.Cluster) int32 {
 	}
 	n := int32(0)
 	for _, topic := range m.TopicByName(t.Topic.String()) {
-		if topic.RemovedAt >= 0 {
-			continue
-		}
-		for id := range m.Partitions {
-			if id.Topic == topic.ID {
-				n = max(n, id.Partition+1)
-			}
+		if topic.RemovedAt < 0 {
+			n = m.PartitionCount(topic.ID, n)
 		}
 	}
 	return n

@@ -80,6 +80,7 @@ type State struct {
 	indexOnce sync.Once
 	configs   map[configKey][]*ConfigChange
 	byName    map[string][]*Topic
+	counts    map[TopicID]int32
 }
 
 // Controller records that a node became the active controller.
@@ -102,6 +103,10 @@ func (s *State) buildIndexes() {
 	}
 	for _, t := range s.Topics {
 		s.byName[t.Name] = append(s.byName[t.Name], t)
+	}
+	s.counts = map[TopicID]int32{}
+	for id := range s.Partitions {
+		s.counts[id.Topic] = max(s.counts[id.Topic], id.Partition+1)
 	}
 	for _, topics := range s.byName {
 		slices.SortFunc(topics, func(a, b *Topic) int {
@@ -127,11 +132,8 @@ func (s *State) Last(topic TopicID, partition int32) *Change {
 
 // PartitionCount returns how many partitions a topic has or had. atLeast is a known lower bound.
 func (s *State) PartitionCount(topic TopicID, atLeast int32) int32 {
-	n := atLeast
-	for s.Last(topic, n) != nil {
-		n++
-	}
-	return n
+	s.indexOnce.Do(s.buildIndexes)
+	return max(s.counts[topic], atLeast)
 }
 
 // Config returns the value that one topic or broker had stored under a key, after the change at the

@@ -76,11 +76,13 @@ func (s *section) inFull() []string {
 	}
 	lines := append(s.head(), slices.Concat(s.summary...)...)
 	for i := range s.items {
-		if it := &s.items[i]; it.crashOnly {
-			lines = slices.Concat(lines, labelRow("partition", it.short), slices.Concat(it.body...))
+		it := &s.items[i]
+		if it.crashOnly {
+			lines = append(lines, labelRow("partition", it.short)...)
 		} else {
-			lines = slices.Concat(lines, headline(it.word(), it.prose), slices.Concat(it.body...))
+			lines = append(lines, headline(it.word(), it.prose)...)
 		}
+		lines = append(lines, slices.Concat(it.body...)...)
 	}
 	return lines
 }
