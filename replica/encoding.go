@@ -188,6 +188,7 @@ func saveTransactions(w *bundle.Writer, list []Transaction) bundle.Ref {
 
 func (l *Log) loadTransactions(ref bundle.Ref) (list []Transaction, err error) {
 	rows, _, err := bundle.ReadTable[bundle.Transaction](l.Partition.Collected.LogDir.Bundle, ref)
+	list = slices.Grow(list, len(rows))
 	for _, r := range rows {
 		if r.State < 0 || r.State >= int64(len(transactionStates)) || r.Segment < -1 || r.Segment >= int64(len(l.Segments)) {
 			return nil, errInconsistent

@@ -36,6 +36,9 @@ type storedRecord struct {
 	key, value []byte
 }
 
+// rowBuffers hold the rows of a page until they have become blocks.
+var rowBuffers = sync.Pool{New: func() any { return new([]bundle.Batch) }}
+
 func (l *Log) loadPage(p *page) (*pageData, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -43,10 +46,13 @@ func (l *Log) loadPage(p *page) (*pageData, error) {
 	if i := slices.IndexFunc(cache, func(d *pageData) bool { return d != nil && d.page == p }); i >= 0 {
 		return cache[i], nil
 	}
-	rows, _, err := bundle.ReadTable[bundle.Batch](p.in, bundle.Ref(p.Batches))
+	buffer := rowBuffers.Get().(*[]bundle.Batch)
+	defer rowBuffers.Put(buffer)
+	rows, _, err := bundle.ReadTable(p.in, bundle.Ref(p.Batches), *buffer...)
 	if err != nil {
 		return nil, l.bundleError(err)
 	}
+	*buffer = rows
 	d := &pageData{page: p, blocks: make([]Block, len(rows)), stored: make([]storedBlock, len(rows)), ascending: true}
 	var position, records, rawBytes, sum int64
 	for i := range rows {

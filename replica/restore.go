@@ -13,7 +13,10 @@ import (
 
 // collected holds the data that replaces the segment files for a log from a bundle.
 type collected struct {
-	facts *bundle.Log
+	// These are the parts of the bundle's facts that the Log has no field for.
+	producers     [][2]int64
+	producersFrom int64
+	transactions  [2]bundle.Ref // the recent ones, and the open ones
 	// stretches are offset ranges that cover the entire log without overlap. blocks[i] lists the pages that
 	// hold the blocks of stretches[i].
 	stretches []bundle.Stretch
@@ -77,9 +80,10 @@ func restore(src Source, opt Options) (*Log, error) {
 	if i < 0 {
 		return l, bundle.ErrNoContent
 	}
-	c := &collected{facts: facts.Logs[i]}
+	x := facts.Logs[i]
+	c := &collected{producers: x.Producers, producersFrom: x.ProducersFrom, transactions: [2]bundle.Ref{x.Transactions.Recent, x.Transactions.Open}}
 	l.collected = c
-	own, err := pagesOf(listing, c.facts)
+	own, err := pagesOf(listing, x)
 	if err != nil {
 		return l, err
 	}
@@ -93,7 +97,7 @@ func restore(src Source, opt Options) (*Log, error) {
 		}
 	}
 	l.readSmallFiles()
-	if err := l.takeFacts(c.facts); err != nil {
+	if err := l.takeFacts(x); err != nil {
 		return l, err
 	}
 	for _, s := range listing.Supplements() {
@@ -169,7 +173,7 @@ func (l *Log) restoreFingerprint() error {
 		l.Fingerprint = Fingerprint{shift: 62, windows: []Window{{Flawed: true}}}
 		return nil
 	}
-	l.Fingerprint = Fingerprint{}
+	l.Fingerprint = Fingerprint{windows: make([]Window, 0, min(l.Batches, maxWindows))}
 	for b, err := range l.Blocks(math.MinInt64, math.MaxInt64) {
 		if err != nil {
 			return err
@@ -263,10 +267,10 @@ func (l *Log) bundleError(err error) error {
 
 // MayHoldProducer reports whether the log may have a batch of this producer at or after the offset from.
 func (l *Log) MayHoldProducer(id, from int64) bool {
-	if !l.summarized() || from < l.collected.facts.ProducersFrom {
+	if !l.summarized() || from < l.collected.producersFrom {
 		return true
 	}
-	return slices.ContainsFunc(l.collected.facts.Producers, func(p [2]int64) bool { return p[0] == id && p[1] >= from })
+	return slices.ContainsFunc(l.collected.producers, func(p [2]int64) bool { return p[0] == id && p[1] >= from })
 }
 
 // TransactionsFrom returns the offset below which Transactions omits finished transactions. It is 0 unless the log
@@ -284,8 +288,7 @@ func (l *Log) keepRecent(t *Transaction) bool {
 }
 
 func (l *Log) collectedTransactions(yield func(Transaction, error) bool) {
-	x := &l.collected.facts.Transactions
-	for _, ref := range []bundle.Ref{x.Recent, x.Open} {
+	for _, ref := range l.collected.transactions {
 		list, err := l.loadTransactions(ref)
 		if err != nil {
 			yield(Transaction{}, l.bundleError(err))

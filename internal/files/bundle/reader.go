@@ -132,55 +132,67 @@ func verify(file *io.SectionReader) error {
 }
 
 type inflater struct {
-	in  *bufio.Reader
-	out io.Reader
+	in   *bufio.Reader
+	out  io.Reader
+	data bytes.Buffer
 }
 
 var inflaters = sync.Pool{New: func() any {
 	in := bufio.NewReaderSize(nil, 32<<10)
-	return &inflater{in, flate.NewReader(in)}
+	return &inflater{in: in, out: flate.NewReader(in)}
 }}
 
-func inflate(packed io.Reader) ([]byte, error) {
+// inflate passes the unpacked bytes to use, which must not keep them. A large cluster has so many members that a new
+// buffer for each would keep the garbage collector busy.
+func inflate(packed io.Reader, use func(data []byte)) error {
 	x := inflaters.Get().(*inflater)
 	defer inflaters.Put(x)
 	x.in.Reset(packed)
 	if err := x.out.(flate.Resetter).Reset(x.in, nil); err != nil {
-		return nil, err
+		return err
 	}
-	data, err := io.ReadAll(io.LimitReader(x.out, MaxMember+1))
-	if len(data) > MaxMember {
-		return nil, fmt.Errorf("it expands to more than %d bytes", MaxMember)
+	x.data.Reset()
+	size, err := x.data.ReadFrom(io.LimitReader(x.out, MaxMember+1))
+	if size > MaxMember {
+		return fmt.Errorf("it expands to more than %d bytes", MaxMember)
 	}
-	return data, err
+	if err == nil {
+		use(x.data.Bytes())
+	}
+	return err
 }
 
 // Read returns the content of a member.
-func (b *Bundle) Read(ref Ref) ([]byte, error) {
+func (b *Bundle) Read(ref Ref) (content []byte, err error) {
+	err = b.borrow(ref, func(data []byte) { content = bytes.Clone(data) })
+	return content, err
+}
+
+// borrow passes the content of a member to use, which must not keep it.
+func (b *Bundle) borrow(ref Ref, use func(data []byte)) error {
 	if ref <= 0 || int(ref) >= len(b.members) {
-		return nil, Malformed(fmt.Errorf("there is no member %d", ref))
+		return Malformed(fmt.Errorf("there is no member %d", ref))
 	}
-	data, err := inflate(io.NewSectionReader(b.file, b.members[ref].at, b.members[ref].size))
+	err := inflate(io.NewSectionReader(b.file, b.members[ref].at, b.members[ref].size), use)
 	if _, failedRead := errors.AsType[*fs.PathError](err); err != nil && !failedRead {
 		err = Malformed(fmt.Errorf("member %d: %v", ref, err))
 	}
-	return data, err
+	return err
 }
 
 func (b *Bundle) readJSON(ref Ref, into any) error {
-	data, err := b.Read(ref)
-	if err != nil {
-		return err
+	var invalid error
+	err := b.borrow(ref, func(data []byte) { invalid = json.Unmarshal(data, into) })
+	if invalid != nil {
+		return Malformed(fmt.Errorf("member %d: %v", ref, invalid))
 	}
-	if err := json.Unmarshal(data, into); err != nil {
-		return Malformed(fmt.Errorf("member %d: %v", ref, err))
-	}
-	return nil
+	return err
 }
 
 // ReadListing reads one of d.Listings.
 func (d *LogDir) ReadListing(ref Ref) (*Listing, error) {
-	l := &Listing{LogDir: d}
+	const usualFiles = 16 // encoding/json would grow the list from one entry
+	l := &Listing{LogDir: d, Files: make([]File, 0, usualFiles)}
 	return l, d.Bundle.readJSON(ref, l)
 }
 

@@ -31,7 +31,8 @@ func nextMember(r io.Reader) (name string, packed, data []byte, err error) {
 		return "", nil, nil, errors.Join(io.ErrUnexpectedEOF, err)
 	}
 	name, packed = string(body[:nameSize]), body[nameSize:]
-	if data, err = inflate(bytes.NewReader(packed)); err == nil && crc32.ChecksumIEEE(data) != crc {
+	err = inflate(bytes.NewReader(packed), func(unpacked []byte) { data = bytes.Clone(unpacked) })
+	if err == nil && crc32.ChecksumIEEE(data) != crc {
 		err = errors.New("wrong CRC")
 	}
 	return name, packed, data, err

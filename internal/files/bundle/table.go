@@ -1,8 +1,11 @@
 package bundle
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 // MaxRows is the most rows that a table may have.
@@ -32,8 +35,8 @@ func EncodeTable[T any, P row[T]](rows []T) []byte {
 
 var errTable = Malformed(errors.New("a table is incomplete"))
 
-// DecodeTable reads a table, and returns the bytes that follow it.
-func DecodeTable[T any, P row[T]](data []byte) (rows []T, rest []byte, err error) {
+// DecodeTable reads a table, and returns the bytes that follow it. The rows overwrite buffer if they fit there.
+func DecodeTable[T any, P row[T]](data []byte, buffer ...T) (rows []T, rest []byte, err error) {
 	count, n := binary.Uvarint(data)
 	if n <= 0 || count > MaxRows {
 		return nil, nil, errTable
@@ -48,7 +51,7 @@ func DecodeTable[T any, P row[T]](data []byte) (rows []T, rest []byte, err error
 		}
 		columns[c], data = data[n:][:size], data[n:][size:]
 	}
-	rows = make([]T, count)
+	rows = slices.Grow(buffer[:0], int(count))[:count]
 	for i := range rows {
 		for c, cell := range P(&rows[i]).columns(cells[:0]) {
 			step, n := binary.Varint(columns[c])
@@ -63,13 +66,13 @@ func DecodeTable[T any, P row[T]](data []byte) (rows []T, rest []byte, err error
 }
 
 // ReadTable decodes the table in a member. Ref 0 is an empty one.
-func ReadTable[T any, P row[T]](b *Bundle, ref Ref) (rows []T, rest []byte, err error) {
+func ReadTable[T any, P row[T]](b *Bundle, ref Ref, buffer ...T) (rows []T, rest []byte, err error) {
 	if ref == 0 {
 		return nil, nil, nil
 	}
-	data, err := b.Read(ref)
-	if err != nil {
-		return nil, nil, err
-	}
-	return DecodeTable[T, P](data)
+	failed := b.borrow(ref, func(data []byte) {
+		rows, rest, err = DecodeTable[T, P](data, buffer...)
+		rest = bytes.Clone(rest)
+	})
+	return rows, rest, cmp.Or(failed, err)
 }
