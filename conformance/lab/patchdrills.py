@@ -4,7 +4,8 @@
 controller, combined: kills a repair of the metadata at each call that changes a file. In each state that this leaves, the
 node is formatted and started as a container would do it. The repair is then both finished and undone. Needs gcc.
 
-large: extends an active segment with Kafka's default indexes, counts the bytes that this reads, and starts the brokers."""
+large: extends an active segment with Kafka's default indexes, counts the bytes that this reads, and starts the brokers.
+The segment has an aborted transaction, and the lost end has a COMMIT marker."""
 
 import argparse
 import hashlib
@@ -159,6 +160,14 @@ def large(args: argparse.Namespace, lab: Cluster) -> None:
     lab.create("t", {0: [1, 2, 3]})
     records = args.megabytes * 62
     assert lab.produce("t", "a-", records, size=16000, group=8, acks="all", timeoutMs=PATIENCE * 1000)["acked"] == records
+    aborted = lab.produce("t", "aborted-", 10, transaction="abort", timeoutMs=PATIENCE * 1000)["firstOffset"]
+    lab.produce("t", "committed-", 800, size=16000, group=8, transaction="commit", timeoutMs=PATIENCE * 1000)
+
+    def committed() -> int:
+        return int(lab.consume("t", isolation="read_committed", **{"from": aborted})["records"])
+
+    lab.until("the COMMIT marker", lambda: committed() == 800, PATIENCE)
+    end = lab.produce("t", "a-", 1, acks="all")["lastOffset"] + 1
     lab.down()
     dirs = {n: Path(lab.node_dir(n)) for n in lab.all_ids()}
     first = "t-0/00000000000000000000"
@@ -183,7 +192,8 @@ def large(args: argparse.Namespace, lab: Cluster) -> None:
         lab.start(n)
     lab.ready(timeout=PATIENCE)
     lab.wait_isr("t", [1, 2, 3], timeout=PATIENCE)
-    assert lab.produce("t", "b-", 1, acks="all")["lastOffset"] == records
+    assert lab.produce("t", "b-", 1, acks="all")["lastOffset"] == end
+    assert committed() == 802, "a consumer sees other transactions than before"
     lab.wait_isr("t", [1, 2, 3], timeout=PATIENCE)
     lab.stop(1, 2, 3)
     lab.down(hard=False)
@@ -209,7 +219,7 @@ def main() -> None:
     is_large = args.drill == "large"
     config: dict[str, object] = {"initial.broker.registration.timeout.ms": PATIENCE * 1000}
     if is_large:
-        config |= {"log.index.size.max.bytes": 10 * MIB, "broker.session.timeout.ms": 18000}
+        config |= {"log.index.size.max.bytes": 10 * MIB, "broker.session.timeout.ms": 18000, "transaction.state.log.num.partitions": 1}
     with tempfile.TemporaryDirectory(prefix="kafsck-patch-") as work:
         os.chdir(work)
         lab = Lab("lab", args.libs, [1, 2, 3] if is_large else [1], args.port, config=config, controller=None if args.drill == "combined" else 9, quiet=True)

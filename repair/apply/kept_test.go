@@ -2,6 +2,7 @@ package apply
 
 import (
 	"bytes"
+	"encoding/binary"
 	"os"
 	"path/filepath"
 	"slices"
@@ -65,6 +66,58 @@ func TestLargeSegmentKeepsItsIndexEntries(t *testing.T) {
 			}
 			if !slices.ContainsFunc(done.Dropped, func(d repair.Dropped) bool { return d.File == stem+".index" && d.HoleBytes > 9<<20 }) {
 				t.Errorf("holes count as set aside: %+v", done.Dropped)
+			}
+		})
+	}
+}
+
+// TestLargeSegmentWithTransactions replaces a damaged batch near the end of a large active segment. The start of the
+// segment must be read only if a .txnindex may change, and the result must list every aborted transaction.
+func TestLargeSegmentWithTransactions(t *testing.T) {
+	t.Parallel()
+	const stem = "/t-0/00000000000000000000"
+	first := segment.AbortedTxn{ProducerID: 1, FirstOffset: 0, LastOffset: 1, LastStableOffset: 2}
+	second := segment.AbortedTxn{ProducerID: 2, FirstOffset: 102, LastOffset: 104, LastStableOffset: 105}
+	encode := func(entries []segment.AbortedTxn) (index []byte) {
+		for _, e := range entries {
+			index = append(index, 0, 0)
+			for _, field := range []int64{e.ProducerID, e.FirstOffset, e.LastOffset, e.LastStableOffset} {
+				index = binary.BigEndian.AppendUint64(index, uint64(field))
+			}
+		}
+		return index
+	}
+	for name, c := range map[string]struct {
+		marker    string
+		had, want []segment.AbortedTxn
+		skips     bool
+	}{
+		"a commit follows":         {"commit", []segment.AbortedTxn{first}, []segment.AbortedTxn{first}, true},
+		"an abort follows":         {"abort", []segment.AbortedTxn{first, second}, []segment.AbortedTxn{first, second}, false},
+		"the index lacks an entry": {"commit", nil, []segment.AbortedTxn{first}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			replica := " clusterid=c ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; segment 0 ; batch pid=1 txn ; marker pid=1 abort ; " + strings.Repeat("batch size=90000 ; ", 100) +
+				"batch pid=2 txn ; batch ; marker pid=2 " + c.marker + " ; epochs 0:0 ; hw 105 ; recovery 105"
+			home := logtest.Dir(t, "broker 1"+replica+" ; damage batch=103 field=crc flip=7\nbroker 2"+replica)
+			log, err := os.ReadFile(filepath.Join(home, "broker-2"+stem+".log"))
+			must(t, err)
+			var index, timeIndex bytes.Buffer
+			must(t, segment.WriteIndexes(t.Context(), bytes.NewReader(log), int64(len(log)), 0, segment.DefaultIndexInterval, &index, &timeIndex))
+			for broker, entries := range map[string][]segment.AbortedTxn{"broker-1": c.had, "broker-2": c.want} {
+				for ext, content := range map[string][]byte{".index": index.Bytes(), ".timeindex": timeIndex.Bytes(), ".txnindex": encode(entries)} {
+					must(t, os.WriteFile(filepath.Join(home, broker+stem+ext), content, 0o644))
+				}
+			}
+			done, err := Run(t.Context(), plannedFor(t, home, false), Options{InPlace: true, sys: quick{}})
+			must(t, err)
+			for ext, content := range map[string][]byte{".log": log, ".txnindex": encode(c.want)} {
+				if got, _ := os.ReadFile(filepath.Join(home, "broker-1"+stem+ext)); !bytes.Equal(got, content) {
+					t.Errorf("the %s differs from that of the intact replica", ext)
+				}
+			}
+			if skips := len(done.Notes) > 0; skips != c.skips {
+				t.Errorf("notes: %q", done.Notes)
 			}
 		})
 	}

@@ -45,6 +45,16 @@ func ChangedTxn(t *replica.Transaction, after *TxnOutcomes, markers []damagedMar
 	return x
 }
 
+// MayAbort reports whether a planned log has an ABORT marker, or bytes that may have been one.
+func MayAbort(r *logread.Reader, log PlannedLog) bool {
+	for f := range log.Frames(r) {
+		if f.Damage != nil || f.Batch.Attributes.Control() && markerType(f.Raw) != plan.TxnCommitted {
+			return true
+		}
+	}
+	return false
+}
+
 // TxnOutcomes records how transactions end in a planned log.
 type TxnOutcomes struct {
 	read    *logread.Reader
