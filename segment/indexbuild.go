@@ -209,7 +209,7 @@ type IndexWriter struct{ b IndexBuilder }
 
 // NewIndexWriter begins the indexes of the segment at base.
 func NewIndexWriter(base, interval int64, index, timeIndex io.Writer) *IndexWriter {
-	return &IndexWriter{IndexBuilder{Base: base, Interval: interval, to: &indexWriters{bufio.NewWriterSize(index, entryBuffer), bufio.NewWriterSize(timeIndex, entryBuffer)}}}
+	return &IndexWriter{IndexBuilder{Base: base, Interval: interval, to: &indexWriters{bufio.NewWriter(index), bufio.NewWriter(timeIndex)}}}
 }
 
 // Add takes the next batches of the log.

@@ -20,6 +20,10 @@ type layout struct {
 	plan *repair.Plan
 	todo []*repair.Action
 	left []NotDone
+	// postponed are the other actions of the plan.
+	postponed []*repair.Action
+	todoFor   map[at][]*repair.Action // by partition
+	promises  map[at]*repair.Promise  // by directory
 	// cut holds the actions that promises depend on but that were removed from the plan.
 	cut map[string]bool
 	// overtaken lists the actions inside directories that other actions remove.
@@ -141,12 +145,13 @@ func (d *drop) kept() string {
 func rangeName(file string, from, to int64) string { return fmt.Sprintf("%s.%d-%d", file, from, to) }
 
 // choose sorts the actions into those that are carried out and the others.
-func choose(p *repair.Plan) (todo []*repair.Action, left []NotDone, cut map[string]bool, err error) {
+func (l *layout) choose() error {
+	p := l.plan
 	done, out := map[string]bool{}, map[string]string{}
 	for i := range p.Actions {
 		a := &p.Actions[i]
 		if a.ID == "" || done[a.ID] || out[a.ID] != "" {
-			return nil, nil, nil, refused("the plan has an empty or duplicate action id, %q; nothing was written", a.ID)
+			return refused("the plan has an empty or duplicate action id, %q; nothing was written", a.ID)
 		}
 		if a.Confirm && !a.Confirmed {
 			out[a.ID] = "it must be confirmed"
@@ -167,21 +172,22 @@ func choose(p *repair.Plan) (todo []*repair.Action, left []NotDone, cut map[stri
 	}
 	for i := range p.Actions {
 		if a := &p.Actions[i]; done[a.ID] {
-			todo = append(todo, a)
+			l.todo = append(l.todo, a)
 		} else {
-			left = append(left, NotDone{ID: a.ID, Why: out[a.ID]})
+			l.postponed = append(l.postponed, a)
+			l.left = append(l.left, NotDone{ID: a.ID, Why: out[a.ID]})
 		}
 	}
-	cut = map[string]bool{}
+	l.cut = map[string]bool{}
 	for i := range p.Promises {
 		for _, id := range p.Promises[i].Actions {
-			if _, known := done[id]; !known && out[id] == "" && !cut[id] {
-				cut[id] = true
-				left = append(left, NotDone{ID: id, Why: "it was skipped or removed from the plan, so the problem that it addresses in " + p.Promises[i].Dir + " is not repaired"})
+			if _, known := done[id]; !known && out[id] == "" && !l.cut[id] {
+				l.cut[id] = true
+				l.left = append(l.left, NotDone{ID: id, Why: "it was skipped or removed from the plan, so the problem that it addresses in " + p.Promises[i].Dir + " is not repaired"})
 			}
 		}
 	}
-	return todo, left, cut, nil
+	return nil
 }
 
 // nonsense returns the error for a plan that cannot be carried out as written.
@@ -197,12 +203,11 @@ func newLayout(p *repair.Plan) (*layout, error) {
 	if !goodID(p.ID) {
 		return nil, nonsense("its id %q is not 16 hexadecimal digits", p.ID)
 	}
-	l := &layout{plan: p, overtaken: p.DropOvertaken()}
+	l := &layout{plan: p, overtaken: p.DropOvertaken(), todoFor: map[at][]*repair.Action{}, promises: map[at]*repair.Promise{}}
 	if err := p.Validate(); err != nil {
 		return nil, refused("%v; nothing was written", err)
 	}
-	var err error
-	if l.todo, l.left, l.cut, err = choose(p); err != nil {
+	if err := l.choose(); err != nil {
 		return nil, err
 	}
 	if err := l.checkInseparable(); err != nil {
@@ -217,6 +222,9 @@ func newLayout(p *repair.Plan) (*layout, error) {
 	}
 	for _, r := range l.roots {
 		r.names = slices.Sorted(maps.Keys(r.inputs))
+	}
+	for i, promise := range slices.Backward(p.Promises) {
+		l.promises[at{l.roots[promise.Root], promise.Dir}] = &p.Promises[i]
 	}
 	return l, l.place()
 }
@@ -243,6 +251,8 @@ func goodID(id string) bool {
 func (l *layout) place() error {
 	for _, a := range l.todo {
 		l.used.Add(a)
+		partition := at{l.roots[a.Root], a.Partition}
+		l.todoFor[partition] = append(l.todoFor[partition], a)
 		for _, e := range a.Edits {
 			for _, p := range e.Pieces {
 				from := l.roots[p.Root]
@@ -260,7 +270,7 @@ func (l *layout) place() error {
 		if !r.written {
 			continue
 		}
-		files[i] = map[string]*target{}
+		files[i] = make(map[string]*target, len(r.inputs))
 		for name, in := range r.inputs {
 			files[i][name] = &target{root: r, file: name, from: name, size: in.Size}
 		}
@@ -341,11 +351,7 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 	case repair.Line:
 		// All line edits of one file share one target.
 		if t := files[e.File]; t != nil && len(t.lines) > 0 {
-			if !slices.ContainsFunc(t.lines, func(o repair.OffsetLine) bool {
-				return o.Topic == e.Line.Topic && o.Partition == e.Line.Partition
-			}) { // Validate ensures that a repeated line has the same value
-				t.lines = append(t.lines, *e.Line)
-			}
+			t.lines = append(t.lines, *e.Line) // Validate ensures that a repeated line has the same value
 			return nil, nil
 		}
 		made.lines = []repair.OffsetLine{*e.Line}
@@ -409,14 +415,7 @@ func (l *layout) findDrops(r *root, files map[string]*target) {
 }
 
 // promiseOf returns what the plan promises of a partition directory, or nil.
-func (l *layout) promiseOf(r *root, dir string) *repair.Promise {
-	for i := range l.plan.Promises {
-		if p := &l.plan.Promises[i]; p.Root == r.index && p.Dir == dir {
-			return p
-		}
-	}
-	return nil
-}
+func (l *layout) promiseOf(r *root, dir string) *repair.Promise { return l.promises[at{r, dir}] }
 
 // editors maps each file of a root to the first action that edits it or removes its directory.
 func (l *layout) editors(r *root) map[string]*repair.Action {

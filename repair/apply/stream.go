@@ -8,7 +8,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 
 	"kafsck/repair"
@@ -27,7 +26,11 @@ func sumOf(ctx context.Context, path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	return sumOfRange(ctx, f, 0, math.MaxInt64)
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return "", err
+	}
+	return sumOfRange(ctx, f, 0, size)
 }
 
 // sumOfInput returns the SHA-256 of an input from a position on.
@@ -42,7 +45,8 @@ func (x *run) sumOfInput(ctx context.Context, in *repair.PlanInput, from int64) 
 
 func sumOfRange(ctx context.Context, r io.ReaderAt, from, length int64) (string, error) {
 	hash := sha256.New()
-	_, err := io.Copy(hash, &stoppable{ctx, io.NewSectionReader(r, from, length)})
+	// With the limit, a small file gets a small buffer.
+	_, err := io.Copy(hash, io.LimitReader(&stoppable{ctx, io.NewSectionReader(r, from, length)}, length))
 	return hex.EncodeToString(hash.Sum(nil)), err
 }
 

@@ -67,15 +67,9 @@ func (l *layout) promised() error {
 				touched[g.dir] = nil // a log in a folder that is not a partition directory
 			}
 		}
-		promised := map[string]bool{}
-		for _, p := range l.plan.Promises {
-			if p.Root == r.index {
-				promised[p.Dir] = true
-			}
-		}
 		for dir, a := range touched {
 			d, err := logdir.ParseDirName(dir)
-			if !l.keepsFolder(r, dir) || err == nil && d.State != logdir.Live || promised[dir] {
+			if !l.keepsFolder(r, dir) || err == nil && d.State != logdir.Live || l.promiseOf(r, dir) != nil {
 				continue
 			}
 			by := "it"

@@ -46,11 +46,7 @@ func (x *run) waits(p *repair.Promise) bool {
 	if slices.ContainsFunc(p.Actions, x.l.isLeft) {
 		return true
 	}
-	for i := range x.l.plan.Actions {
-		a := &x.l.plan.Actions[i]
-		if a.Root == p.Root && (a.Partition == p.Partition || a.Dir == p.Dir) && x.l.isLeft(a.ID) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(x.l.postponed, func(a *repair.Action) bool {
+		return a.Root == p.Root && (a.Partition == p.Partition || a.Dir == p.Dir)
+	})
 }

@@ -88,23 +88,20 @@ func (x *run) readsRecords(r *root) bool {
 // findings in Plan.Left, because those may remain.
 func (x *run) mended(r *root, partition string) map[string]string {
 	codes := map[string]string{}
-	for _, a := range x.l.todo {
-		if x.l.roots[a.Root] == r && a.Partition == partition {
-			for _, c := range a.Findings {
-				codes[c] = a.ID
-			}
+	for _, a := range x.l.todoFor[at{r, partition}] {
+		for _, c := range a.Findings {
+			codes[c] = a.ID
 		}
 	}
-	for i := range x.l.plan.Actions {
-		a := &x.l.plan.Actions[i]
-		if x.l.isLeft(a.ID) && x.l.roots[a.Root] == r && a.Partition == partition {
+	for _, a := range x.l.postponed {
+		if x.l.roots[a.Root] == r && a.Partition == partition {
 			for _, c := range a.Findings {
 				delete(codes, c)
 			}
 		}
 	}
 	// If an action was removed from the plan, its findings are unknown, so any finding may remain.
-	for i := range x.l.plan.Promises {
+	for i := 0; i < len(x.l.plan.Promises) && len(x.l.cut) > 0; i++ {
 		if p := &x.l.plan.Promises[i]; x.l.roots[p.Root] == r && (p.Partition == partition || partition == "") && x.l.isCut(p) {
 			clear(codes)
 		}
@@ -119,8 +116,8 @@ func (x *run) mended(r *root, partition string) map[string]string {
 
 // leftTo reports whether an action that is not done would have edited a file of a partition.
 func (x *run) leftTo(r *root, partition, file string) bool {
-	return slices.ContainsFunc(x.l.plan.Actions, func(a repair.Action) bool {
-		return x.l.roots[a.Root] == r && a.Partition == partition && x.l.isLeft(a.ID) &&
+	return slices.ContainsFunc(x.l.postponed, func(a *repair.Action) bool {
+		return x.l.roots[a.Root] == r && a.Partition == partition &&
 			slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return path.Base(e.File) == path.Base(file) })
 	})
 }

@@ -53,10 +53,7 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 	if check.Has(f.Code, check.Secondary) || x.ofGap(r, f) {
 		return true
 	}
-	for _, a := range x.l.todo {
-		if x.l.roots[a.Root] != r || a.Partition != f.At.Partition {
-			continue
-		}
+	for _, a := range x.l.todoFor[at{r, f.At.Partition}] {
 		if f.Code == finding.HangingTransaction && (len(a.Transactions) > 0 || a.Committed != nil || x.l.plan.AfterCrash != nil) {
 			return true
 		}

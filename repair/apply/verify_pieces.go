@@ -92,7 +92,7 @@ func (x *run) verifyBounds(ctx context.Context, in *repair.PlanInput, from int64
 // content of large batches.
 func lengthsLead(r io.ReaderAt, from, to int64) bool {
 	var window []byte
-	buffer, ahead := make([]byte, chunk), int64(batch.LogOverhead)
+	buffer, ahead := make([]byte, min(chunk, max(to-from, 0))), int64(batch.LogOverhead)
 	for from < to {
 		if len(window) < batch.LogOverhead {
 			if window = buffer[:min(ahead, to-from)]; len(window) < batch.LogOverhead || readFull(r, window, from) != nil {

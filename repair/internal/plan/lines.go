@@ -18,7 +18,8 @@ import (
 //	t 0 300   ->  t 0 280        t 0 = 280
 //	kv 1 77       kv 1 77
 //
-// Empty content starts a new file. A file that Kafka would refuse is an error.
+// Empty content starts a new file. Of several edits for one partition, the last counts. A file that Kafka would refuse
+// is an error.
 func EditLines(content []byte, edits []OffsetLine) ([]byte, error) {
 	f := checkpoint.ParseOffsets(content)
 	if f.Malformed != nil {
@@ -31,27 +32,26 @@ func EditLines(content []byte, edits []OffsetLine) ([]byte, error) {
 		return nil, fmt.Errorf("not edited, because it has %d lines for %d entries", len(lines), len(f.Entries))
 	}
 	done := make([]bool, len(edits))
+	last := map[OffsetLine]int{}
+	for j, e := range edits {
+		last[e.key()] = j
+	}
 	var out []string
 	for i, e := range f.Entries {
-		at := -1
-		for j := range edits {
-			if edits[j].Topic == e.Topic && edits[j].Partition == e.Partition {
-				at = j
-			}
-		}
+		at, edited := last[OffsetLine{Topic: e.Topic, Partition: e.Partition}]
 		switch {
-		case at < 0:
+		case !edited:
 			out = append(out, lines[i])
 		case edits[at].Offset != nil && !done[at]:
 			out = append(out, edits[at].text())
 		}
-		if at >= 0 {
+		if edited {
 			done[at] = true
 		}
 	}
-	for j := range edits {
-		if !done[j] && edits[j].Offset != nil {
-			out = append(out, edits[j].text())
+	for j, e := range edits {
+		if !done[j] && e.Offset != nil && last[e.key()] == j {
+			out = append(out, e.text())
 		}
 	}
 	var b bytes.Buffer
@@ -88,3 +88,9 @@ const (
 
 // MaxTextFile bounds the text files that are hashed: discovery reads no larger ones.
 const MaxTextFile = 16 << 20
+
+// key is the line without its offset.
+func (l OffsetLine) key() OffsetLine {
+	l.Offset = nil
+	return l
+}
