@@ -145,6 +145,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	if err != nil {
 		return err
 	}
+	allowForReplicas(c, planBytesPerReplica)
 	opt.Files, opt.Tell, opt.Compare, opt.Transactions = true, true, true, true
 	opt.Records = report.Level(o.level) == report.LevelRecords
 	opt.NowMs = time.Now().UnixMilli()

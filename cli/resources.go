@@ -52,14 +52,20 @@ func (o *resourceOptions) apply(f *pflag.FlagSet) error {
 	return nil
 }
 
+// planBytesPerReplica is the memory for a replica's listing, its action and its log, which may have to wait for the
+// decision on transactions.
+const planBytesPerReplica = 18 << 10
+
 // allowForReplicas raises Go's soft memory limit where the listings of a very large cluster would
-// fill it, and so keep the garbage collector running without pause.
-func allowForReplicas(c *logdir.Case) {
+// fill it, and so keep the garbage collector running without pause. Each replica gets at least the bytes least.
+func allowForReplicas(c *logdir.Case, least int64) {
 	const bytesPerReplica = 16 << 10
 	need := int64(0)
 	for p := range c.AllPartitions() {
-		if p.Collected == nil { // a bundle needs no more than the discovery has allowed
-			need += bytesPerReplica
+		if p.Collected == nil {
+			need += max(least, bytesPerReplica)
+		} else { // the discovery has allowed for the listings of a bundle
+			need += least
 		}
 	}
 	debug.SetMemoryLimit(min(max(need, debug.SetMemoryLimit(-1)), budget.MaxHeap()))

@@ -114,7 +114,7 @@ func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt
 	}
 	s.progress = s.app.NewProgress(logBytes)
 	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
-	allowForReplicas(s.c)
+	allowForReplicas(s.c, 0)
 	if err := s.openIncident(cmd, args, in, opt); err != nil {
 		s.close()
 		return err

@@ -30,10 +30,12 @@ func NewPlanFile(name string, inputs []string) (*PlanFile, error) {
 	return &PlanFile{name, file}, err
 }
 
-// Write shortens the plan's list of inputs, adds its cost, and writes it.
+// Write adds the plan's cost, and writes it.
 func (f *PlanFile) Write(plan *repair.Plan) error {
-	plan.FoldClosedSegments()
-	if plan.Cost = apply.Estimate(plan); f == nil {
+	if plan.Cost == nil {
+		plan.Cost = apply.Estimate(plan)
+	}
+	if f == nil {
 		return nil
 	}
 	if err := plan.EncodeTo(f.file); err != nil {
@@ -68,8 +70,10 @@ func ReadPlan(name string) (*repair.Plan, error) {
 	return p, nil
 }
 
-// CheckFits fails if repair apply would refuse a plan. It is for plans from which no action can be dropped.
+// CheckFits shortens a plan's list of inputs, and fails if repair apply would refuse the plan. It is for plans from which
+// no action can be dropped.
 func CheckFits(plan *repair.Plan) error {
+	plan.FoldClosedSegments()
 	if _, err := apply.Fits(plan); err != nil {
 		return unfit(err)
 	}
@@ -80,8 +84,16 @@ func unfit(err error) error {
 	return &exit.Failure{Bits: exit.Bug, Err: fmt.Errorf("kafsck made a plan that it cannot apply, which is a bug: %w", err)}
 }
 
-// DropInvalidActions moves the actions that repair apply would refuse to the plan's unrepaired findings.
+// DropInvalidActions shortens a plan's list of inputs, and moves the actions that repair apply would refuse to its
+// unrepaired findings.
 func DropInvalidActions(plan *repair.Plan) error {
+	plan.FoldClosedSegments()
+	if !slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Confirm }) {
+		// There is only one way to apply the plan, and an estimate has checked it.
+		if plan.Cost = apply.Estimate(plan); plan.Cost != nil {
+			return nil
+		}
+	}
 	for {
 		id, err := apply.Fits(plan)
 		if err == nil {

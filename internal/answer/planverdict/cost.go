@@ -3,6 +3,7 @@ package planverdict
 import (
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -18,7 +19,7 @@ type RepairCost struct {
 	// AtRisk is the part of Reported that is saved by extending the shorter replicas.
 	AtRisk verdict.Totals
 	// Dropped is the part of Reported that the plan removes from a replica. A record that is removed
-	// from several replicas counts once.
+	// from several replicas counts once. It does not say who holds the records.
 	Dropped verdict.Totals
 	// Other counts the remaining records that the plan drops. UpTo marks it as an upper bound.
 	Other int64
@@ -34,7 +35,8 @@ type RepairCost struct {
 // heldLoss is a loss reduced to what Weigh needs.
 type heldLoss struct {
 	from, to, records int64
-	totals            verdict.Totals
+	count             verdict.Count
+	grade             commitment.Grade
 	brokers           []int32 // the brokers whose current log still has these records
 }
 
@@ -49,7 +51,7 @@ func (c *RepairCost) Add(p *incident.Partition) {
 		if !l.Counts() || l.From == nil || l.To == nil || l.Records == nil {
 			continue
 		}
-		held := heldLoss{from: *l.From, to: *l.To, records: *l.Records, totals: verdict.Total(p.Topic, []incident.Loss{*l})}
+		held := heldLoss{from: *l.From, to: *l.To, records: *l.Records, count: verdict.Total(p.Topic, []incident.Loss{*l}).Lost(), grade: l.Committed}
 		for _, ref := range l.Copies {
 			if ref.State == replica.Live {
 				held.brokers = append(held.brokers, ref.Broker.ID)
@@ -86,7 +88,8 @@ func (c RepairCost) Weigh(p *repair.Plan) RepairCost {
 				rest -= h.records
 				if !counted[h] {
 					counted[h] = true
-					c.Dropped.Add(h.totals)
+					c.Dropped.OfGrade(h.grade).Add(h.count)
+					c.Dropped.Partitions++
 				}
 			}
 			at, before := replica.Span{From: l.From, To: l.To}, others[a.Partition]

@@ -72,6 +72,8 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 		if opt.Seen != nil {
 			opt.Seen(p)
 		}
+		p = new(*p)                           // noteCrash may drop results that the caller has seen
+		p.Findings = slices.Clone(p.Findings) // they stay in memory, so drop the spare capacity
 		b.addFindings(p.Findings)
 		if !b.noteCrash(p) {
 			b.planPartition(p)
@@ -101,10 +103,11 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if err := b.Plan.Select(opt.Only, opt.Skip); err != nil {
 		return nil, err
 	}
-	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
+	planner := b.Planner // the rest of b can be freed now
+	if err := planner.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
-	return b.Plan, b.Plan.Validate()
+	return planner.Plan, planner.Plan.Validate()
 }
 
 // builder holds the state of one Build call.
@@ -140,7 +143,7 @@ type dirFacts struct {
 
 // locatedFinding is a finding with the directory that it concerns.
 type locatedFinding struct {
-	finding.Finding
+	*finding.Finding
 	target   *assemble.Target
 	dir      *logdir.Partition // nil if it concerns the log directory
 	answered bool
@@ -149,7 +152,7 @@ type locatedFinding struct {
 
 // addFindings indexes findings by directory and partition.
 func (b *builder) addFindings(list []finding.Finding) {
-	for _, f := range list {
+	for f := range lists.Pointers(list) {
 		x := &locatedFinding{Finding: f}
 		for at := f.At.File; x.target == nil; at = path.Dir(at) {
 			x.target, x.dir = b.ByDir[at], b.ByPartition[at]

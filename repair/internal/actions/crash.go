@@ -64,7 +64,11 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 	b.noteSkippingGroups(p, x.End)
 	if wait {
 		c.waiting = append(c.waiting, p)
+		// Thousands of partitions may wait, and no action depends on these.
+		p.Losses = nil
+		p.Facts = nil
 		for _, cp := range p.Copies {
+			cp.Shared = nil
 			if cp.Log != nil {
 				cp.Log.Shrink()
 			}

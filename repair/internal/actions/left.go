@@ -17,7 +17,7 @@ func whyLeft(x *locatedFinding) (why, next string) {
 	if why = cmp.Or(x.refusal, c.WhyNotRepaired); why == "" {
 		why = "no safe repair is possible with these inputs"
 	}
-	return why, cmp.Or(check.ByHand(&x.Finding), "kafsck explain "+string(x.Code)+" has details; kafsck diff compares the replicas.")
+	return why, cmp.Or(check.ByHand(x.Finding), "kafsck explain "+string(x.Code)+" has details; kafsck diff compares the replicas.")
 }
 
 // listUnrepaired adds each finding above a note that no action repairs to Plan.Left.

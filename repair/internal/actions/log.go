@@ -57,7 +57,7 @@ func (w *dirPlanner) repairLog() {
 	if i := slices.IndexFunc(list, func(x *locatedFinding) bool {
 		return x.Code == finding.TornTail && x.At.From >= 0 && x.At.To > x.At.From
 	}); i >= 0 {
-		in.TornTail = &list[i].Finding
+		in.TornTail = list[i].Finding
 	}
 	r := logedit.Repair(in)
 	if r.TooDamaged && asked != nil {

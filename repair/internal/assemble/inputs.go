@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"kafsck/internal/files/rofs"
@@ -44,9 +45,13 @@ func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 		if t.Partition != nil {
 			dir, prefix = t.Partition.Root, DirName(t.Partition)+"/"
 		}
-		for _, f := range manifest.Files(t.Dir.FS, dir, func(name string, err error) {
+		files := manifest.Files(t.Dir.FS, dir, func(name string, err error) {
 			b.Check(fmt.Errorf("%s: %w", path.Join(t.Dir.Path, name), err))
-		}) {
+		})
+		if t.repaired {
+			p.Inputs = slices.Grow(p.Inputs, len(files))
+		}
+		for _, f := range files {
 			name := f.Path
 			if dir != "." {
 				name = strings.TrimPrefix(name, dir+"/")

@@ -39,6 +39,9 @@ func Changed(err error) bool {
 // addInputs adds the files from which a copy's facts were read to the plan's inputs.
 func (p *EpochPlan) addInputs(f *facts, opt EpochOptions) error {
 	dir := f.log.Partition
+	if opt.ownFilesOnly && dir.Collected != nil {
+		return nil // Build only needs the check for changes, and a bundle does not change
+	}
 	old := Input{Path: f.oldFile().Path, Size: -1, Partition: dir}
 	if dir.EpochsFile != nil {
 		in, content, err := hashInput(dir, dir.EpochsFile)

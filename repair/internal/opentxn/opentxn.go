@@ -174,8 +174,9 @@ func (r *Resolver) gather(read *logread.Reader, coordinator *incident.Transactio
 			who.open, who.epoch = append(who.open, t.ProducerEpoch), max(who.epoch, t.ProducerEpoch)
 		}
 	}
+	var recent []replica.Transaction
 	for _, p := range r.partitions {
-		var recent []replica.Transaction
+		recent = recent[:0]
 		for t := range logread.Each(read, p.log.Transactions(read.Ctx)) {
 			switch {
 			case t.State == replica.TransactionOpen:

@@ -24,8 +24,8 @@ type producer struct {
 	// bumpsFrom is the first producer epoch from which each transaction is known to have its own epoch (transaction
 	// protocol 2).
 	bumpsFrom int
-	open      []int16  // the epochs of its open transactions
-	markers   []marker // its finished transactions of those epochs
+	open      []int16   // the epochs of its open transactions
+	markers   []*marker // its finished transactions of those epochs
 }
 
 type marker struct {
@@ -64,7 +64,7 @@ func (who *producer) addMarker(p *partition, t replica.Transaction) {
 		if len(who.markers) == maxMarkers {
 			who.markers = slices.Delete(who.markers, 0, maxMarkers/2)
 		}
-		who.markers = append(who.markers, marker{t, p})
+		who.markers = append(who.markers, &marker{t, p})
 	}
 }
 

@@ -48,6 +48,7 @@ func (p *Plan) FoldClosedSegments() {
 		}
 		return true
 	})
+	p.Inputs = slices.Clone(p.Inputs) // without the spare capacity
 	for _, dir := range dirs {
 		p.Closed = append(p.Closed, ClosedSegments{Root: dir.root, Before: before[dir]}.Describe(folded[dir]))
 	}

@@ -30,37 +30,52 @@ func malformed(place, format string, args ...any) error {
 }
 
 // Encode returns the indented document that Decode reads.
-func (p *Plan) Encode() ([]byte, error) { return indented(p, "") }
-
-// EncodeTo is like Encode. It encodes one action at a time, because encoding/json needs twice the size of its result.
-func (p *Plan) EncodeTo(w io.Writer) error {
-	const list, indent = "\n  \"actions\": [", "    "
-	outline := *p
-	outline.Actions = lists.Head(p.Actions, 1)
-	text, err := indented(&outline, "")
-	rest := len(text)
-	if len(p.Actions) > 1 && err == nil {
-		rest = bytes.Index(text, []byte(list))
-		rest += bytes.Index(text[rest:], []byte("\n  ]"))
-	}
-	out := bufio.NewWriter(w)
-	out.Write(text[:rest])
-	for i := 1; i < len(p.Actions) && err == nil; i++ {
-		var action []byte
-		action, err = indented(&p.Actions[i], indent)
-		fmt.Fprintf(out, ",\n%s%s", indent, bytes.TrimSpace(action))
-	}
-	out.Write(text[rest:])
-	return errors.Join(err, out.Flush())
+func (p *Plan) Encode() ([]byte, error) {
+	var b bytes.Buffer
+	err := newEncoder(&b, "").Encode(p)
+	return b.Bytes(), err
 }
 
-func indented(v any, prefix string) ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
+// EncodeTo is like Encode. It encodes one input and one action at a time, because encoding/json needs several times the
+// size of its result.
+func (p *Plan) EncodeTo(w io.Writer) error {
+	outline := *p
+	outline.Inputs = lists.Head(p.Inputs, 1)
+	outline.Actions = lists.Head(p.Actions, 1)
+	text, err := outline.Encode()
+	out := bufio.NewWriter(w)
+	text, inputsErr := completeList(out, text, "inputs", p.Inputs)
+	text, actionsErr := completeList(out, text, "actions", p.Actions)
+	out.Write(text)
+	return errors.Join(err, inputsErr, actionsErr, out.Flush())
+}
+
+// completeList writes an outline up to the first item of a list, and then the other items. It returns the rest of the
+// outline.
+func completeList[T any](out *bufio.Writer, outline []byte, name string, items []T) (rest []byte, err error) {
+	const indent = "    "
+	end := bytes.Index(outline, []byte("\n  \""+name+"\": [\n"))
+	if end < 0 {
+		return outline, nil
+	}
+	end += bytes.Index(outline[end:], []byte("\n  ]"))
+	out.Write(outline[:end])
+	var item bytes.Buffer
+	e := newEncoder(&item, indent)
+	for i := 1; i < len(items) && err == nil; i++ {
+		item.Reset()
+		err = e.Encode(&items[i])
+		out.WriteString(",\n" + indent)
+		out.Write(bytes.TrimSpace(item.Bytes()))
+	}
+	return outline[end:], err
+}
+
+func newEncoder(w io.Writer, prefix string) *json.Encoder {
+	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)
 	e.SetIndent(prefix, "  ")
-	err := e.Encode(v)
-	return b.Bytes(), err
+	return e
 }
 
 // Decode reads and validates a plan. It refuses unknown and repeated fields, since a misspelled instruction

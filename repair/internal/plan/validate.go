@@ -15,7 +15,7 @@ import (
 // Validate refuses a plan with paths outside a root, pieces that no input has, conflicting edits or missing
 // dependencies. It reads no files. The error is a *Malformed.
 func (p *Plan) Validate() error {
-	v := &validator{plan: p, files: map[FileKey]*PlanInput{}, actions: map[string]*Action{}, kept: map[string]bool{}, folders: map[FileKey]bool{}}
+	v := &validator{plan: p, files: make(map[FileKey]*PlanInput, len(p.Inputs)), actions: map[string]*Action{}, kept: map[string]bool{}, folders: map[FileKey]bool{}}
 	for _, step := range []func() error{v.checkHeader, v.checkRoots, v.checkInputs, v.checkActions, v.checkDependencies, v.checkConflicts, v.checkPromises} {
 		if err := step(); err != nil {
 			return err
@@ -103,8 +103,11 @@ func (v *validator) checkRoots() error {
 
 // IsRelative reports whether a slash-separated path stays below its starting directory on every operating system.
 func IsRelative(name string) bool {
-	return fs.ValidPath(name) && name != "." && !strings.ContainsAny(name, "\x00") &&
-		!slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool { return len(part) > maxName })
+	return fs.ValidPath(name) && name != "." && !strings.ContainsAny(name, "\x00") && !hasLongPart(name)
+}
+
+func hasLongPart(name string) bool {
+	return len(name) > maxName && slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool { return len(part) > maxName })
 }
 
 // maxName is the longest file name, in bytes, on the file systems that brokers use.
