@@ -2,6 +2,7 @@
 """Measure how each step after a power cut grows with the number of partitions (Linux; needs go). See bench/README.md."""
 import argparse
 import os
+import statistics
 import struct
 import subprocess
 import sys
@@ -10,6 +11,7 @@ from pathlib import Path
 
 MAX_GROWTH = 12
 MAX_PLAN_MIB = 256
+SHORT_RUNS = 3  # a step of about a second varies too much for a single run
 
 
 def cut_power(broker: Path, batches: int) -> None:
@@ -68,11 +70,11 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="kafsck-scale-") as folder:
         generator = Path(folder, "gen")
         subprocess.run(["go", "build", "-o", generator, "./scale"], cwd=Path(__file__).resolve().parents[1], check=True)
-        small = measure(args.binary, generator, args.partitions // 10)
+        small = [measure(args.binary, generator, args.partitions // 10) for _ in range(SHORT_RUNS)]
         large = measure(args.binary, generator, args.partitions)
     missed = False
     for name, (cpu, mib) in large.items():
-        growth = cpu / small[name][0]
+        growth = cpu / statistics.median(run[name][0] for run in small)
         met = growth <= MAX_GROWTH and (name != "plan" or mib <= MAX_PLAN_MIB)
         missed |= not met
         print(f"{'ok  ' if met else 'MISS'} {name}: {cpu:.1f} CPU s, {growth:.1f} times that of a tenth; {mib:.0f} MiB")
