@@ -34,6 +34,8 @@ type Quick struct {
 	// Do not set it after an unclean election. The cleaner may then have removed a key's last surviving record
 	// from one replica, and only a comparison of all records shows that.
 	SkipCompacted bool
+	// IgnoreOpenTransactions saves the search for the start of each open transaction. Log.Txns may then lack some.
+	IgnoreOpenTransactions bool
 }
 
 // ReadQuick reads the copies of one partition, and skips the ranges in which probes show them to be regular
@@ -47,17 +49,18 @@ func ReadQuick(ctx context.Context, sources []Source, opt Options, q Quick) []*L
 		return nil
 	}
 	opt.Progress, opt.Frames = nil, nil
+	isSuspicious := func(l *Log) bool { return !l.looksRegular() || !q.IgnoreOpenTransactions && l.hasOldOpenTransaction() }
 	for _, factor := range tailFactors {
 		logs := planQuick(ctx, sources, opt, probe.Options{ProbeBytes: probeBytes, TailBytes: q.TailBytes + factor*probeBytes, SkipCleaned: q.SkipCompacted})
 		if logs == nil {
 			return nil
 		}
 		for _, l := range logs {
-			if l.readPlanned(ctx) != nil || len(l.Unread) > 0 && (!l.looksRegular() || l.hasOldOpenTransaction()) {
+			if l.readPlanned(ctx) != nil || len(l.Unread) > 0 && isSuspicious(l) {
 				return nil
 			}
 		}
-		if slices.ContainsFunc(logs, func(l *Log) bool { return l.mayMissTransaction(factor) }) {
+		if !q.IgnoreOpenTransactions && slices.ContainsFunc(logs, func(l *Log) bool { return l.mayMissTransaction(factor) }) {
 			continue
 		}
 		for _, l := range logs {

@@ -177,7 +177,7 @@ def large(args: argparse.Namespace, lab: Cluster) -> None:
     os.mkdir("bundles")
     collected = {n: run(args.kafsck, "collect", "--quick", d, "--out", f"bundles/{n}.kafsck")[2] for n, d in dirs.items()}
     run("cp", "-al", dirs[1], "trimmed")
-    for index in Path("trimmed").glob("*/*index"):
+    for index in [*Path("trimmed").glob("*/*.index"), *Path("trimmed").glob("*/*.timeindex")]:
         entries = index.read_bytes().rstrip(b"\0")
         index.unlink()
         index.write_bytes(entries + bytes(-len(entries) % (8 if index.suffix == ".index" else 12)))

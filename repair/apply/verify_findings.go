@@ -73,7 +73,8 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 // judging returns the options for checking the given partitions of a root.
 func (x *run) judging(r *root, partitions map[string]bool) incident.Options {
 	return incident.Options{Files: true, Tell: true, Compare: true, Transactions: true, Records: x.readsRecords(r), Quick: !x.readsRecords(r),
-		Match: func(topic string, number int32) bool { return partitions[fmt.Sprintf("%s-%d", topic, number)] }}
+		QuickIgnoresOpenTransactions: x.l.plan.AfterCrash != nil, // the plan lists them; see toldOf
+		Match:                        func(topic string, number int32) bool { return partitions[fmt.Sprintf("%s-%d", topic, number)] }}
 }
 
 // readsRecords reports whether an action on a root claims to repair damage that shows only inside batches.

@@ -82,6 +82,8 @@ type Options struct {
 	// QuickProbeBytes is about how much a quick run reads on each side of an offset that it probes.
 	// 0 selects the default. Logs that are not much larger are read in full.
 	QuickProbeBytes int64
+	// QuickIgnoresOpenTransactions lets a quick run read less, for a caller that need not know which transactions hang.
+	QuickIgnoresOpenTransactions bool
 	// Tell also reports divergences and losses as findings.
 	Tell     bool
 	Progress replica.Progress

@@ -13,6 +13,7 @@ func TestEncodeToEqualsEncode(t *testing.T) {
 		if toErr := p.EncodeTo(&got); err != nil || toErr != nil || got.String() != string(want) {
 			t.Fatalf("%d actions: %v, %v\n%s\nwant\n%s", len(p.Actions), err, toErr, &got, want)
 		}
+		p.Inputs = append(p.Inputs, PlanInput{File: "<b>"})
 		p.Actions = append(p.Actions, Action{Does: "<a>", Edits: []Edit{{Op: Remove, File: "x"}}})
 	}
 }

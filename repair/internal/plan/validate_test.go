@@ -153,6 +153,7 @@ func TestEditLines(t *testing.T) {
 		{"0\n2\nt 0 1\nt 0 2\n", "0\n1\nt 0 5\n", []plan.OffsetLine{{"t", 0, n(5)}}},
 		{"0\r\n1\r\na 1 2\r\n", "0\n2\na 1 2\nt 0 5\n", []plan.OffsetLine{{"t", 0, n(5)}}},
 		{"", "0\n1\nt 0 5\n", []plan.OffsetLine{{"t", 0, n(5)}, {"u", 0, nil}}},
+		{"", "0\n1\nt 0 5\n", []plan.OffsetLine{{"t", 0, n(5)}, {"t", 0, n(5)}}},
 		{"0\n0\n", "0\n0\n", []plan.OffsetLine{{"u", 0, nil}}},
 	} {
 		got, err := plan.EditLines([]byte(c.was), c.edits)
