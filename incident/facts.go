@@ -26,3 +26,9 @@ func IsRunning(cl *Cluster, id int32) bool { return model.IsRunning(cl, id) }
 
 // RecordRange is some records of one partition.
 type RecordRange = model.RecordRange
+
+// Takeover is an unclean election, with the brokers whose absence led to it.
+type Takeover = model.Takeover
+
+// Downtime says when a broker went offline.
+type Downtime = model.Downtime

@@ -41,3 +41,9 @@ func Headline(t *testing.T, dir string) (headline, selected string) {
 	}
 	return headline, selected
 }
+
+// Story returns the text of the browser's verdict, and the screen of the metadata.
+func Story(t *testing.T, dir string) (verdict, metadata string) {
+	s := opened(t, 300, 50, dir)
+	return strings.Join(s.app.session.Details(), "\n"), s.keys("M").view()
+}

@@ -297,6 +297,9 @@ func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 			run := j.syncedRun(b, offset)
 			if !slices.ContainsFunc(c.Processes, func(p model.Process) bool { return p.Broker == b }) && j.crashed(run) {
 				c.Processes = append(c.Processes, run.Process)
+				if run.Down.Recorded() && run.Down.TimeMs > 0 {
+					c.LeadMs = max(c.LeadMs, ms-run.Down.TimeMs)
+				}
 			}
 		}
 	}

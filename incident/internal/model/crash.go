@@ -51,6 +51,8 @@ type Crash struct {
 	// TimeMs is when the controller noticed the crash. If Recorded is false, it is the time of the newest metadata,
 	// or -1 if those were rebuilt.
 	TimeMs int64
+	// LeadMs is how long before TimeMs the controller had noticed that the first of Processes was gone.
+	LeadMs int64
 	// Recorded is false if the controllers went down too and the metadata still name a leader.
 	Recorded bool
 	// MaybeRestored is set if ZooKeeper's data is older than the partition's logs. A ZooKeeper that was restored from a
@@ -83,6 +85,9 @@ type Crash struct {
 	// SettledBy names the evidence that shows what the crash lost. It is empty if there is none.
 	SettledBy string
 }
+
+// FirstMs returns when the crash began.
+func (c *Crash) FirstMs() int64 { return c.TimeMs - c.LeadMs }
 
 // Open reports whether it is still unknown what the crash lost.
 func (c *Crash) Open() bool { return !c.Single && c.SettledBy == "" }

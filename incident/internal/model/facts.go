@@ -43,8 +43,11 @@ type Facts struct {
 	Unkept []RecordRange
 	// Trusted is the leader, if some of its records need no keeping only because it runs.
 	Trusted []BrokerRef
-	// Written is the period in which the permanently lost records were written.
-	Written Period
+	// Written is the period in which the permanently lost records were written, and Held that of the other lost records.
+	// Unflushed is the period of the records that a crash may have lost without a trace.
+	Written, Held, Unflushed Period
+	// Takeovers are the unclean elections.
+	Takeovers []Takeover
 
 	// Voters are the controllers, and DynamicQuorum is set if they can be added and removed while the cluster runs.
 	Voters        []int32
@@ -84,4 +87,17 @@ type RecordRange struct {
 	Records, Bytes int64
 	// InBundle is set if the holder was given as a bundle. Internal is set for Kafka's own topics.
 	InBundle, Internal bool
+}
+
+// Takeover is an unclean election. Down are the brokers whose absence led to it.
+type Takeover struct {
+	Leader int32
+	TimeMs int64
+	Down   []Downtime
+}
+
+// Downtime says when a broker went offline.
+type Downtime struct {
+	Broker int32
+	TimeMs int64
 }

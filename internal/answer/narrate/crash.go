@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -15,22 +14,19 @@ import (
 // CrashRisk says why a crash of all in-sync replicas leaves a partition undetermined.
 const CrashRisk = "If a machine went down, its unflushed records are gone, which the files do not show."
 
-// CrashHappened says which brokers crashed, and when.
+// CrashHappened says which brokers crashed, and when the controller noticed that.
 func CrashHappened(e *verdict.CrashEvent) string {
 	if e.MaybeRestored {
 		return "ZooKeeper's data is older than the disks, and it expired the sessions of " + brokerIDs(e.Brokers()) +
 			". That follows a restore of ZooKeeper from a backup, and also a crash of the brokers"
 	}
 	who := brokerIDs(e.Brokers()) + " went down without a clean shutdown"
-	if !e.Recorded {
-		return who + words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)) + ", before a controller noticed (a snapshot of running nodes can look the same)"
-	}
-	return who + words.Prefixed(", noticed by the controller at ", words.Period(e.FromMs, e.ToMs))
+	return who + inTurn(e.FromMs, e.ToMs) + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
 }
 
 // CrashOfPartition describes one crash of a partition.
 func CrashOfPartition(c *incident.Crash) string {
-	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.TimeMs, ToMs: c.TimeMs, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored}
+	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored}
 	if e.MaybeRestored {
 		return CrashHappened(&e)
 	}
@@ -51,34 +47,6 @@ func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 		list = append(list, "--server-log FILE")
 	}
 	return words.Join(list, " or ") + " can decide it, and so can the machines' uptime."
-}
-
-// WhatHappened says in a sentence or two what led to the present state. It returns the events that it has named.
-func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
-	var sentences []string
-	events := c.Events()
-	if crashes := c.Crashes.List(); len(crashes) > 0 && crashes[0].MaybeRestored && !c.Extension.Needed {
-		sentences = append(sentences, "ZooKeeper's data is older than the disks. It was restored from a backup, or copied before the brokers.")
-	} else if len(crashes) > 0 && crashes[0].Pending {
-		e := &crashes[0]
-		who := words.Capital(brokerIDs(e.Brokers()))
-		sentences = append(sentences, who+" crashed"+words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs))+words.If(c.Extension.Needed, ", and their logs differ in length.", "."))
-		told = lists.Without(events, func(e verdict.Event) bool { return e.Cause != incident.CauseCrash })
-	}
-	if i := slices.IndexFunc(events, func(e verdict.Event) bool { return e.Cause == incident.CauseUnclean && e.Leader >= 0 }); i >= 0 {
-		told = append(told, events[i])
-		sentences = append(sentences, electedUncleanly(&events[i]))
-		if len(sentences) > 1 && events[i].ToMs < c.Crashes.List()[0].FromMs {
-			slices.Reverse(sentences)
-		}
-	} else if open := c.PassedOver.List(); len(open) > 0 {
-		sentences = append(sentences, electedUncleanly(&open[0]))
-	}
-	return strings.Join(sentences, " "), told
-}
-
-func electedUncleanly(e *verdict.Event) string {
-	return fmt.Sprintf("Broker %d was elected uncleanly in %s%s.", e.Leader, words.Partitions(e.Partitions), words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)))
 }
 
 var settledBy = map[string]string{

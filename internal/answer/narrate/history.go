@@ -131,6 +131,11 @@ func CountElections(histories []*incident.History) (n Elections) {
 	return n
 }
 
+// Extent counts the elections and, among several partitions, those that had one.
+func (n *Elections) Extent() string {
+	return words.Count(n.Elections, "unclean election", "unclean elections") + words.If(n.Selected > 1, " in "+words.Comma(n.Partitions)+" of "+words.Partitions(n.Selected), "")
+}
+
 const sameLeaderAgain = " re-elected the last leader, which loses nothing unless its machine had crashed"
 
 // Outcome says what the unclean elections lost.
@@ -205,7 +210,7 @@ func ElectionLevel(u *incident.UncleanElection) Level {
 func HistoryHeadline(histories ...*incident.History) (Level, string) {
 	n, text := CountElections(histories), "No unclean election."
 	if n.Elections > 0 {
-		text = words.Count(n.Elections, "unclean election", "unclean elections") + "; " + n.Outcome() + "."
+		text = n.Extent() + "; " + n.Outcome() + "."
 	}
 	if n.Leaderless > 0 {
 		text += " " + words.Count(n.Leaderless, "partition has", "partitions have") + " no leader at the end."

@@ -27,7 +27,7 @@ var Causes = map[string]string{
 // groups.
 func LossProof(l *incident.Loss, brief bool) (out Lines) {
 	if len(l.Epochs) > 0 || l.FirstMs >= 0 {
-		out.Add("written in", words.Epochs(l.Epochs)+words.Prefixed(", ", words.Period(l.FirstMs, l.LastMs)))
+		out.Add("written in", words.Epochs(l.Epochs)+words.Prefixed(", ", Span(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})))
 	}
 	for i, c := range l.Copies {
 		holder := words.If(c.Broker.IsRemoteTier(), "the remote tier: segment ", ReplicaName(c.Broker.Name, c.State)+": ")

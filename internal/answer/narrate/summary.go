@@ -14,45 +14,44 @@ import (
 // LossSummary returns the rows below the headline for a class of missing records, most important first. They name at
 // most the given number of causes, and omit the events in reported.
 func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, causes int) (rows Lines) {
+	rows.Add("topics", worstTopics(v, k))
 	if k < verdict.MaybeLost {
 		rows.Add("recoverable", RecoverableProse(*v.Totals(k)))
 		return rows
 	}
 	for _, e := range v.Events() {
-		if len(rows) < causes && !slices.ContainsFunc(reported, e.Same) {
+		if len(rows) <= causes && !slices.ContainsFunc(reported, e.Same) {
 			rows.Add("cause", EventProse(&e))
 		}
 	}
 	rows.Add("recoverable", RecoverableProse(v.Gone)+words.If(v.Crashes.Open() && !v.LostByUncleanElection(), "; the crash may have lost more", ""))
-	if v.Written.FromMs > 0 {
-		replay := len(v.Advice.AskFor) == 0 && v.Gone.Recoverable.Ranges < v.Gone.Lost().Ranges
-		rows.Add("written", words.Period(v.Written.FromMs, v.Written.ToMs)+words.If(replay, ": replay that span from upstream", ""))
+	if span := Span(v.Times.Replay()); span != "" && v.Gone.Recoverable.Ranges < v.Gone.Lost().Ranges {
+		rows.Add("written", span+words.If(len(v.Advice.AskFor) == 0, ": replay that span from upstream", ""))
 	}
-	rows.Add("topics", lossesByTopic(v))
 	rows.Add("read by", words.Prefixed(words.Plural(len(v.Restart.Readers), "consumer group ", "consumer groups "), words.Some(v.Restart.Readers, 5)))
 	rows.Add("plus", v.Gone.Apart())
 	return rows
 }
 
-// lossesByTopic names the topics that lost most: "orders (4,336), ledger (at least 20) and 3 more".
-func lossesByTopic(v *verdict.Case) string {
+// worstTopics names the topics that lack most: "orders (4,336 records), ledger (20+ records) and 3 more".
+func worstTopics(v *verdict.Case, k verdict.Class) string {
 	var names []string
-	for _, t := range v.Topics() {
+	for _, t := range v.TopicsOf(k) {
 		lost := t.Lost()
-		names = append(names, visible.Clip(t.Name, 44)+words.If(lost.Records > 0, " ("+words.Comma(lost.Records)+words.If(lost.AtLeast, "+)", ")"), ""))
+		names = append(names, visible.Clip(t.Name, 44)+words.If(lost.Records > 0, " ("+lost.Cell()+words.Plural(lost.Records, " record)", " records)"), ""))
 	}
-	return words.Some(names, 4)
+	return words.Some(names, 3)
 }
 
 // EventProse names the cause of an event and counts its partitions.
 func EventProse(e *verdict.Event) string {
-	where := " in " + words.Partitions(e.Partitions)
+	where := " in " + words.Partitions(max(e.Elected, e.Partitions))
 	if e.Leader < 0 {
 		return cmp.Or(Causes[e.Cause], e.Cause) + "," + where
 	}
 	where += words.Prefixed(", ", words.Period(e.FromMs, e.ToMs))
 	if e.Cause == incident.CauseUnclean {
-		return fmt.Sprintf("unclean election of broker %d%s", e.Leader, where)
+		return fmt.Sprintf("unclean election of broker %d%s", e.Leader, where) + words.Prefixed("; ", lostShare(e))
 	}
 	return fmt.Sprintf("election of broker %d, which lacked these records,%s", e.Leader, where)
 }

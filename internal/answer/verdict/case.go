@@ -27,8 +27,8 @@ type Case struct {
 	Outlook                  Outlook
 	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
 	Closing *Closing
-	// Written is when the records of Gone were written, as far as that is known.
-	Written incident.Period
+	// Times says when the records of Gone were written, as far as that is known.
+	Times Times
 	// PassedOver has the unclean elections whose new leader is not among the inputs.
 	PassedOver Events
 	// UnknownEnd is set if some loss has an unknown end offset and no copy has its records.
@@ -57,7 +57,15 @@ type Case struct {
 	status Status
 	counts [classes]int // counts findings for Damaged and Warning, and partitions for the other classes
 	events Events
-	topics map[string]Totals
+	// takeovers are all unclean elections, with or without a loss.
+	takeovers Events
+	topics    map[topicClass]Totals
+}
+
+// topicClass is a topic and a class of its losses. MaybeLost stands for Lost too.
+type topicClass struct {
+	topic string
+	class Class
 }
 
 // Begin creates the Case for all inputs, and counts the findings that belong to no partition. The
@@ -125,7 +133,8 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	facts, advice := FactsOf(p), Advise(p)
 	c.Advice.Add(advice)
 	c.Extension.add(p, facts)
-	c.Written = c.Written.With(facts.Written)
+	c.Times.add(p.Topic, facts)
+	c.takeovers.addTakeovers(p, facts)
 	c.Restart.add(p, facts, &advice)
 	c.Seen.add(p)
 	c.Outlook.add(p, v.Leader)
@@ -158,14 +167,15 @@ func (c *Case) addLosses(p *incident.Partition) {
 	for _, part := range Parts(p) {
 		c.counts[part.Class]++
 		c.Totals(part.Class).Add(part.Totals)
+		if c.topics == nil {
+			c.topics = map[topicClass]Totals{}
+		}
+		key := topicClass{p.Topic, min(part.Class, MaybeLost)}
+		part.Totals.Add(c.topics[key])
+		c.topics[key] = part.Totals
 		if part.Class < MaybeLost {
 			continue
 		}
-		if c.topics == nil {
-			c.topics = map[string]Totals{}
-		}
-		part.Totals.Add(c.topics[p.Topic])
-		c.topics[p.Topic] = part.Totals
 		for _, l := range part.Losses {
 			c.UnknownEnd = c.UnknownEnd || l.Basis == "trace" && l.To == nil && l.Cause != incident.CauseDamage
 			c.events.Add(p.Cluster, p.Topic, p.Name, l.Cause, l.Election, l)
@@ -188,6 +198,8 @@ func (c *Case) AddFindings(list []finding.Finding) {
 func (c *Case) Snapshot() Case {
 	s := *c
 	s.events, s.PassedOver, s.topics = Events{}, Events{}, nil
+	s.takeovers = Events{}
+	s.Times.byTopic = nil
 	s.Remains.topics = maps.Clone(c.Remains.topics)
 	s.Restart.Leads = maps.Clone(c.Restart.Leads)
 	return s
@@ -243,7 +255,10 @@ func (c *Case) Missing() Totals {
 }
 
 // Events returns the causes of the losses, the greatest loss first.
-func (c *Case) Events() []Event { return c.events.List() }
+func (c *Case) Events() []Event { return c.completed(c.events.List()) }
+
+// Unjudged returns the events of PassedOver.
+func (c *Case) Unjudged() []Event { return c.completed(c.PassedOver.List()) }
 
 // Topic is what one topic lost.
 type Topic struct {
@@ -252,10 +267,14 @@ type Topic struct {
 }
 
 // Topics splits Gone by topic, the greatest loss first.
-func (c *Case) Topics() []Topic {
-	var out []Topic
-	for name, t := range c.topics {
-		out = append(out, Topic{name, t})
+func (c *Case) Topics() []Topic { return c.TopicsOf(Lost) }
+
+// TopicsOf splits the totals of a class by topic, the greatest first.
+func (c *Case) TopicsOf(k Class) (out []Topic) {
+	for key, t := range c.topics {
+		if key.class == min(k, MaybeLost) {
+			out = append(out, Topic{key.topic, t})
+		}
 	}
 	slices.SortFunc(out, func(a, b Topic) int { return cmp.Or(Compare(b.Totals, a.Totals), cmp.Compare(a.Name, b.Name)) })
 	return out

@@ -41,7 +41,7 @@ type Crashes struct{ events []CrashEvent }
 func (cs *Crashes) Add(cluster *incident.Cluster, topic string, crashes []incident.Crash) {
 	for i := range crashes {
 		c := &crashes[i]
-		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.TimeMs, ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored,
+		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored,
 			AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete, Topics: map[string]int{}, Settled: map[string]int{}}
 		switch {
 		case c.Open():

@@ -21,7 +21,14 @@ type Event struct {
 	Partitions   int
 	Totals       Totals
 	Groups       []string // consumer groups that had read lost records, sorted
+	// Elected counts the partitions of an unclean election, including those that lost nothing. Down are the brokers whose
+	// absence led to it, oldest first. Both are empty if the metadata do not show them.
+	Elected int
+	Down    []incident.Downtime
 }
+
+// IsUncleanElection reports whether the event is an unclean election of a known broker.
+func (e Event) IsUncleanElection() bool { return e.Cause == incident.CauseUnclean && e.Leader >= 0 }
 
 // Events groups elections and losses into events.
 type Events struct{ entries []eventEntry }
@@ -106,8 +113,10 @@ func (e *Events) List() []Event {
 		event.ToMs = x.ToMs
 		event.Totals.Add(x.Totals)
 		event.Groups = append(event.Groups, x.Groups...)
+		event.Down = append(event.Down, x.Down...)
 	}
 	for i := range events {
+		events[i].Down = mergeDowntimes(events[i].Down)
 		slices.Sort(events[i].Groups)
 		events[i].Groups = slices.Compact(events[i].Groups)
 	}

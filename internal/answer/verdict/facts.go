@@ -34,7 +34,8 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 	findStopped(p, f)
 	findLeaders(p, f)
 	findUnchecked(p, f)
-	findPeriod(p, f)
+	findPeriods(p, f)
+	findTakeovers(p, f)
 	if len(f.Harmful)+len(p.Cluster.Dead) > 0 {
 		f.Voters = incident.VoterIDs(p.Cluster)
 		f.DynamicQuorum = p.Cluster.Metadata != nil && p.Cluster.Metadata.KRaftVersion > 0
@@ -236,46 +237,6 @@ func findUnchecked(p *incident.Partition, f *incident.Facts) {
 			f.Unchecked = append(f.Unchecked, id)
 		}
 	}
-}
-
-// findPeriod finds the period in which the unrecoverable records were written. It lies between the last surviving
-// record before them and the crash or election that lost them. Records that some copy has are left out, because a
-// replay would write them twice.
-func findPeriod(p *incident.Partition, f *incident.Facts) {
-	for i := range p.Losses {
-		l := &p.Losses[i]
-		switch crash := p.CrashBefore(l); {
-		case LossClass(p, l) < MaybeLost || IsInternal(p.Topic) || len(l.HeldBy) > 0:
-		case l.FirstMs > 0:
-			f.Written = f.Written.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
-		case l.From != nil && crash != nil:
-			f.Written = f.Written.With(periodFrom(p, *l.From, crash.TimeMs))
-		case l.From != nil && l.Election != nil && !l.Election.FromSnapshot:
-			f.Written = f.Written.With(periodFrom(p, *l.From, l.Election.TimeMs))
-		}
-	}
-}
-
-// periodFrom returns the period from the newest record below offset until the loss at lostMs. It begins at -1 if there
-// is no such record. Records that have reused the offsets since the loss do not count.
-func periodFrom(p *incident.Partition, offset, lostMs int64) incident.Period {
-	period := incident.Period{FromMs: -1, ToMs: lostMs}
-	beginAt := func(ms int64) {
-		if ms <= lostMs {
-			period.FromMs = max(period.FromMs, ms)
-		}
-	}
-	for _, c := range p.Directories() {
-		atLeast, _ := c.Log.TimesAround(offset)
-		beginAt(atLeast)
-		for b, err := range c.Log.Blocks(offset-1, offset) {
-			if err == nil && b.Whole() && b.Last < offset {
-				beginAt(b.MaxTimestamp)
-			}
-		}
-		c.Log.Release()
-	}
-	return period
 }
 
 // BrokerRefs converts broker ids to references.

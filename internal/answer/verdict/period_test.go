@@ -18,7 +18,7 @@ func TestTheSpanToReplayHasOnlyRecordsThatNoCopyHas(t *testing.T) {
 	spans := 0
 	for p := range incident.Open(c, incident.Options{Compare: true, Match: func(topic string, _ int32) bool { return topic == "orders" }}).Partitions(t.Context()) {
 		var all, recoverable incident.Facts
-		findPeriod(p, &all)
+		findPeriods(p, &all)
 		if all.Written.FromMs > 0 {
 			spans++
 		}
@@ -26,7 +26,7 @@ func TestTheSpanToReplayHasOnlyRecordsThatNoCopyHas(t *testing.T) {
 			t.Errorf("%s: the span %v has records that reused the offsets", p.Name, all.Written)
 		}
 		p.Losses = slices.DeleteFunc(p.Losses, func(l incident.Loss) bool { return len(l.HeldBy) == 0 })
-		if findPeriod(p, &recoverable); len(p.Losses) == 0 || recoverable.Written.FromMs > 0 {
+		if findPeriods(p, &recoverable); len(p.Losses) == 0 || recoverable.Written.FromMs > 0 {
 			t.Errorf("%s: %d losses can be restored, and they have the span %v", p.Name, len(p.Losses), recoverable.Written)
 		}
 	}

@@ -90,8 +90,8 @@ func (c Count) Phrase(adjective string) string {
 	return phrase
 }
 
-// Cell formats the count for a table: "80", "80+" for a lower bound, "?" for an unknown number, and "(80)" for
-// records of internal topics or of unknown kind.
+// Cell formats the count for a table: "80", "80+" for a lower bound, "?" for an unknown number, and "80 internal"
+// or "80 offsets" for records of internal topics or of unknown kind.
 func (c Count) Cell() string {
 	more := ""
 	if c.AtLeast {
@@ -101,7 +101,7 @@ func (c Count) Cell() string {
 	case c.All() == 0 && c.AtLeast:
 		return "?"
 	case c.Records == 0 && (c.Internal > 0 || c.Unclassified > 0):
-		return "(" + words.Comma(Sum(c.Internal, c.Unclassified)) + more + ")"
+		return words.Comma(Sum(c.Internal, c.Unclassified)) + more + words.If(c.Unclassified > 0, " offsets", " internal")
 	}
 	return words.Comma(c.Records) + more
 }

@@ -298,7 +298,7 @@ func (t *Diff) others(limit int) []string {
 			out.Wrap("", s)
 		}
 	}
-	add(t.normal, words.Count(len(t.normal), "difference is", "differences are")+" normal: "+t.healthy.String())
+	add(t.normal, words.Count(len(t.normal), "difference is", "differences are")+" normal: "+t.healthy.Of("difference", "differences"))
 	if len(t.normal) > limit {
 		limit = 0 // partitions listed by name would stand out next to others that are only counted
 	}

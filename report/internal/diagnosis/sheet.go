@@ -60,6 +60,8 @@ type section struct {
 	// summary holds the rows that apply to all items, the most important first.
 	summary [][]string
 	items   []item
+	// namesTopics is set if the first row of summary names the worst topics.
+	namesTopics bool
 }
 
 func (s *section) head() []string {
@@ -108,16 +110,20 @@ func (s *section) folded() [][]string {
 		return rows
 	}
 	first := &s.items[0]
+	byTopic := topics.String()
+	if first.group != "" {
+		byTopic = topics.Of(words.If(first.class == verdict.OK, "note", "finding"), words.If(first.class == verdict.OK, "notes", "findings"))
+	}
 	example := labelRow("for example", cmp.Or(first.short, first.prose))
 	switch {
 	case first.class >= verdict.Repairable: // the summary counts their records by topic
 		return rows
 	case first.class == verdict.Undetermined: // the summary has the example
-		return append(rows, labelRow("topics", topics.String()))
+		return append(rows, labelRow("topics", byTopic))
 	case first.class == verdict.Damaged || first.class <= verdict.Warning || first.class == verdict.NotRead:
-		return append(rows, example, labelRow("topics", topics.String()))
+		return append(rows, example, labelRow("topics", byTopic))
 	}
-	return append(rows, labelRow("topics", topics.String()), example)
+	return append(rows, labelRow("topics", byTopic), example)
 }
 
 // sheet is the output of a verb: the findings, their limitations, and the next steps.
@@ -154,7 +160,12 @@ func (s *sheet) lines() []string {
 			shown, rows, left = append(shown, []string{"… and " + words.Count(rest, "more kind of result", "more kinds of results")}), append(rows, nil), left-1
 			break
 		}
-		shown, rows, left = append(shown, head), append(rows, s.sections[i].folded()), left-len(head)
+		folded := s.sections[i].folded()
+		if i == 0 && s.sections[i].namesTopics { // however long the steps are
+			head = append(head, folded[0]...)
+			folded = folded[1:]
+		}
+		shown, rows, left = append(shown, head), append(rows, folded), left-len(head)
 	}
 	for more := true; more; {
 		more = false

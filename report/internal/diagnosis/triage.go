@@ -71,7 +71,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		case len(items) == 1 && !items[0].crashOnly:
 			s.sections = append(s.sections, section{items: items})
 		default:
-			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: t.summary(k, items, told, s.top != nil), items: items})
+			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: t.summary(k, items, told, s.top != nil), items: items, namesTopics: len(v.TopicsOf(k)) > 0})
 		}
 	}
 	if v.Class() == verdict.Warning && bits != 0 && v.Closing == nil {

@@ -20,7 +20,10 @@ type answer struct {
 	Steps    steps.List
 }
 
-const shownCauses = 3
+const (
+	shownCauses    = 3
+	uncleanMeaning = "In an unclean election, a broker with outdated data takes over, and newer records disappear."
+)
 
 func (d *Document) answers() []answer {
 	list := []answer{
@@ -48,18 +51,14 @@ var openings = map[verdict.Class]string{
 
 func (d *Document) happened() (text []string) {
 	v := &d.view
-	events, explained := v.Verdict.Events(), false
+	events := v.Verdict.Events()
 	for _, e := range v.Verdict.Crashes.List() {
 		if e.Open > 0 && !v.Verdict.LostByUncleanElection() {
 			text = append(text, sentence(narrate.CrashHappened(&e))+words.If(e.MaybeRestored, "", " No in-sync replica of "+words.Partitions(e.Open)+" stayed up."))
 		}
 	}
 	for _, e := range events {
-		if story := d.uncleanStory(&e); story != "" {
-			text, explained = append(text, story), true
-		} else {
-			text = append(text, cause(&e))
-		}
+		text = append(text, cause(&e))
 	}
 	// If an election has an unknown outcome, it is the event to report. The statements would only repeat it for each
 	// partition.
@@ -69,16 +68,13 @@ func (d *Document) happened() (text []string) {
 			text = append(text, sentence(openings[s.Class]+s.Text)+words.If(s.Gist == "", "", " "+sentence(s.Gist)))
 		}
 	}
-	isReported := func(e verdict.Event) bool {
-		return slices.ContainsFunc(events, func(x verdict.Event) bool { return overlap(&x, &e) })
-	}
 	for _, e := range d.others.undetermined {
-		if !isReported(e) {
+		if !slices.ContainsFunc(events, e.Overlaps) {
 			text = append(text, cause(&e)+" These inputs do not show what it lost.")
 		}
 	}
 	for _, e := range d.others.harmless {
-		if !isReported(e) {
+		if !slices.ContainsFunc(events, e.Overlaps) {
 			text = append(text, cause(&e)+" No loss is known from it.")
 		}
 	}
@@ -88,23 +84,26 @@ func (d *Document) happened() (text []string) {
 	if v.Verdict.Crashes.Open() && !v.Verdict.LostByUncleanElection() {
 		text = append(text, narrate.CrashRisk)
 	}
-	if !explained && (d.others.partitions > 0 || v.Verdict.LostByUncleanElection()) {
-		text = append(text, "In an unclean election, a broker with outdated data takes over, and newer records disappear.")
+	if d.others.partitions > 0 || v.Verdict.LostByUncleanElection() {
+		text = append(text, uncleanMeaning)
 	}
 	if text = append(text, v.Removed...); len(text) == 0 && v.Verdict.NotCompared() {
 		return []string{"Not known.", "These inputs lack the other replicas, so they cannot show a loss."}
 	} else if len(text) == 0 {
-		return []string{words.If(v.Selection == "", "These inputs", "The selected partitions") + " show no incident.",
+		return []string{words.If(v.Selection == "", "These inputs", "The selected partitions") + " show no " + words.If(v.Verdict.Known.Any(), "new ", "") + "incident.",
 			"The report covers " + words.Partitions(d.Triage.Scope.Partitions) + "."}
 	}
 	return text
 }
 
 func cause(e *verdict.Event) string {
+	if e.IsUncleanElection() {
+		return narrate.ElectionStory(e)
+	}
 	if e.Leader >= 0 {
 		return sentence(narrate.EventProse(e))
 	}
-	return "Records are missing in " + words.Partitions(e.Partitions) + ". " +
+	return "Records went missing in " + words.Partitions(e.Partitions) + ". " +
 		sentence(words.If(e.Cause == incident.CauseUnknown, "the cause is ", "")+cmp.Or(narrate.Causes[e.Cause], e.Cause))
 }
 
@@ -151,19 +150,18 @@ func (d *Document) lost() []string {
 
 // gone describes the records that are gone: where, and when they were written.
 func (d *Document) gone() []string {
-	v := d.view.Verdict
-	text := lossesByTopic(v)
-	var written span
-	for _, p := range d.view.Partitions {
-		if p.written.known {
-			written = written.with(p.written.from, p.written.to)
-		}
+	return append(lossesByTopic(d.view.Verdict), whenWritten(d.view.Verdict)...)
+}
+
+// whenWritten says when the lost records were written. Those that no copy has get a span of their own, because only
+// they have to be replayed.
+func whenWritten(v *verdict.Case) (text []string) {
+	all := v.Gone.Recoverable.Ranges == v.Gone.Lost().Ranges
+	if span := narrate.Span(v.Times.Held); span != "" {
+		text = append(text, words.If(all, "The records", "Those that a disk still has")+" were written during "+span+".")
 	}
-	lost := v.Gone.Lost()
-	one := lost.All() == 1 && !lost.AtLeast
-	if written.known {
-		subject := words.If(v.Gone.Recoverable.Ranges == lost.Ranges, "They were", "Those with a known time were")
-		text = append(text, words.If(one, "It was", subject)+" written around "+words.Period(written.from, written.to)+".")
+	if span := narrate.Span(v.Times.Replay()); span != "" && (!all || v.Crashes.Open() && !v.LostByUncleanElection()) {
+		text = append(text, words.If(all, "Any others", words.If(len(text) > 0, "The others", "The records"))+" were written during "+span+".")
 	}
 	return text
 }

@@ -32,12 +32,10 @@ type Document struct {
 	others    otherElections
 	topics    verdict.TopicStates
 
-	view           view
-	written        map[*incident.Cluster]span // when the missing records were written
-	writtenByTopic map[string]span
-	groups         [][]cell
-	records        [][]cell
-	unknowns       map[string][]string // partitions by open question
+	view     view
+	groups   [][]cell
+	records  [][]cell
+	unknowns map[string][]string // partitions by open question
 }
 
 // Record is a lost record with its key and value as text.
@@ -63,8 +61,8 @@ type view struct {
 
 // Begin reads the elections of the selected partitions.
 func (d *Document) Begin(inc *incident.Incident) {
-	d.written, d.unknowns = map[*incident.Cluster]span{}, map[string][]string{}
-	d.writtenByTopic, d.topics.OneBroker = map[string]span{}, d.Triage.OneBroker
+	d.unknowns = map[string][]string{}
+	d.topics.OneBroker = d.Triage.OneBroker
 	d.histories = inc.Histories(incident.HistoryOptions{})
 	d.elections = verdict.NewElections(d.histories)
 }
@@ -85,8 +83,6 @@ func (d *Document) Add(p *incident.Partition) {
 		if !l.Counts() {
 			continue
 		}
-		d.written[p.Cluster] = d.written[p.Cluster].with(l.FirstMs, l.LastMs)
-		d.writtenByTopic[p.Topic] = d.writtenByTopic[p.Topic].with(l.FirstMs, l.LastMs)
 		if l.GroupsUnknown != "" {
 			d.view.GroupsUnknown = cmp.Or(d.view.GroupsUnknown, l.GroupsUnknown)
 			d.unknown(name, words.If(len(groups) > 0, "Whether more", "Which")+" consumer groups had read the records: "+l.GroupsUnknown)
@@ -128,7 +124,7 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 		return cmp.Or(cmp.Compare(b.Class, a.Class), verdict.Compare(b.gone, a.gone), verdict.Compare(b.atRisk, a.atRisk))
 	})
 	for _, h := range d.histories {
-		if t, ok := newTimeline(h, d.written[h.Cluster], v.Verdict); ok {
+		if t, ok := newTimeline(h, v.Verdict); ok {
 			v.Timelines = append(v.Timelines, t)
 		}
 	}

@@ -11,14 +11,13 @@ import (
 // otherElections are the unclean elections to which no loss is attributed, as kafsck history judges them.
 type otherElections struct {
 	undetermined, harmless []verdict.Event
-	all                    []verdict.Event // every unclean election, with or without a loss
-	byTopic                map[string]int  // partitions with an undetermined election
-	partitions             int             // with an undetermined election
-	askFor                 []int32         // brokers that are not among the inputs and could settle the undetermined elections
+	byTopic                map[string]int // partitions with an undetermined election
+	partitions             int            // with an undetermined election
+	askFor                 []int32        // brokers that are not among the inputs and could settle the undetermined elections
 }
 
 func otherElectionsOf(histories []*incident.History) (o otherElections) {
-	var undetermined, harmless, all verdict.Events
+	var undetermined, harmless verdict.Events
 	o.byTopic = map[string]int{}
 	for _, h := range histories {
 		for _, p := range h.Partitions {
@@ -29,7 +28,6 @@ func otherElectionsOf(histories []*incident.History) (o otherElections) {
 			for _, u := range p.Unclean {
 				c := &p.Changes[u.Index]
 				election := &incident.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot}
-				all.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, election)
 				if slices.ContainsFunc(p.Crashes, func(x incident.Crash) bool { return x.Open() && x.Resumed && x.LeaderEpoch == c.LeaderEpoch }) {
 					continue // this election only ends a crash that the report already describes
 				}
@@ -50,7 +48,8 @@ func otherElectionsOf(histories []*incident.History) (o otherElections) {
 			})...)
 		}
 	}
-	o.undetermined, o.harmless, o.all = undetermined.List(), harmless.List(), all.List()
+	o.undetermined = undetermined.List()
+	o.harmless = harmless.List()
 	o.askFor = lists.Distinct(o.askFor)
 	return o
 }

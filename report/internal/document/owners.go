@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 )
@@ -49,7 +50,7 @@ func (d *Document) topicSentences(t *verdict.TopicState, open int) (text []strin
 	if t.Gone.Partitions > 0 {
 		lost := words.If(t.Gone.Committed.Ranges > 0, "lost "+t.Gone.Phrase(), "may have lost "+t.Gone.Lost().Phrase(""))
 		add("%s %s in %s.", topic, lost, share(t.Gone.Partitions, t.Partitions))
-		text = append(text, d.lossSentences(t)...)
+		text = append(text, lossSentences(t)...)
 	}
 	if t.AtRisk.Partitions > 0 {
 		add("%s has %s at risk in %s. They are still on disk, but a restart can delete them unless the cluster's operator acts first.",
@@ -84,6 +85,9 @@ func (d *Document) topicSentences(t *verdict.TopicState, open int) (text []strin
 	case !anyLoss:
 		add("No lost record was found in topic %s.", t.Name)
 	}
+	if span := narrate.Span(t.Times.Replay()); span != "" && t.Gone.Partitions == 0 && open > 0 {
+		add("If the crash lost records, they were written during %s.", span)
+	}
 	if slices.Contains(t.Classes(), verdict.Damaged) {
 		add("Some of its files are damaged, which the cluster's operator has to resolve.")
 	}
@@ -95,11 +99,8 @@ func (d *Document) topicSentences(t *verdict.TopicState, open int) (text []strin
 
 // lossSentences says when the lost records of a topic were written, why they are gone, whether they
 // can be recovered and who had read them.
-func (d *Document) lossSentences(t *verdict.TopicState) (text []string) {
-	if written := d.writtenByTopic[t.Name]; written.known {
-		subject := words.If(t.Gone.Recoverable.Ranges == t.Gone.Lost().Ranges, "The records were", "The records whose time is known were")
-		text = append(text, subject+" written around "+words.Period(written.from, written.to)+".")
-	}
+func lossSentences(t *verdict.TopicState) (text []string) {
+	text = whenWritten(&t.Case)
 	if events := t.Events(); len(events) > 0 {
 		e := events[0] // the greatest loss
 		when := words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs))

@@ -22,7 +22,6 @@ type partition struct {
 
 	topic        string
 	gone, atRisk verdict.Totals
-	written      span
 	incomplete   bool
 }
 
@@ -35,12 +34,8 @@ func newPartition(name string, class verdict.Class, p *incident.Partition) *part
 		if part.Class == verdict.AtRisk {
 			out.atRisk = part.Totals
 		}
-		if part.Class < verdict.MaybeLost {
-			continue
-		}
-		out.gone = part.Totals
-		for _, l := range part.Losses {
-			out.written = out.written.with(l.FirstMs, l.LastMs)
+		if part.Class >= verdict.MaybeLost {
+			out.gone = part.Totals
 		}
 	}
 	for i := range p.Losses {

@@ -50,11 +50,12 @@ var brokerEvents = map[kraft.EventKind]string{
 
 // newTimeline draws the period around the losses and crashes. If there are none, it draws the entire period that the
 // metadata cover.
-func newTimeline(h *incident.History, written span, v *verdict.Case) (timeline, bool) {
+func newTimeline(h *incident.History, v *verdict.Case) (timeline, bool) {
 	if h.State == nil {
 		return timeline{}, false
 	}
-	whole, focus := span{}.with(h.State.EndTimeMs), written
+	whole := span{}.with(h.State.EndTimeMs)
+	var focus, written span
 	for _, b := range h.State.Brokers {
 		if len(b.Events) > 0 && b.Events[0].TimeMs > 0 {
 			whole = whole.with(b.Events[0].TimeMs)
@@ -62,8 +63,12 @@ func newTimeline(h *incident.History, written span, v *verdict.Case) (timeline, 
 	}
 	for _, e := range v.Events() {
 		if e.Cluster == h.Cluster {
+			written = writtenSpan(v)
 			focus = focus.with(e.FromMs, e.ToMs)
 		}
+	}
+	if written.known {
+		focus = focus.with(written.from, written.to)
 	}
 	crashes := crashesOf(h, v)
 	for _, x := range crashes {
@@ -113,7 +118,7 @@ func newTimeline(h *incident.History, written span, v *verdict.Case) (timeline, 
 	c.countLane("Partitions with a replica out of sync", h, func(x *kraft.Change) bool { return len(x.ISR) < len(x.Replicas) })
 	c.countLane("Partitions without a leader", h, func(x *kraft.Change) bool { return x.Leader < 0 })
 	if written.known && written.to >= c.window.from && written.from <= c.window.to {
-		c.box("lost", written.from, written.to+1, c.lane("When the missing records were written"), barHeight)
+		c.box("lost", written.from, written.to+1, c.lane("When the lost records were written"), barHeight)
 	}
 	c.axis(words.Time)
 	for quarter := int64(1); quarter < 4; quarter++ {
@@ -121,6 +126,15 @@ func newTimeline(h *incident.History, written span, v *verdict.Case) (timeline, 
 		c.label("mid wide", at, c.Height-4, words.Time(at))
 	}
 	return t, true
+}
+
+// writtenSpan covers the spans that whenWritten names for the lost records.
+func writtenSpan(v *verdict.Case) span {
+	period := v.Times.Held
+	if v.Gone.Recoverable.Ranges < v.Gone.Lost().Ranges {
+		period = period.With(v.Times.Replay())
+	}
+	return span{period.FromMs, period.ToMs, period.FromMs > 0}
 }
 
 // crash is the end of one broker's process in a crash of all in-sync replicas.
@@ -142,7 +156,7 @@ func crashesOf(h *incident.History, v *verdict.Case) (list []crash) {
 			x := crash{p.Broker, h.State.EndOffset, e.ToMs, e.Open > 0, e.Pending}
 			// The end of the process is the first event after the broker was last online.
 			for _, event := range slices.Backward(b.Events) {
-				if event.BrokerEpoch <= p.BrokerEpoch && !isOffline(event) {
+				if event.BrokerEpoch <= p.BrokerEpoch && !verdict.IsOffline(event) {
 					break
 				}
 				x.offset, x.timeMs, x.unrecorded = event.Offset, event.TimeMs, false
@@ -201,7 +215,7 @@ func moments(h *incident.History, crashes []crash, c *chart) map[moment]occurren
 func (c *chart) brokerLane(id int32, events []kraft.BrokerEvent) int {
 	y := c.lane(fmt.Sprint("Broker ", id))
 	state := func(e kraft.BrokerEvent) string {
-		return words.If(isOffline(e), "offline", "online")
+		return words.If(verdict.IsOffline(e), "offline", "online")
 	}
 	events = slices.CompactFunc(slices.Clone(events), func(a, b kraft.BrokerEvent) bool { return state(a) == state(b) })
 	for i, e := range events {

@@ -183,7 +183,7 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 		if n.Same == n.Elections {
 			word = clear
 		}
-		where := fmt.Sprintf("%s in %s of %s", words.Count(n.Elections, "unclean election", "unclean elections"), words.Comma(n.Partitions), words.Partitions(n.Selected))
+		where := n.Extent()
 		if n.Partitions == 1 {
 			where = fmt.Sprintf("%s: %s", t.name(n.Single), words.Count(n.Elections, "unclean election", "unclean elections"))
 		}

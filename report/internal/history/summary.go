@@ -22,7 +22,9 @@ func (t *History) lossHeadlines() []string {
 			out = append(out, page.Headline(part.Class.Word()+" ", headline)...)
 		}
 	}
-	if len(t.Others) > page.FewPartitions || len(t.Others) > 0 && narrate.CountElections(t.Histories).Yes > 0 {
+	// Others lack the logs that tell records at risk from lost ones, so only the totals can report those.
+	needsTotals := narrate.CountElections(t.Histories).Yes > 0 || v.AtRisk.Partitions > 0
+	if len(t.Others) > page.FewPartitions || len(t.Others) > 0 && needsTotals {
 		out = nil
 		for _, k := range v.Classes() {
 			if k >= verdict.Repairable {

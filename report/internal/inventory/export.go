@@ -186,7 +186,7 @@ func (e *Export) Print(w io.Writer) error {
 	}
 	what := words.Count(records, "record", "records") + " of " + words.Count(len(e.List), "partition", "partitions")
 	if n := e.totals.written.Lost().Records; n > 0 {
-		what = words.Count(n, "lost record", "lost records") + " of " + words.Count(len(e.List), "partition", "partitions")
+		what = words.Count(n, "lost record", "lost records") + " of " + words.Partitions(e.partitionsWithLoss())
 	}
 	if e.Out != "" {
 		what += " in " + visible.Escape(e.Out)

@@ -19,6 +19,8 @@ type exportTotals struct {
 	leftOut       []leftOutPartition
 	leftOutTopics page.Tallies
 	leaderless    int // partitions in leftOut that lose nothing if the right replica is elected
+	// waiting counts by topic all partitions that lose nothing if the right replica is elected, as the verdict does.
+	waiting page.Tallies
 	// written counts the lost records in the export. found counts those that kafsck loss reports.
 	written verdict.Totals
 	byTopic map[string]*verdict.Totals // written, broken down by topic
@@ -30,9 +32,13 @@ func (e *Export) LeaveOut(p *incident.Partition, why string) {
 	e.Untold = append(e.Untold, p.Name+": "+why)
 	e.totals.leftOut = append(e.totals.leftOut, leftOutPartition{p.Name, p.TopicID, why})
 	e.totals.leftOutTopics.Add(p.Topic)
-	if p.Ruling.Judged && p.Ruling.Leader == nil && !verdict.AllLose(p) {
+	if awaitsLeader(p) {
 		e.totals.leaderless++
 	}
+}
+
+func awaitsLeader(p *incident.Partition) bool {
+	return p.Ruling.Judged && p.Ruling.Leader == nil && !verdict.AllLose(p)
 }
 
 // leftOutPartition is a partition that an export lacks, with the reason.
@@ -52,6 +58,9 @@ func (e *Export) LeftOutLines() []string {
 // AddLosses adds the losses of a partition, for comparison with what was written.
 func (e *Export) AddLosses(p *incident.Partition) {
 	e.totals.found.Add(p)
+	if awaitsLeader(p) && len(verdict.Parts(p)) == 0 {
+		e.totals.waiting.Add(p.Topic)
+	}
 	e.Scope.Add(p, verdict.AbsentBrokers(p))
 }
 
@@ -101,8 +110,8 @@ func (e *Export) lostRows(records int64) []string {
 	if n := found.Recoverable.All() - lost.All(); n > 0 {
 		row("not written", words.Count(n, "recoverable record", "recoverable records")+": not selected, unreadable, only in the remote tier, or in a partition that was left out")
 	}
-	if n := e.totals.leaderless; n > 0 {
-		row("left out", words.Count(n, "partition", "partitions")+words.If(n == len(e.Untold), " of "+e.totals.leftOutTopics.String(), "")+words.Plural(n, " has", " have")+" no leader yet. Nothing is lost there unless the wrong replica is elected.")
+	if n := e.totals.waiting.Sum(); n > 0 && e.totals.leaderless > 0 {
+		row("left out", words.Count(n, "partition has", "partitions have")+" no leader yet, in "+e.totals.waiting.String()+". Nothing is lost there unless the wrong replica is elected.")
 	}
 	return append(out, page.TornHeadline(&e.totals.found)...)
 }
@@ -112,6 +121,7 @@ func (e *Export) summary() []string {
 	type topic struct {
 		partitions, records, incomplete int64
 		apart                           string
+		neverCommitted                  bool
 	}
 	topics := map[string]topic{}
 	for _, p := range e.List {
@@ -128,6 +138,9 @@ func (e *Export) summary() []string {
 		if t, lost := topics[name], written.Lost(); lost.Records > 0 {
 			t.records, t.apart = lost.Records, lost.Apart()
 			topics[name] = t
+		} else if lost.All() == 0 {
+			t.neverCommitted = true
+			topics[name] = t
 		}
 	}
 	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">RECORDS", ""}}
@@ -135,7 +148,7 @@ func (e *Export) summary() []string {
 		return cmp.Or(cmp.Compare(topics[b].incomplete, topics[a].incomplete), cmp.Compare(topics[b].records, topics[a].records), cmp.Compare(a, b))
 	}) {
 		t := topics[name]
-		remark := words.Prefixed("plus ", t.apart)
+		remark := words.If(t.neverCommitted, "never committed", words.Prefixed("plus ", t.apart))
 		if t.incomplete > 0 {
 			remark = "incomplete in " + words.Count(t.incomplete, "partition", "partitions")
 		}
@@ -147,4 +160,15 @@ func (e *Export) summary() []string {
 // incomplete reports whether records that were asked for are missing, damaged or in doubt.
 func (p *ExportedPartition) incomplete() bool {
 	return p.SkippedN+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0
+}
+
+// partitionsWithLoss counts the partitions of the export that the verdict counts too. The others have only records
+// that were never committed.
+func (e *Export) partitionsWithLoss() (n int) {
+	for _, p := range e.List {
+		if a := p.Against; a == nil || a.Grades[commitment.Yes]+a.Grades[commitment.Unknown] > 0 {
+			n++
+		}
+	}
+	return n
 }

@@ -60,7 +60,7 @@ func (t *Listing) byTopic(d *logdir.LogDir) (out []string) {
 	table := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">SEGMENTS", ">BYTES", "NEWEST RECORD", ""}, Wrap: true}
 	for _, topic := range t.topicsOf(d) {
 		newest := words.TimeOr(topic.newestMs, "-")
-		table.Add(topic.name, words.Comma(topic.directories), words.Comma(topic.segments), words.Comma(topic.bytes), newest, topic.remarks.String())
+		table.Add(topic.name, words.Comma(topic.directories), words.Comma(topic.segments), words.Comma(topic.bytes), newest, topic.remarks.Of("directory", "directories"))
 	}
 	if len(table.Rows) > 0 {
 		out = table.Top("    ", "topic", "topics")

@@ -85,18 +85,29 @@ func (t *Tallies) Add(name string) {
 	(*t)[name]++
 }
 
+// Sum returns the number of all occurrences.
+func (t Tallies) Sum() (sum int) {
+	for _, n := range t {
+		sum += n
+	}
+	return sum
+}
+
 // names returns the names, the most frequent first.
 func (t Tallies) names() []string {
 	return slices.SortedFunc(maps.Keys(t), func(a, b string) int { return cmp.Or(cmp.Compare(t[b], t[a]), cmp.Compare(a, b)) })
 }
 
-// String lists the most frequent names: "orders (12), ledger (6) and 3 more".
-func (t Tallies) String() string {
+// String lists the most frequent names, for a tally of partitions: "orders (12 partitions) and 3 more".
+func (t Tallies) String() string { return t.Of("partition", "partitions") }
+
+// Of is String for a tally of other things.
+func (t Tallies) Of(one, many string) string {
 	names := t.names()
 	for i, name := range names {
-		names[i] = fmt.Sprintf("%s (%s)", visible.Clip(visible.Escape(name), MaxCell), words.Comma(t[name]))
+		names[i] = fmt.Sprintf("%s (%s)", visible.Clip(visible.Escape(name), MaxCell), words.Count(t[name], one, many))
 	}
-	return words.Some(names, 4)
+	return words.Some(names, 3)
 }
 
 // TopicTable counts affected partitions by topic and by what is wrong with them.

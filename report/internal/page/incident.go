@@ -45,9 +45,9 @@ func EventRows(p *Paths, events []verdict.Event) []string {
 }
 
 // LossTable returns the lost records by topic. Counts that are not part of the headline's
-// total are in parentheses.
+// total have a unit of their own.
 func LossTable(p *Paths, c *verdict.Case) []string {
-	tab := Table{Header: []string{"TOPIC", ">PARTITIONS", ">LOST", ">RECOVERABLE", "FROM"}, Wrap: true}
+	tab := Table{Header: []string{"TOPIC", ">PARTITIONS", ">RECORDS LOST", ">RECOVERABLE", "FROM"}, Wrap: true}
 	for _, t := range c.Topics() {
 		from := "-"
 		if len(t.Holders) > 0 {
@@ -74,7 +74,7 @@ func lossLegend(c *verdict.Case) []string {
 		atLeast = atLeast || lost.AtLeast && lost.All() > 0
 		apart = apart || lost.Records == 0 && lost.Internal+lost.Unclassified > 0
 	}
-	signs := []string{words.If(atLeast, "N+: at least N", ""), words.If(unknown, "?: unknown", ""), words.If(apart, "(N): not in the total", "")}
+	signs := []string{words.If(atLeast, "N+: at least N", ""), words.If(unknown, "?: unknown", ""), words.If(apart, "internal, offsets: not in the total", "")}
 	if signs = slices.DeleteFunc(signs, func(s string) bool { return s == "" }); len(signs) == 0 {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/state"
@@ -42,12 +43,16 @@ const noMetadata = "No copy of the cluster metadata is among these inputs."
 
 func (s *metadataScreen) Start() ui.Task {
 	inc := s.w.Source.Incident
+	quick := s.w.Source.Quick
 	s.Wait("Reading the cluster metadata")
-	return ui.Then(func(context.Context) (c ui.Content, _ error) {
+	return ui.Then(func(ctx context.Context) (c ui.Content, _ error) {
 		histories := inc.With(func(*incident.Options) {}).Histories(incident.HistoryOptions{})
 		histories = slices.DeleteFunc(slices.Clone(histories), func(h *incident.History) bool { return h.State == nil && len(h.Errors) == 0 })
 		if len(histories) == 0 {
 			return ui.Content{Empty: noMetadata}, nil
+		}
+		if err := joinLosses(ctx, inc, histories, quick); err != nil {
+			return c, err
 		}
 		level, headline := narrate.HistoryHeadline(histories...)
 		var list []partitionHistory
@@ -63,6 +68,17 @@ func (s *metadataScreen) Start() ui.Task {
 		c.Rows, c.Open = metadataRows(list), func(row int, ctl ui.Control) { ctl.Push(s.historyOf(list[row])) }
 		return c, nil
 	}, s.Show)
+}
+
+// joinLosses reads the logs that show what the unclean elections lost, as kafsck history does.
+func joinLosses(ctx context.Context, inc *incident.Incident, histories []*incident.History, quick bool) error {
+	elections := verdict.NewElections(histories)
+	logs := inc.With(func(o *incident.Options) { o.Quick = quick })
+	refs := logs.Refs()
+	for p := range logs.SomePartitions(ctx, func(i int) bool { return elections.Needed[refs[i].Name] }) {
+		elections.Add(p)
+	}
+	return ctx.Err()
 }
 
 // historyOf returns the history screen for a row. If the partition's logs are among the inputs, the screen also says
@@ -106,7 +122,7 @@ func metadataRows(list []partitionHistory) *ui.Rows {
 		ui.TextColumn("topic id", 22, func(i int) string { return list[i].x.TopicID() }),
 	}, Severity: func(i int) (l narrate.Level) {
 		for _, u := range list[i].x.Unclean {
-			l = max(l, narrate.LevelNote, narrate.LevelWarning.When(!u.SameLeader))
+			l = max(l, narrate.ElectionLevel(&u))
 		}
 		return l
 	}}

@@ -54,7 +54,7 @@ func replicaSentence(p *incident.Partition, c *incident.Copy, status *state.Stat
 	name := words.Capital(state.CopyLabel(p, c))
 	lost, held := verdict.Total(p.Topic, p.Losses).Lost(), verdict.Total(p.Topic, status.Held).Lost()
 	ranges := narrate.RangesOf(status.Held, narrate.LossGrades...)
-	count := func(c verdict.Count) string { return strings.Trim(c.Cell(), "()") }
+	count := func(c verdict.Count) string { return strings.Fields(c.Cell())[0] }
 	switch {
 	case !c.Readable():
 		return name + " could not be read."

@@ -1,0 +1,82 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
+)
+
+// sameTimeMs is the longest pause between brokers that count as going down together. The controller
+// notices them at their heartbeats, which are two seconds apart.
+const sameTimeMs = 3000
+
+// WhatHappened says in a sentence or two what led to the present state. It returns the events that it has named.
+func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
+	events := c.Events()
+	candidates := slices.Concat(events, c.Unjudged())
+	var election verdict.Event
+	if at := slices.IndexFunc(candidates, verdict.Event.IsUncleanElection); at >= 0 {
+		election = candidates[at]
+		text = ElectionStory(&election)
+		told = append(told, election)
+	}
+	crashes := c.Crashes.List()
+	if len(crashes) == 0 {
+		return text, told
+	}
+	crash := &crashes[0]
+	if crash.MaybeRestored && !c.Extension.Needed {
+		return "ZooKeeper's data is older than the disks. It was restored from a backup, or copied before the brokers." + words.Prefixed(" ", text), told
+	}
+	if !crash.Pending {
+		return text, told
+	}
+	told = append(told, lists.Without(events, func(e verdict.Event) bool { return e.Cause != incident.CauseCrash })...)
+	crashed := words.Capital(brokerIDs(crash.Brokers())) + " crashed" + inTurn(crash.FromMs, crash.ToMs) + words.If(c.Extension.Needed, ", and the replicas differ in length.", ".")
+	switch {
+	case text == "":
+		return crashed, told
+	case election.ToMs < crash.ToMs:
+		return text + " " + crashed, told
+	case len(election.Down) > 0: // the story of the election begins with this crash
+		return text, told
+	}
+	return crashed + " " + text, told
+}
+
+// inTurn says when some brokers went down, given the times of the first and the last.
+func inTurn(firstMs, lastMs int64) string {
+	if lastMs-firstMs > sameTimeMs {
+		return " one after the other, from " + words.Time(firstMs)
+	}
+	return words.Prefixed(" at ", words.TimeOr(firstMs, ""))
+}
+
+// ElectionStory describes an unclean election in the order of cause and effect: which brokers went down, and which then
+// took over.
+func ElectionStory(e *verdict.Event) (text string) {
+	if n := len(e.Down); n > 0 {
+		var ids []string
+		for _, x := range e.Down {
+			ids = append(ids, fmt.Sprint(x.Broker))
+		}
+		text = words.Capital(words.Named("broker", ids, 5)) + " went down" + inTurn(e.Down[0].TimeMs, e.Down[n-1].TimeMs) + ". "
+	}
+	return text + fmt.Sprintf("Broker %d was elected uncleanly in %s%s%s.", e.Leader, words.Partitions(max(e.Elected, e.Partitions)),
+		words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)), words.Prefixed(", and ", lostShare(e)))
+}
+
+// lostShare says how many partitions of an election lost records, unless all did.
+func lostShare(e *verdict.Event) string {
+	return words.If(e.Elected > e.Partitions && e.Totals.Partitions > 0, words.Comma(e.Partitions)+" of them lost records", "")
+}
+
+// Span formats the period in which records were written, or returns "" if it is unknown. The end is rounded up, so
+// that the text covers the last record.
+func Span(p incident.Period) string {
+	return words.If(p.FromMs > 0, words.Period(p.FromMs, p.ToMs+999), "")
+}

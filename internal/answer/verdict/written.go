@@ -1,0 +1,153 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/batch"
+	"kafsck/incident"
+)
+
+const (
+	// unflushedMs is how long before the controller notices a crash a record can have been written, and still leave no
+	// trace. It covers the 30 seconds for which Linux delays a write, and the session timeout of a broker.
+	unflushedMs = 60_000
+	// idleMs is metadata.max.idle.interval.ms. Metadata that end with a crash may end that much before it.
+	idleMs = 500
+)
+
+// findPeriods finds when the lost records of a partition were written. For those that no copy has, that is between
+// the last surviving record before them and the crash or election that lost them.
+func findPeriods(p *incident.Partition, f *incident.Facts) {
+	if IsInternal(p.Topic) {
+		return
+	}
+	var earliest *incident.Loss
+	for i := range p.Losses {
+		l := &p.Losses[i]
+		switch crash := p.CrashBefore(l); {
+		case LossClass(p, l) < MaybeLost:
+		case len(l.HeldBy) > 0:
+			f.Held = f.Held.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
+			if l.FirstMs == f.Held.FromMs {
+				earliest = l
+			}
+		case l.FirstMs > 0:
+			f.Written = f.Written.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
+		case l.From != nil && crash != nil:
+			f.Written = f.Written.With(periodFrom(p, *l.From, latestTime(crash)))
+		case l.From != nil && l.Election != nil && !l.Election.FromSnapshot:
+			f.Written = f.Written.With(periodFrom(p, *l.From, l.Election.TimeMs))
+		}
+	}
+	if earliest != nil && earliest.From != nil {
+		f.Held = f.Held.With(incident.Period{FromMs: firstTime(p, earliest)})
+	}
+	if crash := p.OpenCrash(); crash != nil && crash.End != nil && crash.TimeMs > 0 {
+		f.Unflushed = periodFrom(p, *crash.End, latestTime(crash))
+		f.Unflushed.FromMs = max(f.Unflushed.FromMs, crash.FirstMs()-unflushedMs)
+	}
+}
+
+// latestTime returns a time by which a crash had happened.
+func latestTime(c *incident.Crash) int64 {
+	if c.Recorded || c.TimeMs < 0 {
+		return c.TimeMs
+	}
+	return c.TimeMs + idleMs
+}
+
+// firstTime returns the time of the first record of a loss, or 0 if no copy shows it. The loss itself has only the
+// newest time of that batch.
+func firstTime(p *incident.Partition, l *incident.Loss) int64 {
+	for _, c := range p.Copies {
+		if c.Readable() && slices.Contains(l.HeldBy, c.Broker) {
+			if h, ok := headerAt(c, *l.From); ok && h.MaxTimestamp == l.FirstMs {
+				return min(h.BaseTimestamp, l.FirstMs)
+			}
+		}
+	}
+	return 0
+}
+
+// headerAt reads the header of the intact batch at an offset. A bundle may lack it.
+func headerAt(c *incident.Copy, offset int64) (h batch.Header, ok bool) {
+	defer c.Log.Release()
+	for b, err := range c.Log.Blocks(offset, offset+1) {
+		if err == nil && b.Whole() && !b.Legacy {
+			raw, readErr := c.Log.ReadBlock(&b, nil)
+			h, err = batch.ParseHeader(raw)
+			return h, cmp.Or(readErr, err) == nil
+		}
+	}
+	return h, false
+}
+
+// periodFrom returns the period from the newest record below offset until the loss at lostMs. It begins at -1 if there
+// is no such record. Records that have reused the offsets since the loss do not count.
+func periodFrom(p *incident.Partition, offset, lostMs int64) incident.Period {
+	period := incident.Period{FromMs: -1, ToMs: lostMs}
+	beginAt := func(ms int64) {
+		if ms <= lostMs {
+			period.FromMs = max(period.FromMs, ms)
+		}
+	}
+	for _, c := range p.Directories() {
+		atLeast, _ := c.Log.TimesAround(offset)
+		beginAt(atLeast)
+		for b, err := range c.Log.Blocks(offset-1, offset) {
+			if err == nil && b.Whole() && b.Last < offset {
+				beginAt(b.MaxTimestamp)
+			}
+		}
+		c.Log.Release()
+	}
+	return period
+}
+
+// Times says when the lost records of a Case were written.
+type Times struct {
+	// Held covers the lost records that some copy has.
+	Held    incident.Period
+	byTopic map[string]topicTimes
+}
+
+// topicTimes adds up the facts of a topic. unflushed is of its latest crash only.
+type topicTimes struct{ written, unflushed incident.Period }
+
+func (t *Times) add(topic string, f *incident.Facts) {
+	t.Held = t.Held.With(f.Held)
+	if f.Written.FromMs <= 0 && f.Unflushed.FromMs <= 0 {
+		return
+	}
+	x := t.byTopic[topic]
+	x.written = x.written.With(f.Written)
+	if isNear(x.unflushed, f.Unflushed) {
+		x.unflushed = x.unflushed.With(f.Unflushed)
+	} else if f.Unflushed.FromMs > x.unflushed.ToMs {
+		x.unflushed = f.Unflushed
+	}
+	if t.byTopic == nil {
+		t.byTopic = map[string]topicTimes{}
+	}
+	t.byTopic[topic] = x
+}
+
+func isNear(a, b incident.Period) bool {
+	return a.FromMs <= b.ToMs+unflushedMs && b.FromMs <= a.ToMs+unflushedMs
+}
+
+// Replay returns the span to replay from upstream. It covers the lost records that no copy has, and those that the same
+// crash may have lost in their topics without a trace. If there are only the latter, it covers those. It leaves out
+// Held, because a replay would write those records twice.
+func (t *Times) Replay() incident.Period {
+	var found, possible incident.Period
+	for _, x := range t.byTopic {
+		found = found.With(x.written)
+		if x.written.FromMs > 0 && isNear(x.written, x.unflushed) {
+			found = found.With(x.unflushed)
+		}
+		possible = possible.With(x.unflushed)
+	}
+	return cmp.Or(found, possible)
+}
