@@ -72,7 +72,7 @@ func (s *session) checkClosing(cmd *cobra.Command, in *input.Options) error {
 			j.Losses(p)
 			j.Undetermined(p)
 			if evidence == 0 {
-				x.Gone.Add(verdict.Total(p.Topic, slices.DeleteFunc(slices.Clone(p.Losses), func(l incident.Loss) bool { return len(l.HeldBy) > 0 })))
+				x.Gone.Add(verdict.Total(p.Topic, verdict.GoneForGood(p, s.opt.Known)))
 			}
 		}})
 	j.Summary(new(report.Scope), 0, false)

@@ -42,13 +42,18 @@ func newReportCommand(a *console.App) *cobra.Command {
 		Long: `Write the verdict for people who were not on call: what happened, what was lost,
 what can be recovered and what to do, followed by a timeline, the affected
 partitions and consumer groups, and the evidence. The file loads nothing from a
-network, and holds no keys or values unless you add --records.` + pathHelp + exitHelp(
+network, and holds no keys or values unless you add --records.
+
+On the folder of a closed incident, or with --known and a receipt that leaves nothing
+open, it is a postmortem: what was lost for good, what was restored and when, what
+each application has to know, and which settings would have prevented the loss.` + pathHelp + exitHelp(
 			"0  written; all clear",
 			"1  written; it reports findings, differences or loss",
 			"2  something could not be read, determined or written (3: both)",
 			"4  FILE exists, or is inside a PATH"),
 		Example: `  kafsck report copies/ --out incident.html
   kafsck report copies/ --out ticket.md
+  kafsck report incident-1 --out postmortem.html
   kafsck report copies/ --topic orders --records 20 --value-format schema --out orders.html`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runReport(a, cmd, args, o) },
@@ -118,15 +123,45 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 	defer s.close()
 	s.scope.HotCopies = s.inc.HotCopies
 	v := verdict.CoverageOf(s.inc).Begin(s.findings, finding.Severity(o.judge.failOn))
-	t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
-	doc := &report.Document{Triage: t, Version: a.Version, Topics: o.input.Topics, Partitions: o.input.Partitions, Acks: opt.Acks != nil}
-	doc.Begin(s.inc)
-	tracer := s.inc.Tracer(false)
-	for p := range s.partitions(ctx, func(p *incident.Partition) verdict.Status { return v.Add(p).Status }) {
+	newDocument := func(inc *incident.Incident, recovery *report.Recovery) *report.Document {
+		t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
+		doc := &report.Document{Triage: t, Version: a.Version, Topics: o.input.Topics, Partitions: o.input.Partitions, Acks: opt.Acks != nil, Recovery: recovery}
+		doc.Begin(inc)
+		return doc
+	}
+	add := func(doc *report.Document, p *incident.Partition) {
 		doc.Add(p)
 		records, err := exportrun.SampleLost(ctx, p, o.records, format, schemas)
 		doc.AddRecords(p, records, err)
 		a.Fail(verdict.StatusOf(false, err != nil))
+	}
+	defer schemas.Report(a)
+	if s.isClosed() {
+		first, err := s.firstEvidence(cmd, &o.input)
+		if err != nil {
+			return nil, err
+		}
+		doc := newDocument(first, s.recovery())
+		for p := range first.Partitions(ctx) {
+			p.Facts = verdict.FactsOf(p)
+			add(doc, p)
+		}
+		doc.Triage.Findings(first.Findings())
+		doc.Finish(first, exit.Findings)
+		s.explainErrors()
+		return doc, finishError(ctx, nil)
+	}
+	doc := newDocument(s.inc, nil)
+	var postmortem *report.Document // only the verdict on all partitions shows whether it is needed
+	if len(s.opt.Known.Receipts()) > 0 {
+		postmortem = newDocument(s.inc, s.recovery())
+	}
+	tracer := s.inc.Tracer(false)
+	for p := range s.partitions(ctx, func(p *incident.Partition) verdict.Status { return v.Add(p).Status }) {
+		add(doc, p)
+		if postmortem != nil {
+			add(postmortem, verdict.BeforeKnown(p))
+		}
 		tracer.Add(ctx, p)
 	}
 	doc.Trace = tracer.Finish(ctx)
@@ -139,12 +174,16 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 	s.addNodeFaults(later)
 	v.AddFindings(later)
 	a.Fail(v.Status())
-	t.Findings(slices.Concat(s.findings, later))
-	t.Notes(slices.Concat(s.c.Notes, s.inc.LaterNotes(), s.changes()))
-	t.Errors(s.errors())
+	doc.Triage.Findings(slices.Concat(s.findings, later))
+	doc.Triage.Notes(slices.Concat(s.c.Notes, s.inc.LaterNotes(), s.changes()))
+	doc.Triage.Errors(s.errors())
 	doc.Finish(s.inc, a.Bits)
 	s.progress.Finish()
 	s.explainErrors()
-	schemas.Report(a)
+	if postmortem != nil && s.isOver(v) {
+		postmortem.Recovery.Steps = doc.Steps()
+		postmortem.Finish(s.inc, exit.Findings)
+		return postmortem, nil
+	}
 	return doc, nil
 }

@@ -37,6 +37,8 @@ const (
 // Result is the outcome of the closing check.
 type Result struct {
 	Fates map[Fate]int64
+	// FatesByTopic splits Fates.
+	FatesByTopic map[string]map[Fate]int64
 	// Gaps are the ranges with missing records.
 	Gaps []Gap
 	// NotBack are the topics of the first evidence that the cluster does not have.
@@ -138,6 +140,7 @@ type check struct {
 func Check(ctx context.Context, first []*incident.Incident, now *incident.Incident, o Options) *Result {
 	x := &check{Options: o, ctx: ctx, seen: map[[2]string]keep.Holding{}}
 	x.Fates = map[Fate]int64{}
+	x.FatesByTopic = map[string]map[Fate]int64{}
 	x.commits = map[[2]string][]incident.UnmarkedPart{}
 	x.now = now.With(onlyLogs)
 	for i, inc := range first {
@@ -234,6 +237,12 @@ func (x *check) partition(old, now *incident.Partition) {
 	}
 	before := maps.Clone(x.Fates)
 	a.run()
+	if x.FatesByTopic[old.Topic] == nil {
+		x.FatesByTopic[old.Topic] = map[Fate]int64{}
+	}
+	for fate, n := range x.Fates {
+		x.FatesByTopic[old.Topic][fate] += n - before[fate]
+	}
 	// The records may have been sent to a topic of another name.
 	settled := x.Fates[Restored] > before[Restored] && x.Fates[Missing] == before[Missing]
 	if now == nil && !settled && !x.Accepts(old.Topic) {

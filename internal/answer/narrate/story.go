@@ -36,7 +36,7 @@ func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 		return text, told
 	}
 	told = append(told, lists.Without(events, func(e verdict.Event) bool { return e.Cause != incident.CauseCrash })...)
-	crashed := words.Capital(brokerIDs(crash.Brokers())) + " crashed" + inTurn(crash.FromMs, crash.ToMs) + words.If(c.Extension.Needed, ", and the replicas differ in length.", ".")
+	crashed := Crashed(crash) + words.If(c.Extension.Needed, ", and the replicas differ in length.", ".")
 	switch {
 	case text == "":
 		return crashed, told
@@ -46,6 +46,11 @@ func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 		return text, told
 	}
 	return crashed + " " + text, told
+}
+
+// Crashed says who crashed and when, as a sentence without a full stop.
+func Crashed(e *verdict.CrashEvent) string {
+	return words.Capital(brokerIDs(e.Brokers())) + " crashed" + inTurn(e.FromMs, e.ToMs)
 }
 
 // inTurn says when some brokers went down, given the times of the first and the last.

@@ -3,12 +3,18 @@
 // incident/internal/known matches that with the losses that the current run finds.
 package knownfile
 
-import "kafsck/internal/formats/receipt"
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/internal/formats/receipt"
+)
 
 // List is the content of all files. The zero value is empty and ready for Read.
 type List struct {
 	Files      []File
 	partitions map[string][]*Partition
+	receipts   []*receipt.Receipt
 	onlyGone   bool // of the file that is being read
 }
 
@@ -91,6 +97,17 @@ func (l *List) Of(clusterID, topicID, name string) (out []*Partition) {
 		}
 	}
 	return out
+}
+
+// Receipts returns the receipts among the files, oldest first. A copy of one is left out. l may be nil.
+func (l *List) Receipts() []*receipt.Receipt {
+	if l == nil {
+		return nil
+	}
+	list := slices.SortedFunc(slices.Values(l.receipts), func(a, b *receipt.Receipt) int {
+		return cmp.Or(cmp.Compare(a.WrittenMs, b.WrittenMs), cmp.Compare(a.Export, b.Export))
+	})
+	return slices.CompactFunc(list, func(a, b *receipt.Receipt) bool { return a.WrittenMs == b.WrittenMs && a.Export == b.Export })
 }
 
 // add lists a partition of the file that is being read.

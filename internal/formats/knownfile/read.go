@@ -20,6 +20,7 @@ func (l *List) Read(name string, in io.Reader) error {
 	case err != nil:
 		return err
 	}
+	l.receipts = append(l.receipts, r)
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
 		l.add(fmt.Sprintf("%s-%d", p.Topic, p.Number), fromReceipt(r.ClusterID, p))

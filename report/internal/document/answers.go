@@ -81,7 +81,7 @@ func (d *Document) happened() (text []string) {
 	if more := len(text) - shownCauses; more > 0 {
 		text = append(text[:shownCauses], "And "+words.Comma(more)+" more; see below.")
 	}
-	if v.Verdict.Crashes.Open() && !v.Verdict.LostByUncleanElection() {
+	if mayHaveLostMore(v.Verdict) {
 		text = append(text, narrate.CrashRisk)
 	}
 	if d.others.partitions > 0 || v.Verdict.LostByUncleanElection() {
@@ -128,7 +128,7 @@ func (d *Document) lost() []string {
 	switch {
 	case v.Gone.Partitions > 0 && d.view.Unavoidable.Partitions > 0:
 		return append(d.gone(), "Where there is no leader, "+unavoidable+".")
-	case v.Gone.Partitions > 0 && v.Crashes.Open() && !v.LostByUncleanElection():
+	case v.Gone.Partitions > 0 && mayHaveLostMore(v):
 		return append(d.gone(), "The crash may have lost more.")
 	case v.Gone.Partitions > 0:
 		return d.gone()
@@ -150,7 +150,7 @@ func (d *Document) lost() []string {
 
 // gone describes the records that are gone: where, and when they were written.
 func (d *Document) gone() []string {
-	return append(lossesByTopic(d.view.Verdict), whenWritten(d.view.Verdict)...)
+	return append(lossesByTopic(d.view.Verdict.Topics(), d.view.Verdict.Gone), whenWritten(d.view.Verdict)...)
 }
 
 // whenWritten says when the lost records were written. Those that no copy has get a span of their own, because only
@@ -160,7 +160,7 @@ func whenWritten(v *verdict.Case) (text []string) {
 	if span := narrate.Span(v.Times.Held); span != "" {
 		text = append(text, words.If(all, "The records", "Those that a disk still has")+" were written during "+span+".")
 	}
-	if span := narrate.Span(v.Times.Replay()); span != "" && (!all || v.Crashes.Open() && !v.LostByUncleanElection()) {
+	if span := narrate.Span(v.Times.Replay()); span != "" && (!all || mayHaveLostMore(v)) {
 		text = append(text, words.If(all, "Any others", words.If(len(text) > 0, "The others", "The records"))+" were written during "+span+".")
 	}
 	return text
@@ -172,20 +172,18 @@ type topicSet struct {
 	verdict.Totals
 }
 
-func (s *topicSet) String() string {
-	return words.Named("topic", s.names, page.ShownNames)
-}
+func (s *topicSet) String() string { return topicList(s.names) }
 
 // lossesByTopic returns one sentence for each of three sets of topics: those that lost a known number of user records,
 // those that certainly lost something else, and those that may have lost something.
-func lossesByTopic(v *verdict.Case) (text []string) {
+func lossesByTopic(topics []verdict.Topic, all verdict.Totals) (text []string) {
 	var counted, certain, possible topicSet
-	for _, t := range v.Topics() {
+	for _, t := range topics {
 		set := &possible
 		switch {
 		case t.Lost().Records > 0:
 			set = &counted
-		case verdict.IsInternal(t.Name) && v.Gone.Lost().Records > 0:
+		case verdict.IsInternal(t.Name) && all.Lost().Records > 0:
 			continue // the table of topics lists internal topics
 		case t.Committed.Ranges > 0:
 			set = &certain

@@ -26,16 +26,19 @@ type Document struct {
 	Acks bool
 	// Trace holds the effects of the loss on transactions. It may be nil.
 	Trace *incident.Trace
+	// Recovery, if set, makes the report a postmortem. The partitions are then those of the first evidence.
+	Recovery *Recovery
 
 	histories []*incident.History
 	elections *verdict.Elections
 	others    otherElections
 	topics    verdict.TopicStates
 
-	view     view
-	groups   [][]cell
-	records  [][]cell
-	unknowns map[string][]string // partitions by open question
+	view       view
+	prevention prevention
+	groups     [][]cell
+	records    [][]cell
+	unknowns   map[string][]string // partitions by open question
 }
 
 // Record is a lost record with its key and value as text.
@@ -57,10 +60,15 @@ type view struct {
 	DetailCommand                               string
 	Selection                                   string // says that only some partitions were examined, or ""
 	GroupsUnknown                               string // why groups may be missing from Groups, or ""
+	Postmortem                                  bool
+	Prevention                                  []string // of a postmortem
 }
+
+const sameVerdict = "Same verdict"
 
 // Begin reads the elections of the selected partitions.
 func (d *Document) Begin(inc *incident.Incident) {
+	d.prevention = prevention{}
 	d.unknowns = map[string][]string{}
 	d.topics.OneBroker = d.Triage.OneBroker
 	d.histories = inc.Histories(incident.HistoryOptions{})
@@ -72,6 +80,10 @@ func (d *Document) Add(p *incident.Partition) {
 	d.Triage.Add(p)
 	d.elections.Add(p)
 	d.topics.Add(p)
+	if d.Recovery != nil {
+		d.Recovery.Add(p)
+		d.prevention.add(p)
+	}
 	name := page.PartitionLabel(d.Triage.Paths, p)
 	if class := (verdict.Question{OneBroker: d.Triage.OneBroker}).Of(p).Class; class > verdict.Warning {
 		d.view.Partitions = append(d.view.Partitions, newPartition(name, class, p))
@@ -142,8 +154,11 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 	v.Inputs = narrate.Lines{
 		{Label: "Paths", Text: visible.Command(inc.Case.Inputs...)},
 		{Label: "Manifest", Text: manifest},
-		{Label: "Same verdict", Text: d.Triage.Paths.Again("")},
+		{Label: sameVerdict, Text: d.Triage.Paths.Again("")},
 		{Label: "Version", Text: "kafsck " + d.Version},
+	}
+	if d.Recovery != nil {
+		d.finishPostmortem()
 	}
 }
 

@@ -48,8 +48,7 @@ func (d *Document) topicSentences(t *verdict.TopicState, open int) (text []strin
 			t.Name, share(t.Outage.Partitions, t.Partitions), words.If(t.Outage.SinceMs > 0, " (since "+words.Time(t.Outage.SinceMs)+")", ""))
 	}
 	if t.Gone.Partitions > 0 {
-		lost := words.If(t.Gone.Committed.Ranges > 0, "lost "+t.Gone.Phrase(), "may have lost "+t.Gone.Lost().Phrase(""))
-		add("%s %s in %s.", topic, lost, share(t.Gone.Partitions, t.Partitions))
+		add("%s %s in %s.", topic, lostOrMayHave(t.Gone), share(t.Gone.Partitions, t.Partitions))
 		text = append(text, lossSentences(t)...)
 	}
 	if t.AtRisk.Partitions > 0 {
@@ -95,6 +94,10 @@ func (d *Document) topicSentences(t *verdict.TopicState, open int) (text []strin
 		add("Its replicas differ from each other, which the cluster's operator has to resolve.")
 	}
 	return text
+}
+
+func lostOrMayHave(t verdict.Totals) string {
+	return words.If(t.Committed.Ranges > 0, "lost "+t.Phrase(), "may have lost "+t.Lost().Phrase(""))
 }
 
 // lossSentences says when the lost records of a topic were written, why they are gone, whether they

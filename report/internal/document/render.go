@@ -61,7 +61,7 @@ func (d *Document) HTML(w io.Writer) error {
 // Markdown writes the report without pictures and with short tables.
 func (d *Document) Markdown(w io.Writer) error {
 	t := texttemplate.Must(texttemplate.New("").Funcs(texttemplate.FuncMap{
-		"text": escapeMarkdown, "code": visible.Escape, "comma": words.Comma[int],
+		"text": escapeMarkdown, "code": visible.Escape, "number": func(index int) int { return index + 1 }, "comma": words.Comma[int],
 	}).Parse(ticketTemplate))
 	out := bufio.NewWriter(w)
 	return cmp.Or(t.Execute(out, d.layout(0, ticketEvidence, ticketNotices)), out.Flush())
@@ -71,6 +71,16 @@ func (d *Document) Markdown(w io.Writer) error {
 type layout struct {
 	*view
 	Drawn, Proven, Notified int
+}
+
+// Title names the kind of document.
+func (l layout) Title() string {
+	return words.If(l.Postmortem, "Kafka postmortem", "Kafka data report")
+}
+
+// NoticeTitle is the heading of the paragraphs to forward.
+func (l layout) NoticeTitle() string {
+	return words.If(l.Postmortem, "What each application has to know", "For the owner of each topic")
 }
 
 // layout fits the report to the byte budgets. The evidence also gets any budget that the charts do not use.
