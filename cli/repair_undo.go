@@ -17,7 +17,7 @@ import (
 func newRepairUndoCommand(a *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "undo DIR|JOURNAL",
-		Short: "Undo repair apply --in-place",
+		Short: "Undo a patch or repair apply --in-place",
 		Long: `Restore the originals in all directories of an in-place repair. DIR is a repaired
 directory or the folder with its originals (DIR.kafsck-ID), which also holds the
 JOURNAL. A half-finished repair can be undone too, and an interrupted undo resumes.

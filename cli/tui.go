@@ -39,7 +39,7 @@ func newTUICommand(a *console.App) *cobra.Command {
 		Long: `Browse the inputs on the terminal: the verdict by topic, the lost records, what
 differs between replicas, and the bytes of a batch. You can search records and save
 them. It opens on the quick verdict and verifies every CRC in the background.
-? shows all keys, x the command that gives the same as text, q quits.` + pathHelp + exitHelp(
+? shows the main keys, x the command that gives the same as text, q quits.` + pathHelp + exitHelp(
 			"0  the browser was closed normally",
 			"2  the inputs could not be opened"),
 		Example: `  kafsck tui copies/
