@@ -181,7 +181,7 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 	s.progress.Finish()
 	s.explainErrors()
 	if postmortem != nil && s.isOver(v) {
-		postmortem.Recovery.Steps = doc.Steps()
+		postmortem.Follow(doc)
 		postmortem.Finish(s.inc, exit.Findings)
 		return postmortem, nil
 	}

@@ -27,18 +27,22 @@ type Recovery struct {
 	CheckedMs int64
 	// RepairedMs is when the newest repair that was applied had been planned, or 0.
 	RepairedMs int64
-	// Steps are those that are left.
-	Steps steps.List
+
+	steps    steps.List // those that are left
+	restored table
 }
 
-// Steps returns the steps of a finished report.
-func (d *Document) Steps() steps.List { return d.view.Steps }
+// Follow gives a postmortem the steps and the table of receipts from the finished report on the same inputs.
+func (d *Document) Follow(present *Document) {
+	d.Recovery.steps = present.view.Steps
+	d.Recovery.restored = present.view.Restored
+}
 
 // finishPostmortem replaces the parts of the report that speak of the present.
 func (d *Document) finishPostmortem() {
 	old := d.view
 	r := d.Recovery
-	d.view = view{Timelines: old.Timelines, Records: old.Records, Selection: old.Selection, Postmortem: true}
+	d.view = view{Timelines: old.Timelines, Records: old.Records, Selection: old.Selection, Restored: r.restored, Postmortem: true}
 	v := &d.view
 	v.Verdict = old.Verdict
 	v.Inputs = slices.DeleteFunc(old.Inputs, func(l narrate.Line) bool { return l.Label == sameVerdict })
@@ -48,8 +52,8 @@ func (d *Document) finishPostmortem() {
 		{Question: "What was lost for good", Text: d.goneForGood()},
 		{Question: "What was restored, and when", Text: d.restored()},
 	}
-	if len(r.Steps) > 0 {
-		v.Answers = append(v.Answers, answer{"What is left to do", []string{"The incident is not closed yet. The cluster's operator takes the steps below."}, r.Steps})
+	if len(r.steps) > 0 {
+		v.Answers = append(v.Answers, answer{"What is left to do", []string{"The incident is not closed yet. The cluster's operator takes the steps below."}, r.steps})
 	}
 	v.Notices = slices.Concat(d.topicNotices(), d.groupNotices())
 	v.Prevention = d.prevention.paragraphs()
