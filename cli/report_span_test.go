@@ -103,14 +103,15 @@ func exportedTimes(dir string, acks []acknowledged) map[string][]int64 {
 	_, out, _ := kafsck("export", "--lost", "--grade", "yes,unknown", dir)
 	exported := map[string]int64{}
 	for _, r := range decodeLines[struct {
+		Topic       string
 		Value       []byte
 		TimestampMs int64
 	}](out) {
-		exported[string(r.Value)] = r.TimestampMs
+		exported[r.Topic+" "+string(r.Value)] = r.TimestampMs
 	}
 	times := map[string][]int64{}
 	for _, a := range acks {
-		if ms := exported[a.Value]; ms > 0 && a.Value != "" {
+		if ms := exported[a.Topic+" "+a.Value]; ms > 0 && a.Value != "" {
 			times[a.Topic] = append(times[a.Topic], ms)
 		}
 	}

@@ -176,6 +176,9 @@ func (s *sheet) lines() []string {
 			}
 		}
 	}
+	if left < 0 { // the empty line above the steps matters least
+		end = slices.DeleteFunc(end, func(line string) bool { return line == "" })
+	}
 	return slices.Concat(s.top, slices.Concat(shown...), s.details, end)
 }
 
