@@ -9,7 +9,10 @@ import (
 	"strings"
 
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/files/archive"
+	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/files/outfile"
 )
 
@@ -44,10 +47,15 @@ func RefuseExisting(name string, err error) error {
 	if !errors.Is(err, outfile.ErrExists) {
 		return err
 	}
-	if entries, _ := os.ReadDir(name); len(entries) > 0 {
-		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s exists and is not empty; nothing was written. Name a new or empty folder", name)}
+	err = fmt.Errorf("%s exists; nothing was written", name)
+	parent := filepath.Dir(filepath.Clean(name))
+	folder, inIncident := lists.Find([]string{parent, filepath.Dir(parent)}, incidentdir.Is)
+	if entries, _ := os.ReadDir(name); inIncident {
+		err = fmt.Errorf("%w. This step has been taken, and %s gives the next one", err, visible.Command("kafsck", folder))
+	} else if len(entries) > 0 {
+		err = fmt.Errorf("%s exists and is not empty; nothing was written. Name a new or empty folder", name)
 	}
-	return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s exists; nothing was written", name)}
+	return &exit.Failure{Bits: exit.Refused, Err: err}
 }
 
 // Within reports whether a path is or lies below a directory, symbolic links resolved.
