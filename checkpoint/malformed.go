@@ -13,7 +13,7 @@ type Malformed struct {
 	Unchecked bool   // Kafka throws an unchecked exception or an error, which most callers do not catch, instead of an IOException
 }
 
-// String gives line, reason and text in one line.
+// String gives the number of the line and the reason. It leaves out Text.
 func (m *Malformed) String() string {
 	return fmt.Sprintf("line %d: %s", m.Line, m.Reason)
 }
