@@ -19,10 +19,8 @@ func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 	out := slices.Concat(foreignCleanerLines(b, s, match), metadataTwice(b, s))
 	clusters := map[string][]string{}
 	for _, d := range b.Dirs {
-		if d.Meta == nil {
-			continue
-		}
-		if id := d.Meta.ClusterID; id != "" && d.Meta.Malformed == nil {
+		if d.HasMeta() && d.Meta.ClusterID != "" {
+			id := d.Meta.ClusterID
 			clusters[id] = append(clusters[id], d.Path)
 		}
 	}
@@ -162,21 +160,15 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 // cluster, that carry different topic ids.
 func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Finding {
 	type name struct{ topic, cluster string }
-	byName := map[name][]*logdir.Partition{}
-	var order []name
+	var byName lists.Groups[name, *logdir.Partition]
 	for p := range c.AllPartitions() {
 		if p.State != logdir.Live || !p.HasTopicID || !match.takes(p.Topic, p.Partition) || known(p.Topic) {
 			continue
 		}
-		k := name{p.Topic, p.LogDir.Broker.ClusterID}
-		if byName[k] == nil {
-			order = append(order, k)
-		}
-		byName[k] = append(byName[k], p)
+		byName.Add(name{p.Topic, p.LogDir.Broker.ClusterID}, p)
 	}
 	var out []finding.Finding
-	for _, k := range order {
-		list := byName[k]
+	for k, list := range byName.All {
 		byID := map[string]int{}
 		for _, p := range list {
 			byID[p.TopicID.String()]++

@@ -96,7 +96,7 @@ func Near(word string) []finding.Code {
 		}
 		list = append(list, near{c.Code, d})
 	}
-	slices.SortStableFunc(list, func(a, b near) int { return a.distance - b.distance })
+	lists.SortStableBy(list, func(n near) int { return n.distance })
 	var out []finding.Code
 	for _, n := range lists.Head(list, 5) {
 		out = append(out, n.code)

@@ -3,8 +3,8 @@ package check
 import "kafsck/finding"
 
 // logCodes are about the segments of one log as a whole.
-var logCodes = []Code{
-	{Code: finding.InterruptedSwap, Plan: warning, Normal: true, Scope: ScopeReplica, Severities: severities(note, warning, loss),
+var logCodes = inScope(ScopeReplica, []Code{
+	{Code: finding.InterruptedSwap, Plan: warning, Normal: true, Severities: severities(note, warning, loss),
 		When:    "loss if the next start deletes original segments that extend beyond the .swap files; a warning if complete .swap files remain after a clean shutdown",
 		Meaning: "Cleaned or split segments were replacing the originals, and the replacement did not finish. Files ending in .cleaned, .swap or .deleted remain.",
 		How:     "Normal if the broker was killed or crashed while it renamed cleaned or split segments. After a clean shutdown, it means that something other than Kafka renamed or copied the files.",
@@ -14,12 +14,12 @@ var logCodes = []Code{
 		Do:             "kafsck predict start shows every deletion and rename; kafsck repair plan finishes or undoes the replacement, whichever keeps the records. Copy the originals (.log and .log.deleted) before the broker is started.",
 		WhyNotRepaired: "neither the cleaner's output nor the originals are complete",
 		DoByHand:       "kafsck predict start shows every deletion and rename. Copy the originals (.log and .log.deleted) before the broker is started."},
-	{Code: finding.OldestSegmentRemoved, Scope: ScopeReplica, Severities: severities(note), Meaning: "The oldest segments are missing, and the broker did not finish deleting them itself: leader-epoch-checkpoint still starts at an earlier offset.",
+	{Code: finding.OldestSegmentRemoved, Severities: severities(note), Meaning: "The oldest segments are missing, and the broker did not finish deleting them itself: leader-epoch-checkpoint still starts at an earlier offset.",
 		How:   "The files were deleted by hand or left out of the copy, or the broker was killed before it updated the checkpoint.",
 		Kafka: "Starts at the first remaining segment, as after retention. Consumers at earlier offsets are reset by auto.offset.reset.",
 		Do:    "No action is needed if the records had expired. Otherwise copy the segments back from another replica before starting this broker."},
-	{Code: finding.MessageFormatFallsBack, Scope: ScopeReplica, Severities: severities(note), Meaning: "Messages of format 0 or 1 follow batches or messages of a newer format.",
+	{Code: finding.MessageFormatFallsBack, Severities: severities(note), Meaning: "Messages of format 0 or 1 follow batches or messages of a newer format.",
 		How:   "message.format.version (up to Kafka 3.x) was lowered, or a follower with an older inter.broker.protocol.version was sent down-converted messages. Kafka 4.x writes only format 2, so newer segments in an old format came from elsewhere.",
 		Kafka: "Reads both. Formats 0 and 1 have no leader epoch, so followers fall back to truncating to the high watermark. Format 0 has no timestamp, so lookups by time skip those messages.",
 		Do:    "The data needs no repair. If nobody lowered the format, find out where the file came from (kafsck dump shows the formats; kafsck diff compares the replicas)."},
-}
+})

@@ -91,12 +91,7 @@ func missing(l *replica.Log) iter.Seq[int64] {
 // inGap reports whether a gap between two segments begins at an offset, or
 // whether the log ends there while its watermark lies above.
 func inGap(l *replica.Log, base int64) bool {
-	for _, a := range l.Anomalies.Kept {
-		if a.Kind == replica.SegmentGap && a.From == base {
-			return true
-		}
-	}
-	return base == l.LogEndOffset && lacks(l) != ""
+	return gapEnd(l, base) >= 0 || base == l.LogEndOffset && lacks(l) != ""
 }
 
 // Directory checks the file names and the small files of a partition directory, which a broker handles before it reads

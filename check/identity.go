@@ -15,13 +15,7 @@ import (
 
 // identified yields the log directories whose meta.properties could be read and parsed.
 func identified(c *logdir.Case) []*logdir.LogDir {
-	var out []*logdir.LogDir
-	for _, d := range c.LogDirs() {
-		if d.HasMeta() {
-			out = append(out, d)
-		}
-	}
-	return out
+	return lists.Filter(c.LogDirs(), (*logdir.LogDir).HasMeta)
 }
 
 // nodeIDs finds disks of one broker that have different node ids (MetaPropertiesEnsemble.verify). Two ids normally mean

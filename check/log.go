@@ -167,10 +167,10 @@ func (v *view) overflow() []finding.Finding {
 // pieces of a log. Everywhere else offsets are consecutive, because transaction markers have offsets too.
 func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
 	return func(v *view, a replica.Anomaly) verdict {
-		if v.s.Compacted || v.log.Sparse || !v.log.State.Served() || v.aside[a.From] {
+		if v.aside[a.From] {
 			return verdict{}
 		}
-		return verdict{code, severity}
+		return inDenseLog(code, severity)(v, a)
 	}
 }
 
@@ -224,10 +224,8 @@ func LogWith(l *replica.Log, s Subject, load Loader) []finding.Finding {
 			out = merge(out, f)
 		}
 	}
-	for _, more := range []func() []finding.Finding{v.overflow, v.future, v.inSeconds, v.recordsMissing, v.cleanerStuck, v.oldestRemoved} {
-		for _, f := range more() {
-			out = merge(out, f)
-		}
+	for _, f := range slices.Concat(v.overflow(), v.future(), v.inSeconds(), v.recordsMissing(), v.cleanerStuck(), v.oldestRemoved()) {
+		out = merge(out, f)
 	}
 	for i := range out {
 		if len(out[i].Places) <= maxPlaces { // the evidence already lists every place
@@ -329,14 +327,13 @@ func (v *view) judge(r rule) []finding.Finding {
 	if total == 0 {
 		return nil
 	}
-	var verdicts []verdict
-	groups := map[verdict][]replica.Anomaly{}
-	kept := 0
+	var groups lists.Groups[verdict, replica.Anomaly]
+	notKept := total
 	for _, a := range v.log.Anomalies.Kept {
 		if a.Kind != r.kind {
 			continue
 		}
-		kept++
+		notKept--
 		d := r.judge(v, a)
 		if d.code == "" {
 			continue
@@ -347,18 +344,12 @@ func (v *view) judge(r rule) []finding.Finding {
 		if v.log.State == replica.Deleted {
 			d.severity = finding.Note // they are about to be removed, and those deleted at different times do not fit together
 		}
-		if groups[d] == nil {
-			verdicts = append(verdicts, d)
-		}
-		groups[d] = append(groups[d], a)
+		groups.Add(d, a)
 	}
 	var out []finding.Finding
-	for i, d := range verdicts {
-		n := len(groups[d])
-		if i == 0 {
-			n += total - kept // anomalies that were only counted go to the first finding
-		}
-		out = append(out, v.finding(r, d, n, groups[d]))
+	for d, list := range groups.All {
+		out = append(out, v.finding(r, d, len(list)+notKept, list))
+		notKept = 0 // anomalies that were only counted go to the first finding
 	}
 	return out
 }

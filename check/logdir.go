@@ -144,7 +144,7 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 		return []finding.Finding{x}
 	}
 	if twice := repeated(f.Entries); len(twice) > 0 {
-		x := raise(c.code, warning, s.At(path), fmt.Sprintf("%s lists %s more than once", c.name, words.Count(len(twice), "partition", "partitions")))
+		x := raise(c.code, warning, s.At(path), fmt.Sprintf("%s lists %s more than once", c.name, words.Partitions(len(twice))))
 		x.Count = len(twice)
 		for _, t := range firstExamples(twice) {
 			addClaim(&x, "%s-%d: first %d, then %d; the last value applies", t.topic, t.partition, t.first, t.last)

@@ -282,8 +282,7 @@ func Voters(nodes []MetadataNode, newest *kraft.Log) []int32 {
 			out = append(out, p.QuorumState.Voters...)
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return lists.Distinct(out)
 }
 
 func listVoters(voters []int32) string {

@@ -49,7 +49,7 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 		file = d.RecoveryPoints.File.Path
 	}
 	f := raise(finding.RecoveryWillScan, note, s.At(file), fmt.Sprintf("there is no .kafka_cleanshutdown, so the next start must first scan %s in %s of %s",
-		size(sum.bytes), words.Count(sum.segments, "segment", "segments"), words.Count(len(all), "partition", "partitions")))
+		size(sum.bytes), words.Count(sum.segments, "segment", "segments"), words.Partitions(len(all))))
 	addClaim(&f, "the largest scan is in %s: %s in %s, starting at recovery point %d", worst.dir.Dir, size(worst.bytes), words.Count(worst.segments, "segment", "segments"), recoveryPoint(d, worst.dir))
 	switch {
 	case d.RecoveryPoints == nil:

@@ -87,7 +87,7 @@ func OutOfSpace(d *logdir.LogDir, name string, signs []SpaceSign) []finding.Find
 	if !first.IsZero() && last.Sub(first) <= time.Hour {
 		when = " at about " + first.UTC().Format("2006-01-02 15:04") + " UTC"
 	}
-	f := raise(finding.OutOfSpacePattern, warning, Subject{Broker: name}.At(d.Path), fmt.Sprintf("%s on one disk show signs that the disk was full%s", words.Count(len(partitions), "partition", "partitions"), when))
+	f := raise(finding.OutOfSpacePattern, warning, Subject{Broker: name}.At(d.Path), fmt.Sprintf("%s on one disk show signs that the disk was full%s", words.Partitions(len(partitions)), when))
 	f.Count = len(signs)
 	for _, kind := range []string{signTorn, signSnapshot, signTmp, signSegment} {
 		var files []string

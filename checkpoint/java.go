@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"unicode"
+	"unicode/utf16"
 	"unicode/utf8"
 )
 
@@ -41,17 +42,10 @@ func newLineReader(b []byte) *lineReader {
 			}
 			break
 		}
-		r.badChars += units(c)
+		r.badChars += utf16.RuneLen(c)
 		i += n
 	}
 	return r
-}
-
-func units(c rune) int {
-	if c > 0xffff {
-		return 2
-	}
-	return 1
 }
 
 // next returns the next line without its terminator; ok is false at the end.
@@ -74,7 +68,7 @@ func (r *lineReader) next() (line []byte, ok, undecodable bool) {
 	if after > end {
 		for i := start; i < end && r.bad >= 0 && i < r.bad; {
 			c, n := utf8.DecodeRune(r.b[i:])
-			r.chars += units(c)
+			r.chars += utf16.RuneLen(c)
 			i += n
 		}
 		need = r.chars / readerChars

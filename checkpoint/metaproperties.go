@@ -67,7 +67,7 @@ func ParseMetaProperties(b []byte) *MetaProperties {
 	version, known := int32(0), true
 	if v, present := m.Properties["version"]; present {
 		// MetaPropertiesVersion.fromNumberString
-		n, ok := parseInt([]byte(v))
+		n, ok := ParseInt(v)
 		if ok {
 			version = n
 		}
@@ -108,7 +108,7 @@ func (m *MetaProperties) readNodeID(key string, fail func(reason string)) {
 	if !present {
 		return
 	}
-	id, ok := parseInt([]byte(text))
+	id, ok := ParseInt(text)
 	if !ok {
 		fail(key + " is not a 32-bit number: " + strconv.QuoteToASCII(clip([]byte(text))))
 		return

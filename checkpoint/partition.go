@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 
 	"kafsck/internal/formats/wire"
@@ -27,9 +28,7 @@ func ParsePartitionMetadata(b []byte) *PartitionMetadata {
 	p := &PartitionMetadata{}
 	r := newLineReader(b)
 	fail := func(m *Malformed) {
-		if p.Malformed == nil {
-			p.Malformed = m
-		}
+		p.Malformed = cmp.Or(p.Malformed, m)
 	}
 	next := func() ([]byte, bool) {
 		line, ok, undecodable := r.next()

@@ -56,8 +56,9 @@ type AckLog struct {
 // to), ascending by offset.
 func (l *AckLog) Of(partition string, from, to int64) []Ack {
 	list := l.acks[partition]
-	lo, _ := slices.BinarySearchFunc(list, from, func(a Ack, o int64) int { return cmp.Compare(a.Offset, o) })
-	hi, _ := slices.BinarySearchFunc(list, to, func(a Ack, o int64) int { return cmp.Compare(a.Offset, o) })
+	byOffset := func(a Ack, o int64) int { return cmp.Compare(a.Offset, o) }
+	lo, _ := slices.BinarySearchFunc(list, from, byOffset)
+	hi, _ := slices.BinarySearchFunc(list, to, byOffset)
 	return list[lo:hi]
 }
 

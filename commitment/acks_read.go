@@ -103,7 +103,7 @@ func wholeNumber(n json.Number) (int64, error) {
 
 func (l *AckLog) sort() {
 	for _, list := range l.acks {
-		slices.SortStableFunc(list, func(a, b Ack) int { return cmp.Compare(a.Offset, b.Offset) })
+		lists.SortStableBy(list, func(a Ack) int64 { return a.Offset })
 		for i := 1; i < len(list); i++ {
 			if list[i].Offset == list[i-1].Offset && list[i].Value != list[i-1].Value {
 				l.reuses = append(l.reuses, list[i].Order)

@@ -1,6 +1,6 @@
 package commitment
 
-import "slices"
+import "kafsck/internal/base/lists"
 
 // Grade answers "had these records been committed?".
 type Grade string
@@ -88,8 +88,7 @@ func (c Court) Cuts(from, to int64) []int64 {
 	for _, w := range c {
 		out = append(out, w.Cuts(from, to)...)
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return lists.Distinct(out)
 }
 
 // Weigh returns the grade that the evidence supports. One "yes" is enough. Without one, a "no" decides, and without

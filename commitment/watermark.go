@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"kafsck/internal/base/spans"
 )
 
 // Span is a range of offsets [From, To).
@@ -53,12 +55,7 @@ func (w *HighWatermark) Testify(p *Piece) (Evidence, bool) {
 	if p.To > w.Value || !slices.Contains(p.Copies, w.Copy) {
 		return Evidence{}, false
 	}
-	for _, s := range w.Silent {
-		if p.From < s.To && s.From < p.To {
-			return Evidence{}, false
-		}
-	}
-	if w.before(p.Epoch) {
+	if spans.Overlaps(w.Silent, p.From, p.To) || w.before(p.Epoch) {
 		return Evidence{}, false
 	}
 	claim := fmt.Sprintf("broker %d has these records, and its checkpointed high watermark, %d, is above them", w.Broker, w.Value)

@@ -3,9 +3,9 @@ package diff
 import (
 	"encoding/binary"
 	"math"
-	"sort"
 
 	"kafsck/batch"
+	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
 
@@ -18,9 +18,7 @@ func (a Aborted) Holds(b *replica.Block) bool {
 }
 
 func (a Aborted) covers(producer, offset int64) bool {
-	spans := a[producer]
-	i := sort.Search(len(spans), func(i int) bool { return offset < spans[i].To })
-	return i < len(spans) && spans[i].From <= offset
+	return spans.OverlapsSorted(a[producer], offset, offset+1)
 }
 
 // FindAborted reads the transaction markers from an offset on. An abort marker covers what its

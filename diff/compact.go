@@ -1,9 +1,9 @@
 package diff
 
 import (
-	"cmp"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -59,7 +59,7 @@ func pairCompacted(a, b Content, from, to int64, opt Options) ([]Divergence, err
 		for i := range f.Sides {
 			side := &f.Sides[i]
 			side.To = max(side.To, ends[i])
-			side.Epochs = union(side.Epochs, c[i].Lineage().In(f.From, ends[i]))
+			side.Epochs = lists.AppendNew(side.Epochs, c[i].Lineage().In(f.From, ends[i])...)
 		}
 		f.To = max(ends[0], ends[1])
 	default:
@@ -68,7 +68,7 @@ func pairCompacted(a, b Content, from, to int64, opt Options) ([]Divergence, err
 		r.add(1-lacks, ends[1-lacks], c[1-lacks].Lineage().In(to, ends[1-lacks]))
 		found = append(found, tailOf(r.divergence(), lacks, c[lacks], opt.Ruler)...)
 	}
-	slices.SortStableFunc(found, func(x, y Divergence) int { return cmp.Compare(x.From, y.From) })
+	lists.SortStableBy(found, func(d Divergence) int64 { return d.From })
 	return found, nil
 }
 
@@ -97,13 +97,12 @@ func recordLosses(losses []candidate) []Divergence {
 			continue
 		}
 		holds, lacks := int(x.side), 1-int(x.side)
-		if n := len(out); n > 0 && out[n-1].Bad == lacks && out[n-1].To == x.offset {
-			d := &out[n-1]
+		if d := lists.LastOrNil(out); d != nil && d.Bad == lacks && d.To == x.offset {
 			d.To = x.offset + 1
 			for i := range d.Sides {
 				d.Sides[i].To = d.To
 			}
-			d.Sides[holds].Epochs = union(d.Sides[holds].Epochs, []int32{x.epoch})
+			d.Sides[holds].Epochs = lists.AppendNew(d.Sides[holds].Epochs, x.epoch)
 			continue
 		}
 		r := newRegion(RecordLoss, lacks, x.offset)

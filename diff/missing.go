@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -125,7 +126,7 @@ func (m *missing) span(span replica.Span) error {
 
 // inOrder sorts ranges and removes their overlaps.
 func inOrder(list []Gone) []Gone {
-	slices.SortStableFunc(list, func(a, b Gone) int { return cmp.Compare(a.From, b.From) })
+	lists.SortStableBy(list, func(g Gone) int64 { return g.From })
 	var out []Gone
 	at := int64(math.MinInt64)
 	for _, g := range list {
@@ -249,15 +250,7 @@ func (m *missing) lookup(e *entry) (reason Reason, gone bool) {
 			continue
 		}
 		reason = Other
-		at, ok := slices.BinarySearchFunc(t.entries, e.offset, func(x entry, o int64) int {
-			switch {
-			case x.offset < o:
-				return -1
-			case x.offset > o:
-				return 1
-			}
-			return 0
-		})
+		at, ok := slices.BinarySearchFunc(t.entries, e.offset, func(x entry, o int64) int { return cmp.Compare(x.offset, o) })
 		if ok && t.entries[at].sameRecord(e) {
 			return 0, false
 		}
@@ -272,12 +265,9 @@ func appendGone(list []Gone, g Gone) []Gone {
 	if g.From >= g.To {
 		return list
 	}
-	if n := len(list); n > 0 {
-		p := &list[n-1]
-		if p.To == g.From && p.Reason == g.Reason && p.Unsure == g.Unsure {
-			p.To = g.To
-			return list
-		}
+	if p := lists.LastOrNil(list); p != nil && p.To == g.From && p.Reason == g.Reason && p.Unsure == g.Unsure {
+		p.To = g.To
+		return list
 	}
 	return append(list, g)
 }

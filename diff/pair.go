@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
@@ -66,7 +67,7 @@ func differing(a, b Content, from, to int64) ([]replica.Span, error) {
 			if err != nil {
 				return nil, err
 			}
-			if slices.ContainsFunc(all, func(s replica.Span) bool { return s.From <= x.Base && x.Base < s.To }) {
+			if spans.Overlaps(all, x.Base, x.Base+1) {
 				reach = max(reach, min(x.Next(), to))
 			}
 		}
@@ -98,8 +99,7 @@ func (p *pairWalk) equal(at int64) {
 // broken ends the open region if equal blocks were skipped between its end and the offset at.
 func (p *pairWalk) broken(at int64) {
 	if p.open != nil && p.open.end() < at {
-		end := p.open.end()
-		p.close(&end)
+		p.close(new(p.open.end()))
 	}
 }
 
@@ -109,8 +109,7 @@ func (p *pairWalk) close(equalFrom *int64) {
 	}
 	d := p.open.divergence()
 	if equalFrom != nil {
-		at := *equalFrom
-		d.EqualFrom = &at
+		d.EqualFrom = new(*equalFrom)
 	}
 	p.found = append(p.found, d)
 	p.open = nil
@@ -224,13 +223,12 @@ func (p *pairWalk) finish(endA, endB int64) {
 func joinForkTail(ds []Divergence) []Divergence {
 	var out []Divergence
 	for _, d := range ds {
-		if n := len(out); n > 0 {
-			f := &out[n-1]
+		if f := lists.LastOrNil(out); f != nil {
 			if (f.Kind == EpochFork || f.Kind == ContentFork) && f.EqualFrom == nil && d.From <= f.To {
 				for i := range f.Sides {
 					if d.Sides[i].To > d.Sides[i].From {
 						f.Sides[i].To = max(f.Sides[i].To, d.Sides[i].To)
-						f.Sides[i].Epochs = union(f.Sides[i].Epochs, d.Sides[i].Epochs)
+						f.Sides[i].Epochs = lists.AppendNew(f.Sides[i].Epochs, d.Sides[i].Epochs...)
 					}
 				}
 				f.To = max(f.To, d.To)
@@ -240,19 +238,6 @@ func joinForkTail(ds []Divergence) []Divergence {
 		out = append(out, d)
 	}
 	return out
-}
-
-func union(a, b []int32) []int32 {
-	for _, e := range b {
-		found := false
-		for _, x := range a {
-			found = found || x == e
-		}
-		if !found {
-			a = append(a, e)
-		}
-	}
-	return a
 }
 
 // tailOf classifies the records that one side lacks after its log end. If they are below its own high watermark, it had
@@ -309,10 +294,10 @@ func withoutOverlap(a, b Content, opt Options) []Divergence {
 		for i := range d.Sides {
 			side := &d.Sides[i]
 			side.To = max(ends[i], d.From)
-			side.Epochs = epochsOf(contents[i], d.From, ends[i])
+			side.Epochs = contents[i].Lineage().In(d.From, ends[i])
 			if ends[i] <= d.From { // this side ends before the other begins, so show its offsets after the fork
 				side.From, side.To = max(common, starts[i]), ends[i]
-				side.Epochs = epochsOf(contents[i], side.From, ends[i])
+				side.Epochs = contents[i].Lineage().In(side.From, ends[i])
 			}
 		}
 		d.To = max(ends[0], ends[1])
@@ -328,8 +313,4 @@ func withoutOverlap(a, b Content, opt Options) []Divergence {
 func leaderEpochs(c Content) epoch.Log {
 	_, end := c.Bounds()
 	return epoch.Log{Batches: c.Lineage(), Checkpoint: c.Cache(), End: end}
-}
-
-func epochsOf(c Content, from, to int64) []int32 {
-	return c.Lineage().In(from, to)
 }

@@ -1,6 +1,8 @@
 package diff
 
 import (
+	"cmp"
+
 	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
@@ -111,10 +113,7 @@ func differences(a, b Content, from, to int64, equal func(at int64), differ func
 		}
 		differ(c)
 	}
-	if cs[0].Err != nil {
-		return cs[0].Err
-	}
-	return cs[1].Err
+	return cmp.Or(cs[0].Err, cs[1].Err)
 }
 
 // align takes overlapping blocks from both sides until both end at the same

@@ -12,6 +12,7 @@ import (
 	"github.com/segmentio/encoding/json" // several times as fast as encoding/json, which would limit a restore
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 )
 
 // ErrNotWhole means that the JSON Lines were truncated, because they do not end with a summary line.
@@ -184,11 +185,11 @@ func (r *Record) UnmarshalLine(line []byte) (kind string, err error) {
 }
 
 func timestampTypeOf(name string) (batch.TimestampType, error) {
-	i := slices.IndexFunc(timestampTypes, func(t batch.TimestampType) bool { return t.String() == name })
-	if i < 0 {
+	t, known := lists.Find(timestampTypes, func(t batch.TimestampType) bool { return t.String() == name })
+	if !known {
 		return 0, fmt.Errorf("timestampType %q", name)
 	}
-	return timestampTypes[i], nil
+	return t, nil
 }
 
 // codecOf returns the codec with the given name. It returns None for an unknown name, because no record's content
@@ -201,7 +202,7 @@ func codecOf(name string) batch.Codec {
 	return codecs[i]
 }
 
-func or[T int8 | int16 | int32 | int64 | string](p *T, otherwise T) T {
+func or[T any](p *T, otherwise T) T {
 	if p == nil {
 		return otherwise
 	}

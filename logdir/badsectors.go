@@ -2,11 +2,11 @@ package logdir
 
 import (
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/rofs"
 )
@@ -66,7 +66,7 @@ func (c *Case) FailingDirs() (list []FailingDir) {
 		return nil
 	}
 	c.bad.mu.RLock()
-	paths := slices.Sorted(maps.Keys(c.bad.byPath))
+	paths := lists.SortedKeys(c.bad.byPath)
 	c.bad.mu.RUnlock()
 	for _, d := range c.LogDirs() {
 		x := FailingDir{Dir: d}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/formats/wire"
 )
@@ -324,32 +325,28 @@ func trustedClusterID(m *checkpoint.MetaProperties) string {
 }
 
 func (d *discovery) noteClusters() {
-	where := map[string][]string{}
-	var ids []string
+	var byID lists.Groups[string, string]
 	for _, fd := range d.dirs {
-		if m := fd.ld.Meta; trustedClusterID(m) != "" {
-			if len(where[m.ClusterID]) == 0 {
-				ids = append(ids, m.ClusterID)
-			}
-			where[m.ClusterID] = append(where[m.ClusterID], fd.ld.Path)
+		if id := trustedClusterID(fd.ld.Meta); id != "" {
+			byID.Add(id, fd.ld.Path)
 		}
 	}
-	if len(ids) < 2 {
+	if byID.Len() < 2 {
 		return
 	}
 	var paths, parts []string
-	for _, id := range ids {
-		paths = append(paths, where[id]...)
-		parts = append(parts, fmt.Sprintf("%q (%s)", id, quoted(where[id])))
+	for id, dirs := range byID.All {
+		paths = append(paths, dirs...)
+		parts = append(parts, fmt.Sprintf("%q (%s)", id, quoted(dirs)))
 	}
-	d.note(NoteClusters, paths, "directories of %d clusters: %s", len(ids), strings.Join(parts, ", "))
+	d.note(NoteClusters, paths, "directories of %d clusters: %s", byID.Len(), strings.Join(parts, ", "))
 }
 
 // quoted names the first few of many paths.
 func quoted(paths []string) string {
 	const most = 4
 	var words []string
-	for _, p := range paths[:min(len(paths), most)] {
+	for _, p := range lists.Head(paths, most) {
 		words = append(words, strconv.Quote(p))
 	}
 	if n := len(paths) - most; n > 0 {
@@ -362,10 +359,11 @@ func (d *LogDir) sort() {
 	slices.SortFunc(d.Partitions, func(a, b *Partition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.State, b.State), cmp.Compare(a.Dir, b.Dir))
 	})
-	byName := func(a, b *File) int { return cmp.Compare(a.Name, b.Name) }
-	slices.SortFunc(d.Unknown, byName)
-	slices.SortFunc(d.files, byName)
+	sortByName(d.Unknown)
+	sortByName(d.files)
 }
+
+func sortByName(files []*File) { lists.SortBy(files, func(f *File) string { return f.Name }) }
 
 // nameCutTopics completes topic names that the length limit may have cut, from another directory
 // with the same topic id.

@@ -80,8 +80,7 @@ func (d *discovery) inspect(f *folder, e *entry) content {
 		return content{}
 	}
 	if e.content == nil {
-		c := contentOf(f.in.fsys, f.nameOf(e.name), e.name)
-		e.content = &c
+		e.content = new(contentOf(f.in.fsys, f.nameOf(e.name), e.name))
 	}
 	return *e.content
 }

@@ -69,9 +69,7 @@ func parseFileName(name string) fileName {
 		}
 	}
 	prefix, ext, _ := strings.Cut(rest, ".")
-	if i := strings.LastIndexByte(ext, '.'); i >= 0 {
-		ext = ext[i+1:] // "a.b.log" also ends in .log
-	}
+	ext = ext[strings.LastIndexByte(ext, '.')+1:]
 	kind, isSegment := segmentKinds[ext]
 	if !isSegment {
 		f.why = whyUnused

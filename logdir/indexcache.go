@@ -15,9 +15,6 @@ import (
 // still returned.
 func (f *File) Cached() ([]*File, error) {
 	entries, err := f.fsys.ReadDir(f.name)
-	if err != nil {
-		err = plainError(err)
-	}
 	var out []*File
 	for _, e := range entries {
 		file := &File{
@@ -32,5 +29,5 @@ func (f *File) Cached() ([]*File, error) {
 		}
 		out = append(out, file)
 	}
-	return out, err
+	return out, plainError(err)
 }

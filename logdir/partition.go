@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/wire"
 )
@@ -82,13 +83,7 @@ func (p *Partition) LogBytes() (bytes int64) {
 // OddLogs returns the entries that are named like a .log, with or without a suffix, but cannot be opened as one.
 // Examples are a link that was not followed, a named pipe and a directory.
 func (p *Partition) OddLogs() []*File {
-	var out []*File
-	for _, f := range p.Unknown {
-		if f.Kind == KindLog && f.Err != nil {
-			out = append(out, f)
-		}
-	}
-	return out
+	return lists.Filter(p.Unknown, func(f *File) bool { return f.Kind == KindLog && f.Err != nil })
 }
 
 // AllFiles yields every entry of the directory in name order, known and unknown.

@@ -5,12 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/formats/zookeeper"
@@ -112,7 +111,7 @@ func (d *discovery) logDirAround(in *input) *found {
 		around.prefix = in.prefix[:i] // the prefix was lengthened to be unique
 	}
 	f := &folder{in: around, name: ".", shown: around.prefix, info: info}
-	for _, known := range slices.Sorted(maps.Keys(logDirFiles)) {
+	for _, known := range lists.SortedKeys(logDirFiles) {
 		e := entry{name: known}
 		e.info, e.err = fsys.Lstat(known)
 		if errors.Is(e.err, fs.ErrNotExist) {
@@ -232,7 +231,7 @@ func (d *discovery) addFile(p *Partition, file *File) {
 		}
 	}
 	p.files = append(p.files, file)
-	slices.SortFunc(p.files, func(a, b *File) int { return cmp.Compare(a.Name, b.Name) })
+	sortByName(p.files)
 	p.Segments = groupSegments(p.files)
 	p.LogDir.newest(file)
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 )
@@ -278,7 +279,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 	if bare {
 		// Partition directories without any file of a log directory beside them.
 		rest := *f
-		rest.entries = slices.DeleteFunc(slices.Clone(f.entries), func(e entry) bool { return claimed[e.name] })
+		rest.entries = lists.Without(f.entries, func(e entry) bool { return claimed[e.name] })
 		d.logDir(&rest, children)
 		found = true
 	} else {
@@ -335,12 +336,7 @@ type visit struct {
 func (d *discovery) saw(f *folder, p *Partition) { d.visited = append(d.visited, visit{f.info, p}) }
 
 func (d *discovery) seen(info fs.FileInfo) (visit, bool) {
-	for _, v := range d.visited {
-		if archive.SameFile(v.info, info) {
-			return v, true
-		}
-	}
-	return visit{}, false
+	return lists.Find(d.visited, func(v visit) bool { return archive.SameFile(v.info, info) })
 }
 
 // later postpones a link to a directory until all real directories have been visited. A directory is then listed under

@@ -1,8 +1,9 @@
 package manifest
 
 import (
-	"cmp"
 	"slices"
+
+	"kafsck/internal/base/lists"
 )
 
 // State is how a file stands to a manifest.
@@ -57,9 +58,8 @@ func Match(entries []Entry, files []File) (pairs []Pair, twice []string) {
 		}
 		pairs = append(pairs, p)
 	}
-	slices.SortFunc(pairs, func(a, b Pair) int { return cmp.Compare(a.Path, b.Path) })
-	slices.Sort(twice)
-	return pairs, slices.Compact(twice)
+	lists.SortBy(pairs, func(p Pair) string { return p.Path })
+	return pairs, lists.Distinct(twice)
 }
 
 // State of a pair whose file has the SHA-256 sum, "" of what has none; sum is not asked of a pair

@@ -1,7 +1,6 @@
 package manifest
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -14,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 )
 
@@ -78,7 +78,7 @@ func Tree(fsys rofs.FS, dir string, failed func(name string, err error)) []File 
 		}
 	}
 	walk(dir)
-	slices.SortFunc(out, func(a, b File) int { return cmp.Compare(a.Path, b.Path) })
+	lists.SortBy(out, func(f File) string { return f.Path })
 	return out
 }
 

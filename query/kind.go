@@ -3,6 +3,8 @@ package query
 import (
 	"slices"
 	"strings"
+
+	"kafsck/internal/base/lists"
 )
 
 // Field is a name that a condition may use.
@@ -141,5 +143,5 @@ func renamed(as string, f Field) Field {
 
 // Without returns a copy of the kind without the named fields, for a reader that cannot supply them.
 func (k *Kind) Without(names ...string) *Kind {
-	return newKind(k.Name, k.Doc, slices.DeleteFunc(slices.Clone(k.Fields), func(f Field) bool { return slices.Contains(names, f.Name) }))
+	return newKind(k.Name, k.Doc, lists.Without(k.Fields, func(f Field) bool { return slices.Contains(names, f.Name) }))
 }

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"kafsck/internal/base/lists"
 )
 
 // Reference lists the names of dump's lines in Markdown, for docs/reference/where.md: first those that
@@ -25,7 +27,7 @@ func Reference() string {
 		if k == Record {
 			listed = slices.Concat(everywhere, batchFields)
 		}
-		own := slices.DeleteFunc(slices.Clone(k.Fields), func(f Field) bool {
+		own := lists.Without(k.Fields, func(f Field) bool {
 			return slices.ContainsFunc(listed, func(other Field) bool { return other.Name == f.Name && other.Doc == f.Doc })
 		})
 		table(k.Name, strings.ToUpper(k.Doc[:1])+k.Doc[1:]+".", own)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/expr-lang/expr/ast"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 )
 
@@ -243,7 +244,7 @@ var functions = map[string]string{
 }
 
 func (w *rewriter) noFunction(n ast.Node, name string) *Error {
-	return w.fail(n, "there is no function %s(); there are %s()", name, strings.Join(slices.Sorted(maps.Keys(functions)), "(), "))
+	return w.fail(n, "there is no function %s(); there are %s()", name, strings.Join(lists.SortedKeys(functions), "(), "))
 }
 
 // call rewrites a function call.

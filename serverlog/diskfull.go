@@ -3,6 +3,8 @@ package serverlog
 import (
 	"bytes"
 	"strings"
+
+	"kafsck/internal/base/lists"
 )
 
 var (
@@ -27,7 +29,7 @@ func (f *File) takeDiskFull(message *head, line int64, opt *Options) {
 	if m := failedDir().FindStringSubmatch(e.Text); m != nil {
 		e.Dir = m[1]
 	}
-	if n := len(f.Events); n > 0 && f.Events[n-1].Kind == DiskFull && (e.Dir == "" || e.Dir == f.Events[n-1].Dir) {
+	if last := lists.LastOrNil(f.Events); last != nil && last.Kind == DiskFull && (e.Dir == "" || e.Dir == last.Dir) {
 		return
 	}
 	if len(f.Events) >= opt.MaxEvents && !f.makeRoom(true) {

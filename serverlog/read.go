@@ -6,10 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
+
+	"kafsck/internal/base/lists"
 )
 
 // Options steer the reading.
@@ -255,7 +256,7 @@ func (f *File) settle(opt Options) {
 }
 
 // Names lists the broker ids that the lines name as their own, ascending.
-func (f *File) Names() []int32 { return slices.Sorted(maps.Keys(f.Brokers)) }
+func (f *File) Names() []int32 { return lists.SortedKeys(f.Brokers) }
 
 // withNamed adds the word that follows a prefix of text to a list, unless the list has it or is full.
 func withNamed(list []string, text, prefix string) []string {

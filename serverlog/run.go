@@ -1,9 +1,10 @@
 package serverlog
 
 import (
-	"cmp"
 	"slices"
 	"time"
+
+	"kafsck/internal/base/lists"
 )
 
 // Run is how a broker's last start ended, according to its logs.
@@ -98,6 +99,6 @@ func mergeEntries(files []*File) (list []Entry) {
 			list = append(list, e)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b Entry) int { return cmp.Compare(a.order, b.order) })
+	lists.SortStableBy(list, func(e Entry) int64 { return e.order })
 	return list
 }

@@ -82,9 +82,9 @@ func (s *Schemas) Report(a *console.App) {
 	if s.Unsearched() > 0 {
 		failures = s.where.undecodable
 		a.Fail(exit.Incomplete)
-		a.Complain("--where may have missed records, because it could not look into %s:", words.Count(failures.total(), "record", "records"))
+		a.Complain("--where may have missed records, because it could not look into %s:", words.Records(failures.total()))
 	} else if len(failures) > 0 {
-		a.Complain("%s could not be decoded:", words.Count(failures.total(), "record", "records"))
+		a.Complain("%s could not be decoded:", words.Records(failures.total()))
 	}
 	for _, f := range failures {
 		a.Complain("  %s with %s; the first is at %s", words.Comma(f.count), f.cause, f.first)

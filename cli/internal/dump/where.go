@@ -7,6 +7,7 @@ import (
 
 	"kafsck/export"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/registry"
@@ -66,7 +67,7 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 // dumpedKinds returns the kinds of lines that --where applies to. With --records it tests records
 // instead of batches, and a batch is printed only as the heading of its matching records.
 func dumpedKinds(records bool) []*query.Kind {
-	return slices.DeleteFunc(slices.Clone(query.DumpKinds), func(k *query.Kind) bool {
+	return lists.Without(query.DumpKinds, func(k *query.Kind) bool {
 		if records {
 			return k == query.Batch || k == query.Message
 		}
@@ -114,7 +115,7 @@ does not match if it lacks a field that the condition uses. Fields of a batch:
 
 // nameList wraps the field names of a kind for --help.
 func nameList(k *query.Kind, except ...string) string {
-	names := slices.DeleteFunc(slices.Clone(k.Names()), func(name string) bool { return slices.Contains(except, name) })
+	names := lists.Without(k.Names(), func(name string) bool { return slices.Contains(except, name) })
 	return strings.Join(visible.Wrap("  ", "  ", strings.Join(names, " "), 86), "\n") + "\n"
 }
 
@@ -237,18 +238,14 @@ func (w *whereFilter) printSkipped(out report.Dump) {
 	if w == nil {
 		return
 	}
-	var names []string // the missing fields, in the order of query.DumpKinds
-	kinds := map[string][]string{}
+	var skipped lists.Groups[string, string] // by missing field, in the order of query.DumpKinds
 	for _, k := range query.DumpKinds {
-		if name := w.cond.Lacks(k); w.lacking[k] {
-			if kinds[name] == nil {
-				names = append(names, name)
-			}
-			kinds[name] = append(kinds[name], k.Name)
+		if w.lacking[k] {
+			skipped.Add(w.cond.Lacks(k), k.Name)
 		}
 	}
-	for _, name := range names {
-		out.Note("--where skipped these kinds of lines, which have no field %s: %s.", visible.Escape(name), strings.Join(kinds[name], ", "))
+	for name, kinds := range skipped.All {
+		out.Note("--where skipped these kinds of lines, which have no field %s: %s.", visible.Escape(name), strings.Join(kinds, ", "))
 	}
 	if n := w.matcher.Failed; n > 0 {
 		out.Note("--where could not be evaluated for %d lines: %s", n, visible.Escape(w.matcher.Err.Error()))

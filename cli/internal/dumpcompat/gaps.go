@@ -134,10 +134,8 @@ func compactedBy(path string) string {
 	if err != nil {
 		return ""
 	}
-	for _, e := range checkpoint.ParseOffsets(b).Entries {
-		if e.Topic == name.Topic && e.Partition == name.Partition {
-			return "cleaner-offset-checkpoint has a line for it"
-		}
+	if _, ok := checkpoint.ParseOffsets(b).Lookup(name.Topic, name.Partition); ok {
+		return "cleaner-offset-checkpoint has a line for it"
 	}
 	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"kafsck/check"
+	"kafsck/internal/base/lists"
 )
 
 // group is the codes that can appear in one place of the output.
@@ -68,8 +69,8 @@ func Near(word string) []string {
 	word = Normalize(word)
 	var near []string
 	for _, t := range Terms() {
-		if check.Edits(word, t.Code) <= min(2, len(word)/4) && !slices.Contains(near, t.Code) {
-			near = append(near, t.Code)
+		if check.Edits(word, t.Code) <= min(2, len(word)/4) {
+			near = lists.AppendNew(near, t.Code)
 		}
 	}
 	return near

@@ -14,6 +14,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/files/archive"
 	"kafsck/logdir"
@@ -157,7 +158,7 @@ func Cite(ctx context.Context, a *console.App, name string, args []string) (*man
 	verified := func(e logdir.PathError) bool {
 		return slices.ContainsFunc(compared, func(f report.InputFile) bool { return f.Path == e.Path && f.State == manifest.Same })
 	}
-	if len(slices.DeleteFunc(slices.Clone(a.Unread[unread:]), verified)) > 0 {
+	if len(lists.Without(a.Unread[unread:], verified)) > 0 {
 		return nil, &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("not all inputs could be verified against %s; omit --manifest to continue without verification", visible.Word(name))}
 	}
 	if i := slices.IndexFunc(compared, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {

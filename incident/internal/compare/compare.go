@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -90,7 +91,7 @@ func missingKey(d *diff.Divergence, a, b *model.Copy) string {
 	}
 	for r, err := range diff.Records(holder.Content(), []replica.Span{{From: d.From, To: d.To}}) {
 		if err == nil {
-			return string(r.Key[:min(len(r.Key), model.MaxKeyBytes)])
+			return string(lists.Head(r.Key, model.MaxKeyBytes))
 		}
 	}
 	return ""

@@ -132,7 +132,7 @@ func successorOfDead(p *model.Partition, last *kraft.Change) (longest *model.Cop
 // setLeader sets the leader and finds its live replica among the inputs.
 func setLeader(p *model.Partition, id int32) {
 	r := &p.Ruling
-	r.Leader = &model.BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)}
+	r.Leader = new(model.NodeRef(id))
 	for _, c := range p.Live() {
 		if c.Broker.Known && c.Broker.ID == id {
 			if !c.Readable() {
@@ -230,8 +230,7 @@ func guessLeader(p *model.Partition) error {
 		}
 	}
 	best := model.MostRecent(tied)
-	ref := best.Broker
-	r.Leader, r.LeaderCopy, r.Guess = &ref, best, true
+	r.Leader, r.LeaderCopy, r.Guess = new(best.Broker), best, true
 	r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): it has the highest leader epoch (%d)", because, newest)
 	if newest < 0 {
 		r.Grounds = fmt.Sprintf("(%s): no leader epochs", because)

@@ -32,8 +32,7 @@ func leaderByLogs(p *model.Partition, because string) {
 	if len(reported) == 1 {
 		for _, c := range p.ReadableLive() {
 			if c.Broker.Known && c.Broker.ID == last.Leader {
-				ref := c.Broker
-				r.Leader, r.LeaderCopy, r.Guess = &ref, c, true
+				r.Leader, r.LeaderCopy, r.Guess = new(c.Broker), c, true
 				r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): according to the server logs the leader was %s", because, says[0])
 				r.Why = "guess " + r.Grounds
 				return

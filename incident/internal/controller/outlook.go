@@ -39,7 +39,7 @@ func (p Partition) Outlook(clean func(broker int32) bool) (o Outlook) {
 			o.MayLead = append(o.MayLead, s.Leader)
 		}
 	}
-	o.MayLead = without(slices.Compact(slices.Sorted(slices.Values(o.MayLead))), -1)
+	o.MayLead = without(lists.Distinct(o.MayLead), -1)
 	for _, state := range fenced {
 		if slices.ContainsFunc(o.MayLead, func(b int32) bool { return state.Start(b, clean(b)).Leader != b }) {
 			o.Awaited = slices.DeleteFunc(down, func(b int32) bool {

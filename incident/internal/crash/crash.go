@@ -279,7 +279,7 @@ func (j judge) inSync(i int) []int32 {
 	if c.Leader < 0 && i > 0 && !c.FromSnapshot {
 		members = append(members, j.p.Changes[i-1].ISR...)
 	}
-	return slices.Compact(slices.Sorted(slices.Values(members)))
+	return lists.Distinct(members)
 }
 
 func (j judge) allCrashed(brokers []int32, offset int64) bool {

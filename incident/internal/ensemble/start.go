@@ -82,7 +82,7 @@ func (e ensemble) blankLog(s *zkstate.Server, log *zookeeper.Log) finding.Findin
 	}
 	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, log.File.Path, -1, doesNotStart+log.File.Name+" is empty", cure)
 	f.Kafka = "ZooKeeper exits with an EOFException that names no file, or with \"invalid magic number\". Only 3.9.3 and later remove a last log of 0 bytes themselves."
-	f.Evidence = []finding.Evidence{finding.About(log.File.Path, ": %s, without a header", words.Count(log.File.Size, "byte", "bytes"))}
+	f.Evidence = []finding.Evidence{finding.About(log.File.Path, ": %s, without a header", words.ExactBytes(log.File.Size))}
 	return f
 }
 

@@ -163,5 +163,5 @@ func uncoveredPartitions(inc *model.Inputs, cl *model.Cluster) (names []string) 
 			}
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(names)))
+	return lists.Distinct(names)
 }

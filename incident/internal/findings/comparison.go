@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/commitment"
 	"kafsck/diff"
@@ -31,19 +30,11 @@ func ReportComparison(p *model.Partition) {
 
 // epochsOf formats a list of epochs. It leaves out -1, which stands for messages without an epoch.
 func epochsOf(list []int32) string {
-	var phrases []string
-	for _, e := range list {
-		if e >= 0 {
-			phrases = append(phrases, fmt.Sprint(e))
-		}
-	}
-	switch len(phrases) {
-	case 0:
+	known := lists.Filter(list, func(e int32) bool { return e >= 0 })
+	if len(known) == 0 {
 		return "no epoch"
-	case 1:
-		return "epoch " + phrases[0]
 	}
-	return "epochs " + strings.Join(phrases, ", ")
+	return words.Plural(len(known), "epoch ", "epochs ") + words.Join(known, ", ")
 }
 
 func addRangeFinding(p *model.Partition, code finding.Code, severity finding.Severity, c *model.Copy, from, to int64, summary string, evidence ...finding.Evidence) *finding.Finding {
@@ -284,11 +275,7 @@ func copyOf(p *model.Partition, l *model.Loss) *model.Copy {
 func describeBrokers(refs []model.BrokerRef) string {
 	var phrases []string
 	for _, b := range refs {
-		if b.IsRemoteTier() {
-			phrases = append(phrases, "the "+b.Name)
-			continue
-		}
-		phrases = append(phrases, "broker "+b.Name)
+		phrases = append(phrases, words.If(b.IsRemoteTier(), "the ", "broker ")+b.Name)
 	}
 	return words.List(phrases)
 }

@@ -95,22 +95,16 @@ func (h *rangeHolders) describe(state string) string {
 // describeHolders says who else has each range of a finding. Ranges with the same answer share a line.
 func describeHolders(list []rangeHolders, state string) []string {
 	const most = 6 // ranges on a line
-	var answers []string
-	ranges := map[string][]finding.Range{}
-	for i := range list {
-		said := list[i].describe(state)
-		if ranges[said] == nil {
-			answers = append(answers, said)
-		}
-		ranges[said] = append(ranges[said], list[i].Range)
+	var answers lists.Groups[string, finding.Range]
+	for _, h := range list {
+		answers.Add(h.describe(state), h.Range)
 	}
 	var out []string
-	for _, said := range answers {
-		list := ranges[said]
+	for said, list := range answers.All {
 		lists.SortBy(list, func(a finding.Range) int64 { return a.From })
 		phrases := []string{}
 		for _, r := range lists.Head(list, most) {
-			phrases = append(phrases, fmt.Sprint(r.From)+words.If(r.To-r.From > 1, fmt.Sprintf("–%d", r.To-1), ""))
+			phrases = append(phrases, words.Span(r.From, r.To))
 		}
 		if n := len(list) - most; n > 0 {
 			phrases = append(phrases, fmt.Sprintf("%s more ranges", words.Comma(n)))

@@ -176,8 +176,7 @@ func sameTopic(inc *model.Inputs, odd *logdir.Partition) *finding.Evidence {
 			continue
 		}
 		if inc.Options.FilesOnly {
-			e := finding.About(odd.Dir, " and %s: their records were not compared at --level files", p.Dir)
-			return &e
+			return new(finding.About(odd.Dir, " and %s: their records were not compared at --level files", p.Dir))
 		}
 		fact, means, err := compareHistories(odd, p)
 		text := fact + ": " + means
@@ -185,8 +184,7 @@ func sameTopic(inc *model.Inputs, odd *logdir.Partition) *finding.Evidence {
 			text = "their records could not be compared: " + err.Error()
 			inc.Errors = append(inc.Errors, model.FailedRead(odd.Dir, err))
 		}
-		e := finding.About(odd.Dir, " and %s: %s", p.Dir, text)
-		return &e
+		return new(finding.About(odd.Dir, " and %s: %s", p.Dir, text))
 	}
 	return nil
 }

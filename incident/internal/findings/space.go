@@ -92,9 +92,7 @@ func (s *SpaceSigns) Restore(clusters []*model.Cluster, saved []SavedSign) {
 
 func allLogDirs(clusters []*model.Cluster) (dirs []*logdir.LogDir) {
 	for _, cl := range clusters {
-		for _, b := range cl.Brokers {
-			dirs = append(dirs, b.Dirs...)
-		}
+		dirs = append(dirs, cl.LogDirs()...)
 	}
 	return dirs
 }

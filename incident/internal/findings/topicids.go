@@ -26,8 +26,7 @@ const maxNames = 5
 // copiedIDs finds topic ids that several topics share. checkDirectories handles ids that are in the
 // metadata.
 func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
-	byID := map[wire.UUID][]*logdir.Partition{}
-	var order []wire.UUID
+	var byID lists.Groups[wire.UUID, *logdir.Partition]
 	for p := range cl.AllPartitions() {
 		switch {
 		case !p.HasTopicID || p.TopicCut || p.State != logdir.Live && p.State != logdir.Future:
@@ -37,14 +36,10 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 		case cl.State != nil && cl.State.Topics[p.TopicID] != nil:
 			continue
 		}
-		if byID[p.TopicID] == nil {
-			order = append(order, p.TopicID)
-		}
-		byID[p.TopicID] = append(byID[p.TopicID], p)
+		byID.Add(p.TopicID, p)
 	}
 	var out []finding.Finding
-	for _, id := range order {
-		list := byID[id]
+	for id, list := range byID.All {
 		var names []string
 		for _, p := range list {
 			names = lists.AppendNew(names, p.Topic)
@@ -60,18 +55,10 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 			At:      check.Subject{Partition: odd.Name(), TopicID: id.String(), Broker: cl.BrokerRefs[odd.LogDir.Broker].Name}.At(odd.MetaFile.Path),
 			Summary: fmt.Sprintf("directories of %d topics share a topic id, %s (%s): partition.metadata was copied or edited", len(names), id, text)}
 		for _, name := range reported {
-			of, first := 0, (*logdir.Partition)(nil)
-			for _, p := range list {
-				if p.Topic == name {
-					of++
-					if first == nil {
-						first = p
-					}
-				}
-			}
-			e := finding.About(first.MetaFile.Path, ": topic_id %s", id)
-			if of > 1 {
-				e.Claim += fmt.Sprintf(" (%d directories of %s)", of, name)
+			dirs := lists.Filter(list, func(p *logdir.Partition) bool { return p.Topic == name })
+			e := finding.About(dirs[0].MetaFile.Path, ": topic_id %s", id)
+			if len(dirs) > 1 {
+				e.Claim += fmt.Sprintf(" (%d directories of %s)", len(dirs), name)
 			}
 			f.Evidence = append(f.Evidence, e)
 		}

@@ -59,11 +59,11 @@ func (t *unservedTotal) add(d model.UnservedDir) {
 }
 
 func (t *unservedTotal) String() string {
-	partitions := words.Count(t.partitions, "partition", "partitions")
+	partitions := words.Partitions(t.partitions)
 	if t.records == 0 {
 		return partitions
 	}
-	return words.If(t.uncounted, "at least ", "") + words.Count(t.records, "record", "records") + " in " + partitions
+	return words.If(t.uncounted, "at least ", "") + words.Records(t.records) + " in " + partitions
 }
 
 // Findings returns the finding about all directories, if there are any. Its headline counts users' records.

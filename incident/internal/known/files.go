@@ -3,10 +3,10 @@ package known
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
@@ -23,7 +23,7 @@ func Foreign(list *knownfile.List, clusters []*model.Cluster) (out []logdir.Path
 		}
 		err := errors.New("this --known file was ignored, because none of its topic ids belongs to this cluster")
 		if len(f.ClusterIDs) > 0 {
-			err = fmt.Errorf("this --known file was ignored, because it is for another cluster, %s", words.List(slices.Sorted(maps.Keys(f.ClusterIDs))))
+			err = fmt.Errorf("this --known file was ignored, because it is for another cluster, %s", words.List(lists.SortedKeys(f.ClusterIDs)))
 		}
 		out = append(out, logdir.PathError{Path: f.Name, Err: err})
 	}

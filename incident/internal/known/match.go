@@ -7,6 +7,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/kraft"
 )
@@ -57,12 +58,12 @@ func (m matcher) entries(keep func(entry) bool) (out []entry) {
 // a loss.
 func (m matcher) match(l *model.Loss) (entries []entry, ok bool) {
 	if l.Basis == "copy" && l.Counts() {
-		m.files = slices.DeleteFunc(slices.Clone(m.files), func(f *knownfile.Partition) bool { return f.OnlyGone })
+		m.files = lists.Without(m.files, func(f *knownfile.Partition) bool { return f.OnlyGone })
 	}
 	if m.shownLost(l) {
 		all := m.ranges
 		m.ranges = func(f *knownfile.Partition) []knownfile.Range {
-			return slices.DeleteFunc(slices.Clone(all(f)), func(r knownfile.Range) bool { return r.AtRisk })
+			return lists.Without(all(f), func(r knownfile.Range) bool { return r.AtRisk })
 		}
 	}
 	if l.Basis == "copy" && l.From != nil && l.To != nil {
@@ -268,7 +269,7 @@ func (m matcher) stillUnsettled() bool {
 	if len(m.p.Errors) > 0 || r.Judged && r.Leader != nil {
 		return false
 	}
-	m.files = slices.DeleteFunc(slices.Clone(m.files), func(f *knownfile.Partition) bool {
+	m.files = lists.Without(m.files, func(f *knownfile.Partition) bool {
 		sameLeader := f.Leader == nil && (r.Leader == nil || !r.Leader.Known) || f.Leader != nil && r.Leader != nil && *f.Leader == r.Leader.ID
 		return !f.Unsettled || f.Examined != r.Judged || !sameLeader || f.LeaderEpoch != nil && !m.sameEpoch(f)
 	})

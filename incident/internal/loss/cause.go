@@ -153,7 +153,7 @@ func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64
 		if !hasEpoch(c, e) {
 			continue
 		}
-		if start, ok := epoch.StartAtOrAfter(c.Log.Lineage, c.Log.Checkpoint, e); ok {
+		if start, ok := model.StartAtOrAfter(c, e); ok {
 			return start, true
 		}
 	}

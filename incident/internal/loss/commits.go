@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/base/lists"
@@ -239,9 +238,7 @@ func newestKnownEpoch(p *model.Partition) int32 {
 		if !c.Readable() {
 			continue
 		}
-		for _, r := range c.Log.Lineage {
-			newest = max(newest, r.Epoch)
-		}
+		newest = max(newest, c.Log.Lineage.Latest())
 		for _, e := range c.Log.Checkpoint {
 			newest = max(newest, e.Epoch)
 		}
@@ -323,7 +320,7 @@ func copiedAfter(c *model.Copy, ms int64) bool {
 
 // epochEnd returns where the leader's log continues in an epoch above e; ok is false if it does not.
 func epochEnd(leader *model.Copy, e int32) (int64, bool) {
-	start, ok := epoch.StartAtOrAfter(leader.Log.Lineage, leader.Log.Checkpoint, e+1)
+	start, ok := model.StartAtOrAfter(leader, e+1)
 	return min(start, leader.Log.LogEndOffset), ok
 }
 

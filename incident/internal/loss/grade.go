@@ -70,8 +70,7 @@ func (g *grader) grade(x part) ([]model.Loss, error) {
 					abortedRecords = data
 				}
 				// Most batches of a long tail get the answer of the one before.
-				if n := len(out); n > 0 && *out[n-1].To == from && !atCut && b.Epoch == last.Epoch && g.sameISR(&last, b.MaxTimestamp) {
-					l := &out[n-1]
+				if l := lists.LastOrNil(out); l != nil && *l.To == from && !atCut && b.Epoch == last.Epoch && g.sameISR(&last, b.MaxTimestamp) {
 					for e := range lists.Pointers(l.Evidence) {
 						if e.To == from {
 							e.To = to

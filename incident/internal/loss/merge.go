@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // foldIn returns the account's traces with one more, which is merged with those of the same records.
@@ -85,8 +86,7 @@ func joinTraces(list []model.Loss) []model.Loss {
 	})
 	var out []model.Loss
 	for _, l := range list {
-		if n := len(out); n > 0 {
-			a := &out[n-1]
+		if a := lists.LastOrNil(out); a != nil {
 			if *a.To == *l.From && (a.Records == nil) == (l.Records == nil) && a.Committed == l.Committed && a.Acknowledged == l.Acknowledged && a.Cause == l.Cause && slices.Equal(a.Epochs, l.Epochs) && slices.Equal(a.Evidence, l.Evidence) {
 				if a.To, a.ToExact = l.To, l.ToExact; a.Records != nil {
 					a.Records = new(*a.Records + *l.Records)

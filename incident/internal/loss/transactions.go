@@ -75,8 +75,8 @@ func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) ([]inTransacti
 			if !b.Whole() || b.ProducerID < 0 || b.Legacy || !b.Attributes.Transactional() || b.Attributes.Control() || len(j.loggedOf(b.ProducerID)) == 0 {
 				continue
 			}
-			if n := len(runs); n > 0 {
-				if last := &runs[n-1]; last.span.To == b.Base && last.producer == b.ProducerID && last.epoch == b.ProducerEpoch {
+			if last := lists.LastOrNil(runs); last != nil {
+				if last.span.To == b.Base && last.producer == b.ProducerID && last.epoch == b.ProducerEpoch {
 					last.span.To, last.lastMs = b.Next(), b.MaxTimestamp
 					continue
 				}

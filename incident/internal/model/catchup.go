@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -136,8 +137,7 @@ func (p *Partition) has(s replica.State) bool {
 
 // concerns reports whether a broker has a replica of the partition on its disks, or is assigned one.
 func (p *Partition) concerns(id int32) bool {
-	n := len(p.Changes)
-	return p.liveOf(id) != nil || n > 0 && slices.Contains(p.Changes[n-1].Replicas, id)
+	return p.liveOf(id) != nil || len(p.Changes) > 0 && slices.Contains(lists.Last(p.Changes).Replicas, id)
 }
 
 // fetchSource returns the replica that the followers fetch from. That is normally the leader. Without a leader, it
@@ -154,7 +154,7 @@ func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 		return nil, cmp.Or(r.Reason, "the leader, broker "+r.Leader.Name+", has no readable replica among these inputs"), r.Guess
 	case len(p.Changes) > 0 && !p.Stale:
 		replicas := p.Changes[len(p.Changes)-1].Replicas
-		eligible := slices.DeleteFunc(slices.Clone(replicas), func(id int32) bool { return !slices.Contains(r.Eligible, id) })
+		eligible := lists.Without(replicas, func(id int32) bool { return !slices.Contains(r.Eligible, id) })
 		for _, id := range append(eligible, replicas...) {
 			if !slices.Contains(r.MayLead, id) {
 				continue
@@ -190,8 +190,7 @@ func (p *Partition) leading(ctx context.Context, c *Copy, v broker.Version) (s b
 // leadsByMetadata reports whether the cluster state names the replica's broker as the leader, and that broker has
 // not crashed.
 func (p *Partition) leadsByMetadata(c *Copy) bool {
-	n := len(p.Changes)
-	return n > 0 && !p.Stale && p.Changes[n-1].Leader == c.Broker.ID && p.PendingCrash() == nil
+	return len(p.Changes) > 0 && !p.Stale && lists.Last(p.Changes).Leader == c.Broker.ID && p.PendingCrash() == nil
 }
 
 // LeadingEpoch returns the leader epoch that a replica has if it leads: the current epoch for the current leader,
@@ -203,8 +202,7 @@ func LeadingEpoch(p *Partition, c *Copy) int32 {
 			next = max(next, x.Log.LatestEpoch()+1, x.Log.Loaded.Latest()+1)
 		}
 	}
-	if n := len(p.Changes); n > 0 && !p.Stale {
-		last := &p.Changes[n-1]
+	if last := lists.LastOrNil(p.Changes); last != nil && !p.Stale {
 		next = last.LeaderEpoch
 		if !p.leadsByMetadata(c) {
 			next++
@@ -237,7 +235,7 @@ func (p *Partition) followers(leader *Copy, opt CatchupOptions) []followed {
 		return out
 	}
 	for _, id := range p.Changes[len(p.Changes)-1].Replicas {
-		ref := BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)}
+		ref := NodeRef(id)
 		if !wanted(ref) || p.liveOf(id) != nil {
 			continue
 		}

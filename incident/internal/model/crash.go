@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -112,8 +113,8 @@ func (p *Partition) OpenCrash() *Crash {
 // PendingCrash returns the crash after which no leader has been elected yet, or nil. Ruling.Leader may still name
 // the broker that led before the crash, but another one may be elected.
 func (p *Partition) PendingCrash() *Crash {
-	if n := len(p.Crashes); n > 0 && p.Crashes[n-1].Pending {
-		return &p.Crashes[n-1]
+	if c := lists.LastOrNil(p.Crashes); c != nil && c.Pending {
+		return c
 	}
 	return nil
 }
@@ -177,7 +178,7 @@ func unflushedFrom(l *replica.Log) (base int64) {
 // LostSoFar returns the losses that have already happened. It leaves out those that will happen
 // only when the brokers start.
 func (p *Partition) LostSoFar() []Loss {
-	return slices.DeleteFunc(slices.Clone(p.Losses), func(l Loss) bool { return p.AwaitsStart(&l) })
+	return lists.Without(p.Losses, func(l Loss) bool { return p.AwaitsStart(&l) })
 }
 
 // NeedsExtension reports whether the shorter replicas must be extended before the brokers start, to prevent a loss.

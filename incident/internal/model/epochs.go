@@ -10,6 +10,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -99,15 +100,8 @@ const (
 func (p *Partition) Epochs() *Epochs {
 	out := &Epochs{}
 	changes := p.Changes
-	for _, c := range p.Copies {
-		switch c.State {
-		case replica.Live, replica.Future, replica.Stray, replica.Delete:
-		default:
-			continue // segments that were set aside have no leader-epoch-checkpoint of their own
-		}
-		if !c.Readable() {
-			continue // reported in Partition.Errors
-		}
+	// Segments that were set aside have no leader-epoch-checkpoint of their own, and Partition.Errors reports the unreadable copies.
+	for _, c := range p.Directories() {
 		e, err := p.epochsOf(c, changes)
 		if err != nil {
 			failed := FailedRead(c.Dir, err)
@@ -155,11 +149,8 @@ func (p *Partition) epochsOf(c *Copy, changes []kraft.Change) (CopyEpochs, error
 		in.SegmentStarts = append(in.SegmentStarts, s.BaseOffset)
 	}
 	for _, a := range l.Anomalies.Kept {
-		switch a.Kind {
-		case replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole:
-			if a.From >= 0 {
-				in.Damaged = append(in.Damaged, epoch.Range{Epoch: -1, From: a.From, To: a.To})
-			}
+		if slices.Contains(UnreadableKinds, a.Kind) && a.From >= 0 {
+			in.Damaged = append(in.Damaged, epoch.Range{Epoch: -1, From: a.From, To: a.To})
 		}
 	}
 	for b, err := range c.Content().Blocks(math.MinInt64, math.MaxInt64) {
@@ -340,7 +331,7 @@ func (e *Epochs) leaderKnows(p *Partition, changes []kraft.Change) {
 		if c.Copy != p.Ruling.LeaderCopy || !c.Copy.Broker.Known || c.Copy.Broker.ID != last.Leader || c.Malformed != nil || c.Copy.Log.HasLegacy {
 			continue
 		}
-		if slices.ContainsFunc(c.Written, func(x epoch.Entry) bool { return x.Epoch == last.LeaderEpoch }) || c.Copy.Log.Lineage.Has(last.LeaderEpoch) {
+		if epoch.Cache(c.Written).Has(last.LeaderEpoch) || c.Copy.Log.Lineage.Has(last.LeaderEpoch) {
 			continue
 		}
 		c.Differences = append(c.Differences, epoch.Difference{Kind: LeaderUnknown, Epoch: last.LeaderEpoch, StartOffset: c.Copy.Log.LogEndOffset, Legitimate: true,
@@ -365,8 +356,8 @@ func (e *Epochs) unwritten() []int32 {
 	}
 	var out []int32
 	for _, x := range e.Elections {
-		if x.Leader >= 0 && !known[x.Epoch] && x.Epoch > oldest && !slices.Contains(out, x.Epoch) {
-			out = append(out, x.Epoch)
+		if x.Leader >= 0 && !known[x.Epoch] && x.Epoch > oldest {
+			out = lists.AppendNew(out, x.Epoch)
 		}
 	}
 	return out

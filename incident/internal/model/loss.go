@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -184,8 +185,8 @@ func AbsentHolders(p *Partition, elected *kraft.Change) []int32 {
 	ask := func(id int32) {
 		here := p.Cluster.Broker(id) != nil || slices.Contains(p.Cluster.Dead, id)
 		followed := slices.ContainsFunc(p.Changes[i:], func(c kraft.Change) bool { return slices.Contains(c.ISR, id) })
-		if id >= 0 && !here && !followed && !slices.Contains(out, id) {
-			out = append(out, id)
+		if id >= 0 && !here && !followed {
+			out = lists.AppendNew(out, id)
 		}
 	}
 	ask(elected.PrevLeader)

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -158,13 +159,7 @@ type UnservedDir struct {
 
 // Live returns the replicas that the brokers would load, at most one for each broker.
 func (p *Partition) Live() []*Copy {
-	var out []*Copy
-	for _, c := range p.Copies {
-		if c.State == replica.Live && !c.Extra {
-			out = append(out, c)
-		}
-	}
-	return out
+	return lists.Filter(p.Copies, func(c *Copy) bool { return c.State == replica.Live && !c.Extra })
 }
 
 // Compacted reports whether the topic's cleanup policy includes compact.
@@ -194,20 +189,14 @@ type PartitionMetadata struct {
 }
 
 func (k *PartitionMetadata) Last() *kraft.Change {
-	if k.Part == nil || len(k.Part.Changes) == 0 {
+	if k.Part == nil {
 		return nil
 	}
-	return &k.Part.Changes[len(k.Part.Changes)-1]
+	return lists.LastOrNil(k.Part.Changes)
 }
 
 func (p *Partition) ReadableLive() []*Copy {
-	var out []*Copy
-	for _, c := range p.Live() {
-		if c.Readable() {
-			out = append(out, c)
-		}
-	}
-	return out
+	return lists.Filter(p.Live(), (*Copy).Readable)
 }
 
 func (p *Partition) LatestEpoch() int32 {

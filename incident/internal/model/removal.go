@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -76,7 +77,7 @@ func Branches(c *Copy, copies []*Copy) (list []Branch) {
 
 // Directories returns the readable copies that are entire directories, as opposed to files set aside in one.
 func (p *Partition) Directories() []*Copy {
-	return slices.DeleteFunc(slices.Clone(p.Copies), func(c *Copy) bool {
+	return lists.Without(p.Copies, func(c *Copy) bool {
 		return !c.Readable() || c.State != replica.Live && c.State != replica.Delete && c.State != replica.Stray && c.State != replica.Future
 	})
 }

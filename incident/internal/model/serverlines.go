@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/check"
+	"kafsck/internal/base/lists"
 	"kafsck/serverlog"
 )
 
@@ -36,12 +37,12 @@ func (inc *Inputs) ServerLines(cl *Cluster, topic string, number int32, topicID 
 	if topicID == "" {
 		return list
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(l LogLine) bool { return l.TopicID != "" && l.TopicID != topicID })
+	return lists.Without(list, func(l LogLine) bool { return l.TopicID != "" && l.TopicID != topicID })
 }
 
 // CutByServerLog reports whether a server log shows a truncation of the partition.
 func (inc *Inputs) CutByServerLog(cl *Cluster, topic string, number int32) bool {
-	return slices.ContainsFunc(inc.Lines.ByPartition[ClusterPartition{cl, fmt.Sprintf("%s-%d", topic, number)}], func(l LogLine) bool {
+	return slices.ContainsFunc(inc.ServerLines(cl, topic, number, ""), func(l LogLine) bool {
 		switch l.Kind {
 		case serverlog.Truncated, serverlog.TruncatedBelow, serverlog.TruncatedFully:
 			return true

@@ -6,6 +6,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -186,8 +187,8 @@ func LossesWith(losses []Loss, c *Copy, ranges []replica.Span) ([]GoneRecords, e
 			}
 			g := GoneRecords{From: s.From, To: s.To, Records: n, Committed: l.Committed, Lost: true, Of: l}
 			for _, x := range l.Copies {
-				if x.State == replica.Live && x != me && !slices.Contains(g.HeldBy, x.Broker) {
-					g.HeldBy = append(g.HeldBy, x.Broker)
+				if x.State == replica.Live && x != me {
+					g.HeldBy = lists.AppendNew(g.HeldBy, x.Broker)
 				}
 			}
 			if n > 0 || l.DataRecords != nil && *l.DataRecords == 0 { // keep a range that has only transaction markers

@@ -82,8 +82,7 @@ func predictFollowing(inc *model.Inputs, p *model.Partition, dir *logdir.Partiti
 		}
 		return nil
 	case r.LeaderCopy == nil || !r.LeaderCopy.Readable():
-		away := *r.Leader
-		ps.LeaderAway = &away
+		ps.LeaderAway = new(*r.Leader)
 		return nil
 	case !r.Judged:
 		return nil

@@ -179,11 +179,7 @@ func (p *CatchupPlan) time(raised map[link]float64) {
 			if !known {
 				n = len(budgets)
 				index[l] = n
-				budget := p.Rates.of(l)
-				if x, ok := raised[l]; ok {
-					budget = x
-				}
-				budgets = append(budgets, budget)
+				budgets = append(budgets, cmp.Or(raised[l], p.Rates.of(l)))
 			}
 			flow.Through = append(flow.Through, n)
 			limited = limited || !math.IsInf(budgets[n], 1)
@@ -250,7 +246,7 @@ func (p *CatchupPlan) total() {
 		if t.Way == broker.Stuck {
 			continue // no throttle would help a stuck replica
 		}
-		b.Seconds = laterOf(b.Seconds, t.Seconds)
+		b.Seconds = math.Max(b.Seconds, t.Seconds) // unlike max, it prefers "never" (+Inf) to "unknown" (NaN)
 		if t.Never() {
 			b.Never++
 		}
@@ -279,17 +275,6 @@ func (p *CatchupPlan) limit(b *BrokerCatchup, t *TimedCatchup) {
 			b.LeaderRate = rate
 		}
 	}
-}
-
-// laterOf returns the later of two times. +Inf, which means never, is later than NaN, which means unknown.
-func laterOf(a, b float64) float64 {
-	switch {
-	case math.IsInf(a, 1) || math.IsInf(b, 1):
-		return math.Inf(1)
-	case math.IsNaN(a) || math.IsNaN(b):
-		return math.NaN()
-	}
-	return max(a, b)
 }
 
 // of yields the followers of one total.
@@ -404,12 +389,5 @@ func (p *CatchupPlan) needs() {
 // byFollower orders a table: by follower, then partition; moves last.
 func byFollower(a, b *model.FollowerCatchup) int {
 	return cmp.Or(cmp.Compare(a.Follower.ID, b.Follower.ID), strings.Compare(a.Follower.Name, b.Follower.Name),
-		cmp.Compare(moveRank(a), moveRank(b)), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Number, b.Number), strings.Compare(a.TopicID, b.TopicID))
-}
-
-func moveRank(f *model.FollowerCatchup) int {
-	if f.State == model.FollowerFuture {
-		return 1
-	}
-	return 0
+		cmp.Compare(model.BoolToInt(a.State == model.FollowerFuture), model.BoolToInt(b.State == model.FollowerFuture)), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Number, b.Number), strings.Compare(a.TopicID, b.TopicID))
 }

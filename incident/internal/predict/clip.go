@@ -2,12 +2,11 @@ package predict
 
 import (
 	"iter"
-	"slices"
 
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
 
@@ -38,17 +37,7 @@ func (c *clipped) Bounds() (start, end int64) {
 // Differing implements diff.Content: all that was cut off differs.
 func (c *clipped) Differing(o diff.Content) []replica.Span {
 	_, end := c.Content.Bounds()
-	spans := append(c.Content.Differing(o), replica.Span{From: c.end, To: max(end, c.end+1)})
-	slices.SortFunc(spans, func(a, b replica.Span) int { return int(min(max(a.From-b.From, -1), 1)) })
-	var out []replica.Span
-	for _, s := range spans {
-		if last := lists.LastOrNil(out); last != nil && s.From <= last.To {
-			last.To = max(last.To, s.To)
-			continue
-		}
-		out = append(out, s)
-	}
-	return out
+	return spans.Merge(append(c.Content.Differing(o), replica.Span{From: c.end, To: max(end, c.end+1)}))
 }
 
 // Blocks implements diff.Content.

@@ -7,6 +7,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
 
@@ -34,7 +35,7 @@ func (w *leaderPrediction) findHoles(l *model.Leadership, c *model.Candidacy) er
 		if err != nil || len(c.HoleKeys) == maxHoleKeys {
 			return err
 		}
-		if slices.ContainsFunc(holes, func(s replica.Span) bool { return s.From <= r.Offset && r.Offset < s.To }) {
+		if spans.Overlaps(holes, r.Offset, r.Offset+1) {
 			c.HoleKeys = append(c.HoleKeys, string(r.Key))
 		}
 	}

@@ -254,12 +254,7 @@ func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Lo
 		return nil, 0, err
 	}
 	if w.p.LossBaseline() == c && w.p.Ruling.Judged {
-		for _, l := range w.p.Losses {
-			if l.Basis == "copy" {
-				losses = append(losses, l)
-			}
-		}
-		return losses, later, nil
+		return lists.Filter(w.p.Losses, func(l model.Loss) bool { return l.Basis == "copy" }), later, nil
 	}
 	for candidate := range lists.Pointers(w.p.Candidates) {
 		if candidate.Leader == c.Broker {

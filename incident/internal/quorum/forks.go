@@ -161,13 +161,8 @@ func forkAt(copies []model.JoinedCopy, at int64, doubts map[*kraft.Log]string) (
 		count[s.Content]++
 	}
 	slices.SortStableFunc(k.Sides, func(a, b check.ForkSide) int {
-		if (a.Doubt != "") != (b.Doubt != "") {
-			if a.Doubt != "" {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(count[a.Content], count[b.Content]), cmp.Compare(a.Content, b.Content))
+		doubtedFirst := model.BoolToInt(b.Doubt != "") - model.BoolToInt(a.Doubt != "")
+		return cmp.Or(doubtedFirst, cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(count[a.Content], count[b.Content]), cmp.Compare(a.Content, b.Content))
 	})
 	return k, nil
 }
@@ -299,13 +294,9 @@ const maxFields = 2
 
 // beside describes a record in contrast to those that other copies have at its offset.
 func (m *metadataRecord) beside(others []metadataRecord) string {
-	var b strings.Builder
-	b.WriteString(m.words)
-	if m.time != "" {
-		b.WriteString(" at " + m.time)
-	}
+	text := m.words + words.Prefixed(" at ", m.time)
 	if m.fields == nil {
-		return b.String()
+		return text
 	}
 	var names []string // the fields that another record of the same type lacks, or has with another value
 	alone := true
@@ -332,11 +323,10 @@ func (m *metadataRecord) beside(others []metadataRecord) string {
 			}
 		}
 	}
-	slices.Sort(names)
-	names = slices.Compact(names)
+	names = lists.Distinct(names)
 	for i, name := range names {
 		if i == maxFields {
-			fmt.Fprintf(&b, ", … %d more of its fields", len(names)-i)
+			text += fmt.Sprintf(", … %d more of its fields", len(names)-i)
 			break
 		}
 		at := 0
@@ -347,9 +337,9 @@ func (m *metadataRecord) beside(others []metadataRecord) string {
 		if v, has := m.fields[name]; has {
 			value = name + " " + excerpt(string(v), at)
 		}
-		b.WriteString(words.If(i == 0, ": ", ", ") + value)
+		text += words.If(i == 0, ": ", ", ") + value
 	}
-	return b.String()
+	return text
 }
 
 // commonPrefix returns the number of leading bytes that two different texts share.

@@ -94,9 +94,8 @@ func otherCluster(inc *model.Inputs, d *logdir.LogDir) (id, from string) {
 			if id != "" && id != o.Meta.ClusterID {
 				return "", ""
 			}
-			if id = o.Meta.ClusterID; !slices.Contains(names, b.String()) {
-				names = append(names, b.String())
-			}
+			id = o.Meta.ClusterID
+			names = lists.AppendNew(names, b.String())
 		}
 	}
 	return id, "meta.properties of " + model.BrokerList(words.First(names, 3))

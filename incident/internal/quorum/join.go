@@ -21,13 +21,7 @@ func joinCopies(cl *model.Cluster) model.JoinedMetadata {
 	var out model.JoinedMetadata
 	copies := slices.Clone(cl.MetadataCopies)
 	slices.SortStableFunc(copies, func(a, b model.MetadataDir) int {
-		switch {
-		case newerMetadata(a.Log, b.Log):
-			return -1
-		case newerMetadata(b.Log, a.Log):
-			return 1
-		}
-		return 0
+		return compareMetadata(b.Log, a.Log)
 	})
 	if len(copies) == 0 {
 		return out

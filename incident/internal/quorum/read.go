@@ -144,8 +144,10 @@ func newestFirst(copies []*pendingCopy) []*pendingCopy {
 
 // newerMetadata orders metadata copies: raft epoch, end offset, and of equal ones the
 // one with less damage.
-func newerMetadata(a, b *kraft.Log) bool {
-	return cmp.Or(cmp.Compare(a.RaftEpoch, b.RaftEpoch), cmp.Compare(a.EndOffset, b.EndOffset), cmp.Compare(len(b.Damaged), len(a.Damaged))) > 0
+func newerMetadata(a, b *kraft.Log) bool { return compareMetadata(a, b) > 0 }
+
+func compareMetadata(a, b *kraft.Log) int {
+	return cmp.Or(cmp.Compare(a.RaftEpoch, b.RaftEpoch), cmp.Compare(a.EndOffset, b.EndOffset), cmp.Compare(len(b.Damaged), len(a.Damaged)))
 }
 
 // readMetadataLog replays the segments and snapshots of a __cluster_metadata

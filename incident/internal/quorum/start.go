@@ -13,7 +13,6 @@ import (
 	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -263,7 +262,7 @@ func DescribeAbsence(inc *model.Inputs, cl *model.Cluster) string {
 			return ""
 		}
 	}
-	return fmt.Sprintf("No controller (%s %s) is among the inputs. If the controllers have lost their metadata, the brokers have the last copies. "+
+	return fmt.Sprintf("No controller (%s) is among the inputs. If the controllers have lost their metadata, the brokers have the last copies. "+
 		"In that case do not start any node. Format a directory for each controller with cluster id %s, and run kafsck repair plan on all nodes.",
-		words.Plural(len(voters), "node", "nodes"), words.List(words.Each(voters)), cl.ID)
+		nodeList(voters), cl.ID)
 }

@@ -11,6 +11,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -70,7 +71,7 @@ func sampleAcks(inc *model.Inputs, ctx context.Context) []*ackSample {
 		samples = append(samples, &ackSample{file: f})
 	}
 	for p := range inc.Case.AllPartitions() {
-		open := slices.DeleteFunc(slices.Clone(samples), func(s *ackSample) bool {
+		open := lists.Without(samples, func(s *ackSample) bool {
 			return s.cleared() || len(s.file.Of(p.Name(), 0, math.MaxInt64)) == 0
 		})
 		if len(open) == 0 || ctx.Err() != nil {

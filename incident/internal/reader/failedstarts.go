@@ -6,6 +6,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/serverlog"
 )
@@ -15,7 +16,7 @@ func failedStarts(cl *model.Cluster, files []*serverlog.File) []check.FailedStar
 	// A start can fail before the broker has logged its id.
 	guess := func(f *serverlog.File) string {
 		run := serverlog.LastRun(f)
-		owners := slices.DeleteFunc(slices.Clone(cl.Brokers), func(b *logdir.Broker) bool {
+		owners := lists.Without(cl.Brokers, func(b *logdir.Broker) bool {
 			return len(cl.Brokers) > 1 && !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return mentions(run, d.Origin()+"/") })
 		})
 		if len(owners) != 1 {

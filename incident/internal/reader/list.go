@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -36,9 +37,7 @@ func (g *PartitionDirs) Ref() Ref {
 	}
 	r.Removal, r.NameTaken = g.removal()
 	for _, m := range g.dirs {
-		if !slices.Contains(r.States, m.Dir.State) {
-			r.States = append(r.States, m.Dir.State)
-		}
+		r.States = lists.AppendNew(r.States, m.Dir.State)
 		b := g.Cluster.BrokerRefs[m.Broker]
 		if n := len(r.Brokers); n == 0 || r.Brokers[n-1] != b {
 			r.Brokers = append(r.Brokers, b)
@@ -115,8 +114,8 @@ func List(inc *model.Inputs) []*PartitionDirs {
 		}
 		idsOf := map[string][]wire.UUID{} // of each topic
 		for _, g := range byKey {
-			if !g.id.IsZero() && !slices.Contains(idsOf[g.topic], g.id) {
-				idsOf[g.topic] = append(idsOf[g.topic], g.id)
+			if !g.id.IsZero() {
+				idsOf[g.topic] = lists.AppendNew(idsOf[g.topic], g.id)
 			}
 		}
 		for _, m := range nameless {

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/overlap"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -86,9 +87,7 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 			panic(c)
 		}
 	}
-	for i := range p.Copies {
-		p.Errors = append(p.Errors, unread[i]...)
-	}
+	p.Errors = append(p.Errors, slices.Concat(unread...)...)
 	order := map[replica.State]int{replica.Live: 0, replica.Deleted: 1, replica.Swap: 2, replica.Replaced: 3, replica.Stray: 4, replica.Delete: 5, replica.Future: 6, replica.Cleaned: 7}
 	slices.SortStableFunc(p.Copies, func(a, b *model.Copy) int {
 		return cmp.Or(cmp.Compare(order[a.State], order[b.State]), cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name), cmp.Compare(liveEpoch(b), liveEpoch(a)), cmp.Compare(logEndOf(b), logEndOf(a)), cmp.Compare(a.Dir, b.Dir))
@@ -143,7 +142,7 @@ type Tap func(model.BrokerRef, replica.Source) func(seg int, f *segment.Frame)
 // likelyLeader is the live copy of the leader by the metadata, or else the first live one.
 func likelyLeader(p *model.Partition) (likely *model.Copy) {
 	for _, c := range p.Live() {
-		if n := len(p.Changes); likely == nil || n > 0 && p.Changes[n-1].Leader == c.Broker.ID {
+		if last := lists.LastOrNil(p.Changes); likely == nil || last != nil && last.Leader == c.Broker.ID {
 			likely = c
 		}
 	}

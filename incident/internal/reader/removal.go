@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
 )
@@ -13,8 +14,8 @@ import (
 func liveTopics(cl *model.Cluster) map[string][]wire.UUID {
 	ids := map[string][]wire.UUID{}
 	for p := range cl.AllPartitions() {
-		if p.State == logdir.Live && !slices.Contains(ids[p.Topic], p.TopicID) {
-			ids[p.Topic] = append(ids[p.Topic], p.TopicID)
+		if p.State == logdir.Live {
+			ids[p.Topic] = lists.AppendNew(ids[p.Topic], p.TopicID)
 		}
 	}
 	return ids

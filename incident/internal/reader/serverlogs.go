@@ -1,7 +1,6 @@
 package reader
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,6 +9,8 @@ import (
 	"time"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/serverlog"
 )
@@ -102,12 +103,11 @@ func sortLines(list []model.LogLine) {
 	for i := range order {
 		order[i] = i
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(at[a], at[b]) })
-	sorted := make([]model.LogLine, len(list))
+	lists.SortStableBy(order, func(i int) int64 { return at[i] })
+	unsorted := slices.Clone(list)
 	for i, k := range order {
-		sorted[i] = list[k]
+		list[i] = unsorted[k]
 	}
-	copy(list, sorted)
 }
 
 // clusterOf finds the cluster that a server log belongs to. If there is none, it returns nil and the reason.
@@ -121,7 +121,7 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	}
 	if f.Told >= 0 {
 		if id, ok := f.Broker(); len(f.Brokers) > 0 && (!ok || id != f.Told) {
-			return nil, fmt.Sprintf("it was written by broker %s, not by broker %d", strings.Trim(model.IdList(f.Names()), "[]"), f.Told)
+			return nil, fmt.Sprintf("it was written by broker %s, not by broker %d", words.Join(f.Names(), ", "), f.Told)
 		}
 	}
 	var candidates []*model.Cluster
@@ -157,7 +157,7 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	cl := matching[0]
 	known := nodeIDs(inc, cl)
 	if known != nil && len(f.Brokers) > 0 && !slices.ContainsFunc(f.Names(), func(id int32) bool { return slices.Contains(known, id) }) {
-		return nil, fmt.Sprintf("it is from broker %s, which is not among the inputs or in their cluster metadata", strings.Trim(model.IdList(f.Names()), "[]"))
+		return nil, fmt.Sprintf("it is from broker %s, which is not among the inputs or in their cluster metadata", words.Join(f.Names(), ", "))
 	}
 	return cl, ""
 }

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 )
 
 // Exported describes, for an export, the groups that read p if its log was cut or their commits were lost.
@@ -36,7 +37,7 @@ func (g *Groups) Exported(p *model.Partition) []groupreset.Reader {
 		}
 		if len(r.Forks) > 0 {
 			// The group's history has settled the earlier elections.
-			last := slices.MaxFunc(r.Forks, func(a, b Fork) int { return int(a.Epoch - b.Epoch) })
+			last := lists.MaxBy(r.Forks, func(f Fork) int32 { return f.Epoch })
 			x.Fork, x.Epoch = last.Offset, last.Epoch
 		}
 		// After two elections, an offset does not say which lost record the group had read.

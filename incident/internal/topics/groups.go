@@ -165,7 +165,12 @@ func (g *Groups) CommitsOf(p *model.Partition) []Commit {
 }
 
 func (c *Commit) BelongsTo(p *model.Partition) bool {
-	return c.Cluster == p.Cluster && (c.TopicID.IsZero() || p.TopicID == "" || c.TopicID.String() == p.TopicID)
+	return c.Cluster == p.Cluster && mayBeTopic(c.TopicID, p.TopicID)
+}
+
+// mayBeTopic reports whether two topic ids are equal, or one of them is unknown.
+func mayBeTopic(id wire.UUID, other string) bool {
+	return id.IsZero() || other == "" || id.String() == other
 }
 
 // Positions returns each group's newest commit for a partition in the authoritative copy, as of AsOf. It leaves out

@@ -158,7 +158,7 @@ func (g *Groups) LastPositions(topic, id string, partition int32) []Commit {
 		case !c.Rules || c.Pending:
 		case c.Deleted && known:
 			deleted[c.Group] = before
-		case !c.Deleted && (id == "" || c.TopicID.IsZero() || c.TopicID.String() == id):
+		case !c.Deleted && mayBeTopic(c.TopicID, id):
 			last[c.Group] = c
 		}
 	}

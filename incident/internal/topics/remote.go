@@ -58,13 +58,9 @@ type RemoteSegments struct {
 
 // Of returns the segments of a partition, including those that the remote tier does not hold.
 func (r *RemoteSegments) Of(p *model.Partition) []RemoteSegment {
-	var out []RemoteSegment
-	for _, s := range r.Segments {
-		if s.Cluster == p.Cluster && s.Topic == p.Topic && s.Partition == p.Number && (s.TopicID.IsZero() || p.TopicID == "" || s.TopicID.String() == p.TopicID) {
-			out = append(out, s)
-		}
-	}
-	return out
+	return lists.Filter(r.Segments, func(s RemoteSegment) bool {
+		return s.Cluster == p.Cluster && s.Topic == p.Topic && s.Partition == p.Number && mayBeTopic(s.TopicID, p.TopicID)
+	})
 }
 
 // RemoteSegments reads __remote_log_metadata, once.

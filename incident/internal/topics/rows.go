@@ -1,9 +1,10 @@
 package topics
 
 import (
-	"cmp"
 	"slices"
 	"sort"
+
+	"kafsck/internal/base/lists"
 )
 
 // commitKey identifies a position. Its fields are indexes into commitStore.clusters and names.
@@ -82,7 +83,7 @@ func (l *rowList) sorted() rowList {
 		return *l
 	}
 	rows := slices.Concat(l.chunks...)
-	slices.SortStableFunc(rows, func(a, b commitRow) int { return cmp.Compare(a.recordOffset, b.recordOffset) })
+	lists.SortStableBy(rows, func(r commitRow) int64 { return r.recordOffset })
 	return rowList{slices.Collect(slices.Chunk(rows, rowChunk)), l.n}
 }
 

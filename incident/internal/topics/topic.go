@@ -210,15 +210,7 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 	}
 	p.From = byCopy[from]
 	order := slices.Clone(judged.Copies)
-	slices.SortStableFunc(order, func(a, b *model.Copy) int {
-		switch {
-		case a == from && b != from:
-			return -1
-		case b == from && a != from:
-			return 1
-		}
-		return 0
-	})
+	lists.SortStableBy(order, func(c *model.Copy) int { return model.BoolToInt(c != from) })
 	var first *replica.Log // decoded in full, so that other copies need only add what differs
 	for _, c := range order {
 		if !c.Readable() || ctx.Err() != nil {

@@ -197,15 +197,9 @@ func (c *transactionCollector) end() {
 func (b *transactionBuilder) finish() {
 	l := b.l
 	slices.SortStableFunc(l.Transactions, func(a, b LoggedTransaction) int {
-		rules := 0
-		if a.Rules != b.Rules {
-			rules = 1
-			if a.Rules {
-				rules = -1
-			}
-		}
+		rulingFirst := model.BoolToInt(b.Rules) - model.BoolToInt(a.Rules)
 		return cmp.Or(strings.Compare(a.Last.Cluster.ID, b.Last.Cluster.ID), strings.Compare(a.TransactionalID, b.TransactionalID),
-			cmp.Compare(a.Last.Offset, b.Last.Offset), rules)
+			cmp.Compare(a.Last.Offset, b.Last.Offset), rulingFirst)
 	})
 	l.Transactions = slices.CompactFunc(l.Transactions, func(a, b LoggedTransaction) bool {
 		return a.Last.Cluster == b.Last.Cluster && a.TransactionalID == b.TransactionalID && a.ProducerID == b.ProducerID &&

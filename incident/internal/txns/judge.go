@@ -8,7 +8,6 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/logdir"
-	"kafsck/replica"
 )
 
 // TransactionJudge judges the transactions of partitions. It reads __transaction_state once, and only if a
@@ -49,13 +48,9 @@ func (j *TransactionJudge) Judge(ctx context.Context, p *model.Partition) *Trans
 // collect gathers the transactions that were found when each directory was read.
 func collect(p *model.Partition) *Transactions {
 	out := &Transactions{}
-	for _, c := range p.Copies {
-		switch c.State {
-		case replica.Live, replica.Future, replica.Stray, replica.Delete:
-		default:
-			continue // these copies are only parts of a log, so a transaction that is open at their end proves nothing
-		}
-		if !c.Readable() || c.Log.Txns == nil {
+	// The other copies are only parts of a log, so a transaction that is open at their end proves nothing.
+	for _, c := range p.Directories() {
+		if c.Log.Txns == nil {
 			continue
 		}
 		x := CopyTransactions{Copy: c, TransactionTally: c.Log.Txns, FirstUnstable: c.Log.FirstUnstableOffset()}

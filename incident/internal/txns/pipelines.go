@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 )
 
@@ -87,8 +88,10 @@ func markRepaired(list []*transaction) {
 }
 
 func rewindIn(p *topics.Pipeline, r *read) *groupreset.Rewind {
-	if i := slices.IndexFunc(p.Rewinds, func(x groupreset.Rewind) bool { return x.Topic == r.Topic && x.Partition == r.Partition }); i >= 0 {
-		return &p.Rewinds[i]
+	for x := range lists.Pointers(p.Rewinds) {
+		if x.Topic == r.Topic && x.Partition == r.Partition {
+			return x
+		}
 	}
 	return nil
 }

@@ -70,9 +70,7 @@ func (t *Tracer) Finish(ctx context.Context) *Trace {
 			out.Untraced = out.Untraced || c.incomplete
 		}
 	}
-	proven, possible := slices.Clone(out.Partial), out.Partial
-	out.Partial = append(slices.DeleteFunc(proven, func(t PartialTransaction) bool { return !t.Proven }),
-		slices.DeleteFunc(possible, func(t PartialTransaction) bool { return t.Proven })...)
+	lists.SortStableBy(out.Partial, func(t PartialTransaction) int { return model.BoolToInt(!t.Proven) })
 	return out
 }
 

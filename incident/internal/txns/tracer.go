@@ -109,8 +109,8 @@ func (t *Tracer) readsOf(ctx context.Context, p *model.Partition, cutLog *model.
 	for _, s := range t.source.Groups(ctx).Steps(p) {
 		r := read{Step: s, lostFrom: s.Offset}
 		// A consumer that had read a lost branch goes back to the fork by itself, and continues in a later epoch.
-		if n := len(out); n > 0 && out[n-1].Group == s.Group && out[n-1].LeaderEpoch < s.LeaderEpoch {
-			if before := &out[n-1]; before.lostFrom < before.Offset && before.lostFrom < cutLog.Log.LogEndOffset {
+		if before := lists.LastOrNil(out); before != nil && before.Group == s.Group && before.LeaderEpoch < s.LeaderEpoch {
+			if before.lostFrom < before.Offset && before.lostFrom < cutLog.Log.LogEndOffset {
 				r.From = min(r.From, before.lostFrom)
 			}
 		}

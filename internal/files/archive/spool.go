@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/outfile"
 )
 
@@ -106,8 +107,8 @@ func (s *spool) append(m *member, chunk []byte, pos int64) error {
 	if _, err := s.file.WriteAt(chunk, s.size); err != nil {
 		return err
 	}
-	if last := len(m.extents) - 1; last >= 0 && m.extents[last].pos+m.extents[last].length == pos {
-		m.extents[last].length += length
+	if last := lists.LastOrNil(m.extents); last != nil && last.pos+last.length == pos {
+		last.length += length
 	} else {
 		m.extents = append(m.extents, extent{pos, length, s.size})
 	}

@@ -3,13 +3,13 @@ package archive
 import (
 	"errors"
 	"io/fs"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
 )
@@ -170,7 +170,7 @@ func (t tree) ReadDir(name string) ([]fs.DirEntry, error) {
 		return nil, &fs.PathError{Op: "readdir", Path: name, Err: err}
 	}
 	entries := make([]fs.DirEntry, 0, len(children))
-	for _, child := range slices.Sorted(maps.Keys(children)) {
+	for _, child := range lists.SortedKeys(children) {
 		entries = append(entries, fs.FileInfoToDirEntry(children[child]))
 	}
 	return entries, nil

@@ -3,6 +3,7 @@ package properties
 
 import (
 	"errors"
+	"strconv"
 	"unicode/utf16"
 )
 
@@ -151,15 +152,11 @@ func unescape(b []byte) (string, error) {
 			if len(b)-i <= 4 {
 				return "", errUnicodeEscape
 			}
-			var v uint16
-			for _, h := range b[i+1 : i+5] {
-				d, ok := hexDigit(h)
-				if !ok {
-					return "", errUnicodeEscape
-				}
-				v = v<<4 | d
+			v, err := strconv.ParseUint(string(b[i+1:i+5]), 16, 16)
+			if err != nil {
+				return "", errUnicodeEscape
 			}
-			out = append(out, v)
+			out = append(out, uint16(v))
 			i += 4
 		case 't':
 			out = append(out, '\t')
@@ -174,16 +171,4 @@ func unescape(b []byte) (string, error) {
 		}
 	}
 	return string(utf16.Decode(out)), nil
-}
-
-func hexDigit(c byte) (uint16, bool) {
-	switch {
-	case c >= '0' && c <= '9':
-		return uint16(c - '0'), true
-	case c >= 'a' && c <= 'f':
-		return uint16(c-'a') + 10, true
-	case c >= 'A' && c <= 'F':
-		return uint16(c-'A') + 10, true
-	}
-	return 0, false
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -13,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 )
 
@@ -99,7 +99,7 @@ func shownFields(m protoreflect.Message) (list []protoreflect.FieldDescriptor) {
 			list = append(list, f)
 		}
 	}
-	slices.SortFunc(list[declared:], func(a, b protoreflect.FieldDescriptor) int { return cmp.Compare(a.Number(), b.Number()) })
+	lists.SortBy(list[declared:], protoreflect.FieldDescriptor.Number)
 	return list
 }
 
@@ -143,7 +143,7 @@ func (w *protoWriter) field(f protoreflect.FieldDescriptor, v protoreflect.Value
 		for key := range v.Map().Range {
 			keys = append(keys, key)
 		}
-		slices.SortFunc(keys, func(a, b protoreflect.MapKey) int { return cmp.Compare(a.String(), b.String()) })
+		lists.SortBy(keys, protoreflect.MapKey.String)
 		w.out.WriteByte('{')
 		for _, key := range keys {
 			w.out.field(key.String())

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"kafsck/internal/base/lists"
 )
 
 // The schema types, as the registry names them.
@@ -95,9 +97,7 @@ func (r *Registry) add(s *schema) {
 		r.byID[*s.ID] = append(known, s)
 	}
 	r.byGUID[guid], r.subjects[subject] = s, true
-	if !slices.Contains(s.subjects, subject) {
-		s.subjects = append(s.subjects, subject)
-	}
+	s.subjects = lists.AppendNew(s.subjects, subject)
 	r.byVersion[version] = s
 }
 

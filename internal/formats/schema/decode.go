@@ -166,7 +166,7 @@ func (d *decoder) field(f *Field, inTag bool) value {
 	case f.Type == UUID:
 		v.raw = d.r.Bytes(16)
 	default:
-		v.n = d.number(f.Type)
+		v.n = number(d.r, f.Type)
 	}
 	return v
 }
@@ -178,23 +178,23 @@ func (d *decoder) nullStruct(inTag bool) bool {
 	return d.r.Int8() < 0
 }
 
-func (d *decoder) number(t Type) int64 {
+func number(r *wire.Reader, t Type) int64 {
 	switch t {
 	case Bool:
-		if d.r.Bool() {
+		if r.Bool() {
 			return 1
 		}
 		return 0
 	case Int8:
-		return int64(d.r.Int8())
+		return int64(r.Int8())
 	case Int16:
-		return int64(d.r.Int16())
+		return int64(r.Int16())
 	case Uint16:
-		return int64(d.r.Uint16())
+		return int64(r.Uint16())
 	case Int32:
-		return int64(d.r.Int32())
+		return int64(r.Int32())
 	}
-	return d.r.Int64() // Int64, and the bits of Float64
+	return r.Int64() // Int64, and the bits of Float64
 }
 
 // length reads a length or count. It returns -1 for null or after an error.

@@ -2,11 +2,11 @@ package schema
 
 import (
 	"encoding/base64"
-	"encoding/binary"
 	"math"
 	"strconv"
 
 	"kafsck/internal/formats/javatext"
+	"kafsck/internal/formats/wire"
 )
 
 // redacted stands for the value of a secret field.
@@ -88,32 +88,10 @@ func (v *value) appendJSON(b []byte, f *Field, secrets bool) []byte {
 		for i := range int(v.n) {
 			comma(i)
 			element := v.raw[i*w : (i+1)*w]
-			b = appendScalar(b, f.Type, number(f.Type, element), element)
+			b = appendScalar(b, f.Type, number(wire.New(element), f.Type), element)
 		}
 	}
 	return append(b, ']')
-}
-
-// number reads one element of an array of a fixed-size type.
-func number(t Type, b []byte) int64 {
-	switch t {
-	case Bool:
-		if b[0] != 0 {
-			return 1
-		}
-		return 0
-	case Int8:
-		return int64(int8(b[0]))
-	case Int16:
-		return int64(int16(binary.BigEndian.Uint16(b)))
-	case Uint16:
-		return int64(binary.BigEndian.Uint16(b))
-	case Int32:
-		return int64(int32(binary.BigEndian.Uint32(b)))
-	case Int64, Float64:
-		return int64(binary.BigEndian.Uint64(b))
-	}
-	return 0
 }
 
 func appendScalar(b []byte, t Type, n int64, raw []byte) []byte {

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/properties"
 )
 
@@ -109,7 +110,7 @@ func (f Settings) IsVariable(keys ...string) bool {
 
 // Variables returns the keys that kafsck uses and whose value is a variable, in ascending order.
 func (f Settings) Variables() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(key string) bool { return !isUsed(key) || !f.IsVariable(key) })
+	return slices.DeleteFunc(lists.SortedKeys(f), func(key string) bool { return !isUsed(key) || !f.IsVariable(key) })
 }
 
 // Get returns the value of a key, or "" if it is not set or is a variable.
@@ -158,8 +159,7 @@ func (f Settings) Voters() (ids []int32) {
 		id, _ := voterID(entry)
 		ids = append(ids, id)
 	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
+	return lists.Distinct(ids)
 }
 
 // Dirs returns the log directories and the directory of the metadata log, or nothing if the file does not
@@ -169,8 +169,8 @@ func (f Settings) Dirs() (logs []string, metadata string) {
 		return nil, ""
 	}
 	for _, dir := range list(cmp.Or(f.Get(LogDirs), f.Get(LogDir))) {
-		if dir != "" && !slices.Contains(logs, cleanDir(dir)) {
-			logs = append(logs, cleanDir(dir))
+		if dir != "" {
+			logs = lists.AppendNew(logs, cleanDir(dir))
 		}
 	}
 	switch own := f.Get(MetadataDir); {

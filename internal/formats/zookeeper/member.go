@@ -1,10 +1,11 @@
 package zookeeper
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"kafsck/internal/base/lists"
 )
 
 // Dir is a version-2 directory.
@@ -47,7 +48,7 @@ func Members(dirs []Dir) []Member {
 			}
 		}
 		for _, files := range [][]File{m.Snapshots, m.Logs} {
-			slices.SortStableFunc(files, func(a, b File) int { return cmp.Compare(a.Zxid(), b.Zxid()) })
+			lists.SortStableBy(files, File.Zxid)
 		}
 		switch {
 		case len(m.Snapshots)+len(m.Epochs) > 0:
@@ -81,7 +82,7 @@ func join(members, logsOnly []Member, least int) (left []Member) {
 			}
 		}
 	}
-	slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(b.likeness, a.likeness) })
+	lists.SortStableBy(pairs, func(p pair) int { return -p.likeness })
 	joined := make([]bool, len(logsOnly))
 	for _, p := range pairs {
 		if m, l := &members[p.member], logsOnly[p.logs]; len(m.Dirs) == 1 && !joined[p.logs] && p.likeness >= least {

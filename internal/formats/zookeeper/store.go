@@ -1,8 +1,9 @@
 package zookeeper
 
 import (
-	"cmp"
 	"slices"
+
+	"kafsck/internal/base/lists"
 )
 
 const (
@@ -125,7 +126,7 @@ func (s *Store) useSnapshot(f File) bool {
 		s.Rejected = append(s.Rejected, snap)
 	default:
 		s.Snapshots = append(s.Snapshots, snap)
-		slices.SortFunc(s.Snapshots, func(a, b Snapshot) int { return cmp.Compare(a.File.Zxid(), b.File.Zxid()) })
+		lists.SortBy(s.Snapshots, func(x Snapshot) int64 { return x.File.Zxid() })
 	}
 	return s.read[f.Name]
 }
@@ -233,8 +234,8 @@ func (s *Store) findGaps() {
 		last = r.last
 	}
 	known := proven(last, 1<<62)
-	if n := len(s.Snapshots); n > 0 && counterOf(s.Snapshots[n-1].NewestZxid) != 0 {
-		known = max(known, s.Snapshots[n-1].NewestZxid)
+	if snap := lists.LastOrNil(s.Snapshots); snap != nil && counterOf(snap.NewestZxid) != 0 {
+		known = max(known, snap.NewestZxid)
 	}
 	for _, log := range slices.Backward(s.Logs) {
 		if log.DamagedEnd {
