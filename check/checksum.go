@@ -23,10 +23,7 @@ func ExplainChecksums(ctx context.Context, l *replica.Log) error {
 	}
 	tried, bytes := 0, int64(0)
 	for a := range lists.Pointers(l.Anomalies.Kept) {
-		if a.Kind != replica.BadChecksum || a.Detail != "" {
-			continue
-		}
-		if bytes+a.Length > maxExplainedBytes {
+		if a.Kind != replica.BadChecksum || a.Detail != "" || bytes+a.Length > maxExplainedBytes {
 			continue
 		}
 		if tried++; tried > maxExplained || ctx.Err() != nil {

@@ -69,8 +69,8 @@ func Lookup(code finding.Code) (Code, bool) {
 // Planned reports whether `kafsck repair plan` may have an action for a finding. The metadata log comes
 // from the quorum, never from a repair.
 func Planned(f *finding.Finding) bool {
-	c, ok := Lookup(f.Code)
-	return ok && !f.Unrepairable && !strings.Contains("/"+f.At.File, "/__cluster_metadata-0/") && c.Plan > finding.Note && f.Severity >= c.Plan
+	c := byCode[f.Code]
+	return !f.Unrepairable && !strings.Contains("/"+f.At.File, "/__cluster_metadata-0/") && c.Plan > finding.Note && f.Severity >= c.Plan
 }
 
 // Near returns the codes that a mistyped one may mean, best first, at most five:

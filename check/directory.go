@@ -73,21 +73,6 @@ func halves(l *replica.Log) iter.Seq[half] {
 	}
 }
 
-// missing yields the base offsets of the segments that the log lacks although some of their files remain. The gaps that
-// they leave need no finding of their own.
-func missing(l *replica.Log) iter.Seq[int64] {
-	return func(yield func(int64) bool) {
-		if !l.State.Served() {
-			return
-		}
-		for h := range halves(l) {
-			if h.gone && !yield(h.base) {
-				return
-			}
-		}
-	}
-}
-
 // inGap reports whether a gap between two segments begins at an offset, or
 // whether the log ends there while its watermark lies above.
 func inGap(l *replica.Log, base int64) bool {

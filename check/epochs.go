@@ -44,10 +44,7 @@ var sweeping = []epoch.DifferenceKind{epoch.FileAbsent, epoch.FileEmpty, epoch.F
 
 // Epochs judges how leader-epoch-checkpoint differs from the batches of a log.
 func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) []finding.Finding {
-	if !l.State.Served() {
-		return nil
-	}
-	if onlyLogs(l.Partition) {
+	if !l.State.Served() || onlyLogs(l.Partition) {
 		return nil
 	}
 	if !slices.ContainsFunc(ds, func(x epoch.Difference) bool { return contradiction(l, x) }) {
@@ -161,11 +158,8 @@ func awaitsRebuild(x epoch.Difference) bool {
 // RebuildsEpochs reports whether the next start scans the log from its first segment, and
 // so writes the whole file again (LogLoader.recoverLog).
 func RebuildsEpochs(l *replica.Log) bool {
-	p, ok := l.Partition.LogDir.RecoveryPoints.Line(l.Partition)
-	if !ok {
-		p = 0 // no line, or a file that Kafka resets
-	}
-	return !l.Partition.LogDir.CleanShutdown && !l.Partition.LogDir.Bare && len(l.Segments) > 0 && (len(l.Segments) == 1 || p < l.Segments[1].BaseOffset)
+	d := l.Partition.LogDir
+	return !d.CleanShutdown && !d.Bare && len(l.Segments) > 0 && (len(l.Segments) == 1 || recoveryPoint(d, l.Partition) < l.Segments[1].BaseOffset)
 }
 
 // columns shows the entries in three forms: as written, as Kafka loads them, and as rebuilt from the batches.

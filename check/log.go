@@ -272,8 +272,11 @@ func newView(l *replica.Log, s Subject) *view {
 	}
 	v.end = keptEnd(l)
 	v.lacks = lacks(l)
-	for base := range missing(l) {
-		v.aside[base] = true
+	// The gap of a segment whose other files remain needs no finding of its own.
+	if l.State.Served() {
+		for h := range halves(l) {
+			v.aside[h.base] = h.gone
+		}
 	}
 	return v
 }

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 
@@ -207,11 +208,7 @@ func orphanLines(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	elsewhere := map[topicPartition]bool{}
 	if d.Broker != nil {
 		for _, other := range d.Broker.Dirs {
-			if other != d {
-				for k := range directories(other) {
-					elsewhere[k] = true
-				}
-			}
+			maps.Copy(elsewhere, directories(other))
 		}
 	}
 	var evidence []finding.Evidence

@@ -23,12 +23,11 @@ func MetadataSnapshots(p *logdir.Partition, name string, l *kraft.Log, differenc
 // snapshotMissing reports a log that begins above 0 although no snapshot reaches its start. KafkaRaftLog then refuses
 // to open it (IllegalStateException: Inconsistent snapshot state). Kafka looks only at the file names for this.
 func snapshotMissing(p *logdir.Partition, s Subject) []finding.Finding {
-	start, segments := int64(-1), 0
+	start := int64(-1)
 	for _, seg := range p.Segments {
 		if seg.Log != nil && seg.Suffix == logdir.NoSuffix {
-			if segments++; start < 0 {
-				start = seg.BaseOffset
-			}
+			start = seg.BaseOffset
+			break
 		}
 	}
 	if start <= 0 || p.Incomplete {

@@ -15,23 +15,15 @@ func Offsets(l *replica.Log, s Subject) []finding.Finding {
 	if !l.State.Served() {
 		return nil
 	}
-	var out []finding.Finding
-	add := func(f *finding.Finding) bool {
-		if f != nil {
-			out = append(out, *f)
-		}
-		return f != nil
+	out := logStart(l, s)
+	if out == nil {
+		out = shortOfOwnPast(l, s)
 	}
-	emptied := add(logStart(l, s))
-	if !emptied {
-		add(shortOfOwnPast(l, s))
-	}
-	add(cleanerPosition(l, s))
-	return out
+	return append(out, cleanerPosition(l, s)...)
 }
 
 // logStart reports a log start offset above the log end, for which LogLoader.load deletes all segments.
-func logStart(l *replica.Log, s Subject) *finding.Finding {
+func logStart(l *replica.Log, s Subject) []finding.Finding {
 	d := l.Partition.LogDir
 	v, ok := d.LogStarts.Line(l.Partition)
 	if !ok || len(l.Segments) == 0 {
@@ -49,12 +41,12 @@ func logStart(l *replica.Log, s Subject) *finding.Finding {
 	default:
 		return nil
 	}
-	return &f
+	return []finding.Finding{f}
 }
 
 // shortOfOwnPast reports a high watermark or recovery point above the log end. If the log ends in a torn batch or in
 // zeros, the finding about that tail reports it instead.
-func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
+func shortOfOwnPast(l *replica.Log, s Subject) []finding.Finding {
 	if newView(l, s).torn {
 		return nil
 	}
@@ -86,7 +78,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 	default:
 		return nil
 	}
-	return &f
+	return []finding.Finding{f}
 }
 
 // leftovers returns the producer snapshots and indexes that remain of segments above the log end.
@@ -106,7 +98,7 @@ func leftovers(l *replica.Log) []*logdir.File {
 }
 
 // cleanerPosition checks that the first dirty offset is between the first segment and the start of the active one.
-func cleanerPosition(l *replica.Log, s Subject) *finding.Finding {
+func cleanerPosition(l *replica.Log, s Subject) []finding.Finding {
 	d := l.Partition.LogDir
 	v, ok := d.CleanerOffsets.Line(l.Partition)
 	if !ok || len(l.Segments) == 0 {
@@ -126,5 +118,5 @@ func cleanerPosition(l *replica.Log, s Subject) *finding.Finding {
 	}
 	f := raise(finding.CleanerPositionOutOfRange, warning, s.At(d.CleanerOffsets.File.Path), fmt.Sprintf("the log cleaner's checkpoint is at offset %d, %s", v, where),
 		mismatch(d.CleanerOffsets.File.Path, fmt.Sprintf("%d to %d", first, active), fmt.Sprint(v)))
-	return &f
+	return []finding.Finding{f}
 }

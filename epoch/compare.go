@@ -394,7 +394,7 @@ func (c *comparer) insideOther(e Entry, start int64, other int32, at int64, want
 	switch {
 	case other >= 0:
 		c.bad(InsideOtherEpoch, e.Epoch, start, want, "the batches at offset %d have epoch %d, so the file was edited or copied from another replica. This entry would make a replica truncate at the wrong offset", at, other)
-	case c.batches.epochs == 0:
+	case len(c.batches.first) == 0:
 		for _, d := range c.out {
 			if d.Kind == FileOnOldFormat {
 				return

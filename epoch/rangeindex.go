@@ -14,7 +14,7 @@ type rangeIndex struct {
 	ranges []Range // by From
 	maxTo  []int64 // the greatest To of ranges[:i+1], because the ranges of a damaged log can overlap
 	first  map[int32]int64
-	epochs int // distinct epochs >= 0
+	// distinct epochs >= 0
 }
 
 func indexOf(l Lineage) rangeIndex {
@@ -22,7 +22,6 @@ func indexOf(l Lineage) rangeIndex {
 	for _, r := range l {
 		if _, seen := x.first[r.Epoch]; !seen && r.Epoch >= 0 {
 			x.first[r.Epoch] = r.From
-			x.epochs++
 		}
 	}
 	lists.SortStableBy(x.ranges, func(a Range) int64 { return a.From })

@@ -75,12 +75,7 @@ func (inc *Incident) One(ctx context.Context, want Ref) *Partition {
 
 // Quick reports whether parts of the logs may be skipped: with Options.Quick, or because a bundle was collected that way.
 func (inc *Incident) Quick() bool {
-	for _, b := range inc.Case.Brokers {
-		if slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Collected != nil && d.Collected.LogDir.Bundle.Quick }) {
-			return true
-		}
-	}
-	return inc.opt.Quick
+	return inc.opt.Quick || slices.ContainsFunc(inc.Case.LogDirs(), func(d *logdir.LogDir) bool { return d.Collected != nil && d.Collected.LogDir.Bundle.Quick })
 }
 
 // With returns an Incident for the same inputs with other options, without reading the metadata again. The two do not

@@ -36,8 +36,6 @@ const (
 	gapHole           // between two batches whose offset ranges are not adjacent
 )
 
-func newGapFinder(path string) *gapFinder { return &gapFinder{path: path, last: -1} }
-
 // batch begins a batch of magic 2.
 func (g *gapFinder) batch(h *batch.Header) {
 	g.start, g.known, g.within = h.BaseOffset, true, false

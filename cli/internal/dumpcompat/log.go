@@ -47,7 +47,7 @@ func (d *dumper) log(ctx context.Context) {
 	if size > math.MaxInt32 {
 		d.reportException("the file has %d bytes, more than the %d of the largest segment", size, math.MaxInt32)
 	}
-	l := &logDump{dumper: d, chain: newBatchReader(f, size), decompressor: batch.NewDecompressor(batch.DefaultLimit), gaps: newGapFinder(d.path)}
+	l := &logDump{dumper: d, chain: newBatchReader(f, size), decompressor: batch.NewDecompressor(batch.DefaultLimit), gaps: &gapFinder{path: d.path, last: -1}}
 	if l.chain.end > int64(d.k.MaxBytes) && d.k.MaxBytes != math.MaxInt32 {
 		l.chain.end = int64(d.k.MaxBytes)
 	}

@@ -107,8 +107,8 @@ func changedBrokerID(cl *model.Cluster, b *logdir.Broker, former []int32) findin
 	}
 	_, foreign := assignments(cl.State, b)
 	f := newFinding(finding.ZooKeeperBrokerID, cl.BrokerRefs[b].Name)
-	f.Summary = fmt.Sprintf("ZooKeeper assigns %s on this disk to %s %s and not to broker %d, so the broker's id has probably changed",
-		words.Partitions(len(foreign)), words.Plural(len(former), "broker", "brokers"), words.List(words.Each(former)), b.ID)
+	f.Summary = fmt.Sprintf("ZooKeeper assigns %s on this disk to %s and not to broker %d, so the broker's id has probably changed",
+		words.Partitions(len(foreign)), model.BrokerList(former), b.ID)
 	for _, other := range cl.Brokers {
 		if other.ID != b.ID && slices.ContainsFunc(cl.FormerIDs[other.ID], func(id int32) bool { return slices.Contains(former, id) }) {
 			f.Next = fmt.Sprintf("Broker %d may have had the same id, and no two brokers can share one. Find out from their old configurations which disk had which id. ", other.ID) + check.Next(f.Code)

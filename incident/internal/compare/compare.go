@@ -46,11 +46,7 @@ func compareDuplicates(inc *model.Inputs, p *model.Partition, leader *model.Copy
 			if !o.Extra || o.Broker != c.Broker || !o.Readable() {
 				continue
 			}
-			leads := leader
-			if leader != c {
-				leads = nil
-			}
-			if err := comparePair(inc, p, c, o, leads); err != nil {
+			if err := comparePair(inc, p, c, o, leader); err != nil {
 				return err
 			}
 		}

@@ -158,7 +158,7 @@ func setLeader(p *model.Partition, id int32) {
 // the copy does not show what its log has become.
 func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
 	elected := last
-	changes := p.Metadata.Part.Changes
+	changes := p.Changes
 	for i := len(changes) - 1; i >= 0; i-- {
 		if changes[i].LeaderEpoch != last.LeaderEpoch {
 			break
@@ -185,10 +185,11 @@ func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
 
 // WhyStale explains why the metadata cannot be used for this partition.
 func WhyStale(p *model.Partition) string {
-	if last := p.Metadata.Last(); last != nil && last.Uncertain {
+	last := p.Metadata.Last()
+	if last != nil && last.Uncertain {
 		return "the cluster metadata is damaged or has a gap before the last change to this partition"
 	}
-	if p.Metadata.Last() == nil && p.Metadata.Topic == nil {
+	if last == nil && p.Metadata.Topic == nil {
 		return "the cluster metadata does not have this topic, so it is older than these logs or from another cluster"
 	}
 	return "the cluster metadata is older than these logs"

@@ -50,8 +50,7 @@ func leaderByLogs(p *model.Partition, because string) {
 func loggedLeaders(p *model.Partition) []*model.LogLine {
 	copied := copiedAt(p)
 	var reported []*model.LogLine
-	lines := p.ServerLines
-	for l := range lists.Pointers(lines) {
+	for l := range lists.Pointers(p.ServerLines) {
 		if l.Kind != serverlog.LeaderKnown || l.Leader == serverlog.NotSaid || l.Epoch < p.LatestEpoch() || l.TimeMs < 0 || copied >= 0 && l.TimeMs > copied {
 			continue
 		}

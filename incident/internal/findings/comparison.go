@@ -84,11 +84,10 @@ func reportStuckFollowers(p *model.Partition) bool {
 
 // describeLeader names the leader, and says so if it is a guess.
 func describeLeader(p *model.Partition) string {
-	name := "the leader, broker " + p.Ruling.Leader.Name
 	if p.Ruling.Guess {
 		return "broker " + p.Ruling.Leader.Name + " (guessed to be the leader)"
 	}
-	return name
+	return "the leader, broker " + p.Ruling.Leader.Name
 }
 
 // reportForks reports replicas that have different records at the same offsets.
@@ -307,10 +306,10 @@ func reportLeaderBehind(p *model.Partition) {
 		}
 		evidence = append(evidence, model.Evidencef("broker %s ends at offset %d, which is %s offsets past the leader's log end; %s of these are below its high watermark", d.B.Broker.Name, d.To, words.Comma(d.To-d.From), words.Comma(below)))
 	}
-	counts := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && longest != nil && lossOverlaps(&l, longest) })
 	if longest == nil {
 		return
 	}
+	counts := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && lossOverlaps(&l, longest) })
 	from := longest.From
 	if !counts {
 		if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.Divergence }) {

@@ -97,8 +97,8 @@ func (u *UnservedDirs) Findings() []finding.Finding {
 		users, internal = internal, unservedTotal{}
 	}
 	f.Records = users.records
-	f.Summary = fmt.Sprintf("-stray directories have %s that no broker serves (%s %s%s). The cluster metadata shows no deletion of %s", &users,
-		words.Plural(len(users.topics), "topic", "topics"), words.Some(users.topics, named), words.Prefixed("; also ", words.Some(internal.topics, named)), words.Plural(len(byTopic), "this topic", "these topics"))
+	f.Summary = fmt.Sprintf("-stray directories have %s that no broker serves (%s%s). The cluster metadata shows no deletion of %s", &users,
+		words.Named("topic", users.topics, named), words.Prefixed("; also ", words.Some(internal.topics, named)), words.Plural(len(byTopic), "this topic", "these topics"))
 	if len(users.topics) > named {
 		for _, topic := range slices.Concat(users.topics, internal.topics) {
 			addClaim(&f, "%s: %s", topic, byTopic[topic])

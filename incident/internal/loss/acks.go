@@ -94,7 +94,7 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 			continue
 		}
 		l := trace(new(a.Offset), new(a.Offset+1), grade, model.CauseUnknown, proof...)
-		l.Acknowledged, l.ToExact = acked, false
+		l.Acknowledged = acked
 		out = append(out, l)
 	}
 	return out, nil

@@ -82,7 +82,7 @@ func removingElection(p *model.Partition, leader *model.Copy, offset int64, e in
 			}
 		}
 	}
-	changes := p.Metadata.Part.Changes
+	changes := p.Changes
 	if !slices.ContainsFunc(changes, func(c kraft.Change) bool { return c.LeaderEpoch == e }) {
 		return nil
 	}

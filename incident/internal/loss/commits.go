@@ -75,7 +75,7 @@ func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 		return -1, false
 	}
 	e, ok := int32(-1), false
-	changes := p.Metadata.Part.Changes
+	changes := p.Changes
 	for i := range changes {
 		c := &changes[i]
 		if c.TimeMs > ms+model.ClockMargin.Milliseconds() {
@@ -105,17 +105,16 @@ func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
 	}
 	j.PlacedCommits()
 	reached := highestLogEnd(j.p)
-	best := -1
-	for i := range j.unplaced {
-		c := &j.unplaced[i]
-		if c.Offset > reached && copiedAfter(leader, c.CommitMs) && (best < 0 || c.Offset > j.unplaced[best].Offset) {
-			best = i
+	var best *topics.Commit
+	for c := range lists.Pointers(j.unplaced) {
+		if c.Offset > reached && copiedAfter(leader, c.CommitMs) && (best == nil || c.Offset > best.Offset) {
+			best = c
 		}
 	}
-	if best < 0 {
+	if best == nil {
 		return nil
 	}
-	return readTraces(j.p, &placed{j.unplaced[best], -1, true}, replica.Span{From: reached, To: j.unplaced[best].Offset})
+	return readTraces(j.p, &placed{*best, -1, true}, replica.Span{From: reached, To: best.Offset})
 }
 
 // readTraces returns the traces of a range that a group had read. The offset comes from a client, so

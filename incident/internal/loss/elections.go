@@ -16,7 +16,7 @@ func uncleanElectionTraces(p *model.Partition, leader *model.Copy) []model.Loss 
 	if p.Metadata.Part == nil || p.Stale {
 		return nil
 	}
-	changes := p.Metadata.Part.Changes
+	changes := p.Changes
 	var out []model.Loss
 	previous := int32(-1) // epoch of the previous unclean election
 	for i := range changes {
@@ -35,9 +35,9 @@ func uncleanElectionTraces(p *model.Partition, leader *model.Copy) []model.Loss 
 func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraft.Change, i int, previous int32) (model.Loss, bool) {
 	c := &changes[i]
 	loser, loserEpoch := int32(-1), int32(-1)
-	for k := i - 1; k >= 0; k-- {
-		if changes[k].Leader >= 0 {
-			loser, loserEpoch = changes[k].Leader, changes[k].LeaderEpoch
+	for _, x := range slices.Backward(changes[:i]) {
+		if x.Leader >= 0 {
+			loser, loserEpoch = x.Leader, x.LeaderEpoch
 			break
 		}
 	}
@@ -45,8 +45,8 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 		return model.Loss{}, false
 	}
 	// A later unclean election may have returned to the old leader's fork.
-	for k := i + 1; k < len(changes); k++ {
-		if v := &changes[k]; v.Unclean && v.LeaderWritten && v.Leader >= 0 {
+	for _, v := range changes[i+1:] {
+		if v.Unclean && v.LeaderWritten && v.Leader >= 0 {
 			if hasEpoch(leader, loserEpoch) && !hasEpochBetween(leader, c.LeaderEpoch, v.LeaderEpoch) {
 				return model.Loss{}, false
 			}
@@ -55,8 +55,8 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	}
 	// If the old leader has stayed down, its copy already shows the loss.
 	returned := false
-	for k := i; k < len(changes); k++ {
-		returned = returned || slices.Contains(changes[k].ISR, loser)
+	for _, x := range changes[i:] {
+		returned = returned || slices.Contains(x.ISR, loser)
 	}
 	if !returned {
 		for _, x := range p.Copies {
@@ -77,8 +77,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 		}
 	}
 	epochs := []int32{}
-	for k := 0; k < i; k++ {
-		x := &changes[k]
+	for _, x := range changes[:i] {
 		if x.Leader >= 0 && x.LeaderEpoch >= max(previous, highest) && x.LeaderEpoch < c.LeaderEpoch {
 			epochs = lists.AppendNew(epochs, x.LeaderEpoch)
 		}

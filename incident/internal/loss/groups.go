@@ -15,25 +15,11 @@ import (
 // addReaders adds to each loss the consumer groups that had read into it, and what they find when they
 // resume under leader. nil means the current leader.
 func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
-	if len(losses) == 0 || j.inc.Options.DivergencesOnly {
-		return
-	}
-	if j.isInternalTopic() {
+	if len(losses) == 0 || j.inc.Options.DivergencesOnly || j.isInternalTopic() {
 		return
 	}
 	list := j.PlacedCommits()
-	if why := j.groupsUnknown(); why != "" {
-		for i := range losses {
-			losses[i].GroupsUnknown = why
-		}
-	}
-	defer func() {
-		for l := range lists.Pointers(losses) {
-			if l.GroupsUnknown == "" {
-				l.GroupsUnknown = j.unplacedIn(l)
-			}
-		}
-	}()
+	unknown := j.groupsUnknown()
 	if leader == nil && j.p.PendingCrash() != nil {
 		leader = j.p.LossBaseline()
 	}
@@ -75,6 +61,11 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 		slices.SortFunc(l.Groups, func(a, b model.GroupLoss) int {
 			return cmp.Or(cmp.Compare(b.Read, a.Read), cmp.Compare(a.Group, b.Group))
 		})
+	}
+	for l := range lists.Pointers(losses) {
+		if l.GroupsUnknown = unknown; unknown == "" {
+			l.GroupsUnknown = j.unplacedIn(l)
+		}
 	}
 }
 

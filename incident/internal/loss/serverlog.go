@@ -91,7 +91,7 @@ func inferFollowedEpoch(p *model.Partition, leader *model.Copy, t *truncation) {
 		return
 	}
 	e := run.Epoch
-	if p.Metadata.Part != nil && slices.ContainsFunc(p.Metadata.Part.Changes, func(c kraft.Change) bool { return c.LeaderEpoch > e && (c.Unclean || c.Uncertain) }) {
+	if p.Metadata.Part != nil && slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch > e && (c.Unclean || c.Uncertain) }) {
 		return
 	}
 	t.epoch = e
@@ -114,7 +114,7 @@ func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 	if newest < oldest || newest >= t.epoch {
 		newest = t.epoch - 1
 	}
-	for _, c := range p.Metadata.Part.Changes {
+	for _, c := range p.Changes {
 		if c.Leader >= 0 && c.LeaderEpoch >= oldest && c.LeaderEpoch <= newest {
 			out = lists.AppendNew(out, c.LeaderEpoch)
 		}
@@ -248,7 +248,7 @@ func neverCommitted(p *model.Partition, t *truncation, epochs []int32) (commitme
 	}
 	e := slices.Min(epochs)
 	reached, last := false, (*kraft.Change)(nil)
-	for c := range lists.Pointers(p.Metadata.Part.Changes) {
+	for c := range lists.Pointers(p.Changes) {
 		reached = reached || c.LeaderEpoch == e
 		if c.LeaderEpoch <= e || c.LeaderEpoch > t.epoch || !c.LeaderWritten || c.Leader < 0 {
 			continue

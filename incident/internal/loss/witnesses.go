@@ -135,7 +135,7 @@ func datedWatermark(p *model.Partition, c *model.Copy) *commitment.HighWatermark
 	}
 	maps.Copy(w.Began, c.Log.EpochStarted)
 	if p.Metadata.Part != nil {
-		for _, x := range p.Metadata.Part.Changes {
+		for _, x := range p.Changes {
 			if x.LeaderWritten && !x.FromSnapshot && !x.Uncertain {
 				w.Began[x.LeaderEpoch] = x.TimeMs
 			}
@@ -212,7 +212,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 		return nil, nil
 	}
 	w := &commitment.ISRHistory{Source: m.Source.Name, Numbering: m.Source.Numbering, Files: m.Source.Files, Epochs: map[int32][]commitment.ISRWindow{}}
-	changes := j.p.Metadata.Part.Changes
+	changes := j.p.Changes
 	for i := range changes {
 		c := &changes[i]
 		if c.Leader < 0 || c.Uncertain {
@@ -268,7 +268,7 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 		return nil
 	}
 	w := &commitment.CleanElection{Source: p.Cluster.State.Source.Name, Numbering: p.Cluster.Numbering(), Files: p.Cluster.State.Source.Files, After: map[int32]commitment.CleanSuccession{}}
-	for _, c := range p.Metadata.Part.Changes {
+	for _, c := range p.Changes {
 		if _, done := w.After[c.LeaderEpoch]; done || c.Leader < 0 {
 			continue
 		}
@@ -301,17 +301,17 @@ func firstElectionIn(p *model.Partition, log *model.Copy, e int32) (*kraft.Chang
 		return nil, 0
 	}
 	run := lineage[i]
-	k := slices.IndexFunc(p.Metadata.Part.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == run.Epoch && c.Leader >= 0 })
+	k := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == run.Epoch && c.Leader >= 0 })
 	if k < 0 {
 		return nil, 0
 	}
-	return &p.Metadata.Part.Changes[k], run.From
+	return &p.Changes[k], run.From
 }
 
 // stillFollows reports whether a log continues the epoch of a clean election, and lacks what that election dropped. A
 // later unclean election could have brought those records back, unless it elected this same replica.
 func stillFollows(p *model.Partition, log *model.Copy, elected *kraft.Change) bool {
-	return !elected.Unclean && hasEpoch(log, elected.LeaderEpoch) && !slices.ContainsFunc(p.Metadata.Part.Changes, func(c kraft.Change) bool {
+	return !elected.Unclean && hasEpoch(log, elected.LeaderEpoch) && !slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
 		return c.Offset >= elected.Offset && (c.Uncertain || c.Unclean && c.Leader != log.Broker.ID)
 	})
 }
@@ -319,12 +319,8 @@ func stillFollows(p *model.Partition, log *model.Copy, elected *kraft.Change) bo
 // nextElection returns the first election of a leader after epoch e, and whether it and all later ones were clean. It
 // returns nil if there was none, or if the metadata do not go back to e.
 func nextElection(p *model.Partition, e int32) (next *kraft.Change, clean bool) {
-	if p.Metadata.Part == nil {
-		return nil, false
-	}
 	clean, reached := true, false
-	changes := p.Metadata.Part.Changes
-	for c := range lists.Pointers(changes) {
+	for c := range lists.Pointers(p.Changes) {
 		reached = reached || c.LeaderEpoch == e
 		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
 			continue
@@ -345,14 +341,14 @@ func nextElection(p *model.Partition, e int32) (next *kraft.Change, clean bool) 
 // not count, because it had caught up by then.
 func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
 	from := int64(-1)
-	for _, c := range p.Metadata.Part.Changes {
+	for _, c := range p.Changes {
 		if c.LeaderEpoch == e {
 			from = c.Offset
 			break
 		}
 	}
 	inSync := true
-	for _, c := range p.Metadata.Part.Changes {
+	for _, c := range p.Changes {
 		was := inSync
 		if inSync = slices.Contains(c.ISR, next.Leader); inSync && !was && c.Offset < next.Offset {
 			from = max(from, c.Offset)

@@ -91,20 +91,17 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 		if opt.Follower != nil && p.Ruling.Leader != nil && p.Ruling.Leader.ID == *opt.Follower {
 			return list, nil // the selected broker is the leader, so it has nothing to fetch
 		}
-		return list, &CatchupUntold{p.Name, p.TopicID, why, len(p.Live()) < 2}
+		return list, p.untold(why)
 	}
 	lead, offline, err := p.leading(ctx, leader, opt.Version)
 	if err != nil {
 		return list, p.unreadable(leader, err)
 	}
 	if offline != "" {
-		return list, &CatchupUntold{p.Name, p.TopicID, fmt.Sprintf("broker %s would be the leader, but cannot load this partition: %s", leader.Broker.Name, offline), len(p.Live()) < 2}
+		return list, p.untold(fmt.Sprintf("broker %s would be the leader, but cannot load this partition: %s", leader.Broker.Name, offline))
 	}
-	from, err := extentsOf(leader.Log, true)
+	from := extentsOf(leader.Log, true)
 	for _, c := range p.followers(leader, opt) {
-		if err != nil {
-			break
-		}
 		f := FollowerCatchup{Partition: p.Name, Topic: p.Topic, TopicID: p.TopicID, Number: p.Number,
 			Leader: leader.Broker, LeaderWhy: why, Guess: guess, Follower: c.ref, State: c.state, Extend: p.NeedsExtension(), Known: p.OnlyKnownLosses()}
 		if c.copy != nil && leader == p.Ruling.LeaderCopy && InSync(p, c.copy) {
@@ -112,15 +109,13 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 		} else if err = f.predict(ctx, opt.Version, lead, from, c.copy); err == nil && c.copy != nil {
 			err = f.lose(p.lossesIf(leader), c.copy)
 		}
-		if err == nil {
-			if c.state == FollowerEmpty && len(c.dirs) == 1 {
-				f.LogDir = c.dirs[0].Path
-			}
-			list = append(list, f)
+		if err != nil {
+			return nil, p.unreadable(leader, err)
 		}
-	}
-	if err != nil {
-		return nil, p.unreadable(leader, err)
+		if c.state == FollowerEmpty && len(c.dirs) == 1 {
+			f.LogDir = c.dirs[0].Path
+		}
+		list = append(list, f)
 	}
 	return list, nil
 }
@@ -128,7 +123,12 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 // unreadable adds a failed read to p.Errors, and returns it as the reason why nothing can be predicted.
 func (p *Partition) unreadable(c *Copy, err error) *CatchupUntold {
 	p.Errors = append(p.Errors, FailedRead(c.Dir, err))
-	return &CatchupUntold{p.Name, p.TopicID, "a copy could not be read: " + err.Error(), len(p.Live()) < 2}
+	return p.untold("a copy could not be read: " + err.Error())
+}
+
+// untold says why the catch-up of the partition's followers cannot be predicted.
+func (p *Partition) untold(why string) *CatchupUntold {
+	return &CatchupUntold{p.Name, p.TopicID, why, len(p.Live()) < 2}
 }
 
 func (p *Partition) has(s replica.State) bool {
@@ -264,12 +264,9 @@ func (p *Partition) moves(ctx context.Context, opt CatchupOptions) []FollowerCat
 		own := p.Live()[at]
 		f := FollowerCatchup{Partition: p.Name, Topic: p.Topic, TopicID: p.TopicID, Number: p.Number,
 			Leader: own.Broker, LeaderWhy: "the broker's own replica in " + own.Dir, Follower: c.Broker, State: FollowerFuture}
-		from, err := extentsOf(own.Log, true)
+		source, _, err := AfterStart(ctx, own, opt.Version)
 		if err == nil {
-			var source broker.State
-			if source, _, err = AfterStart(ctx, own, opt.Version); err == nil {
-				err = f.predict(ctx, opt.Version, source, from, c)
-			}
+			err = f.predict(ctx, opt.Version, source, extentsOf(own.Log, true), c)
 		}
 		if err != nil {
 			p.Errors = append(p.Errors, FailedRead(c.Dir, err))
@@ -290,9 +287,7 @@ func (f *FollowerCatchup) predict(ctx context.Context, v broker.Version, lead br
 		if mine, offline, err = AfterStart(ctx, c, v); err != nil {
 			return err
 		}
-		if own, err = extentsOf(c.Log, false); err != nil {
-			return err
-		}
+		own = extentsOf(c.Log, false)
 		f.Dir, f.LogDir = c.Dir, c.Log.Partition.LogDir.Path
 	}
 	f.LogStart, f.LogEnd = mine.LogStart, before.LogEnd

@@ -99,10 +99,9 @@ const (
 // listed in the result's Errors.
 func (p *Partition) Epochs() *Epochs {
 	out := &Epochs{}
-	changes := p.Changes
 	// Segments that were set aside have no leader-epoch-checkpoint of their own, and Partition.Errors reports the unreadable copies.
 	for _, c := range p.Directories() {
-		e, err := p.epochsOf(c, changes)
+		e, err := p.epochsOf(c)
 		if err != nil {
 			failed := FailedRead(c.Dir, err)
 			if f := c.Log.Partition.EpochsFile; f != nil && f.Err != nil && failed.Err == f.Err {
@@ -113,13 +112,13 @@ func (p *Partition) Epochs() *Epochs {
 		}
 		out.Copies = append(out.Copies, e)
 	}
-	for i := range changes {
-		if ch := &changes[i]; ch.LeaderWritten {
+	for ch := range lists.Pointers(p.Changes) {
+		if ch.LeaderWritten {
 			out.Elections = append(out.Elections, Election{ch.LeaderEpoch, ch.Leader, ch.Offset, ch.TimeMs, ch.Unclean, ch.FromSnapshot, p.Cluster.Numbering()})
 		}
 	}
 	out.compareCopies(p)
-	out.leaderKnows(p, changes)
+	out.leaderKnows(p)
 	out.Unwritten = out.unwritten()
 	for i := range out.Copies {
 		out.Copies[i].Agree = epoch.Agrees(out.Copies[i].Differences)
@@ -127,7 +126,7 @@ func (p *Partition) Epochs() *Epochs {
 	return out
 }
 
-func (p *Partition) epochsOf(c *Copy, changes []kraft.Change) (CopyEpochs, error) {
+func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 	l := c.Log
 	out := CopyEpochs{Copy: c, Written: l.Checkpoint, Loaded: l.Loaded, Rebuilt: l.Lineage.Rebuild().TruncateFromEnd(l.LogEndOffset).TruncateFromStart(l.LogStartOffset)}
 	in := epoch.Comparison{
@@ -174,7 +173,7 @@ func (p *Partition) epochsOf(c *Copy, changes []kraft.Change) (CopyEpochs, error
 		}
 		out.Differences[0].Reason = fmt.Sprintf("%s: %s", m, does)
 	}
-	out.Ranges = rangesOf(l, changes)
+	out.Ranges = rangesOf(l, p.Changes)
 	out.SuspectCount = l.Anomalies.Counts[replica.EpochOutOfLine]
 	for _, a := range l.Anomalies.Kept {
 		if a.Kind == replica.EpochOutOfLine {
@@ -243,18 +242,15 @@ func inMetadata(e int32, changes []kraft.Change) *bool {
 		return nil
 	}
 	first, last := &changes[0], &changes[len(changes)-1]
-	known := true
 	switch {
 	case last.Uncertain:
 		return nil
 	case e > last.LeaderEpoch:
-		known = false
+		return new(false)
 	case e < first.LeaderEpoch && first.FromSnapshot:
 		return nil
-	case e < first.LeaderEpoch:
-		known = false
 	}
-	return &known
+	return new(e >= first.LeaderEpoch)
 }
 
 // compareCopies adds the differences that can be found only by comparing replicas with each other.
@@ -321,11 +317,11 @@ func laterStarts(live []*CopyEpochs) {
 const maxDifferences = 1000
 
 // leaderKnows adds a LeaderUnknown difference if the leader's copy has no entry and no batch for its current epoch.
-func (e *Epochs) leaderKnows(p *Partition, changes []kraft.Change) {
-	if len(changes) == 0 || p.Stale || p.Ruling.LeaderCopy == nil {
+func (e *Epochs) leaderKnows(p *Partition) {
+	last := lists.LastOrNil(p.Changes)
+	if last == nil || p.Stale || p.Ruling.LeaderCopy == nil {
 		return
 	}
-	last := &changes[len(changes)-1]
 	for i := range e.Copies {
 		c := &e.Copies[i]
 		if c.Copy != p.Ruling.LeaderCopy || !c.Copy.Broker.Known || c.Copy.Broker.ID != last.Leader || c.Malformed != nil || c.Copy.Log.HasLegacy {

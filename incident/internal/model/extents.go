@@ -12,8 +12,7 @@ import (
 
 // extentsOf describes the segments of a log for broker.PlanCatchup. It leaves out zeros and a partly written batch
 // at the end, because the broker truncates them when it starts.
-func extentsOf(l *replica.Log, obstacles bool) (broker.Extents, error) {
-	var e broker.Extents
+func extentsOf(l *replica.Log, obstacles bool) (e broker.Extents) {
 	for _, s := range l.Segments {
 		e.Segments = append(e.Segments, broker.Extent{Base: s.BaseOffset, Bytes: s.Log.Size})
 	}
@@ -51,5 +50,5 @@ func extentsOf(l *replica.Log, obstacles bool) (broker.Extents, error) {
 		}
 		return broker.Place{}, false, nil
 	}
-	return e, nil
+	return e
 }

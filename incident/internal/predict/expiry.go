@@ -34,7 +34,7 @@ func Expiries(ctx context.Context, inc *model.Inputs, p *model.Partition) error 
 		if !empties {
 			continue
 		}
-		if expiry.Records, err = recordsAfterLoad(p.Copies[i], ps); err != nil {
+		if expiry.Records, _, err = model.EstimateRecords(p.Copies[i], replica.Span{From: ps.LogStartOffset, To: ps.LogEndOffset}); err != nil {
 			return err
 		}
 		ps.Expiry = expiry
@@ -124,10 +124,4 @@ func afterLoad(ctx context.Context, ps *model.PartitionStart) (broker.StoredLog,
 		log.Segments = append(log.Segments, s)
 	}
 	return log, nil
-}
-
-// recordsAfterLoad counts the records that a log has once its broker has started.
-func recordsAfterLoad(c *model.Copy, ps *model.PartitionStart) (int64, error) {
-	n, _, err := model.EstimateRecords(c, replica.Span{From: ps.LogStartOffset, To: ps.LogEndOffset})
-	return n, err
 }

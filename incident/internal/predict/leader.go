@@ -27,12 +27,9 @@ func Leaders(ctx context.Context, inc *model.Inputs, source *topics.Source, p *m
 	opt := inc.Options.Leadership
 	w := &leaderPrediction{inc: inc, topics: source, p: p, losses: losses, opt: opt, pairs: map[[2]*model.Copy][]diff.Divergence{}}
 	w.version, w.hint = p.Cluster.ReleaseFor(opt.Version, opt.VersionGiven)
-	l, err := w.leadership(ctx)
-	if err != nil {
-		return err
-	}
-	p.Leadership = l
-	return nil
+	var err error
+	p.Leadership, err = w.leadership(ctx)
+	return err
 }
 
 // leaderPrediction is the working state of the prediction for one partition.

@@ -92,13 +92,13 @@ func List(inc *model.Inputs) []*PartitionDirs {
 					if inc.Options.Match != nil && !inc.Options.Match(p.Topic, p.Partition) {
 						continue
 					}
-					switch {
+					switch m := (model.ReplicaDir{Broker: b, Dir: p}); {
 					case !p.HasTopicID:
-						nameless = append(nameless, model.ReplicaDir{Broker: b, Dir: p})
+						nameless = append(nameless, m)
 					case p.TopicCut:
-						cut = append(cut, model.ReplicaDir{Broker: b, Dir: p})
+						cut = append(cut, m)
 					default:
-						put(p.TopicID, p.Topic, model.ReplicaDir{Broker: b, Dir: p})
+						put(p.TopicID, p.Topic, m)
 					}
 				}
 			}

@@ -89,12 +89,12 @@ func auxiliaryFile(p *logdir.Partition, path string) *logdir.File {
 // withoutFiles is a source that lacks some of the files beside its .log.
 func withoutFiles(src replica.Source, left map[*logdir.File]bool) replica.Source {
 	p := *src.Partition
-	p.Segments = make([]*logdir.Segment, 0, len(src.Partition.Segments))
+	p.Segments = nil
 	copies := map[*logdir.Segment]*logdir.Segment{}
 	for _, s := range src.Partition.Segments {
 		n := *s
 		for _, f := range []**logdir.File{&n.Index, &n.TimeIndex, &n.TxnIndex, &n.Snapshot} {
-			if *f != nil && left[*f] {
+			if left[*f] {
 				*f = nil
 			}
 		}
@@ -103,7 +103,7 @@ func withoutFiles(src replica.Source, left map[*logdir.File]bool) replica.Source
 		}
 		copies[s] = &n
 	}
-	segs := make([]*logdir.Segment, 0, len(src.Segments))
+	var segs []*logdir.Segment
 	for _, s := range src.Segments {
 		segs = append(segs, copies[s])
 	}

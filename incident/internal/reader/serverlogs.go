@@ -40,7 +40,7 @@ func indexServerLogs(inc *model.Inputs) {
 			continue
 		}
 		used[cl] = append(used[cl], f)
-		names, known, about := topicNames(inc, cl), partitionNames(cl), 0
+		names, known, about := topicNames(cl), partitionNames(cl), 0
 		for _, e := range f.Events {
 			l := model.LogLine{Event: e, File: f.Name}
 			if l.Topic == "" && l.TopicID != "" {
@@ -138,7 +138,7 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	// Without a cluster id, topic ids identify the cluster.
 	var matching, proved []*model.Cluster
 	for _, cl := range candidates {
-		same, other := topicIDsIn(inc, cl, f)
+		same, other := topicIDsIn(cl, f)
 		if same {
 			proved = append(proved, cl)
 		}
@@ -155,7 +155,7 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 		return nil, "the inputs come from several clusters, and it is unclear which one this log belongs to"
 	}
 	cl := matching[0]
-	known := nodeIDs(inc, cl)
+	known := nodeIDs(cl)
 	if known != nil && len(f.Brokers) > 0 && !slices.ContainsFunc(f.Names(), func(id int32) bool { return slices.Contains(known, id) }) {
 		return nil, fmt.Sprintf("it is from broker %s, which is not among the inputs or in their cluster metadata", words.Join(f.Names(), ", "))
 	}
@@ -163,7 +163,7 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 }
 
 // topicNames maps topic ids to names by the metadata and the directories.
-func topicNames(inc *model.Inputs, cl *model.Cluster) map[string]string {
+func topicNames(cl *model.Cluster) map[string]string {
 	out := map[string]string{}
 	if cl.State != nil {
 		for id, t := range cl.State.Topics {
@@ -180,8 +180,8 @@ func topicNames(inc *model.Inputs, cl *model.Cluster) map[string]string {
 
 // topicIDsIn reports whether a topic of a server log has the same id as in a cluster, and whether one has the same name
 // but another id.
-func topicIDsIn(inc *model.Inputs, cl *model.Cluster, f *serverlog.File) (same, other bool) {
-	names := topicNames(inc, cl)
+func topicIDsIn(cl *model.Cluster, f *serverlog.File) (same, other bool) {
+	names := topicNames(cl)
 	known := slices.Sorted(maps.Values(names))
 	for _, e := range f.Events {
 		_, hasName := slices.BinarySearch(known, e.Topic)
@@ -194,7 +194,7 @@ func topicIDsIn(inc *model.Inputs, cl *model.Cluster, f *serverlog.File) (same, 
 }
 
 // nodeIDs are the known brokers and controllers of a cluster; nil without metadata.
-func nodeIDs(inc *model.Inputs, cl *model.Cluster) []int32 {
+func nodeIDs(cl *model.Cluster) []int32 {
 	if cl.State == nil {
 		return nil
 	}

@@ -84,7 +84,7 @@ type nameAndNumber struct {
 }
 
 func newCommitStore() *commitStore {
-	return &commitStore{clusterOf: map[*model.Cluster]uint32{}, names: newNameTable(), seed: maphash.MakeSeed(), metaOf: map[string]uint32{"": 0}, metas: []string{""},
+	return &commitStore{clusterOf: map[*model.Cluster]uint32{}, names: &nameTable{seed: maphash.MakeSeed()}, seed: maphash.MakeSeed(), metaOf: map[string]uint32{"": 0}, metas: []string{""},
 		idOf: map[wire.UUID]uint32{{}: 0}, ids: []wire.UUID{{}}, fileOf: map[commitFile]uint32{}, txns: make([]commitTxn, 1), limit: budget.Scale(maxCommits), thinnedByTime: map[uint32]bool{}}
 }
 

@@ -104,20 +104,16 @@ func (c *Coordinators) read(ctx context.Context, t *Source) {
 func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Cluster) *Coordinator {
 	w := &Coordinator{NewestMs: -1, producers: map[int64]*producerStates{}}
 	read, total := topic.Readable(cl), topic.Total(cl)
-	switch {
-	case len(read) == 0:
+	if len(read) == 0 {
 		w.unknown = "no partition of __transaction_state could be read"
 		return w
-	case total == 0:
-		w.Whole = false // the number of partitions is unknown
-	default:
-		w.Whole = len(read) == int(total)
 	}
 	damaged := false
 	for _, p := range topic.Partitions {
 		damaged = damaged || p.Cluster == cl && p.From != nil && p.From.Skipped > 0
 	}
-	w.Whole = w.Whole && !damaged && len(topic.Undecoded) == 0
+	// If the number of partitions is unknown, total is 0.
+	w.Whole = len(read) == int(total) && !damaged && len(topic.Undecoded) == 0
 	for _, s := range ids {
 		w.NewestMs = max(w.NewestMs, s.latest.UpdateMs)
 		for _, id := range s.producers {
@@ -213,8 +209,12 @@ func (c *stateCollector) end()                             {}
 
 // IncludesPartition reports whether a state names the partition.
 func IncludesPartition(s *internaltopic.Transaction, p *model.Partition) bool {
-	return slices.ContainsFunc(s.Partitions, func(tp internaltopic.TopicPartitions) bool {
-		return tp.Topic == p.Topic && slices.Contains(tp.Partitions, p.Number)
+	return includes(s.Partitions, p.Topic, p.Number)
+}
+
+func includes(list []internaltopic.TopicPartitions, topic string, partition int32) bool {
+	return slices.ContainsFunc(list, func(p internaltopic.TopicPartitions) bool {
+		return p.Topic == topic && slices.Contains(p.Partitions, partition)
 	})
 }
 

@@ -18,8 +18,6 @@ type nameTable struct {
 
 type nameSpan struct{ chunk, from, len uint32 }
 
-func newNameTable() *nameTable { return &nameTable{seed: maphash.MakeSeed()} }
-
 func (t *nameTable) text(i uint32) string {
 	s := t.spans[i]
 	return t.chunks[s.chunk].String()[s.from : s.from+s.len]

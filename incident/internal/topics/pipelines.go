@@ -67,8 +67,7 @@ func (t *Source) Pipelines(ctx context.Context) []*Pipeline {
 		return cmp.Or(strings.Compare(a.Cluster.ID, b.Cluster.ID), strings.Compare(a.ID(), b.ID()))
 	})
 	for _, p := range list {
-		logged := t.TransactionLog(ctx).Transactions
-		for l := range lists.Pointers(logged) {
+		for l := range lists.Pointers(t.TransactionLog(ctx).Transactions) {
 			if p.Producers[l.ProducerID] && l.Last.Cluster == p.Cluster {
 				for _, x := range l.Partitions {
 					p.AddOutput(x.Topic)

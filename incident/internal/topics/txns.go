@@ -52,9 +52,7 @@ func (t *LoggedTransaction) Completed() bool {
 
 // Has reports whether a partition was part of it, by name.
 func (t *LoggedTransaction) Has(topic string, partition int32) bool {
-	return slices.ContainsFunc(t.Partitions, func(p internaltopic.TopicPartitions) bool {
-		return p.Topic == topic && slices.Contains(p.Partitions, partition)
-	})
+	return includes(t.Partitions, topic, partition)
 }
 
 // TransactionLog is all that __transaction_state says.

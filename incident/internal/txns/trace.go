@@ -243,8 +243,7 @@ func (c *clusterTrace) gather(ctx context.Context, reads []read) {
 		}
 		p.events[index[key]].reads = append(p.events[index[key]].reads, r)
 	}
-	logged := c.source.TransactionLog(ctx).Transactions
-	for l := range lists.Pointers(logged) {
+	for l := range lists.Pointers(c.source.TransactionLog(ctx).Transactions) {
 		if l.Last.Cluster == c.cluster && len(l.Partitions) > 0 && l.StartMs >= 0 && l.Last.TimeMs >= since {
 			p := c.producer(l.ProducerID)
 			p.logged = append(p.logged, l)

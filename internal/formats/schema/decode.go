@@ -87,11 +87,7 @@ func (d *decoder) structure(fields []Field) Struct {
 	s.values = make([]value, len(fields))
 	for i := range fields {
 		f := &fields[i]
-		if f.Tagged {
-			s.values[i] = defaultOf(f)
-			continue
-		}
-		if !f.in(d.version) {
+		if f.Tagged || !f.in(d.version) {
 			s.values[i] = defaultOf(f)
 			continue
 		}
@@ -106,16 +102,10 @@ func (d *decoder) structure(fields []Field) Struct {
 }
 
 func defaultOf(f *Field) value {
-	return value{null: f.Null, n: f.defaultNumber()}
-}
-
-// defaultNumber returns the default for value.n. It is 0 for an array, where n is the number of
-// elements.
-func (f *Field) defaultNumber() int64 {
 	if f.Array {
-		return 0
+		return value{null: f.Null}
 	}
-	return f.Default
+	return value{null: f.Null, n: f.Default}
 }
 
 func (d *decoder) tags(s *Struct) {
