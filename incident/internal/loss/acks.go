@@ -82,10 +82,9 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 			continue
 		}
 		delete(wanted, k)
-		grade, acked := commitment.Unknown, a.Answer()
+		acked := a.Answer()
 		var proof []commitment.Evidence
 		if a.All {
-			grade = commitment.Yes
 			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "these records were acknowledged to an acks=all producer, but no copy has them"}}
 		}
 		if newest := lists.LastOrNil(out); newest != nil && *newest.To == a.Offset && newest.Acknowledged == acked {
@@ -93,7 +92,7 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 			newest.Records = new(*newest.To - *newest.From)
 			continue
 		}
-		l := trace(new(a.Offset), new(a.Offset+1), grade, model.CauseUnknown, proof...)
+		l := trace(a.Offset, a.Offset+1, model.CauseUnknown, proof...)
 		l.Acknowledged = acked
 		out = append(out, l)
 	}

@@ -124,14 +124,14 @@ func readTraces(p *model.Partition, c *placed, s replica.Span) []model.Loss {
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Yes, Claim: mark.Claim(), Source: mark.Source}
 	reach := max(s.From, highestOffsetSeen(p))
 	if c.Epoch >= 0 || s.To <= reach {
-		return []model.Loss{trace(new(s.From), new(s.To), commitment.Yes, model.CauseUnknown, proof)}
+		return []model.Loss{trace(s.From, s.To, model.CauseUnknown, proof)}
 	}
 	var out []model.Loss
 	if s.From < reach {
-		out = append(out, trace(new(s.From), new(reach), commitment.Yes, model.CauseUnknown, proof))
+		out = append(out, trace(s.From, reach, model.CauseUnknown, proof))
 	}
 	proof.Says, proof.Claim = commitment.Unknown, mark.Told()+fmt.Sprintf("; this is no proof, because nothing else shows that the log went past offset %d, and a client can commit any offset", reach)
-	return append(out, trace(new(reach), new(s.To), commitment.Unknown, model.CauseUnknown, proof))
+	return append(out, trace(reach, s.To, model.CauseUnknown, proof))
 }
 
 func (p *placed) mark() commitment.GroupCommit {
@@ -224,7 +224,7 @@ func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss 
 	mark := c.mark()
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Unknown, Source: mark.Source,
 		Claim: mark.Told() + "; no log or metadata among the inputs has that epoch, so the inputs either are older than the commit or have lost that epoch"}
-	l := trace(new(s.From), new(s.To), commitment.Unknown, model.CauseUnknown, proof)
+	l := trace(s.From, s.To, model.CauseUnknown, proof)
 	l.Epochs = []int32{c.Epoch}
 	return []model.Loss{l}
 }

@@ -97,8 +97,11 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 			return model.Loss{}, false
 		}
 	}
-	l := trace(from, nil, commitment.Unknown, model.CauseUnclean, commitment.Evidence{Kind: commitment.UncleanElectionKind, Says: commitment.Unknown, Source: metadataSource(p, c.Offset),
+	l := trace(0, 0, model.CauseUnclean, commitment.Evidence{Kind: commitment.UncleanElectionKind, Says: commitment.Unknown, Source: metadataSource(p, c.Offset),
 		Claim: fmt.Sprintf("broker %d was elected uncleanly for epoch %d, replacing broker %d; it is unknown whether this lost any records", c.Leader, c.LeaderEpoch, loser)})
+	l.From = from
+	l.To = nil
+	l.Records = nil
 	l.Epochs, l.Election = epochs, electionOf(p, c)
 	return l, true
 }

@@ -96,7 +96,7 @@ func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *repl
 			proofs := witnesses.Hear(&commitment.Piece{From: s.From, To: to, Epoch: e, MaxTimestamp: -1, Copies: []int{c.Index}, Brokers: brokersOf([]*model.Copy{c})})
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.DamagedBatchKind, Says: commitment.Unknown, Source: c.Dir,
 				Claim: fmt.Sprintf("broker %s's batches at these offsets are damaged and cannot be exported", c.Broker.Name)})
-			l := trace(new(s.From), new(to), commitment.Weigh(proofs), cause, proofs...)
+			l := trace(s.From, to, cause, proofs...)
 			if l.Epochs, l.Election, l.ToExact = []int32{e}, election, true; j.p.Compacted() || c.Log.Sparse {
 				l.Records = nil // the cleaner may have emptied some of the offsets
 			}

@@ -217,17 +217,17 @@ func truncationTrace(p *model.Partition, leader *model.Copy, t *truncation, s re
 	default:
 		e.Claim = claim + fmt.Sprintf("; the log had ended at %d, and it is unknown whether these records were replicated", t.end)
 	}
-	to := new(s.To)
-	if s.To == unknownEnd {
-		to = nil
-	}
 	evidence := []commitment.Evidence{e}
 	if proof, ok := neverCommitted(p, t, epochs); ok {
 		evidence = append(evidence, proof)
 	}
 	cause, election := traceCause(p, leader, s.From, epochs...)
-	l := trace(new(s.From), to, commitment.Weigh(evidence), cause, evidence...)
-	l.Epochs, l.ToExact = slices.Clone(epochs), to != nil && (t.end >= 0 || s.To < t.watermark)
+	l := trace(s.From, s.To, cause, evidence...)
+	if s.To == unknownEnd {
+		l.To = nil
+		l.Records = nil
+	}
+	l.Epochs, l.ToExact = slices.Clone(epochs), l.To != nil && (t.end >= 0 || s.To < t.watermark)
 	l.Election = election
 	return l
 }

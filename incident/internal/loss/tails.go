@@ -103,7 +103,7 @@ func namedBeyond(copies []*model.Copy, reached int64) []model.Loss {
 		}
 	}
 	if top > reached {
-		out = append(out, trace(new(reached), new(top), commitment.Yes, model.CauseUnknown, proofs...))
+		out = append(out, trace(reached, top, model.CauseUnknown, proofs...))
 	}
 	weak, below := top, top
 	proofs = nil
@@ -122,7 +122,7 @@ func namedBeyond(copies []*model.Copy, reached int64) []model.Loss {
 		}
 	}
 	if weak > below {
-		out = append(out, trace(new(below), new(weak), commitment.Unknown, model.CauseUnknown, proofs...))
+		out = append(out, trace(below, weak, model.CauseUnknown, proofs...))
 	}
 	return out
 }

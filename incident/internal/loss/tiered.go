@@ -91,7 +91,7 @@ func (j *Finder) onlyRemote(leader *model.Copy) []model.Loss {
 		w := &commitment.Tiered{Segments: []commitment.TieredSegment{r.TieredSegment}}
 		proof, _ := w.Testify(&commitment.Piece{From: s.From, To: s.To, Epoch: r.Epoch})
 		cause, election := traceCause(j.p, leader, s.From, r.Epoch)
-		l := trace(new(s.From), new(s.To), commitment.Yes, cause, proof)
+		l := trace(s.From, s.To, cause, proof)
 		l.Epochs, l.Election = []int32{r.Epoch}, election
 		if r.held {
 			l.HeldBy, l.Copies = []model.BrokerRef{model.RemoteTier}, []model.CopyRef{{Broker: model.RemoteTier, State: model.RemoteState, File: r.ID}}

@@ -83,13 +83,10 @@ func intactNowhere(p *model.Partition, c *model.Copy) ([]model.Loss, error) {
 	return out, nil
 }
 
-// trace makes a loss without a copy.
-func trace(from, to *int64, grade commitment.Grade, cause string, evidence ...commitment.Evidence) model.Loss {
-	l := model.Loss{From: from, To: to, Epochs: []int32{}, Basis: "trace", Committed: grade, Acknowledged: commitment.AckedUnknown, Evidence: evidence, Cause: cause, FirstMs: -1, LastMs: -1}
-	if from != nil && to != nil {
-		l.Records = new(*to - *from)
-	}
-	return l
+// trace makes a loss of the offsets [from, to) without a copy. The evidence decides its grade.
+func trace(from, to int64, cause string, evidence ...commitment.Evidence) model.Loss {
+	return model.Loss{From: &from, To: &to, Records: new(to - from), Epochs: []int32{}, Basis: "trace", Committed: commitment.Weigh(evidence),
+		Acknowledged: commitment.AckedUnknown, Evidence: evidence, Cause: cause, FirstMs: -1, LastMs: -1}
 }
 
 // damagedEverywhere finds offsets that are damaged in the leader's log and intact in no copy.
@@ -117,7 +114,7 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 			if !compacted {
 				proofs = watermarksAbove(p, s.To)
 			}
-			l := trace(new(s.From), new(s.To), commitment.Weigh(proofs), model.CauseDamage, proofs...)
+			l := trace(s.From, s.To, model.CauseDamage, proofs...)
 			l.ToExact = true
 			// The cleaner may have emptied some of the offsets. Only the header says how many records were left.
 			if (compacted || leader.Log.Sparse) && int64(b.Records) != b.Next()-b.Base {
@@ -218,7 +215,7 @@ func gapLosses(p *model.Partition, spans []replica.Span, cause string) []model.L
 				}
 			}
 			proofs := watermarksAbove(p, to)
-			l := trace(new(s.From), new(to), commitment.Weigh(proofs), cause, proofs...)
+			l := trace(s.From, to, cause, proofs...)
 			l.ToExact = true
 			out = append(out, l)
 			s.From = to

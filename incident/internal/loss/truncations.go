@@ -117,15 +117,27 @@ func (f *follower) endsAnnouncement(l *model.LogLine) bool {
 
 // announced returns the truncation that the line "Truncating … to offset N below high watermark H" describes.
 func (f *follower) announced() truncation {
-	t := truncation{broker: f.below.Broker, to: f.below.Offset, end: f.end, logStart: f.logStart, watermark: f.below.HighWatermark, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest, split: true}
-	for _, x := range []*model.LogLine{f.start, f.answer, f.below} {
-		if x != nil {
-			t.lines = append(t.lines, *x)
-		}
-	}
+	t := f.truncationAt(f.below)
+	t.watermark = f.below.HighWatermark
+	t.split = true
+	t.cite(f.start, f.answer, f.below)
 	f.inferEpochs(&t)
 	f.below = nil
 	return t
+}
+
+// truncationAt returns a truncation to the offset of a line, with what is known of the follower.
+func (f *follower) truncationAt(l *model.LogLine) truncation {
+	return truncation{broker: l.Broker, to: l.Offset, end: f.end, logStart: f.logStart, watermark: -1, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest}
+}
+
+// cite adds the lines that are not nil to the evidence.
+func (t *truncation) cite(lines ...*model.LogLine) {
+	for _, l := range lines {
+		if l != nil {
+			t.lines = append(t.lines, *l)
+		}
+	}
 }
 
 func (f *follower) take(l *model.LogLine) (t truncation, ok bool) {
@@ -184,19 +196,11 @@ func (f *follower) setLeader(leader int32) {
 
 // cut returns the truncation that the line "Truncating to offset N" and the lines before it describe.
 func (f *follower) cut(l *model.LogLine) (truncation, bool) {
-	t := truncation{broker: l.Broker, to: l.Offset, end: f.end, logStart: f.logStart, watermark: -1, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest}
-	say := func(lines ...*model.LogLine) {
-		for _, x := range lines {
-			if x != nil {
-				t.lines = append(t.lines, *x)
-			}
-		}
-		t.lines = append(t.lines, *l)
-	}
+	t := f.truncationAt(l)
 	switch {
 	case f.below != nil && f.below.Offset == l.Offset:
 		t.watermark, t.split = f.below.HighWatermark, true
-		say(f.start, f.answer, f.below)
+		t.cite(f.start, f.answer, f.below, l)
 	case f.reset != nil && f.reset.Offset == l.Offset && f.reset.Detail == "latest":
 		// The leader ended below the follower's fetch offset. In that era this offset was the
 		// follower's high watermark, to which it had just truncated.
@@ -204,7 +208,7 @@ func (f *follower) cut(l *model.LogLine) (truncation, bool) {
 		if f.truncatedTo == f.reset.From {
 			t.watermark = f.truncatedTo
 		}
-		say(f.watermarkAt, f.reset)
+		t.cite(f.watermarkAt, f.reset, l)
 	case f.answer != nil && f.answer.Offset == l.Offset && strings.HasPrefix(f.answer.Detail, "local high watermark"):
 		return t, false
 	case strings.HasPrefix(l.Text, "Truncating log "):
@@ -212,7 +216,7 @@ func (f *follower) cut(l *model.LogLine) (truncation, bool) {
 		return t, false
 	default:
 		t.watermark = f.watermark
-		say(f.start, f.answer)
+		t.cite(f.start, f.answer, l)
 	}
 	f.inferEpochs(&t)
 	return t, t.end < 0 || t.end > t.to
