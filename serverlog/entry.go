@@ -74,7 +74,7 @@ func markOf(h *head) mark {
 			return m.mark
 		}
 	}
-	if c := parseContext(h.context); ofServer(nil, &c, nil) && strings.HasPrefix(strings.TrimPrefix(h.text, "Kafka Server "), "started") {
+	if c := parseContext(h.context); c.isServer() && strings.HasPrefix(strings.TrimPrefix(h.text, "Kafka Server "), "started") {
 		return markStarted
 	}
 	if h.level == "ERROR" || h.level == "FATAL" {

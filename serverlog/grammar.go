@@ -15,7 +15,14 @@ type rule struct {
 	pattern pattern
 	kind    Kind
 	// finish fills what no group says, and may reject the line.
-	finish func(e *Event, c *speaker, group func(name string) string) bool
+	finish func(e match) bool
+}
+
+// match is the event that a rule has found in a line.
+type match struct {
+	*Event
+	speaker *speaker
+	group   func(name string) string // the text of a named group of the pattern
 }
 
 // The groups: offset, from, end, hw, epoch, previous, leader, isr, tp (partition as
@@ -23,16 +30,16 @@ type rule struct {
 var rules = []rule{
 	{"below high watermark", re(`Truncating (?P<tp>\S+) to offset (?P<offset>\d+) below high watermark (?P<hw>\d+)`), TruncatedBelow, nil},
 	{"Truncating to offset", re(`Truncating to offset (?P<offset>\d+)`), Truncated, ofLog},
-	{"has no effect as", re(`Truncating to (?P<offset>\d+) has no effect as the largest offset in the log is (?P<end>-?\d+)`), NothingTruncated, func(e *Event, c *speaker, _ func(string) string) bool {
+	{"has no effect as", re(`Truncating to (?P<offset>\d+) has no effect as the largest offset in the log is (?P<end>-?\d+)`), NothingTruncated, func(e match) bool {
 		e.End++ // the line names the last offset
-		return ofLog(e, c, nil)
+		return ofLog(e)
 	}},
 	{"Truncating log ", re(`Truncating log (?P<tp>\S+) to offset (?P<offset>\d+)`), Truncated, nil},
 	{"Truncate and start", re(`Truncate and start (?:at offset|log '?(?P<tp>[^\s']+)'? to) (?P<offset>\d+)`), TruncatedFully, nil},
 	{"Truncate fully and reset", re(`Truncate fully and reset fetch offset for partition (?P<tp>\S+) from (?P<from>\d+) to the current leader's (?P<detail>start) offset (?P<offset>\d+)`), TruncatedFully, nil},
 	{"Truncating partition", re(`Truncating partition (?P<tp>\S+) (?:with TruncationState\(offset=(?P<offset>\d+), completed=\w+\) due to (?P<detail>local high watermark \d+|leader epoch and offset EpochEndOffset\([^)]*\))|to (?P<hw>local high watermark \d+))`), TruncationAnswer,
-		func(e *Event, c *speaker, group func(string) string) bool {
-			if own := group("hw"); own != "" {
+		func(e match) bool {
+			if own := e.group("hw"); own != "" {
 				e.Detail = own
 				e.Offset = number64(own[strings.LastIndexByte(own, ' ')+1:])
 				e.HighWatermark = e.Offset
@@ -40,7 +47,7 @@ var rules = []rule{
 			return e.Offset >= 0
 		}},
 	{"will be used for truncation", re(`Based on (?:the )?(?:follower|replica)'s leader epoch, leader replied with an unknown offset in (?P<tp>\S+?)\. The initial fetch offset (?P<offset>\d+) will be used`), TruncationAnswer,
-		func(e *Event, _ *speaker, _ func(string) string) bool {
+		func(e match) bool {
 			e.HighWatermark, e.Detail = e.Offset, "local high watermark "+strconv.FormatInt(e.Offset, 10)
 			return true
 		}},
@@ -55,8 +62,8 @@ var rules = []rule{
 
 	{"eceived LeaderAndIsr request", re(`(?:Broker (?P<broker>\d+) r|R)eceived LeaderAndIsr request (?:LeaderAndIsr)?PartitionState\((?:topicName='(?P<topic>[^']*)', partitionIndex=(?P<number>\d+), )?controllerEpoch=-?\d+, leader=(?P<leader>-?\d+), leaderEpoch=(?P<epoch>\d+), isr=\[?(?P<isr>(?:\d+(?:, ?)?)*)\]?, (?:.{0,400}? for partition (?P<tp>\S+))?`), LeaderKnown, hasPartition},
 	{"with state LeaderAndIsr(", re(`Changed partition (?P<tp>\S+) from \w+ to \w+ with state LeaderAndIsr\(leader=(?P<leader>-?\d+), leaderEpoch=(?P<epoch>\d+), (?:isr=\w+\((?P<isr>[\d, ]*)\)|isrWithBrokerEpoch=\w+\((?P<states>(?:BrokerState\([^)]*\)(?:, )?)*)\))(?P<detail>(?:, leaderRecoveryState=\w+)?)`), LeaderKnown,
-		func(e *Event, _ *speaker, group func(string) string) bool {
-			if states := group("states"); states != "" { // 3.5 to 3.9
+		func(e match) bool {
+			if states := e.group("states"); states != "" { // 3.5 to 3.9
 				e.ISR = brokerList(brokerState().ReplaceAllString(states, "$1"))
 			}
 			if strings.HasSuffix(e.Detail, "=RECOVERING") {
@@ -66,7 +73,7 @@ var rules = []rule{
 		}},
 	{"partition change for ", re(`(?:UNCLEAN )?partition change for (?P<tp>\S+) with topic ID (?P<id>[^\s:]+): (?P<detail>.*)`), LeaderKnown, quorumChange},
 	{"using an unclean election", re(`Setting new leader for topicId (?P<id>[^\s,]+), partition (?P<number>\d+) to (?P<leader>\d+) using an unclean election`), UncleanElection,
-		func(e *Event, _ *speaker, _ func(string) string) bool { return e.TopicID != "" }},
+		func(e match) bool { return e.TopicID != "" }},
 	{"potential data loss", re(`No broker in ISR (?:is alive )?for (?:partition )?(?P<tp>\S+?)(?: is alive)?\. Elect leader (?P<leader>\d+) from live brokers`), UncleanElection, nil},
 	{"nclean leader election.", re(`Unclean leader election\. Partition (?P<tp>\S+) has been assigned leader (?P<leader>\d+)`), UncleanElection, nil},
 
@@ -83,7 +90,7 @@ var rules = []rule{
 	{"eleting segment", re(`Deleting segments? (?:files? )?(?:LogSegment\(.{0,300}?\) )?(?P<detail>(?:due to|as part of) [^:]{1,120})`), SegmentsDeleted, ofLog},
 	{"Found deletable segments", re(`Found deletable segments (?P<detail>with base offsets \[[\d,]*\].*)`), SegmentsDeleted, ofLog},
 	{"log start offset", re(`Increment(?:ed|ing) (?:partition (?P<tp>\S+) )?log start offset to (?P<offset>\d+)(?: due to (?P<detail>[^(]{1,80}))?`), LogStartMoved, hasPartition},
-	{"is scheduled for deletion", re(`Log for partition (?P<tp>\S+) is renamed to (?P<dir>.*?) and is scheduled for deletion`), DirRenamed, func(e *Event, _ *speaker, _ func(string) string) bool { e.Detail = "for deletion"; return true }},
+	{"is scheduled for deletion", re(`Log for partition (?P<tp>\S+) is renamed to (?P<dir>.*?) and is scheduled for deletion`), DirRenamed, func(e match) bool { e.Detail = "for deletion"; return true }},
 	{"marked stray", re(`Log in (?P<detail>.*?) marked stray and renamed to (?P<dir>\S+)`), DirRenamed, strayDir},
 	{"Updated PartitionLeaderEpoch", re(`Updated PartitionLeaderEpoch\. New: \{epoch:(?P<epoch>\d+), offset:(?P<offset>\d+)\}.{0,120}? for Partition: (?P<tp>\S+?)\. `), EpochAssigned, nil},
 
@@ -107,23 +114,25 @@ func lazy(s string) pattern {
 }
 
 // ofLog accepts a line whose context names the partition.
-func ofLog(e *Event, c *speaker, _ func(string) string) bool { return c.topic != "" }
+func ofLog(e match) bool { return e.speaker.topic != "" }
 
 // ownLeader: the writer itself leads.
-func ownLeader(e *Event, c *speaker, _ func(string) string) bool {
-	if c.broker >= 0 {
-		e.Leader = c.broker
+func ownLeader(e match) bool {
+	if id := e.speaker.broker; id >= 0 {
+		e.Leader = id
 	}
 	return true
 }
 
 // hasPartition accepts a line that names its partition in either place.
-func hasPartition(e *Event, c *speaker, _ func(string) string) bool {
-	return e.Topic != "" || c.topic != ""
+func hasPartition(e match) bool {
+	return e.Topic != "" || ofLog(e)
 }
 
 // ofServer accepts a line of the broker's own process.
-func ofServer(_ *Event, c *speaker, _ func(string) string) bool {
+func ofServer(e match) bool { return e.speaker.isServer() }
+
+func (c *speaker) isServer() bool {
 	switch c.class {
 	case "KafkaServer", "Kafka", "BrokerServer", "KafkaRaftServer":
 		return true
@@ -132,7 +141,7 @@ func ofServer(_ *Event, c *speaker, _ func(string) string) bool {
 }
 
 // strayDir takes the partition from the directory that was renamed.
-func strayDir(e *Event, _ *speaker, _ func(string) string) bool {
+func strayDir(e match) bool {
 	var ok bool
 	e.Topic, e.Partition, ok = ParsePartition(e.Detail[strings.LastIndexByte(e.Detail, '/')+1:])
 	e.Detail = "as stray"
@@ -149,7 +158,7 @@ var (
 // quorumChange reads a line of ReplicationControlManager. UNCLEAN also stands on
 // lines that only tell of an unclean shutdown: an unclean election is one to a
 // leader, with its recovery state going to RECOVERING.
-func quorumChange(e *Event, _ *speaker, _ func(string) string) bool {
+func quorumChange(e match) bool {
 	m := changedLeader().FindStringSubmatch(e.Detail)
 	n := changedEpoch().FindStringSubmatch(e.Detail)
 	if m == nil || n == nil {
@@ -279,7 +288,7 @@ func (r *rule) event(text string, m []int, c *speaker) (Event, bool) {
 	if e.Leader == NotSaid {
 		e.Leader = c.leader
 	}
-	if r.finish != nil && !r.finish(&e, c, group) {
+	if r.finish != nil && !r.finish(match{Event: &e, speaker: c, group: group}) {
 		return e, false
 	}
 	if e.Topic == "" && c.topic != "" {
