@@ -13,9 +13,9 @@ import (
 
 // headerRules check the header fields of batches that have a valid CRC.
 var headerRules = []rule{
-	{replica.HeaderImpossible, is(finding.BatchHeaderImpossible, damage), plural("batch has a header that contradicts itself", "batches have headers that contradict themselves")},
-	{replica.AttributesUnknown, is(finding.BatchAttributesUnknown, note), plural("batch has attribute bits that Kafka does not use", "batches have attribute bits that Kafka does not use")},
-	{replica.TimestampNegative, is(finding.TimestampNegative, warning), plural("batch has a negative timestamp", "batches have negative timestamps")},
+	{replica.HeaderImpossible, is(finding.BatchHeaderImpossible, damage), "batch has a header that contradicts itself", "batches have headers that contradict themselves"},
+	{replica.AttributesUnknown, is(finding.BatchAttributesUnknown, note), "batch has attribute bits that Kafka does not use", "batches have attribute bits that Kafka does not use"},
+	{replica.TimestampNegative, is(finding.TimestampNegative, warning), "batch has a negative timestamp", "batches have negative timestamps"},
 }
 
 // defaultRetention is Kafka's default for retention.ms, log.retention.hours=168.

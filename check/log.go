@@ -26,9 +26,9 @@ type verdict struct {
 
 // rule judges the anomalies of one kind.
 type rule struct {
-	kind    replica.AnomalyKind
-	judge   func(*view, replica.Anomaly) verdict
-	summary func(n int) string
+	kind      replica.AnomalyKind
+	judge     func(*view, replica.Anomaly) verdict
+	one, many string // the summary after a count of 1, and of more
 }
 
 // view holds a log and the facts about it that several rules need.
@@ -175,20 +175,20 @@ func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anoma
 }
 
 var rules = []rule{
-	{replica.BadChecksum, checksum, plural("batch has a CRC that does not match its bytes", "batches have CRCs that do not match their bytes")},
-	{UnknownMagic, is(finding.BatchMagicUnknown, damage), plural("batch has an invalid magic byte", "batches have invalid magic bytes")},
-	{replica.JunkBytes, is(finding.LogBytesUnreadable, damage), plural("byte range is not a batch", "byte ranges are not batches")},
-	{replica.ZeroHole, zeroHole, plural("range of zero bytes is followed by batches", "ranges of zero bytes are followed by batches")},
-	{replica.ZeroTail, zeroTail, plural("segment ends in zero bytes", "segments end in zero bytes")},
-	{replica.TornTail, tornTail, plural("segment ends in a partly written batch", "segments end in partly written batches")},
-	{replica.BaseOutOfLine, is(finding.BaseOffsetOutOfLine, damage), plural("batch has a base offset that does not fit between the adjacent batches (the CRC does not cover this field)", "batches have base offsets that do not fit between the adjacent batches (the CRC does not cover this field)")},
-	{replica.EpochOutOfLine, is(finding.EpochOutOfLine, damage), plural("batch has a leader epoch that appears nowhere else (the CRC does not cover this field)", "batches have leader epochs that appear nowhere else (the CRC does not cover this field)")},
-	{replica.Backwards, backwards, plural("batch starts below the end of the one before it", "batches start below the end of those before them")},
-	{replica.Gap, insideGap, plural("gap in the offsets, although the topic is not compacted", "gaps in the offsets, although the topic is not compacted")},
-	{replica.SegmentGap, gap(finding.SegmentGap, loss), plural("gap between two segments, although the topic is not compacted", "gaps between segments, although the topic is not compacted")},
-	{replica.BelowSegment, belowSegment, plural("batch is below the base offset of its segment", "batches are below the base offsets of their segments")},
-	{replica.FormatBack, formatBack, plural("message of an older format follows a newer one", "messages of an older format follow newer ones")},
-	{replica.EmbeddedBatch, is(finding.EmbeddedBatch, note), plural("intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log")},
+	{replica.BadChecksum, checksum, "batch has a CRC that does not match its bytes", "batches have CRCs that do not match their bytes"},
+	{UnknownMagic, is(finding.BatchMagicUnknown, damage), "batch has an invalid magic byte", "batches have invalid magic bytes"},
+	{replica.JunkBytes, is(finding.LogBytesUnreadable, damage), "byte range is not a batch", "byte ranges are not batches"},
+	{replica.ZeroHole, zeroHole, "range of zero bytes is followed by batches", "ranges of zero bytes are followed by batches"},
+	{replica.ZeroTail, zeroTail, "segment ends in zero bytes", "segments end in zero bytes"},
+	{replica.TornTail, tornTail, "segment ends in a partly written batch", "segments end in partly written batches"},
+	{replica.BaseOutOfLine, is(finding.BaseOffsetOutOfLine, damage), "batch has a base offset that does not fit between the adjacent batches (the CRC does not cover this field)", "batches have base offsets that do not fit between the adjacent batches (the CRC does not cover this field)"},
+	{replica.EpochOutOfLine, is(finding.EpochOutOfLine, damage), "batch has a leader epoch that appears nowhere else (the CRC does not cover this field)", "batches have leader epochs that appear nowhere else (the CRC does not cover this field)"},
+	{replica.Backwards, backwards, "batch starts below the end of the one before it", "batches start below the end of those before them"},
+	{replica.Gap, insideGap, "gap in the offsets, although the topic is not compacted", "gaps in the offsets, although the topic is not compacted"},
+	{replica.SegmentGap, gap(finding.SegmentGap, loss), "gap between two segments, although the topic is not compacted", "gaps between segments, although the topic is not compacted"},
+	{replica.BelowSegment, belowSegment, "batch is below the base offset of its segment", "batches are below the base offsets of their segments"},
+	{replica.FormatBack, formatBack, "message of an older format follows a newer one", "messages of an older format follow newer ones"},
+	{replica.EmbeddedBatch, is(finding.EmbeddedBatch, note), "intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log"},
 }
 
 // UnknownMagic is a batch in which only the magic byte is wrong. It is a special case of replica.BadChecksum, which
@@ -205,6 +205,7 @@ var summaries = map[finding.Code]func(int) string{
 	finding.SegmentOverlap:        plural("batch repeats offsets of the previous segment", "batches repeat offsets of the previous segment"),
 	finding.SegmentOffsetOverflow: plural("segment has offsets at least 2³¹ above its base offset, which its index cannot store", "segments have offsets at least 2³¹ above their base offsets, which their indexes cannot store"),
 	finding.ZeroTail:              plural("segment ends in zero bytes", "segments end in zero bytes"),
+	finding.ProducersNotCompared:  func(int) string { return "some producers were not checked" },
 }
 
 // Log judges the anomalies of one log. Facts of one cause are one finding.
@@ -358,7 +359,7 @@ func (v *view) judge(r rule) []finding.Finding {
 }
 
 func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding.Finding {
-	summary := r.summary
+	summary := plural(r.one, r.many)
 	if s := summaries[d.code]; s != nil {
 		summary = s
 	}

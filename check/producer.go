@@ -21,12 +21,12 @@ func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replic
 
 // producerRules check that the batches of one producer are consistent with each other.
 var producerRules = []rule{
-	{replica.SequenceGap, inDenseLog(finding.SequenceGap, warning), plural("batch skips producer sequence numbers", "batches skip producer sequence numbers")},
-	{replica.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), plural("batch repeats producer sequence numbers", "batches repeat producer sequence numbers")},
-	{replica.ProducerEpochBack, is(finding.ProducerEpochRegression, damage), plural("batch has an older producer epoch than the one before it", "batches have older producer epochs than those before them")},
-	{replica.CoordinatorEpochBack, is(finding.CoordinatorEpochRegression, note), plural("transaction marker has an older coordinator epoch than the one before it", "transaction markers have older coordinator epochs than those before them")},
-	{replica.MarkerInvalid, is(finding.TransactionMarkerInvalid, damage), plural("control batch of a producer holds no transaction marker", "control batches of producers hold no transaction markers")},
-	{replica.ProducersNotCompared, is(finding.ProducersNotCompared, note), func(int) string { return "some producers were not checked" }},
+	{replica.SequenceGap, inDenseLog(finding.SequenceGap, warning), "batch skips producer sequence numbers", "batches skip producer sequence numbers"},
+	{replica.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), "batch repeats producer sequence numbers", "batches repeat producer sequence numbers"},
+	{replica.ProducerEpochBack, is(finding.ProducerEpochRegression, damage), "batch has an older producer epoch than the one before it", "batches have older producer epochs than those before them"},
+	{replica.CoordinatorEpochBack, is(finding.CoordinatorEpochRegression, note), "transaction marker has an older coordinator epoch than the one before it", "transaction markers have older coordinator epochs than those before them"},
+	{replica.MarkerInvalid, is(finding.TransactionMarkerInvalid, damage), "control batch of a producer holds no transaction marker", "control batches of producers hold no transaction markers"},
+	{replica.ProducersNotCompared, is(finding.ProducersNotCompared, note), "", "" /* see summaries */},
 }
 
 // cleanerStuck reports damage that stops compaction. The cleaner reads from its position on. At bytes that it cannot

@@ -76,9 +76,9 @@ type groupsBuilder struct {
 	held map[*InternalPartition]rowList
 }
 
-func (b *groupsBuilder) begin(p *InternalPartition, c *InternalCopy, from bool) collector {
-	gc := &groupCollector{b: b, p: p, ic: c, from: from, open: map[int64]*openCommits{}, last: map[string]*lastCommit{}}
-	if from {
+func (b *groupsBuilder) begin(read copyToRead) collector {
+	gc := &groupCollector{b: b, copyToRead: read, open: map[int64]*openCommits{}, last: map[string]*lastCommit{}}
+	if read.from {
 		gc.positions, gc.apart, gc.states = map[uint32]int{}, map[uint32]commitRow{}, map[string]*groupFold{}
 	}
 	return gc
@@ -102,10 +102,8 @@ const notInRows = -1
 
 // groupCollector receives the records of one copy.
 type groupCollector struct {
-	b       *groupsBuilder
-	p       *InternalPartition
-	ic      *InternalCopy
-	from    bool
+	b *groupsBuilder
+	copyToRead
 	rows    rowList
 	left    int // the number of rows at which they are thinned out again
 	open    map[int64]*openCommits

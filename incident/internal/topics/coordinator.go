@@ -83,13 +83,13 @@ func (c *Coordinators) read(ctx context.Context, t *Source) {
 	c.byCluster = map[*model.Cluster]*Coordinator{}
 	ids := map[*model.Cluster]map[string]*statesOfID{}
 	var mu sync.Mutex
-	r := internalReader{Source: t, topic: internaltopic.TransactionState, begin: func(p *InternalPartition, _ *InternalCopy, _ bool) collector {
+	r := internalReader{Source: t, topic: internaltopic.TransactionState, begin: func(read copyToRead) collector {
 		mu.Lock()
 		defer mu.Unlock()
-		if ids[p.Cluster] == nil {
-			ids[p.Cluster] = map[string]*statesOfID{}
+		if ids[read.p.Cluster] == nil {
+			ids[read.p.Cluster] = map[string]*statesOfID{}
 		}
-		return &stateCollector{mu: &mu, ids: ids[p.Cluster]}
+		return &stateCollector{mu: &mu, ids: ids[read.p.Cluster]}
 	}}
 	topic := r.read(ctx)
 	c.Errors = topic.Errors

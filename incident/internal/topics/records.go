@@ -31,7 +31,7 @@ type internalScan struct {
 }
 
 func (r *internalReader) newScan(p *InternalPartition, ic *InternalCopy, from bool) *internalScan {
-	return &internalScan{r: r, p: p, ic: ic, to: r.begin(p, ic, from), d: new(batch.Decompressor), lastMs: -1, undecoded: map[string]*Undecoded{}}
+	return &internalScan{r: r, p: p, ic: ic, to: r.begin(copyToRead{p: p, ic: ic, from: from}), d: new(batch.Decompressor), lastMs: -1, undecoded: map[string]*Undecoded{}}
 }
 
 // read decodes a log, except what it has in common with first, which may be nil. It returns an error if a read fails or

@@ -79,21 +79,17 @@ type remoteBuilder struct {
 	r  *RemoteSegments
 }
 
-func (b *remoteBuilder) begin(p *InternalPartition, c *InternalCopy, from bool) collector {
-	return &remoteCollector{b: b, p: p, ic: c, from: from, of: map[wire.UUID]int{}}
+func (b *remoteBuilder) begin(read copyToRead) collector {
+	return &remoteCollector{b: b, copyToRead: read, of: map[wire.UUID]int{}}
 }
 
 // remoteCollector applies the events of one copy.
 type remoteCollector struct {
-	b    *remoteBuilder
-	p    *InternalPartition
-	ic   *InternalCopy
-	from bool
+	b *remoteBuilder
+	copyToRead
 	list []RemoteSegment
 	of   map[wire.UUID]int // segment id to index
 }
-
-func (c *remoteCollector) marker(int64, bool, int64, int64) {}
 
 func (c *remoteCollector) record(r *internalRecord) {
 	e, ok := r.RemoteEvent()

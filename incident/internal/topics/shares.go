@@ -32,8 +32,8 @@ func (g *Groups) readShares(ctx context.Context, t *Source, names map[wire.UUID]
 		log := nameAndNumber{c.Topic, c.Partition}
 		g.shares[log] = append(g.shares[log], c)
 	}
-	r := internalReader{Source: t, topic: internaltopic.ShareGroupState, duringPass: true, begin: func(p *InternalPartition, c *InternalCopy, from bool) collector {
-		return &shareCollector{asOf: g.AsOf, p: p, ic: c, from: from, keep: keep, states: map[shareKey]*shareFold{}}
+	r := internalReader{Source: t, topic: internaltopic.ShareGroupState, duringPass: true, begin: func(read copyToRead) collector {
+		return &shareCollector{asOf: g.AsOf, copyToRead: read, keep: keep, states: map[shareKey]*shareFold{}}
 	}}
 	g.Shares = r.read(ctx)
 	for _, list := range g.shares {
@@ -43,10 +43,8 @@ func (g *Groups) readShares(ctx context.Context, t *Source, names map[wire.UUID]
 
 // shareCollector replays the records of one copy as the share coordinator does.
 type shareCollector struct {
-	asOf   AsOf
-	p      *InternalPartition
-	ic     *InternalCopy
-	from   bool
+	asOf AsOf
+	copyToRead
 	keep   func(Commit)
 	states map[shareKey]*shareFold
 }
@@ -129,8 +127,6 @@ func (f *shareFold) add(c Commit) {
 	}
 	f.commits = append(f.commits, c)
 }
-
-func (c *shareCollector) marker(int64, bool, int64, int64) {}
 
 func (c *shareCollector) end() {
 	for _, f := range c.states {

@@ -112,6 +112,16 @@ type collector interface {
 	end()
 }
 
+// copyToRead is the copy whose records a collector receives.
+type copyToRead struct {
+	p    *InternalPartition
+	ic   *InternalCopy
+	from bool // it is the copy that the results come from
+}
+
+// marker ignores transaction markers, as most collectors do.
+func (copyToRead) marker(int64, bool, int64, int64) {}
+
 // internalReader reads one internal topic.
 type internalReader struct {
 	*Source
@@ -119,7 +129,7 @@ type internalReader struct {
 	out   InternalTopic
 	// begin makes the collector of a copy; from says that it is InternalPartition.From,
 	// which is read before the others of its partition.
-	begin func(p *InternalPartition, c *InternalCopy, from bool) collector
+	begin func(read copyToRead) collector
 	// done, if not nil, is called when all copies of a partition have been read.
 	done func(p *InternalPartition)
 	// duringPass allows decoding the likely leader's copy while it is read for the first time. If another copy turns

@@ -100,20 +100,16 @@ type transactionBuilder struct {
 	l  *TransactionLog
 }
 
-func (b *transactionBuilder) begin(p *InternalPartition, c *InternalCopy, from bool) collector {
-	return &transactionCollector{b: b, p: p, ic: c, from: from, newest: map[string]int{}}
+func (b *transactionBuilder) begin(read copyToRead) collector {
+	return &transactionCollector{b: b, copyToRead: read, newest: map[string]int{}}
 }
 
 type transactionCollector struct {
-	b      *transactionBuilder
-	p      *InternalPartition
-	ic     *InternalCopy
-	from   bool
+	b *transactionBuilder
+	copyToRead
 	list   []LoggedTransaction
 	newest map[string]int // transactional id to index
 }
-
-func (c *transactionCollector) marker(int64, bool, int64, int64) {}
 
 // record updates the newest transaction of an id, or begins a new one.
 func (c *transactionCollector) record(r *internalRecord) {
