@@ -114,7 +114,7 @@ func planFailed(err error) error {
 		return exit.Usagef("%s", err)
 	}
 	if x, ok := errors.AsType[*repair.NeedTails](err); ok {
-		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Run kafsck on the folder of bundles to get the collect commands", x)}
+		return exit.Refusedf("%w. Run kafsck on the folder of bundles to get the collect commands", x)
 	}
 	_, unsafe := errors.AsType[*repair.Refused](err)
 	_, early := errors.AsType[*repair.NotReady](err)

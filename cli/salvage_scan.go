@@ -38,7 +38,7 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	}
 	defer file.Close()
 	if file.Device && o.out+o.plan != "" {
-		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s is a device. Copy it to a file first (with dd, or ddrescue if it has bad sectors), and scan that file; nothing was written", o.scan)}
+		return exit.Refusedf("%s is a device. Copy it to a file first (with dd, or ddrescue if it has bad sectors), and scan that file; nothing was written", o.scan)
 	}
 	var keepOut []string
 	for _, p := range append([]string{file.Dir}, args...) {

@@ -2,7 +2,6 @@ package console
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,7 +34,7 @@ func create[T any](name string, inputs []string, begin func(string) (*T, error))
 	for _, p := range inputs {
 		// If the parent of name is missing, begin reports that.
 		if inside, _ := outfile.Inside(name, p); inside || Within(name, p) {
-			return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s is inside the input %s; choose a path outside it; nothing was written", name, p)}
+			return nil, exit.Refusedf("%s is inside the input %s; choose a path outside it; nothing was written", name, p)
 		}
 	}
 	out, err := begin(name)
@@ -47,15 +46,14 @@ func RefuseExisting(name string, err error) error {
 	if !errors.Is(err, outfile.ErrExists) {
 		return err
 	}
-	err = fmt.Errorf("%s exists; nothing was written", name)
 	parent := filepath.Dir(filepath.Clean(name))
-	folder, inIncident := lists.Find([]string{parent, filepath.Dir(parent)}, incidentdir.Is)
-	if entries, _ := os.ReadDir(name); inIncident {
-		err = fmt.Errorf("%w. This step has been taken, and %s gives the next one", err, visible.Command("kafsck", folder))
-	} else if len(entries) > 0 {
-		err = fmt.Errorf("%s exists and is not empty; nothing was written. Name a new or empty folder", name)
+	if folder, found := lists.Find([]string{parent, filepath.Dir(parent)}, incidentdir.Is); found {
+		return exit.Refusedf("%s exists; nothing was written. This step has been taken, and %s gives the next one", name, visible.Command("kafsck", folder))
 	}
-	return &exit.Failure{Bits: exit.Refused, Err: err}
+	if entries, _ := os.ReadDir(name); len(entries) > 0 {
+		return exit.Refusedf("%s exists and is not empty; nothing was written. Name a new or empty folder", name)
+	}
+	return exit.Refusedf("%s exists; nothing was written", name)
 }
 
 // Within reports whether a path is or lies below a directory, symbolic links resolved.

@@ -162,8 +162,8 @@ func Cite(ctx context.Context, a *console.App, name string, args []string) (*man
 		return nil, &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("not all inputs could be verified against %s; omit --manifest to continue without verification", visible.Word(name))}
 	}
 	if i := slices.IndexFunc(compared, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
-		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("the inputs do not match %s (%s: %s). Give the same PATHs that the list was made from. To see all differences, run: %s",
-			visible.Word(name), visible.Word(compared[i].Path), compared[i].State, visible.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))}
+		return nil, exit.Refusedf("the inputs do not match %s (%s: %s). Give the same PATHs that the list was made from. To see all differences, run: %s",
+			visible.Word(name), visible.Word(compared[i].Path), compared[i].State, visible.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))
 	}
 	return &manifest.Citation{File: name, SHA256: sum, Files: len(compared)}, nil
 }

@@ -24,7 +24,7 @@ type File struct {
 // the previous result behind.
 func Begin(path string) (*File, error) {
 	if !replaceable(path) {
-		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("--metrics %s exists and is not a metrics file: choose another name; nothing was written", path)}
+		return nil, exit.Refusedf("--metrics %s exists and is not a metrics file: choose another name; nothing was written", path)
 	}
 	f := &File{path: path, start: time.Now()}
 	if err := f.write(f.status(0)); err != nil {

@@ -65,7 +65,7 @@ func ReadPlan(name string) (*repair.Plan, error) {
 	if _, unread := errors.AsType[*fs.PathError](err); unread {
 		return nil, err
 	} else if err != nil {
-		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s: %w; nothing was written", name, err)}
+		return nil, exit.Refusedf("%s: %w; nothing was written", name, err)
 	}
 	return p, nil
 }

@@ -116,7 +116,7 @@ func (r *Report) refuseMove(target string) error {
 		case dir.Partial || dir.Bare:
 			return exit.Usagef("--move-to needs entire log directories, to see all segments and whether the broker runs").Hint("select partitions with --topic or --partition")
 		case dir.Live:
-			return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("--move-to: a broker is running on %s; stop it first", dir.HostPath)}
+			return exit.Refusedf("--move-to: a broker is running on %s; stop it first", dir.HostPath)
 		}
 	}
 	return nil

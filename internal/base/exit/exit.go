@@ -47,6 +47,11 @@ type Failure struct {
 	Steps steps.List
 }
 
+// Refusedf makes a Failure with the bit Refused. The format is that of fmt.Errorf.
+func Refusedf(format string, args ...any) error {
+	return &Failure{Bits: Refused, Err: fmt.Errorf(format, args...)}
+}
+
 func (f *Failure) Error() string { return f.Err.Error() }
 func (f *Failure) Unwrap() error { return f.Err }
 
