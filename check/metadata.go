@@ -25,7 +25,7 @@ func MetadataSnapshots(p *logdir.Partition, name string, l *kraft.Log, differenc
 func snapshotMissing(p *logdir.Partition, s Subject) []finding.Finding {
 	start := int64(-1)
 	for _, seg := range p.Segments {
-		if seg.Log != nil && seg.Suffix == logdir.NoSuffix {
+		if seg.HasCurrentLog() {
 			start = seg.BaseOffset
 			break
 		}
@@ -254,7 +254,7 @@ func holdsState(p *logdir.Partition) bool {
 }
 
 func hasLog(p *logdir.Partition) bool {
-	return slices.ContainsFunc(p.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Suffix == logdir.NoSuffix })
+	return slices.ContainsFunc(p.Segments, (*logdir.Segment).HasCurrentLog)
 }
 
 func withState(nodes []MetadataNode) []string {

@@ -70,7 +70,7 @@ func recoveryPoint(d *logdir.LogDir, p *logdir.Partition) int64 {
 func scanOf(d *logdir.LogDir, p *logdir.Partition) toScan {
 	x, from := toScan{dir: p}, recoveryPoint(d, p)
 	for _, seg := range slices.Backward(p.Segments) {
-		if seg.Log == nil || seg.Suffix != logdir.NoSuffix {
+		if !seg.HasCurrentLog() {
 			continue
 		}
 		x.segments++

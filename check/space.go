@@ -52,7 +52,7 @@ func SpaceSigns(l *replica.Log) []SpaceSign {
 		if seg.Snapshot != nil && seg.Snapshot.Suffix == logdir.NoSuffix && seg.Snapshot.Size == 0 {
 			add(signSnapshot, seg.Snapshot)
 		}
-		if i > 0 && seg.Log != nil && seg.Suffix == logdir.NoSuffix && seg.Log.Size == 0 && seg.Index == nil && seg.TimeIndex == nil {
+		if i > 0 && seg.HasCurrentLog() && seg.Log.Size == 0 && seg.Index == nil && seg.TimeIndex == nil {
 			add(signSegment, seg.Log)
 		}
 	}

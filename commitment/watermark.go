@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 )
 
@@ -81,7 +82,7 @@ func (w *LogStart) Cuts(from, to int64) []int64 { return appendInside(nil, from,
 
 // Testify implements Witness.
 func (w *LogStart) Testify(p *Piece) (Evidence, bool) {
-	if p.To > w.Value || !slices.ContainsFunc(p.Copies, func(c int) bool { return slices.Contains(w.Sharing, c) }) {
+	if p.To > w.Value || !lists.ContainsAny(p.Copies, w.Sharing) {
 		return Evidence{}, false
 	}
 	return Evidence{Kind: LogStartKind, Says: Yes, Source: w.Source,

@@ -117,3 +117,6 @@ type Segment struct {
 	Suffix                                    Suffix
 	Log, Index, TimeIndex, TxnIndex, Snapshot *File
 }
+
+// HasCurrentLog reports whether the segment has a .log file without a suffix such as .deleted.
+func (s *Segment) HasCurrentLog() bool { return s.Log != nil && s.Suffix == NoSuffix }

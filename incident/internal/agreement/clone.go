@@ -51,7 +51,7 @@ func cloned(code finding.Code, cl *model.Cluster, b *logdir.Broker, ids []int32)
 	f.Summary = "this disk is a clone of broker " + words.Join(ids, "'s or ") + "'s, with the id edited: its partitions were never assigned to broker " + b.String()
 	f.Kafka = "Does not serve the partitions under this id. With KRaft it renames them to -stray, and before 3.6.1 deletes them."
 	f.Next = check.IfCloned
-	if slices.ContainsFunc(ids, func(id int32) bool { return cl.Broker(id) == nil }) {
+	if model.LacksAnyOf(cl, ids) {
 		f.Summary += ". It may also be the original"
 		f.Next += " If it is the only disk of its former broker, put that id, " + words.Join(ids, " or ") + ", back in meta.properties and in the configuration."
 	}

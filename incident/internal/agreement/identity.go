@@ -110,7 +110,7 @@ func changedBrokerID(cl *model.Cluster, b *logdir.Broker, former []int32) findin
 	f.Summary = fmt.Sprintf("ZooKeeper assigns %s on this disk to %s and not to broker %d, so the broker's id has probably changed",
 		words.Partitions(len(foreign)), model.BrokerList(former), b.ID)
 	for _, other := range cl.Brokers {
-		if other.ID != b.ID && slices.ContainsFunc(cl.FormerIDs[other.ID], func(id int32) bool { return slices.Contains(former, id) }) {
+		if other.ID != b.ID && lists.ContainsAny(cl.FormerIDs[other.ID], former) {
 			f.Next = fmt.Sprintf("Broker %d may have had the same id, and no two brokers can share one. Find out from their old configurations which disk had which id. ", other.ID) + check.Next(f.Code)
 		}
 	}

@@ -139,7 +139,7 @@ func (m *missingDetail) touchesLoss(s replica.Span) bool {
 			losses = append(losses, l.Candidates[i].Losses...)
 		}
 	}
-	return slices.ContainsFunc(losses, func(l model.Loss) bool { return l.From != nil && *l.From < s.To && (l.To == nil || s.From < *l.To) })
+	return slices.ContainsFunc(losses, func(l model.Loss) bool { return l.Overlaps(s.From, s.To) })
 }
 
 // beforeSince handles another copy that ends or diverges inside the segments of c that --since left out.

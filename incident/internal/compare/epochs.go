@@ -76,7 +76,7 @@ func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica
 		if o == c || !o.Readable() {
 			continue
 		}
-		for b, err := range o.Content().Blocks(r.Base, r.Base+1) {
+		for b, err := range o.Blocks(r.Base, r.Base+1) {
 			if err != nil || b.SameRecords(&r.Block) && b.Epoch == r.Epoch {
 				return nil, err
 			}
@@ -89,7 +89,7 @@ func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica
 // the same epoch.
 func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica.Doubt, error) {
 	var out []replica.Doubt
-	for b, err := range c.Content().Blocks(r.Base, r.End) {
+	for b, err := range c.Blocks(r.Base, r.End) {
 		if err != nil {
 			return nil, err
 		}
@@ -118,7 +118,7 @@ func confirmSuspects(p *model.Partition, c *model.Copy) ([]replica.Doubt, error)
 		if a.Kind != replica.EpochOutOfLine {
 			continue
 		}
-		for b, err := range c.Content().Blocks(a.From, a.From+1) {
+		for b, err := range c.Blocks(a.From, a.From+1) {
 			if err != nil {
 				return nil, err
 			}
@@ -220,7 +220,7 @@ func epochByCopies(copies []*model.Copy, c *model.Copy, r *replica.Run, batch *r
 			continue
 		}
 		held := false
-		for b, err := range o.Content().Blocks(batch.Base, batch.Base+1) {
+		for b, err := range o.Blocks(batch.Base, batch.Base+1) {
 			if err != nil {
 				return 0, false, err
 			}

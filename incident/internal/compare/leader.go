@@ -122,7 +122,7 @@ func successorOfDead(p *model.Partition, last *kraft.Change) (longest *model.Cop
 		return nil
 	}
 	for _, c := range p.ReadableLive() {
-		if c.Broker.Known && slices.Contains(last.ISR, c.Broker.ID) && (longest == nil || c.Log.LogEndOffset > longest.Log.LogEndOffset) {
+		if c.Broker.In(last.ISR) && (longest == nil || c.Log.LogEndOffset > longest.Log.LogEndOffset) {
 			longest = c
 		}
 	}
@@ -134,7 +134,7 @@ func setLeader(p *model.Partition, id int32) {
 	r := &p.Ruling
 	r.Leader = new(model.NodeRef(id))
 	for _, c := range p.Live() {
-		if c.Broker.Known && c.Broker.ID == id {
+		if c.Broker.Is(id) {
 			if !c.Readable() {
 				r.Judged, r.Reason = false, fmt.Sprintf("the log of the leader, broker %d, could not be read: %v", id, c.Err)
 				return

@@ -31,7 +31,7 @@ func leaderByLogs(p *model.Partition, because string) {
 	last := reported[len(reported)-1]
 	if len(reported) == 1 {
 		for _, c := range p.ReadableLive() {
-			if c.Broker.Known && c.Broker.ID == last.Leader {
+			if c.Broker.Is(last.Leader) {
 				r.Leader, r.LeaderCopy, r.Guess = new(c.Broker), c, true
 				r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): according to the server logs the leader was %s", because, says[0])
 				r.Why = "guess " + r.Grounds

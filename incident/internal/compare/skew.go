@@ -8,7 +8,6 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
-	"kafsck/kraft"
 )
 
 // classifyEnds classifies the end of every log that its broker may have been appending to.
@@ -59,7 +58,7 @@ func nextWriteMs(inc *model.Inputs, p *model.Partition, c *model.Copy) int64 {
 		if !c.Hot() || inc.Options.FilesOnly || other.Log.LogEndOffset <= end {
 			continue
 		}
-		for b, err := range other.Content().Blocks(end, end+1) {
+		for b, err := range other.Blocks(end, end+1) {
 			if err == nil && b.Whole() { // after a failed read the earlier time is kept, which is the cautious choice
 				return max(ms, b.MaxTimestamp)
 			}
@@ -119,7 +118,7 @@ func continuesLog(p *model.Partition, log, holder *model.Copy, from int64) bool 
 	if left, ok := model.StartAtOrAfter(log, epochs[0]+1); ok && left <= from {
 		return false
 	}
-	return !slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > epochs[0] })
+	return !model.UncleanAfter(p, epochs[0])
 }
 
 // writtenAfterMetadata reports whether the holder's records were written after the log was copied. That needs the
@@ -137,7 +136,7 @@ func writtenAfterMetadata(p *model.Partition, log, holder *model.Copy, from, to 
 		}
 	}
 	newest := log.Log.LatestEpoch()
-	for b, err := range holder.Content().Blocks(from, to) {
+	for b, err := range holder.Blocks(from, to) {
 		if err != nil {
 			return false, err
 		}

@@ -140,7 +140,7 @@ func (j judge) syncedRun(broker int32, offset int64) *model.Run {
 func (j judge) addPast(c model.Crash, elected *kraft.Change) {
 	c.Recorded, c.Leader, c.LeaderEpoch = true, elected.Leader, elected.LeaderEpoch
 	j.p.Crashes = slices.DeleteFunc(j.p.Crashes, func(old model.Crash) bool {
-		return slices.ContainsFunc(old.Processes, func(p model.Process) bool { return slices.Contains(c.Processes, p) })
+		return lists.ContainsAny(old.Processes, c.Processes)
 	})
 	j.p.Crashes = append(j.p.Crashes, c)
 }
@@ -228,7 +228,7 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 		live = readable
 	}
 	among := func(brokers []int32) []*model.Copy {
-		return lists.Without(live, func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(brokers, c.Broker.ID) })
+		return lists.Without(live, func(c *model.Copy) bool { return !c.Broker.In(brokers) })
 	}
 	// A diverged replica comes last. An export leaves out the records of the baseline, and the steps prefer the newest
 	// history, which would truncate them.

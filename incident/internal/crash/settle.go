@@ -78,7 +78,7 @@ func (j judge) replacedByElection(c model.Crash) bool {
 	if c.Pending || c.Resumed {
 		return false
 	}
-	return !j.p.Ruling.Judged || slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool { return l.Counts() })
+	return !j.p.Ruling.Judged || model.AnyCounts(j.p.Losses)
 }
 
 // expired reports whether retention may have removed the part of the log in which the crash lay.
@@ -100,10 +100,7 @@ func (j judge) survivingEnd(c *model.Crash) (offset int64, known bool) {
 	if leader == nil || c.InPlace {
 		return 0, false
 	}
-	if offset, ok := model.StartAtOrAfter(leader, c.LeaderEpoch); ok {
-		return offset, true
-	}
-	return leader.Log.LogEndOffset, true
+	return model.StartOrLogEnd(leader, c.LeaderEpoch), true
 }
 
 // acksCover reports whether the producers were logging acknowledgements for the partition when it crashed. If so, every

@@ -46,7 +46,7 @@ func related(a *zkstate.Server) func(*zkstate.Server) bool {
 	return func(b *zkstate.Server) bool {
 		return a.Voters() > 0 && a.Config == b.Config || slices.ContainsFunc(a.Chroots, func(x *zkstate.Chroot) bool {
 			return slices.ContainsFunc(b.Chroots, func(y *zkstate.Chroot) bool {
-				return x.Path == y.Path && (len(x.ClusterIDs)+len(y.ClusterIDs) == 0 || slices.ContainsFunc(x.ClusterIDs, func(id string) bool { return slices.Contains(y.ClusterIDs, id) }))
+				return x.Path == y.Path && (len(x.ClusterIDs)+len(y.ClusterIDs) == 0 || lists.ContainsAny(x.ClusterIDs, y.ClusterIDs))
 			})
 		})
 	}

@@ -69,7 +69,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 	out := map[*logdir.Broker][]absentReplica{}
 	for id, p := range cl.State.Partitions {
 		t, last := cl.State.Topics[id.Topic], &p.Changes[len(p.Changes)-1]
-		if t == nil || t.RemovedAt >= 0 || last.Uncertain || inc.Options.Match != nil && !inc.Options.Match(t.Name, id.Partition) {
+		if t == nil || t.RemovedAt >= 0 || last.Uncertain || !inc.Selects(t.Name, id.Partition) {
 			continue
 		}
 		name := fmt.Sprintf("%s-%d", t.Name, id.Partition)
@@ -91,7 +91,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 			}
 			eligible := slices.Concat(last.ISR, last.ELR)
 			r.lastEligible = len(last.Replicas) > 1 && slices.Equal(eligible, []int32{node})
-			r.uncovered = !present[name] && !slices.ContainsFunc(last.Replicas, func(id int32) bool { return cl.Broker(id) == nil })
+			r.uncovered = !present[name] && !model.LacksAnyOf(cl, last.Replicas)
 			out[b] = append(out[b], r)
 		}
 	}

@@ -48,7 +48,7 @@ func addRangeFinding(p *model.Partition, code finding.Code, severity finding.Sev
 // the CRC finding about that batch, which has the same cause.
 func reportStuckFollowers(p *model.Partition) bool {
 	leader := p.Ruling.LeaderCopy
-	if leader == nil || !leader.Readable() || len(p.Live()) < 2 {
+	if !leader.Readable() || len(p.Live()) < 2 {
 		return false
 	}
 	for _, a := range leader.Log.Anomalies.Kept {
@@ -126,7 +126,7 @@ func reportForks(p *model.Partition) {
 	if severity == finding.Warning {
 		summary += "; there is no proof that the records missing from the leader were committed"
 	}
-	if slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return p.Pending(&l) && lossOverlaps(&l, first) }) {
+	if slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return p.Pending(&l) && l.Overlaps(first.From, first.To) }) {
 		summary += fmt.Sprintf("; broker %s still has them, in files that its next start deletes", p.Ruling.LeaderCopy.Broker.Name)
 	}
 	f := addRangeFinding(p, finding.Divergence, severity, first.B, first.From, first.To, summary, evidence...)
@@ -148,7 +148,7 @@ func forkSeverity(p *model.Partition, d *model.Divergence) (severity finding.Sev
 		return finding.Damage, true
 	}
 	for l := range lists.Pointers(p.Losses) {
-		if l.Committed == commitment.Yes && lossOverlaps(l, d) {
+		if l.Committed == commitment.Yes && l.Overlaps(d.From, d.To) {
 			return finding.Loss, true
 		}
 	}
@@ -163,14 +163,10 @@ func forkSeverity(p *model.Partition, d *model.Divergence) (severity finding.Sev
 	return finding.Warning, true
 }
 
-func lossOverlaps(l *model.Loss, d *model.Divergence) bool {
-	return l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
-}
-
 // reportCommittedLoss reports committed records that the leader's log lacks and some copy has.
 func reportCommittedLoss(p *model.Partition) {
 	leader := p.Ruling.LeaderCopy
-	if leader == nil || !leader.Readable() {
+	if !leader.Readable() {
 		return
 	}
 	code := finding.AckedRecordsOnlyOn
@@ -281,14 +277,16 @@ func describeBrokers(refs []model.BrokerRef) string {
 
 // beyondLeaderEnd reports whether a loss lies past the leader's log end; see reportLeaderBehind.
 func beyondLeaderEnd(p *model.Partition, l *model.Loss) bool {
-	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.LeaderBehind && d.Ruled && lossOverlaps(l, &d) })
+	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool {
+		return d.Kind == diff.LeaderBehind && d.Ruled && l.Overlaps(d.From, d.To)
+	})
 }
 
 // reportLeaderBehind reports a leader whose log is shorter than a follower's. If both are in the same epoch, the leader
 // lost the end of its log. If the leader's epoch is newer, it was elected without those records.
 func reportLeaderBehind(p *model.Partition) {
 	leader := p.Ruling.LeaderCopy
-	if leader == nil || !leader.Readable() {
+	if !leader.Readable() {
 		return
 	}
 	var longest *model.Divergence
@@ -309,10 +307,10 @@ func reportLeaderBehind(p *model.Partition) {
 	if longest == nil {
 		return
 	}
-	counts := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && lossOverlaps(&l, longest) })
+	counts := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && l.Overlaps(longest.From, longest.To) })
 	from := longest.From
 	if !counts {
-		if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.Divergence }) {
+		if !model.HasCode(p.Findings, finding.Divergence) {
 			addRangeFinding(p, finding.Divergence, finding.Warning, longest.B, from, longest.To,
 				fmt.Sprintf("broker %s has %s, which the leader lacks; there is no proof that they were committed", longest.B.Broker.Name, words.Offsets(from, longest.To)), evidence...)
 		}

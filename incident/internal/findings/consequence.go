@@ -28,7 +28,7 @@ import (
 // loaderOf predicts the load of a copy once, when it is first needed. A failed read is an error of the partition.
 func loaderOf(ctx context.Context, p *model.Partition, c *model.Copy) check.Loader {
 	return sync.OnceValue(func() *broker.Loaded {
-		release, _ := p.Cluster.ReleaseFor(broker.Latest, false)
+		release := model.LikelyRelease(p.Cluster)
 		loaded, err := model.LoadCopy(ctx, c, release)
 		if err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrRoutineStart) {
 			p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
@@ -46,7 +46,7 @@ func gradeByLoad(p *model.Partition, c *model.Copy, load check.Loader, list []fi
 	if loaded == nil || isAppleDouble(loaded.File) {
 		return list
 	}
-	at := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name}.At(c.Dir)
+	at := subjectOf(p, c.Broker.Name).At(c.Dir)
 	switch {
 	case loaded.Outcome == broker.BrokerAborts || loaded.Outcome == broker.DirOffline:
 		return escalate(list, at, "the next start fails", loaded.Why, func(file string) bool { return path.Base(file) == loaded.File })
@@ -84,7 +84,7 @@ func hasWholeBatchFrom(l *replica.Log, offset int64) bool {
 // gradeByStart applies the rule to the findings about the nodes of a cluster. It does not load their partitions.
 func gradeByStart(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) []finding.Finding {
 	opt := broker.StartOptions{Only: func(*logdir.Partition) bool { return false }}
-	opt.Version, _ = cl.ReleaseFor(broker.Latest, false)
+	opt.Version = model.LikelyRelease(cl)
 	starter := quorum.NewStarter(inc, cl)
 	for _, b := range cl.Brokers {
 		ref := cl.BrokerRefs[b]
@@ -138,7 +138,7 @@ func reportedElsewhere(list []finding.Finding, b *logdir.Broker, where string) b
 			return true
 		}
 	}
-	return path.Base(where) == "meta.properties" && slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Code == finding.ClusterIDMismatch })
+	return path.Base(where) == "meta.properties" && model.HasCode(list, finding.ClusterIDMismatch)
 }
 
 // escalate raises the finding about the file that causes an effect to the severity damage. If no finding about that

@@ -86,7 +86,7 @@ func fragments(p *logdir.Partition) (out [][]*logdir.Segment, failed []logdir.Pa
 	odd := p.OddLogs()
 	last := int64(-1)
 	for _, s := range p.Segments {
-		if s.Log == nil || s.Suffix != logdir.NoSuffix {
+		if !s.HasCurrentLog() {
 			continue
 		}
 		if err := reader.TryOpen(s.Log); err != nil {

@@ -54,7 +54,7 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 	}
 	whole := check.Case(inc.Case, inc.Options.Match, known)
 	addSameTopicEvidence(inc, whole)
-	if !slices.ContainsFunc(whole, func(f finding.Finding) bool { return f.Code == finding.ClusterIDMismatch }) {
+	if !model.HasCode(whole, finding.ClusterIDMismatch) {
 		whole = append(whole, quorum.SplitClusterFindings(inc)...)
 	}
 	out = append(out, whole...)
@@ -86,7 +86,7 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 		watermarks := map[string]int64{}
 		for id, p := range cl.State.Partitions {
 			t := cl.State.Topics[id.Topic]
-			if t == nil || t.RemovedAt >= 0 || inc.Options.Match != nil && !inc.Options.Match(t.Name, id.Partition) {
+			if t == nil || t.RemovedAt >= 0 || !inc.Selects(t.Name, id.Partition) {
 				continue
 			}
 			name := fmt.Sprintf("%s-%d", t.Name, id.Partition)

@@ -166,7 +166,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 		return
 	}
 	end := c.Log.LogEndOffset
-	if c.State == replica.Stray && live != nil && live.Readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !inc.Options.FilesOnly {
+	if c.State == replica.Stray && live.Readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !inc.Options.FilesOnly {
 		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the -stray directory has the same topic id and ends at offset %d, but the current directory ends at %d; no broker serves the offsets in between", end, live.Log.LogEndOffset),
 			fmt.Sprintf("Copy this directory before anyone deletes it, and save %s (kafsck dump --records), which the current directory lacks. kafsck never removes it.", words.Offsets(live.Log.LogEndOffset, end)))
@@ -175,7 +175,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	}
 	// Records that a later leader has replaced are judged as losses, because most were never committed.
 	replaced := slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return c.Log.DivergesFrom(o.Log) })
-	if c.State == replica.Delete && live != nil && live.Readable() && p.TopicID != "" && !inc.Options.FilesOnly && reachesFurthest(p, end) && !replaced {
+	if c.State == replica.Delete && live.Readable() && p.TopicID != "" && !inc.Options.FilesOnly && reachesFurthest(p, end) && !replaced {
 		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the next start deletes this -delete directory, but the directory belongs to the current topic (same topic id) and ends at offset %d, beyond every current replica among the inputs", end), "Copy the directory before the broker starts. kafsck dump --records shows its records.")
 		addEvidence(p, describeCopy(live), describeCopy(c))
@@ -248,7 +248,7 @@ func addEvidence(p *model.Partition, list ...finding.Evidence) {
 // brokersWithData counts the brokers with a partition among those selected.
 func brokersWithData(inc *model.Inputs) (n int) {
 	selected := func(p *logdir.Partition) bool {
-		return inc.Options.Match == nil || inc.Options.Match(p.Topic, p.Partition)
+		return inc.Selects(p.Topic, p.Partition)
 	}
 	for _, b := range inc.Case.Brokers {
 		if slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return slices.ContainsFunc(d.Partitions, selected) }) {
@@ -263,8 +263,13 @@ func brokersWithData(inc *model.Inputs) (n int) {
 func addFinding(p *model.Partition, code finding.Code, sev finding.Severity, broker, file, summary, next string) {
 	p.Findings = append(p.Findings, finding.Finding{
 		Code: code, Severity: sev, Count: 1, Summary: summary, Next: cmp.Or(next, check.Next(code)),
-		At: check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: broker}.At(file),
+		At: subjectOf(p, broker).At(file),
 	})
+}
+
+// subjectOf names the partition's replica on a broker.
+func subjectOf(p *model.Partition, broker string) check.Subject {
+	return check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: broker}
 }
 
 // retentionMs returns the retention.ms of a copy: -1 for no limit, 0 if no input sets it.

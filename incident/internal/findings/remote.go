@@ -140,13 +140,13 @@ func CheckRemoteLineage(ctx context.Context, inc *model.Inputs, source *topics.S
 	}
 	if !listed {
 		if why := whyTiered(p, judges); why != "" {
-			p.Findings = append(p.Findings, check.RemoteNotChecked(check.Subject{Partition: p.Name, TopicID: p.TopicID}, judges[0].Dir, why)...)
+			p.Findings = append(p.Findings, check.RemoteNotChecked(subjectOf(p, ""), judges[0].Dir, why)...)
 		}
 		return
 	}
 	var best []finding.Finding
 	for i, c := range judges {
-		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name}
+		s := subjectOf(p, c.Broker.Name)
 		where := c.Dir + "/leader-epoch-checkpoint"
 		if f := c.Log.Partition.EpochsFile; f != nil {
 			where = f.Path

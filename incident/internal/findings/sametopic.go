@@ -38,10 +38,10 @@ func soundBatches(p *logdir.Partition, from int64) iter.Seq2[batchIdentity, erro
 			return
 		}
 		for i, s := range p.Segments {
-			if s.Log == nil || s.Suffix != logdir.NoSuffix || s.Log.Size <= 0 {
+			if !s.HasCurrentLog() || s.Log.Size <= 0 {
 				continue
 			}
-			if i+1 < len(p.Segments) && p.Segments[i+1].Log != nil && p.Segments[i+1].Suffix == logdir.NoSuffix && p.Segments[i+1].BaseOffset <= from {
+			if i+1 < len(p.Segments) && p.Segments[i+1].HasCurrentLog() && p.Segments[i+1].BaseOffset <= from {
 				continue
 			}
 			if !yieldSoundBatches(s.Log, from, yield) {
@@ -102,7 +102,7 @@ func yieldCollectedBatches(p *logdir.Partition, from int64, yield func(batchIden
 // firstOffset is the base offset of the first segment of a live log, -1 without one.
 func firstOffset(p *logdir.Partition) int64 {
 	for _, s := range p.Segments {
-		if s.Log != nil && s.Suffix == logdir.NoSuffix {
+		if s.HasCurrentLog() {
 			return s.BaseOffset
 		}
 	}
@@ -232,7 +232,7 @@ func outvotedByTwins(inc *model.Inputs, own *logdir.Partition) bool {
 // keep: the one with the newest epoch, then the longer one.
 func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 	f := &p.Findings[len(p.Findings)-1]
-	if a == nil || !a.Readable() || !b.Readable() {
+	if !a.Readable() || !b.Readable() {
 		return
 	}
 	if filesOnly {

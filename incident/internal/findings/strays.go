@@ -41,9 +41,9 @@ func checkDeletedStrays(inc *model.Inputs, p *model.Partition) (found bool) {
 	if len(doomed) == 0 {
 		return false
 	}
-	longest := lists.MaxBy(doomed, func(a *model.Copy) int64 { return a.Log.LogEndOffset })
+	longest := model.Longest(doomed)
 	records := recordsOf(inc, p, longest)
-	release, _ := p.Cluster.ReleaseFor(broker.Latest, false)
+	release := model.LikelyRelease(p.Cluster)
 	code := finding.StartUnsafe
 	if p.Metadata.Foreign {
 		code = finding.TopicIDMismatch
@@ -62,7 +62,7 @@ func checkDeletedStrays(inc *model.Inputs, p *model.Partition) (found bool) {
 // replicaAbsent reports whether the metadata assign the partition to a broker that is not among the inputs.
 func replicaAbsent(p *model.Partition) bool {
 	last := p.Metadata.Last()
-	return last != nil && slices.ContainsFunc(last.Replicas, func(id int32) bool { return p.Cluster.Broker(id) == nil })
+	return last != nil && model.LacksAnyOf(p.Cluster, last.Replicas)
 }
 
 // recordsOf counts the records of a copy. It returns 0 if they are not read in this run.

@@ -107,7 +107,7 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 	if c.Log.Partition.LogDir.CleanShutdown {
 		severity, why = finding.Warning, "a clean shutdown leaves no such files, so something other than Kafka renamed or copied them"
 	}
-	version, _ := p.Cluster.ReleaseFor(broker.Latest, false)
+	version := model.LikelyRelease(p.Cluster)
 	loaded, err := model.LoadCopy(ctx, c, version)
 	if err != nil {
 		if ctx.Err() == nil {

@@ -2,7 +2,6 @@ package findings
 
 import (
 	"fmt"
-	"slices"
 
 	"kafsck/finding"
 	"kafsck/incident/internal/agreement"
@@ -43,7 +42,7 @@ func checkAgainstZooKeeper(p *model.Partition) bool {
 // followed with ZooKeeper's lower epoch.
 func blameOlderZooKeeper(p *model.Partition) {
 	last := p.Metadata.Last()
-	if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.ZooKeeperOlder }) {
+	if !model.HasCode(p.Findings, finding.ZooKeeperOlder) {
 		return
 	}
 	for f := range lists.Pointers(p.Findings) {

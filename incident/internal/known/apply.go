@@ -78,7 +78,7 @@ func Rest(list *knownfile.List, p *model.Partition) {
 	before := len(p.Divergences)
 	p.Divergences = slices.DeleteFunc(p.Divergences, func(d model.Divergence) bool { return m.holdsKnownRecords(&d) })
 	// Only a merge meets such findings: in one run they are made later, from what is left.
-	if len(p.Divergences) < before && !slices.ContainsFunc(p.Divergences, isFork) && !anyCounts(p.Losses) {
+	if len(p.Divergences) < before && !slices.ContainsFunc(p.Divergences, isFork) && !model.AnyCounts(p.Losses) {
 		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.Restates) })
 	}
 	p.Hanging = slices.DeleteFunc(p.Hanging, func(h model.Hanging) bool { return endedBeforeRestore(p, h.First) })
@@ -90,10 +90,6 @@ func Rest(list *knownfile.List, p *model.Partition) {
 	}
 }
 
-func anyCounts(losses []model.Loss) bool {
-	return slices.ContainsFunc(losses, func(l model.Loss) bool { return l.Counts() })
-}
-
 // isFork reports whether one side of d has intact records that the other one lacks.
 func isFork(d model.Divergence) bool {
 	return slices.Contains([]diff.Kind{diff.EpochFork, diff.ContentFork, diff.LeaderBehind, diff.MissingRange, diff.RecordLoss}, d.Kind)
@@ -102,12 +98,11 @@ func isFork(d model.Divergence) bool {
 // holdsKnownRecords reports whether two replicas differ because one still has records that are
 // known to be lost, and nothing else in that range is lost.
 func (m matcher) holdsKnownRecords(d *model.Divergence) bool {
-	overlaps := func(l *model.Loss) bool { return l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To) }
-	if !isFork(*d) || slices.ContainsFunc(m.p.Losses, func(l model.Loss) bool { return l.Counts() && overlaps(&l) }) {
+	if !isFork(*d) || slices.ContainsFunc(m.p.Losses, func(l model.Loss) bool { return l.Counts() && l.Overlaps(d.From, d.To) }) {
 		return false
 	}
 	if slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool {
-		return overlaps(&k.Loss) && (slices.Contains(k.Loss.HeldBy, d.A.Broker) || slices.Contains(k.Loss.HeldBy, d.B.Broker))
+		return k.Loss.Overlaps(d.From, d.To) && (slices.Contains(k.Loss.HeldBy, d.A.Broker) || slices.Contains(k.Loss.HeldBy, d.B.Broker))
 	}) {
 		return true
 	}
@@ -160,7 +155,7 @@ func endedBeforeRestore(p *model.Partition, first int64) bool {
 // endsAtKnownLoss reports whether f is about the missing end of a log, and that end is a known
 // loss. After an election the same offsets hold other records, so such a loss explains nothing.
 func endsAtKnownLoss(p *model.Partition, f *finding.Finding) bool {
-	if !check.Has(f.Code, check.ShortLog) || f.At.From < 0 || anyCounts(p.Losses) || p.OpenCrash() != nil {
+	if !check.Has(f.Code, check.ShortLog) || f.At.From < 0 || model.AnyCounts(p.Losses) || p.OpenCrash() != nil {
 		return false
 	}
 	return slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool {

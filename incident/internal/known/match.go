@@ -97,7 +97,7 @@ func (m matcher) matchCopy(l *model.Loss) []entry {
 		if len(e.Epochs) == 0 || len(l.Epochs) == 0 {
 			return m.sameEvent(e, l)
 		}
-		return shareEpoch(e.Epochs, l.Epochs)
+		return lists.ContainsAny(e.Epochs, l.Epochs)
 	})
 	for _, epoch := range l.Epochs {
 		if !slices.ContainsFunc(entries, func(e entry) bool { return len(e.Epochs) == 0 || slices.Contains(e.Epochs, epoch) }) {
@@ -175,7 +175,7 @@ func (m matcher) sameEvent(e entry, l *model.Loss) bool {
 		epoch, ok := m.electionOf(e)
 		return ok && epoch == l.Election.Epoch
 	}
-	if len(e.Epochs) > 0 && len(l.Epochs) > 0 && !shareEpoch(e.Epochs, l.Epochs) {
+	if len(e.Epochs) > 0 && len(l.Epochs) > 0 && !lists.ContainsAny(e.Epochs, l.Epochs) {
 		return false
 	}
 	c := m.p.CrashBefore(l)
@@ -233,7 +233,7 @@ func hadSeen(f *knownfile.Partition, election *model.Election) bool {
 
 // examinedAfter reports whether a file accounts for all that the partition had lost after an election.
 func (m matcher) examinedAfter(c *kraft.Change) bool {
-	election := &model.Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs}
+	election := model.ElectionOf(m.p, c)
 	return slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return f.Examined && len(f.Unfinished) == 0 && hadSeen(f, election) })
 }
 
@@ -274,11 +274,7 @@ func (m matcher) stillUnsettled() bool {
 		return !f.Unsettled || f.Examined != r.Judged || !sameLeader || f.LeaderEpoch != nil && !m.sameEpoch(f)
 	})
 	m.ranges = func(f *knownfile.Partition) []knownfile.Range { return f.Candidates }
-	return len(m.files) > 0 && !slices.ContainsFunc(m.p.Candidates, func(c model.Candidate) bool { return anyCounts(m.without(slices.Clone(c.Losses))) })
-}
-
-func shareEpoch(a, b []int32) bool {
-	return slices.ContainsFunc(a, func(e int32) bool { return slices.Contains(b, e) })
+	return len(m.files) > 0 && !slices.ContainsFunc(m.p.Candidates, func(c model.Candidate) bool { return model.AnyCounts(m.without(slices.Clone(c.Losses))) })
 }
 
 func byOffset(a, b entry) int {

@@ -30,10 +30,10 @@ func nameAbsentReplicas(p *model.Partition, leader *model.Copy, losses []model.L
 		return
 	}
 	// The in-sync followers of a serving leader have truncated what it lacks.
-	serving := leader.Broker.Known && leader.Broker.ID == last.Leader && p.PendingCrash() == nil
+	serving := leader.Broker.Is(last.Leader) && p.PendingCrash() == nil
 	absent := lists.Without(last.Replicas, func(id int32) bool {
 		_, relabelled := p.Cluster.Relabelled[id]
-		given := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Broker.Known && c.Broker.ID == id })
+		given := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Broker.Is(id) })
 		return given || relabelled || serving && slices.Contains(last.ISR, id)
 	})
 	for l := range lists.Pointers(losses) {

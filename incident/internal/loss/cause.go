@@ -49,9 +49,9 @@ func traceCause(p *model.Partition, leader *model.Copy, from int64, epochs ...in
 
 func electionCause(p *model.Partition, c *kraft.Change) (string, *model.Election) {
 	if c.Unclean {
-		return model.CauseUnclean, electionOf(p, c)
+		return model.CauseUnclean, model.ElectionOf(p, c)
 	}
-	return model.CauseNotReplicated, electionOf(p, c)
+	return model.CauseNotReplicated, model.ElectionOf(p, c)
 }
 
 // removingElection returns the election since which the leading log has lacked the record that
@@ -60,10 +60,7 @@ func removingElection(p *model.Partition, leader *model.Copy, offset int64, e in
 	if p.Stale || p.Metadata.Part == nil || e < 0 {
 		return nil
 	}
-	left, ok := model.StartAtOrAfter(leader, e+1)
-	if !ok {
-		left = leader.Log.LogEndOffset
-	}
+	left := model.StartOrLogEnd(leader, e+1)
 	// The elected replica may have brought an unreplicated tail of an older epoch with it.
 	if own := leader.EpochAt(offset); offset < left && (own < 0 || own >= e) {
 		return nil // a hole in the leader's own part of epoch e
@@ -131,12 +128,6 @@ func sameCause(a, b *model.Loss) bool {
 	return a.Cause == b.Cause && (a.Election == b.Election || sameElection(a.Election, b.Election))
 }
 
-// electionOf describes the election that a change of the metadata is.
-func electionOf(p *model.Partition, c *kraft.Change) *model.Election {
-	return &model.Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs, Unclean: c.Unclean, FromSnapshot: c.FromSnapshot,
-		Numbering: p.Cluster.Numbering()}
-}
-
 // successorStart returns the offset at which the next leader's epoch e starts. It uses log only if that is the current
 // leader's, because what an unelected replica lacks proves nothing about a leader. Otherwise it uses any replica that
 // knows the epoch. The end of a log proves nothing after a crash that has shortened logs.
@@ -159,7 +150,7 @@ func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64
 	}
 	// No replica knows the epoch, so the elected broker wrote nothing, and the epoch starts at its log end.
 	for _, c := range p.ReadableLive() {
-		if c.Broker.Known && c.Broker.ID == leader && !crashed {
+		if c.Broker.Is(leader) && !crashed {
 			return c.Log.LogEndOffset, true
 		}
 	}

@@ -60,7 +60,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	}
 	if !returned {
 		for _, x := range p.Copies {
-			if x.Readable() && x.Broker.Known && x.Broker.ID == loser {
+			if x.Readable() && x.Broker.Is(loser) {
 				return model.Loss{}, false
 			}
 		}
@@ -84,16 +84,12 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	}
 	var from *int64
 	if previous <= highest {
-		if start, ok := model.StartAtOrAfter(leader, c.LeaderEpoch); ok {
-			from = new(start)
-		} else {
-			from = new(leader.Log.LogEndOffset)
-		}
+		from = new(model.StartOrLogEnd(leader, c.LeaderEpoch))
 	}
 	// Files that the old leader has set aside may show the loss as well.
 	for x := range lists.Pointers(p.Losses) {
-		reported := slices.ContainsFunc(x.HeldBy, func(b model.BrokerRef) bool { return b.Known && b.ID == loser })
-		if reported && slices.ContainsFunc(x.Epochs, func(e int32) bool { return slices.Contains(epochs, e) }) {
+		reported := slices.ContainsFunc(x.HeldBy, func(b model.BrokerRef) bool { return b.Is(loser) })
+		if reported && lists.ContainsAny(x.Epochs, epochs) {
 			return model.Loss{}, false
 		}
 	}
@@ -102,7 +98,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	l.From = from
 	l.To = nil
 	l.Records = nil
-	l.Epochs, l.Election = epochs, electionOf(p, c)
+	l.Epochs, l.Election = epochs, model.ElectionOf(p, c)
 	return l, true
 }
 

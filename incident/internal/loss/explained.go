@@ -38,7 +38,7 @@ func explainedOffsets(p *model.Partition, leader *model.Copy, t *truncation, epo
 		// The leader may have records of an even earlier epoch after the fork, because it once went down before they
 		// were replicated. Their producers then sent them to the next leader, so they are among the removed records.
 		end, _ := model.StartAtOrAfter(leader, slices.Min(epochs))
-		batches, short, err := resend.InFlight(leader.Content().Blocks, t.to, end)
+		batches, short, err := resend.InFlight(leader.Blocks, t.to, end)
 		if err != nil {
 			return nil, err
 		}
@@ -56,7 +56,7 @@ func explainedOffsets(p *model.Partition, leader *model.Copy, t *truncation, epo
 // copyBefore returns the broker's replica if it was copied before the truncation, or nil.
 func (t *truncation) copyBefore(p *model.Partition) *model.Copy {
 	for _, c := range p.ReadableLive() {
-		if c.Broker.Known && c.Broker.ID == t.broker && c.Log.LogEndOffset == t.end && c.Log.LatestEpoch() < t.epoch {
+		if c.Broker.Is(t.broker) && c.Log.LogEndOffset == t.end && c.Log.LatestEpoch() < t.epoch {
 			return c
 		}
 	}
@@ -82,7 +82,7 @@ func (j *Finder) withoutResentAcks(leader *model.Copy, missing []commitment.Ack)
 		if !slices.ContainsFunc(missing, func(a commitment.Ack) bool { return r.To-nearFork < a.Offset && a.Offset < r.To+nearFork }) {
 			continue
 		}
-		batches, _, err := resend.InFlight(leader.Content().Blocks, max(r.From, r.To-nearFork), r.To)
+		batches, _, err := resend.InFlight(leader.Blocks, max(r.From, r.To-nearFork), r.To)
 		if err != nil {
 			return nil, err
 		}

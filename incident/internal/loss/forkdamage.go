@@ -20,7 +20,7 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 	read := &logread.Reader{Ctx: j.ctx}
 	for _, c := range j.p.Copies {
 		if c == leader || !c.Readable() || c.State == replica.Cleaned ||
-			!slices.ContainsFunc(model.UnreadableKinds, func(k replica.AnomalyKind) bool { return c.Log.Anomalies.Counts[k] > 0 }) {
+			!model.HasUnreadableBytes(c) {
 			continue
 		}
 		start := max(leader.Log.LogStartOffset, c.Log.LogStartOffset)
@@ -76,7 +76,7 @@ func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *repl
 	rest := spans.Clip([]replica.Span{{From: b.Base, To: b.Next()}}, from, math.MaxInt64)
 	for _, o := range j.p.Copies {
 		if o.Readable() {
-			for x := range logread.Each(read, o.Content().Blocks(from, b.Next())) {
+			for x := range logread.Each(read, o.Blocks(from, b.Next())) {
 				if x.Whole() && (x.Epoch == e || x.CRC == b.CRC) { // an equal CRC means that the producer sent the batch again
 					rest = spans.Remove(rest, x.Base, x.Next())
 				}

@@ -35,7 +35,7 @@ func (g *grader) grade(x part) ([]model.Loss, error) {
 	var causeEpoch int32
 	var last commitment.Piece // the last one that the witnesses were asked about
 	cuts := g.witnesses.Cuts(x.From, x.To)
-	for b, err := range holder.Content().Blocks(x.From, x.To) {
+	for b, err := range holder.Blocks(x.From, x.To) {
 		if err != nil {
 			return nil, err
 		}

@@ -97,7 +97,7 @@ func OnHistoryOf(losses []model.Loss, l *model.Loss, e int32) bool {
 		return false
 	}
 	return slices.ContainsFunc(losses, func(x model.Loss) bool {
-		sameHolder := slices.ContainsFunc(x.Copies, func(c model.CopyRef) bool { return slices.Contains(l.Copies, c) })
+		sameHolder := lists.ContainsAny(x.Copies, l.Copies)
 		return x.From != nil && *x.From >= *l.To && slices.Contains(x.Epochs, e) && (sameHolder || sameElection(x.Election, l.Election))
 	})
 }

@@ -22,7 +22,7 @@ func (j *Finder) withoutLaterAcks(missing, all []commitment.Ack, lastHeld int) (
 	if len(live) == 0 {
 		return missing, math.MaxInt
 	}
-	log := cmp.Or(j.p.Ruling.LeaderCopy, lists.MaxBy(live, func(a *model.Copy) int64 { return a.Log.LogEndOffset }))
+	log := cmp.Or(j.p.Ruling.LeaderCopy, model.Longest(live))
 	end := log.Log.LogEndOffset
 	leaveOut := func(why string, later func(commitment.Ack) bool) {
 		missing = slices.DeleteFunc(missing, func(a commitment.Ack) bool {
@@ -121,5 +121,5 @@ func endIsInDoubt(p *model.Partition, c *model.Copy) bool {
 	above := func(checkpoint *int64) bool { return checkpoint != nil && *checkpoint > l.LogEndOffset }
 	unexplainedElection := l.LatestEpoch() > l.Lineage.Latest() && (len(p.Changes) == 0 || p.Stale)
 	return l.Empty() || above(l.HighWatermark) || above(l.RecoveryPoint) || c.Disk.Window.LostPower || unexplainedElection ||
-		slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && x.LeaderEpoch > l.Lineage.Latest() })
+		model.UncleanAfter(p, l.Lineage.Latest())
 }

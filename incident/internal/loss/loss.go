@@ -73,7 +73,7 @@ func (j *Finder) find() error {
 	}
 	a := newAccount(p, nil, nil, nil)
 	if live := j.p.ReadableLive(); len(live) > 0 {
-		gone, err := intactNowhere(j.p, lists.MaxBy(live, func(a *model.Copy) int64 { return a.Log.LogEndOffset }))
+		gone, err := intactNowhere(j.p, model.Longest(live))
 		if err != nil {
 			return err
 		}

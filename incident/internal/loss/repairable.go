@@ -67,7 +67,7 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 	read := &logread.Reader{Ctx: context.Background()}
 	t := splice.NewTarget(read, log, false)
 	t.Blocks = func(l *replica.Log, from, to int64) iter.Seq[replica.Block] {
-		return logread.Each(read, copyOf[l].Content().Blocks(from, to))
+		return logread.Each(read, copyOf[l].Blocks(from, to))
 	}
 	var h splice.Hole
 	var bytes int64

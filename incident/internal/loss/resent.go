@@ -41,7 +41,7 @@ func readResumption(leader *model.Copy, fork int64) (resumption, error) {
 	r := resumption{unbroken: true}
 	last := map[int64]replica.Block{} // of each producer, before the fork
 	after := resend.Window{}
-	for b, err := range leader.Content().Blocks(fork-nearFork, fork+nearFork) {
+	for b, err := range leader.Blocks(fork-nearFork, fork+nearFork) {
 		switch {
 		case err != nil:
 			return resumption{}, err

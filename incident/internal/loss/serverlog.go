@@ -73,7 +73,7 @@ func afterTheCopies(p *model.Partition, leader *model.Copy, t *truncation) bool 
 	at := lists.Last(t.lines).TimeMs
 	written := leader.Disk.Newest
 	for _, c := range p.ReadableLive() {
-		if c.Broker.Known && c.Broker.ID == t.broker && c.Disk.Newest.After(written) {
+		if c.Broker.Is(t.broker) && c.Disk.Newest.After(written) {
 			written = c.Disk.Newest
 		}
 	}
@@ -176,7 +176,7 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) (
 // epochs, only their timestamps can show that they are not the truncated records.
 func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
 	at := lists.Last(t.lines).TimeMs
-	for b, err := range leader.Content().Blocks(list[0].From, list[0].To) {
+	for b, err := range leader.Blocks(list[0].From, list[0].To) {
 		if err != nil {
 			return nil, err
 		}

@@ -62,7 +62,7 @@ func transactionsNear(c *model.Copy, offset int64) (bool, error) {
 	if l := c.Log; l.Txns != nil && !l.Txns.Any() && len(l.Unread) == 0 { // a bundle might lack the batch headers
 		return false, nil
 	}
-	for b, err := range c.Content().Blocks(min(offset, c.Log.LogEndOffset)-nearFork, offset+nearFork) {
+	for b, err := range c.Blocks(min(offset, c.Log.LogEndOffset)-nearFork, offset+nearFork) {
 		if err != nil || b.Whole() && !b.Legacy && b.Attributes.Transactional() {
 			return err == nil, err
 		}
@@ -92,7 +92,7 @@ func trace(from, to int64, cause string, evidence ...commitment.Evidence) model.
 // damagedEverywhere finds offsets that are damaged in the leader's log and intact in no copy.
 func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
 	compacted := p.Compacted()
-	if !slices.ContainsFunc(model.UnreadableKinds, func(k replica.AnomalyKind) bool { return leader.Log.Anomalies.Counts[k] > 0 }) {
+	if !model.HasUnreadableBytes(leader) {
 		return nil, nil
 	}
 	var out []model.Loss
@@ -177,7 +177,7 @@ func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 // gap, a torn batch shows a loss in a compacted topic too. There the loss is certain only if no batch follows, because
 // a later record may have superseded the lost ones.
 func tornEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
-	tears, err := leader.Log.TearsIn(leader.Content().Blocks)
+	tears, err := leader.Log.TearsIn(leader.Blocks)
 	if err != nil {
 		return nil, err
 	}

@@ -68,7 +68,7 @@ func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.G
 func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) ([]inTransaction, error) {
 	var runs []inTransaction
 	for _, g := range gone {
-		for b, err := range h.Content().Blocks(g.From, g.To) {
+		for b, err := range h.Blocks(g.From, g.To) {
 			if err != nil {
 				return nil, err
 			}

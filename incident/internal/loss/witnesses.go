@@ -246,7 +246,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 		if len(gone[h.Index]) == 0 {
 			continue
 		}
-		for b, err := range h.Content().Blocks(gone[h.Index][0].From, math.MaxInt64) {
+		for b, err := range h.Blocks(gone[h.Index][0].From, math.MaxInt64) {
 			if err != nil {
 				return nil, err
 			}

@@ -148,7 +148,7 @@ func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 	switch crash := p.PendingCrash(); {
 	case crash != nil && crash.Shortest != nil:
 		return p.LossBaseline(), fmt.Sprintf("all in-sync replicas crashed; broker %s has the shortest log that Kafka may elect", crash.Shortest.Name), len(crash.MayLead) > 1
-	case r.LeaderCopy != nil && r.LeaderCopy.Readable():
+	case r.LeaderCopy.Readable():
 		return r.LeaderCopy, r.Why, r.Guess
 	case r.Leader != nil:
 		return nil, cmp.Or(r.Reason, "the leader, broker "+r.Leader.Name+", has no readable replica among these inputs"), r.Guess
@@ -159,7 +159,7 @@ func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 			if !slices.Contains(r.MayLead, id) {
 				continue
 			}
-			if c := p.liveOf(id); c != nil && c.Readable() {
+			if c := p.liveOf(id); c.Readable() {
 				return c, fmt.Sprintf("%s; broker %d is the first eligible replica among these inputs", r.Why, id), true
 			}
 		}
@@ -169,7 +169,7 @@ func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 
 func (p *Partition) liveOf(id int32) *Copy {
 	for _, c := range p.Live() {
-		if c.Broker.Known && c.Broker.ID == id {
+		if c.Broker.Is(id) {
 			return c
 		}
 	}

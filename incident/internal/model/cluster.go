@@ -128,6 +128,11 @@ func (cl *Cluster) Broker(id int32) *logdir.Broker {
 	return nil
 }
 
+// LacksAnyOf reports whether one of the nodes is not among the inputs.
+func LacksAnyOf(cl *Cluster, ids []int32) bool {
+	return slices.ContainsFunc(ids, func(id int32) bool { return cl.Broker(id) == nil })
+}
+
 // IsDedicatedController reports whether a node has a metadata log, but neither partitions nor a
 // registration as a broker.
 func (cl *Cluster) IsDedicatedController(b *logdir.Broker) bool {

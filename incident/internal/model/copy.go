@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"kafsck/check"
@@ -22,6 +23,12 @@ var RemoteTier = BrokerRef{ID: -900, Name: "remote tier"}
 
 // IsRemoteTier reports whether b is remote storage rather than a broker.
 func (b BrokerRef) IsRemoteTier() bool { return b == RemoteTier }
+
+// Is reports whether the broker is known to have this id.
+func (b BrokerRef) Is(id int32) bool { return b.Known && b.ID == id }
+
+// In reports whether the broker is known to have one of the ids.
+func (b BrokerRef) In(ids []int32) bool { return b.Known && slices.Contains(ids, b.ID) }
 
 // RemoteState is the state of a copy in the remote tier.
 const RemoteState replica.State = "remote"
@@ -75,7 +82,15 @@ func (c *Copy) Content() diff.Content {
 	return diff.LogContent{Log: c.Log}
 }
 
-func (c *Copy) Readable() bool { return c.Err == nil && c.Log != nil }
+// Blocks yields the batches of Content that have offsets in [from, to).
+func (c *Copy) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
+	return c.Content().Blocks(from, to)
+}
+
+// Readable reports whether the copy exists and its log could be read.
+func (c *Copy) Readable() bool {
+	return c != nil && c.Err == nil && c.Log != nil
+}
 
 // Logs returns the logs of copies, in their order.
 func Logs(copies []*Copy) []*replica.Log {
@@ -120,12 +135,25 @@ func StartAtOrAfter(c *Copy, e int32) (int64, bool) {
 	return epoch.StartAtOrAfter(c.Log.Lineage, c.Log.Checkpoint, e)
 }
 
+// StartOrLogEnd is StartAtOrAfter, or the log end offset if the copy has no such epoch.
+func StartOrLogEnd(c *Copy, e int32) int64 {
+	if start, ok := StartAtOrAfter(c, e); ok {
+		return start
+	}
+	return c.Log.LogEndOffset
+}
+
 // UnreadableKinds are the anomalies that make bytes of a log unreadable, so that any records in them are lost.
 var UnreadableKinds = []replica.AnomalyKind{replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole}
 
+// HasUnreadableBytes reports whether the copy has an anomaly of one of the UnreadableKinds.
+func HasUnreadableBytes(c *Copy) bool {
+	return slices.ContainsFunc(UnreadableKinds, func(k replica.AnomalyKind) bool { return c.Log.Anomalies.Counts[k] > 0 })
+}
+
 // DamagedAt reports whether a single damaged part of the copy covers all offsets in [from, to).
 func DamagedAt(c *Copy, from, to int64) bool {
-	if !slices.ContainsFunc(UnreadableKinds, func(k replica.AnomalyKind) bool { return c.Log.Anomalies.Counts[k] > 0 }) {
+	if !HasUnreadableBytes(c) {
 		return false
 	}
 	// An error here only makes the cause of the loss less exact, so it is ignored.

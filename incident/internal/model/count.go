@@ -13,7 +13,7 @@ import (
 // and damaged batches do not count.
 func CountRecords(c *Copy, s replica.Span) (int64, error) {
 	var n int64
-	for b, err := range c.Content().Blocks(s.From, s.To) {
+	for b, err := range c.Blocks(s.From, s.To) {
 		if err != nil {
 			return 0, err
 		}

@@ -152,7 +152,7 @@ func (p *Partition) AwaitsStart(l *Loss) bool {
 	if crash != nil && l.Cause == CauseCrash && len(l.AskFor) > 0 {
 		return true
 	}
-	if crash == nil || short == nil || !short.Readable() || l.From == nil {
+	if crash == nil || !short.Readable() || l.From == nil {
 		return false
 	}
 	// A power cut can keep the length of a file and lose its last pages. The batches there are damaged, not absent.

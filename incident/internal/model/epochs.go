@@ -84,6 +84,11 @@ type Election struct {
 	Numbering    clusterstate.Numbering // formats Offset for people
 }
 
+// ElectionOf returns the election that a change of the partition records.
+func ElectionOf(p *Partition, c *kraft.Change) *Election {
+	return &Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs, Unclean: c.Unclean, FromSnapshot: c.FromSnapshot, Numbering: p.Cluster.Numbering()}
+}
+
 // These kinds of difference can be found only by comparing a copy with other replicas or with the cluster state.
 const (
 	// SiblingFile means that the file was copied from another replica: it is identical to that replica's file.
@@ -114,7 +119,7 @@ func (p *Partition) Epochs() *Epochs {
 	}
 	for ch := range lists.Pointers(p.Changes) {
 		if ch.LeaderWritten {
-			out.Elections = append(out.Elections, Election{ch.LeaderEpoch, ch.Leader, ch.Offset, ch.TimeMs, ch.Unclean, ch.FromSnapshot, p.Cluster.Numbering()})
+			out.Elections = append(out.Elections, *ElectionOf(p, ch))
 		}
 	}
 	out.compareCopies(p)
@@ -152,7 +157,7 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 			in.Damaged = append(in.Damaged, epoch.Range{Epoch: -1, From: a.From, To: a.To})
 		}
 	}
-	for b, err := range c.Content().Blocks(math.MinInt64, math.MaxInt64) {
+	for b, err := range c.Blocks(math.MinInt64, math.MaxInt64) {
 		if err != nil {
 			return out, err
 		}
@@ -324,7 +329,7 @@ func (e *Epochs) leaderKnows(p *Partition) {
 	}
 	for i := range e.Copies {
 		c := &e.Copies[i]
-		if c.Copy != p.Ruling.LeaderCopy || !c.Copy.Broker.Known || c.Copy.Broker.ID != last.Leader || c.Malformed != nil || c.Copy.Log.HasLegacy {
+		if c.Copy != p.Ruling.LeaderCopy || !c.Copy.Broker.Is(last.Leader) || c.Malformed != nil || c.Copy.Log.HasLegacy {
 			continue
 		}
 		if epoch.Cache(c.Written).Has(last.LeaderEpoch) || c.Copy.Log.Lineage.Has(last.LeaderEpoch) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"kafsck/finding"
 	"kafsck/internal/base/words"
@@ -21,6 +22,11 @@ func BrokerList[T any](names []T) string {
 
 func Evidencef(format string, args ...any) finding.Evidence {
 	return finding.Evidence{Claim: fmt.Sprintf(format, args...)}
+}
+
+// HasCode reports whether one of the findings has the code.
+func HasCode(list []finding.Finding, code finding.Code) bool {
+	return slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Code == code })
 }
 
 // UnreadFile turns a failed read into a PathError with the path of the file.

@@ -65,5 +65,5 @@ func (p *Partition) AllLosses() []Loss {
 // may have been committed.
 func (p *Partition) OnlyKnownLosses() bool {
 	listed := len(p.Known.Losses)+len(p.Known.Elections) > 0 || slices.ContainsFunc(p.Crashes, func(c Crash) bool { return c.SettledBy == SettledByKnown })
-	return listed && p.OpenCrash() == nil && !slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() })
+	return listed && p.OpenCrash() == nil && !AnyCounts(p.Losses)
 }

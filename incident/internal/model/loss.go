@@ -63,6 +63,16 @@ type Loss struct {
 // have been committed.
 func (l *Loss) Counts() bool { return l.Committed != commitment.No }
 
+// AnyCounts reports whether one of the losses counts.
+func AnyCounts(losses []Loss) bool {
+	return slices.ContainsFunc(losses, func(l Loss) bool { return l.Counts() })
+}
+
+// Overlaps reports whether the loss has offsets in [from, to). A loss without a known start has none.
+func (l *Loss) Overlaps(from, to int64) bool {
+	return l.From != nil && *l.From < to && (l.To == nil || from < *l.To)
+}
+
 // The values of Loss.Cause. They appear in JSON output.
 const (
 	CauseUnclean       = "unclean-election"
@@ -164,7 +174,7 @@ func Mended(losses []Loss) bool {
 // start will replace with .swap files. See also AwaitsStart.
 func (p *Partition) Pending(l *Loss) bool {
 	leader := p.Ruling.LeaderCopy
-	if leader == nil || !leader.Readable() {
+	if !leader.Readable() {
 		return false
 	}
 	swap := slices.ContainsFunc(leader.Log.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })

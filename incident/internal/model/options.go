@@ -147,3 +147,8 @@ type Inputs struct {
 func (inc *Inputs) CopiedRunning(b BrokerRef) bool {
 	return slices.ContainsFunc(inc.HotCopies, func(h HotCopy) bool { return h.Broker == b })
 }
+
+// Selects reports whether Options.Match takes a partition.
+func (inc *Inputs) Selects(topic string, partition int32) bool {
+	return inc.Options.Match == nil || inc.Options.Match(topic, partition)
+}

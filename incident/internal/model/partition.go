@@ -207,6 +207,11 @@ func (p *Partition) LatestEpoch() int32 {
 	return latest
 }
 
+// UncleanAfter reports whether a leader was elected uncleanly for an epoch above e.
+func UncleanAfter(p *Partition, e int32) bool {
+	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > e })
+}
+
 // DirOf returns the directory that contains a copy, or nil.
 func (p *Partition) DirOf(c *Copy) *logdir.Partition {
 	for _, m := range p.Dirs {

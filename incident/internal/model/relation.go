@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -22,6 +23,11 @@ func MostRecent(copies []*Copy) *Copy {
 	return slices.MaxFunc(copies, func(a, b *Copy) int {
 		return cmp.Or(replica.CompareRecency(a.Log, b.Log), cmp.Compare(b.Broker.ID, a.Broker.ID), strings.Compare(b.Broker.Name, a.Broker.Name))
 	})
+}
+
+// Longest returns the first copy with the highest log end offset. The list must not be empty.
+func Longest(copies []*Copy) *Copy {
+	return lists.MaxBy(copies, func(c *Copy) int64 { return c.Log.LogEndOffset })
 }
 
 // Fullest returns the most recent copy that has records. It has every committed record that the others have, unless

@@ -11,7 +11,7 @@ import (
 func SpansFrom(c *Copy, segment int, position int64) ([]replica.Span, error) {
 	bounds := segmentBounds(c, segment)
 	var out []replica.Span
-	for b, err := range c.Content().Blocks(bounds.From, bounds.To) {
+	for b, err := range c.Blocks(bounds.From, bounds.To) {
 		if err != nil {
 			return nil, err
 		}

@@ -48,10 +48,16 @@ func MinISR(config clusterstate.TopicConfig, static int, staticSource string) (n
 	return 0, ""
 }
 
+// LikelyRelease returns the release of Kafka that ReleaseFor chooses if none is given.
+func LikelyRelease(cl *Cluster) broker.Version {
+	v, _ := cl.ReleaseFor(broker.Latest, false)
+	return v
+}
+
 // MayIgnoreUnclean reports whether the metadata.version allows controllers older than 3.9, which
 // do not obey unclean.leader.election.enable.
 func MayIgnoreUnclean(cl *Cluster) bool {
-	v, _ := cl.ReleaseFor(broker.Latest, false)
+	v := LikelyRelease(cl)
 	return !cl.UsesZooKeeper() && !kafkacmd.KRaftUnclean.In(v)
 }
 

@@ -212,7 +212,7 @@ func DroppedOffsets(c *Copy, mine broker.State, t broker.Truncation) ([]replica.
 	case t.To >= mine.LogEnd:
 		return nil, nil
 	default:
-		for b, err := range c.Content().Blocks(t.To, t.To+1) {
+		for b, err := range c.Blocks(t.To, t.To+1) {
 			if err != nil {
 				return nil, err
 			}

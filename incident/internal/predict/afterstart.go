@@ -3,7 +3,6 @@ package predict
 import (
 	"math"
 	"path"
-	"slices"
 
 	"kafsck/broker"
 	"kafsck/check"
@@ -78,10 +77,10 @@ func predictFollowing(inc *model.Inputs, p *model.Partition, dir *logdir.Partiti
 		return nil
 	case r.Leader == nil:
 		for i := range p.Candidates {
-			ps.Unled = ps.Unled || slices.ContainsFunc(p.Candidates[i].Losses, func(l model.Loss) bool { return l.Counts() })
+			ps.Unled = ps.Unled || model.AnyCounts(p.Candidates[i].Losses)
 		}
 		return nil
-	case r.LeaderCopy == nil || !r.LeaderCopy.Readable():
+	case !r.LeaderCopy.Readable():
 		ps.LeaderAway = new(*r.Leader)
 		return nil
 	case !r.Judged:
@@ -144,7 +143,7 @@ func belowWatermark(inc *model.Inputs, p *model.Partition, me *model.Copy, ps *m
 // intactOver reports whether a copy has no damage in a range of offsets, and no gap unless the topic is compacted.
 func intactOver(p *model.Partition, c *model.Copy, s replica.Span) (bool, error) {
 	next := s.From
-	for b, err := range c.Content().Blocks(s.From, s.To) {
+	for b, err := range c.Blocks(s.From, s.To) {
 		switch {
 		case err != nil:
 			return false, err

@@ -94,7 +94,7 @@ func (w *leaderPrediction) measure(leader *model.Copy, end int64, f *model.Follo
 	if f.Rebuild {
 		from, holder = f.Copy.Log.LogStartOffset, leader
 	}
-	for b, err := range holder.Content().Blocks(f.To, f.To+1) {
+	for b, err := range holder.Blocks(f.To, f.To+1) {
 		if err != nil {
 			return err
 		}
@@ -145,7 +145,7 @@ func leaveHole(f *model.FollowerFate) {
 // recordsAndBytes counts the records of the intact batches in spans, and the bytes of all batches there.
 func recordsAndBytes(c *model.Copy, spans []replica.Span) (records, bytes int64, err error) {
 	for _, s := range spans {
-		for b, err := range c.Content().Blocks(s.From, s.To) {
+		for b, err := range c.Blocks(s.From, s.To) {
 			if err != nil {
 				return 0, 0, err
 			}
@@ -171,7 +171,7 @@ func bytesBetween(c *model.Copy, from, to int64) (int64, error) {
 	}
 	var n int64
 	l, first := c.Log, -1
-	for b, err := range c.Content().Blocks(from, to) {
+	for b, err := range c.Blocks(from, to) {
 		if err != nil {
 			return 0, err
 		}
@@ -195,7 +195,7 @@ func bytesBetween(c *model.Copy, from, to int64) (int64, error) {
 	for _, s := range l.Segments[first+1 : last] {
 		n += max(s.Log.Size, 0)
 	}
-	for b, err := range c.Content().Blocks(l.Segments[last].BaseOffset, to) {
+	for b, err := range c.Blocks(l.Segments[last].BaseOffset, to) {
 		if err != nil {
 			return 0, err
 		}

@@ -149,7 +149,7 @@ func (w *leaderPrediction) absent(l *model.Leadership) {
 	}
 	asked := map[int32]bool{}
 	for _, id := range slices.Concat(l.Replicas, holders, []int32{l.Leader}) {
-		tried := slices.ContainsFunc(w.starts, func(s loadedCopy) bool { return s.copy.Broker.Known && s.copy.Broker.ID == id })
+		tried := slices.ContainsFunc(w.starts, func(s loadedCopy) bool { return s.copy.Broker.Is(id) })
 		if asked[id] || tried || id < 0 || slices.Contains(w.p.Cluster.Dead, id) {
 			continue
 		}
@@ -157,7 +157,7 @@ func (w *leaderPrediction) absent(l *model.Leadership) {
 		a := model.AbsentReplica{Broker: id, Leads: id == l.Leader, Eligible: slices.Contains(eligible, id), Holds: slices.Contains(holders, id),
 			LastKnown: l.Known && l.Leader < 0 && slices.Contains(l.LastKnownELR, id)}
 		for _, c := range w.p.Live() {
-			a.Unread = a.Unread || c.Broker.Known && c.Broker.ID == id
+			a.Unread = a.Unread || c.Broker.Is(id)
 		}
 		for _, cl := range w.inc.Clusters {
 			for _, b := range cl.Brokers {

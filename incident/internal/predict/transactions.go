@@ -90,7 +90,7 @@ func markersFrom(c *model.Copy, from int64) (bool, error) {
 	if from >= c.Log.LogEndOffset {
 		return false, nil
 	}
-	for b, err := range c.Content().Blocks(from, math.MaxInt64) {
+	for b, err := range c.Blocks(from, math.MaxInt64) {
 		if err != nil {
 			return false, err
 		}

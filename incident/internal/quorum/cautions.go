@@ -21,7 +21,7 @@ func (st *Starter) addCautions(s *model.BrokerStart) {
 	fetched := st.fetchedSnapshot(node)
 	for _, d := range s.Dirs {
 		for _, sp := range d.Partitions {
-			known := m.Partitions[kraft.PartitionID{Topic: sp.Partition.TopicID, Partition: sp.Partition.Partition}]
+			known := m.Partitions[partitionID(sp.Partition)]
 			if known == nil || sp.Outcome != broker.OK || sp.Partition.State != logdir.Live {
 				continue
 			}

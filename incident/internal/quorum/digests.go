@@ -95,7 +95,7 @@ func baseOffsetOf(dir *logdir.Partition, name string) int64 {
 // fileNames lists the segments and snapshots of a directory without opening them.
 func fileNames(dir *logdir.Partition) (names kraft.Input) {
 	for _, s := range dir.Segments {
-		if s.Log != nil && s.Suffix == logdir.NoSuffix {
+		if s.HasCurrentLog() {
 			names.Logs = append(names.Logs, kraft.File{Name: s.Log.Name})
 		}
 	}

@@ -43,7 +43,7 @@ func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) 
 	}
 	dir, log := cl.MetadataCopies[at].Dir, cl.MetadataCopies[at].Log
 	s = metadataState{dir: dir, end: max(log.EndOffset, 0), reached: log.EndOffset}
-	s.noSegments = s.end > 0 && !slices.ContainsFunc(dir.Segments, func(x *logdir.Segment) bool { return x.Log != nil && x.Suffix == logdir.NoSuffix })
+	s.noSegments = s.end > 0 && !slices.ContainsFunc(dir.Segments, (*logdir.Segment).HasCurrentLog)
 	var loaded *broker.Loaded
 	if len(log.Damaged) > 0 { // recovery cuts the log at the first damaged batch
 		var err error
@@ -84,7 +84,7 @@ func brokersAreAhead(inc *model.Inputs, cl *model.Cluster) bool {
 	}
 	end := int64(0)
 	for _, id := range model.VoterIDs(cl) {
-		own, found := lists.Find(cl.MetadataCopies, func(c model.MetadataDir) bool { return c.Broker.Known && c.Broker.ID == id })
+		own, found := lists.Find(cl.MetadataCopies, func(c model.MetadataDir) bool { return c.Broker.Is(id) })
 		if !found || own.Log.EndOffset >= cl.Metadata.EndOffset {
 			return false
 		}
@@ -171,7 +171,7 @@ func (q *Loss) Forgets(cl *model.Cluster, p *logdir.Partition) bool {
 	if q == nil || q.ForgetsFrom < 0 || !p.HasTopicID {
 		return false
 	}
-	id := kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}
+	id := partitionID(p)
 	return !slices.ContainsFunc(cl.MetadataCopies, func(c model.MetadataDir) bool {
 		known := c.Log.Partitions[id]
 		return known != nil && known.Changes[0].Offset < q.ForgetsFrom
@@ -213,4 +213,9 @@ func formerCluster(inc *model.Inputs, cl *model.Cluster) *model.Cluster {
 		}
 	}
 	return nil
+}
+
+// partitionID returns the key of a directory's partition in the cluster metadata.
+func partitionID(p *logdir.Partition) kraft.PartitionID {
+	return kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}
 }

@@ -45,7 +45,7 @@ func appliedOffset(cl *model.Cluster, b *logdir.Broker) int64 {
 			if cl.Metadata == nil || p.State != logdir.Live {
 				continue
 			}
-			known := cl.Metadata.Partitions[kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}]
+			known := cl.Metadata.Partitions[partitionID(p)]
 			if known == nil {
 				continue
 			}
@@ -73,7 +73,7 @@ func outvotes(inc *model.Inputs, cl *model.Cluster, end int64) bool {
 	for _, id := range voters {
 		newest := int64(-1)
 		for _, c := range cl.MetadataCopies {
-			if c.Broker.Known && c.Broker.ID == id {
+			if c.Broker.Is(id) {
 				newest = max(newest, c.Log.EndOffset, 0)
 			}
 		}

@@ -160,7 +160,7 @@ func voterDirectory(m *kraft.Log, id int32) wire.UUID {
 // voter is missing from the inputs. A new broker that never got to register looks the same.
 func unknownNode(cl *model.Cluster, b *logdir.Broker) obstacle {
 	m, voters := cl.Metadata, model.VoterIDs(cl)
-	if disk := cl.Disks[b]; disk == nil || disk.Metadata == nil || m.KRaftVersion >= 1 || len(m.Damaged) > 0 || m.Brokers[b.ID] != nil || slices.Contains(voters, b.ID) || !voterAbsent(cl, voters) {
+	if disk := cl.Disks[b]; disk == nil || disk.Metadata == nil || m.KRaftVersion >= 1 || len(m.Damaged) > 0 || m.Brokers[b.ID] != nil || slices.Contains(voters, b.ID) || !model.LacksAnyOf(cl, voters) {
 		return obstacle{}
 	}
 	return obstacle{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but the metadata has no such broker or voter; compare the id with server.properties", b.ID)}
@@ -187,9 +187,4 @@ func electionObstacle(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, di
 		return obstacle{}
 	}
 	return obstacle{file: dir.QuorumStateFile.Path, why: fmt.Sprintf("it has raft epoch %d, so the node ignores the voters, which are still at the older epoch %d", q.LeaderEpoch, newest)}
-}
-
-// voterAbsent reports whether one of the voters is not among the inputs.
-func voterAbsent(cl *model.Cluster, voters []int32) bool {
-	return slices.ContainsFunc(voters, func(id int32) bool { return cl.Broker(id) == nil })
 }

@@ -51,7 +51,7 @@ func Restores(inc *model.Inputs) (out []MetadataRestore) {
 			switch {
 			case source == nil || source.Log.EndOffset <= s.end && s.unusable.why == "":
 				r.Refusal = "no intact copy among the inputs has more metadata than this node"
-			case voterAbsent(cl, lost.voters):
+			case model.LacksAnyOf(cl, lost.voters):
 				r.Refusal = "a voter is not among the inputs, and the restored voters could overwrite its newer metadata; add its directory"
 			case s.dir == nil && len(b.Dirs) > 1:
 				r.Refusal = "the node has several disks: create an empty __cluster_metadata-0 in its metadata.log.dir, and run kafsck repair plan again"
@@ -95,7 +95,7 @@ func newestSoundMetadata(inc *model.Inputs, cl *model.Cluster) (best *model.Meta
 	for c := range lists.Pointers(cl.MetadataCopies) {
 		s, ok := metadataAfterStart(inc, cl, c.Dir.LogDir.Broker)
 		reached = max(reached, s.reached)
-		conflict := slices.ContainsFunc(check.MetadataSnapshots(c.Dir, "", c.Log, nil), func(f finding.Finding) bool { return f.Code == finding.MetadataSnapshotConflict })
+		conflict := model.HasCode(check.MetadataSnapshots(c.Dir, "", c.Log, nil), finding.MetadataSnapshotConflict)
 		sound := ok && !s.lost() && !conflict && hasWholeState(c.Log) && len(check.MetadataLog(c.Dir, "", c.Log)) == 0
 		if sound && (best == nil || newerMetadata(c.Log, best.Log)) {
 			best = c

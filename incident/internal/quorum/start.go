@@ -200,7 +200,7 @@ func metadataAbsent(cl *model.Cluster, node *logdir.Broker) bool {
 // quorum too: every voter is there, and every node was stopped and has its metadata log.
 func KnowsAllTopics(inc *model.Inputs, cl *model.Cluster) bool {
 	voters := model.VoterIDs(cl)
-	return cl.Metadata != nil && len(cl.Metadata.Damaged) == 0 && hasWholeState(cl.Metadata) && len(voters) > 0 && !voterAbsent(cl, voters) &&
+	return cl.Metadata != nil && len(cl.Metadata.Damaged) == 0 && hasWholeState(cl.Metadata) && len(voters) > 0 && !model.LacksAnyOf(cl, voters) &&
 		!slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return cl.Disks[b].Metadata == nil || inc.CopiedRunning(cl.BrokerRefs[b]) })
 }
 
@@ -234,7 +234,7 @@ func (q Membership) Of(id int32, p *logdir.Partition) broker.Membership {
 	case t == nil || t.RemovedAt >= 0:
 		return broker.TopicGone
 	}
-	part := m.Partitions[kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}]
+	part := m.Partitions[partitionID(p)]
 	if part == nil || len(part.Changes) == 0 {
 		return broker.MemberUnknown
 	}

@@ -89,7 +89,7 @@ func List(inc *model.Inputs) []*PartitionDirs {
 		for _, b := range cl.Brokers {
 			for _, ld := range b.Dirs {
 				for _, p := range ld.Partitions {
-					if inc.Options.Match != nil && !inc.Options.Match(p.Topic, p.Partition) {
+					if !inc.Selects(p.Topic, p.Partition) {
 						continue
 					}
 					switch m := (model.ReplicaDir{Broker: b, Dir: p}); {

@@ -156,7 +156,7 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	}
 	cl := matching[0]
 	known := nodeIDs(cl)
-	if known != nil && len(f.Brokers) > 0 && !slices.ContainsFunc(f.Names(), func(id int32) bool { return slices.Contains(known, id) }) {
+	if known != nil && len(f.Brokers) > 0 && !lists.ContainsAny(f.Names(), known) {
 		return nil, fmt.Sprintf("it is from broker %s, which is not among the inputs or in their cluster metadata", words.Join(f.Names(), ", "))
 	}
 	return cl, ""

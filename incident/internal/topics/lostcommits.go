@@ -6,7 +6,6 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
-	"kafsck/kraft"
 )
 
 // GapCause says why commits may be missing from a partition of __consumer_offsets or __share_group_state.
@@ -50,17 +49,13 @@ func GapIn(p *model.Partition) (gap CommitGap, ok bool) {
 		}
 	}
 	// Without the leader's copy, nothing shows what an election has cost.
-	if !p.Ruling.Judged && uncleanAfter(p, -1) {
+	if !p.Ruling.Judged && model.UncleanAfter(p, -1) {
 		ok, gap.Cause, gap.Held = true, GapElection, false
 	}
 	if p.OpenCrash() != nil {
 		ok, gap.Cause, gap.Held = true, GapCrash, false
 	}
 	return gap, ok
-}
-
-func uncleanAfter(p *model.Partition, epoch int32) bool {
-	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > epoch })
 }
 
 // homeOf returns the partition in which a commit was found, or nil if its authoritative copy could not be read.
@@ -95,7 +90,7 @@ func (g *Groups) isLost(c *Commit) bool {
 func (p *InternalPartition) mayLackCommits(epoch int32) bool {
 	story := p.Story
 	crashed := slices.ContainsFunc(story.Crashes, func(c model.Crash) bool { return c.LeaderEpoch > epoch })
-	return story.Ruling.LeaderCopy != nil && len(p.Copies) > 1 && (uncleanAfter(story, epoch) || crashed || len(story.Changes) == 0 && story.LatestEpoch() > epoch)
+	return story.Ruling.LeaderCopy != nil && len(p.Copies) > 1 && (model.UncleanAfter(story, epoch) || crashed || len(story.Changes) == 0 && story.LatestEpoch() > epoch)
 }
 
 func (g *Groups) hasLostCommits() bool {

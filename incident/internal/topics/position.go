@@ -208,7 +208,7 @@ func extendedLog(p *model.Partition) (longest *model.Copy) {
 	longest = p.LossBaseline()
 	live := p.ReadableLive()
 	for _, c := range live {
-		if longest == nil && c.Broker.Known && slices.Contains(crash.MayLead, c.Broker.ID) {
+		if longest == nil && c.Broker.In(crash.MayLead) {
 			longest = c
 		}
 	}
@@ -247,7 +247,7 @@ func lastUncleanEpoch(p *model.Partition, l *model.Copy) int32 {
 // mayLead are the replicas that Kafka elects by itself in a partition without a leader, or all replicas if
 // none of those is among the inputs.
 func mayLead(p *model.Partition) []*model.Copy {
-	eligible := slices.DeleteFunc(p.Live(), func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(p.Ruling.Eligible, c.Broker.ID) })
+	eligible := slices.DeleteFunc(p.Live(), func(c *model.Copy) bool { return !c.Broker.In(p.Ruling.Eligible) })
 	if len(eligible) == 0 {
 		return p.Live()
 	}
@@ -326,7 +326,7 @@ func (c *Commit) branchPoint(l *model.Copy, p *model.Partition, e int32) (at int
 	// The epoch of a share group, or one known by its time, may just be one in which nothing was written.
 	left := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && run.Epoch < x.LeaderEpoch && x.LeaderEpoch <= e })
 	unrecorded := c.Checked() && c.Offset < run.To && e < l.Log.LatestEpoch() && (len(p.Changes) == 0 || p.Changes[0].LeaderEpoch > e)
-	return max(run.From, l.Log.LogStartOffset), false, left && uncleanAfter(p, e) || unrecorded
+	return max(run.From, l.Log.LogStartOffset), false, left && model.UncleanAfter(p, e) || unrecorded
 }
 
 // epochRead returns the leader epoch of the last record that the group had read. It uses the epoch in the commit, or

@@ -85,10 +85,7 @@ func forksOf(p *model.Partition, leader *model.Copy, losses []model.Loss) []Fork
 			continue
 		}
 		last := slices.Max(l.Epochs)
-		at, ok := model.StartAtOrAfter(leader, last+1)
-		if !ok {
-			at = leader.Log.LogEndOffset
-		}
+		at := model.StartOrLogEnd(leader, last+1)
 		if at > *l.From {
 			continue
 		}
@@ -200,7 +197,7 @@ func (r *Readers) Meet(now *Commit) Meeting {
 func (r *Readers) placed(c *Commit) Meeting {
 	m := MeetUnder(c, r.p, r.leader)
 	// Without an epoch in the commit, clocks that differ would look the same.
-	unproven := m.ByTime && !uncleanAfter(r.p, m.Epoch)
+	unproven := m.ByTime && !model.UncleanAfter(r.p, m.Epoch)
 	if m.Harmful() && (m.Epoch < 0 || m.Epoch >= r.p.LatestEpoch() || unproven) {
 		m.Kind, m.From = MeetingUnknown, -1
 	}

@@ -71,7 +71,7 @@ func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
 	if t.shortest {
 		kept = cmp.Or(p.LossBaseline(), kept)
 	}
-	if kept == nil || !kept.Readable() || p.Ruling.Removed || p.Removal != "" {
+	if !kept.Readable() || p.Ruling.Removed || p.Removal != "" {
 		return
 	}
 	l := &tracedLog{cluster: p.Cluster, topic: p.Topic, topicID: p.TopicID, number: p.Number, end: kept.Log.LogEndOffset}
@@ -145,10 +145,7 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 		}
 		at := min(*x.From, l.end)
 		if len(x.Epochs) > 0 {
-			var ok bool
-			if at, ok = model.StartAtOrAfter(kept, slices.Max(x.Epochs)+1); !ok {
-				at = l.end
-			}
+			at = model.StartOrLogEnd(kept, slices.Max(x.Epochs)+1)
 		}
 		if at > *x.From {
 			continue // a hole in the log, or records that extending the replica restores

@@ -26,6 +26,11 @@ func AppendNew[S ~[]T, T comparable](list S, items ...T) S {
 	return list
 }
 
+// ContainsAny reports whether the two lists have an item in common.
+func ContainsAny[T comparable](list, items []T) bool {
+	return slices.ContainsFunc(list, func(x T) bool { return slices.Contains(items, x) })
+}
+
 // Groups collects values by key, and remembers the order in which the keys first appeared. The zero value is empty.
 type Groups[K comparable, V any] struct {
 	keys   []K

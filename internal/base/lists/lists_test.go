@@ -84,3 +84,12 @@ func TestPointersChangeTheList(t *testing.T) {
 		t.Error("an empty list has a last item")
 	}
 }
+
+func TestContainsAny(t *testing.T) {
+	if !ContainsAny([]int{1, 2}, []int{3, 2}) {
+		t.Error("the common item was not found")
+	}
+	if ContainsAny([]int{1, 2}, []int{3}) || ContainsAny(nil, []int{3}) {
+		t.Error("lists without a common item were accepted")
+	}
+}
