@@ -86,10 +86,8 @@ func (inc *Incident) readEvidence(ctx context.Context, g *reader.PartitionDirs, 
 		Match: func(topic string, _ int32) bool { return topic == name }}}
 	p, ready := sub.prepare(ctx, g, tap)
 	sub.conclude(ctx, p, ready)
-	for _, c := range p.Copies {
-		if c.Readable() {
-			c.Log.Fingerprint.Coarsen()
-		}
+	for c := range p.ReadableCopies {
+		c.Log.Fingerprint.Coarsen()
 	}
 	return p
 }

@@ -20,10 +20,8 @@ func prepareForBundles(p *model.Partition) {
 	if !slices.ContainsFunc(p.Copies, fromBundle) {
 		return
 	}
-	for _, c := range p.Copies {
-		if c.Readable() {
-			c.Log.CompareWithBundles(p.Compacted())
-		}
+	for c := range p.ReadableCopies {
+		c.Log.CompareWithBundles(p.Compacted())
 	}
 }
 

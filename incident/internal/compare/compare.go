@@ -42,8 +42,8 @@ func Replicas(inc *model.Inputs, p *model.Partition) error {
 // compareDuplicates compares each second live directory of a broker with the directory that the broker should keep.
 func compareDuplicates(inc *model.Inputs, p *model.Partition, leader *model.Copy) error {
 	for _, c := range p.ReadableLive() {
-		for _, o := range p.Copies {
-			if !o.Extra || o.Broker != c.Broker || !o.Readable() {
+		for o := range p.ReadableCopies {
+			if !o.Extra || o.Broker != c.Broker {
 				continue
 			}
 			if err := comparePair(inc, p, c, o, leader); err != nil {

@@ -27,8 +27,8 @@ import (
 // epoch is suspect if they contradict it, or if none of those that could know it confirms it. The log is then read
 // again with the corrected epochs.
 func correctEpochs(ctx context.Context, p *model.Partition) {
-	for _, c := range p.Copies {
-		if !c.Readable() || !c.State.Served() && c.State != replica.Stray {
+	for c := range p.ReadableCopies {
+		if !c.State.Served() && c.State != replica.Stray {
 			continue
 		}
 		doubts, err := suspectEpochs(p, c)
@@ -72,8 +72,8 @@ func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica
 	if r.Batches != 1 || !backwards || epoch.Load(c.Log.Checkpoint).EpochFor(max(r.Base, c.Log.LogStartOffset)) != right {
 		return nil, nil
 	}
-	for _, o := range p.Copies {
-		if o == c || !o.Readable() {
+	for o := range p.ReadableCopies {
+		if o == c {
 			continue
 		}
 		for b, err := range o.Blocks(r.Base, r.Base+1) {

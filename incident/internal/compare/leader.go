@@ -41,9 +41,9 @@ func findPolicy(p *model.Partition) {
 			}
 		}
 	}
-	for _, c := range p.Copies {
+	for c := range p.ReadableCopies {
 		// Once the settings are gone with the topic, a gap inside a segment is the cleaner's work too.
-		if c.Readable() && (c.Log.Sparse || p.Removal != "" && p.Metadata.Topic == nil && c.Log.Anomalies.Counts[replica.Gap] > 0) {
+		if c.Log.Sparse || p.Removal != "" && p.Metadata.Topic == nil && c.Log.Anomalies.Counts[replica.Gap] > 0 {
 			r.Policy, r.PolicySource = model.CompactPolicy, "batches"
 			return
 		}

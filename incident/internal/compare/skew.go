@@ -12,8 +12,8 @@ import (
 
 // classifyEnds classifies the end of every log that its broker may have been appending to.
 func classifyEnds(inc *model.Inputs, p *model.Partition) {
-	for _, c := range p.Copies {
-		if !c.Readable() || !c.State.Served() {
+	for c := range p.ReadableCopies {
+		if !c.State.Served() {
 			continue
 		}
 		c.End = classifyEnd(inc, p, c)

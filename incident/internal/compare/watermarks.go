@@ -6,8 +6,8 @@ import "kafsck/incident/internal/model"
 // identifies topics by name, and is written only every five seconds. After a topic was deleted and created again, it
 // can still have the line of the old topic.
 func dropStaleWatermarks(p *model.Partition) {
-	for _, c := range p.Live() {
-		if c.Readable() && c.Log.HighWatermark != nil && c.Log.HighWatermarkFile != nil && olderThanTopic(p, c) {
+	for _, c := range p.ReadableLive() {
+		if c.Log.HighWatermark != nil && c.Log.HighWatermarkFile != nil && olderThanTopic(p, c) {
 			c.Log.HighWatermark = nil
 		}
 	}

@@ -259,8 +259,8 @@ func hasForkAt(p *model.Partition, from int64) bool {
 }
 
 func copyOf(p *model.Partition, l *model.Loss) *model.Copy {
-	for _, c := range p.Copies {
-		if slices.Contains(l.HeldBy, c.Broker) && c.Readable() {
+	for c := range p.ReadableCopies {
+		if slices.Contains(l.HeldBy, c.Broker) {
 			return c
 		}
 	}
@@ -324,8 +324,8 @@ func reportLeaderBehind(p *model.Partition) {
 	// Offsets that two or more replicas held may have been acknowledged to acks=all
 	// producers with min.insync.replicas 2; those of one replica to acks=1 producers.
 	var ends []int64
-	for _, c := range p.Live() {
-		if c.Readable() && c != leader && c.Log.LogEndOffset > from {
+	for _, c := range p.ReadableLive() {
+		if c != leader && c.Log.LogEndOffset > from {
 			ends = append(ends, c.Log.LogEndOffset)
 		}
 	}

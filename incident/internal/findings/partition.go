@@ -22,10 +22,7 @@ import (
 func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	checkDirectories(ctx, inc, p)
 	differences := epochDifferences(inc, p)
-	for _, c := range p.Copies {
-		if !c.Readable() {
-			continue
-		}
+	for c := range p.ReadableCopies {
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
 		if err := check.ExplainChecksums(ctx, c.Log); err != nil {
@@ -67,8 +64,8 @@ func epochDifferences(inc *model.Inputs, p *model.Partition) map[*model.Copy][]e
 		p.Errors = append(p.Errors, e.Errors...)
 		return out
 	}
-	for _, c := range p.Copies {
-		if !c.Readable() || c.Log.Partition.EpochsFile == nil || c.Log.Partition.Epochs == nil || c.Log.Partition.Epochs.Malformed != nil {
+	for c := range p.ReadableCopies {
+		if c.Log.Partition.EpochsFile == nil || c.Log.Partition.Epochs == nil || c.Log.Partition.Epochs.Malformed != nil {
 			continue
 		}
 		for _, d := range epoch.Compare(epoch.Comparison{File: c.Log.Checkpoint, Loaded: c.Log.Loaded, LogStart: c.Log.LogStartOffset, LogEnd: c.Log.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1, Live: true}) {

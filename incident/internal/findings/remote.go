@@ -125,10 +125,7 @@ func CheckRemoteLineage(ctx context.Context, inc *model.Inputs, source *topics.S
 	list, listed := remoteList(ctx, inc, source, p)
 	var judges []*model.Copy
 	end := int64(-1)
-	for _, c := range p.Live() {
-		if !c.Readable() {
-			continue
-		}
+	for _, c := range p.ReadableLive() {
 		if p.Ruling.LeaderCopy == c && !p.Ruling.Guess {
 			judges, end = []*model.Copy{c}, c.Log.LogEndOffset
 			break

@@ -22,10 +22,7 @@ type SpaceSigns struct {
 
 // Add keeps the signs in the copies of a judged partition.
 func (s *SpaceSigns) Add(p *model.Partition) {
-	for _, c := range p.Copies {
-		if !c.Readable() {
-			continue
-		}
+	for c := range p.ReadableCopies {
 		signs := check.SpaceSigns(c.Log)
 		if len(signs) == 0 {
 			continue

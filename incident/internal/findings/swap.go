@@ -190,8 +190,8 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	}
 	var lost []string
 	n, uncompared := 0, false
-	for _, o := range p.Copies {
-		if !o.Readable() || o.Dir != c.Dir || o.Broker != c.Broker || o.State != replica.Replaced && o.State != replica.Deleted {
+	for o := range p.ReadableCopies {
+		if o.Dir != c.Dir || o.Broker != c.Broker || o.State != replica.Replaced && o.State != replica.Deleted {
 			continue
 		}
 		if o.State == replica.Deleted && !swapReplaces(c, o) {

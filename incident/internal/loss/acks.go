@@ -38,10 +38,7 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	if leader != nil {
 		end = leader.Log.LogEndOffset
 	}
-	for _, c := range j.p.Copies {
-		if !c.Readable() {
-			continue
-		}
+	for c := range j.p.ReadableCopies {
 		for r, err := range diff.Records(c.Content(), []replica.Span{{From: start, To: last + 1}}) {
 			if err != nil {
 				return nil, err

@@ -233,10 +233,7 @@ func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss 
 // partition.
 func newestKnownEpoch(p *model.Partition) int32 {
 	newest := int32(-1)
-	for _, c := range p.Copies {
-		if !c.Readable() {
-			continue
-		}
+	for c := range p.ReadableCopies {
 		newest = max(newest, c.Log.Lineage.Latest())
 		for _, e := range c.Log.Checkpoint {
 			newest = max(newest, e.Epoch)
@@ -276,10 +273,8 @@ func guessSuffices(p *model.Partition) bool {
 // highestLogEnd is the highest log end of all copies.
 func highestLogEnd(p *model.Partition) int64 {
 	end := int64(0)
-	for _, c := range p.Copies {
-		if c.Readable() {
-			end = max(end, c.Log.LogEndOffset)
-		}
+	for c := range p.ReadableCopies {
+		end = max(end, c.Log.LogEndOffset)
 	}
 	return end
 }
@@ -287,10 +282,7 @@ func highestLogEnd(p *model.Partition) int64 {
 // highestOffsetSeen is the highest offset in any copy, checkpoint file or server log.
 func highestOffsetSeen(p *model.Partition) int64 {
 	end := highestLogEnd(p)
-	for _, c := range p.Copies {
-		if !c.Readable() {
-			continue
-		}
+	for c := range p.ReadableCopies {
 		end = max(end, highestMark(c))
 	}
 	for _, l := range p.ServerLines {

@@ -59,8 +59,8 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 		returned = returned || slices.Contains(x.ISR, loser)
 	}
 	if !returned {
-		for _, x := range p.Copies {
-			if x.Readable() && x.Broker.Is(loser) {
+		for x := range p.ReadableCopies {
+			if x.Broker.Is(loser) {
 				return model.Loss{}, false
 			}
 		}

@@ -18,8 +18,8 @@ import (
 // batches, although the leader lacks their records too.
 func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) {
 	read := &logread.Reader{Ctx: j.ctx}
-	for _, c := range j.p.Copies {
-		if c == leader || !c.Readable() || c.State == replica.Cleaned ||
+	for c := range j.p.ReadableCopies {
+		if c == leader || c.State == replica.Cleaned ||
 			!model.HasUnreadableBytes(c) {
 			continue
 		}
@@ -74,12 +74,10 @@ func forkEpoch(p *model.Partition, leader *model.Copy, b *replica.Block, header,
 // forkLosses grades the offsets of c's damaged batch b, from an offset on, that no copy has in epoch e.
 func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *replica.Block, from int64, e int32) (out []model.Loss) {
 	rest := spans.Clip([]replica.Span{{From: b.Base, To: b.Next()}}, from, math.MaxInt64)
-	for _, o := range j.p.Copies {
-		if o.Readable() {
-			for x := range logread.Each(read, o.Blocks(from, b.Next())) {
-				if x.Whole() && (x.Epoch == e || x.CRC == b.CRC) { // an equal CRC means that the producer sent the batch again
-					rest = spans.Remove(rest, x.Base, x.Next())
-				}
+	for o := range j.p.ReadableCopies {
+		for x := range logread.Each(read, o.Blocks(from, b.Next())) {
+			if x.Whole() && (x.Epoch == e || x.CRC == b.CRC) { // an equal CRC means that the producer sent the batch again
+				rest = spans.Remove(rest, x.Base, x.Next())
 			}
 		}
 	}

@@ -197,10 +197,8 @@ func (p *Partition) leadsByMetadata(c *Copy) bool {
 // and otherwise the next one.
 func LeadingEpoch(p *Partition, c *Copy) int32 {
 	next := int32(-1)
-	for _, x := range p.Live() {
-		if x.Readable() {
-			next = max(next, x.Log.LatestEpoch()+1, x.Log.Loaded.Latest()+1)
-		}
+	for _, x := range p.ReadableLive() {
+		next = max(next, x.Log.LatestEpoch()+1, x.Log.Loaded.Latest()+1)
 	}
 	if last := lists.LastOrNil(p.Changes); last != nil && !p.Stale {
 		next = last.LeaderEpoch
@@ -226,8 +224,8 @@ func (p *Partition) followers(leader *Copy, opt CatchupOptions) []followed {
 	wanted := func(b BrokerRef) bool {
 		return b != leader.Broker && (opt.Follower == nil || b.Known && b.ID == *opt.Follower)
 	}
-	for _, c := range p.Live() {
-		if wanted(c.Broker) && c.Readable() {
+	for _, c := range p.ReadableLive() {
+		if wanted(c.Broker) {
 			out = append(out, followed{ref: c.Broker, state: FollowerLive, copy: c})
 		}
 	}
@@ -253,8 +251,8 @@ func (p *Partition) followers(leader *Copy, opt CatchupOptions) []followed {
 // by the same rules as a follower (ReplicaAlterLogDirsThread).
 func (p *Partition) moves(ctx context.Context, opt CatchupOptions) []FollowerCatchup {
 	var out []FollowerCatchup
-	for _, c := range p.Copies {
-		if c.State != replica.Future || !c.Readable() || opt.Follower != nil && c.Broker.ID != *opt.Follower {
+	for c := range p.ReadableCopies {
+		if c.State != replica.Future || opt.Follower != nil && c.Broker.ID != *opt.Follower {
 			continue
 		}
 		at := slices.IndexFunc(p.Live(), func(x *Copy) bool { return x.Broker == c.Broker && x.Readable() })

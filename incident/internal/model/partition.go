@@ -199,6 +199,15 @@ func (p *Partition) ReadableLive() []*Copy {
 	return lists.Filter(p.Live(), (*Copy).Readable)
 }
 
+// ReadableCopies yields the readable copies, whatever their state.
+func (p *Partition) ReadableCopies(yield func(*Copy) bool) {
+	for _, c := range p.Copies {
+		if c.Readable() && !yield(c) {
+			return
+		}
+	}
+}
+
 func (p *Partition) LatestEpoch() int32 {
 	latest := int32(-1)
 	for _, c := range p.ReadableLive() {

@@ -33,8 +33,8 @@ func segmentBounds(c *Copy, segment int) replica.Span {
 // NameSetAsideFiles fills in Loss.Files. It uses the same functions as the prediction of a start, so that both name
 // the same files.
 func NameSetAsideFiles(p *Partition) {
-	for _, c := range p.Copies {
-		if !c.Readable() || !slices.Contains([]replica.State{replica.Deleted, replica.Replaced, replica.Swap}, c.State) {
+	for c := range p.ReadableCopies {
+		if !slices.Contains([]replica.State{replica.Deleted, replica.Replaced, replica.Swap}, c.State) {
 			continue
 		}
 		for i := range p.Losses {

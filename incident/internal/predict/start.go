@@ -149,8 +149,8 @@ func ListStarts(inc *model.Inputs, p *model.Partition) {
 
 // droppedAtStart finds the records that a start removes with the files of a directory.
 func droppedAtStart(inc *model.Inputs, p *model.Partition, dir *logdir.Partition, ps *model.PartitionStart) error {
-	for _, c := range p.Copies {
-		if c.Dir != dir.Dir || !c.Readable() || p.DirOf(c) != dir {
+	for c := range p.ReadableCopies {
+		if c.Dir != dir.Dir || p.DirOf(c) != dir {
 			continue
 		}
 		for i, seg := range c.Log.Segments {

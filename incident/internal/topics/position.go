@@ -312,8 +312,8 @@ func (c *Commit) branchPoint(l *model.Copy, p *model.Partition, e int32) (at int
 	if e <= 0 || lineage.Has(e) {
 		return 0, false, false
 	}
-	for _, other := range p.Copies {
-		if other.Readable() && other.Log.Lineage.Has(e) {
+	for other := range p.ReadableCopies {
+		if other.Log.Lineage.Has(e) {
 			if met := epoch.Meet(lineage, other.Log.Lineage); met.Parted && met.Epochs[0] < e && met.Epochs[1] <= e {
 				return met.Offset, true, true
 			}

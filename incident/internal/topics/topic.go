@@ -267,9 +267,9 @@ func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
 		why = r.Reason
 	}
 	var best *model.Copy
-	for _, c := range judged.Copies {
-		if c.Readable() && (best == nil || best.State != replica.Live && c.State == replica.Live ||
-			(best.State == replica.Live) == (c.State == replica.Live) && c.Log.LogEndOffset > best.Log.LogEndOffset) {
+	for c := range judged.ReadableCopies {
+		if best == nil || best.State != replica.Live && c.State == replica.Live ||
+			(best.State == replica.Live) == (c.State == replica.Live) && c.Log.LogEndOffset > best.Log.LogEndOffset {
 			best = c
 		}
 	}
