@@ -27,7 +27,7 @@ func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 	if len(clusters) > 1 {
 		f := raise(finding.ClusterIDMismatch, damage, s.At(""), "log directories of one broker belong to different clusters")
 		for _, id := range lists.SortedKeys(clusters) {
-			addClaim(&f, "%s: cluster.id=%s", strings.Join(clusters[id], ", "), id)
+			f.AddClaim("%s: cluster.id=%s", strings.Join(clusters[id], ", "), id)
 		}
 		out = append(out, f)
 	}
@@ -48,7 +48,7 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 	}
 	f := raise(finding.DuplicatePartitionDirs, damage, s.At(list[1].Dir), fmt.Sprintf("broker %s has %d directories of the metadata log", s.Broker, len(list)))
 	for _, p := range firstExamples(list) {
-		addAbout(&f, p.Dir, ": %s, %s", words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots"))
+		f.AddAbout(p.Dir, ": %s, %s", words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots"))
 	}
 	f.Kafka = "Refuses to start with a second metadata log (Found unexpected metadata location)."
 	f.Next = "kafsck history shows what each directory contains. If the one in metadata.log.dir (default: the first of log.dirs) is newer, keep it and " +
@@ -151,7 +151,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	at := Subject{Broker: all[0].broker}.At(all[0].meta.Path)
 	f := raise(finding.ClusterIDMismatch, damage, at, fmt.Sprintf("brokers that share %s have %d different cluster ids", words.Count(n, "common topic", "common topics"), len(counts)))
 	for _, h := range firstExamples(all) {
-		addAbout(&f, h.meta.Path, ": cluster.id=%s", h.cluster)
+		f.AddAbout(h.meta.Path, ": cluster.id=%s", h.cluster)
 	}
 	return []finding.Finding{f}
 }
@@ -184,7 +184,7 @@ func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Fi
 		for _, p := range list {
 			if id := p.TopicID.String(); !seen[id] && len(f.Evidence) < maxExamples {
 				seen[id] = true
-				addAbout(&f, p.MetaFile.Path, ": topic_id %s (%s in all)", id, words.Count(byID[id], "directory", "directories"))
+				f.AddAbout(p.MetaFile.Path, ": topic_id %s (%s in all)", id, words.Count(byID[id], "directory", "directories"))
 			}
 		}
 		out = append(out, f)

@@ -152,7 +152,7 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 		f := raise(finding.BadSegmentName, damage, s.At(bad[0].Path), words.Count(len(bad), "file has a segment suffix but is not named by base offset", "files have a segment suffix but are not named by base offset"))
 		f.Count, f.Files = len(bad), paths(bad)
 		for _, x := range firstExamples(bad) {
-			addAbout(&f, x.Path, ": %s", x.Why)
+			f.AddAbout(x.Path, ": %s", x.Why)
 		}
 		if hasNumericStem(bad[0].Name) {
 			f.Kafka = "Ignores this file and creates one with the 20-digit name, so these records are not served."

@@ -138,9 +138,9 @@ func epochFinding(l *replica.Log, s Subject, d difference, list []epoch.Differen
 	}
 	for _, x := range firstExamples(list) {
 		if x.Epoch < 0 {
-			addClaim(&f, "%s", x.Reason)
+			f.AddClaim("%s", x.Reason)
 		} else {
-			addClaim(&f, "epoch %d at %d: %s", x.Epoch, x.StartOffset, x.Reason)
+			f.AddClaim("epoch %d at %d: %s", x.Epoch, x.StartOffset, x.Reason)
 		}
 	}
 	switch d.kind {

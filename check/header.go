@@ -85,7 +85,7 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	if behind > 0 {
 		held += fmt.Sprintf(" and %s after it", words.Count(behind, "segment", "segments"))
 	}
-	addClaim(f, from+"; not deleted until then: %s, and any copies in tiered storage", span64(retention), held)
+	f.AddClaim(from+"; not deleted until then: %s, and any copies in tiered storage", span64(retention), held)
 	return fmt.Sprintf("; retention waits until %s, which keeps %s on disk", release, inBytes(waiting))
 }
 

@@ -54,7 +54,7 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 		odd := list[0]
 		f := raise(finding.NodeIDMismatch, damage, Subject{Broker: odd.Broker.String()}.At(odd.MetaFile.Path), fmt.Sprintf("the log directories in one broker's folder have %d different node ids", len(of)))
 		for _, d := range firstExamples(list) {
-			addAbout(&f, d.MetaFile.Path, ": node id %d, cluster.id %s, %s", d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories"))
+			f.AddAbout(d.MetaFile.Path, ": node id %d, cluster.id %s, %s", d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories"))
 		}
 		out = append(out, f)
 	}
@@ -125,7 +125,7 @@ func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
 	f := raise(finding.DirectoryID, severity, Subject{Broker: last.Broker.String()}.At(last.MetaFile.Path), summary)
 	f.Count, f.Kafka = len(list), kafka
 	for _, d := range firstExamples(list) {
-		addAbout(&f, d.MetaFile.Path, ": node id %d, directory.id %s", d.Meta.NodeID, id)
+		f.AddAbout(d.MetaFile.Path, ": node id %d, directory.id %s", d.Meta.NodeID, id)
 	}
 	return &f
 }

@@ -394,7 +394,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		f.Evidence = append(f.Evidence, v.evidence(a))
 	}
 	if Has(d.code, Tail) && v.lacks != "" && v.last(first.Segment) {
-		addClaim(&f, "%s, so it has lost records", v.lacks)
+		f.AddClaim("%s, so it has lost records", v.lacks)
 		f.At.From, f.At.To = v.end, pastEnd(v.log)
 	}
 	v.tailFate(&f, first)

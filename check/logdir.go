@@ -148,7 +148,7 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 		x := raise(c.code, warning, s.At(path), fmt.Sprintf("%s lists %s more than once", c.name, words.Partitions(len(twice))))
 		x.Count = len(twice)
 		for _, t := range firstExamples(twice) {
-			addClaim(&x, "%s-%d: first %d, then %d; the last value applies", t.topic, t.partition, t.first, t.last)
+			x.AddClaim("%s-%d: first %d, then %d; the last value applies", t.topic, t.partition, t.first, t.last)
 		}
 		x.Kafka = "Accepts the file, and uses the last of the duplicate lines."
 		x.ByHand = "This is harmless."
@@ -259,7 +259,7 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	f := raise(finding.ForeignDirectory, damage, s.At(list[0].Path), words.Count(len(list), "subdirectory of the log directory is not named TOPIC-PARTITION", "subdirectories of the log directory are not named TOPIC-PARTITION"))
 	f.Count, f.Files = len(list), paths(list)
 	for _, x := range firstExamples(list) {
-		addAbout(&f, x.Path, ": %s", x.Why)
+		f.AddAbout(x.Path, ": %s", x.Why)
 	}
 	for _, x := range list {
 		if _, err := d.FS.ReadDir(path.Join(d.Root, x.Name)); err != nil { // a repair could keep no backup of it

@@ -73,16 +73,16 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 		f.AddFile(p.Dir + "/" + d.File)
 	}
 	for _, d := range lists.Head(bad, maxExamples-1) {
-		addAbout(&f, p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why)
+		f.AddAbout(p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why)
 	}
 	whole := wholeSnapshot(l)
 	switch {
 	case whole == nil && l.StartOffset > 0:
-		addClaim(&f, "no intact snapshot covers the offsets before the log start, %d, so this directory lacks the earlier state", l.StartOffset)
+		f.AddClaim("no intact snapshot covers the offsets before the log start, %d, so this directory lacks the earlier state", l.StartOffset)
 	case whole == nil:
-		addClaim(&f, "the log starts at offset 0, so replaying it gives the full state without a snapshot")
+		f.AddClaim("the log starts at offset 0, so replaying it gives the full state without a snapshot")
 	default:
-		addClaim(&f, "%s is intact, and the log continues from it to offset %d, so together they give the full state", whole.Name, l.EndOffset)
+		f.AddClaim("%s is intact, and the log continues from it to offset %d, so together they give the full state", whole.Name, l.EndOffset)
 	}
 	return []finding.Finding{f}
 }
@@ -117,7 +117,7 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 		f := raise(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from a replay of the log up to offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
 		f.Count = d.Count
 		for _, x := range d.Examples {
-			addClaim(&f, "%s", x)
+			f.AddClaim("%s", x)
 		}
 		out = append(out, f)
 	}
@@ -157,7 +157,7 @@ func BootstrapCheckpoint(d *logdir.LogDir, name string, bad []kraft.Damage) []fi
 	f := raise(finding.BootstrapCheckpointDamaged, damage, at, "bootstrap.checkpoint is damaged")
 	f.Count = len(bad)
 	for _, x := range firstExamples(bad) {
-		addAbout(&f, d.Bootstrap.Path, " position %d: %s", max(x.Pos, 0), x.Why)
+		f.AddAbout(d.Bootstrap.Path, " position %d: %s", max(x.Pos, 0), x.Why)
 	}
 	return []finding.Finding{f}
 }
@@ -202,7 +202,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 				continue // an observer, which never votes
 			}
 			f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(p.Dir), "the metadata log has no quorum-state file, so this node has forgotten its vote")
-			addAbout(&f, p.Dir, " holds a log and no quorum-state")
+			f.AddAbout(p.Dir, " holds a log and no quorum-state")
 			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
 			if voter && len(voters) == 1 {
 				f.Next = "This node is the only voter, so forgetting its vote cannot lead to a second leader. Start the node, and it writes the file again. Do not format the node."
@@ -236,7 +236,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		f := raise(finding.VoterLostState, severity, Subject{Broker: n.Name}.At(p.Dir), "the metadata directory is empty, although meta.properties shows that this node was formatted",
 			finding.About(p.Dir, " has no log, no snapshot and no quorum-state; %s: node.id %d, cluster.id %s", d.MetaFile.Path, d.Meta.NodeID, d.Meta.ClusterID), why)
 		if whole := withState(nodes); len(whole) > 0 {
-			addClaim(&f, "metadata directories that hold a log: %s", strings.Join(whole, ", "))
+			f.AddClaim("metadata directories that hold a log: %s", strings.Join(whole, ", "))
 		}
 		if severity == note {
 			f.Next = "No action is needed. The node fetches the metadata when it starts."
@@ -334,7 +334,7 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		at.Epoch = epoch
 		f := raise(finding.QuorumLeaderConflict, damage, at, fmt.Sprintf("raft epoch %d has %d different leaders", epoch, len(votes)))
 		for _, c := range firstExamples(list) {
-			addClaim(&f, "%s: leader %d in epoch %d", c.where, c.leader, epoch)
+			f.AddClaim("%s: leader %d in epoch %d", c.where, c.leader, epoch)
 		}
 		out = append(out, f)
 	}

@@ -40,17 +40,17 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 	f := raise(finding.MetadataLogDamaged, severity, at, summary)
 	f.Count = n
 	for _, d := range firstExamples(list) {
-		addAbout(&f, p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why)
+		f.AddAbout(p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why)
 	}
 	for _, g := range firstExamples(gaps) {
-		addClaim(&f, "%s cannot be read, but the log has later offsets", span(g.From, g.To))
+		f.AddClaim("%s cannot be read, but the log has later offsets", span(g.From, g.To))
 	}
 	switch {
 	case len(gaps) == 0:
 	case newest != nil && newest.EndOffset >= gaps[len(gaps)-1].To:
-		addClaim(&f, "%s is intact and ends at offset %d, so the state after the gap is known", newest.Name, newest.EndOffset)
+		f.AddClaim("%s is intact and ends at offset %d, so the state after the gap is known", newest.Name, newest.EndOffset)
 	default:
-		addClaim(&f, "no intact snapshot covers %s, so this node lacks the changes in them", span(gaps[len(gaps)-1].From, gaps[len(gaps)-1].To))
+		f.AddClaim("no intact snapshot covers %s, so this node lacks the changes in them", span(gaps[len(gaps)-1].From, gaps[len(gaps)-1].To))
 	}
 	if len(list) == 0 {
 		f.Kafka = "Does not notice the gap. The node replays the remaining records, and misses the changes in the gap (leaders, ISR, topics, configurations) " +

@@ -61,9 +61,9 @@ func RemoteLineage(s Subject, where string, epochs epoch.Cache, end int64, list 
 	f := raise(finding.RemoteSegmentNotInLineage, warning, at, fmt.Sprintf("%s inconsistent with the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are")))
 	f.Count = len(out)
 	for _, x := range lists.Head(out, maxExamples-1) {
-		addClaim(&f, "segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why)
+		f.AddClaim("segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why)
 	}
-	addClaim(&f, "%s: epochs %s", where, starts(lineage))
+	f.AddClaim("%s: epochs %s", where, starts(lineage))
 	return []finding.Finding{f}
 }
 
@@ -196,7 +196,7 @@ func RemoteIndexCache(d *logdir.LogDir, name string, list []CachedIndex) []findi
 		f.Files = append(f.Files, x.File)
 	}
 	for _, x := range firstExamples(bad) {
-		addAbout(&f, x.File, ": %s", x.Why)
+		f.AddAbout(x.File, ": %s", x.Why)
 	}
 	return []finding.Finding{f}
 }

@@ -50,12 +50,12 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	}
 	f := raise(finding.RecoveryWillScan, note, s.At(file), fmt.Sprintf("there is no .kafka_cleanshutdown, so the next start must first scan %s in %s of %s",
 		size(sum.bytes), words.Count(sum.segments, "segment", "segments"), words.Partitions(len(all))))
-	addClaim(&f, "the largest scan is in %s: %s in %s, starting at recovery point %d", worst.dir.Dir, size(worst.bytes), words.Count(worst.segments, "segment", "segments"), recoveryPoint(d, worst.dir))
+	f.AddClaim("the largest scan is in %s: %s in %s, starting at recovery point %d", worst.dir.Dir, size(worst.bytes), words.Count(worst.segments, "segment", "segments"), recoveryPoint(d, worst.dir))
 	switch {
 	case d.RecoveryPoints == nil:
-		addClaim(&f, "recovery-point-offset-checkpoint is missing: every recovery point counts as 0")
+		f.AddClaim("recovery-point-offset-checkpoint is missing: every recovery point counts as 0")
 	case d.RecoveryPoints.Malformed != nil:
-		addAbout(&f, d.RecoveryPoints.File.Path, " is malformed, so every recovery point counts as 0")
+		f.AddAbout(d.RecoveryPoints.File.Path, " is malformed, so every recovery point counts as 0")
 	}
 	return []finding.Finding{f}
 }

@@ -92,16 +92,6 @@ func raiseForFiles(code finding.Code, severity finding.Severity, s Subject, file
 	return f
 }
 
-// addClaim adds evidence that names no file.
-func addClaim(f *finding.Finding, format string, args ...any) {
-	f.Evidence = append(f.Evidence, says(format, args...))
-}
-
-// addAbout adds evidence that begins with the name of a file.
-func addAbout(f *finding.Finding, file, format string, args ...any) {
-	f.Evidence = append(f.Evidence, finding.About(file, format, args...))
-}
-
 // mismatch is the evidence that a file has another value than it should.
 func mismatch(file, want, got string) finding.Evidence {
 	return finding.Evidence{Place: finding.InFile(file), Claim: file, Want: want, Got: got}

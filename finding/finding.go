@@ -117,6 +117,16 @@ func (f *Finding) AddFile(file string) {
 	}
 }
 
+// AddClaim adds evidence that is only a sentence.
+func (f *Finding) AddClaim(format string, args ...any) {
+	f.Evidence = append(f.Evidence, Evidence{Claim: fmt.Sprintf(format, args...)})
+}
+
+// AddAbout adds the evidence that About makes.
+func (f *Finding) AddAbout(file, format string, args ...any) {
+	f.Evidence = append(f.Evidence, About(file, format, args...))
+}
+
 // Concerns reports whether one of the facts is in the file.
 func (f *Finding) Concerns(file string) bool {
 	return f.At.File == file || slices.Contains(f.Files, file)

@@ -119,7 +119,7 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition) {
 // succeeded reports whether err is nil. After a failed read it withdraws all conclusions about p.
 func succeeded(p *Partition, err error) bool {
 	if err != nil {
-		p.Errors = append(p.Errors, model.FailedRead(p.Name, err))
+		p.ReadFailed(p.Name, err)
 		p.Ruling.Judged, p.Ruling.Reason = false, "a copy could not be read: "+err.Error()
 		p.Losses, p.Unreadable, p.Candidates = nil, nil, nil
 		if _, lacksDetail := errors.AsType[*bundle.Missing](err); !lacksDetail {

@@ -79,7 +79,7 @@ func Findings(cl *model.Cluster) (out []finding.Finding) {
 	refused := newFinding(finding.ZooKeeperClusterID, "")
 	for _, b := range cl.Brokers {
 		if path, _ := OtherClusterID(cl, b); path != "" {
-			refused.Evidence = append(refused.Evidence, finding.About(path, ": cluster.id=%s", b.ClusterID))
+			refused.AddAbout(path, ": cluster.id=%s", b.ClusterID)
 		}
 		if former := cl.FormerIDs[b.ID]; b.IDKnown && len(former) > 0 {
 			out = append(out, changedBrokerID(cl, b, former))
@@ -116,7 +116,7 @@ func changedBrokerID(cl *model.Cluster, b *logdir.Broker, former []int32) findin
 	}
 	for _, d := range b.Dirs {
 		if d.MetaFile != nil {
-			f.Evidence = append(f.Evidence, finding.About(d.MetaFile.Path, ": broker.id=%d", b.ID))
+			f.AddAbout(d.MetaFile.Path, ": broker.id=%d", b.ID)
 		}
 	}
 	return f

@@ -37,7 +37,7 @@ func correctEpochs(ctx context.Context, p *model.Partition) {
 		}
 		if err != nil {
 			c.Err = err
-			p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
+			p.ReadFailed(c.Dir, err)
 		}
 	}
 }

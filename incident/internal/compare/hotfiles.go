@@ -24,7 +24,7 @@ func dropReplacedSegments(ctx context.Context, inc *model.Inputs, p *model.Parti
 			c.Log.Release()
 			// Files beside the log that cannot be read were reported by the first pass.
 			if c.Log, _, c.Err = reader.ReadLog(inc, ctx, source, nil); c.Err != nil {
-				p.Errors = append(p.Errors, model.FailedRead(c.Dir, c.Err))
+				p.ReadFailed(c.Dir, c.Err)
 			}
 		}
 	}

@@ -26,14 +26,14 @@ func Open(inc *model.Inputs) {
 		s := zkstate.Open(m, wanted)
 		inc.ZooKeeper = append(inc.ZooKeeper, s)
 		for _, err := range s.Errors {
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: err.Path, Err: err.Err})
+			inc.AddError(err.Path, err.Err)
 		}
 	}
 	for _, cl := range inc.Clusters {
 		for _, c := range candidates(inc, cl) {
 			zk, err := c.server.Read(c.chroot.Path)
 			if failed, ok := errors.AsType[*zookeeper.ReadError](err); ok {
-				inc.Errors = append(inc.Errors, logdir.PathError{Path: failed.Path, Err: failed.Err})
+				inc.AddError(failed.Path, failed.Err)
 				continue
 			}
 			cl.ZooKeeper = zk

@@ -67,7 +67,7 @@ func newFinding(code finding.Code, severity finding.Severity, file string, posit
 
 func (e ensemble) rejectedSnapshot(s *zkstate.Server, snap *zookeeper.Snapshot) finding.Finding {
 	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, snap.File.Path, snap.Damage.Pos, "ZooKeeper's snapshot cannot be used: "+snap.Damage.Why, e.advice(s, restoreBackup))
-	f.Evidence = []finding.Evidence{finding.About(snap.File.Path, ": %s were read before position %d", words.Count(snap.Nodes, "node", "nodes"), snap.Damage.Pos)}
+	f.AddAbout(snap.File.Path, ": %s were read before position %d", words.Count(snap.Nodes, "node", "nodes"), snap.Damage.Pos)
 	f.Kafka = "ZooKeeper skips this snapshot and loads an older one. If no snapshot is intact, ZooKeeper does not start."
 	if s.Complete() {
 		f.Next = "No action is needed now. Other files hold the same data, and ZooKeeper will write a new snapshot."
@@ -83,7 +83,7 @@ func (e ensemble) damagedLog(s *zkstate.Server, log *zookeeper.Log) finding.Find
 	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, first.Path, first.Pos, "ZooKeeper's transaction log is damaged: "+first.Why, e.advice(s, cutOutDamage(s, log)))
 	f.Count = len(log.Damage)
 	for _, d := range lists.Head(log.Damage, maxEvidence) {
-		f.Evidence = append(f.Evidence, finding.About(d.Path, ", position %d: %s", d.Pos, d.Why))
+		f.AddAbout(d.Path, ", position %d: %s", d.Pos, d.Why)
 	}
 	switch {
 	case s.Needs(log) && first.Fatal:
@@ -141,7 +141,7 @@ func invalidNodes(zk *zkstate.Cluster) finding.Finding {
 		"Find its last correct content with kafsck dump --records, and set it again with zookeeper-shell.sh.")
 	f.Count, f.Kafka = len(zk.Invalid), "The controller fails to read the node or ignores it. The topic or partition may stay offline."
 	for _, n := range lists.Head(zk.Invalid, maxEvidence) {
-		f.Evidence = append(f.Evidence, finding.About(zk.State.Source.FileOf(n.Zxid), ", %s: writes %q", zkstate.Numbering.Position(n.Zxid), n.Path))
+		f.AddAbout(zk.State.Source.FileOf(n.Zxid), ", %s: writes %q", zkstate.Numbering.Position(n.Zxid), n.Path)
 	}
 	return f
 }

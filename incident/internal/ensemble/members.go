@@ -15,7 +15,6 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/zookeeper"
-	"kafsck/logdir"
 )
 
 // ensemble holds the servers among the inputs that replicate the same data. A standalone server is one too.
@@ -153,7 +152,7 @@ func (e ensemble) divergences(inc *model.Inputs) (out []finding.Finding) {
 	for _, s := range complete {
 		tree, err := s.Tree(func(path []byte) bool { return isLasting(newest, path) })
 		if failed, ok := errors.AsType[*zookeeper.ReadError](err); ok {
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: failed.Path, Err: failed.Err})
+			inc.AddError(failed.Path, failed.Err)
 			return out
 		}
 		if s == newest {
@@ -215,7 +214,7 @@ func diverged(s, newest *zkstate.Server, paths []string) finding.Finding {
 		"Run kafsck on the brokers with each of the two alone, to see which agrees with the disks. "+refetch+" Do that for the member that is wrong.")
 	f.Count = len(paths)
 	for _, path := range lists.Head(paths, maxEvidence) {
-		f.Evidence = append(f.Evidence, model.Evidencef("%q differs", path))
+		f.AddClaim("%q differs", path)
 	}
 	return f
 }

@@ -67,10 +67,10 @@ func (e ensemble) noSnapshot(s *zkstate.Server) finding.Finding {
 	}
 	f.Kafka = `ZooKeeper 3.5 and later exit with "No snapshot found, but there are log entries" or "Not able to find valid snapshots".`
 	for _, snap := range lists.Head(s.Rejected, maxEvidence) {
-		f.Evidence = append(f.Evidence, finding.About(snap.File.Path, ": %s", snap.Damage.Why))
+		f.AddAbout(snap.File.Path, ": %s", snap.Damage.Why)
 	}
 	if len(s.Member.Logs) > 0 {
-		f.Evidence = append(f.Evidence, finding.About(s.Member.Logs[0].Path, " is the oldest log"))
+		f.AddAbout(s.Member.Logs[0].Path, " is the oldest log")
 	}
 	return f
 }
@@ -82,7 +82,7 @@ func (e ensemble) blankLog(s *zkstate.Server, log *zookeeper.Log) finding.Findin
 	}
 	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, log.File.Path, -1, doesNotStart+log.File.Name+" is empty", cure)
 	f.Kafka = "ZooKeeper exits with an EOFException that names no file, or with \"invalid magic number\". Only 3.9.3 and later remove a last log of 0 bytes themselves."
-	f.Evidence = []finding.Evidence{finding.About(log.File.Path, ": %s, without a header", words.ExactBytes(log.File.Size))}
+	f.AddAbout(log.File.Path, ": %s, without a header", words.ExactBytes(log.File.Size))
 	return f
 }
 
@@ -127,6 +127,6 @@ func (e ensemble) wrongEpoch(s *zkstate.Server, o zookeeper.Obstacle) finding.Fi
 	}
 	f := newFinding(finding.ZooKeeperEpoch, finding.Damage, o.Path, -1, doesNotStart+why,
 		e.advice(s, fmt.Sprintf("Write %d into %s, as a decimal number. That loses nothing.", o.Needs, name)))
-	f.Evidence = []finding.Evidence{finding.About(o.Path, " must hold at least %d", o.Needs)}
+	f.AddAbout(o.Path, " must hold at least %d", o.Needs)
 	return f
 }

@@ -139,9 +139,9 @@ func replicasMissing(broker string, list []absentReplica) finding.Finding {
 	f := finding.Finding{Code: finding.ReplicasMissing, Severity: finding.Warning, Count: len(list), At: check.Subject{Broker: broker}.At(""), Next: check.Next(finding.ReplicasMissing),
 		Summary: words.Count(len(list), "replica assigned to this broker is", "replicas assigned to this broker are") + " missing from its log directories, so " +
 			words.Plural(len(list), "that partition has", "those partitions have") + " one replica fewer"}
-	f.Evidence = []finding.Evidence{model.Evidencef("missing: %s", words.Some(names, 4))}
+	f.AddClaim("missing: %s", words.Some(names, 4))
 	for _, id := range lists.SortedKeys(disks) {
-		addClaim(&f, "%[2]s of these replicas were on the disk with directory.id %[1]s, which is not among the inputs", id, words.Comma(disks[id]))
+		f.AddClaim("%[2]s of these replicas were on the disk with directory.id %[1]s, which is not among the inputs", id, words.Comma(disks[id]))
 	}
 	if len(lastEligible) > 0 {
 		f.Next = "If a disk was left out of the copy, add it. Otherwise keep this broker stopped until the other replicas of " + words.Some(lastEligible, 3) +

@@ -247,9 +247,9 @@ func notePendingSwap(p *model.Partition) {
 		switch {
 		case f.Code != finding.InterruptedSwap || f.At.Broker != p.Ruling.LeaderCopy.Broker.Name:
 		case len(others) > 0:
-			addClaim(f, "nothing is lost yet; the records are also on %s", words.List(others))
+			f.AddClaim("nothing is lost yet; the records are also on %s", words.List(others))
 		default:
-			addClaim(f, "nothing is lost yet, but no other replica among the inputs has these records")
+			f.AddClaim("nothing is lost yet, but no other replica among the inputs has these records")
 		}
 	}
 }
@@ -339,9 +339,4 @@ func reportLeaderBehind(p *model.Partition) {
 	}
 	addRangeFinding(p, finding.UncleanElectionEstimate, finding.Loss, longest.B, from, longest.To,
 		fmt.Sprintf("broker %s leads in epoch %d but lacks up to %s records from offset %d on, which other replicas have from earlier epochs", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-from), from), append(estimate, evidence...)...)
-}
-
-// addClaim adds evidence that names no file.
-func addClaim(f *finding.Finding, format string, args ...any) {
-	f.Evidence = append(f.Evidence, model.Evidencef(format, args...))
 }

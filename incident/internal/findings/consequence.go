@@ -31,7 +31,7 @@ func loaderOf(ctx context.Context, p *model.Partition, c *model.Copy) check.Load
 		release := model.LikelyRelease(p.Cluster)
 		loaded, err := model.LoadCopy(ctx, c, release)
 		if err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrRoutineStart) {
-			p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
+			p.ReadFailed(c.Dir, err)
 		}
 		return loaded
 	})

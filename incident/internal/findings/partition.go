@@ -28,7 +28,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		if err := check.ExplainChecksums(ctx, c.Log); err != nil {
 			if ctx.Err() == nil {
 				c.Err = err
-				p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
+				p.ReadFailed(c.Dir, err)
 			}
 			continue
 		}

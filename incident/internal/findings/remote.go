@@ -34,7 +34,7 @@ func remoteIndexCache(inc *model.Inputs, d *logdir.LogDir, name string) []findin
 		fsys, dir := f.Source()
 		entries, err := fsys.ReadDir(dir)
 		if err != nil {
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Path, Err: err})
+			inc.AddError(f.Path, err)
 		}
 		if limit := budget.Scale(maxCachedIndexes); len(entries) > limit {
 			entries = entries[:limit]
@@ -56,7 +56,7 @@ func remoteIndexCache(inc *model.Inputs, d *logdir.LogDir, name string) []findin
 					err = errors.Join(err, r.Close())
 				}
 				if err != nil {
-					inc.Errors = append(inc.Errors, logdir.PathError{Path: x.File, Err: err})
+					inc.AddError(x.File, err)
 					continue
 				}
 			}

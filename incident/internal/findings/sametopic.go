@@ -236,15 +236,15 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 		return
 	}
 	if filesOnly {
-		addClaim(f, "the two logs were not compared at --level files")
+		f.AddClaim("the two logs were not compared at --level files")
 		return
 	}
 	text, _, err := compareHistories(a.Log.Partition, b.Log.Partition)
 	if err != nil {
-		p.Errors = append(p.Errors, model.FailedRead(b.Dir, err))
+		p.ReadFailed(b.Dir, err)
 		return
 	}
-	addClaim(f, "%s", text)
+	f.AddClaim("%s", text)
 	keep, other, why := a, b, ""
 	if replica.CompareRecency(a.Log, b.Log) < 0 {
 		keep, other = b, a

@@ -80,7 +80,7 @@ func recordsOf(inc *model.Inputs, p *model.Partition, c *model.Copy) int64 {
 // failedRead records err, unless it only says that a bundle lacks the records.
 func failedRead(p *model.Partition, dir string, err error) {
 	if _, lacksDetail := errors.AsType[*bundle.Missing](err); err != nil && !lacksDetail {
-		p.Errors = append(p.Errors, model.FailedRead(dir, err))
+		p.ReadFailed(dir, err)
 	}
 }
 

@@ -96,7 +96,7 @@ func swapIncomplete(s check.Subject, left leftBySwap) finding.Finding {
 	f := swapFinding(s, finding.Note, left.cleaned[0], fmt.Sprintf("a segment replacement was interrupted while %s; the next start discards the new files and keeps the originals", what))
 	f.At.From = lowest
 	f.Count = len(gone)
-	addClaim(&f, "the next start deletes %s", fileNames(gone))
+	f.AddClaim("the next start deletes %s", fileNames(gone))
 	f.Next = "No action is needed, because no record exists only in these files. kafsck predict start lists what the start deletes."
 	return f
 }
@@ -111,7 +111,7 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 	loaded, err := model.LoadCopy(ctx, c, version)
 	if err != nil {
 		if ctx.Err() == nil {
-			p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
+			p.ReadFailed(c.Dir, err)
 		}
 		return nil
 	}
@@ -142,19 +142,19 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 	f := swapFinding(s, severity, left.swaps[0], fmt.Sprintf("a segment replacement was interrupted after its files were renamed to .swap; %s, and the next start installs the .swap files", state))
 	f.At.From = left.swaps[0].BaseOffset
 	f.Count = len(left.swaps)
-	addClaim(&f, "the next start renames %s to their final names", fileNames(left.swaps))
+	f.AddClaim("the next start renames %s to their final names", fileNames(left.swaps))
 	if len(originals) > 0 {
 		beside := ""
 		if others > 0 {
 			beside = fmt.Sprintf(", and %s that belong to them", words.Count(others, "file", "files"))
 		}
-		addClaim(&f, "it deletes %s%s", named(originals), beside)
+		f.AddClaim("it deletes %s%s", named(originals), beside)
 	} else if others > 0 {
-		addClaim(&f, "it deletes %s", words.Count(others, "other file", "other files"))
+		f.AddClaim("it deletes %s", words.Count(others, "other file", "other files"))
 	}
-	addClaim(&f, "%s", why)
+	f.AddClaim("%s", why)
 	if loaded.Outcome != broker.OK && loaded.Outcome != broker.BecomesStray {
-		addClaim(&f, "that start fails: %s", loaded.Why)
+		f.AddClaim("that start fails: %s", loaded.Why)
 	}
 	if !inc.Options.FilesOnly {
 		swapCovers(p, c, &f)
@@ -184,7 +184,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 			}
 			f.Severity = finding.Loss
 			f.Summary = "a segment replacement was interrupted, and its .swap file is truncated or damaged; the next start replaces the original with it anyway"
-			f.Evidence = append(f.Evidence, finding.About(where.Path, ", position %d: %s; if Kafka recovers this segment, it truncates the log here and deletes all later segments", a.Position, strings.ReplaceAll(string(a.Kind), "-", " ")))
+			f.AddAbout(where.Path, ", position %d: %s; if Kafka recovers this segment, it truncates the log here and deletes all later segments", a.Position, strings.ReplaceAll(string(a.Kind), "-", " "))
 			break
 		}
 	}
@@ -199,7 +199,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		}
 		gone, err := diff.Missing(c.Content(), o.Content(), c.Log.LogStartOffset, p.Compacted())
 		if err != nil {
-			p.Errors = append(p.Errors, model.FailedRead(o.Dir, err))
+			p.ReadFailed(o.Dir, err)
 		}
 		lacksHashes := func(l *replica.Log) bool { return l.Lacks(f.At.From, math.MaxInt64, bundle.Hashes) != nil }
 		uncompared = uncompared || err != nil || lacksHashes(c.Log) || lacksHashes(o.Log)
@@ -227,7 +227,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		f.Severity = finding.Loss
 		f.Summary = "a segment replacement was interrupted, and its .swap files lack records of the originals; the next start deletes the originals anyway"
 	}
-	addClaim(f, "only the originals have %s%s, and no later record supersedes these records", strings.Join(lost, ", "), more)
+	f.AddClaim("only the originals have %s%s, and no later record supersedes these records", strings.Join(lost, ", "), more)
 }
 
 // swapReplaces reports whether a .swap file covers the offsets of some .deleted segments.
@@ -256,7 +256,7 @@ func swapDone(c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding
 	f := swapFinding(s, finding.Note, inside[0], fmt.Sprintf("a segment replacement has finished; the broker has yet to delete %s", words.Count(len(inside), ".log.deleted file", ".log.deleted files")))
 	f.At.From = inside[0].BaseOffset
 	f.Count = len(inside)
-	addClaim(&f, "the next start deletes %s", fileNames(inside))
+	f.AddClaim("the next start deletes %s", fileNames(inside))
 	f.Next = "No action is needed. If you want a record that compaction removed, copy these files before the broker starts."
 	return []finding.Finding{f}
 }

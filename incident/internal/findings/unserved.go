@@ -101,7 +101,7 @@ func (u *UnservedDirs) Findings() []finding.Finding {
 		words.Named("topic", users.topics, named), words.Prefixed("; also ", words.Some(internal.topics, named)), words.Plural(len(byTopic), "this topic", "these topics"))
 	if len(users.topics) > named {
 		for _, topic := range slices.Concat(users.topics, internal.topics) {
-			addClaim(&f, "%s: %s", topic, byTopic[topic])
+			f.AddClaim("%s: %s", topic, byTopic[topic])
 		}
 	}
 	return []finding.Finding{f}

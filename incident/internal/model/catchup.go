@@ -122,7 +122,7 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 
 // unreadable adds a failed read to p.Errors, and returns it as the reason why nothing can be predicted.
 func (p *Partition) unreadable(c *Copy, err error) *CatchupUntold {
-	p.Errors = append(p.Errors, FailedRead(c.Dir, err))
+	p.ReadFailed(c.Dir, err)
 	return p.untold("a copy could not be read: " + err.Error())
 }
 
@@ -267,7 +267,7 @@ func (p *Partition) moves(ctx context.Context, opt CatchupOptions) []FollowerCat
 			err = f.predict(ctx, opt.Version, source, extentsOf(own.Log, true), c)
 		}
 		if err != nil {
-			p.Errors = append(p.Errors, FailedRead(c.Dir, err))
+			p.ReadFailed(c.Dir, err)
 			continue
 		}
 		out = append(out, f)

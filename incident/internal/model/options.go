@@ -152,3 +152,8 @@ func (inc *Inputs) CopiedRunning(b BrokerRef) bool {
 func (inc *Inputs) Selects(topic string, partition int32) bool {
 	return inc.Options.Match == nil || inc.Options.Match(topic, partition)
 }
+
+// AddError records that an input could not be read or used.
+func (inc *Inputs) AddError(path string, err error) {
+	inc.Errors = append(inc.Errors, logdir.PathError{Path: path, Err: err})
+}

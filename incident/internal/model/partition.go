@@ -165,6 +165,11 @@ func (p *Partition) Live() []*Copy {
 // Compacted reports whether the topic's cleanup policy includes compact.
 func (p *Partition) Compacted() bool { return p.Ruling.Policy == CompactPolicy }
 
+// ReadFailed adds an error that occurred in the directory dir to Errors.
+func (p *Partition) ReadFailed(dir string, err error) {
+	p.Errors = append(p.Errors, FailedRead(dir, err))
+}
+
 const (
 	DeletePolicy  = "delete"
 	CompactPolicy = "compact"

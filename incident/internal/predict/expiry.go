@@ -69,7 +69,7 @@ func ExpiringCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) 
 			return log, err
 		})
 		if err != nil && ctx.Err() == nil && !errors.Is(err, stored.ErrOlderSegments) {
-			p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
+			p.ReadFailed(c.Dir, err)
 		}
 		zeroed := slices.ContainsFunc(log.Segments, func(s broker.StoredSegment) bool { return s.Size > 0 && s.MaxTimestamp == 0 })
 		if empties && !expiry.ByDefault && !expiry.InSeconds && !zeroed {

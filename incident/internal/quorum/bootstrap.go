@@ -18,7 +18,7 @@ func readBootstraps(inc *model.Inputs, cl *model.Cluster) {
 			}
 			var err error
 			if cl.Bootstraps[d], err = readBootstrap(d.Bootstrap); err != nil {
-				addError(inc, d.Bootstrap.Path, err)
+				inc.AddError(d.Bootstrap.Path, err)
 			}
 		}
 	}

@@ -102,7 +102,7 @@ func metadataForks(inc *model.Inputs, cl *model.Cluster, doubts map[*kraft.Log]s
 	for _, at := range offsets {
 		k, err := forkAt(j.Copies, at, doubts)
 		if err != nil {
-			addError(inc, j.Copies[0].Dir.Dir, err)
+			inc.AddError(j.Copies[0].Dir.Dir, err)
 			continue
 		}
 		if k != nil {

@@ -30,7 +30,7 @@ func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
 			facts = append(facts, fmt.Sprintf("record type %d (version %d) is unknown and was ignored", u.APIKey, u.Version))
 		case u.Skipped:
 			facts = append(facts, name+" could not be read")
-			addError(inc, path, fmt.Errorf(
+			inc.AddError(path, fmt.Errorf(
 				"%s does not have the layout of version %d, the newest that kafsck knows, so leaders and in-sync replicas may be wrong; use a newer kafsck", name, u.ReadAs))
 		default:
 			facts = append(facts, fmt.Sprintf("%s was read as version %d", name, u.ReadAs))

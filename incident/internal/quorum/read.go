@@ -29,7 +29,7 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 	readCopies(inc, copies, work)
 	for _, c := range copies {
 		if c.err != nil {
-			addError(inc, c.Dir.Dir, c.err)
+			inc.AddError(c.Dir.Dir, c.err)
 			continue
 		}
 		cl.MetadataCopies = append(cl.MetadataCopies, c.MetadataDir)
@@ -51,7 +51,7 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 		}
 		// The cluster state comes from the newest copy, so that one is needed in full after all.
 		if full, err := readMetadataLog(c.Dir, kraft.Input{}, work); err != nil {
-			addError(inc, c.Dir.Dir, err)
+			inc.AddError(c.Dir.Dir, err)
 		} else {
 			full.SnapshotDifferences = c.Log.SnapshotDifferences
 			*cl.Metadata, newestCopy(cl).Outlined = *full, nil
@@ -232,9 +232,4 @@ func (m *metadataFiles) input(p *logdir.Partition, old bool) (kraft.Input, error
 		}
 	}
 	return in, nil
-}
-
-// addError records a file or directory that could not be read.
-func addError(inc *model.Inputs, path string, err error) {
-	inc.Errors = append(inc.Errors, logdir.PathError{Path: path, Err: err})
 }

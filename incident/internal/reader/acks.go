@@ -12,7 +12,6 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
-	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -57,7 +56,7 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 			usable = append(usable, s.file)
 			continue
 		}
-		inc.Errors = append(inc.Errors, logdir.PathError{Path: s.file.Name, Err: err})
+		inc.AddError(s.file.Name, err)
 	}
 	if len(usable) < len(samples) {
 		inc.Options.Acks = commitment.JoinAcks(usable, false)

@@ -96,7 +96,7 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 	for i, c := range p.Copies {
 		c.Index = i
 		if c.Err != nil && ctx.Err() == nil {
-			p.Errors = append(p.Errors, model.FailedRead(c.Dir, c.Err))
+			p.ReadFailed(c.Dir, c.Err)
 		}
 		if c.State == replica.Live {
 			c.Extra = seen[c.Broker]

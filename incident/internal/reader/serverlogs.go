@@ -22,20 +22,20 @@ func indexServerLogs(inc *model.Inputs) {
 	used := map[*model.Cluster][]*serverlog.File{}
 	for _, f := range inc.Options.ServerLogs {
 		if f.Err != nil {
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: %w; the %d lines before the error were used", f.Err, f.Lines)})
+			inc.AddError(f.Name, fmt.Errorf("server log: %w; the %d lines before the error were used", f.Err, f.Lines))
 		}
 		if f.Err != nil && f.Lines == 0 {
 			continue
 		}
 		garbled := f.Garbled > f.Understood
 		if garbled {
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: the layout of %d lines is not understood; kafsck reads JSON and the default layouts of Apache Kafka, Bitnami, Strimzi and Confluent", f.Garbled)})
+			inc.AddError(f.Name, fmt.Errorf("server log: the layout of %d lines is not understood; kafsck reads JSON and the default layouts of Apache Kafka, Bitnami, Strimzi and Confluent", f.Garbled))
 		}
 		cl, why := clusterOf(inc, f)
 		if cl == nil {
 			noteLog(inc, f, "ignored: %s", why)
 			if !garbled {
-				inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: errors.New("server log not used: " + why)})
+				inc.AddError(f.Name, errors.New("server log not used: "+why))
 			}
 			continue
 		}

@@ -239,7 +239,7 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 			}
 		} else if ctx.Err() == nil {
 			ic.Err = err
-			judged.Errors = append(judged.Errors, model.FailedRead(c.Dir, err))
+			judged.ReadFailed(c.Dir, err)
 			if c == from {
 				p.From, p.Why = nil, "the chosen copy could not be read to its end"
 			}

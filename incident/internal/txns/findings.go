@@ -85,12 +85,12 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 	case x.LostIn != "":
 		f.Next = "Do not abort the transaction yet: it may have been committed, and its marker lost in " + x.LostIn + ". kafsck txns shows what decides that."
 	}
-	f.Evidence = append(f.Evidence, model.Evidencef("%s", x.Why))
+	f.AddClaim("%s", x.Why)
 	if x.TransactionalID != "" {
-		f.Evidence = append(f.Evidence, model.Evidencef("transactional id %s", x.TransactionalID))
+		f.AddClaim("transactional id %s", x.TransactionalID)
 	}
 	if x.Uncertain != "" {
-		f.Evidence = append(f.Evidence, model.Evidencef("uncertain: %s", x.Uncertain))
+		f.AddClaim("uncertain: %s", x.Uncertain)
 	}
 	return f
 }
