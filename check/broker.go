@@ -1,7 +1,6 @@
 package check
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -46,14 +45,14 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 	if len(list) < 2 {
 		return nil
 	}
-	f := raise(finding.DuplicatePartitionDirs, damage, s.At(list[1].Dir), fmt.Sprintf("broker %s has %d directories of the metadata log", s.Broker, len(list)))
+	f := raisef(finding.DuplicatePartitionDirs, damage, s.At(list[1].Dir), "broker %s has %d directories of the metadata log", s.Broker, len(list))
 	for _, p := range firstExamples(list) {
 		f.AddAbout(p.Dir, ": %s, %s", words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots"))
 	}
 	f.Kafka = "Refuses to start with a second metadata log (Found unexpected metadata location)."
 	f.Next = "kafsck history shows what each directory contains. If the one in metadata.log.dir (default: the first of log.dirs) is newer, keep it and " +
 		"move the other out of the log directory."
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // foreignCleanerLines finds cleaner positions of partitions that lie on another
@@ -148,12 +147,12 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	}
 	// The cluster id with the fewest brokers is taken to be the wrong one.
 	lists.SortStableBy(all, func(a holder) int { return counts[a.cluster] })
-	at := Subject{Broker: all[0].broker}.At(all[0].meta.Path)
-	f := raise(finding.ClusterIDMismatch, damage, at, fmt.Sprintf("brokers that share %s have %d different cluster ids", words.Count(n, "common topic", "common topics"), len(counts)))
+	at := onBroker(all[0].broker, all[0].meta.Path)
+	f := raisef(finding.ClusterIDMismatch, damage, at, "brokers that share %s have %d different cluster ids", words.Count(n, "common topic", "common topics"), len(counts))
 	for _, h := range firstExamples(all) {
 		f.AddAbout(h.meta.Path, ": cluster.id=%s", h.cluster)
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // topicIDs finds live directories of one partition name, on brokers of one
@@ -179,7 +178,7 @@ func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Fi
 		lists.SortStableBy(list, func(a *logdir.Partition) int { return byID[a.TopicID.String()] })
 		odd := list[0]
 		at := Subject{Partition: odd.Name(), TopicID: odd.TopicID.String(), Broker: odd.LogDir.Broker.String()}.At(odd.MetaFile.Path)
-		f := raise(finding.TopicIDMismatch, damage, at, fmt.Sprintf("directories of topic %s have %d different topic ids", k.topic, len(byID)))
+		f := raisef(finding.TopicIDMismatch, damage, at, "directories of topic %s have %d different topic ids", k.topic, len(byID))
 		seen := map[string]bool{}
 		for _, p := range list {
 			if id := p.TopicID.String(); !seen[id] && len(f.Evidence) < maxExamples {

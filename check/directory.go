@@ -103,12 +103,12 @@ func Names(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 func partitionMetadata(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 	switch {
 	case p.MetaFile == nil && kraft && p.State == logdir.Live && !p.Incomplete:
-		return []finding.Finding{raise(finding.PartitionMetadataMissing, damage, s.At(p.Dir), "partition.metadata is missing, so the broker would rename the directory to -stray")}
+		return only(raise(finding.PartitionMetadataMissing, damage, s.At(p.Dir), "partition.metadata is missing, so the broker would rename the directory to -stray"))
 	case p.Meta != nil && p.Meta.Malformed != nil:
 		f := raise(finding.PartitionMetadataMalformed, damage, s.At(p.MetaFile.Path), fmt.Sprintf("partition.metadata cannot be parsed: %s", p.Meta.Malformed),
 			badLine(p.MetaFile.Path, p.Meta.Malformed))
 		f.Kafka = startOutcome(p.Meta.Malformed.Unchecked)
-		return []finding.Finding{f}
+		return only(f)
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func epochFileText(p *logdir.Partition, s Subject) []finding.Finding {
 	f := raise(finding.EpochFileMalformed, damage, s.At(p.EpochsFile.Path), fmt.Sprintf("leader-epoch-checkpoint cannot be parsed (%s)", m),
 		badLine(p.EpochsFile.Path, m))
 	f.Kafka = startOutcome(m.Unchecked)
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // oddNames checks the directory entries whose names mean nothing to a broker.

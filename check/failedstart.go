@@ -112,7 +112,7 @@ func (x FailedStart) Summary() string {
 
 // Finding returns the finding about a failure.
 func (x FailedStart) Finding() finding.Finding {
-	f := raise(finding.StartFailed, damage, Subject{Broker: x.Broker}.At(x.entry.File), x.Summary(), says("%s", x.Message.Cause), says("see %s", x.Source()))
+	f := raise(finding.StartFailed, damage, onBroker(x.Broker, x.entry.File), x.Summary(), says("%s", x.Message.Cause), says("see %s", x.Source()))
 	f.Next = x.Message.Do + " " + x.Message.Keep
 	f.Unrepairable = !slices.ContainsFunc(x.Message.Codes, func(c finding.Code) bool { return byCode[c].Plan > note })
 	return f

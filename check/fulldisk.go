@@ -37,7 +37,7 @@ func (x FullDisk) Summary() string {
 
 // Finding returns the finding about the disk.
 func (x FullDisk) Finding() finding.Finding {
-	f := raise(finding.DiskFull, warning, Subject{Broker: x.Broker}.At(x.Dir.Path), x.Summary())
+	f := raise(finding.DiskFull, warning, onBroker(x.Broker, x.Dir.Path), x.Summary())
 	switch {
 	case x.Stops():
 		f.Severity = damage

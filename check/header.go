@@ -63,7 +63,7 @@ func (v *view) future() []finding.Finding {
 	if examples == 0 {
 		return nil
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // heldSince says until when a segment blocks deletion by time, and which segments it keeps.
@@ -113,5 +113,5 @@ func (v *view) recordsMissing() []finding.Finding {
 	if !v.log.Sparse || v.s.Compacted || !v.s.PolicyKnown || v.log.State != replica.Live {
 		return nil
 	}
-	return []finding.Finding{raise(finding.RecordsMissingInBatches, note, v.s.At(v.log.Partition.Dir), "batches have fewer records than offsets, on a topic that is not compacted")}
+	return only(raise(finding.RecordsMissingInBatches, note, v.s.At(v.log.Partition.Dir), "batches have fewer records than offsets, on a topic that is not compacted"))
 }

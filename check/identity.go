@@ -52,7 +52,7 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 			return cmp.Or(cmp.Compare(of[a.Meta.NodeID], of[b.Meta.NodeID]), compareBool(a.Metadata != nil, b.Metadata != nil))
 		})
 		odd := list[0]
-		f := raise(finding.NodeIDMismatch, damage, Subject{Broker: odd.Broker.String()}.At(odd.MetaFile.Path), fmt.Sprintf("the log directories in one broker's folder have %d different node ids", len(of)))
+		f := raisef(finding.NodeIDMismatch, damage, onBroker(odd.Broker.String(), odd.MetaFile.Path), "the log directories in one broker's folder have %d different node ids", len(of))
 		for _, d := range firstExamples(list) {
 			f.AddAbout(d.MetaFile.Path, ": node id %d, cluster.id %s, %s", d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories"))
 		}
@@ -84,7 +84,7 @@ func directoryIDs(c *logdir.Case) []finding.Finding {
 			continue
 		}
 		if u, err := wire.ParseUUID(id); err == nil && u.IsReservedDirectory() {
-			out = append(out, raise(finding.DirectoryID, damage, Subject{Broker: d.Broker.String()}.At(d.MetaFile.Path), fmt.Sprintf("directory.id %s is reserved by Kafka", id),
+			out = append(out, raise(finding.DirectoryID, damage, onBroker(d.Broker.String(), d.MetaFile.Path), fmt.Sprintf("directory.id %s is reserved by Kafka", id),
 				mismatch(d.MetaFile.Path, "a random id", id)))
 			continue
 		}
@@ -122,7 +122,7 @@ func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
 	if summary == "" {
 		return nil
 	}
-	f := raise(finding.DirectoryID, severity, Subject{Broker: last.Broker.String()}.At(last.MetaFile.Path), summary)
+	f := raise(finding.DirectoryID, severity, onBroker(last.Broker.String(), last.MetaFile.Path), summary)
 	f.Count, f.Kafka = len(list), kafka
 	for _, d := range firstExamples(list) {
 		f.AddAbout(d.MetaFile.Path, ": node id %d, directory.id %s", d.Meta.NodeID, id)
@@ -154,10 +154,10 @@ func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 	if len(with) == 0 || len(without) == 0 {
 		return nil
 	}
-	f := raise(finding.DirectoryID, note, Subject{Broker: b.String()}.At(without[0].MetaFile.Path), words.Count(len(without), "log directory has", "log directories have")+" no directory.id, although the broker's other directories have one",
+	f := raise(finding.DirectoryID, note, onBroker(b.String(), without[0].MetaFile.Path), words.Count(len(without), "log directory has", "log directories have")+" no directory.id, although the broker's other directories have one",
 		finding.About(without[0].MetaFile.Path, ": no directory.id; %s: %s", with[0].MetaFile.Path, with[0].Meta.DirectoryID))
 	f.Count = len(without)
 	f.Kafka = "Kafka 3.7 and later generate one at startup."
 	f.Next = "Nothing."
-	return []finding.Finding{f}
+	return only(f)
 }

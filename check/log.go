@@ -160,7 +160,7 @@ func (v *view) overflow() []finding.Finding {
 	at.From, at.To = s.BaseOffset+math.MaxInt32+1, v.log.LogEndOffset
 	f := raise(finding.SegmentOffsetOverflow, warning, at, summaries[finding.SegmentOffsetOverflow](1),
 		finding.Evidence{Place: finding.InFile(s.Log.Path), Claim: s.Log.Path + ", last offset", Want: fmt.Sprintf("at most %d", s.BaseOffset+math.MaxInt32), Got: fmt.Sprint(v.log.LogEndOffset - 1)})
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // gap returns a rule for missing offsets. Compaction leaves gaps, and so can files that were set aside, which are only

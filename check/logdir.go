@@ -55,7 +55,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 		}
 		f := raise(finding.MetaPropertiesMissing, severity, s.At(d.Path), "meta.properties is missing", finding.About(d.Path, " holds checkpoint files and %s, but no meta.properties", words.Count(len(d.Partitions), "partition directory", "partition directories")))
 		f.Kafka = kafka
-		return []finding.Finding{f}
+		return only(f)
 	}
 	m := d.Meta
 	if m == nil {
@@ -75,17 +75,17 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	case d.MetaFile.Size == 0 || len(m.Properties) == 0 && m.Malformed == nil:
 		f := raise(finding.MetaPropertiesMissing, damage, s.At(file), "meta.properties is empty", finding.About(file, ", %s", inBytes(d.MetaFile.Size)))
 		f.Kafka = "Fails to start, because the file has no node id."
-		return []finding.Finding{f}
+		return only(f)
 	case len(lacks) > 0:
 		summary := "meta.properties lacks " + words.List(lacks)
-		return []finding.Finding{raise(finding.MetaPropertiesMissing, damage, s.At(file), summary, finding.About(file, ", %s", inBytes(d.MetaFile.Size)))}
+		return only(raise(finding.MetaPropertiesMissing, damage, s.At(file), summary, finding.About(file, ", %s", inBytes(d.MetaFile.Size))))
 	case m.Malformed != nil:
-		return []finding.Finding{raise(finding.MetaPropertiesMalformed, damage, s.At(file), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),
-			badLine(file, m.Malformed))}
+		return only(raise(finding.MetaPropertiesMalformed, damage, s.At(file), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),
+			badLine(file, m.Malformed)))
 	case m.Version >= 1 && m.ClusterID == "":
 		f := raise(finding.MetaPropertiesMissing, note, s.At(file), "cluster.id is empty in meta.properties")
 		f.Kafka, f.Next = "Starts with an empty cluster id.", "No action is needed if it is empty on all nodes of the cluster."
-		return []finding.Finding{f}
+		return only(f)
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func missingWatermarks(d *logdir.LogDir, s Subject) []finding.Finding {
 	f := raise(finding.WatermarkFileMalformed, note, s.At(d.Path), "replication-offset-checkpoint is missing, so kafsck may not notice records lost from the end of these logs")
 	f.Kafka = "Starts with every high watermark at the log start. Consumers see the records again once the in-sync replicas have fetched."
 	f.Next = "Add the file if it was left out of the copy."
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // zooKeeper reports whether the directory was written by a broker of a ZooKeeper
@@ -142,10 +142,10 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 		if m.Unchecked {
 			x.Kafka = c.unchecked
 		}
-		return []finding.Finding{x}
+		return only(x)
 	}
 	if twice := repeated(f.Entries); len(twice) > 0 {
-		x := raise(c.code, warning, s.At(path), fmt.Sprintf("%s lists %s more than once", c.name, words.Partitions(len(twice))))
+		x := raisef(c.code, warning, s.At(path), "%s lists %s more than once", c.name, words.Partitions(len(twice)))
 		x.Count = len(twice)
 		for _, t := range firstExamples(twice) {
 			x.AddClaim("%s-%d: first %d, then %d; the last value applies", t.topic, t.partition, t.first, t.last)
@@ -153,7 +153,7 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 		x.Kafka = "Accepts the file, and uses the last of the duplicate lines."
 		x.ByHand = "This is harmless."
 		x.Next = x.ByHand + " kafsck repair plan writes the file with one line per partition."
-		return []finding.Finding{x}
+		return only(x)
 	}
 	return nil
 }
@@ -235,7 +235,7 @@ func orphanLines(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	}
 	f := raise(finding.CheckpointEntryOrphan, note, s.At(files[0]), words.Count(n, "line of a checkpoint file names a partition", "lines of checkpoint files name partitions")+" without a directory here", evidence...)
 	f.Count, f.Files = n, files
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // foreign reports directories whose names are not those of partitions. LogManager.loadLogs parses every name except
@@ -268,7 +268,7 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 				"The lasting cure is to move the data into a folder below the mount point, and to point log.dirs there."
 		}
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // quorumState checks the file quorum-state as FileQuorumStateStore.readElectionState does.
@@ -280,7 +280,7 @@ func quorumState(p *logdir.Partition, s Subject) []finding.Finding {
 	f := raise(finding.QuorumState, damage, s.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state cannot be parsed (%s)", q.Malformed),
 		badLine(p.QuorumStateFile.Path, q.Malformed))
 	f.Kafka = "Aborts the start of the node."
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // StaleQuorumState reports a quorum-state that is older than raftEpoch, the epoch of the metadata log's newest batch.
@@ -290,8 +290,8 @@ func StaleQuorumState(p *logdir.Partition, name string, raftEpoch int32) []findi
 	if q == nil || q.Malformed != nil || q.LeaderEpoch >= raftEpoch {
 		return nil
 	}
-	f := raise(finding.QuorumState, warning, Subject{Broker: name}.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state has epoch %d, but the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
+	f := raise(finding.QuorumState, warning, onBroker(name, p.QuorumStateFile.Path), fmt.Sprintf("quorum-state has epoch %d, but the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
 		mismatch(p.QuorumStateFile.Path, fmt.Sprintf("epoch %d or above", raftEpoch), fmt.Sprint(q.LeaderEpoch)))
 	f.Kafka = "Logs a warning and uses the log's epoch; the node's vote in that epoch is forgotten."
-	return []finding.Finding{f}
+	return only(f)
 }

@@ -48,7 +48,7 @@ func snapshotMissing(p *logdir.Partition, s Subject) []finding.Finding {
 	}
 	f := raise(finding.MetadataSnapshotMissing, damage, at, fmt.Sprintf("the metadata log starts at offset %d and no snapshot covers the earlier offsets, so the changes in %s are missing", start, span(at.From, at.To)),
 		mismatch(p.Dir, fmt.Sprintf("a snapshot with an end offset of at least %d", start), got))
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // snapshotUnusable reports a snapshot that RecordsSnapshotReader cannot read, or that lacks the footer which marks it
@@ -84,7 +84,7 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	default:
 		f.AddClaim("%s is intact, and the log continues from it to offset %d, so together they give the full state", whole.Name, l.EndOffset)
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // isSnapshot distinguishes the file names of snapshots from those of segments.
@@ -114,7 +114,7 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 			mismatch(p.Dir+"/"+x.Name, fmt.Sprintf("epoch %d", epoch), fmt.Sprintf("epoch %d", x.Epoch))))
 	}
 	for _, d := range differences {
-		f := raise(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from a replay of the log up to offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
+		f := raisef(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), "snapshot %s differs from a replay of the log up to offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places"))
 		f.Count = d.Count
 		for _, x := range d.Examples {
 			f.AddClaim("%s", x)
@@ -152,14 +152,14 @@ func BootstrapCheckpoint(d *logdir.LogDir, name string, bad []kraft.Damage) []fi
 	if len(bad) == 0 {
 		return nil
 	}
-	at := Subject{Broker: name}.At(d.Bootstrap.Path)
+	at := onBroker(name, d.Bootstrap.Path)
 	at.Position = bad[0].Pos
 	f := raise(finding.BootstrapCheckpointDamaged, damage, at, "bootstrap.checkpoint is damaged")
 	f.Count = len(bad)
 	for _, x := range firstExamples(bad) {
 		f.AddAbout(d.Bootstrap.Path, " position %d: %s", max(x.Pos, 0), x.Why)
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // MetadataNode is what the inputs hold of one node of a quorum.
@@ -201,7 +201,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			if newest != nil && !voter && newest.Brokers[n.ID] != nil {
 				continue // an observer, which never votes
 			}
-			f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(p.Dir), "the metadata log has no quorum-state file, so this node has forgotten its vote")
+			f := raise(finding.VoterLostState, warning, onBroker(n.Name, p.Dir), "the metadata log has no quorum-state file, so this node has forgotten its vote")
 			f.AddAbout(p.Dir, " holds a log and no quorum-state")
 			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
 			if voter && len(voters) == 1 {
@@ -213,7 +213,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			continue
 		case p == nil:
 			if voter {
-				f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(d.Path), "node "+n.Name+" is a voter, but its metadata directory is missing or on a disk that is not among the inputs",
+				f := raise(finding.VoterLostState, warning, onBroker(n.Name, d.Path), "node "+n.Name+" is a voter, but its metadata directory is missing or on a disk that is not among the inputs",
 					finding.About(d.Path, " has no __cluster_metadata-0; %s", listVoters(voters)))
 				f.Next = "Add the metadata.log.dir directory to the inputs (default: the first of log.dirs). " +
 					"If it is empty, keep the node stopped until the other voters have elected a leader. See kafsck explain voter-lost-state."
@@ -233,7 +233,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		default:
 			severity, why = loss, says("%s, and the metadata has no broker %s, so this node's role is unknown; controller.quorum.voters may list it", listVoters(voters), n.Name)
 		}
-		f := raise(finding.VoterLostState, severity, Subject{Broker: n.Name}.At(p.Dir), "the metadata directory is empty, although meta.properties shows that this node was formatted",
+		f := raise(finding.VoterLostState, severity, onBroker(n.Name, p.Dir), "the metadata directory is empty, although meta.properties shows that this node was formatted",
 			finding.About(p.Dir, " has no log, no snapshot and no quorum-state; %s: node.id %d, cluster.id %s", d.MetaFile.Path, d.Meta.NodeID, d.Meta.ClusterID), why)
 		if whole := withState(nodes); len(whole) > 0 {
 			f.AddClaim("metadata directories that hold a log: %s", strings.Join(whole, ", "))
@@ -330,9 +330,9 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			continue
 		}
 		lists.SortStableBy(list, func(a claim) int { return votes[a.leader] })
-		at := Subject{Broker: list[0].broker}.At(list[0].where)
+		at := onBroker(list[0].broker, list[0].where)
 		at.Epoch = epoch
-		f := raise(finding.QuorumLeaderConflict, damage, at, fmt.Sprintf("raft epoch %d has %d different leaders", epoch, len(votes)))
+		f := raisef(finding.QuorumLeaderConflict, damage, at, "raft epoch %d has %d different leaders", epoch, len(votes))
 		for _, c := range firstExamples(list) {
 			f.AddClaim("%s: leader %d in epoch %d", c.where, c.leader, epoch)
 		}
@@ -356,7 +356,7 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) []finding.Finding
 			if v.ID != n.ID || v.DirectoryID.IsZero() || v.DirectoryID.String() == n.Directory {
 				continue
 			}
-			f := raise(finding.VoterDirectoryMismatch, warning, Subject{Broker: n.Name}.At(n.Dir.MetaFile.Path), fmt.Sprintf("the quorum has a different directory.id for voter %d", n.ID),
+			f := raise(finding.VoterDirectoryMismatch, warning, onBroker(n.Name, n.Dir.MetaFile.Path), fmt.Sprintf("the quorum has a different directory.id for voter %d", n.ID),
 				mismatch(n.Dir.MetaFile.Path, "directory.id "+v.DirectoryID.String()+", as in the newest metadata", "directory.id "+n.Directory))
 			out = append(out, f)
 		}
@@ -415,14 +415,14 @@ func MetadataForks(forks []MetadataFork) []finding.Finding {
 				severity = damage
 			}
 		}
-		at := Subject{Broker: odd.Broker}.At(odd.File)
+		at := onBroker(odd.Broker, odd.File)
 		at.Position, at.Epoch = odd.Position, odd.Epoch
 		at.From = k.Offset
 		where := fmt.Sprintf("offset %d", k.Record)
 		if k.Record < 0 {
 			where = fmt.Sprintf("the batch at offset %d", k.Offset)
 		}
-		f := raise(finding.MetadataLogDiverges, severity, at, fmt.Sprintf("%s of the metadata log differ from %s on", words.Count(len(k.Sides), "copy", "copies"), where))
+		f := raisef(finding.MetadataLogDiverges, severity, at, "%s of the metadata log differ from %s on", words.Count(len(k.Sides), "copy", "copies"), where)
 		if own := k.Overruled(); own != nil {
 			f.Severity = damage
 			f.Summary += fmt.Sprintf(": node %s committed its records as the only voter, and other nodes contradict them", own.Broker)

@@ -19,7 +19,7 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 	if len(list) == 0 && len(gaps) == 0 {
 		return nil
 	}
-	severity, at := damage, Subject{Broker: name}.At(p.Dir)
+	severity, at := damage, onBroker(name, p.Dir)
 	summary := words.Count(n, "part of the cluster metadata log cannot be read", "parts of the cluster metadata log cannot be read")
 	newest := wholeSnapshot(l)
 	if len(list) > 0 {
@@ -56,7 +56,7 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 		f.Kafka = "Does not notice the gap. The node replays the remaining records, and misses the changes in the gap (leaders, ISR, topics, configurations) " +
 			"unless a later snapshot has them."
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // missingMetadata returns the offsets that are missing between batches of the log, since a raft log has no gaps.

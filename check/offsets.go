@@ -33,7 +33,7 @@ func logStart(l *replica.Log, s Subject) []finding.Finding {
 	var f finding.Finding
 	switch first := l.Segments[0].BaseOffset; {
 	case v < 0:
-		f = raise(finding.LogStartNegative, warning, at, fmt.Sprintf("log-start-offset-checkpoint has the negative offset %d", v))
+		f = raisef(finding.LogStartNegative, warning, at, "log-start-offset-checkpoint has the negative offset %d", v)
 	case v > l.LogEndOffset && l.LogEndOffset > first:
 		at.From, at.To = first, l.LogEndOffset
 		f = raise(finding.LogStartBeyondEnd, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, but the log has only %s, so the next start deletes every record", v, span(first, l.LogEndOffset)),
@@ -41,7 +41,7 @@ func logStart(l *replica.Log, s Subject) []finding.Finding {
 	default:
 		return nil
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // shortOfOwnPast reports a high watermark or recovery point above the log end. If the log ends in a torn batch or in
@@ -78,7 +78,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) []finding.Finding {
 	default:
 		return nil
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // leftovers returns the producer snapshots and indexes that remain of segments above the log end.
@@ -118,5 +118,5 @@ func cleanerPosition(l *replica.Log, s Subject) []finding.Finding {
 	}
 	f := raise(finding.CleanerPositionOutOfRange, warning, s.At(d.CleanerOffsets.File.Path), fmt.Sprintf("the log cleaner's checkpoint is at offset %d, %s", v, where),
 		mismatch(d.CleanerOffsets.File.Path, fmt.Sprintf("%d to %d", first, active), fmt.Sprint(v)))
-	return []finding.Finding{f}
+	return only(f)
 }

@@ -90,7 +90,7 @@ func (v *view) cleanerStuck() []finding.Finding {
 		finding.Evidence{Claim: from, Got: fmt.Sprintf("%d, the first offset that is not compacted", position)},
 		v.evidence(a),
 		says("%s", wait))
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // stopsCleaner reports whether an anomaly makes the cleaner fail. Cleaner.buildOffsetMapForSegment and cleanInto check

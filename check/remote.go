@@ -58,13 +58,13 @@ func RemoteLineage(s Subject, where string, epochs epoch.Cache, end int64, list 
 	}
 	at := s.At(where)
 	at.From, at.To = out[0].From, out[0].To
-	f := raise(finding.RemoteSegmentNotInLineage, warning, at, fmt.Sprintf("%s inconsistent with the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are")))
+	f := raisef(finding.RemoteSegmentNotInLineage, warning, at, "%s inconsistent with the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are"))
 	f.Count = len(out)
 	for _, x := range lists.Head(out, maxExamples-1) {
 		f.AddClaim("segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why)
 	}
 	f.AddClaim("%s: epochs %s", where, starts(lineage))
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // starts shows epochs with their start offsets.
@@ -145,7 +145,7 @@ func outside(r RemoteSegment, lineage []internaltopic.EpochStart, end int64) str
 
 // RemoteNotChecked reports that the remote segments of a partition were not checked.
 func RemoteNotChecked(s Subject, where, why string) []finding.Finding {
-	return []finding.Finding{raise(finding.RemoteSegmentsNotChecked, note, s.At(where), "the partition's segments in the remote tier were not checked, because no input lists them", says("%s", why))}
+	return only(raise(finding.RemoteSegmentsNotChecked, note, s.At(where), "the partition's segments in the remote tier were not checked, because no input lists them", says("%s", why)))
 }
 
 // CachedIndex is a file in remote-log-index-cache and what reading it found.
@@ -190,7 +190,7 @@ func RemoteIndexCache(d *logdir.LogDir, name string, list []CachedIndex) []findi
 	if len(bad) == 0 {
 		return nil
 	}
-	f := raise(finding.RemoteIndexCacheCorrupt, warning, Subject{Broker: name}.At(bad[0].File), words.Count(len(bad), "cached index of a remote segment is", "cached indexes of remote segments are")+" invalid")
+	f := raise(finding.RemoteIndexCacheCorrupt, warning, onBroker(name, bad[0].File), words.Count(len(bad), "cached index of a remote segment is", "cached indexes of remote segments are")+" invalid")
 	f.Count = len(bad)
 	for _, x := range bad {
 		f.Files = append(f.Files, x.File)
@@ -198,5 +198,5 @@ func RemoteIndexCache(d *logdir.LogDir, name string, list []CachedIndex) []findi
 	for _, x := range firstExamples(bad) {
 		f.AddAbout(x.File, ": %s", x.Why)
 	}
-	return []finding.Finding{f}
+	return only(f)
 }

@@ -48,8 +48,8 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	if d.RecoveryPoints != nil {
 		file = d.RecoveryPoints.File.Path
 	}
-	f := raise(finding.RecoveryWillScan, note, s.At(file), fmt.Sprintf("there is no .kafka_cleanshutdown, so the next start must first scan %s in %s of %s",
-		size(sum.bytes), words.Count(sum.segments, "segment", "segments"), words.Partitions(len(all))))
+	f := raisef(finding.RecoveryWillScan, note, s.At(file), "there is no .kafka_cleanshutdown, so the next start must first scan %s in %s of %s",
+		size(sum.bytes), words.Count(sum.segments, "segment", "segments"), words.Partitions(len(all)))
 	f.AddClaim("the largest scan is in %s: %s in %s, starting at recovery point %d", worst.dir.Dir, size(worst.bytes), words.Count(worst.segments, "segment", "segments"), recoveryPoint(d, worst.dir))
 	switch {
 	case d.RecoveryPoints == nil:
@@ -57,7 +57,7 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	case d.RecoveryPoints.Malformed != nil:
 		f.AddAbout(d.RecoveryPoints.File.Path, " is malformed, so every recovery point counts as 0")
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
 
 // recoveryPoint returns the recovery point that a start uses for a partition. It is 0 if the checkpoint has no entry.

@@ -45,5 +45,5 @@ func (v *view) inSeconds() []finding.Finding {
 	if f.Severity == warning {
 		f.Summary += "; retention deletes " + words.Plural(n, "it", "them") + " as soon as all older segments are deleted"
 	}
-	return []finding.Finding{f}
+	return only(f)
 }

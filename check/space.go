@@ -87,7 +87,7 @@ func OutOfSpace(d *logdir.LogDir, name string, signs []SpaceSign) []finding.Find
 	if !first.IsZero() && last.Sub(first) <= time.Hour {
 		when = " at about " + first.UTC().Format("2006-01-02 15:04") + " UTC"
 	}
-	f := raise(finding.OutOfSpacePattern, warning, Subject{Broker: name}.At(d.Path), fmt.Sprintf("%s on one disk show signs that the disk was full%s", words.Partitions(len(partitions)), when))
+	f := raisef(finding.OutOfSpacePattern, warning, onBroker(name, d.Path), "%s on one disk show signs that the disk was full%s", words.Partitions(len(partitions)), when)
 	f.Count = len(signs)
 	for _, kind := range []string{signTorn, signSnapshot, signTmp, signSegment} {
 		var files []string
@@ -106,5 +106,5 @@ func OutOfSpace(d *logdir.LogDir, name string, signs []SpaceSign) []finding.Find
 		}
 		f.Evidence = append(f.Evidence, finding.Evidence{Place: finding.InFile(files[0]), Claim: kind + ": " + strings.Join(firstExamples(files), ", ") + more})
 	}
-	return []finding.Finding{f}
+	return only(f)
 }

@@ -31,11 +31,22 @@ func (s Subject) At(file string) finding.Location {
 	return finding.Location{Partition: s.Partition, TopicID: s.TopicID, Broker: s.Broker, File: file, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1}
 }
 
+// onBroker locates a finding in a file of a broker that belongs to no partition.
+func onBroker(name, file string) finding.Location { return Subject{Broker: name}.At(file) }
+
 // raise makes a finding with the advice of its code. The table must list the severity for that code, so that the
 // documentation stays true.
 func raise(code finding.Code, severity finding.Severity, at finding.Location, summary string, evidence ...finding.Evidence) finding.Finding {
 	return finding.Finding{Code: code, Severity: severity, At: at, Count: 1, Summary: summary, Evidence: evidence, Next: Next(code)}
 }
+
+// raisef is raise with a formatted summary and no evidence.
+func raisef(code finding.Code, severity finding.Severity, at finding.Location, format string, args ...any) finding.Finding {
+	return raise(code, severity, at, fmt.Sprintf(format, args...))
+}
+
+// only is the result of a check that has one finding.
+func only(f finding.Finding) []finding.Finding { return []finding.Finding{f} }
 
 // Next returns the standard advice for a code.
 func Next(code finding.Code) string {

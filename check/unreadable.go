@@ -37,5 +37,5 @@ func denied(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	if p := list[0].Partition; p != nil && p == d.Metadata {
 		f.Kafka = "Stops when it opens the file: the node does not start."
 	}
-	return []finding.Finding{f}
+	return only(f)
 }
