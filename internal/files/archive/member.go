@@ -47,7 +47,7 @@ func Owner(info fs.FileInfo) (uid, gid uint32, known bool) {
 
 func (m *member) ReadAt(p []byte, pos int64) (int, error) {
 	if pos < 0 {
-		return 0, &fs.PathError{Op: "read", Path: m.name, Err: fs.ErrInvalid}
+		return 0, failed("read", m.name, fs.ErrInvalid)
 	}
 	want := max(min(int64(len(p)), m.size-pos), 0)
 	first := sort.Search(len(m.extents), func(i int) bool { return m.extents[i].pos+m.extents[i].length > pos })
@@ -62,7 +62,7 @@ func (m *member) ReadAt(p []byte, pos int64) (int, error) {
 			if errors.Is(err, io.EOF) {
 				err = errors.New("the archive shrank while it was read")
 			}
-			return int(from) + n, &fs.PathError{Op: "read", Path: m.name, Err: err}
+			return int(from) + n, failed("read", m.name, err)
 		}
 		done = to
 	}

@@ -138,7 +138,7 @@ func Of(fsys rofs.FS) *Archive {
 func (t tree) find(op, name string, follow bool) (*member, error) {
 	m, err := t.archive.find(t.dir+"/"+name, follow || name == ".")
 	if err != nil {
-		return nil, &fs.PathError{Op: op, Path: name, Err: err}
+		return nil, failed(op, name, err)
 	}
 	return m, nil
 }
@@ -149,10 +149,10 @@ func (t tree) Open(name string) (rofs.File, error) {
 		return nil, err
 	}
 	if !m.mode.IsRegular() {
-		return nil, &fs.PathError{Op: "open", Path: name, Err: rofs.ErrNotRegular}
+		return nil, failed("open", name, rofs.ErrNotRegular)
 	}
 	if t.archive.Bundle != nil && m.source == nil && m.size > 0 {
-		return nil, &fs.PathError{Op: "open", Path: name, Err: bundle.ErrNoContent}
+		return nil, failed("open", name, bundle.ErrNoContent)
 	}
 	return m, nil
 }
@@ -163,11 +163,11 @@ func (t tree) ReadDir(name string) ([]fs.DirEntry, error) {
 		return nil, err
 	}
 	if !m.IsDir() {
-		return nil, &fs.PathError{Op: "readdir", Path: name, Err: syscall.ENOTDIR}
+		return nil, failed("readdir", name, syscall.ENOTDIR)
 	}
 	children, err := t.archive.childrenOf(m)
 	if err != nil {
-		return nil, &fs.PathError{Op: "readdir", Path: name, Err: err}
+		return nil, failed("readdir", name, err)
 	}
 	entries := make([]fs.DirEntry, 0, len(children))
 	for _, child := range lists.SortedKeys(children) {
@@ -193,3 +193,6 @@ func (t tree) Readlink(name string) (string, error) {
 	}
 	return m.target, nil
 }
+
+// failed returns the error of an operation on a member, in the form that package os uses.
+func failed(op, name string, err error) error { return &fs.PathError{Op: op, Path: name, Err: err} }
