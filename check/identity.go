@@ -102,7 +102,7 @@ func directoryIDs(c *logdir.Case) []finding.Finding {
 }
 
 func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
-	last := list[len(list)-1]
+	last := lists.Last(list)
 	severity, summary, kafka := warning, "", ""
 	for _, d := range list[:len(list)-1] {
 		a, _, disk := d.Disk()

@@ -59,7 +59,7 @@ func (m Message) quote(lines []string) string {
 			return line
 		}
 	}
-	return lines[len(lines)-1]
+	return lists.Last(lines)
 }
 
 // codes shortens the rows of the table.

@@ -47,10 +47,10 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 	}
 	switch {
 	case len(gaps) == 0:
-	case newest != nil && newest.EndOffset >= gaps[len(gaps)-1].To:
+	case newest != nil && newest.EndOffset >= lists.Last(gaps).To:
 		f.AddClaim("%s is intact and ends at offset %d, so the state after the gap is known", newest.Name, newest.EndOffset)
 	default:
-		f.AddClaim("no intact snapshot covers %s, so this node lacks the changes in them", span(gaps[len(gaps)-1].From, gaps[len(gaps)-1].To))
+		f.AddClaim("no intact snapshot covers %s, so this node lacks the changes in them", span(lists.Last(gaps).From, lists.Last(gaps).To))
 	}
 	if len(list) == 0 {
 		f.Kafka = "Does not notice the gap. The node replays the remaining records, and misses the changes in the gap (leaders, ISR, topics, configurations) " +

@@ -104,12 +104,12 @@ func outside(r RemoteSegment, lineage []internaltopic.EpochStart, end int64) str
 	if len(mine) == 0 {
 		return "it has no leader epoch"
 	}
-	last := mine[len(mine)-1]
+	last := lists.Last(mine)
 	switch {
 	case last.Epoch < lineage[0].Epoch:
 		return fmt.Sprintf("it overlaps the log, but its last epoch, %d, is older than the log's first epoch, %d", last.Epoch, lineage[0].Epoch)
-	case last.Epoch > lineage[len(lineage)-1].Epoch:
-		return fmt.Sprintf("its last epoch, %d, is newer than the log's last epoch, %d", last.Epoch, lineage[len(lineage)-1].Epoch)
+	case last.Epoch > lists.Last(lineage).Epoch:
+		return fmt.Sprintf("its last epoch, %d, is newer than the log's last epoch, %d", last.Epoch, lists.Last(lineage).Epoch)
 	}
 	of := map[int32]int{}
 	for i, e := range lineage {

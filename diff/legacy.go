@@ -112,8 +112,7 @@ func recordRuns(sides [2]Content, c *chunk) (runs []recordRun, ok bool, err erro
 func blockRecords(c Content, blocks []replica.Block) iter.Seq2[entry, error] {
 	return func(yield func(entry, error) bool) {
 		d := batch.NewDecompressor(maxBatchBytes)
-		for i := range blocks {
-			b := &blocks[i]
+		for b := range lists.Pointers(blocks) {
 			for r, err := range c.Records(b, d) {
 				if err != nil {
 					yield(entry{}, readOr(err, errUndecodable))
@@ -137,8 +136,7 @@ func (p *pairWalk) differRecords(c *chunk) (ok bool) {
 		p.err = err
 		return true
 	}
-	for i := range runs {
-		r := &runs[i]
+	for r := range lists.Pointers(runs) {
 		if r.same {
 			p.equal(r.from)
 			continue

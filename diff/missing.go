@@ -140,12 +140,12 @@ func inOrder(list []Gone) []Gone {
 // block compares one block of the holder with what overlaps it.
 func (m *missing) block(b *replica.Block, from int64) error {
 	whole := 0
-	for i := range m.overlap {
-		if m.overlap[i].block.SameRecords(b) {
+	for o := range lists.Pointers(m.overlap) {
+		if o.block.SameRecords(b) {
 			m.unrelated = 0
 			return nil
 		}
-		if m.overlap[i].block.Whole() {
+		if o.block.Whole() {
 			whole++
 		}
 	}
@@ -190,8 +190,7 @@ func (m *missing) byRecord(b *replica.Block, from int64) error {
 	if err != nil {
 		return err
 	}
-	for i := range m.overlap {
-		t := &m.overlap[i]
+	for t := range lists.Pointers(m.overlap) {
 		if t.decoded || !t.block.Whole() {
 			continue
 		}
@@ -240,8 +239,7 @@ func (m *missing) plain(b *replica.Block, from int64) {
 // lookup finds a record among the overlapping blocks.
 func (m *missing) lookup(e *entry) (reason Reason, gone bool) {
 	reason = Absent
-	for i := range m.overlap {
-		t := &m.overlap[i]
+	for t := range lists.Pointers(m.overlap) {
 		if e.offset < t.block.Base || e.offset > t.block.Last {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -86,7 +87,7 @@ func appendEntries(out []entry, c Content, b *replica.Block, d *batch.Decompress
 			return nil, readOr(err, errUndecodable)
 		}
 		out = append(out, entry{})
-		e := &out[len(out)-1]
+		e := lists.LastOrNil(out)
 		e.offset, e.control, e.block = r.Offset, control, b
 		e.fill(&r)
 	}

@@ -51,7 +51,7 @@ func (c Cache) Latest() int32 {
 	if len(c) == 0 {
 		return -1
 	}
-	return c[len(c)-1].Epoch
+	return lists.Last(c).Epoch
 }
 
 // Has reports whether the cache has an entry for e.

@@ -73,7 +73,7 @@ func (l Lineage) In(from, to int64) []int32 {
 func (l Lineage) Rebuild() Cache {
 	var c Cache
 	for _, r := range l {
-		if r.Epoch >= 0 && (len(c) == 0 || r.Epoch > c[len(c)-1].Epoch) {
+		if r.Epoch >= 0 && (len(c) == 0 || r.Epoch > lists.Last(c).Epoch) {
 			c = c.Assign(r.Epoch, r.From)
 		}
 	}

@@ -3,6 +3,8 @@ package epoch
 import (
 	"math"
 	"slices"
+
+	"kafsck/internal/base/lists"
 )
 
 // Log is what one replica knows about its own leader epochs.
@@ -43,7 +45,7 @@ func Relate(log, other Log) Relation {
 	if len(own) == 0 {
 		return Relation{Shared, -1}
 	}
-	last := own[len(own)-1]
+	last := lists.Last(own)
 	// The batches are compared first, since History leaves out epochs that go backwards, as they can before Kafka 2.0.
 	if last.Epoch >= 0 && other.Batches.At(last.To-1) == last.Epoch {
 		return Relation{Shared, last.To}
@@ -85,7 +87,7 @@ func (l Log) ranges() Lineage {
 	if covered >= l.End || len(listed) == 0 || listed.Latest() < l.Batches.Latest() {
 		return l.Batches
 	}
-	last := listed[len(listed)-1]
+	last := lists.Last(listed)
 	return slices.Clone(l.Batches).Add(last.Epoch, max(last.StartOffset, covered), l.End)
 }
 

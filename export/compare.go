@@ -7,6 +7,7 @@ import (
 	"iter"
 	"math"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 )
 
@@ -170,8 +171,7 @@ func (c *comparison) read() error {
 			original.key.copied = original
 		}
 	}
-	for i := range c.entries {
-		e := &c.entries[i]
+	for e := range lists.Pointers(c.entries) {
 		if e.mark.Kind != Absent || e.key == nil {
 			continue
 		}
@@ -232,8 +232,8 @@ func sumOf(b []byte) sum {
 func (h *hasher) of(r *Record) (body, content sum) {
 	b := h.buf[:0]
 	b = appendSized(appendSized(b, r.Key), r.Value)
-	for i := range r.Headers {
-		b = appendSized(appendText(b, r.Headers[i].Key), r.Headers[i].Value)
+	for header := range lists.Pointers(r.Headers) {
+		b = appendSized(appendText(b, header.Key), header.Value)
 	}
 	body = sumOf(b)
 	b = binary.BigEndian.AppendUint64(b, uint64(r.Timestamp))

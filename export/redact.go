@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+
+	"kafsck/internal/base/lists"
 )
 
 // ErrRedacted means that a file has sizes and hashes in place of keys and values, so the records cannot be recovered
@@ -64,9 +66,9 @@ func (y *redactedRow) take(x *row) {
 		Control: x.Control, ControlType: x.ControlType, CoordinatorEpoch: x.CoordinatorEpoch, WrittenOffset: x.WrittenOffset, WrittenEpoch: x.WrittenEpoch, Lost: x.Lost}
 	y.KeySize, y.KeySHA256 = sized(x.Key)
 	y.ValueSize, y.ValueSHA256 = sized(x.Value)
-	for i := range x.Headers {
-		h := redactedHeaderRow{Key: x.Headers[i].Key}
-		h.ValueSize, h.ValueSHA256 = sized(x.Headers[i].Value)
+	for header := range lists.Pointers(x.Headers) {
+		h := redactedHeaderRow{Key: header.Key}
+		h.ValueSize, h.ValueSHA256 = sized(header.Value)
 		y.Headers = append(y.Headers, h)
 	}
 }

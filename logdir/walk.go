@@ -123,8 +123,7 @@ func (d *discovery) report(f *folder) {
 	if f.err != nil {
 		d.fail(f.shown, f.err)
 	}
-	for i := range f.entries {
-		e := &f.entries[i]
+	for e := range lists.Pointers(f.entries) {
 		if e.err == nil {
 			continue
 		}
@@ -166,8 +165,7 @@ const (
 
 func (f *folder) kind() folderKind {
 	kind := plainFolder
-	for i := range f.entries {
-		e := &f.entries[i]
+	for e := range lists.Pointers(f.entries) {
 		if !e.mayBeFile() {
 			continue
 		}
@@ -225,8 +223,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 	children := map[string]*folder{}
 	why := map[string]string{}
 	bare := false
-	for i := range f.entries {
-		e := &f.entries[i]
+	for e := range lists.Pointers(f.entries) {
 		if !claimed[e.name] && d.inspect(f, e).archive {
 			if ok, files := d.searchArchive(f, e, depth); ok {
 				claimed[e.name], below[e.name], found = true, files, true
@@ -285,8 +282,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 	} else {
 		d.checkEmptyBrokers(f, claimed, children)
 	}
-	for i := range f.entries {
-		e := &f.entries[i]
+	for e := range lists.Pointers(f.entries) {
 		unknown = append(unknown, below[e.name]...)
 		if claimed[e.name] || bare {
 			continue

@@ -39,13 +39,13 @@ func Match(entries []Entry, files []File) (pairs []Pair, twice []string) {
 		}
 		listed[e.Path] = e
 	}
-	for i := range files {
-		e, ok := listed[files[i].Path]
-		if files[i].Other != "" && !ok {
+	for file := range lists.Pointers(files) {
+		e, ok := listed[file.Path]
+		if file.Other != "" && !ok {
 			continue
 		}
-		pairs = append(pairs, Pair{files[i].Path, e.SHA256, e.Other, &files[i]})
-		delete(listed, files[i].Path)
+		pairs = append(pairs, Pair{file.Path, e.SHA256, e.Other, file})
+		delete(listed, file.Path)
 	}
 	var folders map[string]bool
 	if slices.ContainsFunc(entries, func(e Entry) bool { return e.Other.EmptyFolder() }) {

@@ -194,7 +194,7 @@ func hashOf(name string, of func(l *Line) []byte) Field {
 
 // headerOf is the value of the last header of a name, as Kafka's Headers.lastHeader gives it.
 func headerOf(l *Line, key string) value {
-	for i := len(l.Record.Headers) - 1; i >= 0; i-- {
+	for i := range slices.Backward(l.Record.Headers) {
 		if h := &l.Record.Headers[i]; h.Key == key {
 			return value{s: string(h.Value), ok: h.Value != nil}
 		}

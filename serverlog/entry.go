@@ -3,6 +3,8 @@ package serverlog
 import (
 	"slices"
 	"strings"
+
+	"kafsck/internal/base/lists"
 )
 
 // mark says what a message means for the broker's process.
@@ -117,7 +119,7 @@ func (r *entryReader) add(e Entry, message string) {
 }
 
 func (r *entryReader) addTrace(text string) {
-	e := &r.list[len(r.list)-1]
+	e := lists.LastOrNil(r.list)
 	if len(e.Lines)+len(e.Frames) >= maxEntryLines {
 		return
 	}

@@ -244,8 +244,7 @@ func (f *File) settle(opt Options) {
 	if !ok {
 		return
 	}
-	for i := range f.Events {
-		e := &f.Events[i]
+	for e := range lists.Pointers(f.Events) {
 		if e.Broker < 0 {
 			e.Broker = id
 		}

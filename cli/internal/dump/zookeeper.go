@@ -6,6 +6,7 @@ import (
 
 	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/zookeeper"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -57,8 +58,8 @@ func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File)
 		log, err = zookeeper.ReadLog(f, func(txn *zookeeper.Txn) bool {
 			if selects(txn.Pos, txn.Zxid, txn.TimeMs) {
 				data = data[:0]
-				for i := range txn.Ops {
-					data = append(data, d.nodeData(txn.Ops[i].Path, txn.Ops[i].Data))
+				for op := range lists.Pointers(txn.Ops) {
+					data = append(data, d.nodeData(op.Path, op.Data))
 				}
 				d.sum.Entries++
 				out.ZooKeeperTxn(txn, data)

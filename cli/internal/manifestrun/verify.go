@@ -96,8 +96,7 @@ func compareWithList(ctx context.Context, a *console.App, files, others []treeFi
 		return nil, n, err
 	}
 	var out []report.InputFile
-	for i := range pairs {
-		p := &pairs[i]
+	for p := range lists.Pointers(pairs) {
 		if sum, ok := sums[p.Path]; ok || p.File == nil || p.Listed == "" || p.File.Other != "" {
 			out = append(out, report.InputFile{Path: p.Path, File: p.File, SHA256: sum, Listed: p.Listed, Was: p.Was, State: p.State(sum)})
 		}

@@ -6,6 +6,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/report"
 )
 
@@ -47,8 +48,8 @@ func (r *Results) Add(p *incident.Partition) {
 	if (verdict.Question{LossOnly: true}).Of(p).Status&verdict.Incomplete != 0 {
 		r.undetermined++
 	}
-	for i := range p.Findings {
-		if f := &p.Findings[i]; verdict.Repeats(p, f) {
+	for f := range lists.Pointers(p.Findings) {
+		if verdict.Repeats(p, f) {
 			r.repeats[f.Severity] += f.Count
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -121,9 +122,9 @@ func (c *cluster) restore() *incident.Cluster {
 	}
 	for _, x := range c.Brokers {
 		b := &x.Broker
-		for i := range x.Dirs {
-			x.Dirs[i].Broker = b
-			b.Dirs = append(b.Dirs, &x.Dirs[i])
+		for dir := range lists.Pointers(x.Dirs) {
+			dir.Broker = b
+			b.Dirs = append(b.Dirs, dir)
 		}
 		cl.Brokers, cl.BrokerRefs[b] = append(cl.Brokers, b), x.Ref
 	}

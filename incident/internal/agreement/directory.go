@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -57,8 +58,8 @@ func knowsEverything(cl *model.Cluster) bool {
 }
 
 func currentTopic(s *clusterstate.State, name string) *clusterstate.Topic {
-	if all := s.TopicByName(name); len(all) > 0 && all[len(all)-1].RemovedAt < 0 {
-		return all[len(all)-1]
+	if all := s.TopicByName(name); len(all) > 0 && lists.Last(all).RemovedAt < 0 {
+		return lists.Last(all)
 	}
 	return nil
 }

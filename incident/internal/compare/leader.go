@@ -159,7 +159,7 @@ func setLeader(p *model.Partition, id int32) {
 func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
 	elected := last
 	changes := p.Changes
-	for i := len(changes) - 1; i >= 0; i-- {
+	for i := range slices.Backward(changes) {
 		if changes[i].LeaderEpoch != last.LeaderEpoch {
 			break
 		}

@@ -28,7 +28,7 @@ func leaderByLogs(p *model.Partition, because string) {
 		}
 		says = append(says, fmt.Sprintf("broker %d in epoch %d (%s)", l.Leader, l.Epoch, l.Source()))
 	}
-	last := reported[len(reported)-1]
+	last := lists.Last(reported)
 	if len(reported) == 1 {
 		for _, c := range p.ReadableLive() {
 			if c.Broker.Is(last.Leader) {

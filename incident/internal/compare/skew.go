@@ -131,7 +131,7 @@ func writtenAfterMetadata(p *model.Partition, log, holder *model.Copy, from, to 
 	}
 	// A broker that went down and has not started since still has the log that was copied.
 	if runs := p.Cluster.Runs[log.Broker.ID]; len(runs) > 0 && log.Disk.Window.State == copywindow.Stopped {
-		if last := runs[len(runs)-1]; last.Down.Recorded() && last.Registered.Offset < r.EndOffset {
+		if last := lists.Last(runs); last.Down.Recorded() && last.Registered.Offset < r.EndOffset {
 			return false, nil
 		}
 	}

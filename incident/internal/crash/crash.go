@@ -208,7 +208,7 @@ func (j judge) serves(broker int32) bool {
 // Outlook says who becomes leader of a partition whose metadata name no leader, or a crashed one.
 // unclean is unclean.leader.election.enable.
 func Outlook(p *model.Partition, unclean bool) controller.Outlook {
-	cl, last := p.Cluster, &p.Changes[len(p.Changes)-1]
+	cl, last := p.Cluster, lists.LastOrNil(p.Changes)
 	rules := controller.RulesAt(cl.State, clusterstate.Now, p.Topic)
 	rules.Unclean = unclean
 	up := lists.Without(last.Replicas, func(b int32) bool { return !model.IsRunning(cl, b) || slices.Contains(last.ISR, b) })

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident/internal/controller"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -34,7 +35,7 @@ func runsOf(b *kraft.Broker) (runs []model.Run) {
 		at := model.Moment{Offset: e.Offset, TimeMs: e.TimeMs}
 		if i == 0 || e.IncarnationID != b.Events[i-1].IncarnationID {
 			if i > 0 {
-				old := &runs[len(runs)-1]
+				old := lists.LastOrNil(runs)
 				if old.Replaced = at; !old.Down.Recorded() {
 					old.Down = at
 				}
@@ -45,7 +46,7 @@ func runsOf(b *kraft.Broker) (runs []model.Run) {
 			runs = append(runs, model.Run{Process: model.Process{Broker: b.ID, BrokerEpoch: e.BrokerEpoch},
 				Registered: at, Stopping: model.Never, Down: model.Never, Replaced: model.Never})
 		}
-		run := &runs[len(runs)-1]
+		run := lists.LastOrNil(runs)
 		if e.InControlledShutdown && !run.Stopping.Recorded() {
 			run.Stopping = at
 		}
@@ -62,7 +63,7 @@ func runsOf(b *kraft.Broker) (runs []model.Run) {
 // gives all of its records one offset.
 func runAt(cl *model.Cluster, broker int32, offset int64) *model.Run {
 	runs := cl.Runs[broker]
-	for i := len(runs) - 1; i >= 0; i-- {
+	for i := range slices.Backward(runs) {
 		if runs[i].Registered.Offset <= offset {
 			return &runs[i]
 		}
@@ -135,9 +136,9 @@ func (j judge) wouldRecordShutdown(run *model.Run) bool {
 		return false
 	}
 	var quorum *kraft.RaftLeader
-	for i := range m.Leaders {
-		if m.Leaders[i].Offset <= run.Down.Offset {
-			quorum = &m.Leaders[i]
+	for leader := range lists.Pointers(m.Leaders) {
+		if leader.Offset <= run.Down.Offset {
+			quorum = leader
 		}
 	}
 	if quorum == nil {
@@ -175,7 +176,7 @@ func registersClean(cl *model.Cluster, broker int32) bool {
 	if len(runs) == 0 {
 		return true
 	}
-	last, b := runs[len(runs)-1], cl.Broker(broker)
+	last, b := lists.Last(runs), cl.Broker(broker)
 	switch {
 	case model.IsRunning(cl, broker), len(runs) > 1 && last.Down == last.Registered:
 		return true // it has registered already, and the ELR shows the result

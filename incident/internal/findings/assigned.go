@@ -68,7 +68,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 	}
 	out := map[*logdir.Broker][]absentReplica{}
 	for id, p := range cl.State.Partitions {
-		t, last := cl.State.Topics[id.Topic], &p.Changes[len(p.Changes)-1]
+		t, last := cl.State.Topics[id.Topic], lists.LastOrNil(p.Changes)
 		if t == nil || t.RemovedAt >= 0 || last.Uncertain || !inc.Selects(t.Name, id.Partition) {
 			continue
 		}

@@ -39,7 +39,7 @@ func epochsOf(list []int32) string {
 
 func addRangeFinding(p *model.Partition, code finding.Code, severity finding.Severity, c *model.Copy, from, to int64, summary string, evidence ...finding.Evidence) *finding.Finding {
 	addFinding(p, code, severity, c.Broker.Name, c.Dir, summary, "")
-	f := &p.Findings[len(p.Findings)-1]
+	f := lists.LastOrNil(p.Findings)
 	f.At.From, f.At.To, f.Evidence = from, to, evidence
 	return f
 }

@@ -53,7 +53,7 @@ func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, 
 		part := *dir
 		part.Segments = nil
 		for _, x := range dir.Segments {
-			if x.BaseOffset >= segs[0].BaseOffset && x.BaseOffset <= segs[len(segs)-1].BaseOffset {
+			if x.BaseOffset >= segs[0].BaseOffset && x.BaseOffset <= lists.Last(segs).BaseOffset {
 				part.Segments = append(part.Segments, x)
 			}
 		}

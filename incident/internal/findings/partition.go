@@ -13,6 +13,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -58,8 +59,8 @@ func epochDifferences(inc *model.Inputs, p *model.Partition) map[*model.Copy][]e
 	out := map[*model.Copy][]epoch.Difference{}
 	if !inc.Options.FilesOnly {
 		e := p.Epochs()
-		for i := range e.Copies {
-			out[e.Copies[i].Copy] = e.Copies[i].Differences
+		for c := range lists.Pointers(e.Copies) {
+			out[c.Copy] = c.Differences
 		}
 		p.Errors = append(p.Errors, e.Errors...)
 		return out
@@ -122,7 +123,7 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 	case p.Metadata.Owner != "":
 		addFinding(p, finding.TopicIDMismatch, finding.Damage, "", "",
 			fmt.Sprintf("the cluster metadata assigns topic id %s to %s, so partition.metadata was copied or edited", p.TopicID, p.Metadata.Owner), copiedIDNext)
-		p.Findings[len(p.Findings)-1].Kafka = copiedIDKafka
+		lists.LastOrNil(p.Findings).Kafka = copiedIDKafka
 		for _, c := range p.Copies {
 			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
@@ -238,7 +239,7 @@ func describeCopy(c *model.Copy) finding.Evidence {
 
 // addEvidence adds evidence to the finding that was added last.
 func addEvidence(p *model.Partition, list ...finding.Evidence) {
-	f := &p.Findings[len(p.Findings)-1]
+	f := lists.LastOrNil(p.Findings)
 	f.Evidence = append(f.Evidence, list...)
 }
 

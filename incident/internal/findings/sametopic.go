@@ -231,7 +231,7 @@ func outvotedByTwins(inc *model.Inputs, own *logdir.Partition) bool {
 // adviseOnDuplicates adds to the last finding how two live directories of one broker differ, and which to
 // keep: the one with the newest epoch, then the longer one.
 func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
-	f := &p.Findings[len(p.Findings)-1]
+	f := lists.LastOrNil(p.Findings)
 	if !a.Readable() || !b.Readable() {
 		return
 	}

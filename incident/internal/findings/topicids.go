@@ -50,7 +50,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 		slices.Sort(names)
 		reported := lists.Head(names, maxNames)
 		text := words.Some(names, maxNames)
-		odd := list[len(list)-1]
+		odd := lists.Last(list)
 		f := finding.Finding{Code: finding.TopicIDMismatch, Severity: finding.Damage, Count: 1, Kafka: copiedIDKafka, Next: copiedIDNext,
 			At:      check.Subject{Partition: odd.Name(), TopicID: id.String(), Broker: cl.BrokerRefs[odd.LogDir.Broker].Name}.At(odd.MetaFile.Path),
 			Summary: fmt.Sprintf("directories of %d topics share a topic id, %s (%s): partition.metadata was copied or edited", len(names), id, text)}

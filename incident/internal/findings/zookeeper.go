@@ -32,7 +32,7 @@ func checkAgainstZooKeeper(p *model.Partition) bool {
 		severity = finding.Damage
 	}
 	addFinding(p, code, severity, "", "", summary, "")
-	p.Findings[len(p.Findings)-1].Unrepairable = true
+	lists.LastOrNil(p.Findings).Unrepairable = true
 	addEvidence(p, model.Evidencef("%s", p.Cluster.State.Source.Cite(zxid)))
 	addEvidence(p, evidence...)
 	return true
@@ -62,7 +62,7 @@ func describeDisagreement(p *model.Partition, kind model.Disagreement) (code fin
 			p.Cluster.ZooKeeper.PendingDeletes[p.Topic].Zxid
 	case kind == model.OtherTopicID:
 		all := state.TopicByName(p.Topic)
-		current := all[len(all)-1]
+		current := lists.Last(all)
 		summary = fmt.Sprintf("the directories have topic id %s, but ZooKeeper has %s", p.TopicID, current.ID)
 		if p.Metadata.Removed {
 			summary = "the directories belong to an earlier topic of this name, which was deleted"

@@ -10,6 +10,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/kraft"
 	"kafsck/replica"
@@ -21,8 +22,8 @@ func Losses(list *knownfile.List, p *model.Partition) {
 	if len(m.files) == 0 {
 		return
 	}
-	for i := range p.Crashes {
-		if c := &p.Crashes[i]; c.Open() && m.listsCrash(c) {
+	for c := range lists.Pointers(p.Crashes) {
+		if c.Open() && m.listsCrash(c) {
 			c.SettledBy = model.SettledByKnown
 		}
 	}
@@ -46,8 +47,8 @@ func Losses(list *knownfile.List, p *model.Partition) {
 		p.Known.Losses = append(p.Known.Losses, k)
 		return true
 	})
-	for i := range p.Candidates {
-		p.Candidates[i].Losses = m.without(p.Candidates[i].Losses)
+	for candidate := range lists.Pointers(p.Candidates) {
+		candidate.Losses = m.without(candidate.Losses)
 	}
 }
 
@@ -69,8 +70,8 @@ func Rest(list *knownfile.List, p *model.Partition) {
 		}
 		return listed
 	})
-	for i := range p.Changes {
-		if c := &p.Changes[i]; c.LeaderWritten && (c.Unclean || c.Recovering) && m.listsElection(c) {
+	for c := range lists.Pointers(p.Changes) {
+		if c.LeaderWritten && (c.Unclean || c.Recovering) && m.listsElection(c) {
 			p.Known.Elections = append(p.Known.Elections, c.LeaderEpoch)
 		}
 	}
@@ -82,8 +83,7 @@ func Rest(list *knownfile.List, p *model.Partition) {
 		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.Restates) })
 	}
 	p.Hanging = slices.DeleteFunc(p.Hanging, func(h model.Hanging) bool { return endedBeforeRestore(p, h.First) })
-	for i := range p.Findings {
-		f := &p.Findings[i]
+	for f := range lists.Pointers(p.Findings) {
 		if endsAtKnownLoss(p, f) || f.Code == finding.HangingTransaction && endedBeforeRestore(p, f.At.From) || p.Known.Unsettled && f.Code == finding.LeaderNotAmongInputs {
 			f.Severity = finding.Note
 		}

@@ -196,8 +196,8 @@ func (m matcher) electionOf(e entry) (epoch int32, ok bool) {
 	if e.Election != nil {
 		return e.Election.Epoch, true
 	}
-	for i := range m.p.Changes {
-		if c := &m.p.Changes[i]; c.Unclean && len(e.Epochs) > 0 && c.LeaderEpoch > slices.Max(e.Epochs) {
+	for c := range lists.Pointers(m.p.Changes) {
+		if c.Unclean && len(e.Epochs) > 0 && c.LeaderEpoch > slices.Max(e.Epochs) {
 			// Metadata that begin later may lack an earlier election.
 			return c.LeaderEpoch, m.p.Changes[0].LeaderEpoch <= slices.Max(e.Epochs)
 		}

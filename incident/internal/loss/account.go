@@ -203,7 +203,7 @@ func (a *account) absorb(open *model.Loss) bool {
 		return first < math.MaxInt64
 	}
 	if covered := a.covered(open); len(covered) > 0 {
-		open.From = new(max(*open.From, covered[len(covered)-1].To))
+		open.From = new(max(*open.From, lists.Last(covered).To))
 	}
 	if first == math.MaxInt64 {
 		return false

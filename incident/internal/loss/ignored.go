@@ -61,7 +61,7 @@ func (n *IgnoredEvidence) addCommits(k ignoredCommitKey, x ignoredCommits) {
 }
 
 func (n *IgnoredEvidence) add(t *truncation) {
-	last := &t.lines[len(t.lines)-1]
+	last := lists.LastOrNil(t.lines)
 	n.addTruncations(last.File, laterTruncations{1, last.TimeMs})
 }
 

@@ -56,7 +56,7 @@ func addPart(whole *model.Loss, l model.Loss) {
 func commitEarlier(p *model.Partition, list []model.Loss) {
 	nearest := map[int32]*model.Loss{} // by epoch, the lowest committed range so far
 	var epochs []int32
-	for i := len(list) - 1; i >= 0; i-- {
+	for i := range slices.Backward(list) {
 		l := &list[i]
 		if len(l.Epochs) == 0 || l.From == nil || l.To == nil || l.Cause == model.CauseRecordLoss {
 			continue // a record-loss is uncertain because cleaning may explain it

@@ -196,7 +196,7 @@ func (t *truncation) pieces(s replica.Span) []replica.Span {
 }
 
 func truncationTrace(p *model.Partition, leader *model.Copy, t *truncation, s replica.Span, epochs []int32) model.Loss {
-	last := &t.lines[len(t.lines)-1]
+	last := lists.LastOrNil(t.lines)
 	who := fmt.Sprintf("broker %d", t.broker)
 	if t.broker < 0 {
 		who = "an unidentified broker"

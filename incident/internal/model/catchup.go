@@ -153,7 +153,7 @@ func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 	case r.Leader != nil:
 		return nil, cmp.Or(r.Reason, "the leader, broker "+r.Leader.Name+", has no readable replica among these inputs"), r.Guess
 	case len(p.Changes) > 0 && !p.Stale:
-		replicas := p.Changes[len(p.Changes)-1].Replicas
+		replicas := lists.Last(p.Changes).Replicas
 		eligible := lists.Without(replicas, func(id int32) bool { return !slices.Contains(r.Eligible, id) })
 		for _, id := range append(eligible, replicas...) {
 			if !slices.Contains(r.MayLead, id) {
@@ -232,7 +232,7 @@ func (p *Partition) followers(leader *Copy, opt CatchupOptions) []followed {
 	if len(p.Changes) == 0 || p.Stale {
 		return out
 	}
-	for _, id := range p.Changes[len(p.Changes)-1].Replicas {
+	for _, id := range lists.Last(p.Changes).Replicas {
 		ref := NodeRef(id)
 		if !wanted(ref) || p.liveOf(id) != nil {
 			continue
@@ -320,9 +320,9 @@ func (p *Partition) lossesIf(leader *Copy) []Loss {
 	if p.LossBaseline() == leader {
 		return p.Losses
 	}
-	for i := range p.Candidates {
-		if p.Candidates[i].Leader == leader.Broker {
-			return p.Candidates[i].Losses
+	for candidate := range lists.Pointers(p.Candidates) {
+		if candidate.Leader == leader.Broker {
+			return candidate.Losses
 		}
 	}
 	return nil

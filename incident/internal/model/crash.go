@@ -102,7 +102,7 @@ func (c *Crash) Same(processes []string) bool {
 
 // OpenCrash returns the latest crash for which it is unknown what was lost, or nil.
 func (p *Partition) OpenCrash() *Crash {
-	for i := len(p.Crashes) - 1; i >= 0; i-- {
+	for i := range slices.Backward(p.Crashes) {
 		if p.Crashes[i].Open() {
 			return &p.Crashes[i]
 		}

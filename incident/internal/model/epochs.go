@@ -125,8 +125,8 @@ func (p *Partition) Epochs() *Epochs {
 	out.compareCopies(p)
 	out.leaderKnows(p)
 	out.Unwritten = out.unwritten()
-	for i := range out.Copies {
-		out.Copies[i].Agree = epoch.Agrees(out.Copies[i].Differences)
+	for c := range lists.Pointers(out.Copies) {
+		c.Agree = epoch.Agrees(c.Differences)
 	}
 	return out
 }
@@ -246,7 +246,7 @@ func inMetadata(e int32, changes []kraft.Change) *bool {
 	if len(changes) == 0 {
 		return nil
 	}
-	first, last := &changes[0], &changes[len(changes)-1]
+	first, last := &changes[0], lists.LastOrNil(changes)
 	switch {
 	case last.Uncertain:
 		return nil
@@ -261,9 +261,9 @@ func inMetadata(e int32, changes []kraft.Change) *bool {
 // compareCopies adds the differences that can be found only by comparing replicas with each other.
 func (e *Epochs) compareCopies(p *Partition) {
 	var live []*CopyEpochs
-	for i := range e.Copies {
-		if c := e.Copies[i].Copy; c.State == replica.Live {
-			live = append(live, &e.Copies[i])
+	for x := range lists.Pointers(e.Copies) {
+		if c := x.Copy; c.State == replica.Live {
+			live = append(live, x)
 		}
 	}
 	for i, a := range live {
@@ -327,8 +327,7 @@ func (e *Epochs) leaderKnows(p *Partition) {
 	if last == nil || p.Stale || p.Ruling.LeaderCopy == nil {
 		return
 	}
-	for i := range e.Copies {
-		c := &e.Copies[i]
+	for c := range lists.Pointers(e.Copies) {
 		if c.Copy != p.Ruling.LeaderCopy || !c.Copy.Broker.Is(last.Leader) || c.Malformed != nil || c.Copy.Log.HasLegacy {
 			continue
 		}

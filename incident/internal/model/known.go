@@ -1,6 +1,10 @@
 package model
 
-import "slices"
+import (
+	"slices"
+
+	"kafsck/internal/base/lists"
+)
 
 // SettledByKnown is the Crash.SettledBy of a crash that a --known file lists.
 const SettledByKnown = "known"
@@ -47,14 +51,14 @@ func (p *Partition) LeaderEpoch() *int32 {
 	if len(p.Changes) == 0 {
 		return nil
 	}
-	return &p.Changes[len(p.Changes)-1].LeaderEpoch
+	return &lists.LastOrNil(p.Changes).LeaderEpoch
 }
 
 // AllLosses returns Losses together with the known ones.
 func (p *Partition) AllLosses() []Loss {
 	all := slices.Clip(p.Losses)
-	for i := range p.Known.Losses {
-		if k := &p.Known.Losses[i]; k.State != KnownHarmless {
+	for k := range lists.Pointers(p.Known.Losses) {
+		if k.State != KnownHarmless {
 			all = append(all, k.Loss)
 		}
 	}

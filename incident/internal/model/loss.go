@@ -159,8 +159,8 @@ func Pieces(losses []Loss) iter.Seq[*Loss] {
 // replicas. It is false if there are no such records.
 func Mended(losses []Loss) bool {
 	n := 0
-	for i := range losses {
-		if l := &losses[i]; l.Counts() {
+	for l := range lists.Pointers(losses) {
+		if l.Counts() {
 			if len(l.MendedBy) == 0 {
 				return false
 			}

@@ -106,9 +106,9 @@ func PlanCatchups(list []model.FollowerCatchup, untold []model.CatchupUntold, r 
 	p := &CatchupPlan{Rates: r, Untold: untold}
 	slices.SortStableFunc(list, func(a, b model.FollowerCatchup) int { return byFollower(&a, &b) })
 	lagging := map[model.BrokerRef]int{} // counts the lagging partitions that have no write rate of their own
-	for i := range list {
-		if _, named := r.WriteOf[list[i].Partition]; !named && needsTime(&list[i]) && list[i].State != model.FollowerFuture {
-			lagging[list[i].Follower]++
+	for l := range lists.Pointers(list) {
+		if _, named := r.WriteOf[l.Partition]; !named && needsTime(l) && l.State != model.FollowerFuture {
+			lagging[l.Follower]++
 		}
 	}
 	for _, f := range list {
@@ -344,9 +344,9 @@ func roundBytes(f float64) int64 {
 // needs names the throttles that new writes alone would use up, and computes the time at twice that rate.
 func (p *CatchupPlan) needs() {
 	writes := map[link]float64{}
-	for i := range p.Followers {
-		for _, l := range p.Rates.links(&p.Followers[i].FollowerCatchup) {
-			writes[l] += p.Followers[i].Write
+	for follower := range lists.Pointers(p.Followers) {
+		for _, l := range p.Rates.links(&follower.FollowerCatchup) {
+			writes[l] += follower.Write
 		}
 	}
 	raised := map[link]float64{}

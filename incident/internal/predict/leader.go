@@ -208,9 +208,9 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 		return out, err
 	}
 	out.Lost = map[commitment.Grade]int64{commitment.Yes: 0, commitment.Unknown: 0, commitment.No: 0}
-	for k := range out.Losses {
-		if n := out.Losses[k].Records; n != nil {
-			out.Lost[out.Losses[k].Committed] += *n
+	for loss := range lists.Pointers(out.Losses) {
+		if n := loss.Records; n != nil {
+			out.Lost[loss.Committed] += *n
 		}
 	}
 	for k := range w.starts {

@@ -40,8 +40,8 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 		if fatal && s.dir == nil && !reported { // only server.properties shows that the node is a voter
 			list = append(list, finding.Finding{Code: finding.VoterLostState, Count: 1, At: check.Subject{Broker: name}.At(b.Dirs[0].Path)})
 		}
-		for i := range list {
-			switch f := &list[i]; {
+		for f := range lists.Pointers(list) {
+			switch {
 			case f.At.Broker != name:
 			case fatal && (reportsMetadataLoss(f) || s.unusable.why != "" && check.Has(f.Code, check.MetadataSnapshot)):
 				lost.explain(cl, b, f)

@@ -147,7 +147,7 @@ func forkAt(copies []model.JoinedCopy, at int64, doubts map[*kraft.Log]string) (
 			}
 		}
 		k.Sides = append(k.Sides, check.ForkSide{Broker: c.Broker.Name, File: b.file.Path, Position: b.pos, Epoch: b.view.PartitionLeaderEpoch, Content: content, Snapshot: snapshot, Doubt: doubts[c.Log]})
-		markVoters(&k.Sides[len(k.Sides)-1], &c.MetadataDir)
+		markVoters(lists.LastOrNil(k.Sides), &c.MetadataDir)
 	}
 	if len(found) < 2 {
 		return nil, nil // batched differently; history compares the records

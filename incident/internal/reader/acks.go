@@ -93,7 +93,7 @@ func (s *ackSample) compare(partition string, log *replica.Log) {
 	if len(acks) == 0 {
 		return
 	}
-	span := replica.Span{From: acks[0].Offset, To: acks[len(acks)-1].Offset + 1}
+	span := replica.Span{From: acks[0].Offset, To: lists.Last(acks).Offset + 1}
 	for r, err := range diff.Records(diff.LogContent{Log: log}, []replica.Span{span}) {
 		if err != nil || s.cleared() {
 			return

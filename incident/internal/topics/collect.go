@@ -58,8 +58,8 @@ func (g *Groups) topicNames(inc *model.Inputs) map[wire.UUID]string {
 func (g *Groups) nameAssignedTopics(names map[wire.UUID]string) {
 	for _, s := range g.States {
 		for member := range lists.Pointers(s.Members) {
-			for k := range member.Assigned {
-				if a := &member.Assigned[k]; a.Topic == "" {
+			for a := range lists.Pointers(member.Assigned) {
+				if a.Topic == "" {
 					a.Topic = names[a.TopicID]
 				}
 			}

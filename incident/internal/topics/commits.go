@@ -10,6 +10,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
 )
@@ -272,9 +273,9 @@ func (s *commitStore) settleAll(misplaced func(*commitRow) bool) {
 			s.positions[i-1] = r
 		}
 	}
-	for p := range s.parts {
-		for i := range s.parts[p].n {
-			if r := s.parts[p].at(i); r.position {
+	for part := range lists.Pointers(s.parts) {
+		for i := range part.n {
+			if r := part.at(i); r.position {
 				place(r)
 			}
 		}
@@ -319,9 +320,9 @@ func (s *commitStore) commit(r *commitRow) Commit {
 func (s *commitStore) index() {
 	s.once.Do(func() {
 		s.byName, s.positionsName = map[nameAndNumber][]*commitRow{}, map[nameAndNumber][]*commitRow{}
-		for p := range s.parts {
-			for i := range s.parts[p].n {
-				r := s.parts[p].at(i)
+		for part := range lists.Pointers(s.parts) {
+			for i := range part.n {
+				r := part.at(i)
 				n := s.log(r)
 				s.byName[n] = append(s.byName[n], r)
 			}

@@ -146,8 +146,8 @@ func (r *Readers) Meet(now *Commit) Meeting {
 	at, _ := slices.BinarySearchFunc(history, *now, byAge)
 	earlier := history[:at]
 	var t trail
-	for i := range earlier {
-		t.follow(&earlier[i], r.placed(&earlier[i]))
+	for e := range lists.Pointers(earlier) {
+		t.follow(e, r.placed(e))
 	}
 	read := t.readTo
 	if m.Kind == LostEpoch && now.Share && read == now.Reach() {
@@ -279,7 +279,7 @@ func (c *Commit) Checked() bool { return !c.Share && c.LeaderEpoch >= 0 }
 
 // addDoubts records what a group's commits leave uncertain about a divergence. The last of the commits is its position.
 func (r *Readers) addDoubts(m *Meeting, f Fork, commits []Commit) {
-	now := &commits[len(commits)-1]
+	now := lists.LastOrNil(commits)
 	after := func(c Commit) bool {
 		return f.TimeMs >= 0 && c.AtMs > f.TimeMs || f.Epoch >= 0 && c.LeaderEpoch >= f.Epoch
 	}

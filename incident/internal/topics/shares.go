@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
@@ -82,7 +83,7 @@ func (f *shareFold) replay(s *internaltopic.ShareState, next Commit, late bool) 
 		f.reset = f.reset || late || seen && s.StateEpoch > f.stateEpoch
 		f.stateEpoch = s.StateEpoch
 	} else if seen {
-		next.inherit(&f.commits[len(f.commits)-1])
+		next.inherit(lists.LastOrNil(f.commits))
 	}
 	if f.reset = f.reset && s.LeaderEpoch <= 0; f.reset {
 		next.LeaderEpoch = -1

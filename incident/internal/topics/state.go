@@ -157,8 +157,8 @@ func (g *Groups) AllPositions() []Commit {
 // (UNSTABLE_OFFSET_COMMIT).
 func (g *Groups) PendingCommits() []Commit {
 	var out []Commit
-	for i := range g.store.pending {
-		c := g.store.commit(&g.store.pending[i])
+	for p := range lists.Pointers(g.store.pending) {
+		c := g.store.commit(p)
 		c.Pending = true
 		out = append(out, c)
 	}

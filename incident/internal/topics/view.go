@@ -220,7 +220,7 @@ func (g *Groups) Views(f GroupFilter) GroupViews {
 		v := view(l.placed[from].row)
 		v.from, v.to = from, to
 		views = append(views, v)
-		out = append(out, &views[len(views)-1])
+		out = append(out, lists.LastOrNil(views))
 		from = to
 	}
 	more := map[groupID]*GroupView{} // that have no position

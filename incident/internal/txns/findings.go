@@ -39,7 +39,7 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) []f
 				continue
 			}
 			if n++; n > maxHangingFindings {
-				out[len(out)-1].Count++
+				lists.LastOrNil(out).Count++
 				continue
 			}
 			f := j.finding(p, c, x)

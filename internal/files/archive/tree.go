@@ -95,7 +95,7 @@ func (a *Archive) find(name string, follow bool) (*member, error) {
 	const maxLinks = 40
 	trail, links := []*member{a.root}, 0
 	for parts := split(name); len(parts) > 0; {
-		dir, part := trail[len(trail)-1], parts[0]
+		dir, part := lists.Last(trail), parts[0]
 		parts = parts[1:]
 		children, err := a.childrenOf(dir)
 		switch m := children[part]; {
@@ -120,7 +120,7 @@ func (a *Archive) find(name string, follow bool) (*member, error) {
 			parts = append(split(m.target), parts...)
 		}
 	}
-	return trail[len(trail)-1], nil
+	return lists.Last(trail), nil
 }
 
 // tree is a directory of an archive as a rofs.FS.

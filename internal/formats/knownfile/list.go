@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -112,7 +113,7 @@ func (l *List) Receipts() []*receipt.Receipt {
 
 // add lists a partition of the file that is being read.
 func (l *List) add(name string, p *Partition) {
-	f := &l.Files[len(l.Files)-1]
+	f := lists.LastOrNil(l.Files)
 	p.File = f.Name
 	p.OnlyGone = l.onlyGone
 	if p.ClusterID != "" {

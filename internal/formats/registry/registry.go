@@ -81,8 +81,7 @@ func (r *Registry) add(s *schema) {
 	guid := s.GUID
 	version := s.subjectVersion
 	context, subject := splitContext(s.Subject)
-	for i := range s.References {
-		ref := &s.References[i]
+	for ref := range lists.Pointers(s.References) {
 		if own, _ := splitContext(ref.Subject); own == "" {
 			ref.Subject = context + ref.Subject
 		}

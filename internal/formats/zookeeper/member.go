@@ -77,7 +77,7 @@ func join(members, logsOnly []Member, least int) (left []Member) {
 	for i, m := range members {
 		for j, l := range logsOnly {
 			// A dataDir can still hold the logs from before dataLogDir was set.
-			if len(m.Logs) == 0 || len(l.Logs) > 0 && m.Logs[len(m.Logs)-1].Zxid() < l.Logs[0].Zxid() {
+			if len(m.Logs) == 0 || len(l.Logs) > 0 && lists.Last(m.Logs).Zxid() < l.Logs[0].Zxid() {
 				pairs = append(pairs, pair{i, j, likeness(m.Dirs[0], l.Dirs[0])})
 			}
 		}

@@ -64,13 +64,13 @@ func (s *Store) SnapshotZxid() int64 {
 	if len(s.Snapshots) == 0 {
 		return 0
 	}
-	return s.Snapshots[len(s.Snapshots)-1].File.Zxid()
+	return lists.Last(s.Snapshots).File.Zxid()
 }
 
 // Complete reports whether the files hold every transaction after the newest intact snapshot. It can detect only
 // those missing transactions for which the files hold evidence.
 func (s *Store) Complete() bool {
-	return s.Usable && (len(s.Gaps) == 0 || s.Gaps[len(s.Gaps)-1].To <= s.SnapshotZxid()+1)
+	return s.Usable && (len(s.Gaps) == 0 || lists.Last(s.Gaps).To <= s.SnapshotZxid()+1)
 }
 
 // FromBeginning reports whether the logs hold every transaction that a new server or ensemble has had, so that
@@ -171,8 +171,8 @@ func (s *Store) checkLog(f File) {
 		if t.Zxid >= s.End {
 			s.End, s.EndTimeMs = t.Zxid, t.TimeMs
 		}
-		for i := range t.Ops {
-			if op := &t.Ops[i]; !t.Failed && (op.Type.Creates() || op.Type.Sets()) {
+		for op := range lists.Pointers(t.Ops) {
+			if !t.Failed && (op.Type.Creates() || op.Type.Sets()) {
 				s.peek(op.Path, op.Data)
 			}
 		}
