@@ -140,8 +140,7 @@ func controlFault(field string, err error) error {
 }
 
 // readVoters reads the voters of a LeaderChangeMessage.
-func readVoters(r *wire.Reader, directories bool) []Voter {
-	var voters []Voter
+func readVoters(r *wire.Reader, directories bool) (voters []Voter) {
 	for range arrayLength(r) {
 		v := Voter{ID: r.Int32()}
 		if directories {
@@ -157,8 +156,7 @@ func readVoters(r *wire.Reader, directories bool) []Voter {
 }
 
 // readFullVoters reads the voters of a VotersRecord.
-func readFullVoters(r *wire.Reader) []Voter {
-	var voters []Voter
+func readFullVoters(r *wire.Reader) (voters []Voter) {
 	for range arrayLength(r) {
 		v := Voter{ID: r.Int32(), DirectoryID: r.UUID()}
 		for range arrayLength(r) {

@@ -57,8 +57,7 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 
 // foreignCleanerLines finds cleaner positions of partitions that lie on another
 // disk of the broker.
-func foreignCleanerLines(b *logdir.Broker, s Subject, match Match) []finding.Finding {
-	var out []finding.Finding
+func foreignCleanerLines(b *logdir.Broker, s Subject, match Match) (out []finding.Finding) {
 	for _, d := range b.Dirs {
 		f := d.CleanerOffsets
 		if f == nil || f.Malformed != nil || d.Partial || d.Incomplete {
@@ -157,7 +156,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 
 // topicIDs finds live directories of one partition name, on brokers of one
 // cluster, that carry different topic ids.
-func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Finding {
+func topicIDs(c *logdir.Case, match Match, known func(string) bool) (out []finding.Finding) {
 	type name struct{ topic, cluster string }
 	var byName lists.Groups[name, *logdir.Partition]
 	for p := range c.AllPartitions() {
@@ -166,7 +165,6 @@ func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Fi
 		}
 		byName.Add(name{p.Topic, p.LogDir.Broker.ClusterID}, p)
 	}
-	var out []finding.Finding
 	for k, list := range byName.All {
 		byID := map[string]int{}
 		for _, p := range list {

@@ -76,7 +76,7 @@ func Planned(f *finding.Finding) bool {
 // Near returns the codes that a mistyped one may mean, best first, at most five:
 // those that contain it, then those within a few edits, then those that share a
 // word with it.
-func Near(word string) []finding.Code {
+func Near(word string) (out []finding.Code) {
 	word = strings.ToLower(strings.NewReplacer("_", "-", " ", "-").Replace(word))
 	type near struct {
 		code     finding.Code
@@ -97,7 +97,6 @@ func Near(word string) []finding.Code {
 		list = append(list, near{c.Code, d})
 	}
 	lists.SortStableBy(list, func(n near) int { return n.distance })
-	var out []finding.Code
 	for _, n := range lists.Head(list, 5) {
 		out = append(out, n.code)
 	}

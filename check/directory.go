@@ -134,7 +134,7 @@ func epochFileText(p *logdir.Partition, s Subject) []finding.Finding {
 }
 
 // oddNames checks the directory entries whose names mean nothing to a broker.
-func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
+func oddNames(unknown []*logdir.File, s Subject) (out []finding.Finding) {
 	var left, bad []*logdir.File
 	for _, f := range unknown {
 		switch {
@@ -144,7 +144,6 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 			bad = append(bad, f) // .deleted files are removed before their names are read
 		}
 	}
-	var out []finding.Finding
 	if len(left) > 0 {
 		out = append(out, raiseForFiles(finding.TmpFileLeftover, note, s, left, words.Count(len(left), "unfinished checkpoint write left a .tmp file", "unfinished checkpoint writes left .tmp files")))
 	}
@@ -163,8 +162,7 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 }
 
 // renamedSegments reports segments that kafsck recognised by content and a broker would not read.
-func renamedSegments(p *logdir.Partition, s Subject) []finding.Finding {
-	var out []finding.Finding
+func renamedSegments(p *logdir.Partition, s Subject) (out []finding.Finding) {
 	for file := range p.AllFiles() {
 		if !file.Renamed {
 			continue
@@ -194,8 +192,7 @@ func paths(list []*logdir.File) (out []string) {
 	return out
 }
 
-func fileList(list []*logdir.File) []finding.Evidence {
-	var out []finding.Evidence
+func fileList(list []*logdir.File) (out []finding.Evidence) {
 	for _, f := range firstExamples(list) {
 		out = append(out, finding.About(f.Path, ", %s", inBytes(f.Size)))
 	}
@@ -203,8 +200,7 @@ func fileList(list []*logdir.File) []finding.Evidence {
 }
 
 // renames judges segments of which some files are gone.
-func renames(l *replica.Log, s Subject) []finding.Finding {
-	var out []finding.Finding
+func renames(l *replica.Log, s Subject) (out []finding.Finding) {
 	var orphans []half
 	lost := 0
 	for h := range halves(l) {
@@ -271,7 +267,7 @@ func gapEnd(l *replica.Log, from int64) int64 {
 
 // snapshots checks the names of the producer snapshots. A valid one is at a segment's base offset or at the log end
 // (ProducerStateManager.removeStraySnapshots).
-func snapshots(l *replica.Log, s Subject) []finding.Finding {
+func snapshots(l *replica.Log, s Subject) (out []finding.Finding) {
 	bases := map[int64]bool{l.LogEndOffset: true}
 	for _, seg := range l.Segments {
 		bases[seg.BaseOffset] = true
@@ -290,7 +286,6 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 			stray = append(stray, f)
 		}
 	}
-	var out []finding.Finding
 	if len(stray) > 0 {
 		out = append(out, raiseForFiles(finding.ProducerSnapshotStray, note, s, stray, words.Count(len(stray), "producer snapshot matches no segment's base offset", "producer snapshots match no segment's base offset")))
 	}

@@ -43,14 +43,13 @@ const siblingFile epoch.DifferenceKind = "sibling-file"
 var sweeping = []epoch.DifferenceKind{epoch.FileAbsent, epoch.FileEmpty, epoch.FileOnOldFormat, epoch.NotMonotonic, siblingFile, epoch.InsideOtherEpoch}
 
 // Epochs judges how leader-epoch-checkpoint differs from the batches of a log.
-func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) []finding.Finding {
+func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) (out []finding.Finding) {
 	if !l.State.Served() || onlyLogs(l.Partition) {
 		return nil
 	}
 	if !slices.ContainsFunc(ds, func(x epoch.Difference) bool { return contradiction(l, x) }) {
 		ds = lists.Without(ds, func(x epoch.Difference) bool { return x.Kind == siblingFile })
 	}
-	var out []finding.Finding
 	for _, d := range differences {
 		var list []epoch.Difference
 		for _, x := range ds {

@@ -21,7 +21,7 @@ func identified(c *logdir.Case) []*logdir.LogDir {
 // nodeIDs finds disks of one broker that have different node ids (MetaPropertiesEnsemble.verify). Two ids normally mean
 // two brokers, so this needs evidence that the directories belong together. They must be in one folder and be named
 // like disks. In addition, either the folder is named like a broker, or only one of them has a metadata log.
-func nodeIDs(c *logdir.Case) []finding.Finding {
+func nodeIDs(c *logdir.Case) (out []finding.Finding) {
 	folders := map[string][]*logdir.LogDir{}
 	numbered := map[string]bool{}
 	withLog := map[int32]bool{} // nodes that have a metadata log somewhere
@@ -34,7 +34,6 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 			numbered[folder] = n
 		}
 	}
-	var out []finding.Finding
 	for _, folder := range lists.SortedKeys(folders) {
 		list := folders[folder]
 		of := map[int32]int{}
@@ -75,8 +74,7 @@ func compareBool(a, b bool) int {
 // lack (MetaPropertiesEnsemble.verify, KafkaRaftServer.initializeLogDirs, and ClusterControlManager.registerBroker
 // between nodes). Two directories of one node with the same id are usually two copies of one disk, so they are reported
 // only if they are in the same folder.
-func directoryIDs(c *logdir.Case) []finding.Finding {
-	var out []finding.Finding
+func directoryIDs(c *logdir.Case) (out []finding.Finding) {
 	byID := map[string][]*logdir.LogDir{}
 	for _, d := range identified(c) {
 		id := strings.TrimRight(d.Meta.DirectoryID, "=")

@@ -212,10 +212,9 @@ var summaries = map[finding.Code]func(int) string{
 func Log(l *replica.Log, s Subject) []finding.Finding { return LogWith(l, s, latestLoader(l)) }
 
 // LogWith is Log for a caller that predicts the next start itself. load may be called many times.
-func LogWith(l *replica.Log, s Subject, load Loader) []finding.Finding {
+func LogWith(l *replica.Log, s Subject, load Loader) (out []finding.Finding) {
 	v := newView(l, s)
 	v.load = load
-	var out []finding.Finding
 	all := slices.Concat(rules, headerRules, producerRules, recordRules)
 	if l.State.Served() {
 		all = append(all, indexRules...) // nothing reads the indexes of what was set aside
@@ -326,7 +325,7 @@ func pastEnd(l *replica.Log) int64 {
 	return end
 }
 
-func (v *view) judge(r rule) []finding.Finding {
+func (v *view) judge(r rule) (out []finding.Finding) {
 	total := v.log.Anomalies.Counts[r.kind]
 	if total == 0 {
 		return nil
@@ -350,7 +349,6 @@ func (v *view) judge(r rule) []finding.Finding {
 		}
 		groups.Add(d, a)
 	}
-	var out []finding.Finding
 	for d, list := range groups.All {
 		out = append(out, v.finding(r, d, len(list)+notKept, list))
 		notKept = 0 // anomalies that were only counted go to the first finding

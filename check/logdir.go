@@ -165,12 +165,11 @@ type twice struct {
 }
 
 // repeated finds partitions with several lines.
-func repeated(list []checkpoint.OffsetEntry) []twice {
+func repeated(list []checkpoint.OffsetEntry) (out []twice) {
 	sorted := slices.Clone(list)
 	slices.SortStableFunc(sorted, func(a, b checkpoint.OffsetEntry) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	var out []twice
 	for i := 0; i < len(sorted); {
 		j := i
 		for j+1 < len(sorted) && sorted[j+1].Topic == sorted[i].Topic && sorted[j+1].Partition == sorted[i].Partition {

@@ -98,8 +98,7 @@ var metadataTopicID = wire.UUID{15: 1}
 
 // snapshotConflict reports a snapshot that contradicts the log. A snapshot is the state of the log before its end
 // offset, and has the epoch of the last record before that offset (Snapshots, SnapshotWriter).
-func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences []kraft.SnapshotDifference) []finding.Finding {
-	var out []finding.Finding
+func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences []kraft.SnapshotDifference) (out []finding.Finding) {
 	for _, x := range l.Snapshots {
 		if !x.Complete {
 			continue
@@ -182,8 +181,7 @@ func Quorum(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 // lostState finds formatted nodes whose metadata directory is empty, so that they have forgotten their vote
 // (FileQuorumStateStore). Formatting never leaves an empty __cluster_metadata-0, so somebody emptied it. If that
 // directory is missing altogether, its disk may not be among the inputs, or the node was never started.
-func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
-	var out []finding.Finding
+func lostState(nodes []MetadataNode, newest *kraft.Log) (out []finding.Finding) {
 	voters := Voters(nodes, newest)
 	for _, n := range nodes {
 		d := n.Dir
@@ -257,8 +255,7 @@ func hasLog(p *logdir.Partition) bool {
 	return slices.ContainsFunc(p.Segments, (*logdir.Segment).HasCurrentLog)
 }
 
-func withState(nodes []MetadataNode) []string {
-	var out []string
+func withState(nodes []MetadataNode) (out []string) {
 	for _, n := range nodes {
 		if n.Dir.Metadata != nil && hasLog(n.Dir.Metadata) {
 			out = append(out, "node "+n.Name)
@@ -269,8 +266,7 @@ func withState(nodes []MetadataNode) []string {
 
 // Voters are the voters that the newest metadata or, with a static quorum, any quorum-state
 // names.
-func Voters(nodes []MetadataNode, newest *kraft.Log) []int32 {
-	var out []int32
+func Voters(nodes []MetadataNode, newest *kraft.Log) (out []int32) {
 	if newest != nil {
 		for _, v := range newest.Voters {
 			out = append(out, v.ID)
@@ -294,7 +290,7 @@ func listVoters(voters []int32) string {
 // leaderConflict reports nodes that remember different leaders for one epoch, or another leader than that epoch's
 // LEADER_CHANGE record. An epoch has only one leader (LeaderState, ElectionState), so a node voted twice or a file came
 // from elsewhere.
-func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
+func leaderConflict(nodes []MetadataNode, newest *kraft.Log) (out []finding.Finding) {
 	type claim struct {
 		leader int32
 		where  string
@@ -316,7 +312,6 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			}
 		}
 	}
-	var out []finding.Finding
 	for _, epoch := range lists.SortedKeys(byEpoch) {
 		list := byEpoch[epoch]
 		votes := map[int32]int{}
@@ -343,11 +338,10 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 
 // voterDirectories reports a voter whose metadata directory has another directory.id than the quorum knows. With
 // kraft.version 1, a voter is identified by its id and its directory (ReplicaKey, KIP-853).
-func voterDirectories(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
+func voterDirectories(nodes []MetadataNode, newest *kraft.Log) (out []finding.Finding) {
 	if newest == nil || newest.KRaftVersion < 1 {
 		return nil
 	}
-	var out []finding.Finding
 	for _, n := range nodes {
 		if n.Dir.Metadata == nil || n.Directory == "" || !n.Known {
 			continue
@@ -404,8 +398,7 @@ func (k *MetadataFork) Overruled() *ForkSide {
 // is damage, because the only leader writes each offset once. If the epochs differ, the older batch is a tail that was
 // never committed. The exception is a copy with a snapshot beyond that offset, because snapshots have only committed
 // records (KafkaRaftClient, KIP-630).
-func MetadataForks(forks []MetadataFork) []finding.Finding {
-	var out []finding.Finding
+func MetadataForks(forks []MetadataFork) (out []finding.Finding) {
 	for _, k := range forks {
 		first, last := k.Sides[0], lists.Last(k.Sides)
 		severity := warning

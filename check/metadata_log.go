@@ -69,8 +69,7 @@ func missingMetadata(l *kraft.Log) []kraft.Gap {
 }
 
 // wholeSnapshot is the newest snapshot that a start may use, nil without one.
-func wholeSnapshot(l *kraft.Log) *kraft.Snapshot {
-	var whole *kraft.Snapshot
+func wholeSnapshot(l *kraft.Log) (whole *kraft.Snapshot) {
 	for x := range lists.Pointers(l.Snapshots) {
 		if x.Complete && x.EndOffset >= l.StartOffset && !setAside(x.Name) {
 			whole = x

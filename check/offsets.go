@@ -82,8 +82,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) []finding.Finding {
 }
 
 // leftovers returns the producer snapshots and indexes that remain of segments above the log end.
-func leftovers(l *replica.Log) []*logdir.File {
-	var out []*logdir.File
+func leftovers(l *replica.Log) (out []*logdir.File) {
 	for _, seg := range l.Partition.Segments {
 		if seg.Log != nil || seg.Suffix != logdir.NoSuffix {
 			continue

@@ -85,10 +85,9 @@ func starts(list []internaltopic.EpochStart) string {
 
 // withData leaves out the epochs without records, after which the next epoch starts at the same offset
 // (RemoteLogManager.buildFilteredLeaderEpochMap).
-func withData(list []internaltopic.EpochStart) []internaltopic.EpochStart {
+func withData(list []internaltopic.EpochStart) (out []internaltopic.EpochStart) {
 	list = slices.Clone(list)
 	lists.SortBy(list, func(a internaltopic.EpochStart) int32 { return a.Epoch })
-	var out []internaltopic.EpochStart
 	for i, e := range list {
 		if i+1 < len(list) && list[i+1].Start == e.Start {
 			continue

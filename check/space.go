@@ -32,12 +32,11 @@ const (
 
 // SpaceSigns are the signs in one copy of a partition. Only directories that a broker writes to
 // are looked at.
-func SpaceSigns(l *replica.Log) []SpaceSign {
+func SpaceSigns(l *replica.Log) (out []SpaceSign) {
 	if !l.State.Served() {
 		return nil
 	}
 	p := l.Partition
-	var out []SpaceSign
 	add := func(kind string, f *logdir.File) {
 		out = append(out, SpaceSign{Partition: p.Name(), File: f.Path, Kind: kind, At: f.ModTime, LogDir: p.LogDir})
 	}

@@ -54,8 +54,7 @@ const (
 func Has(code finding.Code, traits Traits) bool { return byCode[code].Traits&traits != 0 }
 
 // CodesWith returns the codes that have at least one of the traits.
-func CodesWith(traits Traits) []finding.Code {
-	var out []finding.Code
+func CodesWith(traits Traits) (out []finding.Code) {
 	for _, c := range Codes() {
 		if c.Traits&traits != 0 {
 			out = append(out, c.Code)

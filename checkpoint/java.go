@@ -118,11 +118,10 @@ func javaSpace(c byte) bool {
 // splitSpace is Pattern.compile("\\s+").split(line): a leading separator gives
 // an empty first token, trailing empty tokens are dropped, and the empty line
 // is one empty token. At most limit+1 tokens are returned.
-func splitSpace(line []byte, limit int) [][]byte {
+func splitSpace(line []byte, limit int) (out [][]byte) {
 	if len(line) == 0 {
 		return [][]byte{line}
 	}
-	var out [][]byte
 	for i := 0; i < len(line) && len(out) <= limit; {
 		start := i
 		for i < len(line) && !javaSpace(line[i]) {

@@ -117,8 +117,7 @@ type AckRun struct {
 }
 
 // Cuts implements Witness.
-func (w *Acks) Cuts(from, to int64) []int64 {
-	var out []int64
+func (w *Acks) Cuts(from, to int64) (out []int64) {
 	for _, r := range w.Runs {
 		out = appendInside(out, from, to, r.From, r.To)
 	}

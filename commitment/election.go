@@ -27,8 +27,7 @@ type CleanElection struct {
 }
 
 // Cuts implements Witness.
-func (w *CleanElection) Cuts(from, to int64) []int64 {
-	var out []int64
+func (w *CleanElection) Cuts(from, to int64) (out []int64) {
 	for _, s := range w.After {
 		out = appendInside(out, from, to, s.Start)
 	}

@@ -71,8 +71,7 @@ type Witness interface {
 type Court []Witness
 
 // Hear returns the evidence on a piece, in the order of the witnesses.
-func (c Court) Hear(p *Piece) []Evidence {
-	var out []Evidence
+func (c Court) Hear(p *Piece) (out []Evidence) {
 	for _, w := range c {
 		if e, ok := w.Testify(p); ok {
 			out = append(out, e)
@@ -83,8 +82,7 @@ func (c Court) Hear(p *Piece) []Evidence {
 
 // Cuts returns all offsets inside (from, to) at which some witness may change
 // its answer, ascending and without repeats.
-func (c Court) Cuts(from, to int64) []int64 {
-	var out []int64
+func (c Court) Cuts(from, to int64) (out []int64) {
 	for _, w := range c {
 		out = append(out, w.Cuts(from, to)...)
 	}

@@ -53,8 +53,7 @@ type GroupCommits struct {
 }
 
 // Cuts implements Witness.
-func (w *GroupCommits) Cuts(from, to int64) []int64 {
-	var out []int64
+func (w *GroupCommits) Cuts(from, to int64) (out []int64) {
 	for _, g := range w.Highest {
 		out = appendInside(out, from, to, g.Offset)
 	}

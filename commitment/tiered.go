@@ -18,8 +18,7 @@ type TieredSegment struct {
 }
 
 // Cuts implements Witness.
-func (w *Tiered) Cuts(from, to int64) []int64 {
-	var out []int64
+func (w *Tiered) Cuts(from, to int64) (out []int64) {
 	for _, s := range w.Segments {
 		out = appendInside(out, from, to, s.From, s.To)
 	}

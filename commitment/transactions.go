@@ -26,8 +26,7 @@ type TransactionRun struct {
 }
 
 // Cuts implements Witness.
-func (w *Transactions) Cuts(from, to int64) []int64 {
-	var out []int64
+func (w *Transactions) Cuts(from, to int64) (out []int64) {
 	for _, r := range w.Runs {
 		if w.highest(r.Copy) == r {
 			out = appendInside(out, from, to, r.From, r.To)

@@ -90,8 +90,7 @@ func (d *Divergence) detach(swap bool) {
 
 // recordLosses turns keys that lack their latest value into divergences. Both sides get the same range, because a
 // missing offset is normal on a compacted topic.
-func recordLosses(losses []candidate) []Divergence {
-	var out []Divergence
+func recordLosses(losses []candidate) (out []Divergence) {
 	for _, x := range losses {
 		if x.inFork {
 			continue

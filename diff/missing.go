@@ -125,9 +125,8 @@ func (m *missing) span(span replica.Span) error {
 }
 
 // inOrder sorts ranges and removes their overlaps.
-func inOrder(list []Gone) []Gone {
+func inOrder(list []Gone) (out []Gone) {
 	lists.SortStableBy(list, func(g Gone) int64 { return g.From })
-	var out []Gone
 	at := int64(math.MinInt64)
 	for _, g := range list {
 		g.From = max(g.From, at)

@@ -220,8 +220,7 @@ func (p *pairWalk) finish(endA, endB int64) {
 }
 
 // joinForkTail extends a fork that lasts to the end of the shorter log over the tail of the longer one.
-func joinForkTail(ds []Divergence) []Divergence {
-	var out []Divergence
+func joinForkTail(ds []Divergence) (out []Divergence) {
 	for _, d := range ds {
 		if f := lists.LastOrNil(out); f != nil {
 			if (f.Kind == EpochFork || f.Kind == ContentFork) && f.EqualFrom == nil && d.From <= f.To {

@@ -153,12 +153,11 @@ func CountRecords(c Content, b *replica.Block, from, to int64) (int64, error) {
 // RecordRuns returns the offsets in [from, to) at which a block has records. Only compacted batches and compressed
 // messages of format 0 or 1 are decoded for it; where that fails, every offset counts as a record. An error is a failed
 // read.
-func RecordRuns(c Content, b *replica.Block, from, to int64) ([]replica.Span, error) {
+func RecordRuns(c Content, b *replica.Block, from, to int64) (runs []replica.Span, err error) {
 	all := []replica.Span{{From: from, To: to}}
 	if b.Legacy && b.Codec == batch.None || !b.Legacy && b.Records < 0 || int64(b.Records) == b.Last-b.Base+1 {
 		return all, nil
 	}
-	var runs []replica.Span
 	for r, err := range c.Records(b, batch.NewDecompressor(maxBatchBytes)) {
 		if err != nil {
 			return all, readOr(err, nil)

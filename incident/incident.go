@@ -89,8 +89,7 @@ func (inc *Incident) With(change func(*Options)) *Incident {
 }
 
 // Brokers returns references to all brokers among the inputs, in the order of the clusters.
-func (inc *Incident) Brokers() []BrokerRef {
-	var out []BrokerRef
+func (inc *Incident) Brokers() (out []BrokerRef) {
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
 			out = append(out, cl.BrokerRefs[b])

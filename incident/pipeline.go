@@ -184,12 +184,11 @@ func (inc *Incident) SomePartitions(ctx context.Context, keep func(index int) bo
 }
 
 // unreported returns the errors of list whose paths are not in reported, each path once.
-func unreported(list, reported []logdir.PathError) []logdir.PathError {
+func unreported(list, reported []logdir.PathError) (out []logdir.PathError) {
 	seen := map[string]bool{}
 	for _, e := range reported {
 		seen[e.Path] = true
 	}
-	var out []logdir.PathError
 	for _, e := range list {
 		if !seen[e.Path] {
 			seen[e.Path] = true

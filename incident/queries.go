@@ -96,9 +96,8 @@ func (inc *Incident) TransactionJudge(opt TransactionOptions) *TransactionJudge 
 }
 
 // Findings checks what belongs to no single partition: log directories, brokers and the metadata.
-func (inc *Incident) Findings() []finding.Finding {
+func (inc *Incident) Findings() (out []finding.Finding) {
 	in := inc.inputs()
-	var out []finding.Finding
 	for _, x := range inc.FullDisks() {
 		out = append(out, x.Finding())
 	}

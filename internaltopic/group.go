@@ -190,8 +190,7 @@ func (rec *Record) Member() (m Member, ok bool) {
 	return m, true
 }
 
-func assigned(list []schema.Struct) []AssignedPartitions {
-	var out []AssignedPartitions
+func assigned(list []schema.Struct) (out []AssignedPartitions) {
 	for i := range list {
 		out = append(out, AssignedPartitions{TopicID: list[i].UUID("topicId"), Partitions: list[i].Int32s("partitions")})
 	}

@@ -39,8 +39,7 @@ func Files(fsys rofs.FS, dir string, failed func(name string, err error)) []File
 }
 
 // Tree is Files, with the directories that have nothing in them.
-func Tree(fsys rofs.FS, dir string, failed func(name string, err error)) []File {
-	var out []File
+func Tree(fsys rofs.FS, dir string, failed func(name string, err error)) (out []File) {
 	var walk func(string)
 	walk = func(dir string) {
 		entries, err := fsys.ReadDir(dir)

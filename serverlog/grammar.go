@@ -188,8 +188,7 @@ func number64(s string) int64 {
 }
 
 // brokerList reads "1, 2, 3".
-func brokerList(s string) []int32 {
-	var out []int32
+func brokerList(s string) (out []int32) {
 	for w := range strings.FieldsFuncSeq(s, func(r rune) bool { return r == ',' || r == ' ' }) {
 		n := number32(w, -1)
 		if n < 0 {

@@ -220,11 +220,10 @@ func (w *whereFilter) record(r *report.DumpRecord) bool {
 }
 
 // skippedKinds returns the kinds of lines that occurred but lack a field of the expression.
-func (w *whereFilter) skippedKinds() []string {
+func (w *whereFilter) skippedKinds() (list []string) {
 	if w == nil {
 		return nil
 	}
-	var list []string
 	for _, k := range query.DumpKinds {
 		if w.lacking[k] {
 			list = append(list, k.Name)

@@ -36,8 +36,7 @@ type Term struct {
 }
 
 // Terms returns every meaning of every code, group by group.
-func Terms() []Term {
-	var all []Term
+func Terms() (all []Term) {
 	for _, g := range groups {
 		for _, e := range g.entries {
 			all = append(all, Term{Type: "term", Code: e.code, Group: g.name, Meaning: e.meaning})
@@ -65,9 +64,8 @@ func Lookup(word string) []Term {
 }
 
 // Near returns the codes that are within two edits of a mistyped one.
-func Near(word string) []string {
+func Near(word string) (near []string) {
 	word = Normalize(word)
-	var near []string
 	for _, t := range Terms() {
 		if check.Edits(word, t.Code) <= min(2, len(word)/4) {
 			near = lists.AppendNew(near, t.Code)

@@ -3,8 +3,7 @@ package explain
 import "kafsck/internal/answer/narrate"
 
 // Meanings shows the meanings of one code, each below the place where it is used.
-func Meanings(terms []Term) narrate.Blocks {
-	var b narrate.Blocks
+func Meanings(terms []Term) (b narrate.Blocks) {
 	for _, t := range terms {
 		b.Gap()
 		b.Text(0, "%s (%s)", t.Code, t.Group)
@@ -14,8 +13,7 @@ func Meanings(terms []Term) narrate.Blocks {
 }
 
 // List shows all codes, group by group.
-func List() narrate.Blocks {
-	var b narrate.Blocks
+func List() (b narrate.Blocks) {
 	for _, g := range groups {
 		b.Gap()
 		b.Text(0, "%s:", g.name)

@@ -49,8 +49,7 @@ var (
 
 // read returns the outputs in a file, which may hold several in a row. It returns at least one;
 // Merge reports those that are unusable. version is that of this program.
-func read(file string, r io.Reader, version string) []*Output {
-	var list []*Output
+func read(file string, r io.Reader, version string) (list []*Output) {
 	var current *Output
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, maxLineBytes)

@@ -87,8 +87,7 @@ func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica
 
 // checkRun checks each batch of a run. If another copy confirms one batch, the others are right too, because they have
 // the same epoch.
-func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica.Doubt, error) {
-	var out []replica.Doubt
+func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) (out []replica.Doubt, err error) {
 	for b, err := range c.Blocks(r.Base, r.End) {
 		if err != nil {
 			return nil, err
@@ -112,8 +111,7 @@ func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica.Doub
 // or the fourth batch is wrong, and the log alone corrects the third. Another copy can confirm the third.
 // Without one, Kafka's reading is kept, in which epoch 2 starts earlier: a follower then truncates too
 // much rather than too little.
-func confirmSuspects(p *model.Partition, c *model.Copy) ([]replica.Doubt, error) {
-	var out []replica.Doubt
+func confirmSuspects(p *model.Partition, c *model.Copy) (out []replica.Doubt, err error) {
 	for _, a := range c.Log.Anomalies.Kept {
 		if a.Kind != replica.EpochOutOfLine {
 			continue

@@ -47,9 +47,8 @@ func leaderByLogs(p *model.Partition, because string) {
 
 // loggedLeaders returns the line of the server logs that names the leader at the time of the copy. If that time is
 // unknown, it returns all lines that may be the right one, in order.
-func loggedLeaders(p *model.Partition) []*model.LogLine {
+func loggedLeaders(p *model.Partition) (reported []*model.LogLine) {
 	copied := copiedAt(p)
-	var reported []*model.LogLine
 	for l := range lists.Pointers(p.ServerLines) {
 		if l.Kind != serverlog.LeaderKnown || l.Leader == serverlog.NotSaid || l.Epoch < p.LatestEpoch() || l.TimeMs < 0 || copied >= 0 && l.TimeMs > copied {
 			continue

@@ -149,13 +149,12 @@ func writtenAfterMetadata(p *model.Partition, log, holder *model.Copy, from, to 
 
 // WithoutCopySkew leaves out the records that a log lacks only because it was copied earlier than the holder. This
 // applies to the leader and to followers that were running and in sync. Any other replica is judged as it was copied.
-func WithoutCopySkew(p *model.Partition, log, holder *model.Copy, list []diff.Gone) ([]diff.Gone, error) {
+func WithoutCopySkew(p *model.Partition, log, holder *model.Copy, list []diff.Gone) (out []diff.Gone, err error) {
 	r := &p.Ruling
 	inSync := log.Hot() && r.Leader != nil && (r.Guess || slices.Contains(r.Eligible, log.Broker.ID))
 	if log != r.LeaderCopy && !inSync {
 		return list, nil
 	}
-	var out []diff.Gone
 	for _, g := range list {
 		later, err := CopiedLater(p, log, holder, g.From, g.To)
 		if err != nil {

@@ -93,13 +93,12 @@ func (h *rangeHolders) describe(state string) string {
 }
 
 // describeHolders says who else has each range of a finding. Ranges with the same answer share a line.
-func describeHolders(list []rangeHolders, state string) []string {
+func describeHolders(list []rangeHolders, state string) (out []string) {
 	const most = 6 // ranges on a line
 	var answers lists.Groups[string, finding.Range]
 	for _, h := range list {
 		answers.Add(h.describe(state), h.Range)
 	}
-	var out []string
 	for said, list := range answers.All {
 		lists.SortBy(list, func(a finding.Range) int64 { return a.From })
 		phrases := []string{}

@@ -18,8 +18,7 @@ import (
 // CheckInputs judges what belongs to no single partition: the files of each log
 // directory, the directories of each broker, and the inputs as a whole. No log is
 // read for it.
-func CheckInputs(inc *model.Inputs) []finding.Finding {
-	var out []finding.Finding
+func CheckInputs(inc *model.Inputs) (out []finding.Finding) {
 	for _, cl := range inc.Clusters {
 		out = append(out, agreement.Clones(cl, quorum.RegisteredOwner)...)
 		first := len(out)

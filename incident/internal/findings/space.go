@@ -34,14 +34,13 @@ func (s *SpaceSigns) Add(p *model.Partition) {
 }
 
 // Findings returns the findings about full disks. Call it after all partitions have been judged.
-func (s *SpaceSigns) Findings(clusters []*model.Cluster) []finding.Finding {
+func (s *SpaceSigns) Findings(clusters []*model.Cluster) (out []finding.Finding) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	byDir := map[*logdir.LogDir][]check.SpaceSign{}
 	for _, x := range s.list {
 		byDir[x.LogDir] = append(byDir[x.LogDir], x)
 	}
-	var out []finding.Finding
 	for _, cl := range clusters {
 		for _, b := range cl.Brokers {
 			for _, d := range b.Dirs {

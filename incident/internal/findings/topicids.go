@@ -25,7 +25,7 @@ const maxNames = 5
 
 // copiedIDs finds topic ids that several topics share. checkDirectories handles ids that are in the
 // metadata.
-func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
+func copiedIDs(inc *model.Inputs, cl *model.Cluster) (out []finding.Finding) {
 	var byID lists.Groups[wire.UUID, *logdir.Partition]
 	for p := range cl.AllPartitions() {
 		switch {
@@ -38,7 +38,6 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 		}
 		byID.Add(p.TopicID, p)
 	}
-	var out []finding.Finding
 	for id, list := range byID.All {
 		var names []string
 		for _, p := range list {

@@ -56,7 +56,7 @@ func electionCause(p *model.Partition, c *kraft.Change) (string, *model.Election
 
 // removingElection returns the election since which the leading log has lacked the record that
 // was written at an offset in epoch e. It is nil if no election in the metadata explains that.
-func removingElection(p *model.Partition, leader *model.Copy, offset int64, e int32, holders []*model.Copy) *kraft.Change {
+func removingElection(p *model.Partition, leader *model.Copy, offset int64, e int32, holders []*model.Copy) (firstPossible *kraft.Change) {
 	if p.Stale || p.Metadata.Part == nil || e < 0 {
 		return nil
 	}
@@ -83,7 +83,6 @@ func removingElection(p *model.Partition, leader *model.Copy, offset int64, e in
 	if !slices.ContainsFunc(changes, func(c kraft.Change) bool { return c.LeaderEpoch == e }) {
 		return nil
 	}
-	var firstPossible *kraft.Change
 	for c := range lists.Pointers(changes) {
 		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
 			continue

@@ -119,14 +119,13 @@ func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
 
 // readTraces returns the traces of a range that a group had read. The offset comes from a client, so
 // without a known epoch it is trusted only as far as other evidence reaches.
-func readTraces(p *model.Partition, c *placed, s replica.Span) []model.Loss {
+func readTraces(p *model.Partition, c *placed, s replica.Span) (out []model.Loss) {
 	mark := c.mark()
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Yes, Claim: mark.Claim(), Source: mark.Source}
 	reach := max(s.From, highestOffsetSeen(p))
 	if c.Epoch >= 0 || s.To <= reach {
 		return []model.Loss{trace(s.From, s.To, model.CauseUnknown, proof)}
 	}
-	var out []model.Loss
 	if s.From < reach {
 		out = append(out, trace(s.From, reach, model.CauseUnknown, proof))
 	}
@@ -159,7 +158,7 @@ func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
 }
 
 // consumedTraces finds offsets that a group had read on an abandoned fork.
-func (j *Finder) consumedTraces(leader *model.Copy) []model.Loss {
+func (j *Finder) consumedTraces(leader *model.Copy) (out []model.Loss) {
 	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.topics.Skips(internaltopic.ConsumerOffsets, j.p) {
 		return nil
 	}
@@ -175,7 +174,6 @@ func (j *Finder) consumedTraces(leader *model.Copy) []model.Loss {
 		}
 	}
 	newest := newestKnownEpoch(j.p)
-	var out []model.Loss
 	for e, c := range highest {
 		if e > newest {
 			out = append(out, j.readInUnknownEpoch(leader, &c)...)

@@ -12,12 +12,11 @@ import (
 )
 
 // uncleanElectionTraces finds unclean elections that abandoned a fork of which no copy is left.
-func uncleanElectionTraces(p *model.Partition, leader *model.Copy) []model.Loss {
+func uncleanElectionTraces(p *model.Partition, leader *model.Copy) (out []model.Loss) {
 	if p.Metadata.Part == nil || p.Stale {
 		return nil
 	}
 	changes := p.Changes
-	var out []model.Loss
 	previous := int32(-1) // epoch of the previous unclean election
 	for i := range changes {
 		c := &changes[i]

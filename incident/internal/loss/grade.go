@@ -22,7 +22,7 @@ type grader struct {
 
 // grade walks the batches of one part in its first holder and gives each stretch its grade.
 // Stretches with the same answer are joined.
-func (g *grader) grade(x part) ([]model.Loss, error) {
+func (g *grader) grade(x part) (out []model.Loss, err error) {
 	holder := x.copies[0]
 	var indexes []int
 	common := model.Loss{Basis: "copy", ToExact: true, Acknowledged: commitment.AckedUnknown, HeldBy: slices.Clip(refsOf(x.copies))}
@@ -31,7 +31,6 @@ func (g *grader) grade(x part) ([]model.Loss, error) {
 		common.Copies = slices.Clip(append(common.Copies, c.Ref()))
 	}
 	brokers := brokersOf(x.copies)
-	var out []model.Loss
 	var causeEpoch int32
 	var last commitment.Piece // the last one that the witnesses were asked about
 	cuts := g.witnesses.Cuts(x.From, x.To)

@@ -97,10 +97,9 @@ func (n *IgnoredEvidence) Restore(saved SavedEvidence) {
 }
 
 // Notes describes the ignored evidence. It is complete once all partitions are judged.
-func (n *IgnoredEvidence) Notes() []logdir.Note {
+func (n *IgnoredEvidence) Notes() (out []logdir.Note) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	var out []logdir.Note
 	for _, name := range lists.SortedKeys(n.byFile) {
 		f := n.byFile[name]
 		what, when := "truncations", ""

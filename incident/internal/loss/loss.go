@@ -295,8 +295,7 @@ next:
 	return out
 }
 
-func kinds(list []commitment.Evidence) []string {
-	var out []string
+func kinds(list []commitment.Evidence) (out []string) {
 	for _, e := range list {
 		out = lists.AppendNew(out, string(e.Kind)+"/"+string(e.Says))
 	}

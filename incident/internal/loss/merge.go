@@ -80,11 +80,10 @@ func mergedCount(a, b *model.Loss, n int64) *int64 {
 func isDense(l *model.Loss) bool { return l.Records != nil && *l.Records == *l.To-*l.From }
 
 // joinTraces joins neighbours that say the same.
-func joinTraces(list []model.Loss) []model.Loss {
+func joinTraces(list []model.Loss) (out []model.Loss) {
 	slices.SortStableFunc(list, func(a, b model.Loss) int {
 		return cmp.Or(slices.Compare(a.Epochs, b.Epochs), cmp.Compare(*a.From, *b.From))
 	})
-	var out []model.Loss
 	for _, l := range list {
 		if a := lists.LastOrNil(out); a != nil {
 			if *a.To == *l.From && (a.Records == nil) == (l.Records == nil) && a.Committed == l.Committed && a.Acknowledged == l.Acknowledged && a.Cause == l.Cause && slices.Equal(a.Epochs, l.Epochs) && slices.Equal(a.Evidence, l.Evidence) {

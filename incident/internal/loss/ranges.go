@@ -11,8 +11,7 @@ import (
 
 // joinCompactedForks makes one range of each fork of a compacted partition. Every copy was cleaned
 // on its own schedule, so the holders change from record to record. list is sorted.
-func joinCompactedForks(list []model.Loss) []model.Loss {
-	var out []model.Loss
+func joinCompactedForks(list []model.Loss) (out []model.Loss) {
 	var open []int // indexes into out of ranges that may still grow
 	for _, l := range list {
 		if l.Cause == model.CauseRecordLoss || l.Cause == model.CauseDamage {

@@ -14,7 +14,7 @@ import (
 )
 
 // beyondEnds finds the tails that checkpoint files name and that no copy of the same history reaches.
-func beyondEnds(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
+func beyondEnds(p *model.Partition, leader *model.Copy) (out []model.Loss, err error) {
 	byEnd := map[int64][]*model.Copy{}
 	for _, c := range p.ReadableLive() {
 		if c.End != model.EndFinal || highestMark(c) <= c.Log.LogEndOffset {
@@ -26,7 +26,6 @@ func beyondEnds(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
 		}
 		byEnd[end] = append(byEnd[end], c)
 	}
-	var out []model.Loss
 	for _, end := range lists.SortedKeys(byEnd) {
 		for _, l := range namedBeyond(byEnd[end], end) {
 			if end < highestLogEnd(p) {
@@ -87,8 +86,7 @@ func mayHaveLeft(p *model.Partition, c *model.Copy, other *replica.Log) bool {
 
 // namedBeyond returns the offsets from reached on that the copies' high watermarks, recovery points and
 // epoch starts show to have existed.
-func namedBeyond(copies []*model.Copy, reached int64) []model.Loss {
-	var out []model.Loss
+func namedBeyond(copies []*model.Copy, reached int64) (out []model.Loss) {
 	top := reached
 	var proofs []commitment.Evidence
 	for _, c := range copies {

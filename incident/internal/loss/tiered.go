@@ -74,11 +74,10 @@ func (j *Finder) alsoRemote(l *model.Loss, e int32) {
 
 // onlyRemote finds records in the remote tier whose epoch ends at a lower offset in the leader's log. Brokers no longer
 // serve them, because a remote segment is used only if its epochs match the leader's.
-func (j *Finder) onlyRemote(leader *model.Copy) []model.Loss {
+func (j *Finder) onlyRemote(leader *model.Copy) (out []model.Loss) {
 	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.topics.Skips(internaltopic.RemoteLogMetadata, j.p) {
 		return nil
 	}
-	var out []model.Loss
 	for _, r := range j.remoteRuns() {
 		left, ok := epochEnd(leader, r.Epoch)
 		if !ok {

@@ -71,8 +71,7 @@ func transactionsNear(c *model.Copy, offset int64) (bool, error) {
 }
 
 // intactNowhere finds the offsets that a log or its checkpoints show to have existed, and that no copy has intact.
-func intactNowhere(p *model.Partition, c *model.Copy) ([]model.Loss, error) {
-	var out []model.Loss
+func intactNowhere(p *model.Partition, c *model.Copy) (out []model.Loss, err error) {
 	for _, find := range []func(*model.Partition, *model.Copy) ([]model.Loss, error){beyondEnds, damagedEverywhere, missingEverywhere, tornEverywhere} {
 		more, err := find(p, c)
 		if err != nil {
@@ -90,12 +89,11 @@ func trace(from, to int64, cause string, evidence ...commitment.Evidence) model.
 }
 
 // damagedEverywhere finds offsets that are damaged in the leader's log and intact in no copy.
-func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
+func damagedEverywhere(p *model.Partition, leader *model.Copy) (out []model.Loss, err error) {
 	compacted := p.Compacted()
 	if !model.HasUnreadableBytes(leader) {
 		return nil, nil
 	}
-	var out []model.Loss
 	for b, err := range diff.Outline(leader.Content(), leader.Log.LogStartOffset, math.MaxInt64) {
 		if err != nil {
 			return nil, err
@@ -204,8 +202,7 @@ func tornEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error
 
 // gapLosses returns the losses for offsets that existed and that no copy has. It splits them at the high watermarks,
 // because only the part below one is proved committed.
-func gapLosses(p *model.Partition, spans []replica.Span, cause string) []model.Loss {
-	var out []model.Loss
+func gapLosses(p *model.Partition, spans []replica.Span, cause string) (out []model.Loss) {
 	for _, s := range spans {
 		for s.From < s.To {
 			to := s.To
@@ -237,8 +234,7 @@ func heldNowhere(p *model.Partition, c *model.Copy, s replica.Span) ([]replica.S
 }
 
 // watermarksAbove returns the high watermarks at or above end, as proof that lower offsets were committed.
-func watermarksAbove(p *model.Partition, end int64) []commitment.Evidence {
-	var proofs []commitment.Evidence
+func watermarksAbove(p *model.Partition, end int64) (proofs []commitment.Evidence) {
 	for _, c := range p.ReadableLive() {
 		if hw := c.Log.HighWatermark; hw != nil && *hw >= end {
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: c.Log.HighWatermarkFile.Path,

@@ -65,8 +65,7 @@ func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.G
 
 // transactionRuns lists the runs of transactional records in a copy's lost ranges, with the marker that ends each. It
 // skips producers that __transaction_state does not know.
-func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) ([]inTransaction, error) {
-	var runs []inTransaction
+func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) (runs []inTransaction, err error) {
 	for _, g := range gone {
 		for b, err := range h.Blocks(g.From, g.To) {
 			if err != nil {

@@ -78,9 +78,8 @@ func (f *follower) forget() {
 // truncationsOf finds the truncations that brokers made because their log had diverged from the leader's. It leaves out
 // truncations to the broker's own high watermark, which were routine before KIP-101. The broker fetches those offsets
 // again, and no line says whether the records were the same.
-func truncationsOf(lines []model.LogLine) []truncation {
+func truncationsOf(lines []model.LogLine) (out []truncation) {
 	brokers := map[int32]*follower{}
-	var out []truncation
 	for l := range lists.Pointers(lines) {
 		f := brokers[l.Broker]
 		if f == nil {

@@ -155,8 +155,7 @@ func shareLater(a, b *model.Copy, e int32) bool {
 	return false
 }
 
-func SpansOf(gone []diff.Gone) []replica.Span {
-	var out []replica.Span
+func SpansOf(gone []diff.Gone) (out []replica.Span) {
 	for _, g := range gone {
 		out = append(out, replica.Span{From: g.From, To: g.To})
 	}
@@ -165,14 +164,13 @@ func SpansOf(gone []diff.Gone) []replica.Span {
 
 // logStartWitnesses prepares the log starts of live replicas that lie above some lost
 // record.
-func logStartWitnesses(leader *model.Copy, holders []*model.Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
+func logStartWitnesses(leader *model.Copy, holders []*model.Copy, gone map[int][]diff.Gone) (witnesses commitment.Court, err error) {
 	lowest := int64(math.MaxInt64)
 	for _, list := range gone {
 		for _, g := range list {
 			lowest = min(lowest, g.From)
 		}
 	}
-	var witnesses commitment.Court
 	for _, r := range holders {
 		if r == leader || r.State != replica.Live || r.Log.LogStartOffset <= lowest {
 			continue
@@ -404,16 +402,14 @@ func (j *Finder) ackWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 }
 
 // brokersOf returns the ids of the brokers that have the copies, each once.
-func brokersOf(copies []*model.Copy) []int32 {
-	var out []int32
+func brokersOf(copies []*model.Copy) (out []int32) {
 	for _, c := range copies {
 		out = lists.AppendNew(out, c.Broker.ID)
 	}
 	return out
 }
 
-func refsOf(copies []*model.Copy) []model.BrokerRef {
-	var out []model.BrokerRef
+func refsOf(copies []*model.Copy) (out []model.BrokerRef) {
 	for _, c := range copies {
 		out = lists.AppendNew(out, c.Broker)
 	}

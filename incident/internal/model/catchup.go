@@ -219,8 +219,7 @@ type followed struct {
 
 // followers returns the live replicas other than the leader, and the brokers that are assigned a replica but do not
 // have one. It leaves out copies that could not be read; those are in p.Errors.
-func (p *Partition) followers(leader *Copy, opt CatchupOptions) []followed {
-	var out []followed
+func (p *Partition) followers(leader *Copy, opt CatchupOptions) (out []followed) {
 	wanted := func(b BrokerRef) bool {
 		return b != leader.Broker && (opt.Follower == nil || b.Known && b.ID == *opt.Follower)
 	}
@@ -249,8 +248,7 @@ func (p *Partition) followers(leader *Copy, opt CatchupOptions) []followed {
 
 // moves predicts the catch-up of the -future directories. Each one fetches from the live replica on its own broker,
 // by the same rules as a follower (ReplicaAlterLogDirsThread).
-func (p *Partition) moves(ctx context.Context, opt CatchupOptions) []FollowerCatchup {
-	var out []FollowerCatchup
+func (p *Partition) moves(ctx context.Context, opt CatchupOptions) (out []FollowerCatchup) {
 	for c := range p.ReadableCopies {
 		if c.State != replica.Future || opt.Follower != nil && c.Broker.ID != *opt.Follower {
 			continue

@@ -163,8 +163,7 @@ func VoterIDs(cl *Cluster) []int32 {
 
 // QuorumNodes returns the log directories that contain a metadata log. For a node without a metadata log, it
 // returns the node's first log directory.
-func QuorumNodes(cl *Cluster) []check.MetadataNode {
-	var out []check.MetadataNode
+func QuorumNodes(cl *Cluster) (out []check.MetadataNode) {
 	for _, b := range cl.Brokers {
 		ref := cl.BrokerRefs[b]
 		with := b.HasMetadataLog()

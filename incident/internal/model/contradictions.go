@@ -13,8 +13,7 @@ import (
 //	a metadata log, or version 1      from 2.8 on  (KIP-500)
 //	a metadata.version                from the one on that begins with it, or with one below
 //	partition.metadata                from 2.8 on  (KIP-516)
-func (cl *Cluster) Contradicts(v broker.Version) []string {
-	var out []string
+func (cl *Cluster) Contradicts(v broker.Version) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	kraft, ids := false, 0
 	var old []BrokerRef

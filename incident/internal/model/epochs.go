@@ -343,7 +343,7 @@ func (e *Epochs) leaderKnows(p *Partition) {
 }
 
 // unwritten returns the epochs whose leader wrote no batch. See Epochs.Unwritten.
-func (e *Epochs) unwritten() []int32 {
+func (e *Epochs) unwritten() (out []int32) {
 	known := map[int32]bool{}
 	oldest := int32(math.MaxInt32)
 	for i := range e.Copies {
@@ -354,7 +354,6 @@ func (e *Epochs) unwritten() []int32 {
 			}
 		}
 	}
-	var out []int32
 	for _, x := range e.Elections {
 		if x.Leader >= 0 && !known[x.Epoch] && x.Epoch > oldest {
 			out = lists.AppendNew(out, x.Epoch)

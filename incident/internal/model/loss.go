@@ -186,8 +186,7 @@ func (p *Partition) Pending(l *Loss) bool {
 // AbsentHolders returns the brokers that may still hold the records that an election discarded, but are not among
 // the inputs. Candidates are the previous leader and the members of the previous ISR and ELR. A broker that has
 // rejoined the ISR since is left out, because it has truncated those records.
-func AbsentHolders(p *Partition, elected *kraft.Change) []int32 {
-	var out []int32
+func AbsentHolders(p *Partition, elected *kraft.Change) (out []int32) {
 	i := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.Offset == elected.Offset })
 	if i < 0 {
 		return nil

@@ -8,9 +8,8 @@ import (
 )
 
 // SpansFrom returns the offset ranges of a segment's intact batches, from a byte position to the end of the file.
-func SpansFrom(c *Copy, segment int, position int64) ([]replica.Span, error) {
+func SpansFrom(c *Copy, segment int, position int64) (out []replica.Span, err error) {
 	bounds := segmentBounds(c, segment)
-	var out []replica.Span
 	for b, err := range c.Blocks(bounds.From, bounds.To) {
 		if err != nil {
 			return nil, err

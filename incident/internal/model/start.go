@@ -173,9 +173,8 @@ func countGone(list []GoneRecords, grade commitment.Grade) int64 {
 }
 
 // LossesWith returns the parts of the losses that the copy c holds within the given offset ranges.
-func LossesWith(losses []Loss, c *Copy, ranges []replica.Span) ([]GoneRecords, error) {
+func LossesWith(losses []Loss, c *Copy, ranges []replica.Span) (out []GoneRecords, err error) {
 	me := c.Ref()
-	var out []GoneRecords
 	for l := range Pieces(losses) {
 		if l.From == nil || l.To == nil || !slices.Contains(l.Copies, me) {
 			continue

@@ -278,8 +278,7 @@ func (p *CatchupPlan) limit(b *BrokerCatchup, t *TimedCatchup) {
 }
 
 // of yields the followers of one total.
-func (p *CatchupPlan) of(b *BrokerCatchup) []*TimedCatchup {
-	var out []*TimedCatchup
+func (p *CatchupPlan) of(b *BrokerCatchup) (out []*TimedCatchup) {
 	for t := range lists.Pointers(p.Followers) {
 		if t.Follower == b.Follower && (t.State == model.FollowerFuture) == b.Moves {
 			out = append(out, t)

@@ -58,8 +58,7 @@ func (c *clipped) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
 }
 
 // Lineage implements diff.Content.
-func (c *clipped) Lineage() epoch.Lineage {
-	var out epoch.Lineage
+func (c *clipped) Lineage() (out epoch.Lineage) {
 	for _, r := range c.Content.Lineage() {
 		if r.From < c.end {
 			r.To = min(r.To, c.end)

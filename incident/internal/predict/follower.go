@@ -62,7 +62,7 @@ func (w *leaderPrediction) otherEras(leader, follower broker.State, t broker.Tru
 
 // remainingDifferences returns the ranges below the offset to in which the two replicas differ. A truncation at that
 // offset does not remove them.
-func (w *leaderPrediction) remainingDifferences(leader, follower *model.Copy, to int64) ([]model.KeptRange, error) {
+func (w *leaderPrediction) remainingDifferences(leader, follower *model.Copy, to int64) (out []model.KeptRange, err error) {
 	key := [2]*model.Copy{leader, follower}
 	if follower.Index < leader.Index {
 		key = [2]*model.Copy{follower, leader}
@@ -76,7 +76,6 @@ func (w *leaderPrediction) remainingDifferences(leader, follower *model.Copy, to
 		}
 		w.pairs[key] = ds
 	}
-	var out []model.KeptRange
 	for _, d := range ds {
 		switch d.Kind {
 		case diff.EpochFork, diff.ContentFork, diff.SameEpochConflict, diff.Damaged, diff.MissingRange:

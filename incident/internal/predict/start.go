@@ -220,7 +220,7 @@ func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, 
 
 // lostWith returns the records in some ranges of c that the leader lacks. If there is no leader, or c is the leader, it
 // returns those that no other live replica holds.
-func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []replica.Span) ([]model.GoneRecords, error) {
+func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []replica.Span) (out []model.GoneRecords, err error) {
 	deleted := func(c *model.Copy) bool {
 		at, ok := inc.Options.Starts.ByDir[p.DirOf(c)]
 		return ok && at.Partition.DeletesStray()
@@ -244,7 +244,6 @@ func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []rep
 		// log start offset itself is in doubt, and the records count.
 		ranges = spans.Clip(ranges, c.Log.LogStartOffset, max(c.Log.LogEndOffset, c.Log.LogStartOffset))
 	}
-	var out []model.GoneRecords
 	for _, s := range ranges {
 		n, err := model.CountRecords(c, s)
 		if err != nil {

@@ -24,8 +24,7 @@ import (
 
 // MetadataFindings checks each copy of a cluster's metadata log, and compares the copies with each other. Unless
 // FilesOnly is set, that reads them again.
-func MetadataFindings(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
-	var out []finding.Finding
+func MetadataFindings(inc *model.Inputs, cl *model.Cluster) (out []finding.Finding) {
 	doubts := map[*kraft.Log]string{}
 	for c := range lists.Pointers(cl.MetadataCopies) {
 		var differences []kraft.SnapshotDifference
@@ -77,7 +76,7 @@ func compareSnapshots(c *model.MetadataDir) ([]kraft.SnapshotDifference, error) 
 }
 
 // metadataForks finds where copies of the metadata log diverge.
-func metadataForks(inc *model.Inputs, cl *model.Cluster, doubts map[*kraft.Log]string) []check.MetadataFork {
+func metadataForks(inc *model.Inputs, cl *model.Cluster, doubts map[*kraft.Log]string) (out []check.MetadataFork) {
 	reported := 0
 	for _, c := range cl.MetadataCopies {
 		if c.Log.Batches > 0 {
@@ -98,7 +97,6 @@ func metadataForks(inc *model.Inputs, cl *model.Cluster, doubts map[*kraft.Log]s
 		}
 	}
 	slices.Sort(offsets)
-	var out []check.MetadataFork
 	for _, at := range offsets {
 		k, err := forkAt(j.Copies, at, doubts)
 		if err != nil {

@@ -17,8 +17,7 @@ import (
 
 // joinCopies merges all copies of the metadata log into one history, including their .deleted files. The newest copy
 // comes first, and wins where others contradict it.
-func joinCopies(cl *model.Cluster) model.JoinedMetadata {
-	var out model.JoinedMetadata
+func joinCopies(cl *model.Cluster) (out model.JoinedMetadata) {
 	copies := slices.Clone(cl.MetadataCopies)
 	slices.SortStableFunc(copies, func(a, b model.MetadataDir) int {
 		return compareMetadata(b.Log, a.Log)

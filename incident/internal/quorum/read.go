@@ -199,8 +199,7 @@ func (m *metadataFiles) open(p *logdir.Partition, f *logdir.File) (io.ReaderAt, 
 
 // input opens the segments and snapshots of a __cluster_metadata directory. If old is set, it includes the .deleted
 // ones.
-func (m *metadataFiles) input(p *logdir.Partition, old bool) (kraft.Input, error) {
-	var in kraft.Input
+func (m *metadataFiles) input(p *logdir.Partition, old bool) (in kraft.Input, err error) {
 	// A replay with a hole in it would end at some older leader.
 	if odd := p.OddLogs(); len(odd) > 0 {
 		return in, fmt.Errorf("part of the log cannot be read: %s: %w", odd[0].Name, odd[0].Err)

@@ -64,8 +64,7 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 }
 
 // sampleAcks reads logs until every file is accepted. For a correct file, one log is enough.
-func sampleAcks(inc *model.Inputs, ctx context.Context) []*ackSample {
-	var samples []*ackSample
+func sampleAcks(inc *model.Inputs, ctx context.Context) (samples []*ackSample) {
 	for _, f := range inc.Options.Acks.Files() {
 		samples = append(samples, &ackSample{file: f})
 	}

@@ -7,11 +7,10 @@ import (
 )
 
 // limitsReached names the checks of a log that did not fit in the memory budget.
-func limitsReached(l *replica.Log) []logdir.PathError {
+func limitsReached(l *replica.Log) (out []logdir.PathError) {
 	if l.State != replica.Live && l.State != replica.Future {
 		return nil
 	}
-	var out []logdir.PathError
 	for _, s := range l.Skipped {
 		out = append(out, model.NotChecked(s.Path, s.Why))
 	}

@@ -66,8 +66,7 @@ func (g *PartitionDirs) nameMayBeCut() bool {
 // List groups directories into partitions by name and topic id. Two ids under one name are two topics; two
 // names under one id are two partitions (LogManager.loadLog). A directory without an id joins the only id
 // of its name, and one with a shortened name joins the matching name of its id.
-func List(inc *model.Inputs) []*PartitionDirs {
-	var out []*PartitionDirs
+func List(inc *model.Inputs) (out []*PartitionDirs) {
 	for _, cl := range inc.Clusters {
 		type key struct {
 			id     wire.UUID

@@ -11,13 +11,12 @@ import (
 )
 
 // Exported describes, for an export, the groups that read p if its log was cut or their commits were lost.
-func (g *Groups) Exported(p *model.Partition) []groupreset.Reader {
+func (g *Groups) Exported(p *model.Partition) (out []groupreset.Reader) {
 	leader := p.LossBaseline()
 	if leader == nil || slices.Contains(model.InternalTopics, p.Topic) {
 		return nil
 	}
 	r := g.ReadersOf(p, leader, p.Losses)
-	var out []groupreset.Reader
 	for _, c := range g.PositionsIn(p) {
 		at := GroupPosition{Commit: c, Meeting: r.Meet(&c)}
 		m := &at.Meeting

@@ -175,8 +175,7 @@ func mayBeTopic(id wire.UUID, other string) bool {
 
 // Positions returns each group's newest commit for a partition in the authoritative copy, as of AsOf. It leaves out
 // deleted positions.
-func (g *Groups) Positions(topic string, partition int32) []Commit {
-	var out []Commit
+func (g *Groups) Positions(topic string, partition int32) (out []Commit) {
 	for _, r := range g.store.positionsOf(topic, partition) {
 		if c := g.store.commit(r); !c.Deleted {
 			out = append(out, c)

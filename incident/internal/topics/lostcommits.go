@@ -130,9 +130,8 @@ func (g *Groups) otherPositions() map[nameAndNumber][]Commit {
 
 // newest picks each group's last commit in the authoritative copy, or else its last lost commit. commits must be oldest
 // first. Groups without a position are left out.
-func (g *Groups) newest(commits []Commit) []Commit {
+func (g *Groups) newest(commits []Commit) (out []Commit) {
 	at := map[shareKey]int{}
-	var out []Commit
 	for _, c := range commits {
 		if !c.Rules && !g.isLost(&c) {
 			continue

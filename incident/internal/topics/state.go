@@ -155,8 +155,7 @@ func (g *Groups) AllPositions() []Commit {
 // PendingCommits returns the commits in transactions that have no marker as of AsOf, from the authoritative copies.
 // They are not positions yet. Until the marker arrives, a consumer that asks for the group's offset has to wait
 // (UNSTABLE_OFFSET_COMMIT).
-func (g *Groups) PendingCommits() []Commit {
-	var out []Commit
+func (g *Groups) PendingCommits() (out []Commit) {
 	for p := range lists.Pointers(g.store.pending) {
 		c := g.store.commit(p)
 		c.Pending = true

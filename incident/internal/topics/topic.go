@@ -252,7 +252,7 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 }
 
 // choose finds the authoritative copy, and says why.
-func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
+func (p *InternalPartition) choose(judged *model.Partition) (best *model.Copy) {
 	r := &judged.Ruling
 	if longest := extendedLog(judged); r.Judged && longest != nil && longest != r.LeaderCopy {
 		p.Why = "the longest copy, since all in-sync replicas have crashed"
@@ -266,7 +266,6 @@ func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
 	if !r.Judged {
 		why = r.Reason
 	}
-	var best *model.Copy
 	for c := range judged.ReadableCopies {
 		if best == nil || best.State != replica.Live && c.State == replica.Live ||
 			(best.State == replica.Live) == (c.State == replica.Live) && c.Log.LogEndOffset > best.Log.LogEndOffset {
@@ -331,8 +330,7 @@ func (t *InternalTopic) Total(cl *model.Cluster) int32 {
 }
 
 // Readable returns the numbers of a cluster's partitions of which at least one copy was read.
-func (t *InternalTopic) Readable(cl *model.Cluster) []int32 {
-	var out []int32
+func (t *InternalTopic) Readable(cl *model.Cluster) (out []int32) {
 	for _, p := range t.Partitions {
 		if p.Cluster == cl && p.From != nil {
 			out = lists.AppendNew(out, p.Number)

@@ -74,8 +74,7 @@ func (l *TransactionLog) ByProducer(cl *model.Cluster, producerID int64) []Logge
 	return l.where(func(t *LoggedTransaction) bool { return t.ProducerID == producerID && t.Last.Cluster == cl })
 }
 
-func (l *TransactionLog) where(match func(*LoggedTransaction) bool) []LoggedTransaction {
-	var out []LoggedTransaction
+func (l *TransactionLog) where(match func(*LoggedTransaction) bool) (out []LoggedTransaction) {
 	for t := range lists.Pointers(l.Transactions) {
 		if match(t) {
 			out = append(out, *t)

@@ -21,14 +21,13 @@ const maxHangingFindings = 100
 
 // Findings returns a finding for every hanging transaction on a live replica, and sets p.Hanging. It does not compare
 // markers between replicas; kafsck txns and kafsck diff do that.
-func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) []finding.Finding {
+func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) (out []finding.Finding) {
 	tx := collect(p)
 	if !tx.anyOpen() {
 		return nil
 	}
 	j.judgeOpen(ctx, p, tx)
 	p.Errors = append(p.Errors, slices.Concat(j.Errors(), tx.Errors)...) // a failed read can hide a hanging transaction
-	var out []finding.Finding
 	for c := range lists.Pointers(tx.Copies) {
 		if !isReplica(c.Copy) {
 			continue

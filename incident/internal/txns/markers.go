@@ -45,8 +45,7 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 // whereMarkersMayDiffer returns the offset ranges to compare. Replicas differ at their start whenever retention has run
 // on only one of them, so the identical range after the first difference is skipped. Later identical ranges are not
 // skipped, because each span costs a new read.
-func whereMarkersMayDiffer(sides []*markerSide) []replica.Span {
-	var differing []replica.Span
+func whereMarkersMayDiffer(sides []*markerSide) (differing []replica.Span) {
 	for _, s := range sides {
 		if l := s.c.Log; l.FromBundle() || len(l.Unread) > 0 || !l.Ascending {
 			return []replica.Span{{From: 0, To: math.MaxInt64}}

@@ -10,7 +10,7 @@ import (
 // dataExtents returns the parts of a possibly sparse member that the archive stores, in order. raw
 // holds all the bytes that archive/tar read for the header h. See "Storing Sparse Files" in the GNU
 // tar manual.
-func dataExtents(h *tar.Header, raw []byte) ([]extent, error) {
+func dataExtents(h *tar.Header, raw []byte) (extents []extent, err error) {
 	pairs := []int64{0, h.Size} // position and length
 	switch {
 	case h.Typeflag == tar.TypeGNUSparse:
@@ -28,7 +28,6 @@ func dataExtents(h *tar.Header, raw []byte) ([]extent, error) {
 	case h.PAXRecords["GNU.sparse.map"] != "": // formats 0.0 and 0.1
 		pairs = decimals(h.PAXRecords["GNU.sparse.map"], ",")
 	}
-	var extents []extent
 	for end := int64(0); len(pairs) >= 2; pairs = pairs[2:] {
 		pos, length := pairs[0], pairs[1]
 		if pos < end || length < 0 || length > h.Size-pos {

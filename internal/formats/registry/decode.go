@@ -152,8 +152,7 @@ func (r *Registry) decodeConfluent(p *part) *Value {
 
 // candidates returns the schemas that have this id. If some of them are registered under the
 // record's own subject, it returns only those.
-func (r *Registry) candidates(id int32, subject string) []*schema {
-	var own []*schema
+func (r *Registry) candidates(id int32, subject string) (own []*schema) {
 	for _, s := range r.byID[id] {
 		if slices.Contains(s.subjects, subject) {
 			own = append(own, s)
