@@ -70,7 +70,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 func describeFlip(f batch.Flip) string {
 	switch {
 	case f.Field == "records":
-		return fmt.Sprintf("the records, %s bytes after the header", words.Comma(f.Position-batch.HeaderSize))
+		return "the records, " + words.Comma(f.Position-batch.HeaderSize) + " bytes after the header"
 	case f.Field == "crc":
 		return "the stored CRC itself"
 	}

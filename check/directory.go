@@ -246,7 +246,7 @@ func renames(l *replica.Log, s Subject) (out []finding.Finding) {
 		for _, h := range firstExamples(orphans) {
 			claim := finding.About(h.file.Path, " has no .log")
 			if end := gapEnd(l, h.base); h.gone && end > h.base {
-				claim.Claim += fmt.Sprintf(": %s are missing", span(h.base, end))
+				claim.Claim += ": " + span(h.base, end) + " are missing"
 			}
 			f.Evidence = append(f.Evidence, claim)
 		}

@@ -83,7 +83,7 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	behind := len(v.log.Segments) - segment - 1
 	held := "the segment"
 	if behind > 0 {
-		held += fmt.Sprintf(" and %s after it", words.Count(behind, "segment", "segments"))
+		held += " and " + words.Count(behind, "segment", "segments") + " after it"
 	}
 	f.AddClaim(from+"; not deleted until then: %s, and any copies in tiered storage", span64(retention), held)
 	return fmt.Sprintf("; retention waits until %s, which keeps %s on disk", release, inBytes(waiting))

@@ -109,7 +109,7 @@ func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
 		case d.Broker == last.Broker:
 			severity, summary = damage, fmt.Sprintf("%s of broker %s share a directory.id", words.Count(len(list), "directory", "directories"), d.Broker)
 		case d.Meta.HasNodeID && last.Meta.HasNodeID && d.Meta.NodeID != last.Meta.NodeID && d.Meta.ClusterID == last.Meta.ClusterID:
-			severity, summary = damage, fmt.Sprintf("log directories of %s share a directory.id", words.Count(len(nodesOf(list)), "node", "different nodes"))
+			severity, summary = damage, "log directories of "+words.Count(len(nodesOf(list)), "node", "different nodes")+" share a directory.id"
 			kafka = "The controller refuses to register a broker with a directory that another broker has registered (InvalidRegistrationException)."
 		case disk && alsoDisk && a == b && summary == "":
 			summary = fmt.Sprintf("two log directories of broker %s have the same directory.id, so one is a clone or a second copy of the other", d.Broker)

@@ -26,7 +26,7 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 		at.File, at.Position = p.Dir+"/"+list[0].File, list[0].Pos
 	} else {
 		n = len(gaps)
-		summary = fmt.Sprintf("records are missing from the cluster metadata log: %s", span(gaps[0].From, gaps[0].To))
+		summary = "records are missing from the cluster metadata log: " + span(gaps[0].From, gaps[0].To)
 		if n > 1 {
 			summary += fmt.Sprintf(" and %d more ranges", n-1)
 		}

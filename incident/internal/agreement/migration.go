@@ -1,7 +1,6 @@
 package agreement
 
 import (
-	"fmt"
 	"slices"
 
 	"kafsck/finding"
@@ -29,7 +28,7 @@ func leftoverMigration(cl *model.Cluster) (f finding.Finding, found bool) {
 	}
 	zk := cl.ZooKeeper
 	f = newFinding(finding.ZooKeeperMigrationLeft, "")
-	f.Summary = fmt.Sprintf("ZooKeeper still has %s/migration from an earlier attempt, so a KRaft controller would skip the copy and overwrite ZooKeeper with its own metadata", zk.Chroot)
+	f.Summary = "ZooKeeper still has " + zk.Chroot + "/migration from an earlier attempt, so a KRaft controller would skip the copy and overwrite ZooKeeper with its own metadata"
 	f.AddAbout(zk.State.Source.FileOf(zk.Migration.Zxid), ", %s: sets kraft_metadata_offset to %d", zkstate.Numbering.Position(zk.Migration.Zxid), zk.Migration.Offset)
 	if !slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return OverwritesZooKeeper(cl, b) }) {
 		f.Severity = finding.Warning

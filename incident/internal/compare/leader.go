@@ -234,11 +234,11 @@ func guessLeader(p *model.Partition) error {
 	r.Leader, r.LeaderCopy, r.Guess = new(best.Broker), best, true
 	r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): it has the highest leader epoch (%d)", because, newest)
 	if newest < 0 {
-		r.Grounds = fmt.Sprintf("(%s): no leader epochs", because)
+		r.Grounds = "(" + because + "): no leader epochs"
 	}
 	if len(tied) > 1 {
 		r.Basis = model.LeaderByTieBreak
-		r.Grounds += fmt.Sprintf("; brokers %s share that epoch, so the one with the longest log was chosen", nameList(tied))
+		r.Grounds += "; brokers " + nameList(tied) + " share that epoch, so the one with the longest log was chosen"
 	}
 	r.Why = "guess " + r.GuessGrounds("lowest id")
 	return nil

@@ -127,7 +127,7 @@ func reportForks(p *model.Partition) {
 		summary += "; there is no proof that the records missing from the leader were committed"
 	}
 	if slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return p.Pending(&l) && l.Overlaps(first.From, first.To) }) {
-		summary += fmt.Sprintf("; broker %s still has them, in files that its next start deletes", p.Ruling.LeaderCopy.Broker.Name)
+		summary += "; broker " + p.Ruling.LeaderCopy.Broker.Name + " still has them, in files that its next start deletes"
 	}
 	f := addRangeFinding(p, finding.Divergence, severity, first.B, first.From, first.To, summary, evidence...)
 	f.Count = n
@@ -210,7 +210,7 @@ func reportCommittedLoss(p *model.Partition) {
 	if holder == nil {
 		return
 	}
-	summary := fmt.Sprintf("committed records are missing from the log of %s and survive only in other copies: %s", describeLeader(p), words.Offsets(from, to))
+	summary := "committed records are missing from the log of " + describeLeader(p) + " and survive only in other copies: " + words.Offsets(from, to)
 	if code == finding.EpochSkipsCommittedRange {
 		summary = fmt.Sprintf("a new leader epoch starts at offset %d, below the previous high watermark, and replaced committed records at %s", from, words.Offsets(from, to))
 	}

@@ -1,8 +1,6 @@
 package findings
 
 import (
-	"fmt"
-
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/words"
@@ -13,7 +11,7 @@ func ReportExpiries(p *model.Partition, list []model.ExpiringCopy) {
 	for _, x := range list {
 		c := x.Copy
 		addFinding(p, finding.RetentionEmptiesLog, finding.Warning, c.Broker.Name, c.Dir,
-			fmt.Sprintf("retention deletes all records (%s) soon after the broker starts", words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)), "")
+			"retention deletes all records ("+words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)+") soon after the broker starts", "")
 		addEvidence(p, model.Evidencef("the limit is %s=%s (%s)%s", x.Limit.Name, x.Limit.Value, x.Limit.Key+", "+x.Limit.From(),
 			words.If(x.Limit.Assumed, ", unless a setting that is not among the inputs overrides it", "")))
 	}

@@ -106,7 +106,7 @@ func describeHolders(list []rangeHolders, state string) (out []string) {
 			phrases = append(phrases, words.Span(r.From, r.To))
 		}
 		if n := len(list) - most; n > 0 {
-			phrases = append(phrases, fmt.Sprintf("%s more ranges", words.Comma(n)))
+			phrases = append(phrases, words.Comma(n)+" more ranges")
 		}
 		what := words.Offsets(list[0].From, list[0].To)
 		if len(list) > 1 {

@@ -154,7 +154,7 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 			severity = finding.Note // checking the disk of a single broker is normal, and what is known is not reported again
 		}
 		addFinding(p, finding.LeaderNotAmongInputs, severity, p.Ruling.Leader.Name, "", p.Ruling.Reason,
-			fmt.Sprintf("copy broker %s's log directory and add it", p.Ruling.Leader.Name))
+			"copy broker "+p.Ruling.Leader.Name+"'s log directory and add it")
 	}
 }
 
@@ -167,7 +167,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	if c.State == replica.Stray && live.Readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !inc.Options.FilesOnly {
 		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the -stray directory has the same topic id and ends at offset %d, but the current directory ends at %d; no broker serves the offsets in between", end, live.Log.LogEndOffset),
-			fmt.Sprintf("Copy this directory before anyone deletes it, and save %s (kafsck dump --records), which the current directory lacks. kafsck never removes it.", words.Offsets(live.Log.LogEndOffset, end)))
+			"Copy this directory before anyone deletes it, and save "+words.Offsets(live.Log.LogEndOffset, end)+" (kafsck dump --records), which the current directory lacks. kafsck never removes it.")
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}
@@ -182,7 +182,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	if c.State == replica.Stray && live == nil && isAssigned(p, c) && c.Log.Bytes > 0 && !inc.Options.FilesOnly && !replicaAbsent(p) && reachesFurthest(p, end) {
 		advice := "Do not delete this directory. Save its records with kafsck export --stray."
 		if len(p.Live()) == 0 { // otherwise clients may have written other records at these offsets
-			advice += fmt.Sprintf(" To serve them again, rename each -stray directory of this partition to %s before you start any of its brokers.", p.Name)
+			advice += " To serve them again, rename each -stray directory of this partition to " + p.Name + " before you start any of its brokers."
 		}
 		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("no current replica reaches offset %d, where this -stray directory ends; broker %s starts with an empty log instead", end, c.Broker.Name), advice)

@@ -93,7 +93,7 @@ func swapIncomplete(s check.Subject, left leftBySwap) finding.Finding {
 	if len(left.swaps) > 0 {
 		what = "its files were being renamed from .cleaned to .swap"
 	}
-	f := swapFinding(s, finding.Note, left.cleaned[0], fmt.Sprintf("a segment replacement was interrupted while %s; the next start discards the new files and keeps the originals", what))
+	f := swapFinding(s, finding.Note, left.cleaned[0], "a segment replacement was interrupted while "+what+"; the next start discards the new files and keeps the originals")
 	f.At.From = lowest
 	f.Count = len(gone)
 	f.AddClaim("the next start deletes %s", fileNames(gone))
@@ -125,7 +125,7 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 		case strings.HasSuffix(a.File, ".log"):
 			text := a.File
 			if a.ToOffset > a.From {
-				text += fmt.Sprintf(" (%s)", words.Offsets(a.From, a.ToOffset))
+				text += " (" + words.Offsets(a.From, a.ToOffset) + ")"
 			}
 			originals = append(originals, text)
 		default:
@@ -139,14 +139,14 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 	case len(left.deleted) == 0:
 		state = "no original is left"
 	}
-	f := swapFinding(s, severity, left.swaps[0], fmt.Sprintf("a segment replacement was interrupted after its files were renamed to .swap; %s, and the next start installs the .swap files", state))
+	f := swapFinding(s, severity, left.swaps[0], "a segment replacement was interrupted after its files were renamed to .swap; "+state+", and the next start installs the .swap files")
 	f.At.From = left.swaps[0].BaseOffset
 	f.Count = len(left.swaps)
 	f.AddClaim("the next start renames %s to their final names", fileNames(left.swaps))
 	if len(originals) > 0 {
 		beside := ""
 		if others > 0 {
-			beside = fmt.Sprintf(", and %s that belong to them", words.Count(others, "file", "files"))
+			beside = ", and " + words.Count(others, "file", "files") + " that belong to them"
 		}
 		f.AddClaim("it deletes %s%s", named(originals), beside)
 	} else if others > 0 {
@@ -253,7 +253,7 @@ func swapDone(c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding
 	if len(inside) == 0 {
 		return nil
 	}
-	f := swapFinding(s, finding.Note, inside[0], fmt.Sprintf("a segment replacement has finished; the broker has yet to delete %s", words.Count(len(inside), ".log.deleted file", ".log.deleted files")))
+	f := swapFinding(s, finding.Note, inside[0], "a segment replacement has finished; the broker has yet to delete "+words.Count(len(inside), ".log.deleted file", ".log.deleted files"))
 	f.At.From = inside[0].BaseOffset
 	f.Count = len(inside)
 	f.AddClaim("the next start deletes %s", fileNames(inside))

@@ -1,7 +1,6 @@
 package loss
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
@@ -93,7 +92,7 @@ func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *repl
 		for _, to := range append(witnesses.Cuts(s.From, s.To), s.To) {
 			proofs := witnesses.Hear(&commitment.Piece{From: s.From, To: to, Epoch: e, MaxTimestamp: -1, Copies: []int{c.Index}, Brokers: brokersOf([]*model.Copy{c})})
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.DamagedBatchKind, Says: commitment.Unknown, Source: c.Dir,
-				Claim: fmt.Sprintf("broker %s's batches at these offsets are damaged and cannot be exported", c.Broker.Name)})
+				Claim: "broker " + c.Broker.Name + "'s batches at these offsets are damaged and cannot be exported"})
 			l := trace(s.From, to, cause, proofs...)
 			if l.Epochs, l.Election, l.ToExact = []int32{e}, election, true; j.p.Compacted() || c.Log.Sparse {
 				l.Records = nil // the cleaner may have emptied some of the offsets

@@ -82,7 +82,7 @@ func (j *Finder) unplacedIn(l *model.Loss) string {
 	case len(groups) == 0:
 		return ""
 	case len(groups) == 1:
-		return fmt.Sprintf("it is unknown whether group %s read the lost records: it committed a later offset, but without a leader epoch", strconv.Quote(groups[0]))
+		return "it is unknown whether group " + strconv.Quote(groups[0]) + " read the lost records: it committed a later offset, but without a leader epoch"
 	}
 	return fmt.Sprintf("it is unknown whether %d groups read the lost records: they committed later offsets, but without a leader epoch", len(groups))
 }

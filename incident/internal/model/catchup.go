@@ -147,7 +147,7 @@ func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 	r := &p.Ruling
 	switch crash := p.PendingCrash(); {
 	case crash != nil && crash.Shortest != nil:
-		return p.LossBaseline(), fmt.Sprintf("all in-sync replicas crashed; broker %s has the shortest log that Kafka may elect", crash.Shortest.Name), len(crash.MayLead) > 1
+		return p.LossBaseline(), "all in-sync replicas crashed; broker " + crash.Shortest.Name + " has the shortest log that Kafka may elect", len(crash.MayLead) > 1
 	case r.LeaderCopy.Readable():
 		return r.LeaderCopy, r.Why, r.Guess
 	case r.Leader != nil:

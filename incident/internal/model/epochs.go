@@ -275,7 +275,7 @@ func (e *Epochs) compareCopies(p *Partition) {
 		for _, b := range live {
 			if a != b && a.Malformed == nil && contradicts(a.Differences) && epoch.Agrees(b.Differences) && slices.Equal(a.Written, b.Written) {
 				a.Differences = append(a.Differences, epoch.Difference{Kind: SiblingFile, Epoch: -1, StartOffset: -1,
-					Reason: fmt.Sprintf("the file is identical to that of broker %s and matches that broker's log, so it was copied from there", b.Copy.Broker.Name)})
+					Reason: "the file is identical to that of broker " + b.Copy.Broker.Name + " and matches that broker's log, so it was copied from there"})
 				break
 			}
 		}

@@ -33,7 +33,7 @@ func MetadataFindings(inc *model.Inputs, cl *model.Cluster) (out []finding.Findi
 			if differences, err = compareSnapshots(c); err != nil {
 				inc.Errors = append(inc.Errors, model.FailedRead(c.Dir.Dir, err))
 			} else if len(differences) > 0 {
-				doubts[c.Log] = fmt.Sprintf("its own snapshot %s contradicts it", differences[0].Name)
+				doubts[c.Log] = "its own snapshot " + differences[0].Name + " contradicts it"
 			}
 		}
 		out = append(out, check.MetadataSnapshots(c.Dir, c.Broker.Name, c.Log, differences)...)
@@ -276,7 +276,7 @@ func (b *metadataBatch) record(offset int64) metadataRecord {
 	rec, err := kraft.DecodeRecord(r.Value)
 	text, failed := json.Marshal(rec)
 	if err := errors.Join(err, failed); err != nil || json.Unmarshal(text, &parts) != nil {
-		m.words = fmt.Sprintf("a record of %s bytes that cannot be decoded", words.Comma(len(r.Value)))
+		m.words = "a record of " + words.Comma(len(r.Value)) + " bytes that cannot be decoded"
 		return m
 	}
 	m.words, m.fields = fmt.Sprint(rec.Type()), parts.Data

@@ -62,7 +62,7 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 		}
 		f.Next += words.List(settings) + " to a new meta.properties, one per line, owned by the broker's user"
 		if len(lacks) > 0 {
-			f.Next += fmt.Sprintf(", with %s", words.List(lacks))
+			f.Next += ", with " + words.List(lacks)
 		}
 		switch {
 		case directory != "":

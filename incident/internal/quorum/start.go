@@ -72,7 +72,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 		s.MetadataLoss = cmp.Or(st.overruled, s.MetadataLoss, ownQuorum(cl, node))
 	}
 	if agreement.OverwritesZooKeeper(cl, node) {
-		s.MetadataLoss = fmt.Sprintf("ZooKeeper still has /migration from an earlier attempt, so controller %s would skip the copy and overwrite ZooKeeper with its own metadata", ref.Name)
+		s.MetadataLoss = "ZooKeeper still has /migration from an earlier attempt, so controller " + ref.Name + " would skip the copy and overwrite ZooKeeper with its own metadata"
 		s.Advice = check.Next(finding.ZooKeeperMigrationLeft)
 	}
 	var err error

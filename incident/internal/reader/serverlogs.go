@@ -157,7 +157,7 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	cl := matching[0]
 	known := nodeIDs(cl)
 	if known != nil && len(f.Brokers) > 0 && !lists.ContainsAny(f.Names(), known) {
-		return nil, fmt.Sprintf("it is from broker %s, which is not among the inputs or in their cluster metadata", words.Join(f.Names(), ", "))
+		return nil, "it is from broker " + words.Join(f.Names(), ", ") + ", which is not among the inputs or in their cluster metadata"
 	}
 	return cl, ""
 }

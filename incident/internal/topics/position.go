@@ -2,7 +2,6 @@ package topics
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"kafsck/epoch"
@@ -170,7 +169,7 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 	var all []Meeting
 	for _, l := range mayLead(p) {
 		if !l.Readable() {
-			m.Why = fmt.Sprintf("there is no leader, and broker %s's copy could not be read", l.Broker.Name)
+			m.Why = "there is no leader, and broker " + l.Broker.Name + "'s copy could not be read"
 			return m
 		}
 		one := m

@@ -464,7 +464,7 @@ func (g *Groups) WhyAbsent(cl *model.Cluster, group string) string {
 	case known:
 		return fmt.Sprintf("group %s is stored in __consumer_offsets-%d (assuming the default of %d partitions, which fits the other groups), and no copy of that partition was read", strconv.Quote(group), home, of)
 	case len(have) == 0:
-		return fmt.Sprintf("no partition of __consumer_offsets is among the inputs, so nothing is known about group %s", strconv.Quote(group))
+		return "no partition of __consumer_offsets is among the inputs, so nothing is known about group " + strconv.Quote(group)
 	}
 	return fmt.Sprintf("group %s is in none of the %d partitions of __consumer_offsets that were read; without the cluster metadata, it is unknown whether there are more partitions", strconv.Quote(group), len(have))
 }

@@ -219,7 +219,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 		return false
 	}
 	if copied := copiedMs(c); copied >= 0 && s.UpdateMs > copied+model.CopySlack.Milliseconds() {
-		x.Why = fmt.Sprintf("this copy ends at %s, and the transaction's state changed after that, at %s", words.Time(copied), words.Time(s.UpdateMs))
+		x.Why = "this copy ends at " + words.Time(copied) + ", and the transaction's state changed after that, at " + words.Time(s.UpdateMs)
 		return true
 	}
 	if !j.inSyncSince(c, s.UpdateMs) {
@@ -251,7 +251,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	case s.ProducerID != x.ProducerID:
 		return hangs("its transactional id now uses producer id %d (%s), so nothing will end the transaction of producer id %d", s.ProducerID, state, x.ProducerID)
 	case s.ProducerEpoch < x.ProducerEpoch:
-		x.Why = fmt.Sprintf("the copy of __transaction_state is older than this transaction (%s)", state)
+		x.Why = "the copy of __transaction_state is older than this transaction (" + state + ")"
 		return false
 	case s.Status == internaltopic.TransactionOngoing && s.ProducerEpoch == x.ProducerEpoch && topics.IncludesPartition(&s, j.p):
 		newest := max(c.Log.Txns.NewestMarkerMs, w.NewestMs)
@@ -262,7 +262,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 		if over := newest - s.StartMs - int64(s.TimeoutMs); s.StartMs >= 0 && over > abortGrace.Milliseconds() {
 			return hangs("it has been open since %s, and the coordinator has not aborted it, although its timeout of %s expired %s before the latest transaction activity", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)), durationText(over))
 		}
-		x.Why = fmt.Sprintf("according to __transaction_state, it has been open since %s; unless the producer ends it, the coordinator aborts it after its timeout of %s", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)))
+		x.Why = "according to __transaction_state, it has been open since " + words.Time(s.StartMs) + "; unless the producer ends it, the coordinator aborts it after its timeout of " + durationText(int64(s.TimeoutMs))
 		return true
 	case s.Status == internaltopic.TransactionOngoing && s.ProducerEpoch == x.ProducerEpoch:
 		return hangs("its producer has an open transaction (%s) that does not include %s, so no marker will be written to this partition", state, j.p.Name)
