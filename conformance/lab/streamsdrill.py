@@ -1,188 +1,261 @@
 #!/usr/bin/env python3
-"""An unclean election under two Kafka Streams applications, on a cluster with SASL, TLS and ACLs.
+"""Takes the printed steps after a fault under Kafka Streams, Connect and librdkafka, on a cluster with SASL, TLS and ACLs.
 
-The applications count clicks, one with the default guarantee and one exactly once, and keep running through the election.
-The producer is paused for the restore. Odd seeds choose --spare, and the default application must then have the exact
-count. Even seeds choose --duplicates allow. Every other count must be within what the dry run has stated.
---libs must include Kafka Streams: add -Pstreams to the Maven command.
+  unclean  an unclean election, through which the applications keep running
+  power    a power cut. With an odd seed, the applications keep running, and each record survives on some broker.
+           With an even seed, the applications are killed too, and every broker loses records.
+  deleted  the deletion of the applications' input
+
+The operator treats each application as the dry run of kafsck-restore says. With an odd seed, the operator takes the offer
+of --spare, and the default Streams application must end the unclean election with the exact count. With an even seed,
+the operator allows duplicates. Each other count must be within what the dry run has stated.
+
+It needs the packages of requirements.txt. --libs must include Streams and Connect: add -Pstreams to the Maven command.
 """
 
 import argparse
-import json
-import os
-import random
+import contextlib
 import re
-import shlex
 import shutil
-import subprocess
+import signal
+import sys
 import time
+import traceback
 from collections import Counter
+from dataclasses import replace
 from pathlib import Path
 
-from kafkalab import HERE, Cluster
-from restorecases import PASSWORD, make_stores, stores
+from applications import READERS, STREAMS, Applications, pages
+from drill.cluster import Cluster
+from drill.drawing import draw
+from drill.evidence import Evidence
+from drill.load import Load
+from drill.operator import REFUSED, Operator, Step, Wrong
+from faults import cut_tail
+from jvm import Jvm
+from loadlab import TIMEOUT
+from secured import Security
 
-APPLICATIONS = ("alo", "eos")
-PARTITIONS = 2
-TOOLS = {"kafka-leader-election.sh": "LeaderElectionCommand", "kafka-transactions.sh": "TransactionsCommand", "kafka-configs.sh": "ConfigCommand"}
-LOGIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
+CONFIG = {
+    **{f"{name}.replication.factor": 2 for name in ("offsets.topic", "transaction.state.log", "default")},
+    "broker.session.timeout.ms": 9000,
+    "replica.lag.time.max.ms": 8000,
+}
+COMMAND = re.compile(r"^(?:Next: | {6})((?:kafsck-restore|kafka-\w+\.sh) .*)", re.MULTILINE)
+APPLICATION = re.compile(r"^  (\S+)(?: \([\w ]+\))?: (.*(?:\n    .*)*)", re.MULTILINE)
 
 
-class SecuredCluster(Cluster):
-    """Each broker has a listener with SASL and TLS for the applications and the operator. Only the lab uses the open one."""
+def stated(line: str, pattern: str) -> int:
+    return sum(int(number.replace(",", "")) for number in re.findall(pattern, line))
 
-    def secured(self, n: int) -> str:
-        return f"127.0.0.1:{self.s['port'] + 10 + n}"
 
-    def config(self, n: int) -> dict[str, object]:
-        config = super().config(n)
-        config |= {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS;User:admin"}
-        if n in self.s["nodes"]:
-            listeners = f"{config['listeners']},SASL_SSL://{self.secured(n)}"
-            config |= {"listeners": listeners, "advertised.listeners": listeners, "sasl.enabled.mechanisms": "PLAIN", **stores(self.root, "p12")}
-            config["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL"
-            config["listener.name.sasl_ssl.plain.sasl.jaas.config"] = f'{LOGIN} user_admin="{PASSWORD}";'
-        return config
+class Owner(Operator):
+    """An operator who also runs the applications, and reads what kafsck-restore says about them."""
+
+    applications: Applications
+    lines: dict[str, str]  # what the last dry run has said about each application
+    repeated: dict[str, int]  # how many clicks the groups without state had processed twice by then
+
+    def filled_in(self, step: Step) -> str:
+        return super().filled_in(replace(step, command=step.command.replace("HOST:9092", self.applications.security.bootstrap())))
+
+    def by_hand(self, step: Step) -> None:
+        if step.kind == "restart-clients":
+            self.applications.stop(*READERS)
+            self.applications.start(*READERS)
+        super().by_hand(step)
+
+    def run(self, step: Step) -> None:
+        if not step.command.startswith("kafsck-restore "):
+            super().run(step)
+        elif "--execute" not in step.command:
+            self.restore(self.filled_in(step))
+
+    def type(self, command: str) -> tuple[int, str]:
+        self.commands.append(command)
+        return self.execute(command)
+
+    def dry_run(self, command: str) -> str:
+        code, output = self.execute(command)
+        if code:
+            raise Wrong(f"exit code {code} from {command}")
+        self.lines = {}
+        for name, line in APPLICATION.findall(output):
+            self.lines[name] = " ".join([self.lines.get(name, ""), *line.split()])
+        self.repeated = {name: seen.total() - len(seen) for name, seen in self.applications.clicks_seen().items()}
+        return output
+
+    def restore(self, command: str) -> None:
+        self.commands.append(command)
+        offers = COMMAND.findall(self.dry_run(command))
+        chosen = next((offer for offer in offers if "--spare" in offer and self.draw.seed % 2), offers[0])
+        spared = re.findall(r"--spare (\S+)", chosen)
+        if spared:
+            self.applications.stop("producer")
+            if "deleted" not in self.draw.faults:
+                self.applications.catch_up(*spared)
+        for _ in range(8):  # a stopped member remains in its group for a while
+            self.dry_run(chosen.replace(" --execute", ""))
+            running = [name for name, line in self.lines.items() if re.search(r"stop all its instances|/stop|and stop it", line)]
+            if not running:
+                break
+            self.applications.stop(*running)
+            time.sleep(2)
+        code, output = self.type(chosen)
+        if code:
+            raise Wrong(f"{'a refusal' if code == REFUSED else f'exit code {code}'} from {chosen}")
+        for name in STREAMS:
+            if "Delete its local state" in self.lines.get(name, ""):
+                self.applications.stop(name)
+                shutil.rmtree(self.applications.root / "state" / name)
+        for further in COMMAND.findall(output):
+            self.type(further)
 
 
 class Drill:
-    def __init__(self, args: argparse.Namespace, seed: int) -> None:
-        self.seed = seed
-        self.chance = random.Random(seed)
-        self.root = Path(args.work, f"streams-{seed}").resolve()
-        config: dict[str, object] = {f"{name}.replication.factor": 2 for name in ("offsets.topic", "transaction.state.log", "default")}
-        config |= {"transaction.state.log.num.partitions": 1, "transaction.state.log.min.isr": 1, "group.initial.rebalance.delay.ms": 0}
-        self.lab = SecuredCluster(str(self.root), args.libs, [1, 2], args.port, config=config, controller=9)
-        self.servers = ",".join(self.lab.secured(n) for n in (2, 1))
-        make_stores(str(self.root))
-        client = {"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "sasl.jaas.config": f'{LOGIN} username="admin" password="{PASSWORD}";'}
-        client |= {name: value for name, value in stores(str(self.root), "p12").items() if "truststore" in name}
-        (self.root / "client.properties").write_text("".join(f"{name}={value}\n" for name, value in client.items()))
-        (self.root / "bin").mkdir()
-        for name, main in TOOLS.items():
-            (self.root / "bin" / name).write_text(f'#!/bin/sh\nexec {shlex.join(self.lab.java())} org.apache.kafka.tools.{main} "$@"\n')
-            (self.root / "bin" / name).chmod(0o755)
-        self.env = os.environ | {"PATH": os.pathsep.join([args.bin, str(self.root / "bin"), os.environ["PATH"]])}
+    def __init__(self, args: argparse.Namespace, seed: int, out: Path) -> None:
+        self.fault = args.fault
+        self.programs = args.bin
+        self.out = out
+        self.draw = replace(draw(1), seed=seed, release="4.4", quorum="separate", brokers=(1, 2), dirs=1, topics=(), groups=(),
+                            faults=(args.fault,), adopt=False, evidence="bundles", quick=True, server_logs=False)  # fmt: skip
+        self.chance = self.draw.random("fault")
+        self.jvm = Jvm(args.libs, out / "lab")
+        self.lab = Cluster(self.draw, args.libs, self.jvm, args.port)
+        self.lab.s["config"] |= CONFIG
+        self.security = Security(self.lab)
+        self.applications = Applications(self.lab, self.security, out / "applications", seed)
+        self.gone: Counter[str] = Counter()  # the offsets of each topic that no disk has kept
 
-    def sh(self, command: str, codes: range = range(1)) -> str:
-        command = command.replace("HOST:9092", self.servers)
-        done = subprocess.run(command, shell=True, cwd=self.root, env=self.env, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-        with open(self.root / "transcript.txt", "a") as transcript:
-            transcript.write(f"\n$ {command}\n{done.stdout}[exit {done.returncode}]\n")
-        assert done.returncode in codes, f"exit code {done.returncode} from {command}:\n{done.stdout[-2000:]}"
-        return done.stdout
+    def unclean(self) -> None:
+        lab = self.lab
+        lab.stop(2)
+        lab.wait_states("broker 1 alone", lambda state: state["isr"] == [1])
+        time.sleep(self.chance.uniform(8, 14))
+        lab.kill(1)
+        lab.start(2)
 
-    def start(self, *names: str) -> None:
-        for name in names:
-            (self.root / f"run-{name}").touch()
+        def elect() -> bool:
+            waiting = [state for state in lab.states() if state["leader"] != 2]
+            for state in waiting:
+                lab.call("elect", check=False, topic=state["topic"], partition=state["partition"], type="unclean", timeoutMs=4000)
+            return not waiting
 
-    def stop(self, *names: str) -> None:
-        for name in names:
-            (self.root / f"run-{name}").unlink()
-            (self.root / f"idle-{name}").unlink(missing_ok=True)
-        self.lab.until("the clients to stop", lambda: all((self.root / f"idle-{name}").exists() for name in names), 120)
-
-    def read(self, topic: str) -> list[str]:
-        values = []
-        for partition in range(PARTITIONS):
-            self.lab.consume(topic, partition=partition, out=str(self.root / "read.jsonl"), isolation="read_committed", timeoutMs=20000)
-            values += [json.loads(line)["value"] for line in (self.root / "read.jsonl").read_text().splitlines()]
-        return values
-
-    def counts(self, application: str) -> Counter[str]:
-        return Counter({page: int(count) for page, count in map(str.split, self.read(application + "-out"))})
-
-    def settle(self) -> None:
-        """Waits until no count has changed for longer than two commits take."""
-        before = None
-        while (now := [self.counts(name) for name in APPLICATIONS]) != before:
-            before = now
-            time.sleep(11)
-
-    def elect(self) -> None:
-        self.lab.kill(2)
-        self.lab.wait_isr("clicks", [1])
-        time.sleep(self.chance.uniform(12, 18))
-        self.lab.kill(1)
-        self.lab.start(2)
-        self.lab.until("broker 2 alone", lambda: self.lab.part("clicks")["leader"] < 0, 120)
-        self.sh("kafka-leader-election.sh --bootstrap-server HOST:9092 --admin.config client.properties --election-type unclean --all-topic-partitions")
+        lab.until("new leaders", elect, TIMEOUT, 1)
         time.sleep(self.chance.uniform(15, 20))
 
-    def recover(self) -> str:
-        """Returns what the dry run has stated."""
-        self.lab.snapshot(str(self.root / "copies"))
-        self.sh("kafsck --keep incident --command-config client.properties --down 1 --running 2 copies", range(4))
-        self.sh("kafsck export --lost --out incident/lost.jsonl incident", range(4))
-        self.lab.start(1)
-        self.stop("clicks")
-        self.lab.wait_isr("clicks", [1, 2], timeout=120)
-        self.settle()
-        restore = "kafsck-restore incident --bootstrap-server HOST:9092 --command-config client.properties --timeout 10s"
-        self.sh(restore)
-        self.stop(*APPLICATIONS)
-        restore += " --duplicates allow" + (" --spare alo" if self.seed % 2 else "")
-        self.lab.until("the end of the sessions", lambda: "is running" not in self.sh(restore, range(5)), 90, step=3)
-        stated = " ".join(self.sh(restore).split())
-        for _ in range(2):
-            self.sh(restore + " --execute")
-        for name in APPLICATIONS:
-            if re.search(rf" {name} \(Kafka Streams\): [^:]*[Dd]elete its local state", stated):
-                shutil.rmtree(self.root / "state" / name)
-        self.start(*APPLICATIONS, "clicks")
-        time.sleep(10)
-        self.stop("clicks")
-        self.settle()
-        return stated
+    def power(self) -> None:
+        lab = self.lab
+        now = time.time()
+        fencings = lab.count_fencings()
+        lab.kill_at_once(lab.brokers)
+        if self.draw.seed % 2 == 0:
+            self.applications.kill()
+        before = self.offsets_on_disks()
+        for name in [replica.name for replica in lab.replica_dirs(1)]:
+            least = 0 if self.draw.seed % 2 else self.chance.uniform(0.5, 3)
+            for n, seconds in zip(self.chance.sample(lab.brokers, 2), (least, least + self.chance.uniform(1, 5))):
+                if seconds:
+                    cut_tail(Path(lab.node_dir(n), name), (now - seconds) * 1000, torn=self.chance.random() < 0.2)
+        self.gone = Counter(partition.rpartition("-")[0] for partition, _ in before - self.offsets_on_disks())
+        lab.until("the fencing of both brokers", lambda: lab.count_fencings() >= fencings + 2, TIMEOUT)
 
-    def judge(self, stated: str) -> str:
-        clicks = Counter(self.read("clicks"))
-        assert not set((self.root / "acknowledged.txt").read_text().splitlines()) - set(clicks), "acknowledged clicks are missing"
-        want = Counter(click.split()[1] for click in clicks)
-        figures = f"{len(clicks)} clicks, {clicks.total() - len(clicks)} in the log twice"
-        within = True
-        for name in APPLICATIONS:
-            got = self.counts(name)
-            line = re.search(rf" {name} \(Kafka Streams\): [^:]*", stated)
-            assert line, f"{name} has no line"
-            twice = sum(int(n.replace(",", "")) for n in re.findall(r"up to ([\d,]+) records? twice", line[0]))
-            figures += f"; {name} counted {(got - want).total()} twice ({twice} stated) and missed {(want - got).total()}"
-            within = within and (got - want).total() <= twice and not want - got
-        assert within, figures
-        return figures
+    def offsets_on_disks(self) -> set[tuple[str, int]]:
+        return {(row["partition"], row["offset"]) for row in self.lab.list_disks(self.lab.brokers)}
 
-    def run(self) -> str:
-        load = None
+    def deleted(self) -> None:
+        time.sleep(self.chance.uniform(1, 6))
+        self.lab.call("deleteTopic", topic="clicks")
+        time.sleep(3)
+
+    def recover(self) -> Owner:
+        desk = self.out / "desk"
+        desk.mkdir()
+        self.security.write_properties(desk / "client.properties")
+        evidence = Evidence(self.lab, self.draw, desk, self.programs / "kafsck")
+        arguments = evidence.first()
+        owner = Owner(self.lab, Load(self.lab, self.draw, self.out), evidence, self.draw, self.programs)
+        owner.applications = self.applications
+        owner.lines = {}
+        owner.repeated = {}
+        owner.follow(f"--command-config client.properties {arguments}")
+        return owner
+
+    def judge(self, owner: Owner, settings: dict[tuple[str, str], str]) -> tuple[bool, str]:
+        """Report whether all counts are within their bounds, and return the figures."""
+        apps = self.applications
+        logs = apps.read("clicks", "profiles", "lines")
+        readable = Counter(value for _, value in logs["clicks"])
+        written = Counter(set(readable) | set(apps.acknowledged))
+        lines = Counter(value for _, value in logs["lines"])
+        profiles = dict(logs["profiles"])
+        stale = sum(int(profiles.get(key, -1)) < int(value) for key, value in apps.profiles.items())
+        figures = {
+            "clicks missing": (len(written) - len(readable), self.gone["clicks"]),
+            "clicks twice": (readable.total() - len(readable), 0),
+            "profiles stale": (stale, self.gone["profiles"]),
+            "lines missing": (len(set((apps.root / "source.txt").read_text().split()) - set(lines)), self.gone["lines"]),
+        }
+        for name, got in apps.counts().items():
+            line = owner.lines.get(name, "")
+            exact = name == "alo" and self.fault == "unclean" and self.draw.seed % 2
+            twice = (got - pages(written)).total() - owner.repeated.get(name, 0)
+            figures[f"{name} twice"] = (max(twice, 0), 0 if exact else stated(line, r"up to ([\d,]+) records? twice"))
+            missed = (pages(Counter(set(readable))) - got).total()
+            figures[f"{name} missed"] = (missed, 0 if exact else stated(line, r"misses up to ([\d,]+)"))
+        printed = (self.out / "transcript.txt").read_text()
+        changed = {name for (of, name), value in apps.settings().items() if settings.get((of, name), value) != value}
+        figures["settings changed unnamed"] = (sum(name not in printed for name in changed), 0)
+        text = "; ".join(f"{name} {found} (limit {limit})" for name, (found, limit) in figures.items())
+        text += f"; lines twice {lines.total() - len(lines)}; repeated before the restore {owner.repeated}; settings changed {sorted(changed)}"
+        return all(found <= limit for found, limit in figures.values()), f"{len(owner.commands)} commands; {len(written)} clicks; {text}"
+
+    def run(self) -> tuple[bool, str]:
+        apps = self.applications
         try:
-            self.lab.format()
-            for n in self.lab.all_ids():
-                self.lab.start(n)
-            self.lab.ready(timeout=200)
-            for topic in "clicks", "alo-out", "eos-out":
-                self.lab.create(topic, {partition: [1, 2] for partition in range(PARTITIONS)})
-            self.start("clicks", *APPLICATIONS)
-            with open(self.root / "load.log", "a") as log:
-                load = subprocess.Popen([*self.lab.java(), "-Xmx384m", f"{HERE}/StreamsLoad.java", self.servers, str(self.root), str(self.seed)], stdout=log, stderr=log)
-            self.lab.until("the first counts", lambda: all(self.counts(name) for name in APPLICATIONS), 180, step=3)
-            self.elect()
-            return self.judge(self.recover())
+            self.lab.up()
+            self.security.grant()
+            apps.create()
+            apps.catch_up(*READERS)
+            self.lab.wait_in_sync()
+            settings = apps.settings()
+            getattr(self, self.fault)()
+            owner = self.recover()
+            apps.start("producer", *READERS)
+            apps.rest("sink/restart?includeTasks=true&onlyFailed=true", method="POST")
+            time.sleep(3)
+            apps.stop("producer")
+            apps.catch_up(*READERS)
+            return self.judge(owner, settings)
         finally:
-            if load is not None:
-                load.kill()
-                load.wait()
-            self.lab.down()
+            apps.kill()
+            self.lab.close()
+            self.jvm.save_archive()
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("fault", choices=["unclean", "power", "deleted"])
     parser.add_argument("seeds", type=int, nargs="+")
-    parser.add_argument("--work", required=True, help="the directory in which each run leaves its disks and its transcript")
-    parser.add_argument("--bin", type=os.path.abspath, required=True, help="the directory with kafsck and kafsck-restore")
-    parser.add_argument("--libs", required=True, help="the directory with the jars of Kafka and Kafka Streams")
-    parser.add_argument("--port", type=int, default=19800)
+    parser.add_argument("--work", type=Path, required=True, help="the directory in which each run leaves its disks and its transcript")
+    parser.add_argument("--bin", type=lambda path: Path(path).resolve(), required=True, help="the directory with kafsck and kafsck-restore")
+    parser.add_argument("--libs", type=Path, required=True, help="the directory with the jars of Kafka, Streams and Connect")
+    parser.add_argument("--port", type=int, default=19800, help="the first of 20 ports")
     args = parser.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    failed = False
     for seed in args.seeds:
-        print(f"streams {seed}: {Drill(args, seed).run()}", flush=True)
+        out = (args.work / f"{args.fault}-{seed}").resolve()
+        (out / "lab").mkdir(parents=True)
+        with open(out / "lab.txt", "w", buffering=1) as log, contextlib.redirect_stdout(log):
+            try:
+                passed, figures = Drill(args, seed, out).run()
+            except Exception as error:  # noqa: BLE001 (the other seeds still run)
+                traceback.print_exc()
+                passed, figures = False, repr(error)
+        print(f"{'PASSED' if passed else 'FAILED'} {args.fault} {seed}: {figures}", flush=True)
+        failed = failed or not passed
+    sys.exit(failed)
 
 
 if __name__ == "__main__":
