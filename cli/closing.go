@@ -149,6 +149,14 @@ func withStatements(opt incident.Options, list []folder.Statement) incident.Opti
 // move the group back again.
 func (s *session) dropFinishedResets(ctx context.Context) {
 	for _, p := range s.paths.Applied {
+		for i := 0; p.Plan.Adopted != nil && i < len(p.Plan.Adopted.Topics); i++ {
+			t := &p.Plan.Adopted.Topics[i]
+			t.Positions = slices.DeleteFunc(t.Positions, func(at repair.Position) bool {
+				return slices.ContainsFunc(s.inc.Groups(ctx).Positions(t.Name, at.Partition), func(c incident.Commit) bool {
+					return c.Group == at.Group && c.CommitMs >= p.Plan.Made.UnixMilli()
+				})
+			})
+		}
 		if after := p.Plan.AfterCrash; after != nil {
 			after.Resets = slices.DeleteFunc(after.Resets, func(r repair.GroupReset) bool {
 				return !slices.ContainsFunc(s.inc.Groups(ctx).Positions(r.Topic, r.Partition), func(c incident.Commit) bool {

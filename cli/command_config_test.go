@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -32,4 +34,40 @@ func TestTheDelayOfDeletionsIsUndone(t *testing.T) {
 	if delays == 0 {
 		t.Error("no recording delays the deletions")
 	}
+}
+
+func TestEveryPrintedCommandHasTheClientProperties(t *testing.T) {
+	t.Parallel()
+	bare := regexp.MustCompile(`HOST:9092(",")? ?(--[a-z.-]+|[a-z]+-[a-z]+|abort)`)
+	for _, c := range []struct{ recording, stage, arguments string }{
+		{"unclean-election", "stage-b", "predict catchup --all --throttle 1MiB"},
+		{"unclean-three-replicas", "stage-b", "predict leader --full"},
+		{"base", "P1", "usage --full --set retention.ms=1"},
+		{"transactions", "stage1-killed", "txns --max-transaction-timeout 1ms"},
+		{"transactions", "stage1-killed", "check --max-transaction-timeout 1ms"},
+		{"deleted", "*", "repair plan --adopt orders"},
+	} {
+		found := 0
+		for _, path := range glob(t, fixture.Unpack(t, c.recording), c.stage) {
+			for _, format := range []string{"--json=false", "--json"} {
+				_, out, _ := kafsck(append(strings.Fields(c.arguments), format, "--command-config", "client.properties", path)...)
+				for _, match := range bare.FindAllStringSubmatch(strings.Join(strings.Fields(out), " "), -1) {
+					if found++; match[2] != "--command-config" && match[2] != "--admin.config" {
+						t.Errorf("%s: %q in:\n%s", c.arguments, match[0], out)
+					}
+				}
+			}
+		}
+		if found == 0 {
+			t.Errorf("%s prints no command", c.arguments)
+		}
+	}
+}
+
+func TestTheFolderKeepsTheSettingsOfADeletedTopic(t *testing.T) {
+	t.Parallel()
+	folder := filepath.Join(t.TempDir(), "incident-1")
+	kafsck("--keep", folder, glob(t, fixture.Unpack(t, "deleted"), "*")[0])
+	text, err := os.ReadFile(filepath.Join(folder, "incident.json"))
+	t.Errorf("%s %v", text, err)
 }

@@ -132,7 +132,19 @@ type judgeOptions struct {
 func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
 	f.Var(&o.leaders, "leader", "treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
 	f.Var(&o.dead, "dead", "this broker's disks are gone for good, so the steps go on without them (repeatable)")
-	f.String("command-config", "", "`FILE` with client properties for TLS or SASL, for the commands in the numbered steps; kafsck does not read it")
+	addCommandConfigFlag(f)
+}
+
+const commandConfigFlag = "command-config"
+
+func addCommandConfigFlag(f *pflag.FlagSet) {
+	f.String(commandConfigFlag, "", "`FILE` with client properties for TLS or SASL, for the printed commands; kafsck does not read it")
+}
+
+// commandConfigOf returns the value of --command-config, or "" if the verb lacks it.
+func commandConfigOf(cmd *cobra.Command) string {
+	file, _ := cmd.Flags().GetString(commandConfigFlag)
+	return file
 }
 
 const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, directories, roles, voters and topic defaults (repeatable)"
@@ -206,7 +218,7 @@ func (o *judgeOptions) addReleaseFlag(f *pflag.FlagSet) {
 // options reads the files that the flags name. A named file that cannot be used is a usage error, because the answer
 // would ignore evidence that the user supplied.
 func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
-	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Down: o.down, Dead: o.dead, Freed: o.freed, Running: o.running, NoOutage: o.noOutage, Release: broker.Version(o.release)}
+	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Down: o.down, Dead: o.dead, Freed: o.freed, Running: o.running, NoOutage: o.noOutage, Release: broker.Version(o.release), CommandConfig: commandConfigOf(cmd)}
 	if cmd.Flags().Changed("min-isr") {
 		if o.minISR < 1 {
 			return opt, exit.Usagef("--min-isr %d: want a number above 0", o.minISR)

@@ -125,7 +125,7 @@ func keepPaths(a *console.App, cmd *cobra.Command, name string, paths []string) 
 	if folder.Is(name) {
 		f, err = folder.Open(name)
 	} else {
-		f, err = folder.Create(name, inc.Clusters[0].ID, paths)
+		f, err = folder.Create(name, inc.Clusters[0], paths)
 	}
 	if err != nil {
 		return nil, err

@@ -168,6 +168,7 @@ func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		Throttle: float64(o.throttle), LeaderThrottle: float64(o.leaderThrottle), Move: float64(o.moveThrottle),
 		Write: o.write.all, WriteOf: o.write.of, DeleteDelay: o.deleteDelay, InForce: s.inc.RatesInForce(),
 	})
+	plan.CommandConfig = opt.CommandConfig
 	a.Fail(verdict.CatchupStatus(plan))
 	switch {
 	case j != nil:

@@ -92,10 +92,15 @@ func (s *session) readExport(name string) error {
 	if !x.Removed {
 		s.paths.Saved = name
 	}
-	if p.Folder != nil && !s.run.recovered && x.RestoredMs > s.run.moment.TimeMs {
-		p.Folder.Started = true
-	}
+	s.noteRestore(x)
 	return nil
+}
+
+// noteRestore notes that the brokers have started, if a restore has run since the inputs were taken.
+func (s *session) noteRestore(x *input.SavedFile) {
+	if f := s.paths.Progress.Folder; f != nil && !s.run.recovered && x.RestoredMs > s.run.moment.TimeMs {
+		f.Started = true
+	}
 }
 
 // readPlans reads the plans. The newest one is pending if the inputs do not show its changes.
@@ -117,7 +122,12 @@ func (s *session) readPlans(cmd *cobra.Command) error {
 		if err != nil {
 			return exit.Usagef("--applied: %v", err).Hint("give the file that kafsck repair plan --out wrote")
 		}
-		plans = append(plans, runbook.Planned{Plan: plan, File: name})
+		var receipt input.SavedFile
+		if err := receipt.ReadReceipt(name); err != nil {
+			return err
+		}
+		s.noteRestore(&receipt)
+		plans = append(plans, runbook.Planned{Plan: plan, File: name, Restored: receipt.Restored, Reset: receipt.Reset})
 	}
 	if s.run != nil {
 		plans = s.run.current(plans, len(named))
@@ -193,6 +203,7 @@ func (s *session) notePlan(plan *repair.Plan, out string) {
 	p.Applied = append(slices.Clip(p.Applied), runbook.Planned{File: out})
 	plan.Files = runbook.PlanFiles(p.Applied)
 	plan.Continuation = p.Continuation()
+	plan.Continuation.CommandConfig = s.paths.CommandConfig
 	plan.Continuation.ModifiedUs = map[string]int64{}
 	for _, b := range s.c.Brokers {
 		plan.Continuation.ModifiedUs[b.String()] = repairrun.ModifiedUs(b)

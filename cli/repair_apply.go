@@ -71,6 +71,7 @@ the command or undo it; until then, no broker or controller starts on that direc
 	f.BoolVar(&o.inPlace, "in-place", false, "change the input directories themselves, keeping the originals and a journal")
 	f.StringSliceVar(&o.only, "only", nil, "apply only these actions, by `ID` or kind; this also confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `ID` or kind")
+	addCommandConfigFlag(f)
 	f.StringSliceVar(&o.confirm, "confirm", nil, "confirm these actions, by `ID` or kind")
 	return cmd
 }
@@ -111,7 +112,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	opt := apply.Options{Out: o.out, KeepOut: repairrun.ExistingPaths(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace, Command: o.command(args)}
 	if a.Aftermath = console.NothingWritten; o.patches != "" {
 		opt.Out = o.patches
-		return writePatches(ctx, a, plan, opt)
+		return writePatches(ctx, a, plan, opt, commandConfigOf(cmd))
 	}
 	if o.inPlace {
 		a.Aftermath = console.NothingChanged
@@ -124,7 +125,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	if err != nil {
 		return err
 	}
-	return printApplied(ctx, a, done, time.Since(began), append(o.command(args), "--patches", "patches"))
+	return printApplied(ctx, a, done, time.Since(began), append(o.command(args), "--patches", "patches"), commandConfigOf(cmd))
 }
 
 // command returns the words that repeat a repair in place.
@@ -141,9 +142,9 @@ func (o *repairApplyOptions) command(args []string) []string {
 	return line
 }
 
-func printApplied(ctx context.Context, a *console.App, done *repair.Done, lasted time.Duration, patches []string) error {
+func printApplied(ctx context.Context, a *console.App, done *repair.Done, lasted time.Duration, patches []string, commandConfig string) error {
 	a.Committed(ctx)
-	t := &report.Applied{Done: done, Patches: &patches}
+	t := &report.Applied{Done: done, Patches: &patches, CommandConfig: commandConfig}
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair apply")

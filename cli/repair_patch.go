@@ -31,7 +31,7 @@ type patchLine struct {
 }
 
 // writePatches is repair apply --patches.
-func writePatches(ctx context.Context, a *console.App, plan *repair.Plan, opt apply.Options) error {
+func writePatches(ctx context.Context, a *console.App, plan *repair.Plan, opt apply.Options, commandConfig string) error {
 	written, err := apply.WritePatches(ctx, plan, opt)
 	if err != nil {
 		return applyFailure(ctx, err)
@@ -43,7 +43,7 @@ func writePatches(ctx context.Context, a *console.App, plan *repair.Plan, opt ap
 	for _, f := range written.Files {
 		patches = append(patches, f.Patch)
 	}
-	list := runbook.AfterPatches(&repair.Done{Plan: plan, NotDone: written.NotDone}, opt.Out, patches)
+	list := runbook.AfterPatches(&repair.Done{Plan: plan, NotDone: written.NotDone}, opt.Out, patches, commandConfig)
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair apply")
@@ -91,5 +91,5 @@ func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *
 	if !done.Complete() {
 		a.Fail(exit.Findings)
 	}
-	return printApplied(ctx, a, done, time.Since(began), nil)
+	return printApplied(ctx, a, done, time.Since(began), nil, commandConfigOf(cmd))
 }

@@ -84,6 +84,7 @@ for kafsck repair apply. Cluster metadata are not salvaged.
 	addFullFlag(cmd)
 	addManifestFlag(&o.input, f)
 	f.Var(&o.leaders, "leader", "treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
+	addCommandConfigFlag(f)
 	f.StringVar(&o.prefer, "prefer", "", "if replicas diverge, follow this `BROKER` (id or folder) in every partition that it has")
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that will run on the result, such as 3.9")
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")

@@ -452,12 +452,11 @@ func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) 
 func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, opt *incident.Options) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	stopped, _ := cmd.Flags().GetBool("stopped")
-	commandConfig, _ := cmd.Flags().GetString("command-config")
 	return &report.Paths{
 		Unused: unusedPaths(outDir(cmd, args)), Unfiltered: unfilteredCommand(cmd, args, in), Down: opt.Down, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
-		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: commandConfig, ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: outDir(cmd, args),
+		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: commandConfigOf(cmd), ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: outDir(cmd, args),
 		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: typedPaths(cmd, args),
 		Accepts: s.acceptedTopics(cmd).Match, Bundles: input.BundledBrokers(s.c), Unsure: unsureBrokers(s.inc),
 		InFull:          fullRunCommand(cmd, args),

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"slices"
 
@@ -13,6 +14,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -79,6 +81,7 @@ func giveVerdict(a *console.App, cmd *cobra.Command, checkArgs cobra.PositionalA
 	cmd.Flags().String(keepFlag, "", "keep the evidence, and the records that some replica lacks, in the incident's folder `DIR`; then go on there")
 	cmd.Flags().Var(new(sizeFlag), keepLimitFlag, "keep only ranges of records up to this size (default: ask if all together exceed 1GiB)")
 	cmd.Flags().Bool(closeFlag, false, "run the closing check on the folder of an incident, and record there that it has passed")
+	cmd.Flags().Bool(scriptFlag, false, "print only a shell script with Kafka's own commands for the aborts and the planned resets")
 	addFullFlag(cmd)
 	addShardFlag(cmd)
 	addMetricsFlag(cmd)
@@ -93,8 +96,21 @@ func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	defer s.close()
 	s.keeper = s.newKeeper(cmd)
 	s.closes = cmd.Flags().Changed(closeFlag)
-	return s.answer(ctx, cmd, args, triageQuestion(s, finding.Severity(o.judge.failOn)))
+	script, _ := cmd.Flags().GetBool(scriptFlag)
+	if script && a.JSON {
+		return exit.Usagef("--script prints a shell script, so it cannot be used with --json")
+	}
+	a.Quiet = a.Quiet || script
+	if err := s.answer(ctx, cmd, args, triageQuestion(s, finding.Severity(o.judge.failOn))); err != nil || !script {
+		return err
+	}
+	// The script is about the incident, so what the verdict says of that is no failure.
+	a.Bits = 0
+	_, err = fmt.Fprint(a.Stdout, report.Script(s.paths, &s.scope))
+	return err
 }
+
+const scriptFlag = "script"
 
 // withTriageChecks turns on everything that the verdict is based on.
 func withTriageChecks(opt incident.Options) incident.Options {

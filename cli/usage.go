@@ -164,13 +164,14 @@ segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
 	f.Var(&o.level, "level", "how deeply to read: \"files\" or \"records\"; \"records\" reads compacted logs to show what compaction would free")
 	f.Var(&o.kafka, "kafka", "write commands for this `RELEASE` of Kafka, such as 2.8 (default: what the inputs show, else "+broker.Latest.String()+")")
 	f.StringVar(&o.moveTo, "move-to", "", "print a script that moves a stopped broker's unneeded files to `DIR`")
+	addCommandConfigFlag(f)
 	f.Bool("full", false, "show every disk, topic, replica and way to free space")
 	return cmd
 }
 
 func runUsage(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *usageOptions) error {
 	now := retentionClock().UnixMilli()
-	opt := usage.Options{NowMs: now, AtMs: o.at.from(now), Set: o.set, Named: o.input.Topics, NamedPartitions: o.input.Partitions,
+	opt := usage.Options{CommandConfig: commandConfigOf(cmd), NowMs: now, AtMs: o.at.from(now), Set: o.set, Named: o.input.Topics, NamedPartitions: o.input.Partitions,
 		Records: report.Level(o.level) == report.LevelRecords, Selects: o.input.Selects,
 		Release: func(cl *incident.Cluster) broker.Version {
 			v, _ := cl.ReleaseFor(broker.Version(o.kafka), cmd.Flags().Changed("kafka"))

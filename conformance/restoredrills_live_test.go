@@ -4,6 +4,7 @@ package conformance
 
 import (
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -20,6 +21,13 @@ func TestLiveRestoreDrills(t *testing.T) {
 	if out, err := exec.Command("mvn", "-q", "-B", "-f", "lab/pom.xml", "-Pstreams", "dependency:copy-dependencies", "-DoutputDirectory="+streams).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	python := filepath.Join(t.TempDir(), "bin", "python")
+	for _, args := range [][]string{{"python3", "-m", "venv", filepath.Dir(filepath.Dir(python))}, {python, "-m", "pip", "install", "-q", "-r", "lab/requirements.txt"}} {
+		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %v\n%s", args, err, out)
+		}
+	}
+	applications := " 1 2 --libs " + streams + " --work " + t.TempDir()
 	pipeline := " 1 2 3 --libs target/lab --work " + t.TempDir()
 	for name, line := range map[string]string{
 		"login":             "lab/restoredrills.py login 1 --libs target/lab",
@@ -32,10 +40,12 @@ func TestLiveRestoreDrills(t *testing.T) {
 		"pipeline, unclean": "lab/pipelinedrills.py unclean" + pipeline,
 		"pipeline, power":   "lab/pipelinedrills.py power" + pipeline,
 		"pipeline, adopt":   "lab/pipelinedrills.py adopt" + pipeline,
-		"streams":           "lab/streamsdrill.py 1 2 --libs " + streams + " --work " + t.TempDir(),
+		"streams, unclean":  "lab/streamsdrill.py unclean" + applications,
+		"streams, power":    "lab/streamsdrill.py power" + applications,
+		"streams, deleted":  "lab/streamsdrill.py deleted" + applications,
 	} {
 		t.Run(name, func(t *testing.T) {
-			out, err := exec.Command("python3", append(strings.Fields("-B "+line), "--bin", binaries)...).CombinedOutput()
+			out, err := exec.Command(python, append(strings.Fields("-B "+line), "--bin", binaries)...).CombinedOutput()
 			if t.Logf("%s", out); err != nil {
 				t.Fatal(err)
 			}

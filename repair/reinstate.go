@@ -17,6 +17,7 @@ type (
 	Adopted          = plan.Adopted
 	GroupReset       = plan.GroupReset
 	AdoptedTopic     = plan.AdoptedTopic
+	Position         = plan.Position
 	Controller       = plan.Controller
 	Expiry           = plan.Expiry
 	FeatureLevel     = plan.FeatureLevel

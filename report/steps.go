@@ -38,3 +38,6 @@ func (j *JSON) Steps(list steps.List) {
 
 // Commands returns the command formatting that the steps use, for a caller that uses package runbook directly.
 func Commands(p *Paths) runbook.Commands { return page.Commands(p) }
+
+// Script returns a shell script with Kafka's own commands for the aborts and the planned resets.
+func Script(p *Paths, s *Scope) string { return runbook.Script(page.State(p, s, "")) }

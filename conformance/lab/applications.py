@@ -16,7 +16,6 @@ from pathlib import Path
 from typing import Any
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, ConfigResource
 from kafkalab import HERE
 from loadlab import TIMEOUT, LoadCluster
 from secured import Security
@@ -56,8 +55,8 @@ class Applications:
         worker |= {"offset.storage.partitions": "1", "status.storage.partitions": "1"}
         (root / "worker.properties").write_text("".join(f"{name}={value}\n" for name, value in worker.items()))
 
-    def connection(self, user: str = "app") -> dict[str, Any]:
-        return self.security.librdkafka(user) | QUIET
+    def connection(self) -> dict[str, Any]:
+        return self.security.librdkafka() | QUIET
 
     def create(self) -> None:
         for topic, count in PARTITIONS.items():
@@ -198,15 +197,6 @@ class Applications:
         if not self.lab.within(TIMEOUT, lambda: done() or time.sleep(2)):
             raise RuntimeError(f"{waiting} do not process new clicks")
         time.sleep(6)
-
-    def settings(self) -> dict[tuple[str, str], str]:
-        """Return the value of every setting of each topic and broker."""
-        admin = AdminClient(self.connection("operator"))
-        resources = [ConfigResource("topic", name) for name in admin.list_topics(timeout=60).topics]
-        answers = admin.describe_configs(resources)
-        for n in self.lab.brokers:
-            answers |= admin.describe_configs([ConfigResource("broker", str(n))])
-        return {(owner.name, name): entry.value for owner, answer in answers.items() for name, entry in answer.result(60).items()}
 
 
 def pages(clicks: Counter[str]) -> Counter[str]:

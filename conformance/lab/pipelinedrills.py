@@ -200,7 +200,7 @@ class Drill:
         restore += f" --duplicates {choice} --reset-groups"
         self.lab.until("the end of the copier's session", lambda: "is running" not in self.sh(restore), 90, step=3)
         printed = " ".join(self.sh(restore + " --execute").split())
-        assert "copier: moved back" in printed, printed
+        assert "copier: was reset" in printed, printed
         self.sh(restore + " --execute")
         if choice == "allow":
             held = {value for n in self.brokers for value in self.values_in(f"copies/broker-{n}")}

@@ -30,19 +30,17 @@ from drill.cluster import Cluster
 from drill.drawing import draw
 from drill.evidence import Evidence
 from drill.load import Load
-from drill.operator import REFUSED, Operator, Step, Wrong
+from drill.operator import REFUSED, RESTORE_COMMAND, Operator, Step, Wrong
+from drill.statements import APPLICATION
 from faults import cut_tail
 from jvm import Jvm
 from loadlab import TIMEOUT
-from secured import Security
 
 CONFIG = {
     **{f"{name}.replication.factor": 2 for name in ("offsets.topic", "transaction.state.log", "default")},
     "broker.session.timeout.ms": 9000,
     "replica.lag.time.max.ms": 8000,
 }
-COMMAND = re.compile(r"^(?:Next: | {6})((?:kafsck-restore|kafka-\w+\.sh) .*)", re.MULTILINE)
-APPLICATION = re.compile(r"^  (\S+)(?: \([\w ]+\))?: (.*(?:\n    .*)*)", re.MULTILINE)
 
 
 def stated(line: str, pattern: str) -> int:
@@ -55,9 +53,6 @@ class Owner(Operator):
     applications: Applications
     lines: dict[str, str]  # what the last dry run has said about each application
     repeated: dict[str, int]  # how many clicks the groups without state had processed twice by then
-
-    def filled_in(self, step: Step) -> str:
-        return super().filled_in(replace(step, command=step.command.replace("HOST:9092", self.applications.security.bootstrap())))
 
     def by_hand(self, step: Step) -> None:
         if step.kind == "restart-clients":
@@ -87,13 +82,13 @@ class Owner(Operator):
 
     def restore(self, command: str) -> None:
         self.commands.append(command)
-        offers = COMMAND.findall(self.dry_run(command))
+        offers = RESTORE_COMMAND.findall(self.dry_run(command))
         chosen = next((offer for offer in offers if "--spare" in offer and self.draw.seed % 2), offers[0])
         spared = re.findall(r"--spare (\S+)", chosen)
         if spared:
             self.applications.stop("producer")
-            if "deleted" not in self.draw.faults:
-                self.applications.catch_up(*spared)
+            self.applications.start(*spared)
+            self.applications.catch_up(*spared)
         for _ in range(8):  # a stopped member remains in its group for a while
             self.dry_run(chosen.replace(" --execute", ""))
             running = [name for name, line in self.lines.items() if re.search(r"stop all its instances|/stop|and stop it", line)]
@@ -108,23 +103,25 @@ class Owner(Operator):
             if "Delete its local state" in self.lines.get(name, ""):
                 self.applications.stop(name)
                 shutil.rmtree(self.applications.root / "state" / name)
-        for further in COMMAND.findall(output):
+        for further in RESTORE_COMMAND.findall(output):
             self.type(further)
 
 
 class Drill:
-    def __init__(self, args: argparse.Namespace, seed: int, out: Path) -> None:
-        self.fault = args.fault
-        self.programs = args.bin
+    def __init__(self, fault: str, seed: int, habits: tuple[str, ...], libs: Path, programs: Path, port: int, out: Path) -> None:
+        self.fault = fault
+        self.programs = programs
         self.out = out
         self.draw = replace(draw(1), seed=seed, release="4.4", quorum="separate", brokers=(1, 2), dirs=1, topics=(), groups=(),
-                            faults=(args.fault,), adopt=False, evidence="bundles", quick=True, server_logs=False)  # fmt: skip
+                            faults=(fault,), adopt=False, evidence="bundles", quick=True, server_logs=False,
+                            habits=habits, secured=True, clients_survive=False)  # fmt: skip
         self.chance = self.draw.random("fault")
-        self.jvm = Jvm(args.libs, out / "lab")
-        self.lab = Cluster(self.draw, args.libs, self.jvm, args.port)
+        (out / "lab").mkdir(exist_ok=True)
+        self.jvm = Jvm(libs, out / "lab")
+        self.lab = Cluster(self.draw, libs, self.jvm, port)
         self.lab.s["config"] |= CONFIG
-        self.security = Security(self.lab)
-        self.applications = Applications(self.lab, self.security, out / "applications", seed)
+        assert self.lab.security
+        self.applications = Applications(self.lab, self.lab.security, out / "applications", seed)
         self.gone: Counter[str] = Counter()  # the offsets of each topic that no disk has kept
 
     def unclean(self) -> None:
@@ -171,17 +168,16 @@ class Drill:
     def recover(self) -> Owner:
         desk = self.out / "desk"
         desk.mkdir()
-        self.security.write_properties(desk / "client.properties")
         evidence = Evidence(self.lab, self.draw, desk, self.programs / "kafsck")
         arguments = evidence.first()
         owner = Owner(self.lab, Load(self.lab, self.draw, self.out), evidence, self.draw, self.programs)
         owner.applications = self.applications
         owner.lines = {}
         owner.repeated = {}
-        owner.follow(f"--command-config client.properties {arguments}")
+        owner.follow(arguments)
         return owner
 
-    def judge(self, owner: Owner, settings: dict[tuple[str, str], str]) -> tuple[bool, str]:
+    def judge(self, owner: Owner, settings: dict[str, str]) -> tuple[bool, str]:
         """Report whether all counts are within their bounds, and return the figures."""
         apps = self.applications
         logs = apps.read("clicks", "profiles", "lines")
@@ -204,7 +200,7 @@ class Drill:
             missed = (pages(Counter(set(readable))) - got).total()
             figures[f"{name} missed"] = (missed, 0 if exact else stated(line, r"misses up to ([\d,]+)"))
         printed = (self.out / "transcript.txt").read_text()
-        changed = {name for (of, name), value in apps.settings().items() if settings.get((of, name), value) != value}
+        changed = {key.split()[1] for key, value in self.lab.settings().items() if settings.get(key, value) != value}
         figures["settings changed unnamed"] = (sum(name not in printed for name in changed), 0)
         text = "; ".join(f"{name} {found} (limit {limit})" for name, (found, limit) in figures.items())
         text += f"; lines twice {lines.total() - len(lines)}; repeated before the restore {owner.repeated}; settings changed {sorted(changed)}"
@@ -214,11 +210,10 @@ class Drill:
         apps = self.applications
         try:
             self.lab.up()
-            self.security.grant()
             apps.create()
             apps.catch_up(*READERS)
             self.lab.wait_in_sync()
-            settings = apps.settings()
+            settings = self.lab.settings()
             getattr(self, self.fault)()
             owner = self.recover()
             apps.start("producer", *READERS)
@@ -246,10 +241,10 @@ def main() -> None:
     failed = False
     for seed in args.seeds:
         out = (args.work / f"{args.fault}-{seed}").resolve()
-        (out / "lab").mkdir(parents=True)
+        out.mkdir(parents=True)
         with open(out / "lab.txt", "w", buffering=1) as log, contextlib.redirect_stdout(log):
             try:
-                passed, figures = Drill(args, seed, out).run()
+                passed, figures = Drill(args.fault, seed, (), args.libs, args.bin, args.port, out).run()
             except Exception as error:  # noqa: BLE001 (the other seeds still run)
                 traceback.print_exc()
                 passed, figures = False, repr(error)

@@ -16,6 +16,11 @@ func describe(p *incident.Partition) *receipt.ExportedPartition {
 	for _, u := range p.Undetermined {
 		d.Ranges = append(d.Ranges, receipt.Loss{From: &u.From, To: &u.To, Saved: receipt.Undetermined})
 	}
+	for _, h := range p.Hanging {
+		if !h.Committed {
+			d.Hanging = append(d.Hanging, h.First)
+		}
+	}
 	for i := range p.Crashes {
 		if c := &p.Crashes[i]; c.Open() {
 			d.Crashes = append(d.Crashes, receipt.Crash{Processes: words.Each(c.Processes)})
@@ -50,7 +55,7 @@ func (x *Exporter) addPartition(d *receipt.ExportedPartition, partial bool) {
 		}
 		x.text.Partial = x.text.Partial || r.Saved == receipt.SavedPart
 	}
-	if len(d.Ranges)+len(d.Crashes)+len(d.Groups) > 0 || d.LeaderEpoch != nil {
+	if len(d.Ranges)+len(d.Crashes)+len(d.Groups)+len(d.Hanging) > 0 || d.LeaderEpoch != nil {
 		x.lost = append(x.lost, d)
 	}
 }

@@ -101,7 +101,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		out.Gone = replica.Span{From: out.From, To: sources[0].From}
 	}
 	out.From = sources[0].From
-	x.noteRemoved(p, c, out)
+	x.noteRemoved(ctx, p, c, out)
 	branches := x.branchSources(p, c, hanging)
 	if len(branches) == 0 {
 		return x.write(p, out, recordsOf(ctx, sources, nil), sources...)

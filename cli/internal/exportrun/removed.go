@@ -81,7 +81,7 @@ func removalOf(p *incident.Partition, c *incident.Copy, out *report.ExportedPart
 }
 
 // noteRemoved describes an exported partition for kafsck-restore, if Kafka had removed its records.
-func (x *Exporter) noteRemoved(p *incident.Partition, c *incident.Copy, out *report.ExportedPartition) {
+func (x *Exporter) noteRemoved(ctx context.Context, p *incident.Partition, c *incident.Copy, out *report.ExportedPartition) {
 	why := removalOf(p, c, out)
 	x.text.AddExported(p, why)
 	if why != "" {
@@ -90,6 +90,9 @@ func (x *Exporter) noteRemoved(p *incident.Partition, c *incident.Copy, out *rep
 			Reason: string(why), TopicGone: why != incident.RemovedByRetention}
 		if t := p.Metadata.Topic; t != nil && p.Removal != "" {
 			d.Partitions = p.Cluster.State.PartitionCount(t.ID, p.Number+1)
+		}
+		if d.TopicGone && !x.o.Redact {
+			d.Groups = x.Inc.Groups(ctx).FormerReaders(p)
 		}
 		x.removed = append(x.removed, d)
 	}

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"kafsck/cli/internal/console"
+	"kafsck/incident"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/files/textfile"
@@ -39,6 +40,8 @@ type header struct {
 	Type      string `json:"type"`
 	Version   int    `json:"version"`
 	ClusterID string `json:"clusterId"`
+	// Settings are for kafsck-restore.
+	Settings []incidentdir.Settings `json:"settings,omitempty"`
 }
 
 // Folder is the folder of an incident.
@@ -71,14 +74,14 @@ func Open(path string) (*Folder, error) {
 }
 
 // Create makes a new folder, which must lie outside the inputs.
-func Create(path, clusterID string, inputs []string) (*Folder, error) {
+func Create(path string, cl *incident.Cluster, inputs []string) (*Folder, error) {
 	dir, err := console.CreateDir(path, inputs)
 	if err != nil {
 		return nil, err
 	}
 	defer dir.Discard()
-	f := &Folder{Path: filepath.Clean(path), ClusterID: clusterID}
-	return f, commit(dir, incidentdir.Header, header{headerType, version, clusterID})
+	f := &Folder{Path: filepath.Clean(path), ClusterID: cl.ID}
+	return f, commit(dir, incidentdir.Header, header{headerType, version, cl.ID, settingsOf(cl.State)})
 }
 
 // Beside returns the folders of a cluster's incidents in a directory, and a name for the next one.

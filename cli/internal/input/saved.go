@@ -69,7 +69,7 @@ func ReadSaved(path string) (*SavedFile, error) {
 	for i := range x.described {
 		x.addDescription(&x.described[i])
 	}
-	return x, x.readReceipt(filepath.Clean(path) + ".receipt")
+	return x, x.ReadReceipt(path)
 }
 
 func (x *SavedFile) readFile(name string) error {
@@ -208,7 +208,9 @@ func (x *SavedFile) addDescription(line *exportLine) {
 	}
 }
 
-func (x *SavedFile) readReceipt(path string) error {
+// ReadReceipt reads the receipt beside an export or a plan, if there is one.
+func (x *SavedFile) ReadReceipt(of string) error {
+	path := filepath.Clean(of) + ".receipt"
 	f, err := os.Open(path)
 	if err != nil {
 		return nil // the restore has not run

@@ -16,6 +16,8 @@ import (
 	"kafsck/check"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/logs/stored"
@@ -36,6 +38,8 @@ type Options struct {
 	Selects func(topic string, partition int32) bool
 	// Release returns the release of Kafka for which commands are written.
 	Release func(*incident.Cluster) broker.Version
+	// CommandConfig is the file with the client properties for Kafka's tools, or "".
+	CommandConfig string
 	// Again returns the command line of a kafsck verb over the same inputs.
 	Again func(verb string, extra ...string) string
 	// Progress receives the size of each log that has been dealt with; may be nil.
@@ -126,7 +130,12 @@ func Survey(ctx context.Context, inc *incident.Incident, opt Options) (*Report, 
 	r.listErrors()
 	r.findRemedies()
 	r.FullDisks = inc.FullDisks()
-	r.Steps = r.findSteps()
+	r.Steps = runbook.Secured(r.findSteps(), r.CommandConfig)
+	for _, m := range r.Remedies {
+		for i, command := range m.Commands {
+			m.Commands[i] = kafkacmd.Secured(command, r.CommandConfig)
+		}
+	}
 	return r, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/lists"
@@ -293,6 +294,9 @@ func (p *printer) ways(b *narrate.Blocks, limit int) {
 		for _, command := range m.Commands {
 			b.Command(4, "", command)
 		}
+	}
+	if p.CommandConfig == "" {
+		b.Text(2, "%s", kafkacmd.Hint)
 	}
 	if !p.Records && slices.ContainsFunc(shown, func(m Remedy) bool { return m.AtMost && m.compacts }) {
 		b.Text(2, "Compaction may free much less than these upper bounds. --level records estimates how much.")

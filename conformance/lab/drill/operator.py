@@ -289,7 +289,7 @@ class Operator:
 
     def follow_restore(self, ran: str, code: int, output: str, host: int | None) -> bool:
         """kafsck-restore prints its steps only as text. Take their commands next, and report whether there are any."""
-        commands = [command for command in RESTORE_COMMAND.findall(output) if "--duplicates avoid" not in command]
+        commands = [command for command in RESTORE_COMMAND.findall(output) if not re.search("--duplicates avoid|--spare", command)]
         if code == REFUSED and all(set(command.split()) <= set(ran.split()) for command in commands):  # a repetition removes no obstacle
             return False
         kinds = {"--reset-groups": "reset-groups", "kafka-topics.sh": "create-topic", "": "restore"}

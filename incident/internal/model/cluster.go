@@ -33,6 +33,8 @@ type Cluster struct {
 	Dead []int32
 	// NoOutage is Options.NoOutage.
 	NoOutage bool
+	// CommandConfig is Options.CommandConfig.
+	CommandConfig string
 	// Refetching lists the nodes whose own metadata log is missing, or is contradicted by a newer copy. When they
 	// start, they must fetch the metadata from the controllers.
 	Refetching []BrokerRef

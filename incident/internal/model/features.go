@@ -16,3 +16,11 @@ func (cl *Cluster) Has(f kafkacmd.Feature) bool {
 func (cl *Cluster) TruncatesOnFetch() bool {
 	return cl.Metadata != nil || cl.StateFromZooKeeper() && !cl.ZooKeeper.Oldest.Before(2, 7)
 }
+
+// Secured gives the file of Options.CommandConfig to a command of Kafka's tools. The cluster may be nil.
+func (cl *Cluster) Secured(command []string) []string {
+	if cl == nil {
+		return command
+	}
+	return kafkacmd.SecuredWords(command, cl.CommandConfig)
+}

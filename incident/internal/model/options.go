@@ -23,6 +23,8 @@ type Options struct {
 	Leaders map[string]int32
 	// Release is the Kafka release that the user named for the findings and commands of a run, or zero.
 	Release broker.Version
+	// CommandConfig is the file with client properties that the commands of Kafka's tools get, or "".
+	CommandConfig string
 	// MinISR is the min.insync.replicas in the brokers' static configuration, or 0 if unknown. MinISRSource names
 	// the flag or file that gave it.
 	MinISR       int

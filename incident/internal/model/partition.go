@@ -143,6 +143,8 @@ type Partition struct {
 // Hanging is a transaction that only an operator can end.
 type Hanging struct {
 	ProducerID, First, Records int64
+	ProducerEpoch              int16
+	CoordinatorEpoch           int32
 	// Committed is set if the coordinator had committed it. An abort then hides records that have to be sent again.
 	Committed bool
 	// Holder is a broker that has its records.

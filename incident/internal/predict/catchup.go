@@ -35,6 +35,8 @@ type CatchupPlan struct {
 	Followers []TimedCatchup // by follower, then partition; moves between disks last
 	Brokers   []BrokerCatchup
 	Untold    []model.CatchupUntold
+	// CommandConfig is the file with client properties that the throttle commands get, or "".
+	CommandConfig string
 }
 
 // TimedCatchup is the catch-up of one replica, with the time that it takes.

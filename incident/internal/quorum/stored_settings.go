@@ -67,7 +67,7 @@ func refusedSettings(cl *model.Cluster, v broker.Version, named bool) obstacle {
 	return obstacle{file: file, certain: true,
 		why: fmt.Sprintf("topic %s has %s=%s, but every broker of Kafka %s exits unless that is %s%s", first.ResourceName, first.Name, *first.Value, v,
 			clusterstate.Refusal(v, first.Name, *first.Value), words.Prefixed("; likewise ", words.Some(others, 3))),
-		advice: "Start the release that the cluster ran before, and change " + words.Plural(len(refused), "the setting", "each setting") + " there with `" + visible.Command(command...) + "` before you upgrade."}
+		advice: "Start the release that the cluster ran before, and change " + words.Plural(len(refused), "the setting", "each setting") + " there with `" + visible.Command(cl.Secured(command)...) + "` before you upgrade."}
 }
 
 // remoteStorageOff finds a topic with remote storage on a ZooKeeper broker that has it off. Such a broker applies the

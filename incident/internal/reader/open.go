@@ -30,7 +30,7 @@ func Open(inc *model.Inputs) {
 	for _, b := range inc.Case.Brokers {
 		cl := byID[b.ClusterID]
 		if cl == nil {
-			cl = &model.Cluster{ID: b.ClusterID, Dead: inc.Options.Dead, NoOutage: inc.Options.NoOutage, Disks: map[*logdir.Broker]*model.Disk{}, BrokerRefs: map[*logdir.Broker]model.BrokerRef{}}
+			cl = &model.Cluster{ID: b.ClusterID, Dead: inc.Options.Dead, NoOutage: inc.Options.NoOutage, CommandConfig: inc.Options.CommandConfig, Disks: map[*logdir.Broker]*model.Disk{}, BrokerRefs: map[*logdir.Broker]model.BrokerRef{}}
 			byID[b.ClusterID] = cl
 			inc.Clusters = append(inc.Clusters, cl)
 		}

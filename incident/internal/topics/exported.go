@@ -23,14 +23,7 @@ func (g *Groups) Exported(p *model.Partition) (out []groupreset.Reader) {
 		if len(r.Forks) == 0 && m.Kind != CommitLost && (m.Skip == NoSkip || len(p.Losses) == 0) {
 			continue
 		}
-		x := groupreset.Reader{Group: strings.ToValidUTF8(c.Group, "\uFFFD"), Kind: groupreset.Consumer, Topic: p.Topic, TopicID: p.TopicID, Partition: p.Number,
-			Epoch: -1, Position: c.Offset, Risk: r.risk(&c, m)}
-		if !utf8.ValidString(c.Group) {
-			x.GroupBytes = []byte(c.Group)
-		}
-		if c.Share {
-			x.Kind = groupreset.Share
-		}
+		x := readerOf(p, &c, r.risk(&c, m))
 		if m.Kind == CommitLost {
 			x.Position = -1
 		}
@@ -52,6 +45,31 @@ func (g *Groups) Exported(p *model.Partition) (out []groupreset.Reader) {
 		out = append(out, x)
 	}
 	return out
+}
+
+// FormerReaders describes, for an export, the groups that had read a partition of a deleted topic. No position in a new
+// topic needs a reset because of them.
+func (g *Groups) FormerReaders(p *model.Partition) (out []groupreset.Reader) {
+	for _, c := range g.LastPositions(p.Topic, p.TopicID, p.Number) {
+		x := readerOf(p, &c, groupreset.Safe)
+		x.Fork = 1 << 53 // the highest number that every reader of JSON keeps
+		x.ReadTo = c.Offset
+		x.Transactional = c.Transactional
+		out = append(out, x)
+	}
+	return out
+}
+
+func readerOf(p *model.Partition, c *Commit, risk groupreset.Risk) groupreset.Reader {
+	x := groupreset.Reader{Group: strings.ToValidUTF8(c.Group, "\uFFFD"), Kind: groupreset.Consumer, Topic: p.Topic, TopicID: p.TopicID, Partition: p.Number,
+		Epoch: -1, Position: c.Offset, Risk: risk}
+	if !utf8.ValidString(c.Group) {
+		x.GroupBytes = []byte(c.Group)
+	}
+	if c.Share {
+		x.Kind = groupreset.Share
+	}
+	return x
 }
 
 func (r *Readers) risk(c *Commit, m *Meeting) groupreset.Risk {

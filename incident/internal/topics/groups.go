@@ -117,6 +117,8 @@ type Groups struct {
 	shares     map[nameAndNumber][]Commit // oldest first
 	others     map[nameAndNumber][]Commit // see otherPositions
 	othersOnce sync.Once
+	checking   map[string]bool // see checksEpochs
+	checksOnce sync.Once
 	totals     map[*model.Cluster]int32 // see findOwners; 0 if unknown
 	unloadable map[coordinatorShard]Stop
 }

@@ -73,6 +73,19 @@ func TestWhatAGroupSkips(t *testing.T) {
 	}
 }
 
+func TestATransactionalClientThatChecksEpochsSkipsNothing(t *testing.T) {
+	commits := []Commit{{Group: "eos", Offset: 90, LeaderEpoch: -1, AtMs: 4000}, {Group: "eos", Offset: 101, LeaderEpoch: -1, AtMs: 6000, Transactional: true}}
+	for checks, want := range map[bool]Skip{true: NoSkip, false: MayHaveSkipped} {
+		g := &Groups{checking: map[string]bool{"eos": checks}}
+		g.checksOnce.Do(func() {})
+		m := Meeting{Kind: InLog, Epoch: 1}
+		(&Readers{g: g}).addDoubts(&m, Fork{Offset: 100, LostTo: 150, Epoch: 1, TimeMs: 5000}, commits)
+		if m.Skip != want {
+			t.Errorf("checks %v: %q", checks, m.Skip)
+		}
+	}
+}
+
 // A transaction of producer epoch 5 is open in t-0, where the producer's last marker has the time 1000.
 func TestDecisionThatLacksItsMarker(t *testing.T) {
 	for _, c := range []struct {

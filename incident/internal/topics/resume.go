@@ -276,6 +276,17 @@ func (t *trail) noteLostReads(c *Commit, m Meeting) {
 // position of a share group, and never validate it.
 func (c *Commit) Checked() bool { return !c.Share && c.LeaderEpoch >= 0 }
 
+// checksEpochs reports whether some position of a group shows that its client notices a truncation.
+func (g *Groups) checksEpochs(group string) bool {
+	g.checksOnce.Do(func() {
+		g.checking = map[string]bool{}
+		for _, c := range g.AllPositions() {
+			g.checking[c.Group] = g.checking[c.Group] || c.Checked()
+		}
+	})
+	return g.checking[group]
+}
+
 // addDoubts records what a group's commits leave uncertain about a divergence. The last of the commits is its position.
 func (r *Readers) addDoubts(m *Meeting, f Fork, commits []Commit) {
 	now := lists.LastOrNil(commits)
@@ -306,6 +317,10 @@ func (r *Readers) addDoubts(m *Meeting, f Fork, commits []Commit) {
 			return // the group came later
 		}
 		m.HistoryGone = true
+	}
+	// Kafka Streams commits no leader epoch after a marker, although its client checks them.
+	if now.Transactional && r.g.checksEpochs(now.Group) {
+		return
 	}
 	// A share group records every step, so its trail is enough wherever it reaches back to the fork.
 	if now.Checked() || now.Share && !m.HistoryGone || m.Skip != NoSkip || f.LostTo < 0 {

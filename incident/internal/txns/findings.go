@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/visible"
 	"kafsck/replica"
 )
 
@@ -47,7 +47,7 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) (ou
 			// The export saves the committed first part of a transaction that the producer has continued in a later epoch.
 			decided := x.LostIn == "" && (!x.SpansEpochs() || x.MarkerTruncated && x.Decision == "commit")
 			if !listed && f.Severity == finding.Damage && !x.MarkerOnReplica && decided {
-				p.Hanging = append(p.Hanging, model.Hanging{ProducerID: x.ProducerID, First: x.First, Records: x.Records, Committed: x.Decision == "commit", Holder: c.Copy.Broker})
+				p.Hanging = append(p.Hanging, model.Hanging{ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, CoordinatorEpoch: x.CoordinatorEpoch, First: x.First, Records: x.Records, Committed: x.Decision == "commit", Holder: c.Copy.Broker})
 			}
 		}
 	}
@@ -65,7 +65,7 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 	}
 	f := finding.Finding{Code: HangingTransaction, Severity: finding.Damage, Count: 1, At: at,
 		Summary: fmt.Sprintf("the transaction of producer %d (epoch %d) that starts at offset %d is hanging, so read_committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable),
-		Next:    "On the running cluster: " + strings.Join(AbortCommand(p, x), " ") + " (check it first with describe-producers; kafsck txns prints the command for brokers before 3.0)."}
+		Next:    "On the running cluster: " + visible.Command(AbortCommand(p, x)...) + " (check it first with describe-producers; kafsck txns prints the command for brokers before 3.0)."}
 	if x.Basis == ByFileTimes || x.Basis == ByClocks && j.opt.assumed {
 		switch {
 		case x.Basis == ByClocks && x.OpenMs <= fileTimes.Milliseconds():
@@ -73,7 +73,7 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 		case x.Basis == ByFileTimes && (!closedCleanly(c.Copy.Log) || x.Uncertain != ""):
 			f.Severity = finding.Note
 		}
-		f.Next = "Ask the running cluster first: " + strings.Join(kafkacmd.Transactions("find-hanging", p.Topic, p.Number), " ") + ". Abort the transaction only if that command lists it; kafsck txns prints the abort command."
+		f.Next = "Ask the running cluster first: " + visible.Command(p.Cluster.Secured(kafkacmd.Transactions("find-hanging", p.Topic, p.Number))...) + ". Abort the transaction only if that command lists it; kafsck txns prints the abort command."
 		f.Summary = fmt.Sprintf("the transaction of producer %d (epoch %d) that starts at offset %d has no marker and may be hanging; read_committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable)
 	}
 	switch {

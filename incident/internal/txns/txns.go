@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/broker"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/base/lists"
@@ -154,18 +155,16 @@ func durationText(ms int64) string {
 // Kafka 3.0 or later, where the producer can be looked up by offset (TransactionsCommand.AbortTransactionCommand,
 // KIP-664).
 func AbortCommand(p *model.Partition, x *OpenTransaction) []string {
-	return append(abortPrefix(p), "--start-offset", fmt.Sprint(x.First))
+	return abortCommand(p, x, broker.Latest)
 }
 
-// AbortCommandBefore30 is AbortCommand for older brokers, which cannot look up the producer. A producer without a
-// marker has no coordinator epoch yet, so the command uses 0, which is never higher than a leader's epoch.
+// AbortCommandBefore30 is AbortCommand for older brokers, which cannot look up the producer.
 func AbortCommandBefore30(p *model.Partition, x *OpenTransaction) []string {
-	return append(abortPrefix(p), "--producer-id", fmt.Sprint(x.ProducerID), "--producer-epoch", fmt.Sprint(x.ProducerEpoch),
-		"--coordinator-epoch", fmt.Sprint(max(x.CoordinatorEpoch, 0)))
+	return abortCommand(p, x, broker.Version{Major: 2, Minor: 8})
 }
 
-func abortPrefix(p *model.Partition) []string {
-	return kafkacmd.Transactions("abort", p.Topic, p.Number)
+func abortCommand(p *model.Partition, x *OpenTransaction, v broker.Version) []string {
+	return p.Cluster.Secured(kafkacmd.Abort(v, p.Topic, p.Number, x.First, x.ProducerID, x.ProducerEpoch, x.CoordinatorEpoch))
 }
 
 // Keep drops the open transactions and missing markers for which keep returns false. The state passed to keep is "open"

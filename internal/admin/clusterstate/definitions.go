@@ -134,13 +134,15 @@ var definitions = map[string]definition{
 	"follower.replication.throttled.replicas": topicSetting(replicas, ""),
 	"leader.replication.throttled.replicas":   topicSetting(replicas, ""),
 	InternalSegmentBytes:                      topicSetting(integer, "").intAtLeast(math.MinInt32).added(4, 1),
-	"max.decompressed.message.bytes":          topicSetting(integer, "").between(1, math.MaxInt32-8).added(4, 4),
+	maxDecompressedBytes:                      topicSetting(integer, "").between(1, math.MaxInt32-8).added(4, 4),
 	"message.downconversion.enable":           topicSetting(boolean, "").removed(4, 0),
 	"message.format.version":                  topicSetting(release, "").removed(4, 0),
 	"message.timestamp.after.max.ms":          topicSetting(integer, "").atLeast(0).added(3, 6),
 	"message.timestamp.before.max.ms":         topicSetting(integer, "").atLeast(0).added(3, 6),
 	"message.timestamp.difference.max.ms":     topicSetting(integer, "").atLeast(0).removed(4, 0),
 }
+
+const maxDecompressedBytes = "max.decompressed.message.bytes"
 
 // totalLimits maps each local retention limit to the limit that replaces it when it is sameAsRetention.
 var totalLimits = map[string]string{LocalRetentionMs: RetentionMs, LocalRetentionBytes: RetentionBytes}

@@ -166,6 +166,8 @@ func Fit(v broker.Version, name, value string) (fitted string, keep bool) {
 	switch {
 	case d.brokerOnly:
 		return value, true
+	case name == maxDecompressedBytes && !v.Before(4, 2): // the patch releases 4.2.2 and 4.3.2 have it too
+		return value, Refusal(broker.Latest, name, value) == ""
 	case !d.knownTo(v) || !d.knownTo(broker.Latest):
 		return "", false
 	case cmp.Or(Refusal(v, name, value), Refusal(broker.Latest, name, value)) == "":

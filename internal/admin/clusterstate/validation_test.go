@@ -104,3 +104,12 @@ func TestFitRaisesOrDrops(t *testing.T) {
 		}
 	}
 }
+
+// Patch releases of 4.2 and 4.3 enforce this limit, although the first ones do not know it.
+func TestARebuildKeepsTheLimitBeforeCompression(t *testing.T) {
+	for minor, want := range map[int]bool{1: false, 2: true, 3: true, 4: true} {
+		if _, keep := Fit(broker.Version{Major: 4, Minor: minor}, maxDecompressedBytes, "50000"); keep != want {
+			t.Errorf("4.%d: %v", minor, keep)
+		}
+	}
+}

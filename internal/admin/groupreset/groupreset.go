@@ -48,6 +48,11 @@ type Reader struct {
 	Risk     Risk  `json:"risk"`
 	// ReadTo is the end of the lost records that the group had processed according to its commits, or 0 if none show that.
 	ReadTo int64 `json:"readTo,omitempty"`
+	// Transactional is set for a reader of a deleted topic that commits inside transactions, and so has processed
+	// nothing after ReadTo.
+	Transactional bool `json:"transactional,omitempty"`
+	// AdoptedMs is when an adoption was planned, if Fork is the group's position in the deleted topic. Otherwise it is 0.
+	AdoptedMs int64 `json:"-"`
 	// Rewind is filled in from the group's Pipeline when an export is loaded.
 	Rewind *Rewind `json:"-"`
 }
@@ -84,7 +89,7 @@ type Position struct {
 }
 
 // Target returns the offset to which the group must be reset, given its current position. ok is
-// false if no reset is needed. It never moves a group forwards.
+// false if no reset is needed. Only an adoption moves a group forwards.
 func (r Reader) Target(live Position) (offset int64, ok bool) {
 	if offset, ok = r.skipTarget(live); r.Rewind.Applies(live.Offset) && (!ok || r.Rewind.To < offset) {
 		return r.Rewind.To, true
@@ -94,6 +99,8 @@ func (r Reader) Target(live Position) (offset int64, ok bool) {
 
 func (r Reader) skipTarget(live Position) (offset int64, ok bool) {
 	switch {
+	case r.AdoptedMs > 0:
+		return r.Fork, live.Offset != r.Fork
 	case live.Offset < 0:
 		// The group has no position now. If it had one in the files, somebody has deleted it since,
 		// so leave the group alone.

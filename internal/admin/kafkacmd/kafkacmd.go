@@ -21,6 +21,7 @@ var (
 	TopicsViaBroker      = Feature{Major: 2, Minor: 2} // kafka-topics.sh --bootstrap-server (KIP-377)
 	ElectionTool         = Feature{Major: 2, Minor: 4} // kafka-leader-election.sh (KIP-460)
 	CreateIfAbsent       = Feature{Major: 2, Minor: 6} // kafka-topics.sh --if-not-exists with --bootstrap-server (KIP-604)
+	ReassignViaBroker    = Feature{Major: 2, Minor: 7} // since 2.6, which ZooKeeper's nodes do not tell from 2.5; --zookeeper works until 2.8
 	ConfigsViaBroker     = Feature{Major: 3, Minor: 0} // earlier releases use --zookeeper, which also works for a stopped broker
 	DefaultThrottle      = Feature{Major: 3, Minor: 9} // a cluster-wide replication rate takes effect (KAFKA-10190)
 	KRaftUnclean         = Feature{Major: 3, Minor: 9} // a KRaft controller obeys unclean.leader.election.enable
@@ -60,9 +61,24 @@ func Elect(kind string, args ...string) []string {
 	return append(tool("kafka-leader-election.sh", true, "--election-type", kind), args...)
 }
 
-// Reassign carries out the reassignment in a file, also while others run.
-func Reassign(file string) []string {
-	return tool("kafka-reassign-partitions.sh", true, "--reassignment-json-file", file, "--execute", "--additional")
+// Reassign carries out the reassignment in a file, also while others run if the release can do that.
+func Reassign(v broker.Version, file string) []string {
+	command := tool("kafka-reassign-partitions.sh", ReassignViaBroker.In(v), "--reassignment-json-file", file, "--execute")
+	if ReassignViaBroker.In(v) {
+		command = append(command, "--additional")
+	}
+	return command
+}
+
+// Abort ends the open transaction of a producer that starts at an offset. Brokers without TransactionsTool cannot look
+// the producer up, so the tool of a later release has to name it. A producer without a marker has no coordinator epoch
+// yet, and 0 is never higher than a leader's.
+func Abort(v broker.Version, topic string, partition int32, first, producerID int64, epoch int16, coordinatorEpoch int32) []string {
+	command := Transactions("abort", topic, partition)
+	if TransactionsTool.In(v) {
+		return append(command, "--start-offset", fmt.Sprint(first))
+	}
+	return append(command, "--producer-id", fmt.Sprint(producerID), "--producer-epoch", fmt.Sprint(epoch), "--coordinator-epoch", fmt.Sprint(max(coordinatorEpoch, 0)))
 }
 
 // Transactions runs a subcommand of kafka-transactions.sh on a partition.

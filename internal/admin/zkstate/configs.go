@@ -31,7 +31,7 @@ func (r *replayer) setConfig(key nodeKey, w *write) {
 	if json.Unmarshal(w.data, &node) != nil {
 		node.Config = nil
 	}
-	maps.DeleteFunc(node.Config, func(name, _ string) bool { return isSecret(name) })
+	maps.DeleteFunc(node.Config, func(name, _ string) bool { return IsSecret(name) })
 
 	change := clusterstate.ConfigChange{Offset: max(w.Zxid, c.zxid), TimeMs: w.TimeMs, FromSnapshot: w.fromSnapshot, ResourceType: kraft.ResourceTopic, ResourceName: key.name}
 	if key.kind == BrokerConfigNode {

@@ -214,6 +214,11 @@ func (a *account) transactionsOf(l *replica.Log, from int64) map[int64][]replica
 // stateIn returns the outcome that a producer's next marker after an offset has in a log. Where a bundle does not list
 // the transactions, they count as committed, because it lists all that are open.
 func (a *account) stateIn(l *replica.Log, producer, offset int64) replica.TransactionState {
+	return a.transactionAt(l, producer, offset).State
+}
+
+// transactionAt returns the transaction of that marker. Where there is none, its MarkerEpoch means nothing.
+func (a *account) transactionAt(l *replica.Log, producer, offset int64) replica.Transaction {
 	list := a.transactionsOf(l, offset)[producer]
 	at, _ := slices.BinarySearchFunc(list, offset, func(t replica.Transaction, offset int64) int {
 		if t.State != replica.TransactionOpen && t.Marker < offset {
@@ -223,11 +228,11 @@ func (a *account) stateIn(l *replica.Log, producer, offset int64) replica.Transa
 	})
 	switch {
 	case at < len(list) && (offset >= l.TransactionsFrom() || list[at].First <= offset):
-		return list[at].State
+		return list[at]
 	case offset < l.TransactionsFrom():
-		return replica.TransactionCommitted
+		return replica.Transaction{State: replica.TransactionCommitted, MarkerEpoch: -1}
 	}
-	return replica.TransactionOpen
+	return replica.Transaction{State: replica.TransactionOpen}
 }
 
 // isAborted reports whether nothing shows that a batch of a transaction was committed: no copy of the first evidence,
@@ -251,5 +256,8 @@ func (a *account) isAborted(b *replica.Block) bool {
 	if slices.Contains(states, replica.TransactionAborted) || a.leader == nil || a.recreated() {
 		return true
 	}
-	return a.stateIn(a.leader.Log, b.ProducerID, a.from) != replica.TransactionCommitted
+	// A marker has the epoch of its transaction, or the next one.
+	t := a.transactionAt(a.leader.Log, b.ProducerID, a.from)
+	isAnother := t.MarkerEpoch >= 0 && t.MarkerEpoch != b.ProducerEpoch && t.MarkerEpoch != b.ProducerEpoch+1
+	return t.State != replica.TransactionCommitted || isAnother
 }

@@ -60,19 +60,24 @@ var settledBy = map[string]string{
 func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	single, settled := 0, map[string]int{}
 	var brokers []int32
+	var names []string
 	restarted := true
 	for _, e := range events {
 		if single += e.Single; e.Single > 0 {
 			restarted = restarted && !e.Pending
 			brokers = append(brokers, e.Brokers()...)
+			names = append(names, e.SingleNames...)
 		}
 		for by, n := range e.Settled {
 			settled[by] += n
 		}
 	}
+	if names = names[:min(len(names), 3)]; single > len(names) {
+		names = append(names, words.Count(single-len(names), "more partition", "more partitions"))
+	}
 	if single > 0 {
 		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown%s. If the machine went down too, its unflushed records are gone.",
-			words.Count(single, "partition has", "partitions have"), brokerIDs(lists.Distinct(brokers)), words.If(restarted, " before an earlier start", "")))
+			words.List(names)+words.Plural(single, " has", " have"), brokerIDs(lists.Distinct(brokers)), words.If(restarted, " before an earlier start", "")))
 	}
 	for _, by := range slices.Sorted(maps.Keys(settled)) {
 		if text := settledBy[by]; text != "" {

@@ -17,7 +17,11 @@ import (
 
 // AfterApply returns the steps that remain once a plan has been applied. patches is the command that writes the same
 // actions as patches. It is needed if the result went to a new directory, which repairs no broker.
-func AfterApply(d *repair.Done, patches []string) (list steps.List) {
+func AfterApply(d *repair.Done, patches []string, commandConfig string) steps.List {
+	return securedFor(d.Plan, afterApply(d, patches), commandConfig)
+}
+
+func afterApply(d *repair.Done, patches []string) (list steps.List) {
 	p := d.Plan
 	switch {
 	case p.Salvaged != nil:
@@ -39,8 +43,8 @@ func AfterApply(d *repair.Done, patches []string) (list steps.List) {
 }
 
 // AfterPatches returns the steps that apply a plan's patches from folder, followed by the remaining steps.
-func AfterPatches(d *repair.Done, folder string, patches []repair.Patch) steps.List {
-	return append(patchSteps(folder, patches), afterRepair(d, true)...)
+func AfterPatches(d *repair.Done, folder string, patches []repair.Patch, commandConfig string) steps.List {
+	return securedFor(d.Plan, append(patchSteps(folder, patches), afterRepair(d, true)...), commandConfig)
 }
 
 func patchSteps(folder string, patches []repair.Patch) (list steps.List) {

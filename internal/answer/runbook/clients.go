@@ -5,7 +5,6 @@ import (
 
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -39,13 +38,11 @@ func (r *runbook) rebuilt() *repair.Plan {
 	return nil
 }
 
-// resetGroups adds the steps that rewind the groups that had read permanently lost records.
+// resetGroups adds the steps that reset the groups that had read permanently lost records, unless a plan lists them.
 func (r *runbook) resetGroups() {
 	const goOn = "Run the resets that this prints, if any, and then go on with this list."
-	switch after, readers := r.firstExtension(), r.restart.Readers; {
-	case r.leftToRestore:
-	case after != nil:
-		r.list = append(r.list, crashResets(after, r.files())...)
+	switch readers := r.restart.Readers; {
+	case r.firstExtension() != nil:
 	case r.needsExtension() && r.Planned == nil:
 		r.add(steps.ResetGroups, "reset any group that the plan names", nil, "Reset the consumer groups that the plan names, if any.")
 	case r.rebuilt() != nil && r.check() == nil:
@@ -54,23 +51,6 @@ func (r *runbook) resetGroups() {
 		r.add(steps.ResetGroups, "reset the groups", nil, "%s had read lost records, and may skip new ones. %s",
 			words.Plural(len(readers), "Group ", "Groups ")+words.Few(readers, examples), goOn).Command = r.Again("groups")
 	}
-}
-
-// resetAfterRestore adds the step that moves back the groups that had read the exported records. Those groups are known
-// only for the present leaders.
-func (r *runbook) resetAfterRestore(x verdict.Export, newest bool) {
-	readers := r.restart.Readers
-	who := "Stop the consumers of " + words.Few(readers, examples) + ", and move " + words.Plural(len(readers), "that group", "those groups")
-	if x.Records != nil && !x.HasReaders {
-		return
-	}
-	onlyInExport := x.Records != nil && len(readers) == 0
-	if r.electsBest() || !newest || onlyInExport {
-		who = "Stop the consumers of the groups that the restore has named, if any, and move those groups"
-	} else if len(readers) == 0 {
-		return
-	}
-	r.add(steps.ResetGroups, "reset the groups", nil, "%s back so that no record is skipped. This sends nothing twice.", who).Command = restoreCommand(x.File) + " --execute --reset-groups"
 }
 
 // startClients adds the steps that put the cluster back to use after an outage.

@@ -189,7 +189,7 @@ func (r *runbook) followCourse(c *incident.Course) {
 			moves = append(moves, fmt.Sprintf("%s from broker %d to broker %d", p.Name, p.leader, p.wanted))
 		}
 		r.add(steps.Elect, "move the leadership", verdict.BrokerRefs(c.Leaders...), "Move the leadership of %s. Both brokers must be in the ISR. No data moves. If the command fails because another replica's broker is down, stop the present leader instead.", words.Few(moves, maxInline)).
-			Command = inOrder(preferredCommands(e.prefer, e.file))
+			Command = inOrder(preferredCommands(e.prefer, e.release, e.file))
 	}
 	if len(c.Unset) > 0 && !c.Offline {
 		undo := slices.DeleteFunc([]string{e.alterTopics(own, "--add-config", uncleanEnable+"=true"), e.alterTopics(inherited, "--delete-config", uncleanEnable)}, func(s string) bool { return s == "" })

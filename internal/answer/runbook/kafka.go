@@ -31,11 +31,19 @@ func inlineFile(name, content string, _ int) (string, []string) {
 // ElectionCommands returns the commands that make the recommended replica the leader, once the right brokers are
 // up. Only the host has to be filled in.
 func ElectionCommands(x *incident.Partition) []string {
+	commands := electionCommands(x)
+	for i, command := range commands {
+		commands[i] = kafkacmd.Secured(command, x.Cluster.CommandConfig)
+	}
+	return commands
+}
+
+func electionCommands(x *incident.Partition) []string {
 	l := x.Leadership
 	me := []incident.ElectedPartition{{Name: x.Name, Topic: x.Topic, Number: x.Number}}
 	switch describe := describeCommand(me, l.Version); {
 	case l.Election() == incident.Preferred:
-		return append(preferredCommands([]preferredElection{preferredOf(x)}, inlineFile), describe)
+		return append(preferredCommands([]preferredElection{preferredOf(x)}, l.Version, inlineFile), describe)
 	case l.Election() != incident.Unclean:
 		return []string{}
 	case kafkacmd.ElectionTool.In(l.Version):
@@ -151,7 +159,7 @@ func preferredOf(x *incident.Partition) preferredElection {
 
 // preferredCommands returns the commands that move the wanted replica to the front of the replica list and then
 // elect it.
-func preferredCommands(list []preferredElection, provide fileFor) (out []string) {
+func preferredCommands(list []preferredElection, v broker.Version, provide fileFor) (out []string) {
 	var orders []string
 	var all []incident.ElectedPartition
 	for _, p := range list {
@@ -163,7 +171,7 @@ func preferredCommands(list []preferredElection, provide fileFor) (out []string)
 	if len(orders) > 0 {
 		plan := `{"version":1,"partitions":[` + strings.Join(orders, ",") + `]}`
 		file, create := provide("first.json", plan, len(orders))
-		out = append(create, visible.Command(kafkacmd.Reassign(file)...))
+		out = append(create, visible.Command(kafkacmd.Reassign(v, file)...))
 	}
 	return append(out, electCommands("preferred", "preferred.json", all, provide)...)
 }

@@ -129,14 +129,20 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 // afterAdoption returns the steps that put a topic back in service after an adoption has been applied.
 func afterAdoption(p *repair.Plan) (list steps.List) {
 	addStart(&list, plannedFromAllDisks, "start the brokers", nil, "Start all brokers, in any order, and wait until no partition is under-replicated.")
-	list = append(list, abortSteps(p.Adopted.Transactions)...)
 	resets := adoptionResets(p.Adopted)
-	list = append(list, resets...)
+	finish := append(abortSteps(p.Adopted.Transactions, releaseOf(p)), resets...)
+	c := p.Continuation
+	inFolder := c != nil && c.Incident != ""
+	if inFolder && kafkacmd.TransactionsTool.In(releaseOf(p)) {
+		finish = append(slices.DeleteFunc(finish, func(s steps.Step) bool { return s.Command != "" }), folderSteps(c.Incident)...)
+	} else {
+		finish = append(finish, undoDeleteDelay(releaseOf(p)))
+	}
+	list = append(list, finish...)
 	addTo(&list, steps.Clients, "start the clients", nil, "Restart the clients. The files show no position %s in the old topic; auto.offset.reset decides where such a group reads.",
 		words.If(len(resets) > 0, "of any other group", "of a group"))
 	addTo(&list, steps.UndoSetting, "undo the settings", nil, "Turn retention on again once it would delete nothing that you need.")
-	list = append(list, undoDeleteDelay(releaseOf(p)))
-	if c := p.Continuation; c != nil && c.Incident != "" {
+	if inFolder {
 		closing := runbook{State: State{Commands: Commands{Again: OnPaths(c.Incident)}}}
 		closing.Folder = &Folder{Path: c.Incident, NextEvidence: c.Evidence}
 		closing.closeOnNewInputs("")

@@ -37,6 +37,8 @@ type Planned struct {
 	Forks []verdict.Fork
 	// Diverged is set if there are such divergences, for a plan that was read from its file.
 	Diverged bool
+	// Restored is set if kafsck-restore has run for the plan, and Reset if it has left no group to reset.
+	Restored, Reset bool
 	// Patches are the patches that have been written from the plan into PatchDir. Skips is set if they lack some actions.
 	Patches  []repair.Patch
 	PatchDir string
@@ -227,7 +229,7 @@ func (r *runbook) applyPlanned() (ends bool) {
 	case p.File == "":
 		r.plan(p.Flags)
 	case p.Plan.Inseparable() != nil && len(p.Patches) > 0:
-		r.list = append(r.list, AfterPatches(&repair.Done{Plan: p.Plan}, p.PatchDir, p.Patches)...)
+		r.list = append(r.list, slices.Concat(patchSteps(p.PatchDir, p.Patches), afterRepair(&repair.Done{Plan: p.Plan}, true))...)
 		return true
 	default:
 		needsChoice := func(a *repair.Action) bool { return a.Kind != repair.Extend && a.Kind != repair.Truncate }

@@ -37,7 +37,7 @@ type Commands struct {
 	// Accepts reports whether the operator has given up the missing records of a topic. It may be nil.
 	Accepts func(topic string) bool
 	// These say which flags were given.
-	ServerLogs, ReleaseNamed, Full bool
+	ServerLogs, ReleaseNamed bool
 	// CommandConfig is the file with the client properties for Kafka's tools, or "".
 	CommandConfig string
 	// Bundles are the brokers that were given as bundles.
@@ -111,7 +111,7 @@ type runbook struct {
 	newExport string
 	// closingCheck is the command that closes the incident, once a step has it.
 	closingCheck string
-	// leftToRestore is set if one kafsck-restore on the folder takes the place of the aborts, the resets and the restores.
+	// leftToRestore is set if one kafsck-restore on the folder takes the place of the aborts and the planned resets.
 	leftToRestore bool
 	// undo are the steps that remove the temporary settings of earlier ones.
 	undo steps.List
@@ -147,7 +147,7 @@ var order = append([]stage{
 	(*runbook).checkStart,
 	(*runbook).saveDeleted,
 	(*runbook).start,
-	always((*runbook).endTransactions),
+	always((*runbook).unblockConsumers),
 	always((*runbook).correctByHand),
 	always((*runbook).resetGroups), // before the restore, which decides by the groups' positions what a pipeline writes again
 }, afterStart...)

@@ -3,14 +3,11 @@ package runbook
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
@@ -133,34 +130,4 @@ func (r *runbook) restores() bool {
 // NeedsItsExport reports whether the plan truncates records that only the export made before it has.
 func (p Planned) NeedsItsExport() bool {
 	return p.Plan.Saved != "" && slices.ContainsFunc(p.Plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Truncate })
-}
-
-// restore adds the steps that produce the saved records again.
-func (r *runbook) restore() {
-	if r.leftToRestore {
-		return
-	}
-	for i, x := range r.exports() {
-		if !x.Restored {
-			r.list = slices.Concat(r.list, x.Create, restoreSteps(x.File))
-		}
-		if !x.Removed && !x.Reset {
-			r.resetAfterRestore(x, i == 0)
-		}
-	}
-}
-
-func restoreCommand(file string) string {
-	if strings.HasPrefix(file, "-") {
-		file = "./" + file
-	}
-	return visible.Command("kafsck-restore", file, "--bootstrap-server", kafkacmd.Broker)
-}
-
-// restoreSteps returns the steps that send an export to the cluster.
-func restoreSteps(file string) (list steps.List) {
-	addTo(&list, steps.Restore, "restore the records", nil, "Check what would be sent to the cluster. HOST:9092 is any broker.").Command = restoreCommand(file)
-	addTo(&list, steps.Restore, "restore the records", nil, "Send the saved records again. They get new offsets.").
-		Command = restoreCommand(file) + " --execute"
-	return list
 }

@@ -1,25 +1,43 @@
 package runbook
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/base/steps"
+	"kafsck/repair"
 )
 
 // Secured adds the file of --command-config to the commands that connect to the cluster. Without that flag, the first
 // such step names it.
 func Secured(list steps.List, file string) steps.List {
+	if at := slices.IndexFunc(list, func(s steps.Step) bool { return strings.Contains(s.Command, kafkacmd.Connection) }); at >= 0 && file == "" {
+		list[at].Text += " " + kafkacmd.Hint
+	}
+	return withFile(list, file)
+}
+
+func withFile(list steps.List, file string) steps.List {
 	for i := range list {
 		s := &list[i]
-		secured := kafkacmd.Secured(s.Command, file)
-		if file != "" {
-			s.Command = secured
-			for k, a := range s.Instead {
-				s.Instead[k].Command = kafkacmd.Secured(a.Command, file)
-			}
-		} else if secured != s.Command {
-			s.Text += " For TLS or SASL, give kafsck --command-config FILE."
-			break
+		s.Command = kafkacmd.Secured(s.Command, file)
+		for k, a := range s.Instead {
+			s.Instead[k].Command = kafkacmd.Secured(a.Command, file)
 		}
 	}
 	return list
+}
+
+// securedFor is Secured for the steps after a plan. Without a file, it takes the one that the plan was made with. The
+// steps that a plan has stored name the flag already.
+func securedFor(p *repair.Plan, list steps.List, file string) steps.List {
+	if c := p.Continuation; c != nil {
+		file = cmp.Or(file, c.CommandConfig)
+	}
+	if p.Adopted == nil && p.Salvaged == nil {
+		return withFile(list, file)
+	}
+	return Secured(list, file)
 }

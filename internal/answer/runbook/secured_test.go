@@ -2,6 +2,8 @@ package runbook
 
 import (
 	"fmt"
+	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,14 +16,14 @@ import (
 )
 
 func TestEachToolGetsTheClientPropertiesWhereItTakesThem(t *testing.T) {
-	elect := inOrder(preferredCommands([]preferredElection{{ElectedPartition: incident.ElectedPartition{Topic: "t"}, order: []int32{2, 1}}}, inlineFile))
-	abort := abortSteps([]repair.CrashTxn{{Topic: "t", EndedBy: repair.ByOperator}})[0]
+	elect := inOrder(preferredCommands([]preferredElection{{ElectedPartition: incident.ElectedPartition{Topic: "t"}, order: []int32{2, 1}}}, broker.Latest, inlineFile))
+	abort := abortSteps([]repair.CrashTxn{{Topic: "t", EndedBy: repair.ByOperator}}, broker.Latest)[0]
 	reset := resetSteps([]repair.GroupReset{{Group: "g", Topic: "t"}}, nil, inlineFile)[0]
 	build := func() steps.List {
 		return steps.List{{Command: "kafsck copies"}, {Command: elect}, abort, {Instead: []steps.Alternative{{Command: reset.Command}}}, {Command: restoreCommand("lost.jsonl")}}
 	}
 	const connection = "--bootstrap-server HOST:9092 --command-config 'my file'"
-	text := strings.Join(Secured(build(), "my file").Lines(true), "\n")
+	text := strings.Join(Secured(Secured(build(), "my file"), "another").Lines(true), "\n")
 	for _, want := range []string{
 		"kafka-reassign-partitions.sh " + connection + " --reassignment-json-file first.json --execute --additional",
 		"kafka-leader-election.sh --bootstrap-server HOST:9092 --admin.config 'my file' --election-type",
@@ -49,24 +51,74 @@ func TestEligibleLeadersAreTurnedOnOnlyAfterTheMinimumIsSet(t *testing.T) {
 	}
 }
 
-func TestAWidePowerCutNeedsOneRestore(t *testing.T) {
-	after := &repair.AfterCrash{}
-	for i := range 1000 {
-		after.Transactions = append(after.Transactions, repair.CrashTxn{Topic: "t", Partition: int32(i), EndedBy: repair.ByOperator})
-		after.Resets = append(after.Resets, repair.GroupReset{Group: fmt.Sprint("g", i%200), Topic: "t", Partition: int32(i)})
+func TestOldReleasesGetTheirOwnCommands(t *testing.T) {
+	old := broker.Version{Major: 2, Minor: 4}
+	reassign := preferredCommands([]preferredElection{{order: []int32{2, 1}}}, old, inlineFile)[1]
+	if reassign != "kafka-reassign-partitions.sh --zookeeper HOST:2181 --reassignment-json-file first.json --execute" {
+		t.Error(reassign)
 	}
-	for full, want := range map[bool]int{false: 2, true: 1202} {
-		r := &runbook{State: State{Case: &verdict.Case{}}, restart: &verdict.Restart{}}
-		r.Full = full
-		r.Out = func(name string) string { return name }
-		r.Folder = &Folder{Path: "incident-1"}
-		r.Applied = []Planned{{Plan: &repair.Plan{Kafka: broker.Latest.String(), AfterCrash: after}}}
-		r.Exports = []verdict.Export{{File: "incident-1/lost.jsonl", Reset: true}}
-		r.endTransactions()
+	r := afterPowerCut(1, "incident-1/plan.json")
+	r.restart.Release = old
+	r.unblockConsumers()
+	if abort := r.list[0].Command; !strings.HasSuffix(abort, "--partition 0 --producer-id 7 --producer-epoch 3 --coordinator-epoch 0") {
+		t.Error(abort)
+	}
+}
+
+// afterPowerCut returns a runbook whose plan leaves a hanging transaction and a reset in each partition.
+func afterPowerCut(partitions int, planFile string) *runbook {
+	after := &repair.AfterCrash{}
+	for i := range int32(partitions) {
+		after.Transactions = append(after.Transactions, repair.CrashTxn{Topic: "t", Partition: i, ProducerID: 7, ProducerEpoch: 3, EndedBy: repair.ByOperator})
+		after.Resets = append(after.Resets, repair.GroupReset{Group: fmt.Sprint("g", i%200), Topic: "t", Partition: i})
+	}
+	r := &runbook{State: State{Case: &verdict.Case{}}}
+	r.restart = &r.Case.Restart
+	r.restart.Release = broker.Latest
+	r.Out = func(name string) string { return name }
+	r.Again = OnPaths("incident-1")
+	r.Folder = &Folder{Path: "incident-1"}
+	r.Applied = []Planned{{Plan: &repair.Plan{AfterCrash: after}, File: planFile}}
+	return r
+}
+
+func TestOneRestoreFinishesAPowerCutOfAnySize(t *testing.T) {
+	const restore = "kafsck-restore incident-1 --bootstrap-server " + kafkacmd.Broker
+	const script = "kafsck --script incident-1 > finish.sh && bash finish.sh " + kafkacmd.Broker
+	for _, c := range []struct {
+		partitions int
+		planFile   string
+		want       []string
+	}{
+		{1, "incident-1/plan.json", []string{restore, restore + " --execute"}},
+		{4000, "incident-1/plan.json", []string{restore, restore + " --execute"}},
+		{4000, "elsewhere/plan.json", []string{script, restore, restore + " --execute"}},
+	} {
+		r := afterPowerCut(c.partitions, c.planFile)
+		r.Exports = []verdict.Export{{File: "incident-1/lost.jsonl"}}
+		r.unblockConsumers()
 		r.resetGroups()
 		r.restore()
-		if last := r.list[len(r.list)-1].Command; len(r.list) != want || !full && last != "kafsck-restore incident-1 --bootstrap-server "+kafkacmd.Broker+" --execute" {
-			t.Errorf("with --full %v: %d steps, and the last is %s", full, len(r.list), last)
+		var got []string
+		for _, s := range r.list {
+			got = append(got, s.Command)
 		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+func TestTheScriptRunsEveryCommandAndReportsAFailure(t *testing.T) {
+	bash, err := exec.LookPath("bash")
+	if err != nil {
+		t.Skip(err)
+	}
+	r := afterPowerCut(3, "incident-1/plan.json")
+	r.CommandConfig = "my file"
+	const tools = `kafka-transactions.sh() { echo "$2|$4|$5"; false; }; kafka-consumer-groups.sh() { echo "$2|$4|$5"; }` + "\n"
+	out, err := exec.Command(bash, "-c", tools+Script(r.State), "finish.sh", "broker:1").Output()
+	if want := strings.Repeat("broker:1|my file|abort\n", 3) + strings.Repeat("broker:1|my file|--group\n", 3); string(out) != want || err == nil {
+		t.Errorf("%v:\n%s", err, out)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/broker"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/base/steps"
@@ -48,41 +49,35 @@ func hasCommitted(open []repair.CrashTxn) bool {
 	return slices.ContainsFunc(open, func(t repair.CrashTxn) bool { return t.EndedBy == repair.ByOperator && t.Committed() })
 }
 
-// endTransactions adds the steps that abort hanging transactions. It leaves the committed ones to kafsck-restore, which
-// sends their records again after the abort.
-func (r *runbook) endTransactions() {
+// aborts returns the steps that end hanging transactions. It leaves the committed ones to kafsck-restore, which sends
+// their records again after the abort. unplanned is set if only the inputs show some of them.
+func (r *runbook) aborts() (list steps.List, unplanned bool) {
 	open := OpenTransactions(r.plans())
+	for _, p := range r.adoptions() {
+		open = append(open, p.Transactions...)
+	}
 	if x := r.check(); x != nil {
 		open = slices.DeleteFunc(open, func(t repair.CrashTxn) bool {
 			return !slices.Contains(x.Open, closing.OpenTransaction{Topic: t.Topic, Partition: t.Partition, First: t.First})
 		})
 	}
-	if after := r.firstExtension(); after != nil && r.Folder != nil && !r.Full {
-		r.leftToRestore = len(abortSteps(open))+len(after.Groups) > maxBrokerSteps
-	}
-	if r.leftToRestore {
-		open = slices.DeleteFunc(open, func(t repair.CrashTxn) bool { return !t.Committed() })
-		list := restoreSteps(r.Folder.Path)
-		list[1].Text = "End the hanging transactions, move the groups back, and send any saved records. With --full, kafsck lists Kafka's own commands instead."
-		r.list = append(r.list, list...)
-	}
+	planned := len(open)
 	for _, h := range r.restart.Hanging {
 		if !h.Committed {
-			open = append(open, repair.CrashTxn{Topic: h.Topic, Partition: h.Partition, First: h.First, Records: h.Records, EndedBy: repair.ByOperator})
+			open = append(open, repair.CrashTxn{Topic: h.Topic, Partition: h.Partition, First: h.First, Records: h.Records, EndedBy: repair.ByOperator,
+				ProducerID: h.ProducerID, ProducerEpoch: h.ProducerEpoch, CoordinatorEpoch: h.CoordinatorEpoch})
 		}
 	}
-	if open = firstOfEach(open); r.restores() {
+	open = firstOfEach(open)
+	unplanned = len(open) > planned
+	if r.restores() {
 		open = slices.DeleteFunc(open, repair.CrashTxn.Committed)
 	}
-	if len(open) > maxBrokerSteps && len(r.plans()) == 0 {
-		r.add(steps.Abort, "end hanging transactions", nil, "End the hanging transactions with the commands that this prints, and then go on with this list.").Command = r.Again("txns")
-		return
-	}
-	r.list = append(r.list, abortSteps(open)...)
+	return abortSteps(open, r.restart.Release), unplanned
 }
 
 // abortSteps returns the steps that end the transactions that would hang.
-func abortSteps(open []repair.CrashTxn) (list steps.List) {
+func abortSteps(open []repair.CrashTxn, v broker.Version) (list steps.List) {
 	for _, t := range open {
 		if t.EndedBy != repair.ByOperator {
 			continue
@@ -93,9 +88,9 @@ func abortSteps(open []repair.CrashTxn) (list steps.List) {
 				"kafsck txns on the copies from before the repair prints how to save its records, abort it, and send them again.", place)
 			continue
 		}
-		addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on. Before Kafka 3.0, take the command from kafsck txns.",
-			place, words.Count(t.Records, "record", "records")).
-			Command = visible.Command(append(kafkacmd.Transactions("abort", t.Topic, t.Partition), "--start-offset", fmt.Sprint(t.First))...)
+		addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.%s",
+			place, words.Count(t.Records, "record", "records"), words.If(kafkacmd.TransactionsTool.In(v), "", " Take the tool from Kafka 3.0 or later.")).
+			Command = visible.Command(kafkacmd.Abort(v, t.Topic, t.Partition, t.First, t.ProducerID, t.ProducerEpoch, t.CoordinatorEpoch)...)
 	}
 	return list
 }

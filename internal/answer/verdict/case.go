@@ -129,7 +129,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 			c.counts[Undetermined]++
 		}
 	}
-	c.Crashes.Add(p.Cluster, p.Topic, p.Crashes)
+	c.Crashes.Add(p.Cluster, p.Topic, p.Name, p.Crashes)
 	facts, advice := FactsOf(p), Advise(p)
 	c.Advice.Add(advice)
 	c.Extension.add(p, facts)

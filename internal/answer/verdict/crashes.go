@@ -18,8 +18,9 @@ type CrashEvent struct {
 	// Open counts the partitions that stay undetermined, and Topics counts them by topic.
 	Open   int
 	Topics map[string]int
-	// Single counts the partitions with one replica.
-	Single int
+	// Single counts the partitions with one replica, and SingleNames are the first of them.
+	Single      int
+	SingleNames []string
 	// Settled counts the partitions for which evidence shows what the crash lost. The key is the
 	// kind of evidence; see incident.Crash.SettledBy.
 	Settled map[string]int
@@ -38,7 +39,7 @@ func (e *CrashEvent) Brokers() []int32 {
 type Crashes struct{ events []CrashEvent }
 
 // Add adds the crashes of one partition. Crashes that share a broker process are merged into one event.
-func (cs *Crashes) Add(cluster *incident.Cluster, topic string, crashes []incident.Crash) {
+func (cs *Crashes) Add(cluster *incident.Cluster, topic, partition string, crashes []incident.Crash) {
 	for i := range crashes {
 		c := &crashes[i]
 		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored,
@@ -50,6 +51,7 @@ func (cs *Crashes) Add(cluster *incident.Cluster, topic string, crashes []incide
 			e.Settled[c.SettledBy] = 1
 		default:
 			e.Single = 1
+			e.SingleNames = []string{partition}
 		}
 		// Build a new list rather than change the old one, which a Snapshot may be reading.
 		var rest []CrashEvent
@@ -72,6 +74,8 @@ func (e *CrashEvent) merge(o *CrashEvent) {
 	e.Pending, e.Recorded, e.AcksGiven = e.Pending || o.Pending, e.Recorded || o.Recorded, e.AcksGiven || o.AcksGiven
 	e.AcksComplete, e.MaybeRestored = e.AcksComplete || o.AcksComplete, e.MaybeRestored || o.MaybeRestored
 	e.Open, e.Single = e.Open+o.Open, e.Single+o.Single
+	names := slices.Sorted(slices.Values(slices.Concat(e.SingleNames, o.SingleNames)))
+	e.SingleNames = names[:min(len(names), 3)]
 	for topic, n := range o.Topics {
 		e.Topics[topic] += n
 	}
@@ -97,7 +101,7 @@ func CrashesOf(histories []*incident.History) *Crashes {
 	cs := new(Crashes)
 	for _, h := range histories {
 		for _, p := range h.Partitions {
-			cs.Add(h.Cluster, p.Topic.Name, p.Crashes)
+			cs.Add(h.Cluster, p.Topic.Name, p.Name, p.Crashes)
 		}
 	}
 	return cs

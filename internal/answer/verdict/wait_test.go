@@ -27,8 +27,8 @@ func TestOnlyAnUnprovedHotCopyMayBeACrash(t *testing.T) {
 func TestCrashesThatShareAProcessAreOneEvent(t *testing.T) {
 	first, second, later := incident.Process{Broker: 1, BrokerEpoch: 10}, incident.Process{Broker: 2, BrokerEpoch: 11}, incident.Process{Broker: 1, BrokerEpoch: 50}
 	var crashes Crashes
-	crashes.Add(nil, "a", []incident.Crash{{Processes: []incident.Process{first}, TimeMs: 100}, {Processes: []incident.Process{later}, TimeMs: 900}})
-	crashes.Add(nil, "b", []incident.Crash{{Processes: []incident.Process{first, second}, TimeMs: 200}})
+	crashes.Add(nil, "a", "a-0", []incident.Crash{{Processes: []incident.Process{first}, TimeMs: 100}, {Processes: []incident.Process{later}, TimeMs: 900}})
+	crashes.Add(nil, "b", "b-0", []incident.Crash{{Processes: []incident.Process{first, second}, TimeMs: 200}})
 	events := crashes.List()
 	if len(events) != 2 || events[0].ToMs != 900 || !slices.Equal(events[1].Brokers(), []int32{1, 2}) || events[1].FromMs != 100 || events[1].ToMs != 200 {
 		t.Errorf("%+v", events)

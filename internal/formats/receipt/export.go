@@ -27,6 +27,8 @@ type ExportedPartition struct {
 	Crashes     []Crash `json:"crashes,omitempty"`
 	// Groups are the groups that read the partition. Their offsets may have to be reset.
 	Groups []groupreset.Reader `json:"groups,omitempty"`
+	// Hanging are the first offsets of the hanging transactions that were not committed.
+	Hanging []int64 `json:"hanging,omitempty"`
 }
 
 // RemovedPartition is what an export says about a partition whose records Kafka had removed.
@@ -39,6 +41,8 @@ type RemovedPartition struct {
 	TopicGone bool `json:"topicGone"`
 	// Partitions is the number of partitions of a topic that is gone, or 0 if no metadata show it.
 	Partitions int32 `json:"partitions,omitempty"`
+	// Groups are the groups that had read a topic that is gone.
+	Groups []groupreset.Reader `json:"groups,omitempty"`
 }
 
 // CommittedTransaction is a transaction that has no marker in a partition, although its coordinator has committed

@@ -119,7 +119,7 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 // end decides on one open transaction.
 func (out *Result) end(p *partition, t *replica.Transaction, who *producer) {
 	x := plan.CrashTxn{Topic: p.Topic, Partition: p.Number, ProducerID: t.ProducerID, First: t.First, Records: t.Records,
-		Outcome: plan.TxnUnknown, EndedBy: plan.ByOperator}
+		Outcome: plan.TxnUnknown, EndedBy: plan.ByOperator, ProducerEpoch: t.ProducerEpoch, CoordinatorEpoch: max(t.CoordinatorEpoch, 0)}
 	if who.state != nil {
 		x.TransactionalID = who.state.TransactionalID
 	}

@@ -71,6 +71,9 @@ type CrashTxn struct {
 	Outcome string  `json:"outcome"`
 	Proof   string  `json:"proof,omitempty"`
 	EndedBy EndedBy `json:"endedBy"`
+	// An abort before Kafka 3.0 needs these epochs.
+	ProducerEpoch    int16 `json:"producerEpoch,omitempty"`
+	CoordinatorEpoch int32 `json:"coordinatorEpoch,omitempty"`
 }
 
 // Committed reports whether its commit is proved.

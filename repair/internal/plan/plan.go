@@ -321,6 +321,8 @@ type Continuation struct {
 	Evidence string `json:"evidence,omitempty"`
 	// Flags describe the progress to a verdict on other paths.
 	Flags []string `json:"flags,omitempty"`
+	// CommandConfig is the value of --command-config.
+	CommandConfig string `json:"commandConfig,omitempty"`
 	// ModifiedUs has, for each broker, when its files were last changed before the plan.
 	ModifiedUs map[string]int64 `json:"modifiedUs,omitempty"`
 	// Needless is set if the plan only truncates what the followers truncate by themselves.

@@ -133,7 +133,7 @@ func (t *Groups) Steps() steps.List {
 	switch {
 	case len(resets) == 0:
 	case t.Out != "":
-		state.Resets = steps.List{runbook.ResetStep("the groups", []string{visible.Command("bash", filepath.Join(t.Out, resetScript), kafkacmd.Broker)}, true)}
+		state.Resets = steps.List{runbook.ResetStep("the groups", []string{visible.Command(kafkacmd.SecuredWords([]string{"bash", filepath.Join(t.Out, resetScript), kafkacmd.Broker}, state.CommandConfig)...)}, true)}
 	case len(resets) > shownResetGroups || positions > shownResetLines:
 		state.Resets = steps.List{runbook.Inspect("There are too many resets to print. Write them to a script.", state.Again("groups", "--out", state.Out("resets")))}
 		state.Resets[0].Continues = true

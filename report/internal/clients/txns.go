@@ -282,7 +282,7 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 			lines.WideRow(2, "do not abort", narrate.DoNotAbort(r.x))
 			if !r.x.MarkerOnReplica {
 				lines.Add("    "+t.exportCommand(x, r), "  Only after that export:", "    "+visible.Command(incident.AbortCommand(x, r.x)...),
-					"  Then send its records again:", "    "+visible.Command("kafsck-restore", t.exportFile(x, r.x), "--bootstrap-server", kafkacmd.Broker, "--execute"))
+					"  Then send its records again:", "    "+visible.Command(x.Cluster.Secured([]string{"kafsck-restore", t.exportFile(x, r.x), "--bootstrap-server", kafkacmd.Broker, "--execute"})...))
 			}
 		case n >= commandsMax:
 			left++
@@ -297,8 +297,11 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 	}
 	if n > 0 {
 		lines.Add("", "  On the running cluster, check the producer and then abort the transaction. Brokers before 3.0 need the second abort command.",
-			"    "+visible.Command(kafkacmd.Transactions("describe-producers", x.Topic, x.Number)...))
+			"    "+visible.Command(x.Cluster.Secured(kafkacmd.Transactions("describe-producers", x.Topic, x.Number))...))
 		lines.Add(aborts...)
+		if t.Paths.CommandConfig == "" {
+			lines.Add("  " + kafkacmd.Hint)
+		}
 	}
 	if left > 0 {
 		lines.Add("  … " + words.Comma(left) + " more, in --json")

@@ -22,7 +22,6 @@ func Commands(p *Paths) runbook.Commands {
 		LacksPartitions: p.LacksPartitions, Locked: p.Locked, Unfinished: p.Unfinished,
 		Progress: p.Progress, Paths: p.Inputs, Before: p.Before, NewFolder: p.NewFolder, FolderExists: p.FolderExists, Accepts: p.Accepts, Bundles: p.Bundles, Unsure: p.Unsure}
 	c.CommandConfig = p.CommandConfig
-	c.Full = p.Full
 	c.Stopped = p.Stopped
 	c.Down = p.Down
 	c.Freed = p.Freed

@@ -37,7 +37,7 @@ type AdoptionSteps struct {
 // Steps returns them.
 func (t *AdoptionSteps) Steps() steps.List {
 	commands := page.Commands(t.Paths)
-	return runbook.BeforeAdoption(t.NotReady, &commands, runbook.Replan(t.Replan))
+	return runbook.Secured(runbook.BeforeAdoption(t.NotReady, &commands, runbook.Replan(t.Replan)), commands.CommandConfig)
 }
 
 // Print writes the verdict and the steps.

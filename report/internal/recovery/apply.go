@@ -23,6 +23,8 @@ type Applied struct {
 	Lasted string
 	// Patches is the command that writes the same actions as patches. It is a pointer so that Applied stays comparable.
 	Patches *[]string
+	// CommandConfig is the value of --command-config. Without it, the steps have that of the plan.
+	CommandConfig string
 }
 
 // maxApplied is how many partitions and ranges of dropped bytes are printed.
@@ -174,7 +176,7 @@ func (t *Applied) Steps() steps.List {
 	if t.Patches != nil {
 		patches = *t.Patches
 	}
-	return runbook.AfterApply(t.Done, patches)
+	return runbook.AfterApply(t.Done, patches, t.CommandConfig)
 }
 
 // next says how to revert the repair, and gives the steps.

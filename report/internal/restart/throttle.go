@@ -44,7 +44,7 @@ func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleComma
 			of             []throttled
 		}{{"topic", "topics", replicas}, {"broker", "brokers", rates}} {
 			for _, x := range layer.of {
-				parts := kafkacmd.Alter(v, layer.entities, x.entity)
+				parts := kafkacmd.SecuredWords(kafkacmd.Alter(v, layer.entities, x.entity), p.CommandConfig)
 				var names, pairs []string
 				for _, c := range x.configs {
 					names = append(names, c[0])
@@ -187,7 +187,10 @@ func (t *Catchups) throttles(out *narrate.Blocks) {
 		out.Text(0, "(Releases before 3.9 need other commands: give --kafka RELEASE, such as --kafka 3.7.)")
 	}
 	if follows {
-		out.Headline("Watch the ISR:", "%s", visible.Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...))
+		out.Headline("Watch the ISR:", "%s", kafkacmd.Secured(visible.Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...), t.Plan.CommandConfig))
+	}
+	if len(commands) > 0 && t.Plan.CommandConfig == "" {
+		out.Text(0, "%s", kafkacmd.Hint)
 	}
 	if t.showsAll() {
 		out.Text(0, "Do not use offsetLag of kafka-log-dirs.sh to watch a follower: it stays 0 however far the follower lags. It is meaningful only for a move between disks.")

@@ -1,11 +1,9 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -64,36 +62,4 @@ func (l *Log) Abort(ctx context.Context, p Producer) error {
 // IsDenied reports whether an error is the lack of a permission on a topic or on the cluster.
 func IsDenied(err error) bool {
 	return errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed)
-}
-
-// HasDefault reports whether the cluster-wide dynamic default of a broker setting has a value.
-func (c *Client) HasDefault(ctx context.Context, name, value string) (has bool, err error) {
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker}}
-	response, err := request.RequestWith(ctx, c.Kafka)
-	if err != nil {
-		return false, err
-	}
-	for _, r := range response.Resources {
-		err = cmp.Or(err, kerr.ErrorForCode(r.ErrorCode))
-		has = has || slices.ContainsFunc(r.Configs, func(s kmsg.DescribeConfigsResponseResourceConfig) bool {
-			return s.Name == name && s.Value != nil && *s.Value == value
-		})
-	}
-	return has, err
-}
-
-// RemoveDefault removes the cluster-wide dynamic default of a broker setting.
-func (c *Client) RemoveDefault(ctx context.Context, name string) error {
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Op: kmsg.IncrementalAlterConfigOpDelete}}}}
-	response, err := request.RequestWith(ctx, c.Kafka)
-	if err != nil {
-		return err
-	}
-	for _, r := range response.Resources {
-		return kerr.ErrorForCode(r.ErrorCode)
-	}
-	return errNoAnswer
 }

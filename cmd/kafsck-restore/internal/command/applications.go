@@ -21,7 +21,11 @@ func (s *session) effects(g *restore.Group) string {
 		missed += g.Streams.Doubtful
 	}
 	text += " It processes " + atMost(g.Twice()) + " twice" + words.If(s.isPlan(), ".", ", and misses "+atMost(missed)+".")
+	if g.Active && goesBack(g) && !g.Moved {
+		text += " Its duplicates grow until it is stopped."
+	}
 	if g.Streams != nil {
+		text += words.If(s.lost.AfterCrash && !g.Streams.Transactional, " It misses what it had derived and no disk has kept.", "")
 		text += streamsState(g.Streams)
 	}
 	return text
@@ -31,7 +35,9 @@ func atMost(n int64) string { return words.If(n > 0, "up to "+records(n), "no re
 
 func (s *session) stopAdvice(g *restore.Group) string {
 	connector, isSink := strings.CutPrefix(g.ID, "connect-")
-	stops := g.Open() || g.MustStop() && !s.execute
+	// A running reader of a deleted topic may still be at its old position.
+	mustStop := g.MustStop() || s.restore.OfRemovedRecords()
+	stops := g.Open() || mustStop && !s.execute
 	switch {
 	case g.Lags:
 		return " Pause the producers of its input, let it catch up, and stop it."

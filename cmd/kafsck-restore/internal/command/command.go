@@ -25,6 +25,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/formats/receipt"
 )
@@ -88,14 +89,17 @@ type session struct {
 	file, receiptFile string
 	// openGroups is as in the receipt.
 	openGroups *int
-	last       bool // no other file follows
-	progress   *progress
-	lost       *lostfile.Export
-	client     *cluster.Client
-	restore    *restore.Restore
-	groups     []*restore.Group
-	state      *restore.State
-	aborted    []restore.Hanging
+	// These are as in restore.Options.
+	last, bringsTopicsBack bool
+	settings               []incidentdir.Settings
+
+	progress *progress
+	lost     *lostfile.Export
+	client   *cluster.Client
+	restore  *restore.Restore
+	groups   []*restore.Group
+	state    *restore.State
+	aborted  []restore.Hanging
 }
 
 // run returns an error only if nothing was sent.
@@ -124,7 +128,8 @@ func (s *session) run(ctx context.Context) (r result, err error) {
 		return r, err
 	}
 	defer s.lost.Close()
-	if s.isPlan() && len(s.lost.Partitions) == 0 {
+	s.bringsTopicsBack = s.bringsTopicsBack || s.lost.Adopts || slices.ContainsFunc(s.lost.Partitions, (*lostfile.Partition).TopicGone)
+	if isIdle := len(s.lost.Partitions) == 0 && !s.lost.AfterCrash; s.isPlan() && isIdle && !s.last {
 		return r, nil
 	}
 	if n := s.lost.Removed(); n > 0 {
@@ -141,7 +146,7 @@ func (s *session) run(ctx context.Context) (r result, err error) {
 	defer s.client.Close()
 	s.progress.phase.Store(comparing)
 	o := restore.Options{Export: s.lost, Duplicates: s.duplicates, Spare: s.spare, ResetsGroups: s.resetGroups || !s.execute, Partitions: selected, ToTopic: s.toTopic, Schemas: slices.Contains(s.topics, restore.SchemasTopic),
-		Rate: s.rate, Earlier: earlier, WholeIncident: s.wholeIncident, Last: s.last, Progress: &s.progress.Progress}
+		Rate: s.rate, Earlier: earlier, WholeIncident: s.wholeIncident, Last: s.last, BringsTopicsBack: s.bringsTopicsBack, Settings: s.settings, Unmoved: s.unmoved, Progress: &s.progress.Progress}
 	if err = s.plan(ctx, o); err != nil {
 		if _, ok := errors.AsType[*restore.ConnectError](err); ok {
 			return r, fmt.Errorf("cannot use %s with %s: %w. %s", strings.Join(s.bootstrap, ","), config.Protocol, err, cluster.Advice(err))
@@ -217,9 +222,8 @@ func (s *session) finish(ctx context.Context) (err error) {
 	if s.state, err = s.restore.Verify(ctx); err != nil {
 		return fmt.Errorf("checking the result: %w", err)
 	}
-	if s.execute && s.state.Delayed && s.removesDelay() {
-		// If this is refused, the steps have the command for another user.
-		s.state.Delayed = s.client.RemoveDefault(ctx, restore.DeleteDelay) != nil
+	if s.execute && s.totals().open() == 0 {
+		s.restore.SetBack(ctx, s.state)
 	}
 	return nil
 }

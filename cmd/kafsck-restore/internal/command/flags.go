@@ -21,6 +21,7 @@ import (
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/incidentdir"
 )
 
 // options are the command line.
@@ -33,6 +34,7 @@ type options struct {
 	resetGroups   bool
 	duplicates    restore.Choice
 	spare         []string
+	unmoved       []string
 	topics        []string
 	toTopic       string
 	rate          float64
@@ -52,8 +54,9 @@ Usage:
   kafsck-restore FOLDER|EXPORT --bootstrap-server HOST:9092 [--execute] [flags]
 
 FOLDER is an incident's folder. For all its plans and exports, kafsck-restore aborts the
-hanging transactions, sends the records and moves the groups. After a deleted topic, it
-removes the setting that has kept the files. It ends with a check of the running cluster.
+hanging transactions, sends the records, resets the groups, and sets back the settings that
+the steps have changed. It ends with a check of the running cluster, which names every
+other setting that differs from the first evidence.
 
 EXPORT is the file or directory that "kafsck export --lost --out" wrote, in JSON Lines
 or Parquet. Without --execute, kafsck-restore checks the cluster, prints what it would
@@ -69,8 +72,8 @@ not committed, and records that are already in the log are never sent. Keys, val
 timestamps and partitions are kept; offsets are new.
 
 Groups that had read lost records would skip the records that took their offsets. They
-are listed with their current offsets, and --reset-groups moves them back, each only once.
-It also moves a group that still has a position from a deleted topic to the log start.
+are listed with their current offsets, and --reset-groups resets them, each only once.
+It also resets a group that still has a position from a deleted topic to the log start.
 
 A group that commits inside transactions is a pipeline. Lost output that it will write
 again from its input is not sent. If that cannot be decided, its topics are held back
@@ -109,7 +112,7 @@ func newFlags(o *options) *pflag.FlagSet {
 	f.SortFlags = false
 	f.StringSliceVar(&o.bootstrap, "bootstrap-server", nil, "`HOST:PORT` of one or more brokers, separated by commas; required")
 	f.BoolVar(&o.execute, "execute", false, "send the records")
-	f.BoolVar(&o.resetGroups, "reset-groups", false, "with --execute, also rewind the stopped groups that have skipped records or would skip them")
+	f.BoolVar(&o.resetGroups, "reset-groups", false, "with --execute, also reset the stopped groups that have skipped records or would skip them")
 	f.Func("duplicates", "`allow` or avoid duplicates in the output of a pipeline or a Streams application, where the restore cannot decide", func(s string) error {
 		if o.duplicates = restore.Choice(parse.Word(s)); o.duplicates != restore.AllowDuplicates && o.duplicates != restore.AvoidDuplicates {
 			return errors.New("want allow or avoid")
@@ -117,6 +120,7 @@ func newFlags(o *options) *pflag.FlagSet {
 		return nil
 	})
 	f.StringArrayVar(&o.spare, "spare", nil, "move the stopped `GROUP` past the restored copies of what it had processed; may be repeated")
+	f.StringArrayVar(&o.unmoved, "no-reset", nil, "leave `GROUP` where it is for good, although it may skip records; may be repeated")
 	f.StringVar(&o.commandConfig, "command-config", "", "`FILE` with Kafka's client properties for TLS and SASL")
 	f.StringSliceVar(&o.topics, "topic", nil, "restore only topics that match `GLOB`; may be repeated")
 	f.StringVar(&o.toTopic, "to-topic", "", "send the records of one topic to the existing `TOPIC` instead")
@@ -182,7 +186,7 @@ func parseArguments(args []string) (*options, error) {
 	}
 	o.export = o.flags.Arg(0)
 	o.typed = append([]string{notFlag(o.export)}, flags...)
-	o.wholeIncident = isIncident(o.export)
+	o.wholeIncident = incidentdir.Is(o.export)
 	if o.wholeIncident && strings.Join(o.topics, "")+o.toTopic+o.receipt != "" {
 		return nil, exit.Usagef("--topic, --to-topic and --receipt are for one export: give that file, and not the incident's folder")
 	}

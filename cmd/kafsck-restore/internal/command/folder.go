@@ -3,36 +3,24 @@ package command
 import (
 	"cmp"
 	"context"
-	"os"
 	"path/filepath"
 	"slices"
 
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/files/incidentdir"
 )
-
-// isIncident reports whether a path is an incident's folder, and not an export with a file for each partition.
-func isIncident(path string) bool {
-	_, err := os.Stat(filepath.Join(path, "incident.json"))
-	return err == nil
-}
 
 func (s *session) isPlan() bool { return s.wholeIncident && filepath.Ext(s.file) == ".json" }
 
 // filesOfIncident returns the plans and then the exports of a folder, the newest of each kind first. A key's newer lost
 // value is then in the log before its older one is looked at. Deleted topics come last, since they may need more steps.
-func filesOfIncident(folder string) (paths []string, err error) {
-	entries, err := os.ReadDir(folder)
-	slices.SortStableFunc(entries, func(a, b os.DirEntry) int { return len(a.Name()) - len(b.Name()) })
-	for _, pattern := range []string{"plan*.json", "dropped*.jsonl", "lost*.parquet", "lost*.jsonl", "stray*", "deleted*"} {
-		for _, e := range slices.Backward(entries) {
-			if matches, _ := filepath.Match(pattern, e.Name()); matches && filepath.Ext(e.Name()) != ".receipt" {
-				paths = append(paths, filepath.Join(folder, e.Name()))
-			}
-		}
-	}
-	return paths, err
+func filesOfIncident(folder string) []string {
+	paths := append(incidentdir.Exports(folder), incidentdir.Files(folder, "rebuild*.json", "plan*.json")...)
+	slices.Reverse(paths)
+	return paths
 }
 
 // runAll works through the files of the argument. It prints the worst result first, and only its steps, because each
@@ -40,7 +28,8 @@ func filesOfIncident(folder string) (paths []string, err error) {
 func (s session) runAll(ctx context.Context) (code int, err error) {
 	paths := []string{s.export}
 	if s.wholeIncident {
-		if paths, err = filesOfIncident(s.export); err != nil {
+		paths = filesOfIncident(s.export)
+		if s.settings, err = lostfile.ReadSettings(s.export); err != nil {
 			return 0, err
 		}
 	}
@@ -48,12 +37,13 @@ func (s session) runAll(ctx context.Context) (code int, err error) {
 	for i, path := range paths {
 		one := s
 		one.file = path
-		one.last = i == len(paths)-1
+		one.last = i == len(paths)-1 && !slices.ContainsFunc(results, func(r result) bool { return r.code != 0 })
 		one.receiptFile = cmp.Or(s.receipt, receiptFor(path))
 		var r result
 		if r, err = one.run(ctx); err != nil {
 			break
 		}
+		s.bringsTopicsBack = one.bringsTopicsBack
 		if len(paths) > 1 && len(r.text) > 0 {
 			r.text[0] += " (" + visible.Escape(filepath.Base(path)) + ")"
 		}
@@ -74,7 +64,8 @@ func (s session) runAll(ctx context.Context) (code int, err error) {
 		return 0, err
 	}
 	if len(lines) == 0 {
-		return s.print(append([]string{"NOTHING TO DO  the folder has no export, and no plan that needs the running cluster", ""}, steps.List{s.closing()}.Lines(true)...)), nil
+		s.lost = new(lostfile.Export)
+		return s.print(append([]string{"NOTHING TO DO  the folder has no export and no plan", ""}, steps.List{s.closing()}.Lines(true)...)), nil
 	}
 	return results[0].code | s.print(append(lines, results[0].steps.Lines(true)...)), nil
 }

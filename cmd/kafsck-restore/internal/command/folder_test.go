@@ -1,11 +1,14 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,7 +21,7 @@ import (
 func (m *mock) useFolder(cluster string, transactions, resets []string) {
 	plan := fmt.Sprintf(`{"type":"repair-plan","roots":[{"clusterId":%q}],"afterCrash":{"transactions":[%s],"resets":[%s]}}`, cluster, strings.Join(transactions, ","), strings.Join(resets, ","))
 	m.must(os.WriteFile(filepath.Join(m.dir, "plan.json"), []byte(plan), 0o644))
-	m.must(os.WriteFile(filepath.Join(m.dir, "incident.json"), nil, 0o644))
+	m.must(os.WriteFile(filepath.Join(m.dir, "incident.json"), []byte("{}"), 0o644))
 	m.export = m.dir
 }
 
@@ -136,8 +139,126 @@ func TestTheDelayIsRemovedOnlyOnceTheDeletedTopicIsBack(t *testing.T) {
 	m.export = m.dir
 	requireText(t, m.run(exit.Refused, "--execute"), "--create --topic gone")
 	m.topic("gone")
-	requireText(t, m.run(0), "The restore removes that setting")
+	requireText(t, m.run(0), "sets these back at its end: log.segment.delete.delay.ms of all brokers")
 	if out := m.run(0, "--execute"); strings.Contains(out, "delay") || m.texts("gone") != "a=1" {
 		t.Error(out)
+	}
+}
+
+func (m *mock) set(topic, name, value string) {
+	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}}}}
+	response, err := request.RequestWith(context.Background(), m.client)
+	m.must(err)
+	m.must(kerr.ErrorForCode(response.Resources[0].ErrorCode))
+}
+
+func TestSettingsAreSetBackOrNamed(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders", "max.message.bytes=200", "cleanup.policy=delete", "retention.ms=86400000")
+	m.save(m.lose("orders", "a="+strings.Repeat("x", 300)))
+	m.useFolder(clusterID, nil, nil)
+	const header = `{"settings":[{"type":2,"name":"gone"},{"type":4,"name":"7"},
+		{"type":2,"name":"orders","values":{"max.message.bytes":"200","cleanup.policy":" Delete","retention.ms":"86400000"}}]}`
+	m.must(os.WriteFile(filepath.Join(m.dir, "incident.json"), []byte(header), 0o644))
+	m.run(exit.Refused, "--execute")
+	m.set("orders", "max.message.bytes", "5000")
+	m.set("orders", "retention.ms", "-1")
+	const named = "leaves them: retention.ms of orders (was 86400000, is -1)."
+	requireText(t, m.run(0), "at its end: max.message.bytes of orders (was 200, is 5000).", named)
+
+	m.ControlKey(kmsg.IncrementalAlterConfigs.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		response := r.ResponseKind().(*kmsg.IncrementalAlterConfigsResponse)
+		response.Resources = []kmsg.IncrementalAlterConfigsResponseResource{{ErrorCode: kerr.TopicAuthorizationFailed.Code}}
+		return response, nil, true
+	})
+	requireText(t, m.run(exit.Findings, "--execute"), "INCOMPLETE", "These remain: max.message.bytes", "needs AlterConfigs")
+	m.run(0, "--execute")
+	out := m.run(0)
+	if requireText(t, out, named); strings.Contains(out, "max.message.bytes") {
+		t.Error(out)
+	}
+
+	m.ControlKey(kmsg.DescribeConfigs.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		m.KeepControl()
+		response := r.ResponseKind().(*kmsg.DescribeConfigsResponse)
+		response.Resources = []kmsg.DescribeConfigsResponseResource{{ErrorCode: kerr.ClusterAuthorizationFailed.Code}}
+		return response, nil, slices.ContainsFunc(r.(*kmsg.DescribeConfigsRequest).Resources, func(x kmsg.DescribeConfigsRequestResource) bool { return x.ResourceName == "" })
+	})
+	requireText(t, m.run(exit.Findings, "--execute"), "UNVERIFIED", "DescribeConfigs on the cluster")
+}
+
+func TestAResetCanBeDeclinedForGood(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.write("orders", "new=1", "new=2")
+	var resets []string
+	for _, group := range []string{"billing", "audit"} {
+		m.commit(group, fork+2)
+		resets = append(resets, fmt.Sprintf(`{"group":%q,"topic":"orders","partition":0,"offset":2}`, group))
+	}
+	m.useFolder(clusterID, nil, resets)
+	requireText(t, m.run(0), "To decline a reset, add --no-reset GROUP")
+	requireText(t, m.run(exit.Refused, "--execute", "--no-reset", "biling"), "no such consumer group as biling")
+	requireText(t, m.run(0, "--execute", "--no-reset", "billing"), "billing: is not reset")
+	m.run(0, "--execute")
+	m.requirePosition("billing", fork+2)
+	m.requirePosition("audit", fork)
+}
+
+func (m *mock) usePlan(fields string) {
+	m.useFolder(clusterID, nil, nil)
+	m.must(os.WriteFile(filepath.Join(m.dir, "plan.json"), []byte(`{"type":"repair-plan",`+fields+`}`), 0o644))
+}
+
+func TestEveryApplicationGetsALineAfterACrash(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.topic(changelog)
+	m.topic("exact-counts-changelog")
+	m.write("orders", "a=1", "b=1", "c=1")
+	for i, group := range []string{"app", "exact", "billing"} {
+		m.commit(group, fork+int64(i))
+	}
+	m.usePlan(`"afterCrash":{"partitions":1,"pipelines":[{"group":"exact","duplicates":10}]}`)
+	requireText(t, m.run(0), "up to 3 records twice. It misses what it had derived and no disk has kept. Keep its local state",
+		"up to 12 records twice. Delete its local state", "billing: needs no reset. It processes up to 1 record twice")
+}
+
+func TestGroupsGetTheirPositionsOnlyInAnAdoptedLog(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.commit("billing", 0)
+	for _, c := range []struct {
+		made     time.Duration // after the records
+		position int64
+	}{{-time.Hour, 0}, {time.Hour, fork}} {
+		os.Remove(filepath.Join(m.dir, "plan.json.receipt"))
+		m.usePlan(fmt.Sprintf(`"made":%q,"adopted":{"topics":[{"name":"orders","positions":[{"group":"billing","partition":0,"offset":2}]}]}`, time.Now().Add(c.made).Format(time.RFC3339)))
+		m.run(0, "--execute")
+		m.requirePosition("billing", c.position)
+	}
+	m.commit("billing", 1)
+	m.run(0, "--execute")
+	m.requirePosition("billing", 1)
+}
+
+func TestReadersOfADeletedTopicCanBeSpared(t *testing.T) {
+	m := newMock(t)
+	m.must(m.CreateTopic("orders", 1, nil))
+	m.topic(changelog)
+	reader := func(group string, transactional bool) string {
+		return fmt.Sprintf(`{"group":%q,"kind":"consumer","topic":"orders","fork":9007199254740992,"epoch":-1,"position":4,"risk":"safe","readTo":4,"transactional":%v}`, group, transactional)
+	}
+	removed := strings.TrimSuffix(removedLine("orders", earlierTopicID, clusterID, true), "}") +
+		`,"groups":[` + reader("app", false) + "," + reader("copier", true) + "," + reader("billing", false) + "]}"
+	m.save(m.ofDeletedTopic("orders", "a=1", "b=1", "c=1"), removed, `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["out"],"undecided":true}`)
+	m.commit("app", 5) // a running client has committed its old position again
+	requireText(t, m.run(0), "3 held back", "--spare app --spare copier", "billing: needs no reset. Keep it stopped for the restore. It processes up to 3 records twice")
+	for range 2 {
+		m.run(0, "--execute", "--reset-groups", "--spare", "app", "--spare", "copier")
+		m.requirePosition("app", 3)
+		m.requirePosition("copier", 2)
 	}
 }

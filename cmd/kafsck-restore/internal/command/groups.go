@@ -15,12 +15,11 @@ import (
 
 const resetFlag = "--reset-groups"
 
-// settleGroups judges the export's groups by their live positions and, if asked to, moves them back.
+// settleGroups judges the export's groups by their live positions and, if asked to, resets them.
 func (s *session) settleGroups(ctx context.Context) (err error) {
 	if s.groups, err = s.restore.Groups(ctx); err != nil {
 		return fmt.Errorf("checking the groups: %w", err)
 	}
-	s.groups = slices.Concat(s.restore.Outdated, s.groups)
 	moved := slices.DeleteFunc(slices.Clone(s.groups), func(g *restore.Group) bool { return !s.mayMove(g) })
 	if !s.execute || len(moved) == 0 {
 		return nil
@@ -32,10 +31,12 @@ func (s *session) settleGroups(ctx context.Context) (err error) {
 }
 
 // mayMove reports whether the flags allow a group's moves.
-func (s *session) mayMove(g *restore.Group) bool { return s.resetGroups || g.Spared && !goesBack(g) }
+func (s *session) mayMove(g *restore.Group) bool {
+	return s.resetGroups || g.Unmoved || g.Spared && !goesBack(g)
+}
 
 func goesBack(g *restore.Group) bool {
-	return slices.ContainsFunc(g.Moves, func(m groupreset.Done) bool { return m.Back() >= 0 })
+	return slices.ContainsFunc(g.Moves, func(m groupreset.Done) bool { return m.Back() >= 0 || !g.Spared })
 }
 
 // groupsLeft counts the groups that were to be reset and were not. A pipeline that lacks output always is.
@@ -50,7 +51,7 @@ func (s *session) groupsLeft() (n int) {
 
 // executeFlags are those that the command after a dry run needs.
 func (s *session) executeFlags() []string {
-	if !s.resetGroups && slices.ContainsFunc(s.groups, (*restore.Group).AtRisk) {
+	if !s.resetGroups && (len(s.restore.Outdated) > 0 || slices.ContainsFunc(s.groups, (*restore.Group).AtRisk)) {
 		return []string{"--execute", resetFlag}
 	}
 	return []string{"--execute"}
@@ -85,18 +86,20 @@ func groupState(g *restore.Group, mayMove bool) string {
 	for _, m := range g.Moves {
 		moves = append(moves, fmt.Sprintf("%s-%d %sto %d", m.Topic, m.Partition, words.If(m.From < 0, "", fmt.Sprintf("from %d ", m.From)), m.To))
 	}
-	moved := words.If(goesBack(g), "moved back in ", "moved past the restored copies in ") + words.Some(moves, 3)
+	moved := words.If(goesBack(g), "reset in ", "moved past the restored copies in ") + words.Some(moves, 3)
 	switch {
 	case g.Err != nil:
 		return "not reset; " + strings.TrimSuffix(g.Err.Error(), ".") + words.If(cluster.IsGroupDenied(g.Err), ". A reset needs Read on the group", "")
 	case g.Moved:
-		return moved
+		return "was " + moved
+	case g.Unmoved:
+		return "is not reset, as you chose"
 	case len(moves) > 0:
-		return words.If(g.Active, "is running, and ", "") + "needs to be " + moved + words.If(mayMove, "", ", which "+resetFlag+" does. Otherwise it may skip records")
+		return "needs to be " + moved + words.If(mayMove, "", ", which "+resetFlag+" does. Otherwise it may skip records")
 	case g.ToSkip > 0:
 		return "will be moved past " + words.Count(g.ToSkip, "restored copy", "restored copies")
 	case g.Earlier > 0:
-		return "was moved by an earlier run"
+		return "was reset by an earlier run"
 	}
 	return "needs no reset"
 }

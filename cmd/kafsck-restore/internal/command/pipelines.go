@@ -36,9 +36,9 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 		text += " Up to " + records(twice) + " of its output will exist twice."
 	}
 	if p.ReadOn && s.duplicates == restore.AllowDuplicates {
-		text += " It has read on since the export, and writes all that output twice too once it is moved back."
+		text += " It has read on since the export, and writes all that output twice too once it is reset."
 	} else if p.ReadOn {
-		text += " Some of its output is on no disk, but it has read on since the export, so it is not moved back. Run kafsck groups on new copies to see whether it must be."
+		text += " Some of its output is on no disk, but it has read on since the export, so it is not reset. Run kafsck groups on new copies to see whether it must be."
 	}
 	return text
 }

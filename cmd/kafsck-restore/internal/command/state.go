@@ -1,12 +1,14 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/incidentdir"
 )
 
 // stateLines says what the live check has found.
@@ -24,8 +26,11 @@ func (s *session) stateLines() (out []string) {
 	if names := s.groupsBeyond(); len(names) > 0 && s.execute {
 		say("BEYOND   ", "%s would skip records, because of a position after the log end.", words.Some(names, 5))
 	}
-	if s.state.Delayed {
-		say("SETTING  ", "%s is still an hour.%s", restore.DeleteDelay, words.If(s.removesDelay() && !s.execute, " The restore removes that setting at its end.", ""))
+	if list := s.changes(true); len(list) > 0 {
+		say("SETTING  ", "%s %s.", words.If(s.execute, "These remain:", "The restore sets these back at its end:"), words.Some(list, 5))
+	}
+	if list := s.changes(false); len(list) > 0 {
+		say("SETTING  ", "These have changed, and the restore leaves them: %s.", words.Some(list, maxRows))
 	}
 	if len(s.state.Unknown) > 0 {
 		say("UNKNOWN  ", "This user cannot see whether a transaction hangs, a group skips records or a setting is left. That needs %s.", words.List(s.state.Unknown))
@@ -51,10 +56,15 @@ func (s *session) groupsBeyond() (names []string) {
 	return names
 }
 
-// removesDelay reports whether the run removes the delay of deletions. The brokers then remove the files of deleted
-// topics, so it does that only if it has restored them.
-func (s *session) removesDelay() bool {
-	return s.wholeIncident && s.restore.OfRemovedRecords()
+// changes words the settings that differ from those before the incident.
+func (s *session) changes(temporary bool) (list []string) {
+	for _, c := range s.state.Changes {
+		if c.Temporary == temporary {
+			owner := words.If(c.Type == incidentdir.Topic, c.Name, cmp.Or(words.Prefixed("broker ", c.Name), "all brokers"))
+			list = append(list, fmt.Sprintf("%s of %s (was %s, is %s)", c.Setting, owner, cmp.Or(c.Was, "not set"), cmp.Or(c.Now, "not set")))
+		}
+	}
+	return list
 }
 
 // aborts end the transactions that the loss left open.

@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -40,7 +41,7 @@ func (s *session) remedies(problems []restore.Problem, viaZooKeeper bool) (list 
 		case p.Check == restore.CheckCluster:
 			return nil // the command itself is wrong
 		case p.Check == restore.CheckGroups:
-			rerun = s.rerun("Stop the consumers of those groups. This moves them to the log start, and then sends the records.", "--execute", resetFlag)
+			rerun = s.rerun("Stop the consumers of those groups. This resets them to the log start, and then sends the records.", "--execute", resetFlag)
 		case p.Create:
 			list = append(list, steps.Step{Kind: steps.CreateTopic, Title: "create the topic", Text: "Create " + p.Topic + ". Add the replication factor and the settings that it needs.",
 				Command: s.kafkaTool("kafka-topics.sh", "--create", "--topic", p.Topic, "--partitions", partitions)})
@@ -65,7 +66,11 @@ func (s *session) afterDryRun() steps.List {
 	if s.totals()[receipt.Held] > 0 {
 		return steps.List{s.choice()}
 	}
-	return steps.List{s.rerun("Send the records.", s.executeFlags()...)}
+	text := words.If(s.wholeIncident, "Do all of that.", "Send the records.")
+	if slices.ContainsFunc(s.groups, goesBack) {
+		text += " To decline a reset, add --no-reset GROUP."
+	}
+	return steps.List{s.rerun(text, s.executeFlags()...)}
 }
 
 // afterRestore is what remains after a run that came to its end. waits means that records depend on an open transaction.
@@ -83,6 +88,8 @@ func (s *session) afterRestore(waits bool) steps.List {
 		return append(list, s.rerun("These records depend on a transaction that is still open. Send them once it has ended.", s.sameFlags()...))
 	case s.groupsLeft() > 0, len(s.state.Beyond) > 0 && slices.ContainsFunc(s.groups, (*restore.Group).Open):
 		return append(list, s.rerun("Reset the remaining groups once their consumers have stopped.", s.executeFlags()...))
+	case len(s.changes(true)) > 0:
+		return append(list, s.rerun("Set back the temporary settings once all replicas are in sync. That needs AlterConfigs, and Kafka 2.3 or later.", s.sameFlags()...))
 	case len(s.state.Beyond) > 0:
 		list = append(list, steps.Step{Kind: steps.Manual, Title: "reset the groups", Text: "Run kafsck groups on new copies, and take the resets that it prints."})
 	}
@@ -97,7 +104,8 @@ func (s *session) afterRestore(waits bool) steps.List {
 func (s *session) closing() steps.Step {
 	closing := steps.Step{Kind: steps.Close, Title: "close the incident", Text: "Confirm that nothing is left to do."}
 	for _, path := range slices.Concat([]string{s.export, filepath.Dir(filepath.Clean(s.export))}, s.lost.Inputs) {
-		if isIncident(path) {
+		if incidentdir.Is(path) {
+			closing.Text = words.If(len(s.groups) > 0, "Start the applications that have stopped. ", "") + "Get the remaining steps."
 			closing.Command = visible.Command("kafsck", notFlag(path))
 			return closing
 		}
@@ -126,14 +134,23 @@ func (s *session) choice() steps.Step {
 	step := steps.Step{Kind: steps.Manual, Title: "choose", Text: "Choose one of these with the owners of the data.",
 		Instead: []steps.Alternative{with("To restore every record, and accept the duplicates:", restore.AllowDuplicates)}}
 	var spare []string
-	for _, a := range s.restore.Streams {
-		if len(a.Held) > 0 && !a.Transactional {
-			spare = append(spare, "--spare", a.Group)
+	others := false // hold topics back too, and cannot be spared
+	for _, g := range s.groups {
+		holds := g.Streams != nil && len(g.Streams.Held) > 0 || g.Pipeline != nil && len(g.Pipeline.Held) > 0
+		switch {
+		case !holds:
+		case g.Pipeline == nil || s.restore.CanSpare(g.Pipeline.Pipeline):
+			spare = append(spare, "--spare", g.ID)
+		default:
+			others = true
 		}
 	}
 	if len(spare) > 0 {
+		if others {
+			spare = append(spare, duplicatesFlag, string(restore.AllowDuplicates))
+		}
 		step.Instead = append(step.Instead, steps.Alternative{Command: s.again(append(s.executeFlags(), spare...)...),
-			Text: "To restore the input, and let the Streams applications skip it: pause its producers, let the applications catch up, stop them, and run"})
+			Text: "To restore the input, and let these applications skip what they had processed: pause its producers, let them catch up, stop them, and run"})
 	}
 	if !slices.ContainsFunc(s.restore.Pipelines, func(p *restore.Pipeline) bool { return len(p.Held) > 0 }) {
 		return step

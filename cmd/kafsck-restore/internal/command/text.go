@@ -32,6 +32,9 @@ func countsOf(partitions ...*restore.Partition) (c counts, sent int64) {
 	return c, sent
 }
 
+// open counts the records that a later run may still send.
+func (c counts) open() int64 { return c[receipt.Missing] + c[receipt.Undecided] + c[receipt.Held] }
+
 func (s *session) counts() (counts, int64) { return countsOf(slices.Collect(s.restore.All())...) }
 
 func (s *session) totals() counts {
@@ -61,12 +64,12 @@ func (s *session) refusal(viaZooKeeper bool) result {
 func (s *session) dryRun() result {
 	total := s.totals()
 	out := []string{"DRY RUN  " + records(total[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
-	if total[receipt.Missing]+total[receipt.Undecided]+total[receipt.Held] == 0 {
-		out[0] = "DRY RUN  no record needs to be sent; --execute writes the receipt"
+	if total.open() == 0 {
+		out[0] = "DRY RUN  no record needs to be sent; the checks passed, and nothing was changed"
 	}
 	out = append(out, s.table()...)
 	out = append(out, s.warnings()...)
-	if s.restore.OfRemovedRecords() {
+	if s.restore.OfRemovedRecords() && len(s.groups) == 0 {
 		out = append(out, "", "An application that had read them processes "+atMost(total[receipt.Missing])+" twice.")
 	}
 	if n := total[receipt.Undecided] - s.unknown(); n > 0 {
@@ -88,7 +91,7 @@ func (s *session) unknown() (n int64) {
 func (s *session) result(written *receipt.Receipt) result {
 	var code int
 	total, sent := s.counts()
-	open := total[receipt.Missing] + total[receipt.Undecided] + total[receipt.Held]
+	open := total.open()
 	headline := words.Count(sent, "record was", "records were") + " sent and read back"
 	if sent == 0 {
 		headline = "no record needed to be sent"
@@ -102,6 +105,9 @@ func (s *session) result(written *receipt.Receipt) result {
 		headline, code = "INCOMPLETE  "+headline+"; "+words.Count(left, "group was", "groups were")+" not reset", exit.Findings
 	} else if len(s.state.Hanging)+len(s.state.Beyond) > 0 {
 		headline = "INCOMPLETE  " + headline + "; some consumers cannot read on correctly"
+		code = exit.Findings
+	} else if len(s.changes(true)) > 0 {
+		headline = "INCOMPLETE  " + headline + "; some temporary settings remain"
 		code = exit.Findings
 	} else if len(s.state.Unknown) > 0 {
 		headline = "UNVERIFIED  " + headline + "; this user may not check the result"

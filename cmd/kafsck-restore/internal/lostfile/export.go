@@ -33,6 +33,11 @@ type Export struct {
 	// Inputs are the paths at the end of ConfirmWith, if the export says which they are.
 	Inputs    []string
 	Pipelines []*groupreset.Pipeline
+	// Adopts is set for a plan that puts the directories of deleted topics back.
+	Adopts bool
+	// AfterCrash is set for a plan after a crash. Rewritten counts the output that each of its pipelines writes twice.
+	AfterCrash bool
+	Rewritten  map[string]int64
 
 	byName map[partitionName]*Partition
 	summed int64 // the records that the summary lines count
@@ -55,7 +60,7 @@ type Partition struct {
 	// Removed is set if Kafka had removed the records, with their topic or by retention.
 	Removed *receipt.RemovedPartition
 
-	// Hanging are the first offsets of the transactions that a plan has left to be aborted.
+	// Hanging are the first offsets of the transactions that have to be aborted, and need no export.
 	Hanging []int64
 
 	committed []receipt.CommittedTransaction
@@ -69,10 +74,18 @@ func (p *Partition) Name() string { return p.Topic + "-" + strconv.Itoa(int(p.Nu
 // TopicGone reports whether the records are from a topic that no longer exists.
 func (p *Partition) TopicGone() bool { return p.Removed != nil && p.Removed.TopicGone }
 
+// Ranges returns the lost offsets, if the export describes them.
+func (p *Partition) Ranges() []receipt.Loss {
+	if p.Described == nil {
+		return nil
+	}
+	return p.Described.Ranges
+}
+
 // LostFrom returns the offset at which the last loss of the partition begins, or 0 if the export does not say.
 func (p *Partition) LostFrom() (offset int64) {
-	for i := 0; p.Described != nil && i < len(p.Described.Ranges); i++ {
-		if l := p.Described.Ranges[i]; l.From != nil && l.Saved != receipt.Undetermined {
+	for _, l := range p.Ranges() {
+		if l.From != nil && l.Saved != receipt.Undetermined {
 			offset = max(offset, *l.From)
 		}
 	}
@@ -81,10 +94,13 @@ func (p *Partition) LostFrom() (offset int64) {
 
 // Readers returns the groups that read the partition.
 func (p *Partition) Readers() []groupreset.Reader {
-	if p.Described == nil {
-		return nil
+	switch {
+	case p.Described != nil:
+		return p.Described.Groups
+	case p.Removed != nil:
+		return p.Removed.Groups
 	}
-	return p.Described.Groups
+	return nil
 }
 
 // Reader returns what the export says about a group in the partition, or nil.
@@ -150,9 +166,9 @@ func (e *Export) named(name string) *Partition {
 // SavedUpTo returns the end of the lost offsets from an offset on that the export has without a gap.
 func (e *Export) SavedUpTo(topic string, number int32, offset int64) int64 {
 	p := e.named(topic + "-" + strconv.Itoa(int(number)))
-	for more := p != nil && p.Described != nil; more; {
+	for more := p != nil; more; {
 		more = false
-		for _, l := range p.Described.Ranges {
+		for _, l := range p.Ranges() {
 			if l.Saved == receipt.SavedAll && l.From != nil && l.To != nil && *l.From <= offset && offset < *l.To {
 				offset, more = *l.To, true
 			}

@@ -144,6 +144,7 @@ func (e *Export) describe(line []byte) error {
 	p, err := e.identify(d.Partition, d.TopicID, d.ClusterID)
 	if err == nil {
 		p.Described = &d
+		p.Hanging = d.Hanging
 	}
 	return err
 }

@@ -240,19 +240,19 @@ func (p *Partition) measure() error {
 // checkLimits compares the records that may be sent with the settings of their topic.
 func (r *Restore) checkLimits(t *Topic) {
 	var all planned
-	var shortOfReplicas int
+	var shortOfReplicas []string
 	var mostBytes int64
 	for _, p := range t.Partitions {
 		all.add(p.planned)
 		mostBytes = max(mostBytes, p.planned.bytes)
 		if p.planned.records > 0 && int64(t.Live.Partitions[p.Lost.Number].InSync) < min(t.Live.Number("min.insync.replicas", 1), int64(t.Live.Partitions[p.Lost.Number].Replicas)) {
-			shortOfReplicas++
+			shortOfReplicas = append(shortOfReplicas, fmt.Sprint(t.Live.Name, "-", p.Lost.Number))
 		}
 	}
 	// A topic that a client has recreated by accident has the brokers' default settings.
 	if t.Live != nil && t.Partitions[0].redirected() && t.Live.Brokers > 1 && t.Live.Partitions[0].Replicas == 1 {
 		r.Warnings = append(r.Warnings, Problem{Check: CheckTopic, Topic: t.Live.Name,
-			Text: "It has only one replica, so one failed disk loses the records again. Add replicas with kafka-reassign-partitions.sh, check its other settings, and keep the export until then."})
+			Text: t.Live.Name + "-0 has only one replica, so one failed disk loses the records again. Add replicas with kafka-reassign-partitions.sh, check its other settings, and keep the export until then."})
 	}
 	if all.records == 0 {
 		return
@@ -287,9 +287,9 @@ func (r *Restore) checkLimits(t *Topic) {
 	if t.Compacted && all.keyless > 0 {
 		note(&r.Problems, CheckKey, "", 0, "The topic is compacted, so it rejects the %s without a key. Send them to another topic with --to-topic.", words.Count(all.keyless, "record", "records"))
 	}
-	if shortOfReplicas > 0 {
+	if len(shortOfReplicas) > 0 {
 		note(&r.Warnings, CheckReplicas, "", 0, "%s fewer in-sync replicas than min.insync.replicas, and cannot be written to until more are back. Start the stopped brokers.",
-			words.Count(shortOfReplicas, "partition has", "partitions have"))
+			words.Some(shortOfReplicas, 3)+words.Plural(len(shortOfReplicas), " has", " have"))
 	}
 	// Records that Kafka had removed are sent only to preserve them. Refuse if retention would delete them again,
 	// because the receipt would still count them as restored.

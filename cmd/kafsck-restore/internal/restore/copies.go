@@ -16,9 +16,12 @@ func (p *Partition) isCopied(i int) bool {
 	return p.records.Unsent(i) || outcome == receipt.Held || outcome == receipt.Restored || outcome == receipt.Present && now != old
 }
 
+// reachesReaders reports whether records are sent to a topic that the partition's groups read.
+func (p *Partition) reachesReaders() bool { return p.log != nil && p.topic.Live.Name == p.Lost.Topic }
+
 // countCopies counts the records that a reader of the partition gets at new offsets.
 func (p *Partition) countCopies() (n int64) {
-	for i := 0; p.log != nil && !p.redirected() && i < p.records.Len(); i++ {
+	for i := 0; p.reachesReaders() && i < p.records.Len(); i++ {
 		if p.isCopied(i) {
 			n++
 		}
@@ -28,7 +31,7 @@ func (p *Partition) countCopies() (n int64) {
 
 // countUnsaved counts the lost offsets from an offset on that the export lacks.
 func (p *Partition) countUnsaved(from int64) (n int64) {
-	for _, l := range p.Lost.Described.Ranges {
+	for _, l := range p.Lost.Ranges() {
 		if l.Saved != receipt.SavedAll && l.From != nil && l.To != nil {
 			n += max(*l.To-max(*l.From, from), 0)
 		}
@@ -40,7 +43,7 @@ func (p *Partition) countUnsaved(from int64) (n int64) {
 // below processed. unsent counts such records that are yet to be sent.
 func (p *Partition) skippable(position, processed int64) (to, unsent int64) {
 	to = position
-	for i := 0; p.log != nil && !p.redirected() && i < p.records.Len(); i++ {
+	for i := 0; p.reachesReaders() && i < p.records.Len(); i++ {
 		old, _ := p.records.Old(i)
 		switch outcome, now := p.records.Outcome(i); {
 		case old >= processed:
@@ -63,14 +66,32 @@ func (r *Restore) spares(group string) bool {
 	return slices.Contains(r.Spare, group)
 }
 
+// CanSpare reports whether a pipeline has only read the deleted topics of the export. Its commits then show exactly
+// what it has processed.
+func (r *Restore) CanSpare(x *groupreset.Pipeline) bool {
+	reads := false
+	for _, p := range r.Export.Partitions {
+		if !p.TopicGone() || slices.Contains(x.Outputs, p.Topic) {
+			return false
+		}
+		reads = reads || p.Reader(x.ID()) != nil
+	}
+	return reads
+}
+
 // spare moves a group past the restored copies of the records that it had processed. A position is a single offset,
 // so the group must have read everything before the copies.
 func (r *Restore) spare(ctx context.Context, g *Group) error {
 	goesBack := len(g.Moves) > 0
 	for _, x := range g.readers {
 		processed := x.ReadTo
-		if g.Streams != nil {
+		if g.Streams != nil && !x.Transactional {
 			processed = math.MaxInt64
+		}
+		// In a new topic, the group may have no position, or one that MoveOutdated is going to reset.
+		isOutdated := slices.ContainsFunc(r.Outdated, func(o *Group) bool { return o.ID == g.ID && !o.Moved })
+		if x.partition.Lost.TopicGone() && (x.live.Offset < 0 || isOutdated) {
+			x.live.Offset = 0
 		}
 		to, unsent := x.partition.skippable(x.live.Offset, processed)
 		if to > x.live.Offset && !goesBack {
@@ -91,7 +112,7 @@ func (r *Restore) spare(ctx context.Context, g *Group) error {
 
 // checkApplications refuses to send records while an application runs that must not, or cannot be spared.
 func (r *Restore) checkApplications(ctx context.Context, execute bool) error {
-	if len(r.Spare)+len(r.Streams) == 0 {
+	if len(r.Spare)+len(r.Unmoved)+len(r.Streams) == 0 {
 		return nil
 	}
 	groups, err := r.Groups(ctx)
@@ -99,8 +120,15 @@ func (r *Restore) checkApplications(ctx context.Context, execute bool) error {
 		return err
 	}
 	refuse := func(text string) { r.Problems = append(r.Problems, Problem{Check: CheckApplication, Text: text}) }
+	// In a folder, a group may be in another export.
+	live := r.client.ActiveGroups(ctx)
+	for _, id := range slices.Concat(r.Spare, r.Unmoved) {
+		if _, exists := live[id]; !exists && !slices.ContainsFunc(groups, func(g *Group) bool { return g.ID == id }) {
+			refuse("This user sees no such consumer group as " + id + ". Check its spelling.")
+			return nil
+		}
+	}
 	for _, id := range r.Spare {
-		// In a folder, the group may be in another export.
 		if !r.WholeIncident && !slices.ContainsFunc(groups, func(g *Group) bool { return g.ID == id && g.Spared }) {
 			refuse("--spare " + id + ": no such consumer group has read the lost records, or it commits inside transactions. Leave the flag out.")
 		}
@@ -112,7 +140,7 @@ func (r *Restore) checkApplications(ctx context.Context, execute bool) error {
 			refuse(g.ID + " cannot be spared: " + g.Err.Error())
 		case g.Lags:
 			refuse(g.ID + " can skip the restored copies only from the log end. Pause the producers of its input, let it catch up, and stop it. " +
-				"If it has to be moved back, it cannot be spared.")
+				"If it needs a reset, it cannot be spared.")
 		case g.Active && g.MustStop():
 			refuse(g.ID + " must not run during the restore. Stop all its instances. One that has stopped remains a member until its session times out.")
 		}

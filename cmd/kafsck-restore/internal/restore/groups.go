@@ -34,8 +34,10 @@ type Group struct {
 	// that the group has other records to read first.
 	Spared, Lags bool
 	ToSkip       int64
-	// Unsaved counts the lost offsets that the group may not have read, and that the export lacks.
+	// Unsaved counts the lost offsets that the group may not have read, and that the export lacks or no reset brings back.
 	Unsaved int64
+	// Unmoved means that the operator has declined its reset.
+	Unmoved bool
 
 	twice    int64 // see Twice; without the effect of Moves and ToSkip
 	readers  []groupReader
@@ -59,7 +61,10 @@ func (g *Group) Twice() int64 {
 	for _, m := range g.Moves {
 		n += m.Back()
 	}
-	return n
+	if g.outdated != nil { // it goes back over the copies, which twice counts too
+		return max(g.twice, n-g.twice)
+	}
+	return max(n, 0)
 }
 
 // MustStop reports whether the group must have no members while the records are sent.
@@ -70,7 +75,7 @@ func (g *Group) AtRisk() bool {
 	return g.Open() || slices.ContainsFunc(g.readers, func(x groupReader) bool { return x.Risk == groupreset.Open })
 }
 
-// Groups judges the groups that the export lists for the selected partitions. It changes nothing.
+// Groups judges the groups that the export lists for the selected partitions, and adds those of r.Outdated. It changes nothing.
 func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 	byID := map[cluster.Group]*Group{}
 	var groups []*Group
@@ -78,7 +83,7 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 	group := func(name string, kind groupreset.Kind) *Group {
 		id := cluster.Group{ID: name, Kind: kind}
 		if byID[id] == nil {
-			byID[id] = &Group{Group: id, Spared: kind == groupreset.Consumer && slices.Contains(r.Spare, name)}
+			byID[id] = &Group{Group: id, Spared: kind == groupreset.Consumer && slices.Contains(r.Spare, name), Unmoved: slices.Contains(r.Unmoved, name)}
 			groups = append(groups, byID[id])
 		}
 		return byID[id]
@@ -104,25 +109,77 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 			} else if settled { // it may still be moved forwards, but not back again
 				x.Fork = math.MaxInt64
 				x.Position = 0
+				x.AdoptedMs = 0
 			}
 			g.readers = append(g.readers, groupReader{Reader: x, partition: p})
 			names = append(names, p.Lost.Topic)
 		}
 	}
+	active := r.client.ActiveGroups(ctx)
+	ends := map[place]int64{}
+	for id := range active {
+		// A crash may have stopped any application before its next commit, and so has the deletion of its input.
+		if known := byID[cluster.Group{ID: id, Kind: groupreset.Consumer}]; r.Export.AfterCrash || known != nil && r.OfRemovedRecords() {
+			if n, reads := r.backlog(ctx, id, ends); reads {
+				group(id, groupreset.Consumer).twice += n + r.Export.Rewritten[id]
+			}
+		}
+	}
 	slices.SortFunc(groups, func(a, b *Group) int { return cmp.Compare(a.ID, b.ID) })
 	if len(groups) == 0 {
-		return nil, nil
+		return r.Outdated, nil
 	}
 	_, topics, err := r.client.Describe(ctx, slices.Compact(slices.Sorted(slices.Values(names))))
 	if err != nil {
 		return nil, err
 	}
-	active := r.client.ActiveGroups(ctx)
 	for _, g := range groups {
 		g.place(topics)
 		g.Active, g.Err = active[g.ID], r.judge(ctx, g)
 	}
+	for _, o := range r.Outdated {
+		if g := byID[o.Group]; g == nil {
+			groups = append(groups, o)
+		} else if !g.Spared {
+			g.readers = nil
+			g.outdated = o.outdated
+			g.Moves = o.Moves
+			g.Moved = o.Moved
+		}
+	}
 	return groups, ctx.Err()
+}
+
+// backlog counts the offsets after a group's positions, which it may have processed without a commit. The topics that get
+// records from this run are left out. ends keeps the ends of the logs. reads is false if no position could be read.
+func (r *Restore) backlog(ctx context.Context, id string, ends map[place]int64) (n int64, reads bool) {
+	names, _ := r.client.TopicsOf(ctx, id)
+	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool {
+		return slices.ContainsFunc(r.Topics, func(t *Topic) bool { return t.Name == name && t.Live != nil })
+	})
+	_, topics, _ := r.client.Describe(ctx, names)
+	live, _ := r.client.Positions(ctx, cluster.Group{ID: id, Kind: groupreset.Consumer}, placesOf(topics))
+	for at, position := range live {
+		if position.Offset < 0 {
+			continue
+		}
+		key := place{at.Topic.Name, at.Number}
+		if _, known := ends[key]; !known {
+			_, ends[key], _ = r.client.Log(at.Topic, at.Number).Bounds(ctx, false)
+		}
+		n += max(ends[key]-position.Offset, 0)
+		reads = true
+	}
+	return n, reads
+}
+
+func placesOf(topics map[string]*cluster.Topic) (places []cluster.Place) {
+	for _, t := range topics {
+		for number := range t.Partitions {
+			places = append(places, cluster.Place{Topic: t, Number: number})
+		}
+	}
+	return places
 }
 
 // noteEarlier takes in what earlier runs did with the group in a partition, and reports whether any has dealt with it.
@@ -140,14 +197,15 @@ func (g *Group) noteEarlier(p *Partition, x groupreset.Reader) (settled bool) {
 	return settled
 }
 
-// place finds the live partitions. A topic that was deleted or created again has other offsets, and is left out.
+// place finds the live partitions. A topic that was deleted or created again has other offsets. It is left out, unless
+// it is the one that gets the records of a deleted topic.
 func (g *Group) place(topics map[string]*cluster.Topic) {
 	for i := range g.readers {
 		x := &g.readers[i]
 		x.place = cluster.Place{Topic: topics[x.partition.Lost.Topic], Number: x.partition.Lost.Number}
 	}
 	g.readers = slices.DeleteFunc(g.readers, func(x groupReader) bool {
-		return !x.partition.isIn(x.place.Topic)
+		return !x.partition.isIn(x.place.Topic) && !x.partition.reachesReaders()
 	})
 }
 
@@ -171,15 +229,19 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 	for i := range g.readers {
 		x := &g.readers[i]
 		x.live = live[x.place]
-		if x.Reader, err = x.partition.narrowed(ctx, x.Reader, r.client.Log(x.place.Topic, x.place.Number)); err != nil {
+		log := r.client.Log(x.place.Topic, x.place.Number)
+		if x.Reader, err = x.partition.narrowed(ctx, x.Reader, log); err != nil {
 			return &PartitionError{x.partition.Lost.Name(), err}
 		}
 		to, ok := x.Target(x.live)
-		if !ok {
+		if ok && g.Unmoved {
+			g.Unsaved += max(x.done(to, false).Back(), 0)
+		}
+		if !ok || g.Unmoved {
 			continue
 		}
 		// A position below the log start would leave the group to auto.offset.reset.
-		start, _, err := r.client.Log(x.place.Topic, x.place.Number).Bounds(ctx, false)
+		start, _, err := log.Bounds(ctx, false)
 		if err != nil {
 			return &PartitionError{x.partition.Lost.Name(), err}
 		}
@@ -196,8 +258,16 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 }
 
 // narrowed adjusts a reader from the export for lost records that are back at their original offsets, after a repair or
-// another election. Those offsets were not reused.
+// another election. Those offsets were not reused. A position from an adoption holds only if they are back.
 func (p *Partition) narrowed(ctx context.Context, x groupreset.Reader, log *cluster.Log) (groupreset.Reader, error) {
+	if x.AdoptedMs > 0 {
+		// If the log lacks the old records, the plan was not applied, and the position would skip others.
+		firstNew, err := log.FirstSince(ctx, x.AdoptedMs)
+		if firstNew < x.Fork {
+			x = groupreset.Reader{Group: x.Group, Kind: x.Kind, Topic: x.Topic, Partition: x.Partition, Fork: math.MaxInt64, Risk: groupreset.Safe}
+		}
+		return x, err
+	}
 	needed, err := p.needsRewind(ctx, log, x.Rewind)
 	if err != nil {
 		return x, err
@@ -205,7 +275,7 @@ func (p *Partition) narrowed(ctx context.Context, x groupreset.Reader, log *clus
 		x.Rewind = nil
 	}
 	fork, err := p.liveFork(ctx, log, x.Fork)
-	reused := slices.ContainsFunc(p.Lost.Described.Ranges, func(l receipt.Loss) bool { return l.To == nil || *l.To > fork })
+	reused := slices.ContainsFunc(p.Lost.Ranges(), func(l receipt.Loss) bool { return l.To == nil || *l.To > fork })
 	return x.WithFork(fork, reused), err
 }
 
@@ -222,7 +292,7 @@ func (p *Partition) needsRewind(ctx context.Context, log *cluster.Log, r *groupr
 // liveFork returns the offset up to which the live log has the lost records at their original offsets, starting at
 // fork. A leader epoch has only one writer, so the log has those records up to the end of their epoch in that log.
 func (p *Partition) liveFork(ctx context.Context, log *cluster.Log, fork int64) (int64, error) {
-	for _, l := range p.Lost.Described.Ranges {
+	for _, l := range p.Lost.Ranges() {
 		if l.From == nil || *l.From > fork || l.To != nil && *l.To <= fork || len(l.Epochs) == 0 || slices.Max(l.Epochs) < 0 {
 			continue
 		}
@@ -254,7 +324,7 @@ func (x *groupReader) done(to int64, moved bool) groupreset.Done {
 // receipt. Only the receipt keeps a later run from moving a group again after it has resumed reading.
 func (r *Restore) ResetGroups(ctx context.Context, groups []*Group, save func() error) error {
 	for _, g := range groups {
-		if g.Err != nil || g.Active || len(g.readers) == 0 {
+		if waits := g.Active && !g.Unmoved; waits || g.Err != nil || len(g.readers) == 0 {
 			continue
 		}
 		to := map[cluster.Place]int64{}

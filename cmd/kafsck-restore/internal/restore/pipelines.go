@@ -178,14 +178,8 @@ func (x *Pipeline) observe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var places []cluster.Place
-	for _, t := range topics {
-		for number := range t.Partitions {
-			places = append(places, cluster.Place{Topic: t, Number: number})
-		}
-	}
 	// If the positions cannot be read, continue without them. At worst, the user then has to choose.
-	if live, err := client.Positions(ctx, cluster.Group{ID: x.ID(), Kind: groupreset.Consumer}, places); err == nil {
+	if live, err := client.Positions(ctx, cluster.Group{ID: x.ID(), Kind: groupreset.Consumer}, placesOf(topics)); err == nil {
 		for at, position := range live {
 			if position.Offset >= 0 {
 				x.positions[place{at.Topic.Name, at.Number}] = position.Offset
@@ -283,8 +277,9 @@ func (x *Pipeline) judge(ctx context.Context, t *groupreset.Transaction) (s step
 		i := slices.IndexFunc(x.rewinds, func(w groupreset.Rewind) bool { return at == place{w.Topic, w.Partition} && w.To <= r.From })
 		position, known := x.positions[at]
 		stopped := known && !x.Running
+		isReset := stopped && i >= 0 && x.run.ResetsGroups && !slices.Contains(x.run.Unmoved, x.ID())
 		switch mayGoBack := t.CommitLost || i >= 0; {
-		case stopped && position <= r.From, mayGoBack && wentBack, x.movedBack(at, r.From), stopped && i >= 0 && x.run.ResetsGroups && x.rewinds[i].Applies(position):
+		case stopped && position <= r.From, mayGoBack && wentBack, x.movedBack(at, r.From), isReset && x.rewinds[i].Applies(position):
 			s.reread = true
 		case mayGoBack:
 			s.unsure = true

@@ -25,9 +25,9 @@ func (r *Restore) checkPositions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.Outdated = outdated
+	r.Outdated = slices.DeleteFunc(outdated, func(g *Group) bool { return slices.Contains(r.Unmoved, g.ID) })
 	var names []string
-	for _, g := range outdated {
+	for _, g := range r.Outdated {
 		names = append(names, g.ID)
 	}
 	if len(names) > 0 && !r.ResetsGroups {
@@ -77,7 +77,7 @@ func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place) (bey
 func (r *Restore) MoveOutdated(ctx context.Context) error {
 	for _, g := range r.Outdated {
 		if err := r.client.Move(ctx, g.Group, g.outdated); err != nil {
-			return fmt.Errorf("group %s would skip restored records, and cannot be moved back: %w", g.ID, err)
+			return fmt.Errorf("group %s would skip restored records, and cannot be reset: %w", g.ID, err)
 		}
 		g.Moved, g.Active = true, false
 	}

@@ -26,6 +26,8 @@ import (
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -41,10 +43,16 @@ type Options struct {
 	Duplicates Choice
 	// Spare are the groups that skip the restored copies of the records that they had processed.
 	Spare []string
+	// Unmoved are the groups whose reset the operator has declined.
+	Unmoved []string
 	// ResetsGroups means that the groups which need it are going to be moved back.
 	ResetsGroups bool
-	// WholeIncident means that the export is one of an incident's folder. Last means that no other file follows it.
+	// WholeIncident means that the export is one of an incident's folder. Last means that all other files are done.
 	WholeIncident, Last bool
+	// BringsTopicsBack means that the folder has an export or an adoption of deleted topics.
+	BringsTopicsBack bool
+	// Settings are those of the folder's first evidence, if it has any.
+	Settings []incidentdir.Settings
 	// Rate limits the records sent per second. 0 means no limit.
 	Rate float64
 	// Earlier is the receipt of an earlier run, or nil. It matters only for records that retention
@@ -121,6 +129,7 @@ func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) 
 	if r.checkIdentity(o.Export.ClusterID); len(r.Problems) > 0 {
 		return r, nil
 	}
+	r.Export.Pipelines = slices.DeleteFunc(r.Export.Pipelines, func(x *groupreset.Pipeline) bool { return r.CanSpare(x) && r.spares(x.ID()) })
 	if err := r.eachPartition(ctx, func(ctx context.Context, p *Partition) error { return p.plan(ctx, execute) }); err != nil {
 		return nil, err
 	}
@@ -142,10 +151,10 @@ func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) 
 	for _, t := range r.Topics {
 		r.checkLimits(t)
 	}
-	if err := r.checkApplications(ctx, execute); err != nil {
+	if err := r.checkPositions(ctx); err != nil {
 		return nil, err
 	}
-	return r, r.checkPositions(ctx)
+	return r, r.checkApplications(ctx, execute)
 }
 
 // holdBack leaves out the topics that wait for a choice, and decides again after all that was left out.

@@ -28,7 +28,7 @@ type Streams struct {
 	Transactional bool
 	// Spared means that it is taken to have processed all its lost input, and skips the restored copies.
 	Spared bool
-	// Stateful means that a changelog of it has lost records.
+	// Stateful means that a changelog of it has lost records, or may have in a crash.
 	Stateful bool
 	// MustStop means that it must not run while the records are sent.
 	MustStop bool
@@ -103,7 +103,8 @@ func (r *Restore) planStreams(ctx context.Context) error {
 		return err
 	}
 	for _, a := range all {
-		a.Transactional = slices.ContainsFunc(r.Export.Pipelines, func(x *groupreset.Pipeline) bool { return x.ID() == a.Group })
+		_, a.Transactional = r.Export.Rewritten[a.Group]
+		a.Transactional = a.Transactional || slices.ContainsFunc(r.Export.Pipelines, func(x *groupreset.Pipeline) bool { return x.ID() == a.Group })
 		a.Spared = !a.Transactional && (r.Duplicates == AvoidDuplicates || r.spares(a.Group))
 		if err := r.planApplication(ctx, a); err != nil {
 			return err
@@ -123,7 +124,7 @@ func (r *Restore) planApplication(ctx context.Context, a *Streams) error {
 	}
 	var topics []string
 	for p := range r.All() {
-		if p.log == nil || p.topic.Live.Name != p.Lost.Topic {
+		if !p.reachesReaders() {
 			continue
 		}
 		concerned, err := a.sortOut(ctx, p, sourceTimes)
@@ -134,7 +135,9 @@ func (r *Restore) planApplication(ctx context.Context, a *Streams) error {
 			topics = append(topics, p.Lost.Topic)
 		}
 	}
-	if len(topics) == 0 {
+	if r.Export.AfterCrash {
+		a.Stateful = slices.ContainsFunc(a.topics, isChangelog)
+	} else if len(topics) == 0 {
 		return nil
 	}
 	needsChoice := a.Outdated > 0 || a.getsInput && !a.Transactional
@@ -206,13 +209,15 @@ func (r *Restore) dropSharedTimes(ctx context.Context, a *Streams, times timesta
 	return err
 }
 
+func isChangelog(topic string) bool { return strings.HasSuffix(topic, "-changelog") }
+
 func (a *Streams) owns(topic string) bool { return slices.Contains(a.topics, topic) }
 
 // sortOut leaves out the records of one partition that must not be sent for the application's sake. It reports
 // whether the application reads or wrote any of them.
 func (a *Streams) sortOut(ctx context.Context, p *Partition, sourceTimes timestamps) (concerned bool, err error) {
 	own := a.owns(p.Lost.Topic)
-	changelog := own && strings.HasSuffix(p.Lost.Topic, "-changelog")
+	changelog := own && isChangelog(p.Lost.Topic)
 	read := p.Lost.Reader(a.Group)
 	a.Stateful = a.Stateful || changelog
 	isInput := !changelog && (own || read != nil)
@@ -227,7 +232,8 @@ func (a *Streams) sortOut(ctx context.Context, p *Partition, sourceTimes timesta
 		}
 		concerned = true
 		processed := isInput && read != nil && record.Offset < read.ReadTo
-		if isInput && !processed && p.isCopied(record.Index) {
+		isExact := read != nil && read.Transactional
+		if mayBeUnread := isInput && !processed && !isExact; mayBeUnread && p.isCopied(record.Index) {
 			a.Doubtful++
 		}
 		// An older value of a key would be sent if its last one were left out.

@@ -10,21 +10,18 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// DeleteDelay is the setting with which kafsck's steps keep the files of a deleted topic, and deleteDelayMs its value.
-const (
-	DeleteDelay   = "log.segment.delete.delay.ms"
-	deleteDelayMs = "3600000"
-)
-
 // State is what the running cluster shows about the partitions of a restore.
 type State struct {
 	Hanging []Hanging
 	// Beyond are the groups with a position after the end of a log.
-	Beyond []*Group
-	// Delayed means that DeleteDelay still has the value from kafsck's steps.
+	Beyond  []*Group
+	Changes []Change
+	// Delayed means that DeleteDelay has the value from kafsck's steps, and that this run does not remove it.
 	Delayed bool
 	// Unknown names the permissions without which a part of this could not be seen.
 	Unknown []string
+
+	inSync bool // all replicas are
 }
 
 // Hanging is a transaction that the loss has left open. It blocks read_committed consumers, and no coordinator is going
@@ -71,11 +68,7 @@ func (r *Restore) Verify(ctx context.Context) (*State, error) {
 	}
 	s.lacks(len(unread) > 0 || !r.client.SeesAllGroups(ctx), "Describe on all groups")
 	if r.Last && (r.OfRemovedRecords() || r.WholeIncident) {
-		s.Delayed, err = r.client.HasDefault(ctx, DeleteDelay, deleteDelayMs)
-		if cluster.IsDenied(err) {
-			s.lacks(true, "DescribeConfigs on the cluster")
-			err = nil
-		}
+		err = r.findChanges(ctx, s)
 	}
 	return s, err
 }

@@ -1,0 +1,176 @@
+package runbook
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/repair"
+)
+
+const (
+	restoreTitle = "restore the records"
+	scriptFile   = "finish.sh"
+)
+
+// isInFolder reports whether kafsck-restore finds a plan or an export in the incident's folder, once it has been written.
+func (r *runbook) isInFolder(file string) bool {
+	return r.Folder != nil && (file == "" || filepath.Dir(filepath.Clean(file)) == r.Folder.Path)
+}
+
+// adoptions returns the adoptions for which kafsck-restore has not reset the groups.
+func (r *runbook) adoptions() (list []*repair.Adopted) {
+	for _, p := range r.Applied {
+		if p.Plan.Adopted != nil && !p.Reset {
+			list = append(list, p.Plan.Adopted)
+		}
+	}
+	return list
+}
+
+// kafkaSteps returns Kafka's own commands for the aborts and the planned resets, and apart from them the steps that
+// have no command. restorable is set if kafsck-restore on the folder can take the place of the commands.
+func (r *runbook) kafkaSteps() (commands, byHand steps.List, restorable bool) {
+	list, unplanned := r.aborts()
+	// kafsck-restore learns of the unplanned ones from an export, and older brokers do not show it any.
+	restorable = r.Folder != nil && (!unplanned || r.restores()) && (len(list) == 0 || kafkacmd.TransactionsTool.In(r.restart.Release))
+	hasRun := slices.ContainsFunc(r.plans(), func(p Planned) bool { return p.Reset })
+	after := r.firstExtension()
+	if after != nil && !slices.ContainsFunc(r.plans(), func(p Planned) bool { return p.Reset && p.Plan.AfterCrash == after }) {
+		list = append(list, crashResets(after, r.files())...)
+	}
+	for _, adopted := range r.adoptions() {
+		list = append(list, adoptionResets(adopted)...)
+	}
+	for _, s := range list {
+		if s.Command == "" {
+			byHand = append(byHand, s)
+		} else {
+			commands = append(commands, s)
+		}
+	}
+	isOutside := func(p Planned) bool { return !r.isInFolder(p.File) }
+	return commands, byHand, restorable && !hasRun && !slices.ContainsFunc(r.plans(), isOutside)
+}
+
+// unblockConsumers adds the steps that abort hanging transactions and make the planned resets, unless it leaves them to
+// kafsck-restore.
+func (r *runbook) unblockConsumers() {
+	commands, byHand, restorable := r.kafkaSteps()
+	r.list = append(r.list, byHand...)
+	switch {
+	case restorable && len(commands) > 0:
+		r.leftToRestore = true
+	case len(commands) > maxBrokerSteps && len(PlanFiles(r.plans())) == len(r.plans()):
+		r.add(commands[len(commands)-1].Kind, "end transactions and reset groups", nil,
+			"Stop the consumers. Then end the hanging transactions and reset the groups, with a script of %s.", words.Count(len(commands), "command", "commands")).Command = r.scriptCommand()
+	default:
+		r.list = append(r.list, commands...)
+	}
+}
+
+// scriptCommand returns the command that writes the result of Script to a file, and runs it.
+func (r *runbook) scriptCommand() string {
+	file := visible.Word(r.Out(scriptFile))
+	return r.goOn("", "--script") + " > " + file + " && bash " + file + " " + kafkacmd.Broker
+}
+
+// Script returns a shell script with Kafka's own commands for the aborts and the planned resets.
+func Script(s State) string {
+	r := &runbook{State: s, restart: &s.Case.Restart}
+	if r.Pending != nil {
+		r.Applied = append(slices.Clip(r.Applied), *r.Pending)
+	}
+	lines := []string{
+		"#!/usr/bin/env bash",
+		"# Stop the consumers first. Kafka's tools must be on the PATH. An abort that finds no open transaction has failed harmlessly.",
+		`: "${1:?give a broker as ` + kafkacmd.Broker + `}"`,
+		"status=0",
+	}
+	commands, _, _ := r.kafkaSteps()
+	for _, step := range withFile(commands, s.CommandConfig) {
+		lines = append(lines, strings.ReplaceAll(step.Command, kafkacmd.Connection, ` --bootstrap-server "$1"`)+" || status=1")
+	}
+	return strings.Join(append(lines, "exit $status\n"), "\n")
+}
+
+// restore adds the steps that produce the saved records again. One run on the folder does that for all its exports.
+func (r *runbook) restore() {
+	onFolder := r.leftToRestore || slices.ContainsFunc(r.plans(), r.awaitsRestore)
+	var outside steps.List
+	for i, x := range r.exports() {
+		if !x.Restored {
+			r.list = append(r.list, x.Create...)
+		}
+		if r.isInFolder(x.File) {
+			onFolder = onFolder || !x.Restored || x.HasReaders && !x.Reset
+			continue
+		}
+		if !x.Restored {
+			outside = append(outside, restoreSteps(x.File)...)
+		}
+		outside = append(outside, r.resetAfterRestore(x, i == 0)...)
+	}
+	if onFolder {
+		list := folderSteps(r.Folder.Path)
+		if r.leftToRestore {
+			list[0].Instead = []steps.Alternative{{Text: "Without kafsck-restore, stop the consumers, and run Kafka's own commands for the aborts and resets:", Command: r.scriptCommand()}}
+		}
+		r.list = append(r.list, list...)
+	}
+	r.list = append(r.list, outside...)
+}
+
+// awaitsRestore reports whether kafsck-restore has left a plan's groups to a later run, or has yet to say what the
+// records that a crash took from all disks mean for each application.
+func (r *runbook) awaitsRestore(p Planned) bool {
+	lacksRecords := p.Plan.AfterCrash != nil && len(p.Plan.AfterCrash.Missing) > 0
+	isNext := lacksRecords && r.check() == nil
+	return r.isInFolder(p.File) && !p.Reset && (p.Restored || isNext)
+}
+
+// resetAfterRestore returns the step that resets the groups that had read the exported records, if any had. Those groups
+// are known only for the present leaders.
+func (r *runbook) resetAfterRestore(x verdict.Export, newest bool) (list steps.List) {
+	readers := r.restart.Readers
+	who := "Stop the consumers of " + words.Few(readers, examples) + ", and reset " + words.Plural(len(readers), "that group", "those groups")
+	unread := x.Records != nil && !x.HasReaders
+	if x.Removed || x.Reset || unread {
+		return nil
+	}
+	onlyInExport := x.Records != nil && len(readers) == 0
+	if r.electsBest() || !newest || onlyInExport {
+		who = "Stop the consumers of the groups that the restore has named, if any, and reset those groups"
+	} else if len(readers) == 0 {
+		return nil
+	}
+	addTo(&list, steps.ResetGroups, "reset the groups", nil, "%s so that no record is skipped. This sends nothing twice.", who).Command = restoreCommand(x.File) + " --execute --reset-groups"
+	return list
+}
+
+func restoreCommand(file string) string {
+	if strings.HasPrefix(file, "-") {
+		file = "./" + file
+	}
+	return visible.Command("kafsck-restore", file, "--bootstrap-server", kafkacmd.Broker)
+}
+
+// restoreSteps returns the steps that send an export to the cluster.
+func restoreSteps(file string) (list steps.List) {
+	addTo(&list, steps.Restore, restoreTitle, nil, "Check what would be sent to the cluster. HOST:9092 is any broker.").Command = restoreCommand(file)
+	addTo(&list, steps.Restore, restoreTitle, nil, "Send the saved records again. They get new offsets.").Command = restoreCommand(file) + " --execute"
+	return list
+}
+
+// folderSteps returns the steps that do all that an incident's folder leaves to do on the running cluster.
+func folderSteps(folder string) steps.List {
+	list := restoreSteps(folder)
+	list[0].Text = "See what is left to do on the cluster, and which applications must stop. HOST:9092 is any broker."
+	list[1].Text = "Stop those applications. Then abort hanging transactions, reset groups, and send saved records at new offsets."
+	return list
+}
