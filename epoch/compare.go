@@ -321,7 +321,7 @@ func (c *comparer) startsLate(i int, start, first int64, want string) {
 	}
 	_, atSegment := slices.BinarySearch(in.SegmentStarts, e.StartOffset)
 	switch {
-	case i == 0 && !atSegment && e.StartOffset < in.LogEnd:
+	case i == 0 && !atSegment: // Kafka Streams deletes the records of a repartition topic up to the log end
 		c.rebuilt = c.rebuilt.TruncateFromStart(e.StartOffset) // the earlier epochs were deleted when the log start moved
 		c.fine(InsideFirstEpoch, e.Epoch, start, want, "the batches of the first epoch start at %d, but the log start has moved to %d; log-start-offset-checkpoint is written once a minute and does not show that yet", first, e.StartOffset)
 	case atSegment:

@@ -83,6 +83,7 @@ func TestCompare(t *testing.T) {
 		{"first entry moved to the log start", change(p1(0, 61, 2, 80, 3, 150, 5, 240), func(c *Comparison) { c.LogStart = 61 }), []string{"at-log-start 0 61"}},
 		{"rebuilt from the leader's log start, inside the first batch", change(p1(0, 5, 2, 80, 3, 150, 5, 240), func(c *Comparison) { c.LogStart = 5 }), []string{"at-log-start 0 5"}},
 		{"log start moved, no checkpoint says so yet", p1(0, 61, 2, 80, 3, 150, 5, 240), []string{"inside-first-epoch 0 61"}},
+		{"log start moved to the log end, no checkpoint says so yet", p1(5, 300), []string{"inside-first-epoch 5 300"}},
 		{"log start moved, the file not written since", change(p1(whole...), func(c *Comparison) { c.LogStart = 61 }), []string{"below-log-start 0 0"}},
 		{"all expired, fixtures/tiered", change(p1(whole...), func(c *Comparison) {
 			c.LogStart, c.FirstBatch, c.FirstBatchLast, c.Batches = 300, -1, -1, nil
