@@ -226,6 +226,19 @@ func TestEveryApplicationGetsALineAfterACrash(t *testing.T) {
 		"up to 12 records twice. Delete its local state", "billing: needs no reset. It processes up to 1 record twice")
 }
 
+func TestACommitBeyondTheLogEndAfterACrashIsReset(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.write("orders", "new=1")
+	m.commit("billing", fork+9)
+	m.commit("audit", fork+1)
+	m.usePlan(fmt.Sprintf(`"afterCrash":{"partitions":1,"missing":[{"partition":"orders-0","from":%d}]}`, fork))
+	requireText(t, m.run(0), "billing: needs to be reset in orders-0")
+	m.run(0, "--execute")
+	m.requirePosition("billing", fork)
+	m.requirePosition("audit", fork+1)
+}
+
 func TestGroupsGetTheirPositionsOnlyInAnAdoptedLog(t *testing.T) {
 	m := newMock(t)
 	m.topic("orders")

@@ -38,6 +38,9 @@ type Export struct {
 	// AfterCrash is set for a plan after a crash. Rewritten counts the output that each of its pipelines writes twice.
 	AfterCrash bool
 	Rewritten  map[string]int64
+	// PlannedMs is when a plan was made, and Ends are the log ends after it of the partitions that are known to lack records.
+	PlannedMs int64
+	Ends      map[string]int64
 
 	byName map[partitionName]*Partition
 	summed int64 // the records that the summary lines count

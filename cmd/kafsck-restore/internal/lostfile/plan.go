@@ -24,7 +24,11 @@ type planFile struct {
 	AfterCrash, Rebuilt, Adopted struct {
 		Partitions int
 		Pipelines  []groupreset.Pipeline
-		Topics     []struct {
+		Missing    []struct {
+			Partition string
+			From      int64
+		}
+		Topics []struct {
 			Name      string
 			Positions []struct {
 				groupreset.Reader
@@ -57,6 +61,11 @@ func OpenPlan(path string) (*Export, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	e := &Export{byName: map[partitionName]*Partition{}, Adopts: len(plan.Adopted.Topics) > 0, AfterCrash: plan.AfterCrash.Partitions > 0, Rewritten: map[string]int64{}}
+	e.PlannedMs = plan.Made.UnixMilli()
+	e.Ends = map[string]int64{}
+	for _, x := range plan.AfterCrash.Missing {
+		e.Ends[x.Partition] = x.From
+	}
 	for _, x := range plan.AfterCrash.Pipelines {
 		e.Rewritten[x.ID()] = x.Duplicates
 	}
@@ -120,17 +129,27 @@ func (e *Export) addPlan(plan *planFile) error {
 	for _, t := range plan.Adopted.Topics {
 		for _, at := range t.Positions {
 			readers = append(readers, groupreset.Reader{Group: at.Group, GroupBytes: at.GroupBytes, Kind: groupreset.Consumer, Topic: t.Name, Partition: at.Partition,
-				Fork: at.Offset, Epoch: -1, Position: -1, AdoptedMs: plan.Made.UnixMilli()})
+				Fork: at.Offset, Epoch: -1, Position: -1, AdoptedMs: e.PlannedMs})
 		}
 	}
 	for _, x := range readers {
-		p, err := e.partition(fmt.Sprint(x.Topic, "-", x.Partition), "")
-		if err != nil {
+		if err := e.AddReader(x); err != nil {
 			return err
 		}
-		if x.Fork < 0 || x.Group == "" {
-			return fmt.Errorf("a reset in %s lacks its group or has a negative offset; make the plan again", p.Name())
-		}
+	}
+	return nil
+}
+
+// AddReader adds a group's reset to a plan, unless that has one for the same partition.
+func (e *Export) AddReader(x groupreset.Reader) error {
+	p, err := e.partition(fmt.Sprint(x.Topic, "-", x.Partition), "")
+	if err != nil {
+		return err
+	}
+	if x.Fork < 0 || x.Group == "" {
+		return fmt.Errorf("a reset in %s lacks its group or has a negative offset; make the plan again", p.Name())
+	}
+	if p.Reader(x.ID()) == nil {
 		p.Described = &receipt.ExportedPartition{Groups: append(p.Readers(), x)}
 	}
 	return nil

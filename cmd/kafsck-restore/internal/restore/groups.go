@@ -120,8 +120,10 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 	for id := range active {
 		// A crash may have stopped any application before its next commit, and so has the deletion of its input.
 		if known := byID[cluster.Group{ID: id, Kind: groupreset.Consumer}]; r.Export.AfterCrash || known != nil && r.OfRemovedRecords() {
-			if n, reads := r.backlog(ctx, id, ends); reads {
-				group(id, groupreset.Consumer).twice += n + r.Export.Rewritten[id]
+			twice := r.Export.Rewritten[id]
+			for _, x := range r.lags(ctx, id, ends) {
+				group(id, groupreset.Consumer).twice += twice + max(x.end-x.position, 0)
+				twice = 0
 			}
 		}
 	}
@@ -148,38 +150,6 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 		}
 	}
 	return groups, ctx.Err()
-}
-
-// backlog counts the offsets after a group's positions, which it may have processed without a commit. The topics that get
-// records from this run are left out. ends keeps the ends of the logs. reads is false if no position could be read.
-func (r *Restore) backlog(ctx context.Context, id string, ends map[place]int64) (n int64, reads bool) {
-	names, _ := r.client.TopicsOf(ctx, id)
-	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		return slices.ContainsFunc(r.Topics, func(t *Topic) bool { return t.Name == name && t.Live != nil })
-	})
-	_, topics, _ := r.client.Describe(ctx, names)
-	live, _ := r.client.Positions(ctx, cluster.Group{ID: id, Kind: groupreset.Consumer}, placesOf(topics))
-	for at, position := range live {
-		if position.Offset < 0 {
-			continue
-		}
-		key := place{at.Topic.Name, at.Number}
-		if _, known := ends[key]; !known {
-			_, ends[key], _ = r.client.Log(at.Topic, at.Number).Bounds(ctx, false)
-		}
-		n += max(ends[key]-position.Offset, 0)
-		reads = true
-	}
-	return n, reads
-}
-
-func placesOf(topics map[string]*cluster.Topic) (places []cluster.Place) {
-	for _, t := range topics {
-		for number := range t.Partitions {
-			places = append(places, cluster.Place{Topic: t, Number: number})
-		}
-	}
-	return places
 }
 
 // noteEarlier takes in what earlier runs did with the group in a partition, and reports whether any has dealt with it.

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -82,4 +83,71 @@ func (r *Restore) MoveOutdated(ctx context.Context) error {
 		g.Moved, g.Active = true, false
 	}
 	return nil
+}
+
+// lag is a group's position in a log.
+type lag struct {
+	cluster.Place
+	position, end int64
+}
+
+// lags returns the positions of a group that can be read. The topics that get records from this run are left out. ends
+// keeps the ends of the logs.
+func (r *Restore) lags(ctx context.Context, id string, ends map[place]int64) (list []lag) {
+	names, _ := r.client.TopicsOf(ctx, id)
+	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool {
+		return slices.ContainsFunc(r.Topics, func(t *Topic) bool { return t.Name == name && t.Live != nil })
+	})
+	_, topics, _ := r.client.Describe(ctx, names)
+	live, _ := r.client.Positions(ctx, cluster.Group{ID: id, Kind: groupreset.Consumer}, placesOf(topics))
+	for at, position := range live {
+		if position.Offset < 0 {
+			continue
+		}
+		// The end is read after the position, because a running group follows a growing log.
+		key := place{at.Topic.Name, at.Number}
+		if end, known := ends[key]; !known || end < position.Offset {
+			_, end, err := r.client.Log(at.Topic, at.Number).Bounds(ctx, true)
+			if err != nil {
+				continue
+			}
+			ends[key] = end
+		}
+		list = append(list, lag{at, position.Offset, ends[key]})
+	}
+	return list
+}
+
+func placesOf(topics map[string]*cluster.Topic) (places []cluster.Place) {
+	for _, t := range topics {
+		for number := range t.Partitions {
+			places = append(places, cluster.Place{Topic: t, Number: number})
+		}
+	}
+	return places
+}
+
+// addLateCommits adds to a plan the groups that are beyond a log end. A client that has run through the crash commits
+// its old position after the start, so no disk could show it.
+func (r *Restore) addLateCommits(ctx context.Context) error {
+	ends := map[place]int64{}
+	for id := range r.client.ActiveGroups(ctx) {
+		for _, x := range r.lags(ctx, id, ends) {
+			if x.position <= x.end {
+				continue
+			}
+			var err error
+			fork, known := r.Export.Ends[fmt.Sprint(x.Topic.Name, "-", x.Number)]
+			if !known {
+				fork, err = r.client.Log(x.Topic, x.Number).FirstSince(ctx, r.Export.PlannedMs)
+			}
+			reader := groupreset.Reader{Group: id, Kind: groupreset.Consumer, Topic: x.Topic.Name, Partition: x.Number, Fork: fork, Epoch: -1, Position: -1, Risk: groupreset.Skips}
+			if err := cmp.Or(err, r.Export.AddReader(reader)); err != nil {
+				return err
+			}
+		}
+	}
+	r.Partitions = r.Export.Partitions
+	r.Topics = nil
+	return r.describe(ctx)
 }

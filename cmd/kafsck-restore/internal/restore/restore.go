@@ -129,6 +129,11 @@ func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) 
 	if r.checkIdentity(o.Export.ClusterID); len(r.Problems) > 0 {
 		return r, nil
 	}
+	if o.Export.AfterCrash {
+		if err := r.addLateCommits(ctx); err != nil {
+			return nil, err
+		}
+	}
 	r.Export.Pipelines = slices.DeleteFunc(r.Export.Pipelines, func(x *groupreset.Pipeline) bool { return r.CanSpare(x) && r.spares(x.ID()) })
 	if err := r.eachPartition(ctx, func(ctx context.Context, p *Partition) error { return p.plan(ctx, execute) }); err != nil {
 		return nil, err
