@@ -93,6 +93,7 @@ func (r *runbook) close() {
 	switch {
 	case r.Folder == nil && x == nil:
 		r.closeByFlags(unrestored || r.afterOutage() || len(r.restart.Dead) > 0, changes)
+	case r.Folder != nil && !changes && len(r.damagedAndRunning()) > 0: // the check cannot pass before their repair
 	case changes, r.list.Has(steps.Abort, steps.ResetGroups), x == nil && r.Folder.Started:
 		r.closeOnNewInputs("")
 	case x != nil && len(x.Open) > 0:

@@ -32,10 +32,13 @@ func (r *runbook) keepDeleted() {
 	}
 	sum := verdict.SumRemains(r.notExported(deleted))
 	runs := func(b incident.BrokerRef) bool { return !slices.Contains(r.toStart, b) }
-	if sum.Queued && sum.DelayMs < deleteDelayMs && slices.ContainsFunc(sum.Brokers, runs) {
+	if !sum.Queued || sum.DelayMs >= deleteDelayMs || !slices.ContainsFunc(sum.Brokers, runs) {
+		return
+	}
+	r.undo = append(r.undo, undoDeleteDelay(r.Case.Remains.Release))
+	if isKept := r.Folder != nil && !r.Folder.Outside && len(r.unkept()) == 0; !isKept {
 		r.list = append(r.list, delayDeletes(kafkacmd.DelayDeletes(r.Case.Remains.Release, deleteDelayMs),
 			"If the deletion was a mistake, make the running brokers keep the files now, and copy them before you start a stopped one."))
-		r.undo = append(r.undo, undoDeleteDelay(r.Case.Remains.Release))
 	}
 }
 
@@ -193,7 +196,7 @@ func AfterExport(file, folder string, notes, create []string) (list steps.List) 
 func CreateSteps(create []string) (list steps.List) {
 	for i, command := range create {
 		addTo(&list, steps.CreateTopic, "create the topics", nil, "%s",
-			words.If(i == 0, "Create the topic again. Its retention is off so that the old records stay; set it and any other settings afterwards.", "Create the next topic.")).Command = command
+			words.If(i == 0, "Stop the topic's clients until the restore, so that old records come before new ones. Create the topic again. Its retention is off so that the old records stay; set it and any other settings afterwards.", "Create the next topic.")).Command = command
 	}
 	return list
 }

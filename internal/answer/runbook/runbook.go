@@ -204,9 +204,14 @@ func (r *runbook) run(stages []stage) (ended bool) {
 func (r *runbook) isIncident() bool {
 	c := r.Case
 	hasFault := c.Class() > verdict.Warning || c.Extension.Needed || r.lacksMetadata()
-	hasBegun := len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.restores()
+	hasBegun := len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.restores() || r.waitsForStart()
 	hasWork := r.needsPlan() || r.electsBest() || r.deletedWhileDown()
 	return hasFault || hasBegun || hasWork
+}
+
+// waitsForStart reports whether the operator has stopped a broker during an open incident, as some steps ask for.
+func (r *runbook) waitsForStart() bool {
+	return r.Folder != nil && len(r.Down) > 0 && !r.Case.Closing.Closed
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
