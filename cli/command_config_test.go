@@ -41,11 +41,11 @@ func TestEveryPrintedCommandHasTheClientProperties(t *testing.T) {
 	bare := regexp.MustCompile(`HOST:9092(",")? ?(--[a-z.-]+|[a-z]+-[a-z]+|abort)`)
 	for _, c := range []struct{ recording, stage, arguments string }{
 		{"unclean-election", "stage-b", "predict catchup --all --throttle 1MiB"},
-		{"unclean-three-replicas", "stage-b", "predict leader --full"},
-		{"base", "P1", "usage --full --set retention.ms=1"},
-		{"transactions", "stage1-killed", "txns --max-transaction-timeout 1ms"},
-		{"transactions", "stage1-killed", "check --max-transaction-timeout 1ms"},
-		{"deleted", "*", "repair plan --adopt orders"},
+		{"unclean-three-replicas", "stage-a", "predict leader --full"},
+		{"unclean-election", "stage-c", "usage --full --set retention.ms=1"},
+		{"recovery-power-loss", "power-restarted", "txns --full"},
+		{"recovery-power-loss", "power-restarted", "check --full"},
+		{"way-back", "deleted/deleted", "repair plan --adopt orders"},
 	} {
 		found := 0
 		for _, path := range glob(t, fixture.Unpack(t, c.recording), c.stage) {
@@ -67,7 +67,9 @@ func TestEveryPrintedCommandHasTheClientProperties(t *testing.T) {
 func TestTheFolderKeepsTheSettingsOfADeletedTopic(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "incident-1")
-	kafsck("--keep", folder, glob(t, fixture.Unpack(t, "deleted"), "*")[0])
+	kafsck("--keep", folder, filepath.Join(fixture.Unpack(t, "way-back/deleted"), "deleted"))
 	text, err := os.ReadFile(filepath.Join(folder, "incident.json"))
-	t.Errorf("%s %v", text, err)
+	if !regexp.MustCompile(`"name": "orders",\s+"values": {[^}]*"retention.ms": "2592000000"`).Match(text) {
+		t.Errorf("%s %v", text, err)
+	}
 }

@@ -71,9 +71,9 @@ func TestRecordedDrillsReachTheStart(t *testing.T) {
 	const rebuild = "repair plan --rebuild-metadata --out plan.json --stopped --controller "
 	for _, c := range []struct{ rule, recording, first, want string }{
 		{"records that a plan truncates are restored", "unclean-and-power", "",
-			"start reset-groups restore restart-clients copy close"},
+			"start restore restart-clients copy close"},
 		{"zeros at the end of a log do not make an export incomplete", "zero-pages", "--stopped",
-			"start reset-groups restore restart-clients copy close"},
+			"start restore restart-clients copy close"},
 		{"an extension that cannot add records is not planned again", "diverged-and-dead", "--dead 3",
 			"save start"},
 		{"damage is repaired and committed transactions are saved after a rebuild", "power-without-metadata", rebuild + "2,3,5",

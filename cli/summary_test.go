@@ -43,7 +43,7 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 
 	file := filepath.Join(t.TempDir(), "lost.jsonl")
 	code, out, errs := kafsck("export", "--lost", "--out", file, dir)
-	if code != 0 || !strings.Contains(out, "safe (12)") || strings.Count(out+errs, "\n") > 40 {
+	if code != 0 || !strings.Contains(out, "safe (12 partitions)") || strings.Count(out+errs, "\n") > 40 {
 		t.Errorf("export: exit code %d\n%s%s", code, out, errs)
 	}
 	data, err := os.ReadFile(file)
@@ -74,7 +74,7 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 		t.Errorf("the file has %s user records and names %d partitions as left out:\n%s", total, leftOut, out)
 	}
 	for _, verb := range []string{"", "loss", "diff", "check", "history"} {
-		if answersLoss := verb == "" || verb == "loss"; strings.Contains(texts[verb], "Z.\nLOST ") != answersLoss || strings.Contains(texts[verb], "recoverable") != answersLoss {
+		if answersLoss := verb == "" || verb == "loss"; strings.Contains(texts[verb], "lost records.\nLOST ") != answersLoss || strings.Contains(texts[verb], "recoverable") != answersLoss {
 			t.Errorf("kafsck %s does not answer its own question:\n%s", verb, texts[verb])
 		}
 		next := words.If(verb == "history", "Next: kafsck "+dir, "Then: 3. save the lost records") // history reads too little for the steps
