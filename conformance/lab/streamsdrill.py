@@ -61,6 +61,8 @@ class Owner(Operator):
         super().by_hand(step)
 
     def run(self, step: Step) -> None:
+        if step.kind == "create-topic":
+            self.applications.stop("producer", *READERS)
         if not step.command.startswith("kafsck-restore "):
             super().run(step)
         elif "--execute" not in step.command:
@@ -84,19 +86,20 @@ class Owner(Operator):
         self.commands.append(command)
         offers = RESTORE_COMMAND.findall(self.dry_run(command))
         chosen = next((offer for offer in offers if "--spare" in offer and self.draw.seed % 2), offers[0])
-        spared = re.findall(r"--spare (\S+)", chosen)
-        if spared:
+        if "--spare" in chosen:
             self.applications.stop("producer")
-            self.applications.start(*spared)
-            self.applications.catch_up(*spared)
-        for _ in range(8):  # a stopped member remains in its group for a while
+        for _ in range(20):  # a stopped member remains in its group for a while
             self.dry_run(chosen.replace(" --execute", ""))
+            if lagging := [name for name, line in self.lines.items() if "let it catch up" in line]:
+                self.applications.start(*lagging)
+                self.applications.catch_up(*lagging)
             running = [name for name, line in self.lines.items() if re.search(r"stop all its instances|/stop|and stop it", line)]
             if not running:
                 break
             self.applications.stop(*running)
             time.sleep(2)
         code, output = self.type(chosen)
+        self.restores.append((0, output))
         if code:
             raise Wrong(f"{'a refusal' if code == REFUSED else f'exit code {code}'} from {chosen}")
         for name in STREAMS:
@@ -204,9 +207,18 @@ class Drill:
         figures["settings changed unnamed"] = (sum(name not in printed for name in changed), 0)
         text = "; ".join(f"{name} {found} (limit {limit})" for name, (found, limit) in figures.items())
         text += f"; lines twice {lines.total() - len(lines)}; repeated before the restore {owner.repeated}; settings changed {sorted(changed)}"
-        return all(found <= limit for found, limit in figures.values()), f"{len(owner.commands)} commands; {len(written)} clicks; {text}"
+        return all(found <= limit for found, limit in figures.values()), f"commands={len(owner.commands)}; {len(written)} clicks; {text}"
 
-    def run(self) -> tuple[bool, str]:
+    def resume_service(self) -> None:
+        apps = self.applications
+        apps.start("producer", *READERS)
+        apps.rest("sink/restart?includeTasks=true&onlyFailed=true", method="POST")
+        time.sleep(3)
+        apps.stop("producer")
+        apps.catch_up(*READERS)
+
+    def run(self) -> tuple[str, str]:
+        """Return the result, as the drill names it, and its details. An exception is a failure of the lab."""
         apps = self.applications
         try:
             self.lab.up()
@@ -215,13 +227,16 @@ class Drill:
             self.lab.wait_in_sync()
             settings = self.lab.settings()
             getattr(self, self.fault)()
-            owner = self.recover()
-            apps.start("producer", *READERS)
-            apps.rest("sink/restart?includeTasks=true&onlyFailed=true", method="POST")
-            time.sleep(3)
-            apps.stop("producer")
-            apps.catch_up(*READERS)
-            return self.judge(owner, settings)
+            wrong = "LOUD"
+            try:
+                owner = self.recover()
+                wrong = "SILENT"
+                self.resume_service()
+                passed, figures = self.judge(owner, settings)
+            except Exception as error:  # noqa: BLE001 (an application that does not run is the fault of the steps)
+                traceback.print_exc()
+                return wrong, repr(error)
+            return "PASSED" if passed else wrong, figures
         finally:
             apps.kill()
             self.lab.close()
@@ -244,12 +259,12 @@ def main() -> None:
         out.mkdir(parents=True)
         with open(out / "lab.txt", "w", buffering=1) as log, contextlib.redirect_stdout(log):
             try:
-                passed, figures = Drill(args.fault, seed, (), args.libs, args.bin, args.port, out).run()
+                result, figures = Drill(args.fault, seed, (), args.libs, args.bin, args.port, out).run()
             except Exception as error:  # noqa: BLE001 (the other seeds still run)
                 traceback.print_exc()
-                passed, figures = False, repr(error)
-        print(f"{'PASSED' if passed else 'FAILED'} {args.fault} {seed}: {figures}", flush=True)
-        failed = failed or not passed
+                result, figures = "LAB FAILED", repr(error)
+        print(f"{result} {args.fault} {seed}: {figures}", flush=True)
+        failed = failed or result != "PASSED"
     sys.exit(failed)
 
 

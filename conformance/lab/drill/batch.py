@@ -78,26 +78,38 @@ def run(lab: Cluster, drawn: Draw, out: Path, programs: Path) -> tuple[str, str]
     return result, "; ".join([figures, *causes, *judge.objections])
 
 
+def run_with_own_load(drawn: Draw, out: Path, args: argparse.Namespace) -> tuple[str, str]:
+    (out / "lab").mkdir()
+    libs = args.libs if drawn.release == NEWEST else args.old_libs
+    jvm = Jvm(libs, out / "lab")
+    lab = (ZooKeeperCluster if drawn.quorum == "zookeeper" else Cluster)(drawn, libs, jvm, args.port)
+    try:
+        outcome = run(lab, drawn, out, args.bin.resolve())
+    finally:
+        signal.alarm(0)
+        lab.close()
+    jvm.save_archive()
+    return outcome
+
+
+def run_with_streams(drawn: Draw, out: Path, args: argparse.Namespace) -> tuple[str, str]:
+    from streamsdrill import Drill  # only these draws need librdkafka
+
+    return Drill(drawn.faults[0], drawn.seed, drawn.habits, args.streams_libs, args.bin.resolve(), args.port, out).run()
+
+
 def run_seed(seed: int, args: argparse.Namespace) -> str:
     drawn, start = draw(seed), time.time()
     print(f"seed {seed}: {drawn}", flush=True)
     out = Path(tempfile.mkdtemp(prefix=f"{seed}-", dir=args.out)).resolve()
     with open(out / "lab.txt", "w", buffering=1) as log, contextlib.redirect_stdout(log), contextlib.redirect_stderr(log):
-        (out / "lab").mkdir()
-        libs = args.libs if drawn.release == NEWEST else args.old_libs
-        jvm = Jvm(libs, out / "lab")
-        lab = (ZooKeeperCluster if drawn.quorum == "zookeeper" else Cluster)(drawn, libs, jvm, args.port)
         signal.alarm(args.limit)
         try:
-            result, details = run(lab, drawn, out, args.bin.resolve())
+            result, details = (run_with_streams if drawn.streams else run_with_own_load)(drawn, out, args)
         except (Exception, OutOfTime) as error:  # noqa: BLE001 (whatever it is, the result line must say that the lab failed)
             traceback.print_exc()
             result, details = "LAB FAILED", repr(error)
-        finally:
-            signal.alarm(0)
-            lab.close()
-        if result != "LAB FAILED":
-            jvm.save_archive()
+        signal.alarm(0)
     if result in ("LOUD", "SILENT"):  # whoever reads the log of a CI run does not have the directory
         print(*(out / "transcript.txt").read_text().splitlines()[-80:], sep="\n")
     if result == "PASSED" and not args.keep:
@@ -134,6 +146,7 @@ def main() -> int:
     parser.add_argument("--draw", action="store_true", help="only print the draws")
     parser.add_argument("--libs", type=Path, default=TARGET / "lab", help=f"the directory with the jars of Kafka {NEWEST}")
     parser.add_argument("--old-libs", type=Path, default=TARGET / "lab-3.9.1", help="the directory with the jars of Kafka 3.9")
+    parser.add_argument("--streams-libs", type=Path, default=TARGET / "lab-streams", help="the directory with the jars of Kafka, Streams and Connect")
     parser.add_argument("--bin", type=Path, help="the directory with kafsck and kafsck-restore (default: build them)")
     parser.add_argument("--out", type=Path, default=TARGET / "runs", help="where each run gets a directory")
     parser.add_argument("--results", type=Path, help="append the result lines to this file, and sum up all of its lines")

@@ -102,6 +102,8 @@ class Operator:
             step = self.choose(self.todo.pop(0))
             if len(self.commands) >= MAX_COMMANDS or self.runs[step.command, step.host] > 5:
                 raise Wrong(f"the steps do not end: {step.command}")
+            if step.kind == "setting" and step.command and step.command in self.commands[-2:]:
+                continue  # a list on the same evidence repeats it
             if step.kind == "setting" and step.command and not self.lab.has_quorum():
                 self.waiting.append(step)
                 continue
