@@ -32,8 +32,8 @@ func IsUnapplied(p *repair.Plan, c *logdir.Case) bool {
 			continue
 		}
 		planned := p.Made.UnixMicro()
-		if x := p.Continuation; x != nil && x.ModifiedUs[b.String()] > 0 {
-			planned = x.ModifiedUs[b.String()]
+		if x := p.Continuation; x != nil && len(x.ModifiedUs) > 0 {
+			planned = x.ModifiedUs[b.String()] // a controller that the inputs lacked has only the files of the plan
 		}
 		if ModifiedUs(b) > planned {
 			return false

@@ -155,7 +155,7 @@ class Operator:
         if self.evidence.partial:
             self.evidence.gather(self.evidence.folder)
             return asked
-        if "metadata" in self.draw.faults and (rebuild := step.offer("--rebuild-metadata")):
+        if "metadata" in self.draw.faults and (rebuild := step.offer("--keep") or step.offer("--rebuild-metadata")):
             return rebuild
         if (stopped := step.offer("--stopped")) and not lab.has_quorum():
             if lab.running():  # the alternative says to stop them first

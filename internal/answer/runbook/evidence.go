@@ -144,13 +144,13 @@ func (r *runbook) addMetadata() bool {
 	case m.ZooKeeper && !m.Unusable && r.Case.Seen.WithoutMetadata:
 		s := r.add(steps.AddInput, "add ZooKeeper's data", nil, "Add %s (from dataDir and dataLogDir) or its bundle, and run this again. Without it the leaders are guesses.", zooKeeper)
 		if m.Rebuildable && len(r.HotCopies) == 0 {
-			s.Instead = r.rebuild("Only if ZooKeeper's data is lost, stop all brokers and move them to KRaft. ID is each new controller's node.id")
+			s.Instead = r.rebuild("Only if ZooKeeper's data is lost", "stop all brokers and move them to KRaft. ID is each new controller's node.id")
 		}
 	case !m.ZooKeeper && r.Case.Seen.WithoutMetadata:
 		s := r.add(steps.AddInput, "add the metadata", nil, "Add %s, and run this again.%s", kraft,
 			words.If(m.Complete, " If no node has it any more, start none, or all partitions are renamed to -stray.", ""))
 		if m.Rebuildable {
-			s.Instead = r.rebuild("In that case, rebuild it from all brokers. ID is each controller's node.id")
+			s.Instead = r.rebuild("In that case", "rebuild it from all brokers. ID is each controller's node.id")
 		}
 	default:
 		return false
@@ -158,13 +158,18 @@ func (r *runbook) addMetadata() bool {
 	return true
 }
 
-func (r *runbook) rebuild(text string) []steps.Alternative {
+// rebuild returns the ways to new metadata, if the condition holds. The first one leads through the incident's folder.
+func (r *runbook) rebuild(condition, text string) (list []steps.Alternative) {
+	if r.Folder == nil && r.NewFolder != "" && len(r.plans()) == 0 {
+		list = []steps.Alternative{{Text: condition + ", keep the evidence in a folder, and take its steps:", Command: r.Again("", "--keep", r.NewFolder)}}
+		condition = "Or, without a folder"
+	}
 	file := words.If(r.Planned.hasWork() && r.Planned.File != "", "rebuild.json", planFile) // a plan's steps are built before the plan file is written
 	flags := []string{"plan", "--rebuild-metadata", "--controller", "ID", "--out", r.Out(file)}
 	if !r.ReleaseNamed { // a node refuses metadata of a later release than its own
 		flags, text = append(flags, "--kafka", "RELEASE"), text+", and RELEASE is the Kafka release of the brokers"
 	}
-	return []steps.Alternative{{Text: text + ":", Command: r.Again("repair", flags...)}}
+	return append(list, steps.Alternative{Text: condition + ", " + text + ":", Command: r.Again("repair", flags...)})
 }
 
 // waitsForEvidence reports whether an earlier step has asked for an input that may change what a start loses.
