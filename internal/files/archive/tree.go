@@ -56,6 +56,9 @@ func (a *Archive) add(name string, m *member) error {
 	if slices.Contains(parts, "..") || len(parts) == 0 && !m.IsDir() {
 		return a.skip(name)
 	}
+	if len(parts) == 0 { // the time of a log directory shows that a repair has changed it
+		a.root.modified = max(a.root.modified, m.modified)
+	}
 	dir, kept := a.root, len(m.target)
 	for i, part := range parts {
 		child, last := dir.children[part], i == len(parts)-1
