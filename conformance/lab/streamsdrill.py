@@ -201,7 +201,8 @@ class Drill:
             twice = (got - pages(written)).total() - owner.repeated.get(name, 0)
             figures[f"{name} twice"] = (max(twice, 0), 0 if exact else stated(line, r"up to ([\d,]+) records? twice"))
             missed = (pages(Counter(set(readable))) - got).total()
-            figures[f"{name} missed"] = (missed, 0 if exact else stated(line, r"misses up to ([\d,]+)"))
+            derived = self.gone[f"{name}-counts-repartition"] * ("what it had derived" in line)
+            figures[f"{name} missed"] = (missed, 0 if exact else stated(line, r"misses up to ([\d,]+)") + derived)
         printed = (self.out / "transcript.txt").read_text()
         changed = {key.split()[1] for key, value in self.lab.settings().items() if settings.get(key, value) != value}
         figures["settings changed unnamed"] = (sum(name not in printed for name in changed), 0)

@@ -99,7 +99,7 @@ class Judge:
         due = [row for row in self.due() if row["topic"] != "state"] + list(self.last_values().values())
         left = {row.get("id") for row in written(self.lab.freeze(self.out / "last"))}
         kept = operator.evidence.incident and f"{operator.evidence.incident} --missing"
-        operator.execute(f"kafsck export {kept or 'copies --lost'} --out kept.jsonl")
+        operator.execute(f"kafsck export {kept or '../first --lost'} --out kept.jsonl")
         lines = [json.loads(line) for file in operator.desk.rglob("*.jsonl") for line in file.read_text().splitlines()]
         saved = {(row["partition"], row["offset"]) for row in lines if row.get("type") == "record"}
         gone = [row for row in due if row["id"] not in left and (partition_of(row), row["offset"]) not in saved]

@@ -186,8 +186,8 @@ class Operator:
             self.load.stop_all()
         elif step.kind == "elect" and self.lab.running():  # instead of repeating it until the stopped leaders are fenced
             self.lab.within(20, lambda: all(state["leader"] in (-1, *self.lab.running()) for state in self.lab.states()))
-        elif step.kind == "format":
-            for log_dir in self.lab.log_dirs(step.brokers[0]):
+        elif step.kind == "format" or step.kind == "repair" and step.host is not None:  # a new disk has empty log directories
+            for log_dir in self.lab.log_dirs(step.host or step.brokers[0]):
                 os.makedirs(log_dir, exist_ok=True)
         if "--rebuild-metadata" in step.command:
             self.lab.use_kraft()

@@ -9,7 +9,7 @@ from workload import Row
 Ranges = dict[str, list[tuple[float, float]]]
 
 APPLICATION = re.compile(r"^  (\S+)(?: \([\w ]+\))?: (.*(?:\n    .*)*)", re.MULTILINE)
-TWICE = re.compile(r"up to ([\d,]+) records? (?:of [\w, ]+ )?twice")
+TWICE = re.compile(r"[Uu]p to ([\d,]+) records? (?:of [\w, ]+ )?twice")
 
 
 def count_twice(text: str) -> int:

@@ -13,19 +13,19 @@ func (s *session) effects(g *restore.Group) string {
 	if p := g.Pipeline; p != nil {
 		text += " It commits inside transactions, reads " + words.Some(p.Inputs, 5) + words.Prefixed(" and writes ", words.Some(p.Outputs, 5)) + "." + s.pipelineState(p)
 		if g.Streams == nil {
-			return text
+			return text + words.If(g.Repeats > 0, " Apart from that, it processes "+atMost(g.Repeats)+" twice.", "")
 		}
 	}
 	missed := g.Unsaved
 	if g.Streams != nil && g.Spared {
 		missed += g.Streams.Doubtful
 	}
-	text += " It processes " + atMost(g.Twice()) + " twice" + words.If(s.isPlan(), ".", ", and misses "+atMost(missed)+".")
+	text += " It processes " + atMost(g.Twice()) + " twice, and misses " + words.If(g.AfterCrash, "only what no disk has kept", atMost(missed)) + "."
 	if g.Active && goesBack(g) && !g.Moved {
 		text += " Its duplicates grow until it is stopped."
 	}
 	if g.Streams != nil {
-		text += words.If(s.lost.AfterCrash && !g.Streams.Transactional, " It misses what it had derived and no disk has kept.", "")
+		text += words.If(g.AfterCrash && !g.Streams.Transactional, " That includes what it had derived.", "")
 		text += streamsState(g.Streams)
 	}
 	return text
@@ -33,11 +33,14 @@ func (s *session) effects(g *restore.Group) string {
 
 func atMost(n int64) string { return words.If(n > 0, "up to "+records(n), "no record") }
 
+// mustStop includes the readers of a deleted topic, because a running one may still be at its old position.
+func (s *session) mustStop(g *restore.Group) bool {
+	return g.Open() || !s.execute && (g.MustStop() || g.ReadsRemoved)
+}
+
 func (s *session) stopAdvice(g *restore.Group) string {
 	connector, isSink := strings.CutPrefix(g.ID, "connect-")
-	// A running reader of a deleted topic may still be at its old position.
-	mustStop := g.MustStop() || s.restore.OfRemovedRecords()
-	stops := g.Open() || mustStop && !s.execute
+	stops := s.mustStop(g)
 	switch {
 	case g.Lags:
 		return " Pause the producers of its input, let it catch up, and stop it."

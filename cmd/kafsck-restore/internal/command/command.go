@@ -22,7 +22,6 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/buildinfo"
 	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/incidentdir"
@@ -87,11 +86,12 @@ type session struct {
 	*options
 	stdout, stderr    io.Writer
 	file, receiptFile string
+	protocol          string
 	// openGroups is as in the receipt.
 	openGroups *int
 	// These are as in restore.Options.
-	last, bringsTopicsBack bool
-	settings               []incidentdir.Settings
+	bringsTopicsBack bool
+	settings         []incidentdir.Settings
 
 	progress *progress
 	lost     *lostfile.Export
@@ -102,17 +102,24 @@ type session struct {
 	aborted  []restore.Hanging
 }
 
-// run returns an error only if nothing was sent.
-func (s *session) run(ctx context.Context) (r result, err error) {
+// connect prepares the client, which connects on its first request.
+func (s *session) connect() (err error) {
 	config := &clientconfig.Config{Protocol: "PLAINTEXT"}
 	if s.commandConfig != "" {
 		if config, err = clientconfig.Load(s.commandConfig); err != nil {
-			return r, &exit.Failure{Bits: exit.Usage, Err: fmt.Errorf("--command-config %s: %w", s.commandConfig, err)}
+			return &exit.Failure{Bits: exit.Usage, Err: fmt.Errorf("--command-config %s: %w", s.commandConfig, err)}
 		}
 		if len(config.Ignored) > 0 {
 			s.note("%s: ignored, because a restore over %s has no use for them: %s", s.commandConfig, config.Protocol, words.Some(config.Ignored, maxRows))
 		}
 	}
+	s.protocol = config.Protocol
+	s.client, err = cluster.New(s.bootstrap, s.timeout, config.Options...)
+	return err
+}
+
+// run deals with one file, and returns a result only if that has failed. It returns an error only if nothing was sent.
+func (s *session) run(ctx context.Context) (r result, err error) {
 	earlier, err := s.readReceipt()
 	if err != nil {
 		return r, &exit.Failure{Bits: exit.Refused, Err: err}
@@ -127,11 +134,7 @@ func (s *session) run(ctx context.Context) (r result, err error) {
 	if err != nil {
 		return r, err
 	}
-	defer s.lost.Close()
 	s.bringsTopicsBack = s.bringsTopicsBack || s.lost.Adopts || slices.ContainsFunc(s.lost.Partitions, (*lostfile.Partition).TopicGone)
-	if isIdle := len(s.lost.Partitions) == 0 && !s.lost.AfterCrash; s.isPlan() && isIdle && !s.last {
-		return r, nil
-	}
 	if n := s.lost.Removed(); n > 0 {
 		s.note("%s has %s fewer than its summary says; only the records in the file are restored", s.file, records(n))
 	}
@@ -140,16 +143,12 @@ func (s *session) run(ctx context.Context) (r result, err error) {
 		return r, err
 	}
 	limitMemory(s.progress.read.Load())
-	if s.client, err = cluster.New(s.bootstrap, s.timeout, config.Options...); err != nil {
-		return r, err
-	}
-	defer s.client.Close()
 	s.progress.phase.Store(comparing)
 	o := restore.Options{Export: s.lost, Duplicates: s.duplicates, Spare: s.spare, ResetsGroups: s.resetGroups || !s.execute, Partitions: selected, ToTopic: s.toTopic, Schemas: slices.Contains(s.topics, restore.SchemasTopic),
-		Rate: s.rate, Earlier: earlier, WholeIncident: s.wholeIncident, Last: s.last, BringsTopicsBack: s.bringsTopicsBack, Settings: s.settings, Unmoved: s.unmoved, Progress: &s.progress.Progress}
+		Rate: s.rate, Earlier: earlier, WholeIncident: s.wholeIncident, BringsTopicsBack: s.bringsTopicsBack, Settings: s.settings, Unmoved: s.unmoved, Progress: &s.progress.Progress}
 	if err = s.plan(ctx, o); err != nil {
 		if _, ok := errors.AsType[*restore.ConnectError](err); ok {
-			return r, fmt.Errorf("cannot use %s with %s: %w. %s", strings.Join(s.bootstrap, ","), config.Protocol, err, cluster.Advice(err))
+			return r, fmt.Errorf("cannot use %s with %s: %w. %s", strings.Join(s.bootstrap, ","), s.protocol, err, cluster.Advice(err))
 		}
 		return r, fmt.Errorf("%w. Nothing was sent; run the command again once that is resolved", err)
 	}
@@ -157,10 +156,7 @@ func (s *session) run(ctx context.Context) (r result, err error) {
 	case len(s.restore.Problems) > 0:
 		return s.refusal(s.client.ConfiguresViaZooKeeper(ctx)), nil
 	case !s.execute:
-		if err := s.finish(ctx); err != nil {
-			return r, err
-		}
-		return s.dryRun(), nil
+		return r, s.settleGroups(ctx)
 	}
 	return s.send(ctx)
 }
@@ -199,27 +195,20 @@ func (s *session) send(ctx context.Context) (r result, err error) {
 	s.progress.phase.Store(sending)
 	failure := s.restore.Execute(ctx)
 	if failure == nil {
-		failure = s.finish(ctx)
+		failure = s.settleGroups(ctx)
 	}
-	if ctx.Err() != nil && failure != nil {
-		failure = exit.ErrInterrupted
+	if _, err := s.writeReceipt(); failure != nil || err != nil {
+		r = s.stopped(ctx, failure, err)
 	}
-	if failure == nil && len(s.state.Unknown) == 0 {
-		s.openGroups = new(len(lists.Filter(s.groups, (*restore.Group).Open)))
-	}
-	written, err := s.writeReceipt()
-	if failure != nil || err != nil {
-		return s.stopped(failure, err), nil
-	}
-	return s.result(written), nil
+	return r, nil
 }
 
-// finish deals with the groups, and then checks the running cluster.
-func (s *session) finish(ctx context.Context) (err error) {
-	if err := s.settleGroups(ctx); err != nil {
-		return err
+// checkLive checks the running cluster, and sets back the temporary settings if no record is left to send.
+func (s *session) checkLive(ctx context.Context) (err error) {
+	if s.state, err = s.restore.Verify(ctx); err == nil {
+		err = s.restore.FindChanges(ctx, s.state)
 	}
-	if s.state, err = s.restore.Verify(ctx); err != nil {
+	if err != nil {
 		return fmt.Errorf("checking the result: %w", err)
 	}
 	if s.execute && s.totals().open() == 0 {
@@ -228,16 +217,14 @@ func (s *session) finish(ctx context.Context) (err error) {
 	return nil
 }
 
-// print returns the exit bit of a failed write.
-func (s *session) print(lines []string) int {
-	if len(lines) == 0 {
-		return 0
-	}
+// print returns the exit code, with the bit of a failed write.
+func (s *session) print(r result) int {
+	lines := slices.Concat(r.text, []string{""}, r.steps.Lines(true))
 	if _, err := io.WriteString(s.stdout, strings.TrimRight(strings.Join(lines, "\n"), "\n")+"\n"); err != nil {
 		s.note("writing the result: %v", err)
-		return exit.Incomplete
+		return r.code | exit.Incomplete
 	}
-	return 0
+	return r.code
 }
 
 func (s *session) note(format string, args ...any) {

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
-	"kafsck/internal/base/exit"
+	"kafsck/cmd/kafsck-restore/internal/restore"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/files/incidentdir"
 )
 
@@ -23,8 +23,7 @@ func filesOfIncident(folder string) []string {
 	return paths
 }
 
-// runAll works through the files of the argument. It prints the worst result first, and only its steps, because each
-// of those repeats the command for all files.
+// runAll works through the files of the argument until one fails, and then gives one result for all of them.
 func (s session) runAll(ctx context.Context) (code int, err error) {
 	paths := []string{s.export}
 	if s.wholeIncident {
@@ -33,55 +32,83 @@ func (s session) runAll(ctx context.Context) (code int, err error) {
 			return 0, err
 		}
 	}
-	var results []result
-	for i, path := range paths {
-		one := s
-		one.file = path
-		one.last = i == len(paths)-1 && !slices.ContainsFunc(results, func(r result) bool { return r.code != 0 })
-		one.receiptFile = cmp.Or(s.receipt, receiptFor(path))
-		var r result
-		if r, err = one.run(ctx); err != nil {
-			break
-		}
-		s.bringsTopicsBack = one.bringsTopicsBack
-		if len(paths) > 1 && len(r.text) > 0 {
-			r.text[0] += " (" + visible.Escape(filepath.Base(path)) + ")"
-		}
-		results = append(results, r)
-		if r.code > exit.Findings {
-			break
-		}
+	if len(paths) == 0 {
+		s.lost = new(lostfile.Export)
+		return s.print(result{text: []string{"NOTHING TO DO  the folder has no export and no plan"}, steps: steps.List{s.closing()}}), nil
 	}
-	slices.SortStableFunc(results, func(a, b result) int { return b.rank() - a.rank() })
-	var lines []string
-	for _, r := range results {
-		if len(r.text) > 0 {
-			lines = append(append(lines, r.text...), "")
-		}
-	}
-	if err != nil {
-		s.print(lines)
+	if err := s.connect(); err != nil {
 		return 0, err
 	}
-	if len(lines) == 0 {
-		s.lost = new(lostfile.Export)
-		return s.print(append([]string{"NOTHING TO DO  the folder has no export and no plan", ""}, steps.List{s.closing()}.Lines(true)...)), nil
+	defer s.client.Close()
+	var done []*session
+	var sent int64
+	for _, path := range paths {
+		one := s
+		one.file = path
+		one.receiptFile = cmp.Or(s.receipt, receiptFor(path))
+		failure, err := one.run(ctx)
+		if one.lost != nil {
+			defer one.lost.Close()
+		}
+		if failed := err != nil || failure.code != 0; failed && sent > 0 {
+			s.note("%s of the folder's other files were sent before this failure in %s", records(sent), path)
+		}
+		if err != nil {
+			return 0, err
+		} else if failure.code != 0 {
+			return s.print(failure), nil
+		}
+		_, n := one.counts()
+		sent += n
+		s.bringsTopicsBack = one.bringsTopicsBack
+		done = append(done, &one)
 	}
-	return results[0].code | s.print(append(lines, results[0].steps.Lines(true)...)), nil
+	r, err := conclude(ctx, done)
+	if err != nil {
+		return 0, err
+	}
+	return s.print(r), nil
 }
 
-// result is what a run for one file has to say.
+// conclude checks the running cluster once all files are done, because a later file may remove what an earlier one leaves.
+func conclude(ctx context.Context, files []*session) (result, error) {
+	all := *lists.Last(files)
+	all.groups = nil
+	all.aborted = nil
+	var runs []*restore.Restore
+	for _, one := range files {
+		runs = append(runs, one.restore)
+		all.groups = append(all.groups, one.groups...)
+		all.aborted = append(all.aborted, one.aborted...)
+	}
+	all.restore = restore.Join(runs)
+	all.groups = restore.JoinGroups(all.groups)
+	if err := all.checkLive(ctx); !all.execute && err != nil {
+		return result{}, err
+	} else if err != nil {
+		return all.stopped(ctx, err, nil), nil
+	} else if !all.execute {
+		return all.dryRun(), nil
+	}
+	var names []string
+	var partial int
+	for _, one := range files {
+		if len(all.state.Unknown) == 0 {
+			one.openGroups = new(len(lists.Filter(one.groups, (*restore.Group).Open)))
+		}
+		written, err := one.writeReceipt()
+		if err != nil {
+			return all.stopped(ctx, nil, err), nil
+		}
+		names = append(names, one.receiptFile)
+		partial += partlySaved(written)
+	}
+	return all.result(names, partial), nil
+}
+
+// result is what a run has to say.
 type result struct {
 	text  []string
 	steps steps.List
 	code  int
-}
-
-// rank is higher for the result that the operator has to deal with first.
-func (r result) rank() int {
-	rank := 3*r.code + min(len(r.text), 1)
-	if r.steps.Has(steps.Manual, steps.UndoSetting) {
-		rank++
-	}
-	return rank
 }

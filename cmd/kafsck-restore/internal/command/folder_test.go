@@ -79,7 +79,7 @@ func TestOneCommandFinishesAnIncident(t *testing.T) {
 	m.useFolder(clusterID, transactions, resets)
 
 	out := m.run(0)
-	requireText(t, out, "35 hanging transactions", "1 hanging transaction in exported-0")
+	requireText(t, out, "36 hanging transactions", "30 more groups")
 	if strings.Count(out, "--bootstrap-server") != 1 || strings.Count(out, "\n") > 50 || !m.isBlocked("n0") {
 		t.Error(out)
 	}
@@ -222,8 +222,29 @@ func TestEveryApplicationGetsALineAfterACrash(t *testing.T) {
 		m.commit(group, fork+int64(i))
 	}
 	m.usePlan(`"afterCrash":{"partitions":1,"pipelines":[{"group":"exact","duplicates":10}]}`)
-	requireText(t, m.run(0), "up to 3 records twice. It misses what it had derived and no disk has kept. Keep its local state",
-		"up to 12 records twice. Delete its local state", "billing: needs no reset. It processes up to 1 record twice")
+	requireText(t, m.run(0), "up to 3 records twice, and misses only what no disk has kept. That includes what it had derived. Keep its local state",
+		"up to 12 records twice, and misses only what no disk has kept. Delete its local state", "billing: needs no reset. It processes up to 1 record twice")
+}
+
+func TestTheFilesOfAFolderHaveOneResult(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.write("orders", "new=1")
+	m.commit("billing", fork+9)
+	older := m.lose("orders", "a=1", "b=1")
+	m.save(older, strings.Replace(readersLine(older, 0, "billing"), "safe", "skips", 1))
+	m.export = filepath.Join(m.dir, "lost-2.jsonl") // it is restored first, while billing is still beyond the log end
+	newer := m.lose("orders", "c=1")
+	m.save(newer, readersLine(newer, 0, "billing"))
+	m.useFolder(clusterID, nil, nil)
+	for _, flags := range [][]string{nil, {"--execute"}} {
+		out := m.run(0, flags...)
+		requireText(t, out, "3 records w", "It processes up to 12 records twice")
+		if strings.Count(out, "billing:") != 1 || strings.Count(out, "\n  orders ") != 1 {
+			t.Error(out)
+		}
+	}
+	m.requirePosition("billing", fork)
 }
 
 func TestACommitBeyondTheLogEndAfterACrashIsReset(t *testing.T) {

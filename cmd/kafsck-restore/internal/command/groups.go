@@ -15,6 +15,9 @@ import (
 
 const resetFlag = "--reset-groups"
 
+// manyGroups is the number above which the lines of an incident's groups no longer fit on one screen.
+const manyGroups = 12
+
 // settleGroups judges the export's groups by their live positions and, if asked to, resets them.
 func (s *session) settleGroups(ctx context.Context) (err error) {
 	if s.groups, err = s.restore.Groups(ctx); err != nil {
@@ -68,17 +71,26 @@ func (s *session) groupLines() (out []string) {
 	}
 	sorted := slices.SortedStableFunc(slices.Values(s.groups), func(a, b *restore.Group) int { return rank(a) - rank(b) })
 	shown := maxRows
-	if s.isPlan() { // after a power cut, all groups may need the same
+	if s.wholeIncident && len(sorted) > manyGroups {
 		shown = 5
 	}
 	for _, g := range sorted[:min(len(sorted), shown)] {
 		name := visible.Clip(g.ID, 120) + words.If(g.Kind == groupreset.Share, " (share group)", "") + words.If(g.Streams != nil, " (Kafka Streams)", "")
 		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(name+": "+groupState(g, s.mayMove(g))+"."+s.effects(g)), words.Width())...)
 	}
-	if n := len(sorted) - shown; n > 0 {
-		out = append(out, indent+"and "+words.Count(n, "more group", "more groups"))
+	if len(sorted) <= shown {
+		return out
 	}
-	return out
+	var running []string
+	var twice int64
+	for _, g := range sorted[shown:] {
+		twice = max(twice, g.Twice())
+		if g.Active && s.mustStop(g) {
+			running = append(running, g.ID)
+		}
+	}
+	return append(out, paragraph(indent, "and "+words.Count(len(sorted)-shown, "more group", "more groups")+", of which each processes "+atMost(twice)+" twice."+
+		words.Prefixed(" Stop these too: ", words.Some(running, maxRows)))...)
 }
 
 func groupState(g *restore.Group, mayMove bool) string {

@@ -16,9 +16,9 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	switch {
 	case len(p.Held) > 0 && p.Undecided:
 		return " The files do not show which records it has processed, so " + held + "."
-	case len(p.Held) > 0 && p.ReadOn:
+	case len(p.Held) > 0 && p.ReadSince > 0:
 		return " " + held + ": some of its output is on no disk, and it has read on since. " +
-			"Either it goes back and writes all later output twice, or that output stays missing."
+			"Either it goes back and processes " + atMost(p.ReadSince+p.AtStake+p.Twice) + " twice, and more for as long as it runs, or that output stays missing."
 	case len(p.Held) > 0:
 		text = fmt.Sprintf(" %s: either up to %s of its output are written twice, or %s stay out.", held, records(p.AtStake+p.Twice), records(p.Declined))
 		return text + words.If(p.Running, " If it has only just resumed, a later run may see that it writes the lost output again, and need no choice.", "")
@@ -35,9 +35,9 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	if twice > 0 {
 		text += " Up to " + records(twice) + " of its output will exist twice."
 	}
-	if p.ReadOn && s.duplicates == restore.AllowDuplicates {
-		text += " It has read on since the export, and writes all that output twice too once it is reset."
-	} else if p.ReadOn {
+	if p.ReadSince > 0 && s.duplicates == restore.AllowDuplicates {
+		text += " It has read on since the export, so its reset makes it process " + atMost(p.ReadSince) + " twice too."
+	} else if p.ReadSince > 0 {
 		text += " Some of its output is on no disk, but it has read on since the export, so it is not reset. Run kafsck groups on new copies to see whether it must be."
 	}
 	return text

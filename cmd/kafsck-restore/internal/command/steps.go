@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"kafsck/cmd/kafsck-restore/internal/restore"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -139,7 +140,7 @@ func (s *session) choice() steps.Step {
 		holds := g.Streams != nil && len(g.Streams.Held) > 0 || g.Pipeline != nil && len(g.Pipeline.Held) > 0
 		switch {
 		case !holds:
-		case g.Pipeline == nil || s.restore.CanSpare(g.Pipeline.Pipeline):
+		case g.Pipeline == nil || g.Pipeline.CanSpare():
 			spare = append(spare, "--spare", g.ID)
 		default:
 			others = true
@@ -152,10 +153,11 @@ func (s *session) choice() steps.Step {
 		step.Instead = append(step.Instead, steps.Alternative{Command: s.again(append(s.executeFlags(), spare...)...),
 			Text: "To restore the input, and let these applications skip what they had processed: pause its producers, let them catch up, stop them, and run"})
 	}
-	if !slices.ContainsFunc(s.restore.Pipelines, func(p *restore.Pipeline) bool { return len(p.Held) > 0 }) {
+	holding := lists.Filter(s.groups, func(g *restore.Group) bool { return g.Pipeline != nil && len(g.Pipeline.Held) > 0 })
+	if len(holding) == 0 {
 		return step
 	}
-	if slices.ContainsFunc(s.restore.Pipelines, func(p *restore.Pipeline) bool { return len(p.Held) > 0 && p.Undecided }) {
+	if slices.ContainsFunc(holding, func(g *restore.Group) bool { return g.Pipeline.Undecided }) {
 		step.Text = "Decide with the owners of the data. To keep the records away from the pipeline, send each topic elsewhere with --topic and --to-topic."
 	} else {
 		step.Instead = append(step.Instead, with("To leave out the records that would cause duplicates:", restore.AvoidDuplicates))

@@ -2,12 +2,14 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -87,8 +89,9 @@ func (s *session) unknown() (n int64) {
 	return n
 }
 
-// result is the text and the exit code after a restore that ran to its end.
-func (s *session) result(written *receipt.Receipt) result {
+// result is the text and the exit code after a restore that ran to its end. partlySaved counts the partitions
+// whose export is incomplete.
+func (s *session) result(receipts []string, partlySaved int) result {
 	var code int
 	total, sent := s.counts()
 	open := total.open()
@@ -130,10 +133,10 @@ func (s *session) result(written *receipt.Receipt) result {
 	if n := s.unknown(); n > 0 {
 		out = append(out, paragraph("", "The marker that ended the transaction of "+records(n)+" is damaged, so those records may have been aborted. Export again from another copy, if there is one.")...)
 	}
-	if n := partlySaved(written); n > 0 {
-		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(n, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)
+	if partlySaved > 0 {
+		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(partlySaved, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)
 	}
-	out = append(out, "Receipt: "+visible.Escape(s.receiptFile))
+	out = append(out, words.Plural(len(receipts), "Receipt: ", "Receipts: ")+visible.Escape(words.List(receipts)))
 	list := s.afterRestore(open > s.unknown()+total[receipt.Held])
 	if len(list) == 0 {
 		out = append(out, "The records have new offsets, which the receipt lists."+words.If(len(s.warnings()) == 0, " Nothing else is left to do.", ""))
@@ -161,7 +164,10 @@ func partlySaved(r *receipt.Receipt) (partitions int) {
 }
 
 // stopped is the text after a failure in the middle of a restore.
-func (s *session) stopped(failure, receiptError error) result {
+func (s *session) stopped(ctx context.Context, failure, receiptError error) result {
+	if ctx.Err() != nil && failure != nil {
+		failure = exit.ErrInterrupted
+	}
 	var inDoubt int64
 	for p := range s.restore.All() {
 		inDoubt += p.InDoubt
@@ -223,8 +229,20 @@ func (s *session) table() []string {
 		cells  []string
 	}
 	var rows []row
+	var byName lists.Groups[string, *restore.Topic]
 	for _, t := range s.restore.Topics {
-		c, sent := countsOf(t.Partitions...)
+		byName.Add(t.Name, t)
+	}
+	for _, same := range byName.All {
+		t := same[0]
+		var partitions []*restore.Partition
+		for _, x := range same {
+			partitions = append(partitions, x.Partitions...)
+			if x.Live != nil { // a plan has no records, and so does not look the topic up
+				t = x
+			}
+		}
+		c, sent := countsOf(partitions...)
 		if len(c) == 0 {
 			continue
 		}

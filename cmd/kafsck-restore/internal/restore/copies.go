@@ -68,7 +68,9 @@ func (r *Restore) spares(group string) bool {
 
 // CanSpare reports whether a pipeline has only read the deleted topics of the export. Its commits then show exactly
 // what it has processed.
-func (r *Restore) CanSpare(x *groupreset.Pipeline) bool {
+func (x *Pipeline) CanSpare() bool { return x.run.canSpare(x.Pipeline) }
+
+func (r *Restore) canSpare(x *groupreset.Pipeline) bool {
 	reads := false
 	for _, p := range r.Export.Partitions {
 		if !p.TopicGone() || slices.Contains(x.Outputs, p.Topic) {

@@ -38,8 +38,13 @@ type Group struct {
 	Unsaved int64
 	// Unmoved means that the operator has declined its reset.
 	Unmoved bool
+	// AfterCrash means that records may be on no disk, and ReadsRemoved that the records are those of a deleted topic.
+	AfterCrash, ReadsRemoved bool
+	// Repeats counts what a pipeline processes twice because of the files that do not list it as one.
+	Repeats int64
 
-	twice    int64 // see Twice; without the effect of Moves and ToSkip
+	joined   *int64 // the result of Twice, for several files
+	twice    int64  // see Twice; without the effect of Moves and ToSkip
 	readers  []groupReader
 	outdated map[cluster.Place]int64 // the new positions of a group in Restore.Outdated
 }
@@ -57,6 +62,9 @@ func (g *Group) Open() bool { return g.Err != nil || len(g.Moves) > 0 && !g.Move
 
 // Twice returns the highest number of records that the group processes a second time because of the restore and its resets.
 func (g *Group) Twice() int64 {
+	if g.joined != nil {
+		return *g.joined
+	}
 	n := g.twice - g.ToSkip
 	for _, m := range g.Moves {
 		n += m.Back()
@@ -136,6 +144,8 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 		return nil, err
 	}
 	for _, g := range groups {
+		g.AfterCrash = r.Export.AfterCrash
+		g.ReadsRemoved = r.OfRemovedRecords()
 		g.place(topics)
 		g.Active, g.Err = active[g.ID], r.judge(ctx, g)
 	}

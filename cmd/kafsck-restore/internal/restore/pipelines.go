@@ -29,9 +29,11 @@ type Pipeline struct {
 	Twice, AtStake, Declined int64
 	// Held are the topics that wait for a Choice.
 	Held []string
-	// Running means that the group has members. ReadOn means that the group has already read past the position of a
-	// rewind, so the rewind is skipped unless duplicates are allowed.
-	Running, ReadOn bool
+	// Running means that the group has members.
+	Running bool
+	// ReadSince is not 0 if the group has already read past the position of a rewind, so that the rewind is skipped
+	// unless duplicates are allowed. It counts the offsets that the group would read again.
+	ReadSince int64
 
 	run        *Restore
 	partitions map[place]*Partition // all partitions of the export; nil for those that were not selected
@@ -115,7 +117,7 @@ func (x *Pipeline) plan(ctx context.Context) error {
 		return err
 	}
 	var reproduced, declined []record
-	conflict := x.ReadOn
+	conflict := x.ReadSince > 0
 	for i := range x.Transactions {
 		s, err := x.judge(ctx, &x.Transactions[i])
 		if err != nil {
@@ -190,10 +192,18 @@ func (x *Pipeline) observe(ctx context.Context) error {
 	if err := x.findRewinds(ctx, topics); err != nil {
 		return err
 	}
+	var readOn bool
+	var back int64
 	for _, r := range x.rewinds {
-		x.ReadOn = x.ReadOn || x.positions[place{r.Topic, r.Partition}] > r.Position && !x.movedBack(place{r.Topic, r.Partition}, r.To)
+		if at := (place{r.Topic, r.Partition}); !x.movedBack(at, r.To) {
+			readOn = readOn || x.positions[at] > r.Position
+			back += max(x.positions[at]-r.To, 0)
+		}
 	}
-	if x.ReadOn && x.run.Duplicates == AllowDuplicates {
+	if readOn {
+		x.ReadSince = max(back, 1)
+	}
+	if readOn && x.run.Duplicates == AllowDuplicates {
 		for _, rewinds := range [][]groupreset.Rewind{x.Rewinds, x.rewinds} {
 			for i := range rewinds {
 				rewinds[i].Position = math.MaxInt64

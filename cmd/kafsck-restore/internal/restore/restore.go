@@ -47,8 +47,8 @@ type Options struct {
 	Unmoved []string
 	// ResetsGroups means that the groups which need it are going to be moved back.
 	ResetsGroups bool
-	// WholeIncident means that the export is one of an incident's folder. Last means that all other files are done.
-	WholeIncident, Last bool
+	// WholeIncident means that the export is one of an incident's folder.
+	WholeIncident bool
 	// BringsTopicsBack means that the folder has an export or an adoption of deleted topics.
 	BringsTopicsBack bool
 	// Settings are those of the folder's first evidence, if it has any.
@@ -134,7 +134,7 @@ func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) 
 			return nil, err
 		}
 	}
-	r.Export.Pipelines = slices.DeleteFunc(r.Export.Pipelines, func(x *groupreset.Pipeline) bool { return r.CanSpare(x) && r.spares(x.ID()) })
+	r.Export.Pipelines = slices.DeleteFunc(r.Export.Pipelines, func(x *groupreset.Pipeline) bool { return r.canSpare(x) && r.spares(x.ID()) })
 	if err := r.eachPartition(ctx, func(ctx context.Context, p *Partition) error { return p.plan(ctx, execute) }); err != nil {
 		return nil, err
 	}

@@ -29,8 +29,11 @@ type Change struct {
 	Temporary bool
 }
 
-// findChanges compares the live settings with those of the first evidence. Without those, it looks only for DeleteDelay.
-func (r *Restore) findChanges(ctx context.Context, s *State) error {
+// FindChanges compares the live settings with those of the first evidence. Without those, it looks only for DeleteDelay.
+func (r *Restore) FindChanges(ctx context.Context, s *State) error {
+	if !r.OfRemovedRecords() && !r.WholeIncident {
+		return nil
+	}
 	defaults := incidentdir.Owner{Type: incidentdir.Broker}
 	before := map[incidentdir.Owner]map[string]string{defaults: nil}
 	for _, x := range r.Settings {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -39,12 +40,13 @@ func (r *Restore) Verify(ctx context.Context) (*State, error) {
 			names = append(names, t.Name)
 		}
 	}
-	_, topics, err := r.client.Describe(ctx, names)
+	_, topics, err := r.client.Describe(ctx, lists.Distinct(names))
 	if err != nil {
 		return nil, err
 	}
 	s := &State{}
 	var places []cluster.Place
+	listed := map[cluster.Place]bool{} // several files of an incident can have a partition
 	var unread []string
 	for p := range r.All() {
 		t := topics[p.Lost.Topic]
@@ -57,7 +59,8 @@ func (r *Restore) Verify(ctx context.Context) (*State, error) {
 			unread = append(unread, t.Name)
 		case err != nil:
 			return nil, &PartitionError{p.Lost.Name(), err}
-		case !p.topic.Internal:
+		case !p.topic.Internal && !listed[at]:
+			listed[at] = true
 			places = append(places, at)
 		}
 	}
@@ -67,10 +70,7 @@ func (r *Restore) Verify(ctx context.Context) (*State, error) {
 		return nil, err
 	}
 	s.lacks(len(unread) > 0 || !r.client.SeesAllGroups(ctx), "Describe on all groups")
-	if r.Last && (r.OfRemovedRecords() || r.WholeIncident) {
-		err = r.findChanges(ctx, s)
-	}
-	return s, err
+	return s, nil
 }
 
 func (s *State) lacks(lacking bool, permission string) {
@@ -99,7 +99,7 @@ func (s *State) findHanging(ctx context.Context, p *Partition, at cluster.Place)
 	still, err := log.Producers(ctx)
 	for _, x := range open {
 		if slices.Contains(still, x) {
-			s.Hanging = append(s.Hanging, Hanging{at, x})
+			s.Hanging = lists.AppendNew(s.Hanging, Hanging{at, x})
 		}
 	}
 	return err
