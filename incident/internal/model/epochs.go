@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"kafsck/check"
 	"kafsck/checkpoint"
@@ -131,12 +132,21 @@ func (p *Partition) Epochs() *Epochs {
 	return out
 }
 
+// LatestLogStart returns the log start that a copy's broker had in memory. Kafka Streams moves that of a repartition
+// topic twice a minute. leader-epoch-checkpoint shows that at once, and log-start-offset-checkpoint up to a minute later.
+func (p *Partition) LatestLogStart(c *Copy) int64 {
+	if l := c.Log; strings.HasSuffix(p.Topic, "-repartition") && len(l.Checkpoint) > 0 {
+		return max(l.LogStartOffset, min(l.Checkpoint[0].StartOffset, l.LogEndOffset))
+	}
+	return c.Log.LogStartOffset
+}
+
 func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 	l := c.Log
 	out := CopyEpochs{Copy: c, Written: l.Checkpoint, Loaded: l.Loaded, Rebuilt: l.Lineage.Rebuild().TruncateFromEnd(l.LogEndOffset).TruncateFromStart(l.LogStartOffset)}
 	in := epoch.Comparison{
 		Batches: l.Lineage, HasLegacy: l.HasLegacy, File: l.Checkpoint, FileAbsent: l.Partition.EpochsFile == nil, Loaded: l.Loaded,
-		LogStart: l.LogStartOffset, LogEnd: l.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1,
+		LogStart: p.LatestLogStart(c), LogEnd: l.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1,
 		Compacted: p.Compacted() || l.Sparse, Rebuilt: check.RebuildsEpochs(l),
 		Live: c.State == replica.Live || c.State == replica.Future,
 	}

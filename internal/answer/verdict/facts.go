@@ -97,7 +97,8 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 			d := &p.Divergences[i]
 			if d.Ruled && d.B == c && Matters(d) && (d.Kind == diff.EpochFork || d.Kind == diff.ContentFork) && p.PendingCrash() == nil {
 				down = down || !c.Hot()
-				if to := TruncatedTo(p, d.A, c); to > d.From || splitsBatch(c, to) {
+				// A follower drops the records below its leader's log start, whatever they are.
+				if to := TruncatedTo(p, d.A, c); to > max(d.From, p.LatestLogStart(d.A)) || splitsBatch(c, to) {
 					f.Forked = Union(f.Forked, c.Broker)
 				}
 			}
