@@ -214,6 +214,9 @@ func (r *runbook) plan(flags []string) {
 
 func (r *runbook) applyPlanned() (ends bool) {
 	switch p := r.Planned; {
+	case len(p.forksToChoose()) > 0 && slices.Contains(p.Flags, "--truncate"):
+		r.add(steps.Manual, "truncate the followers", nil, "This plan cannot truncate the diverged followers. Do what it says about them above.")
+		return true
 	case len(p.forksToChoose()) > 0:
 		var flags []string
 		for _, f := range p.Forks {

@@ -101,7 +101,8 @@ func Script(s State) string {
 
 // restore adds the steps that produce the saved records again. One run on the folder does that for all its exports.
 func (r *runbook) restore() {
-	onFolder := r.leftToRestore || slices.ContainsFunc(r.plans(), r.awaitsRestore)
+	unplanned := r.Folder != nil && r.Planned == nil && r.needsExtension()
+	onFolder := r.leftToRestore || unplanned || slices.ContainsFunc(r.plans(), r.awaitsRestore)
 	var outside steps.List
 	for i, x := range r.exports() {
 		if !x.Restored {
@@ -126,11 +127,10 @@ func (r *runbook) restore() {
 	r.list = append(r.list, outside...)
 }
 
-// awaitsRestore reports whether kafsck-restore has left a plan's groups to a later run, or has yet to say what the
-// records that a crash took from all disks mean for each application.
+// awaitsRestore reports whether kafsck-restore has left a plan's groups to a later run, or has yet to check the
+// cluster after a crash, and to say what that means for each application.
 func (r *runbook) awaitsRestore(p Planned) bool {
-	lacksRecords := p.Plan.AfterCrash != nil && len(p.Plan.AfterCrash.Missing) > 0
-	isNext := lacksRecords && r.check() == nil
+	isNext := p.Plan.AfterCrash != nil && r.check() == nil
 	return r.isInFolder(p.File) && !p.Reset && (p.Restored || isNext)
 }
 
