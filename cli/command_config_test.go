@@ -42,9 +42,9 @@ func TestEveryPrintedCommandHasTheClientProperties(t *testing.T) {
 	for _, c := range []struct{ recording, stage, arguments string }{
 		{"unclean-election", "stage-b", "predict catchup --all --throttle 1MiB"},
 		{"unclean-three-replicas", "stage-a", "predict leader --full"},
-		{"unclean-election", "stage-c", "usage --full --set retention.ms=1"},
-		{"recovery-power-loss", "power-restarted", "txns --full"},
-		{"recovery-power-loss", "power-restarted", "check --full"},
+		{"way-back", "separate/stopped", "usage --set retention.bytes=1 --topic orders"},
+		{"pipelines", "zero-pages", "txns --full"},
+		{"unclean-election", "stage-b", "check --full"},
 		{"way-back", "deleted/deleted", "repair plan --adopt orders"},
 	} {
 		found := 0

@@ -143,3 +143,44 @@ func TestServingBrokerIsNotStoppedForNothing(t *testing.T) {
 		d.expect("kafsck --json --saved lost.jsonl "+flags+" in", exit.Findings|exit.Incomplete, `!"kind":"stop"`, "kafsck-restore lost.jsonl")
 	}
 }
+
+// Kafka Streams keeps moving the log start of its repartition topics, which leaves their epoch files without the older entries.
+func TestRepartitionTopicsNeedNoRepair(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "streams")
+	d.expect("kafsck check in/restarted", 0, "!WARNING")
+	d.expect("kafsck --keep incident-1 --json in/unclean", exit.Findings|exit.Incomplete)
+	d.expect("kafsck --json incident-1", exit.Findings|exit.Incomplete, "--tails")
+	if kinds := stepKinds(t, "--topic", "*-repartition", filepath.Join(d.dir, "in/unclean")); slices.Contains(kinds, "plan") {
+		t.Error(kinds)
+	}
+	d.expect("kafsck repair plan --topic *-repartition in/unclean", exit.Findings, "Do not apply")
+}
+
+func TestABrokerThatWasStoppedDuringAnIncidentIsStarted(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "purged/restarted")
+	d.expect("kafsck --keep incident-1 in", 0, "!Start broker")
+	d.expect("kafsck --full --down 1 incident-1", 0, "Start broker")
+}
+
+func TestARebuildFromBundlesGoesThroughTheFolder(t *testing.T) {
+	t.Parallel()
+	for _, recording := range []string{"separate", "combined"} {
+		d := deskWith(t, "way-back/"+recording+"/stopped")
+		for _, path := range slices.Concat(glob(t, d.dir, "in", "*", "__cluster_metadata-0"), glob(t, d.dir, "in", "*", "*", "__cluster_metadata-0"), glob(t, d.dir, "in", "*-9")) {
+			if err := os.RemoveAll(path); err != nil {
+				t.Fatal(err)
+			}
+		}
+		cluster := filepath.Join(d.dir, "in")
+		rename(t, collectNodes(t, cluster, "--quick"), filepath.Join(d.dir, "bundles"))
+		d.expect("kafsck bundles", 0, "kafsck --keep incident-1 bundles")
+		d.expect("kafsck --keep incident-1 bundles", 0, "--out incident-1/plan.json")
+		d.expect("kafsck repair plan --rebuild-metadata --controller 1 --kafka 4.4 --out incident-1/plan.json incident-1", exit.Findings)
+		d.expect("kafsck incident-1", 0, "kafsck repair apply incident-1/plan.json")
+		applyPatches(t, filepath.Join(d.dir, "incident-1/plan.json"), cluster)
+		rename(t, collectNodes(t, cluster, "--quick"), filepath.Join(d.dir, "incident-1/evidence-2"))
+		d.expect("kafsck --stopped --json incident-1", 0, `"kind":"start"`, `!"kind":"repair"`)
+	}
+}

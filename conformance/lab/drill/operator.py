@@ -210,7 +210,9 @@ class Operator:
                 self.evidence.gather("OLD-COPIES")
             else:
                 users = itertools.takewhile(lambda later: later.kind != "copy", self.todo)
-                self.evidence.gather("NEW-COPIES" if any("NEW-COPIES" in later.command for later in users) else self.evidence.folder)
+                insists = self.evidence.incident and step.text.startswith("Put ")  # the real directories are not enough
+                folder = self.evidence.folder or "copies" * bool(insists)
+                self.evidence.gather("NEW-COPIES" if any("NEW-COPIES" in later.command for later in users) else folder)
         # The lab writes server.properties at each start, and the judge starts the clients.
         elif step.kind not in ("keep-stopped", "keep", "format", "setting", "undo-setting", "restart-clients"):
             raise self.stuck(step)
