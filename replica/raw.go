@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/internal/files/rofs"
+	"kafsck/replica/internal/readfile"
 	"kafsck/segment"
 )
 
@@ -47,7 +48,7 @@ func (l *Log) ReadRaw(seg int, position, length int64, buf []byte) ([]byte, erro
 		r.close()
 		file, err := f.Open()
 		if err != nil {
-			return buf, &segment.ReadError{Path: f.Path, Op: "open", Err: err}
+			return buf, readfile.OpenError(f, err)
 		}
 		r.file, r.segment = file, seg
 	}

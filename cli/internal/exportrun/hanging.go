@@ -9,6 +9,7 @@ import (
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
 	"kafsck/repair"
@@ -90,7 +91,5 @@ func (x *Exporter) addUnmarked() {
 }
 
 func (x *Exporter) addCommitted(t receipt.CommittedTransaction) {
-	if !slices.Contains(x.committed, t) {
-		x.committed = append(x.committed, t)
-	}
+	x.committed = lists.AppendNew(x.committed, t)
 }

@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
@@ -165,9 +166,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 			}
 			continue
 		}
-		if !slices.Contains(a.Copies, c.Dir) {
-			a.Copies = append(a.Copies, c.Dir)
-		}
+		a.Copies = lists.AppendNew(a.Copies, c.Dir)
 		s := x.source(p, c, hanging)
 		s.From, s.To = *l.From, pastDamage(p, c.Log, *l.To)
 		s.Lost = &export.Lost{Committed: string(l.Committed), Acknowledged: string(l.Acknowledged), Cause: l.Cause}

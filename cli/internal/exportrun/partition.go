@@ -238,7 +238,7 @@ func (x *Exporter) keeps(r *export.Record) bool {
 
 // write writes the records of a partition, and reports the records that the sources had to skip.
 func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, records iter.Seq2[*export.Record, error], sources ...*export.Source) error {
-	w, err := x.target.partition(x, p, out)
+	w, err := x.target.partition(p, out)
 	if err != nil {
 		return err
 	}

@@ -98,7 +98,7 @@ func (t *Target) writer(w io.Writer) *fileWriter {
 }
 
 // partition returns the writer for a partition's records.
-func (t *Target) partition(x *Exporter, p *incident.Partition, out *report.ExportedPartition) (*fileWriter, error) {
+func (t *Target) partition(p *incident.Partition, out *report.ExportedPartition) (*fileWriter, error) {
 	if t.dir == nil {
 		out.File = t.name
 		return t.shared, nil

@@ -83,7 +83,7 @@ func expiredTo(x *Replica, nowMs int64) int64 {
 }
 
 func (r *Report) rebuildTimeIndexes(list []*Replica) []Remedy {
-	list = keep(list, isHeld)
+	list = lists.Filter(list, isHeld)
 	plan := []string{"kafsck", "repair", "plan", "--all", "--only", "rebuild-timeindex"}
 	if topics := topicsOf(list); len(topics) <= maxTopics {
 		for _, topic := range topics {

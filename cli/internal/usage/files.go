@@ -100,6 +100,8 @@ func (d *Disk) sizeOfAll(p *logdir.Partition) (n int64) {
 	return n
 }
 
+func (d *Disk) used() int64 { return d.Sizes.Used() }
+
 // sizeOf returns the size of a file, or of all files below a directory.
 func (d *Disk) sizeOf(f *logdir.File) int64 {
 	n := max(f.Size, 0)

@@ -52,14 +52,14 @@ func (d *Disk) sharesSpace(o *Disk) bool {
 // makeRoom adds to room the measures that free a quarter of a disk. It starts with unneeded files, and then sets size
 // limits on the largest topics. Only a size limit stays effective if clients write faster than before.
 func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
-	space, shared := d.Dir.Space, keep(r.Disks, d.sharesSpace)
+	space, shared := d.Dir.Space, lists.Filter(r.Disks, d.sharesSpace)
 	ours := sum(shared, func(o *Disk) int64 { return o.Sizes.Used() - o.Sizes.Other })
-	own := keep(shared, func(o *Disk) bool { return o.Node == d.Node })
+	own := lists.Filter(shared, func(o *Disk) bool { return o.Node == d.Node })
 	here, leftovers := func(x *Replica) bool { return slices.Contains(own, x.Disk) }, sum(own, (*Disk).movableLeftovers)
-	room.Unneeded += leftovers + sum(keep(r.Replicas, here), (*Replica).movableBytes)
+	room.Unneeded += leftovers + sum(lists.Filter(r.Replicas, here), (*Replica).movableBytes)
 	// Data that expired after the broker stopped frees no lasting space, because the broker will fetch the same amount
 	// again.
-	freed := leftovers + sum(keep(r.Replicas, here), func(x *Replica) int64 {
+	freed := leftovers + sum(lists.Filter(r.Replicas, here), func(x *Replica) int64 {
 		if x.movableBytes() == 0 {
 			return 0
 		}
@@ -71,10 +71,10 @@ func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
 	}
 	topics := slices.Clone(r.Topics)
 	largestFirst(topics, func(t *Topic) int64 {
-		return sum(keep(t.Replicas, here), func(x *Replica) int64 { return x.Sizes.Records })
+		return sum(lists.Filter(t.Replicas, here), func(x *Replica) int64 { return x.Sizes.Records })
 	})
 	for _, t := range topics {
-		list := keep(t.Replicas, func(x *Replica) bool { return here(x) && x.Err == nil && x.Misdated == 0 })
+		list := lists.Filter(t.Replicas, func(x *Replica) bool { return here(x) && x.Err == nil && x.Misdated == 0 })
 		if freed >= ours/4 || len(room.Limits) == maxLimited {
 			break
 		}
@@ -116,8 +116,4 @@ func (r *Report) sizeLimitFor(list []*Replica) runbook.Limit {
 // dueAtStop returns how many bytes retention would have deleted under config when the broker last ran.
 func (x *Replica) dueAtStop(config broker.LogConfig) int64 {
 	return dueBytes(&x.log.StoredLog, &config, x.Disk.Node.RanUntilMs)
-}
-
-func keep[T any](list []T, wanted func(T) bool) []T {
-	return lists.Without(list, func(x T) bool { return !wanted(x) })
 }

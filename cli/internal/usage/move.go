@@ -178,7 +178,7 @@ func (r *Report) moveCommand(flags ...string) string {
 // onBroker returns a command for the broker's own machine. It names the current inputs only if they could be that
 // broker's directories, with or without cluster metadata.
 func (r *Report) onBroker(flags ...string) string {
-	brokers := keep(r.Disks, (*Disk).hasPartitions)
+	brokers := lists.Filter(r.Disks, (*Disk).hasPartitions)
 	if !slices.ContainsFunc(brokers, func(d *Disk) bool {
 		return d.Node != brokers[0].Node || d.Dir.Collected != nil || d.Dir.Archived() || d.Dir.Partial || d.Dir.Bare
 	}) {

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"kafsck/broker"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -13,7 +14,7 @@ import (
 func (x *Replica) why() string {
 	s, rest := x.settings, &x.Rest
 	ms, bytes := s.Limits()
-	oldest, active := &rest.Segments[0], &rest.Segments[len(rest.Segments)-1]
+	oldest, active := &rest.Segments[0], lists.LastOrNil(rest.Segments)
 	expires := words.Time(oldest.Date() + min(max(ms, 0), math.MaxInt64-max(oldest.Date(), 0)))
 	switch x.Reason {
 	case broker.WithinRetention:

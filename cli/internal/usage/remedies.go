@@ -9,6 +9,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -121,7 +122,7 @@ func (r *Report) setCommand(t *Topic, name string, value any) []string {
 // letRun returns the remedy for segments that are already due for deletion. The broker only has to
 // run, and retention deletes them.
 func (r *Report) letRun() []Remedy {
-	m := Remedy{Bytes: sum(r.Replicas, func(x *Replica) int64 { return x.DueBytes }), Commands: []string{r.Again("predict", "start")},
+	m := Remedy{Bytes: sum(r.Replicas, (*Replica).due), Commands: []string{r.Again("predict", "start")},
 		What: "Let the broker run. It checks retention every 5 minutes by default. If it is stopped, see first what else its start does.",
 		Cost: "The due records are deleted permanently. To keep them, raise the retention first."}
 	if slices.ContainsFunc(r.Disks, func(d *Disk) bool { return d.Dir.Live }) {
@@ -278,7 +279,7 @@ func (r *Report) rollSooner(list []*Replica) []Remedy {
 
 // chosenWith returns the replicas that the cleaner would choose after a change of their settings.
 func (r *Report) chosenWith(list []*Replica, change func(*broker.LogConfig)) []*Replica {
-	return keep(list, func(x *Replica) bool {
+	return lists.Filter(list, func(x *Replica) bool {
 		c := x.settings.LogConfig
 		change(&c)
 		return broker.Cleaning(&x.Rest, &c, r.AtMs).Chosen

@@ -172,6 +172,9 @@ func (x *Replica) isFault(atMs int64) bool {
 // keptBytes is the size of the .log files that are not due.
 func (x *Replica) keptBytes() int64 { return x.Rest.Bytes(0, len(x.Rest.Segments)) }
 
+func (x *Replica) used() int64 { return x.Sizes.Used() }
+func (x *Replica) due() int64  { return x.DueBytes }
+
 // emptied reports whether all records of the log are due.
 func (x *Replica) emptied() bool { return x.DueBytes > 0 && x.Reason == broker.NothingStays }
 

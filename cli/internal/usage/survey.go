@@ -199,7 +199,7 @@ func (r *Report) addUp() {
 		x.Topic.Bytes += x.Sizes.Used()
 	}
 	for _, t := range r.Topics {
-		largestFirst(t.Replicas, func(x *Replica) int64 { return x.Sizes.Used() })
+		largestFirst(t.Replicas, (*Replica).used)
 	}
 	largestFirst(r.Topics, func(t *Topic) int64 { return t.Bytes })
 }

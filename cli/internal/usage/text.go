@@ -38,7 +38,7 @@ func (r *Report) Text(v View) []string {
 	p := &printer{Report: r, View: v, reasons: byReason(r.bySize())}
 	// Faults come first, because the reader must not miss them.
 	faulty := func(g []*Replica) bool { return slices.ContainsFunc(g, isHeld) }
-	p.reasons = append(keep(p.reasons, faulty), lists.Without(p.reasons, faulty)...)
+	p.reasons = append(lists.Filter(p.reasons, faulty), lists.Without(p.reasons, faulty)...)
 	head, foot := p.headlines(), p.tooFull()
 	var closing []string
 	if r.Steps != nil {
@@ -73,7 +73,7 @@ type printer struct {
 
 func (r *Report) bySize() []*Replica {
 	list := slices.Clone(r.Replicas)
-	largestFirst(list, func(x *Replica) int64 { return x.Sizes.Used() })
+	largestFirst(list, (*Replica).used)
 	return list
 }
 
@@ -91,7 +91,7 @@ func (p *printer) headlines() (b narrate.Blocks) {
 	if p.Unread > 0 {
 		b.Headline("INCOMPLETE", "The figures may be too low. See the %s.", words.Count(p.Unread, "error message", "error messages"))
 	}
-	held := keep(p.Replicas, isHeld)
+	held := lists.Filter(p.Replicas, isHeld)
 	if len(held) > 0 {
 		var causes []string
 		for _, g := range byReason(held) {
@@ -99,12 +99,12 @@ func (p *printer) headlines() (b narrate.Blocks) {
 		}
 		b.Headline("HELD", "A fault keeps Kafka from shrinking %s with %s of records: %s.", replicas(held), words.Bytes(sum(held, (*Replica).keptBytes)), words.List(causes))
 	}
-	p.due(&b, len(p.FullDisks)+len(keep(p.Replicas, func(x *Replica) bool { return x.Held || x.Reason == broker.HighWatermark })) > 0)
-	if list := keep(p.Replicas, func(x *Replica) bool { return x.Misdated > 0 }); len(list) > 0 {
+	p.due(&b, len(p.FullDisks)+len(lists.Filter(p.Replicas, func(x *Replica) bool { return x.Held || x.Reason == broker.HighWatermark })) > 0)
+	if list := lists.Filter(p.Replicas, func(x *Replica) bool { return x.Misdated > 0 }); len(list) > 0 {
 		b.Headline("WARNING", "%s due for deletion only because Kafka dates %s to 1970, as in %s. kafsck check shows the cause.",
 			words.Count(sum(list, func(x *Replica) int64 { return int64(x.Misdated) }), "segment is", "segments are"), words.If(len(list) == 1 && list[0].Misdated == 1, "it", "them"), p.name(list[0]))
 	}
-	if near := keep(p.Nodes, (*Node).NearMapLimit); len(near) > 0 {
+	if near := lists.Filter(p.Nodes, (*Node).NearMapLimit); len(near) > 0 {
 		largestFirst(near, func(n *Node) int64 { return int64(n.Indexes) })
 		b.Headline("WARNING", "Broker %s has %s index files to map into memory%s. A broker crashes at vm.max_map_count, which is %s by default. Raise it, also in /etc/sysctl.conf, unless it is higher already:",
 			near[0].Ref.Name, words.Comma(near[0].Indexes), words.If(len(near) > 1, ", and "+words.Count(len(near)-1, "other is", "others are")+" also near the limit", ""), words.Comma(defaultMaxMapCount))
@@ -122,8 +122,8 @@ func (p *printer) headlines() (b narrate.Blocks) {
 
 // due prints what the broker's next retention check deletes.
 func (p *printer) due(b *narrate.Blocks, held bool) {
-	due := keep(p.Replicas, func(x *Replica) bool { return x.DueBytes > 0 })
-	total, bytes := words.Bytes(sum(p.Disks, func(d *Disk) int64 { return d.Sizes.Used() })), sum(due, func(x *Replica) int64 { return x.DueBytes })
+	due := lists.Filter(p.Replicas, func(x *Replica) bool { return x.DueBytes > 0 })
+	total, bytes := words.Bytes(sum(p.Disks, (*Disk).used)), sum(due, (*Replica).due)
 	subject, change := "The next check of retention", ""
 	if p.AtMs != p.NowMs {
 		subject = "A check of retention at " + words.Time(p.AtMs)
@@ -141,7 +141,7 @@ func (p *printer) due(b *narrate.Blocks, held bool) {
 		return
 	}
 	emptied := ""
-	if list := keep(p.Replicas, (*Replica).emptied); len(list) > 0 {
+	if list := lists.Filter(p.Replicas, (*Replica).emptied); len(list) > 0 {
 		emptied = " It empties " + words.If(len(list) == 1, "", replicas(list)+", such as ") + p.name(list[0]) + "."
 	}
 	segments := sum(due, func(x *Replica) int64 { return int64(x.Due.Segments()) })
@@ -182,7 +182,7 @@ func size(n int64) string { return words.If(n == 0, "-", words.Bytes(n)) }
 
 func (p *printer) disks(b *narrate.Blocks, limit int) {
 	disks := slices.Clone(p.Disks)
-	largestFirst(disks, func(d *Disk) int64 { return d.Sizes.Used() })
+	largestFirst(disks, (*Disk).used)
 	t := narrate.Table{Header: []string{"LOG DIRECTORY", "BROKER", ">SIZE", ">RECORDS", ">INDEXES", ">LEFTOVERS", ">METADATA", ">OTHER", ">DUE", ">PREALLOCATED"}, Limit: limit, More: "… and %s more (--full)"}
 	var foreign *Disk
 	var unmeasured []string
@@ -234,7 +234,7 @@ func (p *printer) logs(b *narrate.Blocks, limit int) {
 			}
 		}
 		t.Add(p.withoutCompactable([]string{name, second,
-			size(sum(list, func(x *Replica) int64 { return x.Sizes.Used() })), size(sum(list, func(x *Replica) int64 { return x.DueBytes })),
+			size(sum(list, (*Replica).used)), size(sum(list, (*Replica).due)),
 			size(sum(list, func(x *Replica) int64 { return max(x.Compactable, 0) })),
 			list[0].settings.limit(), words.If(len(reasons) == 0, "-", strings.Join(words.First(reasons, 2), ", "))})...)
 	}

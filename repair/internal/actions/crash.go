@@ -49,11 +49,11 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 		after.Missing = append(after.Missing, plan.MissingTail{Partition: p.Name, From: x.End, To: x.HighWatermark})
 	}
 	for _, id := range x.Absent {
-		after.Unextended = append(after.Unextended, plan.Unextended{Partition: p.Name, Broker: id, Reason: plan.ReasonAbsent})
+		b.noteUnextended(p, id, plan.ReasonAbsent)
 	}
 	for _, r := range x.Replicas {
 		if r.Obstacle != "" && r.Obstacle != tails.Lagging {
-			after.Unextended = append(after.Unextended, plan.Unextended{Partition: p.Name, Broker: r.Copy.Broker.ID, Reason: string(r.Obstacle)})
+			b.noteUnextended(p, r.Copy.Broker.ID, string(r.Obstacle))
 		}
 		if b.ByDir[r.Copy.Dir] != nil {
 			for _, request := range r.Requests() {
@@ -89,16 +89,21 @@ func (b *builder) afterCrash() *plan.AfterCrash {
 	return b.Plan.AfterCrash
 }
 
+// noteUnextended lists a replica that the plan leaves short.
+func (b *builder) noteUnextended(p *incident.Partition, brokerID int32, reason string) {
+	after := b.Plan.AfterCrash
+	after.Unextended = append(after.Unextended, plan.Unextended{Partition: p.Name, Broker: brokerID, Reason: reason})
+}
+
 // noteRunning records the running brokers that prevent a needed extension of a partition.
 func (b *builder) noteRunning(p *incident.Partition) {
 	if crash := p.PendingCrash(); crash == nil || crash.Shortest == nil {
 		return
 	}
-	after := b.afterCrash()
-	after.Partitions++
+	b.afterCrash().Partitions++
 	b.crash.cutShort = true
 	for _, c := range tails.Running(p) {
-		after.Unextended = append(after.Unextended, plan.Unextended{Partition: p.Name, Broker: c.Broker.ID, Reason: plan.ReasonRunning})
+		b.noteUnextended(p, c.Broker.ID, plan.ReasonRunning)
 	}
 }
 

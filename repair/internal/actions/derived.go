@@ -21,7 +21,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	a, firstChanged := &edit.Action, int64(math.MaxInt64)
 	var kept []int64 // the base offsets of the segments of the result
 	for _, s := range edit.Segments {
-		name := assemble.FilePath(w.dir, s.Name)
+		name := w.path(s.Name)
 		switch {
 		case s.Dropped:
 			a.Edits = append(a.Edits, assemble.Remove(name))

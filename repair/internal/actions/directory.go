@@ -112,9 +112,12 @@ func (w *dirPlanner) recordFacts() *dirFacts {
 // edited reports whether an action of this directory edits a file already.
 func (w *dirPlanner) edited(name string) bool { return w.actionEditing(name) != nil }
 
+// path returns the plan's name for a file of the directory.
+func (w *dirPlanner) path(name string) string { return assemble.FilePath(w.dir, name) }
+
 // actionEditing returns the action that edits a file of this directory, or nil.
 func (w *dirPlanner) actionEditing(name string) *plan.Action {
-	name = assemble.FilePath(w.dir, name)
+	name = w.path(name)
 	return w.firstWith(w.firstAction, func(e plan.Edit) bool { return e.File == name || e.To == name })
 }
 
@@ -131,7 +134,7 @@ func (w *dirPlanner) firstWith(from int, match func(plan.Edit) bool) *plan.Actio
 // remove returns the edits that remove files of this directory.
 func (w *dirPlanner) remove(files ...*logdir.File) (edits []plan.Edit) {
 	for _, f := range files {
-		edits = append(edits, assemble.Remove(assemble.FilePath(w.dir, f.Name)))
+		edits = append(edits, assemble.Remove(w.path(f.Name)))
 	}
 	return edits
 }

@@ -40,7 +40,7 @@ func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
 		obstacle = tails.Disordered
 	}
 	if r.Obstacle = obstacle; obstacle != "" {
-		w.Plan.AfterCrash.Unextended = append(w.Plan.AfterCrash.Unextended, plan.Unextended{Partition: w.p.Name, Broker: w.copy.Broker.ID, Reason: string(obstacle)})
+		w.noteUnextended(w.p, w.copy.Broker.ID, string(obstacle))
 		return false
 	}
 	a := &edit.Action
@@ -79,7 +79,7 @@ func (w *dirPlanner) addNewBatches(edit *logedit.Extended, added []plan.NewBatch
 	base, a := edit.End, &edit.Action
 	edit.Segments = slices.DeleteFunc(edit.Segments, func(s logedit.Segment) bool { return s.Base == base })
 	edit.Segments = append(edit.Segments, logedit.Segment{Base: base, Name: assemble.LogName(base)})
-	a.Edits = append(a.Edits, plan.Edit{Op: plan.Generate, File: assemble.FilePath(w.dir, assemble.LogName(base)), Batches: added})
+	a.Edits = append(a.Edits, plan.Edit{Op: plan.Generate, File: w.path(assemble.LogName(base)), Batches: added})
 	edit.End += int64(len(added))
 	edit.Generated, a.Extended.To = true, edit.End
 }

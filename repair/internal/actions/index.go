@@ -60,7 +60,7 @@ func (w *dirPlanner) rebuildIndexes() {
 				edits = append(edits, w.rebuild(base, ext))
 			case slices.ContainsFunc(w.indexFiles(base), func(f *logdir.File) bool { return f.Name == name }):
 				// Kafka creates the indexes of an empty segment when it needs them, but cannot fill one of 0 bytes.
-				useless = append(useless, assemble.Remove(assemble.FilePath(w.dir, name)))
+				useless = append(useless, assemble.Remove(w.path(name)))
 			default:
 				stayMissing = lists.Filter(repairs, func(x *locatedFinding) bool {
 					return x.Code == finding.IndexMissing || x.Code == finding.TimeIndexMissing
@@ -97,8 +97,7 @@ func (w *dirPlanner) faultyIndexes(list []*locatedFinding) (names []string) {
 			}
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return lists.Distinct(names)
 }
 
 // anomalies returns the listed anomalies of segments that an index finding stands for.

@@ -21,7 +21,7 @@ func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 		if f.Kind != logdir.KindLog {
 			continue
 		}
-		name := assemble.FilePath(w.dir, f.Name)
+		name := w.path(f.Name)
 		if byName[name] = f; f.Suffix == logdir.NoSuffix {
 			logs[name] = []assemble.FileRange{{File: f, To: f.Size}}
 		}
@@ -120,7 +120,7 @@ func (w *dirPlanner) takeUnchanged(planned assemble.PlannedLog, p *plan.Promise)
 		}
 	}
 	for i, s := range l.Segments {
-		if name := assemble.FilePath(w.dir, s.Log.Name); !outside[i] && slices.Equal(planned[name], []assemble.FileRange{{File: s.Log, To: s.Log.Size}}) {
+		if name := w.path(s.Log.Name); !outside[i] && slices.Equal(planned[name], []assemble.FileRange{{File: s.Log, To: s.Log.Size}}) {
 			records += counts[i]
 			delete(planned, name)
 		}

@@ -32,7 +32,7 @@ func (w *dirPlanner) repairSnapshots() {
 	list, bad := w.findingsIn(w.dir, finding.ProducerSnapshotCorrupt, finding.ProducerSnapshotContent), w.badSnapshots()
 	for _, f := range snapshotsOf(w.dir) {
 		if len(list) > 0 && slices.Contains(bad, f.Name) && !w.edited(f.Name) && f.BaseOffset <= w.end {
-			edits = append(edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, f.Name)})
+			edits = append(edits, plan.Edit{Op: plan.Rebuild, File: w.path(f.Name)})
 		}
 	}
 	if w.addEdits(plan.RebuildSnapshot, edits, list); w.changesLogs() {
@@ -108,7 +108,7 @@ func (w *dirPlanner) usableSnapshots(a *plan.Action, writer map[string]int) []in
 	var out []int64
 	bad := w.badSnapshots()
 	for _, f := range snapshotsOf(w.dir) {
-		if _, touched := writer[assemble.FilePath(w.dir, f.Name)]; !touched && !slices.Contains(bad, f.Name) {
+		if _, touched := writer[w.path(f.Name)]; !touched && !slices.Contains(bad, f.Name) {
 			out = append(out, f.BaseOffset)
 		}
 	}
@@ -139,7 +139,7 @@ func snapshotName(p *logdir.Partition, offset int64) string {
 // the others. kept has the base offsets of the result's segments, in ascending order.
 func (w *dirPlanner) deriveSnapshots(a *plan.Action, kept []int64, changed int64) {
 	for _, f := range snapshotsOf(w.dir) {
-		name := assemble.FilePath(w.dir, f.Name)
+		name := w.path(f.Name)
 		earlier, atSegment := slices.BinarySearch(kept, f.BaseOffset)
 		switch {
 		case f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == name }):

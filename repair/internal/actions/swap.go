@@ -8,7 +8,6 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
-	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -80,7 +79,7 @@ func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*log
 
 // dropSuffix returns the edit that removes .swap or .deleted from the name of a file.
 func (w *dirPlanner) dropSuffix(f *logdir.File) plan.Edit {
-	name := assemble.FilePath(w.dir, f.Name)
+	name := w.path(f.Name)
 	return plan.Edit{Op: plan.Rename, File: name, To: strings.TrimSuffix(name, path.Ext(name))}
 }
 

@@ -22,7 +22,7 @@ const (
 // which must therefore recover the segment. An entry of a .txnindex needs every batch too, and consumers depend on it,
 // so a repair that changes such an entry reads the entire segment.
 func (w *dirPlanner) skipIntactStart(edit *logedit.Result, base int64) bool {
-	log := assemble.FilePath(w.dir, assemble.LogName(base))
+	log := w.path(assemble.LogName(base))
 	i := slices.IndexFunc(edit.Segments, func(s logedit.Segment) bool { return s.Base == base && len(s.Pieces) > 0 })
 	if i < 0 || w.copy.State != replica.Live || !w.rebuilt[base] {
 		return false

@@ -95,7 +95,7 @@ func (c *imageScan) keepForksWhole() {
 	}
 	for _, r := range c.runs {
 		t := r.touches
-		if t == nil || t.to > r.from || t.embedded || t.lone || t.loose {
+		if t == nil || t.to > r.from || t.isApart() {
 			continue
 		}
 		o := original(t)

@@ -252,8 +252,7 @@ func (c *imageScan) fittingEdges(chain []*run) (out []int32, more bool) {
 	}
 	ask(c.order.byAt, first.from, func(e *knownEdge) int64 { return e.at })
 	ask(c.order.byTo, last.to, func(e *knownEdge) int64 { return e.to })
-	slices.Sort(out)
-	return slices.Compact(out), more
+	return lists.Distinct(out), more
 }
 
 type replicaKey struct {

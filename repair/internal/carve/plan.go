@@ -139,8 +139,7 @@ func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
 		s.Notes = append(s.Notes, "the topic id in partition.metadata is generated, because a broker needs one")
 	}
 	if l.Magic[0] == 2 {
-		records := l.Records
-		s.Records = &records
+		s.Records = new(l.Records)
 	}
 	s.Epochs = assemble.EpochPairs(l.Epochs)
 	for _, h := range l.Holes {

@@ -113,6 +113,9 @@ func (r *run) accepts(it *item, x *segment.Carved) bool {
 	return r.gaps >= 3 || (r.sparse || thin) && it.pos%fileBlock != 0 || r.touches != nil && r.touches.to < r.from && r.batches < 16 && r.touches.batches < 16
 }
 
+// isApart reports whether the run belongs to no log.
+func (r *run) isApart() bool { return r.embedded || r.lone || r.loose }
+
 // startRun begins a run, or returns nil if there are too many.
 func (c *imageScan) startRun(it *item, x *segment.Carved, b *bridge) *run {
 	if len(c.runs)+len(c.result.Apart) >= maxRuns {
@@ -133,7 +136,7 @@ func (c *imageScan) startRun(it *item, x *segment.Carved, b *bridge) *run {
 	case b != nil && b.pos == p.end && b.pos+b.length == r.pos && b.from == p.to && b.from < it.from && b.next <= it.from && it.epoch >= p.lastEpoch:
 		r.before, r.over = p, b
 	}
-	if r.embedded || r.lone || r.loose {
+	if r.isApart() {
 		c.result.Apart = append(c.result.Apart, CarvedPiece{run: r})
 	} else {
 		c.runs = append(c.runs, r)

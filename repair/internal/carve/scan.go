@@ -101,14 +101,14 @@ func (c *imageScan) add(x *segment.Carved) {
 		r.snapshot = true
 		t.Snapshots++
 		t.SnapshotBatches++
-		if !r.embedded && !r.lone && !r.loose {
+		if !r.isApart() {
 			c.runs = c.runs[:len(c.runs)-1]
 			c.result.Apart = append(c.result.Apart, CarvedPiece{run: r})
 		}
 	}
 	r.add(&it, x)
 	c.last = r
-	if !r.snapshot && !r.embedded && !r.lone && !r.loose {
+	if !r.snapshot && !r.isApart() {
 		c.remember(it.sig, r.index)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/splice"
@@ -69,8 +70,7 @@ func (s *editor) lostParts(h *hole, whole plan.PlanLoss) (out []plan.PlanLoss) {
 			bounds = append(bounds, part.From, part.To)
 		}
 	}
-	slices.Sort(bounds)
-	bounds = slices.Compact(bounds)
+	bounds = lists.Distinct(bounds)
 	for i, to := range bounds[1:] {
 		has := func(o *replica.Log) bool { return spans.OverlapsSorted(held[o], bounds[i], to) }
 		l := plan.PlanLoss{From: bounds[i], To: to, HeldBy: brokersWith(copies, has), Note: whole.Note}

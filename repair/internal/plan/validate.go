@@ -118,7 +118,7 @@ func IsBelow(name, dir string) bool { return dir == "." || strings.HasPrefix(nam
 
 func (v *validator) checkInputs() error {
 	for i, c := range v.plan.Closed {
-		if c.Root < 0 || c.Root >= len(v.plan.Roots) || !IsRelative(c.Before) || strings.Count(c.Before, "/") != 1 {
+		if !v.hasRoot(c.Root) || !IsRelative(c.Before) || strings.Count(c.Before, "/") != 1 {
 			return malformed(fmt.Sprint("closed ", i), "%q is not a name in a partition directory of root %d", abbreviate(c.Before), c.Root)
 		}
 	}
@@ -126,7 +126,7 @@ func (v *validator) checkInputs() error {
 		in, at := &v.plan.Inputs[i], fmt.Sprintf("input %d", i)
 		root := in.Root
 		switch {
-		case root < 0 || root >= len(v.plan.Roots):
+		case !v.hasRoot(root):
 			return malformed(at, "there is no root %d", root)
 		case v.plan.Roots[root].New:
 			return malformed(at, "root %d is new and cannot have inputs", root)
@@ -138,10 +138,10 @@ func (v *validator) checkInputs() error {
 			return malformed(at, "sha256 %q: expected 64 hexadecimal digits", in.SHA256)
 		case in.TailSHA256 != "" && (len(in.TailSHA256) != 64 || !isHex(in.TailSHA256) || in.Size < TailBytes):
 			return malformed(at, "tailSha256 %q: expected 64 hexadecimal digits, for a file of at least %d bytes", abbreviate(in.TailSHA256), TailBytes)
-		case v.files[FileKey{root, in.File}] != nil:
+		case v.input(root, in.File) != nil:
 			return malformed(at, "file %q of root %d appears twice", in.File, root)
 		}
-		v.files[FileKey{root, in.File}] = in
+		v.files[At(root, in.File)] = in
 		for dir := path.Dir(in.File); dir != "."; dir = path.Dir(dir) {
 			v.folders[FileKey{root, dir}] = true
 		}
@@ -154,6 +154,11 @@ func (v *validator) checkInputs() error {
 func (v *validator) inside(root int, file string) bool {
 	return IsRelative(file) && (!v.plan.Roots[root].Partition || strings.Count(file, "/") > 0) && (!v.plan.Roots[root].File || strings.Count(file, "/") == 0)
 }
+
+func (v *validator) hasRoot(root int) bool { return root >= 0 && root < len(v.plan.Roots) }
+
+// input returns the entry of a file among the plan's inputs, or nil.
+func (v *validator) input(root int, file string) *PlanInput { return v.files[At(root, file)] }
 
 var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Extend, Reorder, SplitSegment, FixLine, RewriteOffsets,
 	WritePartitionMeta, WriteMetaProperties, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory, RestoreMetadata, Adopt, RebuildMetadata}
@@ -174,7 +179,7 @@ func (v *validator) checkActions() error {
 			return malformed(at, "an id cannot be the name of an action kind")
 		case !slices.Contains(kinds, a.Kind):
 			return malformed(at, "unknown kind %q", abbreviate(string(a.Kind)))
-		case a.Root < 0 || a.Root >= len(v.plan.Roots):
+		case !v.hasRoot(a.Root):
 			return malformed(at, "there is no root %d", a.Root)
 		case v.plan.Roots[a.Root].Source:
 			return malformed(at, "root %d is a read-only source, so no action can write to it", a.Root)
@@ -220,7 +225,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 			return fmt.Sprintf("%s has no field %q", op, name)
 		}
 	}
-	switch known := v.files[FileKey{a.Root, e.File}] != nil; {
+	switch known := v.input(a.Root, e.File) != nil; {
 	case op == Keep:
 		return v.checkKeep(a, e)
 	case !v.inside(a.Root, e.File):
@@ -229,7 +234,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 		return fmt.Sprintf("%s needs the field %q", op, opFields[op][0])
 	case op == Write && len(*e.Text) > MaxTextFile:
 		return "the text is too long"
-	case !known && (op == Rename || op == Remove && !v.anyBelow(a.Root, e.File) && !a.MovesForeignFolders()):
+	case !known && (op == Rename || op == Remove && !v.folders[At(a.Root, e.File)] && !a.MovesForeignFolders()):
 		return "there is no such input file to " + string(op)
 	case op == Rename && !v.inside(a.Root, e.To):
 		return fmt.Sprintf("the new name %q is not a path below root %d", e.To, a.Root)
@@ -268,7 +273,7 @@ func (v *validator) checkKeep(a *Action, e *Edit) string {
 	x := e.Pieces[0]
 	if r := &v.plan.Roots[x.Root]; !r.Source {
 		return fmt.Sprintf("root %d is not a source; when an edit removes bytes from that root, they are kept automatically", x.Root)
-	} else if want := KeptAs(r, x, v.files[FileKey{x.Root, x.File}].Size); e.File != want {
+	} else if want := KeptAs(r, x, v.input(x.Root, x.File).Size); e.File != want {
 		return fmt.Sprintf("the file for the kept bytes must be named %q", want)
 	}
 	if v.kept[e.File] {
@@ -305,7 +310,7 @@ func (v *validator) checkPieces(a *Action, e *Edit) string {
 				return fmt.Sprintf("piece %d comes before the previous piece in %q, but batches must stay in order", i, x.File)
 			}
 		}
-		in := v.files[FileKey{x.Root, x.File}]
+		in := v.input(x.Root, x.File)
 		switch {
 		case in == nil:
 			return fmt.Sprintf("piece %d: root %d has no input %q", i, x.Root, x.File)
@@ -352,11 +357,6 @@ func (v *validator) checkRebuild(a *Action, e *Edit) string {
 	return ""
 }
 
-// anyBelow reports whether an input lies inside a directory of a root.
-func (v *validator) anyBelow(root int, dir string) bool {
-	return v.folders[FileKey{root, dir}]
-}
-
 // checkDependencies checks the dependencies that the actions list in After.
 func (v *validator) checkDependencies() error {
 	for a := range lists.Pointers(v.plan.Actions) {
@@ -400,7 +400,7 @@ func (v *validator) checkDependencies() error {
 func (v *validator) checkPromises() error {
 	p := v.plan
 	for i, l := range p.Left {
-		if l.Root != nil && (*l.Root < 0 || *l.Root >= len(p.Roots)) {
+		if l.Root != nil && !v.hasRoot(*l.Root) {
 			return malformed(fmt.Sprintf("left %d", i), "there is no root %d", *l.Root)
 		}
 	}
@@ -408,7 +408,7 @@ func (v *validator) checkPromises() error {
 	for i, x := range p.Promises {
 		at := fmt.Sprintf("promise %d", i)
 		switch {
-		case x.Root < 0 || x.Root >= len(p.Roots) || !IsRelative(x.Dir):
+		case !v.hasRoot(x.Root) || !IsRelative(x.Dir):
 			return malformed(at, "invalid root %d or dir %q", x.Root, x.Dir)
 		case promised[FileKey{x.Root, x.Dir}]:
 			return malformed(at, "\"promises\" already has an entry for %q", x.Dir)
@@ -437,12 +437,12 @@ func (v *validator) checkConflicts() error {
 				continue
 			}
 			c := claim{a, e}
-			if e.Op == Remove && v.files[FileKey{a.Root, e.File}] == nil {
+			if e.Op == Remove && v.input(a.Root, e.File) == nil {
 				gone[FileKey{a.Root, e.File}] = c
 			}
 			names := []string{e.File}
 			if e.Op == Rename {
-				if v.files[FileKey{a.Root, e.To}] != nil && !v.isVacated(a.Root, e.To) {
+				if v.input(a.Root, e.To) != nil && !v.isVacated(a.Root, e.To) {
 					return c.conflict("the new name %q is already used by an input file", e.To)
 				}
 				names = append(names, e.To)

@@ -81,6 +81,6 @@ func (a *List) Room(kind Kind) bool {
 
 // AtBatch returns a with the offsets and the leader epoch of a batch header.
 func AtBatch(a Anomaly, h *batch.Header) Anomaly {
-	a.From, a.To, a.Epoch = h.BaseOffset, block.AddOffset(h.BaseOffset, int64(h.LastOffsetDelta))+1, h.PartitionLeaderEpoch
+	a.From, a.To, a.Epoch = h.BaseOffset, block.LastOffset(h)+1, h.PartitionLeaderEpoch
 	return a
 }

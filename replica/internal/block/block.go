@@ -123,3 +123,6 @@ func AddOffset(base, delta int64) int64 {
 	}
 	return base + delta
 }
+
+// LastOffset returns the last offset of a batch, computed with AddOffset.
+func LastOffset(h *batch.Header) int64 { return AddOffset(h.BaseOffset, int64(h.LastOffsetDelta)) }

@@ -80,7 +80,7 @@ func (w *Watcher) Begin(seg int) error {
 
 // Batch implements watch.Watcher.
 func (w *Watcher) Batch(position int64, h *batch.Header, _ []byte) error {
-	last := block.AddOffset(h.BaseOffset, int64(h.LastOffsetDelta))
+	last := block.LastOffset(h)
 	if !w.hasPending && h.BaseOffset == w.prevLast+1 && last > w.prevLast {
 		return w.checkBatch(position, position+h.Size(), h.BaseOffset, last, h.MaxTimestamp, false)
 	}

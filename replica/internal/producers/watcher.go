@@ -86,7 +86,7 @@ func (w *Watcher) Batch(position int64, h *batch.Header, raw []byte) error {
 		w.state.breaks++
 	}
 	w.prevEnd = position + h.Size()
-	last := block.AddOffset(h.BaseOffset, int64(h.LastOffsetDelta))
+	last := block.LastOffset(h)
 	if w.held != nil {
 		w.reportHeld(h.BaseOffset)
 	}

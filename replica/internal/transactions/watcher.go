@@ -147,7 +147,7 @@ func (w *Watcher) advance(position, size, base, last int64, wrapper bool) error 
 
 // Batch implements watch.Watcher.
 func (w *Watcher) Batch(position int64, h *batch.Header, raw []byte) error {
-	if err := w.advance(position, h.Size(), h.BaseOffset, block.AddOffset(h.BaseOffset, int64(h.LastOffsetDelta)), false); err != nil {
+	if err := w.advance(position, h.Size(), h.BaseOffset, block.LastOffset(h), false); err != nil {
 		return err
 	}
 	w.sum.EndMs = h.MaxTimestamp
@@ -206,7 +206,7 @@ func (w *Watcher) applyData(position int64, h *batch.Header) {
 		}
 		w.open[h.ProducerID] = t
 	}
-	t.ProducerEpoch, t.Last, t.LastMs = h.ProducerEpoch, block.AddOffset(h.BaseOffset, int64(h.LastOffsetDelta)), h.MaxTimestamp
+	t.ProducerEpoch, t.Last, t.LastMs = h.ProducerEpoch, block.LastOffset(h), h.MaxTimestamp
 	t.AppendTime = h.Attributes.TimestampType() == batch.LogAppendTime
 	w.awaitMarker(t)
 	t.Batches++

@@ -108,7 +108,7 @@ func (w *Walker) readSegment(position int64) (goOn bool, err error) {
 	}
 	f, err := s.Log.Open()
 	if err != nil {
-		return false, &segment.ReadError{Path: s.Log.Path, Op: "open", Err: err}
+		return false, readfile.OpenError(s.Log, err)
 	}
 	defer f.Close()
 	for _, x := range w.Watchers {

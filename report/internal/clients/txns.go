@@ -332,7 +332,7 @@ func (t *Txns) Print(w io.Writer) error {
 	out.Add(page.MixedHeadline(t.Paths)...)
 	n := t.Scope.Partitions
 	of := func(k int) string {
-		return fmt.Sprintf("%s of %s", words.Comma(k), words.Partitions(n))
+		return words.Comma(k) + " of " + words.Partitions(n)
 	}
 	if t.Scope.Errors > 0 {
 		say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))

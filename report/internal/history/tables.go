@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/report/internal/page"
@@ -239,8 +240,8 @@ func (t *History) brokers(h *incident.History) []string {
 	down := words.If(h.Cluster.StateFromZooKeeper(), "offline", "fenced")
 	tab := page.Table{Header: []string{">BROKER", ">STARTS", ">" + strings.ToUpper(down), strings.ToUpper(down) + " FOR", ">LEADERSHIPS", "", ">UNCLEAN", ">ISR", "", "AT THE END"}}
 	shown := h.Brokers
-	if n := t.shortRows(); n > 0 && len(shown) > n {
-		shown = shown[:n]
+	if n := t.shortRows(); n > 0 {
+		shown = lists.Head(shown, n)
 	}
 	for _, b := range shown {
 		state := "not in the metadata"

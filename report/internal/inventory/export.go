@@ -222,16 +222,12 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "NONE   no recoverable record has these grades; without --grade, %s exported\n", e.OtherGrades.text())
 	case e.Lost && records == 0:
 		fmt.Fprintln(&b, strings.Join(page.AllClear(&e.Scope, "OK     ", e.Scope.Known.NothingLost()+" as far as these inputs show, so there is nothing to export"), "\n"))
-		for _, line := range page.LaterElectionLines(&e.Scope) {
-			fmt.Fprintln(&b, line)
-		}
+		writeLines(&b, page.LaterElectionLines(&e.Scope))
 	default:
 		fmt.Fprintf(&b, "DONE   %s\n", what)
 	}
 	if e.Lost {
-		for _, line := range append(e.lostRows(records), page.KnownLines(&e.Scope.Known)...) {
-			fmt.Fprintln(&b, line)
-		}
+		writeLines(&b, append(e.lostRows(records), page.KnownLines(&e.Scope.Known)...))
 	}
 	if n := len(e.NotLeading); n > 0 {
 		warning := fmt.Sprintf("according to the metadata, the broker given with --against is not the leader of %s (%s). The real leader may have those records, and sending them would create duplicates. Export again without --against, or with the leader's copy and --partition.",
@@ -241,9 +237,7 @@ func (e *Export) Print(w io.Writer) error {
 	if e.Scope.Quick.Used {
 		fmt.Fprintln(&b, strings.Join(page.Wrap("", e.Scope.Quick.Sentence()), "\n"))
 	}
-	for _, line := range append(e.exposedWarning(), e.otherTopicLines()...) {
-		fmt.Fprintln(&b, line)
-	}
+	writeLines(&b, append(e.exposedWarning(), e.otherTopicLines()...))
 	if undecided > 0 {
 		fmt.Fprintf(&b, "UNKNOWN  %s left out: the outcome of the transaction is unknown\n", words.Count(undecided, "more record", "more records"))
 	}
@@ -259,13 +253,11 @@ func (e *Export) Print(w io.Writer) error {
 			_, err := io.WriteString(w, b.String()) // a table of zeros would add nothing
 			return err
 		}
-		fmt.Fprintln(&b, strings.Join(e.summary(), "\n"))
+		writeLines(&b, e.summary())
 	} else {
 		b.WriteString(details.String())
 	}
-	for _, line := range e.Steps().After(e.pendingDeletions(), page.ShowsAll(e.Paths)) {
-		fmt.Fprintln(&b, line)
-	}
+	writeLines(&b, e.Steps().After(e.pendingDeletions(), page.ShowsAll(e.Paths)))
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -397,5 +389,12 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 	}
 	if p.SkippedN+p.MissingN+p.Overlaps.Records > 0 && e.Next != nil {
 		row("next", "%s", e.Next(p.Partition))
+	}
+}
+
+// writeLines writes each line with its line break.
+func writeLines(b *strings.Builder, lines []string) {
+	for _, line := range lines {
+		fmt.Fprintln(b, line)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -22,9 +23,7 @@ type OtherTopic struct{ Topic, TopicID string }
 
 // PassOver records an OtherTopic.
 func (e *Export) PassOver(t OtherTopic) {
-	if !slices.Contains(e.others, t) {
-		e.others = append(e.others, t)
-	}
+	e.others = lists.AppendNew(e.others, t)
 }
 
 func (e *Export) otherTopicLines() (out []string) {

@@ -117,14 +117,12 @@ func (t *RepairPlan) crashVerdict(cost *planverdict.RepairCost) []string {
 }
 
 // crashSummary replaces the list of actions, since nearly every replica has one after a crash.
-func (t *RepairPlan) crashSummary() (out []string) {
+func (t *RepairPlan) crashSummary() []string {
 	var kinds []string
-	for _, group := range t.groupActions(func(a *repair.Action) string { return string(a.Kind) }) {
+	for _, group := range t.groupActions(actionKind) {
 		kinds = append(kinds, words.Comma(len(group))+" "+string(group[0].Kind))
 	}
-	out = page.LabelRow(2, "actions", words.List(kinds)+"; --full lists all, and --partition lists those of one partition")
-	out = append(out, notRepaired(t.Plan, false)...)
-	return out
+	return append(page.LabelRow(2, "actions", words.List(kinds)+"; --full lists all, and --partition lists those of one partition"), notRepaired(t.Plan, false)...)
 }
 
 // repairsHotCopy reports whether the plan changes a root that was copied from a running broker.

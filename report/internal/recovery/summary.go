@@ -26,7 +26,7 @@ func (t *RepairPlan) affected() int {
 func (t *RepairPlan) summary() (out page.Lines) {
 	const examples = 5
 	example := ""
-	for i, group := range t.groupActions(func(a *repair.Action) string { return string(a.Kind) }) {
+	for i, group := range t.groupActions(actionKind) {
 		first := group[0]
 		example = cmp.Or(example, first.Partition)
 		head := fmt.Sprintf("%s: %s", first.Kind, words.Count(len(group), "action", "actions"))
@@ -87,3 +87,5 @@ func unconfirmed(actions []*repair.Action) (n int) {
 	}
 	return n
 }
+
+func actionKind(a *repair.Action) string { return string(a.Kind) }

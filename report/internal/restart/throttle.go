@@ -104,8 +104,7 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 		returning := func(x throttled) bool {
 			return slices.ContainsFunc(x.configs, func(c [2]string) bool { return x.entity != "" && strings.HasPrefix(c[0], "follower.") })
 		}
-		first := lists.Without(out, returning)
-		out = append(first, slices.DeleteFunc(out, func(x throttled) bool { return !returning(x) })...)
+		out = append(lists.Without(out, returning), lists.Filter(out, returning)...)
 	}
 	return out
 }

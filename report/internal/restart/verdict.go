@@ -37,7 +37,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 	if n := len(t.leaderless); n > 0 {
 		names := t.leaderless
 		if n > 4 {
-			names = append(slices.Clone(names[:3]), fmt.Sprintf("%d more", n-3))
+			names = append(names[:3:3], fmt.Sprint(n-3, " more"))
 		}
 		out.Headline("WAIT", "%s no leader (%s). The order in which the brokers start may decide what is lost, so run kafsck predict leader first",
 			words.Count(n, "partition has", "partitions have"), words.List(names))
