@@ -52,7 +52,7 @@ func (l *loader) decompressor() *batch.Decompressor {
 func (l *loader) forgetStates(f *modelFile) {
 	l.states = append(l.states, f)
 	total := 0
-	for i := len(l.states) - 1; i >= 0; i-- {
+	for i := range slices.Backward(l.states) {
 		if total += len(l.states[i].state); total > 2*budget.Scale(maxProducers) && i < len(l.states)-1 {
 			l.states[i].state, l.states[i].isState = nil, false
 		}

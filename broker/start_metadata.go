@@ -127,7 +127,7 @@ func (s *starter) snapshots(p *logdir.Partition, l *Loaded) {
 		}
 	}
 	slices.SortFunc(kept, older)
-	if l.LogStartOffset > 0 && (len(kept) == 0 || kept[len(kept)-1].offset < l.LogStartOffset) {
+	if l.LogStartOffset > 0 && (len(kept) == 0 || lists.Last(kept).offset < l.LogStartOffset) {
 		s.beforeLogs(p.Dir, "the metadata log starts at offset %d and no snapshot covers the earlier offsets (IllegalStateException: Inconsistent snapshot state)", l.LogStartOffset)
 		return
 	}
@@ -146,7 +146,7 @@ func (s *starter) snapshots(p *logdir.Partition, l *Loaded) {
 	if len(kept) == 0 {
 		return
 	}
-	newest, epoch := kept[len(kept)-1], int32(0)
+	newest, epoch := lists.Last(kept), int32(0)
 	if last := lists.LastOrNil(l.Epochs); last != nil {
 		epoch = last.Epoch
 	}

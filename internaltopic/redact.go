@@ -3,6 +3,7 @@ package internaltopic
 import (
 	"bytes"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/schema"
 	"kafsck/internal/formats/wire"
 )
@@ -14,10 +15,10 @@ func (t Topic) Redact(key, value []byte) (redactedKey, redactedValue []byte) {
 	value = bytes.Clone(value)
 	rec := t.Decode(key, value)
 	if !rec.KeyDecoded || t == RemoteLogMetadata {
-		key = key[:min(len(key), typeSize)]
+		key = lists.Head(key, typeSize)
 	}
 	if rec.Err != nil {
-		return key, value[:min(len(value), typeSize)]
+		return key, lists.Head(value, typeSize)
 	}
 	consumers := rec.is(ConsumerOffsets, typeGroupMetadata) && rec.hasValue() && rec.value.Text("protocolType") == "consumer"
 	rec.value.EachField(func(f *schema.Field, content []byte) {

@@ -3,6 +3,7 @@ package kraft
 import (
 	"fmt"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/schema"
 )
 
@@ -87,4 +88,4 @@ func (p *replayer) event(at origin, id int32, e BrokerEvent) {
 }
 
 // last returns the current state of the broker.
-func (b *Broker) last() BrokerEvent { return b.Events[len(b.Events)-1] }
+func (b *Broker) last() BrokerEvent { return lists.Last(b.Events) }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 )
 
 // SnapshotDifference says that a snapshot does not hold what the log tells up to its end.
@@ -102,17 +103,17 @@ func (p *replayer) differ(snapshot *replayer, tell func(format string, args ...a
 		}
 	}
 	p.differInConfigs(snapshot, tell)
-	for _, id := range slices.Sorted(maps.Keys(s.Brokers)) {
+	for _, id := range lists.SortedKeys(s.Brokers) {
 		if b := p.log.Brokers[id]; b == nil || !b.last().sameState(s.Brokers[id].last()) {
 			tell("the registration of broker %d differs", id)
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(p.log.Brokers)) {
+	for _, id := range lists.SortedKeys(p.log.Brokers) {
 		if p.log.Brokers[id].last().Kind != Unregistered && s.Brokers[id] == nil {
 			tell("broker %d is registered in the log but not in the snapshot", id)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(p.log.Features)) {
+	for _, name := range lists.SortedKeys(p.log.Features) {
 		if a, b := level(p.log, name), level(s, name); a != b {
 			tell("feature %s has level %d in the log, but %d in the snapshot", name, a, b)
 		}

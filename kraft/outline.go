@@ -1,8 +1,7 @@
 package kraft
 
 import (
-	"slices"
-
+	"kafsck/internal/base/lists"
 	"kafsck/segment"
 )
 
@@ -68,9 +67,9 @@ func (l *Log) Outline(in, names Input, digests []Digest) (other *Log, ok bool) {
 	if !l.isPlain() || len(digests) == 0 || len(segments) == 0 || segments[0].old || len(other.Damaged) > 0 {
 		return nil, false
 	}
-	last := digests[len(digests)-1]
+	last := lists.Last(digests)
 	other.StartOffset, other.EndOffset, other.RaftEpoch, other.EndTimeMs = segments[0].base, last.To, last.RaftEpoch, last.TimeMs
-	within := l.StartOffset <= other.StartOffset && segments[len(segments)-1].base <= last.To && last.To <= l.EndOffset
+	within := l.StartOffset <= other.StartOffset && lists.Last(segments).base <= last.To && last.To <= l.EndOffset
 	// Only the newest voters of a dynamic quorum are kept, so those of an earlier offset are not known.
 	sameVoters := l.votersSince < last.To
 	if !within || !sameVoters || !other.assumeSnapshots(snapshots, l) {
@@ -122,12 +121,12 @@ func (l *Log) copyQuorumHistory(reference *Log) {
 	}
 	if l.KRaftVersion == 0 { // a static quorum names its voters only in elections
 		if l.Voters = nil; len(l.Leaders) > 0 {
-			l.Voters = l.Leaders[len(l.Leaders)-1].Voters
+			l.Voters = lists.Last(l.Leaders).Voters
 		}
 	}
 	l.Features = map[string][]FeatureChange{}
 	for name, changes := range reference.Features {
-		if changes = slices.DeleteFunc(slices.Clone(changes), func(c FeatureChange) bool { return c.Offset >= l.EndOffset }); len(changes) > 0 {
+		if changes = lists.Without(changes, func(c FeatureChange) bool { return c.Offset >= l.EndOffset }); len(changes) > 0 {
 			l.Features[name] = changes
 		}
 	}

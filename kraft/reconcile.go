@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"kafsck/internal/base/lists"
 )
 
 func (a PartitionID) compare(b PartitionID) int {
@@ -22,8 +24,7 @@ func (p *replayer) reconcile(at origin, snapshot *Log) {
 	p.reconcilePartitions(at, snapshot)
 	p.log.ACLs = snapshot.ACLs
 
-	for i := range snapshot.Configs {
-		c := &snapshot.Configs[i]
+	for c := range lists.Pointers(snapshot.Configs) {
 		k := configKey{c.ResourceType, c.ResourceName, c.Name}
 		if v, set := p.current(k); !set || v != *c.Value {
 			p.config(at, k, c.Value)
@@ -35,27 +36,27 @@ func (p *replayer) reconcile(at origin, snapshot *Log) {
 		}
 	}
 
-	for _, id := range slices.Sorted(maps.Keys(snapshot.Brokers)) {
+	for _, id := range lists.SortedKeys(snapshot.Brokers) {
 		e := snapshot.Brokers[id].last()
 		if old := p.log.Brokers[id]; old == nil || !old.last().sameState(e) {
 			p.event(at, id, e)
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(p.log.Brokers)) {
+	for _, id := range lists.SortedKeys(p.log.Brokers) {
 		if e := p.log.Brokers[id].last(); snapshot.Brokers[id] == nil && e.Kind != Unregistered {
 			e.Kind = Unregistered
 			p.event(at, id, e)
 		}
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(snapshot.Features)) {
+	for _, name := range lists.SortedKeys(snapshot.Features) {
 		c := snapshot.Features[name][len(snapshot.Features[name])-1]
-		if old := p.log.Features[name]; len(old) == 0 || old[len(old)-1].Level != c.Level {
+		if old := p.log.Features[name]; len(old) == 0 || lists.Last(old).Level != c.Level {
 			p.log.Features[name] = append(old, c)
 		}
 	}
 	for name, old := range p.log.Features {
-		if snapshot.Features[name] == nil && old[len(old)-1].Level != 0 {
+		if snapshot.Features[name] == nil && lists.Last(old).Level != 0 {
 			p.log.Features[name] = append(old, FeatureChange{Offset: at.offset, TimeMs: at.timeMs, FromSnapshot: true})
 		}
 	}
@@ -81,7 +82,7 @@ func (p *replayer) sortedTopics() []*Topic {
 
 func (p *replayer) reconcilePartitions(at origin, snapshot *Log) {
 	for id, from := range snapshot.Partitions {
-		c := from.Changes[len(from.Changes)-1]
+		c := lists.Last(from.Changes)
 		s := p.states[id]
 		if s != nil && s.last().sameState(&c) {
 			s.doubt = p.doubt
@@ -96,7 +97,7 @@ func (p *replayer) current(k configKey) (string, bool) {
 	if len(changes) == 0 {
 		return "", false
 	}
-	v := p.log.Configs[changes[len(changes)-1]].Value
+	v := p.log.Configs[lists.Last(changes)].Value
 	if v == nil {
 		return "", false
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/schema"
 	"kafsck/internal/formats/wire"
 )
@@ -203,7 +204,7 @@ func (p *replayer) other(at origin, rec Record, value []byte) {
 	switch rec.APIKey {
 	case keyUserScramCredential, keyDelegationToken, keyRemoveDelegationToken:
 	default:
-		o.Value = slices.Clone(value[:min(len(value), maxOtherValue)])
+		o.Value = slices.Clone(lists.Head(value, maxOtherValue))
 	}
 	l.Others = append(l.Others, o)
 }

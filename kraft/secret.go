@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 )
 
@@ -25,8 +26,8 @@ func secretConfig(name string) bool {
 var secretConfigTypes = func() map[uint32]*recordType {
 	m := recordTypes[keyConfig].message
 	m.Fields = slices.Clone(m.Fields)
-	for i := range m.Fields {
-		m.Fields[i].Secret = m.Fields[i].Name == "value"
+	for field := range lists.Pointers(m.Fields) {
+		field.Secret = field.Name == "value"
 	}
 	return map[uint32]*recordType{keyConfig: {recordTypes[keyConfig].name, m}}
 }()

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sort"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logseek"
@@ -296,7 +297,7 @@ func (f *Fingerprint) reach(offset, batches, end int64) int64 {
 // boundaries chooses the offsets at which stretches begin. They are aligned to powers of two, so that all replicas
 // choose the same ones. They get closer towards the end of the log, because a slightly lagging replica ends there.
 func (f *Fingerprint) boundaries(bytes int64) map[int64]bool {
-	last := f.windows[len(f.windows)-1].key
+	last := lists.Last(f.windows).key
 	widest := bits.Len64(uint64((last - f.windows[0].key) / min(max(bytes/stretchBytes, minStretches), maxStretches)))
 	out := map[int64]bool{}
 	for i, w := range f.windows[1:] {

@@ -108,7 +108,7 @@ func (f *Fingerprint) Differing(o *Fingerprint) []Span {
 		from := key << a.shift
 		to := (key + 1) << a.shift
 		if joined {
-			spans[len(spans)-1].To = to
+			lists.LastOrNil(spans).To = to
 			return
 		}
 		spans = append(spans, Span{From: from, To: to})

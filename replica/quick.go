@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/replica/internal/probe"
 	"kafsck/replica/internal/readfile"
@@ -143,7 +144,7 @@ func (l *Log) mayMissTransaction(tailFactor int64) bool {
 	if ok && snapshot.offset >= l.ReadToEndFrom() {
 		return false // the snapshot lists all transactions that began before the tail
 	}
-	txnIndex := l.Segments[len(l.Segments)-1].TxnIndex
+	txnIndex := lists.Last(l.Segments).TxnIndex
 	transactional := l.Txns.Any() || snapshot.transactional || txnIndex != nil && txnIndex.Size > 0
 	return transactional && (tailFactor < transactionalTail || !l.Txns.Any())
 }

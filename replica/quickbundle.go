@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 )
@@ -110,7 +111,7 @@ func (l *Log) supplementUnread(pages []*page) error {
 				}
 				if filled == nil {
 					stretches, blocks = append(stretches, bundle.Stretch{From: b.Base, MaxTimestampMs: -1, Detail: bundle.Batches}), append(blocks, pages)
-					filled = &stretches[len(stretches)-1]
+					filled = lists.LastOrNil(stretches)
 				}
 				filled.Sum, filled.Count = filled.Sum+stretchOf(b).Sum, filled.Count+1
 				filled.To, filled.MaxTimestampMs, s.From = b.Next(), max(filled.MaxTimestampMs, b.MaxTimestamp), b.Next()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"kafsck/internal/base/lists"
 	"kafsck/replica/internal/block"
 	"kafsck/replica/internal/blocktable"
 	"kafsck/replica/internal/headers"
@@ -186,7 +187,7 @@ func (t *tally) notDense() { t.log.dense, t.corrector.Dense = false, false }
 // Batches implements walk.Counter. It has the same effect as calling Frame and Block for each batch.
 func (t *tally) Batches(seg int, list []segment.SoundBatch) {
 	l, f := t.log, &t.log.Fingerprint
-	window := &f.windows[len(f.windows)-1]
+	window := lists.LastOrNil(f.windows)
 	var next, recordCount, bytes int64
 	maxTime := int64(-1)
 	for i := range list {
@@ -218,7 +219,7 @@ func (t *tally) Batches(seg int, list []segment.SoundBatch) {
 	l.Records += recordCount
 	l.Bytes += bytes
 	l.BytesVerified += bytes
-	l.LogEndOffset, l.Lineage[len(l.Lineage)-1].To = next, next
+	l.LogEndOffset, lists.LastOrNil(l.Lineage).To = next, next
 	l.MaxTimestamp = max(l.MaxTimestamp, maxTime)
 	l.segmentTimes[seg] = max(l.segmentTimes[seg], maxTime)
 	t.runs.grow(int64(len(list)), next)

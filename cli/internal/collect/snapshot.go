@@ -89,7 +89,7 @@ func (s snapshot) swapping() bool {
 
 func activeSegment(p *logdir.Partition) *logdir.Segment {
 	for _, s := range slices.Backward(p.Segments) {
-		if s.Log != nil && s.Suffix == logdir.NoSuffix {
+		if s.HasCurrentLog() {
 			return s
 		}
 	}

@@ -20,9 +20,8 @@ import (
 func (x *Exporter) judgeTransactions(ctx context.Context, p *incident.Partition) *incident.Transactions {
 	tx := x.judge.Judge(ctx, p)
 	proved := x.committedByPlans(p)
-	for i := range tx.Copies {
-		for k := range tx.Copies[i].Open {
-			t := &tx.Copies[i].Open[k]
+	for c := range lists.Pointers(tx.Copies) {
+		for t := range lists.Pointers(c.Open) {
 			if slices.ContainsFunc(proved, func(o repair.CrashTxn) bool { return o.First == t.First && o.ProducerID == t.ProducerID }) {
 				t.Hanging, t.Decision = true, "commit"
 			}
@@ -54,9 +53,9 @@ func (x *Exporter) hasCommittedHanging(p *incident.Partition) bool {
 
 // committedHanging returns the committed transactions that hang in a log because no replica has their marker.
 func committedHanging(tx *incident.Transactions, log *incident.Copy) (list []splitTransaction) {
-	for i := range tx.Copies {
-		for _, t := range tx.Copies[i].Open {
-			if tx.Copies[i].Copy == log && t.Hanging && t.Decision == "commit" && !t.MarkerOnReplica && !t.SpansEpochs() {
+	for c := range lists.Pointers(tx.Copies) {
+		for _, t := range c.Open {
+			if c.Copy == log && t.Hanging && t.Decision == "commit" && !t.MarkerOnReplica && !t.SpansEpochs() {
 				list = append(list, splitTransaction{holder: log, loss: markerLoss, producer: t.ProducerID, from: t.First, to: t.Last + 1, cause: export.CauseMarkerLost})
 			}
 		}

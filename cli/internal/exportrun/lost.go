@@ -135,11 +135,11 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 			splits = append(splits, t)
 		}
 	}
-	for i := range splits {
-		if splits[i].aborted {
-			x.text.AddExposed(p.Name, splits[i].producer, splits[i].from, splits[i].to)
+	for split := range lists.Pointers(splits) {
+		if split.aborted {
+			x.text.AddExposed(p.Name, split.producer, split.from, split.to)
 		} else if len(x.o.Grades) == 0 || slices.Contains(x.o.Grades, commitment.Yes) {
-			s, r := splits[i].source(x.source(p, splits[i].holder, hanging))
+			s, r := split.source(x.source(p, split.holder, hanging))
 			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
 		}
 	}

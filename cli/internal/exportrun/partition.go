@@ -12,6 +12,7 @@ import (
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report"
@@ -120,7 +121,7 @@ func release(p *incident.Partition) {
 }
 
 func strayCopies(p *incident.Partition) []*incident.Copy {
-	return slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool { return c.State != replica.Stray })
+	return lists.Without(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Stray })
 }
 
 // chooseCopy returns the replica to export, or nil, with the reason in either case.
@@ -130,7 +131,7 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 	if x.o.Stray {
 		live = strayCopies(p)
 	} else if outOfService {
-		live = slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool { return c.Err == nil && !slices.Contains(p.Directories(), c) })
+		live = lists.Without(p.Copies, func(c *incident.Copy) bool { return c.Err == nil && !slices.Contains(p.Directories(), c) })
 	}
 	var readable []*incident.Copy
 	for _, c := range live {
@@ -193,11 +194,11 @@ func (x *Exporter) hanging(ctx context.Context, p *incident.Partition) func(c *i
 // transaction of a producer at a first offset is hanging.
 func hangingIn(tx *incident.Transactions) func(c *incident.Copy) func(producer, first int64) bool {
 	return func(c *incident.Copy) func(producer, first int64) bool {
-		for i := range tx.Copies {
-			if tx.Copies[i].Copy != c {
+		for x := range lists.Pointers(tx.Copies) {
+			if x.Copy != c {
 				continue
 			}
-			open := tx.Copies[i].Open
+			open := x.Open
 			return func(producer, first int64) bool {
 				return slices.ContainsFunc(open, func(t incident.OpenTransaction) bool {
 					return t.Hanging && t.ProducerID == producer && t.First == first

@@ -1,14 +1,13 @@
 package exportrun
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sort"
 
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/report"
 )
 
@@ -27,7 +26,7 @@ type Picks map[string][]Pick
 // not overlap.
 func (p Picks) Sort() {
 	for _, list := range p {
-		slices.SortFunc(list, func(a, b Pick) int { return cmp.Compare(a.From, b.From) })
+		lists.SortBy(list, func(p Pick) int64 { return p.From })
 	}
 }
 

@@ -140,7 +140,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		needsReplicaChoice := !o.Lost && x.lacking < n
 		nothingToSave := len(x.text.List) == 0 && (n == partitions || x.lacking > 0)
 		if t.writes() && (needsReplicaChoice || nothingToSave) {
-			return x.abort(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
+			return x.abort(fmt.Errorf("%s cannot be exported: %s", words.Partitions(n), how))
 		}
 		a.Complain("hint: %s", how)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
@@ -95,7 +96,7 @@ func (x *Exporter) selectPartitions() ([]bool, error) {
 			}
 		case x.target.dir == nil:
 			var list []string
-			for _, id := range slices.Sorted(maps.Keys(ids)) {
+			for _, id := range lists.SortedKeys(ids) {
 				list = append(list, cmp.Or(id, "one without an id"))
 			}
 			return nil, exit.Usagef("%d topics have had the name %s, and one file must not mix them: %s", len(ids), r.Topic, words.List(list)).
@@ -120,5 +121,5 @@ func pendingDeletes(inc *incident.Incident) []string {
 			}
 		}
 	}
-	return slices.Sorted(maps.Keys(topics))
+	return lists.SortedKeys(topics)
 }

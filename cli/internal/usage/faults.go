@@ -69,7 +69,7 @@ func expiredTo(x *Replica, nowMs int64) int64 {
 	l := x.Rest
 	l.Segments = slices.Clone(l.Segments)
 	next := int64(math.MaxInt64)
-	for i := len(l.Segments) - 1; i >= 0; i-- {
+	for i := range slices.Backward(l.Segments) {
 		s := &l.Segments[i]
 		if s.InFuture(nowMs) {
 			s.MaxTimestamp = min(s.ModifiedMs, next)

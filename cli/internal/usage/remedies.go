@@ -2,7 +2,6 @@ package usage
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -133,7 +132,7 @@ func (r *Report) letRun() []Remedy {
 
 // changes lists Options.Set as NAME=VALUE.
 func (o *Options) changes() (list []string) {
-	for _, name := range slices.Sorted(maps.Keys(o.Set)) {
+	for _, name := range lists.SortedKeys(o.Set) {
 		list = append(list, name+"="+o.Set[name])
 	}
 	return list
@@ -251,7 +250,7 @@ func roundSize(n int64) int64 {
 // rollSooner proposes the longest segment.ms that makes the next write roll the active segment.
 func (r *Report) rollSooner(list []*Replica) []Remedy {
 	age := func(x *Replica) int64 {
-		if first := x.Rest.Segments[len(x.Rest.Segments)-1].FirstTimestamp; first >= 0 {
+		if first := lists.Last(x.Rest.Segments).FirstTimestamp; first >= 0 {
 			return r.AtMs - first
 		}
 		return 0
@@ -271,7 +270,7 @@ func (r *Report) rollSooner(list []*Replica) []Remedy {
 		Cost: "The topic gets more and smaller files, and the space is not freed at once."}
 	for _, x := range list {
 		if age(x) >= periods[i] {
-			m.Bytes += x.Rest.Segments[len(x.Rest.Segments)-1].Size
+			m.Bytes += lists.Last(x.Rest.Segments).Size
 		}
 	}
 	return []Remedy{m}

@@ -7,6 +7,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/logs/stored"
 	"kafsck/logdir"
@@ -123,7 +124,7 @@ func misdated(s *broker.StoredSegment) bool {
 func (x *Replica) state() *clusterstate.Change {
 	if s := x.Topic.Cluster.State; s != nil && x.Dir.HasTopicID {
 		if p := s.Partitions[clusterstate.PartitionID{Topic: x.Dir.TopicID, Partition: x.Dir.Partition}]; p != nil {
-			return &p.Changes[len(p.Changes)-1]
+			return lists.LastOrNil(p.Changes)
 		}
 	}
 	return nil
@@ -146,7 +147,7 @@ func (x *Replica) watermarkAdvances() bool {
 // the checkpoint every 5 seconds, and may have been killed or copied right after the last append.
 func (x *Replica) checkpointMayLag() bool {
 	const marginMs = 60_000
-	lastAppend := x.log.Segments[len(x.log.Segments)-1].ModifiedMs
+	lastAppend := lists.Last(x.log.Segments).ModifiedMs
 	return x.state() == nil && !x.Dir.LogDir.CleanShutdown && x.Disk.Node.RanUntilMs-lastAppend < marginMs
 }
 
@@ -238,7 +239,7 @@ func (u *uploads) of(x *Replica) (to int64, unknown bool) {
 	if len(topics) == 0 {
 		return 0, true
 	}
-	firstAbsent := clusterstate.PartitionID{Topic: topics[len(topics)-1].ID, Partition: int32(u.read[cl])}
+	firstAbsent := clusterstate.PartitionID{Topic: lists.Last(topics).ID, Partition: int32(u.read[cl])}
 	return 0, cl.State.Partitions[firstAbsent] != nil
 }
 

@@ -184,7 +184,7 @@ func (r *Report) settingsOf(t *Topic, brokerID int32) *settings {
 
 func mappedIndexes(p *logdir.Partition) (n int) {
 	for _, s := range p.Segments {
-		if s.Log != nil && s.Suffix == logdir.NoSuffix {
+		if s.HasCurrentLog() {
 			n += 2
 		}
 	}

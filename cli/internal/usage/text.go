@@ -1,7 +1,6 @@
 package usage
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -161,7 +160,7 @@ func (p *printer) assumptions(b *narrate.Blocks) {
 		}
 	}
 	var list, sources []string
-	for _, name := range slices.Sorted(maps.Keys(values)) {
+	for _, name := range lists.SortedKeys(values) {
 		list = append(list, name+"="+strings.Join(words.First(values[name], 2), " or "))
 	}
 	if noFile {
@@ -211,8 +210,8 @@ func withoutEmptyColumns(t narrate.Table) narrate.Table {
 			continue
 		}
 		t.Header = slices.Delete(t.Header, i, i+1)
-		for j := range t.Rows {
-			t.Rows[j].Cells = slices.Delete(t.Rows[j].Cells, i, i+1)
+		for row := range lists.Pointers(t.Rows) {
+			row.Cells = slices.Delete(row.Cells, i, i+1)
 		}
 	}
 	return t
@@ -311,7 +310,7 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 			byKind[l.Kind] += l.Bytes
 		}
 	}
-	kinds := slices.Sorted(maps.Keys(byKind))
+	kinds := lists.SortedKeys(byKind)
 	largestFirst(kinds, func(k LeftoverKind) int64 { return byKind[k] })
 	var parts []string
 	for _, k := range kinds {

@@ -39,7 +39,7 @@ type PartitionHistory struct {
 }
 
 // Last is the state at the end of the history.
-func (p *PartitionHistory) Last() *kraft.Change { return &p.Changes[len(p.Changes)-1] }
+func (p *PartitionHistory) Last() *kraft.Change { return lists.LastOrNil(p.Changes) }
 
 // UncleanElection is the election of a leader that may lack committed records.
 type UncleanElection struct {

@@ -50,7 +50,7 @@ func (l *rowList) add(r commitRow) {
 		}
 		l.chunks = append(l.chunks, c)
 	}
-	last := &l.chunks[len(l.chunks)-1]
+	last := lists.LastOrNil(l.chunks)
 	*last = append(*last, r)
 	l.n++
 }

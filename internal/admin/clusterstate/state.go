@@ -127,7 +127,7 @@ func (s *State) Last(topic TopicID, partition int32) *Change {
 	if p == nil {
 		return nil
 	}
-	return &p.Changes[len(p.Changes)-1]
+	return lists.LastOrNil(p.Changes)
 }
 
 // PartitionCount returns how many partitions a topic has or had. atLeast is a known lower bound.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -70,7 +71,7 @@ func (r *replayer) unregister(id int32, w *write, byOwner bool) {
 
 func (r *replayer) lastEvent(id int32) *kraft.BrokerEvent {
 	if b := r.State.Brokers[id]; b != nil {
-		return &b.Events[len(b.Events)-1]
+		return lists.LastOrNil(b.Events)
 	}
 	return nil
 }

@@ -193,7 +193,7 @@ func (r *replayer) finishTopics() {
 			}
 			id := kraft.PartitionID{Topic: t.ID, Partition: number}
 			r.State.Partitions[id] = &kraft.Partition{ID: id, Changes: changes}
-			last := &changes[len(changes)-1]
+			last := lists.LastOrNil(changes)
 			if pending && t.RemovedAt < 0 && last.Leader < 0 && last.Offset > asked.Zxid {
 				t.RemovedAt, t.RemovedMs = asked.Zxid, asked.TimeMs
 			}
@@ -229,7 +229,7 @@ func (r *replayer) join(p *partition) []kraft.Change {
 	reassignBefore := func(zxid int64) {
 		for ; len(later) > 0 && later[0].Zxid < zxid; later = later[1:] {
 			if assigned = later[0].members; len(changes) > 0 {
-				c := changes[len(changes)-1]
+				c := lists.Last(changes)
 				c.Offset, c.TimeMs, c.FromSnapshot = later[0].Zxid, later[0].TimeMs, later[0].fromSnapshot
 				add(c)
 			}

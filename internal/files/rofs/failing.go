@@ -2,12 +2,12 @@ package rofs
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 )
 
@@ -60,7 +60,7 @@ func FaultOnDisk(f func(path string, pos, length int64) error) (undo func()) {
 func BadFiles() (list []BadFile) {
 	disks.mu.Lock()
 	defer disks.mu.Unlock()
-	for _, path := range slices.Sorted(maps.Keys(disks.files)) {
+	for _, path := range lists.SortedKeys(disks.files) {
 		list = append(list, BadFile{path, BadSectors{disks.files[path]}})
 	}
 	return list

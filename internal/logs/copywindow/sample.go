@@ -7,6 +7,7 @@ import (
 
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/overlap"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -52,7 +53,7 @@ func lastSegment(p *logdir.Partition) *logdir.Segment {
 		return nil
 	}
 	for _, s := range slices.Backward(p.Segments) {
-		if s.Log != nil && s.Suffix == logdir.NoSuffix {
+		if s.HasCurrentLog() {
 			return s
 		}
 	}
@@ -128,7 +129,7 @@ func compareReplicas(samples []sample, history *clusterstate.State) {
 				continue
 			}
 			if p := history.Partitions[kraft.PartitionID{Topic: t.dir.TopicID, Partition: t.dir.Partition}]; p != nil {
-				now := p.Changes[len(p.Changes)-1]
+				now := lists.Last(p.Changes)
 				t.shortLeader = now.Leader == s.Broker.ID && ends[partitionEpoch{t.dir.Name(), now.LeaderEpoch}] > t.End
 			}
 		}

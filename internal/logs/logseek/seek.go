@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -114,7 +115,7 @@ type Window struct {
 func (w *Window) AtStart() bool { return len(w.Frames) == 0 || w.Frames[0].Pos == 0 }
 
 // AtEnd reports whether the window ends with the file.
-func (w *Window) AtEnd() bool { return len(w.Frames) == 0 || w.Frames[len(w.Frames)-1].End() >= w.Size }
+func (w *Window) AtEnd() bool { return len(w.Frames) == 0 || lists.LastOrNil(w.Frames).End() >= w.Size }
 
 // slide appends a frame. It drops earlier ones to keep the window consecutive and within limit.
 func (w *Window) slide(f *Frame, limit int) {

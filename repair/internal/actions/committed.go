@@ -68,7 +68,7 @@ func (w *dirPlanner) compareCommitted(c *plan.PlanCommitted, own []replica.Span,
 	}
 	h := holdings[0]
 	if differs := h.Offsets(splice.OtherHistory); len(differs) > 0 {
-		c.Others = append(c.Others, plan.PlanOther{Broker: o.Broker.ID, From: differs[0].From, To: differs[len(differs)-1].To})
+		c.Others = append(c.Others, plan.PlanOther{Broker: o.Broker.ID, From: differs[0].From, To: lists.Last(differs).To})
 	}
 	c.Part = c.Part || len(spans.Intersect(h.Offsets(splice.Same), own)) > 0
 	compared := len(own) == 1 && own[0].To == c.To && (own[0].From == c.From || w.log.Sparse)

@@ -47,7 +47,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 		}
 	}
 
-	lastBase := kept[len(kept)-1] // a layout always keeps a segment
+	lastBase := lists.Last(kept) // a layout always keeps a segment
 	if w.end = max(edit.End, lastBase); edit.Changed >= 0 {
 		w.deriveSnapshots(a, kept, edit.Changed)
 	}

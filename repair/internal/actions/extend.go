@@ -118,7 +118,7 @@ func (w *dirPlanner) raiseHighWatermark(a *plan.Action, committed int64) {
 func describeExtension(x *plan.Extended, added []plan.NewBatch) string {
 	var parts []string
 	if len(x.Sources) > 0 {
-		parts = append(parts, fmt.Sprintf("%s (%s) from %s", words.Offsets(x.From, x.To-int64(len(added))), words.Count(x.Records, "record", "records"),
+		parts = append(parts, fmt.Sprintf("%s (%s) from %s", words.Offsets(x.From, x.To-int64(len(added))), words.Records(x.Records),
 			assemble.Brokers(words.Each(x.Sources))))
 	}
 	if len(added) > 0 {

@@ -87,7 +87,7 @@ func (w *dirPlanner) dropSuffix(f *logdir.File) plan.Edit {
 func (w *dirPlanner) originals() map[int64]bool {
 	out := map[int64]bool{}
 	for _, seg := range w.dir.Segments {
-		if seg.Log != nil && seg.Suffix == logdir.NoSuffix {
+		if seg.HasCurrentLog() {
 			out[seg.BaseOffset] = true
 		}
 	}

@@ -147,7 +147,7 @@ func (b *planner) planTopic(t *topic) error {
 	for _, number := range t.old.numbers() {
 		if len(target.replicas[number]) == 0 {
 			return reinstate.Refuse("the old topic %s has partition %d, but the new one has only %s among the inputs. Start the brokers, "+
-				"raise it to %d with kafka-topics.sh --alter --partitions, and stop them again", t.Topic, number, words.Count(len(target.replicas), "partition", "partitions"), t.old.partitionCount())
+				"raise it to %d with kafka-topics.sh --alter --partitions, and stop them again", t.Topic, number, words.Partitions(len(target.replicas)), t.old.partitionCount())
 		}
 	}
 	adopted := b.Plan.Adopted
@@ -184,7 +184,7 @@ func (b *planner) planTopic(t *topic) error {
 		result.Expiry = &plan.Expiry{Setting: policy.Name, Value: policy.Value}
 	}
 	result.RetentionUnknown = config.LogSettings(false).Delete && config.Get(clusterstate.RetentionMs).Assumed
-	result.Brokers = slices.Compact(slices.Sorted(slices.Values(result.Brokers)))
+	result.Brokers = lists.Distinct(result.Brokers)
 	adopted.Topics = append(adopted.Topics, result)
 	return b.Err()
 }
@@ -204,7 +204,7 @@ func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, e
 		log.Append(markers)
 		log.TopicID, log.HighWatermark, log.Compacted = t.newID, &log.End, t.compacted
 		a, promise := log.Action(plan.Adopt, root)
-		a.Does = fmt.Sprintf("%s (%s) from %s replace the empty log, with the new topic id and leader epoch %d", words.Offsets(log.Start, log.End), words.Count(log.Records, "record", "records"), source.Dir, adoptedEpoch)
+		a.Does = fmt.Sprintf("%s (%s) from %s replace the empty log, with the new topic id and leader epoch %d", words.Offsets(log.Start, log.End), words.Records(log.Records), source.Dir, adoptedEpoch)
 		a.Why = "the topic was created again, and this is the most complete intact copy of the old partition"
 		if at.current != nil && at.current.Log.LogEndOffset > 0 {
 			a.Loses = []plan.PlanLoss{{To: at.current.Log.LogEndOffset, Records: new(int64(0)), HeldBy: []int32{}, Note: "transaction markers only"}}
@@ -255,7 +255,7 @@ func (b *planner) endTransactions(t *topic, c *incident.Copy) []plan.NewBatch {
 func (b *planner) confirmTogether() {
 	atStake := slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return len(a.Loses) > 0 }) ||
 		slices.ContainsFunc(b.Plan.Adopted.Topics, func(t plan.AdoptedTopic) bool { return t.Expiry != nil || len(t.LeftOut) > 0 })
-	for i := range b.Plan.Actions {
-		b.Plan.Actions[i].Confirm = atStake
+	for action := range lists.Pointers(b.Plan.Actions) {
+		action.Confirm = atStake
 	}
 }

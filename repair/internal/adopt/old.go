@@ -66,7 +66,7 @@ func chooseOld(r Request, all map[string]*oldTopic, newID string) (*oldTopic, er
 		if o.id == r.ID && r.ID != "" || r.ID == "" && len(list) == 1 {
 			return o, nil
 		}
-		choices = append(choices, fmt.Sprintf("%s@%s (%s, last written %s)", r.Topic, o.id, words.Count(len(o.copies), "partition", "partitions"), words.Time(o.newestMs)))
+		choices = append(choices, fmt.Sprintf("%s@%s (%s, last written %s)", r.Topic, o.id, words.Partitions(len(o.copies)), words.Time(o.newestMs)))
 	}
 	if len(list) == 0 {
 		return nil, reinstate.Refuse("no -delete or -stray directory of topic %s with records is among the inputs. A running broker removes -delete directories within "+

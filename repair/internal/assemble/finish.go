@@ -41,8 +41,7 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	for a := range lists.Pointers(p.Actions) {
 		a.Root = b.Roots[a.Root].Index
 		for edit := range lists.Pointers(a.Edits) {
-			for k := range edit.Pieces {
-				x := &edit.Pieces[k]
+			for x := range lists.Pointers(edit.Pieces) {
 				x.Root = b.Roots[x.Root].Index
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/repair/internal/plan"
 )
 
@@ -41,7 +42,7 @@ func (l *Layout) At(base int64) *NewSegment {
 }
 
 // Last returns the segment with the highest base offset. The layout must not be empty.
-func (l Layout) Last() *NewSegment { return &l[len(l)-1] }
+func (l Layout) Last() *NewSegment { return lists.LastOrNil(l) }
 
 // Indexable reports whether a segment can hold an offset. Its indexes store the distance from its base in 32 bits.
 func Indexable(base, offset int64) bool { return offset-base <= math.MaxInt32 }

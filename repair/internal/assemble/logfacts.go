@@ -35,7 +35,7 @@ func DescribeRevival(r diff.Revival, who string) string {
 		list = append(list, "deleted keys may come back")
 	}
 	if r.Transactions > 0 {
-		list = append(list, "records of "+words.Count(r.Transactions, "transaction", "transactions")+" come back without their markers")
+		list = append(list, "records of "+words.Transactions(r.Transactions)+" come back without their markers")
 	}
 	if len(list) == 0 {
 		return ""

@@ -6,9 +6,9 @@ import (
 	"hash/crc32"
 	"math"
 	"path/filepath"
-	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
@@ -93,7 +93,7 @@ func (b *Planner) Failure() error {
 		for _, d := range in.LogDirs {
 			command = append(command, d.Source)
 		}
-		command = append(command, slices.Compact(slices.Sorted(slices.Values(flags[in])))...)
+		command = append(command, lists.Distinct(flags[in])...)
 		// The name differs from that of any earlier round.
 		out := fmt.Sprintf("%s.%08x%s", strings.TrimSuffix(in.Name, bundle.Extension), crc32.ChecksumIEEE([]byte(strings.Join(command, " "))), bundle.Extension)
 		need.Collections = append(need.Collections, Collection{in.Name, b.nodeOf(in), append(command, "--out", filepath.Join(filepath.Base(filepath.Dir(in.Path)), out))})

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/segment"
@@ -54,7 +55,7 @@ func (c *imageScan) findDuplicates() error {
 	}
 	for _, b := range order {
 		others := near[int32(b.index)]
-		slices.SortFunc(others, func(x, y int32) int { return cmp.Compare(rank[x], rank[y]) })
+		lists.SortBy(others, func(i int32) int { return rank[i] })
 		for _, i := range others {
 			a := c.runs[i]
 			if rank[a.index] >= rank[b.index] || a.copyOf != nil || b.copyOf != nil {
@@ -198,7 +199,7 @@ func (c *imageScan) joinOverlapping(a, b *run) {
 	b.records -= records
 	a.repeats += dropped
 	b.heads = nil
-	c.link(a, b, fmt.Sprintf("both have the same %s before offset %d", words.Count(dropped, "batch", "batches"), y.from))
+	c.link(a, b, fmt.Sprintf("both have the same %s before offset %d", words.Batches(dropped), y.from))
 }
 
 // link makes b the successor of a.

@@ -229,13 +229,13 @@ func (c *imageScan) sortEdges() {
 			c.order.byTo = append(c.order.byTo, int32(i))
 		}
 	}
-	slices.SortStableFunc(c.order.byAt, func(a, b int32) int { return cmp.Compare(c.edges[a].at, c.edges[b].at) })
-	slices.SortStableFunc(c.order.byTo, func(a, b int32) int { return cmp.Compare(c.edges[a].to, c.edges[b].to) })
+	lists.SortStableBy(c.order.byAt, func(i int32) int64 { return c.edges[i].at })
+	lists.SortStableBy(c.order.byTo, func(i int32) int64 { return c.edges[i].to })
 }
 
 // fittingEdges returns the indexes of the edges that a chain fits exactly. more says that not all were examined.
 func (c *imageScan) fittingEdges(chain []*run) (out []int32, more bool) {
-	first, last := chain[0], chain[len(chain)-1]
+	first, last := chain[0], lists.Last(chain)
 	ask := func(order []int32, offset int64, at func(e *knownEdge) int64) {
 		i, _ := slices.BinarySearchFunc(order, offset, func(k int32, offset int64) int { return cmp.Compare(at(&c.edges[k]), offset) })
 		for n := 0; i < len(order) && at(&c.edges[order[i]]) == offset; i, n = i+1, n+1 {

@@ -27,7 +27,7 @@ func (c *imageScan) leaders() map[string]leadership {
 			continue
 		}
 		for id, p := range cl.State.Partitions {
-			last := &p.Changes[len(p.Changes)-1]
+			last := lists.LastOrNil(p.Changes)
 			if t := cl.State.Topics[id.Topic]; t == nil || last.Uncertain {
 				continue
 			}

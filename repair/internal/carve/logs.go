@@ -32,7 +32,7 @@ func (l *CarvedLog) PlaceName() string {
 // buildLogs turns each chain of runs into a CarvedLog.
 func (c *imageScan) buildLogs() {
 	heads := c.headsByOffset()
-	slices.SortFunc(heads, func(x, y *run) int { return cmp.Compare(x.index, y.index) })
+	lists.SortBy(heads, func(r *run) int { return r.index })
 	chainOf := func(r *run) (chain []*run) {
 		for ; r != nil; r = r.next {
 			chain = append(chain, r)
@@ -127,7 +127,7 @@ func pieceOf(r *run) CarvedPiece {
 
 // summarize combines a chain of runs into a CarvedLog.
 func (c *imageScan) summarize(chain []*run) CarvedLog {
-	l := CarvedLog{From: chain[0].from, To: chain[len(chain)-1].to, Magic: [2]int8{chain[0].magic[0], chain[len(chain)-1].magic[1]}, First: -1, Last: -1,
+	l := CarvedLog{From: chain[0].from, To: lists.Last(chain).to, Magic: [2]int8{chain[0].magic[0], lists.Last(chain).magic[1]}, First: -1, Last: -1,
 		Holes: []CarvedGap{}, Assumed: []string{}, Doubts: []string{}, Epochs: epoch.Cache{}}
 	var codecs uint8
 	more := 0

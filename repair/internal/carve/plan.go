@@ -52,7 +52,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 			}
 		}
 		a := plan.Action{Kind: plan.SalvageLog, Root: root, Partition: l.Dir, Dir: l.Dir,
-			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Count(l.Batches, "batch", "batches"), l.label(), l.From, l.To-1, words.Count(len(l.Pieces), "place", "places")),
+			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Batches(l.Batches), l.label(), l.From, l.To-1, words.Count(len(l.Pieces), "place", "places")),
 			Why:   "their CRCs are valid; " + l.reason(),
 			Edits: n.Edits(true)}
 		assemble.AddAction(p, a)

@@ -34,7 +34,7 @@ func (d *draft) refuse(e epoch.Entry, from Source, broker *incident.BrokerRef, f
 // refuseTail refuses the entry of a leader that has written nothing.
 func (d *draft) refuseTail(e epoch.Entry, from Source, broker *incident.BrokerRef, format string, args ...any) {
 	d.refuse(e, from, broker, format, args...)
-	d.refused[len(d.refused)-1].EmptyTail = true
+	lists.LastOrNil(d.refused).EmptyTail = true
 }
 
 func (d *draft) has(e epoch.Entry) bool {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -93,7 +94,7 @@ func NewestLeadership(p *incident.Partition) *kraft.Change {
 	if p.Ruling.Removed || len(p.Changes) == 0 {
 		return nil
 	}
-	return &p.Changes[len(p.Changes)-1]
+	return lists.LastOrNil(p.Changes)
 }
 
 // IsDamaged reports whether a log has unreadable bytes.

@@ -91,12 +91,12 @@ func (s *editor) changedAt(offset int64) {
 
 // describeHole chooses the remedy for a hole, apart from its duplicates.
 func (s *editor) describeHole(h *hole) {
-	offsets, bytes := words.Offsets(h.From, h.To), words.Count(h.Bytes, "byte", "bytes")
+	offsets, bytes := words.Offsets(h.From, h.To), words.ExactBytes(h.Bytes)
 	changesRecords := true
 	switch {
 	case h.filled():
 		runs := h.patch.Runs
-		s.use(takeBatches, fmt.Sprintf("%s (%s) from %s", words.Offsets(runs[0].Base, runs[len(runs)-1].Next()), words.Count(h.patch.Batches, "batch", "batches"), s.donorNames(h)))
+		s.use(takeBatches, fmt.Sprintf("%s (%s) from %s", words.Offsets(runs[0].Base, runs[len(runs)-1].Next()), words.Batches(h.patch.Batches), s.donorNames(h)))
 		changesRecords = h.kind != suspectEpoch
 	case h.kind == excessiveEpoch:
 		s.use(dropBadEpoch, fmt.Sprintf("%s, which claim leader epoch %d,", offsets, h.epoch), s.lostParts(h, h.loss("the records are intact, but their leader epoch is wrong"))...)

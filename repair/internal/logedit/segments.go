@@ -148,7 +148,7 @@ func (s *editor) segmentFor(h *hole, i int) int64 {
 		from = h.patch.Runs[i-1].Next()
 	}
 	if orphans := s.orphansIn(max(from, own), b.Base+1); len(orphans) > 0 {
-		return orphans[len(orphans)-1]
+		return lists.Last(orphans)
 	}
 	if b.Base > own && from > own && (b.Position == 0 || h.kind == missingOffsets && i == 0) {
 		return b.Base

@@ -388,8 +388,8 @@ func (v *validator) checkDependencies() error {
 		seen[id] = 2
 		return nil
 	}
-	for i := range v.plan.Actions {
-		if err := walk(v.plan.Actions[i].ID); err != nil {
+	for action := range lists.Pointers(v.plan.Actions) {
+		if err := walk(action.ID); err != nil {
 			return err
 		}
 	}

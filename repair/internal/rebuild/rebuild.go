@@ -110,7 +110,7 @@ func (b *planner) plan() error {
 			result.Brokers = append(result.Brokers, node.ID)
 		}
 	}
-	result.AbsentBrokers = slices.Compact(slices.Sorted(slices.Values(result.AbsentBrokers)))
+	result.AbsentBrokers = lists.Distinct(result.AbsentBrokers)
 	result.NextProducerID = b.producerID + b.producerMargin
 	return nil
 }

@@ -82,7 +82,7 @@ func unreadableEnd(r *logread.Reader, l *replica.Log) *logdir.File {
 		}
 	}
 	for i, s := range l.Segments[last.Segment:] {
-		if bad := s.Log.Unreadable(); bad != nil && (i > 0 || bad[len(bad)-1].To > last.Position+last.Length) {
+		if bad := s.Log.Unreadable(); bad != nil && (i > 0 || lists.Last(bad).To > last.Position+last.Length) {
 			return s.Log
 		}
 	}

@@ -175,7 +175,7 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 func (c *comparison) take(b *replica.Block, replaces bool) {
 	if replaces {
 		c.taken = append(c.taken, appendRun(nil, c.x, b, false)...)
-		c.taken[len(c.taken)-1].replaces = true
+		lists.LastOrNil(c.taken).replaces = true
 	} else {
 		c.taken = appendRun(c.taken, c.x, b, false)
 	}
@@ -253,10 +253,10 @@ func (c *comparison) wrongSize(of []offer) bool {
 		return false
 	}
 	bytes, at, full := int64(0), h.From, true
-	for i := range of {
-		full = full && of[i].from == at
-		at = of[i].to
-		bytes += of[i].Length
+	for o := range lists.Pointers(of) {
+		full = full && o.from == at
+		at = o.to
+		bytes += o.Length
 	}
 	return bytes > h.room || full && at == h.To && bytes != h.room
 }

@@ -51,10 +51,10 @@ func (w *partitionBuilder) insert(taken []lineRun) {
 		return
 	}
 	starts, instead := map[int64]bool{}, map[int64]bool{}
-	for i := range taken {
-		starts[taken[i].from] = true
-		instead[taken[i].from] = taken[i].replaces
-		taken[i].replaces = false
+	for t := range lists.Pointers(taken) {
+		starts[t.from] = true
+		instead[t.from] = t.replaces
+		t.replaces = false
 	}
 	before := len(w.line)
 	w.line = slices.DeleteFunc(w.line, func(r lineRun) bool { return r.blocks == 1 && (r.suspectEpoch && starts[r.from] || instead[r.from]) })

@@ -65,7 +65,7 @@ func (w *partitionBuilder) describe() string {
 	var from []string
 	for c := range lists.Pointers(w.report.Copies) {
 		if c.Taken > 0 {
-			from = append(from, fmt.Sprintf("%s of broker %s", words.Count(c.Taken, "batch", "batches"), c.Broker))
+			from = append(from, fmt.Sprintf("%s of broker %s", words.Batches(c.Taken), c.Broker))
 		}
 	}
 	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, words.Few(from, 3))

@@ -3,6 +3,7 @@ package producers
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"kafsck/internal/base/budget"
@@ -85,7 +86,7 @@ func (q *snapshotQueue) checkRest(w *Watcher) error {
 // startsSegment reports whether a segment starts at an offset. Kafka takes snapshots there and at the log
 // end. A snapshot at any other offset is a leftover, and the batches that it describes may be gone.
 func startsSegment(l *watch.Log, offset int64) bool {
-	for i := len(l.Segments) - 1; i >= 0; i-- {
+	for i := range slices.Backward(l.Segments) {
 		if l.Segments[i].BaseOffset == offset {
 			return true
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
@@ -64,8 +65,7 @@ func (t *Groups) members(v *incident.GroupView) []string {
 		return page.Wrap("  members: ", strings.Join(words.First(names, shownMembers), ", "))
 	}
 	tab := page.Table{Header: []string{"MEMBER", "CLIENT", "HOST", ">MEMBER EPOCH", "ASSIGNED"}, Wrap: true}
-	for i := range v.State.Members {
-		m := &v.State.Members[i]
+	for m := range lists.Pointers(v.State.Members) {
 		name := m.ID
 		if m.InstanceID != "" {
 			name += " (instance " + m.InstanceID + ")"

@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,8 +25,8 @@ type openRow struct {
 // leaderCopy returns the transactions in the leader's replica, or nil if there is no leader or its log is not
 // among the inputs.
 func leaderCopy(p *incident.Partition, tx *incident.Transactions) *incident.CopyTransactions {
-	for i := range tx.Copies {
-		if c := &tx.Copies[i]; ruling(p, c.Copy) && !c.Copy.Extra {
+	for c := range lists.Pointers(tx.Copies) {
+		if ruling(p, c.Copy) && !c.Copy.Extra {
 			return c
 		}
 	}
@@ -58,10 +57,8 @@ func openRows(p *incident.Partition, tx *incident.Transactions) []openRow {
 	}
 	var out []openRow
 	at := map[key]int{}
-	for i := range tx.Copies {
-		c := &tx.Copies[i]
-		for j := range c.Open {
-			x := &c.Open[j]
+	for c := range lists.Pointers(tx.Copies) {
+		for x := range lists.Pointers(c.Open) {
 			k := key{x.ProducerID, x.First, x.ProducerEpoch}
 			n, known := at[k]
 			if !known {
@@ -80,7 +77,7 @@ func openRows(p *incident.Partition, tx *incident.Transactions) []openRow {
 	for i := range out {
 		out[i].behind = out[i].ended(leader)
 	}
-	slices.SortStableFunc(out, func(a, b openRow) int { return cmp.Compare(a.x.First, b.x.First) })
+	lists.SortStableBy(out, func(r openRow) int64 { return r.x.First })
 	return out
 }
 
@@ -91,8 +88,8 @@ func ruling(p *incident.Partition, c *incident.Copy) bool {
 // endedText counts the finished transactions of the copy that has the most.
 func endedText(tx *incident.Transactions) string {
 	var most *incident.CopyTransactions
-	for i := range tx.Copies {
-		if c := &tx.Copies[i]; most == nil || c.Committed+c.Aborted > most.Committed+most.Aborted {
+	for c := range lists.Pointers(tx.Copies) {
+		if most == nil || c.Committed+c.Aborted > most.Committed+most.Aborted {
 			most = c
 		}
 	}

@@ -54,7 +54,7 @@ func (t *Groups) chosen(v *incident.GroupView) []*incident.GroupPosition {
 			out = append(out, &p)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b *incident.GroupPosition) int { return trouble(a) - trouble(b) })
+	lists.SortStableBy(out, trouble)
 	return out
 }
 

@@ -97,9 +97,9 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 		t.none++
 	}
 	listed := false
-	for i := range finished {
-		listed = listed || len(finished[i].List) > 0
-		t.ended += int64(len(finished[i].List)) + finished[i].More
+	for f := range lists.Pointers(finished) {
+		listed = listed || len(f.List) > 0
+		t.ended += int64(len(f.List)) + f.More
 	}
 	switch {
 	case len(rows) > 0 || tx.MissingCount > 0 || len(tx.Contrary) > 0 || len(x.Errors) > 0 || listed, t.All && any:
@@ -212,8 +212,7 @@ func finishedTable(f *Finished) []string {
 		return nil
 	}
 	tab := page.Table{Header: []string{"ENDED", ">PRODUCER", ">EPOCH", ">FIRST", ">LAST", ">MARKER", ">RECORDS", "AT", "TRANSACTIONAL ID"}}
-	for i := range f.List {
-		x := &f.List[i]
+	for x := range lists.Pointers(f.List) {
 		id := ""
 		if f.ID != nil {
 			id = visible.Escape(f.ID(x.ProducerID))
@@ -252,8 +251,7 @@ func markerLines(tx *incident.Transactions) []string {
 func copyLines(tx *incident.Transactions) []string {
 	var lines page.Lines
 	var brokers lists.Groups[string, string]
-	for i := range tx.Copies {
-		c := &tx.Copies[i]
+	for c := range lists.Pointers(tx.Copies) {
 		text := fmt.Sprintf("%s committed, %s aborted", words.Comma(c.Committed), words.Comma(c.Aborted))
 		if c.Committed+c.Aborted == 0 {
 			text = "no transaction with records here"

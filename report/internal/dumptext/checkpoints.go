@@ -3,12 +3,11 @@ package dumptext
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 
 	"kafsck/checkpoint"
 	"kafsck/internal/answer/recordtext"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -93,7 +92,7 @@ func (t *dumpText) PartitionMetadata(f *checkpoint.PartitionMetadata) {
 
 func (t *dumpText) MetaProperties(f *checkpoint.MetaProperties) {
 	rows := newPairs()
-	for _, key := range slices.Sorted(maps.Keys(f.Properties)) {
+	for _, key := range lists.SortedKeys(f.Properties) {
 		rows.Add(valueBare.Show([]byte(key), t.limit(maxShownKey)), valueBare.Show([]byte(f.Properties[key]), t.limit(maxShownValue)))
 	}
 	if len(f.Properties) == 0 {

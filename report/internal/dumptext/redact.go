@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -69,7 +70,7 @@ func redactFields(in json.RawMessage, names map[string]bool) json.RawMessage {
 		if err != nil {
 			panic(fmt.Sprintf("report: a decoded record is not valid JSON: %v", err))
 		}
-		top := &levels[len(levels)-1]
+		top := lists.LastOrNil(levels)
 		if delim, ok := tok.(json.Delim); ok && (delim == '}' || delim == ']') {
 			out = append(out, byte(delim))
 			levels = levels[:len(levels)-1]

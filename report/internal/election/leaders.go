@@ -339,8 +339,7 @@ func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 func lostNow(x *incident.Partition) string {
 	l := x.Leadership
 	most, many := int64(-1), 0
-	for i := range l.Candidates {
-		c := &l.Candidates[i]
+	for c := range lists.Pointers(l.Candidates) {
 		if c.CanLead() && (c.Leads || l.Known && l.Leader < 0 && (c.Eligible || l.Unclean.Enabled || l.Unclean.Unknown)) {
 			most = max(most, page.TableCount(verdict.LostUnder(x, c).Committed))
 			many++

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
@@ -271,7 +272,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 	}
 	if gaps := spans.Merge(h.State.Gaps); len(gaps) > 0 {
 		var parts []string
-		for _, g := range gaps[:min(len(gaps), 4)] {
+		for _, g := range lists.Head(gaps, 4) {
 			parts = append(parts, words.Span(g.From, g.To))
 		}
 		if len(gaps) > 4 {

@@ -24,7 +24,7 @@ func (t *History) partitions(h *incident.History) []string {
 			full = append(full, p)
 		}
 	}
-	slices.SortStableFunc(full, func(a, b *incident.PartitionHistory) int { return cmp.Compare(gravity(b), gravity(a)) })
+	lists.SortStableBy(full, func(p *incident.PartitionHistory) int { return -gravity(p) })
 	if len(h.Partitions) <= fullOthers || page.ShowsAll(t.Paths) {
 		full = h.Partitions
 	}
@@ -182,7 +182,7 @@ func (t *History) totals(h *incident.History) []string {
 	var out page.Lines
 	if len(h.Partitions) > fullOthers || t.Churn {
 		parts := slices.Clone(h.Partitions)
-		slices.SortStableFunc(parts, func(a, b *incident.PartitionHistory) int { return cmp.Compare(busy(&b.Churn), busy(&a.Churn)) })
+		lists.SortStableBy(parts, func(p *incident.PartitionHistory) int { return -busy(&p.Churn) })
 		shown := parts
 		if quiet := slices.IndexFunc(parts, func(p *incident.PartitionHistory) bool { return busy(&p.Churn) == 0 }); quiet > 0 && len(parts) > page.MaxListed && !t.Churn {
 			shown = parts[:quiet]

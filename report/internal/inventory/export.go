@@ -3,13 +3,12 @@ package inventory
 import (
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -184,7 +183,7 @@ func (e *Export) Print(w io.Writer) error {
 		tooLarge += p.TooLarge
 		skippedOf += p.SkippedOf
 	}
-	what := words.Count(records, "record", "records") + " of " + words.Count(len(e.List), "partition", "partitions")
+	what := words.Records(records) + " of " + words.Partitions(len(e.List))
 	if n := e.totals.written.Lost().Records; n > 0 {
 		what = words.Count(n, "lost record", "lost records") + " of " + words.Partitions(e.partitionsWithLoss())
 	}
@@ -199,7 +198,7 @@ func (e *Export) Print(w io.Writer) error {
 	case e.Unread > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, words.Count(e.Unread, "path", "paths"))
 	case e.Unsearched > 0:
-		fmt.Fprintf(&b, "INCOMPLETE  %s; --where could not look into %s\n", what, words.Count(e.Unsearched, "record", "records"))
+		fmt.Fprintf(&b, "INCOMPLETE  %s; --where could not look into %s\n", what, words.Records(e.Unsearched))
 	case e.totals.found.TornCopies > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s\n", what)
 	case tooLarge > 0 && tooLarge == skipped && missing+overlaps == 0:
@@ -290,7 +289,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		}
 		fmt.Fprintln(b, strings.TrimRight(line, " "))
 	}
-	fmt.Fprintf(b, "\n%s: %s\n", visible.Escape(p.Partition), words.Count(p.Records, "record", "records"))
+	fmt.Fprintf(b, "\n%s: %s\n", visible.Escape(p.Partition), words.Records(p.Records))
 	if a := p.Against; a != nil {
 		for _, d := range a.Copies {
 			row("taken from", "%s", visible.Escape(d))
@@ -334,7 +333,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("offsets", "%s", words.Span(p.From, p.To))
 		}
 		var parts []string
-		for _, s := range slices.Sorted(maps.Keys(p.States)) {
+		for _, s := range lists.SortedKeys(p.States) {
 			if s != "none" {
 				parts = append(parts, words.Comma(p.States[s])+" "+s)
 			}
@@ -346,7 +345,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("control", "%s included and marked as such", words.Count(p.Control, "control record is", "control records are"))
 		}
 		if p.Filtered > 0 {
-			row("left out", "%s by the filters", words.Count(p.Filtered, "record", "records"))
+			row("left out", "%s by the filters", words.Records(p.Filtered))
 		}
 	}
 	if p.BelowStart {
@@ -372,7 +371,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		row(label, "%s: not in this log; kafsck loss shows which broker has them", words.Offsets(s.From, s.To))
 	}
 	if p.Tail > 0 {
-		row("end of log", "%s of an incomplete batch, as left by a crash", words.Count(p.Tail, "byte", "bytes"))
+		row("end of log", "%s of an incomplete batch, as left by a crash", words.ExactBytes(p.Tail))
 	}
 	for i := range p.Skipped {
 		s := &p.Skipped[i]
@@ -381,7 +380,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		if s.From >= s.To {
 			where = fmt.Sprintf("before offset %d", s.From)
 		}
-		row(label, "%s: %s, position %d of %s, %s", where, visible.Escape(s.Reason), s.Position, visible.Escape(s.File), words.Count(s.Length, "byte", "bytes"))
+		row(label, "%s: %s, position %d of %s, %s", where, visible.Escape(s.Reason), s.Position, visible.Escape(s.File), words.ExactBytes(s.Length))
 		if i == 4 && !e.Full && p.SkippedN > 5 {
 			row("", "and %s: --json lists them", words.Count(p.SkippedN-5, "more", "more"))
 			break

@@ -2,7 +2,6 @@ package inventory
 
 import (
 	"path/filepath"
-	"slices"
 
 	"kafsck/broker"
 	"kafsck/incident"
@@ -104,7 +103,7 @@ func createCommands(topics []removedTopic) (commands []string) {
 
 // CreateSteps returns the steps that create the exported topics again.
 func (e *Export) CreateSteps() steps.List {
-	return runbook.CreateSteps(createCommands(slices.DeleteFunc(slices.Clone(e.removed), func(t removedTopic) bool {
+	return runbook.CreateSteps(createCommands(lists.Without(e.removed, func(t removedTopic) bool {
 		return verdict.IsInternal(t.name) || t.why == incident.RemovedByRetention || t.nameTaken
 	})))
 }

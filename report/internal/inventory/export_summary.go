@@ -52,7 +52,7 @@ func (e *Export) LeftOutLines() []string {
 	if len(e.Untold) <= page.ShownNames || e.Full {
 		return e.Untold
 	}
-	return []string{words.Count(len(e.Untold), "partition", "partitions") + words.Prefixed(" of ", e.totals.leftOutTopics.String()) + ", such as " + e.Untold[0]}
+	return []string{words.Partitions(len(e.Untold)) + words.Prefixed(" of ", e.totals.leftOutTopics.String()) + ", such as " + e.Untold[0]}
 }
 
 // AddLosses adds the losses of a partition, for comparison with what was written.
@@ -94,7 +94,7 @@ func (e *Export) lostRows(records int64) []string {
 		if e.BeforeFork > 0 {
 			kinds = append(kinds, words.Comma(e.BeforeFork)+" earlier records of transactions whose COMMIT marker is lost")
 		}
-		row("written", words.Count(records, "record", "records")+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
+		row("written", words.Records(records)+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
 	}
 	if written.Committed.All() > 0 && written.Unproven.All() > 0 && written.Phrase() != e.totals.found.AtRisk.Phrase() {
 		row("of these", written.Phrase())
@@ -150,7 +150,7 @@ func (e *Export) summary() []string {
 		t := topics[name]
 		remark := words.If(t.neverCommitted, "never committed", words.Prefixed("plus ", t.apart))
 		if t.incomplete > 0 {
-			remark = "incomplete in " + words.Count(t.incomplete, "partition", "partitions")
+			remark = "incomplete in " + words.Partitions(t.incomplete)
 		}
 		tab.Add(visible.Escape(name), words.Comma(t.partitions), words.Comma(t.records), remark)
 	}

@@ -23,8 +23,7 @@ type actionGroup struct {
 func groupSimilar(p *repair.Plan) []*actionGroup {
 	var out []*actionGroup
 	at := map[[5]string]*actionGroup{}
-	for i := range p.Actions {
-		a := &p.Actions[i]
+	for a := range lists.Pointers(p.Actions) {
 		if a.Confirm { // the operator confirms each of these separately
 			out = append(out, &actionGroup{[]*repair.Action{a}, a.Does})
 			continue

@@ -112,7 +112,7 @@ func (t *Carving) table() []string {
 	if t.Done != nil || t.Plan != nil {
 		rows.Header[1] = "DIRECTORY"
 	}
-	for _, l := range t.Logs[:min(len(t.Logs), maxCarvedLogs)] {
+	for _, l := range lists.Head(t.Logs, maxCarvedLogs) {
 		name := l.Partition
 		if t.Done != nil || t.Plan != nil {
 			if name = l.Dir; l.Place > 0 {
@@ -144,8 +144,7 @@ func (t *Carving) table() []string {
 func (t *Carving) details() []string {
 	var out []string
 	shown, hidden := 0, 0
-	for i := range t.Logs {
-		l := &t.Logs[i]
+	for l := range lists.Pointers(t.Logs) {
 		lines := t.detail(l)
 		if len(lines) == 0 {
 			continue

@@ -26,10 +26,10 @@ func crashRows(p *repair.Plan) (out page.Lines) {
 	var replicas int
 	var records, bytes int64
 	partitions := map[string]bool{}
-	for i := range p.Actions {
-		if x := p.Actions[i].Extended; x != nil && x.Bytes > 0 {
+	for action := range lists.Pointers(p.Actions) {
+		if x := action.Extended; x != nil && x.Bytes > 0 {
 			replicas, records, bytes = replicas+1, records+x.Records, bytes+x.Bytes
-			partitions[p.Actions[i].Partition] = true
+			partitions[action.Partition] = true
 		}
 	}
 	if replicas > 0 {

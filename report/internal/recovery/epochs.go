@@ -199,7 +199,7 @@ func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 	}
 	var diffs, moves []string
 	note := "Install each file while its broker is stopped, and make the broker's user its owner. On the broker, replace these paths with its log directory"
-	for _, f := range changed[:min(len(changed), maxCommands)] {
+	for _, f := range lists.Head(changed, maxCommands) {
 		fresh := strings.TrimSuffix(t.Out, "/") + "/" + f.Written
 		if !f.Plan.Old.Absent {
 			diffs = append(diffs, "  "+visible.Command("diff", "-u", f.Typed, fresh))

@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -48,7 +47,7 @@ func (t *RepairPlan) rebuilding() (body page.Lines) {
 		}
 	}
 	var counts []string
-	for _, n := range slices.Backward(slices.Sorted(maps.Keys(byReplicas))) {
+	for _, n := range slices.Backward(lists.SortedKeys(byReplicas)) {
 		counts = append(counts, fmt.Sprintf("%d for %s", n, words.Partitions(byReplicas[n])))
 	}
 	row := func(label, format string, args ...any) {

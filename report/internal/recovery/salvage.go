@@ -347,7 +347,7 @@ func changedOutcomesProse(s *repair.Salvaged) string {
 	if n == 0 {
 		return ""
 	}
-	return words.Count(n, "transaction ", "transactions ") + may + words.If(n == 1 && may == "", "has", "have") + " a different outcome than in the copies"
+	return words.Transactions(n) + may + words.If(n == 1 && may == "", "has", "have") + " a different outcome than in the copies"
 }
 
 // transactionRows lists the transactions that lost their marker or changed their outcome.
@@ -387,8 +387,8 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 func (t *Salvage) kept() []string {
 	pieces, size := 0, int64(0)
 	var byReason lists.Groups[string, repair.Edit]
-	for i := range t.Plan.Actions {
-		for _, e := range t.Plan.Actions[i].Edits {
+	for action := range lists.Pointers(t.Plan.Actions) {
+		for _, e := range action.Edits {
 			if e.Op != repair.Keep {
 				continue
 			}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -16,8 +17,8 @@ import (
 // affected counts the partitions that the plan has an action for.
 func (t *RepairPlan) affected() int {
 	names := map[string]bool{}
-	for i := range t.Plan.Actions {
-		names[t.Plan.Actions[i].Partition] = true
+	for action := range lists.Pointers(t.Plan.Actions) {
+		names[action.Partition] = true
 	}
 	return len(names)
 }
@@ -47,7 +48,7 @@ func (t *RepairPlan) summary() (out page.Lines) {
 		for _, a := range group {
 			roots[visible.Escape(planRoot(t.Plan, &a.Root))] = true
 		}
-		tab.Add(page.ShortName(visible.Escape(actionTopic(group[0]))), words.Comma(len(group)), words.Comma(unconfirmed(group)), words.Few(slices.Sorted(maps.Keys(roots)), 4))
+		tab.Add(page.ShortName(visible.Escape(actionTopic(group[0]))), words.Comma(len(group)), words.Comma(unconfirmed(group)), words.Few(lists.SortedKeys(roots), 4))
 	}
 	if len(tab.Rows) > 0 {
 		out.Add("")
@@ -63,8 +64,7 @@ func (t *RepairPlan) summary() (out page.Lines) {
 // groupActions groups the actions by a key, those with the most to confirm first.
 func (t *RepairPlan) groupActions(key func(*repair.Action) string) [][]*repair.Action {
 	groups := map[string][]*repair.Action{}
-	for i := range t.Plan.Actions {
-		a := &t.Plan.Actions[i]
+	for a := range lists.Pointers(t.Plan.Actions) {
 		groups[key(a)] = append(groups[key(a)], a)
 	}
 	return slices.SortedFunc(maps.Values(groups), func(a, b []*repair.Action) int {

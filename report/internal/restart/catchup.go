@@ -60,8 +60,8 @@ func (t *Catchups) Print(w io.Writer) error {
 	out = append(out, t.verdict()...)
 	out.Verbatim(page.HotCopyLines(t.Scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)
 	var details narrate.Blocks
-	for i := range t.Plan.Brokers {
-		if b := &t.Plan.Brokers[i]; !verdict.CaughtUp(b) || t.All {
+	for b := range lists.Pointers(t.Plan.Brokers) {
+		if !verdict.CaughtUp(b) || t.All {
 			t.broker(&details, b)
 		}
 	}
@@ -98,8 +98,7 @@ func (t *Catchups) drops() bool {
 // verdict returns the headlines: one for each broker that has to fetch or truncate.
 func (t *Catchups) verdict() (out narrate.Blocks) {
 	var synced []incident.BrokerRef
-	for i := range t.Plan.Brokers {
-		b := &t.Plan.Brokers[i]
+	for b := range lists.Pointers(t.Plan.Brokers) {
 		if verdict.CaughtUp(b) {
 			if !b.Moves {
 				synced = lists.AppendNew(synced, b.Follower)
@@ -289,7 +288,7 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 		Limit: terminal.Limit(maxCatchupRows, t.showsAll()), More: fmt.Sprintf("… the %d largest; %%s more with --full or --json", maxCatchupRows)}
 	folded := len(rows) > maxCatchupRows && !t.showsAll()
 	if folded {
-		slices.SortStableFunc(rows, func(a, b *incident.TimedCatchup) int { return cmp.Compare(b.FetchBytes, a.FetchBytes) })
+		lists.SortStableBy(rows, func(f *incident.TimedCatchup) int64 { return -f.FetchBytes })
 	}
 	notes := 0
 	for _, f := range rows {
@@ -302,7 +301,7 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 		tab.Add(f.Partition, leader, end, cut, wayText(f), fmt.Sprint(f.FetchFrom), words.Bytes(f.FetchBytes), words.Bytes(f.ThrownAway()), timeText(f.Seconds))
 		if (f.Why != "" || f.State == incident.FollowerEmpty || f.CutByStart.From < f.CutByStart.To) && (notes < maxCatchupNotes || t.showsAll()) {
 			notes++
-			tab.Rows[len(tab.Rows)-1].Notes = []string{t.explainReplica(f)}
+			lists.LastOrNil(tab.Rows).Notes = []string{t.explainReplica(f)}
 		}
 	}
 	if len(rows) > 1 {
@@ -433,8 +432,8 @@ func timeText(seconds float64) string {
 
 // replicasOf returns the replicas that b sums up.
 func (t *Catchups) replicasOf(b *incident.BrokerCatchup) (list []*incident.TimedCatchup) {
-	for i := range t.Plan.Followers {
-		if f := &t.Plan.Followers[i]; f.Follower == b.Follower && (f.State == incident.FollowerFuture) == b.Moves {
+	for f := range lists.Pointers(t.Plan.Followers) {
+		if f.Follower == b.Follower && (f.State == incident.FollowerFuture) == b.Moves {
 			list = append(list, f)
 		}
 	}

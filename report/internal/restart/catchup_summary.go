@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
@@ -81,8 +82,8 @@ func (t *Catchups) summary(topics catchupTopics) (out narrate.Blocks) {
 	out.Table(0, table)
 	out.Gap()
 	var absent []incident.BrokerRef
-	for i := range t.Plan.Brokers {
-		if b := &t.Plan.Brokers[i]; b.Absent {
+	for b := range lists.Pointers(t.Plan.Brokers) {
+		if b.Absent {
 			absent = verdict.Union(absent, b.Follower)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
@@ -120,7 +120,7 @@ func (t *Starts) cautions(out *narrate.Blocks) {
 			}
 		}
 	}
-	for _, why := range slices.Sorted(maps.Keys(dirs)) {
+	for _, why := range lists.SortedKeys(dirs) {
 		out.Headline("CAUTION", "%s: %s", words.Some(dirs[why], 3), why)
 	}
 }

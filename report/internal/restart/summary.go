@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -95,7 +96,7 @@ func (t *Starts) effect(out *narrate.Blocks, e verdict.StartEffects) {
 	out.Headline(e.Word(), "%s: %s", where, meaning)
 	if e == verdict.StartFails || e == verdict.StartMayFail {
 		failing := slices.DeleteFunc(verdict.FailingStarts(&incident.Starts{Brokers: t.Brokers}), func(b *incident.BrokerStart) bool { return !slices.Contains(t.tally.Brokers[e], b.Broker) })
-		for _, b := range failing[:min(len(failing), page.FewPartitions)] {
+		for _, b := range lists.Head(failing, page.FewPartitions) {
 			out.Text(page.BodyIndent, "%s", verdict.StartFault(b)+words.Prefixed(". ", b.Advice))
 		}
 	}

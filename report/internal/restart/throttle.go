@@ -2,7 +2,6 @@ package restart
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -86,8 +85,8 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 			out[at].configs = append(out[at].configs, [2]string{name, fmt.Sprintf("%.0f", rate)})
 		}
 	}
-	for i := range p.Followers {
-		switch f := &p.Followers[i]; {
+	for f := range lists.Pointers(p.Followers) {
+		switch {
 		case f.FetchBytes == 0:
 		case f.State == incident.FollowerFuture:
 			add(f.Follower.Name, "replica.alter.log.dirs.io.max.bytes.per.second", r.Move)
@@ -125,7 +124,7 @@ func throttleLists(p *incident.CatchupPlan, r *incident.Rates) []throttled {
 		x.follower = append(x.follower, fmt.Sprintf("%d:%d", f.Number, f.Follower.ID))
 	}
 	var out []throttled
-	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+	for _, topic := range lists.SortedKeys(byTopic) {
 		t := throttled{entity: topic}
 		if r.LeaderThrottle > 0 {
 			t.configs = append(t.configs, [2]string{"leader.replication.throttled.replicas", "[" + strings.Join(byTopic[topic].leader, ",") + "]"})
@@ -143,8 +142,8 @@ func throttleLists(p *incident.CatchupPlan, r *incident.Rates) []throttled {
 // throttles says how to set and remove the throttle, and how to watch the progress.
 func (t *Catchups) throttles(out *narrate.Blocks) {
 	follows, moves := false, false
-	for i := range t.Plan.Followers {
-		if f := &t.Plan.Followers[i]; f.FetchBytes > 0 {
+	for f := range lists.Pointers(t.Plan.Followers) {
+		if f.FetchBytes > 0 {
 			moves = moves || f.State == incident.FollowerFuture
 			follows = follows || f.State != incident.FollowerFuture
 		}
