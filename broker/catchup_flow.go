@@ -99,8 +99,7 @@ type flowGroup struct {
 func (g *flowGroup) open() bool   { return g.done < len(g.flows) }
 func (g *flowGroup) waiting() int { return g.flows[g.done] }
 
-func groupFlows(flows []Flow, budgets []float64, out []Arrival) []*flowGroup {
-	var groups []*flowGroup
+func groupFlows(flows []Flow, budgets []float64, out []Arrival) (groups []*flowGroup) {
 	byKey := map[string]*flowGroup{}
 	for i, f := range flows {
 		finite := false

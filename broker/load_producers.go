@@ -66,8 +66,7 @@ func (ps *producerState) list() error {
 	return nil
 }
 
-func (l *loader) snapshotNames() []string {
-	var names []string
+func (l *loader) snapshotNames() (names []string) {
 	for n := range l.dir.files {
 		if strings.HasSuffix(n, ".snapshot") {
 			names = append(names, n)

@@ -67,8 +67,7 @@ func (l *Log) MinISR(at int64, topic string, leader int32) (n int, source string
 }
 
 // TopicByName returns all incarnations of a topic, oldest first.
-func (l *Log) TopicByName(name string) []*Topic {
-	var out []*Topic
+func (l *Log) TopicByName(name string) (out []*Topic) {
 	for _, t := range l.Topics {
 		if t.Name == name {
 			out = append(out, t)

@@ -60,8 +60,7 @@ func (l *Log) segments(files []File) []segmentFile {
 }
 
 // snapshots orders the snapshots by end offset, then epoch, in l.Snapshots as well.
-func (l *Log) snapshots(files []File) []snapshotFile {
-	var out []snapshotFile
+func (l *Log) snapshots(files []File) (out []snapshotFile) {
 	for _, f := range files {
 		// org.apache.kafka.snapshot.Snapshots.parse: 20 digits, a dash, 10 digits
 		number, suffix, _ := strings.Cut(f.Name, ".")

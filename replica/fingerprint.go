@@ -100,9 +100,8 @@ func (f *Fingerprint) widen() {
 
 // Differing returns the ascending spans of offsets, aligned to windows, in which two logs may differ. Outside
 // these spans both logs have the same blocks. Any two spans are separated by at least one such block.
-func (f *Fingerprint) Differing(o *Fingerprint) []Span {
+func (f *Fingerprint) Differing(o *Fingerprint) (spans []Span) {
 	a, b := f.widened(o.shift), o.widened(f.shift)
-	var spans []Span
 	joined := false // the previous window differed too
 	mark := func(key int64) {
 		from := key << a.shift

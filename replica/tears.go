@@ -19,8 +19,7 @@ type Tear struct {
 func (l *Log) Tears() ([]Tear, error) { return l.TearsIn(l.Blocks) }
 
 // TearsIn is like Tears, but reads blocks through the given function instead of l.Blocks.
-func (l *Log) TearsIn(blocks func(from, to int64) iter.Seq2[Block, error]) ([]Tear, error) {
-	var out []Tear
+func (l *Log) TearsIn(blocks func(from, to int64) iter.Seq2[Block, error]) (out []Tear, err error) {
 	for _, a := range l.Anomalies.Kept {
 		if a.Kind != TornTail || a.Segment+1 >= len(l.Segments) {
 			continue

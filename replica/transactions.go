@@ -124,11 +124,10 @@ func (l *Log) TransactionsBefore(ms int64) (offset int64) {
 }
 
 // TransactionsAcross returns the transactions that would be left open if the log were truncated at the offset cut.
-func (l *Log) TransactionsAcross(ctx context.Context, cut int64) ([]Transaction, error) {
+func (l *Log) TransactionsAcross(ctx context.Context, cut int64) (out []Transaction, err error) {
 	if l.collected != nil && cut < l.recentFrom {
 		return nil, l.bundleError(l.missing(Span{cut, l.recentFrom}, bundle.Batches, true))
 	}
-	var out []Transaction
 	for t, err := range l.TransactionsSince(ctx, cut) {
 		if err != nil {
 			return nil, err

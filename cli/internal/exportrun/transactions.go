@@ -31,7 +31,7 @@ type splitTransaction struct {
 
 // splitTransactions finds the transactions whose first records do not have their true outcome in the
 // leader's log.
-func splitTransactions(ctx context.Context, p *incident.Partition, leader *incident.Copy) ([]splitTransaction, error) {
+func splitTransactions(ctx context.Context, p *incident.Partition, leader *incident.Copy) (found []splitTransaction, err error) {
 	var losses []*incident.Loss
 	var holders []*incident.Copy
 	for l := range incident.Pieces(p.Losses) {
@@ -44,7 +44,6 @@ func splitTransactions(ctx context.Context, p *incident.Partition, leader *incid
 	for _, l := range losses {
 		since = min(since, *l.From)
 	}
-	var found []splitTransaction
 	for i, holder := range holders {
 		if slices.Index(holders, holder) < i {
 			continue

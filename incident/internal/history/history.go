@@ -129,8 +129,7 @@ var historyConfigs = []string{"min.insync.replicas", "unclean.leader.election.en
 var historyFeatures = []string{"metadata.version", "eligible.leader.replicas.version", "kraft.version"}
 
 // Histories returns the history of each cluster among the inputs.
-func Histories(inc *model.Inputs, opt HistoryOptions) []*History {
-	var out []*History
+func Histories(inc *model.Inputs, opt HistoryOptions) (out []*History) {
 	for _, cl := range inc.Clusters {
 		h := &History{Cluster: cl, FromMs: opt.FromMs, ToMs: cmp.Or(opt.ToMs, math.MaxInt64)}
 		h.merge(cl)
@@ -149,8 +148,7 @@ func Histories(inc *model.Inputs, opt HistoryOptions) []*History {
 }
 
 // Unreadable lists the nodes whose metadata log is among the inputs, if no copy of it yielded any record.
-func (h *History) Unreadable() []model.BrokerRef {
-	var out []model.BrokerRef
+func (h *History) Unreadable() (out []model.BrokerRef) {
 	if h.Log != nil || h.Cluster.UsesZooKeeper() {
 		return nil
 	}

@@ -72,13 +72,12 @@ type write struct {
 
 // writesOf is the first and the last batch of each epoch in one copy, by their largest
 // timestamps.
-func (t *Timeline) writesOf(p *model.Partition, c *model.Copy) ([]TimelineEvent, error) {
+func (t *Timeline) writesOf(p *model.Partition, c *model.Copy) (out []TimelineEvent, err error) {
 	ranges := c.Log.Lineage
 	if n := len(ranges); n > maxTimelineEpochs {
 		t.note("%s on broker %s has %d epochs; only the newest %d are shown", p.Name, c.Broker.Name, n, maxTimelineEpochs)
 		ranges = ranges[n-maxTimelineEpochs:]
 	}
-	var out []TimelineEvent
 	for _, r := range ranges {
 		for _, end := range []struct {
 			kind, says string

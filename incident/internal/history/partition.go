@@ -395,8 +395,7 @@ func difference(before, after []int32) (left, joined []int32) {
 type cut struct{ offset, ms int64 }
 
 // minISRCuts are the changes of min.insync.replicas, in metadata order.
-func (h *History) minISRCuts() []cut {
-	var out []cut
+func (h *History) minISRCuts() (out []cut) {
 	for c := range lists.Pointers(h.State.Configs) {
 		if c.Name == "min.insync.replicas" {
 			out = append(out, cut{c.Offset, c.TimeMs})

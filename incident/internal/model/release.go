@@ -106,8 +106,7 @@ func (cl *Cluster) ReleaseFor(asked broker.Version, named bool) (v broker.Versio
 }
 
 // Refs returns the nodes of the cluster, sorted by id.
-func (cl *Cluster) Refs() []BrokerRef {
-	var out []BrokerRef
+func (cl *Cluster) Refs() (out []BrokerRef) {
 	for _, b := range cl.Brokers {
 		out = append(out, cl.BrokerRefs[b])
 	}

@@ -44,8 +44,7 @@ func (w *dirPlanner) noteCommittedLoss(before int) {
 }
 
 // intactOffsets returns the parts of [from, to) that have intact batches. Holes in a compacted log are ignored.
-func (w *dirPlanner) intactOffsets(from, to int64) []replica.Span {
-	var out []replica.Span
+func (w *dirPlanner) intactOffsets(from, to int64) (out []replica.Span) {
 	for b := range w.Blocks(w.log, from, to) {
 		lo, hi := max(b.Base, from), min(b.Next(), to)
 		if !b.Whole() || lo >= hi {

@@ -23,8 +23,7 @@ func sizesOf(log assemble.PlannedLog) (out []segmentSize) {
 }
 
 // segmentsOf returns the unrepaired segments of a directory, ascending.
-func segmentsOf(p *logdir.Partition) []segmentSize {
-	var out []segmentSize
+func segmentsOf(p *logdir.Partition) (out []segmentSize) {
 	for _, seg := range p.Segments {
 		if f := seg.Log; f != nil && f.Suffix == logdir.NoSuffix {
 			out = append(out, segmentSize{f.BaseOffset, max(f.Size, 0)})

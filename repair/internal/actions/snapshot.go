@@ -13,8 +13,7 @@ import (
 )
 
 // badSnapshots names the producer snapshots that are unreadable or contradict the batches.
-func (w *dirPlanner) badSnapshots() []string {
-	var out []string
+func (w *dirPlanner) badSnapshots() (out []string) {
 	for _, a := range w.log.Anomalies.Kept {
 		if (a.Kind == replica.SnapshotMalformed || a.Kind == replica.SnapshotContent) && a.File != nil {
 			out = lists.AppendNew(out, a.File.Name)
@@ -104,8 +103,7 @@ func (w *dirPlanner) setRebuildSources(before int) {
 
 // usableSnapshots returns the offsets of the snapshots that the action a can start from, in ascending order. These are
 // the intact ones that no action touches, and those that a itself rebuilds.
-func (w *dirPlanner) usableSnapshots(a *plan.Action, writer map[string]int) []int64 {
-	var out []int64
+func (w *dirPlanner) usableSnapshots(a *plan.Action, writer map[string]int) (out []int64) {
 	bad := w.badSnapshots()
 	for _, f := range snapshotsOf(w.dir) {
 		if _, touched := writer[w.path(f.Name)]; !touched && !slices.Contains(bad, f.Name) {

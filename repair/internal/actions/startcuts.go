@@ -20,11 +20,10 @@ type StartCut struct {
 
 // StartCuts returns what a start removes from the .log files of a partition. A segment that the start replaces by the
 // cleaner's complete output does not count.
-func StartCuts(l *broker.Loaded) []StartCut {
+func StartCuts(l *broker.Loaded) (out []StartCut) {
 	if l == nil {
 		return nil
 	}
-	var out []StartCut
 	for _, a := range l.Actions {
 		if a.Effect() == broker.ShortensLog {
 			out = append(out, StartCut{a.Action, a.File, a.Position, a.Bytes, a.From, a.ToOffset, a.Why})
@@ -38,13 +37,12 @@ func StartCuts(l *broker.Loaded) []StartCut {
 //	before    0.log  | 0–9 | damaged ~~~~~~~~~|
 //	after     0.log  | 0–9 | damaged ~~~~~~~~~|   none beyond
 //	after     0.log  |~~~~~~~~~~~~~~~~~~~~~~~~|   beyond: 0–9 are cut too
-func Beyond(after, before []StartCut) []StartCut {
+func Beyond(after, before []StartCut) (out []StartCut) {
 	var cut []replica.Span
 	for _, c := range before {
 		cut = append(cut, replica.Span{From: c.From, To: c.To})
 	}
 	cut = spans.Merge(cut)
-	var out []StartCut
 	for _, c := range after {
 		if !slices.ContainsFunc(before, func(o StartCut) bool {
 			return o.File == c.File && o.Position <= c.Position && o.Position+o.Bytes >= c.Position+c.Bytes

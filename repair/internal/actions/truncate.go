@@ -91,8 +91,7 @@ func (w *dirPlanner) divergenceCut() *truncation {
 
 // agreeingBrokers names the other live replicas that have a batch at an offset. It returns nil if their batches
 // differ.
-func (w *dirPlanner) agreeingBrokers(from int64) []string {
-	var names []string
+func (w *dirPlanner) agreeingBrokers(from int64) (names []string) {
 	var first *replica.Block
 	for _, o := range w.others() {
 		if b := w.Find(o.Log, from, func(*replica.Block) bool { return true }); b != nil {

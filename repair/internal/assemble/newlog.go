@@ -31,10 +31,9 @@ type NewLog struct {
 func (l *NewLog) dir() string { return fmt.Sprintf("%s-%d", l.Topic, l.Partition) }
 
 // Edits returns the edits for all files of the partition and, unless bare, for its checkpoint lines.
-func (l *NewLog) Edits(bare bool) []plan.Edit {
+func (l *NewLog) Edits(bare bool) (edits []plan.Edit) {
 	dir := l.dir()
 	name := func(base int64, ext string) string { return dir + "/" + SegmentFile(base, ext) }
-	var edits []plan.Edit
 	snapshot := ""
 	for i := range l.Segments {
 		s := &l.Segments[i]

@@ -153,8 +153,7 @@ func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
 }
 
 // keepExcluded returns the edits that save the pieces outside any log.
-func (t *Carving) keepExcluded(p *plan.Plan, name string) []plan.Edit {
-	var out []plan.Edit
+func (t *Carving) keepExcluded(p *plan.Plan, name string) (out []plan.Edit) {
 	for a := range lists.Pointers(t.Apart) {
 		x := plan.Piece{Root: 1, File: name, Position: a.Pos, Length: a.Len}
 		k := &plan.Kept{From: &a.From, To: &a.To, Why: fmt.Sprintf("embedded: it is inside a damaged batch at position %d, so it is part of a record's value", a.Outer)}

@@ -123,8 +123,7 @@ type Change struct {
 
 // Changes is the difference from the old file to the new one, line by line in
 // order of start offsets.
-func (p *EpochPlan) Changes() []Change {
-	var out []Change
+func (p *EpochPlan) Changes() (out []Change) {
 	fresh := p.Cache()
 	for _, e := range p.Old.Written {
 		if !slices.Contains(fresh, e) {

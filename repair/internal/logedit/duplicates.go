@@ -64,14 +64,13 @@ func (s *editor) firstIsRight(d *replica.Block) bool {
 
 // remainingDuplicatesLoss returns one loss for a hole's duplicates beyond maxDuplicates, or nil if all repeat
 // kept batches.
-func (s *editor) remainingDuplicatesLoss(h *hole) *plan.PlanLoss {
+func (s *editor) remainingDuplicatesLoss(h *hole) (l *plan.PlanLoss) {
 	if h.moreDuplicates == 0 {
 		return nil
 	}
 	stays := logread.Cursor(s.Blocks(s.Copy.Log, math.MinInt64, math.MaxInt64))
 	defer stays.Stop()
 	last, left := lists.Last(h.duplicates), h.moreDuplicates
-	var l *plan.PlanLoss
 	for b := range s.log.Plausible() {
 		if b.Class != placement.Duplicate || b.Segment < last.Segment || b.Segment == last.Segment && b.Position <= last.Position {
 			continue

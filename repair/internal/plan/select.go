@@ -41,8 +41,7 @@ func (p *Plan) Inseparable() []string {
 }
 
 // Unconfirmed returns the actions that still need confirmation.
-func (p *Plan) Unconfirmed() []*Action {
-	var out []*Action
+func (p *Plan) Unconfirmed() (out []*Action) {
 	for a := range lists.Pointers(p.Actions) {
 		if !a.Carried() {
 			out = append(out, a)

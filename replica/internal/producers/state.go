@@ -82,8 +82,7 @@ func (s *Producers) All() []*Producer { return slices.Collect(s.table.all()) }
 func (s *Producers) Get(id int64) *Producer { return s.table.get(id) }
 
 // Open returns the producers that have an open transaction, ordered by the transaction's first offset.
-func (s *Producers) Open() []*Producer {
-	var out []*Producer
+func (s *Producers) Open() (out []*Producer) {
 	for _, t := range s.ongoing[s.head:] {
 		if t.p.CurrentTxnFirstOffset == t.first {
 			out = append(out, t.p)

@@ -209,8 +209,7 @@ func (t *Groups) missing() []string {
 	return lines
 }
 
-func (t *Groups) clusters() []*incident.Cluster {
-	var out []*incident.Cluster
+func (t *Groups) clusters() (out []*incident.Cluster) {
 	for _, p := range t.Groups.Partitions {
 		out = lists.AppendNew(out, p.Cluster)
 	}

@@ -50,12 +50,11 @@ func (r *openRow) ended(leader *incident.CopyTransactions) bool {
 
 // openRows merges the same open transaction of several replicas into one row. The row describes the leader's copy
 // if it has the transaction, and otherwise the first copy.
-func openRows(p *incident.Partition, tx *incident.Transactions) []openRow {
+func openRows(p *incident.Partition, tx *incident.Transactions) (out []openRow) {
 	type key struct {
 		producer, first int64
 		epoch           int16
 	}
-	var out []openRow
 	at := map[key]int{}
 	for c := range lists.Pointers(tx.Copies) {
 		for x := range lists.Pointers(c.Open) {

@@ -47,8 +47,7 @@ func positionTable(v *incident.GroupView, shown []*incident.GroupPosition, allAb
 }
 
 // chosen returns the positions to show, the affected ones first.
-func (t *Groups) chosen(v *incident.GroupView) []*incident.GroupPosition {
-	var out []*incident.GroupPosition
+func (t *Groups) chosen(v *incident.GroupView) (out []*incident.GroupPosition) {
 	for p := range v.Positions() {
 		if !p.Deleted || t.All {
 			out = append(out, &p)

@@ -34,8 +34,7 @@ type groupReset struct {
 }
 
 // resets lists the positions that must be reset, by group.
-func (t *Groups) resets() []groupReset {
-	var out []groupReset
+func (t *Groups) resets() (out []groupReset) {
 	for _, v := range t.Views {
 		if affected(v) == 0 {
 			continue

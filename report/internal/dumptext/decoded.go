@@ -74,8 +74,7 @@ func DecodedControl(c *batch.Control) *Decoded {
 	return d
 }
 
-func controlVoters(list []batch.Voter, full bool) []controlVoter {
-	var out []controlVoter
+func controlVoters(list []batch.Voter, full bool) (out []controlVoter) {
 	for _, v := range list {
 		voter := controlVoter{ID: v.ID}
 		if full || !v.DirectoryID.IsZero() {

@@ -87,8 +87,7 @@ func (t *Timeline) lines() []string {
 }
 
 // onlyBatches merges the rows for the first and last batch of an epoch if they are the same batch.
-func onlyBatches(all []incident.TimelineEvent) []incident.TimelineEvent {
-	var out []incident.TimelineEvent
+func onlyBatches(all []incident.TimelineEvent) (out []incident.TimelineEvent) {
 	for _, e := range all {
 		if n := len(out); n > 0 && e.Kind == incident.TimeLastWrite && out[n-1].Kind == incident.TimeFirstWrite && sameBatch(&e, &out[n-1]) {
 			out[n-1].Says = e.SaysIfOnly

@@ -78,8 +78,7 @@ func (e *Export) AddLostRecord(topic string, committed commitment.Grade, control
 }
 
 // lostRows explains every difference between the records written and the totals of kafsck loss.
-func (e *Export) lostRows(records int64) []string {
-	var out []string
+func (e *Export) lostRows(records int64) (out []string) {
 	row := func(label, prose string) { out = append(out, page.LabelRow(page.BodyIndent, label, prose)...) }
 	written, found := e.totals.written, e.totals.found.Missing()
 	lost := written.Lost()

@@ -20,8 +20,7 @@ type actionGroup struct {
 }
 
 // groupSimilar groups the actions of a plan, in its order.
-func groupSimilar(p *repair.Plan) []*actionGroup {
-	var out []*actionGroup
+func groupSimilar(p *repair.Plan) (out []*actionGroup) {
 	at := map[[5]string]*actionGroup{}
 	for a := range lists.Pointers(p.Actions) {
 		if a.Confirm { // the operator confirms each of these separately

@@ -141,8 +141,7 @@ func (t *Carving) table() []string {
 }
 
 // details lists the evidence, holes and doubts of each log.
-func (t *Carving) details() []string {
-	var out []string
+func (t *Carving) details() (out []string) {
 	shown, hidden := 0, 0
 	for l := range lists.Pointers(t.Logs) {
 		lines := t.detail(l)
@@ -248,8 +247,7 @@ func (t *Carving) next() []string {
 }
 
 // places returns the result's directories that hold a log of partition, or all of them if partition is "".
-func (t *Carving) places(partition string) []string {
-	var list []string
+func (t *Carving) places(partition string) (list []string) {
 	for _, l := range t.Logs {
 		if partition == "" || l.Dir == partition {
 			list = append(list, path.Join(t.Done.Out, l.PlaceName()))

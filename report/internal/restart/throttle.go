@@ -30,13 +30,12 @@ const maxTopicCommands = 3
 // ThrottleCommands returns the commands that set and remove a throttle on a Kafka release. A replication throttle
 // needs both a rate and replica lists (KIP-73); a move between disks needs only a rate. A rate that new writes
 // would use up is raised. If no rate would work, there are no commands.
-func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleCommand {
+func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) (out []ThrottleCommand) {
 	enough, ok := verdict.WorkingRates(p)
 	if !ok {
 		return nil
 	}
 	rates, replicas := throttleRates(p, &enough, v), throttleLists(p, &enough)
-	var out []ThrottleCommand
 	for _, purpose := range []string{"set", "remove"} {
 		for _, layer := range []struct {
 			name, entities string
@@ -71,8 +70,7 @@ type throttled struct {
 // returning broker is down, and a broker that is down cannot accept a setting of its own. The replica lists limit
 // the default to the right partitions. Before Kafka 3.9 a default rate has no effect, so each broker gets its own.
 // So does a broker that moves replicas between its disks, since it is running.
-func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version) []throttled {
-	var out []throttled
+func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version) (out []throttled) {
 	seen := map[[2]string]bool{}
 	add := func(entity, name string, rate float64) {
 		if k := [2]string{entity, name}; rate > 0 && !seen[k] {
@@ -108,7 +106,7 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 	return out
 }
 
-func throttleLists(p *incident.CatchupPlan, r *incident.Rates) []throttled {
+func throttleLists(p *incident.CatchupPlan, r *incident.Rates) (out []throttled) {
 	type replicas struct{ leader, follower []string }
 	byTopic := map[string]*replicas{}
 	for _, f := range p.Followers {
@@ -123,7 +121,6 @@ func throttleLists(p *incident.CatchupPlan, r *incident.Rates) []throttled {
 		x.leader = lists.AppendNew(x.leader, fmt.Sprintf("%d:%d", f.Number, f.Leader.ID))
 		x.follower = append(x.follower, fmt.Sprintf("%d:%d", f.Number, f.Follower.ID))
 	}
-	var out []throttled
 	for _, topic := range lists.SortedKeys(byTopic) {
 		t := throttled{entity: topic}
 		if r.LeaderThrottle > 0 {

@@ -181,8 +181,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 }
 
 // failedReads returns the read errors in a broker's log directories, except those inside a partition directory.
-func (t *Starts) failedReads(b *incident.BrokerStart) []logdir.PathError {
-	var out []logdir.PathError
+func (t *Starts) failedReads(b *incident.BrokerStart) (out []logdir.PathError) {
 	for _, e := range t.Errors {
 		inPartition := false
 		of := false
