@@ -265,7 +265,7 @@ func (ps *producerState) take() error {
 	ps.l.forgetStates(f)
 	ps.snapshots[ps.mapEnd] = name
 	ps.snapEnd = ps.mapEnd
-	who := words.Count(len(ps.producers), "producer", "producers")
+	who := words.Quantity(len(ps.producers), "producer")
 	if len(ps.l.unread) > 0 {
 		who = "the producers" // a quick read has not seen all of them
 	}

@@ -47,7 +47,7 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 	}
 	f := raisef(finding.DuplicatePartitionDirs, damage, s.At(list[1].Dir), "broker %s has %d directories of the metadata log", s.Broker, len(list))
 	for _, p := range firstExamples(list) {
-		f.AddAbout(p.Dir, ": %s, %s", words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots"))
+		f.AddAbout(p.Dir, ": %s, %s", words.Quantity(len(p.Segments), "segment"), words.Quantity(len(p.Snapshots), "snapshot"))
 	}
 	f.Kafka = "Refuses to start with a second metadata log (Found unexpected metadata location)."
 	f.Next = "kafsck history shows what each directory contains. If the one in metadata.log.dir (default: the first of log.dirs) is newer, keep it and " +
@@ -147,7 +147,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	// The cluster id with the fewest brokers is taken to be the wrong one.
 	lists.SortStableBy(all, func(a holder) int { return counts[a.cluster] })
 	at := onBroker(all[0].broker, all[0].meta.Path)
-	f := raisef(finding.ClusterIDMismatch, damage, at, "brokers that share %s have %d different cluster ids", words.Count(n, "common topic", "common topics"), len(counts))
+	f := raisef(finding.ClusterIDMismatch, damage, at, "brokers that share %s have %d different cluster ids", words.Quantity(n, "common topic"), len(counts))
 	for _, h := range firstExamples(all) {
 		f.AddAbout(h.meta.Path, ": cluster.id=%s", h.cluster)
 	}

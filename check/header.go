@@ -83,7 +83,7 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	behind := len(v.log.Segments) - segment - 1
 	held := "the segment"
 	if behind > 0 {
-		held += " and " + words.Count(behind, "segment", "segments") + " after it"
+		held += " and " + words.Quantity(behind, "segment") + " after it"
 	}
 	f.AddClaim(from+"; not deleted until then: %s, and any copies in tiered storage", span64(retention), held)
 	return fmt.Sprintf("; retention waits until %s, which keeps %s on disk", release, inBytes(waiting))
@@ -93,7 +93,7 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 func span64(ms int64) string {
 	const day = 24 * 3600 * 1000
 	if ms%day == 0 {
-		return words.Count(int(ms/day), "day", "days")
+		return words.Quantity(int(ms/day), "day")
 	}
 	return words.Comma(ms) + " ms"
 }

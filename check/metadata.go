@@ -113,7 +113,7 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 			mismatch(p.Dir+"/"+x.Name, fmt.Sprintf("epoch %d", epoch), fmt.Sprintf("epoch %d", x.Epoch))))
 	}
 	for _, d := range differences {
-		f := raisef(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), "snapshot %s differs from a replay of the log up to offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places"))
+		f := raisef(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), "snapshot %s differs from a replay of the log up to offset %d in %s", d.Name, d.EndOffset, words.Quantity(d.Count, "place"))
 		f.Count = d.Count
 		for _, x := range d.Examples {
 			f.AddClaim("%s", x)

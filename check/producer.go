@@ -82,11 +82,11 @@ func (v *view) cleanerStuck() []finding.Finding {
 	if a.From >= 0 {
 		what = span(a.From, a.To)
 	}
-	wait := fmt.Sprintf("not compacted: %s, up to and including the active segment at offset %d (%s)", words.Count(segments, "segment", "segments"), active, inBytes(dirty))
+	wait := fmt.Sprintf("not compacted: %s, up to and including the active segment at offset %d (%s)", words.Quantity(segments, "segment"), active, inBytes(dirty))
 	if a.Segment == n-1 {
 		wait += "; the cleaner reaches the damage when the active segment is rolled"
 	}
-	f := raise(finding.CleanerStuckBefore, damage, at, fmt.Sprintf("the log cleaner is at offset %d and cannot get past %s, so %s in %s are never compacted", position, what, inBytes(dirty), words.Count(segments, "segment", "segments")),
+	f := raise(finding.CleanerStuckBefore, damage, at, fmt.Sprintf("the log cleaner is at offset %d and cannot get past %s, so %s in %s are never compacted", position, what, inBytes(dirty), words.Quantity(segments, "segment")),
 		finding.Evidence{Claim: from, Got: fmt.Sprintf("%d, the first offset that is not compacted", position)},
 		v.evidence(a),
 		says("%s", wait))

@@ -49,8 +49,8 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 		file = d.RecoveryPoints.File.Path
 	}
 	f := raisef(finding.RecoveryWillScan, note, s.At(file), "there is no .kafka_cleanshutdown, so the next start must first scan %s in %s of %s",
-		size(sum.bytes), words.Count(sum.segments, "segment", "segments"), words.Partitions(len(all)))
-	f.AddClaim("the largest scan is in %s: %s in %s, starting at recovery point %d", worst.dir.Dir, size(worst.bytes), words.Count(worst.segments, "segment", "segments"), recoveryPoint(d, worst.dir))
+		size(sum.bytes), words.Quantity(sum.segments, "segment"), words.Partitions(len(all)))
+	f.AddClaim("the largest scan is in %s: %s in %s, starting at recovery point %d", worst.dir.Dir, size(worst.bytes), words.Quantity(worst.segments, "segment"), recoveryPoint(d, worst.dir))
 	switch {
 	case d.RecoveryPoints == nil:
 		f.AddClaim("recovery-point-offset-checkpoint is missing: every recovery point counts as 0")

@@ -55,7 +55,7 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 	if cut, ok := v.startAction(a.Segment, broker.ActTruncate); ok && cut.From < cut.ToOffset {
 		at = min(at, cut.From) // damage before the zeros
 	}
-	drops := fmt.Sprintf("truncate the log at offset %d and delete the following %s (%s)", at, words.Count(n, "segment", "segments"), span(behind, v.log.LogEndOffset))
+	drops := fmt.Sprintf("truncate the log at offset %d and delete the following %s (%s)", at, words.Quantity(n, "segment"), span(behind, v.log.LogEndOffset))
 	const cuts = "kafsck repair plan removes the zeros and keeps the later segments"
 	switch v.reading(a.Segment) {
 	case readRecovered, readDropped:

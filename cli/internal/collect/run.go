@@ -185,9 +185,9 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 	if a.ComplainAll(errs); len(errs) > 0 {
 		a.Fail(exit.Incomplete)
 	}
-	what := words.If(x.Supplement, "detail of ", "") + words.Count(replicas, "replica", "replicas") + words.If(x.Supplement, "", " ("+words.Bytes(x.bytes())+")")
+	what := words.When(x.Supplement, "detail of ") + words.Quantity(replicas, "replica") + words.If(x.Supplement, "", " ("+words.Bytes(x.bytes())+")")
 	if len(x.zooKeeper) > 0 {
-		what = words.If(len(x.dirs) > 0, what+" and ", "") + "Kafka's state in ZooKeeper"
+		what = words.When(len(x.dirs) > 0, what+" and ") + "Kafka's state in ZooKeeper"
 	}
 	holds := words.If(x.out.Header.WithRecords, "It holds records.", "It holds no keys, values or credentials.")
 	quick := verdict.QuickScope{Used: x.Quick}

@@ -291,7 +291,7 @@ func (d *Dumper) partition(ctx context.Context, p *logdir.Partition) {
 		d.dumpIfSelected(ctx, f, owner)
 	}
 	if skipped > 0 && !d.stopped(ctx) {
-		d.out.Note("%s: skipped %s outside --offsets", p.Dir, words.Count(skipped, ".log file", ".log files"))
+		d.out.Note("%s: skipped %s outside --offsets", p.Dir, words.Quantity(skipped, ".log file"))
 	}
 }
 

@@ -37,7 +37,7 @@ func (x *Replica) why() string {
 		return fmt.Sprintf("The time index of segment %d is missing or empty. Kafka dates the segment by its file instead, and keeps it until %s.", oldest.Base, expires)
 	case broker.HighWatermark:
 		return fmt.Sprintf("Its high watermark is %d and its log end offset is %d. Kafka keeps every segment with uncommitted records.%s", rest.HighWatermark, rest.LogEnd,
-			words.If(x.checkpointMayLag(), " The broker may not have checkpointed a newer high watermark yet. In that case retention deletes these segments too.", ""))
+			words.When(x.checkpointMayLag(), " The broker may not have checkpointed a newer high watermark yet. In that case retention deletes these segments too."))
 	case broker.PendingUpload:
 		if x.uploadsUnknown {
 			return "Its oldest segment stays until it is in remote storage. The inputs lack the partition of __remote_log_metadata that shows whether the segment has been uploaded."
@@ -76,7 +76,7 @@ func (s *settings) limit() string {
 	if len(parts) == 0 {
 		return "none"
 	}
-	return words.Join(parts, ", ") + words.If(s.Uploads(), " local", "")
+	return words.Join(parts, ", ") + words.When(s.Uploads(), " local")
 }
 
 var leftoverNames = map[LeftoverKind]string{

@@ -78,17 +78,17 @@ func (r *Report) bySize() []*Replica {
 
 // name names a replica, with its broker if there are several.
 func (p *printer) name(x *Replica) string {
-	return x.Dir.Name() + words.If(len(p.Nodes) > 1, " on broker "+x.Disk.Node.Ref.Name, "")
+	return x.Dir.Name() + words.When(len(p.Nodes) > 1, " on broker "+x.Disk.Node.Ref.Name)
 }
 
-func replicas(list []*Replica) string { return words.Count(len(list), "replica", "replicas") }
+func replicas(list []*Replica) string { return words.Quantity(len(list), "replica") }
 
 func (p *printer) headlines() (b narrate.Blocks) {
 	for _, x := range p.FullDisks {
 		b.Headline("FULL", "%s on broker %s: %s.", p.Typed(x.Dir.Path), x.Broker, x.Summary())
 	}
 	if p.Unread > 0 {
-		b.Headline("INCOMPLETE", "The figures may be too low. See the %s.", words.Count(p.Unread, "error message", "error messages"))
+		b.Headline("INCOMPLETE", "The figures may be too low. See the %s.", words.Quantity(p.Unread, "error message"))
 	}
 	held := lists.Filter(p.Replicas, isHeld)
 	if len(held) > 0 {
@@ -106,7 +106,7 @@ func (p *printer) headlines() (b narrate.Blocks) {
 	if near := lists.Filter(p.Nodes, (*Node).NearMapLimit); len(near) > 0 {
 		largestFirst(near, func(n *Node) int64 { return int64(n.Indexes) })
 		b.Headline("WARNING", "Broker %s has %s index files to map into memory%s. A broker crashes at vm.max_map_count, which is %s by default. Raise it, also in /etc/sysctl.conf, unless it is higher already:",
-			near[0].Ref.Name, words.Comma(near[0].Indexes), words.If(len(near) > 1, ", and "+words.Count(len(near)-1, "other is", "others are")+" also near the limit", ""), words.Comma(defaultMaxMapCount))
+			near[0].Ref.Name, words.Comma(near[0].Indexes), words.When(len(near) > 1, ", and "+words.Count(len(near)-1, "other is", "others are")+" also near the limit"), words.Comma(defaultMaxMapCount))
 		b.Command(8, "", "sysctl -w vm.max_map_count="+strconv.Itoa(max(1<<20, 4*near[0].Indexes)))
 	}
 	p.assumptions(&b)
@@ -144,7 +144,7 @@ func (p *printer) due(b *narrate.Blocks, held bool) {
 		emptied = " It empties " + words.If(len(list) == 1, "", replicas(list)+", such as ") + p.name(list[0]) + "."
 	}
 	segments := sum(due, func(x *Replica) int64 { return int64(x.Due.Segments()) })
-	b.Headline("DUE", "%s deletes %s of %s: %s in %s.%s%s", subject, words.Bytes(bytes), total, words.Count(segments, "segment", "segments"), replicas(due), emptied, change)
+	b.Headline("DUE", "%s deletes %s of %s: %s in %s.%s%s", subject, words.Bytes(bytes), total, words.Quantity(segments, "segment"), replicas(due), emptied, change)
 }
 
 func (p *printer) assumptions(b *narrate.Blocks) {
@@ -248,7 +248,7 @@ func (p *printer) logs(b *narrate.Blocks, limit int) {
 	if byReplica || p.Full {
 		t := table("PARTITION", "BROKER")
 		for _, x := range p.bySize() {
-			row(&t, x.Dir.Name()+words.If(x.Dir.State == logdir.Future, " (future)", ""), x.Disk.Node.Ref.Name, []*Replica{x})
+			row(&t, x.Dir.Name()+words.When(x.Dir.State == logdir.Future, " (future)"), x.Disk.Node.Ref.Name, []*Replica{x})
 		}
 		b.Gap()
 		b.Table(0, t)
@@ -287,9 +287,9 @@ func (p *printer) ways(b *narrate.Blocks, limit int) {
 		shown = shown[:min(limit, len(shown))]
 	}
 	b.Gap()
-	b.Text(0, "Ways to free space, largest first%s. Choose only those whose cost you accept:", words.If(len(shown) < len(p.Remedies), " ("+words.Comma(len(shown))+" of "+words.Comma(len(p.Remedies))+"; all with --full)", ""))
+	b.Text(0, "Ways to free space, largest first%s. Choose only those whose cost you accept:", words.When(len(shown) < len(p.Remedies), " ("+words.Comma(len(shown))+" of "+words.Comma(len(p.Remedies))+"; all with --full)"))
 	for _, m := range shown {
-		b.Row(2, words.If(m.AtMost, "up to ", "")+words.Bytes(m.Bytes), "%s Cost: %s", m.What, m.Cost)
+		b.Row(2, words.When(m.AtMost, "up to ")+words.Bytes(m.Bytes), "%s Cost: %s", m.What, m.Cost)
 		for _, command := range m.Commands {
 			b.Command(4, "", command)
 		}

@@ -67,7 +67,7 @@ func newFinding(code finding.Code, severity finding.Severity, file string, posit
 
 func (e ensemble) rejectedSnapshot(s *zkstate.Server, snap *zookeeper.Snapshot) finding.Finding {
 	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, snap.File.Path, snap.Damage.Pos, "ZooKeeper's snapshot cannot be used: "+snap.Damage.Why, e.advice(s, restoreBackup))
-	f.AddAbout(snap.File.Path, ": %s were read before position %d", words.Count(snap.Nodes, "node", "nodes"), snap.Damage.Pos)
+	f.AddAbout(snap.File.Path, ": %s were read before position %d", words.Quantity(snap.Nodes, "node"), snap.Damage.Pos)
 	f.Kafka = "ZooKeeper skips this snapshot and loads an older one. If no snapshot is intact, ZooKeeper does not start."
 	if s.Complete() {
 		f.Next = "No action is needed now. Other files hold the same data, and ZooKeeper will write a new snapshot."
@@ -101,8 +101,8 @@ func (e ensemble) damagedLog(s *zkstate.Server, log *zookeeper.Log) finding.Find
 // incomplete reports that the current state cannot be rebuilt from a server's files.
 func incomplete(s *zkstate.Server) (f finding.Finding, found bool) {
 	var summary, next string
-	evidence := finding.About(s.Member.Dirs[0], ": %s and %s", words.Count(len(s.Member.Snapshots), "snapshot", "snapshots"),
-		words.Count(len(s.Member.Logs), "transaction log", "transaction logs"))
+	evidence := finding.About(s.Member.Dirs[0], ": %s and %s", words.Quantity(len(s.Member.Snapshots), "snapshot"),
+		words.Quantity(len(s.Member.Logs), "transaction log"))
 	switch {
 	case len(s.Errors) > 0:
 		return f, false // the failed read is the cause, and is reported as an error

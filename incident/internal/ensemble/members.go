@@ -210,7 +210,7 @@ func sameContent(a, b []byte) bool {
 
 func diverged(s, newest *zkstate.Server, paths []string) finding.Finding {
 	f := newFinding(finding.ZooKeeperMembersDiffer, finding.Damage, s.Member.Dirs[0], -1,
-		fmt.Sprintf("this ZooKeeper server and %s disagree about %s of Kafka, although both have reached %s", newest.Name(), words.Count(len(paths), "node", "nodes"), zkstate.Numbering.Position(s.End)),
+		fmt.Sprintf("this ZooKeeper server and %s disagree about %s of Kafka, although both have reached %s", newest.Name(), words.Quantity(len(paths), "node"), zkstate.Numbering.Position(s.End)),
 		"Run kafsck on the brokers with each of the two alone, to see which agrees with the disks. "+refetch+" Do that for the member that is wrong.")
 	f.Count = len(paths)
 	for _, path := range lists.Head(paths, maxEvidence) {

@@ -57,7 +57,7 @@ func (e ensemble) noSnapshot(s *zkstate.Server) finding.Finding {
 	cure := "Do not use " + shortcuts + ", and do not remove the files: the logs lack earlier transactions, so ZooKeeper would start without Kafka's nodes. " + restoreBackup
 	// An ensemble can need several elections before its first transaction. The logs then show how Kafka began.
 	if s.FromBeginning() || hasKafka(s) && len(s.Gaps) == 0 {
-		cure = words.If(len(s.Rejected) > 0, "Move the damaged snapshots out of version-2. ", "") +
+		cure = words.When(len(s.Rejected) > 0, "Move the damaged snapshots out of version-2. ") +
 			"Start ZooKeeper with " + shortcuts + ". That is safe here only because the logs hold every transaction from the first on. Keep the setting until ZooKeeper has written a snapshot."
 	}
 	f := newFinding(finding.ZooKeeperIncomplete, finding.Damage, s.Member.Dirs[0], -1, doesNotStart+"none of its snapshots is intact", e.advice(s, cure))

@@ -49,7 +49,7 @@ func CheckJournal(p *model.Partition) {
 		f.Next = fmt.Sprintf("Write %d into %s, so that Graylog reads the new messages.", end-1, readOffsetFile)
 	default:
 		f.Severity = finding.Note
-		f.Summary = fmt.Sprintf("Graylog has processed the journal up to offset %d, and has %s to read", last, words.Count(end-min(max(last+1, c.Log.LogStartOffset), end), "message", "messages"))
+		f.Summary = fmt.Sprintf("Graylog has processed the journal up to offset %d, and has %s to read", last, words.Quantity(end-min(max(last+1, c.Log.LogStartOffset), end), "message"))
 		for earlier := range lists.Pointers(p.Findings) {
 			earlier.Evidence = slices.Insert(earlier.Evidence, 0, model.Evidencef("%s", f.Summary))
 		}

@@ -49,7 +49,7 @@ func checkDeletedStrays(inc *model.Inputs, p *model.Partition) (found bool) {
 		code = finding.TopicIDMismatch
 	}
 	addFinding(p, code, finding.Damage, "", "",
-		fmt.Sprintf("the next start of Kafka %s deletes this partition%s, because %s", release, words.If(records > 0, " with its "+words.Records(records), ""), why),
+		fmt.Sprintf("the next start of Kafka %s deletes this partition%s, because %s", release, words.When(records > 0, " with its "+words.Records(records)), why),
 		"Copy the directories before any start. kafsck export saves their records.")
 	f := lists.LastOrNil(p.Findings)
 	f.Records, f.Unrepairable, f.Kafka = records, true, "Before 3.6.1, a KRaft broker deletes any directory that the metadata does not assign to it."

@@ -146,11 +146,11 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 	if len(originals) > 0 {
 		beside := ""
 		if others > 0 {
-			beside = ", and " + words.Count(others, "file", "files") + " that belong to them"
+			beside = ", and " + words.Quantity(others, "file") + " that belong to them"
 		}
 		f.AddClaim("it deletes %s%s", named(originals), beside)
 	} else if others > 0 {
-		f.AddClaim("it deletes %s", words.Count(others, "other file", "other files"))
+		f.AddClaim("it deletes %s", words.Quantity(others, "other file"))
 	}
 	f.AddClaim("%s", why)
 	if loaded.Outcome != broker.OK && loaded.Outcome != broker.BecomesStray {
@@ -253,7 +253,7 @@ func swapDone(c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding
 	if len(inside) == 0 {
 		return nil
 	}
-	f := swapFinding(s, finding.Note, inside[0], "a segment replacement has finished; the broker has yet to delete "+words.Count(len(inside), ".log.deleted file", ".log.deleted files"))
+	f := swapFinding(s, finding.Note, inside[0], "a segment replacement has finished; the broker has yet to delete "+words.Quantity(len(inside), ".log.deleted file"))
 	f.At.From = inside[0].BaseOffset
 	f.Count = len(inside)
 	f.AddClaim("the next start deletes %s", fileNames(inside))

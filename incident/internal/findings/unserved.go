@@ -63,7 +63,7 @@ func (t *unservedTotal) String() string {
 	if t.records == 0 {
 		return partitions
 	}
-	return words.If(t.uncounted, "at least ", "") + words.Records(t.records) + " in " + partitions
+	return words.When(t.uncounted, "at least ") + words.Records(t.records) + " in " + partitions
 }
 
 // Findings returns the finding about all directories, if there are any. Its headline counts users' records.

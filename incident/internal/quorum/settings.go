@@ -88,14 +88,14 @@ func checkedSettings(cl *model.Cluster, b *logdir.Broker) *model.SettingsCheck {
 	zooKeeper := f.UsesZooKeeper() || model.UsesZooKeeper(b) && f[serverprops.Roles] == ""
 	_, idKey := f.ID()
 	note(words.If(idKey == serverprops.BrokerID || idKey == "" && zooKeeper, serverprops.BrokerID, serverprops.NodeID), idKey != "",
-		words.If(storedID(b) == nil, "no meta.properties has an id", ""))
+		words.When(storedID(b) == nil, "no meta.properties has an id"))
 	dirs := locateDirs(f, b)
 	out.DirsNotGiven = dirs.notGiven()
 	note(serverprops.LogDirs, len(dirs.configured) > 0, dirs.notCompared())
 	if !zooKeeper {
 		note(serverprops.Roles, f[serverprops.Roles] != "", "")
 		if !isDynamic(cl) {
-			note(serverprops.Voters, f[serverprops.Voters]+f[serverprops.BootstrapServers] != "", words.If(len(storedVoters(cl)) == 0, "no metadata lists the voters", ""))
+			note(serverprops.Voters, f[serverprops.Voters]+f[serverprops.BootstrapServers] != "", words.When(len(storedVoters(cl)) == 0, "no metadata lists the voters"))
 		}
 	}
 	return out
@@ -110,7 +110,7 @@ func settingsObstacles(cl *model.Cluster, b *logdir.Broker, v broker.Version) []
 	}
 	all := []obstacle{wrongID(cl, f, b), contradictorySettings(f), wrongMode(cl, f, b, v), locateDirs(f, b).obstacle(), wrongVoters(cl, f, v), wrongRoles(cl, f, b)}
 	for i := range all {
-		all[i].file = words.If(all[i].why != "", file, "")
+		all[i].file = words.When(all[i].why != "", file)
 	}
 	return all
 }

@@ -137,5 +137,5 @@ func (l *locatedDirs) obstacle() obstacle {
 	}
 	return obstacle{advice: "List every directory of the node in log.dirs, in the former order.",
 		why: fmt.Sprintf("log.dirs and metadata.log.dir name %s, but the node has %d. It starts without the logs in %s%s",
-			words.Count(len(l.configured), "directory", "directories"), len(l.disks), words.If(len(l.unmatched()) > 0, "some of ", ""), words.Some(others, 4))}
+			words.Count(len(l.configured), "directory", "directories"), len(l.disks), words.When(len(l.unmatched()) > 0, "some of "), words.Some(others, 4))}
 }

@@ -20,6 +20,9 @@ func Comma[N Integer](n N) string { return humanize.Comma(int64(n)) }
 // Count formats a number with the singular or plural of its noun.
 func Count[N Integer](n N, one, many string) string { return Comma(n) + " " + Plural(n, one, many) }
 
+// Quantity is Count for a noun whose plural ends in an added s.
+func Quantity[N Integer](n N, noun string) string { return Count(n, noun, noun+"s") }
+
 // Plural returns the form of a word that agrees with n.
 func Plural[N Integer](n N, one, many string) string { return If(n == 1, one, many) }
 
@@ -30,6 +33,9 @@ func If(condition bool, yes, no string) string {
 	}
 	return no
 }
+
+// When returns s if the condition holds, and otherwise "".
+func When(condition bool, s string) string { return If(condition, s, "") }
 
 // Prefixed returns prefix + s, or "" if s is empty.
 func Prefixed(prefix, s string) string { return If(s == "", "", prefix+s) }

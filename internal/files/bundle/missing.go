@@ -53,7 +53,7 @@ func (m *Missing) Replacement() (command string, whole bool) {
 func (m *Missing) Command() string {
 	if m.Anew {
 		command, whole := m.Replacement()
-		return command + words.If(whole, Whole(m.Partition), "")
+		return command + words.When(whole, Whole(m.Partition))
 	}
 	stem := strings.TrimSuffix(m.In.LogDir.Bundle.Name, Extension)
 	return visible.Command("kafsck", "collect", m.In.LogDir.Source, "--"+m.Detail.String(), fmt.Sprintf("%s:%d-%d", m.Partition, m.From, m.To-1),

@@ -106,7 +106,7 @@ func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 		}
 	}
 	if len(a.Edits) > 0 {
-		b.addTo(t, nil, a, list, plan.RecoveryPoints+": raises "+words.Count(len(a.Edits), "line", "lines")+" to the log end",
+		b.addTo(t, nil, a, list, plan.RecoveryPoints+": raises "+words.Quantity(len(a.Edits), "line")+" to the log end",
 			"every CRC, index and snapshot of these logs was verified, so scanning their last segments is enough")
 	}
 }

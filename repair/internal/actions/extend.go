@@ -122,7 +122,7 @@ func describeExtension(x *plan.Extended, added []plan.NewBatch) string {
 			assemble.Brokers(words.Each(x.Sources))))
 	}
 	if len(added) > 0 {
-		parts = append(parts, words.If(added[0].Marker != nil, words.Count(len(added), "transaction marker", "transaction markers"),
+		parts = append(parts, words.If(added[0].Marker != nil, words.Quantity(len(added), "transaction marker"),
 			words.Count(len(added), "tombstone for a transactional id", "tombstones for transactional ids")))
 	}
 	return words.Prefixed("adds ", strings.Join(parts, ", and "))

@@ -70,8 +70,7 @@ func (w *dirPlanner) rebuildIndexes() {
 		if len(edits) == 0 {
 			continue
 		}
-		harm := words.If(slices.ContainsFunc(repairs, w.survivesStart),
-			"a start would create an empty one and never fill it, so retention and lookups by time would use the modification time of the .log", "")
+		harm := words.When(slices.ContainsFunc(repairs, w.survivesStart), "a start would create an empty one and never fill it, so retention and lookups by time would use the modification time of the .log")
 		dismiss(stayMissing) // the indexes of empty segments stay missing in the result
 		w.addEdits(indexKinds[ext], edits, lists.Filter(repairs, func(x *locatedFinding) bool { return !slices.Contains(stayMissing, x) }), worstSummary(stayMissing), harm)
 	}

@@ -97,7 +97,7 @@ func offsetsOf(cuts []StartCut) string {
 			from, to = min(from, c.From), max(to, c.To)
 		}
 	}
-	return words.If(from < to, words.Offsets(from, to)+" of ", "")
+	return words.When(from < to, words.Offsets(from, to)+" of ")
 }
 
 // predictCuts predicts what a start of the plan's release removes from the unrepaired logs.

@@ -44,7 +44,7 @@ func (b *builder) restoreMetadata() {
 		}
 		answer(&a, answers...)
 		dismiss(forgotten) // a lost vote cannot be restored
-		b.addTo(t, nil, a, nil, subject, r.Why, missing, words.If(r.Reached > end, "the result lacks at least "+numbers.Positions(end, r.Reached), ""))
+		b.addTo(t, nil, a, nil, subject, r.Why, missing, words.When(r.Reached > end, "the result lacks at least "+numbers.Positions(end, r.Reached)))
 	}
 }
 

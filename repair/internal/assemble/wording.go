@@ -52,7 +52,7 @@ var wordings = map[plan.Kind]wording{
 // defaults to the action's files. evidence holds clauses about this particular case, beginning with the cause.
 func Describe(a *plan.Action, subject string, evidence ...string) {
 	if subject == "" {
-		subject = words.Count(len(a.Edits), "file", "files") + ": " + words.Few(FileNames(a.Edits), 3)
+		subject = words.Quantity(len(a.Edits), "file") + ": " + words.Few(FileNames(a.Edits), 3)
 	}
 	w := wordings[a.Kind]
 	a.Does = fmt.Sprintf(w.does, subject)

@@ -173,7 +173,7 @@ func (c *imageScan) summarize(chain []*run) CarvedLog {
 		}
 	}
 	if more > 0 {
-		l.Assumed = append(l.Assumed, fmt.Sprintf("and so on for %s more", words.Count(more, "piece", "pieces")))
+		l.Assumed = append(l.Assumed, fmt.Sprintf("and so on for %s more", words.Quantity(more, "piece")))
 	}
 	if cut > 0 {
 		l.Doubts = append(l.Doubts, fmt.Sprintf("%s inside the claimed length of a damaged batch, but that length could not be confirmed", words.Count(cut, "batch is", "batches are")))

@@ -52,7 +52,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 			}
 		}
 		a := plan.Action{Kind: plan.SalvageLog, Root: root, Partition: l.Dir, Dir: l.Dir,
-			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Batches(l.Batches), l.label(), l.From, l.To-1, words.Count(len(l.Pieces), "place", "places")),
+			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Batches(l.Batches), l.label(), l.From, l.To-1, words.Quantity(len(l.Pieces), "place")),
 			Why:   "their CRCs are valid; " + l.reason(),
 			Edits: n.Edits(true)}
 		assemble.AddAction(p, a)
@@ -61,7 +61,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 	}
 	if keep := t.keepExcluded(p, name); len(keep) > 0 {
 		assemble.AddAction(p, plan.Action{Kind: plan.SalvageLog, Edits: keep,
-			Does: words.Count(len(keep), "run", "runs") + " of batches that belong to no log, saved in lost+found",
+			Does: words.Quantity(len(keep), "run") + " of batches that belong to no log, saved in lost+found",
 			Why:  "they are metadata snapshots, are inside damaged batches, have unconfirmed offsets, or are too small for their CRC to prove anything"})
 	}
 	assemble.LinkPromises(p)

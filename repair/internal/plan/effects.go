@@ -95,7 +95,7 @@ func (c *PlanCommitted) Said() string {
 	case len(c.Uncompared) > 0:
 		s += "The leader should be a replica with intact batches there: " + on(c.Uncompared...) + ". This replica is too damaged to compare them all. "
 	default:
-		s += "No other replica among the inputs has " + words.If(c.Part, "all of ", "") + "these records. "
+		s += "No other replica among the inputs has " + words.When(c.Part, "all of ") + "these records. "
 	}
 	for _, o := range c.Others {
 		s += fmt.Sprintf("Broker %d has different records at %s. ", o.Broker, words.Offsets(o.From, o.To))

@@ -70,7 +70,7 @@ func (w *partitionBuilder) describe() string {
 	}
 	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, words.Few(from, 3))
 	if n := len(w.report.Gaps); n > 0 {
-		s += fmt.Sprintf("; %s", words.Count(n, "gap", "gaps"))
+		s += fmt.Sprintf("; %s", words.Quantity(n, "gap"))
 	}
 	return s
 }

@@ -70,7 +70,7 @@ func (t *Groups) Print(w io.Writer) error {
 		say(t.block(v, allAbsent)...)
 	}
 	if n := len(order) - len(shown); n > 0 {
-		say("", "… and "+words.Count(n, "more group", "more groups")+". --full shows all, and --group NAME shows one.")
+		say("", "… and "+words.Quantity(n, "more group")+". --full shows all, and --group NAME shows one.")
 	}
 	if n := len(t.Views) - len(order); n > 0 {
 		say("", words.Count(n, "empty group is not shown; --full shows it", "empty groups are not shown; --full shows them"))
@@ -132,7 +132,7 @@ func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 	}
 	lines.Add(positionTable(v, shown, allAbsent)...)
 	if n := len(positions) - len(shown); n > 0 {
-		lines.Add("  … and " + words.Count(n, "more partition", "more partitions") + " (--full shows all)")
+		lines.Add("  … and " + words.Quantity(n, "more partition") + " (--full shows all)")
 	}
 	lines.Add(explanations(v, positions)...)
 	if n, _ := v.Len(); n > v.Live() && !t.All {

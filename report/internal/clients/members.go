@@ -45,7 +45,7 @@ func (t *Groups) head(v *incident.GroupView) string {
 		}
 	}
 	if n := len(st.Members); n > 0 {
-		s += ", " + words.Count(n, "member", "members")
+		s += ", " + words.Quantity(n, "member")
 	}
 	return s
 }

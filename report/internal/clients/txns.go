@@ -257,7 +257,7 @@ func copyLines(tx *incident.Transactions) []string {
 			text = "no transaction with records here"
 		}
 		if c.MarkerOnly > 0 {
-			text += ", " + words.Count(c.MarkerOnly, "marker", "markers") + " without records (none were written to this partition, or they have been removed)"
+			text += ", " + words.Quantity(c.MarkerOnly, "marker") + " without records (none were written to this partition, or they have been removed)"
 		}
 		text += narrate.TransactionAnomalies(c)
 		brokers.Add(text, page.CopyName(c.Copy))
@@ -342,10 +342,10 @@ func (t *Txns) Print(w io.Writer) error {
 		say("MAY HANG ", "%s in %s: open for over a week, judging only by file times", words.Transactions(t.likely), of(t.hangs))
 	}
 	if t.missing > 0 {
-		say("MISSING ", "%s missing from one replica but present in another", words.Count(t.missing, "marker", "markers"))
+		say("MISSING ", "%s missing from one replica but present in another", words.Quantity(t.missing, "marker"))
 	}
 	if t.contrary > 0 {
-		say("CONFLICT ", "%s at which replicas hold different markers", words.Count(t.contrary, "offset", "offsets"))
+		say("CONFLICT ", "%s at which replicas hold different markers", words.Quantity(t.contrary, "offset"))
 	}
 	if t.open > 0 {
 		say("OPEN    ", "%s in %s, which is normal while a producer is running", words.Transactions(t.open), of(t.opens))
@@ -360,7 +360,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("UNKNOWN ", "whether committed transactions are visible only in part: there are too many since the loss, or the bundles list only newer ones")
 	}
 	if t.doubtful > 0 {
-		say("UNKNOWN ", "the outcome of %s: a marker cannot be read, and no .txnindex records it", words.Count(t.doubtful, "finished transaction", "finished transactions"))
+		say("UNKNOWN ", "the outcome of %s: a marker cannot be read, and no .txnindex records it", words.Quantity(t.doubtful, "finished transaction"))
 	}
 	switch {
 	case t.sure+t.likely+t.missing+t.contrary+t.open+len(t.Partial)+t.Scope.Errors > 0 || t.doubtful > 0 || t.Untraced:

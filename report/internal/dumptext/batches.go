@@ -232,7 +232,7 @@ func (t *dumpText) Record(r *DumpRecord) {
 			b = append(b, ", "...)
 		}
 		if i == maxShownHeaders && !t.opt.Full {
-			b = fmt.Appendf(b, "… (%s)", words.Count(len(r.Headers), "header", "headers"))
+			b = fmt.Appendf(b, "… (%s)", words.Quantity(len(r.Headers), "header"))
 			break
 		}
 		b = append(valueBare.append(b, []byte(h.Key), t.limit(maxShownHeader)), '=')
@@ -278,7 +278,7 @@ func (t *dumpText) Note(format string, args ...any) {
 }
 
 func (t *dumpText) Summary(s *DumpSummary) {
-	line := words.Count(s.Files, "file", "files")
+	line := words.Quantity(s.Files, "file")
 	if s.Batches > 0 || s.Other > 0 {
 		line += fmt.Sprintf(", %s, %s", words.Batches(s.Batches), words.Records(s.Records))
 		if s.Shown > 0 && s.Shown != s.Records {
@@ -307,7 +307,7 @@ func (t *dumpText) Summary(s *DumpSummary) {
 		line += "; " + words.Count(s.Other, "byte is", "bytes are") + " outside any batch"
 	}
 	if s.Failed > 0 {
-		line += "; " + words.Count(s.Failed, "file", "files") + " not read to the end"
+		line += "; " + words.Quantity(s.Failed, "file") + " not read to the end"
 	}
 	t.line("")
 	t.line(line)

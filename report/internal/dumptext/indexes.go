@@ -152,7 +152,7 @@ func (t *dumpText) Snapshot(s *DumpSnapshot) {
 		as = fmt.Sprintf(", taken at offset %d", s.Offset)
 	}
 	if s.Problem == nil || s.Problem.Kind != "short" {
-		t.linef("  version %d, %s%s", s.Version, words.Count(s.Count, "producer", "producers"), as)
+		t.linef("  version %d, %s%s", s.Version, words.Quantity(s.Count, "producer"), as)
 	}
 	switch p := s.Problem; {
 	case p == nil && s.TrailingBytes > 0:

@@ -46,7 +46,7 @@ func (t *dumpText) ZooKeeperTxn(txn *zookeeper.Txn, data []NodeData) {
 	case txn.Type == zookeeper.CreateSession:
 		row("createSession, timeout " + words.Millis(int64(txn.TimeoutMs)))
 	case txn.Type == zookeeper.CloseSession:
-		row("closeSession" + words.If(txn.Cxid == 0, ": the session expired", ""))
+		row("closeSession" + words.When(txn.Cxid == 0, ": the session expired"))
 	case len(txn.Ops) == 0:
 		row(txn.Type.String())
 	}
@@ -66,7 +66,7 @@ func (t *dumpText) operation(op *zookeeper.Op, data NodeData) string {
 	case op.Type == zookeeper.Error:
 		return fmt.Sprintf("error %d", op.Code)
 	case op.Type.Creates():
-		return what + words.If(op.Owner != 0 && (op.Type == zookeeper.Create || op.Type == zookeeper.Create2), ", ephemeral", "") + t.nodeData(data)
+		return what + words.When(op.Owner != 0 && (op.Type == zookeeper.Create || op.Type == zookeeper.Create2), ", ephemeral") + t.nodeData(data)
 	case op.Type.Deletes():
 		return what
 	}
@@ -91,11 +91,11 @@ func (t *dumpText) ZooKeeperNode(n *zookeeper.Node, data NodeData) {
 		t.linef(nodeColumns, "zxid", "modified", "version", "node")
 	}
 	t.linef(nodeColumns, hexID(max(n.Mzxid, 0)), recordtext.Time(n.MtimeMs), n.Version,
-		visible.Escape(string(n.Path))+words.If(n.Owner != 0, ", owner "+hexID(n.Owner), "")+t.nodeData(data))
+		visible.Escape(string(n.Path))+words.When(n.Owner != 0, ", owner "+hexID(n.Owner))+t.nodeData(data))
 }
 
 func (t *dumpText) ZooKeeperLog(l *zookeeper.Log) {
-	t.line("  " + words.Transactions(l.Txns) + words.If(len(l.Damage) == 0 && l.Txns > 0, "; every checksum verifies", ""))
+	t.line("  " + words.Transactions(l.Txns) + words.When(len(l.Damage) == 0 && l.Txns > 0, "; every checksum verifies"))
 	for _, d := range l.Damage {
 		t.linef("  DAMAGED at position %d: %s", d.Pos, d.Why)
 	}
@@ -105,8 +105,8 @@ func (t *dumpText) ZooKeeperLog(l *zookeeper.Log) {
 }
 
 func (t *dumpText) ZooKeeperSnapshot(s *zookeeper.Snapshot) {
-	t.line("  " + words.Count(s.Nodes, "node", "nodes") + ", " + words.Count(s.Sessions, "session", "sessions") +
-		words.Prefixed(", compressed with ", s.Compression) + words.If(s.Damage == nil, "; the checksum verifies", ""))
+	t.line("  " + words.Quantity(s.Nodes, "node") + ", " + words.Quantity(s.Sessions, "session") +
+		words.Prefixed(", compressed with ", s.Compression) + words.When(s.Damage == nil, "; the checksum verifies"))
 	if s.Damage != nil {
 		t.linef("  DAMAGED at position %d: %s. ZooKeeper does not load this snapshot, and the nodes above may be wrong.", s.Damage.Pos, s.Damage.Why)
 	}

@@ -230,7 +230,7 @@ func (t *Leaders) verdict() (out page.Lines) {
 		}
 	}
 	if n := len(t.holes); n > 0 {
-		say("FAILOVER ", "in %s, an in-sync follower lacks committed records. %s%s", partitions(n), words.If(n > 1, "For example ", ""), t.holes[0])
+		say("FAILOVER ", "in %s, an in-sync follower lacks committed records. %s%s", partitions(n), words.When(n > 1, "For example "), t.holes[0])
 	}
 	if t.repairable > 0 {
 		say("REPAIRABLE ", "in %s, the best leader's log is only damaged. kafsck repair plan restores its records from other replicas", partitions(t.repairable))
@@ -372,14 +372,14 @@ func electionWord(l *incident.Leadership) string {
 // foot says what was left out, and for which release the prediction holds.
 func (t *Leaders) foot() (out page.Lines) {
 	if t.quiet > 0 && t.outdated == 0 {
-		other := words.If(len(t.parts) > 0, "other ", "")
+		other := words.When(len(t.parts) > 0, "other ")
 		if len(t.parts) > 0 || t.led < t.quiet || len(t.Scope.Wait().MayBeDown) > 0 {
 			out.Wrapf("", "%s %s%s %s%s (--all shows them).", words.Comma(t.quiet), other, words.Plural(t.quiet, "partition needs", "partitions need"),
-				words.If(t.led == t.quiet, "no election", "no particular leader"), words.If(len(t.Scope.Wait().MayBeDown) > 0, ", but only if the brokers are running", ""))
+				words.If(t.led == t.quiet, "no election", "no particular leader"), words.When(len(t.Scope.Wait().MayBeDown) > 0, ", but only if the brokers are running"))
 		}
 	}
 	if t.asked {
-		files := words.If(t.repaired, " and regenerated epoch files (--with-repair epochs)", "")
+		files := words.When(t.repaired, " and regenerated epoch files (--with-repair epochs)")
 		why := ""
 		for _, h := range t.hints {
 			if len(h.Brokers) == 0 {

@@ -60,7 +60,7 @@ func (t *Leaders) summary(head []string) []string {
 		example = t.parts[0].plain
 	}
 	if t.Scope.Errors > 0 {
-		head = append(head, page.Wrap("NOT READ ", words.Count(t.Scope.Errors, "path", "paths")+" could not be read (--full names them), which may change this prediction")...)
+		head = append(head, page.Wrap("NOT READ ", words.Quantity(t.Scope.Errors, "path")+" could not be read (--full names them), which may change this prediction")...)
 	}
 	head = page.Paragraphs(head, tab.Top("", "topic", "topics"))
 	return page.Paragraphs(head, append(t.foot(), page.UnfoldHint(t.Paths, example, "predict", "leader")...), t.next())

@@ -186,7 +186,7 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 		}
 		where := n.Extent()
 		if n.Partitions == 1 {
-			where = fmt.Sprintf("%s: %s", t.name(n.Single), words.Count(n.Elections, "unclean election", "unclean elections"))
+			where = fmt.Sprintf("%s: %s", t.name(n.Single), words.Quantity(n.Elections, "unclean election"))
 		}
 		say(word, "%s; %s", where, n.Outcome())
 	case n.Selected == 0:
@@ -218,7 +218,7 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 
 // others formats the count of further partitions that follows a named one.
 func others(n int) string {
-	return words.If(n == 0, "", " (and of "+words.Count(n, "other partition", "other partitions")+")")
+	return words.If(n == 0, "", " (and of "+words.Quantity(n, "other partition")+")")
 }
 
 // name returns a partition's name, with its topic id if the name is ambiguous.
@@ -302,7 +302,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 			who = fmt.Sprintf(", where controller %d took over from %d", b.After, b.Before)
 		}
 		say(fmt.Sprintf("The clock goes backwards %s, by up to %s (at %s%s). Events are shown in the order of the %s.",
-			words.Count(b.Count, "time", "times"), words.Millis(b.ByMs), source.Position(b.At), who, source.Units()))
+			words.Quantity(b.Count, "time"), words.Millis(b.ByMs), source.Position(b.At), who, source.Units()))
 	}
 	return out
 }

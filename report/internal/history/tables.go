@@ -39,7 +39,7 @@ func (t *History) partitions(h *incident.History) []string {
 	}
 	if n := len(rest); n > 0 {
 		if n > page.MaxListed {
-			rest = append(rest[:page.MaxListed], words.Count(n-page.MaxListed, "other", "others"))
+			rest = append(rest[:page.MaxListed], words.Quantity(n-page.MaxListed, "other"))
 		}
 		out.Add("")
 		out.Wrap("", "Unclean elections also in "+words.List(rest)+". --full shows all, and --partition NAME shows one.")
@@ -132,7 +132,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 		}
 		tab.Add(append(line, h.Happened(p, i))...)
 		if n := skipped[k]; n > 0 {
-			tab.Note("… " + words.Count(n, "more change", "more changes") + " (--full shows all)")
+			tab.Note("… " + words.Quantity(n, "more change") + " (--full shows all)")
 		}
 	}
 	return tab.Lines("  ")
@@ -153,9 +153,9 @@ func elrCell(c *kraft.Change) string {
 // churnProse states a partition's totals in a sentence.
 func churnProse(p *incident.PartitionHistory) string {
 	n := &p.Churn
-	parts := []string{words.Count(n.LeaderChanges, "leader change", "leader changes"), words.Count(n.Shrinks, "ISR shrink", "ISR shrinks"), words.Count(n.Expands, "ISR expansion", "ISR expansions")}
+	parts := []string{words.Quantity(n.LeaderChanges, "leader change"), words.Quantity(n.Shrinks, "ISR shrink"), words.Quantity(n.Expands, "ISR expansion")}
 	if n.Leaderless > 0 || n.LeaderlessMs > 0 {
-		still := words.If(p.Last().Leader < 0 && p.Topic.RemovedAt < 0, " and still without one at the end", "")
+		still := words.When(p.Last().Leader < 0 && p.Topic.RemovedAt < 0, " and still without one at the end")
 		parts = append(parts, "without a leader for "+words.Millis(n.LeaderlessMs)+still)
 	}
 	switch {
@@ -213,7 +213,7 @@ func (t *History) totals(h *incident.History) []string {
 		out.Add("")
 		out.Add(tab.Lines("")...)
 		if n := len(parts) - len(shown); n > 0 {
-			out.Add("… and " + words.Count(n, "quieter partition", "quieter partitions") + ". --churn shows all, and --partition NAME shows one in full.")
+			out.Add("… and " + words.Quantity(n, "quieter partition") + ". --churn shows all, and --partition NAME shows one in full.")
 		}
 		if unknown {
 			out.Wrap("", "?: min.insync.replicas is not in the metadata; give it with --min-isr N or --server-properties FILE.")
@@ -267,7 +267,7 @@ func (t *History) brokers(h *incident.History) []string {
 	}
 	out := append([]string{""}, tab.Lines("")...)
 	if n := len(h.Brokers) - len(shown); n > 0 {
-		out = append(out, "… "+words.Count(n, "more broker", "more brokers")+", all with --churn")
+		out = append(out, "… "+words.Quantity(n, "more broker")+", all with --churn")
 	}
 	return out
 }
@@ -301,7 +301,7 @@ func (t *History) events(h *incident.History) []string {
 		e := list[i]
 		tab.Add(cell(e.TimeMs), e.Numbering.Number(e.Offset), e.Says())
 		if n := skipped[k]; n > 0 {
-			tab.Note("… " + words.Count(n, "more event", "more events") + " (--full shows all)")
+			tab.Note("… " + words.Quantity(n, "more event") + " (--full shows all)")
 		}
 	}
 	return append([]string{""}, tab.Lines("")...)

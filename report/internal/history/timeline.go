@@ -61,7 +61,7 @@ func (t *Timeline) lines() []string {
 		}
 		tab.Add(cell(e.TimeMs), clockOf(e), e.Partition, at, says)
 		if n := skipped[k]; n > 0 {
-			tab.Note("… " + words.Count(n, "more row", "more rows") + ", all with --limit 0, --csv or --json")
+			tab.Note("… " + words.Quantity(n, "more row") + ", all with --limit 0, --csv or --json")
 		}
 	}
 	out := page.Lines{""}

@@ -185,7 +185,7 @@ func (e *Export) Print(w io.Writer) error {
 	}
 	what := words.Records(records) + " of " + words.Partitions(len(e.List))
 	if n := e.totals.written.Lost().Records; n > 0 {
-		what = words.Count(n, "lost record", "lost records") + " of " + words.Partitions(e.partitionsWithLoss())
+		what = words.Quantity(n, "lost record") + " of " + words.Partitions(e.partitionsWithLoss())
 	}
 	if e.Out != "" {
 		what += " in " + visible.Escape(e.Out)
@@ -196,7 +196,7 @@ func (e *Export) Print(w io.Writer) error {
 	case len(e.Untold) > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s left out\n", what, words.Count(len(e.Untold), "partition was", "partitions were"))
 	case e.Unread > 0:
-		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, words.Count(e.Unread, "path", "paths"))
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, words.Quantity(e.Unread, "path"))
 	case e.Unsearched > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; --where could not look into %s\n", what, words.Records(e.Unsearched))
 	case e.totals.found.TornCopies > 0:
@@ -204,15 +204,15 @@ func (e *Export) Print(w io.Writer) error {
 	case tooLarge > 0 && tooLarge == skipped && missing+overlaps == 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s too large: raise --max-batch-size\n", what, words.Count(tooLarge, "batch is", "batches are"))
 	case skipped > 0 && missing > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, words.Count(skipped, "byte range", "byte ranges"),
-			words.Count(skippedOf, "offset", "offsets"), words.Count(missingOf, "offset is", "offsets are"))
+		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, words.Quantity(skipped, "byte range"),
+			words.Quantity(skippedOf, "offset"), words.Count(missingOf, "offset is", "offsets are"))
 	case skipped > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported%s\n", what, words.Count(skipped, "byte range", "byte ranges"),
-			words.If(skippedOf > 0, ", about "+words.Count(skippedOf, "offset", "offsets"), ""))
+		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported%s\n", what, words.Quantity(skipped, "byte range"),
+			words.When(skippedOf > 0, ", about "+words.Quantity(skippedOf, "offset")))
 	case e.Lost && records == 0 && e.noCopy() > 0:
 		fmt.Fprintf(&b, "NOTHING TO EXPORT  no copy among these inputs has the lost records\n")
 	case missing > 0:
-		fmt.Fprintf(&b, "HOLES  %s; %s missing from the log, in %s\n", what, words.Count(missingOf, "offset is", "offsets are"), words.Count(missing, "range", "ranges"))
+		fmt.Fprintf(&b, "HOLES  %s; %s missing from the log, in %s\n", what, words.Count(missingOf, "offset is", "offsets are"), words.Quantity(missing, "range"))
 	case overlaps > 0:
 		fmt.Fprintf(&b, "DAMAGED  %s; %s of them repeat the offsets of earlier batches\n", what, words.Comma(overlaps))
 	case undecided > 0:
@@ -230,7 +230,7 @@ func (e *Export) Print(w io.Writer) error {
 	}
 	if n := len(e.NotLeading); n > 0 {
 		warning := fmt.Sprintf("according to the metadata, the broker given with --against is not the leader of %s (%s). The real leader may have those records, and sending them would create duplicates. Export again without --against, or with the leader's copy and --partition.",
-			words.Count(n, "exported partition", "exported partitions"), visible.Escape(words.Some(e.NotLeading, 3)))
+			words.Quantity(n, "exported partition"), visible.Escape(words.Some(e.NotLeading, 3)))
 		fmt.Fprintln(&b, strings.Join(page.Wrap("WARNING ", warning), "\n"))
 	}
 	if e.Scope.Quick.Used {
@@ -238,7 +238,7 @@ func (e *Export) Print(w io.Writer) error {
 	}
 	writeLines(&b, append(e.exposedWarning(), e.otherTopicLines()...))
 	if undecided > 0 {
-		fmt.Fprintf(&b, "UNKNOWN  %s left out: the outcome of the transaction is unknown\n", words.Count(undecided, "more record", "more records"))
+		fmt.Fprintf(&b, "UNKNOWN  %s left out: the outcome of the transaction is unknown\n", words.Quantity(undecided, "more record"))
 	}
 	if e.Redacted && records > 0 {
 		b.WriteString("\nRedacted: keys, values and header values are replaced by their sizes and SHA-256. This file cannot be\nrestored. To restore the records, keep the copies and export again without --redact.\n")
@@ -363,7 +363,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			"The field batchPosition distinguishes them", words.Count(o.Records, "record is", "records are"), words.Offsets(o.From, o.To))
 	}
 	for i, s := range p.Missing {
-		label := words.If(i == 0, "missing", "")
+		label := words.When(i == 0, "missing")
 		if i == 4 && !e.Full && p.MissingN > 5 {
 			row("", "and %s more: --json lists them", words.Comma(p.MissingN-4))
 			break
@@ -375,7 +375,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 	}
 	for i := range p.Skipped {
 		s := &p.Skipped[i]
-		label := words.If(i == 0, "not exported", "")
+		label := words.When(i == 0, "not exported")
 		where := words.Offsets(s.From, s.To)
 		if s.From >= s.To {
 			where = fmt.Sprintf("before offset %d", s.From)

@@ -28,7 +28,7 @@ func (e *Export) PassOver(t OtherTopic) {
 func (e *Export) otherTopicLines() (out []string) {
 	for i, t := range e.others {
 		if i == page.ShownNames && !e.Full {
-			return append(out, page.Headline("note", "and "+words.Count(len(e.others)-i, "more such topic", "more such topics")+"; --full lists them")...)
+			return append(out, page.Headline("note", "and "+words.Quantity(len(e.others)-i, "more such topic")+"; --full lists them")...)
 		}
 		out = append(out, page.Headline("note", "an earlier topic with the name "+t.Topic+" is not included"+words.If(t.TopicID == "", "; --deleted or --stray selects it", ". To export it:"))...)
 		if t.TopicID != "" && e.Paths != nil {
@@ -81,7 +81,7 @@ func createCommands(topics []removedTopic) (commands []string) {
 	command := func(t removedTopic, create repair.NewTopic, name string) string {
 		create.Name = name
 		// Each broker's own export prints this step.
-		return runbook.CreateCommand(t.release, create) + words.If(kafkacmd.CreateIfAbsent.In(t.release), " --if-not-exists", "")
+		return runbook.CreateCommand(t.release, create) + words.When(kafkacmd.CreateIfAbsent.In(t.release), " --if-not-exists")
 	}
 	create := make([]repair.NewTopic, len(topics))
 	alike := map[string][]string{} // topic names, keyed by their command with the name left out

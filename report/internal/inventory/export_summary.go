@@ -104,10 +104,10 @@ func (e *Export) lostRows(records int64) (out []string) {
 		}
 	}
 	if found.Recoverable.Ranges < found.Lost().Ranges {
-		row("lost in all", found.Phrase()+words.If(found.Recoverable.Ranges > 0, ", of which these inputs have "+found.Recoverable.Phrase(""), ""))
+		row("lost in all", found.Phrase()+words.When(found.Recoverable.Ranges > 0, ", of which these inputs have "+found.Recoverable.Phrase("")))
 	}
 	if n := found.Recoverable.All() - lost.All(); n > 0 {
-		row("not written", words.Count(n, "recoverable record", "recoverable records")+": not selected, unreadable, only in the remote tier, or in a partition that was left out")
+		row("not written", words.Quantity(n, "recoverable record")+": not selected, unreadable, only in the remote tier, or in a partition that was left out")
 	}
 	if n := e.totals.waiting.Sum(); n > 0 && e.totals.leaderless > 0 {
 		row("left out", words.Count(n, "partition has", "partitions have")+" no leader yet, in "+e.totals.waiting.String()+". Nothing is lost there unless the wrong replica is elected.")

@@ -89,7 +89,7 @@ var asideMeaning = map[string]string{
 }
 
 func asideProse(c *incident.Copy) string {
-	s := fmt.Sprintf("set aside: %s %s, %s", words.Count(len(c.Log.Segments), "segment", "segments"), asideMeaning[string(c.State)], words.ExactBytes(jsonline.LogBytes(c.Log)))
+	s := fmt.Sprintf("set aside: %s %s, %s", words.Quantity(len(c.Log.Segments), "segment"), asideMeaning[string(c.State)], words.ExactBytes(jsonline.LogBytes(c.Log)))
 	if c.Err == nil && c.Log.LogStartOffset < c.Log.LogEndOffset {
 		s += ", " + words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)
 	}
@@ -197,7 +197,7 @@ func (t *Listing) logDir(d *logdir.LogDir, folded bool) []string {
 				n, size = n+1, size+max(s.Log.Size, 0)
 			}
 		}
-		rows.Add("__cluster_metadata-0", "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Count(len(m.Snapshots), "snapshot", "snapshots"))
+		rows.Add("__cluster_metadata-0", "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Quantity(len(m.Snapshots), "snapshot"))
 		for _, f := range m.Unknown {
 			rows.Note(unknownProse("", f))
 		}

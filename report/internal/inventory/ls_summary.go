@@ -66,7 +66,7 @@ func (t *Listing) byTopic(d *logdir.LogDir) (out []string) {
 		out = table.Top("    ", "topic", "topics")
 	}
 	if m := d.Metadata; m != nil {
-		out = append(out, "    __cluster_metadata-0: "+words.ExactBytes(m.LogBytes())+", "+words.Count(len(m.Snapshots), "snapshot", "snapshots"))
+		out = append(out, "    __cluster_metadata-0: "+words.ExactBytes(m.LogBytes())+", "+words.Quantity(len(m.Snapshots), "snapshot"))
 	}
 	for _, f := range d.Unknown {
 		out = append(out, unknownProse("    ", f))

@@ -119,7 +119,7 @@ func ManifestWritten(w io.Writer, name string, files, bytes int64, leftOut int, 
 	if leftOut > 0 {
 		left = "; " + noFiles(leftOut)
 	}
-	_, err := fmt.Fprintf(w, "%s: %s, %s bytes%s\nCheck later that nothing changed: %s\n", visible.Escape(name), words.Count(files, "file", "files"), words.Comma(bytes), left,
+	_, err := fmt.Fprintf(w, "%s: %s, %s bytes%s\nCheck later that nothing changed: %s\n", visible.Escape(name), words.Quantity(files, "file"), words.Comma(bytes), left,
 		visible.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))
 	return err
 }

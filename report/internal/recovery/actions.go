@@ -108,7 +108,7 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 			say("", fmt.Sprintf("… and %d more transactions (--json)", len(a.Transactions)-i))
 			break
 		}
-		say(words.If(i == 0, "txns", ""), a.Transactions[i].Said())
+		say(words.When(i == 0, "txns"), a.Transactions[i].Said())
 	}
 	if a.Reads != nil && (page.ShowsDetail(t.Paths) || slowsStart(a)) {
 		say("start", readsProse(a))

@@ -104,7 +104,7 @@ func (t *RepairPlan) adoption() (body page.Lines) {
 	body = page.Wrap("PLAN  ", fmt.Sprintf("%s of %s %s come back at their old offsets", words.Records(records), words.Plural(len(names), "topic", "topics"), words.Few(names, examples)))
 	body = slices.Concat(body, warnings, []string{""}, t.rows("adopted", rows), t.adoptionCautions(),
 		page.LabelRow(2, "actions", words.Comma(len(t.Plan.Actions))+" adopt, one for each replica; --full lists them. The batches get leader epoch 0"+
-			words.If(shifted, ", and producer ids that the cluster will not hand out again", "")+". Their records do not change"))
+			words.When(shifted, ", and producer ids that the cluster will not hand out again")+". Their records do not change"))
 	return body
 }
 
@@ -121,8 +121,8 @@ func expiryProse(topic string, e *repair.Expiry) string {
 	if e.Offsets == 0 {
 		return fmt.Sprintf("%s has %s=%s, but nothing shows that the old topic was compacted. The cleaner would keep only the last record of each key.", topic, e.Setting, e.Value)
 	}
-	return fmt.Sprintf("Retention would delete %s of %s within a day of the start, because it has %s=%s%s.", words.Count(e.Offsets, "offset", "offsets"), topic, e.Setting, e.Value,
-		words.If(e.Assumed, " (Kafka's default, unless the brokers set another)", ""))
+	return fmt.Sprintf("Retention would delete %s of %s within a day of the start, because it has %s=%s%s.", words.Quantity(e.Offsets, "offset"), topic, e.Setting, e.Value,
+		words.When(e.Assumed, " (Kafka's default, unless the brokers set another)"))
 }
 
 // adoptionCautions lists what an adoption does not restore, and what the inputs cannot show.

@@ -45,7 +45,7 @@ func (t *Applied) Print(w io.Writer) error {
 	var logs []string
 	for _, s := range d.Starts {
 		for _, p := range s.Partitions {
-			logs = append(logs, fmt.Sprintf("%s: %s, nothing truncated, %s", p.Dir, logRange(p.LogStartOffset, p.LogEndOffset), words.Count(len(p.Epochs), "epoch", "epochs")))
+			logs = append(logs, fmt.Sprintf("%s: %s, nothing truncated, %s", p.Dir, logRange(p.LogStartOffset, p.LogEndOffset), words.Quantity(len(p.Epochs), "epoch")))
 		}
 	}
 	if d.Plan.AfterCrash != nil && d.Complete() { // nearly every log has changed, and the plan has listed them
@@ -82,7 +82,7 @@ func logRange(start, end int64) string {
 
 func (t *Applied) verdict() []string {
 	d := t.Done
-	head := words.Count(len(d.Carried), "action", "actions") + " carried out"
+	head := words.Quantity(len(d.Carried), "action") + " carried out"
 	switch {
 	case !d.Complete():
 		return page.Wrap("REPAIRED IN PART  ", head+", but part of the plan was not")
@@ -148,7 +148,7 @@ func (t *Applied) dropped(limit int) []string {
 			where = d.Backups[0]
 		}
 	}
-	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of the inputs (%s) are not in the result, and are kept in %s", words.Bytes(bytes), words.Count(len(d.Dropped), "piece", "pieces"), where))
+	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of the inputs (%s) are not in the result, and are kept in %s", words.Bytes(bytes), words.Quantity(len(d.Dropped), "piece"), where))
 	if limit == 0 {
 		return out
 	}

@@ -74,7 +74,7 @@ func (t *Carving) verdict() []string {
 		return page.Wrap("NOTHING FOUND  ", head)
 	}
 	label := "FOUND  "
-	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Batches(batches), t.File, words.Bytes(size))
+	head := fmt.Sprintf("%s of %s in %s (%s)", words.Quantity(len(t.Logs), "likely log"), words.Batches(batches), t.File, words.Bytes(size))
 	switch {
 	case named == len(t.Logs) && named == 1:
 		head += "; its partition is known"
@@ -88,7 +88,7 @@ func (t *Carving) verdict() []string {
 		head += "; their partitions are unknown"
 	}
 	if holes > 0 {
-		head += fmt.Sprintf("; %s between pieces (%s missing)", words.Count(holes, "hole", "holes"), words.Count(missing, "offset", "offsets"))
+		head += fmt.Sprintf("; %s between pieces (%s missing)", words.Quantity(holes, "hole"), words.Quantity(missing, "offset"))
 	}
 	if t.Done != nil {
 		label = "SALVAGED  "
@@ -135,7 +135,7 @@ func (t *Carving) table() []string {
 	}
 	out := rows.Lines("")
 	if more := len(t.Logs) - maxCarvedLogs; more > 0 {
-		out = append(out, "… and "+words.Count(more, "log", "logs")+" more, all in --json")
+		out = append(out, "… and "+words.Quantity(more, "log")+" more, all in --json")
 	}
 	return out
 }
@@ -156,7 +156,7 @@ func (t *Carving) details() (out []string) {
 		out = append(append(out, "", head), lines...)
 	}
 	if hidden > 0 {
-		out = append(out, "", "… and "+words.Count(hidden, "log", "logs")+" more with details, all in --json")
+		out = append(out, "", "… and "+words.Quantity(hidden, "log")+" more with details, all in --json")
 	}
 	return out
 }
@@ -176,7 +176,7 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 	}
 	out.Add(page.LabelRows("holes", holes, maxCarvedHoles, "--json")...)
 	if l.Cleaned > 0 {
-		out.Row(2, "holes", words.Count(l.Cleaned, "hole", "holes")+" between adjacent batches: left by compaction, or the boundary between two logs")
+		out.Row(2, "holes", words.Quantity(l.Cleaned, "hole")+" between adjacent batches: left by compaction, or the boundary between two logs")
 	}
 	if l.Again > 0 {
 		out.Row(2, "duplicates", words.Count(l.Again, "duplicate batch was", "duplicate batches were")+" found")
@@ -209,7 +209,7 @@ func (t *Carving) rest() []string {
 	row("Damaged", t.Damaged, "batch lies", "batches lie", " between intact batches, with a wrong CRC. Not in the result")
 	for i, e := range t.Unread {
 		if i == 3 {
-			out.Add("          … and " + words.Count(len(t.Unread)-i, "place", "places") + " more, all in --json")
+			out.Add("          … and " + words.Quantity(len(t.Unread)-i, "place") + " more, all in --json")
 			break
 		}
 		out.Wrapf("Unread    ", "%s at position %d: %s.", words.ExactBytes(e.Len), e.Pos, e.Err.Error())
@@ -265,7 +265,7 @@ func (t *Carving) identifyHint() []string {
 	}
 	which := "Batches do not name their partition. "
 	if n < len(t.Logs) {
-		which = "The partition of " + words.Count(n, "log", "logs") + " is unknown. "
+		which = "The partition of " + words.Quantity(n, "log") + " is unknown. "
 	}
 	if t.Done != nil {
 		return page.Wrap("", which+fmt.Sprintf("Look at the records to identify it, for example in %s.", path.Join(t.Done.Out, unknown[0].PlaceName(), unknown[0].Dir)))

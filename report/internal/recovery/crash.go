@@ -33,7 +33,7 @@ func crashRows(p *repair.Plan) (out page.Lines) {
 		}
 	}
 	if replicas > 0 {
-		row("extended", "%s of %s, with %s (%s) from the longest copies", words.Count(replicas, "replica", "replicas"),
+		row("extended", "%s of %s, with %s (%s) from the longest copies", words.Quantity(replicas, "replica"),
 			words.Partitions(len(partitions)), words.Records(records), words.Bytes(bytes))
 	}
 	if list := transactionsEndedBy(after.Transactions, repair.ByPlan); len(list) > 0 {
@@ -60,7 +60,7 @@ func crashRows(p *repair.Plan) (out page.Lines) {
 		if slices.ContainsFunc(after.Unextended, func(u repair.Unextended) bool { return u.Reason == "absent" }) {
 			label = "not here"
 		}
-		row(label, "at least %s at the end of %s, such as %s of %s. Unlike the verdict, this counts markers and internal topics too", words.Count(offsets, "committed offset", "committed offsets"),
+		row(label, "at least %s at the end of %s, such as %s of %s. Unlike the verdict, this counts markers and internal topics too", words.Quantity(offsets, "committed offset"),
 			words.Partitions(n), words.Offsets(after.Missing[0].From, after.Missing[0].To), after.Missing[0].Partition)
 	}
 	return append(out, unextendedRows(after)...)
@@ -107,7 +107,7 @@ func expiredIDs(after *repair.AfterCrash) (ids []string) {
 // crashVerdict returns the headline of a plan that extends replicas.
 func (t *RepairPlan) crashVerdict(cost *planverdict.RepairCost) []string {
 	p := t.Plan
-	head := words.Count(len(p.Actions), "action", "actions") + words.If(len(p.AfterCrash.OtherBrokers) > 0, " on this broker", "")
+	head := words.Quantity(len(p.Actions), "action") + words.When(len(p.AfterCrash.OtherBrokers) > 0, " on this broker")
 	out := page.Wrap("PLAN  ", fmt.Sprintf("%s; no record is dropped. All in-sync replicas of %s crashed, and Kafka may elect the shortest one.",
 		head, words.Partitions(p.AfterCrash.Partitions)))
 	if cost.AtRisk.Partitions > 0 {

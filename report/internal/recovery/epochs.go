@@ -62,7 +62,7 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 
 func (t *RepairedEpochs) verdict(written int) []string {
 	changed := len(changedFiles(t.Files))
-	total := words.Count(len(t.Files), "leader-epoch-checkpoint file", "leader-epoch-checkpoint files")
+	total := words.Quantity(len(t.Files), "leader-epoch-checkpoint file")
 	right := total + words.If(len(t.Files) > 1, " are", " is") + " already correct"
 	out := t.Out
 	switch {
@@ -73,7 +73,7 @@ func (t *RepairedEpochs) verdict(written int) []string {
 	case len(t.Files) == 1:
 		return page.Wrap("WRONG  ", "the leader-epoch-checkpoint "+wrong(t.Files[0].Plan)+"; a regenerated one was written to "+out)
 	}
-	return page.Wrap("WRONG  ", fmt.Sprintf("%s of %s; %s written to %s", words.Comma(changed), total, words.Count(written, "regenerated file", "regenerated files"), out))
+	return page.Wrap("WRONG  ", fmt.Sprintf("%s of %s; %s written to %s", words.Comma(changed), total, words.Quantity(written, "regenerated file"), out))
 }
 
 func wrong(p *repair.EpochPlan) string {

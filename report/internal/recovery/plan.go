@@ -88,7 +88,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	}
 	out.Add(body...)
 	out.Add("")
-	decoded := words.If(len(p.Actions) == 0, "; records inside batches were not decoded (--level records)", "")
+	decoded := words.When(len(p.Actions) == 0, "; records inside batches were not decoded (--level records)")
 	switch {
 	case t.Undecoded:
 		decoded = "; records decoded except those of batches that are too large"
@@ -137,7 +137,7 @@ func leftLines(p *repair.Plan, all bool) (out page.Lines) {
 				continue
 			}
 			if len(shown) == maxLeft {
-				return append(out, "  … and "+words.Count(len(total)-maxLeft, "more kind", "more kinds")+", all in --json")
+				return append(out, "  … and "+words.Quantity(len(total)-maxLeft, "more kind")+", all in --json")
 			}
 			shown[l.Code] = true
 			if n := total[l.Code] - 1; n > 0 {
@@ -170,11 +170,11 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 			label, head = "NOT KNOWN  ", "no repair can be planned from these inputs, but a missing disk may change that"
 		case len(p.Left) > 0:
 			label = "NO REPAIR  "
-			head = words.Count(len(p.Left), "finding", "findings") + " that no plan can repair; see below for what to do"
+			head = words.Quantity(len(p.Left), "finding") + " that no plan can repair; see below for what to do"
 		}
 		out := page.Lines(page.Wrap(label, head))
 		if t.Notes > 0 && !t.All {
-			out.Wrapf("  ", "%s left alone: harmless, or fixed by the broker's next start. --all includes them in the plan.", words.Count(t.Notes, "note", "notes"))
+			out.Wrapf("  ", "%s left alone: harmless, or fixed by the broker's next start. --all includes them in the plan.", words.Quantity(t.Notes, "note"))
 		}
 		return out
 	}
@@ -184,7 +184,7 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 	if p.Extends() && len(p.Unconfirmed()) == 0 {
 		return t.crashVerdict(cost)
 	}
-	head := words.Count(len(p.Actions), "action", "actions")
+	head := words.Quantity(len(p.Actions), "action")
 	switch {
 	case cost.Drops:
 		head += ", deleting " + droppedPhrase(cost)
@@ -218,9 +218,9 @@ func (t *RepairPlan) needless() bool {
 }
 
 func (t *RepairPlan) needlessVerdict(cost *planverdict.RepairCost) []string {
-	lost := words.If(cost.Reported.Partitions > 0, " Lost: "+cost.Reported.Phrase()+".", "")
+	lost := words.When(cost.Reported.Partitions > 0, " Lost: "+cost.Reported.Phrase()+".")
 	return append(page.Wrap("NO REPAIR NEEDED  ", t.Scope.Quick.Limit("followers truncate by themselves when they start")),
-		page.Wrap("  ", "Do not apply this plan: Kafka makes its "+words.Count(len(t.Plan.Actions), "truncation", "truncations")+" anyway (--full shows the plan)."+lost)...)
+		page.Wrap("  ", "Do not apply this plan: Kafka makes its "+words.Quantity(len(t.Plan.Actions), "truncation")+" anyway (--full shows the plan)."+lost)...)
 }
 
 // provisional warns that a missing disk may change a plan that extends replicas.

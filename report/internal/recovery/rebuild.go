@@ -122,7 +122,7 @@ func truncatedPhrase(r *repair.Rebuilt) string {
 		parts = append(parts, fmt.Sprintf("at least %s in %s", words.Records(records), words.Partitions(len(most))))
 	}
 	if len(internal) > 0 {
-		parts = append(parts, "the ends of "+words.Count(len(internal), "internal partition", "internal partitions"))
+		parts = append(parts, "the ends of "+words.Quantity(len(internal), "internal partition"))
 	}
 	return "followers will truncate " + strings.Join(parts, ", and ")
 }
@@ -151,7 +151,7 @@ func (t *RepairPlan) settingRows() (out page.Lines) {
 	}
 	if r.Older != nil {
 		out = page.LabelRow(2, "settings", fmt.Sprintf("of %s and %s from %s, as of %s. Unclean elections are off where replicas differ",
-			words.Topics(older), words.Count(len(r.ACLs), "ACL", "ACLs"), r.Older.Source, words.Time(r.Older.TimeMs)))
+			words.Topics(older), words.Quantity(len(r.ACLs), "ACL"), r.Older.Source, words.Time(r.Older.TimeMs)))
 	}
 	out.Add(t.rows("ADJUSTED", adjusted)...)
 	if len(expiring) > 0 {

@@ -110,7 +110,7 @@ func (t *Salvage) verdict() []string {
 	case gaps == 0 && none == 0:
 		head += ", no gap"
 	case gaps > 0:
-		head += fmt.Sprintf("; %s in %s, where %s missing", words.Count(gaps, "gap", "gaps"), words.Partitions(len(s.Partitions)-none-whole), words.Count(missing, "offset is", "offsets are"))
+		head += fmt.Sprintf("; %s in %s, where %s missing", words.Quantity(gaps, "gap"), words.Partitions(len(s.Partitions)-none-whole), words.Count(missing, "offset is", "offsets are"))
 	}
 	if none > 0 {
 		head += "; no intact batch in " + words.Partitions(none)
@@ -225,9 +225,9 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	for i := range p.Gaps {
 		gaps = append(gaps, t.gap(p, &p.Gaps[i]))
 	}
-	out.Add(page.LabelRows(words.Count(len(gaps), "gap", "gaps"), gaps, maxGaps, t.all())...)
+	out.Add(page.LabelRows(words.Quantity(len(gaps), "gap"), gaps, maxGaps, t.all())...)
 	if p.Cleaned > 0 {
-		out.Row(2, "cleaned", words.Count(p.Cleaned, "hole", "holes")+" between batches, left by compaction: no record is missing there")
+		out.Row(2, "cleaned", words.Quantity(p.Cleaned, "hole")+" between batches, left by compaction: no record is missing there")
 	}
 	if p.HighWatermark != nil {
 		out.Row(2, "committed", fmt.Sprintf("high watermark %d: %s", *p.HighWatermark, p.HighWatermarkWhy))
@@ -375,7 +375,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 			out.Row(2, "", fmt.Sprintf("… and %s more, in %s", more, t.all()))
 			break
 		}
-		out.Row(2, words.If(i == 0, "txns", ""), p.Transactions[i].Said())
+		out.Row(2, words.When(i == 0, "txns"), p.Transactions[i].Said())
 	}
 	if p.Ended > 0 {
 		out.Row(2, "ended", words.Count(p.Ended, "transaction reaches", "transactions reach")+" across a gap. If an ABORT marker was in the gap, aborted records may now read as committed")
@@ -404,7 +404,7 @@ func (t *Salvage) kept() []string {
 	if t.Done != nil {
 		where = path.Join(t.Done.Out, "lost+found")
 	}
-	out := page.Wrap("Not in the result: ", fmt.Sprintf("%s in %s, saved unchanged in %s:", words.Bytes(size), words.Count(pieces, "piece", "pieces"), where))
+	out := page.Wrap("Not in the result: ", fmt.Sprintf("%s in %s, saved unchanged in %s:", words.Bytes(size), words.Quantity(pieces, "piece"), where))
 	for why, edits := range byReason.All {
 		out = append(out, page.Wrap(fmt.Sprintf("  %6s  ", words.Comma(len(edits))), why)...)
 	}
@@ -431,7 +431,7 @@ func (t *Salvage) next() []string {
 		if t.contradicted() {
 			out.Add("To see where the batches with conflicting offsets are:", "  "+commands.Again("check"))
 		}
-		text := "Nothing was written yet. Write the salvaged logs." + words.If(t.Plan.Salvaged.OffLine(), " Add --prefer BROKER to keep that broker's records instead.", "")
+		text := "Nothing was written yet. Write the salvaged logs." + words.When(t.Plan.Salvaged.OffLine(), " Add --prefer BROKER to keep that broker's records instead.")
 		return append(out, runbook.Write(text, commands.Again("salvage", "--out", commands.Out("salvaged"))).Lines(true)...)
 	case t.contradicted():
 		out.Wrap("", "The batches with conflicting offsets are listed in "+path.Join(t.Done.Out, "lost+found", "manifest.json"))

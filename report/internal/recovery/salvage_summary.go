@@ -55,7 +55,7 @@ func salvagedTopics(partitions []repair.SalvagedPartition) []*salvagedTopic {
 func salvageByTopic(partitions []repair.SalvagedPartition) []string {
 	table := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">BATCHES", ">GAPS", ">OFFSETS MISSING", ">BATCHES LEFT OUT", ""}}
 	for _, topic := range salvagedTopics(partitions) {
-		remark := words.If(topic.empty > 0, "no intact batch in "+words.Partitions(topic.empty), "")
+		remark := words.When(topic.empty > 0, "no intact batch in "+words.Partitions(topic.empty))
 		table.Add(page.ShortName(topic.name), words.Comma(topic.partitions), words.Comma(topic.batches), words.Comma(topic.gaps), words.Comma(topic.missingOffsets), words.Comma(topic.leftOutBatches), remark)
 	}
 	return table.Top("", "topic", "topics")

@@ -30,7 +30,7 @@ func (t *RepairPlan) summary() (out page.Lines) {
 	for i, group := range t.groupActions(actionKind) {
 		first := group[0]
 		example = cmp.Or(example, first.Partition)
-		head := fmt.Sprintf("%s: %s", first.Kind, words.Count(len(group), "action", "actions"))
+		head := fmt.Sprintf("%s: %s", first.Kind, words.Quantity(len(group), "action"))
 		if n := unconfirmed(group); n > 0 {
 			head += fmt.Sprintf(", %s --confirm %s", words.Count(n, "needs", "need"), first.Kind)
 		}

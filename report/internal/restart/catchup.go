@@ -166,7 +166,7 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 		who += " (guessed to be leading)"
 	}
 	out.Headline("TRUNCATES ", "broker %s truncates what %s %s: %s (%s)%s", b.Follower.Name, who, lack, what, strings.Join(where, "; "),
-		words.If(counts, ". They have to be saved first", ""))
+		words.When(counts, ". They have to be saved first"))
 }
 
 func (t *Catchups) label(b *incident.BrokerCatchup) string {
@@ -223,7 +223,7 @@ func (t *Catchups) describeWork(b *incident.BrokerCatchup) string {
 		peak += d.Peak
 		grows = grows || d.Grows
 	}
-	text := "peak disk use " + words.If(grows, "at least ", "") + words.Bytes(peak)
+	text := "peak disk use " + words.When(grows, "at least ") + words.Bytes(peak)
 	return strings.Join(append(parts, text), "; ")
 }
 
@@ -254,7 +254,7 @@ func (t *Catchups) requiredRate(b *incident.BrokerCatchup) string {
 	n := &b.Needs[0]
 	s := fmt.Sprintf("%s must be above %s", throttleName(n), rateText(n.Rate))
 	if rest := len(b.Needs) - 1; rest > 0 {
-		s += " (and " + words.Count(rest, "more throttle", "more throttles") + ")"
+		s += " (and " + words.Quantity(rest, "more throttle") + ")"
 	}
 	if !math.IsInf(n.AtTwice, 0) && !math.IsNaN(n.AtTwice) {
 		s += "; at twice that it takes " + words.Duration(n.AtTwice)
@@ -293,7 +293,7 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	notes := 0
 	for _, f := range rows {
 		cut := words.If(f.Truncates(), fmt.Sprint(f.TruncateTo), "-")
-		leader := f.Leader.Name + words.If(f.Guess, "?", "")
+		leader := f.Leader.Name + words.When(f.Guess, "?")
 		end := fmt.Sprint(f.LogEnd)
 		if f.State == incident.FollowerEmpty || f.State == incident.FollowerAbsent {
 			end = "-"
@@ -318,7 +318,7 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 		out.Text(2, "%s in sync", words.Count(n, "other partition is", "other partitions are"))
 	}
 	for _, d := range b.Dirs {
-		least := words.If(d.Grows, "at least ", "")
+		least := words.When(d.Grows, "at least ")
 		out.Text(2, "%s: these partitions use %s now, %s%s at the peak, and %s%s after catching up.",
 			cmp.Or(d.Path, "an unknown disk"), words.Bytes(d.Now), least, words.Bytes(d.Peak), least, words.Bytes(d.After))
 	}

@@ -24,12 +24,12 @@ func (t *Starts) expires(out *narrate.Blocks) {
 	}
 	out.Headline(verdict.StartEmpties.Word(), "soon after the start of %s, retention deletes all %s of %s. The limit is %s (%s)%s. To keep the records, %s before the start%s",
 		who, records, partitionsSuchAs(e.Partitions, e.Example), limitOf(e.Limit), e.Limit.Key+", "+e.Limit.From(),
-		words.If(e.Limit.Assumed, ", unless a setting that is not among the inputs overrides it", ""), how,
-		words.If(e.InSeconds > 0, ". "+seconds+" and deletes them at once, unless retention.ms is -1", ""))
+		words.When(e.Limit.Assumed, ", unless a setting that is not among the inputs overrides it"), how,
+		words.When(e.InSeconds > 0, ". "+seconds+" and deletes them at once, unless retention.ms is -1"))
 }
 
 func partitionsSuchAs(n int, example string) string {
-	return words.If(n > 1, words.Comma(n)+" partitions, such as ", "") + example
+	return words.When(n > 1, words.Comma(n)+" partitions, such as ") + example
 }
 
 // expiresByDefault mentions the logs that Kafka's default retention would empty. This is a remark

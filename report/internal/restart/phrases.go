@@ -18,7 +18,7 @@ func harmlessWork(ps *incident.PartitionStart) string {
 	work.Add(ps)
 	var parts []string
 	if work.Replaced > 0 {
-		parts = append(parts, "a finished compaction (.swap) replaces "+words.Count(work.Replaced, "segment", "segments"))
+		parts = append(parts, "a finished compaction (.swap) replaces "+words.Quantity(work.Replaced, "segment"))
 	}
 	if verdict.CutsOnlyZeros(ps) {
 		parts = append(parts, zerosProse(&ps.Cut))
@@ -61,7 +61,7 @@ func cutProse(c *incident.CutTotals) string {
 	rest := c.Bytes - c.Zeros - c.Torn
 	switch {
 	case c.Records > 0 && c.Damaged > 0:
-		return fmt.Sprintf("it drops %s and %s (%s)", words.Records(c.Records), words.Count(c.Damaged, "damaged offset", "damaged offsets"), words.ExactBytes(c.Bytes))
+		return fmt.Sprintf("it drops %s and %s (%s)", words.Records(c.Records), words.Quantity(c.Damaged, "damaged offset"), words.ExactBytes(c.Bytes))
 	case c.Records > 0:
 		return fmt.Sprintf("it drops %s (%s)", words.Records(c.Records), words.ExactBytes(c.Bytes))
 	case c.Torn > 0 && rest == 0:

@@ -156,7 +156,7 @@ func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
 		value = append(value, s)
 	}
 	if more > 0 {
-		value = append(value, "… and "+words.Count(more, "action", "actions")+" like these, all with --full")
+		value = append(value, "… and "+words.Quantity(more, "action")+" like these, all with --full")
 	}
 	return value, rest
 }

@@ -134,11 +134,11 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 		t.dir(out, b, d)
 	}
 	for i, line := range narrate.Settings(b) {
-		out.Row(2, words.If(i == 0, "settings", ""), "%s", line)
+		out.Row(2, words.When(i == 0, "settings"), "%s", line)
 	}
 	var work []string
 	if sum.Recovered > 0 {
-		work = append(work, "recovers "+words.Count(sum.Recovered, "segment", "segments"))
+		work = append(work, "recovers "+words.Quantity(sum.Recovered, "segment"))
 	}
 	if sum.ScanBytes > 0 {
 		work = append(work, "reads "+words.Count(sum.ScanBytes, "byte of .log files", "bytes of .log files"))
@@ -150,16 +150,16 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 		work = append(work, "creates "+words.Count(sum.Unfilled, "empty .timeindex", "empty .timeindex files"))
 	}
 	if sum.Zeros.Zeros > 0 {
-		work = append(work, fmt.Sprintf("truncates %s of zeros from %s", words.ExactBytes(sum.Zeros.Zeros), words.Count(sum.Zeros.Logs, "log", "logs")))
+		work = append(work, fmt.Sprintf("truncates %s of zeros from %s", words.ExactBytes(sum.Zeros.Zeros), words.Quantity(sum.Zeros.Logs, "log")))
 	}
 	if sum.Replaced > 0 {
-		work = append(work, "replaces "+words.Count(sum.Replaced, "segment", "segments")+" with a finished compaction (.swap)")
+		work = append(work, "replaces "+words.Quantity(sum.Replaced, "segment")+" with a finished compaction (.swap)")
 	}
 	if sum.Expired > 0 {
-		work = append(work, fmt.Sprintf("deletes %s (%s) whose records have expired, were compacted, or are still in a replica", words.Count(sum.Expired, ".deleted segment", ".deleted segments"), words.ExactBytes(sum.ExpiredBytes)))
+		work = append(work, fmt.Sprintf("deletes %s (%s) whose records have expired, were compacted, or are still in a replica", words.Quantity(sum.Expired, ".deleted segment"), words.ExactBytes(sum.ExpiredBytes)))
 	}
 	if sum.Empty > 0 {
-		work = append(work, "deletes "+words.Count(sum.Empty, ".deleted segment", ".deleted segments")+" of 0 bytes")
+		work = append(work, "deletes "+words.Quantity(sum.Empty, ".deleted segment")+" of 0 bytes")
 	}
 	if len(work) > 0 {
 		label := "the start"

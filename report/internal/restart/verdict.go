@@ -128,7 +128,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 		listFiles(&out, sum.DeletedTopics.Files)
 	}
 	if sum.Cut.Logs > 0 {
-		say("CUTS", "%s truncates %s: %s (%s)", after, words.Count(sum.Cut.Logs, "log", "logs"), cutProse(&sum.Cut), firstCut(sum.FirstCut)+words.If(sum.Cut.Logs > 1, ", …", ""))
+		say("CUTS", "%s truncates %s: %s (%s)", after, words.Quantity(sum.Cut.Logs, "log"), cutProse(&sum.Cut), firstCut(sum.FirstCut)+words.When(sum.Cut.Logs > 1, ", …"))
 		var missing narrate.Blocks
 		for _, m := range sum.Missing {
 			missing.Text(page.BodyIndent, "%s", watermarkShort(m))
@@ -141,7 +141,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 	}
 	out.List(hidden, maxStartActions, "… and records of %s more partitions")
 	if n := len(sum.Undated); n > 0 {
-		say(verdict.StartExpires.Word(), "%s, %s (%s): %s", who, words.Count(n, "segment", "segments"), sum.Undated[0]+words.If(n > 1, ", …", ""), verdict.StartExpires.Meaning())
+		say(verdict.StartExpires.Word(), "%s, %s (%s): %s", who, words.Quantity(n, "segment"), sum.Undated[0]+words.When(n > 1, ", …"), verdict.StartExpires.Meaning())
 	}
 	if sum.Strays > 0 {
 		say("STRAY", "%s renames %s to -stray and no longer serves the records there", after, words.Count(sum.Strays, "partition directory", "partition directories"))
@@ -153,7 +153,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 		say("NOT READ", "%s of %s could not be read", words.Count(sum.Unreadable, "partition directory", "partition directories"), who)
 	}
 	if failed := t.failedReads(b); len(failed) > 0 {
-		more := words.If(len(failed) > 1, fmt.Sprintf(", and %d more", len(failed)-1), "")
+		more := words.When(len(failed) > 1, fmt.Sprintf(", and %d more", len(failed)-1))
 		say("NOT READ", "%s could not be read, so the prediction for %s is uncertain", failed[0].Path+more, who)
 	}
 	if len(out) > 0 {
@@ -217,14 +217,14 @@ func (t *Starts) warnOfTruncation(out *narrate.Blocks, sum *verdict.NodeStart, w
 	if len(where) > 4 {
 		where = []string{"in " + words.Partitions(len(where))}
 	}
-	leader := narrate.Brokers(k.Leaders) + words.If(k.Guess, " (guessed to be leading)", "")
+	leader := narrate.Brokers(k.Leaders) + words.When(k.Guess, " (guessed to be leading)")
 	out.Headline("KEEP STOPPED", "%s: %s it %s what %s %s: %s (%s)", who, words.If(aborts, "once it is able to start,", "if it starts,"),
 		words.If(k.Guess, "may truncate", "truncates"), leader, words.Plural(len(k.Leaders), "lacks", "lack"), k.Lost.Phrase(), strings.Join(where, "; "))
 }
 
 // firstCut names a truncated partition, and the offsets if they are known.
 func firstCut(s verdict.PartitionSpan) string {
-	return s.Partition + words.If(s.From < s.To, ", "+words.Offsets(s.From, s.To), "")
+	return s.Partition + words.When(s.From < s.To, ", "+words.Offsets(s.From, s.To))
 }
 
 // actsOn returns the verb phrase that says whether a start deletes or truncates the given files.
@@ -240,7 +240,7 @@ func actsOn(save []verdict.DoomedFile) string {
 	case deletes == 0:
 		return "truncates " + words.Count(cuts, "file that holds", "files that hold")
 	case cuts > 0:
-		return fmt.Sprintf("deletes %s and truncates %d more, which together hold", words.Count(deletes, "file", "files"), cuts)
+		return fmt.Sprintf("deletes %s and truncates %d more, which together hold", words.Quantity(deletes, "file"), cuts)
 	}
 	return "deletes " + words.Count(deletes, one+" that holds", many+" that hold")
 }
