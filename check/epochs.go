@@ -80,7 +80,7 @@ func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) (out []finding.Fin
 // damaged. Healthy replicas have equal files, so without a contradiction an equal file does not suggest that it was
 // copied.
 func contradiction(l *replica.Log, d epoch.Difference) bool {
-	return d.Kind == epoch.InsideOtherEpoch && !slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
+	return d.Kind == epoch.InsideOtherEpoch && !l.Anomalies.Any(func(a replica.Anomaly) bool {
 		return a.Kind == replica.EpochOutOfLine && a.From <= d.StartOffset && d.StartOffset < a.To
 	})
 }

@@ -24,7 +24,7 @@ func (l *Log) AnomaliesIn(from, to int64) ([]Anomaly, error) {
 		return out, nil
 	}
 	add := func(kind AnomalyKind, b *Block, from, to int64) {
-		if !slices.ContainsFunc(l.Anomalies.Kept, func(a Anomaly) bool {
+		if !l.Anomalies.Any(func(a Anomaly) bool {
 			return a.Segment == b.Segment && a.Position == b.Position && a.To == to && a.File == nil
 		}) {
 			out = append(out, Anomaly{Kind: kind, Segment: b.Segment, Position: b.Position, From: from, To: to, Epoch: b.Epoch})

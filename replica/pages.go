@@ -182,7 +182,7 @@ func (l *Log) collectedBlocks(from, to int64, outline bool) iter.Seq2[Block, err
 // isIntactAndDense reports whether every offset of a stretch is in an intact batch.
 func (l *Log) isIntactAndDense(s *bundle.Stretch) bool {
 	return s.Flawed == 0 && max(l.Anomalies.Counts[Gap], l.Anomalies.Counts[SegmentGap]) <= anomaly.MaxKept &&
-		!slices.ContainsFunc(l.Anomalies.Kept, func(a Anomaly) bool { return (a.Kind == Gap || a.Kind == SegmentGap) && a.From < s.To && s.From < a.To })
+		!l.Anomalies.Any(func(a Anomaly) bool { return (a.Kind == Gap || a.Kind == SegmentGap) && a.From < s.To && s.From < a.To })
 }
 
 func (l *Log) summaries(from, to int64, each func(*Block) bool) {

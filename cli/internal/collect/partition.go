@@ -159,7 +159,7 @@ func (x *collection) readLog(l *bundle.Listing, c *replica.Collector, src replic
 var routineAnomalies = []replica.AnomalyKind{replica.IndexNotTrimmed, replica.IndexStale, replica.TxnIndexBehind, replica.Gap, replica.SegmentGap, replica.FutureTimestamp}
 
 func onlyRoutineAnomalies(l *replica.Log) bool {
-	return !slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool { return !slices.Contains(routineAnomalies, a.Kind) })
+	return !l.Anomalies.Any(func(a replica.Anomaly) bool { return !slices.Contains(routineAnomalies, a.Kind) })
 }
 
 // startIsRoutine reports whether a broker start has nothing to repair in the log. The prediction of
@@ -174,7 +174,7 @@ func startIsRoutine(l *replica.Log) bool {
 	if p.LogDir.CleanShutdown && l.Anomalies.Counts[replica.IndexNotTrimmed]+l.Anomalies.Counts[replica.IndexStale] > 0 {
 		return false // after a clean shutdown, Kafka trusts these indexes
 	}
-	if slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
+	if l.Anomalies.Any(func(a replica.Anomaly) bool {
 		return a.Kind == replica.IndexNotTrimmed && a.Segment < len(l.Segments)-1
 	}) {
 		return false // retention deletes a closed segment with such a time index, unless the start rebuilds it

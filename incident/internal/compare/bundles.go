@@ -178,7 +178,7 @@ func (m *missingDetail) askAboutDifferences(anyLeader bool) {
 			for _, s := range spans.Clip(slices.Concat(l.Differing(h), l.Uncompared(h)), max(l.LogStartOffset, h.LogStartOffset), h.LogEndOffset) {
 				// Evidence about lost records is sought from there to the end, as are retries after damage.
 				rest := replica.Span{From: s.From, To: math.MaxInt64}
-				damaged := slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool { return a.File == nil && a.From < s.To && s.From < a.To })
+				damaged := l.Anomalies.Any(func(a replica.Anomaly) bool { return a.File == nil && a.From < s.To && s.From < a.To })
 				if damaged {
 					m.ask(leader, rest, bundle.Batches)
 				}

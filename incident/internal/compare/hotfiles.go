@@ -2,7 +2,6 @@ package compare
 
 import (
 	"context"
-	"slices"
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
@@ -43,7 +42,7 @@ func CleanedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
 // DeletedMeanwhile reports whether retention may have deleted the segments of some offsets after
 // older ones had been copied. Unless a log start confirms it, they are recorded as undetermined.
 func DeletedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
-	if !c.Hot() || !slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+	if !c.Hot() || !c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
 		return a.Kind == replica.SegmentGap && a.From <= from && to <= a.To
 	}) {
 		return false

@@ -33,7 +33,7 @@ func isCopyArtifact(p *model.Partition, c *model.Copy, f *finding.Finding) bool 
 	case check.Has(f.Code, check.Transient):
 		return true // records that are really missing are reported as a gap or a short log
 	case f.Code == finding.SegmentGap:
-		return !slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+		return !c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
 			return a.Kind == replica.SegmentGap && !compare.DeletedMeanwhile(p, c, a.From, a.To)
 		})
 	case f.Code == finding.InterruptedSwap:

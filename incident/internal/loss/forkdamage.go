@@ -43,7 +43,7 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 		// Junk at the end has no offsets of its own. The high watermark says how far the log reached.
 		end, hw := c.Log.LogEndOffset, c.Log.HighWatermark
 		if hw != nil && *hw > end && c.End == model.EndFinal && epoch.Load(c.Log.Checkpoint).EpochFor(*hw-1) == before &&
-			slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool { return a.Kind == replica.JunkBytes && a.From < 0 }) {
+			c.Log.Anomalies.Any(func(a replica.Anomaly) bool { return a.Kind == replica.JunkBytes && a.From < 0 }) {
 			damaged = append(damaged, replica.Block{Base: end, Last: *hw - 1, WrittenEpoch: -1, Flaws: replica.Unreadable})
 		}
 		for _, d := range damaged {

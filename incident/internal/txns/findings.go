@@ -105,7 +105,7 @@ func closedCleanly(l *replica.Log) bool {
 	if last < 0 || l.Segments[last].Index == nil || l.Segments[last].Index.Size == 0 {
 		return false
 	}
-	return !slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
+	return !l.Anomalies.Any(func(a replica.Anomaly) bool {
 		return a.Segment == last && (a.Kind == replica.IndexNotTrimmed || a.Kind == replica.IndexFullOfZeros || a.Kind == replica.IndexStale)
 	})
 }

@@ -166,7 +166,7 @@ func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 // nextStepsBack reports whether the donor's batch after b steps back to an offset below from, the start
 // of the hole. That puts b's own offset in doubt.
 func nextStepsBack(donor *replica.Log, b *replica.Block, from int64) bool {
-	return !donor.Ascending && slices.ContainsFunc(donor.Anomalies.Kept, func(a replica.Anomaly) bool {
+	return !donor.Ascending && donor.Anomalies.Any(func(a replica.Anomaly) bool {
 		return a.Kind == replica.Backwards && a.From < from && a.Segment == b.Segment && a.Position == b.Position+b.Length
 	})
 }

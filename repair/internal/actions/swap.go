@@ -154,7 +154,7 @@ func (w *dirPlanner) resolveRenames() {
 			w.add(plan.Action{Kind: plan.FinishRename, Edits: edits}, []*locatedFinding{x}, subject, why)
 		}
 		switch {
-		case twin != nil && slices.ContainsFunc(w.log.Anomalies.Kept, func(a replica.Anomaly) bool {
+		case twin != nil && w.log.Anomalies.Any(func(a replica.Anomaly) bool {
 			return a.Segment >= 0 && a.Segment < len(w.log.Segments) && w.log.Segments[a.Segment].Log == twin.Log && a.File == nil && a.Kind != replica.IndexMissing && a.Kind != replica.TimeIndexMissing
 		}):
 			continue // salvage must choose between the two files

@@ -29,7 +29,7 @@ func (w *dirPlanner) skipIntactStart(edit *logedit.Result, base int64) bool {
 	}
 	start := edit.Segments[i].Pieces[0]
 	stays := start == plan.Piece{Root: w.t.Index, File: log, Length: start.Length}
-	wrongEntries := slices.ContainsFunc(w.log.Anomalies.Kept, func(a replica.Anomaly) bool {
+	wrongEntries := w.log.Anomalies.Any(func(a replica.Anomaly) bool {
 		return a.File != nil && a.File.BaseOffset == base && a.Kind != replica.IndexNotTrimmed && a.Kind != replica.IndexStale
 	})
 	large := stays && start.Length > readEntirely
@@ -61,7 +61,7 @@ func (w *dirPlanner) skipIntactStart(edit *logedit.Result, base int64) bool {
 // has, or a later segment may need one.
 func (w *dirPlanner) changesAborts(edit *logedit.Result, active int) bool {
 	wrongIndex := w.log.Anomalies.Counts[replica.TxnIndexBehind]+w.log.Anomalies.Counts[replica.TxnIndexMismatch] > 0 ||
-		slices.ContainsFunc(w.log.Anomalies.Kept, func(a replica.Anomaly) bool { return a.File != nil && a.File.Kind == logdir.KindTxnIndex })
+		w.log.Anomalies.Any(func(a replica.Anomaly) bool { return a.File != nil && a.File.Kind == logdir.KindTxnIndex })
 	changesEarlier := edit.Changed >= 0 && edit.Changed < edit.Segments[active].Base
 	writesAbort := slices.ContainsFunc(w.crash.batches[w.p], func(b plan.NewBatch) bool { return b.Marker != nil && !b.Marker.Commit })
 	changed := wrongIndex || changesEarlier || writesAbort

@@ -84,7 +84,7 @@ func (d *draft) unknownStarts() {
 
 // damaged reports whether something unreadable lies in the offsets [from, to).
 func (d *draft) damaged(from, to int64) bool {
-	return slices.ContainsFunc(d.log.Anomalies.Kept, func(a replica.Anomaly) bool {
+	return d.log.Anomalies.Any(func(a replica.Anomaly) bool {
 		return slices.Contains(damageKinds, a.Kind) && a.From < to && a.To > from
 	})
 }

@@ -26,7 +26,7 @@ func (s *editor) isMissing(from, to int64) bool {
 // never touches the newest segment, and it replaces a .log together with its indexes.
 func (s *editor) filesShowMissing(from, to int64) bool {
 	return from >= assemble.ActiveBase(s.Copy.Log) || len(s.orphansIn(from, to)) > 0 ||
-		slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
+		s.log.Anomalies.Any(func(a replica.Anomaly) bool {
 			return a.Kind == replica.IndexPointsNowhere && a.From >= from && a.From < to
 		})
 }

@@ -95,7 +95,7 @@ func Extend(p *assemble.Planner, part *incident.Partition, x *tails.Extension, r
 func (s *extender) keepIntactStart(segment int) int64 {
 	c := s.replica.Copy
 	b := s.Find(c.Log, s.replica.From-1, func(b *replica.Block) bool { return b.Flaws == 0 && b.Segment == segment })
-	if b == nil || b.Position == 0 || slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+	if b == nil || b.Position == 0 || c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
 		return a.File == nil && a.Segment == segment && a.Length > 0 && a.Position < b.Position
 	}) {
 		return s.next

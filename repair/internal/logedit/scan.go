@@ -127,7 +127,7 @@ func (s *editor) addUnusable(b *placement.Batch) {
 
 // isZeros reports whether a block has only zero bytes.
 func (s *editor) isZeros(b *replica.Block) bool {
-	return slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
+	return s.log.Anomalies.Any(func(a replica.Anomaly) bool {
 		return a.Kind == replica.ZeroHole && a.Segment == b.Segment && a.Position <= b.Position && a.Position+a.Length >= b.Position+b.Length
 	})
 }

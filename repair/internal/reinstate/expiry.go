@@ -1,7 +1,6 @@
 package reinstate
 
 import (
-	"slices"
 	"time"
 
 	"kafsck/broker"
@@ -19,7 +18,7 @@ func Compacted(p *incident.Partition, c *incident.Copy) bool {
 	missing := func(a replica.Anomaly) bool { return a.Kind == replica.Gap || a.Kind == replica.SegmentGap }
 	l := c.Log
 	beginsLate := len(l.Lineage) > 0 && l.Lineage[0].From > l.Segments[0].BaseOffset
-	return p.Compacted() || l.Sparse || c.State != replica.Live && (beginsLate || slices.ContainsFunc(l.Anomalies.Kept, missing))
+	return p.Compacted() || l.Sparse || c.State != replica.Live && (beginsLate || l.Anomalies.Any(missing))
 }
 
 // horizon is how far ahead retention is predicted. Records that survive only a few more minutes do not count as saved.

@@ -1,6 +1,8 @@
 package anomaly
 
 import (
+	"slices"
+
 	"kafsck/batch"
 	"kafsck/logdir"
 	"kafsck/replica/internal/block"
@@ -68,6 +70,9 @@ func (a *List) Add(x Anomaly) {
 		a.Kept, a.lastSegment[x.Kind] = append(a.Kept, x), x.Segment
 	}
 }
+
+// Any reports whether one of the kept anomalies matches.
+func (a *List) Any(match func(Anomaly) bool) bool { return slices.ContainsFunc(a.Kept, match) }
 
 // Room reports whether another anomaly of this kind would be stored. If it would not, Room counts the anomaly
 // itself, so that the caller need not format it or call Add.
