@@ -148,7 +148,7 @@ func Load(ctx context.Context, p *logdir.Partition, in LoadInput) (*Loaded, erro
 
 // loadWithout is Load that does not read the ranges that a quick read skipped.
 func loadWithout(ctx context.Context, p *logdir.Partition, in LoadInput, unread []logdir.UnreadRange) (*Loaded, error) {
-	l := &loader{ctx: ctx, in: in, p: p, out: &Loaded{Dir: p.Dir, Outcome: OK}, unread: map[string][]logdir.UnreadRange{}}
+	l := &loader{ctx: ctx, LoadInput: in, p: p, out: &Loaded{Dir: p.Dir, Outcome: OK}, unread: map[string][]logdir.UnreadRange{}}
 	for _, u := range unread {
 		l.unread[u.File] = append(l.unread[u.File], u)
 	}

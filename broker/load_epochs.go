@@ -53,7 +53,7 @@ func (l *loader) loadEpochs() error {
 		return f.Err
 	}
 	if m := p.Epochs.Malformed; m != nil {
-		if m.Unchecked && !l.in.Version.Before(3, 1) {
+		if m.Unchecked && !l.Version.Before(3, 1) {
 			return throw(unchecked, "NumberFormatException or IllegalArgumentException", epochsName, "line %d: %s", m.Line, m.Reason)
 		}
 		return l.checkpointFailure(throw(ioException, "IOException", epochsName, "line %d: %s", m.Line, m.Reason))
@@ -65,7 +65,7 @@ func (l *loader) loadEpochs() error {
 // checkpointFailure is what becomes of a checkpoint that cannot be read: the log directory goes
 // offline since 3.2.1, before that the broker stops (KAFKA-13949).
 func (l *loader) checkpointFailure(err error) error {
-	if l.in.Version.Before(3, 2) {
+	if l.Version.Before(3, 2) {
 		err.(*thrown).kind = unchecked
 	}
 	return err
@@ -182,7 +182,7 @@ func (l *loader) topicID() (bool, error) {
 	if l.dir.others[topicName] {
 		return true, throw(ioException, "IOException", topicName, "is not a regular file")
 	}
-	if f == nil || l.dir.files[topicName] == nil || l.in.Version.Before(2, 8) {
+	if f == nil || l.dir.files[topicName] == nil || l.Version.Before(2, 8) {
 		return false, nil
 	}
 	m := l.p.Meta

@@ -35,7 +35,7 @@ type timeEntry struct {
 // offsetIndex is an OffsetIndex: mapped when it is first needed, made and preallocated if missing.
 // Whatever is in a file that was there counts as entries, also zero bytes.
 type offsetIndex struct {
-	f          *modelFile
+	*modelFile
 	base       int64
 	entries    int64
 	lastOffset int64
@@ -71,7 +71,7 @@ func (l *loader) offsetIndex(s *modelSegment) (*offsetIndex, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &offsetIndex{f: f, base: s.base, entries: n, segmentLog: s.log}
+	x := &offsetIndex{modelFile: f, base: s.base, entries: n, segmentLog: s.log}
 	if err := l.setLast(x); err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ const quickIndexBlock = 1024
 
 // offsetEntry is OffsetIndex.parseEntry.
 func (l *loader) offsetEntry(x *offsetIndex, n int64) (offsetEntry, error) {
-	if b := x.f.offsets; x.f.isBuilt {
+	if b := x.offsets; x.isBuilt {
 		if b.dropped {
 			if err := l.rebuild(x); err != nil {
 				return offsetEntry{}, err
@@ -115,7 +115,7 @@ func (l *loader) offsetEntry(x *offsetIndex, n int64) (offsetEntry, error) {
 		if len(l.unread) > 0 {
 			from, length = at-at%quickIndexBlock, quickIndexBlock
 		}
-		b, err := l.reader.small(x.f, from, length)
+		b, err := l.reader.small(x.modelFile, from, length)
 		if err != nil {
 			return offsetEntry{}, err
 		}
@@ -127,7 +127,7 @@ func (l *loader) offsetEntry(x *offsetIndex, n int64) (offsetEntry, error) {
 
 // rebuild walks the .log once more for the entries that a recovery gave the index.
 func (l *loader) rebuild(x *offsetIndex) error {
-	b := x.f.offsets
+	b := x.offsets
 	b.dropped = false
 	b.entries = make([]offsetEntry, 0, x.entries)
 	lastIndexed := int64(0)
@@ -213,20 +213,20 @@ func (l *loader) lookup(x *offsetIndex, target int64) (position int64, err error
 // reset is AbstractIndex.reset: no entries, and room for as many as there may be.
 func (x *offsetIndex) reset() {
 	x.entries, x.lastOffset, x.haveBlock = 0, x.base, false
-	x.f.resize(maxIndexBytes)
-	x.f.isBuilt, x.f.offsets = true, &builtOffsets{log: x.segmentLog}
-	x.f.src, x.f.held = nil, 0
+	x.resize(maxIndexBytes)
+	x.isBuilt, x.offsets = true, &builtOffsets{log: x.segmentLog}
+	x.src, x.held = nil, 0
 }
 
 // append is OffsetIndex.append.
 func (x *offsetIndex) append(offset, position int64) error {
 	switch {
 	case x.entries >= maxIndexBytes/offsetEntrySize:
-		return throw(unchecked, "IllegalArgumentException", x.f.name, "the index is full")
+		return throw(unchecked, "IllegalArgumentException", x.name, "the index is full")
 	case x.entries > 0 && offset <= x.lastOffset:
-		return throw(invalidOffset, "InvalidOffsetException", x.f.name, "offset %d is out of order after %d", offset, x.lastOffset)
+		return throw(invalidOffset, "InvalidOffsetException", x.name, "offset %d is out of order after %d", offset, x.lastOffset)
 	}
-	x.f.offsets.entries = append(x.f.offsets.entries, offsetEntry{int32(offset - x.base), int32(position)})
+	x.offsets.entries = append(x.offsets.entries, offsetEntry{int32(offset - x.base), int32(position)})
 	x.entries++
 	x.lastOffset = offset
 	return nil
@@ -249,7 +249,7 @@ func (l *loader) truncateIndex(x *offsetIndex, offset int64) error {
 		}
 	}
 	x.entries = n
-	if b := x.f.offsets; x.f.isBuilt && int64(len(b.entries)) > n {
+	if b := x.offsets; x.isBuilt && int64(len(b.entries)) > n {
 		b.entries = b.entries[:n]
 	}
 	return l.setLast(x)
@@ -257,7 +257,7 @@ func (l *loader) truncateIndex(x *offsetIndex, offset int64) error {
 
 // timeIndex is a TimeIndex. Only how many entries it has and its last one decide anything.
 type timeIndex struct {
-	f             *modelFile
+	*modelFile
 	base          int64
 	entries       int64
 	lastTimestamp int64
@@ -273,7 +273,7 @@ func (l *loader) timeIndex(s *modelSegment) (*timeIndex, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &timeIndex{f: f, base: s.base, entries: n}
+	x := &timeIndex{modelFile: f, base: s.base, entries: n}
 	if err := l.setLastTime(x); err != nil {
 		return nil, err
 	}
@@ -292,13 +292,13 @@ func (l *loader) setLastTime(x *timeIndex) error {
 }
 
 func (l *loader) timeEntry(x *timeIndex, n int64) (timeEntry, error) {
-	if x.f.isBuilt {
-		if n < int64(len(x.f.times)) {
-			return x.f.times[n], nil
+	if x.isBuilt {
+		if n < int64(len(x.times)) {
+			return x.times[n], nil
 		}
 		return timeEntry{}, nil
 	}
-	b, err := l.reader.small(x.f, n*timeEntrySize, timeEntrySize)
+	b, err := l.reader.small(x.modelFile, n*timeEntrySize, timeEntrySize)
 	if err != nil {
 		return timeEntry{}, err
 	}
@@ -307,15 +307,15 @@ func (l *loader) timeEntry(x *timeIndex, n int64) (timeEntry, error) {
 
 func (x *timeIndex) reset() {
 	x.entries, x.lastTimestamp, x.lastOffset = 0, -1, x.base
-	x.f.resize(maxIndexBytes / timeEntrySize * timeEntrySize)
-	x.f.isBuilt, x.f.times = true, nil
-	x.f.src, x.f.held = nil, 0
+	x.resize(maxIndexBytes / timeEntrySize * timeEntrySize)
+	x.isBuilt, x.times = true, nil
+	x.src, x.held = nil, 0
 }
 
 // maybeAppend is TimeIndex.maybeAppend.
 func (x *timeIndex) maybeAppend(timestamp, offset int64, skipFullCheck bool) error {
 	const most = maxIndexBytes / timeEntrySize
-	f := x.f
+	f := x.modelFile
 	switch {
 	case !skipFullCheck && x.entries >= most-1:
 		return throw(unchecked, "IllegalArgumentException", f.name, "the time index is full")

@@ -17,7 +17,7 @@ type loader struct {
 	unread map[string][]logdir.UnreadRange // by file name; see unreadAt
 
 	ctx context.Context
-	in  LoadInput
+	LoadInput
 	p   *logdir.Partition
 	out *Loaded
 
@@ -72,7 +72,7 @@ func (l *loader) load() error {
 	if err != nil {
 		return err
 	}
-	if err := l.settle(logStart, end, recoveryPoint); err != nil || !l.in.findUndated || l.out.Outcome != OK {
+	if err := l.settle(logStart, end, recoveryPoint); err != nil || !l.LoadInput.findUndated || l.out.Outcome != OK {
 		return err
 	}
 	return l.findUndated()
@@ -87,7 +87,7 @@ func (l *loader) findUndated() error {
 		if f == nil || f.isBuilt || f.size < 2*timeEntrySize || s.log.size == 0 {
 			continue
 		}
-		last, err := l.timeEntry(&timeIndex{f: f}, f.size/timeEntrySize-1)
+		last, err := l.timeEntry(&timeIndex{modelFile: f}, f.size/timeEntrySize-1)
 		if err != nil {
 			return err
 		}
@@ -133,14 +133,14 @@ func (l *loader) loadLog() (end, recoveryPoint, logStart int64, err error) {
 		l.put(s)
 	}
 	l.epochs.truncateFromEnd(end)
-	logStart = max(l.in.LogStart, l.segments[0].base)
-	if l.in.Tiered {
-		logStart = l.in.LogStart
+	logStart = max(l.LogStart, l.segments[0].base)
+	if l.Tiered {
+		logStart = l.LogStart
 	}
-	if l.in.Version.Before(3, 0) {
+	if l.Version.Before(3, 0) {
 		l.epochs.truncateFromStart(logStart)
 	} else {
-		l.epochs.truncateFromStart(l.in.LogStart)
+		l.epochs.truncateFromStart(l.LogStart)
 	}
 	if len(l.producers.producers)+len(l.producers.completed) > 0 {
 		return fail(throw(unchecked, "IllegalStateException", "", "producer state must be empty while a log is loaded"))
@@ -152,7 +152,7 @@ func (l *loader) loadLog() (end, recoveryPoint, logStart int64, err error) {
 	if err := l.producers.removeStray(bases); err != nil {
 		return fail(err)
 	}
-	return end, recoveryPoint, logStart, l.rebuildProducers(l.producers, logStart, end, l.in.Clean)
+	return end, recoveryPoint, logStart, l.rebuildProducers(l.producers, logStart, end, l.Clean)
 }
 
 // growIndexes is resizeIndexes of the active segment.
@@ -161,12 +161,12 @@ func (l *loader) growIndexes(s *modelSegment) error {
 	if err != nil {
 		return err
 	}
-	x.f.resize(maxIndexBytes)
+	x.resize(maxIndexBytes)
 	t, err := l.timeIndex(s)
 	if err != nil {
 		return err
 	}
-	t.f.resize(maxIndexBytes / timeEntrySize * timeEntrySize)
+	t.resize(maxIndexBytes / timeEntrySize * timeEntrySize)
 	return nil
 }
 
@@ -304,7 +304,7 @@ func (l *loader) loadSegment(base int64) error {
 		} else {
 			l.act(Action{Action: ActRebuildTxnIndex, File: s.name(".txnindex"), Why: "it is invalid, so Kafka recovers the entire segment: " + err.(*thrown).what + "."})
 		}
-		l.epochsInRecovery = !l.in.Version.Before(3, 0)
+		l.epochsInRecovery = !l.Version.Before(3, 0)
 		if _, err := l.recoverSegment(s); err != nil {
 			return err
 		}

@@ -207,7 +207,7 @@ func (ps *producerState) read(name string) (refused string, err error) {
 		if p.txnFirst < 0 {
 			p.txnFirst = noTxn
 		}
-		if p.expired(ps.l.in.NowMs) {
+		if p.expired(ps.l.NowMs) {
 			return
 		}
 		ps.producers[p.id] = p

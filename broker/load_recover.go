@@ -15,7 +15,7 @@ func (l *loader) recoverSegment(s *modelSegment) (cut int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := l.rebuildProducers(ps, l.in.LogStart, s.base, false); err != nil {
+	if err := l.rebuildProducers(ps, l.LogStart, s.base, false); err != nil {
 		return 0, err
 	}
 	l.act(Action{Action: ActRecover, File: s.log.name, Why: "Kafka checks the size and CRC of every batch, and rebuilds the indexes."})
@@ -27,13 +27,13 @@ func (l *loader) recoverSegment(s *modelSegment) (cut int64, err error) {
 
 // recoverLog is pass 5 and 6.
 func (l *loader) recoverLog() (end, recoveryPoint int64, err error) {
-	if !l.in.Clean {
+	if !l.Clean {
 		if err := l.recoverUnflushed(); err != nil {
 			return 0, 0, err
 		}
 	}
 	kept := false
-	logStart := l.in.LogStart
+	logStart := l.LogStart
 	if n := len(l.segments); n > 0 {
 		if end, err = l.readNextOffset(l.segments[n-1]); err != nil {
 			return 0, 0, err
@@ -60,7 +60,7 @@ func (l *loader) recoverLog() (end, recoveryPoint int64, err error) {
 		}
 		l.put(s)
 	}
-	if kept && l.in.Clean {
+	if kept && l.Clean {
 		return end, end, nil
 	}
 	if !kept {
@@ -68,17 +68,17 @@ func (l *loader) recoverLog() (end, recoveryPoint int64, err error) {
 			return 0, 0, err
 		}
 	}
-	return end, min(l.in.RecoveryPoint, end), nil
+	return end, min(l.RecoveryPoint, end), nil
 }
 
 // recoverUnflushed recovers the segments from the one that holds the recovery point on. What follows
 // the first that loses bytes is deleted.
 func (l *loader) recoverUnflushed() error {
 	l.epochsInRecovery = true
-	if l.in.RecoveryPoint == math.MaxInt64 {
+	if l.RecoveryPoint == math.MaxInt64 {
 		return nil // LogSegments.values of an empty range
 	}
-	unflushed := slices.Clone(l.from(l.in.RecoveryPoint, math.MaxInt64))
+	unflushed := slices.Clone(l.from(l.RecoveryPoint, math.MaxInt64))
 	for i, s := range unflushed {
 		cut, err := l.recoverSegment(s)
 		if throws(err, invalidOffset, ioException) {

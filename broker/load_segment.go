@@ -63,8 +63,8 @@ func (l *loader) sanityCheck(s *modelSegment, newTimeIndex bool) error {
 		if err != nil {
 			return err
 		}
-		x.f.resize(0)
-		l.act(Action{Action: ActCreateTimeIndex, File: x.f.name, Why: "it is missing, so Kafka creates an empty one, which it fills only if it recovers the segment."})
+		x.resize(0)
+		l.act(Action{Action: ActCreateTimeIndex, File: x.name, Why: "it is missing, so Kafka creates an empty one, which it fills only if it recovers the segment."})
 	}
 	return l.checkTxnIndex(s)
 }
@@ -96,7 +96,7 @@ func (l *loader) eachTxn(s *modelSegment, visit func(segment.AbortedTxn) (bool, 
 		if err != nil {
 			return err
 		}
-		if l.in.Version.RefusesTxnEntry(&t) {
+		if l.Version.RefusesTxnEntry(&t) {
 			return throwAt(unchecked, "KafkaException", s.txns.name, t.Pos(), "an entry has the unknown version %d", t.Version)
 		}
 		if more, err := visit(t); err != nil || !more {
@@ -139,13 +139,13 @@ func (l *loader) recoverBatches(s *modelSegment, ps *producerState) (cut int64, 
 	if cut = s.log.size - valid; cut > 0 {
 		l.cutLog(s, valid, reason)
 	}
-	index.f.resize(index.entries * offsetEntrySize)
+	index.resize(index.entries * offsetEntrySize)
 	if err := times.maybeAppend(s.maxTimestamp, s.maxOffset, true); err != nil {
 		return 0, err
 	}
-	times.f.resize(times.entries * timeEntrySize)
+	times.resize(times.entries * timeEntrySize)
 	l.keep(index)
-	times.f.times = nil // nobody looks at them again, except a recovery that begins with none
+	times.times = nil // nobody looks at them again, except a recovery that begins with none
 	return cut, nil
 }
 
@@ -233,8 +233,8 @@ func (l *loader) readMax(s *modelSegment, times *timeIndex) {
 
 // keep keeps the entries of an index that was built, and drops the oldest ones beyond the limit.
 func (l *loader) keep(x *offsetIndex) {
-	l.kept = append(l.kept, x.f.offsets)
-	l.keptEntries += len(x.f.offsets.entries)
+	l.kept = append(l.kept, x.offsets)
+	l.keptEntries += len(x.offsets.entries)
 	for l.keptEntries > maxKept && len(l.kept) > 1 {
 		b := l.kept[0]
 		l.kept = l.kept[1:]
@@ -321,8 +321,8 @@ func (l *loader) truncateTo(s *modelSegment, offset int64, reason *thrown) (cut 
 	if err := l.truncateTxns(s, offset); err != nil {
 		return 0, err
 	}
-	index.f.resize(maxIndexBytes)
-	times.f.resize(maxIndexBytes / timeEntrySize * timeEntrySize)
+	index.resize(maxIndexBytes)
+	times.resize(maxIndexBytes / timeEntrySize * timeEntrySize)
 	if err := l.setLastTime(times); err != nil {
 		return 0, err
 	}

@@ -22,7 +22,7 @@ func (l *loader) settle(logStart, end, recoveryPoint int64) error {
 	if err != nil {
 		return err
 	}
-	hw := l.in.HighWatermark
+	hw := l.HighWatermark
 	if hw < logStart {
 		hw = logStart
 	} else if hw >= end {
@@ -41,9 +41,9 @@ func (l *loader) settle(logStart, end, recoveryPoint int64) error {
 		out.Outcome = DirAsDeletion
 	case l.p.State == logdir.Stray:
 		out.Outcome = BecomesStray
-	case !id && !l.in.KeepStray && l.in.Version.Before(3, 8) && !l.in.Version.Before(3, 7):
+	case !id && !l.KeepStray && l.Version.Before(3, 8) && !l.Version.Before(3, 7):
 		return throw(unchecked, "RuntimeException", topicName, "is missing, and Kafka 3.7 does not start without a topic id")
-	case !id && !l.in.KeepStray && !l.in.Version.Before(3, 8):
+	case !id && !l.KeepStray && !l.Version.Before(3, 8):
 		out.Outcome = BecomesStray
 		l.act(Action{Action: ActRenameStray, File: "", Why: topicName + " is missing, so the broker does not know the topic id. It renames the directory to -stray and never serves it."})
 	}
@@ -71,7 +71,7 @@ func (l *loader) unstable(logStart, end int64) (*int64, error) {
 			return nil, err
 		}
 		if at.ok {
-			if !l.in.Version.Before(4, 0) {
+			if !l.Version.Before(4, 0) {
 				want = at.offset
 			}
 			return &want, nil
@@ -118,10 +118,10 @@ func (l *loader) from(from, to int64) []*modelSegment {
 func (l *loader) closeSegments() {
 	for _, s := range l.segments {
 		if s.index != nil {
-			s.index.f.resize(s.index.entries * offsetEntrySize)
+			s.index.resize(s.index.entries * offsetEntrySize)
 		}
 		if s.times != nil {
-			s.times.f.resize(s.times.entries * timeEntrySize)
+			s.times.resize(s.times.entries * timeEntrySize)
 		}
 	}
 	l.segments = nil

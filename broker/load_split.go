@@ -131,8 +131,8 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 	if err := times.maybeAppend(part.maxTimestamp, part.maxOffset, true); err != nil {
 		return part, 0, err
 	}
-	index.f.resize(index.entries * offsetEntrySize)
-	times.f.resize(times.entries * timeEntrySize)
+	index.resize(index.entries * offsetEntrySize)
+	times.resize(times.entries * timeEntrySize)
 	l.keep(index)
 	return part, end, nil
 }

@@ -231,7 +231,7 @@ func (l *loader) search(f *modelFile, target, from int64) (found, error) {
 		base, err := l.baseOffset(w)
 		return found{ok: true, offset: base, pos: w.Pos}, err
 	}
-	byLast := l.in.Version.Before(4, 1)
+	byLast := l.Version.Before(4, 1)
 	var before walked
 	some := false
 	for pos := from; ; {

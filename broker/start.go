@@ -130,13 +130,13 @@ func Start(ctx context.Context, b *logdir.Broker, opt StartOptions) (*Started, e
 	if opt.Version == (Version{}) {
 		opt.Version = Latest
 	}
-	s := &starter{opt: opt, out: &Started{Broker: b, Version: opt.Version, Outcome: OK}}
+	s := &starter{opt: opt, Started: &Started{Broker: b, Version: opt.Version, Outcome: OK}}
 	for _, ld := range b.Dirs {
-		s.out.Dirs = append(s.out.Dirs, s.dir(ld))
+		s.Dirs = append(s.Dirs, s.dir(ld))
 	}
-	s.out.ZooKeeper = s.zooKeeper()
+	s.ZooKeeper = s.zooKeeper()
 	s.identity()
-	for _, d := range s.out.Dirs {
+	for _, d := range s.Dirs {
 		if opt.Access {
 			s.access(d)
 		}
@@ -157,19 +157,19 @@ func Start(ctx context.Context, b *logdir.Broker, opt StartOptions) (*Started, e
 		s.abort(opt.RefusedFile, "%s", opt.Refusal)
 	}
 	s.settle()
-	return s.out, ctx.Err()
+	return s.Started, ctx.Err()
 }
 
 // starter is a start under way.
 type starter struct {
 	opt StartOptions
-	out *Started
+	*Started
 }
 
 // abort ends the start. The first reason counts.
 func (s *starter) abort(where, format string, args ...any) {
-	if s.out.Outcome != BrokerAborts {
-		s.out.Outcome, s.out.Where, s.out.Why = BrokerAborts, where, fmt.Sprintf(format, args...)
+	if s.Outcome != BrokerAborts {
+		s.Outcome, s.Where, s.Why = BrokerAborts, where, fmt.Sprintf(format, args...)
 	}
 }
 
@@ -182,7 +182,7 @@ func (d *StartedDir) offline(where, format string, args ...any) {
 
 // fail notes a failed read.
 func (s *starter) fail(where string, err error) {
-	s.out.Errors = append(s.out.Errors, logdir.PathError{Path: where, Err: err})
+	s.Errors = append(s.Errors, logdir.PathError{Path: where, Err: err})
 }
 
 // dirName is the name of a partition directory as Kafka takes it apart, which is the key of the
@@ -210,7 +210,7 @@ func (s *starter) loadAll(ctx context.Context) error {
 		p *StartedPartition
 	}
 	var jobs []job
-	for _, d := range s.out.Dirs {
+	for _, d := range s.Dirs {
 		for _, p := range d.LogDir.Partitions {
 			sp := &StartedPartition{Partition: p}
 			d.Partitions = append(d.Partitions, sp)
@@ -262,7 +262,7 @@ func (s *starter) load(ctx context.Context, d *StartedDir, sp *StartedPartition)
 	in := LoadInput{
 		Version: opt.Version, Clean: d.Clean, NowMs: opt.NowMs,
 		// KafkaServer starts its LogManager with isStray = false, and knows topics without an id.
-		KeepStray:     opt.KeepStray || s.out.ZooKeeper,
+		KeepStray:     opt.KeepStray || s.ZooKeeper,
 		RecoveryPoint: d.line(d.LogDir.RecoveryPoints, p),
 		LogStart:      d.line(d.LogDir.LogStarts, p),
 		HighWatermark: d.line(d.LogDir.HighWatermarks, p),

@@ -39,7 +39,7 @@ func (s *starter) checkpoint(d *StartedDir, f *logdir.CheckpointFile, means stri
 // directory becomes leader or follower, and then fails every one of them (LazyOffsetCheckpoints).
 func (s *starter) highWatermarks(d *StartedDir) {
 	f := d.LogDir.HighWatermarks
-	if f == nil || f.Malformed == nil || s.out.Outcome == BrokerAborts {
+	if f == nil || f.Malformed == nil || s.Outcome == BrokerAborts {
 		return
 	}
 	for _, sp := range d.Partitions {
@@ -54,7 +54,7 @@ func (s *starter) highWatermarks(d *StartedDir) {
 // cleanerOffsets judges cleaner-offset-checkpoint, which the cleaner reads as soon as it runs, even
 // if no topic is compacted (LogCleanerManager.allCleanerCheckpoints).
 func (s *starter) cleanerOffsets(d *StartedDir) {
-	if f := d.LogDir.CleanerOffsets; f != nil && f.Malformed != nil && s.ioError(f.Malformed) && s.out.Outcome != BrokerAborts {
+	if f := d.LogDir.CleanerOffsets; f != nil && f.Malformed != nil && s.ioError(f.Malformed) && s.Outcome != BrokerAborts {
 		d.offline(f.File.Path, "%s is malformed: %s", f.File.Name, f.Malformed)
 	}
 }
@@ -68,8 +68,8 @@ func (s *starter) ioError(m *checkpoint.Malformed) bool {
 // names looks for directories that are no partition's. A broker refuses to start with one; what lies
 // beside it is not loaded then (LogManager.loadLogs, LocalLog.parseTopicPartitionName).
 func (s *starter) names() {
-	for _, d := range s.out.Dirs {
-		if s.out.BeforeLogs {
+	for _, d := range s.Dirs {
+		if s.BeforeLogs {
 			d.Reached = false
 		}
 		if d.LogDir.Partial || d.LogDir.Bare && !wholeDir(d.LogDir) || refusedMeta(d.LogDir) {
@@ -111,10 +111,10 @@ func wholeDir(ld *logdir.LogDir) bool {
 // it. Since 3.8 that includes those without a topic id (LogManager.isStrayReplica); Load has said so
 // already.
 func (s *starter) strays() {
-	if s.opt.Version.Before(3, 0) || s.out.ZooKeeper {
+	if s.opt.Version.Before(3, 0) || s.ZooKeeper {
 		return
 	}
-	for _, d := range s.out.Dirs {
+	for _, d := range s.Dirs {
 		for _, sp := range d.Partitions {
 			loaded := sp.Loaded
 			if loaded == nil || loaded.Outcome != OK && loaded.Outcome != BecomesStray {
@@ -157,7 +157,7 @@ func (s *starter) member(sp *StartedPartition) string {
 // duplicates looks for two directories of one partition that both stay live. The second one to be
 // loaded ends the start (LogManager.loadLog: Duplicate log directories).
 func (s *starter) duplicates() {
-	if s.out.BeforeLogs {
+	if s.BeforeLogs {
 		return
 	}
 	type key struct {
@@ -166,7 +166,7 @@ func (s *starter) duplicates() {
 		future bool
 	}
 	seen := map[key]*logdir.Partition{}
-	for _, d := range s.out.Dirs {
+	for _, d := range s.Dirs {
 		if !d.Reached {
 			continue
 		}
@@ -187,7 +187,7 @@ func (s *starter) duplicates() {
 
 // settle gives every partition the outcome that it meets in the end.
 func (s *starter) settle() {
-	out := s.out
+	out := s.Started
 	for _, d := range out.Dirs {
 		for _, sp := range d.Partitions {
 			if sp.Err != nil {
@@ -240,7 +240,7 @@ func (s *starter) settle() {
 // IOException, so that the broker aborts (LocalLog.maybeHandleIOException: The log dir is already
 // offline; UnifiedLog.maybeIncrementFirstUnstableOffset).
 func (s *starter) refusals(d *StartedDir) {
-	if !d.Reached || s.out.BeforeLogs {
+	if !d.Reached || s.BeforeLogs {
 		return
 	}
 	var reported *StartedPartition
@@ -256,7 +256,7 @@ func (s *starter) refusals(d *StartedDir) {
 			continue
 		case sp.Loaded.Outcome == BecomesStray && sp.Partition.State != logdir.Stray:
 			why = "it would be renamed to -stray"
-		case sp.Loaded.readsUnstable && (sp.Loaded.Outcome == OK || sp.Loaded.Outcome == BecomesStray):
+		case sp.readsUnstable && (sp.Loaded.Outcome == OK || sp.Loaded.Outcome == BecomesStray):
 			why = "Kafka has to look up the first record of an unfinished transaction in it"
 		default:
 			continue
@@ -265,7 +265,7 @@ func (s *starter) refusals(d *StartedDir) {
 		case d.failed:
 			s.abort(sp.Partition.Dir, "%s, but a bad checkpoint file has already taken its log directory offline (KafkaStorageException: The log dir is already offline)", why)
 		case reported != nil:
-			s.out.Order = fmt.Sprintf("the broker aborts if it loads %s after %s: %s, but the log directory is offline by then (KafkaStorageException: The log dir is already offline)", sp.Partition.Dir, reported.Partition.Dir, why)
+			s.Order = fmt.Sprintf("the broker aborts if it loads %s after %s: %s, but the log directory is offline by then (KafkaStorageException: The log dir is already offline)", sp.Partition.Dir, reported.Partition.Dir, why)
 		}
 	}
 }

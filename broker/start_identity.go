@@ -25,8 +25,8 @@ import (
 // The caller compares the ids with server.properties; see StartOptions.Refusal.
 func (s *starter) identity() {
 	var ids []*logdir.LogDir
-	zk := s.out.ZooKeeper
-	for _, d := range s.out.Dirs {
+	zk := s.ZooKeeper
+	for _, d := range s.Dirs {
 		ld := d.LogDir
 		switch {
 		case ld.Bare:
@@ -46,7 +46,7 @@ func (s *starter) identity() {
 		ids = append(ids, ld)
 	}
 	if len(ids) == 0 {
-		for _, d := range s.out.Dirs {
+		for _, d := range s.Dirs {
 			if d.Outcome != OK && !zk {
 				s.abort(d.Where, "%s, and no log directory has a meta.properties that can be read (RuntimeException: No readable meta.properties files found)", d.Why)
 			}
@@ -56,7 +56,7 @@ func (s *starter) identity() {
 	if !zk {
 		s.metadataIdentity()
 	}
-	s.out.BeforeLogs = s.out.Outcome == BrokerAborts
+	s.BeforeLogs = s.Outcome == BrokerAborts
 }
 
 // refusedMeta reports whether a log directory has a meta.properties that does not parse.
@@ -68,7 +68,7 @@ func refusedMeta(ld *logdir.LogDir) bool {
 // log.dirs. The configuration is not among the inputs: the directory with __cluster_metadata-0 tells,
 // and where none has one the first is taken, which is not sure.
 func (s *starter) metadataDir() (dir *StartedDir, sure bool) {
-	dirs := s.out.Dirs
+	dirs := s.Dirs
 	for _, d := range dirs {
 		if d.LogDir.Metadata != nil {
 			return d, true
@@ -84,16 +84,16 @@ func (s *starter) metadataDir() (dir *StartedDir, sure bool) {
 // parse: that directory alone cannot be gone without.
 func (s *starter) metadataIdentity() {
 	home, sure := s.metadataDir()
-	for _, d := range s.out.Dirs {
+	for _, d := range s.Dirs {
 		switch {
 		case !refusedMeta(d.LogDir):
 		case d == home:
 			s.abort(d.LogDir.MetaFile.Path, "it is malformed (%s) and is in the metadata log directory (RuntimeException: Encountered I/O error in metadata log directory)", d.LogDir.Meta.Malformed)
 			if !sure {
-				s.out.Order = fmt.Sprintf("the broker starts without %s if metadata.log.dir is another directory; no directory has a __cluster_metadata-0 to show which one it is", d.LogDir.Path)
+				s.Order = fmt.Sprintf("the broker starts without %s if metadata.log.dir is another directory; no directory has a __cluster_metadata-0 to show which one it is", d.LogDir.Path)
 			}
 		case !sure:
-			s.out.Order = fmt.Sprintf("the broker aborts if %s is its metadata log directory (metadata.log.dir, or else the first of log.dirs); no directory has a __cluster_metadata-0 to show which one it is", d.LogDir.Path)
+			s.Order = fmt.Sprintf("the broker aborts if %s is its metadata log directory (metadata.log.dir, or else the first of log.dirs); no directory has a __cluster_metadata-0 to show which one it is", d.LogDir.Path)
 		}
 	}
 }
@@ -142,7 +142,7 @@ func (s *starter) zooKeeper() bool {
 	if s.opt.Version.Before(2, 8) {
 		return true
 	}
-	for _, d := range s.out.Dirs {
+	for _, d := range s.Dirs {
 		if d.LogDir.Metadata != nil || d.LogDir.HasMeta() && d.LogDir.Meta.Version >= 1 {
 			return false
 		}

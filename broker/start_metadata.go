@@ -23,11 +23,11 @@ var errIncomplete = errors.New("the directory could not be listed completely")
 // any partition. The metadata log is always recovered from its first segment, and any exception ends
 // the start (KafkaRaftLog.createLog, FileQuorumStateStore.readElectionState).
 func (s *starter) metadata(ctx context.Context) error {
-	if s.out.ZooKeeper {
+	if s.ZooKeeper {
 		return nil
 	}
 	var first *logdir.Partition
-	for _, d := range s.out.Dirs {
+	for _, d := range s.Dirs {
 		p := d.LogDir.Metadata
 		if p == nil {
 			continue
@@ -53,8 +53,8 @@ func (s *starter) metadata(ctx context.Context) error {
 		switch {
 		case p.MetaFile == nil:
 			write := Action{Action: ActWriteMetadata, File: "partition.metadata", Why: "it is missing, so Kafka writes it with the metadata log's fixed topic id"}
-			sp.Loaded.Actions = append(sp.Loaded.Actions, write)
-			sp.Loaded.relist([]Action{write})
+			sp.Actions = append(sp.Actions, write)
+			sp.relist([]Action{write})
 		case p.HasTopicID && p.TopicID != metadataTopicID && sp.Loaded.Outcome == OK:
 			s.beforeLogs(p.MetaFile.Path, "it has the topic id %s, but the metadata log needs %s (InconsistentTopicIdException)", p.TopicID, metadataTopicID)
 		}
@@ -78,8 +78,8 @@ const ActWriteMetadata = "write-partition-metadata"
 
 // beforeLogs aborts a start before the partitions are loaded.
 func (s *starter) beforeLogs(where, format string, args ...any) {
-	if s.out.Outcome != BrokerAborts {
-		s.out.BeforeLogs = true
+	if s.Outcome != BrokerAborts {
+		s.BeforeLogs = true
 	}
 	s.abort(where, format, args...)
 }

@@ -24,7 +24,7 @@ const defaultRetention = 7 * 24 * time.Hour
 // future reports timestamps that are in the future. Deletion by time stops at the first segment that is too young
 // (UnifiedLog.deleteOldSegments), so all later segments are kept too.
 func (v *view) future() []finding.Finding {
-	n := v.log.Anomalies.Counts[replica.FutureTimestamp]
+	n := v.Anomalies.Counts[replica.FutureTimestamp]
 	if n == 0 {
 		return nil
 	}
@@ -34,13 +34,13 @@ func (v *view) future() []finding.Finding {
 	}
 	var f finding.Finding
 	examples := 0
-	for _, a := range v.log.Anomalies.Kept {
+	for _, a := range v.Anomalies.Kept {
 		if a.Kind != replica.FutureTimestamp {
 			continue
 		}
 		ms, err := strconv.ParseInt(a.Got, 10, 64)
 		if err != nil {
-			ms = v.log.MaxTimestamp
+			ms = v.MaxTimestamp
 		}
 		where := fmt.Sprintf("%s: largest timestamp %s (%d)", v.file(a), date(ms), ms)
 		if a.From >= 0 {
@@ -73,14 +73,14 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 		retention, from = defaultRetention.Milliseconds(), "assuming the default retention.ms of %s, since the topic's setting is unknown"
 	}
 	waiting := int64(0)
-	for _, s := range v.log.Segments[segment:] {
+	for _, s := range v.Segments[segment:] {
 		waiting += s.Log.Size
 	}
 	release := "the end of time"
 	if ms <= math.MaxInt64-retention {
 		release = date(ms + retention)
 	}
-	behind := len(v.log.Segments) - segment - 1
+	behind := len(v.Segments) - segment - 1
 	held := "the segment"
 	if behind > 0 {
 		held += " and " + words.Quantity(behind, "segment") + " after it"
@@ -110,8 +110,8 @@ func date(ms int64) string {
 // recordsMissing reports batches with fewer records than offsets, on a topic that the metadata shows as not compacted.
 // Kafka writes no such batch (LogValidator), unless the topic was compacted earlier.
 func (v *view) recordsMissing() []finding.Finding {
-	if !v.log.Sparse || v.s.Compacted || !v.s.PolicyKnown || v.log.State != replica.Live {
+	if !v.Sparse || v.s.Compacted || !v.s.PolicyKnown || v.State != replica.Live {
 		return nil
 	}
-	return only(raise(finding.RecordsMissingInBatches, note, v.s.At(v.log.Partition.Dir), "batches have fewer records than offsets, on a topic that is not compacted"))
+	return only(raise(finding.RecordsMissingInBatches, note, v.s.At(v.Partition.Dir), "batches have fewer records than offsets, on a topic that is not compacted"))
 }

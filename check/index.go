@@ -12,8 +12,8 @@ import (
 // rebuilds those from the recovery point on, and trusts all others.
 func unlessScanned(code finding.Code) func(*view, replica.Anomaly) verdict {
 	return func(v *view, a replica.Anomaly) verdict {
-		flushed := v.log.RecoveryPoint
-		sealed := !v.last(a.Segment) && flushed != nil && *flushed >= v.log.Segments[a.Segment+1].BaseOffset
+		flushed := v.RecoveryPoint
+		sealed := !v.last(a.Segment) && flushed != nil && *flushed >= v.Segments[a.Segment+1].BaseOffset
 		if v.marker() || sealed {
 			return verdict{code, damage}
 		}
@@ -24,7 +24,7 @@ func unlessScanned(code finding.Code) func(*view, replica.Anomaly) verdict {
 // untrimmed judges an index that still ends in zeros. Kafka takes a closed segment's newest timestamp from the last
 // entry of its .timeindex. If that is zero, retention dates the segment to 1970 (KAFKA-10207).
 func untrimmed(v *view, a replica.Anomaly) verdict {
-	if r := v.reading(a.Segment); a.File != nil && a.File.Kind == logdir.KindTimeIndex && !v.last(a.Segment) && v.log.Segments[a.Segment].Log.Size > 0 && (r == readNever || r == readBelow) {
+	if r := v.reading(a.Segment); a.File != nil && a.File.Kind == logdir.KindTimeIndex && !v.last(a.Segment) && v.Segments[a.Segment].Log.Size > 0 && (r == readNever || r == readBelow) {
 		return verdict{finding.IndexNotTrimmed, damage}
 	}
 	return verdict{finding.IndexNotTrimmed, note}
@@ -42,7 +42,7 @@ func zeroCapacity(v *view, _ replica.Anomaly) verdict {
 // there is nothing to report.
 func absent(code finding.Code) func(*view, replica.Anomaly) verdict {
 	return func(v *view, _ replica.Anomaly) verdict {
-		if onlyLogs(v.log.Partition) {
+		if onlyLogs(v.Partition) {
 			return verdict{}
 		}
 		return verdict{code, note}

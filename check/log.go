@@ -33,7 +33,7 @@ type rule struct {
 
 // view holds a log and the facts about it that several rules need.
 type view struct {
-	log     *replica.Log
+	*replica.Log
 	s       Subject
 	load    Loader
 	overlap map[int]bool // segments whose first batch lies below the end of the one before
@@ -51,11 +51,11 @@ func is(code finding.Code, severity finding.Severity) func(*view, replica.Anomal
 
 // marker reports whether the clean shutdown marker lets a broker load this log without checking it.
 func (v *view) marker() bool {
-	return v.log.State == replica.Live && v.log.Partition.LogDir.CleanShutdown
+	return v.State == replica.Live && v.Partition.LogDir.CleanShutdown
 }
 
 // last reports whether a segment is the newest one of the log.
-func (v *view) last(segment int) bool { return segment == len(v.log.Segments)-1 }
+func (v *view) last(segment int) bool { return segment == len(v.Segments)-1 }
 
 func tornTail(v *view, a replica.Anomaly) verdict {
 	if v.marker() || v.lacks != "" {
@@ -68,11 +68,11 @@ func tornTail(v *view, a replica.Anomaly) verdict {
 // write had not reached the disk. A preallocated file has the size of segment.bytes, which is usually a round number.
 // So if the log was flushed to its end and the size is not round, a write was lost.
 func zeroTail(v *view, a replica.Anomaly) verdict {
-	size, flushed := a.Position+a.Length, v.log.RecoveryPoint
+	size, flushed := a.Position+a.Length, v.RecoveryPoint
 	switch {
 	case v.cutsOff(a):
 		return verdict{finding.ZeroTail, damage}
-	case v.marker(), v.lacks != "", v.log.State == replica.Live && !v.last(a.Segment):
+	case v.marker(), v.lacks != "", v.State == replica.Live && !v.last(a.Segment):
 		return verdict{finding.ZeroTail, warning}
 	case flushed != nil && *flushed >= v.end && size%100 != 0 && size%1024 != 0:
 		return verdict{finding.ZeroTail, warning}
@@ -96,8 +96,8 @@ func checksum(v *view, a replica.Anomaly) verdict {
 // zeroHole judges zeros that batches follow. If they reach the end of a closed segment and no offset is missing after
 // them, the file was preallocated and never trimmed.
 func zeroHole(v *view, a replica.Anomaly) verdict {
-	explained := a.From < 0 || v.s.Compacted || v.log.Sparse // no offset is missing, or compaction explains the gap
-	if explained && a.Position+a.Length == v.log.Segments[a.Segment].Log.Size && !v.last(a.Segment) {
+	explained := a.From < 0 || v.s.Compacted || v.Sparse // no offset is missing, or compaction explains the gap
+	if explained && a.Position+a.Length == v.Segments[a.Segment].Log.Size && !v.last(a.Segment) {
 		if v.cutsOff(a) {
 			return verdict{finding.ZeroTail, damage}
 		}
@@ -109,7 +109,7 @@ func zeroHole(v *view, a replica.Anomaly) verdict {
 // belowSegment judges a batch below its segment's base offset. A compressed message of format 0 or 1 has only its last
 // offset in the header, so only that offset is trusted.
 func belowSegment(v *view, a replica.Anomaly) verdict {
-	if v.log.HasLegacy && a.To > v.log.Segments[a.Segment].BaseOffset {
+	if v.HasLegacy && a.To > v.Segments[a.Segment].BaseOffset {
 		return verdict{}
 	}
 	return verdict{finding.BatchBelowSegment, damage}
@@ -118,7 +118,7 @@ func belowSegment(v *view, a replica.Anomaly) verdict {
 // formatBack reports an older message format after a newer one. It ignores files that were set aside, because they may
 // come from several logs.
 func formatBack(v *view, _ replica.Anomaly) verdict {
-	if !v.log.State.Served() {
+	if !v.State.Served() {
 		return verdict{}
 	}
 	return verdict{finding.MessageFormatFallsBack, note}
@@ -134,7 +134,7 @@ func backwards(v *view, a replica.Anomaly) verdict {
 // overflows reports whether an offset does not fit the index of its segment
 // (LogSegment.ensureOffsetInRange).
 func (v *view) overflows(segment int, offset int64) bool {
-	base := v.log.Segments[segment].BaseOffset
+	base := v.Segments[segment].BaseOffset
 	return base >= 0 && offset > base && offset-base > math.MaxInt32
 }
 
@@ -151,15 +151,15 @@ func insideGap(v *view, a replica.Anomaly) verdict {
 // overflow finds a newest segment that ends above what its index can hold, whether or not
 // its offsets are dense.
 func (v *view) overflow() []finding.Finding {
-	n := len(v.log.Segments) - 1
-	if n < 0 || !v.overflows(n, v.log.LogEndOffset-1) {
+	n := len(v.Segments) - 1
+	if n < 0 || !v.overflows(n, v.LogEndOffset-1) {
 		return nil
 	}
-	s := v.log.Segments[n]
+	s := v.Segments[n]
 	at := v.s.At(s.Log.Path)
-	at.From, at.To = s.BaseOffset+math.MaxInt32+1, v.log.LogEndOffset
+	at.From, at.To = s.BaseOffset+math.MaxInt32+1, v.LogEndOffset
 	f := raise(finding.SegmentOffsetOverflow, warning, at, summaries[finding.SegmentOffsetOverflow](1),
-		finding.Evidence{Place: finding.InFile(s.Log.Path), Claim: s.Log.Path + ", last offset", Want: fmt.Sprintf("at most %d", s.BaseOffset+math.MaxInt32), Got: fmt.Sprint(v.log.LogEndOffset - 1)})
+		finding.Evidence{Place: finding.InFile(s.Log.Path), Claim: s.Log.Path + ", last offset", Want: fmt.Sprintf("at most %d", s.BaseOffset+math.MaxInt32), Got: fmt.Sprint(v.LogEndOffset - 1)})
 	return only(f)
 }
 
@@ -258,7 +258,7 @@ func merge(list []finding.Finding, f finding.Finding) []finding.Finding {
 }
 
 func newView(l *replica.Log, s Subject) *view {
-	v := &view{log: l, s: s, overlap: map[int]bool{}, aside: map[int64]bool{}}
+	v := &view{Log: l, s: s, overlap: map[int]bool{}, aside: map[int64]bool{}}
 	for _, a := range l.Anomalies.Kept {
 		switch {
 		case a.Kind == replica.Backwards && a.Position == 0 && a.Segment > 0:
@@ -326,13 +326,13 @@ func pastEnd(l *replica.Log) int64 {
 }
 
 func (v *view) judge(r rule) (out []finding.Finding) {
-	total := v.log.Anomalies.Counts[r.kind]
+	total := v.Anomalies.Counts[r.kind]
 	if total == 0 {
 		return nil
 	}
 	var groups lists.Groups[verdict, replica.Anomaly]
 	notKept := total
-	for _, a := range v.log.Anomalies.Kept {
+	for _, a := range v.Anomalies.Kept {
 		if a.Kind != r.kind {
 			continue
 		}
@@ -341,10 +341,10 @@ func (v *view) judge(r rule) (out []finding.Finding) {
 		if d.code == "" {
 			continue
 		}
-		if !v.log.State.Served() && d.severity > finding.Warning {
+		if !v.State.Served() && d.severity > finding.Warning {
 			d.severity = finding.Warning // no broker reads these files again
 		}
-		if v.log.State == replica.Deleted {
+		if v.State == replica.Deleted {
 			d.severity = finding.Note // they are about to be removed, and those deleted at different times do not fit together
 		}
 		groups.Add(d, a)
@@ -393,7 +393,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 	}
 	if Has(d.code, Tail) && v.lacks != "" && v.last(first.Segment) {
 		f.AddClaim("%s, so it has lost records", v.lacks)
-		f.At.From, f.At.To = v.end, pastEnd(v.log)
+		f.At.From, f.At.To = v.end, pastEnd(v.Log)
 	}
 	v.tailFate(&f, first)
 	return f
@@ -416,7 +416,7 @@ func (v *view) file(a replica.Anomaly) string {
 	if a.File != nil {
 		return a.File.Path
 	}
-	return v.log.Segments[a.Segment].Log.Path
+	return v.Segments[a.Segment].Log.Path
 }
 
 func (v *view) place(a replica.Anomaly) finding.Place {

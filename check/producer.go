@@ -12,7 +12,7 @@ import (
 // sequence numbers.
 func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
 	return func(v *view, _ replica.Anomaly) verdict {
-		if v.s.Compacted || v.log.Sparse || !v.log.State.Served() {
+		if v.s.Compacted || v.Sparse || !v.State.Served() {
 			return verdict{}
 		}
 		return verdict{code, severity}
@@ -33,7 +33,7 @@ var producerRules = []rule{
 // read, it gives up on the partition until the next start, so its position never passes them
 // (LogCleaner.CleanerThread.cleanFilthiestLog, LogCleanerManager.markPartitionUncleanable).
 func (v *view) cleanerStuck() []finding.Finding {
-	l := v.log
+	l := v.Log
 	n := len(l.Segments)
 	if n == 0 || l.State != replica.Live || !v.s.Compacted {
 		return nil

@@ -12,7 +12,7 @@ import (
 // LeaderEpochFileCache.truncateFromStart), so an entry below the first segment shows a removal. Tiered topics also have
 // such entries, but they have a line in log-start-offset-checkpoint too.
 func (v *view) oldestRemoved() []finding.Finding {
-	l := v.log
+	l := v.Log
 	dir := l.Partition
 	if l.State != replica.Live || len(l.Segments) == 0 || len(l.Checkpoint) == 0 || dir.EpochsFile == nil || dir.OmittedSegments() > 0 {
 		return nil

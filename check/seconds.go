@@ -12,15 +12,15 @@ import (
 
 // retention returns the settings by which a broker deletes the log's segments when they are old.
 func (v *view) retention() *broker.LogConfig {
-	return &broker.LogConfig{Delete: v.log.State.Served() && (!v.s.Compacted || v.s.AlsoDeletes), RetentionMs: cmp.Or(v.s.RetentionMs, defaultRetention.Milliseconds()), RetentionBytes: -1}
+	return &broker.LogConfig{Delete: v.State.Served() && (!v.s.Compacted || v.s.AlsoDeletes), RetentionMs: cmp.Or(v.s.RetentionMs, defaultRetention.Milliseconds()), RetentionBytes: -1}
 }
 
 // inSeconds reports segments whose largest timestamp is a plausible date only as a number of seconds.
 func (v *view) inSeconds() []finding.Finding {
 	var f finding.Finding
 	n := 0
-	for i, s := range v.log.Segments {
-		ms := v.log.SegmentTime(i)
+	for i, s := range v.Segments {
+		ms := v.SegmentTime(i)
 		if !parse.LooksLikeSeconds(ms) {
 			continue
 		}

@@ -24,8 +24,8 @@ func latestLoader(l *replica.Log) Loader {
 
 // loaded returns the prediction for this log. It is nil where the inputs lack files that decide it.
 func (v *view) loaded() *broker.Loaded {
-	dir := v.log.Partition
-	if !v.log.State.Served() || dir == nil || dir.LogDir == nil || v.log.Swapped {
+	dir := v.Partition
+	if !v.State.Served() || dir == nil || dir.LogDir == nil || v.Swapped {
 		return nil
 	}
 	if d := dir.LogDir; d.Bare || d.Partial || d.Incomplete || onlyLogs(dir) {
@@ -37,7 +37,7 @@ func (v *view) loaded() *broker.Loaded {
 // startAction returns the first action of one of the kinds that the next start takes on a segment's files.
 func (v *view) startAction(segment int, kinds ...string) (broker.Action, bool) {
 	if l := v.loaded(); l != nil {
-		stem := strings.TrimSuffix(v.log.Segments[segment].Log.Name, "log")
+		stem := strings.TrimSuffix(v.Segments[segment].Log.Name, "log")
 		for _, x := range l.Actions {
 			if slices.Contains(kinds, x.Action) && strings.HasPrefix(x.File, stem) {
 				return x, true
@@ -73,7 +73,7 @@ func (v *view) reading(segment int) reading {
 		return readRecovered
 	case does(broker.ActMarkDeleted):
 		return readDropped
-	case v.log.Partition.LogDir.CleanShutdown:
+	case v.Partition.LogDir.CleanShutdown:
 		return readNever
 	case l.Outcome == broker.OK:
 		return readBelow
@@ -84,5 +84,5 @@ func (v *view) reading(segment int) reading {
 // isCutAt reports whether the next start truncates a segment where an anomaly begins.
 func (v *view) isCutAt(a replica.Anomaly) bool {
 	x, ok := v.startAction(a.Segment, broker.ActTruncate)
-	return ok && v.log.Segments[a.Segment].Log.Size-x.Bytes == a.Position // a bundle keeps the size of a cut, not its position
+	return ok && v.Segments[a.Segment].Log.Size-x.Bytes == a.Position // a bundle keeps the size of a cut, not its position
 }

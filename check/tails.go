@@ -13,7 +13,7 @@ import (
 // later counts the non-empty segments after a given one.
 func (v *view) later(segment int) int {
 	n := 0
-	for _, s := range v.log.Segments[segment+1:] {
+	for _, s := range v.Segments[segment+1:] {
 		if s.Log.Size > 0 {
 			n++
 		}
@@ -47,7 +47,7 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 	if n == 0 {
 		return v.zerosAtEnd(a)
 	}
-	behind := v.log.Segments[a.Segment+1].BaseOffset
+	behind := v.Segments[a.Segment+1].BaseOffset
 	at := behind // no offset is missing between the zeros and the next segment
 	if a.From >= 0 {
 		at = a.From
@@ -55,7 +55,7 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 	if cut, ok := v.startAction(a.Segment, broker.ActTruncate); ok && cut.From < cut.ToOffset {
 		at = min(at, cut.From) // damage before the zeros
 	}
-	drops := fmt.Sprintf("truncate the log at offset %d and delete the following %s (%s)", at, words.Quantity(n, "segment"), span(behind, v.log.LogEndOffset))
+	drops := fmt.Sprintf("truncate the log at offset %d and delete the following %s (%s)", at, words.Quantity(n, "segment"), span(behind, v.LogEndOffset))
 	const cuts = "kafsck repair plan removes the zeros and keeps the later segments"
 	switch v.reading(a.Segment) {
 	case readRecovered, readDropped:
@@ -74,7 +74,7 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 		x.next = "Do not lower or delete the recovery point until the zeros are removed. " + cuts + "."
 		x.byHand = "Do not lower or delete the recovery point until the zeros are removed."
 	case readAlone:
-		x.kafka = words.If(v.log.Segments[a.Segment].Index == nil, "The .index of this segment is missing", "Kafka refuses the .txnindex of this segment") +
+		x.kafka = words.If(v.Segments[a.Segment].Index == nil, "The .index of this segment is missing", "Kafka refuses the .txnindex of this segment") +
 			", so the next start recovers only this segment. It removes the zeros and keeps the later segments."
 		x.next = "The zeros need no action, because the start removes them. kafsck repair plan can remove them beforehand."
 		x.byHand = "The zeros need no action, because the start removes them."
@@ -86,7 +86,7 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 func (v *view) zerosAtEnd(a replica.Anomaly) (x startAdvice) {
 	switch v.reading(a.Segment) {
 	case readNever:
-		if l := v.loaded(); l.Outcome != broker.BrokerAborts || l.File != v.log.Segments[a.Segment].Log.Name {
+		if l := v.loaded(); l.Outcome != broker.BrokerAborts || l.File != v.Segments[a.Segment].Log.Name {
 			if v.last(a.Segment) {
 				return v.tornWithMarker() // too few zeros for a batch header
 			}
@@ -118,9 +118,9 @@ func (v *view) tornWithMarker() (x startAdvice) {
 	switch l := v.loaded(); {
 	case l == nil || l.Outcome != broker.OK:
 		return x
-	case v.reading(len(v.log.Segments)-1) != readNever:
+	case v.reading(len(v.Segments)-1) != readNever:
 		return startAdvice{kafka: "The next start rebuilds an index of this segment, so it removes these bytes even though the shutdown was clean."}
-	case l.LogEndOffset < v.log.LogEndOffset:
+	case l.LogEndOffset < v.LogEndOffset:
 		x.kafka = fmt.Sprintf("After this clean shutdown, Kafka keeps the bytes. The last .index entry points at them, so the log end offset drops to %d. "+
 			"Intact records from offset %[1]d on become unreadable, their offsets are reused, and newer epochs are dropped from leader-epoch-checkpoint.", l.LogEndOffset)
 	default:

@@ -61,14 +61,14 @@ func (r *recordCursor) decode() {
 	if r.twin != nil && r.twin.block.SameRecords(b) {
 		r.entries = append(r.entries, r.twin.entries...)
 		for i := range r.entries {
-			r.entries[i].block = b
+			r.entries[i].Block = b
 		}
 		return
 	}
 	r.entries, r.err = appendEntries(r.entries, r.content, b, r.d)
 	if errors.Is(r.err, errUndecodable) {
 		// A batch that cannot be decoded becomes a single entry, which equals only a batch with the same bytes.
-		whole := entry{offset: max(b.Base, r.span.From), content: xxh3.Uint128{Hi: uint64(b.Length), Lo: uint64(b.CRC)}, opaque: true, block: b}
+		whole := entry{offset: max(b.Base, r.span.From), content: xxh3.Uint128{Hi: uint64(b.Length), Lo: uint64(b.CRC)}, opaque: true, Block: b}
 		r.entries, r.err = []entry{whole}, nil
 	}
 }

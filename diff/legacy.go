@@ -88,7 +88,7 @@ func recordRuns(sides [2]Content, c *chunk) (runs []recordRun, ok bool, err erro
 		}
 		for i, held := range r.held {
 			if held {
-				r.from, r.to, r.first[i] = head[i].offset, head[i].offset+1, head[i].block
+				r.from, r.to, r.first[i] = head[i].offset, head[i].offset+1, head[i].Block
 			}
 		}
 		if last := lists.LastOrNil(runs); last != nil && last.held == r.held && last.same == r.same && last.to <= r.from {
@@ -118,7 +118,7 @@ func blockRecords(c Content, blocks []replica.Block) iter.Seq2[entry, error] {
 					yield(entry{}, readOr(err, errUndecodable))
 					return
 				}
-				e := entry{offset: r.Offset, control: b.Control(), block: b}
+				e := entry{offset: r.Offset, control: b.Control(), Block: b}
 				e.fill(&r)
 				if !yield(e, nil) {
 					return

@@ -79,7 +79,7 @@ type missing struct {
 // theirs is a block of the log that overlaps the holder's current block. Its records are decoded when they are first
 // needed.
 type theirs struct {
-	block   replica.Block
+	replica.Block
 	decoded bool
 	entries []entry
 }
@@ -103,10 +103,10 @@ func (m *missing) span(span replica.Span) error {
 			their, m.overlap, unordered = replica.NewCursor(m.log.Blocks(b.Base, span.To)), m.overlap[:0], true
 		}
 		last = b.Base
-		m.overlap = slices.DeleteFunc(m.overlap, func(t theirs) bool { return t.block.Last < b.Base })
+		m.overlap = slices.DeleteFunc(m.overlap, func(t theirs) bool { return t.Last < b.Base })
 		for their.OK && their.Block.Base <= b.Last {
 			if their.Block.Last >= b.Base {
-				m.overlap = append(m.overlap, theirs{block: their.Block})
+				m.overlap = append(m.overlap, theirs{Block: their.Block})
 			}
 			their.Advance()
 		}
@@ -140,11 +140,11 @@ func inOrder(list []Gone) (out []Gone) {
 func (m *missing) block(b *replica.Block, from int64) error {
 	whole := 0
 	for o := range lists.Pointers(m.overlap) {
-		if o.block.SameRecords(b) {
+		if o.SameRecords(b) {
 			m.unrelated = 0
 			return nil
 		}
-		if o.block.Whole() {
+		if o.Whole() {
 			whole++
 		}
 	}
@@ -152,12 +152,12 @@ func (m *missing) block(b *replica.Block, from int64) error {
 		m.plain(b, from)
 		return nil
 	}
-	if len(m.overlap) == 1 && singles(b, &m.overlap[0].block) {
+	if len(m.overlap) == 1 && singles(b, &m.overlap[0].Block) {
 		m.add(Gone{From: max(from, b.Base), To: b.Next(), Reason: Other}) // their bytes differ
 		return nil
 	}
 	fork := m.inFork(b)
-	sameTime := slices.ContainsFunc(m.overlap, func(t theirs) bool { return t.block.MaxTimestamp == b.MaxTimestamp })
+	sameTime := slices.ContainsFunc(m.overlap, func(t theirs) bool { return t.MaxTimestamp == b.MaxTimestamp })
 	if !fork || sameTime || m.unrelated < forkProof {
 		if err := m.byRecord(b, from); !fork || !errors.Is(err, ErrNoRecords) {
 			return err
@@ -175,7 +175,7 @@ const forkProof = 16
 // inFork reports whether a batch with a record at every offset overlaps only batches of other epochs.
 func (m *missing) inFork(b *replica.Block) bool {
 	return b.Epoch >= 0 && int64(b.Records) == b.Next()-b.Base &&
-		!slices.ContainsFunc(m.overlap, func(t theirs) bool { return !t.block.Whole() || t.block.Epoch < 0 || t.block.Epoch == b.Epoch })
+		!slices.ContainsFunc(m.overlap, func(t theirs) bool { return !t.Whole() || t.Epoch < 0 || t.Epoch == b.Epoch })
 }
 
 // byRecord compares the records of a block with those that overlap it.
@@ -190,10 +190,10 @@ func (m *missing) byRecord(b *replica.Block, from int64) error {
 		return err
 	}
 	for t := range lists.Pointers(m.overlap) {
-		if t.decoded || !t.block.Whole() {
+		if t.decoded || !t.Whole() {
 			continue
 		}
-		t.entries, err = appendEntries(nil, m.log, &t.block, m.d)
+		t.entries, err = appendEntries(nil, m.log, &t.Block, m.d)
 		if err != nil && !errors.Is(err, errUndecodable) {
 			return err
 		}
@@ -216,7 +216,7 @@ func (m *missing) byRecord(b *replica.Block, from int64) error {
 func (m *missing) plain(b *replica.Block, from int64) {
 	at := max(from, b.Base)
 	for i := range m.overlap {
-		t := &m.overlap[i].block
+		t := &m.overlap[i].Block
 		if t.Base > at {
 			m.add(Gone{From: at, To: min(t.Base, b.Next()), Reason: Absent})
 		}
@@ -239,10 +239,10 @@ func (m *missing) plain(b *replica.Block, from int64) {
 func (m *missing) lookup(e *entry) (reason Reason, gone bool) {
 	reason = Absent
 	for t := range lists.Pointers(m.overlap) {
-		if e.offset < t.block.Base || e.offset > t.block.Last {
+		if e.offset < t.Base || e.offset > t.Last {
 			continue
 		}
-		if !t.block.Whole() {
+		if !t.Whole() {
 			reason = Rotten
 			continue
 		}

@@ -19,16 +19,16 @@ const maxBatchBytes = batch.DefaultLimit
 
 // entry is one record reduced to what comparison needs.
 type entry struct {
-	offset    int64
-	content   xxh3.Uint128 // key and value
-	headers   xxh3.Uint128 // zero without any
-	timestamp int64
-	key       xxh3.Uint128
-	hasKey    bool
-	null      bool // null value: a tombstone when the record has a key
-	control   bool
-	opaque    bool           // the batch could not be decoded, so content is the hash of its bytes
-	block     *replica.Block // the block it lies in
+	offset         int64
+	content        xxh3.Uint128 // key and value
+	headers        xxh3.Uint128 // zero without any
+	timestamp      int64
+	key            xxh3.Uint128
+	hasKey         bool
+	null           bool // null value: a tombstone when the record has a key
+	control        bool
+	opaque         bool // the batch could not be decoded, so content is the hash of its bytes
+	*replica.Block      // the block it lies in
 }
 
 // sameRecord reports whether two entries are the same record: timestamp, key, value and
@@ -43,7 +43,7 @@ func (e *entry) sameRecord(o *entry) bool {
 	if e.content != o.content || e.control != o.control || e.opaque != o.opaque {
 		return false
 	}
-	a, b := e.block.Magic, o.block.Magic
+	a, b := e.Magic, o.Magic
 	if a != b && min(a, b) == 0 {
 		return true
 	}
@@ -88,7 +88,7 @@ func appendEntries(out []entry, c Content, b *replica.Block, d *batch.Decompress
 		}
 		out = append(out, entry{})
 		e := lists.LastOrNil(out)
-		e.offset, e.control, e.block = r.Offset, control, b
+		e.offset, e.control, e.Block = r.Offset, control, b
 		e.fill(&r)
 	}
 	return out, nil

@@ -144,14 +144,14 @@ func (w *recordWalk) supersede(side int, e *entry) bool {
 }
 
 func (w *recordWalk) isAborted(side int, e *entry) bool {
-	if !e.block.Attributes.Transactional() {
+	if !e.Attributes.Transactional() {
 		return false
 	}
 	s := &w.sides[side]
 	if s.aborted == nil && w.err == nil {
-		s.aborted, w.err = FindAborted(s.Content, e.block.Base)
+		s.aborted, w.err = FindAborted(s.Content, e.Base)
 	}
-	return s.aborted.Holds(e.block)
+	return s.aborted.Holds(e.Block)
 }
 
 // compare walks the records of both sides in step.
@@ -193,7 +193,7 @@ func (w *recordWalk) both(x, y *entry) {
 		w.supersede(1, y)
 	}
 	kind := SameEpochConflict
-	switch a, b := x.block, y.block; {
+	switch a, b := x.Block, y.Block; {
 	case same && (a.Epoch == b.Epoch || a.Legacy || b.Legacy):
 		w.regions.equal(x.offset)
 		return
@@ -218,7 +218,7 @@ func (w *recordWalk) alone(side int, e *entry, forked bool) {
 		if w.skew == nil {
 			w.skew = newRegion(Compaction, -1, e.offset)
 		}
-		w.skew.add(side, e.offset+1, []int32{e.block.Epoch})
+		w.skew.add(side, e.offset+1, []int32{e.Epoch})
 	}
 	if forked && !w.out.resent[side].add(w.sides[1-side].Content, e) {
 		w.replace(side, e)
@@ -227,7 +227,7 @@ func (w *recordWalk) alone(side int, e *entry, forked bool) {
 	case forked || explained(e):
 		w.supersede(side, e)
 	case !w.isAborted(side, e):
-		w.keys.add(e.key, candidate{e.offset, e.block.Epoch, uint8(side), inFork})
+		w.keys.add(e.key, candidate{e.offset, e.Epoch, uint8(side), inFork})
 	}
 }
 
@@ -240,7 +240,7 @@ func (w *recordWalk) conflict(kind Kind, side int, e *entry) {
 		p.close(nil)
 		p.open = newRegion(kind, -1, e.offset)
 	}
-	p.open.add(side, e.offset+1, []int32{e.block.Epoch})
+	p.open.add(side, e.offset+1, []int32{e.Epoch})
 }
 
 func (w *recordWalk) replace(side int, e *entry) {
@@ -257,7 +257,7 @@ func explained(e *entry) bool { return e.control || !e.hasKey || e.null }
 func (s *walkSide) forkedAway(e *entry, passed int32, next *entry) bool {
 	ahead := int32(math.MaxInt32)
 	if next != nil {
-		ahead = next.block.Epoch
+		ahead = next.Epoch
 	}
 	if cached := s.cache.EpochFor(e.offset); cached <= ahead {
 		passed = max(passed, cached)
@@ -265,6 +265,6 @@ func (s *walkSide) forkedAway(e *entry, passed int32, next *entry) bool {
 	if last := lists.LastOrNil(s.lineage); last != nil && e.offset < last.To {
 		ahead = min(ahead, s.latestEpoch)
 	}
-	at := e.block.Epoch
+	at := e.Epoch
 	return at >= 0 && (passed > at || ahead >= 0 && ahead < at)
 }

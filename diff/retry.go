@@ -193,7 +193,7 @@ type resentRecord struct {
 // add takes a record that log lacks if log is still in an older epoch there, and its batch can be a
 // resent one.
 func (t *resentTail) add(log Content, e *entry) bool {
-	b := e.block
+	b := e.Block
 	if own := log.Cache().EpochFor(e.offset); own < 0 || own >= b.Epoch || explained(e) {
 		return false
 	}
@@ -233,8 +233,8 @@ func (t *resentTail) notCleaned(log Content) ([]Gone, error) {
 		if err != nil {
 			return nil, err
 		}
-		if at, wanted := newest[e.key]; wanted && e.hasKey && !e.control && e.offset > at.offset && !aborted.Holds(e.block) {
-			newest[e.key] = place{e.offset, e.block.MaxTimestamp}
+		if at, wanted := newest[e.key]; wanted && e.hasKey && !e.control && e.offset > at.offset && !aborted.Holds(e.Block) {
+			newest[e.key] = place{e.offset, e.MaxTimestamp}
 		}
 	}
 	var out []Gone

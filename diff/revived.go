@@ -55,18 +55,18 @@ func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Reviva
 		}
 		i, _ := slices.BinarySearchFunc(taken, e.offset, func(s replica.Span, at int64) int { return cmp.Compare(s.To-1, at) })
 		takes := i < len(taken) && taken[i].From <= e.offset
-		if producer := e.block.ProducerID; e.control {
+		if producer := e.ProducerID; e.control {
 			if open[producer] && !takes {
 				markers[e.offset] = true
 			}
 			delete(open, producer)
 			continue
-		} else if takes && e.block.Attributes.Transactional() {
+		} else if takes && e.Attributes.Transactional() {
 			open[producer] = true
 		}
 		f, known := keys[e.key]
 		switch {
-		case !e.hasKey || aborted[1].Holds(e.block):
+		case !e.hasKey || aborted[1].Holds(e.Block):
 		case takes && e.null:
 			delete(keys, e.key)
 		case takes && (known || len(keys) < budget.Scale(maxRevivedKeys)):
@@ -83,7 +83,7 @@ func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Reviva
 		}
 		if e.control {
 			delete(markers, e.offset)
-		} else if f, known := keys[e.key]; known && e.hasKey && e.offset > f.offset && !aborted[0].Holds(e.block) {
+		} else if f, known := keys[e.key]; known && e.hasKey && e.offset > f.offset && !aborted[0].Holds(e.Block) {
 			delete(keys, e.key)
 		}
 	}

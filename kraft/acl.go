@@ -22,12 +22,12 @@ type ACL struct {
 func (p *replayer) acl(apiKey uint32, b *schema.Struct) {
 	id := b.UUID("id")
 	if apiKey == keyRemoveAccessControlEntry {
-		delete(p.log.ACLs, id)
+		delete(p.ACLs, id)
 		return
 	}
-	if p.log.ACLs == nil {
-		p.log.ACLs = map[wire.UUID]ACL{}
+	if p.ACLs == nil {
+		p.ACLs = map[wire.UUID]ACL{}
 	}
-	p.log.ACLs[id] = ACL{id, int8(b.Int("resourceType")), b.Text("resourceName"), int8(b.Int("patternType")),
+	p.ACLs[id] = ACL{id, int8(b.Int("resourceType")), b.Text("resourceName"), int8(b.Int("patternType")),
 		b.Text("principal"), b.Text("host"), int8(b.Int("operation")), int8(b.Int("permissionType"))}
 }

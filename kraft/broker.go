@@ -29,7 +29,7 @@ func (p *replayer) broker(at origin, apiKey uint32, b *schema.Struct) error {
 		return nil
 	}
 
-	known := p.log.Brokers[id]
+	known := p.Brokers[id]
 	if known == nil || known.last().Kind == Unregistered {
 		if p.doubt > 0 {
 			return nil // its registration lies in a gap
@@ -79,10 +79,10 @@ func (p *replayer) broker(at origin, apiKey uint32, b *schema.Struct) error {
 
 func (p *replayer) event(at origin, id int32, e BrokerEvent) {
 	e.Offset, e.TimeMs, e.FromSnapshot = at.offset, at.timeMs, at.fromSnapshot
-	b := p.log.Brokers[id]
+	b := p.Brokers[id]
 	if b == nil {
 		b = &Broker{ID: id}
-		p.log.Brokers[id] = b
+		p.Brokers[id] = b
 	}
 	b.Events = append(b.Events, e)
 }

@@ -72,19 +72,19 @@ func (rd *reader) fill(f snapshotFile, state *replayer) (sound bool, err error) 
 
 // differ tells how the state of a replay and that of a snapshot differ.
 func (p *replayer) differ(snapshot *replayer, tell func(format string, args ...any)) {
-	s := snapshot.log
+	s := snapshot.Log
 	for _, t := range p.sortedTopics() {
 		if o := s.Topics[t.ID]; t.RemovedAt < 0 && (o == nil || o.Name != t.Name) {
 			tell("topic %q (%s) is in the log and not in the snapshot", t.Name, t.ID)
 		}
 	}
 	for _, t := range snapshot.sortedTopics() {
-		if o := p.log.Topics[t.ID]; o == nil || o.RemovedAt >= 0 {
+		if o := p.Topics[t.ID]; o == nil || o.RemovedAt >= 0 {
 			tell("topic %q (%s) is in the snapshot and not in the log", t.Name, t.ID)
 		}
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(s.Partitions), PartitionID.compare) {
-		t := p.log.Topics[id.Topic]
+		t := p.Topics[id.Topic]
 		if t == nil || t.RemovedAt >= 0 {
 			continue // told with the topic
 		}
@@ -98,31 +98,31 @@ func (p *replayer) differ(snapshot *replayer, tell func(format string, args ...a
 		}
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(p.states), PartitionID.compare) {
-		if t := p.log.Topics[id.Topic]; t != nil && t.RemovedAt < 0 && s.Topics[id.Topic] != nil && snapshot.states[id] == nil {
+		if t := p.Topics[id.Topic]; t != nil && t.RemovedAt < 0 && s.Topics[id.Topic] != nil && snapshot.states[id] == nil {
 			tell("%s-%d is in the log and not in the snapshot", t.Name, id.Partition)
 		}
 	}
 	p.differInConfigs(snapshot, tell)
 	for _, id := range lists.SortedKeys(s.Brokers) {
-		if b := p.log.Brokers[id]; b == nil || !b.last().sameState(s.Brokers[id].last()) {
+		if b := p.Brokers[id]; b == nil || !b.last().sameState(s.Brokers[id].last()) {
 			tell("the registration of broker %d differs", id)
 		}
 	}
-	for _, id := range lists.SortedKeys(p.log.Brokers) {
-		if p.log.Brokers[id].last().Kind != Unregistered && s.Brokers[id] == nil {
+	for _, id := range lists.SortedKeys(p.Brokers) {
+		if p.Brokers[id].last().Kind != Unregistered && s.Brokers[id] == nil {
 			tell("broker %d is registered in the log but not in the snapshot", id)
 		}
 	}
-	for _, name := range lists.SortedKeys(p.log.Features) {
-		if a, b := level(p.log, name), level(s, name); a != b {
+	for _, name := range lists.SortedKeys(p.Features) {
+		if a, b := level(p.Log, name), level(s, name); a != b {
 			tell("feature %s has level %d in the log, but %d in the snapshot", name, a, b)
 		}
 	}
 }
 
 func (p *replayer) differInConfigs(snapshot *replayer, tell func(format string, args ...any)) {
-	keys := maps.Clone(p.log.configs)
-	maps.Copy(keys, snapshot.log.configs)
+	keys := maps.Clone(p.configs)
+	maps.Copy(keys, snapshot.configs)
 	for _, k := range slices.SortedFunc(maps.Keys(keys), configKey.compare) {
 		a, inLog := p.current(k)
 		b, inSnapshot := snapshot.current(k)

@@ -57,10 +57,10 @@ func Merge(copies []Input) (*Merged, error) {
 	rd := newReader()
 	rd.left = make([]int64, len(copies))
 	l := rd.log
-	m := &merger{out: &Merged{Log: l}, rd: rd}
+	m := &merger{out: &Merged{Log: l}, reader: rd}
 	var snapshots []snapshotFile
 	for i, in := range copies {
-		m.rd.left[i] = math.MaxInt64
+		m.left[i] = math.MaxInt64
 		m.out.Copies = append(m.out.Copies, Line{From: -1, To: -1, ForkAt: -1, Against: -1, RaftEpoch: -1, Other: -1})
 		s := newSource(in)
 		m.sources = append(m.sources, s)
@@ -70,20 +70,20 @@ func Merge(copies []Input) (*Merged, error) {
 			snapshots = append(snapshots, f)
 		}
 		if s.fromZero {
-			m.rd.started, m.rd.fromZero, m.rd.certain, m.rd.next = true, true, true, 0
+			m.started, m.fromZero, m.certain, m.next = true, true, true, 0
 		}
 	}
 	slices.SortStableFunc(snapshots, func(a, b snapshotFile) int {
 		return cmp.Or(cmp.Compare(a.info.EndOffset, b.info.EndOffset), cmp.Compare(b.info.Epoch, a.info.Epoch), cmp.Compare(a.copy, b.copy))
 	})
-	if err := m.rd.verifyAll(snapshots); err != nil {
+	if err := m.verifyAll(snapshots); err != nil {
 		return nil, err
 	}
 	l.Damaged, l.DamagedDropped = nil, 0 // unusable snapshots are told with their copy
 	if err := m.run(); err != nil {
 		return nil, err
 	}
-	if err := m.rd.end(nil); err != nil {
+	if err := m.end(nil); err != nil {
 		return nil, err
 	}
 	for _, f := range snapshots {
@@ -92,7 +92,7 @@ func Merge(copies []Input) (*Merged, error) {
 			m.out.Copies[f.copy].Snapshots++
 		}
 	}
-	if tx := m.rd.replayer.tx; tx != nil {
+	if tx := m.replayer.tx; tx != nil {
 		l.OpenTransaction = tx.began
 	}
 	return m.out, nil
@@ -101,7 +101,7 @@ func Merge(copies []Input) (*Merged, error) {
 // merger walks all copies side by side.
 type merger struct {
 	out     *Merged
-	rd      *reader // of the merged line
+	*reader // of the merged line
 	sources []*source
 }
 
@@ -212,7 +212,7 @@ func (m *merger) lowest() int {
 // take merges the batch at the head of a copy, with the same batch of all others.
 func (m *merger) take(i int) error {
 	b := &m.sources[i].head
-	if b.view.BaseOffset < m.rd.next {
+	if b.view.BaseOffset < m.next {
 		return m.fork(i, -1) // cut differently from what was taken
 	}
 	// A copy with precedence begins within this batch: it was cut differently.
@@ -237,12 +237,12 @@ func (m *merger) take(i int) error {
 	}
 	line := &m.out.Copies[i]
 	line.Adds++
-	if m.rd.log.StartOffset < 0 {
-		m.rd.log.StartOffset = b.view.BaseOffset
+	if m.log.StartOffset < 0 {
+		m.log.StartOffset = b.view.BaseOffset
 	}
 	v := b.view
 	v.PartitionLeaderEpoch = b.epoch
-	if err := m.rd.batch(b.file, b.pos, v); err != nil {
+	if err := m.batch(b.file, b.pos, v); err != nil {
 		return err
 	}
 	for _, k := range others {
@@ -259,8 +259,8 @@ func (m *merger) take(i int) error {
 func (m *merger) fork(i, against int) error {
 	s, line := m.sources[i], &m.out.Copies[i]
 	line.ForkAt, line.RaftEpoch = s.head.view.BaseOffset, s.head.epoch
-	m.rd.left[i] = line.ForkAt
-	line.Other = m.rd.epoch
+	m.left[i] = line.ForkAt
+	line.Other = m.epoch
 	if against < 0 {
 		against = slices.IndexFunc(m.out.Copies, func(o Line) bool { return o.ForkAt < 0 && o.From >= 0 && o.To > line.ForkAt })
 	} else {
@@ -270,8 +270,8 @@ func (m *merger) fork(i, against int) error {
 	// Nothing says that the copies were one line before: what this one told alone may
 	// not be the other's past.
 	if !line.Agreed && line.Adds > 0 {
-		m.rd.replayer.lose()
-		m.rd.certain = false
+		m.replayer.lose()
+		m.certain = false
 	}
 	for s.have {
 		if err := m.advance(i); err != nil {

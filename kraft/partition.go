@@ -94,7 +94,7 @@ func (p *replayer) settle(at origin, id PartitionID, c Change) {
 	if s == nil {
 		s = &partitionState{partition: &Partition{ID: id}, lastLeader: noLeader, doubt: p.doubt}
 		p.states[id] = s
-		p.log.Partitions[id] = s.partition
+		p.Partitions[id] = s.partition
 	}
 	prev := s.last()
 	c.LeaderWritten = prev == nil || !at.fromSnapshot || prev.LeaderEpoch != c.LeaderEpoch
@@ -197,7 +197,7 @@ func (p *replayer) clearELR(at origin, name string) error {
 	var ids []PartitionID
 	for pid, s := range p.states {
 		c := s.last()
-		if t := p.log.Topics[pid.Topic]; t != nil && t.RemovedAt >= 0 {
+		if t := p.Topics[pid.Topic]; t != nil && t.RemovedAt >= 0 {
 			continue
 		}
 		if (name == "" || pid.Topic == id) && (len(c.ELR) > 0 || len(c.LastKnownELR) > 0) {

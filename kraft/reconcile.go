@@ -22,7 +22,7 @@ func (p *replayer) reconcile(at origin, snapshot *Log) {
 	p.tx = nil // snapshots are not taken within a transaction
 	p.reconcileTopics(at, snapshot)
 	p.reconcilePartitions(at, snapshot)
-	p.log.ACLs = snapshot.ACLs
+	p.ACLs = snapshot.ACLs
 
 	for c := range lists.Pointers(snapshot.Configs) {
 		k := configKey{c.ResourceType, c.ResourceName, c.Name}
@@ -30,7 +30,7 @@ func (p *replayer) reconcile(at origin, snapshot *Log) {
 			p.config(at, k, c.Value)
 		}
 	}
-	for _, k := range slices.SortedFunc(maps.Keys(p.log.configs), configKey.compare) {
+	for _, k := range slices.SortedFunc(maps.Keys(p.configs), configKey.compare) {
 		if _, set := p.current(k); set && snapshot.configs[k] == nil {
 			p.config(at, k, nil)
 		}
@@ -38,12 +38,12 @@ func (p *replayer) reconcile(at origin, snapshot *Log) {
 
 	for _, id := range lists.SortedKeys(snapshot.Brokers) {
 		e := snapshot.Brokers[id].last()
-		if old := p.log.Brokers[id]; old == nil || !old.last().sameState(e) {
+		if old := p.Brokers[id]; old == nil || !old.last().sameState(e) {
 			p.event(at, id, e)
 		}
 	}
-	for _, id := range lists.SortedKeys(p.log.Brokers) {
-		if e := p.log.Brokers[id].last(); snapshot.Brokers[id] == nil && e.Kind != Unregistered {
+	for _, id := range lists.SortedKeys(p.Brokers) {
+		if e := p.Brokers[id].last(); snapshot.Brokers[id] == nil && e.Kind != Unregistered {
 			e.Kind = Unregistered
 			p.event(at, id, e)
 		}
@@ -51,13 +51,13 @@ func (p *replayer) reconcile(at origin, snapshot *Log) {
 
 	for _, name := range lists.SortedKeys(snapshot.Features) {
 		c := snapshot.Features[name][len(snapshot.Features[name])-1]
-		if old := p.log.Features[name]; len(old) == 0 || lists.Last(old).Level != c.Level {
-			p.log.Features[name] = append(old, c)
+		if old := p.Features[name]; len(old) == 0 || lists.Last(old).Level != c.Level {
+			p.Features[name] = append(old, c)
 		}
 	}
-	for name, old := range p.log.Features {
+	for name, old := range p.Features {
 		if snapshot.Features[name] == nil && lists.Last(old).Level != 0 {
-			p.log.Features[name] = append(old, FeatureChange{Offset: at.offset, TimeMs: at.timeMs, FromSnapshot: true})
+			p.Features[name] = append(old, FeatureChange{Offset: at.offset, TimeMs: at.timeMs, FromSnapshot: true})
 		}
 	}
 }
@@ -77,7 +77,7 @@ func (p *replayer) reconcileTopics(at origin, snapshot *Log) {
 }
 
 func (p *replayer) sortedTopics() []*Topic {
-	return slices.SortedFunc(maps.Values(p.log.Topics), func(a, b *Topic) int { return slices.Compare(a.ID[:], b.ID[:]) })
+	return slices.SortedFunc(maps.Values(p.Topics), func(a, b *Topic) int { return slices.Compare(a.ID[:], b.ID[:]) })
 }
 
 func (p *replayer) reconcilePartitions(at origin, snapshot *Log) {
@@ -93,11 +93,11 @@ func (p *replayer) reconcilePartitions(at origin, snapshot *Log) {
 }
 
 func (p *replayer) current(k configKey) (string, bool) {
-	changes := p.log.configs[k]
+	changes := p.configs[k]
 	if len(changes) == 0 {
 		return "", false
 	}
-	v := p.log.Configs[lists.Last(changes)].Value
+	v := p.Configs[lists.Last(changes)].Value
 	if v == nil {
 		return "", false
 	}

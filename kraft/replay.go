@@ -24,7 +24,7 @@ type origin struct {
 
 // replayer applies records to a Log, one after the other.
 type replayer struct {
-	log    *Log
+	*Log
 	byName map[string]wire.UUID // topics that exist
 	states map[PartitionID]*partitionState
 	// Each list and each set of lists once: most changes repeat an earlier one.
@@ -69,7 +69,7 @@ func newReplayer(log *Log) *replayer {
 	log.Newer = map[uint32]int{}
 	log.configs = map[configKey][]int{}
 	return &replayer{
-		log:    log,
+		Log:    log,
 		byName: map[string]wire.UUID{},
 		states: map[PartitionID]*partitionState{},
 		lists:  map[string][]int32{},
@@ -83,7 +83,7 @@ func newReplayer(log *Log) *replayer {
 func (p *replayer) record(at origin, value []byte) error {
 	if p.skipPartitions && isAboutPartitions(value) {
 		if !at.fromSnapshot {
-			p.log.Counts[uint32(value[1])]++
+			p.Counts[uint32(value[1])]++
 		}
 		return nil
 	}
@@ -95,7 +95,7 @@ func (p *replayer) record(at origin, value []byte) error {
 		p.other(at, rec, value)
 		return nil
 	}
-	if err = p.log.noteUnknown(rec, err); errors.Is(err, ErrUnknownType) {
+	if err = p.noteUnknown(rec, err); errors.Is(err, ErrUnknownType) {
 		p.other(at, rec, value)
 		return nil
 	}
@@ -151,9 +151,9 @@ func (p *replayer) count(rec Record, err error) {
 	if err != nil && rec.kind == nil && !errors.Is(err, ErrUnknownType) {
 		return // not even the apiKey could be read
 	}
-	p.log.Counts[rec.APIKey]++
+	p.Counts[rec.APIKey]++
 	if rec.kind != nil && int64(rec.Version) > int64(rec.kind.message.Max) {
-		p.log.Newer[rec.APIKey]++
+		p.Newer[rec.APIKey]++
 	}
 }
 
@@ -192,7 +192,7 @@ func (p *replayer) apply(at origin, rec Record, value []byte) error {
 
 // other keeps a record that the history has no place for, within bounds.
 func (p *replayer) other(at origin, rec Record, value []byte) {
-	l := p.log
+	l := p.Log
 	if len(l.Others) >= maxOthers {
 		l.OthersDropped++
 		return
@@ -211,11 +211,11 @@ func (p *replayer) other(at origin, rec Record, value []byte) {
 
 // topic replays a TopicRecord (TopicsDelta.replay).
 func (p *replayer) topic(at origin, id wire.UUID, name string) {
-	if t, known := p.log.Topics[id]; known && t.RemovedAt < 0 {
+	if t, known := p.Topics[id]; known && t.RemovedAt < 0 {
 		return // said before, by an earlier snapshot or in front of one
 	}
 	p.byName[name] = id
-	p.log.Topics[id] = &Topic{
+	p.Topics[id] = &Topic{
 		ID: id, Name: name,
 		CreatedAt: at.offset, CreatedMs: at.timeMs, FromSnapshot: at.fromSnapshot,
 		RemovedAt: -1, RemovedMs: -1,
@@ -226,7 +226,7 @@ func (p *replayer) topic(at origin, id wire.UUID, name string) {
 // configurations go with it, without records of their own
 // (ConfigurationsDelta.replay).
 func (p *replayer) removeTopic(at origin, id wire.UUID) error {
-	t := p.log.Topics[id]
+	t := p.Topics[id]
 	if t == nil || t.RemovedAt >= 0 {
 		if p.doubt > 0 {
 			return nil // its creation lies in a gap
@@ -243,8 +243,8 @@ func (p *replayer) removeTopic(at origin, id wire.UUID) error {
 
 func (p *replayer) dropConfigs(at origin, topic string) {
 	var set []configKey
-	for k, changes := range p.log.configs {
-		if k.resourceType == ResourceTopic && k.resourceName == topic && p.log.Configs[changes[len(changes)-1]].Value != nil {
+	for k, changes := range p.configs {
+		if k.resourceType == ResourceTopic && k.resourceName == topic && p.Configs[changes[len(changes)-1]].Value != nil {
 			set = append(set, k)
 		}
 	}
@@ -255,7 +255,7 @@ func (p *replayer) dropConfigs(at origin, topic string) {
 }
 
 func (p *replayer) config(at origin, k configKey, value *string) {
-	l := p.log
+	l := p.Log
 	l.configs[k] = append(l.configs[k], len(l.Configs))
 	l.Configs = append(l.Configs, ConfigChange{
 		Offset: at.offset, TimeMs: at.timeMs, FromSnapshot: at.fromSnapshot,
@@ -272,5 +272,5 @@ func (p *replayer) feature(at origin, b *schema.Struct) {
 		c.Level = int16(b.Int("featureLevel"))
 	}
 	name := b.Text("name")
-	p.log.Features[name] = append(p.log.Features[name], c)
+	p.Features[name] = append(p.Features[name], c)
 }

@@ -105,8 +105,8 @@ func (rd *reader) load(f snapshotFile) error {
 		return err
 	}
 	if into != p {
-		p.reconcile(at, into.log)
-		l.addUnknown(into.log.Unknown...)
+		p.reconcile(at, into.Log)
+		l.addUnknown(into.Unknown...)
 	}
 	f.info.Used = true
 	if l.SnapshotEnd < 0 && !rd.fromZero {

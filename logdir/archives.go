@@ -83,10 +83,10 @@ func (d *discovery) preferUnpacked() {
 	all := slices.Clone(d.dirs)
 	d.dirs = slices.DeleteFunc(d.dirs, func(packed *found) bool {
 		i := slices.IndexFunc(all, func(fd *found) bool {
-			return packed.ld.Archived() && !fd.ld.Archived() && sameDisk(member{packed, d.identify(packed)}, member{fd, d.identify(fd)})
+			return packed.Archived() && !fd.Archived() && sameDisk(member{packed, d.identify(packed)}, member{fd, d.identify(fd)})
 		})
 		if i >= 0 {
-			d.note(NoteDuplicate, []string{packed.ld.Path, all[i].ld.Path}, "%q is skipped, and its unpacked copy %q is used instead", packed.ld.Path, all[i].ld.Path)
+			d.note(NoteDuplicate, []string{packed.Path, all[i].Path}, "%q is skipped, and its unpacked copy %q is used instead", packed.Path, all[i].Path)
 		}
 		return i >= 0
 	})
@@ -96,5 +96,5 @@ func sameDisk(a, b member) bool {
 	if a.is.known != b.is.known || a.is.id != b.is.id || !sameCluster(a.is, b.is) || a.is.dirID != b.is.dirID {
 		return false
 	}
-	return (a.is.known || a.is.name == b.is.name) && (a.is.dirID != "" || len(a.fd.ld.Partitions) == 0 || shared(a, b) != "")
+	return (a.is.known || a.is.name == b.is.name) && (a.is.dirID != "" || len(a.fd.Partitions) == 0 || shared(a, b) != "")
 }

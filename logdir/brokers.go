@@ -54,12 +54,12 @@ func (d *discovery) identify(fd *found) identity {
 	var is identity
 	is.name, is.disk = folderName(fd.name)
 	asked := d.askedID(fd)
-	if meta := fd.ld.Meta; meta != nil {
+	if meta := fd.Meta; meta != nil {
 		is.clusterID, is.dirID = trustedClusterID(meta), meta.DirectoryID
 		if meta.HasNodeID {
 			is.id, is.known, is.source = meta.NodeID, true, "meta.properties"
 			if asked != nil && asked.ID != meta.NodeID {
-				d.note(NoteBroker, []string{fd.ld.Path}, "%q is broker %d according to its meta.properties, so --broker %d=%q was ignored", fd.ld.Path, meta.NodeID, asked.ID, asked.Path)
+				d.note(NoteBroker, []string{fd.Path}, "%q is broker %d according to its meta.properties, so --broker %d=%q was ignored", fd.Path, meta.NodeID, asked.ID, asked.Path)
 			}
 			return is
 		}
@@ -97,17 +97,17 @@ func (d *discovery) askedID(fd *found) *BrokerID {
 		b := &d.opt.BrokerIDs[i]
 		shown := path.Clean(filepath.ToSlash(b.Path))
 		full := ""
-		if fd.ld.HostPath != "" || fd.in.host != "" {
+		if fd.HostPath != "" || fd.in.host != "" {
 			if abs, err := filepath.Abs(b.Path); err == nil {
 				full = filepath.ToSlash(abs)
 			}
 		}
 		n := -1
-		if contains(shown, fd.ld.Path) {
+		if contains(shown, fd.Path) {
 			n = len(shown)
 		}
-		for _, p := range fd.ld.Partitions {
-			if contains(shown, p.Dir) && fd.ld.Partial {
+		for _, p := range fd.Partitions {
+			if contains(shown, p.Dir) && fd.Partial {
 				n = max(n, len(shown))
 			}
 		}
@@ -145,7 +145,7 @@ func (d *discovery) assignBrokers() {
 	members := map[*Broker][]member{}
 	all := make([]member, 0, len(d.dirs))
 	for _, fd := range d.dirs {
-		fd.ld.sort()
+		fd.sort()
 		all = append(all, member{fd, d.identify(fd)})
 	}
 	d.identifyDisks(all)
@@ -153,7 +153,7 @@ func (d *discovery) assignBrokers() {
 		fd := m.fd
 		var home *Broker
 		noted := false // a directory with many copies gets one note for each copy
-		for _, b := range d.c.Brokers {
+		for _, b := range d.Brokers {
 			if !sameNode(b, m.is) {
 				continue
 			}
@@ -169,21 +169,21 @@ func (d *discovery) assignBrokers() {
 			}
 			if m.is.known && !noted {
 				noted = true
-				other := members[b][0].fd.ld
-				d.note(NoteDuplicate, []string{other.Path, fd.ld.Path}, "%q and %q both have broker id %d and are treated as separate copies: %s", other.Path, fd.ld.Path, m.is.id, why)
+				other := members[b][0].fd.LogDir
+				d.note(NoteDuplicate, []string{other.Path, fd.Path}, "%q and %q both have broker id %d and are treated as separate copies: %s", other.Path, fd.Path, m.is.id, why)
 			}
 		}
 		if home == nil {
 			home = &Broker{ID: m.is.id, IDKnown: m.is.known, IDSource: m.is.source, Name: m.is.name, ClusterID: m.is.clusterID}
-			d.c.Brokers = append(d.c.Brokers, home)
+			d.Brokers = append(d.Brokers, home)
 		}
 		home.ClusterID = cmp.Or(home.ClusterID, m.is.clusterID)
-		home.Dirs = append(home.Dirs, fd.ld)
-		fd.ld.Broker = home
+		home.Dirs = append(home.Dirs, fd.LogDir)
+		fd.Broker = home
 		members[home] = append(members[home], m)
 	}
 	d.noteClusters()
-	slices.SortStableFunc(d.c.Brokers, func(a, b *Broker) int {
+	slices.SortStableFunc(d.Brokers, func(a, b *Broker) int {
 		switch {
 		case a.IDKnown != b.IDKnown:
 			if a.IDKnown {
@@ -262,7 +262,7 @@ func apart(a, b member) string {
 		return "" // partitions of one folder, given one by one
 	}
 	namedAsCopy := copyName.MatchString(path.Base(a.fd.name)) || copyName.MatchString(path.Base(b.fd.name))
-	if namedAsCopy && shared(a, b) != "" || !(a.is.disk && b.is.disk) && mostlyShared(a.fd.ld, b.fd.ld) {
+	if namedAsCopy && shared(a, b) != "" || !(a.is.disk && b.is.disk) && mostlyShared(a.fd.LogDir, b.fd.LogDir) {
 		return "they hold the same partitions, so they are copies of one directory"
 	}
 	// A number in a folder's name is weaker evidence than meta.properties, so both directories must then be named like
@@ -299,17 +299,17 @@ func mostlyShared(a, b *LogDir) bool {
 // there is nothing.
 func shared(a, b member) string {
 	live := map[string]bool{}
-	for _, p := range a.fd.ld.Partitions {
+	for _, p := range a.fd.Partitions {
 		if p.State == Live {
 			live[p.Name()] = true
 		}
 	}
-	for _, p := range b.fd.ld.Partitions {
+	for _, p := range b.fd.Partitions {
 		if p.State == Live && live[p.Name()] {
 			return fmt.Sprintf("both hold %q", p.Name())
 		}
 	}
-	if a.fd.ld.Metadata != nil && b.fd.ld.Metadata != nil {
+	if a.fd.Metadata != nil && b.fd.Metadata != nil {
 		return "both hold " + metadataDir
 	}
 	return ""
@@ -327,8 +327,8 @@ func trustedClusterID(m *checkpoint.MetaProperties) string {
 func (d *discovery) noteClusters() {
 	var byID lists.Groups[string, string]
 	for _, fd := range d.dirs {
-		if id := trustedClusterID(fd.ld.Meta); id != "" {
-			byID.Add(id, fd.ld.Path)
+		if id := trustedClusterID(fd.Meta); id != "" {
+			byID.Add(id, fd.Path)
 		}
 	}
 	if byID.Len() < 2 {
@@ -370,7 +370,7 @@ func sortByName(files []*File) { lists.SortBy(files, func(f *File) string { retu
 func (d *discovery) nameCutTopics() {
 	full := map[wire.UUID]string{}
 	ambiguous := map[wire.UUID]bool{}
-	for p := range d.c.AllPartitions() {
+	for p := range d.AllPartitions() {
 		if p.TopicCut || !p.HasTopicID || p.Partition < 0 {
 			continue
 		}
@@ -379,12 +379,12 @@ func (d *discovery) nameCutTopics() {
 		}
 		full[p.TopicID] = p.Topic
 	}
-	for p := range d.c.AllPartitions() {
+	for p := range d.AllPartitions() {
 		if name := full[p.TopicID]; p.TopicCut && p.HasTopicID && !ambiguous[p.TopicID] && strings.HasPrefix(name, p.Topic) {
 			p.Topic, p.TopicCut = name, false
 		}
 	}
 	for _, fd := range d.dirs {
-		fd.ld.sort()
+		fd.sort()
 	}
 }

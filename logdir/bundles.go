@@ -25,7 +25,7 @@ func (in *input) isSupplement() bool {
 // reportBundles repeats what collect could not read, and names the supplements whose bundle is missing.
 func (d *discovery) reportBundles() {
 	for _, fd := range d.dirs {
-		fd.ld.BesideBundles = len(d.bundles) > 0 && fd.ld.Collected == nil
+		fd.BesideBundles = len(d.bundles) > 0 && fd.Collected == nil
 	}
 	for _, b := range d.bundles {
 		for _, e := range b.Errors {
@@ -33,7 +33,7 @@ func (d *discovery) reportBundles() {
 			d.bad.add(path.Join(b.shown, e.Path), e.Unreadable...)
 		}
 		if b.Supplement && !slices.ContainsFunc(d.dirs, func(fd *found) bool {
-			return slices.ContainsFunc(b.LogDirs, func(x *bundle.LogDir) bool { return d.hasNode(fd.ld, x.Node) })
+			return slices.ContainsFunc(b.LogDirs, func(x *bundle.LogDir) bool { return d.hasNode(fd.LogDir, x.Node) })
 		}) {
 			d.fail(b.shown, errors.New(b.Name+" only adds detail; give the first bundle of the same broker too"))
 		}
@@ -58,7 +58,7 @@ func (p *Partition) Relist(fsys rofs.FS) (*Partition, []PathError) {
 	again := d.partition(f, DirName{Topic: p.Topic, Partition: p.Partition, State: p.State, TopicCut: p.TopicCut})
 	again.LogDir, again.HostPath, again.Self = p.LogDir, p.HostPath, p.Self
 	d.reportUnused()
-	return again, d.c.Errors
+	return again, d.Errors
 }
 
 // LockHolder reports whether another process holds the directory's .lock now, and which; pid is 0

@@ -48,7 +48,7 @@ type input struct {
 
 // discovery is the state of one Discover.
 type discovery struct {
-	c          *Case
+	*Case
 	opt        Options
 	bad        *badSectors
 	dirs       []*found
@@ -71,7 +71,7 @@ type discovery struct {
 
 // found is a log directory that has not been assigned to a broker yet.
 type found struct {
-	ld    *LogDir
+	*LogDir
 	in    *input
 	info  fs.FileInfo // of the directory; of the partition's, when that stands alone
 	name  string      // absolute name of the directory, slashes, as the user would write it
@@ -89,7 +89,7 @@ type found struct {
 // are shown by their own name. The log directory around a partition PATH is shown by its folder's name.
 func Discover(paths []string, opt Options) (*Case, error) {
 	d := newDiscovery(opt)
-	d.c.Inputs = append(d.c.Inputs, paths...)
+	d.Inputs = append(d.Inputs, paths...)
 	inputs := d.openInputs(paths)
 	setPrefixes(inputs)
 	d.inputs = inputs
@@ -115,7 +115,7 @@ func Discover(paths []string, opt Options) (*Case, error) {
 			partitions = append(partitions, in)
 			continue
 		}
-		d.c.trees = append(d.c.trees, fsys)
+		d.Case.trees = append(d.Case.trees, fsys)
 	}
 	d.followLinks()
 	for _, in := range partitions {
@@ -134,7 +134,7 @@ func DiscoverFS(fsys rofs.FS, name string, opt Options) (*Case, error) {
 }
 
 func (d *discovery) oneTree(fsys rofs.FS, name string) (*Case, error) {
-	d.c.Inputs = []string{name}
+	d.Inputs = []string{name}
 	in := &input{given: name, name: filepath.ToSlash(name), fsys: fsys}
 	info, err := fsys.Lstat(".")
 	if err != nil {
@@ -142,7 +142,7 @@ func (d *discovery) oneTree(fsys rofs.FS, name string) (*Case, error) {
 		return d.finish()
 	}
 	in.info = info
-	d.c.trees = append(d.c.trees, fsys)
+	d.Case.trees = append(d.Case.trees, fsys)
 	if d.visitInput(in) {
 		d.partitionInput(in)
 	}
@@ -152,7 +152,7 @@ func (d *discovery) oneTree(fsys rofs.FS, name string) (*Case, error) {
 
 func newDiscovery(opt Options) *discovery {
 	bad := new(badSectors)
-	return &discovery{c: &Case{bad: bad}, opt: opt, bad: bad, used: make([]bool, len(opt.BrokerIDs)), maxFolders: maxFolders}
+	return &discovery{Case: &Case{bad: bad}, opt: opt, bad: bad, used: make([]bool, len(opt.BrokerIDs)), maxFolders: maxFolders}
 }
 
 func (d *discovery) finish() (*Case, error) {
@@ -160,7 +160,7 @@ func (d *discovery) finish() (*Case, error) {
 		d.preferUnpacked()
 	}
 	d.assignBrokers()
-	d.c.markSharedSpace()
+	d.markSharedSpace()
 	d.nameCutTopics()
 	d.noteLimits()
 	d.reportUnused()
@@ -175,16 +175,16 @@ func (d *discovery) finish() (*Case, error) {
 		}
 	}
 	if d.looked {
-		return d.c, nil
+		return d.Case, nil
 	}
 	var errs []error
-	for _, e := range d.c.Errors {
+	for _, e := range d.Errors {
 		errs = append(errs, e)
 	}
 	if len(errs) == 0 {
-		return d.c, errors.New("no path given")
+		return d.Case, errors.New("no path given")
 	}
-	return d.c, errors.Join(errs...)
+	return d.Case, errors.Join(errs...)
 }
 
 // openInputs looks at each path and drops those that are the same as an earlier one.
@@ -268,7 +268,7 @@ func lastParts(name string, n int) string {
 
 // fail records what could not be read.
 func (d *discovery) fail(shown string, err error) {
-	d.c.Errors = append(d.c.Errors, PathError{Path: shown, Err: plainError(err)})
+	d.Errors = append(d.Errors, PathError{Path: shown, Err: plainError(err)})
 }
 
 // plainError removes the path from an error, because it will be reported with the shown path.
@@ -291,7 +291,7 @@ func (d *discovery) noteLimits() {
 }
 
 func (d *discovery) note(kind NoteKind, paths []string, format string, args ...any) {
-	d.c.Notes = append(d.c.Notes, Note{Kind: kind, Paths: paths, Text: fmt.Sprintf(format, args...)})
+	d.Notes = append(d.Notes, Note{Kind: kind, Paths: paths, Text: fmt.Sprintf(format, args...)})
 }
 
 func (d *discovery) progress(found, listed int) {

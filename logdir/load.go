@@ -101,7 +101,7 @@ func (d *discovery) read(f *File, limit int64) ([]byte, bool) {
 		f.Err = plainError(err)
 		return nil, false
 	}
-	d.c.Errors = append(d.c.Errors, BadSectors(slices.Values([]*File{f}))...)
+	d.Errors = append(d.Errors, BadSectors(slices.Values([]*File{f}))...)
 	return b, true
 }
 
@@ -112,7 +112,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 		Bare: f.kind() != logDirFolder, Incomplete: f.incomplete, Collected: archive.ListingOf(f.in.fsys, f.name), Self: directoryFile(f),
 	}
 	ld.Space = ld.findSpace()
-	fd := &found{ld: ld, in: f.in, info: f.info, name: f.in.fullName(f.name), whole: f.name == "." || ld.Archived()}
+	fd := &found{LogDir: ld, in: f.in, info: f.info, name: f.in.fullName(f.name), whole: f.name == "." || ld.Archived()}
 	fd.paths = []string{fd.name, filepath.ToSlash(ld.HostPath)}
 	if d.knownLogDir(fd) {
 		return ld // left out of the case
@@ -176,7 +176,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 func (d *discovery) knownLogDir(fd *found) bool {
 	for _, other := range d.dirs {
 		if !other.alone && archive.SameFile(other.info, fd.info) {
-			d.note(NoteDuplicate, []string{other.ld.Path, fd.ld.Path}, "%q and %q are the same directory; it was read once", other.ld.Path, fd.ld.Path)
+			d.note(NoteDuplicate, []string{other.Path, fd.Path}, "%q and %q are the same directory; it was read once", other.Path, fd.Path)
 			return true
 		}
 	}

@@ -52,12 +52,12 @@ func (d *discovery) partitionInput(in *input) {
 		fd = d.alone(in, in.shown("."), f.info)
 	} else {
 		// The tree of the log directory serves for its partitions too.
-		f.in, f.name = fd.in, path.Join(fd.ld.Root, filepath.Base(in.host))
+		f.in, f.name = fd.in, path.Join(fd.Root, filepath.Base(in.host))
 	}
 	fd.paths = append(fd.paths, in.name, filepath.ToSlash(in.host))
 	p := d.partition(f, dn)
 	p.Renamed = renamed
-	d.addPartition(fd.ld, p)
+	d.addPartition(fd.LogDir, p)
 }
 
 // isArchive reports whether a PATH is a whole archive.
@@ -76,8 +76,8 @@ func (d *discovery) noteName(shown, base string, err error) {
 // alone makes up a log directory for a partition or file that is not in one.
 func (d *discovery) alone(in *input, shown string, info fs.FileInfo) *found {
 	fd := &found{
-		ld: &LogDir{FS: in.fsys, Path: shown, Root: ".", Bare: true, Partial: true},
-		in: in, info: info, name: path.Dir(in.name), alone: true,
+		LogDir: &LogDir{FS: in.fsys, Path: shown, Root: ".", Bare: true, Partial: true},
+		in:     in, info: info, name: path.Dir(in.name), alone: true,
 	}
 	d.dirs = append(d.dirs, fd)
 	return fd
@@ -127,10 +127,10 @@ func (d *discovery) logDirAround(in *input) *found {
 		rofs.Close(fsys)
 		return nil
 	}
-	d.c.trees = append(d.c.trees, fsys)
+	d.Case.trees = append(d.Case.trees, fsys)
 	d.report(f)
 	ld := &LogDir{FS: fsys, Path: f.shown, Root: ".", HostPath: host, Partial: true, Incomplete: f.incomplete, Collected: archive.ListingOf(fsys, ".")}
-	fd := &found{ld: ld, in: around, info: info, name: path.Dir(in.name), paths: []string{name, path.Dir(in.name)}}
+	fd := &found{LogDir: ld, in: around, info: info, name: path.Dir(in.name), paths: []string{name, path.Dir(in.name)}}
 	d.dirs = append(d.dirs, fd)
 	for i := range f.entries {
 		d.logDirFile(ld, f, &f.entries[i])
@@ -176,7 +176,7 @@ func (d *discovery) fileInput(in *input) {
 	file := d.newFile(parent, e, fn)
 	file.Path = shown
 	if !isLog {
-		d.c.Unknown = append(d.c.Unknown, file)
+		d.Unknown = append(d.Unknown, file)
 		if kind, _ := zookeeper.ParseName(base); kind != zookeeper.OtherFile && parent.startsLikeZooKeeper(e) {
 			d.emptyPaths = append(d.emptyPaths, PathError{in.given, errors.New("a single file of ZooKeeper; give its version-2 directory instead")})
 			return
@@ -215,7 +215,7 @@ func (d *discovery) fileInput(in *input) {
 	}
 	p.Segments = groupSegments(p.files)
 	d.visited = append(d.visited, visit{dirInfo, p})
-	d.addPartition(fd.ld, p)
+	d.addPartition(fd.LogDir, p)
 }
 
 // addFile joins a second file PATH of one partition directory with the first.
@@ -249,6 +249,6 @@ func (d *discovery) tree(host string) (rofs.FS, error) {
 		d.trees = map[string]rofs.FS{}
 	}
 	d.trees[host] = fsys
-	d.c.trees = append(d.c.trees, fsys)
+	d.Case.trees = append(d.Case.trees, fsys)
 	return fsys, nil
 }

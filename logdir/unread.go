@@ -119,11 +119,11 @@ func (d *discovery) checkEmptyBrokers(f *folder, used map[string]bool, children 
 func (d *discovery) reportUnused() {
 	for _, l := range d.leftOut {
 		if !slices.ContainsFunc(d.inputs, func(in *input) bool { return in.host == l.host }) {
-			d.c.Errors = append(d.c.Errors, l.PathError)
+			d.Errors = append(d.Errors, l.PathError)
 		}
 	}
 	if len(d.dirs) > 0 && d.opt.Opener != nil { // else the caller says that there is nothing at all
-		d.c.Errors = append(d.c.Errors, d.emptyPaths...)
+		d.Errors = append(d.Errors, d.emptyPaths...)
 	}
 	if len(d.appleDoubles) > 0 {
 		d.note(NoteName, d.appleDoubles[:1], "files named ._* were made by macOS and are ignored (%d, such as %q); delete them before a broker starts on this copy", len(d.appleDoubles), d.appleDoubles[0])

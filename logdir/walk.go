@@ -205,7 +205,7 @@ func (d *discovery) visitInput(in *input) (isPartition bool) {
 		if !found && len(d.links) == links {
 			d.emptyPaths = append(d.emptyPaths, PathError{in.given, errNoLogDir})
 		}
-		d.c.Unknown = append(d.c.Unknown, unknown...)
+		d.Unknown = append(d.Unknown, unknown...)
 	}
 	return false
 }
@@ -371,7 +371,7 @@ func (d *discovery) linked(f, child *folder, depth int) {
 		d.logDir(child, nil)
 	case partitionFolder:
 		if _, err := ParseDirName(path.Base(child.name)); err != nil {
-			d.c.Unknown = append(d.c.Unknown, d.newFile(f, child.asEntry(), otherFile(d.nameless(child, err))))
+			d.Unknown = append(d.Unknown, d.newFile(f, child.asEntry(), otherFile(d.nameless(child, err))))
 			return
 		}
 		d.partitionEntry(d.bareLogDir(f), child)
@@ -383,7 +383,7 @@ func (d *discovery) linked(f, child *folder, depth int) {
 		if !found {
 			unknown = []*File{d.newFile(f, child.asEntry(), otherFile("no log directory in it"))}
 		}
-		d.c.Unknown = append(d.c.Unknown, unknown...)
+		d.Unknown = append(d.Unknown, unknown...)
 	}
 }
 
@@ -395,8 +395,8 @@ func (f *folder) asEntry() *entry {
 // bareLogDir returns the log directory found at a folder, or makes one.
 func (d *discovery) bareLogDir(f *folder) *LogDir {
 	for _, fd := range d.dirs {
-		if fd.in == f.in && fd.ld.Root == f.name {
-			return fd.ld
+		if fd.in == f.in && fd.Root == f.name {
+			return fd.LogDir
 		}
 	}
 	rest := *f

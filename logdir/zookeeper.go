@@ -73,7 +73,7 @@ func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
 	for _, e := range own {
 		dir.Files, claimed[e.name] = append(dir.Files, d.newFile(f, e, otherFile(""))), true
 	}
-	d.c.ZooKeeper = append(d.c.ZooKeeper, dir)
+	d.ZooKeeper = append(d.ZooKeeper, dir)
 	return claimed
 }
 

@@ -12,5 +12,5 @@ func (l *Log) Locate(b *Block) (in *bundle.Bundle, member bundle.Ref, position i
 	if err != nil {
 		return nil, 0, 0, err
 	}
-	return d.page.in, bundle.Ref(d.page.Raw), stored.rawAt, nil
+	return d.in, bundle.Ref(d.Raw), stored.rawAt, nil
 }

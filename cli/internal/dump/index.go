@@ -23,8 +23,8 @@ type indexDump struct {
 
 // dumpIndex prints the rows of an index file or producer snapshot that match the filters.
 func (d *Dumper) dumpIndex(ctx context.Context, t *target, f rofs.File, size int64) error {
-	if !d.opt.canMatch(t.kind) {
-		d.out.Note("%s: no entry of a .%s can match %s", t.path, t.kind, d.opt.filterFlags())
+	if !d.canMatch(t.kind) {
+		d.out.Note("%s: no entry of a .%s can match %s", t.path, t.kind, d.filterFlags())
 		return nil
 	}
 	file, err := indexrows.Open(indexrows.Kind(t.kind), f, size, t.baseOffset)
@@ -34,7 +34,7 @@ func (d *Dumper) dumpIndex(ctx context.Context, t *target, f rofs.File, size int
 	}
 	x := &indexDump{Dumper: d, t: t, size: size, file: file}
 	// With a filter, the heading waits for the first match, so that files without one are not listed.
-	if problem := x.fileProblem(); !d.opt.hasFilter() || x.summaryMatches() || problem != 0 {
+	if problem := x.fileProblem(); !d.hasFilter() || x.summaryMatches() || problem != 0 {
 		x.printHeading()
 		d.a.Fail(problem)
 	}
@@ -61,7 +61,7 @@ func (x *indexDump) fileProblem() verdict.Status {
 // summaryMatches reports whether --where selects the line that summarises the file.
 func (x *indexDump) summaryMatches() bool {
 	switch {
-	case x.opt.hasRange():
+	case x.hasRange():
 		return false // Ranges select only entries.
 	case x.file.Snapshot != nil:
 		return x.where.match(query.Line{Kind: query.Snapshot, Snapshot: x.file.Snapshot, SnapshotAt: x.t.baseOffset})
@@ -94,7 +94,7 @@ func (x *indexDump) addRow(row *indexrows.Row) {
 	}
 	x.printZeroFilled()
 	// An entry that Kafka refuses is shown despite the filters, because it hides all later entries.
-	if selected := row.Refused || x.opt.rowInRanges(row) && x.where.matchRow(row); !selected {
+	if selected := row.Refused || x.rowInRanges(row) && x.where.matchRow(row); !selected {
 		return
 	}
 	x.printHeading()
@@ -116,7 +116,7 @@ func (x *indexDump) addRow(row *indexrows.Row) {
 
 // addZeroFilled counts a zero-filled entry. Consecutive ones are printed as one line.
 func (x *indexDump) addZeroFilled(row *indexrows.Row) {
-	if !x.opt.rowInRanges(row) {
+	if !x.rowInRanges(row) {
 		return
 	}
 	if x.zeros.Count == 0 {

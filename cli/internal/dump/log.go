@@ -17,7 +17,7 @@ func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64
 	if t.kind != kindLog {
 		l.decoder = t.kind
 	}
-	if !d.opt.hasFilter() {
+	if !d.hasFilter() {
 		l.printHeading() // With a filter, the heading waits for the first match.
 	}
 	defer d.changed.Check(t.file)
@@ -29,7 +29,7 @@ func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64
 		if d.stopped(ctx) {
 			return nil
 		}
-		if d.opt.Positions.Given && frame.Pos > d.opt.Positions.Last {
+		if d.Positions.Given && frame.Pos > d.Positions.Last {
 			break
 		}
 		l.addFrame(ctx, &frame)
@@ -81,19 +81,19 @@ func (l *logDump) addFrame(ctx context.Context, f *segment.Frame) {
 			first = l.nextOffset // A compressed wrapper stores only its last offset.
 		}
 	default:
-		if !l.opt.Positions.overlaps(f.Pos, f.End()-1) || !l.where.frame(f) {
+		if !l.Positions.overlaps(f.Pos, f.End()-1) || !l.where.frame(f) {
 			return
 		}
 		w := *f
 		w.Raw, w.Batch.Raw = nil, nil
-		if l.pending = append(l.pending, w); !l.opt.hasRange() || len(l.pending) > maxPending {
+		if l.pending = append(l.pending, w); !l.hasRange() || len(l.pending) > maxPending {
 			l.flush(math.MaxInt64, true)
 		}
 		return
 	}
 	// A damaged header can put the last offset below the first. The first offset then decides alone.
-	inOffsets := l.opt.Offsets.overlaps(first, last) || last < first && l.opt.Offsets.Contains(first)
-	wanted := inOffsets && l.opt.Positions.overlaps(f.Pos, f.End()-1) && l.inEpochs(f) && l.inTimes(f) && l.where.batch(f)
+	inOffsets := l.Offsets.overlaps(first, last) || last < first && l.Offsets.Contains(first)
+	wanted := inOffsets && l.Positions.overlaps(f.Pos, f.End()-1) && l.inEpochs(f) && l.inTimes(f) && l.where.batch(f)
 	l.flush(first, wanted)
 	if last >= first && last < math.MaxInt64 {
 		l.nextOffset = last + 1
@@ -107,7 +107,7 @@ func (l *logDump) addFrame(ctx context.Context, f *segment.Frame) {
 	} else {
 		l.printFrame(f)
 	}
-	if l.opt.Records {
+	if l.Records {
 		l.records(ctx, f)
 	}
 }
@@ -122,7 +122,7 @@ func (l *logDump) printDeferredBatch() {
 
 // inTimes reports whether a batch or message may contain a timestamp within --times.
 func (l *logDump) inTimes(f *segment.Frame) bool {
-	times := &l.opt.Times
+	times := &l.Times
 	if !times.Given {
 		return true
 	}
@@ -145,7 +145,7 @@ func (l *logDump) inTimes(f *segment.Frame) bool {
 	}
 	// The header does not give the lowest timestamp: a later record may be older than the first.
 	// Look at the records themselves if they are going to be printed.
-	if !l.opt.Records || h.MaxTimestamp < times.First || f.Raw == nil || h.Attributes.TimestampType() == batch.LogAppendTime {
+	if !l.Records || h.MaxTimestamp < times.First || f.Raw == nil || h.Attributes.TimestampType() == batch.LogAppendTime {
 		return false
 	}
 	for r, err := range f.Batch.Records(l.decompressor) {
@@ -166,7 +166,7 @@ func (l *logDump) flush(end int64, nextMatches bool) {
 	if len(l.pending) == 0 {
 		return
 	}
-	opt := l.opt
+	opt := l.Options
 	inOffsets := opt.Offsets.overlaps(l.nextOffset, max(end, l.nextOffset))
 	inTimesAndEpochs := !opt.Times.Given && !opt.Epochs.Given || l.previousMatched || nextMatches
 	if inOffsets && inTimesAndEpochs {

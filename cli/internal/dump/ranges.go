@@ -80,9 +80,9 @@ func (r *bounds) format(show func(int64) string) string {
 // epoch and never match.
 func (l *logDump) inEpochs(f *segment.Frame) bool {
 	if f.Kind == segment.Legacy {
-		return !l.opt.Epochs.Given
+		return !l.Epochs.Given
 	}
-	return l.opt.Epochs.Contains(int64(f.Batch.PartitionLeaderEpoch))
+	return l.Epochs.Contains(int64(f.Batch.PartitionLeaderEpoch))
 }
 
 // rowInRanges reports whether a row of an index file or snapshot is in all the ranges that apply to it.

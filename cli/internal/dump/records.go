@@ -24,7 +24,7 @@ func (l *logDump) records(ctx context.Context, f *segment.Frame) {
 		if l.stopped(ctx) {
 			return
 		}
-		if !l.opt.Offsets.Contains(r.Offset) || !l.opt.Times.Contains(r.Timestamp) {
+		if !l.Offsets.Contains(r.Offset) || !l.Times.Contains(r.Timestamp) {
 			continue
 		}
 		rec := report.DumpRecord{Frame: f, Record: &r.Record, TimestampType: f.Batch.Attributes.TimestampType(), Legacy: r.Legacy, BadCRC: r.BadCRC}
@@ -66,7 +66,7 @@ func (l *logDump) record(rec *report.DumpRecord) {
 // failIfStrict reports a record that could not be decoded and sets the exit code, if --strict was
 // given.
 func (l *logDump) failIfStrict(offset int64, why string) {
-	if l.opt.Strict {
+	if l.Strict {
 		l.a.Complain("%s: offset %d: %s", l.t.path, offset, why)
 		l.a.Fail(exit.Findings)
 	}

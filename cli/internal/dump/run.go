@@ -57,7 +57,7 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 
 // New returns a Dumper that prints text or JSON, depending on the global flags in a.
 func New(a *console.App, opt *Options) *Dumper {
-	d := &Dumper{a: a, opt: opt}
+	d := &Dumper{a: a, Options: opt}
 	if a.JSON && !a.Quiet {
 		d.out = report.NewDumpJSON(a.JSONWriter("dump"), opt.Values == ValueFormat(report.ValueRedacted))
 	} else {
@@ -77,12 +77,12 @@ func (d *Dumper) Finish(ctx context.Context) error {
 		d.a.Fail(exit.Incomplete)
 	}
 	whereMatchedNothing := d.where != nil && !d.printedAnyFile
-	rangesMatchedNothing := d.where == nil && d.opt.hasRange() && d.sum.Batches == 0 && d.sum.Entries == 0
+	rangesMatchedNothing := d.where == nil && d.hasRange() && d.sum.Batches == 0 && d.sum.Entries == 0
 	if d.sum.Files > 0 && (whereMatchedNothing || rangesMatchedNothing) {
-		if d.readAnyIndex || d.opt.Positions.Given || d.opt.Times.Given || d.opt.Epochs.Given || d.where != nil {
-			d.out.Note("Nothing matches %s", d.opt.filterFlags())
+		if d.readAnyIndex || d.Positions.Given || d.Times.Given || d.Epochs.Given || d.where != nil {
+			d.out.Note("Nothing matches %s", d.filterFlags())
 		} else {
-			d.out.Note("No batch holds any of the offsets %s.", d.opt.Offsets.String())
+			d.out.Note("No batch holds any of the offsets %s.", d.Offsets.String())
 		}
 	}
 	if notes := d.changed.Notes(); len(notes) > 0 {

@@ -28,7 +28,7 @@ type Schemas struct {
 // LoadSchemas reads the schemas if the output shows decoded values or the filter uses them.
 func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, paths []string, show bool, filter *RecordFilter) (*Schemas, error) {
 	s := &Schemas{show: show}
-	if filter != nil && (filter.cond.NeedsSchemas() || show && filter.cond.ReadsKeyOrValue()) {
+	if filter != nil && (filter.NeedsSchemas() || show && filter.ReadsKeyOrValue()) {
 		s.where, filter.schemas = filter, s
 	}
 	if !show && s.where == nil {

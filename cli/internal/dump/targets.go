@@ -23,8 +23,8 @@ import (
 
 // Dumper decodes files one after the other.
 type Dumper struct {
-	a   *console.App
-	opt *Options
+	a *console.App
+	*Options
 	out report.Dump
 	sum report.DumpSummary
 
@@ -81,14 +81,14 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 	if len(dirs) == 0 || d.stopped(ctx) {
 		return
 	}
-	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(d.a, d.opt.Input.Brokers)) // The error is also in c.Errors.
+	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(d.a, d.Input.Brokers)) // The error is also in c.Errors.
 	defer c.Close()
 	if err := input.RefuseBundlesForVerb(d.a, c); err != nil {
 		d.failed(strings.Join(dirs, " "), err)
 		return
 	}
 	input.WarnOfUnfinishedRepairs(d.a, c)
-	c.Errors = append(c.Errors, d.opt.Input.Unmatched(c)...)
+	c.Errors = append(c.Errors, d.Input.Unmatched(c)...)
 	d.DumpCase(ctx, c)
 }
 
@@ -112,7 +112,7 @@ func (d *Dumper) stdinArg(ctx context.Context) {
 	} else if file.Size == 0 {
 		d.failed(name, errors.New("it is empty"))
 	} else {
-		d.dumpFile(ctx, &target{file: file, kind: cmp.Or(d.opt.As, kindLog), path: name, baseOffset: -1})
+		d.dumpFile(ctx, &target{file: file, kind: cmp.Or(d.As, kindLog), path: name, baseOffset: -1})
 	}
 }
 
@@ -127,7 +127,7 @@ func (d *Dumper) fileArg(ctx context.Context, arg string) {
 	if f == nil {
 		return
 	}
-	t := target{file: f, kind: cmp.Or(d.opt.As, kindOfFile(f)), path: filepath.ToSlash(arg), baseOffset: baseOffsetOf(f)}
+	t := target{file: f, kind: cmp.Or(d.As, kindOfFile(f)), path: filepath.ToSlash(arg), baseOffset: baseOffsetOf(f)}
 	if t.kind == kindNone {
 		d.a.Complain("%s: dump does not know this kind of file", arg)
 		if !d.printedKnownFiles {
@@ -141,7 +141,7 @@ func (d *Dumper) fileArg(ctx context.Context, arg string) {
 		}
 		return
 	}
-	t.owner = d.ownerOf(arg, f, d.opt.Input.Brokers)
+	t.owner = d.ownerOf(arg, f, d.Input.Brokers)
 	d.dumpFile(ctx, &t)
 }
 
@@ -234,7 +234,7 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	}
 	for _, b := range c.Brokers {
 		for _, ld := range b.Dirs {
-			if !ld.Partial && !d.opt.selective() { // Skip the log directory's own files if only partitions were requested.
+			if !ld.Partial && !d.selective() { // Skip the log directory's own files if only partitions were requested.
 				for f := range ld.AllFiles() {
 					if f.Kind == logdir.KindRemoteIndexCache {
 						d.indexCache(ctx, f, fileOwner{broker: brokerRef(b)})
@@ -244,7 +244,7 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 				}
 			}
 			for _, p := range input.PartitionsOf(ld) {
-				if d.opt.Input.Selects(p.Topic, p.Partition) {
+				if d.Input.Selects(p.Topic, p.Partition) {
 					d.partition(ctx, p)
 				}
 			}
@@ -281,7 +281,7 @@ func (d *Dumper) partition(ctx context.Context, p *logdir.Partition) {
 			if !known {
 				end = math.MaxInt64
 			}
-			if !d.opt.Offsets.overlaps(f.BaseOffset, end-1) {
+			if !d.Offsets.overlaps(f.BaseOffset, end-1) {
 				if f.Kind == logdir.KindLog {
 					skipped++
 				}
@@ -303,10 +303,10 @@ func (d *Dumper) dumpIfSelected(ctx context.Context, f *logdir.File, owner fileO
 	}
 	switch {
 	case kind.isIndex():
-		if !d.opt.Indexes || !d.opt.canMatch(kind) {
+		if !d.Indexes || !d.canMatch(kind) {
 			return
 		}
-	case d.opt.hasRange() && kind != kindLog:
+	case d.hasRange() && kind != kindLog:
 		return // Text files have no offsets, and the offsets in a metadata snapshot always start at 0.
 	}
 	d.dumpFile(ctx, &target{file: f, kind: kind, path: f.Path, owner: owner, baseOffset: baseOffsetOf(f)})
@@ -317,7 +317,7 @@ const remoteIndexCache = "remote-log-index-cache"
 
 // indexCache decodes the indexes in a remote-log-index-cache directory.
 func (d *Dumper) indexCache(ctx context.Context, f *logdir.File, owner fileOwner) {
-	if !d.opt.Indexes {
+	if !d.Indexes {
 		return
 	}
 	files, err := f.Cached()

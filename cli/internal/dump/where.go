@@ -19,7 +19,7 @@ import (
 
 // whereFilter applies --where to each line before it is shown or counted. A nil filter matches everything.
 type whereFilter struct {
-	cond    *query.Condition
+	*query.Condition
 	matcher *query.Matcher
 	at      query.Place
 	records bool
@@ -61,7 +61,7 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 		}
 		return nil, whereUsageError(err)
 	}
-	return &whereFilter{cond: c, matcher: c.Matcher(), records: opt.Records, lacking: map[*query.Kind]bool{}}, nil
+	return &whereFilter{Condition: c, matcher: c.Matcher(), records: opt.Records, lacking: map[*query.Kind]bool{}}, nil
 }
 
 // dumpedKinds returns the kinds of lines that --where applies to. With --records it tests records
@@ -163,7 +163,7 @@ func (w *whereFilter) matchRow(row *indexrows.Row) bool {
 // matchLine reports whether w.line satisfies the condition.
 func (w *whereFilter) matchLine() bool {
 	w.line.At = w.at
-	if !w.cond.Asks(w.line.Kind) {
+	if !w.Asks(w.line.Kind) {
 		w.lacking[w.line.Kind] = true
 		return false
 	}
@@ -185,10 +185,10 @@ func (w *whereFilter) batch(f *segment.Frame) bool {
 		return w.frame(f)
 	case f.Kind != segment.Batch:
 		return true
-	case !w.cond.Asks(query.Record):
+	case !w.Asks(query.Record):
 		w.lacking[query.Record] = true
 		return false
-	case w.cond.OfBatch():
+	case w.OfBatch():
 		return w.match(query.Line{Kind: query.Record, Frame: f})
 	}
 	return true
@@ -213,7 +213,7 @@ func (w *whereFilter) record(r *report.DumpRecord) bool {
 		l.Decoded = r.Decoded
 	}
 	l.Schema, l.ShowsDecoded = w.schemas.decode(w.at.Partition, r), w.schemas != nil && w.schemas.show
-	if cause := w.cond.UndecodableCause(&l); cause != "" {
+	if cause := w.UndecodableCause(&l); cause != "" {
 		w.undecodable.add(registry.Cause(cause), w.at, r.Offset, l.Schema)
 	}
 	return w.match(l)
@@ -240,7 +240,7 @@ func (w *whereFilter) printSkipped(out report.Dump) {
 	var skipped lists.Groups[string, string] // by missing field, in the order of query.DumpKinds
 	for _, k := range query.DumpKinds {
 		if w.lacking[k] {
-			skipped.Add(w.cond.Lacks(k), k.Name)
+			skipped.Add(w.Lacks(k), k.Name)
 		}
 	}
 	for name, kinds := range skipped.All {
@@ -260,8 +260,8 @@ func NewRecordFilter(expr Expression) (*RecordFilter, error) {
 	if f == nil || err != nil {
 		return nil, err
 	}
-	if !f.cond.Asks(query.Record) && !f.cond.Asks(query.LegacyRecord) {
-		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.cond.Lacks(query.Record)).Hint("kafsck export --help-all lists all fields, with examples")
+	if !f.Asks(query.Record) && !f.Asks(query.LegacyRecord) {
+		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.Lacks(query.Record)).Hint("kafsck export --help-all lists all fields, with examples")
 	}
 	return f, nil
 }

@@ -24,7 +24,7 @@ func zooKeeperKind(name string) Kind {
 // zooKeeperDirs decodes ZooKeeper's files in zxid order. If a filter is given together with log directories, it is
 // meant for the log directories, so ZooKeeper's files are left out.
 func (d *Dumper) zooKeeperDirs(ctx context.Context, c *logdir.Case) {
-	if len(c.Brokers) > 0 && (d.opt.selective() || d.where != nil) {
+	if len(c.Brokers) > 0 && (d.selective() || d.where != nil) {
 		return
 	}
 	for _, m := range c.ZooKeeperMembers() {
@@ -39,7 +39,7 @@ func (d *Dumper) zooKeeperDirs(ctx context.Context, c *logdir.Case) {
 // dumpZooKeeper prints the transactions of a log or the nodes of a snapshot.
 func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File) {
 	d.sum.Files++
-	if d.where != nil || d.opt.Epochs.Given {
+	if d.where != nil || d.Epochs.Given {
 		d.out.Note("%s: skipped, because --where and --epochs do not apply to ZooKeeper's files", t.path)
 		return
 	}
@@ -48,7 +48,7 @@ func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File)
 	d.printFileName(t, f.Size)
 	out := d.out.(report.ZooKeeperDump)
 	selects := func(pos, zxid, timeMs int64) bool {
-		return d.opt.Positions.Contains(pos) && d.opt.Offsets.Contains(zxid) && d.opt.Times.Contains(timeMs)
+		return d.Positions.Contains(pos) && d.Offsets.Contains(zxid) && d.Times.Contains(timeMs)
 	}
 	var damage []zookeeper.Damage
 	var err error
@@ -94,5 +94,5 @@ func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File)
 }
 
 func (d *Dumper) nodeData(path, data []byte) report.NodeData {
-	return report.NodeData{Bytes: data, Show: d.opt.Records, Secret: d.opt.Records && zkstate.HoldsSecret(path, data)}
+	return report.NodeData{Bytes: data, Show: d.Records, Secret: d.Records && zkstate.HoldsSecret(path, data)}
 }

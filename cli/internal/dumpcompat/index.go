@@ -82,7 +82,7 @@ func (d *dumper) index(ctx context.Context) {
 	}
 	defer x.close()
 	if x.size < segment.IndexEntrySize {
-		d.out.Line(d.path, " is empty.")
+		d.Line(d.path, " is empty.")
 		return
 	}
 	if d.k.SanityOnly {
@@ -102,7 +102,7 @@ func (d *dumper) index(ctx context.Context) {
 			x.check(&e, &before)
 		}
 		if before = e; !d.k.VerifyOnly {
-			d.out.Line("offset: ", number(e.Offset), " position: ", number(e.Position))
+			d.Line("offset: ", number(e.Offset), " position: ", number(e.Position))
 		}
 	}
 	d.mismatches.add(absolute(d.path), &x.pairs, falseAlarmReason)
@@ -122,7 +122,7 @@ func (x *indexDump) sanityCheck() {
 		x.reportException("the last offset %d is below the base offset %d", last.Offset, x.base)
 		return
 	}
-	x.out.Line(x.path, " passed sanity check.")
+	x.Line(x.path, " passed sanity check.")
 }
 
 // These are the reasons why kafka-dump-log reports an index entry. All but entryReal are false

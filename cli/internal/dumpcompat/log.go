@@ -27,14 +27,14 @@ type logDump struct {
 func (d *dumper) log(ctx context.Context) {
 	if strings.HasSuffix(d.name, ".log") {
 		if base, err := baseOffset(d.name); err == nil {
-			d.out.Line("Log starting offset: ", number(base))
+			d.Line("Log starting offset: ", number(base))
 		} else {
 			d.reportException("%s", err)
 		}
 	} else if d.name == "bootstrap.checkpoint" {
-		d.out.Line("KRaft bootstrap snapshot")
+		d.Line("KRaft bootstrap snapshot")
 	} else if end, epoch, ok := snapshotName(d.name); ok {
-		d.out.Line("Snapshot end offset: ", end, ", epoch: ", epoch)
+		d.Line("Snapshot end offset: ", end, ", epoch: ", epoch)
 	} else {
 		d.reportException("the name is not that of a snapshot")
 	}
@@ -91,7 +91,7 @@ func (l *logDump) print(ctx context.Context, f rofs.File) {
 			continue
 		case err == framing.ErrEnd:
 			if rest := c.size - c.pos; rest > 0 && l.k.MaxBytes == math.MaxInt32 {
-				l.out.Line("Found ", number(rest), " invalid bytes at the end of ", l.name)
+				l.Line("Found ", number(rest), " invalid bytes at the end of ", l.name)
 				l.warnOfHiddenBatches(ctx, f)
 			}
 		case isException:
@@ -119,7 +119,7 @@ func (l *logDump) batch(b *rawBatch) {
 		return
 	}
 	h, _ := batch.ParseHeader(b.head) // the fields are filled in even if the header is invalid
-	if err := l.out.Batch(&h, b.Pos, valid); err != nil {
+	if err := l.Batch(&h, b.Pos, valid); err != nil {
 		l.reportException("batch at position %d: %s", b.Pos, err)
 		return
 	}
@@ -148,7 +148,7 @@ func (l *logDump) records(pos, total int64, v *batch.View) {
 			return
 		}
 		l.gaps.record(r.Offset)
-		if err := l.out.Record(&v.Header, &r); err != nil {
+		if err := l.Record(&v.Header, &r); err != nil {
 			l.reportException("record with offset %d: %s", r.Offset, err)
 		}
 	}
@@ -163,10 +163,10 @@ func (l *logDump) recordsEnd(pos int64, codec batch.Codec, err error) {
 	switch {
 	case errors.Is(err, batch.ErrTorn): // Kafka treats this as the end of the records
 	case errors.Is(err, batch.ErrTooLarge):
-		l.out.CutLine()
+		l.CutLine()
 		l.reportIncomplete("batch at position %d: %s; a limit of kafsck, the rest of its records is not shown", pos, err)
 	case errors.Is(err, batch.ErrCodec) && (codec == batch.Zstd || codec == batch.LZ4):
-		l.out.CutLine()
+		l.CutLine()
 		l.reportIncomplete("batch at position %d: %s; kafka-dump-log ends here with an exception, or prints what its library makes of the bytes", pos, err)
 	default:
 		l.reportException("batch at position %d: %s", pos, err)
@@ -176,12 +176,12 @@ func (l *logDump) recordsEnd(pos int64, codec batch.Codec, err error) {
 // legacy prints a message of magic 0 or 1 and what is in it.
 func (l *logDump) legacy(b *rawBatch, valid bool) {
 	if b.Magic < 0 {
-		l.out.LegacyCut(b.Offset)
+		l.LegacyCut(b.Offset)
 		l.reportException("message at position %d: magic %d", b.Pos, b.Magic)
 		return
 	}
 	h, _ := batch.ParseLegacyHeader(b.head) // the fields are filled in even if the header is invalid
-	if err := l.out.Legacy(&h, b.Pos, valid); err != nil {
+	if err := l.Legacy(&h, b.Pos, valid); err != nil {
 		l.reportException("message at position %d: %s", b.Pos, err)
 		return
 	}
@@ -199,7 +199,7 @@ func (l *logDump) legacy(b *rawBatch, valid bool) {
 			return
 		}
 		l.gaps.record(r.Offset)
-		if err := l.out.LegacyRecord(h.TimestampType(), &r); err != nil {
+		if err := l.LegacyRecord(h.TimestampType(), &r); err != nil {
 			l.reportException("record with offset %d: %s", r.Offset, err)
 		}
 	}
@@ -253,9 +253,9 @@ func (l *logDump) frame(f *segment.Frame) {
 	}
 	valid := !errors.Is(f.Damage, batch.ErrCRC)
 	if f.Kind == segment.Batch {
-		l.out.Batch(&f.Batch.Header, f.Pos, valid)
+		l.Batch(&f.Batch.Header, f.Pos, valid)
 	} else {
-		l.out.Legacy(&f.Legacy, f.Pos, valid)
+		l.Legacy(&f.Legacy, f.Pos, valid)
 	}
 	if l.deep {
 		l.tooLarge(f.Pos, f.Len)

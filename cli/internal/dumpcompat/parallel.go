@@ -89,7 +89,7 @@ func (x *pipeline) fresh() *chunk {
 		return part
 	}
 	part := &chunk{raw: make([]byte, 0, chunkBytes), decompressor: batch.NewDecompressor(chunkDecompressLimit), done: make(chan struct{}, 1)}
-	part.out = report.NewKafka(&part.text, x.l.out.Options())
+	part.out = report.NewKafka(&part.text, x.l.Options())
 	return part
 }
 
@@ -123,7 +123,7 @@ func (x *pipeline) receive(ctx context.Context) {
 		}
 		return
 	}
-	x.l.out.Text(part.text.Bytes())
+	x.l.Text(part.text.Bytes())
 	runs := part.runs
 	for i := range part.batches {
 		b := &part.batches[i]

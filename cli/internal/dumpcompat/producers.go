@@ -45,7 +45,7 @@ func (d *dumper) snapshot() {
 			last = " firstSequence: " + number(batch.DecrementSequence(e.LastSequence, e.OffsetDelta)) + " lastSequence: " + number(e.LastSequence) +
 				" lastOffset: " + number(e.LastOffset) + " offsetDelta: " + number(e.OffsetDelta) + " timestamp: " + number(e.Timestamp)
 		}
-		d.out.Line("producerId: ", number(e.ProducerID), " producerEpoch: ", number(e.ProducerEpoch), " coordinatorEpoch: ", number(e.CoordinatorEpoch),
+		d.Line("producerId: ", number(e.ProducerID), " producerEpoch: ", number(e.ProducerEpoch), " coordinatorEpoch: ", number(e.CoordinatorEpoch),
 			" currentTxnFirstOffset: ", open, " lastTimestamp: ", number(e.Timestamp), last)
 	}
 }
@@ -75,7 +75,7 @@ func (d *dumper) txnIndex() {
 	})
 	print(func(e *segment.AbortedTxn) {
 		// AbortedTxn.version reads the first byte of the two.
-		d.out.Line("version: ", number(int8(e.Version>>8)), " producerId: ", number(e.ProducerID), " firstOffset: ", number(e.FirstOffset),
+		d.Line("version: ", number(int8(e.Version>>8)), " producerId: ", number(e.ProducerID), " firstOffset: ", number(e.FirstOffset),
 			" lastOffset: ", number(e.LastOffset), " lastStableOffset: ", number(e.LastStableOffset))
 	})
 }

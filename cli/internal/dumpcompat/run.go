@@ -78,9 +78,9 @@ func (k *Options) printerOptions() (report.KafkaOptions, error) {
 
 // dumper holds the state of one run.
 type dumper struct {
-	a    *console.App
-	k    *Options
-	out  *report.Kafka
+	a *console.App
+	k *Options
+	*report.Kafka
 	deep bool
 	path string // the file that is being printed, as the user named it
 	name string // the last element of path
@@ -109,7 +109,7 @@ func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
 		terminal = &terminalText{w: w}
 		w = terminal
 	}
-	d := &dumper{a: a, k: k, out: report.NewKafka(w, opt), deep: k.Deep || opt.Contents}
+	d := &dumper{a: a, k: k, Kafka: report.NewKafka(w, opt), deep: k.Deep || opt.Contents}
 	if opt.Contents && (opt.Parser.Key == report.DefaultDecoder || opt.Parser.Value == report.DefaultDecoder) {
 		d.warn("DefaultDecoder: kafka-dump-log prints where the bytes lie in its memory, kafsck prints them in base64")
 	}
@@ -125,7 +125,7 @@ func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
 	if !d.stopped(ctx) {
 		d.reports()
 	}
-	err = d.out.Flush()
+	err = d.Flush()
 	if terminal != nil {
 		if err == nil {
 			err = terminal.Flush()
@@ -140,7 +140,7 @@ func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
 	return err
 }
 
-func (d *dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
+func (d *dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.Err() != nil }
 
 // javaSplit is String.split(","): empty strings at the end are dropped.
 func javaSplit(list string) []string {
@@ -177,7 +177,7 @@ func absolute(p string) string {
 
 // file prints one file. Its extension decides how it is read.
 func (d *dumper) file(ctx context.Context, path string) {
-	d.out.Line("Dumping ", path)
+	d.Line("Dumping ", path)
 	d.path = path
 	d.name = path[strings.LastIndexByte(path, '/')+1:]
 	switch filepath.Ext(d.name) {
@@ -208,7 +208,7 @@ func (d *dumper) warn(format string, args ...any) {
 }
 
 func (d *dumper) flush() {
-	d.out.Flush()
+	d.Flush()
 	if w, ok := d.a.Stdout.(interface{ Flush() error }); ok {
 		w.Flush()
 	}
@@ -216,13 +216,13 @@ func (d *dumper) flush() {
 
 // reportException notes where kafka-dump-log would have stopped with an exception.
 func (d *dumper) reportException(format string, args ...any) {
-	d.out.CutLine()
+	d.CutLine()
 	d.reportIncomplete("kafka-dump-log ends here with an exception, kafsck goes on: "+format, args...)
 }
 
 // reportUnread reports a file that could not be read.
 func (d *dumper) reportUnread(err error) {
-	d.out.CutLine()
+	d.CutLine()
 	d.reportIncomplete("%s", segment.PlainCause(err))
 }
 

@@ -81,7 +81,7 @@ func (t *timeIndexDump) sanityCheck() {
 			return
 		}
 	}
-	t.out.Line(t.path, " passed sanity check.")
+	t.Line(t.path, " passed sanity check.")
 }
 
 // tail returns a reader for the last entry of an index whose entries are width bytes long.
@@ -107,7 +107,7 @@ func (t *timeIndexDump) entries(ctx context.Context) {
 			}
 		}
 		if !t.k.VerifyOnly {
-			t.out.Line("timestamp: ", number(e.Timestamp), " offset: ", number(e.Offset))
+			t.Line("timestamp: ", number(e.Timestamp), " offset: ", number(e.Offset))
 		}
 		t.previous = e.Timestamp
 	}

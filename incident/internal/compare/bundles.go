@@ -31,7 +31,7 @@ func MissingDetail(inc *model.Inputs, p *model.Partition) {
 	if !slices.ContainsFunc(p.Copies, fromBundle) {
 		return
 	}
-	m := &missingDetail{p: p}
+	m := &missingDetail{Partition: p}
 	p.Errors = slices.DeleteFunc(p.Errors, func(e logdir.PathError) bool {
 		lack, ok := errors.AsType[*bundle.Missing](e.Err)
 		if ok {
@@ -58,7 +58,7 @@ func MissingDetail(inc *model.Inputs, p *model.Partition) {
 }
 
 type missingDetail struct {
-	p        *model.Partition
+	*model.Partition
 	lacks    []*bundle.Missing
 	withdraw bool
 }
@@ -72,7 +72,7 @@ func (m *missingDetail) add(lack *bundle.Missing) {
 // ask requests a range together with its neighbouring batches, which a repair needs to recognise a source. In a
 // compacted topic any later record may matter too.
 func (m *missingDetail) ask(c *model.Copy, s replica.Span, detail bundle.Detail) {
-	if m.p.Compacted() && detail == bundle.Hashes {
+	if m.Compacted() && detail == bundle.Hashes {
 		s.To = math.MaxInt64
 	}
 	if fromBundle(c) {
@@ -81,13 +81,13 @@ func (m *missingDetail) ask(c *model.Copy, s replica.Span, detail bundle.Detail)
 }
 
 func (m *missingDetail) askAll(s replica.Span, detail bundle.Detail) {
-	for _, c := range m.p.Copies {
+	for _, c := range m.Copies {
 		m.ask(c, s, detail)
 	}
 }
 
 func (m *missingDetail) uncompared(a, b *model.Copy) {
-	p := m.p
+	p := m.Partition
 	for _, s := range a.Log.Uncompared(b.Log) {
 		// Old messages have no epochs that could show a fork.
 		decisive := m.touchesLoss(s) || a.Log.HasLegacy && a.Log.Lineage.At(s.From) < 0 || spans.Overlaps(a.Log.OtherEpochs(b.Log), s.From, s.To)
@@ -128,11 +128,11 @@ func outOfScope(c, other *model.Copy, s replica.Span) bool {
 }
 
 func (m *missingDetail) touchesLoss(s replica.Span) bool {
-	losses := slices.Clone(m.p.Losses)
-	for _, c := range m.p.Candidates {
+	losses := slices.Clone(m.Losses)
+	for _, c := range m.Candidates {
 		losses = append(losses, c.Losses...)
 	}
-	if l := m.p.Leadership; l != nil {
+	if l := m.Leadership; l != nil {
 		for i := range l.Candidates {
 			losses = append(losses, l.Candidates[i].Losses...)
 		}
@@ -149,18 +149,18 @@ func (m *missingDetail) beforeSince(c, other *model.Copy) {
 	last := min(start, o.LogEndOffset) - 1
 	mine, theirs := c.Log.Loaded.EpochFor(last), other.EpochAt(last)
 	if other.State == replica.Live && o.LogEndOffset < start || min(mine, theirs) >= 0 && mine != theirs || m.touchesLoss(replica.Span{From: start - 1, To: start + 1}) {
-		m.withdraw, m.p.Divergences = true, nil
-		m.add(&bundle.Missing{Range: bundle.Range{Partition: m.p.Name, From: max(last, 0), To: start}, In: in, Anew: true})
+		m.withdraw, m.Divergences = true, nil
+		m.add(&bundle.Missing{Range: bundle.Range{Partition: m.Name, From: max(last, 0), To: start}, In: in, Anew: true})
 	}
 }
 
 // askAboutDifferences requests the ranges that the search for losses will need in the next run.
 func (m *missingDetail) askAboutDifferences(anyLeader bool) {
-	for _, leader := range m.p.ReadableLive() {
-		if actual := m.p.Ruling.LeaderCopy; actual != nil && actual != leader && !anyLeader {
+	for _, leader := range m.ReadableLive() {
+		if actual := m.Ruling.LeaderCopy; actual != nil && actual != leader && !anyLeader {
 			continue
 		}
-		for _, holder := range m.p.Copies {
+		for _, holder := range m.Copies {
 			if holder == leader || !holder.Readable() {
 				continue
 			}
@@ -195,7 +195,7 @@ func (m *missingDetail) askAboutDifferences(anyLeader bool) {
 
 // report joins the requests of each directory, and lists them.
 func (m *missingDetail) report(predicting bool) {
-	p := m.p
+	p := m.Partition
 	slices.SortStableFunc(m.lacks, func(a, b *bundle.Missing) int {
 		return cmp.Or(cmp.Compare(b.Detail, a.Detail), cmp.Compare(a.From, b.From))
 	})

@@ -28,7 +28,7 @@ const (
 type judge struct {
 	inputs  *model.Inputs
 	cluster *model.Cluster
-	p       *model.Partition
+	*model.Partition
 }
 
 // Find sets p.Crashes. The leader must have been found.
@@ -62,7 +62,7 @@ func Find(in *model.Inputs, p *model.Partition) {
 
 // afterOutage judges the election that ended a time without a leader.
 func (j judge) afterOutage(outage int, elected *kraft.Change) {
-	began := &j.p.Changes[outage]
+	began := &j.Changes[outage]
 	members := j.inSync(outage)
 	resumed := slices.Contains(members, elected.Leader)
 	if resumed {
@@ -81,7 +81,7 @@ func (j judge) afterOutage(outage int, elected *kraft.Change) {
 // afterHandover judges an election from the ISR. Without ELR, a broker that registers again before
 // the controller has fenced it stays in the ISR, and can take over from a dead leader at once.
 func (j judge) afterHandover(i int) {
-	before, elected := &j.p.Changes[i-1], &j.p.Changes[i]
+	before, elected := &j.Changes[i-1], &j.Changes[i]
 	if !elected.FromSnapshot && !before.Uncertain && j.restartedBefore(elected, elected.Offset) && j.allCrashed(before.ISR, elected.Offset) {
 		c := j.describe(i, elected.Offset, elected.TimeMs)
 		c.Resumed = true
@@ -91,7 +91,7 @@ func (j judge) afterHandover(i int) {
 
 // restartsOfLeader finds a leader that registered again before the controller had fenced it.
 func (j judge) restartsOfLeader(i int) {
-	changes := j.p.Changes
+	changes := j.Changes
 	state := &changes[i]
 	run := runAt(j.cluster, state.Leader, state.Offset)
 	if run == nil || !run.Replaced.Recorded() || j.indexAt(run.Replaced.Offset) != i {
@@ -123,7 +123,7 @@ func (j judge) syncedRun(broker int32, offset int64) *model.Run {
 		return nil
 	}
 	previous, i := runAt(j.cluster, broker, run.Registered.Offset-1), j.indexAt(run.Registered.Offset)
-	changes := j.p.Changes
+	changes := j.Changes
 	if previous == nil || i < 0 || changes[i].Leader < 0 || !slices.Contains(changes[i].ISR, broker) {
 		return run
 	}
@@ -139,15 +139,15 @@ func (j judge) syncedRun(broker int32, offset int64) *model.Run {
 // among dead brokers, one crash can seem to end several times; the last time counts.
 func (j judge) addPast(c model.Crash, elected *kraft.Change) {
 	c.Recorded, c.Leader, c.LeaderEpoch = true, elected.Leader, elected.LeaderEpoch
-	j.p.Crashes = slices.DeleteFunc(j.p.Crashes, func(old model.Crash) bool {
+	j.Crashes = slices.DeleteFunc(j.Crashes, func(old model.Crash) bool {
 		return lists.ContainsAny(old.Processes, c.Processes)
 	})
-	j.p.Crashes = append(j.p.Crashes, c)
+	j.Crashes = append(j.Crashes, c)
 }
 
 // pending judges the newest state. outage is the change since which nobody leads, or -1.
 func (j judge) pending(outage int) {
-	changes := j.p.Changes
+	changes := j.Changes
 	last := len(changes) - 1
 	if len(j.cluster.Runs) == 0 {
 		j.beforeFirstStart(&changes[last])
@@ -162,28 +162,28 @@ func (j judge) pending(outage int) {
 	} else {
 		offset, ms = changes[outage].Offset, changes[outage].TimeMs
 	}
-	unclean := j.inputs.UncleanSetting(j.cluster, j.p.Topic).Enabled
+	unclean := j.inputs.UncleanSetting(j.cluster, j.Topic).Enabled
 	if !j.allCrashed(j.inSync(at), offset) {
 		if outage >= 0 {
-			j.p.Ruling.MayLead = Outlook(j.p, unclean).MayLead
+			j.Ruling.MayLead = Outlook(j.Partition, unclean).MayLead
 		}
 		return
 	}
 	c := j.describe(at, offset, ms)
 	c.Pending, c.Recorded, c.Leader, c.LeaderEpoch = true, outage >= 0, -1, -1
-	outlook := Outlook(j.p, unclean)
+	outlook := Outlook(j.Partition, unclean)
 	c.MayLead, c.Awaited = outlook.MayLead, outlook.Awaited
-	j.p.Ruling.MayLead = c.MayLead
-	if _, named := j.inputs.Options.Leaders[j.p.Name]; !named && !c.Single {
+	j.Ruling.MayLead = c.MayLead
+	if _, named := j.inputs.Options.Leaders[j.Name]; !named && !c.Single {
 		c.Shortest = j.shortest(&c, j.inSync(at))
 	}
-	j.p.Crashes = append(j.p.Crashes, c)
+	j.Crashes = append(j.Crashes, c)
 }
 
 // beforeFirstStart judges rebuilt metadata, in which no broker has registered yet. Only the disks show how the brokers
 // went down then.
 func (j judge) beforeFirstStart(state *kraft.Change) {
-	live := j.p.Live()
+	live := j.Live()
 	intact := func(c *model.Copy) bool {
 		b := j.cluster.Broker(c.Broker.ID)
 		return b == nil || shutDownCleanly(b) || !j.cluster.Disks[b].Window.LostPower
@@ -195,7 +195,7 @@ func (j judge) beforeFirstStart(state *kraft.Change) {
 	for _, id := range state.ISR {
 		c.Processes = append(c.Processes, model.Process{Broker: id, BrokerEpoch: -1})
 	}
-	j.p.Ruling.MayLead, j.p.Crashes = c.MayLead, append(j.p.Crashes, c)
+	j.Ruling.MayLead, j.Crashes = c.MayLead, append(j.Crashes, c)
 }
 
 // serves reports whether the newest process of a broker is unfenced and has not crashed. A leader that restarted
@@ -221,7 +221,7 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	// A plan truncates a diverged replica if two others agree, so its length then says nothing about the crash. With
 	// fewer, the operator has to choose the leader.
-	readable := j.p.ReadableLive()
+	readable := j.ReadableLive()
 	newest := model.MostRecent(readable)
 	live := lists.Without(readable, func(c *model.Copy) bool { return c.Log.DivergesFrom(newest.Log) })
 	if len(live) < 2 {
@@ -274,10 +274,10 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 // inSync returns the replicas that had every committed record at a change. A change that leaves
 // nobody to lead has just removed the last of them from the ISR.
 func (j judge) inSync(i int) []int32 {
-	c := &j.p.Changes[i]
+	c := &j.Changes[i]
 	members := slices.Concat(c.ISR, c.ELR, c.LastKnownELR)
 	if c.Leader < 0 && i > 0 && !c.FromSnapshot {
-		members = append(members, j.p.Changes[i-1].ISR...)
+		members = append(members, j.Changes[i-1].ISR...)
 	}
 	return lists.Distinct(members)
 }
@@ -290,8 +290,8 @@ func (j judge) allCrashed(brokers []int32, offset int64) bool {
 // that the controller had just removed because they died at the same time. judgedAt is the metadata
 // offset at which allCrashed found them.
 func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
-	changes := j.p.Changes
-	c := model.Crash{TimeMs: ms, Single: len(changes[i].Replicas) == 1, MaybeRestored: j.p.Stale && j.cluster.StateFromZooKeeper()}
+	changes := j.Changes
+	c := model.Crash{TimeMs: ms, Single: len(changes[i].Replicas) == 1, MaybeRestored: j.Stale && j.cluster.StateFromZooKeeper()}
 	add := func(brokers []int32, offset int64) {
 		for _, b := range brokers {
 			run := j.syncedRun(b, offset)
@@ -314,7 +314,7 @@ func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 
 // indexAt returns the change that was in force at a metadata offset, or -1.
 func (j judge) indexAt(offset int64) int {
-	return sort.Search(len(j.p.Changes), func(i int) bool { return j.p.Changes[i].Offset > offset }) - 1
+	return sort.Search(len(j.Changes), func(i int) bool { return j.Changes[i].Offset > offset }) - 1
 }
 
 // UnderShortest calls find, which looks for what the leader lacks. Before the start after a crash

@@ -105,9 +105,9 @@ func (j judge) metadataUnread(b *logdir.Broker) bool {
 // byELR infers from the ELR whether a process had crashed. A broker reports at its next registration whether it shut
 // down cleanly, and the controller keeps it in the ELR only if it did.
 func (j judge) byELR(run *model.Run) (crashed, known bool) {
-	changes := j.p.Changes
+	changes := j.Changes
 	i := j.indexAt(run.Replaced.Offset)
-	if i < 0 || !controller.RulesAt(j.cluster.State, run.Replaced.Offset, j.p.Topic).ELR {
+	if i < 0 || !controller.RulesAt(j.cluster.State, run.Replaced.Offset, j.Topic).ELR {
 		return false, false
 	}
 	if slices.Contains(changes[i].ELR, run.Broker) {

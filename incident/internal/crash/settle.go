@@ -42,10 +42,10 @@ func Settle(in *model.Inputs, p *model.Partition) {
 // blame names the crash as the cause of a loss that begins at or after the end of the surviving log. Kafka calls the
 // election of the last known leader unclean, but that election removed nothing: the crash did.
 func (j judge) blame(l *model.Loss) {
-	if j.p.AwaitsStart(l) && l.Election != nil {
+	if j.AwaitsStart(l) && l.Election != nil {
 		l.Cause, l.Election = model.CauseLeaderBehind, nil // the controller had elected a dead broker
 	}
-	c := j.p.CrashBefore(l)
+	c := j.CrashBefore(l)
 	if c == nil || c.SettledBy == model.SettledByCleanStart {
 		return
 	}
@@ -78,25 +78,25 @@ func (j judge) replacedByElection(c model.Crash) bool {
 	if c.Pending || c.Resumed {
 		return false
 	}
-	return !j.p.Ruling.Judged || model.AnyCounts(j.p.Losses)
+	return !j.Ruling.Judged || model.AnyCounts(j.Losses)
 }
 
 // expired reports whether retention may have removed the part of the log in which the crash lay.
 // Nothing is then left to compare the evidence with.
 func (j judge) expired(c *model.Crash) bool {
-	leader := j.p.Ruling.LeaderCopy
+	leader := j.Ruling.LeaderCopy
 	return !c.Pending && leader != nil && leader.Log.LogStartOffset > 0 && (c.End == nil || *c.End <= leader.Log.LogStartOffset)
 }
 
 // survivingEnd returns the end of the log that the crash left.
 func (j judge) survivingEnd(c *model.Crash) (offset int64, known bool) {
 	if c.Pending {
-		for _, live := range j.p.ReadableLive() {
+		for _, live := range j.ReadableLive() {
 			offset, known = max(offset, live.Log.LogEndOffset), true
 		}
 		return offset, known
 	}
-	leader := j.p.Ruling.LeaderCopy
+	leader := j.Ruling.LeaderCopy
 	if leader == nil || c.InPlace {
 		return 0, false
 	}
@@ -107,23 +107,23 @@ func (j judge) survivingEnd(c *model.Crash) (offset int64, known bool) {
 // acknowledged record that no log has is among the losses.
 func (j judge) acksCover(end *int64) bool {
 	acks := j.inputs.Options.Acks
-	if acks == nil || slices.Contains(model.InternalTopics, j.p.Topic) || j.p.Topic == model.RemoteLogTopic {
+	if acks == nil || slices.Contains(model.InternalTopics, j.Topic) || j.Topic == model.RemoteLogTopic {
 		return false // no producer sees the writes to Kafka's own topics
 	}
-	if j.p.Compacted() && !j.lossShownBy(commitment.AcksKind, nil) {
+	if j.Compacted() && !j.lossShownBy(commitment.AcksKind, nil) {
 		return false // an acknowledged record that no log has may have been compacted away
 	}
 	if acks.Complete || end == nil {
 		return acks.Complete
 	}
 	// The last offset may be a transaction marker, which is not acknowledged.
-	return len(acks.Of(j.p.Name, 0, *end+1)) > 0 && len(acks.Of(j.p.Name, *end-2, math.MaxInt64)) > 0
+	return len(acks.Of(j.Name, 0, *end+1)) > 0 && len(acks.Of(j.Name, *end-2, math.MaxInt64)) > 0
 }
 
 // lossShownBy reports whether a kind of evidence shows a loss that begins at the offset from. If from is nil, any loss
 // counts.
 func (j judge) lossShownBy(kind commitment.Kind, from *int64) bool {
-	return slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool {
+	return slices.ContainsFunc(j.Losses, func(l model.Loss) bool {
 		return l.Counts() && (from == nil || l.From != nil && *l.From == *from) &&
 			slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == kind })
 	})

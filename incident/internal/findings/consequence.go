@@ -65,7 +65,7 @@ func isAppleDouble(file string) bool { return strings.Contains("/"+file, "/._") 
 func failsOnAppleDouble(s *model.BrokerStart) bool {
 	return isAppleDouble(s.Where) || slices.ContainsFunc(s.Dirs, func(d *broker.StartedDir) bool {
 		m := d.Metadata
-		return m != nil && m.Loaded != nil && m.Partition.Dir == s.Where && isAppleDouble(m.Loaded.File)
+		return m != nil && m.Loaded != nil && m.Partition.Dir == s.Where && isAppleDouble(m.File)
 	})
 }
 

@@ -98,10 +98,10 @@ func isFork(d model.Divergence) bool {
 // holdsKnownRecords reports whether two replicas differ because one still has records that are
 // known to be lost, and nothing else in that range is lost.
 func (m matcher) holdsKnownRecords(d *model.Divergence) bool {
-	if !isFork(*d) || slices.ContainsFunc(m.p.Losses, func(l model.Loss) bool { return l.Counts() && l.Overlaps(d.From, d.To) }) {
+	if !isFork(*d) || slices.ContainsFunc(m.Losses, func(l model.Loss) bool { return l.Counts() && l.Overlaps(d.From, d.To) }) {
 		return false
 	}
-	if slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool {
+	if slices.ContainsFunc(m.Known.Losses, func(k model.KnownLoss) bool {
 		return k.Loss.Overlaps(d.From, d.To) && (slices.Contains(k.Loss.HeldBy, d.A.Broker) || slices.Contains(k.Loss.HeldBy, d.B.Broker))
 	}) {
 		return true
@@ -110,7 +110,7 @@ func (m matcher) holdsKnownRecords(d *model.Divergence) bool {
 		return true
 	}
 	// Without a leader a fork has lost nothing yet, and Candidates still show what an election would cost.
-	if crash := m.p.PendingCrash(); m.p.Ruling.Judged && m.p.Ruling.Leader == nil && (m.p.Known.Unsettled || crash != nil && m.listsCrash(crash)) {
+	if crash := m.PendingCrash(); m.Ruling.Judged && m.Ruling.Leader == nil && (m.Known.Unsettled || crash != nil && m.listsCrash(crash)) {
 		return d.Kind != diff.RecordLoss
 	}
 	// The side of a fork can be looked up like a loss, where none was looked for.
@@ -126,15 +126,15 @@ func (m matcher) examinedFork(d *model.Divergence) bool {
 	if d.Kind != diff.EpochFork && d.Kind != diff.LeaderBehind || len(epochs) == 0 {
 		return false
 	}
-	i := slices.IndexFunc(m.p.Changes, func(c kraft.Change) bool { return c.Leader >= 0 && c.LeaderEpoch > slices.Max(epochs) })
-	return i >= 0 && m.examinedAfter(&m.p.Changes[i])
+	i := slices.IndexFunc(m.Changes, func(c kraft.Change) bool { return c.Leader >= 0 && c.LeaderEpoch > slices.Max(epochs) })
+	return i >= 0 && m.examinedAfter(&m.Changes[i])
 }
 
 // healedByRestore reports whether a follower lacks keys because it had compacted them against
 // records that were then lost, and a restore has given those keys newer values. That only holds for
 // copies from before the restore, which still have the lost records in a live log.
 func (m matcher) healedByRestore(d *model.Divergence) bool {
-	return d.Kind == diff.RecordLoss && d.Bad == 1 && slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool {
+	return d.Kind == diff.RecordLoss && d.Bad == 1 && slices.ContainsFunc(m.Known.Losses, func(k model.KnownLoss) bool {
 		fromReceipt := slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return f.Receipt && f.File == k.File && len(f.Unfinished) == 0 })
 		return fromReceipt && isHeldLive(&k.Loss) && k.Loss.From != nil && d.To <= *k.Loss.From
 	})

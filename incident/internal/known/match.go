@@ -15,7 +15,7 @@ import (
 // matcher compares one partition with what the files say about it. Offsets alone never identify a
 // loss, because Kafka reuses them after a truncation.
 type matcher struct {
-	p     *model.Partition
+	*model.Partition
 	files []*knownfile.Partition
 	// ranges chooses the ranges of a file that losses are compared with.
 	ranges func(*knownfile.Partition) []knownfile.Range
@@ -82,7 +82,7 @@ func (m matcher) match(l *model.Loss) (entries []entry, ok bool) {
 // shownLost reports whether a copy, a server log or acknowledgements show that l is gone after the
 // start. A file that lists those records as only at risk has not accepted that loss.
 func (m matcher) shownLost(l *model.Loss) bool {
-	return l.Counts() && m.p.PendingCrash() == nil && (l.Basis == "copy" || slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool {
+	return l.Counts() && m.PendingCrash() == nil && (l.Basis == "copy" || slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool {
 		return e.Kind == commitment.ServerLogKind || e.Kind == commitment.AcksKind
 	}))
 }
@@ -178,14 +178,14 @@ func (m matcher) sameEvent(e entry, l *model.Loss) bool {
 	if len(e.Epochs) > 0 && len(l.Epochs) > 0 && !lists.ContainsAny(e.Epochs, l.Epochs) {
 		return false
 	}
-	c := m.p.CrashBefore(l)
+	c := m.CrashBefore(l)
 	switch {
 	case c == nil:
 		return e.Election == nil
 	case e.Election != nil && e.Election.Epoch != c.LeaderEpoch:
 		return false
 	case e.file.LastElection != nil:
-		return c == &m.p.Crashes[0] // that release did not list crashes
+		return c == &m.Crashes[0] // that release did not list crashes
 	}
 	return slices.ContainsFunc(e.file.Crashes, c.Same)
 }
@@ -196,10 +196,10 @@ func (m matcher) electionOf(e entry) (epoch int32, ok bool) {
 	if e.Election != nil {
 		return e.Election.Epoch, true
 	}
-	for c := range lists.Pointers(m.p.Changes) {
+	for c := range lists.Pointers(m.Changes) {
 		if c.Unclean && len(e.Epochs) > 0 && c.LeaderEpoch > slices.Max(e.Epochs) {
 			// Metadata that begin later may lack an earlier election.
-			return c.LeaderEpoch, m.p.Changes[0].LeaderEpoch <= slices.Max(e.Epochs)
+			return c.LeaderEpoch, m.Changes[0].LeaderEpoch <= slices.Max(e.Epochs)
 		}
 	}
 	return 0, false
@@ -233,7 +233,7 @@ func hadSeen(f *knownfile.Partition, election *model.Election) bool {
 
 // examinedAfter reports whether a file accounts for all that the partition had lost after an election.
 func (m matcher) examinedAfter(c *kraft.Change) bool {
-	election := model.ElectionOf(m.p, c)
+	election := model.ElectionOf(m.Partition, c)
 	return slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return f.Examined && len(f.Unfinished) == 0 && hadSeen(f, election) })
 }
 
@@ -241,8 +241,8 @@ func (m matcher) examinedAfter(c *kraft.Change) bool {
 // leaves that undetermined.
 func (m matcher) listsElection(c *kraft.Change) bool {
 	return m.examinedAfter(c) ||
-		slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool { return k.Loss.Election != nil && k.Loss.Election.Epoch == c.LeaderEpoch }) ||
-		slices.ContainsFunc(m.p.Crashes, func(x model.Crash) bool { return x.LeaderEpoch == c.LeaderEpoch && x.Resumed && m.listsCrash(&x) })
+		slices.ContainsFunc(m.Known.Losses, func(k model.KnownLoss) bool { return k.Loss.Election != nil && k.Loss.Election.Epoch == c.LeaderEpoch }) ||
+		slices.ContainsFunc(m.Crashes, func(x model.Crash) bool { return x.LeaderEpoch == c.LeaderEpoch && x.Resumed && m.listsCrash(&x) })
 }
 
 func (m matcher) listsCrash(c *model.Crash) bool {
@@ -258,15 +258,15 @@ func (m matcher) listsUndetermined(u model.Undetermined) bool {
 
 // sameEpoch reports whether no leader has been elected since f was written.
 func (m matcher) sameEpoch(f *knownfile.Partition) bool {
-	epoch := m.p.LeaderEpoch()
+	epoch := m.LeaderEpoch()
 	return f.LeaderEpoch != nil && epoch != nil && *f.LeaderEpoch == *epoch
 }
 
 // stillUnsettled reports whether the partition cannot be judged or has no leader, just as a file
 // says. What its candidates would lose stays visible, because no election has happened yet.
 func (m matcher) stillUnsettled() bool {
-	r := &m.p.Ruling
-	if len(m.p.Errors) > 0 || r.Judged && r.Leader != nil {
+	r := &m.Ruling
+	if len(m.Errors) > 0 || r.Judged && r.Leader != nil {
 		return false
 	}
 	m.files = lists.Without(m.files, func(f *knownfile.Partition) bool {
@@ -274,7 +274,7 @@ func (m matcher) stillUnsettled() bool {
 		return !f.Unsettled || f.Examined != r.Judged || !sameLeader || f.LeaderEpoch != nil && !m.sameEpoch(f)
 	})
 	m.ranges = func(f *knownfile.Partition) []knownfile.Range { return f.Candidates }
-	return len(m.files) > 0 && !slices.ContainsFunc(m.p.Candidates, func(c model.Candidate) bool { return model.AnyCounts(m.without(slices.Clone(c.Losses))) })
+	return len(m.files) > 0 && !slices.ContainsFunc(m.Candidates, func(c model.Candidate) bool { return model.AnyCounts(m.without(slices.Clone(c.Losses))) })
 }
 
 func byOffset(a, b entry) int {

@@ -77,7 +77,7 @@ type groupsBuilder struct {
 }
 
 func (b *groupsBuilder) begin(read copyToRead) collector {
-	gc := &groupCollector{b: b, copyToRead: read, open: map[int64]*openCommits{}, last: map[string]*lastCommit{}}
+	gc := &groupCollector{groupsBuilder: b, copyToRead: read, open: map[int64]*openCommits{}, last: map[string]*lastCommit{}}
 	if read.from {
 		gc.positions, gc.apart, gc.states = map[uint32]int{}, map[uint32]commitRow{}, map[string]*groupFold{}
 	}
@@ -102,7 +102,7 @@ const notInRows = -1
 
 // groupCollector receives the records of one copy.
 type groupCollector struct {
-	b *groupsBuilder
+	*groupsBuilder
 	copyToRead
 	rows    rowList
 	left    int // the number of rows at which they are thinned out again
@@ -123,7 +123,7 @@ func (c *groupCollector) record(r *internalRecord) {
 		c.commit(row, r)
 		return
 	}
-	if c.from && c.b.g.AsOf.includes(r.offset, r.timeMs) {
+	if c.from && c.g.AsOf.includes(r.offset, r.timeMs) {
 		c.state(r)
 	}
 }
@@ -131,13 +131,13 @@ func (c *groupCollector) record(r *internalRecord) {
 func (c *groupCollector) awaitsMarker() bool { return len(c.open) > 0 }
 
 func (c *groupCollector) newRow(oc *internaltopic.OffsetCommit, r *internalRecord) commitRow {
-	return c.b.g.store.row(c.p.Cluster, oc, commitFile{c.ic, r.file.Path, c.p.Number})
+	return c.g.store.row(c.p.Cluster, oc, commitFile{c.ic, r.file.Path, c.p.Number})
 }
 
 func (c *groupCollector) commit(row commitRow, r *internalRecord) {
-	s := c.b.g.store
+	s := c.g.store
 	row.recordOffset, row.recordEpoch, row.atMs, row.authoritative = r.offset, r.epoch, r.timeMs, c.from
-	counts := c.b.g.AsOf.includes(r.offset, r.timeMs)
+	counts := c.g.AsOf.includes(r.offset, r.timeMs)
 	if r.transactional {
 		o := c.open[r.producerID]
 		if o == nil {
@@ -206,9 +206,9 @@ func (c *groupCollector) marker(producerID int64, commit bool, offset, timeMs in
 		return
 	}
 	delete(c.open, producerID)
-	c.b.g.store.settle(o.txn, commit, offset)
+	c.g.store.settle(o.txn, commit, offset)
 	switch {
-	case !c.b.g.AsOf.includes(offset, timeMs):
+	case !c.g.AsOf.includes(offset, timeMs):
 		c.pending = append(c.pending, o.rows...) // the requested moment is before the marker
 	case commit:
 		for _, row := range o.rows {
@@ -219,24 +219,24 @@ func (c *groupCollector) marker(producerID int64, commit bool, offset, timeMs in
 
 // end passes the rows to the store: all those of the authoritative copy, and from the other copies those that it lacks.
 func (c *groupCollector) end() {
-	s := c.b.g.store
+	s := c.g.store
 	c.rows = c.rows.without(func(r *commitRow) bool { return r.txn > 0 && s.aborted(r.txn) })
 	for _, o := range c.open {
 		c.pending = append(c.pending, o.rows...)
 	}
 	if !c.from {
-		c.b.mu.Lock()
-		base := c.b.held[c.p]
-		c.b.mu.Unlock()
+		c.mu.Lock()
+		base := c.held[c.p]
+		c.mu.Unlock()
 		s.add(c.rows.without(base.contains))
 		return
 	}
 	rows := c.rows.sorted()
 	s.add(rows)
-	c.b.mu.Lock()
-	defer c.b.mu.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if len(c.p.Copies) > 1 {
-		c.b.held[c.p] = rows
+		c.held[c.p] = rows
 	}
 	s.mu.Lock()
 	s.pending = append(s.pending, c.pending...)
@@ -245,6 +245,6 @@ func (c *groupCollector) end() {
 	}
 	s.mu.Unlock()
 	for _, f := range c.states {
-		c.b.g.States = append(c.b.g.States, f.finish())
+		c.g.States = append(c.g.States, f.finish())
 	}
 }

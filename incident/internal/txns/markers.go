@@ -65,7 +65,7 @@ func (t *Transactions) compareSpan(ctx context.Context, sides []*markerSide, fro
 		next, stop := iter.Pull2(s.c.Log.TransactionsSince(ctx, from))
 		defer stop()
 		s.pull, s.last = next, 0
-		for s.next(); s.have && s.cur.Marker < from; {
+		for s.next(); s.have && s.Marker < from; {
 			s.next()
 		}
 	}
@@ -73,7 +73,7 @@ func (t *Transactions) compareSpan(ctx context.Context, sides []*markerSide, fro
 		at := int64(math.MaxInt64)
 		for _, s := range sides {
 			if s.have {
-				at = min(at, s.cur.Marker)
+				at = min(at, s.Marker)
 			}
 		}
 		if at == math.MaxInt64 || at >= to && !slices.ContainsFunc(sides, func(s *markerSide) bool { return len(s.lacks) > 0 }) {
@@ -82,24 +82,24 @@ func (t *Transactions) compareSpan(ctx context.Context, sides []*markerSide, fro
 		var first *markerSide
 		for _, s := range sides {
 			switch {
-			case !s.have || s.cur.Marker != at:
+			case !s.have || s.Marker != at:
 			case first == nil:
 				first = s
-			case (s.cur.State != first.cur.State || s.cur.ProducerID != first.cur.ProducerID) && len(t.Contrary) < maxMissing:
-				t.Contrary = append(t.Contrary, ContraryMarker{at, first.c, s.c, first.cur, s.cur})
+			case (s.State != first.State || s.ProducerID != first.ProducerID) && len(t.Contrary) < maxMissing:
+				t.Contrary = append(t.Contrary, ContraryMarker{at, first.c, s.c, first.Transaction, s.Transaction})
 			}
 		}
 		for _, s := range sides {
-			if s.have && s.cur.Marker == at {
+			if s.have && s.Marker == at {
 				t.ended(s)
-			} else if l := s.c.Log; at < l.LogEndOffset && first.cur.Last >= l.LogStartOffset && first.cur.First >= 0 && len(s.lacks) < maxLacks {
-				if _, known := s.lacks[first.cur.ProducerID]; !known {
-					s.lacks[first.cur.ProducerID] = lack{first.cur, first.c}
+			} else if l := s.c.Log; at < l.LogEndOffset && first.Last >= l.LogStartOffset && first.First >= 0 && len(s.lacks) < maxLacks {
+				if _, known := s.lacks[first.ProducerID]; !known {
+					s.lacks[first.ProducerID] = lack{first.Transaction, first.c}
 				}
 			}
 		}
 		for _, s := range sides {
-			if s.have && s.cur.Marker == at {
+			if s.have && s.Marker == at {
 				s.next()
 			}
 		}
@@ -125,13 +125,13 @@ func (t *Transactions) reportOpen(ctx context.Context, s *markerSide) {
 // ended records a missing marker if the current transaction of s includes records that the missing marker should have
 // ended.
 func (t *Transactions) ended(s *markerSide) {
-	l, ok := s.lacks[s.cur.ProducerID]
+	l, ok := s.lacks[s.ProducerID]
 	if !ok {
 		return
 	}
-	delete(s.lacks, s.cur.ProducerID)
-	if s.cur.First >= 0 && l.sameAs(&s.cur) {
-		t.missing(MissingMarker{Transaction: l.Transaction, Has: l.has, Lacks: s.c, EndedAt: s.cur.Marker})
+	delete(s.lacks, s.ProducerID)
+	if s.First >= 0 && l.sameAs(&s.Transaction) {
+		t.missing(MissingMarker{Transaction: l.Transaction, Has: l.has, Lacks: s.c, EndedAt: s.Marker})
 	}
 }
 
@@ -166,9 +166,9 @@ func (l *lack) sameAs(x *replica.Transaction) bool {
 
 // markerSide is one replica in the walk.
 type markerSide struct {
-	c     *model.Copy
-	pull  func() (replica.Transaction, error, bool)
-	cur   replica.Transaction
+	c    *model.Copy
+	pull func() (replica.Transaction, error, bool)
+	replica.Transaction
 	have  bool
 	last  int64 // offset of the previous marker
 	err   error
@@ -179,7 +179,7 @@ type markerSide struct {
 func (s *markerSide) next() {
 	x, err, ok := s.pull()
 	s.have = ok && err == nil && x.Marker >= s.last && x.Marker >= 0
-	s.cur, s.last = x, x.Marker
+	s.Transaction, s.last = x, x.Marker
 	if ok && err != nil {
 		s.err = err
 	}

@@ -109,7 +109,7 @@ func (r *Receipt) readLine(lines *json.Decoder) (done bool, err error) {
 	switch line.Type {
 	case "partition":
 		if err == nil {
-			err = line.Partition.check()
+			err = line.check()
 		}
 		r.Partitions = append(r.Partitions, line.Partition)
 		return false, err

@@ -56,7 +56,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if opt.Kafka == (broker.Version{}) {
 		opt.Kafka = broker.Latest
 	}
-	b := &builder{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed), inc: inc, opt: opt,
+	b := &builder{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed), inc: inc, BuildOptions: opt,
 		cuts: map[int]bool{}, scans: map[int]bool{}, findingsByDir: map[*logdir.Partition][]*locatedFinding{}, findingsByName: map[string][]*locatedFinding{},
 		dirs: map[*assemble.Target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{}}
 	bundled, _ := b.bundledBrokers()
@@ -114,7 +114,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 type builder struct {
 	*assemble.Planner
 	inc *incident.Incident
-	opt BuildOptions
+	BuildOptions
 
 	findings       []*locatedFinding
 	findingsByDir  map[*logdir.Partition][]*locatedFinding // by partition directory
@@ -182,7 +182,7 @@ func (b *builder) findingsOfRoot(t *assemble.Target, codes ...finding.Code) []*l
 }
 
 func (b *builder) wants(x *locatedFinding, codes ...finding.Code) bool {
-	return slices.Contains(codes, x.Code) && (b.opt.All || x.Severity > finding.Note)
+	return slices.Contains(codes, x.Code) && (b.All || x.Severity > finding.Note)
 }
 
 // addTo describes an action and appends it. The most severe of the findings that it repairs is its first evidence.

@@ -34,7 +34,7 @@ type crashState struct {
 // noteCrash records what a crash means for a partition. It reports whether planning the partition must wait until
 // all others are known.
 func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
-	if len(b.opt.Truncate) > 0 {
+	if len(b.Truncate) > 0 {
 		return false // the user chooses where the logs end
 	}
 	x, c := tails.Of(p), &b.crash

@@ -115,7 +115,7 @@ func (w *dirPlanner) others() []*incident.Copy {
 // those without a broker id, and those that the user truncates in the same plan.
 func (w *dirPlanner) holders(offset int64) []*incident.Copy {
 	return slices.DeleteFunc(w.others(), func(o *incident.Copy) bool {
-		return !o.Broker.Known || o.Broker.ID < 0 || slices.ContainsFunc(w.opt.Truncate, func(t Truncation) bool {
+		return !o.Broker.Known || o.Broker.ID < 0 || slices.ContainsFunc(w.Truncate, func(t Truncation) bool {
 			return t.matchesPartition(w.p) && t.matchesCopy(o) && (t.Epoch != nil || t.Offset < offset)
 		})
 	})

@@ -102,7 +102,7 @@ func offsetsOf(cuts []StartCut) string {
 
 // predictCuts predicts what a start of the plan's release removes from the unrepaired logs.
 func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdir.Partition) bool) (map[*logdir.Partition][]StartCut, error) {
-	started, err := broker.Start(b.Ctx, t.Dir.Broker, broker.StartOptions{Version: b.opt.Kafka, Clean: clean, Only: func(p *logdir.Partition) bool {
+	started, err := broker.Start(b.Ctx, t.Dir.Broker, broker.StartOptions{Version: b.Kafka, Clean: clean, Only: func(p *logdir.Partition) bool {
 		return p.LogDir == t.Dir && p.State != logdir.Delete && asked(p)
 	}})
 	if err != nil {
@@ -165,7 +165,7 @@ func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 // refuseRescan returns the error for a rescan that would make the next start truncate other logs.
 func (b *builder) refuseRescan(a *plan.Action, harmed string) error {
 	why := fmt.Sprintf("this would remove the clean shutdown marker, and the next start would then truncate %s. Repair that log or move it away first", harmed)
-	for t := range lists.Pointers(b.opt.Rescan) {
+	for t := range lists.Pointers(b.Rescan) {
 		if fmt.Sprintf("%s-%d", t.Topic, t.Partition) == a.Partition {
 			return &Uncut{t.Typed, why}
 		}

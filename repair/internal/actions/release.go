@@ -21,10 +21,10 @@ func (n *NeedRelease) Error() string {
 // chooseRelease infers the release from the inputs, as predict start does, unless the user named one.
 func (b *builder) chooseRelease() error {
 	defer b.noteReleaseDoubts()
-	if b.opt.KafkaNamed {
+	if b.KafkaNamed {
 		return nil
 	}
-	asked := b.opt.Kafka
+	asked := b.Kafka
 	var first *broker.Version
 	for _, cl := range b.inc.Clusters {
 		v, hint := cl.ReleaseFor(asked, false)
@@ -32,25 +32,25 @@ func (b *builder) chooseRelease() error {
 			return &NeedRelease{fmt.Sprintf("the inputs come from clusters of different releases, %s and %s", first, v)}
 		}
 		first = &v
-		if b.opt.Kafka = v; hint != nil {
+		if b.Kafka = v; hint != nil {
 			b.Plan.KafkaWhy = hint.Why
 		}
 	}
-	b.Plan.Kafka = b.opt.Kafka.String()
+	b.Plan.Kafka = b.Kafka.String()
 	return nil
 }
 
 // noteReleaseDoubts records why the directories do not fit the chosen release.
 func (b *builder) noteReleaseDoubts() {
 	for _, cl := range b.inc.Clusters {
-		b.Plan.KafkaDoubts = lists.AppendNew(b.Plan.KafkaDoubts, cl.Contradicts(b.opt.Kafka)...)
+		b.Plan.KafkaDoubts = lists.AppendNew(b.Plan.KafkaDoubts, cl.Contradicts(b.Kafka)...)
 	}
 }
 
 // checkStrayRisk asks for the release if no directory of a repaired root has a topic id. Since 3.8 a start would
 // rename them all to -stray (LogManager.isStrayReplica).
 func (b *builder) checkStrayRisk() error {
-	if b.opt.KafkaNamed || b.opt.Kafka.Before(3, 8) || b.Plan.KafkaWhy != "" {
+	if b.KafkaNamed || b.Kafka.Before(3, 8) || b.Plan.KafkaWhy != "" {
 		return nil
 	}
 	checked := map[int]bool{}
@@ -69,7 +69,7 @@ func (b *builder) checkStrayRisk() error {
 			old = old && d.MetaFile == nil && !b.writes(t, assemble.FilePath(d, "partition.metadata"))
 		}
 		if old {
-			return &NeedRelease{fmt.Sprintf("%s has no partition.metadata, so Kafka %s would rename it to -stray (releases before 2.8 do not write that file)", shown, b.opt.Kafka)}
+			return &NeedRelease{fmt.Sprintf("%s has no partition.metadata, so Kafka %s would rename it to -stray (releases before 2.8 do not write that file)", shown, b.Kafka)}
 		}
 	}
 	return nil

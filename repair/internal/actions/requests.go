@@ -43,8 +43,8 @@ func (t *Truncation) matchesCopy(c *incident.Copy) bool {
 // requestedCut returns the lowest cut that the user requested for this log, or nil. A request that cannot be planned
 // fails the plan.
 func (w *dirPlanner) requestedCut() (lowest *truncation) {
-	for i := range w.opt.Truncate {
-		t := &w.opt.Truncate[i]
+	for i := range w.Truncate {
+		t := &w.Truncate[i]
 		if !w.isNamedBy(t) {
 			continue
 		}
@@ -98,8 +98,8 @@ func (w *dirPlanner) cutOffset(t *Truncation) (at int64, refusal string) {
 
 // checkRequestsPlanned returns an error for the first truncation or rescan that matched no directory.
 func (b *builder) checkRequestsPlanned() error {
-	for i := range b.opt.Truncate {
-		t := &b.opt.Truncate[i]
+	for i := range b.Truncate {
+		t := &b.Truncate[i]
 		if b.cuts[i] {
 			continue
 		}
@@ -109,8 +109,8 @@ func (b *builder) checkRequestsPlanned() error {
 		}
 		return &Uncut{t.Typed, why + ", or it could not be read"}
 	}
-	for i := range b.opt.Rescan {
-		if t := &b.opt.Rescan[i]; !b.scans[i] {
+	for i := range b.Rescan {
+		if t := &b.Rescan[i]; !b.scans[i] {
 			return &Uncut{t.Typed, fmt.Sprintf("%s-%d must be a readable, current partition directory, given together with its log directory", t.Topic, t.Partition)}
 		}
 	}
@@ -120,7 +120,7 @@ func (b *builder) checkRequestsPlanned() error {
 // rescan makes the next start read the whole log, on request: it removes the clean shutdown marker and lowers
 // the recovery point to the first segment. That costs only time.
 func (w *dirPlanner) rescan() {
-	i := slices.IndexFunc(w.opt.Rescan, func(t Truncation) bool { return w.isNamedBy(&t) })
+	i := slices.IndexFunc(w.Rescan, func(t Truncation) bool { return w.isNamedBy(&t) })
 	if i < 0 || w.t.Partition != nil || len(w.log.Segments) == 0 {
 		return
 	}
@@ -133,6 +133,6 @@ func (w *dirPlanner) rescan() {
 		a.Edits = append(a.Edits, assemble.Remove(plan.CleanMarker))
 	}
 	if len(a.Edits) > 0 {
-		w.add(a, nil, w.p.Name, "requested with "+w.opt.Rescan[i].Typed)
+		w.add(a, nil, w.p.Name, "requested with "+w.Rescan[i].Typed)
 	}
 }

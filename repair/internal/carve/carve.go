@@ -129,9 +129,9 @@ type CarvedPiece struct {
 //
 // The only error returned is that of ctx. Unreadable ranges are listed in Carving.Unread.
 func Carve(ctx context.Context, r io.ReaderAt, opt CarveOptions) (*Carving, error) {
-	c := &imageScan{ctx: ctx, r: r, opt: opt, ids: map[string]string{}, plainName: map[string]string{}, result: &Carving{File: opt.File, Apart: []CarvedPiece{}}}
+	c := &imageScan{ctx: ctx, r: r, opt: opt, ids: map[string]string{}, plainName: map[string]string{}, Carving: &Carving{File: opt.File, Apart: []CarvedPiece{}}}
 	hash := sha256.New()
-	scan := segment.CarveOptions{Size: opt.Size, Hole: opt.Hole, Progress: opt.Progress, Stats: &c.result.Stats}
+	scan := segment.CarveOptions{Size: opt.Size, Hole: opt.Hole, Progress: opt.Progress, Stats: &c.Stats}
 	if opt.Hash {
 		scan.Tee = func(b []byte) { hash.Write(b) }
 	}
@@ -144,9 +144,9 @@ func Carve(ctx context.Context, r io.ReaderAt, opt CarveOptions) (*Carving, erro
 		}
 		c.add(x)
 	}
-	c.result.Size = c.result.Stats.Bytes
-	if opt.Hash && c.result.Stats.Unread == 0 {
-		c.result.SHA256 = hex.EncodeToString(hash.Sum(nil))
+	c.Size = c.Stats.Bytes
+	if opt.Hash && c.Stats.Unread == 0 {
+		c.SHA256 = hex.EncodeToString(hash.Sum(nil))
 	}
 	c.excludeNested()
 	if err := c.nameRuns(); err != nil {
@@ -157,5 +157,5 @@ func Carve(ctx context.Context, r io.ReaderAt, opt CarveOptions) (*Carving, erro
 	}
 	c.joinRuns()
 	c.buildLogs()
-	return c.result, ctx.Err()
+	return c.Carving, ctx.Err()
 }

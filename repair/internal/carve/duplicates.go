@@ -134,7 +134,7 @@ func (c *imageScan) compare(a, b *run) error {
 	if from >= to {
 		return nil
 	}
-	if c.reread > 2*c.result.Stats.Bytes+64<<20 {
+	if c.reread > 2*c.Stats.Bytes+64<<20 {
 		c.markConflict(a, b) // over the read budget: keeping them apart is safe
 		return nil
 	}

@@ -117,16 +117,16 @@ func (c *imageScan) readKnown(p *logdir.Partition) error {
 		}
 		for fr, err := range f.Frames(segment.ScanOptions{NextOffset: seg.BaseOffset}) {
 			if err != nil {
-				c.result.KnownErrors = append(c.result.KnownErrors, logdir.PathError{Path: f.Path, Err: segment.PlainCause(err)})
+				c.KnownErrors = append(c.KnownErrors, logdir.PathError{Path: f.Path, Err: segment.PlainCause(err)})
 				break
 			}
-			if c.result.Known%4096 == 0 && c.ctx.Err() != nil {
+			if c.Known%4096 == 0 && c.ctx.Err() != nil {
 				break
 			}
 			if fr.Damage != nil || fr.Kind != segment.Batch && fr.Kind != segment.Legacy {
 				continue
 			}
-			c.result.Known++
+			c.Known++
 			x := segment.Carved{Kind: segment.CarvedBatch, Len: fr.Len, Header: fr.Batch.Header, Legacy: fr.Legacy}
 			if fr.Kind == segment.Legacy {
 				x.Kind = segment.CarvedMessage

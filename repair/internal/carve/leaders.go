@@ -49,7 +49,7 @@ func (c *imageScan) leaders() map[string]leadership {
 func (c *imageScan) rankByLeader() {
 	rulers := c.leaders()
 	newest, logs := map[string]int32{}, map[string]int{}
-	carved := c.result.Logs
+	carved := c.Logs
 	for l := range lists.Pointers(carved) {
 		newest[l.Partition] = max(newest[l.Partition], l.Epochs.Latest())
 		logs[l.Partition]++

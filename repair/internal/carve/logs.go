@@ -39,7 +39,7 @@ func (c *imageScan) buildLogs() {
 		}
 		return chain
 	}
-	result := c.result
+	result := c.Carving
 	for _, r := range c.runs {
 		if r.copyOf != nil {
 			result.Again += r.batches

@@ -49,8 +49,8 @@ func (c *imageScan) excludeNested() {
 		if gone[int32(i)] {
 			moved[i] = -1
 			r.nested = true
-			c.result.Amid += r.batches
-			c.result.Apart = append(c.result.Apart, CarvedPiece{run: r})
+			c.Amid += r.batches
+			c.Apart = append(c.Apart, CarvedPiece{run: r})
 			continue
 		}
 		moved[i] = int32(len(stay))

@@ -118,7 +118,7 @@ func (r *run) isApart() bool { return r.embedded || r.lone || r.loose }
 
 // startRun begins a run, or returns nil if there are too many.
 func (c *imageScan) startRun(it *item, x *segment.Carved, b *bridge) *run {
-	if len(c.runs)+len(c.result.Apart) >= maxRuns {
+	if len(c.runs)+len(c.Apart) >= maxRuns {
 		c.ignored = true
 		c.last = nil
 		return nil
@@ -137,7 +137,7 @@ func (c *imageScan) startRun(it *item, x *segment.Carved, b *bridge) *run {
 		r.before, r.over = p, b
 	}
 	if r.isApart() {
-		c.result.Apart = append(c.result.Apart, CarvedPiece{run: r})
+		c.Apart = append(c.Apart, CarvedPiece{run: r})
 	} else {
 		c.runs = append(c.runs, r)
 	}

@@ -21,10 +21,10 @@ const (
 
 // imageScan holds the state of one Carve call.
 type imageScan struct {
-	ctx    context.Context
-	r      io.ReaderAt
-	opt    CarveOptions
-	result *Carving
+	ctx context.Context
+	r   io.ReaderAt
+	opt CarveOptions
+	*Carving
 
 	runs      []*run // data, in order of position
 	last      *run   // the run of the latest batch, even if excluded
@@ -49,7 +49,7 @@ type runSignature struct {
 
 // add appends a carved item to the current run, or starts a new run.
 func (c *imageScan) add(x *segment.Carved) {
-	t := c.result
+	t := c.Carving
 	switch x.Kind {
 	case segment.CarvedUnread:
 		c.last = nil
@@ -103,7 +103,7 @@ func (c *imageScan) add(x *segment.Carved) {
 		t.SnapshotBatches++
 		if !r.isApart() {
 			c.runs = c.runs[:len(c.runs)-1]
-			c.result.Apart = append(c.result.Apart, CarvedPiece{run: r})
+			c.Apart = append(c.Apart, CarvedPiece{run: r})
 		}
 	}
 	r.add(&it, x)

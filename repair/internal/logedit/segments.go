@@ -57,7 +57,7 @@ func (s *editor) layOut() (layout assemble.Layout) {
 	s.segmentBytes = cmp.Or(config.Get(clusterstate.InternalSegmentBytes).Int(), config.Get(clusterstate.SegmentBytes).Int())
 	for _, x := range s.keep {
 		own := s.log.Segments[x.Segment].BaseOffset
-		for ; len(holes) > 0 && holes[0].Place.Compare(x.Place) <= 0; holes = holes[1:] {
+		for ; len(holes) > 0 && holes[0].Compare(x.Place) <= 0; holes = holes[1:] {
 			h := holes[0]
 			if s.layOutPatch(&layout, h); h.filled() && h.Next != nil && placement.ExtentOf(h.Next).Place == x.Place {
 				s.rollIfFull(layout, own, h.Next.Base, x.Length)

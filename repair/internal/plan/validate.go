@@ -15,7 +15,7 @@ import (
 // Validate refuses a plan with paths outside a root, pieces that no input has, conflicting edits or missing
 // dependencies. It reads no files. The error is a *Malformed.
 func (p *Plan) Validate() error {
-	v := &validator{plan: p, files: make(map[FileKey]*PlanInput, len(p.Inputs)), actions: map[string]*Action{}, kept: map[string]bool{}, folders: map[FileKey]bool{}}
+	v := &validator{Plan: p, files: make(map[FileKey]*PlanInput, len(p.Inputs)), actions: map[string]*Action{}, kept: map[string]bool{}, folders: map[FileKey]bool{}}
 	for _, step := range []func() error{v.checkHeader, v.checkRoots, v.checkInputs, v.checkActions, v.checkDependencies, v.checkConflicts, v.checkPromises} {
 		if err := step(); err != nil {
 			return err
@@ -34,7 +34,7 @@ type FileKey struct {
 func At(root int, file string) FileKey { return FileKey{root, file} }
 
 type validator struct {
-	plan    *Plan
+	*Plan
 	files   map[FileKey]*PlanInput
 	folders map[FileKey]bool // directories that contain inputs
 	actions map[string]*Action
@@ -42,7 +42,7 @@ type validator struct {
 }
 
 func (v *validator) checkHeader() error {
-	p := v.plan
+	p := v.Plan
 	switch {
 	case p.Type != PlanType:
 		return malformed("type", "%q is not %q", abbreviate(p.Type), PlanType)
@@ -68,14 +68,14 @@ func isHex(s string) bool { return strings.Trim(s, "0123456789abcdef") == "" }
 var ReservedNames = []string{"lost+found", "repair.json", "gaps.json", "SHA256SUMS"}
 
 func (v *validator) checkRoots() error {
-	roots := v.plan.Roots
+	roots := v.Roots
 	for i := range roots {
 		r, at := &roots[i], fmt.Sprintf("root %d", i)
 		name := r.Name
 		switch {
 		case r.New && (r.Path != "" || r.Source):
 			return malformed(at, "a new root cannot have a path or be a source")
-		case r.New && r.Broker == nil && v.plan.Rebuilt != nil:
+		case r.New && r.Broker == nil && v.Rebuilt != nil:
 			return malformed(at, "the new root of a controller needs its node id under \"broker\"")
 		case r.Place != "" && !r.New, r.Earlier && !r.Source:
 			return malformed(at, "only a new root can have a place, and only a source can be from an earlier copy")
@@ -117,18 +117,18 @@ const maxName = 255
 func IsBelow(name, dir string) bool { return dir == "." || strings.HasPrefix(name, dir+"/") }
 
 func (v *validator) checkInputs() error {
-	for i, c := range v.plan.Closed {
+	for i, c := range v.Closed {
 		if !v.hasRoot(c.Root) || !IsRelative(c.Before) || strings.Count(c.Before, "/") != 1 {
 			return malformed(fmt.Sprint("closed ", i), "%q is not a name in a partition directory of root %d", abbreviate(c.Before), c.Root)
 		}
 	}
-	for i := range v.plan.Inputs {
-		in, at := &v.plan.Inputs[i], fmt.Sprintf("input %d", i)
+	for i := range v.Inputs {
+		in, at := &v.Inputs[i], fmt.Sprintf("input %d", i)
 		root := in.Root
 		switch {
 		case !v.hasRoot(root):
 			return malformed(at, "there is no root %d", root)
-		case v.plan.Roots[root].New:
+		case v.Roots[root].New:
 			return malformed(at, "root %d is new and cannot have inputs", root)
 		case !v.inside(root, in.File):
 			return malformed(at, "file %q is not a path below root %d", in.File, root)
@@ -152,10 +152,10 @@ func (v *validator) checkInputs() error {
 // inside reports whether a path is valid below a root. For a partition root, the path must begin with the partition's
 // directory.
 func (v *validator) inside(root int, file string) bool {
-	return IsRelative(file) && (!v.plan.Roots[root].Partition || strings.Count(file, "/") > 0) && (!v.plan.Roots[root].File || strings.Count(file, "/") == 0)
+	return IsRelative(file) && (!v.Roots[root].Partition || strings.Count(file, "/") > 0) && (!v.Roots[root].File || strings.Count(file, "/") == 0)
 }
 
-func (v *validator) hasRoot(root int) bool { return root >= 0 && root < len(v.plan.Roots) }
+func (v *validator) hasRoot(root int) bool { return root >= 0 && root < len(v.Roots) }
 
 // input returns the entry of a file among the plan's inputs, or nil.
 func (v *validator) input(root int, file string) *PlanInput { return v.files[At(root, file)] }
@@ -164,8 +164,8 @@ var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnInde
 	WritePartitionMeta, WriteMetaProperties, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory, RestoreMetadata, Adopt, RebuildMetadata}
 
 func (v *validator) checkActions() error {
-	for i := range v.plan.Actions {
-		a := &v.plan.Actions[i]
+	for i := range v.Actions {
+		a := &v.Actions[i]
 		at := "action " + a.ID
 		if a.ID == "" {
 			return malformed(fmt.Sprintf("action %d", i), "no id")
@@ -181,7 +181,7 @@ func (v *validator) checkActions() error {
 			return malformed(at, "unknown kind %q", abbreviate(string(a.Kind)))
 		case !v.hasRoot(a.Root):
 			return malformed(at, "there is no root %d", a.Root)
-		case v.plan.Roots[a.Root].Source:
+		case v.Roots[a.Root].Source:
 			return malformed(at, "root %d is a read-only source, so no action can write to it", a.Root)
 		case a.Dir != "" && !IsRelative(a.Dir):
 			return malformed(at, "dir %q is not a path below the root", a.Dir)
@@ -243,7 +243,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 	case e.Stamp != nil && (a.Kind != Adopt || e.Stamp.LeaderEpoch < 0 || e.Stamp.AddToProducerID < 0 || path.Ext(e.File) != ".log"):
 		return "only an \"adopt\" action can have a stamp, whose numbers cannot be negative, and only in a .log"
 	case op == WriteMetadata:
-		r, name := v.plan.Rebuilt, path.Base(e.File)
+		r, name := v.Rebuilt, path.Base(e.File)
 		if a.Kind != RebuildMetadata || r == nil || name != r.SnapshotName() && name != r.LogName() {
 			return "only a \"rebuild-metadata\" action can write metadata, and the file must be named after the offset and epoch under \"rebuilt\""
 		}
@@ -271,7 +271,7 @@ func (v *validator) checkKeep(a *Action, e *Edit) string {
 		return why
 	}
 	x := e.Pieces[0]
-	if r := &v.plan.Roots[x.Root]; !r.Source {
+	if r := &v.Roots[x.Root]; !r.Source {
 		return fmt.Sprintf("root %d is not a source; when an edit removes bytes from that root, they are kept automatically", x.Root)
 	} else if want := KeptAs(r, x, v.input(x.Root, x.File).Size); e.File != want {
 		return fmt.Sprintf("the file for the kept bytes must be named %q", want)
@@ -306,7 +306,7 @@ func (v *validator) checkPieces(a *Action, e *Edit) string {
 	taken := map[FileKey][]Piece{}
 	for i, x := range e.Pieces {
 		if i > 0 && e.Op == Compose && !reorders {
-			if before := e.Pieces[i-1]; before.Root == x.Root && before.File == x.File && before.Position > x.Position && !v.plan.Roots[x.Root].Source {
+			if before := e.Pieces[i-1]; before.Root == x.Root && before.File == x.File && before.Position > x.Position && !v.Roots[x.Root].Source {
 				return fmt.Sprintf("piece %d comes before the previous piece in %q, but batches must stay in order", i, x.File)
 			}
 		}
@@ -359,7 +359,7 @@ func (v *validator) checkRebuild(a *Action, e *Edit) string {
 
 // checkDependencies checks the dependencies that the actions list in After.
 func (v *validator) checkDependencies() error {
-	for a := range lists.Pointers(v.plan.Actions) {
+	for a := range lists.Pointers(v.Actions) {
 		for _, id := range a.After {
 			b := v.actions[id]
 			switch {
@@ -388,7 +388,7 @@ func (v *validator) checkDependencies() error {
 		seen[id] = 2
 		return nil
 	}
-	for action := range lists.Pointers(v.plan.Actions) {
+	for action := range lists.Pointers(v.Actions) {
 		if err := walk(action.ID); err != nil {
 			return err
 		}
@@ -398,7 +398,7 @@ func (v *validator) checkDependencies() error {
 
 // checkPromises checks Left and Promises.
 func (v *validator) checkPromises() error {
-	p := v.plan
+	p := v.Plan
 	for i, l := range p.Left {
 		if l.Root != nil && !v.hasRoot(*l.Root) {
 			return malformed(fmt.Sprintf("left %d", i), "there is no root %d", *l.Root)
@@ -431,7 +431,7 @@ type claim struct {
 func (v *validator) checkConflicts() error {
 	claims := map[FileKey][]claim{}
 	gone := map[FileKey]claim{}
-	for a := range v.plan.Carried() {
+	for a := range v.Carried() {
 		for e := range lists.Pointers(a.Edits) {
 			if e.Op == Keep {
 				continue
@@ -475,7 +475,7 @@ func (v *validator) checkConflicts() error {
 
 // isVacated reports whether an action that will be carried out removes or renames an input, so that its name is free.
 func (v *validator) isVacated(root int, file string) bool {
-	for a := range v.plan.Carried() {
+	for a := range v.Carried() {
 		if a.Root == root && slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == file && (e.Op == Remove || e.Op == Rename) }) {
 			return true
 		}

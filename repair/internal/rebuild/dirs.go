@@ -46,7 +46,7 @@ func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 		if c.State == replica.Stray {
 			a.Edits = append(a.Edits, reinstate.Remove(dir)...)
 			a.Does, a.Why = assemble.DirName(dir)+" gets its name back", "a broker set it aside because its metadata did not know the topic"
-			b.result.Restored++
+			b.Restored++
 		}
 		b.addAction(a)
 		b.Plan.Promises = append(b.Plan.Promises, promise)
@@ -60,7 +60,7 @@ func (b *planner) leaveOut(t *diskTopic) {
 		for _, c := range t.partitions[number].copies {
 			dir, root := c.Log.Partition, b.ByDir[c.Dir]
 			if c.Log.Bytes > 0 {
-				b.result.LeftOut = append(b.result.LeftOut, path.Join(root.Spec.Name, assemble.DirName(dir)))
+				b.LeftOut = append(b.LeftOut, path.Join(root.Spec.Name, assemble.DirName(dir)))
 			} else if edits := reinstate.Remove(dir); c.State == replica.Live && !b.replaced[dir] && len(edits) > 0 {
 				b.addAction(plan.Action{Root: root.Index, Partition: dir.Name(), Dir: dir.Name(), Edits: edits,
 					Does: "the empty directory is removed", Why: "it belongs to a topic that the new metadata do not have"})

@@ -31,7 +31,7 @@ func (b *planner) chooseFeatures(remnants []remnant) error {
 			levels[name], _ = remnant.FeatureAt(clusterstate.Now, name)
 		}
 		v, b.Plan.KafkaWhy = incident.FirstRelease(levels[plan.MetadataVersion]), "the older metadata have the features of that release"
-	case b.result.FromZooKeeper:
+	case b.FromZooKeeper:
 		v, b.Plan.KafkaWhy = lastWithZooKeeper, "it is the last release with ZooKeeper"
 	case b.anyDir(func(d *logdir.LogDir) bool { return d.Bootstrap != nil }):
 		return &actions.NeedRelease{Why: "the new metadata must suit the brokers' release. Kafka 4.3 or older formatted them, but they may have been upgraded since"}
@@ -50,10 +50,10 @@ func (b *planner) chooseFeatures(remnants []remnant) error {
 	delete(levels, "eligible.leader.replicas.version")
 	for _, name := range lists.SortedKeys(levels) {
 		if levels[name] > 0 {
-			b.result.Features = append(b.result.Features, plan.FeatureLevel{Name: name, Level: levels[name]})
+			b.Features = append(b.Features, plan.FeatureLevel{Name: name, Level: levels[name]})
 		}
 	}
-	if b.result.Dynamic() && v.Before(3, 9) {
+	if b.Dynamic() && v.Before(3, 9) {
 		return reinstate.Refuse("a dynamic quorum needs Kafka 3.9 or later, not %s. Give --controller the ids alone, or name the release with --kafka", v)
 	}
 	b.release, b.Plan.Kafka = v, v.String()

@@ -39,10 +39,10 @@ func (b *planner) identifyDirs() error {
 			return reinstate.Refuse("%s has no meta.properties that names its node. Repair that first with kafsck repair plan", d.Path)
 		}
 		id, err := wire.ParseUUID(d.Meta.DirectoryID)
-		if fromZooKeeper := d.Meta.Version == 0; err != nil && (fromZooKeeper || b.result.Dynamic()) {
+		if fromZooKeeper := d.Meta.Version == 0; err != nil && (fromZooKeeper || b.Dynamic()) {
 			id = newID()
 		}
-		b.directoryIDs[d], b.result.FromZooKeeper = id, b.result.FromZooKeeper || d.Meta.Version == 0
+		b.directoryIDs[d], b.FromZooKeeper = id, b.FromZooKeeper || d.Meta.Version == 0
 	}
 	return nil
 }
@@ -51,9 +51,9 @@ func (b *planner) identifyDirs() error {
 // meta.properties of ZooKeeper.
 func (b *planner) planNodes() {
 	homes := map[*logdir.LogDir]bool{}
-	for c := range lists.Pointers(b.result.Controllers) {
+	for c := range lists.Pointers(b.Controllers) {
 		root := b.controllerRoot(c.ID)
-		if c.Root = root.Spec.Name; b.result.Dynamic() {
+		if c.Root = root.Spec.Name; b.Dynamic() {
 			c.DirectoryID = b.directoryIDs[root.Dir]
 		}
 		homes[root.Dir] = true
@@ -135,7 +135,7 @@ func (b *planner) metaEdit(root *assemble.Target, node int32) []plan.Edit {
 
 // metadataEdits returns the edits that replace the metadata log of a log directory.
 func (b *planner) metadataEdits(d *logdir.LogDir) []plan.Edit {
-	r := b.result
+	r := b.Rebuilt
 	file := func(name string) string { return path.Join(actions.MetadataDir, name) }
 	var voters []int32
 	for _, c := range r.Controllers {

@@ -40,9 +40,9 @@ func (b *planner) remnants() (out []remnant, err error) {
 				}
 			}
 			for _, c := range cl.MetadataCopies {
-				b.result.Offset, b.result.Epoch = max(b.result.Offset, c.Log.EndOffset), max(b.result.Epoch, c.Log.RaftEpoch)
+				b.Offset, b.Epoch = max(b.Offset, c.Log.EndOffset), max(b.Epoch, c.Log.RaftEpoch)
 				if q := c.Dir.QuorumState; q != nil && q.Malformed == nil {
-					b.result.Epoch = max(b.result.Epoch, q.LeaderEpoch)
+					b.Epoch = max(b.Epoch, q.LeaderEpoch)
 				}
 			}
 			if r.State != nil {
@@ -136,7 +136,7 @@ func chooseOlder(remnants []remnant, topics []*diskTopic) (best *remnant) {
 // takeOverOlder copies everything that is not specific to a topic from the older metadata, and lists what is still
 // missing.
 func (b *planner) takeOverOlder() {
-	r, older := b.result, b.older
+	r, older := b.Rebuilt, b.older
 	if older == nil || older.log == nil || len(older.Gaps) > 0 { // a gap may hide the removal of an ACL
 		r.NotRebuilt = append(r.NotRebuilt, plan.NoACLs)
 	} else {

@@ -74,8 +74,8 @@ func (d *diskPartition) asStarted() *tails.Extension {
 // copies of a partition and of __transaction_state may date from different moments.
 func (b *planner) findHanging() {
 	found := b.transactions.Resolve(b.Reader, b.inc)
-	b.result.Transactions = slices.DeleteFunc(found.Transactions, func(t plan.CrashTxn) bool { return t.EndedBy != plan.ByOperator })
+	b.Transactions = slices.DeleteFunc(found.Transactions, func(t plan.CrashTxn) bool { return t.EndedBy != plan.ByOperator })
 	for _, id := range found.StaleIDs {
-		b.result.StaleIDs = append(b.result.StaleIDs, id.TransactionalID)
+		b.StaleIDs = append(b.StaleIDs, id.TransactionalID)
 	}
 }

@@ -24,7 +24,7 @@ type planner struct {
 	inc     *incident.Incident
 	cluster *incident.Cluster
 	opt     reinstate.Options
-	result  *plan.Rebuilt
+	*plan.Rebuilt
 	release broker.Version // the oldest release that can run the result
 
 	older              *remnant // supplies settings; nil if there is none
@@ -49,14 +49,14 @@ func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Contro
 		return nil, err
 	}
 	b := &planner{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, broker.Latest, opt.Now), inc.Case, opt.Typed), inc: inc, cluster: cl, opt: opt,
-		result: &plan.Rebuilt{TimeMs: opt.Now.UnixMilli(), Controllers: slices.Clone(controllers)}, olderTopicSettings: map[string][]kraft.ConfigChange{},
+		Rebuilt: &plan.Rebuilt{TimeMs: opt.Now.UnixMilli(), Controllers: slices.Clone(controllers)}, olderTopicSettings: map[string][]kraft.ConfigChange{},
 		producerMargin: producerMargin, leads: map[int32]int{}, directoryIDs: map[*logdir.LogDir]wire.UUID{}, replaced: map[*logdir.Partition]bool{}, transactions: opentxn.Resolver{ReadOnly: true}}
 	b.AddBundles(inc.Case)
 	b.transactions.FromBundles = b.HasBundles()
 	if err := b.plan(); err != nil {
 		return nil, cmp.Or(b.Failure(), err)
 	}
-	b.Plan.Rebuilt = b.result
+	b.Plan.Rebuilt = b.Rebuilt
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (b *planner) plan() error {
 	if err != nil {
 		return err
 	}
-	result := b.result
+	result := b.Rebuilt
 	result.Offset, result.Epoch = result.Offset+1, result.Epoch+1
 	b.leaveDamage(b.inc.Findings())
 	onDisk, err := b.survey()
@@ -128,7 +128,7 @@ func (b *planner) refuseRunning() error {
 
 // refuseStaticQuorum refuses to replace a dynamic quorum with a static one, which the nodes are not configured for.
 func (b *planner) refuseStaticQuorum(remnants []remnant) error {
-	if !b.result.Dynamic() && slices.ContainsFunc(remnants, func(r remnant) bool { return r.log != nil && r.log.KRaftVersion > 0 }) {
+	if !b.Dynamic() && slices.ContainsFunc(remnants, func(r remnant) bool { return r.log != nil && r.log.KRaftVersion > 0 }) {
 		return reinstate.Refuse("this cluster has a dynamic quorum, whose metadata must name the address of each controller. Give --controller ID@HOST:PORT, " +
 			"or ID@LISTENER://HOST:PORT if controller.listener.names is not CONTROLLER")
 	}
@@ -139,5 +139,5 @@ func (b *planner) refuseStaticQuorum(remnants []remnant) error {
 func (b *planner) addAction(a plan.Action) {
 	a.Kind, a.Confirm = plan.RebuildMetadata, true
 	assemble.AddAction(b.Plan, a)
-	b.result.Actions = append(b.result.Actions, lists.Last(b.Plan.Actions).ID)
+	b.Actions = append(b.Actions, lists.Last(b.Plan.Actions).ID)
 }

@@ -95,13 +95,13 @@ func (b *planner) addTopic(t *diskTopic) error {
 		}
 		p, found := b.assign(d, b.olderState(known, number))
 		if !found {
-			b.result.Empty = append(b.result.Empty, fmt.Sprintf("%s-%d", t.name, number))
+			b.Empty = append(b.Empty, fmt.Sprintf("%s-%d", t.name, number))
 		}
 		if topic.Partitions = append(topic.Partitions, p); d == nil {
 			continue
 		}
 		differ = differ || len(d.best) < len(p.Replicas)
-		b.result.Truncated = append(b.result.Truncated, d.truncated...)
+		b.Truncated = append(b.Truncated, d.truncated...)
 		b.prepareDirs(t, d)
 		b.transactions.Add(d.Partition, d.asStarted())
 		if known != nil {
@@ -110,7 +110,7 @@ func (b *planner) addTopic(t *diskTopic) error {
 	}
 	b.placeEmpty(topic.Partitions)
 	topic.Settings = b.settings(t, &topic, differ)
-	b.result.Topics = append(b.result.Topics, topic)
+	b.Topics = append(b.Topics, topic)
 	return nil
 }
 
@@ -147,7 +147,7 @@ func (b *planner) assign(d *diskPartition, older *kraft.Change) (p plan.RebuiltP
 				p.Leader = id // the partition stays offline until that broker returns
 			}
 			p.Replicas, p.Directories = append(p.Replicas, id), append(p.Directories, wire.UUID{})
-			b.result.AbsentBrokers = append(b.result.AbsentBrokers, id)
+			b.AbsentBrokers = append(b.AbsentBrokers, id)
 		}
 	}
 	p.LeaderEpoch = int32(min(int64(highest)+epochMargin, math.MaxInt32))

@@ -14,18 +14,18 @@ import (
 
 // chooseReference picks the copy whose history the result follows.
 func (w *partitionBuilder) chooseReference() {
-	usable := where(w.sources, func(x *source) bool { return x.log.Usable.From < x.log.Usable.To })
-	preferred := where(usable, func(x *source) bool { return slices.Contains(w.opt.Prefer, x.log.Partition.LogDir.Broker) })
+	usable := where(w.sources, func(x *source) bool { return x.Usable.From < x.Usable.To })
+	preferred := where(usable, func(x *source) bool { return slices.Contains(w.opt.Prefer, x.Partition.LogDir.Broker) })
 	switch {
 	case len(usable) == 0:
 		w.chooseEmpty()
 	case len(preferred) > 0:
 		w.ref = slices.MinFunc(preferred, w.compareCopies)
-		w.report.Why = "chosen with --prefer: " + w.ref.name()
+		w.Why = "chosen with --prefer: " + w.ref.name()
 	default:
-		w.ref, w.report.Why = w.leaderOrNewest(usable)
+		w.ref, w.Why = w.leaderOrNewest(usable)
 		if len(w.opt.Prefer) > 0 {
-			w.report.Why = fmt.Sprintf("the preferred broker %s has no intact batch of this partition; %s", w.opt.Prefer[0], w.report.Why)
+			w.Why = fmt.Sprintf("the preferred broker %s has no intact batch of this partition; %s", w.opt.Prefer[0], w.Why)
 		}
 	}
 }
@@ -36,7 +36,7 @@ func (w *partitionBuilder) leaderOrNewest(usable []*source) (*source, string) {
 	live := where(usable, func(x *source) bool { return x.copy.State == replica.Live && !x.copy.Extra })
 	leader, found := lists.Find(live, func(x *source) bool { return r.Leader != nil && x.copy.Broker == *r.Leader })
 	// The leader is guessed from the latest epochs, so one flipped bit in a header may have decided the guess.
-	flipped := slices.ContainsFunc(usable, func(x *source) bool { return w.latestCredibleEpoch(x) != x.log.Lineage.Latest() })
+	flipped := slices.ContainsFunc(usable, func(x *source) bool { return w.latestCredibleEpoch(x) != x.Lineage.Latest() })
 	why, doubt := r.Why, words.If(r.Judged, "", "; "+r.Reason)
 	switch {
 	case found && !r.Guess:
@@ -60,19 +60,19 @@ func where(list []*source, keep func(*source) bool) []*source {
 
 // compareCopies orders copies from the best to the worst.
 func (w *partitionBuilder) compareCopies(a, b *source) int {
-	return cmp.Or(w.compareHistories(a, b), w.compareDamage(a, b), cmp.Compare(a.log.Usable.From, b.log.Usable.From), cmp.Compare(a.copy.Index, b.copy.Index))
+	return cmp.Or(w.compareHistories(a, b), w.compareDamage(a, b), cmp.Compare(a.Usable.From, b.Usable.From), cmp.Compare(a.copy.Index, b.copy.Index))
 }
 
 // compareHistories puts live copies first, then later epochs, then longer logs. Only usable batches count, because
 // the epoch and the offset in a damaged header can have any value.
 func (w *partitionBuilder) compareHistories(a, b *source) int {
-	return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(w.latestCredibleEpoch(b), w.latestCredibleEpoch(a)), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
+	return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(w.latestCredibleEpoch(b), w.latestCredibleEpoch(a)), cmp.Compare(b.Usable.To, a.Usable.To))
 }
 
 // compareDamage puts the less damaged of two equally long copies first. Offsets and records do not count in a
 // compacted log, because they depend on when the cleaner ran.
 func (w *partitionBuilder) compareDamage(a, b *source) int {
-	x, y := a.log.Usable, b.log.Usable
+	x, y := a.Usable, b.Usable
 	if w.compacted {
 		return cmp.Compare(x.Rejected, y.Rejected)
 	}
@@ -83,13 +83,13 @@ func (w *partitionBuilder) compareDamage(a, b *source) int {
 // has, which the copy's leader-epoch-checkpoint contradicts, and which appears in no other copy and not in the
 // metadata.
 func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
-	e := x.log.Lineage.Latest()
-	epochs := x.log.Epochs
+	e := x.Lineage.Latest()
+	epochs := x.Epochs
 	if e < 0 || len(epochs) == 0 || epochs.Has(e) {
 		return e
 	}
 	rest := int32(-1)
-	for _, r := range x.log.Lineage {
+	for _, r := range x.Lineage {
 		if r.Epoch != e {
 			rest = max(rest, r.Epoch)
 			continue
@@ -103,7 +103,7 @@ func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 		rest = max(rest, epochs.EpochFor(r.From))
 	}
 	for _, o := range w.sources {
-		if o != x && (o.log.Lineage.Has(e) || o.log.Epochs.Has(e)) {
+		if o != x && (o.Lineage.Has(e) || o.Epochs.Has(e)) {
 			return e
 		}
 	}
@@ -116,9 +116,9 @@ func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 // chooseEmpty chooses a live log that is empty and undamaged.
 func (w *partitionBuilder) chooseEmpty() {
 	for _, x := range w.sources {
-		if x.rank == 0 && len(x.log.Segments) > 0 && x.log.Bytes == 0 {
+		if x.rank == 0 && len(x.Segments) > 0 && x.Bytes == 0 {
 			w.ref = x
-			w.report.Why = fmt.Sprintf("%s has an empty log, and no other copy has a batch either", x.name())
+			w.Why = fmt.Sprintf("%s has an empty log, and no other copy has a batch either", x.name())
 			return
 		}
 	}

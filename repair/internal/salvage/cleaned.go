@@ -42,10 +42,10 @@ func (w *partitionBuilder) noteRevivedKeys() {
 		}
 		r.Transactions = 0 // their markers were added to the result; see trackTxn
 		if said := assemble.DescribeRevival(r, x.name()); said != "" {
-			w.report.Revives = true
+			w.Revives = true
 			w.note("%s; --prefer %s uses that copy, including its tombstones", said, x.copy.Broker.Name)
 		} else if x.cleanedFurther {
-			w.report.Revives = true
+			w.Revives = true
 			w.note("%s is more compacted and lacks values that the result has. Their tombstones may have been in the damaged bytes, so deleted keys may come "+
 				"back; --prefer %s uses that copy instead", x.name(), x.copy.Broker.Name)
 		}
@@ -59,7 +59,7 @@ func (x *source) bytesBetween(a, b *replica.Block) int64 {
 		n, seg = n-a.Position-a.Length, a.Segment
 	}
 	for ; seg < b.Segment; seg++ {
-		n += x.log.Segments[seg].Log.Size
+		n += x.Segments[seg].Log.Size
 	}
 	return n
 }
@@ -67,12 +67,12 @@ func (x *source) bytesBetween(a, b *replica.Block) int64 {
 // findVanished collects the offsets in indexes whose .log is missing, or is shorter than the index says. The cleaner
 // replaces both files together, so it cannot have caused a hole there.
 func (w *partitionBuilder) findVanished(x *source) {
-	for _, seg := range x.log.Partition.Segments {
+	for _, seg := range x.Partition.Segments {
 		switch {
 		case seg.Index == nil || seg.Index.Suffix != logdir.NoSuffix:
 		case seg.Log == nil:
 			gone := replica.Span{From: seg.BaseOffset, To: math.MaxInt64}
-			if seg, found := lists.Find(x.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset > gone.From }); found {
+			if seg, found := lists.Find(x.Segments, func(s *logdir.Segment) bool { return s.BaseOffset > gone.From }); found {
 				gone.To = seg.BaseOffset
 			}
 			x.vanished = append(x.vanished, gone)
@@ -80,8 +80,8 @@ func (w *partitionBuilder) findVanished(x *source) {
 			before, shortened := len(x.vanished), false
 			for e, err := range logseek.IndexEntries(w.Ctx, seg.Index, seg.BaseOffset) {
 				if err != nil {
-					x.log.IndexErrors = append(x.log.IndexErrors, err)
-				} else if e.Position > 0 && e.Offset < x.log.LogEndOffset {
+					x.IndexErrors = append(x.IndexErrors, err)
+				} else if e.Position > 0 && e.Offset < x.LogEndOffset {
 					x.vanished, shortened = append(x.vanished, replica.Span{From: e.Offset, To: e.Offset + 1}), e.Position >= seg.Log.Size
 				}
 			}
@@ -95,7 +95,7 @@ func (w *partitionBuilder) findVanished(x *source) {
 
 // atRest reports whether the cleaner was certainly idle when the copy was made. Otherwise an index and its .log may
 // date from different moments.
-func (x *source) atRest() bool { return !x.log.Swapped && !x.copy.Hot() }
+func (x *source) atRest() bool { return !x.Swapped && !x.copy.Hot() }
 
 // lostBatchIn reports whether an index shows that the copy once had a batch in the hole [from, to).
 func (x *source) lostBatchIn(from, to int64) bool {

@@ -47,7 +47,7 @@ func (c *lineCursor) advance() {
 	r := &c.w.line[c.at]
 	x := c.open[r.src]
 	if x == nil {
-		x = logread.Cursor(r.src.log.Claimed(r.from))
+		x = logread.Cursor(r.src.Claimed(r.from))
 		c.open[r.src] = x
 	}
 	before := func() bool {
@@ -59,7 +59,7 @@ func (c *lineCursor) advance() {
 	if c.in == 0 && (!x.OK || x.Block.Segment != r.Segment || x.Block.Position != r.Position) {
 		// If offsets go backwards in a file, the runs may not be in file order.
 		x.Stop()
-		x = logread.Cursor(r.src.log.Claimed(math.MinInt64))
+		x = logread.Cursor(r.src.Claimed(math.MinInt64))
 		for c.open[r.src] = x; x.OK && before(); {
 			x.Advance()
 		}
@@ -119,7 +119,7 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 	c := &comparison{w: w, x: x, open: map[int64]bool{}}
 	l := w.walkLine()
 	defer l.stop()
-	for at := range x.log.Confirmed() {
+	for at := range x.Confirmed() {
 		b := &at.Block
 		for l.ok && (at.Class == placement.Usable || at.InOrder) && l.block.Next() <= b.Base {
 			c.before, c.beforeOf = l.block, w.line[l.at].src
@@ -150,10 +150,10 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 		case !w.final && hasSuspectEpoch(&l.block) && b.Flaws == 0 && l.block.SameRecords(b) && l.block.Epoch == b.Epoch:
 			c.take(b, false) // b has the same records with the right epoch
 			c.markShared(&l.block)
-		case l.block.SameRecords(b) && (l.block.Epoch == b.Epoch || x.log.EpochMatches(&l.block) && !x.log.EpochMatches(b)):
+		case l.block.SameRecords(b) && (l.block.Epoch == b.Epoch || x.EpochMatches(&l.block) && !x.EpochMatches(b)):
 			x.exclude(b, zoneEpoch)
 			c.markShared(&l.block)
-		case !w.final && b.Flaws == 0 && l.block.SameRecords(b) && w.line[l.at].src.log.EpochMatches(b) && !w.line[l.at].src.log.EpochMatches(&l.block):
+		case !w.final && b.Flaws == 0 && l.block.SameRecords(b) && w.line[l.at].src.EpochMatches(b) && !w.line[l.at].src.EpochMatches(&l.block):
 			c.take(b, true) // the line's batch contradicts the epoch checkpoint of its own copy, and b agrees with that checkpoint
 			c.markShared(b)
 		case w.compacted && (l.block.Base == b.Base && l.block.Last == b.Last && l.block.Epoch == b.Epoch || b.Legacy && l.block.Legacy):
@@ -240,7 +240,7 @@ func (c *comparison) hole(l *lineCursor) lineHole {
 		h.room = l.block.Position - c.before.Position - c.before.Length
 	case c.beforeOf == nil && l.block.Segment == 0:
 		h.room = l.block.Position
-		h.From = ref.log.Segments[0].BaseOffset
+		h.From = ref.Segments[0].BaseOffset
 	}
 	return h
 }
@@ -275,7 +275,7 @@ func (w *partitionBuilder) hasDamagedTwin(b *replica.Block) bool {
 // isMissing reports whether the compacted reference lacks b's offsets for a reason other than compaction: the reference
 // is damaged there, does not reach those offsets, or has lost data.
 func (w *partitionBuilder) isMissing(b *replica.Block) bool {
-	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.log.Usable.To) || b.Next() <= w.ref.log.Segments[0].BaseOffset {
+	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.Usable.To) || b.Next() <= w.ref.Segments[0].BaseOffset {
 		return true
 	}
 	return spans.OverlapsSorted(w.losses, b.Base, b.Next()) || spans.OverlapsSorted(w.holes, b.Base, b.Next())
@@ -324,12 +324,12 @@ func (c *comparison) proven(o *offer, sharedAfter bool) bool {
 	w, x := c.w, c.x
 	accepted := splice.Enclosed | splice.SameLeader | splice.Checkpoint | splice.Continuation
 	// The reference's own .deleted segments need no proof if they end where its log begins.
-	if !x.sharesBatch && o.hole.Head && x.copy.State == replica.Deleted && x.log.Partition == w.ref.log.Partition && x.log.Usable.To == o.hole.To {
+	if !x.sharesBatch && o.hole.Head && x.copy.State == replica.Deleted && x.Partition == w.ref.Partition && x.Usable.To == o.hole.To {
 		accepted = splice.Compatible
 	}
 	return !o.suspectEpoch && accepted&w.target.Prove(splice.Offer{
 		Span: replica.Span{From: o.from, To: o.to}, Epoch: o.epoch, Hole: o.hole.Bounds,
 		SameBefore: c.common && (!o.hole.Tail || c.commonEnd >= w.end()), SameAfter: sharedAfter,
-		SameTopic: x.sharesBatch || w.p.TopicID != "" && x.log.Partition.HasTopicID,
+		SameTopic: x.sharesBatch || w.p.TopicID != "" && x.Partition.HasTopicID,
 	}) != 0
 }

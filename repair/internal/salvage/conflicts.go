@@ -21,7 +21,7 @@ const maxConflicts = 1 << 18
 
 // conflict is an intact batch that others contradict.
 type conflict struct {
-	block replica.Block
+	replica.Block
 	zone  int // index of its zone in the copy
 	why   *zoneKind
 	known bool // the offsets in its header are right
@@ -68,10 +68,10 @@ func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]st
 		w.matchConflicts(list)
 		for _, c := range list {
 			z := &zones[c.zone]
-			one := zone{Extent: placement.ExtentOf(&c.block), from: 0, to: -1, epoch: -1, why: c.why, blocks: 1, records: placement.Records(&c.block)}
-			key := conflictKey{-1, c.block.WrittenSpan(), c.block.Length, c.block.CRC}
+			one := zone{Extent: placement.ExtentOf(&c.Block), from: 0, to: -1, epoch: -1, why: c.why, blocks: 1, records: placement.Records(&c.Block)}
+			key := conflictKey{-1, c.WrittenSpan(), c.Length, c.CRC}
 			if c.known {
-				one.from, one.to, one.epoch, key.base = c.block.Base, c.block.Next(), c.block.Epoch, c.block.Base
+				one.from, one.to, one.epoch, key.base = c.Base, c.Next(), c.Epoch, c.Base
 			}
 			p := parts[c.zone]
 			mixed[c.zone] = mixed[c.zone] || len(p) > 0 && p[0].why != c.why
@@ -88,14 +88,14 @@ func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]st
 			if !c.known {
 				one.from, one.to = z.from, z.to
 			}
-			w.report.Contradicted = addContradicted(w.report.Contradicted, &one)
+			w.Contradicted = addContradicted(w.Contradicted, &one)
 		}
 		list = list[:0]
 	}
 	for b := range x.batchesIn(zones) {
 		i, _ := placement.Search(zones, placement.PlaceOf(&b))
-		c := &conflict{block: b, zone: i, why: zones[i].why}
-		x.log.Narrow(&c.block)
+		c := &conflict{Block: b, zone: i, why: zones[i].why}
+		x.Narrow(&c.Block)
 		c.known = c.why != zoneOffset
 		if list = append(list, c); len(list) == maxConflicts {
 			settle()
@@ -124,12 +124,12 @@ func (w *partitionBuilder) matchConflicts(list []*conflict) {
 	}
 	byContent := slices.Clone(list)
 	slices.SortFunc(byContent, func(a, b *conflict) int {
-		return cmp.Or(cmp.Compare(a.block.CRC, b.block.CRC), cmp.Compare(a.block.Length, b.block.Length))
+		return cmp.Or(cmp.Compare(a.CRC, b.CRC), cmp.Compare(a.Length, b.Length))
 	})
 	ahead := slices.Clone(list)
-	lists.SortStableBy(ahead, func(a *conflict) int64 { return a.block.Base })
+	lists.SortStableBy(ahead, func(a *conflict) int64 { return a.Base })
 	cleaned := func(c *conflict, l *replica.Block) {
-		b := &c.block
+		b := &c.Block
 		if !w.compacted || c.why != zoneDuplicate && c.why != zoneShadow {
 			return
 		}
@@ -147,12 +147,12 @@ func (w *partitionBuilder) matchConflicts(list []*conflict) {
 	for ; line.ok; line.advance() {
 		l := &line.block
 		i, _ := slices.BinarySearchFunc(byContent, l, func(c *conflict, l *replica.Block) int {
-			return cmp.Or(cmp.Compare(c.block.CRC, l.CRC), cmp.Compare(c.block.Length, l.Length))
+			return cmp.Or(cmp.Compare(c.CRC, l.CRC), cmp.Compare(c.Length, l.Length))
 		})
-		for ; i < len(byContent) && byContent[i].block.CRC == l.CRC && byContent[i].block.Length == l.Length; i++ {
+		for ; i < len(byContent) && byContent[i].CRC == l.CRC && byContent[i].Length == l.Length; i++ {
 			byContent[i].matchContent(l)
 		}
-		for len(ahead) > 0 && ahead[0].block.Base < l.Next() {
+		for len(ahead) > 0 && ahead[0].Base < l.Next() {
 			cleaned(ahead[0], l)
 			ahead = ahead[1:]
 		}
@@ -171,7 +171,7 @@ func (w *partitionBuilder) matchConflicts(list []*conflict) {
 // may be a second batch that a producer sent with the same records. It counts as the same batch only if it has a
 // producer id, if the offset of c is known to be wrong, or if the two offsets differ in one bit.
 func (c *conflict) matchContent(l *replica.Block) {
-	b := &c.block
+	b := &c.Block
 	switch {
 	case b.Magic != l.Magic || !b.Legacy && l.Last-l.Base+1 != b.WrittenSpan():
 	case c.why == zoneOffset:
@@ -226,7 +226,7 @@ func compareBatches(a, b *replica.Block) int {
 // batchesIn yields the batches in some of a copy's zones, which must be sorted.
 func (x *source) batchesIn(zones []zone) iter.Seq[replica.Block] {
 	return func(yield func(replica.Block) bool) {
-		for b := range x.log.Claimed(math.MinInt64) {
+		for b := range x.Claimed(math.MinInt64) {
 			if _, inside := placement.Search(zones, placement.PlaceOf(&b)); inside && !yield(b) {
 				return
 			}

@@ -14,7 +14,7 @@ import (
 func (w *partitionBuilder) fillHoles() {
 	order := where(w.sources, func(x *source) bool { return x != w.ref })
 	slices.SortStableFunc(order, func(a, b *source) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.log.Lineage.Latest(), a.log.Lineage.Latest()), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.Lineage.Latest(), a.Lineage.Latest()), cmp.Compare(b.Usable.To, a.Usable.To))
 	})
 	if w.twinsOnly = len(w.damagedHeaders) > 0; w.twinsOnly {
 		for _, x := range order {

@@ -20,7 +20,7 @@ func (w *partitionBuilder) listGaps() {
 	if tail, missing := w.missingTail(); missing {
 		holes = append(holes, tail)
 	}
-	contents := make([]func(outHole) plan.GapHas, len(w.report.Copies))
+	contents := make([]func(outHole) plan.GapHas, len(w.Copies))
 	for _, x := range w.sources {
 		contents[x.index] = x.gapContents()
 	}
@@ -30,7 +30,7 @@ func (w *partitionBuilder) listGaps() {
 		}
 		g := plan.Gap{From: h.from, To: h.to, Before: epochOrNil(h.before), After: epochOrNil(h.after), Why: plan.GapMissing}
 		tail, cleaned := h.from >= o.end, false
-		for i, c := range w.report.Copies {
+		for i, c := range w.Copies {
 			has := plan.HasUnread
 			if contents[i] != nil {
 				has = contents[i](h)
@@ -41,7 +41,7 @@ func (w *partitionBuilder) listGaps() {
 		}
 		switch {
 		case cleaned:
-			w.report.Cleaned++
+			w.Cleaned++
 			continue
 		case slices.Contains(g.Has, plan.HasUnproven):
 			g.Why = plan.GapUnproven
@@ -50,7 +50,7 @@ func (w *partitionBuilder) listGaps() {
 		case slices.Contains(g.Has, plan.HasDamage):
 			g.Why = plan.GapDamaged
 		}
-		w.report.Gaps = append(w.report.Gaps, g)
+		w.Gaps = append(w.Gaps, g)
 	}
 }
 
@@ -65,7 +65,7 @@ func (w *partitionBuilder) missingTail() (tail outHole, missing bool) {
 	for _, e := range w.target.Later {
 		w.noteFormerEnd(e.StartOffset, fmt.Sprintf("the epoch file of %s (epoch %d starts there)", ref.name(), e.Epoch))
 	}
-	if p := ref.log.RecoveryPoint; p != nil {
+	if p := ref.RecoveryPoint; p != nil {
 		w.noteFormerEnd(*p, "the recovery point of "+ref.name())
 	}
 	tail, missing = outHole{o.end, w.formerEnd, -1, -1}, w.formerEnd > o.end
@@ -108,9 +108,9 @@ func (x *source) gapContents() func(outHole) plan.GapHas {
 				return has
 			}
 		}
-		switch usable := x.log.Usable; {
+		switch usable := x.Usable; {
 		case usable.From >= usable.To:
-		case h.to <= usable.From && h.from < x.log.Segments[0].BaseOffset:
+		case h.to <= usable.From && h.from < x.Segments[0].BaseOffset:
 			return plan.HasNotYet
 		case h.from >= usable.To:
 			return plan.HasEnded

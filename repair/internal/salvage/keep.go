@@ -23,11 +23,11 @@ const maxKeptZeros = 64 << 10
 // addAction adds the partition's action, including the edits for lost+found.
 func (w *partitionBuilder) addAction() {
 	for _, x := range w.sources {
-		entry := &w.report.Copies[x.index]
+		entry := &w.Copies[x.index]
 		for i := range x.zones {
 			x.zones[i].addTo(entry)
 		}
-		for i := range x.log.Segments {
+		for i := range x.Segments {
 			w.keepRemainder(x, i, entry)
 		}
 		for _, s := range x.same {
@@ -35,11 +35,11 @@ func (w *partitionBuilder) addAction() {
 		}
 	}
 	for r := range lists.Pointers(w.line) {
-		entry := &w.report.Copies[r.src.index]
+		entry := &w.Copies[r.src.index]
 		entry.Taken += r.blocks
 		entry.TakenBytes += r.Length
 	}
-	w.report.Other, w.report.Unproven = w.countDistinct(asDiverged), w.countDistinct(asUnproven)
+	w.Other, w.Unproven = w.countDistinct(asDiverged), w.countDistinct(asUnproven)
 	w.keepMisnamed()
 	if len(w.edits) == 0 {
 		return
@@ -50,26 +50,26 @@ func (w *partitionBuilder) addAction() {
 	} else if r == nil {
 		r = w.rootFor(w.p, w.sources[0])
 	}
-	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.describe(), Why: w.report.Why, Edits: w.edits}
+	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.describe(), Why: w.Why, Edits: w.edits}
 	assemble.AddAction(w.Plan, a)
 }
 
 func (w *partitionBuilder) describe() string {
 	o := &w.result
-	if w.report.Root < 0 {
+	if w.Root < 0 {
 		return "nothing can be salvaged; its bytes go to lost+found"
 	}
 	if len(w.line) == 0 {
 		return fmt.Sprintf("an empty log that continues at offset %d", o.end)
 	}
 	var from []string
-	for c := range lists.Pointers(w.report.Copies) {
+	for c := range lists.Pointers(w.Copies) {
 		if c.Taken > 0 {
 			from = append(from, fmt.Sprintf("%s of broker %s", words.Batches(c.Taken), c.Broker))
 		}
 	}
 	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, words.Few(from, 3))
-	if n := len(w.report.Gaps); n > 0 {
+	if n := len(w.Gaps); n > 0 {
 		s += fmt.Sprintf("; %s", words.Quantity(n, "gap"))
 	}
 	return s
@@ -88,7 +88,7 @@ func (x *source) remainder(seg int) (parts []zone) {
 		known = append(known, x.zones[i])
 	}
 	sortZones(known)
-	at, end := placement.Place{Segment: seg}, placement.Place{Segment: seg, Position: x.log.Segments[seg].Log.Size}
+	at, end := placement.Place{Segment: seg}, placement.Place{Segment: seg, Position: x.Segments[seg].Log.Size}
 	// damagedBefore returns the last part if it is damaged and ends where the next one begins, or else nil.
 	damagedBefore := func() *zone {
 		if newest := lists.LastOrNil(parts); newest != nil && newest.why == zoneDamaged && newest.End() == at {
@@ -122,8 +122,8 @@ func (x *source) remainder(seg int) (parts []zone) {
 
 // keepRemainder sends the remainder of a segment to lost+found, except for trailing zeros.
 func (w *partitionBuilder) keepRemainder(x *source, seg int, entry *plan.SalvagedOf) {
-	f := x.log.Segments[seg].Log
-	name := assemble.FilePath(x.log.Partition, f.Name)
+	f := x.Segments[seg].Log
+	name := assemble.FilePath(x.Partition, f.Name)
 	parts := x.remainder(seg)
 	for z := range lists.Pointers(parts) {
 		if z.why == zoneDamaged {
@@ -140,7 +140,7 @@ func (w *partitionBuilder) keepRemainder(x *source, seg int, entry *plan.Salvage
 		if z.from < z.to {
 			k.From, k.To, k.Epoch = &z.from, &z.to, epochOrNil(z.epoch)
 		}
-		for _, e := range x.log.Stored(z.Extent) {
+		for _, e := range x.Stored(z.Extent) {
 			w.keepBytes(x.t, name, e.Position, e.Length, f.Size, k)
 		}
 		entry.KeptBytes += z.Length
@@ -160,7 +160,7 @@ func (w *partitionBuilder) trimZeros(x *source, seg int, position, length int64)
 	var buf []byte
 	for end := length; end > 0; {
 		n := min(end, chunk)
-		b, err := x.log.ReadRaw(seg, position+end-n, n, buf)
+		b, err := x.ReadRaw(seg, position+end-n, n, buf)
 		if !w.Check(err) {
 			return 0
 		}
@@ -177,7 +177,7 @@ func (w *partitionBuilder) trimZeros(x *source, seg int, position, length int64)
 func (w *partitionBuilder) keepMisnamed() {
 	done := map[*logdir.Partition]bool{}
 	for _, x := range w.sources {
-		p := x.log.Partition
+		p := x.Partition
 		if done[p] {
 			continue
 		}

@@ -28,8 +28,8 @@ import (
 //	                                    on both sides of the hole        3's epoch 1: lost+found
 type partitionBuilder struct {
 	*builder
-	p               *incident.Partition
-	report          plan.SalvagedPartition
+	p *incident.Partition
+	plan.SalvagedPartition
 	sources         []*source
 	line            []lineRun // the result, ascending
 	ref             *source
@@ -52,8 +52,8 @@ type partitionBuilder struct {
 
 // source is one copy of the partition.
 type source struct {
-	copy  *incident.Copy
-	log   *placement.Log
+	copy *incident.Copy
+	*placement.Log
 	t     *assemble.Target
 	index int // index in SalvagedPartition.Copies
 	rank  int // 0 for a live copy, higher for those set aside
@@ -89,14 +89,14 @@ func (w *partitionBuilder) collectSources() bool {
 			continue
 		}
 		entry := plan.SalvagedOf{Broker: c.Broker.Name, State: string(c.State), Dir: c.Dir}
-		x := &source{copy: c, index: len(w.report.Copies)}
+		x := &source{copy: c, index: len(w.Copies)}
 		switch {
 		case c.Err != nil:
 			entry.Error = c.Err.Error()
 		case w.ByDir[c.Dir] == nil:
 			entry.Error = "it is outside the input directories"
 		}
-		w.report.Copies = append(w.report.Copies, entry)
+		w.Copies = append(w.Copies, entry)
 		if entry.Error != "" {
 			continue
 		}
@@ -112,7 +112,7 @@ func (w *partitionBuilder) collectSources() bool {
 
 func (w *partitionBuilder) release() {
 	for _, x := range w.sources {
-		x.log.Release()
+		x.Release()
 	}
 }
 
@@ -140,7 +140,7 @@ func (w *partitionBuilder) run() {
 
 // keepAllBytes handles a partition without a usable batch: everything goes to lost+found.
 func (w *partitionBuilder) keepAllBytes() {
-	w.report.Why = "no copy has an intact batch"
+	w.Why = "no copy has an intact batch"
 	w.note("nothing could be salvaged, so the result has no directory for this partition")
 	for _, x := range w.sources {
 		w.compare(x)
@@ -149,7 +149,7 @@ func (w *partitionBuilder) keepAllBytes() {
 	if slices.ContainsFunc(w.sources, func(x *source) bool {
 		return slices.ContainsFunc(x.zones, func(z zone) bool { return z.why == zoneUnconfirmed || z.why == zoneRefuted })
 	}) {
-		w.report.Why = "no copy has an intact batch with a confirmed offset"
+		w.Why = "no copy has an intact batch with a confirmed offset"
 	}
 	w.addAction()
 }
@@ -157,8 +157,8 @@ func (w *partitionBuilder) keepAllBytes() {
 // addInputs makes the logs and checkpoints of all copies inputs of the plan.
 func (w *partitionBuilder) addInputs() {
 	for _, x := range w.sources {
-		p := x.log.Partition
-		for _, seg := range x.log.Segments {
+		p := x.Partition
+		for _, seg := range x.Segments {
 			w.addInput(p, seg.Log)
 		}
 		for f := range p.AllFiles() {
@@ -177,20 +177,20 @@ func (w *partitionBuilder) addInputs() {
 // startFromReference starts the line with the reference's usable batches, and records where it has holes.
 func (w *partitionBuilder) startFromReference() {
 	x := w.ref
-	w.report.Line = x.index
+	w.Line = x.index
 	w.logStart = math.MinInt64
-	if x.log.LogStartSource != "segment" && x.rank < 2 {
-		w.logStart = x.log.LogStartOffset
+	if x.LogStartSource != "segment" && x.rank < 2 {
+		w.logStart = x.LogStartOffset
 	}
 	if start, known := assemble.RecoverLogStart(w.p, x.copy); known {
 		w.logStart = start
 	}
-	at, damaged := x.log.Segments[0].BaseOffset, false
-	ends := make([]int64, len(x.log.Segments)) // how far each segment is covered
+	at, damaged := x.Segments[0].BaseOffset, false
+	ends := make([]int64, len(x.Segments)) // how far each segment is covered
 	var prev *replica.Block
 	var named []replica.Span // damaged batches since prev with readable offsets
 	var namedBytes int64
-	for b := range x.log.Confirmed() {
+	for b := range x.Confirmed() {
 		if b.Class != placement.Usable {
 			damaged = damaged || b.Class != placement.Duplicate || b.Next() > at
 			if b.Flaws == replica.BadCRC && !b.Legacy && len(named) < maxDamagedHeaders {
@@ -224,7 +224,7 @@ func (w *partitionBuilder) startFromReference() {
 		prev = &b.Block
 	}
 	lists.SortBy(w.damagedHeaders, func(a replica.Block) int64 { return a.WrittenBase })
-	for i, seg := range x.log.Segments {
+	for i, seg := range x.Segments {
 		w.torn = w.torn || (prev == nil || i >= prev.Segment) && seg.Log.Size > ends[i]
 	}
 	if w.logStart > w.end() { // the log ends below its checkpointed start
@@ -261,7 +261,7 @@ func (w *partitionBuilder) compareValues() {
 
 // lostItsEnd reports whether the reference once had more than its usable batches.
 func (w *partitionBuilder) lostItsEnd() bool {
-	l := w.ref.log
+	l := w.ref.Log
 	return w.torn || slices.ContainsFunc([]*int64{l.HighWatermark, l.RecoveryPoint}, func(offset *int64) bool { return offset != nil && *offset > l.Usable.To })
 }
 
@@ -269,9 +269,9 @@ func (w *partitionBuilder) lostItsEnd() bool {
 // beyond the start of such an epoch belongs to another history.
 func (w *partitionBuilder) findLaterEpochs() {
 	x := w.ref
-	newest := x.log.Lineage.Latest()
-	w.target = splice.Target{Compacted: w.compacted, Epochs: x.log.Epochs, Trust: splice.IfDifferent}
-	if f := x.log.Partition.Epochs; f != nil && f.Malformed == nil {
+	newest := x.Lineage.Latest()
+	w.target = splice.Target{Compacted: w.compacted, Epochs: x.Epochs, Trust: splice.IfDifferent}
+	if f := x.Partition.Epochs; f != nil && f.Malformed == nil {
 		for _, e := range f.Entries {
 			if e.Epoch > newest && e.StartOffset >= w.end() {
 				w.target.Later = append(w.target.Later, e)
@@ -322,17 +322,17 @@ func (w *partitionBuilder) survey() {
 	var logs []*placement.Log
 	logs, w.compacted, w.lastWide = placement.Survey(w.Reader, copies, w.hasCompactPolicy())
 	for i, x := range w.sources {
-		x.log = logs[i]
-		if u := x.log.Usable; u.From <= u.To {
-			w.report.Copies[x.index].From, w.report.Copies[x.index].To = u.From, u.To
+		x.Log = logs[i]
+		if u := x.Usable; u.From <= u.To {
+			w.Copies[x.index].From, w.Copies[x.index].To = u.From, u.To
 		}
 		if w.compacted {
 			w.findVanished(x)
 		}
-		for _, f := range x.log.Indexes {
-			w.addInput(x.log.Partition, f)
+		for _, f := range x.Indexes {
+			w.addInput(x.Partition, f)
 		}
-		for _, err := range x.log.IndexErrors {
+		for _, err := range x.IndexErrors {
 			w.note("an index of %s could not be read: %v", x.name(), err)
 		}
 	}

@@ -112,7 +112,7 @@ func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
 // rootFor returns the output directory for a partition. A new directory is needed if the cluster differs, if the
 // partition's name is already in use, or if the directory's broker is not a replica.
 func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
-	d := line.log.Partition.LogDir
+	d := line.Partition.LogDir
 	meta := s.metaOf(p, line)
 	bare := meta == nil
 	for _, r := range s.outputs {
@@ -135,7 +135,7 @@ func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
 
 // metaOf returns the log directory whose identity the result gets: the reference's, else another copy's.
 func (s *builder) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
-	if d := line.log.Partition.LogDir; assemble.HasIdentity(d) {
+	if d := line.Partition.LogDir; assemble.HasIdentity(d) {
 		return d
 	}
 	for _, c := range p.Copies {
@@ -183,7 +183,7 @@ func (s *builder) addInput(p *logdir.Partition, f *logdir.File) {
 }
 
 func (s *builder) salvagePartition(p *incident.Partition) {
-	w := &partitionBuilder{builder: s, p: p, report: plan.SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
+	w := &partitionBuilder{builder: s, p: p, SalvagedPartition: plan.SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
 		Epochs: [][2]int64{}, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Open: []plan.OpenTxn{}, Transactions: []plan.PlanTxn{}, Notes: []string{}}}
 
 	if !w.collectSources() {
@@ -191,7 +191,7 @@ func (s *builder) salvagePartition(p *incident.Partition) {
 	}
 	defer w.release()
 	w.run()
-	s.Plan.Salvaged.Partitions = append(s.Plan.Salvaged.Partitions, w.report)
+	s.Plan.Salvaged.Partitions = append(s.Plan.Salvaged.Partitions, w.SalvagedPartition)
 }
 
 // hasCompactPolicy reports whether something other than the batches shows that the topic is compacted. A damaged
@@ -214,5 +214,5 @@ func (x *source) name() string {
 }
 
 func (w *partitionBuilder) note(format string, args ...any) {
-	w.report.Notes = lists.AppendNew(w.report.Notes, fmt.Sprintf(format, args...))
+	w.Notes = lists.AppendNew(w.Notes, fmt.Sprintf(format, args...))
 }

@@ -18,7 +18,7 @@ type txnKey struct{ producer, from int64 }
 // listOpenTxns lists the transactions without a marker in the result, and whether the marker may have been in a later
 // gap.
 func (w *partitionBuilder) listOpenTxns() {
-	r := &w.report
+	r := &w.SalvagedPartition
 	for _, t := range w.result.open {
 		t.Gap = len(r.Gaps) > 0 && t.From < lists.Last(r.Gaps).To
 		r.Open = append(r.Open, t)
@@ -36,7 +36,7 @@ func (w *partitionBuilder) listOpenTxns() {
 //
 // A marker can only be missing in a gap, in a torn tail, or where damage was filled from a more compacted copy.
 func (w *partitionBuilder) listChangedTxns() {
-	if !w.result.txns || len(w.report.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
+	if !w.result.txns || len(w.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
 		return
 	}
 	log := assemble.PlannedLog{}
@@ -63,14 +63,14 @@ func (w *partitionBuilder) listChangedTxns() {
 	after.CountRecords(slices.Collect(maps.Values(changed)))
 	for _, x := range changed {
 		if x.Records > 0 {
-			w.report.Transactions = append(w.report.Transactions, *x)
+			w.Transactions = append(w.Transactions, *x)
 		}
 	}
-	slices.SortFunc(w.report.Transactions, func(a, b plan.PlanTxn) int {
+	slices.SortFunc(w.Transactions, func(a, b plan.PlanTxn) int {
 		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ProducerID, b.ProducerID))
 	})
-	w.report.TransactionCount = len(w.report.Transactions)
-	w.report.Transactions = lists.Head(w.report.Transactions, maxListedTxns)
+	w.TransactionCount = len(w.Transactions)
+	w.Transactions = lists.Head(w.Transactions, maxListedTxns)
 }
 
 // eachSourceTxn visits the copies' transactions whose first batch is in the result. x is nil if the outcome is
@@ -78,7 +78,7 @@ func (w *partitionBuilder) listChangedTxns() {
 func (w *partitionBuilder) eachSourceTxn(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) {
 	for _, s := range w.sources {
 		markers := assemble.DamagedMarkers(w.Reader, s.copy.Log)
-		for t := range logread.Each(w.Reader, s.log.Transactions(w.Ctx)) {
+		for t := range logread.Each(w.Reader, s.Transactions(w.Ctx)) {
 			if t.First < 0 || t.Last < t.First || t.Segment < 0 || !s.holds(&replica.Block{Segment: t.Segment, Position: t.Position}) {
 				continue
 			}

@@ -50,7 +50,7 @@ func (w *partitionBuilder) layOut() {
 	o := &w.result
 	o.open, o.seen = map[int64]plan.OpenTxn{}, map[int64]struct{}{}
 	limit := int64(assemble.MaxSegmentBytes)
-	for _, s := range w.ref.log.Segments {
+	for _, s := range w.ref.Segments {
 		limit = min(max(limit, s.Log.Size), math.MaxInt32-(1<<20))
 	}
 	lastGap := int64(math.MinInt64)
@@ -64,7 +64,7 @@ func (w *partitionBuilder) layOut() {
 				lastGap = b.Base
 			}
 		}
-		o.segments.At(w.segmentFor(x, &b, limit)).Add(w.Piece(x.copy, x.log.Stored(placement.ExtentOf(&b))[0]))
+		o.segments.At(w.segmentFor(x, &b, limit)).Add(w.Piece(x.copy, x.Stored(placement.ExtentOf(&b))[0]))
 		o.count(&b, lastGap)
 		o.lastBlock, o.lastSource = &b, x
 	}
@@ -81,8 +81,8 @@ func (w *partitionBuilder) layOut() {
 // the segment boundaries of the reference, and those of the other copies outside the reference's range. limit is the
 // maximum file size.
 func (w *partitionBuilder) segmentFor(x *source, b *replica.Block, limit int64) int64 {
-	o, ref := &w.result, w.ref.log.Segments
-	prev, own := o.lastBlock, x.log.Segments[b.Segment].BaseOffset
+	o, ref := &w.result, w.ref.Segments
+	prev, own := o.lastBlock, x.Segments[b.Segment].BaseOffset
 	if prev == nil { // the log start stays where it was, even if the first batches are lost
 		if base := max(min(b.Base, own, ref[0].BaseOffset), min(w.logStart, b.Base)); assemble.Indexable(base, b.Last) {
 			return base
@@ -92,7 +92,7 @@ func (w *partitionBuilder) segmentFor(x *source, b *replica.Block, limit int64) 
 	current := o.segments.Last()
 	between := func(base int64) bool { return prev.Next() <= base && base <= b.Base }
 	i := sort.Search(len(ref), func(i int) bool { return ref[i].BaseOffset > b.Base }) - 1
-	outside := i < 0 || b.Base >= w.ref.log.Usable.To
+	outside := i < 0 || b.Base >= w.ref.Usable.To
 	switch {
 	case i >= 0 && between(ref[i].BaseOffset) && assemble.Indexable(ref[i].BaseOffset, b.Last):
 		return ref[i].BaseOffset
@@ -169,7 +169,7 @@ func (w *partitionBuilder) planFiles() {
 		w.note("no copy has the topic id, so the result has no partition.metadata; Kafka 3.8 and later rename such a directory to -stray")
 	}
 	w.chooseHighWatermark()
-	report := &w.report
+	report := &w.SalvagedPartition
 	if n.HighWatermark = report.HighWatermark; r.Spec.Partition {
 		w.note("no copy has a meta.properties with node and cluster ids, so the result is only a partition directory; a broker scans the log once when it starts")
 	}
@@ -195,9 +195,9 @@ func (w *partitionBuilder) planFiles() {
 // noteUncomparedTail warns if other copies continue the log where the reference lost its tail, which may have
 // differed.
 func (w *partitionBuilder) noteUncomparedTail() {
-	short := w.lostItsEnd() || w.ref.log.LogEndOffset > w.ref.log.Usable.To
-	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.log.Usable.To }); i >= 0 && short && w.ref.rank == 0 {
-		w.note("after offset %d, %s has no intact batch, so the result continues with batches of %s, although the two could not be compared", w.ref.log.Usable.To-1, w.ref.name(), w.line[i].src.name())
+	short := w.lostItsEnd() || w.ref.LogEndOffset > w.ref.Usable.To
+	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.Usable.To }); i >= 0 && short && w.ref.rank == 0 {
+		w.note("after offset %d, %s has no intact batch, so the result continues with batches of %s, although the two could not be compared", w.ref.Usable.To-1, w.ref.name(), w.line[i].src.name())
 	}
 }
 
@@ -212,7 +212,7 @@ func (w *partitionBuilder) noteWideEnd() {
 
 // chooseLogStart starts the result at its first segment, or at the reference's checkpointed log start.
 func (w *partitionBuilder) chooseLogStart() {
-	o, x := &w.result, w.ref.log
+	o, x := &w.result, w.ref.Log
 	o.start = o.segments[0].Base
 	v, ok := epochfile.LogStart(x.Partition)
 	if x.LogStartSource == "epoch-file" {
@@ -234,14 +234,14 @@ func (w *partitionBuilder) chooseLogStart() {
 // chooseHighWatermark picks the highest high watermark among the copies. The high watermark of a diverged copy refers
 // to other records, so a copy counts only if the result has its last committed batch.
 func (w *partitionBuilder) chooseHighWatermark() {
-	r := &w.report
+	r := &w.SalvagedPartition
 	r.HighWatermarkWhy = "no matching copy has one"
 	for _, x := range w.sources {
-		h := x.log.HighWatermark
-		if h == nil || x.rank > 1 || x.log.Usable.From >= x.log.Usable.To || *h <= x.log.Usable.From {
+		h := x.HighWatermark
+		if h == nil || x.rank > 1 || x.Usable.From >= x.Usable.To || *h <= x.Usable.From {
 			continue
 		}
-		if w.Find(x.copy.Log, min(*h, x.log.Usable.To)-1, x.holds) == nil {
+		if w.Find(x.copy.Log, min(*h, x.Usable.To)-1, x.holds) == nil {
 			continue
 		}
 		w.noteFormerEnd(*h, "the high watermark of "+x.name())

@@ -27,7 +27,7 @@ func (w *Watcher) noteRestart(position, marker, ms int64) {
 		}
 	}
 	if r.Segment >= 0 { // otherwise a transaction began before the first segment
-		w.sum.restarts = append(w.sum.restarts, r)
+		w.restarts = append(w.restarts, r)
 	}
 }
 

@@ -26,8 +26,8 @@ const (
 
 // Watcher tracks transactions during a walk.
 type Watcher struct {
-	log  *watch.Log
-	sum  *Tally
+	log *watch.Log
+	*Tally
 	each func(*Transaction) bool // receives each finished transaction; may be nil
 	open map[int64]*Transaction
 	// lastMarker holds the last marker of each producer that has no open transaction.
@@ -57,7 +57,7 @@ type lastMarker struct {
 // transaction, which is valid only during the call. Tracking stops when each returns false.
 func NewWatcher(l *watch.Log, sum *Tally, each func(*Transaction) bool) *Watcher {
 	*sum = Tally{NewestMarkerMs: -1, EndMs: -1, FirstUnknown: -1, FirstUnreplicated: -1}
-	return &Watcher{log: l, sum: sum, each: each, open: map[int64]*Transaction{}, lastMarker: map[int64]lastMarker{}, next: -1}
+	return &Watcher{log: l, Tally: sum, each: each, open: map[int64]*Transaction{}, lastMarker: map[int64]lastMarker{}, next: -1}
 }
 
 // Begin implements watch.Watcher.
@@ -137,7 +137,7 @@ func (w *Watcher) advance(position, size, base, last int64, wrapper bool) error 
 		err = w.hole(position-w.prevEnd, w.next, base)
 	case w.next >= 0 && base > w.next && !wrapper:
 		w.gaps++
-		w.sum.Gaps++
+		w.Gaps++
 		err = w.hole(0, w.next, base)
 	}
 	w.prevEnd = position + size
@@ -150,7 +150,7 @@ func (w *Watcher) Batch(position int64, h *batch.Header, raw []byte) error {
 	if err := w.advance(position, h.Size(), h.BaseOffset, block.LastOffset(h), false); err != nil {
 		return err
 	}
-	w.sum.EndMs = h.MaxTimestamp
+	w.EndMs = h.MaxTimestamp
 	if h.ProducerID < 0 || w.stopped {
 		return nil
 	}
@@ -164,8 +164,8 @@ func (w *Watcher) Batch(position int64, h *batch.Header, raw []byte) error {
 	default:
 		c, timestamp, ok := watch.Marker(h, raw)
 		if !ok {
-			if w.sum.Unknown++; w.sum.Unknown == 1 {
-				w.sum.FirstUnknown = h.BaseOffset
+			if w.Unknown++; w.Unknown == 1 {
+				w.FirstUnknown = h.BaseOffset
 			}
 			return nil
 		}
@@ -177,7 +177,7 @@ func (w *Watcher) Batch(position int64, h *batch.Header, raw []byte) error {
 // full reports whether maxOpen is reached, and records the overflow if so.
 func (w *Watcher) full() bool {
 	full := len(w.open) >= budget.Scale(maxOpen)
-	w.sum.Overflow = w.sum.Overflow || full
+	w.Overflow = w.Overflow || full
 	return full
 }
 
@@ -237,7 +237,7 @@ func (w *Watcher) applyMarker(position int64, h *batch.Header, c *batch.Control,
 		clear(w.lastMarker)
 	}
 	w.lastMarker[h.ProducerID] = lastMarker{c.CoordinatorEpoch, timestamp}
-	w.sum.NewestMarkerMs = max(w.sum.NewestMarkerMs, timestamp)
+	w.NewestMarkerMs = max(w.NewestMarkerMs, timestamp)
 	for _, x := range w.waiting {
 		x.AfterMs, x.waits = timestamp, false
 	}
@@ -257,7 +257,7 @@ func (w *Watcher) applyMarker(position int64, h *batch.Header, c *batch.Control,
 // finish counts a transaction that has ended, and passes it to w.each.
 func (w *Watcher) finish(t *Transaction) {
 	w.noteInterruptions(t)
-	s := w.sum
+	s := w.Tally
 	switch {
 	case t.First < 0:
 		s.MarkerOnly++
@@ -308,13 +308,13 @@ func (w *Watcher) End(seg int) error {
 	if seg < len(w.log.Segments)-1 {
 		return nil
 	}
-	w.sum.Open = make([]Transaction, 0, len(w.open))
+	w.Open = make([]Transaction, 0, len(w.open))
 	for t := range maps.Values(w.open) {
 		w.noteInterruptions(t)
 		t.waits = false
-		w.sum.Open = append(w.sum.Open, *t)
+		w.Open = append(w.Open, *t)
 	}
-	slices.SortFunc(w.sum.Open, func(a, b Transaction) int {
+	slices.SortFunc(w.Open, func(a, b Transaction) int {
 		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.ProducerID, b.ProducerID))
 	})
 	return nil
@@ -330,7 +330,7 @@ func (w *Watcher) NextNeeded(next int64) (position, offset int64) {
 
 // Bulk implements watch.BulkWatcher.
 func (w *Watcher) Bulk(x *watch.Bulk) {
-	w.prevEnd, w.next, w.sum.EndMs = x.End, x.Next, x.MaxTimestamp
+	w.prevEnd, w.next, w.EndMs = x.End, x.Next, x.MaxTimestamp
 }
 
 // Skip implements watch.Watcher. The skipped bytes may have ended any open transaction, so all are forgotten.

@@ -15,7 +15,7 @@ import (
 
 // openRow is one open transaction and the copies that hold it.
 type openRow struct {
-	x      *incident.OpenTransaction
+	*incident.OpenTransaction
 	copies []*incident.CopyTransactions
 	live   bool // on some live replica
 	// behind is set if the transaction has ended in the leader's log, and these copies have not fetched its marker yet.
@@ -36,7 +36,7 @@ func leaderCopy(p *incident.Partition, tx *incident.Transactions) *incident.Copy
 // ended reports whether a transaction that is open on followers has ended on the leader. That is so if the
 // leader's log covers the transaction, is longer than the followers' logs, and does not list it as open.
 func (r *openRow) ended(leader *incident.CopyTransactions) bool {
-	if leader == nil || slices.Contains(r.copies, leader) || r.x.Hanging {
+	if leader == nil || slices.Contains(r.copies, leader) || r.Hanging {
 		return false
 	}
 	log := leader.Copy.Log
@@ -45,7 +45,7 @@ func (r *openRow) ended(leader *incident.CopyTransactions) bool {
 			return false
 		}
 	}
-	return log.LogStartOffset <= r.x.First && r.x.Last < log.LogEndOffset && leader.Any()
+	return log.LogStartOffset <= r.First && r.Last < log.LogEndOffset && leader.Any()
 }
 
 // openRows merges the same open transaction of several replicas into one row. The row describes the leader's copy
@@ -63,11 +63,11 @@ func openRows(p *incident.Partition, tx *incident.Transactions) (out []openRow) 
 			if !known {
 				n = len(out)
 				at[k] = n
-				out = append(out, openRow{x: x})
+				out = append(out, openRow{OpenTransaction: x})
 			}
 			r := &out[n]
 			if r.copies = append(r.copies, c); len(r.copies) > 1 && ruling(p, c.Copy) {
-				r.x = x
+				r.OpenTransaction = x
 			}
 			r.live = r.live || c.Copy.State == replica.Live && !c.Copy.Extra
 		}
@@ -76,7 +76,7 @@ func openRows(p *incident.Partition, tx *incident.Transactions) (out []openRow) 
 	for i := range out {
 		out[i].behind = out[i].ended(leader)
 	}
-	lists.SortStableBy(out, func(r openRow) int64 { return r.x.First })
+	lists.SortStableBy(out, func(r openRow) int64 { return r.First })
 	return out
 }
 
@@ -99,7 +99,7 @@ func (t *Txns) openTable(rows []openRow) []string {
 	if len(rows) == 0 {
 		return nil
 	}
-	ids := slices.ContainsFunc(rows, func(r openRow) bool { return r.x.TransactionalID != "" })
+	ids := slices.ContainsFunc(rows, func(r openRow) bool { return r.TransactionalID != "" })
 	tab := page.Table{Header: []string{"STATE", ">PRODUCER", ">EPOCH", ">FIRST", ">LAST", ">RECORDS", "SINCE", "BROKER"}}
 	if ids {
 		tab.Header = append(tab.Header, "TRANSACTIONAL ID")
@@ -113,21 +113,21 @@ func (t *Txns) openTable(rows []openRow) []string {
 		switch {
 		case r.behind:
 			state = "lagging"
-		case r.x.Hanging:
+		case r.Hanging:
 			state = "hanging"
 		}
-		first := fmt.Sprint(r.x.First)
-		if r.x.FromSnapshot {
+		first := fmt.Sprint(r.First)
+		if r.FromSnapshot {
 			first += "*"
 		}
-		cells := []string{state, fmt.Sprint(r.x.ProducerID), producerEpochs(&r.x.Transaction), first, words.NumberOr(r.x.Last, "-"), words.Comma(r.x.Records), words.TimeOr(r.x.SinceMs, "-"), holders(r.copies)}
+		cells := []string{state, fmt.Sprint(r.ProducerID), producerEpochs(&r.Transaction), first, words.NumberOr(r.Last, "-"), words.Comma(r.Records), words.TimeOr(r.SinceMs, "-"), holders(r.copies)}
 		if ids {
-			cells = append(cells, r.x.TransactionalID)
+			cells = append(cells, r.TransactionalID)
 		}
 		tab.Add(cells...)
 	}
 	lines := append([]string{""}, tab.Lines("  ")...)
-	if slices.ContainsFunc(rows, func(r openRow) bool { return r.x.FromSnapshot }) {
+	if slices.ContainsFunc(rows, func(r openRow) bool { return r.FromSnapshot }) {
 		lines = append(lines, "  *: below the log start; known from a producer snapshot")
 	}
 	return append(lines, "")
@@ -152,15 +152,15 @@ func whys(rows []openRow, all bool) []string {
 		if r.behind {
 			continue
 		}
-		if !r.x.Hanging && said[r.x.Why] && r.x.Uncertain == "" {
+		if !r.Hanging && said[r.Why] && r.Uncertain == "" {
 			continue
 		}
-		if said[r.x.Why] = true; n >= whysListed && !all {
+		if said[r.Why] = true; n >= whysListed && !all {
 			left++
 			continue
 		}
 		n++
-		lines.WideRow(2, words.If(r.x.Hanging, "hanging", "open"), narrate.WhyOpen(r.x))
+		lines.WideRow(2, words.If(r.Hanging, "hanging", "open"), narrate.WhyOpen(r.OpenTransaction))
 	}
 	if left > 0 {
 		lines.Add("  … " + words.Count(left, "more reason (--full shows all)", "more reasons (--full shows all)"))

@@ -66,9 +66,9 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 		switch {
 		case r.behind:
 			t.behind++
-		case !r.live || !r.x.Hanging:
+		case !r.live || !r.Hanging:
 			open++
-		case r.x.Basis == incident.ByFileTimes:
+		case r.Basis == incident.ByFileTimes:
 			likely++
 		default:
 			sure++
@@ -197,9 +197,9 @@ func stopText(x *incident.Partition, tx *incident.Transactions, rows []openRow) 
 	text := words.Prefixed(": read_committed consumers stop at ", stopPlaces(x, tx))
 	for _, r := range rows {
 		if text != "" && r.live && !r.behind {
-			text += fmt.Sprintf(". The transaction of producer %d has been open since %s", r.x.ProducerID, words.TimeOr(r.x.SinceMs, "an unknown time"))
-			if r.x.OpenMs >= 60_000 {
-				text += ", " + words.Millis(r.x.OpenMs)
+			text += fmt.Sprintf(". The transaction of producer %d has been open since %s", r.ProducerID, words.TimeOr(r.SinceMs, "an unknown time"))
+			if r.OpenMs >= 60_000 {
+				text += ", " + words.Millis(r.OpenMs)
 			}
 			break
 		}
@@ -273,24 +273,24 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 	var lines, aborts page.Lines
 	n, left := 0, 0
 	for _, r := range rows {
-		committed := r.x.Decision == "commit"
+		committed := r.Decision == "commit"
 		switch {
-		case !r.live || !r.x.Hanging:
+		case !r.live || !r.Hanging:
 		case committed:
-			lines.WideRow(2, "do not abort", narrate.DoNotAbort(r.x))
-			if !r.x.MarkerOnReplica {
-				lines.Add("    "+t.exportCommand(x, r), "  Only after that export:", "    "+visible.Command(incident.AbortCommand(x, r.x)...),
-					"  Then send its records again:", "    "+visible.Command(x.Cluster.Secured([]string{"kafsck-restore", t.exportFile(x, r.x), "--bootstrap-server", kafkacmd.Broker, "--execute"})...))
+			lines.WideRow(2, "do not abort", narrate.DoNotAbort(r.OpenTransaction))
+			if !r.MarkerOnReplica {
+				lines.Add("    "+t.exportCommand(x, r), "  Only after that export:", "    "+visible.Command(incident.AbortCommand(x, r.OpenTransaction)...),
+					"  Then send its records again:", "    "+visible.Command(x.Cluster.Secured([]string{"kafsck-restore", t.exportFile(x, r.OpenTransaction), "--bootstrap-server", kafkacmd.Broker, "--execute"})...))
 			}
 		case n >= commandsMax:
 			left++
 		default:
 			n++
-			if r.x.LostIn != "" {
-				lines.WideRow(2, "check first", narrate.MayBeCommitted(r.x))
+			if r.LostIn != "" {
+				lines.WideRow(2, "check first", narrate.MayBeCommitted(r.OpenTransaction))
 				lines.Add("    " + t.exportCommand(x, r))
 			}
-			aborts = append(aborts, "    "+visible.Command(incident.AbortCommand(x, r.x)...), "    "+visible.Command(incident.AbortCommandBefore30(x, r.x)...))
+			aborts = append(aborts, "    "+visible.Command(incident.AbortCommand(x, r.OpenTransaction)...), "    "+visible.Command(incident.AbortCommandBefore30(x, r.OpenTransaction)...))
 		}
 	}
 	if n > 0 {
@@ -310,7 +310,7 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 // exportCommand returns the command that saves the records of an open transaction. If there is no leader, the command
 // must name a replica.
 func (t *Txns) exportCommand(p *incident.Partition, r openRow) string {
-	x := r.x
+	x := r.OpenTransaction
 	args := []string{"--partition", p.Name, "--offsets", fmt.Sprintf("%d..%d", x.First, max(x.Last, x.First)), "--where", fmt.Sprintf("producerId == %d", x.ProducerID)}
 	if broker := r.copies[0].Copy.Broker; p.Ruling.LeaderCopy == nil && broker.Known {
 		args = append(args, "--from", broker.Name)
