@@ -8,6 +8,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/finding"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
 
@@ -173,13 +174,13 @@ func columns(l *replica.Log) []finding.Evidence {
 // entries lists epochs and starts, as a line of the file has them.
 func entries(list []epoch.Entry) string {
 	const most = 12
-	var parts []string
+	var parts words.Phrases
 	for i, e := range list {
 		if i == most {
-			parts = append(parts, fmt.Sprintf("and %d more", len(list)-most))
+			parts.Addf("and %d more", len(list)-most)
 			break
 		}
-		parts = append(parts, fmt.Sprintf("%d %d", e.Epoch, e.StartOffset))
+		parts.Addf("%d %d", e.Epoch, e.StartOffset)
 	}
 	if len(parts) == 0 {
 		return "nothing"

@@ -61,14 +61,14 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	if m == nil {
 		return nil // the failed read is reported as an error
 	}
-	var lacks []string
+	var lacks words.Phrases
 	_, node := m.Properties["node.id"]
 	_, broker := m.Properties["broker.id"]
 	if !node && !broker {
-		lacks = append(lacks, "the node id")
+		lacks.Add("the node id")
 	}
 	if _, named := m.Properties["cluster.id"]; m.Version >= 1 && !named {
-		lacks = append(lacks, "the cluster id")
+		lacks.Add("the cluster id")
 	}
 	file := d.MetaFile.Path
 	switch {

@@ -72,13 +72,13 @@ func starts(list []internaltopic.EpochStart) string {
 	if len(list) == 0 {
 		return "(none)"
 	}
-	var out []string
+	var out words.Phrases
 	for i, e := range list {
 		if i == 6 && len(list) > 7 {
-			out = append(out, fmt.Sprintf("… %d more", len(list)-i))
+			out.Addf("… %d more", len(list)-i)
 			break
 		}
-		out = append(out, fmt.Sprintf("%d from %d", e.Epoch, e.Start))
+		out.Addf("%d from %d", e.Epoch, e.Start)
 	}
 	return strings.Join(out, ", ")
 }

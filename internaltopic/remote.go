@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/internal/base/words"
 	"kafsck/internal/formats/schema"
 	"kafsck/internal/formats/wire"
 )
@@ -122,9 +123,9 @@ func (e *RemoteEvent) String() string {
 	if !e.Segment {
 		return fmt.Sprintf("RemoteLogSegmentMetadataUpdate{remoteLogSegmentId=%s, customMetadata=%s, state=%s, eventTimestampMs=%d, brokerId=%d}", id, custom, e.State, e.EventMs, e.BrokerID)
 	}
-	var epochs []string
+	var epochs words.Phrases
 	for _, s := range e.Epochs {
-		epochs = append(epochs, fmt.Sprintf("%d=%d", s.Epoch, s.Start))
+		epochs.Addf("%d=%d", s.Epoch, s.Start)
 	}
 	return fmt.Sprintf("RemoteLogSegmentMetadata{remoteLogSegmentId=%s, startOffset=%d, endOffset=%d, brokerId=%d, maxTimestampMs=%d, eventTimestampMs=%d, "+
 		"segmentLeaderEpochs={%s}, segmentSizeInBytes=%d, customMetadata=%s, state=%s, txnIdxEmpty=%t}",

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 )
 
 // SnapshotDifference says that a snapshot does not hold what the log tells up to its end.
@@ -143,11 +144,11 @@ func level(l *Log, name string) int16 {
 
 // unlike names the fields in which two states of a partition differ, the log's value first.
 func (c *Change) unlike(o *Change) string {
-	var out []string
+	var out words.Phrases
 	field := func(name string, a, b any) {
 		if x, y := fmt.Sprint(a), fmt.Sprint(b); x != y {
 			plain := strings.NewReplacer("[", "", "]", "", " ", ",")
-			out = append(out, fmt.Sprintf("%s %s in the log, but %s in the snapshot", name, cmp.Or(plain.Replace(x), "none"), cmp.Or(plain.Replace(y), "none")))
+			out.Addf("%s %s in the log, but %s in the snapshot", name, cmp.Or(plain.Replace(x), "none"), cmp.Or(plain.Replace(y), "none"))
 		}
 	}
 	field("leader", c.Leader, o.Leader)

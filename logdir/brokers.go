@@ -12,6 +12,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/formats/wire"
 )
@@ -334,10 +335,10 @@ func (d *discovery) noteClusters() {
 	if byID.Len() < 2 {
 		return
 	}
-	var paths, parts []string
+	var paths, parts words.Phrases
 	for id, dirs := range byID.All {
-		paths = append(paths, dirs...)
-		parts = append(parts, fmt.Sprintf("%q (%s)", id, quoted(dirs)))
+		paths.Add(dirs...)
+		parts.Addf("%q (%s)", id, quoted(dirs))
 	}
 	d.note(NoteClusters, paths, "directories of %d clusters: %s", byID.Len(), strings.Join(parts, ", "))
 }

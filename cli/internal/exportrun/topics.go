@@ -95,9 +95,9 @@ func (x *Exporter) selectPartitions() ([]bool, error) {
 				x.text.PassOver(report.OtherTopic{Topic: r.Topic, TopicID: r.TopicID})
 			}
 		case x.target.dir == nil:
-			var list []string
+			var list words.Phrases
 			for _, id := range lists.SortedKeys(ids) {
-				list = append(list, cmp.Or(id, "one without an id"))
+				list.Add(cmp.Or(id, "one without an id"))
 			}
 			return nil, exit.Usagef("%d topics have had the name %s, and one file must not mix them: %s", len(ids), r.Topic, words.List(list)).
 				Hint("choose one with --topic-id ID, or give --out DIR/ for a file for each partition")

@@ -62,16 +62,16 @@ func (x *Replica) why() string {
 
 // limit formats the cleanup policy and the retention limits for a table cell.
 func (s *settings) limit() string {
-	var parts []string
+	var parts words.Phrases
 	if s.Compact {
-		parts = append(parts, "compact")
+		parts.Add("compact")
 	}
 	ms, bytes := s.Limits()
 	if ms >= 0 {
-		parts = append(parts, duration(ms))
+		parts.Add(duration(ms))
 	}
 	if bytes >= 0 {
-		parts = append(parts, words.Bytes(bytes))
+		parts.Add(words.Bytes(bytes))
 	}
 	if len(parts) == 0 {
 		return "none"

@@ -159,15 +159,15 @@ func (p *printer) assumptions(b *narrate.Blocks) {
 			}
 		}
 	}
-	var list, sources []string
+	var list, sources words.Phrases
 	for _, name := range lists.SortedKeys(values) {
-		list = append(list, name+"="+strings.Join(words.First(values[name], 2), " or "))
+		list.Add(name + "=" + strings.Join(words.First(values[name], 2), " or "))
 	}
 	if noFile {
-		sources = append(sources, "each broker's --server-properties")
+		sources.Add("each broker's --server-properties")
 	}
 	if noState {
-		sources = append(sources, "the topics' own settings (a controller's metadata directory or ZooKeeper's version-2 directory, or --set)")
+		sources.Add("the topics' own settings (a controller's metadata directory or ZooKeeper's version-2 directory, or --set)")
 	}
 	if len(list) > 0 {
 		b.Text(0, "Assumed: %s. To be sure, add %s.", strings.Join(list, ", "), words.List(sources))

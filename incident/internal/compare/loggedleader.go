@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/serverlog"
 )
 
@@ -20,13 +21,13 @@ func leaderByLogs(p *model.Partition, because string) {
 		return
 	}
 	r := &p.Ruling
-	var says []string
+	var says words.Phrases
 	for _, l := range reported {
 		if l.Leader < 0 {
-			says = append(says, fmt.Sprintf("no leader in epoch %d (%s)", l.Epoch, l.Source()))
+			says.Addf("no leader in epoch %d (%s)", l.Epoch, l.Source())
 			continue
 		}
-		says = append(says, fmt.Sprintf("broker %d in epoch %d (%s)", l.Leader, l.Epoch, l.Source()))
+		says.Addf("broker %d in epoch %d (%s)", l.Leader, l.Epoch, l.Source())
 	}
 	last := lists.Last(reported)
 	if len(reported) == 1 {

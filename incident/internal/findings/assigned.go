@@ -125,15 +125,15 @@ func missingReplicas(inc *model.Inputs, cl *model.Cluster) (out []finding.Findin
 }
 
 func replicasMissing(broker string, list []absentReplica) finding.Finding {
-	var names, lastEligible []string
+	var names, lastEligible words.Phrases
 	disks := map[string]int{}
 	for _, r := range list {
-		names = append(names, r.name)
+		names.Add(r.name)
 		if r.disk != "" {
 			disks[r.disk]++
 		}
 		if r.lastEligible {
-			lastEligible = append(lastEligible, r.name)
+			lastEligible.Add(r.name)
 		}
 	}
 	f := finding.Finding{Code: finding.ReplicasMissing, Severity: finding.Warning, Count: len(list), At: check.Subject{Broker: broker}.At(""), Next: check.Next(finding.ReplicasMissing),

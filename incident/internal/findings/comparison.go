@@ -268,9 +268,9 @@ func copyOf(p *model.Partition, l *model.Loss) *model.Copy {
 }
 
 func describeBrokers(refs []model.BrokerRef) string {
-	var phrases []string
+	var phrases words.Phrases
 	for _, b := range refs {
-		phrases = append(phrases, words.If(b.IsRemoteTier(), "the ", "broker ")+b.Name)
+		phrases.Add(words.If(b.IsRemoteTier(), "the ", "broker ") + b.Name)
 	}
 	return words.List(phrases)
 }

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 )
 
@@ -18,8 +19,8 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 }
 
 func describeChange(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) string {
-	var phrases []string
-	say := func(format string, args ...any) { phrases = append(phrases, fmt.Sprintf(format, args...)) }
+	var phrases words.Phrases
+	say := func(format string, args ...any) { phrases.Addf(format, args...) }
 	switch {
 	case c.FromSnapshot && prev == nil:
 		say("the oldest known state, from a snapshot")
@@ -34,7 +35,7 @@ func describeChange(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) s
 		say("follows a gap in the metadata log, so the epoch may be wrong")
 	}
 	if said := describeLeadership(prev, c, u, zooKeeper); said != "" && !c.FromSnapshot {
-		phrases = append(phrases, said)
+		phrases.Add(said)
 	}
 	if prev == nil {
 		return strings.Join(phrases, "; ")
@@ -47,7 +48,7 @@ func describeChange(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) s
 		say("%s joined the ISR", model.BrokerList(joined))
 	}
 	if said := describeReassignment(prev, c); said != "" {
-		phrases = append(phrases, said)
+		phrases.Add(said)
 	}
 	if prev.Recovering && !c.Recovering {
 		say("the leader has recovered from the unclean election")
@@ -55,7 +56,7 @@ func describeChange(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) s
 	if len(phrases) == 0 {
 		switch {
 		case !slices.Equal(prev.ELR, c.ELR) || !slices.Equal(prev.LastKnownELR, c.LastKnownELR):
-			phrases = append(phrases, describeELR(prev, c))
+			phrases.Add(describeELR(prev, c))
 		case !slices.Equal(prev.Directories, c.Directories):
 			say("log directories assigned")
 		default:
@@ -107,12 +108,12 @@ func describeELR(prev, c *kraft.Change) string {
 	case len(left)+len(joined) == 0:
 		return fmt.Sprintf("last known ELR is now %s", model.IdList(c.LastKnownELR))
 	}
-	var phrases []string
+	var phrases words.Phrases
 	if len(left) > 0 {
-		phrases = append(phrases, fmt.Sprintf("%s left the ELR", model.BrokerList(left)))
+		phrases.Addf("%s left the ELR", model.BrokerList(left))
 	}
 	if len(joined) > 0 {
-		phrases = append(phrases, fmt.Sprintf("%s joined the ELR", model.BrokerList(joined)))
+		phrases.Addf("%s joined the ELR", model.BrokerList(joined))
 	}
 	return strings.Join(phrases, "; ")
 }

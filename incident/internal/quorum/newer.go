@@ -19,21 +19,21 @@ func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
 		return
 	}
 	path := longestCopy(cl)
-	var facts []string
+	var facts words.Phrases
 	if level, _ := cl.Metadata.MetadataVersion(); level > kraft.NewestMetadataVersion {
-		facts = append(facts, fmt.Sprintf("metadata.version is %d, and kafsck knows only versions up to %d", level, kraft.NewestMetadataVersion))
+		facts.Addf("metadata.version is %d, and kafsck knows only versions up to %d", level, kraft.NewestMetadataVersion)
 	}
 	for _, u := range cl.Metadata.Unknown {
 		name := fmt.Sprintf("%s version %d", kraft.TypeName(u.APIKey), u.Version)
 		switch {
 		case u.ReadAs < 0:
-			facts = append(facts, fmt.Sprintf("record type %d (version %d) is unknown and was ignored", u.APIKey, u.Version))
+			facts.Addf("record type %d (version %d) is unknown and was ignored", u.APIKey, u.Version)
 		case u.Skipped:
-			facts = append(facts, name+" could not be read")
+			facts.Add(name + " could not be read")
 			inc.AddError(path, fmt.Errorf(
 				"%s does not have the layout of version %d, the newest that kafsck knows, so leaders and in-sync replicas may be wrong; use a newer kafsck", name, u.ReadAs))
 		default:
-			facts = append(facts, fmt.Sprintf("%s was read as version %d", name, u.ReadAs))
+			facts.Addf("%s was read as version %d", name, u.ReadAs)
 		}
 	}
 	if len(facts) > 0 {

@@ -63,6 +63,15 @@ func List(items []string) string {
 	return strings.Join(items[:n-1], ", ") + " and " + items[n-1]
 }
 
+// Phrases collects the parts of a sentence, or the items of a list.
+type Phrases []string
+
+// Add appends phrases as they are.
+func (p *Phrases) Add(phrases ...string) { *p = append(*p, phrases...) }
+
+// Addf appends a formatted phrase.
+func (p *Phrases) Addf(format string, args ...any) { p.Add(fmt.Sprintf(format, args...)) }
+
 // Some is List for at most limit items: "1, 2 and 7 more".
 func Some(items []string, limit int) string { return List(First(items, limit)) }
 

@@ -176,14 +176,14 @@ func (b *builder) removeStaleLines(t *assemble.Target) {
 			continue
 		}
 		a := plan.Action{Kind: plan.FixLine}
-		var gone []string
+		var gone words.Phrases
 		for _, e := range file.Entries {
 			here := slices.ContainsFunc(t.Dir.Partitions, func(p *logdir.Partition) bool {
 				return p.Topic == e.Topic && p.Partition == e.Partition && (p.State == logdir.Live || p.State == logdir.Future)
 			})
 			if key := (lineKey{t, name, e.Topic, e.Partition}); !here && !b.lines[key] {
 				b.editLine(&a, key, nil)
-				gone = append(gone, fmt.Sprintf("%s-%d", e.Topic, e.Partition))
+				gone.Addf("%s-%d", e.Topic, e.Partition)
 			}
 		}
 		if len(gone) > 0 {

@@ -116,13 +116,13 @@ func (w *dirPlanner) raiseHighWatermark(a *plan.Action, committed int64) {
 
 // describeExtension says what an extension adds, or returns "" if it adds nothing.
 func describeExtension(x *plan.Extended, added []plan.NewBatch) string {
-	var parts []string
+	var parts words.Phrases
 	if len(x.Sources) > 0 {
-		parts = append(parts, fmt.Sprintf("%s (%s) from %s", words.Offsets(x.From, x.To-int64(len(added))), words.Records(x.Records),
-			assemble.Brokers(words.Each(x.Sources))))
+		parts.Addf("%s (%s) from %s", words.Offsets(x.From, x.To-int64(len(added))), words.Records(x.Records),
+			assemble.Brokers(words.Each(x.Sources)))
 	}
 	if len(added) > 0 {
-		parts = append(parts, words.If(added[0].Marker != nil, words.Quantity(len(added), "transaction marker"),
+		parts.Add(words.If(added[0].Marker != nil, words.Quantity(len(added), "transaction marker"),
 			words.Count(len(added), "tombstone for a transactional id", "tombstones for transactional ids")))
 	}
 	return words.Prefixed("adds ", strings.Join(parts, ", and "))

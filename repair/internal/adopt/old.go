@@ -2,7 +2,6 @@ package adopt
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -61,12 +60,12 @@ func chooseOld(r Request, all map[string]*oldTopic, newID string) (*oldTopic, er
 	if r.ID == "" && len(list) > 1 { // directories with the id of the new topic are only replicas that were moved
 		list = slices.DeleteFunc(list, func(o *oldTopic) bool { return o.id == newID && newID != "" })
 	}
-	var choices []string
+	var choices words.Phrases
 	for _, o := range list {
 		if o.id == r.ID && r.ID != "" || r.ID == "" && len(list) == 1 {
 			return o, nil
 		}
-		choices = append(choices, fmt.Sprintf("%s@%s (%s, last written %s)", r.Topic, o.id, words.Partitions(len(o.copies)), words.Time(o.newestMs)))
+		choices.Addf("%s@%s (%s, last written %s)", r.Topic, o.id, words.Partitions(len(o.copies)), words.Time(o.newestMs))
 	}
 	if len(list) == 0 {
 		return nil, reinstate.Refuse("no -delete or -stray directory of topic %s with records is among the inputs. A running broker removes -delete directories within "+

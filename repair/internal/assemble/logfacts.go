@@ -28,14 +28,14 @@ func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, kno
 // DescribeRevival describes the deleted keys and the transactional records that a less compacted copy would bring back.
 // It returns "" if there are none.
 func DescribeRevival(r diff.Revival, who string) string {
-	var list []string
+	var list words.Phrases
 	if r.Keys > 0 {
-		list = append(list, words.Count(r.Keys, "deleted key comes", "deleted keys come")+" back")
+		list.Add(words.Count(r.Keys, "deleted key comes", "deleted keys come") + " back")
 	} else if r.Unsure {
-		list = append(list, "deleted keys may come back")
+		list.Add("deleted keys may come back")
 	}
 	if r.Transactions > 0 {
-		list = append(list, "records of "+words.Transactions(r.Transactions)+" come back without their markers")
+		list.Add("records of " + words.Transactions(r.Transactions) + " come back without their markers")
 	}
 	if len(list) == 0 {
 		return ""

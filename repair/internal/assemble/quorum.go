@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
 	"kafsck/repair/internal/plan"
 )
@@ -15,9 +16,9 @@ func QuorumState(epoch int32, voters []int32, dynamic bool) string {
 	if dynamic {
 		return `{` + election + `,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
 	}
-	var list []string
+	var list words.Phrases
 	for _, id := range voters {
-		list = append(list, fmt.Sprintf(`{"voterId":%d}`, id))
+		list.Addf(`{"voterId":%d}`, id)
 	}
 	return `{"clusterId":"",` + election + `,"appliedOffset":0,"currentVoters":[` + strings.Join(list, ",") + `],"data_version":0}`
 }

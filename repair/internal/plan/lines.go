@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/words"
 )
 
 // EditLines sets or removes lines of an offset checkpoint and updates the count. Other lines keep their bytes
@@ -36,14 +37,14 @@ func EditLines(content []byte, edits []OffsetLine) ([]byte, error) {
 	for j, e := range edits {
 		last[e.key()] = j
 	}
-	var out []string
+	var out words.Phrases
 	for i, e := range f.Entries {
 		at, edited := last[OffsetLine{Topic: e.Topic, Partition: e.Partition}]
 		switch {
 		case !edited:
-			out = append(out, lines[i])
+			out.Add(lines[i])
 		case edits[at].Offset != nil && !done[at]:
-			out = append(out, edits[at].text())
+			out.Add(edits[at].text())
 		}
 		if edited {
 			done[at] = true
@@ -51,7 +52,7 @@ func EditLines(content []byte, edits []OffsetLine) ([]byte, error) {
 	}
 	for j, e := range edits {
 		if !done[j] && e.Offset != nil && last[e.key()] == j {
-			out = append(out, e.text())
+			out.Add(e.text())
 		}
 	}
 	var b bytes.Buffer

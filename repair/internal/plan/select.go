@@ -193,9 +193,9 @@ func (p *Plan) DropOvertaken() (dropped []Overtaken) {
 
 // names lists what can be selected.
 func (p *Plan) names() string {
-	var out []string
+	var out words.Phrases
 	for _, a := range p.Actions {
-		out = append(out, a.ID+" "+string(a.Kind))
+		out.Add(a.ID + " " + string(a.Kind))
 	}
 	return cmp.Or(strings.Join(words.First(out, 12), ", "), "none")
 }

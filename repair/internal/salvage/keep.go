@@ -62,10 +62,10 @@ func (w *partitionBuilder) describe() string {
 	if len(w.line) == 0 {
 		return fmt.Sprintf("an empty log that continues at offset %d", o.end)
 	}
-	var from []string
+	var from words.Phrases
 	for c := range lists.Pointers(w.Copies) {
 		if c.Taken > 0 {
-			from = append(from, fmt.Sprintf("%s of broker %s", words.Batches(c.Taken), c.Broker))
+			from.Addf("%s of broker %s", words.Batches(c.Taken), c.Broker)
 		}
 	}
 	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, words.Few(from, 3))

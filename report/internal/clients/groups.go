@@ -146,7 +146,7 @@ func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 func (t *Groups) sources() []string {
 	type source struct{ topic, who, why string }
 	var sources lists.Groups[source, int32]
-	var unread, read, skipped, undecoded []string
+	var unread, read, skipped, undecoded words.Phrases
 	partitions := slices.Concat(t.Groups.Partitions, t.Groups.Shares.Partitions)
 	for _, p := range partitions {
 		who := ""
@@ -157,22 +157,22 @@ func (t *Groups) sources() []string {
 	}
 	for s, numbers := range sources.All {
 		if s.who == "" {
-			unread = append(unread, fmt.Sprintf("%s %s: %s", s.topic, partitionNumbers(numbers), s.why))
+			unread.Addf("%s %s: %s", s.topic, partitionNumbers(numbers), s.why)
 			continue
 		}
 		if t.All || t.Chosen {
-			read = append(read, fmt.Sprintf("%s %s from %s: %s", s.topic, partitionNumbers(numbers), s.who, s.why))
+			read.Addf("%s %s from %s: %s", s.topic, partitionNumbers(numbers), s.who, s.why)
 		}
 	}
 	for _, p := range partitions {
 		if c := p.From; c != nil && c.Skipped > 0 {
-			skipped = append(skipped, fmt.Sprintf("%s of %s could not be read, the first at %s. The commits there are not known",
-				words.Count(c.Skipped, "batch or byte range", "batches or byte ranges"), p.Name(), c.SkippedAt))
+			skipped.Addf("%s of %s could not be read, the first at %s. The commits there are not known",
+				words.Count(c.Skipped, "batch or byte range", "batches or byte ranges"), p.Name(), c.SkippedAt)
 		}
 	}
 	for _, topic := range t.Topics() {
 		for _, u := range topic.Undecoded {
-			undecoded = append(undecoded, fmt.Sprintf("%s, such as offset %d of %s: %s", words.Records(u.Count), u.First.Offset, PartitionName(topic.Topic.String(), u.First.Partition), u.Reason))
+			undecoded.Addf("%s, such as offset %d of %s: %s", words.Records(u.Count), u.First.Offset, PartitionName(topic.Topic.String(), u.First.Partition), u.Reason)
 		}
 	}
 	lines := slices.Concat(page.FirstSentences(t.Paths, "Read: ", read), page.FirstSentences(t.Paths, "Not read: ", unread),

@@ -58,9 +58,9 @@ func (t *Groups) members(v *incident.GroupView) []string {
 		return nil
 	}
 	if !t.Members {
-		var names []string
+		var names words.Phrases
 		for _, m := range v.State.Members {
-			names = append(names, m.ClientID+" ("+strings.TrimPrefix(m.ClientHost, "/")+")")
+			names.Add(m.ClientID + " (" + strings.TrimPrefix(m.ClientHost, "/") + ")")
 		}
 		return page.Wrap("  members: ", strings.Join(words.First(names, shownMembers), ", "))
 	}
@@ -82,13 +82,13 @@ func (t *Groups) members(v *incident.GroupView) []string {
 }
 
 func assignment(m *incident.GroupMember) string {
-	var parts []string
+	var parts words.Phrases
 	for _, a := range m.Assigned {
 		name := a.Topic
 		if a.Topic == "" {
 			name = "topic id " + a.TopicID.String()
 		}
-		parts = append(parts, name+" "+partitionNumbers(a.Partitions))
+		parts.Add(name + " " + partitionNumbers(a.Partitions))
 	}
 	return cmp.Or(strings.Join(parts, ", "), "nothing")
 }

@@ -119,13 +119,13 @@ func (t *Groups) Steps() steps.List {
 	positions := 0
 	for i, r := range resets {
 		positions += len(r.positions)
-		var line []string
+		var line words.Phrases
 		commands, lines := r.commands(state.Out(resetFile(i)))
 		if len(lines) > 0 {
-			line = append(line, `printf '%s\n' `+visible.Command(lines...)+" > "+visible.Word(state.Out(resetFile(i))))
+			line.Add(`printf '%s\n' ` + visible.Command(lines...) + " > " + visible.Word(state.Out(resetFile(i))))
 		}
 		for _, c := range commands {
-			line = append(line, visible.Command(c...))
+			line.Add(visible.Command(c...))
 		}
 		state.Resets = append(state.Resets, runbook.AsChoice(runbook.ResetStep("group "+r.group.ID, line, i == 0), r.pipeline))
 	}

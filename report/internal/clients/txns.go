@@ -121,11 +121,11 @@ type txnBlock struct {
 
 // details shows the partitions with open transactions, or counts them by topic if that gets too long.
 func (t *Txns) details() (lines, hint []string) {
-	var all, urgent []string
+	var all, urgent words.Phrases
 	for _, b := range t.blocks {
-		all = append(all, "", strings.TrimRight(b.text, "\n"))
+		all.Add("", strings.TrimRight(b.text, "\n"))
 		if b.urgent {
-			urgent = append(urgent, all[len(all)-2:]...)
+			urgent.Add(all[len(all)-2:]...)
 		}
 	}
 	if t.All || t.Filtered || len(urgent) == len(all) || !page.ShouldFold(t.Paths, len(t.blocks), all) {
@@ -159,7 +159,7 @@ func (t *Txns) block(x *incident.Partition, tx *incident.Transactions, rows []op
 
 // stopPlaces says where read_committed consumers stop: on the leader or, if there is none, on each replica.
 func stopPlaces(x *incident.Partition, tx *incident.Transactions) string {
-	var said []string
+	var said words.Phrases
 	leader := leaderCopy(x, tx)
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
@@ -184,7 +184,7 @@ func stopPlaces(x *incident.Partition, tx *incident.Transactions) string {
 		if c.Cut && c.LastStable < c.FirstUnstable {
 			text += fmt.Sprintf(" (that is its high watermark; the open transaction begins at offset %d)", c.FirstUnstable)
 		}
-		said = append(said, text)
+		said.Add(text)
 	}
 	if len(said) > 3 {
 		said = append(said[:3], "…")
@@ -290,7 +290,7 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 				lines.WideRow(2, "check first", narrate.MayBeCommitted(r.OpenTransaction))
 				lines.Add("    " + t.exportCommand(x, r))
 			}
-			aborts = append(aborts, "    "+visible.Command(incident.AbortCommand(x, r.OpenTransaction)...), "    "+visible.Command(incident.AbortCommandBefore30(x, r.OpenTransaction)...))
+			aborts.Add("    "+visible.Command(incident.AbortCommand(x, r.OpenTransaction)...), "    "+visible.Command(incident.AbortCommandBefore30(x, r.OpenTransaction)...))
 		}
 	}
 	if n > 0 {

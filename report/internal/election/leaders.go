@@ -324,9 +324,9 @@ func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 	if l.Best > 1 {
 		who = "any"
 		if l.Best < len(l.Candidates) {
-			var names []string
+			var names words.Phrases
 			for _, c := range l.Candidates[:l.Best] {
-				names = append(names, visible.Escape(c.Copy.Broker.Name))
+				names.Add(visible.Escape(c.Copy.Broker.Name))
 			}
 			who = strings.Join(names, " or ")
 		}

@@ -271,12 +271,12 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		say(fmt.Sprintf("%s back to %s%s, but with gaps.", what, source.Position(r.Oldest), at))
 	}
 	if gaps := spans.Merge(h.State.Gaps); len(gaps) > 0 {
-		var parts []string
+		var parts words.Phrases
 		for _, g := range lists.Head(gaps, 4) {
-			parts = append(parts, words.Span(g.From, g.To))
+			parts.Add(words.Span(g.From, g.To))
 		}
 		if len(gaps) > 4 {
-			parts = append(parts, fmt.Sprintf("%d more ranges", len(gaps)-4))
+			parts.Addf("%d more ranges", len(gaps)-4)
 		}
 		noun := source.Units() + " "
 		if len(gaps) == 1 && gaps[0].To == gaps[0].From+1 {
@@ -285,7 +285,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if h.Log == nil {
 			noun, parts = "", parts[:0]
 			for _, g := range gaps {
-				parts = append(parts, source.Positions(g.From, g.To))
+				parts.Add(source.Positions(g.From, g.To))
 			}
 			parts = words.First(parts, 4)
 		}

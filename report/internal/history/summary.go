@@ -46,12 +46,12 @@ var electionOutcomes = map[incident.Lost]string{
 func uncleanByTopic(h *incident.History) *page.TopicTable {
 	var topics page.TopicTable
 	for _, p := range h.Partitions {
-		var outcomes []string
+		var outcomes words.Phrases
 		for i := range p.Unclean {
-			outcomes = append(outcomes, electionOutcomes[p.Unclean[i].Lost])
+			outcomes.Add(electionOutcomes[p.Unclean[i].Lost])
 		}
 		if narrate.UncleanBefore(p) {
-			outcomes = append(outcomes, "before the metadata begins")
+			outcomes.Add("before the metadata begins")
 		}
 		if len(outcomes) > 0 {
 			topics.Add(p.Topic.Name, p.Name, outcomes...)
@@ -69,9 +69,9 @@ func (t *History) summary(h *incident.History, topics *page.TopicTable) []string
 			events.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, &incident.Election{Leader: c.Leader, TimeMs: c.TimeMs})
 		}
 	}
-	var elections []string
+	var elections words.Phrases
 	for _, e := range events.List() {
-		elections = append(elections, words.Capital(narrate.EventProse(&e)))
+		elections.Add(words.Capital(narrate.EventProse(&e)))
 	}
 	brief := History{Limit: page.FoldedRows}
 	return slices.Concat(t.sources(h, true), page.FirstSentences(t.Paths, "", elections), topics.Lines("UNCLEAN ELECTIONS"), brief.brokers(h), brief.events(h))

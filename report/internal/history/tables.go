@@ -31,7 +31,7 @@ func (t *History) partitions(h *incident.History) []string {
 	var out, rest page.Lines
 	for i, p := range full {
 		if i >= fullUnclean && t.Limit > 0 {
-			rest = append(rest, t.name(p))
+			rest.Add(t.name(p))
 			continue
 		}
 		out.Add("")

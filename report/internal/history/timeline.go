@@ -74,9 +74,9 @@ func (t *Timeline) lines() []string {
 	remark := func(prose string) { out.Wrap("", prose) }
 	remark("The CLOCK column says whose clock gave the time, and clocks may differ. A client time is set by the producer, and copying may have changed a file time. Metadata rows are always in log order.")
 	if ids := t.Options.Skewed(); len(ids) > 0 {
-		var parts []string
+		var parts words.Phrases
 		for _, id := range ids {
-			parts = append(parts, fmt.Sprintf("%s for broker %d", t.Options.Skew[id], id))
+			parts.Addf("%s for broker %d", t.Options.Skew[id], id)
 		}
 		remark("Clock skew subtracted: " + words.List(parts) + "; --json and --csv also have the original times.")
 	}
@@ -116,9 +116,9 @@ func (t *Timeline) CSV(w io.Writer) error {
 		if e.TimeMs >= 0 {
 			when = time.UnixMilli(e.TimeMs).UTC().Format("2006-01-02T15:04:05.000Z")
 		}
-		var brokers []string
+		var brokers words.Phrases
 		for _, b := range e.Brokers {
-			brokers = append(brokers, visible.Escape(b.Name))
+			brokers.Add(visible.Escape(b.Name))
 		}
 		rows = append(rows, []string{when, number(e.TimeMs), number(e.RawMs), string(e.Clock), number(int64(e.ClockOf)), e.Kind, visible.Escape(e.Partition), e.TopicID, strings.Join(brokers, " "),
 			number(e.MetadataOffset), number(e.From), number(e.To), number(int64(e.Epoch)), fmt.Sprint(e.Backwards), visible.Escape(e.Says), visible.Escape(e.Source)})

@@ -332,10 +332,10 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		if p.Against == nil {
 			row("offsets", "%s", words.Span(p.From, p.To))
 		}
-		var parts []string
+		var parts words.Phrases
 		for _, s := range lists.SortedKeys(p.States) {
 			if s != "none" {
-				parts = append(parts, words.Comma(p.States[s])+" "+s)
+				parts.Add(words.Comma(p.States[s]) + " " + s)
 			}
 		}
 		if len(parts) > 0 {

@@ -116,26 +116,26 @@ func (e *Export) removedSteps() steps.List {
 	if e.CSV {
 		return steps.List{runbook.Inspect("Records cannot be restored from a CSV file. To restore them, export them without --format csv too.", "")}
 	}
-	var notes []string
+	var notes words.Phrases
 	var create []removedTopic
-	var taken, pending, guessed, moved, retained []string
+	var taken, pending, guessed, moved, retained words.Phrases
 	for _, t := range e.removed {
 		switch {
 		case verdict.IsInternal(t.name): // kafsck-restore never sends records of internal topics
 		case t.why == incident.RemovedByRetention:
-			retained = append(retained, t.name)
+			retained.Add(t.name)
 		case t.nameTaken:
-			taken = append(taken, t.name)
+			taken.Add(t.name)
 		default:
 			create = append(create, t)
 			if t.old.Topic == nil {
-				guessed = append(guessed, t.name)
+				guessed.Add(t.name)
 			}
 			if t.why == incident.RemovedOrMoved {
-				moved = append(moved, t.name)
+				moved.Add(t.name)
 			}
 			if t.pending {
-				pending = append(pending, t.name)
+				pending.Add(t.name)
 			}
 		}
 	}
@@ -144,7 +144,7 @@ func (e *Export) removedSteps() steps.List {
 	}
 	say := func(names []string, before, after string) {
 		if len(names) > 0 {
-			notes = append(notes, before+words.Some(names, page.ShownNames)+after)
+			notes.Add(before + words.Some(names, page.ShownNames) + after)
 		}
 	}
 	say(pending, "The deletion of ", " is still pending in ZooKeeper. It runs when the brokers start, and only then can the topic be created again.")

@@ -83,15 +83,15 @@ func (e *Export) lostRows(records int64) (out []string) {
 	written, found := e.totals.written, e.totals.found.Missing()
 	lost := written.Lost()
 	if lost.Records < records {
-		var kinds []string
+		var kinds words.Phrases
 		if lost.All() > 0 {
-			kinds = append(kinds, lost.Phrase("lost ")+words.Prefixed(", ", lost.Apart()))
+			kinds.Add(lost.Phrase("lost ") + words.Prefixed(", ", lost.Apart()))
 		}
 		if n := written.Uncommitted.All(); n > 0 {
-			kinds = append(kinds, words.Comma(n)+" never committed")
+			kinds.Add(words.Comma(n) + " never committed")
 		}
 		if e.BeforeFork > 0 {
-			kinds = append(kinds, words.Comma(e.BeforeFork)+" earlier records of transactions whose COMMIT marker is lost")
+			kinds.Add(words.Comma(e.BeforeFork) + " earlier records of transactions whose COMMIT marker is lost")
 		}
 		row("written", words.Records(records)+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
 	}

@@ -129,10 +129,10 @@ func losesProse(a *repair.Action) string {
 	if len(a.Loses) == 0 {
 		return "nothing; " + a.Undo
 	}
-	var list []string
+	var list words.Phrases
 	for i, l := range a.Loses {
 		if i == 3 {
-			list = append(list, fmt.Sprintf("%d more ranges", len(a.Loses)-i))
+			list.Addf("%d more ranges", len(a.Loses)-i)
 			break
 		}
 		one := words.Offsets(l.From, l.To)
@@ -147,7 +147,7 @@ func losesProse(a *repair.Action) string {
 		} else {
 			one += ", in no other copy"
 		}
-		list = append(list, one)
+		list.Add(one)
 	}
 	return strings.Join(list, "; ") + "; " + a.Undo
 }
@@ -161,15 +161,15 @@ func slowsStart(a *repair.Action) bool {
 // readsProse says how much more data the next start has to read because of an action.
 func readsProse(a *repair.Action) string {
 	r := a.Reads
-	var why []string
+	var why words.Phrases
 	switch {
 	case r.Was == nil && r.RecoveryPoint > 0:
-		why = append(why, fmt.Sprintf("the recovery point of this log becomes %d (it had none)", r.RecoveryPoint))
+		why.Addf("the recovery point of this log becomes %d (it had none)", r.RecoveryPoint)
 	case r.Was != nil && *r.Was != r.RecoveryPoint:
-		why = append(why, fmt.Sprintf("the recovery point of this log goes down from %d to %d", *r.Was, r.RecoveryPoint))
+		why.Addf("the recovery point of this log goes down from %d to %d", *r.Was, r.RecoveryPoint)
 	}
 	if r.Marker {
-		why = append(why, "the clean shutdown marker is removed")
+		why.Add("the clean shutdown marker is removed")
 	}
 	before := func(n int64) string { return words.If(n == 0, "nothing", words.Bytes(n)) + " otherwise" }
 	if r.Bytes <= r.BytesBefore && r.Others <= r.OthersBefore {
@@ -188,9 +188,9 @@ const maxIDs = 12
 // actionIDs names actions: "a1–a18", "a1, a3 and a7".
 func actionIDs(actions []*repair.Action) string {
 	var numbers []int
-	var ids []string
+	var ids words.Phrases
 	for _, a := range actions {
-		ids = append(ids, visible.Escape(a.ID))
+		ids.Add(visible.Escape(a.ID))
 		if n, err := strconv.Atoi(strings.TrimPrefix(a.ID, "a")); err == nil && fmt.Sprint("a", n) == a.ID {
 			numbers = append(numbers, n)
 		}

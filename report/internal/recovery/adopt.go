@@ -65,15 +65,15 @@ func creationNotes(topics []repair.NewTopic) []string {
 		return nil
 	}
 	text := "Retention is off so that the old records stay."
-	var former, unknown []string
+	var former, unknown words.Phrases
 	var absent []int32
 	for _, t := range topics {
 		absent = append(absent, t.Absent...)
 		if len(t.Retention) > 0 {
-			former = append(former, t.Name+" had "+words.List(runbook.SettingWords(t.Retention)))
+			former.Add(t.Name + " had " + words.List(runbook.SettingWords(t.Retention)))
 		}
 		if !t.Known {
-			unknown = append(unknown, t.Name)
+			unknown.Add(t.Name)
 		}
 	}
 	if len(former) > 0 {
@@ -96,7 +96,7 @@ func (t *RepairPlan) adoption() (body page.Lines) {
 	var shifted bool
 	for _, topic := range a.Topics {
 		names, records, shifted = append(names, topic.Name), records+topic.Records, shifted || topic.Stamp.AddToProducerID != 0
-		rows = append(rows, fmt.Sprintf("%s: %s in %s, on %s", topic.Name, words.Records(topic.Records), words.Partitions(topic.Partitions), brokerList(topic.Brokers)))
+		rows.Add(fmt.Sprintf("%s: %s in %s, on %s", topic.Name, words.Records(topic.Records), words.Partitions(topic.Partitions), brokerList(topic.Brokers)))
 		if topic.Expiry != nil {
 			warnings.Wrap("WARNING ", expiryProse(topic.Name, topic.Expiry))
 		}
@@ -128,34 +128,34 @@ func expiryProse(topic string, e *repair.Expiry) string {
 // adoptionCautions lists what an adoption does not restore, and what the inputs cannot show.
 func (t *RepairPlan) adoptionCautions() []string {
 	a := t.Plan.Adopted
-	var empty, leftOut, cautions []string
+	var empty, leftOut, cautions words.Phrases
 	for _, topic := range a.Topics {
 		if len(topic.Empty) > 0 {
-			empty = append(empty, fmt.Sprintf("%s %s of %s: no old directory is among the inputs. If the old topic had fewer partitions, keys now go to other partitions than before",
-				words.Plural(len(topic.Empty), "partition", "partitions"), words.List(words.Runs(topic.Empty, "", maxIDs)), topic.Name))
+			empty.Addf("%s %s of %s: no old directory is among the inputs. If the old topic had fewer partitions, keys now go to other partitions than before",
+				words.Plural(len(topic.Empty), "partition", "partitions"), words.List(words.Runs(topic.Empty, "", maxIDs)), topic.Name)
 		}
 		for _, s := range topic.LeftOut {
-			leftOut = append(leftOut, fmt.Sprintf("%s of %s-%d (%s), which only a damaged or diverged copy on broker %d has. kafsck export --deleted --from %[5]d saves them",
-				words.Offsets(s.From, s.To), s.Topic, s.Partition, words.Records(s.Records), s.Broker))
+			leftOut.Addf("%s of %s-%d (%s), which only a damaged or diverged copy on broker %d has. kafsck export --deleted --from %[5]d saves them",
+				words.Offsets(s.From, s.To), s.Topic, s.Partition, words.Records(s.Records), s.Broker)
 		}
 		if topic.RetentionUnknown && topic.Expiry == nil {
-			cautions = append(cautions, topic.Name+" has no retention.ms of its own, so the brokers' default applies to the old records. Give --server-properties to check it")
+			cautions.Add(topic.Name + " has no retention.ms of its own, so the brokers' default applies to the old records. Give --server-properties to check it")
 		}
 	}
 	if a.AssignmentUnknown {
-		cautions = append(cautions, "no cluster metadata is among the inputs. Be sure that the new topic has no replica on any other broker, or all adopted records may be truncated")
+		cautions.Add("no cluster metadata is among the inputs. Be sure that the new topic has no replica on any other broker, or all adopted records may be truncated")
 	}
 	if n := len(a.Transactions); n > 0 {
-		var ends []string
+		var ends words.Phrases
 		for _, end := range []struct {
 			by   repair.EndedBy
 			text string
 		}{{repair.ByPlan, "the plan writes the proved outcome of %d"}, {repair.ByCoordinator, "the coordinator ends %d by itself"}, {repair.ByOperator, "you must abort %d after the start"}} {
 			if count := len(transactionsEndedBy(a.Transactions, end.by)); count > 0 {
-				ends = append(ends, fmt.Sprintf(end.text, count))
+				ends.Addf(end.text, count)
 			}
 		}
-		cautions = append(cautions, words.Count(n, "transaction was", "transactions were")+" open when the topic was set aside: "+words.List(ends))
+		cautions.Add(words.Count(n, "transaction was", "transactions were") + " open when the topic was set aside: " + words.List(ends))
 	}
 	return slices.Concat(t.rows("stays empty", empty), t.rows("left out", leftOut), t.rows("caution", cautions))
 }

@@ -42,10 +42,10 @@ func (t *Applied) Print(w io.Writer) error {
 	if m := d.Plan.Manifest; m != nil {
 		out.Row(2, "planned from", page.Citation(m))
 	}
-	var logs []string
+	var logs words.Phrases
 	for _, s := range d.Starts {
 		for _, p := range s.Partitions {
-			logs = append(logs, fmt.Sprintf("%s: %s, nothing truncated, %s", p.Dir, logRange(p.LogStartOffset, p.LogEndOffset), words.Quantity(len(p.Epochs), "epoch")))
+			logs.Addf("%s: %s, nothing truncated, %s", p.Dir, logRange(p.LogStartOffset, p.LogEndOffset), words.Quantity(len(p.Epochs), "epoch"))
 		}
 	}
 	if d.Plan.AfterCrash != nil && d.Complete() { // nearly every log has changed, and the plan has listed them
@@ -94,10 +94,10 @@ func (t *Applied) verdict() []string {
 
 func (t *Applied) written() []string {
 	f := &t.Done.Files
-	var parts []string
+	var parts words.Phrases
 	add := func(n int, what string) {
 		if n > 0 {
-			parts = append(parts, words.Comma(n)+" "+what)
+			parts.Add(words.Comma(n) + " " + what)
 		}
 	}
 	add(f.Copied, "copied")
@@ -116,16 +116,16 @@ const maxCautions = 8
 // cautions lists the consequences that the result itself no longer shows: dropped committed offsets, and
 // transactions with a changed outcome.
 func (t *Applied) cautions() []string {
-	var said []string
+	var said words.Phrases
 	for _, a := range t.Done.Plan.Actions {
 		if !slices.Contains(t.Done.Carried, a.ID) {
 			continue
 		}
 		if a.Committed != nil && (t.Done.Plan.AfterCrash == nil || len(a.Loses) > 0) {
-			said = append(said, fmt.Sprintf("%s: %s (%s)", a.Partition, a.Committed.Said(), a.ID))
+			said.Addf("%s: %s (%s)", a.Partition, a.Committed.Said(), a.ID)
 		}
 		for j := range a.Transactions {
-			said = append(said, fmt.Sprintf("%s: %s (%s)", a.Partition, a.Transactions[j].Said(), a.ID))
+			said.Addf("%s: %s (%s)", a.Partition, a.Transactions[j].Said(), a.ID)
 		}
 	}
 	return page.LabelRows("caution", said, maxCautions, "repair.json")
@@ -152,9 +152,9 @@ func (t *Applied) dropped(limit int) []string {
 	if limit == 0 {
 		return out
 	}
-	var pieces []string
+	var pieces words.Phrases
 	for _, x := range d.Dropped {
-		pieces = append(pieces, fmt.Sprintf("%s  %s (%s)", x.Kept, bytesOf(&x), x.Action))
+		pieces.Addf("%s  %s (%s)", x.Kept, bytesOf(&x), x.Action)
 	}
 	return append(out, page.LabelRows("", pieces, limit, words.If(d.Out == "", "repair.json", "lost+found/manifest.json"))...)
 }

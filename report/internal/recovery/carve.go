@@ -166,13 +166,13 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 	if l.Named != "" {
 		out.Row(2, "identified", l.Named)
 	}
-	var holes []string
+	var holes words.Phrases
 	for _, h := range l.Holes {
 		s := words.Offsets(h.From, h.To) + " not found"
 		if h.Damaged >= 0 {
 			s = fmt.Sprintf("%s: a damaged batch at position %d, %s", words.Offsets(h.From, h.To), h.Damaged, words.ExactBytes(h.Length))
 		}
-		holes = append(holes, s)
+		holes.Add(s)
 	}
 	out.Add(page.LabelRows("holes", holes, maxCarvedHoles, "--json")...)
 	if l.Cleaned > 0 {

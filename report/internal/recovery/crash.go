@@ -84,9 +84,9 @@ func unextendedRows(after *repair.AfterCrash) (out []string) {
 	for _, u := range after.Unextended {
 		groups[key{u.Broker, u.Reason}] = append(groups[key{u.Broker, u.Reason}], u.Partition)
 	}
-	var rows []string
+	var rows words.Phrases
 	for _, k := range slices.SortedFunc(maps.Keys(groups), func(a, b key) int { return cmp.Or(cmp.Compare(a.broker, b.broker), cmp.Compare(a.reason, b.reason)) }) {
-		rows = append(rows, fmt.Sprintf("broker %d in %s: %s", k.broker, words.Few(groups[k], examples), cmp.Or(unextendedWhy[k.reason], k.reason)))
+		rows.Addf("broker %d in %s: %s", k.broker, words.Few(groups[k], examples), cmp.Or(unextendedWhy[k.reason], k.reason))
 	}
 	return page.LabelRows("NOT EXTENDED", rows, maxCautions, "--json")
 }
@@ -118,9 +118,9 @@ func (t *RepairPlan) crashVerdict(cost *planverdict.RepairCost) []string {
 
 // crashSummary replaces the list of actions, since nearly every replica has one after a crash.
 func (t *RepairPlan) crashSummary() []string {
-	var kinds []string
+	var kinds words.Phrases
 	for _, group := range t.groupActions(actionKind) {
-		kinds = append(kinds, words.Comma(len(group))+" "+string(group[0].Kind))
+		kinds.Add(words.Comma(len(group)) + " " + string(group[0].Kind))
 	}
 	return append(page.LabelRow(2, "actions", words.List(kinds)+"; --full lists all, and --partition lists those of one partition"), notRepaired(t.Plan, false)...)
 }

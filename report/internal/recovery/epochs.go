@@ -156,9 +156,9 @@ func entries(c epoch.Cache) string {
 	if len(c) == 0 {
 		return "no epochs"
 	}
-	var parts []string
+	var parts words.Phrases
 	for _, e := range c {
-		parts = append(parts, fmt.Sprintf("%d %d", e.Epoch, e.StartOffset))
+		parts.Addf("%d %d", e.Epoch, e.StartOffset)
 	}
 	return strings.Join(words.First(parts, 8), ", ")
 }
@@ -197,15 +197,15 @@ func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 	if len(changed) == 0 {
 		return nil
 	}
-	var diffs, moves []string
+	var diffs, moves words.Phrases
 	note := "Install each file while its broker is stopped, and make the broker's user its owner. On the broker, replace these paths with its log directory"
 	for _, f := range lists.Head(changed, maxCommands) {
 		fresh := strings.TrimSuffix(t.Out, "/") + "/" + f.Written
 		if !f.Plan.Old.Absent {
-			diffs = append(diffs, "  "+visible.Command("diff", "-u", f.Typed, fresh))
-			moves = append(moves, "  "+visible.Command("mv", f.Typed, f.Typed+".damaged"))
+			diffs.Add("  " + visible.Command("diff", "-u", f.Typed, fresh))
+			moves.Add("  " + visible.Command("mv", f.Typed, f.Typed+".damaged"))
 		}
-		moves = append(moves, "  "+visible.Command("cp", fresh, f.Typed))
+		moves.Add("  " + visible.Command("cp", fresh, f.Typed))
 	}
 	var out page.Lines
 	if len(diffs) > 0 {

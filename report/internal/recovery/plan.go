@@ -115,7 +115,7 @@ func (t *RepairPlan) printInseparable(w io.Writer) error {
 	}
 	body, next := text(), t.next()
 	if t.Paths.Full {
-		body = append(body, t.actions()...)
+		body.Add(t.actions()...)
 	}
 	return page.Write(w, slices.Concat(body, []string{"", page.ScopeLine(t.Scope, checked)}, next))
 }

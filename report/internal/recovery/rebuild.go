@@ -46,9 +46,9 @@ func (t *RepairPlan) rebuilding() (body page.Lines) {
 			uneven = uneven || len(p.Replicas) != len(topic.Partitions[0].Replicas)
 		}
 	}
-	var counts []string
+	var counts words.Phrases
 	for _, n := range slices.Backward(lists.SortedKeys(byReplicas)) {
-		counts = append(counts, fmt.Sprintf("%d for %s", n, words.Partitions(byReplicas[n])))
+		counts.Addf("%d for %s", n, words.Partitions(byReplicas[n]))
 	}
 	row := func(label, format string, args ...any) {
 		body.Row(2, label, fmt.Sprintf(format, args...))
@@ -84,10 +84,10 @@ func (t *RepairPlan) rebuilding() (body page.Lines) {
 	row("quorum", "%s", words.If(r.Dynamic(), "dynamic, for nodes with controller.quorum.bootstrap.servers",
 		"static, for nodes with controller.quorum.voters. If they have controller.quorum.bootstrap.servers instead, plan again with --controller ID@HOST:PORT"))
 	body.Add(t.settingRows()...)
-	var missing []string
+	var missing words.Phrases
 	for _, part := range r.NotRebuilt {
 		if text := unrebuilt[part]; text != "" {
-			missing = append(missing, text)
+			missing.Add(text)
 		}
 	}
 	row("not rebuilt", "%s", strings.Join(missing, "; "))
@@ -117,12 +117,12 @@ func truncatedPhrase(r *repair.Rebuilt) string {
 	for _, n := range most {
 		records += n
 	}
-	var parts []string
+	var parts words.Phrases
 	if len(most) > 0 {
-		parts = append(parts, fmt.Sprintf("at least %s in %s", words.Records(records), words.Partitions(len(most))))
+		parts.Addf("at least %s in %s", words.Records(records), words.Partitions(len(most)))
 	}
 	if len(internal) > 0 {
-		parts = append(parts, "the ends of "+words.Quantity(len(internal), "internal partition"))
+		parts.Add("the ends of " + words.Quantity(len(internal), "internal partition"))
 	}
 	return "followers will truncate " + strings.Join(parts, ", and ")
 }
@@ -130,7 +130,7 @@ func truncatedPhrase(r *repair.Rebuilt) string {
 // settingRows says where the settings come from, and lists those that kafsck chose, once for all topics that share them.
 func (t *RepairPlan) settingRows() (out page.Lines) {
 	r := t.Plan.Rebuilt
-	var expiring, adjusted []string
+	var expiring, adjusted words.Phrases
 	var bySettings lists.Groups[string, string]
 	older := 0
 	for _, topic := range r.Topics {
@@ -139,11 +139,11 @@ func (t *RepairPlan) settingRows() (out page.Lines) {
 			if i := slices.IndexFunc(topic.Settings, func(s repair.Setting) bool { return s.Name == old.Name }); i >= 0 {
 				now = "is raised to " + topic.Settings[i].Value
 			}
-			adjusted = append(adjusted, fmt.Sprintf("%s=%s of %s %s, because Kafka %s or a later release refuses it", old.Name, old.Value, topic.Name, now, t.Plan.Kafka))
+			adjusted.Addf("%s=%s of %s %s, because Kafka %s or a later release refuses it", old.Name, old.Value, topic.Name, now, t.Plan.Kafka)
 		}
 		if !topic.Chosen {
 			if older++; topic.Expiry != nil {
-				expiring = append(expiring, expiryProse(topic.Name, topic.Expiry))
+				expiring.Add(expiryProse(topic.Name, topic.Expiry))
 			}
 			continue
 		}
@@ -158,12 +158,12 @@ func (t *RepairPlan) settingRows() (out page.Lines) {
 		out.Add(t.rows("RETENTION", expiring)...)
 		out.Row(2, "", "If that setting was changed later, correct it under \"rebuilt\" in the plan before you apply it")
 	}
-	var chosen []string
+	var chosen words.Phrases
 	for key, topics := range bySettings.All {
-		chosen = append(chosen, words.If(t.Paths.Full, words.List(topics), words.Few(topics, examples))+": "+key)
+		chosen.Add(words.If(t.Paths.Full, words.List(topics), words.Few(topics, examples)) + ": " + key)
 	}
 	if len(chosen) > 0 {
-		chosen = append(chosen, narrate.UncleanedWarning)
+		chosen.Add(narrate.UncleanedWarning)
 	}
 	return append(out, t.rows("chosen", chosen)...)
 }

@@ -116,9 +116,9 @@ func (t *Salvage) verdict() []string {
 		head += "; no intact batch in " + words.Partitions(none)
 	}
 	if t.Done != nil {
-		var at []string
+		var at words.Phrases
 		for _, name := range t.results() {
-			at = append(at, path.Join(t.Done.Out, name))
+			at.Add(path.Join(t.Done.Out, name))
 		}
 		head += "; a broker would " + words.If(t.Done.Complete(), "load ", "fail to load ") + words.Few(at, 4) + words.If(t.Done.Complete(), " without truncating", " (see below)")
 	}
@@ -221,9 +221,9 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	out := page.Lines{head}
 	out.Row(2, "chosen log", p.Why)
 	out.Add(t.copies(p)...)
-	var gaps []string
+	var gaps words.Phrases
 	for i := range p.Gaps {
-		gaps = append(gaps, t.gap(p, &p.Gaps[i]))
+		gaps.Add(t.gap(p, &p.Gaps[i]))
 	}
 	out.Add(page.LabelRows(words.Quantity(len(gaps), "gap"), gaps, maxGaps, t.all())...)
 	if p.Cleaned > 0 {
@@ -243,10 +243,10 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 
 // copies says what each copy contributes to the result.
 func (t *Salvage) copies(p *repair.SalvagedPartition) []string {
-	var rows []string
+	var rows words.Phrases
 	for i := range p.Copies {
 		if c := &p.Copies[i]; i == p.Line || c.Taken != 0 || c.KeptBytes != 0 || c.Error != "" || len(p.Copies) <= 2 {
-			rows = append(rows, t.copy(c))
+			rows.Add(t.copy(c))
 		}
 	}
 	return page.LabelRows("from", rows, maxCopies, t.all())
@@ -325,9 +325,9 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 			by[h] = lists.AppendNew(by[h], who)
 		}
 	}
-	var parts []string
+	var parts words.Phrases
 	for _, h := range kinds {
-		parts = append(parts, words.Named("broker", by[h], len(by[h]))+": "+gapContents[h])
+		parts.Add(words.Named("broker", by[h], len(by[h])) + ": " + gapContents[h])
 	}
 	if len(parts) > 0 && (g.Why != repair.GapTail || len(kinds) > 1) {
 		s += " (" + strings.Join(parts, "; ") + ")"

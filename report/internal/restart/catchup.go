@@ -138,7 +138,7 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 		return
 	}
 	counts := b.Lost[commitment.Yes]+b.Lost[commitment.Unknown] > 0
-	var where, internal []string
+	var where, internal words.Phrases
 	var leaders []incident.BrokerRef
 	guess := false
 	for _, f := range t.replicasOf(b) {
@@ -150,14 +150,14 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 			continue
 		}
 		if place := f.Partition + ": " + narrate.GoneRanges(lost); verdict.IsInternal(f.Topic) {
-			internal = append(internal, place)
+			internal.Add(place)
 		} else {
-			where = append(where, place)
+			where.Add(place)
 		}
 		guess = guess || f.Guess
 		leaders = lists.AppendNew(leaders, f.Leader)
 	}
-	if where = append(where, internal...); len(where) > 4 {
+	if where.Add(internal...); len(where) > 4 {
 		where = []string{"in " + words.Partitions(len(where))}
 	}
 	lack := words.If(len(leaders) > 1, "lack", "lacks")
@@ -187,7 +187,7 @@ func (t *Catchups) label(b *incident.BrokerCatchup) string {
 
 // describeWork says how much a broker has to fetch, how long that takes, and how much disk it needs.
 func (t *Catchups) describeWork(b *incident.BrokerCatchup) string {
-	var parts []string
+	var parts words.Phrases
 	who := "broker " + b.Follower.Name
 	if b.Moves {
 		who += "'s move between disks"
@@ -198,24 +198,24 @@ func (t *Catchups) describeWork(b *incident.BrokerCatchup) string {
 	}
 	switch {
 	case b.Never > 0:
-		parts = append(parts, fmt.Sprintf("%s may never catch up (%s to fetch %s): %s", who, amount, t.rates(b), t.requiredRate(b)))
+		parts.Addf("%s may never catch up (%s to fetch %s): %s", who, amount, t.rates(b), t.requiredRate(b))
 	case b.FetchBytes == 0:
-		parts = append(parts, fmt.Sprintf("%s truncates %s and has nothing to fetch", who, words.Bytes(b.CutBytes+b.DeletedBytes)))
+		parts.Addf("%s truncates %s and has nothing to fetch", who, words.Bytes(b.CutBytes+b.DeletedBytes))
 	case math.IsNaN(b.Seconds) && b.Rate+b.LeaderRate > 0:
-		parts = append(parts, fmt.Sprintf("%s has %s to fetch; the time is unknown, because some of its replicas are not throttled", who, amount))
+		parts.Addf("%s has %s to fetch; the time is unknown, because some of its replicas are not throttled", who, amount)
 	case math.IsNaN(b.Seconds):
-		parts = append(parts, fmt.Sprintf("%s has %s to %s; the time is unknown without a throttle", who, amount, words.If(b.Moves, "copy", "fetch")))
+		parts.Addf("%s has %s to %s; the time is unknown without a throttle", who, amount, words.If(b.Moves, "copy", "fetch"))
 	default:
-		parts = append(parts, fmt.Sprintf("%s copies %s in %s %s", who, amount, words.Duration(b.Seconds), t.rates(b)))
+		parts.Addf("%s copies %s in %s %s", who, amount, words.Duration(b.Seconds), t.rates(b))
 	}
 	if n := b.Replicas[broker.Stuck]; n > 0 {
-		parts = append(parts, words.Count(n, "partition gets stuck", "partitions get stuck"))
+		parts.Add(words.Count(n, "partition gets stuck", "partitions get stuck"))
 	}
 	if n := b.Replicas[broker.Rebuild]; n > 0 {
-		parts = append(parts, words.Count(n, "partition is rebuilt from scratch", "partitions are rebuilt from scratch"))
+		parts.Add(words.Count(n, "partition is rebuilt from scratch", "partitions are rebuilt from scratch"))
 	}
 	if n := b.Truncated; n > 0 && b.FetchBytes > 0 && narrate.LostCounts(b.Lost) == "" {
-		parts = append(parts, words.Count(n, "partition is truncated first", "partitions are truncated first"))
+		parts.Add(words.Count(n, "partition is truncated first", "partitions are truncated first"))
 	}
 	var peak int64
 	grows := false
@@ -229,12 +229,12 @@ func (t *Catchups) describeWork(b *incident.BrokerCatchup) string {
 
 // rates says which throttles limit a broker.
 func (t *Catchups) rates(b *incident.BrokerCatchup) string {
-	var parts []string
+	var parts words.Phrases
 	if b.Rate > 0 {
-		parts = append(parts, rateText(b.Rate))
+		parts.Add(rateText(b.Rate))
 	}
 	if b.LeaderRate > 0 {
-		parts = append(parts, rateText(b.LeaderRate)+" per leader")
+		parts.Add(rateText(b.LeaderRate) + " per leader")
 	}
 	s := "at " + strings.Join(parts, " and ")
 	if b.InForce {

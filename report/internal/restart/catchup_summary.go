@@ -69,12 +69,12 @@ func (t *Catchups) byTopic() (out catchupTopics) {
 func (t *Catchups) summary(topics catchupTopics) (out narrate.Blocks) {
 	table := narrate.Table{Header: []string{"TOPIC", ">REPLICAS", ">TO FETCH", ">DROPPED", ""}, Limit: page.FoldedRows, More: "… and %s more"}
 	for _, topic := range topics.list {
-		var remarks []string
+		var remarks words.Phrases
 		if topic.stuck > 0 {
-			remarks = append(remarks, words.Comma(topic.stuck)+" stuck")
+			remarks.Add(words.Comma(topic.stuck) + " stuck")
 		}
 		if topic.rebuilt > 0 {
-			remarks = append(remarks, words.Comma(topic.rebuilt)+" rebuilt from scratch")
+			remarks.Add(words.Comma(topic.rebuilt) + " rebuilt from scratch")
 		}
 		table.Add(page.ShortName(topic.name), words.Comma(topic.replicas), words.Bytes(topic.fetchBytes), words.Bytes(topic.droppedBytes), words.List(remarks))
 	}

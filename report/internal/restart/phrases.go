@@ -16,33 +16,33 @@ import (
 func harmlessWork(ps *incident.PartitionStart) string {
 	var work verdict.StartWork
 	work.Add(ps)
-	var parts []string
+	var parts words.Phrases
 	if work.Replaced > 0 {
-		parts = append(parts, "a finished compaction (.swap) replaces "+words.Quantity(work.Replaced, "segment"))
+		parts.Add("a finished compaction (.swap) replaces " + words.Quantity(work.Replaced, "segment"))
 	}
 	if verdict.CutsOnlyZeros(ps) {
-		parts = append(parts, zerosProse(&ps.Cut))
+		parts.Add(zerosProse(&ps.Cut))
 	}
 	if work.Recovered > 0 {
-		parts = append(parts, words.Count(work.Recovered, "segment is", "segments are")+" read and reindexed")
+		parts.Add(words.Count(work.Recovered, "segment is", "segments are") + " read and reindexed")
 	}
 	if work.Indexes > 0 {
-		parts = append(parts, words.Count(work.Indexes, "missing index is built", "missing indexes are built"))
+		parts.Add(words.Count(work.Indexes, "missing index is built", "missing indexes are built"))
 	}
 	if n := work.Unfilled; n > 0 {
-		parts = append(parts, words.Count(n, "missing .timeindex is created empty", "missing .timeindex files are created empty"))
+		parts.Add(words.Count(n, "missing .timeindex is created empty", "missing .timeindex files are created empty"))
 	}
 	if ps.EpochFileRewritten {
-		parts = append(parts, "leader-epoch-checkpoint is rewritten")
+		parts.Add("leader-epoch-checkpoint is rewritten")
 	}
 	return strings.Join(parts, ", ")
 }
 
 // savedProse lists the offsets in a file that should be saved.
 func savedProse(f *verdict.DoomedFile) string {
-	var parts []string
+	var parts words.Phrases
 	for _, g := range f.Records {
-		parts = append(parts, words.Offsets(g.From, g.To))
+		parts.Add(words.Offsets(g.From, g.To))
 	}
 	grade := ""
 	if slices.ContainsFunc(f.Records, func(g incident.GoneRecords) bool { return g.Committed == "yes" }) {

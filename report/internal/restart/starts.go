@@ -2,7 +2,6 @@ package restart
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -136,30 +135,30 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 	for i, line := range narrate.Settings(b) {
 		out.Row(2, words.When(i == 0, "settings"), "%s", line)
 	}
-	var work []string
+	var work words.Phrases
 	if sum.Recovered > 0 {
-		work = append(work, "recovers "+words.Quantity(sum.Recovered, "segment"))
+		work.Add("recovers " + words.Quantity(sum.Recovered, "segment"))
 	}
 	if sum.ScanBytes > 0 {
-		work = append(work, "reads "+words.Count(sum.ScanBytes, "byte of .log files", "bytes of .log files"))
+		work.Add("reads " + words.Count(sum.ScanBytes, "byte of .log files", "bytes of .log files"))
 	}
 	if sum.Indexes > 0 {
-		work = append(work, "rebuilds "+words.Count(sum.Indexes, "index", "indexes"))
+		work.Add("rebuilds " + words.Count(sum.Indexes, "index", "indexes"))
 	}
 	if sum.Unfilled > 0 {
-		work = append(work, "creates "+words.Count(sum.Unfilled, "empty .timeindex", "empty .timeindex files"))
+		work.Add("creates " + words.Count(sum.Unfilled, "empty .timeindex", "empty .timeindex files"))
 	}
 	if sum.Zeros.Zeros > 0 {
-		work = append(work, fmt.Sprintf("truncates %s of zeros from %s", words.ExactBytes(sum.Zeros.Zeros), words.Quantity(sum.Zeros.Logs, "log")))
+		work.Addf("truncates %s of zeros from %s", words.ExactBytes(sum.Zeros.Zeros), words.Quantity(sum.Zeros.Logs, "log"))
 	}
 	if sum.Replaced > 0 {
-		work = append(work, "replaces "+words.Quantity(sum.Replaced, "segment")+" with a finished compaction (.swap)")
+		work.Add("replaces " + words.Quantity(sum.Replaced, "segment") + " with a finished compaction (.swap)")
 	}
 	if sum.Expired > 0 {
-		work = append(work, fmt.Sprintf("deletes %s (%s) whose records have expired, were compacted, or are still in a replica", words.Quantity(sum.Expired, ".deleted segment"), words.ExactBytes(sum.ExpiredBytes)))
+		work.Addf("deletes %s (%s) whose records have expired, were compacted, or are still in a replica", words.Quantity(sum.Expired, ".deleted segment"), words.ExactBytes(sum.ExpiredBytes))
 	}
 	if sum.Empty > 0 {
-		work = append(work, "deletes "+words.Quantity(sum.Empty, ".deleted segment")+" of 0 bytes")
+		work.Add("deletes " + words.Quantity(sum.Empty, ".deleted segment") + " of 0 bytes")
 	}
 	if len(work) > 0 {
 		label := "the start"

@@ -112,9 +112,9 @@ func (t *Starts) comparedWithLoss(out *narrate.Blocks) {
 func (t *Starts) topicTable() []string {
 	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">RECORDS REMOVED", "VERDICT"}}
 	for _, x := range t.worstTopics() {
-		var effects []string
+		var effects words.Phrases
 		for _, e := range x.Effects.Each() {
-			effects = append(effects, e.Word())
+			effects.Add(e.Word())
 		}
 		tab.Add(page.ShortName(visible.Escape(x.name)), words.Comma(x.affected), page.TableCell(x.Removed.Lost()), strings.Join(effects, ", "))
 	}

@@ -43,10 +43,10 @@ func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) (out []Throttle
 		}{{"topic", "topics", replicas}, {"broker", "brokers", rates}} {
 			for _, x := range layer.of {
 				parts := kafkacmd.SecuredWords(kafkacmd.Alter(v, layer.entities, x.entity), p.CommandConfig)
-				var names, pairs []string
+				var names, pairs words.Phrases
 				for _, c := range x.configs {
-					names = append(names, c[0])
-					pairs = append(pairs, c[0]+"="+c[1])
+					names.Add(c[0])
+					pairs.Add(c[0] + "=" + c[1])
 				}
 				if purpose == "set" {
 					parts = append(parts, "--add-config", strings.Join(pairs, ","))
@@ -227,13 +227,13 @@ func (t *Catchups) limited() bool {
 
 // raisedProse lists the rates that were raised because they were too low.
 func raisedProse(was, is *incident.Rates) string {
-	var parts []string
+	var parts words.Phrases
 	for _, x := range []struct {
 		name    string
 		was, is float64
 	}{{"for followers", was.Throttle, is.Throttle}, {"for leaders", was.LeaderThrottle, is.LeaderThrottle}, {"for moves", was.Move, is.Move}} {
 		if x.is > x.was {
-			parts = append(parts, rateText(x.is)+" "+x.name)
+			parts.Add(rateText(x.is) + " " + x.name)
 		}
 	}
 	return words.List(parts)

@@ -210,9 +210,9 @@ func (t *Starts) warnOfTruncation(out *narrate.Blocks, sum *verdict.NodeStart, w
 	if len(k.Partitions) == 0 {
 		return
 	}
-	var where []string
+	var where words.Phrases
 	for i, name := range k.Partitions {
-		where = append(where, name+": "+narrate.GoneRanges(k.Records[i]))
+		where.Add(name + ": " + narrate.GoneRanges(k.Records[i]))
 	}
 	if len(where) > 4 {
 		where = []string{"in " + words.Partitions(len(where))}
