@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
 
@@ -150,7 +151,7 @@ func Load(ctx context.Context, p *logdir.Partition, in LoadInput) (*Loaded, erro
 func loadWithout(ctx context.Context, p *logdir.Partition, in LoadInput, unread []logdir.UnreadRange) (*Loaded, error) {
 	l := &loader{ctx: ctx, LoadInput: in, p: p, out: &Loaded{Dir: p.Dir, Outcome: OK}, unread: map[string][]logdir.UnreadRange{}}
 	for _, u := range unread {
-		l.unread[u.File] = append(l.unread[u.File], u)
+		lists.AppendAt(l.unread, u.File, u)
 	}
 	defer l.reader.close()
 	var err error

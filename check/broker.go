@@ -20,7 +20,7 @@ func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 	for _, d := range b.Dirs {
 		if d.HasMeta() && d.Meta.ClusterID != "" {
 			id := d.Meta.ClusterID
-			clusters[id] = append(clusters[id], d.Path)
+			lists.AppendAt(clusters, id, d.Path)
 		}
 	}
 	if len(clusters) > 1 {

@@ -33,7 +33,7 @@ func LastStarts(files []*serverlog.File, guess func(*serverlog.File) string) (li
 		folder, name := filepath.Split(f.Name)
 		name, _, _ = strings.Cut(name, ".log")
 		key := fmt.Sprint(folder, name, f.Told)
-		series[key] = append(series[key], f)
+		lists.AppendAt(series, key, f)
 	}
 	byBroker := map[[2]string][]*serverlog.File{}
 	for _, key := range lists.SortedKeys(series) {
@@ -42,7 +42,7 @@ func LastStarts(files []*serverlog.File, guess func(*serverlog.File) string) (li
 			if owner[0] == "" {
 				owner[1] = key
 			}
-			byBroker[owner] = append(byBroker[owner], f)
+			lists.AppendAt(byBroker, owner, f)
 		}
 	}
 	for owner, own := range byBroker {

@@ -30,7 +30,7 @@ func nodeIDs(c *logdir.Case) (out []finding.Finding) {
 			withLog[d.Meta.NodeID] = true
 		}
 		if folder, n, ok := d.Disk(); ok && d.Meta.HasNodeID {
-			folders[folder] = append(folders[folder], d)
+			lists.AppendAt(folders, folder, d)
 			numbered[folder] = n
 		}
 	}
@@ -86,7 +86,7 @@ func directoryIDs(c *logdir.Case) (out []finding.Finding) {
 				mismatch(d.MetaFile.Path, "a random id", id)))
 			continue
 		}
-		byID[id] = append(byID[id], d)
+		lists.AppendAt(byID, id, d)
 	}
 	for _, id := range lists.SortedKeys(byID) {
 		if f := sharedDirectoryID(id, byID[id]); f != nil {

@@ -303,7 +303,7 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) (out []finding.Find
 			continue
 		}
 		q := p.QuorumState
-		byEpoch[q.LeaderEpoch] = append(byEpoch[q.LeaderEpoch], claim{q.LeaderID, p.QuorumStateFile.Path, n.Name})
+		lists.AppendAt(byEpoch, q.LeaderEpoch, claim{q.LeaderID, p.QuorumStateFile.Path, n.Name})
 	}
 	if newest != nil {
 		for _, e := range newest.Leaders {

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -101,7 +102,7 @@ func remember[T any](a, b Content, span replica.Span, reuse spanTest, compute fu
 	if err == nil && bytes != notKept && len(earlier) < maxResults {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.results[pair] = append(s.results[pair], result{span, budget.Cache(&value, bytes)})
+		lists.AppendAt(s.results, pair, result{span, budget.Cache(&value, bytes)})
 	}
 	return value, err
 }

@@ -121,7 +121,7 @@ func (c *comparison) learn(next func() (*Record, error, bool)) (int, error) {
 			c.lowest = min(c.lowest, r.LeaderEpoch)
 			i := len(c.entries)
 			e.body, e.content = c.h.of(r)
-			c.byContent[e.content] = append(c.byContent[e.content], int32(i))
+			lists.AppendAt(c.byContent, e.content, int32(i))
 			if r.ProducerID >= 0 && r.Sequence >= 0 {
 				c.bySequence[sequenceKey{r.ProducerID, r.ProducerEpoch, r.Sequence}] = i
 			}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -120,7 +121,7 @@ func (s *states) load(from int64) error {
 	slices.SortFunc(list, func(a, b part) int { return cmp.Compare(a.first, b.first) })
 	for _, x := range list {
 		if x.first < s.to {
-			s.ended[x.producer] = append(s.ended[x.producer], x.span)
+			lists.AppendAt(s.ended, x.producer, x.span)
 		}
 	}
 	return nil

@@ -256,7 +256,7 @@ func (p *replayer) dropConfigs(at origin, topic string) {
 
 func (p *replayer) config(at origin, k configKey, value *string) {
 	l := p.Log
-	l.configs[k] = append(l.configs[k], len(l.Configs))
+	lists.AppendAt(l.configs, k, len(l.Configs))
 	l.Configs = append(l.Configs, ConfigChange{
 		Offset: at.offset, TimeMs: at.timeMs, FromSnapshot: at.fromSnapshot,
 		ResourceType: k.resourceType, ResourceName: k.resourceName, Name: k.name, Value: value,
@@ -272,5 +272,5 @@ func (p *replayer) feature(at origin, b *schema.Struct) {
 		c.Level = int16(b.Int("featureLevel"))
 	}
 	name := b.Text("name")
-	p.Features[name] = append(p.Features[name], c)
+	lists.AppendAt(p.Features, name, c)
 }

@@ -181,7 +181,7 @@ func (d *discovery) assignBrokers() {
 		home.ClusterID = cmp.Or(home.ClusterID, m.is.clusterID)
 		home.Dirs = append(home.Dirs, fd.LogDir)
 		fd.Broker = home
-		members[home] = append(members[home], m)
+		lists.AppendAt(members, home, m)
 	}
 	d.noteClusters()
 	slices.SortStableFunc(d.Brokers, func(a, b *Broker) int {
@@ -225,7 +225,7 @@ func (d *discovery) identifyDisks(all []member) {
 	for _, m := range all {
 		if m.is.disk && m.is.source == "meta.properties" {
 			folder := path.Dir(m.fd.name)
-			beside[folder] = append(beside[folder], m)
+			lists.AppendAt(beside, folder, m)
 		}
 	}
 	for i, m := range all {

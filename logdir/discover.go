@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 )
@@ -236,7 +237,7 @@ func setPrefixes(inputs []*input) {
 	for {
 		byPrefix := map[string][]int{}
 		for i, in := range inputs {
-			byPrefix[in.prefix] = append(byPrefix[in.prefix], i)
+			lists.AppendAt(byPrefix, in.prefix, i)
 		}
 		longer := false
 		for _, same := range byPrefix {

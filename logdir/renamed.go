@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 )
 
@@ -39,7 +40,7 @@ func (d *discovery) recoverFiles(f *folder) {
 	for i := range f.entries {
 		e := &f.entries[i]
 		if name := d.missingName(f, e); name != "" {
-			claims[name] = append(claims[name], e)
+			lists.AppendAt(claims, name, e)
 		}
 	}
 	for name, list := range claims {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/internal/readfile"
@@ -69,11 +70,11 @@ func View(p *logdir.Partition) ([]Source, error) {
 		switch {
 		case s.Log == nil:
 		case s.Suffix == logdir.Deleted:
-			aside[Deleted] = append(aside[Deleted], s)
+			lists.AppendAt(aside, Deleted, s)
 		case s.Suffix == logdir.Cleaned:
-			aside[Cleaned] = append(aside[Cleaned], s)
+			lists.AppendAt(aside, Cleaned, s)
 		case s.Suffix == logdir.Swap && s.BaseOffset >= lowestCleaned:
-			aside[Swap] = append(aside[Swap], s)
+			lists.AppendAt(aside, Swap, s)
 		case s.Suffix == logdir.Swap:
 			swaps = append(swaps, s)
 		default:
@@ -94,7 +95,7 @@ func View(p *logdir.Partition) ([]Source, error) {
 		}
 		for _, s := range plain {
 			if s.BaseOffset >= from && s.BaseOffset < to || bases[s.BaseOffset] {
-				aside[Replaced] = append(aside[Replaced], s)
+				lists.AppendAt(aside, Replaced, s)
 			} else {
 				own.Segments = append(own.Segments, s)
 			}

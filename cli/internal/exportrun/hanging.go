@@ -40,7 +40,7 @@ func (x *Exporter) committedByPlans(p *incident.Partition) []repair.CrashTxn {
 		x.proved = map[string][]repair.CrashTxn{}
 		for _, t := range runbook.OpenTransactions(x.Paths.Applied) {
 			if name := fmt.Sprintf("%s-%d", t.Topic, t.Partition); t.EndedBy == repair.ByOperator && t.Committed() {
-				x.proved[name] = append(x.proved[name], t)
+				lists.AppendAt(x.proved, name, t)
 			}
 		}
 	}

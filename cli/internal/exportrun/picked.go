@@ -40,7 +40,7 @@ func covers(picks []Pick, offset int64) bool {
 func (x *Exporter) exportPicked(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
 	byLog := map[string][]Pick{}
 	for _, pick := range x.o.Picked[p.Name] {
-		byLog[pick.Log] = append(byLog[pick.Log], pick)
+		lists.AppendAt(byLog, pick.Log, pick)
 	}
 	hanging := x.hanging(ctx, p)
 	var sources []*export.Source

@@ -9,6 +9,7 @@ import (
 	"kafsck/batch"
 	"kafsck/broker"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -94,7 +95,7 @@ func (c *compactor) readAborted(f logdir.OpenFile, size int64) error {
 		if err != nil {
 			return err
 		}
-		c.aborted[t.ProducerID] = append(c.aborted[t.ProducerID], t)
+		lists.AppendAt(c.aborted, t.ProducerID, t)
 	}
 	return nil
 }

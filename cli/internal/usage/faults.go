@@ -148,7 +148,7 @@ func (r *Report) abortTransactions(list []*Replica) (out []Remedy) {
 	byPartition := map[int32][]*Replica{}
 	for _, x := range list {
 		if x.Held {
-			byPartition[x.Dir.Partition] = append(byPartition[x.Dir.Partition], x)
+			lists.AppendAt(byPartition, x.Dir.Partition, x)
 		}
 	}
 	for _, x := range list {

@@ -19,6 +19,7 @@ import (
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/logs/stored"
 	"kafsck/logdir"
@@ -212,7 +213,7 @@ func (r *Report) listErrors() {
 		err := cmp.Or(x.Err, x.recordsErr)
 		switch failed, hasPath := errors.AsType[logdir.PathError](err); {
 		case err == stored.ErrOlderSegments || err == errNoRecords:
-			unanswered[err] = append(unanswered[err], x)
+			lists.AppendAt(unanswered, err, x)
 		case hasPath:
 			r.Errors = append(r.Errors, failed)
 		case err != nil:

@@ -92,7 +92,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 			eligible := slices.Concat(last.ISR, last.ELR)
 			r.lastEligible = len(last.Replicas) > 1 && slices.Equal(eligible, []int32{node})
 			r.uncovered = !present[name] && !model.LacksAnyOf(cl, last.Replicas)
-			out[b] = append(out[b], r)
+			lists.AppendAt(out, b, r)
 		}
 	}
 	for _, list := range out {

@@ -78,7 +78,7 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 					present[p.Name()] = true
 				}
 				if b.IDKnown && !d.Partial && !d.Incomplete && d.HighWatermarks != nil && d.HighWatermarks.OffsetFile != nil {
-					dirs[b.ID] = append(dirs[b.ID], d)
+					lists.AppendAt(dirs, b.ID, d)
 				}
 			}
 		}

@@ -71,7 +71,7 @@ func epochDifferences(inc *model.Inputs, p *model.Partition) map[*model.Copy][]e
 		}
 		for _, d := range epoch.Compare(epoch.Comparison{File: c.Log.Checkpoint, Loaded: c.Log.Loaded, LogStart: c.Log.LogStartOffset, LogEnd: c.Log.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1, Live: true}) {
 			if d.Kind == epoch.NotMonotonic || d.Kind == epoch.BeyondEnd || d.Kind == epoch.AtEnd {
-				out[c] = append(out[c], d)
+				lists.AppendAt(out, c, d)
 			}
 		}
 		model.ExcuseEpochSkew(p, c, out[c])

@@ -39,7 +39,7 @@ func (s *SpaceSigns) Findings(clusters []*model.Cluster) (out []finding.Finding)
 	defer s.mu.Unlock()
 	byDir := map[*logdir.LogDir][]check.SpaceSign{}
 	for _, x := range s.list {
-		byDir[x.LogDir] = append(byDir[x.LogDir], x)
+		lists.AppendAt(byDir, x.LogDir, x)
 	}
 	for _, cl := range clusters {
 		for _, b := range cl.Brokers {

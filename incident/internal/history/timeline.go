@@ -226,7 +226,7 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 				e.MetadataOffset, e.Says = at, fmt.Sprintf("controller %d replays the election at %s (not a new election): %s", l.Broker, cl.Numbering().Position(at), l.Text)
 			}
 			t.at(&e, l.TimeMs, BrokerClock, l.Broker)
-			byFile[l.File] = append(byFile[l.File], e)
+			lists.AppendAt(byFile, l.File, e)
 		}
 	}
 	for k, lines := range t.inc.Lines.ByPartition {

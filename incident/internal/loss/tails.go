@@ -24,7 +24,7 @@ func beyondEnds(p *model.Partition, leader *model.Copy) (out []model.Loss, err e
 		if err != nil {
 			return nil, err
 		}
-		byEnd[end] = append(byEnd[end], c)
+		lists.AppendAt(byEnd, end, c)
 	}
 	for _, end := range lists.SortedKeys(byEnd) {
 		for _, l := range namedBeyond(byEnd[end], end) {

@@ -98,7 +98,7 @@ func findMarkers(c diff.Content, runs []inTransaction) error {
 			return err
 		}
 		for ; len(runs) > 0 && runs[0].span.From <= b.Base; runs = runs[1:] {
-			open[runs[0].producer] = append(open[runs[0].producer], &runs[0])
+			lists.AppendAt(open, runs[0].producer, &runs[0])
 		}
 		if !b.Whole() {
 			clear(open) // it may have been any producer's marker

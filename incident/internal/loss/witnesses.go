@@ -236,7 +236,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 				win.ToMs = cuts[k+1].ms
 			}
 			win.MinISR, win.MinISRSource = model.MinISR(j.p.Config().At(at.offset).OnBroker(c.Leader), j.inc.Options.MinISR, j.inc.Options.MinISRSource)
-			w.Epochs[c.LeaderEpoch] = append(w.Epochs[c.LeaderEpoch], win)
+			lists.AppendAt(w.Epochs, c.LeaderEpoch, win)
 		}
 	}
 	// The timestamps of the holders' batches show under which ISRs the leader wrote.

@@ -44,7 +44,7 @@ func Throttles(inc *model.Inputs, p *CatchupPlan) []ThrottleInForce {
 		add("broker", f.Leader.Name)
 		if !source[f.Topic] {
 			source[f.Topic] = true
-			entities["topic"] = append(entities["topic"], f.Topic)
+			lists.AppendAt(entities, "topic", f.Topic)
 		}
 	}
 	out := []ThrottleInForce{}

@@ -39,7 +39,7 @@ func indexServerLogs(inc *model.Inputs) {
 			}
 			continue
 		}
-		used[cl] = append(used[cl], f)
+		lists.AppendAt(used, cl, f)
 		names, known, about := topicNames(cl), partitionNames(cl), 0
 		for _, e := range f.Events {
 			l := model.LogLine{Event: e, File: f.Name}
@@ -47,12 +47,12 @@ func indexServerLogs(inc *model.Inputs) {
 				l.Topic = names[l.TopicID]
 			}
 			if l.Topic == "" {
-				inc.Lines.Others[cl] = append(inc.Lines.Others[cl], l)
+				lists.AppendAt(inc.Lines.Others, cl, l)
 				about += model.BoolToInt(l.Kind == serverlog.DiskFull)
 				continue
 			}
 			k := model.ClusterPartition{Cluster: cl, Name: fmt.Sprintf("%s-%d", l.Topic, l.Partition)}
-			inc.Lines.ByPartition[k] = append(inc.Lines.ByPartition[k], l)
+			lists.AppendAt(inc.Lines.ByPartition, k, l)
 			if known[k.Name] {
 				about++
 			}

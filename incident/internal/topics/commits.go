@@ -324,12 +324,12 @@ func (s *commitStore) index() {
 			for i := range part.n {
 				r := part.at(i)
 				n := s.log(r)
-				s.byName[n] = append(s.byName[n], r)
+				lists.AppendAt(s.byName, n, r)
 			}
 		}
 		for _, r := range s.positions {
 			n := s.log(r)
-			s.positionsName[n] = append(s.positionsName[n], r)
+			lists.AppendAt(s.positionsName, n, r)
 		}
 	})
 }

@@ -97,7 +97,7 @@ func (g *Groups) Steps(p *model.Partition) (out []Step) {
 	byGroup := map[string][]Step{}
 	for _, c := range g.CommitsOf(p) {
 		if lost := g.isLost(&c); (c.Rules || lost) && !RecreatedSince(p, &c) {
-			byGroup[c.Group] = append(byGroup[c.Group], Step{Commit: c, Lost: lost})
+			lists.AppendAt(byGroup, c.Group, Step{Commit: c, Lost: lost})
 		}
 	}
 	for _, group := range lists.SortedKeys(byGroup) {

@@ -59,7 +59,7 @@ func (g *Groups) ReadersOf(p *model.Partition, leader *model.Copy, losses []mode
 	}
 	for _, c := range slices.Concat(g.store.commits(p.Topic, p.Number), g.shares[nameAndNumber{p.Topic, p.Number}]) {
 		if !c.Pending && c.Offset >= 0 && c.BelongsTo(p) && !RecreatedSince(p, &c) {
-			r.history[c.Group] = append(r.history[c.Group], c)
+			lists.AppendAt(r.history, c.Group, c)
 		}
 	}
 	for _, list := range r.history {

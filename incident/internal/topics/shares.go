@@ -31,7 +31,7 @@ func (g *Groups) readShares(ctx context.Context, t *Source, names map[wire.UUID]
 		mu.Lock()
 		defer mu.Unlock()
 		log := nameAndNumber{c.Topic, c.Partition}
-		g.shares[log] = append(g.shares[log], c)
+		lists.AppendAt(g.shares, log, c)
 	}
 	r := internalReader{Source: t, topic: internaltopic.ShareGroupState, duringPass: true, begin: func(read copyToRead) collector {
 		return &shareCollector{asOf: g.AsOf, copyToRead: read, keep: keep, states: map[shareKey]*shareFold{}}

@@ -358,7 +358,7 @@ func (vs GroupViews) logs() map[nameAndNumber][]uint32 {
 		l.byLog = map[nameAndNumber][]uint32{}
 		for i := range l.placed {
 			n := l.store.log(l.placed[i].row)
-			l.byLog[n] = append(l.byLog[n], uint32(i))
+			lists.AppendAt(l.byLog, n, uint32(i))
 		}
 	}
 	return l.byLog

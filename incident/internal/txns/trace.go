@@ -165,7 +165,7 @@ func (c *clusterTrace) firstLogged(ctx context.Context, l *tracedLog, afterMs in
 			for _, x := range t.Partitions {
 				for _, number := range x.Partitions {
 					if at := (place{x.Topic, number}); t.Last.Cluster == c.cluster {
-						c.starts[at] = append(c.starts[at], t.StartMs)
+						lists.AppendAt(c.starts, at, t.StartMs)
 					}
 				}
 			}

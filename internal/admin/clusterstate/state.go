@@ -99,10 +99,10 @@ func (s *State) buildIndexes() {
 	s.configs, s.byName = map[configKey][]*ConfigChange{}, map[string][]*Topic{}
 	for c := range lists.Pointers(s.Configs) {
 		key := configKey{c.ResourceType, c.ResourceName, c.Name}
-		s.configs[key] = append(s.configs[key], c)
+		lists.AppendAt(s.configs, key, c)
 	}
 	for _, t := range s.Topics {
-		s.byName[t.Name] = append(s.byName[t.Name], t)
+		lists.AppendAt(s.byName, t.Name, t)
 	}
 	s.counts = map[TopicID]int32{}
 	for id := range s.Partitions {

@@ -26,6 +26,9 @@ func AppendNew[S ~[]T, T comparable](list S, items ...T) S {
 	return list
 }
 
+// AppendAt appends an item to the list that a map has for a key.
+func AppendAt[K comparable, T any](m map[K][]T, key K, item T) { m[key] = append(m[key], item) }
+
 // ContainsAny reports whether the two lists have an item in common.
 func ContainsAny[T comparable](list, items []T) bool {
 	return slices.ContainsFunc(list, func(x T) bool { return slices.Contains(items, x) })

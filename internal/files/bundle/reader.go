@@ -16,6 +16,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/flate"
+
+	"kafsck/internal/base/lists"
 )
 
 // Extension ends the name of a bundle by convention.
@@ -231,7 +233,7 @@ func (s *Set) Add(l *Listing) {
 	if s.supplements == nil {
 		s.supplements = map[[2]string][]*Listing{}
 	}
-	s.supplements[l.key()] = append(s.supplements[l.key()], l)
+	lists.AppendAt(s.supplements, l.key(), l)
 }
 
 // Supplements returns the listings of the same directory in the supplements that were added to l's

@@ -125,5 +125,5 @@ func (l *List) add(name string, p *Partition) {
 	if l.partitions == nil {
 		l.partitions = map[string][]*Partition{}
 	}
-	l.partitions[name] = append(l.partitions[name], p)
+	lists.AppendAt(l.partitions, name, p)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logseek"
 	"kafsck/replica"
 )
@@ -95,7 +96,7 @@ func consultCopies(logs []*Log, queries []*query) {
 	}
 	byCRC, byStart, byEnd := map[uint32][]*query{}, map[boundary][]*query{}, map[boundary][]*query{}
 	for _, q := range queries {
-		byCRC[q.CRC] = append(byCRC[q.CRC], q)
+		lists.AppendAt(byCRC, q.CRC, q)
 		if start, end := boundaries(q.log, &q.Block); q.rejected {
 			byStart[start], byEnd[end] = append(byStart[start], q), append(byEnd[end], q)
 		}

@@ -165,8 +165,8 @@ func (b *builder) addFindings(list []finding.Finding) {
 		}
 		x.answered = x.target == nil && b.crash.resolver.FromBundles && !b.HasBundles() // a broker that is given as a bundle makes its own plan
 		b.findings = append(b.findings, x)
-		b.findingsByDir[x.dir] = append(b.findingsByDir[x.dir], x)
-		b.findingsByName[f.At.Partition] = append(b.findingsByName[f.At.Partition], x)
+		lists.AppendAt(b.findingsByDir, x.dir, x)
+		lists.AppendAt(b.findingsByName, f.At.Partition, x)
 	}
 }
 

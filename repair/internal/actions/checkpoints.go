@@ -56,7 +56,7 @@ type lineKey struct {
 
 // editLine makes an action set a line, or remove it if offset is nil.
 func (b *builder) editLine(a *plan.Action, key lineKey, offset *int64) {
-	a.Edits = append(a.Edits, plan.Edit{Op: plan.Line, File: key.file, Line: &plan.OffsetLine{Topic: key.topic, Partition: key.partition, Offset: offset}})
+	a.AddEdits(plan.Edit{Op: plan.Line, File: key.file, Line: &plan.OffsetLine{Topic: key.topic, Partition: key.partition, Offset: offset}})
 	b.lines[key] = true
 }
 

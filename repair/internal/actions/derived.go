@@ -24,16 +24,16 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 		name := w.path(s.Name)
 		switch {
 		case s.Dropped:
-			a.Edits = append(a.Edits, assemble.Remove(name))
+			a.AddEdits(assemble.Remove(name))
 		case s.Changed:
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Compose, File: name, Pieces: s.Pieces})
+			a.AddEdits(plan.Edit{Op: plan.Compose, File: name, Pieces: s.Pieces})
 		case edit.Changed >= 0 && s.Base > edit.Changed && w.transactional(s.Base) && !w.emptySegment(s.Base):
 			// A transaction that is aborted in this segment may have begun, or stayed open, in the changed part of the
 			// log.
-			a.Edits = append(a.Edits, w.rebuild(s.Base, ".txnindex"))
+			a.AddEdits(w.rebuild(s.Base, ".txnindex"))
 		}
 		if s.Dropped || s.Changed {
-			a.Edits = append(a.Edits, w.rebuiltIndexes(s.Base, len(s.Pieces) == 0)...)
+			a.AddEdits(w.rebuiltIndexes(s.Base, len(s.Pieces) == 0)...)
 			w.rebuilt[s.Base], firstChanged = true, min(firstChanged, s.Base)
 		}
 		if !s.Dropped {
@@ -42,7 +42,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	}
 	for _, base := range logedit.Orphans(w.dir) {
 		if spans.Contains(edit.Filled, base, base+1) && !w.rebuilt[base] { // the offsets of the lost segment are now in another one
-			a.Edits = append(a.Edits, w.dropIndexes(base)...)
+			a.AddEdits(w.dropIndexes(base)...)
 			w.rebuilt[base] = true
 		}
 	}
@@ -92,7 +92,7 @@ func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 	w.lineage = lineage
 	if w.epochs.Changed && !fits || !slices.Equal(w.epochs.Old.Loaded.TruncateFromEnd(end), lineage.TruncateFromEnd(end)) ||
 		slices.ContainsFunc(w.epochs.Old.Written, func(e epoch.Entry) bool { return e.StartOffset > end }) {
-		a.Edits = append(a.Edits, assemble.WriteEpochs(assemble.DirName(w.dir), lineage))
+		a.AddEdits(assemble.WriteEpochs(assemble.DirName(w.dir), lineage))
 	}
 }
 
@@ -145,7 +145,7 @@ func (w *dirPlanner) rebuild(base int64, ext string) plan.Edit {
 // marker so that the broker reads the changed part.
 func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, lastBase int64) {
 	if w.t.Dir.CleanShutdown {
-		a.Edits = append(a.Edits, assemble.Remove(plan.CleanMarker))
+		a.AddEdits(assemble.Remove(plan.CleanMarker))
 	}
 	lower := func(name string, ifAbove, to int64) {
 		if at, ok := w.line(name); ok && at > ifAbove && w.dir.State == logdir.Live {

@@ -104,7 +104,7 @@ func (w *dirPlanner) recordFacts() *dirFacts {
 	if n := len(log.Segments); n > 0 {
 		f.first, f.last = log.Segments[0].BaseOffset, log.Segments[n-1].BaseOffset
 	}
-	w.dirs[w.t] = append(w.dirs[w.t], f)
+	lists.AppendAt(w.dirs, w.t, f)
 	w.compareWithSurvivor(f)
 	return f
 }

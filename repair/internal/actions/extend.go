@@ -79,7 +79,7 @@ func (w *dirPlanner) addNewBatches(edit *logedit.Extended, added []plan.NewBatch
 	base, a := edit.End, &edit.Action
 	edit.Segments = slices.DeleteFunc(edit.Segments, func(s logedit.Segment) bool { return s.Base == base })
 	edit.Segments = append(edit.Segments, logedit.Segment{Base: base, Name: assemble.LogName(base)})
-	a.Edits = append(a.Edits, plan.Edit{Op: plan.Generate, File: w.path(assemble.LogName(base)), Batches: added})
+	a.AddEdits(plan.Edit{Op: plan.Generate, File: w.path(assemble.LogName(base)), Batches: added})
 	edit.End += int64(len(added))
 	edit.Generated, a.Extended.To = true, edit.End
 }
@@ -96,11 +96,11 @@ func (w *dirPlanner) closeSegments(edit *logedit.Extended) {
 			continue
 		}
 		if !s.Changed {
-			a.Edits = append(a.Edits, w.rebuiltIndexes(s.Base, w.emptySegment(s.Base) && !(last && edit.Generated))...)
+			a.AddEdits(w.rebuiltIndexes(s.Base, w.emptySegment(s.Base) && !(last && edit.Generated))...)
 			w.rebuilt[s.Base] = true
 		}
 		if !last {
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: snapshotName(w.dir, kept[i+1].Base)})
+			a.AddEdits(plan.Edit{Op: plan.Rebuild, File: snapshotName(w.dir, kept[i+1].Base)})
 		}
 	}
 }

@@ -135,7 +135,7 @@ func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdi
 func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, harmed string) {
 	a.Edits = slices.DeleteFunc(a.Edits, removes(plan.CleanMarker))
 	if as := t.Dir.CleanShutdownAs; as != nil && as.HasBrokerEpoch {
-		a.Edits = append(a.Edits, assemble.Write(plan.CleanMarker, ""))
+		a.AddEdits(assemble.Write(plan.CleanMarker, ""))
 	}
 	a.Why += "; the clean shutdown marker is kept, without its broker epoch, because otherwise a start could truncate " + harmed
 	b.ensureSnapshot(t, a)
@@ -159,7 +159,7 @@ func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 	}
 
 	a.Edits = slices.DeleteFunc(a.Edits, removes(snapshotName(p, end)))
-	a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: snapshotName(p, end), Logs: logs})
+	a.AddEdits(plan.Edit{Op: plan.Rebuild, File: snapshotName(p, end), Logs: logs})
 }
 
 // refuseRescan returns the error for a rescan that would make the next start truncate other logs.

@@ -39,7 +39,7 @@ func (b *builder) restoreMetadata() {
 			subject, missing = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files have the complete metadata, up to offset %d", MetadataDir, end-1), ""
 		}
 		if m := r.Target.Meta; !r.DirectoryID.IsZero() && m.DirectoryID != r.DirectoryID.String() {
-			a.Edits = append(a.Edits, assemble.WriteKRaftMeta(m.NodeID, m.ClusterID, r.DirectoryID))
+			a.AddEdits(assemble.WriteKRaftMeta(m.NodeID, m.ClusterID, r.DirectoryID))
 			subject += ". meta.properties gets the directory.id that the quorum has for this voter"
 		}
 		answer(&a, answers...)

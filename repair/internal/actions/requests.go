@@ -130,7 +130,7 @@ func (w *dirPlanner) rescan() {
 		w.setLine(&a, plan.RecoveryPoints, first)
 	}
 	if w.t.Dir.CleanShutdown {
-		a.Edits = append(a.Edits, assemble.Remove(plan.CleanMarker))
+		a.AddEdits(assemble.Remove(plan.CleanMarker))
 	}
 	if len(a.Edits) > 0 {
 		w.add(a, nil, w.p.Name, "requested with "+w.Rescan[i].Typed)

@@ -142,11 +142,11 @@ func (w *dirPlanner) deriveSnapshots(a *plan.Action, kept []int64, changed int64
 		switch {
 		case f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == name }):
 		case !atSegment && f.BaseOffset != w.end:
-			a.Edits = append(a.Edits, w.remove(f)...)
+			a.AddEdits(w.remove(f)...)
 		case earlier > 0:
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: name})
+			a.AddEdits(plan.Edit{Op: plan.Rebuild, File: name})
 		case slices.Contains(w.badSnapshots(), f.Name): // an intact snapshot stays: it is the only record of the producers before the log start
-			a.Edits = append(a.Edits, w.remove(f)...)
+			a.AddEdits(w.remove(f)...)
 		}
 	}
 }

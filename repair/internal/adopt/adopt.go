@@ -211,7 +211,7 @@ func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, e
 		}
 		for _, c := range t.old.copies[log.Partition] {
 			if c.Log.Partition.LogDir == at.dir {
-				a.Edits = append(a.Edits, reinstate.Remove(c.Log.Partition)...)
+				a.AddEdits(reinstate.Remove(c.Log.Partition)...)
 			}
 		}
 		assemble.AddAction(b.Plan, a)

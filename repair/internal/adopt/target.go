@@ -66,7 +66,7 @@ func findNew(r *logread.Reader, cl *incident.Cluster, name, id string, partition
 				return nil, reinstate.Refuse("the new topic %s already has records, in %s. If an adoption put them there, nothing is left to do. Otherwise the old records would replace them, so either stop its producers, save those records "+
 					"with kafsck export, and delete and create the topic once more, or send the old records to a topic with kafsck export --deleted and kafsck-restore", name, c.Dir)
 			}
-			n.replicas[p.Number] = append(n.replicas[p.Number], place{c.Log.Partition.LogDir, c})
+			lists.AppendAt(n.replicas, p.Number, place{c.Log.Partition.LogDir, c})
 		}
 	}
 	t := currentTopic(cl, name)

@@ -94,9 +94,9 @@ func LinkPromises(p *plan.Plan) {
 	byDir, byPartition := map[plan.FileKey][]int{}, map[plan.FileKey][]int{}
 	for i := range p.Actions {
 		a := &p.Actions[i]
-		byPartition[plan.At(a.Root, a.Partition)] = append(byPartition[plan.At(a.Root, a.Partition)], i)
+		lists.AppendAt(byPartition, plan.At(a.Root, a.Partition), i)
 		if a.Dir != "" || a.Partition == "" { // the key "" holds the actions on the log directory itself
-			byDir[plan.At(a.Root, a.Dir)] = append(byDir[plan.At(a.Root, a.Dir)], i)
+			lists.AppendAt(byDir, plan.At(a.Root, a.Dir), i)
 		}
 	}
 	for x := range lists.Pointers(p.Promises) {

@@ -85,7 +85,7 @@ func (b *Planner) Failure() error {
 		if flags[in] == nil {
 			bundles = append(bundles, in)
 		}
-		flags[in] = append(flags[in], fmt.Sprintf("--%s=%s:%d..%s", m.Detail, m.Partition, m.From, last))
+		lists.AppendAt(flags, in, fmt.Sprintf("--%s=%s:%d..%s", m.Detail, m.Partition, m.From, last))
 	}
 	need := new(NeedDetail)
 	for _, in := range bundles {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/plan"
@@ -80,7 +81,7 @@ func FollowTxns(r *logread.Reader, log PlannedLog, end int64) *TxnOutcomes {
 		}
 	}
 	for t := range logread.Each(r, segment.ScanTxnIndex(bytes.NewReader(entries.Bytes()), int64(entries.Len()))) {
-		e.aborted[t.ProducerID] = append(e.aborted[t.ProducerID], replica.Span{From: t.FirstOffset, To: t.LastOffset + 1})
+		lists.AppendAt(e.aborted, t.ProducerID, replica.Span{From: t.FirstOffset, To: t.LastOffset + 1})
 	}
 	for _, p := range state.Open() {
 		e.open[p.ProducerID] = p.CurrentTxnFirstOffset

@@ -44,8 +44,8 @@ func (c *imageScan) findDuplicates() error {
 	}
 	near := map[int32][]int32{}
 	for p := range shared {
-		near[p.a] = append(near[p.a], p.b)
-		near[p.b] = append(near[p.b], p.a)
+		lists.AppendAt(near, p.a, p.b)
+		lists.AppendAt(near, p.b, p.a)
 	}
 	order := slices.Clone(c.runs)
 	slices.SortStableFunc(order, func(a, b *run) int { return cmp.Or(cmp.Compare(b.batches, a.batches), cmp.Compare(a.pos, b.pos)) })

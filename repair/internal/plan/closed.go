@@ -43,7 +43,7 @@ func (p *Plan) FoldClosedSegments() {
 		if in.File >= before[dir] {
 			return false
 		}
-		if folded[dir] = append(folded[dir], in); len(folded[dir]) == 1 {
+		if lists.AppendAt(folded, dir, in); len(folded[dir]) == 1 {
 			dirs = append(dirs, dir)
 		}
 		return true

@@ -314,6 +314,9 @@ type Promise struct {
 // no input, because it is empty or because a bundle does not list its contents.
 func (a *Action) MovesForeignFolders() bool { return a.Kind == MoveAside && a.Dir == "" }
 
+// AddEdits appends edits to the action.
+func (a *Action) AddEdits(edits ...Edit) { a.Edits = append(a.Edits, edits...) }
+
 // Continuation is the progress of an incident once a plan has been applied.
 type Continuation struct {
 	// Incident is the incident's folder as it was typed, and Evidence is the folder in it for the next copies.

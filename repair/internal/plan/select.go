@@ -96,8 +96,8 @@ func (p *Plan) Select(only, skip []string) error {
 func (p *Plan) named(names []string) (map[string]bool, error) {
 	byName := map[string][]string{}
 	for a := range lists.Pointers(p.Actions) {
-		byName[a.ID] = append(byName[a.ID], a.ID)
-		byName[string(a.Kind)] = append(byName[string(a.Kind)], a.ID)
+		lists.AppendAt(byName, a.ID, a.ID)
+		lists.AppendAt(byName, string(a.Kind), a.ID)
 	}
 	ids := map[string]bool{}
 	for _, name := range names {

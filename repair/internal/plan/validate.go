@@ -317,7 +317,7 @@ func (v *validator) checkPieces(a *Action, e *Edit) string {
 		case x.Position < 0 || x.Length <= 0 || x.Position > in.Size || x.Length > in.Size-x.Position:
 			return fmt.Sprintf("piece %d: %d bytes at position %d are outside %q, which has %d bytes", i, x.Length, x.Position, x.File, in.Size)
 		}
-		taken[FileKey{x.Root, x.File}] = append(taken[FileKey{x.Root, x.File}], x)
+		lists.AppendAt(taken, FileKey{x.Root, x.File}, x)
 	}
 	for at, list := range taken {
 		lists.SortBy(list, func(a Piece) int64 { return a.Position })
@@ -459,7 +459,7 @@ func (v *validator) checkConflicts() error {
 						return c.conflict("action %s edits %q too", o.action.ID, name)
 					}
 				}
-				claims[FileKey{a.Root, name}] = append(claims[FileKey{a.Root, name}], c)
+				lists.AppendAt(claims, FileKey{a.Root, name}, c)
 			}
 		}
 	}

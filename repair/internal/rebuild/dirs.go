@@ -44,7 +44,7 @@ func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 		c.Log.Release()
 		a.Does, a.Why = "partition.metadata with the topic id "+t.id.String(), "a KRaft broker renames a directory without a topic id to -stray"
 		if c.State == replica.Stray {
-			a.Edits = append(a.Edits, reinstate.Remove(dir)...)
+			a.AddEdits(reinstate.Remove(dir)...)
 			a.Does, a.Why = assemble.DirName(dir)+" gets its name back", "a broker set it aside because its metadata did not know the topic"
 			b.Restored++
 		}

@@ -91,7 +91,7 @@ func (b *planner) plan() error {
 	}
 	for _, c := range b.olderSettings {
 		if c.ResourceType == kraft.ResourceTopic {
-			b.olderTopicSettings[c.ResourceName] = append(b.olderTopicSettings[c.ResourceName], c)
+			lists.AppendAt(b.olderTopicSettings, c.ResourceName, c)
 		}
 	}
 	b.planNodes()

@@ -39,7 +39,7 @@ func (b *planner) chooseTopics(all []*diskTopic, remnants []remnant) (chosen, ot
 		if deleted {
 			others = append(others, t)
 		} else {
-			byName[t.name] = append(byName[t.name], t)
+			lists.AppendAt(byName, t.name, t)
 		}
 	}
 	for _, name := range lists.SortedKeys(byName) {

@@ -116,7 +116,7 @@ func (l *Log) Action(kind plan.Kind, t *assemble.Target) (plan.Action, plan.Prom
 	if old := t.Live[a.Dir]; old != nil {
 		for f := range old.AllFiles() {
 			if name := assemble.FilePath(old, f.Name); !written[name] && !f.Mode.IsDir() {
-				a.Edits = append(a.Edits, assemble.Remove(name))
+				a.AddEdits(assemble.Remove(name))
 			}
 		}
 	}

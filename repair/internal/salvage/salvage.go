@@ -157,7 +157,7 @@ func (s *builder) writeLogDirs() {
 			Why:   fmt.Sprintf("taken from %s; the broker assigns a new directory.id", r.meta.Path),
 			Edits: []plan.Edit{assemble.WriteMeta(r.meta)}}
 		if !r.unclean {
-			a.Edits = append(a.Edits, assemble.Write(plan.CleanMarker, ""))
+			a.AddEdits(assemble.Write(plan.CleanMarker, ""))
 			a.Does += ", and the clean shutdown marker"
 			a.Why += "; indexes, producer snapshots and recovery points match the logs, so a start needs no recovery"
 		}

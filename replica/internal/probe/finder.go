@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -134,7 +135,7 @@ func (f *Finder) remember(b *Batch, e indexEntry) {
 		last = max(last, passed[len(passed)-1].position)
 	}
 	if b.Position-last >= waypointBytes {
-		f.waypoints[b.Segment] = append(f.waypoints[b.Segment], indexEntry{b.BaseOffset, b.Position})
+		lists.AppendAt(f.waypoints, b.Segment, indexEntry{b.BaseOffset, b.Position})
 	}
 }
 

@@ -88,7 +88,7 @@ func createCommands(topics []removedTopic) (commands []string) {
 	for i, t := range topics {
 		create[i] = t.old.Successor(t.name)
 		unnamed := command(t, create[i], "")
-		alike[unnamed] = append(alike[unnamed], t.name)
+		lists.AppendAt(alike, unnamed, t.name)
 	}
 	for i, t := range topics {
 		switch names := alike[command(t, create[i], "")]; {

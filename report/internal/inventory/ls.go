@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -46,7 +47,7 @@ func (t *Listing) Add(x *incident.Partition) {
 	t.errors = append(t.errors, x.Errors...)
 	for _, c := range x.Copies {
 		if page.IsSetAside(c.State) {
-			t.rows[c.Dir] = append(t.rows[c.Dir], listed{aside: true, line: asideProse(c)})
+			lists.AppendAt(t.rows, c.Dir, listed{aside: true, line: asideProse(c)})
 			continue
 		}
 		row := listed{cells: rowOf(x, c), newestMs: -1}
@@ -56,7 +57,7 @@ func (t *Listing) Add(x *incident.Partition) {
 				row.newestMs = c.Log.MaxTimestamp
 			}
 		}
-		t.rows[c.Dir] = append(t.rows[c.Dir], row)
+		lists.AppendAt(t.rows, c.Dir, row)
 	}
 }
 

@@ -82,7 +82,7 @@ func unextendedRows(after *repair.AfterCrash) (out []string) {
 	}
 	groups := map[key][]string{}
 	for _, u := range after.Unextended {
-		groups[key{u.Broker, u.Reason}] = append(groups[key{u.Broker, u.Reason}], u.Partition)
+		lists.AppendAt(groups, key{u.Broker, u.Reason}, u.Partition)
 	}
 	var rows words.Phrases
 	for _, k := range slices.SortedFunc(maps.Keys(groups), func(a, b key) int { return cmp.Or(cmp.Compare(a.broker, b.broker), cmp.Compare(a.reason, b.reason)) }) {

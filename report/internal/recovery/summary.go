@@ -65,7 +65,7 @@ func (t *RepairPlan) summary() (out page.Lines) {
 func (t *RepairPlan) groupActions(key func(*repair.Action) string) [][]*repair.Action {
 	groups := map[string][]*repair.Action{}
 	for a := range lists.Pointers(t.Plan.Actions) {
-		groups[key(a)] = append(groups[key(a)], a)
+		lists.AppendAt(groups, key(a), a)
 	}
 	return slices.SortedFunc(maps.Values(groups), func(a, b []*repair.Action) int {
 		return cmp.Or(cmp.Compare(unconfirmed(b), unconfirmed(a)), cmp.Compare(len(b), len(a)), cmp.Compare(key(a[0]), key(b[0])))

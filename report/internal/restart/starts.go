@@ -45,7 +45,7 @@ func (t *Starts) Add(x *incident.Partition) {
 	for _, ps := range x.Starts {
 		t.total(ps.Start).Add(x, ps, page.PartitionLabel(t.Paths, x))
 		if row, matters := t.row(x, ps); matters || ps.Hidden.From < ps.Hidden.To || t.All {
-			t.parts[ps.Start] = append(t.parts[ps.Start], row)
+			lists.AppendAt(t.parts, ps.Start, row)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func (t *Starts) cautions(out *narrate.Blocks) {
 		for _, d := range b.Dirs {
 			for _, sp := range d.Partitions {
 				if sp.Unsure != "" && sp.Stray == "" {
-					dirs[sp.Unsure] = append(dirs[sp.Unsure], sp.Partition.Dir)
+					lists.AppendAt(dirs, sp.Unsure, sp.Partition.Dir)
 				}
 			}
 		}
