@@ -169,7 +169,7 @@ func PlanCatchup(leader, follower State, from, own Extents, t Truncation) (Catch
 	for _, o := range from.Obstacles {
 		if o.Segment > first.Segment || o.Segment == first.Segment && o.Position >= first.Position {
 			c.Way, c.StuckAt = Stuck, max(o.Offset, end)
-			c.Why = fmt.Sprintf("the leader's log has %s, and no follower can fetch past it", o.Why)
+			c.Why = "the leader's log has " + o.Why + ", and no follower can fetch past it"
 			c.FetchBytes -= max(from.bytes(o.Segment)-o.Position, 0)
 			break
 		}

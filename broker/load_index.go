@@ -130,7 +130,7 @@ func (l *loader) rebuild(x *offsetIndex) error {
 	b := x.offsets
 	b.dropped = false
 	b.entries = make([]offsetEntry, 0, x.entries)
-	lastIndexed := int64(0)
+	var lastIndexed int64
 	for pos := int64(0); int64(len(b.entries)) < x.entries; {
 		w, ok, err := l.next(b.log, pos, b.log.size)
 		if err != nil || !ok {
@@ -167,7 +167,7 @@ func lowerBound(entries, warm int64, cmp func(n int64) (int, error)) (int64, err
 	if entries == 0 {
 		return -1, nil
 	}
-	lo, hi := int64(0), int64(0)
+	var lo, hi int64
 	firstHot := max(0, entries-1-warm)
 	c, err := cmp(firstHot)
 	if err != nil {

@@ -153,7 +153,7 @@ func (l *loader) recoverBatches(s *modelSegment, ps *producerState) (cut int64, 
 // behind that is believed, nil where the file ends, maybe within a batch.
 func (l *loader) recoverAll(s *modelSegment, index *offsetIndex, times *timeIndex, ps *producerState) (valid int64, reason *thrown, err error) {
 	end := s.log.size
-	lastIndexed := int64(0)
+	var lastIndexed int64
 	l.readMax(s, times)
 	for {
 		if u := l.unreadAt(s.log, valid, end); u != nil {

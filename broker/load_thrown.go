@@ -32,7 +32,7 @@ const (
 func (t *thrown) Error() string {
 	switch {
 	case t.file == "":
-		return fmt.Sprintf("%s (%s)", t.what, t.class)
+		return t.what + " (" + t.class + ")"
 	case t.position < 0:
 		return fmt.Sprintf("%s: %s (%s)", t.file, t.what, t.class)
 	}

@@ -2,7 +2,6 @@ package broker
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"kafsck/internal/formats/wire"
@@ -90,10 +89,10 @@ func (s *starter) metadataIdentity() {
 		case d == home:
 			s.abort(d.LogDir.MetaFile.Path, "it is malformed (%s) and is in the metadata log directory (RuntimeException: Encountered I/O error in metadata log directory)", d.LogDir.Meta.Malformed)
 			if !sure {
-				s.Order = fmt.Sprintf("the broker starts without %s if metadata.log.dir is another directory; no directory has a __cluster_metadata-0 to show which one it is", d.LogDir.Path)
+				s.Order = "the broker starts without " + d.LogDir.Path + " if metadata.log.dir is another directory; no directory has a __cluster_metadata-0 to show which one it is"
 			}
 		case !sure:
-			s.Order = fmt.Sprintf("the broker aborts if %s is its metadata log directory (metadata.log.dir, or else the first of log.dirs); no directory has a __cluster_metadata-0 to show which one it is", d.LogDir.Path)
+			s.Order = "the broker aborts if " + d.LogDir.Path + " is its metadata log directory (metadata.log.dir, or else the first of log.dirs); no directory has a __cluster_metadata-0 to show which one it is"
 		}
 	}
 }

@@ -72,7 +72,7 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	if retention == 0 {
 		retention, from = defaultRetention.Milliseconds(), "assuming the default retention.ms of %s, since the topic's setting is unknown"
 	}
-	waiting := int64(0)
+	var waiting int64
 	for _, s := range v.Segments[segment:] {
 		waiting += s.Log.Size
 	}

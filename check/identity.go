@@ -37,7 +37,7 @@ func nodeIDs(c *logdir.Case) (out []finding.Finding) {
 	for _, folder := range lists.SortedKeys(folders) {
 		list := folders[folder]
 		of := map[int32]int{}
-		kraft, lack := false, false
+		var kraft, lack bool
 		for _, d := range list {
 			of[d.Meta.NodeID]++
 			kraft = kraft || d.Meta.Version >= 1 && d.Metadata != nil
@@ -82,7 +82,7 @@ func directoryIDs(c *logdir.Case) (out []finding.Finding) {
 			continue
 		}
 		if u, err := wire.ParseUUID(id); err == nil && u.IsReservedDirectory() {
-			out = append(out, raise(finding.DirectoryID, damage, onBroker(d.Broker.String(), d.MetaFile.Path), fmt.Sprintf("directory.id %s is reserved by Kafka", id),
+			out = append(out, raise(finding.DirectoryID, damage, onBroker(d.Broker.String(), d.MetaFile.Path), "directory.id "+id+" is reserved by Kafka",
 				mismatch(d.MetaFile.Path, "a random id", id)))
 			continue
 		}

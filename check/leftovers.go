@@ -1,7 +1,6 @@
 package check
 
 import (
-	"fmt"
 	"strings"
 
 	"kafsck/finding"
@@ -38,5 +37,5 @@ func leftoverNote(code finding.Code, s Subject, files []*logdir.File, what strin
 	for _, f := range files {
 		size += f.Size
 	}
-	return only(raiseForFiles(code, note, s, files, fmt.Sprintf("%s of %s that %s", words.Quantity(len(files), "file"), inBytes(size), what)))
+	return only(raiseForFiles(code, note, s, files, words.Quantity(len(files), "file")+" of "+inBytes(size)+" that "+what))
 }

@@ -362,8 +362,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		summary = s
 	}
 	first := list[0]
-	at := v.location(first)
-	f := raise(d.code, d.severity, at, summary(n))
+	f := raise(d.code, d.severity, v.location(first), summary(n))
 	f.Count = n
 	ranked := n > 1 && d.severity > note && Has(d.code, DamagedBytes|Tail)
 	isCut := func(a replica.Anomaly) bool { return ranked && v.isCutAt(a) }

@@ -418,7 +418,7 @@ func MetadataForks(forks []MetadataFork) (out []finding.Finding) {
 		f := raisef(finding.MetadataLogDiverges, severity, at, "%s of the metadata log differ from %s on", words.Count(len(k.Sides), "copy", "copies"), where)
 		if own := k.Overruled(); own != nil {
 			f.Severity = damage
-			f.Summary += fmt.Sprintf(": node %s committed its records as the only voter, and other nodes contradict them", own.Broker)
+			f.Summary += ": node " + own.Broker + " committed its records as the only voter, and other nodes contradict them"
 			f.Kafka = "If the others elect a leader, this node truncates its log to theirs. Brokers then rename the partitions of the forgotten topics to -stray."
 			f.Next = fmt.Sprintf("Keep every node stopped, and save each __cluster_metadata-0. If node %s has the cluster's topics, start it as the only voter again, "+
 				"and empty the metadata directories of the nodes that differ from it. Voters cannot be added by formatting new controllers and listing them.", own.Broker)

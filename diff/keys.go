@@ -140,7 +140,7 @@ func (k *latestKeys) appendLatest(out []candidate) ([]candidate, error) {
 	for _, b := range k.buckets {
 		clear(table)
 		part := latestKeys{pending: table, limit: k.limit, store: k.store, shift: k.shift + bucketBits}
-		offset := int64(0)
+		var offset int64
 		for _, page := range b.pages {
 			data, err := k.store.Get(page, &buf)
 			if err != nil {

@@ -287,8 +287,7 @@ func withoutOverlap(a, b Content, opt Options) []Divergence {
 	lineage := contents[high].Lineage()
 	if relation := epoch.Relate(leaderEpochs(contents[low]), leaderEpochs(contents[high])); relation.Kind == epoch.Diverged {
 		common := max(relation.SharedEnd, starts[low])
-		r := newRegion(EpochFork, -1, max(starts[0], starts[1]))
-		d := r.divergence()
+		d := newRegion(EpochFork, -1, max(starts[0], starts[1])).divergence()
 		d.CommonEnd = common
 		for i := range d.Sides {
 			side := &d.Sides[i]
@@ -305,8 +304,7 @@ func withoutOverlap(a, b Content, opt Options) []Divergence {
 	from := ends[low]
 	r := newRegion(onesided, low, from)
 	r.add(high, ends[high], lineage.In(from, ends[high]))
-	d := r.divergence()
-	return tailOf(d, low, contents[low], opt.Ruler)
+	return tailOf(r.divergence(), low, contents[low], opt.Ruler)
 }
 
 func leaderEpochs(c Content) epoch.Log {

@@ -143,7 +143,7 @@ func CountRecords(c Content, b *replica.Block, from, to int64) (int64, error) {
 		return int64(b.Records), nil
 	}
 	runs, err := RecordRuns(c, b, from, to)
-	n := int64(0)
+	var n int64
 	for _, r := range runs {
 		n += r.To - r.From
 	}

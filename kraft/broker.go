@@ -9,7 +9,7 @@ import (
 
 // broker replays the records about registrations (ClusterDelta.replay).
 func (p *replayer) broker(at origin, apiKey uint32, b *schema.Struct) error {
-	e := BrokerEvent{}
+	var e BrokerEvent
 	var id int32
 	if apiKey == keyFenceBroker || apiKey == keyUnfenceBroker {
 		id = b.Int32("id")

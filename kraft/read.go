@@ -203,7 +203,7 @@ func (rd *reader) batch(f *segmentFile, pos int64, v batch.View) error {
 	}
 	at := origin{raftEpoch: rd.raftEpoch(f, pos, &v)}
 	l.RaftEpoch = at.raftEpoch
-	lowest := int64(0)
+	var lowest int64
 	for rec, err := range v.Records(rd.decompressor) {
 		if err == nil && (int64(rec.OffsetDelta) < lowest || rec.OffsetDelta > v.LastOffsetDelta) {
 			err = fmt.Errorf("a record has offset delta %d, outside the range %d to %d", rec.OffsetDelta, lowest, v.LastOffsetDelta)

@@ -13,7 +13,7 @@ import (
 // what is not sound, record for each control and data record of a sound batch. The
 // error is a failed read.
 func (rd *reader) walkSnapshot(f snapshotFile, damage func(Damage), record func(v *batch.View, rec batch.Record)) error {
-	next := int64(0)
+	var next int64
 	for frame, err := range segment.Scan(f.R, f.Size, segment.ScanOptions{NextOffset: 0}) {
 		if err != nil {
 			return named(err, f.Name)

@@ -208,7 +208,7 @@ func parseError(text string, err error) *Error {
 	case strings.HasPrefix(at.Message, `unexpected token Operator("=")`):
 		e.Message = "use == to compare, not ="
 	case strings.HasPrefix(at.Message, "unexpected token "):
-		e.Message = fmt.Sprintf("unexpected %s", strings.TrimPrefix(text[e.From:e.To], " "))
+		e.Message = "unexpected " + strings.TrimPrefix(text[e.From:e.To], " ")
 	}
 	return e
 }

@@ -46,8 +46,7 @@ func (w *rewriter) comparison(n *ast.BinaryNode) term {
 
 // test applies the operator of n to two terms. If a value is missing, only != is true.
 func (w *rewriter) test(n *ast.BinaryNode, l, r term) term {
-	c := binaryAt(n, l.node, n.Operator, r.node)
-	return boolTerm(w.present(c, append(l.absent, r.absent...), n.Operator != "!="), n)
+	return boolTerm(w.present(binaryAt(n, l.node, n.Operator, r.node), append(l.absent, r.absent...), n.Operator != "!="), n)
 }
 
 // isNil rewrites a comparison of t with nil.
@@ -214,6 +213,5 @@ func (w *rewriter) inList(n *ast.BinaryNode, list *ast.ArrayNode) term {
 	if len(out.Nodes) == 0 {
 		return boolTerm(at2(&ast.BoolNode{}, n), n)
 	}
-	c := binaryAt(n, l.node, "in", at2(out, list))
-	return boolTerm(w.present(c, l.absent, true), n)
+	return boolTerm(w.present(binaryAt(n, l.node, "in", at2(out, list)), l.absent, true), n)
 }

@@ -113,7 +113,7 @@ func (f *Fingerprint) Differing(o *Fingerprint) (spans []Span) {
 		spans = append(spans, Span{From: from, To: to})
 		joined = true
 	}
-	i, j := 0, 0
+	var i, j int
 	for i < len(a.windows) || j < len(b.windows) {
 		switch {
 		case j == len(b.windows) || i < len(a.windows) && a.windows[i].key < b.windows[j].key:

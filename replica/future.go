@@ -66,7 +66,7 @@ func (l *Log) locateTimestamp(seg int, ms, limit int64, a *Anomaly) error {
 		return true
 	})
 	if a.Detail = "1 batch of this segment has a timestamp in the future"; n != 1 {
-		a.Detail = fmt.Sprintf("%s batches of this segment have timestamps in the future", humanize.Comma(int64(n)))
+		a.Detail = humanize.Comma(int64(n)) + " batches of this segment have timestamps in the future"
 	}
 	return err
 }

@@ -29,8 +29,7 @@ func Glance(ctx context.Context, src Source) (*Log, error) {
 		if err := ctx.Err(); err != nil {
 			return l, err
 		}
-		s := l.Segments[i]
-		l.Bytes += max(s.Log.Size, 0)
+		l.Bytes += max(l.Segments[i].Log.Size, 0)
 		if err := l.glanceAt(ctx, i); err != nil {
 			return l, err
 		}

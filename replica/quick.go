@@ -101,7 +101,7 @@ func planQuick(ctx context.Context, sources []Source, opt Options, plan probe.Op
 	if skip == nil {
 		return nil
 	}
-	comparedFrom := int64(0)
+	var comparedFrom int64
 	for _, u := range slices.Concat(skip...) {
 		if u.From < plan.CleanedTo {
 			comparedFrom = max(comparedFrom, u.To)

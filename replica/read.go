@@ -192,12 +192,10 @@ var errNeedsFullRead = errors.New("the offsets are out of order, so no part of t
 // only to a live or future replica, not to a directory or file that was set aside.
 func (l *Log) readSmallFiles() {
 	p := l.Partition
-	if l.ownsDirectory() {
-		if p.Epochs != nil {
-			l.Checkpoint = p.Epochs.Entries
-			if l.Checkpoint == nil {
-				l.Checkpoint = []epoch.Entry{}
-			}
+	if l.ownsDirectory() && p.Epochs != nil {
+		l.Checkpoint = p.Epochs.Entries
+		if l.Checkpoint == nil {
+			l.Checkpoint = []epoch.Entry{}
 		}
 	}
 	if l.State != Live && l.State != Future {

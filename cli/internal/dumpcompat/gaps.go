@@ -167,7 +167,7 @@ func (p *pairList) add(a, b int64, why byte) {
 
 // each calls yield for every pair, in the order in which they were added.
 func (p *pairList) each(yield func(a, b int64, why byte)) {
-	last := int64(0)
+	var last int64
 	for buf := p.buf; len(buf) > 0; {
 		d, n := binary.Varint(buf)
 		e, m := binary.Varint(buf[n:])

@@ -267,7 +267,7 @@ func (l *logDump) frame(f *segment.Frame) {
 // tool's.
 func (l *logDump) warnOfHiddenBatches(ctx context.Context, f rofs.File) {
 	n := 0
-	first := int64(0)
+	var first int64
 	for frame, err := range segment.Scan(f, l.chain.size, segment.ScanOptions{From: l.chain.pos, NextOffset: -1}) {
 		if err != nil {
 			l.reportUnread(err)

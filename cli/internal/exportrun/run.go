@@ -240,7 +240,7 @@ func (x *Exporter) finish() error {
 
 // bytesToExport estimates for the progress bar how much of a partition will be read again.
 func (x *Exporter) bytesToExport(p *incident.Partition) (bytes int64) {
-	lost := int64(0)
+	var lost int64
 	for _, l := range p.Losses {
 		if len(l.Copies) > 0 && l.Records != nil {
 			lost += *l.Records

@@ -43,8 +43,7 @@ func hashFiles(ctx context.Context, a *console.App, files []treeFile, each func(
 	for range min(runtime.GOMAXPROCS(0), 8) {
 		workers.Go(func() {
 			for i := range next {
-				fsys := rofs.ZeroFilled(files[i].tree.fsys, files[i].addBadSector)
-				sum, err := manifest.Sum(ctx, fsys, files[i].file, bar.Add)
+				sum, err := manifest.Sum(ctx, rofs.ZeroFilled(files[i].tree.fsys, files[i].addBadSector), files[i].file, bar.Add)
 				results[i] <- result{sum, err}
 			}
 		})

@@ -23,13 +23,13 @@ func (o *Output) identity() identity {
 func (id identity) differenceFrom(want identity) string {
 	switch {
 	case id.version != want.version:
-		return fmt.Sprintf("it was written by kafsck %s, not by %s", id.version, want.version)
+		return "it was written by kafsck " + id.version + ", not by " + want.version
 	case id.command != want.command:
-		return fmt.Sprintf("its command is %s, not %s", id.command, want.command)
+		return "its command is " + id.command + ", not " + want.command
 	case id.count != want.count:
 		return fmt.Sprintf("it is one of %d shards, not of %d", id.count, want.count)
 	case id.flags != want.flags:
-		return fmt.Sprintf("it ran with %s, not with %s", cmp.Or(id.flags, "no flags"), cmp.Or(want.flags, "no flags"))
+		return "it ran with " + cmp.Or(id.flags, "no flags") + ", not with " + cmp.Or(want.flags, "no flags")
 	}
 	return "its inputs had different file names, sizes or times"
 }
@@ -85,7 +85,7 @@ func choose(outputs []*Output) (chosen []*Output, problems []logdir.PathError) {
 // missing returns one error that names all absent shards. It writes long sequences as ranges.
 func missing(run identity, absent func(number int) bool) []logdir.PathError {
 	var names []string
-	shards, partitions := 0, 0
+	var shards, partitions int
 	for k := 1; k <= run.count; k++ {
 		var sequence []string
 		for ; k <= run.count && absent(k); k++ {

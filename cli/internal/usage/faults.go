@@ -186,7 +186,7 @@ func (r *Report) restartCleaner(list []*Replica) []Remedy {
 }
 
 func (r *Report) enableCleaner(list []*Replica) []Remedy {
-	m := Remedy{What: fmt.Sprintf("Set log.cleaner.enable=true and log.cleaner.threads=1 in server.properties, and restart %s. Before each restart, wait until the command lists nothing.", brokers(list)),
+	m := Remedy{What: "Set log.cleaner.enable=true and log.cleaner.threads=1 in server.properties, and restart " + brokers(list) + ". Before each restart, wait until the command lists nothing.",
 		Cost: restartCost, Commands: []string{visible.Command(r.underReplicated(list)...)}}
 	r.addRelease(&m, list, func(_ *broker.StoredLog, c *broker.LogConfig) { c.CleanerDisabled = false })
 	return []Remedy{m}
@@ -195,7 +195,7 @@ func (r *Report) enableCleaner(list []*Replica) []Remedy {
 func (r *Report) resumeUploads(list []*Replica) []Remedy {
 	t := list[0].Topic
 	m := Remedy{Cost: tieredCost,
-		What:     fmt.Sprintf("Let the leaders of %s write to remote storage again. Their server.log has the error.", someTopics(list)),
+		What:     "Let the leaders of " + someTopics(list) + " write to remote storage again. Their server.log has the error.",
 		Commands: []string{visible.Command("grep", "-A3", "Error occurred while copying log segments", "server.log")}}
 	if kafkacmd.TieredOffsets.In(r.Release(t.Cluster)) {
 		m.Commands = append(m.Commands, visible.Command(kafkacmd.LatestTiered(t.Name)...))

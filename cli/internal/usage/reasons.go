@@ -51,9 +51,9 @@ func (x *Replica) why() string {
 	case broker.DirtyRatio:
 		return fmt.Sprintf("This log is %s dirty, and the cleaner waits for more than %s (min.cleanable.dirty.ratio).", percent(x.Cleanable.Ratio()), percent(s.MinDirtyRatio))
 	case broker.CompactionDue:
-		return fmt.Sprintf("This log is %s dirty, and a running broker compacts it within minutes. If that does not happen, see kafsck explain stuck-cleaner.", percent(x.Cleanable.Ratio()))
+		return "This log is " + percent(x.Cleanable.Ratio()) + " dirty, and a running broker compacts it within minutes. If that does not happen, see kafsck explain stuck-cleaner."
 	case broker.StuckCleaner:
-		return fmt.Sprintf("This log is %s dirty, and was due for compaction more than an hour before the broker's last write. The cleaner has probably stopped compacting this log.", percent(x.Cleanable.Ratio()))
+		return "This log is " + percent(x.Cleanable.Ratio()) + " dirty, and was due for compaction more than an hour before the broker's last write. The cleaner has probably stopped compacting this log."
 	case broker.CleanerDisabled:
 		return "Its broker has no log cleaner, so nothing is removed from any compacted topic."
 	}

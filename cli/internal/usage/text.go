@@ -149,7 +149,7 @@ func (p *printer) due(b *narrate.Blocks, held bool) {
 
 func (p *printer) assumptions(b *narrate.Blocks) {
 	values := map[string][]string{}
-	noState, noFile, oldBundle := false, false, false
+	var noState, noFile, oldBundle bool
 	for _, t := range p.Topics {
 		for _, x := range t.Replicas {
 			oldBundle = oldBundle || x.log != nil && x.log.FromOldBundle

@@ -47,7 +47,7 @@ func DeletedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
 	}) {
 		return false
 	}
-	start := int64(0)
+	var start int64
 	for _, other := range p.ReadableLive() {
 		start = max(start, other.Log.LogStartOffset)
 	}

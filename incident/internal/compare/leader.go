@@ -67,10 +67,10 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	switch {
 	case p.Metadata.Removed:
 		r.Removed = true
-		r.Why = fmt.Sprintf("according to the cluster metadata, the topic was deleted (%s)", p.Cluster.Numbering().Position(p.Metadata.Topic.RemovedAt))
+		r.Why = "according to the cluster metadata, the topic was deleted (" + p.Cluster.Numbering().Position(p.Metadata.Topic.RemovedAt) + ")"
 		return nil
 	case p.Metadata.Owner != "":
-		r.Why = fmt.Sprintf("according to the cluster metadata, the topic id belongs to topic %s", p.Metadata.Owner)
+		r.Why = "according to the cluster metadata, the topic id belongs to topic " + p.Metadata.Owner
 		return nil
 	case p.Metadata.Foreign:
 		r.Why = "the cluster metadata has no topic with this id, and the topic name belongs to a topic with another id"

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -34,7 +33,7 @@ func leaderByLogs(p *model.Partition, because string) {
 		for _, c := range p.ReadableLive() {
 			if c.Broker.Is(last.Leader) {
 				r.Leader, r.LeaderCopy, r.Guess = new(c.Broker), c, true
-				r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): according to the server logs the leader was %s", because, says[0])
+				r.Basis, r.Grounds = model.LeaderByGuess, "("+because+"): according to the server logs the leader was "+says[0]
 				r.Why = "guess " + r.Grounds
 				return
 			}

@@ -298,7 +298,7 @@ func reportLeaderBehind(p *model.Partition) {
 		if longest == nil || d.To > longest.To {
 			longest = d
 		}
-		below := int64(0)
+		var below int64
 		if hw := d.B.Log.HighWatermark; hw != nil {
 			below = max(min(*hw, d.To)-d.From, 0)
 		}

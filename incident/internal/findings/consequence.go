@@ -28,8 +28,7 @@ import (
 // loaderOf predicts the load of a copy once, when it is first needed. A failed read is an error of the partition.
 func loaderOf(ctx context.Context, p *model.Partition, c *model.Copy) check.Loader {
 	return sync.OnceValue(func() *broker.Loaded {
-		release := model.LikelyRelease(p.Cluster)
-		loaded, err := model.LoadCopy(ctx, c, release)
+		loaded, err := model.LoadCopy(ctx, c, model.LikelyRelease(p.Cluster))
 		if err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrRoutineStart) {
 			p.ReadFailed(c.Dir, err)
 		}

@@ -89,7 +89,7 @@ func cachedIndexFlaw(r io.ReaderAt, size, base int64, kind logdir.Kind) (string,
 			last = e
 		}
 	case logdir.KindTimeIndex:
-		last := segment.TimeEntry{}
+		var last segment.TimeEntry
 		for e, err := range segment.ScanTimeIndex(r, size, base) {
 			switch {
 			case err != nil:

@@ -41,8 +41,7 @@ func checkDeletedStrays(inc *model.Inputs, p *model.Partition) (found bool) {
 	if len(doomed) == 0 {
 		return false
 	}
-	longest := model.Longest(doomed)
-	records := recordsOf(inc, p, longest)
+	records := recordsOf(inc, p, model.Longest(doomed))
 	release := model.LikelyRelease(p.Cluster)
 	code := finding.StartUnsafe
 	if p.Metadata.Foreign {

@@ -102,11 +102,11 @@ func describeELR(prev, c *kraft.Change) string {
 	left, joined := difference(prev.ELR, c.ELR)
 	switch {
 	case len(c.ELR) == 0 && len(left) == 1:
-		return fmt.Sprintf("ELR emptied: %s is no longer eligible to lead", model.BrokerList(left))
+		return "ELR emptied: " + model.BrokerList(left) + " is no longer eligible to lead"
 	case len(c.ELR) == 0 && len(left) > 1:
-		return fmt.Sprintf("ELR emptied: %s are no longer eligible to lead", model.BrokerList(left))
+		return "ELR emptied: " + model.BrokerList(left) + " are no longer eligible to lead"
 	case len(left)+len(joined) == 0:
-		return fmt.Sprintf("last known ELR is now %s", model.IdList(c.LastKnownELR))
+		return "last known ELR is now " + model.IdList(c.LastKnownELR)
 	}
 	var phrases words.Phrases
 	if len(left) > 0 {

@@ -172,7 +172,7 @@ func (t *Timeline) files(p *model.Partition, c *model.Copy) {
 	on := " on broker " + c.Broker.Name
 	switch c.State {
 	case replica.Deleted, replica.Replaced:
-		row(TimeSetAside, first, fmt.Sprintf("%s%s was last written at this time; truncation, retention or the log cleaner later marked it for deletion", path.Base(first.Path), on))
+		row(TimeSetAside, first, path.Base(first.Path)+on+" was last written at this time; truncation, retention or the log cleaner later marked it for deletion")
 		return
 	case replica.Live:
 	default:
@@ -256,7 +256,7 @@ func (t *Timeline) logDirs() {
 					}
 					e := event(cl, TimeFile)
 					e.Brokers, e.Source, e.rank = []model.BrokerRef{ref}, f.Path, rankFile
-					e.Says = fmt.Sprintf(".kafka_cleanshutdown on broker %s written: it stopped cleanly", ref.Name)
+					e.Says = ".kafka_cleanshutdown on broker " + ref.Name + " written: it stopped cleanly"
 					t.at(&e, f.ModTime.UnixMilli(), FileClock, idOf(ref))
 					t.add(e)
 				}

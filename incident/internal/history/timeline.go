@@ -214,7 +214,7 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 		for l := range lists.Pointers(lines) {
 			e := event(cl, TimeServerLog)
 			e.Partition, e.TopicID, e.Epoch, e.Source, e.rank = partition, topicID, l.Epoch, l.Source(), rankServerLog
-			e.line = int64(l.Line)
+			e.line = l.Line
 			if l.Offset >= 0 {
 				e.From = l.Offset
 			}

@@ -150,7 +150,7 @@ func (m matcher) matchTrace(l *model.Loss) []entry {
 			return nil
 		}
 	}
-	from := int64(0)
+	var from int64
 	if l.From != nil {
 		from = *l.From
 	}

@@ -270,7 +270,7 @@ func guessSuffices(p *model.Partition) bool {
 
 // highestLogEnd is the highest log end of all copies.
 func highestLogEnd(p *model.Partition) int64 {
-	end := int64(0)
+	var end int64
 	for c := range p.ReadableCopies {
 		end = max(end, c.Log.LogEndOffset)
 	}

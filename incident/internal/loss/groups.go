@@ -153,7 +153,7 @@ func (j *Finder) groupsUnknown() string {
 	case skipped > 0:
 		return "parts of __consumer_offsets are damaged"
 	case len(g.Undecoded) > 0:
-		return fmt.Sprintf("%s records of __consumer_offsets could not be decoded: %s", words.Comma(g.Undecoded[0].Count), g.Undecoded[0].Reason)
+		return words.Comma(g.Undecoded[0].Count) + " records of __consumer_offsets could not be decoded: " + g.Undecoded[0].Reason
 	}
 	return ""
 }

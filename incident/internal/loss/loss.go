@@ -55,7 +55,7 @@ func (j *Finder) find() error {
 		j.addReaders(p.Losses, nil)
 		return nil
 	}
-	start := int64(0)
+	var start int64
 	for _, c := range j.p.ReadableLive() {
 		start = max(start, c.Log.LogStartOffset)
 		losses, _, err := j.Under(c)

@@ -164,7 +164,7 @@ func (j *Finder) completeCommit(x *inTransaction) (t topics.LoggedTransaction, h
 				return t, fmt.Sprintf("by the time of the marker at offset %d", x.marker), true
 			}
 		case t.StartMs <= x.firstMs && x.lastMs <= t.UpdateMs:
-			return t, fmt.Sprintf("by the records' timestamps, %s, which come from the producer's clock", time.UnixMilli(x.firstMs).UTC().Format("2006-01-02 15:04:05.000Z")), true
+			return t, "by the records' timestamps, " + time.UnixMilli(x.firstMs).UTC().Format("2006-01-02 15:04:05.000Z") + ", which come from the producer's clock", true
 		}
 	}
 	return t, "", false

@@ -98,7 +98,7 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 		return list, p.unreadable(leader, err)
 	}
 	if offline != "" {
-		return list, p.untold(fmt.Sprintf("broker %s would be the leader, but cannot load this partition: %s", leader.Broker.Name, offline))
+		return list, p.untold("broker " + leader.Broker.Name + " would be the leader, but cannot load this partition: " + offline)
 	}
 	from := extentsOf(leader.Log, true)
 	for _, c := range p.followers(leader, opt) {

@@ -266,7 +266,7 @@ func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Lo
 // copiedLater counts the offsets that are no loss because c's disk was copied too early
 // to have them.
 func (w *leaderPrediction) copiedLater(c *model.Copy) (int64, error) {
-	most := int64(0)
+	var most int64
 	for _, h := range w.p.ReadableLive() {
 		if h == c || h.Log.LogEndOffset <= c.Log.LogEndOffset {
 			continue

@@ -67,7 +67,7 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 		switch {
 		case directory != "":
 		case cluster != "":
-			f.Next += fmt.Sprintf(". The directory.id is unknown; leave it out, and the broker generates one. Or run: %s", strings.Join(kafkacmd.Format(cluster, cl.Metadata != nil && cl.Metadata.KRaftVersion >= 1 && slices.Contains(model.VoterIDs(cl), b.ID)), " "))
+			f.Next += ". The directory.id is unknown; leave it out, and the broker generates one. Or run: " + strings.Join(kafkacmd.Format(cluster, cl.Metadata != nil && cl.Metadata.KRaftVersion >= 1 && slices.Contains(model.VoterIDs(cl), b.ID)), " ")
 		default:
 			f.Next += ". The directory.id is unknown; leave it out, and the broker generates one"
 		}

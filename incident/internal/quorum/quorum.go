@@ -82,7 +82,7 @@ func brokersAreAhead(inc *model.Inputs, cl *model.Cluster) bool {
 	if cl.Metadata == nil || anyCopiedRunning(inc, cl) {
 		return false
 	}
-	end := int64(0)
+	var end int64
 	for _, id := range model.VoterIDs(cl) {
 		own, found := lists.Find(cl.MetadataCopies, func(c model.MetadataDir) bool { return c.Broker.Is(id) })
 		if !found || own.Log.EndOffset >= cl.Metadata.EndOffset {

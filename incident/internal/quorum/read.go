@@ -21,7 +21,7 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 	readBootstraps(inc, cl)
 	work := model.NewWork(inc.Options)
 	defer work.Expect(0)
-	bytes := int64(0)
+	var bytes int64
 	for _, c := range copies {
 		bytes += c.Dir.LogBytes()
 	}

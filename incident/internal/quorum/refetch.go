@@ -49,7 +49,7 @@ func appliedOffset(cl *model.Cluster, b *logdir.Broker) int64 {
 			if known == nil {
 				continue
 			}
-			epoch := int32(0)
+			var epoch int32
 			if p.Epochs != nil && len(p.Epochs.Entries) > 0 {
 				epoch = lists.Last(p.Epochs.Entries).Epoch
 			}

@@ -16,7 +16,7 @@ import (
 // about it.
 func identityObstacles(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) []obstacle {
 	if m := b.Dirs[0].Meta; m != nil && m.Malformed == nil && m.Version >= 1 && m.ClusterID == "" && cl.ID != "" {
-		return []obstacle{{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("its cluster.id is empty, but other nodes have %s (INCONSISTENT_CLUSTER_ID)", cl.ID)}}
+		return []obstacle{{file: b.Dirs[0].MetaFile.Path, why: "its cluster.id is empty, but other nodes have " + cl.ID + " (INCONSISTENT_CLUSTER_ID)"}}
 	}
 	if cl.Metadata == nil || !b.IDKnown || !wholeMeta(b.Dirs[0]) {
 		return nil

@@ -29,7 +29,7 @@ type obstacle struct {
 // snapshot, and the log from the segment in which that ends. loaded is the log after recovery; it
 // may be nil if nothing is damaged.
 func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
-	from := int64(0)
+	var from int64
 	log := c.Log
 	if newest := lists.LastOrNil(log.Snapshots); newest != nil {
 		from = newest.EndOffset

@@ -106,7 +106,7 @@ func newestSoundMetadata(inc *model.Inputs, cl *model.Cluster) (best *model.Meta
 
 // hasWholeState reports whether a log continues without a gap from offset 0 or from an intact snapshot.
 func hasWholeState(l *kraft.Log) bool {
-	from := int64(0)
+	var from int64
 	for _, s := range l.Snapshots {
 		if s.Complete {
 			from = s.EndOffset

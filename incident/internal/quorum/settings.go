@@ -193,7 +193,7 @@ func wrongVoters(cl *model.Cluster, f serverprops.Settings, v broker.Version) ob
 	switch {
 	case len(configured) > 0:
 		o.certain = v.Before(3, 8)
-		o.why = fmt.Sprintf("controller.quorum.voters lists %s, but the quorum consists of %s", nodeList(configured), nodeList(stored)) +
+		o.why = "controller.quorum.voters lists " + nodeList(configured) + ", but the quorum consists of " + nodeList(stored) +
 			words.If(o.certain, "", ". The configured voters may elect no leader, or one that lacks the metadata")
 	case f.HasRole(serverprops.Controller) && f[serverprops.Voters] == "" && f[serverprops.BootstrapServers] != "":
 		o.why = "it has no controller.quorum.voters, but the quorum is static, so this controller does not know that it votes"

@@ -120,7 +120,7 @@ func (l *locatedDirs) obstacle() obstacle {
 		case d.Metadata == nil:
 		case at != "" && at != l.metadata:
 			return obstacle{certain: l.allGiven() || commonEnd(d, at) > 1, advice: advice,
-				why: fmt.Sprintf("it makes %s the metadata directory (metadata.log.dir, or else the first of log.dirs), but the metadata log is in %s", l.metadata, at)}
+				why: "it makes " + l.metadata + " the metadata directory (metadata.log.dir, or else the first of log.dirs), but the metadata log is in " + at}
 		case len(d.Partitions) > 0 && !slices.Contains(l.logs, l.metadata):
 			return obstacle{advice: advice,
 				why: fmt.Sprintf("it has metadata.log.dir=%s, which is not in log.dirs, but %s is in one directory with the partitions", l.metadata, d.Metadata.Dir)}

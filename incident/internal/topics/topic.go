@@ -151,7 +151,7 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 	r.undecoded = map[string]*Undecoded{}
 	groups := reader.List(&model.Inputs{Clusters: r.Inputs.Clusters, Options: &model.Options{
 		Match: func(topic string, _ int32) bool { return topic == r.topic.String() }}})
-	bytes := int64(0)
+	var bytes int64
 	for _, g := range groups {
 		if !r.Shared(g.Ref()) {
 			bytes += g.Bytes()
@@ -320,7 +320,7 @@ func (t *InternalTopic) Total(cl *model.Cluster) int32 {
 	if m == nil {
 		return 0
 	}
-	n := int32(0)
+	var n int32
 	for _, topic := range m.TopicByName(t.Topic.String()) {
 		if topic.RemovedAt < 0 {
 			n = m.PartitionCount(topic.ID, n)

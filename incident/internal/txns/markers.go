@@ -28,7 +28,7 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 	if len(sides) < 2 || sameTransactions(sides) {
 		return
 	}
-	from := int64(0) // bundles and quick reads cover only recent transactions
+	var from int64 // bundles and quick reads cover only recent transactions
 	for _, s := range sides {
 		from = max(from, s.c.Log.TransactionsFrom(), s.c.Log.ReadToEndFrom())
 	}

@@ -134,7 +134,7 @@ func (t *Transactions) Counts() bool {
 
 // Any reports whether any copy holds anything of a transaction.
 func (t *Transactions) Any() bool {
-	return slices.ContainsFunc(t.Copies, func(c CopyTransactions) bool { return c.Any() })
+	return slices.ContainsFunc(t.Copies, CopyTransactions.Any)
 }
 
 // durationText formats a duration in milliseconds, rounded down to a single unit.

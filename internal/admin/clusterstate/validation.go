@@ -132,8 +132,7 @@ func NeverStarts(file map[string]string, key string) (want string) {
 	if BrokerRefusal(broker.Latest, file, key) == "" {
 		return ""
 	}
-	since := definitionOf(settingOfBrokerKey(key)).since
-	return BrokerRefusal(cmp.Or(since, broker.Version{Major: 2, Minor: 4}), file, key)
+	return BrokerRefusal(cmp.Or(definitionOf(settingOfBrokerKey(key)).since, broker.Version{Major: 2, Minor: 4}), file, key)
 }
 
 func (d definition) refusal(v broker.Version, key, raw string) (want string) {

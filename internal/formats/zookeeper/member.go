@@ -107,7 +107,7 @@ func likeness(a, b string) int {
 	numbers := func(path string) []string {
 		return strings.FieldsFunc(path, func(r rune) bool { return !unicode.IsDigit(r) })
 	}
-	prefix, suffix := 0, 0
+	var prefix, suffix int
 	for prefix < min(len(a), len(b)) && a[prefix] == b[prefix] {
 		prefix++
 	}

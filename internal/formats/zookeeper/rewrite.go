@@ -73,7 +73,7 @@ func RewriteLog(w io.Writer, log Log, filter Filter) error {
 	file, end := log.File, int64(headerBytes)
 	file.Size = log.End
 	fill := func(to int64) {
-		zerosTo := int64(0)
+		var zerosTo int64
 		if len(log.Damage) > 0 && !log.Damage[0].Fatal {
 			zerosTo = log.Damage[0].Pos + frameBytes // the length 0 ends the file for ZooKeeper
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash"
 	"hash/adler32"
 	"io"
@@ -81,7 +80,7 @@ func ReadSnapshot(f File, visit func(*Node) bool) (Snapshot, error) {
 		return snap, nil
 	case why != "":
 	case !errors.Is(s.short, io.EOF) && !errors.Is(s.short, io.ErrUnexpectedEOF):
-		why = fmt.Sprintf("the %s data cannot be decompressed", snap.Compression)
+		why = "the " + snap.Compression + " data cannot be decompressed"
 	case snap.Compression == "" && snap.Nodes > 0 && endsWithSeal(file, f.Size):
 		why = "a length points past the end of the file"
 	default:

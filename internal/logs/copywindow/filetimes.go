@@ -56,7 +56,7 @@ func JudgeFileTimes(n Node, now time.Time) FileTimes {
 	// The clock of this machine may be the one that is wrong.
 	latest := slices.MaxFunc([]time.Time{now, metadataEnd}, time.Time.Compare).Add(longestCopy * time.Millisecond)
 	var oldest, newest time.Time
-	dated, possible := 0, 0
+	var dated, possible int
 	for f := range datedFiles(n.Broker) {
 		if dated++; f.ModTime.Before(firstKafka) || f.ModTime.After(latest) {
 			continue

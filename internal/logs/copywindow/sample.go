@@ -165,7 +165,7 @@ func (s sample) window() Window {
 	w := Window{State: Consistent, Times: s.Times, fileTimes: s.keptFileTimes()}
 	metadataMs := s.metadataEndMs()
 	var written, short []int64
-	checkpointMs := int64(0)
+	var checkpointMs int64
 	for _, t := range s.tails {
 		ms := t.TimeMs
 		if modified := s.Times.Of(t.segment.Log); w.fileTimes && !modified.IsZero() {

@@ -127,7 +127,7 @@ func (l *Log) readTail(ctx context.Context, s *logdir.Segment, all bool) (t tail
 			return t, err
 		}
 	}
-	from := int64(0)
+	var from int64
 	for _, u := range l.unread {
 		if u.File == s.Log.Name && u.End() < s.Log.Size {
 			from = u.End()

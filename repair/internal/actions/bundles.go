@@ -65,7 +65,7 @@ func (w *dirPlanner) lacksHashes(from int64) (lacks bool) {
 
 // lacksHeaders is lacksDetail for the headers of the batches that the collector has read.
 func (w *dirPlanner) lacksHeaders(l *replica.Log) (lacks bool) {
-	from := int64(0)
+	var from int64
 	for _, u := range l.Unread {
 		lacks, from = w.Lacks(l, from, u.From, bundle.Batches) || lacks, u.To
 	}

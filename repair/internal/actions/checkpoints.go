@@ -142,7 +142,7 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 			}
 		}
 		a := plan.Action{Kind: plan.RewriteOffsets, Edits: []plan.Edit{assemble.Write(c.name, string(checkpoint.FormatOffsets(lines)))}}
-		subject := fmt.Sprintf("%s with lines for %s of %s", c.name, words.Comma(len(lines)), words.Partitions(len(t.Live)))
+		subject := c.name + " with lines for " + words.Comma(len(lines)) + " of " + words.Partitions(len(t.Live))
 		b.addTo(t, nil, a, list, words.If(len(lines) == 0, "an empty "+c.name, subject), "a partition without a usable line "+c.without)
 	}
 }

@@ -164,7 +164,7 @@ func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 
 // refuseRescan returns the error for a rescan that would make the next start truncate other logs.
 func (b *builder) refuseRescan(a *plan.Action, harmed string) error {
-	why := fmt.Sprintf("this would remove the clean shutdown marker, and the next start would then truncate %s. Repair that log or move it away first", harmed)
+	why := "this would remove the clean shutdown marker, and the next start would then truncate " + harmed + ". Repair that log or move it away first"
 	for t := range lists.Pointers(b.Rescan) {
 		if fmt.Sprintf("%s-%d", t.Topic, t.Partition) == a.Partition {
 			return &Uncut{t.Typed, why}

@@ -64,7 +64,7 @@ func (b *builder) estimateStartReads() {
 		if p == nil {
 			continue
 		}
-		r := plan.StartReads{}
+		var r plan.StartReads
 		was, ok := t.Dir.RecoveryPoints.Line(p)
 		if ok {
 			r.Was, r.RecoveryPoint = &was, was

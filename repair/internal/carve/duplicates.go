@@ -139,7 +139,7 @@ func (c *imageScan) compare(a, b *run) error {
 		return nil
 	}
 	x, y := newHeaderCursor(c, a), newHeaderCursor(c, b)
-	same, onlyA, onlyB := int64(0), int64(0), int64(0)
+	var same, onlyA, onlyB int64
 	x.skip(from)
 	y.skip(from)
 	for x.ok && y.ok && (x.from < to || y.from < to) {
@@ -185,7 +185,7 @@ func (c *imageScan) joinOverlapping(a, b *run) {
 		return
 	}
 	y := newHeaderCursor(c, b)
-	dropped, records := int64(0), int64(0)
+	var dropped, records int64
 	for y.ok && y.from < a.to {
 		dropped++
 		records += y.records

@@ -136,8 +136,7 @@ func (c *imageScan) steps(heads []*run, each func(step)) {
 		if a == b || a.copyOf != nil || a.next != nil || b.prev != nil || b.from < a.to || b.magic[0] < a.magic[1] || c.differ(a, b) {
 			return
 		}
-		score := c.scoreStep(a, b)
-		each(step{a, b, max(score, math.MinInt32/2) + more, more > 0})
+		each(step{a, b, max(c.scoreStep(a, b), math.MinInt32/2) + more, more > 0})
 	}
 	for _, a := range c.runs {
 		if a.next == nil && a.copyOf == nil {
@@ -185,7 +184,7 @@ func (c *imageScan) producerSteps(add func(a, b *run, more int32)) {
 
 // scoreStep sums the evidence for and against linking a to b.
 func (c *imageScan) scoreStep(a, b *run) int32 {
-	score := int32(0)
+	var score int32
 	exact := b.from == a.to
 	if exact {
 		switch crc, length, torn := c.tornHeaderAfter(a); {

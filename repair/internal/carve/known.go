@@ -193,7 +193,7 @@ func (c *imageScan) nameLog(l *CarvedLog, chain []*run, rivals []int) {
 	}
 	for _, r := range chain {
 		if len(r.votes) > 1 {
-			l.Doubts = append(l.Doubts, fmt.Sprintf("its batches match the logs of %s equally well", words.List(lists.SortedKeys(r.votes))))
+			l.Doubts = append(l.Doubts, "its batches match the logs of "+words.List(lists.SortedKeys(r.votes))+" equally well")
 			return
 		}
 	}

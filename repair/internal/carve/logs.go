@@ -131,7 +131,7 @@ func (c *imageScan) summarize(chain []*run) CarvedLog {
 		Holes: []CarvedGap{}, Assumed: []string{}, Doubts: []string{}, Epochs: epoch.Cache{}}
 	var codecs uint8
 	more := 0
-	cut := int64(0)
+	var cut int64
 	for i, r := range chain {
 		l.Batches += r.batches
 		l.Records += r.records
@@ -173,10 +173,10 @@ func (c *imageScan) summarize(chain []*run) CarvedLog {
 		}
 	}
 	if more > 0 {
-		l.Assumed = append(l.Assumed, fmt.Sprintf("and so on for %s more", words.Quantity(more, "piece")))
+		l.Assumed = append(l.Assumed, "and so on for "+words.Quantity(more, "piece")+" more")
 	}
 	if cut > 0 {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("%s inside the claimed length of a damaged batch, but that length could not be confirmed", words.Count(cut, "batch is", "batches are")))
+		l.Doubts = append(l.Doubts, words.Count(cut, "batch is", "batches are")+" inside the claimed length of a damaged batch, but that length could not be confirmed")
 	}
 	for k := batch.None; k <= batch.Zstd; k++ {
 		if codecs&(1<<k) != 0 {
@@ -197,6 +197,6 @@ func (c *imageScan) noteConflicts(l *CarvedLog, owner []int) {
 		}
 	}
 	if with := lists.SortedKeys(seen); len(with) > 0 {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("it shares some batches with %s but differs elsewhere, so it diverged or was compacted at another time", words.Plural(len(with), "log ", "logs ")+words.Some(words.Each(with), 4)))
+		l.Doubts = append(l.Doubts, "it shares some batches with "+words.Plural(len(with), "log ", "logs ")+words.Some(words.Each(with), 4)+" but differs elsewhere, so it diverged or was compacted at another time")
 	}
 }

@@ -116,7 +116,7 @@ func (d *draft) objection(e epoch.Entry, own *EpochEntry, s *sibling) string {
 	d.compare(s)
 	why := d.contradiction(e)
 	if why == "" && e.StartOffset >= s.common {
-		why = fmt.Sprintf("this log has no batch in common with %s from that offset on", s.name())
+		why = "this log has no batch in common with " + s.name() + " from that offset on"
 	}
 	if why != "" && s.divergesAt <= e.StartOffset {
 		why += fmt.Sprintf("; the two logs diverge at offset %d", s.divergesAt)

@@ -96,7 +96,7 @@ func (s *editor) describeHole(h *hole) {
 	switch {
 	case h.filled():
 		runs := h.patch.Runs
-		s.use(takeBatches, fmt.Sprintf("%s (%s) from %s", words.Offsets(runs[0].Base, runs[len(runs)-1].Next()), words.Batches(h.patch.Batches), s.donorNames(h)))
+		s.use(takeBatches, words.Offsets(runs[0].Base, runs[len(runs)-1].Next())+" ("+words.Batches(h.patch.Batches)+") from "+s.donorNames(h))
 		changesRecords = h.kind != suspectEpoch
 	case h.kind == excessiveEpoch:
 		s.use(dropBadEpoch, fmt.Sprintf("%s, which claim leader epoch %d,", offsets, h.epoch), s.lostParts(h, h.loss("the records are intact, but their leader epoch is wrong"))...)

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"fmt"
 	"iter"
 	"maps"
 	"path"
@@ -63,7 +62,7 @@ func (r *Root) On(file string) string {
 type Unnamed struct{ Name, Has string }
 
 func (u *Unnamed) Error() string {
-	return fmt.Sprintf("%s is not the id or the kind of any action in this plan (it has %s)", u.Name, u.Has)
+	return u.Name + " is not the id or the kind of any action in this plan (it has " + u.Has + ")"
 }
 
 // Select keeps and confirms the actions named in only, by ID or kind, with those that they depend on; an empty

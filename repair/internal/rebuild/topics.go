@@ -79,7 +79,7 @@ func (b *planner) addTopic(t *diskTopic) error {
 			t.id = known.ID
 		}
 	}
-	count := int64(0)
+	var count int64
 	for number := range t.partitions {
 		count = max(count, int64(number)+1)
 	}
@@ -126,7 +126,7 @@ func (b *planner) olderState(t *kraft.Topic, number int32) *kraft.Change {
 // the older metadata. Otherwise they would set those replicas aside when they return. found is false if no copy is
 // known.
 func (b *planner) assign(d *diskPartition, older *kraft.Change) (p plan.RebuiltPartition, found bool) {
-	highest := int32(0)
+	var highest int32
 	if d != nil {
 		leader := slices.MinFunc(d.best, func(x, y *incident.Copy) int { return cmp.Compare(b.leads[x.Broker.ID], b.leads[y.Broker.ID]) })
 		p.Leader, highest = leader.Broker.ID, max(d.epoch, 0)

@@ -40,7 +40,7 @@ func (w *partitionBuilder) leaderOrNewest(usable []*source) (*source, string) {
 	why, doubt := r.Why, words.If(r.Judged, "", "; "+r.Reason)
 	switch {
 	case found && !r.Guess:
-		return leader, fmt.Sprintf("%s leads (%s)%s", leader.name(), why, doubt)
+		return leader, leader.name() + " leads (" + why + ")" + doubt
 	case found && !flipped:
 		equal := where(live, func(x *source) bool { return w.compareHistories(x, leader) == 0 })
 		best := slices.MinFunc(slices.Insert(equal, 0, leader), w.compareDamage)
@@ -51,7 +51,7 @@ func (w *partitionBuilder) leaderOrNewest(usable []*source) (*source, string) {
 		why += ", but no intact batch of broker " + r.Leader.Name + " is among the inputs"
 	}
 	best := slices.MinFunc(usable, w.compareCopies)
-	return best, fmt.Sprintf("%s has the longest log of those with the newest epoch; the leader is unknown (%s)", best.name(), why)
+	return best, best.name() + " has the longest log of those with the newest epoch; the leader is unknown (" + why + ")"
 }
 
 func where(list []*source, keep func(*source) bool) []*source {
@@ -118,7 +118,7 @@ func (w *partitionBuilder) chooseEmpty() {
 	for _, x := range w.sources {
 		if x.rank == 0 && len(x.Segments) > 0 && x.Bytes == 0 {
 			w.ref = x
-			w.Why = fmt.Sprintf("%s has an empty log, and no other copy has a batch either", x.name())
+			w.Why = x.name() + " has an empty log, and no other copy has a batch either"
 			return
 		}
 	}

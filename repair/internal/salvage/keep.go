@@ -70,7 +70,7 @@ func (w *partitionBuilder) describe() string {
 	}
 	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, words.Few(from, 3))
 	if n := len(w.Gaps); n > 0 {
-		s += fmt.Sprintf("; %s", words.Quantity(n, "gap"))
+		s += "; " + words.Quantity(n, "gap")
 	}
 	return s
 }

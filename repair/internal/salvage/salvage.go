@@ -154,7 +154,7 @@ func (s *builder) writeLogDirs() {
 		}
 		m := r.meta.Meta
 		a := plan.Action{Kind: plan.WriteDirectory, Root: r.Index, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
-			Why:   fmt.Sprintf("taken from %s; the broker assigns a new directory.id", r.meta.Path),
+			Why:   "taken from " + r.meta.Path + "; the broker assigns a new directory.id",
 			Edits: []plan.Edit{assemble.WriteMeta(r.meta)}}
 		if !r.unclean {
 			a.AddEdits(assemble.Write(plan.CleanMarker, ""))

@@ -205,7 +205,7 @@ func (w *partitionBuilder) noteUncomparedTail() {
 func (w *partitionBuilder) noteWideEnd() {
 	if b := w.result.lastBlock; b != nil && w.lastWide && !w.hasCompactPolicy() {
 		if n := placement.NeededWidth(b); n > 0 {
-			w.note("the log end may be too high: the last batch claims offsets %d–%d but has %s, and nothing else shows that this log was compacted", b.Base, b.Last, words.Records(int(min(n, math.MaxInt32))))
+			w.note("the log end may be too high: the last batch claims offsets %d–%d but has %s, and nothing else shows that this log was compacted", b.Base, b.Last, words.Records(min(n, math.MaxInt32)))
 		}
 	}
 }

@@ -217,7 +217,7 @@ func (c *cursor) take() (*entry, error) {
 // both functions add them back.
 func scanOffsets(base *int64) func(io.ReaderAt, int64, func(key, val int64)) error {
 	return func(r io.ReaderAt, size int64, add func(key, val int64)) error {
-		n := int64(0)
+		var n int64
 		for e, err := range segment.ScanIndex(r, size, *base) {
 			if err != nil {
 				return err
@@ -234,7 +234,7 @@ func scanOffsets(base *int64) func(io.ReaderAt, int64, func(key, val int64)) err
 
 func scanTimes(base *int64) func(io.ReaderAt, int64, func(key, val int64)) error {
 	return func(r io.ReaderAt, size int64, add func(key, val int64)) error {
-		n := int64(0)
+		var n int64
 		for e, err := range segment.ScanTimeIndex(r, size, *base) {
 			if err != nil {
 				return err

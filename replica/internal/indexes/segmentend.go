@@ -117,7 +117,7 @@ func (w *Watcher) checkSizes(s *logdir.Segment) {
 			continue
 		case c.shape.Entries == 0 && needed && w.closed && w.prevEnd > segment.DefaultIndexInterval:
 			// A smaller .log needs no entry yet, so its index may legitimately contain only zeros.
-			a.Kind, a.Detail = full, fmt.Sprintf("%s bytes of zeros, although the .log has %s bytes", humanize.Comma(c.file.Size), humanize.Comma(s.Log.Size))
+			a.Kind, a.Detail = full, humanize.Comma(c.file.Size)+" bytes of zeros, although the .log has "+humanize.Comma(s.Log.Size)+" bytes"
 		default:
 			a.Kind = anomaly.IndexNotTrimmed
 		}
@@ -130,7 +130,7 @@ func (w *Watcher) reportStale(c *cursor) {
 	if c.bad == 0 || w.closed {
 		return
 	}
-	count := humanize.Comma(int64(c.bad))
+	count := humanize.Comma(c.bad)
 	if c.bad >= watch.MaxBadEntries {
 		count += " or more"
 	}

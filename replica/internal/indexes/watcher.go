@@ -349,7 +349,7 @@ func (w *Watcher) checkSpan(to int64) {
 	hasEntries := w.index.file != nil && w.index.shape.Entries > 0
 	if length-w.biggest > maxSpan && w.closed && undamaged && hasEntries {
 		w.log.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.IndexSpanMissing, Segment: w.seg, File: w.index.file, Position: w.index.cur.number * w.index.width, Length: 0, From: -1, To: -1, Epoch: -1,
-			Want: fmt.Sprintf("an entry about every %s bytes or more often", humanize.Comma(int64(maxSpan))), Got: fmt.Sprintf("none for position %d to %d of the .log", w.prevEntry, to)})
+			Want: "an entry about every " + humanize.Comma(int64(maxSpan)) + " bytes or more often", Got: fmt.Sprintf("none for position %d to %d of the .log", w.prevEntry, to)})
 	}
 	w.prevEntry, w.biggest = to, 0
 }

@@ -39,7 +39,7 @@ func (w *Watcher) nextTxn() error {
 			return err
 		}
 		t := &c.Entry
-		want, got, why := "", "", ""
+		var want, got, why string
 		switch {
 		case t.Refused():
 			want, got, why = "version 0", fmt.Sprintf("version 0x%04x", uint16(t.Version)), "Kafka fails on this entry and does not read the rest of the file"

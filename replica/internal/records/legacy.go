@@ -51,7 +51,7 @@ func (d *recordDecoder) message(it *parcelItem, raw []byte) {
 		return
 	}
 	if extra != 0 {
-		report(anomaly.RecordInvalid, "", "", fmt.Sprintf("%s extra bytes follow the value of the message", humanize.Comma(int64(extra))))
+		report(anomaly.RecordInvalid, "", "", humanize.Comma(int64(extra))+" extra bytes follow the value of the message")
 		return
 	}
 	if codec == batch.None {

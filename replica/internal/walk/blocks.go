@@ -124,7 +124,7 @@ func (w *Walker) emitHoles(next *block.Block) bool {
 	if nextIsReliable && w.prevEnd >= 0 && next.WrittenBase > w.prevEnd {
 		from, to = w.prevEnd, next.WrittenBase
 	}
-	length := int64(0)
+	var length int64
 	for _, h := range holes {
 		if h.segment == first.segment {
 			length += h.length

@@ -1,8 +1,6 @@
 package watch
 
 import (
-	"fmt"
-
 	"kafsck/logdir"
 	"kafsck/replica/internal/anomaly"
 	"kafsck/segment"
@@ -58,5 +56,5 @@ func (l *Log) NotCompared(seg int, file *logdir.File, position int64, why string
 
 // SnapshotTooLarge returns the reason to give SkipCheck for a snapshot that exceeds the decoder's limit.
 func SnapshotTooLarge(p *segment.SnapshotProblem) string {
-	return fmt.Sprintf("the snapshot has %s, but kafsck reads %s", p.Got, p.Want)
+	return "the snapshot has " + p.Got + ", but kafsck reads " + p.Want
 }

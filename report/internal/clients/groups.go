@@ -2,7 +2,6 @@ package clients
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -178,7 +177,7 @@ func (t *Groups) sources() []string {
 	lines := slices.Concat(page.FirstSentences(t.Paths, "Read: ", read), page.FirstSentences(t.Paths, "Not read: ", unread),
 		page.FirstSentences(t.Paths, "Skipped: ", skipped), page.FirstSentences(t.Paths, "Not decoded: ", undecoded))
 	if n := t.Groups.Thinned; n > 0 {
-		lines = append(lines, page.Wrap("Left out: ", fmt.Sprintf("%s intermediate commits, each followed by another within %s. The final offsets are not affected", words.Comma(n), words.Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)))...)
+		lines = append(lines, page.Wrap("Left out: ", words.Comma(n)+" intermediate commits, each followed by another within "+words.Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)+". The final offsets are not affected")...)
 	}
 	return append(lines, t.missing()...)
 }

@@ -147,7 +147,7 @@ func holders(copies []*incident.CopyTransactions) string {
 func whys(rows []openRow, all bool) []string {
 	var lines page.Lines
 	said := map[string]bool{}
-	n, left := 0, 0
+	var n, left int
 	for _, r := range rows {
 		if r.behind {
 			continue

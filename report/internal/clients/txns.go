@@ -61,7 +61,7 @@ type Txns struct {
 // Add adds one partition. Only its text is kept.
 func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []Finished) {
 	rows := openRows(x, tx)
-	open, sure, likely := 0, 0, 0
+	var open, sure, likely int
 	for _, r := range rows {
 		switch {
 		case r.behind:
@@ -87,7 +87,7 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 	t.missing += tx.MissingCount
 	t.contrary += len(tx.Contrary)
 	t.blind = t.blind || tx.CoordinatorUnknown != ""
-	doubtful := int64(0)
+	var doubtful int64
 	for i := range tx.Copies {
 		doubtful = max(doubtful, tx.Copies[i].Doubtful)
 	}
@@ -252,7 +252,7 @@ func copyLines(tx *incident.Transactions) []string {
 	var lines page.Lines
 	var brokers lists.Groups[string, string]
 	for c := range lists.Pointers(tx.Copies) {
-		text := fmt.Sprintf("%s committed, %s aborted", words.Comma(c.Committed), words.Comma(c.Aborted))
+		text := words.Comma(c.Committed) + " committed, " + words.Comma(c.Aborted) + " aborted"
 		if c.Committed+c.Aborted == 0 {
 			text = "no transaction with records here"
 		}
@@ -271,7 +271,7 @@ func copyLines(tx *incident.Transactions) []string {
 // commands returns the commands to run, once for each hanging transaction on a live replica.
 func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 	var lines, aborts page.Lines
-	n, left := 0, 0
+	var n, left int
 	for _, r := range rows {
 		committed := r.Decision == "commit"
 		switch {

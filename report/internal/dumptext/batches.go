@@ -280,7 +280,7 @@ func (t *dumpText) Note(format string, args ...any) {
 func (t *dumpText) Summary(s *DumpSummary) {
 	line := words.Quantity(s.Files, "file")
 	if s.Batches > 0 || s.Other > 0 {
-		line += fmt.Sprintf(", %s, %s", words.Batches(s.Batches), words.Records(s.Records))
+		line += ", " + words.Batches(s.Batches) + ", " + words.Records(s.Records)
 		if s.Shown > 0 && s.Shown != s.Records {
 			line += " (" + words.Comma(s.Shown) + " shown)"
 		}

@@ -35,8 +35,7 @@ var offsetMeaning = map[string]string{
 
 func (t *dumpText) Offsets(kind string, f *checkpoint.OffsetFile) {
 	t.version(f.Version, len(f.Entries), f.Malformed)
-	meaning := cmp.Or(offsetMeaning[kind], "offset")
-	rows := page.Table{Header: []string{"topic", ">partition", ">" + meaning}}
+	rows := page.Table{Header: []string{"topic", ">partition", ">" + cmp.Or(offsetMeaning[kind], "offset")}}
 	for _, e := range f.Entries {
 		rows.Add(valueBare.Show([]byte(e.Topic), t.limit(maxShownValue)), strconv.Itoa(int(e.Partition)), strconv.FormatInt(e.Offset, 10))
 	}

@@ -186,7 +186,7 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 		}
 		where := n.Extent()
 		if n.Partitions == 1 {
-			where = fmt.Sprintf("%s: %s", t.name(n.Single), words.Quantity(n.Elections, "unclean election"))
+			where = t.name(n.Single) + ": " + words.Quantity(n.Elections, "unclean election")
 		}
 		say(word, "%s; %s", where, n.Outcome())
 	case n.Selected == 0:
@@ -257,7 +257,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		at := words.Prefixed(", ", words.TimeOr(r.FromMs, ""))
 		say(fmt.Sprintf("These inputs begin at %s (snapshot %s%s). Earlier elections and deleted topics are not known.", source.Position(r.From), visible.Escape(r.Snapshot), at))
 	default:
-		say(fmt.Sprintf("These inputs begin at %s without a snapshot. The earlier state is not known, and leader epochs may be wrong.", source.Position(r.From)))
+		say("These inputs begin at " + source.Position(r.From) + " without a snapshot. The earlier state is not known, and leader epochs may be wrong.")
 	}
 	if r.Oldest < r.From && h.Log != nil {
 		at := ""
@@ -268,7 +268,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if h.Log.StartOffset >= 0 && h.Log.StartOffset <= r.Oldest {
 			what = "Older records and snapshots reach"
 		}
-		say(fmt.Sprintf("%s back to %s%s, but with gaps.", what, source.Position(r.Oldest), at))
+		say(what + " back to " + source.Position(r.Oldest) + at + ", but with gaps.")
 	}
 	if gaps := spans.Merge(h.State.Gaps); len(gaps) > 0 {
 		var parts words.Phrases

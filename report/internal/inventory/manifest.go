@@ -32,7 +32,7 @@ func (f *InputFile) changed() string {
 	if f.File == nil || f.State != manifest.Changed || f.Was == f.File.Other {
 		return ""
 	}
-	return fmt.Sprintf(": was %s, is %s", of(f.Was), of(f.File.Other))
+	return ": was " + of(f.Was) + ", is " + of(f.File.Other)
 }
 
 // Verified is the result of comparing the inputs with a manifest.

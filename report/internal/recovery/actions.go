@@ -137,7 +137,7 @@ func losesProse(a *repair.Action) string {
 		}
 		one := words.Offsets(l.From, l.To)
 		if l.Records != nil {
-			one += " (" + words.Records(int(*l.Records)) + ")"
+			one += " (" + words.Records(*l.Records) + ")"
 		}
 		if len(l.HeldBy) > 0 {
 			one += ", " + heldByIDs(l.HeldBy)

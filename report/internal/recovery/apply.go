@@ -148,7 +148,7 @@ func (t *Applied) dropped(limit int) []string {
 			where = d.Backups[0]
 		}
 	}
-	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of the inputs (%s) are not in the result, and are kept in %s", words.Bytes(bytes), words.Quantity(len(d.Dropped), "piece"), where))
+	out := page.LabelRow(2, "set aside", words.Bytes(bytes)+" of the inputs ("+words.Quantity(len(d.Dropped), "piece")+") are not in the result, and are kept in "+where)
 	if limit == 0 {
 		return out
 	}

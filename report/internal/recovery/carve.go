@@ -142,7 +142,7 @@ func (t *Carving) table() []string {
 
 // details lists the evidence, holes and doubts of each log.
 func (t *Carving) details() (out []string) {
-	shown, hidden := 0, 0
+	var shown, hidden int
 	for l := range lists.Pointers(t.Logs) {
 		lines := t.detail(l)
 		if len(lines) == 0 {
@@ -268,7 +268,7 @@ func (t *Carving) identifyHint() []string {
 		which = "The partition of " + words.Quantity(n, "log") + " is unknown. "
 	}
 	if t.Done != nil {
-		return page.Wrap("", which+fmt.Sprintf("Look at the records to identify it, for example in %s.", path.Join(t.Done.Out, unknown[0].PlaceName(), unknown[0].Dir)))
+		return page.Wrap("", which+"Look at the records to identify it, for example in "+path.Join(t.Done.Out, unknown[0].PlaceName(), unknown[0].Dir)+".")
 	}
 	if len(t.Typed) > 0 {
 		return page.Wrap("", which+"None of the PATHs has these batches; try another replica or a backup. Or write the logs with --out and identify them by their records.")
@@ -278,7 +278,7 @@ func (t *Carving) identifyHint() []string {
 
 func (t *Carving) searched() []string {
 	s := &t.Stats
-	line := fmt.Sprintf("Searched: %s of %s", words.ExactBytes(s.Bytes), t.File)
+	line := "Searched: " + words.ExactBytes(s.Bytes) + " of " + t.File
 	switch {
 	case s.Holes > 0:
 		line += fmt.Sprintf(" (%s of zeros, %s of them in holes of the file)", words.Bytes(s.Zeros), words.Bytes(s.Holes))

@@ -233,7 +233,7 @@ func (t *RepairPlan) provisional() []string {
 
 // droppedPhrase says how many records a plan drops and who else holds them.
 func droppedPhrase(cost *planverdict.RepairCost) string {
-	s, other := "", ""
+	var s, other string
 	if cost.Dropped.Partitions > 0 {
 		s, other = cost.Dropped.Phrase()+" that the leader lacks", "other "
 		if cost.Other > 0 {

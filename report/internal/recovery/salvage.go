@@ -77,7 +77,7 @@ func (t *Salvage) verdict() []string {
 	s := t.Plan.Salvaged
 	gaps, missing := s.Gaps()
 	var batches, size int64
-	whole, none := 0, 0
+	var whole, none int
 	for _, p := range s.Partitions {
 		batches += p.Batches
 		size += p.Bytes
@@ -194,7 +194,7 @@ func conflictsProse(s *repair.Salvaged) string {
 	if n > 1 {
 		at = ""
 	}
-	return fmt.Sprintf("%s with conflicting offsets (%s%s)", words.Batches(batches), words.Records(records), at)
+	return words.Batches(batches) + " with conflicting offsets (" + words.Records(records) + at + ")"
 }
 
 func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
@@ -211,7 +211,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	}
 	head := name + "  " + logRange(p.LogStartOffset, p.LogEndOffset)
 	if p.Records != nil {
-		head += fmt.Sprintf(", %s in %s", words.Records(*p.Records), words.Batches(p.Batches))
+		head += ", " + words.Records(*p.Records) + " in " + words.Batches(p.Batches)
 	} else {
 		head += ", " + words.Batches(p.Batches) + " of message format 0 or 1"
 	}
@@ -360,7 +360,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 				byGap++
 			}
 		}
-		s := fmt.Sprintf("%s no marker in this log, so read_committed consumers stop at offset %s", words.Count(p.OpenCount, "transaction has", "transactions have"), words.Comma(p.Open[0].From))
+		s := words.Count(p.OpenCount, "transaction has", "transactions have") + " no marker in this log, so read_committed consumers stop at offset " + words.Comma(p.Open[0].From)
 		if byGap > 0 {
 			s += "; the marker of " + words.Plural(p.OpenCount, "it", words.Comma(byGap)+" of them") + " may have been in a gap"
 		}
@@ -372,7 +372,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 			if p.TransactionCount > len(p.Transactions) {
 				more += ", the first " + words.Comma(len(p.Transactions))
 			}
-			out.Row(2, "", fmt.Sprintf("… and %s more, in %s", more, t.all()))
+			out.Row(2, "", "… and "+more+" more, in "+t.all())
 			break
 		}
 		out.Row(2, words.When(i == 0, "txns"), p.Transactions[i].Said())

@@ -252,7 +252,7 @@ func (t *Catchups) requiredRate(b *incident.BrokerCatchup) string {
 		return "new writes use up the entire throttle"
 	}
 	n := &b.Needs[0]
-	s := fmt.Sprintf("%s must be above %s", throttleName(n), rateText(n.Rate))
+	s := throttleName(n) + " must be above " + rateText(n.Rate)
 	if rest := len(b.Needs) - 1; rest > 0 {
 		s += " (and " + words.Quantity(rest, "more throttle") + ")"
 	}
@@ -360,7 +360,7 @@ func (t *Catchups) explainReplica(f *incident.TimedCatchup) string {
 		s += fmt.Sprintf("; offset %d is inside a batch, so the first segment will be %020d.log", f.FetchFrom, f.FirstSegment)
 	}
 	if cut := f.CutByStart; cut.From < cut.To {
-		s += words.If(s == "", "", "; ") + fmt.Sprintf("the broker's start already truncates %s; see %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
+		s += words.If(s == "", "", "; ") + "the broker's start already truncates " + words.Offsets(cut.From, cut.To) + "; see " + t.Paths.Again("predict", "start")
 	}
 	return s
 }

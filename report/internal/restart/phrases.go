@@ -53,7 +53,7 @@ func savedProse(f *verdict.DoomedFile) string {
 
 // zerosProse describes a truncation that removes only zeros.
 func zerosProse(c *incident.CutTotals) string {
-	return fmt.Sprintf("%s of zeros %s truncated, but no record is lost", words.ExactBytes(c.Zeros), words.Plural(c.Zeros, "is", "are"))
+	return words.ExactBytes(c.Zeros) + " of zeros " + words.Plural(c.Zeros, "is", "are") + " truncated, but no record is lost"
 }
 
 // cutProse says how many records and bytes a start truncates.

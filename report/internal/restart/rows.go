@@ -151,7 +151,7 @@ func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
 	if ps.Partition.State == logdir.Delete && len(ps.Gone) > 0 {
 		s := "the directory is deleted, because it was queued for deletion"
 		if ps.RemovedAt >= 0 {
-			s = fmt.Sprintf("the directory is deleted, because the topic was deleted (%s)", ps.Start.Cluster.Numbering().Position(ps.RemovedAt))
+			s = "the directory is deleted, because the topic was deleted (" + ps.Start.Cluster.Numbering().Position(ps.RemovedAt) + ")"
 		}
 		value = append(value, s)
 	}

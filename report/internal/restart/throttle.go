@@ -89,7 +89,7 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 		case f.State == incident.FollowerFuture:
 			add(f.Follower.Name, "replica.alter.log.dirs.io.max.bytes.per.second", r.Move)
 		default:
-			follower, leader := "", ""
+			var follower, leader string
 			if !kafkacmd.DefaultThrottle.In(v) {
 				follower, leader = f.Follower.Name, f.Leader.Name
 			}
@@ -138,7 +138,7 @@ func throttleLists(p *incident.CatchupPlan, r *incident.Rates) (out []throttled)
 
 // throttles says how to set and remove the throttle, and how to watch the progress.
 func (t *Catchups) throttles(out *narrate.Blocks) {
-	follows, moves := false, false
+	var follows, moves bool
 	for f := range lists.Pointers(t.Plan.Followers) {
 		if f.FetchBytes > 0 {
 			moves = moves || f.State == incident.FollowerFuture
