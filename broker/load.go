@@ -160,20 +160,21 @@ func loadWithout(ctx context.Context, p *logdir.Partition, in LoadInput, unread 
 	}
 	err = l.load()
 	var t *thrown
+	out := l.out
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err == nil:
 	case errors.As(err, &t):
-		l.out.Outcome, l.out.Why, l.out.File = BrokerAborts, t.Error(), t.file
+		out.Outcome, out.Why, out.File = BrokerAborts, t.Error(), t.file
 		if t.kind == ioException || t.kind == storageException {
-			l.out.Outcome = DirOffline
+			out.Outcome = DirOffline
 		}
 	default:
 		return nil, fmt.Errorf("%s: %w", p.Dir, err)
 	}
 	l.finish()
-	return l.out, nil
+	return out, nil
 }
 
 // finish runs what the load left to be done at once, and takes stock.

@@ -250,7 +250,8 @@ func (ps *producerState) take() error {
 		return nil
 	}
 	name := segmentName(ps.mapEnd, ".snapshot")
-	f, created, err := ps.l.dir.open(name)
+	l := ps.l
+	f, created, err := l.dir.open(name)
 	if err != nil {
 		return err
 	}
@@ -262,14 +263,14 @@ func (ps *producerState) take() error {
 	for _, p := range ps.producers {
 		f.state = append(f.state, p)
 	}
-	ps.l.forgetStates(f)
+	l.forgetStates(f)
 	ps.snapshots[ps.mapEnd] = name
 	ps.snapEnd = ps.mapEnd
 	who := words.Quantity(len(ps.producers), "producer")
-	if len(ps.l.unread) > 0 {
+	if len(l.unread) > 0 {
 		who = "the producers" // a quick read has not seen all of them
 	}
-	ps.l.act(Action{Action: ActWriteSnapshot, File: name, Why: "the state of " + who + " at offset " + itoa(ps.mapEnd) + "."})
+	l.act(Action{Action: ActWriteSnapshot, File: name, Why: "the state of " + who + " at offset " + itoa(ps.mapEnd) + "."})
 	return nil
 }
 

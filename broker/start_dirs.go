@@ -72,7 +72,8 @@ func (s *starter) names() {
 		if s.BeforeLogs {
 			d.Reached = false
 		}
-		if d.LogDir.Partial || d.LogDir.Bare && !wholeDir(d.LogDir) || refusedMeta(d.LogDir) {
+		logDir := d.LogDir
+		if logDir.Partial || logDir.Bare && !wholeDir(logDir) || refusedMeta(logDir) {
 			continue
 		}
 		check := func(shown, name string) {
@@ -81,12 +82,12 @@ func (s *starter) names() {
 				s.abort(shown, "this directory is not named TOPIC-PARTITION (KafkaException: %s)", err)
 			}
 		}
-		for _, f := range d.LogDir.Unknown {
+		for _, f := range logDir.Unknown {
 			if f.Mode.IsDir() && f.Kind != logdir.KindRemoteIndexCache && f.Name != remoteIndexCache {
 				check(f.Path, f.Name)
 			}
 		}
-		for _, p := range d.LogDir.Partitions {
+		for _, p := range logDir.Partitions {
 			check(p.Dir, baseName(p))
 		}
 	}
@@ -111,7 +112,8 @@ func wholeDir(ld *logdir.LogDir) bool {
 // it. Since 3.8 that includes those without a topic id (LogManager.isStrayReplica); Load has said so
 // already.
 func (s *starter) strays() {
-	if s.opt.Version.Before(3, 0) || s.ZooKeeper {
+	version := &s.opt.Version
+	if version.Before(3, 0) || s.ZooKeeper {
 		return
 	}
 	for _, d := range s.Dirs {
@@ -127,9 +129,9 @@ func (s *starter) strays() {
 			case loaded.Outcome == BecomesStray:
 				sp.Stray = "it has no partition.metadata, and so no topic id"
 			case why == "":
-			case s.opt.Version.DeletesStrays():
+			case version.DeletesStrays():
 				loaded.Outcome, sp.Stray = DirAsDeletion, why
-				if !s.opt.Version.Before(3, 6) {
+				if !version.Before(3, 6) {
 					sp.Unsure = "Kafka 3.6.0 deletes such a directory; 3.6.1 and later rename it to -stray"
 				}
 			default:

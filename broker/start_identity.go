@@ -84,15 +84,16 @@ func (s *starter) metadataDir() (dir *StartedDir, sure bool) {
 func (s *starter) metadataIdentity() {
 	home, sure := s.metadataDir()
 	for _, d := range s.Dirs {
+		logDir := d.LogDir
 		switch {
-		case !refusedMeta(d.LogDir):
+		case !refusedMeta(logDir):
 		case d == home:
-			s.abort(d.LogDir.MetaFile.Path, "it is malformed (%s) and is in the metadata log directory (RuntimeException: Encountered I/O error in metadata log directory)", d.LogDir.Meta.Malformed)
+			s.abort(logDir.MetaFile.Path, "it is malformed (%s) and is in the metadata log directory (RuntimeException: Encountered I/O error in metadata log directory)", logDir.Meta.Malformed)
 			if !sure {
-				s.Order = "the broker starts without " + d.LogDir.Path + " if metadata.log.dir is another directory; no directory has a __cluster_metadata-0 to show which one it is"
+				s.Order = "the broker starts without " + logDir.Path + " if metadata.log.dir is another directory; no directory has a __cluster_metadata-0 to show which one it is"
 			}
 		case !sure:
-			s.Order = "the broker aborts if " + d.LogDir.Path + " is its metadata log directory (metadata.log.dir, or else the first of log.dirs); no directory has a __cluster_metadata-0 to show which one it is"
+			s.Order = "the broker aborts if " + logDir.Path + " is its metadata log directory (metadata.log.dir, or else the first of log.dirs); no directory has a __cluster_metadata-0 to show which one it is"
 		}
 	}
 }

@@ -188,10 +188,11 @@ func restart(l *Loaded, x snapshot) {
 			l.Actions = append(l.Actions, Action{Action: ActDeleteSnapshot, File: f.Name, Bytes: f.Size, Why: why})
 		}
 	}
-	l.Segments = []LoadedSegment{{Base: x.offset}}
-	l.LogStartOffset, l.LogEndOffset, l.RecoveryPoint, l.Epochs = x.offset, x.offset, x.offset, nil
+	offset := x.offset
+	l.Segments = []LoadedSegment{{Base: offset}}
+	l.LogStartOffset, l.LogEndOffset, l.RecoveryPoint, l.Epochs = offset, offset, offset, nil
 	l.EpochFileRewritten = true
-	l.Actions = append(l.Actions, Action{Action: ActCreateSegment, File: fmt.Sprintf("%020d.log", x.offset), Why: "a new log starts at the end of the snapshot"},
+	l.Actions = append(l.Actions, Action{Action: ActCreateSegment, File: fmt.Sprintf("%020d.log", offset), Why: "a new log starts at the end of the snapshot"},
 		Action{Action: ActRewriteEpochs, File: "leader-epoch-checkpoint", Why: "the old log is gone, and so are its epochs"})
 	l.relist(l.Actions[loaded:])
 }

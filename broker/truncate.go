@@ -52,18 +52,19 @@ type Truncation struct {
 // Partition.readRecords; for KIP-101 ReplicaFetcherThread.maybeTruncate of 1.1.
 func Truncate(era Era, leader, follower State) Truncation {
 	t := truncating{era: era, leader: leader, f: follower, how: CutByEpoch}
+	f := &t.f
 	if follower.Legacy {
-		t.f.Epochs = nil
+		f.Epochs = nil
 	}
 	if leader.Legacy {
 		t.leader.Epochs = nil
 	}
-	t.f.Epochs = t.f.Epochs.TruncateFromEnd(t.f.LogEnd)
+	f.Epochs = f.Epochs.TruncateFromEnd(f.LogEnd)
 	t.run()
 	if !t.rebuild {
-		t.cutTo = t.f.LogEnd
+		t.cutTo = f.LogEnd
 	}
-	return Truncation{To: t.f.LogEnd, How: t.how, Rebuild: t.rebuild, CutTo: t.cutTo, Stuck: t.stuck, Rounds: t.rounds, Epochs: t.f.Epochs}
+	return Truncation{To: f.LogEnd, How: t.how, Rebuild: t.rebuild, CutTo: t.cutTo, Stuck: t.stuck, Rounds: t.rounds, Epochs: f.Epochs}
 }
 
 type truncating struct {
@@ -153,15 +154,17 @@ func (t *truncating) agree(e int32, end int64) (to int64, done bool) {
 // leader looks at the offset alone.
 func (t *truncating) fetch() {
 	for {
-		inRange := t.leader.LogStart <= t.f.LogEnd && t.f.LogEnd <= t.leader.LogEnd
-		if t.era == FetchEra && len(t.f.Epochs) > 0 {
-			last := t.f.Epochs.Latest()
+		f := &t.f
+		leader := &t.leader
+		inRange := leader.LogStart <= f.LogEnd && f.LogEnd <= leader.LogEnd
+		if t.era == FetchEra && len(f.Epochs) > 0 {
+			last := f.Epochs.Latest()
 			t.rounds++
-			e, end := t.leader.Epochs.EndOffsetFor(last, t.leader.LogEnd)
+			e, end := leader.Epochs.EndOffsetFor(last, leader.LogEnd)
 			switch {
-			case e < 0 || end < 0 || t.f.LogEnd < t.leader.LogStart:
+			case e < 0 || end < 0 || f.LogEnd < leader.LogStart:
 				inRange = false
-			case e < last || end < t.f.LogEnd:
+			case e < last || end < f.LogEnd:
 				// Every round drops an entry of the cache or lowers the end; but no cache is cut at an end
 				// below 0, which a damaged base offset can make.
 				if to, _ := t.agree(e, end); t.cut(to, CutByEpoch) {
@@ -185,15 +188,16 @@ func (t *truncating) fetch() {
 // anything changed.
 func (t *truncating) outOfRange() bool {
 	start := t.leader.LogStart
+	f := &t.f
 	switch {
 	case t.rebuild:
 		return false // only a leader whose start lies above its end can say so again
-	case t.leader.LogEnd < t.f.LogEnd:
+	case t.leader.LogEnd < f.LogEnd:
 		t.cut(t.leader.LogEnd, CutByLeaderEnd)
 		return true
-	case start > t.f.LogEnd:
-		t.how, t.rebuild, t.cutTo = CutByRebuild, true, t.f.LogEnd
-		t.f.LogStart, t.f.LogEnd, t.f.HighWatermark, t.f.Epochs = start, start, start, nil
+	case start > f.LogEnd:
+		t.how, t.rebuild, t.cutTo = CutByRebuild, true, f.LogEnd
+		f.LogStart, f.LogEnd, f.HighWatermark, f.Epochs = start, start, start, nil
 		return true
 	}
 	return false

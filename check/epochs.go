@@ -53,18 +53,19 @@ func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) (out []finding.Fin
 	}
 	for _, d := range differences {
 		var list []epoch.Difference
+		kind := d.kind
 		for _, x := range ds {
-			if x.Kind == d.kind && !explainedElsewhere(l, x) && (!x.Legitimate || d.kind == epoch.AtEnd || d.kind == epoch.EpochFallsBack || awaitsRebuild(x)) {
+			if x.Kind == kind && !explainedElsewhere(l, x) && (!x.Legitimate || kind == epoch.AtEnd || kind == epoch.EpochFallsBack || awaitsRebuild(x)) {
 				list = append(list, x)
 			}
 		}
 		if len(list) == 0 {
 			continue
 		}
-		swept := slices.Contains(sweeping, d.kind)
+		swept := slices.Contains(sweeping, kind)
 		if swept {
 			for _, x := range ds {
-				if x.Kind != d.kind && !x.Legitimate {
+				if x.Kind != kind && !x.Legitimate {
 					list = append(list, x)
 				}
 			}

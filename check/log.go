@@ -358,17 +358,18 @@ func (v *view) judge(r rule) (out []finding.Finding) {
 
 func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding.Finding {
 	summary := plural(r.one, r.many)
-	if s := summaries[d.code]; s != nil {
+	code := d.code
+	if s := summaries[code]; s != nil {
 		summary = s
 	}
 	first := list[0]
-	f := raise(d.code, d.severity, v.location(first), summary(n))
+	f := raise(code, d.severity, v.location(first), summary(n))
 	f.Count = n
-	ranked := n > 1 && d.severity > note && Has(d.code, DamagedBytes|Tail)
+	ranked := n > 1 && d.severity > note && Has(code, DamagedBytes|Tail)
 	isCut := func(a replica.Anomaly) bool { return ranked && v.isCutAt(a) }
 	slices.SortStableFunc(list, func(a, b replica.Anomaly) int { return weight(b, isCut(b)) - weight(a, isCut(a)) })
 	for i, a := range list {
-		if d.code == finding.ZeroTail && a.Kind == replica.ZeroHole {
+		if code == finding.ZeroTail && a.Kind == replica.ZeroHole {
 			a.From, a.To = -1, -1 // no offset is missing there
 			if i == 0 {
 				f.At.From, f.At.To = -1, -1
@@ -385,12 +386,12 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		if isCut(a) {
 			a.Detail += words.If(a.Detail == "", "", "; ") + "the next start recovers this segment and truncates the log here"
 		}
-		if d.code == finding.ZeroTail && a.Kind == replica.BadChecksum {
+		if code == finding.ZeroTail && a.Kind == replica.BadChecksum {
 			a.Detail, a.Want, a.Got = "the zeros begin inside this batch", "", ""
 		}
 		f.Evidence = append(f.Evidence, v.evidence(a))
 	}
-	if Has(d.code, Tail) && v.lacks != "" && v.last(first.Segment) {
+	if Has(code, Tail) && v.lacks != "" && v.last(first.Segment) {
 		f.AddClaim("%s, so it has lost records", v.lacks)
 		f.At.From, f.At.To = v.end, pastEnd(v.Log)
 	}

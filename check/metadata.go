@@ -194,12 +194,13 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) (out []finding.Finding) 
 		}
 		voter := n.Known && slices.Contains(voters, n.ID)
 		held := p != nil && holdsState(p)
+		name := n.Name
 		switch {
 		case held && p.QuorumStateFile == nil && hasLog(p):
 			if newest != nil && !voter && newest.Brokers[n.ID] != nil {
 				continue // an observer, which never votes
 			}
-			f := raise(finding.VoterLostState, warning, onBroker(n.Name, p.Dir), "the metadata log has no quorum-state file, so this node has forgotten its vote")
+			f := raise(finding.VoterLostState, warning, onBroker(name, p.Dir), "the metadata log has no quorum-state file, so this node has forgotten its vote")
 			f.AddAbout(p.Dir, " holds a log and no quorum-state")
 			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
 			if voter && len(voters) == 1 {
@@ -211,7 +212,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) (out []finding.Finding) 
 			continue
 		case p == nil:
 			if voter {
-				f := raise(finding.VoterLostState, warning, onBroker(n.Name, d.Path), "node "+n.Name+" is a voter, but its metadata directory is missing or on a disk that is not among the inputs",
+				f := raise(finding.VoterLostState, warning, onBroker(name, d.Path), "node "+name+" is a voter, but its metadata directory is missing or on a disk that is not among the inputs",
 					finding.About(d.Path, " has no __cluster_metadata-0; %s", listVoters(voters)))
 				f.Next = "Add the metadata.log.dir directory to the inputs (default: the first of log.dirs). " +
 					"If it is empty, keep the node stopped until the other voters have elected a leader. See kafsck explain voter-lost-state."
@@ -225,13 +226,13 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) (out []finding.Finding) 
 		case newest == nil:
 			why = says("no other copy of the metadata among the inputs shows whether this node votes")
 		case voter:
-			severity, why = loss, says("node %s is a voter: %s", n.Name, listVoters(voters))
+			severity, why = loss, says("node %s is a voter: %s", name, listVoters(voters))
 		case newest.Brokers[n.ID] != nil:
-			severity, why = note, says("in the newest metadata, node %s is a broker and not a voter, so it can simply fetch the metadata again", n.Name)
+			severity, why = note, says("in the newest metadata, node %s is a broker and not a voter, so it can simply fetch the metadata again", name)
 		default:
-			severity, why = loss, says("%s, and the metadata has no broker %s, so this node's role is unknown; controller.quorum.voters may list it", listVoters(voters), n.Name)
+			severity, why = loss, says("%s, and the metadata has no broker %s, so this node's role is unknown; controller.quorum.voters may list it", listVoters(voters), name)
 		}
-		f := raise(finding.VoterLostState, severity, onBroker(n.Name, p.Dir), "the metadata directory is empty, although meta.properties shows that this node was formatted",
+		f := raise(finding.VoterLostState, severity, onBroker(name, p.Dir), "the metadata directory is empty, although meta.properties shows that this node was formatted",
 			finding.About(p.Dir, " has no log, no snapshot and no quorum-state; %s: node.id %d, cluster.id %s", d.MetaFile.Path, d.Meta.NodeID, d.Meta.ClusterID), why)
 		if whole := withState(nodes); len(whole) > 0 {
 			f.AddClaim("metadata directories that hold a log: %s", strings.Join(whole, ", "))

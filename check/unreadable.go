@@ -12,7 +12,8 @@ import (
 // denied reports the files and directories that the broker's user may not read or write.
 func denied(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	list := slices.DeleteFunc(d.Denied(), func(x logdir.Denied) bool {
-		return x.Partition != nil && x.Partition != d.Metadata && !match.takes(x.Partition.Topic, x.Partition.Partition)
+		partition := x.Partition
+		return partition != nil && partition != d.Metadata && !match.takes(partition.Topic, partition.Partition)
 	})
 	if len(list) == 0 {
 		return nil

@@ -42,17 +42,18 @@ func (r *recordCursor) advance() {
 				return
 			}
 		}
+		blocks := r.blocks
 		if r.err == nil {
-			r.err = r.blocks.Err
+			r.err = blocks.Err
 		}
-		if r.head = nil; r.err != nil || !r.blocks.OK {
+		if r.head = nil; r.err != nil || !blocks.OK {
 			return
 		}
-		r.block, r.entries, r.next = r.blocks.Block, r.entries[:0], 0
+		r.block, r.entries, r.next = blocks.Block, r.entries[:0], 0
 		if r.block.Whole() {
 			r.decode()
 		}
-		r.blocks.Advance()
+		blocks.Advance()
 	}
 }
 

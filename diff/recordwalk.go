@@ -66,11 +66,12 @@ type walkSide struct {
 }
 
 func (w *recordWalk) run() error {
-	spans, err := differing(w.sides[0].Content, w.sides[1].Content, w.span.From, w.span.To)
+	span := &w.span
+	spans, err := differing(w.sides[0].Content, w.sides[1].Content, span.From, span.To)
 	if err != nil {
 		return err
 	}
-	done := w.span.From
+	done := span.From
 	for _, s := range spans {
 		if s.From = max(s.From, done); s.From >= s.To {
 			continue
@@ -84,21 +85,22 @@ func (w *recordWalk) run() error {
 		}
 		done = s.To
 	}
-	w.scanKeys(done, w.span.To, 0, 1)
+	w.scanKeys(done, span.To, 0, 1)
 	for side := range w.sides {
-		w.scanKeys(w.span.To, math.MaxInt64, side)
+		w.scanKeys(span.To, math.MaxInt64, side)
 	}
 	if w.err != nil {
 		return w.err
 	}
-	w.out.endsForked = w.inFork()
+	out := w.out
+	out.endsForked = w.inFork()
 	w.regions.close(nil)
-	w.out.conflicts = w.regions.found
+	out.conflicts = w.regions.found
 	if w.skew != nil {
-		w.out.skew = []Divergence{w.skew.divergence()}
+		out.skew = []Divergence{w.skew.divergence()}
 	}
-	w.out.latest, err = w.keys.appendLatest(nil)
-	slices.SortFunc(w.out.latest, func(x, y candidate) int { return cmp.Compare(x.offset, y.offset) })
+	out.latest, err = w.keys.appendLatest(nil)
+	slices.SortFunc(out.latest, func(x, y candidate) int { return cmp.Compare(x.offset, y.offset) })
 	return err
 }
 

@@ -148,13 +148,14 @@ func newer(epoch int32, offset int64, e *entry) bool {
 
 // read goes through the new log and marks the entries.
 func (c *comparison) read() error {
-	if c.log.Log.Lacks(c.log.From, c.log.To, bundle.Records) != nil {
+	log := c.log
+	if log.Log.Lacks(log.From, log.To, bundle.Records) != nil {
 		for i := range c.entries {
 			c.entries[i].mark.Kind = NotCompared
 		}
 		return nil
 	}
-	for r, err := range c.log.Records(c.ctx) {
+	for r, err := range log.Records(c.ctx) {
 		if err != nil {
 			return err
 		}

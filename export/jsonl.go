@@ -94,14 +94,15 @@ func (j *JSONL) Write(r *Record) error {
 		b = appendString(append(b, `,"committed":`...), l.Committed)
 		b = appendString(append(b, `,"acknowledged":`...), l.Acknowledged)
 		b = appendString(append(b, `,"cause":`...), l.Cause)
-		b = appendString(append(b, `,"mark":`...), string(l.Mark.Kind))
-		if l.Mark.Offset >= 0 {
-			b = appendNumber(b, "markOffset", l.Mark.Offset)
+		mark := &l.Mark
+		b = appendString(append(b, `,"mark":`...), string(mark.Kind))
+		if mark.Offset >= 0 {
+			b = appendNumber(b, "markOffset", mark.Offset)
 		} else {
 			b = append(b, `,"markOffset":null`...)
 		}
-		if l.Mark.By != "" {
-			b = appendString(append(b, `,"duplicateBy":`...), l.Mark.By)
+		if mark.By != "" {
+			b = appendString(append(b, `,"duplicateBy":`...), mark.By)
 		}
 	}
 	if !j.Redact {

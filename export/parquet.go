@@ -169,12 +169,13 @@ func (p *Parquet) Write(r *Record) error {
 	}
 	x.Headers = p.headers
 	if l := r.Lost; l != nil {
-		p.lost = lostRow{Committed: l.Committed, Acknowledged: l.Acknowledged, Cause: l.Cause, Mark: string(l.Mark.Kind)}
-		if l.Mark.Offset >= 0 {
-			p.lost.MarkOffset = &l.Mark.Offset
+		mark := &l.Mark
+		p.lost = lostRow{Committed: l.Committed, Acknowledged: l.Acknowledged, Cause: l.Cause, Mark: string(mark.Kind)}
+		if mark.Offset >= 0 {
+			p.lost.MarkOffset = &mark.Offset
 		}
-		if l.Mark.By != "" {
-			p.lost.DuplicateBy = &l.Mark.By
+		if mark.By != "" {
+			p.lost.DuplicateBy = &mark.By
 		}
 		x.Lost = &p.lost
 	}

@@ -212,22 +212,23 @@ func (m *merger) lowest() int {
 // take merges the batch at the head of a copy, with the same batch of all others.
 func (m *merger) take(i int) error {
 	b := &m.sources[i].head
-	if b.view.BaseOffset < m.next {
+	view := &b.view
+	if view.BaseOffset < m.next {
 		return m.fork(i, -1) // cut differently from what was taken
 	}
 	// A copy with precedence begins within this batch: it was cut differently.
 	for k, s := range m.sources[:i] {
-		if s.have && s.head.view.BaseOffset < b.view.NextOffset() {
+		if s.have && s.head.view.BaseOffset < view.NextOffset() {
 			return m.fork(i, k)
 		}
 	}
 	others := []int{}
 	for k := i + 1; k < len(m.sources); k++ {
 		s := m.sources[k]
-		if !s.have || s.head.view.BaseOffset != b.view.BaseOffset {
+		if !s.have || s.head.view.BaseOffset != view.BaseOffset {
 			continue
 		}
-		if s.head.view.CRC != b.view.CRC || s.head.epoch != b.epoch || s.head.view.NextOffset() != b.view.NextOffset() {
+		if s.head.view.CRC != view.CRC || s.head.epoch != b.epoch || s.head.view.NextOffset() != view.NextOffset() {
 			if err := m.fork(k, i); err != nil {
 				return err
 			}
@@ -238,7 +239,7 @@ func (m *merger) take(i int) error {
 	line := &m.out.Copies[i]
 	line.Adds++
 	if m.log.StartOffset < 0 {
-		m.log.StartOffset = b.view.BaseOffset
+		m.log.StartOffset = view.BaseOffset
 	}
 	v := b.view
 	v.PartitionLeaderEpoch = b.epoch

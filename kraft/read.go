@@ -147,14 +147,15 @@ func (rd *reader) follow(b heldBatch) error {
 			return err
 		}
 	}
+	file := b.file
 	switch {
-	case base == rd.next || rd.next < 0 && base == b.file.base:
-		return rd.batch(b.file, b.pos, b.view)
+	case base == rd.next || rd.next < 0 && base == file.base:
+		return rd.batch(file, b.pos, b.view)
 	case base < rd.next:
-		rd.misplaced(b.file, b.pos, b.view)
+		rd.misplaced(file, b.pos, b.view)
 		return nil
 	}
-	rd.held = &heldBatch{b.file, b.pos, b.view.Clone(), rd.lost, b.first}
+	rd.held = &heldBatch{file, b.pos, b.view.Clone(), rd.lost, b.first}
 	return nil
 }
 
@@ -251,7 +252,8 @@ func (rd *reader) loadUpTo(offset int64) error {
 	for len(rd.snapshots) > 0 && rd.snapshots[0].info.EndOffset <= offset {
 		f := rd.snapshots[0]
 		rd.snapshots = rd.snapshots[1:]
-		end := f.info.EndOffset
+		info := f.info
+		end := info.EndOffset
 		if rd.left != nil && rd.left[f.copy] < end {
 			continue // of a line that was given up
 		}
@@ -268,9 +270,10 @@ func (rd *reader) loadUpTo(offset int64) error {
 		}
 		rd.note(end)
 		rd.next = end
-		rd.epoch = f.info.Epoch
-		if end > rd.log.EndOffset {
-			rd.log.EndOffset, rd.log.EndTimeMs, rd.log.RaftEpoch = end, f.info.TimeMs, f.info.Epoch
+		rd.epoch = info.Epoch
+		log := rd.log
+		if end > log.EndOffset {
+			log.EndOffset, log.EndTimeMs, log.RaftEpoch = end, info.TimeMs, info.Epoch
 		}
 	}
 	return nil

@@ -80,11 +80,12 @@ func (rd *reader) verify(f snapshotFile) error {
 // load makes the state that of a complete snapshot.
 func (rd *reader) load(f snapshotFile) error {
 	l, p := rd.log, rd.replayer
-	at := origin{f.info.EndOffset - 1, f.info.TimeMs, f.info.Epoch, true}
+	info := f.info
+	at := origin{info.EndOffset - 1, info.TimeMs, info.Epoch, true}
 	into := p
 	if rd.started {
 		into = newReplayer(&Log{})
-		into.skipPartitions = rd.replayer.skipPartitions
+		into.skipPartitions = p.skipPartitions
 	}
 	sound := true
 	err := rd.walkSnapshot(f, func(Damage) {}, func(v *batch.View, rec batch.Record) {
@@ -108,9 +109,9 @@ func (rd *reader) load(f snapshotFile) error {
 		p.reconcile(at, into.Log)
 		l.addUnknown(into.Unknown...)
 	}
-	f.info.Used = true
+	info.Used = true
 	if l.SnapshotEnd < 0 && !rd.fromZero {
-		l.SnapshotEnd, l.SnapshotName = f.info.EndOffset, f.info.Name
+		l.SnapshotEnd, l.SnapshotName = info.EndOffset, info.Name
 	}
 	if !sound {
 		p.doubt++ // a record that cannot be read: the rest is only almost the state

@@ -27,10 +27,11 @@ type Denied struct {
 
 // directoryFile describes a listed directory. It returns nil if nothing is known of it.
 func directoryFile(f *folder) *File {
-	if f.info == nil {
+	info := f.info
+	if info == nil {
 		return nil
 	}
-	return &File{Name: f.info.Name(), Path: f.shown, ModTime: f.info.ModTime(), Mode: f.info.Mode(), Owner: recordedOwner(f.info)}
+	return &File{Name: info.Name(), Path: f.shown, ModTime: info.ModTime(), Mode: info.Mode(), Owner: recordedOwner(info)}
 }
 
 // recordedOwner returns the owner of a file on disk, in an archive or in a bundle.
@@ -88,12 +89,13 @@ func (d *LogDir) Denied() (list []Denied) {
 	usuallyLacks := map[bool]int{} // for each value of OnlyWriting: the user's own files that lack the permission, minus those that have it
 	for f, p := range d.opened() {
 		granted := f.Mode.Perm()
+		self := d.Self
 		switch {
 		case owns(f):
 			granted >>= 6
-		case user.UID == 0 || f == d.Self:
+		case user.UID == 0 || f == self:
 			continue
-		case f.Owner.GID == user.GID || d.Self != nil && d.Self.Owner.GID != 0 && f.Owner.GID == d.Self.Owner.GID:
+		case f.Owner.GID == user.GID || self != nil && self.Owner.GID != 0 && f.Owner.GID == self.Owner.GID:
 			granted >>= 3
 		}
 		lacks := f.needs() &^ granted

@@ -93,8 +93,9 @@ func (d *discovery) preferUnpacked() {
 }
 
 func sameDisk(a, b member) bool {
-	if a.is.known != b.is.known || a.is.id != b.is.id || !sameCluster(a.is, b.is) || a.is.dirID != b.is.dirID {
+	is := &a.is
+	if is.known != b.is.known || is.id != b.is.id || !sameCluster(a.is, b.is) || is.dirID != b.is.dirID {
 		return false
 	}
-	return (a.is.known || a.is.name == b.is.name) && (a.is.dirID != "" || len(a.fd.Partitions) == 0 || shared(a, b) != "")
+	return (is.known || is.name == b.is.name) && (is.dirID != "" || len(a.fd.Partitions) == 0 || shared(a, b) != "")
 }

@@ -154,6 +154,7 @@ func (d *discovery) assignBrokers() {
 		fd := m.fd
 		var home *Broker
 		noted := false // a directory with many copies gets one note for each copy
+		is := &m.is
 		for _, b := range d.Brokers {
 			if !sameNode(b, m.is) {
 				continue
@@ -168,17 +169,17 @@ func (d *discovery) assignBrokers() {
 				home = b
 				break
 			}
-			if m.is.known && !noted {
+			if is.known && !noted {
 				noted = true
 				other := members[b][0].fd.LogDir
-				d.note(NoteDuplicate, []string{other.Path, fd.Path}, "%q and %q both have broker id %d and are treated as separate copies: %s", other.Path, fd.Path, m.is.id, why)
+				d.note(NoteDuplicate, []string{other.Path, fd.Path}, "%q and %q both have broker id %d and are treated as separate copies: %s", other.Path, fd.Path, is.id, why)
 			}
 		}
 		if home == nil {
-			home = &Broker{ID: m.is.id, IDKnown: m.is.known, IDSource: m.is.source, Name: m.is.name, ClusterID: m.is.clusterID}
+			home = &Broker{ID: is.id, IDKnown: is.known, IDSource: is.source, Name: is.name, ClusterID: is.clusterID}
 			d.Brokers = append(d.Brokers, home)
 		}
-		home.ClusterID = cmp.Or(home.ClusterID, m.is.clusterID)
+		home.ClusterID = cmp.Or(home.ClusterID, is.clusterID)
 		home.Dirs = append(home.Dirs, fd.LogDir)
 		fd.Broker = home
 		lists.AppendAt(members, home, m)
@@ -253,29 +254,31 @@ func distinctDisks(a, b member) bool {
 
 // apart explains why two directories of one node cannot be two of its disks. It returns "" if they can.
 func apart(a, b member) string {
-	if a.is.dirID != "" && b.is.dirID != "" {
-		if a.is.dirID == b.is.dirID && !distinctDisks(a, b) {
-			return fmt.Sprintf("they have the same directory.id %q, so they are copies of one directory", a.is.dirID)
+	is := &a.is
+	if is.dirID != "" && b.is.dirID != "" {
+		if is.dirID == b.is.dirID && !distinctDisks(a, b) {
+			return fmt.Sprintf("they have the same directory.id %q, so they are copies of one directory", is.dirID)
 		}
 		return ""
 	}
-	if a.fd.alone && b.fd.alone && a.fd.name == b.fd.name {
+	fd := a.fd
+	if fd.alone && b.fd.alone && fd.name == b.fd.name {
 		return "" // partitions of one folder, given one by one
 	}
-	namedAsCopy := copyName.MatchString(path.Base(a.fd.name)) || copyName.MatchString(path.Base(b.fd.name))
-	if namedAsCopy && shared(a, b) != "" || !(a.is.disk && b.is.disk) && mostlyShared(a.fd.LogDir, b.fd.LogDir) {
+	namedAsCopy := copyName.MatchString(path.Base(fd.name)) || copyName.MatchString(path.Base(b.fd.name))
+	if namedAsCopy && shared(a, b) != "" || !(is.disk && b.is.disk) && mostlyShared(fd.LogDir, b.fd.LogDir) {
 		return "they hold the same partitions, so they are copies of one directory"
 	}
 	// A number in a folder's name is weaker evidence than meta.properties, so both directories must then be named like
 	// disks.
-	named := a.is.source == "meta.properties" && b.is.source == "meta.properties"
-	if path.Dir(a.fd.name) == path.Dir(b.fd.name) && (named || a.is.disk && b.is.disk) {
+	named := is.source == "meta.properties" && b.is.source == "meta.properties"
+	if path.Dir(fd.name) == path.Dir(b.fd.name) && (named || is.disk && b.is.disk) {
 		return ""
 	}
-	if !a.is.known {
+	if !is.known {
 		return "nothing shows that they belong together"
 	}
-	if !a.fd.whole || !b.fd.whole {
+	if !fd.whole || !b.fd.whole {
 		return "they are in different folders"
 	}
 	return shared(a, b)

@@ -27,8 +27,9 @@ func (d *discovery) partitionInput(in *input) {
 	}
 	d.report(f)
 	dn, err := ParseDirName(base)
-	if err != nil && in.host != "" {
-		dn, err = ParseDirName(filepath.Base(in.host)) // the PATH is a link
+	host := in.host
+	if err != nil && host != "" {
+		dn, err = ParseDirName(filepath.Base(host)) // the PATH is a link
 	}
 	if err != nil && d.isArchive(in) {
 		dn, err = ParseDirName(archive.Stem(base))
@@ -44,7 +45,7 @@ func (d *discovery) partitionInput(in *input) {
 	fd := d.logDirAround(in)
 	if fd == nil {
 		if in.fsys == nil { // closed since it was listed
-			if in.fsys, err = d.tree(in.host); err != nil {
+			if in.fsys, err = d.tree(host); err != nil {
 				d.fail(in.given, err)
 				return
 			}
@@ -52,9 +53,9 @@ func (d *discovery) partitionInput(in *input) {
 		fd = d.alone(in, in.shown("."), f.info)
 	} else {
 		// The tree of the log directory serves for its partitions too.
-		f.in, f.name = fd.in, path.Join(fd.Root, filepath.Base(in.host))
+		f.in, f.name = fd.in, path.Join(fd.Root, filepath.Base(host))
 	}
-	fd.paths = append(fd.paths, in.name, filepath.ToSlash(in.host))
+	fd.paths = append(fd.paths, in.name, filepath.ToSlash(host))
 	p := d.partition(f, dn)
 	p.Renamed = renamed
 	d.addPartition(fd.LogDir, p)
@@ -143,20 +144,21 @@ func (d *discovery) logDirAround(in *input) *found {
 func (d *discovery) fileInput(in *input) {
 	dir := filepath.Dir(in.host)
 	fsys, err := d.tree(dir)
+	given := in.given
 	if err != nil {
-		d.fail(in.given, err)
+		d.fail(given, err)
 		return
 	}
 	d.looked = true
 	base := filepath.Base(in.host)
 	shown := cmp.Or(in.prefix, base)
-	parent := &folder{in: &input{given: in.given, host: dir, name: path.Dir(in.name), fsys: fsys}, name: "."}
+	parent := &folder{in: &input{given: given, host: dir, name: path.Dir(in.name), fsys: fsys}, name: "."}
 	e := &entry{name: base, info: in.info}
 	if d.recovers() {
 		d.recoverSingle(parent, e)
 	}
 	if e.err != nil {
-		d.fail(in.given, e.err)
+		d.fail(given, e.err)
 		return
 	}
 	fn := parseFileName(e.ownName())
@@ -178,19 +180,19 @@ func (d *discovery) fileInput(in *input) {
 	if !isLog {
 		d.Unknown = append(d.Unknown, file)
 		if kind, _ := zookeeper.ParseName(base); kind != zookeeper.OtherFile && parent.startsLikeZooKeeper(e) {
-			d.emptyPaths = append(d.emptyPaths, PathError{in.given, errors.New("a single file of ZooKeeper; give its version-2 directory instead")})
+			d.emptyPaths = append(d.emptyPaths, PathError{given, errors.New("a single file of ZooKeeper; give its version-2 directory instead")})
 			return
 		}
 		why := "not a directory, an archive or a segment; a broker's text log needs --server-log, and kafsck dump shows Kafka's other files"
 		if fn.kind != KindOther {
-			why = fn.why + ", " + filepath.Dir(in.given)
+			why = fn.why + ", " + filepath.Dir(given)
 		}
-		d.emptyPaths = append(d.emptyPaths, PathError{in.given, errors.New(why)})
+		d.emptyPaths = append(d.emptyPaths, PathError{given, errors.New(why)})
 		return
 	}
 	dirInfo, err := d.opt.Opener.Stat(dir)
 	if err != nil {
-		d.fail(in.given, err)
+		d.fail(given, err)
 		return
 	}
 	if v, ok := d.seen(dirInfo); ok && v.part != nil {

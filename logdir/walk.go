@@ -224,52 +224,53 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 	why := map[string]string{}
 	bare := false
 	for e := range lists.Pointers(f.entries) {
-		if !claimed[e.name] && d.inspect(f, e).archive {
+		name := e.name
+		if !claimed[name] && d.inspect(f, e).archive {
 			if ok, files := d.searchArchive(f, e, depth); ok {
-				claimed[e.name], below[e.name], found = true, files, true
+				claimed[name], below[name], found = true, files, true
 			}
 		}
 		if !e.isDir() {
 			continue
 		}
 		if e.link {
-			claimed[e.name] = true
+			claimed[name] = true
 			d.later(f, e, func(child *folder) { d.linked(f, child, depth) })
 			continue
 		}
-		if isSetAside(e.name) { // its files are pieces of log files, and have the same names
-			why[e.name] = "skipped: contains files left by a repair or a file system check"
+		if isSetAside(name) { // its files are pieces of log files, and have the same names
+			why[name] = "skipped: contains files left by a repair or a file system check"
 			continue
 		}
 		if d.folders++; d.folders > d.maxFolders {
-			why[e.name] = fmt.Sprintf("skipped: the limit of %d folders was reached", d.maxFolders)
+			why[name] = fmt.Sprintf("skipped: the limit of %d folders was reached", d.maxFolders)
 			if d.tooMany == "" {
-				d.tooMany = f.shownOf(e.name)
+				d.tooMany = f.shownOf(name)
 			}
 			continue
 		}
 		child := d.listChild(f, e)
 		d.report(child)
-		children[e.name] = child
+		children[name] = child
 		switch child.kind() {
 		case logDirFolder:
 			d.logDir(child, nil)
-			claimed[e.name], found = true, true
+			claimed[name], found = true, true
 		case partitionFolder:
-			if _, err := ParseDirName(e.name); err == nil {
+			if _, err := ParseDirName(name); err == nil {
 				bare = true
 			}
 		case plainFolder:
-			why[e.name] = "no log directory in it"
+			why[name] = "no log directory in it"
 			if child.err != nil {
-				why[e.name] = fmt.Sprintf("could not be listed: %v", plainError(child.err))
+				why[name] = fmt.Sprintf("could not be listed: %v", plainError(child.err))
 			}
 			if depth > maxDepth && child.hasDir() {
-				why[e.name] = "skipped: nested too deeply"
+				why[name] = "skipped: nested too deeply"
 				d.tooDeep = append(d.tooDeep, child.shown)
 			} else if ok, files := d.container(child, depth+1); ok {
-				claimed[e.name], found = true, true
-				below[e.name] = files
+				claimed[name], found = true, true
+				below[name] = files
 			}
 		}
 	}

@@ -105,19 +105,20 @@ func (m *Matcher) Match(l *Line) bool {
 // put sets the program's variable for a slot. Whole numbers are stored as int, the only type that expr compares
 // quickly. kafsck targets 64-bit machines, so they fit.
 func (m *Matcher) put(s *slot, v value) {
+	env := m.env
 	switch s.as {
 	case Bool:
-		m.env[s.name] = v.b
+		env[s.name] = v.b
 	case Text:
-		m.env[s.name] = v.s
+		env[s.name] = v.s
 	default:
-		m.env[s.name] = int(v.n)
+		env[s.name] = int(v.n)
 		if v.float != 0 {
-			m.env[s.name] = v.float
+			env[s.name] = v.float
 		}
 	}
 	if s.has != "" {
-		m.env[s.has] = v.ok
+		env[s.has] = v.ok
 	}
 }
 

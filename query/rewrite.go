@@ -316,23 +316,25 @@ func (w *rewriter) time(s *ast.StringNode) ast.Node {
 }
 
 func (w *rewriter) unary(n *ast.UnaryNode) term {
-	switch n.Operator {
+	node := n.Node
+	operator := n.Operator
+	switch operator {
 	case "!", "not":
-		t := w.resolve(w.term(n.Node), Bool)
+		t := w.resolve(w.term(node), Bool)
 		if t.typ != Bool {
-			panic(w.fail(n.Node, "%s is %s, but %s negates a condition; write %s (…)", w.source(n.Node), t.typ, n.Operator, n.Operator))
+			panic(w.fail(node, "%s is %s, but %s negates a condition; write %s (…)", w.source(node), t.typ, operator, operator))
 		}
 		t.node, t.source, t.literal = unaryAt(n, "!", t.node), n, false
 		return t
 	case "-", "+":
-		t := w.resolve(w.term(n.Node), Number)
+		t := w.resolve(w.term(node), Number)
 		if t.typ != Number {
-			panic(w.fail(n.Node, "%s is %s, not a number", w.source(n.Node), t.typ))
+			panic(w.fail(node, "%s is %s, not a number", w.source(node), t.typ))
 		}
-		t.node, t.source = unaryAt(n, n.Operator, t.node), n
+		t.node, t.source = unaryAt(n, operator, t.node), n
 		return t
 	}
-	panic(w.fail(n, "the operator %s is not supported", n.Operator))
+	panic(w.fail(n, "the operator %s is not supported", operator))
 }
 
 // source returns the text of a node for use in a message, or "this" if the text is long.

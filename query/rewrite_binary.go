@@ -114,23 +114,24 @@ func (w *rewriter) texts(n *ast.BinaryNode) term {
 func (w *rewriter) arithmetic(n *ast.BinaryNode) term {
 	l, r := w.term(n.Left), w.term(n.Right)
 	l, r = w.resolve(l, Number), w.resolve(r, Number)
+	operator := n.Operator
 	for _, t := range []term{l, r} {
 		if t.typ != Number && t.typ != Time {
-			panic(w.fail(t.source, "%s, but %s needs numbers", describe(w, t), n.Operator))
+			panic(w.fail(t.source, "%s, but %s needs numbers", describe(w, t), operator))
 		}
 	}
-	out := term{node: binaryAt(n, l.node, n.Operator, r.node), source: n, typ: Number,
-		float: l.float || r.float || n.Operator == "/", absent: append(l.absent, r.absent...)}
+	out := term{node: binaryAt(n, l.node, operator, r.node), source: n, typ: Number,
+		float: l.float || r.float || operator == "/", absent: append(l.absent, r.absent...)}
 	switch {
-	case n.Operator == "/":
+	case operator == "/":
 		if d, ok := written(r.node); ok && d == 0 {
 			panic(w.fail(r.source, "division by 0"))
 		}
-	case n.Operator == "%":
+	case operator == "%":
 		if d, ok := r.node.(*ast.IntegerNode); !ok || d.Value <= 0 || l.float {
 			panic(w.fail(n, "%% needs whole numbers, and a literal above 0 on its right"))
 		}
-	case (n.Operator == "+" || n.Operator == "-") && (l.typ == Time) != (r.typ == Time):
+	case (operator == "+" || operator == "-") && (l.typ == Time) != (r.typ == Time):
 		out.typ = Time
 	}
 	return out

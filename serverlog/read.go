@@ -103,13 +103,14 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 		if errors.Is(err, io.EOF) {
 			break
 		}
+		n := l.n
 		if err != nil {
-			f.Err = fmt.Errorf("line %d: %w", l.n, err)
+			f.Err = fmt.Errorf("line %d: %w", n, err)
 			return f, fmt.Errorf("%s %w", name, f.Err)
 		}
-		f.Lines = l.n
-		f.Binary = f.Binary || l.n == 1 && bytes.IndexByte(l.bytes, 0) >= 0
-		if l.n%4096 == 0 && ctx.Err() != nil {
+		f.Lines = n
+		f.Binary = f.Binary || n == 1 && bytes.IndexByte(l.bytes, 0) >= 0
+		if n%4096 == 0 && ctx.Err() != nil {
 			return f, ctx.Err()
 		}
 		h, ok := parseHead(l.bytes, opt.Zone)
@@ -122,7 +123,7 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 			newest = h
 		}
 		if isNoSpace(l.bytes) {
-			f.takeDiskFull(&newest, l.n, &opt)
+			f.takeDiskFull(&newest, n, &opt)
 		}
 		f.entries.take(&newest, &l, ok && h.level != "")
 		if !ok {

@@ -75,14 +75,15 @@ func (x *indexDump) printHeading() {
 		return
 	}
 	x.headingPrinted = true
-	x.printFileName(x.t, x.size)
-	if hasRelativeOffsets := x.t.kind == kindIndex || x.t.kind == kindTimeIndex; hasRelativeOffsets && x.t.baseOffset < 0 {
+	t := x.t
+	x.printFileName(t, x.size)
+	if hasRelativeOffsets := t.kind == kindIndex || t.kind == kindTimeIndex; hasRelativeOffsets && t.baseOffset < 0 {
 		x.out.Note("  the file's name has no base offset: offsets count from 0")
 	}
 	if x.file.Snapshot != nil {
-		x.out.Snapshot(&report.DumpSnapshot{ProducerSnapshot: x.file.Snapshot, Offset: x.t.baseOffset})
+		x.out.Snapshot(&report.DumpSnapshot{ProducerSnapshot: x.file.Snapshot, Offset: t.baseOffset})
 	} else {
-		x.out.Index(&report.DumpIndex{Kind: string(x.t.kind), IndexShape: x.file.Shape})
+		x.out.Index(&report.DumpIndex{Kind: string(t.kind), IndexShape: x.file.Shape})
 	}
 }
 
@@ -127,9 +128,10 @@ func (x *indexDump) addZeroFilled(row *indexrows.Row) {
 
 // printZeroFilled prints the zero-filled entries that were counted since the last used entry.
 func (x *indexDump) printZeroFilled() {
-	if x.zeros.Count > 0 && x.where.match(query.Line{Kind: query.ZeroEntries, Zeros: x.zeros}) {
+	zeros := &x.zeros
+	if zeros.Count > 0 && x.where.match(query.Line{Kind: query.ZeroEntries, Zeros: x.zeros}) {
 		x.printHeading()
-		x.out.ZeroEntries(x.zeros.Number, x.zeros.Count, x.zeros.Width)
+		x.out.ZeroEntries(zeros.Number, zeros.Count, zeros.Width)
 	}
-	x.zeros.Count = 0
+	zeros.Count = 0
 }

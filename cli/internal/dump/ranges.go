@@ -87,18 +87,19 @@ func (l *logDump) inEpochs(f *segment.Frame) bool {
 
 // rowInRanges reports whether a row of an index file or snapshot is in all the ranges that apply to it.
 func (o *Options) rowInRanges(row *indexrows.Row) bool {
+	offsets := &o.Offsets
 	switch row.Kind {
 	case indexrows.OffsetIndex:
-		return o.Offsets.Contains(row.Offset.Offset) && o.Positions.Contains(row.Offset.Position)
+		return offsets.Contains(row.Offset.Offset) && o.Positions.Contains(row.Offset.Position)
 	case indexrows.TimeIndex:
-		return o.Offsets.Contains(row.Time.Offset) && o.Times.Contains(row.Time.Timestamp)
+		return offsets.Contains(row.Time.Offset) && o.Times.Contains(row.Time.Timestamp)
 	case indexrows.TxnIndex:
-		return o.Offsets.overlaps(row.Aborted.FirstOffset, row.Aborted.LastOffset)
+		return offsets.overlaps(row.Aborted.FirstOffset, row.Aborted.LastOffset)
 	}
 	p := row.Producer
-	lastBatchMatches := p.HasBatch() && o.Offsets.overlaps(p.FirstOffset(), p.LastOffset)
-	openTxnMatches := p.CurrentTxnFirstOffset >= 0 && o.Offsets.overlaps(p.CurrentTxnFirstOffset, max(p.LastOffset, p.CurrentTxnFirstOffset))
-	return (!o.Offsets.Given || lastBatchMatches || openTxnMatches) && o.Times.Contains(p.Timestamp)
+	lastBatchMatches := p.HasBatch() && offsets.overlaps(p.FirstOffset(), p.LastOffset)
+	openTxnMatches := p.CurrentTxnFirstOffset >= 0 && offsets.overlaps(p.CurrentTxnFirstOffset, max(p.LastOffset, p.CurrentTxnFirstOffset))
+	return (!offsets.Given || lastBatchMatches || openTxnMatches) && o.Times.Contains(p.Timestamp)
 }
 
 // hasRange reports whether any range was given.

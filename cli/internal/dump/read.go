@@ -23,24 +23,26 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 			d.failed(t.path, e.Err)
 		}
 	}()
-	if t.kind.isZooKeeper() {
-		d.dumpZooKeeper(ctx, t, zookeeper.File{Name: t.file.Name, Path: t.path, Size: max(t.file.Size, 0), Open: t.file.Open})
+	file := t.file
+	kind := t.kind
+	if kind.isZooKeeper() {
+		d.dumpZooKeeper(ctx, t, zookeeper.File{Name: file.Name, Path: t.path, Size: max(file.Size, 0), Open: file.Open})
 		return
 	}
 	d.where.setFile(t)
-	if t.kind.isLog() || t.kind.isIndex() {
+	if kind.isLog() || kind.isIndex() {
 		if err := d.dumpBinary(ctx, t); err != nil {
 			d.failed(t.path, segment.PlainCause(err))
 		}
 		return
 	}
-	if t.kind == kindOther {
-		if d.matchFile(t, max(t.file.Size, 0), query.Line{Kind: query.OtherFile, Name: t.file.Name, Why: otherFiles[t.file.Name]}) {
-			d.out.Other(t.file.Name, otherFiles[t.file.Name])
+	if kind == kindOther {
+		if d.matchFile(t, max(file.Size, 0), query.Line{Kind: query.OtherFile, Name: file.Name, Why: otherFiles[file.Name]}) {
+			d.out.Other(file.Name, otherFiles[file.Name])
 		}
 		return
 	}
-	b, err := t.file.ReadAll(maxTextFile)
+	b, err := file.ReadAll(maxTextFile)
 	if err != nil {
 		d.failed(t.path, segment.PlainCause(err))
 		return
@@ -48,14 +50,14 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 	var bad *checkpoint.Malformed
 	var line query.Line
 	var show func()
-	switch t.kind {
+	switch kind {
 	case kindEpochs:
 		f := checkpoint.ParseEpochs(b)
 		line, bad = query.Line{Kind: query.EpochFile, Epochs: f}, f.Malformed
 		show = func() { d.out.Epochs(f) }
 	case kindWatermarks, kindRecovery, kindLogStarts, kindCleaner:
 		f := checkpoint.ParseOffsets(b)
-		line, bad = query.Line{Kind: query.OffsetFile, Offsets: f, Name: string(t.kind)}, f.Malformed
+		line, bad = query.Line{Kind: query.OffsetFile, Offsets: f, Name: string(kind)}, f.Malformed
 		show = func() { d.out.Offsets(string(t.kind), f) }
 	case kindPartition:
 		f := checkpoint.ParsePartitionMetadata(b)
@@ -74,7 +76,7 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 		line = query.Line{Kind: query.ShutdownFile, Shutdown: f}
 		show = func() { d.out.CleanShutdown(f) }
 	default:
-		panic("dump: no decoder for files of kind " + string(t.kind))
+		panic("dump: no decoder for files of kind " + string(kind))
 	}
 	if !d.matchFile(t, int64(len(b)), line) {
 		return

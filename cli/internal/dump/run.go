@@ -71,14 +71,16 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
-	if d.sum.Files == 0 && d.sum.Failed == 0 {
-		d.a.Complain("found no file to dump")
-		d.a.Complain("%s", KnownFiles())
-		d.a.Fail(exit.Incomplete)
+	sum := &d.sum
+	a := d.a
+	if sum.Files == 0 && sum.Failed == 0 {
+		a.Complain("found no file to dump")
+		a.Complain("%s", KnownFiles())
+		a.Fail(exit.Incomplete)
 	}
 	whereMatchedNothing := d.where != nil && !d.printedAnyFile
-	rangesMatchedNothing := d.where == nil && d.hasRange() && d.sum.Batches == 0 && d.sum.Entries == 0
-	if d.sum.Files > 0 && (whereMatchedNothing || rangesMatchedNothing) {
+	rangesMatchedNothing := d.where == nil && d.hasRange() && sum.Batches == 0 && sum.Entries == 0
+	if sum.Files > 0 && (whereMatchedNothing || rangesMatchedNothing) {
 		if d.readAnyIndex || d.Positions.Given || d.Times.Given || d.Epochs.Given || d.where != nil {
 			d.out.Note("Nothing matches %s", d.filterFlags())
 		} else {
@@ -91,10 +93,10 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	for _, f := range d.changed.Failed {
 		d.failed(f.Path, f.Err)
 	}
-	d.sum.NotAsked = d.where.skippedKinds()
+	sum.NotAsked = d.where.skippedKinds()
 	d.where.printSkipped(d.out)
-	d.schemas.Report(d.a)
-	d.sum.ExitCode = d.a.Bits
+	d.schemas.Report(a)
+	sum.ExitCode = a.Bits
 	d.out.Summary(&d.sum)
 	err := d.out.Err()
 	if errors.Is(err, syscall.EPIPE) {

@@ -64,11 +64,12 @@ func (d *Dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || 
 // args decodes the arguments that are files in the order given, and then the directories.
 func (d *Dumper) args(ctx context.Context, args []string) {
 	var dirs []string
+	a := d.a
 	for _, arg := range args {
 		if d.stopped(ctx) {
 			return
 		}
-		info, err := d.a.Opener.Stat(arg)
+		info, err := a.Opener.Stat(arg)
 		switch {
 		case arg == input.StdinName:
 			d.stdinArg(ctx)
@@ -81,13 +82,13 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 	if len(dirs) == 0 || d.stopped(ctx) {
 		return
 	}
-	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(d.a, d.Input.Brokers)) // The error is also in c.Errors.
+	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(a, d.Input.Brokers)) // The error is also in c.Errors.
 	defer c.Close()
-	if err := input.RefuseBundlesForVerb(d.a, c); err != nil {
+	if err := input.RefuseBundlesForVerb(a, c); err != nil {
 		d.failed(strings.Join(dirs, " "), err)
 		return
 	}
-	input.WarnOfUnfinishedRepairs(d.a, c)
+	input.WarnOfUnfinishedRepairs(a, c)
 	c.Errors = append(c.Errors, d.Input.Unmatched(c)...)
 	d.DumpCase(ctx, c)
 }
@@ -118,7 +119,8 @@ func (d *Dumper) stdinArg(ctx context.Context) {
 
 // fileArg decodes a file that was named on the command line.
 func (d *Dumper) fileArg(ctx context.Context, arg string) {
-	c, _ := logdir.Discover([]string{arg}, input.DiscoveryOptions(d.a, nil)) // The error is also in c.Errors.
+	a := d.a
+	c, _ := logdir.Discover([]string{arg}, input.DiscoveryOptions(a, nil)) // The error is also in c.Errors.
 	defer c.Close()
 	for _, e := range c.Errors {
 		d.failed(arg, e.Err)
@@ -129,14 +131,14 @@ func (d *Dumper) fileArg(ctx context.Context, arg string) {
 	}
 	t := target{file: f, kind: cmp.Or(d.As, kindOfFile(f)), path: filepath.ToSlash(arg), baseOffset: baseOffsetOf(f)}
 	if t.kind == kindNone {
-		d.a.Complain("%s: dump does not know this kind of file", arg)
+		a.Complain("%s: dump does not know this kind of file", arg)
 		if !d.printedKnownFiles {
 			d.printedKnownFiles = true
-			d.a.Complain("%s", KnownFiles())
+			a.Complain("%s", KnownFiles())
 		}
-		d.a.Fail(exit.Incomplete)
+		a.Fail(exit.Incomplete)
 		d.sum.Failed++
-		if d.a.JSON {
+		if a.JSON {
 			d.out.Failed(t.path, errUnknownKind)
 		}
 		return

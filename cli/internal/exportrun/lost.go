@@ -27,27 +27,28 @@ import (
 // applyAgainst treats the broker whose directory --against names as the leader of every partition
 // in that directory.
 func (x *Exporter) applyAgainst(c *logdir.Case, opt *incident.Options) error {
-	host, err := archive.RealPath(x.o.Against)
+	o := x.o
+	host, err := archive.RealPath(o.Against)
 	if err != nil {
-		return fmt.Errorf("--against %s: %w", x.o.Against, segment.PlainCause(err))
+		return fmt.Errorf("--against %s: %w", o.Against, segment.PlainCause(err))
 	}
 	x.against = host
 	leaders := map[string]int32{}
 	for p := range c.AllPartitions() {
-		if p.State != logdir.Live || !x.isAgainst(p) || !x.o.Input.Selects(p.Topic, p.Partition) {
+		if p.State != logdir.Live || !x.isAgainst(p) || !o.Input.Selects(p.Topic, p.Partition) {
 			continue
 		}
 		b := p.LogDir.Broker
 		switch id, reporting := opt.Leaders[p.Name()]; {
 		case !b.IDKnown:
-			return exit.Usagef("--against %s: it has no meta.properties, so its broker is unknown", x.o.Against).Hint("name the broker: --broker ID=%s", x.o.Against)
+			return exit.Usagef("--against %s: it has no meta.properties, so its broker is unknown", o.Against).Hint("name the broker: --broker ID=%s", o.Against)
 		case reporting && id != b.ID:
 			return exit.Usagef("--leader %s=%d conflicts with --against, which is the directory of broker %d", p.Name(), id, b.ID)
 		}
 		leaders[p.Name()] = b.ID
 	}
 	if len(leaders) == 0 {
-		return exit.Usagef("--against %s: it has none of the selected partitions", x.o.Against)
+		return exit.Usagef("--against %s: it has none of the selected partitions", o.Against)
 	}
 	maps.Copy(leaders, opt.Leaders)
 	opt.Leaders = leaders
@@ -67,11 +68,12 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 	if crash := p.PendingCrash(); crash != nil && crash.Shortest != nil && p.LossBaseline() != nil {
 		return p.LossBaseline(), "the shortest log that Kafka may elect after the crash"
 	}
-	if !p.Ruling.Judged || p.Ruling.Leader == nil {
-		return nil, "cannot determine what is lost; " + cmp.Or(p.Ruling.Reason, p.Ruling.Why)
+	ruling := &p.Ruling
+	if !ruling.Judged || ruling.Leader == nil {
+		return nil, "cannot determine what is lost; " + cmp.Or(ruling.Reason, ruling.Why)
 	}
 	for _, c := range p.Live() {
-		if c.Broker == *p.Ruling.Leader {
+		if c.Broker == *ruling.Leader {
 			for _, other := range p.Copies {
 				if other.Log != nil && other != c && other.State == replica.Live && x.isAgainst(other.Log.Partition) {
 					return nil, fmt.Sprintf("%s and %s both belong to broker %s; leave the older one out", c.Dir, other.Dir, c.Broker.Name)
@@ -80,7 +82,7 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 			if x.against != "" && x.isAgainst(c.Log.Partition) {
 				return c, "the new log (--against)"
 			}
-			return c, "the leader's log (" + p.Ruling.Why + ")"
+			return c, "the leader's log (" + ruling.Why + ")"
 		}
 	}
 	return nil, "the leader's log is not among the inputs"
@@ -88,11 +90,13 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 
 // exportLost exports what a partition lost.
 func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
-	if x.o.Missing && !slices.ContainsFunc(x.Scope.Closing.Check.Gaps, func(g closing.Gap) bool { return g.Partition.Name == p.Name }) {
-		x.text.Scope.Add(p, verdict.AbsentBrokers(p))
+	o := x.o
+	text := &x.text
+	if o.Missing && !slices.ContainsFunc(x.Scope.Closing.Check.Gaps, func(g closing.Gap) bool { return g.Partition.Name == p.Name }) {
+		text.Scope.Add(p, verdict.AbsentBrokers(p))
 		return nil
 	}
-	x.text.AddLosses(p)
+	text.AddLosses(p)
 	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
 		return nil // deleted on purpose, which kafsck loss does not count as a loss either
 	}
@@ -116,14 +120,14 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	if last := p.Metadata.Last(); last != nil && p.Ruling.Judged && (verdict.HadUncleanElection(p) || verdict.Diverges(p)) {
 		described.LeaderEpoch = &last.LeaderEpoch
 	}
-	if !x.text.Redacted {
+	if !text.Redacted {
 		described.Groups = x.Inc.GroupReaders(ctx, p)
 	}
 	defer func() {
 		described.Records = out.Records
 		x.addPartition(described, len(p.Errors) > 0 || x.lacking > lacking || x.filtered > filtered || out.TooLarge > 0)
 	}()
-	if x.o.Missing {
+	if o.Missing {
 		return x.writeLost(ctx, p, out, log, x.missingSources(ctx, p, log, described))
 	}
 	splits, err := splitTransactions(ctx, p, log)
@@ -137,15 +141,15 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	}
 	for split := range lists.Pointers(splits) {
 		if split.aborted {
-			x.text.AddExposed(p.Name, split.producer, split.from, split.to)
-		} else if len(x.o.Grades) == 0 || slices.Contains(x.o.Grades, commitment.Yes) {
+			text.AddExposed(p.Name, split.producer, split.from, split.to)
+		} else if len(o.Grades) == 0 || slices.Contains(o.Grades, commitment.Yes) {
 			s, r := split.source(x.source(p, split.holder, hanging))
 			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
 		}
 	}
 	for l := range incident.Pieces(slices.Concat(p.Losses, p.Unreadable)) {
-		if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, l.Committed) {
-			x.text.OtherGrades.Add(l)
+		if len(o.Grades) > 0 && !slices.Contains(o.Grades, l.Committed) {
+			text.OtherGrades.Add(l)
 			if l.Counts() {
 				described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedPart))
 			}

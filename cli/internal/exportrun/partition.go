@@ -26,19 +26,20 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		x.text.Unread += len(p.Errors)
 		x.app.ComplainAll(p.Errors)
 	}
-	out := &report.ExportedPartition{Partition: p.Name, TopicID: p.TopicID, Redacted: x.o.Redact, States: map[string]int64{}}
+	o := x.o
+	out := &report.ExportedPartition{Partition: p.Name, TopicID: p.TopicID, Redacted: o.Redact, States: map[string]int64{}}
 	defer release(p)
-	if x.o.Lost {
+	if o.Lost {
 		return x.exportLost(ctx, p, out)
 	}
-	if x.o.Picked != nil {
+	if o.Picked != nil {
 		return x.exportPicked(ctx, p, out)
 	}
 	c, why, err := x.chooseCopy(p)
 	if err != nil {
 		return err
 	}
-	if c == nil && x.o.BelowStart && !hasRemovedRecords(p) {
+	if c == nil && o.BelowStart && !hasRemovedRecords(p) {
 		return nil
 	}
 	if c == nil {
@@ -52,21 +53,21 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	}
 	out.Broker, out.State, out.Dir, out.Why = c.Broker, c.State, c.Dir, why
 	out.From, out.To, out.LogEnd = c.Log.LogStartOffset, c.Log.LogEndOffset, c.Log.LogEndOffset
-	if !x.o.Offsets.Given && !x.o.BelowStart {
+	if !o.Offsets.Given && !o.BelowStart {
 		out.BelowStart = p.EarlierOf(c, out.From).From < out.From
 	}
-	if x.o.Offsets.Given {
-		out.From, out.To = max(x.o.Offsets.First, 0), out.LogEnd
-		if x.o.Offsets.Last < math.MaxInt64 {
-			out.To = min(out.To, x.o.Offsets.Last+1)
+	if o.Offsets.Given {
+		out.From, out.To = max(o.Offsets.First, 0), out.LogEnd
+		if o.Offsets.Last < math.MaxInt64 {
+			out.To = min(out.To, o.Offsets.Last+1)
 		}
 	}
-	if x.o.BelowStart {
-		if out.To = min(out.To, c.Log.LogStartOffset); !x.o.Offsets.Given {
+	if o.BelowStart {
+		if out.To = min(out.To, c.Log.LogStartOffset); !o.Offsets.Given {
 			out.From = 0
 		}
 	}
-	if x.o.Committed {
+	if o.Committed {
 		out.From = max(out.From, c.Log.LogStartOffset)
 		if stable, cut := c.Log.LastStableOffset(); stable < out.To {
 			out.To = stable
@@ -78,7 +79,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	}
 	out.To = max(out.To, out.From)
 	for _, an := range c.Log.Anomalies.Kept {
-		if an.Kind == replica.TornTail && an.Segment == len(c.Log.Segments)-1 && !x.o.BelowStart {
+		if an.Kind == replica.TornTail && an.Segment == len(c.Log.Segments)-1 && !o.BelowStart {
 			out.Tail += an.Length
 		}
 	}
@@ -92,13 +93,13 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		defer earlier.Log.Release()
 		sources, out.Earlier = []*export.Source{earlier, src}, earlier.Log.Partition.Dir
 		out.EarlierTo = earlier.To
-	case x.o.BelowStart && src.From >= src.To:
+	case o.BelowStart && src.From >= src.To:
 		return nil
 	}
 	if sources = x.collectedPart(p, sources); len(sources) == 0 {
 		return nil
 	}
-	if out.From < sources[0].From && x.o.Offsets.Given && c.Log.Partition.Collected == nil {
+	if out.From < sources[0].From && o.Offsets.Given && c.Log.Partition.Collected == nil {
 		out.Gone = replica.Span{From: out.From, To: sources[0].From}
 	}
 	out.From = sources[0].From

@@ -88,11 +88,12 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
 	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
-	x.text.Paths, x.text.CSV = s.Paths, o.Format == FormatCSV
-	x.text.Selected = len(o.Input.Topics)+len(o.Input.Partitions)+len(o.TopicIDs) > 0
-	x.text.Scope = s.Scope
-	x.text.Folder = s.Folder
-	x.text.PendingDeletes = pendingDeletes(s.Inc)
+	text := &x.text
+	text.Paths, text.CSV = s.Paths, o.Format == FormatCSV
+	text.Selected = len(o.Input.Topics)+len(o.Input.Partitions)+len(o.TopicIDs) > 0
+	text.Scope = s.Scope
+	text.Folder = s.Folder
+	text.PendingDeletes = pendingDeletes(s.Inc)
 	keep, err := x.selectPartitions()
 	if err != nil {
 		return x.abort(err)
@@ -118,18 +119,18 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	}
 	a.ComplainAll(s.Errors())
 	x.schemas.Report(a)
-	x.text.Unsearched = x.schemas.Unsearched()
+	text.Unsearched = x.schemas.Unsearched()
 
-	if n := len(x.text.Untold); n > 0 && !x.text.SavedAll() { // partitions without a leader have lost nothing yet
+	if n := len(text.Untold); n > 0 && !text.SavedAll() { // partitions without a leader have lost nothing yet
 		a.Fail(exit.Incomplete)
-		for _, line := range x.text.LeftOutLines() {
+		for _, line := range text.LeftOutLines() {
 			a.Complain("left out: %s", line)
 		}
 		how := "name the replica with --from BROKER, or choose the others with --topic and --partition"
 		if o.Lost {
 			how = "name their leaders with --leader, or export again once each partition has a leader"
 		}
-		if x.text.Unread > 0 {
+		if text.Unread > 0 {
 			how = "make the files above readable" + words.If(o.Lost, "", ", or name a readable replica with --from BROKER")
 		}
 		if x.lacking > 0 && (o.Lost || x.lacking == n) {
@@ -138,13 +139,13 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		// Lost records, and records in a bundle, may be the last ones in existence. They are
 		// therefore saved even if other partitions are left out.
 		needsReplicaChoice := !o.Lost && x.lacking < n
-		nothingToSave := len(x.text.List) == 0 && (n == partitions || x.lacking > 0)
+		nothingToSave := len(text.List) == 0 && (n == partitions || x.lacking > 0)
 		if t.writes() && (needsReplicaChoice || nothingToSave) {
 			return x.abort(fmt.Errorf("%s cannot be exported: %s", words.Partitions(n), how))
 		}
 		a.Complain("hint: %s", how)
 	}
-	if o.BelowStart && len(x.text.List)+len(x.text.Untold)+x.text.Unread == 0 {
+	if o.BelowStart && len(text.List)+len(text.Untold)+text.Unread == 0 {
 		return x.abort(errors.New("--below-log-start: the selected partitions have no files with records below their log start offset"))
 	}
 	return x.finish()
@@ -209,7 +210,8 @@ func (x *Exporter) abort(err error) error {
 // finish commits the output and prints the report.
 func (x *Exporter) finish() error {
 	a := x.app
-	for _, p := range x.text.List {
+	text := &x.text
+	for _, p := range text.List {
 		if p.SkippedN-p.TooLarge+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0 {
 			a.Fail(exit.Findings)
 		}
@@ -228,14 +230,14 @@ func (x *Exporter) finish() error {
 		if a.JSON {
 			return nil
 		}
-		return x.text.Print(a.Stderr)
+		return text.Print(a.Stderr)
 	case x.lines != nil:
 		x.lines.LeftOut(&x.text)
-		x.lines.Steps(x.text.Steps())
-		x.lines.ScopedExportSummary(a.Bits, x.text.List, x.text.Unread, x.o.Redact, &x.text.Scope)
+		x.lines.Steps(text.Steps())
+		x.lines.ScopedExportSummary(a.Bits, text.List, text.Unread, x.o.Redact, &text.Scope)
 		return x.lines.Err()
 	}
-	return x.text.Print(a.Stdout)
+	return text.Print(a.Stdout)
 }
 
 // bytesToExport estimates for the progress bar how much of a partition will be read again.

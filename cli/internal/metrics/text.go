@@ -31,16 +31,17 @@ func (t *text) results(r *Results) {
 	t.gauge("unread_inputs", r.Unread, "Paths, bundles and shards that could not be read or are missing.")
 	t.gauge("skipped_segments", r.SkippedSegments, "Segments that collect --since left out.")
 	quick := 0
-	if r.Scope.Quick.Used {
+	scope := r.Scope
+	if scope.Quick.Used {
 		quick = 1
 	}
 	t.gauge("quick", quick, "1 if the run, or a bundle among its inputs, used --quick.")
-	t.gauge("skipped_bytes", r.Scope.Quick.SkippedBytes, "Log bytes that --quick did not read; damage in them goes unseen.")
-	t.gauge("absent_brokers", len(r.Scope.Absent), "Brokers that have replicas according to the metadata but are not among the inputs.")
-	t.gauge("checked_partitions", r.Scope.Partitions, "Partitions that were checked.")
-	t.gauge("verified_bytes", r.Scope.BytesVerified, "Log bytes whose CRC was checked.")
+	t.gauge("skipped_bytes", scope.Quick.SkippedBytes, "Log bytes that --quick did not read; damage in them goes unseen.")
+	t.gauge("absent_brokers", len(scope.Absent), "Brokers that have replicas according to the metadata but are not among the inputs.")
+	t.gauge("checked_partitions", scope.Partitions, "Partitions that were checked.")
+	t.gauge("verified_bytes", scope.BytesVerified, "Log bytes whose CRC was checked.")
 	if v := &r.verdict; r.Compared {
-		t.gauge("compared_partitions", r.Scope.Compared, "Partitions of which at least two replicas were read.")
+		t.gauge("compared_partitions", scope.Compared, "Partitions of which at least two replicas were read.")
 		t.gauge("diverging_partitions", r.diverging, "Partitions whose replicas differ by more than lag or compaction.")
 		t.gauge("undetermined_partitions", r.undetermined, "Partitions for which the inputs do not show whether records were lost.")
 		if v.Gone.Partitions > 0 || r.undetermined == 0 {
@@ -59,7 +60,7 @@ func (t *text) results(r *Results) {
 	}
 	if r.Checked {
 		findings := t.family("findings", "severity", "Occurrences of findings, without those that only restate a loss or a divergence.")
-		for severity, n := range r.Scope.Findings {
+		for severity, n := range scope.Findings {
 			findings(finding.Severity(severity).String(), n-r.repeats[severity])
 		}
 	}

@@ -64,9 +64,10 @@ func (r *Report) MoveScript(target string) (string, error) {
 	}
 	s, warning := &script{}, ""
 	for i, d := range r.Disks {
-		s.disk = fmt.Sprintf("%d-%s", i+1, filepath.Base(d.Dir.HostPath))
-		if d.hasPartitions() && sameFileSystem(d.Dir.HostPath, target) {
-			warning += "echo " + shellWord("kafsck: "+visible.Escape(target)+" is on the same file system as "+visible.Escape(d.Dir.HostPath)+", so moving files there frees no space.") + " >&2\n"
+		hostPath := d.Dir.HostPath
+		s.disk = fmt.Sprintf("%d-%s", i+1, filepath.Base(hostPath))
+		if d.hasPartitions() && sameFileSystem(hostPath, target) {
+			warning += "echo " + shellWord("kafsck: "+visible.Escape(target)+" is on the same file system as "+visible.Escape(hostPath)+", so moving files there frees no space.") + " >&2\n"
 		}
 		for _, l := range d.Leftovers {
 			if l.Movable() {
@@ -180,7 +181,8 @@ func (r *Report) moveCommand(flags ...string) string {
 func (r *Report) onBroker(flags ...string) string {
 	brokers := lists.Filter(r.Disks, (*Disk).hasPartitions)
 	if !slices.ContainsFunc(brokers, func(d *Disk) bool {
-		return d.Node != brokers[0].Node || d.Dir.Collected != nil || d.Dir.Archived() || d.Dir.Partial || d.Dir.Bare
+		dir := d.Dir
+		return d.Node != brokers[0].Node || dir.Collected != nil || dir.Archived() || dir.Partial || dir.Bare
 	}) {
 		return r.Again("usage", flags...)
 	}

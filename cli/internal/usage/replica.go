@@ -59,8 +59,9 @@ func (x *Replica) judge(ctx context.Context, opt *Options, remote *uploads) (err
 		return err
 	}
 	l, c, ranUntil := x.log, &x.settings.LogConfig, x.Disk.Node.RanUntilMs
-	unused := min(l.Preallocated, x.Sizes.Indexes)
-	x.Sizes.Indexes, x.Sizes.Preallocated = x.Sizes.Indexes-unused, x.Sizes.Preallocated+unused
+	sizes := &x.Sizes
+	unused := min(l.Preallocated, sizes.Indexes)
+	sizes.Indexes, sizes.Preallocated = sizes.Indexes-unused, sizes.Preallocated+unused
 	if x.watermarkAdvances() {
 		l.StoredLog = l.Committed()
 	} else if err := l.ReadEnd(ctx); err != nil {

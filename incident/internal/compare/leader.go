@@ -58,21 +58,22 @@ func findPolicy(p *model.Partition) {
 func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	r := &p.Ruling
 	r.Judged = true
-	last := p.Metadata.Last()
+	metadata := &p.Metadata
+	last := metadata.Last()
 	if id, ok := inc.Options.Leaders[p.Name]; ok {
 		r.Basis, r.Why = model.LeaderByFlag, "chosen with --leader"
 		setLeader(p, id)
 		return nil
 	}
 	switch {
-	case p.Metadata.Removed:
+	case metadata.Removed:
 		r.Removed = true
-		r.Why = "according to the cluster metadata, the topic was deleted (" + p.Cluster.Numbering().Position(p.Metadata.Topic.RemovedAt) + ")"
+		r.Why = "according to the cluster metadata, the topic was deleted (" + p.Cluster.Numbering().Position(metadata.Topic.RemovedAt) + ")"
 		return nil
-	case p.Metadata.Owner != "":
-		r.Why = "according to the cluster metadata, the topic id belongs to topic " + p.Metadata.Owner
+	case metadata.Owner != "":
+		r.Why = "according to the cluster metadata, the topic id belongs to topic " + metadata.Owner
 		return nil
-	case p.Metadata.Foreign:
+	case metadata.Foreign:
 		r.Why = "the cluster metadata has no topic with this id, and the topic name belongs to a topic with another id"
 		return nil
 	case last == nil && p.Cluster.State != nil && len(p.Live()) > 0:

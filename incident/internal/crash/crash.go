@@ -149,11 +149,12 @@ func (j judge) addPast(c model.Crash, elected *kraft.Change) {
 func (j judge) pending(outage int) {
 	changes := j.Changes
 	last := len(changes) - 1
-	if len(j.cluster.Runs) == 0 {
+	cluster := j.cluster
+	if len(cluster.Runs) == 0 {
 		j.beforeFirstStart(&changes[last])
 		return
 	}
-	at, offset, ms := outage, j.cluster.State.EndOffset, j.cluster.State.EndTimeMs
+	at, offset, ms := outage, cluster.State.EndOffset, cluster.State.EndTimeMs
 	if outage < 0 {
 		if j.serves(changes[last].Leader) {
 			return
@@ -162,7 +163,7 @@ func (j judge) pending(outage int) {
 	} else {
 		offset, ms = changes[outage].Offset, changes[outage].TimeMs
 	}
-	unclean := j.inputs.UncleanSetting(j.cluster, j.Topic).Enabled
+	unclean := j.inputs.UncleanSetting(cluster, j.Topic).Enabled
 	if !j.allCrashed(j.inSync(at), offset) {
 		if outage >= 0 {
 			j.Ruling.MayLead = Outlook(j.Partition, unclean).MayLead

@@ -125,11 +125,12 @@ func (j judge) byELR(run *model.Run) (crashed, known bool) {
 // They cannot if the controllers were shut down first, as happens to the last of the combined
 // nodes when a cluster is stopped node by node.
 func (j judge) wouldRecordShutdown(run *model.Run) bool {
-	if j.cluster.StateFromZooKeeper() {
+	cluster := j.cluster
+	if cluster.StateFromZooKeeper() {
 		// ZooKeeper's log shows whether the broker closed its session. A snapshot does not.
-		return !slices.ContainsFunc(j.cluster.State.Brokers[run.Broker].Events, func(e kraft.BrokerEvent) bool { return e.FromSnapshot && e.Offset == run.Down.Offset })
+		return !slices.ContainsFunc(cluster.State.Brokers[run.Broker].Events, func(e kraft.BrokerEvent) bool { return e.FromSnapshot && e.Offset == run.Down.Offset })
 	}
-	m := j.cluster.Metadata
+	m := cluster.Metadata
 	if m == nil || !slices.ContainsFunc(m.Features["metadata.version"], func(f kraft.FeatureChange) bool {
 		return f.Level >= recordsShutdowns && f.Offset <= run.Down.Offset
 	}) {
@@ -146,7 +147,7 @@ func (j judge) wouldRecordShutdown(run *model.Run) bool {
 	}
 	left := 0
 	for _, v := range quorum.Voters {
-		if r := runAt(j.cluster, v.ID, quorum.Offset); r == nil || !r.Stopping.Recorded() || r.Stopping.Offset > quorum.Offset {
+		if r := runAt(cluster, v.ID, quorum.Offset); r == nil || !r.Stopping.Recorded() || r.Stopping.Offset > quorum.Offset {
 			left++
 		}
 	}

@@ -12,7 +12,8 @@ func ReportExpiries(p *model.Partition, list []model.ExpiringCopy) {
 		c := x.Copy
 		addFinding(p, finding.RetentionEmptiesLog, finding.Warning, c.Broker.Name, c.Dir,
 			"retention deletes all records ("+words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)+") soon after the broker starts", "")
-		addEvidence(p, model.Evidencef("the limit is %s=%s (%s)%s", x.Limit.Name, x.Limit.Value, x.Limit.Key+", "+x.Limit.From(),
-			words.When(x.Limit.Assumed, ", unless a setting that is not among the inputs overrides it")))
+		limit := &x.Limit
+		addEvidence(p, model.Evidencef("the limit is %s=%s (%s)%s", limit.Name, limit.Value, limit.Key+", "+limit.From(),
+			words.When(limit.Assumed, ", unless a setting that is not among the inputs overrides it")))
 	}
 }

@@ -32,8 +32,9 @@ func addHolders(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		return
 	}
 	ranges := f.Ranges
+	at := &f.At
 	if len(ranges) == 0 && !damage {
-		ranges = []finding.Range{{From: f.At.From, To: f.At.To}}
+		ranges = []finding.Range{{From: at.From, To: at.To}}
 	}
 	list, err := holdersOf(p, c, ranges)
 	if err != nil {
@@ -49,7 +50,7 @@ func addHolders(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	for _, said := range describeHolders(list[:len(f.Ranges)], words.If(gap, "missing", "damaged")) {
 		f.Evidence = append(f.Evidence, finding.Evidence{Claim: said})
 	}
-	if damage && heldNowhere && f.At.From >= 0 && f.At.To > f.At.From {
+	if damage && heldNowhere && at.From >= 0 && at.To > at.From {
 		f.ByHand = "No replica among the inputs has these records intact, so they cannot be restored. " +
 			"Save the records around the damage (kafsck dump --records), and look for other replicas or backups. Do not restart a broker uncleanly before the records are saved."
 		f.Next = f.ByHand + " kafsck repair plan shows what can be removed."

@@ -19,13 +19,14 @@ import (
 // directory, the directories of each broker, and the inputs as a whole. No log is
 // read for it.
 func CheckInputs(inc *model.Inputs) (out []finding.Finding) {
+	options := inc.Options
 	for _, cl := range inc.Clusters {
 		out = append(out, agreement.Clones(cl, quorum.RegisteredOwner)...)
 		first := len(out)
 		for _, b := range cl.Brokers {
 			name := cl.BrokerRefs[b].Name
 			for _, d := range b.Dirs {
-				own := check.LogDir(d, name, inc.Options.Match)
+				own := check.LogDir(d, name, options.Match)
 				quorum.SuggestMetaProperties(inc, cl, b, d, own)
 				out = append(out, own...)
 				if d.Metadata != nil {
@@ -35,11 +36,11 @@ func CheckInputs(inc *model.Inputs) (out []finding.Finding) {
 					out = append(out, check.StaleQuorumState(d.Metadata, name, m.RaftEpoch)...)
 					out = append(out, check.MetadataLog(d.Metadata, name, m)...)
 				}
-				if !inc.Options.FilesOnly {
+				if !options.FilesOnly {
 					out = append(out, remoteIndexCache(inc, d, name)...)
 				}
 			}
-			out = append(out, check.Broker(b, name, inc.Options.Match)...)
+			out = append(out, check.Broker(b, name, options.Match)...)
 		}
 		out = append(out, quorum.MetadataFindings(inc, cl)...)
 		out = append(out, copiedIDs(inc, cl)...)
@@ -51,7 +52,7 @@ func CheckInputs(inc *model.Inputs) (out []finding.Finding) {
 	known := func(topic string) bool {
 		return slices.ContainsFunc(inc.Clusters, func(c *model.Cluster) bool { return c.State != nil && len(c.State.TopicByName(topic)) > 0 })
 	}
-	whole := check.Case(inc.Case, inc.Options.Match, known)
+	whole := check.Case(inc.Case, options.Match, known)
 	addSameTopicEvidence(inc, whole)
 	if !model.HasCode(whole, finding.ClusterIDMismatch) {
 		whole = append(whole, quorum.SplitClusterFindings(inc)...)

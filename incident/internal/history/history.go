@@ -364,10 +364,11 @@ func (h *History) backwards() {
 	last := int64(-1)
 	for _, s := range all {
 		if s.ms < top.ms && s.offset != last {
-			h.Backwards.Count++
-			if by := top.ms - s.ms; by > h.Backwards.ByMs {
-				h.Backwards.At, h.Backwards.ByMs = s.offset, by
-				h.Backwards.Before, h.Backwards.After = h.Controller(top.offset), h.Controller(s.offset)
+			backwards := &h.Backwards
+			backwards.Count++
+			if by := top.ms - s.ms; by > backwards.ByMs {
+				backwards.At, backwards.ByMs = s.offset, by
+				backwards.Before, backwards.After = h.Controller(top.offset), h.Controller(s.offset)
 			}
 		}
 		if s.ms >= top.ms {

@@ -63,19 +63,20 @@ func Rest(list *knownfile.List, p *model.Partition) {
 	if len(m.files) == 0 {
 		return
 	}
+	known := &p.Known
 	p.Undetermined = slices.DeleteFunc(p.Undetermined, func(u model.Undetermined) bool {
 		listed := m.listsUndetermined(u)
 		if listed {
-			p.Known.Undetermined = append(p.Known.Undetermined, u)
+			known.Undetermined = append(known.Undetermined, u)
 		}
 		return listed
 	})
 	for c := range lists.Pointers(p.Changes) {
 		if c.LeaderWritten && (c.Unclean || c.Recovering) && m.listsElection(c) {
-			p.Known.Elections = append(p.Known.Elections, c.LeaderEpoch)
+			known.Elections = append(known.Elections, c.LeaderEpoch)
 		}
 	}
-	p.Known.Unsettled = p.Known.Unsettled || m.stillUnsettled()
+	known.Unsettled = known.Unsettled || m.stillUnsettled()
 	before := len(p.Divergences)
 	p.Divergences = slices.DeleteFunc(p.Divergences, func(d model.Divergence) bool { return m.holdsKnownRecords(&d) })
 	// Only a merge meets such findings: in one run they are made later, from what is left.
@@ -84,7 +85,7 @@ func Rest(list *knownfile.List, p *model.Partition) {
 	}
 	p.Hanging = slices.DeleteFunc(p.Hanging, func(h model.Hanging) bool { return endedBeforeRestore(p, h.First) })
 	for f := range lists.Pointers(p.Findings) {
-		if endsAtKnownLoss(p, f) || f.Code == finding.HangingTransaction && endedBeforeRestore(p, f.At.From) || p.Known.Unsettled && f.Code == finding.LeaderNotAmongInputs {
+		if endsAtKnownLoss(p, f) || f.Code == finding.HangingTransaction && endedBeforeRestore(p, f.At.From) || known.Unsettled && f.Code == finding.LeaderNotAmongInputs {
 			f.Severity = finding.Note
 		}
 	}

@@ -17,7 +17,8 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	if log == nil {
 		return nil, nil
 	}
-	acks := log.Of(j.p.Name, start, math.MaxInt64)
+	p := j.p
+	acks := log.Of(p.Name, start, math.MaxInt64)
 	if len(acks) == 0 {
 		return nil, nil
 	}
@@ -34,17 +35,17 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	// In a compacted log, a record that is gone may have been cleaned away. It is lost for certain only
 	// where its offset was used again, or lies beyond the end.
 	reused := map[int64]bool{}
-	leader, end := j.p.Ruling.LeaderCopy, highestLogEnd(j.p)
+	leader, end := p.Ruling.LeaderCopy, highestLogEnd(p)
 	if leader != nil {
 		end = leader.Log.LogEndOffset
 	}
-	for c := range j.p.ReadableCopies {
+	for c := range p.ReadableCopies {
 		for r, err := range diff.Records(c.Content(), []replica.Span{{From: start, To: last + 1}}) {
 			if err != nil {
 				return nil, err
 			}
 			delete(wanted, id{r.Offset, string(r.Value)})
-			if c == leader && j.p.Compacted() {
+			if c == leader && p.Compacted() {
 				reused[r.Offset] = true
 			}
 		}
@@ -74,8 +75,9 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	}
 	var out []model.Loss
 	for _, a := range missing {
-		k := id{a.Offset, j.comparable(a.Value)}
-		if !wanted[k] || j.p.Compacted() && !reused[a.Offset] && a.Offset < end {
+		offset := a.Offset
+		k := id{offset, j.comparable(a.Value)}
+		if !wanted[k] || p.Compacted() && !reused[offset] && offset < end {
 			continue
 		}
 		delete(wanted, k)
@@ -84,12 +86,12 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 		if a.All {
 			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "these records were acknowledged to an acks=all producer, but no copy has them"}}
 		}
-		if newest := lists.LastOrNil(out); newest != nil && *newest.To == a.Offset && newest.Acknowledged == acked {
-			newest.To = new(a.Offset + 1)
+		if newest := lists.LastOrNil(out); newest != nil && *newest.To == offset && newest.Acknowledged == acked {
+			newest.To = new(offset + 1)
 			newest.Records = new(*newest.To - *newest.From)
 			continue
 		}
-		l := trace(a.Offset, a.Offset+1, model.CauseUnknown, proof...)
+		l := trace(offset, offset+1, model.CauseUnknown, proof...)
 		l.Acknowledged = acked
 		out = append(out, l)
 	}

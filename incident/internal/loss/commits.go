@@ -100,11 +100,12 @@ func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 // readBeyondEveryEnd finds offsets past every log end that a group had read, using commits without an
 // epoch. consumedTraces handles those with one.
 func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
-	if j.p.Compacted() || j.p.Ruling.Guess && !guessSuffices(j.p) || j.topics.Skips(internaltopic.ConsumerOffsets, j.p) {
+	p := j.p
+	if p.Compacted() || p.Ruling.Guess && !guessSuffices(p) || j.topics.Skips(internaltopic.ConsumerOffsets, p) {
 		return nil
 	}
 	j.PlacedCommits()
-	reached := highestLogEnd(j.p)
+	reached := highestLogEnd(p)
 	var best *topics.Commit
 	for c := range lists.Pointers(j.unplaced) {
 		if c.Offset > reached && copiedAfter(leader, c.CommitMs) && (best == nil || c.Offset > best.Offset) {
@@ -114,7 +115,7 @@ func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
 	if best == nil {
 		return nil
 	}
-	return readTraces(j.p, &placed{*best, -1, true}, replica.Span{From: reached, To: best.Offset})
+	return readTraces(p, &placed{*best, -1, true}, replica.Span{From: reached, To: best.Offset})
 }
 
 // readTraces returns the traces of a range that a group had read. The offset comes from a client, so

@@ -73,19 +73,20 @@ func forkEpoch(p *model.Partition, leader *model.Copy, b *replica.Block, header,
 // forkLosses grades the offsets of c's damaged batch b, from an offset on, that no copy has in epoch e.
 func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *replica.Block, from int64, e int32) (out []model.Loss) {
 	rest := spans.Clip([]replica.Span{{From: b.Base, To: b.Next()}}, from, math.MaxInt64)
-	for o := range j.p.ReadableCopies {
+	p := j.p
+	for o := range p.ReadableCopies {
 		for x := range logread.Each(read, o.Blocks(from, b.Next())) {
 			if x.Whole() && (x.Epoch == e || x.CRC == b.CRC) { // an equal CRC means that the producer sent the batch again
 				rest = spans.Remove(rest, x.Base, x.Next())
 			}
 		}
 	}
-	cause, election := traceCause(j.p, leader, from, e)
+	cause, election := traceCause(p, leader, from, e)
 	var witnesses commitment.Court
 	if c.Log.HighWatermark != nil && !shareLater(c, leader, e) {
-		witnesses = append(witnesses, datedWatermark(j.p, c))
+		witnesses = append(witnesses, datedWatermark(p, c))
 	}
-	if clean := cleanElectionWitness(j.p, leader); clean != nil && cause != model.CauseUnclean {
+	if clean := cleanElectionWitness(p, leader); clean != nil && cause != model.CauseUnclean {
 		witnesses = append(witnesses, clean)
 	}
 	for _, s := range rest {
@@ -94,7 +95,7 @@ func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *repl
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.DamagedBatchKind, Says: commitment.Unknown, Source: c.Dir,
 				Claim: "broker " + c.Broker.Name + "'s batches at these offsets are damaged and cannot be exported"})
 			l := trace(s.From, to, cause, proofs...)
-			if l.Epochs, l.Election, l.ToExact = []int32{e}, election, true; j.p.Compacted() || c.Log.Sparse {
+			if l.Epochs, l.Election, l.ToExact = []int32{e}, election, true; p.Compacted() || c.Log.Sparse {
 				l.Records = nil // the cleaner may have emptied some of the offsets
 			}
 			out, s.From = append(out, l), to

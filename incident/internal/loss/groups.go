@@ -20,12 +20,13 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 	}
 	list := j.PlacedCommits()
 	unknown := j.groupsUnknown()
-	if leader == nil && j.p.PendingCrash() != nil {
-		leader = j.p.LossBaseline()
+	p := j.p
+	if leader == nil && p.PendingCrash() != nil {
+		leader = p.LossBaseline()
 	}
-	readers := j.topics.Groups(j.ctx).ReadersOf(j.p, leader, losses)
+	readers := j.topics.Groups(j.ctx).ReadersOf(p, leader, losses)
 	now := map[string]topics.Commit{}
-	for _, c := range j.topics.Groups(j.ctx).PositionsIn(j.p) {
+	for _, c := range j.topics.Groups(j.ctx).PositionsIn(p) {
 		now[c.Group] = c
 	}
 	shares := readers.ShareStates()
@@ -51,7 +52,7 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 			g := model.GroupLoss{Group: group, Read: to, Position: -1, CommitMs: -1, LeaderEpoch: -1, Meets: model.MeetsReset, GapFrom: -1}
 			if c, ok := now[group]; ok && c.Rules {
 				m := readers.Meet(&c)
-				if m.Kind == topics.InLog && c.LeaderEpoch > newestKnownEpoch(j.p) {
+				if m.Kind == topics.InLog && c.LeaderEpoch > newestKnownEpoch(p) {
 					m.Kind, m.Why = topics.MeetingUnknown, fmt.Sprintf("its committed offset has leader epoch %d, which is not in any log or metadata among the inputs", c.LeaderEpoch)
 				}
 				setOutcome(&g, l, &c, m)

@@ -18,11 +18,12 @@ import (
 // be newer. lastHeld is the Order of that one, or -1. all are the partition's acknowledgements, by offset.
 // It also returns the result of laterTruncation.
 func (j *Finder) withoutLaterAcks(missing, all []commitment.Ack, lastHeld int) (earlier []commitment.Ack, truncation int) {
-	live := j.p.ReadableLive()
+	p := j.p
+	live := p.ReadableLive()
 	if len(live) == 0 {
 		return missing, math.MaxInt
 	}
-	log := cmp.Or(j.p.Ruling.LeaderCopy, model.Longest(live))
+	log := cmp.Or(p.Ruling.LeaderCopy, model.Longest(live))
 	end := log.Log.LogEndOffset
 	leaveOut := func(why string, later func(commitment.Ack) bool) {
 		missing = slices.DeleteFunc(missing, func(a commitment.Ack) bool {
@@ -36,9 +37,9 @@ func (j *Finder) withoutLaterAcks(missing, all []commitment.Ack, lastHeld int) (
 	leaveOut(why, func(a commitment.Ack) bool { return a.Order >= truncation })
 	// The log was truncated if its last record has replaced another, or if it was written after offsets past its end.
 	truncated := slices.ContainsFunc(missing, func(a commitment.Ack) bool { return a.Offset == end-1 || a.Offset >= end && a.Order < lastHeld })
-	if !truncated && !log.Hot() && !mayHaveLostItsEnd(j.p, log) {
+	if !truncated && !log.Hot() && !mayHaveLostItsEnd(p, log) {
 		leaveOut(acknowledgedLater, func(a commitment.Ack) bool { return a.Offset >= end })
-	} else if wentOnAfterTruncation(j.p, log, all, lastHeld) {
+	} else if wentOnAfterTruncation(p, log, all, lastHeld) {
 		leaveOut(acknowledgedLater, func(a commitment.Ack) bool { return a.Offset >= end && a.Order > lastHeld })
 	}
 	return missing, truncation

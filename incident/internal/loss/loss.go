@@ -56,7 +56,7 @@ func (j *Finder) find() error {
 		return nil
 	}
 	var start int64
-	for _, c := range j.p.ReadableLive() {
+	for _, c := range p.ReadableLive() {
 		start = max(start, c.Log.LogStartOffset)
 		losses, _, err := j.Under(c)
 		if err != nil {
@@ -72,8 +72,8 @@ func (j *Finder) find() error {
 		return err
 	}
 	a := newAccount(p, nil, nil, nil)
-	if live := j.p.ReadableLive(); len(live) > 0 {
-		gone, err := intactNowhere(j.p, model.Longest(live))
+	if live := p.ReadableLive(); len(live) > 0 {
+		gone, err := intactNowhere(p, model.Longest(live))
 		if err != nil {
 			return err
 		}
@@ -102,10 +102,11 @@ func Sort(list []model.Loss) {
 // Under finds and grades the records that some copy holds and leader lacks. retried are those that leader
 // has at another offset.
 func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []replica.Span, err error) {
-	holders := lists.Filter(j.p.Copies, func(c *model.Copy) bool {
+	p := j.p
+	holders := lists.Filter(p.Copies, func(c *model.Copy) bool {
 		return c != leader && c.Readable() && c.State != replica.Cleaned && !c.Log.Empty()
 	})
-	compacted := j.p.Compacted()
+	compacted := p.Compacted()
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
@@ -122,7 +123,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 			return nil, nil, err
 		}
 		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == leader.Log.LogEndOffset })
-		if list, err = compare.WithoutCopySkew(j.p, leader, h, list); err != nil {
+		if list, err = compare.WithoutCopySkew(p, leader, h, list); err != nil {
 			return nil, nil, err
 		}
 		again, err := diff.Retried(leader.Content(), h.Content(), list)
@@ -182,13 +183,13 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		}
 	}
 	Sort(losses)
-	commitEarlier(j.p, losses)
+	commitEarlier(p, losses)
 	losses = joinLosses(losses)
 	if compacted || slices.ContainsFunc(holders, func(h *model.Copy) bool { return h.Log.Sparse }) {
 		losses = joinCompactedForks(losses)
 	}
-	nameAbsentReplicas(j.p, leader, losses)
-	return losses, retried, findRepairSources(j.p, leader, losses)
+	nameAbsentReplicas(p, leader, losses)
+	return losses, retried, findRepairSources(p, leader, losses)
 }
 
 // separateForks corrects the reason for records of another history at offsets where the leader's log is

@@ -21,7 +21,8 @@ func (j *Finder) ofThisTopic(missing []commitment.Ack, firstHeld *commitment.Ack
 		return nil, nil
 	}
 	seen := map[string]bool{} // ids of earlier topics whose files could be compared
-	for _, dir := range j.p.Namesakes() {
+	p := j.p
+	for _, dir := range p.Namesakes() {
 		var err error
 		if missing, err = j.withoutHeldBy(dir, missing); err != nil {
 			return nil, err
@@ -31,20 +32,20 @@ func (j *Finder) ofThisTopic(missing []commitment.Ack, firstHeld *commitment.Ack
 	if len(missing) == 0 || j.earlierTopics() <= len(seen) {
 		return missing, nil
 	}
-	live := j.p.ReadableLive()
+	live := p.ReadableLive()
 	if len(live) == 0 {
 		return nil, nil
 	}
 	// Within one file, every line after a record of this topic belongs to this topic. An earlier line can belong to it
 	// only if the log was emptied, which needs an unclean election or a crash.
 	ordered := firstHeld != nil && len(j.inc.Options.Acks.Files()) == 1
-	doubt := len(j.p.Crashes) > 0 || slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean })
+	doubt := len(p.Crashes) > 0 || slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean })
 	return slices.DeleteFunc(missing, func(a commitment.Ack) bool {
 		if ordered && a.Order > firstHeld.Order {
 			return false
 		}
 		if doubt {
-			compare.AddUndetermined(j.p, live[0], a.Offset, a.Offset+1,
+			compare.AddUndetermined(p, live[0], a.Offset, a.Offset+1,
 				"the topic was deleted and created again, and these acknowledgements may be of either topic; give --acks only those since its creation")
 		}
 		return true
@@ -93,11 +94,12 @@ func (j *Finder) withoutHeldBy(dir *logdir.Partition, acks []commitment.Ack) ([]
 	// Where retention or compaction has removed that topic's record, it explains one acknowledgement: the first.
 	explained := map[int64]bool{}
 	return slices.DeleteFunc(acks, func(a commitment.Ack) bool {
-		if present[a.Offset] {
-			return values[a.Offset] == log.Comparable(a.Value)
+		offset := a.Offset
+		if present[offset] {
+			return values[offset] == log.Comparable(a.Value)
 		}
-		first := a.Offset < log.LogEndOffset && !explained[a.Offset]
-		explained[a.Offset] = true
+		first := offset < log.LogEndOffset && !explained[offset]
+		explained[offset] = true
 		return first
 	}), nil
 }

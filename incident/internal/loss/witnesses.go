@@ -202,15 +202,16 @@ func logStartWitnesses(leader *model.Copy, holders []*model.Copy, gone map[int][
 // isrWitness prepares the periods in which each ISR was in force. It also uses stale metadata, because later changes
 // cannot undo that a record was committed.
 func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
-	m := j.p.Cluster.State
-	if m == nil || j.p.Metadata.Part == nil || j.p.Metadata.Topic == nil {
+	p := j.p
+	m := p.Cluster.State
+	if m == nil || p.Metadata.Part == nil || p.Metadata.Topic == nil {
 		return nil, nil
 	}
 	if !anyGone(gone) {
 		return nil, nil
 	}
 	w := &commitment.ISRHistory{Source: m.Source.Name, Numbering: m.Source.Numbering, Files: m.Source.Files, Epochs: map[int32][]commitment.ISRWindow{}}
-	changes := j.p.Changes
+	changes := p.Changes
 	for i := range changes {
 		c := &changes[i]
 		if c.Leader < 0 || c.Uncertain {
@@ -225,7 +226,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 		cuts := []cut{{c.Offset, c.TimeMs}}
 		for _, cfg := range m.Configs {
 			inside := cfg.Offset > c.Offset && cfg.Offset < endOffset && !cfg.FromSnapshot
-			ofOtherTopic := cfg.ResourceType == kraft.ResourceTopic && cfg.ResourceName != j.p.Metadata.Topic.Name
+			ofOtherTopic := cfg.ResourceType == kraft.ResourceTopic && cfg.ResourceName != p.Metadata.Topic.Name
 			if inside && cfg.Name == clusterstate.MinISR && !ofOtherTopic {
 				cuts = append(cuts, cut{cfg.Offset, cfg.TimeMs})
 			}
@@ -235,7 +236,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 			if k+1 < len(cuts) {
 				win.ToMs = cuts[k+1].ms
 			}
-			win.MinISR, win.MinISRSource = model.MinISR(j.p.Config().At(at.offset).OnBroker(c.Leader), j.inc.Options.MinISR, j.inc.Options.MinISRSource)
+			win.MinISR, win.MinISRSource = model.MinISR(p.Config().At(at.offset).OnBroker(c.Leader), j.inc.Options.MinISR, j.inc.Options.MinISRSource)
 			lists.AppendAt(w.Epochs, c.LeaderEpoch, win)
 		}
 	}

@@ -142,26 +142,27 @@ func (w *leaderPrediction) absent(l *model.Leadership) {
 		eligible = l.ELR
 	}
 	var holders []int32
-	for c := range lists.Pointers(w.p.Changes) {
+	p := w.p
+	for c := range lists.Pointers(p.Changes) {
 		if c.Unclean {
-			holders = append(holders, model.AbsentHolders(w.p, c)...)
+			holders = append(holders, model.AbsentHolders(p, c)...)
 		}
 	}
 	asked := map[int32]bool{}
 	for _, id := range slices.Concat(l.Replicas, holders, []int32{l.Leader}) {
 		tried := slices.ContainsFunc(w.starts, func(s loadedCopy) bool { return s.copy.Broker.Is(id) })
-		if asked[id] || tried || id < 0 || slices.Contains(w.p.Cluster.Dead, id) {
+		if asked[id] || tried || id < 0 || slices.Contains(p.Cluster.Dead, id) {
 			continue
 		}
 		asked[id] = true
 		a := model.AbsentReplica{Broker: id, Leads: id == l.Leader, Eligible: slices.Contains(eligible, id), Holds: slices.Contains(holders, id),
 			LastKnown: l.Known && l.Leader < 0 && slices.Contains(l.LastKnownELR, id)}
-		for _, c := range w.p.Live() {
+		for _, c := range p.Live() {
 			a.Unread = a.Unread || c.Broker.Is(id)
 		}
 		for _, cl := range w.inc.Clusters {
 			for _, b := range cl.Brokers {
-				if here := b.IDKnown && b.ID == id; here && cl == w.p.Cluster {
+				if here := b.IDKnown && b.ID == id; here && cl == p.Cluster {
 					a.HasDisk = true
 				} else if here {
 					a.Foreign = true
@@ -250,10 +251,11 @@ func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Lo
 	if later, err = w.copiedLater(c); err != nil {
 		return nil, 0, err
 	}
-	if w.p.LossBaseline() == c && w.p.Ruling.Judged {
-		return lists.Filter(w.p.Losses, func(l model.Loss) bool { return l.Basis == "copy" }), later, nil
+	p := w.p
+	if p.LossBaseline() == c && p.Ruling.Judged {
+		return lists.Filter(p.Losses, func(l model.Loss) bool { return l.Basis == "copy" }), later, nil
 	}
-	for candidate := range lists.Pointers(w.p.Candidates) {
+	for candidate := range lists.Pointers(p.Candidates) {
 		if candidate.Leader == c.Broker {
 			return candidate.Losses, later, nil
 		}

@@ -142,10 +142,11 @@ func (e *ElectionPlan) Course() *Course {
 	out.Stop = lists.SortedKeys(stop)
 	out.order(open, nodes, func(id int32) bool { return !stop[id] && !isDown(cl, id) })
 	for i, s := range out.Starts {
-		if i > 0 && !stop[s.Broker] && slices.ContainsFunc(open, func(x *planned) bool {
-			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && isDown(cl, s.Broker) && !slices.Contains(x.awaited, s.Broker)
+		broker := s.Broker
+		if i > 0 && !stop[broker] && slices.ContainsFunc(open, func(x *planned) bool {
+			return slices.Contains(x.before, broker) || slices.Contains(x.byUnclean, broker) && isDown(cl, broker) && !slices.Contains(x.awaited, broker)
 		}) {
-			out.Hold = append(out.Hold, s.Broker)
+			out.Hold = append(out.Hold, broker)
 		}
 	}
 	slices.Sort(out.Hold)

@@ -31,32 +31,33 @@ type obstacle struct {
 func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 	var from int64
 	log := c.Log
+	dir := c.Dir
 	if newest := lists.LastOrNil(log.Snapshots); newest != nil {
 		from = newest.EndOffset
-		for _, f := range c.Dir.Snapshots {
+		for _, f := range dir.Snapshots {
 			if f.Name == newest.Name && !newest.Complete {
 				return obstacle{file: f.Path, why: "the newest metadata snapshot is damaged, and Kafka does not fall back on an older one", certain: from > 0 && surelyUnusable(f, true)}
 			}
 		}
 	}
 	if from < log.StartOffset {
-		return obstacle{file: c.Dir.Dir, why: "no snapshot covers the offsets before the start of the metadata log", certain: true}
+		return obstacle{file: dir.Dir, why: "no snapshot covers the offsets before the start of the metadata log", certain: true}
 	}
 	end := log.EndOffset
 	if loaded != nil {
 		end = loaded.LogEndOffset
 		if end >= from && loaded.Epochs.Latest() > log.RaftEpoch {
-			return obstacle{file: c.Dir.Dir, why: "log recovery takes the raft epoch of a damaged batch header as the latest epoch, so this log appears to diverge from those of other nodes"}
+			return obstacle{file: dir.Dir, why: "log recovery takes the raft epoch of a damaged batch header as the latest epoch, so this log appears to diverge from those of other nodes"}
 		}
 		for _, d := range log.Damaged {
-			if end >= from && isReplayed(c.Dir, d, loaded.Segments, from) {
-				return obstacle{file: path.Join(c.Dir.Dir, d.File), why: "recovery leaves a damaged batch in the metadata log, and the node replays it"}
+			if end >= from && isReplayed(dir, d, loaded.Segments, from) {
+				return obstacle{file: path.Join(dir.Dir, d.File), why: "recovery leaves a damaged batch in the metadata log, and the node replays it"}
 			}
 		}
 	}
 	for _, g := range log.Gaps {
 		if from < g.To && g.To < end {
-			return obstacle{file: c.Dir.Dir, why: "the node replays a metadata log that lacks " + words.Offsets(g.From, g.To)}
+			return obstacle{file: dir.Dir, why: "the node replays a metadata log that lacks " + words.Offsets(g.From, g.To)}
 		}
 	}
 	return obstacle{}

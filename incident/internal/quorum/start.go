@@ -169,19 +169,20 @@ func beginsMigration(cl *model.Cluster, node *logdir.Broker) bool {
 func (st *Starter) MarkBlocked(starts []*model.BrokerStart) {
 	var down []*logdir.Broker
 	var sound []*model.BrokerStart
+	cl := st.cl
 	for _, s := range starts {
 		switch {
-		case s.Cluster != st.cl:
+		case s.Cluster != cl:
 		case s.Stops() || s.Doubt != "" || s.MetadataLoss != "":
 			down = append(down, s.Started.Broker)
 		default:
 			sound = append(sound, s)
 		}
 	}
-	blocked := !keepsMajority(model.VoterIDs(st.cl), down)
+	blocked := !keepsMajority(model.VoterIDs(cl), down)
 	for _, s := range sound {
-		if len(st.cl.ZooKeeperDown) > 0 && (s.ZooKeeper || model.FormattedForZooKeeper(s.Started.Broker) || beginsMigration(st.cl, s.Started.Broker)) {
-			s.BlockedBy = &st.cl.ZooKeeperDown[0]
+		if len(cl.ZooKeeperDown) > 0 && (s.ZooKeeper || model.FormattedForZooKeeper(s.Started.Broker) || beginsMigration(cl, s.Started.Broker)) {
+			s.BlockedBy = &cl.ZooKeeperDown[0]
 		}
 		s.Blocked = blocked && !s.ZooKeeper || s.BlockedBy != nil
 	}
@@ -219,15 +220,16 @@ func NewMembership(inc *model.Inputs, cl *model.Cluster) Membership {
 // Of judges one directory of a broker. Unless the metadata are complete, a topic that they do not know may
 // have been created since. That is ruled out if the stopped broker's own copy has another topic of that name.
 func (q Membership) Of(id int32, p *logdir.Partition) broker.Membership {
-	m, node := q.cl.Metadata, p.LogDir.Broker
+	cl := q.cl
+	m, node := cl.Metadata, p.LogDir.Broker
 	if m == nil || !p.HasTopicID {
 		return broker.MemberUnknown
 	}
 	switch t := m.Topics[p.TopicID]; {
 	case t == nil && !q.complete:
-		own := q.cl.Disks[node].Metadata
-		if own == nil || len(own.Damaged)+len(own.Gaps) > 0 || q.inc.CopiedRunning(q.cl.BrokerRefs[node]) ||
-			!slices.ContainsFunc(q.cl.State.TopicByName(p.Topic), func(t *kraft.Topic) bool { return t.RemovedAt < 0 && t.CreatedAt < own.EndOffset }) {
+		own := cl.Disks[node].Metadata
+		if own == nil || len(own.Damaged)+len(own.Gaps) > 0 || q.inc.CopiedRunning(cl.BrokerRefs[node]) ||
+			!slices.ContainsFunc(cl.State.TopicByName(p.Topic), func(t *kraft.Topic) bool { return t.RemovedAt < 0 && t.CreatedAt < own.EndOffset }) {
 			return broker.MemberUnknown
 		}
 		return broker.TopicGone

@@ -103,13 +103,14 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 			}
 		}
 		for _, m := range cut {
-			topic := m.Dir.Topic
+			dir := m.Dir
+			topic := dir.Topic
 			for k := range byKey {
-				if k.id == m.Dir.TopicID && k.number == m.Dir.Partition && strings.HasPrefix(k.topic, m.Dir.Topic) {
+				if k.id == dir.TopicID && k.number == dir.Partition && strings.HasPrefix(k.topic, dir.Topic) {
 					topic = max(topic, k.topic) // pick the same one of several names in every run
 				}
 			}
-			put(m.Dir.TopicID, topic, m)
+			put(dir.TopicID, topic, m)
 		}
 		idsOf := map[string][]wire.UUID{} // of each topic
 		for _, g := range byKey {

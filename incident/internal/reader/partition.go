@@ -24,18 +24,19 @@ var errIncomplete = errors.New("the directory could not be listed completely")
 func listCopies(g *PartitionDirs) (copies []*model.Copy) {
 	for _, m := range g.dirs {
 		ref, d := g.Cluster.BrokerRefs[m.Broker], g.Cluster.Disks[m.Broker]
-		sources, err := replica.View(m.Dir)
-		if odd := m.Dir.OddLogs(); err == nil && len(odd) > 0 {
+		dir := m.Dir
+		sources, err := replica.View(dir)
+		if odd := dir.OddLogs(); err == nil && len(odd) > 0 {
 			err = fmt.Errorf("part of the log cannot be read: %s: %w", odd[0].Name, odd[0].Err)
-		} else if err == nil && m.Dir.Incomplete {
+		} else if err == nil && dir.Incomplete {
 			err = errIncomplete
 		}
 		if err != nil {
-			copies = append(copies, &model.Copy{Broker: ref, State: replica.State(m.Dir.State.String()), Dir: m.Dir.Dir, Err: err, Disk: d})
+			copies = append(copies, &model.Copy{Broker: ref, State: replica.State(dir.State.String()), Dir: dir.Dir, Err: err, Disk: d})
 			continue
 		}
 		for _, s := range sources {
-			copies = append(copies, &model.Copy{Broker: ref, State: s.State, Dir: m.Dir.Dir, Log: &replica.Log{Source: s}, Disk: d})
+			copies = append(copies, &model.Copy{Broker: ref, State: s.State, Dir: dir.Dir, Log: &replica.Log{Source: s}, Disk: d})
 		}
 	}
 	return copies

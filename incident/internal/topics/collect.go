@@ -36,8 +36,9 @@ func (t *Source) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
 // and the commits.
 func (g *Groups) topicNames(inc *model.Inputs) map[wire.UUID]string {
 	names := map[wire.UUID]string{}
-	for _, r := range g.store.positions {
-		names[g.store.ids[r.id]] = g.store.names.text(g.store.keys[r.key].topic)
+	store := g.store
+	for _, r := range store.positions {
+		names[store.ids[r.id]] = store.names.text(store.keys[r.key].topic)
 	}
 	for p := range inc.Case.AllPartitions() {
 		if p.HasTopicID && !p.TopicCut {
@@ -138,6 +139,7 @@ func (c *groupCollector) commit(row commitRow, r *internalRecord) {
 	s := c.g.store
 	row.recordOffset, row.recordEpoch, row.atMs, row.authoritative = r.offset, r.epoch, r.timeMs, c.from
 	counts := c.g.AsOf.includes(r.offset, r.timeMs)
+	rows := &c.rows
 	if r.transactional {
 		o := c.open[r.producerID]
 		if o == nil {
@@ -151,17 +153,17 @@ func (c *groupCollector) commit(row commitRow, r *internalRecord) {
 	} else if c.from && counts {
 		c.unplace(row.key)
 		row.position = true
-		c.positions[row.key] = c.rows.n
+		c.positions[row.key] = rows.n
 		if row.deleted {
 			c.dropOpen(row.key)
 		}
 	}
-	c.rows.add(row)
-	if c.rows.n > max(s.limit/2, c.left) {
+	rows.add(row)
+	if rows.n > max(s.limit/2, c.left) {
 		c.rows = s.thinRows(c.rows)
-		c.left = 2 * c.rows.n // if nothing could be dropped, trying again soon is useless
-		for i := range c.rows.n {
-			if r := c.rows.at(i); r.position {
+		c.left = 2 * rows.n // if nothing could be dropped, trying again soon is useless
+		for i := range rows.n {
+			if r := rows.at(i); r.position {
 				c.positions[r.key] = i
 			}
 		}

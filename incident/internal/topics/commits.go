@@ -293,11 +293,12 @@ func (s *commitStore) compare(a, b *commitRow) int {
 	if x.cluster != y.cluster {
 		return cmp.Or(strings.Compare(s.clusters[x.cluster].ID, s.clusters[y.cluster].ID), cmp.Compare(x.cluster, y.cluster))
 	}
+	names := s.names
 	if x.group != y.group {
-		return strings.Compare(s.names.text(x.group), s.names.text(y.group))
+		return strings.Compare(names.text(x.group), names.text(y.group))
 	}
 	if x.topic != y.topic {
-		return strings.Compare(s.names.text(x.topic), s.names.text(y.topic))
+		return strings.Compare(names.text(x.topic), names.text(y.topic))
 	}
 	return cmp.Or(cmp.Compare(x.partition, y.partition), cmp.Compare(a.recordOffset, b.recordOffset))
 }

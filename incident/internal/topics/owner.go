@@ -18,14 +18,15 @@ type coordinatorShard struct {
 func (g *Groups) findOwners() {
 	g.totals, g.unloadable = map[*model.Cluster]int32{}, map[coordinatorShard]Stop{}
 	for _, p := range g.Partitions {
-		if _, known := g.totals[p.Cluster]; !known {
-			g.totals[p.Cluster] = g.Total(p.Cluster)
+		cluster := p.Cluster
+		if _, known := g.totals[cluster]; !known {
+			g.totals[cluster] = g.Total(cluster)
 		}
-		if p.Number >= g.totals[p.Cluster] {
-			g.totals[p.Cluster] = 0 // the metadata are older than the disks
+		if p.Number >= g.totals[cluster] {
+			g.totals[cluster] = 0 // the metadata are older than the disks
 		}
 		if stop, found := loadObstacle(p); found {
-			g.unloadable[coordinatorShard{p.Cluster, p.Number}] = stop
+			g.unloadable[coordinatorShard{cluster, p.Number}] = stop
 		}
 	}
 }
@@ -48,10 +49,11 @@ func loadObstacle(p *InternalPartition) (stop Stop, found bool) {
 // ownerOf returns the partition in which the coordinator looks for the group of a row. Without cluster metadata,
 // that is taken to be the row's own.
 func (g *Groups) ownerOf(r *commitRow) coordinatorShard {
-	key := &g.store.keys[r.key]
-	owner := coordinatorShard{g.store.clusters[key.cluster], g.store.files[r.file].partition}
+	store := g.store
+	key := &store.keys[r.key]
+	owner := coordinatorShard{store.clusters[key.cluster], store.files[r.file].partition}
 	if total := g.totals[owner.cluster]; total > 0 {
-		owner.partition = internaltopic.PartitionFor(g.store.names.text(key.group), total)
+		owner.partition = internaltopic.PartitionFor(store.names.text(key.group), total)
 	}
 	return owner
 }

@@ -293,14 +293,15 @@ func (r *Readers) addDoubts(m *Meeting, f Fork, commits []Commit) {
 	after := func(c Commit) bool {
 		return f.TimeMs >= 0 && c.AtMs > f.TimeMs || f.Epoch >= 0 && c.LeaderEpoch >= f.Epoch
 	}
+	offset := f.Offset
 	// Without metadata, only its time shows that a commit without an epoch was made on the lost branch.
-	unplaced := m.Epoch < 0 && (m.Kind == InLog || m.Kind == BeyondEnd && f.Offset < m.From)
-	if unplaced && f.TimeMs >= 0 && !after(*now) && now.Reach() > f.Offset {
+	unplaced := m.Epoch < 0 && (m.Kind == InLog || m.Kind == BeyondEnd && offset < m.From)
+	if unplaced && f.TimeMs >= 0 && !after(*now) && now.Reach() > offset {
 		if m.Kind == InLog {
 			m.Kind = Replaced
 		}
-		m.From, m.sharedTo, m.ByTime = f.Offset, f.Offset, true
-		m.Skip, m.SkipFrom, m.SkipTo = WillSkip, f.Offset, now.Reach()
+		m.From, m.sharedTo, m.ByTime = offset, offset, true
+		m.Skip, m.SkipFrom, m.SkipTo = WillSkip, offset, now.Reach()
 	}
 	if m.Harmful() {
 		return
@@ -327,7 +328,7 @@ func (r *Readers) addDoubts(m *Meeting, f Fork, commits []Commit) {
 		return
 	}
 	first := commits[slices.IndexFunc(commits, after)]
-	if !slices.ContainsFunc(commits, func(c Commit) bool { return after(c) && c.Reach() <= f.Offset }) {
-		m.Skip, m.SkipFrom, m.SkipTo = MayHaveSkipped, f.Offset, min(first.Reach(), f.LostTo)
+	if !slices.ContainsFunc(commits, func(c Commit) bool { return after(c) && c.Reach() <= offset }) {
+		m.Skip, m.SkipFrom, m.SkipTo = MayHaveSkipped, offset, min(first.Reach(), f.LostTo)
 	}
 }

@@ -73,17 +73,18 @@ func (f *groupFold) classicState(g *internaltopic.GroupMetadata) {
 }
 
 func (f *groupFold) epoch(e *internaltopic.GroupEpoch) {
+	out := &f.out
 	switch {
 	case e.Deleted && e.Target:
-		f.out.TargetEpoch = -1
+		out.TargetEpoch = -1
 	case e.Deleted:
 		f.reset(e.Kind)
-		f.out.State = "Dead"
+		out.State = "Dead"
 	case e.Target:
-		f.out.TargetEpoch = e.Epoch
+		out.TargetEpoch = e.Epoch
 	default:
-		f.out.Epoch = e.Epoch
-		f.out.State = ""
+		out.Epoch = e.Epoch
+		out.State = ""
 	}
 }
 

@@ -47,18 +47,19 @@ type obstacles struct {
 
 func obstaclesIn(p *model.Partition) *obstacles {
 	o := &obstacles{leader: SurvivingLog(p), markersBefore: map[int64]int64{}}
-	if o.leader == nil || !p.Ruling.Judged {
+	leader := o.leader
+	if leader == nil || !p.Ruling.Judged {
 		return o
 	}
 	last := p.Metadata.Last()
 	more := last != nil && len(last.Replicas) > len(p.ReadableLive())
-	for _, a := range o.leader.Log.Anomalies.Kept {
-		if slices.Contains(model.UnreadableKinds, a.Kind) && a.From >= 0 && a.From < a.To && a.From < o.leader.Log.LogEndOffset {
+	for _, a := range leader.Log.Anomalies.Kept {
+		if slices.Contains(model.UnreadableKinds, a.Kind) && a.From >= 0 && a.From < a.To && a.From < leader.Log.LogEndOffset {
 			o.addDamage(Stop{Cause: StopDamage, From: a.From, To: a.To, IntactOn: intactOn(p, a.From), MoreReplicas: more})
 		}
 	}
 	for f := range lists.Pointers(p.Findings) {
-		if hangsIn(f, o.leader) && (o.hanging.Cause == "" || f.At.From < o.hanging.From) {
+		if hangsIn(f, leader) && (o.hanging.Cause == "" || f.At.From < o.hanging.From) {
 			o.hanging = Stop{Cause: StopTransaction, From: f.At.From, To: f.At.To}
 		}
 	}

@@ -147,7 +147,8 @@ const maxReasons = 100
 
 // read reads all partitions, several at once. The copies of one partition follow each other.
 func (r *internalReader) read(ctx context.Context) InternalTopic {
-	r.out.Topic = r.topic
+	out := &r.out
+	out.Topic = r.topic
 	r.undecoded = map[string]*Undecoded{}
 	groups := reader.List(&model.Inputs{Clusters: r.Inputs.Clusters, Options: &model.Options{
 		Match: func(topic string, _ int32) bool { return topic == r.topic.String() }}})
@@ -163,16 +164,16 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 	schedule := reader.NewSchedule(r.Inputs.Options)
 	weight := func(i int) int { return schedule.Weight(groups[i]) }
 	for p := range overlap.Weighted(ctx, len(groups), schedule.Capacity, weight, func(i int) *InternalPartition { return r.partition(ctx, groups[i]) }) {
-		r.out.Partitions = append(r.out.Partitions, p)
-		r.out.Errors = append(r.out.Errors, p.Story.Errors...)
+		out.Partitions = append(out.Partitions, p)
+		out.Errors = append(out.Errors, p.Story.Errors...)
 	}
 	if err := ctx.Err(); err != nil {
-		r.out.Errors = append(r.out.Errors, logdir.PathError{Path: r.topic.String(), Err: err})
+		out.Errors = append(out.Errors, logdir.PathError{Path: r.topic.String(), Err: err})
 	}
 	for _, u := range r.undecoded {
-		r.out.Undecoded = append(r.out.Undecoded, *u)
+		out.Undecoded = append(out.Undecoded, *u)
 	}
-	slices.SortFunc(r.out.Undecoded, func(a, b Undecoded) int {
+	slices.SortFunc(out.Undecoded, func(a, b Undecoded) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Reason, b.Reason))
 	})
 	return r.out

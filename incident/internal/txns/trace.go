@@ -130,16 +130,17 @@ func (c *clusterTrace) trace(ctx context.Context) {
 		all = c.transactions()
 	}
 	pipelines := c.source.Pipelines(ctx)
+	out := c.out
 	for _, t := range all {
 		if partial, ok := c.partial(t); ok && !c.incomplete {
-			c.out.Partial = append(c.out.Partial, partial)
-			c.out.Unmarked = append(c.out.Unmarked, t.unmarked(pipelines)...)
+			out.Partial = append(out.Partial, partial)
+			out.Unmarked = append(out.Unmarked, t.unmarked(pipelines)...)
 		}
 	}
 	for _, p := range pipelines {
 		if p.Cluster == c.cluster {
 			c.follow(p, lists.Without(all, func(t *transaction) bool { return !p.Producers[t.producer] }))
-			c.out.Pipelines = append(c.out.Pipelines, p)
+			out.Pipelines = append(out.Pipelines, p)
 		}
 	}
 }

@@ -234,13 +234,14 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		}
 	}
 	for i, r := range l.lost {
-		if slices.ContainsFunc(l.lost[:i], func(other lostRange) bool { return other.holder == r.holder }) {
+		holder := r.holder
+		if slices.ContainsFunc(l.lost[:i], func(other lostRange) bool { return other.holder == holder }) {
 			continue
 		}
-		ranges := lists.Without(l.lost, func(other lostRange) bool { return other.holder != r.holder })
+		ranges := lists.Without(l.lost, func(other lostRange) bool { return other.holder != holder })
 		from := slices.MinFunc(ranges, func(a, b lostRange) int { return cmp.Compare(a.from, b.from) }).from
 		// Read the earlier markers too. They show which transaction a part without a marker belongs to.
-		for x, err := range r.holder.TransactionsSince(ctx, min(from, r.holder.TransactionsBefore(sinceMs))) {
+		for x, err := range holder.TransactionsSince(ctx, min(from, holder.TransactionsBefore(sinceMs))) {
 			if err != nil || len(out) > budget.Scale(maxParts) {
 				return out, err
 			}
@@ -269,20 +270,21 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 func (l *tracedLog) splitAtCuts(x *replica.Transaction) (list []*part, err error) {
 	rest, counted := l.partOf(x), int64(0)
 	for _, c := range l.cuts {
-		if !x.Across(c.offset) {
+		offset := c.offset
+		if !x.Across(offset) {
 			continue
 		}
 		head, records := *rest, x.Records
 		head.markerMs, head.committed, head.cutShort = -1, false, true
-		if x.Last >= c.offset {
-			if records, head.to, err = l.recordsBelow(x, c.offset); err != nil {
+		if x.Last >= offset {
+			if records, head.to, err = l.recordsBelow(x, offset); err != nil {
 				return nil, err
 			}
 			head.lastMs = x.FirstMs
 		}
 		if len(list) == 0 {
 			head.epoch = x.FirstEpoch
-		} else if x.Last >= c.offset && x.SpansEpochs() {
+		} else if x.Last >= offset && x.SpansEpochs() {
 			head.doubtful = true // the producer epoch between two cuts is not known
 		}
 		if x.State != replica.TransactionCommitted {
@@ -291,13 +293,13 @@ func (l *tracedLog) splitAtCuts(x *replica.Transaction) (list []*part, err error
 		if head.count(x.State, records-counted); head.from < head.to || len(list) == 0 {
 			list = append(list, &head)
 		}
-		if x.Last < c.offset {
+		if x.Last < offset {
 			return list, nil
 		}
 		if l.kept.FromBundle() {
-			records = max(x.Records-(x.Last-c.offset+1), 0) // so that the count after the cut is an upper bound too
+			records = max(x.Records-(x.Last-offset+1), 0) // so that the count after the cut is an upper bound too
 		}
-		rest.from, counted = c.offset, records
+		rest.from, counted = offset, records
 	}
 	rest.count(x.State, x.Records-counted)
 	return append(list, rest), nil

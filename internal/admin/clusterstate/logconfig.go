@@ -15,11 +15,12 @@ type LogSettings struct {
 // assumed.
 func (c TopicConfig) LogSettings(seenCompacted bool) LogSettings {
 	s := LogSettings{Policy: c.Get(CleanupPolicy), DirtyRatio: c.Get(MinCleanableRatio), CompactionLag: c.Get(MinCompactionLagMs)}
-	if s.Policy.Assumed && seenCompacted && !s.Policy.Has("compact") {
-		s.Policy.Value = "compact"
+	policy := &s.Policy
+	if policy.Assumed && seenCompacted && !policy.Has("compact") {
+		policy.Value = "compact"
 	}
 	s.LogConfig = broker.LogConfig{
-		Delete: s.Policy.Has("delete"), Compact: s.Policy.Has("compact"),
+		Delete: policy.Has("delete"), Compact: policy.Has("compact"),
 		RetentionMs: c.Get(RetentionMs).Int(), RetentionBytes: c.Get(RetentionBytes).Int(),
 		Tiered:           c.Get(RemoteStorageEnable).Bool() && !c.Get(RemoteLogCopyDisable).Bool(),
 		LocalRetentionMs: c.Get(LocalRetentionMs).Int(), LocalRetentionBytes: c.Get(LocalRetentionBytes).Int(),

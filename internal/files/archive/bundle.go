@@ -82,10 +82,11 @@ func (a *Archive) childrenOf(dir *member) (map[string]*member, error) {
 	}
 	children := make(map[string]*member, len(l.Files))
 	for i, f := range l.Files {
-		if f.Name != path.Base(f.Name) || !fs.ValidPath(f.Name) || f.Name == "." {
-			return nil, bundle.Malformed(fmt.Errorf("a file named %q", f.Name))
+		name := f.Name
+		if name != path.Base(name) || !fs.ValidPath(name) || name == "." {
+			return nil, bundle.Malformed(fmt.Errorf("a file named %q", name))
 		}
-		children[f.Name] = a.memberOf(&l.Files[i])
+		children[name] = a.memberOf(&l.Files[i])
 	}
 	a.lastListed.Store(&member{listing: dir.listing, children: children})
 	return children, nil

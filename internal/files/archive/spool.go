@@ -45,15 +45,16 @@ func (o *Opener) reserve(need int64) error {
 	if free, known := freeSpace(o.tmpDir()); known && free-spareSpace < need {
 		return o.spoolError(fmt.Errorf("it needs at least %s of free space and has %s", inBytes(need+spareSpace), inBytes(free)))
 	}
-	o.spool.nextCheck = o.spool.size + spaceInterval
-	if o.spool.file != nil {
+	s := &o.spool
+	s.nextCheck = s.size + spaceInterval
+	if s.file != nil {
 		return nil
 	}
 	f, err := outfile.NewScratch(o.tmpDir())
 	if err != nil {
 		return o.spoolError(err)
 	}
-	o.spool.file, o.spool.buf = f, make([]byte, chunkSize)
+	s.file, s.buf = f, make([]byte, chunkSize)
 	return nil
 }
 

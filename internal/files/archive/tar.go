@@ -67,20 +67,21 @@ func (s *tarScan) readMember(first []byte) error {
 		return err
 	}
 	m := &member{mode: h.FileInfo().Mode(), modified: h.ModTime.UnixMicro(), uid: uint32(h.Uid), gid: uint32(h.Gid), hasOwner: true}
+	archive := s.archive
 	switch h.Typeflag {
 	case tar.TypeXGlobalHeader, typeLabel:
-		return errors.Join(s.archive.budget.addMember(s.headers.Len()), s.skipPadding(int64(s.headers.Len())))
+		return errors.Join(archive.budget.addMember(s.headers.Len()), s.skipPadding(int64(s.headers.Len())))
 	case tar.TypeLink:
-		original, err := s.archive.find(h.Linkname, false)
+		original, err := archive.find(h.Linkname, false)
 		if err != nil || original.IsDir() {
-			return s.archive.skip(h.Name)
+			return archive.skip(h.Name)
 		}
 		*m = *original
 	case tar.TypeSymlink:
 		m.target = strings.Clone(h.Linkname)
 	case tar.TypeDir, tar.TypeChar, tar.TypeBlock, tar.TypeFifo:
 	default:
-		if err := s.archive.budget.addSize(h.Name, h.Size); err != nil {
+		if err := archive.budget.addSize(h.Name, h.Size); err != nil {
 			return err
 		}
 		if err := s.readData(h, m); err != nil {
@@ -90,7 +91,7 @@ func (s *tarScan) readMember(first []byte) error {
 			m.mode |= fs.ModeDir
 		}
 	}
-	return s.archive.add(h.Name, m)
+	return archive.add(h.Name, m)
 }
 
 func (s *tarScan) readData(h *tar.Header, m *member) error {
@@ -110,19 +111,20 @@ func (s *tarScan) readData(h *tar.Header, m *member) error {
 }
 
 func (s *tarScan) readExtent(m *member, e extent) error {
-	if s.plain == nil {
+	plain := s.plain
+	if plain == nil {
 		n, err := s.opener.store(m, s.stream, e.pos, e.length)
 		if err == nil && n < e.length {
 			return io.ErrUnexpectedEOF
 		}
 		return err
 	}
-	end, err := s.plain.Seek(e.length, io.SeekCurrent)
-	if err != nil || end > s.plain.Size() {
+	end, err := plain.Seek(e.length, io.SeekCurrent)
+	if err != nil || end > plain.Size() {
 		return io.ErrUnexpectedEOF
 	}
 	e.stored = end - e.length
-	m.source, m.extents = s.plain, append(m.extents, e)
+	m.source, m.extents = plain, append(m.extents, e)
 	return nil
 }
 

@@ -55,7 +55,8 @@ func (c *chunkWriter) Write(p []byte) (int, error) {
 // store moves the first n pending bytes into the bundle.
 func (c *chunkWriter) store(n int) error {
 	chunks, err := c.out.AddChunks(bytes.NewReader(c.pending), int64(n))
-	c.file.Chunks, c.file.Size = append(c.file.Chunks, chunks...), c.file.Size+int64(n)
+	file := c.file
+	file.Chunks, file.Size = append(file.Chunks, chunks...), file.Size+int64(n)
 	c.pending = append(c.pending[:0], c.pending[n:]...)
 	return err
 }

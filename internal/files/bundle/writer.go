@@ -128,19 +128,20 @@ func (w *Writer) Close(index *Index) (int64, error) {
 	// The zip comment holds the checksum of all bytes before it. The zip writer writes the comment
 	// last, so write a placeholder and replace it with the checksum.
 	var end bytes.Buffer
-	w.out.held = &end
+	out := &w.out
+	out.held = &end
 	if err := w.zip.SetComment(strings.Repeat("0", checksumSize)); err != nil {
 		return 0, err
 	}
 	if err := w.zip.Close(); err != nil {
 		return 0, err
 	}
-	w.out.held = nil
-	if _, err := w.out.Write(end.Bytes()[:end.Len()-checksumSize]); err != nil {
+	out.held = nil
+	if _, err := out.Write(end.Bytes()[:end.Len()-checksumSize]); err != nil {
 		return 0, err
 	}
-	_, err := w.out.Write(hex.AppendEncode(nil, w.out.sum.Sum(nil)))
-	return w.out.size, err
+	_, err := out.Write(hex.AppendEncode(nil, out.sum.Sum(nil)))
+	return out.size, err
 }
 
 // checksummed hashes and counts what is written.

@@ -60,16 +60,17 @@ func (f *File) Commit() error {
 	if err := f.w.Flush(); err != nil {
 		return err
 	}
-	if err := f.tmp.Chmod(modeOf(f.Private)); err != nil {
+	tmp := f.tmp
+	if err := tmp.Chmod(modeOf(f.Private)); err != nil {
 		return err
 	}
-	if err := f.tmp.Sync(); err != nil {
+	if err := tmp.Sync(); err != nil {
 		return err
 	}
-	if err := f.tmp.Close(); err != nil {
+	if err := tmp.Close(); err != nil {
 		return err
 	}
-	if err := place(f.tmp.Name(), f.path); err != nil {
+	if err := place(tmp.Name(), f.path); err != nil {
 		return err
 	}
 	return syncDir(filepath.Dir(f.path))

@@ -48,15 +48,17 @@ type rangeFields struct {
 }
 
 func (x *rangeFields) asRange() (Range, error) {
-	r := Range{From: x.From, To: x.To, Epochs: x.Epochs, Open: !x.ToExact, AtRisk: x.AtRisk, Restored: max(x.RestoredRecords, 0)}
+	from := x.From
+	to := x.To
+	r := Range{From: from, To: to, Epochs: x.Epochs, Open: !x.ToExact, AtRisk: x.AtRisk, Restored: max(x.RestoredRecords, 0)}
 	if e := x.Election; e != nil {
 		r.Election = &Election{e.LeaderEpoch, e.Leader, e.MetadataOffset, e.TimeMs}
 	}
 	switch {
-	case x.From == nil && x.To == nil && x.Election == nil && x.Epochs == nil:
+	case from == nil && to == nil && x.Election == nil && x.Epochs == nil:
 		return r, errors.New("a loss entry must give offsets, epochs or an election")
-	case x.From != nil && x.To != nil && *x.From > *x.To:
-		return r, fmt.Errorf("a range begins at offset %d, after its end %d", *x.From, *x.To)
+	case from != nil && to != nil && *from > *to:
+		return r, fmt.Errorf("a range begins at offset %d, after its end %d", *from, *to)
 	}
 	return r, nil
 }

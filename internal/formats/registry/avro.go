@@ -34,56 +34,57 @@ func decodeAvro(out *output, payload []byte, root *avroType, types avroTypes) er
 }
 
 func (r *avroReader) value(n *avroType, depth int) {
-	if err := cmp.Or(r.Err(), r.out.check(depth)); err != nil {
+	out := r.out
+	if err := cmp.Or(r.Err(), out.check(depth)); err != nil {
 		r.Fail(err.Error())
 		return
 	}
 	switch n = r.types.resolve(n); n.kind {
 	case "null":
-		r.out.WriteString("null")
+		out.WriteString("null")
 	case "boolean":
-		r.out.scalar(r.Bool())
+		out.scalar(r.Bool())
 	case "int", "long":
-		r.out.scalar(logicalInteger(n.logical, r.Varlong()))
+		out.scalar(logicalInteger(n.logical, r.Varlong()))
 	case "float":
-		r.out.scalar(math.Float32frombits(bits.ReverseBytes32(r.Uint32())))
+		out.scalar(math.Float32frombits(bits.ReverseBytes32(r.Uint32())))
 	case "double":
-		r.out.scalar(math.Float64frombits(bits.ReverseBytes64(uint64(r.Int64()))))
+		out.scalar(math.Float64frombits(bits.ReverseBytes64(uint64(r.Int64()))))
 	case "string":
-		r.out.scalar(r.string())
+		out.scalar(r.string())
 	case "bytes":
 		r.bytes(n, r.Bytes(r.Varlong()))
 	case "fixed":
 		r.bytes(n, r.Bytes(int64(n.size)))
 	case "enum":
 		if i, ok := r.choice("enum", len(n.symbols)); ok {
-			r.out.scalar(n.symbols[i])
+			out.scalar(n.symbols[i])
 		}
 	case "union":
 		if i, ok := r.choice("union", len(n.branches)); ok {
 			r.value(n.branches[i], depth)
 		}
 	case "array":
-		r.out.WriteByte('[')
+		out.WriteByte('[')
 		for range r.items {
-			r.out.next()
+			out.next()
 			r.value(n.element, depth+1)
 		}
-		r.out.WriteByte(']')
+		out.WriteByte(']')
 	case "map":
-		r.out.WriteByte('{')
+		out.WriteByte('{')
 		for range r.items {
-			r.out.field(r.string())
+			out.field(r.string())
 			r.value(n.element, depth+1)
 		}
-		r.out.WriteByte('}')
+		out.WriteByte('}')
 	case "record", "error":
-		r.out.WriteByte('{')
+		out.WriteByte('{')
 		for i := 0; i < len(n.fields) && r.Err() == nil; i++ {
-			r.out.field(n.fields[i].name)
+			out.field(n.fields[i].name)
 			r.value(n.fields[i].typ, depth+1)
 		}
-		r.out.WriteByte('}')
+		out.WriteByte('}')
 	}
 }
 

@@ -70,18 +70,19 @@ func (w *protoWriter) message(m protoreflect.Message, depth int) error {
 	if done, err := w.wellKnown(m, depth); done {
 		return err
 	}
-	w.out.WriteByte('{')
+	out := w.out
+	out.WriteByte('{')
 	for _, f := range shownFields(m) {
-		w.out.field(f.TextName())
+		out.field(f.TextName())
 		if err := w.field(f, m.Get(f), depth+1); err != nil {
 			return err
 		}
 	}
 	if unknown := m.GetUnknown(); len(unknown) > 0 {
-		w.out.field("@unknown")
-		w.out.scalar([]byte(unknown))
+		out.field("@unknown")
+		out.scalar([]byte(unknown))
 	}
-	return w.out.WriteByte('}')
+	return out.WriteByte('}')
 }
 
 // shownFields returns the fields of m to write. It includes fields with zero values that are not on
@@ -107,68 +108,71 @@ func shownFields(m protoreflect.Message) (list []protoreflect.FieldDescriptor) {
 func (w *protoWriter) wellKnown(m protoreflect.Message, depth int) (done bool, err error) {
 	d := m.Descriptor()
 	get := func(n protoreflect.FieldNumber) protoreflect.Value { return m.Get(d.Fields().ByNumber(n)) }
+	out := w.out
 	switch d.ParentFile().Path() {
 	case "confluent/type/decimal.proto":
-		return true, w.out.decimal(get(1).Bytes(), int(get(3).Int()))
+		return true, out.decimal(get(1).Bytes(), int(get(3).Int()))
 	case "google/protobuf/wrappers.proto":
 		return true, w.value(d.Fields().Get(0), get(1), depth)
 	case "google/protobuf/any.proto":
 		if inner, err := w.types.FindMessageByURL(get(1).String()); err == nil && depth < maxDepth {
-			w.out.WriteString(`{"type_url":`)
-			w.out.scalar(get(1).String())
-			w.out.field("value")
-			return true, cmp.Or(w.decode(inner.Descriptor(), get(2).Bytes(), depth+1), w.out.WriteByte('}'))
+			out.WriteString(`{"type_url":`)
+			out.scalar(get(1).String())
+			out.field("value")
+			return true, cmp.Or(w.decode(inner.Descriptor(), get(2).Bytes(), depth+1), out.WriteByte('}'))
 		}
 	case "google/protobuf/timestamp.proto", "google/protobuf/duration.proto", "google/protobuf/struct.proto":
 		if b, err := protojson.Marshal(m.Interface()); err == nil {
-			return true, json.Compact(&w.out.Buffer, b)
+			return true, json.Compact(&out.Buffer, b)
 		}
 	}
 	return false, nil
 }
 
 func (w *protoWriter) field(f protoreflect.FieldDescriptor, v protoreflect.Value, depth int) error {
+	out := w.out
 	switch {
 	case f.IsList():
-		w.out.WriteByte('[')
+		out.WriteByte('[')
 		for i := range v.List().Len() {
-			w.out.next()
+			out.next()
 			if err := w.value(f, v.List().Get(i), depth); err != nil {
 				return err
 			}
 		}
-		return w.out.WriteByte(']')
+		return out.WriteByte(']')
 	case f.IsMap():
 		var keys []protoreflect.MapKey
 		for key := range v.Map().Range {
 			keys = append(keys, key)
 		}
 		lists.SortBy(keys, protoreflect.MapKey.String)
-		w.out.WriteByte('{')
+		out.WriteByte('{')
 		for _, key := range keys {
-			w.out.field(key.String())
+			out.field(key.String())
 			if err := w.value(f.MapValue(), v.Map().Get(key), depth); err != nil {
 				return err
 			}
 		}
-		return w.out.WriteByte('}')
+		return out.WriteByte('}')
 	}
 	return w.value(f, v, depth)
 }
 
 func (w *protoWriter) value(f protoreflect.FieldDescriptor, v protoreflect.Value, depth int) error {
-	if err := w.out.check(depth); err != nil {
+	out := w.out
+	if err := out.check(depth); err != nil {
 		return fmt.Errorf("field %s: %w", f.Name(), err)
 	}
 	switch {
 	case f.Message() != nil:
 		return w.message(v.Message(), depth)
 	case f.Enum() != nil && f.Enum().Values().ByNumber(v.Enum()) != nil:
-		w.out.scalar(f.Enum().Values().ByNumber(v.Enum()).Name())
+		out.scalar(f.Enum().Values().ByNumber(v.Enum()).Name())
 	case f.Kind() == protoreflect.BytesKind && len(v.Bytes()) == 0:
-		w.out.scalar("")
+		out.scalar("")
 	default:
-		w.out.scalar(v.Interface())
+		out.scalar(v.Interface())
 	}
 	return nil
 }

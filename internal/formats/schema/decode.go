@@ -109,9 +109,10 @@ func defaultOf(f *Field) value {
 }
 
 func (d *decoder) tags(s *Struct) {
-	for n := d.r.Uvarint(); n > 0 && d.ok(); n-- {
-		tag := d.r.Uvarint()
-		size := int64(d.r.Uvarint())
+	r := d.r
+	for n := r.Uvarint(); n > 0 && d.ok(); n-- {
+		tag := r.Uvarint()
+		size := int64(r.Uvarint())
 		if !d.ok() {
 			return
 		}
@@ -121,12 +122,12 @@ func (d *decoder) tags(s *Struct) {
 			s.values[i] = d.field(&s.fields[i], true)
 			continue
 		}
-		if size > d.r.Remaining() {
-			d.r.FailWith(wire.Error{Short: true, What: fmt.Sprintf("tag %d: %d bytes needed, %d left", tag, size, d.r.Remaining())})
+		if size > r.Remaining() {
+			r.FailWith(wire.Error{Short: true, What: fmt.Sprintf("tag %d: %d bytes needed, %d left", tag, size, r.Remaining())})
 			return
 		}
 		if d.spend(1) {
-			s.Unknown = append(s.Unknown, Tagged{tag, d.r.Bytes(size)})
+			s.Unknown = append(s.Unknown, Tagged{tag, r.Bytes(size)})
 		}
 	}
 }
@@ -190,23 +191,24 @@ func number(r *wire.Reader, t Type) int64 {
 // length reads a length or count. It returns -1 for null or after an error.
 func (d *decoder) length(short, nullable bool, name string) int64 {
 	var n int64
+	r := d.r
 	switch {
 	case d.flexible:
-		n = int64(d.r.Uvarint()) - 1
+		n = int64(r.Uvarint()) - 1
 	case short:
-		n = int64(d.r.Int16())
+		n = int64(r.Int16())
 	default:
-		n = int64(d.r.Int32())
+		n = int64(r.Int32())
 	}
 	switch {
 	case !d.ok():
 		return -1
 	case n < -1:
-		d.r.FailWith(wire.Error{Null: name, What: fmt.Sprintf("%s: negative length %d", name, n)})
+		r.FailWith(wire.Error{Null: name, What: fmt.Sprintf("%s: negative length %d", name, n)})
 	case n == -1 && !nullable:
-		d.r.FailWith(wire.Error{Null: name, What: name + " must not be null"})
-	case n > d.r.Remaining():
-		d.r.Fail(fmt.Sprintf("%s: length %d, %d bytes left", name, n, d.r.Remaining()))
+		r.FailWith(wire.Error{Null: name, What: name + " must not be null"})
+	case n > r.Remaining():
+		r.Fail(fmt.Sprintf("%s: length %d, %d bytes left", name, n, r.Remaining()))
 	default:
 		return n
 	}

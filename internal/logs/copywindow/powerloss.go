@@ -56,16 +56,17 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 		}
 		together = append(together, i)
 		for _, t := range s.tails {
-			checkpoint := t.dir.LogDir.HighWatermarks
-			watermark, ok := checkpoint.Line(t.dir)
+			dir := t.dir
+			checkpoint := dir.LogDir.HighWatermarks
+			watermark, ok := checkpoint.Line(dir)
 			// High watermarks are checkpointed only every few seconds, so a small loss may show
 			// only in comparison with the other replicas.
 			below, cut := ok && watermark > t.End, t.shortLeader || t.Torn && t.longest.End > t.End
-			if !below && !cut || !stayedInSync(history, t.dir, s.Broker.ID, moment) {
+			if !below && !cut || !stayedInSync(history, dir, s.Broker.ID, moment) {
 				continue
 			}
 			short++
-			partitions[t.dir.Name()], uneven = true, uneven || t.longest.End > t.End
+			partitions[dir.Name()], uneven = true, uneven || t.longest.End > t.End
 			// Rounding preserves the order of two file times, so no slack is needed here.
 			if below && w.fileTimes && s.Times.after(t.segment.Log, checkpoint.File, 0) {
 				certain++

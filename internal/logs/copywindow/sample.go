@@ -125,12 +125,13 @@ func compareReplicas(samples []sample, history *clusterstate.State) {
 	for _, s := range samples {
 		for i := range s.tails {
 			t := &s.tails[i]
-			if t.longest = longest[t.dir.Name()]; history == nil {
+			dir := t.dir
+			if t.longest = longest[dir.Name()]; history == nil {
 				continue
 			}
-			if p := history.Partitions[kraft.PartitionID{Topic: t.dir.TopicID, Partition: t.dir.Partition}]; p != nil {
+			if p := history.Partitions[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]; p != nil {
 				now := lists.Last(p.Changes)
-				t.shortLeader = now.Leader == s.Broker.ID && ends[partitionEpoch{t.dir.Name(), now.LeaderEpoch}] > t.End
+				t.shortLeader = now.Leader == s.Broker.ID && ends[partitionEpoch{dir.Name(), now.LeaderEpoch}] > t.End
 			}
 		}
 	}

@@ -78,11 +78,12 @@ func ownSegments(dir *logdir.Partition) ([]*logdir.Segment, error) {
 }
 
 func (l *Log) readCheckpoints() {
-	d := l.dir.LogDir
-	l.LogStart, _ = d.LogStarts.Line(l.dir)
-	l.HighWatermark, _ = d.HighWatermarks.Line(l.dir)
+	dir := l.dir
+	d := dir.LogDir
+	l.LogStart, _ = d.LogStarts.Line(dir)
+	l.HighWatermark, _ = d.HighWatermarks.Line(dir)
 	l.CleanedTo = -1
-	if offset, found := d.CleanerOffsets.Line(l.dir); found {
+	if offset, found := d.CleanerOffsets.Line(dir); found {
 		l.CleanedTo = offset
 	}
 	if active := lists.LastOrNil(l.Segments); active != nil {

@@ -88,14 +88,15 @@ func (b *builder) lacksHeadersOf(dir *logdir.Partition) (lacks bool) {
 // planDirectory plans the directory's actions, and discards them if they need data that a bundle cannot hold. The other
 // directories are still planned.
 func (w *dirPlanner) planDirectory() {
-	actions, promises := len(w.Plan.Actions), len(w.Plan.Promises)
+	plan := w.Plan
+	actions, promises := len(plan.Actions), len(plan.Promises)
 	w.planActions()
 	lacking := w.Recover()
 	partlyListed := w.dir.Collected != nil && w.dir.Collected.OlderSegments > 0 // by collect --since
 	if !lacking && !partlyListed {
 		return
 	}
-	w.Plan.Actions, w.Plan.Promises = w.Plan.Actions[:actions], w.Plan.Promises[:promises]
+	plan.Actions, plan.Promises = plan.Actions[:actions], plan.Promises[:promises]
 	for _, x := range w.findingsByDir[w.dir] {
 		x.answered, x.refusal = false, needsFiles
 	}

@@ -18,9 +18,10 @@ func (w *dirPlanner) fixCheckpointLines() {
 	if w.t.Partition != nil || w.dir.State != logdir.Live {
 		return
 	}
-	first := w.log.LogStartOffset
-	if len(w.log.Segments) > 0 {
-		first = w.log.Segments[0].BaseOffset
+	log := w.log
+	first := log.LogStartOffset
+	if len(log.Segments) > 0 {
+		first = log.Segments[0].BaseOffset
 	}
 	for _, l := range []struct {
 		code   finding.Code
@@ -31,7 +32,7 @@ func (w *dirPlanner) fixCheckpointLines() {
 		{finding.LogStartBeyondEnd, plan.LogStarts, first, "the log starts at its first segment"},
 		{finding.LogStartNegative, plan.LogStarts, first, "the log starts at its first segment"},
 		{finding.RecoveryPointBeyondEnd, plan.RecoveryPoints, w.end, "a recovery point cannot be above the log end"},
-		{finding.CleanerPositionOutOfRange, plan.CleanerOffsets, w.log.LogStartOffset, "the log cleaner begins again at the log start, which only costs time"},
+		{finding.CleanerPositionOutOfRange, plan.CleanerOffsets, log.LogStartOffset, "the log cleaner begins again at the log start, which only costs time"},
 	} {
 		list := w.findingsIn(w.dir, l.code)
 		if len(list) == 0 || w.setsLine(l.name) {
@@ -99,9 +100,10 @@ func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 	}
 	a := plan.Action{Kind: plan.FixLine}
 	for _, f := range b.dirs[t] {
-		key := lineKey{t, plan.RecoveryPoints, f.dir.Topic, f.dir.Partition}
-		verified := !f.partlyRead && !slices.ContainsFunc(b.findingsByDir[f.dir], func(x *locatedFinding) bool { return x.Severity > finding.Note })
-		if at, _ := t.Dir.RecoveryPoints.Line(f.dir); f.dir.State == logdir.Live && verified && at < f.end && !b.lines[key] && !b.hasAction(t, f.dir) {
+		dir := f.dir
+		key := lineKey{t, plan.RecoveryPoints, dir.Topic, dir.Partition}
+		verified := !f.partlyRead && !slices.ContainsFunc(b.findingsByDir[dir], func(x *locatedFinding) bool { return x.Severity > finding.Note })
+		if at, _ := t.Dir.RecoveryPoints.Line(dir); dir.State == logdir.Live && verified && at < f.end && !b.lines[key] && !b.hasAction(t, dir) {
 			b.editLine(&a, key, new(f.end))
 		}
 	}
@@ -123,7 +125,8 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		{finding.LogStartFileMalformed, plan.LogStarts, "gets the start offset on which its epoch file and another replica agree. Otherwise deleted records in its first segment reappear"},
 		{finding.CleanerFileMalformed, plan.CleanerOffsets, "is compacted again from its start"},
 	} {
-		list, file := b.findingsOfRoot(t, c.code), t.Checkpoint(c.name)
+		name := c.name
+		list, file := b.findingsOfRoot(t, c.code), t.Checkpoint(name)
 		if len(list) == 0 || file == nil {
 			continue
 		}
@@ -132,31 +135,32 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 			offset, known := f.plausibleLine(file)
 			switch {
 			case known:
-			case c.name == plan.RecoveryPoints:
+			case name == plan.RecoveryPoints:
 				offset, known = f.last, true
-			case c.name == plan.LogStarts:
+			case name == plan.LogStarts:
 				offset, known = f.start, f.start > f.first
 			}
 			if known && f.dir.State == logdir.Live {
 				lines = append(lines, checkpoint.OffsetEntry{Topic: f.dir.Topic, Partition: f.dir.Partition, Offset: min(offset, f.repairedEnd)})
 			}
 		}
-		a := plan.Action{Kind: plan.RewriteOffsets, Edits: []plan.Edit{assemble.Write(c.name, string(checkpoint.FormatOffsets(lines)))}}
-		subject := c.name + " with lines for " + words.Comma(len(lines)) + " of " + words.Partitions(len(t.Live))
-		b.addTo(t, nil, a, list, words.If(len(lines) == 0, "an empty "+c.name, subject), "a partition without a usable line "+c.without)
+		a := plan.Action{Kind: plan.RewriteOffsets, Edits: []plan.Edit{assemble.Write(name, string(checkpoint.FormatOffsets(lines)))}}
+		subject := name + " with lines for " + words.Comma(len(lines)) + " of " + words.Partitions(len(t.Live))
+		b.addTo(t, nil, a, list, words.If(len(lines) == 0, "an empty "+name, subject), "a partition without a usable line "+c.without)
 	}
 }
 
 // plausibleLine returns the partition's lowest line in a malformed checkpoint that lies within the log.
 func (f *dirFacts) plausibleLine(c *logdir.CheckpointFile) (int64, bool) {
 	offset, ok := int64(0), false
+	dir := f.dir
 	for _, e := range c.Entries {
-		if e.Topic == f.dir.Topic && e.Partition == f.dir.Partition && e.Offset >= f.first && e.Offset <= f.end && (!ok || e.Offset < offset) {
+		if e.Topic == dir.Topic && e.Partition == dir.Partition && e.Offset >= f.first && e.Offset <= f.end && (!ok || e.Offset < offset) {
 			offset, ok = e.Offset, true
 		}
 	}
 	// The last line of a truncated file may have lost digits.
-	if n := len(c.Entries); ok && c.Malformed != nil && n > 0 && c.Malformed.Line > n+2 && c.Entries[n-1].Topic == f.dir.Topic && c.Entries[n-1].Partition == f.dir.Partition {
+	if n := len(c.Entries); ok && c.Malformed != nil && n > 0 && c.Malformed.Line > n+2 && c.Entries[n-1].Topic == dir.Topic && c.Entries[n-1].Partition == dir.Partition {
 		return 0, false
 	}
 	return offset, ok

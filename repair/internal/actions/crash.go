@@ -79,14 +79,15 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 
 // afterCrash returns the plan's AfterCrash, which it adds if there is none.
 func (b *builder) afterCrash() *plan.AfterCrash {
-	if c := &b.crash; b.Plan.AfterCrash == nil {
-		b.Plan.AfterCrash = new(plan.AfterCrash)
+	p := b.Plan
+	if c := &b.crash; p.AfterCrash == nil {
+		p.AfterCrash = new(plan.AfterCrash)
 		if !b.HasBundles() {
-			b.Plan.AfterCrash.OtherBrokers, b.Plan.AfterCrash.BundleFolder = b.bundledBrokers()
+			p.AfterCrash.OtherBrokers, p.AfterCrash.BundleFolder = b.bundledBrokers()
 		}
 		c.extensions, c.groups, c.lacking = map[*incident.Partition]*tails.Extension{}, map[string]bool{}, map[string]bool{}
 	}
-	return b.Plan.AfterCrash
+	return p.AfterCrash
 }
 
 // noteUnextended lists a replica that the plan leaves short.

@@ -41,9 +41,10 @@ type dirPlanner struct {
 }
 
 func (w *dirPlanner) planActions() {
-	w.rebuilt, w.end, w.start = map[int64]bool{}, w.log.LogEndOffset, w.log.LogStartOffset
-	if w.log.LogStartSource == "epoch-file" { // a start does not take the log start from that file
-		w.start = w.log.Segments[0].BaseOffset
+	log := w.log
+	w.rebuilt, w.end, w.start = map[int64]bool{}, log.LogEndOffset, log.LogStartOffset
+	if log.LogStartSource == "epoch-file" { // a start does not take the log start from that file
+		w.start = log.Segments[0].BaseOffset
 	}
 	before := len(w.Plan.Actions)
 	var err error

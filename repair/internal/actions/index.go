@@ -141,13 +141,14 @@ func (w *dirPlanner) survivesStart(x *locatedFinding) bool {
 // startReads reports whether the next start rebuilds the indexes of a segment. Kafka does that if the .index is
 // missing, and from the recovery point on after an unclean shutdown. Only the log directory shows the second case.
 func (w *dirPlanner) startReads(segment int) bool {
-	if w.log.Segments[segment].Index == nil {
+	log := w.log
+	if log.Segments[segment].Index == nil {
 		return true
 	}
 	if w.t.Partition != nil || w.t.Dir.CleanShutdown {
 		return false
 	}
-	return segment+1 == len(w.log.Segments) || w.log.RecoveryPoint == nil || *w.log.RecoveryPoint < w.log.Segments[segment+1].BaseOffset
+	return segment+1 == len(log.Segments) || log.RecoveryPoint == nil || *log.RecoveryPoint < log.Segments[segment+1].BaseOffset
 }
 
 // removeOrphans removes indexes without a .log. If they show that records are lost, they stay as the only evidence.

@@ -28,8 +28,9 @@ func (b *builder) listUnrepaired() {
 	}
 	listed := map[key]bool{}
 	replaced := map[plan.FileKey]*plan.Action{}
-	for i := range slices.Backward(b.Plan.Actions) { // the first action wins
-		a := &b.Plan.Actions[i]
+	p := b.Plan
+	for i := range slices.Backward(p.Actions) { // the first action wins
+		a := &p.Actions[i]
 		for _, e := range a.Edits {
 			if e.Op == plan.Rebuild || e.Op == plan.Remove {
 				replaced[plan.At(a.Root, e.File)] = a
@@ -48,7 +49,7 @@ func (b *builder) listUnrepaired() {
 		l.Why, l.Next = whyLeft(x)
 		if k := (key{l.Code, l.Partition, l.File, x.target}); !listed[k] {
 			listed[k] = true
-			b.Plan.Left = append(b.Plan.Left, l)
+			p.Left = append(p.Left, l)
 		}
 	}
 }

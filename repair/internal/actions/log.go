@@ -24,11 +24,13 @@ var (
 )
 
 func (w *dirPlanner) repairLog() {
+	c := w.copy
+	dir := w.dir
 	// In the copy of a running broker, a harmless tail is a write that was under way.
-	tails := lists.Filter(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
-		return slices.Contains(tailCodes, x.Code) && (!w.copy.Hot() || w.wants(x, x.Code))
+	tails := lists.Filter(w.findingsByDir[dir], func(x *locatedFinding) bool {
+		return slices.Contains(tailCodes, x.Code) && (!c.Hot() || w.wants(x, x.Code))
 	})
-	list := append(tails, w.findingsIn(w.dir, logCodes...)...)
+	list := append(tails, w.findingsIn(dir, logCodes...)...)
 	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == finding.IndexOrphan && x.Severity < finding.Loss })
 	cut, asked := w.divergenceCut(), w.requestedCut()
 	if w.Err() != nil {
@@ -41,16 +43,16 @@ func (w *dirPlanner) repairLog() {
 		cut = asked
 	}
 	if len(list) == 0 { // an index may be the only trace of missing batches
-		list = w.findingsIn(w.dir, finding.IndexPointsNowhere, finding.IndexWrongOffset)
+		list = w.findingsIn(dir, finding.IndexPointsNowhere, finding.IndexWrongOffset)
 	}
-	values := logedit.LostValues(w.p, w.copy)
-	if w.copy.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Severity > finding.Note }) {
+	values := logedit.LostValues(w.p, c)
+	if c.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Severity > finding.Note }) {
 		return // what differs was being written or cleaned during the copy
 	}
 	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.swapping() || w.lacksDetail(cut != nil) {
 		return
 	}
-	in := logedit.Input{Planner: w.Planner, Partition: w.p, Copy: w.copy, Others: w.others(), Holders: w.holders, CutAt: math.MaxInt64, LatestEpoch: w.lineage.Latest()}
+	in := logedit.Input{Planner: w.Planner, Partition: w.p, Copy: c, Others: w.others(), Holders: w.holders, CutAt: math.MaxInt64, LatestEpoch: w.lineage.Latest()}
 	if cut != nil {
 		in.CutAt = cut.from
 	}
@@ -61,14 +63,14 @@ func (w *dirPlanner) repairLog() {
 	}
 	r := logedit.Repair(in)
 	if r.TooDamaged && asked != nil {
-		w.Check(&Uncut{asked.why, fmt.Sprintf("%s is damaged in more than %d places, so it must be salvaged instead", w.copy.Dir, logedit.MaxHoles)})
+		w.Check(&Uncut{asked.why, fmt.Sprintf("%s is damaged in more than %d places, so it must be salvaged instead", c.Dir, logedit.MaxHoles)})
 	}
 	if r.Segments == nil {
 		return
 	}
 	w.restored, w.lacking = r.Restored, r.Lacking
 	w.addDerivedEdits(r)
-	r.Unresolved[finding.IndexOrphan] = slices.ContainsFunc(logedit.Orphans(w.dir), func(base int64) bool { return !w.rebuilt[base] })
+	r.Unresolved[finding.IndexOrphan] = slices.ContainsFunc(logedit.Orphans(dir), func(base int64) bool { return !w.rebuilt[base] })
 	resolved := lists.Filter(list, func(x *locatedFinding) bool { return !r.Unresolved[x.Code] })
 	cause := cmp.Or(worstSummary(resolved), worstSummary(list), "another replica has the latest values of some keys, and this one lacks them")
 	answer(&r.Action, append(resolved, w.resolvedDivergences(values)...)...)

@@ -54,18 +54,19 @@ func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit)
 	keep := map[string]bool{"quorum-state": true, "partition.metadata": true}
 	own := r.Target.Metadata
 	for f := range r.Source.AllFiles() {
-		if ext := path.Ext(f.Name); ext != ".log" && ext != ".checkpoint" {
+		name := f.Name
+		if ext := path.Ext(name); ext != ".log" && ext != ".checkpoint" {
 			continue
 		}
-		if slices.ContainsFunc(r.Log.Snapshots, func(s kraft.Snapshot) bool { return s.Name == f.Name && !s.Complete }) {
+		if slices.ContainsFunc(r.Log.Snapshots, func(s kraft.Snapshot) bool { return s.Name == name && !s.Complete }) {
 			continue
 		}
 		if r.Source == own {
-			keep[f.Name] = true
+			keep[name] = true
 			continue
 		}
-		e := plan.Edit{Op: plan.Compose, File: path.Join(MetadataDir, f.Name), Pieces: b.MetadataFile(r.Source, f)}
-		edits, keep[f.Name] = append(edits, e), true
+		e := plan.Edit{Op: plan.Compose, File: path.Join(MetadataDir, name), Pieces: b.MetadataFile(r.Source, f)}
+		edits, keep[name] = append(edits, e), true
 	}
 	if own != nil {
 		for f := range own.AllFiles() {

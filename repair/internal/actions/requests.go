@@ -80,17 +80,18 @@ func (w *dirPlanner) cutOffset(t *Truncation) (at int64, refusal string) {
 	if w.swapping() {
 		return 0, w.copy.Dir + " has an unfinished compaction or rename; plan and apply its repair first"
 	}
+	log := w.log
 	if at = t.Offset; t.Epoch != nil {
-		later, found := lists.Find(w.log.Lineage, func(r epoch.Range) bool { return r.Epoch > *t.Epoch })
+		later, found := lists.Find(log.Lineage, func(r epoch.Range) bool { return r.Epoch > *t.Epoch })
 		if !found {
-			return 0, fmt.Sprintf("no batch of %s has an epoch above %d (the latest is %d)", w.copy.Dir, *t.Epoch, w.log.Lineage.Latest())
+			return 0, fmt.Sprintf("no batch of %s has an epoch above %d (the latest is %d)", w.copy.Dir, *t.Epoch, log.Lineage.Latest())
 		}
 		at = later.From
 	}
-	if start, end := w.log.LogStartOffset, w.log.LogEndOffset; at < start || at >= end {
+	if start, end := log.LogStartOffset, log.LogEndOffset; at < start || at >= end {
 		return 0, fmt.Sprintf("%s starts at offset %d and ends at %d, so it cannot be truncated at %d", w.copy.Dir, start, end, at)
 	}
-	if b := w.Find(w.log, at, func(b *replica.Block) bool { return b.Whole() && b.Base < at }); b != nil {
+	if b := w.Find(log, at, func(b *replica.Block) bool { return b.Whole() && b.Base < at }); b != nil {
 		return 0, fmt.Sprintf("offset %d is inside the batch of offsets %d–%d, which cannot be split; use %d or %d", at, b.Base, b.Last, b.Base, b.Next())
 	}
 	return at, ""

@@ -28,8 +28,9 @@ func (w *dirPlanner) repairSnapshots() {
 		return
 	}
 	var edits []plan.Edit
-	list, bad := w.findingsIn(w.dir, finding.ProducerSnapshotCorrupt, finding.ProducerSnapshotContent), w.badSnapshots()
-	for _, f := range snapshotsOf(w.dir) {
+	dir := w.dir
+	list, bad := w.findingsIn(dir, finding.ProducerSnapshotCorrupt, finding.ProducerSnapshotContent), w.badSnapshots()
+	for _, f := range snapshotsOf(dir) {
 		if len(list) > 0 && slices.Contains(bad, f.Name) && !w.edited(f.Name) && f.BaseOffset <= w.end {
 			edits = append(edits, plan.Edit{Op: plan.Rebuild, File: w.path(f.Name)})
 		}
@@ -40,8 +41,8 @@ func (w *dirPlanner) repairSnapshots() {
 
 	// Kafka loads only snapshots at the base offset of a segment or at the log end.
 	edits = nil
-	stray, beyond := w.findingsIn(w.dir, finding.ProducerSnapshotStray), w.findingsIn(w.dir, finding.ProducerSnapshotBeyondEnd)
-	for _, f := range snapshotsOf(w.dir) {
+	stray, beyond := w.findingsIn(dir, finding.ProducerSnapshotStray), w.findingsIn(dir, finding.ProducerSnapshotBeyondEnd)
+	for _, f := range snapshotsOf(dir) {
 		reported := f.BaseOffset < w.end && len(stray) > 0 || f.BaseOffset > w.end && len(beyond) > 0
 		if reported && !w.edited(f.Name) && !slices.ContainsFunc(w.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == f.BaseOffset }) {
 			edits = append(edits, w.remove(f)...)

@@ -25,17 +25,19 @@ type truncation struct {
 // The replica follows the leader named by the metadata or the user. If there is none, it follows two or more replicas
 // that agree, unless it alone has committed records or an export would not save them.
 func (w *dirPlanner) divergenceCut() *truncation {
-	if w.copy.State != replica.Live || w.copy.Extra || w.copy.Hot() { // a running follower truncates by itself
+	c := w.copy
+	if c.State != replica.Live || c.Extra || c.Hot() { // a running follower truncates by itself
 		return nil
 	}
-	ruling := &w.p.Ruling
+	p := w.p
+	ruling := &p.Ruling
 	ruled := ruling.Leader != nil && ruling.Judged && !ruling.Guess
 	from := int64(-1)
-	for d := range lists.Pointers(w.p.Divergences) {
+	for d := range lists.Pointers(p.Divergences) {
 		mine := 0
 		switch {
-		case d.A == w.copy:
-		case d.B == w.copy:
+		case d.A == c:
+		case d.B == c:
 			mine = 1
 		default:
 			continue
@@ -63,7 +65,7 @@ func (w *dirPlanner) divergenceCut() *truncation {
 		}
 	}
 	t := &truncation{from: from}
-	for _, x := range w.findingsByName[w.p.Name] {
+	for _, x := range w.findingsByName[p.Name] {
 		if x.Code == finding.Divergence && x.At.From >= from {
 			if x.Severity == finding.Loss && !ruled {
 				return nil
@@ -78,7 +80,7 @@ func (w *dirPlanner) divergenceCut() *truncation {
 		return t
 	}
 	// An export saves what the baseline lacks. The steps confirm a truncation because that export has its records.
-	if baseline := w.p.LossBaseline(); baseline == nil || baseline == w.copy {
+	if baseline := p.LossBaseline(); baseline == nil || baseline == c {
 		return nil
 	}
 	others := w.agreeingBrokers(from)

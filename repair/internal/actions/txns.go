@@ -31,20 +31,21 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 	a := w.firstWith(before, func(e plan.Edit) bool {
 		return path.Ext(e.File) == ".log" && (e.Op == plan.Compose || e.Op == plan.Remove)
 	})
-	if a == nil || w.extended && len(w.lacking) == 0 || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
+	log := w.log
+	if a == nil || w.extended && len(w.lacking) == 0 || log.Txns == nil || !log.Txns.Any() && len(log.Txns.Open) == 0 {
 		return
 	}
 	dropsNoMarker := len(w.lacking) == 0 || a.Kind == plan.CutTail
-	if t := w.log.Txns; !w.readInFull() && dropsNoMarker && (t.AbortedByIndex+t.Doubtful == 0 || w.restoresAllDamage()) {
+	if t := log.Txns; !w.readInFull() && dropsNoMarker && (t.AbortedByIndex+t.Doubtful == 0 || w.restoresAllDamage()) {
 		return // every transaction ends as it was written, so the rest of the log need not be read
 	}
 	after := assemble.FollowTxns(w.Reader, w.plannedLog(), w.end)
 	if after == nil {
 		return
 	}
-	markers := assemble.DamagedMarkers(w.Reader, w.log)
+	markers := assemble.DamagedMarkers(w.Reader, log)
 	var changed []*plan.PlanTxn
-	for t := range logread.Each(w.Reader, w.log.Transactions(w.Ctx)) {
+	for t := range logread.Each(w.Reader, log.Transactions(w.Ctx)) {
 		if x := assemble.ChangedTxn(&t, after, markers); x != nil && t.First >= 0 && t.Last >= t.First && !w.restores(&t) {
 			changed = append(changed, x)
 		}

@@ -60,8 +60,9 @@ func (w *dirPlanner) skipIntactStart(edit *logedit.Result, base int64) bool {
 // changesAborts reports whether the active segment, which is edit.Segments[active], may need another .txnindex than it
 // has, or a later segment may need one.
 func (w *dirPlanner) changesAborts(edit *logedit.Result, active int) bool {
-	wrongIndex := w.log.Anomalies.Counts[replica.TxnIndexBehind]+w.log.Anomalies.Counts[replica.TxnIndexMismatch] > 0 ||
-		w.log.Anomalies.Any(func(a replica.Anomaly) bool { return a.File != nil && a.File.Kind == logdir.KindTxnIndex })
+	anomalies := &w.log.Anomalies
+	wrongIndex := anomalies.Counts[replica.TxnIndexBehind]+anomalies.Counts[replica.TxnIndexMismatch] > 0 ||
+		anomalies.Any(func(a replica.Anomaly) bool { return a.File != nil && a.File.Kind == logdir.KindTxnIndex })
 	changesEarlier := edit.Changed >= 0 && edit.Changed < edit.Segments[active].Base
 	writesAbort := slices.ContainsFunc(w.crash.batches[w.p], func(b plan.NewBatch) bool { return b.Marker != nil && !b.Marker.Commit })
 	changed := wrongIndex || changesEarlier || writesAbort

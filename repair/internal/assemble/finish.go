@@ -26,16 +26,17 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	}
 	b.prunePromises()
 	for _, t := range b.Roots {
+		spec := &t.Spec
 		if !t.repaired && len(t.Inputs) == 0 {
-			if t.Index = -1; p.Salvaged == nil && !t.Spec.Bundle && !t.Spec.Collected {
-				p.Unused = append(p.Unused, t.Spec.Path)
+			if t.Index = -1; p.Salvaged == nil && !spec.Bundle && !spec.Collected {
+				p.Unused = append(p.Unused, spec.Path)
 			}
 			continue
 		}
-		if (t.repaired || p.Salvaged != nil) && t.Dir.InUse() && !t.Spec.New {
+		if (t.repaired || p.Salvaged != nil) && t.Dir.InUse() && !spec.New {
 			return &Running{Dir: t.Dir.Path}
 		}
-		t.Index, t.Spec.Source = len(p.Roots), !t.repaired && !t.Spec.New
+		t.Index, spec.Source = len(p.Roots), !t.repaired && !spec.New
 		p.Roots = append(p.Roots, t.Spec)
 	}
 	for a := range lists.Pointers(p.Actions) {

@@ -104,14 +104,15 @@ func (j hashJob) hash(in *plan.PlanInput) error {
 }
 
 func (j hashJob) readTail(in *plan.PlanInput) ([]byte, error) {
-	f, err := rofs.ZeroFilled(j.root.Dir.FS, func(_ string, bad rofs.Range) bool { return in.ReadsAsZeros(bad) }).Open(j.file.Path)
+	file := &j.file
+	f, err := rofs.ZeroFilled(j.root.Dir.FS, func(_ string, bad rofs.Range) bool { return in.ReadsAsZeros(bad) }).Open(file.Path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	tail := make([]byte, min(j.file.Size, plan.TailBytes))
-	_, err = io.ReadFull(io.NewSectionReader(f, j.file.Size-int64(len(tail)), int64(len(tail))), tail)
-	if info, statErr := f.Stat(); statErr == nil && (info.Size() != j.file.Size || !info.ModTime().Equal(j.file.ModTime)) {
+	tail := make([]byte, min(file.Size, plan.TailBytes))
+	_, err = io.ReadFull(io.NewSectionReader(f, file.Size-int64(len(tail)), int64(len(tail))), tail)
+	if info, statErr := f.Stat(); statErr == nil && (info.Size() != file.Size || !info.ModTime().Equal(file.ModTime)) {
 		return nil, manifest.ErrChanging
 	}
 	return tail, err

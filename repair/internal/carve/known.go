@@ -27,8 +27,9 @@ const maxKnownEdges = 100_000
 // nameRuns names each run after the known partition that has most of its batches.
 func (c *imageScan) nameRuns() error {
 	c.sortSigs()
+	opt := &c.opt
 	for p := range c.allKnown() {
-		if c.opt.Match != nil && !c.opt.Match(p.Topic, p.Partition) {
+		if opt.Match != nil && !opt.Match(p.Topic, p.Partition) {
 			continue
 		}
 		if err := c.readKnown(p); err != nil {
@@ -48,9 +49,9 @@ func (c *imageScan) nameRuns() error {
 		if second*2 > first {
 			r.name = ""
 		}
-		if r.name == "" && first == 0 && c.opt.Within != "" && r.outer < 0 {
-			r.name = c.opt.Within
-			c.ids[r.name] = c.opt.WithinID
+		if r.name == "" && first == 0 && opt.Within != "" && r.outer < 0 {
+			r.name = opt.Within
+			c.ids[r.name] = opt.WithinID
 		}
 	}
 	return nil
@@ -223,14 +224,15 @@ type edgeOrder struct {
 const maxFitting = 64
 
 func (c *imageScan) sortEdges() {
+	order := &c.order
 	for i := range c.edges {
-		c.order.byAt = append(c.order.byAt, int32(i))
+		order.byAt = append(order.byAt, int32(i))
 		if c.edges[i].to >= 0 {
-			c.order.byTo = append(c.order.byTo, int32(i))
+			order.byTo = append(order.byTo, int32(i))
 		}
 	}
-	lists.SortStableBy(c.order.byAt, func(i int32) int64 { return c.edges[i].at })
-	lists.SortStableBy(c.order.byTo, func(i int32) int64 { return c.edges[i].to })
+	lists.SortStableBy(order.byAt, func(i int32) int64 { return c.edges[i].at })
+	lists.SortStableBy(order.byTo, func(i int32) int64 { return c.edges[i].to })
 }
 
 // fittingEdges returns the indexes of the edges that a chain fits exactly. more says that not all were examined.

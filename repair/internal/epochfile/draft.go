@@ -103,7 +103,8 @@ func (d *draft) addFromHeaders() {
 		}
 		d.entries = append(d.entries, EpochEntry{Entry: e, Source: Headers, Said: text})
 	}
-	for _, a := range d.log.Anomalies.Kept {
+	log := d.log
+	for _, a := range log.Anomalies.Kept {
 		if a.Kind != replica.EpochOutOfLine {
 			continue
 		}
@@ -113,12 +114,12 @@ func (d *draft) addFromHeaders() {
 		}
 		d.refuse(epoch.Entry{Epoch: written, StartOffset: a.From}, Headers, nil,
 			"suspect: a single batch (%s, position %d of %s) has epoch %d, while the adjacent batches have %s; nothing confirms this epoch, and the CRC does not cover it",
-			words.Offsets(a.From, a.To), a.Position, d.log.Segments[a.Segment].Log.Name, written, a.Want)
+			words.Offsets(a.From, a.To), a.Position, log.Segments[a.Segment].Log.Name, written, a.Want)
 	}
-	if n := d.log.Anomalies.Counts[replica.EpochOutOfLine]; n > 0 {
+	if n := log.Anomalies.Counts[replica.EpochOutOfLine]; n > 0 {
 		d.note("%d suspect epoch(s) in batch headers were ignored; a broker that recovers these segments would use them", n)
 	}
-	if d.log.HasLegacy && d.lineage.Latest() < 0 {
+	if log.HasLegacy && d.lineage.Latest() < 0 {
 		d.note("every batch of this log has format 0 or 1, without leader epochs, so the file should be empty or absent")
 	}
 }

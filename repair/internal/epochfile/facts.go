@@ -56,7 +56,8 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 	}
 	l := c.Log
 	f := &facts{Reader: read, copy: c, log: l, lineage: l.Lineage, end: l.LogEndOffset, file: l.Partition.Epochs, mayUse: useFile, startSource: "base offset of the first segment"}
-	if f.file == nil && l.Partition.EpochsFile != nil {
+	file := f.file
+	if file == nil && l.Partition.EpochsFile != nil {
 		read.Check(fmt.Errorf("%s: %w", l.Partition.EpochsFile.Path, l.Partition.EpochsFile.Err))
 		return nil
 	}
@@ -66,9 +67,9 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 	if v, ok := LogStart(l.Partition); ok {
 		f.applyLogStart(v)
 	}
-	f.useFile = useFile && f.file != nil && f.file.Malformed == nil
+	f.useFile = useFile && file != nil && file.Malformed == nil
 	if f.useFile {
-		f.fromFile = epoch.Load(f.file.Entries)
+		f.fromFile = epoch.Load(file.Entries)
 		if f.line < f.end {
 			f.fromFile = f.fromFile.TruncateFromStart(f.line)
 		}
@@ -151,16 +152,17 @@ func (f *facts) load(entries []epoch.Entry) epoch.Cache {
 
 func (f *facts) oldFile() OldFile {
 	p := f.log.Partition
-	if f.file == nil {
+	file := f.file
+	if file == nil {
 		name := "leader-epoch-checkpoint"
 		if p.Dir != "" && p.Dir != "." {
 			name = p.Dir + "/" + name
 		}
 		return OldFile{Absent: true, Path: name}
 	}
-	o := OldFile{Path: p.EpochsFile.Path, Written: f.file.Entries, Malformed: f.file.Malformed}
+	o := OldFile{Path: p.EpochsFile.Path, Written: file.Entries, Malformed: file.Malformed}
 	if o.Malformed == nil {
-		o.Loaded = f.load(f.file.Entries)
+		o.Loaded = f.load(file.Entries)
 	}
 	return o
 }

@@ -135,19 +135,20 @@ func (d *draft) compare(s *sibling) {
 	if from >= to {
 		return
 	}
+	log := d.log
 	// Below the first difference only the last batch matters.
-	if d.log.Ascending && s.log.Ascending {
+	if log.Ascending && s.log.Ascending {
 		same := to
-		if spans := d.log.Fingerprint.Differing(&s.log.Fingerprint); len(spans) > 0 {
+		if spans := log.Fingerprint.Differing(&s.log.Fingerprint); len(spans) > 0 {
 			same = min(same, spans[0].From)
 		}
-		for b := range d.Blocks(d.log, same-1, same) {
+		for b := range d.Blocks(log, same-1, same) {
 			if b.Epoch >= 0 {
 				from = max(from, b.Base)
 			}
 		}
 	}
-	a, b := logread.Cursor(d.Blocks(d.log, from, to)), logread.Cursor(s.Blocks(s.log, from, to))
+	a, b := logread.Cursor(d.Blocks(log, from, to)), logread.Cursor(s.Blocks(s.log, from, to))
 	defer a.Stop()
 	defer b.Stop()
 	for a.OK && b.OK {

@@ -29,9 +29,10 @@ func (s *editor) dropBadEpochBatches() {
 // findPatch looks for the batches of a hole in the other replicas. It does not fill the end of a log, because no later
 // batch can confirm the donor there, and a follower fetches its end anyway.
 func (s *editor) findPatch(h *hole) {
+	target := s.target
 	switch {
 	case h.kind == suspectEpoch:
-		t := *s.target
+		t := *target
 		t.Trust = splice.Never // a recovery may have written the wrong epoch into the checkpoint
 		for _, d := range s.donors {
 			if p := t.Within(&h.Hole, d, splice.Compatible); p.Batches > 0 && p.CRCSum == h.sum {
@@ -41,11 +42,11 @@ func (s *editor) findPatch(h *hole) {
 		}
 	case h.Next == nil || h.From >= h.To || !h.lost && s.preallocated(h):
 	case h.kind == missingMarker:
-		h.patch = s.target.Marker(&h.Hole, s.donors...)
-	case s.target.Compacted && !h.unproven && !h.Next.Legacy && len(h.Undecodable) == 0:
+		h.patch = target.Marker(&h.Hole, s.donors...)
+	case target.Compacted && !h.unproven && !h.Next.Legacy && len(h.Undecodable) == 0:
 		s.patchCompacted(h)
 	default:
-		h.patch = s.target.Fill(&h.Hole, s.donors...)
+		h.patch = target.Fill(&h.Hole, s.donors...)
 	}
 }
 

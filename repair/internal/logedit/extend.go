@@ -122,8 +122,9 @@ func (s *extender) takeUpTo(limit int64) {
 		if from >= to {
 			continue
 		}
-		s.checkJunction(t.Source.Log)
-		for b := range s.Blocks(t.Source.Log, from, to) {
+		source := t.Source
+		s.checkJunction(source.Log)
+		for b := range s.Blocks(source.Log, from, to) {
 			if b.Flaws != 0 || b.Base < s.next || b.Next() > limit || b.Legacy {
 				s.obstacle = tails.Disordered
 				return
@@ -132,8 +133,8 @@ func (s *extender) takeUpTo(limit int64) {
 				s.layout.At(max(s.next, b.Last-math.MaxInt32))
 			}
 			s.borrowed = true
-			s.add(&b, s.BatchPiece(t.Source, &b))
-			s.count(t.Source, &b)
+			s.add(&b, s.BatchPiece(source, &b))
+			s.count(source, &b)
 		}
 		s.Restored = spans.Append(s.Restored, replica.Span{From: from, To: to})
 	}

@@ -81,7 +81,8 @@ func (p *partition) writable() bool {
 // onlyEndIsCut reports whether the longest log is intact up to its last batch. Torn bytes after that are dropped
 // with any marker that they held.
 func (p *partition) onlyEndIsCut() bool {
-	return p.extension != nil && p.extension.Replica(p.extension.Longest).From == p.extension.End
+	extension := p.extension
+	return extension != nil && extension.Replica(extension.Longest).From == extension.End
 }
 
 // Resolve rereads the transactional logs and reads __transaction_state.
@@ -215,11 +216,12 @@ func (p *partition) findOpen(read *logread.Reader) {
 
 // survives reports whether a record of __transaction_state is in the log with which the brokers will start.
 func (r *Resolver) survives(t *incident.LoggedTransaction) bool {
-	home := r.coordinators[coordinatorKey{t.Last.Cluster, t.Last.Partition}]
+	last := &t.Last
+	home := r.coordinators[coordinatorKey{last.Cluster, last.Partition}]
 	if home == nil || home.extension == nil {
 		return t.Rules
 	}
-	return t.Last.Offset < home.extension.End && !slices.ContainsFunc(home.extension.Replicas, func(x tails.Replica) bool {
-		return x.Obstacle == tails.Forked && x.Copy.Broker == t.Last.Broker && home.extension.Longest.EpochAt(t.Last.Offset) != t.Last.Epoch
+	return last.Offset < home.extension.End && !slices.ContainsFunc(home.extension.Replicas, func(x tails.Replica) bool {
+		return x.Obstacle == tails.Forked && x.Copy.Broker == last.Broker && home.extension.Longest.EpochAt(last.Offset) != last.Epoch
 	})
 }

@@ -174,13 +174,14 @@ func (r *Rebuilt) problem() string {
 	}
 	names, ids := map[string]bool{}, map[wire.UUID]bool{}
 	for _, t := range r.Topics {
-		if t.Name == "" || t.ID.IsZero() || names[t.Name] || ids[t.ID] {
-			return fmt.Sprintf("topic %q needs a name and an id that no other topic has", abbreviate(t.Name))
+		name := t.Name
+		if name == "" || t.ID.IsZero() || names[name] || ids[t.ID] {
+			return fmt.Sprintf("topic %q needs a name and an id that no other topic has", abbreviate(name))
 		}
-		names[t.Name], ids[t.ID] = true, true
+		names[name], ids[t.ID] = true, true
 		for i, p := range t.Partitions {
 			if why := p.problem(); why != "" {
-				return fmt.Sprintf("partition %s-%d: %s", abbreviate(t.Name), i, why)
+				return fmt.Sprintf("partition %s-%d: %s", abbreviate(name), i, why)
 			}
 		}
 	}

@@ -125,24 +125,25 @@ func (v *validator) checkInputs() error {
 	for i := range v.Inputs {
 		in, at := &v.Inputs[i], fmt.Sprintf("input %d", i)
 		root := in.Root
+		file := in.File
 		switch {
 		case !v.hasRoot(root):
 			return malformed(at, "there is no root %d", root)
 		case v.Roots[root].New:
 			return malformed(at, "root %d is new and cannot have inputs", root)
-		case !v.inside(root, in.File):
-			return malformed(at, "file %q is not a path below root %d", in.File, root)
+		case !v.inside(root, file):
+			return malformed(at, "file %q is not a path below root %d", file, root)
 		case in.Size < 0:
 			return malformed(at, "size %d", in.Size)
 		case len(in.SHA256) != 64 || !isHex(in.SHA256):
 			return malformed(at, "sha256 %q: expected 64 hexadecimal digits", in.SHA256)
 		case in.TailSHA256 != "" && (len(in.TailSHA256) != 64 || !isHex(in.TailSHA256) || in.Size < TailBytes):
 			return malformed(at, "tailSha256 %q: expected 64 hexadecimal digits, for a file of at least %d bytes", abbreviate(in.TailSHA256), TailBytes)
-		case v.input(root, in.File) != nil:
-			return malformed(at, "file %q of root %d appears twice", in.File, root)
+		case v.input(root, file) != nil:
+			return malformed(at, "file %q of root %d appears twice", file, root)
 		}
-		v.files[At(root, in.File)] = in
-		for dir := path.Dir(in.File); dir != "."; dir = path.Dir(dir) {
+		v.files[At(root, file)] = in
+		for dir := path.Dir(file); dir != "."; dir = path.Dir(dir) {
 			v.folders[FileKey{root, dir}] = true
 		}
 	}

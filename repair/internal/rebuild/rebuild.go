@@ -56,12 +56,13 @@ func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Contro
 	if err := b.plan(); err != nil {
 		return nil, cmp.Or(b.Failure(), err)
 	}
-	b.Plan.Rebuilt = b.Rebuilt
+	p := b.Plan
+	p.Rebuilt = b.Rebuilt
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
-	b.Plan.Unused = nil // every node of the cluster is a root, so any other input belongs to another cluster
-	return b.Plan, b.Plan.Validate()
+	p.Unused = nil // every node of the cluster is a root, so any other input belongs to another cluster
+	return p, p.Validate()
 }
 
 func (b *planner) plan() error {

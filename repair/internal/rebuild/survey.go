@@ -71,11 +71,12 @@ func (b *planner) survey() (topics []*diskTopic, err error) {
 
 // leaveDamage lists the damage that an ordinary plan repairs. A broker may not start until that is done.
 func (b *planner) leaveDamage(findings []finding.Finding) {
-	first := len(b.Plan.Left) // earlier entries are of other partitions
+	p := b.Plan
+	first := len(p.Left) // earlier entries are of other partitions
 	for f := range lists.Pointers(findings) {
 		left := plan.Left{Code: string(f.Code), Partition: f.At.Partition, Why: "a rebuild repairs only the metadata", Next: "The verdict after the rebuild lists this repair."}
-		if f.Severity >= finding.Damage && check.Planned(f) && !slices.Contains(b.Plan.Left[first:], left) {
-			b.Plan.Left = append(b.Plan.Left, left)
+		if f.Severity >= finding.Damage && check.Planned(f) && !slices.Contains(p.Left[first:], left) {
+			p.Left = append(p.Left, left)
 		}
 	}
 }

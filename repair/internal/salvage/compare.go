@@ -121,12 +121,13 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 	defer l.stop()
 	for at := range x.Confirmed() {
 		b := &at.Block
-		for l.ok && (at.Class == placement.Usable || at.InOrder) && l.block.Next() <= b.Base {
+		block := &l.block
+		for l.ok && (at.Class == placement.Usable || at.InOrder) && block.Next() <= b.Base {
 			c.before, c.beforeOf = l.block, w.line[l.at].src
 			c.trackTxn(&l.block)
 			l.advance()
 		}
-		meets := l.ok && l.block.Base < b.Next()
+		meets := l.ok && block.Base < b.Next()
 		switch {
 		case at.Class != placement.Usable:
 			if at.Relocated {
@@ -147,16 +148,16 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 		case identical(&l.block, b):
 			x.keepSame(b)
 			c.markShared(&l.block)
-		case !w.final && hasSuspectEpoch(&l.block) && b.Flaws == 0 && l.block.SameRecords(b) && l.block.Epoch == b.Epoch:
+		case !w.final && hasSuspectEpoch(&l.block) && b.Flaws == 0 && block.SameRecords(b) && block.Epoch == b.Epoch:
 			c.take(b, false) // b has the same records with the right epoch
 			c.markShared(&l.block)
-		case l.block.SameRecords(b) && (l.block.Epoch == b.Epoch || x.EpochMatches(&l.block) && !x.EpochMatches(b)):
+		case block.SameRecords(b) && (block.Epoch == b.Epoch || x.EpochMatches(&l.block) && !x.EpochMatches(b)):
 			x.exclude(b, zoneEpoch)
 			c.markShared(&l.block)
-		case !w.final && b.Flaws == 0 && l.block.SameRecords(b) && w.line[l.at].src.EpochMatches(b) && !w.line[l.at].src.EpochMatches(&l.block):
+		case !w.final && b.Flaws == 0 && block.SameRecords(b) && w.line[l.at].src.EpochMatches(b) && !w.line[l.at].src.EpochMatches(&l.block):
 			c.take(b, true) // the line's batch contradicts the epoch checkpoint of its own copy, and b agrees with that checkpoint
 			c.markShared(b)
-		case w.compacted && (l.block.Base == b.Base && l.block.Last == b.Last && l.block.Epoch == b.Epoch || b.Legacy && l.block.Legacy):
+		case w.compacted && (block.Base == b.Base && block.Last == b.Last && block.Epoch == b.Epoch || b.Legacy && block.Legacy):
 			x.exclude(b, zoneCleaned)
 			c.markShared(&l.block)
 		default:
@@ -199,26 +200,27 @@ func (x *source) keepSame(b *replica.Block) {
 // addOffer handles a batch that lies in a hole of the line.
 func (c *comparison) addOffer(l *lineCursor, b *replica.Block) {
 	w := c.w
+	x := c.x
 	switch {
 	case b.Next() <= w.logStart:
-		c.x.exclude(b, zoneDeleted)
+		x.exclude(b, zoneDeleted)
 		return
 	case w.compacted && !w.isMissing(b) && !(b.Control() && c.open[b.ProducerID]):
-		c.x.exclude(b, zoneCleaned)
+		x.exclude(b, zoneCleaned)
 		return
 	case w.ref != nil && !b.Legacy && w.ref.lostBatchIn(b.Base+1, b.Last): // an index entry never points inside a batch
-		c.x.exclude(b, zoneUnproven)
+		x.exclude(b, zoneUnproven)
 		return
 	}
 	c.trackTxn(b)
 	o := offer{hole: c.hole(l)}
 	if k := len(c.offers) - 1; k >= 0 && c.offers[k].hole == o.hole {
-		list := appendRun([]lineRun{c.offers[k].lineRun}, c.x, b, w.compacted && (len(w.sources) == 2 || k >= maxLineRuns)) // a run spans holes only if no third copy could fill them
+		list := appendRun([]lineRun{c.offers[k].lineRun}, x, b, w.compacted && (len(w.sources) == 2 || k >= maxLineRuns)) // a run spans holes only if no third copy could fill them
 		if c.offers[k].lineRun = list[0]; len(list) == 1 {
 			return
 		}
 	}
-	o.lineRun = appendRun(nil, c.x, b, false)[0]
+	o.lineRun = appendRun(nil, x, b, false)[0]
 	c.offers = append(c.offers, o)
 }
 
@@ -226,20 +228,22 @@ func (c *comparison) addOffer(l *lineCursor, b *replica.Block) {
 func (c *comparison) hole(l *lineCursor) lineHole {
 	h := lineHole{splice.Bounds{Before: -1, After: math.MaxInt32, Head: c.beforeOf == nil, Tail: !l.ok}, -1}
 	h.From, h.To = math.MinInt64, math.MaxInt64
+	before := &c.before
 	if !h.Head {
-		h.From, h.Before = c.before.Next(), c.before.Epoch
+		h.From, h.Before = before.Next(), before.Epoch
 	}
 	if h.Tail {
 		return h
 	}
-	h.To, h.After = l.block.Base, l.block.Epoch
+	block := &l.block
+	h.To, h.After = block.Base, block.Epoch
 	ref := c.w.ref
 	switch {
 	case c.w.line[l.at].src != ref:
-	case c.beforeOf == ref && c.before.Segment == l.block.Segment && c.before.Position < l.block.Position:
-		h.room = l.block.Position - c.before.Position - c.before.Length
-	case c.beforeOf == nil && l.block.Segment == 0:
-		h.room = l.block.Position
+	case c.beforeOf == ref && before.Segment == block.Segment && before.Position < block.Position:
+		h.room = block.Position - before.Position - before.Length
+	case c.beforeOf == nil && block.Segment == 0:
+		h.room = block.Position
 		h.From = ref.Segments[0].BaseOffset
 	}
 	return h
@@ -303,18 +307,19 @@ func (c *comparison) decideOffers(sharedAfter bool) {
 			misfit = c.wrongSize(c.offers[i : i+n])
 		}
 		ok := !w.final && !w.twinsOnly && !misfit && !c.diverged && o.epoch >= last && c.proven(o, sharedAfter)
+		x := c.x
 		if !ok {
 			why := zoneUnproven
 			if c.diverged || o.hole.Tail && w.target.Superseded(o.epoch, o.from) {
 				why = zoneOther
 			}
-			c.x.needsRecheck = c.x.needsRecheck || why == zoneUnproven
-			c.x.zones = appendZone(c.x.zones, zone{Extent: o.Extent, from: o.from, to: o.to, epoch: o.epoch, why: why, blocks: o.blocks, records: o.records})
+			x.needsRecheck = x.needsRecheck || why == zoneUnproven
+			x.zones = appendZone(x.zones, zone{Extent: o.Extent, from: o.from, to: o.to, epoch: o.epoch, why: why, blocks: o.blocks, records: o.records})
 			continue
 		}
 		last = o.epoch
 		c.taken = append(c.taken, o.lineRun)
-		c.x.same = append(c.x.same, o.Extent)
+		x.same = append(x.same, o.Extent)
 	}
 	c.offers = c.offers[:0]
 }

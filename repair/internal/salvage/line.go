@@ -271,18 +271,19 @@ func (w *partitionBuilder) findLaterEpochs() {
 	x := w.ref
 	newest := x.Lineage.Latest()
 	w.target = splice.Target{Compacted: w.compacted, Epochs: x.Epochs, Trust: splice.IfDifferent}
+	target := &w.target
 	if f := x.Partition.Epochs; f != nil && f.Malformed == nil {
 		for _, e := range f.Entries {
 			if e.Epoch > newest && e.StartOffset >= w.end() {
-				w.target.Later = append(w.target.Later, e)
+				target.Later = append(target.Later, e)
 			}
 		}
 	}
 	// A leader that has written nothing began its epoch at its log end offset, provided that the log has not lost its
 	// end since.
 	c := epochfile.NewestLeadership(w.p)
-	if c != nil && !w.p.Stale && !c.Uncertain && !w.lostItsEnd() && len(w.target.Later) == 0 && x.copy.State == replica.Live && x.copy.Broker.Known && c.Leader == x.copy.Broker.ID && c.LeaderEpoch > newest {
-		w.target.Later = append(w.target.Later, epoch.Entry{Epoch: c.LeaderEpoch, StartOffset: w.end()})
+	if c != nil && !w.p.Stale && !c.Uncertain && !w.lostItsEnd() && len(target.Later) == 0 && x.copy.State == replica.Live && x.copy.Broker.Known && c.Leader == x.copy.Broker.ID && c.LeaderEpoch > newest {
+		target.Later = append(target.Later, epoch.Entry{Epoch: c.LeaderEpoch, StartOffset: w.end()})
 	}
 }
 

@@ -152,18 +152,19 @@ func (s *builder) writeLogDirs() {
 		if r.Spec.Partition {
 			continue
 		}
-		m := r.meta.Meta
+		meta := r.meta
+		m := meta.Meta
 		a := plan.Action{Kind: plan.WriteDirectory, Root: r.Index, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
-			Why:   "taken from " + r.meta.Path + "; the broker assigns a new directory.id",
-			Edits: []plan.Edit{assemble.WriteMeta(r.meta)}}
+			Why:   "taken from " + meta.Path + "; the broker assigns a new directory.id",
+			Edits: []plan.Edit{assemble.WriteMeta(meta)}}
 		if !r.unclean {
 			a.AddEdits(assemble.Write(plan.CleanMarker, ""))
 			a.Does += ", and the clean shutdown marker"
 			a.Why += "; indexes, producer snapshots and recovery points match the logs, so a start needs no recovery"
 		}
 		assemble.AddAction(s.Plan, a)
-		if f := r.meta.MetaFile; f != nil {
-			s.addDirInput(r.meta, f)
+		if f := meta.MetaFile; f != nil {
+			s.addDirInput(meta, f)
 		}
 	}
 }

@@ -157,15 +157,16 @@ func (w *partitionBuilder) planFiles() {
 	}
 	o := &w.result
 	w.chooseLogStart()
-	cache := epochfile.ForNewLog(w.Reader, w.p, w.ref.copy, o.lineage, o.start, o.end, o.startLine != nil)
-	r := w.rootFor(w.p, w.ref)
-	r.dirs[w.p.Name] = true
-	n := assemble.NewLog{Topic: w.p.Topic, Partition: w.p.Number, TopicID: w.p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: len(o.seen) > 0}
+	p := w.p
+	cache := epochfile.ForNewLog(w.Reader, p, w.ref.copy, o.lineage, o.start, o.end, o.startLine != nil)
+	r := w.rootFor(p, w.ref)
+	r.dirs[p.Name] = true
+	n := assemble.NewLog{Topic: p.Topic, Partition: p.Number, TopicID: p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: len(o.seen) > 0}
 	if len(o.seen) > maxProducers {
 		n.Snapshots, r.unclean = false, true
 		w.note("the log has more than %d producers, so no producer snapshot is written; the broker scans the log once when it starts", maxProducers)
 	}
-	if w.p.TopicID == "" {
+	if p.TopicID == "" {
 		w.note("no copy has the topic id, so the result has no partition.metadata; Kafka 3.8 and later rename such a directory to -stray")
 	}
 	w.chooseHighWatermark()
@@ -186,7 +187,7 @@ func (w *partitionBuilder) planFiles() {
 	}
 	promise := n.Promise(r.Index)
 	report.Epochs = promise.Epochs
-	if w.p.TopicID != "" || w.opt.Kafka.Before(3, 8) { // without a topic id, Kafka 3.8 and later set the directory aside instead of loading it
+	if p.TopicID != "" || w.opt.Kafka.Before(3, 8) { // without a topic id, Kafka 3.8 and later set the directory aside instead of loading it
 		w.Plan.Promises = append(w.Plan.Promises, promise)
 	}
 	w.edits, w.into = n.Edits(r.Spec.Partition), r

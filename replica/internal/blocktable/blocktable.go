@@ -124,12 +124,13 @@ func (t *Builder) endPage() {
 
 // Finish returns the table, or nil if it could not be written to disk. Callers then read the segments again.
 func (t *Builder) Finish() *budget.Cached[Table] {
+	table := t.table
 	if t.endPage(); t.err != nil {
-		t.table.store.Close()
+		table.store.Close()
 		return nil
 	}
 	const pageHeader = 48
-	return budget.Cache(t.table, t.limit-t.table.store.Memory+pageHeader*len(t.table.pages))
+	return budget.Cache(table, t.limit-table.store.Memory+pageHeader*len(table.pages))
 }
 
 // These flags are stored in the first byte of a row. Each of the first four says that an optional group

@@ -90,8 +90,9 @@ func (c *Corrector) fitsBetween(b *block.Block, n Neighbours) bool {
 func (c *Corrector) discardOffsets(b *block.Block, n Neighbours) {
 	b.Flaws |= block.Unreadable
 	b.Base, b.Last, b.Epoch = n.PrevEnd, n.PrevEnd-1, -1
-	if n.Next != nil && n.Next.WrittenBase > n.PrevEnd && !c.IsInflated(n.Next) {
-		b.Last = n.Next.WrittenBase - 1
+	next := n.Next
+	if next != nil && next.WrittenBase > n.PrevEnd && !c.IsInflated(next) {
+		b.Last = next.WrittenBase - 1
 	}
 }
 
@@ -104,23 +105,25 @@ func (c *Corrector) replaceInflatedOffsets(b *block.Block, n Neighbours) {
 	}
 	b.Flaws |= block.SuspectBase | block.Unreadable
 	b.Base, b.Last, b.Epoch = n.PrevEnd, min(block.AddOffset(n.PrevEnd, span), c.Inflated[placeOf(b)])-1, -1
-	nextIsReliable := n.Adjacent && n.Next.Flaws == 0 && !c.IsInflated(n.Next)
-	if nextIsReliable && n.Next.WrittenBase > b.Base {
-		b.Last = n.Next.WrittenBase - 1
+	next := n.Next
+	nextIsReliable := n.Adjacent && next.Flaws == 0 && !c.IsInflated(next)
+	if nextIsReliable && next.WrittenBase > b.Base {
+		b.Last = next.WrittenBase - 1
 	}
 }
 
 // correctBase guards against a flipped bit in a base offset, which would otherwise look like lost records
 // or a divergence. It must leave the real gaps of a compacted log alone.
 func (c *Corrector) correctBase(b *block.Block, n Neighbours) {
-	if n.PrevEnd < 0 || b.WrittenBase == n.PrevEnd {
+	prevEnd := n.PrevEnd
+	if prevEnd < 0 || b.WrittenBase == prevEnd {
 		return
 	}
-	expectedEnd := n.PrevEnd + b.WrittenSpan()
+	expectedEnd := prevEnd + b.WrittenSpan()
 	fillsGapExactly := n.Adjacent && n.Next.Flaws == 0 && n.Next.WrittenBase == expectedEnd
-	if fillsGapExactly || n.Next == nil && c.lastBatchHasWrongBase(b, n.PrevEnd, expectedEnd) {
+	if fillsGapExactly || n.Next == nil && c.lastBatchHasWrongBase(b, prevEnd, expectedEnd) {
 		b.Flaws |= block.SuspectBase
-		b.Base, b.Last = n.PrevEnd, expectedEnd-1
+		b.Base, b.Last = prevEnd, expectedEnd-1
 	}
 }
 
@@ -141,8 +144,9 @@ func (c *Corrector) lastBatchHasWrongBase(b *block.Block, prevEnd, expectedEnd i
 func (c *Corrector) correctEpoch(b *block.Block, n Neighbours) {
 	right, doubted := Doubted(c.Doubts, b)
 	if !doubted {
-		nextIsReliable := n.Next != nil && !n.Next.Legacy && n.Next.Flaws == 0
-		neighboursAgree := n.PrevEpoch >= 0 && nextIsReliable && n.Next.WrittenEpoch == n.PrevEpoch
+		next := n.Next
+		nextIsReliable := next != nil && !next.Legacy && next.Flaws == 0
+		neighboursAgree := n.PrevEpoch >= 0 && nextIsReliable && next.WrittenEpoch == n.PrevEpoch
 		if !neighboursAgree || InCheckpoint(c.Checkpoint, b.WrittenEpoch, b.Base) {
 			return
 		}

@@ -87,7 +87,8 @@ func (w *Watcher) checkSizes(s *logdir.Segment) {
 	if s.Log.Size == 0 {
 		empty = "the segment is empty, and a broker creates this file only when it needs it"
 	}
-	active := w.seg == len(w.log.Segments)-1 && !w.log.Superseded
+	log := w.log
+	active := w.seg == len(log.Segments)-1 && !log.Superseded
 	for _, c := range []*cursor{&w.index, &w.times} {
 		missing, full := anomaly.IndexMissing, anomaly.IndexFullOfZeros
 		needed := w.batches > 1 // a broker does not index the first batch of a segment
@@ -98,30 +99,31 @@ func (w *Watcher) checkSizes(s *logdir.Segment) {
 		a := anomaly.Anomaly{Segment: w.seg, File: c.file, From: -1, To: -1, Epoch: -1}
 		if c.file == nil {
 			a.Kind, a.Detail = missing, empty
-			w.log.Anomalies.Add(a)
+			log.Anomalies.Add(a)
 			continue
 		}
-		if c.shape.Remainder > 0 {
+		shape := &c.shape
+		if shape.Remainder > 0 {
 			x := a
-			x.Kind, x.Position, x.Length = anomaly.IndexMisaligned, c.file.Size-c.shape.Remainder, c.shape.Remainder
+			x.Kind, x.Position, x.Length = anomaly.IndexMisaligned, c.file.Size-shape.Remainder, shape.Remainder
 			x.Want, x.Got = fmt.Sprintf("a multiple of %d bytes", c.width), humanize.Comma(c.file.Size)+" bytes"
-			w.log.Anomalies.Add(x)
+			log.Anomalies.Add(x)
 		}
-		a.Position, a.Length = c.shape.Entries*c.width, c.shape.ZeroEntries*c.width
+		a.Position, a.Length = shape.Entries*c.width, shape.ZeroEntries*c.width
 		switch {
 		case c == &w.index && c.file.Size == 0 && s.Log.Size == 0 && active && w.seg > 0:
 			a.Kind = anomaly.ZeroCapacityIndex
 		case c.file.Size == 0 && c == &w.times && needed && w.closed:
 			a.Kind = anomaly.TimeIndexEmpty
-		case c.shape.ZeroEntries == 0:
+		case shape.ZeroEntries == 0:
 			continue
-		case c.shape.Entries == 0 && needed && w.closed && w.prevEnd > segment.DefaultIndexInterval:
+		case shape.Entries == 0 && needed && w.closed && w.prevEnd > segment.DefaultIndexInterval:
 			// A smaller .log needs no entry yet, so its index may legitimately contain only zeros.
 			a.Kind, a.Detail = full, humanize.Comma(c.file.Size)+" bytes of zeros, although the .log has "+humanize.Comma(s.Log.Size)+" bytes"
 		default:
 			a.Kind = anomaly.IndexNotTrimmed
 		}
-		w.log.Anomalies.Add(a)
+		log.Anomalies.Add(a)
 	}
 }
 
@@ -134,6 +136,7 @@ func (w *Watcher) reportStale(c *cursor) {
 	if c.bad >= watch.MaxBadEntries {
 		count += " or more"
 	}
-	w.log.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.IndexStale, Segment: w.seg, File: c.file, Position: c.stale.number * c.width, Length: (c.shape.Entries - c.stale.number) * c.width, From: -1, To: -1, Epoch: -1,
-		Got: fmt.Sprintf("entry %d: %d, %d", c.stale.number, c.stale.key, c.stale.val), Detail: "entries that contradict the batches or point past the end of the log: " + count})
+	stale := &c.stale
+	w.log.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.IndexStale, Segment: w.seg, File: c.file, Position: stale.number * c.width, Length: (c.shape.Entries - stale.number) * c.width, From: -1, To: -1, Epoch: -1,
+		Got: fmt.Sprintf("entry %d: %d, %d", stale.number, stale.key, stale.val), Detail: "entries that contradict the batches or point past the end of the log: " + count})
 }

@@ -344,11 +344,12 @@ func (w *Watcher) reportWrong(c *cursor, e entry, kind anomaly.Kind, want string
 // checkSpan reports if too many bytes of the .log lie between the previous .index entry and the position to.
 func (w *Watcher) checkSpan(to int64) {
 	length := to - w.prevEntry
+	index := &w.index
 	// Damage in either file could explain the distance, and is reported separately.
-	undamaged := !w.hole && w.index.bad == 0
-	hasEntries := w.index.file != nil && w.index.shape.Entries > 0
+	undamaged := !w.hole && index.bad == 0
+	hasEntries := index.file != nil && index.shape.Entries > 0
 	if length-w.biggest > maxSpan && w.closed && undamaged && hasEntries {
-		w.log.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.IndexSpanMissing, Segment: w.seg, File: w.index.file, Position: w.index.cur.number * w.index.width, Length: 0, From: -1, To: -1, Epoch: -1,
+		w.log.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.IndexSpanMissing, Segment: w.seg, File: index.file, Position: index.cur.number * index.width, Length: 0, From: -1, To: -1, Epoch: -1,
 			Want: "an entry about every " + humanize.Comma(int64(maxSpan)) + " bytes or more often", Got: fmt.Sprintf("none for position %d to %d of the .log", w.prevEntry, to)})
 	}
 	w.prevEntry, w.biggest = to, 0

@@ -115,28 +115,29 @@ func (w *Watcher) checkSnapshot(f *logdir.File, compare bool) error {
 	if err != nil {
 		return err
 	}
+	log := w.log
 	if p := snap.Problem; p != nil {
 		if p.Limit() {
-			w.log.NotCompared(w.seg, f, p.Position, p.Error())
-			w.log.SkipCheck(f.Path, watch.SnapshotTooLarge(p))
+			log.NotCompared(w.seg, f, p.Position, p.Error())
+			log.SkipCheck(f.Path, watch.SnapshotTooLarge(p))
 			return nil
 		}
 		a := w.newAnomaly(anomaly.SnapshotMalformed)
 		a.File, a.Position, a.Length = f, p.Position, max(f.Size-p.Position, 0)
 		a.Want, a.Got, a.Detail = p.Want, p.Got, p.Kind
-		w.log.Anomalies.Add(a)
+		log.Anomalies.Add(a)
 		return nil
 	}
 	if !compare {
 		return nil
 	}
 	if q.compared += int64(c.entries + w.state.table.count); q.compared > limit {
-		w.log.NotCompared(w.seg, f, 0, "the snapshots list too many producers, so this one and the later ones were not compared with the log")
-		w.log.SkipCheck(f.Path, "the snapshots list too many producers, so this one and the later ones were not compared with the log")
+		log.NotCompared(w.seg, f, 0, "the snapshots list too many producers, so this one and the later ones were not compared with the log")
+		log.SkipCheck(f.Path, "the snapshots list too many producers, so this one and the later ones were not compared with the log")
 		return nil
 	}
 	if w.state.Overflow {
-		w.log.NotCompared(w.seg, f, 0, fmt.Sprintf("the log has more than %d producers", maxProducers()))
+		log.NotCompared(w.seg, f, 0, fmt.Sprintf("the log has more than %d producers", maxProducers()))
 		q.compared = limit + 1
 		return nil
 	}
@@ -158,13 +159,14 @@ func (c *snapshotComparison) entry(e *segment.ProducerEntry) {
 	if c.entries++; len(c.wrong) == watch.MaxBadEntries {
 		return
 	}
-	p := c.w.state.Get(e.ProducerID)
-	field, want, got := c.w.contradiction(e, p, c.file.BaseOffset)
+	w := c.w
+	p := w.state.Get(e.ProducerID)
+	field, want, got := w.contradiction(e, p, c.file.BaseOffset)
 	if p != nil {
-		if p.seen == c.w.snaps.number {
+		if p.seen == w.snaps.number {
 			field, want, got = "twice", "one entry", "another one"
 		}
-		p.seen = c.w.snaps.number
+		p.seen = w.snaps.number
 	}
 	if field != "" {
 		c.add(position, segment.SnapshotEntrySize, e, field, want, got)

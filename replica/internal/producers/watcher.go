@@ -81,9 +81,10 @@ func (w *Watcher) advance(base, last int64, hasAllRecords bool) {
 
 // Batch implements watch.Watcher.
 func (w *Watcher) Batch(position int64, h *batch.Header, raw []byte) error {
+	state := w.state
 	if w.afterDamage = position != w.prevEnd; w.afterDamage {
 		w.damaged = true
-		w.state.breaks++
+		state.breaks++
 	}
 	w.prevEnd = position + h.Size()
 	last := block.LastOffset(h)
@@ -100,17 +101,17 @@ func (w *Watcher) Batch(position int64, h *batch.Header, raw []byte) error {
 		w.checkLaterStarts(h, last)
 	}
 	if h.ProducerID >= 0 {
-		if p := w.state.producer(h.ProducerID); p == nil {
+		if p := state.producer(h.ProducerID); p == nil {
 			// The .txnindex cannot be checked once a producer is untracked.
 			w.txns.Stop()
 			w.later, w.nextLater = nil, math.MaxInt64
 			return nil
 		} else if !h.Attributes.Control() {
 			w.checkSequence(p, position, h)
-			w.state.applyData(p, h)
+			state.applyData(p, h)
 		} else if c, timestamp, ok := watch.Marker(h, raw); ok {
 			w.checkMarker(p, position, h, &c)
-			done := w.state.applyMarker(p, h, &c, timestamp)
+			done := state.applyMarker(p, h, &c, timestamp)
 			if done.aborted {
 				return w.checkTxns(h, last, &done)
 			}

@@ -64,7 +64,7 @@ func (m *lostMarkers) take() error {
 		c.Stop()
 		return nil
 	}
-	c.Accepted = c.Entry.LastOffset
+	c.Accepted = e.LastOffset
 	return nil
 }
 

@@ -295,17 +295,18 @@ func (w *Watcher) noteInterruptions(t *Transaction) {
 
 // End implements watch.Watcher. After the last segment it lists the open transactions.
 func (w *Watcher) End(seg int) error {
-	if rest := w.log.Segments[seg].Log.Size - w.prevEnd; rest > 0 {
+	segments := w.log.Segments
+	if rest := segments[seg].Log.Size - w.prevEnd; rest > 0 {
 		w.holes++
 		to := int64(math.MaxInt64)
-		if seg+1 < len(w.log.Segments) {
-			to = w.log.Segments[seg+1].BaseOffset
+		if seg+1 < len(segments) {
+			to = segments[seg+1].BaseOffset
 		}
 		if err := w.hole(rest, w.next, to); err != nil {
 			return err
 		}
 	}
-	if seg < len(w.log.Segments)-1 {
+	if seg < len(segments)-1 {
 		return nil
 	}
 	w.Open = make([]Transaction, 0, len(w.open))

@@ -146,7 +146,8 @@ func (t *Groups) sources() []string {
 	type source struct{ topic, who, why string }
 	var sources lists.Groups[source, int32]
 	var unread, read, skipped, undecoded words.Phrases
-	partitions := slices.Concat(t.Groups.Partitions, t.Groups.Shares.Partitions)
+	groups := t.Groups
+	partitions := slices.Concat(groups.Partitions, groups.Shares.Partitions)
 	for _, p := range partitions {
 		who := ""
 		if c := p.From; c != nil {
@@ -174,10 +175,11 @@ func (t *Groups) sources() []string {
 			undecoded.Addf("%s, such as offset %d of %s: %s", words.Records(u.Count), u.First.Offset, PartitionName(topic.Topic.String(), u.First.Partition), u.Reason)
 		}
 	}
-	lines := slices.Concat(page.FirstSentences(t.Paths, "Read: ", read), page.FirstSentences(t.Paths, "Not read: ", unread),
-		page.FirstSentences(t.Paths, "Skipped: ", skipped), page.FirstSentences(t.Paths, "Not decoded: ", undecoded))
-	if n := t.Groups.Thinned; n > 0 {
-		lines = append(lines, page.Wrap("Left out: ", words.Comma(n)+" intermediate commits, each followed by another within "+words.Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)+". The final offsets are not affected")...)
+	paths := t.Paths
+	lines := slices.Concat(page.FirstSentences(paths, "Read: ", read), page.FirstSentences(paths, "Not read: ", unread),
+		page.FirstSentences(paths, "Skipped: ", skipped), page.FirstSentences(paths, "Not decoded: ", undecoded))
+	if n := groups.Thinned; n > 0 {
+		lines = append(lines, page.Wrap("Left out: ", words.Comma(n)+" intermediate commits, each followed by another within "+words.Duration(float64(max(groups.ThinnedMs, 1000))/1000)+". The final offsets are not affected")...)
 	}
 	return append(lines, t.missing()...)
 }

@@ -328,12 +328,13 @@ func (t *Txns) Print(w io.Writer) error {
 	var out page.Lines
 	say := out.Wrapf
 	out.Add(page.MixedHeadline(t.Paths)...)
-	n := t.Scope.Partitions
+	scope := t.Scope
+	n := scope.Partitions
 	of := func(k int) string {
 		return words.Comma(k) + " of " + words.Partitions(n)
 	}
-	if t.Scope.Errors > 0 {
-		say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+	if scope.Errors > 0 {
+		say("NOT READ ", "%s", words.Count(scope.Errors, "path could not be read", "paths could not be read"))
 	}
 	if t.sure > 0 {
 		say("HANGING ", "%s in %s: "+narrate.Hanging, words.Transactions(t.sure), of(t.hangs))
@@ -363,7 +364,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("UNKNOWN ", "the outcome of %s: a marker cannot be read, and no .txnindex records it", words.Quantity(t.doubtful, "finished transaction"))
 	}
 	switch {
-	case t.sure+t.likely+t.missing+t.contrary+t.open+len(t.Partial)+t.Scope.Errors > 0 || t.doubtful > 0 || t.Untraced:
+	case t.sure+t.likely+t.missing+t.contrary+t.open+len(t.Partial)+scope.Errors > 0 || t.doubtful > 0 || t.Untraced:
 	case t.behind > 0:
 		say("OK      ", "in the leaders' logs every transaction has ended")
 	case t.Filtered && t.ended > 0:
@@ -401,7 +402,7 @@ func (t *Txns) Print(w io.Writer) error {
 	if t.blind {
 		say("", "To see whether the coordinator still knows these transactions, add the log directories with __transaction_state.")
 	}
-	out.Add(page.CheckedLine(t.Scope))
+	out.Add(page.CheckedLine(scope))
 	out.Add(hint...)
 	if t.missing+t.contrary > 0 {
 		out.Add(runbook.ToVerdict(page.Commands(t.Paths)).Lines(false)...)

@@ -206,7 +206,8 @@ func (t *dumpText) Record(r *DumpRecord) {
 	b := field(t.buf[:0], "      offset ", r.Offset)
 	b = append(recordtext.AppendTime(append(b, "  "...), r.Timestamp), "  "...)
 	decoded := r.Decoded
-	if t.opt.Values == ValueRedacted {
+	opt := &t.opt
+	if opt.Values == ValueRedacted {
 		decoded = Redact(decoded)
 	}
 	switch {
@@ -218,8 +219,8 @@ func (t *dumpText) Record(r *DumpRecord) {
 		if decoded != nil {
 			b = append(t.decoded(b, decoded), "\n"+decodedIndent...)
 		}
-		b = t.opt.Values.appendDecoded(append(b, "key "...), r.Key, r.Schema.Key, t.limit(maxShownKey))
-		values := t.opt.Values
+		b = opt.Values.appendDecoded(append(b, "key "...), r.Key, r.Schema.Key, t.limit(maxShownKey))
+		values := opt.Values
 		if r.Secret {
 			values = ValueRedacted
 		}
@@ -231,12 +232,12 @@ func (t *dumpText) Record(r *DumpRecord) {
 		} else {
 			b = append(b, ", "...)
 		}
-		if i == maxShownHeaders && !t.opt.Full {
+		if i == maxShownHeaders && !opt.Full {
 			b = fmt.Appendf(b, "… (%s)", words.Quantity(len(r.Headers), "header"))
 			break
 		}
 		b = append(valueBare.append(b, []byte(h.Key), t.limit(maxShownHeader)), '=')
-		b = t.opt.Values.append(b, h.Value, t.limit(maxShownHeader))
+		b = opt.Values.append(b, h.Value, t.limit(maxShownHeader))
 	}
 	if r.Why != "" {
 		b = append(append(append(b, "  ("...), visible.Escape(r.Why)...), ')')

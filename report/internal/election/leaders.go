@@ -112,10 +112,11 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 	l := x.Leadership
 	t.repaired, t.asked = l.Repaired, true
 	t.versions = lists.AppendNew(t.versions, l.Version)
-	if l.Hint != nil && !slices.ContainsFunc(t.hints, func(h *incident.ReleaseHint) bool {
-		return h.Why == l.Hint.Why && slices.Equal(h.Brokers, l.Hint.Brokers)
+	hint := l.Hint
+	if hint != nil && !slices.ContainsFunc(t.hints, func(h *incident.ReleaseHint) bool {
+		return h.Why == hint.Why && slices.Equal(h.Brokers, hint.Brokers)
 	}) {
-		t.hints = append(t.hints, l.Hint)
+		t.hints = append(t.hints, hint)
 	}
 	if l.Extend {
 		t.extend.Add(x)
@@ -208,8 +209,9 @@ func (t *Leaders) Print(w io.Writer) error {
 func (t *Leaders) verdict() (out page.Lines) {
 	say := out.Wrapf
 	partitions := words.Partitions[int]
+	scope := t.Scope
 	if t.verdicts[verdict.LeaderSafe] == len(t.parts) {
-		out = page.ElectionWarning(t.Scope)
+		out = page.ElectionWarning(scope)
 	}
 	if t.outdated > 0 {
 		say("OUTDATED ", "in %s, %s", partitions(t.outdated), narrate.ZooKeeperOlder)
@@ -237,10 +239,10 @@ func (t *Leaders) verdict() (out page.Lines) {
 	}
 	out.Add(page.TornHeadline(&t.undetermined)...)
 	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
-		say(fmt.Sprintf("%-6s ", words.If(t.outdated > 0, t.Scope.Quick.Word("OK?"), page.OkWord(t.Scope))), "in %s, %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
-		out.Add(page.LaterElectionLines(t.Scope)...)
+		say(fmt.Sprintf("%-6s ", words.If(t.outdated > 0, scope.Quick.Word("OK?"), page.OkWord(scope))), "in %s, %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
+		out.Add(page.LaterElectionLines(scope)...)
 	}
-	out.Add(page.HotCopyLines(t.Scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)
+	out.Add(page.HotCopyLines(scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)
 	if !t.asked {
 		say("NOTHING ", "to predict: no replica could be judged")
 	}
@@ -371,11 +373,12 @@ func electionWord(l *incident.Leadership) string {
 
 // foot says what was left out, and for which release the prediction holds.
 func (t *Leaders) foot() (out page.Lines) {
+	scope := t.Scope
 	if t.quiet > 0 && t.outdated == 0 {
 		other := words.When(len(t.parts) > 0, "other ")
-		if len(t.parts) > 0 || t.led < t.quiet || len(t.Scope.Wait().MayBeDown) > 0 {
+		if len(t.parts) > 0 || t.led < t.quiet || len(scope.Wait().MayBeDown) > 0 {
 			out.Wrapf("", "%s %s%s %s%s (--all shows them).", words.Comma(t.quiet), other, words.Plural(t.quiet, "partition needs", "partitions need"),
-				words.If(t.led == t.quiet, "no election", "no particular leader"), words.When(len(t.Scope.Wait().MayBeDown) > 0, ", but only if the brokers are running"))
+				words.If(t.led == t.quiet, "no election", "no particular leader"), words.When(len(scope.Wait().MayBeDown) > 0, ", but only if the brokers are running"))
 		}
 	}
 	if t.asked {
@@ -388,8 +391,8 @@ func (t *Leaders) foot() (out page.Lines) {
 		}
 		out.Wrapf("", "Assumes Kafka %s%s%s.", words.Join(t.versions, " and "), why, files)
 	}
-	out.Add(page.LimitLines(t.Scope)...)
-	return append(out, page.CheckedLine(t.Scope))
+	out.Add(page.LimitLines(scope)...)
+	return append(out, page.CheckedLine(scope))
 }
 
 // next returns the choice between the current and the best leaders, if there is one, and the steps.

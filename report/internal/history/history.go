@@ -145,19 +145,21 @@ func (t *History) verdict() []string {
 // set if no other replica was elected uncleanly. otherProblem suppresses the word OK.
 func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 	say := out.Wrapf
-	if !slices.ContainsFunc(t.Histories, func(h *incident.History) bool { return h.State != nil }) {
-		if t.Scope.Errors > 0 {
-			say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+	histories := t.Histories
+	scope := t.Scope
+	if !slices.ContainsFunc(histories, func(h *incident.History) bool { return h.State != nil }) {
+		if scope.Errors > 0 {
+			say("NOT READ ", "%s", words.Count(scope.Errors, "path could not be read", "paths could not be read"))
 		}
 		var unreadable []incident.BrokerRef
-		for _, h := range t.Histories {
+		for _, h := range histories {
 			unreadable = append(unreadable, h.Unreadable()...)
 		}
 		if len(unreadable) > 0 {
 			say("DAMAGED ", "the metadata log of %s cannot be read, so leaders, ISRs and elections are not known. Add another broker or controller of the cluster", page.Brokers(unreadable))
 			return out, true
 		}
-		if slices.ContainsFunc(t.Histories, func(h *incident.History) bool { return h.Cluster.UsesZooKeeper() }) {
+		if slices.ContainsFunc(histories, func(h *incident.History) bool { return h.Cluster.UsesZooKeeper() }) {
 			say("NO METADATA ", "these inputs lack ZooKeeper's data for this cluster, so leaders, ISRs and elections are not known. "+
 				"Add the version-2 directory from ZooKeeper's dataDir, and from its dataLogDir if it has one")
 		} else {
@@ -169,13 +171,13 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 		}
 		return out, true
 	}
-	n := narrate.CountElections(t.Histories)
-	clear := fmt.Sprintf("%-7s ", t.Scope.Quick.Word("OK"))
+	n := narrate.CountElections(histories)
+	clear := fmt.Sprintf("%-7s ", scope.Quick.Word("OK"))
 	if otherProblem || n.RecoveringBefore > 0 {
 		clear = "        "
 	}
-	if t.Scope.Errors > 0 {
-		say("NOT READ ", "%s; what follows is incomplete", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+	if scope.Errors > 0 {
+		say("NOT READ ", "%s; what follows is incomplete", words.Count(scope.Errors, "path could not be read", "paths could not be read"))
 		clear = "        "
 	}
 	switch {
@@ -192,7 +194,7 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 	case n.Selected == 0:
 		say("NOTHING ", "no partition to show: the metadata has no topic, or none that is selected")
 	case n.RecoveringBefore == 0:
-		say(clear, "no unclean election in %s, %s", words.Partitions(n.Selected), narrate.Reach(t.Histories))
+		say(clear, "no unclean election in %s, %s", words.Partitions(n.Selected), narrate.Reach(histories))
 	}
 	if n.RecoveringBefore > 0 {
 		say("UNCLEAN ", "%s, so an unclean election happened before the metadata begins. Its details are not recorded",
@@ -205,13 +207,13 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 		p := n.Ahead[0]
 		say("STALE   ", "the metadata ends before leader epoch %d of %s%s. Later elections are not known; add %s",
 			p.Ahead, t.name(p), others(len(n.Ahead)-1),
-			words.If(t.Scope.Metadata.FromZooKeeper, "a newer copy of ZooKeeper's version-2 directory", "the log directory of another broker or controller"))
+			words.If(scope.Metadata.FromZooKeeper, "a newer copy of ZooKeeper's version-2 directory", "the log directory of another broker or controller"))
 	}
 	if n.Leaderless > 0 {
 		say("NO LEADER ", "%s no leader at the end of the metadata", words.Count(n.Leaderless, "partition has", "partitions have"))
 	}
 	if n.Elections+n.RecoveringBefore > 0 {
-		say("        ", "The metadata covers the time %s.", narrate.Reach(t.Histories))
+		say("        ", "The metadata covers the time %s.", narrate.Reach(histories))
 	}
 	return out, n.Elections == n.Same && n.RecoveringBefore == 0
 }
@@ -310,16 +312,17 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 // copyRemarks reports damage in a copy of the metadata log, and where it diverges from the others.
 func copyRemarks(h *incident.History, i int, say func(...string)) {
 	c := &h.Copies[i]
-	if n := len(c.Log.Damaged) + c.Log.DamagedDropped; n > 0 {
-		d := c.Log.Damaged[0]
+	log := c.Log
+	if n := len(log.Damaged) + log.DamagedDropped; n > 0 {
+		d := log.Damaged[0]
 		prose := fmt.Sprintf("%s is damaged in %s %s at position %d: %s", copyName(c), words.Count(n, "place:", "places, first in"), visible.Escape(d.File), d.Pos, visible.Escape(d.Why))
 		if len(h.Copies) > 1 && len(h.State.Gaps) == 0 {
 			prose += "; another copy has these records intact"
 		}
 		say(prose + ".")
 	}
-	if c.Log.OpenTransaction >= 0 {
-		say(fmt.Sprintf("%s ends inside a metadata transaction that began at offset %d. Like Kafka, kafsck ignores those records.", copyName(c), c.Log.OpenTransaction))
+	if log.OpenTransaction >= 0 {
+		say(fmt.Sprintf("%s ends inside a metadata transaction that began at offset %d. Like Kafka, kafsck ignores those records.", copyName(c), log.OpenTransaction))
 	}
 	l := &c.Line
 	if l.ForkAt < 0 {

@@ -102,8 +102,9 @@ func (t *History) shownRows(n int, marked func(int) bool) (rows []int, skipped m
 // changes returns the table of a partition's changes.
 func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []string {
 	var inside []int
-	for i := range p.Changes {
-		if ms := p.Changes[i].TimeMs; ms < 0 || h.FromMs <= ms && ms < h.ToMs {
+	changes := p.Changes
+	for i := range changes {
+		if ms := changes[i].TimeMs; ms < 0 || h.FromMs <= ms && ms < h.ToMs {
 			inside = append(inside, i)
 		}
 	}
@@ -112,10 +113,10 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 	}
 	var times []int64
 	for _, i := range inside {
-		times = append(times, p.Changes[i].TimeMs)
+		times = append(times, changes[i].TimeMs)
 	}
 	title, cell := page.ClockColumn(times)
-	elr := slices.ContainsFunc(inside, func(i int) bool { return len(p.Changes[i].ELR)+len(p.Changes[i].LastKnownELR) > 0 })
+	elr := slices.ContainsFunc(inside, func(i int) bool { return len(changes[i].ELR)+len(changes[i].LastKnownELR) > 0 })
 	tab := page.Table{Header: []string{title, offsetHeader(h), ">LEADER", ">EPOCH", "ISR"}, Wrap: true}
 	if elr {
 		tab.Header = append(tab.Header, "ELR")
@@ -124,7 +125,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 	rows, skipped := t.shownRows(len(inside), func(k int) bool { return p.UncleanAt(inside[k]) != nil })
 	for k, at := range rows {
 		i := inside[at]
-		c := &p.Changes[i]
+		c := &changes[i]
 		leader := words.NumberOr(c.Leader, "none")
 		line := []string{cell(c.TimeMs), p.Numbering.Number(c.Offset), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR)}
 		if elr {
@@ -247,13 +248,14 @@ func (t *History) brokers(h *incident.History) []string {
 		state := "not in the metadata"
 		if b.Known {
 			state = "serving"
+			last := &b.Last
 			switch {
-			case b.Last.Kind == kraft.Unregistered:
+			case last.Kind == kraft.Unregistered:
 				state = "unregistered"
-			case b.Last.Fenced:
-				state = down + " since " + words.Time(b.Last.TimeMs)
-			case b.Last.InControlledShutdown:
-				state = "in a controlled shutdown since " + words.Time(b.Last.TimeMs)
+			case last.Fenced:
+				state = down + " since " + words.Time(last.TimeMs)
+			case last.InControlledShutdown:
+				state = "in a controlled shutdown since " + words.Time(last.TimeMs)
 			}
 		}
 		fenced := ""

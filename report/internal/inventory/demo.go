@@ -23,13 +23,14 @@ func (d *Demo) Story(text string) {
 
 // Command prints an explanation as a shell comment, then the command and its output.
 func (d *Demo) Command(says, command string, output []byte) {
-	d.b.WriteString("\n")
+	b := &d.b
+	b.WriteString("\n")
 	for _, line := range page.Wrap("# ", says) {
-		d.b.WriteString("# " + strings.TrimLeft(line, "# ") + "\n")
+		b.WriteString("# " + strings.TrimLeft(line, "# ") + "\n")
 	}
-	d.b.WriteString("$ " + command + "\n")
-	d.b.Write(bytes.Trim(output, "\n"))
-	d.b.WriteByte('\n')
+	b.WriteString("$ " + command + "\n")
+	b.Write(bytes.Trim(output, "\n"))
+	b.WriteByte('\n')
 }
 
 // Lesson ends the story. acknowledged is the number of acknowledged records, and gone is how many of them the leader

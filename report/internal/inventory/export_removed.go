@@ -120,22 +120,23 @@ func (e *Export) removedSteps() steps.List {
 	var create []removedTopic
 	var taken, pending, guessed, moved, retained words.Phrases
 	for _, t := range e.removed {
+		name := t.name
 		switch {
-		case verdict.IsInternal(t.name): // kafsck-restore never sends records of internal topics
+		case verdict.IsInternal(name): // kafsck-restore never sends records of internal topics
 		case t.why == incident.RemovedByRetention:
-			retained.Add(t.name)
+			retained.Add(name)
 		case t.nameTaken:
-			taken.Add(t.name)
+			taken.Add(name)
 		default:
 			create = append(create, t)
 			if t.old.Topic == nil {
-				guessed.Add(t.name)
+				guessed.Add(name)
 			}
 			if t.why == incident.RemovedOrMoved {
-				moved.Add(t.name)
+				moved.Add(name)
 			}
 			if t.pending {
-				pending.Add(t.name)
+				pending.Add(name)
 			}
 		}
 	}

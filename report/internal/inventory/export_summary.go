@@ -80,7 +80,8 @@ func (e *Export) AddLostRecord(topic string, committed commitment.Grade, control
 // lostRows explains every difference between the records written and the totals of kafsck loss.
 func (e *Export) lostRows(records int64) (out []string) {
 	row := func(label, prose string) { out = append(out, page.LabelRow(page.BodyIndent, label, prose)...) }
-	written, found := e.totals.written, e.totals.found.Missing()
+	totals := &e.totals
+	written, found := totals.written, totals.found.Missing()
 	lost := written.Lost()
 	if lost.Records < records {
 		var kinds words.Phrases
@@ -95,11 +96,11 @@ func (e *Export) lostRows(records int64) (out []string) {
 		}
 		row("written", words.Records(records)+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
 	}
-	if written.Committed.All() > 0 && written.Unproven.All() > 0 && written.Phrase() != e.totals.found.AtRisk.Phrase() {
+	if written.Committed.All() > 0 && written.Unproven.All() > 0 && written.Phrase() != totals.found.AtRisk.Phrase() {
 		row("of these", written.Phrase())
 	}
 	for _, k := range []verdict.Class{verdict.AtRisk, verdict.Repairable} {
-		if v := &e.totals.found; v.Totals(k).Partitions > 0 {
+		if v := &totals.found; v.Totals(k).Partitions > 0 {
 			row(words.If(k == verdict.AtRisk, "at risk", "repairable"), v.Headline(k))
 		}
 	}
@@ -109,10 +110,10 @@ func (e *Export) lostRows(records int64) (out []string) {
 	if n := found.Recoverable.All() - lost.All(); n > 0 {
 		row("not written", words.Quantity(n, "recoverable record")+": not selected, unreadable, only in the remote tier, or in a partition that was left out")
 	}
-	if n := e.totals.waiting.Sum(); n > 0 && e.totals.leaderless > 0 {
-		row("left out", words.Count(n, "partition has", "partitions have")+" no leader yet, in "+e.totals.waiting.String()+". Nothing is lost there unless the wrong replica is elected.")
+	if n := totals.waiting.Sum(); n > 0 && totals.leaderless > 0 {
+		row("left out", words.Count(n, "partition has", "partitions have")+" no leader yet, in "+totals.waiting.String()+". Nothing is lost there unless the wrong replica is elected.")
 	}
-	return append(out, page.TornHeadline(&e.totals.found)...)
+	return append(out, page.TornHeadline(&totals.found)...)
 }
 
 // summary summarises the export by topic.

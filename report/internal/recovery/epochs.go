@@ -61,17 +61,18 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 }
 
 func (t *RepairedEpochs) verdict(written int) []string {
-	changed := len(changedFiles(t.Files))
-	total := words.Quantity(len(t.Files), "leader-epoch-checkpoint file")
-	right := total + words.If(len(t.Files) > 1, " are", " is") + " already correct"
+	files := t.Files
+	changed := len(changedFiles(files))
+	total := words.Quantity(len(files), "leader-epoch-checkpoint file")
+	right := total + words.If(len(files) > 1, " are", " is") + " already correct"
 	out := t.Out
 	switch {
 	case written == 0:
 		return page.Wrap("OK     ", right+": nothing was written")
 	case changed == 0:
 		return page.Wrap("OK     ", right+"; what was written to "+out+" is equivalent")
-	case len(t.Files) == 1:
-		return page.Wrap("WRONG  ", "the leader-epoch-checkpoint "+wrong(t.Files[0].Plan)+"; a regenerated one was written to "+out)
+	case len(files) == 1:
+		return page.Wrap("WRONG  ", "the leader-epoch-checkpoint "+wrong(files[0].Plan)+"; a regenerated one was written to "+out)
 	}
 	return page.Wrap("WRONG  ", fmt.Sprintf("%s of %s; %s written to %s", words.Comma(changed), total, words.Quantity(written, "regenerated file"), out))
 }

@@ -65,22 +65,24 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		return t.printInseparable(w)
 	}
 	cost := t.cost.Weigh(p)
-	out := page.Lines(slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.provisional(), t.verdict(&cost), page.QuorumLines(t.Scope)))
+	scope := t.Scope
+	paths := t.Paths
+	out := page.Lines(slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(paths), page.UnreadHeadline(scope, "plan"), t.provisional(), t.verdict(&cost), page.QuorumLines(scope)))
 	if len(p.Actions) == 0 && p.AfterCrash == nil || t.repairsHotCopy() {
-		out.Add(page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
+		out.Add(page.HotCopyLines(scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
 	}
 	if t.undetermined > 0 {
 		out.Wrap("UNDETERMINED ", "in "+words.Partitions(t.undetermined)+words.Plural(t.undetermined, ", ", ", such as ")+t.undeterminedWhy)
 	}
 	body, next := t.actions(), t.next()
-	detailed := t.Paths.Full || t.Paths.Proof
+	detailed := paths.Full || paths.Proof
 	body = append(body, notRepaired(p, detailed)...)
 	switch {
 	case !detailed && t.needless():
 		body = nil
 	case !detailed && p.Extends():
 		body = t.crashSummary()
-	case page.ShouldFold(t.Paths, t.affected(), slices.Concat(out, body, next, make([]string, page.ScopeHeight))):
+	case page.ShouldFold(paths, t.affected(), slices.Concat(out, body, next, make([]string, page.ScopeHeight))):
 		body = t.summary()
 	}
 	if p.AfterCrash != nil {
@@ -100,7 +102,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 			decoded += " except those of batches named above"
 		}
 	}
-	out.Add(page.ScopeLine(t.Scope, page.ScopeProse(t.Scope)+decoded))
+	out.Add(page.ScopeLine(scope, page.ScopeProse(scope)+decoded))
 	out.Add(next...)
 	return page.Write(w, out)
 }
@@ -132,25 +134,26 @@ func leftLines(p *repair.Plan, all bool) (out page.Lines) {
 	}
 	for _, l := range p.Left {
 		where := strings.TrimSpace(planRoot(p, l.Root) + " " + cmp.Or(l.File, l.Partition))
+		code := l.Code
 		if !all {
-			if shown[l.Code] {
+			if shown[code] {
 				continue
 			}
 			if len(shown) == maxLeft {
 				return append(out, "  … and "+words.Quantity(len(total)-maxLeft, "more kind")+", all in --json")
 			}
-			shown[l.Code] = true
-			if n := total[l.Code] - 1; n > 0 {
+			shown[code] = true
+			if n := total[code] - 1; n > 0 {
 				where = strings.TrimSpace(where + " and " + words.Comma(n) + " more")
 			}
 		}
 		if where != "" {
 			where = " (" + visible.Escape(where) + ")"
 		}
-		if l.Code == string(finding.AckedRecordsOnlyOn) && p.Saved != "" {
+		if code == string(finding.AckedRecordsOnlyOn) && p.Saved != "" {
 			l.Why, l.Next = "the records are saved in "+p.Saved+", and the steps restore them", ""
 		}
-		out.Wrap("  ", l.Code+where+": "+l.Why+".")
+		out.Wrap("  ", code+where+": "+l.Why+".")
 		if l.Next != "" {
 			out.Wrap("    -> ", l.Next)
 		}

@@ -300,15 +300,17 @@ var gapContents = map[repair.GapHas]string{
 
 func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	s := words.Offsets(g.From, g.To)
+	before := g.Before
+	after := g.After
 	switch {
-	case g.Before != nil && g.After != nil && *g.Before == *g.After:
-		s += fmt.Sprintf(" of epoch %d", *g.Before)
-	case g.Before != nil && g.After != nil:
-		s += fmt.Sprintf(" between epochs %d and %d", *g.Before, *g.After)
-	case g.Before != nil:
-		s += fmt.Sprintf(" after epoch %d", *g.Before)
-	case g.After != nil:
-		s += fmt.Sprintf(" before epoch %d", *g.After)
+	case before != nil && after != nil && *before == *after:
+		s += fmt.Sprintf(" of epoch %d", *before)
+	case before != nil && after != nil:
+		s += fmt.Sprintf(" between epochs %d and %d", *before, *after)
+	case before != nil:
+		s += fmt.Sprintf(" after epoch %d", *before)
+	case after != nil:
+		s += fmt.Sprintf(" before epoch %d", *after)
 	}
 	s += ": " + gapReasons[g.Why]
 	by := map[repair.GapHas][]string{}
@@ -413,15 +415,16 @@ func (t *Salvage) kept() []string {
 
 // next returns the next commands.
 func (t *Salvage) next() []string {
+	plan := t.Plan
 	switch {
 	case len(t.results()) == 0:
 		return page.Wrap("", "Add other copies of these partitions, such as other brokers' replicas or older disk snapshots. Files without any batch may be encrypted or may not be Kafka's. kafsck salvage --scan FILE searches any file for batches.")
-	case len(t.Plan.Actions) == 0:
+	case len(plan.Actions) == 0:
 		return nil
 	}
 	var out page.Lines
 	commands := page.Commands(t.Paths)
-	if t.Plan.Salvaged.OffLine() {
+	if plan.Salvaged.OffLine() {
 		out.Add("The records that are left out may have been acknowledged. To list and save them:", "  "+commands.Again("loss"), "  "+commands.Again("export", "--lost", "--out", commands.Out("lost.jsonl")))
 	}
 	switch {
@@ -431,12 +434,12 @@ func (t *Salvage) next() []string {
 		if t.contradicted() {
 			out.Add("To see where the batches with conflicting offsets are:", "  "+commands.Again("check"))
 		}
-		text := "Nothing was written yet. Write the salvaged logs." + words.When(t.Plan.Salvaged.OffLine(), " Add --prefer BROKER to keep that broker's records instead.")
+		text := "Nothing was written yet. Write the salvaged logs." + words.When(plan.Salvaged.OffLine(), " Add --prefer BROKER to keep that broker's records instead.")
 		return append(out, runbook.Write(text, commands.Again("salvage", "--out", commands.Out("salvaged"))).Lines(true)...)
 	case t.contradicted():
 		out.Wrap("", "The batches with conflicting offsets are listed in "+path.Join(t.Done.Out, "lost+found", "manifest.json"))
 	}
-	return append(out, runbook.Secured(runbook.AfterSalvage(t.Plan, t.Done.Out), commands.CommandConfig).Lines(true)...)
+	return append(out, runbook.Secured(runbook.AfterSalvage(plan, t.Done.Out), commands.CommandConfig).Lines(true)...)
 }
 
 // results returns the log directories of the result. Topics of the same name, or of different clusters, need

@@ -49,7 +49,8 @@ const (
 // Print writes the text.
 func (t *Catchups) Print(w io.Writer) error {
 	var out narrate.Blocks
-	out.Verbatim(append(page.ClustersApart(t.Clusters), page.NewerHeadline(t.Paths)...)...)
+	paths := t.Paths
+	out.Verbatim(append(page.ClustersApart(t.Clusters), page.NewerHeadline(paths)...)...)
 	if t.Assumed {
 		out.Verbatim(page.ReleaseHints(t.Clusters)...)
 	}
@@ -67,9 +68,9 @@ func (t *Catchups) Print(w io.Writer) error {
 	}
 	var hint []string
 	topics := t.byTopic()
-	tooMany := topics.partitions > maxCatchupRows && !page.ShowsDetail(t.Paths)
-	if !t.All && (tooMany || page.ShouldFold(t.Paths, topics.partitions, terminal.Render(slices.Concat(out, details)))) {
-		details, hint = t.summary(topics), page.UnfoldHint(t.Paths, topics.example, "predict", "catchup")
+	tooMany := topics.partitions > maxCatchupRows && !page.ShowsDetail(paths)
+	if !t.All && (tooMany || page.ShouldFold(paths, topics.partitions, terminal.Render(slices.Concat(out, details)))) {
+		details, hint = t.summary(topics), page.UnfoldHint(paths, topics.example, "predict", "catchup")
 	}
 	out = append(out, details...)
 	t.unpredicted(&out)
@@ -77,7 +78,7 @@ func (t *Catchups) Print(w io.Writer) error {
 	t.throttles(&out)
 	lines := page.Paragraphs(terminal.Render(out), append([]string{page.CheckedLine(t.Scope)}, hint...))
 	if extend || t.drops() {
-		lines = append(lines, runbook.ToVerdict(page.Commands(t.Paths)).Lines(false)...)
+		lines = append(lines, runbook.ToVerdict(page.Commands(paths)).Lines(false)...)
 	}
 	return page.Write(w, lines)
 }
@@ -386,9 +387,10 @@ func (t *Catchups) guesses(out *narrate.Blocks, b *incident.BrokerCatchup) {
 func (t *Catchups) unpredicted(out *narrate.Blocks) {
 	out.Gap()
 	alone := 0
-	for i, u := range t.Plan.Untold {
+	untold := t.Plan.Untold
+	for i, u := range untold {
 		if i == maxUnpredicted && !t.All {
-			out.Text(2, "… and %s more with --all", words.Comma(len(t.Plan.Untold)-i))
+			out.Text(2, "… and %s more with --all", words.Comma(len(untold)-i))
 			return
 		}
 		out.Headline(u.Partition+"  not predicted:", "%s", u.Why)
@@ -397,9 +399,9 @@ func (t *Catchups) unpredicted(out *narrate.Blocks) {
 		}
 	}
 	if alone > 0 {
-		out.Text(0, "No other replica %s is among the inputs. Add the log directories of the other brokers.", words.Plural(len(t.Plan.Untold), "of it", "of these partitions"))
+		out.Text(0, "No other replica %s is among the inputs. Add the log directories of the other brokers.", words.Plural(len(untold), "of it", "of these partitions"))
 	}
-	if len(t.Plan.Untold) > alone {
+	if len(untold) > alone {
 		out.Text(0, "Use --leader PARTITION=ID to name a leader whose log is among the inputs.")
 	}
 }

@@ -64,7 +64,9 @@ func (t *Starts) total(b *incident.BrokerStart) *verdict.NodeStart {
 // command.
 func (t *Starts) Print(w io.Writer) error {
 	var head, context narrate.Blocks
-	head.Verbatim(slices.Concat(page.UnreadHeadline(t.Scope, "prediction"), page.ClustersApart(t.Clusters), page.NewerHeadline(t.Paths))...)
+	scope := t.Scope
+	paths := t.Paths
+	head.Verbatim(slices.Concat(page.UnreadHeadline(scope, "prediction"), page.ClustersApart(t.Clusters), page.NewerHeadline(paths))...)
 	if t.Assumed && len(t.Brokers) > 0 {
 		head.Verbatim(page.ReleaseHints(t.Clusters)...)
 	}
@@ -85,7 +87,7 @@ func (t *Starts) Print(w io.Writer) error {
 		context.Headline("ONLY IF", "%s", condition)
 	}
 	t.comparedWithLoss(&context)
-	context.Verbatim(page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. An exact prediction needs the files of a stopped broker.")...)
+	context.Verbatim(page.HotCopyLines(scope, "Half-copied files are not counted as damage. An exact prediction needs the files of a stopped broker.")...)
 	t.expiresByDefault(&context)
 	body := append(t.verdicts(), context...)
 	for _, b := range t.Brokers {
@@ -93,16 +95,16 @@ func (t *Starts) Print(w io.Writer) error {
 			t.block(&body, b)
 		}
 	}
-	foot := slices.Concat(page.RebuildLines(t.Scope), terminal.Render(t.limits()), []string{page.CheckedLine(t.Scope)})
-	next := page.PredictedSteps(t.Paths, t.Scope, t.Brokers, t.tally.Effects).Lines(page.ShowsAll(t.Paths))
+	foot := slices.Concat(page.RebuildLines(scope), terminal.Render(t.limits()), []string{page.CheckedLine(scope)})
+	next := page.PredictedSteps(paths, scope, t.Brokers, t.tally.Effects).Lines(page.ShowsAll(paths))
 	lines := func() []string {
 		return slices.Concat(terminal.Render(head), page.Paragraphs(terminal.Render(body), foot), next)
 	}
-	if affected, example := t.affected(); !t.All && page.ShouldFold(t.Paths, affected, lines()) {
+	if affected, example := t.affected(); !t.All && page.ShouldFold(paths, affected, lines()) {
 		body = append(t.summary(), context...)
 		body.Gap()
 		body.Verbatim(t.topicTable()...)
-		foot = append(foot, page.UnfoldHint(t.Paths, example, "predict", "start")...)
+		foot = append(foot, page.UnfoldHint(paths, example, "predict", "start")...)
 	}
 	return page.Write(w, lines())
 }
@@ -221,11 +223,12 @@ func (t *Starts) limits() (out narrate.Blocks) {
 	}
 	for _, b := range t.Brokers {
 		for _, d := range b.Dirs {
-			if d.LogDir.Live {
-				out.Text(0, "A broker is running on %s. This prediction is for the files as they were when kafsck read them.", d.LogDir.Path)
+			logDir := d.LogDir
+			if logDir.Live {
+				out.Text(0, "A broker is running on %s. This prediction is for the files as they were when kafsck read them.", logDir.Path)
 			}
-			if d.LogDir.Bare {
-				out.Text(0, "%s has no meta.properties and no checkpoint files, so kafsck assumes that they were not copied. If they are really missing, the broker refuses to start.", t.Paths.Typed(d.LogDir.Path))
+			if logDir.Bare {
+				out.Text(0, "%s has no meta.properties and no checkpoint files, so kafsck assumes that they were not copied. If they are really missing, the broker refuses to start.", t.Paths.Typed(logDir.Path))
 			}
 		}
 	}

@@ -34,11 +34,12 @@ func (t *Starts) tallyPartition(x *incident.Partition) {
 	if t.topics == nil {
 		t.topics = map[string]*startTopic{}
 	}
-	if t.topics[x.Topic] == nil {
-		t.topics[x.Topic] = &startTopic{name: x.Topic, example: x.Name}
+	topic := x.Topic
+	if t.topics[topic] == nil {
+		t.topics[topic] = &startTopic{name: topic, example: x.Name}
 	}
-	t.topics[x.Topic].Add(x)
-	t.topics[x.Topic].affected++
+	t.topics[topic].Add(x)
+	t.topics[topic].affected++
 }
 
 func (t *Starts) worstTopics() []*startTopic {
@@ -59,20 +60,21 @@ func (t *Starts) affected() (n int, example string) {
 // summary states each effect once, for all brokers.
 func (t *Starts) summary() (out narrate.Blocks) {
 	var harmed, safe []incident.BrokerRef
-	for _, e := range t.tally.Effects.Each() {
+	tally := &t.tally
+	for _, e := range tally.Effects.Each() {
 		t.effect(&out, e)
-		harmed = verdict.Union(harmed, t.tally.Brokers[e]...)
+		harmed = verdict.Union(harmed, tally.Brokers[e]...)
 	}
 	for _, b := range t.Brokers {
 		if !slices.Contains(harmed, b.Broker) && len(t.failedReads(b)) == 0 {
 			safe = append(safe, b.Broker)
 		}
 	}
-	if len(safe) > 0 && t.tally.Effects&(verdict.StartForgets|verdict.StartOutdated) == 0 && !t.Scope.Wait().Doubts() {
+	if len(safe) > 0 && tally.Effects&(verdict.StartForgets|verdict.StartOutdated) == 0 && !t.Scope.Wait().Doubts() {
 		out.Headline(t.okWord(), "%s: %s", nodes("node", safe), verdict.StartEffects(0).Meaning())
 	}
-	if removed := t.tally.Removed; removed.Partitions > 0 {
-		out.Headline("TOTAL", "starting all brokers %s %s%s", words.If(len(t.tally.ExtendFirst) > 0, "can remove", "removes"), removed.Phrase(), words.Prefixed(", plus ", removed.Apart()))
+	if removed := tally.Removed; removed.Partitions > 0 {
+		out.Headline("TOTAL", "starting all brokers %s %s%s", words.If(len(tally.ExtendFirst) > 0, "can remove", "removes"), removed.Phrase(), words.Prefixed(", plus ", removed.Apart()))
 	}
 	return out
 }

@@ -139,7 +139,8 @@ func throttleLists(p *incident.CatchupPlan, r *incident.Rates) (out []throttled)
 // throttles says how to set and remove the throttle, and how to watch the progress.
 func (t *Catchups) throttles(out *narrate.Blocks) {
 	var follows, moves bool
-	for f := range lists.Pointers(t.Plan.Followers) {
+	plan := t.Plan
+	for f := range lists.Pointers(plan.Followers) {
 		if f.FetchBytes > 0 {
 			moves = moves || f.State == incident.FollowerFuture
 			follows = follows || f.State != incident.FollowerFuture
@@ -149,7 +150,7 @@ func (t *Catchups) throttles(out *narrate.Blocks) {
 		return
 	}
 	out.Gap()
-	commands := ThrottleCommands(t.Plan, t.Version)
+	commands := ThrottleCommands(plan, t.Version)
 	if t.short() && !t.All && len(commands) > 0 {
 		out.Text(0, "This finishes too quickly to need a throttle. --all shows the commands anyway.")
 		return
@@ -167,8 +168,8 @@ func (t *Catchups) throttles(out *narrate.Blocks) {
 		}
 		remove = "Remove the throttle when all replicas are in the ISR, or it slows down the next recovery. Note that kafka-reassign-partitions.sh --verify also removes it, unless you pass --preserve-throttles."
 	}
-	enough, ok := verdict.WorkingRates(t.Plan)
-	switch raised := raisedProse(&t.Plan.Rates, &enough); {
+	enough, ok := verdict.WorkingRates(plan)
+	switch raised := raisedProse(&plan.Rates, &enough); {
 	case !ok:
 		out.Text(0, "No throttle commands are shown, because new writes alone would use up each throttle rate that you gave. Give a higher rate.")
 	case raised != "":
@@ -182,9 +183,9 @@ func (t *Catchups) throttles(out *narrate.Blocks) {
 		out.Text(0, "(Releases before 3.9 need other commands: give --kafka RELEASE, such as --kafka 3.7.)")
 	}
 	if follows {
-		out.Headline("Watch the ISR:", "%s", kafkacmd.Secured(visible.Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...), t.Plan.CommandConfig))
+		out.Headline("Watch the ISR:", "%s", kafkacmd.Secured(visible.Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...), plan.CommandConfig))
 	}
-	if len(commands) > 0 && t.Plan.CommandConfig == "" {
+	if len(commands) > 0 && plan.CommandConfig == "" {
 		out.Text(0, "%s", kafkacmd.Hint)
 	}
 	if t.showsAll() {

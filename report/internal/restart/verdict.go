@@ -115,13 +115,14 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 		say("DELETES", "%s deletes %s with %s, because the cluster metadata does not assign %s to this broker. Copy %[4]s first", after,
 			words.Count(len(d.Files), "partition directory", "partition directories"), words.Records(d.Records), words.Plural(len(d.Files), "it", "them"))
 	}
-	if len(sum.Save.Files) > 0 && sum.Save.Records > 0 {
-		kind := words.If(sum.Save.Records == 1, "lost record", "lost records")
+	save := &sum.Save
+	if len(save.Files) > 0 && save.Records > 0 {
+		kind := words.If(save.Records == 1, "lost record", "lost records")
 		if !sum.SaveIsLost {
-			kind = words.Plural(sum.Save.Records, "record", "records") + " that no other replica among these inputs has"
+			kind = words.Plural(save.Records, "record", "records") + " that no other replica among these inputs has"
 		}
-		say("COPY", "%s %s %s %s. Copy %s first", after, actsOn(sum.Save.Files), words.Comma(sum.Save.Records), kind, words.Plural(len(sum.Save.Files), "it", "these"))
-		listFiles(&out, sum.Save.Files)
+		say("COPY", "%s %s %s %s. Copy %s first", after, actsOn(save.Files), words.Comma(save.Records), kind, words.Plural(len(save.Files), "it", "these"))
+		listFiles(&out, save.Files)
 	}
 	if n := len(sum.DeletedTopics.Files); n > 0 {
 		say("DELETES", "%s deletes %s, with %s. If a topic was deleted by mistake, copy its directories first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Records(sum.DeletedTopics.Records))
@@ -186,8 +187,9 @@ func (t *Starts) failedReads(b *incident.BrokerStart) (out []logdir.PathError) {
 		inPartition := false
 		of := false
 		for _, d := range b.Dirs {
-			root := d.LogDir.Path + "/"
-			of = of || d.LogDir.Path == "." || d.LogDir.Path == "" || strings.HasPrefix(e.Path, root)
+			path := d.LogDir.Path
+			root := path + "/"
+			of = of || path == "." || path == "" || strings.HasPrefix(e.Path, root)
 			for _, p := range d.Partitions {
 				inPartition = inPartition || e.Path == p.Partition.Dir || strings.HasPrefix(e.Path, p.Partition.Dir+"/")
 			}
