@@ -155,7 +155,7 @@ func loadWithout(ctx context.Context, p *logdir.Partition, in LoadInput, unread 
 	}
 	defer l.reader.close()
 	var err error
-	if l.dir, err = newModelDir(p); err != nil {
+	if l.modelDir, err = newModelDir(p); err != nil {
 		return nil, err
 	}
 	err = l.load()
@@ -195,7 +195,7 @@ func (l *loader) finish() {
 	for _, s := range l.segments {
 		out.Segments = append(out.Segments, LoadedSegment{Base: s.base, Size: s.log.size})
 	}
-	for _, name := range l.dir.list() {
-		out.Files = append(out.Files, LoadedFile{Name: name, Size: l.dir.files[name].size})
+	for _, name := range l.list() {
+		out.Files = append(out.Files, LoadedFile{Name: name, Size: l.files[name].size})
 	}
 }

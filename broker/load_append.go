@@ -80,7 +80,7 @@ func (l *loader) appendTxn(s *modelSegment, last int64) error {
 	}
 	s.lastTx, s.hasTx = last, true
 	if s.txns == nil {
-		f, _, err := l.dir.open(s.name(".txnindex"))
+		f, _, err := l.open(s.name(".txnindex"))
 		if err != nil {
 			return err
 		}

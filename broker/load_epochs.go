@@ -36,10 +36,10 @@ type epochCache struct {
 func (l *loader) loadEpochs() error {
 	l.epochs = &epochCache{l: l}
 	p := l.p
-	if l.dir.others[epochsName] {
+	if l.others[epochsName] {
 		return l.checkpointFailure(throw(ioException, "IOException", epochsName, "is not a regular file"))
 	}
-	if _, _, err := l.dir.open(epochsName); err != nil {
+	if _, _, err := l.open(epochsName); err != nil {
 		return err
 	}
 	f := p.EpochsFile
@@ -106,7 +106,7 @@ func (c *epochCache) clear() error {
 
 // write is LeaderEpochFileCache.writeToFile: a temporary file, renamed over the old one.
 func (c *epochCache) write() error {
-	d := c.l.dir
+	d := c.l.modelDir
 	if d.others[epochsName+".tmp"] {
 		return throw(storageException, "KafkaStorageException", epochsName+".tmp", "is not a regular file")
 	}
@@ -179,10 +179,10 @@ func missing(a, b []epoch.Entry) string {
 // directory has a topic id.
 func (l *loader) topicID() (bool, error) {
 	f := l.p.MetaFile
-	if l.dir.others[topicName] {
+	if l.others[topicName] {
 		return true, throw(ioException, "IOException", topicName, "is not a regular file")
 	}
-	if f == nil || l.dir.files[topicName] == nil || l.Version.Before(2, 8) {
+	if f == nil || l.files[topicName] == nil || l.Version.Before(2, 8) {
 		return false, nil
 	}
 	m := l.p.Meta

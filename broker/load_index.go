@@ -48,7 +48,7 @@ type offsetIndex struct {
 
 // openIndex opens or makes the file of an index, as AbstractIndex.createAndAssignMmap does.
 func (l *loader) openIndex(name string, width int64) (*modelFile, int64, error) {
-	f, created, err := l.dir.open(name)
+	f, created, err := l.open(name)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -21,7 +21,7 @@ type loader struct {
 	p   *logdir.Partition
 	out *Loaded
 
-	dir       *modelDir
+	*modelDir
 	reader    fileReader
 	steps     int             // of walks, to look at ctx now and then
 	segments  []*modelSegment // by base offset
@@ -82,7 +82,7 @@ func (l *loader) load() error {
 // sealed segment's .timeindex. Zeros there date the segment to 1970 (KAFKA-10207).
 func (l *loader) findUndated() error {
 	for _, s := range l.segments[:len(l.segments)-1] {
-		f := l.dir.files[s.name(".timeindex")]
+		f := l.files[s.name(".timeindex")]
 		// A single entry of zeros can be that of a record with timestamp 0.
 		if f == nil || f.isBuilt || f.size < 2*timeEntrySize || s.log.size == 0 {
 			continue
@@ -175,7 +175,7 @@ func (l *loader) growIndexes(s *modelSegment) error {
 func (l *loader) removeTemporary() (swaps []string, err error) {
 	least := int64(math.MaxInt64)
 	var cleaned []string
-	for _, name := range l.dir.list() {
+	for _, name := range l.list() {
 		switch {
 		case strings.HasSuffix(name, ".deleted") && !strings.HasSuffix(name, ".checkpoint.deleted"):
 			l.remove(name, "it was already marked for deletion, and a start removes such files immediately.")
@@ -233,7 +233,7 @@ func (l *loader) swapIn(swaps []string) error {
 		}
 		least, most = min(least, base), max(most, end)
 	}
-	for _, name := range l.dir.list() {
+	for _, name := range l.list() {
 		if strings.HasSuffix(name, ".swap") {
 			continue
 		}
@@ -244,18 +244,18 @@ func (l *loader) swapIn(swaps []string) error {
 			}
 		}
 	}
-	for _, name := range l.dir.list() {
+	for _, name := range l.list() {
 		final, ok := strings.CutSuffix(name, ".swap")
 		if !ok {
 			continue
 		}
-		f := l.dir.files[name]
-		if old := l.dir.files[final]; old != nil && strings.HasSuffix(final, ".log") {
+		f := l.files[name]
+		if old := l.files[final]; old != nil && strings.HasSuffix(final, ".log") {
 			from, to := l.offsetsBehind(old, 0)
 			l.act(Action{Action: ActDelete, File: final, From: from, ToOffset: to, Bytes: old.size,
 				Why: "the .swap file replaces it, although the .swap file is truncated (it ends before its last index entry)."})
 		}
-		if l.dir.rename(f, final) == nil { // File.renameTo says nothing when it fails
+		if l.rename(f, final) == nil { // File.renameTo says nothing when it fails
 			l.act(Action{Action: ActRename, File: name, To: final, Why: "it is the finished output of a compaction or a split."})
 		}
 	}
@@ -265,14 +265,14 @@ func (l *loader) swapIn(swaps []string) error {
 // loadSegmentFiles is pass 4. Index files are looked at in the order of their names, so that a .index
 // comes before its .log.
 func (l *loader) loadSegmentFiles() error {
-	for _, name := range l.dir.list() {
+	for _, name := range l.list() {
 		switch {
 		case strings.HasSuffix(name, ".index"), strings.HasSuffix(name, ".timeindex"), strings.HasSuffix(name, ".txnindex"):
 			base, err := offsetFromFileName(name)
 			if err != nil {
 				return err
 			}
-			if !l.dir.exists(segmentName(base, ".log")) {
+			if !l.exists(segmentName(base, ".log")) {
 				l.remove(name, "there is no "+segmentName(base, ".log")+" for it.")
 			}
 		case strings.HasSuffix(name, ".log"):
@@ -289,12 +289,12 @@ func (l *loader) loadSegmentFiles() error {
 }
 
 func (l *loader) loadSegment(base int64) error {
-	newTimeIndex := !l.dir.exists(segmentName(base, ".timeindex"))
+	newTimeIndex := !l.exists(segmentName(base, ".timeindex"))
 	s, err := l.openSegment(base, "")
 	if err != nil {
 		return err
 	}
-	missing := !l.dir.exists(segmentName(base, ".index"))
+	missing := !l.exists(segmentName(base, ".index"))
 	if err := l.sanityCheck(s, newTimeIndex); err != nil {
 		if !missing && !throws(err, corruptIndex) {
 			return err

@@ -67,7 +67,7 @@ func (ps *producerState) list() error {
 }
 
 func (l *loader) snapshotNames() (names []string) {
-	for n := range l.dir.files {
+	for n := range l.files {
 		if strings.HasSuffix(n, ".snapshot") {
 			names = append(names, n)
 		}
@@ -89,8 +89,8 @@ func (ps *producerState) offsets() []int64 { return lists.SortedKeys(ps.snapshot
 func (ps *producerState) drop(offset int64, why string) {
 	name := ps.snapshots[offset]
 	delete(ps.snapshots, offset)
-	if f := ps.l.dir.files[name]; f != nil {
-		delete(ps.l.dir.files, name)
+	if f := ps.l.files[name]; f != nil {
+		delete(ps.l.files, name)
 		ps.l.act(Action{Action: ActDeleteSnapshot, File: name, Bytes: f.size, Why: why})
 	}
 }
@@ -102,11 +102,11 @@ func (ps *producerState) markDeleted(offset int64) error {
 		return nil
 	}
 	delete(ps.snapshots, offset)
-	f := ps.l.dir.files[name]
+	f := ps.l.files[name]
 	if f == nil {
 		return nil // gone already: NoSuchFileException is caught
 	}
-	if err := ps.l.dir.rename(f, name+".deleted"); err != nil {
+	if err := ps.l.rename(f, name+".deleted"); err != nil {
 		return err
 	}
 	ps.l.act(Action{Action: ActMarkDeleted, File: name, To: f.name, Bytes: f.size, Why: "its segment is deleted."})
@@ -196,7 +196,7 @@ func (ps *producerState) truncateAndReload(logStart, logEnd int64) error {
 
 // read takes in the producers of a snapshot. refused says why Kafka cannot read the file.
 func (ps *producerState) read(name string) (refused string, err error) {
-	f := ps.l.dir.files[name]
+	f := ps.l.files[name]
 	if f == nil {
 		return "", throw(ioException, "NoSuchFileException", name, "is missing")
 	}
@@ -251,7 +251,7 @@ func (ps *producerState) take() error {
 	}
 	name := segmentName(ps.mapEnd, ".snapshot")
 	l := ps.l
-	f, created, err := l.dir.open(name)
+	f, created, err := l.open(name)
 	if err != nil {
 		return err
 	}

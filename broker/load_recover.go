@@ -126,9 +126,9 @@ func (l *loader) deleteSegment(s *modelSegment, why string) error {
 func (l *loader) setAside(s *modelSegment, from, to, size int64, why string) error {
 	for _, ext := range segmentEndings {
 		name := s.name(ext)
-		f := l.dir.files[name]
+		f := l.files[name]
 		if f == nil {
-			if l.dir.others[name] {
+			if l.others[name] {
 				return throw(ioException, "FileSystemException", name, "is not a regular file")
 			}
 			continue
@@ -137,7 +137,7 @@ func (l *loader) setAside(s *modelSegment, from, to, size int64, why string) err
 		if ext == ".log" {
 			a.From, a.ToOffset, a.Bytes = from, to, size
 		}
-		if err := l.dir.rename(f, a.To); err != nil {
+		if err := l.rename(f, a.To); err != nil {
 			return err
 		}
 		if ext == ".log" || !f.made {
@@ -149,7 +149,7 @@ func (l *loader) setAside(s *modelSegment, from, to, size int64, why string) err
 
 // remove deletes a file at once.
 func (l *loader) remove(name, why string) {
-	f := l.dir.files[name]
+	f := l.files[name]
 	if f == nil {
 		return
 	}
@@ -160,6 +160,6 @@ func (l *loader) remove(name, why string) {
 	case strings.HasSuffix(kind, ".snapshot"):
 		a.Action = ActDeleteSnapshot
 	}
-	delete(l.dir.files, name)
+	delete(l.files, name)
 	l.act(a)
 }

@@ -35,7 +35,7 @@ func (l *loader) openSegment(base int64, suffix string) (*modelSegment, error) {
 	s := &modelSegment{base: base, suffix: suffix}
 	var err error
 	var created bool
-	if s.log, created, err = l.dir.open(s.name(".log")); err != nil {
+	if s.log, created, err = l.open(s.name(".log")); err != nil {
 		return nil, err
 	}
 	if created {
@@ -44,8 +44,8 @@ func (l *loader) openSegment(base int64, suffix string) (*modelSegment, error) {
 	if s.log.size > math.MaxInt32 {
 		return nil, throw(unchecked, "KafkaException", s.log.name, "%d bytes, which exceeds the maximum segment size", s.log.size)
 	}
-	if name := s.name(".txnindex"); l.dir.exists(name) {
-		if s.txns, _, err = l.dir.open(name); err != nil {
+	if name := s.name(".txnindex"); l.exists(name) {
+		if s.txns, _, err = l.open(name); err != nil {
 			return nil, err
 		}
 	}
@@ -55,7 +55,7 @@ func (l *loader) openSegment(base int64, suffix string) (*modelSegment, error) {
 // sanityCheck is LogSegment.sanityCheck. It looks only at the .txnindex, and at whether there is a
 // .index: since 2.3 the two other indexes are believed.
 func (l *loader) sanityCheck(s *modelSegment, newTimeIndex bool) error {
-	if !l.dir.exists(s.name(".index")) {
+	if !l.exists(s.name(".index")) {
 		return throw(ioException, "NoSuchFileException", s.name(".index"), "is missing")
 	}
 	if newTimeIndex {

@@ -69,9 +69,9 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 		return nil, 0, err
 	}
 	for _, ext := range segmentEndings {
-		delete(l.dir.files, segmentName(base, ext+".cleaned"))
+		delete(l.files, segmentName(base, ext+".cleaned"))
 	}
-	f, _, err := l.dir.open(segmentName(base, ".log.cleaned"))
+	f, _, err := l.open(segmentName(base, ".log.cleaned"))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -143,7 +143,7 @@ func (l *loader) unmake(s *modelSegment) {
 		return
 	}
 	for _, ext := range segmentEndings {
-		delete(l.dir.files, s.name(ext))
+		delete(l.files, s.name(ext))
 	}
 }
 
@@ -171,7 +171,7 @@ func (l *loader) replace(old *modelSegment, parts []*modelSegment) error {
 	}
 	for _, p := range parts {
 		final := segmentName(p.base, ".log")
-		if f := l.dir.files[final]; f != nil { // renamed over
+		if f := l.files[final]; f != nil { // renamed over
 			gone := Action{Action: ActDelete, File: final, Why: splitWhy}
 			if f != old.log {
 				gone.Bytes = f.size
@@ -197,14 +197,14 @@ const splitWhy = "its batches are in the segments that it was split into."
 func (l *loader) changeSuffix(s *modelSegment, suffix string) error {
 	var files []*modelFile
 	for _, ext := range segmentEndings {
-		files = append(files, l.dir.files[s.name(ext)])
+		files = append(files, l.files[s.name(ext)])
 	}
 	s.suffix = suffix
 	for i, ext := range segmentEndings {
 		if files[i] == nil {
 			continue
 		}
-		if err := l.dir.rename(files[i], s.name(ext)); err != nil {
+		if err := l.rename(files[i], s.name(ext)); err != nil {
 			return err
 		}
 	}

@@ -130,7 +130,7 @@ func Start(ctx context.Context, b *logdir.Broker, opt StartOptions) (*Started, e
 	if opt.Version == (Version{}) {
 		opt.Version = Latest
 	}
-	s := &starter{opt: opt, Started: &Started{Broker: b, Version: opt.Version, Outcome: OK}}
+	s := &starter{StartOptions: opt, Started: &Started{Broker: b, Version: opt.Version, Outcome: OK}}
 	for _, ld := range b.Dirs {
 		s.Dirs = append(s.Dirs, s.dir(ld))
 	}
@@ -162,7 +162,7 @@ func Start(ctx context.Context, b *logdir.Broker, opt StartOptions) (*Started, e
 
 // starter is a start under way.
 type starter struct {
-	opt StartOptions
+	StartOptions
 	*Started
 }
 
@@ -254,7 +254,7 @@ func (s *starter) loadAll(ctx context.Context) error {
 // load loads one partition directory.
 func (s *starter) load(ctx context.Context, d *StartedDir, sp *StartedPartition) {
 	p := sp.Partition
-	opt := &s.opt
+	opt := &s.StartOptions
 	if opt.Only != nil && !opt.Only(p) {
 		sp.Skipped, sp.Loaded = true, &Loaded{Outcome: OK}
 		return

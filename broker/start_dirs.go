@@ -13,8 +13,8 @@ import (
 // shutdown and the checkpoint files (LogManager.loadLogs).
 func (s *starter) dir(ld *logdir.LogDir) *StartedDir {
 	d := &StartedDir{LogDir: ld, Outcome: OK, Clean: ld.CleanShutdown, Marker: ld.CleanShutdown, Reached: true}
-	if s.opt.Clean != nil {
-		d.Clean = *s.opt.Clean
+	if s.Clean != nil {
+		d.Clean = *s.Clean
 	}
 	s.checkpoint(d, ld.RecoveryPoints, "every recovery point counts as 0, so an unclean start recovers every segment")
 	s.checkpoint(d, ld.LogStarts, "every log starts at its first segment, so records below a log start offset come back")
@@ -62,7 +62,7 @@ func (s *starter) cleanerOffsets(d *StartedDir) {
 // ioError reports whether Kafka throws an IOException over a malformed checkpoint file. Until 3.0 it
 // also did over a number that does not parse.
 func (s *starter) ioError(m *checkpoint.Malformed) bool {
-	return !m.Unchecked || s.opt.Version.Before(3, 1)
+	return !m.Unchecked || s.StartOptions.Version.Before(3, 1)
 }
 
 // names looks for directories that are no partition's. A broker refuses to start with one; what lies
@@ -112,7 +112,7 @@ func wholeDir(ld *logdir.LogDir) bool {
 // it. Since 3.8 that includes those without a topic id (LogManager.isStrayReplica); Load has said so
 // already.
 func (s *starter) strays() {
-	version := &s.opt.Version
+	version := &s.StartOptions.Version
 	if version.Before(3, 0) || s.ZooKeeper {
 		return
 	}
@@ -144,10 +144,10 @@ func (s *starter) strays() {
 
 // member asks the metadata about a directory: "" when it may stay.
 func (s *starter) member(sp *StartedPartition) string {
-	if s.opt.Membership == nil {
+	if s.Membership == nil {
 		return ""
 	}
-	switch s.opt.Membership(sp.Partition) {
+	switch s.Membership(sp.Partition) {
 	case TopicGone:
 		return "no topic in the cluster metadata has its topic id"
 	case Unassigned:

@@ -119,7 +119,7 @@ func (s *starter) compareIDs(ids []*logdir.LogDir, zk bool) {
 		case i > 0 && m.HasNodeID && first.HasNodeID && m.NodeID != first.NodeID:
 			s.abort(at, "it has node.id %d, but %s has %d (Stored node id doesn't match)", m.NodeID, ids[0].MetaFile.Path, first.NodeID)
 		}
-		if m.DirectoryID == "" || s.opt.Version.Before(3, 7) {
+		if m.DirectoryID == "" || s.StartOptions.Version.Before(3, 7) {
 			continue
 		}
 		id := strings.TrimRight(m.DirectoryID, "=")
@@ -136,10 +136,10 @@ func (s *starter) compareIDs(ids []*logdir.LogDir, zk bool) {
 // zooKeeper reports whether the broker belongs to a cluster with ZooKeeper: its meta.properties have
 // the version 0, there is no metadata log, and the release still knows that mode.
 func (s *starter) zooKeeper() bool {
-	if !s.opt.Version.Before(4, 0) {
+	if !s.StartOptions.Version.Before(4, 0) {
 		return false
 	}
-	if s.opt.Version.Before(2, 8) {
+	if s.StartOptions.Version.Before(2, 8) {
 		return true
 	}
 	for _, d := range s.Dirs {

@@ -42,7 +42,7 @@ func (s *starter) metadata(ctx context.Context) error {
 		if p.Incomplete {
 			sp.Err = errIncomplete
 		} else {
-			sp.Loaded, sp.Err = Load(ctx, p, LoadInput{Version: s.opt.Version, KeepStray: true})
+			sp.Loaded, sp.Err = Load(ctx, p, LoadInput{Version: s.StartOptions.Version, KeepStray: true})
 		}
 		if err := ctx.Err(); err != nil {
 			return err

@@ -54,7 +54,7 @@ func (rd *reader) compareSnapshot(f snapshotFile) error {
 		}
 	})
 	if d.Count > 0 {
-		rd.log.SnapshotDifferences = append(rd.log.SnapshotDifferences, d)
+		rd.SnapshotDifferences = append(rd.SnapshotDifferences, d)
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (c *Change) unlike(o *Change) string {
 // returns what is not sound in it. The error is a failed read.
 func VerifySnapshot(f File) ([]Damage, error) {
 	rd := newReader()
-	l := rd.log
+	l := rd.Log
 	s := snapshotFile{f, &Snapshot{Name: f.Name, TimeMs: -1}, 0}
 	if err := rd.verify(s); err != nil {
 		return nil, err

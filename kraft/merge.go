@@ -56,7 +56,7 @@ type Line struct {
 func Merge(copies []Input) (*Merged, error) {
 	rd := newReader()
 	rd.left = make([]int64, len(copies))
-	l := rd.log
+	l := rd.Log
 	m := &merger{out: &Merged{Log: l}, reader: rd}
 	var snapshots []snapshotFile
 	for i, in := range copies {
@@ -141,7 +141,7 @@ func newSource(in Input) *source {
 // batches yields what [Read] would apply of one copy's segments.
 func batches(own *Log, segments []segmentFile) iter.Seq2[placed, error] {
 	return func(yield func(placed, error) bool) {
-		rd := &reader{log: own, next: -1, epoch: -1, suspect: -1}
+		rd := &reader{Log: own, next: -1, epoch: -1, suspect: -1}
 		rd.emit = func(f *segmentFile, pos int64, v batch.View) error {
 			if !yield(placed{f, pos, v, rd.raftEpoch(f, pos, &v)}, nil) {
 				return errStop
@@ -238,8 +238,8 @@ func (m *merger) take(i int) error {
 	}
 	line := &m.out.Copies[i]
 	line.Adds++
-	if m.log.StartOffset < 0 {
-		m.log.StartOffset = view.BaseOffset
+	if m.StartOffset < 0 {
+		m.StartOffset = view.BaseOffset
 	}
 	v := b.view
 	v.PartitionLeaderEpoch = b.epoch

@@ -17,7 +17,7 @@ func (rd *reader) skipNoOps(f *segmentFile, run *segment.Run, i int) int {
 	if rd.emit != nil || rd.held != nil || f.old || rd.next < 0 || rd.replayer.tx != nil {
 		return i
 	}
-	l, first, stop := rd.log, i, int64(math.MaxInt64)
+	l, first, stop := rd.Log, i, int64(math.MaxInt64)
 	if len(rd.snapshots) > 0 {
 		stop = rd.snapshots[0].info.EndOffset
 	}

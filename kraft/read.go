@@ -10,7 +10,7 @@ import (
 
 // reader walks the files of one copy of the log.
 type reader struct {
-	log          *Log
+	*Log
 	replayer     *replayer
 	decompressor *batch.Decompressor
 
@@ -49,7 +49,7 @@ type heldBatch struct {
 // is never nil.
 func Read(in Input) (*Log, error) {
 	rd := newReader()
-	l := rd.log
+	l := rd.Log
 	rd.compare, rd.replayer.skipPartitions = in.CompareSnapshots, in.SkipPartitions
 	segments := l.segments(in.Logs)
 	snapshots := l.snapshots(in.Snapshots)
@@ -92,7 +92,7 @@ func (rd *reader) verifyAll(snapshots []snapshotFile) error {
 
 // segment reads one segment.
 func (rd *reader) segment(f *segmentFile, last bool) error {
-	l := rd.log
+	l := rd.Log
 	if rd.next < 0 && f.base == 0 {
 		rd.started, rd.fromZero, rd.certain, rd.next = true, true, true, 0
 	}
@@ -174,7 +174,7 @@ func (rd *reader) misplaced(f *segmentFile, pos int64, v batch.View) {
 	if want < 0 {
 		want = f.base
 	}
-	rd.log.damage(Damage{f.Name, pos, v.BaseOffset, fmt.Sprintf("base offset is %d, expected %d", v.BaseOffset, want)})
+	rd.damage(Damage{f.Name, pos, v.BaseOffset, fmt.Sprintf("base offset is %d, expected %d", v.BaseOffset, want)})
 }
 
 // batch applies a batch that is where it should be, or behind a gap.
@@ -186,7 +186,7 @@ func (rd *reader) batch(f *segmentFile, pos int64, v batch.View) error {
 	if err := rd.loadUpTo(v.BaseOffset); err != nil {
 		return err
 	}
-	l, p := rd.log, rd.replayer
+	l, p := rd.Log, rd.replayer
 	if v.BaseOffset > rd.next {
 		rd.gap(v.BaseOffset)
 	}
@@ -236,7 +236,7 @@ func (rd *reader) batch(f *segmentFile, pos int64, v batch.View) error {
 func (rd *reader) raftEpoch(f *segmentFile, pos int64, v *batch.View) int32 {
 	epoch := v.PartitionLeaderEpoch
 	if rd.epoch >= 0 && epoch != rd.epoch && epoch != rd.suspect && !(v.Attributes.Control() && epoch > rd.epoch) {
-		rd.log.damage(Damage{f.Name, pos, v.BaseOffset,
+		rd.damage(Damage{f.Name, pos, v.BaseOffset,
 			fmt.Sprintf("raft epoch is %d, expected %d, since there is no election at this offset", epoch, rd.epoch)})
 		rd.suspect = epoch // twice is no flipped bit
 		return rd.epoch
@@ -271,7 +271,7 @@ func (rd *reader) loadUpTo(offset int64) error {
 		rd.note(end)
 		rd.next = end
 		rd.epoch = info.Epoch
-		log := rd.log
+		log := rd.Log
 		if end > log.EndOffset {
 			log.EndOffset, log.EndTimeMs, log.RaftEpoch = end, info.TimeMs, info.Epoch
 		}
@@ -290,7 +290,7 @@ func (rd *reader) gap(to int64) {
 // note keeps the offsets from next on as missing.
 func (rd *reader) note(to int64) {
 	if rd.next >= 0 && to > rd.next {
-		rd.log.Gaps = append(rd.log.Gaps, Gap{rd.next, to})
+		rd.Gaps = append(rd.Gaps, Gap{rd.next, to})
 	}
 }
 
@@ -321,7 +321,7 @@ func (rd *reader) settleLast() error {
 }
 
 func (rd *reader) end(segments []segmentFile) error {
-	l := rd.log
+	l := rd.Log
 	const all = 1<<63 - 1
 	if err := rd.loadUpTo(all); err != nil {
 		return err
@@ -339,5 +339,5 @@ func (rd *reader) end(segments []segmentFile) error {
 // newReader returns a reader with an empty log, in which nothing is known yet.
 func newReader() *reader {
 	l := &Log{StartOffset: -1, EndOffset: -1, RaftEpoch: -1, EndTimeMs: -1, SnapshotEnd: -1, OpenTransaction: -1}
-	return &reader{log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit), next: -1, epoch: -1, suspect: -1}
+	return &reader{Log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit), next: -1, epoch: -1, suspect: -1}
 }

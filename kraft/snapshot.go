@@ -41,7 +41,7 @@ func (rd *reader) walkSnapshot(f snapshotFile, damage func(Damage), record func(
 // verify reads a whole snapshot for its soundness: header first, footer last, nothing
 // damaged (RecordsSnapshotReader, and Kafka's check for the footer on load).
 func (rd *reader) verify(f snapshotFile) error {
-	l := rd.log
+	l := rd.Log
 	sound := true
 	damage := func(d Damage) {
 		l.damage(d)
@@ -79,7 +79,7 @@ func (rd *reader) verify(f snapshotFile) error {
 
 // load makes the state that of a complete snapshot.
 func (rd *reader) load(f snapshotFile) error {
-	l, p := rd.log, rd.replayer
+	l, p := rd.Log, rd.replayer
 	info := f.info
 	at := origin{info.EndOffset - 1, info.TimeMs, info.Epoch, true}
 	into := p

@@ -29,7 +29,7 @@ func (d *discovery) enter(f *folder, e *entry) (*folder, error) {
 	name, shown := f.nameOf(e.name), f.shownOf(e.name)
 	in := &input{given: f.in.given, host: f.in.hostPath(name), name: f.in.fullName(name), prefix: shown}
 	var err error
-	if in.fsys, err = d.opt.Opener.Enter(f.in.fsys, name, cmp.Or(in.host, in.name)); err != nil {
+	if in.fsys, err = d.Opener.Enter(f.in.fsys, name, cmp.Or(in.host, in.name)); err != nil {
 		return nil, err
 	}
 	if in.info, err = in.fsys.Lstat("."); err != nil {

@@ -94,8 +94,8 @@ func folderName(full string) (name string, disk bool) {
 func (d *discovery) askedID(fd *found) *BrokerID {
 	var best *BrokerID
 	length := -1
-	for i := range d.opt.BrokerIDs {
-		b := &d.opt.BrokerIDs[i]
+	for i := range d.BrokerIDs {
+		b := &d.BrokerIDs[i]
 		shown := path.Clean(filepath.ToSlash(b.Path))
 		full := ""
 		if fd.HostPath != "" || fd.in.host != "" {

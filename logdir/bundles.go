@@ -45,14 +45,14 @@ func (d *discovery) hasNode(ld *LogDir, node string) bool {
 	if ld.Collected != nil {
 		return ld.Collected.LogDir.Node == node
 	}
-	return d.opt.PreferUnpacked && ld.Broker != nil && ld.Broker.ClusterID+"/"+ld.Broker.String() == node
+	return d.PreferUnpacked && ld.Broker != nil && ld.Broker.ClusterID+"/"+ld.Broker.String() == node
 }
 
 // Relist lists a partition directory again, through a tree that stands for its LogDir.FS. The result
 // is not part of the Case.
 func (p *Partition) Relist(fsys rofs.FS) (*Partition, []PathError) {
 	d := newDiscovery(Options{Opener: new(Opener), AsBroker: true})
-	defer d.opt.Opener.Close()
+	defer d.Opener.Close()
 	f := d.list(&input{fsys: fsys}, p.Root, p.Dir, nil, false)
 	d.report(f)
 	again := d.partition(f, DirName{Topic: p.Topic, Partition: p.Partition, State: p.State, TopicCut: p.TopicCut})

@@ -76,7 +76,7 @@ func KnownName(name string) bool {
 
 // inspect recognises a regular file of an unknown name, if the discovery looks at content.
 func (d *discovery) inspect(f *folder, e *entry) content {
-	if d.opt.Opener == nil || e.info == nil || !e.info.Mode().IsRegular() || KnownName(e.name) || archive.BundleOf(f.in.fsys) != nil {
+	if d.Opener == nil || e.info == nil || !e.info.Mode().IsRegular() || KnownName(e.name) || archive.BundleOf(f.in.fsys) != nil {
 		return content{}
 	}
 	if e.content == nil {
@@ -100,7 +100,7 @@ func (d *discovery) expand(f *folder, e *entry) {
 	file, err := f.open(e.name)
 	if err == nil {
 		defer file.Close()
-		e.expanded, err = d.opt.Opener.Expand(io.NewSectionReader(file, 0, e.info.Size()), e.name, e.info)
+		e.expanded, err = d.Opener.Expand(io.NewSectionReader(file, 0, e.info.Size()), e.name, e.info)
 	}
 	if e.info, e.err = nil, err; err == nil {
 		e.info, e.err = e.expanded.Lstat(e.name)

@@ -50,7 +50,7 @@ type input struct {
 // discovery is the state of one Discover.
 type discovery struct {
 	*Case
-	opt        Options
+	Options
 	bad        *badSectors
 	dirs       []*found
 	visited    []visit  // directories that were listed, to notice links to them
@@ -153,11 +153,11 @@ func (d *discovery) oneTree(fsys rofs.FS, name string) (*Case, error) {
 
 func newDiscovery(opt Options) *discovery {
 	bad := new(badSectors)
-	return &discovery{Case: &Case{bad: bad}, opt: opt, bad: bad, used: make([]bool, len(opt.BrokerIDs)), maxFolders: maxFolders}
+	return &discovery{Case: &Case{bad: bad}, Options: opt, bad: bad, used: make([]bool, len(opt.BrokerIDs)), maxFolders: maxFolders}
 }
 
 func (d *discovery) finish() (*Case, error) {
-	if d.opt.PreferUnpacked {
+	if d.PreferUnpacked {
 		d.preferUnpacked()
 	}
 	d.assignBrokers()
@@ -168,9 +168,9 @@ func (d *discovery) finish() (*Case, error) {
 	d.reportBundles()
 	for i, used := range d.used {
 		if !used {
-			b := d.opt.BrokerIDs[i]
+			b := d.BrokerIDs[i]
 			d.note(NoteBroker, []string{b.Path}, "--broker %d=%q was ignored, because it matches no log directory without a broker id", b.ID, b.Path)
-			if d.opt.Opener != nil {
+			if d.Opener != nil {
 				d.fail(b.Path, fmt.Errorf("--broker %d names no log directory among the inputs; give that directory as a PATH too", b.ID))
 			}
 		}
@@ -197,7 +197,7 @@ next:
 			d.note(NoteDuplicate, []string{p}, "%q has the originals from before a repair, and was not read", p)
 			continue
 		}
-		info, err := d.opt.Opener.Stat(p)
+		info, err := d.Opener.Stat(p)
 		if err == nil && !info.IsDir() && !info.Mode().IsRegular() {
 			err = &fs.PathError{Op: "open", Path: p, Err: errors.New("neither a directory nor a regular file")}
 		}
@@ -296,7 +296,7 @@ func (d *discovery) note(kind NoteKind, paths []string, format string, args ...a
 }
 
 func (d *discovery) progress(found, listed int) {
-	if d.opt.Progress != nil {
-		d.opt.Progress(found, listed)
+	if d.Progress != nil {
+		d.Progress(found, listed)
 	}
 }

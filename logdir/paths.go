@@ -91,7 +91,7 @@ func (d *discovery) logDirAround(in *input) *found {
 		return nil
 	}
 	host := filepath.Dir(in.host)
-	info, err := d.opt.Opener.Stat(host)
+	info, err := d.Opener.Stat(host)
 	if err != nil {
 		d.fail(host, err)
 		return nil
@@ -101,7 +101,7 @@ func (d *discovery) logDirAround(in *input) *found {
 			return fd
 		}
 	}
-	fsys, err := d.opt.Opener.Dir(host)
+	fsys, err := d.Opener.Dir(host)
 	if err != nil {
 		d.fail(host, err)
 		return nil
@@ -190,7 +190,7 @@ func (d *discovery) fileInput(in *input) {
 		d.emptyPaths = append(d.emptyPaths, PathError{given, errors.New(why)})
 		return
 	}
-	dirInfo, err := d.opt.Opener.Stat(dir)
+	dirInfo, err := d.Opener.Stat(dir)
 	if err != nil {
 		d.fail(given, err)
 		return
@@ -243,7 +243,7 @@ func (d *discovery) tree(host string) (rofs.FS, error) {
 	if fsys := d.trees[host]; fsys != nil {
 		return fsys, nil
 	}
-	fsys, err := d.opt.Opener.Dir(host)
+	fsys, err := d.Opener.Dir(host)
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // recovers reports whether compressed and renamed files are read in place of their originals.
-func (d *discovery) recovers() bool { return d.opt.Opener != nil && !d.opt.AsBroker }
+func (d *discovery) recovers() bool { return d.Opener != nil && !d.AsBroker }
 
 // ownName is the name that a broker would have given the file.
 func (e *entry) ownName() string { return cmp.Or(e.standsFor, e.name) }

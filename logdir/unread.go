@@ -20,7 +20,7 @@ type leftOut struct {
 }
 
 func (d *discovery) leaveOut(f *folder, name string, why error) {
-	if d.opt.Opener != nil {
+	if d.Opener != nil {
 		d.leftOut = append(d.leftOut, leftOut{f.in.hostPath(f.nameOf(name)), PathError{f.shownOf(name), why}})
 	}
 }
@@ -37,7 +37,7 @@ var remoteObject = regexp.MustCompile(`^\d{20}-[-\w]{22}\.log$`)
 
 // checkUnused applies the rule to an entry that has no place in the case.
 func (d *discovery) checkUnused(f *folder, e *entry) {
-	if d.opt.Opener == nil || e.standsFor != "" || remoteObject.MatchString(e.name) {
+	if d.Opener == nil || e.standsFor != "" || remoteObject.MatchString(e.name) {
 		return
 	}
 	if c := d.inspect(f, e); c.segment {
@@ -122,7 +122,7 @@ func (d *discovery) reportUnused() {
 			d.Errors = append(d.Errors, l.PathError)
 		}
 	}
-	if len(d.dirs) > 0 && d.opt.Opener != nil { // else the caller says that there is nothing at all
+	if len(d.dirs) > 0 && d.Opener != nil { // else the caller says that there is nothing at all
 		d.Errors = append(d.Errors, d.emptyPaths...)
 	}
 	if len(d.appleDoubles) > 0 {

@@ -47,8 +47,8 @@ const bundleDetail, minDetail, maxDetail = 32 << 20, 16 << 10, 256 << 10
 // collection is the state of one run.
 type collection struct {
 	Options
-	ctx      context.Context
-	out      *bundle.Writer
+	ctx context.Context
+	*bundle.Writer
 	done     map[string]bundle.Done // the directories that an interrupted run completed
 	pace     pacer
 	progress func(bytes int64)
@@ -132,7 +132,7 @@ func (x *collection) write() (*bundle.Index, error) {
 		if !resumed {
 			x.saveContents(d.listing, d.AllFiles(), func(f *logdir.File) bool { return f == d.Bootstrap })
 			addBadSectors(d.listing, slices.Values([]*logdir.File{d.Bootstrap}))
-			done.Ref = x.out.AddListing(d.listing)
+			done.Ref = x.AddListing(d.listing)
 		}
 		entries[d] = &bundle.LogDir{Source: d.HostPath, Node: d.Broker.ClusterID + "/" + d.Broker.String(), Listings: []bundle.Ref{done.Ref}}
 		index.LogDirs = append(index.LogDirs, entries[d])
@@ -155,7 +155,7 @@ func (x *collection) write() (*bundle.Index, error) {
 	}
 	x.saveZooKeeper(index)
 	index.EndedMs = now()
-	return index, cmp.Or(x.ctx.Err(), x.out.Err())
+	return index, cmp.Or(x.ctx.Err(), x.Err())
 }
 
 // each runs the selected jobs on all cores.
@@ -163,7 +163,7 @@ func (x *collection) each(selected func(*job) bool) {
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, budget.Jobs())
 	for _, j := range x.jobs {
-		if selected(j) && x.ctx.Err() == nil && x.out.Err() == nil {
+		if selected(j) && x.ctx.Err() == nil && x.Err() == nil {
 			slots <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-slots }()
@@ -214,14 +214,14 @@ func (x *collection) run(j *job) {
 		// interfered with reading the directory.
 		settled := s.stillValid(later) && (clean || s.sameFiles(later) && (!j.dir.Live || attempt > 1 && !s.swapping()))
 		if !settled && attempt == attempts {
-			listing.Facts = x.out.AddJSON(factsName, bundle.Facts{Error: errUnsettled})
+			listing.Facts = x.AddJSON(factsName, bundle.Facts{Error: errUnsettled})
 			listing.Errors = append(listing.Errors, bundle.Failure{Path: j.Dir, Why: errUnsettled})
 		} else if !settled {
 			time.Sleep(time.Duration(attempt) * pause)
 			s = relist()
 			continue
 		}
-		j.result = bundle.Done{Ref: x.out.AddListing(listing), Errors: listing.Errors}
+		j.result = bundle.Done{Ref: x.AddListing(listing), Errors: listing.Errors}
 		return
 	}
 }

@@ -158,5 +158,5 @@ func (x *collection) saveContent(f *logdir.File) ([]bundle.Ref, error) {
 			return nil, err
 		}
 	}
-	return x.out.AddChunks(content, f.Size)
+	return x.AddChunks(content, f.Size)
 }

@@ -80,7 +80,7 @@ func (x *collection) saveChunks(entry *bundle.File, f *logdir.File) error {
 		if n, err := file.ReadAt(chunk, at); n < len(chunk) {
 			return err
 		}
-		entry.Chunks = append(entry.Chunks, x.out.Add("chunk", chunk))
+		entry.Chunks = append(entry.Chunks, x.Add("chunk", chunk))
 	}
 	return nil
 }

@@ -66,12 +66,12 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 		facts = &bundle.Facts{Error: err.Error()}
 		l.Errors = append(l.Errors, bundle.Failure{Path: s.Dir, Why: facts.Error})
 	}
-	l.Facts = x.out.AddJSON(factsName, facts)
+	l.Facts = x.AddJSON(factsName, facts)
 	return l, clean && len(l.Errors) == 0 && !s.swapping()
 }
 
 func (x *collection) collector(src replica.Source) *replica.Collector {
-	c := &replica.Collector{Out: x.out, Budget: x.Detail, RawBytes: x.TailBytes, Quick: x.Quick, QuickProbeBytes: x.QuickProbeBytes}
+	c := &replica.Collector{Out: x.Writer, Budget: x.Detail, RawBytes: x.TailBytes, Quick: x.Quick, QuickProbeBytes: x.QuickProbeBytes}
 	if topic, internal := internaltopic.TopicOf(src.Partition.Topic); internal {
 		c.Redact = topic.Redact
 	}

@@ -41,7 +41,7 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 	header.Request, header.ZooKeeper = x.request(opt), len(x.zooKeeper) > 0
 	commit := func() error { return nil }
 	if out == Stdout {
-		x.out = bundle.NewWriter(a.RawOut, header)
+		x.Writer = bundle.NewWriter(a.RawOut, header)
 	} else {
 		f, err := console.ResumeFile(out, paths)
 		if err != nil {
@@ -69,7 +69,7 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 	var size int64
 	if err == nil {
 		index.Errors = x.failuresOutsidePartitions(c)
-		size, err = x.out.Close(index)
+		size, err = x.Close(index)
 	}
 	if err == nil {
 		err = commit()
@@ -132,7 +132,7 @@ func (x *collection) resume(a *console.App, f *outfile.Resumable, h bundle.Heade
 		age := h.StartedMs - old.StartedMs
 		stale := age > maxResumeAge.Milliseconds() && slices.ContainsFunc(x.dirs, func(d *logDir) bool { return d.Live })
 		if old.Writer == h.Writer && old.Request == h.Request && old.SinceMs <= h.SinceMs && h.SinceMs <= old.SinceMs+age+time.Second.Milliseconds() && !stale {
-			if x.out, x.done = w, done; x.SinceMs != old.SinceMs {
+			if x.Writer, x.done = w, done; x.SinceMs != old.SinceMs {
 				x.SinceMs = old.SinceMs
 				for _, j := range x.jobs {
 					j.snapshot = x.list(j.Partition)
@@ -144,7 +144,7 @@ func (x *collection) resume(a *console.App, f *outfile.Resumable, h bundle.Heade
 		tell(a, "starting over: %s is too old or was made with other arguments, or the broker has started or stopped since", f.Name())
 	}
 	err := f.Keep(0)
-	x.out = bundle.NewWriter(f, h)
+	x.Writer = bundle.NewWriter(f, h)
 	return err
 }
 
@@ -189,7 +189,7 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 	if len(x.zooKeeper) > 0 {
 		what = words.When(len(x.dirs) > 0, what+" and ") + "Kafka's state in ZooKeeper"
 	}
-	holds := words.If(x.out.Header.WithRecords, "It holds records.", "It holds no keys, values or credentials.")
+	holds := words.If(x.Header.WithRecords, "It holds records.", "It holds no keys, values or credentials.")
 	quick := verdict.QuickScope{Used: x.Quick}
 	for _, j := range x.jobs {
 		quick.SkippedBytes, quick.SkippedLogs = quick.SkippedBytes+j.skippedBytes, quick.SkippedLogs+int(min(j.skippedBytes, 1))

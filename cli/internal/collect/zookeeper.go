@@ -49,7 +49,7 @@ func (x *collection) saveZooKeeper(index *bundle.Index) {
 			err := failed[f.Path]
 			if write := rewrite[f.Path]; write != nil && err == nil && x.ctx.Err() == nil {
 				entry := bundle.File{Name: f.Name, ModifiedUs: f.ModTime.UnixMicro(), Perm: uint32(f.Mode.Perm())}
-				if err = x.out.AddContent(&entry, write); err == nil {
+				if err = x.AddContent(&entry, write); err == nil {
 					listing.Files = append(listing.Files, entry)
 				}
 			}
@@ -59,7 +59,7 @@ func (x *collection) saveZooKeeper(index *bundle.Index) {
 		}
 		listing.ReadToMs = now()
 		x.zooKeeperErrors = append(x.zooKeeperErrors, listing.Errors...)
-		index.LogDirs = append(index.LogDirs, &bundle.LogDir{Source: dir.HostPath, Node: zooKeeperNode, Listings: []bundle.Ref{x.out.AddListing(listing)}})
+		index.LogDirs = append(index.LogDirs, &bundle.LogDir{Source: dir.HostPath, Node: zooKeeperNode, Listings: []bundle.Ref{x.AddListing(listing)}})
 	}
 }
 

@@ -36,7 +36,7 @@ func (d *Dumper) dumpIndex(ctx context.Context, t *target, f rofs.File, size int
 	// With a filter, the heading waits for the first match, so that files without one are not listed.
 	if problem := x.fileProblem(); !d.hasFilter() || x.summaryMatches() || problem != 0 {
 		x.printHeading()
-		d.a.Fail(problem)
+		d.Fail(problem)
 	}
 	for row, err := range file.Rows() {
 		if err != nil || row.Number%1024 == 0 && d.stopped(ctx) {
@@ -101,7 +101,7 @@ func (x *indexDump) addRow(row *indexrows.Row) {
 	x.printHeading()
 	x.sum.Entries++
 	if row.Damaged() {
-		x.a.Fail(exit.Findings)
+		x.Fail(exit.Findings)
 	}
 	switch row.Kind {
 	case indexrows.OffsetIndex:

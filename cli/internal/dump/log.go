@@ -188,7 +188,7 @@ func (l *logDump) printFrame(f *segment.Frame) {
 	switch f.Kind {
 	case segment.Batch, segment.Legacy:
 		if hole {
-			l.a.Fail(exit.Findings) // Zeros followed by a batch are a hole, not preallocated space.
+			l.Fail(exit.Findings) // Zeros followed by a batch are a hole, not preallocated space.
 		}
 		s.Batches++
 		if f.Kind == segment.Legacy {
@@ -205,14 +205,14 @@ func (l *logDump) printFrame(f *segment.Frame) {
 			}
 		}
 		if f.Damage != nil {
-			l.a.Fail(exit.Findings)
+			l.Fail(exit.Findings)
 		}
 	case segment.Junk:
 		s.Other += f.Len
 		if errors.Is(f.Damage, segment.ErrBudget) {
-			l.a.Fail(exit.Incomplete)
+			l.Fail(exit.Incomplete)
 		}
-		l.a.Fail(exit.Findings)
+		l.Fail(exit.Findings)
 	default: // Zeros and an incomplete last batch are normal after a broker was killed.
 		s.Other += f.Len
 	}

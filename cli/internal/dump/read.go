@@ -83,7 +83,7 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 	}
 	show()
 	if bad != nil && !t.ignored() {
-		d.a.Fail(exit.Findings)
+		d.Fail(exit.Findings)
 	}
 }
 

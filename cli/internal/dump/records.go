@@ -45,7 +45,7 @@ func (l *logDump) record(rec *report.DumpRecord) {
 	s := &l.sum
 	s.Shown++
 	if rec.BadCRC && rec.Frame.Damage == nil {
-		l.a.Fail(exit.Findings) // The wrapper is intact, so this damage has not been counted yet.
+		l.Fail(exit.Findings) // The wrapper is intact, so this damage has not been counted yet.
 	}
 	switch {
 	case rec.Why == "":
@@ -54,7 +54,7 @@ func (l *logDump) record(rec *report.DumpRecord) {
 		l.failIfStrict(rec.Offset, rec.Why)
 	default:
 		s.Undecoded++
-		l.a.Fail(exit.Findings)
+		l.Fail(exit.Findings)
 		l.failIfStrict(rec.Offset, rec.Why)
 	}
 	if failure := l.schemas.attach(l.t.owner.partition, rec); failure != "" {
@@ -67,8 +67,8 @@ func (l *logDump) record(rec *report.DumpRecord) {
 // given.
 func (l *logDump) failIfStrict(offset int64, why string) {
 	if l.Strict {
-		l.a.Complain("%s: offset %d: %s", l.t.path, offset, why)
-		l.a.Fail(exit.Findings)
+		l.Complain("%s: offset %d: %s", l.t.path, offset, why)
+		l.Fail(exit.Findings)
 	}
 }
 
@@ -124,9 +124,9 @@ func (l *logDump) undecoded(err error) {
 	l.printDeferredBatch()
 	limit := errors.Is(err, batch.ErrTooLarge)
 	if limit {
-		l.a.Fail(exit.Incomplete)
+		l.Fail(exit.Incomplete)
 	} else {
-		l.a.Fail(exit.Findings)
+		l.Fail(exit.Findings)
 	}
 	l.out.Undecoded(err.Error(), limit)
 }

@@ -57,7 +57,7 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 
 // New returns a Dumper that prints text or JSON, depending on the global flags in a.
 func New(a *console.App, opt *Options) *Dumper {
-	d := &Dumper{a: a, Options: opt}
+	d := &Dumper{App: a, Options: opt}
 	if a.JSON && !a.Quiet {
 		d.out = report.NewDumpJSON(a.JSONWriter("dump"), opt.Values == ValueFormat(report.ValueRedacted))
 	} else {
@@ -72,7 +72,7 @@ func (d *Dumper) Finish(ctx context.Context) error {
 		return exit.ErrInterrupted
 	}
 	sum := &d.sum
-	a := d.a
+	a := d.App
 	if sum.Files == 0 && sum.Failed == 0 {
 		a.Complain("found no file to dump")
 		a.Complain("%s", KnownFiles())

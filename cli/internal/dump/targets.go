@@ -23,7 +23,7 @@ import (
 
 // Dumper decodes files one after the other.
 type Dumper struct {
-	a *console.App
+	*console.App
 	*Options
 	out report.Dump
 	sum report.DumpSummary
@@ -64,7 +64,7 @@ func (d *Dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || 
 // args decodes the arguments that are files in the order given, and then the directories.
 func (d *Dumper) args(ctx context.Context, args []string) {
 	var dirs []string
-	a := d.a
+	a := d.App
 	for _, arg := range args {
 		if d.stopped(ctx) {
 			return
@@ -96,10 +96,10 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 // stdinArg decodes standard input, as a segment unless --as says otherwise.
 func (d *Dumper) stdinArg(ctx context.Context) {
 	const name = "standard input"
-	r, err := input.OpenSide(d.a, input.StdinName)
+	r, err := input.OpenSide(d.App, input.StdinName)
 	var fsys rofs.FS
 	if err == nil {
-		fsys, err = d.a.Opener.Expand(r, name, nil)
+		fsys, err = d.Opener.Expand(r, name, nil)
 	}
 	if err != nil {
 		d.failed(name, err)
@@ -119,7 +119,7 @@ func (d *Dumper) stdinArg(ctx context.Context) {
 
 // fileArg decodes a file that was named on the command line.
 func (d *Dumper) fileArg(ctx context.Context, arg string) {
-	a := d.a
+	a := d.App
 	c, _ := logdir.Discover([]string{arg}, input.DiscoveryOptions(a, nil)) // The error is also in c.Errors.
 	defer c.Close()
 	for _, e := range c.Errors {
@@ -170,7 +170,7 @@ func (d *Dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) file
 	}
 	dir := filepath.Dir(abs)
 	if _, err := logdir.ParseDirName(filepath.Base(dir)); err == nil && isPartitionFile(f.Kind) {
-		c, _ := logdir.Discover([]string{dir}, logdir.Options{BrokerIDs: ids, Opener: d.a.Opener, AsBroker: true})
+		c, _ := logdir.Discover([]string{dir}, logdir.Options{BrokerIDs: ids, Opener: d.Opener, AsBroker: true})
 		defer c.Close()
 		for _, p := range input.AllPartitions(c) {
 			return ownerOfPartition(p)
@@ -180,7 +180,7 @@ func (d *Dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) file
 	if filepath.Base(dir) == remoteIndexCache {
 		dir = filepath.Dir(dir)
 	}
-	fsys, err := d.a.Opener.Dir(dir)
+	fsys, err := d.Opener.Dir(dir)
 	if err != nil {
 		return fileOwner{}
 	}
@@ -338,7 +338,7 @@ func (d *Dumper) indexCache(ctx context.Context, f *logdir.File, owner fileOwner
 // failed reports a file that could not be read to its end.
 func (d *Dumper) failed(path string, err error) {
 	d.sum.Failed++
-	d.a.Fail(exit.Incomplete)
-	d.a.Complain("%s: %s", path, err)
+	d.Fail(exit.Incomplete)
+	d.Complain("%s: %s", path, err)
 	d.out.Failed(path, err)
 }

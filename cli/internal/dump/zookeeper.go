@@ -89,7 +89,7 @@ func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File)
 		d.failed(t.path, segment.PlainCause(err))
 	}
 	if len(damage) > 0 {
-		d.a.Fail(exit.Findings)
+		d.Fail(exit.Findings)
 	}
 }
 

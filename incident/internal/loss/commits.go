@@ -37,7 +37,7 @@ func (j *Finder) PlacedCommits() []placed {
 	}
 	p := j.p
 	reach := highestOffsetSeen(p)
-	groups := j.topics.Groups(j.ctx)
+	groups := j.Groups(j.ctx)
 	if slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean }) && topics.LacksEvidence(groups, p) {
 		j.notChecked("__consumer_offsets has too many commits without a leader epoch to keep in memory")
 	}
@@ -101,7 +101,7 @@ func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 // epoch. consumedTraces handles those with one.
 func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
 	p := j.p
-	if p.Compacted() || p.Ruling.Guess && !guessSuffices(p) || j.topics.Skips(internaltopic.ConsumerOffsets, p) {
+	if p.Compacted() || p.Ruling.Guess && !guessSuffices(p) || j.Skips(internaltopic.ConsumerOffsets, p) {
 		return nil
 	}
 	j.PlacedCommits()
@@ -160,7 +160,7 @@ func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
 
 // consumedTraces finds offsets that a group had read on an abandoned fork.
 func (j *Finder) consumedTraces(leader *model.Copy) (out []model.Loss) {
-	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.topics.Skips(internaltopic.ConsumerOffsets, j.p) {
+	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.Skips(internaltopic.ConsumerOffsets, j.p) {
 		return nil
 	}
 	highest := map[int32]placed{}       // by epoch, for commits that name their epoch

@@ -24,9 +24,9 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 	if leader == nil && p.PendingCrash() != nil {
 		leader = p.LossBaseline()
 	}
-	readers := j.topics.Groups(j.ctx).ReadersOf(p, leader, losses)
+	readers := j.Groups(j.ctx).ReadersOf(p, leader, losses)
 	now := map[string]topics.Commit{}
-	for _, c := range j.topics.Groups(j.ctx).PositionsIn(p) {
+	for _, c := range j.Groups(j.ctx).PositionsIn(p) {
 		now[c.Group] = c
 	}
 	shares := readers.ShareStates()
@@ -128,7 +128,7 @@ func setOutcome(g *model.GroupLoss, l *model.Loss, c *topics.Commit, m topics.Me
 // groupsUnknown says why the list of groups that had read lost records may be incomplete. It returns "" if all of
 // __consumer_offsets was read.
 func (j *Finder) groupsUnknown() string {
-	g := j.topics.Groups(j.ctx)
+	g := j.Groups(j.ctx)
 	copies, skipped := 0, int64(0)
 	for _, p := range g.Partitions {
 		if p.Cluster != j.p.Cluster {

@@ -307,9 +307,9 @@ func kinds(list []commitment.Evidence) (out []string) {
 // Finder finds and grades the losses of one partition. It reads an internal topic only when it
 // needs evidence from it.
 type Finder struct {
-	ctx     context.Context
-	inc     *model.Inputs
-	topics  *topics.Source
+	ctx context.Context
+	inc *model.Inputs
+	*topics.Source
 	ignored *IgnoredEvidence
 	p       *model.Partition
 
@@ -323,7 +323,7 @@ type Finder struct {
 
 // NewFinder returns a Finder for a partition whose replicas have been compared.
 func NewFinder(ctx context.Context, source *topics.Source, ignored *IgnoredEvidence, p *model.Partition) *Finder {
-	return &Finder{ctx: ctx, inc: source.Inputs, topics: source, ignored: ignored, p: p}
+	return &Finder{ctx: ctx, inc: source.Inputs, Source: source, ignored: ignored, p: p}
 }
 
 // notChecked records that evidence about the partition did not fit in the memory budget.

@@ -22,13 +22,13 @@ func (j *Finder) remoteRuns() []tieredRun {
 		return j.tieredRuns
 	}
 	j.tieredOnce = true
-	if !j.isInternalTopic() && j.topics.RemoteSegments(j.ctx).Dropped > 0 {
+	if !j.isInternalTopic() && j.RemoteSegments(j.ctx).Dropped > 0 {
 		j.notChecked("__remote_log_metadata has too many segments to keep in memory")
 	}
 	if j.isInternalTopic() || j.p.Topic == model.RemoteLogTopic {
 		return nil
 	}
-	for _, s := range j.topics.RemoteSegments(j.ctx).Of(j.p) {
+	for _, s := range j.RemoteSegments(j.ctx).Of(j.p) {
 		if !s.Known || !s.Finished {
 			continue
 		}
@@ -75,7 +75,7 @@ func (j *Finder) alsoRemote(l *model.Loss, e int32) {
 // onlyRemote finds records in the remote tier whose epoch ends at a lower offset in the leader's log. Brokers no longer
 // serve them, because a remote segment is used only if its epochs match the leader's.
 func (j *Finder) onlyRemote(leader *model.Copy) (out []model.Loss) {
-	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.topics.Skips(internaltopic.RemoteLogMetadata, j.p) {
+	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.Skips(internaltopic.RemoteLogMetadata, j.p) {
 		return nil
 	}
 	for _, r := range j.remoteRuns() {

@@ -124,13 +124,13 @@ func findMarkers(c diff.Content, runs []inTransaction) error {
 func (j *Finder) loggedOf(producer int64) []topics.LoggedTransaction {
 	if j.byProducer == nil {
 		j.byProducer = map[int64][]topics.LoggedTransaction{}
-		if j.topics.TransactionLog(j.ctx).Dropped > 0 {
+		if j.TransactionLog(j.ctx).Dropped > 0 {
 			j.notChecked("__transaction_state has too many transactions to keep in memory")
 		}
 	}
 	list, known := j.byProducer[producer]
 	if !known {
-		list = j.topics.TransactionLog(j.ctx).ByProducer(j.p.Cluster, producer)
+		list = j.TransactionLog(j.ctx).ByProducer(j.p.Cluster, producer)
 		j.byProducer[producer] = list
 	}
 	return list

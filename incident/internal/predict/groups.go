@@ -13,7 +13,7 @@ import (
 
 // findStrandedGroups finds the group positions that do not match the candidate's log.
 func (w *leaderPrediction) findStrandedGroups(ctx context.Context, out *model.Candidacy) {
-	p := w.p
+	p := w.Partition
 	if len(out.Losses) == 0 && w.topics.Skips(internaltopic.ConsumerOffsets, p) {
 		return
 	}

@@ -17,7 +17,7 @@ const maxHoleKeys = 3
 // findHoles finds the committed records that an in-sync follower lacks inside its log. It never
 // fetches them again, and an ordinary failover makes it the leader.
 func (w *leaderPrediction) findHoles(l *model.Leadership, c *model.Candidacy) error {
-	leader := w.p.Ruling.LeaderCopy
+	leader := w.Ruling.LeaderCopy
 	if leader == nil || l.Leader < 0 || !c.Eligible || c.Leads {
 		return nil
 	}
@@ -28,7 +28,7 @@ func (w *leaderPrediction) findHoles(l *model.Leadership, c *model.Candidacy) er
 			holes = append(holes, replica.Span{From: *piece.From, To: *piece.To})
 		}
 	}
-	if len(holes) == 0 || !w.p.Compacted() || leader.Log.RecordsHashed() {
+	if len(holes) == 0 || !w.Compacted() || leader.Log.RecordsHashed() {
 		return nil
 	}
 	for r, err := range diff.Records(leader.Content(), lists.Head(holes, maxHoleKeys)) {

@@ -25,7 +25,7 @@ func Leaders(ctx context.Context, inc *model.Inputs, source *topics.Source, p *m
 		return nil
 	}
 	opt := inc.Options.Leadership
-	w := &leaderPrediction{inc: inc, topics: source, p: p, losses: losses, opt: opt, pairs: map[[2]*model.Copy][]diff.Divergence{}}
+	w := &leaderPrediction{inc: inc, topics: source, Partition: p, losses: losses, opt: opt, pairs: map[[2]*model.Copy][]diff.Divergence{}}
 	w.version, w.hint = p.Cluster.ReleaseFor(opt.Version, opt.VersionGiven)
 	var err error
 	p.Leadership, err = w.leadership(ctx)
@@ -34,9 +34,9 @@ func Leaders(ctx context.Context, inc *model.Inputs, source *topics.Source, p *m
 
 // leaderPrediction is the working state of the prediction for one partition.
 type leaderPrediction struct {
-	inc     *model.Inputs
-	topics  *topics.Source
-	p       *model.Partition
+	inc    *model.Inputs
+	topics *topics.Source
+	*model.Partition
 	losses  *loss.Finder
 	opt     *model.LeaderOptions
 	version broker.Version
@@ -49,7 +49,7 @@ type leaderPrediction struct {
 }
 
 func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, error) {
-	p := w.p
+	p := w.Partition
 	l := &model.Leadership{Version: w.version, Repaired: w.opt.Repaired, Hint: w.hint, Epoch: p.LatestEpoch(), Leader: -1}
 	l.ZooKeeper = p.Cluster.StateFromZooKeeper()
 	for _, c := range p.ReadableLive() {
@@ -142,7 +142,7 @@ func (w *leaderPrediction) absent(l *model.Leadership) {
 		eligible = l.ELR
 	}
 	var holders []int32
-	p := w.p
+	p := w.Partition
 	for c := range lists.Pointers(p.Changes) {
 		if c.Unclean {
 			holders = append(holders, model.AbsentHolders(p, c)...)
@@ -178,7 +178,7 @@ func (w *leaderPrediction) eligible(l *model.Leadership) []int32 {
 	if l.MayLead != nil {
 		return l.MayLead
 	}
-	return w.p.Ruling.Eligible
+	return w.Ruling.Eligible
 }
 
 func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i int) (model.Candidacy, error) {
@@ -200,9 +200,9 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 	out.Epoch = electionEpoch(l, &out)
 	var err error
 	measured, end := c, out.State.LogEnd
-	inStep := model.InSync(w.p, c)
+	inStep := model.InSync(w.Partition, c)
 	if inStep {
-		measured = w.p.Ruling.LeaderCopy
+		measured = w.Ruling.LeaderCopy
 		end, out.CutByStart = measured.Log.LogEndOffset, replica.Span{}
 	}
 	if out.Losses, out.CopiedLater, err = w.lossesIf(measured, end); err != nil {
@@ -222,7 +222,7 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 		if err != nil {
 			return out, err
 		}
-		if inStep && model.InSync(w.p, f.Copy) {
+		if inStep && model.InSync(w.Partition, f.Copy) {
 			f = model.FollowerFate{Copy: f.Copy, State: f.State, Offline: f.Offline, Base: -1, Truncation: broker.Truncation{To: f.State.LogEnd}}
 		}
 		out.Followers = append(out.Followers, f)
@@ -251,7 +251,7 @@ func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Lo
 	if later, err = w.copiedLater(c); err != nil {
 		return nil, 0, err
 	}
-	p := w.p
+	p := w.Partition
 	if p.LossBaseline() == c && p.Ruling.Judged {
 		return lists.Filter(p.Losses, func(l model.Loss) bool { return l.Basis == "copy" }), later, nil
 	}
@@ -269,11 +269,11 @@ func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Lo
 // to have them.
 func (w *leaderPrediction) copiedLater(c *model.Copy) (int64, error) {
 	var most int64
-	for _, h := range w.p.ReadableLive() {
+	for _, h := range w.ReadableLive() {
 		if h == c || h.Log.LogEndOffset <= c.Log.LogEndOffset {
 			continue
 		}
-		later, err := compare.CopiedLater(w.p, c, h, c.Log.LogEndOffset, h.Log.LogEndOffset)
+		later, err := compare.CopiedLater(w.Partition, c, h, c.Log.LogEndOffset, h.Log.LogEndOffset)
 		if err != nil {
 			return 0, err
 		}
@@ -287,8 +287,8 @@ func (w *leaderPrediction) copiedLater(c *model.Copy) (int64, error) {
 // uncleanSetting is unclean.leader.election.enable as the predicted release applies it.
 func (w *leaderPrediction) uncleanSetting(topic string) model.UncleanSetting {
 	// metadata.version only bounds the release from below, so it cannot rule the setting out.
-	if w.opt.VersionGiven && !w.p.Cluster.UsesZooKeeper() && !kafkacmd.KRaftUnclean.In(w.version) {
+	if w.opt.VersionGiven && !w.Cluster.UsesZooKeeper() && !kafkacmd.KRaftUnclean.In(w.version) {
 		return model.UncleanSetting{}
 	}
-	return w.inc.UncleanSetting(w.p.Cluster, topic)
+	return w.inc.UncleanSetting(w.Cluster, topic)
 }

@@ -37,7 +37,7 @@ func (w *leaderPrediction) start(ctx context.Context, c *model.Copy) (s loadedCo
 	if s.offline == "" && slices.Equal(quick, s.asIs.Epochs.TruncateFromStart(s.asIs.LogStart)) {
 		return s, nil
 	}
-	cache, err := w.opt.Regenerate(ctx, w.p, c)
+	cache, err := w.opt.Regenerate(ctx, w.Partition, c)
 	if err != nil {
 		return s, err
 	}

@@ -20,7 +20,7 @@ func (w *leaderPrediction) findBrokenTransactions(ctx context.Context, out *mode
 	found := map[[2]int64]bool{}
 	open := map[int64]int64{} // first offset by producer id, at the candidate's end
 	asked := false
-	for _, h := range w.p.ReadableLive() {
+	for _, h := range w.ReadableLive() {
 		if h == c {
 			continue
 		}

@@ -38,7 +38,7 @@ func (g *Groups) topicNames(inc *model.Inputs) map[wire.UUID]string {
 	names := map[wire.UUID]string{}
 	store := g.store
 	for _, r := range store.positions {
-		names[store.ids[r.id]] = store.names.text(store.keys[r.key].topic)
+		names[store.ids[r.id]] = store.text(store.keys[r.key].topic)
 	}
 	for p := range inc.Case.AllPartitions() {
 		if p.HasTopicID && !p.TopicCut {

@@ -38,24 +38,24 @@ type commitFile struct {
 
 // commitStore keeps the commits of all partitions.
 type commitStore struct {
-	mu        sync.Mutex
-	clusters  []*model.Cluster
-	clusterOf map[*model.Cluster]uint32
-	names     *nameTable // of groups and topics
-	keys      []commitKey
-	keyIndex  hashIndex
-	seed      maphash.Seed
-	metas     []string
-	metaOf    map[string]uint32
-	metaSize  int64
-	ids       []wire.UUID
-	idOf      map[wire.UUID]uint32
-	files     []commitFile
-	fileOf    map[commitFile]uint32
-	txns      []commitTxn
-	parts     []rowList // of copies, in the order in which they were read
-	count     int       // rows in parts
-	limit     int
+	mu         sync.Mutex
+	clusters   []*model.Cluster
+	clusterOf  map[*model.Cluster]uint32
+	*nameTable // of groups and topics
+	keys       []commitKey
+	keyIndex   hashIndex
+	seed       maphash.Seed
+	metas      []string
+	metaOf     map[string]uint32
+	metaSize   int64
+	ids        []wire.UUID
+	idOf       map[wire.UUID]uint32
+	files      []commitFile
+	fileOf     map[commitFile]uint32
+	txns       []commitTxn
+	parts      []rowList // of copies, in the order in which they were read
+	count      int       // rows in parts
+	limit      int
 	// left is the number of rows at which they are thinned out again.
 	left int
 
@@ -85,7 +85,7 @@ type nameAndNumber struct {
 }
 
 func newCommitStore() *commitStore {
-	return &commitStore{clusterOf: map[*model.Cluster]uint32{}, names: &nameTable{seed: maphash.MakeSeed()}, seed: maphash.MakeSeed(), metaOf: map[string]uint32{"": 0}, metas: []string{""},
+	return &commitStore{clusterOf: map[*model.Cluster]uint32{}, nameTable: &nameTable{seed: maphash.MakeSeed()}, seed: maphash.MakeSeed(), metaOf: map[string]uint32{"": 0}, metas: []string{""},
 		idOf: map[wire.UUID]uint32{{}: 0}, ids: []wire.UUID{{}}, fileOf: map[commitFile]uint32{}, txns: make([]commitTxn, 1), limit: budget.Scale(maxCommits), thinnedByTime: map[uint32]bool{}}
 }
 
@@ -104,7 +104,7 @@ func (s *commitStore) row(cl *model.Cluster, c *internaltopic.OffsetCommit, f co
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := commitRow{epoch: c.LeaderEpoch, offset: c.Offset, commitMs: c.CommitMs, expireMs: c.ExpireMs, deleted: c.Deleted}
-	r.key = s.key(commitKey{intern(cl, s.clusterOf, &s.clusters), s.names.number(c.Group), s.names.number(c.Topic), c.Partition})
+	r.key = s.key(commitKey{intern(cl, s.clusterOf, &s.clusters), s.number(c.Group), s.number(c.Topic), c.Partition})
 	r.id = intern(c.TopicID, s.idOf, &s.ids)
 	r.file = intern(f, s.fileOf, &s.files)
 	if _, known := s.metaOf[c.Metadata]; known || s.metaSize+int64(len(c.Metadata)) <= int64(budget.Scale(maxMetadata)) {
@@ -257,7 +257,7 @@ func (s *commitStore) drop(parts []rowList, t thinning) rowList {
 
 // settleAll finds the positions once everything is read, and frees what is no longer needed.
 func (s *commitStore) settleAll(misplaced func(*commitRow) bool) {
-	s.keyIndex, s.names.index, s.metaOf, s.idOf, s.fileOf = hashIndex{}, hashIndex{}, nil, nil, nil
+	s.keyIndex, s.nameTable.index, s.metaOf, s.idOf, s.fileOf = hashIndex{}, hashIndex{}, nil, nil, nil
 	at := make([]int32, len(s.keys)) // index into positions + 1
 	place := func(r *commitRow) {
 		switch i := at[r.key]; {
@@ -293,7 +293,7 @@ func (s *commitStore) compare(a, b *commitRow) int {
 	if x.cluster != y.cluster {
 		return cmp.Or(strings.Compare(s.clusters[x.cluster].ID, s.clusters[y.cluster].ID), cmp.Compare(x.cluster, y.cluster))
 	}
-	names := s.names
+	names := s.nameTable
 	if x.group != y.group {
 		return strings.Compare(names.text(x.group), names.text(y.group))
 	}
@@ -306,7 +306,7 @@ func (s *commitStore) compare(a, b *commitRow) int {
 // commit makes a Commit of a row.
 func (s *commitStore) commit(r *commitRow) Commit {
 	k, f := &s.keys[r.key], &s.files[r.file]
-	c := Commit{Cluster: s.clusters[k.cluster], Group: s.names.text(k.group), Topic: s.names.text(k.topic), Partition: k.partition, TopicID: s.ids[r.id],
+	c := Commit{Cluster: s.clusters[k.cluster], Group: s.text(k.group), Topic: s.text(k.topic), Partition: k.partition, TopicID: s.ids[r.id],
 		Offset: r.offset, LeaderEpoch: r.epoch, Metadata: s.metas[r.meta], CommitMs: r.commitMs, ExpireMs: r.expireMs, Deleted: r.deleted,
 		ProducerID: -1, MarkerOffset: -1, Broker: f.copy.Broker, State: f.copy.State, File: f.path,
 		OffsetsPartition: f.partition, RecordOffset: r.recordOffset, RecordEpoch: r.recordEpoch, AtMs: r.atMs, Rules: r.authoritative}
@@ -338,7 +338,7 @@ func (s *commitStore) index() {
 // log returns the partition that a row's position refers to.
 func (s *commitStore) log(r *commitRow) nameAndNumber {
 	k := &s.keys[r.key]
-	return nameAndNumber{s.names.text(k.topic), k.partition}
+	return nameAndNumber{s.text(k.topic), k.partition}
 }
 
 func (s *commitStore) positionsOf(topic string, partition int32) []*commitRow {

@@ -53,7 +53,7 @@ func (g *Groups) ownerOf(r *commitRow) coordinatorShard {
 	key := &store.keys[r.key]
 	owner := coordinatorShard{store.clusters[key.cluster], store.files[r.file].partition}
 	if total := g.totals[owner.cluster]; total > 0 {
-		owner.partition = internaltopic.PartitionFor(store.names.text(key.group), total)
+		owner.partition = internaltopic.PartitionFor(store.text(key.group), total)
 	}
 	return owner
 }

@@ -201,11 +201,11 @@ func (g *Groups) Views(f GroupFilter) GroupViews {
 	}
 	wants := func(r *commitRow) bool {
 		k := &s.keys[r.key]
-		return (f.Partition == nil || f.Partition(s.names.text(k.topic), k.partition)) && wanted(s.names.text(k.group), s.files[r.file].partition)
+		return (f.Partition == nil || f.Partition(s.text(k.topic), k.partition)) && wanted(s.text(k.group), s.files[r.file].partition)
 	}
 	view := func(r *commitRow) GroupView {
 		k := &s.keys[r.key]
-		return GroupView{Cluster: s.clusters[k.cluster], Group: s.names.text(k.group), Partition: s.files[r.file].partition, list: l}
+		return GroupView{Cluster: s.clusters[k.cluster], Group: s.text(k.group), Partition: s.files[r.file].partition, list: l}
 	}
 	groups := l.place(s, wants)
 	l.meetCoordinators()

@@ -60,7 +60,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 		cuts: map[int]bool{}, scans: map[int]bool{}, findingsByDir: map[*logdir.Partition][]*locatedFinding{}, findingsByName: map[string][]*locatedFinding{},
 		dirs: map[*assemble.Target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{}}
 	bundled, _ := b.bundledBrokers()
-	b.crash.resolver.FromBundles = len(bundled) > 0
+	b.resolver.FromBundles = len(bundled) > 0
 	if err := b.chooseRelease(); err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ type builder struct {
 	dirs           map[*assemble.Target][]*dirFacts
 	lines          map[lineKey]bool                    // checkpoint lines that an action edits
 	sizes          map[*logdir.Partition][]segmentSize // segments of the changed logs in the result
-	crash          crashState
+	crashState
 }
 
 // dirFacts has the offsets of a log that its checkpoint lines are checked against.
@@ -163,7 +163,7 @@ func (b *builder) addFindings(list []finding.Finding) {
 		if x.target != nil && x.dir == nil && f.At.Partition != "" {
 			x.dir = x.target.Live[f.At.Partition]
 		}
-		x.answered = x.target == nil && b.crash.resolver.FromBundles && !b.HasBundles() // a broker that is given as a bundle makes its own plan
+		x.answered = x.target == nil && b.resolver.FromBundles && !b.HasBundles() // a broker that is given as a bundle makes its own plan
 		b.findings = append(b.findings, x)
 		lists.AppendAt(b.findingsByDir, x.dir, x)
 		lists.AppendAt(b.findingsByName, f.At.Partition, x)

@@ -74,7 +74,7 @@ func (w *dirPlanner) lacksHeaders(l *replica.Log) (lacks bool) {
 
 // lacksHeadersOf reports whether bundles lack batch headers of any live directory with the name of dir, and asks for them.
 func (b *builder) lacksHeadersOf(dir *logdir.Partition) (lacks bool) {
-	if !b.crash.resolver.FromBundles {
+	if !b.resolver.FromBundles {
 		return false
 	}
 	for p := range b.inc.Logs(b.Ctx, func(topic string, number int32) bool { return topic == dir.Topic && number == dir.Partition }) {

@@ -37,7 +37,7 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 	if len(b.Truncate) > 0 {
 		return false // the user chooses where the logs end
 	}
-	x, c := tails.Of(p), &b.crash
+	x, c := tails.Of(p), &b.crashState
 	if wait = c.resolver.Add(p, x); x == nil {
 		b.noteRunning(p)
 		return false
@@ -80,7 +80,7 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 // afterCrash returns the plan's AfterCrash, which it adds if there is none.
 func (b *builder) afterCrash() *plan.AfterCrash {
 	p := b.Plan
-	if c := &b.crash; p.AfterCrash == nil {
+	if c := &b.crashState; p.AfterCrash == nil {
 		p.AfterCrash = new(plan.AfterCrash)
 		if !b.HasBundles() {
 			p.AfterCrash.OtherBrokers, p.AfterCrash.BundleFolder = b.bundledBrokers()
@@ -102,7 +102,7 @@ func (b *builder) noteRunning(p *incident.Partition) {
 		return
 	}
 	b.afterCrash().Partitions++
-	b.crash.cutShort = true
+	b.cutShort = true
 	for _, c := range tails.Running(p) {
 		b.noteUnextended(p, c.Broker.ID, plan.ReasonRunning)
 	}
@@ -120,7 +120,7 @@ func (b *builder) noteSkippingGroups(p *incident.Partition, end int64) {
 			offset, needed = end, true
 		}
 		if needed && offset <= c.Offset {
-			b.crash.groups[c.Group] = true
+			b.groups[c.Group] = true
 			reset := plan.GroupReset{Group: c.Group, Share: c.Share, Topic: p.Topic, Partition: p.Number, Offset: min(offset, end)}
 			if c.Share && !p.Cluster.Has(kafkacmd.ShareResetToOffset) {
 				reset.ToTimeMs = &at.Meeting.ResetMs
@@ -137,7 +137,7 @@ func (b *builder) rewindPipelines(after *plan.AfterCrash) (needed bool) {
 			after.Pipelines = append(after.Pipelines, p)
 		}
 		for _, r := range p.Rewinds {
-			needed, b.crash.groups[p.ID()] = true, true
+			needed, b.groups[p.ID()] = true, true
 			i := slices.IndexFunc(after.Resets, func(x plan.GroupReset) bool {
 				return x.Group == p.ID() && x.Topic == r.Topic && x.Partition == r.Partition
 			})
@@ -153,7 +153,7 @@ func (b *builder) rewindPipelines(after *plan.AfterCrash) (needed bool) {
 
 // finishCrash decides on open transactions, and plans the partitions that waited for that.
 func (b *builder) finishCrash() error {
-	after, c := b.Plan.AfterCrash, &b.crash
+	after, c := b.Plan.AfterCrash, &b.crashState
 	if after == nil {
 		return nil
 	}

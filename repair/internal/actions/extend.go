@@ -21,7 +21,7 @@ var crashCodes = []finding.Code{finding.ReplicaAheadOfLeader, finding.AckedRecor
 
 // extendOrRepairLog plans the one action on the directory's .log files.
 func (w *dirPlanner) extendOrRepairLog() {
-	x := w.crash.extensions[w.p]
+	x := w.extensions[w.p]
 	if x == nil || x.Replica(w.copy) == nil || !w.extend(x, x.Replica(w.copy)) {
 		w.repairLog()
 	}
@@ -29,7 +29,7 @@ func (w *dirPlanner) extendOrRepairLog() {
 
 // extend gives a replica what the others have, and reports whether there was anything to do.
 func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
-	added := w.crash.batches[w.p]
+	added := w.batches[w.p]
 	// In a log that was cut short, whatever follows the last intact batch is a torn write, however it looks.
 	wrongEnd := len(r.Gaps) == 0 && (w.log.LogEndOffset != x.End || r.Torn && x.CutShort())
 	if r.Obstacle != "" || len(r.Takes)+len(added) == 0 && !wrongEnd {
@@ -153,11 +153,11 @@ func (w *dirPlanner) repairedByExtension(edit *logedit.Extended, r *tails.Replic
 // endCrashed keeps those findings out of Plan.Left that only say that the crash shortened a replica, because the
 // extension or Plan.AfterCrash deals with that. They stay if a replica has diverged.
 func (b *builder) endCrashed(p *incident.Partition) {
-	x := b.crash.extensions[p]
+	x := b.extensions[p]
 	if x == nil {
 		return
 	}
-	delete(b.crash.extensions, p)
+	delete(b.extensions, p)
 	if slices.ContainsFunc(x.Replicas, func(r tails.Replica) bool { return r.Obstacle == tails.Forked }) {
 		return
 	}
@@ -168,7 +168,7 @@ func (b *builder) endCrashed(p *incident.Partition) {
 
 // newTombstones counts the records that the directory's actions generate. Markers are no records.
 func (w *dirPlanner) newTombstones() int64 {
-	added := w.crash.batches[w.p]
+	added := w.batches[w.p]
 	if len(added) == 0 || added[0].Marker != nil || !w.edited(assemble.LogName(added[0].Offset)) {
 		return 0
 	}

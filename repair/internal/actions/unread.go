@@ -64,7 +64,7 @@ func (w *dirPlanner) changesAborts(edit *logedit.Result, active int) bool {
 	wrongIndex := anomalies.Counts[replica.TxnIndexBehind]+anomalies.Counts[replica.TxnIndexMismatch] > 0 ||
 		anomalies.Any(func(a replica.Anomaly) bool { return a.File != nil && a.File.Kind == logdir.KindTxnIndex })
 	changesEarlier := edit.Changed >= 0 && edit.Changed < edit.Segments[active].Base
-	writesAbort := slices.ContainsFunc(w.crash.batches[w.p], func(b plan.NewBatch) bool { return b.Marker != nil && !b.Marker.Commit })
+	writesAbort := slices.ContainsFunc(w.batches[w.p], func(b plan.NewBatch) bool { return b.Marker != nil && !b.Marker.Commit })
 	changed := wrongIndex || changesEarlier || writesAbort
 	if changed || len(w.lacking) > 0 {
 		return true

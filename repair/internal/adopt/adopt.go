@@ -38,8 +38,8 @@ type planner struct {
 // topic is one request with the directories that were found for it.
 type topic struct {
 	Request
-	current   []*incident.Partition // the partitions among the PATHs that have this topic name
-	old       *oldTopic
+	current []*incident.Partition // the partitions among the PATHs that have this topic name
+	*oldTopic
 	newID     string
 	compacted bool
 	stamp     plan.Stamp
@@ -66,8 +66,8 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 		if err != nil {
 			return nil, err
 		}
-		if waiting.noteOld(t.old, cl); !exists {
-			waiting.Create = append(waiting.Create, t.old.recreation(b.Reader, r.Topic, cl))
+		if waiting.noteOld(t.oldTopic, cl); !exists {
+			waiting.Create = append(waiting.Create, t.recreation(b.Reader, r.Topic, cl))
 		}
 		topics = append(topics, t)
 	}
@@ -116,11 +116,11 @@ func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 		}
 		oldTopics(all, earlier, t.newID, true)
 	}
-	if t.old, err = chooseOld(r, all, t.newID); err != nil {
+	if t.oldTopic, err = chooseOld(r, all, t.newID); err != nil {
 		return nil, false, err
 	}
-	t.compacted, t.stamp = t.old.compacted(), plan.Stamp{LeaderEpoch: adoptedEpoch}
-	if t.old.mayPredate(b.cluster) {
+	t.compacted, t.stamp = t.oldTopic.compacted(), plan.Stamp{LeaderEpoch: adoptedEpoch}
+	if t.mayPredate(b.cluster) {
 		t.stamp.AddToProducerID = producerShift
 	}
 	return t, exists, nil
@@ -144,18 +144,18 @@ func (b *planner) planTopic(t *topic) error {
 	if err != nil {
 		return err
 	}
-	for _, number := range t.old.numbers() {
+	for _, number := range t.numbers() {
 		if len(target.replicas[number]) == 0 {
 			return reinstate.Refuse("the old topic %s has partition %d, but the new one has only %s among the inputs. Start the brokers, "+
-				"raise it to %d with kafka-topics.sh --alter --partitions, and stop them again", t.Topic, number, words.Partitions(len(target.replicas)), t.old.partitionCount())
+				"raise it to %d with kafka-topics.sh --alter --partitions, and stop them again", t.Topic, number, words.Partitions(len(target.replicas)), t.partitionCount())
 		}
 	}
 	adopted := b.Plan.Adopted
 	adopted.AssignmentUnknown = adopted.AssignmentUnknown || !target.assigned
-	result := plan.AdoptedTopic{Name: t.Topic, OldID: t.old.id, NewID: t.newID, Stamp: t.stamp}
+	result := plan.AdoptedTopic{Name: t.Topic, OldID: t.id, NewID: t.newID, Stamp: t.stamp}
 	config := b.cluster.TopicConfig(t.Topic)
 	for _, number := range target.numbers() {
-		copies := t.old.copies[number]
+		copies := t.copies[number]
 		if len(copies) == 0 {
 			result.Empty = append(result.Empty, number)
 			continue
@@ -168,7 +168,7 @@ func (b *planner) planTopic(t *topic) error {
 		equal := reinstate.Equals(intact, reinstate.Best(intact))
 		best := slices.MinFunc(equal, func(a, b *incident.Copy) int { return cmp.Compare(a.Log.LogStartOffset, b.Log.LogStartOffset) })
 		equal = slices.DeleteFunc(equal, func(c *incident.Copy) bool { return c.Log.LogStartOffset != best.Log.LogStartOffset })
-		result.LeftOut = append(result.LeftOut, reinstate.Surpluses(b.Reader, t.old.found[best], best, copies)...)
+		result.LeftOut = append(result.LeftOut, reinstate.Surpluses(b.Reader, t.found[best], best, copies)...)
 		result.Expiry = reinstate.AddExpiry(b.Reader, result.Expiry, best, config.OnBroker(target.replicas[number][0].dir.Broker.ID), b.opt.Now)
 		result.Records += b.planPartition(t, target.replicas[number], best, equal)
 		result.Positions = append(result.Positions, b.positions(t, number, best.Log.LogEndOffset)...)
@@ -199,7 +199,7 @@ func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, e
 			source = equal[i]
 		}
 		root := b.ByDir[at.dir.Path]
-		log := reinstate.Read(b.Planner, b.rootOf(t.old.found[source], source), root, t.old.found[source], source)
+		log := reinstate.Read(b.Planner, b.rootOf(t.found[source], source), root, t.found[source], source)
 		log.Stamp(t.stamp)
 		log.Append(markers)
 		log.TopicID, log.HighWatermark, log.Compacted = t.newID, &log.End, t.compacted
@@ -209,7 +209,7 @@ func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, e
 		if at.current != nil && at.current.Log.LogEndOffset > 0 {
 			a.Loses = []plan.PlanLoss{{To: at.current.Log.LogEndOffset, Records: new(int64(0)), HeldBy: []int32{}, Note: "transaction markers only"}}
 		}
-		for _, c := range t.old.copies[log.Partition] {
+		for _, c := range t.copies[log.Partition] {
 			if c.Log.Partition.LogDir == at.dir {
 				a.AddEdits(reinstate.Remove(c.Log.Partition)...)
 			}
@@ -234,7 +234,7 @@ func (b *planner) endTransactions(t *topic, c *incident.Copy) []plan.NewBatch {
 	if c.Log.Txns == nil || len(c.Log.Txns.Open) == 0 {
 		return nil
 	}
-	current := *t.old.found[c]
+	current := *t.found[c]
 	if current.Cluster = b.cluster; t.stamp.AddToProducerID != 0 {
 		current.Cluster = nil // the current coordinators may know these ids as other producers
 	}

@@ -16,7 +16,7 @@ func (b *planner) positions(t *topic, number int32, end int64) (list []plan.Posi
 		if inc == nil {
 			continue
 		}
-		for _, c := range inc.Groups(b.Ctx).LastPositions(t.Topic, t.old.id, number) {
+		for _, c := range inc.Groups(b.Ctx).LastPositions(t.Topic, t.id, number) {
 			p := plan.Position{Group: strings.ToValidUTF8(c.Group, "\uFFFD"), Partition: number, Offset: min(c.Offset, end)}
 			if !utf8.ValidString(c.Group) {
 				p.GroupBytes = []byte(c.Group)

@@ -61,5 +61,5 @@ func (b *planner) chooseFeatures(remnants []remnant) error {
 }
 
 func (b *planner) anyDir(match func(*logdir.LogDir) bool) bool {
-	return slices.ContainsFunc(b.cluster.Brokers, func(node *logdir.Broker) bool { return slices.ContainsFunc(node.Dirs, match) })
+	return slices.ContainsFunc(b.Cluster.Brokers, func(node *logdir.Broker) bool { return slices.ContainsFunc(node.Dirs, match) })
 }

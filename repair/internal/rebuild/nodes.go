@@ -31,10 +31,10 @@ func newID() (id wire.UUID) {
 
 // identifyDirs notes the cluster id, and the directory.id that each log directory will have.
 func (b *planner) identifyDirs() error {
-	if b.clusterID = b.cluster.ID; b.clusterID == "" { // brokers before 2.4 do not store it
+	if b.clusterID = b.ID; b.clusterID == "" { // brokers before 2.4 do not store it
 		b.clusterID = newID().String()
 	}
-	for _, d := range b.cluster.LogDirs() {
+	for _, d := range b.LogDirs() {
 		if !d.HasMeta() || !d.Meta.HasNodeID {
 			return reinstate.Refuse("%s has no meta.properties that names its node. Repair that first with kafsck repair plan", d.Path)
 		}
@@ -61,7 +61,7 @@ func (b *planner) planNodes() {
 			Does: fmt.Sprintf("%s for controller %d, with the new metadata", actions.MetadataDir, c.ID),
 			Why:  "no intact and current copy of the cluster metadata is among the inputs"})
 	}
-	for _, node := range b.cluster.Brokers {
+	for _, node := range b.Cluster.Brokers {
 		for _, d := range node.Dirs {
 			root := b.ByDir[d.Path]
 			b.dependOn(root)
@@ -94,10 +94,10 @@ func (b *planner) dependOn(root *assemble.Target) {
 
 // controllerRoot returns the root for a controller's metadata log. A node that is not among the inputs gets a new one.
 func (b *planner) controllerRoot(id int32) *assemble.Target {
-	if node := b.cluster.Broker(id); node != nil {
+	if node := b.Broker(id); node != nil {
 		return b.ByDir[b.metadataHome(node).Path]
 	}
-	first := b.ByDir[b.cluster.Brokers[0].Dirs[0].Path].Spec
+	first := b.ByDir[b.Cluster.Brokers[0].Dirs[0].Path].Spec
 	folder := first.Path
 	for range strings.Split(first.Name, "/") {
 		folder = path.Dir(path.Clean(folder))
@@ -111,7 +111,7 @@ func (b *planner) controllerRoot(id int32) *assemble.Target {
 // metadataHome returns the log directory in which a node looks for its metadata log. It prefers a directory that still
 // has such a log, then the one that server.properties names, then one without partitions, and finally the node's first.
 func (b *planner) metadataHome(node *logdir.Broker) *logdir.LogDir {
-	_, configured := serverprops.Settings(b.cluster.OwnProperties[node].Values).Dirs()
+	_, configured := serverprops.Settings(b.OwnProperties[node].Values).Dirs()
 	for _, match := range []func(*logdir.LogDir) bool{
 		func(d *logdir.LogDir) bool { return d.Metadata != nil },
 		func(d *logdir.LogDir) bool { return configured != "" && path.Base(d.Path) == path.Base(configured) },

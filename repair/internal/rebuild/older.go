@@ -28,7 +28,7 @@ func (b *planner) remnants() (out []remnant, err error) {
 			continue
 		}
 		for _, cl := range inc.Clusters {
-			if cl.ID != b.cluster.ID && cl.ID != "" {
+			if cl.ID != b.ID && cl.ID != "" {
 				continue
 			}
 			r := remnant{cl.State, cl.Metadata, inc.IntactState(cl)}
@@ -52,7 +52,7 @@ func (b *planner) remnants() (out []remnant, err error) {
 	}
 	// The earlier copies may contain ZooKeeper's data without any broker directory.
 	if earlier := b.opt.Earlier; earlier != nil && !slices.ContainsFunc(earlier.Clusters, (*incident.Cluster).StateFromZooKeeper) {
-		state, err := earlier.StateInZooKeeper(b.cluster)
+		state, err := earlier.StateInZooKeeper(b.Cluster)
 		if state == nil {
 			return out, err
 		}

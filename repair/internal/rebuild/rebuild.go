@@ -21,9 +21,9 @@ import (
 // planner holds the state of one Plan call.
 type planner struct {
 	*assemble.Planner
-	inc     *incident.Incident
-	cluster *incident.Cluster
-	opt     reinstate.Options
+	inc *incident.Incident
+	*incident.Cluster
+	opt reinstate.Options
 	*plan.Rebuilt
 	release broker.Version // the oldest release that can run the result
 
@@ -48,7 +48,7 @@ func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Contro
 	if err != nil {
 		return nil, err
 	}
-	b := &planner{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, broker.Latest, opt.Now), inc.Case, opt.Typed), inc: inc, cluster: cl, opt: opt,
+	b := &planner{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, broker.Latest, opt.Now), inc.Case, opt.Typed), inc: inc, Cluster: cl, opt: opt,
 		Rebuilt: &plan.Rebuilt{TimeMs: opt.Now.UnixMilli(), Controllers: slices.Clone(controllers)}, olderTopicSettings: map[string][]kraft.ConfigChange{},
 		producerMargin: producerMargin, leads: map[int32]int{}, directoryIDs: map[*logdir.LogDir]wire.UUID{}, replaced: map[*logdir.Partition]bool{}, transactions: opentxn.Resolver{ReadOnly: true}}
 	b.AddBundles(inc.Case)
@@ -106,7 +106,7 @@ func (b *planner) plan() error {
 	}
 	b.takeOverOlder()
 	b.findHanging()
-	for _, node := range b.cluster.Brokers {
+	for _, node := range b.Cluster.Brokers {
 		if node.HasPartitions() {
 			result.Brokers = append(result.Brokers, node.ID)
 		}
@@ -119,7 +119,7 @@ func (b *planner) plan() error {
 // refuseRunning refuses the directories of a running node. Copies of running brokers are accepted, because without
 // metadata a killed broker cannot be distinguished from a running one.
 func (b *planner) refuseRunning() error {
-	for _, d := range b.cluster.LogDirs() {
+	for _, d := range b.LogDirs() {
 		if d.InUse() {
 			return &assemble.Running{Dir: d.Path}
 		}

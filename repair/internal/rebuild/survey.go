@@ -40,7 +40,7 @@ type diskPartition struct {
 
 // survey reads all partitions and groups them into topics.
 func (b *planner) survey() (topics []*diskTopic, err error) {
-	setAside, byKey := setAsideBrokers(b.cluster), map[[2]string]*diskTopic{}
+	setAside, byKey := setAsideBrokers(b.Cluster), map[[2]string]*diskTopic{}
 	for p := range b.inc.Partitions(b.Ctx) {
 		if b.opt.Seen != nil {
 			b.opt.Seen(p)

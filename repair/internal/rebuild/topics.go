@@ -105,7 +105,7 @@ func (b *planner) addTopic(t *diskTopic) error {
 		b.prepareDirs(t, d)
 		b.transactions.Add(d.Partition, d.asStarted())
 		if known != nil {
-			topic.Expiry = reinstate.AddExpiry(b.Reader, topic.Expiry, d.best[0], clusterstate.NewTopicConfig(b.older.State, b.cluster.Properties, t.name).OnBroker(p.Leader), b.opt.Now)
+			topic.Expiry = reinstate.AddExpiry(b.Reader, topic.Expiry, d.best[0], clusterstate.NewTopicConfig(b.older.State, b.Properties, t.name).OnBroker(p.Leader), b.opt.Now)
 		}
 	}
 	b.placeEmpty(topic.Partitions)
@@ -140,7 +140,7 @@ func (b *planner) assign(d *diskPartition, older *kraft.Change) (p plan.RebuiltP
 	if older != nil {
 		highest = max(highest, older.LeaderEpoch)
 		for _, id := range older.Replicas {
-			if b.cluster.Broker(id) != nil {
+			if b.Broker(id) != nil {
 				continue
 			}
 			if d == nil && (len(p.Replicas) == 0 || id == older.Leader) {
@@ -178,7 +178,7 @@ func (b *planner) absentTopics(onDisk []*diskTopic) (out []*diskTopic) {
 		absent := t.RemovedAt < 0 && !names[t.Name] && !clusterstate.IsStandIn(t.ID) && b.olderState(t, 0) != nil
 		for number := int32(0); absent && b.olderState(t, number) != nil; number++ {
 			replicas := b.olderState(t, number).Replicas
-			absent = len(replicas) > 0 && !slices.ContainsFunc(replicas, func(id int32) bool { return b.cluster.Broker(id) != nil })
+			absent = len(replicas) > 0 && !slices.ContainsFunc(replicas, func(id int32) bool { return b.Broker(id) != nil })
 		}
 		if absent {
 			out = append(out, &diskTopic{name: t.Name, id: t.ID})

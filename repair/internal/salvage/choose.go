@@ -33,8 +33,8 @@ func (w *partitionBuilder) chooseReference() {
 // leaderOrNewest returns the leader's copy, or else the best one, and the reason.
 func (w *partitionBuilder) leaderOrNewest(usable []*source) (*source, string) {
 	r := &w.p.Ruling
-	live := where(usable, func(x *source) bool { return x.copy.State == replica.Live && !x.copy.Extra })
-	leader, found := lists.Find(live, func(x *source) bool { return r.Leader != nil && x.copy.Broker == *r.Leader })
+	live := where(usable, func(x *source) bool { return x.Copy.State == replica.Live && !x.Extra })
+	leader, found := lists.Find(live, func(x *source) bool { return r.Leader != nil && x.Broker == *r.Leader })
 	// The leader is guessed from the latest epochs, so one flipped bit in a header may have decided the guess.
 	flipped := slices.ContainsFunc(usable, func(x *source) bool { return w.latestCredibleEpoch(x) != x.Lineage.Latest() })
 	why, doubt := r.Why, words.If(r.Judged, "", "; "+r.Reason)
@@ -60,7 +60,7 @@ func where(list []*source, keep func(*source) bool) []*source {
 
 // compareCopies orders copies from the best to the worst.
 func (w *partitionBuilder) compareCopies(a, b *source) int {
-	return cmp.Or(w.compareHistories(a, b), w.compareDamage(a, b), cmp.Compare(a.Usable.From, b.Usable.From), cmp.Compare(a.copy.Index, b.copy.Index))
+	return cmp.Or(w.compareHistories(a, b), w.compareDamage(a, b), cmp.Compare(a.Usable.From, b.Usable.From), cmp.Compare(a.Index, b.Index))
 }
 
 // compareHistories puts live copies first, then later epochs, then longer logs. Only usable batches count, because
@@ -97,7 +97,7 @@ func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 		if said := epochs.EpochFor(r.From); said < 0 || said != epochs.EpochFor(r.To-1) {
 			return e
 		}
-		if w.Find(x.copy.Log, r.From, func(b *replica.Block) bool { return placement.Flawless(b) && b.Next() != r.To }) != nil {
+		if w.Find(x.Copy.Log, r.From, func(b *replica.Block) bool { return placement.Flawless(b) && b.Next() != r.To }) != nil {
 			return e
 		}
 		rest = max(rest, epochs.EpochFor(r.From))

@@ -36,18 +36,18 @@ func (w *partitionBuilder) noteRevivedKeys() {
 				spans = append(spans, replica.Span{From: r.from, To: r.to})
 			}
 		}
-		r, err := diff.Revived(w.ref.copy.Content(), x.copy.Content(), spans, assemble.ActiveBase(w.ref.copy.Log))
+		r, err := diff.Revived(w.ref.Content(), x.Content(), spans, assemble.ActiveBase(w.ref.Copy.Log))
 		if !w.Check(err) {
 			return
 		}
 		r.Transactions = 0 // their markers were added to the result; see trackTxn
 		if said := assemble.DescribeRevival(r, x.name()); said != "" {
 			w.Revives = true
-			w.note("%s; --prefer %s uses that copy, including its tombstones", said, x.copy.Broker.Name)
+			w.note("%s; --prefer %s uses that copy, including its tombstones", said, x.Broker.Name)
 		} else if x.cleanedFurther {
 			w.Revives = true
 			w.note("%s is more compacted and lacks values that the result has. Their tombstones may have been in the damaged bytes, so deleted keys may come "+
-				"back; --prefer %s uses that copy instead", x.name(), x.copy.Broker.Name)
+				"back; --prefer %s uses that copy instead", x.name(), x.Broker.Name)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func (w *partitionBuilder) findVanished(x *source) {
 
 // atRest reports whether the cleaner was certainly idle when the copy was made. Otherwise an index and its .log may
 // date from different moments.
-func (x *source) atRest() bool { return !x.Swapped && !x.copy.Hot() }
+func (x *source) atRest() bool { return !x.Swapped && !x.Hot() }
 
 // lostBatchIn reports whether an index shows that the copy once had a batch in the hole [from, to).
 func (x *source) lostBatchIn(from, to int64) bool {

@@ -329,7 +329,7 @@ func (c *comparison) proven(o *offer, sharedAfter bool) bool {
 	w, x := c.w, c.x
 	accepted := splice.Enclosed | splice.SameLeader | splice.Checkpoint | splice.Continuation
 	// The reference's own .deleted segments need no proof if they end where its log begins.
-	if !x.sharesBatch && o.hole.Head && x.copy.State == replica.Deleted && x.Partition == w.ref.Partition && x.Usable.To == o.hole.To {
+	if !x.sharesBatch && o.hole.Head && x.Copy.State == replica.Deleted && x.Partition == w.ref.Partition && x.Usable.To == o.hole.To {
 		accepted = splice.Compatible
 	}
 	return !o.suspectEpoch && accepted&w.target.Prove(splice.Offer{

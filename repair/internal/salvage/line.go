@@ -52,7 +52,7 @@ type partitionBuilder struct {
 
 // source is one copy of the partition.
 type source struct {
-	copy *incident.Copy
+	*incident.Copy
 	*placement.Log
 	t     *assemble.Target
 	index int // index in SalvagedPartition.Copies
@@ -89,7 +89,7 @@ func (w *partitionBuilder) collectSources() bool {
 			continue
 		}
 		entry := plan.SalvagedOf{Broker: c.Broker.Name, State: string(c.State), Dir: c.Dir}
-		x := &source{copy: c, index: len(w.Copies)}
+		x := &source{Copy: c, index: len(w.Copies)}
 		switch {
 		case c.Err != nil:
 			entry.Error = c.Err.Error()
@@ -182,7 +182,7 @@ func (w *partitionBuilder) startFromReference() {
 	if x.LogStartSource != "segment" && x.rank < 2 {
 		w.logStart = x.LogStartOffset
 	}
-	if start, known := assemble.RecoverLogStart(w.p, x.copy); known {
+	if start, known := assemble.RecoverLogStart(w.p, x.Copy); known {
 		w.logStart = start
 	}
 	at, damaged := x.Segments[0].BaseOffset, false
@@ -245,14 +245,14 @@ func (w *partitionBuilder) compareValues() {
 		if o == w.ref || o.rank > 0 {
 			continue
 		}
-		differences, err := diff.Pair(w.ref.copy.Content(), o.copy.Content(), diff.Options{Ruler: 0, Compacted: true})
+		differences, err := diff.Pair(w.ref.Content(), o.Content(), diff.Options{Ruler: 0, Compacted: true})
 		w.Check(err)
 		for _, d := range differences {
 			switch n := len(w.holes); {
 			case d.Kind != diff.RecordLoss:
 			case d.Bad == 0:
 				w.losses = append(w.losses, replica.Span{From: d.From, To: d.To})
-			case d.Bad == 1 && n > 0 && d.From < w.holes[n-1].From && !epochfile.IsDamaged(o.copy.Log):
+			case d.Bad == 1 && n > 0 && d.From < w.holes[n-1].From && !epochfile.IsDamaged(o.Copy.Log):
 				o.cleanedFurther = true // the tombstone that this copy has applied may be in the reference's damaged bytes
 			}
 		}
@@ -282,7 +282,7 @@ func (w *partitionBuilder) findLaterEpochs() {
 	// A leader that has written nothing began its epoch at its log end offset, provided that the log has not lost its
 	// end since.
 	c := epochfile.NewestLeadership(w.p)
-	if c != nil && !w.p.Stale && !c.Uncertain && !w.lostItsEnd() && len(target.Later) == 0 && x.copy.State == replica.Live && x.copy.Broker.Known && c.Leader == x.copy.Broker.ID && c.LeaderEpoch > newest {
+	if c != nil && !w.p.Stale && !c.Uncertain && !w.lostItsEnd() && len(target.Later) == 0 && x.Copy.State == replica.Live && x.Broker.Known && c.Leader == x.Broker.ID && c.LeaderEpoch > newest {
 		target.Later = append(target.Later, epoch.Entry{Epoch: c.LeaderEpoch, StartOffset: w.end()})
 	}
 }
@@ -318,7 +318,7 @@ func (w *partitionBuilder) end() int64 {
 func (w *partitionBuilder) survey() {
 	var copies []*replica.Log
 	for _, x := range w.sources {
-		copies = append(copies, x.copy.Log)
+		copies = append(copies, x.Copy.Log)
 	}
 	var logs []*placement.Log
 	logs, w.compacted, w.lastWide = placement.Survey(w.Reader, copies, w.hasCompactPolicy())

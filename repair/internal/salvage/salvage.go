@@ -203,8 +203,8 @@ func (w *partitionBuilder) hasCompactPolicy() bool {
 
 // name returns the name of the copy for use in messages.
 func (x *source) name() string {
-	name := "broker " + x.copy.Broker.Name
-	switch s := string(x.copy.State); s {
+	name := "broker " + x.Broker.Name
+	switch s := string(x.Copy.State); s {
 	case "live":
 	case "future", "delete", "stray":
 		name += " (-" + s + ")"

@@ -77,7 +77,7 @@ func (w *partitionBuilder) listChangedTxns() {
 // certainly unchanged.
 func (w *partitionBuilder) eachSourceTxn(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) {
 	for _, s := range w.sources {
-		markers := assemble.DamagedMarkers(w.Reader, s.copy.Log)
+		markers := assemble.DamagedMarkers(w.Reader, s.Copy.Log)
 		for t := range logread.Each(w.Reader, s.Transactions(w.Ctx)) {
 			if t.First < 0 || t.Last < t.First || t.Segment < 0 || !s.holds(&replica.Block{Segment: t.Segment, Position: t.Position}) {
 				continue

@@ -64,11 +64,11 @@ func (w *partitionBuilder) layOut() {
 				lastGap = b.Base
 			}
 		}
-		o.segments.At(w.segmentFor(x, &b, limit)).Add(w.Piece(x.copy, x.Stored(placement.ExtentOf(&b))[0]))
+		o.segments.At(w.segmentFor(x, &b, limit)).Add(w.Piece(x.Copy, x.Stored(placement.ExtentOf(&b))[0]))
 		o.count(&b, lastGap)
 		o.lastBlock, o.lastSource = &b, x
 	}
-	active := assemble.ActiveBase(w.ref.copy.Log)
+	active := assemble.ActiveBase(w.ref.Copy.Log)
 	if o.lastBlock == nil {
 		o.end = max(active, min(w.logStart, math.MaxInt64-1))
 		o.segments.At(o.end)
@@ -158,7 +158,7 @@ func (w *partitionBuilder) planFiles() {
 	o := &w.result
 	w.chooseLogStart()
 	p := w.p
-	cache := epochfile.ForNewLog(w.Reader, p, w.ref.copy, o.lineage, o.start, o.end, o.startLine != nil)
+	cache := epochfile.ForNewLog(w.Reader, p, w.ref.Copy, o.lineage, o.start, o.end, o.startLine != nil)
 	r := w.rootFor(p, w.ref)
 	r.dirs[p.Name] = true
 	n := assemble.NewLog{Topic: p.Topic, Partition: p.Number, TopicID: p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: len(o.seen) > 0}
@@ -219,7 +219,7 @@ func (w *partitionBuilder) chooseLogStart() {
 	if x.LogStartSource == "epoch-file" {
 		v, ok = x.LogStartOffset, true
 	}
-	if start, known := assemble.RecoverLogStart(w.p, w.ref.copy); known {
+	if start, known := assemble.RecoverLogStart(w.p, w.ref.Copy); known {
 		v, ok = start, true
 	}
 	switch {
@@ -242,7 +242,7 @@ func (w *partitionBuilder) chooseHighWatermark() {
 		if h == nil || x.rank > 1 || x.Usable.From >= x.Usable.To || *h <= x.Usable.From {
 			continue
 		}
-		if w.Find(x.copy.Log, min(*h, x.Usable.To)-1, x.holds) == nil {
+		if w.Find(x.Copy.Log, min(*h, x.Usable.To)-1, x.holds) == nil {
 			continue
 		}
 		w.noteFormerEnd(*h, "the high watermark of "+x.name())

@@ -49,7 +49,7 @@ func (w *Watcher) checkSequence(p *Producer, position int64, h *batch.Header) {
 	if ahead >= 1<<30 {
 		kind = anomaly.SequenceRepeat
 	}
-	if !w.log.Anomalies.Room(kind) {
+	if !w.Anomalies.Room(kind) {
 		return
 	}
 	detail := fmt.Sprintf("producer %d, epoch %d (%s): %d sequence numbers are missing", h.ProducerID, h.ProducerEpoch, last, ahead)
@@ -58,7 +58,7 @@ func (w *Watcher) checkSequence(p *Producer, position int64, h *batch.Header) {
 	}
 	a := w.batchAnomaly(kind, position, h)
 	a.Want, a.Got, a.Detail = fmt.Sprintf("sequence %d", want), fmt.Sprintf("sequence %d", h.BaseSequence), detail
-	w.log.Anomalies.Add(a)
+	w.Anomalies.Add(a)
 }
 
 // checkMarker compares a marker with its producer's state before that marker.
@@ -71,22 +71,22 @@ func (w *Watcher) checkMarker(p *Producer, position int64, h *batch.Header, c *b
 	if h.ProducerEpoch < p.ProducerEpoch && p.lastEvent() >= 0 && !w.forgotten(p, h) {
 		w.reportEpochBack(p, position, h, "marker")
 	}
-	if p.LastMarker >= 0 && c.CoordinatorEpoch < p.CoordinatorEpoch && w.log.Anomalies.Room(anomaly.CoordinatorEpochBack) {
+	if p.LastMarker >= 0 && c.CoordinatorEpoch < p.CoordinatorEpoch && w.Anomalies.Room(anomaly.CoordinatorEpochBack) {
 		a := w.batchAnomaly(anomaly.CoordinatorEpochBack, position, h)
 		a.Want, a.Got = fmt.Sprintf("coordinator epoch %d or above", p.CoordinatorEpoch), fmt.Sprint(c.CoordinatorEpoch)
 		a.Detail = fmt.Sprintf("producer %d, epoch %d, previous marker at offset %d", h.ProducerID, h.ProducerEpoch, p.LastMarker)
-		w.log.Anomalies.Add(a)
+		w.Anomalies.Add(a)
 	}
 }
 
 func (w *Watcher) reportEpochBack(p *Producer, position int64, h *batch.Header, what string) {
-	if !w.log.Anomalies.Room(anomaly.ProducerEpochBack) {
+	if !w.Anomalies.Room(anomaly.ProducerEpochBack) {
 		return
 	}
 	a := w.batchAnomaly(anomaly.ProducerEpochBack, position, h)
 	a.Want, a.Got = fmt.Sprintf("producer epoch %d or above", p.ProducerEpoch), fmt.Sprint(h.ProducerEpoch)
 	a.Detail = fmt.Sprintf("%s of producer %d, which already used epoch %d at offset %d", what, h.ProducerID, p.ProducerEpoch, p.lastEvent())
-	w.log.Anomalies.Add(a)
+	w.Anomalies.Add(a)
 }
 
 // forgotten reports whether the broker may have forgotten the producer before it accepted a batch. That happens
@@ -110,13 +110,13 @@ func (w *Watcher) reportOverflow() {
 	}
 	a := w.newAnomaly(anomaly.ProducersNotCompared)
 	a.Position, a.Detail = -1, fmt.Sprintf("the log has more than %d producers, so the rest of them and the later .txnindex and .snapshot files were not checked", maxProducers())
-	w.log.SkipCheck(w.log.Partition.Dir, a.Detail)
-	w.log.Anomalies.Add(a)
+	w.SkipCheck(w.Partition.Dir, a.Detail)
+	w.Anomalies.Add(a)
 }
 
 // reportInvalidMarker reports a control batch that has a producer id but is not a transaction marker.
 func (w *Watcher) reportInvalidMarker(position int64, h *batch.Header, raw []byte) {
-	if !w.log.Anomalies.Room(anomaly.MarkerInvalid) {
+	if !w.Anomalies.Room(anomaly.MarkerInvalid) {
 		return
 	}
 	a := w.batchAnomaly(anomaly.MarkerInvalid, position, h)
@@ -134,5 +134,5 @@ func (w *Watcher) reportInvalidMarker(position int64, h *batch.Header, raw []byt
 		break
 	}
 	a.Detail = fmt.Sprintf("producer %d, epoch %d", h.ProducerID, h.ProducerEpoch)
-	w.log.Anomalies.Add(a)
+	w.Anomalies.Add(a)
 }

@@ -62,7 +62,7 @@ func (q *snapshotQueue) checkUpTo(w *Watcher, last int64) error {
 		f := q.list[0]
 		q.list = q.list[1:]
 		q.next()
-		if err := w.checkSnapshot(f, startsSegment(w.log, f.BaseOffset)); err != nil {
+		if err := w.checkSnapshot(f, startsSegment(w.Log, f.BaseOffset)); err != nil {
 			return err
 		}
 	}
@@ -75,7 +75,7 @@ func (q *snapshotQueue) checkRest(w *Watcher) error {
 	for len(q.list) > 0 {
 		f := q.list[0]
 		q.list = q.list[1:]
-		ends := f.BaseOffset == w.state.Next || startsSegment(w.log, f.BaseOffset)
+		ends := f.BaseOffset == w.state.Next || startsSegment(w.Log, f.BaseOffset)
 		if err := w.checkSnapshot(f, q.at != math.MaxInt64 && ends); err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func (w *Watcher) checkSnapshot(f *logdir.File, compare bool) error {
 	if err != nil {
 		return err
 	}
-	log := w.log
+	log := w.Log
 	if p := snap.Problem; p != nil {
 		if p.Limit() {
 			log.NotCompared(w.seg, f, p.Position, p.Error())
@@ -193,10 +193,10 @@ func (c *snapshotComparison) finish() {
 		}
 	}
 	for _, a := range c.wrong {
-		w.log.Anomalies.Add(a)
+		w.Anomalies.Add(a)
 	}
 	if len(c.wrong) == watch.MaxBadEntries {
-		w.log.NotCompared(w.seg, f, c.wrong[watch.MaxBadEntries-1].Position, fmt.Sprintf("the check stopped after %d wrong producers", watch.MaxBadEntries))
+		w.NotCompared(w.seg, f, c.wrong[watch.MaxBadEntries-1].Position, fmt.Sprintf("the check stopped after %d wrong producers", watch.MaxBadEntries))
 	}
 }
 

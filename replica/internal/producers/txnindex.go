@@ -24,7 +24,7 @@ func (w *Watcher) beginTxns(s *logdir.Segment) error {
 			a := w.newAnomaly(anomaly.TxnIndexMalformed)
 			a.File, a.Position, a.Length = f, f.Size-n, n
 			a.Want, a.Got, a.Detail = fmt.Sprintf("a multiple of %d bytes", segment.TxnEntrySize), humanize.Comma(f.Size)+" bytes", "the last entry is incomplete, and Kafka ignores it"
-			w.log.Anomalies.Add(a)
+			w.Anomalies.Add(a)
 		}
 	}
 	return w.nextTxn()
@@ -78,9 +78,9 @@ func (w *Watcher) txnAnomaly(kind anomaly.Kind, want, got, why string) anomaly.A
 // badTxn reports the current .txnindex entry as wrong.
 func (w *Watcher) badTxn(kind anomaly.Kind, want, got, why string) {
 	c := &w.txns
-	w.log.Anomalies.Add(w.txnAnomaly(kind, want, got, why))
+	w.Anomalies.Add(w.txnAnomaly(kind, want, got, why))
 	if w.txnsBad++; w.txnsBad == watch.MaxBadEntries {
-		w.log.NotCompared(w.seg, c.File, c.Entry.Pos(), fmt.Sprintf("the check stopped after %d wrong entries", watch.MaxBadEntries))
+		w.NotCompared(w.seg, c.File, c.Entry.Pos(), fmt.Sprintf("the check stopped after %d wrong entries", watch.MaxBadEntries))
 		c.Stop()
 	}
 }
@@ -113,7 +113,7 @@ func (w *Watcher) checkTxns(h *batch.Header, last int64, done *completed) error 
 		return nil
 	}
 	kind := anomaly.TxnIndexMismatch
-	if !c.OK && !w.log.Closed(w.seg) {
+	if !c.OK && !w.Closed(w.seg) {
 		kind = anomaly.TxnIndexBehind
 	}
 	a := w.newAnomaly(kind)
@@ -133,7 +133,7 @@ func (w *Watcher) checkTxns(h *batch.Header, last int64, done *completed) error 
 // batch. If next shows that the marker's own offset is wrong, nothing is reported.
 func (w *Watcher) reportHeld(next int64) {
 	if next >= w.held.To {
-		w.log.Anomalies.Add(*w.held)
+		w.Anomalies.Add(*w.held)
 	}
 	w.held = nil
 }
@@ -232,7 +232,7 @@ func (w *Watcher) checkLaterStarts(h *batch.Header, last int64) {
 // after an unclean shutdown, because the end of that segment may be lost and recovery rebuilds its index.
 func (w *Watcher) endLater() {
 	for _, l := range w.later {
-		if w.log.Closed(w.seg) || w.log.Partition.LogDir.CleanShutdown {
+		if w.Closed(w.seg) || w.Partition.LogDir.CleanShutdown {
 			w.reportMissingStart(l)
 		}
 	}
@@ -243,7 +243,7 @@ func (w *Watcher) endLater() {
 // or damaged.
 func (w *Watcher) reportMissingStart(l laterStart) {
 	if w.state.Complete && !w.state.wentBackwards && !w.damaged {
-		w.log.Anomalies.Add(l.mismatch)
+		w.Anomalies.Add(l.mismatch)
 	}
 }
 
@@ -264,13 +264,13 @@ func (w *Watcher) endTxns() error {
 	for c.OK {
 		want := fmt.Sprintf("last offset below %d, the end of the segment", w.state.Next)
 		switch {
-		case !w.log.Closed(w.seg):
+		case !w.Closed(w.seg):
 			if w.txnsStale++; w.txnsStale == 1 {
 				first = c.Entry.Number
 			}
 		case w.state.Complete:
 			w.badTxn(anomaly.TxnIndexMismatch, want, fmt.Sprint(c.Entry.LastOffset), "the entry refers to an offset after this segment")
-		case w.prevEnd == w.log.Segments[w.seg].Log.Size:
+		case w.prevEnd == w.Segments[w.seg].Log.Size:
 			w.reportLostMarker()
 		}
 		if w.txnsStale > watch.MaxBadEntries {
@@ -285,7 +285,7 @@ func (w *Watcher) endTxns() error {
 		a.File, a.Position = c.File, first*segment.TxnEntrySize
 		a.Length = c.File.Size - a.Position
 		a.Detail = "these entries describe transactions after the log end offset"
-		w.log.Anomalies.Add(a)
+		w.Anomalies.Add(a)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 
 // Watcher rebuilds the producer state during a walk, and compares the .snapshot and .txnindex files with it.
 type Watcher struct {
-	log         *watch.Log
+	*watch.Log
 	state       *Producers
 	floor       int64 // the checkpointed log start offset; Kafka's recovery ignores batches below it
 	seg         int
@@ -35,7 +35,7 @@ type Watcher struct {
 
 // NewWatcher returns a watcher that adds what it finds to l.Anomalies. Close must be called after the walk.
 func NewWatcher(l *watch.Log) *Watcher {
-	w := &Watcher{log: l, state: newProducers(), floor: l.CheckpointedStart, nextLater: math.MaxInt64}
+	w := &Watcher{Log: l, state: newProducers(), floor: l.CheckpointedStart, nextLater: math.MaxInt64}
 	w.snaps.collect(l)
 	w.state.share = budget.PerJob(manyProducers)
 	return w
@@ -57,7 +57,7 @@ func (w *Watcher) Begin(seg int) error {
 	if w.state.Overflow {
 		return nil
 	}
-	return w.beginTxns(w.log.Segments[seg])
+	return w.beginTxns(w.Segments[seg])
 }
 
 // Message implements watch.Watcher.
@@ -73,7 +73,7 @@ func (w *Watcher) Message(position, size int64, h *batch.LegacyHeader) error {
 
 // advance records the offsets of a batch, and notes if the log's first batch starts after its segment does.
 func (w *Watcher) advance(base, last int64, hasAllRecords bool) {
-	if w.state.First < 0 && base > w.log.Segments[0].BaseOffset {
+	if w.state.First < 0 && base > w.Segments[0].BaseOffset {
 		w.state.Complete = false
 	}
 	w.state.advance(base, last, hasAllRecords)
@@ -131,7 +131,7 @@ func (w *Watcher) Batch(position int64, h *batch.Header, raw []byte) error {
 
 // End implements watch.Watcher.
 func (w *Watcher) End(seg int) error {
-	if w.prevEnd < w.log.Segments[seg].Log.Size {
+	if w.prevEnd < w.Segments[seg].Log.Size {
 		w.state.Complete, w.damaged = false, true // the segment ends with unreadable bytes
 		w.state.breaks++
 	}
@@ -142,7 +142,7 @@ func (w *Watcher) End(seg int) error {
 	if err := w.endTxns(); err != nil {
 		return err
 	}
-	if seg == len(w.log.Segments)-1 {
+	if seg == len(w.Segments)-1 {
 		w.reportOverflow()
 		return w.snaps.checkRest(w)
 	}
