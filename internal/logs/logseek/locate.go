@@ -19,14 +19,7 @@ type Location struct {
 // Locate finds a target like Seek, but returns only its position, for callers that read the batches
 // themselves. bounds are known frame boundaries of the current segment.
 func (l Log) Locate(ctx context.Context, t Target, bounds []int64) (Location, error) {
-	current := l.At
-	switch t.Kind {
-	case Offset:
-		l.At = l.SegmentOf(t.N)
-	case Time:
-		l.At = l.segmentOfTime(ctx, t.N)
-	}
-	if l.At != current {
+	if l.moveTo(ctx, t) {
 		bounds = nil
 	}
 	f, err := Open(ctx, l.File())
@@ -60,4 +53,16 @@ func (l Log) locateFrom(f *File, from int64, t Target) (Location, error) {
 func overshoots(from int64, fr *Frame, t Target) bool {
 	first, _ := fr.Offsets()
 	return from > 0 && fr.Pos == from && (t.Kind == Time || t.Kind == Offset && first > t.N)
+}
+
+// moveTo selects the segment that has the target, and reports whether that is another one.
+func (l *Log) moveTo(ctx context.Context, t Target) (moved bool) {
+	current := l.At
+	switch t.Kind {
+	case Offset:
+		l.At = l.SegmentOf(t.N)
+	case Time:
+		l.At = l.segmentOfTime(ctx, t.N)
+	}
+	return l.At != current
 }

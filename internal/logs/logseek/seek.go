@@ -137,14 +137,7 @@ func (w *Window) extend(f *Frame, limit int) bool {
 
 // Seek reads the frames around a target. bounds are known frame boundaries of the current segment.
 func (l Log) Seek(ctx context.Context, t Target, bounds []int64) (*Window, error) {
-	current := l.At
-	switch t.Kind {
-	case Offset:
-		l.At = l.SegmentOf(t.N)
-	case Time:
-		l.At = l.segmentOfTime(ctx, t.N)
-	}
-	if l.At != current {
+	if l.moveTo(ctx, t) {
 		bounds = nil
 	}
 	f, err := Open(ctx, l.File())
