@@ -19,8 +19,7 @@ func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 	clusters := map[string][]string{}
 	for _, d := range b.Dirs {
 		if d.HasMeta() && d.Meta.ClusterID != "" {
-			id := d.Meta.ClusterID
-			lists.AppendAt(clusters, id, d.Path)
+			lists.AppendAt(clusters, d.Meta.ClusterID, d.Path)
 		}
 	}
 	if len(clusters) > 1 {

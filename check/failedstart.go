@@ -32,8 +32,7 @@ func LastStarts(files []*serverlog.File, guess func(*serverlog.File) string) (li
 	for _, f := range files {
 		folder, name := filepath.Split(f.Name)
 		name, _, _ = strings.Cut(name, ".log")
-		key := fmt.Sprint(folder, name, f.Told)
-		lists.AppendAt(series, key, f)
+		lists.AppendAt(series, fmt.Sprint(folder, name, f.Told), f)
 	}
 	byBroker := map[[2]string][]*serverlog.File{}
 	for _, key := range lists.SortedKeys(series) {

@@ -271,6 +271,5 @@ func (p *replayer) feature(at origin, b *schema.Struct) {
 	} else {
 		c.Level = int16(b.Int("featureLevel"))
 	}
-	name := b.Text("name")
-	lists.AppendAt(p.Features, name, c)
+	lists.AppendAt(p.Features, b.Text("name"), c)
 }

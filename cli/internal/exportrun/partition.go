@@ -53,17 +53,18 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	}
 	out.Broker, out.State, out.Dir, out.Why = c.Broker, c.State, c.Dir, why
 	out.From, out.To, out.LogEnd = c.Log.LogStartOffset, c.Log.LogEndOffset, c.Log.LogEndOffset
-	if !o.Offsets.Given && !o.BelowStart {
+	offsets := &o.Offsets
+	if !offsets.Given && !o.BelowStart {
 		out.BelowStart = p.EarlierOf(c, out.From).From < out.From
 	}
-	if o.Offsets.Given {
-		out.From, out.To = max(o.Offsets.First, 0), out.LogEnd
-		if o.Offsets.Last < math.MaxInt64 {
-			out.To = min(out.To, o.Offsets.Last+1)
+	if offsets.Given {
+		out.From, out.To = max(offsets.First, 0), out.LogEnd
+		if offsets.Last < math.MaxInt64 {
+			out.To = min(out.To, offsets.Last+1)
 		}
 	}
 	if o.BelowStart {
-		if out.To = min(out.To, c.Log.LogStartOffset); !o.Offsets.Given {
+		if out.To = min(out.To, c.Log.LogStartOffset); !offsets.Given {
 			out.From = 0
 		}
 	}
@@ -99,7 +100,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	if sources = x.collectedPart(p, sources); len(sources) == 0 {
 		return nil
 	}
-	if out.From < sources[0].From && o.Offsets.Given && c.Log.Partition.Collected == nil {
+	if out.From < sources[0].From && offsets.Given && c.Log.Partition.Collected == nil {
 		out.Gone = replica.Span{From: out.From, To: sources[0].From}
 	}
 	out.From = sources[0].From

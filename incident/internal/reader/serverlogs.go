@@ -20,6 +20,7 @@ import (
 func indexServerLogs(inc *model.Inputs) {
 	inc.Lines = model.ServerLines{ByPartition: map[model.ClusterPartition][]model.LogLine{}, Others: map[*model.Cluster][]model.LogLine{}}
 	used := map[*model.Cluster][]*serverlog.File{}
+	lines := &inc.Lines
 	for _, f := range inc.Options.ServerLogs {
 		if f.Err != nil {
 			inc.AddError(f.Name, fmt.Errorf("server log: %w; the %d lines before the error were used", f.Err, f.Lines))
@@ -47,12 +48,12 @@ func indexServerLogs(inc *model.Inputs) {
 				l.Topic = names[l.TopicID]
 			}
 			if l.Topic == "" {
-				lists.AppendAt(inc.Lines.Others, cl, l)
+				lists.AppendAt(lines.Others, cl, l)
 				about += model.BoolToInt(l.Kind == serverlog.DiskFull)
 				continue
 			}
 			k := model.ClusterPartition{Cluster: cl, Name: fmt.Sprintf("%s-%d", l.Topic, l.Partition)}
-			lists.AppendAt(inc.Lines.ByPartition, k, l)
+			lists.AppendAt(lines.ByPartition, k, l)
 			if known[k.Name] {
 				about++
 			}
@@ -63,12 +64,12 @@ func indexServerLogs(inc *model.Inputs) {
 		}
 	}
 	for _, cl := range inc.Clusters {
-		inc.Lines.FailedStarts = append(inc.Lines.FailedStarts, failedStarts(cl, used[cl])...)
+		lines.FailedStarts = append(lines.FailedStarts, failedStarts(cl, used[cl])...)
 	}
-	for _, list := range inc.Lines.ByPartition {
+	for _, list := range lines.ByPartition {
 		sortLines(list)
 	}
-	for _, list := range inc.Lines.Others {
+	for _, list := range lines.Others {
 		sortLines(list)
 	}
 }

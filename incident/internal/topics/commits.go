@@ -324,13 +324,11 @@ func (s *commitStore) index() {
 		for part := range lists.Pointers(s.parts) {
 			for i := range part.n {
 				r := part.at(i)
-				n := s.log(r)
-				lists.AppendAt(s.byName, n, r)
+				lists.AppendAt(s.byName, s.log(r), r)
 			}
 		}
 		for _, r := range s.positions {
-			n := s.log(r)
-			lists.AppendAt(s.positionsName, n, r)
+			lists.AppendAt(s.positionsName, s.log(r), r)
 		}
 	})
 }

@@ -357,8 +357,7 @@ func (vs GroupViews) logs() map[nameAndNumber][]uint32 {
 	if l.byLog == nil {
 		l.byLog = map[nameAndNumber][]uint32{}
 		for i := range l.placed {
-			n := l.store.log(l.placed[i].row)
-			lists.AppendAt(l.byLog, n, uint32(i))
+			lists.AppendAt(l.byLog, l.store.log(l.placed[i].row), uint32(i))
 		}
 	}
 	return l.byLog
