@@ -39,7 +39,12 @@ def rows(page: Any, table: str) -> list[list[str]]:
 
 
 def number(cell: str) -> int:
-    return int(cell.strip("()").replace(",", ""))
+    return int(cell.removesuffix(" internal").replace(",", ""))
+
+
+def cell_of(name: str, records: int) -> str:
+    """Format a count as the tables do, which mark the records of Kafka's own topics."""
+    return f"{records:,} internal" if records and name.startswith("__") else f"{records:,}"
 
 
 class ReportPage(unittest.TestCase):
@@ -90,7 +95,8 @@ class ReportPage(unittest.TestCase):
                 records = loss["dataRecords"] - loss["abortedRecords"]
                 counts[0] += records
                 counts[1] += records if loss["heldBy"] else 0
-            self.assertEqual({r[0]: [number(r[1]), number(r[2])] for r in rows(page, table) if r[1] not in ("0", "?")}, want)
+            cells = {name: [cell_of(name, n) for n in counts] for name, counts in want.items()}
+            self.assertEqual({r[0]: r[1:3] for r in rows(page, table) if r[1] not in ("0", "?")}, cells)
         crashed = {line["partition"] for line in lines if line["type"] == "crash" and line["undetermined"]}
         self.assertEqual({r[0] for r in rows(page, "partitions") if r[1] == "?"}, crashed)
         readers = {(group["group"], loss["partition"]) for loss in losses for group in loss["groups"]}
@@ -104,6 +110,7 @@ class ReportPage(unittest.TestCase):
         page = self.open("incident")
         listed = rows(page, "partitions")
         lost = [number(r[1]) for r in listed if r[1] != "?"]
+        self.assertTrue(any(r[1].endswith(" internal") for r in listed))
         for descending in (False, True):
             page.click("#partitions th:nth-child(2) button")
             self.assertEqual([number(r[1]) for r in rows(page, "partitions") if r[1] != "?"], sorted(lost, reverse=descending))

@@ -8,7 +8,8 @@ function sortBy(table, heading) {
   for (const other of heading.parentNode.cells) other.ariaSort = null;
   heading.ariaSort = sign > 0 ? "ascending" : "descending";
   const body = table.tBodies[0];
-  const rows = [...body.rows].map(row => [row.cells[heading.cellIndex].textContent.replace(/[,()]/g, ""), row]);
+  // The collator compares digits by their value, so "820 internal" and "80+" sort as numbers once the commas are gone.
+  const rows = [...body.rows].map(row => [row.cells[heading.cellIndex].textContent.replaceAll(",", ""), row]);
   rows.sort((a, b) => sign * collator.compare(a[0], b[0]));
   body.replaceChildren();
   for (const [, row] of rows) body.append(row);
