@@ -20,8 +20,7 @@ func CrashHappened(e *verdict.CrashEvent) string {
 		return "ZooKeeper's data is older than the disks, and it expired the sessions of " + brokerIDs(e.Brokers()) +
 			". That follows a restore of ZooKeeper from a backup, and also a crash of the brokers"
 	}
-	who := brokerIDs(e.Brokers()) + " went down without a clean shutdown"
-	return who + inTurn(e.FromMs, e.ToMs) + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
+	return brokerIDs(e.Brokers()) + " crashed" + inTurn(e.FromMs, e.ToMs) + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
 }
 
 // CrashOfPartition describes one crash of a partition.
@@ -30,7 +29,7 @@ func CrashOfPartition(c *incident.Crash) string {
 	if e.MaybeRestored {
 		return CrashHappened(&e)
 	}
-	return "all in-sync replicas crashed (" + CrashHappened(&e) + "), so records that they had not flushed may be gone"
+	return "no in-sync replica stayed up (" + CrashHappened(&e) + "), so unflushed records may be gone"
 }
 
 // CrashEvidence says which further inputs would show whether the crashes lost records.
