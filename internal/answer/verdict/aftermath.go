@@ -46,7 +46,10 @@ type Fates map[closing.Fate]int64
 func (f Fates) Restored() int64 { return f[closing.Restored] + f[closing.Fate(receipt.Present)] }
 
 // GivenUp returns the number of records that the operator chose not to restore.
-func (f Fates) GivenUp() int64 { return f[closing.Accepted] + f[closing.Fate(receipt.Declined)] }
+func (f Fates) GivenUp() int64 { return f[closing.Accepted] }
+
+// Declined returns the number of records that a restore left out as outdated, or to avoid duplicates.
+func (f Fates) Declined() int64 { return f[closing.Fate(receipt.Declined)] }
 
 // Aftermath is what became of the losses of an incident.
 type Aftermath struct {
@@ -56,6 +59,8 @@ type Aftermath struct {
 	// Fates are those of the other records, and FatesByTopic splits them.
 	Fates        Fates
 	FatesByTopic map[string]Fates
+	// Sent is the number of restored records that kafsck-restore wrote itself.
+	Sent int64
 	// Twice counts by topic the records of which a restore has added a second copy.
 	Twice map[string]int
 	// Restores are the receipts, oldest first.
@@ -69,7 +74,6 @@ type Aftermath struct {
 // NewAftermath takes the fates from a closing check that has passed, or else from the receipts. check may be nil.
 func NewAftermath(known *incident.KnownList, check *closing.Result) *Aftermath {
 	a := &Aftermath{known: known, GoneByTopic: map[string]Totals{}, Fates: Fates{}, FatesByTopic: map[string]Fates{}, Twice: map[string]int{}, Resets: map[string][]groupreset.Done{}}
-	checked := check != nil && !check.Fails()
 	counted := map[string]bool{} // two exports may have the same range
 	for _, r := range known.Receipts() {
 		a.Restores = append(a.Restores, r.Header)
@@ -79,7 +83,7 @@ func NewAftermath(known *incident.KnownList, check *closing.Result) *Aftermath {
 				a.Resets[done.Group] = append(a.Resets[done.Group], done)
 			}
 			for _, x := range p.Ranges {
-				if x.From == nil || checked {
+				if x.From == nil {
 					continue
 				}
 				key := fmt.Sprint(p.Topic, " ", p.Number, " ", *x.From, x.Epochs, x.Cause)
@@ -92,7 +96,10 @@ func NewAftermath(known *incident.KnownList, check *closing.Result) *Aftermath {
 			}
 		}
 	}
-	if checked {
+	a.Sent = a.Fates[closing.Restored]
+	if check != nil && !check.Fails() {
+		clear(a.Fates)
+		clear(a.FatesByTopic)
 		for topic, fates := range check.FatesByTopic {
 			for fate, n := range fates {
 				a.count(topic, fate, n)

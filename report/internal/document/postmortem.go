@@ -1,11 +1,10 @@
 package document
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/closing"
@@ -30,6 +29,7 @@ type Recovery struct {
 
 	steps    steps.List // those that are left
 	restored table
+	day      string // on which the incident began, or ""
 }
 
 // Follow gives a postmortem the steps and the table of receipts from the finished report on the same inputs.
@@ -67,14 +67,14 @@ func (d *Document) outcome() string {
 	r := d.Recovery
 	gone := r.Gone
 	gone.Committed.Add(verdict.Count{Ranges: int(min(r.Fates.GivenUp(), 1)), Records: r.Fates.GivenUp()})
-	parts := []string{"no record is known to be lost for good"}
-	if gone.Lost().Records > 0 {
-		parts[0] = "lost for good: " + gone.Phrase()
-	}
+	text := words.If(gone.Lost().Records > 0, "lost for good: "+gone.Phrase(), "no record is known to be lost for good")
 	if n := r.Fates.Restored(); n > 0 {
-		parts = append(parts, words.Count(n, "lost record was", "lost records were")+" restored")
+		text += "; " + words.Count(n, "lost record was", "lost records were") + " restored"
 	}
-	return strings.Join(parts, "; ")
+	if n := r.Fates.Declined(); n > 0 {
+		text += "; the restore left out " + words.Records(n)
+	}
+	return text
 }
 
 // history tells the crashes and elections in the order of time, and then the faults that have no time.
@@ -96,6 +96,9 @@ func (d *Document) history(first *view) (text []string) {
 	}
 	for _, ms := range slices.Sorted(maps.Keys(byTime)) {
 		text = append(text, byTime[ms]...)
+		if d.Recovery.day == "" && ms > 0 {
+			d.Recovery.day = time.UnixMilli(ms).UTC().Format(time.DateOnly)
+		}
 	}
 	if len(byTime[-1]) > 0 { // events without a time
 		text = append(text[len(byTime[-1]):], byTime[-1]...)
@@ -132,26 +135,30 @@ func (d *Document) goneForGood() []string {
 	var text []string
 	// Lost offset commits matter only through what the groups did, which their paragraphs say.
 	if topics := slices.DeleteFunc(r.GoneTopics(), func(t verdict.Topic) bool { return verdict.IsInternal(t.Name) }); len(topics) > 0 {
-		text = append(lossesByTopic(topics, r.Gone), "No disk had them."+replayed(v))
+		text = append(lossesByTopic(topics, r.Gone), onNoDisk(v))
 	}
 	if n := r.Fates.GivenUp(); n > 0 {
 		text = append(text, "The operator gave up "+words.Records(n)+" of "+topicList(r.TopicsWith(verdict.Fates.GivenUp))+", which a disk still had.")
 	}
 	if len(text) == 0 {
-		text = []string{words.If(mayHaveLostMore(v), "Nothing that the disks show.", "Nothing.")}
+		text = []string{words.If(v.Crashes.Open(), "Nothing that the disks show.", "Nothing.")}
 	}
-	if mayHaveLostMore(v) {
-		text = append(text, "The crash may have lost records without leaving a trace.")
+	if n := r.Fates.Declined(); n > 0 {
+		text = append(text, "The restore left out "+words.Records(n)+" of "+topicList(r.TopicsWith(verdict.Fates.Declined))+declinedWhy)
+	}
+	if v.Crashes.Open() {
+		text = append(text, "A crash can also lose records without leaving a trace.")
 	}
 	return text
 }
 
+const declinedWhy = " as outdated or to avoid duplicates. The export still has them."
+
 func mayHaveLostMore(v *verdict.Case) bool { return v.Crashes.Open() && !v.LostByUncleanElection() }
 
-// replayed says when the records that no disk had were written, or returns "".
-func replayed(v *verdict.Case) string {
-	span := narrate.Span(v.Times.Replay())
-	return words.If(span == "", "", " They were written during "+span+".")
+// onNoDisk says when the records that no disk had were written.
+func onNoDisk(v *verdict.Case) string {
+	return "No disk had them" + words.Prefixed(", and they were written during ", narrate.Span(v.Times.Replay())) + "."
 }
 
 // leftOut explains the fates of records that did not have to be restored.
@@ -159,10 +166,10 @@ var leftOut = []struct {
 	why   string
 	fates []closing.Fate
 }{
-	{"had a newer value for the same key", []closing.Fate{closing.Superseded, closing.Fate(receipt.Replaced)}},
-	{"belonged to transactions that were not committed", []closing.Fate{closing.Aborted, closing.Fate(receipt.Uncommitted)}},
-	{"had to come from the pipeline that writes them", []closing.Fate{closing.Fate(receipt.Reproduced)}},
-	{"had expired", []closing.Fate{closing.Expired}},
+	{"whose key had a newer value", []closing.Fate{closing.Superseded, closing.Fate(receipt.Replaced)}},
+	{"of uncommitted transactions", []closing.Fate{closing.Aborted, closing.Fate(receipt.Uncommitted)}},
+	{"that an application had derived from its input", []closing.Fate{closing.Fate(receipt.Reproduced)}},
+	{"that had expired", []closing.Fate{closing.Expired}},
 }
 
 // notRestored counts the records that needed no restore, or returns "".
@@ -174,10 +181,10 @@ func notRestored(fates verdict.Fates) string {
 			n += fates[fate]
 		}
 		if n > 0 {
-			parts = append(parts, words.Records(n)+" that "+x.why)
+			parts = append(parts, words.Records(n)+" "+x.why)
 		}
 	}
-	return words.If(len(parts) == 0, "", "No restore was needed for "+words.List(parts)+".")
+	return words.List(parts)
 }
 
 func (d *Document) restored() (text []string) {
@@ -187,23 +194,29 @@ func (d *Document) restored() (text []string) {
 		for _, h := range r.Restores {
 			times = lists.AppendNew(times, words.Time(h.WrittenMs))
 		}
-		text = append(text, words.Records(n)+" of "+topicList(r.TopicsWith(verdict.Fates.Restored))+words.Plural(n, " was", " were")+" restored"+
-			cmp.Or(words.Prefixed(", at ", words.Some(times, shownCauses)), ", at a time that no receipt records")+".")
-	}
-	if r.RepairedMs > 0 {
-		text = append(text, "The files were repaired by a plan of "+words.Time(r.RepairedMs)+".")
+		text = append(text, words.Records(n)+" of "+topicList(r.TopicsWith(verdict.Fates.Restored))+words.Plural(n, " was", " were")+" restored, at "+
+			words.If(len(times) > 0, words.Some(times, shownCauses), "a time that no receipt records")+".")
+		if len(times) > 0 && r.Sent < n {
+			text = append(text, "kafsck-restore sent "+words.Comma(r.Sent)+" of them. The others were found in their topics.")
+		}
 	}
 	if endangered := endangered(d.view.Verdict); endangered != "" {
-		text = append(text, "Only some replicas had "+endangered+words.If(r.Closed, ". The closing check accounted for all of them.", "."))
+		saved := r.Closed && r.Fates.GivenUp() == 0
+		text = append(text, words.If(saved, "The recovery saved ", "There were ")+endangered+" that only some replicas still had.")
+	}
+	if r.RepairedMs > 0 {
+		text = append(text, "The files were repaired by a plan that was made at "+words.Time(r.RepairedMs)+".")
 	}
 	if len(text) == 0 {
 		text = []string{"No record was restored."}
 	}
-	text = append(text, notRestored(r.Fates))
+	if s := notRestored(r.Fates); s != "" {
+		text = append(text, "No restore was needed for "+s+".")
+	}
 	if r.CheckedMs > 0 {
 		text = append(text, "The closing check passed on copies from "+words.Time(r.CheckedMs)+".")
 	}
-	return slices.DeleteFunc(text, func(s string) bool { return s == "" })
+	return text
 }
 
 // endangered counts the records that were at risk or repairable, or returns "".
@@ -213,37 +226,60 @@ func endangered(v *verdict.Case) string {
 	return words.If(all.Recoverable.Records > 0, all.Phrase(), "")
 }
 
-// topicNotices returns a paragraph for each topic that the incident touched.
+// notice tells what happened to a topic or a group, in a paragraph that makes sense without the report. The first of the
+// sentences has no subject, and the others get "It".
+func (r *Recovery) notice(subject string, sentences []string) notice {
+	return notice{words.Capital(subject), "In the incident" + words.Prefixed(" of ", r.day) + ", " + subject + " " + strings.Join(sentences, " It ")}
+}
+
+// topicNotices returns a paragraph for each topic that lost records, the greatest loss first. The topics that may have
+// lost some unnoticed share one, and so do those that were unavailable.
 func (d *Document) topicNotices() (list []notice) {
 	r := d.Recovery
-	for _, t := range d.topics.List() {
+	var doubtful, unavailable []string
+	var written incident.Period
+	topics := slices.DeleteFunc(d.topics.List(), func(t *verdict.TopicState) bool { return verdict.IsInternal(t.Name) })
+	slices.SortStableFunc(topics, func(a, b *verdict.TopicState) int {
+		return verdict.Compare(r.GoneByTopic[b.Name], r.GoneByTopic[a.Name])
+	})
+	for _, t := range topics {
 		var text []string
-		add := func(format string, args ...any) { text = append(text, fmt.Sprintf(format, args...)) }
 		fates := r.FatesByTopic[t.Name]
-		gone := r.GoneByTopic[t.Name]
-		if gone.Partitions > 0 {
-			add("It %s for good.%s They can only come from a backup or from the applications that sent them.", lostOrMayHave(gone), replayed(&t.Case))
-		} else if span := narrate.Span(t.Times.Replay()); span != "" && mayHaveLostMore(&t.Case) {
-			add("No lost record was found. If the crash lost any without a trace, they were written during %s.", span)
+		if gone := r.GoneByTopic[t.Name]; gone.Partitions > 0 {
+			text = append(text, lostOrMayHave(gone)+" for good. "+onNoDisk(&t.Case)+" They can only come from a backup or from the applications that sent them.")
+		} else if t.Times.Replay().FromMs > 0 && mayHaveLostMore(&t.Case) {
+			doubtful = append(doubtful, t.Name)
+			written = written.With(t.Times.Replay())
 		}
 		if n := fates.GivenUp(); n > 0 {
-			add("The operator gave up %s.", words.Records(n))
+			text = append(text, "lost "+words.Records(n)+" that the operator gave up.")
 		}
 		if n := fates.Restored(); n > 0 {
-			add("It got %s back, at new offsets and after newer records, so a consumer may have got them late or twice.", words.Count(n, "lost record", "lost records"))
+			text = append(text, "lost "+words.Records(n)+" that came back at new offsets, after newer records. A consumer may have got them late or twice.")
 		}
-		if n := r.Twice[t.Name]; n > 0 {
-			add("It has %s twice.", words.Records(n))
+		if n := fates.Declined(); n > 0 {
+			text = append(text, "lost "+words.Records(n)+" that the restore left out"+declinedWhy)
 		}
 		if s := notRestored(fates); s != "" {
-			add("%s", s)
+			text = append(text, "lost records that needed no restore: "+s+".")
+		}
+		if n := r.Twice[t.Name]; n > 0 {
+			text = append(text, "got "+words.Records(n)+" twice.")
 		}
 		if t.Outage.Partitions > 0 {
-			add("It was unavailable in %s%s.", share(t.Outage.Partitions, t.Partitions), words.If(t.Outage.SinceMs > 0, " from "+words.Time(t.Outage.SinceMs), ""))
+			unavailable = append(unavailable, t.Name)
 		}
-		if len(text) > 0 && !verdict.IsInternal(t.Name) {
-			list = append(list, notice{"Topic " + t.Name, "The incident affected topic " + t.Name + ". " + strings.Join(text, " ")})
+		if len(text) > 0 {
+			list = append(list, r.notice("topic "+t.Name, text))
 		}
+	}
+	if len(doubtful) > 0 {
+		list = append(list, notice{"Losses without a trace", "The crash may have lost records of " + words.Named("topic", doubtful, shownUnaffected) +
+			" although the disks show none. They would have been written during " + narrate.Span(written) + "."})
+	}
+	if len(unavailable) > 0 {
+		list = append(list, notice{"Outage", "Applications could neither read nor write in some or all partitions of " + words.Named("topic", unavailable, shownUnaffected) +
+			words.If(d.topics.Outage.SinceMs > 0, ", from "+words.Time(d.topics.Outage.SinceMs), "") + " until those had a leader again."})
 	}
 	return list
 }
@@ -260,29 +296,33 @@ func (d *Document) groupNotices() (list []notice) {
 		}
 	}
 	for _, group := range lists.Distinct(slices.AppendSeq(slices.Collect(maps.Keys(read)), maps.Keys(r.Resets))) {
-		var text []string
-		where := func(has func(topic string) bool, sentence string) {
-			if topics := lists.Without(read[group], func(topic string) bool { return !has(topic) }); len(topics) > 0 {
-				text = append(text, fmt.Sprintf(sentence, topicList(topics)))
+		var back, forward int64
+		var spared []string
+		touched := read[group]
+		for _, done := range r.Resets[group] {
+			if n := done.Back(); n > 0 {
+				back += n
+				touched = lists.AppendNew(touched, done.Topic)
+			} else if n < 0 {
+				forward -= n
+				spared = append(spared, done.Topic)
 			}
 		}
-		where(func(topic string) bool { return r.FatesByTopic[topic].Restored() > 0 }, "It had read records of %s before they were lost, and may have got them again after the restore.")
-		where(func(topic string) bool {
-			return r.GoneByTopic[topic].Partitions > 0 || r.FatesByTopic[topic].GivenUp() > 0
-		}, "It may have acted on records of %s that Kafka no longer has.")
-		var back, forward int64
-		for _, done := range r.Resets[group] {
-			back += max(done.Back(), 0)
-			forward += max(-done.Back(), 0)
+		var text []string
+		if again := lists.Without(read[group], func(t string) bool { return r.FatesByTopic[t].Restored() == 0 || slices.Contains(spared, t) }); len(again) > 0 {
+			text = append(text, "had read records of "+topicList(again)+" before they were lost, and may have got them again after the restore.")
+		}
+		if gone := lists.Without(touched, func(t string) bool { return r.GoneByTopic[t].Partitions == 0 && r.FatesByTopic[t].GivenUp() == 0 }); len(gone) > 0 {
+			text = append(text, "may have acted on records of "+topicList(gone)+" that Kafka no longer has.")
 		}
 		if back > 0 {
-			text = append(text, "It was moved back by "+words.Count(back, "offset", "offsets")+", so that it missed no record.")
+			text = append(text, "was moved back by "+words.Count(back, "offset", "offsets")+" so as not to skip newer records, and may have processed some twice.")
 		}
 		if forward > 0 {
-			text = append(text, "It was moved past "+words.Count(forward, "offset", "offsets")+" of restored records that it had already read.")
+			text = append(text, "was moved past "+words.Count(forward, "offset", "offsets")+" of restored records, so as not to process them twice.")
 		}
 		if len(text) > 0 {
-			list = append(list, notice{"Consumer group " + group, "The incident affected consumer group " + group + ". " + strings.Join(text, " ")})
+			list = append(list, r.notice("consumer group "+group, text))
 		}
 	}
 	if slices.ContainsFunc(d.view.Verdict.Topics(), func(t verdict.Topic) bool { return t.Name == "__consumer_offsets" }) {

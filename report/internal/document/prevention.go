@@ -10,13 +10,12 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/report/internal/page"
 )
 
-// lesson says which setting allowed a loss, and what another value would have done. The topics stand between the two.
+// lesson says what another value of a setting would have done, and which value allowed the loss. The topics stand between the two.
 type lesson struct {
 	rank       int
-	was, would string
+	would, was string
 }
 
 // prevention has the topics that each lesson applies to.
@@ -47,7 +46,7 @@ func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
 	}
 	replicas := len(before[len(before)-1].Replicas)
 	if replicas == 1 {
-		return []lesson{{0, "The replication factor was 1", "With 3 replicas and min.insync.replicas=2, another broker would have had the records."}}
+		return []lesson{{0, "With 3 replicas and min.insync.replicas=2, another broker would have had the records.", "the replication factor was 1"}}
 	}
 	if l.Cause == incident.CauseUnclean {
 		list = append(list, electionLesson(config.OnController().Get(clusterstate.UncleanElection)))
@@ -58,18 +57,19 @@ func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
 	})
 	crashed := l.Cause != incident.CauseUnclean && (p.CrashBefore(l) != nil || p.AwaitsStart(l))
 	if minISR := config.Get(clusterstate.MinISR); ledAlone && minISR.Int() == 1 && !crashed {
-		would := "With 2, it would have refused records sent with acks=all, and not lost them. "
+		would := "With min.insync.replicas=2, Kafka would have refused the records sent with acks=all instead of losing them. "
 		if replicas > 2 {
 			would += fmt.Sprintf("With the replication factor of %d, one broker can still be down.", replicas)
 		} else {
 			would += "With the replication factor of 2, that stops writes whenever a broker is down; with 3 it does not."
 		}
-		list = append(list, lesson{2, "A leader confirmed records while no other replica was in sync, because " + describeSetting(minISR), would})
+		list = append(list, lesson{2, would, "a leader confirmed records while no other replica was in sync, because " + describeSetting(minISR)})
 	}
 	if flush := config.Get("flush.messages"); crashed && flush.Int() > 1 {
 		was := words.If(flush.Origin == clusterstate.KafkaDefault, "flush.messages was not set"+unlessFile(flush), describeSetting(flush))
-		list = append(list, lesson{3, "Kafka confirmed records before they were on a disk, because " + was,
-			fmt.Sprintf("With 1, they would have survived the crash, at a cost in throughput. The replication factor of %d could not help, because all replicas in sync crashed.", replicas)})
+		list = append(list, lesson{3,
+			fmt.Sprintf("With flush.messages=1, the records would have survived the crash, at a cost in throughput. The replication factor of %d could not help, because all replicas in sync crashed.", replicas),
+			"Kafka confirmed records before they were on a disk, because " + was})
 	}
 	return list
 }
@@ -77,10 +77,10 @@ func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
 func electionLesson(unclean clusterstate.Setting) lesson {
 	const would = "the partitions would have stayed unavailable until a broker with the records was back, and lost nothing."
 	if unclean.Bool() {
-		return lesson{1, describeSetting(unclean), "With false, " + would}
+		return lesson{1, "With " + unclean.Name + "=false, " + would, describeSetting(unclean)}
 	}
-	return lesson{1, "An unclean election took place although " + describeSetting(unclean),
-		"Unless a properties file enables it, somebody forced the election, or the controller chose the last known leader. Without it, " + would}
+	return lesson{1, "Without the unclean election, " + would,
+		describeSetting(unclean) + ". So somebody forced the election, the controller chose the last known leader, or a properties file enabled it"}
 }
 
 func describeSetting(s clusterstate.Setting) string {
@@ -97,7 +97,7 @@ func (x prevention) paragraphs() (text []string) {
 	lessons := slices.Collect(maps.Keys(x))
 	lists.SortBy(lessons, func(l lesson) string { return fmt.Sprint(l) })
 	for _, l := range lessons {
-		text = append(text, words.Capital(words.Named("topic", x[l], page.ShownNames))+": "+l.was+". "+l.would)
+		text = append(text, l.would+" In "+topicList(x[l])+", "+l.was+".")
 	}
 	return text
 }

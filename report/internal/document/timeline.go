@@ -41,7 +41,7 @@ const (
 
 // effectOrder sorts the records that the controller wrote at the same time. The controller writes the effects on
 // partitions before the broker event that caused them, so this order puts the broker event first.
-var effectOrder = map[string]int{crashed: -1, leftISR: 1, leftNoLeader: 2, elected: 3, electedUnclean: 3, joinedISR: 4}
+var effectOrder = map[string]int{crashed: -1, leftISR: 1, leftNoLeader: 2, elected: 2, electedUnclean: 2, joinedISR: 3}
 
 var brokerEvents = map[kraft.EventKind]string{
 	kraft.Registered: "started", kraft.Unregistered: "was removed", kraft.Fenced: "went offline (fenced)",
