@@ -134,7 +134,9 @@ class ReportPage(unittest.TestCase):
                 self.assertLess(box["y"] + box["height"], size["height"])
                 self.assertLessEqual(page.evaluate("document.documentElement.scrollWidth"), size["width"])
             if stage == "incident" and (picture := os.environ.get("KAFSCK_PICTURE")):
-                page.set_viewport_size({"width": 1120, "height": 1340})
+                page.set_viewport_size({"width": 1120, "height": 720})
+                bottom = page.evaluate("Math.ceil(document.querySelector('figure').getBoundingClientRect().bottom)")
+                page.set_viewport_size({"width": 1120, "height": bottom + 6})
                 page.screenshot(path=picture)
 
     def test_only_the_page_scrolls(self) -> None:
