@@ -68,14 +68,9 @@ func (d *Document) happened() (text []string) {
 			text = append(text, sentence(openings[s.Class]+s.Text)+words.If(s.Gist == "", "", " "+sentence(s.Gist)))
 		}
 	}
-	for _, e := range d.others.undetermined {
+	for i, e := range slices.Concat(d.others.undetermined, d.others.harmless) {
 		if !slices.ContainsFunc(events, e.Overlaps) {
-			text = append(text, cause(&e)+" These inputs do not show what it lost.")
-		}
-	}
-	for _, e := range d.others.harmless {
-		if !slices.ContainsFunc(events, e.Overlaps) {
-			text = append(text, cause(&e)+" No loss is known from it.")
+			text = append(text, cause(&e)+words.If(i < len(d.others.undetermined), " These inputs do not show what it lost.", " No loss is known from it."))
 		}
 	}
 	if more := len(text) - shownCauses; more > 0 {
@@ -172,8 +167,6 @@ type topicSet struct {
 	verdict.Totals
 }
 
-func (s *topicSet) String() string { return topicList(s.names) }
-
 // lossesByTopic returns one sentence for each of three sets of topics: those that lost a known number of user records,
 // those that certainly lost something else, and those that may have lost something.
 func lossesByTopic(topics []verdict.Topic, all verdict.Totals) (text []string) {
@@ -193,11 +186,11 @@ func lossesByTopic(topics []verdict.Topic, all verdict.Totals) (text []string) {
 	}
 	for _, set := range []*topicSet{&counted, &certain} {
 		if len(set.names) > 0 {
-			text = append(text, sentence(words.If(len(text) > 0, "also ", "")+set.Phrase()+", in "+set.String()))
+			text = append(text, sentence(words.If(len(text) > 0, "also ", "")+set.Phrase()+", in "+topicList(set.names)))
 		}
 	}
 	if len(possible.names) > 0 {
-		text = append(text, sentence(possible.String()+" may have lost "+possible.Lost().Phrase("")))
+		text = append(text, sentence(topicList(possible.names)+" may have lost "+possible.Lost().Phrase("")))
 	}
 	return text
 }
@@ -208,8 +201,7 @@ func readers(v *verdict.Case) string {
 	for _, e := range v.Events() {
 		groups = append(groups, e.Groups...)
 	}
-	groups = lists.Distinct(groups)
-	return words.Prefixed(words.Plural(len(groups), "consumer group ", "consumer groups "), words.Some(groups, page.ShownNames))
+	return words.If(len(groups) == 0, "", words.Named("consumer group", lists.Distinct(groups), page.ShownNames))
 }
 
 func (d *Document) recoverable() []string {

@@ -167,13 +167,11 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 func (d *Document) addLimits(inc *incident.Incident) {
 	v := &d.view
 	var filters []string
-	for _, f := range []struct {
-		noun  string
-		names []string
-	}{{"topic", d.Topics}, {"partition", d.Partitions}} {
-		if len(f.names) > 0 {
-			filters = append(filters, f.noun+words.Named("", f.names, page.ShownNames))
-		}
+	if len(d.Topics) > 0 {
+		filters = append(filters, topicList(d.Topics))
+	}
+	if len(d.Partitions) > 0 {
+		filters = append(filters, words.Named("partition", d.Partitions, page.ShownNames))
 	}
 	if len(filters) > 0 {
 		v.Selection = "Only a selection was examined: " + strings.Join(filters, "; ") + ". This report says nothing about the rest."

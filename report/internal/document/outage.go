@@ -3,7 +3,6 @@ package document
 import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
-	"kafsck/report/internal/page"
 )
 
 // unavailable says which topics have partitions without a leader, and whether they lost anything.
@@ -17,7 +16,7 @@ func (d *Document) unavailable() []string {
 			lost, open = lost || t.Missing().Partitions > 0 || t.Class() == verdict.LosesAnyway, open || t.Open > 0
 		}
 	}
-	text := []string{words.Partitions(outage.Partitions) + " of " + words.Named("topic", names, page.ShownNames) +
+	text := []string{words.Partitions(outage.Partitions) + " of " + topicList(names) +
 		words.Plural(outage.Partitions, " has", " have") + " no leader" + words.If(outage.SinceMs > 0, ", since "+words.Time(outage.SinceMs), "") + "."}
 	if !lost {
 		text = append(text, "No lost record was found there"+words.If(open, ", but a loss is not ruled out.", "."))

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -67,14 +68,11 @@ func (d *Document) outcome() string {
 	r := d.Recovery
 	gone := r.Gone
 	gone.Committed.Add(verdict.Count{Ranges: int(min(r.Fates.GivenUp(), 1)), Records: r.Fates.GivenUp()})
-	text := words.If(gone.Lost().Records > 0, "lost for good: "+gone.Phrase(), "no record is known to be lost for good")
+	parts := []string{words.If(gone.Lost().Records > 0, "lost for good: "+gone.Phrase(), "no record is known to be lost for good")}
 	if n := r.Fates.Restored(); n > 0 {
-		text += "; " + words.Count(n, "lost record was", "lost records were") + " restored"
+		parts = append(parts, words.Count(n, "lost record was", "lost records were")+" restored")
 	}
-	if n := r.Fates.Declined(); n > 0 {
-		text += "; the restore left out " + words.Records(n)
-	}
-	return text
+	return strings.Join(append(parts, counted("the restore left out %s", r.Fates.Declined())...), "; ")
 }
 
 // history tells the crashes and elections in the order of time, and then the faults that have no time.
@@ -161,15 +159,23 @@ func onNoDisk(v *verdict.Case) string {
 	return "No disk had them" + words.Prefixed(", and they were written during ", narrate.Span(v.Times.Replay())) + "."
 }
 
+// counted returns a text about n records, or nothing if there are none.
+func counted(format string, n int64) []string {
+	if n == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf(format, words.Records(n))}
+}
+
 // leftOut explains the fates of records that did not have to be restored.
 var leftOut = []struct {
 	why   string
 	fates []closing.Fate
 }{
-	{"whose key had a newer value", []closing.Fate{closing.Superseded, closing.Fate(receipt.Replaced)}},
-	{"of uncommitted transactions", []closing.Fate{closing.Aborted, closing.Fate(receipt.Uncommitted)}},
-	{"that an application had derived from its input", []closing.Fate{closing.Fate(receipt.Reproduced)}},
-	{"that had expired", []closing.Fate{closing.Expired}},
+	{"%s whose key had a newer value", []closing.Fate{closing.Superseded, closing.Fate(receipt.Replaced)}},
+	{"%s of uncommitted transactions", []closing.Fate{closing.Aborted, closing.Fate(receipt.Uncommitted)}},
+	{"%s that an application had derived from its input", []closing.Fate{closing.Fate(receipt.Reproduced)}},
+	{"%s that had expired", []closing.Fate{closing.Expired}},
 }
 
 // notRestored counts the records that needed no restore, or returns "".
@@ -180,9 +186,7 @@ func notRestored(fates verdict.Fates) string {
 		for _, fate := range x.fates {
 			n += fates[fate]
 		}
-		if n > 0 {
-			parts = append(parts, words.Records(n)+" "+x.why)
-		}
+		parts = append(parts, counted(x.why, n)...)
 	}
 	return words.List(parts)
 }
@@ -200,9 +204,11 @@ func (d *Document) restored() (text []string) {
 			text = append(text, "kafsck-restore sent "+words.Comma(r.Sent)+" of them. The others were found in their topics.")
 		}
 	}
-	if endangered := endangered(d.view.Verdict); endangered != "" {
+	endangered := d.view.Verdict.AtRisk
+	endangered.Add(d.view.Verdict.Repairable)
+	if endangered.Recoverable.Records > 0 {
 		saved := r.Closed && r.Fates.GivenUp() == 0
-		text = append(text, words.If(saved, "The recovery saved ", "There were ")+endangered+" that only some replicas still had.")
+		text = append(text, words.If(saved, "The recovery saved ", "There were ")+endangered.Phrase()+" that only some replicas still had.")
 	}
 	if r.RepairedMs > 0 {
 		text = append(text, "The files were repaired by a plan that was made at "+words.Time(r.RepairedMs)+".")
@@ -217,13 +223,6 @@ func (d *Document) restored() (text []string) {
 		text = append(text, "The closing check passed on copies from "+words.Time(r.CheckedMs)+".")
 	}
 	return text
-}
-
-// endangered counts the records that were at risk or repairable, or returns "".
-func endangered(v *verdict.Case) string {
-	all := v.AtRisk
-	all.Add(v.Repairable)
-	return words.If(all.Recoverable.Records > 0, all.Phrase(), "")
 }
 
 // notice tells what happened to a topic or a group, in a paragraph that makes sense without the report. The first of the
@@ -251,20 +250,13 @@ func (d *Document) topicNotices() (list []notice) {
 			doubtful = append(doubtful, t.Name)
 			written = written.With(t.Times.Replay())
 		}
-		if n := fates.GivenUp(); n > 0 {
-			text = append(text, "lost "+words.Records(n)+" that the operator gave up.")
-		}
-		if n := fates.Restored(); n > 0 {
-			text = append(text, "lost "+words.Records(n)+" that came back at new offsets, after newer records. A consumer may have got them late or twice.")
-		}
-		if n := fates.Declined(); n > 0 {
-			text = append(text, "lost "+words.Records(n)+" that the restore left out"+declinedWhy)
-		}
+		text = slices.Concat(text,
+			counted("lost %s that the operator gave up.", fates.GivenUp()),
+			counted("lost %s that came back at new offsets, after newer records. A consumer may have got them late or twice.", fates.Restored()),
+			counted("lost %s that the restore left out"+declinedWhy, fates.Declined()),
+			counted("got %s twice.", int64(r.Twice[t.Name])))
 		if s := notRestored(fates); s != "" {
 			text = append(text, "lost records that needed no restore: "+s+".")
-		}
-		if n := r.Twice[t.Name]; n > 0 {
-			text = append(text, "got "+words.Records(n)+" twice.")
 		}
 		if t.Outage.Partitions > 0 {
 			unavailable = append(unavailable, t.Name)
