@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/check"
 	"kafsck/incident"
+	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -137,11 +138,11 @@ var (
 )
 
 // DecodedControl returns the content of a control record.
-func DecodedControl(c *batch.Control) *Decoded { return dumptext.DecodedControl(c) }
+func DecodedControl(c *batch.Control) *Decoded { return dumprecord.DecodedControl(c) }
 
 // DecodedMetadata returns the content of a metadata record. undecoded says that its fields are unknown.
 func DecodedMetadata(kind string, rec *kraft.Record, undecoded bool) *Decoded {
-	return dumptext.DecodedMetadata(kind, rec, undecoded)
+	return dumprecord.DecodedMetadata(kind, rec, undecoded)
 }
 
 // Explain prints the full description of a finding code.

@@ -1,13 +1,11 @@
 package report
 
 import (
-	"encoding/json"
 	"errors"
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
 	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
 	"kafsck/report/internal/dumptext"
 	"kafsck/segment"
@@ -28,13 +26,7 @@ type dumpJSON struct {
 	ignored bool
 }
 
-// place identifies the file that a line is about.
-type place struct {
-	Partition *string  `json:"partition"`
-	TopicID   *string  `json:"topicId"`
-	Broker    brokerID `json:"broker"`
-	File      string   `json:"file"`
-}
+type place = jsonline.Place
 
 type batchLine struct {
 	Type string `json:"type"`
@@ -89,54 +81,6 @@ type frameLine struct {
 	// TimestampType is set for messages of magic 1.
 	TimestampType string `json:"timestampType,omitempty"`
 }
-
-type headerOfRecord struct {
-	Key       string         `json:"key"`
-	KeyBytes  []byte         `json:"keyBytes,omitempty"` // set if the key is not UTF-8
-	Value     *nullableBytes `json:"value,omitempty"`
-	ValueSize *int           `json:"valueSize,omitempty"`
-	ValueHash string         `json:"valueSha256,omitempty"`
-}
-
-// recordLine is a record; key and value are absent, not null, when redacted.
-type recordLine struct {
-	Type string `json:"type"`
-	place
-	Offset        int64            `json:"offset"`
-	LeaderEpoch   int32            `json:"leaderEpoch"`
-	Timestamp     *string          `json:"timestamp"`
-	TimestampMs   int64            `json:"timestampMs"`
-	TimestampType string           `json:"timestampType"`
-	Key           *nullableBytes   `json:"key,omitempty"`
-	KeySize       *int             `json:"keySize,omitempty"`
-	KeyHash       string           `json:"keySha256,omitempty"`
-	Value         *nullableBytes   `json:"value,omitempty"`
-	ValueSize     *int             `json:"valueSize,omitempty"`
-	ValueHash     string           `json:"valueSha256,omitempty"`
-	Headers       []headerOfRecord `json:"headers"`
-	ProducerID    int64            `json:"producerId"`
-	ProducerEpoch int16            `json:"producerEpoch"`
-	Sequence      int32            `json:"sequence"`
-	Transactional bool             `json:"transactional"`
-	Control       bool             `json:"control"`
-	Position      int64            `json:"batchPosition"`
-	CRCOk         *bool            `json:"crcOk,omitempty"` // present only if false
-	ControlType   string           `json:"controlType,omitempty"`
-	Coordinator   *int32           `json:"coordinatorEpoch,omitempty"`
-	Metadata      json.RawMessage  `json:"metadata,omitempty"`
-	Magic         *int8            `json:"magic,omitempty"` // set only for formats 0 and 1
-	Decoded       *Decoded         `json:"decoded,omitempty"`
-	Undecoded     *string          `json:"undecoded,omitempty"` // why something is not decoded
-
-	KeySchema   *registry.Value `json:"keySchema,omitempty"`
-	ValueSchema *registry.Value `json:"valueSchema,omitempty"`
-	// These stay last: see addTextTwins.
-	DecodedKey   json.RawMessage `json:"decodedKey,omitempty"`
-	DecodedValue json.RawMessage `json:"decodedValue,omitempty"`
-}
-
-// nullableBytes is base64 in JSON, null for nil.
-type nullableBytes []byte
 
 func (d *dumpJSON) Err() error { return d.out.Err() }
 
@@ -196,63 +140,14 @@ func (d *dumpJSON) batch(f *segment.Frame) {
 }
 
 func (d *dumpJSON) Record(r *DumpRecord) {
-	a := r.Frame.Batch.Attributes
-	l := recordLine{
-		Type: "record", place: d.at, Offset: r.Offset, LeaderEpoch: dumptext.RecordEpoch(r),
-		TimestampMs: r.Timestamp, TimestampType: r.TimestampType.String(), Headers: make([]headerOfRecord, 0, len(r.Headers)),
-		Sequence: r.Sequence, Transactional: a.Transactional(), Control: a.Control(), Position: d.pos, Decoded: r.Decoded, Undecoded: text(r.Why),
-	}
-	l.ProducerID, l.ProducerEpoch = dumptext.RecordProducer(r)
-	if r.Legacy != nil {
-		l.Magic = &r.Legacy.Magic
-	}
-	l.Timestamp, _ = timestamp(r.Timestamp)
+	l := jsonline.RecordOf(d.at, r, d.redact, d.out.long.value)
 	if d.redact {
 		l.Decoded = dumptext.Redact(l.Decoded)
-	} else {
-		l.KeySchema, l.DecodedKey = r.Schema.Key, r.Schema.Key.JSON()
-		l.ValueSchema, l.DecodedValue = r.Schema.Value, r.Schema.Value.JSON()
-	}
-	if d.redact && r.Key != nil {
-		l.KeySize, l.KeyHash = sized(r.Key)
-	} else {
-		l.Key = d.out.long.value(&r.Key)
-	}
-	if (d.redact || r.Secret) && r.Value != nil {
-		l.ValueSize, l.ValueHash = sized(r.Value)
-	} else {
-		l.Value = d.out.long.value(&r.Value)
-	}
-	for i := range r.Headers {
-		x := &r.Headers[i]
-		line := headerOfRecord{Key: x.Key, KeyBytes: rawBytes(x.Key)}
-		if d.redact && x.Value != nil {
-			line.ValueSize, line.ValueHash = sized(x.Value)
-		} else {
-			line.Value = d.out.long.value(&x.Value)
-		}
-		l.Headers = append(l.Headers, line)
-	}
-	if dumptext.RecordDamaged(r) {
-		l.CRCOk = new(bool)
-	}
-	if c := r.Control; c != nil {
-		l.ControlType = c.Type.String()
-		if c.Type == batch.ControlAbort || c.Type == batch.ControlCommit {
-			l.Coordinator = &c.CoordinatorEpoch
-		}
-	}
-	if r.Metadata != nil {
-		l.Metadata, _ = r.Metadata.MarshalJSON() // never fails: see kraft.Record
-		if d.redact {
+		if r.Metadata != nil {
 			l.Metadata = dumptext.RedactMetadata(r.Metadata.Type(), l.Metadata)
 		}
 	}
-	d.out.Line(&l)
-}
-
-func sized(b []byte) (*int, string) {
-	return new(len(b)), dumptext.Sha256Hex(b)
+	d.out.Line(l)
 }
 
 // undecodedLine says why the remaining records of a batch are missing.

@@ -16,9 +16,9 @@ type (
 
 // nodeValue is the data of a node. Value is absent unless it was asked for and may be shown.
 type nodeValue struct {
-	Value     *nullableBytes `json:"value,omitempty"`
-	ValueSize int            `json:"valueSize"`
-	ValueHash string         `json:"valueSha256,omitempty"`
+	Value     *[]byte `json:"value,omitempty"`
+	ValueSize int     `json:"valueSize"`
+	ValueHash string  `json:"valueSha256,omitempty"`
 }
 
 func (d *dumpJSON) nodeValueOf(data NodeData) nodeValue {
@@ -29,7 +29,7 @@ func (d *dumpJSON) nodeValueOf(data NodeData) nodeValue {
 	case data.Show && (data.Secret || d.redact):
 		v.ValueHash = dumptext.Sha256Hex(data.Bytes)
 	case data.Show:
-		v.Value = (*nullableBytes)(&data.Bytes)
+		v.Value = &data.Bytes
 	}
 	return v
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/logdir"
 )
 
@@ -91,7 +92,7 @@ type inputFileLine struct {
 // InputFile writes a line of the type input-file.
 func (j *JSON) InputFile(f *InputFile) {
 	l := inputFileLine{Type: "input-file", Path: f.Path, SHA256: text(f.SHA256), State: string(f.State), Listed: f.Listed, Was: string(f.Was)}
-	l.PathBytes = rawBytes(f.Path)
+	l.PathBytes = jsonline.RawBytes(f.Path)
 	if f.File != nil && f.File.Other != "" {
 		l.Other = string(f.File.Other)
 	} else if f.File != nil {

@@ -2,7 +2,6 @@ package report
 
 import (
 	"slices"
-	"unicode/utf8"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
@@ -174,16 +173,8 @@ func (j *JSON) Groups(t *Groups) {
 	}
 }
 
-// rawBytes returns the bytes of a name that a JSON string cannot represent exactly.
-func rawBytes(s string) []byte {
-	if utf8.ValidString(s) {
-		return nil
-	}
-	return []byte(s)
-}
-
 func (j *JSON) group(v *incident.GroupView) {
-	l := groupLine{Type: "group", Group: v.Group, GroupBytes: rawBytes(v.Group), Cluster: text(v.Cluster.ID), OffsetsPartition: clients.OffsetsPartition(v.Partition), Positions: v.Live(), Members: []memberLine{}}
+	l := groupLine{Type: "group", Group: v.Group, GroupBytes: jsonline.RawBytes(v.Group), Cluster: text(v.Cluster.ID), OffsetsPartition: clients.OffsetsPartition(v.Partition), Positions: v.Live(), Members: []memberLine{}}
 	if s := v.State; s != nil {
 		l.Kind, l.State, l.Epoch, l.TargetEpoch = text(string(s.Kind)), text(s.State), atLeast0(s.Epoch), atLeast0(s.TargetEpoch)
 		l.ProtocolType, l.Protocol, l.RecordOffset = text(s.ProtocolType), text(s.Protocol), &s.At.Offset
@@ -207,7 +198,7 @@ func memberOf(m *incident.GroupMember) memberLine {
 
 func positionOf(v *incident.GroupView, p *incident.GroupPosition) groupOffsetLine {
 	m := &p.Meeting
-	l := groupOffsetLine{Type: "group-offset", Group: p.Group, GroupBytes: rawBytes(p.Group), Cluster: text(v.Cluster.ID), Partition: clients.PartitionName(p.Topic, p.Partition),
+	l := groupOffsetLine{Type: "group-offset", Group: p.Group, GroupBytes: jsonline.RawBytes(p.Group), Cluster: text(v.Cluster.ID), Partition: clients.PartitionName(p.Topic, p.Partition),
 		LeaderEpoch: p.LeaderEpoch, Expired: p.Expired, Deleted: p.Deleted, Transactional: p.Transactional, Pending: p.Pending, ProducerID: atLeast0(p.ProducerID),
 		Finds: string(m.Kind), OffsetsPartition: clients.OffsetsPartition(p.OffsetsPartition), RecordOffset: p.RecordOffset, Broker: brokerOf(p.Broker), File: p.File}
 	l.TopicID = uuidText(p.TopicID)

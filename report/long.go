@@ -18,16 +18,16 @@ type longValues struct {
 }
 
 // value returns b for use as a field of a line, or the placeholder if b is large.
-func (l *longValues) value(b *[]byte) *nullableBytes {
+func (l *longValues) value(b *[]byte) *[]byte {
 	if len(*b) < longValue {
-		return (*nullableBytes)(b)
+		return b
 	}
 	if l.mark == nil {
 		l.mark = make([]byte, 24)
 		rand.Read(l.mark) // never fails
 	}
 	l.list = append(l.list, *b)
-	return (*nullableBytes)(&l.mark)
+	return &l.mark
 }
 
 // write writes a line, replacing each placeholder with its value.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
@@ -20,7 +21,7 @@ type Kind string
 const (
 	kindNone              Kind = ""
 	kindLog               Kind = "log"
-	kindMetadata          Kind = "metadata-log"
+	kindMetadata          Kind = dumprecord.MetadataKind
 	kindGroups            Kind = "consumer-offsets"
 	kindTransactions      Kind = "transaction-state"
 	kindShareGroups       Kind = "share-group-state"

@@ -3,13 +3,11 @@ package dump
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"kafsck/batch"
+	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/logs/records"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
 	"kafsck/report"
 	"kafsck/segment"
 )
@@ -27,10 +25,7 @@ func (l *logDump) records(ctx context.Context, f *segment.Frame) {
 		if !l.Offsets.Contains(r.Offset) || !l.Times.Contains(r.Timestamp) {
 			continue
 		}
-		rec := report.DumpRecord{Frame: f, Record: &r.Record, TimestampType: f.Batch.Attributes.TimestampType(), Legacy: r.Legacy, BadCRC: r.BadCRC}
-		if r.Legacy != nil {
-			rec.TimestampType = r.Legacy.TimestampType
-		}
+		rec := dumprecord.Of(r)
 		decodeRecord(&rec, l.decoder)
 		l.record(&rec)
 	}
@@ -72,51 +67,9 @@ func (l *logDump) failIfStrict(offset int64, why string) {
 	}
 }
 
-// decodeControl decodes a control record.
-func decodeControl(rec *report.DumpRecord) {
-	c, err := batch.ParseControl(rec.Key, rec.Value)
-	if err != nil {
-		rec.Why = err.Error()
-		return
-	}
-	rec.Control, rec.Decoded = &c, report.DecodedControl(&c)
-	if rec.Decoded.Type == "" {
-		rec.Why, rec.Unknown = fmt.Sprintf("unknown type of control record: %d", c.TypeID), true
-	}
-}
-
-// decodeRecord decodes a control record or a record of an internal topic. An unknown type or
-// version is not damage, because a newer Kafka may have written it. Bytes that do not fit a known
-// schema are damage.
+// decodeRecord decodes a record of a log of the given kind, if Kafka wrote it for itself.
 func decodeRecord(rec *report.DumpRecord, kind Kind) {
-	if rec.Legacy == nil && rec.Frame.Batch.Attributes.Control() {
-		decodeControl(rec)
-		return
-	}
-	if kind == kindMetadata {
-		m, err := kraft.DecodeRecord(rec.Value)
-		rec.Secret = kraft.HoldsSecret(rec.Value)
-		if err == nil {
-			rec.Metadata = &m
-		} else {
-			rec.Why = err.Error()
-			rec.Unknown = errors.Is(err, kraft.ErrUnknownType) || errors.Is(err, kraft.ErrFrameVersion) || errors.Is(err, kraft.ErrVersion)
-		}
-		if err == nil || rec.Unknown && !errors.Is(err, kraft.ErrFrameVersion) {
-			rec.Decoded = report.DecodedMetadata(string(kind), &m, err != nil)
-		}
-		return
-	}
-	topic, ok := topicDecoders[kind]
-	if !ok {
-		return
-	}
-	r := topic.Decode(rec.Key, rec.Value)
-	rec.Decoded = r.Decoded()
-	if err := r.Err; err != nil {
-		rec.Why = err.Error()
-		rec.Unknown = errors.Is(err, internaltopic.ErrUnknownType) || errors.Is(err, internaltopic.ErrFrameVersion) || errors.Is(err, internaltopic.ErrVersion)
-	}
+	dumprecord.Decode(rec, kind == kindMetadata, topicDecoders[kind])
 }
 
 // undecoded reports records that are not shown, because of damage or a limit of kafsck.

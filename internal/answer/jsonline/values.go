@@ -2,6 +2,7 @@ package jsonline
 
 import (
 	"time"
+	"unicode/utf8"
 
 	"kafsck/epoch"
 	"kafsck/incident"
@@ -25,6 +26,14 @@ func Text(s string) *string {
 		return nil
 	}
 	return &s
+}
+
+// RawBytes returns the bytes of a name that a JSON string cannot represent exactly.
+func RawBytes(s string) []byte {
+	if utf8.ValidString(s) {
+		return nil
+	}
+	return []byte(s)
 }
 
 // AtLeast0 returns nil, which JSON shows as null, for a negative number. Negative numbers stand for

@@ -1,14 +1,10 @@
 package dumptext
 
 import (
-	"errors"
-
-	"kafsck/batch"
 	"kafsck/checkpoint"
 	"kafsck/incident"
-	"kafsck/internal/formats/registry"
+	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/logs/indexrows"
-	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -67,42 +63,12 @@ type DumpFile struct {
 	Ignored   bool // a broker ignores files with this name
 }
 
-// DumpRecord is a record together with the batch or message that contains it.
-type DumpRecord struct {
-	Frame *segment.Frame
-	*batch.Record
-	TimestampType batch.TimestampType
-	Legacy        *batch.LegacyRecord // the same record if it has message format 0 or 1; otherwise nil
-	BadCRC        bool                // the CRC of the Legacy message itself does not match
-
-	Control  *batch.Control // set for a control record that could be decoded
-	Metadata *kraft.Record  // set for a record of __cluster_metadata that could be decoded
-	Decoded  *Decoded       // the decoded part of a control record or of a record of any internal topic
-	Why      string         // the reason why decoding failed; empty if it succeeded
-	Unknown  bool           // decoding failed on an unknown type or version, perhaps from a newer Kafka
-	Secret   bool           // the value holds a password or a key, so only its size and hash are shown
-
-	Schema registry.Record // the key and value, decoded with their schemas
-}
-
-// RecordEpoch returns the leader epoch of a record, which is -1 before message format 2.
-func RecordEpoch(r *DumpRecord) int32 {
-	if r.Legacy != nil {
-		return -1
-	}
-	return r.Frame.Batch.PartitionLeaderEpoch
-}
-
-// RecordProducer returns the producer's id and epoch, which are -1 before message format 2.
-func RecordProducer(r *DumpRecord) (id int64, epoch int16) {
-	if r.Legacy != nil {
-		return -1, -1
-	}
-	return r.Frame.Batch.ProducerID, r.Frame.Batch.ProducerEpoch
-}
-
-// RecordDamaged reports whether the CRC of the record or its batch is wrong.
-func RecordDamaged(r *DumpRecord) bool { return r.BadCRC || errors.Is(r.Frame.Damage, batch.ErrCRC) }
+type (
+	// DumpRecord is a record together with the batch or message that contains it.
+	DumpRecord = dumprecord.Record
+	// Decoded is the content of one of Kafka's own records.
+	Decoded = dumprecord.Decoded
+)
 
 // DumpIndex counts the used and unused entries of an index file.
 type DumpIndex struct {

@@ -1,4 +1,4 @@
-package dumptext
+package dumprecord
 
 import (
 	"encoding/json"
