@@ -73,6 +73,7 @@ func analyseAll(src *Source, kind pass) ui.Task {
 		}
 		i, due := 0, ui.Throttle()
 		for p := range inc.Partitions(ctx) {
+			p.Facts = verdict.FactsOf(p) // see Analyse
 			j := &AnalysedPartition{Index: i, Summary: summarize(p, v.Add(p).Class), Findings: p.Findings, errors: p.Errors, partition: p}
 			if len(chunk) >= maxRecent { // only the newest results are kept in full
 				chunk[len(chunk)-maxRecent].partition = nil

@@ -10,6 +10,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/registry"
@@ -176,6 +177,7 @@ func (w *Session) Analyse(index int, change func(*incident.Options)) func(contex
 			}
 		})
 		if p := one.One(ctx, ref); p != nil && ctx.Err() == nil {
+			p.Facts = verdict.FactsOf(p) // This reads the logs, which a screen must not do when it judges the partition.
 			return p, nil
 		}
 		return nil, cmp.Or(ctx.Err(), errNoPartition)
