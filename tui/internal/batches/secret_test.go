@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"kafsck/batch"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
@@ -48,7 +49,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 					t.Fatal(err)
 				}
 				whole := &record.Record{Record: r, Frame: &f}
-				line, err := json.Marshal(d.decoder.JSON(whole, ""))
+				line, err := json.Marshal(d.decoder.JSON(whole, jsonline.Place{}))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -1,12 +1,11 @@
 package record
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
-	"time"
-
 	"kafsck/batch"
+	"kafsck/internal/answer/dumprecord"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/formats/registry"
+	"kafsck/internal/logs/records"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/query"
@@ -95,77 +94,33 @@ func (d *Decoder) DecodedValue(r *Record) []byte {
 	return nil
 }
 
+// decode returns the record as dump decodes it.
+func (d *Decoder) decode(r *Record) *dumprecord.Record {
+	rec := dumprecord.Of((*records.Record)(r))
+	dumprecord.Decode(&rec, d.metadata, d.own)
+	rec.Schema = d.withSchemas(r)
+	return &rec
+}
+
 // Describe fills in the record for a --where condition, as dump does. It keeps l.At.
 func (d *Decoder) Describe(r *Record, l *query.Line) {
-	*l = query.Line{Kind: query.Record, At: l.At, Frame: r.Frame, Record: &r.Record}
+	rec := d.decode(r)
+	*l = query.Line{
+		Kind: query.Record, At: l.At, Frame: r.Frame, Record: &r.Record, Legacy: r.Legacy, BadCRC: r.BadCRC,
+		Control: rec.Control, Why: rec.Why, Schema: rec.Schema, ShowsDecoded: d.schemas != nil && !r.IsControl(),
+	}
 	if r.Legacy != nil {
-		l.Kind, l.Legacy, l.BadCRC = query.LegacyRecord, r.Legacy, r.BadCRC
+		l.Kind = query.LegacyRecord
 	}
-	var problem error
-	switch {
-	case r.IsControl():
-		c, err := batch.ParseControl(r.Key, r.Value)
-		if problem = err; err == nil {
-			l.Control = &c
-		}
-	case d.metadata:
-		m, err := kraft.DecodeRecord(r.Value)
-		if problem = err; err == nil {
-			l.Metadata = m
-		}
-	case d.internal:
-		own := d.own.Decode(r.Key, r.Value)
-		if decoded := own.Decoded(); decoded != nil {
-			l.Decoded = decoded
-		}
-		problem = own.Err
-	case d.schemas != nil:
-		l.Schema, l.ShowsDecoded = d.withSchemas(r), true
+	if rec.Metadata != nil {
+		l.Metadata = rec.Metadata
 	}
-	if problem != nil {
-		l.Why = problem.Error()
+	if rec.Decoded != nil {
+		l.Decoded = rec.Decoded
 	}
 }
 
-// JSON returns what the browser copies and saves for a record in the given file. It uses the field names of
-// dump --records --json, but is not that line: for example, it lacks partition, broker, controlType and metadata.
-func (d *Decoder) JSON(r *Record, file string) any {
-	h := r.Header()
-	headers := []any{}
-	for _, x := range r.Headers {
-		headers = append(headers, map[string]any{"key": x.Key, "value": x.Value})
-	}
-	line := map[string]any{
-		"type": "record", "file": file, "offset": r.Offset, "leaderEpoch": h.PartitionLeaderEpoch,
-		"timestamp": time.UnixMilli(r.Timestamp).UTC(), "timestampMs": r.Timestamp, "timestampType": r.timestampType().String(),
-		"key": r.Key, "value": r.Value, "headers": headers,
-		"producerId": h.ProducerID, "producerEpoch": h.ProducerEpoch, "sequence": r.Sequence,
-		"transactional": h.Attributes.Transactional(), "control": h.Attributes.Control(), "batchPosition": r.Frame.Pos,
-	}
-	addDecoded := func(schema, content string, v *registry.Value) {
-		if v != nil {
-			line[schema] = v
-		}
-		if v.JSON() != nil {
-			line[content] = v.JSON()
-		}
-	}
-	decoded := d.withSchemas(r)
-	addDecoded("keySchema", "decodedKey", decoded.Key)
-	addDecoded("valueSchema", "decodedValue", decoded.Value)
-	if d.IsSecret(&r.Record) {
-		sum := sha256.Sum256(r.Value)
-		delete(line, "value")
-		line["valueSize"], line["valueSha256"] = len(r.Value), hex.EncodeToString(sum[:])
-	}
-	if r.Legacy != nil {
-		line["magic"] = r.Legacy.Magic
-	}
-	if d.internal && !r.IsControl() {
-		own := d.own.Decode(r.Key, r.Value)
-		if decoded := own.Decoded(); decoded != nil {
-			line["decoded"] = decoded
-		}
-	}
-	return line
+// JSON returns the line of dump --records --json.
+func (d *Decoder) JSON(r *Record, at jsonline.Place) any {
+	return jsonline.RecordOf(at, d.decode(r), false, func(b *[]byte) *[]byte { return b })
 }

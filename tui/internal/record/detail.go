@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"kafsck/batch"
+	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/registry"
-	"kafsck/kraft"
+	"kafsck/internal/logs/records"
 	"kafsck/tui/internal/ui"
 )
 
@@ -66,7 +67,7 @@ func (t *layout) origin(r *Record) {
 	h := r.Header()
 	facts := []string{"no timestamp"}
 	if r.Timestamp != -1 {
-		facts[0] = fmt.Sprintf("%s %s", r.timestampType(), ui.Timestamp(r.Timestamp))
+		facts[0] = fmt.Sprintf("%s %s", dumprecord.Of((*records.Record)(r)).TimestampType, ui.Timestamp(r.Timestamp))
 	}
 	if r.Legacy != nil {
 		facts = append(facts, fmt.Sprintf("message format %d", r.Legacy.Magic))
@@ -82,21 +83,9 @@ func (t *layout) origin(r *Record) {
 
 // keyAndValue shows key and value decoded where that is possible, and otherwise as they are stored.
 func (t *layout) keyAndValue(d *Decoder, r *Record) {
-	decoded := d.withSchemas(r)
-	kind := "" // the type of one of Kafka's own records
-	switch {
-	case d.metadata:
-		m, err := kraft.DecodeRecord(r.Value)
-		if err != nil {
-			t.problem("This is not a valid metadata record: " + err.Error())
-		} else {
-			kind = m.Type()
-		}
-	case d.internal:
-		own := d.own.Decode(r.Key, r.Value)
-		if kind = own.Name; own.Err != nil {
-			t.problem("This is not a valid record of " + d.topic + ": " + own.Err.Error())
-		}
+	rec := d.decode(r)
+	if rec.Why != "" {
+		t.problem("This is not a valid record of " + d.topic + ": " + rec.Why)
 	}
 	show := func(name string, stored, asJSON []byte, schema *registry.Value) {
 		switch {
@@ -105,18 +94,18 @@ func (t *layout) keyAndValue(d *Decoder, r *Record) {
 			t.bytes(name, stored)
 		case schema != nil:
 			t.bytes("decoded "+name+" ("+schema.Label()+")", asJSON)
-		case asJSON != nil:
-			t.bytes("decoded "+name+" ("+kind+")", asJSON)
-		case name == "value" && d.IsSecret(&r.Record):
+		case asJSON != nil && rec.Decoded != nil:
+			t.bytes("decoded "+name+" ("+rec.Decoded.Type+")", asJSON)
+		case name == "value" && rec.Secret:
 			t.add(t.theme.Key, "value: "+Hidden(stored))
 		default:
 			t.bytes(name, stored)
 		}
 	}
 	if !d.metadata || r.Key != nil {
-		show("key", r.Key, d.DecodedKey(r), decoded.Key)
+		show("key", r.Key, d.DecodedKey(r), rec.Schema.Key)
 	}
-	show("value", r.Value, d.DecodedValue(r), decoded.Value)
+	show("value", r.Value, d.DecodedValue(r), rec.Schema.Value)
 }
 
 // bytes lays out JSON indented, text as lines, and anything else in hex.

@@ -64,10 +64,3 @@ func (r *Record) IsControl() bool { return r.Header().Attributes.Control() }
 
 // InTransaction reports whether a producer wrote the record in a transaction.
 func (r *Record) InTransaction() bool { return r.Header().Attributes.Transactional() && !r.IsControl() }
-
-func (r *Record) timestampType() batch.TimestampType {
-	if r.Legacy != nil {
-		return r.Legacy.TimestampType
-	}
-	return r.Frame.Batch.Attributes.TimestampType()
-}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/segment"
@@ -71,6 +73,18 @@ func (r *row) severity() narrate.Level {
 // file returns the shown path of the row's segment.
 func (r *row) file() string { return r.source.log.Segments[r.at.segment].Log.Path }
 
+// json returns the line of dump for the row's record, which must be complete.
+func (r *row) json(complete *record.Record) any {
+	dir := r.source.log.Dir()
+	broker := dir.LogDir.Broker
+	return r.source.decoder.JSON(complete, jsonline.Place{
+		Partition: jsonline.Text(words.If(dir.Partition >= 0, dir.Name(), "")),
+		TopicID:   jsonline.Text(words.If(dir.HasTopicID, dir.TopicID.String(), "")),
+		Broker:    jsonline.BrokerOf(incident.BrokerRef{ID: broker.ID, Known: broker.IDKnown, Name: r.source.broker}),
+		File:      r.file(),
+	})
+}
+
 // brokersOf returns the brokers of some logs, each once.
 func brokersOf(logs []*source) (brokers []string) {
 	for _, s := range logs {
@@ -116,7 +130,7 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 		Columns:  append(list, value.Coloured(func(i int) narrate.Level { return rows[i].level })),
 		Severity: func(i int) narrate.Level { return rows[i].severity() },
 		Path:     func(i int) string { return quoted(rows[i].file()) },
-		JSON:     func(i int) any { return rows[i].source.decoder.JSON(rows[i].record, rows[i].file()) },
+		JSON:     func(i int) any { return rows[i].json(rows[i].record) },
 	}
 }
 

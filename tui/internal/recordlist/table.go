@@ -236,7 +236,7 @@ func (t *table) CopyText(kind ui.CopyKind) (string, error) {
 		case whole == nil:
 			return "", ui.ErrNothingToCopy
 		default:
-			lines = append(lines, ui.JSONLine(r.source.decoder.JSON(whole, r.file())))
+			lines = append(lines, ui.JSONLine(r.json(whole)))
 		}
 	}
 	return strings.Join(lines, "\n"), nil
