@@ -166,7 +166,7 @@ func TestTotalsWithSeveralFaults(t *testing.T) {
 		_, out := run(append(args, "--topic", "div-multi", dir)...)
 		want := []string{"LOST   80 committed records", "DAMAGED 2 committed records"}
 		if slices.Contains(args, "export") {
-			want = []string{"SAVED  82 lost records", " 2 committed records"}
+			want = []string{"SAVED  82 lost or repairable records", " 2 committed records"}
 		}
 		if !strings.Contains("\n"+out, "\n"+want[0]) || !strings.Contains(out, want[1]) {
 			t.Errorf("%q lacks %q:\n%s", args, want, out)

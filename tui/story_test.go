@@ -64,7 +64,8 @@ func viewsOf(t *testing.T, dir string) map[string]string {
 func TestEveryViewHasTheSameQuantities(t *testing.T) {
 	stages := []string{"recovery-unclean-election/incident"}
 	if fixture.Exhaustive() {
-		stages = append(stages, "busy/incident", "zookeeper-busy/incident", "recovery-power-loss/power", "pipelines/two-elections")
+		stages = append(stages, "busy/incident", "zookeeper-busy/incident", "recovery-power-loss/power", "pipelines/two-elections",
+			"recovery-unclean-election/option-b", "drills/compacted-fork", "drills/deleted-after-election", "drills/down-without-quorum")
 	}
 	if os.Getenv("KAFSCK_EVERY") != "" {
 		stages = nil

@@ -26,6 +26,9 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 		return f
 	}
 	findUnkept(p, f)
+	if !p.Metadata.Foreign {
+		findTakeovers(p, f) // history counts the elections of a deleted topic too
+	}
 	if p.Ruling.Removed || p.Metadata.Foreign {
 		return f
 	}
@@ -35,7 +38,6 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 	findLeaders(p, f)
 	findUnchecked(p, f)
 	findPeriods(p, f)
-	findTakeovers(p, f)
 	if len(f.Harmful)+len(p.Cluster.Dead) > 0 {
 		f.Voters = incident.VoterIDs(p.Cluster)
 		f.DynamicQuorum = p.Cluster.Metadata != nil && p.Cluster.Metadata.KRaftVersion > 0

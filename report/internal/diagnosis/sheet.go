@@ -64,11 +64,19 @@ type section struct {
 	namesTopics bool
 }
 
+// status returns the word that the section begins with.
+func (s *section) status() string {
+	if s.headline == "" {
+		return s.items[0].word()
+	}
+	return s.word
+}
+
 func (s *section) head() []string {
 	if s.headline == "" {
-		return headline(s.items[0].word(), s.items[0].prose)
+		return headline(s.status(), s.items[0].prose)
 	}
-	return headline(s.word, s.headline)
+	return headline(s.status(), s.headline)
 }
 
 // inFull shows every item with its details.
@@ -157,7 +165,13 @@ func (s *sheet) lines() []string {
 	for i := range s.sections {
 		head := s.sections[i].head()
 		if rest := len(s.sections) - i; i > 0 && len(head)+min(rest-1, 1) > left {
-			shown, rows, left = append(shown, []string{"… and " + words.Count(rest, "more kind of result", "more kinds of results")}), append(rows, nil), left-1
+			var names []string
+			for _, x := range s.sections[i:] {
+				names = append(names, x.status())
+			}
+			shown = append(shown, []string{"… and " + words.Count(rest, "more kind of result", "more kinds of results") + ": " + words.List(slices.Compact(names))})
+			rows = append(rows, nil)
+			left--
 			break
 		}
 		folded := s.sections[i].folded()

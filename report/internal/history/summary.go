@@ -15,7 +15,12 @@ import (
 func (t *History) lossHeadlines() []string {
 	v := &t.losses
 	var out, others []string
+	heading := "Not caused by an unclean election:"
 	for _, x := range t.Others {
+		// The loss of an election is not determined while the partition has no leader, but some of it may be known.
+		if slices.ContainsFunc(x.Losses, func(l incident.Loss) bool { return l.Cause == incident.CauseUnclean }) {
+			heading = "Not counted under the elections above:"
+		}
 		for _, part := range verdict.Parts(x) {
 			headline := narrate.LossHeadline(page.PartitionLabel(t.Paths, x), x, part)
 			others = append(others, headline)
@@ -23,7 +28,8 @@ func (t *History) lossHeadlines() []string {
 		}
 	}
 	// Others lack the logs that tell records at risk from lost ones, so only the totals can report those.
-	needsTotals := narrate.CountElections(t.Histories).Yes > 0 || v.AtRisk.Partitions > 0
+	n := narrate.CountElections(t.Histories)
+	needsTotals := n.Yes+n.Maybe > 0 || v.AtRisk.Partitions > 0
 	if len(t.Others) > page.FewPartitions || len(t.Others) > 0 && needsTotals {
 		out = nil
 		for _, k := range v.Classes() {
@@ -31,8 +37,8 @@ func (t *History) lossHeadlines() []string {
 				out = append(out, page.Headline(k.Word(), v.Headline(k))...)
 			}
 		}
-		if narrate.CountElections(t.Histories).Elections > 0 || page.ShowsDetail(t.Paths) {
-			out = slices.Concat(out, []string{page.BodyPad + "Not caused by an unclean election:"}, page.FirstSentences(t.Paths, page.BodyPad, others))
+		if n.Elections > 0 || page.ShowsDetail(t.Paths) {
+			out = slices.Concat(out, []string{page.BodyPad + heading}, page.FirstSentences(t.Paths, page.BodyPad, others))
 		}
 	}
 	return append(out, page.TornHeadline(v)...)

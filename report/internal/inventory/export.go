@@ -185,7 +185,8 @@ func (e *Export) Print(w io.Writer) error {
 	}
 	what := words.Records(records) + " of " + words.Partitions(len(e.List))
 	if n := e.totals.written.Lost().Records; n > 0 {
-		what = words.Quantity(n, "lost record") + " of " + words.Partitions(e.partitionsWithLoss())
+		kind := words.If(e.totals.found.Repairable.Partitions > 0, "lost or repairable ", "lost ")
+		what = words.Quantity(n, kind+"record") + " of " + words.Partitions(e.partitionsWithLoss())
 	}
 	if e.Out != "" {
 		what += " in " + visible.Escape(e.Out)
