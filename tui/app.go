@@ -184,7 +184,7 @@ func (a *app) dispatch(b ui.Binding) {
 		a.openHelp()
 	case openFilter:
 		a.openFilter(e)
-	case openCommand:
+	case openCommand, typeOffset:
 		a.line = newLine(lineCommand, ":", "")
 		a.line.complete, a.line.history = a.completeCommand, a.history
 	case showCommand:

@@ -1,11 +1,13 @@
 package tui
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/releases"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
@@ -95,11 +97,15 @@ func (a *app) completeCommand(text string) []string {
 	return slices.Compact(out)
 }
 
-// runCommand runs a command line. It accepts an unambiguous prefix of a command's name.
+// runCommand runs a command line. It accepts an unambiguous prefix of a command's name, and a number for :goto.
 func (a *app) runCommand(text string) error {
 	name, arg, _ := strings.Cut(strings.TrimSpace(text), " ")
 	if name == "" {
 		return nil
+	}
+	if isNumber(text) {
+		name = "goto"
+		arg = text
 	}
 	e := a.top()
 	list := a.commandsOf(e.screen)
@@ -118,10 +124,17 @@ func (a *app) runCommand(text string) error {
 		}
 		list, i = near, len(near)-1
 	}
-	if i < 0 {
+	if i < 0 && name == "goto" {
+		return errors.New("open a partition or its records first")
+	} else if i < 0 {
 		return fmt.Errorf("there is no command %s here; :help lists them", name)
 	}
 	return list[i].Run(strings.TrimSpace(arg), e)
+}
+
+func isNumber(text string) bool {
+	_, err := parse.Number(text)
+	return err == nil
 }
 
 // releaseCommand implements ":kafka 3.9", which makes the screens redo their predictions for that release.

@@ -47,3 +47,29 @@ func Story(t *testing.T, dir string) (verdict, metadata string) {
 	s := opened(t, 300, 50, dir)
 	return strings.Join(s.app.session.Details(), "\n"), s.keys("M").view()
 }
+
+// Typed opens the browser on dir, types keys, and returns the screen. A line feed is enter.
+func Typed(t *testing.T, dir, keys string) string {
+	s := opened(t, 200, 24, dir)
+	for line := range strings.Lines(keys) {
+		text, enter := strings.CutSuffix(line, "\n")
+		if s.text(text); enter {
+			s.keys("enter")
+		}
+	}
+	return s.view()
+}
+
+// RecordLines returns what y j copies for each record of a log.
+func RecordLines(t *testing.T, dir string) (lines []string) {
+	s := opened(t, 80, 24, dir).text(":where true").keys("enter")
+	for range framesInMemory(s) {
+		line, err := s.app.top().screen.(ui.Copier).CopyText(ui.CopyJSON)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines = append(lines, line)
+		s.keys("j")
+	}
+	return lines
+}

@@ -11,9 +11,9 @@ import (
 
 // filterHelp explains what can be typed after "/".
 var filterHelp = [][2]string{
-	{"word", "rows that contain it; lower case matches any case"},
+	{"word", "rows that contain it, or match it as a regular expression; lower case matches any case"},
 	{"!word", "rows without it"},
-	{`"two words"`, "a phrase"},
+	{`"two words"`, "a phrase, exactly as typed"},
 	{"column >= 10 && column2 == x", "by a column's value (== != < <= > >=): numbers, sizes such as 1MiB, text"},
 	{`=codec == "lz4" || offset in 10..19`, "a condition in the language of dump --where"},
 }
@@ -74,7 +74,7 @@ func (a *app) openFullHelp() {
 			for _, k := range b.Keys {
 				names = append(names, keyName(k))
 			}
-			lines = append(lines, "  "+ui.Fit(strings.Join(names, " "), 16)+" "+b.Help)
+			lines = append(lines, "  "+ui.Fit(strings.Join(names, " "), 18)+" "+b.Help)
 		}
 	}
 	if own := s.Bindings(); len(own) > 0 {
@@ -110,7 +110,7 @@ func (a *app) openFullHelp() {
 	}
 	head("Letters")
 	for l := narrate.LevelOK; l < narrate.Levels; l++ {
-		lines = append(lines, "  "+ui.Fit(l.Symbol(), 16)+" "+l.Word())
+		lines = append(lines, "  "+ui.Fit(l.Symbol(), 18)+" "+l.Word())
 	}
 	a.overlay = &overlay{title: "Help", lines: lines, copyText: strings.Join(lines, "\n"), headed: true}
 }

@@ -85,10 +85,17 @@ func (a *app) key(m tea.KeyMsg) {
 		return
 	}
 	a.dispatch(b)
+	if b.Intent == typeOffset {
+		a.line.set(key)
+	}
 }
 
-// clearFilter removes the filter and reports whether there was one.
+// clearFilter removes the filter or the search, and reports whether there was one.
 func (a *app) clearFilter(e *entry) bool {
+	if s, ok := e.screen.(interface{ ClearSearch() bool }); ok && s.ClearSearch() {
+		a.inform("search cleared")
+		return true
+	}
 	f, ok := e.screen.(ui.Filterable)
 	if !ok || f.Filter() == "" || f.SetFilter("", e) != nil {
 		return false
@@ -117,6 +124,11 @@ func (a *app) edit(key string, runes []rune) {
 	case "enter":
 		a.enter(l)
 		return
+	case "G", "g":
+		if l.kind == lineCommand && isNumber(l.value()) {
+			a.enter(l)
+			return
+		}
 	case "backspace":
 		if len(l.text) == 0 && l.kind != lineAsk {
 			a.edit("esc", nil)

@@ -2,6 +2,7 @@ package tui
 
 import (
 	"slices"
+	"strings"
 
 	"kafsck/tui/internal/ui"
 )
@@ -12,6 +13,7 @@ const (
 	goForward    ui.Intent = "forward"
 	openFilter   ui.Intent = "filter"
 	openCommand  ui.Intent = "command"
+	typeOffset   ui.Intent = "offset"
 	openHelp     ui.Intent = "help"
 	showCommand  ui.Intent = "show-command"
 	openCopy     ui.Intent = "copy"
@@ -36,20 +38,21 @@ var globalKeys = []ui.Binding{
 	{Keys: []string{"ctrl+d"}, Intent: ui.HalfDown, Help: "half a page down"},
 	{Keys: []string{"home", "g"}, Intent: ui.Top, Help: "to the first row"},
 	{Keys: []string{"end", "G"}, Intent: ui.Bottom, Help: "to the last row"},
+	{Keys: strings.Split("123456789", ""), Intent: typeOffset, Help: "go to an offset: 500G, or :500"},
 	{Keys: []string{"enter"}, Intent: ui.Open, Help: "open what is selected"},
 	{Keys: []string{"tab"}, Intent: ui.NextPane, Help: "next part of the screen"},
 	{Keys: []string{"shift+tab"}, Intent: ui.PrevPane, Help: "previous part of the screen"},
-	{Keys: []string{"n"}, Intent: ui.Next, Help: "next fault or difference"},
-	{Keys: []string{"N"}, Intent: ui.Previous, Help: "previous fault or difference"},
+	{Keys: []string{"n"}, Intent: ui.Next, Help: "next match or fault, or next difference; matches come first while there is a search or a filter"},
+	{Keys: []string{"N"}, Intent: ui.Previous, Help: "previous match or fault, or previous difference"},
 	{Keys: []string{"s"}, Intent: ui.SortBy, Help: "sort by the selected column; repeat to reverse, then to reset"},
-	{Keys: []string{"z"}, Intent: ui.Faults, Help: "show only rows with a fault, or all again"},
+	{Keys: []string{"z"}, Intent: ui.Faults, Help: "show only rows with a fault, or all again; in the metadata log, hide or show NO_OP"},
 	{Keys: []string{" ", "m"}, Intent: ui.Mark, Help: "mark or unmark the row"},
 	{Keys: []string{"'"}, Intent: ui.NextMark, Help: "to the next marked row"},
 
 	{Keys: []string{"/"}, Intent: openFilter, Help: "filter the rows; see the end of this help"},
 	{Keys: []string{":"}, Intent: openCommand, Help: "command line; tab completes"},
 	{Keys: []string{"?"}, Intent: openHelp, Help: "the main keys; press it again for this list"},
-	{Keys: []string{"esc", "[", "alt+left"}, Intent: goBack, Help: "back; esc clears a filter first"},
+	{Keys: []string{"esc", "[", "alt+left"}, Intent: goBack, Help: "back; esc clears a filter or a search first"},
 	{Keys: []string{"]", "alt+right"}, Intent: goForward, Help: "forward again"},
 	{Keys: []string{"O"}, Intent: openCase, Help: "the first screen: verdict and topics"},
 	{Keys: []string{"F"}, Intent: openFindings, Help: "all findings"},

@@ -2,6 +2,7 @@ package tui
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"kafsck/internal/base/visible"
@@ -31,29 +32,46 @@ func (o *overlay) key(key string) bool {
 	return o.Scroll(b.Intent)
 }
 
-// wrapLine wraps a line, keeping the second of two columns aligned.
-func (o *overlay) wrapLine(l string, w int) []string {
-	text := strings.TrimLeft(l, " ")
-	i := strings.LastIndex(text, "  ")
-	if o.wrapped || len(text) == len(l) || i < 0 || ui.Width(l) <= w {
+// lineHead matches what precedes the text of a command, a numbered step, the second of two columns or an indented line.
+var lineHead = regexp.MustCompile(`^(?: +\$ |(?:->)? *\d+\. | +\S.*  | *)`)
+
+// wrapLine wraps a line, keeping its text aligned.
+func (o *overlay) wrapLine(l string, w int) (out []string) {
+	if o.wrapped || ui.Width(l) <= w {
 		return ui.Wrap(l, w)
 	}
-	at := len(l) - len(text) + i + len("  ")
-	indent := ui.Width(l[:at])
-	if w-indent < 16 { // two columns do not fit
-		indent, at = 6, len(strings.TrimRight(l[:at], " "))
+	head := lineHead.FindString(l)
+	text := l[len(head):]
+	wrap := ui.Wrap
+	if head == ui.Prompt {
+		wrap = wrapCommand
 	}
-	var out []string
-	for k, part := range ui.Wrap(strings.TrimLeft(l[at:], " "), w-indent) {
-		head := strings.Repeat(" ", indent)
-		if k == 0 && ui.Width(l[:at]) == indent {
-			head = l[:at]
-		} else if k == 0 {
-			out = append(out, ui.Cut(l[:at], w))
-		}
+	if w-ui.Width(head) < 16 { // two columns do not fit
+		out = append(out, ui.Cut(strings.TrimRight(head, " "), w))
+		head = "      "
+	}
+	for _, part := range wrap(text, w-ui.Width(head)) {
 		out = append(out, head+part)
+		head = ui.Fit("", ui.Width(head))
 	}
 	return out
+}
+
+// shellWord matches a word of a command, with the spaces in its quotes.
+var shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\.|\S)+`)
+
+// wrapCommand breaks a command between its words with a backslash, so that a shell reads the lines as one. Only a word
+// that is wider than w is broken without one.
+func wrapCommand(command string, w int) (lines []string) {
+	line := ""
+	for _, word := range shellWord.FindAllString(command, -1) {
+		if line != "" && ui.Width(line+word)+len(` \`) > w {
+			lines = append(lines, ui.Wrap(line+`\`, w)...)
+			line = ""
+		}
+		line += word + " "
+	}
+	return append(lines, ui.Wrap(strings.TrimSpace(line), w)...)
 }
 
 func (o *overlay) view(w, h int, st *ui.Theme) []string {

@@ -1,6 +1,7 @@
 package batches
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/finding"
@@ -195,7 +196,7 @@ func (s *batchScreen) showSpace(in space) {
 
 func (s *batchScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	switch {
-	case (in == ui.Next || in == ui.Previous) && !s.reading:
+	case in.Seeks() && !s.reading:
 		s.reading = true
 		return seekFault(s.log, s.data.frame.Pos, in == ui.Next)
 	case in.SwitchesPane() || in == ui.Open && s.inHex:
@@ -272,7 +273,7 @@ func (s *batchScreen) openRecords(ctl ui.Control) {
 }
 
 func (s *batchScreen) Commands() []ui.Command {
-	return LogCommands(s.log, func(l *Log, t logseek.Target, ctl ui.Control) ui.Task {
+	return LogCommands(s.log, cmp.Or(s.data, &batchData{}).frame.MaxTimestamp(), func(l *Log, t logseek.Target, ctl ui.Control) ui.Task {
 		ctl.Restart()
 		if t.Kind == logseek.Position {
 			s.wantedByte = t.N

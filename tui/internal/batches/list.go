@@ -142,7 +142,9 @@ func (s *batchesScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		return s.goTo(s.log, logseek.Target{}, ctl)
 	case in == ui.Bottom && !s.frames.AtEnd:
 		return s.goTo(s.log, logseek.End.At(0), ctl)
-	case in == ui.Next || in == ui.Previous:
+	case in.Seeks() && s.Filter() != "": // every row is a match
+		s.frames.MoveBy(in.Direction())
+	case in.Seeks():
 		return s.nextFault(f, in, ctl)
 	default:
 		ctl.Run(s.Table.Handle(in, ctl))
@@ -259,5 +261,5 @@ func (s *batchesScreen) Commands() []ui.Command {
 		}
 		return list
 	}
-	return append(LogCommands(s.log, s.goTo), segment)
+	return append(LogCommands(s.log, cmp.Or(s.frames.Current(), &logseek.Frame{}).MaxTimestamp(), s.goTo), segment)
 }

@@ -56,7 +56,8 @@ func TestSecretsAreNotShown(t *testing.T) {
 				if !strings.Contains(string(line), `"valueSha256"`) || strings.Contains(string(line), `"value":`) {
 					t.Errorf("%s", line)
 				}
-				shown := string(line) + fmt.Sprint(d.decoder.Detail(whole, 120, &ui.Theme{})) + fmt.Sprint(d.fieldsOf(i)) + d.decoder.Line(whole)
+				detail, _ := d.decoder.Detail(whole, 120, &ui.Theme{})
+				shown := string(line) + fmt.Sprint(detail) + fmt.Sprint(d.fieldsOf(i)) + d.decoder.Line(whole)
 				if !strings.Contains(shown, "not shown: it holds a secret") || !strings.Contains(shown, "USER_SCRAM_CREDENTIAL_RECORD") {
 					t.Errorf("%s", shown)
 				}

@@ -154,7 +154,8 @@ func (s *diffScreen) detail(x *diffItem, w int, st *ui.Theme) []string {
 	case !x.ok:
 		return []string{st.Dim.Render(words.If(s.batches, "no batch starts at this offset", "no record at this offset"))}
 	case x.record != nil:
-		return s.src.decoder.Detail(x.record, w, st)
+		lines, _ := s.src.decoder.Detail(x.record, w, st)
+		return lines
 	case x.isRecord:
 		return append(ui.Wrap(visible.Escape(x.text), w), st.Dim.Render("… enter shows all"))
 	}

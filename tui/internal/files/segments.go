@@ -239,7 +239,7 @@ func (s *segmentsScreen) Commands() []ui.Command {
 	if l == nil {
 		return nil
 	}
-	return batches.LogCommands(l, func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
+	return batches.LogCommands(l, s.facts[max(s.segments.Row(), 0)].FirstMs, func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
 		if t.Kind == logseek.Offset {
 			l = l.AtSegment(l.SegmentOf(t.N))
 		}

@@ -134,7 +134,7 @@ func (s *topicsScreen) openRecords(ctl ui.Control) {
 }
 
 func (s *topicsScreen) showVerdict(ctl ui.Control) {
-	ctl.Show("Verdict", append(s.w.Details(), "", "For the reasons, run: "+s.Command()))
+	ctl.Show("Verdict", append(s.w.Details(), "", "For the reasons, run:", ui.Prompt+s.Command()))
 }
 
 func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
@@ -154,7 +154,9 @@ func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
 	for _, l := range s.w.Statements() {
 		lines = append(lines, st.Headline(l.Level, l.Text, w, h)...)
 	}
-	lines = shortened(lines, max(min(h/3, h*2/3-len(advice)), 2), w, st)
+	// The topics come before the later statements. The table has a heading and three lines around it.
+	spare := max(h-len(advice)-len(s.topics)-4, h/5)
+	lines = shortened(lines, max(min(spare, h/3, h*2/3-len(advice)), 2), w, st)
 	if s.w.Source == nil {
 		return ui.Stack(lines)
 	}
@@ -207,9 +209,9 @@ func topicRows(w *state.Session, topics []*state.Topic) *ui.Rows {
 			lostColumn(func(i int) state.Part { return topics[i].Missing }),
 			ui.CountColumn("recoverable", func(i int) int64 { return topics[i].Missing.Totals.Recoverable.Records }).
 				ShownAs(func(i int) string { return topics[i].Missing.Totals.Recoverable.Cell() }),
-			ui.TextColumn("holds", 20, func(i int) string { return brokersCell(topics[i].Missing.Totals.Holders) }),
+			ui.TextColumn("holds", 20, func(i int) string { return brokersCell(topics[i].Holders) }),
 			ui.TextColumn("lacks", 20, func(i int) string {
-				return words.If(len(topics[i].Missing.Totals.Holders) == 0, "all", brokersCell(topics[i].Lacking))
+				return words.If(len(topics[i].Holders) == 0, "all", brokersCell(topics[i].Lacking))
 			})),
 		[]ui.Column{
 			ui.CountColumn("partitions", func(i int) int { return len(topics[i].Partitions) }),

@@ -32,11 +32,16 @@ type layout struct {
 	lines []string
 }
 
-// Detail lays out a record in full, in styled lines of at most width cells.
-func (d *Decoder) Detail(r *Record, width int, theme *ui.Theme) []string {
+// Detail lays out a record in full, in styled lines of at most width cells. The first brief lines are enough for a
+// preview. That is all of them, except in Kafka's own topics, where the JSON only repeats the first lines.
+func (d *Decoder) Detail(r *Record, width int, theme *ui.Theme) (lines []string, brief int) {
 	t := &layout{width: max(width, 10), theme: theme}
 	if own := d.Own(r); own != nil { // a small window has no room for the JSON below
 		t.lines = ui.WrapTo(visible.Escape(visible.Clip(own.String(), maxOwnLines*t.width)), t.width, maxOwnLines)
+		if d.internal {
+			t.origin(r)
+			brief = len(t.lines)
+		}
 	}
 	if r.IsControl() {
 		t.control(&r.Record, r.Header())
@@ -50,8 +55,11 @@ func (d *Decoder) Detail(r *Record, width int, theme *ui.Theme) []string {
 		}
 		t.bytes(`header "`+header.Key+`"`, header.Value)
 	}
-	t.origin(r)
-	return t.lines
+	if brief == 0 {
+		t.origin(r)
+		brief = len(t.lines)
+	}
+	return t.lines, brief
 }
 
 func (t *layout) add(style ui.Style, raw string) {

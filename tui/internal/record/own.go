@@ -24,6 +24,15 @@ type Own struct {
 // IsOwn reports whether the log is the metadata log or belongs to one of Kafka's own topics.
 func (d *Decoder) IsOwn() bool { return d.metadata || d.internal }
 
+// IsMetadata reports whether the log is the metadata log.
+func (d *Decoder) IsMetadata() bool { return d.metadata }
+
+// IsNoOp reports whether a record of the metadata log only advances its end. A controller writes two a second.
+func IsNoOp(r *Record) bool {
+	m, err := kraft.DecodeRecord(r.Value)
+	return err == nil && !r.IsControl() && m.Type() == "NO_OP_RECORD"
+}
+
 // Own decodes one of Kafka's own records. It returns nil for any other record, and for one that cannot be decoded.
 func (d *Decoder) Own(r *Record) *Own {
 	var decoded *internaltopic.Decoded

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/batch"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -29,10 +30,15 @@ type listScreen struct {
 
 	window ui.Window[*row]
 	opened bool
+	// narrowed is what z switches: see source.hides.
+	narrowed    bool
+	fromResults bool // the results of lastSearch have opened the list
 }
 
 // NewReplica lists the records of one log, starting at a batch or an offset.
-func NewReplica(w *state.Session, r batches.RecordsRoute) ui.Screen {
+func NewReplica(w *state.Session, r batches.RecordsRoute) ui.Screen { return newReplica(w, r) }
+
+func newReplica(w *state.Session, r batches.RecordsRoute) *listScreen {
 	scope, log := state.Everything, r.Log
 	var p *partition
 	if index := w.IndexOfDir(log.Dir()); index >= 0 {
@@ -40,6 +46,7 @@ func NewReplica(w *state.Session, r batches.RecordsRoute) ui.Screen {
 	}
 	s := newList(w, scope, columns{})
 	s.sources, s.first = sources{newSource(p, log, log.State(), w.Decoders)}, target{r.Target, log.At, r.Offset}
+	s.narrow(s.isMetadata())
 	return s
 }
 
@@ -215,6 +222,15 @@ func (s *listScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	by, moves := ui.Step(in, max(s.Height, 1))
 	switch {
 	case !s.opened:
+	case in == ui.Faults:
+		s.narrow(!s.narrowed)
+		if s.narrowed && !s.isMetadata() {
+			return s.jump(0, listStart, ctl)
+		}
+		ctl.Restart()
+		return s.Start()
+	case in.Seeks() && s.lastSearch != nil && len(s.rows) > 0:
+		return s.toMatch(in.Direction(), ctl)
 	case s.preview.focused:
 		return s.handle(in, ctl)
 	case moves:
@@ -223,12 +239,59 @@ func (s *listScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		return s.jump(0, listStart, ctl)
 	case in == ui.Bottom && !s.window.AtEnd:
 		return s.jump(0, target{Target: logseek.End.At(0), offset: -1}, ctl)
-	case in == ui.Next || in == ui.Previous:
+	case in.Seeks():
 		return s.toFault(in.Direction(), ctl)
 	default:
 		ctl.Run(s.handle(in, ctl))
 	}
 	return s.extend(false)
+}
+
+func (s *listScreen) isMetadata() bool { return !s.lost && s.sources[0].decoder.IsMetadata() }
+
+// narrow hides or shows routine records, from the next read on.
+func (s *listScreen) narrow(on bool) {
+	s.narrowed = on
+	for _, x := range s.sources {
+		x.narrowed.Store(on)
+	}
+}
+
+// toMatch goes to the next record of this list that the last search has found.
+func (s *listScreen) toMatch(step int, ctl ui.Control) ui.Task {
+	hits := slices.All(s.lastSearch.rows)
+	if step < 0 {
+		hits = slices.Backward(s.lastSearch.rows)
+	}
+	here := s.nearestRecord()
+	for _, hit := range hits {
+		index := slices.IndexFunc(s.sources, hit.isIn)
+		if index >= 0 && cmp.Or(cmp.Compare(index, s.selected().source.index), cmp.Compare(hit.record.Offset, here.Offset)) == step {
+			return s.jump(index, offsetTarget(hit.record.Offset), ctl)
+		}
+	}
+	ctl.Notify("%s. %s", ui.NoFurtherMatch, s.lastSearch.incomplete())
+	return nil
+}
+
+// nearestRecord returns the selected record or, in a gap, the one before it. Without one, its offset and time are -1.
+func (s *listScreen) nearestRecord() batch.Record {
+	for _, r := range slices.Backward(s.rows[:s.Row()+1]) {
+		if r.record != nil {
+			return r.record.Record
+		}
+	}
+	return batch.Record{Offset: -1, Timestamp: -1}
+}
+
+// ClearSearch makes n and N go to faults again, and reports whether that is a change. A list that was opened from the
+// results keeps its search, so that Escape returns to them at once.
+func (s *listScreen) ClearSearch() bool {
+	if s.lastSearch == nil || s.fromResults {
+		return false
+	}
+	s.lastSearch = nil
+	return true
 }
 
 // rowsToBatch returns the distance to the first record of the next or the previous batch.
@@ -282,14 +345,21 @@ func (s *listScreen) jump(index int, t target, ctl ui.Control) ui.Task {
 }
 
 func (s *listScreen) Commands() []ui.Command {
+	nearMs := s.nearestRecord().Timestamp
 	if s.lost {
-		return []ui.Command{ui.NumberCommand("goto", "OFFSET", "go to an offset in the selected record's partition", s.goToLost)}
+		return []ui.Command{
+			ui.NumberCommand("goto", "OFFSET", "go to an offset in the selected record's partition", s.goToLost),
+			batches.TimeCommand(nearMs, func(t logseek.Target, ctl ui.Control) error {
+				ctl.Run(s.jump(max(slices.IndexFunc(s.sources, s.inPartition), 0), target{t, 0, -1}, ctl))
+				return nil
+			}),
+		}
 	}
 	log := s.sources[0].log
 	if r := s.selected(); r != nil {
 		log = log.AtSegment(r.at.segment)
 	}
-	return batches.LogCommands(log, func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
+	return batches.LogCommands(log, nearMs, func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
 		if t.Kind == logseek.Offset {
 			return s.jump(0, offsetTarget(t.N), ctl)
 		}
@@ -297,8 +367,11 @@ func (s *listScreen) Commands() []ui.Command {
 	})
 }
 
+// inPartition reports whether a lost range is in the selected record's partition.
+func (s *listScreen) inPartition(x *source) bool { return x.partition.index == s.Partition() }
+
 func (s *listScreen) goToLost(offset int64, ctl ui.Control) error {
-	index := slices.IndexFunc(s.sources, func(x *source) bool { return x.partition.index == s.Partition() && x.from <= offset && offset < x.to })
+	index := slices.IndexFunc(s.sources, func(x *source) bool { return s.inPartition(x) && x.covers(offset) })
 	if index < 0 {
 		return fmt.Errorf("offset %d is not among the lost records of this partition", offset)
 	}
@@ -317,9 +390,9 @@ func (s *listScreen) area() *area {
 // OpenSearch searches the list's own log if that belongs to no topic, and else its scope.
 func (s *listScreen) OpenSearch(q Query) ui.Screen {
 	if !s.lost && s.sources[0].partition == nil {
-		return newSearch(s.session, s.scope, q, s.area())
+		return s.search(q, s.area())
 	}
-	return newSearch(s.session, s.scope, q, nil)
+	return s.search(q, nil)
 }
 
 func (s *listScreen) View(w, h int, st *ui.Theme) string {
@@ -343,13 +416,21 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 		s.Height = h / 2
 		return ui.Stack(head, st.Loading(s.unread, "Reading", w))
 	}
-	return s.view(head, words.If(s.unread != nil, "", words.If(s.lost, "No copy among the inputs has these records.", "This log has no records.")), w, h, st)
+	empty := words.If(s.lost, "No copy among the inputs has these records.", "This log has no records.")
+	if s.narrowed && !s.lost {
+		empty = words.If(s.isMetadata(), "This log has no record but NO_OP.", "No record of this log has a fault.") + " Press z to show all."
+	}
+	return s.view(head, words.If(s.unread != nil, "", empty), w, h, st)
 }
 
-// Position counts the rows only if all of them are in memory.
+// Position says what n and z do at present. It counts the rows only if all of them are in memory.
 func (s *listScreen) Position() string {
-	if s.window.AtStart && s.window.AtEnd && len(s.rows) > 0 {
-		return ui.CountMarks(len(s.marked)) + words.Comma(s.Cursor+1) + "/" + words.Comma(len(s.rows))
+	text := ui.CountMarks(len(s.marked)) + words.If(s.lastSearch != nil, "n next match  ", "")
+	if s.narrowed {
+		text += words.If(s.isMetadata(), "z shows NO_OP  ", "z faults only  ")
 	}
-	return ui.CountMarks(len(s.marked))
+	if s.window.AtStart && s.window.AtEnd && len(s.rows) > 0 {
+		text += words.Comma(s.Cursor+1) + "/" + words.Comma(len(s.rows))
+	}
+	return text
 }

@@ -28,7 +28,7 @@ type page struct {
 type sources []*source
 
 // after reads a page of rows, starting at a place in one source. If wanted is set, the page starts with the first
-// record that wanted accepts.
+// record that wanted accepts, even if the source hides it.
 func (list sources) after(ctx context.Context, index int, from place, wanted func(*record.Record) bool) (p page) {
 	var read int64
 	add := func(r *row) bool {
@@ -45,6 +45,9 @@ func (list sources) after(ctx context.Context, index int, from place, wanted fun
 	w := &walker{onRead: func(n int64) { read += n }}
 	w.gap = func(at place, g gap) bool { return add(gapRow(w.source, at, g)) }
 	w.record = func(at place, r *record.Record) bool {
+		if wanted == nil && w.source.hides(r) {
+			return true
+		}
 		if wanted != nil && !wanted(r) {
 			p.rows = nil
 			return true
@@ -81,7 +84,7 @@ func (list sources) before(ctx context.Context, index int, end place) (p page) {
 	}
 	w.gap = func(at place, g gap) bool { return at.compare(end) < 0 && add(gapRow(w.source, at, g)) }
 	w.record = func(at place, r *record.Record) bool {
-		return at.compare(end) < 0 && add(recordRow(w.source, at, r, keptBytes))
+		return at.compare(end) < 0 && (w.source.hides(r) || add(recordRow(w.source, at, r, keptBytes)))
 	}
 	for distance := int64(pageBytes / 2); index >= 0; index, end = index-1, logEnd {
 		w.source = list[index]
@@ -152,7 +155,9 @@ func (list sources) open(ctx context.Context, index int, t target) opened {
 	}
 	if t.Kind != logseek.End {
 		var from place
+		wanted := t.accepts
 		if t == listStart {
+			wanted = nil
 			from, o.err = list[index].start(ctx)
 		} else {
 			from, o.err = list[index].locate(ctx, t.segment, t.Target)
@@ -160,8 +165,8 @@ func (list sources) open(ctx context.Context, index int, t target) opened {
 		if o.err != nil {
 			return o
 		}
-		o.page = list.after(ctx, index, from, t.accepts)
-		if o.atStart, o.atEnd = t == listStart && index == 0, o.last; len(o.rows) > 0 || o.err != nil {
+		o.page = list.after(ctx, index, from, wanted)
+		if o.atStart, o.atEnd = t == listStart && index == 0, o.last; len(o.rows) > 0 || o.err != nil || o.atStart {
 			return o
 		}
 	}

@@ -22,6 +22,7 @@ type preview struct {
 
 	// lines are kept between frames, because laying out a large record takes milliseconds.
 	lines []string
+	brief int // see record.Decoder.Detail
 	of    previewKey
 }
 
@@ -44,16 +45,18 @@ func (t *table) view(head []string, empty string, w, h int, st *ui.Theme) string
 	}
 	if w >= besideFrom {
 		left := w * 3 / 5
-		return ui.Stack(head, st.Beside(strings.Split(t.ViewTable(left, room, st), "\n"), t.viewPreview(r, w-left-3, room, st), left, room)...)
+		lines, _ := t.previewLines(r, w-left-3, st)
+		return ui.Stack(head, st.Beside(strings.Split(t.ViewTable(left, room, st), "\n"), t.viewPreview(lines, w-left-3, room, st), left, room)...)
 	}
-	listed := min(t.Len()+1, room/2)
+	lines, brief := t.previewLines(r, w, st)
+	listed := min(t.Len()+1, max(room/2, room-brief-1))
 	switch {
 	case room < 10 && t.preview.focused:
 		listed = 0
 	case room < 10:
 		listed = room
 	case t.preview.focused:
-		listed = min(listed, 4)
+		listed = min(listed, max(4, room-len(lines)-1))
 	}
 	if listed > 0 {
 		head = append(head, ui.Box(strings.Split(t.ViewTable(w, listed, st), "\n"), w, listed)...)
@@ -61,25 +64,34 @@ func (t *table) view(head []string, empty string, w, h int, st *ui.Theme) string
 	if listed == room {
 		return ui.Stack(head)
 	}
-	return ui.Stack(head, t.viewPreview(r, w, room-listed, st)...)
+	return ui.Stack(head, t.viewPreview(lines, w, room-listed, st)...)
 }
 
-// viewPreview draws a title and the visible lines of a row's record.
-func (t *table) viewPreview(r *row, w, h int, st *ui.Theme) []string {
+// previewLines lays out a row's record. The first brief lines are enough while the list has the focus.
+func (t *table) previewLines(r *row, w int, st *ui.Theme) (lines []string, brief int) {
 	p := &t.preview
 	key := previewKey{r.id(), t.recordOf(r), w, st}
 	if key != p.of {
 		if key.id != p.of.id {
 			p.Top = 0
 		}
-		if p.of, p.lines = key, nil; key.record != nil {
-			p.lines = r.source.decoder.Detail(key.record, w, st)
+		p.of = key
+		p.lines = nil
+		p.brief = 0
+		if key.record != nil {
+			p.lines, p.brief = r.source.decoder.Detail(key.record, w, st)
 		}
 	}
-	lines := append(t.remarks(r, w, st), p.lines...)
+	remarks := t.remarks(r, w, st)
+	return append(remarks, p.lines...), len(remarks) + p.brief
+}
+
+// viewPreview draws a title and those of the lines that are visible.
+func (t *table) viewPreview(lines []string, w, h int, st *ui.Theme) []string {
+	p := &t.preview
 	from, to := p.Window(len(lines), max(h-1, 0))
 	hint := words.If(to < len(lines), "tab: "+words.Count(len(lines)-to, "more line", "more lines"), "")
-	return append([]string{st.TitledRule(previewTitle(r), words.If(p.focused, "tab: back to the list", hint), p.focused, w)}, lines[from:to]...)
+	return append([]string{st.TitledRule(previewTitle(t.selected()), words.If(p.focused, "tab: back to the list", hint), p.focused, w)}, lines[from:to]...)
 }
 
 func previewTitle(r *row) string {

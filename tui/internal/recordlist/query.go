@@ -7,6 +7,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -25,12 +27,13 @@ type Query struct {
 	text      string
 	keys      [][]byte // the forms in which a key may be stored
 	condition *query.Condition
+	// pattern is set for a text with special characters. Any other text is found faster without it.
+	pattern *regexp.Regexp
 }
 
 var errEmptyQuery = errors.New("type what to look for")
 
-// TextQuery finds a text in keys and values. A text without capitals matches in any case, and one
-// that starts with "=" is a condition.
+// TextQuery finds a text in keys and values, as [ui.Pattern] reads it. A text that starts with "=" is a condition.
 func TextQuery(text string) (Query, error) {
 	if expression, is := strings.CutPrefix(text, "="); is {
 		return WhereQuery(expression)
@@ -38,7 +41,11 @@ func TextQuery(text string) (Query, error) {
 	if text == "" {
 		return Query{}, errEmptyQuery
 	}
-	return Query{text: text}, nil
+	q := Query{text: text}
+	if regexp.QuoteMeta(text) != text {
+		q.pattern = ui.Pattern(text)
+	}
+	return q, nil
 }
 
 // KeyQuery finds the records with a key, typed as the list shows it: text, JSON, or 0x and hex. In Kafka's own logs it
@@ -97,6 +104,8 @@ func (q Query) expression() string {
 	switch text := strconv.Quote(q.text); {
 	case q.isKey():
 		return "key == " + strconv.Quote(string(q.keys[len(q.keys)-1]))
+	case q.pattern != nil:
+		return fmt.Sprintf("key matches %q || value matches %[1]q", q.pattern)
 	case q.isText() && q.ignoresCase():
 		return "lower(key) contains " + text + " || lower(value) contains " + text
 	case q.isText():
@@ -109,7 +118,7 @@ func (q Query) expression() string {
 type matcher struct {
 	Query
 	decoder record.Decoder
-	needle  []byte
+	needle  []byte  // what every match of a text begins with
 	fold    *folder // nil if the case matters
 
 	where *query.Matcher
@@ -120,11 +129,15 @@ type matcher struct {
 }
 
 func (q Query) matcher() *matcher {
-	m := &matcher{Query: q, needle: []byte(q.text)}
+	needle := q.text
+	if q.pattern != nil {
+		needle, _ = regexp.MustCompile(strings.TrimPrefix(q.pattern.String(), ui.IgnoreCase)).LiteralPrefix()
+	}
+	m := &matcher{Query: q, needle: []byte(needle)}
 	if q.condition != nil {
 		m.where = q.condition.Matcher()
 	} else if q.isText() && q.ignoresCase() {
-		m.fold = newFolder(q.text)
+		m.fold = newFolder(needle)
 	}
 	return m
 }
@@ -146,7 +159,7 @@ func (m *matcher) mayMatch(f *segment.Frame) bool {
 		m.line = query.Line{Kind: query.Record, At: m.line.At, Frame: f}
 		return m.where.Match(&m.line)
 	case m.isText() && !m.decoder.Decodes() && f.Batch.Attributes.Codec() == batch.None:
-		return m.contains(f.Raw)
+		return m.needleIn(f.Raw) >= 0
 	}
 	return true
 }
@@ -194,8 +207,19 @@ func (m *matcher) hasKey(r *record.Record) bool {
 
 func (m *matcher) contains(b []byte) bool { return m.index(b) >= 0 }
 
-// index returns where the text occurs in b, or -1.
+// index returns where the text matches in b, or -1. Null matches nothing.
 func (m *matcher) index(b []byte) int {
+	at := m.needleIn(b)
+	if at < 0 || m.pattern == nil {
+		return at
+	}
+	if found := m.pattern.FindIndex(b); found != nil && b != nil {
+		return found[0]
+	}
+	return -1
+}
+
+func (m *matcher) needleIn(b []byte) int {
 	if m.fold != nil {
 		return m.fold.index(b)
 	}

@@ -40,9 +40,14 @@ type rowID struct {
 
 func (r *row) id() rowID { return rowID{r.source, r.at} }
 
+// isIn reports whether a search found the row in the log and the offsets of a source.
+func (r *row) isIn(s *source) bool {
+	return s.covers(r.record.Offset) && slices.ContainsFunc(r.holders, func(x *source) bool { return x.id() == s.id() })
+}
+
 // recordRow makes a row. The row holds the complete record only if the record has at most keep bytes.
 func recordRow(s *source, at place, rec *record.Record, keep int64) *row {
-	r := &row{source: s, at: at, complete: rec.Len <= keep, lost: s.isLost(rec.Offset), tombstone: rec.Value == nil}
+	r := &row{source: s, at: at, complete: rec.Len <= keep, lost: s.isLost(rec.Offset), tombstone: rec.Value == nil, level: levelOf(rec)}
 	if s.decoder.IsOwn() {
 		r.value = s.decoder.Line(rec)
 	} else {
@@ -53,13 +58,11 @@ func recordRow(s *source, at place, rec *record.Record, keep int64) *row {
 	} else {
 		r.record = rec.Outline()
 	}
-	switch {
-	case rec.Frame.Damage != nil || rec.BadCRC:
-		r.level = narrate.LevelDamage
-	case rec.Frame.Kind == segment.Embedded:
-		r.level = narrate.LevelWarning
-	}
 	return r
+}
+
+func levelOf(r *record.Record) narrate.Level {
+	return max(narrate.LevelDamage.When(r.Frame.Damage != nil || r.BadCRC), narrate.LevelWarning.When(r.Frame.Kind == segment.Embedded))
 }
 
 func gapRow(s *source, at place, g gap) *row {

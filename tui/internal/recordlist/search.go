@@ -40,22 +40,21 @@ func newSearch(w *state.Session, scope state.Scope, q Query, in *area) *searchSc
 	s := &searchScreen{query: q, area: in}
 	oneLog := in != nil && len(in.logs) <= 1
 	s.table = newTable(w, scope, columns{partition: !oneLog && len(w.Indexes(scope)) > 1, brokers: in == nil})
-	if q.isText() {
-		s.Highlight(q.text)
-	}
+	s.ShowMatches(words.If(q.isText(), q.text, ""))
 	return s
 }
 
 // SearchKey binds / to a search of all replicas in a scope.
-func SearchKey(w *state.Session, scope state.Scope) ui.Binding { return searchKey(w, scope, nil) }
+func SearchKey(w *state.Session, scope state.Scope) ui.Binding {
+	return searchKey(w.Describe(scope), func(q Query) ui.Screen { return NewSearch(w, scope, q) })
+}
 
-func searchKey(w *state.Session, scope state.Scope, in *area) ui.Binding {
-	return ui.Key("/", "search", "search keys and values, for a text or for =condition", func(ctl ui.Control) {
-		prompt := "search " + words.If(in == nil, w.Describe(scope), "this list") + ": "
-		ctl.Ask(ui.Question{Prompt: prompt, Hint: "text in a key or value, or =condition", Answer: func(text string) error {
+func searchKey(where string, open func(Query) ui.Screen) ui.Binding {
+	return ui.Key("/", "search", "search keys and values, for a text, a regular expression or =condition", func(ctl ui.Control) {
+		ctl.Ask(ui.Question{Prompt: "search " + where + ": ", Hint: "text, regular expression or =condition", Answer: func(text string) error {
 			q, err := TextQuery(text)
 			if err == nil {
-				ctl.Push(newSearch(w, scope, q, in))
+				ctl.Push(open(q))
 			}
 			return err
 		}})
@@ -103,7 +102,10 @@ func (s *searchScreen) Bindings() (keys []ui.Binding) {
 		}))
 	}
 	return append(append(keys, s.recordKeys(s.area)...), ui.Key("r", "in its log", "show this record in its log", s.onRow(func(r *row, ctl ui.Control) {
-		ctl.Open(batches.RecordsRoute{Log: r.source.log.AtSegment(r.at.segment), Target: logseek.Position.At(r.at.position), Offset: r.record.Offset})
+		list := newReplica(s.session, batches.RecordsRoute{Log: r.source.log.AtSegment(r.at.segment), Target: logseek.Position.At(r.at.position), Offset: r.record.Offset})
+		list.lastSearch = s
+		list.fromResults = true
+		ctl.Push(list)
 	})))
 }
 

@@ -7,9 +7,11 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/logdir"
 	"kafsck/query"
 	"kafsck/replica"
@@ -29,6 +31,8 @@ type source struct {
 	at        query.Place
 	from, to  int64
 	lost      []state.LostRange // the lost ranges that this log holds
+
+	narrowed atomic.Bool // see hides
 
 	boundsLock sync.Mutex
 	bounds     map[int][]int64 // known frame boundaries by segment, for logs without an index
@@ -151,6 +155,17 @@ func (s *source) is(ref incident.CopyRef) bool {
 
 func (s *source) isLost(offset int64) bool {
 	return slices.ContainsFunc(s.lost, func(r state.LostRange) bool { return r.From <= offset && offset < r.To })
+}
+
+// hides reports whether a list leaves out a record. A narrowed list of the metadata log hides NO_OP, and any other one
+// all records without a fault.
+func (s *source) hides(r *record.Record) bool {
+	routine := s.narrowed.Load() && levelOf(r) == narrate.LevelNone && !s.isLost(r.Offset)
+	return routine && (!s.decoder.IsMetadata() || record.IsNoOp(r))
+}
+
+func (s *source) covers(offset int64) bool {
+	return offset >= s.from && (offset < s.to || !s.bounded())
 }
 
 func (s *source) bounded() bool { return s.to != math.MaxInt64 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
 	"kafsck/tui/internal/batches"
@@ -26,6 +27,8 @@ type table struct {
 	rows    []*row
 	marked  map[rowID]*row
 	preview preview
+	// lastSearch has the matches that n and N go to in a log; nil means that they go to faults.
+	lastSearch *searchScreen
 
 	loading    bool  // a large record is being read for the preview
 	lookingUp  bool  // the outcomes of transactions are being looked up
@@ -123,13 +126,19 @@ func (t *table) recordOf(r *row) *record.Record {
 // nil.
 func (t *table) recordKeys(in *area) []ui.Binding {
 	return []ui.Binding{
-		searchKey(t.session, t.scope, in),
+		searchKey(words.If(in == nil, t.session.Describe(t.scope), "this list"), func(q Query) ui.Screen { return t.search(q, in) }),
 		state.FindKeyBinding,
 		ui.Key("d", "compare", "compare with the leader, at this offset", t.onRow(t.compare)),
 		{Keys: []string{"e", "w"}, Intent: ui.SaveRecords, Help: "save records: the marked ones, or else the list", Hint: "save"},
 		ui.Key("b", "batch", "the record's batch, with its fields and bytes", t.onRow(t.openBatch)),
 		ui.Key("K", "same key", "records with the same key, on every replica", t.onRow(t.openKeyHistory)),
 	}
+}
+
+// search returns the screen of a search that begins in this list.
+func (t *table) search(q Query, in *area) ui.Screen {
+	t.lastSearch = newSearch(t.session, t.scope, q, in)
+	return t.lastSearch
 }
 
 // onRow returns an action on the selected row, which does nothing in an empty list.

@@ -111,7 +111,7 @@ func (w *walker) frame(at, from place, f *segment.Frame) bool {
 	}
 	more := true
 	err := record.Each(f, w.decompressor, func(r *record.Record) bool {
-		if at.compare(from) >= 0 && r.Offset >= w.source.from && (r.Offset < w.source.to || !w.source.bounded()) {
+		if at.compare(from) >= 0 && w.source.covers(r.Offset) {
 			more = w.record(at, r)
 		}
 		at.nth++

@@ -142,9 +142,9 @@ type Topic struct {
 	Missing Part
 	// AtRisk counts the records that starting a broker can still lose.
 	AtRisk verdict.Count
-	// Lacking lists the brokers whose replicas have none of the missing records.
-	Lacking     []incident.BrokerRef
-	Recoverable bool
+	// Holders have missing records of any kind. Lacking have a replica with none of its partition's missing records.
+	Holders, Lacking []incident.BrokerRef
+	Recoverable      bool
 	// Deleted is set if every partition belongs to a deleted topic of this name.
 	Deleted bool
 }
@@ -179,7 +179,13 @@ func (t *Topic) add(s *Summary) {
 	if len(s.Parts) == 0 {
 		return
 	}
+	for _, cell := range s.Cells {
+		if cell.Holding == Lacks {
+			t.Lacking = verdict.Union(t.Lacking, cell.Broker)
+		}
+	}
 	for _, part := range s.Parts {
+		t.Holders = verdict.Union(t.Holders, part.Totals.Holders...)
 		if part.Class == verdict.AtRisk {
 			t.AtRisk.Add(part.Totals.Lost())
 		}
@@ -188,15 +194,10 @@ func (t *Topic) add(s *Summary) {
 	kind := func(p Part) verdict.Class { return min(p.Class, verdict.MaybeLost) }
 	part := s.Missing()
 	if kind(part) > kind(t.Missing) {
-		t.Missing, t.Lacking = Part{}, nil
+		t.Missing = Part{}
 	} else if kind(part) < kind(t.Missing) {
 		return
 	}
 	t.Missing.Class = max(t.Missing.Class, part.Class)
 	t.Missing.Totals.Add(part.Totals)
-	for _, cell := range s.Cells {
-		if cell.Holding == Lacks {
-			t.Lacking = verdict.Union(t.Lacking, cell.Broker)
-		}
-	}
 }

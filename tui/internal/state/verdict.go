@@ -36,8 +36,11 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	}
 	v.Quick.Used = w.preliminary || w.unreadBytes > 0
 	back := narrate.WayBack{Remains: &v.Remains}
-	for i, h := range narrate.Headlines(&v) {
-		text := h.Sentence(&v) + words.If(i == 0, progress+"."+narrate.KnownSentences(&v.Known), ".")
+	headlines := narrate.Headlines(&v)
+	// With several kinds of missing records, the sentences would fill the screen. The table names who holds the records.
+	brief := len(headlines) > 1 && headlines[1].Class >= verdict.Repairable
+	for i, h := range headlines {
+		text := words.If(brief, h.Word+": "+h.Text, h.Sentence(&v)) + words.If(i == 0, progress+"."+narrate.KnownSentences(&v.Known), ".")
 		if f := w.worst; f != nil && v.FindingClass(f) == h.Class && h.Class != verdict.OK {
 			text += " For example" + words.Prefixed(" in ", f.At.Partition) + words.Prefixed(" on broker ", f.At.Broker) + ": " + f.Summary + "."
 		} else if h.Deleted {
@@ -140,11 +143,15 @@ func (w *Session) Details() (lines []string) {
 	if w.Source == nil {
 		return lines
 	}
-	for i, s := range w.Steps() {
+	list := w.Steps()
+	for i, s := range list {
 		if w.Complete || s.Kind == steps.KeepStopped {
-			lines = append(lines, "", fmt.Sprintf("%d. %s", i+1, s.Text)+words.Prefixed(" ", s.Command))
+			lines = append(lines, "", fmt.Sprintf("%2s%2d. %s", words.If(i == list.Next(), "->", ""), i+1, s.Text))
+			if s.Command != "" {
+				lines = append(lines, ui.Prompt+s.Command)
+			}
 			for _, other := range s.Instead {
-				lines = append(lines, other.Text+" "+other.Command)
+				lines = append(lines, "      "+other.Text, ui.Prompt+other.Command)
 			}
 		}
 	}

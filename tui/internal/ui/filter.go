@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,13 +13,14 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 )
 
 // filter is the parsed text after "/". All terms must hold:
 //
-//	word        some cell contains it; without capitals, in any case
+//	word        some cell matches it; see Pattern
 //	!word       no cell does
-//	"two words" as one; 'a&&b' too
+//	"two words" as one, and not as a regular expression; 'a&&b' too
 //	col>=10     comparison of a column (== = != < <= > >=) by number, size or text;
 //	            && between terms may be written and means nothing more
 //
@@ -38,31 +40,25 @@ func (f *filter) matchIn(cell string) (from, to int) {
 	if f == nil {
 		return 0, 0
 	}
-	folded := strings.ToLower(cell)
-	for i := range f.terms {
-		t := &f.terms[i]
-		if t.not || t.column >= 0 || t.text == "" {
+	for _, t := range f.terms {
+		if t.not || t.pattern == nil {
 			continue
 		}
-		in := cell
-		if t.fold && len(folded) == len(cell) { // otherwise folding has shifted the positions
-			in = folded
-		}
-		if at := strings.Index(in, t.text); at >= 0 {
-			return at, at + len(t.text)
+		if at := t.pattern.FindStringIndex(strings.TrimRight(cell, " ")); at != nil {
+			return at[0], at[1]
 		}
 	}
 	return 0, 0
 }
 
 type filterTerm struct {
-	not    bool
-	text   string
-	fold   bool
-	column int    // -1: any
-	op     string // set only if column is set
-	number float64
-	isNum  bool
+	not     bool
+	pattern *regexp.Regexp // nil in a comparison, which has the other fields
+	text    string
+	column  int
+	op      string
+	number  float64
+	isNum   bool
 }
 
 // ParseFilter parses a filter for rows with the columns of r.
@@ -90,9 +86,18 @@ func ParseFilter(text string, r *Rows) (*filter, error) {
 	return f, nil
 }
 
-func plainTerm(text string, not bool) filterTerm {
-	return filterTerm{not: not, text: text, column: -1, fold: !strings.ContainsFunc(text, unicode.IsUpper)}
+// Pattern matches a text as it is typed and, if it is a valid regular expression, also what that describes. A text
+// without capitals matches in any case.
+func Pattern(text string) *regexp.Regexp {
+	literal := words.If(strings.ContainsFunc(text, unicode.IsUpper), "", IgnoreCase) + regexp.QuoteMeta(text)
+	if either, err := regexp.Compile(literal + "|" + text); err == nil {
+		return either
+	}
+	return regexp.MustCompile(literal)
 }
+
+// IgnoreCase begins a Pattern that matches in any case.
+const IgnoreCase = "(?i)"
 
 type filterWord struct {
 	text        string
@@ -131,13 +136,13 @@ func (w filterWord) term(columns []Column) filterTerm {
 		column := columnOf(columns, w.text[:at])
 		for _, op := range operators {
 			if rest, found := strings.CutPrefix(w.text[at:], op); found && column >= 0 {
-				t := filterTerm{column: column, op: op, text: strings.Trim(rest, `"'`), not: w.not, fold: true}
+				t := filterTerm{column: column, op: op, text: strings.Trim(rest, `"'`), not: w.not}
 				t.number, t.isNum = numberOf(t.text)
 				return t
 			}
 		}
 	}
-	return plainTerm(w.text, w.not)
+	return filterTerm{not: w.not, pattern: Pattern(words.If(w.quoted, regexp.QuoteMeta(w.text), w.text))}
 }
 
 func columnOf(columns []Column, name string) int {
@@ -171,19 +176,7 @@ func (t *filterTerm) matches(r *Rows, row int) bool {
 	if t.op != "" {
 		return t.compares(r, row)
 	}
-	for c := range r.Columns {
-		if r.Columns[c].Quiet {
-			continue
-		}
-		cell := visible.Escape(r.Columns[c].text(row))
-		if t.fold {
-			cell = strings.ToLower(cell)
-		}
-		if strings.Contains(cell, t.text) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.Columns, func(c Column) bool { return !c.Quiet && t.pattern.MatchString(visible.Escape(c.text(row))) })
 }
 
 func (t *filterTerm) compares(r *Rows, row int) bool {

@@ -28,6 +28,9 @@ func (in Intent) Direction() int {
 	return 1
 }
 
+// Seeks reports whether the intent is Next or Previous.
+func (in Intent) Seeks() bool { return in == Next || in == Previous }
+
 // SwitchesPane reports whether the intent moves the focus to another part of the screen.
 func (in Intent) SwitchesPane() bool { return in == NextPane || in == PrevPane }
 

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +15,7 @@ import (
 // Table shows rows in a window, and requests only the visible ones. Screens embed it.
 type Table struct {
 	fixed int // columns at the left that do not scroll away
-	// UnsortableWhy says why rows cannot be sorted or filtered; "" if they can.
+	// UnsortableWhy says why rows cannot be sorted; "" if they can.
 	UnsortableWhy string
 
 	Rows     *Rows
@@ -127,7 +128,7 @@ func (t *Table) marked() (out []int32) {
 func (t *Table) Handle(in Intent, ctl Control) Task {
 	t.stickToTop = false
 	t.MoveTo(MoveCursor(in, t.Cursor, t.Height, t.Len()))
-	if t.UnsortableWhy != "" && (in == Faults || in == SortBy) {
+	if t.UnsortableWhy != "" && in == SortBy {
 		ctl.Notify("%s", t.UnsortableWhy)
 		return nil
 	}
@@ -137,7 +138,11 @@ func (t *Table) Handle(in Intent, ctl Control) Task {
 	case Right:
 		t.Col = min(t.Col+1, len(t.Rows.Columns)-1)
 	case Next, Previous:
-		t.nextFault(in.Direction(), ctl)
+		if cmp.Or(t.activeFilter, t.highlighted) == nil {
+			t.nextFault(in.Direction(), ctl)
+		} else if !t.Find(in.Direction(), func(int) bool { return true }) {
+			ctl.Notify(NoFurtherMatch)
+		}
 	case Mark:
 		if r := t.Row(); r >= 0 {
 			if t.Marks[r] {
@@ -160,6 +165,9 @@ func (t *Table) Handle(in Intent, ctl Control) Task {
 	}
 	return nil
 }
+
+// NoFurtherMatch answers n and N at the ends of a search.
+const NoFurtherMatch = "no further match in this direction"
 
 // Find moves the cursor to the nearest row in the direction of step that matches, if there is one.
 func (t *Table) Find(step int, matches func(row int) bool) bool {
@@ -199,9 +207,9 @@ func (t *Table) toMark(ctl Control) {
 	ctl.Notify("%v", errMarksHidden)
 }
 
-// Highlight marks a text wherever a cell has it.
-func (t *Table) Highlight(text string) {
-	t.highlighted = &filter{terms: []filterTerm{plainTerm(text, false)}}
+// ShowMatches declares that all rows are matches of a search. It marks the text, if there is one, wherever a cell has it.
+func (t *Table) ShowMatches(text string) {
+	t.highlighted = &filter{terms: []filterTerm{{pattern: Pattern(text)}}}
 }
 
 // Filter is the text of the filter.
@@ -214,9 +222,6 @@ func (t *Table) Filter() string {
 
 // SetFilter applies the text typed after "/".
 func (t *Table) SetFilter(text string, ctl Control) error {
-	if t.UnsortableWhy != "" && text != "" {
-		return errors.New(t.UnsortableWhy)
-	}
 	f, err := ParseFilter(text, t.Rows)
 	if err != nil {
 		return err

@@ -1,0 +1,80 @@
+package tui_test
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"kafsck/internal/testing/fixture"
+	"kafsck/tui"
+)
+
+// dumpedRecords returns the record lines of dump --records --json.
+func dumpedRecords(args ...string) (lines []string) {
+	_, out := run(append([]string{"dump", "--records", "--json"}, args...)...)
+	for line := range strings.Lines(out) {
+		if strings.HasPrefix(line, `{"type":"record"`) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+func TestCopiedRecordsAreTheLinesOfDump(t *testing.T) {
+	broker := filepath.Join(fixture.Unpack(t, "transactions/stage1-killed"), "broker-2")
+	logs, _ := filepath.Glob(filepath.Join(broker, "__transaction_state-*"))
+	logs = append(logs, filepath.Join(broker, "tx-orders-0"), filepath.Join(fixture.Unpack(t, "unclean-election/stage-b"), "broker-1", "__cluster_metadata-0"))
+	decoded := func(lines []string) (objects []map[string]any) {
+		if err := json.Unmarshal([]byte("["+strings.Join(lines, ",")+"]"), &objects); err != nil {
+			t.Fatal(err)
+		}
+		return objects
+	}
+	all := ""
+	for _, dir := range logs {
+		got, want := tui.RecordLines(t, dir), dumpedRecords(dir)
+		if len(want) == 0 || !reflect.DeepEqual(decoded(got), decoded(want)) {
+			t.Fatalf("%s: %d lines, want %d:\n%.1000s\n%.1000s", dir, len(got), len(want), strings.Join(got, "\n"), strings.Join(want, ""))
+		}
+		all += strings.Join(got, "")
+	}
+	for _, field := range []string{`"partition":"tx-orders-0"`, `"controlType":"ABORT"`, `"metadata":{`, `"kind":"transaction-state"`} {
+		if !strings.Contains(all, field) {
+			t.Errorf("no line has %s", field)
+		}
+	}
+}
+
+func TestCommandOfASearchFindsTheSameRecords(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "unclean-election/stage-b"), "broker-1", "unclean-demo-0")
+	screen := tui.Typed(t, dir, "/^only.*-\\d$\nx")
+	where := regexp.MustCompile(`--where '(.*?)'`).FindStringSubmatch(screen)
+	if where == nil || len(dumpedRecords("--where", where[1], dir)) != 9 {
+		t.Errorf("the command does not find the 9 records:\n%s", screen)
+	}
+}
+
+func TestMetadataScreenHasTheLineOfHistory(t *testing.T) {
+	stages := map[string]string{"unclean-election/stage-b": "lost 100 committed records"}
+	if fixture.Exhaustive() {
+		stages["busy/incident"] = "31 lost 13,495 committed records"
+	}
+	for stage, outcome := range stages {
+		dir := fixture.Unpack(t, stage)
+		_, history := run("history", dir)
+		if screen := tui.Typed(t, dir, "M"); !strings.Contains(history, outcome) || !strings.Contains(screen, outcome) {
+			t.Errorf("%s: want %q in\n%s\n%s", stage, outcome, history, screen)
+		}
+	}
+}
+
+func TestHelpSaysWhatTheQuestionMarkShows(t *testing.T) {
+	_, help := run("tui", "--help")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
+	if !strings.Contains(help, "? shows the main keys") || !strings.Contains(tui.Typed(t, dir, "?"), "press ? again for all keys") {
+		t.Errorf("the help says:\n%s", help)
+	}
+}
