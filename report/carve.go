@@ -138,13 +138,13 @@ func (j *JSON) Carved(file string, x *segment.Carved) {
 		j.Line(carvedDamagedLine{"carved-damaged", file, x.Pos, x.Len, x.Header.BaseOffset, x.Embedded})
 	case segment.CarvedMessage:
 		h := &x.Legacy
-		l := carvedBatchLine{Type: "carved-batch", File: file, Position: x.Pos, Length: x.Len, Magic: h.Magic, From: h.Offset, To: h.Offset + 1, CRC: hex32(h.CRC), Codec: h.Codec().String(),
+		l := carvedBatchLine{Type: "carved-batch", File: file, Position: x.Pos, Length: x.Len, Magic: h.Magic, From: h.Offset, To: h.Offset + 1, CRC: jsonline.Hex32(h.CRC), Codec: h.Codec().String(),
 			ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1, Embedded: x.Embedded, Outer: atLeast0(x.Outer), Lone: x.Lone, Loose: x.Loose}
 		l.MaxTimestamp, l.MaxTimestampMs = timestamp(h.Timestamp)
 		j.Line(&l)
 	default:
 		h := &x.Header
-		l := carvedBatchLine{Type: "carved-batch", File: file, Position: x.Pos, Length: x.Len, Magic: h.Magic, From: h.BaseOffset, To: h.NextOffset(), Epoch: &h.PartitionLeaderEpoch, CRC: hex32(h.CRC), Records: &h.RecordCount,
+		l := carvedBatchLine{Type: "carved-batch", File: file, Position: x.Pos, Length: x.Len, Magic: h.Magic, From: h.BaseOffset, To: h.NextOffset(), Epoch: &h.PartitionLeaderEpoch, CRC: jsonline.Hex32(h.CRC), Records: &h.RecordCount,
 			Codec: h.Attributes.Codec().String(), ProducerID: h.ProducerID, ProducerEpoch: h.ProducerEpoch, BaseSequence: h.BaseSequence,
 			Transactional: h.Attributes.Transactional(), Control: h.Attributes.Control(), Embedded: x.Embedded, Outer: atLeast0(x.Outer), Loose: x.Loose}
 		l.MaxTimestamp, l.MaxTimestampMs = timestamp(h.MaxTimestamp)

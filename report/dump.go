@@ -1,9 +1,6 @@
 package report
 
 import (
-	"errors"
-
-	"kafsck/batch"
 	"kafsck/checkpoint"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/logdir"
@@ -28,60 +25,6 @@ type dumpJSON struct {
 
 type place = jsonline.Place
 
-type batchLine struct {
-	Type string `json:"type"`
-	place
-	Position             int64   `json:"position"`
-	Length               int64   `json:"length"`
-	From                 int64   `json:"from"`
-	To                   int64   `json:"to"`
-	CRCOk                bool    `json:"crcOk"`
-	Damage               *string `json:"damage"`
-	BaseOffset           int64   `json:"baseOffset"`
-	BatchLength          int32   `json:"batchLength"`
-	PartitionLeaderEpoch int32   `json:"partitionLeaderEpoch"`
-	Magic                int8    `json:"magic"`
-	CRC                  string  `json:"crc"`
-	ComputedCRC          string  `json:"computedCrc,omitempty"`
-	Attributes           int16   `json:"attributes"`
-	Codec                string  `json:"codec"`
-	TimestampType        string  `json:"timestampType"`
-	Transactional        bool    `json:"transactional"`
-	Control              bool    `json:"control"`
-	DeleteHorizon        bool    `json:"deleteHorizon"`
-	LastOffsetDelta      int32   `json:"lastOffsetDelta"`
-	BaseTimestamp        *string `json:"baseTimestamp"`
-	BaseTimestampMs      int64   `json:"baseTimestampMs"`
-	MaxTimestamp         *string `json:"maxTimestamp"`
-	MaxTimestampMs       int64   `json:"maxTimestampMs"`
-	ProducerID           int64   `json:"producerId"`
-	ProducerEpoch        int16   `json:"producerEpoch"`
-	BaseSequence         int32   `json:"baseSequence"`
-	RecordCount          int32   `json:"recordCount"`
-}
-
-// frameLine is any part of a log other than a batch of magic 2.
-type frameLine struct {
-	Type string `json:"type"`
-	Kind string `json:"kind"`
-	place
-	Position int64   `json:"position"`
-	Length   int64   `json:"length"`
-	Damage   *string `json:"damage"`
-	// From and To are set for embedded batches and for messages of magic 0 and 1. For a message, To is its offset + 1.
-	From        *int64  `json:"from,omitempty"`
-	To          *int64  `json:"to,omitempty"`
-	LeaderEpoch *int32  `json:"leaderEpoch,omitempty"`
-	Magic       *int8   `json:"magic,omitempty"`
-	Codec       string  `json:"codec,omitempty"`
-	CRC         string  `json:"crc,omitempty"`
-	CRCOk       *bool   `json:"crcOk,omitempty"`
-	Timestamp   *string `json:"timestamp,omitempty"`
-	TimestampMs *int64  `json:"timestampMs,omitempty"`
-	// TimestampType is set for messages of magic 1.
-	TimestampType string `json:"timestampType,omitempty"`
-}
-
 func (d *dumpJSON) Err() error { return d.out.Err() }
 
 func (d *dumpJSON) File(f *DumpFile) {
@@ -91,52 +34,7 @@ func (d *dumpJSON) File(f *DumpFile) {
 
 func (d *dumpJSON) Frame(f *segment.Frame) {
 	d.pos = f.Pos
-	if f.Kind == segment.Batch {
-		d.batch(f)
-		return
-	}
-	l := frameLine{Type: "frame", Kind: f.Kind.String(), place: d.at, Position: f.Pos, Length: f.Len, Damage: damage(f.Damage)}
-	switch {
-	case f.Kind == segment.Legacy, f.Kind == segment.Embedded && f.Batch.Raw == nil && f.Batch.Length == 0:
-		h := &f.Legacy
-		to := h.Offset + 1
-		ok := f.Damage == nil
-		l.From, l.To, l.Magic, l.Codec, l.CRC, l.CRCOk = &h.Offset, &to, &h.Magic, h.Codec().String(), hex32(h.CRC), &ok
-		if h.Magic > 0 {
-			l.Timestamp, _ = timestamp(h.Timestamp)
-			l.TimestampMs, l.TimestampType = &h.Timestamp, h.TimestampType().String()
-		}
-	case f.Kind == segment.Embedded:
-		h := &f.Batch.Header
-		to := h.NextOffset()
-		l.From, l.To, l.LeaderEpoch, l.Magic, l.Codec, l.CRC = &h.BaseOffset, &to, &h.PartitionLeaderEpoch, &h.Magic, h.Attributes.Codec().String(), hex32(h.CRC)
-	}
-	d.out.Line(&l)
-}
-
-func damage(err error) *string {
-	if err == nil {
-		return nil
-	}
-	return new(err.Error())
-}
-
-func (d *dumpJSON) batch(f *segment.Frame) {
-	h := &f.Batch.Header
-	l := batchLine{
-		Type: "batch", place: d.at, Position: f.Pos, Length: f.Len, From: h.BaseOffset, To: h.NextOffset(), CRCOk: !errors.Is(f.Damage, batch.ErrCRC), Damage: damage(f.Damage),
-		BaseOffset: h.BaseOffset, BatchLength: h.Length, PartitionLeaderEpoch: h.PartitionLeaderEpoch, Magic: h.Magic, CRC: hex32(h.CRC),
-		Attributes: int16(h.Attributes), Codec: h.Attributes.Codec().String(), TimestampType: h.Attributes.TimestampType().String(),
-		Transactional: h.Attributes.Transactional(), Control: h.Attributes.Control(), DeleteHorizon: h.Attributes.DeleteHorizon(),
-		LastOffsetDelta: h.LastOffsetDelta, BaseTimestampMs: h.BaseTimestamp, MaxTimestampMs: h.MaxTimestamp,
-		ProducerID: h.ProducerID, ProducerEpoch: h.ProducerEpoch, BaseSequence: h.BaseSequence, RecordCount: h.RecordCount,
-	}
-	l.BaseTimestamp, _ = timestamp(h.BaseTimestamp)
-	l.MaxTimestamp, _ = timestamp(h.MaxTimestamp)
-	if !l.CRCOk && f.Raw != nil {
-		l.ComputedCRC = hex32(f.Batch.ComputedCRC())
-	}
-	d.out.Line(&l)
+	d.out.Line(jsonline.FrameOf(d.at, f))
 }
 
 func (d *dumpJSON) Record(r *DumpRecord) {

@@ -5,10 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
-	"unicode/utf16"
-	"unicode/utf8"
+
+	"kafsck/internal/answer/jsonline"
 )
 
 // Schema is the version of the JSON Lines format. Within one version, fields are only ever added.
@@ -46,7 +45,7 @@ func (j *JSON) Line(v any) {
 	if err := j.enc.Encode(v); err != nil {
 		panic(fmt.Sprintf("report: encoding %T: %v", v, err))
 	}
-	line := asciiControls(addTextTwins(j.buf.Bytes()))
+	line := jsonline.Visible(addTextTwins(j.buf.Bytes()))
 	if len(j.long.list) > 0 {
 		j.long.write(line, j.write)
 		return
@@ -62,29 +61,6 @@ func (j *JSON) write(b []byte) {
 
 // Err returns the first failed write.
 func (j *JSON) Err() error { return j.err }
-
-// asciiControls escapes the characters that a terminal might interpret or hide. In JSON a byte above 0x7e can occur
-// only inside a string, where a \u escape is equivalent.
-func asciiControls(line []byte) []byte {
-	if !slices.ContainsFunc(line, func(c byte) bool { return c > 0x7e }) {
-		return line
-	}
-	out := make([]byte, 0, len(line)+16)
-	for i := 0; i < len(line); {
-		r, size := utf8.DecodeRune(line[i:])
-		switch {
-		case r == '\n' || strconv.IsPrint(r):
-			out = append(out, line[i:i+size]...)
-		case r < 0x10000:
-			out = fmt.Appendf(out, `\u%04x`, r)
-		default:
-			hi, lo := utf16.EncodeRune(r)
-			out = fmt.Appendf(out, `\u%04x\u%04x`, hi, lo)
-		}
-		i += size
-	}
-	return out
-}
 
 // addTextTwins adds a string copy after every integer field beyond 2^53, since JSON readers may round it. For example,
 // "from":9223372036854775807 gets "fromText":"9223372036854775807". Numbers in arrays get no copy.

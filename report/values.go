@@ -1,8 +1,6 @@
 package report
 
 import (
-	"fmt"
-
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/base/words"
@@ -11,8 +9,6 @@ import (
 
 // uuidText returns nil for the zero id.
 func uuidText(id wire.UUID) *string { return text(words.If(id.IsZero(), "", id.String())) }
-
-func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
 
 // Short names for the values that all lines share.
 type (
