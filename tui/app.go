@@ -197,7 +197,9 @@ func (a *app) dispatch(b ui.Binding) {
 	case ui.FindKey:
 		a.askKey(e)
 	case ui.SaveRecords:
-		a.offerToSave()
+		if err := a.export("", e); err != nil {
+			a.warn(err.Error())
+		}
 	case reload:
 		e.reload()
 	case openCase:

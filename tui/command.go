@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/releases"
 	"kafsck/internal/base/words"
@@ -57,17 +58,7 @@ func (a *app) globalCommands() []ui.Command {
 
 // oneOf returns a completer for a fixed list of words.
 func oneOf(items ...string) func(string) []string {
-	return func(arg string) []string { return withPrefix(items, arg) }
-}
-
-func withPrefix(items []string, prefix string) []string {
-	var out []string
-	for _, w := range items {
-		if strings.HasPrefix(w, prefix) {
-			out = append(out, w)
-		}
-	}
-	return out
+	return func(string) []string { return items }
 }
 
 // commandsOf returns the commands that work on a screen, the screen's own first.
@@ -79,17 +70,23 @@ func (a *app) commandsOf(s ui.Screen) []ui.Command {
 	return append(list, a.globalCommands()...)
 }
 
+// maxCompletions bounds the arguments that tab offers.
+const maxCompletions = 50
+
 // completeCommand completes the command line.
 func (a *app) completeCommand(text string) []string {
 	name, arg, hasArg := strings.Cut(text, " ")
+	arg = strings.TrimLeft(arg, " ")
 	var out []string
 	for _, c := range a.commandsOf(a.top().screen) {
 		switch {
 		case !hasArg && strings.HasPrefix(c.Name, name):
 			out = append(out, c.Name+words.If(c.Args == "", "", " "))
 		case hasArg && c.Name == name && c.Complete != nil:
-			for _, v := range c.Complete(strings.TrimLeft(arg, " ")) {
-				out = append(out, name+" "+v)
+			for _, v := range c.Complete(arg) {
+				if strings.HasPrefix(v, arg) && len(out) < maxCompletions {
+					out = append(out, name+" "+v)
+				}
 			}
 		}
 	}
@@ -111,8 +108,8 @@ func (a *app) runCommand(text string) error {
 	list := a.commandsOf(e.screen)
 	i := slices.IndexFunc(list, func(c ui.Command) bool { return c.Name == name })
 	if i < 0 {
-		near := slices.DeleteFunc(slices.Clone(list), func(c ui.Command) bool { return !strings.HasPrefix(c.Name, name) })
-		if primary := slices.DeleteFunc(slices.Clone(near), func(c ui.Command) bool { return c.Secondary }); len(primary) == 1 {
+		near := lists.Filter(list, func(c ui.Command) bool { return strings.HasPrefix(c.Name, name) })
+		if primary := lists.Without(near, func(c ui.Command) bool { return c.Secondary }); len(primary) == 1 {
 			near = primary
 		}
 		var names []string

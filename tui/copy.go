@@ -11,6 +11,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
 )
 
@@ -44,7 +45,7 @@ func (a *app) setClipboard(text, what string) {
 		a.warn(fmt.Sprintf("%s is too much for the clipboard; press w to save it", ui.HumanBytes(int64(len(text)))))
 		return
 	}
-	a.inform(fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, ui.ByteCount(len(text))))
+	a.inform(fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, words.ExactBytes(len(text))))
 	out := a.opt.Out
 	if out == nil {
 		return

@@ -99,13 +99,10 @@ func (a *app) openFullHelp() {
 	for _, l := range slices.Concat(commands, filters) {
 		room = max(room, ui.Width(l[0]))
 	}
-	for _, l := range commands {
-		lines = append(lines, "  "+ui.Fit(l[0], room)+"  "+l[1])
-	}
-	if len(filters) > 0 {
-		head("Filter, after /")
-	}
-	for _, l := range filters {
+	for i, l := range slices.Concat(commands, filters) {
+		if i == len(commands) {
+			head("Filter, after /")
+		}
 		lines = append(lines, "  "+ui.Fit(l[0], room)+"  "+l[1])
 	}
 	head("Letters")

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/tui/internal/ui"
 )
 
@@ -92,7 +93,7 @@ func whyUnavailable(s ui.Screen, in ui.Intent) (why string) {
 // globalKeysOf returns the global keys that work on a screen. A screen with records redefines / and w.
 func globalKeysOf(s ui.Screen) []ui.Binding {
 	own := s.Bindings()
-	return slices.DeleteFunc(slices.Clone(globalKeys), func(global ui.Binding) bool {
+	return lists.Without(globalKeys, func(global ui.Binding) bool {
 		taken := slices.ContainsFunc(own, func(b ui.Binding) bool { return slices.Contains(b.Keys, global.Keys[0]) })
 		return taken || whyUnavailable(s, global.Intent) != ""
 	})

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
 )
@@ -53,6 +54,9 @@ func (l *line) set(text string) {
 
 // maxLine bounds what can be typed or pasted.
 const maxLine = 1000
+
+// onOneLine makes pasted text fit a line. It drops what the terminal could not decode.
+var onOneLine = strings.NewReplacer("\n", " ", "\r", " ", "\t", " ", "\ufffd", "")
 
 // edit handles one key. It returns false if the key does nothing here.
 func (l *line) edit(key string, runes []rune) bool {
@@ -112,15 +116,7 @@ func (l *line) edit(key string, runes []rune) bool {
 		if suggested {
 			l.set("")
 		}
-		var fresh []rune
-		for _, r := range runes {
-			if r == '\n' || r == '\r' || r == '\t' {
-				r = ' '
-			}
-			if r != utf8.RuneError {
-				fresh = append(fresh, r)
-			}
-		}
+		fresh := []rune(onOneLine.Replace(string(runes)))
 		l.text = slices.Insert(l.text, l.cursor, fresh...)
 		l.cursor += len(fresh)
 	}
@@ -164,14 +160,10 @@ func (l *line) completeNext(by int) {
 	l.set(l.completions[l.choice])
 }
 
-func commonPrefix(items []string) string {
-	p := items[0]
-	for _, w := range items[1:] {
-		for !strings.HasPrefix(w, p) {
-			p = p[:len(p)-1]
-		}
-	}
-	for !utf8.ValidString(p) {
+// commonPrefix returns the characters that all of some sorted texts begin with.
+func commonPrefix(sorted []string) string {
+	p := sorted[0]
+	for !strings.HasPrefix(lists.Last(sorted), p) || !utf8.ValidString(p) {
 		p = p[:len(p)-1]
 	}
 	return p

@@ -59,17 +59,7 @@ func (a *app) recordCommands() []ui.Command {
 		search("key", "KEY", "the records with a key, in this partition or topic", recordlist.KeyQuery),
 		search("search", "TEXT", "the records with a text in their key or value", recordlist.TextQuery),
 		search("where", "CONDITION", "the records that match a condition, as in dump --where", recordlist.WhereQuery),
-		{Name: "export", Args: "[FILE]", Help: "save the records in view, or else the lost records", Secondary: true, Run: func(name string, _ ui.Control) error {
-			offer, err := a.saveOffer()
-			switch {
-			case err != nil:
-				return err
-			case name == "":
-				a.askFileName(offer)
-				return nil
-			}
-			return a.saveRecords(offer, name)
-		}},
+		{Name: "export", Args: "[FILE]", Help: "save the records in view, or else the lost records", Secondary: true, Run: a.export},
 	}
 }
 
@@ -81,12 +71,17 @@ func (a *app) saveOffer() (state.SaveOffer, error) {
 	return a.session.OfferLost(a.scope())
 }
 
-func (a *app) offerToSave() {
-	if offer, err := a.saveOffer(); err != nil {
-		a.warn(err.Error())
-	} else {
+// export saves what the screen offers. Without a name, it asks for one.
+func (a *app) export(name string, _ ui.Control) error {
+	offer, err := a.saveOffer()
+	switch {
+	case err != nil:
+		return err
+	case name == "":
 		a.askFileName(offer)
+		return nil
 	}
+	return a.saveRecords(offer, name)
 }
 
 func (a *app) askFileName(offer state.SaveOffer) {

@@ -134,7 +134,7 @@ func TestWorkIsStopped(t *testing.T) {
 		}
 	}
 	s.app.now = func() time.Time { return time.Now().Add(10 * time.Second) }
-	s.sees("scanning 25% of 4.0 GiB, 30s left", "ctrl+c stops")
+	s.sees("scanning 25% of 4.0 GiB, 30 s left", "ctrl+c stops")
 	s.keys("ctrl+c")
 	s.settle()
 	if !slices.Equal(l.got, []any{"first", ui.ErrStopped}) {

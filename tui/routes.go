@@ -98,41 +98,35 @@ func (a *app) partitionFor(name string) (int, error) {
 	return -1, errors.New("which partition? add its name to the command")
 }
 
-// maxCompletions bounds the names that tab offers.
-const maxCompletions = 50
-
 // completeArgument completes the partition, or the broker, after the name of a screen.
 func (a *app) completeArgument(s namedScreen, arg string) (out []string) {
 	for _, ref := range a.session.Refs {
-		if s.args != "" && len(out) < maxCompletions && strings.HasPrefix(ref.Name, arg) {
-			out = append(out, ref.Name)
-		} else if s.name == state.ToSegments && strings.HasPrefix(arg, ref.Name+" ") {
+		if s.name == state.ToSegments && strings.HasPrefix(arg, ref.Name+" ") {
 			for _, b := range ref.Brokers {
 				out = append(out, ref.Name+" "+b.Name)
 			}
+		} else if s.args != "" {
+			out = append(out, ref.Name)
 		}
 	}
-	return withPrefix(out, arg)
+	return out
 }
 
 // topicCommand implements ":topic NAME".
 func (a *app) topicCommand() ui.Command {
-	names := func() (names []string) {
+	names := func(string) (names []string) {
 		for _, t := range a.session.Topics() {
 			names = append(names, t.Name)
 		}
 		return names
 	}
 	return ui.Command{Name: "topic", Args: "[TOPIC]", Help: "the partitions of a topic, or of all topics", Secondary: true,
-		Complete: func(arg string) []string {
-			found := withPrefix(names(), arg)
-			return found[:min(len(found), maxCompletions)]
-		},
+		Complete: names,
 		Run: func(name string, _ ui.Control) error {
 			switch {
 			case a.session.Source == nil:
 				return state.ErrNotOpen
-			case name != "" && !slices.Contains(names(), name):
+			case name != "" && !slices.Contains(names(""), name):
 				return fmt.Errorf("there is no topic %s", name)
 			}
 			a.Push(overview.NewPartitions(a.session, state.Scope{Topic: name, Partition: -1}))

@@ -23,25 +23,16 @@ func NewLeaders(w *state.Session, r state.ScreenRoute) ui.Screen {
 	return &leadersScreen{state.NewPartitionList(w, r.Partition)}
 }
 
-// leaderOptions asks for a prediction of each replica as leader, as "predict leader" does.
-func leaderOptions(w *state.Session) func(*incident.Options) {
-	release, given := w.Release()
-	return func(o *incident.Options) {
-		o.Leadership = &incident.LeaderOptions{
-			Version:      release,
-			VersionGiven: given,
-			Regenerate:   repair.RegeneratedEpochs,
-		}
-	}
-}
-
 func (s *leadersScreen) Title() string { return "candidate leaders" + s.Session.ReleaseCrumb() }
 func (s *leadersScreen) Command() string {
 	return s.CommandFor("predict", s.Session.ReleaseFlag("leader")...)
 }
 
 func (s *leadersScreen) Start() ui.Task {
-	s.Options = leaderOptions(s.Session)
+	release, given := s.Session.Release()
+	s.Options = func(o *incident.Options) { // as "predict leader" does
+		o.Leadership = &incident.LeaderOptions{Version: release, VersionGiven: given, Regenerate: repair.RegeneratedEpochs}
+	}
 	return s.Load(func(p *incident.Partition) ui.Task {
 		c := s.Headed(narrate.LeaderHeadline(p))
 		c.Rows, c.Open = leaderRows(s.Session, p), s.openLosses

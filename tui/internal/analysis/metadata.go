@@ -3,12 +3,12 @@ package analysis
 import (
 	"context"
 	"slices"
-	"time"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/state"
@@ -47,7 +47,7 @@ func (s *metadataScreen) Start() ui.Task {
 	s.Wait("Reading the cluster metadata")
 	return ui.Then(func(ctx context.Context) (c ui.Content, _ error) {
 		histories := inc.With(func(*incident.Options) {}).Histories(incident.HistoryOptions{})
-		histories = slices.DeleteFunc(slices.Clone(histories), func(h *incident.History) bool { return h.State == nil && len(h.Errors) == 0 })
+		histories = lists.Without(histories, func(h *incident.History) bool { return h.State == nil && len(h.Errors) == 0 })
 		if len(histories) == 0 {
 			return ui.Content{Empty: noMetadata}, nil
 		}
@@ -105,7 +105,7 @@ func (t partitionHistory) isOf(cluster *incident.Cluster, name, topicID string) 
 func metadataRows(list []partitionHistory) *ui.Rows {
 	churn := func(i int) *incident.Churn { return &list[i].x.Churn }
 	count := ui.BlankIfZero(words.Comma)
-	duration := ui.BlankIfZero(func(ms int64) string { return ui.HumanDuration(time.Duration(ms) * time.Millisecond) })
+	duration := ui.BlankIfZero(func(ms int64) string { return words.Duration(float64(ms) / 1000) })
 	return &ui.Rows{Count: len(list), JSON: func(i int) any { return churnJSON(list[i].x) }, Columns: []ui.Column{
 		ui.TextColumn("partition", 60, func(i int) string { return list[i].x.Name }),
 		ui.NumberColumn("leader", ui.IDOrNone, func(i int) int32 { return list[i].x.Last().Leader }).

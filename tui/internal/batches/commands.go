@@ -8,6 +8,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/internal/base/parse"
+	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/ui"
 )
@@ -25,13 +26,13 @@ func LogCommands(l *Log, nearMs int64, task func(*Log, logseek.Target, ui.Contro
 	if l.copy != nil && l.copy.Err == nil {
 		lineage = l.copy.Log.Lineage
 	}
-	epochs := func(prefix string) (list []string) {
+	epochs := func(string) (list []string) {
 		for _, r := range lineage {
-			if name := ui.Itoa(r.Epoch); r.Epoch >= 0 && strings.HasPrefix(name, prefix) && len(list) < maxCompletions && !slices.Contains(list, name) {
-				list = append(list, name)
+			if r.Epoch >= 0 {
+				list = append(list, ui.Itoa(r.Epoch))
 			}
 		}
-		return list
+		return slices.Compact(list)
 	}
 	toEpoch := ui.NumberCommand("epoch", "EPOCH", "go to the first batch of a leader epoch", func(n int64, ctl ui.Control) error {
 		if lineage == nil {
@@ -40,7 +41,7 @@ func LogCommands(l *Log, nearMs int64, task func(*Log, logseek.Target, ui.Contro
 		if i := slices.IndexFunc(lineage, func(r epoch.Range) bool { return int64(r.Epoch) == n }); i >= 0 {
 			return goTo(logseek.Offset.At(lineage[i].From), ctl)
 		}
-		return fmt.Errorf("no batch has leader epoch %d; the epochs are %s", n, strings.Join(epochs(""), ", "))
+		return fmt.Errorf("no batch has leader epoch %d; the epochs are %s", n, words.Some(epochs(""), 50))
 	})
 	toEpoch.Complete = epochs
 	return []ui.Command{
@@ -76,5 +77,3 @@ func withDate(text string, near time.Time) string {
 	}
 	return near.Format("2006-01-02 ") + text
 }
-
-const maxCompletions = 50

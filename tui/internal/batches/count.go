@@ -17,7 +17,7 @@ type FrameCount struct {
 }
 
 func (c FrameCount) Text() string {
-	t := words.Count(c.Batches, "batch", "batches") + ", " + words.Count(c.records, "record", "records")
+	t := words.Batches(c.Batches) + ", " + words.Records(c.records)
 	if c.other > 0 {
 		t += ", " + words.Count(c.other, "byte range", "byte ranges") + " without a batch"
 	}

@@ -140,7 +140,7 @@ func (d *batchData) inTree() int {
 	return len(d.records)
 }
 
-func (d *batchData) recordsText() string { return words.Count(len(d.records), "record", "records") }
+func (d *batchData) recordsText() string { return words.Records(len(d.records)) }
 
 // offsets returns the first and last offset, both inclusive. A wrapper's header holds only the last one.
 func (d *batchData) offsets() (first, last int64) {

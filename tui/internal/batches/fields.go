@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"kafsck/batch"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
@@ -73,7 +74,7 @@ func batchFields(d *batchData) []field {
 	}
 	add("partitionLeaderEpoch", 12, 16, ui.Itoa(h.PartitionLeaderEpoch))
 	add("magic", 16, 17, ui.Itoa(h.Magic))
-	crc := add("crc", 17, 21, hex32(h.CRC)+" stored")
+	crc := add("crc", 17, 21, jsonline.Hex32(h.CRC)+" stored")
 	switch {
 	case d.raw == nil:
 		crc.value += "; not computed here"
@@ -82,7 +83,7 @@ func batchFields(d *batchData) []field {
 		crc.level = narrate.LevelOK
 	default:
 		crc.level = narrate.LevelDamage
-		f := add("computed", 21, d.frame.Len, hex32(d.computed)+" over bytes 21 to the end")
+		f := add("computed", 21, d.frame.Len, jsonline.Hex32(d.computed)+" over bytes 21 to the end")
 		f.depth, f.level = 1, narrate.LevelDamage
 		if d.flip != nil {
 			f = add("one bit flipped", d.flip.Position, d.flip.Position+1, fmt.Sprintf("bit %d of byte %d (%s) is flipped; enter goes there", d.flip.Bit, d.flip.Position, d.flip.Field))
@@ -121,7 +122,7 @@ func batchFields(d *batchData) []field {
 		count.level = narrate.LevelDamage
 	}
 	if d.frame.Len > batch.HeaderSize {
-		text := ui.ByteCount(d.frame.Len - batch.HeaderSize)
+		text := words.ExactBytes(d.frame.Len - batch.HeaderSize)
 		if d.compressed {
 			text += " of " + a.Codec().String()
 			if d.payload != nil {
@@ -162,7 +163,7 @@ func legacyFields(d *batchData) []field {
 	if d.compressed && len(out) > 0 {
 		out[0].value += ": of the last message inside"
 		if f := &out[len(out)-1]; f.name == "value" && d.payload != nil {
-			f.value = ui.ByteCount(f.to-f.from) + " of " + d.frame.Legacy.Codec().String() + ", decompressed " + words.Comma(len(d.payload)) + ", " + d.recordsText()
+			f.value = words.ExactBytes(f.to-f.from) + " of " + d.frame.Legacy.Codec().String() + ", decompressed " + words.Comma(len(d.payload)) + ", " + d.recordsText()
 		}
 	}
 	return d.withProblem(out, "messages end here")
@@ -191,7 +192,7 @@ func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 	add := out.add
 	add("offset", 0, 8, ui.Itoa(h.Offset))
 	add("messageSize", 8, 12, ui.Itoa(h.Size))
-	crc := add("crc", 12, 16, hex32(h.CRC)+" stored")
+	crc := add("crc", 12, 16, jsonline.Hex32(h.CRC)+" stored")
 	switch {
 	case raw == nil:
 		crc.value += "; not computed here"
@@ -240,7 +241,7 @@ func otherFields(d *batchData) []field {
 		add("zeros", 0, f.Len, words.Count(f.Len, "zero byte", "zero bytes"))
 		return out
 	case segment.Junk:
-		add("bytes", 0, f.Len, ui.ByteCount(f.Len))
+		add("bytes", 0, f.Len, words.ExactBytes(f.Len))
 	}
 	if len(d.start) < 12 {
 		return out
@@ -260,7 +261,7 @@ func otherFields(d *batchData) []field {
 	if h, err := batch.ParseHeader(d.start); err == nil || h.Magic == 2 && len(d.start) >= batch.HeaderSize {
 		add("partitionLeaderEpoch", 12, 16, ui.Itoa(h.PartitionLeaderEpoch))
 		add("magic", 16, 17, ui.Itoa(h.Magic))
-		add("crc", 17, 21, hex32(h.CRC))
+		add("crc", 17, 21, jsonline.Hex32(h.CRC))
 		add("attributes", 21, 23, fmt.Sprintf("0x%04x: %s", uint16(h.Attributes), h.Attributes.Codec()))
 		add("lastOffsetDelta", 23, 27, ui.Itoa(h.LastOffsetDelta))
 		add("baseTimestamp", 27, 35, timestampAndMs(h.BaseTimestamp))

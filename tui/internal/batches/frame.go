@@ -2,7 +2,6 @@ package batches
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -16,30 +15,6 @@ import (
 	"kafsck/segment"
 	"kafsck/tui/internal/ui"
 )
-
-func frameJSON(f *logseek.Frame, file string) any {
-	m := map[string]any{"file": file, "position": f.Pos, "length": f.Len, "damage": jsonline.Text(damageText(f))}
-	if f.Kind != segment.Batch {
-		m["type"], m["kind"] = "frame", f.Kind.String()
-		if f.InLog() || f.Kind == segment.Embedded {
-			first, last := f.Offsets()
-			m["from"], m["to"] = first, last+1
-		}
-		return m
-	}
-	h := &f.Batch.Header
-	a := h.Attributes
-	maps.Copy(m, map[string]any{
-		"type": "batch", "from": h.BaseOffset, "to": h.NextOffset(), "crcOk": !f.BadCRC(),
-		"baseOffset": h.BaseOffset, "batchLength": h.Length, "partitionLeaderEpoch": h.PartitionLeaderEpoch, "magic": h.Magic,
-		"crc": hex32(h.CRC), "attributes": int16(a), "codec": a.Codec().String(),
-		"timestampType": a.TimestampType().String(), "transactional": a.Transactional(), "control": a.Control(),
-		"deleteHorizon": a.DeleteHorizon(), "lastOffsetDelta": h.LastOffsetDelta,
-		"baseTimestampMs": h.BaseTimestamp, "maxTimestampMs": h.MaxTimestamp,
-		"producerId": h.ProducerID, "producerEpoch": h.ProducerEpoch, "baseSequence": h.BaseSequence, "recordCount": h.RecordCount,
-	})
-	return m
-}
 
 // frameLevel returns the severity of a frame. If gaps is set, missing offsets are expected, as in a compacted log.
 func frameLevel(f *logseek.Frame, gaps bool) narrate.Level {
@@ -120,7 +95,7 @@ func frameRows(l *Log, quotedPath string, frames []logseek.Frame) *ui.Rows {
 		Count:    len(frames),
 		Severity: severity,
 		Path:     func(int) string { return quotedPath },
-		JSON:     func(i int) any { return frameJSON(&frames[i], l.File().Path) },
+		JSON:     func(i int) any { return jsonline.FrameOf(l.Place(), &frames[i].Frame) },
 		Kinds:    []*query.Kind{query.Batch, query.Message, query.Embedded, query.Stretch},
 		Describe: func(i int, line *query.Line) bool {
 			line.Frame, line.Kind, line.At.File = &frames[i].Frame, query.KindOfFrame(&frames[i].Frame), l.File().Path

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 	"sort"
-	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
@@ -173,7 +173,7 @@ func (s *batchesScreen) prefetch() ui.Task {
 		return nil
 	}
 	if s.frames.Reading = true; after {
-		return readForward(s.log, s.frames.Items[len(s.frames.Items)-1])
+		return readForward(s.log, lists.Last(s.frames.Items))
 	}
 	return readBackward(s.log, s.frames.Items[0].Pos, s.frames.Current().Pos, s.bounds)
 }
@@ -253,11 +253,9 @@ func (s *batchesScreen) Commands() []ui.Command {
 		}
 		return fmt.Errorf("there is no segment with base offset %d", n)
 	})
-	segment.Complete = func(prefix string) (list []string) {
+	segment.Complete = func(string) (list []string) {
 		for _, x := range s.log.Segments {
-			if base := ui.Itoa(x.BaseOffset); strings.HasPrefix(base, prefix) && len(list) < maxCompletions {
-				list = append(list, base)
-			}
+			list = append(list, ui.Itoa(x.BaseOffset))
 		}
 		return list
 	}

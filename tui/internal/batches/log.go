@@ -3,12 +3,13 @@ package batches
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
@@ -16,8 +17,6 @@ import (
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
-
-func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
 
 // Log holds the segments of one log and what is known about the log. Tasks share a Log, so it is copied instead of
 // changed.
@@ -59,7 +58,7 @@ func LiveLog(dir *logdir.Partition) *Log {
 // suffix.
 func LogContaining(part *logdir.Partition, file *logdir.File) *Log {
 	l := &Log{part: part, Gaps: true}
-	l.Segments = slices.DeleteFunc(slices.Clone(part.Segments), func(s *logdir.Segment) bool { return s.Log == nil || s.Log.Suffix != file.Suffix })
+	l.Segments = lists.Without(part.Segments, func(s *logdir.Segment) bool { return s.Log == nil || s.Log.Suffix != file.Suffix })
 	return l.atFile(file)
 }
 
@@ -80,6 +79,17 @@ func LogOfSource(src replica.Source) *Log {
 
 // Dir returns the directory of the log.
 func (l *Log) Dir() *logdir.Partition { return l.part }
+
+// Place identifies the current segment in a line of JSON.
+func (l *Log) Place() jsonline.Place {
+	broker := l.part.LogDir.Broker
+	return jsonline.Place{
+		Partition: jsonline.Text(words.If(l.part.Partition >= 0, l.part.Name(), "")),
+		TopicID:   jsonline.Text(words.If(l.part.HasTopicID, l.part.TopicID.String(), "")),
+		Broker:    jsonline.BrokerOf(incident.BrokerRef{ID: broker.ID, Known: broker.IDKnown, Name: broker.String()}),
+		File:      l.File().Path,
+	}
+}
 
 // State says whether the log is a replica, or how its files were set aside.
 func (l *Log) State() replica.State {

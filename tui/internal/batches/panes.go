@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -82,7 +83,7 @@ func (s *batchScreen) headline() string {
 	f := &s.data.frame
 	at := "  at " + ui.Itoa(f.Pos) + " of "
 	if !f.HasHeader() {
-		return frameText(f) + ": " + ui.ByteCount(f.Len) + at
+		return frameText(f) + ": " + words.ExactBytes(f.Len) + at
 	}
 	first, last := s.data.offsets()
 	text := words.Offsets(first, last+1)
@@ -90,11 +91,11 @@ func (s *batchScreen) headline() string {
 		text = "embedded, not part of this log: " + text
 	}
 	if !f.IsMessage() {
-		text += fmt.Sprintf("  epoch %d  %s", f.Batch.PartitionLeaderEpoch, words.Count(f.Batch.RecordCount, "record", "records"))
+		text += fmt.Sprintf("  epoch %d  %s", f.Batch.PartitionLeaderEpoch, words.Records(f.Batch.RecordCount))
 	} else if s.data.compressed {
 		text += "  " + s.data.recordsText()
 	}
-	text += words.If(s.data.compressed, "  "+codecOf(f).String(), "") + words.If(f.BadCRC(), "  CRC BAD  ", "  CRC ok  ") + ui.ByteCount(f.Len)
+	text += words.If(s.data.compressed, "  "+codecOf(f).String(), "") + words.If(f.BadCRC(), "  CRC BAD  ", "  CRC ok  ") + words.ExactBytes(f.Len)
 	if note := frameText(f); note != "" && !f.BadCRC() {
 		text += "  " + note
 	}
@@ -160,7 +161,7 @@ func (s *batchScreen) CopyText(kind ui.CopyKind) (string, error) {
 	case ui.CopyPath:
 		return s.w.Quoted(s.log.File().Path), nil
 	case ui.CopyJSON:
-		return ui.JSONLine(frameJSON(&s.data.frame, s.log.File().Path)), nil
+		return ui.JSONLine(jsonline.FrameOf(s.log.Place(), &s.data.frame.Frame)), nil
 	case ui.CopyRow:
 		return visible.Escape(f.name) + "\t" + visible.Escape(f.value), nil
 	}
@@ -168,7 +169,7 @@ func (s *batchScreen) CopyText(kind ui.CopyKind) (string, error) {
 		const most = 32 << 10
 		from, to := s.hex.Highlighted[0], min(s.hex.Highlighted[1], s.hex.Src.Size)
 		if to-from > most {
-			return "", fmt.Errorf("%s is too much to copy", ui.ByteCount(to-from))
+			return "", fmt.Errorf("%s is too much to copy", words.ExactBytes(to-from))
 		}
 		b, ok := s.hex.Src.Bytes(from, to)
 		if !ok || to <= from {

@@ -14,6 +14,7 @@ import (
 	"kafsck/batch"
 	"kafsck/diff"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -91,7 +92,7 @@ func (d *diffSource) hunkAt(from, to int64) int {
 
 // worst returns the first of the worst differences. There must be one.
 func (d *diffSource) worst() diffHunk {
-	return slices.MaxFunc(d.hunks, func(a, b diffHunk) int { return cmp.Compare(a.level, b.level) })
+	return lists.MaxBy(d.hunks, func(h diffHunk) narrate.Level { return h.level })
 }
 
 // items yields the batches or records of one side that contain an offset at or after from.

@@ -153,13 +153,11 @@ func (s *diffScreen) jump(forward bool, ctl ui.Control) ui.Task {
 var contextSizes = []int{0, 1, 3, 10, 50, -1}
 
 func (s *diffScreen) changeContext(more bool, ctl ui.Control) {
-	i := max(slices.Index(contextSizes, s.src.context), 0)
+	i := slices.Index(contextSizes, s.src.context) - 1
 	if more {
-		i = min(i+1, len(contextSizes)-1)
-	} else {
-		i = max(i-1, 0)
+		i = min(i+2, len(contextSizes)-1)
 	}
-	s.src.context = contextSizes[i]
+	s.src.context = contextSizes[max(i, 0)]
 	if s.src.context < 0 {
 		ctl.Notify("all equal rows are shown")
 	} else {

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -46,17 +46,17 @@ func (s *diffScreen) choosePair() string {
 	if best > narrate.LevelNone {
 		return ""
 	}
-	var live []int
+	var live, aside []int
 	for i, c := range s.Result.Copies {
-		if c.Readable() && c.State == replica.Live && !c.Extra {
+		switch {
+		case !c.Readable():
+		case c.State == replica.Live && !c.Extra:
 			live = append(live, i)
+		default:
+			aside = append(aside, i)
 		}
 	}
-	for i, c := range s.Result.Copies {
-		if c.Readable() && !slices.Contains(live, i) {
-			live = append(live, i)
-		}
-	}
+	live = append(live, aside...)
 	if len(live) < 2 {
 		return "There is nothing to compare: fewer than two copies could be read."
 	}
@@ -132,7 +132,7 @@ func (s *diffScreen) compare() ui.Task {
 				src.hunks = append(src.hunks, hunkOf(&list[i], a, b))
 			}
 		}
-		slices.SortStableFunc(src.hunks, func(x, y diffHunk) int { return cmp.Compare(x.from, y.from) })
+		lists.SortStableBy(src.hunks, func(h diffHunk) int64 { return h.from })
 		return src, err
 	}, s.begin)
 }

@@ -110,7 +110,7 @@ func itemText(x *diffItem) string {
 		return ui.Itoa(x.base) + " " + x.text
 	}
 	parts := []string{words.If(x.damaged, "damaged", ""), words.If(x.epoch >= 0, "epoch "+ui.Itoa(x.epoch), ""),
-		words.If(x.records >= 0, words.Count(x.records, "record", "records"), ""), x.text}
+		words.If(x.records >= 0, words.Records(x.records), ""), x.text}
 	return words.Span(x.base, x.last+1) + " " + strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
 }
 

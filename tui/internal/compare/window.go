@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"kafsck/internal/base/lists"
 	"kafsck/tui/internal/ui"
 )
 
@@ -36,7 +37,7 @@ func (s *diffScreen) load(offset int64) ui.Task {
 		}
 		at, since := diffPlace{offset, offset}, margin
 		if len(head) > 0 {
-			at, since = head[len(head)-1].next, noFold
+			at, since = lists.Last(head).next, noFold
 			for i := range at { // the two sides may have reached different offsets
 				at[i] = max(at[i], head[0].at)
 			}
@@ -59,7 +60,7 @@ func (s *diffScreen) extend() ui.Task {
 	d, rows := *s.src, s.window.Items
 	return ui.Then(func(ctx context.Context) (p diffPart, err error) {
 		if after {
-			p.rows, p.last, err = d.forward(ctx, rows[len(rows)-1].next, equalRun(slices.Backward(rows)), diffAhead)
+			p.rows, p.last, err = d.forward(ctx, lists.Last(rows).next, equalRun(slices.Backward(rows)), diffAhead)
 		} else {
 			p.rows, p.last, err = d.backward(ctx, rows[0].at, equalRun(slices.All(rows)), diffAhead)
 		}

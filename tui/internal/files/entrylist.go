@@ -156,7 +156,7 @@ func (list *entryList) describe(file *indexrows.File, baseOffset int64) {
 			list.summary += ", followed by " + words.Count(unused, "unused entry", "unused entries") + " (preallocated zeros)"
 		}
 		if rest := file.Shape.Remainder; rest > 0 {
-			warnings = append(warnings, "the file ends with an incomplete entry of "+ui.ByteCount(rest)+", which Kafka ignores")
+			warnings = append(warnings, "the file ends with an incomplete entry of "+words.ExactBytes(rest)+", which Kafka ignores")
 		}
 	}
 	if count > maxEntries {

@@ -1,7 +1,6 @@
 package files
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -251,5 +251,5 @@ func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
 			x.level = l
 		}
 	}
-	slices.SortStableFunc(t.rows, func(a, b epochRow) int { return cmp.Compare(a.epoch, b.epoch) })
+	lists.SortStableBy(t.rows, func(x epochRow) int32 { return x.epoch })
 }

@@ -225,7 +225,7 @@ func (s *segmentsScreen) headline() string {
 	if l.RecoveryPoint != nil {
 		text += "  recovery point " + ui.Itoa(*l.RecoveryPoint)
 	}
-	return text + "  " + words.Count(l.Batches, "batch", "batches")
+	return text + "  " + words.Batches(l.Batches)
 }
 
 func (s *segmentsScreen) Commands() []ui.Command {

@@ -70,7 +70,7 @@ func (s *textFile) Start() ui.Task {
 }
 
 func (s *textFile) show(p *parsedFile) ui.Task {
-	c := ui.Content{Caption: s.file.Path + "  " + ui.ByteCount(p.size) + words.Prefixed("  version ", p.version), Rows: p.rows}
+	c := ui.Content{Caption: s.file.Path + "  " + words.ExactBytes(p.size) + words.Prefixed("  version ", p.version), Rows: p.rows}
 	if p.bad != nil {
 		c.Notes.At(narrate.LevelDamage, "", "Kafka refuses the file: line "+ui.Itoa(p.bad.Line)+": "+p.bad.Reason+words.Prefixed(": ", p.bad.Text))
 	}

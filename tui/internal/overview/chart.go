@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
@@ -139,9 +140,8 @@ func (s *partitionScreen) info(w int, st *ui.Theme) []string {
 		facts = append(facts, "epoch "+ui.Itoa(e))
 	}
 	for _, m := range l.marks {
-		near := m.at == s.cursor || s.chart.step() > 1 && s.chart.column(m.at) == s.chart.column(s.cursor)
-		if near && !slices.Contains(facts, m.text) {
-			facts = append(facts, m.text)
+		if m.at == s.cursor || s.chart.step() > 1 && s.chart.column(m.at) == s.chart.column(s.cursor) {
+			facts = lists.AppendNew(facts, m.text)
 		}
 	}
 	return append(lines, st.Dim.Render(ui.Cut(visible.Escape(where+words.Prefixed(": ", strings.Join(facts, ", "))), w)))

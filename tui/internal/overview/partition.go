@@ -7,6 +7,8 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/files"
 	"kafsck/tui/internal/recordlist"
@@ -108,7 +110,7 @@ func (s *partitionScreen) show(p *incident.Partition) ui.Task {
 // end.
 func (s *partitionScreen) toWorst() {
 	if len(s.stops) > 0 {
-		if worst := slices.MaxFunc(s.stops, func(a, b stop) int { return cmp.Compare(a.level, b.level) }); worst.level.Fault() {
+		if worst := lists.MaxBy(s.stops, func(x stop) narrate.Level { return x.level }); worst.level.Fault() {
 			s.goTo(worst.at, worst.lane)
 			return
 		}
@@ -164,7 +166,7 @@ func (s *partitionScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 // toStop goes to the next mark of any replica. Among marks at the same offset it picks the worst, and in a tie prefers
 // the selected replica.
 func (s *partitionScreen) toStop(step int, ctl ui.Control) {
-	ahead := slices.DeleteFunc(slices.Clone(s.stops), func(x stop) bool { return cmp.Compare(x.at, s.cursor) != step })
+	ahead := lists.Without(s.stops, func(x stop) bool { return cmp.Compare(x.at, s.cursor) != step })
 	if len(ahead) == 0 {
 		ctl.Notify("the chart has no further mark in this direction")
 		return

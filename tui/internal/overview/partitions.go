@@ -43,7 +43,7 @@ func (s *partitionsScreen) Refresh(ui.Control) ui.Task {
 	c.Open = func(row int, ctl ui.Control) {
 		ctl.Open(state.ScreenRoute{Screen: state.ToPartition, Partition: s.indexes[row]})
 	}
-	name, all := words.Capital(s.w.Describe(s.scope)), words.Count(len(s.indexes), "partition", "partitions")
+	name, all := words.Capital(s.w.Describe(s.scope)), words.Partitions(len(s.indexes))
 	if s.missing = s.w.Missing(s.scope); s.missing.Partitions > 0 {
 		c.Headlines.At(narrate.LevelLoss, "", fmt.Sprintf("%s: the leaders lack %s in %s of %s.", name, s.w.DescribeMissing(s.scope), words.Comma(s.missing.Partitions), all))
 	} else {

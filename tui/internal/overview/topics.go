@@ -190,7 +190,7 @@ func (s *topicsScreen) extent(w int) string {
 	if controllers > 0 {
 		parts = append(parts, words.Count(controllers, "controller", "controllers"))
 	}
-	parts = append(parts, words.Count(len(s.w.Refs), "partition", "partitions"), ui.HumanBytes(s.w.BytesRead())+" read")
+	parts = append(parts, words.Partitions(len(s.w.Refs)), ui.HumanBytes(s.w.BytesRead())+" read")
 	text := strings.Join(parts, " · ")
 	explained := narrate.LevelNote.Symbol() + " = harmless notes · " + text
 	hasNotes := slices.ContainsFunc(s.topics, func(t *state.Topic) bool { return t.Level == narrate.LevelNote })

@@ -6,8 +6,9 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/answer/recordtext"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
-	"kafsck/tui/internal/ui"
+	"kafsck/internal/base/words"
 )
 
 // The number of bytes that a cell shows of text and of binary data.
@@ -66,23 +67,23 @@ func shorten(b []byte, quote bool) string {
 		return "null"
 	}
 	text, limit := "", maxCellText
-	switch start := visible.WholeRunes(b[:min(len(b), maxCellText)]); {
-	case !visible.IsText(visible.WholeRunes(b[:min(len(b), 1024)])):
-		text, limit = "0x"+hex.EncodeToString(b[:min(len(b), maxCellBinary)]), maxCellBinary
+	switch start := visible.WholeRunes(lists.Head(b, maxCellText)); {
+	case !visible.IsText(visible.WholeRunes(lists.Head(b, 1024))):
+		text, limit = "0x"+hex.EncodeToString(lists.Head(b, maxCellBinary)), maxCellBinary
 	case quote:
 		text = `"` + string(start) + `"`
 	default:
 		text = string(start)
 	}
 	if len(b) > limit {
-		text += "… (" + ui.ByteCount(len(b)) + ")"
+		text += "… (" + words.ExactBytes(len(b)) + ")"
 	}
 	return text
 }
 
 // Hidden is shown in place of a secret.
 func Hidden(value []byte) string {
-	return ui.ByteCount(len(value)) + ", not shown: it holds a secret"
+	return words.ExactBytes(len(value)) + ", not shown: it holds a secret"
 }
 
 // controlLine returns a control record on one line.

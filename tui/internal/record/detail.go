@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/recordtext"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/registry"
@@ -82,7 +83,7 @@ func (t *layout) origin(r *Record) {
 	} else {
 		facts = append(facts, fmt.Sprintf("leader epoch %d", h.PartitionLeaderEpoch))
 	}
-	t.add(t.theme.Dim, strings.Join(append(facts, ui.ByteCount(r.Len)), ", "))
+	t.add(t.theme.Dim, strings.Join(append(facts, words.ExactBytes(r.Len)), ", "))
 	if h.HasProducer() {
 		t.add(t.theme.Dim, fmt.Sprintf("producer %d, producer epoch %d", h.ProducerID, h.ProducerEpoch)+
 			words.If(r.Sequence >= 0, fmt.Sprintf(", sequence %d", r.Sequence), "")+words.If(r.InTransaction(), ", in a transaction", ""))
@@ -118,8 +119,8 @@ func (t *layout) keyAndValue(d *Decoder, r *Record) {
 
 // bytes lays out JSON indented, text as lines, and anything else in hex.
 func (t *layout) bytes(name string, b []byte) {
-	size := ui.ByteCount(len(b))
-	text := visible.WholeRunes(b[:min(len(b), maxShownBytes)])
+	size := words.ExactBytes(len(b))
+	text := visible.WholeRunes(lists.Head(b, maxShownBytes))
 	label, short := visible.Escape(name)+": ", visible.Escape(Cell(b))
 	var indented bytes.Buffer
 	switch {
@@ -148,7 +149,7 @@ func (t *layout) hex(b []byte) {
 	case t.width < 76:
 		perLine = 8
 	}
-	shown := b[:min(len(b), maxShownBytes/16)]
+	shown := lists.Head(b, maxShownBytes/16)
 	for at := 0; at < len(shown); at += perLine {
 		row := ui.HexRow(shown[at:min(at+perLine, len(shown))], perLine, func(int) ui.Style { return ui.Style{} })
 		t.lines = append(t.lines, ui.Cut(fmt.Sprintf("  %6d  ", at)+row, t.width))

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/internal/answer/recordtext"
-	"kafsck/internaltopic"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -30,32 +30,26 @@ func (d *Decoder) IsMetadata() bool { return d.metadata }
 // IsNoOp reports whether a record of the metadata log only advances its end. A controller writes two a second.
 func IsNoOp(r *Record) bool {
 	m, err := kraft.DecodeRecord(r.Value)
-	return err == nil && !r.IsControl() && m.Type() == "NO_OP_RECORD"
+	return err == nil && m.Type() == "NO_OP_RECORD"
 }
 
 // Own decodes one of Kafka's own records. It returns nil for any other record, and for one that cannot be decoded.
 func (d *Decoder) Own(r *Record) *Own {
-	var decoded *internaltopic.Decoded
-	switch {
-	case r.IsControl():
-	case d.internal:
-		if own := d.own.Decode(r.Key, r.Value); own.Err == nil {
-			decoded = own.Decoded()
-		}
-	case d.metadata:
-		if m, err := kraft.DecodeRecord(r.Value); err == nil {
-			decoded = &internaltopic.Decoded{Type: strings.TrimSuffix(m.Type(), "_RECORD"), Value: m.AppendData(nil)}
-		}
-	}
-	if decoded == nil {
+	if !d.IsOwn() || r.IsControl() {
 		return nil
 	}
+	rec := d.decode(r)
+	decoded := rec.Decoded
+	if decoded == nil || rec.Why != "" {
+		return nil
+	}
+	decoded.Type = strings.TrimSuffix(decoded.Type, "_RECORD")
 	quote := func(s string) string { return shorten([]byte(s), true) }
 	o := &Own{title: recordtext.Title(decoded), fields: recordtext.Fields(decoded.Value, quote)}
 	key := recordtext.Fields(decoded.Key, quote)
 	if len(key) == 0 && slices.ContainsFunc(o.fields, isPartition) { // metadata records name their partition in the value
 		identifies := func(f recordtext.Field) bool { return isTopic(f) || isPartition(f) }
-		key = slices.DeleteFunc(slices.Clone(o.fields), func(f recordtext.Field) bool { return !identifies(f) })
+		key = lists.Without(o.fields, func(f recordtext.Field) bool { return !identifies(f) })
 		o.fields = slices.DeleteFunc(o.fields, identifies)
 	}
 	o.setSubject(key, d.topicNames)

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
@@ -199,7 +200,7 @@ func (s *listScreen) extend(upwards bool) ui.Task {
 	if !before && !after || s.unread != nil {
 		return nil
 	}
-	list, first, last := s.sources, s.rows[0], s.rows[len(s.rows)-1]
+	list, first, last := s.sources, s.rows[0], lists.Last(s.rows)
 	switch {
 	case before && (upwards || s.window.AtEnd && len(s.rows) < s.Height):
 		s.window.Reading = true

@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/query"
 	"kafsck/segment"
@@ -103,7 +104,7 @@ func (q Query) phrase() string {
 func (q Query) expression() string {
 	switch text := strconv.Quote(q.text); {
 	case q.isKey():
-		return "key == " + strconv.Quote(string(q.keys[len(q.keys)-1]))
+		return "key == " + strconv.Quote(string(lists.Last(q.keys)))
 	case q.pattern != nil:
 		return fmt.Sprintf("key matches %q || value matches %[1]q", q.pattern)
 	case q.isText() && q.ignoresCase():

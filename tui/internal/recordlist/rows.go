@@ -6,9 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/incident"
-	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/segment"
 	"kafsck/tui/internal/record"
@@ -78,22 +77,13 @@ func (r *row) file() string { return r.source.log.Segments[r.at.segment].Log.Pat
 
 // json returns the line of dump for the row's record, which must be complete.
 func (r *row) json(complete *record.Record) any {
-	dir := r.source.log.Dir()
-	broker := dir.LogDir.Broker
-	return r.source.decoder.JSON(complete, jsonline.Place{
-		Partition: jsonline.Text(words.If(dir.Partition >= 0, dir.Name(), "")),
-		TopicID:   jsonline.Text(words.If(dir.HasTopicID, dir.TopicID.String(), "")),
-		Broker:    jsonline.BrokerOf(incident.BrokerRef{ID: broker.ID, Known: broker.IDKnown, Name: r.source.broker}),
-		File:      r.file(),
-	})
+	return r.source.decoder.JSON(complete, r.source.log.AtSegment(r.at.segment).Place())
 }
 
 // brokersOf returns the brokers of some logs, each once.
 func brokersOf(logs []*source) (brokers []string) {
 	for _, s := range logs {
-		if !slices.Contains(brokers, s.broker) {
-			brokers = append(brokers, s.broker)
-		}
+		brokers = lists.AppendNew(brokers, s.broker)
 	}
 	return brokers
 }

@@ -41,7 +41,7 @@ func (s *searchScreen) SaveOffer() (state.SaveOffer, error) {
 		return s.offerMarked()
 	}
 	offer, err := offerRows(s.rows)
-	offer.What, offer.FileName = words.Count(len(s.rows), "record", "records")+" found", "found.jsonl"
+	offer.What, offer.FileName = words.Records(len(s.rows))+" found", "found.jsonl"
 	offer.Caveat = cmp.Or(s.incomplete(), offer.Caveat)
 	return offer, err
 }
@@ -80,7 +80,7 @@ func offerRows(rows []*row) (offer state.SaveOffer, err error) {
 		return offer, errors.New("records of damaged batches cannot be saved")
 	}
 	if n := len(rows) - len(offer.Ranges); n > 0 {
-		offer.Caveat = "The file lacks " + words.Count(n, "record", "records") + " of damaged batches."
+		offer.Caveat = "The file lacks " + words.Records(n) + " of damaged batches."
 	}
 	return offer, nil
 }

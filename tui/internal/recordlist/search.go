@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
@@ -84,9 +85,7 @@ func (s *searchScreen) Command() string {
 	}
 	command := append([]string{"kafsck", "dump"}, flags...)
 	for _, log := range s.area.logs {
-		if dir := s.session.Typed(log.log.Dir().Dir); !slices.Contains(command, dir) {
-			command = append(command, dir)
-		}
+		command = lists.AppendNew(command, s.session.Typed(log.log.Dir().Dir))
 	}
 	return visible.Command(command...)
 }
@@ -190,7 +189,7 @@ func (s *searchScreen) incomplete() string {
 	case f.skipped > 0:
 		return words.Count(f.skipped, "damaged or missing part", "damaged or missing parts") + " of the logs could not be searched."
 	case f.undecodable > 0:
-		return "The condition could not be tested on " + words.Count(f.undecodable, "record", "records") + words.Prefixed(", such as one with ", f.cause) + "."
+		return "The condition could not be tested on " + words.Records(f.undecodable) + words.Prefixed(", such as one with ", f.cause) + "."
 	}
 	return ""
 }
@@ -198,7 +197,7 @@ func (s *searchScreen) incomplete() string {
 func (s *searchScreen) View(w, h int, st *ui.Theme) string {
 	count := "No records"
 	if n := len(s.rows); n > 0 {
-		count = words.Count(n, "record", "records")
+		count = words.Records(n)
 	}
 	text := count + " " + s.query.phrase() + " in " + s.where() + words.If(s.running, " so far.", ".")
 	head := st.Headline(narrate.LevelNone, text, w, min(h/6, 2))

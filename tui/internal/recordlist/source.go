@@ -12,6 +12,7 @@ import (
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/query"
 	"kafsck/replica"
@@ -121,7 +122,7 @@ func (p *partition) lostSources(dirs []*logdir.Partition) (sources []*source, er
 			}
 		}
 	}
-	slices.SortStableFunc(sources, func(a, b *source) int { return cmp.Compare(a.from, b.from) })
+	lists.SortStableBy(sources, func(s *source) int64 { return s.from })
 	return sources, err
 }
 

@@ -1,6 +1,10 @@
 package state
 
-import "kafsck/finding"
+import (
+	"unique"
+
+	"kafsck/finding"
+)
 
 // FindingRef is the small part that is kept of every finding, since a healthy cluster of 100,000 partitions has half a
 // million notes. The full finding is kept while there is room (see keepBytes). Otherwise its partition is analysed
@@ -25,7 +29,7 @@ const NotKept = "This finding is not kept in memory. Press enter to analyse its 
 // addFinding records a finding. It is copied, so that its slice can be freed.
 func (w *Session) addFinding(r *results, part, nth int, f *finding.Finding) {
 	found := &FindingRef{
-		Code: f.Code, Broker: w.internBroker(f.At.Broker), From: f.At.From, Position: f.At.Position,
+		Code: f.Code, Broker: unique.Make(f.At.Broker).Value(), From: f.At.From, Position: f.At.Position,
 		Part: int32(part), nth: int32(nth), Count: int32(min(max(f.Count, 1), 1<<30)), Severity: f.Severity,
 	}
 	size := findingSize(f)
@@ -50,16 +54,6 @@ func findingSize(f *finding.Finding) int {
 		n += 48 + len(e.Claim) + len(e.Want) + len(e.Got)
 	}
 	return n
-}
-
-// internBroker gives one string for each broker.
-func (w *Session) internBroker(name string) string {
-	for i := range w.Brokers {
-		if w.Brokers[i].Name == name {
-			return w.Brokers[i].Name
-		}
-	}
-	return name
 }
 
 // PartitionOf returns the name of the partition that a finding is about, or "". Findings that belong to no partition

@@ -6,6 +6,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
@@ -68,7 +69,7 @@ func analyseAll(src *Source, kind pass) ui.Task {
 		v := verdict.Begin(inc, src.Findings, finding.Warning)
 		var chunk AnalysedChunk
 		send := func() bool {
-			chunk[len(chunk)-1].Verdict = new(v.Snapshot())
+			lists.Last(chunk).Verdict = new(v.Snapshot())
 			return emit(chunk)
 		}
 		i, due := 0, ui.Throttle()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"regexp"
 	"strings"
 
 	"kafsck/internal/base/words"
@@ -83,14 +84,10 @@ func (w *Session) NoLostRecords(s Scope) error {
 // ErrNotOpen is returned for a command that is given before the inputs are open.
 var ErrNotOpen = errors.New("the inputs are not open yet")
 
+var unsafeInName = regexp.MustCompile(`[^\w.-]`)
+
 // FileName suggests a name for a file of records. Names from a disk cannot put it in another folder.
 func FileName(parts ...string) string {
-	plain := func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r) {
-			return r
-		}
-		return '_'
-	}
-	name := strings.Map(plain, strings.Join(parts, "-"))
+	name := unsafeInName.ReplaceAllString(strings.Join(parts, "-"), "_")
 	return name[:min(len(name), 200)] + ".jsonl"
 }

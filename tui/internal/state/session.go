@@ -11,6 +11,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/registry"
@@ -52,11 +53,8 @@ const maxUnread = 1000
 // addUnread keeps failed reads.
 func (w *results) addUnread(list []logdir.PathError) {
 	for i := range list {
-		if len(w.unread) >= maxUnread {
-			return
-		}
-		if text := list[i].Error(); !slices.Contains(w.unread, text) {
-			w.unread = append(w.unread, text)
+		if len(w.unread) < maxUnread {
+			w.unread = lists.AppendNew(w.unread, list[i].Error())
 		}
 	}
 }
@@ -197,10 +195,7 @@ func (w *Session) Close() {
 // Release returns the Kafka release that predictions are for. given reports whether the user named it. Otherwise the
 // release is an assumption, and the files may indicate another.
 func (w *Session) Release() (v broker.Version, given bool) {
-	if w.Kafka == (broker.Version{}) {
-		return broker.Latest, false
-	}
-	return w.Kafka, true
+	return cmp.Or(w.Kafka, broker.Latest), w.Kafka != broker.Version{}
 }
 
 // ReleaseFlag appends the --kafka flag to items if the user named a release.

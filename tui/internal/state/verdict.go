@@ -28,7 +28,7 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	}
 	v := w.verdict()
 	class, progress := v.Class(), ""
-	if done := words.Comma(w.analysed) + " of " + words.Count(len(w.Refs), "partition", "partitions") + " analysed"; !w.Complete {
+	if done := words.Comma(w.analysed) + " of " + words.Partitions(len(w.Refs)) + " analysed"; !w.Complete {
 		progress = words.If(w.stopped, " (stopped: "+done+")", " so far ("+done+")")
 	}
 	if class == verdict.OK && !w.Complete {

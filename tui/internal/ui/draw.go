@@ -7,6 +7,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -26,7 +27,7 @@ func (t *Table) ViewTable(w, h int, st *Theme) string {
 	for i := from; i < to; i++ {
 		lines = append(lines, t.line(i, shown, w, st))
 	}
-	return strings.Join(lines[:min(len(lines), h)], "\n")
+	return strings.Join(lists.Head(lines, h), "\n")
 }
 
 // measure keeps the largest width seen in each column, so that scrolling does not shift them.
@@ -72,7 +73,7 @@ func (t *Table) layout(w int) []placedColumn {
 			list = append(list, placedColumn{c, n})
 			rest -= n + 1
 		}
-		last := list[len(list)-1]
+		last := lists.Last(list)
 		if (t.Col > last.index || last.index == t.Col && last.width < t.widths[t.Col]) && t.left < t.Col {
 			t.left++
 			continue
@@ -115,7 +116,7 @@ func (t *Table) head(shown []placedColumn, w int, st *Theme) string {
 		names = append(names, style.Render(col.align(name, p.width)))
 	}
 	head := strings.Repeat(" ", gutter) + strings.Join(names, " ")
-	if last := shown[len(shown)-1].index; last < len(t.Rows.Columns)-1 {
+	if last := lists.Last(shown).index; last < len(t.Rows.Columns)-1 {
 		return Fit(ansi.Truncate(head, w-1, ""), w-1) + st.Dim.Render("›")
 	}
 	return head

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 )
@@ -197,7 +198,7 @@ func HexRow(b []byte, perRow int, lookOf func(i int) Style) string {
 			}
 		}
 		if i > 0 {
-			if hex[len(hex)-1].Style == k {
+			if lists.Last(hex).Style == k {
 				gap.Style = k
 			}
 			if hex = append(hex, gap); i%8 == 0 {

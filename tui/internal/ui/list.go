@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -36,11 +37,11 @@ func (c Content) Head(w, h int, st *Theme) (lines []string) {
 	for _, l := range c.Headlines {
 		lines = append(lines, st.Headline(l.Level, l.Text, w, h/3-len(lines))...)
 	}
-	lines = append(lines[:min(len(lines), h/2)], st.UnreadPaths(c.Unread, w)...)
+	lines = append(lists.Head(lines, h/2), st.UnreadPaths(c.Unread, w)...)
 	for _, l := range c.Notes {
 		lines = append(lines, st.Flagged(l.Level, l.Text, w)...)
 	}
-	return lines[:min(len(lines), h*2/3)]
+	return lists.Head(lines, h*2/3)
 }
 
 // List is the body of most screens: a head, a table, and the details of the selected row. Tab moves the focus

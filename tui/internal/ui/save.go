@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"strconv"
-	"unicode/utf16"
-	"unicode/utf8"
 
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/base/visible"
 )
 
@@ -34,7 +32,7 @@ func (r *Rows) Write(w io.Writer, format string, selected iter.Seq[int]) error {
 	writeRow := func(row int) error {
 		data, err := json.Marshal(r.object(row))
 		if err == nil {
-			_, err = fmt.Fprintf(out, "%s\n", visibleJSON(data))
+			_, err = fmt.Fprintf(out, "%s\n", jsonline.Visible(data))
 		}
 		return err
 	}
@@ -63,29 +61,7 @@ func JSONLine(v any) string {
 	if err != nil {
 		return visible.Escape(err.Error())
 	}
-	return string(visibleJSON(data))
-}
-
-// visibleJSON replaces invisible characters in JSON, including bidi marks, with \u escapes. The value stays the same,
-// and nothing can hide in the pasted text. JSON has such characters only inside strings.
-func visibleJSON(data []byte) []byte {
-	hidden := func(r rune) bool { return r >= 0x7f && !strconv.IsPrint(r) }
-	if bytes.IndexFunc(data, hidden) < 0 {
-		return data
-	}
-	out := make([]byte, 0, len(data)+16)
-	for _, r := range string(data) {
-		switch {
-		case !hidden(r):
-			out = utf8.AppendRune(out, r)
-		case r < 0x10000:
-			out = fmt.Appendf(out, `\u%04x`, r)
-		default:
-			high, low := utf16.EncodeRune(r)
-			out = fmt.Appendf(out, `\u%04x\u%04x`, high, low)
-		}
-	}
-	return out
+	return string(jsonline.Visible(data))
 }
 
 // Extended adds the browser's own fields to a line of --json output. Where both the line and fields have a list, the

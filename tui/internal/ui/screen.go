@@ -125,7 +125,7 @@ type Command struct {
 	Help string
 	// Secondary makes an ambiguous abbreviation resolve to the other command.
 	Secondary bool
-	// Complete gives the possible arguments that begin with arg; may be nil.
+	// Complete gives the possible arguments, at least those that begin with arg; may be nil.
 	Complete func(arg string) []string
 	// Run executes the command. If it returns an error, the error is shown and the prompt stays open.
 	Run func(arg string, ctl Control) error

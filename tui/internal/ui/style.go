@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"strconv"
 	"strings"
 )
 
@@ -20,36 +19,16 @@ func (k Style) Render(text string) string {
 	if k == (Style{}) || text == "" {
 		return text
 	}
-	var b strings.Builder
-	b.Grow(len(text) + 16)
-	sep := "\x1b["
-	put := func(code int) {
-		b.WriteString(sep)
-		b.WriteString(strconv.Itoa(code))
-		sep = ";"
+	codes := ""
+	for code, on := range [...]bool{1: k.bold, 2: k.faint, 4: k.underline, 7: k.reverse} {
+		if on {
+			codes += ";" + Itoa(code)
+		}
 	}
-	if k.bold {
-		put(1)
+	if c := k.color - 1; c >= 0 {
+		codes += ";" + Itoa(30+c%8+c/8*60) // 30 to 37, and 90 to 97 for the bright colours
 	}
-	if k.faint {
-		put(2)
-	}
-	if k.underline {
-		put(4)
-	}
-	if k.reverse {
-		put(7)
-	}
-	switch c := k.color - 1; {
-	case c >= 8:
-		put(90 + c - 8)
-	case c >= 0:
-		put(30 + c)
-	}
-	b.WriteByte('m')
-	b.WriteString(text)
-	b.WriteString("\x1b[m")
-	return b.String()
+	return "\x1b[" + codes[1:] + "m" + text + "\x1b[m"
 }
 
 // Bold, Underline and Reverse return the style with that attribute turned on or off.

@@ -138,10 +138,9 @@ func (t *Table) Handle(in Intent, ctl Control) Task {
 	case Right:
 		t.Col = min(t.Col+1, len(t.Rows.Columns)-1)
 	case Next, Previous:
-		if cmp.Or(t.activeFilter, t.highlighted) == nil {
-			t.nextFault(in.Direction(), ctl)
-		} else if !t.Find(in.Direction(), func(int) bool { return true }) {
-			ctl.Notify(NoFurtherMatch)
+		allMatch := cmp.Or(t.activeFilter, t.highlighted) != nil
+		if !t.Find(in.Direction(), func(row int) bool { return allMatch || t.Rows.LevelOf(row).Fault() }) {
+			ctl.Notify("%s", words.If(allMatch, NoFurtherMatch, "no further fault in this direction"))
 		}
 	case Mark:
 		if r := t.Row(); r >= 0 {
@@ -178,18 +177,6 @@ func (t *Table) Find(step int, matches func(row int) bool) bool {
 		}
 	}
 	return false
-}
-
-// nextFault goes to the next row with a fault. It examines a limited number of rows so that it finishes within one
-// frame, and notifies the user if it stops early.
-func (t *Table) nextFault(by int, ctl Control) {
-	const most = 200_000
-	n := 0
-	if !t.Find(by, func(row int) bool { n++; return n > most || t.Rows.LevelOf(row).Fault() }) {
-		ctl.Notify("no further fault in this direction")
-	} else if n > most {
-		ctl.Notify("no fault in %s rows; press again to continue", words.Comma(most))
-	}
 }
 
 func (t *Table) toMark(ctl Control) {
@@ -259,26 +246,21 @@ func (t *Table) ColumnNames() []string {
 	return out
 }
 
-// SortByName implements ":sort COLUMN".
+// SortByName implements ":sort COLUMN". Without a name, it restores the original order.
 func (t *Table) SortByName(name string, ctl Control) error {
-	if name == "" {
-		t.sortCol = -1
-		ctl.Run(t.Rearrange())
-		return nil
-	}
 	c := columnOf(t.Rows.Columns, name)
-	if c < 0 {
+	switch {
+	case name == "":
+	case c < 0:
 		return fmt.Errorf("there is no column %s", name)
-	}
-	if t.UnsortableWhy != "" {
+	case t.UnsortableWhy != "":
 		return errors.New(t.UnsortableWhy)
+	default:
+		t.Col = c
 	}
-	if t.Col = c; t.sortCol == c && t.desc {
-		t.desc = false
-		ctl.Run(t.Rearrange())
-		return nil
-	}
-	ctl.Run(t.sort())
+	t.desc = t.sortCol == c && !t.desc
+	t.sortCol = c
+	ctl.Run(t.Rearrange())
 	return nil
 }
 
@@ -316,8 +298,12 @@ func (t *Table) CopyText(kind CopyKind) (string, error) {
 	if kind == CopyCell {
 		return t.Rows.Cells(t.Row())[t.Col], nil
 	}
+	rows := t.marked()
+	if rows == nil {
+		rows = []int32{int32(t.Row())}
+	}
 	var lines []string
-	for _, row := range t.Selection() {
+	for _, row := range rows {
 		switch r := int(row); {
 		case kind == CopyRow:
 			lines = append(lines, strings.Join(t.Rows.Cells(r), "\t"))
@@ -328,14 +314,6 @@ func (t *Table) CopyText(kind CopyKind) (string, error) {
 		}
 	}
 	return strings.Join(lines, "\n"), nil
-}
-
-// Selection returns the marked rows in the order shown, or else the selected row.
-func (t *Table) Selection() []int32 {
-	if marked := t.marked(); marked != nil || t.Row() < 0 {
-		return marked
-	}
-	return []int32{int32(t.Row())}
 }
 
 // Save writes what is shown: the marked rows, or all that pass the filter.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"kafsck/internal/base/words"
 	"kafsck/segment"
 )
 
@@ -153,8 +154,7 @@ func (j *Meter) Describe(now time.Time) string {
 		text += " of " + HumanBytes(total)
 	}
 	if spent := now.Sub(t.begun); done > 0 && done < total && spent > time.Second {
-		left := time.Duration(float64(spent) * float64(total-done) / float64(done))
-		text += ", " + HumanDuration(left) + " left"
+		text += ", " + words.Duration(spent.Seconds()*float64(total-done)/float64(done)) + " left"
 	}
 	return text
 }

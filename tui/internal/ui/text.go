@@ -80,20 +80,6 @@ func HumanBytes(n int64) string {
 	return words.Bytes(n)
 }
 
-// ByteCount formats an exact size: "1 byte", "1,024 bytes".
-func ByteCount[N words.Integer](n N) string { return words.Count(n, "byte", "bytes") }
-
-// HumanDuration is a span of time, short: "40s", "3m10s", "2h5m".
-func HumanDuration(d time.Duration) string {
-	switch {
-	case d < time.Minute:
-		return max(d.Round(time.Second), time.Second).String()
-	case d < time.Hour:
-		return d.Round(time.Second).String()
-	}
-	return strings.TrimSuffix(d.Round(time.Minute).String(), "0s")
-}
-
 // Clock formats a timestamp in UTC. It returns "" for a negative one.
 func Clock(ms int64) string {
 	if ms < 0 {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"kafsck/internal/base/lists"
 	"kafsck/query"
 )
 
@@ -57,7 +58,7 @@ func WhereProblem(err error) error {
 	if !ok || len(e.Names) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w; there is %s", e, strings.Join(e.Names[:min(len(e.Names), 4)], ", "))
+	return fmt.Errorf("%w; there is %s", e, strings.Join(lists.Head(e.Names, 4), ", "))
 }
 
 // matches reports whether a row satisfies the condition.
