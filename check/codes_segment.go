@@ -141,7 +141,7 @@ var segmentCodes = inScope(ScopeSegment, []Code{
 		Do:             "The data needs no repair. In this log, seek by offset rather than by time.",
 		WhyNotRepaired: "the CRC covers that field, so it cannot be changed. Lookups by time skip the batch, and the next recovery rebuilds the time index from the same headers",
 		DoByHand:       "Seek by offset here. If time-based retention would come too early or too late, use retention by size for now."},
-	{Code: finding.RecordsNotDecoded, Traits: Undecoded, Severities: severities(note), Meaning: "A batch decompresses to more than kafsck's limit, so its records are not checked. Only --level records detects this.",
+	{Code: finding.RecordsNotDecoded, Traits: Undecoded, Severities: severities(note), Meaning: "A batch is larger or has more headers than kafsck decodes, so its records are not checked. Only --level records detects this.",
 		How:   "A batch of hundreds of MiB, or one that was built to exhaust memory.",
 		Kafka: "Has no such limit.",
 		Do:    "Inspect the batch with a consumer that has enough memory."},

@@ -14,5 +14,5 @@ var recordRules = []rule{
 	{replica.LZ4HeaderChecksum, is(finding.LZ4HeaderChecksumWrong, damage), "batch has an LZ4 frame with a wrong header checksum", "batches have LZ4 frames with a wrong header checksum"},
 	{replica.LZ4LegacyChecksum, is(finding.LZ4LegacyChecksum, note), "message has the LZ4 header checksum of old clients", "messages have the LZ4 header checksum of old clients"},
 	{replica.MaxTimestampMismatch, is(finding.MaxTimestampMismatch, warning), "batch has a max timestamp that does not match its records", "batches have max timestamps that do not match their records"},
-	{replica.DecompressionLimit, is(finding.RecordsNotDecoded, note), "batch exceeds kafsck's decompression limit", "batches exceed kafsck's decompression limit"},
+	{replica.DecompressionLimit, is(finding.RecordsNotDecoded, note), "batch exceeds kafsck's limits on size and headers", "batches exceed kafsck's limits on size and headers"},
 }
