@@ -242,7 +242,7 @@ func TestManyBadSectorsStopWithTheRescueCommand(t *testing.T) {
 	defer rofs.FaultOnDisk(func(string, int64, int64) error { return syscall.EIO })()
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	code, _, stderr := kafsck("repair", "plan", "--out", plan, dir)
-	if _, err := os.Stat(plan); err == nil || code != exit.Incomplete || !strings.Contains(stderr, "ddrescue -d ") {
+	if _, err := os.Stat(plan); err == nil || code != exit.Incomplete || !strings.Contains(stderr, "ddrescue -d -b 4096 ") {
 		t.Errorf("exit code %d, plan: %v\n%s", code, err, stderr)
 	}
 }
@@ -268,7 +268,7 @@ func TestUnreadableBytesAreDroppedOnlyIfConfirmed(t *testing.T) {
 		}
 		return nil
 	})()
-	if _, stdout, _ := kafsck("--json", dir); !hasStep(t, stdout, "ddrescue -d -r3 "+file) {
+	if _, stdout, _ := kafsck("--json", dir); !hasStep(t, stdout, "ddrescue -d -b 4096 -r3 "+file) {
 		t.Errorf("no step rescues the file: %s", stdout)
 	}
 	plan := filepath.Join(t.TempDir(), "plan.json")

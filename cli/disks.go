@@ -44,7 +44,7 @@ func reportBadSectors(a *console.App, stopped bool) (bits int) {
 		if stopped {
 			a.Complain("%s: %v", f.Path, &f.BadSectors)
 		} else {
-			a.Complain("hint: to retry %s and copy the file to another disk: %s", f.Bytes(), visible.Command("ddrescue", "-d", "-r3", f.Path, "COPY", "COPY.map"))
+			a.Complain("hint: to retry %s and copy the file to another disk: %s", f.Bytes(), visible.Command("ddrescue", "-d", "-b", "4096", "-r3", f.Path, "COPY", "COPY.map"))
 		}
 	}
 	if more := len(files) - maxBadFiles; more > 0 {
@@ -52,7 +52,7 @@ func reportBadSectors(a *console.App, stopped bool) (bits int) {
 	}
 	if stopped {
 		device := visible.Word(rofs.Device(files[len(files)-1].Path))
-		a.Complain("hint: unmount the disk, and copy it to another one: ddrescue -d %s disk.img disk.map", device)
+		a.Complain("hint: unmount the disk, and copy it to another one: ddrescue -d -b 4096 %s disk.img disk.map", device)
 		a.Complain("hint: then mount the copy (mount -o loop disk.img DIR), and run this command on DIR")
 	}
 	return exit.Incomplete

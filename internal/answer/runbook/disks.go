@@ -34,7 +34,8 @@ func (r *runbook) mendDisks() (ends bool) {
 }
 
 // rescue adds the steps that copy log directories with bad sectors to another disk. A broker must not start on the
-// failing disk, and ddrescue may recover data that a repair would have to drop.
+// failing disk, and ddrescue may recover data that a repair would have to drop. Without -b 4096, ddrescue stops early on
+// a disk with sectors of that size.
 func (r *runbook) rescue() (ends bool) {
 	failing := r.Case.Disks.Failing()
 	if len(failing) == 0 {
@@ -45,14 +46,14 @@ func (r *runbook) rescue() (ends bool) {
 		s := r.add(steps.Copy, "rescue the disk", verdict.BrokerNamed(name), "The disk with this log directory of broker %s is failing. With the broker stopped, ", name)
 		if s.OnBroker = x.Dir.Collected != nil; len(x.Files) > maxRescued {
 			s.Text += "unmount it, copy it to a healthy disk, and mount the image. DEVICE is what findmnt -T shows for the directory."
-			s.Command = "ddrescue -d DEVICE disk.img disk.map"
+			s.Command = "ddrescue -d -b 4096 DEVICE disk.img disk.map"
 			continue
 		}
 		s.Text += "copy the directory to NEW-DIR, a new directory on a healthy disk. cp fails on the bad sectors, and ddrescue then retries them."
 		s.Command = visible.Command("cp", "-a", from+"/.", "NEW-DIR")
 		for i, file := range x.Files {
 			old, rescued := path.Join(from, file), path.Join("NEW-DIR", file)
-			s.Command += "; " + visible.Command("ddrescue", "-d", "-r3", old, rescued, fmt.Sprintf("rescue-%s-%s-%d.map", name, path.Base(from), i+1)) +
+			s.Command += "; " + visible.Command("ddrescue", "-d", "-b", "4096", "-r3", old, rescued, fmt.Sprintf("rescue-%s-%s-%d.map", name, path.Base(from), i+1)) +
 				" && " + visible.Command("cp", "-a", "--attributes-only", old, rescued)
 		}
 	}
@@ -87,6 +88,9 @@ func (r *runbook) freeSpace() (ends bool) {
 		command := []string{"kafsck", "usage", "--server-properties", "server.properties"}
 		for _, d := range b.Dirs {
 			command = append(command, words.If(d.Space.Full(), d.Origin(), "LOGDIR"))
+		}
+		if r.CommandConfig != "" {
+			command = append(command, "--command-config", r.CommandConfig)
 		}
 		text := words.If(onlyFault, "", " Take them, but do not start the broker yet.")
 		if r.restart.ZooKeeper || r.rebuilt() != nil { // the broker's own files do not have the topics' settings
