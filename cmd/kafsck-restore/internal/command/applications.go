@@ -1,9 +1,11 @@
 package command
 
 import (
+	"slices"
 	"strings"
 
 	"kafsck/cmd/kafsck-restore/internal/restore"
+	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/base/words"
 )
 
@@ -42,6 +44,8 @@ func (s *session) stopAdvice(g *restore.Group) string {
 	connector, isSink := strings.CutPrefix(g.ID, "connect-")
 	stops := s.mustStop(g)
 	switch {
+	case g.Lags && slices.ContainsFunc(g.Moves, func(m groupreset.Done) bool { return m.Back() > 0 }):
+		return " It cannot be spared unless you decline that reset with --no-reset."
 	case g.Lags:
 		return " Pause the producers of its input, let it catch up, and stop it."
 	case !g.Active:
