@@ -123,6 +123,12 @@ func isBundled(p *incident.Partition, c *incident.Copy, x Piece) bool {
 func ToCollect(ctx context.Context, p *incident.Partition, limit int64) []Piece {
 	list := slices.DeleteFunc(Unkept(p), func(x Piece) bool { return x.Bytes() > limit })
 	var starts []Piece
+	for _, x := range list {
+		// The export of a deleted topic whose replicas had diverged reads each history from its start.
+		if first := x.Copy.Log.Segments[0].BaseOffset; p.Removal != "" && first < x.From {
+			starts = append(starts, Piece{Span: replica.Span{From: first, To: x.From}, Copy: x.Copy})
+		}
+	}
 	add := func(c *incident.Copy, cut int64) {
 		l := c.Log
 		defer l.Release()
