@@ -233,10 +233,17 @@ func (r *runbook) askWhoRuns() (ends bool) {
 	return true
 }
 
-// awaitRepairedInputs ends the list if --applied names a plan that the inputs do not show.
+// awaitRepairedInputs ends the list if --applied names a plan that the inputs do not show. A folder goes on with its
+// rebuild, because its inputs would only ask for another one.
 func (r *runbook) awaitRepairedInputs() (ends bool) {
-	if r.Pending == nil || r.Folder != nil {
+	if r.Pending == nil {
 		return false
+	}
+	if r.Folder != nil {
+		if ends = r.Planned == r.Pending && r.Pending.Plan.Rebuilt != nil; ends {
+			r.applyPlanned()
+		}
+		return ends
 	}
 	p := r.progress()
 	p.Applied = append(slices.Clip(r.Applied), *r.Pending)
