@@ -157,6 +157,8 @@ func (x *run) listed(r *root) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return changed(r, name, "it is gone")
+		case err != nil && isLink(r.hostOf(path.Dir(name))):
+			return refused("%s is a symbolic link, and a repair does not follow it. Put the directory itself there; nothing was written", path.Join(r.Path, path.Dir(name)))
 		case err != nil:
 			return err
 		case !info.Mode().IsRegular():
@@ -280,4 +282,9 @@ func (w *walk) isBesidePatch(e fs.DirEntry) bool {
 		return !slices.ContainsFunc(w.l.logs(w.root), (*logOf).changed)
 	}
 	return !e.IsDir() || !w.complete
+}
+
+func isLink(path string) bool {
+	_, err := os.Readlink(path)
+	return err == nil
 }
