@@ -157,6 +157,12 @@ func TestRepartitionTopicsNeedNoRepair(t *testing.T) {
 	d.expect("kafsck repair plan --topic *-repartition in/unclean", exit.Findings, "Do not apply")
 }
 
+// Broker 2 stopped with one record of clicks-1 that it had not replicated, and the producer sent it to broker 1.
+func TestAGroupThatReadARetryHasSkippedNothing(t *testing.T) {
+	t.Parallel()
+	deskWith(t, "streams/retried").expect("kafsck groups --group alo in", exit.Findings, "read lost offsets 283–365", "!skipped offset")
+}
+
 func TestABrokerThatWasStoppedDuringAnIncidentIsStarted(t *testing.T) {
 	t.Parallel()
 	d := deskWith(t, "purged/restarted")
@@ -178,7 +184,7 @@ func TestARebuildFromBundlesGoesThroughTheFolder(t *testing.T) {
 		d.expect("kafsck bundles", 0, "kafsck --keep incident-1 bundles")
 		d.expect("kafsck --keep incident-1 bundles", 0, "--out incident-1/plan.json")
 		d.expect("kafsck repair plan --rebuild-metadata --controller 1 --kafka 4.4 --out incident-1/plan.json incident-1", exit.Findings)
-		d.expect("kafsck incident-1", 0, "kafsck repair apply incident-1/plan.json")
+		d.expect("kafsck incident-1", 0, "kafsck repair apply incident-1/plan.json", "!--rebuild-metadata --controller")
 		applyPatches(t, filepath.Join(d.dir, "incident-1/plan.json"), cluster)
 		rename(t, collectNodes(t, cluster, "--quick"), filepath.Join(d.dir, "incident-1/evidence-2"))
 		d.expect("kafsck --stopped --json incident-1", 0, `"kind":"start"`, `!"kind":"repair"`)

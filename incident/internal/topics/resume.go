@@ -137,7 +137,7 @@ func (r *Readers) ShareStates() []Commit {
 
 // Meet says what a group finds at its position, and what it skips or reads twice.
 func (r *Readers) Meet(now *Commit) Meeting {
-	m := MeetUnder(now, r.p, r.leader)
+	m := r.meetUnder(now)
 	if now.Pending || m.Kind == MeetingUnknown || m.Kind == OtherTopic {
 		return m
 	}
@@ -191,10 +191,25 @@ func (r *Readers) Meet(now *Commit) Meeting {
 	return m
 }
 
+// meetUnder is MeetUnder for a group that may have read retries. The leader can have records that it had not replicated
+// when it stopped, and which their producer then sent to its successor. A group that read them there has not skipped them.
+func (r *Readers) meetUnder(c *Commit) Meeting {
+	m := MeetUnder(c, r.p, r.leader)
+	// Unless a record was moved or cleaned away, both histories have the same records before the first lost one.
+	inPlace := r.p.Retried == 0 && !r.p.Compacted()
+	readPast := m.Harmful() && c.Reach() > m.From && len(r.p.Losses) > 0
+	if inPlace && readPast {
+		if l := &r.p.Losses[0]; l.From != nil && *l.From == m.From && len(l.Copies) > 0 {
+			m.sharedTo = m.From
+		}
+	}
+	return m
+}
+
 // placed finds where an earlier commit lies in the log. Unlike a position, it counts as diverged only if the log has
 // since moved on to a later epoch.
 func (r *Readers) placed(c *Commit) Meeting {
-	m := MeetUnder(c, r.p, r.leader)
+	m := r.meetUnder(c)
 	// Without an epoch in the commit, clocks that differ would look the same.
 	unproven := m.ByTime && !model.UncleanAfter(r.p, m.Epoch)
 	if m.Harmful() && (m.Epoch < 0 || m.Epoch >= r.p.LatestEpoch() || unproven) {
