@@ -120,8 +120,12 @@ class Applications:
     def click(self, producer: Any, page: str, **where: int) -> None:
         self.sent += 1
         value = f"{self.sent} {page}"
-        producer.produce("clicks", value, f"user{self.chance.randrange(200)}", **where,
-                         on_delivery=lambda error, _: error or self.acknowledged.append(value))  # fmt: skip
+
+        def note_click(error: object, _: object) -> None:
+            if not error:
+                self.acknowledged.append(value)
+
+        producer.produce("clicks", value, f"user{self.chance.randrange(200)}", **where, on_delivery=note_click)
 
     def note_profile(self, error: object, message: Any) -> None:
         if not error:
@@ -192,9 +196,11 @@ class Applications:
         def done() -> bool:
             counts = self.counts()
             waiting[:] = [name for name in names if not all(counts[name][page] for page in last)]
+            if waiting:
+                time.sleep(2)
             return not waiting
 
-        if not self.lab.within(TIMEOUT, lambda: done() or time.sleep(2)):
+        if not self.lab.within(TIMEOUT, done):
             raise RuntimeError(f"{waiting} do not process new clicks")
         time.sleep(6)
 

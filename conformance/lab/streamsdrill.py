@@ -53,6 +53,7 @@ class Owner(Operator):
     applications: Applications
     lines: dict[str, str]  # what the last dry run has said about each application
     repeated: dict[str, int]  # how many clicks the groups without state had processed twice by then
+    retried: Counter[str]  # the second copies of clicks that their producer had written before the restore
 
     def by_hand(self, step: Step) -> None:
         if step.kind == "restart-clients":
@@ -90,6 +91,8 @@ class Owner(Operator):
             self.applications.stop("producer")
         for _ in range(20):  # a stopped member remains in its group for a while
             self.dry_run(chosen.replace(" --execute", ""))
+            if any("cannot be spared" in line for line in self.lines.values()):
+                chosen = offers[0]
             if lagging := [name for name, line in self.lines.items() if "let it catch up" in line]:
                 self.applications.start(*lagging)
                 self.applications.catch_up(*lagging)
@@ -98,6 +101,8 @@ class Owner(Operator):
                 break
             self.applications.stop(*running)
             time.sleep(2)
+        clicks = Counter(value for _, value in self.applications.read("clicks")["clicks"])
+        self.retried = clicks - Counter(set(clicks))
         code, output = self.type(chosen)
         self.restores.append((0, output))
         if code:
@@ -177,6 +182,7 @@ class Drill:
         owner.applications = self.applications
         owner.lines = {}
         owner.repeated = {}
+        owner.retried = Counter()
         owner.follow(arguments)
         return owner
 
@@ -191,14 +197,14 @@ class Drill:
         stale = sum(int(profiles.get(key, -1)) < int(value) for key, value in apps.profiles.items())
         figures = {
             "clicks missing": (len(written) - len(readable), self.gone["clicks"]),
-            "clicks twice": (readable.total() - len(readable), 0),
+            "clicks twice": (readable.total() - len(readable), owner.retried.total()),
             "profiles stale": (stale, self.gone["profiles"]),
             "lines missing": (len(set((apps.root / "source.txt").read_text().split()) - set(lines)), self.gone["lines"]),
         }
         for name, got in apps.counts().items():
             line = owner.lines.get(name, "")
             exact = name == "alo" and self.fault == "unclean" and self.draw.seed % 2
-            twice = (got - pages(written)).total() - owner.repeated.get(name, 0)
+            twice = (got - pages(written + owner.retried)).total() - owner.repeated.get(name, 0)
             figures[f"{name} twice"] = (max(twice, 0), 0 if exact else stated(line, r"up to ([\d,]+) records? twice"))
             missed = (pages(Counter(set(readable))) - got).total()
             derived = self.gone[f"{name}-counts-repartition"] * ("what it had derived" in line)

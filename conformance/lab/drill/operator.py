@@ -178,11 +178,10 @@ class Operator:
 
     def prepare(self, step: Step) -> None:
         executes = step.command.startswith("kafsck-restore ") and "--execute" in step.command
+        stops_cluster = step.kind == "stop" and set(step.brokers or self.lab.brokers) >= set(self.lab.running())
         if step.kind == "reset-groups" or executes and self.restores and re.search(r"\b[Ss]top\b", self.restores[-1][1]):
             self.load.stop_groups()
-        elif step.kind == "restart-clients":
-            self.load.stop_all()
-        elif step.kind == "create-topic" or step.kind == "stop" and set(step.brokers or self.lab.brokers) >= set(self.lab.running()):
+        elif step.kind in ("restart-clients", "create-topic") or stops_cluster:
             self.load.stop_all()
         elif step.kind == "elect" and self.lab.running():  # instead of repeating it until the stopped leaders are fenced
             self.lab.within(20, lambda: all(state["leader"] in (-1, *self.lab.running()) for state in self.lab.states()))
@@ -347,7 +346,8 @@ class Operator:
         folder = self.desk / f"on-{host}"
         folder.mkdir(exist_ok=True)
         for shared in self.desk.iterdir():
-            if shared.is_dir() and not shared.name.startswith("on-") and not os.path.lexists(folder / shared.name):
+            is_copied = shared.is_dir() and not shared.name.startswith("on-") or shared.name == "client.properties"
+            if is_copied and not os.path.lexists(folder / shared.name):
                 (folder / shared.name).symlink_to(f"../{shared.name}")
         return folder
 
