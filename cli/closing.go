@@ -50,6 +50,7 @@ func (s *session) checkClosing(cmd *cobra.Command, in *input.Options) error {
 	x := &verdict.Closing{}
 	if s.run != nil {
 		x.Closed = s.run.Closed()
+		x.Outdated = s.paths.Progress.Folder.Started
 		s.scope.Closing = x
 	}
 	var err error
@@ -235,7 +236,6 @@ func (s *session) settleIncident(ctx context.Context, v *verdict.Case) error {
 		return nil
 	}
 	x.Open = s.run != nil && runbook.IsOpen(report.Steps(s.paths, &s.scope, ""))
-	x.Outdated = s.run != nil && s.paths.Progress.Folder.Started
 	s.app.Fail(v.Status())
 	if !s.closes || s.app.Bits != 0 || s.paths.Unfiltered != "" {
 		x.Closed = x.Closed && s.app.Bits == 0

@@ -43,6 +43,7 @@ func TestOnATerminal(t *testing.T) {
 		{"nohup", browserWithHangupIgnored},
 		{"unopened", browserThatCannotOpen},
 		{"signals", stoppedBySignals},
+		{"folder", browserOnAnIncident},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, program) })
 	}
@@ -311,5 +312,17 @@ func TestBrowserAfterACrash(t *testing.T) {
 	}
 	if s := string(got); strings.LastIndex(s, altScreenOff) < strings.LastIndex(s, altScreenOn) || strings.LastIndex(s, cursorOn) < strings.LastIndex(s, "\x1b[?25l") {
 		t.Errorf("the terminal is not restored: %q", s)
+	}
+}
+
+func browserOnAnIncident(t *testing.T, program string) {
+	d := deskWith(t, "recovery-power-loss")
+	shellIn(t, d.dir, "kafsck --keep incident-1 in/power; mv in/power-restarted incident-1/evidence-2")
+	for _, want := range []string{"NOT CLOSED: 1,019 records", "CLOSED: every record"} {
+		r := runOnTerminal(t, program, "tui", filepath.Join(d.dir, "incident-1"))
+		r.sees(want)
+		r.typed("q")
+		r.ends()
+		d.expect("kafsck --close --accept-loss '*' incident-1", 0, "CLOSED")
 	}
 }

@@ -119,7 +119,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
 	defer stop()
 	err := tui.Run(ctx, tui.Options{
-		Open:    func(ctx context.Context) (*tui.Source, error) { return b.open(ctx) },
+		Open:    func(ctx context.Context) (*tui.Source, error) { return b.open(ctx, a) },
 		Command: again,
 		Save:    func(name string, write func(io.Writer) error) error { return saveBeside(name, b.args, write) },
 		Export: func(ctx context.Context, name string, chosen tui.Selection) (string, error) {
@@ -155,7 +155,7 @@ func textVerbs(b browse) string {
 }
 
 // open finds the inputs and reads their metadata; nothing is judged yet.
-func (b browse) open(ctx context.Context) (*tui.Source, error) {
+func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 	c, err := b.discover()
 	if err != nil {
 		return nil, err
@@ -165,7 +165,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 		return nil, ctx.Err()
 	}
 	// The browser shows progress and errors itself, and has no exit bits.
-	quiet := &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true}
+	quiet := &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true, Opener: a.Opener}
 	opt := b.judge
 	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true
 	opt.RetentionAtMs = retentionClock().UnixMilli()
@@ -175,7 +175,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 	}
 	schemas := b.schemas.orFound(ctx, c)
 	return &tui.Source{
-		Quick: true, Selects: b.input.Selects, Commands: report.Commands(s.paths),
+		Quick: true, Selects: b.input.Selects, Commands: report.Commands(s.paths), Closing: s.scope.Closing,
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.input.Selects),
 		Typed: s.paths.Typed, Close: s.close, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
 	}, nil

@@ -247,6 +247,8 @@ type Source struct {
 	Quick bool
 	// Commands makes the steps the same as those of the text verdict. It also lists the interrupted repairs.
 	Commands runbook.Commands
+	// Closing is as in the verdict.
+	Closing *verdict.Closing
 	// Selects is the filter of --topic and --partition; nil selects all.
 	Selects func(topic string, partition int32) bool
 }

@@ -27,6 +27,9 @@ func (w *Session) Statements() (lines narrate.Lines) {
 		lines.At(narrate.LevelDamage, runbook.UnfinishedWord, runbook.UnfinishedWord+": "+u.Sentence())
 	}
 	v := w.verdict()
+	if w.Source.Commands.Folder != nil {
+		v.Closing.Open = w.Complete && runbook.IsOpen(w.Steps())
+	}
 	class, progress := v.Class(), ""
 	if done := words.Comma(w.analysed) + " of " + words.Partitions(len(w.Refs)) + " analysed"; !w.Complete {
 		progress = words.If(w.stopped, " (stopped: "+done+")", " so far ("+done+")")
@@ -80,6 +83,14 @@ func (w *Session) Statements() (lines narrate.Lines) {
 func (r *results) verdict() verdict.Case {
 	v := r.overall
 	v.Unread = len(r.unread)
+	return v
+}
+
+func (w *Session) verdict() verdict.Case {
+	v := w.results.verdict()
+	if w.Source != nil {
+		v.Closing = w.Source.Closing
+	}
 	return v
 }
 
