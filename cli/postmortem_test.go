@@ -23,6 +23,7 @@ func TestPostmortemOfAPowerCut(t *testing.T) {
 	if gone == nil {
 		t.Fatalf("the closing check names no loss:\n%s", verdict)
 	}
+	d.expect("cd in && kafsck ../incident-1/evidence-2", 0, "count as known", "!LOST")
 	// The first evidence has to outlive the directories that it was taken from.
 	page := d.expect("rm -r in; kafsck report -q incident-1 --out p.md && cat p.md", 0, "**CLOSED**", "Brokers 1, 2 and 3 crashed at 2026-12-26 01:55:52Z",
 		"At least "+gone[1]+", in topics orders", "gave up 1,019 records", "In the incident of 2026-12-26, topic orders lost at least 78 committed records for good.",

@@ -210,13 +210,18 @@ func (s *session) notePlan(plan *repair.Plan, out string) {
 	}
 }
 
-// findIncidents looks for the folders of this cluster's incidents in the directory that the steps write to. A closed one
-// accounts for its losses, as with --known, and the steps go on in an open one.
+// findIncidents looks for the folders of this cluster's incidents in the directory that the steps write to, or beside
+// the folder that the inputs lie in. A closed one accounts for its losses, as with --known, and the steps go on in an
+// open one.
 func (s *session) findIncidents(cmd *cobra.Command, args []string, opt *incident.Options) (name string, open bool, err error) {
 	if s.run != nil || len(s.c.Brokers) == 0 || cmd.Flags().Lookup("known") == nil {
 		return "", false, nil
 	}
-	list, name := folder.Beside(console.OutsideOf(args), s.c.Brokers[0].ClusterID)
+	dir := console.OutsideOf(args)
+	if parent := filepath.Dir(filepath.Clean(args[0])); folder.Is(parent) {
+		dir = filepath.Dir(parent)
+	}
+	list, name := folder.Beside(dir, s.c.Brokers[0].ClusterID)
 	usesKnown := cmd.Name() != "report" && !cmd.Flags().Changed(beforeFlag)
 	for _, f := range list {
 		switch {
