@@ -23,6 +23,8 @@ type Header struct {
 	WrittenMs int64  `json:"writtenMs"` // milliseconds since 1970
 	ClusterID string `json:"clusterId"` // the id of the cluster that was restored to
 	Export    string `json:"export"`    // the path of the export, as the user typed it
+	// SentMs is when the last run that sent records ended, or 0.
+	SentMs int64 `json:"sentMs,omitempty"`
 	// OpenGroups is the number of groups that may still skip records. It is nil if the run did not find that out.
 	OpenGroups *int `json:"openGroups,omitempty"`
 }

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -196,13 +197,16 @@ func (d *Document) restored() (text []string) {
 	if n := r.Fates.Restored(); n > 0 {
 		var times []string
 		for _, h := range r.Restores {
-			times = lists.AppendNew(times, words.Time(h.WrittenMs))
+			times = lists.AppendNew(times, words.Time(cmp.Or(h.SentMs, h.WrittenMs)))
 		}
 		text = append(text, words.Records(n)+" of "+topicList(r.TopicsWith(verdict.Fates.Restored))+words.Plural(n, " was", " were")+" restored, at "+
 			words.If(len(times) > 0, words.Some(times, shownCauses), "a time that no receipt records")+".")
 		if len(times) > 0 && r.Sent < n {
 			text = append(text, "kafsck-restore sent "+words.Comma(r.Sent)+" of them. The others were found in their topics.")
 		}
+	}
+	if lost := d.view.Verdict.Gone; lost.Lost().Records > 0 {
+		text = slices.Insert(text, 0, "Before the recovery, the leaders lacked "+lost.Phrase()+".")
 	}
 	endangered := d.view.Verdict.AtRisk
 	endangered.Add(d.view.Verdict.Repairable)

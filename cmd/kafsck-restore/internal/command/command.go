@@ -264,7 +264,13 @@ func (s *session) readReceipt() (*receipt.Receipt, error) {
 }
 
 func (s *session) writeReceipt() (*receipt.Receipt, error) {
-	r, err := s.restore.Receipt(receipt.Header{Program: program + " " + buildinfo.This().Version, WrittenMs: time.Now().UnixMilli(), Export: s.file, OpenGroups: s.openGroups})
+	header := receipt.Header{Program: program + " " + buildinfo.This().Version, WrittenMs: time.Now().UnixMilli(), Export: s.file, OpenGroups: s.openGroups}
+	if _, sent := s.counts(); sent > 0 {
+		header.SentMs = header.WrittenMs
+	} else if s.restore.Earlier != nil {
+		header.SentMs = s.restore.Earlier.SentMs
+	}
+	r, err := s.restore.Receipt(header)
 	var text bytes.Buffer
 	if err == nil {
 		err = r.Write(&text)

@@ -67,7 +67,7 @@ func (s *session) afterDryRun() steps.List {
 	if s.totals()[receipt.Held] > 0 {
 		return steps.List{s.choice()}
 	}
-	text := words.If(s.wholeIncident, "Do all of that.", "Send the records.")
+	text := words.If(s.wholeIncident, "Do what is left, and write the receipts.", "Send the records.")
 	if slices.ContainsFunc(s.groups, goesBack) {
 		text += " To decline a reset, add --no-reset GROUP."
 	}

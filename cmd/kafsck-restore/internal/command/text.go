@@ -116,7 +116,7 @@ func (s *session) result(receipts []string, partlySaved int) result {
 		headline = "UNVERIFIED  " + headline + "; this user may not check the result"
 		code = exit.Findings
 	} else {
-		headline = "RESTORED  " + headline
+		headline = "RESTORED  " + headline + "; the live check has passed"
 	}
 	out := slices.Concat([]string{headline}, s.table(), s.warnings(), s.stateLines(), s.groupLines(), []string{""})
 	if twice > 0 {
