@@ -40,7 +40,7 @@ func (r *runbook) recoverMissing() (ends bool) {
 	case len(x.Gaps) == 0:
 		s = r.add(steps.CreateTopic, "create the topics", nil, "Create %s again, and take new copies or bundles.", words.Few(x.NotBack, examples))
 	case r.isSaved(x.Gaps):
-		s = r.add(steps.Manual, "decide on the missing records", nil, "The restore has left out the missing records. Its output says why, and kafsck dump shows them in the first evidence.")
+		s = r.add(steps.Manual, "decide on the missing records", nil, "The restore has left out the missing records. Its output says why.")
 	case gone >= 0:
 		g := x.Gaps[gone]
 		topics = []string{g.Partition.Topic}

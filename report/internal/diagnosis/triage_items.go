@@ -115,7 +115,7 @@ func (t *Triage) losses(name string, x *incident.Partition) {
 			it.row("no loss", narrate.LossLine(x.Topic, l)+", never committed: "+narrate.NeverCommitted)
 		}
 	}
-	if command := narrate.DumpCommand(t.Paths.Typed, x); command != "" {
+	if command := narrate.DumpCommand(t.Paths.Typed, x); command != "" && t.Scope.Bundles == "" { // dump reads no bundles
 		it.body = append(it.body, []string{page.BodyPad + "To see the records: " + command})
 	}
 }

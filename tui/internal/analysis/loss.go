@@ -6,6 +6,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/recordlist"
@@ -159,6 +160,8 @@ func lossDetails(w *state.Session, p *incident.Partition, l *incident.Loss) (d n
 	d.Add("records", narrate.LossLine(p.Topic, l)+words.If(l.Counts(), "", ": "+narrate.NeverCommitted))
 	d = append(d, narrate.LossProof(l, false)...)
 	d.Add("groups", l.GroupsUnknown)
-	d.Add("next", narrate.DumpLoss(w.Typed, p, l))
+	if verdict.BundleScope(w.Source.Incident.Case) == "" { // dump reads no bundles
+		d.Add("next", narrate.DumpLoss(w.Typed, p, l))
+	}
 	return d
 }
