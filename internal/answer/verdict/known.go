@@ -48,6 +48,9 @@ func (k *Known) Add(p *incident.Partition) {
 			harmless = harmless || x.Loss.Counts()
 		}
 	}
+	if restored { // a restore sends no markers
+		lost = slices.DeleteFunc(lost, func(l incident.Loss) bool { return l.DataRecords != nil && *l.DataRecords == 0 })
+	}
 	k.Lost.Add(Total(p.Topic, lost))
 	if len(atRisk) > 0 {
 		k.AtRisk.Add(Total(p.Topic, atRisk))

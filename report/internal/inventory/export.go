@@ -305,7 +305,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			count("absent", a.Marks["absent"], "not in that log")
 			count("superseded", a.Marks["superseded"], "that log has a newer record of the same key")
 			count("duplicate", a.Marks["duplicate"], "already in that log, at another offset")
-			count("unknown", a.Marks["unknown"], "saved, and left for the restore to compare: a bundle lacks that log, or a transaction is open in it")
+			count("unchecked", a.Marks["unknown"], "saved; the restore checks whether that log has them, which these inputs do not show")
 			count("committed", a.Grades[commitment.Yes], "")
 			count("unproven", a.Grades[commitment.Unknown], "may have been committed")
 			count("uncommitted", a.Grades[commitment.No], "never committed")
