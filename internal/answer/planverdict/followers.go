@@ -32,7 +32,11 @@ func (s *SelfTruncating) Add(p *incident.Partition) {
 		if s.offsets == nil {
 			s.offsets = map[follower]int64{}
 		}
-		s.offsets[follower{p.Name, c.Broker.ID}] = verdict.TruncatedTo(p, leader, c)
+		to := verdict.TruncatedTo(p, leader, c)
+		if to <= p.LatestLogStart(leader) { // the follower drops the records below that as well
+			to = 0
+		}
+		s.offsets[follower{p.Name, c.Broker.ID}] = to
 	}
 }
 
