@@ -42,7 +42,7 @@ func TestEveryPrintedCommandHasTheClientProperties(t *testing.T) {
 	for _, c := range []struct{ recording, stage, arguments string }{
 		{"unclean-election", "stage-b", "predict catchup --all --throttle 1MiB"},
 		{"unclean-three-replicas", "stage-a", "predict leader --full"},
-		{"way-back", "separate/stopped", "usage --set retention.bytes=1 --topic orders"},
+		{"way-back", "separate/stopped", "usage --set retention.bytes=1 --at 2026-12-27T00:00Z --topic orders"},
 		{"pipelines", "zero-pages", "txns --full"},
 		{"unclean-election", "stage-b", "check --full"},
 		{"way-back", "deleted/deleted", "repair plan --adopt orders"},

@@ -166,8 +166,8 @@ func TestAGroupThatReadARetryHasSkippedNothing(t *testing.T) {
 func TestABrokerThatWasStoppedDuringAnIncidentIsStarted(t *testing.T) {
 	t.Parallel()
 	d := deskWith(t, "purged/restarted")
-	d.expect("kafsck --keep incident-1 in", 0, "!Start broker")
-	d.expect("kafsck --full --down 1 incident-1", 0, "Start broker")
+	d.expect("kafsck --keep incident-1 in", exit.Findings, "!Start broker")
+	d.expect("kafsck --full --down 1 incident-1", exit.Findings, "Start broker")
 }
 
 func TestARebuildFromBundlesGoesThroughTheFolder(t *testing.T) {
@@ -182,11 +182,11 @@ func TestARebuildFromBundlesGoesThroughTheFolder(t *testing.T) {
 		cluster := filepath.Join(d.dir, "in")
 		rename(t, collectNodes(t, cluster, "--quick"), filepath.Join(d.dir, "bundles"))
 		d.expect("kafsck bundles", 0, "kafsck --keep incident-1 bundles")
-		d.expect("kafsck --keep incident-1 bundles", 0, "--out incident-1/plan.json")
+		d.expect("kafsck --keep incident-1 bundles", exit.Incomplete, "--out incident-1/plan.json")
 		d.expect("kafsck repair plan --rebuild-metadata --controller 1 --kafka 4.4 --out incident-1/plan.json incident-1", exit.Findings)
-		d.expect("kafsck incident-1", 0, "kafsck repair apply incident-1/plan.json", "!--rebuild-metadata --controller")
-		applyPatches(t, filepath.Join(d.dir, "incident-1/plan.json"), cluster)
+		d.expect("kafsck incident-1", exit.Incomplete, "kafsck repair apply incident-1/plan.json", "!--rebuild-metadata --controller")
+		applyPatches(t, filepath.Join(d.dir, "incident-1/plan.json"), cluster, "--confirm", "rebuild-metadata")
 		rename(t, collectNodes(t, cluster, "--quick"), filepath.Join(d.dir, "incident-1/evidence-2"))
-		d.expect("kafsck --stopped --json incident-1", 0, `"kind":"start"`, `!"kind":"repair"`)
+		d.expect("kafsck --stopped --json incident-1", exit.Incomplete, `"kind":"start"`, `!"kind":"repair"`)
 	}
 }

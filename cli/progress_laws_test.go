@@ -39,6 +39,11 @@ func TestLawsOfTheSteps(t *testing.T) {
 				for _, p := range progressesFrom(stated, base.Case, plan) {
 					state := base
 					state.Progress = p
+					judged := *base.Case
+					if p.Folder != nil {
+						judged.Closing = new(verdict.Closing)
+					}
+					state.Case = &judged
 					if broken := brokenLaw(&state, runbook.Steps(state)); broken != "" {
 						t.Fatalf("%s\nprogress: %+v\nfolder: %+v\n%s", broken, p, p.Folder, strings.Join(runbook.Steps(state).Lines(true), "\n"))
 					}

@@ -114,10 +114,11 @@ func planOn(t *testing.T, folders []string, args ...string) (plan *repair.Plan, 
 }
 
 // applyPatches writes the patches of a plan, and applies each to the directories of its node.
-func applyPatches(t *testing.T, plan, cluster string) {
+func applyPatches(t *testing.T, plan, cluster string, flags ...string) {
 	t.Helper()
 	nodes := nodesOf(t, cluster)
-	for _, l := range lines(t, runWith(t, succeeds, "repair", "apply", "--json", plan, "--patches", filepath.Join(t.TempDir(), "patches"))) {
+	args := append([]string{"repair", "apply", "--json", plan, "--patches", filepath.Join(t.TempDir(), "patches")}, flags...)
+	for _, l := range lines(t, runWith(t, succeeds, args...)) {
 		if l["type"] != "repair-patch" {
 			continue
 		}

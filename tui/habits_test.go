@@ -127,7 +127,8 @@ func TestPreviewOfACommit(t *testing.T) {
 		t.Fatal("the recording has no __consumer_offsets")
 	}
 	s := opened(t, 80, 24, logs[0]).text("/^OffsetCommit").keys("enter")
-	if lines, rows := previewOf(s); !strings.HasPrefix(lines[0], "OffsetCommit ") || strings.Contains(s.view(), "JSON") || rows < 12 {
+	// The first line has the outcome of the commit's transaction.
+	if lines, rows := previewOf(s); !strings.HasPrefix(lines[1], "OffsetCommit ") || strings.Contains(s.view(), "JSON") || rows < 12 {
 		t.Errorf("%d rows:\n%s", rows, s.view())
 	}
 	s.sees("more lines").keys("tab").sees("decoded key (OffsetCommit)").keys("G").sees(`"commitTimestamp"`)

@@ -45,9 +45,10 @@ func TestFilesChangeWhileTheyAreRead(t *testing.T) {
 			})
 			var file bytes.Buffer
 			x := plan(t.Context(), found, Options{})
-			x.out, x.progress = bundle.NewWriter(&file, bundle.Header{}), func(int64) {}
+			x.Writer = bundle.NewWriter(&file, bundle.Header{})
+			x.progress = func(int64) {}
 			index, _ := x.write()
-			size, _ := x.out.Close(index)
+			size, _ := x.Writer.Close(index)
 			b, err := bundle.Open(io.NewSectionReader(bytes.NewReader(file.Bytes()), 0, size), "b")
 			if err != nil {
 				t.Fatal(err)

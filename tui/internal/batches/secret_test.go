@@ -53,7 +53,8 @@ func TestSecretsAreNotShown(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if !strings.Contains(string(line), `"valueSha256"`) || strings.Contains(string(line), `"value":`) {
+				var fields map[string]any
+				if err := json.Unmarshal(line, &fields); err != nil || fields["valueSha256"] == nil || fields["value"] != nil {
 					t.Errorf("%s", line)
 				}
 				detail, _ := d.decoder.Detail(whole, 120, &ui.Theme{})

@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -189,7 +190,7 @@ func TestSearchFindsEveryRecord(t *testing.T) {
 		})
 		text := strings.ToLower(string(sample.Value[:min(len(sample.Value), 12)]))
 		has := func(b []byte) bool { return bytes.Contains(bytes.ToLower(b), []byte(text)) }
-		byText, _ := TextQuery(text)
+		byText, _ := TextQuery(regexp.QuoteMeta(text))
 		byCondition, _ := TextQuery("=offset % 7 == 3 && !control")
 		for _, c := range []struct {
 			query Query
