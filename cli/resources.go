@@ -54,7 +54,7 @@ func (o *resourceOptions) apply(f *pflag.FlagSet) error {
 
 // planBytesPerReplica is the memory for a replica's listing, its action and its log, which may have to wait for the
 // decision on transactions.
-const planBytesPerReplica = 18 << 10
+const planBytesPerReplica = 19 << 10
 
 // allowForReplicas raises Go's soft memory limit where the listings of a very large cluster would
 // fill it, and so keep the garbage collector running without pause. Each replica gets at least the bytes least.

@@ -59,7 +59,7 @@ var browserScreens = []browserScreen{
 	{"epochs", "divergence/stage-b", [][2]string{toPartition, toSegments, {"E", "as written"}}, `^›. +(\d+) `},
 	{"index", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}}, `^› +(\d+) +(\d+)`},
 	{"bytes", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}, {"b", "byte 0 of"}}, ""},
-	{"metadata", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "leader changes"}}, `^›n (\S+) `},
+	{"metadata", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "leader changes"}}, `^›! (\S+) `},
 	{"metadata-history", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "leader changes"}, {"Enter", "what happened"}}, `^› +(\d+) `},
 }
 

@@ -37,6 +37,15 @@ def cut_power(broker: Path, batches: int) -> None:
         (broker / f"{name}-offset-checkpoint").write_text(f"0\n{len(lines)}\n" + "".join(lines))
 
 
+def evict(folder: Path) -> None:
+    """Drop the files from the page cache. Otherwise only the smaller size may fit in, and cost less for that reason."""
+    os.sync()
+    for path in folder.rglob("*"):
+        descriptor = os.open(path, os.O_RDONLY)
+        os.posix_fadvise(descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
+        os.close(descriptor)
+
+
 def measure(binary: str, generator: Path, partitions: int) -> dict[str, tuple[float, float]]:
     """Return the CPU seconds and peak MiB of each step."""
     steps = {f"collect {n}": f"collect --quick data/broker-{n} --out bundles/{n}.kafsck" for n in (1, 2, 3)} | {
@@ -52,6 +61,7 @@ def measure(binary: str, generator: Path, partitions: int) -> dict[str, tuple[fl
         subprocess.run([generator, "-shape", "t", "-n", str(partitions), "-out", work / "data"], check=True)
         for n, batches in (1, 5), (2, 2), (3, 0):
             cut_power(work / f"data/broker-{n}", batches)
+        evict(work / "data")
         (work / "bundles").mkdir()
         for name, line in steps.items():
             child = subprocess.Popen([binary, *line.split()], cwd=work, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
