@@ -205,9 +205,6 @@ func (d *Document) restored() (text []string) {
 			text = append(text, "kafsck-restore sent "+words.Comma(r.Sent)+" of them. The others were found in their topics.")
 		}
 	}
-	if lost := d.view.Verdict.Gone; lost.Lost().Records > 0 {
-		text = slices.Insert(text, 0, "Before the recovery, the leaders lacked "+lost.Phrase()+".")
-	}
 	endangered := d.view.Verdict.AtRisk
 	endangered.Add(d.view.Verdict.Repairable)
 	if endangered.Recoverable.Records > 0 {
@@ -219,6 +216,9 @@ func (d *Document) restored() (text []string) {
 	}
 	if len(text) == 0 {
 		text = []string{"No record was restored."}
+	}
+	if lost := d.view.Verdict.Gone; lost.Lost().Records > 0 {
+		text = append(text, "Before the recovery, the leaders lacked "+lost.Phrase()+".")
 	}
 	if s := notRestored(r.Fates); s != "" {
 		text = append(text, "No restore was needed for "+s+".")
