@@ -14,7 +14,7 @@ func (s *session) effects(g *restore.Group) string {
 	text := s.stopAdvice(g)
 	if p := g.Pipeline; p != nil {
 		text += " It commits inside transactions, reads " + words.Some(p.Inputs, 5) + words.Prefixed(" and writes ", words.Some(p.Outputs, 5)) + "." + s.pipelineState(p)
-		if g.Streams == nil {
+		if g.Streams == nil && !p.Undecided {
 			return text + words.If(g.Repeats > 0, " Apart from that, it processes "+atMost(g.Repeats)+" twice.", "")
 		}
 	}

@@ -22,8 +22,6 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	case len(p.Held) > 0:
 		text = fmt.Sprintf(" %s: either up to %s of its output are written twice, or %s stay out.", held, records(p.AtStake+p.Twice), records(p.Declined))
 		return text + words.If(p.Running, " If it has only just resumed, a later run may see that it writes the lost output again, and need no choice.", "")
-	case p.Undecided:
-		return " It processes every restored input record, also those that it had processed before."
 	case s.duplicates == restore.AllowDuplicates:
 		twice += p.AtStake
 	case p.Declined > 0:

@@ -44,6 +44,16 @@ func (m *mock) savePipeline(p groupreset.Pipeline, output ...string) {
 		`{"type":"lost-partition","partition":"orders-0","topicId":"`+orders[0].TopicID+`","records":2,"ranges":[{"from":2,"to":4,"saved":"all"}]}`)
 }
 
+func TestAnUndecidedPipelineGetsItsNumberOfDuplicates(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	orders := m.lose("orders", "a=1", "b=1")
+	m.save(orders, `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"],"undecided":true}`, readersLine(orders, 4, "copier"))
+	m.commit("copier", fork)
+	requireText(t, m.run(0), "is held back. It processes up to 2 records twice")
+	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "It processes up to 2 records twice")
+}
+
 func TestAPipelineGetsOnlyWhatItDoesNotWriteAgain(t *testing.T) {
 	survived := copies(2, 3, 0)
 	survived.Writes[0].Visible = 1
