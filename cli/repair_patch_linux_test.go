@@ -32,6 +32,27 @@ func TestPatchOnRunningBrokerListsItsSteps(t *testing.T) {
 	}
 }
 
+func TestPatchMayBeRepeatedAfterTheStart(t *testing.T) {
+	t.Parallel()
+	cluster := threeReplicas(t)
+	broker := filepath.Join(cluster, "b2")
+	patches := filepath.Join(t.TempDir(), "patches")
+	write(t, filepath.Join(broker, "orders-0/leader-epoch-checkpoint"), "\x00\x00")
+	_, plan := planOn(t, []string{collectNodes(t, cluster)})
+	runWith(t, succeeds, "repair", "apply", plan, "--patches", patches)
+	args := []string{"repair", "apply", "--json", filepath.Join(patches, "broker-2.patch"), broker}
+	runWith(t, succeeds, args...)
+
+	lock := sure(os.Create(filepath.Join(broker, ".lock")))
+	defer lock.Close()
+	if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err != nil {
+		t.Fatal(err)
+	}
+	if code, out, errs := kafsck(args...); code != 0 || !strings.Contains(out, "has been started since") {
+		t.Errorf("the exit code is %d:\n%s%s", code, out, errs)
+	}
+}
+
 func TestPlanOnRunningBrokerListsItsSteps(t *testing.T) {
 	t.Parallel()
 	cluster := threeReplicas(t)

@@ -150,22 +150,29 @@ func (x *run) journals(written []*root) (list []*journal, err error) {
 func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, error) {
 	complete := allIn(list, stateDone)
 	shut := slices.ContainsFunc(list, (*journal).isShut)
+	var hasLocks bool
 	began, err := forward.follow(x.sys, list, func() error {
+		hasLocks = true
 		if complete && shut { // nothing is left to move, and a node whose gate is open may have run
 			return nil
 		}
 		return cmp.Or(unchanged(ctx, list, words.If(complete, notAgain, goOn)), ctx.Err())
 	})
-	if _, refusal := errors.AsType[*Refused](err); err != nil && (began || !refusal) {
+	note := words.If(complete && !shut, "this repair was already applied, and nothing has changed since", "an interrupted earlier run has now been completed")
+	_, refusal := errors.AsType[*Refused](err)
+	switch brokerRuns := refusal && !hasLocks; {
+	case brokerRuns && complete && !shut: // a refusal would make the operator stop it for nothing
+		note = "this repair was already applied, and the broker has been started since"
+	case err != nil && (began || !refusal):
 		return nil, halfway(err, list[0].dir)
-	} else if err != nil {
+	case err != nil:
 		return nil, err
 	}
 	var earlier Done
 	if b, err := os.ReadFile(list[0].dir.file(reportName)); err == nil && json.Unmarshal(b, &earlier) == nil {
 		x.done.Carried, x.done.NotDone, x.done.Files, x.done.Dropped, x.done.Starts = earlier.Carried, earlier.NotDone, earlier.Files, earlier.Dropped, earlier.Starts
 	}
-	x.note("%s", words.If(complete && !shut, "this repair was already applied, and nothing has changed since", "an interrupted earlier run has now been completed"))
+	x.note("%s", note)
 	return &x.done, nil
 }
 
