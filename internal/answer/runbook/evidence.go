@@ -309,7 +309,7 @@ func AfterCollect(needsZooKeeper, supplement bool) (list steps.List) {
 // that retries the planning.
 func BeforePlan(need *repair.NeedDetail, again string) (list steps.List) {
 	for _, c := range need.Collections {
-		s := addTo(&list, steps.AddInput, moreTitle, verdict.BrokerRefs(c.Node...), "On the node of %s, collect what the plan needs, and put the new bundle beside that one.", c.Bundle)
+		s := addTo(&list, steps.AddInput, moreTitle, verdict.BrokerRefs(c.Node...), "On the node of %s, make the folder that --out names, and collect what the plan needs. Put the new bundle beside that one.", c.Bundle)
 		s.Command, s.OnBroker = visible.Command(c.Command...), true
 	}
 	s := addTo(&list, steps.Plan, "plan the repair", nil, "Plan again.")

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/logs/logread"
 	"kafsck/replica"
 )
@@ -96,7 +97,12 @@ func (b *Planner) Failure() error {
 		command = append(command, lists.Distinct(flags[in])...)
 		// The name differs from that of any earlier round.
 		out := fmt.Sprintf("%s.%08x%s", strings.TrimSuffix(in.Name, bundle.Extension), crc32.ChecksumIEEE([]byte(strings.Join(command, " "))), bundle.Extension)
-		need.Collections = append(need.Collections, Collection{in.Name, b.nodeOf(in), append(command, "--out", filepath.Join(filepath.Base(filepath.Dir(in.Path)), out))})
+		dir := filepath.Dir(in.Path)
+		out = filepath.Join(filepath.Base(dir), out)
+		if folder := filepath.Dir(dir); incidentdir.Is(folder) {
+			out = filepath.Join(filepath.Base(folder), out)
+		}
+		need.Collections = append(need.Collections, Collection{in.Name, b.nodeOf(in), append(command, "--out", out)})
 	}
 	return need
 }
