@@ -16,6 +16,9 @@ func (r *runbook) removeCauses() (ends bool) {
 		return r.runAgain()
 	}
 	repaired := slices.Concat(r.repaired(), r.repairedBefore())
+	if r.Planned.hasWork() { // repaired leaves out the brokers of an extension
+		repaired = append(repaired, changedBy(r.Planned.Plan)...)
+	}
 	for i := range x.Failed {
 		f := &x.Failed[i]
 		broker := verdict.BrokerNamed(f.At.Broker)
