@@ -298,10 +298,14 @@ func someoneIsDown(cmd *cobra.Command, inc *incident.Incident) bool {
 
 // unsureBrokers returns the brokers that may or may not have been running. A separate controller would have fenced one
 // that had been down for long.
-func unsureBrokers(inc *incident.Incident) []incident.BrokerRef {
-	return brokersWhere(inc, func(cl *incident.Cluster, b *logdir.Broker, w copywindow.Window) bool {
+func (s *session) unsureBrokers() []incident.BrokerRef {
+	recovered := s.run != nil && s.run.recovered
+	return brokersWhere(s.inc, func(cl *incident.Cluster, b *logdir.Broker, w copywindow.Window) bool {
 		if w.Confirmed || copywindow.SeenRunning(b) {
 			return false
+		}
+		if recovered && w.State == copywindow.Stopped { // without new records, a copy looks as if it were from before the start
+			return incident.IsRunning(cl, b.ID)
 		}
 		return w.State == copywindow.MaybeRunning || w.State == copywindow.Consistent && !slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController)
 	})

@@ -190,3 +190,38 @@ func TestARebuildFromBundlesGoesThroughTheFolder(t *testing.T) {
 		d.expect("kafsck --stopped --json incident-1", exit.Incomplete, `"kind":"start"`, `!"kind":"repair"`)
 	}
 }
+
+func TestIdleBrokersAreNotStartedAgainAndAgain(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "folder-drills/idle-zookeeper")
+	shellIn(t, d.dir, "kafsck --keep incident-1 --dead 3 in/first; kafsck repair plan --out incident-1/plan.json incident-1; mv in/later incident-1/evidence-2")
+	d.expect("kafsck --close incident-1", exit.Incomplete, "--running 1,3,5,8")
+	if _, out, _ := shellIn(t, d.dir, "kafsck --running 1,3,5,8 --json incident-1"); strings.Contains(out, `"kind":"start"`) {
+		t.Error(out)
+	}
+}
+
+func TestAFailedStartThatThePlanRepairsNeedsNoStepByHand(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "folder-drills/failed-start")
+	shellIn(t, d.dir, "kafsck --keep incident-1 --server-log in/LOGS in/copies; kafsck repair plan --out incident-1/plan.json incident-1")
+	d.expect("kafsck --json incident-1", exit.Findings|exit.Incomplete, "start-failed", "repair apply incident-1/plan.json", `!"kind":"manual"`)
+}
+
+func TestCollectWritesIntoTheFolder(t *testing.T) {
+	t.Parallel()
+	d := desk{t, t.TempDir()}
+	cluster := threeReplicas(t)
+	segment := filepath.Join(cluster, "b1/orders-0/00000000000000000000.log")
+	content := sure(os.ReadFile(segment))
+	content[100]++
+	write(t, segment, string(content))
+	shellIn(t, d.dir, "kafsck --keep incident-1 "+collectNodes(t, cluster))
+	_, out, _ := shellIn(t, d.dir, "kafsck repair plan --json --out incident-1/plan.json incident-1")
+	steps := printedSteps(t, out)
+	if len(steps) < 2 || !strings.Contains(steps[0].Command, "--out incident-1/evidence-1/") {
+		t.Fatalf("the steps are %v", steps)
+	}
+	d.expect(steps[0].Command, 0)
+	d.expect("kafsck collect --quick --out incident-1/evidence-2/broker-2.kafsck "+filepath.Join(cluster, "b2"), 0)
+}

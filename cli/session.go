@@ -458,7 +458,7 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: commandConfigOf(cmd), ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: outDir(cmd, args),
 		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: typedPaths(cmd, args),
-		Accepts: s.acceptedTopics(cmd).Match, Bundles: input.BundledBrokers(s.c), Unsure: unsureBrokers(s.inc),
+		Accepts: s.acceptedTopics(cmd).Match, Bundles: input.BundledBrokers(s.c), Unsure: s.unsureBrokers(),
 		InFull:          fullRunCommand(cmd, args),
 		LacksPartitions: s.lacksPartitions, Locked: input.Locked(s.c), WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}
