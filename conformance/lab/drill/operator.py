@@ -183,6 +183,8 @@ class Operator:
             self.load.stop_groups()
         elif step.kind in ("restart-clients", "create-topic") or stops_cluster:
             self.load.stop_all()
+        elif step.kind == "keep" and "--down" in step.command:  # the step says to make sure of that
+            self.lab.shut_down([n for n in step.brokers if self.lab.alive(n)])
         elif step.kind == "elect" and self.lab.running():  # instead of repeating it until the stopped leaders are fenced
             self.lab.within(20, lambda: all(state["leader"] in (-1, *self.lab.running()) for state in self.lab.states()))
         elif step.kind == "format" or step.kind == "repair" and step.host is not None:  # a new disk has empty log directories
@@ -209,7 +211,7 @@ class Operator:
                 self.evidence.gather("OLD-COPIES")
             else:
                 users = itertools.takewhile(lambda later: later.kind != "copy", self.todo)
-                insists = self.evidence.incident and step.text.startswith("Put ")  # the real directories are not enough
+                insists = self.evidence.incident and "Put new " in step.text  # the real directories are not enough
                 folder = self.evidence.folder or "copies" * bool(insists)
                 self.evidence.gather("NEW-COPIES" if any("NEW-COPIES" in later.command for later in users) else folder)
         # The lab writes server.properties at each start, and the judge starts the clients.
