@@ -141,7 +141,7 @@ func (s *session) readPlans(cmd *cobra.Command) error {
 	s.paths.Applied = p.Applied
 	if p.Pending != nil && s.run != nil {
 		repairrun.FindPatches(p.Pending, s.run.Files("*/*.patch"))
-		if len(p.Pending.Patches) == 0 && hasMoved(p.Pending.Plan) {
+		if len(p.Pending.Patches) == 0 && (hasMoved(p.Pending.Plan) || s.run.hasNewerEvidence(p.Pending.Plan)) {
 			p.Pending = nil // it has to be made again from the inputs at their new place
 		}
 	}
@@ -177,8 +177,13 @@ func (s *session) isPending(p *runbook.Planned) bool {
 	if hasWork(p.Plan) {
 		return repairrun.IsUnapplied(p.Plan, s.c)
 	}
-	sameRound := s.run != nil && filepath.Base(c.Evidence) == filepath.Base(s.run.NextRound())
+	sameRound := s.run != nil && !s.run.hasNewerEvidence(p.Plan)
 	return sameRound && !s.run.recovered && !c.Diverged
+}
+
+// hasNewerEvidence reports whether evidence was added to the folder after a plan was made.
+func (run *incidentRun) hasNewerEvidence(p *repair.Plan) bool {
+	return p.Continuation == nil || filepath.Base(p.Continuation.Evidence) != filepath.Base(run.NextRound())
 }
 
 func hasMoved(p *repair.Plan) bool {

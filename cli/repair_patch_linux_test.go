@@ -69,3 +69,12 @@ func TestPlanOnRunningBrokerListsItsSteps(t *testing.T) {
 		t.Errorf("the exit code is %d, and the steps are %v", code, steps)
 	}
 }
+
+func TestAPlanIsMadeAgainFromNewerEvidence(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "base/R3")
+	write(t, filepath.Join(d.dir, "in/b1/orders-0/leader-epoch-checkpoint"), "junk")
+	shellIn(t, d.dir, "kafsck --stopped --keep incident-1 in; kafsck repair plan --out incident-1/plan.json incident-1")
+	d.expect("kafsck incident-1", exit.Findings, "repair apply incident-1/plan.json")
+	d.expect("cp -a in incident-1/evidence-2 && kafsck incident-1", exit.Findings, "--out incident-1/plan-2.json")
+}
