@@ -23,7 +23,9 @@ func CreateFile(name string, inputs []string) (*outfile.File, error) {
 // ResumeFile is CreateFile for a file that outlasts an interrupt. It makes the folder for an incident's next evidence.
 func ResumeFile(name string, inputs []string) (*outfile.Resumable, error) {
 	if dir := filepath.Dir(name); incidentdir.Is(filepath.Dir(dir)) {
-		_ = os.Mkdir(dir, 0o700) // Resume reports a folder that is missing
+		if made, err := outfile.NewDir(dir); err == nil {
+			_ = made.Commit() // Resume reports a folder that is missing
+		}
 	}
 	return create(name, inputs, outfile.Resume)
 }
