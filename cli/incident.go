@@ -180,7 +180,9 @@ func enterFolder(a *console.App, cmd *cobra.Command, f *folder.Folder, repeats b
 	if err := run.applyStatements(cmd, inc, repeats); err != nil {
 		return nil, err
 	}
-	changed := len(f.Rounds) > 1 || !run.unstarted || f.Latest().IsOutside() && len(f.Receipts()) > 0
+	// Newer evidence alone is no sign of a recovery, because the steps also ask for it before one.
+	isRenewed := len(f.Rounds) > 1 || f.Latest().IsOutside()
+	changed := !run.unstarted || isRenewed && len(f.Receipts()) > 0
 	run.recovered = cmd.Flags().Changed(closeFlag) || f.Closed() || changed && !someoneIsDown(cmd, inc)
 	cmd.SetContext(context.WithValue(cmd.Context(), incidentKey{}, run))
 	return paths, nil
@@ -287,7 +289,7 @@ func (run *incidentRun) withoutSupplied(cmd *cobra.Command, flags []string) (res
 
 // someoneIsDown reports whether the operator or the inputs say that a broker with partitions is not running.
 func someoneIsDown(cmd *cobra.Command, inc *incident.Incident) bool {
-	if stopped, _ := cmd.Flags().GetBool("stopped"); stopped || len(idsOf(cmd, "down")) > 0 {
+	if stopped, _ := cmd.Flags().GetBool("stopped"); stopped || len(idsOf(cmd, "down"))+len(idsOf(cmd, "dead")) > 0 {
 		return true
 	}
 	return len(brokersWhere(inc, func(cl *incident.Cluster, b *logdir.Broker, w copywindow.Window) bool {
