@@ -225,3 +225,22 @@ func TestCollectWritesIntoTheFolder(t *testing.T) {
 	d.expect(steps[0].Command, 0)
 	d.expect("kafsck collect --quick --out incident-1/evidence-2/broker-2.kafsck "+filepath.Join(cluster, "b2"), 0)
 }
+
+// The steps ask for new copies of the running brokers before anything has been recovered.
+func TestNewerEvidenceIsNoRecovery(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "folder-drills/dead-leader")
+	shellIn(t, d.dir, "kafsck --keep incident-1 --running 3,6 in/copies; cp -a in/copies incident-1/evidence-2")
+	_, out, _ := shellIn(t, d.dir, "kafsck export --lost incident-1")
+	if !strings.Contains(out, `"group":"legacy"`) {
+		t.Errorf("the export does not list the group that would skip records:\n%.2000s", out)
+	}
+}
+
+func TestServerLogsHideNoLoss(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "folder-drills/dead-leader")
+	for _, flags := range []string{"", "--server-log in/LOGS"} {
+		d.expect("kafsck loss --running 3,6 --dead 7 --partition orders-1 in/copies "+flags, exit.Findings, "offsets 216–467 are in no copy")
+	}
+}

@@ -25,15 +25,9 @@ func (a *account) foldIn(l model.Loss) []model.Loss {
 			left = append(left, pieceOf(n, hi, *n.To)...)
 			out = append(out, pieceOf(old, *old.From, lo)...)
 			out = append(out, mergeOverlap(old, n, lo, hi))
-			if hi == *old.To {
-				old.From = nil
-				break
-			}
 			old.From, old.Records = new(hi), mergedCount(&old, &old, *old.To-hi)
 		}
-		if old.From != nil {
-			out = append(out, old)
-		}
+		out = append(out, pieceOf(old, *old.From, *old.To)...)
 		pending = left
 	}
 	return append(out, pending...)
