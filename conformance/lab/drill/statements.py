@@ -27,6 +27,8 @@ def stated_duplicates(group: str, restores: list[tuple[int, str]], printed: list
         stated = sum(count_twice(line) for name, line in APPLICATION.findall(output) if name == group)
         by_exports[exports] = max(by_exports[exports], stated)
     resets = [count_twice(row["text"]) for row in printed if row["type"] == "step" and group in row["text"]]
+    if not by_exports:  # without a restore, kafsck groups states the output that a pipeline writes again
+        resets += [row["duplicates"] for row in printed if row["type"] == "pipeline" and row["group"] == group]
     return sum(by_exports.values()) + max(resets, default=0)
 
 
