@@ -42,10 +42,11 @@ func (l *NewLog) Edits(bare bool) (edits []plan.Edit) {
 		if len(s.Generated) > 0 {
 			content = plan.Edit{Op: plan.Generate, File: log, Batches: s.Generated}
 		}
-		if edits = append(edits, content); len(s.Pieces)+len(s.Generated) == 0 {
-			continue // a broker makes the other files of an empty segment when it needs them
+		// Even an empty segment needs an index, or a broker recovers it and deletes all later snapshots.
+		edits = append(edits, content, RebuildIndex(dir, s.Base, ".index"), RebuildIndex(dir, s.Base, ".timeindex"))
+		if len(s.Pieces)+len(s.Generated) == 0 {
+			continue
 		}
-		edits = append(edits, RebuildIndex(dir, s.Base, ".index"), RebuildIndex(dir, s.Base, ".timeindex"))
 		if s.Markers && l.Snapshots {
 			edits = append(edits, plan.Edit{Op: plan.Rebuild, File: name(s.Base, ".txnindex"), Logs: []string{log}, Snapshot: snapshot})
 		}
