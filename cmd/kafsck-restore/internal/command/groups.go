@@ -108,6 +108,8 @@ func groupState(g *restore.Group, mayMove bool) string {
 		return "is not reset, as you chose"
 	case len(moves) > 0:
 		return "needs to be " + moved + words.If(mayMove, "", ", which "+resetFlag+" does. Otherwise it may skip records")
+	case g.AwaitsChoice():
+		return "waits for your choice"
 	case g.ToSkip > 0:
 		return "will be moved past " + words.Count(g.ToSkip, "restored copy", "restored copies")
 	case g.Earlier > 0:

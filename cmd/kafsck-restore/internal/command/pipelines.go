@@ -17,7 +17,7 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	case len(p.Held) > 0 && p.Undecided:
 		return " The files do not show which records it has processed, so " + held + "."
 	case len(p.Held) > 0 && p.ReadSince > 0:
-		return " " + held + ": some of its output is on no disk, and it has read on since. " +
+		return " Some of its output is on no disk, and it has read on since. " +
 			"Either it goes back and processes " + atMost(p.ReadSince+p.AtStake+p.Twice) + " twice, and more for as long as it runs, or that output stays missing."
 	case len(p.Held) > 0:
 		text = fmt.Sprintf(" %s: either up to %s of its output are written twice, or %s stay out.", held, records(p.AtStake+p.Twice), records(p.Declined))
@@ -36,7 +36,7 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	if p.ReadSince > 0 && s.duplicates == restore.AllowDuplicates {
 		text += " It has read on since the export, so its reset makes it process " + atMost(p.ReadSince) + " twice too."
 	} else if p.ReadSince > 0 {
-		text += " Some of its output is on no disk, but it has read on since the export, so it is not reset. Run kafsck groups on new copies to see whether it must be."
+		text += " Its output that is on no disk stays missing."
 	}
 	return text
 }

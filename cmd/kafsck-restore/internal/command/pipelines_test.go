@@ -136,6 +136,21 @@ func TestAPipelineGoesBackForOutputThatIsOnNoDisk(t *testing.T) {
 	}
 }
 
+func TestAPipelineThatHasReadOnWaitsForAChoiceWithNothingToSend(t *testing.T) {
+	m := newMock(t)
+	m.must(m.CreateTopic("orders", 1, nil))
+	m.write("orders", "a=1", "b=1", "c=1")
+	m.commit("copier", 3)
+	m.save(nil, `{"type":"pipeline","group":"copier","inputs":["orders"],"rewinds":[{"topic":"orders","partition":0,"to":0,"position":2}]}`,
+		`{"type":"lost-partition","partition":"orders-0","ranges":[]}`)
+	if out := m.run(exit.Findings, "--execute", "--reset-groups"); !strings.Contains(out, "--duplicates allow") || !strings.Contains(out, "--duplicates avoid") {
+		t.Errorf("no choice is offered:\n%s", out)
+	}
+	m.requirePosition("copier", 3)
+	m.run(0, "--execute", "--reset-groups", duplicatesFlag, "allow")
+	m.requirePosition("copier", 0)
+}
+
 // An export assumes that the shortest replica is elected. If a longer one is, the input is back, but not the output.
 func TestAPipelineGoesBackForInputThatIsInItsPlace(t *testing.T) {
 	for name, c := range map[string]struct{ survived, want int64 }{"the input is back": {6, 4}, "a part of it is": {5, 4}, "its offsets were reused": {2, 6}} {

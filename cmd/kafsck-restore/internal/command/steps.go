@@ -64,7 +64,7 @@ func (s *session) remedies(problems []restore.Problem, viaZooKeeper bool) (list 
 
 // afterDryRun is the step that sends the records.
 func (s *session) afterDryRun() steps.List {
-	if s.totals()[receipt.Held] > 0 {
+	if s.awaitsChoice() {
 		return steps.List{s.choice()}
 	}
 	text := words.If(s.wholeIncident, "Do what is left, and write the receipts.", "Send the records.")
@@ -78,7 +78,7 @@ func (s *session) afterDryRun() steps.List {
 func (s *session) afterRestore(waits bool) steps.List {
 	list := s.aborts()
 	switch {
-	case s.totals()[receipt.Held] > 0:
+	case s.awaitsChoice():
 		return append(list, s.choice())
 	case len(s.state.Unknown) > 0:
 		again := s.rerun("Have a user with those permissions run this. It sends nothing twice, and finds the transactions that hang.", s.sameFlags()...)
@@ -127,6 +127,10 @@ func (s *session) closing() steps.Step {
 	return closing
 }
 
+func (s *session) awaitsChoice() bool {
+	return s.totals()[receipt.Held] > 0 || slices.ContainsFunc(s.groups, (*restore.Group).AwaitsChoice)
+}
+
 // choice offers the ways to finish the topics that are held back. It has no command of its own, because neither is safe to run unread.
 func (s *session) choice() steps.Step {
 	with := func(text string, c restore.Choice) steps.Alternative {
@@ -137,7 +141,7 @@ func (s *session) choice() steps.Step {
 	var spare []string
 	others := false // hold topics back too, and cannot be spared
 	for _, g := range s.groups {
-		holds := g.Streams != nil && len(g.Streams.Held) > 0 || g.Pipeline != nil && len(g.Pipeline.Held) > 0
+		holds := g.Streams != nil && len(g.Streams.Held) > 0 || g.AwaitsChoice()
 		switch {
 		case !holds:
 		case g.Pipeline == nil || g.Pipeline.CanSpare():
@@ -153,7 +157,7 @@ func (s *session) choice() steps.Step {
 		step.Instead = append(step.Instead, steps.Alternative{Command: s.again(append(s.executeFlags(), spare...)...),
 			Text: "To restore the input, and let these applications skip what they had processed: pause its producers, let them catch up, stop them, and run"})
 	}
-	holding := lists.Filter(s.groups, func(g *restore.Group) bool { return g.Pipeline != nil && len(g.Pipeline.Held) > 0 })
+	holding := lists.Filter(s.groups, (*restore.Group).AwaitsChoice)
 	if len(holding) == 0 {
 		return step
 	}

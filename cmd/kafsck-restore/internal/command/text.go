@@ -92,7 +92,7 @@ func (s *session) unknown() (n int64) {
 // result is the text and the exit code after a restore that ran to its end. partlySaved counts the partitions
 // whose export is incomplete.
 func (s *session) result(receipts []string, partlySaved int) result {
-	var code int
+	code := exit.Findings
 	total, sent := s.counts()
 	open := total.open()
 	headline := words.Count(sent, "record was", "records were") + " sent and read back"
@@ -100,23 +100,22 @@ func (s *session) result(receipts []string, partlySaved int) result {
 		headline = "no record needed to be sent"
 	}
 	twice, where := s.twice()
-	if twice > 0 {
-		headline, code = "DUPLICATES  "+words.Count(twice, "record is", "records are")+" in the log twice; "+headline+words.If(open > 0, ", and "+words.Comma(open)+" held back", ""), exit.Findings
-	} else if open > 0 {
-		headline, code = "INCOMPLETE  "+words.If(sent > 0, headline+"; ", "")+words.Count(open, "record was", "records were")+" held back", exit.Findings
-	} else if left := s.groupsLeft(); left > 0 {
-		headline, code = "INCOMPLETE  "+headline+"; "+words.Count(left, "group was", "groups were")+" not reset", exit.Findings
-	} else if len(s.state.Hanging)+len(s.state.Beyond) > 0 {
+	switch left := s.groupsLeft(); {
+	case twice > 0:
+		headline = "DUPLICATES  " + words.Count(twice, "record is", "records are") + " in the log twice; " + headline + words.If(open > 0, ", and "+words.Comma(open)+" held back", "")
+	case open > 0:
+		headline = "INCOMPLETE  " + words.If(sent > 0, headline+"; ", "") + words.Count(open, "record was", "records were") + " held back"
+	case left > 0:
+		headline = "INCOMPLETE  " + headline + "; " + words.Count(left, "group was", "groups were") + " not reset"
+	case len(s.state.Hanging)+len(s.state.Beyond) > 0:
 		headline = "INCOMPLETE  " + headline + "; some consumers cannot read on correctly"
-		code = exit.Findings
-	} else if len(s.changes(true)) > 0 {
+	case len(s.changes(true)) > 0:
 		headline = "INCOMPLETE  " + headline + "; some temporary settings remain"
-		code = exit.Findings
-	} else if len(s.state.Unknown) > 0 {
+	case len(s.state.Unknown) > 0:
 		headline = "UNVERIFIED  " + headline + "; this user may not check the result"
-		code = exit.Findings
-	} else {
+	default:
 		headline = "RESTORED  " + headline + "; the live check has passed"
+		code = 0
 	}
 	out := slices.Concat([]string{headline}, s.table(), s.warnings(), s.stateLines(), s.groupLines(), []string{""})
 	if twice > 0 {

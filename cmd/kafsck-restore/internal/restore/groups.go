@@ -58,7 +58,13 @@ type groupReader struct {
 }
 
 // Open reports whether the group may still skip records.
-func (g *Group) Open() bool { return g.Err != nil || len(g.Moves) > 0 && !g.Moved }
+func (g *Group) Open() bool {
+	unmoved := len(g.Moves) > 0 && !g.Moved
+	return g.Err != nil || unmoved || g.AwaitsChoice()
+}
+
+// AwaitsChoice reports whether the group is a pipeline whose topics wait for a Choice.
+func (g *Group) AwaitsChoice() bool { return g.Pipeline != nil && len(g.Pipeline.Held) > 0 }
 
 // Twice returns the highest number of records that the group processes a second time because of the restore and its resets.
 func (g *Group) Twice() int64 {
@@ -304,7 +310,7 @@ func (x *groupReader) done(to int64, moved bool) groupreset.Done {
 // receipt. Only the receipt keeps a later run from moving a group again after it has resumed reading.
 func (r *Restore) ResetGroups(ctx context.Context, groups []*Group, save func() error) error {
 	for _, g := range groups {
-		if waits := g.Active && !g.Unmoved; waits || g.Err != nil || len(g.readers) == 0 {
+		if waits := (g.Active || g.AwaitsChoice()) && !g.Unmoved; waits || g.Err != nil || len(g.readers) == 0 {
 			continue
 		}
 		to := map[cluster.Place]int64{}

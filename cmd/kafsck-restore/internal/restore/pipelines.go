@@ -146,7 +146,7 @@ func (x *Pipeline) plan(ctx context.Context) error {
 	x.Declined = int64(len(declined))
 	switch {
 	case conflict && x.run.Duplicates == "":
-		x.Held = x.topics(true)
+		x.Held = x.topics(x.ReadSince == 0) // a rewind needs the choice even if nothing is to be sent
 		return nil
 	case x.run.Duplicates == AvoidDuplicates:
 		leaveOut(declined, receipt.Declined)
