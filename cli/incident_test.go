@@ -244,3 +244,14 @@ func TestServerLogsHideNoLoss(t *testing.T) {
 		d.expect("kafsck loss --running 3,6 --dead 7 --partition orders-1 in/copies "+flags, exit.Findings, "offsets 216–467 are in no copy")
 	}
 }
+
+// No disk has the lost records that legacy had read, so no export lists that group.
+func TestAGroupThatWillSkipRecordsKeepsTheIncidentOpen(t *testing.T) {
+	t.Parallel()
+	const reset = "kafsck groups incident-1"
+	d := deskWith(t, "folder-drills/two-faults")
+	d.expect("kafsck --keep incident-1 --running 2,3,7 --accept-loss state in", exit.Findings, reset)
+	d.expect("kafsck --close incident-1", exit.Incomplete, "NOT CLOSED", reset)
+	d.expect("kafsck export --deleted --out incident-1/deleted/ incident-1", 0)
+	d.expect("kafsck incident-1", exit.Findings, reset)
+}

@@ -107,6 +107,7 @@ func OnHistoryOf(losses []model.Loss, l *model.Loss, e int32) bool {
 func setOutcome(g *model.GroupLoss, l *model.Loss, c *topics.Commit, m topics.Meeting) {
 	g.Position, g.CommitMs, g.LeaderEpoch = c.Offset, c.CommitMs, c.LeaderEpoch
 	g.LogEnd = m.LogEnd
+	g.WillSkip = m.Skip == topics.WillSkip
 	switch {
 	case m.Kind == topics.BeyondEnd && c.LeaderEpoch < 0 && !c.Share, m.Kind == topics.BelowStart:
 		g.Meets = model.MeetsReset

@@ -98,6 +98,8 @@ type GroupLoss struct {
 	// LeaderEpoch is the leader epoch in the group's last commit, or -1 if unknown.
 	LeaderEpoch int32
 	Meets       Meets
+	// WillSkip is set if only a reset keeps the group from skipping new records.
+	WillSkip bool
 	// LogEnd is the leader's log end offset. GapFrom is the offset below Position at which the logs diverge, or -1.
 	LogEnd, GapFrom int64
 	// GapTo is the end of the new records that the group skips, if Meets is MeetsGap. 0 means that they end at

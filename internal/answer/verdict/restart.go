@@ -43,7 +43,7 @@ type Restart struct {
 	Elections []incident.ElectedPartition
 	// NoDirectory are the replicas that Kafka may elect although they would start empty.
 	NoDirectory []Replica
-	// Readers are the consumer groups that had read lost records.
+	// Readers are the consumer groups that had read lost records. After a known loss, only those count that will skip records.
 	Readers []string
 	// Guessed is set if the leader of a partition that needs attention is only a guess.
 	Guessed bool
@@ -116,6 +116,13 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	if len(f.Forked) > 0 {
 		r.Plan.Planned, r.Damaged, r.Forked = true, Union(r.Damaged, f.Forked...), Union(r.Forked, f.Forked...)
 	}
+	for _, k := range p.Known.Losses {
+		for _, g := range k.Loss.Groups {
+			if g.WillSkip {
+				r.addReader(g.Group)
+			}
+		}
+	}
 	for i := range p.Losses {
 		r.addLoss(p, f, &p.Losses[i])
 	}
@@ -139,14 +146,20 @@ func (c contest) equal(o contest) bool {
 	return slices.Equal(c.mayLead, o.mayLead) && slices.Equal(c.awaited, o.awaited) && slices.Equal(c.harmful, o.harmful)
 }
 
+func (r *Restart) addReader(group string) {
+	if at, found := slices.BinarySearch(r.Readers, group); !found {
+		r.Readers = slices.Insert(slices.Clone(r.Readers), at, group)
+	}
+}
+
 func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.Loss) {
 	extended := f.Extend && len(f.Running) == 0 && p.AwaitsStart(l) && !endsAfterLiveLogs(p, l) &&
 		slices.ContainsFunc(l.Copies, func(c incident.CopyRef) bool {
 			return c.State == replica.Live && !slices.Contains(f.Unextended, c.Broker)
 		})
 	for _, g := range l.Groups {
-		if at, found := slices.BinarySearch(r.Readers, g.Group); !found && l.Counts() && !extended && LossClass(p, l) != Repairable {
-			r.Readers = slices.Insert(slices.Clone(r.Readers), at, g.Group)
+		if l.Counts() && !extended && LossClass(p, l) != Repairable {
+			r.addReader(g.Group)
 		}
 	}
 	switch {
