@@ -3,8 +3,6 @@ package cli
 import (
 	"fmt"
 	"iter"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
 	"kafsck/serverlog"
@@ -56,7 +55,7 @@ func (f *brokerIDsFlag) Set(s string) error {
 		if err != nil || id < 0 {
 			return fmt.Errorf("want a broker's id, such as 3")
 		}
-		*f = slices.Compact(slices.Sorted(slices.Values(append(*f, int32(id)))))
+		*f = lists.Distinct(append(*f, int32(id)))
 		return nil
 	})
 }
@@ -258,7 +257,7 @@ func addFullFlag(cmd *cobra.Command) {
 // sorted iterates over a map in the order of its keys.
 func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
-		for _, k := range slices.Sorted(maps.Keys(m)) {
+		for _, k := range lists.SortedKeys(m) {
 			if !yield(k, m[k]) {
 				return
 			}

@@ -8,6 +8,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 )
@@ -107,7 +108,7 @@ func BundleFiles(c *logdir.Case) (bundles, dirs []string) {
 	for _, d := range c.ZooKeeper {
 		add(d.Bundle, d.HostPath)
 	}
-	return slices.Compact(slices.Sorted(slices.Values(bundles))), slices.Compact(slices.Sorted(slices.Values(dirs)))
+	return lists.Distinct(bundles), lists.Distinct(dirs)
 }
 
 // BundledBrokers describes the brokers that are given as bundles.

@@ -2,7 +2,6 @@ package narrate
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"kafsck/incident"
@@ -78,7 +77,7 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown%s. If the machine went down too, its unflushed records are gone.",
 			words.List(names)+words.Plural(single, " has", " have"), brokerIDs(lists.Distinct(brokers)), words.If(restarted, " before an earlier start", "")))
 	}
-	for _, by := range slices.Sorted(maps.Keys(settled)) {
+	for _, by := range lists.SortedKeys(settled) {
 		if text := settledBy[by]; text != "" {
 			out = append(out, fmt.Sprintf("All in-sync replicas of %s were down at the same time. %s.", words.Partitions(settled[by]), text))
 		}

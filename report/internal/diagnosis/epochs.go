@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
@@ -95,7 +94,7 @@ func summary(e *incident.Epochs) string {
 			known[r.Epoch] = true
 		}
 	}
-	es := slices.Sorted(maps.Keys(known))
+	es := lists.SortedKeys(known)
 	parts := words.Epochs(es)
 	if len(es) > 6 {
 		parts = fmt.Sprintf("%d epochs, %d to %d", len(es), es[0], es[len(es)-1])

@@ -93,7 +93,7 @@ func (d *Document) history(first *view) (text []string) {
 			byTime[e.ToMs] = append(byTime[e.ToMs], narrate.Crashed(&e)+". No in-sync replica of "+words.Partitions(e.Open)+" stayed up.")
 		}
 	}
-	for _, ms := range slices.Sorted(maps.Keys(byTime)) {
+	for _, ms := range lists.SortedKeys(byTime) {
 		text = append(text, byTime[ms]...)
 		if d.Recovery.day == "" && ms > 0 {
 			d.Recovery.day = time.UnixMilli(ms).UTC().Format(time.DateOnly)

@@ -242,7 +242,7 @@ func MergeBounds(a, b []int64) []int64 {
 	if len(b) == 0 {
 		return a
 	}
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+	return lists.Distinct(slices.Concat(a, b))
 }
 
 func (s *batchesScreen) Commands() []ui.Command {

@@ -18,6 +18,7 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -238,11 +239,10 @@ func (o *options) selectPartitions(export *lostfile.Export) ([]*lostfile.Partiti
 			sources = append(sources, p.Topic)
 		}
 	}
-	distinct := func(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 	if len(unused) > 0 {
-		return nil, exit.Usagef("--topic %s matches no topic of the export%s", unused[0], words.Prefixed(", which has ", words.Some(distinct(all), 10)))
+		return nil, exit.Usagef("--topic %s matches no topic of the export%s", unused[0], words.Prefixed(", which has ", words.Some(lists.Distinct(all), 10)))
 	}
-	if sources = distinct(sources); o.toTopic != "" && len(sources) > 1 {
+	if sources = lists.Distinct(sources); o.toTopic != "" && len(sources) > 1 {
 		return nil, exit.Usagef("--to-topic would mix the records of %s: select one of them with --topic", words.Some(sources, 10))
 	}
 	return selected, nil
