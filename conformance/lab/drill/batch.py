@@ -43,8 +43,9 @@ def recover(operator: Operator, judge: Judge, arguments: str) -> tuple[str, list
         return "LOUD" if judge.objections else "REFUSED", [str(refusal)]
     except Exception as error:  # noqa: BLE001 (a cluster that does not serve is the fault of the steps)
         traceback.print_exc()
+        result = "SILENT" if operator.has_closed() else "LOUD"
         judge.check_recoverable(operator)
-        return "LOUD", [str(error)]
+        return result, [str(error)]
     try:
         judge.check_service(operator)
     except Exception as error:  # noqa: BLE001 (as above)

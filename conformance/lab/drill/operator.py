@@ -289,6 +289,10 @@ class Operator:
             return range(1)
         return range(2 if " repair apply " in step.command else 4)  # an apply ends with 1 if it leaves actions out
 
+    def has_closed(self) -> bool:
+        """Report whether the last closing check has closed the incident."""
+        return next((row["closed"] for row in reversed(self.seen) if row["type"] == "closing"), False)
+
     def chose_duplicates(self) -> bool:
         return self.rewound or any("--duplicates allow" in command for command in self.commands)
 
