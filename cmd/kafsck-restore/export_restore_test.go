@@ -174,7 +174,7 @@ func comparePlan(t *testing.T, copies string) {
 		want = append(want, fmt.Sprint(r.Topic, r.Partition, r.Group, r.Offset))
 	}
 	for _, x := range plan.AfterCrash.Transactions {
-		if x.EndedBy == repair.ByOperator && !x.Committed() {
+		if !x.Committed() {
 			want = append(want, fmt.Sprint(x.Topic, x.Partition, x.First))
 		}
 	}

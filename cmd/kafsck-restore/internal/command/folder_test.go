@@ -100,6 +100,24 @@ func TestOneCommandFinishesAnIncident(t *testing.T) {
 	m.requirePosition("n0", fork+2)
 }
 
+// The plan expected the coordinator to abort the transaction, but that wrote no marker into this partition.
+func TestATransactionThatItsCoordinatorLeftOpenIsAborted(t *testing.T) {
+	m := newMock(t)
+	m.topic("t")
+	m.begin("t")
+	m.endMarkedTransactions()
+	m.useFolder(clusterID, []string{strings.Replace(hangs("t", "unknown"), "operator", "coordinator", 1)}, nil)
+	m.run(0, "--execute")
+	if !m.isBlocked("t") {
+		t.Error("a transaction that its coordinator still has was aborted")
+	}
+	m.forgetTransactions()
+	m.run(0, "--execute")
+	if m.isBlocked("t") {
+		t.Error("the transaction still hangs")
+	}
+}
+
 func TestAFolderChangesNothingWithoutTheRightToIt(t *testing.T) {
 	m := newMock(t)
 	m.topic("t")

@@ -36,9 +36,9 @@ type planFile struct {
 			}
 		}
 		Transactions []struct {
-			Topic, Outcome, EndedBy string
-			Partition               int32
-			First                   int64
+			Topic, Outcome string
+			Partition      int32
+			First          int64
 		}
 		Resets []struct {
 			Group, Topic string
@@ -114,7 +114,7 @@ func (e *Export) addPlan(plan *planFile) error {
 		if err != nil {
 			return err
 		}
-		if t.EndedBy == "operator" && t.Outcome != "committed" {
+		if t.Outcome != "committed" { // a coordinator may end it without writing every marker
 			p.Hanging = append(p.Hanging, t.First)
 		}
 	}
