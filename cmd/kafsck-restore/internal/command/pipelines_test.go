@@ -151,6 +151,17 @@ func TestAPipelineThatHasReadOnWaitsForAChoiceWithNothingToSend(t *testing.T) {
 	m.requirePosition("copier", 0)
 }
 
+func TestAPipelineRepeatsWhatItHasReadSinceTheExport(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	orders := m.lose("orders", "a=1", "b=1")
+	m.write("orders", slices.Repeat([]string{"new=1"}, 7)...)
+	readers := strings.Replace(readersLine(orders, 4, "copier"), `"position":2,"risk":"safe"`, `"position":4,"risk":"skips"`, 1)
+	m.save(orders, `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"]}`, readers)
+	m.commit("copier", 9)
+	requireText(t, m.run(0), "from 9 to 2", "it processes up to 5 records twice")
+}
+
 // An export assumes that the shortest replica is elected. If a longer one is, the input is back, but not the output.
 func TestAPipelineGoesBackForInputThatIsInItsPlace(t *testing.T) {
 	for name, c := range map[string]struct{ survived, want int64 }{"the input is back": {6, 4}, "a part of it is": {5, 4}, "its offsets were reused": {2, 6}} {

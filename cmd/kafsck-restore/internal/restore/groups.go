@@ -40,7 +40,7 @@ type Group struct {
 	Unmoved bool
 	// AfterCrash means that records may be on no disk, and ReadsRemoved that the records are those of a deleted topic.
 	AfterCrash, ReadsRemoved bool
-	// Repeats counts what a pipeline processes twice because of the files that do not list it as one.
+	// Repeats counts what a pipeline has read since the export and reads again, and its duplicates in files that do not list it.
 	Repeats int64
 
 	joined   *int64 // the result of Twice, for several files
@@ -235,6 +235,7 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 		if x.live.Offset < 0 || to >= start || start < x.live.Offset {
 			g.Moves = append(g.Moves, x.done(max(to, start), true))
 			g.Rewinds = g.Rewinds || x.Rewind.Applies(x.live.Offset)
+			g.Repeats += max(x.live.Offset-max(x.Position, to), 0)
 		}
 	}
 	if g.Spared {

@@ -48,12 +48,15 @@ func (g *Group) plus(o *Group) *Group {
 	sum.Streams = g.Streams.plus(o.Streams)
 	sum.Pipeline = g.Pipeline.plus(o.Pipeline)
 	sum.joined = new(g.Twice() + o.Twice())
-	if g.Pipeline == nil {
-		sum.Repeats = g.Twice() + o.Repeats
-	} else if o.Pipeline == nil {
-		sum.Repeats += o.Twice()
-	}
+	sum.Repeats = g.repeats() + o.repeats()
 	return &sum
+}
+
+func (g *Group) repeats() int64 {
+	if g.Pipeline == nil {
+		return g.Twice()
+	}
+	return g.Repeats
 }
 
 // plus accepts nil for either application.
