@@ -255,3 +255,13 @@ func TestAGroupThatWillSkipRecordsKeepsTheIncidentOpen(t *testing.T) {
 	d.expect("kafsck export --deleted --out incident-1/deleted/ incident-1", 0)
 	d.expect("kafsck incident-1", exit.Findings, reset)
 }
+
+// Broker 5 was down when the topic was deleted, and its logs equal the others.
+func TestABrokerThatIsDownIsStartedBeforeADeletedTopicComesBack(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "folder-drills/deleted-while-down")
+	shellIn(t, d.dir, "kafsck --keep incident-1 --running 1,7,8 in; kafsck export --deleted --out incident-1/deleted/ incident-1")
+	if _, out, _ := shellIn(t, d.dir, "kafsck --json incident-1"); printedSteps(t, out)[0].Kind != "start" {
+		t.Errorf("the steps are %v", printedSteps(t, out))
+	}
+}

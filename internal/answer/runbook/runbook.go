@@ -209,9 +209,10 @@ func (r *runbook) isIncident() bool {
 	return hasFault || hasBegun || hasWork
 }
 
-// waitsForStart reports whether the operator has stopped a broker during an open incident, as some steps ask for.
+// waitsForStart reports whether a broker is down although the steps of an open incident have begun.
 func (r *runbook) waitsForStart() bool {
-	return r.Folder != nil && len(r.Down) > 0 && !r.Case.Closing.Closed
+	isDown := len(r.Down) > 0 || len(r.Exports) > 0 && len(r.restart.Stopped) > 0
+	return r.Folder != nil && isDown && !r.Case.Closing.Closed
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
