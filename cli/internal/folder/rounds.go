@@ -111,7 +111,7 @@ func (f keptFile) Write(p []byte) (int, error) {
 }
 
 // Latest returns the newest round.
-func (f *Folder) Latest() *Round { return &f.Rounds[len(f.Rounds)-1] }
+func (f *Folder) Latest() *Round { return lists.LastOrNil(f.Rounds) }
 
 // NextRound returns the folder for newer evidence.
 func (f *Folder) NextRound() string {

@@ -123,11 +123,8 @@ func (r *runbook) deliberate(topics []verdict.TopicRemains) []steps.Alternative 
 // during the deletion does not know of it.
 func (r *runbook) collectDeleted(topics []verdict.TopicRemains) bool {
 	sum := verdict.SumRemains(topics)
-	differ := sum.Diverged || sum.Missed
-	if sum.InBundle && r.Folder == nil && differ {
-		return r.addCollection(sum.Brokers, true)
-	}
-	return false
+	needsAll := sum.InBundle && (sum.Diverged || sum.Missed)
+	return needsAll && r.Folder == nil && r.addCollection(sum.Brokers, true)
 }
 
 // recoverStrays adds the steps that bring back the topics in -stray directories. Brokers never remove those
@@ -167,7 +164,7 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 		twice := t.TopicID != "" && slices.ContainsFunc(r.Case.Remains.Topics(), func(o verdict.TopicRemains) bool {
 			return o.Topic == t.Topic && o.TopicID != t.TopicID && o.Why != incident.RemovedByRetention
 		})
-		if !twice || !slices.ContainsFunc(flags, func(f string) bool { return len(f) > len(t.Topic) && f[:len(t.Topic)+1] == t.Topic+"@" }) {
+		if !twice || !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, t.Topic+"@") }) {
 			flags = append(flags, "--adopt", t.Topic+words.If(twice, "@"+t.TopicID, ""))
 		}
 	}

@@ -181,18 +181,19 @@ func (r *runbook) files() fileFor {
 // AfterPrediction returns the steps to follow after kafsck predict start. If a start fails with the given release or
 // configuration, that must be corrected first.
 func AfterPrediction(s State, starts []*incident.BrokerStart, effects verdict.StartEffects) (list steps.List) {
+	const again = "After the correction above, predict the start again."
 	if i := slices.IndexFunc(starts, func(b *incident.BrokerStart) bool { return b.Advice != "" }); i >= 0 {
 		b, flags := starts[i], []string{"start"}
 		if b.OldestRelease.Major > 0 {
 			flags = append(flags, "--kafka", b.OldestRelease.String())
 		}
 		addTo(&list, steps.KeepStopped, "keep stopped", []incident.BrokerRef{b.Broker}, "Keep broker %s stopped for now.", b.Broker.Name)
-		return append(list, Inspect("After the correction above, predict the start again.", s.Again("predict", flags...)))
+		return append(list, Inspect(again, s.Again("predict", flags...)))
 	}
 	if i := slices.IndexFunc(starts, func(b *incident.BrokerStart) bool { return b.BlockedBy != nil }); i >= 0 {
 		r := &runbook{State: s, restart: &s.Case.Restart}
 		r.byHand(starts[i].BlockedBy)
-		return append(r.list, Inspect("After the correction above, predict the start again.", s.Again("predict", "start")))
+		return append(r.list, Inspect(again, s.Again("predict", "start")))
 	}
 	switch list = Steps(s); {
 	case effects&verdict.StartExpires != 0 && list.Next() >= 0 && !list.Has(steps.Plan, steps.Repair):

@@ -81,8 +81,7 @@ func (s *session) afterRestore(waits bool) steps.List {
 	case s.awaitsChoice():
 		return append(list, s.choice())
 	case len(s.state.Unknown) > 0:
-		again := s.rerun("Have a user with those permissions run this. It sends nothing twice, and finds the transactions that hang.", s.sameFlags()...)
-		return append(list, again)
+		return append(list, s.rerun("Have a user with those permissions run this. It sends nothing twice, and finds the transactions that hang.", s.sameFlags()...))
 	case waits && len(list) > 0:
 		return append(list, s.rerun("Send the committed records that the abort has hidden.", s.sameFlags()...))
 	case waits:

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/internal/base/lists"
@@ -42,9 +43,7 @@ func (g *Group) plus(o *Group) *Group {
 	sum.Lags = g.Lags || o.Lags
 	sum.AfterCrash = g.AfterCrash || o.AfterCrash
 	sum.ReadsRemoved = g.ReadsRemoved || o.ReadsRemoved
-	if g.Err == nil {
-		sum.Err = o.Err
-	}
+	sum.Err = cmp.Or(g.Err, o.Err)
 	sum.Streams = g.Streams.plus(o.Streams)
 	sum.Pipeline = g.Pipeline.plus(o.Pipeline)
 	sum.joined = new(g.Twice() + o.Twice())
