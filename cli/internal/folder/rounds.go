@@ -177,7 +177,7 @@ func (r *Round) Paths() (paths []string) {
 	if !r.IsOutside() {
 		return r.with(r.kept[max(len(r.kept)-1, 0):]...)
 	}
-	for _, path := range slices.DeleteFunc(slices.Clone(r.Outside), func(path string) bool { return !exists(path) }) { // a disk may have died
+	for _, path := range lists.Without(r.Outside, func(path string) bool { return !exists(path) }) { // a disk may have died
 		if here, _ := os.Getwd(); strings.HasPrefix(path, here+string(filepath.Separator)) {
 			path = path[len(here)+1:]
 		}

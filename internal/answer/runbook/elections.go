@@ -269,10 +269,12 @@ func (r *runbook) saveDropped(c *incident.Course) {
 	}
 	r.newExport = r.Out("dropped.jsonl")
 	s := r.add(steps.Save, "save the dropped records", e.Dropped.Holders, "Save the records that the new leaders lack, and then go on with this list.%s", conflicts)
-	if s.Command = r.Again("export", "--lost", "--quiet", "--out", r.newExport) + words.Prefixed(" ", visible.Command(flags...)); len(flags) > maxInline {
+	named := visible.Command(flags...)
+	if len(flags) > maxInline {
 		file, _ := e.file("leaders.txt", lines(flags), len(flags))
-		s.Command = r.Again("export", "--lost", "--quiet", "--out", r.newExport) + " $(cat " + visible.Word(file) + ")"
+		named = "$(cat " + visible.Word(file) + ")"
 	}
+	s.Command = r.Again("export", "--lost", "--quiet", "--out", r.newExport) + words.Prefixed(" ", named)
 }
 
 // startAndElect adds the steps that start brokers and wait for the elections that depend on the last of those brokers.

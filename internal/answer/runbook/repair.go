@@ -7,6 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -84,7 +85,7 @@ func (r *runbook) damagedAndRunning() []incident.BrokerRef {
 	if r.list.Has(steps.Repair) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.restart.Damaged), func(b incident.BrokerRef) bool { return !r.mayServe(b) })
+	return lists.Without(r.restart.Damaged, func(b incident.BrokerRef) bool { return !r.mayServe(b) })
 }
 
 // repairRunning adds the steps that lead to the repair of one running broker. They come last, because the other steps
@@ -116,7 +117,7 @@ func (r *runbook) repaired() []incident.BrokerRef {
 	} else if r.Planned != nil {
 		brokers = nil
 	}
-	return slices.DeleteFunc(slices.Clone(brokers), r.mayServe)
+	return lists.Without(brokers, r.mayServe)
 }
 
 // spared returns the brokers that the steps leave running although the plan has actions on them. The plan was made for
@@ -128,7 +129,7 @@ func (r *runbook) spared() []incident.BrokerRef {
 	}
 	needed := slices.Concat(r.restart.Stopped, r.restart.Damaged, brokersOf(p.Plan, (*repair.Action).Carried))
 	changed := changedBy(p.Plan)
-	spared := slices.DeleteFunc(slices.Clone(changed), func(b incident.BrokerRef) bool { return slices.Contains(needed, b) })
+	spared := lists.Without(changed, func(b incident.BrokerRef) bool { return slices.Contains(needed, b) })
 	if len(spared) == len(changed) {
 		return nil
 	}

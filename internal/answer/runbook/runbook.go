@@ -14,6 +14,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 )
@@ -223,9 +224,9 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	}
 	unsure := r.Wait.MayBeDown
 	if r.Case.NotCompared() {
-		unsure = slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), r.isRunning)
+		unsure = lists.Without(r.Case.Seen.Brokers, r.isRunning)
 	}
-	unsure = slices.DeleteFunc(slices.Clone(unsure), func(b incident.BrokerRef) bool { return slices.Contains(brokers, b) })
+	unsure = lists.Without(unsure, func(b incident.BrokerRef) bool { return slices.Contains(brokers, b) })
 	if len(brokers) > 0 {
 		addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped %s.", narrate.Brokers(brokers), words.If(r.list.Has(steps.Start), "until a step says otherwise", "for now"))
 	}
@@ -256,7 +257,7 @@ func (r *runbook) assumedRunning() []incident.BrokerRef {
 	if !combined || !suspect || settled || begun {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), func(b incident.BrokerRef) bool { return slices.Contains(r.toStart, b) || r.isProvedRunning(b) })
+	return lists.Without(r.Case.Seen.Brokers, func(b incident.BrokerRef) bool { return slices.Contains(r.toStart, b) || r.isProvedRunning(b) })
 }
 
 // Warning returns the "DO NOT START" warning for the first line of a verdict, and the brokers that it applies to. word

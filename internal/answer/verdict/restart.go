@@ -7,6 +7,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -136,7 +137,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 			r.addUnsaved(p, first, h.Holder)
 		}
 	}
-	r.addFindings(slices.DeleteFunc(slices.Clone(p.Findings), func(x finding.Finding) bool {
+	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
 		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })
 		return aborted || Repeats(p, &x) && !check.Planned(&x)
 	}))
@@ -171,7 +172,7 @@ func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.
 			if piece.From != nil && piece.To != nil {
 				x := rangeOf(p, *piece.From, *piece.To, piece.Epochs...)
 				x.Records = CountOf(p.Topic, piece).Records
-				r.addUnsaved(p, x, slices.DeleteFunc(slices.Clone(piece.HeldBy), incident.BrokerRef.IsRemoteTier)...)
+				r.addUnsaved(p, x, lists.Without(piece.HeldBy, incident.BrokerRef.IsRemoteTier)...)
 			}
 		}
 	}
@@ -262,7 +263,7 @@ func (r *Restart) electsSafelyWithout(waiting []incident.BrokerRef) bool {
 		return slices.ContainsFunc(waiting, func(b incident.BrokerRef) bool { return b.ID == id })
 	}
 	for _, c := range r.contested {
-		electable := slices.DeleteFunc(slices.Clone(c.mayLead), waits)
+		electable := lists.Without(c.mayLead, waits)
 		harmful := slices.ContainsFunc(electable, func(id int32) bool { return slices.Contains(c.harmful, id) })
 		if len(electable) == 0 || harmful || slices.ContainsFunc(c.awaited, waits) {
 			return false
@@ -274,6 +275,6 @@ func (r *Restart) electsSafelyWithout(waiting []incident.BrokerRef) bool {
 // HasQuorumWithout reports whether a majority of the controllers is up, not counting dead ones and those for which down
 // returns true.
 func (r *Restart) HasQuorumWithout(down func(id int32) bool) bool {
-	up := slices.DeleteFunc(slices.Clone(r.Voters), func(id int32) bool { return down(id) || slices.Contains(r.Dead, id) })
+	up := lists.Without(r.Voters, func(id int32) bool { return down(id) || slices.Contains(r.Dead, id) })
 	return len(r.Voters) == 0 || 2*len(up) > len(r.Voters)
 }
