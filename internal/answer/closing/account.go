@@ -1,6 +1,7 @@
 package closing
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -155,18 +156,18 @@ func (a *account) addHidden(sources []*incident.Copy, absent []keep.Piece) {
 			}
 		}
 	}
-	done := map[int64][]replica.Span{} // by producer
 	for _, t := range commits {
 		at := slices.IndexFunc(sources, func(c *incident.Copy) bool { return a.holds(c, t.From) && c.Log.LogEndOffset >= t.To })
 		if at < 0 || a.stateIn(a.leader.Log, t.ProducerID, t.From) == replica.TransactionCommitted {
 			continue
 		}
 		a.from = min(a.from, t.From)
+		key := fmt.Sprint(a.key, t.ProducerID)
 		own := keep.Intact(a.old, sources[at])
 		for epoch, s := range own.Without(own.Without(a.held)).All() {
-			for _, part := range spans.Gaps(done[t.ProducerID], max(s.From, t.From), min(s.To, t.To)) {
+			for _, part := range spans.Gaps(a.hidden[key], max(s.From, t.From), min(s.To, t.To)) {
 				a.addPiece(keep.Piece{Span: part, Epoch: epoch, Copy: sources[at]}, &t.ProducerID)
-				done[t.ProducerID] = spans.Merge(append(done[t.ProducerID], part))
+				a.hidden[key] = spans.Merge(append(a.hidden[key], part))
 			}
 		}
 	}

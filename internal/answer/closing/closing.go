@@ -134,11 +134,14 @@ type check struct {
 	evidence int
 	// seen has the records that are accounted for already, by the name and topic id of their partition.
 	seen map[[2]string]keep.Holding
+	// hidden has the offsets that addHidden has accounted for, by partition and producer.
+	hidden map[string][]replica.Span
 }
 
 // Check compares each of the earlier inputs with the newest. They must be opened for a verdict.
 func Check(ctx context.Context, first []*incident.Incident, now *incident.Incident, o Options) *Result {
 	x := &check{Options: o, ctx: ctx, seen: map[[2]string]keep.Holding{}}
+	x.hidden = map[string][]replica.Span{}
 	x.Fates = map[Fate]int64{}
 	x.FatesByTopic = map[string]map[Fate]int64{}
 	x.commits = map[[2]string][]incident.UnmarkedPart{}
