@@ -265,3 +265,26 @@ func TestABrokerThatIsDownIsStartedBeforeADeletedTopicComesBack(t *testing.T) {
 		t.Errorf("the steps are %v", printedSteps(t, out))
 	}
 }
+
+// Broker 6 was the only in-sync replica of some partitions. With an empty disk it would lead them, and empty the others.
+func TestADeadBrokerStartsOnlyAfterTheElections(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "folder-drills/dead-in-sync")
+	_, out, _ := shellIn(t, d.dir, "kafsck predict leader --json --dead 6 --out elections in")
+	list := printedSteps(t, out)
+	format := slices.IndexFunc(list, func(s printedStep) bool { return s.Kind == "format" })
+	startsDead := func(s printedStep) bool { return s.Kind == "start" && slices.Contains(s.Brokers, 6) }
+	if format < 0 || slices.IndexFunc(list, startsDead) < format {
+		t.Errorf("the steps are %v", list)
+	}
+}
+
+// The missing records include committed ones that the new logs have without their marker.
+func TestClosingCheckCountsARecordOnceInAllEvidence(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "recovery-power-loss")
+	shellIn(t, d.dir, "kafsck --keep incident-1 in/power; cp -a in/power incident-1/evidence-2; cp -a in/power-restarted incident-1/evidence-3")
+	if _, out, _ := shellIn(t, d.dir, "kafsck --close incident-1"); !strings.Contains(out, "NOT CLOSED 1,019 records") {
+		t.Error(out)
+	}
+}

@@ -150,7 +150,10 @@ func brokenLaw(s *runbook.State, list steps.List) string {
 	after := list[len(before):]
 	unrestored := slices.ContainsFunc(s.Exports, func(x verdict.Export) bool { return !x.Restored }) || slices.ContainsFunc(list, isExport)
 	next := list.Next()
+	format := max(slices.IndexFunc(list, func(x steps.Step) bool { return x.Kind == steps.Format }), 0)
 	switch {
+	case slices.ContainsFunc(list[:format].Brokers(steps.Start), func(id int32) bool { return slices.Contains(s.Dead, id) }):
+		return "a dead broker starts before it gets its new disk"
 	case start >= 0 && !allKept && !before.Has(steps.Keep):
 		return "a start precedes the keeping of records that some replica lacks"
 	case start >= 0 && !allExported && !slices.ContainsFunc(before, isExport):

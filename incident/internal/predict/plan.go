@@ -139,6 +139,9 @@ func (e *ElectionPlan) Course() *Course {
 	for _, name := range lists.SortedKeys(source) {
 		out.Unset = append(out.Unset, source[name])
 	}
+	for _, id := range cl.Dead { // its new disk is empty, so it starts only after all elections
+		delete(nodes, id)
+	}
 	out.Stop = lists.SortedKeys(stop)
 	out.order(open, nodes, func(id int32) bool { return !stop[id] && !isDown(cl, id) })
 	for i, s := range out.Starts {
