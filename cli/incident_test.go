@@ -279,12 +279,12 @@ func TestADeadBrokerStartsOnlyAfterTheElections(t *testing.T) {
 	}
 }
 
-// The missing records include committed ones that the new logs have without their marker.
+// An abort hides four committed records of ledger-1, and two copies of the earlier evidence have them.
 func TestClosingCheckCountsARecordOnceInAllEvidence(t *testing.T) {
 	t.Parallel()
-	d := deskWith(t, "recovery-power-loss")
-	shellIn(t, d.dir, "kafsck --keep incident-1 in/power; cp -a in/power incident-1/evidence-2; cp -a in/power-restarted incident-1/evidence-3")
-	if _, out, _ := shellIn(t, d.dir, "kafsck --close incident-1"); !strings.Contains(out, "NOT CLOSED 1,019 records") {
+	d := deskWith(t, "folder-drills/aborted-commit")
+	shellIn(t, d.dir, "kafsck --keep incident-1 --dead 2 --stopped in/first; cp -a in/first incident-1/evidence-2; mv in/later incident-1/evidence-3")
+	if _, out, _ := shellIn(t, d.dir, "kafsck --close incident-1"); !strings.Contains(out, "ledger: 4 records") {
 		t.Error(out)
 	}
 }
