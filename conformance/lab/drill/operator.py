@@ -320,7 +320,7 @@ class Operator:
         for bundle in folder.glob("*.kafsck") if self.evidence.folder else []:
             name = bundle.name.replace("NEW", self.lab.copy_name(step.host or 0))
             bundle.replace(self.desk / self.evidence.folder / name)
-        if (folder / "NEW-DIR").exists():
+        if (folder / "NEW-DIR").exists() and self.lab.failing_dir:  # a repeated step finds the disk replaced
             self.lab.replace_failing_dir(folder / "NEW-DIR")
 
     def filled_in(self, step: Step) -> str:
