@@ -36,14 +36,10 @@ func (s *session) readProgress(cmd *cobra.Command) error {
 		return nil
 	}
 	if s.run != nil {
-		s.paths.Progress.Folder = s.describeFolder()
+		round := s.run.Latest()
+		s.paths.Progress.Folder = &runbook.Folder{Path: s.run.Path, Evidence: round.Dir, NextEvidence: s.run.NextRound(), Outside: round.IsOutside(), Kept: round.Kept, KeepLimit: s.run.keepLimit()}
 	}
 	return cmp.Or(s.readExports(cmd), s.readPlans(cmd))
-}
-
-func (s *session) describeFolder() *runbook.Folder {
-	round := s.run.Latest()
-	return &runbook.Folder{Path: s.run.Path, Evidence: round.Dir, NextEvidence: s.run.NextRound(), Outside: round.IsOutside(), Kept: round.Kept, KeepLimit: s.run.keepLimit()}
 }
 
 // keepLimit returns the newest value of --keep-limit, or -1.

@@ -140,12 +140,10 @@ type check struct {
 
 // Check compares each of the earlier inputs with the newest. They must be opened for a verdict.
 func Check(ctx context.Context, first []*incident.Incident, now *incident.Incident, o Options) *Result {
-	x := &check{Options: o, ctx: ctx, seen: map[[2]string]keep.Holding{}}
-	x.hidden = map[string][]replica.Span{}
+	x := &check{Options: o, ctx: ctx, now: now.With(onlyLogs), seen: map[[2]string]keep.Holding{}, hidden: map[string][]replica.Span{}}
 	x.Fates = map[Fate]int64{}
 	x.FatesByTopic = map[string]map[Fate]int64{}
 	x.commits = map[[2]string][]incident.UnmarkedPart{}
-	x.now = now.With(onlyLogs)
 	for i, inc := range first {
 		x.evidence = i
 		x.judge(inc)

@@ -165,7 +165,7 @@ func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
 		}
 	}
 	folder := x.Folder
-	out := func(name string) string { return path.Join(x.Folder, name) }
+	out := func(name string) string { return path.Join(folder, name) }
 	if f := r.Folder; f != nil {
 		folder = path.Base(f.Path)
 		out = func(name string) string {

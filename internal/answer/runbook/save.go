@@ -57,10 +57,9 @@ func (r *runbook) save() (ends bool) {
 	if len(r.Uncollected) > 0 && r.collectRecords(nil) {
 		return true
 	}
-	if len(holders) == 0 || r.electsBest() { // electBest has its own export, since its leaders lack different records
-		return false
-	}
-	if r.Case.Extension.LacksTails() { // the ends of the logs are needed to know what remains to be saved after the extension
+	// electBest has its own export, since its leaders lack different records. The ends of the logs are needed to know
+	// what remains to be saved after an extension.
+	if len(holders) == 0 || r.electsBest() || r.Case.Extension.LacksTails() {
 		return false
 	}
 	if r.collectRecords(holders) {
