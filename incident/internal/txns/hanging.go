@@ -60,7 +60,8 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 			x.Why = fmt.Sprintf("the transaction is not open on broker %s, whose log reaches offset %d, so this replica lags or lacks the marker", ref.Copy.Broker.Name, ref.Copy.Log.LogEndOffset-1)
 			x.Uncertain = j.uncertain(c.Copy, &x)
 		default:
-			if j.judge(c.Copy, &x); x.Hanging {
+			j.judge(c.Copy, &x)
+			if x.Hanging || x.Decision != "" {
 				j.outcomes.settle(c.Copy, &x)
 			}
 		}

@@ -36,7 +36,7 @@ type heldMarker struct {
 // precedes reports whether the marker was written before a leader epoch began.
 func (m *heldMarker) precedes(leaderEpoch int32) bool { return m.in.EpochAt(m.Marker) < leaderEpoch }
 
-// settle corrects the Decision of a hanging transaction of c. Where nothing shows the outcome, it notes whether
+// settle corrects the Decision of a transaction of c. Where nothing shows the outcome, it notes whether
 // an election may have removed the marker.
 func (o *outcomes) settle(c *model.Copy, x *OpenTransaction) {
 	logged, isLogged := o.logged(&x.Transaction)
