@@ -288,3 +288,23 @@ func TestClosingCheckCountsARecordOnceInAllEvidence(t *testing.T) {
 		t.Error(out)
 	}
 }
+
+// Broker 3 led before an unclean election, and has compacted k13 against a record that no log has any more.
+func TestARunningFollowerThatLacksAKeyAfterAnElectionIsReported(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "folder-drills/compacted-follower")
+	_, out, _ := shellIn(t, d.dir, "kafsck --full --partition state-1 in")
+	if !strings.Contains(out, `key "k13" is missing on broker 3`) {
+		t.Error(out)
+	}
+}
+
+// Broker 8 ends inside an aborted transaction, and the coordinator is committing a later one of the same producer epoch.
+func TestAMarkerOnAnotherReplicaOverridesTheCoordinatorsNewestDecision(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "folder-drills/earlier-abort")
+	_, out, _ := shellIn(t, d.dir, "kafsck txns --dead 2 --partition ledger-0 in")
+	if text := strings.Join(strings.Fields(out), " "); !strings.Contains(text, "decided to abort it") {
+		t.Error(out)
+	}
+}

@@ -177,7 +177,9 @@ func markCopySkew(p *model.Partition, d *diff.Divergence, sides [2]*model.Copy) 
 	case diff.LeaderBehind:
 		d.CopiedLater, err = CopiedLater(p, sides[0], sides[1], d.From, d.To)
 	case diff.RecordLoss:
-		if CleanedMeanwhile(p, sides[d.Bad], d.From, d.To) {
+		// A former leader may have compacted these keys against records that an election then lost.
+		deposed := d.Bad == 1 && model.UncleanAfter(p, sides[0].Log.Lineage.At(d.From))
+		if !deposed && CleanedMeanwhile(p, sides[d.Bad], d.From, d.To) {
 			d.Kind, d.Bad = diff.Compaction, -1
 		}
 	case diff.MissingRange:
