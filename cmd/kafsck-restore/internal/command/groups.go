@@ -9,6 +9,7 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -23,7 +24,7 @@ func (s *session) settleGroups(ctx context.Context) (err error) {
 	if s.groups, err = s.restore.Groups(ctx); err != nil {
 		return fmt.Errorf("checking the groups: %w", err)
 	}
-	moved := slices.DeleteFunc(slices.Clone(s.groups), func(g *restore.Group) bool { return !s.mayMove(g) })
+	moved := lists.Filter(s.groups, s.mayMove)
 	if !s.execute || len(moved) == 0 {
 		return nil
 	}
