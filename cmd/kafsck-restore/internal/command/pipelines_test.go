@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -160,6 +161,20 @@ func TestAPipelineRepeatsWhatItHasReadSinceTheExport(t *testing.T) {
 	m.save(orders, `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"]}`, readers)
 	m.commit("copier", 9)
 	requireText(t, m.run(0), "from 9 to 2", "it processes up to 5 records twice")
+}
+
+// The export of a deleted input topic cannot say what the pipeline had processed, and another export of the folder can.
+func TestTheDuplicatesOfAnUndecidedExportAreStatedBesideAnother(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	orders := m.lose("orders", "a=1", "b=1")
+	m.save(orders, `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"],"undecided":true}`, readersLine(orders, 4, "copier"))
+	m.topic("mirror")
+	m.export = filepath.Join(m.dir, "lost-2.jsonl")
+	m.save(m.lose("mirror", "c=1"), `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"]}`)
+	m.commit("copier", fork)
+	m.useFolder(clusterID, nil, nil)
+	requireText(t, m.run(0, duplicatesFlag, "allow"), "it processes up to 2 records twice")
 }
 
 // An export assumes that the shortest replica is elected. If a longer one is, the input is back, but not the output.

@@ -40,7 +40,7 @@ type Group struct {
 	Unmoved bool
 	// AfterCrash means that records may be on no disk, and ReadsRemoved that the records are those of a deleted topic.
 	AfterCrash, ReadsRemoved bool
-	// Repeats counts what a pipeline has read since the export and reads again, and its duplicates in files that do not list it.
+	// Repeats counts the duplicates of a pipeline that its transactions in the export do not show.
 	Repeats int64
 
 	joined   *int64 // the result of Twice, for several files

@@ -52,7 +52,7 @@ func (g *Group) plus(o *Group) *Group {
 }
 
 func (g *Group) repeats() int64 {
-	if g.Pipeline == nil {
+	if g.Pipeline == nil || g.Pipeline.Undecided {
 		return g.Twice()
 	}
 	return g.Repeats
