@@ -118,6 +118,11 @@ func allIn(list []*journal, s state) bool {
 
 // dropUnjournalled removes a backup that has no journal, because a run was stopped at its first or last step.
 func dropUnjournalled(sys system, b backup) (*Undone, error) {
+	release, err := holdDirs([]string{b.logDir()})
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	held, err := b.holdsOriginals()
 	switch {
 	case err != nil:
@@ -127,11 +132,6 @@ func dropUnjournalled(sys system, b backup) (*Undone, error) {
 	case !b.exists():
 		return nil, refused(undoneMeanwhile, b)
 	}
-	release, err := holdDirs([]string{b.logDir()})
-	if err != nil {
-		return nil, err
-	}
-	defer release()
 	return &Undone{Plan: b.plan()}, b.remove(sys)
 }
 
