@@ -14,7 +14,7 @@ from .counts import Counts
 from .faults import Faults
 from .load import COPIER, Load
 from .operator import Operator
-from .statements import last_statement, receipt_lines, reported_ranges, stated_doubt, stated_duplicates
+from .statements import claimed_losses, last_statement, receipt_lines, reported_ranges, stated_doubt, stated_duplicates
 
 COMPACTED = ("state-", "__")
 CLOCK_MS = 2000  # the copier notes a record only after its commit
@@ -308,5 +308,5 @@ class Judge:
         if last["class"] not in may_say:
             self.objections.append(f"the last verdict is {last['class']}: {last['headline']}")
         if not {"power", "unclean", "unreadable"} & set(self.draw.faults):
-            verdicts = [line for line in operator.seen if line["type"] == "verdict"]
-            self.object("verdicts report a false loss", (line["headline"] for line in verdicts if line["class"] == "lost"))
+            deleted = self.draw.deleted if "deleted" in self.draw.faults else None
+            self.object("verdicts report a false loss", claimed_losses(operator.seen, deleted))

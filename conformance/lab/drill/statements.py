@@ -4,6 +4,7 @@ import json
 import math
 import re
 from collections import defaultdict
+from collections.abc import Iterator
 from pathlib import Path
 
 from workload import Row
@@ -63,3 +64,15 @@ def reported_ranges(printed: list[Row]) -> Ranges:
             for part in row["parts"]:
                 add(part["partition"], part["from"], None if part["mayLack"] else part["to"])
     return ranges
+
+
+def claimed_losses(printed: list[Row], deleted: str | None) -> Iterator[str]:
+    """Yield the headlines of the verdicts that report a loss. Until its restore, a deleted topic's records are really missing."""
+    topics: set[str] = set()
+    for row in printed:
+        if row["type"] == "unaccounted" or row["type"] == "loss" and row["committed"] != "no":
+            topics.add(row["partition"].rpartition("-")[0])
+        elif row["type"] == "verdict":
+            if row["class"] == "lost" and topics != {deleted}:
+                yield row["headline"]
+            topics = set()
