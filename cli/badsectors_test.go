@@ -86,6 +86,22 @@ func compareWithZeros(t *testing.T, dir, file string, pos int64, readable map[st
 	checkBounds(t, "in bundles", collectEach(t, dir), readable)
 }
 
+// A quick collection reads the segments of a crashed broker through a cache of its own.
+func TestEveryKindOfBundleDescribesALogWithABadSector(t *testing.T) {
+	dir, err := filepath.EvalSymlinks(fixture.Unpack(t, "deleted-input/power-and-dead"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	failSector(t, glob(t, dir, "broker-1/*/mirror-0/*.log")[0], 0)
+	for _, flag := range []string{"--quick=false", "--quick"} {
+		_, out, _ := kafsck("--json", collectEach(t, dir, flag))
+		failures := typedLines[struct{ Path, Message string }](t, out, "error")
+		if len(failures) != 1 || filepath.Ext(failures[0].Path) != ".log" || !strings.Contains(failures[0].Message, "bytes 0–4095") {
+			t.Errorf("%s: more than the sector is reported as not read: %+v", flag, failures)
+		}
+	}
+}
+
 // denyFile takes away the permission to read a file. That must not prevent a plan either.
 func denyFile(t *testing.T, dir, file string, readable map[string]int64) {
 	defer rofs.FaultOnDisk(func(path string, _, _ int64) error {
@@ -203,7 +219,7 @@ func savedRecords(t *testing.T, dir string, ran func(args []string, code int, ou
 }
 
 // collectEach makes a bundle of each folder of dir.
-func collectEach(t *testing.T, dir string) (bundles string) {
+func collectEach(t *testing.T, dir string, flags ...string) (bundles string) {
 	bundles = t.TempDir()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -211,7 +227,7 @@ func collectEach(t *testing.T, dir string) (bundles string) {
 	}
 	for _, e := range entries {
 		if out := filepath.Join(bundles, e.Name()+".kafsck"); e.IsDir() {
-			_, _, stderr := kafsck("collect", "--out", out, filepath.Join(dir, e.Name()))
+			_, _, stderr := kafsck(append([]string{"collect", "--out", out, filepath.Join(dir, e.Name())}, flags...)...)
 			if _, err := os.Stat(out); err != nil {
 				t.Errorf("no bundle of %s: %s", e.Name(), stderr)
 			}

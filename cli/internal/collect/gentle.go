@@ -74,11 +74,11 @@ func (g *gentleFS) Open(name string) (rofs.File, error) {
 	if !g.quick {
 		return gentleFile{rofs.Uncached(f), g.pace}, nil
 	}
-	f = gentleFile{rofs.UncachedFrom(f, probeReadBytes+1), g.pace}
+	gentle := gentleFile{rofs.UncachedFrom(f, probeReadBytes+1), g.pace}
 	if g.cache != nil && strings.HasSuffix(strings.TrimSuffix(name, ".deleted"), ".log") {
-		return cachedFile{f, name, g.cache}, nil
+		return cachedFile{gentle, name, g.cache}, nil
 	}
-	return f, nil
+	return gentle, nil
 }
 
 // probeReadBytes is the size of the largest read that counts as a probe.

@@ -5,8 +5,6 @@ import (
 	"io"
 	"slices"
 	"sync"
-
-	"kafsck/internal/files/rofs"
 )
 
 const (
@@ -77,9 +75,10 @@ func (c *pageCache) release() {
 	c.oldest = nil
 }
 
-// cachedFile reads a segment that does not change through a pageCache.
+// cachedFile reads a segment that does not change through a pageCache. It keeps the SyscallConn method, by which
+// rofs.ZeroFilled recognises a file that can have bad sectors.
 type cachedFile struct {
-	rofs.File
+	gentleFile
 	name  string
 	cache *pageCache
 }

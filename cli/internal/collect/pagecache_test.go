@@ -28,7 +28,7 @@ func TestCachedFileReadsLikeTheFile(t *testing.T) {
 		source.Read(data[:c.records])
 		random := rand.New(source)
 		plain := &countingFile{data: bytes.NewReader(data)}
-		cached := cachedFile{plain, "segment", new(pageCache)}
+		cached := cachedFile{gentleFile{plain, new(pacer)}, "segment", new(pageCache)}
 		for range 300 {
 			got := make([]byte, headerReadBytes+1+random.IntN(len(data)/50))
 			want := make([]byte, len(got))
