@@ -150,3 +150,23 @@ func TestAnExportDoesNotAskForADeadDisk(t *testing.T) {
 		t.Error(said)
 	}
 }
+
+// The copier was idle during the power cut, and its clients missed nothing.
+func TestNoDoubtIfTheDisksHaveAllThatAPipelineDid(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "deleted-input/power-and-dead")
+	pipeline := func() groupreset.Pipeline {
+		_, out, _ := kafsck("groups", "--json", "--dead", "5", dir)
+		return typedLines[groupreset.Pipeline](t, out, "pipeline")[0]
+	}
+	if p := pipeline(); p.Doubt != nil || p.Duplicates > 0 || len(p.Rewinds) > 0 {
+		t.Errorf("with both disks: %+v", p)
+	}
+	// Only broker 1 has the last transactions in mirror-1.
+	if err := os.RemoveAll(glob(t, dir, "broker-1/*/mirror-1")[0]); err != nil {
+		t.Fatal(err)
+	}
+	if p := pipeline(); p.Doubt == nil || len(p.Rewinds) > 0 {
+		t.Errorf("without some output: %+v", p)
+	}
+}

@@ -11,16 +11,16 @@ import (
 
 // findGone notes whether some records of the partition are, or may be, on no disk.
 func (l *tracedLog) findGone(p *model.Partition) {
-	l.crashed = slices.ContainsFunc(p.Crashes, func(c model.Crash) bool { return c.Open() })
+	l.mayBeGone = slices.ContainsFunc(p.Crashes, func(c model.Crash) bool { return c.Open() })
 	for _, x := range p.Losses {
 		if len(x.HeldBy) > 0 && x.To != nil {
 			l.heldTo = max(l.heldTo, *x.To)
 		}
-		if !x.Counts() || len(x.HeldBy) > 0 && len(x.MayHaveMore) == 0 {
-			continue
+		l.mayBeGone = l.mayBeGone || len(x.MayHaveMore) > 0
+		if x.Counts() && len(x.HeldBy) == 0 {
+			l.gone = true
+			l.undated = l.undated || !l.isAtCut(&x)
 		}
-		l.gone = true
-		l.undated = l.undated || len(x.HeldBy) == 0 && !l.isAtCut(&x)
 	}
 }
 
@@ -32,11 +32,10 @@ func (l *tracedLog) isAtCut(x *model.Loss) bool {
 	return x.Cause == model.CauseCrash || l.cuts[0].offset <= *x.From
 }
 
-// doubt returns nil unless a pipeline's input, output or commits are partly on no disk. It needs the result of follow.
-// list are the transactions of its producers, and reads the commits of all pipelines.
-func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []read) *groupreset.Doubt {
-	// A crash always may have lost records, so it counts only if the pipeline's logs no longer fit together.
-	isUneven := p.Undecided || slices.ContainsFunc(list, (*transaction).lacksCommittedRecords) || slices.ContainsFunc(p.Transactions, c.lacksInputOrCommit)
+// doubt returns nil unless a pipeline's input, output or commits are partly on no disk. list are the transactions of
+// its producers, and reads the commits of all pipelines. A crash or a missing disk always may have lost records, so those
+// count only if follow has found the pipeline uneven.
+func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []read, isUneven bool) *groupreset.Doubt {
 	home := c.home(p.Home)
 	inDoubt := len(p.Rewinds) > 0 || p.Undecided && home != nil && len(home.cuts) > 0
 	reads = slices.DeleteFunc(slices.Clone(reads), func(r read) bool { return r.Group != p.ID() })
@@ -46,7 +45,7 @@ func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []re
 		if l != home && !isOutput && !slices.Contains(p.Inputs, l.topic) {
 			continue
 		}
-		inDoubt = inDoubt || l.gone || l.crashed && isUneven
+		inDoubt = inDoubt || l.gone || l.mayBeGone && isUneven
 		for i := 0; isOutput && l.kept != nil && i < len(l.cuts); i++ {
 			sinceMs = min(sinceMs, l.cuts[i].beforeMs)
 		}
@@ -58,7 +57,7 @@ func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []re
 	if !inDoubt {
 		return nil
 	}
-	if home != nil && home.gone && sinceMs == math.MaxInt64 { // no commit from before the loss is left
+	if home != nil && (home.gone || home.mayBeGone) && sinceMs == math.MaxInt64 { // no commit from before the loss is left
 		sinceMs = 0
 	}
 	startMs := sinceMs
@@ -71,17 +70,6 @@ func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []re
 }
 
 func (t *transaction) lacksCommittedRecords() bool { return t.committed() && t.mayLackRecords() }
-
-// lacksInputOrCommit reports whether no copy has a transaction's offsets, or the end of its input.
-func (c *clusterTrace) lacksInputOrCommit(t groupreset.Transaction) bool {
-	for _, r := range t.Reads {
-		holds := func(l *tracedLog) bool { return l.topic == r.Topic && l.number == r.Partition && r.To <= l.heldTo }
-		if r.LostFrom < r.To && !slices.ContainsFunc(c.logs, holds) {
-			return true
-		}
-	}
-	return t.CommitLost && len(t.Reads) == 0
-}
 
 // doubtSince returns a doubt that begins with a pipeline's last commit before a time. The commits of each partition
 // are in order.

@@ -20,8 +20,10 @@ func (c *clusterTrace) home(number int32) *tracedLog {
 	return nil
 }
 
-// follow fills in what the loss means for a pipeline, given the transactions of its producers.
-func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) {
+// follow fills in what the loss means for a pipeline, given the transactions of its producers. isUneven is set unless
+// its input, output and commits are seen to fit together.
+func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) (isUneven bool) {
+	isUneven = slices.ContainsFunc(list, (*transaction).lacksCommittedRecords)
 	home := c.home(p.Home)
 	homeCut := home != nil && len(home.cuts) > 0
 	for _, t := range list {
@@ -34,7 +36,7 @@ func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) {
 	}
 	if c.incomplete || p.CompleteSinceMs > 0 && p.CompleteSinceMs > c.sinceMs {
 		p.Undecided = homeCut || touched(p.Inputs) || touched(p.Outputs)
-		return
+		return isUneven || p.Undecided
 	}
 	// A transaction that is still open with its coordinator will be aborted, and its input read again.
 	list = slices.DeleteFunc(list, func(t *transaction) bool {
@@ -53,9 +55,15 @@ func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) {
 	for _, t := range list {
 		x := groupreset.Transaction{ProducerID: t.producer, Reads: []groupreset.Read{}, Writes: []groupreset.Write{}}
 		x.CommitLost = len(t.reads) == 0 && homeCut && (!t.decided() || t.logged.Has(home.topic, home.number))
+		isUneven = isUneven || x.CommitLost // no copy has its offsets
 		var again, affected bool
 		for _, r := range t.reads {
-			x.CommitLost = x.CommitLost || r.Lost || homeCut && (r.Pending || r.MarkerOffset >= home.end)
+			lacksMarker := homeCut && (r.Pending || r.MarkerOffset >= home.end)
+			x.CommitLost = x.CommitLost || r.Lost || lacksMarker
+			if r.removed {
+				continue
+			}
+			isUneven = isUneven || !c.hasInput(&r)
 			x.Reads = append(x.Reads, groupreset.Read{Topic: r.Topic, Partition: r.Partition, From: r.From, To: r.Offset, LostFrom: max(r.lostFrom, r.From), LeaderEpoch: r.LeaderEpoch})
 			rewind := rewindIn(p, &r)
 			again, affected = again || rewind != nil && rewind.To < r.Offset, affected || r.lostFrom < r.Offset
@@ -70,6 +78,14 @@ func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) {
 			p.Transactions = append(p.Transactions, x)
 		}
 	}
+	return isUneven
+}
+
+// hasInput reports whether some copy has the last record that a commit covers.
+func (c *clusterTrace) hasInput(r *read) bool {
+	return max(r.lostFrom, r.From) >= r.Offset || slices.ContainsFunc(c.logs, func(l *tracedLog) bool {
+		return l.topic == r.Topic && l.number == r.Partition && r.Offset <= l.heldTo
+	})
 }
 
 // markRepaired marks the parts that a repair may have committed even though their last records were lost. Such a part
@@ -97,11 +113,13 @@ func rewindIn(p *topics.Pipeline, r *read) *groupreset.Rewind {
 }
 
 // addRewinds makes the pipeline reread the input of a transaction. It adds no rewind if the pipeline will reread the
-// input anyway, if the group has been moved back since, or if the input is certainly lost.
+// input anyway, if the group has been moved back since, or if the input is certainly lost or deleted.
 func addRewinds(p *topics.Pipeline, t *transaction) {
 	for _, r := range t.reads {
 		inputLost := r.lostFrom <= r.From
-		if r.Lost || r.LowestSince <= r.From || inputLost && !r.mayReturn || r.Offset <= r.From {
+		goesBack := r.Lost || r.LowestSince <= r.From
+		hasNoInput := r.removed || r.Offset <= r.From || inputLost && !r.mayReturn
+		if goesBack || hasNoInput {
 			continue
 		}
 		rewind := groupreset.Rewind{Topic: r.Topic, Partition: r.Partition, To: r.From, Position: r.Newest, InputLost: inputLost}

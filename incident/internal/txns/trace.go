@@ -132,7 +132,7 @@ func (c *clusterTrace) trace(ctx context.Context) {
 	var all []*transaction
 	var evidence *Evidence
 	if c.sinceMs < math.MaxInt64 {
-		c.gather(ctx, reads)
+		c.gather(ctx, slices.Concat(reads, c.readsOfRemoved(ctx, c.cluster)))
 		all = c.transactions()
 		evidence = loggedEvidence(c.source.TransactionLog(ctx))
 	}
@@ -149,8 +149,8 @@ func (c *clusterTrace) trace(ctx context.Context) {
 	for _, p := range pipelines {
 		if p.Cluster == c.cluster {
 			own := lists.Without(all, func(t *transaction) bool { return !p.Producers[t.producer] })
-			c.follow(p, slices.Clone(own))
-			p.Doubt = c.doubt(p, own, reads)
+			isUneven := c.follow(p, slices.Clone(own))
+			p.Doubt = c.doubt(p, own, reads, isUneven)
 			out.Pipelines = append(out.Pipelines, p)
 		}
 	}

@@ -111,6 +111,7 @@ func TestWhenAPipelineGoesBack(t *testing.T) {
 		"both are, so it goes back by itself": {outputLost: true, change: func(r *read) { r.Lost = true }, duplicates: 2},
 		"the input is lost too":               {outputLost: true, change: func(r *read) { r.lostFrom = from }},
 		"a longer replica has that input":     {outputLost: true, change: func(r *read) { r.lostFrom, r.mayReturn = from, true }, back: true, duplicates: 2},
+		"the input topic is deleted":          {outputLost: true, change: func(r *read) { r.removed = true }},
 		"it has been moved back since":        {outputLost: true, change: func(r *read) { r.LowestSince = from }},
 	} {
 		s := newScene()
@@ -165,8 +166,8 @@ func TestWhenAPipelineIsInDoubt(t *testing.T) {
 		"a copy has all lost output":  {func(s *scene) { s.marked(s.shortened, part{committed: true, saved: 2}) }, false},
 		"some output is in no copy":   {func(s *scene) { s.committedIn(s.shortened); s.shortened.gone = true }, true},
 		"another topic is in no copy": {func(s *scene) { s.committedIn(s.shortened); s.other.gone = true }, false},
-		"a crash has left all of it":  {func(s *scene) { s.committedIn(s.shortened); s.shortened.crashed = true }, false},
-		"a crash has taken a part":    {func(s *scene) { s.shortened.crashed = true }, true},
+		"a crash has left all of it":  {func(s *scene) { s.committedIn(s.shortened); s.shortened.mayBeGone = true }, false},
+		"a crash has taken a part":    {func(s *scene) { s.shortened.mayBeGone = true }, true},
 	} {
 		s := newScene()
 		s.logged(internaltopic.TransactionCompleteCommit, 0, 1)
@@ -177,7 +178,8 @@ func TestWhenAPipelineIsInDoubt(t *testing.T) {
 		}
 		p := &topics.Pipeline{Pipeline: groupreset.Pipeline{Group: "copier", Outputs: []string{"out"}}}
 		trace, all := s.trace()
-		d := trace.doubt(p, all, []read{commit(0, 10, 1000), commit(10, 20, 2000), commit(20, 24, beginMs)})
+		isUneven := trace.follow(p, slices.Clone(all))
+		d := trace.doubt(p, all, []read{commit(0, 10, 1000), commit(10, 20, 2000), commit(20, 24, beginMs)}, isUneven)
 		if (d != nil) != c.want || d != nil && (d.FromMs != 2000 || d.Rerun[0].Offset != 20) {
 			t.Errorf("%s: %+v", name, d)
 		}

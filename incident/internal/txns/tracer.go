@@ -21,6 +21,8 @@ type Tracer struct {
 	// shortest assumes that the shortest log survives a pending crash, rather than the log that a repair would produce.
 	shortest bool
 	logs     []*tracedLog
+	// removed are the partitions of deleted topics. Only the commits for them are traced.
+	removed []*model.Partition
 }
 
 // NewTracer returns a tracer. With shortest, it assumes that no replica is extended after a crash.
@@ -38,9 +40,9 @@ type tracedLog struct {
 	end     int64        // the log end offset of that log
 	cuts    []cut        // in the order of their offsets
 	lost    []lostRange
-	// gone is set if some lost records are in no copy, and undated if no cut shows when they were written. After a crash,
-	// others may have left no trace.
-	gone, undated, crashed bool
+	// gone is set if some lost records are in no copy, and undated if no cut shows when they were written. mayBeGone is set
+	// if others may have left no trace, because of a crash or a disk that is not among the inputs.
+	gone, undated, mayBeGone bool
 	// heldTo is the end of the lost offsets that some copy has.
 	heldTo int64
 	// reads finds the commits of pipelines for the partition.
@@ -68,16 +70,23 @@ type read struct {
 	lostFrom int64
 	// mayReturn is set if those records count as lost only because the shortest replica is assumed to be elected.
 	mayReturn bool
+	// removed is set if the topic has been deleted, so that the offsets are no positions on the running cluster.
+	removed bool
 }
 
 // Add adds a partition that has already been judged. It coarsens the fingerprints of the logs, so comparing them takes
 // longer afterwards.
 func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
+	name := &model.Partition{Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Metadata: p.Metadata}
+	if p.Ruling.Removed || p.Removal != "" {
+		t.removed = append(t.removed, name)
+		return
+	}
 	kept := topics.SurvivingLog(p)
 	if t.shortest {
 		kept = cmp.Or(p.LossBaseline(), kept)
 	}
-	if !kept.Readable() || p.Ruling.Removed || p.Removal != "" {
+	if !kept.Readable() {
 		return
 	}
 	l := &tracedLog{cluster: p.Cluster, topic: p.Topic, topicID: p.TopicID, number: p.Number, end: kept.Log.LogEndOffset}
@@ -97,7 +106,6 @@ func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
 		l.reads = func(context.Context) []read { return reads }
 		return
 	}
-	name := &model.Partition{Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Metadata: p.Metadata}
 	l.reads = func(ctx context.Context) []read { return t.readsOf(ctx, name, nil) }
 }
 
@@ -125,6 +133,21 @@ func (t *Tracer) readsOf(ctx context.Context, p *model.Partition, cutLog *model.
 			}
 		}
 		out = append(out, r)
+	}
+	return out
+}
+
+// readsOfRemoved returns the commits for the deleted topics of a cluster. Without them, the transactions that have read
+// those topics would seem to have lost their commits.
+func (t *Tracer) readsOfRemoved(ctx context.Context, cluster *model.Cluster) (out []read) {
+	for _, p := range t.removed {
+		if p.Cluster != cluster {
+			continue
+		}
+		for _, r := range t.readsOf(ctx, p, nil) {
+			r.removed = true
+			out = append(out, r)
+		}
 	}
 	return out
 }
