@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/files/bundle"
 	"kafsck/replica"
 )
 
@@ -32,10 +33,25 @@ func Longest(copies []*Copy) *Copy {
 
 // Fullest returns the most recent copy that has records. It has every committed record that the others have, unless
 // retention or an unclean election removed it. An empty log comes last even if its broker led last, because it may
-// have lost its records. copies must be readable, and not empty.
+// have lost its records. A quick run counts only the records that it has read, so a copy whose records were collected
+// wins over that count, and the choice stays the one that they were collected for. copies must be readable, and not empty.
 func Fullest(copies []*Copy) *Copy {
 	return slices.MaxFunc(copies, func(a, b *Copy) int {
-		hasRecords := cmp.Compare(BoolToInt(!a.Log.Empty()), BoolToInt(!b.Log.Empty()))
-		return cmp.Or(hasRecords, replica.CompareRecency(a.Log, b.Log), cmp.Compare(a.Log.Records, b.Log.Records))
+		prefer := func(holds func(*replica.Log) bool) int {
+			return cmp.Compare(BoolToInt(holds(a.Log)), BoolToInt(holds(b.Log)))
+		}
+		return cmp.Or(
+			prefer(func(l *replica.Log) bool { return !l.Empty() }),
+			replica.CompareRecency(a.Log, b.Log),
+			prefer(isCollectedIntact),
+			cmp.Compare(a.Log.Records, b.Log.Records))
 	})
+}
+
+// isCollectedIntact reports whether a log is a bundle with all its records, and none of them is damaged.
+func isCollectedIntact(l *replica.Log) bool {
+	if !l.FromBundle() || l.Lacks(l.LogStartOffset, l.LogEndOffset, bundle.Records) != nil {
+		return false
+	}
+	return !slices.ContainsFunc(l.Damage(true), func(a replica.Anomaly) bool { return a.From < min(a.To, l.LogEndOffset) })
 }

@@ -36,6 +36,12 @@ func Sources(p *incident.Partition) []*incident.Copy {
 		return !c.Readable() || c.Log.Empty() || c.State == replica.Cleaned
 	})
 	slices.SortStableFunc(list, func(a, b *incident.Copy) int { return cmp.Compare(b.Log.LogEndOffset, a.Log.LogEndOffset) })
+	if dirs := p.Directories(); p.Removal != "" && len(dirs) > 0 {
+		// The export of a deleted topic reads this copy, and cannot use an equal one in its place.
+		if at := slices.Index(list, incident.Fullest(dirs)); at > 0 {
+			list = slices.Concat(list[at:at+1], list[:at], list[at+1:])
+		}
+	}
 	return list
 }
 
