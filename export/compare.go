@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"iter"
 	"math"
 
@@ -62,7 +63,7 @@ func Compare(ctx context.Context, lost func() iter.Seq2[*Record, error], log *So
 			n, err := c.learn(learn)
 			c.repeated = c.repeated || n == maxCompared
 			if err == nil && n > 0 {
-				err = c.read()
+				err = c.compare()
 			}
 			if err != nil {
 				yield(nil, err)
@@ -153,15 +154,25 @@ func newer(epoch int32, offset int64, e *entry) bool {
 	return offset > e.offset
 }
 
+// compare marks the entries. The lost records may be the last of their kind, so a bundle that lacks some of the new
+// log does not keep them from being exported. That can also show only on reading, if the log was cleaned between two
+// bundles.
+func (c *comparison) compare() error {
+	log := c.log
+	if log.Log.Lacks(log.From, log.To, bundle.Records) == nil {
+		err := c.read()
+		if _, lacks := errors.AsType[*bundle.Missing](err); !lacks {
+			return err
+		}
+	}
+	for i := range c.entries {
+		c.entries[i].mark = Mark{Kind: NotCompared, Offset: -1}
+	}
+	return nil
+}
+
 // read goes through the new log and marks the entries.
 func (c *comparison) read() error {
-	log := c.log
-	if log.Log.Lacks(log.From, log.To, bundle.Records) != nil {
-		for i := range c.entries {
-			c.entries[i].mark.Kind = NotCompared
-		}
-		return nil
-	}
 	for r, err := range c.laterRecords() {
 		if err != nil {
 			return err

@@ -172,11 +172,14 @@ func (l *Log) supplement(in *bundle.Listing) error {
 	return nil
 }
 
-// isOfOtherHistory reports whether a page of a supplement has batches that replaced the log's own after a truncation.
+// isOfOtherHistory reports whether a truncation lies between the log's own batches and those in a page of a supplement.
 func (l *Log) isOfOtherHistory(p *page) bool {
 	d, err := l.loadPage(p) // whoever needs the page gets the error
 	return err == nil && slices.ContainsFunc(d.blocks, func(b Block) bool {
 		own := l.Lineage.At(b.Base)
+		if b.Base >= l.LogEndOffset { // the log may have grown since, but not in an earlier epoch
+			own = max(b.Epoch, l.Lineage.Latest())
+		}
 		certain := l.Ascending && b.Flaws == 0 && min(own, b.Epoch) >= 0
 		return certain && own != b.Epoch
 	})

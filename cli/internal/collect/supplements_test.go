@@ -1,0 +1,64 @@
+package collect_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
+)
+
+// A quick collection reads more of the broker that has restarted, so the equal replicas seem to differ in size.
+func TestTailsHoldTheCopyThatTheExportOfADeletedTopicReads(t *testing.T) {
+	t.Setenv("KAFSCK_QUICK_PROBE_BYTES", "1")
+	stage := fixture.Unpack(t, "deleted-input/unclean-and-power")
+	bundles := collectAll(t, stage, leastDetail["quick"]...)
+	visit(t, stage, bundles, ".tails")
+	got := kafsck(t, "export", "--deleted", bundles).lines("record")
+	want := kafsck(t, "export", "--deleted", stage).lines("record")
+	if len(got) != len(want) || len(want) == 0 {
+		t.Errorf("the bundles give %d records, and the directories %d", len(got), len(want))
+	}
+}
+
+// withoutBatches rewrites the only segment of a broker as the cleaner would, without the batches from one offset to another.
+func withoutBatches(t *testing.T, stage string, id int, l longLog, from, to int64) {
+	head := l
+	head.to = from / 2
+	tail := l
+	tail.from = to / 2
+	var data []byte
+	for _, part := range []longLog{head, tail} {
+		dir := t.TempDir()
+		part.write(t, dir, id)
+		data = append(data, must(os.ReadFile(fmt.Sprintf("%s/broker-%d/t-0/%s", dir, id, logtest.LogName(2*part.from))))...)
+	}
+	write(t, fmt.Sprintf("%s/broker-%d/t-0/%s", stage, id, logtest.LogName(0)), data)
+}
+
+func TestLostRecordsAreExportedAlthoughTheLeaderWasCleanedBetweenTwoBundles(t *testing.T) {
+	leader := longLog{to: 20, forkAt: 10}
+	stage := writeCluster(t, longLog{to: 15}, leader)
+	bundles := collectAll(t, stage)
+	withoutBatches(t, stage, 2, leader, 24, 28)
+	collectInto(t, stage, bundles, ".records", "--records", "t-0:0-39")
+	saved := kafsck(t, "export", "--lost", "--leader", "t-0=2", bundles).lines("record")
+	if len(saved) != 10 {
+		t.Errorf("%d of the 10 lost records are exported", len(saved))
+	}
+}
+
+// The supplement has a gap where the truncated log has new records, so no offset shows that the epochs differ.
+func TestSupplementFromBeforeATruncationDoesNotCountForTheNewRecords(t *testing.T) {
+	before := longLog{to: 30}
+	stage := writeCluster(t, before)
+	withoutBatches(t, stage, 1, before, 20, 50)
+	old := collectAll(t, stage, "--records", "t-0:0-59")
+	bundles := collectAll(t, writeCluster(t, longLog{to: 20, forkAt: 10}))
+	write(t, filepath.Join(bundles, "old.kafsck"), must(os.ReadFile(filepath.Join(old, "broker-1.kafsck"))))
+	if result := kafsck(t, "export", bundles); len(result.lines("left-out")) != 1 {
+		t.Errorf("the export takes the records for collected: %s", result.err)
+	}
+}
