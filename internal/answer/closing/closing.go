@@ -203,7 +203,7 @@ func (x *check) partition(old, now *incident.Partition) {
 	if now != nil {
 		a.leader = now.Ruling.LeaderCopy
 	}
-	if a.leader == nil && (now != nil || x.hasTopic(old.Topic)) {
+	if a.leader == nil && (now != nil || HasTopic(x.now.Clusters, old.Topic)) {
 		if len(keep.Sources(old)) > 0 && !accepted() {
 			x.Unchecked = append(x.Unchecked, old.Name)
 		}
@@ -226,9 +226,9 @@ func (x *check) partition(old, now *incident.Partition) {
 	}
 }
 
-// hasTopic reports whether the newest metadata have a topic of that name.
-func (x *check) hasTopic(name string) bool {
-	for _, cl := range x.now.Clusters {
+// HasTopic reports whether the metadata of some cluster have a topic of that name.
+func HasTopic(clusters []*incident.Cluster, name string) bool {
+	for _, cl := range clusters {
 		if cl.State == nil || cl.DeletionPending(name) {
 			continue
 		}

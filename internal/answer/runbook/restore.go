@@ -144,12 +144,9 @@ func (r *runbook) restore() {
 	r.list = append(r.list, outside...)
 }
 
-// hasTopicsOf reports whether the closing check has found the topics of an export in the cluster again.
+// hasTopicsOf reports whether the inputs show that the topics of an export exist again.
 func (r *runbook) hasTopicsOf(x verdict.Export) bool {
-	c := r.check()
-	return c != nil && !slices.ContainsFunc(x.Topics, func(nameAndID [2]string) bool {
-		return c.FatesByTopic[nameAndID[0]] == nil || slices.Contains(c.NotBack, nameAndID[0])
-	})
+	return !slices.ContainsFunc(x.Topics, func(nameAndID [2]string) bool { return !r.Metadata.HasTopic(nameAndID[0]) })
 }
 
 // restoreTopics returns the steps that send only some topics of an export, unless the inputs are older than such a restore.

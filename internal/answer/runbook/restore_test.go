@@ -3,9 +3,10 @@ package runbook
 import (
 	"testing"
 
-	"kafsck/internal/answer/closing"
+	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/testing/scenario"
 )
 
 func TestTheRestoreIsRepeatedUntilTheGroupsAreReset(t *testing.T) {
@@ -29,20 +30,15 @@ func TestTheRestoreIsRepeatedUntilTheGroupsAreReset(t *testing.T) {
 }
 
 func TestATopicIsCreatedUntilTheEvidenceHasIt(t *testing.T) {
-	compared := map[string]map[closing.Fate]int64{"t": {closing.Missing: 1}}
-	for check, isDue := range map[*closing.Result]bool{
-		nil: true,
-		{}:  true,
-		{FatesByTopic: compared, NotBack: []string{"t"}}: true,
-		{FatesByTopic: compared}:                         false,
-	} {
-		r := &runbook{State: State{Case: new(verdict.Case)}}
-		r.Case.Closing = &verdict.Closing{Check: check}
-		export := verdict.Export{File: "f/deleted", Removed: true, Topics: [][2]string{{"t", "id"}}, Create: CreateSteps([]string{"create"})}
+	scenario.Rules[bool]{
+		{"The topic is deleted", "create 1 ; delete ; replica 1 e0:0..5", true},
+		{"It has been created again", "create 1 ; delete ; create 1 ; replica 1 e0:0..5", false},
+		{"No metadata show it", "replica 1 e0:0..5", true},
+	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) bool {
+		r := &runbook{State: State{Case: new(verdict.Case), Metadata: verdict.MetadataOf(inc.Clusters)}}
+		export := verdict.Export{File: "f/deleted", Removed: true, Topics: [][2]string{{inc.Refs()[0].Topic, "id"}}, Create: CreateSteps([]string{"create"})}
 		r.Progress = Progress{Folder: &Folder{Path: "f"}, Exports: []verdict.Export{export}}
 		r.restore()
-		if r.list.Has(steps.CreateTopic) != isDue {
-			t.Errorf("%+v: the steps are %v", check, r.list)
-		}
-	}
+		return r.list.Has(steps.CreateTopic)
+	})
 }

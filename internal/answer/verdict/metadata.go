@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/closing"
 	"kafsck/logdir"
 )
 
@@ -41,10 +42,16 @@ type Metadata struct {
 	Quorum incident.Quorum
 	// Refetching are the nodes that must fetch their metadata log from the controllers again.
 	Refetching []incident.BrokerRef
+
+	clusters []*incident.Cluster
 }
+
+// HasTopic reports whether the metadata show that a topic of that name exists.
+func (m *Metadata) HasTopic(name string) bool { return closing.HasTopic(m.clusters, name) }
 
 // MetadataOf returns which metadata the inputs lack for the given clusters.
 func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
+	m.clusters = clusters
 	kraft := false
 	incomplete := func(b *logdir.Broker) bool {
 		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
