@@ -285,7 +285,10 @@ func (r *runbook) addLateEvidence() (ends bool) {
 		r.addUnread()
 		return true
 	case !asked && c.NotCompared():
-		r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
+		s := r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
+		if r.Metadata.Absent && r.Metadata.Complete { // no file shows that there is no other node
+			s.Instead = r.rebuild("If this is the only node, and it has lost __cluster_metadata-0", "rebuild that. ID is its node.id")[:1]
+		}
 	case inexact && !r.ServerLogs:
 		r.add(steps.AddInput, "add the server logs", nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more.").
 			Command = r.Again("", "--server-log", "LOGS")
