@@ -7,8 +7,9 @@
   deleted  the deletion of the applications' input
 
 The operator treats each application as the dry run of kafsck-restore says. With an odd seed, the operator takes the offer
-of --spare, and the default Streams application must end the unclean election with the exact count. With an even seed,
-the operator allows duplicates. Each other count must be within what the dry run has stated.
+of --spare, and the default Streams application must end the unclean election with the exact count, apart from the
+unread records that it has deleted itself. With an even seed, the operator allows duplicates. Each other count must be
+within what the dry run has stated.
 
 It needs the packages of requirements.txt. --libs must include Streams and Connect: add -Pstreams to the Maven command.
 """
@@ -210,7 +211,8 @@ class Drill:
             figures[f"{name} twice"] = (max(twice, 0), 0 if exact else stated(line, r"[Uu]p to ([\d,]+) (?:records? twice|records? of its output will|duplicate)"))
             missed = (pages(Counter(set(readable))) - got).total()
             derived = self.gone[f"{name}-counts-repartition"] * ("what it had derived" in line)
-            figures[f"{name} missed"] = (missed, 0 if exact else stated(line, r"misses up to ([\d,]+)") + derived)
+            purged = "repartition topics unread" in line  # Streams has deleted those records before any step could be taken
+            figures[f"{name} missed"] = (missed, 0 if exact and not purged else stated(line, r"misses up to ([\d,]+)") + derived)
         printed = (self.out / "transcript.txt").read_text()
         changed = {key.split()[1] for key, value in self.lab.settings().items() if settings.get(key, value) != value}
         figures["settings changed unnamed"] = (sum(name not in printed for name in changed), 0)
