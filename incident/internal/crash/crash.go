@@ -306,8 +306,11 @@ func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 	}
 	add(j.inSync(i), changes[i].Offset)
 	add(j.inSync(i), judgedAt) // the metadata may show a broker's process only after the change
+	// A broker that a reassignment has removed left the ISR for that reason. If it is added again, it begins with an empty log.
+	assigned := changes[i].Replicas
 	for ; i > 0 && changes[i].TimeMs >= ms-togetherMs; i-- {
-		add(changes[i-1].ISR, changes[i].Offset)
+		assigned = lists.Without(assigned, func(b int32) bool { return !slices.Contains(changes[i].Replicas, b) })
+		add(lists.Without(changes[i-1].ISR, func(b int32) bool { return !slices.Contains(assigned, b) }), changes[i].Offset)
 	}
 	lists.SortBy(c.Processes, func(a model.Process) int32 { return a.Broker })
 	return c

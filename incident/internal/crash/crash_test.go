@@ -44,6 +44,10 @@ func TestWhenAllInSyncReplicasCrashed(t *testing.T) {
 			fence 2 ; change isr=1
 			fence 1 ; leader none` + equalLogs,
 			[]crash{{Brokers: brokers(1), Pending: true}}},
+		{"A replica that a reassignment has just removed and added again is not part of the crash", `
+			create 1,2
+			change replicas=1 isr=1 ; change replicas=1,2 ; fence 2 ; fence 1 ; leader none` + equalLogs,
+			[]crash{{Brokers: brokers(1), Pending: true}}},
 		{"One in-sync replica that stays up keeps all records", `
 			create 1,2
 			fence 1 ; leader 2 isr=2` + equalLogs,

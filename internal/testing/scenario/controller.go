@@ -101,7 +101,7 @@ func (b *builder) setBroker(id int32, tag byte, value int8) {
 
 func (b *builder) change(options []string) {
 	var fields []byte
-	for tag, name := range []string{0: "isr=", 1: "leader=", 6: "elr=", 7: "last="} {
+	for tag, name := range []string{0: "isr=", 1: "leader=", 2: "replicas=", 6: "elr=", 7: "last="} {
 		for _, option := range options {
 			if value, ok := strings.CutPrefix(option, name); ok && name != "" {
 				payload := list(b.numbers(value))
