@@ -33,6 +33,24 @@ func TestTailsFetchMarkersOfOtherPartitions(t *testing.T) {
 	sameLines(t, "the export", exported(t, bundles), exported(t, stage))
 }
 
+// Only the copier's input has lost records. The first bundles do not list all transactions since then.
+func TestTailsFetchTheTransactionsOfAPipelineThatLostInput(t *testing.T) {
+	t.Setenv("KAFSCK_QUICK_PROBE_BYTES", "1")
+	stage := fixture.Unpack(t, "lost-input/incident")
+	bundles := collectAll(t, stage, leastDetail["quick"]...)
+	visit(t, stage, bundles, ".tails")
+	pipelines := func(inputs string) []line {
+		file := t.TempDir() + "/lost.jsonl"
+		kafsck(t, "export", "--lost", "--out", file, inputs)
+		return result{out: string(must(os.ReadFile(file)))}.lines("pipeline")
+	}
+	want := pipelines(stage)
+	if len(want) != 1 || !strings.Contains(want[0].text, `"undecided":false`) {
+		t.Fatalf("the directories give %v", want)
+	}
+	sameLines(t, "the pipeline", pipelines(bundles), want)
+}
+
 // appendTransactions repeats the segment's last data batch and its marker for another producer, a second apart.
 func appendTransactions(t *testing.T, path string, count int) {
 	// The positions of the fields in a batch header.

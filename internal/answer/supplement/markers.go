@@ -14,6 +14,7 @@ const clockMarginMs = 60_000
 
 // Markers finds the transactions to fetch from partitions that may have lost nothing. If a loss takes the marker of a
 // transaction, only its markers in other partitions show that it was committed, and that the export must save it.
+// If it takes a pipeline's input or commits, only the transactions in its output show what that has written for them.
 type Markers struct {
 	cutsMs []int64
 	logs   []Request // each has the offsets whose transactions a bundle does not list
@@ -46,16 +47,19 @@ func (m *Markers) Requests() (list []Request) {
 	return list
 }
 
-// TransactionsCutAt returns a time before each loss that may have separated records of the leader from their marker.
+// TransactionsCutAt returns, for each loss, the time from which it may have affected transactions. That is before the
+// loss if it may have separated records of the leader from their marker.
 func TransactionsCutAt(p *incident.Partition) (timesMs []int64) {
 	c := transactionalLeader(p)
-	if c == nil || p.PendingCrash() != nil {
-		return nil
-	}
+	mayHide := c != nil && p.PendingCrash() == nil
 	for _, l := range p.Losses {
-		if l.From != nil && l.Cause != incident.CauseRecordLoss && mayHideRecords(c.Log, *l.From) {
+		switch {
+		case l.From == nil || l.Cause == incident.CauseRecordLoss:
+		case mayHide && mayHideRecords(c.Log, *l.From):
 			before, _ := c.Log.TimesAround(*l.From)
 			timesMs = append(timesMs, before)
+		case l.Counts() && l.FirstMs > 0:
+			timesMs = append(timesMs, l.FirstMs)
 		}
 	}
 	return timesMs

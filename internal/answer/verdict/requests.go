@@ -148,7 +148,7 @@ func findVisits(p *incident.Partition, f *incident.Facts) {
 	}
 }
 
-// VisitsForMarkers returns the brokers whose logs may show the outcome of a transaction that a loss has cut.
+// VisitsForMarkers returns the brokers whose logs may have older transactions that a loss has affected.
 func (c *Case) VisitsForMarkers() []incident.BrokerRef {
 	if !c.needsMarkers {
 		return nil
