@@ -63,7 +63,7 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 	for i, w := range copywindow.Find(nodes, cl.State) {
 		b := cl.Brokers[i]
 		w.Times = nodes[i].Times
-		w = withStatements(w, b, inc.Options)
+		w = withStatements(w, cl, b, inc.Options)
 		cl.Disks[b].Window, cl.Disks[b].Newest = w, w.Times.Newest
 		if w.Hot() {
 			inc.HotCopies = append(inc.HotCopies, model.HotCopy{Broker: cl.BrokerRefs[b], FromMs: w.FromMs, ToMs: w.ToMs, Why: w.Why, Proved: w.State == copywindow.Running})
@@ -72,11 +72,17 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 }
 
 // withStatements lets what the operator has stated win over the files. Only a lock that is held right now wins over that.
-func withStatements(w copywindow.Window, b *logdir.Broker, o *model.Options) copywindow.Window {
+func withStatements(w copywindow.Window, cl *model.Cluster, b *logdir.Broker, o *model.Options) copywindow.Window {
 	named := func(ids []int32) bool { return b.IDKnown && slices.Contains(ids, b.ID) }
 	proved := w.State == copywindow.Running || copywindow.SeenRunning(b)
 	switch {
 	case slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live }):
+		// Until it gets new records, a broker's files look as they did before its start.
+		serves := b.IDKnown && model.IsRunning(cl, b.ID) && !w.LostPower
+		if serves && w.State == copywindow.Stopped {
+			newest := w.Times.Newest.UnixMilli()
+			w = copywindow.Window{State: copywindow.Consistent, FromMs: newest, ToMs: newest, Times: w.Times}
+		}
 		w.Confirmed = w.State != copywindow.Stopped
 	case named(o.Running) && w.State == copywindow.Consistent:
 		w.Confirmed = true

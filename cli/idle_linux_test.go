@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"kafsck/internal/testing/fixture"
+)
+
+func TestAnIdleBrokerThatHoldsItsLockIsNotStartedAgain(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "idle-restart/running")
+	isHeldBack := func() bool {
+		_, out, _ := kafsck("--json", "--topic", "orders", dir)
+		return slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
+			return s.Kind == "keep-stopped" && slices.Contains(s.Brokers, 3)
+		})
+	}
+	if !isHeldBack() {
+		t.Fatal("the files alone show that broker 3 runs")
+	}
+	for _, broker := range []string{"broker-3", "broker-6", "broker-8"} {
+		lock := sure(os.Create(filepath.Join(dir, broker, ".lock")))
+		defer lock.Close()
+		if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if isHeldBack() {
+		t.Error("broker 3 counts as stopped although it holds its lock")
+	}
+}
