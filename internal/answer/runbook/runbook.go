@@ -229,8 +229,10 @@ func (r *runbook) isIncident() bool {
 
 // waitsForStart reports whether a broker is down although the steps of an open incident have begun.
 func (r *runbook) waitsForStart() bool {
-	isDown := len(r.Down) > 0 || len(r.Exports) > 0 && len(r.restart.Stopped) > 0
-	return r.Folder != nil && isDown && !r.Case.Closing.Closed
+	if r.Folder == nil || r.Case.Closing.Closed {
+		return false
+	}
+	return len(r.Down) > 0 || len(r.restart.Stopped) > 0 && (len(r.Exports) > 0 || r.Folder.IsAnyDown)
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.

@@ -104,3 +104,20 @@ func TestARepairIsPromisedOnlyIfAReplicaCanBeExtended(t *testing.T) {
 		return list[slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == steps.Repair })].Title
 	})
 }
+
+func TestAnOpenIncidentIsNotClosedWhileABrokerIsDown(t *testing.T) {
+	inc := scenario.Open(t, `
+		create 1,2
+		stop 2 ; change isr=1
+		replica 1 e0:0..10
+		replica 2 e0:0..10 ; clean`, incident.Options{})
+	c := verdict.Begin(inc, nil, finding.Warning)
+	c.Add(scenario.Partition(t, inc))
+	c.Closing = new(verdict.Closing)
+	commands := runbook.Commands{Again: runbook.OnPaths("f")}
+	commands.Folder = &runbook.Folder{Path: "f", KeepLimit: -1, IsAnyDown: true}
+	list := runbook.Steps(runbook.StateOf(inc, c, commands))
+	if !slices.Equal(list.Brokers(steps.Start), []int32{2}) || !runbook.IsOpen(list) {
+		t.Errorf("the steps are %v", list)
+	}
+}
