@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"kafsck/cli/internal/repairrun"
+	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/repair"
 )
@@ -206,4 +207,20 @@ func TestRecordsAreSavedAgainIfARepairRevealsACrash(t *testing.T) {
 	if !strings.Contains(out, "--saved lost-2.jsonl") || !strings.Contains(out, "kafsck-restore lost.jsonl") {
 		t.Errorf("the steps do not go on with both exports: %v", printedSteps(t, out))
 	}
+}
+
+func TestAnOnlyNodeWithoutMetadataIsLedToTheirRebuild(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "single-node/healthy/data")
+	if err := os.RemoveAll(filepath.Join(dir, "__cluster_metadata-0")); err != nil {
+		t.Fatal(err)
+	}
+	folder := filepath.Join(t.TempDir(), "incident-1")
+	_, out, _ := kafsck("--json", "--keep", folder, dir)
+	for _, step := range printedSteps(t, out) {
+		if len(step.Instead) > 0 && strings.Contains(step.Instead[0].Command, "--rebuild-metadata") {
+			return
+		}
+	}
+	t.Errorf("no step offers the rebuild:\n%s", out)
 }
