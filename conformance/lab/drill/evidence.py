@@ -76,6 +76,15 @@ class Evidence:
             # A running broker removes files meanwhile, and a disk may be failing. kafsck has to cope with what arrives.
             self.lab.say(*command[:2], n, subprocess.run(command, capture_output=True, text=True, check=False).stderr[-300:])
 
+    def drop_bundles(self, node: str) -> None:
+        """Make room for a replacement. An incident's evidence must stay as it is, so the other bundles go into a new folder."""
+        if self.incident:
+            earlier = self.desk / self.folder
+            self.folder = f"{self.incident}/evidence-{self.rounds() + 1}"
+            shutil.copytree(earlier, self.desk / self.folder, ignore=shutil.ignore_patterns("*.json"))
+        for bundle in (self.desk / self.folder).glob(f"{node}.*"):
+            bundle.unlink()
+
     def copy_logs(self) -> None:
         (self.desk / LOGS).mkdir(exist_ok=True)
         for n in filter(self.lab.has_disk, self.lab.brokers):

@@ -333,10 +333,12 @@ class Operator:
                 raise Wrong(f"it failed on broker {host}: {step.command}")
 
     def bring_back(self, step: Step) -> None:
-        """Put a new bundle beside the others, and a rescued copy in the place of its log directory."""
+        """Put a new bundle beside the others or in the place of its node's, and a rescued copy in the place of its log directory."""
         folder = self.folder_on(step.host)
         for bundle in folder.glob("*.kafsck") if self.evidence.folder else []:
             name = bundle.name.replace("NEW", self.lab.copy_name(step.host or 0))
+            if name.endswith(".new.kafsck"):
+                self.evidence.drop_bundles(name.partition(".")[0])
             bundle.replace(self.desk / self.evidence.folder / name)
         if (folder / "NEW-DIR").exists() and self.lab.failing_dir:  # a repeated step finds the disk replaced
             self.lab.replace_failing_dir(folder / "NEW-DIR")
