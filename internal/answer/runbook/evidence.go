@@ -165,6 +165,14 @@ func (r *runbook) rebuild(condition, text string) (list []steps.Alternative) {
 	return append(list, steps.Alternative{Text: condition + ", " + text + ":", Command: r.Again("repair", flags...)})
 }
 
+// rebuildOnlyNode returns the way to new metadata for a KRaft broker without any. No file shows whether it has peers.
+func (r *runbook) rebuildOnlyNode() []steps.Alternative {
+	if !r.Metadata.Absent || !r.Metadata.Complete {
+		return nil
+	}
+	return r.rebuild("If this is the only node, and it has lost __cluster_metadata-0", "rebuild that. ID is its node.id")[:1]
+}
+
 // waitsForEvidence reports whether an earlier step has asked for an input that may change what a start loses.
 func (r *runbook) waitsForEvidence() bool { return r.list.Has(steps.AddInput) }
 
@@ -286,9 +294,7 @@ func (r *runbook) addLateEvidence() (ends bool) {
 		return true
 	case !asked && c.NotCompared():
 		s := r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
-		if r.Metadata.Absent && r.Metadata.Complete { // no file shows that there is no other node
-			s.Instead = r.rebuild("If this is the only node, and it has lost __cluster_metadata-0", "rebuild that. ID is its node.id")[:1]
-		}
+		s.Instead = r.rebuildOnlyNode()
 	case inexact && !r.ServerLogs:
 		r.add(steps.AddInput, "add the server logs", nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more.").
 			Command = r.Again("", "--server-log", "LOGS")

@@ -45,8 +45,9 @@ type Folder struct {
 	ClosedOn []string
 	// Stated are the operator's answers that are in force, as the words of a command line.
 	Stated []string
-	// IsAnyDown is set if the operator, or both its files and the metadata, say that a broker is not running.
-	IsAnyDown bool
+	// IsStillDown is set if the evidence has been renewed, and a broker is not running by its files and the metadata, or by
+	// the operator's word.
+	IsStillDown bool
 	// Started is set if a restore has run since the inputs were taken, so that they no longer show who is down.
 	Started bool
 	// FromEarlier is set if this run is an export from earlier evidence; see EvidenceToExport.

@@ -232,7 +232,7 @@ func (r *runbook) waitsForStart() bool {
 	if r.Folder == nil || r.Case.Closing.Closed {
 		return false
 	}
-	return len(r.Down) > 0 || len(r.restart.Stopped) > 0 && (len(r.Exports) > 0 || r.Folder.IsAnyDown)
+	return len(r.Down) > 0 || len(r.restart.Stopped) > 0 && (len(r.Exports) > 0 || r.Folder.IsStillDown)
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.

@@ -115,7 +115,7 @@ func TestAnOpenIncidentIsNotClosedWhileABrokerIsDown(t *testing.T) {
 	c.Add(scenario.Partition(t, inc))
 	c.Closing = new(verdict.Closing)
 	commands := runbook.Commands{Again: runbook.OnPaths("f")}
-	commands.Folder = &runbook.Folder{Path: "f", KeepLimit: -1, IsAnyDown: true}
+	commands.Folder = &runbook.Folder{Path: "f", KeepLimit: -1, IsStillDown: true}
 	list := runbook.Steps(runbook.StateOf(inc, c, commands))
 	if !slices.Equal(list.Brokers(steps.Start), []int32{2}) || !runbook.IsOpen(list) {
 		t.Errorf("the steps are %v", list)

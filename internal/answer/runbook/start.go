@@ -85,7 +85,8 @@ func (r *runbook) forbidsStart() bool {
 	case len(x.Unchecked) > 0:
 		r.addDisks(verdict.BrokerRefs(x.Unchecked...), words.Plural(len(x.Unchecked), "decides", "decide")+" what the start truncates")
 	case r.Case.NotCompared() && r.Case.Seen.WithoutMetadata:
-		r.add(steps.AddInput, "add the other nodes", nil, "Before the start, add the log directories or bundles of the other brokers, and those of the controllers or ZooKeeper, and run this again. They decide what the start truncates.")
+		r.add(steps.AddInput, "add the other nodes", nil, "Before the start, add the log directories or bundles of the other brokers, and those of the controllers or ZooKeeper, and run this again. They decide what the start truncates.").
+			Instead = r.rebuildOnlyNode()
 	case r.addMetadata():
 	case !x.HasQuorumWithout(func(int32) bool { return false }):
 		r.add(steps.AddInput, "add the metadata", nil, "Most of the controllers are dead. Run this again on the nodes of this cluster alone, with their metadata logs.")
