@@ -27,6 +27,7 @@ type closingLine struct {
 	NotVerified      []notVerifiedLine `json:"notVerified"`
 	TopicsDeleted    []string          `json:"topicsDeleted"`
 	Doubts           []receipt.Doubt   `json:"doubts,omitempty"`
+	MayHaveLostMore  bool              `json:"mayHaveLostMore,omitempty"`
 }
 
 type notVerifiedLine struct {
@@ -61,7 +62,7 @@ func (j *JSON) closing(x *verdict.Closing) {
 	n := r.Fates
 	line := closingLine{"closing", !r.Fails() && !r.Incomplete() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
 		0, totalsLineOf(x.Permanent.Totals()), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open),
-		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts()}
+		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless}
 	for _, doubt := range closing.Doubts {
 		for _, topic := range slices.Sorted(maps.Keys(r.Unverified[doubt])) {
 			line.NotVerified = append(line.NotVerified, notVerifiedLine{doubt, topic, r.Unverified[doubt][topic]})

@@ -1,6 +1,6 @@
 """Run the drill for some seeds, one after the other, and print the draw and the result of each.
 
-Even seeds run kafsck with tiny thresholds. DOUBT means closed with a stated doubt about the copier.
+Even seeds run kafsck with tiny thresholds. DOUBT means closed with a stated doubt.
 The exit code has bit 1 for a wrong result, SILENT or LOUD, and bit 2 for a LAB FAILED. The directory of a run that did not pass is kept.
 """
 

@@ -79,7 +79,7 @@ class Judge:
         self.held = {row["id"] for row in written(self.disks) if "id" in row}
         self.counts = Counts(self.disks, faults.damaged, load.acks.rows()[: self.acks_before], self.received_before, faults.began_ms)
         self.first_verdict: list[Row] = []
-        self.doubted = False  # the restore has stated a doubt about the copier
+        self.doubted = False  # a doubt was stated about the copier, or about records that left no trace
         self.objections: list[str] = []
         self.figures: dict[str, int] = {}
 
@@ -249,7 +249,7 @@ class Judge:
             operator.execute(f"kafsck report {folder} --out judged.md")
             text = (operator.desk / "judged.md").read_text()
             self.objections += self.counts.postmortem(text, closings[-1], final, read_rows(self.out / "last.jsonl"))
-            if self.doubted and "gaps or duplicates" not in text:
+            if stated_doubt(COPIER, operator.desk) and "gaps or duplicates" not in text:
                 self.objections.append("the postmortem lacks the doubt about the copier")
 
     def check_settings(self, operator: Operator) -> None:
@@ -301,7 +301,13 @@ class Judge:
             """Of a record that a disk held without its commit, only the marker is lost, which came after it."""
             return any(row["offset"] < end and (start <= row["offset"] or row["id"] in without_commit) for start, end in ranges[partition_of(row)])
 
-        self.object("lost records are in no reported range", (place(row) for row in gone if not is_reported(row)))
+        unreported = [row for row in gone if not is_reported(row)]
+        # With the metadata, the only trace of an election or a crash can be gone. The closing check must then say that it cannot know.
+        warned = any(line["type"] == "closing" and line.get("mayHaveLostMore") for line in operator.seen)
+        if unreported and warned and "metadata" in self.draw.faults:
+            self.doubted = True
+            unreported = [row for row in unreported if row["id"] in self.held]
+        self.object("lost records are in no reported range", map(place, unreported))
         self.figures |= {"on-no-disk": sum(row["id"] not in self.held for row in gone), "commit-on-no-disk": len(without_commit)}
         last = next((line for line in lines if line["type"] == "verdict"), {"class": "missing", "headline": output[-200:]})
         may_say = ("ok", "warning", "undetermined", *(("lost", "maybe-lost") if gone and not known else ()))

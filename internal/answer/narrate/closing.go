@@ -107,8 +107,8 @@ func ClosingLines(x *verdict.Closing) (out Lines) {
 	}
 	add("not compared", words.Some(r.Unchecked, shownTopics))
 	if gone := x.Permanent.Totals(); IsCertain(gone) {
-		add("lost for good", gone.Phrase()+", which no disk had")
-	} else if gone.Partitions > 0 || x.Permanent.Crashed {
+		add("lost for good", gone.Phrase()+", which no disk had"+words.When(x.Permanent.Traceless, "; others may have left no trace"))
+	} else if gone.Partitions > 0 || x.Permanent.Traceless {
 		add("not known", "whether records are lost that no disk had")
 	}
 	if len(r.Vanished) > 0 {

@@ -18,8 +18,9 @@ import (
 type Permanent struct {
 	// Known has the receipts. It may be nil.
 	Known *incident.KnownList
-	// Crashed is set if a crash may have lost records without a trace.
-	Crashed    bool
+	// Traceless is set if records may have been lost without a trace: in a crash, or in an election that only the lost
+	// metadata showed.
+	Traceless  bool
 	partitions map[[2]string]*permanentLosses
 }
 
@@ -34,7 +35,8 @@ type permanentLosses struct {
 
 // Add adds a partition of the next evidence.
 func (x *Permanent) Add(p *incident.Partition) {
-	x.Crashed = x.Crashed || p.OpenCrash() != nil
+	hidesElections := p.Cluster.State == nil && len(p.Live()) > 1
+	x.Traceless = x.Traceless || p.OpenCrash() != nil || hidesElections
 	own := x.of(p)
 	held, traces := ownLosses(p)
 	intact := keep.Holding{}

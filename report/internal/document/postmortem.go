@@ -103,7 +103,8 @@ func (r *Recovery) lostForGood() verdict.Totals {
 
 // mayHaveLost reports whether the evidence leaves a loss possible.
 func (d *Document) mayHaveLost() bool {
-	return d.hadCrash() || d.Recovery.Gone.Partitions > 0 || len(d.Recovery.Vanished) > 0
+	isUnknown := d.hadCrash() || d.Recovery.Traceless
+	return isUnknown || d.Recovery.Gone.Partitions > 0 || len(d.Recovery.Vanished) > 0
 }
 
 func (d *Document) hadCrash() bool { return d.view.Verdict.Crashes.Open() || d.later.Crashes.Open() }
