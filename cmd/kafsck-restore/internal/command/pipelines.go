@@ -20,12 +20,12 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	case len(p.Held) > 0 && p.ReadOn:
 		return " It has read on since the loss. Either it goes back and writes all that output twice, or the gaps remain."
 	case len(p.Held) > 0:
-		text = fmt.Sprintf(" %s: either up to %s of its output are written twice, or %s stay out.", held, records(p.AtStake+p.Twice), records(p.Declined))
+		text = fmt.Sprintf(" %s: either up to %s of its output are written twice, or %s not restored.", held, records(p.AtStake+p.Twice), declinedText(p))
 		return text + words.If(p.Running, " If it has only just resumed, a later run may see that it writes the lost output again, and need no choice.", "")
 	case s.restore.Duplicates == restore.AllowDuplicates:
 		twice += p.AtStake
 	case p.Declined > 0:
-		text = " " + words.Count(p.Declined, "record is", "records are") + " left out to avoid duplicates; only the export has them."
+		text = " " + declinedText(p) + " left out to avoid duplicates; only the export has them."
 	}
 	if p.Reproduced > 0 {
 		text += " " + words.Count(p.Reproduced, "record", "records") + " of its output " + words.Plural(p.Reproduced, "is", "are") + " not sent, because it writes them again from its input."
@@ -38,6 +38,11 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 		text += " Up to " + records(twice) + " of its output will exist twice."
 	}
 	return text
+}
+
+// declinedText names the topics, because records of a pipeline's input leave no gap in its output.
+func declinedText(p *restore.Pipeline) string {
+	return records(p.Declined) + words.Prefixed(" of ", words.Some(p.DeclinedIn, 5)) + words.Plural(p.Declined, " is", " are")
 }
 
 // doubtText words a doubt, which may be nil.

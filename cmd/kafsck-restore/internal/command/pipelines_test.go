@@ -61,6 +61,26 @@ func TestAnUndecidedPipelineGetsItsNumberOfDuplicates(t *testing.T) {
 	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "It processes up to 2 records twice")
 }
 
+func TestAGroupDoesNotMissDeclinedRecordsThatItHadRead(t *testing.T) {
+	for readTo, missed := range map[int64]string{2: "up to 2 records", 3: "up to 1 record", 4: "no record"} {
+		t.Run(missed, func(t *testing.T) {
+			m := newMock(t)
+			m.topic("orders")
+			m.topic("mirror")
+			survived := copies(2, 4, 0)
+			survived.Writes[0].Visible = 2
+			orders := m.lose("orders", "a=1", "b=1")
+			readers := strings.Replace(readersLine(orders, readTo, "billing"), `"groups"`, `"ranges":[{"from":2,"to":4,"saved":"all"}],"groups"`, 1)
+			m.save(orders, m.copierLine(groupreset.Pipeline{Transactions: []groupreset.Transaction{survived}}), readers)
+			m.commit("copier", fork)
+			m.commit("billing", fork)
+			requireText(t, m.run(0), "or 2 records of orders are not restored")
+			_, billing, _ := strings.Cut(m.run(0, "--duplicates", "avoid"), "billing:")
+			requireText(t, billing, "misses "+missed)
+		})
+	}
+}
+
 func TestAPipelineGetsOnlyWhatItDoesNotWriteAgain(t *testing.T) {
 	survived := copies(2, 3, 0)
 	survived.Writes[0].Visible = 1

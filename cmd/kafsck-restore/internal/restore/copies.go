@@ -30,6 +30,18 @@ func (p *Partition) countCopies() (n int64) {
 	return n
 }
 
+// declinedOffsets returns the old offsets of the records that are left out by the operator's choice, in order.
+func (p *Partition) declinedOffsets() (offsets []int64) {
+	for i := 0; p.records != nil && i < p.records.Len(); i++ {
+		if outcome, _ := p.records.Outcome(i); outcome == receipt.Declined {
+			old, _ := p.records.Old(i)
+			offsets = append(offsets, old)
+		}
+	}
+	slices.Sort(offsets)
+	return offsets
+}
+
 // copiesFrom counts the restored records that a live log has from an offset on.
 func (r *Restore) copiesFrom(at cluster.Place, offset int64) (n int64) {
 	for _, t := range r.Topics {

@@ -212,7 +212,7 @@ func (r *Restore) countLosses(ctx context.Context, groups []*Group) {
 	}
 	for p := range r.All() {
 		copies := p.countCopies()
-		declined := p.Outcomes()[receipt.Declined]
+		declined := p.declinedOffsets()
 		for _, g := range byTopic[p.Lost.Topic] {
 			g.countLoss(p, copies, declined)
 		}
@@ -220,10 +220,15 @@ func (r *Restore) countLosses(ctx context.Context, groups []*Group) {
 }
 
 // countLoss adds what the group gets twice or not at all in one of its partitions.
-func (g *Group) countLoss(p *Partition, copies, declined int64) {
+func (g *Group) countLoss(p *Partition, copies int64, declined []int64) {
 	g.copies += copies
+	readTo := cmp.Or(p.Lost.Reader(g.ID), &groupreset.Reader{}).ReadTo
 	if g.Streams == nil && g.Pipeline == nil { // those have their own account of declined records
-		g.Missed += declined
+		read, _ := slices.BinarySearch(declined, readTo)
+		if p.Lost.TopicGone() { // its records may be from several histories
+			read = 0
+		}
+		g.Missed += int64(len(declined) - read)
 	}
 	if d := p.Lost.Described; d != nil {
 		g.Gone = g.Gone || len(d.Crashes) > 0
@@ -232,7 +237,6 @@ func (g *Group) countLoss(p *Partition, copies, declined int64) {
 	for _, d := range p.resetsOf(g.ID) {
 		g.Missed += d.Declined
 	}
-	readTo := cmp.Or(p.Lost.Reader(g.ID), &groupreset.Reader{}).ReadTo
 	for _, l := range p.Lost.Ranges() {
 		switch {
 		case l.Saved == receipt.SavedAll:

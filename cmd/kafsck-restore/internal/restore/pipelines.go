@@ -7,6 +7,7 @@ import (
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -30,8 +31,8 @@ type Pipeline struct {
 	// Twice is the maximum number of output records that end up duplicated. Under AllowDuplicates, up to AtStake more
 	// may be duplicated. Under AvoidDuplicates, Declined records are left out instead.
 	Twice, AtStake, Declined int64
-	// Held are the topics that wait for a Choice.
-	Held []string
+	// Held are the topics that wait for a Choice, and DeclinedIn those of the Declined records.
+	Held, DeclinedIn []string
 	// Running means that the group has members.
 	Running bool
 	// ReadOn means that a rewind would also repeat all that the group has read since, and so needs a Choice.
@@ -161,6 +162,9 @@ func (x *Pipeline) plan(ctx context.Context) error {
 		x.Twice += n
 	}
 	x.Declined = int64(len(declined))
+	for _, r := range declined {
+		x.DeclinedIn = lists.AppendNew(x.DeclinedIn, r.partition.Lost.Topic)
+	}
 	switch {
 	case conflict && x.run.Duplicates == "":
 		x.Held = x.topics(!x.ReadOn) // a rewind needs the choice even if nothing is to be sent
