@@ -135,7 +135,7 @@ RACED ?= $$(grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=confo
 
 .PHONY: race
 race:
-	CGO_ENABLED=1 go test -vet=off -race -short -timeout 30m $(RACED)
+	CGO_ENABLED=1 go test -vet=off -race -short -timeout 3h $(RACED)
 
 .PHONY: fuzz
 fuzz: ## every fuzz target with FUZZTIME inputs

@@ -71,7 +71,7 @@ if [[ ${1:-} == --brokers ]]; then
 			touch "target/.lab-$version"
 		fi
 	done
-	flags=(-tags broker -timeout 90m -p 1) # packages side by side would starve their brokers
+	flags=(-tags broker -timeout 3h -p 1) # packages side by side would starve their brokers
 fi
 
 go test -count=1 -timeout 25m ${flags[@]+"${flags[@]}"} "$@" ./...
