@@ -189,6 +189,10 @@ func readJournals(named backup) (first *journal, list []*journal, err error) {
 			list = append(list, j)
 		}
 	}
+	// The directories may not be locked yet, so another undo can have removed the journal in the meantime.
+	if _, err := os.Stat(named.file(journalName)); err != nil {
+		return nil, nil, err
+	}
 	if !found {
 		return nil, nil, refused("%s was moved or copied. Its journal is for %s, with the originals in %s. Move both back there, then undo again; nothing was changed", first.dir, first.Root, strings.Join(words.Each(first.All), ", "))
 	}
