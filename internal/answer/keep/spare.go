@@ -134,7 +134,9 @@ func ToCollect(ctx context.Context, p *incident.Partition, limit int64) []Piece 
 	var starts []Piece
 	for _, x := range list {
 		// The export of a deleted topic whose replicas had diverged reads each history from its start.
-		if first := x.Copy.Log.Segments[0].BaseOffset; p.Removal != "" && first < x.From {
+		first := x.Copy.Log.Segments[0].BaseOffset
+		isListed := slices.ContainsFunc(list, func(y Piece) bool { return y.Copy == x.Copy && y.From <= first && y.To >= x.From })
+		if p.Removal != "" && first < x.From && !isListed {
 			starts = append(starts, Piece{Span: replica.Span{From: first, To: x.From}, Copy: x.Copy})
 		}
 	}

@@ -113,7 +113,7 @@ func TestToCollect(t *testing.T) {
 		{"After a crash, an open transaction is collected although all replicas have it",
 			"create 1,2 ; replica 1 e0:0..3" + transaction + " ; replica 2 e0:0..3" + transaction, "1 e0:3..5"},
 		{"Each history of a deleted topic is collected from its start",
-			"create 1,2 \n fence 1 ; leader 2 isr=2 ; replica 1 e0:0..10 ; replica 2 e0:0..5 e1:5..7 \n delete", "2 e0:0..5, 2 e1:5..7, 1 e0:5..10, 2 e0:0..5, 1 e0:0..5"},
+			"create 1,2 \n fence 1 ; leader 2 isr=2 ; replica 1 e0:0..10 ; replica 2 e0:0..5 e1:5..7 \n delete", "2 e0:0..5, 2 e1:5..7, 1 e0:5..10, 1 e0:0..5"},
 	}.Check(t, incident.Options{Stopped: true, Hanging: true}, func(p *incident.Partition) string {
 		return describe(keep.ToCollect(t.Context(), p, limit))
 	})
