@@ -250,6 +250,28 @@ func TestWhatIsAtRiskBeforeTheStart(t *testing.T) {
 	})
 }
 
+func TestWhereTheLogEndedAtACrash(t *testing.T) {
+	const (
+		electedUncleanly = `
+			create 1,2,3
+			change isr=1 ; fence 1 ; leader 2 isr=2 ; fence 2 ; leader none
+			replica 1 e0:0..10
+		`
+		notKnown = -1
+	)
+	scenario.Rules[int64]{
+		{"The longest log shows it", bothDown + "replica 1 e0:0..6 ; replica 2 e0:0..10", 10},
+		{"An older history does not show where an uncleanly elected leader wrote", electedUncleanly + "--dead 2", notKnown},
+		{"The disk of that leader does", electedUncleanly + "replica 2 e0:0..5 e1:5..12", 12},
+		{"So does a replica that has followed it", electedUncleanly + "replica 3 e0:0..5 e1:5..12 ; --dead 2", 12},
+	}.Check(t, incident.Options{}, func(p *incident.Partition) int64 {
+		if end := p.PendingCrash().End; end != nil {
+			return *end
+		}
+		return notKnown
+	})
+}
+
 func TestWhatSettlesACrash(t *testing.T) {
 	// The logs ended at offset 10 after the crash, and have grown since.
 	const grown = `

@@ -91,6 +91,9 @@ func (j judge) expired(c *model.Crash) bool {
 // survivingEnd returns the end of the log that the crash left.
 func (j judge) survivingEnd(c *model.Crash) (offset int64, known bool) {
 	if c.Pending {
+		if j.lacksElectedHistory() {
+			return 0, false
+		}
 		for _, live := range j.ReadableLive() {
 			offset, known = max(offset, live.Log.LogEndOffset), true
 		}
@@ -106,6 +109,19 @@ func (j judge) survivingEnd(c *model.Crash) (offset int64, known bool) {
 		return 0, false
 	}
 	return model.StartOrLogEnd(leader, c.LeaderEpoch), true
+}
+
+// lacksElectedHistory reports whether no readable replica has followed the last unclean election. That leader wrote from
+// an unknown offset on, so the ends of the other logs do not show where its records lay.
+func (j judge) lacksElectedHistory() bool {
+	for _, elected := range slices.Backward(j.Changes) {
+		if elected.Unclean {
+			return !slices.ContainsFunc(j.ReadableLive(), func(c *model.Copy) bool {
+				return c.Broker.Is(elected.Leader) || c.Log.LatestEpoch() >= elected.LeaderEpoch
+			})
+		}
+	}
+	return false
 }
 
 // acksCover reports whether the producers were logging acknowledgements for the partition when it crashed. If so, every

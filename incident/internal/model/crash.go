@@ -74,7 +74,8 @@ type Crash struct {
 	// before the crash and kept its leader epoch, because the controller never replaced it.
 	Resumed, InPlace bool
 	// End is the log end offset after the crash. It comes from the longest replica while the crash is Pending, and from
-	// the new leader afterwards. It is nil if that replica is not among the inputs.
+	// the new leader afterwards. It is nil if that replica is not among the inputs, or if none of them has the history of
+	// an uncleanly elected leader.
 	End *int64
 	// Single is set if the partition has only one replica. Such a partition is not expected to survive a crash
 	// without loss.

@@ -44,10 +44,23 @@ func findPeriods(p *incident.Partition, f *incident.Facts) {
 	if earliest != nil && earliest.From != nil {
 		f.Held = f.Held.With(incident.Period{FromMs: firstTime(p, earliest)})
 	}
-	if crash := p.OpenCrash(); crash != nil && crash.End != nil && crash.TimeMs > 0 {
-		f.Unflushed = periodFrom(p, *crash.End, latestTime(crash))
-		f.Unflushed.FromMs = max(f.Unflushed.FromMs, crash.FirstMs()-unflushedMs)
+	if crash := p.OpenCrash(); crash != nil && crash.TimeMs > 0 {
+		f.Unflushed = unflushed(p, crash)
 	}
+}
+
+// unflushed returns when the records were written that a crash may have lost without a trace.
+func unflushed(p *incident.Partition, crash *incident.Crash) (period incident.Period) {
+	switch {
+	case crash.End != nil:
+		period = periodFrom(p, *crash.End, latestTime(crash))
+	case crash.Pending:
+		period.ToMs = latestTime(crash)
+	default:
+		return period
+	}
+	period.FromMs = max(period.FromMs, crash.FirstMs()-unflushedMs)
+	return period
 }
 
 func crashedSince(p *incident.Partition, e *incident.Election) bool {
