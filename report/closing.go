@@ -28,6 +28,7 @@ type closingLine struct {
 	TopicsDeleted    []string          `json:"topicsDeleted"`
 	Doubts           []receipt.Doubt   `json:"doubts,omitempty"`
 	MayHaveLostMore  bool              `json:"mayHaveLostMore,omitempty"`
+	MayHaveRepeated  bool              `json:"mayHaveRepeated,omitempty"`
 }
 
 type notVerifiedLine struct {
@@ -62,7 +63,7 @@ func (j *JSON) closing(x *verdict.Closing) {
 	n := r.Fates
 	line := closingLine{"closing", !r.Fails() && !r.Incomplete() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
 		0, totalsLineOf(x.Permanent.Totals()), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open),
-		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless}
+		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless, x.Permanent.HidesElections}
 	for _, doubt := range closing.Doubts {
 		for _, topic := range slices.Sorted(maps.Keys(r.Unverified[doubt])) {
 			line.NotVerified = append(line.NotVerified, notVerifiedLine{doubt, topic, r.Unverified[doubt][topic]})

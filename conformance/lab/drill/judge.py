@@ -68,6 +68,12 @@ def open_copies(disks: list[Row]) -> set[str]:
     return {name for (name, _), markers in ends.items() if "ABORT" in markers and len(markers) > 1}
 
 
+def copied_twice(disks: list[Row]) -> set[str]:
+    """Return the records that one disk has twice in mirror."""
+    times = Counter((row["node"], row["id"]) for row in disks if row["partition"].startswith("mirror-") and "id" in row)
+    return {name for (_, name), count in times.items() if count > 1}
+
+
 class Judge:
     def __init__(self, lab: Cluster, load: Load, faults: Faults, out: Path, settings: dict[str, str]) -> None:
         """Note what the disks hold just before kafsck first runs. settings are those from before the faults."""
@@ -234,8 +240,17 @@ class Judge:
             twice = [name for name in twice if name in outside]
         self.object("orders were not copied", map(place, missing))
         stated = stated_duplicates(COPIER, operator.restores, operator.seen)
+        if len(twice) > stated and self.is_called_not_known(operator, "mayHaveRepeated"):
+            earlier = copied_twice(self.disks)
+            twice = [name for name in twice if name not in earlier]
+            self.doubted = True
         if len(twice) > stated:
             self.object(f"orders were copied twice, where {stated} were stated", twice)
+
+    def is_called_not_known(self, operator: Operator, field: str) -> bool:
+        """With the metadata, the only trace of an election or a crash can be gone. The closing check must then say that it cannot know."""
+        is_hidden = "metadata" in self.draw.faults and bool({"power", "unclean", "dead"} & set(self.draw.faults))
+        return is_hidden and any(line["type"] == "closing" and line.get(field) for line in operator.seen)
 
     def check_counts(self, operator: Operator, final: list[Row]) -> None:
         """A deletion is no loss to the first verdict, and without the metadata it cannot know the leaders."""
@@ -302,9 +317,7 @@ class Judge:
             return any(row["offset"] < end and (start <= row["offset"] or row["id"] in without_commit) for start, end in ranges[partition_of(row)])
 
         unreported = [row for row in gone if not is_reported(row)]
-        # With the metadata, the only trace of an election or a crash can be gone. The closing check must then say that it cannot know.
-        warned = any(line["type"] == "closing" and line.get("mayHaveLostMore") for line in operator.seen)
-        if unreported and warned and "metadata" in self.draw.faults:
+        if unreported and self.is_called_not_known(operator, "mayHaveLostMore"):
             self.doubted = True
             unreported = [row for row in unreported if row["id"] in self.held]
         self.object("lost records are in no reported range", map(place, unreported))

@@ -111,6 +111,7 @@ func ClosingLines(x *verdict.Closing) (out Lines) {
 	} else if gone.Partitions > 0 || x.Permanent.Traceless {
 		add("not known", "whether records are lost that no disk had")
 	}
+	add("not known", words.When(x.Permanent.HidesElections, HiddenElection))
 	if len(r.Vanished) > 0 {
 		add("deleted", words.Named("topic", r.Vanished, shownTopics)+", whose records no evidence has")
 	}
@@ -118,6 +119,9 @@ func ClosingLines(x *verdict.Closing) (out Lines) {
 	add("from now on", words.If(x.Closed, "kafsck report on this folder writes the postmortem, and --known with it keeps these losses out of later runs", ""))
 	return out
 }
+
+// HiddenElection is what stays unknown about applications if the metadata were lost.
+const HiddenElection = "whether applications have processed records twice after an election that only the missing metadata showed"
 
 // IsCertain reports whether some records are known to be missing, as opposed to an event that may have lost some.
 func IsCertain(t verdict.Totals) bool { return t.Committed.Ranges > 0 || t.Lost().Records > 0 }

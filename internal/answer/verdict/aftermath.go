@@ -32,8 +32,8 @@ type Aftermath struct {
 	// Gone totals the records that neither a disk nor an export had, and GoneByTopic splits it.
 	Gone        Totals
 	GoneByTopic map[string]Totals
-	// Traceless is that of Permanent.
-	Traceless bool
+	// Traceless and HidesElections are those of Permanent.
+	Traceless, HidesElections bool
 	// Fates are those of the other records, and FatesByTopic splits them.
 	Fates        Fates
 	FatesByTopic map[string]Fates
@@ -84,6 +84,7 @@ func NewAftermath(gone *Permanent, check *closing.Result) *Aftermath {
 	}
 	a.Doubts = gone.Doubts()
 	a.Traceless = gone.Traceless
+	a.HidesElections = gone.HidesElections
 	a.Sent = a.Fates[closing.Restored]
 	a.Unverified = map[closing.Doubt]map[string]int64{closing.NotReproduced: {}}
 	for topic, fates := range a.FatesByTopic {

@@ -20,8 +20,11 @@ type Permanent struct {
 	Known *incident.KnownList
 	// Traceless is set if records may have been lost without a trace: in a crash, or in an election that only the lost
 	// metadata showed.
-	Traceless  bool
-	partitions map[[2]string]*permanentLosses
+	Traceless bool
+	// HidesElections is set if some evidence lacks the metadata of a replicated partition. An election before it can
+	// then have taken commits back, which makes applications process records again.
+	HidesElections bool
+	partitions     map[[2]string]*permanentLosses
 }
 
 // permanentLosses are those of one partition.
@@ -35,8 +38,8 @@ type permanentLosses struct {
 
 // Add adds a partition of the next evidence.
 func (x *Permanent) Add(p *incident.Partition) {
-	hidesElections := p.Cluster.State == nil && len(p.Live()) > 1
-	x.Traceless = x.Traceless || p.OpenCrash() != nil || hidesElections
+	x.HidesElections = x.HidesElections || p.Cluster.State == nil && len(p.Live()) > 1
+	x.Traceless = x.Traceless || p.OpenCrash() != nil || x.HidesElections
 	own := x.of(p)
 	held, traces := ownLosses(p)
 	intact := keep.Holding{}

@@ -52,14 +52,15 @@ func TestWhatIsLostForGood(t *testing.T) {
 
 func TestWhenALossCanHaveLeftNoTrace(t *testing.T) {
 	const logs = "replica 1 e0:0..5 e1:5..7\nreplica 2 e0:0..5 e1:5..7\n"
-	scenario.Rules[bool]{
-		{"The metadata show a clean election", "create 1,2\nleader 2\n" + logs, false},
-		{"Without them, the election may have been unclean", logs, true},
-		{"An only replica has had no election", "replica 1 e0:0..5 e1:5..7", false},
-		{"A crash may have cut all replicas", "create 1,2\nleader 2\n" + logs + "wait\n--stopped", true},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) bool {
+	type unknown struct{ Losses, Elections bool }
+	scenario.Rules[unknown]{
+		{"The metadata show a clean election", "create 1,2\nleader 2\n" + logs, unknown{}},
+		{"Without them, the election may have been unclean", logs, unknown{Losses: true, Elections: true}},
+		{"An only replica has had no election", "replica 1 e0:0..5 e1:5..7", unknown{}},
+		{"A crash may have cut all replicas", "create 1,2\nleader 2\n" + logs + "wait\n--stopped", unknown{Losses: true}},
+	}.Check(t, incident.Options{}, func(p *incident.Partition) unknown {
 		gone := verdict.Permanent{Known: new(incident.KnownList)}
 		gone.Add(p)
-		return gone.Traceless
+		return unknown{gone.Traceless, gone.HidesElections}
 	})
 }

@@ -86,6 +86,9 @@ func (r *Recovery) unverified() (list []narrate.Headline) {
 	for _, d := range r.Doubts {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: narrate.Doubt(d)})
 	}
+	if r.HidesElections {
+		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: narrate.HiddenElection})
+	}
 	for _, text := range narrate.Unverified(r.Unverified) {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT VERIFIED", Text: text})
 	}
