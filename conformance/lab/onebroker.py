@@ -8,6 +8,7 @@ import json
 import shlex
 import subprocess
 import sys
+import time
 from pathlib import Path
 from typing import Any
 
@@ -56,6 +57,8 @@ def main(kafsck: str, libs: str, work: str, port: int, zookeeper: bool) -> None:
             Path(lab.node_dir(3), name).write_text("junk")
             lab.start(3)
             lab.until("the failure of the start", lambda: not lab.alive(3))
+            if zookeeper:  # the broker halts without closing its session, and a start fails until that has expired
+                time.sleep(ZooKeeperCluster.session_ms / 1000 + 2)
             lab.produce("t", f"meanwhile-{number}-", 50, group=5)
             desk = Path(work, f"desk-{number}")
             desk.mkdir()
