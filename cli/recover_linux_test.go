@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -63,6 +65,28 @@ func TestRecoverAfterAnElection(t *testing.T) {
 	f.hook("exit 255")
 	f.requires(f.recover(0), "is closed", "incident-2")
 	f.requires(contentOf(f.path("incident-1/postmortem.html")), "unclean-demo")
+}
+
+func TestRecoverAsksForAnotherCheckAfterALaterRestore(t *testing.T) {
+	exhaustiveInParallel(t)
+	f := afterElection(t)
+	restore := func(outcome receipt.Outcome, offsets ...receipt.Run) {
+		done := receipt.Range{Complete: true, Outcomes: map[receipt.Outcome]int64{outcome: 100}, Offsets: offsets}
+		r := sure(receipt.Read(strings.NewReader(contentOf(receiptFor(t, f.path("incident-1/evidence-1"), done)))))
+		r.WrittenMs = time.Now().UnixMilli()
+		var text strings.Builder
+		if err := r.Write(&text); err != nil {
+			t.Fatal(err)
+		}
+		write(t, f.path("incident-1/lost.jsonl.receipt"), text.String())
+	}
+	f.recover(exit.Findings)
+	f.advance("stage-c")
+	f.recover(exit.Findings)
+	restore(receipt.Declined)
+	f.requires(f.recover(0), "CLOSED", "postmortem.html")
+	restore(receipt.Restored, receipt.Run{Old: 100, New: 120, Count: 100})
+	f.requires(f.recover(exit.Findings), "NOT CLOSED", "kafsck --close incident-1", "!is closed", "!postmortem")
 }
 
 func TestRecoverLeavesAHealthyClusterAlone(t *testing.T) {

@@ -28,9 +28,7 @@ func (r *recovery) open(ctx context.Context) (isIncident bool, err error) {
 		return false, err
 	}
 	if r.isClosed() {
-		_, next := folder.Beside(filepath.Dir(r.Folder), f.ClusterID)
-		r.say("%s is closed, so no node was asked. For a new fault, name a new folder, such as %s.", r.Folder, next)
-		return true, r.judge(ctx)
+		return true, r.revisit(ctx, f)
 	}
 	if err := r.loadNodes(); err != nil {
 		return false, err
@@ -42,6 +40,20 @@ func (r *recovery) open(ctx context.Context) (isIncident bool, err error) {
 		return false, err
 	}
 	return true, r.judge(ctx, statementsFor(f, r.Stated).Words()...)
+}
+
+// revisit judges a closed folder. After a later restore, it needs another closing check, which is left to a person.
+func (r *recovery) revisit(ctx context.Context, f *folder.Folder) error {
+	if err := r.judge(ctx); err != nil {
+		return err
+	}
+	if r.todo.Has(steps.Close) {
+		r.showVerdict()
+		return &halt{bits: exit.Findings, steps: r.todo}
+	}
+	_, next := folder.Beside(filepath.Dir(r.Folder), f.ClusterID)
+	r.say("%s is closed, so no node was asked. For a new fault, name a new folder, such as %s.", r.Folder, next)
+	return nil
 }
 
 // existingFolder returns a folder without rounds if there is none yet.
