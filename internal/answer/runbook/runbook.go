@@ -232,7 +232,8 @@ func (r *runbook) waitsForStart() bool {
 	if r.Folder == nil || r.Case.Closing.Closed {
 		return false
 	}
-	return len(r.Down) > 0 || len(r.restart.Stopped) > 0 && (len(r.Exports) > 0 || r.Folder.IsStillDown)
+	hasBegun := len(r.Exports) > 0 || r.Folder.IsStillDown
+	return len(r.Down) > 0 || len(r.restart.Stopped) > 0 && hasBegun
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
