@@ -211,8 +211,8 @@ class Drill:
             figures[f"{name} twice"] = (max(twice, 0), 0 if exact else stated(line, r"[Uu]p to ([\d,]+) (?:records? twice|records? of its output will|duplicate)"))
             missed = (pages(Counter(set(readable))) - got).total()
             derived = self.gone[f"{name}-counts-repartition"] * ("what it had derived" in line)
-            purged = "repartition topics unread" in line  # Streams has deleted those records before any step could be taken
-            figures[f"{name} missed"] = (missed, 0 if exact and not purged else stated(line, r"misses up to ([\d,]+)") + derived)
+            purged = stated(line, r"may have deleted up to ([\d,]+)")  # Streams does that before any step can be taken
+            figures[f"{name} missed"] = (missed, purged if exact else stated(line, r"misses up to ([\d,]+)") + derived)
         printed = (self.out / "transcript.txt").read_text()
         changed = {key.split()[1] for key, value in self.lab.settings().items() if settings.get(key, value) != value}
         figures["settings changed unnamed"] = (sum(name not in printed for name in changed), 0)
