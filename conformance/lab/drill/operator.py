@@ -231,7 +231,8 @@ class Operator:
                 users = itertools.takewhile(lambda later: later.kind != "copy", self.todo)
                 insists = self.evidence.incident and "Put new " in step.text  # the real directories are not enough
                 folder = self.evidence.folder or "copies" * bool(insists)
-                self.evidence.gather("NEW-COPIES" if any("NEW-COPIES" in later.command for later in users) else folder)
+                named = re.findall(r"NEW(?:ER)?-COPIES", " ".join(later.command for later in users))
+                self.evidence.gather(named[-1] if named else folder)
         # The lab writes server.properties at each start, and the judge starts the clients.
         elif step.kind not in ("keep-stopped", "keep", "format", "setting", "undo-setting", "restart-clients"):
             raise self.stuck(step)

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/closing"
@@ -173,8 +174,13 @@ func (r *runbook) closeByFlags(unrestored, changes bool) {
 	again := r.Again
 	var before []string
 	if changes {
-		r.add(steps.Copy, closeTitle, nil, "Copy the log directories of every node into a new folder, %s, or collect their bundles there.", newCopies)
-		again = OnPaths(newCopies)
+		into := newCopies
+		// The check compares the new copies with these inputs, which an earlier step may have given that name.
+		if slices.ContainsFunc(r.Paths, func(path string) bool { return strings.Contains(path, newCopies) }) {
+			into = "NEWER-COPIES"
+		}
+		r.add(steps.Copy, closeTitle, nil, "Copy the log directories of every node into a new folder, %s, or collect their bundles there.", into)
+		again = OnPaths(into)
 		for _, path := range r.Paths {
 			before = append(before, "--before", path)
 		}
