@@ -21,6 +21,10 @@ func (s *session) statement(g *restore.Group) string {
 	if p != nil {
 		text += " It commits inside transactions, reads " + words.Some(p.Inputs, 5) + words.Prefixed(" and writes ", words.Some(p.Outputs, 5)) + "." + doubtText(p.Stated) + s.pipelineState(p)
 		subject = words.If(p.Twice+p.AtStake+p.Declined > 0, " Apart from that, it", subject)
+		if len(p.WithoutPosition) > 0 {
+			text += " It has no committed offset in " + words.Some(p.WithoutPosition, 5) + ", so auto.offset.reset decides where it starts. With latest, it skips what it had not read."
+			subject = " With earliest, it"
+		}
 	}
 	switch {
 	case g.Memberless:

@@ -61,6 +61,16 @@ func TestAnUndecidedPipelineGetsItsNumberOfDuplicates(t *testing.T) {
 	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "It processes up to 2 records twice")
 }
 
+func TestAPipelineWithoutCommittedOffsetsReadsItsInputAgain(t *testing.T) {
+	m := newMock(t)
+	m.savePipeline(groupreset.Pipeline{})
+	for _, flags := range [][]string{nil, {"--execute"}, nil} {
+		requireText(t, m.run(0, flags...), "It has no committed offset in orders", "With earliest, it processes up to 4 records twice")
+	}
+	m.commit("copier", fork)
+	requireText(t, m.run(0), "It processes no record twice")
+}
+
 func TestAGroupDoesNotMissDeclinedRecordsThatItHadRead(t *testing.T) {
 	for readTo, missed := range map[int64]string{2: "up to 2 records", 3: "up to 1 record", 4: "no record"} {
 		t.Run(missed, func(t *testing.T) {

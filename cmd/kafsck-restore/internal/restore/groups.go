@@ -80,6 +80,9 @@ func (g *Group) Twice() int64 {
 	for _, m := range slices.Concat(g.Earlier, g.Moves) {
 		back += m.Back()
 	}
+	if g.Pipeline != nil {
+		back += g.Pipeline.Rereads
+	}
 	if g.Pipeline != nil && !g.Pipeline.Undecided && g.Streams == nil {
 		return max(back, 0)
 	}

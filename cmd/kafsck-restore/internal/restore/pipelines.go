@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -37,6 +38,9 @@ type Pipeline struct {
 	Running bool
 	// ReadOn means that a rewind would also repeat all that the group has read since, and so needs a Choice.
 	ReadOn bool
+	// WithoutPosition are the inputs in which the group has no committed offset, and Rereads counts their records.
+	WithoutPosition []string
+	Rereads         int64
 	// Stated is the doubt about its output, or nil.
 	Stated *receipt.Doubt
 
@@ -257,6 +261,9 @@ func (x *Pipeline) observe(ctx context.Context) error {
 	for _, m := range g.Earlier {
 		x.resumesAt(place{m.Topic, m.Partition}, m.To)
 	}
+	if err := x.countRereads(ctx, topics, live); err != nil {
+		return err
+	}
 	x.stateDoubt(g, topics)
 	for i := range x.Transactions {
 		t := &x.Transactions[i]
@@ -271,6 +278,35 @@ func (x *Pipeline) observe(ctx context.Context) error {
 		})
 	}
 	return ctx.Err()
+}
+
+// countRereads finds the inputs that the group reads from their start again. Kafka deletes a topic's committed offsets
+// with it, and a rebuild of the metadata can bring the topic back. One that was created again has its own account.
+func (x *Pipeline) countRereads(ctx context.Context, inputs map[string]*cluster.Topic, live map[cluster.Place]groupreset.Position) error {
+	accounted := map[string]bool{}
+	for at, position := range live {
+		p := x.partitions[place{at.Topic.Name, at.Number}]
+		_, moves := x.targets[place{at.Topic.Name, at.Number}]
+		wasDeleted := p != nil && p.Lost.TopicGone()
+		accounted[at.Topic.Name] = accounted[at.Topic.Name] || position.Offset >= 0 || moves || wasDeleted
+	}
+	for _, name := range x.Inputs {
+		if isAccounted, wasRead := accounted[name]; isAccounted || !wasRead {
+			continue
+		}
+		x.WithoutPosition = append(x.WithoutPosition, name)
+		for number := range inputs[name].Partitions {
+			start, end, err := x.run.client.Log(inputs[name], number).Bounds(ctx, false)
+			if err != nil {
+				return fmt.Errorf("reading the size of %s-%d: %w", name, number, err)
+			}
+			x.Rereads += end - start
+			if p := x.partitions[place{name, number}]; p != nil {
+				x.Rereads += p.Outcomes()[receipt.Missing]
+			}
+		}
+	}
+	return nil
 }
 
 func (x *Pipeline) resumesAt(at place, offset int64) {
