@@ -56,6 +56,7 @@ type collection struct {
 	progress func(bytes int64)
 	dirs     []*logDir
 	jobs     []*job
+	removed  []removedDir
 
 	zooKeeper        []*logdir.ZooKeeperDir
 	zooKeeperMembers []zookeeper.Member
@@ -111,6 +112,9 @@ func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 				x.jobs = append(x.jobs, j)
 			}
 		}
+		if x.Supplement {
+			x.removed = append(x.removed, x.findRemoved(d)...)
+		}
 	}
 	x.Detail = cmp.Or(x.Detail, min(max(bundleDetail/int64(len(x.jobs)+1), minDetail), threshold.Of[int64](maxDetail, 1<<10)))
 	return x
@@ -152,6 +156,10 @@ func (x *collection) write() (*bundle.Index, error) {
 		if e := entries[j.dir]; j.result.Ref != 0 {
 			e.Listings = append(e.Listings, j.result.Ref)
 		}
+	}
+	for _, gone := range x.removed {
+		e := entries[gone.dir]
+		e.Listings = append(e.Listings, x.saveRemoved(gone))
 	}
 	for d, e := range entries {
 		e.Running = d.Live || d.changed.Load()

@@ -24,12 +24,13 @@ type Request struct {
 	bundle.Range
 	Broker string // "" means any broker
 
-	// Dir, State and First describe the log in the first bundle, if the request was made from one. Cut is set if other
-	// replicas diverge from that log at From.
-	Dir   string
-	State replica.State
-	First *replica.Described
-	Cut   bool
+	// LogDir, Dir, State and First describe the log in the first bundle, if the request was made from one. Cut is set
+	// if other replicas diverge from that log at From.
+	LogDir string
+	Dir    string
+	State  replica.State
+	First  *replica.Described
+	Cut    bool
 	// Markers asks for the transactions from From on, without their records.
 	Markers bool
 }
@@ -115,6 +116,9 @@ func (x *collection) unmatched(c *logdir.Case) []logdir.PathError {
 	}
 	for _, j := range x.jobs {
 		here[j.Name()] = true // the metadata log too
+	}
+	for _, gone := range x.removed {
+		here[gone.requests[0].Partition] = true
 	}
 	errs := x.Whole.Unmatched("--whole", names)
 	for _, r := range x.Ranges {

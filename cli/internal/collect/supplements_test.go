@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"kafsck/internal/testing/fixture"
@@ -60,5 +61,25 @@ func TestSupplementFromBeforeATruncationDoesNotCountForTheNewRecords(t *testing.
 	write(t, filepath.Join(bundles, "old.kafsck"), must(os.ReadFile(filepath.Join(old, "broker-1.kafsck"))))
 	if result := kafsck(t, "export", bundles); len(result.lines("left-out")) != 1 {
 		t.Errorf("the export takes the records for collected: %s", result.err)
+	}
+}
+
+func TestADirectoryThatTheBrokerHasRemovedIsAskedForOnce(t *testing.T) {
+	stage := writeCluster(t, longLog{to: 20})
+	deleted := stage + "/broker-1/t-0.5d45ec899b564ac99feeb6932acd0bcf-delete"
+	must(0, os.CopyFS(deleted, os.DirFS(writeCluster(t, longLog{to: 15, forkAt: 10})+"/broker-1/t-0")))
+	bundles := collectAll(t, stage)
+	requested := func() bool {
+		out := filepath.Join(t.TempDir(), "tails.kafsck")
+		r := kafsck(t, "collect", stage+"/broker-1", "--tails", bundles, "--out", out)
+		must(0, os.Rename(out, filepath.Join(bundles, "tails.kafsck")))
+		return strings.Contains(r.err, "records at offsets 20–29 are gone")
+	}
+	must(0, os.RemoveAll(deleted))
+	if !requested() {
+		t.Error("the first visit does not report the records as gone")
+	}
+	if requested() {
+		t.Error("the second visit asks for them again")
 	}
 }

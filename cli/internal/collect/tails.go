@@ -34,7 +34,11 @@ func MarkerRequests(m *supplement.Markers) (list []Request) {
 }
 
 func requestOf(c *incident.Copy, r bundle.Range, cut bool) Request {
-	return Request{Range: r, Broker: c.Broker.Name, Dir: path.Base(c.Dir), State: c.State, First: c.Log.Described(), Cut: cut}
+	request := Request{Range: r, Broker: c.Broker.Name, Dir: path.Base(c.Dir), State: c.State, First: c.Log.Described(), Cut: cut}
+	if first := c.Log.Partition.Collected; first != nil {
+		request.LogDir = first.LogDir.Source
+	}
+	return request
 }
 
 // saveSupplement writes the requested ranges of a directory's logs.
@@ -58,7 +62,7 @@ func (x *collection) saveSupplement(j *job, facts *bundle.Facts, sources []repli
 			found.Add(r.Epoch, r.From, r.To)
 		}
 	}
-	j.truncated = j.recordsNotIn(found)
+	j.truncated = recordsNotIn(j.requests, found)
 	return nil
 }
 
@@ -84,8 +88,8 @@ func (j *job) addTransactions(s *replica.Supplement, state replica.State) error 
 }
 
 // recordsNotIn returns the offsets of the requested records that the first bundle showed, and that were not found.
-func (j *job) recordsNotIn(found keep.Holding) (list []replica.Span) {
-	for _, r := range j.requests {
+func recordsNotIn(requests []Request, found keep.Holding) (list []replica.Span) {
+	for _, r := range requests {
 		if !r.Cut || r.Detail != bundle.Records {
 			continue
 		}
@@ -100,12 +104,18 @@ func (j *job) recordsNotIn(found keep.Holding) (list []replica.Span) {
 
 // truncatedSince names the requested records that the logs no longer have.
 func (x *collection) truncatedSince() (errs []logdir.PathError) {
-	for _, j := range x.jobs {
-		if n := len(j.truncated); n > 0 {
-			errs = append(errs, logdir.PathError{Path: j.Dir, Err: fmt.Errorf(
+	add := func(dir string, gone []replica.Span) {
+		if n := len(gone); n > 0 {
+			errs = append(errs, logdir.PathError{Path: dir, Err: fmt.Errorf(
 				"records at %s are gone: the broker has truncated or deleted them since its first bundle. Copy this bundle back anyway; another replica may still have them",
-				words.Offsets(j.truncated[0].From, j.truncated[n-1].To))})
+				words.Offsets(gone[0].From, gone[n-1].To))})
 		}
+	}
+	for _, j := range x.jobs {
+		add(j.Dir, j.truncated)
+	}
+	for _, d := range x.removed {
+		add(d.path, recordsNotIn(d.requests, keep.Holding{}))
 	}
 	return errs
 }
