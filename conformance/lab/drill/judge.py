@@ -3,6 +3,7 @@
 import json
 import math
 import re
+import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable
 from pathlib import Path
@@ -86,6 +87,7 @@ class Judge:
         self.counts = Counts(self.disks, faults.damaged, load.acks.rows()[: self.acks_before], self.received_before, faults.began_ms)
         self.first_verdict: list[Row] = []
         self.doubted = False  # a doubt was stated about the copier, or about records that left no trace
+        self.closed_ms = 0.0  # when the steps had ended
         self.objections: list[str] = []
         self.figures: dict[str, int] = {}
 
@@ -124,6 +126,7 @@ class Judge:
 
     def check_service(self, operator: Operator) -> None:
         """Put the cluster back to use. The groups that are stopped start only after the lost offsets have been used again."""
+        self.closed_ms = time.time() * 1000
         load, present = self.load, {state["topic"] for state in self.lab.retry("states")["partitions"]}
         if absent := sorted(set(self.draw.topics) - present):
             self.object("topics are not back", absent)
@@ -229,7 +232,7 @@ class Judge:
         exposed = open_copies(self.disks) if "unclean" in self.draw.faults else set()
         twice = [name for name, count in copies.items() if count > 1 + (name in exposed)]
         self.figures |= {"not-copied": len(missing), "copied-twice": len(twice)}
-        if doubt := stated_doubt(COPIER, operator.desk):
+        if doubt := stated_doubt(COPIER, operator.desk, operator.seen, self.closed_ms):
             self.doubted = True
             if not self.counts.count_gone("orders", "mirror", "__consumer_offsets"):
                 self.objections.append("a doubt about the copier was stated, although the disks had every record and commit")

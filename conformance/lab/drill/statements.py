@@ -36,8 +36,11 @@ def receipt_lines(desk: Path, kind: str) -> list[Row]:
     return [line for line in lines if line["type"] == kind]
 
 
-def stated_doubt(group: str, desk: Path) -> Row | None:
-    """Return what the last restore has left open about a pipeline."""
+def stated_doubt(group: str, desk: Path, printed: list[Row], closed_ms: float) -> Row | None:
+    """Return what the last restore has left open about a pipeline, or kafsck groups if there was no restore."""
+    if not receipt_lines(desk, "kafsck-restore-receipt"):
+        doubts = [row["doubt"] for row in printed if row["type"] == "pipeline" and row["group"] == group and "doubt" in row]
+        return doubts[-1] | {"toMs": closed_ms} if doubts else None
     return max((line for line in receipt_lines(desk, "doubt") if line["group"] == group), key=lambda line: int(line["toMs"]), default=None)
 
 

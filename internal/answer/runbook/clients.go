@@ -53,6 +53,8 @@ func (r *runbook) resetGroups() {
 	case len(readers) > 0 && !slices.ContainsFunc(r.exports(), func(x verdict.Export) bool { return !x.Removed }):
 		r.add(steps.ResetGroups, "reset the groups", nil, "%s had read lost records, and may skip new ones. %s",
 			words.Plural(len(readers), "Group ", "Groups ")+words.Few(readers, examples), goOn).Command = r.Again("groups")
+	case r.Folder == nil && r.restart.Exposure.Exists() && len(r.exports()) == 0: // no kafsck-restore will say it
+		r.add(steps.ResetGroups, "check the groups", nil, "See what the loss means for the consumer groups, and which pipelines can have gaps or duplicates. %s", goOn).Command = r.Again("groups")
 	}
 }
 

@@ -121,3 +121,19 @@ func TestAnOpenIncidentIsNotClosedWhileABrokerIsDown(t *testing.T) {
 		t.Errorf("the steps are %v", list)
 	}
 }
+
+func TestTheGroupsAreCheckedIfNoRestoreWillDoIt(t *testing.T) {
+	const elected = "create 1,2 \n change isr=1 \n stop 1 ; leader 2 isr=2 \n"
+	scenario.Rules[bool]{
+		{"Nothing is lost", "create 1,2 ; replica 1 e0:0..10 ; replica 2 e0:0..10", false},
+		{"The restore of the lost records checks them", elected + "replica 1 e0:0..10 ; hw 10 ; clean ; replica 2 e0:0..5 e1:5..7", false},
+		{"No disk has the lost records", elected + "start 1 ; change isr=1,2 \n replica 1 e0:0..5 e1:5..7 ; replica 2 e0:0..5 e1:5..7", true},
+	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) bool {
+		c := verdict.Begin(inc, nil, finding.Warning)
+		c.Add(scenario.Partition(t, inc))
+		c.Restart.Exposure.Add(&incident.Partition{Topic: "__consumer_offsets"})
+		again := func(verb string, _ ...string) string { return "kafsck " + verb }
+		list := runbook.Steps(runbook.StateOf(inc, c, runbook.Commands{Again: again}))
+		return slices.ContainsFunc(list, func(s steps.Step) bool { return s.Command == "kafsck groups" })
+	})
+}
