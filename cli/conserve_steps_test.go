@@ -35,7 +35,7 @@ var (
 func TestStepsKeepEveryRecord(t *testing.T) {
 	t.Parallel()
 	const firstDamaged = 40
-	seeds := seedsOf(t, uint64(firstDamaged+fixture.Size(len(smallStages)/2, len(smallStages), 2000)))
+	seeds := seedsOf(t, uint64(firstDamaged+fixture.Size(4, len(smallStages), 2000)))
 	if os.Getenv("KAFSCK_SEED") == "" && !fixture.Exhaustive() {
 		seeds = seeds[firstDamaged:]
 	}

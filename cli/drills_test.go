@@ -67,7 +67,7 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 
 // TestRecordedDrillsReachTheStart takes the steps that need no cluster. want are the kinds of the remaining steps.
 func TestRecordedDrillsReachTheStart(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	const rebuild = "repair plan --rebuild-metadata --out plan.json --stopped --controller "
 	for _, c := range []struct{ rule, recording, first, want string }{
 		{"records that a plan truncates are restored", "unclean-and-power", "",

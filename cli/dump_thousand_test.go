@@ -30,7 +30,7 @@ import (
 // TestOneUnreadableFileOfAThousand: of a log directory with a thousand partitions one file
 // cannot be read. Every verb names it and says that it is incomplete, and tells of all others.
 func TestOneUnreadableFileOfAThousand(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	one := logtest.FS(t, "topic t-0 ; segment 0\nbatch records=2\nepochs 0:0")
 	files := fstest.MapFS{"meta.properties": {Data: []byte("version=0\nbroker.id=1\n"), Mode: 0o644}}
 	for i := range 1000 {

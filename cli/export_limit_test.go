@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 )
 
 func TestExportOfAHugeBatch(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "some seconds")
 	records := slices.Repeat([]logtest.Record{{Value: make([]byte, 1<<20)}}, 65)
 	for _, codec := range []logtest.Codec{logtest.Zstd, logtest.None} {
 		dir := logtest.Dir(t, "broker 1\ntopic t-0 ; segment 0 ; batch")

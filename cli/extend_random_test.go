@@ -124,12 +124,8 @@ func cutPower(t *testing.T, random *rand.Rand, dir string) {
 // TestExtendRandomCuts cuts the recorded logs further. Afterwards all replicas are equal, have every batch that a
 // disk had, and end each transaction as it really ended, unless the plan lists it as open.
 func TestExtendRandomCuts(t *testing.T) {
-	t.Parallel()
-	seeds := uint64(2)
-	if fixture.Exhaustive() {
-		seeds = 40
-	}
-	for seed := range seeds {
+	exhaustiveInParallel(t)
+	for seed := range uint64(40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			checkRandomCuts(t, filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power"), seed, "ledger-0", "ledger-1", "__transaction_state-1", "audit-0", "orders-1")

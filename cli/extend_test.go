@@ -194,7 +194,7 @@ func collectWithTails(t *testing.T, cluster string, collectFlags ...string) stri
 
 // TestExtendFromBundles has each broker plan for itself, which needs no patch.
 func TestExtendFromBundles(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	recording := fixture.Unpack(t, "recovery-power-loss")
 	power := filepath.Join(recording, "power")
 	// So little detail leaves most of each log as fingerprints, as it is for large ones.

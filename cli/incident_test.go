@@ -108,7 +108,7 @@ func TestRecordsAreKeptWhateverIsPredicted(t *testing.T) {
 
 // The brokers were started without a repair, and the shortest logs were elected.
 func TestClosingCheckMissesWhatAStartDestroyed(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	d := deskWith(t, "recovery-power-loss")
 	const missing = "NOT CLOSED 1,019 records of the first evidence are missing"
 	d.expect("kafsck --before in/power in/power-restarted", exit.Findings, missing, "Next: kafsck export --missing")
@@ -136,7 +136,7 @@ func TestClosingCheckFindsRestoredRecordsByTheirContent(t *testing.T) {
 
 // Broker 1 serves 33 partitions, and an extension would gain no committed record.
 func TestServingBrokerIsNotStoppedForNothing(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	d := deskWith(t, "zookeeper-busy/incident")
 	d.expect("kafsck export --lost --json --out lost.jsonl in", 0, "--saved lost.jsonl")
 	for _, flags := range []string{"", "--down 1", "--stopped"} {

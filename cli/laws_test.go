@@ -65,7 +65,7 @@ func seedsOf(t *testing.T, count uint64) (seeds []uint64) {
 
 // TestLaws checks each law on one stage and one set of its nodes, which the seed chooses. With KAFSCK_EVERY it checks all.
 func TestLaws(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	for name, law := range laws {
 		check := func(stage string, random *rand.Rand) {
 			t.Run(name+"/"+stage, func(t *testing.T) {
@@ -79,7 +79,7 @@ func TestLaws(t *testing.T) {
 			}
 			continue
 		}
-		for _, seed := range seedsOf(t, uint64(fixture.Size(1, 3, 0))) {
+		for _, seed := range seedsOf(t, 3) {
 			random := rand.New(rand.NewPCG(seed, uint64(name[1])))
 			check(incidentStages[random.IntN(len(incidentStages))], random)
 		}

@@ -25,6 +25,12 @@ func leftToTheFullRun(recording string) bool {
 	return !fixture.Exhaustive() && !slices.Contains(sampleRecordings, recording)
 }
 
+// exhaustiveInParallel is for the tests that run the program many times.
+func exhaustiveInParallel(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "some seconds")
+	t.Parallel()
+}
+
 // kafsck runs the program in this process.
 func kafsck(args ...string) (code int, stdout, stderr string) {
 	var out, errs bytes.Buffer

@@ -58,7 +58,7 @@ func TestRecordsThatWereNeverCommittedAreOfferedAsSuch(t *testing.T) {
 
 // The two recordings are successive faults of one cluster. The bundles are as coarse as those of large logs.
 func TestASecondIncidentIsClosedAndReportedOnItsOwn(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	d := deskWith(t, "deleted")
 	d.closeWith("deleted", "recreated-and-retention", "--accept-loss '*'")
 	rename(t, fixture.Unpack(t, "recovery-power-loss"), filepath.Join(d.dir, "later"))

@@ -16,7 +16,7 @@ func (d desk) closeWith(first, later, flags string) (verdict string) {
 }
 
 func TestPostmortemOfAPowerCut(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	d := deskWith(t, "recovery-power-loss")
 	verdict := d.closeWith("power", "power-restarted", "--accept-loss '*'")
 	gone := regexp.MustCompile(`lost for good at least (\d+ committed records)`).FindStringSubmatch(verdict)

@@ -21,7 +21,7 @@ import (
 // TestLawsOfTheSteps crosses each recorded incident with everything that the operator can have stated or done.
 func TestLawsOfTheSteps(t *testing.T) {
 	t.Parallel()
-	stages := smallStages
+	stages := smallStages[:6]
 	if fixture.Exhaustive() {
 		stages = slices.Concat(smallStages, largeStages)
 	}

@@ -25,12 +25,6 @@ const (
 	noStart  = "!Start broker"
 )
 
-// exhaustiveInParallel is for the tests that run the program many times.
-func exhaustiveInParallel(t *testing.T) {
-	fixture.SkipUnlessExhaustive(t, "some seconds")
-	t.Parallel()
-}
-
 func TestRecoverAfterAPowerCut(t *testing.T) {
 	t.Parallel()
 	f := afterPowerCut(t)

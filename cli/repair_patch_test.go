@@ -193,7 +193,7 @@ func TestPatchesOfDamagedCases(t *testing.T) {
 }
 
 func TestPatchesAfterPowerCut(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	power := filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power")
 	withTails := func(cluster string) string { return collectWithTails(t, cluster, "--quick", "--detail", "1KiB") }
 	if !requirePatchesEqualInPlace(t, power, withTails) {
@@ -202,7 +202,7 @@ func TestPatchesAfterPowerCut(t *testing.T) {
 }
 
 func TestPatchesAdoptAndRebuild(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	recording := fixture.Unpack(t, "way-back")
 	old, cluster := filepath.Join(recording, "deleted", "deleted"), filepath.Join(recording, "deleted", "recreated")
 	copied := copyOf(t, cluster)
@@ -232,7 +232,7 @@ func TestPatchesAdoptAndRebuild(t *testing.T) {
 	runWith(t, succeeds, "predict", "start", cluster)
 }
 func TestPatchRestoresMetadataFromBundles(t *testing.T) {
-	t.Parallel()
+	exhaustiveInParallel(t)
 	runScene(t, "only voter wiped", threeBrokers, func(s scene) {
 		s.remove("broker-9/" + metadataLog)
 		if !requirePatchesEqualInPlace(s.T, s.dir, func(cluster string) string { return collectNodes(s.T, cluster, "--quick") }) {
