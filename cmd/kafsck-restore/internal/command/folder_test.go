@@ -300,6 +300,17 @@ func TestGroupsGetTheirPositionsOnlyInAnAdoptedLog(t *testing.T) {
 	m.requirePosition("billing", 1)
 }
 
+func TestAGroupMayHaveReadPastItsPositionInAnAdoptedTopic(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.commit("billing", 1)
+	made := time.Now().Add(time.Hour).Format(time.RFC3339)
+	m.usePlan(fmt.Sprintf(`"made":%q,"adopted":{"topics":[{"name":"orders","positions":[{"group":"billing","partition":0,"offset":1}]}]}`, made))
+	for range 2 {
+		requireText(t, m.run(0, "--execute"), "It processes up to 1 record twice")
+	}
+}
+
 func TestReadersOfADeletedTopicCanBeSpared(t *testing.T) {
 	m := newMock(t)
 	m.must(m.CreateTopic("orders", 1, nil))

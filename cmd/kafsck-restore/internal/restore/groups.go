@@ -176,7 +176,7 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 		g.Active = active[g.ID]
 		g.Memberless = memberless[g.ID] && g.Streams == nil
 		g.place(topics)
-		g.Err = r.judge(ctx, g)
+		g.Err = cmp.Or(r.countAdopted(ctx, g), r.judge(ctx, g))
 	}
 	for _, o := range r.Outdated {
 		if g := byID[o.Group]; g == nil {
@@ -261,6 +261,22 @@ func (g *Group) place(topics map[string]*cluster.Topic) {
 	g.readers = slices.DeleteFunc(g.readers, func(x groupReader) bool {
 		return !x.partition.isIn(x.place.Topic) && !x.partition.reachesReaders()
 	})
+}
+
+// countAdopted counts the old records after the group's positions in an adopted topic. It may have processed them,
+// because the deletion made its next commit fail.
+func (r *Restore) countAdopted(ctx context.Context, g *Group) error {
+	for _, x := range g.readers {
+		if x.AdoptedMs == 0 || x.place.Topic.Partitions == nil {
+			continue
+		}
+		firstNew, err := r.client.Log(x.place.Topic, x.place.Number).FirstSince(ctx, x.AdoptedMs)
+		if err != nil {
+			return &PartitionError{x.partition.Lost.Name(), err}
+		}
+		g.lag += max(firstNew-x.Fork, 0)
+	}
+	return nil
 }
 
 // judge reads the group's positions and decides which of them have to move. It gives each partition at most one move.
