@@ -1,12 +1,9 @@
 package cli
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
-
-	"golang.org/x/sys/unix"
 
 	"kafsck/internal/testing/fixture"
 )
@@ -24,11 +21,7 @@ func TestAnIdleBrokerThatHoldsItsLockIsNotStartedAgain(t *testing.T) {
 		t.Fatal("the files alone show that broker 3 runs")
 	}
 	for _, broker := range []string{"broker-3", "broker-6", "broker-8"} {
-		lock := sure(os.Create(filepath.Join(dir, broker, ".lock")))
-		defer lock.Close()
-		if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err != nil {
-			t.Fatal(err)
-		}
+		holdLock(t, filepath.Join(dir, broker))
 	}
 	if isHeldBack() {
 		t.Error("broker 3 counts as stopped although it holds its lock")

@@ -11,8 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
 	"kafsck/internal/base/visible"
 	"kafsck/internal/testing/fixture"
 )
@@ -140,10 +138,7 @@ func (f *fleet) requires(text string, phrases ...string) {
 func (f *fleet) run(ids ...string) {
 	for _, id := range ids {
 		for _, dir := range nodesOf(f.t, f.cluster)[id] {
-			lock := sure(os.OpenFile(filepath.Join(dir, ".lock"), os.O_RDWR|os.O_CREATE, 0o644))
-			if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err != nil {
-				f.t.Fatal(err)
-			}
+			lock := holdLock(f.t, dir)
 			f.locks = append(f.locks, lock)
 		}
 	}

@@ -1,12 +1,9 @@
 package cli
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"golang.org/x/sys/unix"
 
 	"kafsck/internal/base/exit"
 )
@@ -19,12 +16,7 @@ func TestPatchOnRunningBrokerListsItsSteps(t *testing.T) {
 	_, plan := planOn(t, []string{collectNodes(t, cluster)})
 	runWith(t, succeeds, "repair", "apply", plan, "--patches", patches)
 
-	// A lock on an open file description conflicts with a broker's kind of lock even within one process.
-	lock := sure(os.Create(filepath.Join(broker, ".lock")))
-	defer lock.Close()
-	if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err != nil {
-		t.Fatal(err)
-	}
+	holdLock(t, broker)
 	code, out, _ := kafsck("repair", "apply", "--json", filepath.Join(patches, "broker-2.patch"), broker)
 	steps := printedSteps(t, out)
 	if code != int(exit.Refused) || len(steps) != 2 || steps[0].Kind != "stop" || steps[0].Brokers[0] != 2 || !strings.HasSuffix(steps[1].Command, "broker-2.patch "+broker) {
@@ -43,11 +35,7 @@ func TestPatchMayBeRepeatedAfterTheStart(t *testing.T) {
 	args := []string{"repair", "apply", "--json", filepath.Join(patches, "broker-2.patch"), broker}
 	runWith(t, succeeds, args...)
 
-	lock := sure(os.Create(filepath.Join(broker, ".lock")))
-	defer lock.Close()
-	if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err != nil {
-		t.Fatal(err)
-	}
+	holdLock(t, broker)
 	if code, out, errs := kafsck(args...); code != 0 || !strings.Contains(out, "has been started since") {
 		t.Errorf("the exit code is %d:\n%s%s", code, out, errs)
 	}
@@ -57,11 +45,7 @@ func TestPlanOnRunningBrokerListsItsSteps(t *testing.T) {
 	t.Parallel()
 	cluster := threeReplicas(t)
 	write(t, filepath.Join(cluster, "b1/orders-0/leader-epoch-checkpoint"), "junk")
-	lock := sure(os.Create(filepath.Join(cluster, "b1/.lock")))
-	defer lock.Close()
-	if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err != nil {
-		t.Fatal(err)
-	}
+	holdLock(t, filepath.Join(cluster, "b1"))
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	code, out, _ := kafsck("repair", "plan", "--json", "--out", plan, cluster)
 	steps := printedSteps(t, out)
