@@ -321,6 +321,8 @@ func (t *Epochs) Print(w io.Writer) error {
 	case t.defects+t.parted+t.suspect+t.Scope.Errors > 0:
 	case n == 0:
 		say("", "Nothing to compare: no partition directory is among these inputs.")
+	case t.legacy > 0:
+		out.Add(page.AllClear(t.Scope, "OK     ", "every leader-epoch-checkpoint matches its log, but only kafsck diff can compare the messages without a leader epoch")...)
 	default:
 		out.Add(page.AllClear(t.Scope, "OK     ", "every leader-epoch-checkpoint matches its log, and no replicas have diverged")...)
 	}

@@ -220,7 +220,7 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 		head += ", no record is lost"
 	}
 	if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && a.Kind != repair.Truncate }) {
-		head += "; a repaired log ends below its high watermark, so committed records are lost"
+		head += "; a repaired log ends below its high watermark, so that replica lacks committed records"
 	}
 	out := page.Lines(page.Wrap("PLAN  ", head))
 	if !cost.Drops {
