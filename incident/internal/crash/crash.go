@@ -166,7 +166,9 @@ func (j judge) pending(outage int) {
 	unclean := j.inputs.UncleanSetting(cluster, j.Topic).Enabled
 	if !j.allCrashed(j.inSync(at), offset) {
 		if outage >= 0 {
-			j.Ruling.MayLead = Outlook(j.Partition, unclean).MayLead
+			outlook := Outlook(j.Partition, unclean)
+			j.Ruling.MayLead = outlook.MayLead
+			j.Ruling.Awaited = outlook.Awaited
 		}
 		return
 	}
@@ -213,7 +215,15 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 	rules := controller.RulesAt(cl.State, clusterstate.Now, p.Topic)
 	rules.Unclean = unclean
 	up := lists.Without(last.Replicas, func(b int32) bool { return !model.IsRunning(cl, b) || slices.Contains(last.ISR, b) })
-	return controller.At(last, rules, up).Outlook(func(b int32) bool { return !slices.Contains(last.ISR, b) && registersClean(cl, b) })
+	state := controller.At(last, rules, up)
+	clean := func(b int32) bool { return !slices.Contains(last.ISR, b) && registersClean(cl, b) }
+	// A marker is missing from a copy of "DIR/*", but also after a repair, so both outcomes count.
+	ifCopied := state.Outlook(clean)
+	ifRemoved := state.Outlook(func(b int32) bool { return clean(b) && !lacksMarker(cl, b) })
+	return controller.Outlook{
+		MayLead: lists.Distinct(slices.Concat(ifCopied.MayLead, ifRemoved.MayLead)),
+		Awaited: lists.Distinct(slices.Concat(ifCopied.Awaited, ifRemoved.Awaited)),
+	}
 }
 
 // shortest returns the possible leader with the shortest log, provided that an in-sync replica has lost the end of its

@@ -187,3 +187,16 @@ func registersClean(cl *model.Cluster, broker int32) bool {
 	return last.Stopping.Recorded() || copywindow.SeenRunning(b) ||
 		!slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return !d.CleanShutdown && len(d.Partitions) > 0 })
 }
+
+// lacksMarker reports whether a stopped broker has a log directory whose .kafka_cleanshutdown is missing, or has no
+// broker epoch. A repair removes or empties that file.
+func lacksMarker(cl *model.Cluster, broker int32) bool {
+	b := cl.Broker(broker)
+	if b == nil || model.IsRunning(cl, broker) || copywindow.SeenRunning(b) {
+		return false
+	}
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+		hasEpoch := d.CleanShutdownAs != nil && d.CleanShutdownAs.HasBrokerEpoch
+		return !hasEpoch && len(d.Partitions) > 0
+	})
+}

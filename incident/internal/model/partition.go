@@ -34,6 +34,8 @@ type Ruling struct {
 	// leader has crashed. Unlike Eligible, it takes into account that a crashed broker leaves the ELR when it
 	// restarts.
 	MayLead []int32
+	// Awaited is that of controller.Outlook, unless a pending crash has it.
+	Awaited []int32
 	Policy  string // "delete" or "compact"
 	// PolicySource says how Policy is known: "metadata", "server-properties", "cleaner-checkpoint", "batches",
 	// "internal-topic" or "default".

@@ -44,6 +44,11 @@ func TestWhichStepsFollow(t *testing.T) {
 		stop 2 ; change isr=1
 		stop 1 ; leader none
 	`
+	const bothEligible = `
+		create 1,2 elr min.insync.replicas=2
+		stop 2 ; change isr=1 elr=2
+		stop 1 ; leader none isr= elr=1,2 last=1
+	`
 	scenario.Rules[[]string]{
 		{"A healthy cluster needs no step", "create 1,2 ; replica 1 e0:0..10 ; replica 2 e0:0..10",
 			nil},
@@ -74,6 +79,14 @@ func TestWhichStepsFollow(t *testing.T) {
 		{"No start is listed if Kafka would elect a replica that lacks records", leaderless + `
 			replica 1 e0:0..6 ; clean
 			replica 2 e0:0..10 ; hw 10 ; clean`,
+			[]string{"keep-stopped [1 2]", "elect"}},
+		{"An eligible replica that shut down cleanly leads as soon as it starts", bothEligible + `
+			replica 1 e0:0..6 ; clean
+			replica 2 e0:0..10 ; hw 10 ; clean`,
+			[]string{"keep-stopped [1 2]", "start [2]", "start [1]"}},
+		{"Without the marker it does not, and the last known leader would be elected", bothEligible + `
+			replica 1 e0:0..6
+			replica 2 e0:0..10 ; hw 10 ; --stopped`,
 			[]string{"keep-stopped [1 2]", "elect"}},
 		{"A broker with a new disk starts last", leaderless + "replica 1 e0:0..10 ; clean ; --dead 2",
 			[]string{"start [1]", "format", "start [2]"}},

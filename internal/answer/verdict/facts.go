@@ -156,6 +156,7 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 		}
 	default:
 		f.MayLead = p.Ruling.MayLead
+		f.Awaited = p.Ruling.Awaited
 	}
 	waitsForDead := slices.ContainsFunc(slices.Concat(f.MayLead, f.Awaited), dead)
 	f.MayLead = slices.DeleteFunc(slices.Clone(f.MayLead), dead)
