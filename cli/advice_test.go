@@ -143,6 +143,23 @@ func TestRepairsComeBeforeElections(t *testing.T) {
 	}
 }
 
+// After a shutdown of the whole cluster, the last broker to stop is the only one that can lead some partitions.
+func TestNoStepWaitsForALeaderThatStartsLater(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "disks")
+	runWith(t, succeeds, "demo", "healthy", "--extract", dir)
+	if err := os.Truncate(dir+"/broker-1/orders-0/00000000000000000073.log", 464); err != nil {
+		t.Fatal(err)
+	}
+	folder := inFolder(t, dir)
+	kafsck("repair", "plan", "--out", folder+"/plan.json", folder)
+	runWith(t, succeeds, "repair", "apply", folder+"/plan.json", "--in-place")
+	_, text := prose(folder)
+	if !strings.Contains(text, "Start brokers 2 and 3 in any order, and wait until all but 6 partitions have a leader") {
+		t.Error(text)
+	}
+}
+
 // In this recording broker 2, started first, was elected and 20 committed records were lost.
 func TestStaticUncleanSetting(t *testing.T) {
 	t.Parallel()

@@ -154,7 +154,7 @@ func (r *recovery) take(ctx context.Context, group steps.List) error {
 	case *task.ApplyPatches:
 		return r.applyPatches(ctx, t, group)
 	case *task.AwaitStart:
-		return r.awaitStart(ctx, t.Until, group)
+		return r.awaitStart(ctx, *t, group)
 	case *task.Restore:
 		return r.restore(ctx, t, group)
 	case *task.Notice:

@@ -26,8 +26,8 @@ const (
 // start is a start that a person has to make.
 type start struct {
 	*evidence
-	ids   []int32
-	until task.Goal
+	ids []int32
+	task.AwaitStart
 	// asksCluster is set if kafsck-restore can see the result. Otherwise the nodes' locks and metadata have to show it.
 	asksCluster bool
 }
@@ -42,8 +42,8 @@ type lack struct {
 }
 
 // awaitStart returns once the nodes are up, or newer evidence has replaced the steps.
-func (r *recovery) awaitStart(ctx context.Context, until task.Goal, group steps.List) error {
-	s, err := r.newStart(ctx, until, brokersOf(group))
+func (r *recovery) awaitStart(ctx context.Context, goal task.AwaitStart, group steps.List) error {
+	s, err := r.newStart(ctx, goal, brokersOf(group))
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,8 @@ func (r *recovery) awaitStart(ctx context.Context, until task.Goal, group steps.
 	if err := r.watch(ctx, s, missing); err != nil {
 		return ignoreReplaced(err)
 	}
-	r.say("The nodes are up%s.", [...]string{task.Leaders: ", and every partition has a leader", task.InSync: " and in sync"}[until])
+	reached := [...]string{task.Leaders: ", and every partition has a leader", task.InSync: " and in sync"}[goal.Until]
+	r.say("The nodes are up%s.", words.When(goal.Leaderless == 0, reached))
 	return nil
 }
 
@@ -87,12 +88,12 @@ func ignoreReplaced(err error) error {
 	return err
 }
 
-func (r *recovery) newStart(ctx context.Context, until task.Goal, ids []int32) (*start, error) {
+func (r *recovery) newStart(ctx context.Context, goal task.AwaitStart, ids []int32) (*start, error) {
 	e, err := r.evidence()
 	if err != nil {
 		return nil, err
 	}
-	s := &start{evidence: e, ids: ids, until: until}
+	s := &start{evidence: e, ids: ids, AwaitStart: goal}
 	if r.Bootstrap != "" && !slices.ContainsFunc(ids, s.isController) {
 		err := r.findRestorer(ctx)
 		s.asksCluster = err == nil
@@ -194,7 +195,7 @@ func (r *recovery) checkNodes(ctx context.Context, s *start) (lack, error) {
 
 func (s *start) lacks(cluster *restorecall.Cluster, isUp func(id int32) bool) lack {
 	ids := slices.Clone(s.ids)
-	if len(ids) == 0 && s.until == task.InSync { // the step starts all brokers
+	if len(ids) == 0 && s.Until == task.InSync { // the step starts all brokers
 		for id, state := range s.nodes {
 			if state.isBroker {
 				ids = append(ids, id)
@@ -205,9 +206,9 @@ func (s *start) lacks(cluster *restorecall.Cluster, isUp func(id int32) bool) la
 	switch down := slices.DeleteFunc(ids, isUp); {
 	case len(down) > 0:
 		return lack{text: words.Named("node", words.Each(down), maxNames) + words.Plural(len(down), " is", " are") + " not up"}
-	case s.until >= task.Leaders && cluster.Leaderless > 0:
+	case s.Until >= task.Leaders && cluster.Leaderless > s.Leaderless:
 		return lack{text: words.Count(cluster.Leaderless, "partition has", "partitions have") + " no leader"}
-	case s.until == task.InSync && cluster.UnderReplicated > 0:
+	case s.Until == task.InSync && cluster.UnderReplicated > 0:
 		return lack{text: words.Count(cluster.UnderReplicated, "partition is", "partitions are") + " under-replicated", isCatchingUp: true}
 	}
 	return lack{}

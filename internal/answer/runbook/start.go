@@ -141,13 +141,23 @@ func (r *runbook) startInOrder() {
 	if len(first) > 0 {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.
 		clients := words.If(r.afterOutage(), "Keep producers and consumers stopped. ", "")
-		wait := words.If(len(later)+len(x.Dead) == 0, inSync, words.If(len(x.Elections) > 0, "wait until "+words.Plural(len(first), "it has", "they have")+" started", "wait until every partition has a leader"))
-		s := r.addCheckedStart(first, "%s%sStart %s, and %s.", clients, r.controllersFirst(), r.nodes(first)+words.If(len(first) > 1, " in any order", ""), wait)
+		wait := inSync
+		goal := &task.AwaitStart{Until: task.InSync}
 		if len(x.Elections) > 0 {
-			s.Task = &task.AwaitStart{Until: task.Up}
+			goal.Until = task.Up
 		} else if len(later)+len(x.Dead) > 0 {
-			s.Task = &task.AwaitStart{Until: task.Leaders}
+			goal = &task.AwaitStart{Until: task.Leaders, Leaderless: x.WaitingFor(later)}
 		}
+		switch {
+		case len(later)+len(x.Dead) == 0:
+		case goal.Until == task.Up:
+			wait = "wait until " + words.Plural(len(first), "it has", "they have") + " started"
+		case goal.Leaderless > 0:
+			wait = "wait until all but " + words.Partitions(goal.Leaderless) + " have a leader. The rest need " + narrate.Brokers(later)
+		default:
+			wait = "wait until every partition has a leader"
+		}
+		r.addCheckedStart(first, "%s%sStart %s, and %s.", clients, r.controllersFirst(), r.nodes(first)+words.If(len(first) > 1, " in any order", ""), wait).Task = goal
 	}
 	if len(x.Elections) > 0 {
 		// The short command covers all partitions, including any that were not checked or that must wait for a later

@@ -69,6 +69,7 @@ type Restart struct {
 	DynamicQuorum bool
 
 	contested []contest
+	unled     []unled
 	shortISRs [][]int32
 }
 
@@ -87,6 +88,12 @@ type Hanging struct {
 
 // contest is a partition in which some replicas must not become the leader.
 type contest struct{ mayLead, awaited, harmful []int32 }
+
+// unled counts the partitions without a leader that need the same brokers to get one.
+type unled struct {
+	contest
+	partitions int
+}
 
 func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) {
 	if cl := p.Cluster; cl != nil && r.ClusterID == "" {
@@ -117,6 +124,9 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	x := contest{f.MayLead, f.Awaited, f.Harmful}
 	if len(x.harmful) > 0 && !slices.ContainsFunc(r.contested, x.equal) {
 		r.contested = append(slices.Clip(r.contested), x)
+	}
+	if len(f.MayLead) > 0 {
+		r.addUnled(contest{mayLead: f.MayLead, awaited: f.Awaited})
 	}
 	for _, id := range f.NoDirectory {
 		r.NoDirectory = append(r.NoDirectory, Replica{p.Name, id})
@@ -155,6 +165,29 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 
 func (c contest) equal(o contest) bool {
 	return slices.Equal(c.mayLead, o.mayLead) && slices.Equal(c.awaited, o.awaited) && slices.Equal(c.harmful, o.harmful)
+}
+
+func (r *Restart) addUnled(c contest) {
+	r.unled = slices.Clone(r.unled) // a Snapshot may be reading it
+	at := slices.IndexFunc(r.unled, func(u unled) bool { return u.equal(c) })
+	if at < 0 {
+		r.unled = append(r.unled, unled{c, 1})
+	} else {
+		r.unled[at].partitions++
+	}
+}
+
+// WaitingFor counts the partitions that may have no leader until some of the given brokers have started.
+func (r *Restart) WaitingFor(brokers []incident.BrokerRef) (partitions int) {
+	waits := func(id int32) bool {
+		return slices.ContainsFunc(brokers, func(b incident.BrokerRef) bool { return b.ID == id })
+	}
+	for _, u := range r.unled {
+		if len(lists.Without(u.mayLead, waits)) == 0 || slices.ContainsFunc(u.awaited, waits) {
+			partitions += u.partitions
+		}
+	}
+	return partitions
 }
 
 func (r *Restart) addReader(group string) {
@@ -254,8 +287,8 @@ func (r *Restart) RisksElection(stopped []incident.BrokerRef) bool {
 	return slices.ContainsFunc(r.shortISRs, func(isr []int32) bool { return !slices.ContainsFunc(isr, runs) })
 }
 
-// StartOrder splits the stopped brokers into those that start first, and those that must wait until every partition
-// has a leader. ok is false if no such order keeps a harmful replica from being elected.
+// StartOrder splits the stopped brokers into those that start first, and those that must wait until the others
+// lead. ok is false if no such order keeps a harmful replica from being elected.
 func (r *Restart) StartOrder() (first, later []incident.BrokerRef, ok bool) {
 	// A controller's own server.properties may allow unclean elections, so it is best if all harmful replicas wait.
 	for _, onlyElectable := range []bool{false, true} {

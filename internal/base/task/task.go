@@ -76,7 +76,11 @@ const (
 )
 
 // AwaitStart waits until a person has started the step's nodes.
-type AwaitStart struct{ Until Goal }
+type AwaitStart struct {
+	Until Goal
+	// Leaderless is how many partitions may stay without a leader, because they need a broker that starts later.
+	Leaderless int
+}
 
 // Restore calls kafsck-restore. In the steps of kafsck-restore itself, Path is empty and Flags add to those of that run.
 type Restore struct {
