@@ -226,7 +226,7 @@ class Drill:
             self.sh(commands[1])
             assert self.read("ledger") == []
         else:  # given an incident's folder, the restore aborts by itself
-            self.sh(f"mkdir incident && touch incident/incident.json && mv {shlex.split(commands[2])[1]} incident/lost.jsonl")
+            self.sh(f"mkdir incident && echo {{}} > incident/incident.json && mv {shlex.split(commands[2])[1]} incident/lost.jsonl")
             commands[2] = "kafsck-restore incident --bootstrap-server HOST:9092 --execute"
         for _ in range(2):
             self.sh(commands[2])
