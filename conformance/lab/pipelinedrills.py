@@ -169,9 +169,12 @@ class Drill:
                 cut(self.last_segment(n, name), now - seconds - self.chance.uniform(0, 2))
         lines = [json.loads(line) for line in self.sh(f"kafsck groups --json --group copier {self.nodes} 2>/dev/null", range(4)).splitlines()]
         stated = next(line["duplicates"] for line in lines if line["type"] == "pipeline")
-        printed, _ = self.apply()
+        self.apply()
+        lines = [json.loads(line) for line in self.sh(f"kafsck --json --applied plan.json {self.nodes} 2>/dev/null", range(4)).splitlines()]
         self.start_brokers()
-        self.run_resets(printed)
+        for step in (line for line in lines if line["type"] == "step" and line["kind"] in ("abort", "reset-groups")):
+            command = step["command"] or step["instead"][0]["command"]  # a reset that causes duplicates is a choice
+            self.lab.until(command, partial(self.succeeds, command), 90, step=3)
         self.run_clients("orders", "copier")
         self.wait_for_copies(3)
         return self.judge_copier(stated)
