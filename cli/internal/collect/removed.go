@@ -21,16 +21,15 @@ type removedDir struct {
 
 // findRemoved returns the requested -delete directories that a log directory no longer has.
 func (x *collection) findRemoved(d *logDir) (list []removedDir) {
-	byPath := map[string][]Request{}
+	byName := map[string][]Request{}
 	for _, r := range x.Ranges {
 		if r.State == replica.Delete && r.LogDir == d.HostPath && r.isFor(d.Broker) {
-			name := path.Join(d.Path, r.Dir)
-			byPath[name] = append(byPath[name], r)
+			byName[r.Dir] = append(byName[r.Dir], r)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(byPath)) {
-		if _, err := d.FS.Lstat(name); errors.Is(err, fs.ErrNotExist) {
-			list = append(list, removedDir{d, name, byPath[name]})
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		if _, err := d.FS.Lstat(path.Join(d.Root, name)); errors.Is(err, fs.ErrNotExist) {
+			list = append(list, removedDir{d, path.Join(d.Path, name), byName[name]})
 		}
 	}
 	return list

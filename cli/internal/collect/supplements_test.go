@@ -69,17 +69,23 @@ func TestADirectoryThatTheBrokerHasRemovedIsAskedForOnce(t *testing.T) {
 	deleted := stage + "/broker-1/t-0.5d45ec899b564ac99feeb6932acd0bcf-delete"
 	must(0, os.CopyFS(deleted, os.DirFS(writeCluster(t, longLog{to: 15, forkAt: 10})+"/broker-1/t-0")))
 	bundles := collectAll(t, stage)
-	requested := func() bool {
-		out := filepath.Join(t.TempDir(), "tails.kafsck")
-		r := kafsck(t, "collect", stage+"/broker-1", "--tails", bundles, "--out", out)
-		must(0, os.Rename(out, filepath.Join(bundles, "tails.kafsck")))
+	other := filepath.Dir(write(t, filepath.Join(t.TempDir(), "meta.properties"), must(os.ReadFile(stage+"/broker-1/meta.properties"))))
+	out := filepath.Join(t.TempDir(), "tails.kafsck")
+	reportsGone := func() bool {
+		must(0, os.RemoveAll(out))
+		// With a second path, a directory is shown under another name than it is opened by.
+		r := kafsck(t, "collect", stage+"/broker-1", other, "--tails", bundles, "--out", out)
 		return strings.Contains(r.err, "records at offsets 20–29 are gone")
 	}
+	if reportsGone() {
+		t.Error("the records are reported as gone while the directory exists")
+	}
 	must(0, os.RemoveAll(deleted))
-	if !requested() {
+	if !reportsGone() {
 		t.Error("the first visit does not report the records as gone")
 	}
-	if requested() {
+	must(0, os.Rename(out, filepath.Join(bundles, "tails.kafsck")))
+	if reportsGone() {
 		t.Error("the second visit asks for them again")
 	}
 }
