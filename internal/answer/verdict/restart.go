@@ -69,8 +69,9 @@ type Restart struct {
 	DynamicQuorum bool
 
 	contested []contest
-	unled     []unled
-	shortISRs [][]int32
+	// leaderless has an entry for each partition that needs an election.
+	leaderless []contest
+	shortISRs  [][]int32
 }
 
 // Replica names one replica of a partition.
@@ -88,12 +89,6 @@ type Hanging struct {
 
 // contest is a partition in which some replicas must not become the leader.
 type contest struct{ mayLead, awaited, harmful []int32 }
-
-// unled counts the partitions without a leader that need the same brokers to get one.
-type unled struct {
-	contest
-	partitions int
-}
 
 func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) {
 	if cl := p.Cluster; cl != nil && r.ClusterID == "" {
@@ -126,7 +121,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 		r.contested = append(slices.Clip(r.contested), x)
 	}
 	if len(f.MayLead) > 0 {
-		r.addUnled(contest{mayLead: f.MayLead, awaited: f.Awaited})
+		r.leaderless = append(r.leaderless, x)
 	}
 	for _, id := range f.NoDirectory {
 		r.NoDirectory = append(r.NoDirectory, Replica{p.Name, id})
@@ -167,24 +162,14 @@ func (c contest) equal(o contest) bool {
 	return slices.Equal(c.mayLead, o.mayLead) && slices.Equal(c.awaited, o.awaited) && slices.Equal(c.harmful, o.harmful)
 }
 
-func (r *Restart) addUnled(c contest) {
-	r.unled = slices.Clone(r.unled) // a Snapshot may be reading it
-	at := slices.IndexFunc(r.unled, func(u unled) bool { return u.equal(c) })
-	if at < 0 {
-		r.unled = append(r.unled, unled{c, 1})
-	} else {
-		r.unled[at].partitions++
-	}
-}
-
 // WaitingFor counts the partitions that may have no leader until some of the given brokers have started.
 func (r *Restart) WaitingFor(brokers []incident.BrokerRef) (partitions int) {
 	waits := func(id int32) bool {
 		return slices.ContainsFunc(brokers, func(b incident.BrokerRef) bool { return b.ID == id })
 	}
-	for _, u := range r.unled {
-		if len(lists.Without(u.mayLead, waits)) == 0 || slices.ContainsFunc(u.awaited, waits) {
-			partitions += u.partitions
+	for _, c := range r.leaderless {
+		if len(lists.Without(c.mayLead, waits)) == 0 || slices.ContainsFunc(c.awaited, waits) {
+			partitions++
 		}
 	}
 	return partitions
