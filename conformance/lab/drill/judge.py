@@ -267,7 +267,7 @@ class Judge:
             operator.execute(f"kafsck report {folder} --out judged.md")
             text = (operator.desk / "judged.md").read_text()
             self.objections += self.counts.postmortem(text, closings[-1], final, read_rows(self.out / "last.jsonl"))
-            if stated_doubt(COPIER, operator.desk) and "gaps or duplicates" not in text:
+            if stated_doubt(COPIER, operator.desk, operator.seen, self.closed_ms) and "gaps or duplicates" not in text:
                 self.objections.append("the postmortem lacks the doubt about the copier")
 
     def check_settings(self, operator: Operator) -> None:
