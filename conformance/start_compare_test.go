@@ -255,8 +255,11 @@ func compareFiles(name, after string, a *startAnswer, p *broker.StartedPartition
 // for a size is notTold where the actions do not say it.
 func filesAfter(before map[string]int64, l *broker.Loaded) map[string]int64 {
 	files := maps.Clone(before)
+	hasSplit := false
 	for _, x := range l.Actions {
 		switch x.Action {
+		case broker.ActSplit:
+			hasSplit = true
 		case broker.ActTruncate:
 			files[x.File] = x.Position
 		case broker.ActDelete, broker.ActDeleteSnapshot:
@@ -265,6 +268,8 @@ func filesAfter(before map[string]int64, l *broker.Loaded) map[string]int64 {
 			if size, ok := files[x.File]; ok {
 				delete(files, x.File)
 				files[x.To] = size
+			} else if hasSplit && strings.HasSuffix(x.File, ".log") { // the action does not name the segments that it has made
+				files[x.To] = notTold
 			}
 			if base, ok := strings.CutSuffix(x.File, ".log"); ok && x.Action == broker.ActMarkDeleted {
 				for _, ending := range []string{".index", ".timeindex"} { // of those that the load made itself nothing is told
@@ -289,7 +294,7 @@ func filesAfter(before map[string]int64, l *broker.Loaded) map[string]int64 {
 			files[x.File] = notTold
 		}
 	}
-	if slices.ContainsFunc(l.Actions, func(x broker.Action) bool { return x.Action == broker.ActSplit }) {
+	if hasSplit {
 		for _, seg := range l.Segments { // a split makes segments of another
 			name := fmt.Sprintf("%020d.log", seg.Base)
 			if _, ok := files[name]; !ok {
