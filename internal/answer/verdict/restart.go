@@ -164,9 +164,7 @@ func (c contest) equal(o contest) bool {
 
 // WaitingFor counts the partitions that may have no leader until some of the given brokers have started.
 func (r *Restart) WaitingFor(brokers []incident.BrokerRef) (partitions int) {
-	waits := func(id int32) bool {
-		return slices.ContainsFunc(brokers, func(b incident.BrokerRef) bool { return b.ID == id })
-	}
+	waits := isOneOf(brokers)
 	for _, c := range r.leaderless {
 		if len(lists.Without(c.mayLead, waits)) == 0 || slices.ContainsFunc(c.awaited, waits) {
 			partitions++
@@ -297,9 +295,7 @@ func (r *Restart) StartOrder() (first, later []incident.BrokerRef, ok bool) {
 // electsSafelyWithout reports whether every contested partition gets a harmless leader while the waiting brokers stay
 // down.
 func (r *Restart) electsSafelyWithout(waiting []incident.BrokerRef) bool {
-	waits := func(id int32) bool {
-		return slices.ContainsFunc(waiting, func(b incident.BrokerRef) bool { return b.ID == id })
-	}
+	waits := isOneOf(waiting)
 	for _, c := range r.contested {
 		electable := lists.Without(c.mayLead, waits)
 		harmful := slices.ContainsFunc(electable, func(id int32) bool { return slices.Contains(c.harmful, id) })
@@ -308,6 +304,13 @@ func (r *Restart) electsSafelyWithout(waiting []incident.BrokerRef) bool {
 		}
 	}
 	return len(waiting) == 0 || r.HasQuorumWithout(waits)
+}
+
+// isOneOf returns a function that reports whether an id is that of one of the brokers.
+func isOneOf(brokers []incident.BrokerRef) func(id int32) bool {
+	return func(id int32) bool {
+		return slices.ContainsFunc(brokers, func(b incident.BrokerRef) bool { return b.ID == id })
+	}
 }
 
 // HasQuorumWithout reports whether a majority of the controllers is up, not counting dead ones and those for which down
