@@ -135,8 +135,8 @@ func ToCollect(ctx context.Context, p *incident.Partition, limit int64) []Piece 
 	for _, x := range list {
 		// The export of a deleted topic whose replicas had diverged reads each history from its start.
 		first := x.Copy.Log.Segments[0].BaseOffset
-		isListed := slices.ContainsFunc(list, func(y Piece) bool { return y.Copy == x.Copy && y.From <= first && y.To >= x.From })
-		if p.Removal != "" && first < x.From && !isListed {
+		coversStart := func(y Piece) bool { return y.Copy == x.Copy && y.From <= first && y.To >= x.From }
+		if p.Removal != "" && first < x.From && !slices.ContainsFunc(list, coversStart) {
 			starts = append(starts, Piece{Span: replica.Span{From: first, To: x.From}, Copy: x.Copy})
 		}
 	}
