@@ -284,6 +284,13 @@ func withoutSkewedTraces(p *model.Partition, log *model.Copy, forked bool, trace
 				return true
 			}
 		}
-		return log.Hot() && compare.BeyondEnd(p, log, *l.To)
+		return (log.Hot() || mayPrecedeCommit(log, &l)) && compare.BeyondEnd(p, log, *l.To)
 	})
+}
+
+// mayPrecedeCommit reports whether a trace comes from a group's commit, and nothing shows that the log was copied after
+// that commit. Without a metadata log, only the file times date a copy, and a second copying may have reset them.
+func mayPrecedeCommit(log *model.Copy, l *model.Loss) bool {
+	undated := log.Disk.Metadata == nil && log.Disk.Window.Times.WhyNone != ""
+	return undated && slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.GroupCommitKind })
 }
