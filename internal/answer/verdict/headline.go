@@ -243,7 +243,9 @@ func (c *Case) undetermined(n int) string {
 // allClear returns the sentence of an OK headline, including its caveats.
 func (c *Case) allClear() string {
 	s, intact := &c.Seen, words.If(c.LossOnly, "no sign of a loss", "nothing is damaged")
-	text := c.Known.NothingLost() + words.If(len(s.Absent) > 0, " as far as these inputs show", "") + words.If(c.LossOnly, "", ", nothing is damaged")
+	// Without metadata, nothing shows that a broker is absent, or that an election was unclean.
+	mayLackInputs := len(s.Absent) > 0 || s.WithoutMetadata
+	text := c.Known.NothingLost() + words.If(mayLackInputs, " as far as these inputs show", "") + words.If(c.LossOnly, "", ", nothing is damaged")
 	switch alone := s.Partitions - s.Removed - s.Compared; {
 	case c.History != nil && c.History.ZooKeeperOnly:
 		return "ZooKeeper's data only: its files are intact, and it starts. No broker was checked"
