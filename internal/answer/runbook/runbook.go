@@ -150,6 +150,7 @@ var order = append([]stage{
 	(*runbook).recoverDeleted,
 	(*runbook).correctTopicIDs,
 	(*runbook).repair,
+	(*runbook).endOnDamageLeftByBundles,
 	(*runbook).checkStart,
 	(*runbook).saveDeleted,
 	(*runbook).start,

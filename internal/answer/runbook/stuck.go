@@ -7,11 +7,14 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -28,6 +31,33 @@ func (r *runbook) endOnRepeatedPlan() (ends bool) {
 		"This plan repeats %s, so that repair has not changed these inputs. Either a patch or an action was skipped, or a broker has undone it. Find out which.", r.Applied[at].File)
 	s.Instead = []steps.Alternative{{Text: "Once the cause is removed, apply this plan:", Command: r.applyStep().Command}}
 	return true
+}
+
+// endOnDamageLeftByBundles ends the list if a plan from bundles leaves damage inside the only replica of a partition.
+// The check of the start assumes that it is repaired, and Kafka would drop the intact batches after it.
+func (r *runbook) endOnDamageLeftByBundles() (ends bool) {
+	if r.Planned == nil {
+		return false
+	}
+	var partitions []string
+	var brokers []incident.BrokerRef
+	for _, x := range r.restart.DamagedAlone {
+		isBundled := slices.ContainsFunc(r.Bundles, func(b verdict.BundledBroker) bool { return b.Name == fmt.Sprint(x.Broker) })
+		isLeft := slices.ContainsFunc(r.Planned.Plan.Left, func(l repair.Left) bool {
+			return l.Partition == x.Partition && check.Has(finding.Code(l.Code), check.DamagedBytes)
+		})
+		if isBundled && isLeft && slices.Contains(ids(r.toStart), x.Broker) {
+			partitions = append(partitions, x.Partition)
+			brokers = verdict.Union(brokers, verdict.BrokerRefs(x.Broker)...)
+		}
+	}
+	if len(partitions) == 0 {
+		return false
+	}
+	r.add(steps.Manual, "repair on the broker", brokers,
+		"A start can truncate the only replica of %s at its damage, and bundles are not enough to repair that. On %s, run kafsck repair plan on the log directories together with the bundles of any other nodes, and take its steps up to the start.",
+		words.Few(partitions, examples), narrate.Brokers(brokers))
+	return r.copyAndRunAgain()
 }
 
 // changesOf identifies the actions of a plan.

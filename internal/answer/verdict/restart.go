@@ -33,6 +33,8 @@ type Restart struct {
 	// have other records than their leader.
 	Damaged, Forked []incident.BrokerRef
 	Plan            PlanHint
+	// DamagedAlone are the replicas that have damaged bytes inside their logs, and are the only ones of their partitions.
+	DamagedAlone []Replica
 	// Unrepaired lists the findings that no plan repairs, keeping only the first for each code. UnrepairedCount counts
 	// all of them.
 	Unrepaired      []finding.Finding
@@ -132,6 +134,9 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	if len(f.Forked) > 0 {
 		r.Plan.Planned, r.Damaged, r.Forked = true, Union(r.Damaged, f.Forked...), Union(r.Forked, f.Forked...)
 	}
+	if isDamagedAlone(p) {
+		r.DamagedAlone = append(slices.Clip(r.DamagedAlone), Replica{p.Name, p.Live()[0].Broker.ID})
+	}
 	for _, k := range p.Known.Losses {
 		for _, g := range k.Loss.Groups {
 			if g.WillSkip {
@@ -156,6 +161,11 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })
 		return aborted || Repeats(p, &x) && !check.Planned(&x)
 	}))
+}
+
+func isDamagedAlone(p *incident.Partition) bool {
+	hasOneReplica := len(p.Live()) == 1 && len(p.Changes) > 0 && len(AbsentBrokers(p)) == 0
+	return hasOneReplica && slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.DamagedBytes) })
 }
 
 func (c contest) equal(o contest) bool {
