@@ -29,6 +29,9 @@ type App struct {
 	Quiet bool // --quiet: the exit code and errors only
 	Bits  int  // the bits of the exit code so far
 
+	// Warnings are the lines of the result that a verb which runs this one must show, even if it leaves out the rest.
+	Warnings []string
+
 	JSONBegun bool   // JSON output has begun
 	Finished  bool   // see Committed
 	Aftermath string // what to report after an interrupt; "" means that the result is incomplete

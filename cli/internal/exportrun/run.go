@@ -223,6 +223,7 @@ func (x *Exporter) finish() error {
 		return x.abort(err)
 	}
 	a.Finished = true
+	a.Warnings = text.TransactionWarnings()
 	if x.Written != nil && x.target.writes() {
 		x.Written()
 	}

@@ -24,9 +24,10 @@ type Verbs interface {
 
 // outcome is what a verb has answered. Its text is without the steps.
 type outcome struct {
-	text  string
-	steps steps.List
-	bits  int
+	text     string
+	warnings []string // part of text
+	steps    steps.List
+	bits     int
 }
 
 // call runs a verb. Every verb repeats the notes on the folder, so each is passed on once.
@@ -41,6 +42,7 @@ func (r *recovery) call(ctx context.Context, args ...string) (o outcome, err err
 		}
 	}
 	o.bits = a.Bits
+	o.warnings = a.Warnings
 	if !a.JSON {
 		o.text = text.String()
 	} else if err == nil {
@@ -105,6 +107,7 @@ func (r *recovery) runVerb(ctx context.Context, t *task.Run) error {
 		r.planText = o.text
 	case task.Export:
 		if o.bits == 0 {
+			r.block(o.warnings...)
 			r.say("Saved the records in %s.", t.Flags[slices.Index(t.Flags, "--out")+1])
 		} else {
 			r.block(o.text)

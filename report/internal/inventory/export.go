@@ -240,7 +240,7 @@ func (e *Export) Print(w io.Writer) error {
 	if e.Scope.Quick.Used {
 		fmt.Fprintln(&b, strings.Join(page.Wrap("", e.Scope.Quick.Sentence()), "\n"))
 	}
-	writeLines(&b, slices.Concat(e.undecidedWarning(), e.exposedWarning(), e.otherTopicLines()))
+	writeLines(&b, slices.Concat(e.TransactionWarnings(), e.otherTopicLines()))
 	if undecided > 0 {
 		fmt.Fprintf(&b, "UNKNOWN  %s left out: the outcome of the transaction is unknown\n", words.Quantity(undecided, "more record"))
 	}

@@ -33,6 +33,11 @@ func (e *Export) AddExposed(partition string, producerID, from, to int64) {
 	e.exposed = append(e.exposed, fmt.Sprintf("%s (producer %d, %s)", visible.Escape(partition), producerID, words.Offsets(from, to)))
 }
 
+// TransactionWarnings returns the lines on transactions that the export cannot bring back or undo. They change no exit code.
+func (e *Export) TransactionWarnings() []string {
+	return slices.Concat(e.undecidedWarning(), e.exposedWarning())
+}
+
 func (e *Export) undecidedWarning() []string {
 	if len(e.UndecidedTransactions) == 0 {
 		return nil
