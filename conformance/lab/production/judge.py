@@ -128,10 +128,10 @@ class Judge:
             back = closing["restored"] + closing["superseded"]
             expired = min(closing["expired"], sum(row["topic"] == "metrics" for row in self.held), max(len(self.held) - back, 0))
             yield near("restored, superseded or expired", back + expired, len(self.held))
-        yield from self.records(readable)
+        yield from self.records(readable, answers.verdict)
         yield from self.postmortem(answers.postmortem, closing)
 
-    def records(self, readable: list[Row]) -> Iterator[Result]:
+    def records(self, readable: list[Row], screens: str) -> Iterator[Result]:
         """After a power cut, a transaction is due only if every partition has it and its marker on some disk."""
         times = Counter(row["id"] for row in readable)
         gone = {row["id"] for row in self.gone}
@@ -139,7 +139,12 @@ class Judge:
         cut = {row["transaction"] for row in at_the_end} - {None}
         due = [row for row in self.promised if row["topic"] in LASTING and row["id"] not in gone and row["transaction"] not in cut]
         yield none(f"of {len(due)} records are not readable exactly once", (row["id"] for row in due if times[row["id"]] != 1))
-        yield none("aborted records are readable", (row["id"] for row in self.truth.acks if row["transaction"] in self.aborted and times[row["id"]]))
+        # When an election loses an abort marker, Kafka itself commits the records before it with the producer's next marker.
+        visible = [row for row in self.truth.acks if row["transaction"] in self.aborted and times[row["id"]]]
+        in_place = {(row["id"], row["offset"]) for row in readable if row["offset"] < self.truth.shortest.get(partition_of(row), 0)}
+        was_warned = "ABORT markers are lost" in screens
+        excused = {row["id"] for row in visible if was_warned and times[row["id"]] == 1 and (row["id"], row["offset"]) in in_place}
+        yield none("aborted records are readable, apart from those of a warning", (row["id"] for row in visible if row["id"] not in excused))
 
     def postmortem(self, text: str, closing: Row) -> Iterator[Result]:
         count = closing["lostForGood"]["committed"]["userRecords"] if self.gone else closing["restored"]
