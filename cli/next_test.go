@@ -54,7 +54,7 @@ func (f adviceFollower) follow(from, text string) {
 		}
 		code, out, errs := kafsck(args...)
 		// The other advice is for the damaged files.
-		if undo := printedUndo.FindString(out); undo != "" && slices.Contains(args, "--yes") {
+		if undo := printedUndo.FindString(out); undo != "" && (slices.Contains(args, "--yes") || slices.Contains(args, "--in-place")) {
 			requireExit(f.T, 0, undo)
 		}
 		if redirect != "" {
@@ -67,7 +67,10 @@ func (f adviceFollower) follow(from, text string) {
 		if strings.HasPrefix(out, "NOT YET") { // an adoption waits for a step on the cluster
 			continue
 		}
-		if code >= int(exit.Refused) || emptyPlan || emptyAnswer.MatchString(out) {
+		// Such an export is for the consumer groups, and its step says so.
+		mayBeEmpty := args[0] == "export" && strings.Contains(strings.Join(strings.Fields(advice), " "), "even with nothing to send")
+		isFutile := emptyPlan || emptyAnswer.MatchString(out) && !mayBeEmpty
+		if code >= int(exit.Refused) || isFutile {
 			f.Errorf("%q advises %q, which ends with exit code %d:\n%.600s", from, command, code, errs+out)
 		} else if !strings.HasPrefix(command, "repair apply") && !strings.Contains(command, "--yes") {
 			f.follow(command, out)
