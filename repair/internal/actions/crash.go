@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/base/lists"
+	"kafsck/internaltopic"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/opentxn"
 	"kafsck/repair/internal/plan"
@@ -64,17 +65,25 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 	b.noteSkippingGroups(p, x.End)
 	if wait {
 		c.waiting = append(c.waiting, p)
-		// Thousands of partitions may wait, and no action depends on these.
-		p.Losses = nil
-		p.Facts = nil
-		for _, cp := range p.Copies {
-			cp.Shared = nil
-			if cp.Log != nil {
-				cp.Log.Shrink()
-			}
-		}
+		shrinkWaiting(p)
 	}
 	return wait || len(c.lacking) > 0
+}
+
+// shrinkWaiting frees what no action depends on, since thousands of partitions may wait. It leaves the internal topics
+// alone, because other goroutines read them to judge the remaining partitions.
+func shrinkWaiting(p *incident.Partition) {
+	if _, isInternal := internaltopic.TopicOf(p.Topic); isInternal {
+		return
+	}
+	p.Losses = nil
+	p.Facts = nil
+	for _, cp := range p.Copies {
+		cp.Shared = nil
+		if cp.Log != nil {
+			cp.Log.Shrink()
+		}
+	}
 }
 
 // afterCrash returns the plan's AfterCrash, which it adds if there is none.
