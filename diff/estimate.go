@@ -3,6 +3,7 @@ package diff
 import (
 	"iter"
 	"math"
+	"slices"
 
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
@@ -62,6 +63,38 @@ func (e *estimated) Differing(o Content) []replica.Span {
 		return e.Content.Differing(o)
 	}
 	return spans.Merge(append(e.log.Differing(other.log), e.log.Uncompared(other.log)...))
+}
+
+// uncomparedDamage returns the offsets of the damaged blocks of either log for which the other's bundle has no batch
+// headers. Two logs are not equal there, whatever those headers are.
+func uncomparedDamage(a, b Content) (out []replica.Span) {
+	x, isEstimatedA := a.(*estimated)
+	y, isEstimatedB := b.(*estimated)
+	if !isEstimatedA || !isEstimatedB {
+		return nil
+	}
+	x.log.Differing(y.log) // it prepares the answer of Uncompared
+	for _, s := range x.log.Uncompared(y.log) {
+		inX, errX := damagedIn(x.log, s)
+		inY, errY := damagedIn(y.log, s)
+		if errX == nil && errY == nil { // otherwise the span stays among those that the caller reports as not compared
+			out = slices.Concat(out, inX, inY)
+		}
+	}
+	return spans.Merge(out)
+}
+
+// damagedIn returns the offsets of a span that a log has in damaged blocks.
+func damagedIn(l *replica.Log, s replica.Span) (out []replica.Span, err error) {
+	for b, err := range l.Outline(s.From, s.To) {
+		if err != nil {
+			return nil, err
+		}
+		if !b.Whole() {
+			out = spans.Append(out, replica.Span{From: b.Base, To: b.Next()})
+		}
+	}
+	return spans.Clip(out, s.From, s.To), nil
 }
 
 // tolerates reports whether err only says that a bundle lacks detail, and c may be estimated instead.

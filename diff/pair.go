@@ -29,14 +29,18 @@ func Pair(a, b Content, opt Options) ([]Divergence, error) {
 	if opt.Compacted {
 		return pairCompacted(a, b, from, to, opt)
 	}
+	damaged := uncomparedDamage(a, b)
 	a = Exact(a) // this walk needs no more than Outline yields
 	b = Exact(b)
 	p := &pairWalk{a: a, b: b, opt: opt, from: from}
-	spans, err := differing(a, b, from, math.MaxInt64)
+	unequal, err := differing(a, b, from, math.MaxInt64)
 	if err != nil {
 		return nil, err
 	}
-	for _, span := range spans {
+	// The spans are not merged, because the block that stands for missing headers reaches to the end of its span.
+	unequal = slices.Concat(unequal, damaged)
+	lists.SortStableBy(unequal, func(s replica.Span) int64 { return s.From })
+	for _, span := range unequal {
 		p.broken(span.From)
 		err := differences(a, b, span.From, span.To, p.equal, p.differ)
 		if err == nil {

@@ -214,13 +214,38 @@ func TestTailsAfterTheTruncation(t *testing.T) {
 
 func TestEverythingAfterTheEndIsLag(t *testing.T) {
 	t.Setenv("KAFSCK_QUICK_PROBE_BYTES", "1")
-	eachStageOf(t, []string{"lagging-follower"}, func(t *testing.T, stage string) {
-		lag := func(path string) []line {
-			all := kafsck(t, "diff", "--json", path).lines("divergence")
-			return slices.DeleteFunc(all, func(l line) bool { return !strings.Contains(l.text, `"kind":"behind"`) })
+	eachStageOf(t, []string{"lagging-follower"}, sameLag)
+}
+
+func TestAForkContinuesOverATornBatch(t *testing.T) {
+	t.Setenv("KAFSCK_QUICK_PROBE_BYTES", "1")
+	sameLag(t, fixture.Unpack(t, "drills/deleted-after-election"))
+}
+
+// After a torn header, commonEnd is the end of the other replica's batch. Only that batch's header shows it.
+var commonEnd = regexp.MustCompile(`"commonEnd":\d+,`)
+
+// sameLag compares the lag that quick bundles show with that of the copies. The bundles may leave a partition
+// undetermined, if they name the detail that settles it.
+func sameLag(t *testing.T, stage string) {
+	bundles := kafsck(t, "diff", "--json", collectAll(t, stage, leastDetail["quick"]...))
+	copies := kafsck(t, "diff", "--json", stage)
+	lag := func(r result) (list []line) {
+		for _, l := range r.lines("divergence") {
+			if strings.Contains(l.text, `"kind":"behind"`) {
+				list = append(list, line{text: commonEnd.ReplaceAllString(l.text, "")})
+			}
 		}
-		sameLines(t, "lag", lag(collectAll(t, stage, leastDetail["quick"]...)), lag(stage))
-	})
+		return list
+	}
+	got := lag(bundles)
+	want := lag(copies)
+	for _, u := range bundles.decoded("undetermined") {
+		want = slices.DeleteFunc(want, func(l line) bool {
+			return u.Collect != "" && strings.Contains(l.text, `"partition":"`+u.Partition+`"`) && !slices.Contains(got, l)
+		})
+	}
+	sameLines(t, "lag", got, want)
 }
 
 func TestTailsUnderANamedLeader(t *testing.T) {
