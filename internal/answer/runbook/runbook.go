@@ -150,7 +150,6 @@ var order = append([]stage{
 	(*runbook).recoverDeleted,
 	(*runbook).correctTopicIDs,
 	(*runbook).repair,
-	(*runbook).endOnDamageLeftByBundles,
 	(*runbook).checkStart,
 	(*runbook).saveDeleted,
 	(*runbook).start,

@@ -61,7 +61,7 @@ func (r *runbook) checkStart() (ends bool) {
 		}
 		return !r.restores() && r.addLateEvidence()
 	}
-	if r.forbidsStart() {
+	if r.forbidsStart() || r.endOnDamageLeftByBundles() {
 		return true
 	}
 	r.safe = predicted

@@ -33,8 +33,8 @@ type Restart struct {
 	// have other records than their leader.
 	Damaged, Forked []incident.BrokerRef
 	Plan            PlanHint
-	// DamagedAlone are the replicas that have damaged bytes inside their logs, and are the only ones of their partitions.
-	DamagedAlone []Replica
+	// DamagedLeaders are the replicas that lead or may be elected, and have damaged bytes inside their logs.
+	DamagedLeaders []DamagedLeader
 	// Unrepaired lists the findings that no plan repairs, keeping only the first for each code. UnrepairedCount counts
 	// all of them.
 	Unrepaired      []finding.Finding
@@ -80,6 +80,12 @@ type Restart struct {
 type Replica struct {
 	Partition string
 	Broker    int32
+}
+
+// DamagedLeader is a replica whose truncation at its damage would also truncate the other replicas.
+type DamagedLeader struct {
+	Partition string
+	Broker    incident.BrokerRef
 }
 
 // Hanging is a hanging transaction and its partition.
@@ -134,9 +140,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	if len(f.Forked) > 0 {
 		r.Plan.Planned, r.Damaged, r.Forked = true, Union(r.Damaged, f.Forked...), Union(r.Forked, f.Forked...)
 	}
-	if isDamagedAlone(p) {
-		r.DamagedAlone = append(slices.Clip(r.DamagedAlone), Replica{p.Name, p.Live()[0].Broker.ID})
-	}
+	r.DamagedLeaders = append(r.DamagedLeaders, damagedLeaders(p, f)...)
 	for _, k := range p.Known.Losses {
 		for _, g := range k.Loss.Groups {
 			if g.WillSkip {
@@ -163,9 +167,17 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	}))
 }
 
-func isDamagedAlone(p *incident.Partition) bool {
-	hasOneReplica := len(p.Live()) == 1 && len(p.Changes) > 0 && len(AbsentBrokers(p)) == 0
-	return hasOneReplica && slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.DamagedBytes) })
+func damagedLeaders(p *incident.Partition, f *incident.Facts) (list []DamagedLeader) {
+	for _, b := range f.Stopped {
+		leads := p.Ruling.Leader != nil && p.Ruling.Leader.Name == b.Name
+		isDamaged := slices.ContainsFunc(p.Findings, func(x finding.Finding) bool {
+			return x.At.Broker == b.Name && check.Has(x.Code, check.DamagedBytes)
+		})
+		if isDamaged && (leads || slices.Contains(f.MayLead, b.ID)) {
+			list = append(list, DamagedLeader{p.Name, b})
+		}
+	}
+	return list
 }
 
 func (c contest) equal(o contest) bool {
