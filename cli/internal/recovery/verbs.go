@@ -109,6 +109,8 @@ func (r *recovery) runVerb(ctx context.Context, t *task.Run) error {
 		if o.bits == 0 {
 			r.block(o.warnings...)
 			r.say("Saved the records in %s.", t.Flags[slices.Index(t.Flags, "--out")+1])
+		} else if r.app.JSON {
+			r.block(o.warnings...)
 		} else {
 			r.block(o.text)
 		}

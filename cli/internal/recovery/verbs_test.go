@@ -3,6 +3,7 @@ package recovery
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,10 +11,15 @@ import (
 	"kafsck/internal/base/task"
 )
 
-// exportWithWarning stands for an export that exits with 0, and has one warning among its details.
-type exportWithWarning struct{ Verbs }
+// exportWithWarning stands for an export that has one warning among its details.
+type exportWithWarning struct {
+	Verbs
+	bits int
+}
 
-func (exportWithWarning) Execute(_ context.Context, a *console.App, _ []string) error {
+func (x exportWithWarning) Execute(_ context.Context, a *console.App, args []string) error {
+	a.Bits = x.bits
+	a.JSON = slices.Contains(args, "--json")
 	a.Warnings = []string{"WARNING markers are lost"}
 	_, err := fmt.Fprintln(a.Stdout, "details\n"+a.Warnings[0])
 	return err
@@ -28,5 +34,17 @@ func TestTheWarningsOfAnExportAreShownWithoutItsDetails(t *testing.T) {
 	}
 	if want := "WARNING markers are lost\n\nSaved the records in lost.jsonl.\n"; out.String() != want {
 		t.Errorf("the output is %q, want %q", out.String(), want)
+	}
+}
+
+func TestTheWarningsOfAnIncompleteExportAreShownBesideJSON(t *testing.T) {
+	var lines, notes strings.Builder
+	a := &console.App{Stdout: &lines, Stderr: &notes, JSON: true}
+	r := &recovery{Options: Options{Verbs: exportWithWarning{bits: 1}}, screen: newScreen(a), app: a, lists: map[string]int{}}
+	if err := r.runVerb(t.Context(), &task.Run{Verb: task.Export}); err != nil {
+		t.Fatal(err)
+	}
+	if want := "WARNING markers are lost\n"; notes.String() != want {
+		t.Errorf("standard error has %q, want %q", notes.String(), want)
 	}
 }
