@@ -33,7 +33,8 @@ func (f adviceFollower) follow(from, text string) {
 	if !found {
 		return
 	}
-	for _, m := range advisedCommand.FindAllStringSubmatch(advice, -1) {
+	texts := advisedCommand.Split(advice, -1) // each precedes the command with the same index
+	for step, m := range advisedCommand.FindAllStringSubmatch(advice, -1) {
 		command := m[1]
 		args := strings.Fields(strings.ReplaceAll(command, "'", ""))
 		// A plan is applied by the Next of the command that writes it.
@@ -68,7 +69,7 @@ func (f adviceFollower) follow(from, text string) {
 			continue
 		}
 		// Such an export is for the consumer groups, and its step says so.
-		mayBeEmpty := args[0] == "export" && strings.Contains(strings.Join(strings.Fields(advice), " "), "even with nothing to send")
+		mayBeEmpty := args[0] == "export" && strings.Contains(strings.Join(strings.Fields(texts[step]), " "), "even with nothing to send")
 		isFutile := emptyPlan || emptyAnswer.MatchString(out) && !mayBeEmpty
 		if code >= int(exit.Refused) || isFutile {
 			f.Errorf("%q advises %q, which ends with exit code %d:\n%.600s", from, command, code, errs+out)
