@@ -128,7 +128,7 @@ class Cluster(LoadCluster):
         replicas = [(n, path) for n in self.brokers for path in {log.parent for log in (folder / self.copy_name(n)).rglob("*.log")}]
         replicas = [(n, path) for n, path in replicas if backups or ".kafsck-" not in str(path)]
         dirs = [{"node": n, "path": str(path)} for n, path in replicas if not path.name.startswith(("__cluster_metadata", BALLAST))]
-        self.call("disk", out=f"{folder}.jsonl", dirs=dirs)
+        self.call("disk", out=f"{folder}.jsonl", dirs=dirs, contents=True)
         return read_rows(Path(f"{folder}.jsonl"))
 
     def close(self) -> None:

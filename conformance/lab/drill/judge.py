@@ -19,11 +19,19 @@ from .statements import claimed_losses, last_statement, receipt_lines, reported_
 
 COMPACTED = ("state-", "__")
 CLOCK_MS = 2000  # the copier notes a record only after its commit
+UNCOMMITTED_READS = "also repeats what it had read after its last commit"
 UNKEPT = "records are neither readable nor kept"
 
 
 def json_lines(output: str) -> list[Row]:
     return [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
+
+
+def last_commits(disks: list[Row], group: str) -> dict[str, int]:
+    """Return a group's offset in each partition, from the newest history of __consumer_offsets."""
+    rows = sorted((row for row in disks if row.get("commit", "").startswith(f"{group} ")), key=lambda row: (row["epoch"], row["offset"]))
+    offsets = {row["commit"].split()[1]: row["committed"] for row in rows}
+    return {partition: offset for partition, offset in offsets.items() if offset is not None}
 
 
 def place(row: Row) -> str:
@@ -219,8 +227,13 @@ class Judge:
         if "It processes" not in statement:
             return
         restored_ms = max((line["writtenMs"] for line in receipt_lines(operator.desk, "kafsck-restore-receipt")), default=0)
-        had = {row["id"] for row in self.received_before if row["group"] == group}
-        twice = had & {row["id"] for row in self.load.received.rows() if row["group"] == group and row["readMs"] > restored_ms}
+        before = [row for row in self.received_before if row["group"] == group]
+        after = [row for row in self.load.received.rows() if row["group"] == group and row["readMs"] > restored_ms]
+        if any(UNCOMMITTED_READS in output for _, output in operator.restores):
+            commits = last_commits(self.disks, group)
+            uncommitted = {place(row) for row in before if row["offset"] >= commits.get(partition_of(row), math.inf)}
+            after = [row for row in after if place(row) not in uncommitted]
+        twice = {row["id"] for row in before} & {row["id"] for row in after}
         stated = stated_duplicates(group, operator.restores, [])
         if len(twice) > stated:
             self.object(f"records reached {group} twice, where {stated} were stated", twice)

@@ -95,7 +95,7 @@ func TestASharedTimestampProvesNothing(t *testing.T) {
 func TestASparedApplicationGetsItsResultsButNoInput(t *testing.T) {
 	m := newMock(t)
 	m.saveStreams()
-	requireText(t, m.run(0, "--spare", "app"), "will be moved past 3 restored copies", "It processes no record twice, and misses up to 4 records.")
+	requireText(t, m.run(0, "--spare", "app"), "also repeats what it had read after its last commit", "will be moved past 3 restored copies", "It processes no record twice, and misses up to 4 records.")
 
 	member := m.connect(kgo.ConsumerGroup("app"), kgo.ConsumeTopics(changelog), kgo.DisableAutoCommit())
 	m.must(member.PollFetches(context.Background()).Err())

@@ -67,7 +67,8 @@ func (s *session) groupLines() (out []string) {
 	if len(s.groups) == 0 {
 		return nil
 	}
-	out = []string{"", "Applications:"}
+	// No file and no request shows how far a consumer had read, so the numbers cannot include that.
+	out = []string{"", "Applications (each also repeats what it had read after its last commit):"}
 	rank := func(g *restore.Group) int {
 		return slices.Index([]bool{needsOwnLine(g), g.Open(), g.Streams != nil, g.Moved, true}, true)
 	}
