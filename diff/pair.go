@@ -152,6 +152,9 @@ func (p *pairWalk) differBlocks(c *chunk) {
 // onesided marks a chunk that only one side has. finish decides whether it is a hole or the tail of the longer log.
 const onesided Kind = "onesided"
 
+// rotten are the flaws of a block whose bytes are damaged.
+const rotten = replica.BadCRC | replica.Unreadable
+
 // classify returns the kind of difference in one chunk. bad is the side that is damaged or lacks records, or -1 for
 // neither or both.
 func (p *pairWalk) classify(c *chunk) (kind Kind, bad int) {
@@ -172,7 +175,6 @@ func (p *pairWalk) classify(c *chunk) (kind Kind, bad int) {
 		}
 		return onesided, 1
 	}
-	const rotten = replica.BadCRC | replica.Unreadable
 	const outOfLine = replica.SuspectBase | replica.SuspectEpoch
 	forked := x.Epoch != y.Epoch && x.Epoch >= 0 && y.Epoch >= 0
 	switch {
