@@ -90,7 +90,7 @@ func damagedIn(l *replica.Log, s replica.Span) (out []replica.Span, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if b.Flaws&rotten != 0 {
+		if b.Flaws&damagedBytes != 0 {
 			out = spans.Append(out, replica.Span{From: b.Base, To: b.Next()})
 		}
 	}

@@ -152,8 +152,8 @@ func (p *pairWalk) differBlocks(c *chunk) {
 // onesided marks a chunk that only one side has. finish decides whether it is a hole or the tail of the longer log.
 const onesided Kind = "onesided"
 
-// rotten are the flaws of a block whose bytes are damaged.
-const rotten = replica.BadCRC | replica.Unreadable
+// damagedBytes are the flaws of a block whose bytes are damaged.
+const damagedBytes = replica.BadCRC | replica.Unreadable
 
 // classify returns the kind of difference in one chunk. bad is the side that is damaged or lacks records, or -1 for
 // neither or both.
@@ -165,12 +165,12 @@ func (p *pairWalk) classify(c *chunk) (kind Kind, bad int) {
 	case c.again[1]:
 		return Damaged, 1
 	case x == nil:
-		if c.flaws[1]&(replica.BadCRC|replica.Unreadable) != 0 {
+		if c.flaws[1]&damagedBytes != 0 {
 			return Damaged, 1
 		}
 		return onesided, 0
 	case y == nil:
-		if c.flaws[0]&(replica.BadCRC|replica.Unreadable) != 0 {
+		if c.flaws[0]&damagedBytes != 0 {
 			return Damaged, 0
 		}
 		return onesided, 1
@@ -178,8 +178,8 @@ func (p *pairWalk) classify(c *chunk) (kind Kind, bad int) {
 	const outOfLine = replica.SuspectBase | replica.SuspectEpoch
 	forked := x.Epoch != y.Epoch && x.Epoch >= 0 && y.Epoch >= 0
 	switch {
-	case (c.flaws[0]|c.flaws[1])&rotten != 0 && !forked:
-		return Damaged, atFault(c.flaws[0]&rotten != 0, c.flaws[1]&rotten != 0)
+	case (c.flaws[0]|c.flaws[1])&damagedBytes != 0 && !forked:
+		return Damaged, atFault(c.flaws[0]&damagedBytes != 0, c.flaws[1]&damagedBytes != 0)
 	case (c.flaws[0]|c.flaws[1])&outOfLine != 0 && x.SameRecords(y):
 		return Damaged, atFault(c.flaws[0]&outOfLine != 0, c.flaws[1]&outOfLine != 0)
 	case x.Epoch < 0 || y.Epoch < 0:
