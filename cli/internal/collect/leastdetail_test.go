@@ -233,7 +233,8 @@ func sameLag(t *testing.T, stage string) {
 	lag := func(r result) (list []line) {
 		for _, l := range r.lines("divergence") {
 			if strings.Contains(l.text, `"kind":"behind"`) {
-				list = append(list, line{text: commonEnd.ReplaceAllString(l.text, "")})
+				l.text = commonEnd.ReplaceAllString(l.text, "")
+				list = append(list, l)
 			}
 		}
 		return list
@@ -242,7 +243,7 @@ func sameLag(t *testing.T, stage string) {
 	want := lag(copies)
 	for _, u := range bundles.decoded("undetermined") {
 		want = slices.DeleteFunc(want, func(l line) bool {
-			return u.Collect != "" && strings.Contains(l.text, `"partition":"`+u.Partition+`"`) && !slices.Contains(got, l)
+			return u.Collect != "" && l.Partition == u.Partition && !slices.Contains(got, l)
 		})
 	}
 	sameLines(t, "lag", got, want)
