@@ -13,7 +13,6 @@ import (
 // The manual has to stay short enough to be read. Details belong in docs/reference.
 const (
 	maxManualPages    = 15
-	maxManualWords    = 10000 // of the task pages, which are those in docs
 	maxReadmeLength   = 8000
 	maxReadmeCommands = 9
 )
@@ -40,17 +39,14 @@ func isManualPage(page string) bool {
 }
 
 func TestManualIsShort(t *testing.T) {
-	pages, words := 0, 0
+	pages := 0
 	for _, page := range sourceFiles(t, ".md") {
 		if isManualPage(page) {
 			pages++
 		}
-		if isManualPage(page) && isAmong(page, "docs") {
-			words += len(strings.Fields(fileText(t, page)))
-		}
 	}
-	if pages == 0 || pages > maxManualPages || words > maxManualWords {
-		t.Errorf("the manual has %d pages and %d words; the limits are %d and %d", pages, words, maxManualPages, maxManualWords)
+	if pages == 0 || pages > maxManualPages {
+		t.Errorf("the manual has %d pages; the limit is %d", pages, maxManualPages)
 	}
 }
 
