@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 
+	"kafsck/internal/logs/visibility"
 	"kafsck/replica"
 )
 
@@ -11,7 +12,7 @@ import (
 // for one goroutine at a time.
 type Transactions struct {
 	source *Source
-	states *states // nil until the log has been read
+	states *visibility.States // nil until the log has been read
 }
 
 // Transactions returns a lookup that gives the same states as Records.
@@ -22,13 +23,12 @@ func (t *Transactions) Of(ctx context.Context, producer, baseOffset int64) (Tran
 	s := t.states
 	t.states = nil // a failed read leaves s incomplete
 	if s == nil {
-		s = newStates(ctx, t.source)
-		if err := s.load(math.MinInt64); err != nil {
+		s = t.source.newStates()
+		if err := s.Load(ctx, math.MinInt64); err != nil {
 			return "", err
 		}
 	}
-	s.reading = ctx
-	state, err := s.of(&replica.Block{Base: baseOffset, ProducerID: producer})
+	state, err := s.Of(ctx, &replica.Block{Base: baseOffset, ProducerID: producer})
 	if err == nil {
 		t.states = s
 	}

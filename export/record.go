@@ -6,21 +6,6 @@ import (
 	"kafsck/segment"
 )
 
-// TransactionState says what became of the transaction that a record is part of.
-type TransactionState string
-
-// The transaction states. A transaction marker has the state with which it ended the transaction.
-const (
-	None      TransactionState = "none" // not written in a transaction
-	Committed TransactionState = "committed"
-	Aborted   TransactionState = "aborted"
-	Open      TransactionState = "open"    // no marker ends it in this copy
-	Hanging   TransactionState = "hanging" // open, and nothing known will end it
-	// Unknown means that the marker may have been in unreadable bytes or among missing offsets, or that more
-	// transactions were open at once than can be tracked.
-	Unknown TransactionState = "unknown"
-)
-
 // Place is where a record's batch lies.
 type Place struct {
 	Partition  string // "t-0"

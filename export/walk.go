@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/logs/visibility"
 	"kafsck/replica"
 	"kafsck/segment"
 )
@@ -45,6 +46,10 @@ type Source struct {
 
 func (s *Source) maxBatchBytes() int64 { return cmp.Or(s.MaxBatchBytes, batch.DefaultLimit) }
 
+func (s *Source) newStates() *visibility.States {
+	return visibility.NewStates(s.Log, s.Hanging, s.Compacted)
+}
+
 // Records yields the records of a source in log order. The error, if any, comes last, and is either a
 // *segment.ReadError or ctx's error. Each Record is valid only until the next iteration.
 //
@@ -53,7 +58,7 @@ func (s *Source) maxBatchBytes() int64 { return cmp.Or(s.MaxBatchBytes, batch.De
 // leader epoch, which no CRC covers, is corrected, and the record has Misread set.
 func (s *Source) Records(ctx context.Context) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
-		w := walk{Source: s, states: newStates(ctx, s), d: batch.NewDecompressor(s.maxBatchBytes()), yield: yield}
+		w := walk{Source: s, ctx: ctx, states: s.newStates(), d: batch.NewDecompressor(s.maxBatchBytes()), yield: yield}
 		n, next := 0, max(s.From, s.Log.LogStartOffset)
 		for b, err := range s.Log.Blocks(s.From, s.To) {
 			if n++; err == nil && n%256 == 0 {
@@ -121,7 +126,8 @@ func (s *Source) Everything() *Source {
 
 type walk struct {
 	*Source
-	states *states
+	ctx    context.Context
+	states *visibility.States
 	d      *batch.Decompressor
 	yield  func(*Record, error) bool
 	done   bool // the caller has stopped iterating
@@ -260,7 +266,7 @@ func (w *walk) records(b *replica.Block, raw []byte) error {
 	if r.Transactional && !r.Control {
 		if w.Committed {
 			r.State = Committed
-		} else if r.State, err = w.states.of(b); err != nil {
+		} else if r.State, err = w.states.Of(w.ctx, b); err != nil {
 			return err
 		}
 	}

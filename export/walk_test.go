@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,7 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -125,28 +123,6 @@ func TestStrayOffsets(t *testing.T) {
 		if !slices.Equal(got, c.want) || !slices.Equal(told, c.told) {
 			t.Errorf("%s: %v, told %v; want %v, told %v", c.deltas, got, told, c.want, c.told)
 		}
-	}
-}
-
-// TestStatesInLots: with room for two aborted transactions at a time each state is what it is
-// with room for all.
-func TestStatesInLots(t *testing.T) {
-	fsys, err := rofs.Dir(filepath.Join(fixture.Unpack(t, "transactions"), "stage1-killed"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	l := logOf(t, fsys, 2, "tx-orders-0")
-	want, _ := give(t, &Source{Log: l})
-	defer func(n int) { maxAborted = n }(maxAborted)
-	for _, n := range []int{2, 3, 5} {
-		maxAborted = n
-		got, _ := give(t, &Source{Log: l})
-		if d := cmp.Diff(want, got); d != "" {
-			t.Errorf("%d at a time (-all +few):\n%s", n, d)
-		}
-	}
-	if len(want) != 133 {
-		t.Errorf("%d records", len(want))
 	}
 }
 

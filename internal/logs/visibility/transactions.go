@@ -1,4 +1,4 @@
-package export
+package visibility
 
 import (
 	"cmp"
@@ -11,6 +11,21 @@ import (
 	"kafsck/replica"
 )
 
+// TransactionState says what became of the transaction that a record is part of.
+type TransactionState string
+
+// The transaction states. A transaction marker has the state with which it ended the transaction.
+const (
+	None      TransactionState = "none" // not written in a transaction
+	Committed TransactionState = "committed"
+	Aborted   TransactionState = "aborted"
+	Open      TransactionState = "open"    // no marker ends it in this copy
+	Hanging   TransactionState = "hanging" // open, and nothing known will end it
+	// Unknown means that the marker may have been in unreadable bytes or among missing offsets, or that more
+	// transactions were open at once than can be tracked.
+	Unknown TransactionState = "unknown"
+)
+
 // maxAborted limits how many aborted transactions are held in memory at once. Each needs 40 bytes. A log with more is
 // read again for each further set.
 var maxAborted = threshold.Of(1<<20, 4)
@@ -21,8 +36,8 @@ type span struct {
 	state       TransactionState
 }
 
-// states looks up the outcomes of a log's transactions. It is meant for lookups in ascending offset order.
-type states struct {
+// States looks up the outcomes of a log's transactions. It is meant for lookups in ascending offset order.
+type States struct {
 	log       *replica.Log
 	hanging   func(producer, first int64) bool // nil if it is unknown which transactions hang
 	compacted bool
@@ -32,12 +47,11 @@ type states struct {
 	open     map[int64]span   // by producer id; last is the largest int64
 	more     bool             // more transactions were open at once than can be tracked
 	none     bool             // the log has no transactions
-	reading  context.Context  // the context of the walk
 }
 
-func newStates(ctx context.Context, src *Source) *states {
-	log := src.Log
-	s := &states{log: log, hanging: src.Hanging, compacted: src.Compacted, to: math.MinInt64, reading: ctx}
+// NewStates begins the lookups. hanging may be nil. compacted means that gaps in the offsets come from the cleaner.
+func NewStates(log *replica.Log, hanging func(producer, first int64) bool, compacted bool) *States {
+	s := &States{log: log, hanging: hanging, compacted: compacted, to: math.MinInt64}
 	if t := log.Txns; t != nil {
 		s.none = !log.HasTransactions()
 		s.more = t.Overflow
@@ -45,13 +59,13 @@ func newStates(ctx context.Context, src *Source) *states {
 	return s
 }
 
-// of returns the state of a transactional batch. An error means that a read failed.
-func (s *states) of(b *replica.Block) (TransactionState, error) {
+// Of returns the state of a transactional batch. An error means that a read failed.
+func (s *States) Of(ctx context.Context, b *replica.Block) (TransactionState, error) {
 	if s.none {
 		return None, nil
 	}
 	if b.Base >= s.to || b.Base < s.from {
-		if err := s.load(b.Base); err != nil {
+		if err := s.Load(ctx, b.Base); err != nil {
 			return "", err
 		}
 	}
@@ -74,8 +88,8 @@ func (s *states) of(b *replica.Block) (TransactionState, error) {
 	return Committed, nil
 }
 
-// load reads the transactions from offset from onward, as many as maxAborted allows.
-func (s *states) load(from int64) error {
+// Load reads the transactions from offset from onward, as many as maxAborted allows.
+func (s *States) Load(ctx context.Context, from int64) error {
 	type part struct {
 		producer int64
 		span
@@ -83,7 +97,7 @@ func (s *states) load(from int64) error {
 	var list []part
 	s.from = from
 	s.ended, s.open, s.to = map[int64][]span{}, map[int64]span{}, math.MaxInt64
-	for t, err := range s.log.TransactionsSince(s.reading, from) {
+	for t, err := range s.log.TransactionsSince(ctx, from) {
 		if err != nil {
 			return err
 		}

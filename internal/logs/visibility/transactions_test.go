@@ -1,0 +1,82 @@
+package visibility
+
+import (
+	"math"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"kafsck/internal/testing/fixture"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// logsOf reads all logs in a stage of a recording.
+func logsOf(t *testing.T, stage string, opt replica.Options) (logs []*replica.Log) {
+	t.Helper()
+	root := t.TempDir()
+	fixture.UnpackTo(t, stage, root)
+	c, err := logdir.Discover([]string{filepath.Join(root, stage)}, logdir.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	for p := range c.AllPartitions() {
+		sources, err := replica.View(p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		l, err := replica.Read(t.Context(), sources[0], opt)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(l.Release)
+		logs = append(logs, l)
+	}
+	return logs
+}
+
+// transactionalBlocks returns the batches of a log that have transactional records.
+func transactionalBlocks(t *testing.T, l *replica.Log) (blocks []replica.Block) {
+	t.Helper()
+	for b, err := range l.Blocks(0, math.MaxInt64) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if b.Attributes.Transactional() && !b.Control() {
+			blocks = append(blocks, b)
+		}
+	}
+	return blocks
+}
+
+func statesOf(t *testing.T, s *States, blocks []replica.Block) (states []TransactionState) {
+	t.Helper()
+	for _, b := range blocks {
+		state, err := s.Of(t.Context(), &b)
+		if err != nil {
+			t.Fatal(err)
+		}
+		states = append(states, state)
+	}
+	return states
+}
+
+func TestStatesDoNotDependOnTheRoomForAbortedTransactions(t *testing.T) {
+	defer func(n int) { maxAborted = n }(maxAborted)
+	var all []TransactionState
+	for _, l := range logsOf(t, "transactions/stage1-killed", replica.Options{Transactions: true}) {
+		blocks := transactionalBlocks(t, l)
+		maxAborted = 1 << 20
+		want := statesOf(t, NewStates(l, nil, false), blocks)
+		all = append(all, want...)
+		for _, maxAborted = range []int{2, 3, 5} {
+			if got := statesOf(t, NewStates(l, nil, false), blocks); l.Partition.Name() == "tx-orders-0" && !slices.Equal(got, want) {
+				t.Errorf("%d at a time: %v, want %v", maxAborted, got, want)
+			}
+		}
+	}
+	if !slices.Contains(all, Aborted) || !slices.Contains(all, Committed) {
+		t.Errorf("the recording has only %v", all)
+	}
+}
