@@ -71,3 +71,25 @@ func TestReleasedClosedFolderStaysClosed(t *testing.T) {
 		requireExit(t, 0, "--known "+folder+" after-restore")
 	})
 }
+
+func TestReleasedFolderOfRecoverSuppliesItsNodesAndChecksums(t *testing.T) {
+	withReleasedFiles(t, releases[5:], func(t *testing.T) {
+		// Each call of this command fails, so the run has to name every node that the folder remembers.
+		_, out, errs := kafsck("recover", "recovering", "--via", "false")
+		for _, host := range []string{"kafka-1", "kafka-2", "kafka-3"} {
+			if !strings.Contains(out+errs, host) {
+				t.Errorf("%s was not called:\n%s%s", host, out, errs)
+			}
+		}
+		requireExit(t, 0, "export --lost --out again.jsonl recovering")
+		if records := exportedRecords(t, "again.jsonl"); len(records) != 100 {
+			t.Errorf("%d records were exported, want 100", len(records))
+		}
+		if err := os.Remove("recovering/evidence-1/broker-1.tails.kafsck"); err != nil {
+			t.Fatal(err)
+		}
+		if _, out, errs := kafsck("recovering"); !strings.Contains(out+errs, "broker-1.tails.kafsck") {
+			t.Errorf("the checksums do not show the missing file:\n%s%s", out, errs)
+		}
+	})
+}

@@ -29,6 +29,7 @@ var releases = []release{
 	pinned("ffbeac85", "release-ffbeac85"),
 	pinned("f50f6ade", "release-f50f6ade"),
 	pinned("2b8ba7c6", "release-2b8ba7c6"),
+	pinned("25c74538", "release-25c74538"),
 }
 
 func pinned(commit, fixture string) release {

@@ -68,6 +68,7 @@ for folder in from-copies from-bundles; do
 done
 
 rm -r copies bundles
-find . -name '*.json' -exec sed -i "s|$PWD|@ROOT@|g" {} +
+# The folder has a checksum of source.json, so that keeps its path.
+find . -name '*.json' ! -name source.json -exec sed -i "s|$PWD|@ROOT@|g" {} +
 tar -C "$work" --format=posix --sort=name --owner=0 --group=0 --numeric-owner -cf - "$name" |
 	zstd -19 -q -f -o "$root/testdata/fixtures/$name.tar.zst"

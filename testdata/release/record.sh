@@ -42,6 +42,10 @@ kafsck export --lost incident --out lost.jsonl
 kafsck export --lost incident --out lost.parquet
 kafsck loss --json incident >loss.jsonl
 
+# The folder of recover, with its nodes and checksums, when the records are kept and broker 1 may start.
+for node in 1 2 3; do echo "kafka-$node incident/broker-$node"; done >nodes.txt
+HOME=$work PATH=$(dirname "$binary"):$PATH kafsck recover recovering --nodes nodes.txt --via 'sh -c' --running 2 </dev/null
+
 mkdir bundles bundles-with-records
 for broker in broker-{1,2,3}; do
 	kafsck collect "incident/$broker" --out "bundles/$broker.kafsck"
