@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 )
@@ -55,7 +56,7 @@ func logDirOf(root string, partition bool) string {
 }
 
 // holdStage creates the staging folder, or reuses that of an interrupted run, and locks it against other runs. found
-// reports whether it already existed.
+// reports whether an interrupted run has left files in it.
 func (x *run) holdStage(out string, keepOut []string) (release func(), found bool, err error) {
 	for range 100 { // retry if another run started or ended between two checks
 		if err := MayCreate(out, keepOut); err != nil {
@@ -91,17 +92,25 @@ func (x *run) holdStage(out string, keepOut []string) (release func(), found boo
 		case err != nil:
 			return nil, false, err
 		}
-		if there && !x.opt.Resume {
+		// Only the content shows an interrupted run. An empty folder may come from another run that has not locked it
+		// yet, and refusing it would stop both.
+		entries, err := os.ReadDir(x.stage)
+		if err != nil {
+			release()
+			return nil, false, err
+		}
+		found := len(entries) > 0
+		if found && !x.opt.Resume {
 			release()
 			return nil, false, refused("an interrupted run left %s. Continue it with --resume, or remove it first; nothing was written", x.stage)
 		}
-		// Another run may have renamed its staging folder to OUT just before this run created a new one.
-		if ended, err := exists(out); err == nil && ended && !there {
+		// Another run may have renamed its staging folder to OUT just before a new one was created.
+		if ended, err := exists(out); err == nil && ended && !found {
 			err := x.sys.Remove(x.stage)
 			release()
 			return nil, false, errors.Join(refused("%s exists; nothing was written", x.opt.Out), err)
 		}
-		return release, there, nil
+		return release, found, nil
 	}
 	return nil, false, fmt.Errorf("%s keeps changing, because another kafsck uses the same --out", x.stage)
 }

@@ -130,6 +130,33 @@ func TestSecondRunIsKeptOut(t *testing.T) {
 	}
 }
 
+// afterMkdir is a disk on which something else happens just after the first folder is created.
+type afterMkdir struct {
+	quick
+	once sync.Once
+	then func()
+}
+
+func (s *afterMkdir) Mkdir(path string) error {
+	err := s.quick.Mkdir(path)
+	s.once.Do(s.then)
+	return err
+}
+
+func TestRunBetweenTheCreationAndTheLockOfTheStageSucceeds(t *testing.T) {
+	t.Parallel()
+	c := newInPlaceCase(t)
+	out := filepath.Join(t.TempDir(), "OUT")
+	_, err := Run(t.Context(), c.at(c.from), Options{Out: out, sys: &afterMkdir{then: func() {
+		_, err := Run(t.Context(), c.at(c.from), Options{Out: out, sys: quick{}})
+		must(t, err)
+	}}})
+	if !refusedBy(err, "exists") {
+		t.Errorf("the overtaken run: %v", err)
+	}
+	checkSums(t, out)
+}
+
 // TestTwoRunsAtOnce has pairs of runs race. One does its work, the other is refused; or it comes so
 // late that all is done.
 func TestTwoRunsAtOnce(t *testing.T) {

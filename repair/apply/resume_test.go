@@ -84,7 +84,7 @@ func TestKilledSalvageGoesOn(t *testing.T) {
 			if len(want) < 8 {
 				t.Fatalf("%d files", len(want))
 			}
-			for _, at := range []int{1, d.n / 3, d.n * 2 / 3, d.n - 4} {
+			for _, at := range []int{2, d.n / 3, d.n * 2 / 3, d.n - 4} { // After one, the folder is still empty.
 				dir := t.TempDir()
 				out := filepath.Join(dir, "OUT")
 				cmd := exec.Command(self, "-test.run=^TestKilledSalvageGoesOn$")

@@ -109,7 +109,7 @@ func TestRefusals(t *testing.T) {
 		{"a path out", "not a path below", func(t *testing.T, root, out string, p *repair.Plan) { p.Actions[0].Edits[0].File = "../x" }},
 		{"a version", "version", func(t *testing.T, root, out string, p *repair.Plan) { p.Version = 9 }},
 		{"a stopped run", "--resume", func(t *testing.T, root, out string, p *repair.Plan) {
-			must(t, os.Mkdir(filepath.Join(filepath.Dir(out), ".OUT.kafsck-"+p.ID), 0o755))
+			must(t, os.MkdirAll(filepath.Join(filepath.Dir(out), ".OUT.kafsck-"+p.ID, "tx-orders-0"), 0o755))
 		}},
 	} {
 		t.Run(x.name, func(t *testing.T) {
