@@ -151,8 +151,8 @@ func (r *terminalRun) ends() int {
 }
 
 // onlyTheBrowserTouchesTheTerminal: on a terminal that understands everything and
-// answers nothing, no verb writes an escape sequence, asks or waits, whatever libraries
-// are linked in. bubbletea's init would write ESC ] 11 ; ? and wait five seconds.
+// answers nothing, no verb writes an escape sequence, whatever libraries are linked in.
+// So none asks the terminal anything: bubbletea's init would write ESC ] 11 ; ? and wait five seconds.
 func onlyTheBrowserTouchesTheTerminal(t *testing.T, program string) {
 	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
 	part := filepath.Join(dir, "broker-1", "unclean-demo-0")
@@ -164,7 +164,6 @@ func onlyTheBrowserTouchesTheTerminal(t *testing.T, program string) {
 		{"report", dir, "--out", filepath.Join(t.TempDir(), "report.html")}, {"merge", filepath.Join(dir, "absent.jsonl")},
 	}
 	for _, args := range runs {
-		begin := time.Now()
 		r := runOnTerminal(t, program, args...)
 		r.ends()
 		got := r.output()
@@ -173,9 +172,6 @@ func onlyTheBrowserTouchesTheTerminal(t *testing.T, program string) {
 		}
 		if got == "" && len(args) > 0 {
 			t.Errorf("kafsck %q says nothing", args)
-		}
-		if d := time.Since(begin); d > 4*time.Second {
-			t.Errorf("kafsck %q takes %v: does it wait for the terminal?", args, d)
 		}
 	}
 }
@@ -209,17 +205,13 @@ func (r *terminalRun) restored() {
 	}
 }
 
-// browserGivesTheTerminalBack: it opens at once on a terminal that answers nothing, asks it nothing, and
+// browserGivesTheTerminalBack: it opens on a terminal that answers nothing, asks it nothing, and
 // gives it back.
 func browserGivesTheTerminalBack(t *testing.T, program string) {
 	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
 	for _, args := range [][]string{{"tui", dir}, {"demo", "--tui"}} {
-		begin := time.Now()
 		r := runOnTerminal(t, program, args...)
 		r.sees("READ-ONLY")
-		if d := time.Since(begin); d > 2*time.Second { // the exact time is measured in bench/
-			t.Errorf("%q: the first frame took %v", args, d)
-		}
 		if args[0] == "demo" {
 			r.sees("press enter to begin")
 			r.typed("\r")

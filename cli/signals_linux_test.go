@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -28,30 +27,32 @@ func signalled(t *testing.T, program, folder string, signals []syscall.Signal, a
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
+	ended := make(chan struct{})
+	go func() {
+		_ = cmd.Wait() // The caller judges the state.
+		close(ended)
+	}()
 	defer cmd.Process.Kill()
 	for begin := time.Now(); !hasOpen(cmd.Process.Pid, folder); time.Sleep(2 * time.Millisecond) {
 		if time.Since(begin) > 20*time.Second {
 			t.Fatalf("%q does not get to work: %s", args, errs.String())
 		}
 	}
-	for i, s := range signals {
-		if i > 0 {
-			time.Sleep(2 * signalGrace)
-		}
-		if err := cmd.Process.Signal(s); err != nil {
-			t.Errorf("%q: %v", args, err)
+	if err := cmd.Process.Signal(signals[0]); err != nil {
+		t.Errorf("%q: %v", args, err)
+	}
+	for limit := time.After(time.Minute); cmd.Process.Signal(syscall.Signal(0)) == nil; {
+		select {
+		case <-limit:
+			t.Fatalf("%q goes on after %v", args, signals)
+		case <-ended:
+		case <-time.After(signalGrace):
+			for _, s := range signals[1:] {
+				_ = cmd.Process.Signal(s) // It may have ended just now.
+			}
 		}
 	}
-	select {
-	case err := <-ended:
-		if _, exit := errors.AsType[*exec.ExitError](err); err != nil && !exit {
-			t.Error(err)
-		}
-	case <-time.After(20 * time.Second):
-		t.Fatalf("%q goes on after %v: %s", args, signals, errs.String())
-	}
+	<-ended
 	return cmd.ProcessState, errs.String()
 }
 
@@ -136,7 +137,13 @@ func stoppedBySignals(t *testing.T, program string) {
 		t.Fatal(err)
 	}
 	defer writer.Close()
-	state, _ := signalled(t, program, fifo, []syscall.Signal{syscall.SIGINT, syscall.SIGTERM}, "history", copies, "--server-log", fifo)
+	var state *os.ProcessState
+	for range 100 { // The first signal is enough if it comes before the read has begun.
+		state, _ = signalled(t, program, fifo, []syscall.Signal{syscall.SIGINT, syscall.SIGTERM}, "history", copies, "--server-log", fifo)
+		if state.ExitCode() != exit.Interrupted {
+			break
+		}
+	}
 	if status := state.Sys().(syscall.WaitStatus); !status.Signaled() || status.Signal() != syscall.SIGTERM {
 		t.Errorf("a second signal: %v", state)
 	}

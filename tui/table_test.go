@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"kafsck/internal/testing/fixture"
 	"kafsck/tui/internal/ui"
@@ -93,12 +92,10 @@ func TestLongListInTheBackground(t *testing.T) {
 			t.Fatal("the filter does not hold")
 		}
 	}
-	begin := time.Now()
-	for range 100 {
-		s.app.View()
-	}
-	if d := time.Since(begin) / 100; d > 16*time.Millisecond {
-		t.Errorf("a frame takes %v", d)
+	s.keys("esc").settle()
+	// Formatting a row allocates, so this shows that a frame formats only the rows on the screen.
+	if n := testing.AllocsPerRun(3, func() { s.app.View() }); l.Len() != len(r) || n > float64(len(r))/10 {
+		t.Errorf("a frame of a list with %d rows allocates %.0f times", l.Len(), n)
 	}
 }
 

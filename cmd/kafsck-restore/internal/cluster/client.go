@@ -44,8 +44,11 @@ type Client struct {
 // maxMessage is the largest request or response that the library allows.
 const maxMessage = 1 << 30
 
+// Option is a setting of the client library.
+type Option = kgo.Opt
+
 // New prepares a connection to the given brokers. options set up security.
-func New(bootstrap []string, patience time.Duration, options ...kgo.Opt) (*Client, error) {
+func New(bootstrap []string, patience time.Duration, options ...Option) (*Client, error) {
 	if len(bootstrap) == 0 { // the library would try localhost
 		return nil, errors.New("no bootstrap server was given")
 	}

@@ -48,8 +48,8 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	return Run(ctx, args, stdout, stderr)
 }
 
-// Run is Main with a context whose end interrupts it.
-func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+// Run is Main with a context whose end interrupts it. network is for a test that replaces the connections.
+func Run(ctx context.Context, args []string, stdout, stderr io.Writer, network ...cluster.Option) int {
 	o, err := parseArguments(args)
 	code := 0
 	switch {
@@ -59,10 +59,10 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case o.version:
 		_, err = fmt.Fprintln(stdout, program, buildinfo.This())
 	case o.answer != "":
-		s := session{options: o, stdout: stdout, stderr: stderr}
+		s := session{options: o, stdout: stdout, stderr: stderr, network: network}
 		code, err = s.runCalled(ctx)
 	default:
-		s := session{options: o, stdout: stdout, stderr: stderr}
+		s := session{options: o, stdout: stdout, stderr: stderr, network: network}
 		code, err = s.runAll(ctx)
 	}
 	if ctx.Err() != nil && (err != nil || code == exit.Incomplete) {
@@ -89,6 +89,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 type session struct {
 	*options
 	stdout, stderr io.Writer
+	network        []cluster.Option
 	// files are the plans and exports, and receipts has the path of the receipt of each.
 	files, receipts []string
 	protocol        string
@@ -118,7 +119,7 @@ func (s *session) connect() (err error) {
 		}
 	}
 	s.protocol = config.Protocol
-	s.client, err = cluster.New(s.bootstrap, s.timeout, config.Options...)
+	s.client, err = cluster.New(s.bootstrap, s.timeout, append(config.Options, s.network...)...)
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -30,10 +31,11 @@ const fork = 2
 // mock is a cluster in this process, and a directory for the files of one test.
 type mock struct {
 	*kfake.Cluster
-	t      *testing.T
-	client *kgo.Client
-	dir    string
-	export string
+	t       *testing.T
+	client  *kgo.Client
+	dir     string
+	export  string
+	network []kgo.Opt
 }
 
 func newMock(t *testing.T, options ...kfake.Opt) *mock {
@@ -41,19 +43,31 @@ func newMock(t *testing.T, options ...kfake.Opt) *mock {
 	return startMock(t, options...)
 }
 
-func startMock(t *testing.T, options ...kfake.Opt) *mock {
+func startMock(t *testing.T, options ...kfake.Opt) *mock { return startMockOn(t, nil, options...) }
+
+// withFakeClock runs a test in which time passes only while everything waits, so that a busy machine causes no timeout.
+func withFakeClock(t *testing.T, test func(*testing.T, *mock), options ...kfake.Opt) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var network kfake.VirtualNetwork
+		test(t, startMockOn(t, []kgo.Opt{kgo.Dialer(network.DialContext)}, append(options, kfake.ListenFn(network.Listen))...))
+	})
+}
+
+func startMockOn(t *testing.T, network []kgo.Opt, options ...kfake.Opt) *mock {
 	c, err := kfake.NewCluster(append([]kfake.Opt{kfake.NumBrokers(1), kfake.ClusterID(clusterID)}, options...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	m := &mock{Cluster: c, t: t, dir: t.TempDir()}
+	m := &mock{Cluster: c, t: t, dir: t.TempDir(), network: network}
 	m.export = filepath.Join(m.dir, "lost.jsonl")
 	m.client = m.connect()
 	return m
 }
 
 func (m *mock) connect(options ...kgo.Opt) *kgo.Client {
+	options = append(options, m.network...)
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(m.ListenAddrs()...), kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 	m.must(err)
 	m.t.Cleanup(client.Close)
@@ -141,7 +155,7 @@ func (m *mock) save(records []*export.Record, lines ...string) {
 
 func (m *mock) runUntil(ctx context.Context, flags ...string) (code int, output string) {
 	var out bytes.Buffer
-	code = Run(ctx, append([]string{m.export, "--bootstrap-server", m.ListenAddrs()[0], "--quiet"}, flags...), &out, &out)
+	code = Run(ctx, append([]string{m.export, "--bootstrap-server", m.ListenAddrs()[0], "--quiet"}, flags...), &out, &out, m.network...)
 	return code, out.String()
 }
 

@@ -48,8 +48,11 @@ func (m *mock) removeLeader(topic string, absent func() bool) {
 func always() bool { return true }
 
 func TestALeaderMayChangeLongAfterTheSendingBegan(t *testing.T) {
-	const timeout = 400 * time.Millisecond
-	m := newMock(t, kfake.NumBrokers(2))
+	withFakeClock(t, changeLeaderLate, kfake.Ports(1, 2))
+}
+
+func changeLeaderLate(t *testing.T, m *mock) {
+	const timeout = 5 * time.Second
 	m.topic("t", tinyBatches)
 	m.save(m.lose("t", "a=1", "b=1", "c=1"))
 	var moved atomic.Bool
