@@ -37,8 +37,11 @@ type SalvageOptions struct {
 // maxListedTxns bounds the transactions that are listed.
 const maxListedTxns = 100
 
-// topicName matches the names that Kafka accepts (org.apache.kafka.common.internals.Topic.validate).
-var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+// topicName matches the names that Kafka accepts (org.apache.kafka.common.internals.Topic.validate), apart from their
+// length. A counted repetition would take a tenth of the program's start to compile.
+var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
+
+const maxTopicName = 249
 
 var errNoTopic = errors.New("skipped, because this is not a valid topic name; copy the directory under its original name (letters, digits, '.', '_', '-') and salvage that")
 
@@ -55,7 +58,7 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 	b.Plan.Salvaged = &plan.Salvaged{Type: "salvage", Version: 1, Partitions: []plan.SalvagedPartition{}}
 	s := &builder{Planner: b, opt: opt}
 	for p := range inc.Partitions(ctx) {
-		named := topicName.MatchString(p.Topic)
+		named := topicName.MatchString(p.Topic) && len(p.Topic) <= maxTopicName
 		if !named && len(p.Copies) > 0 {
 			p.Errors = append(p.Errors, logdir.PathError{Path: p.Copies[0].Dir, Err: errNoTopic})
 		}
