@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Measure searches on 500 MB of JSON records against GNU grep (Linux; needs go and two cores). See bench/README.md."""
+"""Measure searches on 500 MB of JSON records against GNU grep and ripgrep (Linux; needs go, rg and two cores). See bench/README.md."""
 import argparse
 import os
+import random
+import re
 import subprocess
 import sys
 import tempfile
@@ -18,6 +20,12 @@ NO_LITERAL = "[a-z]{6}-[0-9]{5,6}[^0-9a-f]"
 FIELD = "value.customer.id == 17"
 MAX_MIB = 128
 MIN_SPEEDUP = 1.7
+PEER_BYTES = 280 << 20
+# The values of gen's -batch for 25 records and for one.
+PEER_BATCHES = {"batched": 11600, "single": 1}
+ID_KINDS = {"UUIDs": rb'"eventId":"([0-9a-f-]+)', "order keys": rb"order-[0-9]{7}", "addresses": rb"user[0-9]+@example.com"}
+# So many ids of a list are in the log. The others are made from those that are, by changing their digits.
+PRESENT_IDS = 500
 
 
 class Cost(NamedTuple):
@@ -54,9 +62,11 @@ class Benchmark:
             subprocess.run(["go", "build", "-o", self.work / tool, f"./{tool}"], cwd=BENCH, check=True)
         subprocess.run(["go", "build", "-o", self.work / "decompress", "bench/search/decompress.go"], cwd=BENCH.parent, check=True)
         for codec in CODECS:
-            if not (self.work / codec).exists():
-                shape = ["-events", "-count", str(RECORDS), "-batch", "12000", "-brokers", "1", "-codec", codec]
-                subprocess.run([str(self.work / "gen"), "-out", str(self.work / codec), *shape], check=True)
+            self.generate(codec, "-count", str(RECORDS), "-batch", "12000", "-codec", codec)
+
+    def generate(self, name: str, *shape: str) -> None:
+        if not (self.work / name).exists():
+            subprocess.run([str(self.work / "gen"), "-out", str(self.work / name), "-events", "-brokers", "1", *shape], check=True)
 
     def segment(self, codec: str) -> str:
         return str(self.work / codec / "broker-1/t-0/00000000000000000000.log")
@@ -78,7 +88,7 @@ class Benchmark:
         print(f"{'ok' if holds else 'MISS':5}{name:34}{figures}", flush=True)
 
     def ratio(self, name: str, cpu: float, yardstick: float, most: float | None) -> None:
-        figures = f"{cpu:5.2f} s / {yardstick:4.2f} s = {cpu / yardstick:5.2f}"
+        figures = f"{cpu:6.3f} s / {yardstick:5.3f} s = {cpu / yardstick:5.2f}"
         self.report(name, figures + (f", at most {most}" if most else ""), most is None or cpu <= most * yardstick)
 
     def compare(self, name: str, command: list[str], yardstick: list[str], most: float | None, matches: int) -> None:
@@ -111,6 +121,36 @@ class Benchmark:
             bare = [str(self.work / "decompress"), self.segment(codec)]
             self.compare(f"grep, {codec} / decompression", self.ours("grep", TEXT, codec=codec), bare, 1.3, texts)
 
+    def against_ripgrep(self, name: str, log: str, args: list[str], most: float, elapsed: bool = False) -> None:
+        """Both print their matches. With -o, ripgrep prints a line for each, as kafsck does for each record."""
+        ours, theirs = self.best(self.ours("grep", *args, codec=log), ["rg", "-aoN", *args, self.segment(log)])
+        self.ratio(name, ours.wall if elapsed else ours.cpu, theirs.wall if elapsed else theirs.cpu, most)
+        self.peak = max(self.peak, ours.mib)
+        found = ours.output.count(b"\n")
+        matches = theirs.output.count(b"\n")
+        if found != matches:
+            self.report(name, f"found {found} records instead of {matches}", False)
+
+    def id_file(self, kind: str, count: int) -> str:
+        with open(self.segment("batched"), "rb") as segment:
+            present = re.findall(ID_KINDS[kind], segment.read(1 << 20))[:PRESENT_IDS]
+        dice = random.Random(count)
+        ids = set(present)
+        while len(ids) < count:
+            ids.add(re.sub(rb"[0-9]", lambda _: b"%d" % dice.randrange(10), dice.choice(present)))
+        path = self.work / "ids.txt"
+        path.write_bytes(b"\n".join(sorted(ids)) + b"\n")
+        return str(path)
+
+    def ripgrep(self) -> None:
+        for log, batch in PEER_BATCHES.items():
+            self.generate(log, "-bytes", str(PEER_BYTES), "-batch", str(batch))
+        self.against_ripgrep("text, 25 a batch, elapsed / rg", "batched", [TEXT], 1, elapsed=True)
+        self.against_ripgrep("text, 1 a batch / rg", "single", [TEXT], 3)
+        for kind in ID_KINDS:
+            for count in (1000, 100_000):
+                self.against_ripgrep(f"{count:,} {kind} / rg", "batched", ["-F", "-f", self.id_file(kind, count)], 1)
+
     def browser(self) -> None:
         with tempfile.NamedTemporaryFile("r") as table:
             flags = ["-table", table.name, "-runs", str(self.runs), "-data", ALTERNATIVES]
@@ -142,7 +182,8 @@ class Benchmark:
 
 
 def main() -> int:
-    parts = {"searches": Benchmark.searches, "browser": Benchmark.browser, "cores": Benchmark.cores, "json": Benchmark.json}
+    parts = {"searches": Benchmark.searches, "ripgrep": Benchmark.ripgrep,
+             "browser": Benchmark.browser, "cores": Benchmark.cores, "json": Benchmark.json}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary", metavar="KAFSCK_BINARY")
     parser.add_argument("--only", action="append", choices=parts, help="only this part (repeatable)")
