@@ -14,6 +14,7 @@ import (
 
 func newGrepCommand(a *console.App) *cobra.Command {
 	opt := grep.Options{Options: dump.Options{Values: dump.ValueFormat(report.ValueAuto)}}
+	hasPatternFlag := func() bool { return len(opt.Patterns)+len(opt.PatternFiles) > 0 }
 	cmd := &cobra.Command{
 		Use:        "grep PATTERN PATH...",
 		SuggestFor: []string{"search", "find"},
@@ -25,31 +26,41 @@ In an incident's folder, all evidence is searched, with the records that its bun
 
 PATTERN has the syntax of RE2, without backreferences. Each of its lines is an
 alternative. ^ and $ match at the ends of a key, a value, or a header's name or value.
-\< and \> work next to an ASCII letter or a digit; elsewhere, write \b.
-The empty pattern '' lists every record. Put -- before a pattern that starts with a hyphen.
+\b, \<, \>, \w and classes such as [[:alpha:]] know all scripts. \xNN matches that byte or
+that character, and a key or value matches in the form in which kafsck prints it.
+The empty pattern '' lists every record. Put -e before a pattern that starts with a hyphen.
 
-The pattern is compared with the stored bytes, so é does not find the JSON escape \u00e9;
---where on the field does. Kafka's own records are also searched as they are decoded.
-Transaction markers and secrets in the metadata never match. Aborted records do, and so
-do those in segments and directories that wait for deletion.
+Records are searched as stored, so é does not find the JSON escape \u00e9; --where on the
+field does. Kafka's own records are also searched as decoded. So are Avro, Protobuf and JSON
+with a schema, if the _schemas topic is among the inputs or --schemas is given.
+Transaction markers and secrets in the metadata never match.
 
-` + schemaHelp + `Different records at one offset get a line each. -c and -m count over all PATHs.` + exitHelp(
+A record that consumers do not get is marked: aborted, in an open transaction, below the
+log start, or not on the leader. Segments and directories that wait for deletion are searched
+too. Different records at one offset get a line each. -c and -m count over all PATHs.` + exitHelp(
 			"0  a record matches",
 			"1  no record matches",
 			"2  something is damaged or unreadable and could not be searched, even if a record matches"),
 		Example: `  kafsck grep order-4711 copies/
   kafsck grep -i '(refund|chargeback)-[0-9]+' --topic orders copies/
   kafsck grep -c -F 'a.b@example.com' --times 2026-11-30.. broker-1/
+  kafsck grep -w -F -f ids.txt copies/
   kafsck grep --json --value-format text order-4711 copies/ | jq -r '.valueText // empty'`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) < 2 {
+			if hasPatternFlag() && len(args) == 0 {
+				return exit.Usagef("kafsck grep needs a PATH").Hint("with -e or -f, every argument is a PATH")
+			}
+			if !hasPatternFlag() && len(args) < 2 {
 				return exit.Usagef("kafsck grep needs a PATTERN and a PATH").Hint("%s", cmd.UseLine())
 			}
 			return nil
 		},
 		// What other code wraps around RunE, such as the opening of an incident's folder, takes every argument for a PATH.
 		PreRun: func(cmd *cobra.Command, args []string) {
-			opt.Pattern = args[0]
+			if hasPatternFlag() {
+				return
+			}
+			opt.Patterns = args[:1]
 			run := cmd.RunE
 			cmd.RunE = func(cmd *cobra.Command, args []string) error { return run(cmd, args[1:]) }
 		},
@@ -64,6 +75,13 @@ do those in segments and directories that wait for deletion.
 	flags := cmd.Flags()
 	flags.BoolVarP(&opt.Fixed, "fixed-strings", "F", false, "PATTERN is plain text")
 	flags.BoolVarP(&opt.IgnoreCase, "ignore-case", "i", false, "match letters in either case")
+	flags.StringArrayVarP(&opt.Patterns, "regexp", "e", nil, "search for `PATTERN`; every argument is then a PATH (repeatable)")
+	flags.StringArrayVarP(&opt.PatternFiles, "file", "f", nil, "search for each line of `FILE` that is not blank; every argument is then a PATH (repeatable)")
+	flags.BoolVarP(&opt.Words, "word-regexp", "w", false, "match only entire words")
+	flags.BoolVarP(&opt.Invert, "invert-match", "v", false, "select the records that do not match")
+	flags.BoolP("extended-regexp", "E", false, "has no effect, because patterns always have this syntax")
+	flags.BoolP("recursive", "r", false, "has no effect, because directories are always searched")
+	flags.BoolP("line-number", "n", false, "has no effect, because each line has its offset")
 	flags.BoolVarP(&opt.Count, "count", "c", false, "print only the number of matching records")
 	flags.Int64VarP(&opt.MaxCount, "max-count", "m", -1, "stop after `N` matching records")
 	flags.Lookup("max-count").DefValue = "0" // This keeps the default out of the help.

@@ -144,3 +144,19 @@ func TestDumpFirstAndLast(t *testing.T) {
 		}
 	}
 }
+
+func TestGrepTakesALongListOfIds(t *testing.T) {
+	dir := logtest.Dir(t, "broker 1 ; topic t-0 ; segment 0 ; batch records=40 value=id-%d")
+	var ids strings.Builder
+	ids.WriteString("\ufeffid-3\r\n\r\n \r\n")
+	for i := range 100_000 {
+		fmt.Fprintf(&ids, "id-%d\r\n", 38+i)
+	}
+	file := filepath.Join(t.TempDir(), "ids.txt")
+	write(t, file, ids.String())
+	for flags, want := range map[string]string{"-Ff": "11\n", "-wFf": "3\n", "-vwif": "37\n"} {
+		if code, out, errs := kafsck("grep", "-c", flags, file, dir); code != 0 || out != want || errs != "" {
+			t.Errorf("%s: exit code %d, %q, want %q\n%s", flags, code, out, want, errs)
+		}
+	}
+}

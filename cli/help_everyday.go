@@ -20,7 +20,7 @@ var everydayFlags = map[string]string{
 	"kafsck dump":            "records topic partition offsets times where first last value-format indexes json",
 	"kafsck epochs":          "topic partition all json",
 	"kafsck export":          "out lost deleted committed topic partition offsets times format",
-	"kafsck grep":            "fixed-strings ignore-case count max-count topic partition offsets times value-format json",
+	"kafsck grep":            "fixed-strings ignore-case word-regexp invert-match regexp file count max-count topic partition offsets times value-format json",
 	"kafsck groups":          "group topic server-log out members json",
 	"kafsck history":         "topic partition from to all server-log json",
 	"kafsck loss":            "topic partition quick server-log acks known full json",

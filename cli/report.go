@@ -106,7 +106,7 @@ func runReport(a *console.App, cmd *cobra.Command, args []string, o *reportOptio
 
 func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportOptions) (*report.Document, error) {
 	ctx, format := cmd.Context(), report.ValueFormat(o.values)
-	schemas, err := dump.LoadSchemas(ctx, a, o.schemas, args, format == report.ValueSchema, nil)
+	schemas, err := dump.LoadSchemas(ctx, a, o.schemas, args, dump.SchemaUse{Shows: format == report.ValueSchema})
 	if err != nil {
 		return nil, err
 	}

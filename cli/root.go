@@ -45,7 +45,7 @@ or archive of those. No cluster is needed. Only "recover" and "repair" change lo
 
   Find a record, or browse them all with "kafsck tui incident":
   kafsck grep onlyleader-42 incident
-      unclean-demo-0  offset 141  epoch 0  broker 1  2026-11-30T01:52:09.418Z  key null …
+      unclean-demo-0  offset 141  epoch 0  broker 1  2026-11-30T01:52:09.418Z  (not on the leader) …
 
   Repair a damaged checkpoint, or recover a cluster over ssh:
   kafsck repair disks/broker-2/orders-0/leader-epoch-checkpoint --yes

@@ -36,6 +36,7 @@ func (j *JSONL) Write(r *Record) error {
 	}
 	b := line.AppendStart(j.buf[:0])
 	b = append(append(append(b, `,"transactionState":"`...), r.State...), '"')
+	b = recordjson.AppendPlacement(b, r.BelowLogStart, r.NotOnLeader)
 	if r.ControlType != "" {
 		b = recordjson.AppendString(append(b, `,"controlType":`...), r.ControlType)
 	}

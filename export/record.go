@@ -48,8 +48,10 @@ type Record struct {
 	// Overlaps is set if the record's batch is intact but follows batches with the same or higher offsets. File and
 	// Position distinguish the record from the earlier one with the same offset.
 	Overlaps bool
-	Lost     *Lost // nil unless the record is missing from the authoritative log
-	Origin   Origin
+	// BelowLogStart and NotOnLeader are reasons why no consumer gets the record. Readers leave them unset.
+	BelowLogStart, NotOnLeader bool
+	Lost                       *Lost // nil unless the record is missing from the authoritative log
+	Origin                     Origin
 	// Schema has the decoded key and value, which are written beside the bytes. Readers leave it empty.
 	Schema registry.Record
 }

@@ -26,6 +26,8 @@ type Source struct {
 	Committed bool
 	// Compacted means that gaps in the offsets come from the cleaner, which keeps the markers of the remaining records.
 	Compacted bool
+	// Served, if set, lets the records say whether they are below the log start, or not on the leader.
+	Served visibility.Served
 	// Skipped, if not nil, is called for each part of the log that cannot be exported.
 	Skipped func(Skipped)
 	// Missing, if not nil, is called for each range of offsets [from, to) that no batch contains.
@@ -58,7 +60,7 @@ func (s *Source) newStates() *visibility.States {
 // leader epoch, which no CRC covers, is corrected, and the record has Misread set.
 func (s *Source) Records(ctx context.Context) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
-		w := walk{Source: s, ctx: ctx, states: s.newStates(), d: batch.NewDecompressor(s.maxBatchBytes()), yield: yield}
+		w := walk{Source: s, ctx: ctx, states: s.newStates(), placement: visibility.NewPlacement(s.Log, s.Served), d: batch.NewDecompressor(s.maxBatchBytes()), yield: yield}
 		n, next := 0, max(s.From, s.Log.LogStartOffset)
 		for b, err := range s.Log.Blocks(s.From, s.To) {
 			if n++; err == nil && n%256 == 0 {
@@ -126,15 +128,17 @@ func (s *Source) Everything() *Source {
 
 type walk struct {
 	*Source
-	ctx    context.Context
-	states *visibility.States
-	d      *batch.Decompressor
-	yield  func(*Record, error) bool
-	done   bool // the caller has stopped iterating
-	buf    []byte
-	rec    Record
-	frame  segment.Frame
-	lost   Lost
+	ctx       context.Context
+	states    *visibility.States
+	placement *visibility.Placement
+	crc       uint32 // of the current block
+	d         *batch.Decompressor
+	yield     func(*Record, error) bool
+	done      bool // the caller has stopped iterating
+	buf       []byte
+	rec       Record
+	frame     segment.Frame
+	lost      Lost
 
 	selects  bool // Source.Select has chosen the records of the current block
 	selected []int32
@@ -251,6 +255,7 @@ func (w *walk) records(b *replica.Block, raw []byte) error {
 	r.File, r.Position = w.Log.Segments[b.Segment].Log.Path, b.Position
 	w.frame = segment.Frame{Kind: segment.Batch, Pos: b.Position, Len: b.Length, Claimed: b.Length, Raw: raw}
 	r.Origin.Frame = &w.frame
+	w.crc = b.CRC
 	if b.Legacy {
 		return w.messages(b, raw)
 	}
@@ -413,6 +418,8 @@ func (w *walk) give() bool {
 		w.lost = *w.Lost
 		w.rec.Lost = &w.lost
 	}
-	w.done = !w.yield(&w.rec, nil)
+	r := &w.rec
+	r.BelowLogStart, r.NotOnLeader = w.placement.Of(visibility.Record{Offset: r.Offset, Timestamp: r.Timestamp, Epoch: r.LeaderEpoch, BatchCRC: w.crc})
+	w.done = !w.yield(r, nil)
 	return !w.done
 }

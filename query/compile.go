@@ -17,6 +17,8 @@ import (
 	"github.com/expr-lang/expr/optimizer"
 	"github.com/expr-lang/expr/parser"
 	"github.com/expr-lang/expr/types"
+
+	"kafsck/internal/base/pattern"
 )
 
 // Size limits of an expression. The language has no loops and evaluates each operator once, so they also bound the time
@@ -28,6 +30,16 @@ const (
 
 // Compile checks an expression against the fields of the given kinds and compiles it. Any error is an *Error.
 func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
+	return compile(expression, kinds, false)
+}
+
+// CompileForBase64 is Compile for a user who sees keys and values in base64, so that a string may also be one of those.
+func CompileForBase64(expression string, kinds []*Kind) (*Condition, error) {
+	return compile(expression, kinds, true)
+}
+
+func compile(typed string, kinds []*Kind, base64 bool) (c *Condition, err error) {
+	expression := typed
 	defer func() {
 		switch r := recover().(type) {
 		case nil:
@@ -43,7 +55,7 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	if len(expression) > MaxText {
 		return nil, &Error{Text: expression[:MaxText], From: MaxText, To: MaxText, Message: fmt.Sprintf("an expression has at most %d bytes", MaxText)}
 	}
-	expression = strings.ToValidUTF8(expression, "�")
+	expression = quotePrinted(expression)
 	config := conf.CreateNew()
 	for name := range config.Builtins { // parse every function as a plain call, supported or not
 		config.Disabled[name] = true
@@ -53,9 +65,9 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	if err != nil {
 		return nil, parseError(expression, err)
 	}
-	w := rewriter{text: expression, kinds: kinds, firstUse: map[string]ast.Node{}}
+	w := rewriter{text: expression, kinds: kinds, firstUse: map[string]ast.Node{}, base64: base64, patterns: map[ast.Node]*pattern.Pattern{}, searched: map[string]bool{}}
 	tree.Node = w.condition(tree.Node)
-	c = &Condition{text: expression, slots: w.slots, asked: map[*Kind]bool{}, lacks: map[*Kind]string{}, batch: true}
+	c = &Condition{text: typed, slots: w.slots, asked: map[*Kind]bool{}, lacks: map[*Kind]string{}, batch: true, searched: w.searched}
 	if err := w.askedOf(c); err != nil {
 		return nil, err
 	}
@@ -80,6 +92,7 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	}
 	config = conf.New(env)
 	config.Expect = reflect.Bool
+	ast.Walk(&tree.Node, &textFunctions{config, w.patterns})
 	if _, err := checker.Check(tree, config); err != nil {
 		return nil, parseError(expression, err)
 	}

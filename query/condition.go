@@ -21,6 +21,7 @@ type Condition struct {
 
 	literals   literal.Need
 	key, value payloadUse
+	searched   map[string]bool // see SearchesText
 }
 
 // slot is an input variable of the compiled program.

@@ -33,13 +33,21 @@ func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *reg
 		if !l.ShowsDecoded || v == nil || v.Failed() {
 			return raw
 		}
-		if bytes.HasPrefix(v.JSON(), []byte(`"`)) {
-			return []byte(jsonpath.Unquote(v.JSON()))
-		}
-		return v.JSON()
+		return decodedText(v)
 	})
 	stored.inside = content
 	stored.payload = true
+	stored.otherForm = new(bytesMaybe(name, "", func(l *Line) []byte {
+		raw, v := part(l)
+		switch {
+		case v == nil || v.Failed():
+			return nil
+		case l.ShowsDecoded:
+			return raw
+		}
+		return decodedText(v)
+	}))
+	stored.otherForm.payload = true
 	decoded := Field{Name: decodedName, Type: Open, Maybe: true, Doc: "decoded with its schema, or as plain JSON", inside: content, payload: true}
 	schema := document(name+"Schema", "the id, format and name of its schema, or an error", func(l *Line) json.Marshaler {
 		_, v := part(l)
@@ -50,6 +58,14 @@ func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *reg
 		return json.RawMessage(b)
 	})
 	return []Field{stored, decoded, schema}
+}
+
+// decodedText returns a decoded string without its quotes, and anything else as JSON.
+func decodedText(v *registry.Value) []byte {
+	if bytes.HasPrefix(v.JSON(), []byte(`"`)) {
+		return []byte(jsonpath.Unquote(v.JSON()))
+	}
+	return v.JSON()
 }
 
 // parseJSON decodes a valid JSON value without space around it. It returns nil if b is empty.
@@ -100,6 +116,10 @@ func exact(v any, as Type) value {
 
 // ReadsKeyOrValue reports whether the condition uses key or value, which depend on Line.ShowsDecoded.
 func (c *Condition) ReadsKeyOrValue() bool { return c.reads("", "key", "value") }
+
+// SearchesText reports whether the condition compares the key, and the value, with a string. If Line.Schema has them
+// decoded, it compares both forms.
+func (c *Condition) SearchesText() (key, value bool) { return c.searched["key"], c.searched["value"] }
 
 // NeedsSchemas reports whether the condition reads Line.Schema even without Line.ShowsDecoded.
 func (c *Condition) NeedsSchemas() bool {

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -10,6 +9,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"kafsck/internal/base/literal"
+	"kafsck/internal/base/pattern"
 )
 
 // Literals returns the texts that the stored bytes of every matching record contain. That does not hold for a record
@@ -34,7 +34,7 @@ func (w *rewriter) literalsOf(node ast.Node) literal.Need {
 	case "contains", "startsWith", "endsWith":
 		return w.containing(n.Left, n.Right)
 	case "matches":
-		return w.stored(n.Left, literal.OfRegexp(n.Right.(*ast.StringNode).Value), anyEscape)
+		return w.stored(n.Left, w.patterns[n.Right].Literals(), anyEscape)
 	case "in":
 		list := n.Right.(*ast.ArrayNode).Nodes
 		need := w.containing(n.Left, list[0])
@@ -49,16 +49,22 @@ func (w *rewriter) literalsOf(node ast.Node) literal.Need {
 // containing returns what a record needs if operand contains part.
 func (w *rewriter) containing(operand, part ast.Node) literal.Need {
 	s, ok := part.(*ast.StringNode)
-	if !ok || strings.ContainsRune(s.Value, utf8.RuneError) { // Decoding puts that character in place of invalid bytes.
+	if !ok || strings.Contains(s.Value, string(utf8.RuneError)) { // Decoding puts that character in place of invalid bytes.
 		return literal.Need{}
 	}
-	call, ok := operand.(*ast.BuiltinNode)
-	if !ok {
+	call, isCall := operand.(*ast.BuiltinNode)
+	if !utf8.ValidString(s.Value) { // It may be a part of a character that was escaped, or had another case.
+		return w.stored(operand, literal.Text(s.Value), anyEscape)
+	}
+	if !isCall {
 		return w.stored(operand, literal.Text(s.Value), escapeOf(s.Value))
 	}
 	// The function is lower, upper or trim. Only the two Turkish letters change case to a letter that they do not fold to.
-	anyCase := literal.OfRegexp("(?i)" + regexp.QuoteMeta(s.Value))
-	return w.stored(call.Arguments[0], anyCase.Or(literal.Rare("İ")).Or(literal.Rare("ı")), anyEscape)
+	anyCase, err := pattern.Compile([]string{s.Value}, nil, pattern.Options{IgnoreCase: true})
+	if err != nil {
+		return literal.Need{}
+	}
+	return w.stored(call.Arguments[0], anyCase.Literals().Or(literal.Rare("İ")).Or(literal.Rare("ı")), anyEscape)
 }
 
 var anyEscape = literal.Rare(`\`)

@@ -3,7 +3,6 @@ package query
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
+	"kafsck/internal/base/pattern"
 )
 
 // rewriter turns the tree that expr parsed into a program over slots. Names become values of one line, times become
@@ -26,6 +26,11 @@ type rewriter struct {
 	slots    []slot
 	used     []string // the names in the expression, in the order of their first use
 	firstUse map[string]ast.Node
+
+	base64      bool                          // see CompileForBase64
+	patterns    map[ast.Node]*pattern.Pattern // by the string after "matches"
+	searched    map[string]bool               // see Condition.SearchesText
+	inOtherForm bool                          // key and value stand for their Field.otherForm
 }
 
 // term is a part of the expression with its type.
@@ -135,6 +140,9 @@ func (w *rewriter) term(n ast.Node) term {
 	case *ast.StringNode:
 		return lit(Text)
 	case *ast.IdentifierNode:
+		if n.Value == "null" { // That is how a missing key or value is printed.
+			return lit(null)
+		}
 		return w.name(n)
 	case *ast.ChainNode:
 		return w.term(n.Node)
@@ -158,6 +166,11 @@ func (w *rewriter) name(n *ast.IdentifierNode) term {
 		return term{source: n, typ: Open, open: s}
 	}
 	s.as = typ
+	for kind, f := range s.field {
+		if w.inOtherForm && f.otherForm != nil {
+			s.field[kind] = f.otherForm
+		}
+	}
 	t := w.valueOf(s, maybe, n)
 	for _, f := range s.field {
 		t.keyed = t.keyed || f.keyed != nil
@@ -348,15 +361,4 @@ func (w *rewriter) source(n ast.Node) string {
 
 func describe(w *rewriter, t term) string {
 	return fmt.Sprintf("%s is %s", w.source(t.source), t.typ)
-}
-
-// pattern validates a regular expression. Go's regexp matches in time linear in the input.
-func (w *rewriter) pattern(n ast.Node) {
-	s, ok := n.(*ast.StringNode)
-	if !ok {
-		panic(w.fail(n, "matches needs a literal pattern in quotes"))
-	}
-	if _, err := regexp.Compile(s.Value); err != nil {
-		panic(w.fail(n, "%s", strings.TrimPrefix(err.Error(), "error parsing regexp: ")))
-	}
 }

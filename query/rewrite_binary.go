@@ -13,11 +13,13 @@ func (w *rewriter) binary(n *ast.BinaryNode) term {
 	case "&&", "and", "||", "or":
 		return boolTerm(binaryAt(n, w.condition(n.Left), op, w.condition(n.Right)), n)
 	case "in":
-		return w.in(n)
-	case "==", "!=", "<", "<=", ">", ">=":
+		return w.inBothForms(n, w.in)
+	case "==", "!=":
+		return w.inBothForms(n, w.comparison)
+	case "<", "<=", ">", ">=":
 		return w.comparison(n)
 	case "contains", "startsWith", "endsWith", "matches":
-		return w.texts(n)
+		return w.inBothForms(n, w.texts)
 	case "+", "-", "*", "/", "%":
 		return w.arithmetic(n)
 	}
@@ -46,7 +48,13 @@ func (w *rewriter) comparison(n *ast.BinaryNode) term {
 
 // test applies the operator of n to two terms. If a value is missing, only != is true.
 func (w *rewriter) test(n *ast.BinaryNode, l, r term) term {
-	return boolTerm(w.present(binaryAt(n, l.node, n.Operator, r.node), append(l.absent, r.absent...), n.Operator != "!="), n)
+	var tests []ast.Node
+	for _, left := range w.readings(l.node, n.Operator) {
+		for _, right := range w.readings(r.node, n.Operator) {
+			tests = append(tests, binaryAt(n, left, n.Operator, right))
+		}
+	}
+	return boolTerm(w.present(anyOf(n, tests...), append(l.absent, r.absent...), n.Operator != "!="), n)
 }
 
 // isNil rewrites a comparison of t with nil.
@@ -209,7 +217,7 @@ func (w *rewriter) inList(n *ast.BinaryNode, list *ast.ArrayNode) term {
 			panic(w.fail(e, "a list can contain only literal values"))
 		}
 		l, r = w.unify(e, l, r)
-		out.Nodes = append(out.Nodes, r.node)
+		out.Nodes = append(out.Nodes, w.readings(r.node, "==")...)
 	}
 	if len(out.Nodes) == 0 {
 		return boolTerm(at2(&ast.BoolNode{}, n), n)

@@ -60,6 +60,28 @@ func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[Tra
 	return l.readTransactions(ctx, offset, false)
 }
 
+// TransactionsAt is like TransactionsSince, but reads nothing before the batch that has the offset. An earlier transaction
+// seems to begin with its next batch from there on. The log needs no more than a quick read.
+func (l *Log) TransactionsAt(ctx context.Context, offset int64) iter.Seq2[Transaction, error] {
+	if l.collected != nil {
+		return l.collectedTransactions
+	}
+	return func(yield func(Transaction, error) bool) {
+		var start *transactions.Restart
+		for b, err := range l.Blocks(offset, offset+1) {
+			if err != nil {
+				yield(Transaction{}, err)
+				return
+			}
+			start = &transactions.Restart{Segment: b.Segment, Position: b.Position, Offset: b.Base}
+			break
+		}
+		if start != nil {
+			l.walkTransactions(ctx, *start, nil, false, yield)
+		}
+	}
+}
+
 // readTransactions is TransactionsSince for a log on disk. With bySnapshot, a producer snapshot says where to begin,
 // because no earlier pass has seen every transaction.
 func (l *Log) readTransactions(ctx context.Context, offset int64, bySnapshot bool) iter.Seq2[Transaction, error] {
@@ -67,44 +89,53 @@ func (l *Log) readTransactions(ctx context.Context, offset int64, bySnapshot boo
 		if l.Txns != nil && !l.Txns.Any() {
 			return
 		}
-		var sum TransactionTally
-		stopped := false
-		watcher := transactions.NewWatcher(l.watchedLog(), &sum, func(t *Transaction) bool {
-			stopped = stopped || !yield(*t, nil)
-			return !stopped
-		})
-		w := l.newWalker()
-		w.Watchers, w.ReadAhead = []watch.Watcher{watcher}, l.opt.readsAhead()
-		n := 0
-		start, open := walk.SegmentStart(0), &sum.Open
+		start := transactions.Restart{Offset: -1}
+		var open *[]Transaction
 		if bySnapshot {
 			if s, ok := l.newestSnapshot(offset); ok {
 				start.Segment = l.segmentOf(s.oldestOpen)
 			}
 		} else if l.hasRestarts() {
 			if r, ok := transactions.RestartBefore(l.Txns, offset); ok {
-				start, open = walk.Start{Segment: r.Segment, Position: r.Position, Offset: r.Offset, Epoch: -1}, &l.Txns.Open
-				watcher.StartAt(r)
+				start = r
+				open = &l.Txns.Open
 			}
 		}
-		err := w.Run(start, l.checkingUnread(-1, func(*Block) bool {
-			n++
-			return !stopped && (n%1024 != 0 || ctx.Err() == nil)
-		}))
-		switch {
-		case stopped:
+		l.walkTransactions(ctx, start, open, l.opt.readsAhead(), yield)
+	}
+}
+
+// walkTransactions yields the transactions that end after start, and then the open ones. If open is nil, those are the
+// ones that the walk has seen.
+func (l *Log) walkTransactions(ctx context.Context, start transactions.Restart, open *[]Transaction, readAhead bool, yield func(Transaction, error) bool) {
+	var sum TransactionTally
+	stopped := false
+	watcher := transactions.NewWatcher(l.watchedLog(), &sum, func(t *Transaction) bool {
+		stopped = stopped || !yield(*t, nil)
+		return !stopped
+	})
+	watcher.StartAt(start)
+	w := l.newWalker()
+	w.Watchers = []watch.Watcher{watcher}
+	w.ReadAhead = readAhead
+	n := 0
+	err := w.Run(walk.Start{Segment: start.Segment, Position: start.Position, Offset: start.Offset, Epoch: -1}, l.checkingUnread(-1, func(*Block) bool {
+		n++
+		return !stopped && (n%1024 != 0 || ctx.Err() == nil)
+	}))
+	switch {
+	case stopped:
+		return
+	case ctx.Err() != nil:
+		err = ctx.Err()
+	}
+	if err != nil {
+		yield(Transaction{}, err)
+		return
+	}
+	for _, t := range *cmp.Or(open, &sum.Open) {
+		if !yield(t, nil) {
 			return
-		case ctx.Err() != nil:
-			err = ctx.Err()
-		}
-		if err != nil {
-			yield(Transaction{}, err)
-			return
-		}
-		for _, t := range *open {
-			if !yield(t, nil) {
-				return
-			}
 		}
 	}
 }

@@ -16,7 +16,11 @@ func (j *JSON) Record(f *DumpFile, r *DumpRecord, values ValueFormat, brokers []
 		line := ordinaryRecordLine(f, r)
 		line.Redact = redact
 		line.Text = withText
-		j.recordLine = line.AppendEnd(appendBrokers(line.AppendStart(j.recordLine[:0]), brokers))
+		b := appendBrokers(line.AppendStart(j.recordLine[:0]), brokers)
+		if state := r.Visibility.Transaction; state != "" {
+			b = recordjson.AppendString(append(b, `,"transactionState":`...), string(state))
+		}
+		j.recordLine = line.AppendEnd(recordjson.AppendPlacement(b, r.Visibility.BelowLogStart, r.Visibility.NotOnLeader))
 		j.write(j.recordLine)
 		return
 	}

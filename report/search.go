@@ -35,6 +35,7 @@ type GrepTotals struct {
 	Matches    int64 `json:"matches"`
 	Searched   int64 `json:"recordsSearched"`
 	Untested   int64 `json:"recordsNotSearched"`
+	Undecoded  int64 `json:"recordsNotDecoded"`
 	Unsearched int64 `json:"bytesNotSearched"`
 	Errors     int   `json:"errors"`
 }

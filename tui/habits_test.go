@@ -66,7 +66,7 @@ func TestSearchTakesRegularExpressions(t *testing.T) {
 
 func TestPatternAlsoMatchesItsOwnText(t *testing.T) {
 	for _, text := range []string{"a+b", "f(x)", `{"id":17`, "[1, 2]", "k[12", `C:\dir`, "*", "$5", "^a", "a)|(b", "a{1000}{1000}", "É?"} {
-		if !ui.Pattern(text).MatchString("<" + text + ">") {
+		if !ui.Pattern(text).Match([]byte("<" + text + ">")) {
 			t.Errorf("%q does not find itself", text)
 		}
 	}

@@ -17,6 +17,7 @@ const (
 type chunk struct {
 	source   *source
 	from, to int64
+	joins    bool // see Reader.SkipQuietBatches
 	done     chan struct{}
 	panicked *overlap.Panic
 
@@ -34,16 +35,16 @@ type testedBatch struct {
 	position int64
 	// chunk.kept has the batch or its header at [start, end), and any decompressed payload at [end, payloadEnd).
 	start, end, payloadEnd int32
-	searched               int32
+	searched, undecoded    int32
 	found                  *Result // nil if there is nothing to report
 }
 
 // add copies what the Reader needs of a batch.
 func (c *chunk) add(p *Part) {
 	raw := p.Frame.Raw
-	b := testedBatch{position: p.Frame.Pos, start: int32(len(c.kept)), searched: int32(p.Searched)}
+	b := testedBatch{position: p.Frame.Pos, start: int32(len(c.kept)), searched: int32(p.Searched), undecoded: int32(p.Undecoded)}
 	if len(p.Hits) > 0 || len(p.Untested) > 0 || p.Err != nil {
-		b.found = &Result{Hits: slices.Clone(p.Hits), Untested: p.Untested, Err: p.Err}
+		b.found = &Result{Hits: slices.Clone(p.Hits), Doubts: p.Doubts, Err: p.Err}
 		c.hits += len(p.Hits)
 	} else {
 		raw = raw[:batch.HeaderSize]
@@ -64,6 +65,7 @@ func (c *chunk) result(b *testedBatch) (r Result) {
 		r = *b.found
 	}
 	r.Searched = int64(b.searched)
+	r.Undecoded = int64(b.undecoded)
 	if b.payloadEnd > b.end {
 		r.payload = c.kept[b.end:b.payloadEnd]
 	}

@@ -5,7 +5,6 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/answer/dumprecord"
-	"kafsck/internal/base/literal"
 	"kafsck/internal/logs/records"
 	"kafsck/query"
 	"kafsck/segment"
@@ -17,7 +16,7 @@ type Result struct {
 	Hits []int32
 	// Searched counts the records within the ranges of the Log.
 	Searched int64
-	Untested Untested
+	Doubts
 	// Err says why the rest of the batch cannot be decoded.
 	Err error
 
@@ -73,11 +72,15 @@ func recordsOf(f *segment.Frame, payload []byte, d *batch.Decompressor) iter.Seq
 // Matcher applies a query. It is for one goroutine.
 type Matcher struct {
 	query        *Query
-	filter       literal.Filter
+	filter       *filter
 	where        *query.Matcher
 	decompressor *batch.Decompressor
-	// needsSchemas means that the query always decodes with schemas, and readsShown that it does if Log.ShowsDecoded is set.
+	// needsSchemas means that the query looks into every key or value. readsShown means that it uses them in
+	// the form that Log.ShowsDecoded selects.
 	needsSchemas, readsShown bool
+	// searchesKey and searchesValue say in which of the two it looks for a text, both as stored and as decoded.
+	searchesKey, searchesValue bool
+	whereSearches              bool // the condition is among the reasons for those
 
 	// These are reused, to avoid allocations for each record.
 	part    Part
@@ -89,11 +92,17 @@ type Matcher struct {
 func (s *Search) Matcher() *Matcher { return s.newMatcher(batch.DefaultLimit) }
 
 func (s *Search) newMatcher(limit int64) *Matcher {
-	m := &Matcher{query: &s.query, filter: s.filter, decompressor: batch.NewDecompressor(limit), readsShown: s.query.readsText()}
+	m := &Matcher{query: &s.query, filter: &s.filter, decompressor: batch.NewDecompressor(limit)}
+	m.searchesKey = s.query.readsText()
+	m.searchesValue = s.query.Pattern != nil
 	if where := s.query.Where; where != nil {
 		m.where = where.Matcher()
 		m.needsSchemas = where.NeedsSchemas()
-		m.readsShown = m.readsShown || where.ReadsKeyOrValue()
+		m.readsShown = where.ReadsKeyOrValue()
+		key, value := where.SearchesText()
+		m.whereSearches = key || value
+		m.searchesKey = m.searchesKey || key
+		m.searchesValue = m.searchesValue || value
 	}
 	return m
 }
@@ -106,7 +115,7 @@ func (m *Matcher) Frame(log *Log, f *segment.Frame) *Part {
 	case f.Kind == segment.Batch && f.Damage == nil && f.Raw != nil:
 		m.intactBatch(log, p)
 	case f.Kind == segment.Batch || f.Kind == segment.Legacy || f.Kind == segment.Embedded:
-		m.eachRecord(log, p, true)
+		m.eachRecord(log, p, true, true)
 	}
 	return p
 }
@@ -123,13 +132,14 @@ func (m *Matcher) intactBatch(log *Log, p *Part) {
 	}
 	payload, err := m.decompressor.Decompress(h.Attributes.Codec(), p.Frame.Batch.Payload())
 	if err != nil || h.RecordCount <= 0 {
-		m.eachRecord(log, p, true) // The decoder gives the records before the damage, and names it.
+		m.eachRecord(log, p, true, true) // The decoder gives the records before the damage, and names it.
 		return
 	}
 	p.payload = payload
-	hasLiterals := m.filter.Accepts(payload)
-	if hasLiterals || m.mayDecode(log) || !log.includes(h) {
-		m.eachRecord(log, p, hasLiterals)
+	hasLiterals := m.filter.accepts(payload)
+	mayDecode := m.mayDecode(log, payload)
+	if hasLiterals || mayDecode || !log.includes(h) {
+		m.eachRecord(log, p, hasLiterals, mayDecode)
 		return
 	}
 	p.Searched = int64(h.RecordCount)
@@ -144,20 +154,25 @@ func (m *Matcher) rejectsHeader(log *Log, f *segment.Frame) bool {
 	return !m.where.Match(&m.line)
 }
 
-// mayDecode reports whether a record that lacks the literal texts may still match, or have to be reported as untested.
-func (m *Matcher) mayDecode(log *Log) bool {
-	return m.needsSchemas || m.usesSchemas(log) || m.readsOwnText(log)
+// mayDecode reports whether a record that lacks the literal texts may still match, or have to be reported.
+func (m *Matcher) mayDecode(log *Log, payload []byte) bool {
+	if m.needsSchemas || m.readsOwnText(log) {
+		return true
+	}
+	return m.usesSchemas(log) && mayNameSchemas(payload)
 }
 
 func (m *Matcher) usesSchemas(log *Log) bool {
-	isWanted := m.needsSchemas || m.readsShown && log.ShowsDecoded
-	return isWanted && log.Schemas != nil && !log.isOwn()
+	searchesText := m.searchesKey || m.searchesValue
+	isWanted := m.needsSchemas || searchesText || (m.readsShown && log.ShowsDecoded)
+	return isWanted && !log.isOwn()
 }
 
 func (m *Matcher) readsOwnText(log *Log) bool { return log.isOwn() && m.query.readsText() }
 
-// eachRecord decodes and tests the records of a frame. hasLiterals is false if none of them has the literal texts.
-func (m *Matcher) eachRecord(log *Log, p *Part, hasLiterals bool) {
+// eachRecord decodes and tests the records of a frame. hasLiterals is false if none of them has the literal texts, and
+// mayDecode if none can match without them.
+func (m *Matcher) eachRecord(log *Log, p *Part, hasLiterals, mayDecode bool) {
 	index := int32(-1)
 	for r, err := range recordsOf(p.Frame, p.payload, m.decompressor) {
 		if err != nil {
@@ -170,8 +185,8 @@ func (m *Matcher) eachRecord(log *Log, p *Part, hasLiterals bool) {
 			continue
 		}
 		p.Searched++
-		mayMatch := hasLiterals && (p.payload == nil || m.filter.Accepts(p.payload[r.Pos:r.Pos+r.Len]))
-		if (mayMatch || m.mayDecode(log)) && m.test(log, r, mayMatch, &p.Untested) {
+		mayMatch := hasLiterals && (p.payload == nil || m.filter.accepts(p.payload[r.Pos:r.Pos+r.Len]))
+		if (mayMatch || mayDecode) && m.test(log, r, mayMatch, &p.Doubts) {
 			p.Hits = append(p.Hits, index)
 		}
 	}

@@ -1,11 +1,9 @@
 package search
 
 import (
-	"regexp"
-
 	"kafsck/batch"
-	"kafsck/internal/base/dfa"
 	"kafsck/internal/base/literal"
+	"kafsck/internal/base/pattern"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
 	"kafsck/internaltopic"
@@ -16,7 +14,9 @@ import (
 type Query struct {
 	// Pattern is looked for in keys, values, and the names and values of headers, both as stored and as decoded. It
 	// matches no control record and no secret.
-	Pattern *Pattern
+	Pattern *pattern.Pattern
+	// Invert selects the records in which Pattern has no match, apart from control records.
+	Invert bool
 	// Keys are the forms that the key may have, as stored or as decoded.
 	Keys  [][]byte
 	Where *query.Condition
@@ -25,40 +25,32 @@ type Query struct {
 // readsText reports whether the query looks at whatever text a record is decoded to.
 func (q *Query) readsText() bool { return q.Pattern != nil || q.Keys != nil }
 
-// literals returns what the stored bytes of a match contain, unless it matches only when decoded.
-func (q *Query) literals() (need literal.Need) {
+// filter rules out stored bytes that have no match, unless it is one in the decoded form.
+type filter struct {
+	literals literal.Filter
+	pattern  *pattern.Pattern // may be nil
+}
+
+func (f *filter) accepts(b []byte) bool {
+	return f.literals.Accepts(b) && (f.pattern == nil || f.pattern.MayContain(b))
+}
+
+func (q *Query) filter() (f filter) {
+	var need literal.Need
 	for i, key := range q.Keys {
 		if i == 0 {
 			need = literal.Text(string(key))
 		}
 		need = need.Or(literal.Text(string(key)))
 	}
-	if q.Pattern != nil {
-		need = need.And(q.Pattern.literals)
-	}
 	if q.Where != nil {
 		need = need.And(q.Where.Literals())
 	}
-	return need
-}
-
-// Pattern is a regular expression that is prepared for a search.
-type Pattern struct {
-	isEmpty  bool
-	literals literal.Need
-	filter   literal.Filter
-	matcher  *dfa.Matcher
-}
-
-// NewPattern prepares an expression from regexp.Compile.
-func NewPattern(re *regexp.Regexp) *Pattern {
-	literals := literal.OfRegexp(re.String())
-	return &Pattern{isEmpty: re.String() == "", literals: literals, filter: literals.Filter(), matcher: dfa.New(re)}
-}
-
-// Matches reports whether b has a match. Null has none.
-func (p *Pattern) Matches(b []byte) bool {
-	return b != nil && p.filter.Accepts(b) && p.matcher.Match(b)
+	f.literals = need.Filter()
+	if !q.Invert {
+		f.pattern = q.Pattern
+	}
+	return f
 }
 
 // Range includes both of its ends. The zero value contains every number.

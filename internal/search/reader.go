@@ -10,7 +10,6 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/base/budget"
-	"kafsck/internal/base/literal"
 	"kafsck/internal/base/overlap"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
@@ -28,14 +27,14 @@ const (
 // Search is a query with the workers that its readers share.
 type Search struct {
 	query      Query
-	filter     literal.Filter
+	filter     filter
 	workers    chan *worker // the idle ones
 	chunkBytes int64
 }
 
 // New prepares a search on as many cores as the budget allows.
 func New(q Query) *Search {
-	s := &Search{query: q, filter: q.literals().Filter(), chunkBytes: chunkBytes}
+	s := &Search{query: q, filter: q.filter(), chunkBytes: chunkBytes}
 	s.workers = make(chan *worker, min(budget.Jobs(), budget.Scale(maxWorkers)))
 	for range cap(s.workers) {
 		s.workers <- &worker{matcher: s.newMatcher(maxDecompressed)}
@@ -73,6 +72,8 @@ type Reader struct {
 	chunks  []*chunk  // those that were started, in order
 	window  int       // the limit on len(chunks)
 	spare   []*chunk
+
+	skipsQuiet bool
 }
 
 // Reader returns one of count readers that are open at the same time, and divide the memory among them.
@@ -249,7 +250,7 @@ func (r *Reader) startChunks() {
 }
 
 func (r *Reader) startChunk(s *source) {
-	c := &chunk{source: s, from: s.next, to: s.next + r.search.chunkBytes, done: make(chan struct{})}
+	c := &chunk{source: s, from: s.next, to: s.next + r.search.chunkBytes, joins: r.skipsQuiet, done: make(chan struct{})}
 	if n := len(r.spare); n > 0 {
 		old := r.spare[n-1]
 		r.spare = r.spare[:n-1]

@@ -16,31 +16,34 @@ import (
 // causeFailed is the cause for a record on which the condition ended with an error.
 const causeFailed registry.Cause = "a value for which the condition cannot be evaluated"
 
-// Record reports whether one record matches, whatever the ranges of the log. If the answer is unreliable, it adds the
-// record to untested.
-func (m *Matcher) Record(log *Log, r *records.Record, untested *Untested) bool {
-	return m.test(log, r, true, untested)
+// Record reports whether one record matches, whatever the ranges of the log. If the answer is unreliable, it counts the
+// record in doubts.
+func (m *Matcher) Record(log *Log, r *records.Record, doubts *Doubts) bool {
+	return m.test(log, r, true, doubts)
 }
 
-// Decode returns a record of the log as the user sees it.
-func (l *Log) Decode(r *records.Record) (rec dumprecord.Record) {
-	l.decode(r, l.ShowsDecoded, &rec)
+// Decode returns a record of the log, with what its schemas give if withSchemas is set.
+func (l *Log) Decode(r *records.Record, withSchemas bool) (rec dumprecord.Record) {
+	l.decode(r, withSchemas, &rec)
 	return rec
 }
+
+// noSchemas decodes nothing, but recognises the records that have a schema.
+var noSchemas = registry.New()
 
 func (l *Log) decode(r *records.Record, withSchemas bool, rec *dumprecord.Record) {
 	*rec = dumprecord.Of(r)
 	dumprecord.Decode(rec, l.Metadata, l.Internal)
 	// Kafka's own records start with a version number, which only looks like a schema's framing.
 	if withSchemas && !l.isOwn() && !isControl(r) {
-		rec.Schema = l.Schemas.Decode(l.Topic, rec.Record)
+		rec.Schema = cmp.Or(l.Schemas, noSchemas).Decode(l.Topic, rec.Record)
 	}
 }
 
 func isControl(r *records.Record) bool { return r.Legacy == nil && r.Frame.Batch.Attributes.Control() }
 
 // test is Record. hasLiterals is false if the stored bytes are known to lack the literal texts.
-func (m *Matcher) test(log *Log, r *records.Record, hasLiterals bool, untested *Untested) bool {
+func (m *Matcher) test(log *Log, r *records.Record, hasLiterals bool, doubts *Doubts) bool {
 	if m.where == nil && !m.query.readsText() {
 		return true
 	}
@@ -48,9 +51,11 @@ func (m *Matcher) test(log *Log, r *records.Record, hasLiterals bool, untested *
 	log.decode(r, m.usesSchemas(log), rec)
 	matches := hasLiterals || rec.Schema != registry.Record{} || m.readsOwnText(log)
 	var cause registry.Cause
+	lacksText := false // It may be in a text that was not decoded.
 	if m.query.readsText() {
-		matches = matches && !isControl(r) && m.hasText(log, r)
-		if !matches && log.ShowsDecoded {
+		lacksText = !matches || !m.hasText(log, r)
+		matches = !isControl(r) && lacksText == m.query.Invert
+		if lacksText && log.ShowsDecoded {
 			cause = m.undecodedText()
 		}
 	}
@@ -59,12 +64,15 @@ func (m *Matcher) test(log *Log, r *records.Record, hasLiterals bool, untested *
 		cause = cmp.Or(cause, registry.Cause(m.query.Where.UndecodableCause(&m.line)))
 		failedBefore := m.where.Failed
 		matches = matches && m.where.Match(&m.line)
+		lacksText = lacksText || (m.whereSearches && !matches)
 		if m.where.Failed > failedBefore {
 			cause = causeFailed
 		}
 	}
 	if cause != "" {
-		untested.Add(cause, log.At, r.Offset, rec.Schema)
+		doubts.Untested.Add(cause, log.At, r.Offset, rec.Schema)
+	} else if lacksText && m.undecodedText() != "" {
+		doubts.Undecoded++
 	}
 	return matches
 }
@@ -98,13 +106,11 @@ func (m *Matcher) describe(log *Log) {
 
 // hasText reports whether the decoded record satisfies the pattern and the keys of the query.
 func (m *Matcher) hasText(log *Log, r *records.Record) bool {
-	var key, value []byte
+	key := m.decoded.Schema.Key.JSON()
+	value := m.decoded.Schema.Value.JSON()
 	if own := m.decoded.Decoded; own != nil {
 		key = own.Key
 		value = own.Value
-	} else if log.ShowsDecoded {
-		key = m.decoded.Schema.Key.JSON()
-		value = m.decoded.Schema.Value.JSON()
 	}
 	if m.hasKey(key) && m.hasPattern(key, value) {
 		return true
@@ -128,24 +134,27 @@ func (m *Matcher) hasKey(decodedKey []byte) bool {
 func (m *Matcher) hasPattern(decodedKey, decodedValue []byte) bool {
 	p := m.query.Pattern
 	rec := &m.decoded
+	has := func(b []byte) bool { return b != nil && p.Match(b) }
 	switch {
-	case p == nil || p.isEmpty: // The empty pattern also matches a record in which everything is null.
+	case p == nil || p.IsEmpty(): // The empty pattern also matches a record in which everything is null.
 		return true
-	case p.Matches(rec.Key) || !rec.Secret && p.Matches(rec.Value):
+	case has(rec.Key) || (!rec.Secret && has(rec.Value)):
 		return true
-	case p.Matches(decodedKey) || p.Matches(decodedValue):
+	case has(decodedKey) || has(decodedValue):
 		return true
-	case rec.Decoded != nil && rec.Decoded.Type != "" && p.Matches([]byte(rec.Decoded.Type)):
+	case rec.Decoded != nil && rec.Decoded.Type != "" && has([]byte(rec.Decoded.Type)):
 		return true
 	}
-	return slices.ContainsFunc(rec.Headers, func(h batch.RecordHeader) bool { return p.Matches(h.Value) || p.Matches([]byte(h.Key)) })
+	return slices.ContainsFunc(rec.Headers, func(h batch.RecordHeader) bool { return has(h.Value) || has([]byte(h.Key)) })
 }
 
-// undecodedText says why the text in which the pattern or the key had to be looked for is missing, or returns "".
-func (m *Matcher) undecodedText() registry.Cause {
-	schema := m.decoded.Schema
-	if m.query.Pattern == nil {
-		return schema.Key.Cause()
+// undecodedText says why a decoded text is missing in which the query had to look, or returns "".
+func (m *Matcher) undecodedText() (cause registry.Cause) {
+	if m.searchesValue {
+		cause = m.decoded.Schema.Value.Cause()
 	}
-	return cmp.Or(schema.Value.Cause(), schema.Key.Cause())
+	if m.searchesKey {
+		cause = cmp.Or(cause, m.decoded.Schema.Key.Cause())
+	}
+	return cause
 }

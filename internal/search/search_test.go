@@ -14,6 +14,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/pattern"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
@@ -24,18 +25,37 @@ import (
 	"kafsck/segment"
 )
 
+func compiled(t *testing.T, expression string) *pattern.Pattern {
+	t.Helper()
+	p, err := pattern.Compile(nil, []string{expression}, pattern.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// hasBoundary matches the expressions whose meaning for text outside ASCII is not that of package regexp.
+var hasBoundary = regexp.MustCompile(`\\[bB]`)
+
 func TestPatternAgreesWithRegexp(t *testing.T) {
 	for seed := range fixture.Size(400, 5_000, 50_000) {
 		g := generator{rand.New(rand.NewPCG(uint64(seed), 1))}
 		re := regexp.MustCompile(g.expression(3))
-		pattern := NewPattern(re)
+		re.Longest()
+		p := compiled(t, re.String())
 		for range 60 {
 			b := []byte(g.text() + g.oneOf("", g.text()))
 			if g.IntN(20) == 0 { // Long inputs are searched in another way.
 				b = slices.Insert(b, g.IntN(2)*len(b), bytes.Repeat([]byte("_"), 2100)...)
 			}
-			if got, want := pattern.Matches(b), re.Match(b); got != want {
+			if hasBoundary.MatchString(re.String()) {
+				b = bytes.Map(func(r rune) rune { return min(r, '~') }, b)
+			}
+			if got, want := p.Match(b), re.Match(b); got != want {
 				t.Fatalf("seed %d: %q in %q: %v, want %v", seed, re, b, got, want)
+			}
+			if got, want := p.FindIndex(b), re.FindIndex(b); want != nil && want[0] < want[1] && !slices.Equal(got, want) {
+				t.Fatalf("seed %d: %q in %q: found at %v, want %v", seed, re, b, got, want)
 			}
 		}
 	}
@@ -60,8 +80,8 @@ func filesOf(t *testing.T, tree fstest.MapFS) (files []*File) {
 
 // outcome is what a search finds in a file.
 type outcome struct {
-	Frames, Hits       []string
-	Searched, Untested int64
+	Frames, Hits                  []string
+	Searched, Untested, Undecoded int64
 }
 
 func (o *outcome) addFrame(f *segment.Frame, err error) {
@@ -72,8 +92,8 @@ func (o *outcome) addHit(r *records.Record) {
 	o.Hits = append(o.Hits, fmt.Sprint(r.Frame.Pos, r.Offset)+string(r.Key)+string(r.Value))
 }
 
-// plainSearch decodes and matches every record, either with re or with where.
-func plainSearch(file *File, content []byte, re *regexp.Regexp, where *query.Condition, d *batch.Decompressor) (o outcome) {
+// plainSearch decodes and matches every record, with either the pattern or the condition of the query.
+func plainSearch(file *File, content []byte, q Query, d *batch.Decompressor) (o outcome) {
 	for f := range segment.Walk(bytes.NewReader(content), int64(len(content)), segment.ScanOptions{NextOffset: file.BaseOffset}) {
 		var failure error
 		for r, err := range records.Of(f, d) {
@@ -84,12 +104,14 @@ func plainSearch(file *File, content []byte, re *regexp.Regexp, where *query.Con
 				continue
 			}
 			o.Searched++
-			matches, untested := plainMatch(file, r, re, where)
+			matches, untested, undecoded := plainMatch(file, r, q)
 			if matches {
 				o.addHit(r)
 			}
 			if untested {
 				o.Untested++
+			} else if undecoded {
+				o.Undecoded++
 			}
 		}
 		o.addFrame(f, failure)
@@ -97,28 +119,30 @@ func plainSearch(file *File, content []byte, re *regexp.Regexp, where *query.Con
 	return o
 }
 
-func plainMatch(file *File, r *records.Record, re *regexp.Regexp, where *query.Condition) (matches, untested bool) {
+func plainMatch(file *File, r *records.Record, q Query) (matches, untested, undecoded bool) {
 	rec := dumprecord.Of(r)
 	dumprecord.Decode(&rec, false, 0)
 	if !isControl(r) {
 		rec.Schema = file.Schemas.Decode("t", &r.Record)
 	}
-	if where != nil {
+	if where := q.Where; where != nil {
 		l := query.Line{Kind: query.Record, Frame: r.Frame, Record: &r.Record, Legacy: r.Legacy, Control: rec.Control, Schema: rec.Schema, Why: rec.Why, ShowsDecoded: file.ShowsDecoded}
 		if r.Legacy != nil {
 			l.Kind = query.LegacyRecord
 		}
-		return where.Matcher().Match(&l), where.Undecodable(&l)
+		matches = where.Matcher().Match(&l)
+		key, value := where.SearchesText()
+		undecoded = (key && rec.Schema.Key.Failed()) || (value && rec.Schema.Value.Failed())
+		return matches, where.Undecodable(&l), undecoded && !matches
 	}
 	texts := [][]byte{r.Key, r.Value}
 	for _, h := range r.Headers {
 		texts = append(texts, []byte(h.Key), h.Value)
 	}
-	if file.ShowsDecoded {
-		texts = append(texts, rec.Schema.Key.JSON(), rec.Schema.Value.JSON())
-	}
-	matches = re.String() == "" || slices.ContainsFunc(texts, func(b []byte) bool { return b != nil && re.Match(b) })
-	return matches && !isControl(r), !matches && file.ShowsDecoded && rec.Schema.Failure() != ""
+	texts = append(texts, rec.Schema.Key.JSON(), rec.Schema.Value.JSON())
+	hasText := q.Pattern.IsEmpty() || slices.ContainsFunc(texts, func(b []byte) bool { return b != nil && q.Pattern.Match(b) })
+	undecoded = !hasText && rec.Schema.Failure() != ""
+	return hasText != q.Invert && !isControl(r), undecoded && file.ShowsDecoded, undecoded
 }
 
 func fastSearch(t *testing.T, reader *Reader, file *File) (o outcome) {
@@ -132,8 +156,21 @@ func fastSearch(t *testing.T, reader *Reader, file *File) (o outcome) {
 		o.addFrame(p.Frame, p.Err)
 		o.Searched += p.Searched
 		o.Untested += p.Untested.Total()
+		o.Undecoded += p.Undecoded
 	}
 	return o
+}
+
+func requireSameWithoutQuietBatches(t *testing.T, s *Search, file *File, want outcome) {
+	t.Helper()
+	reader := s.Reader(t.Context(), 1)
+	defer reader.Close()
+	reader.SkipQuietBatches()
+	got := fastSearch(t, reader, file)
+	got.Frames = want.Frames
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Fatalf("without the quiet batches of %s:\n%s", file.Content.Name, diff)
+	}
 }
 
 // Package jsonpath has the comparison of its fields with those of encoding/json.
@@ -154,8 +191,7 @@ func TestSearchFindsWhatAPlainLoopFinds(t *testing.T) {
 		files := filesOf(t, tree)
 		for range 30 {
 			text := g.expression(2)
-			re := regexp.MustCompile(text)
-			q := Query{Pattern: NewPattern(re)}
+			q := Query{Pattern: compiled(t, text), Invert: g.IntN(5) == 0}
 			if g.IntN(3) > 0 {
 				text = g.condition(2)
 				where, err := query.Compile(text, []*query.Kind{query.Record, query.LegacyRecord})
@@ -173,10 +209,11 @@ func TestSearchFindsWhatAPlainLoopFinds(t *testing.T) {
 			reader.Plan(files[g.IntN(3):]...)
 			for _, file := range files {
 				got := fastSearch(t, reader, file)
-				want := plainSearch(file, tree["t-0/"+file.Content.Name].Data, re, q.Where, &d)
+				want := plainSearch(file, tree["t-0/"+file.Content.Name].Data, q, &d)
 				if diff := cmp.Diff(want, got); diff != "" {
 					t.Fatalf("seed %d: %q in %s:\n%s", seed, text, file.Content.Name, diff)
 				}
+				requireSameWithoutQuietBatches(t, s, file, got)
 				searched += got.Searched
 				hits += int64(len(got.Hits))
 				untested += got.Untested
@@ -216,7 +253,8 @@ func TestGaps(t *testing.T) {
 				got += " damage"
 			}
 		})
-		reader := New(Query{Pattern: NewPattern(regexp.MustCompile("absent"))}).Reader(t.Context(), 1)
+		reader := New(Query{Pattern: compiled(t, "absent")}).Reader(t.Context(), 1)
+		reader.SkipQuietBatches()
 		for p := range reader.Parts(file) {
 			gaps.Add(p)
 		}

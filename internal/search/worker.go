@@ -31,6 +31,9 @@ type worker struct {
 	file         *logseek.File
 	position, to int64
 	unseen       []byte // the part of buffer that has the file from position on
+	// hasLiterals is the result of the filter for the bytes up to the position filteredTo.
+	hasLiterals bool
+	filteredTo  int64
 }
 
 // search finds and tests the batches of a chunk. It ignores a failed read, which the scanner will meet and report.
@@ -43,7 +46,9 @@ func (w *worker) search(c *chunk) {
 	w.position = c.from
 	w.to = min(c.to, file.Size)
 	w.unseen = nil
+	w.filteredTo = 0
 	view := &w.frame.Batch
+	joins := c.joins && w.matcher.decidesByBytes(&c.source.file.Log)
 	for wasted := 0; wasted <= maxWasted && c.hits <= maxHits; {
 		if w.position >= w.to || !w.load(batch.HeaderSize) {
 			return
@@ -52,8 +57,11 @@ func (w *worker) search(c *chunk) {
 		if size := int(view.Size()); isLikely(&view.Header) && w.load(size) {
 			view.Raw = w.unseen[:size:size]
 			if view.ComputedCRC() == view.CRC {
-				w.test(c)
+				isQuiet := w.test(c)
 				w.advance(size)
+				if isQuiet && joins {
+					w.joinQuiet(c)
+				}
 				continue
 			}
 			wasted += size
@@ -77,12 +85,11 @@ func (w *worker) advance(n int) {
 
 // advanceToMagic moves on to the next position at which the loaded bytes do not rule out a header.
 func (w *worker) advanceToMagic() {
-	const magicOffset = 16
 	w.advance(1)
-	if i := bytes.IndexByte(w.unseen[magicOffset:], 2); i >= 0 {
+	if i := bytes.IndexByte(w.unseen[magicField:], 2); i >= 0 {
 		w.advance(i)
 	} else {
-		w.advance(len(w.unseen) - magicOffset)
+		w.advance(len(w.unseen) - magicField)
 	}
 }
 
@@ -104,14 +111,17 @@ func (w *worker) load(n int) bool {
 	return n <= len(w.unseen)
 }
 
-// test applies the query to the intact batch in w.frame.Batch.
-func (w *worker) test(c *chunk) {
+// test applies the query to the intact batch in w.frame.Batch, and reports whether the chunk has got nothing but its header.
+func (w *worker) test(c *chunk) (isQuiet bool) {
 	f := &w.frame
 	f.Pos = w.position
 	f.Len = f.Batch.Size()
 	f.Claimed = f.Len
 	f.Raw = f.Batch.Raw
-	if p := w.matcher.Frame(&c.source.file.Log, f); !errors.Is(p.Err, batch.ErrTooLarge) {
-		c.add(p)
+	p := w.matcher.Frame(&c.source.file.Log, f)
+	if errors.Is(p.Err, batch.ErrTooLarge) {
+		return false
 	}
+	c.add(p)
+	return c.batches[len(c.batches)-1].found == nil
 }

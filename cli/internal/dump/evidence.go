@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -18,6 +19,7 @@ import (
 func (in *Inputs) EvidenceLogs(ctx context.Context, paths []string, schemas *Schemas) (logs []LogFile, hasBundles bool, unmatched []logdir.PathError) {
 	c, _ := logdir.Discover(paths, input.DiscoveryOptions(in.App, in.Input.Brokers)) // The error is also in c.Errors.
 	in.open = append(in.open, c)
+	in.NewestEvidence = cmp.Or(in.NewestEvidence, c)
 	for _, e := range c.Errors {
 		in.Failed(e.Path, e.Err)
 	}
@@ -28,7 +30,7 @@ func (in *Inputs) EvidenceLogs(ctx context.Context, paths []string, schemas *Sch
 		targets = append(targets, in.collectedLogs(ctx, c)...)
 	}
 	for _, t := range targets {
-		logs = append(logs, LogFile{File: in.searchFile(t, schemas), Heading: t.heading(t.file.Size), Dir: t.owner.dir})
+		logs = append(logs, in.logFile(t, c, schemas))
 	}
 	return logs, hasBundles, in.Input.Unmatched(c)
 }
@@ -69,7 +71,7 @@ func (in *Inputs) unpack(l *replica.Log) (*target, error) {
 	in.open = append(in.open, c)
 	file := onlyFile(c)
 	file.Kind = logdir.KindLog
-	return &target{file: file, kind: kindLog, path: l.Partition.Dir + "/" + name, baseOffset: -1, owner: ownerOfPartition(l.Partition)}, nil
+	return &target{file: file, kind: kindLog, path: l.Partition.Dir + "/" + name, baseOffset: -1, owner: ownerOfPartition(l.Partition), keptOf: l}, nil
 }
 
 func writeCollected(w io.Writer, l *replica.Log) error {

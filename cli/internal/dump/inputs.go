@@ -9,11 +9,11 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/search"
 	"kafsck/logdir"
-	"kafsck/report"
 )
 
 // Inputs finds the files that the arguments of dump or grep stand for. They can be read until Close is called.
@@ -26,7 +26,13 @@ type Inputs struct {
 	// HasSegments is set by Logs if the inputs have a segment, even one that is not selected.
 	HasSegments bool
 
+	// NewestEvidence is what the first call of EvidenceLogs has listed.
+	NewestEvidence *logdir.Case
+
 	open []*logdir.Case
+	// fileDirs are the partition directories of the files that were named by themselves, and aroundFiles is their listing.
+	fileDirs    []string
+	aroundFiles *logdir.Case
 }
 
 // Close releases the inputs that were found so far.
@@ -112,18 +118,8 @@ func (in *Inputs) stdin() *target {
 	return &target{file: file, kind: cmp.Or(in.As, kindLog), path: name, baseOffset: -1}
 }
 
-// LogFile is a file of record batches.
-type LogFile struct {
-	*search.File
-	Heading *report.DumpFile
-	Dir     *logdir.Partition // nil if unknown
-	// Evidence names the earlier evidence of an incident that has the file. It is "" for any other input.
-	Evidence string
-}
-
 // Logs returns the selected files of record batches, and the remarks about the directories.
 func (in *Inputs) Logs(args []string, schemas *Schemas) (logs []LogFile, notes []logdir.Note) {
-	var targets []*target
 	files, dirs := in.split(args)
 	for _, arg := range files {
 		switch t := in.file(arg); {
@@ -131,8 +127,11 @@ func (in *Inputs) Logs(args []string, schemas *Schemas) (logs []LogFile, notes [
 		case t.kind == kindNone || t.kind.isZooKeeper():
 			in.Failed(t.path, errors.New("this is not a log segment; if it is one that was renamed, pass it on standard input as -"))
 		case !t.kind.isLog(): // A shell pattern also names the indexes and checkpoints, which have no records.
-		case t.owner.dir == nil || in.Input.Selects(t.owner.dir.Topic, t.owner.dir.Partition):
-			targets = append(targets, t)
+		case t.owner.dir == nil:
+			logs = append(logs, in.logFile(t, nil, schemas))
+		case in.Input.Selects(t.owner.dir.Topic, t.owner.dir.Partition):
+			logs = append(logs, in.logFile(t, nil, schemas))
+			in.fileDirs = lists.AppendNew(in.fileDirs, t.owner.dir.HostPath)
 		}
 	}
 	if len(dirs) > 0 {
@@ -140,15 +139,14 @@ func (in *Inputs) Logs(args []string, schemas *Schemas) (logs []LogFile, notes [
 			for _, e := range c.Errors {
 				in.Failed(e.Path, e.Err)
 			}
-			targets = append(targets, in.logsOf(c)...)
+			for _, t := range in.logsOf(c) {
+				logs = append(logs, in.logFile(t, c, schemas))
+			}
 			notes = c.Notes
 			in.HasSegments = slices.ContainsFunc(input.AllPartitions(c), func(p *logdir.Partition) bool { return p.LogBytes() > 0 })
 		}
 	}
-	in.HasSegments = in.HasSegments || len(targets) > 0
-	for _, t := range targets {
-		logs = append(logs, LogFile{File: in.searchFile(t, schemas), Heading: t.heading(t.file.Size), Dir: t.owner.dir})
-	}
+	in.HasSegments = in.HasSegments || len(logs) > 0
 	return logs, notes
 }
 

@@ -21,9 +21,9 @@ type exportedRecords struct {
 	record  records.Record
 }
 
-// NewRecordFilter compiles the expression, or returns nil if it is empty.
-func NewRecordFilter(expr Expression) (*RecordFilter, error) {
-	f, err := newWhereFilter(&Options{Where: expr, Records: true})
+// NewRecordFilter compiles the expression, or returns nil if it is empty. values is how keys and values are printed.
+func NewRecordFilter(expr Expression, values ValueFormat) (*RecordFilter, error) {
+	f, err := newWhereFilter(&Options{Where: expr, Values: values, Records: true})
 	if f == nil || err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (w *RecordFilter) Keeps(r *export.Record) bool {
 	x := &w.exported
 	x.log = w.logOfExport(r.Place, r.File)
 	x.record = records.Record{Record: *r.Origin.Record, Frame: r.Origin.Frame, Legacy: r.Origin.Legacy}
-	return x.matcher.Record(&x.log, &x.record, &w.untested)
+	return x.matcher.Record(&x.log, &x.record, &w.doubts)
 }
 
 func (w *RecordFilter) logOfExport(p export.Place, file string) search.Log {
@@ -71,6 +71,7 @@ func (w *RecordFilter) SearchAhead(ctx context.Context, sources []*export.Source
 			if !isSame || result.Err != nil || len(result.Untested) > 0 {
 				return nil, false
 			}
+			w.doubts.Undecoded += result.Undecoded
 			*dropped += result.Searched - int64(len(result.Hits))
 			return result.Hits, true
 		}

@@ -36,7 +36,7 @@ func (l *logDump) records(ctx context.Context, p *search.Part) {
 func (l *logDump) matches(ctx context.Context, p *search.Part) {
 	l.searched += p.Searched
 	if l.where != nil {
-		l.where.untested.Merge(p.Untested)
+		l.where.doubts.Merge(p.Doubts)
 	}
 	if l.window.skipsAll(len(p.Hits)) {
 		return

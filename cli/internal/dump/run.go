@@ -50,7 +50,7 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 	if err != nil {
 		return err
 	}
-	schemas, err := LoadSchemas(ctx, a, opt.Schemas, args, decode, where)
+	schemas, err := LoadSchemas(ctx, a, opt.Schemas, args, SchemaUse{Shows: decode, Filter: where})
 	if err != nil {
 		return err
 	}

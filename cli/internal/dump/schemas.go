@@ -3,6 +3,7 @@ package dump
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"kafsck/cli/internal/console"
@@ -22,22 +23,35 @@ type Schemas struct {
 	show     bool            // the output shows decoded values; otherwise only --where needs them
 	where    *whereFilter    // nil without --where
 	failed   search.Untested // printed records that could not be decoded
+	problems []string        // of reading the schemas on demand
 }
 
-// LoadSchemas reads the schemas if the output shows decoded values or the filter uses them.
-func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, paths []string, show bool, filter *RecordFilter) (*Schemas, error) {
-	s := &Schemas{show: show, where: filter}
-	if filter != nil {
-		filter.schemas = s
+// SchemaUse says what a run does with the schemas.
+type SchemaUse struct {
+	Shows    bool // the output has decoded values
+	Searches bool // a pattern is also looked for in them
+	Filter   *RecordFilter
+}
+
+// LoadSchemas reads the schemas if the output shows decoded values or the filter uses them. A search for a text reads
+// them when it meets the first record that has one.
+func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, paths []string, use SchemaUse) (s *Schemas, err error) {
+	s = &Schemas{show: use.Shows, where: use.Filter}
+	if s.where != nil {
+		s.where.schemas = s
 	}
-	if !show && (filter == nil || !filter.NeedsSchemas()) {
-		if len(named) > 0 {
-			return nil, exit.Usagef("--schemas has no effect without --value-format schema or a --where on decoded fields")
-		}
-		return s, nil
+	isNeeded := use.Shows || (s.where != nil && s.where.NeedsSchemas())
+	searches := use.Searches || s.where.searchesText()
+	switch {
+	case isNeeded || (searches && len(named) > 0):
+		s.registry, err = input.Schemas(ctx, a, named, paths)
+	case searches:
+		s.registry = input.SchemasOnDemand(ctx, a, paths, func(format string, args ...any) {
+			s.problems = append(s.problems, fmt.Sprintf(format, args...))
+		})
+	case len(named) > 0:
+		err = exit.Usagef("--schemas has no effect without --value-format schema or a --where on the key or the value")
 	}
-	var err error
-	s.registry, err = input.Schemas(ctx, a, named, paths)
 	return s, err
 }
 
@@ -79,13 +93,32 @@ func (s *Schemas) Report(a *console.App) {
 	}
 	failures := s.failed
 	if s.Unsearched() > 0 {
-		failures = s.where.untested
+		failures = s.where.doubts.Untested
 		a.Fail(exit.Incomplete)
 		a.Complain("--where may have missed records, because it could not look into %s:", words.Records(failures.Total()))
 	} else if len(failures) > 0 {
 		a.Complain("%s could not be decoded:", words.Records(failures.Total()))
 	}
 	s.ListFailures(a, failures)
+	if s.where != nil {
+		s.NoteUndecoded(a, s.where.doubts.Undecoded)
+	}
+}
+
+// NoteUndecoded says how many records a search saw only as stored. That does not make its result incomplete, because the
+// user has not asked for their decoded form.
+func (s *Schemas) NoteUndecoded(a *console.App, count int64) {
+	if count == 0 || a.Quiet {
+		return
+	}
+	for _, problem := range s.problems {
+		a.Complain("%s", problem)
+	}
+	remedy := "--value-format schema says why"
+	if s.registry.Empty() {
+		remedy = "add --schemas with a copy of " + registry.Topic + "-0 or a folder of schemas"
+	}
+	a.Complain("note: %s with a schema %s not decoded, so only the stored bytes were searched; %s", words.Records(count), words.Plural(count, "was", "were"), remedy)
 }
 
 // ListFailures prints a line for each cause why records could not be decoded.
@@ -103,7 +136,7 @@ func (s *Schemas) Unsearched() int64 {
 	if s == nil || s.where == nil {
 		return 0
 	}
-	return s.where.untested.Total()
+	return s.where.doubts.Untested.Total()
 }
 
 // logAt tells a search how to decode the records of a file whose records have the given format.

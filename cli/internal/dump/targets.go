@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/search"
 	"kafsck/logdir"
 	"kafsck/query"
+	"kafsck/replica"
 	"kafsck/report"
 )
 
@@ -52,6 +53,8 @@ type target struct {
 	owner          fileOwner
 	baseOffset     int64 // from the file's name; -1 if the name has none
 	nextBaseOffset int64 // that of the log's next segment; 0 if it is unknown
+	// keptOf is set if the file is no segment, but joins the records that a bundle has of this log.
+	keptOf *replica.Log
 }
 
 // decoder returns the format of the file's records, or kindNone for a user topic.

@@ -27,7 +27,7 @@ type whereFilter struct {
 
 	schemas  *Schemas
 	search   *search.Search // tests the records
-	untested search.Untested
+	doubts   search.Doubts
 	exported exportedRecords
 }
 
@@ -56,14 +56,18 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 	if opt.Where == "" {
 		return nil, nil
 	}
-	c, err := query.Compile(string(opt.Where), dumpedKinds(opt.Records))
+	compile := query.Compile
+	if opt.Values == ValueFormat(report.ValueBase64) {
+		compile = query.CompileForBase64
+	}
+	c, err := compile(string(opt.Where), dumpedKinds(opt.Records))
 	if err != nil && !opt.Records {
-		ofRecords, recordsErr := query.Compile(string(opt.Where), dumpedKinds(true))
+		ofRecords, recordsErr := compile(string(opt.Where), dumpedKinds(true))
 		if recordsErr == nil {
 			opt.Records = true
 			c = ofRecords
 			err = nil
-		} else if _, anyKindErr := query.Compile(string(opt.Where), query.DumpKinds); anyKindErr != nil {
+		} else if _, anyKindErr := compile(string(opt.Where), query.DumpKinds); anyKindErr != nil {
 			err = anyKindErr // This error does not call a record's field unknown.
 		}
 	}
@@ -111,6 +115,7 @@ func WhereHelp() string {
   maxTimestamp - baseTimestamp > duration("1h")
   key == "order-17" or value contains "refund"        startsWith, endsWith; lower(key), len(value)
   key matches "^order-[0-9]+$"                        a regular expression
+  key == "\x00\xc8"        key == 0x00c8              binary data, as it is printed
   header("trace") == "a"   value == nil               last header with that name; null
   value.customer.id == 17 && value.total > 9.5        in Avro, Protobuf and JSON records
   decoded.key.group == "billing"                      in records of Kafka's own topics
@@ -202,6 +207,15 @@ func (w *whereFilter) batch(f *segment.Frame) bool {
 
 // filtersRecords reports whether a batch is shown only if one of its records matches.
 func (w *whereFilter) filtersRecords() bool { return w != nil && w.records }
+
+// searchesText reports whether the condition compares the key or the value with a string.
+func (w *whereFilter) searchesText() bool {
+	if w == nil {
+		return false
+	}
+	key, value := w.SearchesText()
+	return key || value
+}
 
 // asksRecords reports whether the condition can match a record.
 func (w *whereFilter) asksRecords() bool {

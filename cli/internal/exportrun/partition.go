@@ -222,7 +222,7 @@ func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 	if c.Broker.Known {
 		at.Broker = c.Broker.ID
 	}
-	return &export.Source{Log: c.Log, At: at, Hanging: hanging(c), Compacted: compacted(p, c), MaxBatchBytes: int64(x.o.MaxBatch)}
+	return &export.Source{Log: c.Log, At: at, Served: p.Served(), Hanging: hanging(c), Compacted: compacted(p, c), MaxBatchBytes: int64(x.o.MaxBatch)}
 }
 
 // keeps reports whether a record passes the filters. Without --lost, its source has already applied

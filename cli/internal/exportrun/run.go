@@ -74,7 +74,7 @@ func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Expor
 		return nil, exit.Usagef("--format csv and --json both write to standard output").Hint("give --out FILE for the CSV")
 	}
 	opt.Transactions, opt.Compare = true, o.Lost
-	if x.where, err = dump.NewRecordFilter(o.Where); err == nil && o.Against != "" {
+	if x.where, err = dump.NewRecordFilter(o.Where, ""); err == nil && o.Against != "" {
 		err = x.applyAgainst(c, opt)
 	}
 	return x, err
@@ -84,7 +84,7 @@ func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Expor
 func (x *Exporter) Run(ctx context.Context, s Source) error {
 	a, o, t := x.app, x.o, x.target
 	var err error
-	if x.schemas, err = dump.LoadSchemas(ctx, a, o.Schemas, s.Inc.Case.Inputs, o.Decode, x.where); err != nil {
+	if x.schemas, err = dump.LoadSchemas(ctx, a, o.Schemas, s.Inc.Case.Inputs, dump.SchemaUse{Shows: o.Decode, Filter: x.where}); err != nil {
 		return x.abort(err)
 	}
 	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})

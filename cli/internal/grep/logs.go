@@ -26,6 +26,16 @@ type logCopy struct {
 	aside  string              // why Kafka does not serve these files, such as ".deleted"; "" if it does
 	files  []dump.LogFile
 	names  map[string]bool // of the files
+	// undecoded is the count of search.Doubts for the files that were searched so far.
+	undecoded int64
+}
+
+// undecoded returns the count of the copy that has most, so that replicas do not multiply it.
+func (l *log) undecoded() (most int64) {
+	for _, c := range l.copies {
+		most = max(most, c.undecoded)
+	}
+	return most
 }
 
 // groupLogs sorts files into logs and copies. The copies that Kafka serves come first.

@@ -2,54 +2,75 @@ package grep
 
 import (
 	"errors"
-	"regexp"
+	"fmt"
 	"regexp/syntax"
+	"slices"
 	"strings"
-	"unicode/utf8"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/pattern"
+	"kafsck/internal/base/words"
+	"kafsck/report"
 )
 
-// compile returns the expression for the PATTERN and its flags. As in grep, each line is an alternative.
-func (o *Options) compile() (*regexp.Regexp, error) {
-	if !utf8.ValidString(o.Pattern) {
-		return nil, exit.Usagef("the PATTERN %q is not UTF-8", o.Pattern).Hint("in a regular expression, . also matches a byte that is not UTF-8")
+// maxPatternFile is the size in bytes of the largest file for -f. It holds about 450,000 UUIDs.
+const maxPatternFile = 16 << 20
+
+// readPatterns returns the alternatives that the arguments and the files give. As in grep, each line is one.
+func (o *Options) readPatterns(a *console.App) (lines []string, err error) {
+	for _, p := range o.Patterns {
+		if strings.Contains(p, "\n") {
+			p = strings.TrimSuffix(p, "\r") // "$(cat FILE)" leaves half of a last Windows line end.
+		}
+		lines = append(lines, strings.Split(strings.ReplaceAll(p, "\r\n", "\n"), "\n")...)
 	}
-	lines := strings.Split(strings.ReplaceAll(o.Pattern, "\r\n", "\n"), "\n")
-	for i, line := range lines {
-		if len(lines) > 1 {
-			line = strings.TrimSuffix(line, "\r") // "$(cat FILE)" leaves half of a last Windows line end.
-		}
-		if o.Fixed {
-			line = regexp.QuoteMeta(line)
-		}
-		line, err := translate(line)
+	for _, name := range o.PatternFiles {
+		inFile, err := readPatternFile(a, name)
 		if err != nil {
 			return nil, err
 		}
-		if _, err := syntax.Parse(line, syntax.Perl); err != nil {
-			return nil, patternError(err)
-		}
-		if len(lines) > 1 {
-			line = "(?:" + line + ")"
-		}
-		lines[i] = line
+		lines = append(lines, inFile...)
 	}
-	expression := strings.Join(lines, "|")
-	if o.IgnoreCase && expression != "" {
-		expression = "(?i)" + expression
-	}
-	re, err := regexp.Compile(expression)
-	if err != nil {
-		return nil, patternError(err)
-	}
-	return re, nil
+	return lines, nil
 }
 
-func patternError(err error) error {
-	e, ok := errors.AsType[*syntax.Error](err)
-	if !ok {
-		return err
+// readPatternFile passes over blank lines, which would match every record.
+func readPatternFile(a *console.App, name string) ([]string, error) {
+	text, err := input.ReadText(a, name, maxPatternFile)
+	if err != nil {
+		return nil, fmt.Errorf("-f %w", err)
 	}
-	return exit.Usagef("the PATTERN is not a valid regular expression: %s in %.80q", e.Code, e.Expr).Hint("add -F to search for it as plain text")
+	lines := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' || r == '\r' || r == '\ufeff' })
+	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+	if len(lines) == 0 {
+		return nil, exit.Usagef("-f %s: the file has no pattern", name).Hint("write one on each line")
+	}
+	padded := slices.IndexFunc(lines, func(line string) bool { return strings.TrimSpace(line) != line })
+	if padded >= 0 && !a.Quiet {
+		a.Complain("note: %s has lines that begin or end with white space, such as %.60q; it has to match too", name, lines[padded])
+	}
+	return lines, nil
+}
+
+// compile returns the pattern for the alternatives and the flags.
+func (o *Options) compile(lines []string) (p *pattern.Pattern, err error) {
+	opt := pattern.Options{IgnoreCase: o.IgnoreCase, Words: o.Words, Grep: true, Base64: report.ValueFormat(o.Values) == report.ValueBase64}
+	if o.Fixed {
+		p, err = pattern.Compile(lines, nil, opt)
+	} else {
+		p, err = pattern.Compile(nil, lines, opt)
+	}
+	invalid, isInvalid := errors.AsType[*syntax.Error](err)
+	switch {
+	case errors.Is(err, pattern.ErrCollation):
+		return nil, exit.Usagef("in the PATTERN, %v", err).Hint("list the characters themselves")
+	case errors.Is(err, pattern.ErrTooMany):
+		return nil, exit.Usagef("%v", err).Hint("add -F to search for them as plain texts")
+	case isInvalid:
+		return nil, exit.Usagef("%s PATTERN is not a valid regular expression: %s in %.80q", words.If(len(lines) > 1, "a", "the"), invalid.Code, invalid.Expr).
+			Hint("add -F to search for it as plain text")
+	}
+	return p, err
 }

@@ -14,8 +14,10 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/quietterm"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/registry"
 	"kafsck/internal/search"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -24,9 +26,12 @@ import (
 // Options are the pattern and the flags of kafsck grep.
 type Options struct {
 	dump.Options // the selectors and the format of values
-	Pattern      string
+	Patterns     []string
+	PatternFiles []string
 	Fixed        bool
 	IgnoreCase   bool
+	Words        bool
+	Invert       bool
 	Count        bool
 	MaxCount     int64 // negative for no limit
 	// InFolder is set if the paths are the newest evidence of an incident's folder. Earlier has the paths of each other.
@@ -41,6 +46,8 @@ const noMatch = 1
 type run struct {
 	app        *console.App
 	opt        *Options
+	pattern    *pattern.Pattern
+	marker     marker
 	json       *report.JSON // nil for text
 	text       report.MatchText
 	onTerminal bool
@@ -55,12 +62,16 @@ type run struct {
 
 // Run searches the paths, and sets the exit code as grep does.
 func Run(ctx context.Context, a *console.App, paths []string, opt *Options) error {
-	re, err := opt.compile()
+	alternatives, err := opt.readPatterns(a)
 	if err != nil {
 		return err
 	}
-	q := search.Query{Pattern: search.NewPattern(re)}
-	where, err := dump.NewRecordFilter(opt.Where)
+	p, err := opt.compile(alternatives)
+	if err != nil {
+		return err
+	}
+	q := search.Query{Pattern: p, Invert: opt.Invert}
+	where, err := dump.NewRecordFilter(opt.Where, opt.Values)
 	if err != nil {
 		return err
 	}
@@ -68,24 +79,30 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 		q.Where = where.Condition
 	}
 	values := report.ValueFormat(opt.Values)
-	schemas, err := dump.LoadSchemas(ctx, a, opt.Schemas, paths, values == report.ValueSchema, where)
+	schemas, err := dump.LoadSchemas(ctx, a, opt.Schemas, paths, dump.SchemaUse{Shows: values == report.ValueSchema, Searches: true, Filter: where})
 	if err != nil {
 		return err
 	}
-	g := &run{app: a, opt: opt, onTerminal: console.IsTerminal(a.RawOut)}
-	g.text = report.MatchText{Pattern: re, Values: values, Colour: g.onTerminal && allowsColour(), Shorten: g.onTerminal && !opt.Full}
+	g := &run{app: a, opt: opt, pattern: p, onTerminal: console.IsTerminal(a.RawOut)}
+	g.text = report.MatchText{Finder: p, Values: values, Colour: g.onTerminal && allowsColour(), Shorten: g.onTerminal && !opt.Full}
 	if a.JSON && !a.Quiet {
 		g.json = a.JSONWriter("grep")
 		g.unsearched.JSON = g.json
 	}
 	in := dump.Inputs{App: a, Options: &opt.Options, Failed: g.failed}
 	defer in.Close()
+	g.marker = marker{inputs: &in, incidents: map[*logdir.Case]*incident.Incident{}, failed: g.failed}
+	defer g.marker.begin(nil)
 	files, notes := g.findLogs(ctx, &in, paths, schemas)
-	if err := g.printMatches(ctx, search.New(q), groupLogs(files)); err != nil {
+	logs := groupLogs(files)
+	if err := g.printMatches(ctx, search.New(q), logs); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
+	}
+	for _, l := range logs {
+		g.totals.Undecoded += l.undecoded()
 	}
 	return g.finish(schemas, notes)
 }
@@ -102,7 +119,7 @@ func (g *run) printMatches(ctx context.Context, s *search.Search, logs []*log) e
 			break
 		}
 		if !g.opt.Count {
-			if err := g.print(l, same); err != nil {
+			if err := g.print(ctx, l, same); err != nil {
 				return fmt.Errorf("writing the result: %w", err)
 			}
 		}
@@ -114,9 +131,10 @@ func (g *run) printMatches(ctx context.Context, s *search.Search, logs []*log) e
 }
 
 // print writes the line of a record, given its hits in all copies.
-func (g *run) print(l *log, same []*hit) error {
+func (g *run) print(ctx context.Context, l *log, same []*hit) error {
 	first := same[0]
-	rec := first.file.Decode(first.Record)
+	rec := g.decode(first)
+	rec.Visibility = g.marker.factsOf(ctx, l, same)
 	var brokers []incident.BrokerRef
 	var names []string
 	for _, h := range same {
@@ -129,12 +147,35 @@ func (g *run) print(l *log, same []*hit) error {
 		g.json.Record(first.file.Heading, &rec, g.text.Values, brokers)
 		return g.json.Err()
 	}
-	holders := words.Prefixed(words.Plural(len(names), "broker ", "brokers "), strings.Join(names, ","))
-	g.line = g.text.Append(g.line[:0], l.name, holders, &rec, first.fault)
+	noun := words.Plural(len(names), "broker ", "brokers ")
+	if !slices.ContainsFunc(brokers, func(b incident.BrokerRef) bool { return b.Known }) {
+		noun = "in " // A copy without a broker id has only its folder's name.
+	}
+	g.line = g.text.Append(g.line[:0], l.name, words.Prefixed(noun, strings.Join(names, ",")), &rec, first.fault)
 	if _, err := g.app.Stdout.Write(g.line); err != nil || !g.onTerminal {
 		return err
 	}
 	return g.flush() // The next match may be minutes away.
+}
+
+// decode returns a record as it is shown. Unless the user has chosen a format, a key or value with a schema is shown decoded,
+// except where that would hide the match.
+func (g *run) decode(h *hit) report.DumpRecord {
+	isAuto := g.text.Values == report.ValueAuto
+	rec := h.file.Decode(h.Record, isAuto || h.file.ShowsDecoded)
+	if !isAuto {
+		return rec
+	}
+	showsStored := func(stored []byte, v *registry.Value) bool {
+		return v == nil || v.Failed() || (g.pattern.Match(stored) && !g.pattern.Match(v.JSON()))
+	}
+	if showsStored(rec.Key, rec.Schema.Key) {
+		rec.Schema.Key = nil
+	}
+	if showsStored(rec.Value, rec.Schema.Value) {
+		rec.Schema.Value = nil
+	}
+	return rec
 }
 
 func (g *run) flush() error {
@@ -182,10 +223,12 @@ func (g *run) finish(schemas *dump.Schemas, notes []logdir.Note) error {
 		for _, n := range notes {
 			a.Complain("note: %s", n.Text)
 		}
-		if totals.Matches == 0 && !g.opt.Fixed && strings.Contains(g.opt.Pattern, `\|`) {
+		hasEscapedBar := slices.ContainsFunc(g.opt.Patterns, func(p string) bool { return strings.Contains(p, `\|`) })
+		if totals.Matches == 0 && !g.opt.Fixed && hasEscapedBar {
 			a.Complain(`hint: as in grep -E, | separates alternatives, and \| is the character itself`)
 		}
 	}
+	schemas.NoteUndecoded(a, totals.Undecoded)
 	g.unsearched.Report(a)
 	if totals.Untested > 0 {
 		a.Complain("could not search %s:", words.Records(totals.Untested))

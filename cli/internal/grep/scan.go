@@ -23,6 +23,7 @@ func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.S
 		readers := make([]*search.Reader, most)
 		for i := range readers {
 			readers[i] = s.Reader(ctx, most)
+			readers[i].SkipQuietBatches()
 			defer readers[i].Close()
 		}
 		g.progress = g.app.NewBar("searching", plan(readers, logs))
@@ -85,6 +86,7 @@ func (g *run) searchFile(ctx context.Context, reader *search.Reader, h *hit, yie
 		}
 		g.totals.Searched += p.Searched
 		g.untested.Merge(p.Untested)
+		h.copy.undecoded += p.Undecoded
 		if len(p.Hits) == 0 {
 			continue
 		}

@@ -85,7 +85,7 @@ func preferred(files []incident.PropertiesFile, hasRole func(incident.Properties
 }
 
 func readSettings(a *console.App, name string) (serverprops.Settings, error) {
-	data, err := readText(a, name, maxProperties)
+	data, err := ReadText(a, name, maxProperties)
 	if err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ func (f RemoteListFlag) Read(a *console.App, c *logdir.Case) (map[string][]check
 			return nil, exit.Usagef("--remote-segments: %v", err)
 		}
 		for _, file := range files {
-			data, err := readText(a, file.name, maxRemoteList)
+			data, err := ReadText(a, file.name, maxRemoteList)
 			if err != nil {
 				return nil, exit.Usagef("--remote-segments: %v", err)
 			}

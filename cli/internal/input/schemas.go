@@ -20,12 +20,12 @@ const maxSchemaFile = 256 << 20
 func Schemas(ctx context.Context, a *console.App, named FileList, paths []string) (*registry.Registry, error) {
 	r := registry.New()
 	if len(named) == 0 {
-		addSchemaTopics(ctx, a, r, schemaPlaces(a, paths), false)
+		addSchemaTopics(ctx, a, r, schemaPlaces(a, paths), false, a.Complain)
 		return r, ctx.Err()
 	}
 	for _, value := range named {
 		for _, name := range expandPatterns(a, value) {
-			if addSchemaTopics(ctx, a, r, []string{name}, true) {
+			if addSchemaTopics(ctx, a, r, []string{name}, true, a.Complain) {
 				continue
 			}
 			if err := addSchemaFiles(a, r, name); err != nil {
@@ -37,6 +37,12 @@ func Schemas(ctx context.Context, a *console.App, named FileList, paths []string
 		return nil, fmt.Errorf("--schemas %s: %w, or a copy of %s-0", named.String(), registry.ErrNoSchema, registry.Topic)
 	}
 	return r, ctx.Err()
+}
+
+// SchemasOnDemand is Schemas without --schemas, for a search in which most records have none. The schemas are read when
+// the first is needed, so complain may be called on any goroutine.
+func SchemasOnDemand(ctx context.Context, a *console.App, paths []string, complain func(string, ...any)) *registry.Registry {
+	return registry.OnDemand(func(r *registry.Registry) { addSchemaTopics(ctx, a, r, schemaPlaces(a, paths), false, complain) })
 }
 
 // schemaPlaces returns the directories to search for schemas: those among paths, and any _schemas-0
@@ -62,7 +68,7 @@ func schemaPlaces(a *console.App, paths []string) (places []string) {
 // addSchemaTopics adds the schemas from each copy of the registry's topic below paths, and reports
 // whether it found one. With anyName, a partition directory that is given directly is read whatever
 // its name, because the topic's name is configurable.
-func addSchemaTopics(ctx context.Context, a *console.App, r *registry.Registry, paths []string, anyName bool) (found bool) {
+func addSchemaTopics(ctx context.Context, a *console.App, r *registry.Registry, paths []string, anyName bool, complain func(string, ...any)) (found bool) {
 	c, _ := logdir.Discover(paths, logdir.Options{Opener: a.Opener}) // the verb reports paths that it cannot read
 	defer c.Close()
 	for p := range c.AllPartitions() {
@@ -75,7 +81,7 @@ func addSchemaTopics(ctx context.Context, a *console.App, r *registry.Registry, 
 			}
 			found = true
 			if err := r.AddSegment(ctx, s.Log); err != nil && ctx.Err() == nil {
-				a.Complain("some schemas may be missing: %s: %s", s.Log.Path, err)
+				complain("some schemas may be missing: %s: %s", s.Log.Path, err)
 			}
 		}
 	}
@@ -89,7 +95,7 @@ func addSchemaFiles(a *console.App, r *registry.Registry, name string) error {
 	}
 	var ignored []string
 	for _, f := range files {
-		text, err := readText(a, f.name, maxSchemaFile)
+		text, err := ReadText(a, f.name, maxSchemaFile)
 		if err != nil {
 			return err
 		}

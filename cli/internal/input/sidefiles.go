@@ -165,8 +165,8 @@ func OpenSide(a *console.App, name string) (io.ReadCloser, error) {
 	return io.NopCloser(io.NewSectionReader(member, 0, math.MaxInt64)), nil
 }
 
-// readText returns a side input of at most limit bytes as UTF-8.
-func readText(a *console.App, name string, limit int64) ([]byte, error) {
+// ReadText returns a side input of at most limit bytes as UTF-8.
+func ReadText(a *console.App, name string, limit int64) ([]byte, error) {
 	f, err := OpenSide(a, name)
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/segment"
@@ -32,6 +33,8 @@ type Record struct {
 	Secret   bool           // the value holds a password or a key, so only its size and hash are shown
 
 	Schema registry.Record // the key and value, decoded with their schemas
+
+	Visibility visibility.Facts // zero unless the record is a match of grep
 }
 
 // Of returns a stored record, of which nothing is decoded yet.

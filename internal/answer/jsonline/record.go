@@ -54,6 +54,9 @@ type Record struct {
 	Control       bool                `json:"control"`
 	Position      int64               `json:"batchPosition"`
 	Brokers       []BrokerID          `json:"brokers,omitempty"`
+	Transaction   string              `json:"transactionState,omitempty"`
+	BelowLogStart bool                `json:"belowLogStart,omitempty"`
+	NotOnLeader   bool                `json:"notOnLeader,omitempty"`
 	CRCOk         *bool               `json:"crcOk,omitempty"` // present only if false
 	ControlType   string              `json:"controlType,omitempty"`
 	Coordinator   *int32              `json:"coordinatorEpoch,omitempty"`
@@ -103,6 +106,9 @@ func RecordOf(at Place, r *dumprecord.Record, redact bool, stored func(*[]byte) 
 		l.ProducerEpoch = -1
 	}
 	l.Timestamp, _ = Timestamp(r.Timestamp)
+	l.Transaction = string(r.Visibility.Transaction)
+	l.BelowLogStart = r.Visibility.BelowLogStart
+	l.NotOnLeader = r.Visibility.NotOnLeader
 	if !redact {
 		l.KeySchema = r.Schema.Key
 		l.DecodedKey = r.Schema.Key.JSON()

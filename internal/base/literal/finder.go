@@ -1,7 +1,6 @@
 package literal
 
 import (
-	"bytes"
 	"encoding/binary"
 )
 
@@ -9,10 +8,12 @@ const (
 	// maxLength limits the part of a text that is sampled. Longer steps would gain nothing, since memory is read in
 	// cache lines.
 	maxLength = 64
-	// maxDirect is the length up to which sampling is slower than bytes.Index.
+	// maxDirect is the length up to which sampling is slower than a direct search.
 	maxDirect = 3
 	tableBits = 14
 	wordBytes = 8
+	// goldenRatio spreads the bits of a word over the upper half of a product.
+	goldenRatio = 0x9e3779b97f4a7c15
 	// caseBits makes ASCII letters equal in both cases. It does that to other bytes too, so candidates are compared again.
 	caseBits = 0x2020202020202020
 )
@@ -21,7 +22,7 @@ const (
 // So if the input is sampled every n-q+1 bytes, each occurrence has one of its pieces at a sample. Unlike the shifts of
 // Boyer and Moore, the samples do not depend on each other, so the processor tests several at a time.
 type finder struct {
-	direct choice    // short texts, which are looked for one by one
+	direct choice    // short texts or a single one, which are looked for one by one
 	single *rareByte // nil unless one text is sampled, and its case matters
 
 	step   int
@@ -41,7 +42,8 @@ func newFinder(c choice) *finder {
 	var sampled choice
 	for _, t := range c {
 		isShort := len(t.bytes) <= maxDirect && !t.fold && len(c) <= maxDirect
-		if t.rare || isShort {
+		isSingle := len(c) == 1 && !t.fold && hasVectors
+		if t.rare || isShort || isSingle {
 			f.direct = append(f.direct, t)
 		} else {
 			sampled = append(sampled, t)
@@ -50,7 +52,7 @@ func newFinder(c choice) *finder {
 	n := sampled.shortest()
 	q := min(n, max(n/2, 3), wordBytes)
 	f.step = n - q + 1
-	f.mask = (^uint64(0) >> (8 * (wordBytes - q))) &^ caseBits
+	f.mask = firstBytes(q) &^ caseBits
 	if len(sampled) == 1 && !sampled[0].fold {
 		f.single = &rareByte{text: &sampled[0], distance: stopCost * f.step}
 	}
@@ -68,7 +70,6 @@ func newFinder(c choice) *finder {
 }
 
 func hash(word, mask uint64) uint32 {
-	const goldenRatio = 0x9e3779b97f4a7c15
 	return uint32((word & mask) * goldenRatio >> (64 - tableBits))
 }
 
@@ -137,10 +138,10 @@ func (f *finder) skip(b []byte, at int) int {
 	return at
 }
 
-// in reports whether b contains a short text whose case matters.
+// in reports whether b contains a text whose case matters.
 func (t *text) in(b []byte) bool {
 	for {
-		i := bytes.Index(b, []byte(t.bytes))
+		i := index(b, t.bytes)
 		if i < 0 || t.begins(b[i:]) {
 			return i >= 0
 		}

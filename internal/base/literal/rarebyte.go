@@ -15,7 +15,8 @@ const (
 )
 
 // rareByte looks for a single text by the one of its bytes that is rarest in the input. If that is rare enough, the
-// vector instructions of bytes.IndexByte are faster than sampling.
+// vector instructions of bytes.IndexByte are faster than sampling. It serves the processors for which index has
+// no vector instructions of its own.
 type rareByte struct {
 	text     *text
 	distance int // the least average distance between stops that pays

@@ -4,6 +4,8 @@ import (
 	"regexp/syntax"
 	"unicode"
 	"unicode/utf8"
+
+	"kafsck/internal/base/dfa"
 )
 
 const (
@@ -13,12 +15,8 @@ const (
 	maxClass = 10
 )
 
-// OfRegexp returns what every match of an expression of package regexp contains. An invalid one needs nothing.
-func OfRegexp(expression string) Need {
-	re, err := syntax.Parse(expression, syntax.Perl)
-	if err != nil {
-		return Need{}
-	}
+// OfRegexp returns what every match of an expression contains. It may name bytes, as for package dfa.
+func OfRegexp(re *syntax.Regexp) Need {
 	var a analysis
 	need := a.of(re).need()
 	if len(a.rare) > 0 {
@@ -80,7 +78,7 @@ func (a *analysis) character(r rune, fold bool) facts {
 	if r == utf8.RuneError { // It also matches any byte that is not UTF-8.
 		return facts{}
 	}
-	exact := choice{{bytes: string(r)}}
+	exact := choice{{bytes: spelling(r)}}
 	for other := unicode.SimpleFold(r); fold && other != r; other = unicode.SimpleFold(other) {
 		switch {
 		case r >= utf8.RuneSelf:
@@ -94,6 +92,13 @@ func (a *analysis) character(r rune, fold bool) facts {
 	return facts{exact: exact}
 }
 
+func spelling(r rune) string {
+	if c, isByte := dfa.ByteOf(r); isByte {
+		return string([]byte{c})
+	}
+	return string(r)
+}
+
 // class spells out a small character class, which is given as pairs of first and last characters.
 func class(ranges []rune) facts {
 	var exact choice
@@ -102,7 +107,7 @@ func class(ranges []rune) facts {
 			if r == utf8.RuneError || len(exact) == maxClass {
 				return facts{}
 			}
-			exact = append(exact, text{bytes: string(r)})
+			exact = append(exact, text{bytes: spelling(r)})
 		}
 	}
 	return facts{exact: exact}

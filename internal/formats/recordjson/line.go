@@ -82,6 +82,17 @@ func (l *Line) AppendEnd(b []byte) []byte {
 	return append(b, "}\n"...)
 }
 
+// AppendPlacement appends the members that say why no consumer gets a record at its offset.
+func AppendPlacement(b []byte, belowLogStart, notOnLeader bool) []byte {
+	if belowLogStart {
+		b = append(b, `,"belowLogStart":true`...)
+	}
+	if notOnLeader {
+		b = append(b, `,"notOnLeader":true`...)
+	}
+	return b
+}
+
 // AppendBroker appends the id of a broker, or its name if the id is negative.
 func AppendBroker(b []byte, id int32, name string) []byte {
 	if id < 0 {

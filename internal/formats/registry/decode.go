@@ -123,9 +123,10 @@ func (r *Registry) decodeConfluent(p *part) *Value {
 	} else if p.hasApicurioHeader() {
 		return nil // The payload may start with a zero byte by chance.
 	}
-	if len(b) == 0 || b[0] > 1 {
-		return nil // Text and JSON end here, before anything is allocated.
+	if len(b) == 0 || b[0] > 1 || (header == nil && isSmallLong(b)) {
+		return nil // Text, JSON and most numbers end here, before anything is read or allocated.
 	}
+	r.fill()
 	v := &Value{}
 	var candidates []*schema
 	switch {

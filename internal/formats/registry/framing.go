@@ -19,6 +19,38 @@ type part struct {
 	headers []batch.RecordHeader
 }
 
+// MayBeFramed is a quick test of a key or value. If it is false, and MayNameSchema is false for all headers, Decode
+// returns nothing for it.
+func MayBeFramed(b []byte) bool { return len(b) > 0 && framingStarts[b[0]] && beginsLikeFraming(b) }
+
+// framingStarts has the first bytes of all framings.
+var framingStarts = [256]bool{0: true, 1: true, 3: true, 0xc3: true, 'O': true}
+
+func beginsLikeFraming(b []byte) bool {
+	if b[0] == 0 {
+		return len(b) >= 5 && !isSmallLong(b)
+	}
+	return b[0] <= 3 || bytes.HasPrefix(b, []byte(singleObjectMagic)) || bytes.HasPrefix(b, []byte(containerMagic))
+}
+
+// isSmallLong reports whether LongSerializer has written a number that would otherwise be taken for the schema id 0.
+func isSmallLong(b []byte) bool { return len(b) == 8 && binary.BigEndian.Uint64(b) < 1<<24 }
+
+// MayNameSchema is a quick test of the name of a header. See MayBeFramed.
+func MayNameSchema(header []byte) bool {
+	return len(header) > len(apicurioPrefix) && hasSchemaHeaderName(header)
+}
+
+func hasSchemaHeaderName(header []byte) bool {
+	return bytes.HasSuffix(header, []byte("_schema_id")) || bytes.HasPrefix(header, []byte(apicurioPrefix))
+}
+
+const (
+	apicurioPrefix    = "apicurio."
+	singleObjectMagic = "\xc3\x01"
+	containerMagic    = "Obj\x01"
+)
+
 // choose returns the first string for a key and the second for a value.
 func (p *part) choose(forKey, forValue string) string {
 	if p.isKey {
@@ -70,9 +102,9 @@ func (p *part) otherFraming() string {
 		return framingGlue
 	case len(b) >= 9 && b[0] == 0 && isSmallID(binary.BigEndian.Uint64(b[1:])) && !p.mayBeNumbers():
 		return framingApicurio // a zero byte and an id of eight bytes
-	case len(b) >= 10 && bytes.HasPrefix(b, []byte("\xc3\x01")):
+	case len(b) >= 10 && bytes.HasPrefix(b, []byte(singleObjectMagic)) && !p.mayBeNumbers():
 		return framingSingleObject
-	case bytes.HasPrefix(b, []byte("Obj\x01")):
+	case bytes.HasPrefix(b, []byte(containerMagic)):
 		return framingContainer
 	}
 	return ""

@@ -26,11 +26,19 @@ type Registry struct {
 	byVersion map[subjectVersion]*schema
 	subjects  map[string]bool // the known subjects, without their context prefix
 	files     []*schema       // source files, which refer to each other by import path or type name
+	fill      func()          // see OnDemand
 }
 
 // New returns an empty registry.
 func New() *Registry {
-	return &Registry{byID: map[int32][]*schema{}, byGUID: map[string]*schema{}, byVersion: map[subjectVersion]*schema{}, subjects: map[string]bool{}}
+	return &Registry{byID: map[int32][]*schema{}, byGUID: map[string]*schema{}, byVersion: map[subjectVersion]*schema{}, subjects: map[string]bool{}, fill: func() {}}
+}
+
+// OnDemand returns a registry to which load adds the schemas when the first record needs one.
+func OnDemand(load func(*Registry)) *Registry {
+	r := New()
+	r.fill = sync.OnceFunc(func() { load(r) })
+	return r
 }
 
 // Empty reports whether no schema has an id.

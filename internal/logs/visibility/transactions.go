@@ -3,6 +3,7 @@ package visibility
 import (
 	"cmp"
 	"context"
+	"iter"
 	"math"
 	"slices"
 
@@ -47,6 +48,13 @@ type States struct {
 	open     map[int64]span   // by producer id; last is the largest int64
 	more     bool             // more transactions were open at once than can be tracked
 	none     bool             // the log has no transactions
+
+	// stopsEarly makes a load end soon after the marker that a lookup needs. lastMarker then says, by producer id, up to
+	// where the outcomes are loaded.
+	stopsEarly bool
+	lastMarker map[int64]int64
+	lastLoaded int64 // the highest of those markers
+	ahead      int   // how many more transactions a load takes
 }
 
 // NewStates begins the lookups. hanging may be nil. compacted means that gaps in the offsets come from the cleaner.
@@ -64,8 +72,9 @@ func (s *States) Of(ctx context.Context, b *replica.Block) (TransactionState, er
 	if s.none {
 		return None, nil
 	}
-	if b.Base >= s.to || b.Base < s.from {
-		if err := s.Load(ctx, b.Base); err != nil {
+	if !s.covers(b) {
+		if err := s.loadFor(ctx, b); err != nil {
+			s.to = math.MinInt64
 			return "", err
 		}
 	}
@@ -77,19 +86,80 @@ func (s *States) Of(ctx context.Context, b *replica.Block) (TransactionState, er
 		return list[i].state, nil
 	}
 	if x, ok := s.open[b.ProducerID]; ok && in(x) {
-		if s.hanging != nil && s.hanging(b.ProducerID, x.first) {
+		if s.hanging != nil && s.hanging(b.ProducerID, s.firstOfOpen(b.ProducerID, x)) {
 			return Hanging, nil
 		}
 		return Open, nil
 	}
-	if s.more || b.Base < s.log.TransactionsFrom() {
+	lacksMarker := s.stopsEarly && s.lastMarker[b.ProducerID] <= b.Base // The batch may be damaged.
+	if s.more || lacksMarker || b.Base < s.log.TransactionsFrom() {
 		return Unknown, nil
 	}
 	return Committed, nil
 }
 
+func (s *States) covers(b *replica.Block) bool {
+	if b.Base < s.from || b.Base >= s.to {
+		return false
+	}
+	reachedEnd := !s.stopsEarly || s.lastLoaded == math.MaxInt64
+	return reachedEnd || s.lastMarker[b.ProducerID] > b.Base
+}
+
+// firstOfOpen returns the first offset of an open transaction, which a load that began inside it has not seen.
+func (s *States) firstOfOpen(producer int64, loaded span) int64 {
+	if s.log.Txns != nil {
+		for _, t := range s.log.Txns.Open {
+			if t.ProducerID == producer {
+				return t.First
+			}
+		}
+	}
+	return loaded.first
+}
+
+// maxAhead limits the transactions that are loaded although no lookup has asked for them yet.
+const maxAhead = 1 << 14
+
+// loadFor loads the outcome of a batch. While lookups follow each other closely, each load takes more than the last.
+func (s *States) loadFor(ctx context.Context, b *replica.Block) error {
+	if !s.stopsEarly {
+		return s.Load(ctx, b.Base)
+	}
+	isClose := b.Base >= s.from && b.Base-s.lastLoaded <= s.lastLoaded-s.from
+	s.ahead = min(2*s.ahead+1, maxAhead)
+	if !isClose || s.lastMarker == nil {
+		s.ahead = 0
+	}
+	s.lastMarker = map[int64]int64{}
+	return s.load(b.Base, func(yield func(replica.Transaction, error) bool) {
+		left := s.ahead
+		for t, err := range s.log.TransactionsAt(ctx, b.Base) {
+			if !yield(t, err) {
+				return
+			}
+			if t.State == replica.TransactionOpen || t.First < 0 {
+				continue
+			}
+			s.lastMarker[t.ProducerID] = t.Marker
+			s.lastLoaded = t.Marker
+			if s.lastMarker[b.ProducerID] > b.Base {
+				if left == 0 {
+					return
+				}
+				left--
+			}
+		}
+		s.lastLoaded = math.MaxInt64
+	})
+}
+
 // Load reads the transactions from offset from onward, as many as maxAborted allows.
 func (s *States) Load(ctx context.Context, from int64) error {
+	return s.load(from, s.log.TransactionsSince(ctx, from))
+}
+
+func (s *States) load(from int64, transactions iter.Seq2[replica.Transaction, error]) error {
 	type part struct {
 		producer int64
 		span
@@ -97,7 +167,7 @@ func (s *States) Load(ctx context.Context, from int64) error {
 	var list []part
 	s.from = from
 	s.ended, s.open, s.to = map[int64][]span{}, map[int64]span{}, math.MaxInt64
-	for t, err := range s.log.TransactionsSince(ctx, from) {
+	for t, err := range transactions {
 		if err != nil {
 			return err
 		}

@@ -132,7 +132,7 @@ func copyNames(e *incident.Epochs, noun string) []string {
 	names, used := make([]string, len(e.Copies)), map[string]bool{}
 	for i := range e.Copies {
 		c := e.Copies[i].Copy
-		name := noun + " " + page.CopyName(c)
+		name := words.When(c.Broker.Known, noun+" ") + page.CopyName(c)
 		if used[name] {
 			name += " " + visible.Escape(c.Dir)
 		}

@@ -8,12 +8,10 @@ import (
 	"strconv"
 
 	"kafsck/batch"
-	"kafsck/incident"
 	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
-	"kafsck/report/internal/page"
 	"kafsck/segment"
 )
 
@@ -88,7 +86,7 @@ func (t *dumpText) File(f *DumpFile) {
 		what = visible.Escape(f.Partition) + ", "
 	}
 	if f.Broker != nil {
-		what += page.Brokers([]incident.BrokerRef{*f.Broker}) + ", "
+		what += words.If(f.Broker.Known, "broker ", "in ") + visible.Escape(f.Broker.Name) + ", "
 	}
 	t.linef("%s (%s%s)", visible.Escape(f.Path), what, words.ExactBytes(f.Size))
 	t.header, t.ignored = false, f.Ignored

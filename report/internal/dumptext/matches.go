@@ -2,6 +2,7 @@ package dumptext
 
 import (
 	"regexp"
+	"strings"
 	"unicode/utf8"
 
 	"kafsck/internal/answer/recordtext"
@@ -9,25 +10,28 @@ import (
 	"kafsck/internal/formats/registry"
 )
 
-// GNU grep's colours for a match and for the name of a file.
+// The colours for a match and for the name of a file are those of GNU grep.
 const (
 	matchColour = "\x1b[1;31m"
 	nameColour  = "\x1b[35m"
+	markColour  = "\x1b[33m"
 	noColour    = "\x1b[m"
 )
 
 // MatchText formats a record that a pattern has matched as one line.
 type MatchText struct {
 	Pattern *regexp.Regexp
-	Values  ValueFormat
-	Colour  bool
+	// Finder, if set, takes the place of Pattern.
+	Finder interface{ FindAllIndex(b []byte, n int) [][]int }
+	Values ValueFormat
+	Colour bool
 	// Shorten shows only the part of a long text around its first match.
 	Shorten bool
 }
 
 // Append appends the line of a record. log names its partition, holders says who has it, and remark what is wrong with it.
 func (t *MatchText) Append(b []byte, log, holders string, r *DumpRecord, remark string) []byte {
-	b = t.appendColoured(b, []byte(log), nameColour)
+	b = t.appendColoured(b, visible.Escape(log), nameColour)
 	b = field(b, "  offset ", r.Offset)
 	if r.Legacy == nil {
 		b = field(b, "  epoch ", int64(r.Frame.Batch.PartitionLeaderEpoch))
@@ -36,6 +40,9 @@ func (t *MatchText) Append(b []byte, log, holders string, r *DumpRecord, remark 
 		b = append(append(b, "  "...), visible.Escape(holders)...)
 	}
 	b = recordtext.AppendTime(append(b, "  "...), r.Timestamp)
+	if marks := r.Visibility.Marks(); len(marks) > 0 {
+		b = t.appendColoured(append(b, "  "...), "("+strings.Join(marks, ", ")+")", markColour)
+	}
 	if r.Decoded != nil && r.Why == "" {
 		b = t.appendOwn(b, r.Decoded)
 	} else {
@@ -81,7 +88,7 @@ func (t *MatchText) appendPayload(b, stored []byte, schema *registry.Value) []by
 	format := t.Values
 	if format == ValueAuto || format == ValueSchema {
 		format = guess(stored)
-		if format == ValueHex && len(t.Pattern.Find(stored)) > 0 {
+		if format == ValueHex && t.hasMatch(stored) {
 			format = ValueText // Hex would hide the match.
 		}
 	}
@@ -89,35 +96,58 @@ func (t *MatchText) appendPayload(b, stored []byte, schema *registry.Value) []by
 	case format == valueBare:
 		return t.appendText(b, stored)
 	case format == ValueText && stored != nil:
-		return append(t.appendText(append(b, '"'), stored), '"')
+		return t.appendExcerpt(b, stored, `"`, appendInQuotes)
 	case t.Shorten:
 		return format.append(b, stored, maxShownValue)
 	}
 	return format.append(b, stored, 0)
 }
 
+func (t *MatchText) find(b []byte, n int) [][]int {
+	if t.Finder != nil {
+		return t.Finder.FindAllIndex(b, n)
+	}
+	return t.Pattern.FindAllIndex(b, n)
+}
+
+func (t *MatchText) hasMatch(b []byte) bool {
+	matches := t.find(b, 1)
+	return len(matches) > 0 && matches[0][0] < matches[0][1]
+}
+
 // appendText escapes a text and marks its matches.
 func (t *MatchText) appendText(b, text []byte) []byte {
+	return t.appendExcerpt(b, text, "", appendEscaped)
+}
+
+// appendExcerpt is appendText with quotes and a way to escape. If it shortens the text, it adds the size.
+func (t *MatchText) appendExcerpt(b, text []byte, quote string, escape func(dst, b []byte) []byte) []byte {
+	b = append(b, quote...)
 	if !t.Colour && !t.Shorten {
-		return appendEscaped(b, text)
+		return append(escape(b, text), quote...)
 	}
 	const maxMarks = 1000
-	matches := t.Pattern.FindAllIndex(text, maxMarks)
-	at, end := t.excerpt(text, matches)
-	if at > 0 {
+	matches := t.find(text, maxMarks)
+	start, end := t.excerpt(text, matches)
+	if start > 0 {
 		b = append(b, "…"...)
 	}
+	at := start
 	for _, m := range matches {
 		if m[0] >= end {
 			break
 		}
-		b = appendEscaped(b, text[at:m[0]])
+		b = escape(b, text[at:m[0]])
 		at = min(m[1], end)
-		b = t.appendColoured(b, text[m[0]:at], matchColour)
+		b = t.appendColoured(b, string(escape(nil, text[m[0]:at])), matchColour)
 	}
-	b = appendEscaped(b, text[at:end])
+	b = escape(b, text[at:end])
 	if end < len(text) {
 		b = append(b, "…"...)
+	}
+	b = append(b, quote...)
+	if end-start < len(text) {
+		b = appendSize(append(b, ' '), text)
 	}
 	return b
 }
@@ -136,9 +166,10 @@ func (t *MatchText) excerpt(text []byte, matches [][]int) (from, to int) {
 	return from, from + len(visible.WholeRunes(text[from:min(from+maxShownValue, len(text))]))
 }
 
-func (t *MatchText) appendColoured(b, text []byte, colour string) []byte {
-	if !t.Colour || len(text) == 0 {
-		return appendEscaped(b, text)
+// appendColoured appends a text that is escaped already.
+func (t *MatchText) appendColoured(b []byte, text, colour string) []byte {
+	if !t.Colour || text == "" {
+		return append(b, text...)
 	}
-	return append(appendEscaped(append(b, colour...), text), noColour...)
+	return append(append(append(b, colour...), text...), noColour...)
 }

@@ -2,6 +2,7 @@ package dumptext
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -10,5 +11,14 @@ func TestOnlyTheColoursOfAMatchReachTheTerminal(t *testing.T) {
 	got := string(text.appendPayload(nil, []byte("b\x1b[2J\n\xff"), nil))
 	if want := `"` + matchColour + `b\x1b` + noColour + `[2J\n\xff"`; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAShortenedValueShowsItsSize(t *testing.T) {
+	text := MatchText{Pattern: regexp.MustCompile("b"), Values: ValueAuto, Shorten: true}
+	for _, value := range []string{"b" + strings.Repeat("a", 1999), strings.Repeat("a", 1999) + "b", strings.Repeat("\x00", 2000)} {
+		if got := string(text.appendPayload(nil, []byte(value), nil)); !strings.HasSuffix(got, " (2,000 bytes)") || len(got) > 1500 {
+			t.Error(got)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -64,7 +65,7 @@ func (f ValueFormat) append(dst, b []byte, max int) []byte {
 	case valueBare:
 		dst = appendEscaped(dst, shown)
 	default:
-		dst = append(appendEscaped(append(dst, '"'), shown), '"')
+		dst = append(appendInQuotes(append(dst, '"'), shown), '"')
 	}
 	if len(shown) < len(b) {
 		dst = appendSize(append(dst, "… "...), b)
@@ -97,6 +98,14 @@ func appendEscaped(dst, b []byte) []byte {
 	return append(dst, b...)
 }
 
+// appendInQuotes is appendEscaped for text between double quotes.
+func appendInQuotes(dst, b []byte) []byte {
+	if bytes.IndexByte(b, '"') < 0 && bytes.IndexByte(b, '\\') < 0 {
+		return appendEscaped(dst, b)
+	}
+	return append(dst, visible.EscapeQuoted(string(b))...)
+}
+
 // valueBare is an internal format that shows text without quotes.
 const valueBare ValueFormat = "bare"
 
@@ -104,10 +113,20 @@ func guess(b []byte) ValueFormat {
 	if !visible.IsText(b) {
 		return ValueHex
 	}
-	if trimmed := bytes.TrimSpace(b); len(trimmed) > 1 && (trimmed[0] == '{' || trimmed[0] == '[') && json.Valid(b) {
+	if isBareJSON(b) {
 		return valueBare
 	}
 	return ValueText
+}
+
+// isBareJSON reports whether b is JSON that a search finds again if it is printed without quotes.
+func isBareJSON(b []byte) bool {
+	trimmed := bytes.TrimRight(b, "\r\n")
+	if len(trimmed) < 2 || !strings.Contains("{[", string(trimmed[:1])) || !strings.Contains("}]", string(trimmed[len(trimmed)-1:])) {
+		return false
+	}
+	hasBackslash := bytes.IndexByte(b, '\\') >= 0
+	return json.Valid(b) && !(hasBackslash && visible.IsAmbiguous(string(b)))
 }
 
 // excessForBase64 returns how many bytes to drop from a shortened value so that its length is a

@@ -88,8 +88,8 @@ func shorten(b []byte, limit int, quote bool) string {
 	case !visible.IsText(visible.WholeRunes(lists.Head(b, 1024))):
 		limit = limit * maxCellBinary / maxCellText
 		text = "0x" + hex.EncodeToString(lists.Head(b, limit))
-	case quote:
-		text = `"` + string(start) + `"`
+	case quote || visible.IsAmbiguous(string(start)):
+		text = visible.Quote(string(start))
 	default:
 		text = string(start)
 	}

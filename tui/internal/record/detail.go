@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"kafsck/batch"
@@ -13,6 +12,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/registry"
@@ -33,7 +33,7 @@ type layout struct {
 	theme *ui.Theme
 	lines []string
 	// pattern is what a search looks for, or nil. matchLine is the first line with a match, or -1.
-	pattern   *regexp.Regexp
+	pattern   *pattern.Pattern
 	matchLine int
 }
 
@@ -48,7 +48,7 @@ type Detail struct {
 }
 
 // Detail lays out a record in lines of at most width cells. It marks the matches of pattern, which may be nil.
-func (d *Decoder) Detail(r *Record, width int, theme *ui.Theme, pattern *regexp.Regexp) Detail {
+func (d *Decoder) Detail(r *Record, width int, theme *ui.Theme, pattern *pattern.Pattern) Detail {
 	t := &layout{width: max(width, 10), theme: theme, pattern: pattern, matchLine: -1}
 	brief := 0
 	if own := d.Own(r); own != nil { // a small window has no room for the JSON below

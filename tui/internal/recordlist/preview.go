@@ -2,11 +2,11 @@ package recordlist
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/words"
 	"kafsck/segment"
 	"kafsck/tui/internal/record"
@@ -35,7 +35,7 @@ type previewKey struct {
 	record *record.Record
 	width  int
 	theme  *ui.Theme
-	match  *regexp.Regexp
+	match  *pattern.Pattern
 }
 
 // view draws the head lines, the list and the preview. If there are no rows, it shows the message in empty.
@@ -91,7 +91,7 @@ func (t *table) previewLines(r *row, w int, st *ui.Theme) (lines []string, brief
 }
 
 // searchPattern returns what the preview marks: the text of this search, or of the one that n follows. It may be nil.
-func (t *table) searchPattern() *regexp.Regexp {
+func (t *table) searchPattern() *pattern.Pattern {
 	if t.Match() == nil && t.lastSearch != nil {
 		return t.lastSearch.Match()
 	}
@@ -140,8 +140,10 @@ func (t *table) remarks(r *row, w int, st *ui.Theme) (lines []string) {
 	case r.level == narrate.LevelDamage:
 		say(r.level, "This record is in a damaged batch, so its content may be wrong.")
 	}
-	if r.lost {
+	if facts := r.facts(); r.lost || facts.NotOnLeader {
 		say(narrate.LevelLoss, "The leader lacks this record.")
+	} else if facts.BelowLogStart {
+		say(narrate.LevelWarning, "This record is below the log start, so no consumer gets it.")
 	}
 	if outcome := r.outcome(); r.inTransaction() && outcome != "" {
 		lines = append(lines, st.Key.Render("transaction: ")+string(outcome))

@@ -1,15 +1,15 @@
 package recordlist
 
 import (
-	"encoding/hex"
 	"errors"
 	"regexp"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
 	"kafsck/query"
@@ -22,7 +22,7 @@ type Query struct {
 	text      string
 	keys      [][]byte // the forms in which a key may be stored
 	condition *query.Condition
-	pattern   *regexp.Regexp // set for a text
+	pattern   *pattern.Pattern // set for a text
 }
 
 var errEmptyQuery = errors.New("type what to look for")
@@ -35,7 +35,6 @@ func TextQuery(text string) (Query, error) {
 	if text == "" {
 		return Query{}, errEmptyQuery
 	}
-	text = strings.ToValidUTF8(text, string(utf8.RuneError))
 	return Query{text: text, pattern: ui.Pattern(text)}, nil
 }
 
@@ -46,13 +45,20 @@ func KeyQuery(text string) (Query, error) {
 		return Query{}, errEmptyQuery
 	}
 	q := Query{text: text, keys: [][]byte{[]byte(text)}}
-	if digits, is := strings.CutPrefix(text, "0x"); is {
-		if key, err := hex.DecodeString(digits); err == nil {
-			q.keys = append(q.keys, key)
+	add := func(keys ...string) {
+		for _, key := range keys {
+			q.keys = append(q.keys, []byte(key))
 		}
 	}
+	if strings.Contains(text, `\`) {
+		add(visible.Unescape(text)...)
+	}
+	if key, isHex := visible.ParseHex(text); isHex {
+		add(key)
+	}
 	if len(text) >= 2 && text[0] == '"' && text[len(text)-1] == '"' {
-		q.keys = append(q.keys, []byte(text[1:len(text)-1]))
+		add(text[1 : len(text)-1])
+		add(visible.Unquote(text)...)
 	}
 	return q, nil
 }
@@ -89,34 +95,41 @@ func (q Query) phrase() string {
 func (q Query) command() (verb string, args []string) {
 	switch {
 	case q.isKey():
-		return "dump", []string{"--records", "--full", "--where", "key == " + strconv.Quote(string(lists.Last(q.keys)))}
+		return "dump", []string{"--records", "--full", "--where", q.keyCondition()}
 	case !q.isText():
 		return "dump", []string{"--records", "--full", "--where", q.text}
 	}
-	pattern := q.pattern
-	if pattern == nil { // The text was typed as a key.
-		pattern = regexp.MustCompile(regexp.QuoteMeta(strings.ToValidUTF8(q.text, string(utf8.RuneError))))
-	}
-	expression, ignoresCase := strings.CutPrefix(pattern.String(), ui.IgnoreCase)
-	if ignoresCase {
+	if q.pattern != nil && ui.IgnoresCase(q.text) {
 		args = append(args, "-i")
 	}
-	if regexp.QuoteMeta(q.text) == q.text {
-		expression = q.text
+	quoted := regexp.QuoteMeta(q.text)
+	_, err := pattern.Compile(nil, []string{q.text}, pattern.Options{Grep: true})
+	switch {
+	case quoted != q.text && q.pattern != nil && err == nil: // Without a pattern, the text was typed as a key.
+		args = append(args, "-e", quoted, "-e")
+	case quoted != q.text:
+		args = append(args, "-F", "-e")
+	case strings.HasPrefix(q.text, "-"):
+		args = append(args, "-e")
 	}
-	if strings.HasPrefix(expression, "-") {
-		expression = `\` + expression
+	return "grep", append(args, q.text)
+}
+
+// keyCondition returns the condition for the keys. The text as it was typed is one of them only if it stands for no other.
+func (q Query) keyCondition() string {
+	var keys []string
+	for _, key := range q.keys[min(1, len(q.keys)-1):] {
+		keys = lists.AppendNew(keys, visible.Quote(string(key)))
 	}
-	return "grep", append(args, expression)
+	if len(keys) == 1 {
+		return "key == " + keys[0]
+	}
+	return "key in [" + strings.Join(keys, ", ") + "]"
 }
 
 // forSearch returns the query in the form of package search.
 func (q Query) forSearch() search.Query {
-	out := search.Query{Keys: q.keys, Where: q.condition}
-	if q.pattern != nil {
-		out.Pattern = search.NewPattern(q.pattern)
-	}
-	return out
+	return search.Query{Pattern: q.pattern, Keys: q.keys, Where: q.condition}
 }
 
 // searchLog describes a source for a search. Kafka's own records also match by the line that the list shows for them.
@@ -133,7 +146,7 @@ func searchLog(s *source, q search.Query, typed string) search.Log {
 		case q.Pattern == nil:
 			return own.IsAbout(typed)
 		}
-		return q.Pattern.Matches([]byte(own.String()))
+		return q.Pattern.Match([]byte(own.String()))
 	}
 	return log
 }
@@ -156,5 +169,6 @@ func (q Query) excerpt(d *record.Decoder, r *record.Record) string {
 	for at > 0 && !utf8.RuneStart(value[at]) {
 		at--
 	}
-	return "…" + string(visible.WholeRunes(value[at:min(at+160, len(value))]))
+	end := min(at+160, len(value))
+	return "…" + string(visible.WholeRunes(value[at:end])) + words.When(end < len(value), "…") + " (" + words.ExactBytes(len(value)) + ")"
 }

@@ -120,7 +120,7 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 	if !own && slices.ContainsFunc(rows, func(r *row) bool { return r.record != nil && r.record.Header().Attributes.Transactional() }) {
 		list = append(list, ui.TextColumn("transaction", 0, func(i int) string { return transactionCell(rows[i]) }))
 	}
-	value := ui.TextColumn("value", 200, func(i int) string { return rows[i].value }).Growing()
+	value := ui.TextColumn("value", 200, func(i int) string { return rows[i].valueCell() }).Growing()
 	return &ui.Rows{
 		Count:    len(rows),
 		Columns:  append(list, value.Coloured(func(i int) narrate.Level { return rows[i].level })),
@@ -128,6 +128,16 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 		Path:     func(i int) string { return quoted(rows[i].file()) },
 		JSON:     func(i int) any { return rows[i].json(rows[i].record) },
 	}
+}
+
+// valueCell begins the value of a match with its marks. The outcome of a transaction has a column of its own.
+func (r *row) valueCell() string {
+	facts := r.facts()
+	facts.Transaction = ""
+	if marks := facts.Marks(); len(marks) > 0 && len(r.holders) > 0 {
+		return "(" + strings.Join(marks, ", ") + ") " + r.value
+	}
+	return r.value
 }
 
 // shortTime leaves out the year and the milliseconds, which the preview has.

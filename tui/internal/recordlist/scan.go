@@ -28,7 +28,7 @@ type found struct {
 	// done means that the search has ended by itself, and full that it ended at maxHits.
 	done, full bool
 	searched   int64 // records, in all copies
-	untested   search.Untested
+	search.Doubts
 	// gaps counts the places that could not be searched, and firstGap gives the log and the cause for the first.
 	gaps     int
 	firstGap string
@@ -162,7 +162,7 @@ func (s *scan) sorted() []*row {
 func (s *scan) snapshot() found {
 	f := s.found
 	f.rows = slices.Concat(s.rows, s.sorted())
-	f.untested = slices.Clone(s.untested)
+	f.Untested = slices.Clone(s.Untested)
 	return f
 }
 

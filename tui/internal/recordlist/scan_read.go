@@ -108,7 +108,7 @@ func (s *scan) addPart(c *source, at place, p *search.Part) bool {
 	}
 	s.progress(p.Frame.Len)
 	s.searched += p.Searched
-	s.untested.Merge(p.Untested)
+	s.Merge(p.Doubts)
 	for nth, r := range p.Matches() {
 		at.nth = nth
 		if !s.add(c, at, (*record.Record)(r)) {

@@ -194,8 +194,11 @@ func (s *searchScreen) incomplete() string {
 		parts := words.Count(f.gaps, "damaged or missing part", "damaged or missing parts")
 		reasons = append(reasons, parts+" of the logs could not be searched"+words.If(f.gaps > 1, ", the first", ",")+" in "+f.firstGap+".")
 	}
-	if untested := s.found.untested; len(untested) > 0 {
+	if untested := s.found.Untested; len(untested) > 0 {
 		reasons = append(reasons, words.Records(untested.Total())+" could not be searched, such as one with "+string(untested[0].Cause)+".")
+	}
+	if n := s.found.Undecoded; n > 0 {
+		reasons = append(reasons, words.Records(n)+" with a schema "+words.Plural(n, "was", "were")+" not decoded, so only the stored bytes were searched.")
 	}
 	return strings.Join(reasons, " ")
 }
@@ -207,7 +210,7 @@ func (s *searchScreen) View(w, h int, st *ui.Theme) string {
 	}
 	text := count + " " + s.query.phrase() + " in " + s.where() + words.If(s.running, " so far.", ".")
 	if s.found.done && len(s.rows) == 0 {
-		text += " Searched " + words.Records(s.found.searched-s.found.untested.Total()) + "."
+		text += " Searched " + words.Records(s.found.searched-s.found.Untested.Total()) + "."
 	}
 	head := st.Headline(narrate.LevelNone, text, w, min(h/6, 2))
 	if !s.running && h >= 12 {

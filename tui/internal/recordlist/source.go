@@ -9,10 +9,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/visibility"
 	"kafsck/logdir"
 	"kafsck/query"
 	"kafsck/replica"
@@ -38,9 +38,9 @@ type source struct {
 	boundsLock sync.Mutex
 	bounds     map[int][]int64 // known frame boundaries by segment, for logs without an index
 
-	transactionsLock sync.Mutex
-	transactions     *export.Transactions
-	outcomes         sync.Map // from a batch's place to its export.TransactionState
+	lookupLock sync.Mutex
+	lookup     *visibility.Lookup
+	facts      sync.Map // from a row's place to its visibility.Facts
 }
 
 // partition holds what a task needs to know about one entry of Session.Refs.
@@ -59,10 +59,7 @@ type partition struct {
 func newPartition(w *state.Session, index int) *partition {
 	p := &partition{
 		index: index, ref: w.Refs[index], inc: w.Source.Incident, decoders: w.Decoders,
-		analyse: w.Analyse(index, state.InFull), // a quick reading may not see all transactions
-	}
-	if cached := w.Cached(index); cached != nil && state.UnreadBytes(cached) == 0 {
-		p.analysed = cached
+		analysed: w.Cached(index), analyse: w.Analyse(index, func(o *incident.Options) { o.Quick = true }),
 	}
 	if summary := w.SummaryOf(index); summary != nil {
 		p.lost = summary.LostRanges
@@ -173,7 +170,7 @@ func (s *source) bounded() bool { return s.to != math.MaxInt64 }
 
 // label names the log: "orders-0 on broker 1".
 func (s *source) label() string {
-	label := s.at.Partition + " on broker " + s.broker
+	label := narrate.Place(s.at.Partition, s.broker, nil)
 	if aside := state.SetAside(s.state); aside != "" {
 		label += " (" + aside + ")"
 	}

@@ -31,7 +31,7 @@ type table struct {
 	lastSearch *searchScreen
 
 	loading    bool  // a large record is being read for the preview
-	lookingUp  bool  // the outcomes of transactions are being looked up
+	lookingUp  bool  // the facts of some rows are being looked up
 	noOutcomes bool  // the user stopped the lookup
 	unread     error // the last failed read
 }
@@ -74,10 +74,10 @@ func (t *table) longValue(r *row) string {
 	if whole := t.recordOf(r); whole != nil {
 		text = r.source.decoder.LongCell(whole, keptBytes)
 	}
-	if t.Match() == nil || r.source.decoder.IsOwn() || !t.Match().MatchString(r.value) {
+	if t.Match() == nil || r.source.decoder.IsOwn() || !t.Match().Match([]byte(r.value)) {
 		return text
 	}
-	at := t.Match().FindStringIndex(text)
+	at := t.Match().FindIndex([]byte(text))
 	if at == nil {
 		return r.value
 	}
@@ -114,7 +114,7 @@ func (t *table) complete(ctl ui.Control) {
 	}
 	var pending []*row
 	for i := max(t.Cursor-t.Height, 0); i < min(t.Cursor+2*t.Height, t.Len()); i++ {
-		if r := t.rows[t.At(i)]; r.inTransaction() && r.outcome() == "" {
+		if r := t.rows[t.At(i)]; r.needsFacts() {
 			pending = append(pending, r)
 		}
 	}

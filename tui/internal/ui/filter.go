@@ -12,6 +12,7 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/parse"
+	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -44,7 +45,7 @@ func (f *filter) matchIn(cell string) (from, to int) {
 		if t.not || t.pattern == nil {
 			continue
 		}
-		if at := t.pattern.FindStringIndex(strings.TrimRight(cell, " ")); at != nil {
+		if at := t.pattern.FindIndex([]byte(strings.TrimRight(cell, " "))); at != nil {
 			return at[0], at[1]
 		}
 	}
@@ -53,7 +54,7 @@ func (f *filter) matchIn(cell string) (from, to int) {
 
 type filterTerm struct {
 	not     bool
-	pattern *regexp.Regexp // nil in a comparison, which has the other fields
+	pattern *pattern.Pattern // nil in a comparison, which has the other fields
 	text    string
 	column  int
 	op      string
@@ -86,18 +87,18 @@ func ParseFilter(text string, r *Rows) (*filter, error) {
 	return f, nil
 }
 
-// Pattern matches a text as it is typed and, if it is a valid regular expression, also what that describes. A text
-// without capitals matches in any case.
-func Pattern(text string) *regexp.Regexp {
-	literal := words.If(strings.ContainsFunc(text, unicode.IsUpper), "", IgnoreCase) + regexp.QuoteMeta(text)
-	if either, err := regexp.Compile(literal + "|" + text); err == nil {
+// Pattern matches a text as it is typed and, if it is a valid regular expression, also what that describes.
+func Pattern(text string) *pattern.Pattern {
+	opt := pattern.Options{IgnoreCase: IgnoresCase(text), Grep: true}
+	if either, err := pattern.Compile([]string{text}, []string{text}, opt); err == nil {
 		return either
 	}
-	return regexp.MustCompile(literal)
+	plain, _ := pattern.Compile([]string{text}, nil, opt) // A text of one line is never too large.
+	return plain
 }
 
-// IgnoreCase begins a Pattern that matches in any case.
-const IgnoreCase = "(?i)"
+// IgnoresCase reports whether the Pattern for a text matches in any case, which it does if the text has no capitals.
+func IgnoresCase(text string) bool { return !strings.ContainsFunc(text, unicode.IsUpper) }
 
 type filterWord struct {
 	text        string
@@ -176,7 +177,7 @@ func (t *filterTerm) matches(r *Rows, row int) bool {
 	if t.op != "" {
 		return t.compares(r, row)
 	}
-	return slices.ContainsFunc(r.Columns, func(c Column) bool { return !c.Quiet && t.pattern.MatchString(visible.Escape(c.text(row))) })
+	return slices.ContainsFunc(r.Columns, func(c Column) bool { return !c.Quiet && t.pattern.Match([]byte(visible.Escape(c.text(row)))) })
 }
 
 func (t *filterTerm) compares(r *Rows, row int) bool {

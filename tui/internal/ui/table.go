@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 
+	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/words"
 )
 
@@ -206,7 +206,7 @@ func (t *Table) ShowMatches(text string) {
 }
 
 // Match returns the pattern that ShowMatches marks, or nil.
-func (t *Table) Match() *regexp.Regexp {
+func (t *Table) Match() *pattern.Pattern {
 	if t.highlighted == nil || len(t.highlighted.terms) == 0 {
 		return nil
 	}

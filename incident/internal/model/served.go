@@ -1,0 +1,13 @@
+package model
+
+import "kafsck/internal/logs/visibility"
+
+// Served returns the logs from which the partition's consumers read.
+func (p *Partition) Served() visibility.Served {
+	s := visibility.Served{Replicas: Logs(p.ReadableLive())}
+	if leader := p.Ruling.LeaderCopy; p.Ruling.Judged && leader.Readable() {
+		s.Leader = leader.Log
+		s.LeaderMayGrow = leader.End != EndFinal
+	}
+	return s
+}

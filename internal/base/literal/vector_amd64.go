@@ -1,0 +1,11 @@
+package literal
+
+import "golang.org/x/sys/cpu"
+
+var hasVectors = cpu.X86.HasAVX2
+
+// indexOfThree returns the first position at which b has the first, the middle and the last byte of a text in their places,
+// or -1. The text must not be empty, and must fit at vectorBytes positions.
+//
+//go:noescape
+func indexOfThree(b []byte, text string) int

@@ -1,0 +1,7 @@
+//go:build !amd64
+
+package literal
+
+const hasVectors = false
+
+func indexOfThree([]byte, string) int { panic("literal: this processor has no vector search") }

@@ -1,0 +1,89 @@
+package visibility
+
+import (
+	"context"
+
+	"kafsck/internal/logs/records"
+	"kafsck/replica"
+)
+
+// Facts are the reasons why a consumer may not get a record. A false field means that the inputs do not show it.
+type Facts struct {
+	// Transaction is "" if it was not looked up.
+	Transaction   TransactionState
+	BelowLogStart bool
+	NotOnLeader   bool
+}
+
+// Marks returns the facts in words. It is empty for a record that consumers get.
+func (f Facts) Marks() (marks []string) {
+	switch f.Transaction {
+	case Aborted:
+		marks = append(marks, "aborted")
+	case Open, Hanging:
+		marks = append(marks, "in an open transaction")
+	case Unknown:
+		marks = append(marks, "transaction outcome not known")
+	}
+	if f.BelowLogStart {
+		marks = append(marks, "below the log start")
+	}
+	if f.NotOnLeader {
+		marks = append(marks, "not on the leader")
+	}
+	return marks
+}
+
+// Lookup finds the facts for some records of one copy. It reads only as much as those records need, and least if they come
+// in ascending order. It is for one goroutine at a time.
+type Lookup struct {
+	states    *States
+	placement *Placement
+}
+
+// NewLookup begins the lookups in a log, which a quick read may have given. The other arguments are as for NewStates and
+// NewPlacement.
+func NewLookup(log *replica.Log, served Served, hanging func(producer, first int64) bool, compacted bool) *Lookup {
+	states := NewStates(log, hanging, compacted)
+	states.stopsEarly = true
+	states.none = states.none && log.UnreadBytes() == 0
+	return &Lookup{states: states, placement: NewPlacement(log, served)}
+}
+
+// Of returns the facts for a record. If a read fails, the outcome of its transaction is Unknown.
+func (l *Lookup) Of(ctx context.Context, r *records.Record) (Facts, error) {
+	h := &r.Frame.Batch.Header
+	record := Record{Offset: r.Offset, Timestamp: r.Timestamp, Epoch: h.PartitionLeaderEpoch, BatchCRC: h.CRC}
+	if r.Legacy != nil {
+		record.Epoch = -1
+		record.BatchCRC = r.Frame.Legacy.CRC
+	}
+	f := WithoutLog(r)
+	f.BelowLogStart, f.NotOnLeader = l.placement.Of(record)
+	if f.Transaction == None {
+		return f, nil
+	}
+	state, err := l.states.Of(ctx, &replica.Block{Base: h.BaseOffset, ProducerID: h.ProducerID})
+	if err == nil && (state != Open || !l.endsEarly()) {
+		f.Transaction = state
+	}
+	return f, err
+}
+
+// endsEarly reports whether the copy is some files that were set aside, so that a marker may be in the log after them.
+func (l *Lookup) endsEarly() bool {
+	switch l.states.log.State {
+	case replica.Deleted, replica.Replaced, replica.Swap, replica.Cleaned:
+		return true
+	}
+	return false
+}
+
+// WithoutLog returns the facts for a record whose log is not known.
+func WithoutLog(r *records.Record) Facts {
+	attributes := r.Frame.Batch.Attributes
+	if r.Legacy == nil && attributes.Transactional() && !attributes.Control() {
+		return Facts{Transaction: Unknown}
+	}
+	return Facts{Transaction: None}
+}

@@ -1,0 +1,100 @@
+package recordlist
+
+import (
+	"context"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/logs/records"
+	"kafsck/internal/logs/visibility"
+	"kafsck/tui/internal/ui"
+)
+
+// facts returns why consumers may not get the record of a row. They are zero until they are looked up.
+func (r *row) facts() visibility.Facts {
+	found, _ := r.source.facts.Load(r.factsKey())
+	facts, _ := found.(visibility.Facts)
+	return facts
+}
+
+// factsKey tells the row of a search, whose facts are those of the leader's copy, from the same row in a list.
+type factsKey struct {
+	at      place
+	holders int
+}
+
+func (r *row) factsKey() factsKey { return factsKey{r.at, len(r.holders)} }
+
+// outcome returns what became of the transaction of a row, or "" if that is not looked up yet.
+func (r *row) outcome() visibility.TransactionState { return r.facts().Transaction }
+
+func (r *row) inTransaction() bool { return r.record != nil && r.record.InTransaction() }
+
+// needsFacts reports whether a lookup is due. Only matches and transactions get one, because it reads more than the screen.
+func (r *row) needsFacts() bool {
+	return (r.inTransaction() || len(r.holders) > 0) && r.outcome() == ""
+}
+
+// outcomesFound is the result of lookUpOutcomes. The facts themselves are stored in the sources.
+type outcomesFound struct{ err error }
+
+// lookUpOutcomes returns a task that finds the facts of the rows.
+func lookUpOutcomes(rows []*row) ui.Task {
+	return func(ctx context.Context) any {
+		ui.InBackground(ctx)
+		ui.Progress(ctx, "checking the records", 0, false)
+		var failed error
+		for _, r := range rows {
+			facts, err := r.decidingSource(ctx).lookUp(ctx, (*records.Record)(r.record))
+			if ctx.Err() != nil {
+				return outcomesFound{ui.ErrStopped}
+			}
+			if err != nil && err != errNotAnalysed {
+				failed = err
+			}
+			r.source.facts.Store(r.factsKey(), facts)
+		}
+		return outcomesFound{failed}
+	}
+}
+
+// decidingSource returns the leader's log if a search has found the record there, because a follower may lack a marker.
+func (r *row) decidingSource(ctx context.Context) *source {
+	for _, s := range r.holders {
+		if p, c, err := s.analysed(ctx); err == nil && c == p.Ruling.LeaderCopy {
+			return s
+		}
+	}
+	return r.source
+}
+
+func (s *source) lookUp(ctx context.Context, r *records.Record) (visibility.Facts, error) {
+	s.lookupLock.Lock()
+	defer s.lookupLock.Unlock()
+	if s.lookup == nil {
+		p, c, err := s.analysed(ctx)
+		if err != nil {
+			return visibility.WithoutLog(r), err
+		}
+		s.lookup = visibility.NewLookup(c.Log, p.Served(), hangingIn(ctx, s.partition.inc, p, c), p.Compacted() || c.Log.Sparse)
+	}
+	return s.lookup.Of(ctx, r)
+}
+
+// hangingIn returns a test of whether an open transaction of a copy hangs.
+func hangingIn(ctx context.Context, inc *incident.Incident, p *incident.Partition, c *incident.Copy) func(producer, first int64) bool {
+	if c.Log.Txns == nil || len(c.Log.Txns.Open) == 0 {
+		return nil
+	}
+	var open []incident.OpenTransaction
+	for _, judged := range inc.TransactionJudge(incident.TransactionOptions{}).Judge(ctx, p).Copies {
+		if judged.Copy == c {
+			open = judged.Open
+		}
+	}
+	return func(producer, first int64) bool {
+		return slices.ContainsFunc(open, func(t incident.OpenTransaction) bool {
+			return t.Hanging && t.ProducerID == producer && t.First == first
+		})
+	}
+}
