@@ -1,7 +1,9 @@
 package query
 
 import (
+	"errors"
 	"reflect"
+	"regexp/syntax"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -23,8 +25,11 @@ func (w *rewriter) pattern(n ast.Node) {
 		return
 	}
 	p, err := pattern.Compile(nil, w.textsOf(s), pattern.Options{Base64: w.base64})
+	if invalid, ok := errors.AsType[*syntax.Error](err); ok {
+		panic(w.fail(n, "%s: `%s`", invalid.Code, invalid.Expr))
+	}
 	if err != nil {
-		panic(w.fail(n, "%s", strings.TrimPrefix(err.Error(), "error parsing regexp: ")))
+		panic(w.fail(n, "%v", err))
 	}
 	w.patterns[n] = p
 }

@@ -31,7 +31,8 @@ func TestReference(t *testing.T) {
 	} else if names != want {
 		t.Error("docs/reference/where.md is not what the code says; make docs writes it")
 	}
-	examples := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| ").FindAllStringSubmatch(language, -1)
+	expressions, _, _ := strings.Cut(language, "\n## ") // The later tables have no expressions.
+	examples := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| ").FindAllStringSubmatch(expressions, -1)
 	for _, m := range examples {
 		if _, err := Compile(m[1], DumpKinds); err != nil {
 			t.Errorf("%s: %v", m[1], err)

@@ -53,11 +53,11 @@ func TestCopiedRecordsAreTheLinesOfDump(t *testing.T) {
 func TestCommandOfASearchFindsTheSameRecords(t *testing.T) {
 	dir := filepath.Join(fixture.Unpack(t, "unclean-election/stage-b"), "broker-1", "unclean-demo-0")
 	screen := tui.Typed(t, dir, "/^only.*-\\d$\nx")
-	pattern := regexp.MustCompile(`kafsck grep -i '(.*?)'`).FindStringSubmatch(screen)
+	pattern := regexp.MustCompile(`kafsck grep -i -e '(.*?)' -e '(.*?)'`).FindStringSubmatch(screen)
 	if pattern == nil {
 		t.Fatalf("no command:\n%s", screen)
 	}
-	if _, count := run("grep", "-c", "-i", pattern[1], dir); count != "9\n" {
+	if _, count := run("grep", "-c", "-i", "-e", pattern[1], "-e", pattern[2], dir); count != "9\n" {
 		t.Errorf("the command does not find the 9 records:\n%s", screen)
 	}
 }

@@ -49,7 +49,7 @@ var clientsGroups = []group{
 		{"share", "A share group (KIP-932)."},
 		{"streams", "A Kafka Streams group (KIP-1071)."},
 	}},
-	{"state of a transaction", "export.TransactionState transactions.State plan.Txn", []entry{
+	{"state of a transaction", "visibility.TransactionState transactions.State plan.Txn", []entry{
 		{"none", "The record was not written in a transaction."},
 		{"committed", "A COMMIT marker ends the transaction."},
 		{"aborted", "An ABORT marker ends the transaction."},
