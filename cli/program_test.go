@@ -9,6 +9,9 @@ import (
 	"testing"
 )
 
+// The limit of one command would keep the garbage collector busy with all that the tests hold. Program has the real one.
+func init() { setMemoryLimit = func(int64) int64 { return 0 } }
+
 // programDir holds the program that Program builds, and is empty until then.
 var programDir string
 

@@ -33,13 +33,13 @@ func copyOf(t *testing.T, dir string) string {
 func contentsOf(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files := map[string]string{}
+	head := make([]byte, 1<<20)
 	err := filepath.WalkDir(dir, func(name string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() || strings.Contains(name[len(dir):], ".kafsck-") {
 			return err
 		}
 		f := sure(os.Open(name))
 		defer f.Close()
-		head := make([]byte, 1<<20)
 		n, _ := f.Read(head)
 		files[name[len(dir):]] = fmt.Sprintf("%d %x", sure(f.Stat()).Size(), sha256.Sum256(head[:n]))
 		return nil

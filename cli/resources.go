@@ -35,6 +35,9 @@ func (o *resourceOptions) addFlags(f *pflag.FlagSet) {
 	f.IntVar(&o.jobs, "jobs", 0, "work on `N` logs at once; 1 suits a single spinning disk (default: one large log for each core, and up to 32 small ones)")
 }
 
+// setMemoryLimit is replaced by the tests, which run many commands in one process.
+var setMemoryLimit = debug.SetMemoryLimit
+
 // apply sets the budget of the process.
 func (o *resourceOptions) apply(f *pflag.FlagSet) error {
 	if info, err := os.Stat(o.tmpDir); o.tmpDir != "" && (err != nil || !info.IsDir()) {
@@ -48,7 +51,7 @@ func (o *resourceOptions) apply(f *pflag.FlagSet) error {
 	}
 	budget.Set(budget.Limits{Memory: o.memory.bytes, Jobs: o.jobs, TmpDir: o.tmpDir})
 	// The rest is for the program itself and the garbage collector's lag.
-	debug.SetMemoryLimit(budget.Memory() / 4 * 3)
+	setMemoryLimit(budget.Memory() / 4 * 3)
 	return nil
 }
 
