@@ -4,7 +4,6 @@ import (
 	"context"
 	"iter"
 	"slices"
-	"sync"
 
 	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/findings"
@@ -32,7 +31,7 @@ type Incident struct {
 	slots    chan struct{}
 	ensemble []*zkstate.Server
 	internal topics.Cache
-	shared   sync.Map // *sharedRead by PartitionDirs.Key
+	shared   sharedReads
 	lines    model.ServerLines
 	ignored  loss.IgnoredEvidence
 	space    findings.SpaceSigns

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
 	"kafsck/internaltopic"
+	"kafsck/logdir"
 )
 
 // A partition of an internal topic is needed twice: it is judged like any other, and its records
@@ -25,10 +26,29 @@ func (inc *Incident) isShared(ref Ref) bool {
 	return internal && inc.opt.Compare && !inc.opt.FilesOnly && (inc.opt.Match == nil || inc.opt.Match(ref.Topic, ref.Number))
 }
 
+// sharedReads is no sync.Map, because the compiler would generate that type's methods again in every package that sees an
+// Incident.
+type sharedReads struct {
+	mu    sync.Mutex
+	byKey map[*logdir.Partition]*sharedRead
+}
+
+func (all *sharedReads) of(g *reader.PartitionDirs) *sharedRead {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.byKey == nil {
+		all.byKey = map[*logdir.Partition]*sharedRead{}
+	}
+	key := g.Key()
+	if all.byKey[key] == nil {
+		all.byKey[key] = new(sharedRead)
+	}
+	return all.byKey[key]
+}
+
 // readShared reads a partition unless that has been done, and calls use with the result locked.
 func (inc *Incident) readShared(ctx context.Context, g *reader.PartitionDirs, tap reader.Tap, use func(*sharedRead)) {
-	entry, _ := inc.shared.LoadOrStore(g.Key(), new(sharedRead))
-	s := entry.(*sharedRead)
+	s := inc.shared.of(g)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.evidence != nil {

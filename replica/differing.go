@@ -26,8 +26,8 @@ func (l *Log) Differing(o *Log) []Span {
 	c := l.comparedWith(o)
 	if c == nil {
 		c = l.compare(o)
-		l.compared.Store(o, c)
-		o.compared.Store(l, c)
+		l.remember(o, c)
+		o.remember(l, c)
 	}
 	return slices.Clone(c.differing)
 }
@@ -41,9 +41,18 @@ func (l *Log) Uncompared(o *Log) []Span {
 }
 
 func (l *Log) comparedWith(o *Log) *comparison {
-	known, _ := l.compared.Load(o)
-	c, _ := known.(*comparison)
-	return c
+	l.comparedMu.Lock()
+	defer l.comparedMu.Unlock()
+	return l.compared[o]
+}
+
+func (l *Log) remember(o *Log, c *comparison) {
+	l.comparedMu.Lock()
+	defer l.comparedMu.Unlock()
+	if l.compared == nil {
+		l.compared = map[*Log]*comparison{}
+	}
+	l.compared[o] = c
 }
 
 func (l *Log) compare(o *Log) *comparison {

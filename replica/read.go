@@ -100,7 +100,10 @@ type Log struct {
 	recentFrom int64
 	// CompareWithBundles sets these.
 	hashRecords, byRecord bool
-	compared              sync.Map // caches a *comparison for each *Log that this one was compared with
+	// compared has the result for each log that this one was compared with. It is no sync.Map, because the compiler would
+	// generate that type's methods again in every package that sees a Log.
+	compared   map[*Log]*comparison
+	comparedMu sync.Mutex
 }
 
 // SkippedCheck is a check of a file or directory that did not fit in the memory budget.
