@@ -36,6 +36,12 @@ func aRecord() *Line {
 	return l
 }
 
+func withKey(key string) *Line {
+	l := aRecord()
+	l.Record.Key = []byte(key)
+	return l
+}
+
 // TestConditions asks of one batch, one record and one .index entry. The expected answers are
 // what the words say.
 func TestConditions(t *testing.T) {
@@ -70,6 +76,15 @@ func TestConditions(t *testing.T) {
 		{`maxTimestamp + duration("1h") > "2026-11-30T02:52:09Z"`, aBatch(), true},
 		{`time in "2026-11-30".."2026-12-01"`, aBatch(), true},
 		{`key == "order-17"`, aBatch(), false}, // not asked
+		{`key == "A\xc8" && key == 0x41c8 (2 bytes) && key in ["x", "0x41c8"] && key > "A\xc7"`, withKey("A\xc8"), true},
+		{`key == "A\xc8" && key endsWith "\xc8" && key matches "^A\xc8$"`, withKey("AÈ"), true},
+		{`key != "A\xc8" || key not in ["A\xc8"] || key not contains "\xc8"`, withKey("A\xc8"), false},
+		{`key != "A\xc8" || key not in ["A\xc8"] || key not contains "\xc8"`, withKey("AÈ"), false},
+		{`lower(key) == "a\xc8" && key matches "\\xc8$" && key != "A\xc9"`, withKey("A\xc8"), true},
+		{"key == \"A\xc8\"", withKey("A\xc8"), true},
+		{`key matches "\\bÉmile\\b"`, withKey("(Émile)"), true},
+		{`key.value == 0x10 && key == {"value":16} && key != null`, withKey(`{"value":16}`), true},
+		{`key contains '"caf\u00e9"'`, withKey(`["caf\u00e9"]`), true},
 		{`key == "order-17" && codec == "zstd" && baseOffset == 1000`, aRecord(), true},
 		{`key startsWith "order-" && value contains "amount" && key matches "^order-[0-9]+$"`, aRecord(), true},
 		{`upper(key) == "ORDER-17" && len(key) == 8 && keySize == 8`, aRecord(), true},

@@ -20,7 +20,7 @@ var (
 	// stringOrComparison matches a string literal, so that its content is passed over, or a key, value or header with the
 	// operator after it.
 	stringOrComparison = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`" +
-		`|((?:\bkey|\bvalue|\bheader\("[^"]*"\))\s*(?:[=!]=|(?:not\s+)?(?:contains|startsWith|endsWith))\s*)`)
+		`|((?:^|[^\w.])(?:key|value|header\("[^"]*"\))\s*(?:[=!]=|(?:not\s+)?(?:contains|startsWith|endsWith))\s*)`)
 	leadingHex    = regexp.MustCompile(`^` + visible.HexSyntax)
 	anyEscapePair = regexp.MustCompile(`\\[ -~]`)
 	leadingSpace  = regexp.MustCompile(`^(?:\\[nrt])*`)
