@@ -10,19 +10,21 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/export"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 )
 
 // searchLine has the fields of JSON lines that the tests of searches compare.
 type searchLine struct {
-	Type, Partition, File            string
-	Offset, LeaderEpoch, TimestampMs int64
-	Broker                           any
-	Brokers                          []any
-	Key, Value                       []byte
-	ValueText                        *string
-	Control                          bool
+	Type, Partition, File               string
+	Offset, LeaderEpoch, TimestampMs    int64
+	Broker                              any
+	Brokers                             []any
+	Key, Value                          []byte
+	ValueText                           *string
+	Control, NotOnLeader, BelowLogStart bool
+	TransactionState, Cause             string
 }
 
 func searchLines(t *testing.T, out, lineType string) (lines []searchLine) {
@@ -77,6 +79,7 @@ func TestGrepListsEachRecordOfDumpOnce(t *testing.T) {
 				t.Errorf("%s: grep has %d records and holders, which differ from the %d of dump", stage, len(got), len(want))
 			}
 			compared += len(want)
+			requireMarksOfExport(t, stage, searchLines(t, out, "record"), id)
 			return fs.SkipDir
 		})
 		if err != nil {
@@ -85,6 +88,33 @@ func TestGrepListsEachRecordOfDumpOnce(t *testing.T) {
 	}
 	if compared == 0 {
 		t.Error("no record was compared")
+	}
+}
+
+// requireMarksOfExport compares what grep says about each record with the export of the leaders' logs and of what they lack.
+func requireMarksOfExport(t *testing.T, stage string, matches []searchLine, id func(searchLine) string) {
+	t.Helper()
+	byID := map[string]searchLine{}
+	for _, l := range matches {
+		byID[id(l)] = l
+	}
+	_, out, _ := kafsck("export", "--json", stage)
+	for _, l := range searchLines(t, out, "record") {
+		match, found := byID[id(l)]
+		state := strings.Replace(l.TransactionState, "hanging", "open", 1)
+		agrees := match.TransactionState == state && match.BelowLogStart == l.BelowLogStart && match.NotOnLeader == l.NotOnLeader
+		if found && !agrees {
+			t.Errorf("%s: grep has %+v, and export %+v", stage, match, l)
+		}
+	}
+	_, out, _ = kafsck("export", "--lost", "--json", stage)
+	for _, l := range searchLines(t, out, "record") {
+		match, found := byID[id(l)]
+		lacksOnlyMarker := l.Cause == export.CauseMarkerLost || l.Cause == export.CauseAbortedLater
+		isMarked := match.NotOnLeader || match.BelowLogStart
+		if found && isMarked == lacksOnlyMarker {
+			t.Errorf("%s: grep has %+v for a lost record with the cause %s", stage, match, l.Cause)
+		}
 	}
 }
 
