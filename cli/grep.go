@@ -76,7 +76,7 @@ too. Different records at one offset get a line each. -c and -m count over all P
 	flags.BoolVarP(&opt.Fixed, "fixed-strings", "F", false, "PATTERN is plain text")
 	flags.BoolVarP(&opt.IgnoreCase, "ignore-case", "i", false, "match letters in either case")
 	flags.StringArrayVarP(&opt.Patterns, "regexp", "e", nil, "search for `PATTERN`; every argument is then a PATH (repeatable)")
-	flags.StringArrayVarP(&opt.PatternFiles, "file", "f", nil, "search for each line of `FILE` that is not blank; every argument is then a PATH (repeatable)")
+	flags.StringArrayVarP(&opt.PatternFiles, "file", "f", nil, "search for each line of `FILE`, without the white space around it; every argument is then a PATH (repeatable)")
 	flags.BoolVarP(&opt.Words, "word-regexp", "w", false, "match only entire words")
 	flags.BoolVarP(&opt.Invert, "invert-match", "v", false, "select the records that do not match")
 	flags.BoolP("extended-regexp", "E", false, "has no effect, because patterns always have this syntax")

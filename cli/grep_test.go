@@ -178,7 +178,7 @@ func TestDumpFirstAndLast(t *testing.T) {
 func TestGrepTakesALongListOfIds(t *testing.T) {
 	dir := logtest.Dir(t, "broker 1 ; topic t-0 ; segment 0 ; batch records=40 value=id-%d")
 	var ids strings.Builder
-	ids.WriteString("\ufeffid-3\r\n\r\n \r\n")
+	ids.WriteString("\ufeffid-3 \r\n\r\n \r\n")
 	for i := range 100_000 {
 		fmt.Fprintf(&ids, "id-%d\r\n", 38+i)
 	}

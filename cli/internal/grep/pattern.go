@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp/syntax"
-	"slices"
 	"strings"
 
 	"kafsck/cli/internal/console"
@@ -36,20 +35,25 @@ func (o *Options) readPatterns(a *console.App) (lines []string, err error) {
 	return lines, nil
 }
 
-// readPatternFile passes over blank lines, which would match every record.
+// readPatternFile passes over blank lines, which would match every record. It drops the white space around a line, with
+// which an id from a table would silently match nothing.
 func readPatternFile(a *console.App, name string) ([]string, error) {
 	text, err := input.ReadText(a, name, maxPatternFile)
 	if err != nil {
 		return nil, fmt.Errorf("-f %w", err)
 	}
-	lines := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' || r == '\r' || r == '\ufeff' })
-	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+	var lines []string
+	for line := range strings.FieldsFuncSeq(string(text), func(r rune) bool { return r == '\n' || r == '\r' || r == '\ufeff' }) {
+		trimmed := strings.TrimSpace(line)
+		if strings.HasSuffix(line, `\ `) { // The space is quoted.
+			trimmed = strings.TrimLeft(line, " \t")
+		}
+		if trimmed != "" {
+			lines = append(lines, trimmed)
+		}
+	}
 	if len(lines) == 0 {
 		return nil, exit.Usagef("-f %s: the file has no pattern", name).Hint("write one on each line")
-	}
-	padded := slices.IndexFunc(lines, func(line string) bool { return strings.TrimSpace(line) != line })
-	if padded >= 0 && !a.Quiet {
-		a.Complain("note: %s has lines that begin or end with white space, such as %.60q; it has to match too", name, lines[padded])
 	}
 	return lines, nil
 }
