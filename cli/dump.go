@@ -56,6 +56,8 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
   kafsck dump --indexes --times 2026-11-30T01:52:00Z..2026-11-30T01:53:00Z broker-1/orders-0`,
 		Args: needArgs(math.MaxInt, "a FILE or PATH"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			run := incidentOf(cmd)
+			opt.SkipsEarlierEvidence = run != nil && len(run.Rounds) > 1
 			return dump.Run(cmd.Context(), a, args, &opt)
 		},
 	}

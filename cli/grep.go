@@ -35,9 +35,9 @@ field does. Kafka's own records are also searched as decoded. So are Avro, Proto
 with a schema, if the _schemas topic is among the inputs or --schemas is given.
 Transaction markers and secrets in the metadata never match.
 
-A record that consumers do not get is marked: aborted, in an open transaction, below the
-log start, or not on the leader. Segments and directories that wait for deletion are searched
-too. Different records at one offset get a line each. -c and -m count over all PATHs.` + exitHelp(
+A record is marked if it is aborted, in an open transaction, below the log start, or not on
+the leader. The last needs the leader's disk. Segments and directories that wait for deletion
+are searched too. Different records at one offset get a line each. -c and -m count over all PATHs.` + exitHelp(
 			"0  a record matches",
 			"1  no record matches",
 			"2  something is damaged or unreadable and could not be searched, even if a record matches"),

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/pflag"
 
@@ -56,8 +57,8 @@ func (s *browserSchemas) load(ctx context.Context, a *console.App, paths []strin
 }
 
 // orFound returns the schemas that the flags loaded or, without any, those in the registry's topic
-// among the inputs. A record whose schema cannot be read says so in the browser.
-func (s browserSchemas) orFound(ctx context.Context, c *logdir.Case) browserSchemas {
+// among the inputs or beside a single partition. A record whose schema cannot be read says so in the browser.
+func (s browserSchemas) orFound(ctx context.Context, quiet *console.App, c *logdir.Case) browserSchemas {
 	if s.registry != nil {
 		return s
 	}
@@ -68,6 +69,10 @@ func (s browserSchemas) orFound(ctx context.Context, c *logdir.Case) browserSche
 				_ = found.AddSegment(ctx, segment.Log) // the analysis reports what cannot be read
 			}
 		}
+	}
+	isPartial := slices.ContainsFunc(c.LogDirs(), func(d *logdir.LogDir) bool { return d.Partial })
+	if found.Empty() && isPartial {
+		found, _ = input.Schemas(ctx, quiet, nil, c.Inputs) // Without --schemas, only an interruption is an error.
 	}
 	if found.Empty() {
 		return s

@@ -173,7 +173,7 @@ func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	schemas := b.schemas.orFound(ctx, c)
+	schemas := b.schemas.orFound(ctx, quiet, c)
 	return &tui.Source{
 		Quick: true, Selects: b.input.Selects, Commands: report.Commands(s.paths), Closing: s.scope.Closing,
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.input.Selects),

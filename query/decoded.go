@@ -40,7 +40,11 @@ func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *reg
 	stored.otherForm = new(bytesMaybe(name, "", func(l *Line) []byte {
 		raw, v := part(l)
 		switch {
-		case v == nil || v.Failed():
+		case v == nil && name == "key":
+			return l.OwnKey
+		case v == nil:
+			return l.OwnValue
+		case v.Failed():
 			return nil
 		case l.ShowsDecoded:
 			return raw

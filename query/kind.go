@@ -28,7 +28,7 @@ type Field struct {
 	// payload marks the key and the value, whose text is in the stored bytes unless a schema decodes them.
 	payload bool
 	// otherForm is the decoded text of a key or value that is shown as stored, and the reverse. It is missing on a line
-	// that no schema decodes.
+	// that is not decoded.
 	otherForm *Field
 	// keyed returns the value for a key, as in headers["trace"].
 	keyed func(l *Line, key string) value

@@ -23,8 +23,10 @@ type Line struct {
 	Control  *batch.Control      // nil unless it is a control record that could be decoded
 	Metadata json.Marshaler      // nil: not decoded
 	Decoded  json.Marshaler      // the record of an internal topic; nil if not decoded
-	Why      string              // why Metadata and Decoded are both nil; "" if nothing is missing
-	Schema   registry.Record     // the key and value, decoded with their schemas
+	// OwnKey and OwnValue are the parts of Decoded as JSON, which a search for a text looks at beside the stored bytes.
+	OwnKey, OwnValue []byte
+	Why              string          // why Metadata and Decoded are both nil; "" if nothing is missing
+	Schema           registry.Record // the key and value, decoded with their schemas
 	// ShowsDecoded makes key and value stand for Schema instead of the stored bytes.
 	ShowsDecoded bool
 

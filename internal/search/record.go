@@ -99,6 +99,12 @@ func (m *Matcher) describe(log *Log) {
 		l.Metadata = rec.Metadata
 	}
 	l.Decoded = nil
+	l.OwnKey = nil
+	l.OwnValue = nil
+	if rec.Decoded != nil && rec.Control == nil {
+		l.OwnKey = rec.Decoded.Key
+		l.OwnValue = rec.Decoded.Value
+	}
 	if rec.Decoded != nil {
 		l.Decoded = rec.Decoded
 	}

@@ -32,6 +32,8 @@ type Options struct {
 	Full        bool
 	Strict      bool
 	As          Kind
+	// SkipsEarlierEvidence means that the paths are the newest of several in an incident's folder.
+	SkipsEarlierEvidence bool
 }
 
 // selective reports whether a partition filter or a range was given.
@@ -101,6 +103,9 @@ func (d *Dumper) Finish(ctx context.Context) error {
 		} else {
 			d.out.Note("No batch holds any of the offsets %s.", d.Offsets.String())
 		}
+	}
+	if d.SkipsEarlierEvidence && d.where.asksRecords() {
+		d.out.Note("Only the newest evidence was searched. kafsck grep '' --where also searches the earlier ones, which have the lost records.")
 	}
 	if notes := d.changed.Notes(); len(notes) > 0 {
 		d.out.Notes(notes)

@@ -198,7 +198,10 @@ func (s *searchScreen) incomplete() string {
 		reasons = append(reasons, words.Records(untested.Total())+" could not be searched, such as one with "+string(untested[0].Cause)+".")
 	}
 	if n := s.found.Undecoded; n > 0 {
-		reasons = append(reasons, words.Records(n)+" with a schema "+words.Plural(n, "was", "were")+" not decoded, so only the stored bytes were searched.")
+		reasons = append(reasons, words.Records(n)+" with a schema "+words.Plural(n, "was", "were")+" not decoded, so only the stored bytes were searched. Give --value-format schema and --schemas.")
+	}
+	if s.session.Source.Closing != nil {
+		reasons = append(reasons, "Only the newest evidence was searched; kafsck grep also searches the earlier ones.")
 	}
 	return strings.Join(reasons, " ")
 }
