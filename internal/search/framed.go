@@ -1,10 +1,6 @@
 package search
 
-import (
-	"encoding/binary"
-
-	"kafsck/internal/formats/registry"
-)
+import "kafsck/internal/formats/registry"
 
 // mayNameSchemas reports whether one of the records in a decompressed batch may refer to a schema. Nearly every record of a
 // search passes through here, so it reads only the lengths and a few bytes. Whatever is malformed is left to the decoder.
@@ -52,16 +48,14 @@ func afterNumber(b []byte, at int) int {
 	return at + 1
 }
 
-// lengthAt reads a length, and returns the position after it. Null counts as 0. If the length is malformed, the position
-// is after the end of b. It is small enough to be inlined.
+// lengthAt reads a length of one or two bytes, and returns the position after it. Null counts as 0. For anything else, the
+// position is after the end of b: a record of 8 KiB or more is large enough to be decoded in passing.
 func lengthAt(b []byte, at int) (length, next int) {
-	for shift := uint(0); uint(at) < uint(len(b)) && shift < 7*binary.MaxVarintLen32; shift += 7 {
-		c := b[at]
-		at++
-		length |= int(c&0x7f) << (shift % 64)
-		if c < 0x80 {
-			return length >> 1, at
-		}
+	if uint(at) < uint(len(b)) && b[at] < 0x80 {
+		return int(b[at] >> 1), at + 1
+	}
+	if uint(at+1) < uint(len(b)) && b[at+1] < 0x80 {
+		return int(b[at]&0x7f)>>1 | int(b[at+1])<<6, at + 2
 	}
 	return 0, len(b) + 1
 }

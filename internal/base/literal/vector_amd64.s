@@ -1,13 +1,17 @@
 #include "textflag.h"
 
-// TEST compares the 32 positions from AX on, and leaves a bit in DX for each at which all three bytes are right.
+// COMPARE sets a byte of result for each of 32 positions, from AX+offset on, at which all three bytes are right.
+#define COMPARE(offset, result) \
+	VPCMPEQB offset(SI)(AX*1), Y0, Y3; \
+	VPCMPEQB offset(R8)(AX*1), Y1, Y4; \
+	VPCMPEQB offset(R9)(AX*1), Y2, Y5; \
+	VPAND    Y3, Y4, Y3;               \
+	VPAND    Y3, Y5, result
+
+// TEST leaves a bit in DX for each such position from AX on.
 #define TEST \
-	VPCMPEQB  (SI)(AX*1), Y0, Y3; \
-	VPCMPEQB  (R8)(AX*1), Y1, Y4; \
-	VPCMPEQB  (R9)(AX*1), Y2, Y5; \
-	VPAND     Y3, Y4, Y3;         \
-	VPAND     Y3, Y5, Y3;         \
-	VPMOVMSKB Y3, DX;             \
+	COMPARE(0, Y3);   \
+	VPMOVMSKB Y3, DX; \
 	TESTL     DX, DX
 
 // func indexOfThree(b []byte, text string) int
@@ -32,7 +36,30 @@ TEXT ·indexOfThree(SB), NOSPLIT, $0-48
 	SUBQ $32, BX
 	XORQ AX, AX
 
+	// Most of the time is spent here, on 128 positions at once. The last loop finds the exact one.
+	LEAQ -96(BX), R10
+	JMP  check
+
 	PCALIGN $32
+
+fourfold:
+	COMPARE(0, Y6)
+	COMPARE(32, Y7)
+	COMPARE(64, Y8)
+	COMPARE(96, Y9)
+	VPOR      Y6, Y7, Y6
+	VPOR      Y8, Y9, Y8
+	VPOR      Y6, Y8, Y6
+	VPMOVMSKB Y6, DX
+	TESTL     DX, DX
+	JNZ       loop
+	ADDQ      $128, AX
+
+check:
+	CMPQ AX, R10
+	JLT  fourfold
+	CMPQ AX, BX
+	JGE  last
 
 loop:
 	TEST
@@ -41,6 +68,7 @@ loop:
 	CMPQ AX, BX
 	JLT  loop
 
+last:
 	// These overlap positions that were tested already.
 	MOVQ BX, AX
 	TEST

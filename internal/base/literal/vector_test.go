@@ -15,10 +15,10 @@ func TestIndexAgreesWithTheStandardLibrary(t *testing.T) {
 		}
 		return b
 	}
-	for range 50_000 {
-		kinds := 2 + random.IntN(6)
+	for range 20_000 {
+		kinds := 2 + random.IntN(12)
 		text := letters(1+random.IntN(1+random.IntN(70)), kinds)
-		b := letters(random.IntN(200), kinds)
+		b := letters(random.IntN(500), kinds)
 		// The text often begins near the end, and goes on in the bytes after it, which must not count.
 		length := len(b)
 		b = append(b[:random.IntN(length+1)], text...)
