@@ -130,10 +130,12 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 	}
 }
 
-// valueCell begins the value of a match with its marks. The outcome of a transaction has a column of its own.
+// valueCell begins the value of a match with its marks. The outcome of a transaction has a column of its own, and a
+// lost record has its sign before the row.
 func (r *row) valueCell() string {
 	facts := r.facts()
 	facts.Transaction = ""
+	facts.NotOnLeader = facts.NotOnLeader && !r.lost
 	if marks := facts.Marks(); len(marks) > 0 && len(r.holders) > 0 {
 		return "(" + strings.Join(marks, ", ") + ") " + r.value
 	}
