@@ -19,16 +19,45 @@ func juteString(b []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(len(s))), s...)
 }
 
+// ZooKeeperOp is the type and the body of a transaction.
+type ZooKeeperOp struct {
+	kind int32
+	body []byte
+}
+
+// CreateNode creates a node that everybody may change.
+func CreateNode(node, data string, ephemeral bool) ZooKeeperOp {
+	const create, allPermissions, noParentVersion = 1, int32(31), int32(-1)
+	body := Join(juteString(juteString(nil, node), data), int32(1), allPermissions)
+	return ZooKeeperOp{create, Join(juteString(juteString(body, "world"), "anyone"), ephemeral, noParentVersion)}
+}
+
+// DeleteNode deletes a node.
+func DeleteNode(node string) ZooKeeperOp {
+	const remove = 2
+	return ZooKeeperOp{remove, juteString(nil, node)}
+}
+
+// SetNode gives a node new data and a new version.
+func SetNode(node, data string, version int32) ZooKeeperOp {
+	const setData = 5
+	return ZooKeeperOp{setData, Join(juteString(juteString(nil, node), data), version)}
+}
+
+// ZooKeeperOps returns a transaction log that begins at zxid. request is the number of each request within its session.
+func ZooKeeperOps(zxid, timeMs int64, request int32, ops ...ZooKeeperOp) []byte {
+	const session = int64(1)
+	log := []byte("ZKLG\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x00")
+	for i, op := range ops {
+		txn := Join(session, request, zxid+int64(i), timeMs, op.kind, op.body)
+		log = append(juteString(Join(log, uint64(adler32.Checksum(txn))), string(txn)), 'B')
+	}
+	return log
+}
+
 // ZooKeeperLog returns a transaction log in which one transaction creates a node.
 func ZooKeeperLog(zxid, timeMs int64, node, data string) []byte {
-	const session, create, allPermissions = 1, 1, 31
-	be := binary.BigEndian
-	txn := be.AppendUint32(be.AppendUint64(nil, session), 0)
-	txn = be.AppendUint32(be.AppendUint64(be.AppendUint64(txn, uint64(zxid)), uint64(timeMs)), create)
-	txn = be.AppendUint32(be.AppendUint32(juteString(juteString(txn, node), data), 1), allPermissions)
-	txn = append(juteString(juteString(txn, "world"), "anyone"), 0, 0xff, 0xff, 0xff, 0xff)
-	log := be.AppendUint64([]byte("ZKLG\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x00"), uint64(adler32.Checksum(txn)))
-	return append(juteString(log, string(txn)), 'B')
+	return ZooKeeperOps(zxid, timeMs, 0, CreateNode(node, data, false))
 }
 
 // HarmZooKeeper applies one random fault to the files below any version-2 directory of a tree, and describes it. It replaces

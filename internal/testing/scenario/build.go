@@ -62,7 +62,7 @@ func (b *builder) fact(word string, args []string) {
 	case "records":
 		b.addRecords(args)
 	case "metadata":
-		b.record(noOp, 0, noTags)
+		b.write(logtest.NoOp())
 		b.add("broker %s ; %s", b.broker, b.metadataLog())
 	case "write":
 		records, _ := b.records(args)
@@ -155,7 +155,7 @@ func (b *builder) numbers(text string) (list []int32) {
 func offsetCommit(group string, offset int64, epoch int32, ms int64) logtest.Record {
 	return logtest.Record{
 		Timestamp: ms,
-		Key:       encode(int16(1), int16(len(group)), []byte(group), int16(1), []byte("t"), int32(0)),
-		Value:     encode(int16(3), offset, epoch, int16(0), ms),
+		Key:       logtest.Join(int16(1), int16(len(group)), []byte(group), int16(1), []byte("t"), int32(0)),
+		Value:     logtest.Join(int16(3), offset, epoch, int16(0), ms),
 	}
 }

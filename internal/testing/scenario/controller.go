@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"encoding/binary"
 	"fmt"
 	"strings"
 
@@ -10,22 +9,18 @@ import (
 
 // The types of metadata records, from Kafka's MetadataRecordType.
 const (
-	registerBroker     = 0
-	topicRecord        = 2
-	partitionRecord    = 3
-	configRecord       = 4
-	partitionChange    = 5
-	removeTopic        = 9
-	featureLevel       = 12
-	registrationChange = 17
-	noOp               = 20
+	topicRecord     = 2
+	partitionRecord = 3
+	configRecord    = 4
+	removeTopic     = 9
+	featureLevel    = 12
 )
 
 const (
 	firstTopicID  = "hF7bEvJ3TEm5wvFBX5mlPw"
 	kafka40       = int16(25) // metadata.version 4.0-IV3
 	topicResource = int8(2)
-	noTags        = byte(0)
+	noTags        = logtest.NoTags
 )
 
 // controller is the metadata log so far. It records what it is given, and decides nothing.
@@ -47,19 +42,19 @@ func (b *builder) controllerFact(word string, args []string) bool {
 	case "change":
 		b.change(args)
 	case "fence":
-		b.setBroker(b.number(args[0]), 0, 1)
+		b.setBroker(b.number(args[0]), logtest.TagFenced, 1)
 	case "unfence":
-		b.setBroker(b.number(args[0]), 0, -1)
+		b.setBroker(b.number(args[0]), logtest.TagFenced, -1)
 	case "stop":
-		b.setBroker(b.number(args[0]), 1, 1)
-		b.setBroker(b.number(args[0]), 0, 1)
+		b.setBroker(b.number(args[0]), logtest.TagControlledShutdown, 1)
+		b.setBroker(b.number(args[0]), logtest.TagFenced, 1)
 	case "start":
 		b.start(b.number(args[0]))
 	case "delete":
 		b.record(removeTopic, 0, b.topicID, noTags)
 	case "wait":
 		b.nowMs += 10 * minuteMs
-		b.record(noOp, 0, noTags)
+		b.write(logtest.NoOp())
 	default:
 		return false
 	}
@@ -83,41 +78,48 @@ func (b *builder) create(replicas []int32, settings []string) {
 			b.record(featureLevel, 0, text("eligible.leader.replicas.version"), int16(1), noTags)
 		}
 	}
-	b.record(partitionRecord, 0, int32(0), b.topicID, list(replicas), list(replicas), list(nil), list(nil), replicas[0], int32(0), int32(0), noTags)
+	all := logtest.CompactIDs(replicas)
+	none := logtest.CompactIDs(nil)
+	b.record(partitionRecord, 0, int32(0), b.topicID, all, all, none, none, replicas[0], int32(0), int32(0), noTags)
 }
 
 func (b *builder) start(id int32) {
 	epoch := int64(len(b.metadata))
 	b.brokerEpochs[id] = epoch
-	const emptyList, nullRack, fenced = byte(1), byte(0), true
-	b.record(registerBroker, 0, id, [2]int64{1, epoch}, epoch, emptyList, emptyList, nullRack, fenced, noTags)
-	b.setBroker(id, 0, -1)
+	b.write(logtest.RegisterBroker(id, epoch))
+	b.setBroker(id, logtest.TagFenced, -1)
 }
 
-// setBroker changes a registration. Tag 0 is "fenced" and tag 1 is "inControlledShutdown".
 func (b *builder) setBroker(id int32, tag byte, value int8) {
-	b.record(registrationChange, 1, id, b.brokerEpochs[id], byte(1), tag, byte(1), value)
+	b.write(logtest.ChangeBroker(id, b.brokerEpochs[id], tag, value))
+}
+
+var partitionTags = map[string]byte{
+	"isr": logtest.TagISR, "leader": logtest.TagLeader, "replicas": logtest.TagReplicas, "elr": logtest.TagELR, "last": logtest.TagLastKnownELR,
 }
 
 func (b *builder) change(options []string) {
-	var fields []byte
-	for tag, name := range []string{0: "isr=", 1: "leader=", 2: "replicas=", 6: "elr=", 7: "last="} {
-		for _, option := range options {
-			if value, ok := strings.CutPrefix(option, name); ok && name != "" {
-				payload := list(b.numbers(value))
-				if name == "leader=" {
-					payload = encode(b.number(value))
-				}
-				fields = encode(fields, byte(tag), byte(len(payload)), payload)
-			}
+	fields := map[byte][]byte{}
+	for _, option := range options {
+		name, value, _ := strings.Cut(option, "=")
+		tag, isKnown := partitionTags[name]
+		switch {
+		case !isKnown:
+			b.t.Fatalf("a partition has no field %q", name)
+		case tag == logtest.TagLeader:
+			fields[tag] = logtest.Join(b.number(value))
+		default:
+			fields[tag] = logtest.CompactIDs(b.numbers(value))
 		}
 	}
-	b.record(partitionChange, 2, int32(0), b.topicID, byte(len(options)), fields)
+	b.write(logtest.ChangePartition(b.topicID, 0, fields))
 }
 
 func (b *builder) record(kind, version byte, fields ...any) {
-	const frameVersion = 1
-	value := append([]byte{frameVersion, kind, version}, encode(fields...)...)
+	b.write(logtest.MetadataRecord(kind, version, fields...))
+}
+
+func (b *builder) write(value []byte) {
 	b.metadata = append(b.metadata, logtest.Batch{BaseOffset: int64(len(b.metadata)), Epoch: 1, Records: []logtest.Record{{Timestamp: b.nowMs, Value: value}}})
 }
 
@@ -140,17 +142,5 @@ func (c *controller) epochBegan(epoch int64) int64 {
 	return c.epochBegan(epoch-1) + minuteMs
 }
 
-// encode joins values of fixed size, big-endian.
-func encode(values ...any) (out []byte) {
-	for _, v := range values {
-		var err error
-		if out, err = binary.Append(out, binary.BigEndian, v); err != nil {
-			panic(err)
-		}
-	}
-	return out
-}
-
-// text and list are Kafka's compact encodings, for fewer than 127 elements.
-func text(s string) []byte    { return encode(byte(len(s)+1), []byte(s)) }
-func list(ids []int32) []byte { return encode(byte(len(ids)+1), ids) }
+// text is Kafka's compact encoding of fewer than 127 bytes.
+func text(s string) []byte { return logtest.Join(byte(len(s)+1), []byte(s)) }
