@@ -20,6 +20,7 @@ var product = rules{
 	Folders: []folder{
 		{".", []string{"cli"}},
 		{"internal/testing/scenario", with(judges, "incident", "internal/testing")},
+		{"internal/testing/fakecluster", with(judges, "incident", "internal/testing")},
 		{"internal/testing/plantest", with(answers, "internal/testing")},
 		{"internal/testing/rofstest", []string{"internal/files"}},
 		{"cmd/kafsck-restore", with(helpers, "batch", "export", "internal/admin/groupreset", "internal/files/outfile")},
@@ -88,7 +89,7 @@ var product = rules{
 
 	// TestSupport packages are imported by tests only. They may import
 	// "testing" and write: no product code reaches them.
-	TestSupport: []string{"internal/testing/logtest", "internal/testing/fixture", "internal/testing/busytest", "internal/testing/scenario", "internal/testing/plantest", "internal/testing/rofstest"},
+	TestSupport: []string{"internal/testing/logtest", "internal/testing/fixture", "internal/testing/busytest", "internal/testing/scenario", "internal/testing/plantest", "internal/testing/rofstest", "internal/testing/fakecluster"},
 
 	// Forbidden packages of the standard library, each with the remedy.
 	Forbidden: map[string]string{

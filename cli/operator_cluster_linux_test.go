@@ -1,0 +1,201 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"kafsck/internal/base/steps"
+	"kafsck/internal/files/incidentdir"
+	"kafsck/internal/formats/receipt"
+)
+
+// This file has what the operator does on the nodes and on the running cluster.
+
+func (o *operator) down() []int32 { return slices.DeleteFunc(o.cluster.Brokers(), o.cluster.Runs) }
+
+func (o *operator) start(s steps.Step) ending {
+	ids := s.Brokers
+	if len(ids) == 0 {
+		ids = o.down()
+	}
+	if !o.hasStarted {
+		starting := slices.Concat(ids, o.todo.Brokers(steps.Start))
+		o.cluster.Kill(starting...)
+		o.checkKept(starting)
+		o.checkPlanAgrees(starting)
+	}
+	if o.endsAtStart {
+		return reachedStart
+	}
+	if !o.cluster.CanStart() {
+		return o.leave(s)
+	}
+	o.note("start %v", ids)
+	o.change(func() { o.cluster.Start(ids...) })
+	return goesOn
+}
+
+// checkPlanAgrees checks that kafsck repair plan starts the brokers that the verdict starts.
+func (o *operator) checkPlanAgrees(starting []int32) {
+	if !o.followsVerdict {
+		return
+	}
+	_, planned := o.run(strings.Replace(o.resume, "kafsck ", "kafsck repair plan ", 1))
+	distinct := func(ids []int32) []int32 { return slices.Compact(slices.Sorted(slices.Values(ids))) }
+	if got := distinct(planned.Brokers(steps.Start)); !slices.Equal(got, distinct(starting)) {
+		o.Errorf("the verdict starts %v, and the plan %v", starting, got)
+	}
+}
+
+// startUnasked starts some of the brokers that are down, and reports whether it has. No step can save what that destroys.
+func (o *operator) startUnasked() bool {
+	down := o.down()
+	if !o.cluster.CanStart() || len(down) == 0 {
+		return false
+	}
+	o.random.Shuffle(len(down), func(i, j int) { down[i], down[j] = down[j], down[i] })
+	ids := down[:1+o.random.IntN(len(down))]
+	o.note("start %v unasked", ids)
+	o.change(func() { o.cluster.Start(ids...) })
+	o.forgiveDestroyed()
+	return true
+}
+
+func (o *operator) stop(ids []int32) {
+	if len(ids) == 0 {
+		ids = o.cluster.Brokers()
+	}
+	o.note("stop %v", ids)
+	if o.hasStarted {
+		o.change(func() { o.cluster.Stop(ids...) })
+	} else {
+		o.cluster.Kill(ids...)
+	}
+}
+
+// change starts or stops brokers. From then on, each node that runs holds its locks.
+func (o *operator) change(brokers func()) {
+	for _, lock := range o.locks {
+		// Closing is not enough, because a process that a parallel test is starting may share the file.
+		if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_UNLCK}); err != nil {
+			o.Fatal(err)
+		}
+	}
+	o.locks = nil
+	brokers()
+	down := o.down()
+	for name, dirs := range nodesOf(o.T, o.root) {
+		if !slices.Contains(down, int32(sure(strconv.Atoi(name)))) {
+			for _, dir := range dirs {
+				o.locks = append(o.locks, holdLock(o.T, dir))
+			}
+		}
+	}
+	o.hasStarted = true
+	o.hasOldBundles = o.usesBundles
+	clear(o.lists)
+}
+
+func (o *operator) firstInputs() string {
+	if !o.usesBundles {
+		return o.root
+	}
+	o.collectInto("bundles")
+	return "bundles"
+}
+
+// newCopies returns what stands for the placeholder of the newest copies.
+func (o *operator) newCopies() string {
+	if !o.usesBundles {
+		return o.root
+	}
+	return "new-bundles"
+}
+
+// gather gets new evidence. The brokers' own directories are always new.
+func (o *operator) gather() {
+	if !o.usesBundles {
+		return
+	}
+	o.hasOldBundles = false
+	if rounds := len(glob(o.T, o.work, "incident-1/evidence-*[0-9]")); rounds > 0 {
+		o.collectInto(fmt.Sprint("incident-1/evidence-", rounds+1))
+		return
+	}
+	o.collectInto(o.newCopies())
+	if !slices.ContainsFunc(o.todo, func(s steps.Step) bool { return strings.Contains(s.Command, "-COPIES") }) {
+		o.collectInto("bundles")
+	}
+}
+
+func (o *operator) collectInto(folder string) {
+	o.note("collect into %s", folder)
+	folder = filepath.Join(o.work, folder)
+	if err := cmp.Or(os.RemoveAll(folder), os.Mkdir(folder, 0o755)); err != nil {
+		o.Fatal(err)
+	}
+	sources := map[string][]string{}
+	for id, dirs := range nodesOf(o.T, o.root) {
+		sources["broker-"+id] = dirs
+	}
+	for _, dir := range glob(o.T, o.root, "zookeeper") {
+		sources["zookeeper"] = []string{dir}
+	}
+	for name, dirs := range sources {
+		runWith(o.T, []int{0, 2}, append([]string{"collect", "--out", filepath.Join(folder, name+".kafsck")}, dirs...)...)
+	}
+}
+
+// restoreNothing writes the receipts of a kafsck-restore that was told to leave out every record.
+func (o *operator) restoreNothing(s steps.Step) {
+	if !strings.Contains(s.Command, " --execute") {
+		return
+	}
+	path := filepath.Join(o.work, strings.Fields(s.Command)[1])
+	files := []string{path}
+	if incidentdir.Is(path) {
+		files = slices.Concat(incidentdir.Exports(path), incidentdir.Plans(path))
+	}
+	for _, file := range files {
+		r := receipt.Receipt{Header: receipt.Header{WrittenMs: time.Now().UnixMilli(), OpenGroups: new(0)}}
+		for line := range strings.Lines(contentOf(file)) {
+			if strings.HasPrefix(line, `{"type":"`+receipt.ExportedPartitionType+`"`) {
+				o.decline(&r, line)
+			}
+		}
+		var text bytes.Buffer
+		if err := r.Write(&text); err != nil {
+			o.Fatal(err)
+		}
+		write(o.T, file+".receipt", text.String())
+	}
+	o.note("restore %s", path)
+}
+
+func (o *operator) decline(r *receipt.Receipt, line string) {
+	var x receipt.ExportedPartition
+	if err := json.Unmarshal([]byte(line), &x); err != nil {
+		o.Fatal(err)
+	}
+	dash := strings.LastIndexByte(x.Partition, '-')
+	p := receipt.Partition{
+		Topic: x.Partition[:dash], Number: int32(sure(strconv.Atoi(x.Partition[dash+1:]))), TopicID: *cmp.Or(x.TopicID, new("")),
+		LeaderEpoch: x.LeaderEpoch, Crashes: x.Crashes,
+	}
+	for _, loss := range x.Ranges {
+		declined := map[receipt.Outcome]int64{receipt.Declined: *cmp.Or(loss.Records, new(int64))}
+		p.Ranges = append(p.Ranges, receipt.Range{Loss: loss, Complete: true, Outcomes: declined})
+	}
+	r.ClusterID = *cmp.Or(x.ClusterID, new(""))
+	r.Partitions = append(r.Partitions, p)
+}

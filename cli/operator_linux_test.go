@@ -1,0 +1,295 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/testing/fakecluster"
+)
+
+// ending is how a run of the operator has ended.
+type ending string
+
+const (
+	goesOn       ending = ""
+	closed       ending = "closed"
+	noStepLeft   ending = "no step left"
+	needsPerson  ending = "needs a person"
+	reachedStart ending = "reached a start"
+	endless      ending = "endless"
+)
+
+// operator does exactly what the steps say. root has the brokers' own directories, and work is the desk.
+type operator struct {
+	*testing.T
+	random     *rand.Rand
+	root, work string
+	// flags are those of the first command.
+	flags                    string
+	usesBundles, endsAtStart bool
+	// recorded are the replicas before they were damaged, and first are those of the first evidence.
+	recorded, first []rawReplica
+
+	cluster *fakecluster.Cluster
+	locks   []*os.File
+	// hasStarted is set after the first start. Until then, only kafsck and the operator's answers say who runs.
+	hasStarted bool
+	// unaskedAt is the number of the step before which a service manager starts some nodes, or 0.
+	unaskedAt int
+	// hasOldBundles is set if brokers have started or stopped since the newest bundles.
+	hasOldBundles bool
+
+	todo              steps.List
+	resume, lastError string
+	isClosed          bool
+	// followsVerdict is set if the steps come from a verdict, and none of them has changed a file yet.
+	followsVerdict bool
+	// lists counts how often a command has printed the same steps since the last start.
+	lists   map[string]int
+	history []string
+}
+
+func (o *operator) note(format string, args ...any) {
+	o.history = append(o.history, fmt.Sprintf(format, args...))
+}
+
+// takeAll takes the steps that a command leads to. Sometimes the operator loses the terminal, and resumes.
+func (o *operator) takeAll(command string) ending {
+	const maxSteps = 100
+	end := o.continueWith(command)
+	for n := 1; end == goesOn; n++ {
+		isNoticed := n == o.unaskedAt && o.startUnasked() && o.random.IntN(2) == 0
+		hasFolder := strings.HasSuffix(o.resume, " incident-1")
+		switch {
+		case o.isClosed:
+			return closed
+		case n > maxSteps:
+			o.Error("the steps do not end")
+			return endless
+		case len(o.todo) == 0 && hasFolder:
+			o.Error("no step is left, but the incident is not closed")
+			return noStepLeft
+		case len(o.todo) == 0:
+			return noStepLeft
+		case hasFolder && isNoticed:
+			o.gather()
+			end = o.continueWith(o.resume)
+		case hasFolder && o.random.IntN(12) == 0:
+			clear(o.lists)
+			end = o.continueWith(o.resume)
+		default:
+			s := o.todo[0]
+			o.todo = o.todo[1:]
+			end = o.take(s)
+		}
+	}
+	return end
+}
+
+func (o *operator) take(s steps.Step) ending {
+	switch s.Kind {
+	case steps.KeepStopped:
+		if !o.hasStarted && !s.IfDown {
+			o.cluster.Kill(s.Brokers...)
+		}
+	case steps.Start:
+		return o.start(s)
+	case steps.Stop:
+		o.stop(s.Brokers)
+	case steps.Format:
+		o.cluster.Format(s.Brokers[0])
+	case steps.Restore:
+		o.restoreNothing(s)
+	case steps.Setting, steps.UndoSetting, steps.Clients, steps.ResetGroups, steps.Abort: // no file of the fake cluster shows these
+	case steps.Elect:
+		if s.Continues {
+			return o.continueWith(s.Command)
+		}
+		o.cluster.ElectUncleanly()
+	case steps.Copy:
+		if s.Command != "" { // it rescues a disk, or copies deleted topics
+			return o.leave(s)
+		}
+		o.gather()
+	default:
+		return o.runStep(s)
+	}
+	return goesOn
+}
+
+func (o *operator) leave(s steps.Step) ending {
+	o.note("left to a person: %s: %s", s.Kind, s.Text)
+	return needsPerson
+}
+
+// runStep takes a step that is one of kafsck's commands, or a choice between some.
+func (o *operator) runStep(s steps.Step) ending {
+	if chosen := o.choose(s); chosen != "" {
+		return o.continueWith(chosen)
+	}
+	isOwn := strings.HasPrefix(s.Command, "kafsck ")
+	command := strings.ReplaceAll(s.Command, "NEW-COPIES", o.newCopies())
+	switch {
+	case s.Kind == steps.Inspect && !s.Continues:
+	case !isOwn || placeholder.MatchString(command):
+		return o.leave(s)
+	case s.Continues:
+		return o.continueWith(s.Command)
+	case s.File != "":
+		return o.applyPatch(s)
+	default:
+		o.run(s.Command)
+	}
+	return goesOn
+}
+
+// choose returns the alternative that fits the cluster, or "". The operator gives up what no step can bring back.
+func (o *operator) choose(s steps.Step) string {
+	offer := func(flag string) string {
+		at := slices.IndexFunc(s.Instead, func(a steps.Alternative) bool { return slices.Contains(strings.Fields(a.Command), flag) })
+		if at < 0 {
+			return ""
+		}
+		return s.Instead[at].Command
+	}
+	down := slices.DeleteFunc(slices.Clone(s.Brokers), o.cluster.Runs)
+	givesUp := s.Kind == steps.Manual || strings.Contains(s.Command, " --deleted ")
+	switch {
+	case givesUp:
+		return offer("--accept-loss")
+	case s.Kind == steps.Keep && s.Command == "":
+		return offer("--keep-limit")
+	case s.Kind != steps.AddInput:
+		return ""
+	case !o.hasStarted && offer("--running") != "" && o.random.IntN(2) == 0:
+		return offer("--running")
+	case !o.hasStarted:
+		return offer("--stopped")
+	case len(down) == 0:
+		return offer("--running")
+	}
+	return strings.Replace(offer("--down"), "--down ID", "--down "+strings.ReplaceAll(strings.Trim(fmt.Sprint(down), "[]"), " ", ","), 1)
+}
+
+// applyPatch also deals with a refusal, which a broker that has started causes.
+func (o *operator) applyPatch(s steps.Step) ending {
+	command := strings.Replace(s.Command, " "+filepath.Base(s.File), " "+s.File, 1)
+	code, list := o.run(command)
+	switch {
+	case code != exit.Refused:
+	case list.Has(steps.Stop):
+		o.todo = slices.Concat(list[:1], steps.List{s}, o.todo)
+	default: // the error asks for a new plan
+		o.gather()
+		return o.continueWith(o.resume)
+	}
+	return goesOn
+}
+
+// continueWith replaces the remaining steps with those that a command prints.
+func (o *operator) continueWith(command string) ending {
+	const maxRepeats = 3
+	if !o.hasStarted && slices.Contains(strings.Fields(command), "--stopped") {
+		o.cluster.Kill(o.cluster.Brokers()...)
+	}
+	code, list := o.run(command)
+	o.todo = list
+	if code != 0 && len(list) == 0 && o.lastError != "" {
+		return o.leave(steps.Step{Text: o.lastError})
+	}
+	key := outline(list)
+	o.lists[key]++
+	if o.lists[key] > 1 && list.Next() >= 0 && list[list.Next()].Kind == steps.Copy {
+		o.usesBundles = true // the brokers' own directories are not enough
+	}
+	switch {
+	case o.lists[key] <= maxRepeats:
+		return goesOn
+	case list.Has(steps.Abort): // only a coordinator or Kafka's tools end a transaction
+		return o.leave(steps.Step{Kind: steps.Abort})
+	}
+	o.Errorf("these steps keep coming back: %s", key)
+	return endless
+}
+
+func outline(list steps.List) string {
+	var parts []string
+	for _, s := range list {
+		parts = append(parts, fmt.Sprint(s.Kind, s.Brokers))
+	}
+	return strings.ReplaceAll(strings.Join(parts, " "), "[]", "")
+}
+
+var patchesFlag = regexp.MustCompile(`--patches \S+`)
+
+// run runs a command at the desk, and checks the steps that it prints.
+func (o *operator) run(command string) (code int, list steps.List) {
+	command = strings.NewReplacer("NEW-COPIES", o.newCopies(), "NEWER-COPIES", o.newCopies()).Replace(command)
+	if !o.usesBundles {
+		command = patchesFlag.ReplaceAllString(command, "--in-place")
+	}
+	if !strings.Contains(command, " > ") {
+		command += " --json"
+	}
+	code, out, errs := shellIn(o.T, o.work, command)
+	o.lastError = errs
+	o.followsVerdict = false
+	for line := range strings.Lines(out) {
+		var row struct {
+			steps.Step
+			Type, Resume string
+			Closed       bool
+		}
+		if json.Unmarshal([]byte(line), &row) != nil { // other lines use these names for other types
+			continue
+		}
+		switch row.Type {
+		case "step":
+			list = append(list, row.Step)
+		case "verdict":
+			o.resume = row.Resume
+			o.followsVerdict = true
+		case "closing":
+			o.isClosed = row.Closed
+		}
+	}
+	o.note("%s: %d %s %s", command, code, outline(list), errs)
+	if code > exit.Refused {
+		o.Errorf("%s: exit code %d", command, code)
+	}
+	o.checkList(list)
+	return code, list
+}
+
+// checkList checks the laws that hold for every list of steps.
+func (o *operator) checkList(list steps.List) {
+	if o.hasStarted && !o.hasOldBundles && !list.Has(steps.Stop) {
+		held := slices.DeleteFunc(slices.Clone(list), func(s steps.Step) bool { return s.IfDown })
+		if slices.ContainsFunc(slices.Concat(held.Brokers(steps.KeepStopped), held.Brokers(steps.Start)), o.cluster.Runs) {
+			o.Errorf("a running broker is to stay stopped, or to start: %s", outline(list))
+		}
+	}
+	start := slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == steps.Start })
+	if start < 0 {
+		return
+	}
+	exportsWithoutFolder := func(s steps.Step) bool {
+		return strings.Contains(s.Command, "export --lost") && !strings.HasSuffix(s.Command, " incident-1")
+	}
+	if list[start:].Has(steps.Keep) || slices.ContainsFunc(list[start:], exportsWithoutFolder) {
+		o.Errorf("a start precedes a save: %s", outline(list))
+	}
+	exported := len(glob(o.T, o.work, "incident-1/lost*.jsonl")) > len(glob(o.T, o.work, "incident-1/lost*.receipt"))
+	if exported && list[len(list)-1].Kind == steps.Close && !list.Has(steps.Restore) {
+		o.Errorf("the export is not restored: %s", outline(list))
+	}
+}
