@@ -151,8 +151,9 @@ func TestAllBrokersStartAfterAnAdoption(t *testing.T) {
 	t.Parallel()
 	dir := drillWithout(t, "adopted-on-some-brokers")
 	shellIn(t, dir, "kafsck repair plan --adopt state --with before --stopped --out plan.json stopped")
-	_, out, _ := shellIn(t, dir, "kafsck repair apply plan.json --patches patches --json")
-	if list := printedSteps(t, out); !slices.ContainsFunc(list, func(s printedStep) bool { return s.Kind == "start" && len(s.Brokers) == 0 }) {
+	list := printedSteps(t, checkAfterRepair(t, dir, ""))
+	startsAll := func(s printedStep) bool { return s.Kind == "start" && slices.Equal(s.Brokers, []int{2, 3, 4, 5}) }
+	if !slices.ContainsFunc(list, startsAll) {
 		t.Errorf("no step starts all brokers: %v", list)
 	}
 }

@@ -23,8 +23,8 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		remove, flags   []string
 		want            []string
 	}{
-		{rule: "a deleted topic is saved before a start removes it", recording: "deleted-and-damaged",
-			want: []string{"setting", "keep", "plan", "repair", "save", "start", "undo-setting", "copy", "close"}},
+		{rule: "a deleted topic is kept before a repair and a start", recording: "deleted-and-damaged",
+			want: []string{"setting", "keep", "plan", "repair", "inspect"}},
 		{rule: "bundles are renewed after space was freed", recording: "full-disk", flags: []string{"--topic", "*"},
 			want: []string{"inspect", "copy", "inspect"}},
 		{rule: "copies are renewed after a broker was stopped", recording: "restarted",
@@ -36,7 +36,7 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		{rule: "topics that were not copied are asked for before a loss is recorded", recording: "healed-some-topics",
 			want: []string{"add-input"}},
 		{rule: "a missing broker that is down is asked for before any start", recording: "dead-follower",
-			want: []string{"add-input", "keep", "plan", "repair"}},
+			want: []string{"add-input", "keep", "plan", "repair", "inspect"}},
 		{rule: "a broker on which space was freed is started, after a missing one is asked for", recording: "freed-and-dead", flags: []string{"--freed", "4"},
 			want: []string{"add-input"}},
 		{rule: "a deleted topic is collected if a broker has missed the deletion", recording: "freed-and-dead", flags: []string{"--freed", "4", "--dead", "6"},
@@ -94,11 +94,22 @@ func TestRecordedDrillsReachTheStart(t *testing.T) {
 	}
 }
 
+// checkAfterRepair applies plan.json in place, and returns the output of the check that follows.
+func checkAfterRepair(t *testing.T, dir, flags string) string {
+	_, out, errs := shellIn(t, dir, "kafsck repair apply plan.json --in-place --json "+flags)
+	list := printedSteps(t, out)
+	if len(list) != 1 || !list[0].Continues {
+		t.Fatalf("the steps after the repair are %v: %s", list, errs)
+	}
+	_, out, _ = shellIn(t, dir, list[0].Command+" --json")
+	return out
+}
+
 // followToStart runs each command that prints the remaining steps, with repairs in place. It returns the kinds of the
 // steps that then remain.
 func followToStart(t *testing.T, dir, first string) (kinds []string) {
 	command := "kafsck " + first + " " + filepath.Base(dir)
-	for range 12 {
+	for range 24 { // each repair is followed by a verdict, which may ask for another
 		command = regexp.MustCompile(`--patches \S+`).ReplaceAllString(strings.ReplaceAll(command, "NEW-COPIES", filepath.Base(dir)), "--in-place")
 		_, out, _ := shellIn(t, filepath.Dir(dir), command+" --json")
 		steps := printedSteps(t, out)
@@ -159,6 +170,9 @@ func TestResetsOnRecordedDrills(t *testing.T) {
 	} {
 		dir := drillWithout(t, c.recording)
 		_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck "+c.command+" --json "+c.recording)
+		if strings.HasPrefix(c.command, "repair plan") {
+			out = checkAfterRepair(t, filepath.Dir(dir), "")
+		}
 		if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
 			return strings.Contains(s.Command, "--group legacy") && strings.Contains(s.Command, c.want)
 		}) {
@@ -302,7 +316,7 @@ func TestBrokerThatWentDownUnnoticedIsRepairedBeforeTheStart(t *testing.T) {
 	if s := printedSteps(t, out)[1]; !strings.Contains(fmt.Sprint(s.Instead), "--down ") {
 		t.Errorf("the second step does not offer --down: %v", s)
 	}
-	if kinds := stepKinds(t, "--down", "5", dir); !slices.Equal(kinds[:7], []string{"keep", "plan", "repair", "start", "copy", "inspect", "save"}) {
+	if kinds := stepKinds(t, "--down", "5", dir); !slices.Equal(kinds, []string{"keep", "plan", "repair", "inspect"}) {
 		t.Errorf("with --down 5, the steps are %v", kinds)
 	}
 	if code, _, stderr := kafsck("--down", "7", dir); code != 64 || !strings.Contains(stderr, "no directory of broker 7") {
@@ -377,7 +391,8 @@ func TestKnownUndeterminedLeaderClosesTheIncident(t *testing.T) {
 func TestUnassignedReplicaIsNotElected(t *testing.T) {
 	t.Parallel()
 	dir := drillWithout(t, "best-replica-unassigned")
-	_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck predict leader --json --dead 1 --out elections "+filepath.Base(dir))
+	shellIn(t, filepath.Dir(dir), "kafsck --keep incident-1 --dead 1 "+filepath.Base(dir)+"; kafsck repair plan --out incident-1/plan.json incident-1")
+	_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck predict leader --json --out elections incident-1")
 	if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool { return s.Kind == "start" }) {
 		t.Fatalf("no step starts a broker: %v", printedSteps(t, out))
 	}

@@ -140,7 +140,7 @@ func TestServingBrokerIsNotStoppedForNothing(t *testing.T) {
 	d := deskWith(t, "zookeeper-busy/incident")
 	d.expect("kafsck export --lost --json --out lost.jsonl in", 0, "--saved lost.jsonl")
 	for _, flags := range []string{"", "--down 1", "--stopped"} {
-		d.expect("kafsck --json --saved lost.jsonl "+flags+" in", exit.Findings|exit.Incomplete, `!"kind":"stop"`, "kafsck-restore lost.jsonl")
+		d.expect("kafsck --json --saved lost.jsonl "+flags+" in", exit.Findings|exit.Incomplete, `!"kind":"stop"`, "repair plan --out plan.json --saved lost.jsonl")
 	}
 }
 
@@ -272,7 +272,8 @@ func TestABrokerThatIsDownIsStartedBeforeADeletedTopicComesBack(t *testing.T) {
 func TestADeadBrokerStartsOnlyAfterTheElections(t *testing.T) {
 	t.Parallel()
 	d := deskWith(t, "folder-drills/dead-in-sync")
-	_, out, _ := shellIn(t, d.dir, "kafsck predict leader --json --dead 6 --out elections in")
+	shellIn(t, d.dir, "kafsck --keep incident-1 --dead 6 in; kafsck repair plan --out incident-1/plan.json incident-1")
+	_, out, _ := shellIn(t, d.dir, "kafsck predict leader --json --out elections incident-1")
 	list := printedSteps(t, out)
 	format := slices.IndexFunc(list, func(s printedStep) bool { return s.Kind == "format" })
 	startsDead := func(s printedStep) bool { return s.Kind == "start" && slices.Contains(s.Brokers, 6) }

@@ -45,14 +45,18 @@ func (o *operator) start(s steps.Step) ending {
 	return goesOn
 }
 
-// checkPlanAgrees checks that kafsck repair plan starts the brokers that the verdict starts.
+// checkPlanAgrees checks that kafsck repair plan starts, or holds back for a repair, the brokers that the verdict starts.
 func (o *operator) checkPlanAgrees(starting []int32) {
 	if !o.followsVerdict {
 		return
 	}
 	_, planned := o.run(strings.Replace(o.resume, "kafsck ", "kafsck repair plan ", 1))
 	distinct := func(ids []int32) []int32 { return slices.Compact(slices.Sorted(slices.Values(ids))) }
-	if got := distinct(planned.Brokers(steps.Start)); !slices.Equal(got, distinct(starting)) {
+	got := planned.Brokers(steps.Start)
+	if planned.Has(steps.Repair) { // a plan also has the actions that the verdict does not call for
+		got = planned.Brokers(steps.KeepStopped)
+	}
+	if !slices.Equal(got, distinct(starting)) {
 		o.Errorf("the verdict starts %v, and the plan %v", starting, got)
 	}
 }

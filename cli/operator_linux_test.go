@@ -282,6 +282,9 @@ func (o *operator) checkList(list steps.List) {
 	if start < 0 {
 		return
 	}
+	if list[:start].Has(steps.Repair) {
+		o.Errorf("a start follows a repair that is still to be applied: %s", outline(list))
+	}
 	exportsWithoutFolder := func(s steps.Step) bool {
 		return strings.Contains(s.Command, "export --lost") && !strings.HasSuffix(s.Command, " incident-1")
 	}

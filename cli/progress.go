@@ -52,7 +52,7 @@ func acceptedTopics(cmd *cobra.Command) func(topic string) bool {
 }
 
 // notePlan stores in a new plan how the incident goes on after it. out is the plan's file.
-func (s *session) notePlan(plan *repair.Plan, out string) {
+func (s *session) notePlan(cmd *cobra.Command, plan *repair.Plan, out string) {
 	p := s.paths.Progress
 	p.Applied = append(slices.Clip(p.Applied), runbook.Planned{File: out})
 	if s.run != nil && plan.Saved == "" && report.HasRecordsToSave(s.paths, &s.scope) {
@@ -60,6 +60,11 @@ func (s *session) notePlan(plan *repair.Plan, out string) {
 	}
 	plan.Files = runbook.PlanFiles(p.Applied)
 	plan.Continuation = p.Continuation()
+	if s.run == nil {
+		c := plan.Continuation
+		lasting := flagStatements(cmd).Where(func(x statement.Statement) bool { return x.Flag.Row().Lifetime != statement.ThisCommand })
+		c.Flags = append(c.Flags, carried(lasting, cmd.Root(), c.Flags).Words()...)
+	}
 	plan.Continuation.CommandConfig = s.paths.CommandConfig
 	plan.Continuation.ModifiedUs = map[string]int64{}
 	for _, b := range s.c.Brokers {

@@ -161,6 +161,8 @@ func brokenLaw(s *runbook.State, list steps.List) string {
 	switch {
 	case slices.ContainsFunc(list[:format].Brokers(steps.Start), func(id int32) bool { return slices.Contains(s.Dead, id) }):
 		return "a dead broker starts before it gets its new disk"
+	case before.Has(steps.Plan, steps.Repair):
+		return "a start follows a repair that is still to be applied"
 	case start >= 0 && !allKept && !before.Has(steps.Keep):
 		return "a start precedes the keeping of records that some replica lacks"
 	case start >= 0 && !allExported && !slices.ContainsFunc(list, isExport):

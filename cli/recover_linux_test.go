@@ -39,7 +39,7 @@ func TestRecoverAfterAPowerCut(t *testing.T) {
 		t.Errorf("the exit code is %d, and %d acknowledged records are missing, want the 368 that no disk has", code, got)
 	}
 	for _, host := range []string{"kafka-1", "kafka-2", "kafka-3"} {
-		if got := f.requests(host); len(got) > 3 {
+		if got := f.requests(host); len(got) > 4 { // evidence, records, the patch, and evidence of the result
 			t.Errorf("%s got the requests %v", host, got)
 		}
 	}
@@ -189,13 +189,17 @@ func TestRecoverTakesTurnsWithAnOperator(t *testing.T) {
 	f.kafsck("repair", "apply", "incident-1/plan.json", "--patches", "incident-1/patches")
 	f.kafsck(append([]string{"repair", "apply", "incident-1/patches/broker-2.patch"}, dirs["2"]...)...)
 	f.requires(f.recover(exit.Findings), "--yes", noStart)
+	patch := f.path("incident-1/patches/broker-3.patch")
+	intact := contentOf(patch)
+	write(t, patch, "PK")
+	f.requires(f.recover(exit.Incomplete, "--yes"), "broker-3.patch", noStart)
+	write(t, patch, intact)
 	f.requires(f.recover(exit.Findings, "--yes"), "verified kafka-1 and kafka-3", startAll)
-	f.requires(f.recover(exit.Findings), "repair is in place", startAll)
+	f.requires(f.recover(exit.Findings), "!REPAIR", startAll)
 
 	f.kafsck("repair", "undo", dirs["3"][0])
-	f.requires(f.recover(exit.Findings), "REPAIR", noStart)
-	write(t, f.path("incident-1/patches/broker-3.patch"), "PK")
-	f.requires(f.recover(exit.Incomplete, "--yes"), "broker-3.patch", noStart)
+	f.requires(f.recover(exit.Findings), "--yes", noStart)
+	f.requires(f.recover(exit.Findings, "--yes"), "verified kafka-3", startAll)
 }
 
 func TestRecoverNoticesAnEarlyStart(t *testing.T) {
@@ -332,7 +336,7 @@ func TestRecoverKeepsNamesAsText(t *testing.T) {
 	plan := f.path("incident-1/plan.json")
 	write(t, plan, strings.ReplaceAll(contentOf(plan), "kafsck-restore", "touch marker;"))
 	f.requires(f.recover(exit.Findings, "--via", "ssh -- {}", "--yes"), startAll)
-	if f.has("marker") || f.has("home/*/marker") || len(f.requests(name)) != 3 {
+	if f.has("marker") || f.has("home/*/marker") || len(f.requests(name)) != 4 {
 		t.Error("a name was run, or did not arrive as it is")
 	}
 }

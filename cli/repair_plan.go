@@ -21,6 +21,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/steps"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/report"
@@ -174,11 +175,13 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		return err
 	}
 	plan.Paths, plan.Manifest, plan.Saved = args, s.scope.Manifest, s.paths.Saved
-	s.notePlan(plan, o.out)
+	s.notePlan(cmd, plan, o.out)
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
 	}
-	plan.Steps = runbook.AfterRepair(t.Steps())
+	if t.Steps().Has(steps.Repair) && len(plan.Actions) > 0 && plan.Inseparable() == nil {
+		plan.Steps = runbook.CheckAfter(plan)
+	}
 	if err := file.Write(plan); err != nil {
 		return err
 	}

@@ -159,7 +159,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		return err
 	}
 	plan.Paths, plan.Manifest = slices.Concat(args, r.with), s.scope.Manifest
-	s.notePlan(plan, o.out)
+	s.notePlan(cmd, plan, o.out)
 	if err := repairrun.CheckFits(plan); err != nil {
 		return err
 	}

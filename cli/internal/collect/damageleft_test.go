@@ -3,10 +3,12 @@ package collect_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"kafsck/internal/testing/fixture"
+	"kafsck/repair"
 )
 
 // No replica is intact, and bundles are not enough to remove the damage from this transactional log.
@@ -20,12 +22,47 @@ func TestNoStartOnDamageThatBundlesLeaveInEveryReplica(t *testing.T) {
 		write(t, name, data)
 		must(0, os.Chtimes(name, modified, modified))
 	}
-	bundles := collectAll(t, stage)
-	visit(t, stage, bundles, ".tails")
-	for inputs, starts := range map[string]bool{bundles: false, stage: true} {
-		plan := kafsck(t, "repair", "plan", "--json", "--stopped", "--out", filepath.Join(t.TempDir(), "plan.json"), inputs)
-		if strings.Contains(plan.out, `"kind":"start"`) != starts || strings.Contains(plan.out, `"kind":"manual"`) == starts {
-			t.Errorf("a start is expected: %v; the steps are %v", starts, plan.lines("step"))
+	for _, fromBundles := range []bool{true, false} {
+		last := repairFully(t, stage, fromBundles)
+		if hasStep(last, "start") == fromBundles || hasStep(last, "manual") != fromBundles {
+			t.Errorf("from bundles: %v; the steps are %v", fromBundles, last.lines("step"))
 		}
 	}
+}
+
+func hasStep(r result, kind string) bool {
+	return regexp.MustCompile(`"type":"step","number":\d+,"kind":"` + kind + `"`).MatchString(r.out)
+}
+
+// repairFully applies plans with all their actions, and returns the first plan that has none.
+func repairFully(t *testing.T, stage string, fromBundles bool) result {
+	args := []string{"repair", "plan", "--json", "--stopped"}
+	for range 3 {
+		inputs := stage
+		if fromBundles {
+			inputs = collectAll(t, stage)
+			visit(t, stage, inputs, ".tails")
+		}
+		file := filepath.Join(t.TempDir(), "plan.json")
+		planned := kafsck(t, append(args, "--out", file, inputs)...)
+		if strings.Contains(planned.out, `"kind":"take-from-sibling"`) { // these concern the keys of a compacted topic
+			file += ".2"
+			planned = kafsck(t, append(args, "--skip", "take-from-sibling", "--out", file, inputs)...)
+		}
+		if !hasStep(planned, "repair") {
+			return planned
+		}
+		patches := filepath.Join(t.TempDir(), "patches")
+		apply := []string{"repair", "apply", file, "--patches", patches}
+		for _, a := range must(repair.Decode(must(os.ReadFile(file)))).Actions {
+			apply = append(apply, "--confirm", a.ID)
+		}
+		kafsck(t, apply...)
+		for _, patch := range must(filepath.Glob(patches + "/*.patch")) {
+			kafsck(t, "repair", "apply", patch, filepath.Join(stage, strings.TrimSuffix(filepath.Base(patch), ".patch"))).want(t, 0)
+		}
+		args = append(args, "--applied", file)
+	}
+	t.Fatal("the plans do not end")
+	return result{}
 }

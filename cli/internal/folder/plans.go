@@ -83,7 +83,6 @@ func hasWork(p *repair.Plan) bool {
 func (p *Progress) isPending(x *runbook.Planned) bool {
 	c := cmp.Or(x.Plan.Continuation, new(repair.Continuation))
 	x.Needless = c.Needless
-	x.Diverged = c.Diverged
 	if hasWork(x.Plan) {
 		return repairrun.IsUnapplied(x.Plan, p.inc.Case)
 	}

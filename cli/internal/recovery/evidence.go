@@ -130,10 +130,12 @@ func (s *survey) differs(now *survey, ids []int32) bool {
 	return now.sources > s.sources || s.isQuick && !now.isQuick
 }
 
-// hasLostNode reports whether a node that was running, or that has started since, is down in newer inputs.
-func (s *survey) hasLostNode(now *survey) bool {
+// outdatesStart reports whether a node is down in newer inputs, and has run or been changed since these.
+func (s *survey) outdatesStart(now *survey) bool {
 	for id, state := range now.nodes {
-		if !state.running && (state.restarted || s.nodes[id].running) {
+		old, wasSeen := s.nodes[id]
+		hasChanged := state.restarted || (wasSeen && state != old)
+		if !state.running && hasChanged {
 			return true
 		}
 	}

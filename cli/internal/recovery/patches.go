@@ -53,7 +53,7 @@ func (r *recovery) writePatches(ctx context.Context, t *task.WritePatches, group
 	if _, err := r.call(ctx, args...); err != nil {
 		return err
 	}
-	return r.judge(ctx) // the steps that a plan stores are only text
+	return r.judge(ctx) // the steps that a plan stores have no tasks
 }
 
 // showChanges prints the screen on which a repair is confirmed.
@@ -154,7 +154,6 @@ func (r *recovery) applyPatches(ctx context.Context, t *task.ApplyPatches, group
 			return err
 		}
 	}
-	r.seenDown = true
 	return r.failure(visits, "did not confirm the patch")
 }
 

@@ -78,7 +78,7 @@ func (r *recovery) awaitStart(ctx context.Context, goal task.AwaitStart, group s
 	return nil
 }
 
-// errReplaced means that a node has gone down again, so that the steps have to come from newer evidence.
+// errReplaced means that a node has gone down again or has been changed, so that the steps have to come from newer evidence.
 var errReplaced = errors.New("newer evidence has replaced the steps")
 
 func ignoreReplaced(err error) error {
@@ -109,8 +109,8 @@ func (s *start) isController(id int32) bool {
 	return seen && !state.isBroker
 }
 
-// checkFirst is check before the step is shown. A start is advised only if no node has gone down since the evidence,
-// which the cluster cannot show.
+// checkFirst is check before the step is shown. A start is advised only if no node has gone down or been changed
+// since the evidence, which the cluster cannot show.
 func (r *recovery) checkFirst(ctx context.Context, s *start) (lack, error) {
 	missing, err := r.check(ctx, s)
 	isDue := missing.text != "" && !missing.isCatchingUp
@@ -176,7 +176,7 @@ func (r *recovery) check(ctx context.Context, s *start) (lack, error) {
 }
 
 func (r *recovery) checkNodes(ctx context.Context, s *start) (lack, error) {
-	now, replaced, err := r.look(ctx, s.evidence, s.hasLostNode)
+	now, replaced, err := r.look(ctx, s.evidence, s.outdatesStart)
 	switch {
 	case err != nil:
 		return lack{}, err

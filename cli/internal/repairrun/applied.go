@@ -70,7 +70,6 @@ func ModifiedUs(b *logdir.Broker) (newest int64) {
 
 // FindPatches adds to a plan the patches that were written from it, if they are among the files.
 func FindPatches(p *runbook.Planned, files []string) {
-	actions := 0
 	for _, name := range files {
 		patch, _ := apply.OpenPatch(name) // a damaged one is written again
 		if patch == nil {
@@ -80,8 +79,6 @@ func FindPatches(p *runbook.Planned, files []string) {
 		if dir := filepath.Dir(name); patch.Plan.ID == p.Plan.ID && (p.PatchDir == "" || p.PatchDir == dir) {
 			p.PatchDir = dir
 			p.Patches = append(p.Patches, *patch.Plan.Patch)
-			actions += len(patch.Plan.Actions)
 		}
 	}
-	p.Skips = len(p.Patches) > 0 && actions < len(p.Plan.Actions)
 }

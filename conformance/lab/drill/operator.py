@@ -188,7 +188,7 @@ class Operator:
 
     def stuck(self, step: Step) -> Exception:
         """A list that stops short of the recovery is a refusal. In any other list, every step must be possible."""
-        goes_on = any(later.kind in ("start", "restore", "restart-clients", "close") for later in self.todo)
+        goes_on = any(later.kind in ("repair", "start", "restore", "restart-clients", "close") for later in self.todo)
         return (Wrong if goes_on else Refusal)(f"the step {step.kind} cannot be carried out: {step.text}")
 
     def prepare(self, step: Step) -> None:

@@ -115,7 +115,7 @@ class Judge:
             yield Result(len(answers.interruptions) >= MIN_INTERRUPTIONS, f"interrupted at {answers.interruptions}")
         else:
             yield Result(len(answers.actions) <= 6, f"{len(answers.actions)} actions: {', '.join(answers.actions)}")
-            yield Result(0 < answers.requests <= 3, f"at most {answers.requests} requests to a node before the start")
+            yield Result(0 < answers.requests <= 4, f"at most {answers.requests} requests to a node before the start")
             visits = [name for name in answers.files if ".tails" in name]
             yield Result(len(visits) <= 3, f"{len(visits)} requests to the 3 brokers for records or details")
         yield none("files list known losses", (name for name in answers.files if name.startswith("known")))

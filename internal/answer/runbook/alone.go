@@ -75,7 +75,7 @@ func (r *runbook) repairByOneCommand(more ...incident.BrokerRef) {
 	if !r.Metadata.LoneCopy {
 		s.Instead = []steps.Alternative{{Text: "Or, if these are copies, plan a patch for the original:", Command: plan}}
 	}
-	r.add(steps.Repair, "apply the plan", brokers, "Let that command apply the plan.")
+	r.add(steps.Repair, "apply the plan", brokers, "Let that command apply the plan. It checks the result, and prints the remaining steps.")
 }
 
 // repairAlone ends the list with the repair and the start of such a broker, if it needs them.
@@ -177,7 +177,7 @@ func (r *runbook) nodes(list []incident.BrokerRef) string {
 
 // repairJournal returns all steps for Graylog's journal, which has no broker and no cluster.
 func (r *runbook) repairJournal() steps.List {
-	if !r.needsPlan() && r.restart.UnrepairedCount == 0 {
+	if !r.needsPlan() && r.restart.UnrepairedCount+len(r.Applied) == 0 {
 		return nil
 	}
 	r.add(steps.KeepStopped, "keep stopped", nil, "Stop Graylog, and keep it stopped. Do not delete the journal, which holds the unprocessed messages.")

@@ -96,19 +96,16 @@ func BeforePlanOn(running *repair.Running, again string) (list steps.List) {
 	return append(list, BeforePlan(new(repair.NeedDetail), again)...)
 }
 
-// afterRepair returns the steps stored in the plan, unless the result differs from the one that they were checked for.
-// patched is set if the repair is applied as patches, so that the inputs do not show its result.
+// afterRepair returns the steps that lead to the verdict on the result. It ignores those that the plan has stored,
+// because earlier releases have put a start there. patched is set if the inputs do not show the result.
 func afterRepair(d *repair.Done, patched bool) steps.List {
-	switch p := d.Plan; {
-	case p.Adopted != nil:
-		return afterAdoption(p)
-	case p.ReplacesMetadata():
-		return append(beforeFirstStart(d, patched), checkResult(d, patched)...)
-	case d.Complete() && len(p.Steps) > 0: // plans of earlier releases carry no steps
-		return p.Steps
-	}
-	return checkResult(d, patched)
+	return append(beforeFirstStart(d, patched), checkResult(d, patched)...)
 }
+
+const checkTitle = "check the result"
+
+// CheckAfter returns the steps that follow the patches of a plan. They are stored in the plan.
+func CheckAfter(p *repair.Plan) steps.List { return checkResult(&repair.Done{Plan: p}, true) }
 
 // checkResult returns the steps that get the verdict on the repaired directories.
 func checkResult(d *repair.Done, patched bool) steps.List {
@@ -124,8 +121,11 @@ func checkResult(d *repair.Done, patched bool) steps.List {
 		}
 		c = earlier.Continuation()
 	}
-	stopped := p.AfterCrash != nil && patched || p.ReplacesMetadata() // such replicas can look like those of running brokers
-	if patched {
+	isElsewhere := patched || (p.AfterCrash != nil && len(p.AfterCrash.OtherBrokers) > 0)
+	// Copies of extended replicas can look like those of running brokers. A folder knows of the crash from its plan.
+	allCrashed := p.AfterCrash != nil && len(c.Running) == 0
+	stopped := p.ReplacesMetadata() || p.Adopted != nil || (allCrashed && isElsewhere && c.Incident == "")
+	if isElsewhere {
 		return verdictOnNewInputs("", c, stopped)
 	}
 	paths := resultPaths(d)
@@ -138,6 +138,7 @@ func checkResult(d *repair.Done, patched bool) steps.List {
 		flags = append(slices.Clip(flags), "--stopped")
 	}
 	s := Inspect("Check the result before any broker starts. This prints the remaining steps.", OnPaths(paths...)("", flags...))
+	s.Title = checkTitle
 	s.Continues = true
 	return steps.List{s}
 }
@@ -145,6 +146,9 @@ func checkResult(d *repair.Done, patched bool) steps.List {
 // resultPaths returns the repaired directories and the inputs that needed no repair. Without the latter, kafsck could
 // mistake another broker for the leader.
 func resultPaths(d *repair.Done) (paths []string) {
+	if d.Out == "" && d.Plan.Inseparable() == nil && len(d.Plan.Paths) > 0 {
+		return d.Plan.Paths // these include bundles and ZooKeeper's data
+	}
 	if d.Out != "" {
 		paths = append(paths, d.Out)
 	}

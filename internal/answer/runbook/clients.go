@@ -44,9 +44,6 @@ func (r *runbook) resetGroups() {
 	const goOn = "Run the resets that this prints, if any, and then go on with this list."
 	switch readers := r.restart.Readers; {
 	case r.firstExtension() != nil:
-	case r.needsExtension() && r.Planned == nil && r.Folder != nil: // kafsck-restore does it
-	case r.needsExtension() && r.Planned == nil:
-		r.add(steps.ResetGroups, "reset any group that the plan names", nil, "Reset the consumer groups that the plan names, if any.")
 	case r.rebuilt() != nil && r.check() == nil && (r.Folder == nil || !r.restores()):
 		r.add(steps.ResetGroups, "reset the groups", nil, "A group that had read records which the new leaders lack would skip new ones. %s", goOn).Command = r.Again("groups")
 	case r.exportsLater: // the export names those groups to kafsck-restore

@@ -111,11 +111,11 @@ func (r *runbook) close() {
 	if r.Unfiltered != "" {
 		return
 	}
-	unrestored := c.Gone.Recoverable.Ranges < c.Gone.Lost().Ranges || c.Crashes.Open()
+	unrestored := r.hasPermanentLoss()
 	changes := r.list.Has(steps.Start, steps.Restore)
 	switch {
 	case r.Folder == nil && x == nil:
-		r.closeByFlags(unrestored || r.afterOutage() || len(r.restart.Dead) > 0, changes)
+		r.closeByFlags(r.needsClosing(), changes)
 	case r.Folder != nil && !changes && len(r.damagedAndRunning()) > 0: // the check cannot pass before their repair
 	case changes, r.list.Has(steps.Abort, steps.ResetGroups), x == nil && r.Folder.Started:
 		r.closeOnNewInputs("")
@@ -136,6 +136,17 @@ func (r *runbook) close() {
 	case r.Folder != nil && !c.Closing.Closed:
 		r.addClosingCheck(r.Again("", "--close"))
 	}
+}
+
+// hasPermanentLoss reports whether something is lost or undetermined that no restore brings back.
+func (r *runbook) hasPermanentLoss() bool {
+	c := r.Case
+	return c.Gone.Recoverable.Ranges < c.Gone.Lost().Ranges || c.Crashes.Open()
+}
+
+// needsClosing reports whether the incident ends with the closing check, even without an export of lost records.
+func (r *runbook) needsClosing() bool {
+	return r.hasPermanentLoss() || r.afterOutage() || len(r.restart.Dead) > 0
 }
 
 func (r *runbook) addClosingCheck(command string) {

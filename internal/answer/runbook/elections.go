@@ -124,6 +124,7 @@ func (r *runbook) electBest() (ends bool) {
 	if e.Epochs {
 		r.add(steps.Repair, "regenerate the epoch files", r.toStart, "Regenerate the epoch files and put them in place: they decide where followers truncate.").
 			Command = r.Again("repair", "epochs", "--out", r.Out("epochs"))
+		return r.copyAndRunAgain()
 	}
 	for _, p := range e.plans {
 		if c := p.Course(); c.Needed() {

@@ -38,8 +38,7 @@ func (r *runbook) addEvidence() (ends bool) {
 	return r.completeForStart() || r.collectDetail()
 }
 
-// completeForStart asks, before a repair, for the inputs that checking the start will need afterwards. The inputs do
-// not show the repaired logs, so they cannot be used to complete a repair that was planned without part of the cluster.
+// completeForStart asks for the inputs without which a repair would leave out part of the cluster.
 func (r *runbook) completeForStart() (ends bool) {
 	if r.Planned != nil || !r.needsPlan() || len(r.toStart) == 0 || r.waitsForEvidence() {
 		return false
@@ -247,7 +246,8 @@ func (r *runbook) awaitRepairedInputs() (ends bool) {
 		return false
 	}
 	if r.Folder != nil {
-		if ends = r.Planned == r.Pending && r.Pending.Plan.ReplacesMetadata(); ends {
+		ends = r.Planned == r.Pending && r.Pending.Plan.ReplacesMetadata()
+		if ends {
 			r.applyPlanned()
 		}
 		return ends

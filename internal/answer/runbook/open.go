@@ -16,9 +16,12 @@ import (
 func (r *runbook) openFolder(later steps.List) (rest steps.List, ends bool) {
 	unkept := r.unkept()
 	byFlags := len(r.Exports)+len(PlanFiles(r.plans())) > 0
-	remembers := later.Has(steps.Save, steps.Close) && !byFlags
+	// A list with a repair ends before the export of deleted topics and the closing check.
+	isCutShort := later.Has(steps.Repair) && !r.waitsForEvidence()
+	remembers := later.Has(steps.Save, steps.Close) || (isCutShort && (r.needsClosing() || len(r.deletedByUsers()) > 0))
+	needsFolder := (remembers && !byFlags) || r.FolderExists
 	switch {
-	case len(unkept)+len(r.stoppedLeaders(later)) == 0 && !remembers && !r.FolderExists:
+	case len(unkept)+len(r.stoppedLeaders(later)) == 0 && !needsFolder:
 	case r.NewFolder != "":
 		r.addOpening(unkept)
 		if !byFlags && !r.electsBest() && r.check() == nil {

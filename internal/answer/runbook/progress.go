@@ -104,10 +104,7 @@ func (r *runbook) goOn(verb string, extra ...string) string {
 		return r.Again(verb, extra...)
 	}
 	p := r.progress()
-	if !r.list.Has(steps.Repair) {
-		p.Applied = r.Applied
-	}
-	return r.Again(verb, append(slices.Clip(extra), Progress{Exports: p.Exports, Applied: p.Applied}.Flags()...)...)
+	return r.Again(verb, append(slices.Clip(extra), Progress{Exports: p.Exports, Applied: r.Applied}.Flags()...)...)
 }
 
 // verdictOnNewInputs returns the steps that get the verdict on new copies. stopped adds that all brokers are down.
@@ -125,6 +122,7 @@ func verdictOnNewInputs(why string, c *repair.Continuation, stopped bool) (list 
 	}
 	addTo(&list, steps.Copy, "copy the log directories", nil, "%sPut new copies or bundles of all nodes into a new folder, %s.", why, into).Task = new(task.Collect)
 	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(path)("", flags...))
+	s.Title = checkTitle
 	s.Continues = true
 	s.Task = verdictTask() // the flags of c may come from a plan file
 	if stopped {
@@ -176,12 +174,14 @@ func stoppedFor(p *repair.Plan) []incident.BrokerRef {
 	if p.Quorum != nil {
 		return verdict.BrokerRefs(p.Quorum.Nodes...)
 	}
-	if p.Inseparable() != nil || !p.Steps.Has(steps.Start) {
-		return changedBy(p)
+	var spared []int32
+	if p.Continuation != nil {
+		spared = p.Continuation.Running
 	}
+	started := p.Steps.Brokers(steps.Start) // only in a plan of an earlier release
 	return brokersOf(p, func(a *repair.Action) bool {
-		return a.Carried() || slices.ContainsFunc(p.Steps, func(s steps.Step) bool {
-			return s.Kind == steps.Start && slices.Contains(s.Brokers, *p.Roots[a.Root].Broker)
-		})
+		id := *p.Roots[a.Root].Broker
+		isSpared := slices.Contains(spared, id) || (len(started) > 0 && !slices.Contains(started, id))
+		return a.Carried() || !isSpared
 	})
 }

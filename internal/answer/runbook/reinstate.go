@@ -134,29 +134,19 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 	return nodes
 }
 
-// afterAdoption returns the steps that put a topic back in service after an adoption has been applied.
-func afterAdoption(p *repair.Plan) (list steps.List) {
-	addStart(&list, plannedFromAllDisks, "start the brokers", nil, "Start all brokers, in any order, and wait until no partition is under-replicated.")
-	resets := adoptionResets(p.Adopted)
-	finish := append(abortSteps(p.Adopted.Transactions, releaseOf(p)), resets...)
-	c := p.Continuation
-	inFolder := c != nil && c.Incident != ""
-	if inFolder && kafkacmd.TransactionsTool.In(releaseOf(p)) {
-		finish = append(slices.DeleteFunc(finish, func(s steps.Step) bool { return s.Command != "" }), folderSteps(c.Incident)...)
-	} else {
-		finish = append(finish, undoDeleteDelay(releaseOf(p)))
+// finishAdoptions adds the last steps that put adopted topics back in service.
+func (r *runbook) finishAdoptions() {
+	adoptions := r.adoptions()
+	if len(adoptions) == 0 || !r.list.Has(steps.Start) {
+		return
 	}
-	list = append(list, finish...)
-	addTo(&list, steps.Clients, "start the clients", nil, "Restart the clients. The files show no position %s in the old topic; auto.offset.reset decides where such a group reads.",
-		words.If(len(resets) > 0, "of any other group", "of a group"))
-	addTo(&list, steps.UndoSetting, "undo the settings", nil, "Turn retention on again once it would delete nothing that you need.").Task = &task.Notice{Lasting: true}
-	if inFolder {
-		closing := runbook{State: State{Commands: Commands{Again: OnPaths(c.Incident)}}}
-		closing.Folder = &Folder{Path: c.Incident, NextEvidence: c.Evidence}
-		closing.closeOnNewInputs("")
-		list = append(list, closing.list...)
+	hasResets := slices.ContainsFunc(adoptions, func(a *repair.Adopted) bool { return len(adoptionResets(a)) > 0 })
+	r.add(steps.Clients, "start the clients", nil, "Restart the clients. The files show no position %s in the old topic; auto.offset.reset decides where such a group reads.",
+		words.If(hasResets, "of any other group", "of a group"))
+	if !r.list.Has(steps.Restore) && !r.undo.Has(steps.UndoSetting) { // kafsck-restore says this itself
+		r.undo = append(r.undo, undoDeleteDelay(r.restart.Release))
 	}
-	return list
+	addTo(&r.undo, steps.UndoSetting, "undo the settings", nil, "Turn retention on again once it would delete nothing that you need.").Task = &task.Notice{Lasting: true}
 }
 
 // beforeFirstStart returns the steps that prepare the nodes for new metadata. patched is set if the inputs do not

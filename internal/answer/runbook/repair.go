@@ -37,14 +37,11 @@ type Planned struct {
 	Needless bool
 	// Forks are the divergences that remain after the plan.
 	Forks []verdict.Fork
-	// Diverged is set if there are such divergences, for a plan that was read from its file.
-	Diverged bool
 	// Restored is set if kafsck-restore has run for the plan, and Reset if it has left no group to reset.
 	Restored, Reset bool
-	// Patches are the patches that have been written from the plan into PatchDir. Skips is set if they lack some actions.
+	// Patches are the patches that have been written from the plan into PatchDir.
 	Patches  []repair.Patch
 	PatchDir string
-	Skips    bool
 }
 
 func (p *Planned) hasWork() bool { return p != nil && len(p.Plan.Actions) > 0 && !p.Needless }
@@ -152,17 +149,19 @@ func brokersOf(p *repair.Plan, is func(*repair.Action) bool) (brokers []incident
 	return brokers
 }
 
-// repair adds the steps that plan and apply the changes to the files.
+// repair ends the list with the steps that plan and apply the changes to the files, if any are needed. Only the verdict
+// on the result has a start.
 func (r *runbook) repair() (ends bool) {
 	x := &r.Case.Extension
 	switch {
 	case len(x.Running) > 0:
 		return r.stopForExtension()
 	case !r.needsPlan():
+		return false
 	case r.needsExtension() && r.waitsForEvidence():
 		return true // a missing disk may have the longest logs
 	case r.Planned != nil:
-		return r.applyPlanned()
+		r.applyPlanned()
 	case x.LacksTails():
 		return r.collectTails(nil)
 	case r.takesOneCommand():
@@ -170,7 +169,7 @@ func (r *runbook) repair() (ends bool) {
 	default:
 		r.plan(nil)
 	}
-	return false
+	return true
 }
 
 // stopForExtension ends the list with the steps that stop the running brokers, and says what that costs and gains.
@@ -215,13 +214,13 @@ func (r *runbook) plan(flags []string) {
 		s.Instead = []steps.Alternative{{Text: "Or combine several damaged replicas into one log:", Command: r.Again("salvage")}}
 	}
 	r.add(steps.Repair, "apply the plan"+words.If(mayBeEmpty, " only if it says so", ""), brokers, "Apply the plan with the command that it prints%s.", words.If(mayBeEmpty, ", if any", ""))
+	r.add(steps.Inspect, checkTitle, nil, "Check the result with the command that follows the repair. It prints the remaining steps.")
 }
 
-func (r *runbook) applyPlanned() (ends bool) {
+func (r *runbook) applyPlanned() {
 	switch p := r.Planned; {
 	case len(p.forksToChoose()) > 0 && slices.Contains(p.Flags, "--truncate"):
 		r.add(steps.Manual, "truncate the followers", nil, "This plan cannot truncate the diverged followers. Do what it says about them above.")
-		return true
 	case len(p.forksToChoose()) > 0:
 		var flags []string
 		for _, f := range p.Forks {
@@ -233,14 +232,11 @@ func (r *runbook) applyPlanned() (ends bool) {
 		unplanned := r.progress()
 		unplanned.Applied = r.Applied
 		r.list = append(r.list, verdictOnNewInputs(why, unplanned.Continuation(), false)...)
-		return true
 	case p.File == "":
 		r.plan(p.Flags)
 	case p.Plan.Inseparable() != nil && len(p.Patches) > 0:
 		r.list = append(r.list, slices.Concat(patchSteps(p.PatchDir, p.Patches), afterRepair(&repair.Done{Plan: p.Plan}, true))...)
-		return true
 	case r.endOnRepeatedPlan():
-		return true
 	default:
 		needsChoice := func(a *repair.Action) bool { return a.Kind != repair.Extend && a.Kind != repair.Truncate }
 		if len(r.Applied) > 1 && slices.ContainsFunc(p.Plan.Unconfirmed(), needsChoice) {
@@ -251,17 +247,8 @@ func (r *runbook) applyPlanned() (ends bool) {
 		} else {
 			r.list = append(r.list, r.applyStep())
 		}
-		disordered := func(u repair.Unextended) bool { return u.Reason == "disordered" }
-		// A second plan can only be made from the result, and only this plan shows which open transactions were committed.
-		after := p.Plan.AfterCrash
-		leavesWork := len(p.Forks) > 0 || p.Diverged || p.Skips
-		needsResult := after != nil && (slices.ContainsFunc(after.Unextended, disordered) || hasCommitted(after.Transactions))
-		if leavesWork || needsResult {
-			r.list = append(r.list, verdictOnNewInputs("", r.progress().Continuation(), after != nil)...)
-			return true
-		}
+		r.list = append(r.list, CheckAfter(p.Plan)...)
 	}
-	return false
 }
 
 // copiesFromLocked reports whether a plan takes bytes from the directory of a running broker, which apply refuses.
@@ -314,8 +301,7 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool,
 		return id != nil && slices.Contains(ids(spared), *id)
 	}
 	// If only some actions need confirmation, the command confirms two kinds: extensions, because Kafka could elect a
-	// replica that was left short, and truncations whose records are saved. The steps stored in a plan are valid only
-	// if no action is skipped.
+	// replica that was left short, and truncations whose records are saved.
 	confirmed := p.Unconfirmed()
 	unconfirmed := len(confirmed)
 	if unconfirmed < len(p.Actions) {
@@ -363,19 +349,9 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool,
 	return s
 }
 
-// AfterRepair returns the steps in list that come after the plan is applied. They are stored in the plan.
-//
-// It returns nil if the list asks for an export before the repair, or for another input before the start. The reader
-// might skip that step and apply the plan, and a start would then not be known to be safe.
-func AfterRepair(list steps.List) steps.List {
-	before := func(kind steps.Kind) steps.List {
-		if i := slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == kind }); i >= 0 {
-			return list[:i]
-		}
-		return list
-	}
-	if !list.Has(steps.Repair) || before(steps.Repair).Has(steps.Keep, steps.Save) || before(steps.Start).Has(steps.AddInput) {
-		return nil
-	}
-	return list[len(before(steps.Repair))+1:]
+// LeftRunning returns the brokers among the inputs that the steps of a plan neither stop nor keep stopped.
+func LeftRunning(s State) []int32 {
+	r := &runbook{State: s, restart: &s.Case.Restart}
+	down := r.downOrRepaired()
+	return ids(lists.Without(r.Case.Seen.Brokers, func(b incident.BrokerRef) bool { return slices.Contains(down, b) }))
 }

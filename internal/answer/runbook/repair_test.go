@@ -9,33 +9,42 @@ import (
 	"kafsck/repair"
 )
 
-func TestAPlanStoresAStartOnlyIfNoEarlierStepIsOpen(t *testing.T) {
-	repair, start := steps.Step{Kind: steps.Repair}, steps.Step{Kind: steps.Start}
-	for name, r := range map[string]struct {
-		list   steps.List
-		starts bool
-	}{
-		"nothing is open":        {steps.List{{Kind: steps.KeepStopped}, repair, start}, true},
-		"the export is not made": {steps.List{{Kind: steps.Save}, repair, start}, false},
-		"server logs can wait":   {steps.List{repair, start, {Kind: steps.AddInput}}, true},
-		"a disk is asked for":    {steps.List{{Kind: steps.AddInput}, repair, start}, false},
+func TestAStartThatAnOlderPlanHasStoredIsNotPrinted(t *testing.T) {
+	p := &repair.Plan{Paths: []string{"in"}, Steps: steps.List{{Kind: steps.Start}}}
+	for _, patched := range []bool{false, true} {
+		list := afterRepair(&repair.Done{Plan: p}, patched)
+		if list.Has(steps.Start) || !list[len(list)-1].Continues {
+			t.Errorf("patched %v: %v", patched, list)
+		}
+	}
+}
+
+func TestTheCheckSaysThatAllAreStoppedOnlyIfTheyAre(t *testing.T) {
+	for want, c := range map[string]repair.Continuation{
+		"kafsck --stopped NEW-COPIES": {},
+		"kafsck NEW-COPIES":           {Running: []int32{4}},
+		"kafsck incident-1":           {Incident: "incident-1"},
 	} {
-		if got := AfterRepair(r.list).Has(steps.Start); got != r.starts {
-			t.Errorf("%s: the plan stores a start: %v", name, got)
+		list := CheckAfter(&repair.Plan{AfterCrash: new(repair.AfterCrash), Continuation: &c})
+		if got := list[len(list)-1].Command; got != want {
+			t.Errorf("%+v: %s, want %s", c, got, want)
 		}
 	}
 }
 
 func TestASparedBrokerIsNotStartedAfterThePlan(t *testing.T) {
 	for name, r := range map[string]struct {
-		stored steps.List
-		want   []int32
+		running []int32
+		stored  steps.List
+		want    []int32
 	}{
-		"broker 2 is spared":     {steps.List{{Kind: steps.Start, Brokers: []int32{1}}}, []int32{1}},
-		"both were stopped":      {steps.List{{Kind: steps.Start, Brokers: []int32{1, 2}}}, []int32{1, 2}},
-		"the plan has no starts": {nil, []int32{1, 2}},
+		"broker 2 is spared":             {[]int32{2}, nil, []int32{1}},
+		"both were stopped":              {nil, nil, []int32{1, 2}},
+		"an older plan has spared it":    {nil, steps.List{{Kind: steps.Start, Brokers: []int32{1}}}, []int32{1}},
+		"an older plan has stopped both": {nil, steps.List{{Kind: steps.Start, Brokers: []int32{1, 2}}}, []int32{1, 2}},
 	} {
 		p := &repair.Plan{Steps: r.stored, Roots: []repair.Root{{Broker: new(int32(1))}, {Broker: new(int32(2))}}, Actions: []repair.Action{{Root: 0}, {Root: 1, Confirm: true}}}
+		p.Continuation = &repair.Continuation{Running: r.running}
 		book := &runbook{State: State{Case: new(verdict.Case)}}
 		book.Applied = []Planned{{Plan: p}}
 		if got := ids(book.repairedBefore()); !slices.Equal(got, r.want) {

@@ -114,8 +114,7 @@ func ScriptOf(list steps.List) string {
 
 // restore adds the steps that produce the saved records again. One run on the folder does that for all its exports.
 func (r *runbook) restore() {
-	unplanned := r.Folder != nil && r.Planned == nil && r.needsExtension()
-	onFolder := r.leftToRestore || unplanned || slices.ContainsFunc(r.plans(), r.awaitsRestore)
+	onFolder := r.leftToRestore || slices.ContainsFunc(r.plans(), r.awaitsRestore)
 	var outside steps.List
 	for i, x := range r.exports() {
 		if !x.Restored && !r.hasTopicsOf(x) {

@@ -3,7 +3,8 @@
 // tells the reader to start or stop a broker.
 //
 // A start is listed only if the models of the controller and of truncation show that it loses none of the records in
-// the inputs. Otherwise the list ends with the step that resolves the uncertainty.
+// the inputs. Otherwise the list ends with the step that resolves the uncertainty. A start is judged only on the disks
+// as they are, so a list with a repair ends with the verdict on its result.
 package runbook
 
 import (
@@ -164,6 +165,7 @@ var afterStart = []stage{
 	(*runbook).endWithoutRecords,
 	(*runbook).recoverMissing,
 	always((*runbook).startClients),
+	always((*runbook).finishAdoptions),
 	always(func(r *runbook) { r.list = append(r.list, r.undo...) }),
 	always((*runbook).recoverStrays),
 	always((*runbook).close),
@@ -190,8 +192,7 @@ func Steps(s State) steps.List {
 		return r.repairWithoutBroker()
 	}
 	if r.isIncident() {
-		r.toStart = verdict.Union(r.restart.Stopped, slices.Concat(r.repaired(), r.repairedBefore())...)
-		r.toStart = lists.Without(r.toStart, func(b incident.BrokerRef) bool { return slices.Contains(r.restart.NewDisks, b.ID) })
+		r.toStart = r.downOrRepaired()
 	} else if s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb) {
 		return nil // these verbs do not claim that the cluster is healthy, so they need not ask for more evidence
 	}
@@ -207,6 +208,12 @@ func Steps(s State) steps.List {
 		r.offerOwnCheck(&r.list[at])
 	}
 	return Secured(append(r.keepStopped(ended), r.list...), r.CommandConfig)
+}
+
+// downOrRepaired returns the brokers that are down, or have to be for a repair.
+func (r *runbook) downOrRepaired() []incident.BrokerRef {
+	brokers := verdict.Union(r.restart.Stopped, slices.Concat(r.repaired(), r.repairedBefore())...)
+	return lists.Without(brokers, func(b incident.BrokerRef) bool { return slices.Contains(r.restart.NewDisks, b.ID) })
 }
 
 func asksForFiles(s steps.Step) bool {
@@ -248,7 +255,7 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	}
 	unsure = lists.Without(unsure, func(b incident.BrokerRef) bool { return slices.Contains(brokers, b) })
 	if len(brokers) > 0 {
-		s := addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped %s.", r.nodes(brokers), words.If(r.list.Has(steps.Start), "until a step says otherwise", "for now"))
+		s := addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped %s.", r.nodes(brokers), words.If(r.list.Has(steps.Start, steps.Repair), "until a step says otherwise", "for now"))
 		s.Nodes = r.nodes(brokers)
 	}
 	if n := len(unsure); n > 0 {

@@ -65,13 +65,13 @@ func TestWhichStepsFollow(t *testing.T) {
 			fence 2 ; change isr=1 ; fence 1 ; leader none
 			replica 1 e0:0..6
 			replica 2 e0:0..10 ; hw 10`,
-			[]string{"keep-stopped [1 2]", "plan", "repair", "start [1 2]"}},
+			[]string{"keep-stopped [1 2]", "plan", "repair"}},
 		{"A damaged follower is repaired before it starts", `
 			create 1,2
 			stop 2 ; change isr=1
 			replica 1 e0:0..10
 			replica 2 e0:0..10 ; damage batch=4 field=crc ; clean`,
-			[]string{"keep-stopped [2]", "plan", "repair", "start [2]"}},
+			[]string{"keep-stopped [2]", "plan", "repair"}},
 		{"The replica that loses nothing starts first", leaderless + `
 			replica 1 e0:0..10 ; hw 10 ; clean
 			replica 2 e0:0..6 ; clean`,

@@ -7,6 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
@@ -46,9 +47,6 @@ func (r *runbook) addCheckedStart(brokers []incident.BrokerRef, format string, a
 // checkStart ends the list unless the inputs show that a start keeps all of their records.
 func (r *runbook) checkStart() (ends bool) {
 	x := r.restart
-	if len(r.Case.Disks.Failing()) > 0 {
-		return true // a repair was planned on a failing disk, and the start has to be judged on its result
-	}
 	if len(x.Blocking) > 0 { // one fault often causes the others
 		r.byHand(&x.Blocking[0])
 		return r.runAgain()
@@ -61,7 +59,7 @@ func (r *runbook) checkStart() (ends bool) {
 		}
 		return !r.restores() && r.addLateEvidence()
 	}
-	if r.forbidsStart() || r.endOnDamageLeftByBundles() {
+	if r.forbidsStart() || r.endOnDamagedLeader() {
 		return true
 	}
 	r.safe = predicted
@@ -96,8 +94,6 @@ func (r *runbook) forbidsStart() bool {
 			"Broker %d has no directory of %s%s. If Kafka elects it, the other replicas are emptied. If one of its disks was left out, add that. Otherwise copy the directory to it from the longest replica, and take new copies.",
 			first.Broker, first.Partition, words.If(len(x.NoDirectory) > 1, ", and "+words.Count(len(x.NoDirectory)-1, "other replica lacks its", "other replicas lack their")+" own", ""))
 		r.runAgain()
-	case !ordered && r.list.Has(steps.Repair): // these inputs do not show the logs that would be elected
-		r.list = append(r.list, verdictOnNewInputs("", r.progress().Continuation(), false)...)
 	case !ordered:
 		s := ToElections(&r.Commands)
 		s.Command = r.goOn("predict", "leader", "--out", r.Out(electionsDir))
@@ -111,6 +107,29 @@ func (r *runbook) forbidsStart() bool {
 		return false
 	}
 	return true
+}
+
+// endOnDamagedLeader ends the list if a replica that may lead has damaged bytes inside its log. Its start can drop the
+// intact batches after them, and the other replicas then drop those too.
+func (r *runbook) endOnDamagedLeader() (ends bool) {
+	var partitions []string
+	var brokers []incident.BrokerRef
+	for _, x := range r.restart.DamagedLeaders {
+		if slices.Contains(r.toStart, x.Broker) {
+			partitions = lists.AppendNew(partitions, x.Partition)
+			brokers = verdict.Union(brokers, x.Broker)
+		}
+	}
+	if len(partitions) == 0 {
+		return false
+	}
+	s := r.add(steps.Manual, "repair the damage", brokers, "A start can truncate %s at the damage, and ", words.Few(partitions, examples))
+	if len(r.Bundles) > 0 {
+		s.Text += "bundles are not enough to repair that. On " + narrate.Brokers(brokers) + ", run kafsck repair plan on the log directories together with the bundles of any other nodes, and apply that plan."
+	} else {
+		s.Text += "no plan has repaired that. Do what kafsck repair plan says about it, or combine the intact batches with kafsck salvage."
+	}
+	return r.copyAndRunAgain()
 }
 
 func (r *runbook) addUnread() *steps.Step {

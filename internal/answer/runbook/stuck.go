@@ -7,15 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
-	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -32,41 +28,6 @@ func (r *runbook) endOnRepeatedPlan() (ends bool) {
 		"This plan repeats %s, so that repair has not changed these inputs. Either a patch or an action was skipped, or a broker has undone it. Find out which.", r.Applied[at].File)
 	s.Instead = []steps.Alternative{{Text: "Once the cause is removed, apply this plan:", Command: r.applyStep().Command}}
 	return true
-}
-
-// endOnDamageLeftByBundles ends the list if a plan from bundles leaves damage inside a replica that may lead.
-// The predicted start relies on that repair. Without it, every replica can lose the intact batches after the damage.
-func (r *runbook) endOnDamageLeftByBundles() (ends bool) {
-	if r.Planned == nil {
-		return false
-	}
-	var partitions []string
-	var brokers []incident.BrokerRef
-	for _, x := range r.restart.DamagedLeaders {
-		isBundled := slices.ContainsFunc(r.Bundles, func(b verdict.BundledBroker) bool { return b.Name == x.Broker.Name })
-		if isBundled && leavesDamage(r.Planned.Plan, x) && slices.Contains(r.toStart, x.Broker) {
-			partitions = lists.AppendNew(partitions, x.Partition)
-			brokers = verdict.Union(brokers, x.Broker)
-		}
-	}
-	if len(partitions) == 0 {
-		return false
-	}
-	r.add(steps.Manual, "repair on the broker", brokers,
-		"A start can truncate %s at the damage, and bundles are not enough to repair that. On %s, run kafsck repair plan on the log directories together with the bundles of any other nodes, and take its steps up to the start.",
-		words.Few(partitions, examples), narrate.Brokers(brokers))
-	return r.copyAndRunAgain()
-}
-
-// leavesDamage reports whether a plan may leave damaged bytes in a replica. What it leaves on a broker that it does not
-// change has no root.
-func leavesDamage(p *repair.Plan, x verdict.DamagedLeader) bool {
-	return slices.ContainsFunc(p.Left, func(l repair.Left) bool {
-		if l.Partition != x.Partition || !check.Has(finding.Code(l.Code), check.DamagedBytes) {
-			return false
-		}
-		return l.Root == nil || p.Roots[*l.Root].Broker == nil || *p.Roots[*l.Root].Broker == x.Broker.ID
-	})
 }
 
 // changesOf identifies the actions of a plan.

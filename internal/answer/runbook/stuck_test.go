@@ -25,7 +25,8 @@ func TestARepeatedPlanEndsTheList(t *testing.T) {
 		r := emptyRunbook()
 		r.Applied = []Planned{plan("t-0")}
 		r.Planned = new(plan(partition))
-		if r.applyPlanned() != repeats || r.list.Has(steps.Repair) == repeats {
+		r.applyPlanned()
+		if r.list.Has(steps.Manual) != repeats || r.list.Has(steps.Repair) == repeats {
 			t.Errorf("%s: %v", partition, r.list)
 		}
 	}

@@ -196,14 +196,13 @@ func lacksCommitted(p *incident.Partition, id int32) bool {
 	})
 }
 
-// isHarmful reports whether electing leader would make another replica truncate records that neither the plan nor the
-// export preserves.
+// isHarmful reports whether electing leader would make another replica truncate records that the export does not preserve.
 func isHarmful(p *incident.Partition, f *incident.Facts, leader *incident.Copy) bool {
 	if !leader.Readable() {
 		return true
 	}
-	if f.Extend && !slices.Contains(f.Unextended, leader.Broker) {
-		return false // after the extension, this leader has the longest log
+	if f.Extend && !f.Extensible && !slices.Contains(f.Unextended, leader.Broker) {
+		return false // it has the longest log, and only a diverged replica is truncated
 	}
 	if i := slices.IndexFunc(p.Candidates, func(c incident.Candidate) bool { return c.Leader == leader.Broker }); i >= 0 && !f.Extend {
 		return Loses(p.Candidates[i])

@@ -63,7 +63,7 @@ type Plan struct {
 	Rebuilt *Rebuilt `json:"rebuilt,omitempty"`
 	// Quorum is set if the plan restores a KRaft quorum, and does nothing else.
 	Quorum *Quorum `json:"quorum,omitempty"`
-	// Steps are what remains to be done once all actions have been applied.
+	// Steps lead to the verdict on the result, once all actions have been applied.
 	Steps steps.List `json:"steps,omitempty"`
 	// Saved is the export that has the lost records, if the user named one.
 	Saved string `json:"saved,omitempty"`
@@ -341,6 +341,8 @@ type Continuation struct {
 	CommandConfig string `json:"commandConfig,omitempty"`
 	// ModifiedUs has, for each broker, when its files were last changed before the plan.
 	ModifiedUs map[string]int64 `json:"modifiedUs,omitempty"`
+	// Running are the brokers among the inputs that the steps of the plan leave running.
+	Running []int32 `json:"running,omitempty"`
 	// Needless is set if the plan only truncates what the followers truncate by themselves.
 	Needless bool `json:"needless,omitempty"`
 	// Diverged is set if some follower still has other records than its leader afterwards.

@@ -314,6 +314,9 @@ func (t *RepairPlan) Steps() steps.List {
 	if c := t.Plan.Continuation; c != nil {
 		c.Needless = state.Planned.Needless
 		c.Diverged = len(state.Planned.Forks) > 0
+		if t.Plan.Inseparable() == nil {
+			c.Running = runbook.LeftRunning(state)
+		}
 	}
 	if t.Plan.Inseparable() != nil {
 		return runbook.Secured(runbook.AfterReinstatePlan(state.Planned, &state.Commands, runbook.Replan(t.Replan)), state.CommandConfig)
