@@ -124,8 +124,7 @@ func (r *runbook) rejoin() {
 	if r.Metadata.Absent {
 		s.Instead = append(s.Instead, r.rebuild("If no node has the metadata any more", "rebuild them from all brokers. ID is each controller's node.id")...)
 	}
-	who := narrate.Brokers(r.toStart)
-	addStart(&r.list, followsLeaders, "start "+who, r.toStart, "Start %s only if that check allows it, and %s.", who, inSync)
+	r.addStart(r.toStart, "Start %s only if that check allows it, and %s.", narrate.Brokers(r.toStart), inSync)
 }
 
 // repairInPlace is the stage repair for an operator who is on the machine that has the files.
@@ -183,7 +182,7 @@ func (r *runbook) repairJournal() steps.List {
 	r.add(steps.KeepStopped, "keep stopped", nil, "Stop Graylog, and keep it stopped. Do not delete the journal, which holds the unprocessed messages.")
 	if !r.repairInPlace() {
 		r.correctByHand()
-		addStart(&r.list, onlyReplica, "start Graylog", nil, "Start Graylog.")
+		r.addStart(nil, "Start Graylog.")
 	}
 	return r.list
 }

@@ -175,7 +175,7 @@ func ForFullDisk(room Room) (list steps.List) {
 	}
 	// This broker's files cannot show what has happened to the others. Without an unclean election or a crash, it
 	// follows leaders that have all of its committed records.
-	addStart(&list, followsLeaders, "start broker "+room.Broker.Name, who, "Start broker %s.", room.Broker.Name).Instead = []steps.Alternative{{
+	addUnjudgedStart(&list, "start broker "+room.Broker.Name, who, "Start broker %s.", room.Broker.Name).Instead = []steps.Alternative{{
 		Text:    "If other brokers have crashed too, or an unclean election has happened since, get the verdict on all brokers first:",
 		Command: "kafsck LOGDIR-OR-BUNDLE...",
 	}}

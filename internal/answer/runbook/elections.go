@@ -139,7 +139,7 @@ func (r *runbook) electBest() (ends bool) {
 	}
 	started := r.list.Brokers(steps.Start)
 	if rest := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(started, b.ID) }); len(rest) > 0 {
-		r.addCheckedStart(rest, "Only then start %s. Followers truncate their logs to match the leader.", narrate.Brokers(rest))
+		r.addStart(rest, "Only then start %s. Followers truncate their logs to match the leader.", narrate.Brokers(rest))
 	}
 	return false
 }
@@ -182,7 +182,7 @@ func (r *runbook) followCourse(c *incident.Course) {
 		}
 	}
 	if brokers := verdict.BrokerRefs(followers...); len(brokers) > 0 {
-		r.addCheckedStart(brokers, "Start %s. Followers truncate their logs to match the leader.", narrate.Brokers(brokers))
+		r.addStart(brokers, "Start %s. Followers truncate their logs to match the leader.", narrate.Brokers(brokers))
 	}
 	if len(c.Preferred) > 0 {
 		var moves []string
@@ -288,7 +288,7 @@ func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerE
 	if len(x.Automatic) > 0 {
 		text += fmt.Sprintf(" The controller elects broker %d for %s.", x.Broker, namesOf(x.Automatic))
 	}
-	r.addCheckedStart(brokers, "Start %s.%s", narrate.Brokers(brokers), text)
+	r.addStart(brokers, "Start %s.%s", narrate.Brokers(brokers), text)
 	if len(x.Unclean) > 0 {
 		r.list = append(r.list, forceElections(x.Unclean, e.release, false, e.file, fmt.Sprintf("Elect broker %d for %s. Repeat this until it leads.", x.Broker, namesOf(x.Unclean)))...)
 	}
@@ -308,6 +308,6 @@ func (r *runbook) electWithoutMetadata(b incident.BrokerRef, partitions []incide
 		elect[0].Text = "If broker " + b.Name + " is not in the ISR, set this before you start it. Releases before 2.1 read the setting only when a controller is elected."
 		r.list, elect = append(r.list, elect[0]), elect[1:]
 	}
-	r.addCheckedStart(who, "With every other replica of these partitions stopped, start broker %s alone. If it is in the ISR, it leads at once.", b.Name)
+	r.addStart(who, "With every other replica of these partitions stopped, start broker %s alone. If it is in the ISR, it leads at once.", b.Name)
 	r.list = append(append(r.list, elect...), Inspect("Continue only when this says Leader: "+b.Name+".", describeCommand(partitions, v)))
 }

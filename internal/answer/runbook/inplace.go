@@ -173,14 +173,14 @@ func (x *InPlace) startAlone(r *runbook) bool {
 	case afterLoss > 0 || unread || startFails:
 		return false
 	case r.Metadata.Journal:
-		addStart(&r.list, onlyReplica, "start Graylog", nil, "Start Graylog.")
+		r.addStart(nil, "Start Graylog.")
 	case len(r.toStart) == 0:
 		return len(r.Planned.Plan.Left) == 0
 	case r.Metadata.OnlyNode:
 		x.checkRest(r)
 		r.startOnlyNode()
 	case slices.Equal(r.toStart, r.Metadata.Controllers) && len(r.Planned.Plan.Left) == 0:
-		addStart(&r.list, nothingDiffers, "start "+r.nodes(r.toStart), r.toStart, "Start %s.", r.nodes(r.toStart))
+		r.addStart(r.toStart, "Start %s.", r.nodes(r.toStart))
 	case r.rejoinsAlone() && r.Metadata.Absent:
 		x.askForOwnMetadata(r)
 	case r.rejoinsAlone():
@@ -210,7 +210,7 @@ func (r *runbook) startOnlyNode() {
 	if r.LacksPartitions {
 		start = "If the node has more log directories, run this again on all of them. " + start
 	}
-	addStart(&r.list, onlyReplica, "start "+r.nodes(r.toStart), r.toStart, "%s %s.", start, r.nodes(r.toStart))
+	r.addStart(r.toStart, "%s %s.", start, r.nodes(r.toStart))
 	if lostRecords {
 		r.list = append(r.list, Inspect("Before the producers write again, see whether a consumer group is now beyond the end of its log.", OnPaths(r.Paths...)("groups")))
 	}

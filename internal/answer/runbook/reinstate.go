@@ -98,7 +98,7 @@ func SettingWords(list []repair.Setting) (out []string) {
 // settings would delete the adopted records, the steps change those settings first, which needs running brokers.
 func AfterReinstatePlan(p *Planned, c *Commands, replan Replan) (list steps.List) {
 	if a := p.Plan.Adopted; a != nil && slices.ContainsFunc(a.Topics, func(t repair.AdoptedTopic) bool { return t.Expiry != nil }) {
-		addStart(&list, plannedFromAllDisks, "start the brokers", changedBy(p.Plan), "To accept the warning, apply the plan with --confirm adopt. To keep the records, do not apply it, and start the brokers but no clients.")
+		addUnjudgedStart(&list, "start the brokers", changedBy(p.Plan), "To accept the warning, apply the plan with --confirm adopt. To keep the records, do not apply it, and start the brokers but no clients.")
 		for _, t := range a.Topics {
 			if settings := []string{"retention.ms=-1", "retention.bytes=-1"}; t.Expiry != nil {
 				if t.Expiry.Offsets == 0 {

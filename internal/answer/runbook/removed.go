@@ -77,7 +77,7 @@ func (r *runbook) recoverDeleted() (ends bool) {
 	// An outage that has cost no record leaves no trace. The export cannot advise a start, because it judges only these topics.
 	if len(r.HotCopies)+len(r.Locked) == 0 && r.Unfiltered == "" && !r.Case.NotCompared() && !r.waitsForEvidence() {
 		r.continueAfterExport(s)
-		addStart(&r.list, nothingDiffers, "start any stopped broker", nil, "If any broker is down, start it.")
+		r.addStart(nil, "If any broker is down, start it.").Title = "start any stopped broker"
 	}
 	return false
 }

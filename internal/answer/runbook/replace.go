@@ -78,7 +78,7 @@ func (r *runbook) replaceDead() {
 	if running := verdict.BrokerRefs(x.RestoredVoters...); len(running) > 0 {
 		before = "One node at a time, stop the controller of " + narrate.Brokers(running) + ", and set its server.properties back. "
 	}
-	start := r.addCheckedStart(dead, "%sStart %s last, and %s.%s", before, r.nodes(dead), inSync, after)
+	start := r.addStart(dead, "%sStart %s last, and %s.%s", before, r.nodes(dead), inSync, after)
 	share(r.list[first:], start.Task) // a node that is up must not be formatted again
 	for _, b := range dead {
 		if node := []incident.BrokerRef{b}; slices.Contains(r.Metadata.Quorum.Removed, b.ID) {

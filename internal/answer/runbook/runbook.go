@@ -105,8 +105,8 @@ type runbook struct {
 	State
 	restart *verdict.Restart
 	list    steps.List
-	// safe is set once checkStart has passed.
-	safe safety
+	// isPredicted is set once checkStart has passed.
+	isPredicted bool
 	// newExport is the file that a step of the list exports to, or "".
 	newExport string
 	// exportsLater is set if the export follows the start, and exportsKept if it is now due.

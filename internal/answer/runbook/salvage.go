@@ -65,7 +65,7 @@ func placeSalvaged(p *repair.Plan, r *repair.Root, at string, partitions []incid
 		words.If(v.Before(2, 8), "", " A majority of the controllers must stay up. If necessary, start stopped nodes as controllers only ("+kafkacmd.ControllerOnly(v)+")."))
 	addTo(&list, steps.Manual, "put the result in place", leader, "On %s, move the old %s out of the log directory and keep %s. Copy %s from %s into the log directory, owned by the broker's user. Also copy %s lines of the checkpoint files.",
 		words.If(r.Broker == nil, "the broker that is to lead (N)", "broker "+id), pick("partition directory", "partition directories"), pick("it", "them"), pick("the new one", "the new ones"), at, pick("its", "their"))
-	addStart(&list, onlyReplica, "start broker "+id, leader, "Start broker %s alone.", id)
+	addUnjudgedStart(&list, "start broker "+id, leader, "Start broker %s alone.", id)
 	list = append(list, forceElections(partitions, v, false, inlineFile, "If there is no leader then, force an unclean election.")...)
 	list = append(list, Inspect(fmt.Sprintf("Continue only when this says Leader: %s, Isr: %[1]s. An emptied replica that is still in the ISR or ELR would be elected, and broker %[1]s would then truncate the entire salvaged log.", id), describeCommand(partitions, v)))
 	addTo(&list, steps.Manual, "start the other brokers", nil, "On each other broker in turn, move the %s out of the log directory too. If Elr still lists the broker, delete .kafka_cleanshutdown from its log directories. Start it, and wait until it is in the ISR.",

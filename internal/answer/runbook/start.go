@@ -13,37 +13,6 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// safety is the reason why a start destroys no record that is not saved. The zero value is no reason.
-type safety int
-
-const (
-	// predicted means that checkStart has passed.
-	predicted safety = iota + 1
-	// nothingDiffers means that the verdict has compared the replicas, and has found no incident.
-	nothingDiffers
-	// followsLeaders means that the broker rejoins a running cluster, and that the step names the exceptions.
-	followsLeaders
-	// plannedFromAllDisks means that a plan has read all brokers' disks, which has no result unless they are stopped.
-	plannedFromAllDisks
-	// onlyReplica means that there are no other replicas, or that they are stopped, and that their directories are moved away before they start.
-	onlyReplica
-)
-
-// addStart is the only function that makes a start step.
-func addStart(list *steps.List, why safety, title string, brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
-	if why == 0 {
-		panic("runbook: a start that nothing has checked")
-	}
-	s := appendStep(list, steps.Start, title, brokers, fmt.Sprintf(format, args...))
-	s.Task = &task.AwaitStart{Until: task.InSync}
-	return s
-}
-
-// addCheckedStart adds a start that checkStart has allowed.
-func (r *runbook) addCheckedStart(brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
-	return addStart(&r.list, r.safe, "start "+r.nodes(brokers), brokers, format, args...)
-}
-
 // checkStart ends the list unless the inputs show that a start keeps all of their records.
 func (r *runbook) checkStart() (ends bool) {
 	x := r.restart
@@ -62,7 +31,7 @@ func (r *runbook) checkStart() (ends bool) {
 	if r.forbidsStart() || r.endOnDamagedLeader() {
 		return true
 	}
-	r.safe = predicted
+	r.isPredicted = true
 	return false
 }
 
@@ -176,7 +145,7 @@ func (r *runbook) startInOrder() {
 		default:
 			wait = "wait until every partition has a leader"
 		}
-		r.addCheckedStart(first, "%s%sStart %s, and %s.", clients, r.controllersFirst(), r.nodes(first)+words.If(len(first) > 1, " in any order", ""), wait).Task = goal
+		r.addStart(first, "%s%sStart %s, and %s.", clients, r.controllersFirst(), r.nodes(first)+words.If(len(first) > 1, " in any order", ""), wait).Task = goal
 	}
 	if len(x.Elections) > 0 {
 		// The short command covers all partitions, including any that were not checked or that must wait for a later
@@ -187,7 +156,7 @@ func (r *runbook) startInOrder() {
 		r.list = append(r.list, elect...)
 	}
 	if len(later) > 0 {
-		s := r.addCheckedStart(later, "Only then start %s%s.", narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
+		s := r.addStart(later, "Only then start %s%s.", narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
 		if len(x.Dead) > 0 {
 			s.Task = &task.AwaitStart{Until: task.Up}
 		}

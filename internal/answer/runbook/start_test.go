@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
 	"kafsck/repair"
 )
 
@@ -17,7 +18,7 @@ func TestASeparateControllerStartsFirstAfterAnOutage(t *testing.T) {
 		{[]int32{1, 2}, []int32{1, 2}, "Start brokers 1 and 2"},
 		{[]int32{1}, []int32{9}, "Start broker 1"},
 	} {
-		r := &runbook{State: State{Case: new(verdict.Case)}, restart: &verdict.Restart{Voters: c.voters}, toStart: verdict.BrokerRefs(c.down...), safe: predicted}
+		r := &runbook{State: State{Case: new(verdict.Case)}, restart: &verdict.Restart{Voters: c.voters}, toStart: verdict.BrokerRefs(c.down...), isPredicted: true}
 		r.Case.Seen.Brokers = verdict.BrokerRefs(1, 2)
 		r.startInOrder()
 		if !strings.HasPrefix(r.list[0].Text, c.want) {
@@ -30,5 +31,27 @@ func TestAPatchIsAppliedWhereItWasCopiedTo(t *testing.T) {
 	s := patchSteps("f/patches", []repair.Patch{{Name: "broker-1.patch", Dirs: []string{"/data"}}})[0]
 	if s.File != "f/patches/broker-1.patch" || !strings.Contains(s.Text, s.File) || s.Command != "kafsck repair apply broker-1.patch /data" {
 		t.Errorf("%+v", s)
+	}
+}
+
+func TestTheGateIsShutUnlessAFactOpensIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*runbook)
+		opens  bool
+	}{
+		"nothing is known":          {func(*runbook) {}, false},
+		"the start was predicted":   {func(r *runbook) { r.isPredicted = true }, true},
+		"there is no other replica": {func(r *runbook) { r.Metadata.OnlyNode = true }, true},
+		"a repair comes first": {func(r *runbook) {
+			r.isPredicted = true
+			r.list = steps.List{{Kind: steps.Repair}}
+		}, false},
+	} {
+		r := emptyRunbook()
+		r.restart.Dead = []int32{3}
+		c.change(r)
+		if r.mayStart() != c.opens {
+			t.Errorf("%s: the gate is open: %v", name, !c.opens)
+		}
 	}
 }

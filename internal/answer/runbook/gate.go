@@ -1,0 +1,42 @@
+package runbook
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
+)
+
+// mayStart is the gate of every start that follows from a verdict. It reports whether the disks, as they are, show that
+// the start destroys no record that is not saved.
+func (r *runbook) mayStart() bool {
+	if r.list.Has(steps.Plan, steps.Repair) {
+		return false
+	}
+	onlyControllers := len(r.toStart) > 0 && slices.Equal(r.toStart, r.Metadata.Controllers)
+	truncatesNoReplica := r.Metadata.Journal || r.Metadata.OnlyNode || onlyControllers
+	nothingDiffers := r.Unfiltered == "" && !r.Case.NotCompared() && !r.isIncident()
+	mayFollowLeaders := nothingDiffers || r.rejoinsAlone()
+	return r.isPredicted || truncatesNoReplica || mayFollowLeaders
+}
+
+// addStart adds a start. A stage that calls it while the gate is shut has a bug, which must not become advice.
+func (r *runbook) addStart(brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
+	if !r.mayStart() {
+		panic("runbook: a start that nothing has checked")
+	}
+	title := "start " + r.nodes(brokers)
+	if r.Metadata.Journal {
+		title = "start Graylog"
+	}
+	return addUnjudgedStart(&r.list, title, brokers, format, args...)
+}
+
+// addUnjudgedStart is for the verbs that have no verdict on the cluster. Their step has to name its conditions.
+func addUnjudgedStart(list *steps.List, title string, brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
+	s := appendStep(list, steps.Start, title, brokers, fmt.Sprintf(format, args...))
+	s.Task = &task.AwaitStart{Until: task.InSync}
+	return s
+}
