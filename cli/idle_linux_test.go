@@ -1,16 +1,21 @@
 package cli
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"kafsck/incident"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
+	"kafsck/logdir"
 )
 
 func TestAnIdleBrokerThatHoldsItsLockIsNotStartedAgain(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "idle-restart/running")
+	registerAgain(t, dir, 3)
 	isHeldBack := func() bool {
 		_, out, _ := kafsck("--json", "--topic", "orders", dir)
 		return slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
@@ -26,4 +31,15 @@ func TestAnIdleBrokerThatHoldsItsLockIsNotStartedAgain(t *testing.T) {
 	if isHeldBack() {
 		t.Error("broker 3 counts as stopped although it holds its lock")
 	}
+}
+
+// registerAgain records a restart in ZooKeeper. No election and no record follows it, so no log shows it.
+func registerAgain(t *testing.T, dir string, id int) {
+	const request = 100 // a new process has made many before it registers
+	c := sure(logdir.Discover([]string{dir}, logdir.Options{}))
+	defer c.Close()
+	cl := incident.Open(c, incident.Options{Quick: true}).Clusters[0]
+	node := fmt.Sprint(cl.ZooKeeper.Chroot, "/brokers/ids/", id)
+	log := logtest.ZooKeeperOps(cl.State.EndOffset, cl.State.EndTimeMs+15_000, request, logtest.DeleteNode(node), logtest.CreateNode(node, `{"version":5}`, true))
+	write(t, filepath.Join(c.ZooKeeper[0].HostPath, fmt.Sprintf("log.%x", cl.State.EndOffset)), string(log))
 }

@@ -122,6 +122,9 @@ func Find(nodes []Node, history *clusterstate.State) []Window {
 		if w.State == Stopped {
 			continue
 		}
+		if ms := s.startedMs(history); ms > w.ToMs {
+			w.include(ms)
+		}
 		down, known := wentDown(s.Node, w, history)
 		replaced, copiedEarlier := s.byOtherReplicas()
 		stayedUp[i] = known && down == nil || history == nil && !replaced
