@@ -76,7 +76,9 @@ func (r *runbook) planIsOptional() bool {
 // mayServe reports whether a broker that needs a repair may still be running. A follower that merely has other records
 // than its leader has had no reason to stop, unless the operator has come as far as a plan.
 func (r *runbook) mayServe(b incident.BrokerRef) bool {
-	return r.isRunning(b) || r.Planned == nil && slices.Contains(r.restart.Forked, b) && !slices.Contains(r.restart.Stopped, b)
+	hasOnlyForked := r.Planned == nil && slices.Contains(r.restart.Forked, b)
+	seemsUp := (hasOnlyForked || r.isProvedRunning(b)) && !slices.Contains(r.restart.Stopped, b)
+	return r.isRunning(b) || seemsUp
 }
 
 func (r *runbook) damagedAndRunning() []incident.BrokerRef {

@@ -135,6 +135,20 @@ func TestAnOpenIncidentIsNotClosedWhileABrokerIsDown(t *testing.T) {
 	}
 }
 
+func TestADamagedBrokerThatHoldsItsLockIsStoppedBeforeItsRepair(t *testing.T) {
+	inc := scenario.Open(t, `
+		create 1,2
+		replica 1 e0:0..10
+		replica 2 e0:0..10 ; damage batch=4 field=crc`, incident.Options{})
+	c := verdict.Begin(inc, nil, finding.Warning)
+	c.Add(scenario.Partition(t, inc))
+	state := runbook.StateOf(inc, c, runbook.Commands{Again: runbook.OnPaths("in"), Locked: []int32{1, 2}})
+	state.HotCopies = nil // an idle broker's files show nothing
+	if list := runbook.Steps(state); !slices.Equal(list.Brokers(steps.Stop), []int32{2}) || list.Has(steps.Plan) {
+		t.Errorf("the steps are %v", list)
+	}
+}
+
 func TestTheGroupsAreCheckedIfNoRestoreWillDoIt(t *testing.T) {
 	const elected = "create 1,2 \n change isr=1 \n stop 1 ; leader 2 isr=2 \n"
 	scenario.Rules[bool]{
