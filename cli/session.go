@@ -22,6 +22,7 @@ import (
 	"kafsck/cli/internal/statement"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -462,15 +463,16 @@ func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) 
 func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, opt *incident.Options) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	stopped := statedOf(cmd).Last(statement.Stopped) == statement.On
+	table := nodes.Of(s.inc)
 	return &report.Paths{
 		Unused: unusedPaths(outDir(cmd, args)), Unfiltered: unfilteredCommand(cmd, args, in), Down: opt.Down, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: commandConfigOf(cmd), ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: outDir(cmd, args),
 		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: typedPaths(cmd, args),
-		Accepts: acceptedTopics(cmd), Bundles: input.BundledBrokers(s.c), Unsure: folder.UnsureBrokers(s.inc, s.run),
+		Accepts: acceptedTopics(cmd), Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
 		TakeSteps:       s.app.TakeSteps,
 		InFull:          fullRunCommand(cmd, args),
-		LacksPartitions: s.lacksPartitions, Locked: input.Locked(s.c), WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
+		LacksPartitions: s.lacksPartitions, Nodes: table, WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}
 }

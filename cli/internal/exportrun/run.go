@@ -186,7 +186,7 @@ func (x *Exporter) partitions(ctx context.Context, keep []bool) iter.Seq[*incide
 // retention replace and delete segments at any time.
 func (x *Exporter) explainChangedFile(err error) error {
 	changed := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, fs.ErrNotExist)
-	if !changed || len(x.Paths.Locked) == 0 {
+	if !changed || len(x.Paths.Nodes.Locked()) == 0 {
 		return err
 	}
 	err = fmt.Errorf("%w. A running broker may have replaced that file. Try again, or export from copies", err)

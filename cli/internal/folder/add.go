@@ -12,6 +12,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/files/archive"
@@ -67,7 +68,7 @@ func Add(name string, paths []string, c Command) (*Run, error) {
 		return nil, exit.Refusedf("%s is closed, and takes no new evidence. Give --keep %s instead", f.Path, next)
 	case latest != nil && len(bundles) == 0 && latest.isAt(&source):
 		// That round reads the directories as they are now. If brokers run on them, this may be the first command again.
-		return f.enter(c, len(input.Locked(inc.Case)) > 0)
+		return f.enter(c, len(nodes.Of(inc).Locked()) > 0)
 	case latest != nil && source.Moment.isBefore(latest.seen.Moment):
 		return nil, exit.Usagef("these inputs are older than %s, so they do not show what to do now", latest.Dir).
 			Hint("give newer bundles or copies of all nodes, or go on with %s", visible.Command("kafsck", f.Path))

@@ -52,16 +52,6 @@ func WithoutRecords(c *logdir.Case) (names []string) {
 	return names
 }
 
-// Locked returns the ids of the brokers that run on their directories among the inputs.
-func Locked(c *logdir.Case) (ids []int32) {
-	for _, b := range c.Brokers {
-		if b.IDKnown && slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live }) {
-			ids = append(ids, b.ID)
-		}
-	}
-	return ids
-}
-
 // HasQuickBundle reports whether a bundle among the inputs was collected with --quick.
 func HasQuickBundle(c *logdir.Case) bool {
 	return slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool {

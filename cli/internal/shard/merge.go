@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 )
@@ -86,6 +87,9 @@ func validate(d *decoder, partitions int) (first prologue, last epilogue, err er
 func (m *Merged) begin(first *prologue, verb string) {
 	m.Run = first.Run
 	m.Question.Verb = verb
+	if m.Paths.Nodes == nil {
+		m.Paths.Nodes = nodes.OfOlderShard(first.HotCopies, m.Paths.Locked)
+	}
 	m.Paths.Typed = func(shown string) string { return cmp.Or(m.typed[shown], shown) }
 	inc := &incident.Incident{Case: &logdir.Case{Notes: first.Notes}, HotCopies: first.HotCopies}
 	for i := range first.Clusters {

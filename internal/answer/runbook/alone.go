@@ -23,7 +23,7 @@ const unavailablePartitions = "kafka-topics.sh --bootstrap-server " + kafkacmd.B
 // broker can follow the leaders without a comparison, provided that they serve and were elected cleanly.
 func (r *runbook) rejoinsAlone() bool {
 	c := r.Case
-	oneOfSeveral := c.NotCompared() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known && !r.isProvedRunning(c.Seen.Brokers[0])
+	oneOfSeveral := c.NotCompared() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known && !r.Nodes.IsProvedRunning(c.Seen.Brokers[0])
 	inPart := c.Unread > 0 || r.Unfiltered != "" || r.LacksPartitions
 	dropsRecords := r.Planned != nil && len(r.Planned.Plan.Unconfirmed()) > 0
 	widerIncident := r.Stopped || r.Folder == nil && r.Pending != nil
@@ -144,7 +144,7 @@ func (r *runbook) repairInPlace() (ends bool) {
 // offerOwnCheck adds the operator's check to a request for the other brokers, so that a verdict after the repair agrees
 // with the steps before it.
 func (r *runbook) offerOwnCheck(s *steps.Step) {
-	if r.rejoinsAlone() && !r.needsPlan() && !r.isRunning(r.Case.Seen.Brokers[0]) {
+	if r.rejoinsAlone() && !r.needsPlan() && !r.Nodes.SeemsToServe(r.Case.Seen.Brokers[0]) {
 		s.Instead = append(s.Instead, steps.Alternative{Text: "Or, if only this broker is down, run this. If " + othersServe + ", start the broker:", Command: unavailablePartitions})
 	}
 }

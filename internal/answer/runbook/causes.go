@@ -14,12 +14,12 @@ func (r *runbook) removeCauses() (ends bool) {
 	x := r.restart
 	// A plan cannot list a log directory while it holds a folder that cannot be read.
 	if len(x.Blocking) > 0 && x.Blocking[0].Code == finding.ForeignDirectory {
-		r.toStart = verdict.Union(r.toStart, slices.DeleteFunc(verdict.BrokerNamed(x.Blocking[0].At.Broker), r.isRunning)...)
+		r.toStart = verdict.Union(r.toStart, slices.DeleteFunc(verdict.BrokerNamed(x.Blocking[0].At.Broker), r.Nodes.SeemsToServe)...)
 		r.byHand(&x.Blocking[0])
 		return r.runAgain()
 	}
 	for _, f := range x.Failed {
-		if b := failedBroker(&f); b.Name != "" && !r.isProvedRunning(b) && !r.isDead(b.ID) {
+		if b := failedBroker(&f); b.Name != "" && !r.Nodes.IsProvedRunning(b) && !r.isDead(b.ID) {
 			r.toStart = verdict.Union(r.toStart, b)
 		}
 	}

@@ -58,7 +58,7 @@ func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 	r := x.runbook()
 	r.toStart = verdict.Union(changedBy(r.Planned.Plan), r.restart.Stopped...)
 	if len(r.Case.Seen.Brokers) == 1 && !r.Metadata.LoneCopy && !r.Metadata.Journal {
-		r.toStart = slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), r.isProvedRunning)
+		r.toStart = slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), r.Nodes.IsProvedRunning)
 	}
 	offersOtherRepairs := len(waiting) > 0 && r.Planned.Plan.Quorum == nil
 	switch {

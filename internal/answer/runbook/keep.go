@@ -83,7 +83,7 @@ func holdersOf(list []incident.RecordRange) (brokers []incident.BrokerRef) {
 // stoppedLeaders returns the leaders that the steps start, although their records were left unkept as those of a running one.
 func (r *runbook) stoppedLeaders(later steps.List) []incident.BrokerRef {
 	// A list that stops a broker first also asks for new copies of it.
-	stopped := slices.Concat(r.Down, r.Locked)
+	stopped := slices.Concat(r.Down, ids(r.Nodes.Locked()))
 	if at := slices.IndexFunc(later, func(s steps.Step) bool { return s.Kind == steps.Start }); at > 0 {
 		stopped = append(stopped, later[:at].Brokers(steps.Stop)...)
 	}

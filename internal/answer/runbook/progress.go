@@ -155,7 +155,7 @@ func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
 	if r.check() != nil {
 		return nil
 	}
-	nodes = slices.DeleteFunc(verdict.BrokerRefs(r.Freed...), r.isRunning)
+	nodes = slices.DeleteFunc(verdict.BrokerRefs(r.Freed...), r.Nodes.SeemsToServe)
 	for _, x := range r.Case.Disks.Full {
 		if x.Freed {
 			nodes = verdict.Union(nodes, verdict.BrokerNamed(x.Broker)...)
@@ -166,7 +166,7 @@ func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
 			nodes = verdict.Union(nodes, nodesOf(p.Plan)...)
 		}
 	}
-	return slices.DeleteFunc(nodes, r.isProvedRunning) // the steps may have skipped the actions on a running broker
+	return slices.DeleteFunc(nodes, r.Nodes.IsProvedRunning) // the steps may have skipped the actions on a running broker
 }
 
 // stoppedFor returns the brokers that the steps of a plan have stopped. Those steps do not start a broker that they spare.

@@ -75,7 +75,7 @@ func (r *runbook) recoverDeleted() (ends bool) {
 	s := r.saveRemoved(deleted, words.If(r.list.Has(steps.Setting), "Save", "If the deletion was a mistake, save"), "deleted", "--deleted")
 	s.Instead = append(s.Instead, r.deliberate(deleted)...)
 	// An outage that has cost no record leaves no trace. The export cannot advise a start, because it judges only these topics.
-	if len(r.HotCopies)+len(r.Locked) == 0 && r.Unfiltered == "" && !r.Case.NotCompared() && !r.waitsForEvidence() {
+	if len(r.HotCopies)+len(r.Nodes.Locked()) == 0 && r.Unfiltered == "" && !r.Case.NotCompared() && !r.waitsForEvidence() {
 		r.continueAfterExport(s)
 		r.addStart(nil, "If any broker is down, start it.").Title = "start any stopped broker"
 	}

@@ -76,9 +76,8 @@ func (r *runbook) planIsOptional() bool {
 // mayServe reports whether a broker that needs a repair may still be running. A follower that merely has other records
 // than its leader has had no reason to stop, unless the operator has come as far as a plan.
 func (r *runbook) mayServe(b incident.BrokerRef) bool {
-	hasOnlyForked := r.Planned == nil && slices.Contains(r.restart.Forked, b)
-	seemsUp := (hasOnlyForked || r.isProvedRunning(b)) && !slices.Contains(r.restart.Stopped, b)
-	return r.isRunning(b) || seemsUp
+	hasOnlyForked := r.Planned == nil && slices.Contains(r.restart.Forked, b) && !slices.Contains(r.restart.Stopped, b)
+	return r.Nodes.SeemsToServe(b) || hasOnlyForked
 }
 
 func (r *runbook) damagedAndRunning() []incident.BrokerRef {
@@ -258,7 +257,7 @@ func (r *runbook) copiesFromLocked(p *repair.Plan) bool {
 	for i := range p.Actions {
 		for _, e := range p.Actions[i].Edits {
 			for _, piece := range e.Pieces {
-				if id := p.Roots[piece.Root].Broker; id != nil && slices.Contains(r.Locked, *id) {
+				if id := p.Roots[piece.Root].Broker; id != nil && slices.Contains(ids(r.Nodes.Locked()), *id) {
 					return true
 				}
 			}

@@ -14,6 +14,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -49,8 +50,8 @@ type Commands struct {
 	Unsure []incident.BrokerRef
 	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.
 	LacksPartitions bool
-	// Locked are the brokers that run on their directories among the inputs.
-	Locked []int32
+	// Nodes says who was running.
+	Nodes nodes.Table
 	// Unfinished are the interrupted repairs among the inputs.
 	Unfinished []Unfinished
 }
@@ -86,18 +87,11 @@ func StateOf(inc *incident.Incident, c *verdict.Case, commands Commands) State {
 	if commands.Out == nil {
 		commands.Out = func(name string) string { return name }
 	}
+	if commands.Nodes == nil {
+		commands.Nodes = nodes.Of(inc)
+	}
 	return State{Case: c, Commands: commands, Metadata: verdict.MetadataOf(inc.Clusters), Wait: c.Advice.Wait.Given(inc.HotCopies, controller), HotCopies: inc.HotCopies,
 		HasController: controller}
-}
-
-// isRunning reports whether a broker was copied while it ran.
-func (s *State) isRunning(b incident.BrokerRef) bool {
-	return b.Known && slices.Contains(s.Running, b.ID) || slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b })
-}
-
-// isProvedRunning is like isRunning, but leaves out a broker whose files could also be those of a crash.
-func (s *State) isProvedRunning(b incident.BrokerRef) bool {
-	return b.Known && slices.Contains(slices.Concat(s.Locked, s.Running), b.ID) || slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b && h.Proved })
 }
 
 // runbook builds a list of steps.
@@ -251,7 +245,7 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	}
 	unsure := r.Wait.MayBeDown
 	if r.Case.NotCompared() && !r.Metadata.LoneCopy {
-		unsure = lists.Without(r.Case.Seen.Brokers, r.isRunning)
+		unsure = lists.Without(r.Case.Seen.Brokers, r.Nodes.SeemsToServe)
 	}
 	unsure = lists.Without(unsure, func(b incident.BrokerRef) bool { return slices.Contains(brokers, b) })
 	if len(brokers) > 0 {
@@ -263,7 +257,7 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	} else if assumed := r.assumedRunning(); len(assumed) > 0 {
 		s := addTo(&list, steps.KeepStopped, "keep stopped", assumed, "These steps assume that %s running, which the files do not show.",
 			narrate.Brokers(assumed)+words.Plural(len(assumed), " is", " are"))
-		if s.IfDown = true; !slices.ContainsFunc(r.Case.Seen.Brokers, r.isProvedRunning) {
+		if s.IfDown = true; !slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning) {
 			s.Instead = []steps.Alternative{{Text: "If all brokers are down, start none, and get the steps from:", Command: r.Again("", "--stopped")}}
 		}
 		if len(assumed) > 1 || len(s.Instead) == 0 {
@@ -285,7 +279,7 @@ func (r *runbook) assumedRunning() []incident.BrokerRef {
 	if !combined || !suspect || settled || begun {
 		return nil
 	}
-	return lists.Without(r.Case.Seen.Brokers, func(b incident.BrokerRef) bool { return slices.Contains(r.toStart, b) || r.isProvedRunning(b) })
+	return lists.Without(r.Case.Seen.Brokers, func(b incident.BrokerRef) bool { return slices.Contains(r.toStart, b) || r.Nodes.IsProvedRunning(b) })
 }
 
 // Warning returns the "DO NOT START" warning for the first line of a verdict, and the brokers that it applies to. word
@@ -294,11 +288,11 @@ func Warning(list steps.List) (word, brokers string) {
 	if len(list) == 0 || list[0].Kind != steps.KeepStopped || len(list[0].Brokers) == 0 || list[0].IfDown {
 		return "", ""
 	}
-	nodes := cmp.Or(list[0].Nodes, narrate.Brokers(verdict.BrokerRefs(list[0].Brokers...)))
+	who := cmp.Or(list[0].Nodes, narrate.Brokers(verdict.BrokerRefs(list[0].Brokers...)))
 	if isCuredByStart(list) {
-		return "KEEP THE EVIDENCE", "first. After that, a start of " + nodes + " is the remedy"
+		return "KEEP THE EVIDENCE", "first. After that, a start of " + who + " is the remedy"
 	}
-	return "DO NOT START", nodes + " yet"
+	return "DO NOT START", who + " yet"
 }
 
 // isCuredByStart reports whether only the keeping comes before one start, which is predicted to lose nothing.

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -142,8 +143,8 @@ func TestADamagedBrokerThatHoldsItsLockIsStoppedBeforeItsRepair(t *testing.T) {
 		replica 2 e0:0..10 ; damage batch=4 field=crc`, incident.Options{})
 	c := verdict.Begin(inc, nil, finding.Warning)
 	c.Add(scenario.Partition(t, inc))
-	state := runbook.StateOf(inc, c, runbook.Commands{Again: runbook.OnPaths("in"), Locked: []int32{1, 2}})
-	state.HotCopies = nil // an idle broker's files show nothing
+	idle := nodes.Table{{Broker: verdict.BrokerRefs(2)[0], State: nodes.Running, Source: nodes.Lock}}
+	state := runbook.StateOf(inc, c, runbook.Commands{Again: runbook.OnPaths("in"), Nodes: idle})
 	if list := runbook.Steps(state); !slices.Equal(list.Brokers(steps.Stop), []int32{2}) || list.Has(steps.Plan) {
 		t.Errorf("the steps are %v", list)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -68,7 +69,9 @@ type Paths struct {
 	WithoutRecords []string
 	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.
 	LacksPartitions bool
-	// Locked are the brokers that run on their directories among the inputs.
+	// Nodes says who was running.
+	Nodes nodes.Table
+	// Locked takes the place of Nodes in the shards of earlier releases.
 	Locked []int32
 	// QuickBundles is set if a bundle was collected with --quick, so that new ones should be too.
 	QuickBundles bool

@@ -1,0 +1,161 @@
+// Package nodes has the one table that says which nodes were running when the inputs were taken, and what shows that.
+package nodes
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/logs/copywindow"
+	"kafsck/logdir"
+)
+
+// State is what a node was doing.
+type State uint8
+
+// The states. The disks of a dead node are gone for good.
+const (
+	Unknown State = iota
+	Running
+	Down
+	Dead
+)
+
+// Source is what shows a state, or what leaves it unknown.
+type Source uint8
+
+// The sources.
+const (
+	// Files are the node's own files, compared with the cluster metadata.
+	Files Source = iota
+	// NoFencing means that a separate controller would have fenced the broker if it had been down for long.
+	NoFencing
+	// Bundle means that kafsck collect saw the node hold its lock. Its state is unknown if it was not serving.
+	Bundle
+	// Operator is a statement such as --stopped.
+	Operator
+	// Lock means that the node holds its lock right now.
+	Lock
+)
+
+// Node is a row of the table.
+type Node struct {
+	Broker incident.BrokerRef
+	State  State
+	Source Source
+	// IsHot is set if its files were read at different moments, or look like that because of a crash.
+	IsHot bool
+	// LooksStopped is set if its files show no process that was serving.
+	LooksStopped bool
+	// HasReplicas is false for a separate controller, and for a new disk.
+	HasReplicas bool
+	// IsRegistered is set if the newest metadata show it as serving. It may have started after it was copied.
+	IsRegistered bool
+}
+
+// Table has the nodes among the inputs, and the dead ones.
+type Table []Node
+
+// Of returns the table of some inputs.
+func Of(inc *incident.Incident) (t Table) {
+	for _, cl := range inc.Clusters {
+		for _, b := range cl.Brokers {
+			t = append(t, rowOf(cl, b))
+		}
+		for _, b := range verdict.BrokerRefs(cl.Dead...) {
+			if cl.Broker(b.ID) == nil {
+				t = append(t, Node{Broker: b, State: Dead, Source: Operator})
+			}
+		}
+	}
+	return t
+}
+
+func rowOf(cl *incident.Cluster, b *logdir.Broker) Node {
+	w := cl.Disks[b].Window
+	n := Node{Broker: cl.BrokerRefs[b], IsHot: w.Hot(), HasReplicas: b.HasPartitions(), IsRegistered: b.IDKnown && incident.IsRunning(cl, b.ID)}
+	n.LooksStopped = w.State == copywindow.Stopped
+	switch {
+	case slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live }):
+		n.Source = Lock
+	case w.Confirmed:
+		n.Source = Operator
+	case copywindow.SeenRunning(b):
+		n.Source = Bundle
+	case w.State == copywindow.Consistent && slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController):
+		n.Source = NoFencing
+	}
+	isStatedRunning := n.Source == Operator && !n.LooksStopped
+	isSeenRunning := n.Source == Lock || w.State == copywindow.Running
+	switch {
+	case isSeenRunning, isStatedRunning, n.Source == NoFencing:
+		n.State = Running
+	case n.LooksStopped && !w.MayBeSnapshot:
+		n.State = Down
+	}
+	return n
+}
+
+// OfOlderShard returns as much of the table as the shards of earlier releases show.
+func OfOlderShard(hot []incident.HotCopy, locked []int32) (t Table) {
+	for _, b := range verdict.BrokerRefs(locked...) {
+		t = append(t, Node{Broker: b, State: Running, Source: Lock, HasReplicas: true})
+	}
+	for _, h := range hot {
+		n := Node{Broker: h.Broker, IsHot: true, HasReplicas: true}
+		if h.Proved {
+			n.State = Running
+		}
+		t = append(t, n)
+	}
+	return t
+}
+
+// Where returns the nodes for which is returns true.
+func (t Table) Where(is func(Node) bool) (list []incident.BrokerRef) {
+	for _, n := range t {
+		if is(n) {
+			list = append(list, n.Broker)
+		}
+	}
+	return list
+}
+
+// IsProvedRunning reports whether something shows that a node was running, and not just that nothing stopped it.
+func (t Table) IsProvedRunning(b incident.BrokerRef) bool {
+	return slices.Contains(t.Where(Node.isProvedRunning), b)
+}
+
+func (n Node) isProvedRunning() bool { return n.State == Running && n.Source != NoFencing }
+
+// SeemsToServe is like IsProvedRunning, but includes a hot copy, and leaves out a process that has not registered.
+func (t Table) SeemsToServe(b incident.BrokerRef) bool {
+	return slices.Contains(t.Where(func(n Node) bool {
+		return n.IsHot || (n.isProvedRunning() && !n.LooksStopped)
+	}), b)
+}
+
+// Locked returns the nodes that run on their directories among the inputs.
+func (t Table) Locked() []incident.BrokerRef {
+	return t.Where(func(n Node) bool { return n.Source == Lock })
+}
+
+// Unsure returns the brokers of which only the operator can say whether they were running. afterStart is set once the
+// brokers are back: without new records, a copy then looks as if it were from before the start.
+func (t Table) Unsure(afterStart bool) []incident.BrokerRef {
+	return t.Where(func(n Node) bool {
+		isInferred := n.Source == Files && n.HasReplicas && n.Broker.Known
+		if afterStart && n.LooksStopped {
+			return isInferred && n.IsRegistered
+		}
+		return isInferred && n.State == Unknown
+	})
+}
+
+// OutOfService returns the brokers with replicas that neither their files nor the metadata show as serving.
+func (t Table) OutOfService() []incident.BrokerRef {
+	return t.Where(func(n Node) bool {
+		isBroker := n.HasReplicas && n.Broker.Known
+		return isBroker && n.LooksStopped && !n.IsRegistered
+	})
+}
