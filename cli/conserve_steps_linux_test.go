@@ -38,10 +38,11 @@ func TestStepsKeepEveryRecord(t *testing.T) {
 func TestStepsLeadToTheEnd(t *testing.T) {
 	t.Parallel()
 	closing := []uint64{24}
-	if fixture.Exhaustive() {
-		closing = append(closing, 5, 8, 10)
-	}
 	seeds := closing
+	if fixture.Exhaustive() {
+		closing = []uint64{5, 8, 10, 24, 283}
+		seeds = append(slices.Clone(closing), 16) // ZooKeeper, where only the locks show that idle brokers run
+	}
 	if os.Getenv("KAFSCK_SEED") != "" {
 		seeds = seedsOf(t, 0)
 	}
@@ -56,6 +57,20 @@ func TestStepsLeadToTheEnd(t *testing.T) {
 			}
 		})
 	}
+}
+
+// After the first of two starts, nothing is wrong except that a broker is down.
+func TestStepsGoOnFromNewEvidenceAfterEachStart(t *testing.T) {
+	exhaustiveInParallel(t)
+	withOperator(t, uint64(slices.Index(smallStages, "unclean-election/stage-a")), func(o *operator) {
+		fakecluster.New(o.T, o.root).Stop(2)
+		o.flags = "--stopped"
+		o.usesBundles = true
+		o.checksEachStart = true
+		if end := o.follow(); end != closed {
+			o.Errorf("the run has ended as %q", end)
+		}
+	})
 }
 
 // withOperator runs a test on the recording and the faults that a seed chooses.

@@ -42,6 +42,10 @@ func (o *operator) start(s steps.Step) ending {
 	}
 	o.note("start %v", ids)
 	o.change(func() { o.cluster.Start(ids...) })
+	if o.checksEachStart {
+		o.gather()
+		return o.continueWith(o.resume)
+	}
 	return goesOn
 }
 

@@ -36,6 +36,8 @@ type operator struct {
 	// flags are those of the first command.
 	flags                    string
 	usesBundles, endsAtStart bool
+	// checksEachStart makes the operator get the steps from new evidence after a start.
+	checksEachStart bool
 	// recorded are the replicas before they were damaged, and first are those of the first evidence.
 	recorded, first []rawReplica
 
