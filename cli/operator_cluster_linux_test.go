@@ -58,7 +58,8 @@ func (o *operator) checkPlanAgrees(starting []int32) {
 	distinct := func(ids []int32) []int32 { return slices.Compact(slices.Sorted(slices.Values(ids))) }
 	got := planned.Brokers(steps.Start)
 	if planned.Has(steps.Repair) { // a plan also has the actions that the verdict does not call for
-		got = planned.Brokers(steps.KeepStopped)
+		// A dead broker has no disk to hold back. It starts after its new one is formatted.
+		got = distinct(slices.Concat(planned.Brokers(steps.KeepStopped), o.todo.Brokers(steps.Format)))
 	}
 	if !slices.Equal(got, distinct(starting)) {
 		o.Errorf("the verdict starts %v, and the plan %v", starting, got)
