@@ -168,7 +168,9 @@ func (m *Matcher) usesSchemas(log *Log) bool {
 	return isWanted && !log.isOwn()
 }
 
-func (m *Matcher) readsOwnText(log *Log) bool { return log.isOwn() && (m.searchesKey || m.searchesValue) }
+func (m *Matcher) readsOwnText(log *Log) bool {
+	return log.isOwn() && (m.searchesKey || m.searchesValue)
+}
 
 // eachRecord decodes and tests the records of a frame. hasLiterals is false if none of them has the literal texts, and
 // mayDecode if none can match without them.
