@@ -36,8 +36,10 @@ func quotePrinted(expression string) string {
 		}
 		b.WriteString(rest[:m[1]])
 		rest = rest[m[1]:]
-		isComparison := m[2] >= 0
-		if n := printedLength(rest); isComparison && n > 0 {
+		if isComparison := m[2] >= 0; !isComparison {
+			continue
+		}
+		if n := printedLength(rest); n > 0 {
 			b.WriteString(visible.Quote(rest[:n]))
 			rest = rest[n:]
 		}
@@ -118,8 +120,10 @@ func (w *rewriter) printedAs(s *ast.StringNode, isEntire bool) (data []string) {
 	if b, isHex := visible.ParseHex(s.Value); isHex && (isEntire || len(b) >= pattern.MinHexPart) {
 		data = append(data, b)
 	}
-	if b, err := base64.StdEncoding.DecodeString(s.Value); w.base64 && isEntire && err == nil {
-		data = append(data, string(b))
+	if w.base64 && isEntire {
+		if b, err := base64.StdEncoding.DecodeString(s.Value); err == nil {
+			data = append(data, string(b))
+		}
 	}
 	if isEntire && looksLikeJSON(s.Value) {
 		data = append(data, visible.Unescape(s.Value)...)

@@ -163,14 +163,15 @@ func (m *Matcher) mayDecode(log *Log, payload []byte) bool {
 }
 
 func (m *Matcher) usesSchemas(log *Log) bool {
-	searchesText := m.searchesKey || m.searchesValue
-	isWanted := m.needsSchemas || searchesText || (m.readsShown && log.ShowsDecoded)
+	isWanted := m.needsSchemas || m.searchesText() || (m.readsShown && log.ShowsDecoded)
 	return isWanted && !log.isOwn()
 }
 
 func (m *Matcher) readsOwnText(log *Log) bool {
-	return log.isOwn() && (m.searchesKey || m.searchesValue)
+	return log.isOwn() && m.searchesText()
 }
+
+func (m *Matcher) searchesText() bool { return m.searchesKey || m.searchesValue }
 
 // eachRecord decodes and tests the records of a frame. hasLiterals is false if none of them has the literal texts, and
 // mayDecode if none can match without them.

@@ -25,6 +25,7 @@ const maxJoined = 61
 // filterBytes is how much is filtered at once. It fits the processor's first cache.
 const filterBytes = 16 << 10
 
+// castagnoli lets quietBatch do without batch.View.ComputedCRC, which copies a View and so is slower for small batches.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // SkipQuietBatches lets Parts yield consecutive intact batches without a match as one frame. Only the position, the length

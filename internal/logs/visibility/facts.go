@@ -15,7 +15,7 @@ type Facts struct {
 	NotOnLeader   bool
 }
 
-// Marks returns the facts in words. It is empty for a record that consumers get.
+// Marks returns the facts in words. It is empty if nothing is known to hide the record from consumers.
 func (f Facts) Marks() (marks []string) {
 	switch f.Transaction {
 	case Aborted:
