@@ -129,7 +129,7 @@ func TestRepairsComeBeforeElections(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")
 	rewrite(t, dir+"/broker-1/div-unclean-shorter-0/leader-epoch-checkpoint", func([]byte) []byte { return []byte("x\n") })
-	expectProse(t, "predict leader --full", dir, 1, "Keep brokers 1 and 2 stopped.*repair plan", "!Start broker 1.*repair plan")
+	expectProse(t, "predict leader --full", dir, 1, "Keep brokers 1 and 2 stopped.*plan the repair", "![Ss]tart broker 1.*plan the repair")
 	expectProse(t, "predict leader --out "+filepath.Join(t.TempDir(), "elections"), dir, 1, "repair plan", "![Ss]tart broker 1.*repair plan")
 	expectProse(t, "predict leader --partition div-multi-0", dir, 1, `Now: +Only some partitions were judged`, "![Ss]tart broker 1")
 	plan := filepath.Join(t.TempDir(), "plan.json")

@@ -14,8 +14,8 @@ func TestReceiptClosesAnIncidentWithoutATransactionCoordinator(t *testing.T) {
 	root := fixture.Unpack(t, "commits-lost")
 	for _, release := range []string{"kafka-4.4", "kafka-3.9"} {
 		copies := filepath.Join(root, release, "copies")
-		_, text, _ := kafsck("--no-outage", "--full", inFolder(t, copies))
-		if !strings.Contains(text, " kafsck export --lost") {
+		_, text, _ := kafsck("--no-outage", "--json", inFolder(t, copies))
+		if !strings.Contains(text, `"kind":"save"`) || !strings.Contains(text, `"kind":"restore"`) {
 			t.Errorf("%s: the verdict does not lead to the export:\n%s", release, text)
 		}
 		if code, text, _ := kafsck("--known", filepath.Join(root, release, "lost.jsonl.receipt"), copies); code != 0 {

@@ -13,8 +13,10 @@ import (
 func TestTheIncidentRemembersTheClientProperties(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "incident-1")
-	kafsck("--keep", folder, "--running", "2,3", "--command-config", "client.properties", filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b"))
+	root := fixture.Unpack(t, "unclean-election")
+	kafsck("--keep", folder, "--running", "2,3", "--command-config", "client.properties", filepath.Join(root, "stage-b"))
 	kafsck("export", "--lost", "--out", filepath.Join(folder, "lost.jsonl"), folder)
+	kafsck("--keep", folder, filepath.Join(root, "stage-c"))
 	if _, out, errs := kafsck(folder); !strings.Contains(out, "--bootstrap-server HOST:9092 --command-config client.properties --execute") {
 		t.Error(out, errs)
 	}
@@ -26,7 +28,7 @@ func TestTheDelayOfDeletionsIsUndone(t *testing.T) {
 	for _, stage := range glob(t, fixture.Unpack(t, "deleted"), "*") {
 		_, out, _ := kafsck("--json", stage)
 		if _, rest, found := strings.Cut(out, "--add-config log.segment.delete.delay.ms"); found {
-			if delays++; !strings.Contains(rest, "--delete-config log.segment.delete.delay.ms") {
+			if delays++; !strings.Contains(rest, `"kind":"undo-setting"`) {
 				t.Errorf("%s:\n%s", stage, rest)
 			}
 		}
@@ -44,7 +46,7 @@ func TestEveryPrintedCommandHasTheClientProperties(t *testing.T) {
 		{"unclean-three-replicas", "stage-a", "predict leader --full"},
 		{"way-back", "separate/stopped", "usage --set retention.bytes=1 --at 2026-12-27T00:00Z --topic orders"},
 		{"pipelines", "zero-pages", "txns --full"},
-		{"unclean-election", "stage-b", "check --full"},
+		{"unclean-election", "stage-b/broker-1", "--full"},
 		{"way-back", "deleted/deleted", "repair plan --adopt orders"},
 	} {
 		found := 0

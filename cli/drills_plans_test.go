@@ -204,7 +204,7 @@ func TestRecordsAreSavedAgainIfARepairRevealsACrash(t *testing.T) {
 		t.Fatalf("the step after keep-stopped and keep is %v, want an export", s)
 	}
 	_, out, _ = shellIn(t, dir, "kafsck export --json --lost --out lost-2.jsonl --saved lost.jsonl --applied plan.json repaired")
-	if !strings.Contains(out, "repair plan --out plan-2.json --saved lost.jsonl --saved lost-2.jsonl") {
+	if !strings.Contains(out, "--saved lost.jsonl --saved lost-2.jsonl --applied plan.json") || !strings.Contains(out, `"kind":"plan"`) {
 		t.Errorf("the steps do not go on with both exports: %v", printedSteps(t, out))
 	}
 }

@@ -31,18 +31,18 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 			want: []string{"keep", "stop", "copy", "inspect"}},
 		{rule: "topics that were not copied are asked for before the extension", recording: "power", remove: []string{"*/__consumer_offsets-*"},
 			want: []string{"add-input"}},
-		{rule: "topics that were not copied are asked for before the export", recording: "some-topics",
-			want: []string{"add-input", "keep"}},
+		{rule: "topics that were not copied are asked for before the export, and after the keeping", recording: "some-topics",
+			want: []string{"keep", "add-input"}},
 		{rule: "topics that were not copied are asked for before a loss is recorded", recording: "healed-some-topics",
 			want: []string{"add-input"}},
 		{rule: "a missing broker that is down is asked for before any start", recording: "dead-follower",
 			want: []string{"add-input", "keep", "plan", "repair", "inspect"}},
 		{rule: "a broker on which space was freed is started, after a missing one is asked for", recording: "freed-and-dead", flags: []string{"--freed", "4"},
-			want: []string{"add-input"}},
+			want: []string{"add-input", "keep", "add-input", "add-input", "add-input", "inspect"}},
 		{rule: "a deleted topic is collected if a broker has missed the deletion", recording: "freed-and-dead", flags: []string{"--freed", "4", "--dead", "6"},
 			want: []string{"keep", "add-input", "add-input", "add-input", "inspect"}},
-		{rule: "brokers that may be down are started before a deleted topic is created again", recording: "deleted-and-down",
-			want: []string{"setting", "keep", "save", "start", "undo-setting", "copy", "close"}},
+		{rule: "a deleted topic is saved, and no start is advised without a broker that is down", recording: "deleted-and-down",
+			want: []string{"setting", "keep", "save", "undo-setting"}},
 		{rule: "if all brokers beside a dead one must be down, they are judged as stopped", recording: "all-damaged-and-dead", flags: []string{"--dead", "8"},
 			want: []string{"keep", "stop", "copy", "inspect"}},
 		{rule: "the steps go on after space was freed if other brokers may be down", recording: "full-and-restarted",
@@ -50,7 +50,7 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		{rule: "records that only a -delete directory has are saved before the extension", recording: "moved-and-power", flags: []string{"--topic", "state"},
 			want: []string{"save", "plan", "repair", "inspect"}},
 		{rule: "a broker that is down is asked for before a deleted topic is created again", recording: "deleted-and-dead",
-			want: []string{"setting", "add-input"}},
+			want: []string{"setting", "add-input", "keep", "save"}},
 		{rule: "an incomplete copy of a running follower does not delay the export", recording: "torn-follower",
 			want: []string{"keep", "add-input", "add-input", "add-input", "inspect"}},
 		{rule: "lost metadata are asked for before any repair", recording: "power", remove: []string{"broker-9", "*/__cluster_metadata-0"}, flags: []string{"--stopped"},
@@ -171,12 +171,13 @@ func TestResetsOnRecordedDrills(t *testing.T) {
 		dir := drillWithout(t, c.recording)
 		_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck "+c.command+" --json "+c.recording)
 		if strings.HasPrefix(c.command, "repair plan") {
-			out = checkAfterRepair(t, filepath.Dir(dir), "")
+			if out = checkAfterRepair(t, filepath.Dir(dir), ""); !strings.Contains(out, `"kind":"reset-groups"`) {
+				t.Errorf("%s: no later step resets a group: %v", c.rule, printedSteps(t, out))
+			}
+			_, out, _ = shellIn(t, filepath.Dir(dir), "kafsck --script --dead 4 --applied plan.json "+c.recording)
 		}
-		if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
-			return strings.Contains(s.Command, "--group legacy") && strings.Contains(s.Command, c.want)
-		}) {
-			t.Errorf("%s: no step resets legacy to %s: %v", c.rule, c.want, printedSteps(t, out))
+		if !regexp.MustCompile("--group legacy.*" + c.want + "|" + c.want + ".*--group legacy").MatchString(out) {
+			t.Errorf("%s: no step resets legacy to %s: %s", c.rule, c.want, out)
 		}
 	}
 }

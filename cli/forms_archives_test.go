@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -71,7 +72,10 @@ func TestFormsOfArchives(t *testing.T) {
 			var command string
 			for _, s := range printedSteps(t, text) {
 				if s.Kind == "plan" {
-					command = s.Command
+					command = cmp.Or(command, s.Command)
+				}
+				if s.Kind == "add-input" && len(s.Instead) > 0 { // one broker is not enough for more than the plan
+					command = s.Instead[len(s.Instead)-1].Command
 				}
 			}
 			words := sure(exec.Command("sh", "-c", `kafsck() { printf '%s\n' "$@"; }; `+command).Output())

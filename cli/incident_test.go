@@ -46,9 +46,10 @@ func TestSavedIsRead(t *testing.T) {
 	for _, file := range []string{"nope.jsonl", "empty.jsonl", "redacted.jsonl", "other.jsonl"} {
 		d.expect("kafsck --saved "+file+" in", exit.Usage, file, "!Start broker")
 	}
-	d.expect("kafsck --saved part.jsonl --json in", exit.Findings, "90 lost records are not in part.jsonl", `"keepStopped":[1]`)
+	d.expect("kafsck --saved part.jsonl --json in", exit.Findings, `"kind":"save"`, `"keepStopped":[1]`)
+	d.expect("kafsck --saved part.jsonl --broker 1=in/broker-1 in", exit.Findings, "90 lost records are not in part.jsonl") // that flag rules out a folder
 	d.expect("kafsck export --lost --out all.jsonl in", 0)
-	d.expect("kafsck --saved all.jsonl --json in", exit.Findings, `"keepStopped":[]`, "kafsck-restore all.jsonl", `!"kind":"save"`)
+	d.expect("kafsck --saved all.jsonl --json in", exit.Findings, `"keepStopped":[]`, "kafsck --before in --saved all.jsonl NEW-COPIES", `"kind":"restore"`, `!"kind":"save"`)
 }
 
 func TestAppliedIsHeldAgainstTheInputs(t *testing.T) {
@@ -84,10 +85,10 @@ func TestFolderRemembers(t *testing.T) {
 
 	// A colleague has only the folder.
 	d.expect("rm -r in && mv incident-1 moved", 0)
-	d.expect("kafsck --json moved", exit.Findings, `"resume":"kafsck moved"`, "kafsck export --lost --out moved/lost.jsonl moved")
+	d.expect("kafsck --json moved", exit.Findings, `"resume":"kafsck moved"`, `"kind":"save"`)
 	d.expect("kafsck export --lost --out moved/lost.jsonl moved", 0, "SAVED 100 lost records")
 	d.expect("kafsck export --lost --out moved/lost.jsonl moved", exit.Refused, "kafsck moved gives the next one")
-	d.expect("kafsck moved", exit.Findings, "Now: Start broker 1", "kafsck-restore moved", "kafsck --close moved")
+	d.expect("kafsck moved", exit.Findings, "Now: Start broker 1", "moved/evidence-2", "Later: restore the records; close the incident")
 	d.expect("kafsck --close moved", exit.Findings, "NOT CLOSED 100 records")
 }
 

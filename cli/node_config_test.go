@@ -313,7 +313,7 @@ func TestTopicsSetAside(t *testing.T) {
 		expect(s, 4, 507)
 		expectExport(s, 507)
 		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "Next: kafsck --keep")
-		s.expect("--json", exit.Findings, "kafsck repair plan --adopt zk-unclean", "kafsck export --stray")
+		s.expect("--json --keep "+filepath.Join(s.TempDir(), "incident-1"), exit.Findings, "kafsck repair plan --adopt zk-unclean", "kafsck export --stray")
 		s.expect("loss", exit.Findings, "507 records", "!every record")
 		s.expect("repair plan --all", exit.Findings, "NO REPAIR")
 

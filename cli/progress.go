@@ -29,6 +29,9 @@ func (s *session) readProgress(cmd *cobra.Command) (err error) {
 	s.done, err = folder.ReadProgress(&s.paths.Progress, s.app, s.inc, s.run, filesOf(cmd, savedFlag), filesOf(cmd, appliedFlag))
 	s.paths.Saved = s.done.NewestExport()
 	s.paths.Applied = s.done.Applied
+	s.paths.Progress.Lasting = flagStatements(cmd).Where(func(x statement.Statement) bool {
+		return x.Flag.Row().Lifetime == statement.UntilClosed && x.Flag != statement.Saved && x.Flag != statement.Applied
+	}).Words()
 	return err
 }
 

@@ -135,6 +135,23 @@ func progressesFrom(stated runbook.Progress, v *verdict.Case, plan *repair.Plan)
 
 var flagOfProgress = regexp.MustCompile(`--(saved|applied|before) `)
 
+// phasesWithCommands returns the phases of the steps that are to be taken now. Kinds that occur in several are left out.
+func phasesWithCommands(list steps.List) map[string]bool {
+	phases := map[steps.Kind]string{
+		steps.Keep: "keep", steps.Save: "keep", steps.Plan: "repair", steps.Repair: "repair",
+		steps.Format: "start", steps.Start: "start", steps.Elect: "start",
+		steps.Abort: "restore", steps.ResetGroups: "restore", steps.Restore: "restore", steps.Clients: "restore",
+	}
+	found := map[string]bool{}
+	for _, s := range list {
+		isGiven := !s.IsLater || s.Command != "" || len(s.Instead) > 0
+		if isGiven && phases[s.Kind] != "" {
+			found[phases[s.Kind]] = true
+		}
+	}
+	return found
+}
+
 // brokenLaw returns the first law that a list of steps breaks, or "".
 func brokenLaw(s *runbook.State, list steps.List) string {
 	exported := verdict.Saved{}
@@ -150,7 +167,9 @@ func brokenLaw(s *runbook.State, list steps.List) string {
 	userRecords := slices.DeleteFunc(slices.Clone(s.Case.Restart.ToSave), func(x incident.RecordRange) bool { return x.Internal })
 	allExported := exported.Has(savedOf(userRecords))
 
-	isExport := func(x steps.Step) bool { return strings.HasPrefix(x.Command, "kafsck export --lost") }
+	isExport := func(x steps.Step) bool {
+		return strings.HasPrefix(x.Command, "kafsck export --lost") || (x.IsLater && x.Title == "save the lost records")
+	}
 	start := slices.IndexFunc(list, func(x steps.Step) bool { return x.Kind == steps.Start })
 	before := list[:max(start, 0)]
 	after := list[len(before):]
@@ -159,6 +178,8 @@ func brokenLaw(s *runbook.State, list steps.List) string {
 	next := list.Next()
 	format := max(slices.IndexFunc(list, func(x steps.Step) bool { return x.Kind == steps.Format }), 0)
 	switch {
+	case len(phasesWithCommands(list)) > 1:
+		return "more than one phase gives commands"
 	case slices.ContainsFunc(list[:format].Brokers(steps.Start), func(id int32) bool { return slices.Contains(s.Dead, id) }):
 		return "a dead broker starts before it gets its new disk"
 	case before.Has(steps.Plan, steps.Repair):

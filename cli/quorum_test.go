@@ -86,7 +86,7 @@ func TestEmptiedCombinedNodesNeverLead(t *testing.T) {
 	})
 	runScene(t, "formatted", "quorum/combined", func(s scene) {
 		s.remove("node-[12]/*-*")
-		flags := s.restoreByTheSteps("") + " --full --dead 1,2"
+		flags := s.restoreByTheSteps("") + " --full --dead 1,2 --keep " + filepath.Join(s.TempDir(), "incident-1")
 		s.expect(flags, exit.Findings|exit.Incomplete, "brokers 1 and 2 without the broker role.*Start broker 4.*Elect leaders.*Start brokers 1 and 2 last", "!kafka-storage.sh")
 	})
 }
@@ -163,7 +163,7 @@ func TestNewVoters(t *testing.T) {
 	runScene(t, "a static quorum", threeBrokers, func(s scene) {
 		s.expect("repair plan --controller 9@h:1", exit.Refused, "static")
 		s.remove("broker-9/" + metadataLog + "*")
-		s.expect("--full"+s.restoreByTheSteps(""), exit.Incomplete, "Start controller 9 and brokers") // they had not shut down cleanly
+		s.expect("--keep "+filepath.Join(s.TempDir(), "incident-1")+s.restoreByTheSteps(""), exit.Incomplete, "Start controller 9 and brokers") // they had not shut down cleanly
 	})
 }
 
@@ -180,7 +180,7 @@ func TestAQuorumThatCanMeetIsQuiet(t *testing.T) {
 	s.expect("predict start"+s.movedFiles(1, 2)+stays, 0)
 	s.expect("predict start"+s.movedFiles(1), exit.Findings, "old addresses", "2@HOST:PORT")
 	s.remove("node-3")
-	s.expect("--full --dead 3", 0, "Give controller 3 empty log directories", "!repair plan")
+	s.expect("--dead 3 --down 4 --keep "+filepath.Join(s.TempDir(), "incident-1"), exit.Incomplete, "Give controller 3 empty log directories", "!repair plan")
 }
 
 func TestAControllerNeedsAQuorumToHaveStarted(t *testing.T) {

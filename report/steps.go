@@ -28,6 +28,7 @@ type stepLine struct {
 	Text      string              `json:"text"`
 	Instead   []steps.Alternative `json:"instead"`
 	File      string              `json:"file,omitempty"`
+	Later     bool                `json:"later,omitempty"`
 }
 
 // Steps writes a line for each step of a runbook.
@@ -37,7 +38,7 @@ func (j *JSON) Steps(list steps.List) {
 		return
 	}
 	for i, s := range list {
-		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead), s.File})
+		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead), s.File, s.IsLater})
 	}
 }
 

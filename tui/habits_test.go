@@ -191,7 +191,7 @@ func TestCommandsOfTheVerdictStandAlone(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^ +\$ ((?:.*\\\n)*.*)$`).FindAllStringSubmatch(s.keys("v").view(), -1) {
 		got = append(got, regexp.MustCompile(`\\\n +`).ReplaceAllString(m[1], ""))
 	}
-	if len(want) < 3 || !slices.Equal(got, want) || !strings.Contains(s.view(), " \\\n") {
+	if len(want) < 2 || !slices.Equal(got, want) || !strings.Contains(s.view(), " \\\n") {
 		t.Errorf("got %q, want %q:\n%s", got, want, s.view())
 	}
 	s.sees("Now:  ")

@@ -90,7 +90,7 @@ def fork(site: Site) -> None:
 
 def follow_step(site: Site, step: dict[str, Any], copy: str) -> None:
     kind = step["kind"]
-    if kind in ("keep", "restore", "reset-groups", "close"):  # the drill takes these steps
+    if kind == "keep" or step["continues"] or step.get("later"):  # the drill takes these steps
         return
     assert kind in ("keep-stopped", "setting", "stop", "copy", "save", "start", "elect", "inspect", "undo-setting"), step
     for n in step["brokers"] if kind == "stop" else []:

@@ -183,7 +183,7 @@ func (r *recovery) follow(verb task.Verb, list steps.List) error {
 		first = len(list)
 	}
 	r.held = list[:first]
-	r.todo = list[first:]
+	r.todo = slices.DeleteFunc(slices.Clone(list[first:]), func(s steps.Step) bool { return s.IsLater })
 	var key strings.Builder
 	key.WriteString(string(verb))
 	for _, s := range r.todo {

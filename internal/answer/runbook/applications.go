@@ -17,7 +17,7 @@ func (p Progress) describesLoss() bool {
 
 // needsDescription reports whether the inputs show a loss that would otherwise never reach kafsck-restore.
 func (r *runbook) needsDescription() bool {
-	if r.Folder == nil || r.Unfiltered != "" || !r.restart.Exposure.Exists() {
+	if !r.Folder.isOnDisk() || r.Unfiltered != "" || !r.restart.Exposure.Exists() {
 		return false
 	}
 	if r.restores() || r.needsExtension() || r.electsBest() {

@@ -44,21 +44,29 @@ func (r *runbook) resetGroups() {
 	const goOn = "Run the resets that this prints, if any, and then go on with this list."
 	switch readers := r.restart.Readers; {
 	case r.firstExtension() != nil:
-	case r.rebuilt() != nil && r.check() == nil && (r.Folder == nil || !r.restores()):
+	case r.rebuilt() != nil && !r.Folder.Closes && !r.restoresFolder():
 		r.add(steps.ResetGroups, "reset the groups", nil, "A group that had read records which the new leaders lack would skip new ones. %s", goOn).Command = r.Again("groups")
 	case r.exportsLater: // the export names those groups to kafsck-restore
 	case len(readers) > 0 && !slices.ContainsFunc(r.exports(), func(x verdict.Export) bool { return !x.Removed }):
 		r.add(steps.ResetGroups, "reset the groups", nil, "%s had read lost records, and may skip new ones. %s",
 			words.Plural(len(readers), "Group ", "Groups ")+words.Few(readers, examples), goOn).Command = r.Again("groups")
-	case r.Folder == nil && r.restart.Exposure.Exists() && len(r.exports()) == 0: // no kafsck-restore will say it
+	case !r.Folder.isOnDisk() && r.restart.Exposure.Exists() && len(r.exports()) == 0: // no kafsck-restore will say it
 		r.add(steps.ResetGroups, "check the groups", nil, "See what the loss means for the consumer groups, and which pipelines can have gaps or duplicates. %s", goOn).Command = r.Again("groups")
 	}
 }
 
+// restoresFolder reports whether kafsck-restore will run on the folder, and so check its groups.
+func (r *runbook) restoresFolder() bool { return r.Folder.isOnDisk() && r.restores() }
+
+// isAfterStart reports whether the steps that are being added follow a start, and precede the closing.
+func (r *runbook) isAfterStart() bool {
+	isOpen := r.check() != nil && !r.Case.Closing.Closed
+	return r.list.Has(steps.Start) || r.Folder.Started || isOpen
+}
+
 // startClients adds the steps that put the cluster back to use after an outage.
 func (r *runbook) startClients() {
-	started := r.Folder != nil && (r.Folder.Started || r.check() != nil && !r.Case.Closing.Closed)
-	if !r.afterOutage() || !r.list.Has(steps.Start) && !started {
+	if !r.afterOutage() || !r.isAfterStart() {
 		return
 	}
 	if p := r.rebuilt(); p != nil {

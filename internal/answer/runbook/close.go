@@ -4,7 +4,6 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/closing"
@@ -16,6 +15,9 @@ import (
 )
 
 const closeTitle = "close the incident"
+
+// closePhase ends when the closing check has accounted for every record of all earlier evidence.
+var closePhase = phase{always((*runbook).close), (*runbook).repairRunning}
 
 // check returns the result of the closing check, or nil if this run has not made one.
 func (r *runbook) check() *closing.Result {
@@ -41,7 +43,7 @@ func (r *runbook) recoverMissing() (ends bool) {
 	switch gone := slices.IndexFunc(x.Gaps, func(g closing.Gap) bool { return g.Gone }); {
 	case len(x.Gaps) == 0:
 		s = r.add(steps.CreateTopic, "create the topics", nil, "Create %s again, and take new copies or bundles.", words.Few(x.NotBack, examples))
-	case r.Folder != nil && slices.ContainsFunc(x.Gaps, func(g closing.Gap) bool { return g.LostAgain }):
+	case r.Folder.isOnDisk() && slices.ContainsFunc(x.Gaps, func(g closing.Gap) bool { return g.LostAgain }):
 		s = r.add(steps.Restore, restoreTitle, nil, "Restored records were lost again. Stop their applications, and send them once more.")
 		s.Command = restoreCommand(r.Folder.Path) + " --execute"
 		s.Task = &task.Restore{Path: r.Folder.Path}
@@ -106,18 +108,19 @@ func (r *runbook) isSaved(gaps []closing.Gap) bool {
 // close adds the steps that compare new copies with the first evidence, and that record the permanent losses, so that
 // later runs report only new ones.
 func (r *runbook) close() {
-	c := r.Case
 	x := r.check()
-	if r.Unfiltered != "" {
-		return
-	}
-	unrestored := r.hasPermanentLoss()
-	changes := r.list.Has(steps.Start, steps.Restore)
+	isOpen := r.Folder.isOnDisk() && !r.Case.Closing.Closed
+	hasEarlierEvidence := r.Folder.isOnDisk() || x != nil
+	hasNothingToClose := !hasEarlierEvidence && !r.needsClosing() && len(r.exports()) == 0
+	changesCluster := r.list.Has(steps.Start, steps.Restore) || r.Folder.FromEarlier
 	switch {
-	case r.Folder == nil && x == nil:
-		r.closeByFlags(r.needsClosing(), changes)
-	case r.Folder != nil && !changes && len(r.damagedAndRunning()) > 0: // the check cannot pass before their repair
-	case changes, r.list.Has(steps.Abort, steps.ResetGroups), x == nil && r.Folder.Started:
+	case r.Unfiltered != "" || hasNothingToClose:
+	case changesCluster:
+		r.closeOnNewInputs("")
+	case !hasEarlierEvidence:
+		r.addClosingCheck(r.Again)
+	case r.Folder.isOnDisk() && len(r.damagedAndRunning()) > 0: // the check cannot pass before their repair
+	case r.list.Has(steps.Abort, steps.ResetGroups), x == nil && r.Folder.Started:
 		r.closeOnNewInputs("")
 	case x != nil && len(x.Open) > 0:
 		t := x.Open[0]
@@ -126,16 +129,17 @@ func (r *runbook) close() {
 		r.closeOnNewInputs("")
 	case x != nil && len(x.Unchecked) > 0:
 		r.closeOnNewInputs("The inputs have no leader of " + words.Few(x.Unchecked, examples) + ". Wait for one, if there is none yet. ")
-	case unrestored && r.Folder == nil:
-		known := r.Out(knownFile)
-		r.add(steps.Close, closeTitle, nil, "Record what the later fault has lost on all disks, so that it is not reported again.").
-			Command = r.Again("loss", "--json") + " > " + visible.Word(known)
-		r.addClosingCheck(r.Again("", "--known", known))
-	case unrestored && x != nil && !c.Closing.Closed:
+	case isOpen && x != nil && r.hasPermanentLoss():
 		r.closeOnNewInputs("The later fault is now part of this incident. ")
-	case r.Folder != nil && !c.Closing.Closed:
-		r.addClosingCheck(r.Again("", "--close"))
+	case isOpen, r.recordsLosses():
+		r.addClosingCheck(r.onNewEvidence(r.Paths...))
 	}
+}
+
+// recordsLosses reports whether a file has to list what is in no receipt. A folder on disk does that itself.
+func (r *runbook) recordsLosses() bool {
+	wasLost := r.check() != nil && !r.Folder.Closes && r.Case.Closing.Permanent.Totals().Partitions > 0
+	return !r.Folder.isOnDisk() && (wasLost || r.needsClosing())
 }
 
 // hasPermanentLoss reports whether something is lost or undetermined that no restore brings back.
@@ -149,60 +153,31 @@ func (r *runbook) needsClosing() bool {
 	return r.hasPermanentLoss() || r.afterOutage() || len(r.restart.Dead) > 0
 }
 
-func (r *runbook) addClosingCheck(command string) {
-	r.closingCheck = command
-	s := r.add(steps.Close, closeTitle, nil, "Check that every record of the first evidence is accounted for, and that nothing else is lost.")
-	s.Command = command
-	s.Continues = r.Folder != nil
-	s.Task = verdictTask("--close")
-}
-
-// closeOnNewInputs adds the steps that run the closing check on new copies.
-func (r *runbook) closeOnNewInputs(why string) {
-	if r.Folder == nil {
-		r.add(steps.Copy, closeTitle, nil, "%sReplace the new copies or bundles with newer ones.", why)
-		r.addClosingCheck(r.Again("", r.receiptFlags()...))
-		return
-	}
-	r.add(steps.Copy, closeTitle, nil, "%s%s", why, r.newInputs()).Task = new(task.Collect)
-	r.addClosingCheck(r.Again("", "--close"))
-}
-
-// receiptFlags returns the flags that name the receipts of the restores.
-func (r *runbook) receiptFlags() (flags []string) {
-	for _, x := range r.exports() {
-		flags = append(flags, "--known", filepath.Clean(x.File)+".receipt")
-	}
-	return flags
-}
-
-// closeByFlags closes an incident that has no folder. unrestored is set if some loss or crash is in no receipt.
-func (r *runbook) closeByFlags(unrestored, changes bool) {
-	flags := r.receiptFlags()
-	if !unrestored && len(flags) == 0 {
-		return
-	}
-	again := r.Again
-	var before []string
-	if changes {
-		into := newCopies
-		// The check compares the new copies with these inputs, which an earlier step may have given that name.
-		if slices.ContainsFunc(r.Paths, func(path string) bool { return strings.Contains(path, newCopies) }) {
-			into = "NEWER-COPIES"
-		}
-		r.add(steps.Copy, closeTitle, nil, "Copy the log directories of every node into a new folder, %s, or collect their bundles there.", into)
-		again = OnPaths(into)
-		for _, path := range r.Paths {
-			before = append(before, "--before", path)
+// addClosingCheck adds the check on the inputs of again. A folder in memory needs the receipts and losses as flags.
+func (r *runbook) addClosingCheck(again func(verb string, extra ...string) string) {
+	flags := []string{"--close"}
+	if !r.Folder.isOnDisk() {
+		flags = nil
+		for _, x := range r.exports() {
+			flags = append(flags, "--known", filepath.Clean(x.File)+".receipt")
 		}
 	}
-	if unrestored {
+	if r.recordsLosses() {
 		known := r.Out(knownFile)
 		r.add(steps.Close, closeTitle, nil, "Record what is lost or undetermined, so that it is not reported again.").
 			Command = again("loss", append([]string{"--json"}, flags...)...) + " > " + visible.Word(known)
 		flags = append(flags, "--known", known)
 	}
-	r.addClosingCheck(again("", append(before, flags...)...))
+	s := r.add(steps.Close, closeTitle, nil, "Check that every record of the first evidence is accounted for, and that nothing else is lost.")
+	s.Command = again("", flags...)
+	s.Continues = true
+	s.Task = verdictTask("--close")
+}
+
+// closeOnNewInputs adds the steps that run the closing check on new copies.
+func (r *runbook) closeOnNewInputs(why string) {
+	r.add(steps.Copy, closeTitle, nil, "%s%s", why, r.newEvidence()).Task = new(task.Collect)
+	r.addClosingCheck(r.onNewEvidence(r.Folder.NextEvidence))
 }
 
 // IsOpen reports whether steps are left that have to be taken before an incident can be closed.

@@ -1,6 +1,7 @@
 package runbook
 
 import (
+	"path/filepath"
 	"testing"
 
 	"kafsck/internal/answer/verdict"
@@ -12,12 +13,11 @@ func TestTheClosingCheckNeverComparesAFolderWithItself(t *testing.T) {
 		"NEW-COPIES":            "kafsck --before NEW-COPIES --known known.jsonl NEWER-COPIES",
 		"./NEW-COPIES/broker-1": "kafsck --before ./NEW-COPIES/broker-1 --known known.jsonl NEWER-COPIES",
 	} {
-		r := &runbook{State: State{Case: new(verdict.Case)}}
-		r.Paths = []string{inputs}
-		r.Out = func(name string) string { return name }
-		r.closeByFlags(true, true)
-		if r.closingCheck != want {
-			t.Errorf("after %s, the check is %s", inputs, r.closingCheck)
+		r := newRunbook(State{Case: new(verdict.Case), Commands: Commands{Paths: []string{inputs}, Out: filepath.Clean}})
+		r.restart.Dead = []int32{1}
+		r.closeOnNewInputs("")
+		if got := r.list[len(r.list)-1].Command; got != want {
+			t.Errorf("after %s, the check is %s", inputs, got)
 		}
 	}
 }

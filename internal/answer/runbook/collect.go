@@ -30,7 +30,7 @@ func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
 	}
 	folder := r.Case.BundleFolder
 	out := func(name string) string { return path.Join(folder, name) }
-	if f := r.Folder; f != nil {
+	if f := r.Folder; f.isOnDisk() {
 		folder = path.Base(f.Path)
 		out = func(name string) string {
 			return path.Join(folder, path.Base(f.Evidence), path.Base(r.Out(path.Join(path.Base(f.Evidence), name))))
@@ -62,7 +62,7 @@ func (r *runbook) visits(selects func(incident.Visit) bool) (brokers []incident.
 // copy of each record of the holders anyway.
 func (r *runbook) collectRecords(holders []incident.BrokerRef) (ends bool) {
 	lacking := r.visits(func(v incident.Visit) bool {
-		inDanger := v.Unkept && r.Folder == nil && slices.Contains(holders, v.Broker)
+		inDanger := v.Unkept && !r.Folder.isOnDisk() && slices.Contains(holders, v.Broker)
 		missed := v.Records && slices.Contains(r.Uncollected, v.Broker.Name)
 		return v.Lost || inDanger || missed
 	})
@@ -88,7 +88,7 @@ func (r *runbook) collectForAcks() (ends bool) {
 }
 
 func (r *runbook) addCollections(text string, list []verdict.Collection, t task.Task) (ends bool) {
-	if r.Folder != nil {
+	if r.Folder.isOnDisk() {
 		text += " Never overwrite evidence: a replacement goes into a new folder, " + r.Folder.NextEvidence + ", with copies of the other nodes' bundles."
 	}
 	for _, x := range list {

@@ -117,7 +117,7 @@ func (r *runbook) needsOnlyOneStart() bool {
 	if r.Case.Class() > verdict.Damaged || r.needsExtension() || r.Wait.Forbids() || len(r.Wait.MayBeDown) > 0 {
 		return false
 	}
-	return r.Folder == nil && len(r.Exports)+len(r.Applied) == 0 && len(r.toStart) <= 1 && len(x.Damaged)+len(x.Dead)+len(x.Unchecked)+len(r.deletedByUsers()) == 0
+	return !r.Folder.isOnDisk() && len(r.Exports)+len(r.Applied) == 0 && len(r.toStart) <= 1 && len(x.Damaged)+len(x.Dead)+len(x.Unchecked)+len(r.deletedByUsers()) == 0
 }
 
 // Room says how space can be freed on a broker that a full disk has stopped.

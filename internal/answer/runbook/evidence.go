@@ -16,6 +16,20 @@ import (
 // maxBrokerSteps is the largest number of brokers that each get a step of their own for the same command.
 const maxBrokerSteps = 12
 
+// evidencePhase ends when no missing, outdated or half-changed input can change what is lost or who runs.
+var evidencePhase = phase{
+	(*runbook).finishRepairs,
+	(*runbook).removeCauses,
+	(*runbook).restoreQuorum,
+	(*runbook).repairAlone,
+	always((*runbook).keepDeleted),
+	(*runbook).askWhoRuns,
+	(*runbook).awaitRepairedInputs,
+	always((*runbook).addZooKeeperLogs),
+	(*runbook).addEvidence,
+	(*runbook).stopEntireISR,
+}
+
 // addEvidence asks for the inputs that are needed to determine what is lost.
 func (r *runbook) addEvidence() (ends bool) {
 	if r.Case.Empty {
@@ -35,6 +49,7 @@ func (r *runbook) addEvidence() (ends bool) {
 	if r.addNewerCopies(); r.restart.Guessed && !r.waitsForEvidence() {
 		r.addMetadata()
 	}
+	r.lacksEvidence = r.waitsForEvidence() && !r.electsBest() // those steps have a way without the metadata
 	return r.completeForStart() || r.collectDetail()
 }
 
@@ -152,7 +167,7 @@ func (r *runbook) addMetadata() bool {
 
 // rebuild returns the ways to new metadata, if the condition holds. The first one leads through the incident's folder.
 func (r *runbook) rebuild(condition, text string) (list []steps.Alternative) {
-	if r.Folder == nil && r.NewFolder != "" && len(r.plans()) == 0 {
+	if !r.Folder.isOnDisk() && r.NewFolder != "" && len(r.plans()) == 0 {
 		list = []steps.Alternative{{Text: condition + ", keep the evidence in a folder, and take its steps:", Command: r.Again("", "--keep", r.NewFolder)}}
 		condition = "Or, without a folder"
 	}
@@ -201,33 +216,44 @@ func (r *runbook) copyAgain() {
 	r.add(steps.Copy, "copy again", nil, "%s", r.newInputs()).Task = new(task.Collect)
 }
 
-// newInputs says where newer copies or bundles go.
+// newInputs says where newer copies or bundles go, if no broker has started since the inputs were taken.
 func (r *runbook) newInputs() string {
-	f := r.Folder
-	if f == nil {
+	if !r.Folder.isOnDisk() {
 		return "If the inputs are copies or bundles, replace them with new ones."
 	}
-	return words.If(f.Outside, "Unless the inputs are the brokers' own directories, put", "Put") + " new bundles or copies of all nodes into a new folder, " + f.NextEvidence + "."
+	return r.newEvidence()
+}
+
+// newEvidence says where the inputs go that are to be compared with the present ones.
+func (r *runbook) newEvidence() string {
+	f := r.Folder
+	readsOriginals := f.Outside && f.isOnDisk()
+	return words.If(readsOriginals, "Unless the inputs are the brokers' own directories, put", "Put") + " new bundles or copies of all nodes into a new folder, " + f.NextEvidence + "."
 }
 
 // inputsPlace says where a further input goes.
 func (r *runbook) inputsPlace() string {
-	if r.Folder == nil {
+	if !r.Folder.isOnDisk() {
 		return ""
 	}
 	return " The inputs are in " + r.Folder.Evidence + ", and newer ones of all nodes go into " + r.Folder.NextEvidence + "."
 }
 
+const whoRunsTitle = "say who runs"
+
+func (r *runbook) mustAskWhoRuns() bool {
+	return len(r.Unsure) > 0 && len(r.Down) == 0 && len(r.toStart)+len(r.restart.Dead) > 0
+}
+
 // askWhoRuns ends the list with a question if the steps depend on brokers that may be running or not. The folder keeps
 // the answer.
 func (r *runbook) askWhoRuns() (ends bool) {
-	isOpen := len(r.Unsure) > 0 && len(r.Down) == 0
-	if r.Folder == nil || !isOpen || len(r.toStart)+len(r.restart.Dead) == 0 {
+	if !r.Folder.isOnDisk() || !r.mustAskWhoRuns() {
 		return false
 	}
 	n := len(r.Unsure)
 	named := words.Join(ids(r.Unsure), ",")
-	s := r.add(steps.AddInput, "say who runs", r.Unsure, "Say whether %s running when %s copied. The files do not show it.",
+	s := r.add(steps.AddInput, whoRunsTitle, r.Unsure, "Say whether %s running when %s copied. The files do not show it.",
 		narrate.Brokers(r.Unsure)+words.Plural(n, " was", " were"), words.Plural(n, "it was", "they were"))
 	s.Question = true
 	s.Instead = []steps.Alternative{r.alternative("If so:", task.Verdict, "--running", named), r.alternative("If all brokers were down:", task.Verdict, "--stopped")}
@@ -245,7 +271,7 @@ func (r *runbook) awaitRepairedInputs() (ends bool) {
 	if r.Pending == nil {
 		return false
 	}
-	if r.Folder != nil {
+	if r.Folder.isOnDisk() {
 		ends = r.Planned == r.Pending && r.Pending.Plan.ReplacesMetadata()
 		if ends {
 			r.applyPlanned()

@@ -3,8 +3,10 @@ package runbook
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"kafsck/finding"
 	"kafsck/incident"
@@ -14,6 +16,7 @@ import (
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
 )
 
 const (
@@ -33,13 +36,53 @@ func (r *runbook) byHand(f *finding.Finding) {
 	r.add(steps.Manual, "correct "+string(f.Code), verdict.BrokerNamed(f.At.Broker), "For %s%s: %s.", f.Code, words.Prefixed(" of ", place), strings.TrimSuffix(advice, "."))
 }
 
+// onlyCorrection returns the finding that no plan repairs, if there is exactly one. A warning may need no action, so it
+// must not appear as a required step among others.
+func (r *runbook) onlyCorrection() *finding.Finding {
+	if r.restart.UnrepairedCount != 1 || r.Verb == "check" {
+		return nil
+	}
+	f := &r.restart.Unrepaired[0]
+	if f.Severity <= finding.Warning && (r.isPredicted || len(r.list)+len(r.damagedAndRunning()) > 0) {
+		return nil
+	}
+	return f
+}
+
+func isMarkedForDeletion(f *finding.Finding) bool {
+	name, err := logdir.ParseDirName(path.Base(f.At.File))
+	return f.Code == finding.LeftoverDirectory && err == nil && name.State == logdir.Delete
+}
+
+// isCorrectedByStart reports whether a broker removes a directory by itself, after the folder has kept its records.
+func (r *runbook) isCorrectedByStart(f *finding.Finding) bool {
+	return isMarkedForDeletion(f) && r.keepsRecords() && (len(r.toStart) > 0 || r.list.Has(steps.Save))
+}
+
+// isStopped reports whether a finding is on a broker that waits for its start.
+func (r *runbook) isStopped(f *finding.Finding) bool {
+	return r.isPredicted && slices.ContainsFunc(r.toStart, func(b incident.BrokerRef) bool { return b.Name == f.At.Broker })
+}
+
+// correctBeforeStart adds the advice on a stopped broker, for which it may be too late after the start.
+func (r *runbook) correctBeforeStart() {
+	if f := r.onlyCorrection(); f != nil && r.isStopped(f) && !r.isCorrectedByStart(f) {
+		r.byHand(f)
+	}
+}
+
 // correctByHand adds steps for the problems that no plan repairs.
 func (r *runbook) correctByHand() {
 	x := r.restart
+	f := r.onlyCorrection()
 	switch {
-	// A warning may need no action, so it must not appear as a required step among others.
-	case x.UnrepairedCount == 1 && r.Verb != "check" && (x.Unrepaired[0].Severity > finding.Warning || len(r.list)+len(r.damagedAndRunning()) == 0):
-		r.correctInTime(&x.Unrepaired[0])
+	case f != nil && r.isCorrectedByStart(f):
+	case f != nil && isMarkedForDeletion(f) && r.check() != nil:
+		r.add(steps.Copy, "copy again", nil, "Wait until broker %s has removed %s, which takes a minute by default. %s", f.At.Broker, path.Base(f.At.File), r.newInputs()).
+			Task = &task.Collect{After: time.Minute}
+	case f != nil && !r.isStopped(f):
+		r.byHand(f)
+	case f != nil: // correctBeforeStart has added it
 	case len(x.Unrepaired) == 1 && x.Unrepaired[0].Code == incident.HangingTransaction:
 		r.add(steps.Abort, "end hanging transactions", nil, "End the hanging transactions with the commands that this prints, and then go on with this list.").Command = r.Again("txns")
 	case x.UnrepairedCount > 0:

@@ -17,9 +17,7 @@ func (r *runbook) mayStart() bool {
 	}
 	onlyControllers := len(r.toStart) > 0 && slices.Equal(r.toStart, r.Metadata.Controllers)
 	truncatesNoReplica := r.Metadata.Journal || r.Metadata.OnlyNode || onlyControllers
-	nothingDiffers := r.Unfiltered == "" && !r.Case.NotCompared() && !r.isIncident()
-	mayFollowLeaders := nothingDiffers || r.rejoinsAlone()
-	return r.isPredicted || truncatesNoReplica || mayFollowLeaders
+	return r.isPredicted || truncatesNoReplica || r.rejoinsAlone()
 }
 
 // addStart adds a start. A stage that calls it while the gate is shut has a bug, which must not become advice.

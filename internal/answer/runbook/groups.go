@@ -28,7 +28,9 @@ const failOnError = " 2>&1 | awk '1; /^Error|not found/ {e=1} END {exit e}'"
 func ForGroups(s State, blocked bool) steps.List {
 	c := s.Case
 	if len(s.Applied) == 0 && (c.Extension.Needed || len(c.Restart.Unsaved) > 0 || len(s.Resets) == 0 && blocked) {
-		r := &runbook{State: s, restart: &c.Restart, toStart: c.Restart.Stopped, list: ToVerdict(s.Commands)}
+		r := newRunbook(s)
+		r.toStart = c.Restart.Stopped
+		r.list = ToVerdict(s.Commands)
 		r.list[0].Continues = len(s.Resets) == 0
 		return slices.Concat(r.keepStopped(true), r.list, s.Resets)
 	}

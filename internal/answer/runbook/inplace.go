@@ -25,12 +25,10 @@ type InPlace struct {
 	Done *repair.Done
 }
 
-func (x *InPlace) runbook() *runbook { return &runbook{State: x.State, restart: &x.Case.Restart} }
-
 // MayChangeLogs reports whether segments may be changed now. They may not if records have to be saved first, or if
 // another replica may have those that the plan would give up.
 func (x *InPlace) MayChangeLogs() bool {
-	r := x.runbook()
+	r := newRunbook(x.State)
 	if r.Planned.Plan.Quorum != nil {
 		return true // it changes no partition
 	}
@@ -55,7 +53,7 @@ func lowersWatermark(p *repair.Plan) bool {
 // Steps returns what remains to be done. waiting are the actions that the operator may still allow, and withheld is set
 // if others were left out because of MayChangeLogs.
 func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
-	r := x.runbook()
+	r := newRunbook(x.State)
 	r.toStart = verdict.Union(changedBy(r.Planned.Plan), r.restart.Stopped...)
 	if len(r.Case.Seen.Brokers) == 1 && !r.Metadata.LoneCopy && !r.Metadata.Journal {
 		r.toStart = slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), r.Nodes.IsProvedRunning)

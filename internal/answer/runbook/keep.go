@@ -16,6 +16,10 @@ import (
 // smallLimit is the --keep-limit that is offered instead of keeping everything.
 const smallLimit = 16 << 20
 
+// keepPhase ends when the folder or an export has every record that a later step can destroy. keepFirst adds its first
+// steps, which put those records into the folder.
+var keepPhase = phase{(*runbook).save, (*runbook).saveDeleted, always((*runbook).saveStrays)}
+
 // mayDestroy reports whether a step changes a broker's files, or leads to one that does. Collecting records is included,
 // because the folder asks for exactly those that it has to keep.
 func mayDestroy(s steps.Step) bool {
@@ -26,27 +30,44 @@ func mayDestroy(s steps.Step) bool {
 	return s.OnBroker && s.Kind != steps.Copy && !s.OnlyHeaders
 }
 
-// keepFirst puts the steps that keep the records in danger before the first step that may destroy some. It works on
-// the finished list, so that no stage can forget it. It reports whether the list now ends earlier.
+// keepFirst puts the steps that keep the records in danger before the first step that may destroy some. They come before
+// all others if a leader lacks such records, because a broker that starts or runs deletes them without any step. It works
+// on the finished list, so that no stage can forget it. It reports whether the list now ends earlier.
 func (r *runbook) keepFirst() (ends bool) {
 	at := slices.IndexFunc(r.list, func(s steps.Step) bool { return mayDestroy(s) && !(r.exportsKept && s.Kind == steps.Save) })
-	if r.FolderExists {
+	if r.FolderExists || r.leaderLacksUnkept() {
 		at = 0
 	}
-	isClosingCheck := r.Folder == nil && r.check() != nil && !r.list.Has(steps.Stop, steps.Repair, steps.Start, steps.Elect)
+	isClosingCheck := !r.Folder.isOnDisk() && r.check() != nil && !r.list.Has(steps.Stop, steps.Repair, steps.Start, steps.Elect)
 	isPartial := len(r.Unfinished) > 0 || r.Unfiltered != ""
-	if at < 0 || isPartial || isClosingCheck {
+	changesNoRecord := r.needsNoFolder() || (r.onlyQuorum && !r.FolderExists)
+	needsNoKeeping := isPartial || isClosingCheck || changesNoRecord
+	if at < 0 || needsNoKeeping {
 		return false
 	}
 	rest := slices.Clone(r.list[at:])
 	r.list = r.list[:at]
-	if r.Folder == nil {
-		rest, ends = r.openFolder(rest)
-	} else if r.keepInFolder(rest) {
-		return true
+	if r.Folder.isOnDisk() {
+		ends = r.keepInFolder(rest)
+	} else {
+		r.openFolder(rest)
 	}
-	r.list = append(r.list, rest...)
+	for i := at; i < len(r.list); i++ {
+		r.list[i].IsLater = at > 0 && rest[0].IsLater
+	}
+	if !ends {
+		r.list = append(r.list, rest...)
+	}
 	return ends
+}
+
+// leaderLacksUnkept reports whether a leader lacks records that only a disk, a .deleted file or a bundle's node still has.
+func (r *runbook) leaderLacksUnkept() bool {
+	return slices.ContainsFunc(r.unkept(), func(x incident.RecordRange) bool {
+		return slices.ContainsFunc(r.restart.ToSave, func(lost incident.RecordRange) bool {
+			return lost.Partition == x.Partition && lost.From < x.To && x.From < lost.To
+		})
+	})
 }
 
 // unkept returns the records that some replica lacks, and that no bundle, no export and no copy in the folder has.
@@ -55,12 +76,9 @@ func (r *runbook) unkept() (list []incident.RecordRange) {
 	for _, x := range r.Exports {
 		safe.Merge(x.Records)
 	}
-	f := r.Folder
-	if f != nil {
-		safe.Merge(f.Kept)
-	}
+	safe.Merge(r.Folder.Kept)
 	for _, x := range r.restart.Unkept {
-		inFolder := f != nil && !f.Outside && !x.InBundle
+		inFolder := !r.Folder.Outside && !x.InBundle
 		if !inFolder && !r.isWaived(&x) && safe.Lacks(&x) > 0 {
 			list = append(list, x)
 		}
@@ -70,7 +88,7 @@ func (r *runbook) unkept() (list []incident.RecordRange) {
 
 // isWaived reports whether the operator has chosen not to keep a range.
 func (r *runbook) isWaived(x *incident.RecordRange) bool {
-	return r.Folder != nil && r.Folder.KeepLimit >= 0 && x.Bytes > r.Folder.KeepLimit
+	return r.Folder.KeepLimit >= 0 && x.Bytes > r.Folder.KeepLimit
 }
 
 func holdersOf(list []incident.RecordRange) (brokers []incident.BrokerRef) {

@@ -10,7 +10,6 @@ import (
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
 )
 
 const saveTitle = "save the lost records"
@@ -18,7 +17,7 @@ const saveTitle = "save the lost records"
 // mayExportLater reports whether the brokers may start before the export, because the folder has the lost records or
 // keepFirst will put them there. The new logs then show what is really missing.
 func (r *runbook) mayExportLater() bool {
-	if r.Folder == nil || len(r.toStart) == 0 {
+	if !r.keepsRecords() || len(r.toStart) == 0 {
 		return false
 	}
 	// Leaders that are chosen by hand change what is lost, and freeing space moves files away.
@@ -45,32 +44,24 @@ func (r *runbook) mayExportLater() bool {
 
 // awaitsExport reports whether a plan has truncated lost records that only the folder's earlier evidence has.
 func (r *runbook) awaitsExport() bool {
-	return r.Folder != nil && r.check() == nil && slices.ContainsFunc(r.Applied, func(p Planned) bool {
+	return r.check() == nil && slices.ContainsFunc(r.Applied, func(p Planned) bool {
 		c := p.Plan.Continuation
-		return p.NeedsItsExport() && c != nil && p.Plan.Saved == c.Incident
+		return p.NeedsItsExport() && c != nil && p.Plan.Saved == c.Incident && r.Folder.isOnDisk()
 	})
 }
 
-// saveAfterStart adds the export that save has put off. The verdict on new evidence comes first, and its list replaces
-// the rest of this one.
+// saveAfterStart names the export that save has put off until the start.
 func (r *runbook) saveAfterStart() {
-	if !r.exportsLater || !r.list.Has(steps.Start) {
-		return
+	if r.exportsLater && r.list.Has(steps.Start) {
+		r.addExport(r.restart.Unsaved, "Save the lost records that the folder has kept.")
 	}
-	r.list = append(r.list, r.undo...)
-	r.undo = nil
-	r.add(steps.Copy, saveTitle, nil, "%s", r.newInputs()).Task = new(task.Collect)
-	s := r.add(steps.Inspect, saveTitle, nil, "See which of the kept records the cluster lacks.")
-	r.runs(s, task.Verdict)
-	s.Continues = true
-	r.addExport(r.restart.Unsaved, "Save the lost records that the folder has kept.")
 }
 
 // EvidenceToExport returns the index of the earlier evidence that kafsck export --lost reads after the start: the first
 // whose verdict names committed records that are still missing. Only it shows who had read them. So that the steps end,
 // there is at most one such export for each evidence. If no record is missing, the applications still need one.
 func EvidenceToExport(x *verdict.Closing, p Progress) (index int, found bool) {
-	if x == nil || x.Check == nil || p.Folder == nil {
+	if x == nil || x.Check == nil || p.Folder == nil || !p.Folder.isOnDisk() {
 		return 0, false
 	}
 	exports := 0
@@ -118,7 +109,7 @@ func (r *runbook) saveKept() bool {
 func (r *runbook) endWithoutRecords() (ends bool) {
 	x := r.check()
 	isDue := x != nil && len(x.Gaps) > 0 && !x.Outdated
-	if !isDue || r.Folder == nil || r.list.Has(steps.Start, steps.Restore, steps.Save) {
+	if !isDue || !r.Folder.isOnDisk() || r.list.Has(steps.Start, steps.Restore, steps.Save) {
 		return false
 	}
 	saved := r.exported()
@@ -129,15 +120,4 @@ func (r *runbook) endWithoutRecords() (ends bool) {
 		"Only a backup or their producers can still have them.%s", gradeSentence(x.Gaps))
 	s.Instead = []steps.Alternative{r.acceptLoss("If the owners of the data give them up for good:", slices.Sorted(maps.Keys(x.Topics())))}
 	return true
-}
-
-// afterKeptExport returns the steps that follow an export from earlier evidence, which does not show the present brokers.
-func (r *runbook) afterKeptExport() steps.List {
-	if !r.restores() {
-		return ToVerdict(r.Commands)
-	}
-	r.restore()
-	r.startClients()
-	r.closeOnNewInputs("")
-	return r.list
 }

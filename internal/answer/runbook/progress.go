@@ -3,6 +3,7 @@ package runbook
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -27,12 +28,15 @@ type Progress struct {
 	Applied []Planned
 	// Pending is a plan whose changes the inputs do not show yet.
 	Pending *Planned
-	// Folder is the incident's folder, or nil if this run is on other paths.
+	// Folder is the incident's folder. If it is nil, the flags fill one in memory; see newRunbook.
 	Folder *Folder
+	// Lasting are the flags of this command that hold for the whole incident, apart from the exports and plans.
+	Lasting []string
 }
 
 // Folder describes the folder of an incident.
 type Folder struct {
+	// Path is "" for a folder in memory. Such a folder keeps no records, and each command has to fill it again.
 	Path string
 	// Evidence is the folder of the present inputs, and NextEvidence is the one for newer copies or bundles.
 	Evidence, NextEvidence string
@@ -41,6 +45,8 @@ type Folder struct {
 	Kept    verdict.Saved
 	// KeepLimit is the size of the largest range that the operator wants to keep, or -1 if that was not stated.
 	KeepLimit int64
+	// Closes is set if this run is the closing check, with which the operator says that the restore is done.
+	Closes bool
 	// ClosedOn are the present inputs if the incident is closed. Directories outside the folder can show a new fault.
 	ClosedOn []string
 	// Stated are the operator's answers that are in force, as the words of a command line.
@@ -54,6 +60,18 @@ type Folder struct {
 	// AppliedThen are the plans that had been applied when it was taken.
 	FromEarlier bool
 	AppliedThen []Planned
+}
+
+func (f *Folder) isOnDisk() bool { return f.Path != "" }
+
+// folderInMemory returns the folder of an operator who gives the progress as flags.
+func folderInMemory(c *Commands) *Folder {
+	f := &Folder{NextEvidence: newCopies, Outside: true, KeepLimit: -1}
+	f.Closes = len(c.Before) > 0 && len(c.Exports)+len(c.Applied) == 0
+	if len(c.Before) > 0 || slices.ContainsFunc(c.Paths, func(path string) bool { return strings.Contains(path, newCopies) }) {
+		f.NextEvidence = "NEWER-COPIES"
+	}
+	return f
 }
 
 // Flags returns the flags that describe the progress to a command on other paths.
@@ -98,13 +116,38 @@ func (r *runbook) progress() Progress {
 	return p
 }
 
-// goOn returns a command on the same inputs that continues the steps. A folder needs no flags for that.
+// goOn returns a command on the same inputs that continues the steps.
 func (r *runbook) goOn(verb string, extra ...string) string {
-	if r.Folder != nil {
-		return r.Again(verb, extra...)
+	return r.Again(verb, slices.Concat(extra, r.progressFlags())...)
+}
+
+// progressFlags returns the flags that give the exports and plans to the next command. A folder on disk needs none.
+func (r *runbook) progressFlags() []string {
+	if r.Folder.isOnDisk() {
+		return nil
 	}
-	p := r.progress()
-	return r.Again(verb, append(slices.Clip(extra), Progress{Exports: p.Exports, Applied: r.Applied}.Flags()...)...)
+	return Progress{Exports: r.progress().Exports, Applied: r.Applied}.Flags()
+}
+
+// onNewEvidence is like Commands.Again for the evidence from after a start. The statements on the earlier inputs no longer
+// hold then. A folder in memory is filled from the first evidence, and from the flags that last.
+func (r *runbook) onNewEvidence(paths ...string) func(verb string, extra ...string) string {
+	if r.Folder.isOnDisk() {
+		return r.Again
+	}
+	first := r.Paths
+	if len(r.Before) > 0 {
+		first = r.Before[0]
+	}
+	return func(verb string, extra ...string) string {
+		flags := slices.Clone(r.Lasting)
+		for _, path := range first {
+			if verb == "" {
+				flags = append(flags, "--before", path)
+			}
+		}
+		return OnPaths(paths...)(verb, append(flags, extra...)...)
+	}
 }
 
 // verdictOnNewInputs returns the steps that get the verdict on new copies. stopped adds that all brokers are down.

@@ -137,7 +137,7 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 // finishAdoptions adds the last steps that put adopted topics back in service.
 func (r *runbook) finishAdoptions() {
 	adoptions := r.adoptions()
-	if len(adoptions) == 0 || !r.list.Has(steps.Start) {
+	if len(adoptions) == 0 || !r.isAfterStart() {
 		return
 	}
 	hasResets := slices.ContainsFunc(adoptions, func(a *repair.Adopted) bool { return len(adoptionResets(a)) > 0 })

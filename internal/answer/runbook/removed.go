@@ -20,24 +20,18 @@ const (
 	namedTopics = 3
 	// deleteDelayMs gives the operator time to copy the files of a deleted topic.
 	deleteDelayMs = 60 * 60 * 1000
-
-	exportStepsLast = " Finish this list before you take the steps that the export prints."
 )
 
 // keepDeleted adds a step that keeps the running brokers from removing the files of deleted topics. It comes first,
 // because by default they wait for only a minute.
 func (r *runbook) keepDeleted() {
-	deleted := r.Case.Remains.Deleted()
-	if r.isIncident() {
-		deleted = r.deletedByUsers()
-	}
-	sum := verdict.SumRemains(r.notExported(deleted))
+	sum := verdict.SumRemains(r.deletedTopics())
 	runs := func(b incident.BrokerRef) bool { return !slices.Contains(r.toStart, b) }
 	if !sum.Queued || sum.DelayMs >= deleteDelayMs || !slices.ContainsFunc(sum.Brokers, runs) {
 		return
 	}
 	r.undo = append(r.undo, undoDeleteDelay(r.Case.Remains.Release))
-	if isKept := r.Folder != nil && !r.Folder.Outside && len(r.unkept()) == 0; !isKept {
+	if isKept := !r.Folder.Outside && len(r.unkept()) == 0; !isKept {
 		r.list = append(r.list, delayDeletes(kafkacmd.DelayDeletes(r.Case.Remains.Release, deleteDelayMs),
 			"If the deletion was a mistake, make the running brokers keep the files now, and copy them before you start a stopped one."))
 	}
@@ -62,61 +56,44 @@ func (r *runbook) deletedWhileDown() bool {
 	return slices.ContainsFunc(r.restart.Stopped, isAbsent) && len(r.deletedByUsers()) > 0
 }
 
-// recoverDeleted adds the steps that bring back deleted topics. If there is another incident, saveDeleted handles those
-// topics instead.
-func (r *runbook) recoverDeleted() (ends bool) {
-	deleted := r.notExported(r.Case.Remains.Deleted())
-	if len(deleted) == 0 || r.isIncident() {
+// saveDeleted adds the step that exports deleted topics, whose files a broker removes when it runs or starts. A deletion
+// is usually deliberate, and the closing check would miss the records unless the operator says so.
+func (r *runbook) saveDeleted() (ends bool) {
+	deleted := r.deletedTopics()
+	if len(deleted) == 0 || r.needsPlan() { // a repair leaves their files alone
 		return false
 	}
 	if r.collectDeleted(deleted) {
 		return true
+	}
+	deliberate := r.goOnWithout("If the deletion was deliberate", deleted)
+	if r.isIncident() { // an adoption has to wait until the cluster is healthy
+		s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
+		s.Instead = []steps.Alternative{deliberate}
+		return false
 	}
 	s := r.saveRemoved(deleted, words.If(r.list.Has(steps.Setting), "Save", "If the deletion was a mistake, save"), "deleted", "--deleted")
-	s.Instead = append(s.Instead, r.deliberate(deleted)...)
-	// An outage that has cost no record leaves no trace. The export cannot advise a start, because it judges only these topics.
-	if len(r.HotCopies)+len(r.Nodes.Locked()) == 0 && r.Unfiltered == "" && !r.Case.NotCompared() && !r.waitsForEvidence() {
-		r.continueAfterExport(s)
-		r.addStart(nil, "If any broker is down, start it.").Title = "start any stopped broker"
+	if r.Folder.isOnDisk() {
+		s.Instead = append(s.Instead, deliberate)
 	}
 	return false
 }
 
-// saveDeleted adds a step that exports deleted topics just before the brokers start, because a starting broker removes
-// their files. A deletion is usually deliberate, so the later steps do not wait for the topics to be restored.
-func (r *runbook) saveDeleted() (ends bool) {
-	deleted := r.notExported(r.deletedByUsers())
-	if len(deleted) == 0 || !r.isIncident() {
-		return false
-	}
-	if r.collectDeleted(deleted) {
-		return true
-	}
-	s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
-	s.Instead = r.deliberate(deleted)
-	r.continueAfterExport(s)
-	return false
-}
-
-// continueAfterExport keeps the list valid after an export of deleted topics, whose own steps must not replace it. In a
-// folder, the export leads back to the verdict instead.
-func (r *runbook) continueAfterExport(s *steps.Step) {
-	if r.Folder == nil {
-		s.Text += exportStepsLast
-		s.Continues = false
-	}
-}
-
-// deliberate returns the way to go on without deleted topics, which the closing check would otherwise miss.
-func (r *runbook) deliberate(topics []verdict.TopicRemains) []steps.Alternative {
-	if r.Folder == nil {
-		return nil
-	}
+// goOnWithout returns the way on for an operator who does not want the records of some topics.
+func (r *runbook) goOnWithout(condition string, topics []verdict.TopicRemains) steps.Alternative {
 	var names []string
 	for _, t := range topics {
 		names = append(names, t.Topic)
 	}
-	return []steps.Alternative{r.acceptLoss("If the deletion was deliberate:", names)}
+	return r.acceptLoss(condition+words.When(!r.keepsRecords(), ", or once the records are saved")+":", names)
+}
+
+// deletedTopics returns the deleted topics that are still to be saved. Kafka's own do not count beside another incident.
+func (r *runbook) deletedTopics() []verdict.TopicRemains {
+	if r.isIncident() {
+		return r.notExported(r.deletedByUsers())
+	}
+	return r.notExported(r.Case.Remains.Deleted())
 }
 
 // collectDeleted ends the list with the steps that collect the records of topics that the brokers cannot export one by
@@ -125,21 +102,24 @@ func (r *runbook) deliberate(topics []verdict.TopicRemains) []steps.Alternative 
 func (r *runbook) collectDeleted(topics []verdict.TopicRemains) bool {
 	sum := verdict.SumRemains(topics)
 	needsAll := sum.InBundle && (sum.Diverged || sum.Missed)
-	return needsAll && r.Folder == nil && r.collectRecords(sum.Brokers)
+	return needsAll && !r.Folder.isOnDisk() && r.collectRecords(sum.Brokers)
 }
 
-// recoverStrays adds the steps that bring back the topics in -stray directories. Brokers never remove those
-// directories, so this is not urgent.
-func (r *runbook) recoverStrays() {
+// saveStrays adds the steps that bring back the topics in -stray directories. Brokers never remove those directories,
+// but the ways that keep the offsets need the brokers stopped.
+func (r *runbook) saveStrays() {
 	remains := &r.Case.Remains
 	strays := r.notExported(remains.Topics(incident.RemovedAsStray))
-	if len(strays) == 0 || r.list.Has(steps.Save, steps.Restore) {
+	if len(strays) == 0 || r.list.Has(steps.Save) || r.needsPlan() {
 		return
 	}
 	s := r.saveRemoved(strays, "If they are needed, save", "stray", "--stray")
 	if len(remains.Controllers) > 0 {
 		s.Instead = append(s.Instead, steps.Alternative{Text: "Or, with all nodes stopped, get back all topics and the groups' offsets too:",
 			Command: r.Again("repair", "plan", "--rebuild-metadata", "--controller", words.Join(remains.Controllers, ","), "--out", r.Out(planFile))})
+	}
+	if r.isIncident() {
+		s.Instead = append(s.Instead, r.goOnWithout("If they are not needed", strays))
 	}
 }
 
@@ -155,7 +135,7 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 	s := r.add(steps.Save, "save the records", sum.Brokers, "%s the records, to send them again at new offsets.", verb)
 	r.runs(s, task.Export, flag, "--out", r.Out(folder)+string(filepath.Separator)).Ask = true
 	s.Continues = true
-	if sum.InBundle && !sum.Diverged && r.Folder == nil { // a folder has kept the records
+	if sum.InBundle && !sum.Diverged && !r.Folder.isOnDisk() { // a folder has kept the records
 		s.Text += " Run this on the brokers, because the bundles lack the records."
 		s.Command, s.OnBroker = visible.Command("kafsck", "export", flag, "--out", folder+string(filepath.Separator))+" LOGDIR...", true
 	}

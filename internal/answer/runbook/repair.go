@@ -26,6 +26,9 @@ const (
 // namedActions is the largest number of actions that a command confirms by their ids rather than by their kinds.
 const namedActions = 3
 
+// repairPhase ends when the disks, as they are, need no change before a start.
+var repairPhase = phase{(*runbook).correctTopicIDs, (*runbook).repair}
+
 // Planned is a repair plan that has been made.
 type Planned struct {
 	Plan *repair.Plan
@@ -101,9 +104,6 @@ func (r *runbook) repairRunning() (ends bool) {
 		flags = []string{"--down", fmt.Sprint(id)}
 	}
 	r.copyAgain()
-	if r.Folder == nil && r.closingCheck != "" { // it names the files of the known losses
-		return r.endWith(r.closingCheck)
-	}
 	return r.runAgain(flags...)
 }
 
@@ -288,7 +288,7 @@ func historyChoice(forks []verdict.Fork) (text string, followers []incident.Brok
 func (r *runbook) applyStep() steps.Step {
 	p := r.Planned
 	s := applyStep(p.Plan, p.File, r.Out, len(r.exports()) > 0 || r.exportsLater, r.spared())
-	if r.Folder != nil && !r.Folder.Outside {
+	if !r.Folder.Outside {
 		s.Instead = nil // a repair in place would change the evidence
 	}
 	return s
@@ -352,7 +352,7 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool,
 
 // LeftRunning returns the brokers among the inputs that the steps of a plan neither stop nor keep stopped.
 func LeftRunning(s State) []int32 {
-	r := &runbook{State: s, restart: &s.Case.Restart}
+	r := newRunbook(s)
 	down := r.downOrRepaired()
 	return ids(lists.Without(r.Case.Seen.Brokers, func(b incident.BrokerRef) bool { return slices.Contains(down, b) }))
 }

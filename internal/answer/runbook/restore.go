@@ -20,9 +20,23 @@ const (
 	scriptFile   = "finish.sh"
 )
 
+// restorePhase ends when no missing record is left to send, no transaction to abort and no group to reset.
+var restorePhase = phase{
+	always((*runbook).unblockConsumers),
+	always((*runbook).correctByHand),
+	always((*runbook).resetGroups), // before the restore, which decides by the groups' positions what a pipeline writes again
+	always((*runbook).saveAfterStart),
+	always((*runbook).restore),
+	(*runbook).endWithoutRecords,
+	(*runbook).recoverMissing,
+	always((*runbook).startClients),
+	always((*runbook).finishAdoptions),
+	always(func(r *runbook) { r.list = append(r.list, r.undo...) }),
+}
+
 // isInFolder reports whether kafsck-restore finds a plan or an export in the incident's folder, once it has been written.
 func (r *runbook) isInFolder(file string) bool {
-	return r.Folder != nil && (file == "" || filepath.Dir(filepath.Clean(file)) == r.Folder.Path)
+	return r.Folder.isOnDisk() && (file == "" || filepath.Dir(filepath.Clean(file)) == r.Folder.Path)
 }
 
 // adoptions returns the adoptions for which kafsck-restore has not reset the groups.
@@ -40,7 +54,7 @@ func (r *runbook) adoptions() (list []*repair.Adopted) {
 func (r *runbook) kafkaSteps() (commands, byHand steps.List, restorable bool) {
 	list, unplanned := r.aborts()
 	// kafsck-restore learns of the unplanned ones from an export, and older brokers do not show it any.
-	restorable = r.Folder != nil && (!unplanned || r.restores()) && (len(list) == 0 || kafkacmd.TransactionsTool.In(r.restart.Release))
+	restorable = r.Folder.isOnDisk() && (!unplanned || r.restores()) && (len(list) == 0 || kafkacmd.TransactionsTool.In(r.restart.Release))
 	hasRun := slices.ContainsFunc(r.plans(), func(p Planned) bool { return p.Reset })
 	after := r.firstExtension()
 	if after != nil && !slices.ContainsFunc(r.plans(), func(p Planned) bool { return p.Reset && p.Plan.AfterCrash == after }) {
@@ -84,7 +98,7 @@ func (r *runbook) scriptCommand() string {
 
 // Script returns a shell script with Kafka's own commands for the aborts and the planned resets.
 func Script(s State) string {
-	r := &runbook{State: s, restart: &s.Case.Restart}
+	r := newRunbook(s)
 	if r.Pending != nil {
 		r.Applied = append(slices.Clip(r.Applied), *r.Pending)
 	}
@@ -168,7 +182,7 @@ func (r *runbook) restoreTopics(file string, topics []string) steps.List {
 func (r *runbook) awaitsRestore(p Planned) bool {
 	after := p.Plan.AfterCrash
 	inDoubt := after != nil && slices.ContainsFunc(after.Pipelines, func(x groupreset.Pipeline) bool { return x.Doubt != nil })
-	isNext := inDoubt || after != nil && r.check() == nil
+	isNext := inDoubt || (after != nil && !r.Folder.Closes)
 	return r.isInFolder(p.File) && !p.Reset && (p.Restored || isNext)
 }
 

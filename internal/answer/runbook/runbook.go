@@ -1,6 +1,6 @@
-// Package runbook says what to do next. It turns the state of a cluster into one ordered list of steps that ends with
-// closing the incident. Every verb, the report and the browser show the remaining steps of that list. No other package
-// tells the reader to start or stop a broker.
+// Package runbook says what to do next. It turns the state of a cluster into the steps of the incident's current phase,
+// and names those of the later ones; see phases.go. Every verb, the report and the browser show that list. No other
+// package tells the reader to start or stop a broker.
 //
 // A start is listed only if the models of the controller and of truncation show that it loses none of the records in
 // the inputs. Otherwise the list ends with the step that resolves the uncertainty. A start is judged only on the disks
@@ -99,14 +99,14 @@ type runbook struct {
 	State
 	restart *verdict.Restart
 	list    steps.List
+	// lacksEvidence is set if the first phase has asked for inputs without ending the list.
+	lacksEvidence bool
 	// isPredicted is set once checkStart has passed.
 	isPredicted bool
 	// newExport is the file that a step of the list exports to, or "".
 	newExport string
 	// exportsLater is set if the export follows the start, and exportsKept if it is now due.
 	exportsLater, exportsKept bool
-	// closingCheck is the command that closes the incident, once a step has it.
-	closingCheck string
 	// leftToRestore is set if one kafsck-restore on the folder takes the place of the aborts and the planned resets.
 	leftToRestore bool
 	// undo are the steps that remove the temporary settings of earlier ones.
@@ -117,91 +117,11 @@ type runbook struct {
 	toStart []incident.BrokerRef
 }
 
-// A stage adds the steps that the state calls for, if any. It ends the list if one of them must be done before any
-// later step can be determined.
-type stage func(*runbook) (ends bool)
-
-// always makes a stage of a method that never ends the list.
-func always(add func(*runbook)) stage {
-	return func(r *runbook) bool {
-		add(r)
-		return false
+func newRunbook(s State) *runbook {
+	if s.Folder == nil {
+		s.Folder = folderInMemory(&s.Commands)
 	}
-}
-
-// order lists the stages of every incident, and afterStart are the last of them.
-var order = append([]stage{
-	(*runbook).finishRepairs,
-	(*runbook).removeCauses,
-	(*runbook).restoreQuorum,
-	(*runbook).repairAlone,
-	always((*runbook).keepDeleted),
-	(*runbook).askWhoRuns,
-	(*runbook).awaitRepairedInputs,
-	always((*runbook).addZooKeeperLogs),
-	(*runbook).addEvidence,
-	(*runbook).stopEntireISR,
-	(*runbook).save,
-	(*runbook).recoverDeleted,
-	(*runbook).correctTopicIDs,
-	(*runbook).repair,
-	(*runbook).checkStart,
-	(*runbook).saveDeleted,
-	(*runbook).start,
-	always((*runbook).unblockConsumers),
-	always((*runbook).correctByHand),
-	always((*runbook).resetGroups), // before the restore, which decides by the groups' positions what a pipeline writes again
-	always((*runbook).saveAfterStart),
-}, afterStart...)
-
-var afterStart = []stage{
-	always((*runbook).restore),
-	(*runbook).endWithoutRecords,
-	(*runbook).recoverMissing,
-	always((*runbook).startClients),
-	always((*runbook).finishAdoptions),
-	always(func(r *runbook) { r.list = append(r.list, r.undo...) }),
-	always((*runbook).recoverStrays),
-	always((*runbook).close),
-	(*runbook).repairRunning,
-}
-
-// Steps returns what remains to be done.
-func Steps(s State) steps.List {
-	r := &runbook{State: s, restart: &s.Case.Restart}
-	if r.Planned == nil && r.Folder != nil {
-		r.Planned = r.Pending
-	}
-	if r.planIsOptional() {
-		r.Planned = nil
-	}
-	if r.Folder != nil && r.Folder.FromEarlier {
-		return Secured(r.afterKeptExport(), r.CommandConfig)
-	}
-	if r.Folder != nil && r.Folder.Started {
-		r.run(afterStart)
-		return Secured(r.list, r.CommandConfig)
-	}
-	if r.hasNoBroker() {
-		return r.repairWithoutBroker()
-	}
-	if r.isIncident() {
-		r.toStart = r.downOrRepaired()
-	} else if s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb) {
-		return nil // these verbs do not claim that the cluster is healthy, so they need not ask for more evidence
-	}
-	ended := r.run(order)
-	ended = r.leaveClosedFolder() || ended
-	ended = r.adviseOnFailedStarts() || ended
-	keepsLater := r.onlyQuorum && !r.FolderExists
-	if !r.needsNoFolder() && !keepsLater {
-		ended = r.keepFirst() || ended
-	}
-	if at := slices.IndexFunc(r.list, asksForFiles); at >= 0 {
-		r.list[at].Text += r.inputsPlace()
-		r.offerOwnCheck(&r.list[at])
-	}
-	return Secured(append(r.keepStopped(ended), r.list...), r.CommandConfig)
+	return &runbook{State: s, restart: &s.Case.Restart}
 }
 
 // downOrRepaired returns the brokers that are down, or have to be for a repair.
@@ -212,10 +132,6 @@ func (r *runbook) downOrRepaired() []incident.BrokerRef {
 
 func asksForFiles(s steps.Step) bool {
 	return s.Kind == steps.AddInput && s.Command == "" && !s.Question
-}
-
-func (r *runbook) run(stages []stage) (ended bool) {
-	return slices.ContainsFunc(stages, func(run stage) bool { return run(r) })
 }
 
 // isIncident reports whether anything is wrong. Brokers that are merely stopped need no steps.
@@ -230,11 +146,11 @@ func (r *runbook) isIncident() bool {
 
 // waitsForStart reports whether a broker is down although the steps of an open incident have begun.
 func (r *runbook) waitsForStart() bool {
-	if r.Folder == nil || r.Case.Closing.Closed {
+	if !r.Folder.isOnDisk() || r.Case.Closing.Closed {
 		return false
 	}
 	hasBegun := len(r.Exports) > 0 || r.Folder.IsStillDown
-	return len(r.Down) > 0 || len(r.restart.Stopped) > 0 && hasBegun
+	return len(r.Down) > 0 || (len(r.restart.Stopped) > 0 && hasBegun)
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
@@ -275,7 +191,7 @@ func (r *runbook) assumedRunning() []incident.BrokerRef {
 	combined := !r.HasController && !r.Metadata.FromZooKeeper && !r.Case.Seen.WithoutMetadata
 	suspect := len(x.Dead) > 0 || len(r.toStart) > 0 && len(r.HotCopies)+len(x.Damaged)+x.UnrepairedCount > 0
 	settled := r.Stopped || len(r.Down) > 0 || r.Case.Extension.Needed
-	begun := r.Folder != nil || r.list.Has(steps.Keep) || len(r.Exports)+len(r.plans()) > 0 // a folder asks instead
+	begun := r.Folder.isOnDisk() || r.list.Has(steps.Keep) || len(r.Exports)+len(r.plans()) > 0 // a folder asks instead
 	if !combined || !suspect || settled || begun {
 		return nil
 	}

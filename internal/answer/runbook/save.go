@@ -72,7 +72,7 @@ func (r *runbook) save() (ends bool) {
 	}
 	r.exportsLater = r.awaitsExport()
 	holders, records := r.unsaved()
-	if r.SavedInPart && len(r.restart.Unsaved) > 0 && r.Folder == nil {
+	if r.SavedInPart && len(r.restart.Unsaved) > 0 && !r.Folder.isOnDisk() {
 		r.add(steps.Manual, "keep copies", r.restart.Unsaved, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(r.restart.Unsaved))
 	}
 	if len(r.Uncollected) > 0 && r.collectRecords(nil) {

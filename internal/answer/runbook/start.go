@@ -13,6 +13,9 @@ import (
 	"kafsck/internal/base/words"
 )
 
+// startPhase ends when evidence shows that every broker runs.
+var startPhase = phase{(*runbook).checkStart, always((*runbook).correctBeforeStart), (*runbook).start, always((*runbook).observeStart)}
+
 // checkStart ends the list unless the inputs show that a start keeps all of their records.
 func (r *runbook) checkStart() (ends bool) {
 	x := r.restart
@@ -122,6 +125,29 @@ func (r *runbook) start() (ends bool) {
 	return false
 }
 
+const checkStartTitle = "check the start"
+
+// observeStart ends the steps of a start with the verdict on new evidence. Without a folder on disk, that is left out
+// if no later phase has work.
+func (r *runbook) observeStart() {
+	if !r.list.Has(steps.Start) {
+		return
+	}
+	r.list = append(r.list, r.undo...)
+	r.undo = nil
+	later := *r
+	later.list = slices.Clone(r.list)
+	later.run(restorePhase, closePhase)
+	if len(later.list) == len(r.list) {
+		return
+	}
+	r.add(steps.Copy, checkStartTitle, nil, "%s", r.newEvidence()).Task = new(task.Collect)
+	s := r.add(steps.Inspect, checkStartTitle, nil, "See what the running cluster lacks. This prints the remaining steps.")
+	s.Command = r.onNewEvidence(r.Folder.NextEvidence)("", r.progressFlags()...)
+	s.Continues = true
+	s.Task = verdictTask()
+}
+
 func (r *runbook) startInOrder() {
 	x := r.restart
 	_, later, _ := x.StartOrder()
@@ -207,7 +233,7 @@ func AfterPrediction(s State, starts []*incident.BrokerStart, effects verdict.St
 		return append(list, Inspect(again, s.Again("predict", flags...)))
 	}
 	if i := slices.IndexFunc(starts, func(b *incident.BrokerStart) bool { return b.BlockedBy != nil }); i >= 0 {
-		r := &runbook{State: s, restart: &s.Case.Restart}
+		r := newRunbook(s)
 		r.byHand(starts[i].BlockedBy)
 		return append(r.list, Inspect(again, s.Again("predict", "start")))
 	}

@@ -3,16 +3,11 @@ package runbook
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
-	"time"
 
-	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/logdir"
 	"kafsck/repair"
 )
 
@@ -55,26 +50,4 @@ func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
 	r.add(steps.Manual, "decide on the unsaved records", holders,
 		"Exporting again has saved no further record of %s. Remove the cause that the export names above, because a start deletes the records that it has left out.", narrate.Brokers(holders))
 	return true
-}
-
-// correctInTime adds the advice of a finding. Advice on a stopped broker goes before the starts, after which it may be
-// too late.
-func (r *runbook) correctInTime(f *finding.Finding) {
-	name, err := logdir.ParseDirName(path.Base(f.At.File))
-	isMarkedForDeletion := f.Code == finding.LeftoverDirectory && err == nil && name.State == logdir.Delete
-	start := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start })
-	isStopped := slices.ContainsFunc(r.toStart, func(b incident.BrokerRef) bool { return b.Name == f.At.Broker })
-	switch {
-	case isMarkedForDeletion && r.Folder != nil && r.list.Has(steps.Start, steps.Save): // keepFirst keeps its records
-	case isMarkedForDeletion && r.Folder != nil && r.check() != nil:
-		r.add(steps.Copy, "copy again", nil, "Wait until broker %s has removed %s, which takes a minute by default. %s", f.At.Broker, path.Base(f.At.File), r.newInputs()).
-			Task = &task.Collect{After: time.Minute}
-	case start >= 0 && isStopped:
-		later := slices.Clone(r.list[start:])
-		r.list = r.list[:start]
-		r.byHand(f)
-		r.list = append(r.list, later...)
-	default:
-		r.byHand(f)
-	}
 }

@@ -14,7 +14,7 @@ import (
 
 func emptyRunbook() *runbook {
 	c := &verdict.Case{Closing: new(verdict.Closing)}
-	return &runbook{State: State{Case: c, Commands: Commands{Again: OnPaths("f"), Out: filepath.Clean}}, restart: &c.Restart}
+	return newRunbook(State{Case: c, Commands: Commands{Again: OnPaths("f"), Out: filepath.Clean}})
 }
 
 func TestARepeatedPlanEndsTheList(t *testing.T) {
@@ -51,14 +51,19 @@ func TestAFutileExportEndsTheList(t *testing.T) {
 
 func TestNoCopyIsAskedForAfterTheStart(t *testing.T) {
 	leftover := &finding.Finding{Code: finding.LeftoverDirectory, Next: "Copy it.", At: finding.Location{Broker: "1", File: "d/t-0." + strings.Repeat("a", 32) + "-delete"}}
-	for folder, count := range map[*Folder]int{nil: 2, {}: 1} {
+	leftover.Severity = finding.Damage
+	for folder, count := range map[string]int{"": 2, "f": 1} {
 		r := emptyRunbook()
-		r.Folder = folder
+		r.Folder.Path = folder
 		r.toStart = verdict.BrokerRefs(1)
-		r.list = steps.List{{Kind: steps.Start}}
-		r.correctInTime(leftover)
+		r.isPredicted = true
+		r.restart.Unrepaired = []finding.Finding{*leftover}
+		r.restart.UnrepairedCount = 1
+		r.correctBeforeStart()
+		r.addStart(r.toStart, "Start it.")
+		r.correctByHand()
 		if len(r.list) != count || r.list[count-1].Kind != steps.Start {
-			t.Errorf("folder %v: %v", folder, r.list)
+			t.Errorf("folder %q: %v", folder, r.list)
 		}
 	}
 }

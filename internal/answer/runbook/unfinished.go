@@ -60,7 +60,7 @@ func (r *runbook) finishRepairs() (ends bool) {
 
 // AfterInterruption returns the steps for a verb that refuses to run while a repair is unfinished.
 func AfterInterruption(c Commands) steps.List {
-	r := &runbook{State: State{Commands: c}}
+	r := newRunbook(State{Case: new(verdict.Case), Commands: c})
 	r.finishRepairs()
 	return r.list
 }

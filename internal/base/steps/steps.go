@@ -59,6 +59,8 @@ type Step struct {
 	// Continues means that Command prints the remaining steps, which then replace those of this list.
 	Continues bool          `json:"continues,omitempty"`
 	Instead   []Alternative `json:"instead,omitempty"`
+	// IsLater means that the step is only named. A later list has its details, if newer evidence still calls for it.
+	IsLater bool `json:"-"`
 	// Question means that the step asks for one of its alternatives, and not for files. OnlyHeaders means that it collects
 	// no records. Both matter only while the list is built.
 	Question, OnlyHeaders bool `json:"-"`
@@ -107,12 +109,13 @@ const (
 	nowPrefix     = "Now:  "
 	nextPrefix    = "Next: "
 	thenPrefix    = "Then: "
+	laterPrefix   = "Later: "
 	commandPrefix = "    $ "
 	indent        = "      "
 )
 
-// Lines lays out the list. "Now:" marks the first action, and "Next:" its command, which scripts look for. Unless all is
-// set, one line names the steps after a command that prints them again, since their details may change by then.
+// Lines lays out the list. "Now:" marks the first action, and "Next:" its command, which scripts look for. One line names
+// the later steps. Unless all is set, those include all that follow a command which prints them again.
 func (l List) Lines(all bool) (out []string) {
 	next := l.Next()
 	for i, s := range l {
@@ -124,7 +127,7 @@ func (l List) Lines(all bool) (out []string) {
 			out = append(out, Wrap(indent, a.Text)...)
 			out = append(out, commandPrefix+visible.Escape(a.Command))
 		}
-		if s.Continues && !all && i+1 < len(l) {
+		if i+1 < len(l) && (l[i+1].IsLater || (s.Continues && !all)) {
 			later := l[i+1:]
 			if s.Asks != "" {
 				later = slices.Concat(List{{Title: s.Asks}}, later)
@@ -142,6 +145,8 @@ func (l List) Label(i int) string {
 		return ""
 	case i == next:
 		return nowPrefix
+	case l[i].IsLater:
+		return laterPrefix
 	}
 	return thenPrefix
 }
@@ -164,7 +169,7 @@ func (l List) preview() string {
 		}
 	}
 	for n := len(titles); ; n-- {
-		line := "Later: " + strings.Join(titles[:n], "; ") + words.If(n < len(titles), "; …", "")
+		line := laterPrefix + strings.Join(titles[:n], "; ") + words.If(n < len(titles), "; …", "")
 		if n == 1 || visible.Width(line) <= min(words.Width(), screenWidth) {
 			return line
 		}

@@ -1,0 +1,113 @@
+package runbook
+
+import (
+	"slices"
+
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
+)
+
+// A stage checks one part of a phase's exit condition on the evidence. If that part does not hold, it adds the steps
+// that make it hold. It ends the list if no later step can be determined before those are taken.
+type stage func(*runbook) (ends bool)
+
+// always makes a stage of a method that never ends the list.
+func always(add func(*runbook)) stage {
+	return func(r *runbook) bool {
+		add(r)
+		return false
+	}
+}
+
+// A phase has met its exit condition if none of its stages has a step to take. The steps of any other phase end with a
+// request for inputs, or with the command that observes their result.
+type phase []stage
+
+// phases are those of every incident, in their order.
+var phases = []phase{evidencePhase, keepPhase, repairPhase, startPhase, restorePhase, closePhase}
+
+// Steps returns the steps of the first phase whose exit condition does not hold, followed by the names of later ones.
+func Steps(s State) steps.List {
+	r := newRunbook(s)
+	if r.Planned == nil && r.Folder.isOnDisk() {
+		r.Planned = r.Pending
+	}
+	if r.planIsOptional() {
+		r.Planned = nil
+	}
+	switch {
+	case r.Folder.FromEarlier && !r.restores():
+		return ToVerdict(r.Commands)
+	case r.Folder.FromEarlier || r.Folder.Started: // newer evidence or a receipt has shown that the brokers run
+		r.run(restorePhase, closePhase)
+		return r.current()
+	case r.hasNoBroker():
+		return r.repairWithoutBroker()
+	case r.isIncident():
+		r.toStart = r.downOrRepaired()
+	case s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb):
+		return nil // these verbs do not claim that the cluster is healthy, so they need not ask for more evidence
+	}
+	ended := r.run(phases...)
+	ended = r.leaveClosedFolder() || ended
+	ended = r.adviseOnFailedStarts() || ended
+	ended = r.keepFirst() || ended
+	if at := slices.IndexFunc(r.list, asksForFiles); at >= 0 {
+		r.list[at].Text += r.inputsPlace()
+		r.offerOwnCheck(&r.list[at])
+	}
+	r.list = append(r.keepStopped(ended), r.list...)
+	return r.current()
+}
+
+// run adds the steps of some phases, and reports whether a stage has ended the list.
+func (r *runbook) run(phases ...phase) (ended bool) {
+	for _, p := range phases {
+		first := len(r.list)
+		waits := r.list.Has(steps.Start) || r.lacksEvidence
+		ended = slices.ContainsFunc(p, func(run stage) bool { return run(r) })
+		for i := first; i < len(r.list); i++ {
+			r.list[i].IsLater = waits
+		}
+		if ended {
+			break
+		}
+	}
+	return ended
+}
+
+// current returns the list with only the names of the later steps, because newer evidence may change their commands.
+func (r *runbook) current() steps.List {
+	end := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.IsLater || s.Continues })
+	if end < 0 {
+		return Secured(r.list, r.CommandConfig)
+	}
+	if r.list[end].IsLater {
+		r.offerToGoOn(end)
+	} else {
+		end++
+	}
+	list := r.list[:end:end]
+	for _, s := range r.list[end:] {
+		if s.Title == checkStartTitle {
+			continue
+		}
+		list = append(list, steps.Step{Kind: s.Kind, Brokers: s.Brokers, Title: s.Title, Text: words.Capital(s.Title) + ".", IsLater: true})
+	}
+	return Secured(list, r.CommandConfig)
+}
+
+// offerToGoOn gives a request for files a way on for the operator who cannot get them. That way never leads to a start,
+// because the gate asks for the files too. end is the index of the first later step.
+func (r *runbook) offerToGoOn(end int) {
+	at := slices.IndexFunc(r.list[:end], asksForFiles)
+	next := slices.IndexFunc(r.list[end:], func(s steps.Step) bool { return s.Continues })
+	if at < 0 || next < 0 {
+		return
+	}
+	s := r.list[end+next]
+	if !slices.ContainsFunc(r.list[at].Instead, func(a steps.Alternative) bool { return a.Command == s.Command }) {
+		r.list[at].Instead = append(r.list[at].Instead, steps.Alternative{Text: "Until you have that, you can " + s.Title + ":", Command: s.Command})
+	}
+}
