@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -31,6 +32,22 @@ func TestPostmortemOfAPowerCut(t *testing.T) {
 	if last := page[strings.LastIndex(page, "\n## "):]; !strings.Contains(last, "would have prevented") || !strings.Contains(last, "flush.messages was not set") {
 		t.Errorf("the postmortem ends with\n%s", last)
 	}
+}
+
+func TestADeadDiskAndASkippingGroupAreNamedToTheEnd(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "folder-drills/idle-zookeeper")
+	const dead = "the dead disk of broker 3"
+	d.expect("kafsck --keep incident-1 --dead 3 in/first; exit 1", exit.Findings, "More may be lost", dead)
+	write(t, filepath.Join(d.dir, "incident-1/plan.json.receipt"), `{"type":"kafsck-restore-receipt","version":1}
+{"type":"group","group":"billing","positions":[{"topic":"orders","partition":0,"before":9,"after":9,"mayHaveSkipped":[[5,9]]}]}
+{"type":"summary"}`)
+	shellIn(t, d.dir, "mv in/later incident-1/evidence-2")
+	const flags = " --running 1,3,5,8 --accept-loss '*' incident-1"
+	const skipped = "billing (orders-0, offsets 5–8)"
+	d.expect("kafsck --close"+flags+" | tr -s ' \\n' ' '", 0, "whether more is lost", dead, skipped)
+	d.expect("kafsck --json incident-1; exit 0", 0, `"mayHaveLostMore":true`, `"unseen":{"deadBrokers":[3]},"mayHaveSkipped":["billing"]`)
+	d.expect("kafsck report -q incident-1 --out p.md; cat p.md", 0, "More may be lost", dead, skipped)
 }
 
 func TestPostmortemOfAReceipt(t *testing.T) {

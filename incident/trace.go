@@ -6,6 +6,7 @@ import (
 	"kafsck/incident/internal/topics"
 	"kafsck/incident/internal/txns"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/replica"
 )
 
 // These types describe what a loss has done to transactions that span partitions.
@@ -17,6 +18,12 @@ type (
 	UnmarkedPart       = txns.UnmarkedPart
 	Pipeline           = topics.Pipeline
 )
+
+// IsOwnMarker reports whether the marker that ends t in the copy c proves the outcome of the record at an offset, which
+// was written under a producer epoch. After a lost marker, it may be that of a later transaction.
+func IsOwnMarker(p *Partition, c *Copy, t *replica.Transaction, offset int64, producerEpoch int16) bool {
+	return txns.IsOwnMarker(p, c, t, offset, producerEpoch)
+}
 
 // Tracer returns a tracer that takes the replicas as extended after a crash, unless shortest is set.
 func (inc *Incident) Tracer(shortest bool) *Tracer { return txns.NewTracer(inc.topics(), shortest) }

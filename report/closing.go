@@ -29,6 +29,8 @@ type closingLine struct {
 	Doubts           []receipt.Doubt   `json:"doubts,omitempty"`
 	MayHaveLostMore  bool              `json:"mayHaveLostMore,omitempty"`
 	MayHaveRepeated  bool              `json:"mayHaveRepeated,omitempty"`
+	Unseen           verdict.Unseen    `json:"unseen,omitzero"`
+	SkippingGroups   []string          `json:"mayHaveSkipped,omitempty"`
 }
 
 type notVerifiedLine struct {
@@ -63,7 +65,11 @@ func (j *JSON) closing(x *verdict.Closing) {
 	n := r.Fates
 	line := closingLine{"closing", !r.Fails() && !r.Incomplete() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
 		0, totalsLineOf(x.Permanent.Totals()), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open),
-		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless, x.Permanent.HidesElections}
+		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless, x.Permanent.HidesElections, x.Permanent.Unseen, nil}
+	line.MayHaveLostMore = line.MayHaveLostMore || line.Unseen.Any() || len(r.Vanished) > 0
+	for _, g := range x.Permanent.SkippingGroups() {
+		line.SkippingGroups = append(line.SkippingGroups, g.ID)
+	}
 	for _, doubt := range closing.Doubts {
 		for _, topic := range slices.Sorted(maps.Keys(r.Unverified[doubt])) {
 			line.NotVerified = append(line.NotVerified, notVerifiedLine{doubt, topic, r.Unverified[doubt][topic]})

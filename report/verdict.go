@@ -26,6 +26,7 @@ type verdictLine struct {
 	Resume      string           `json:"resume,omitempty"`
 	LeftOut     int              `json:"uncountedPartitions,omitempty"`
 	Stated      []string         `json:"stated,omitempty"`
+	Unseen      verdict.Unseen   `json:"unseen,omitzero"`
 }
 
 type totalsLine struct {
@@ -95,7 +96,7 @@ func verdictLineOf(c *verdict.Case) verdictLine {
 		class = max(class, first.Class)
 	}
 	l := verdictLine{"verdict", class.String(), first.Word + " " + first.Text, totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
-		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), "", c.LeftOut, nil}
+		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), "", c.LeftOut, nil, c.Unseen}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
 	}

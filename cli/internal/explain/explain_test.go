@@ -28,6 +28,8 @@ var notCodes = slices.Concat(
 	// Kafka's own words, and the names of files and of JSON lines.
 	strings.Fields("model.Delete model.Compact serverprops.Broker serverprops.Controller indexrows.Kind dumprecord.Metadata carve.Carved zookeeper.Current zookeeper.Accepted incidentdir.Checksums"),
 	strings.Fields("plan.High plan.Recovery plan.Log plan.Cleaner plan.Plan receipt.Header receipt.Exported receipt.Removed receipt.Confirmation receipt.Pipeline receipt.Committed"),
+	// The reasons in a receipt, which kafsck-restore prints as sentences.
+	[]string{"receipt.Reason"},
 	// What kafsck recover says to its own parts.
 	strings.Fields("task.Verb restorecall.Flag restorecall.Want agent.Collect agent.Apply agent.Status remote.Serve remote.Print remote.Ping"),
 	// Values that are reported in other words, or not at all.

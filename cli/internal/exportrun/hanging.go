@@ -11,7 +11,6 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/internal/formats/receipt"
 	"kafsck/repair"
 )
 
@@ -24,6 +23,7 @@ func (x *Exporter) judgeTransactions(ctx context.Context, p *incident.Partition)
 		for t := range lists.Pointers(c.Open) {
 			if slices.ContainsFunc(proved, func(o repair.CrashTxn) bool { return o.First == t.First && o.ProducerID == t.ProducerID }) {
 				t.Hanging, t.Decision = true, "commit"
+				t.ByLaterMarker = false
 			}
 		}
 	}
@@ -53,7 +53,8 @@ func (x *Exporter) hasCommittedHanging(p *incident.Partition) bool {
 func committedHanging(tx *incident.Transactions, log *incident.Copy) (list []splitTransaction) {
 	for c := range lists.Pointers(tx.Copies) {
 		for _, t := range c.Open {
-			if c.Copy == log && t.Hanging && t.Decision == "commit" && !t.MarkerOnReplica && !t.SpansEpochs() {
+			lacksMarker := t.Hanging && !t.MarkerOnReplica
+			if c.Copy == log && lacksMarker && t.IsProvedCommitted() {
 				list = append(list, splitTransaction{holder: log, loss: markerLoss, producer: t.ProducerID, from: t.First, to: t.Last + 1, cause: export.CauseMarkerLost, committedElsewhere: true})
 			}
 		}
@@ -82,6 +83,6 @@ func (x *Exporter) committedElsewhere(p *incident.Partition, log *incident.Copy)
 // addCommitted describes committed transactions that lack their marker, so that kafsck-restore sends their records.
 func (x *Exporter) addCommitted(parts []incident.UnmarkedPart) {
 	for _, u := range parts {
-		x.committed = lists.AppendNew(x.committed, receipt.CommittedTransaction{Partition: u.Partition, ProducerID: u.ProducerID, ProducerEpoch: u.ProducerEpoch, From: u.From, To: u.To})
+		x.committed = lists.AppendNew(x.committed, u.Line())
 	}
 }

@@ -22,8 +22,12 @@ func describe(p *incident.Partition) *receipt.ExportedPartition {
 		}
 	}
 	for i := range p.Crashes {
-		if c := &p.Crashes[i]; c.Open() {
+		c := &p.Crashes[i]
+		if c.Open() {
 			d.Crashes = append(d.Crashes, receipt.Crash{Processes: words.Each(c.Processes)})
+		}
+		if d.CrashEnd == nil && !c.Past {
+			d.CrashEnd = c.End
 		}
 	}
 	return d

@@ -206,7 +206,7 @@ func (x *Exporter) writeLost(ctx context.Context, p *incident.Partition, out *re
 			}
 		}
 	}
-	return x.write(p, out, compare(ctx, sources, x.keepsLost, against), sources...)
+	return x.write(p, out, compare(ctx, sources, x.withOwnMarkers(ctx, p, sources), against), sources...)
 }
 
 // pastDamage extends a lost range over any damage directly after it, so that the export reports those bytes as skipped.

@@ -16,6 +16,7 @@ import (
 func (x *Exporter) missingSources(ctx context.Context, p *incident.Partition, log *incident.Copy, d *receipt.ExportedPartition) (sources []*export.Source) {
 	d.Ranges = nil
 	d.Crashes = nil
+	d.CrashEnd = nil
 	d.LeaderEpoch = nil // the export says nothing about the partition's other losses
 	for _, g := range x.Scope.Closing.Check.Gaps {
 		if g.Gone || g.Partition.Name != p.Name {

@@ -32,12 +32,12 @@ func (l *tracedLog) isAtCut(x *model.Loss) bool {
 	return x.Cause == model.CauseCrash || l.cuts[0].offset <= *x.From
 }
 
-// doubt returns nil unless a pipeline's input, output or commits are partly on no disk. list are the transactions of
-// its producers, and reads the commits of all pipelines. A crash or a missing disk always may have lost records, so those
-// count only if follow has found the pipeline uneven.
-func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []read, isUneven bool) *groupreset.Doubt {
+// doubt returns the part of a pipeline's input that the loss concerns. inDoubt is set if its input, output or commits are
+// partly on no disk. list are the transactions of its producers, and reads the commits of all pipelines. A crash or a
+// missing disk always may have lost records, so those count only if follow has found the pipeline uneven.
+func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []read, isUneven bool) (affected *groupreset.Doubt, inDoubt bool) {
 	home := c.home(p.Home)
-	inDoubt := len(p.Rewinds) > 0 || p.Undecided && home != nil && len(home.cuts) > 0
+	inDoubt = len(p.Rewinds) > 0 || p.Undecided && home != nil && len(home.cuts) > 0
 	reads = slices.DeleteFunc(slices.Clone(reads), func(r read) bool { return r.Group != p.ID() })
 	sinceMs := c.firstAffected(reads)
 	for _, l := range c.logs {
@@ -54,9 +54,6 @@ func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []re
 			sinceMs = 0
 		}
 	}
-	if !inDoubt {
-		return nil
-	}
 	if home != nil && (home.gone || home.mayBeGone) && sinceMs == math.MaxInt64 { // no commit from before the loss is left
 		sinceMs = 0
 	}
@@ -66,7 +63,7 @@ func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []re
 			startMs = min(startMs, t.startMs)
 		}
 	}
-	return doubtSince(startMs-skewMs, reads)
+	return doubtSince(startMs-skewMs, reads), inDoubt
 }
 
 func (t *transaction) lacksCommittedRecords() bool { return t.committed() && t.mayLackRecords() }

@@ -30,20 +30,30 @@ type lostMarkers struct {
 type heldMarker struct {
 	replica.Transaction
 	in *model.Copy
+	// isOwn means that the copy has all records of the open transaction, and that the marker proves their outcome.
+	isOwn bool
 }
 
 // precedes reports whether the marker was written before a leader epoch began.
 func (m *heldMarker) precedes(leaderEpoch int32) bool { return m.in.EpochAt(m.Marker) < leaderEpoch }
 
+func (m *heldMarker) isBetterThan(other *heldMarker) bool {
+	if m.isOwn != other.isOwn {
+		return m.isOwn
+	}
+	return !isReplica(other.in)
+}
+
 // outcome returns how a transaction of c ended, or nil. held is its own marker, if another copy has that.
 func (o *lostMarkers) outcome(c *model.Copy, x *replica.Transaction) (found *Outcome, held *heldMarker) {
 	held = o.marker(c, x)
 	// A marker from after a crash may be that of a coordinator which had lost its decision.
-	original := held != nil && !Locate(o.p, held.in, held.Transaction).interrupted
+	original := held != nil && held.isOwn && !Locate(o.p, held.in, held.Transaction).interrupted
 	found, failed := o.search.outcome(o.ctx, o.source, Locate(o.p, c, *x), !original && mayHaveLostMarker(o.p, c, x))
 	o.errors = append(o.errors, failed...)
 	if held != nil {
 		own := markerOutcome(held.in.Dir, &held.Transaction)
+		own.byLaterMarker = !held.isOwn
 		if found == nil || original && found.Committed != own.Committed {
 			found = own
 		}
@@ -62,6 +72,7 @@ func (o *lostMarkers) settle(c *model.Copy, x *OpenTransaction) {
 		return
 	}
 	x.Decision = words.If(found.Committed, "commit", "abort")
+	x.ByLaterMarker = found.byLaterMarker
 	decided := fmt.Sprintf("the coordinator decided to %s it at %s (%s), but this log lacks the marker", x.Decision, words.Time(found.TimeMs), found.Proof)
 	x.Why = decided + words.If(x.Hanging, "", "; "+x.Why)
 	if found.logged != nil && found.logged.StartMs >= 0 {
@@ -142,7 +153,8 @@ func (o *lostMarkers) truncated(c *model.Copy, x *replica.Transaction) bool {
 	return m != nil && m.precedes(next)
 }
 
-// marker finds the marker of x in the other copies, preferring a live replica. It returns nil if none has it.
+// marker finds the marker of x in the other copies, preferring its own, and then a live replica. It returns nil if
+// none has it.
 func (o *lostMarkers) marker(c *model.Copy, x *replica.Transaction) (found *heldMarker) {
 	for other := range lists.Pointers(o.copies) {
 		if other.lacksEnd(x) {
@@ -154,8 +166,14 @@ func (o *lostMarkers) marker(c *model.Copy, x *replica.Transaction) (found *held
 			// follow the same election as c.
 			next := nextEpoch(c, x)
 			own := t.Last == x.Last || next < 0 || other.Copy.EpochAt(t.Marker) < next
-			if t.ProducerID == x.ProducerID && own && !t.Doubtful() && (&lack{Transaction: t}).sameAs(x) && (found == nil || !isReplica(found.in)) {
-				found = &heldMarker{t, other.Copy}
+			matches := t.ProducerID == x.ProducerID && own && !t.Doubtful()
+			if !matches || !(&lack{Transaction: t}).sameAs(x) {
+				continue
+			}
+			hasAll := other.Copy.EpochAt(x.Last) == c.EpochAt(x.Last)
+			m := &heldMarker{t, other.Copy, hasAll && IsOwnMarker(o.p, other.Copy, &t, x.First, x.ProducerEpoch)}
+			if found == nil || m.isBetterThan(found) {
+				found = m
 			}
 		}
 	}

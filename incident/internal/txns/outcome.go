@@ -20,6 +20,8 @@ type Outcome struct {
 	TimeMs      int64
 
 	logged *topics.LoggedTransaction // nil if the proof is not from __transaction_state
+	// byLaterMarker means that the proof is a marker in another copy, which may be that of a later transaction.
+	byLaterMarker bool
 }
 
 // Outcome judges a transaction whose marker its log lacks. It returns nil if nothing shows how it ended.

@@ -150,7 +150,11 @@ func (c *clusterTrace) trace(ctx context.Context) {
 		if p.Cluster == c.cluster {
 			own := lists.Without(all, func(t *transaction) bool { return !p.Producers[t.producer] })
 			isUneven := c.follow(p, slices.Clone(own))
-			p.Doubt = c.doubt(p, own, reads, isUneven)
+			affected, inDoubt := c.doubt(p, own, reads, isUneven)
+			p.FromMs = affected.FromMs
+			if inDoubt {
+				p.Doubt = affected
+			}
 			out.Pipelines = append(out.Pipelines, p)
 		}
 	}

@@ -179,8 +179,8 @@ func TestWhenAPipelineIsInDoubt(t *testing.T) {
 		p := &topics.Pipeline{Pipeline: groupreset.Pipeline{Group: "copier", Outputs: []string{"out"}}}
 		trace, all := s.trace()
 		isUneven := trace.follow(p, slices.Clone(all))
-		d := trace.doubt(p, all, []read{commit(0, 10, 1000), commit(10, 20, 2000), commit(20, 24, beginMs)}, isUneven)
-		if (d != nil) != c.want || d != nil && (d.FromMs != 2000 || d.Rerun[0].Offset != 20) {
+		d, inDoubt := trace.doubt(p, all, []read{commit(0, 10, 1000), commit(10, 20, 2000), commit(20, 24, beginMs)}, isUneven)
+		if inDoubt != c.want || d.FromMs != 2000 || d.Rerun[0].Offset != 20 {
 			t.Errorf("%s: %+v", name, d)
 		}
 	}

@@ -234,6 +234,7 @@ func (l *tracedLog) listedSinceMs(ctx context.Context) int64 {
 // part describes the records of one transaction in one partition.
 type part struct {
 	log      *tracedLog
+	holder   *replica.Log // the copy from which it was read
 	producer int64
 	epoch    int16
 	from, to int64
@@ -295,7 +296,7 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 			if err != nil || len(out) > budget.Scale(maxParts) {
 				return out, err
 			}
-			p := l.partOf(&x)
+			p := l.partOf(holder, &x)
 			if !slices.ContainsFunc(ranges, func(r lostRange) bool { return p.from < r.to && max(x.Last, x.Marker) >= r.from }) {
 				continue
 			}
@@ -340,7 +341,7 @@ func lastEpochFrom(l *replica.Log, x *replica.Transaction) int64 {
 // splitAtCuts returns the parts of what the log shows as one transaction. A cut within it has removed a marker, so
 // the records on either side belong to different transactions, although one later marker decides the outcome of all.
 func (l *tracedLog) splitAtCuts(x *replica.Transaction) (list []*part, err error) {
-	rest, counted := l.partOf(x), int64(0)
+	rest, counted := l.partOf(l.kept, x), int64(0)
 	for _, c := range l.cuts {
 		offset := c.offset
 		if !x.Across(offset) {
@@ -397,8 +398,8 @@ func (l *tracedLog) recordsBelow(x *replica.Transaction, offset int64) (records,
 	return records, end, nil
 }
 
-func (l *tracedLog) partOf(x *replica.Transaction) *part {
-	p := &part{log: l, producer: x.ProducerID, epoch: x.ProducerEpoch, from: x.First, to: x.Last + 1, markerMs: x.MarkerMs, beforeMs: x.BeforeMs,
+func (l *tracedLog) partOf(holder *replica.Log, x *replica.Transaction) *part {
+	p := &part{log: l, holder: holder, producer: x.ProducerID, epoch: x.ProducerEpoch, from: x.First, to: x.Last + 1, markerMs: x.MarkerMs, beforeMs: x.BeforeMs,
 		firstMs: x.FirstMs, lastMs: x.LastMs, committed: x.State == replica.TransactionCommitted, markerEpoch: x.MarkerEpoch, doubtful: x.Doubtful()}
 	if x.First < 0 {
 		p.from, p.to = x.Marker, x.Marker

@@ -72,6 +72,8 @@ type OpenTransaction struct {
 	TransactionalID string
 	// Decision is the outcome that was decided although this copy lacks the marker: "commit", "abort", or "".
 	Decision string
+	// ByLaterMarker is set if Decision rests only on a marker that may be that of a later transaction.
+	ByLaterMarker bool
 	// MarkerOnReplica is set if the transaction hangs, and another live replica has its marker.
 	MarkerOnReplica bool
 	// MarkerTruncated is set instead if an election has removed the marker. To make its holder the leader would discard

@@ -6,6 +6,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
 )
 
@@ -20,14 +21,29 @@ type UnmarkedPart struct {
 	// consumers do not see them. Aborted means that a later marker has aborted them there.
 	From, To, HiddenTo int64
 	Aborted            bool
+	// The records have the leader epochs [FromLeaderEpoch, ToLeaderEpoch). Another fork has other records at those
+	// offsets. ToLeaderEpoch is 0 if the log does not show it.
+	FromLeaderEpoch, ToLeaderEpoch int32
+}
+
+// Line returns the part as an export describes it.
+func (u *UnmarkedPart) Line() receipt.CommittedTransaction {
+	return receipt.CommittedTransaction{Partition: u.Partition, ProducerID: u.ProducerID, ProducerEpoch: u.ProducerEpoch, From: u.From, To: u.To,
+		FromLeaderEpoch: u.FromLeaderEpoch, ToLeaderEpoch: u.ToLeaderEpoch}
+}
+
+// IsProvedCommitted reports whether all records of the transaction were committed.
+func (x *OpenTransaction) IsProvedCommitted() bool {
+	return x.Decision == "commit" && !x.ByLaterMarker && !x.SpansEpochs()
 }
 
 // Committed returns the transactions that are open in a copy of p, although they were committed.
 func (t *Transactions) Committed(p *model.Partition) (list []UnmarkedPart) {
 	for _, c := range t.Copies {
 		for _, x := range c.Open {
-			if x.Decision == "commit" && !x.SpansEpochs() {
-				list = append(list, UnmarkedPart{Partition: p.Name, TopicID: p.TopicID, ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, From: x.First, To: x.Last + 1})
+			if x.IsProvedCommitted() {
+				list = append(list, UnmarkedPart{Partition: p.Name, TopicID: p.TopicID, ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, From: x.First, To: x.Last + 1,
+					FromLeaderEpoch: c.Copy.EpochAt(x.First), ToLeaderEpoch: c.Copy.EpochAt(x.Last) + 1})
 			}
 		}
 	}
@@ -54,11 +70,23 @@ func (t *transaction) unmarked(evidence *Evidence, pipelines []*topics.Pipeline)
 	for _, p := range cutShort {
 		if outcome := evidence.Outcome(p.located()); outcome != nil && outcome.Committed {
 			from := max(p.from, p.epochFrom)
+			epochs := p.leaderEpochs(from)
 			list = append(list, UnmarkedPart{Partition: p.log.name(), TopicID: p.log.topicID, ProducerID: p.producer, ProducerEpoch: p.epoch,
-				From: from, To: p.to, HiddenTo: max(p.hiddenTo, from), Aborted: p.abortedLater})
+				From: from, To: p.to, HiddenTo: max(p.hiddenTo, from), Aborted: p.abortedLater,
+				FromLeaderEpoch: slices.Min(epochs), ToLeaderEpoch: slices.Max(epochs) + 1})
 		}
 	}
 	return list
+}
+
+// leaderEpochs returns those of the part's first and last records from an offset on. The records that the kept log
+// hides can have another epoch than in the holder, if their producer has sent them again to the next leader.
+func (p *part) leaderEpochs(from int64) []int32 {
+	epochs := []int32{p.holder.Lineage.At(from), p.holder.Lineage.At(p.to - 1)}
+	if from < p.hiddenTo {
+		epochs = append(epochs, p.log.kept.Lineage.At(from), p.log.kept.Lineage.At(p.hiddenTo-1))
+	}
+	return epochs
 }
 
 // undecided names the partitions that hide records of t, if none of its markers was seen and one may be too old for

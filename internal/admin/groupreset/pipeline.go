@@ -14,6 +14,8 @@ type Pipeline struct {
 	// Duplicates is the maximum number of output records that are written twice if the rewinds are applied and nothing
 	// is restored.
 	Duplicates int64 `json:"duplicates"`
+	// FromMs is a time before which it had read none of the input that the loss concerns, or 0 if none is known.
+	FromMs int64 `json:"fromMs,omitempty"`
 	// Doubt is nil if the files account for all that it has read, written and committed.
 	Doubt *Doubt `json:"doubt,omitempty"`
 	// Transactions lists the transactions that the loss has affected. It is set only in an export.

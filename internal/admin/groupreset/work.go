@@ -66,7 +66,7 @@ func (w *Work) Add(file int, other Work) {
 	w.Aborts = append(w.Aborts, other.Aborts...)
 	for _, p := range other.Pipelines {
 		if w.Pipeline(p.ID()) == nil {
-			w.Pipelines = append(w.Pipelines, &Pipeline{Group: p.Group, GroupBytes: p.GroupBytes})
+			w.Pipelines = append(w.Pipelines, &Pipeline{Group: p.Group, GroupBytes: p.GroupBytes, FromMs: p.FromMs})
 		}
 		w.Pipeline(p.ID()).add(p)
 	}
@@ -76,6 +76,7 @@ func (p *Pipeline) add(other *Pipeline) {
 	p.Inputs = union(p.Inputs, other.Inputs)
 	p.Outputs = union(p.Outputs, other.Outputs)
 	p.Undecided = p.Undecided || other.Undecided
+	p.FromMs = min(p.FromMs, other.FromMs)
 	p.Duplicates = max(p.Duplicates, other.Duplicates)
 	known := map[string]bool{}
 	for _, t := range p.Transactions {

@@ -209,6 +209,9 @@ func TestTransactions(t *testing.T) {
 		{"Nor does one that is still open", lost, healed + write, "", "1 missing, gap 5..6 yes"},
 		{"An aborted value supersedes nothing", compact + oldLeader + "batch key=a\n" + write + abort + "hw 8", compact + newLeader, "", "1 aborted, 1 missing, gap 5..6 yes"},
 		{"An abort hides records whose commit marker was lost", ended, begun + "marker abort pid=7 pepoch=0 epoch=1 ; epochs 0:0 1:6", "", "1 missing, gap 5..6 yes, hidden"},
+		{"A COMMIT in the new log proves nothing", plain + oldLeader + write, healed + commit, "", "1 aborted, 1 unverified commit, passes"},
+		{"Nor does one after records of a newer producer epoch", plain + oldLeader + write + "batch pid=7 pepoch=1 seq=0 txn\nmarker commit pid=7 pepoch=1\nhw 8", healed, "",
+			"1 aborted, 1 missing, gap 6..7 yes, 1 unverified commit"},
 		{"A transaction from before the recovery has to end", begun, begun + others, "", "open"},
 		{"A later one does not", healed, healed + write, "", "passes"},
 	})

@@ -61,6 +61,7 @@ func (a *account) findOpen(sources []*incident.Copy) {
 type transaction struct {
 	First, Marker int64
 	State         replica.TransactionState
+	ProducerEpoch int16
 	MarkerEpoch   int16
 	unlisted      bool // State is assumed, because the bundle lists only newer transactions
 }
@@ -85,7 +86,7 @@ func (a *account) transactionsOf(l *replica.Log, from int64) map[int64][]transac
 		if err != nil {
 			a.failed(l, err)
 		} else if t.State == replica.TransactionOpen || t.Marker >= found.from {
-			found.byProducer[t.ProducerID] = append(found.byProducer[t.ProducerID], transaction{t.First, t.Marker, t.State, t.MarkerEpoch, false})
+			found.byProducer[t.ProducerID] = append(found.byProducer[t.ProducerID], transaction{t.First, t.Marker, t.State, t.ProducerEpoch, t.MarkerEpoch, false})
 		}
 	}
 	a.transactions[l] = found
@@ -116,26 +117,40 @@ func (a *account) transactionAt(l *replica.Log, producer, offset int64) transact
 	return transaction{State: replica.TransactionOpen}
 }
 
-// isAborted reports whether nothing shows that a batch of a transaction was committed: no copy of the first evidence,
-// no coordinator, and no marker that its producer has written to the new log instead.
+// isAborted reports whether nothing proves that a batch of a transaction was committed: neither its own marker in a copy
+// of the first evidence, nor a coordinator or another partition.
 func (a *account) isAborted(b *replica.Block) bool {
+	isAborted, _ := a.outcomeOf(b)
+	return isAborted
+}
+
+// outcomeOf is isAborted. isDoubtful is set for such a batch if its producer's next marker is a COMMIT in some log,
+// where it may belong to a later transaction.
+func (a *account) outcomeOf(b *replica.Block) (isAborted, isDoubtful bool) {
 	if b.Legacy || !b.Attributes.Transactional() {
-		return false
+		return false, false
 	}
-	proved := slices.ContainsFunc(a.commits[a.key], func(t incident.UnmarkedPart) bool {
-		return t.ProducerID == b.ProducerID && t.From <= b.Base && b.Base < t.To
-	})
-	var committing, aborting, unlisted []*replica.Log
+	if slices.ContainsFunc(a.commits[a.key], func(t incident.UnmarkedPart) bool {
+		return t.Line().Has(b.ProducerID, b.ProducerEpoch, b.Base, b.Epoch)
+	}) {
+		return false, false
+	}
+	var aborting, unlisted []*replica.Log
 	for _, c := range keep.Sources(a.old) {
 		if c.Log.Lineage.At(b.Base) != b.Epoch {
 			continue
 		}
-		switch t := a.transactionAt(c.Log, b.ProducerID, b.Base); {
+		t := a.transactionAt(c.Log, b.ProducerID, b.Base)
+		ended := &replica.Transaction{ProducerEpoch: t.ProducerEpoch, MarkerEpoch: t.MarkerEpoch, Marker: t.Marker}
+		switch {
 		case t.unlisted:
 			unlisted = append(unlisted, c.Log)
+		case t.State == replica.TransactionOpen:
+		case !incident.IsOwnMarker(a.old, c, ended, b.Base, b.ProducerEpoch):
+			isDoubtful = isDoubtful || t.State == replica.TransactionCommitted
 		case t.State == replica.TransactionCommitted:
-			committing = append(committing, c.Log)
-		case t.State == replica.TransactionAborted:
+			return false, false
+		default:
 			aborting = append(aborting, c.Log)
 		}
 	}
@@ -143,14 +158,14 @@ func (a *account) isAborted(b *replica.Block) bool {
 	mayCommit := slices.ContainsFunc(unlisted, func(l *replica.Log) bool {
 		return !slices.ContainsFunc(aborting, func(other *replica.Log) bool { return !l.DivergesFrom(other) })
 	})
-	if proved || len(committing) > 0 || mayCommit {
-		return false
+	if mayCommit || len(aborting) > 0 {
+		return !mayCommit, false
 	}
-	if len(aborting) > 0 || a.leader == nil || a.recreated() {
-		return true
+	if a.leader == nil || a.recreated() {
+		return true, isDoubtful
 	}
 	// A marker has the epoch of its transaction, or the next one.
 	t := a.transactionAt(a.leader.Log, b.ProducerID, a.from)
 	isAnother := t.MarkerEpoch >= 0 && t.MarkerEpoch != b.ProducerEpoch && t.MarkerEpoch != b.ProducerEpoch+1
-	return t.State != replica.TransactionCommitted || isAnother
+	return true, isDoubtful || (t.State == replica.TransactionCommitted && !isAnother)
 }

@@ -54,7 +54,7 @@ func withClosing(v *verdict.Case, list []Headline) []Headline {
 		h.Class = verdict.OK
 		h.Word = words.If(x.Closed, "CLOSED", v.Word(verdict.OK))
 		h.Text = accounted + words.If(len(r.Unverified) > 0, ", but not all are verified", ", and no damage was found")
-		if len(x.Permanent.Doubts()) > 0 {
+		if len(x.Permanent.Doubts())+len(x.Permanent.SkippingGroups()) > 0 {
 			h.Text = accounted + ", but the output of an application can have gaps or duplicates"
 		}
 	}
@@ -111,6 +111,9 @@ func ClosingLines(x *verdict.Closing) (out Lines) {
 	} else if gone.Partitions > 0 || x.Permanent.Traceless {
 		add("not known", "whether records are lost that no disk had")
 	}
+	for _, text := range NotKnown(x.Permanent.Unseen, x.Permanent.SkippingGroups()) {
+		add("not known", text)
+	}
 	add("not known", words.When(x.Permanent.HidesElections, HiddenElection))
 	if len(r.Vanished) > 0 {
 		add("deleted", words.Named("topic", r.Vanished, shownTopics)+", whose records no evidence has")
@@ -128,6 +131,7 @@ func IsCertain(t verdict.Totals) bool { return t.Committed.Ranges > 0 || t.Lost(
 
 // doubtTexts have a place for the number of records and their topics.
 var doubtTexts = map[closing.Doubt]string{
+	closing.UnprovedCommit:   "%s that were not restored, because no file shows whether their transaction was committed",
 	closing.NotReproduced:    "%s that an application was expected to write again; no such output was seen",
 	closing.ApplicationState: "the state of the application that lost %s",
 	closing.OnlyInReceipt:    "%s that only a receipt shows as restored; copies of the logs would prove it",

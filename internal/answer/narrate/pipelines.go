@@ -51,7 +51,7 @@ func PipelineHeadline(p *groupreset.Pipeline) (h GroupHeadline, ok bool) {
 // Doubt words what a restore has left open about a pipeline. It is not escaped.
 func Doubt(d receipt.Doubt) string {
 	return "whether the output of " + d.Group + words.Prefixed(" in ", words.Some(d.Outputs, 3)) + " has gaps or duplicates for what it read " + d.Period() +
-		"; the receipt has the offsets for a rerun"
+		"; if its owner finds gaps, the receipt has the offsets for a rerun"
 }
 
 // PartialHeadline counts the committed transactions that are visible only in part, and those that may be.

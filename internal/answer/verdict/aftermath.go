@@ -34,6 +34,9 @@ type Aftermath struct {
 	GoneByTopic map[string]Totals
 	// Traceless and HidesElections are those of Permanent.
 	Traceless, HidesElections bool
+	// Unseen and Skipping are those of Permanent too.
+	Unseen   Unseen
+	Skipping []receipt.Group
 	// Fates are those of the other records, and FatesByTopic splits them.
 	Fates        Fates
 	FatesByTopic map[string]Fates
@@ -83,6 +86,8 @@ func NewAftermath(gone *Permanent, check *closing.Result) *Aftermath {
 		}
 	}
 	a.Doubts = gone.Doubts()
+	a.Unseen = gone.Unseen
+	a.Skipping = gone.SkippingGroups()
 	a.Traceless = gone.Traceless
 	a.HidesElections = gone.HidesElections
 	a.Sent = a.Fates[closing.Restored]

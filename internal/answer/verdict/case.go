@@ -26,6 +26,7 @@ type Case struct {
 	Restart                  Restart
 	Seen                     Seen
 	Outlook                  Outlook
+	Unseen                   Unseen
 	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
 	Closing *Closing
 	// Times says when the records of Gone were written, as far as that is known.
@@ -148,6 +149,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.takeovers.addTakeovers(p, facts)
 	c.Restart.add(p, facts, &advice)
 	c.Seen.add(p)
+	c.Unseen.Add(p)
 	c.Outlook.add(p, v.Leader)
 	c.PassedOver.addUnjudged(p)
 	c.headings.add(c.Question, p, v)

@@ -24,6 +24,7 @@ type Permanent struct {
 	// HidesElections is set if some evidence lacks the metadata of a replicated partition. An election before it can
 	// then have taken commits back, which makes applications process records again.
 	HidesElections bool
+	Unseen         Unseen
 	partitions     map[[2]string]*permanentLosses
 }
 
@@ -40,6 +41,7 @@ type permanentLosses struct {
 func (x *Permanent) Add(p *incident.Partition) {
 	x.HidesElections = x.HidesElections || p.Cluster.State == nil && len(p.Live()) > 1
 	x.Traceless = x.Traceless || p.OpenCrash() != nil || x.HidesElections
+	x.Unseen.Add(p)
 	own := x.of(p)
 	held, traces := ownLosses(p)
 	intact := keep.Holding{}

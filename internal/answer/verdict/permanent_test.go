@@ -64,3 +64,17 @@ func TestWhenALossCanHaveLeftNoTrace(t *testing.T) {
 		return unknown{gone.Traceless, gone.HidesElections}
 	})
 }
+
+func TestWhenMoreMayBeLost(t *testing.T) {
+	const one = "replica 1 e0:0..5\n"
+	scenario.Rules[verdict.Unseen]{
+		{"All disks are there", "create 1,2\n" + one + "replica 2 e0:0..5", verdict.Unseen{}},
+		{"A disk can still be added", "create 1,2\n" + one, verdict.Unseen{}},
+		{"A dead one cannot", "create 1,2\n" + one + "--dead 2", verdict.Unseen{DeadBrokers: []int32{2}}},
+		{"Every replica of a deleted topic is there", "create 1,2\n" + one + "replica 2 e0:0..5\ndelete", verdict.Unseen{}},
+		{"A broker has removed its replica", "create 1,2\n" + one + "broker 2\ndelete", verdict.Unseen{Topics: []string{"t"}}},
+	}.Check(t, incident.Options{}, func(p *incident.Partition) (u verdict.Unseen) {
+		u.Add(p)
+		return u
+	})
+}

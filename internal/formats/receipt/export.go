@@ -25,6 +25,8 @@ type ExportedPartition struct {
 	// LeaderEpoch and Crashes have the same meaning as in [Partition].
 	LeaderEpoch *int32  `json:"leaderEpoch,omitempty"`
 	Crashes     []Crash `json:"crashes,omitempty"`
+	// CrashEnd is the log end after the first crash of this incident, if there was one and the files show that offset.
+	CrashEnd *int64 `json:"crashEnd,omitempty"`
 	// Groups are the groups that read the partition. Their offsets may have to be reset.
 	Groups []groupreset.Reader `json:"groups,omitempty"`
 	// GivenUp is set if the export leaves out the lost records because the operator has given them up.
@@ -55,6 +57,18 @@ type CommittedTransaction struct {
 	ProducerEpoch int16  `json:"producerEpoch"`
 	From          int64  `json:"from"`
 	To            int64  `json:"to"`
+	// The records have the leader epochs [FromLeaderEpoch, ToLeaderEpoch). Both are 0 in the exports of earlier releases.
+	FromLeaderEpoch int32 `json:"fromLeaderEpoch"`
+	ToLeaderEpoch   int32 `json:"toLeaderEpoch"`
+}
+
+// Has reports whether a record of the partition belongs to the transaction. Another fork has other records at the same
+// offsets.
+func (t CommittedTransaction) Has(producerID int64, producerEpoch int16, offset int64, leaderEpoch int32) bool {
+	isOfProducer := producerID == t.ProducerID && producerEpoch == t.ProducerEpoch
+	isInFork := t.ToLeaderEpoch == 0 || (t.FromLeaderEpoch <= leaderEpoch && leaderEpoch < t.ToLeaderEpoch)
+	isInRange := t.From <= offset && offset < t.To
+	return isOfProducer && isInFork && isInRange
 }
 
 // Confirmation holds the flags and paths that follow "kafsck --known RECEIPT".

@@ -32,6 +32,11 @@ type doubtLine struct {
 	Doubt
 }
 
+type groupLine struct {
+	Type string `json:"type"`
+	Group
+}
+
 type summaryLine struct {
 	Type       string `json:"type"`
 	Partitions int    `json:"partitions"`
@@ -66,6 +71,11 @@ func (r *Receipt) Write(w io.Writer) error {
 	}
 	for _, d := range r.Doubts {
 		if err := lines.Encode(doubtLine{"doubt", d}); err != nil {
+			return err
+		}
+	}
+	for _, g := range r.Groups {
+		if err := lines.Encode(groupLine{"group", g}); err != nil {
 			return err
 		}
 	}
@@ -116,8 +126,15 @@ func (r *Receipt) readLine(lines *json.Decoder) (done bool, err error) {
 		Doubt
 		Partitions int `json:"partitions"`
 	}
-	err = lines.Decode(&line)
+	var text json.RawMessage
+	if err := lines.Decode(&text); err != nil {
+		return false, err
+	}
+	err = json.Unmarshal(text, &line)
 	switch line.Type {
+	case "group":
+		r.Groups = append(r.Groups, Group{})
+		return false, json.Unmarshal(text, &r.Groups[len(r.Groups)-1])
 	case "partition":
 		if err == nil {
 			err = line.check()

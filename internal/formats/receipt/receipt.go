@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/words"
 )
 
 // Version is the format that Write writes and the newest that Read accepts.
@@ -21,6 +20,7 @@ type Receipt struct {
 	Header
 	Partitions []Partition
 	Doubts     []Doubt
+	Groups     []Group
 }
 
 // Doubt is what a restore has stated about a pipeline whose output can have gaps or duplicates.
@@ -33,12 +33,7 @@ type Doubt struct {
 }
 
 // Period words the time span of the doubt.
-func (d *Doubt) Period() string {
-	if d.FromMs <= 0 {
-		return "before " + words.Time(d.ToMs)
-	}
-	return "during " + words.Period(d.FromMs, d.ToMs)
-}
+func (d *Doubt) Period() string { return Period{d.FromMs, d.ToMs}.String() }
 
 // Header says who wrote the receipt, when, and for which cluster.
 type Header struct {
@@ -50,6 +45,8 @@ type Header struct {
 	SentMs int64 `json:"sentMs,omitempty"`
 	// Duplicates is the value of --duplicates, which holds for later runs too.
 	Duplicates string `json:"duplicates,omitempty"`
+	// ChangedSettings are the names of the settings that differ from the first evidence.
+	ChangedSettings []string `json:"changedSettings,omitempty"`
 	// OpenGroups is the number of groups that may still skip records. It is nil if the run did not find that out.
 	OpenGroups *int `json:"openGroups,omitempty"`
 }

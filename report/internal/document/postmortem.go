@@ -86,6 +86,9 @@ func (r *Recovery) unverified() (list []narrate.Headline) {
 	for _, d := range r.Doubts {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: narrate.Doubt(d)})
 	}
+	for _, text := range narrate.NotKnown(r.Unseen, r.Skipping) {
+		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: text})
+	}
 	if r.HidesElections {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: narrate.HiddenElection})
 	}
@@ -106,7 +109,7 @@ func (r *Recovery) lostForGood() verdict.Totals {
 
 // mayHaveLost reports whether the evidence leaves a loss possible.
 func (d *Document) mayHaveLost() bool {
-	isUnknown := d.hadCrash() || d.Recovery.Traceless
+	isUnknown := d.hadCrash() || d.Recovery.Traceless || d.Recovery.Unseen.Any()
 	return isUnknown || d.Recovery.Gone.Partitions > 0 || len(d.Recovery.Vanished) > 0
 }
 
@@ -204,6 +207,9 @@ func (d *Document) goneForGood() []string {
 	}
 	if d.hadCrash() {
 		text = append(text, "A crash can also lose records without leaving a trace.")
+	}
+	if r.Unseen.Any() {
+		text = append(text, narrate.Unseen(r.Unseen))
 	}
 	return text
 }

@@ -249,7 +249,9 @@ func (e *Export) Print(w io.Writer) error {
 	}
 	var details strings.Builder
 	for _, p := range e.List {
-		e.partition(&details, p)
+		if e.Full || !p.hasNothingToSave() {
+			e.partition(&details, p)
+		}
 	}
 	if page.ShouldFold((&page.Paths{Full: e.Full}), len(e.List), []string{b.String(), details.String()}) {
 		if e.Lost && records == 0 {

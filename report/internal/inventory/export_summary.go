@@ -172,3 +172,9 @@ func (e *Export) partitionsWithLoss() (n int) {
 	}
 	return n
 }
+
+// hasNothingToSave reports whether an export of lost records found none in the partition, and left none out.
+func (p *ExportedPartition) hasNothingToSave() bool {
+	leftOut := p.Filtered + p.SkippedN + p.MissingN + p.Undecided.Records
+	return p.Against != nil && p.Records+leftOut == 0 && p.Against.Untold == 0
+}

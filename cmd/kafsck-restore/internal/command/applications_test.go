@@ -67,7 +67,7 @@ func TestAStreamsApplicationNeedsAChoice(t *testing.T) {
 	m := newMock(t)
 	m.saveStreams()
 	out := m.run(exit.Findings, "--execute")
-	requireText(t, out, "app (Kafka Streams): ", "It processes up to 3 records twice", "Keep its local state", "--execute --spare app", "--execute --duplicates allow")
+	requireText(t, out, "app (Kafka Streams): ", "With --spare it skips all restored input", "Keep its local state", "--execute --spare app", "--execute --duplicates allow")
 	if m.texts("orders") != "a=y" || m.receipt().Partitions[0].Ranges[0].Complete {
 		t.Error(out)
 	}
@@ -77,7 +77,7 @@ func TestWhatStreamsDerivesAgainIsNotSent(t *testing.T) {
 	m := newMock(t)
 	m.saveStreams()
 	for range 2 {
-		requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "It processes up to 3 records twice, and misses no record.")
+		requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "orders-0: at 3; restored records at offsets 3–5")
 		m.requireTopics("a=y a=x b=x c=x", "", "a=2", "a=2 a=other")
 		m.requirePosition("app", fork+1)
 	}
@@ -88,14 +88,14 @@ func TestASharedTimestampProvesNothing(t *testing.T) {
 	m := newMock(t)
 	c := m.saveStreams()[2]
 	m.must(m.client.ProduceSync(context.Background(), &kgo.Record{Topic: "orders", Key: []byte("d"), Timestamp: time.UnixMilli(c.Timestamp)}).FirstErr())
-	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "up to 4 records twice")
+	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "orders-0: at 3; restored records at offsets 4–6", "app-counts-repartition-0: no position; restored records at offset 2")
 	m.requireTopics("a=y d= a=x b=x c=x", "c=1", "a=2 c=1", "a=2 c=1 a=other")
 }
 
 func TestASparedApplicationGetsItsResultsButNoInput(t *testing.T) {
 	m := newMock(t)
 	m.saveStreams()
-	requireText(t, m.run(0, "--spare", "app"), "also repeats what it had read after its last commit", "will be moved past 3 restored copies", "It processes no record twice, and misses up to 4 records.")
+	requireText(t, m.run(0, "--spare", "app"), "a consumer may have read further", "will be moved past 3 restored copies")
 
 	member := m.connect(kgo.ConsumerGroup("app"), kgo.ConsumeTopics(changelog), kgo.DisableAutoCommit())
 	m.must(member.PollFetches(context.Background()).Err())
@@ -107,7 +107,7 @@ func TestASparedApplicationGetsItsResultsButNoInput(t *testing.T) {
 
 	// The receipt remembers the choice.
 	for _, flags := range [][]string{{"--spare", "app"}, {"--reset-groups"}} {
-		requireText(t, m.run(0, append(flags, "--execute")...), "It processes no record twice")
+		requireText(t, m.run(0, append(flags, "--execute")...), "orders-0: moved from 4 to 7, over offsets 4–6; restored records at offsets 4–6")
 		m.requireTopics("a=y d=y a=x b=x c=x", "", "a=2 b=1 c=1", "a=2 b=1 c=1 a=other")
 		m.requirePosition("app", fork+5)
 	}
@@ -120,7 +120,7 @@ func TestRepartitionedRecordsThatWereNotProcessedAreSent(t *testing.T) {
 	lost := m.lose(repartition, "a=1", "b=1", "c=1")
 	m.save(lost, readersLine(lost, fork+1, "app"))
 	m.run(exit.Findings, "--execute")
-	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "up to 2 records twice")
+	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "restored records at offsets 2–3")
 	if got := m.texts(repartition); got != "b=1 c=1" {
 		t.Error(got)
 	}
@@ -135,7 +135,7 @@ func TestAGroupAtTheLogStartIsNotMovedBack(t *testing.T) {
 	m.deleteBelow("orders", fork+2)
 	lost := m.lose("orders", "a=1")
 	m.save(lost, strings.Replace(readersLine(lost, 0, "app"), "safe", "skips", 1))
-	requireText(t, m.run(0), "app: needs no reset")
+	requireText(t, m.run(0), "app: is not reset", "orders-0: at 4; may have skipped offsets 2–3")
 }
 
 func TestAGroupSkipsOnlyWhatItHadCommitted(t *testing.T) {
@@ -148,9 +148,9 @@ func TestAGroupSkipsOnlyWhatItHadCommitted(t *testing.T) {
 	requireText(t, m.run(exit.Refused, "--spare", "nobody"), "no such consumer group")
 
 	// This is the state after a run that was killed between sending and moving.
-	requireText(t, m.run(0, "--execute", "--reset-groups"), "billing: needs no reset. It processes up to 3 records twice")
+	requireText(t, m.run(0, "--execute", "--reset-groups"), "billing: needs no reset. orders-0: at 2; restored records at offsets 2–4")
 	for range 2 {
-		requireText(t, m.run(0, "--execute", "--spare", "billing"), "It processes up to 1 record twice", "audit: needs no reset. It processes up to 3 records twice")
+		requireText(t, m.run(0, "--execute", "--spare", "billing"), "orders-0: moved from 2 to 4, over offsets 2–3", "audit: needs no reset. orders-0: at 2")
 		m.requirePosition("billing", fork+2)
 		m.requirePosition("audit", fork)
 	}
@@ -188,7 +188,7 @@ func TestASinkConnectorIsToldHowToStop(t *testing.T) {
 	m.must(member.PollFetches(context.Background()).Err())
 	lost := m.lose("orders", "a=1")
 	m.save(lost, strings.Replace(readersLine(lost, 0, "connect-files"), "safe", "skips", 1))
-	requireText(t, m.run(0), "PUT /connectors/files/stop", "up to 2 records twice")
+	requireText(t, m.run(0), "PUT /connectors/files/stop", "orders-0: to be moved from 3 to 2")
 }
 
 func (m *mock) deleteBelow(topic string, offset int64) {
@@ -205,5 +205,5 @@ func TestStreamsMayHaveDeletedNewRecordsUpToItsOldPosition(t *testing.T) {
 	m.deleteBelow(repartition, fork+3)
 	lost := m.lose(repartition, "a=1", "b=1")
 	m.save(lost, readersLine(lost, fork+2, "app"))
-	requireText(t, m.run(0), "misses up to 2 records")
+	requireText(t, m.run(0), "app-counts-repartition-0: no position; may have skipped offsets 2–3")
 }

@@ -3,6 +3,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,6 +157,9 @@ func (s *session) run(ctx context.Context) (r result, err error) {
 	if err != nil {
 		return r, err
 	}
+	if err := s.readDryRun(&o); err != nil {
+		return r, err
+	}
 	o.Export = s.lost
 	o.Progress = &s.progress.Progress
 	if o.Partitions, err = s.selectPartitions(s.lost); err != nil {
@@ -212,7 +216,9 @@ func (s *session) send(ctx context.Context) (r result, err error) {
 	if _, err := s.writeReceipts(); err != nil {
 		return r, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent", err)}
 	}
-	if err := s.restore.MoveOutdated(ctx); err != nil {
+	err = s.restore.MoveOutdated(ctx)
+	s.saveDryRun()
+	if err != nil {
 		return r, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent; run the command again once that is resolved", err)}
 	}
 	s.progress.total.Store(s.totals()[receipt.Missing])
@@ -309,6 +315,9 @@ func (s *session) writeReceipts() (partial int, err error) {
 			header.SentMs = header.WrittenMs
 		} else if earlier := s.restore.Earlier[i]; earlier != nil {
 			header.SentMs = earlier.SentMs
+		}
+		for _, c := range cmp.Or(s.state, &restore.State{}).Changes {
+			header.ChangedSettings = lists.AppendNew(header.ChangedSettings, c.Setting)
 		}
 		r, err := s.restore.Receipt(i, header)
 		var text bytes.Buffer

@@ -72,24 +72,26 @@ that name or to --to-topic, or of records that retention removed.
 
 It compares the export with the live log. An ordinary topic gets every missing record,
 in order. A compacted topic gets each key's last lost value, unless someone else has
-written that key since. Records of Kafka's own topics, records of transactions that were
-not committed, and records that are already in the log are never sent. Keys, values, headers,
-timestamps and partitions are kept; offsets are new.
+written that key since. Records of Kafka's own topics, records of transactions whose
+commit is not proved, and records that are already in the log are never sent. Keys, values,
+headers, timestamps and partitions are kept; offsets are new.
 
 Groups that had read lost records would skip the records that took their offsets. They
 are listed with their current offsets, and --reset-groups resets them, each only once.
 It also resets a group that still has a position from a deleted topic to the log start.
+A dry run records its resets, and the restore says where its own differ, and why.
 
 A group that commits inside transactions is a pipeline. Lost output that it will write
 again from its input is not sent. If that cannot be decided, its topics are held back
-until you choose with --duplicates. If its input, output or commits are partly on no disk,
-the result says when its output can have gaps or duplicates, and from where to rerun it.
+until you choose with --duplicates. The result names the time span in which to check its
+output, and says if its input, output or commits are partly on no disk.
 
 Records that seem to be the state of Kafka Streams, Connect or MirrorMaker 2 wait for your
 choice too, and so do those of topics whose names begin with an underscore. Each
-application gets a line that says whether to stop it, how many records it processes twice
-or misses, and what to do with its local state. --spare lets a group skip the restored
-copies. For that, pause the producers, let the group catch up, and stop it.
+application gets its positions before and after, the offsets of the restored records and
+those that it may have skipped, whether to stop it, and what to do with its local state.
+--spare lets a group skip the restored copies. For that, pause the producers, let the
+group catch up, and stop it.
 
 You can stop or kill it at any moment. Run the same command again to continue; no record
 is written twice. It reads back what it sent and writes a receipt. Afterwards,

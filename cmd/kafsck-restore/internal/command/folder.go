@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/cmd/kafsck-restore/internal/restore"
@@ -89,11 +90,44 @@ func (s *session) saveAsked() {
 	if slices.Equal(s.asked, s.restore.Asked) {
 		return
 	}
-	text, err := json.Marshal(s.restore.Asked)
-	if err == nil {
-		err = outfile.Replace(filepath.Join(s.export, askedFile), append(text, '\n'))
-	}
-	if err != nil {
+	if err := writeDocument(filepath.Join(s.export, askedFile), s.restore.Asked); err != nil {
 		s.note("the folder cannot record which settings to set back: %v", err)
 	}
+}
+
+// dryRunFile returns where a dry run leaves its resets. Beside an export, that is a hidden file, which no incident's
+// folder takes for an export.
+func (s *session) dryRunFile() string {
+	if s.wholeIncident {
+		return filepath.Join(s.export, "dry-run.json")
+	}
+	dir, name := filepath.Split(receiptFor(s.export))
+	return filepath.Join(dir, "."+strings.TrimSuffix(name, "receipt")+"dry-run")
+}
+
+// readDryRun reads the resets of the last dry run, if there was one.
+func (s *session) readDryRun(o *restore.Options) error {
+	err := lostfile.ReadDocument(s.dryRunFile(), &o.DryRun)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s: the resets of the last dry run cannot be read (%w); remove it, and make another dry run", s.dryRunFile(), cmp.Or(errors.Unwrap(err), err))
+	}
+	return nil
+}
+
+// saveDryRun brings that file up to date. The restore can do without it, so a failure is no error.
+func (s *session) saveDryRun() {
+	if s.restore.DryRun.ClusterID == "" && (s.execute || len(s.groups) == 0) {
+		return
+	}
+	if err := writeDocument(s.dryRunFile(), s.restore.Unmade()); err != nil {
+		s.note("the resets cannot be recorded, so the next run cannot compare its own with them: %v", err)
+	}
+}
+
+func writeDocument(path string, value any) error {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return outfile.Replace(path, append(text, '\n'))
 }

@@ -224,7 +224,7 @@ func TestAResetCanBeDeclinedForGood(t *testing.T) {
 	requireText(t, m.run(0), "To decline a reset, add --no-reset GROUP")
 	requireText(t, m.run(exit.Refused, "--execute", "--no-reset", "biling"), "no such consumer group as biling")
 	requireText(t, m.run(0, "--execute", "--no-reset", "billing"), "billing: is not reset")
-	requireText(t, m.run(0, "--execute"), "misses up to 2 records")
+	requireText(t, m.run(0, "--execute"), "orders-0: at 4; may have skipped offsets 2–3")
 	m.requirePosition("billing", fork+2)
 	m.requirePosition("audit", fork)
 }
@@ -243,9 +243,12 @@ func TestEveryApplicationGetsALineAfterACrash(t *testing.T) {
 	for i, group := range []string{"app", "exact", "billing"} {
 		m.commit(group, fork+int64(i))
 	}
-	m.usePlan(`"afterCrash":{"partitions":1,"pipelines":[{"group":"exact","duplicates":10}]}`)
-	requireText(t, m.run(0), "up to 3 records twice, and misses only what no disk has kept. That includes what it had derived. Keep its local state",
-		"Up to 10 records of its output will exist twice. Apart from that, it processes up to 2 records twice, and misses only what no disk has kept. Delete its local state", "billing: needs no reset. It processes up to 1 record twice")
+	m.usePlan(`"promises":[{"partition":"orders-0","logEndOffset":5}],"afterCrash":{"partitions":1,"pipelines":[{"group":"exact","inputs":["orders"],"duplicates":10,"fromMs":86400000}]}`)
+	out := m.run(0)
+	requireText(t, out, "app (Kafka Streams): needs no reset. Keep its local state", "Check its output for duplicates of what it read during 1970-01-02 00:00:00", "Delete its local state")
+	if strings.Contains(out, "billing") || strings.Contains(out, "orders-0") {
+		t.Errorf("nothing has happened to billing, or in orders-0:\n%s", out)
+	}
 }
 
 func TestTheFilesOfAFolderHaveOneResult(t *testing.T) {
@@ -261,7 +264,7 @@ func TestTheFilesOfAFolderHaveOneResult(t *testing.T) {
 	m.useFolder(clusterID, nil, nil)
 	for _, flags := range [][]string{nil, {"--execute"}} {
 		out := m.run(0, flags...)
-		requireText(t, out, "3 records w", "It processes up to 12 records twice")
+		requireText(t, out, "3 records w", "moved from 11 to 2")
 		if strings.Count(out, "billing:") != 1 || strings.Count(out, "\n  orders ") != 1 {
 			t.Error(out)
 		}
@@ -276,7 +279,7 @@ func TestACommitBeyondTheLogEndAfterACrashIsReset(t *testing.T) {
 	m.commit("billing", fork+9)
 	m.commit("audit", fork+1)
 	m.usePlan(fmt.Sprintf(`"afterCrash":{"partitions":1,"missing":[{"partition":"orders-0","from":%d}]}`, fork))
-	requireText(t, m.run(0), "billing: needs to be reset in orders-0")
+	requireText(t, m.run(0), "billing: needs to be reset", "orders-0: to be moved from 11 to 2")
 	m.run(0, "--execute")
 	m.requirePosition("billing", fork)
 	m.requirePosition("audit", fork+1)
@@ -300,17 +303,6 @@ func TestGroupsGetTheirPositionsOnlyInAnAdoptedLog(t *testing.T) {
 	m.requirePosition("billing", 1)
 }
 
-func TestAGroupMayHaveReadPastItsPositionInAnAdoptedTopic(t *testing.T) {
-	m := newMock(t)
-	m.topic("orders")
-	m.commit("billing", 1)
-	made := time.Now().Add(time.Hour).Format(time.RFC3339)
-	m.usePlan(fmt.Sprintf(`"made":%q,"adopted":{"topics":[{"name":"orders","positions":[{"group":"billing","partition":0,"offset":1}]}]}`, made))
-	for range 2 {
-		requireText(t, m.run(0, "--execute"), "It processes up to 1 record twice")
-	}
-}
-
 func TestReadersOfADeletedTopicCanBeSpared(t *testing.T) {
 	m := newMock(t)
 	m.must(m.CreateTopic("orders", 1, nil))
@@ -322,7 +314,7 @@ func TestReadersOfADeletedTopicCanBeSpared(t *testing.T) {
 		`,"groups":[` + reader("app", false) + "," + reader("copier", true) + "," + reader("billing", false) + "]}"
 	m.save(m.ofDeletedTopic("orders", "a=1", "b=1", "c=1"), removed, `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["out"],"undecided":true}`)
 	m.commit("app", 5) // a running client has committed its old position again
-	requireText(t, m.run(0), "3 held back", "--spare app --spare copier", "billing: needs no reset. Keep it stopped for the restore. It processes up to 3 records twice")
+	requireText(t, m.run(0), "3 held back", "--spare app --spare copier", "billing: needs no reset. Keep it stopped for the restore.")
 	for range 2 {
 		m.run(0, "--execute", "--reset-groups", "--spare", "app", "--spare", "copier")
 		m.requirePosition("app", 3)

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/receipt"
 )
 
 const resetFlag = "--reset-groups"
@@ -24,15 +25,18 @@ func (s *session) settleGroups(ctx context.Context) (err error) {
 	if s.groups, err = s.restore.Groups(ctx); err != nil {
 		return fmt.Errorf("checking the groups: %w", err)
 	}
-	moved := lists.Filter(s.groups, s.mayMove)
-	if !s.execute || len(moved) == 0 {
-		return nil
+	if moved := lists.Filter(s.groups, s.mayMove); s.execute && len(moved) > 0 {
+		err = s.restore.ResetGroups(ctx, moved, func() error {
+			s.openGroups = new(len(moved)) // if the run is killed now, the steps must ask for another
+			_, err := s.writeReceipts()
+			return err
+		})
 	}
-	return s.restore.ResetGroups(ctx, moved, func() error {
-		s.openGroups = new(len(moved)) // if the run is killed now, the steps must ask for another
-		_, err := s.writeReceipts()
-		return err
-	})
+	if err == nil {
+		s.restore.Describe(ctx, s.groups)
+		s.saveDryRun()
+	}
+	return err
 }
 
 // mayMove reports whether the flags allow a group's moves.
@@ -64,15 +68,15 @@ func (s *session) executeFlags() []string {
 
 // groupLines says what each group needs or has had, those that need attention first.
 func (s *session) groupLines() (out []string) {
-	if len(s.groups) == 0 {
+	groups := lists.Filter(s.groups, func(g *restore.Group) bool { return g.IsConcerned() || len(s.positionRows(g.Facts.Positions)) > 0 })
+	if len(groups) == 0 {
 		return nil
 	}
-	// No file and no request shows how far a consumer had read, so the numbers cannot include that.
-	out = []string{"", "Applications (each also repeats what it had read after its last commit):"}
+	out = []string{"", "Applications (a position is a committed offset; a consumer may have read further):"}
 	rank := func(g *restore.Group) int {
-		return slices.Index([]bool{needsOwnLine(g), g.Open(), g.Streams != nil, g.Moved, true}, true)
+		return slices.Index([]bool{needsOwnLine(g), g.Open(), g.Facts.MayHaveSkipped(), g.Streams != nil, g.Moved, true}, true)
 	}
-	sorted := slices.SortedStableFunc(slices.Values(s.groups), func(a, b *restore.Group) int { return rank(a) - rank(b) })
+	sorted := slices.SortedStableFunc(slices.Values(groups), func(a, b *restore.Group) int { return rank(a) - rank(b) })
 	shown := maxRows
 	if s.wholeIncident && len(sorted) > manyGroups {
 		shown = 5
@@ -81,31 +85,39 @@ func (s *session) groupLines() (out []string) {
 	for _, g := range sorted[:min(len(sorted), shown)] {
 		name := visible.Clip(g.ID, 120) + words.If(g.Kind == groupreset.Share, " (share group)", "") + words.If(g.Streams != nil, " (Kafka Streams)", "")
 		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(name+": "+s.statement(g)), words.Width())...)
+		for _, row := range s.positionRows(g.Facts.Positions) {
+			out = append(out, paragraph(indent+indent+indent, row)...)
+		}
 	}
 	if len(sorted) <= shown {
 		return out
 	}
-	var running []string
-	var twice int64
-	for _, g := range sorted[shown:] {
-		twice = max(twice, g.Twice())
-		if g.Active && s.mustStop(g) {
-			running = append(running, g.ID)
+	out = append(out, indent+"and "+words.Count(len(sorted)-shown, "more group", "more groups")+words.When(s.execute, ", which the receipt lists"))
+	name := func(label string, is func(*restore.Group) bool) {
+		if names := idsOf(lists.Filter(sorted[shown:], is)); len(names) > 0 {
+			out = append(out, paragraph(indent, label+words.Some(names, maxRows))...)
 		}
 	}
-	return append(out, paragraph(indent, "and "+words.Count(len(sorted)-shown, "more group", "more groups")+", of which each processes "+atMost(twice)+" twice."+
-		words.Prefixed(" Stop these too: ", words.Some(running, maxRows)))...)
+	name("Stop these too: ", func(g *restore.Group) bool { return g.Active && s.mustStop(g) })
+	name("These may have skipped records too: ", func(g *restore.Group) bool { return g.Facts.MayHaveSkipped() })
+	return out
 }
 
-// needsOwnLine reports whether the number in the summary of further groups would be false for a group.
-func needsOwnLine(g *restore.Group) bool { return g.Memberless || g.Pipeline != nil }
+func idsOf(groups []*restore.Group) (ids []string) {
+	for _, g := range groups {
+		ids = append(ids, g.ID)
+	}
+	return ids
+}
+
+// needsOwnLine reports whether the summary of further groups would leave out something that a group's owner must know.
+func needsOwnLine(g *restore.Group) bool {
+	differs := slices.ContainsFunc(g.Facts.Positions, func(p receipt.Position) bool { return p.Change != nil && p.Before == p.After })
+	return g.Memberless || g.Pipeline != nil || differs
+}
 
 func groupState(g *restore.Group, mayMove bool) string {
-	var moves []string
-	for _, m := range g.Moves {
-		moves = append(moves, fmt.Sprintf("%s-%d %sto %d", m.Topic, m.Partition, words.If(m.From < 0, "", fmt.Sprintf("from %d ", m.From)), m.To))
-	}
-	moved := words.If(goesBack(g), "reset in ", "moved past the restored copies in ") + words.Some(moves, 3)
+	moved := words.If(goesBack(g), "reset", "moved past the restored copies")
 	switch {
 	case g.Err != nil:
 		return "not reset; " + strings.TrimSuffix(g.Err.Error(), ".") + words.If(cluster.IsGroupDenied(g.Err), ". A reset needs Read on the group", "")
@@ -113,7 +125,7 @@ func groupState(g *restore.Group, mayMove bool) string {
 		return "was " + moved
 	case g.Unmoved:
 		return "is not reset, as you chose"
-	case len(moves) > 0:
+	case len(g.Moves) > 0:
 		return "needs to be " + moved + words.If(mayMove, "", ", which "+resetFlag+" does. Otherwise it may skip records")
 	case g.AwaitsChoice():
 		return "waits for your choice"
@@ -122,5 +134,5 @@ func groupState(g *restore.Group, mayMove bool) string {
 	case len(g.Earlier) > 0:
 		return "was reset by an earlier run"
 	}
-	return words.If(g.Memberless || g.Missed > 0, "is not reset", "needs no reset")
+	return words.If(isDoubtful(g), "is not reset", "needs no reset")
 }

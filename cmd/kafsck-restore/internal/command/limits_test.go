@@ -33,7 +33,7 @@ func TestAnotherNumberOfPartitions(t *testing.T) {
 		"compacted, more":  {"compact", 3, 6, exit.Refused, "Create the topic again with the old number"},
 		"compacted, fewer": {"compact", 3, 2, exit.Refused, "--alter --topic t --partitions 3"},
 		"events":           {"delete", 3, 6, 0, "WARNING t: The number of partitions was 3 and is 6"},
-		"equal":            {"compact", 3, 3, 0, "An application that had read them processes up to 1 record twice"},
+		"equal":            {"compact", 3, 3, 0, "cannot tell them from new records"},
 		"not recorded":     {"compact", 0, 6, 0, "the checks passed"},
 		"not created":      {"compact", 3, 0, exit.Refused, "--create --topic t --partitions 3"},
 	} {

@@ -216,20 +216,20 @@ func TestAKeyThatMovedToAnotherPartitionKeepsItsNewerValue(t *testing.T) {
 	}
 }
 
-func TestATransactionIsUndecidedWhileItsCoordinatorLoads(t *testing.T) {
+func TestATransactionIsNotAbortedWhileItsCoordinatorLoads(t *testing.T) {
 	m := newMock(t)
 	m.topic("t")
-	lost := m.lose("t", "a=1")
-	lost[0].State, lost[0].ProducerID, lost[0].ProducerEpoch = export.Open, 5, 0
-	m.save(lost)
+	m.begin("t")
+	m.useFolder(clusterID, []string{hangs("t", "unknown")}, nil)
 	m.ControlKey(kmsg.ListTransactions.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		m.KeepControl()
 		response := r.ResponseKind().(*kmsg.ListTransactionsResponse)
 		response.ErrorCode = kerr.CoordinatorLoadInProgress.Code
 		return response, nil, true
 	})
-	if m.run(exit.Findings, "--execute", "--timeout", "100ms"); m.receipt().Partitions[0].Ranges[0].Complete {
-		t.Error(m.receipt().Partitions)
+	requireText(t, m.run(exit.Findings, "--execute", "--timeout", "100ms"), "UNVERIFIED")
+	if !m.isBlocked("t") {
+		t.Error("the transaction was aborted")
 	}
 }
 

@@ -51,43 +51,39 @@ func (m *mock) savePipeline(p groupreset.Pipeline, output ...string) {
 		`{"type":"lost-partition","partition":"orders-0","topicId":"`+orders[0].TopicID+`","records":2,"ranges":[{"from":2,"to":4,"saved":"all"}]}`)
 }
 
-func TestAnUndecidedPipelineGetsItsNumberOfDuplicates(t *testing.T) {
+func TestAnUndecidedPipelineGetsATimeSpanToCheck(t *testing.T) {
 	m := newMock(t)
 	m.topic("orders")
 	orders := m.lose("orders", "a=1", "b=1")
 	m.save(orders, `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"],"undecided":true}`, readersLine(orders, 4, "copier"))
 	m.commit("copier", fork)
-	requireText(t, m.run(0), "is held back. It processes up to 2 records twice")
-	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "It processes up to 2 records twice")
+	requireText(t, m.run(0), "is held back. Check its output for duplicates of what it read before 20")
+	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "orders-0: at 2; restored records at offsets 2–3")
+	if g := m.receipt().Groups[0]; g.Check == nil || g.Check.ToMs == 0 {
+		t.Errorf("%+v", g)
+	}
 }
 
 func TestAPipelineWithoutCommittedOffsetsReadsItsInputAgain(t *testing.T) {
 	m := newMock(t)
-	m.savePipeline(groupreset.Pipeline{})
+	m.savePipeline(groupreset.Pipeline{FromMs: 86_400_000})
 	for _, flags := range [][]string{nil, {"--execute"}, nil} {
-		requireText(t, m.run(0, flags...), "It has no committed offset in orders", "With earliest, it processes up to 4 records twice")
+		requireText(t, m.run(0, flags...), "It has no committed offset in orders", "what it read before 20")
 	}
 	m.commit("copier", fork)
-	requireText(t, m.run(0), "It processes no record twice")
+	requireText(t, m.run(0), "what it read during 1970-01-02")
 }
 
-func TestAGroupDoesNotMissDeclinedRecordsThatItHadRead(t *testing.T) {
-	for readTo, missed := range map[int64]string{2: "up to 2 records", 3: "up to 1 record", 4: "no record"} {
-		t.Run(missed, func(t *testing.T) {
-			m := newMock(t)
-			m.topic("orders")
-			m.topic("mirror")
-			survived := copies(2, 4, 0)
-			survived.Writes[0].Visible = 2
-			orders := m.lose("orders", "a=1", "b=1")
-			readers := strings.Replace(readersLine(orders, readTo, "billing"), `"groups"`, `"ranges":[{"from":2,"to":4,"saved":"all"}],"groups"`, 1)
-			m.save(orders, m.copierLine(groupreset.Pipeline{Transactions: []groupreset.Transaction{survived}}), readers)
-			m.commit("copier", fork)
-			m.commit("billing", fork)
-			requireText(t, m.run(0), "or 2 records of orders are not restored")
-			_, billing, _ := strings.Cut(m.run(0, "--duplicates", "avoid"), "billing:")
-			requireText(t, billing, "misses "+missed)
-		})
+func TestTheRecordsThatAChoiceLeavesOutAreCounted(t *testing.T) {
+	m := newMock(t)
+	survived := copies(2, 4, 0)
+	survived.Writes[0].Visible = 2
+	m.savePipeline(groupreset.Pipeline{Transactions: []groupreset.Transaction{survived}})
+	m.commit("copier", fork)
+	requireText(t, m.run(0), "or 2 records of orders are not restored")
+	requireText(t, m.run(0, "--duplicates", "avoid"), "2 records of orders are left out to avoid duplicates")
+	if out := m.run(0, "--duplicates", "allow"); strings.Contains(out, "left out") {
+		t.Error(out)
 	}
 }
 
@@ -196,7 +192,7 @@ func TestAPipelineRepeatsWhatItHasReadSinceTheExport(t *testing.T) {
 	readers := strings.Replace(readersLine(orders, 4, "copier"), `"position":2,"risk":"safe"`, `"position":4,"risk":"skips"`, 1)
 	m.save(orders, `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"]}`, readers)
 	m.commit("copier", 9)
-	requireText(t, m.run(0), "from 9 to 2", "It processes up to 7 records twice")
+	requireText(t, m.run(0), "from 9 to 2", "Check its output for duplicates")
 }
 
 // The export of a deleted input topic cannot say what the pipeline had processed, and another export of the folder can.
@@ -207,10 +203,10 @@ func TestTheDuplicatesOfAnUndecidedExportAreStatedBesideAnother(t *testing.T) {
 	m.save(orders, `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"],"undecided":true}`, readersLine(orders, 4, "copier"))
 	m.topic("mirror")
 	m.export = filepath.Join(m.dir, "lost-2.jsonl")
-	m.save(m.lose("mirror", "c=1"), `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"]}`)
+	m.save(m.lose("mirror", "c=1"), `{"type":"pipeline","group":"copier","inputs":["orders"],"outputs":["mirror"],"fromMs":86400000}`)
 	m.commit("copier", fork)
 	m.useFolder(clusterID, nil, nil)
-	requireText(t, m.run(0, duplicatesFlag, "allow"), "It processes up to 2 records twice")
+	requireText(t, m.run(0, duplicatesFlag, "allow"), "Check its output for duplicates of what it read before 20")
 }
 
 // An export assumes that the shortest replica is elected. If a longer one is, the input is back, but not the output.
@@ -230,6 +226,25 @@ func TestAPipelineGoesBackForInputThatIsInItsPlace(t *testing.T) {
 			m.run(0, "--execute", "--reset-groups")
 			m.requirePosition("copier", c.want)
 		})
+	}
+}
+
+// Two forks have open records of one producer at the same offset.
+func TestACommittedTransactionIsThatOfOneFork(t *testing.T) {
+	m := newMock(t)
+	m.topic("t")
+	lost := m.lose("t", "aborted=1", "committed=1")
+	for i, r := range lost {
+		r.State = export.Open
+		r.ProducerID = copierID
+		r.ProducerEpoch = 0
+		r.Offset = fork
+		r.LeaderEpoch = int32(i)
+	}
+	m.save(lost, `{"type":"committed-transaction","partition":"t-0","producerId":77,"producerEpoch":0,"from":2,"to":3,"fromLeaderEpoch":1,"toLeaderEpoch":2}`)
+	requireText(t, m.run(0, "--execute"), "do not prove that the transactions of 1 record were committed")
+	if got := m.texts("t"); got != "committed=1" {
+		t.Error(got)
 	}
 }
 

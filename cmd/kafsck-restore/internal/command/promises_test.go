@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 // An export is cut after each of its records, with and without an overlap, and its parts get either order.
 func TestASplitExportGivesTheSameResetsAndCounts(t *testing.T) {
 	const count = 8
+	clock := regexp.MustCompile(`\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d`)
 	restoreParts := func(t *testing.T, parts ...[2]int) (story string) {
 		m := startMock(t)
 		m.topic("orders")
@@ -41,7 +43,7 @@ func TestASplitExportGivesTheSameResetsAndCounts(t *testing.T) {
 		for _, flags := range [][]string{nil, {"--execute"}, {"--execute"}} {
 			for line := range strings.Lines(m.run(0, flags...)) {
 				if !strings.Contains(line, m.dir) {
-					story += line
+					story += clock.ReplaceAllString(line, "NOW")
 				}
 			}
 		}
@@ -50,7 +52,7 @@ func TestASplitExportGivesTheSameResetsAndCounts(t *testing.T) {
 	}
 	t.Parallel()
 	want := restoreParts(t, [2]int{0, count})
-	requireText(t, want, "billing: was reset in orders-0 from 4 to 2. It processes up to 5 records twice", "new=1 new=2 a=1 b=1 a=1||l=1 k=2")
+	requireText(t, want, "billing: was reset. orders-0: moved from 4 to 2; restored records at offsets 4–6", "new=1 new=2 a=1 b=1 a=1||l=1 k=2")
 	for cut := range count {
 		for _, end := range []int{cut, count} {
 			for _, parts := range [][][2]int{{{0, end}, {cut, count}}, {{cut, count}, {0, end}}} {
@@ -93,7 +95,7 @@ func TestAResetInAReleasedReceiptIsNotRepeated(t *testing.T) {
 {"type":"summary","partitions":1}`
 	m.must(os.WriteFile(filepath.Join(m.dir, "plan.json.receipt"), []byte(released), 0o644))
 	for range 2 {
-		requireText(t, m.run(0, "--execute"), "was reset by an earlier run. It processes up to 3 records twice")
+		requireText(t, m.run(0, "--execute"), "was reset by an earlier run. orders-0: moved from 4 to 2; restored records at offset 4")
 		m.requirePosition("billing", fork+1)
 	}
 }
@@ -104,13 +106,13 @@ func TestADoubtIsStatedWithNothingToSend(t *testing.T) {
 	m.commit("copier", fork)
 	m.save(nil, m.copierLine(groupreset.Pipeline{Doubt: &groupreset.Doubt{FromMs: 86_400_000, Rerun: []groupreset.Offset{{Topic: "orders", Offset: 1}}}}))
 	out := m.run(0, "--execute")
-	requireText(t, out, "gaps or duplicates are possible for copier", "what it read during 1970-01-02 00:00:00", "A rerun from offset 1 of orders-0")
-	if doubts := m.receipt().Doubts; strings.Contains(out, "misses") || len(doubts) != 1 || doubts[0].Rerun[0].Offset != 1 {
+	requireText(t, out, "gaps or duplicates are possible for copier", "what it read during 1970-01-02 00:00:00", "Rerun nothing unless there are gaps")
+	if doubts := m.receipt().Doubts; len(doubts) != 1 || doubts[0].Rerun[0].Offset != 1 {
 		t.Errorf("%+v\n%s", doubts, out)
 	}
 }
 
-func TestNoNumberIsGivenThatTheFilesDoNotShow(t *testing.T) {
+func TestTheOwnerOfAGroupWithoutMembersGetsItsOffsets(t *testing.T) {
 	m := newMock(t)
 	m.topic("orders")
 	m.commit("billing", fork)
@@ -118,11 +120,7 @@ func TestNoNumberIsGivenThatTheFilesDoNotShow(t *testing.T) {
 	lost := m.lose("orders", "a=1")
 	m.save(lost, strings.NewReplacer("safe", "skips", `"groups"`, `"ranges":[{"from":3,"to":null,"saved":"no-copy"}],"groups"`).Replace(readersLine(lost, 0, "billing", "flink")))
 	for range 2 {
-		out := m.run(0, "--execute", "--reset-groups")
-		requireText(t, out, "misses only what no disk has kept", "move it back if it is past offset 2 of orders-0")
-		if strings.Count(out, "misses") != 1 {
-			t.Error(out)
-		}
+		requireText(t, m.run(0, "--execute", "--reset-groups"), "possible for flink", "move it back if it is past offset 2 of orders-0")
 	}
 }
 
@@ -174,14 +172,18 @@ func TestAnInheritedSettingIsNoChangeOfTheTopic(t *testing.T) {
 		return response, nil, true
 	})
 	requireText(t, m.run(0, "--execute"), "leaves them: max.message.bytes of orders (was not set, is 5).")
+	m.export = filepath.Join(m.dir, "plan.json")
+	if got := m.receipt().ChangedSettings; !slices.Equal(got, []string{"max.message.bytes"}) {
+		t.Error(got)
+	}
 }
 
-func TestOutputOfNoKnownTransactionCountsAsADuplicate(t *testing.T) {
+func TestOutputOfNoKnownTransactionIsSent(t *testing.T) {
 	m := newMock(t)
 	m.savePipeline(groupreset.Pipeline{Transactions: []groupreset.Transaction{copies(2, 4, 2)}}, "a=1", "b=1")
 	m.commit("copier", fork)
 	for range 2 {
-		requireText(t, m.run(0, "--execute"), "Up to 1 record of its output will exist twice")
+		requireText(t, m.run(0, "--execute"), "Check its output for duplicates")
 	}
 	if got := m.texts("mirror"); got != "b=1" {
 		t.Error(got)
@@ -189,14 +191,14 @@ func TestOutputOfNoKnownTransactionCountsAsADuplicate(t *testing.T) {
 }
 
 // The group had not reached the lost end of orders, so the export does not list it there.
-func TestALossCountsForEveryReaderOfItsTopic(t *testing.T) {
+func TestAGroupGetsTheRestoredOffsetsOfAllItsTopics(t *testing.T) {
 	m := newMock(t)
 	m.topic("orders")
 	m.topic("ledger")
 	m.commit("billing", 1)
 	lost := m.lose("ledger", "a=1")
-	m.save(lost, readersLine(lost, 0, "billing"), `{"type":"lost-partition","partition":"orders-0","ranges":[{"from":2,"to":9,"saved":"no-copy"}]}`)
-	requireText(t, m.run(0), "misses only what no disk has kept")
+	m.save(append(lost, m.lose("orders", "a=1")...), readersLine(lost, 0, "billing"))
+	requireText(t, m.run(0, "--execute"), "orders-0: at 1; restored records at offset 2")
 }
 
 // The shortest replica lacked two histories. The newer one is back in its place, and the group had read the older one.

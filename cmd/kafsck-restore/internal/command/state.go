@@ -24,7 +24,7 @@ func (s *session) stateLines() (out []string) {
 		say("BLOCKED  ", "read_committed consumers cannot pass %s.%s", hangingText(s.state.Hanging),
 			words.If(s.wholeIncident && !s.execute, " The restore aborts each, and sends its records again if the export shows that they were committed.", ""))
 	}
-	if names := s.groupsBeyond(); len(names) > 0 && s.execute {
+	if names := idsOf(s.state.Beyond); len(names) > 0 && s.execute {
 		say("BEYOND   ", "%s would skip records, because of a position after the log end.", words.Some(names, 5))
 	}
 	if len(s.state.Undone) > 0 {
@@ -52,13 +52,6 @@ func hangingText(list []restore.Hanging) string {
 		places = append(places, fmt.Sprintf("%s-%d", h.Topic.Name, h.Number))
 	}
 	return words.Count(len(list), "hanging transaction", "hanging transactions") + " in " + words.Some(slices.Compact(places), 3)
-}
-
-func (s *session) groupsBeyond() (names []string) {
-	for _, g := range s.state.Beyond {
-		names = append(names, g.ID)
-	}
-	return names
 }
 
 // changes words the settings that differ from those before the incident.

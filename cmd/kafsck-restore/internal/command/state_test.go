@@ -85,7 +85,7 @@ func TestATransactionThatTheUserMayNotSeeIsNotTakenForDead(t *testing.T) {
 	})
 	out := m.run(exit.Findings, "--execute", "--timeout", "100ms")
 	requireText(t, out, "Describe on all transactional ids")
-	if r := m.receipt().Partitions[0].Ranges[0]; strings.Contains(out, " abort ") || r.Complete || r.Outcomes[receipt.Undecided] != 1 {
+	if r := m.receipt().Partitions[0].Ranges[0]; strings.Contains(out, " abort ") || r.Outcomes[receipt.Uncommitted] != 1 {
 		t.Errorf("%+v\n%s", r, out)
 	}
 }

@@ -69,15 +69,21 @@ func (s *session) afterDryRun() steps.List {
 		return steps.List{s.choice()}
 	}
 	text := words.If(s.wholeIncident, "Do what is left, and write the receipts.", "Send the records.")
-	if slices.ContainsFunc(s.groups, goesBack) {
+	if s.isIdle() {
+		text = "This changes nothing on the cluster, and only writes the " + words.Plural(len(s.receipts), "receipt.", "receipts.")
+	} else if slices.ContainsFunc(s.groups, goesBack) {
 		text += " To decline a reset, add --no-reset GROUP."
 	}
 	step := s.rerun(text, s.executeFlags()...)
 	hasYetToStop := slices.ContainsFunc(s.groups, func(g *restore.Group) bool { return g.Active && s.mustStop(g) })
-	moves := slices.ContainsFunc(s.groups, func(g *restore.Group) bool { return len(g.Moves) > 0 || s.mustStop(g) })
-	idle := s.totals().open() == 0 && len(s.state.Hanging)+len(s.state.Changes) == 0 && !moves
-	step.Task = &task.Restore{Flags: s.executeFlags(), Idle: idle, Harmless: len(s.state.Hanging) == 0 && !hasYetToStop, Stops: slices.ContainsFunc(s.groups, s.mustStop)}
+	step.Task = &task.Restore{Flags: s.executeFlags(), Idle: s.isIdle(), Harmless: len(s.state.Hanging) == 0 && !hasYetToStop, Stops: slices.ContainsFunc(s.groups, s.mustStop)}
 	return steps.List{step}
+}
+
+// isIdle reports whether a dry run has found nothing to change.
+func (s *session) isIdle() bool {
+	moves := slices.ContainsFunc(s.groups, func(g *restore.Group) bool { return len(g.Moves) > 0 || s.mustStop(g) })
+	return s.totals().open() == 0 && len(s.state.Hanging)+len(s.changes(true)) == 0 && !moves
 }
 
 // alternative executes this command with more flags.

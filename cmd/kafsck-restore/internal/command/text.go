@@ -73,13 +73,15 @@ func (s *session) refusal(viaZooKeeper bool) result {
 func (s *session) dryRun() result {
 	total := s.totals()
 	out := []string{"DRY RUN  " + records(total[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
-	if total.open() == 0 {
+	if s.isIdle() {
+		out[0] = "DRY RUN  nothing is left to send, reset or set back; the checks passed, and nothing was changed"
+	} else if total.open() == 0 {
 		out[0] = "DRY RUN  no record needs to be sent; the checks passed, and nothing was changed"
 	}
 	out = append(out, s.table()...)
 	out = append(out, s.warnings()...)
-	if s.restore.OfRemovedRecords() && len(s.groups) == 0 {
-		out = append(out, "", "An application that had read them processes "+atMost(total[receipt.Missing])+" twice.")
+	if s.restore.OfRemovedRecords() && len(s.groups) == 0 && total.open() > 0 {
+		out = append(out, "", "They get new offsets, so an application that had read them cannot tell them from new records.")
 	}
 	if n := total[receipt.Undecided] - s.unknown(); n > 0 {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
@@ -123,7 +125,7 @@ func (s *session) result(partlySaved int) result {
 	case len(s.state.Unknown) > 0:
 		headline = "UNVERIFIED  " + headline + "; this user may not check the result"
 	default:
-		headline = "RESTORED  " + headline + "; the live check has passed" + words.Prefixed(", but gaps or duplicates are possible for ", visible.Escape(words.Some(s.doubtful(), 3)))
+		headline = "RESTORED  " + headline + "; the live check has passed" + words.Prefixed(", but gaps or duplicates are possible for ", visible.Escape(words.Some(idsOf(lists.Filter(s.groups, isDoubtful)), 3)))
 		code = 0
 	}
 	out := slices.Concat([]string{headline}, s.table(), s.warnings(), s.stateLines(), s.groupLines(), []string{""})
@@ -140,6 +142,9 @@ func (s *session) result(partlySaved int) result {
 	}
 	if n := s.unknown(); n > 0 {
 		out = append(out, paragraph("", "The marker that ended the transaction of "+records(n)+" is damaged, so those records may have been aborted. Export again from another copy, if there is one.")...)
+	}
+	if n := total[receipt.Uncommitted]; n > 0 {
+		out = append(out, paragraph("", "The files do not prove that the transactions of "+records(n)+" were committed, so those remain in the export.")...)
 	}
 	if partlySaved > 0 {
 		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(partlySaved, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)

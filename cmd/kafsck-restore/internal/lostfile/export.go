@@ -33,10 +33,11 @@ type Export struct {
 	groupreset.Work
 	// Adopts is set for a plan that puts the directories of deleted topics back.
 	Adopts bool
-	// Rebuilds is set for a plan that replaces lost metadata, without which a crash can go unnoticed.
-	Rebuilds bool
 	// Crash is set for a plan after a crash.
 	Crash *Crash
+	// CrashEnds are the log ends after a crash, by partition. CrashFiles are the merged files that know of a crash.
+	CrashEnds  map[string]int64
+	CrashFiles []int
 
 	// A name can be in an export twice, if its topic was deleted and created again.
 	byName map[string][]*Partition
@@ -115,7 +116,7 @@ func Open(ctx context.Context, path string, onRead func()) (*Export, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Export{byName: map[string][]*Partition{}, spool: spool, ctx: ctx, onRead: onRead}
+	e := &Export{byName: map[string][]*Partition{}, CrashEnds: map[string]int64{}, spool: spool, ctx: ctx, onRead: onRead}
 	for _, file := range files {
 		if err := e.readFile(file); err != nil {
 			e.Close()

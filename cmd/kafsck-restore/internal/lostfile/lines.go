@@ -145,6 +145,9 @@ func (e *Export) describe(line []byte) error {
 	p, err := e.identify(d.Partition, d.TopicID, d.ClusterID)
 	if err == nil {
 		p.Described = &d
+		if d.CrashEnd != nil {
+			e.CrashEnds[d.Partition] = *d.CrashEnd
+		}
 		e.addReaders(p, d.Groups)
 		for _, first := range d.Hanging {
 			e.Aborts = append(e.Aborts, groupreset.Abort{Topic: p.Topic, Partition: p.Number, First: first})

@@ -16,14 +16,21 @@ import (
 // Merge returns the plans and exports of an incident, given newest first, as one export that has each record once.
 // The files must stay open.
 func Merge(files []*Export) (*Export, error) {
-	e := &Export{byName: map[string][]*Partition{}, ConfirmWith: files[0].ConfirmWith, Inputs: files[0].Inputs}
+	e := &Export{byName: map[string][]*Partition{}, CrashEnds: map[string]int64{}, ConfirmWith: files[0].ConfirmWith, Inputs: files[0].Inputs}
 	for number, file := range files {
 		if e.ClusterID != "" && file.ClusterID != "" && file.ClusterID != e.ClusterID {
 			return nil, fmt.Errorf("its files are from the clusters %s and %s: move those of the other cluster away", e.ClusterID, file.ClusterID)
 		}
 		e.ClusterID = cmp.Or(e.ClusterID, file.ClusterID)
 		e.Adopts = e.Adopts || file.Adopts
-		e.Rebuilds = e.Rebuilds || file.Rebuilds
+		if file.Crash != nil || len(file.CrashEnds) > 0 {
+			e.CrashFiles = append(e.CrashFiles, number)
+		}
+		for name, end := range file.CrashEnds {
+			if known, ok := e.CrashEnds[name]; !ok || end < known {
+				e.CrashEnds[name] = end
+			}
+		}
 		if e.Crash == nil && file.Crash != nil {
 			e.Crash = file.Crash
 			e.Crash.File = number
@@ -104,8 +111,6 @@ func (p *Partition) mergeParts() error {
 			continue
 		}
 		p.Described = cmp.Or(p.Described, &receipt.ExportedPartition{})
-		p.Described.Crashes = append(p.Described.Crashes, d.Crashes...)
-		p.Described.GivenUp = p.Described.GivenUp || d.GivenUp
 		known := p.Ranges()
 		for _, l := range d.Ranges {
 			if !slices.ContainsFunc(known, func(other receipt.Loss) bool { return reflect.DeepEqual(l, other) }) {

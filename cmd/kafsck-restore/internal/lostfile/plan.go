@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,9 +18,13 @@ import (
 
 // planFile is the part of a repair plan that concerns the running cluster.
 type planFile struct {
-	Type                         string
-	Roots                        []struct{ ClusterID string }
-	Made                         time.Time
+	Type     string
+	Roots    []struct{ ClusterID string }
+	Made     time.Time
+	Promises []struct {
+		Partition    string
+		LogEndOffset int64
+	}
 	AfterCrash, Rebuilt, Adopted struct {
 		Partitions int
 		Pipelines  []groupreset.Pipeline
@@ -62,7 +67,7 @@ func OpenPlan(path string) (*Export, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	e := &Export{Work: plan.work(), Adopts: len(plan.Adopted.Topics) > 0, Rebuilds: len(plan.Rebuilt.Topics) > 0}
+	e := &Export{Work: plan.work(), Adopts: len(plan.Adopted.Topics) > 0, CrashEnds: map[string]int64{}}
 	if slices.ContainsFunc(e.Readers, func(x groupreset.Reader) bool { return x.Fork < 0 || x.Group == "" }) {
 		return nil, fmt.Errorf("%s: a reset lacks its group or has a negative offset; make the plan again", path)
 	}
@@ -74,6 +79,10 @@ func OpenPlan(path string) (*Export, error) {
 		for _, x := range plan.AfterCrash.Missing {
 			e.Crash.Ends[x.Partition] = x.From
 		}
+		for _, x := range plan.Promises {
+			e.CrashEnds[x.Partition] = max(e.CrashEnds[x.Partition], x.LogEndOffset)
+		}
+		maps.Copy(e.CrashEnds, e.Crash.Ends)
 	}
 	return e, nil
 }

@@ -161,7 +161,7 @@ func (p *Partition) Records() iter.Seq2[*Record, error] {
 }
 
 func (r *Record) isIn(t receipt.CommittedTransaction) bool {
-	return r.ProducerID == t.ProducerID && r.ProducerEpoch == t.ProducerEpoch && t.From <= r.Offset && r.Offset < t.To
+	return t.Has(r.ProducerID, r.ProducerEpoch, r.Offset, r.Epoch)
 }
 
 func (r *Record) read(in io.Reader) error {

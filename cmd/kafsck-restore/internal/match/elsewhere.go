@@ -139,7 +139,7 @@ func (s *Sibling) Observe(r *Live) {
 }
 
 // ObserveMarker takes in the next transaction marker.
-func (s *Sibling) ObserveMarker(producerID int64, _ int16, _ int64, _ int32, commit bool) {
+func (s *Sibling) ObserveMarker(producerID int64, commit bool) {
 	s.topic.publish(s.pending[producerID], commit, -1)
 	delete(s.pending, producerID)
 }

@@ -62,7 +62,7 @@ func replayLog(t *testing.T, lost, live []rec, compacted, appendTime bool) *Part
 			l.Epoch = 1
 		}
 		if r.marker != "" {
-			p.ObserveMarker(l.ProducerID, r.session, l.Offset, l.Epoch, r.marker == export.Committed)
+			p.ObserveMarker(l.ProducerID, r.marker == export.Committed)
 		} else {
 			p.Observe(&l)
 		}
@@ -115,10 +115,11 @@ func TestOutcomes(t *testing.T) {
 		"old format: written since": {compacted: true, lost: []rec{{text: "a=1", noEpoch: true}}, live: []rec{{text: "a=2", by: stranger}}, want: "superseded"},
 
 		"no marker anywhere":               {lost: unfinished, want: "uncommitted"},
-		"committed by the coordinator":     {lost: unfinished, live: []rec{{marker: commit, session: 1}}, want: "missing"},
-		"aborted by the coordinator":       {lost: unfinished, live: []rec{{marker: abort, session: 1}, {marker: commit, session: 2}}, want: "aborted"},
+		"a COMMIT in the live fork":        {lost: unfinished, live: []rec{{marker: commit}}, want: "uncommitted"},
+		"a COMMIT under the next epoch":    {lost: unfinished, live: []rec{{marker: commit, session: 1}}, want: "uncommitted"},
+		"a COMMIT in another lost fork":    {lost: append(slices.Clone(unfinished), rec{marker: commit}), want: "uncommitted marker"},
+		"an ABORT in the live fork":        {lost: unfinished, live: []rec{{marker: abort, session: 1}, {marker: commit, session: 2}}, want: "uncommitted"},
 		"the COMMIT of a later one":        {lost: unfinished, live: []rec{{text: "z=1", state: open, session: 1}, {marker: commit, session: 1}}, want: "uncommitted"},
-		"the marker is in another copy":    {lost: append(slices.Clone(unfinished), rec{marker: commit}), want: "missing marker"},
 		"a damaged marker":                 {lost: []rec{{text: "a=1", state: export.Unknown}}, want: "undecided"},
 		"before the fork, still open":      {lost: head, live: []rec{{text: "a=1", ms: 1, old: true, state: open}}, want: "undecided"},
 		"before the fork, aborted later":   {lost: head, live: []rec{{text: "a=1", ms: 1, old: true, state: open}, {marker: abort, session: 2}}, want: "missing"},

@@ -49,8 +49,7 @@ type Partition struct {
 	elsewhere map[int32]elsewhere // by key; see Topic
 	repeated  map[int32]bool      // by entry; see Repeated
 	written   []written
-	marks     []mark                   // only if not Redirected
-	open      map[int64][]*transaction // lost records without a marker, by producer id
+	marks     []mark // only if not Redirected
 	pending   map[int64]*liveTransaction
 	producers map[int64]*producer
 	// lostProducers are the producer ids of the lost records; nil until it is needed.
@@ -110,8 +109,7 @@ type kind uint8
 
 const (
 	sendable    kind = iota
-	unfinished       // no marker has ended its transaction yet
-	uncommitted      // a marker has come, but not the COMMIT of its transaction
+	uncommitted      // the export has no proof that its transaction was committed
 	reproduced       // this and the next two are set by LeaveOut
 	declined
 	held
@@ -141,7 +139,7 @@ type mark struct {
 func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Partition, error) {
 	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64,
 		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, repeated: map[int32]bool{}, ownSequence: none,
-		open: map[int64][]*transaction{}, pending: map[int64]*liveTransaction{}, producers: map[int64]*producer{}}
+		pending: map[int64]*liveTransaction{}, producers: map[int64]*producer{}}
 	if o.Compacted {
 		p.keys = make([]key, 0, count)
 	}
@@ -176,20 +174,15 @@ func (p *Partition) add(r *lostfile.Record) {
 	switch {
 	case r.Control:
 		e.kind = marker
-		if r.State == export.Committed || r.State == export.Aborted {
-			// The copy that an earlier range came from may have ended before this marker.
-			p.end(r.ProducerID, r.ProducerEpoch, e.position(), r.State == export.Committed)
-		}
 	case r.State == export.Aborted:
 		e.kind = aborted
 	case r.State == export.Unknown:
 		e.kind = unknown
 	case r.State == export.Open || r.State == export.Hanging:
-		e.kind = unfinished
-		p.addOpen(i, &e)
+		e.kind = uncommitted
 	}
 	p.entries = append(p.entries, e)
-	if e.kind > unfinished {
+	if e.kind > uncommitted {
 		return
 	}
 	if at := e.position(); p.lowest == math.MaxInt64 {
@@ -227,7 +220,7 @@ func (p *Partition) Deleted(logStart int64, earlier func(offset int64, epoch int
 		}
 	}
 	for i := range p.entries {
-		if e := &p.entries[i]; e.found == notFound && e.kind <= unfinished {
+		if e := &p.entries[i]; e.found == notFound && e.kind <= uncommitted {
 			if now := earlier(e.offset, e.epoch); now >= 0 && now < logStart {
 				e.found, e.now = restored, now
 			}
@@ -294,7 +287,7 @@ func (p *Partition) Outcome(i int) (receipt.Outcome, int64) {
 		return receipt.Held, none
 	case e.kind == aborted:
 		return receipt.Aborted, none
-	case e.kind == unknown, e.kind == unfinished && p.undecided(e), e.kind == sendable && e.found == inOpen:
+	case e.kind == unknown, e.kind == sendable && e.found == inOpen:
 		return receipt.Undecided, none
 	case e.kind == sendable:
 		return receipt.Missing, none

@@ -62,7 +62,7 @@ func (p *Partition) sameOutput(s *seen) []int32 {
 // LeaveOut keeps record i from being sent, unless it is in the log. outcome is Reproduced, Declined or Held.
 // Call Decide afterwards.
 func (p *Partition) LeaveOut(i int, outcome receipt.Outcome) {
-	if e := &p.entries[i]; e.kind <= unfinished && e.found <= inOpen {
+	if e := &p.entries[i]; e.kind == sendable && e.found <= inOpen {
 		e.kind = map[receipt.Outcome]kind{receipt.Reproduced: reproduced, receipt.Declined: declined, receipt.Held: held}[outcome]
 	}
 }

@@ -5,59 +5,12 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/formats/receipt"
 )
 
-// isCopied reports whether record i is in the log at a new offset, or is going to be.
-func (p *Partition) isCopied(i int) bool {
-	outcome, now := p.records.Outcome(i)
-	old, _ := p.records.Old(i)
-	return p.records.Unsent(i) || outcome == receipt.Held || outcome == receipt.Restored || outcome == receipt.Present && now != old
-}
-
 // reachesReaders reports whether records are sent to a topic that the partition's groups read.
 func (p *Partition) reachesReaders() bool { return p.log != nil && p.topic.Live.Name == p.Lost.Topic }
-
-// countCopies counts the records that a reader of the partition gets at new offsets.
-func (p *Partition) countCopies() (n int64) {
-	for i := 0; p.reachesReaders() && i < p.records.Len(); i++ {
-		if p.isCopied(i) {
-			n++
-		}
-	}
-	return n
-}
-
-// declinedOffsets returns the old offsets of the records that are left out by the operator's choice, in order.
-func (p *Partition) declinedOffsets() (offsets []int64) {
-	for i := 0; p.records != nil && i < p.records.Len(); i++ {
-		if outcome, _ := p.records.Outcome(i); outcome == receipt.Declined {
-			old, _ := p.records.Old(i)
-			offsets = append(offsets, old)
-		}
-	}
-	slices.Sort(offsets)
-	return offsets
-}
-
-// copiesFrom counts the restored records that a live log has from an offset on.
-func (r *Restore) copiesFrom(at cluster.Place, offset int64) (n int64) {
-	for _, t := range r.Topics {
-		if t.Name != at.Topic.Name {
-			continue
-		}
-		for _, p := range t.Partitions {
-			for i := 0; p.Lost.Number == at.Number && p.reachesReaders() && i < p.records.Len(); i++ {
-				if _, now := p.records.Outcome(i); now >= offset && p.isCopied(i) {
-					n++
-				}
-			}
-		}
-	}
-	return n
-}
 
 // skippable returns the end of the restored copies that follow a position without a gap, and whose old offsets are
 // below processed. unsent counts such records that are yet to be sent.

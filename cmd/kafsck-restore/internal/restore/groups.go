@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
-	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -37,18 +37,13 @@ type Group struct {
 	// that the group has other records to read first.
 	Spared, Lags bool
 	ToSkip       int64
-	// Missed counts the lost records that the group may not have read and will not get, although some disk had them, and
-	// the records that it skips without a reset. Gone means that others may be on no disk, and GivenUp that the operator
-	// has kept some out of the export.
-	Missed        int64
-	Gone, GivenUp bool
 	// Unmoved means that the operator has declined its reset.
 	Unmoved bool
 	// ReadsRemoved means that it had read a deleted topic.
 	ReadsRemoved bool
+	// Facts are filled in by Restore.Describe.
+	Facts receipt.Group
 
-	copies   int64 // the restored records of its partitions
-	lag      int64 // the records after its positions, if it may have lost the commits for them
 	readers  []groupReader
 	outdated map[cluster.Place]int64 // the new positions of a group in Restore.Outdated
 }
@@ -62,6 +57,8 @@ type groupReader struct {
 	// settled means that an earlier run has dealt with it. The group may still be moved forwards, but not back again.
 	settled  bool
 	declined int64 // as in groupreset.Done
+	// deleted are the offsets over which it cannot go back, because the log starts after them.
+	deleted receipt.Span
 }
 
 // Open reports whether the group may still skip records.
@@ -70,27 +67,14 @@ func (g *Group) Open() bool {
 	return g.Err != nil || unmoved || g.AwaitsChoice()
 }
 
+// IsConcerned reports whether the files or the flags ask for something about the group, whatever its positions are.
+func (g *Group) IsConcerned() bool {
+	isApplication := g.Streams != nil || g.Pipeline != nil
+	return isApplication || len(g.readers) > 0 || g.Open()
+}
+
 // AwaitsChoice reports whether the group is a pipeline whose topics wait for a Choice.
 func (g *Group) AwaitsChoice() bool { return g.Pipeline != nil && len(g.Pipeline.Held) > 0 }
-
-// Twice returns the highest number of records that the group processes a second time because of the restore and its
-// resets. It leaves out the input of a pipeline for which its transactions account.
-func (g *Group) Twice() int64 {
-	var back int64
-	for _, m := range slices.Concat(g.Earlier, g.Moves) {
-		back += m.Back()
-	}
-	if g.Pipeline != nil {
-		back += g.Pipeline.Rereads
-	}
-	if g.Pipeline != nil && !g.Pipeline.Undecided && g.Streams == nil {
-		return max(back, 0)
-	}
-	if g.outdated != nil && len(g.Moves) == len(g.outdated) { // it goes back only over the copies
-		return max(g.copies, back-g.ToSkip) + g.lag
-	}
-	return max(g.copies+g.lag+back-g.ToSkip, 0)
-}
 
 // Limits returns the highest positions from which the group skips nothing.
 func (g *Group) Limits() []groupreset.Offset {
@@ -133,8 +117,6 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 		g := group(a.Group, groupreset.Consumer)
 		g.Streams = a
 		g.Spared = a.Spared
-		g.Missed = a.Purged
-		g.copies -= a.countUnwantedInput()
 	}
 	for _, x := range r.Pipelines {
 		g := group(x.ID(), groupreset.Consumer)
@@ -148,41 +130,34 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 		}
 	}
 	active := r.client.ActiveGroups(ctx)
-	lostCommits := slices.ContainsFunc(r.Export.Partitions, func(p *lostfile.Partition) bool { return p.Topic == offsetsTopic && len(p.Ranges()) > 0 })
-	ends := map[place]int64{}
 	for id := range active {
-		// A crash may have stopped any application before its next commit, and so has the deletion of its input.
-		known := byID[cluster.Group{ID: id, Kind: groupreset.Consumer}]
-		mayLackCommits := known != nil && (known.ReadsRemoved || lostCommits)
-		if r.Export.Crash == nil && !mayLackCommits {
-			continue
+		if len(r.Export.CrashFiles) > 0 { // a client of any group may have run through the crash
+			group(id, groupreset.Consumer)
 		}
-		for _, x := range r.lags(ctx, id, ends) {
-			group(id, groupreset.Consumer).lag += max(x.end-x.position-r.copiesFrom(x.Place, x.position), 0)
-		}
+	}
+	for _, m := range lists.Filter(r.DryRun.Resets, r.isSelected) {
+		group(m.Group, m.Kind)
+	}
+	for _, o := range r.Outdated {
+		group(o.ID, o.Kind)
 	}
 	slices.SortFunc(groups, func(a, b *Group) int { return cmp.Compare(a.ID, b.ID) })
 	if len(groups) == 0 {
-		return r.Outdated, nil
+		return nil, nil
 	}
 	_, topics, err := r.client.Describe(ctx, slices.Compact(slices.Sorted(slices.Values(names))))
 	if err != nil {
 		return nil, err
 	}
-	r.countLosses(ctx, groups)
 	memberless := r.client.MemberlessGroups(ctx)
 	for _, g := range groups {
-		g.Gone = g.Gone || r.Export.Crash != nil || r.Export.Rebuilds
 		g.Active = active[g.ID]
 		g.Memberless = memberless[g.ID] && g.Streams == nil
 		g.place(topics)
-		g.Err = cmp.Or(r.countAdopted(ctx, g), r.judge(ctx, g))
+		g.Err = r.judge(ctx, g)
 	}
 	for _, o := range r.Outdated {
-		if g := byID[o.Group]; g == nil {
-			groups = append(groups, o)
-		} else if !g.Spared {
-			g.outdated = o.outdated
+		if g := byID[o.Group]; !g.Spared || len(g.readers) == 0 {
 			g.Moved = o.Moved && len(g.Moves) == 0
 			g.Moves = append(g.Moves, o.Moves...)
 		}
@@ -201,56 +176,6 @@ func (g *Group) addReader(p *Partition, x groupreset.Reader) {
 	}
 }
 
-// countLosses counts all partitions of the topics that each group reads. The files list a group only where it may need a reset.
-func (r *Restore) countLosses(ctx context.Context, groups []*Group) {
-	byTopic := map[string][]*Group{}
-	for _, g := range groups {
-		names, _ := r.client.TopicsOf(ctx, g.ID) // the live check reports a group that cannot be read
-		for _, x := range g.readers {
-			names = append(names, x.Topic)
-		}
-		for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-			byTopic[name] = append(byTopic[name], g)
-		}
-	}
-	for p := range r.All() {
-		copies := p.countCopies()
-		declined := p.declinedOffsets()
-		for _, g := range byTopic[p.Lost.Topic] {
-			g.countLoss(p, copies, declined)
-		}
-	}
-}
-
-// countLoss adds what the group gets twice or not at all in one of its partitions.
-func (g *Group) countLoss(p *Partition, copies int64, declined []int64) {
-	g.copies += copies
-	readTo := cmp.Or(p.Lost.Reader(g.ID), &groupreset.Reader{}).ReadTo
-	if g.Streams == nil && g.Pipeline == nil { // those have their own account of declined records
-		read, _ := slices.BinarySearch(declined, readTo)
-		if p.Lost.TopicGone() { // its records may be from several histories
-			read = 0
-		}
-		g.Missed += int64(len(declined) - read)
-	}
-	if d := p.Lost.Described; d != nil {
-		g.Gone = g.Gone || len(d.Crashes) > 0
-		g.GivenUp = g.GivenUp || d.GivenUp
-	}
-	for _, d := range p.resetsOf(g.ID) {
-		g.Missed += d.Declined
-	}
-	for _, l := range p.Lost.Ranges() {
-		switch {
-		case l.Saved == receipt.SavedAll:
-		case l.Saved == receipt.NoCopy, l.From == nil, l.To == nil:
-			g.Gone = true
-		default:
-			g.Missed += max(*l.To-max(*l.From, readTo), 0)
-		}
-	}
-}
-
 // place finds the live partitions. A topic that was deleted or created again has other offsets. It is left out, unless
 // it is the one that gets the records of a deleted topic.
 func (g *Group) place(topics map[string]*cluster.Topic) {
@@ -261,22 +186,6 @@ func (g *Group) place(topics map[string]*cluster.Topic) {
 	g.readers = slices.DeleteFunc(g.readers, func(x groupReader) bool {
 		return !x.partition.isIn(x.place.Topic) && !x.partition.reachesReaders()
 	})
-}
-
-// countAdopted counts the old records after the group's positions in an adopted topic. It may have processed them,
-// because the deletion made its next commit fail.
-func (r *Restore) countAdopted(ctx context.Context, g *Group) error {
-	for _, x := range g.readers {
-		if x.AdoptedMs == 0 || x.place.Topic.Partitions == nil {
-			continue
-		}
-		firstNew, err := r.client.Log(x.place.Topic, x.place.Number).FirstSince(ctx, x.AdoptedMs)
-		if err != nil {
-			return &PartitionError{x.partition.Lost.Name(), err}
-		}
-		g.lag += max(firstNew-x.Fork, 0)
-	}
-	return nil
 }
 
 // judge reads the group's positions and decides which of them have to move. It gives each partition at most one move.
@@ -318,9 +227,6 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	if g.Unmoved {
-		for _, m := range g.Moves {
-			g.Missed += max(m.Back(), 0)
-		}
 		for i := range g.readers {
 			if move := g.moveOf(&g.readers[i]); move != nil {
 				g.readers[i].declined = max(move.Back(), 0)
@@ -346,6 +252,15 @@ func (g *Group) moveOf(x *groupReader) *groupreset.Done {
 	return nil
 }
 
+// moveIn returns the move that takes the group furthest back in a partition, or nil.
+func (g *Group) moveIn(at place) *groupreset.Done {
+	moves := lists.Filter(g.Moves, at.has)
+	if len(moves) == 0 {
+		return nil
+	}
+	return new(slices.MinFunc(moves, func(a, b groupreset.Done) int { return cmp.Compare(a.To, b.To) }))
+}
+
 // target returns the position that one reader asks for.
 func (r *Restore) target(ctx context.Context, x *groupReader) (to int64, needed bool, err error) {
 	if x.settled {
@@ -363,6 +278,7 @@ func (r *Restore) target(ctx context.Context, x *groupReader) (to int64, needed 
 	}
 	// A position below the log start would leave the group to auto.offset.reset.
 	start, _, err := log.Bounds(ctx, false)
+	x.deleted = receipt.Span{From: to, To: min(start, x.live.Offset)}
 	// Nothing is left to read again if the log starts at the position, as a repartition topic soon does.
 	needed = x.live.Offset < 0 || to >= start || start < x.live.Offset
 	return max(to, start), needed, err

@@ -83,7 +83,7 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 	if err := p.reader.readTo(ctx, end, p.run.client.Patience); err != nil {
 		return err
 	}
-	p.decide(ctx)
+	p.records.Decide()
 	if start > p.fork {
 		earlier := p.earlierRanges()
 		p.records.Deleted(start, func(offset int64, epoch int32) int64 { return earlierOffset(earlier, offset, epoch) })
@@ -98,13 +98,6 @@ func (p *Partition) redirected() bool {
 		return true
 	}
 	return live != nil && p.run.ToTopic != "" && (live.Name != p.Lost.Topic || p.Lost.TopicID != live.ID() && p.Lost.TopicID != "" && live.ID() != "")
-}
-
-func (p *Partition) decide(ctx context.Context) {
-	if !p.redirected() {
-		p.records.AskCoordinator(func(id int64, epoch int16) bool { return p.log.TransactionRuns(ctx, id, epoch) })
-	}
-	p.records.Decide()
 }
 
 // readToEnd reads the records appended since the last read, and decides again what is missing.
@@ -122,7 +115,7 @@ func (p *Partition) readToEnd(ctx context.Context) error {
 	}
 	p.topic.siblings.written(p, p.reader.position-1)
 	p.records.ReadBack(max(start, p.reader.deletedBelow))
-	p.decide(ctx)
+	p.records.Decide()
 	if arrived := min(p.Outcomes()[receipt.Restored]-restored, p.InDoubt); arrived > 0 {
 		p.Sent, p.InDoubt = p.Sent+arrived, 0
 		p.run.Progress.Sent.Add(arrived)

@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -29,18 +28,18 @@ type Pipeline struct {
 	*groupreset.Pipeline
 	// Reproduced counts the output records that are not sent, because the pipeline writes them again.
 	Reproduced int64
-	// Twice is the maximum number of output records that end up duplicated. Under AllowDuplicates, up to AtStake more
-	// may be duplicated. Under AvoidDuplicates, Declined records are left out instead.
-	Twice, AtStake, Declined int64
+	// Declined counts the records that AvoidDuplicates leaves out. It is 0 under AllowDuplicates.
+	Declined int64
 	// Held are the topics that wait for a Choice, and DeclinedIn those of the Declined records.
 	Held, DeclinedIn []string
 	// Running means that the group has members.
 	Running bool
 	// ReadOn means that a rewind would also repeat all that the group has read since, and so needs a Choice.
 	ReadOn bool
-	// WithoutPosition are the inputs in which the group has no committed offset, and Rereads counts their records.
+	// WithoutPosition are the inputs in which the group has no committed offset.
 	WithoutPosition []string
-	Rereads         int64
+	// Check is when it first read the input that the loss concerns.
+	Check receipt.Period
 	// Stated is the doubt about its output, or nil.
 	Stated *receipt.Doubt
 
@@ -58,6 +57,10 @@ type place struct {
 	topic  string
 	number int32
 }
+
+func placeOf(at cluster.Place) place { return place{at.Topic.Name, at.Number} }
+
+func (at place) has(move groupreset.Done) bool { return at == place{move.Topic, move.Partition} }
 
 // record is a lost record of the export.
 type record struct {
@@ -85,7 +88,7 @@ func (r *Restore) planPipelines(ctx context.Context) error {
 		}
 	}
 	for _, exported := range r.Export.Pipelines {
-		x := &Pipeline{Pipeline: exported, run: r, partitions: partitions, resumes: map[place]int64{}, targets: map[place]int64{}, Twice: exported.Duplicates, wentBack: map[int64]bool{}}
+		x := &Pipeline{Pipeline: exported, run: r, partitions: partitions, resumes: map[place]int64{}, targets: map[place]int64{}, wentBack: map[int64]bool{}}
 		isAffected := x.Doubt != nil || x.Duplicates > 0 || len(x.Transactions) > 0
 		if !isAffected && len(x.topics(false)) == 0 {
 			continue
@@ -131,39 +134,25 @@ func (x *Pipeline) plan(ctx context.Context) error {
 	}
 	var reproduced, declined []record
 	conflict := x.ReadOn
-	readsAgain := false
 	for i := range x.Transactions {
 		s, err := x.judge(ctx, &x.Transactions[i])
 		if err != nil {
 			return err
 		}
 		allAgain, noneAgain := !s.once && !s.unsure, !s.restored && !s.reread && !s.unsure
-		readsAgain = readsAgain || !noneAgain
 		doubles := s.visible > 0 && len(s.inputs) > 0
-		if !noneAgain && (s.reread || s.unsure || len(s.inputs) == 0) {
-			x.Twice += s.visible
-		} else if doubles {
-			x.AtStake += s.visible
-		}
 		switch mixed := !allAgain && !noneAgain && len(s.outputs) > 0; {
 		case noneAgain:
 		case !doubles && !mixed:
 			reproduced = append(reproduced, s.outputs...)
 		default:
-			if conflict = true; mixed {
-				x.AtStake += int64(len(s.outputs))
-			} else if x.run.Duplicates == AllowDuplicates {
+			conflict = true
+			if x.run.Duplicates != AllowDuplicates {
+				declined = append(declined, s.declines()...)
+			} else if !mixed {
 				reproduced = append(reproduced, s.outputs...)
 			}
-			declined = append(declined, s.declines()...)
 		}
-	}
-	if readsAgain {
-		n, err := x.countUntraced()
-		if err != nil {
-			return err
-		}
-		x.Twice += n
 	}
 	x.Declined = int64(len(declined))
 	for _, r := range declined {
@@ -179,33 +168,6 @@ func (x *Pipeline) plan(ctx context.Context) error {
 	x.Reproduced = int64(len(reproduced))
 	leaveOut(reproduced, receipt.Reproduced)
 	return nil
-}
-
-// countUntraced counts the restored output that the files assign to no transaction, as when only the new leader got
-// its marker. Its input is not known, so the pipeline may write it again.
-func (x *Pipeline) countUntraced() (n int64, err error) {
-	traced := map[record]bool{}
-	producers := map[int64]bool{}
-	for _, t := range x.Transactions {
-		producers[t.ProducerID] = true
-		for _, r := range x.written(&t) {
-			traced[r] = true
-		}
-	}
-	for at, p := range x.partitions {
-		if p.records == nil || !slices.Contains(x.Outputs, at.topic) {
-			continue
-		}
-		for r, err := range p.Lost.Records() {
-			if err != nil {
-				return 0, err
-			}
-			if producers[r.ProducerID] && !traced[record{p, r.Index}] && p.isCopied(r.Index) {
-				n++
-			}
-		}
-	}
-	return n, nil
 }
 
 // declines returns the records that must be left out so that no output is written twice.
@@ -249,7 +211,7 @@ func (x *Pipeline) observe(ctx context.Context) error {
 	live, _ := client.Positions(ctx, g.Group, placesOf(topics))
 	for at, position := range live {
 		if position.Offset >= 0 && !x.Running {
-			x.resumesAt(place{at.Topic.Name, at.Number}, position.Offset)
+			x.resumesAt(placeOf(at), position.Offset)
 		}
 	}
 	for _, m := range g.Moves {
@@ -261,9 +223,7 @@ func (x *Pipeline) observe(ctx context.Context) error {
 	for _, m := range g.Earlier {
 		x.resumesAt(place{m.Topic, m.Partition}, m.To)
 	}
-	if err := x.countRereads(ctx, topics, live); err != nil {
-		return err
-	}
+	x.findWithoutPosition(live)
 	x.stateDoubt(g, topics)
 	for i := range x.Transactions {
 		t := &x.Transactions[i]
@@ -280,33 +240,21 @@ func (x *Pipeline) observe(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// countRereads finds the inputs that the group reads from their start again. Kafka deletes a topic's committed offsets
+// findWithoutPosition finds the inputs in which the group has lost its positions. Kafka deletes those of a topic
 // with it, and a rebuild of the metadata can bring the topic back. One that was created again has its own account.
-func (x *Pipeline) countRereads(ctx context.Context, inputs map[string]*cluster.Topic, live map[cluster.Place]groupreset.Position) error {
+func (x *Pipeline) findWithoutPosition(live map[cluster.Place]groupreset.Position) {
 	accounted := map[string]bool{}
 	for at, position := range live {
-		p := x.partitions[place{at.Topic.Name, at.Number}]
-		_, moves := x.targets[place{at.Topic.Name, at.Number}]
+		p := x.partitions[placeOf(at)]
+		_, moves := x.targets[placeOf(at)]
 		wasDeleted := p != nil && p.Lost.TopicGone()
 		accounted[at.Topic.Name] = accounted[at.Topic.Name] || position.Offset >= 0 || moves || wasDeleted
 	}
 	for _, name := range x.Inputs {
-		if isAccounted, wasRead := accounted[name]; isAccounted || !wasRead {
-			continue
-		}
-		x.WithoutPosition = append(x.WithoutPosition, name)
-		for number := range inputs[name].Partitions {
-			start, end, err := x.run.client.Log(inputs[name], number).Bounds(ctx, false)
-			if err != nil {
-				return fmt.Errorf("reading the size of %s-%d: %w", name, number, err)
-			}
-			x.Rereads += end - start
-			if p := x.partitions[place{name, number}]; p != nil {
-				x.Rereads += p.Outcomes()[receipt.Missing]
-			}
+		if isAccounted, wasRead := accounted[name]; wasRead && !isAccounted {
+			x.WithoutPosition = append(x.WithoutPosition, name)
 		}
 	}
-	return nil
 }
 
 func (x *Pipeline) resumesAt(at place, offset int64) {
@@ -315,8 +263,15 @@ func (x *Pipeline) resumesAt(at place, offset int64) {
 	}
 }
 
-// stateDoubt completes the doubt of the files, if they have one, for the live input topics.
+// stateDoubt sets the time span to check, and completes the doubt of the files for the live input topics.
 func (x *Pipeline) stateDoubt(g *Group, inputs map[string]*cluster.Topic) {
+	x.Check = receipt.Period{FromMs: x.FromMs, ToMs: time.Now().UnixMilli()}
+	if x.Doubt != nil {
+		x.Check.FromMs = x.Doubt.FromMs
+	}
+	if len(x.WithoutPosition) > 0 { // it may read those topics from their start
+		x.Check.FromMs = 0
+	}
 	if x.Doubt == nil {
 		return
 	}
@@ -328,7 +283,7 @@ func (x *Pipeline) stateDoubt(g *Group, inputs map[string]*cluster.Topic) {
 	for _, at := range g.Limits() {
 		x.Doubt.Include(at.Topic, at.Partition, at.Offset)
 	}
-	x.Stated = &receipt.Doubt{Group: x.Group, Outputs: x.Outputs, Doubt: *x.Doubt, ToMs: time.Now().UnixMilli()}
+	x.Stated = &receipt.Doubt{Group: x.Group, Outputs: x.Outputs, Doubt: *x.Doubt, ToMs: x.Check.ToMs}
 }
 
 // written returns the lost output of a transaction.

@@ -9,12 +9,13 @@ import (
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
 // checkPositions finds the groups whose positions are from an earlier topic with the same name. Kafka removes such
 // positions when it deletes a topic, but a crash can undo that. They are recognised by being beyond the log end, which
-// is no longer possible once the records have been sent.
+// is no longer possible once the records have been sent, or the client has jumped to the end.
 func (r *Restore) checkPositions(ctx context.Context) error {
 	var places []cluster.Place
 	for p := range r.All() {
@@ -22,7 +23,7 @@ func (r *Restore) checkPositions(ctx context.Context) error {
 			places = append(places, cluster.Place{Topic: p.topic.Live, Number: p.Lost.Number})
 		}
 	}
-	outdated, _, err := r.groupsBeyond(ctx, places)
+	outdated, _, err := r.groupsBeyond(ctx, places, true)
 	if err != nil {
 		return err
 	}
@@ -39,8 +40,8 @@ func (r *Restore) checkPositions(ctx context.Context) error {
 }
 
 // groupsBeyond returns the groups with a position after the end of one of the logs, each with the moves to the log
-// start. unread names the groups whose positions could not be read.
-func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place) (beyond []*Group, unread []string, err error) {
+// start. orInDryRun adds those that a dry run saw there. unread names the groups whose positions could not be read.
+func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place, orInDryRun bool) (beyond []*Group, unread []string, err error) {
 	if len(places) == 0 {
 		return nil, nil, nil
 	}
@@ -54,7 +55,8 @@ func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place) (bey
 			continue
 		}
 		for _, at := range places {
-			if live[at].Offset <= ends[at] {
+			wasBeyond := orInDryRun && r.wasBeyond(id, at, live[at].Offset)
+			if live[at].Offset <= ends[at] && !wasBeyond {
 				continue
 			}
 			// The end is read after the position, because a running group follows a growing log.
@@ -62,9 +64,10 @@ func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place) (bey
 			if err != nil {
 				return nil, nil, err
 			}
-			if ends[at] = end; live[at].Offset > end {
+			ends[at] = end
+			if live[at].Offset > end || wasBeyond {
 				g.outdated[at] = start
-				g.Moves = append(g.Moves, groupreset.Done{Group: id, Topic: at.Topic.Name, Partition: at.Number, From: live[at].Offset, To: start})
+				g.Moves = append(g.Moves, groupreset.Done{Group: id, Kind: g.Kind, Topic: at.Topic.Name, Partition: at.Number, From: live[at].Offset, To: start})
 			}
 		}
 		if len(g.Moves) > 0 {
@@ -85,37 +88,17 @@ func (r *Restore) MoveOutdated(ctx context.Context) error {
 	return nil
 }
 
-// lag is a group's position in a log.
-type lag struct {
-	cluster.Place
-	position, end int64
-}
-
-// lags returns the positions of a group that can be read. The topics that replace deleted ones are left out. ends
-// keeps the ends of the logs.
-func (r *Restore) lags(ctx context.Context, id string, ends map[place]int64) (list []lag) {
-	names, _ := r.client.TopicsOf(ctx, id)
-	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		return slices.ContainsFunc(r.Topics, func(t *Topic) bool { return t.Name == name && t.Live != nil && t.Partitions[0].Lost.TopicGone() })
-	})
-	_, topics, _ := r.client.Describe(ctx, names)
-	live, _ := r.client.Positions(ctx, cluster.Group{ID: id, Kind: groupreset.Consumer}, placesOf(topics))
-	for at, position := range live {
-		if position.Offset < 0 {
-			continue
-		}
-		// The end is read after the position, because a running group follows a growing log.
-		key := place{at.Topic.Name, at.Number}
-		if end, known := ends[key]; !known || end < position.Offset {
-			_, end, err := r.client.Log(at.Topic, at.Number).Bounds(ctx, true)
-			if err != nil {
-				continue
-			}
-			ends[key] = end
-		}
-		list = append(list, lag{at, position.Offset, ends[key]})
+// positionsOf returns the positions of a group in the topics that it has committed to, and in some more.
+func (r *Restore) positionsOf(ctx context.Context, g cluster.Group, more []string) (map[cluster.Place]groupreset.Position, error) {
+	names, _ := r.client.TopicsOf(ctx, g.ID) // the live check reports a group that cannot be read
+	if names = lists.Distinct(append(names, more...)); len(names) == 0 {
+		return nil, nil
 	}
-	return list
+	_, topics, err := r.client.Describe(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	return r.client.Positions(ctx, g, placesOf(topics))
 }
 
 func placesOf(topics map[string]*cluster.Topic) (places []cluster.Place) {
@@ -132,17 +115,26 @@ func placesOf(topics map[string]*cluster.Topic) (places []cluster.Place) {
 func (r *Restore) addLateCommits(ctx context.Context) error {
 	ends := map[place]int64{}
 	for id := range r.client.ActiveGroups(ctx) {
-		for _, x := range r.lags(ctx, id, ends) {
-			if x.position <= x.end {
+		positions, _ := r.positionsOf(ctx, cluster.Group{ID: id, Kind: groupreset.Consumer}, nil) // the live check reports a group that cannot be read
+		for at, position := range positions {
+			wasBeyond := r.wasBeyond(id, at, position.Offset)
+			if (position.Offset <= ends[placeOf(at)] && !wasBeyond) || r.replacesDeleted(at.Topic.Name) {
 				continue
 			}
-			var err error
-			fork, known := r.Export.Crash.Ends[fmt.Sprint(x.Topic.Name, "-", x.Number)]
-			if !known {
-				fork, err = r.client.Log(x.Topic, x.Number).FirstSince(ctx, r.Export.Crash.PlannedMs)
+			// The end is read after the position, because a running group follows a growing log.
+			log := r.client.Log(at.Topic, at.Number)
+			_, end, err := log.Bounds(ctx, true)
+			ends[placeOf(at)] = end
+			if err != nil || (position.Offset <= end && !wasBeyond) {
+				continue
 			}
-			reader := groupreset.ReaderOf(groupreset.Reset{Group: id, Topic: x.Topic.Name, Partition: x.Number, Offset: fork})
+			fork, known := r.Export.Crash.Ends[fmt.Sprint(at.Topic.Name, "-", at.Number)]
+			if !known {
+				fork, err = log.FirstSince(ctx, r.Export.Crash.PlannedMs)
+			}
+			reader := groupreset.ReaderOf(groupreset.Reset{Group: id, Topic: at.Topic.Name, Partition: at.Number, Offset: fork})
 			reader.File = r.Export.Crash.File
+			r.late = append(r.late, reader)
 			if err := cmp.Or(err, r.Export.Attach(reader)); err != nil {
 				return err
 			}
@@ -151,4 +143,8 @@ func (r *Restore) addLateCommits(ctx context.Context) error {
 	r.Partitions = r.Export.Partitions
 	r.Topics = nil
 	return r.describe(ctx)
+}
+
+func (r *Restore) replacesDeleted(topic string) bool {
+	return slices.ContainsFunc(r.Topics, func(t *Topic) bool { return t.Name == topic && t.Live != nil && t.Partitions[0].Lost.TopicGone() })
 }

@@ -19,7 +19,7 @@ import (
 // observer receives the records and markers of a live log.
 type observer interface {
 	Observe(*match.Live)
-	ObserveMarker(producerID int64, producerEpoch int16, offset int64, leaderEpoch int32, commit bool)
+	ObserveMarker(producerID int64, commit bool)
 }
 
 // reader passes each record of a live log to package match exactly once.
@@ -141,7 +141,7 @@ func (r *reader) observe(b *liveBatch, record *liveRecord) {
 		return
 	}
 	if c, err := batch.ParseControl(record.key, record.value); err == nil && (c.Type == batch.ControlCommit || c.Type == batch.ControlAbort) {
-		r.observer.ObserveMarker(b.ProducerID, b.ProducerEpoch, record.Offset, b.PartitionLeaderEpoch, c.Type == batch.ControlCommit)
+		r.observer.ObserveMarker(b.ProducerID, c.Type == batch.ControlCommit)
 	}
 }
 

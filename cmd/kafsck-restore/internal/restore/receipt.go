@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -73,6 +74,14 @@ func (r *Restore) Receipt(file int, header receipt.Header) (*receipt.Receipt, er
 		if x.Stated != nil {
 			out.Doubts = append(out.Doubts, *x.Stated)
 		}
+	}
+	for _, g := range r.described {
+		out.Groups = append(out.Groups, g.Facts)
+	}
+	if earlier := r.Earlier[file]; earlier != nil && earlier.ClusterID == r.ClusterID {
+		out.Groups = append(out.Groups, lists.Without(earlier.Groups, func(x receipt.Group) bool {
+			return slices.ContainsFunc(r.described, func(g *Group) bool { return g.is(x) })
+		})...)
 	}
 	return out, nil
 }

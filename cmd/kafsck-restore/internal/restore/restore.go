@@ -51,6 +51,8 @@ type Options struct {
 	WholeIncident bool
 	// Asked are the changes of settings for which earlier runs on the folder have asked.
 	Asked []Change
+	// DryRun is empty if there has been none.
+	DryRun receipt.DryRun
 	// Settings are those of the folder's first evidence, if it has any.
 	Settings []incidentdir.Settings
 	// Rate limits the records sent per second. 0 means no limit.
@@ -81,8 +83,12 @@ type Restore struct {
 
 	// earlier has the lines of the receipts from this cluster.
 	earlier map[receiptPlace][]receipt.Partition
-	client  *cluster.Client
-	limiter limiter
+	// late are the readers that addLateCommits has added, and described the groups of Describe.
+	late      []groupreset.Reader
+	described []*Group
+	executes  bool
+	client    *cluster.Client
+	limiter   limiter
 }
 
 // Topic is a topic of the export.
@@ -123,7 +129,7 @@ func isWriter(id int64) bool { return id>>52 == 1 }
 // Plan checks the cluster and decides what is to be sent. It writes nothing. If a check fails, the
 // result has Problems. With execute, it waits for records that are not replicated yet.
 func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) (*Restore, error) {
-	r := &Restore{Options: o, client: client, limiter: limiter{rate: o.Rate}}
+	r := &Restore{Options: o, executes: execute, client: client, limiter: limiter{rate: o.Rate}}
 	if err := r.describe(ctx); err != nil {
 		return nil, err
 	}
@@ -131,6 +137,9 @@ func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) 
 		return r, nil
 	}
 	r.indexReceipts()
+	if r.DryRun.ClusterID != r.ClusterID {
+		r.DryRun = receipt.DryRun{}
+	}
 	if o.Export.Crash != nil {
 		if err := r.addLateCommits(ctx); err != nil {
 			return nil, err

@@ -33,18 +33,16 @@ type Streams struct {
 	Stateful bool
 	// MustStop means that it must not run while the records are sent.
 	MustStop bool
-	// Doubtful counts the lost input after its last commit, which it misses if it is spared and had not processed it.
-	Doubtful int64
-	// Purged counts the new repartition records that it may have deleted unread, because it deletes up to its last
-	// commit, and that was among the lost offsets.
-	Purged int64
 	// Outdated counts the results that are not sent, because their keys have newer ones.
 	Outdated int
 	// Held are the topics that wait for a choice.
 	Held []string
 
 	// unwanted are the records that must not be sent if the group really is such an application.
-	unwanted  map[receipt.Outcome][]record
+	unwanted map[receipt.Outcome][]record
+	// purged are the offsets of new repartition records that it may have deleted unread, because it deletes up to its
+	// last commit, and that was among the lost offsets.
+	purged    map[place]receipt.Span
 	getsInput bool           // records that it reads are to be sent
 	topics    []string       // its own
 	producers map[int64]bool // those that write to its own topics
@@ -80,7 +78,7 @@ func (r *Restore) findStreams(ctx context.Context) ([]*Streams, error) {
 			continue
 		}
 		if byGroup[id] == nil {
-			byGroup[id] = &Streams{Group: id, unwanted: map[receipt.Outcome][]record{}, producers: map[int64]bool{}}
+			byGroup[id] = &Streams{Group: id, unwanted: map[receipt.Outcome][]record{}, producers: map[int64]bool{}, purged: map[place]receipt.Span{}}
 		}
 		a := byGroup[id]
 		a.topics = append(a.topics, name)
@@ -209,7 +207,7 @@ func (t timestamps) Observe(r *match.Live) {
 	}
 }
 
-func (timestamps) ObserveMarker(int64, int16, int64, int32, bool) {}
+func (timestamps) ObserveMarker(int64, bool) {}
 
 // dropSharedTimes keeps only the timestamps that no other source record of the application has. A derived record with
 // a shared timestamp may come from a record that is not processed again. After an error, no timestamp proves anything.
@@ -242,16 +240,6 @@ func (a *Streams) leaveOut(p *Partition, i int, outcome receipt.Outcome) {
 	a.unwanted[outcome] = append(a.unwanted[outcome], record{p, i})
 }
 
-// countUnwantedInput counts the held records that the application would read, but that neither choice sends.
-func (a *Streams) countUnwantedInput() (n int64) {
-	for _, r := range a.unwanted[receipt.Reproduced] {
-		if r.partition.isCopied(r.index) && r.partition.Lost.Reader(a.Group) != nil {
-			n++
-		}
-	}
-	return n
-}
-
 func (r record) isUnsent() bool { return r.partition.records.Unsent(r.index) }
 
 func isChangelog(topic string) bool { return strings.HasSuffix(topic, "-changelog") }
@@ -271,7 +259,7 @@ func (a *Streams) sortOut(ctx context.Context, p *Partition, sourceTimes timesta
 		if err != nil {
 			return false, err
 		}
-		a.Purged += max(min(start, read.ReadTo)-read.Fork, 0)
+		a.purged[place{p.Lost.Topic, p.Lost.Number}] = receipt.Span{From: read.Fork, To: min(start, read.ReadTo)}
 	}
 	results := map[string][]int{} // by key
 	for record, err := range p.Lost.Records() {
@@ -284,10 +272,6 @@ func (a *Streams) sortOut(ctx context.Context, p *Partition, sourceTimes timesta
 		}
 		concerned = true
 		processed := isInput && read != nil && record.Offset < read.ReadTo
-		isExact := read != nil && read.Transactional
-		if mayBeUnread := isInput && !processed && !isExact; mayBeUnread && p.isCopied(record.Index) {
-			a.Doubtful++
-		}
 		// An older value of a key would be sent if its last one were left out.
 		outcome, _ := p.records.Outcome(record.Index)
 		switch {
@@ -337,7 +321,7 @@ func (n *newerResults) Observe(r *match.Live) {
 	}
 }
 
-func (n *newerResults) ObserveMarker(producerID int64, _ int16, _ int64, _ int32, commit bool) {
+func (n *newerResults) ObserveMarker(producerID int64, commit bool) {
 	for _, key := range n.open[producerID] {
 		if commit {
 			n.leaveOut(key)

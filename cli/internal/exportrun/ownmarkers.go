@@ -1,0 +1,128 @@
+package exportrun
+
+import (
+	"context"
+	"slices"
+
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/replica"
+)
+
+// ownMarkers gives the lost records of one copy the outcome of their own marker, which may be in another copy.
+type ownMarkers struct {
+	p    *incident.Partition
+	copy *incident.Copy
+	// doubtful are the transactions of the copy whose marker is not that of all their records.
+	doubtful []replica.Transaction
+	states   map[session]export.TransactionState
+}
+
+// session identifies the records that one transaction has written to a copy under one leader.
+type session struct {
+	producer      int64
+	producerEpoch int16
+	leaderEpoch   int32
+	marker        int64 // that ends them in the copy, or -1
+}
+
+// withOwnMarkers returns keepsLost for sources whose states it corrects first. A lost record without a marker of its
+// own is open, so that only a committed-transaction line lets kafsck-restore send it.
+func (x *Exporter) withOwnMarkers(ctx context.Context, p *incident.Partition, sources []*export.Source) filter {
+	holders := []*incident.Partition{p}
+	if c := x.Scope.Closing; c != nil && c.Check != nil {
+		for _, g := range c.Check.Gaps {
+			if g.Partition.Name == p.Name {
+				holders = append(holders, g.Partition)
+			}
+		}
+	}
+	byLog := map[*replica.Log]*ownMarkers{}
+	for _, holder := range holders {
+		for _, c := range holder.Copies {
+			if byLog[c.Log] == nil {
+				byLog[c.Log] = readOwnMarkers(ctx, holder, c, sources)
+			}
+		}
+	}
+	return func(s *export.Source, r *export.Record) bool {
+		hasOutcome := r.Transactional && !r.Control && !s.Committed
+		if markers := byLog[s.Log]; hasOutcome && markers != nil {
+			r.State = markers.stateOf(ctx, r)
+		}
+		return x.keepsLost(s, r)
+	}
+}
+
+// readOwnMarkers returns nil unless a source reads transactions from the copy.
+func readOwnMarkers(ctx context.Context, p *incident.Partition, c *incident.Copy, sources []*export.Source) *ownMarkers {
+	var starts []int64
+	for _, s := range sources {
+		if s.Log == c.Log {
+			starts = append(starts, s.From)
+		}
+	}
+	if len(starts) == 0 || !c.Log.HasTransactions() {
+		return nil
+	}
+	o := &ownMarkers{p: p, copy: c, states: map[session]export.TransactionState{}}
+	for t, err := range c.Log.TransactionsSince(ctx, slices.Min(starts)) {
+		if err != nil {
+			break // writing the records reports it
+		}
+		if t.First >= 0 && t.Marker >= 0 && !incident.IsOwnMarker(p, c, &t, t.First, t.FirstEpoch) {
+			o.doubtful = append(o.doubtful, t)
+		}
+	}
+	return o
+}
+
+func (o *ownMarkers) stateOf(ctx context.Context, r *export.Record) export.TransactionState {
+	key := session{r.ProducerID, r.ProducerEpoch, r.LeaderEpoch, -1}
+	state := r.State
+	if state == export.Committed || state == export.Aborted {
+		i := slices.IndexFunc(o.doubtful, func(t replica.Transaction) bool { return ends(&t, r) })
+		if i < 0 || incident.IsOwnMarker(o.p, o.copy, &o.doubtful[i], r.Offset, r.ProducerEpoch) {
+			return state
+		}
+		key.marker = o.doubtful[i].Marker
+		state = export.Open
+	}
+	if state == export.Unknown {
+		return state
+	}
+	if o.states[key] == "" {
+		o.states[key] = o.inOtherCopies(ctx, r, state)
+	}
+	return o.states[key]
+}
+
+// inOtherCopies returns the outcome that a record's own marker has in another copy, or else fallback.
+func (o *ownMarkers) inOtherCopies(ctx context.Context, r *export.Record, fallback export.TransactionState) export.TransactionState {
+	for _, c := range o.p.Copies {
+		if c == o.copy || !c.Readable() || c.Log.Lineage.At(r.Offset) != r.LeaderEpoch {
+			continue
+		}
+		for t, err := range c.Log.TransactionsSince(ctx, r.Offset) {
+			if err != nil {
+				break // a copy that cannot be read proves nothing
+			}
+			if !ends(&t, r) {
+				continue
+			}
+			if t.Doubtful() || !incident.IsOwnMarker(o.p, c, &t, r.Offset, r.ProducerEpoch) {
+				break
+			}
+			if t.State == replica.TransactionCommitted {
+				return export.Committed
+			}
+			return export.Aborted
+		}
+	}
+	return fallback
+}
+
+// ends reports whether Kafka applies the marker of t to a record of the same log.
+func ends(t *replica.Transaction, r *export.Record) bool {
+	return t.ProducerID == r.ProducerID && t.Marker >= 0 && t.Across(r.Offset+1)
+}
