@@ -40,6 +40,7 @@ class Applications:
         self.threads: dict[str, threading.Thread] = {}
         self.wanted: set[str] = set()
         self.sent = 0
+        self.clicked_ms: list[float] = []
         self.acknowledged: list[str] = []  # the clicks
         self.profiles: dict[str, str] = {}  # the last acknowledged value of each key
         self.billed: list[str] = []
@@ -119,6 +120,7 @@ class Applications:
 
     def click(self, producer: Any, page: str, **where: int) -> None:
         self.sent += 1
+        self.clicked_ms.append(time.time() * 1000)
         value = f"{self.sent} {page}"
 
         def note_click(error: object, _: object) -> None:

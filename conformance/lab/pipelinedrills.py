@@ -202,16 +202,18 @@ class Drill:
         self.run_resets(printed)  # the cut may have left a transaction without its marker
         restore += f" --duplicates {choice} --reset-groups"
         self.lab.until("the end of the copier's session", lambda: "is running" not in self.sh(restore), 90, step=3)
-        printed = " ".join(self.sh(restore + " --execute").split())
-        assert "copier: was reset" in printed, printed
+        self.sh(restore + " --execute")
+        lines = [json.loads(line) for line in (self.root / "lost.jsonl.receipt").read_text().splitlines()]
+        copier = next(line for line in lines if line["type"] == "group" and line["group"] == "copier")
+        assert "check" in copier and any(at["after"] < at["before"] for at in copier["positions"]), copier
+        ahead = len(self.read("orders")) - sum(max(at["after"], 0) for at in copier["positions"])  # only these can be read again
         self.sh(restore + " --execute")
         if choice == "allow":
             held = {value for n in self.brokers for value in self.values_in(f"copies/broker-{n}")}
             assert held and not held - set(self.read("orders")), "orders that a disk had are missing"
         self.run_clients("orders", "copier")
         self.wait_for_copies(3)
-        stated = re.search(r"[Uu]p to (\d+) (?:records? of its output will exist twice|duplicate)", printed)
-        return f"--duplicates {choice}: {self.judge_copier(int(stated[1]) if stated else 0)}"
+        return f"--duplicates {choice}: {self.judge_copier(ahead)}"
 
     def values_in(self, directory: str) -> set[str]:
         """Returns the acknowledged orders that the segments in a directory contain."""

@@ -8,8 +8,8 @@
 
 The operator treats each application as the dry run of kafsck-restore says. With an odd seed, the operator takes the offer
 of --spare, and the default Streams application must end the unclean election with the exact count, apart from the
-unread records that it has deleted itself. With an even seed, the operator allows duplicates. Each other count must be
-within what the dry run has stated.
+unread records that it has deleted itself. With an even seed, the operator allows duplicates. Each other count must
+agree with the positions, the offsets and the time span in the receipts.
 
 It needs the packages of requirements.txt. --libs must include Streams and Connect: add -Pstreams to the Maven command.
 """
@@ -32,20 +32,19 @@ from drill.drawing import draw
 from drill.evidence import Evidence
 from drill.load import Load
 from drill.operator import REFUSED, RESTORE_COMMAND, Operator, Step, Wrong
-from drill.statements import APPLICATION
+from drill.statements import last_closing, named_settings, receipt_lines, stated_group
 from faults import cut_tail
 from jvm import Jvm
 from loadlab import TIMEOUT
+from workload import partition_of
 
 CONFIG = {
     **{f"{name}.replication.factor": 2 for name in ("offsets.topic", "transaction.state.log", "default")},
     "broker.session.timeout.ms": 9000,
     "replica.lag.time.max.ms": 8000,
 }
-
-
-def stated(line: str, pattern: str) -> int:
-    return sum(int(number.replace(",", "")) for number in re.findall(pattern, line))
+APPLICATION = re.compile(r"^  (\S+)(?: \([\w ]+\))?: (.*(?:\n    .*)*)", re.MULTILINE)
+LAG_MS = 5000  # between writing a click and reading it
 
 
 class Owner(Operator):
@@ -54,6 +53,7 @@ class Owner(Operator):
     applications: Applications
     lines: dict[str, str]  # what the last dry run has said about each application
     repeated: dict[str, int]  # how many clicks the groups without state had processed twice by then
+    ahead: Counter[str]  # the offsets between the stated positions of each application and the log ends after the restore
     retried: Counter[str]  # the second copies of clicks that their producer had written before the restore
 
     def by_hand(self, step: Step) -> None:
@@ -110,6 +110,10 @@ class Owner(Operator):
         self.restores.append((0, output))
         if code:
             raise Wrong(f"{'a refusal' if code == REFUSED else f'exit code {code}'} from {chosen}")
+        ends = {partition_of(state): state["end"] for state in self.lab.retry("states", offsets=True)["partitions"]}
+        for name in READERS:
+            ahead = sum(ends[partition_of(at)] - max(at["after"], 0) for at in stated_group(name, self.desk)["positions"])
+            self.ahead[name] = max(self.ahead[name], ahead)
         for name in STREAMS:
             if "Delete its local state" in self.lines.get(name, ""):
                 self.applications.stop(name)
@@ -186,8 +190,29 @@ class Drill:
         owner.lines = {}
         owner.repeated = {}
         owner.retried = Counter()
+        owner.ahead = Counter()
         owner.follow(arguments)
         return owner
+
+    def may_repeat(self, owner: Owner, name: str) -> int:
+        """An application may process again what follows its stated positions, and a pipeline what it read in the time span to check."""
+        span = stated_group(name, owner.desk).get("check")
+        if span is None:
+            return owner.ahead[name]
+        return sum(span["fromMs"] - LAG_MS <= ms <= span["toMs"] for ms in self.applications.clicked_ms)
+
+    def may_miss(self, owner: Owner, name: str, exact: bool) -> int:
+        """An application may miss the offsets that it was said to skip, and what it had derived if that was left out or is gone."""
+        positions = stated_group(name, owner.desk)["positions"]
+        skipped: int = sum(end - start for at in positions for start, end in at.get("mayHaveSkipped", []))
+        if exact:
+            return skipped
+        own = f"{name}-counts-repartition"
+        jumped: int = sum(max(at["after"] - max(at["before"], 0), 0) for at in positions)
+        ranges = [lost for line in receipt_lines(owner.desk, "partition") if line["topic"] == own for lost in line["ranges"]]
+        declined: int = sum((lost["outcomes"] or {}).get("declined", 0) for lost in ranges)
+        is_gone = name == "alo" and last_closing(owner.seen).get("mayHaveLostMore", False)
+        return skipped + jumped + declined + (self.gone[own] if is_gone else 0)
 
     def judge(self, owner: Owner, settings: dict[str, str]) -> tuple[bool, str]:
         """Report whether all counts are within their bounds, and return the figures."""
@@ -205,17 +230,14 @@ class Drill:
             "lines missing": (len(set((apps.root / "source.txt").read_text().split()) - set(lines)), self.gone["lines"]),
         }
         for name, got in apps.counts().items():
-            line = owner.lines.get(name, "")
             exact = name == "alo" and self.fault == "unclean" and self.draw.seed % 2
             twice = (got - pages(written + owner.retried)).total() - owner.repeated.get(name, 0)
-            figures[f"{name} twice"] = (max(twice, 0), 0 if exact else stated(line, r"[Uu]p to ([\d,]+) (?:records? twice|records? of its output will|duplicate)"))
+            figures[f"{name} twice"] = (max(twice, 0), 0 if exact else self.may_repeat(owner, name))
             missed = (pages(Counter(set(readable))) - got).total()
-            derived = self.gone[f"{name}-counts-repartition"] * ("what it had derived" in line)
-            purged = stated(line, r"may have deleted up to ([\d,]+)")  # Streams does that before any step can be taken
-            figures[f"{name} missed"] = (missed, purged if exact else stated(line, r"misses up to ([\d,]+)") + derived)
-        printed = (self.out / "transcript.txt").read_text()
+            figures[f"{name} missed"] = (missed, self.may_miss(owner, name, bool(exact)))
+        named = named_settings(owner.desk, owner.seen)
         changed = {key.split()[1] for key, value in self.lab.settings().items() if settings.get(key, value) != value}
-        figures["settings changed unnamed"] = (sum(name not in printed for name in changed), 0)
+        figures["settings changed unnamed"] = (sum(name not in named for name in changed), 0)
         text = "; ".join(f"{name} {found} (limit {limit})" for name, (found, limit) in figures.items())
         text += f"; lines twice {lines.total() - len(lines)}; repeated before the restore {owner.repeated}; settings changed {sorted(changed)}"
         return all(found <= limit for found, limit in figures.values()), f"commands={len(owner.commands)}; {len(written)} clicks; {text}"

@@ -1,6 +1,6 @@
 """Run the drill for some seeds, one after the other, and print the draw and the result of each.
 
-Even seeds run kafsck with tiny thresholds. DOUBT means closed with a stated doubt.
+Even seeds run kafsck with tiny thresholds. DOUBT means closed with a stated doubt that came true.
 The exit code has bit 1 for a wrong result, SILENT or LOUD, and bit 2 for a LAB FAILED. The directory of a run that did not pass is kept.
 """
 
@@ -25,7 +25,7 @@ from .cluster import PATIENCE, Cluster, ZooKeeperCluster
 from .drawing import NEWEST, Draw, draw, with_recover
 from .evidence import Evidence
 from .faults import Faults
-from .judge import UNKEPT, Judge, json_lines
+from .judge import NEEDLESS, UNKEPT, Judge, json_lines
 from .load import Load
 from .operator import Operator, Refusal
 
@@ -140,7 +140,8 @@ def summary(lines: list[str]) -> str:
         counts = ", ".join(f"{sum(line.startswith(result) for line in part)} {result}" for result in EXIT_BITS)
         chose = sum("chose-duplicates" in line for line in part)
         unkept = sum(UNKEPT in line for line in part)
-        return f"{counts}; {unkept} with unkept records; {chose} with a choice of duplicates; median of {statistics.median(commands or [0]):g} commands"
+        needless = sum(NEEDLESS in line for line in part)
+        return f"{counts}; {needless} with a needless doubt; {unkept} with unkept records; {chose} with a choice of duplicates; median of {statistics.median(commands or [0]):g} commands"
 
     one = [line for line in lines if " faults=1 " in line]
     several = [line for line in lines if " faults=1 " not in line]

@@ -15,23 +15,28 @@ from .counts import Counts
 from .faults import Faults
 from .load import COPIER, Load
 from .operator import Operator
-from .statements import claimed_losses, last_statement, receipt_lines, reported_ranges, stated_doubt, stated_duplicates
+from .statements import (
+    claimed_losses,
+    has_lost_settings,
+    last_closing,
+    named_settings,
+    receipt_lines,
+    reported_ranges,
+    stated_doubt,
+    stated_duplicates,
+    stated_group,
+    stated_skips,
+)
 
 COMPACTED = ("state-", "__")
 CLOCK_MS = 2000  # the copier notes a record only after its commit
-UNCOMMITTED_READS = "also repeats what it had read after its last commit"
+NEEDLESS = "needless-doubts"
+RESTORE_PRODUCERS = range(1 << 52, 1 << 53)
 UNKEPT = "records are neither readable nor kept"
 
 
 def json_lines(output: str) -> list[Row]:
     return [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
-
-
-def last_commits(disks: list[Row], group: str) -> dict[str, int]:
-    """Return a group's offset in each partition, from the newest history of __consumer_offsets."""
-    rows = sorted((row for row in disks if row.get("commit", "").startswith(f"{group} ")), key=lambda row: (row["epoch"], row["offset"]))
-    offsets = {row["commit"].split()[1]: row["committed"] for row in rows}
-    return {partition: offset for partition, offset in offsets.items() if offset is not None}
 
 
 def place(row: Row) -> str:
@@ -94,7 +99,7 @@ class Judge:
         self.held = {row["id"] for row in written(self.disks) if "id" in row}
         self.counts = Counts(self.disks, faults.damaged, load.acks.rows()[: self.acks_before], self.received_before, faults.began_ms)
         self.first_verdict: list[Row] = []
-        self.doubted = False  # a doubt was stated about the copier, or about records that left no trace
+        self.doubted = False  # a stated doubt has come true
         self.closed_ms = 0.0  # when the steps had ended
         self.objections: list[str] = []
         self.figures: dict[str, int] = {}
@@ -102,6 +107,12 @@ class Judge:
     def object(self, what: str, cases: Iterable[str]) -> None:
         if found := list(cases):
             self.objections.append(f"{len(found)} {what}, such as {', '.join(found[:3])}")
+
+    def weigh_doubt(self, has_come_true: bool) -> None:
+        """Count a doubt that was stated. A needless one is a cost, and no wrong answer."""
+        self.doubted |= has_come_true
+        if not has_come_true:
+            self.figures[NEEDLESS] = self.figures.get(NEEDLESS, 0) + 1
 
     def outcomes(self, outcome: str) -> set[str]:
         return {row["transaction"] for row in self.load.transactions.rows() if row["outcome"] == outcome}
@@ -147,10 +158,10 @@ class Judge:
         self.check_transactions_end(["mirror", "__consumer_offsets"])
         read = load.read()
         final = [row for row in read if row["topic"] != "mirror"]
-        self.check_events(final)
+        self.check_events(operator, final)
         self.check_keys(final)
-        self.check_groups(operator, final, [row for row in read if row["topic"] == "mirror"])
         self.check_replicas()
+        self.check_groups(operator, final, [row for row in read if row["topic"] == "mirror"])
         self.check_settings(operator)
         self.check_reports(operator, final)
         self.check_counts(operator, final)
@@ -175,12 +186,18 @@ class Judge:
         last = {partition_of(row): row for row in read}.values()
         self.lab.within(40, lambda: not any(self.skipped(group, last) for group in self.load.reads))
 
-    def check_events(self, final: list[Row]) -> None:
+    def check_events(self, operator: Operator, final: list[Row]) -> None:
         times = Counter(row["id"] for row in final)
         # A producer's retry after an election can leave a record twice in one log, before anybody has looked.
         retried = {key[2] for key, n in Counter((r["node"], r["partition"], r.get("id")) for r in written(self.disks)).items() if n > 1}
         due, found = [row for row in self.due() if row["topic"] != "state"], {row["id"]: row for row in final}
-        self.object("acknowledged records are not readable", (place(row) for row in due if not times[row["id"]]))
+        unreadable = [row for row in due if not times[row["id"]]]
+        for doubt in last_closing(operator.seen).get("notVerified", []):
+            if doubt["kind"] == "commit":
+                unproved = [row for row in unreadable if row["topic"] == doubt["topic"] and row["transaction"]][: doubt["records"]]
+                unreadable = [row for row in unreadable if row not in unproved]
+                self.weigh_doubt(bool(unproved))
+        self.object("acknowledged records are not readable", map(place, unreadable))
         self.object("records are readable twice", (place(row) for name, row in found.items() if times[name] > 1 and name not in retried))
         changed = (row for row in due if any(found.get(row["id"], row)[field] != row[field] for field in ("partition", "key", "value")))
         self.object("records came back changed", map(place, changed))
@@ -212,56 +229,67 @@ class Judge:
     def check_groups(self, operator: Operator, final: list[Row], mirror: list[Row]) -> None:
         draw, promised = self.draw, {row["id"] for row in self.promised()}
         for group in draw.groups:
-            self.object(f"records were skipped by {group}", (place(row) for row in self.skipped(group, final) if row["id"] in promised))
-            self.check_statement(operator, group, final)
+            skipped = [row for row in self.skipped(group, final) if row["id"] in promised]
+            ranges = stated_skips(group, operator.desk)
+            stated = [row for row in skipped if any(start <= row["offset"] < end for start, end in ranges.get(partition_of(row), []))]
+            if ranges:
+                self.weigh_doubt(bool(stated))
+            self.figures |= {f"skipped-by-{group}": len(skipped)} if skipped else {}
+            self.object(f"records were skipped by {group} without a word", (place(row) for row in skipped if row not in stated))
+        for group in self.load.reads:
+            self.check_positions(operator, group)
         if COPIER in self.load.reads:
             self.check_copier(operator, final, mirror)
 
-    def check_statement(self, operator: Operator, group: str, final: list[Row]) -> None:
-        """Hold an ordinary group to the restore's numbers. Those leave out what it has repeated by itself before."""
-        statement = last_statement(group, operator.restores)
-        if "misses no record" in statement:
-            readable = {row["id"] for row in final}
-            missed = (row for row in self.skipped(group, self.promised()) if row["id"] not in readable)
-            self.object(f"records never reached {group}, which was said to miss none", map(place, missed))
-        if "It processes" not in statement:
-            return
+    def check_positions(self, operator: Operator, group: str) -> None:
+        """A group reads on from its stated positions, and the restore has written at the stated offsets and no others."""
+        positions = {partition_of(position): position for position in stated_group(group, operator.desk)["positions"]}
         restored_ms = max((line["writtenMs"] for line in receipt_lines(operator.desk, "kafsck-restore-receipt")), default=0)
-        before = [row for row in self.received_before if row["group"] == group]
-        after = [row for row in self.load.received.rows() if row["group"] == group and row["readMs"] > restored_ms]
-        if any(UNCOMMITTED_READS in output for _, output in operator.restores):
-            commits = last_commits(self.disks, group)
-            uncommitted = {place(row) for row in before if row["offset"] >= commits.get(partition_of(row), math.inf)}
-            after = [row for row in after if place(row) not in uncommitted]
-        twice = {row["id"] for row in before} & {row["id"] for row in after}
-        stated = stated_duplicates(group, operator.restores, [])
-        if len(twice) > stated:
-            self.object(f"records reached {group} twice, where {stated} were stated", twice)
+        later = [row for row in self.load.received.rows() if row["group"] == group and row["readMs"] > restored_ms + CLOCK_MS]
+        below = [row for row in later if row["offset"] < positions.get(partition_of(row), {"after": 0})["after"]]
+        self.object(f"records reached {group} from below its stated position", map(place, below))
+        sent = [row for row in read_rows(self.out / "last.jsonl") if row.get("producer", -1) in RESTORE_PRODUCERS]
+        for name, position in positions.items():
+            offsets = [row["offset"] for row in sent if row["partition"] == name]
+            span = [min(offsets), max(offsets) + 1] if offsets else None
+            if position.get("restored") != span:
+                self.objections.append(f"the restored offsets of {name} are {span}, but {position.get('restored')} were stated for {group}")
 
     def check_copier(self, operator: Operator, final: list[Row], mirror: list[Row]) -> None:
+        """Only a doubt excuses gaps. The time span to check excuses duplicates."""
         copies = Counter(row["id"] for row in mirror)
         missing = [row for row in final if row["topic"] == "orders" and not copies[row["id"]]]
         # If an election loses an abort marker, the running copier's next commit includes the records that it has aborted.
         exposed = open_copies(self.disks) if "unclean" in self.draw.faults else set()
         twice = [name for name, count in copies.items() if count > 1 + (name in exposed)]
         self.figures |= {"not-copied": len(missing), "copied-twice": len(twice)}
-        if doubt := stated_doubt(COPIER, operator.desk, operator.seen, self.closed_ms):
-            self.doubted = True
-            if not self.counts.count_gone("orders", "mirror", "__consumer_offsets"):
-                self.objections.append("a doubt about the copier was stated, although the disks had every record and commit")
-            first_read = {row["id"]: row["readMs"] for row in reversed(self.load.received.rows()) if row["group"] == COPIER}
-            outside = {name for name, ms in first_read.items() if not doubt["fromMs"] <= ms <= doubt["toMs"] + CLOCK_MS}
+        faults = len(missing) + len(twice)
+        first_read = {row["id"]: row["readMs"] for row in reversed(self.load.received.rows()) if row["group"] == COPIER}
+
+        def read_outside(span: Row) -> set[str]:
+            return {name for name, ms in first_read.items() if not span["fromMs"] <= ms <= span["toMs"] + CLOCK_MS}
+
+        skips = stated_skips(COPIER, operator.desk)
+        missing = [row for row in missing if not any(start <= row["offset"] < end for start, end in skips.get(partition_of(row), []))]
+        doubt = stated_doubt(COPIER, operator.desk, operator.seen, self.closed_ms)
+        if doubt:
+            outside = read_outside(doubt)
             rerun = {partition_of(at): at["offset"] for at in doubt["rerun"] or []}
             missing = [row for row in missing if row["id"] in outside or row["offset"] < rerun.get(partition_of(row), math.inf)]
+        span = stated_group(COPIER, operator.desk).get("check") or doubt
+        if span:
+            outside = read_outside(span)
             twice = [name for name in twice if name in outside]
+        if span or skips:
+            self.weigh_doubt(len(missing) + len(twice) < faults)
         self.object("orders were not copied", map(place, missing))
-        stated = stated_duplicates(COPIER, operator.restores, operator.seen)
+        stated = stated_duplicates(COPIER, operator.seen)
         if len(twice) > stated and self.is_called_not_known(operator, "mayHaveRepeated"):
             earlier = copied_twice(self.disks)
             twice = [name for name in twice if name not in earlier]
             self.doubted = True
         if len(twice) > stated:
-            self.object(f"orders were copied twice, where {stated} were stated", twice)
+            self.object(f"orders were copied twice outside the time span to check, where {stated} were stated", twice)
 
     def is_called_not_known(self, operator: Operator, field: str) -> bool:
         """With the metadata, the only trace of an election or a crash can be gone. The closing check must then say that it cannot know."""
@@ -280,22 +308,21 @@ class Judge:
             operator.execute(f"kafsck report {folder} --out judged.md")
             text = (operator.desk / "judged.md").read_text()
             self.objections += self.counts.postmortem(text, closings[-1], final, read_rows(self.out / "last.jsonl"))
-            if stated_doubt(COPIER, operator.desk, operator.seen, self.closed_ms) and "gaps or duplicates" not in text:
-                self.objections.append("the postmortem lacks the doubt about the copier")
+            if stated_doubt(COPIER, operator.desk, operator.seen, self.closed_ms) and not closings[-1].get("doubts"):
+                self.objections.append("the closing check lacks the doubt about the copier")
 
     def check_settings(self, operator: Operator) -> None:
         """A setting may differ only if the output has named it, or has said that a topic has lost its settings."""
         if self.draw.quorum == "zookeeper" and "metadata" in self.draw.faults:
             return  # the cluster has moved to KRaft
-        printed = " ".join([*(row["text"] for row in operator.seen if row["type"] == "step"), *(output for _, output in operator.restores)])
-        printed = " ".join(printed.split())
-        without_settings = set(self.draw.topics) if "whose settings were lost" in printed else set()
-        if "deleted" in self.draw.faults and "other settings" in printed:
+        named = named_settings(operator.desk, operator.seen)
+        without_settings = set(self.draw.topics) if has_lost_settings(operator.desk) else set()
+        if any("--create" in command.split() for command in operator.commands):  # the step leaves some settings to the operator
             without_settings.add(self.draw.deleted)
         unnamed = []
         for key, value in self.lab.settings().items():
             owner, name = key.split()
-            excused = owner in without_settings or name in printed or "throttled" in name  # the lab sets the throttles
+            excused = owner in without_settings or name in named or "throttled" in name  # the lab sets the throttles
             if self.settings.get(key, value) != value and not excused:
                 unnamed.append(f"{key} ({value} for {self.settings[key]})")
         self.object("settings have changed", unnamed)
@@ -336,6 +363,11 @@ class Judge:
         if unreported and self.is_called_not_known(operator, "mayHaveLostMore"):
             self.doubted = True
             unreported = [row for row in unreported if row["id"] in self.held]
+        if unseen := last_closing(operator.seen).get("unseen"):
+            topics = self.draw.topics if "deadBrokers" in unseen else unseen["topics"]
+            untraced = [row for row in unreported if row["topic"] in topics and row["id"] not in self.held]
+            unreported = [row for row in unreported if row not in untraced]
+            self.weigh_doubt(bool(untraced))
         self.object("lost records are in no reported range", map(place, unreported))
         self.figures |= {"on-no-disk": sum(row["id"] not in self.held for row in gone), "commit-on-no-disk": len(without_commit)}
         last = next((line for line in lines if line["type"] == "verdict"), {"class": "missing", "headline": output[-200:]})

@@ -1,4 +1,4 @@
-"""What kafsck and kafsck-restore have stated, which the judge holds them to."""
+"""What kafsck and kafsck-restore have stated, which the judge holds them to. It comes from receipts and JSON, never from sentences."""
 
 import json
 import math
@@ -7,46 +7,64 @@ from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
-from workload import Row
+from workload import Row, partition_of
 
 Ranges = dict[str, list[tuple[float, float]]]
 
-APPLICATION = re.compile(r"^  (\S+)(?: \([\w ]+\))?: (.*(?:\n    .*)*)", re.MULTILINE)
-TWICE = re.compile(r"[Uu]p to ([\d,]+) records? (?:of [\w, ]+ )?twice")
 
-
-def count_twice(text: str) -> int:
-    return sum(int(number.replace(",", "")) for number in TWICE.findall(" ".join(text.split())))
-
-
-def stated_duplicates(group: str, restores: list[tuple[int, str]], printed: list[Row]) -> int:
-    """Return how many records a group was said to process twice.
-
-    A restore covers all exports so far, so only its highest number counts.
-    """
-    stated = [count_twice(last_statement(group, [restore])) for restore in restores]
-    resets = [count_twice(row["text"]) for row in printed if row["type"] == "step" and group in row["text"]]
-    if not restores:  # without a restore, kafsck groups states the output that a pipeline writes again
-        resets += [row["duplicates"] for row in printed if row["type"] == "pipeline" and row["group"] == group]
-    return max(stated, default=0) + max(resets, default=0)
+def read_receipts(desk: Path) -> list[list[Row]]:
+    """Return the lines of each receipt, the oldest receipt first."""
+    receipts = [[json.loads(line) for line in file.read_text().splitlines()] for file in desk.glob("*/*.receipt")]
+    return sorted(receipts, key=lambda lines: int(lines[0]["writtenMs"]))
 
 
 def receipt_lines(desk: Path, kind: str) -> list[Row]:
-    lines = [json.loads(line) for file in desk.glob("*/*.receipt") for line in file.read_text().splitlines()]
-    return [line for line in lines if line["type"] == kind]
+    return [line for lines in read_receipts(desk) for line in lines if line["type"] == kind]
+
+
+def stated_group(group: str, desk: Path) -> Row:
+    """Return what the last restore has stated about a group. It has no positions if none has."""
+    lines = [line for line in receipt_lines(desk, "group") if line["group"] == group]
+    return lines[-1] if lines else {"positions": []}
+
+
+def stated_skips(group: str, desk: Path) -> Ranges:
+    """Return the offsets of each partition that a group was said to have possibly skipped."""
+    ranges: Ranges = defaultdict(list)
+    for position in stated_group(group, desk)["positions"]:
+        for start, end in position.get("mayHaveSkipped", []):
+            ranges[partition_of(position)].append((start, end))
+    return ranges
+
+
+def stated_duplicates(group: str, printed: list[Row]) -> int:
+    """Return how many records kafsck groups has said that a pipeline writes twice."""
+    return max((row["duplicates"] for row in printed if row["type"] == "pipeline" and row["group"] == group), default=0)
 
 
 def stated_doubt(group: str, desk: Path, printed: list[Row], closed_ms: float) -> Row | None:
     """Return what the last restore has left open about a pipeline, or kafsck groups if there was no restore."""
-    if not receipt_lines(desk, "kafsck-restore-receipt"):
+    if not read_receipts(desk):
         doubts = [row["doubt"] for row in printed if row["type"] == "pipeline" and row["group"] == group and "doubt" in row]
         return doubts[-1] | {"toMs": closed_ms} if doubts else None
     return max((line for line in receipt_lines(desk, "doubt") if line["group"] == group), key=lambda line: int(line["toMs"]), default=None)
 
 
-def last_statement(group: str, restores: list[tuple[int, str]]) -> str:
-    lines = [line for _, output in restores for name, line in APPLICATION.findall(output) if name == group]
-    return " ".join("".join(lines[-1:]).split())
+def last_closing(printed: list[Row]) -> Row:
+    return next((row for row in reversed(printed) if row["type"] == "closing"), {})
+
+
+def named_settings(desk: Path, printed: list[Row]) -> set[str]:
+    """Return the settings that a receipt lists as changed, or that the command of a step has."""
+    commands = " ".join(row["command"] or "" for row in printed if row["type"] == "step")
+    listed = {name for header in receipt_lines(desk, "kafsck-restore-receipt") for name in header.get("changedSettings", [])}
+    return listed | set(re.findall(r"[a-z]+(?:\.[a-z]+)+", commands))
+
+
+def has_lost_settings(desk: Path) -> bool:
+    """Report whether a plan says that it could not rebuild the settings of topics."""
+    plans = [json.loads(file.read_text()) for pattern in ("rebuild*.json", "plan*.json") for file in desk.rglob(pattern)]
+    return any("topic-settings" in plan.get("rebuilt", {}).get("notRebuilt", []) for plan in plans)
 
 
 def reported_ranges(printed: list[Row]) -> Ranges:
