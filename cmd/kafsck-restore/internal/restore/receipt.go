@@ -63,13 +63,6 @@ func (r *Restore) Receipt(file int, header receipt.Header) (*receipt.Receipt, er
 		out.Partitions = append(out.Partitions, line)
 		ours[keyOf(&line)] = true
 	}
-	if earlier := r.Earlier[file]; earlier != nil && earlier.ClusterID == r.ClusterID {
-		for _, line := range earlier.Partitions {
-			if !ours[keyOf(&line)] {
-				out.Partitions = append(out.Partitions, line)
-			}
-		}
-	}
 	for _, x := range r.Pipelines {
 		if x.Stated != nil {
 			out.Doubts = append(out.Doubts, *x.Stated)
@@ -79,6 +72,7 @@ func (r *Restore) Receipt(file int, header receipt.Header) (*receipt.Receipt, er
 		out.Groups = append(out.Groups, g.Facts)
 	}
 	if earlier := r.Earlier[file]; earlier != nil && earlier.ClusterID == r.ClusterID {
+		out.Partitions = append(out.Partitions, lists.Without(earlier.Partitions, func(line receipt.Partition) bool { return ours[keyOf(&line)] })...)
 		out.Groups = append(out.Groups, lists.Without(earlier.Groups, func(x receipt.Group) bool {
 			return slices.ContainsFunc(r.described, func(g *Group) bool { return g.is(x) })
 		})...)
