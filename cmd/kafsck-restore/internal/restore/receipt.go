@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -62,17 +63,19 @@ func (r *Restore) Receipt(file int, header receipt.Header) (*receipt.Receipt, er
 		out.Partitions = append(out.Partitions, line)
 		ours[keyOf(&line)] = true
 	}
-	if earlier := r.Earlier[file]; earlier != nil && earlier.ClusterID == r.ClusterID {
-		for _, line := range earlier.Partitions {
-			if !ours[keyOf(&line)] {
-				out.Partitions = append(out.Partitions, line)
-			}
-		}
-	}
 	for _, x := range r.Pipelines {
 		if x.Stated != nil {
 			out.Doubts = append(out.Doubts, *x.Stated)
 		}
+	}
+	for _, g := range r.described {
+		out.Groups = append(out.Groups, g.Facts)
+	}
+	if earlier := r.Earlier[file]; earlier != nil && earlier.ClusterID == r.ClusterID {
+		out.Partitions = append(out.Partitions, lists.Without(earlier.Partitions, func(line receipt.Partition) bool { return ours[keyOf(&line)] })...)
+		out.Groups = append(out.Groups, lists.Without(earlier.Groups, func(x receipt.Group) bool {
+			return slices.ContainsFunc(r.described, func(g *Group) bool { return g.is(x) })
+		})...)
 	}
 	return out, nil
 }
