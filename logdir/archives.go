@@ -35,6 +35,7 @@ func (d *discovery) enter(f *folder, e *entry) (*folder, error) {
 	if in.info, err = in.fsys.Lstat("."); err != nil {
 		return nil, err
 	}
+	d.notePrestartFile(in, shown)
 	return d.list(in, ".", shown, in.info, false), nil
 }
 

@@ -16,10 +16,10 @@ type foundBundle struct {
 	shown string
 }
 
-// isSupplement reports whether an input only adds detail to another bundle.
+// isSupplement reports whether an input only adds detail to another input.
 func (in *input) isSupplement() bool {
 	b := archive.BundleOf(in.fsys)
-	return b != nil && b.Supplement
+	return b != nil && (b.Supplement || b.Prestart)
 }
 
 // reportBundles repeats what collect could not read, and names the supplements whose bundle is missing.
@@ -57,6 +57,7 @@ func (p *Partition) Relist(fsys rofs.FS) (*Partition, []PathError) {
 	d.report(f)
 	again := d.partition(f, DirName{Topic: p.Topic, Partition: p.Partition, State: p.State, TopicCut: p.TopicCut})
 	again.LogDir, again.HostPath, again.Self = p.LogDir, p.HostPath, p.Self
+	again.Prestart = p.Prestart
 	d.reportUnused()
 	return again, d.Errors
 }

@@ -109,6 +109,8 @@ const (
 	NoteZooKeeper
 	// NoteDeletedTopic names the topics that were deleted recently, and whose files are gone.
 	NoteDeletedTopic
+	// NotePrestart says what a file of kafsck prestart lacks, or what was not read of it.
+	NotePrestart
 )
 
 var noteNames = map[NoteKind]string{
@@ -128,6 +130,7 @@ var noteNames = map[NoteKind]string{
 	NoteZooKeeper:    "zookeeper",
 	NoteDeletedTopic: "deleted-topic",
 	NoteChanged:      "changed",
+	NotePrestart:     "prestart",
 }
 
 func (k NoteKind) String() string {

@@ -25,6 +25,8 @@ type Options struct {
 	AsBroker bool
 	// PreferUnpacked leaves out a log directory in an archive if a copy of it is on disk.
 	PreferUnpacked bool
+	// IgnorePrestart leaves Partition.Prestart empty. Without an Opener, the files of kafsck prestart are never read.
+	IgnorePrestart bool
 	// Progress, if not nil, is called with the number of further entries that were found and that were listed.
 	Progress func(found, listed int)
 }
@@ -67,6 +69,7 @@ type discovery struct {
 	leftOut                  []leftOut
 	emptyPaths               []PathError // PATHs that hold nothing to read
 	bundles                  []foundBundle
+	prestart                 []prestartFile
 	appleDoubles, compressed []string // shown paths
 }
 
@@ -109,6 +112,7 @@ func Discover(paths []string, opt Options) (*Case, error) {
 		}
 		in.fsys = fsys
 		d.reportMembers(in, in.given)
+		d.notePrestartFile(in, filepath.ToSlash(in.given))
 		if d.visitInput(in) {
 			// A shell pattern may give thousands of these: do not hold them all open.
 			rofs.Close(fsys)
@@ -163,6 +167,7 @@ func (d *discovery) finish() (*Case, error) {
 	d.assignBrokers()
 	d.markSharedSpace()
 	d.nameCutTopics()
+	d.attachPrestartFiles()
 	d.noteLimits()
 	d.reportUnused()
 	d.reportBundles()

@@ -119,6 +119,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 	}
 	d.dirs = append(d.dirs, fd)
 	d.saw(f, nil)
+	d.openPrestartFiles(f)
 	d.progress(len(f.entries), 0)
 	nextPrefetched, stop := prefetch(f, listed)
 	defer stop()

@@ -64,6 +64,11 @@ type Partition struct {
 	// named .log cannot be opened as a file. See Case.Errors.
 	Incomplete bool
 
+	// Prestart has the ends of this log that kafsck prestart kept before earlier starts, the oldest first. Each has
+	// only segments and an Origin. They are no replicas, and no broker reads them.
+	Prestart []*Partition
+	Origin   *PrestartOrigin // nil for a real directory
+
 	files []*File
 }
 

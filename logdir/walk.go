@@ -14,6 +14,7 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
 )
 
@@ -59,7 +60,8 @@ type folder struct {
 	shown      string
 	info       fs.FileInfo
 	entries    []entry
-	err        error // listing failed; entries are what was listed before
+	prestart   []string // the finished files of kafsck prestart, which are not among the entries
+	err        error    // listing failed; entries are what was listed before
 	incomplete bool
 	behindLink bool
 }
@@ -105,6 +107,12 @@ func readFolder(in *input, name, shown string, info fs.FileInfo, behindLink bool
 	f.entries = make([]entry, 0, len(entries))
 	for _, de := range entries {
 		if !de.IsDir() && IsRepairFile(de.Name()) {
+			continue
+		}
+		if de.Type().IsRegular() && isPrestartFile(de.Name()) {
+			if bundle.IsPrestartName(de.Name()) {
+				f.prestart = append(f.prestart, de.Name())
+			}
 			continue
 		}
 		e := entry{name: de.Name(), mode: de.Type(), link: de.Type()&fs.ModeSymlink != 0}
@@ -217,8 +225,9 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 		return true, nil
 	}
 	d.saw(f, nil)
+	d.openPrestartFiles(f)
 	claimed := d.zooKeeperDir(f) // the entries that were recognised
-	found = len(claimed) > 0
+	found = len(claimed)+len(f.prestart) > 0
 	below := map[string][]*File{} // what was unknown below them
 	children := map[string]*folder{}
 	why := map[string]string{}

@@ -202,6 +202,10 @@ func (l *Log) readSmallFiles() {
 			l.Checkpoint = []epoch.Entry{}
 		}
 	}
+	if o := p.Origin; o != nil && o.HighWatermark != nil {
+		l.HighWatermark = o.HighWatermark
+		l.HighWatermarkFile = o.Checkpoint()
+	}
 	if l.State != Live && l.State != Future {
 		return
 	}

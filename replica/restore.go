@@ -52,6 +52,9 @@ func collectedView(p *logdir.Partition) (sources []Source, err error) {
 		}
 	}
 	for _, x := range facts.Logs {
+		if State(x.State) == Prestart {
+			continue
+		}
 		src := Source{Partition: p, State: State(x.State), Swapped: x.Swapped}
 		for _, name := range x.Segments {
 			if segments[name] == nil {

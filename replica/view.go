@@ -26,6 +26,7 @@ const (
 	Swap     State = "swap"     // *.log.swap of an unfinished swap, which the next start deletes
 	Replaced State = "replaced" // originals that a complete swap set replaces at the next start
 	Cleaned  State = "cleaned"  // *.log.cleaned: unfinished output of the cleaner
+	Prestart State = "prestart" // the end of the log before an earlier start, in a file of kafsck prestart
 )
 
 // Source is one set of segment files that together form a log.
@@ -49,11 +50,26 @@ func (s *Source) ownsDirectory() bool {
 //  3. Those .swap files become live segments, and replace any segment of the same name.
 //
 // The first source is always the directory's own log, even if it has no segment. An error means that a segment
-// could not be read.
+// could not be read. The ends that kafsck prestart has kept come last.
 func View(p *logdir.Partition) ([]Source, error) {
+	view := filesView
 	if p.Collected != nil {
-		return collectedView(p)
+		view = collectedView
 	}
+	sources, err := view(p)
+	if err != nil {
+		return nil, err
+	}
+	for _, end := range p.Prestart {
+		if len(end.Segments) > 0 {
+			sources = append(sources, Source{Partition: end, State: Prestart, Segments: end.Segments})
+		}
+	}
+	return sources, nil
+}
+
+// filesView is View for the files of a directory.
+func filesView(p *logdir.Partition) ([]Source, error) {
 	own := Source{Partition: p, State: dirState(p.State)}
 	lowestCleaned := int64(math.MaxInt64)
 	for _, s := range p.Segments {

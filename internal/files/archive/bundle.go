@@ -18,6 +18,9 @@ func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
 		return err
 	}
 	a.Bundle.Path = a.Path
+	if a.Bundle.Prestart {
+		return a.scanEnds(file)
+	}
 	a.listings = map[string]*bundle.Listing{}
 	for _, d := range a.Bundle.LogDirs {
 		for _, ref := range d.Listings {

@@ -7,13 +7,16 @@ import (
 )
 
 // Version is the newest version of the format.
-const Version = 3
+const Version = 4
 
 // lowestVersion returns the oldest version that can describe a bundle, so that earlier releases can read
 // as many bundles as possible. They must refuse a quick one, since they would take it for fully verified,
-// and one with ZooKeeper's data, since they would ignore those and guess the leaders.
+// and one with ZooKeeper's data, since they would ignore those and guess the leaders. They cannot read what
+// kafsck prestart has kept.
 func (h Header) lowestVersion() int {
 	switch {
+	case h.Prestart || h.ListsEnds:
+		return 4
 	case h.ZooKeeper:
 		return 3
 	case h.Quick:
@@ -43,6 +46,10 @@ type Header struct {
 	Quick bool `json:"quick,omitempty"`
 	// ZooKeeper marks a bundle that holds directories of a ZooKeeper server.
 	ZooKeeper bool `json:"zookeeper,omitempty"`
+	// Prestart marks a file of kafsck prestart, which has only Index.Ends.
+	Prestart bool `json:"prestart,omitempty"`
+	// ListsEnds marks a bundle that describes such files; see Listing.Ends.
+	ListsEnds bool `json:"listsEnds,omitempty"`
 }
 
 // Index is the last member of a bundle. It lists the log directories.
@@ -50,6 +57,7 @@ type Index struct {
 	EndedMs int64     `json:"endedMs"`
 	LogDirs []*LogDir `json:"logDirs"`
 	Errors  []Failure `json:"errors,omitempty"`
+	Ends    *Ends     `json:"ends,omitempty"`
 }
 
 // Failure is something that collect could not read or check.
@@ -97,6 +105,8 @@ type Listing struct {
 	// Digest covers all batches of a replayed metadata log, in the form in which the bundle stores
 	// them.
 	Digest *Digest `json:"digest,omitempty"`
+	// Ends describe what the files of kafsck prestart have of this partition. Facts has a log for each that has segments.
+	Ends []*LogEnd `json:"ends,omitempty"`
 
 	LogDir *LogDir `json:"-"`
 }

@@ -12,6 +12,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 
@@ -54,9 +55,14 @@ func Open(file *io.SectionReader, name string) (*Bundle, error) {
 	if err := b.readHeader(file); err != nil {
 		return nil, err
 	}
-	if err := verify(file); err == errCut && strings.HasSuffix(name, ".partial") {
+	sum, err := readChecksum(file)
+	if err == errCut && !b.Prestart && strings.HasSuffix(name, ".partial") {
 		return nil, errors.New("this collection was interrupted; the same kafsck collect command resumes it")
-	} else if err != nil {
+	}
+	if err == nil && !b.Prestart {
+		err = verify(file, 0, sum)
+	}
+	if err != nil {
 		return nil, err
 	}
 	z, err := zip.NewReader(file, file.Size())
@@ -71,8 +77,16 @@ func Open(file *io.SectionReader, name string) (*Bundle, error) {
 		}
 		b.members[i] = extent{at, int64(min(f.CompressedSize64, 2*MaxMember))}
 	}
+	if n := len(b.members); b.Prestart && n > 1 { // its checksum begins with the index
+		if err := verify(file, b.members[n-2].at+b.members[n-2].size, sum); err != nil {
+			return nil, err
+		}
+	}
 	if err := b.readJSON(Ref(len(b.members)-1), &b.Index); err != nil {
 		return nil, err
+	}
+	if b.Prestart && (b.Ends == nil || slices.Contains(b.Ends.Logs, nil)) {
+		return nil, Malformed(errors.New("an empty entry in its index"))
 	}
 	listed := map[Ref]bool{}
 	for _, d := range b.LogDirs {
@@ -114,20 +128,25 @@ const copyAgain = "copy or collect it again (through ssh or kubectl exec, withou
 
 var errCut = errors.New("the bundle is truncated or its end was altered, so none of it is used; " + copyAgain)
 
-func verify(file *io.SectionReader) error {
+func readChecksum(file *io.SectionReader) (string, error) {
 	const endRecordSize = 22
 	end := make([]byte, endRecordSize+checksumSize)
 	if _, err := file.ReadAt(end, file.Size()-int64(len(end))); err != nil && err != io.EOF {
-		return err
+		return "", err
 	}
 	if !bytes.HasPrefix(end, []byte("PK\x05\x06")) {
-		return errCut
+		return "", errCut
 	}
+	return string(end[endRecordSize:]), nil
+}
+
+// verify compares the checksum with that of the bytes from a position on.
+func verify(file *io.SectionReader, from int64, want string) error {
 	sum := sha256.New()
-	if _, err := io.Copy(sum, io.NewSectionReader(file, 0, file.Size()-checksumSize)); err != nil {
+	if _, err := io.Copy(sum, io.NewSectionReader(file, from, file.Size()-checksumSize-from)); err != nil {
 		return err
 	}
-	if hex.EncodeToString(sum.Sum(nil)) != string(end[endRecordSize:]) {
+	if hex.EncodeToString(sum.Sum(nil)) != want {
 		return errors.New("the bundle was altered: its SHA-256 does not match, so none of it is used; " + copyAgain)
 	}
 	return nil
@@ -195,7 +214,11 @@ func (b *Bundle) readJSON(ref Ref, into any) error {
 func (d *LogDir) ReadListing(ref Ref) (*Listing, error) {
 	const usualFiles = 16 // encoding/json would grow the list from one entry
 	l := &Listing{LogDir: d, Files: make([]File, 0, usualFiles)}
-	return l, d.Bundle.readJSON(ref, l)
+	err := d.Bundle.readJSON(ref, l)
+	if slices.Contains(l.Ends, nil) {
+		return l, Malformed(errors.New("its list of kept logs has an empty entry"))
+	}
+	return l, err
 }
 
 // ReadFacts reads what was found in a partition directory.

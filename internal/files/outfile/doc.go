@@ -13,6 +13,6 @@
 // after the other, since the directory itself belongs to the user.
 //
 // This package never writes log data of a broker in place (repair/apply does), never
-// removes what it did not create, and never follows a name out of the directory that
+// removes what kafsck did not create, and never follows a name out of the directory that
 // it writes.
 package outfile
