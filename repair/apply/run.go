@@ -47,6 +47,8 @@ type Options struct {
 	InPlace bool
 	// Command is the command line that repeats this run. A repair in place stores it in the journal.
 	Command []string
+	// LeaveTails accepts that the next start truncates bytes after the last intact batch of a repaired log.
+	LeaveTails bool
 	// KeepOut are further paths below which nothing may be made.
 	KeepOut []string
 	// Kafsck is the version of kafsck that performs the repair.

@@ -62,6 +62,9 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 			if c.From < c.To && covers(loses, c.From, c.To) {
 				continue
 			}
+			if x.opt.LeaveTails && x.l.promiseOf(where.root, where.dir) != nil {
+				continue // verifyPartition fails if the log loses a batch
+			}
 			return x.fail(name, "on the result, a starting broker would do this: %s%s. The broker would not do so without the repair, and no action lists this as a loss: %s", cutSaid(&c), x.markerSaid(where.root), c.Why)
 		}
 	}

@@ -173,7 +173,7 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	switch {
 	case l.Outcome != broker.OK:
 		return x.fail(name, "a broker would fail to load it: %s", cmp.Or(l.Why, string(l.Outcome)))
-	case cut != "":
+	case cut != "" && !x.opt.LeaveTails:
 		return x.fail(name, "a broker would change it at startup: %s", cut)
 	case x.waits(promise): // the promise does not apply yet, so only report the outcome
 	case l.LogStartOffset != promise.LogStartOffset || l.LogEndOffset != promise.LogEndOffset:
