@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"math"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -54,6 +55,9 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	})
 	if bits := reportBadSectors(a, context.Cause(ctx) == errFailingDisk); code < exit.Usage {
 		code |= bits
+	}
+	if code < exit.Usage && slices.Equal(a.Verb, []string{prestartVerb}) {
+		code = 0 // a bad sector or a full journal must not keep the broker from starting
 	}
 	return a.EndMetrics(code)
 }

@@ -162,6 +162,7 @@ func onlyTheBrowserTouchesTheTerminal(t *testing.T, program string) {
 		{"predict", "start", dir}, {"predict", "leader", dir}, {"predict", "catchup", dir}, {"ls", "--json", dir}, {"repair", "--help"}, {"recover", "--help"}, {"manifest", dir}, {"salvage", dir}, {},
 		{"collect", filepath.Join(dir, "broker-1"), "--out", filepath.Join(t.TempDir(), "1.kafsck")},
 		{"report", dir, "--out", filepath.Join(t.TempDir(), "report.html")}, {"merge", filepath.Join(dir, "absent.jsonl")},
+		{"prestart", filepath.Join(dir, "broker-3")},
 	}
 	for _, args := range runs {
 		r := runOnTerminal(t, program, args...)
@@ -178,7 +179,7 @@ func onlyTheBrowserTouchesTheTerminal(t *testing.T, program string) {
 
 // TestVerbsOfThePTYTest: a verb that is new must stand in the test above.
 func TestVerbsOfThePTYTest(t *testing.T) {
-	known := "verdict ls check diff loss epochs history txns groups usage dump grep explain demo completion predict repair recover salvage manifest export collect report merge tui help"
+	known := "verdict ls check diff loss epochs history txns groups usage dump grep explain demo completion predict repair recover salvage prestart manifest export collect report merge tui help"
 	for _, c := range newRootCommand(&console.App{}).Commands() {
 		if !strings.Contains(" "+known+" ", " "+c.Name()+" ") {
 			t.Errorf("add %s to onlyTheBrowserTouchesTheTerminal", c.Name())

@@ -28,7 +28,7 @@ func verbGroups() []verbGroup {
 		}},
 		{otherCommands, []newCommand{
 			newHistoryCommand, newLossCommand, newReportCommand,
-			newGroupsCommand, newTxnsCommand, newPredictCommand, newCheckCommand, newLsCommand, newUsageCommand, newSalvageCommand,
+			newGroupsCommand, newTxnsCommand, newPredictCommand, newCheckCommand, newLsCommand, newUsageCommand, newSalvageCommand, newPrestartCommand,
 			newManifestCommand, newMergeCommand, newExplainCommand, newDemoCommand, newCompletionCommand,
 		}},
 	}

@@ -125,6 +125,7 @@ const (
 	TopicIDMismatch                      Code = "topic-id-mismatch"
 	TornTail                             Code = "torn-tail"
 	TransactionMarkerInvalid             Code = "transaction-marker-invalid"
+	TruncatedAtStart                     Code = "truncated-at-start"
 	TxnDataWithoutMarker                 Code = "txn-data-without-marker"
 	TxnIndexBehind                       Code = "txnindex-behind"
 	TxnIndexMalformed                    Code = "txnindex-malformed"

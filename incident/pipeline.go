@@ -112,6 +112,9 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition, losses *lo
 			known.Losses(opt.Known, p)
 		}
 	}
+	if opt.Files && len(p.Losses) == 0 && lacksLeader(p) {
+		succeeded(p, reportTruncated(p, losses))
+	}
 	if opt.Leadership != nil {
 		succeeded(p, predict.Leaders(ctx, in, source, p, losses))
 	}
@@ -119,6 +122,27 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition, losses *lo
 		succeeded(p, predict.Starts(in, p))
 		succeeded(p, predict.Expiries(ctx, in, p))
 	}
+}
+
+// lacksLeader reports whether the log of the partition's leader may not be among the inputs.
+func lacksLeader(p *Partition) bool {
+	r := &p.Ruling
+	return !r.Judged || r.LeaderCopy == nil || (r.Guess && len(p.Live()) == 1)
+}
+
+// reportTruncated compares each replica with what kafsck prestart has kept of it, where no leader's log can say what is lost.
+func reportTruncated(p *Partition, losses *loss.Finder) error {
+	for _, c := range p.ReadableLive() {
+		if len(c.Log.Partition.Prestart) == 0 || p.Ruling.Removed {
+			continue
+		}
+		list, err := losses.TruncatedAtStart(c)
+		if err != nil {
+			return err
+		}
+		findings.ReportTruncated(p, c, list)
+	}
+	return nil
 }
 
 // succeeded reports whether err is nil. After a failed read it withdraws all conclusions about p.

@@ -56,9 +56,9 @@ release)
 	(cd "$dist" && sha256sum --check --quiet checksums.txt)
 	mkdir -p tarball root/var/lib/dpkg
 	tar -C tarball --strip-components=1 -xf "$dist"/*_linux_"$(go env GOARCH)".tar.gz
-	try tarball/{kafsck,man/kafsck{,-restore}.1.gz,completions/_kafsck,THIRD-PARTY-NOTICES,conformance/java/PutBack.java,deploy/prometheus/alerts.yml}
+	try tarball/{kafsck,man/kafsck{,-restore}.1.gz,completions/_kafsck,THIRD-PARTY-NOTICES,conformance/java/PutBack.java,deploy/{prometheus/alerts.yml,systemd/kafsck-prestart.conf,container/entrypoint.sh}}
 	dpkg --root="$work/root" --log=dpkg.log --force-not-root,bad-path --install "$dist"/*_"$(go env GOARCH)".deb
-	try root/usr/bin/kafsck root/usr/share/{man/man1/kafsck{,-restore}.1.gz,bash-completion/completions/kafsck,doc/kafsck/{THIRD-PARTY-NOTICES,conformance/java/PutBack.java,deploy/prometheus/alerts.yml}}
+	try root/usr/bin/kafsck root/usr/share/{man/man1/kafsck{,-restore}.1.gz,bash-completion/completions/kafsck,doc/kafsck/{THIRD-PARTY-NOTICES,conformance/java/PutBack.java,deploy/{prometheus/alerts.yml,systemd/kafsck-prestart.conf,container/entrypoint.sh}}}
 	;;
 *)
 	echo "usage: $0 source|library|release" >&2

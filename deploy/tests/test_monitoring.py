@@ -33,7 +33,7 @@ class Monitoring(Case):
 
     def test_units(self) -> None:
         service, timer = (self.write(unit.name, re.sub(r"(ExecStart=-?)kafsck", rf"\g<1>{program('kafsck')}", unit.read_text()))
-                          for unit in sorted((DEPLOY / "systemd").iterdir()))
+                          for unit in sorted((DEPLOY / "systemd").glob("kafsck-scrub.*")))
         self.call("systemd-analyze", "verify", "--recursive-errors=no", service, timer)
         script = "\n".join(re.findall(r"ExecStart=-?(.*)", service.read_text())).replace("/var/tmp/", "")
         healthy = self.recording("busy/healthy-frozen") / "broker-1"
@@ -42,3 +42,16 @@ class Monitoring(Case):
             self.env |= {"KAFSCK_LOG_DIRS": log_dirs, "KAFSCK_RATE": "100MiB", "KAFSCK_METRICS": "m.prom"}
             self.call("sh", "-c", script, code=code)
             self.assertIn(f"kafsck_run_complete {int(code == 0)}", self.metrics().splitlines())
+
+    def test_prestart_drop_in(self) -> None:
+        drop_in = (DEPLOY / "systemd/kafsck-prestart.conf").read_text().replace("/usr/bin/kafsck", str(program("kafsck")))
+        self.call("systemd-analyze", "verify", "--recursive-errors=no", self.write("kafka.service", "[Service]\nExecStart=/bin/true\n" + drop_in))
+
+    def test_entrypoint(self) -> None:
+        entrypoint = DEPLOY / "container/entrypoint.sh"
+        self.call("cp", "-r", "--no-preserve=mode", self.recording("unclean-election/stage-b") / "broker-1", "data")
+        self.env |= {"KAFKA_LOG_DIRS": "data, nowhere"}
+        self.assertIn("started", self.call(entrypoint, "echo", "started"))
+        self.assertEqual(len(list(self.dir.glob("data/prestart-*.kafsck"))), 1)
+        self.env |= {"KAFSCK": "not-installed"}
+        self.call(entrypoint, "sh", "-c", "exit 7", code=7)

@@ -39,6 +39,7 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 	}()
 	if !x.Supplement {
 		listFiles(l, s.Self, s.AllFiles())
+		l.Ends = describeEnds(s.Partition)
 	}
 	if s.isMetadata() {
 		x.saveContents(l, s.AllFiles(), func(f *logdir.File) bool { return f.BaseOffset >= 0 })
@@ -69,6 +70,19 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 	}
 	l.Facts = x.AddJSON(factsName, facts)
 	return l, clean && len(l.Errors) == 0 && !s.swapping()
+}
+
+// describeEnds returns what the files of kafsck prestart have of a partition, without the places of their bytes.
+func describeEnds(p *logdir.Partition) (list []*bundle.LogEnd) {
+	for _, end := range p.Prestart {
+		described := *end.Origin.LogEnd
+		described.Segments = slices.Clone(described.Segments)
+		for i := range described.Segments {
+			described.Segments[i].Pieces = nil
+		}
+		list = append(list, &described)
+	}
+	return list
 }
 
 func (x *collection) collector(src replica.Source) *replica.Collector {

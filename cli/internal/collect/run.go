@@ -39,6 +39,7 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 	defer c.Close()
 	x := plan(ctx, c, opt)
 	header.Request, header.ZooKeeper = x.request(opt), len(x.zooKeeper) > 0
+	header.ListsEnds = !opt.Supplement && slices.ContainsFunc(x.jobs, func(j *job) bool { return len(j.Prestart) > 0 })
 	commit := func() error { return nil }
 	if out == Stdout {
 		x.Writer = bundle.NewWriter(a.RawOut, header)
@@ -112,6 +113,11 @@ func (x *collection) request(opt Options) string {
 	text := fmt.Sprint(opt.Detail, opt.Whole, opt.TailBytes, opt.Supplement, opt.Ranges, opt.Quick)
 	for _, d := range x.dirs {
 		text += fmt.Sprintln(d.Path, d.HostPath, d.listing.State)
+	}
+	for _, j := range x.jobs {
+		for _, end := range j.Prestart {
+			text += end.Origin.File
+		}
 	}
 	for _, d := range x.zooKeeper {
 		text += fmt.Sprintln(d.Path, d.HostPath)

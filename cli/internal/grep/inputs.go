@@ -14,13 +14,14 @@ import (
 // findLogs returns the files to search, and the remarks about them.
 func (g *run) findLogs(ctx context.Context, in *dump.Inputs, paths []string, schemas *dump.Schemas) ([]dump.LogFile, []logdir.Note) {
 	if g.opt.InFolder {
-		return g.findInFolder(ctx, in, paths, schemas), nil
+		files := g.findInFolder(ctx, in, paths, schemas)
+		return append(files, in.PrestartLogs(schemas)...), nil
 	}
 	files, notes := in.Logs(paths, schemas)
 	if !in.HasSegments && g.totals.Errors == 0 {
 		g.failed(strings.Join(paths, " "), errors.New("found no log segment to search"))
 	}
-	return files, notes
+	return append(files, in.PrestartLogs(schemas)...), notes
 }
 
 // findInFolder takes all evidence of an incident, because the lost records are not in the newest.

@@ -86,6 +86,10 @@ func (l *log) add(f dump.LogFile) {
 	if f.Dir != nil && f.Dir.State != logdir.Live {
 		aside = strings.TrimSpace(f.Dir.State.String() + " " + aside)
 	}
+	if f.Dir != nil && f.Dir.Origin != nil {
+		dir = f.Dir.Origin.Path
+		aside = "prestart"
+	}
 	aside = strings.TrimSpace(f.Evidence + " " + aside)
 	i := slices.IndexFunc(l.copies, func(c *logCopy) bool { return c.dir == dir && c.aside == aside && !c.names[f.Content.Name] })
 	if i < 0 {

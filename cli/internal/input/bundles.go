@@ -2,6 +2,7 @@ package input
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -34,7 +35,7 @@ func RefuseBundlesForVerb(a *console.App, c *logdir.Case) error {
 // command or flag that needs the real files.
 func RefuseBundles(c *logdir.Case, what string) error {
 	for _, a := range ArchivesOf(c) {
-		if a.Bundle != nil {
+		if a.Bundle != nil && !a.Bundle.Prestart {
 			return exit.Usagef("%s is a bundle, and %s needs the real files", a.Bundle.Name, what).
 				Hint("run it on the broker, or on copies of the affected partition directories and the files next to them")
 		}
@@ -87,6 +88,11 @@ func BundleFiles(c *logdir.Case) (bundles, dirs []string) {
 			add(d.Collected.LogDir.Bundle, "")
 		}
 		for _, p := range PartitionsOf(d) {
+			for _, end := range p.Prestart {
+				if b := end.Origin.Bundle; b != nil && filepath.Dir(b.Path) != d.HostPath {
+					add(b, "")
+				}
+			}
 			if p.Collected == nil {
 				continue
 			}

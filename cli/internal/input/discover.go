@@ -19,7 +19,7 @@ import (
 func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options {
 	verb := strings.Join(a.Verb, " ")
 	asBroker := a.NeedsDisk || verb == "salvage" || verb == "predict start"
-	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk}
+	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk, IgnorePrestart: asBroker}
 }
 
 // Discover lists the log directories below paths. A failed read is added to the case's Errors and

@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/copywindow"
+	"kafsck/replica"
 )
 
 // classifyEnds classifies the end of every log that its broker may have been appending to.
@@ -91,7 +92,8 @@ func AddUndetermined(p *model.Partition, c *model.Copy, from, to int64, why stri
 // CopiedLater reports whether the records [from, to) that holder has beyond the end of a log may
 // have reached that log after it was copied.
 func CopiedLater(p *model.Partition, log, holder *model.Copy, from, to int64) (bool, error) {
-	if from < log.Log.LogEndOffset {
+	isEarlier := holder.State == replica.Prestart && holder.Broker == log.Broker
+	if from < log.Log.LogEndOffset || isEarlier {
 		return false, nil
 	}
 	if log.End == model.EndGrowing && continuesLog(p, log, holder, from) {

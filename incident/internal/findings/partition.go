@@ -24,6 +24,9 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	checkDirectories(ctx, inc, p)
 	differences := epochDifferences(inc, p)
 	for c := range p.ReadableCopies {
+		if c.State == replica.Prestart {
+			continue // the start has dealt with its damage, which is no fault of today's replica
+		}
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
 		if err := check.ExplainChecksums(ctx, c.Log); err != nil {

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
+	"kafsck/replica"
 )
 
 // maxSpaceSigns bounds how many signs of a full disk are kept.
@@ -24,7 +25,7 @@ type SpaceSigns struct {
 func (s *SpaceSigns) Add(p *model.Partition) {
 	for c := range p.ReadableCopies {
 		signs := check.SpaceSigns(c.Log)
-		if len(signs) == 0 {
+		if len(signs) == 0 || c.State == replica.Prestart {
 			continue
 		}
 		s.mu.Lock()

@@ -174,6 +174,8 @@ func (t *Timeline) files(p *model.Partition, c *model.Copy) {
 	case replica.Deleted, replica.Replaced:
 		row(TimeSetAside, first, path.Base(first.Path)+on+" was last written at this time; truncation, retention or the log cleaner later marked it for deletion")
 		return
+	case replica.Prestart:
+		return
 	case replica.Live:
 	default:
 		row(TimeSetAside, last, fmt.Sprintf("%s%s (%s) last written", path.Base(last.Path), on, c.State))

@@ -38,6 +38,9 @@ func (j *Finder) find() error {
 		if err != nil {
 			return err
 		}
+		if mayBeFailover(p, losses) {
+			losses = nil
+		}
 		for _, s := range retried {
 			p.Retried += s.To - s.From
 		}
@@ -119,6 +122,9 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 			if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
 				g.Reason = diff.Rotten
 			}
+		}
+		if compacted && h.State == replica.Prestart {
+			list = withoutCleaned(leader, h, list)
 		}
 		if list, err = separateForks(leader, h, list); err != nil {
 			return nil, nil, err

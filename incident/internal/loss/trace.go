@@ -36,7 +36,8 @@ func (j *Finder) addTraces(a *account) error {
 		return err
 	}
 	unheld := slices.Concat(gone, forks)
-	reported := slices.Concat(uncleanElectionTraces(p, leader), cut, j.consumedTraces(leader), j.readBeyondEveryEnd(leader), j.onlyRemote(leader))
+	reported := slices.Concat(uncleanElectionTraces(p, leader), cut, j.consumedTraces(leader), j.readBeyondEveryEnd(leader), j.onlyRemote(leader),
+		beforeKeptEnds(p, leader, a.held))
 	forked := forkReachesEnd(p, leader, slices.Concat(unheld, reported, acked))
 	a.addUnheld(withoutSkewedTraces(p, leader, forked, unheld)...)
 	a.addReported(withoutSkewedTraces(p, leader, forked, reported)...)

@@ -105,7 +105,7 @@ func Logs(copies []*Copy) []*replica.Log {
 // files set aside inside a directory.
 func (c *Copy) file() string {
 	switch c.State {
-	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned:
+	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned, replica.Prestart:
 		if len(c.Log.Segments) > 0 {
 			return c.Log.Segments[0].Log.Path
 		}

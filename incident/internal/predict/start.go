@@ -160,7 +160,7 @@ func ListStarts(inc *model.Inputs, p *model.Partition) {
 // droppedAtStart finds the records that a start removes with the files of a directory.
 func droppedAtStart(inc *model.Inputs, p *model.Partition, dir *logdir.Partition, ps *model.PartitionStart) error {
 	for c := range p.ReadableCopies {
-		if c.Dir != dir.Dir || p.DirOf(c) != dir {
+		if c.Dir != dir.Dir || p.DirOf(c) != dir || c.State == replica.Prestart {
 			continue
 		}
 		for i, seg := range c.Log.Segments {

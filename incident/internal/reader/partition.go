@@ -90,7 +90,7 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 		}
 	}
 	p.Errors = append(p.Errors, slices.Concat(unread...)...)
-	order := map[replica.State]int{replica.Live: 0, replica.Deleted: 1, replica.Swap: 2, replica.Replaced: 3, replica.Stray: 4, replica.Delete: 5, replica.Future: 6, replica.Cleaned: 7}
+	order := map[replica.State]int{replica.Live: 0, replica.Deleted: 1, replica.Swap: 2, replica.Replaced: 3, replica.Stray: 4, replica.Delete: 5, replica.Future: 6, replica.Cleaned: 7, replica.Prestart: 8}
 	slices.SortStableFunc(p.Copies, func(a, b *model.Copy) int {
 		return cmp.Or(cmp.Compare(order[a.State], order[b.State]), cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name), cmp.Compare(liveEpoch(b), liveEpoch(a)), cmp.Compare(logEndOf(b), logEndOf(a)), cmp.Compare(a.Dir, b.Dir))
 	})

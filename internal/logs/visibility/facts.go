@@ -73,7 +73,7 @@ func (l *Lookup) Of(ctx context.Context, r *records.Record) (Facts, error) {
 // endsEarly reports whether the copy is some files that were set aside, so that a marker may be in the log after them.
 func (l *Lookup) endsEarly() bool {
 	switch l.states.log.State {
-	case replica.Deleted, replica.Replaced, replica.Swap, replica.Cleaned:
+	case replica.Deleted, replica.Replaced, replica.Swap, replica.Cleaned, replica.Prestart:
 		return true
 	}
 	return false

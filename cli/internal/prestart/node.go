@@ -1,0 +1,209 @@
+package prestart
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/checkpoint"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/files/rofs"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+const metadataDir = "__cluster_metadata-0"
+
+// node is what a look at the top of the log directories and at the metadata log shows. That is all that a healthy
+// rolling restart needs, and it costs far less than listing every partition.
+type node struct {
+	dirs []*logDir
+	// metadata is nil if they cannot tell which replicas are in sync, as with ZooKeeper.
+	metadata *kraft.Log
+	topics   map[string]*kraft.Topic // those that exist, by name
+}
+
+type logDir struct {
+	path       string
+	id         int32 // of the node; -1 if unknown
+	clean      bool  // the broker was shut down cleanly
+	running    bool
+	metadata   bool
+	partitions []logdir.DirName
+}
+
+// inspect looks at the log directories.
+func (r *Result) inspect(ctx context.Context, paths []string) *node {
+	n := new(node)
+	for _, done := range inParallel(ctx, paths, readLogDir) {
+		if done.err != nil {
+			r.fail(done.item, segment.PlainCause(done.err))
+			continue
+		}
+		n.dirs = append(n.dirs, done.value)
+		r.Running = r.Running || done.value.running
+	}
+	d, found := lists.Find(n.dirs, func(d *logDir) bool { return d.metadata })
+	if !found {
+		return n
+	}
+	// Without metadata every log is kept, so a failure needs no report.
+	m, err := await(ctx, func() (*kraft.Log, error) { return readMetadata(filepath.Join(d.path, metadataDir)) })
+	if err != nil || len(m.Damaged)+len(m.Gaps) > 0 {
+		return n
+	}
+	n.metadata = m
+	n.topics = map[string]*kraft.Topic{}
+	for _, t := range m.Topics {
+		if t.RemovedAt < 0 {
+			n.topics[t.Name] = t
+		}
+	}
+	return n
+}
+
+func readLogDir(path string) (*logDir, error) {
+	const maxMetaProperties = 1 << 20
+	tree, err := rofs.Dir(path)
+	if err != nil {
+		return nil, err
+	}
+	defer rofs.Close(tree)
+	entries, err := os.ReadDir(path)
+	if err != nil {
+		return nil, err
+	}
+	d := &logDir{path: path, id: -1}
+	_, d.running = (&logdir.LogDir{FS: tree, Root: "."}).LockHolder()
+	if text, err := rofs.ReadFile(tree, "meta.properties", maxMetaProperties); err == nil {
+		if meta := checkpoint.ParseMetaProperties(text); meta.HasNodeID {
+			d.id = meta.NodeID
+		}
+	}
+	for _, e := range entries {
+		name, err := logdir.ParseDirName(e.Name())
+		switch {
+		case e.Name() == ".kafka_cleanshutdown":
+			d.clean = true
+		case e.Name() == metadataDir:
+			d.metadata = true
+		case err == nil && name.State == logdir.Live && !e.Type().IsRegular():
+			d.partitions = append(d.partitions, name)
+		}
+	}
+	isEmpty := !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
+	if !isEmpty && len(d.partitions) == 0 && !logdir.IsLogDir(os.DirFS(path)) {
+		return nil, errors.New("not a log directory; give those of log.dirs, or the broker's server.properties")
+	}
+	return d, nil
+}
+
+func readMetadata(dir string) (*kraft.Log, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	var in kraft.Input
+	for _, e := range entries {
+		list := &in.Logs
+		if strings.HasSuffix(e.Name(), ".checkpoint") {
+			list = &in.Snapshots
+		} else if !strings.HasSuffix(e.Name(), ".log") {
+			continue
+		}
+		f, err := os.Open(filepath.Join(dir, e.Name()))
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		info, err := f.Stat()
+		if err != nil {
+			return nil, err
+		}
+		*list = append(*list, kraft.File{Name: e.Name(), R: f, Size: info.Size()})
+	}
+	return kraft.Read(in)
+}
+
+func (n *node) paths() (list []string) {
+	for _, d := range n.dirs {
+		list = append(list, d.path)
+	}
+	return list
+}
+
+// changesOf returns the history of a partition, or nil if the metadata do not have it.
+func (n *node) changesOf(topic string, partition int32) []kraft.Change {
+	t := n.topics[topic]
+	if t == nil {
+		return nil
+	}
+	if p := n.metadata.Partitions[kraft.PartitionID{Topic: t.ID, Partition: partition}]; p != nil {
+		return p.Changes
+	}
+	return nil
+}
+
+// Results of outOfSyncSince that are no time.
+const (
+	allInSync  = math.MaxInt64
+	notKnownMs = math.MinInt64
+)
+
+// outOfSyncSince returns the earliest time at which another replica left the ISR that has not returned to it.
+func (n *node) outOfSyncSince(d *logDir, topic string, partition int32) (ms int64) {
+	changes := n.changesOf(topic, partition)
+	if len(changes) == 0 || lists.Last(changes).Uncertain {
+		return notKnownMs
+	}
+	ms = allInSync
+	for _, other := range lists.Last(changes).Replicas {
+		if other == d.id {
+			continue
+		}
+		left := int64(allInSync)
+		inSync := false
+		for _, c := range slices.Backward(changes) {
+			if inSync = slices.Contains(c.ISR, other); inSync || c.FromSnapshot {
+				break
+			}
+			left = c.TimeMs
+		}
+		if !inSync {
+			return notKnownMs
+		}
+		ms = min(ms, left)
+	}
+	return ms
+}
+
+// mayTruncate reports whether the start can remove records from a log that no other replica has.
+func (n *node) mayTruncate(d *logDir, topic string, partition int32) bool {
+	return !d.clean || n.outOfSyncSince(d, topic, partition) != allInSync
+}
+
+// folder is a place for files, with the log directories whose logs they get.
+type folder struct {
+	path string
+	dirs []*logDir
+	// shares is the number of folders that divide the space among them.
+	shares int64
+}
+
+func (n *node) folders(opt Options) (list []*folder) {
+	if opt.Out != "" {
+		return []*folder{{path: opt.Out, dirs: n.dirs, shares: 1}}
+	}
+	used := lists.Filter(n.dirs, func(d *logDir) bool { return len(d.partitions) > 0 })
+	for _, d := range n.dirs {
+		list = append(list, &folder{path: d.path, dirs: []*logDir{d}, shares: int64(cmp.Or(len(used), 1))})
+	}
+	return list
+}

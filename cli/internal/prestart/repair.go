@@ -1,0 +1,192 @@
+package prestart
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"kafsck/broker"
+	"kafsck/check"
+	"kafsck/cli/internal/repairrun"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/files/archive"
+	"kafsck/logdir"
+	"kafsck/repair"
+	"kafsck/repair/apply"
+)
+
+// fatalCodes are the findings that, as damage, stop a start or make the broker delete records, and whose repair changes
+// no .log. Retention takes a segment whose time index ends in zeros for one from 1970.
+var fatalCodes = []finding.Code{
+	finding.EpochFileMalformed, finding.PartitionMetadataMalformed, finding.PartitionMetadataMissing, finding.QuorumState, finding.BootstrapCheckpointDamaged,
+	finding.WatermarkFileMalformed, finding.RecoveryPointFileMalformed, finding.CleanerFileMalformed, finding.LogStartFileMalformed, finding.LogStartBeyondEnd,
+	finding.TimeIndexFullOfZeros, finding.IndexNotTrimmed,
+}
+
+// finishRepairs completes the repairs that an earlier run began, or else undoes them. Until then Kafka refuses the
+// directory. It leaves those of an operator alone.
+func (r *Result) finishRepairs(ctx context.Context, paths []string, timeout time.Duration) {
+	looking, cancel := context.WithTimeout(ctx, timeout/10)
+	defer cancel()
+	finished := map[string]bool{}
+	for _, done := range inParallel(looking, paths, findUnfinished) {
+		for _, u := range done.value {
+			if finished[u.Plan] || !u.HasJournal || !slices.Contains(u.Command, "prestart") {
+				continue
+			}
+			finished[u.Plan] = true
+			if !u.Undoing {
+				if result, err := u.Finish(ctx); err == nil {
+					r.addRepaired(result.Plan)
+					continue
+				}
+			}
+			if _, err := apply.Undo(ctx, u.LogDir.HostPath); err != nil {
+				r.fail(done.item, fmt.Errorf("an interrupted repair could be neither finished nor undone: %w", err))
+			}
+		}
+	}
+}
+
+// findUnfinished needs only the journals, and so lists no partition.
+func findUnfinished(path string) ([]apply.Unfinished, error) {
+	host, err := archive.RealPath(path)
+	if err != nil {
+		return nil, err
+	}
+	return apply.FindUnfinished(&logdir.Case{Brokers: []*logdir.Broker{{Dirs: []*logdir.LogDir{{HostPath: host}}}}}), nil
+}
+
+// repair applies those repairs that the start needs, and that nobody has to decide.
+func (r *Result) repair(ctx context.Context, n *node, opt Options) {
+	looking, cancel := context.WithTimeout(ctx, opt.Timeout)
+	defer cancel()
+	c, err := await(looking, func() (*logdir.Case, error) { return logdir.Discover(n.paths(), logdir.Options{AsBroker: true}) })
+	var plan *repair.Plan
+	if err == nil {
+		defer c.Close()
+		if hasMalformedCheckpoint(c) {
+			looking = ctx // giving up would not let the broker start
+		}
+		plan, err = await(looking, func() (*repair.Plan, error) { return planRepair(looking, c, opt.Version) })
+	}
+	if err == nil && len(plan.Actions) > 0 {
+		plan.Paths = n.paths()
+		_, err = await(context.WithoutCancel(ctx), func() (*repair.Done, error) {
+			return apply.Run(ctx, plan, apply.Options{InPlace: true, LeaveTails: true, Kafsck: opt.Version, Command: opt.Command})
+		})
+	}
+	if err != nil {
+		r.fail(n.dirs[0].path, fmt.Errorf("not repaired: %w", err))
+		return
+	}
+	r.addRepaired(plan)
+}
+
+func (r *Result) addRepaired(plan *repair.Plan) {
+	for a := range plan.Carried() {
+		for _, e := range a.Edits {
+			r.Repaired = lists.AppendNew(r.Repaired, plan.Roots[a.Root].On(e.File))
+		}
+	}
+}
+
+func hasMalformedCheckpoint(c *logdir.Case) bool {
+	isMalformed := func(f *logdir.CheckpointFile) bool { return f != nil && f.Malformed != nil }
+	hasMalformedEpochs := func(p *logdir.Partition) bool { return p.Epochs != nil && p.Epochs.Malformed != nil }
+	return slices.ContainsFunc(c.LogDirs(), func(d *logdir.LogDir) bool {
+		offsets := []*logdir.CheckpointFile{d.HighWatermarks, d.RecoveryPoints, d.LogStarts, d.CleanerOffsets}
+		return slices.ContainsFunc(offsets, isMalformed) || slices.ContainsFunc(d.Partitions, hasMalformedEpochs)
+	})
+}
+
+// planRepair shows the planner only the findings that are to be repaired. Otherwise it would make the repair of a checkpoint
+// part of a change to the log, as when it cuts a torn batch.
+func planRepair(ctx context.Context, c *logdir.Case, version string) (*repair.Plan, error) {
+	opt := incident.Options{Files: true, Quick: true, QuickSkipsCompacted: true, QuickIgnoresOpenTransactions: true, Stopped: true, NowMs: time.Now().UnixMilli()}
+	inc := incident.Open(c, opt)
+	ofNode := []finding.Finding{} // with nil, the planner would look for them again
+	for _, f := range inc.Findings() {
+		if isFatal(f) && !mayRestoreDeleted(f, slices.Collect(c.AllPartitions())) {
+			ofNode = append(ofNode, f)
+		}
+	}
+	wanted := map[string]bool{}
+	for _, f := range ofNode {
+		wanted[string(f.Code)] = true
+	}
+	plan, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, Seen: func(p *incident.Partition) {
+		p.Findings = neededIn(ctx, p)
+		p.Crashes = nil
+		for _, f := range p.Findings {
+			wanted[string(f.Code)] = true
+		}
+	}})
+	if err != nil {
+		return nil, err
+	}
+	var skip []string
+	for _, a := range plan.Actions {
+		isWanted := slices.ContainsFunc(a.Findings, func(code string) bool { return wanted[code] })
+		if !isWanted || a.Confirm || a.ChangesLogs() {
+			skip = append(skip, a.ID)
+		}
+	}
+	if err := plan.Select(nil, skip); err != nil || len(plan.Actions) == 0 {
+		return plan, err
+	}
+	// What the start does to the other logs is compared with a start without the repair, and need not be harmless.
+	plan.Promises = slices.DeleteFunc(plan.Promises, func(p repair.Promise) bool {
+		return !slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Root == p.Root && a.Dir == p.Dir })
+	})
+	return plan, repairrun.DropInvalidActions(plan)
+}
+
+func isFatal(f finding.Finding) bool {
+	return f.Severity >= finding.Damage && slices.Contains(fatalCodes, f.Code)
+}
+
+// neededIn returns the findings of a partition that the start needs to have repaired.
+func neededIn(ctx context.Context, p *incident.Partition) []finding.Finding {
+	live := p.ReadableLive()
+	if len(live) != 1 {
+		return nil
+	}
+	l := live[0].Log
+	isOfIndex := func(f finding.Finding) bool {
+		return f.Severity > finding.Note && slices.Contains([]string{".index", ".timeindex", ".txnindex"}, filepath.Ext(f.At.File))
+	}
+	indexMatters := false
+	if slices.ContainsFunc(p.Findings, isOfIndex) {
+		loaded, err := broker.LoadReplicaWithout(ctx, l.Partition, broker.Latest, l.Unread)
+		indexMatters = err == nil && (loaded.Outcome != broker.OK || loaded.LogEndOffset < l.LogEndOffset)
+	}
+	return lists.Filter(p.Findings, func(f finding.Finding) bool {
+		if slices.Contains(check.CodesWith(check.LogEdit), f.Code) || mayRestoreDeleted(f, []*logdir.Partition{l.Partition}) {
+			return false
+		}
+		return isFatal(f) || (indexMatters && isOfIndex(f))
+	})
+}
+
+// mayRestoreDeleted reports whether the repair of a finding may lower the start of one of these logs. The first entry of
+// leader-epoch-checkpoint follows the log start, so it shows whether records were deleted from the first segment.
+func mayRestoreDeleted(f finding.Finding, dirs []*logdir.Partition) bool {
+	if f.Code != finding.LogStartFileMalformed && f.Code != finding.LogStartBeyondEnd {
+		return false
+	}
+	return slices.ContainsFunc(dirs, func(p *logdir.Partition) bool {
+		first, found := lists.Find(p.Segments, (*logdir.Segment).HasCurrentLog)
+		if !found || p.State != logdir.Live || p.LogBytes() == 0 {
+			return false
+		}
+		if p.Epochs == nil || p.Epochs.Malformed != nil || len(p.Epochs.Entries) == 0 {
+			return true
+		}
+		return p.Epochs.Entries[0].StartOffset > first.BaseOffset
+	})
+}

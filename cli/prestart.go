@@ -1,0 +1,130 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/prestart"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/report"
+)
+
+const prestartVerb = "prestart"
+
+func newPrestartCommand(a *console.App) *cobra.Command {
+	o := prestart.Options{MaxBytes: 2 << 30, Timeout: 30 * time.Second}
+	cmd := &cobra.Command{
+		Use:   prestartVerb + " {LOGDIR... | SERVER.PROPERTIES}",
+		Short: "Keep the records that a broker's start can truncate",
+		Long: `Run this before every start of a broker, as the broker's user. It copies the ends
+of the logs that the start can truncate into a private file prestart-*.kafsck in
+each log directory. The verdict, loss, export --lost, grep, the browser and recover
+read these files without a flag.
+
+It keeps a log's end after an unclean stop, while another replica is outside the
+ISR, and whenever the node's metadata cannot tell, as with ZooKeeper. A healthy
+rolling restart keeps nothing. All files take at most 5% of the free space.
+
+It removes a file once the node has caught up and has truncated nothing of it that
+may be committed. On a running broker it does only that.
+
+--repair also repairs checkpoints and indexes on which Kafka would fail or delete
+records. It changes no .log file and makes no choice. The time limit never
+interrupts a repair, and kafsck repair undo reverts it until the broker starts.` + exitHelp(
+			"0 always, so that the broker starts; what failed is printed"),
+		Example: `  kafsck prestart --repair /etc/kafka/server.properties
+  kafsck prestart /data1/kafka /data2/kafka`,
+		Args: needArgs(1<<16, "the broker's log directories, or the server.properties that names them"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("out") && o.Out == "" {
+				return exit.Usagef("--out needs the name of a folder")
+			}
+			dirs, failed := input.LogDirsOf(a, args)
+			o.Version = version()
+			o.Command = slices.Concat([]string{"kafsck", prestartVerb, "--repair"}, dirs)
+			r := prestart.Run(cmd.Context(), dirs, o)
+			r.Errors = append(failed, r.Errors...)
+			a.Committed(cmd.Context())
+			printPrestart(a, r)
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.BoolVar(&o.Repair, "repair", false, "also repair checkpoints and indexes that would stop the start or delete records")
+	f.StringVar(&o.Out, "out", "", "keep the files in this existing `FOLDER` instead of the log directories")
+	f.Func("max-size", "all files together take at most `SIZE`, and a new one half of what is left (default 2GiB)", setBytes(&o.MaxBytes))
+	f.Func("timeout", "finish the files after this `DURATION` (default 30s)", func(s string) (err error) {
+		if o.Timeout, err = parse.Duration(s); err != nil || o.Timeout <= 0 {
+			return errors.New("want a duration such as 30s or 2m")
+		}
+		return nil
+	})
+	return cmd
+}
+
+type prestartLine struct {
+	Type      string         `json:"type"` // "prestart"
+	Running   bool           `json:"running"`
+	Kept      []prestartFile `json:"kept"`
+	Unchanged int            `json:"unchanged"`
+	Removed   []string       `json:"removed"`
+	Earlier   []string       `json:"earlier"`
+	Repaired  []string       `json:"repaired"`
+}
+
+type prestartFile struct {
+	File    string `json:"file"`
+	Logs    int    `json:"logs"`
+	Bytes   int64  `json:"bytes"`
+	LeftOut int    `json:"leftOut"`
+}
+
+// printPrestart ignores a failed write, which must not fail the start.
+func printPrestart(a *console.App, r *prestart.Result) {
+	if a.JSON {
+		line := prestartLine{Type: prestartVerb, Running: r.Running, Kept: []prestartFile{}, Unchanged: r.Unchanged,
+			Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...), Repaired: append([]string{}, r.Repaired...)}
+		for _, k := range r.Kept {
+			line.Kept = append(line.Kept, prestartFile(k))
+		}
+		j := a.JSONWriter(prestartVerb)
+		j.Errors(r.Errors)
+		j.Line(line)
+		j.Summary(&report.Scope{Errors: len(r.Errors)}, 0, false)
+		return
+	}
+	a.ComplainAll(r.Errors)
+	var said []string
+	for _, k := range r.Kept {
+		said = append(said, fmt.Sprintf("kept the end of %s in %s (%s%s)", words.Quantity(k.Logs, "log"), k.File, words.Bytes(k.Bytes),
+			words.When(k.LeftOut > 0, "; less than the start can truncate for "+words.Quantity(k.LeftOut, "log"))))
+	}
+	switch {
+	case r.Running:
+		said = append(said, "the broker is running, so nothing is kept")
+	case r.Unchanged > 0:
+		said = append(said, "an earlier file has the end of "+words.Quantity(r.Unchanged, "unchanged log"))
+	case len(said) == 0:
+		said = append(said, words.If(len(r.Errors) > 0, "kept nothing", "nothing to keep"))
+	}
+	if len(r.Removed) > 0 {
+		said = append(said, "removed "+words.Count(len(r.Removed), "file that is", "files that are")+" no longer needed")
+	}
+	if len(r.Earlier) > 0 {
+		said = append(said, words.Count(len(r.Earlier), "earlier file stays", "earlier files stay"))
+	}
+	fmt.Fprintln(a.Output(), "kafsck prestart:", visible.Escape(strings.Join(said, "; ")))
+	if len(r.Repaired) > 0 {
+		fmt.Fprintln(a.Output(), "kafsck prestart: repaired", visible.Escape(words.Few(r.Repaired, 3)))
+	}
+}

@@ -1,0 +1,35 @@
+package findings
+
+import (
+	"kafsck/commitment"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
+)
+
+// ReportTruncated adds a finding for the records that a replica has truncated since kafsck prestart kept them.
+func ReportTruncated(p *model.Partition, c *model.Copy, losses []model.Loss) {
+	if len(losses) == 0 {
+		return
+	}
+	severity := finding.Warning
+	var kept int64
+	var evidence []finding.Evidence
+	for l := range lists.Pointers(losses) {
+		if l.Committed == commitment.Yes {
+			severity = finding.Loss
+		}
+		offsets := words.Offsets(*l.From, *l.To) + words.If(l.Committed == commitment.Yes, " (committed)", " (not proved committed)")
+		if len(l.Copies) == 0 {
+			evidence = append(evidence, model.Evidencef("%s: not kept", offsets))
+			continue
+		}
+		kept += *l.DataRecords
+		evidence = append(evidence, model.Evidencef("%s: in %s", offsets, l.Copies[0].File))
+	}
+	addFinding(p, finding.TruncatedAtStart, severity, c.Broker.Name, c.Dir,
+		"broker "+c.Broker.Name+" has truncated "+words.Quantity(kept, "record")+" that kafsck prestart kept before its start", "")
+	addEvidence(p, evidence...)
+	lists.LastOrNil(p.Findings).Records = kept
+}

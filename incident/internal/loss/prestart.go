@@ -1,0 +1,67 @@
+package loss
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/replica"
+)
+
+// withoutCleaned leaves out what the cleaner has removed from a log since kafsck prestart kept the holder. Such a file
+// can be older than the tombstones and markers that would explain the difference.
+func withoutCleaned(log, holder *model.Copy, list []diff.Gone) []diff.Gone {
+	return slices.DeleteFunc(list, func(g diff.Gone) bool {
+		isHole := (g.Reason == diff.Absent || g.Reason == diff.Latest) && g.To <= log.Log.LogEndOffset
+		return isHole && log.EpochAt(g.To-1) == holder.EpochAt(g.To-1)
+	})
+}
+
+// mayBeFailover reports whether the only sign of a loss is that a broker has truncated records which nothing proves
+// committed. Every failover leaves that, and one broker's logs without metadata cannot rule it out.
+func mayBeFailover(p *model.Partition, losses []model.Loss) bool {
+	isElsewhere := func(c model.CopyRef) bool { return c.State != replica.Prestart }
+	return p.Ruling.Guess && len(p.Live()) == 1 && !slices.ContainsFunc(losses, func(l model.Loss) bool {
+		return l.Committed == commitment.Yes || slices.ContainsFunc(l.Copies, isElsewhere)
+	})
+}
+
+// beforeKeptEnds returns the offsets that a log lacks directly before the lost records in a file of kafsck prestart.
+// The start has truncated more than was kept there, as after damage far from the end.
+func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (traces []model.Loss) {
+	for c := range p.ReadableCopies {
+		if c.State != replica.Prestart || len(c.Log.Lineage) == 0 {
+			continue
+		}
+		first := c.Log.Lineage[0]
+		l, found := lists.Find(held, func(l model.Loss) bool {
+			return l.Counts() && *l.From == first.From && slices.Contains(l.Copies, c.Ref())
+		})
+		from := max(model.StartOrLogEnd(log, first.Epoch+1), log.Log.LogStartOffset)
+		if !found || from >= first.From {
+			continue
+		}
+		t := trace(from, first.From, l.Cause, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: l.Committed, Source: c.Ref().File,
+			Claim: fmt.Sprintf("broker %s had these offsets before a start, but kafsck prestart kept its log only from offset %d on", c.Broker.Name, first.From)})
+		t.Committed = l.Committed
+		t.Election = l.Election
+		traces = append(traces, t)
+	}
+	return traces
+}
+
+// TruncatedAtStart returns what a replica has lost since kafsck prestart kept the end of its log. It needs no leader.
+func (j *Finder) TruncatedAtStart(own *model.Copy) ([]model.Loss, error) {
+	losses, _, err := j.Under(own)
+	last := j.p.Metadata.Last()
+	inSync := last != nil && last.Leader >= 0 && own.Broker.In(last.ISR)
+	losses = slices.DeleteFunc(losses, func(l model.Loss) bool {
+		isKept := slices.ContainsFunc(l.Copies, func(c model.CopyRef) bool { return c.State == replica.Prestart && c.Broker == own.Broker })
+		mayFetchAgain := !inSync && *l.From >= own.Log.LogEndOffset
+		return !isKept || !l.Counts() || mayFetchAgain
+	})
+	return append(losses, beforeKeptEnds(j.p, own, losses)...), err
+}

@@ -1,0 +1,5 @@
+package narrate
+
+import "kafsck/replica"
+
+func init() { stateFiles[replica.Prestart] = "a prestart file" }
