@@ -67,9 +67,9 @@ func (n *node) needless(ctx context.Context, files []earlierFile) (paths []strin
 	}
 	opener := &logdir.Opener{Context: ctx}
 	defer opener.Close()
-	c, err := logdir.Discover(inputs, logdir.Options{Opener: opener, AsBroker: true})
+	c, _ := logdir.Discover(inputs, logdir.Options{Opener: opener, AsBroker: true}) // after an error it has no broker
 	defer c.Close()
-	if err != nil || len(c.Brokers) != 1 {
+	if len(c.Brokers) != 1 {
 		return nil
 	}
 	isKept := func(topic string, partition int32) bool {
