@@ -238,6 +238,7 @@ func TestEveryCode(t *testing.T) {
 // raisedElsewhere are codes that other tests raise: those that need a log that only a
 // generator writes (packages replica and check), or a metadata log of a certain age (pairs).
 var raisedElsewhere = []finding.Code{
+	finding.TruncatedAtStart,  // cli/testdata/script/prestart.txtar
 	finding.JournalReadOffset, // cli/testdata/script/field_errors.txtar
 	finding.StartFailed,       // cli/testdata/script/failed_start.txtar
 	"disk-full",               // cli.TestFullDiskInTheServerLog
