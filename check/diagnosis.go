@@ -21,8 +21,15 @@ func diagnose(broker string, run serverlog.Run) FailedStart {
 	default:
 		x.explainWithoutFailure()
 	}
+	x.UnknownError = shortenBinary(x.UnknownError)
 	return x
 }
+
+// binaryData matches from the first to the last of five or more characters that are no text. Kafka quotes a damaged
+// line in full, and a file of zeros is a single line.
+var binaryData = regexp.MustCompile(`(?s)(?:(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000).*){4}(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000)`)
+
+func shortenBinary(line string) string { return binaryData.ReplaceAllString(line, "(binary data)") }
 
 // explainFailure prefers an error that names a cause, and then an unknown one, to one that only states an effect.
 func (x *FailedStart) explainFailure() {
@@ -52,7 +59,7 @@ func (x *FailedStart) explainFailure() {
 	if !x.blameFirst(effectMessages, inOrder) && !x.blameFirst(causeMessages, x.Remarks) {
 		x.blame(gaveUp, x.Failure)
 	}
-	x.Quote = lists.Last(x.entry.Lines) // its innermost exception may say more than the row
+	x.Quote = shortenBinary(lists.Last(x.entry.Lines)) // its innermost exception may say more than the row
 }
 
 func onlyGivesUp(e *serverlog.Entry) bool {
@@ -101,7 +108,7 @@ var storedID = regexp.MustCompile(`Invalid cluster\.id .*but read ([\w-]{22})`)
 
 func (x *FailedStart) blame(m Message, e *serverlog.Entry) {
 	x.Message = m
-	x.Quote = cmp.Or(m.quote(e.Lines), m.quote(e.Text), lists.Last(e.Lines))
+	x.Quote = shortenBinary(cmp.Or(m.quote(e.Lines), m.quote(e.Text), lists.Last(e.Lines)))
 	x.entry = e
 	if id := storedID.FindStringSubmatch(oneLine(e, " ")); id != nil {
 		x.Message.Do += " The stored id is " + id[1] + "."

@@ -120,7 +120,7 @@ func (x FailedStart) Summary() string {
 		what += ", at " + words.Time(x.Failure.TimeMs)
 	}
 	what += ": " + x.Quote
-	if last := lists.Last(x.Failure.Lines); x.Message.NamesNoCause() && last != x.Quote {
+	if last := shortenBinary(lists.Last(x.Failure.Lines)); x.Message.NamesNoCause() && last != x.Quote {
 		what += ". It ended with: " + last
 	}
 	if x.Interrupted > 0 {

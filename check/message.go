@@ -67,6 +67,12 @@ func (m Message) isLeftToFiles() bool {
 	return slices.Contains([]string{planIt, planWithReplicas, askAllNodes, askVerdict}, m.Do)
 }
 
+// DisksAnswer reports whether a verdict on the disks says all that the row can: it only advises checking them, or it is
+// about a loss, which the verdict counts.
+func (m Message) DisksAnswer() bool {
+	return m.isLeftToFiles() || slices.Contains(m.Codes, finding.AckedRecordsOnlyOn)
+}
+
 // NamesNoCause reports whether the message stands for an error that is unknown, or that says nothing of its cause.
 func (m Message) NamesNoCause() bool { return m.Do == readFirstError }
 

@@ -68,7 +68,8 @@ var causeMessages = []Message{
 		"In a container or in WSL, move the log directory to a Linux file system. Otherwise check its owner.", keepIntact},
 	{"No space left on device", saying(`No space left on device|Disk quota exceeded|not enough space on the disk`), codes(finding.DiskFull, finding.OutOfSpacePattern),
 		"A disk is full, or has no free inodes.", "Enlarge the volume. If it has a log directory, run kafsck usage on the broker to see what can be moved away.", "Do not delete segments or indexes by hand."},
-	{"java.nio.file.AccessDeniedException: /data/t-0/00000000000000000000.log", sayingIn(accessDenied, inLogDir).orIn(`AccessDeniedException: \S+-\d+( |$)`, ``).unless(`\b[a-z]:\\|version-2`), codes(finding.FileUnreadable),
+	{"java.nio.file.AccessDeniedException: /data/t-0/00000000000000000000.log", sayingIn(accessDenied, inLogDir).orIn(`AccessDeniedException: \S+-\d+( |$)`, ``).
+		orIn(`Could not read file`, inLogDir+`|LogLoader`).unless(`\b[a-z]:\\|version-2`), codes(finding.FileUnreadable),
 		"The broker's user has no permission for a file. A restore or a tool ran as root, or the container runs Kafka as another user.",
 		"Give the directory to the user that runs Kafka: chown -R USER:GROUP LOGDIR, then chmod -R u+rwX LOGDIR. In Kubernetes, set fsGroup.", keepIntact},
 	{"Input/output error", saying(`Input/output error|Structure needs cleaning|Stale (NFS )?file handle|unsafe memory access`).orIn(`Read-only file system`, inLogDir), codes(finding.StartFailed, finding.LogBytesZeroed, finding.DiskFull),
@@ -222,7 +223,7 @@ var generalMessages = []Message{
 var runningMessages = []Message{
 	{"OffsetOutOfRangeException: Fetch position is out of range", saying(`OFFSET_?OUT_?OF_?RANGE|Fetch (position|offset) .{0,400}is out of range|Offsets? out of range`).unless(`increment the log start|__cluster_metadata|ReplicaFetcher|DeleteRecords`), codes(finding.UncleanElectionEstimate, finding.ReplicaFarBehindOwnHW, finding.RetentionEmptiesLog, finding.TimestampInSeconds),
 		"The consumer's position is not in the log. Usually retention has overtaken the group. A position above the log end means that records were lost.",
-		"kafsck groups on the same inputs shows which it is, and prints the reset.", "Do not delete the group or reset it to the latest offset: that skips records."},
+		"kafsck groups --group NAME on the same inputs shows which it is, even if the consumer has reset itself since, and prints any reset that is needed.", "Do not delete the group or reset it to the latest offset: that skips records."},
 	{"Truncating to offset 100 below high watermark 200", saying(`below high watermark|LogTruncationException|truncation detected|Detected truncated partitions|RECOVERED -> RECOVERING|using an unclean election|Unclean leader election\. Partition|There.s potential data loss`),
 		codes(finding.AckedRecordsOnlyOn, finding.UncleanElectionEstimate, finding.ReplicaAheadOfLeader, finding.Divergence),
 		"A replica that lacked committed records became the leader, after an unclean election or a power cut.", askAllNodes + " Hurry: truncated segments are deleted after a minute.", keepReplicas},

@@ -78,7 +78,7 @@ func TestKafkaToolsAreNamedCorrectly(t *testing.T) {
 	t.Parallel()
 	runScene(t, "abort is a subcommand", "cases/BR-54", func(s scene) {
 		s.change("tx-0/00000000000000000100.log", func(b []byte) []byte { return b[:len(b)-9] })
-		s.expect("repair plan", 1, "kafka-transactions.sh abort", "!--abort")
+		s.expect("repair plan", 1, "kafsck txns says how to end it", "!abort writes one", "!--abort")
 	})
 	manual, err := os.ReadFile(filepath.Join(fixture.Root(t), "docs", "salvage.md"))
 	if err != nil {

@@ -74,6 +74,7 @@ func (s *session) compareEarlier(cmd *cobra.Command, in *input.Options) (err err
 		Skips:    verdict.IsInternal,
 		Judged: func(p *incident.Partition) {
 			s.evidence.add(p)
+			x.Earlier.Add(p)
 			exposure.Add(p)
 			if !verdict.IsInternal(p.Topic) && !s.paths.Accepts(p.Topic) {
 				keepsSome = keepsSome || slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() })

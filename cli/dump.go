@@ -7,6 +7,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
+	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
 	"kafsck/report"
 )
@@ -15,6 +16,7 @@ var valueFormatHelp = "how keys and values are shown: " + words.Join(report.Valu
 
 func newDumpCommand(a *console.App) *cobra.Command {
 	opt := dump.Options{Values: dump.ValueFormat(report.ValueAuto)}
+	var judge judgeOptions
 	cmd := &cobra.Command{
 		Use:   "dump FILE|PATH...",
 		Short: "Show what is in log segments, index files and checkpoint files",
@@ -33,6 +35,11 @@ A line is shown only if it matches every range that you give. So --times hides a
 times from its first record to its maximum timestamp. With --records, each record
 is tested separately. --first and --last count the matching records of each partition
 directory or FILE. Long values are shortened only on a terminal.
+
+Where --offsets finds no record, dump says why: below the log start, compacted, a marker,
+lost, in the remote tier or not yet written. The cluster metadata and --server-log add
+the reason and the time. Of a large segment, --offsets reads only the part that the index
+gives; add --positions 0.. to read all of it.
 
 A search with --where says how many records it searched, and names what it could not
 search. To find a text in any record, with one line for all replicas, use kafsck grep.
@@ -58,6 +65,13 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 		RunE: func(cmd *cobra.Command, args []string) error {
 			run := incidentOf(cmd)
 			opt.SkipsEarlierEvidence = run != nil && len(run.Rounds) > 1
+			var err error
+			if opt.ServerLogs, err = judge.readServerLogs(cmd); err != nil {
+				return err
+			}
+			if len(opt.ServerLogs) > 0 && !opt.Offsets.Given && run == nil {
+				return exit.Usagef("--server-log needs --offsets, because dump uses it only to say why those have no record")
+			}
 			return dump.Run(cmd.Context(), a, args, &opt)
 		},
 	}
@@ -77,6 +91,7 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 	flags.BoolVar(&opt.Full, "full", false, "do not shorten long keys, values and lists on a terminal")
 	flags.BoolVar(&opt.Strict, "strict", false, "list records of an unknown type or version, and exit with 1 if there are any")
 	flags.Var(&opt.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.Kinds, ", "))
+	judge.addServerLogFlags(flags)
 	addDumpFormat(a, cmd)
 	return cmd
 }

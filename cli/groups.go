@@ -15,6 +15,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/files/outfile"
 	"kafsck/logdir"
@@ -77,6 +78,11 @@ with its log and with any lost records. kafsck shows what the group will skip or
 read twice, what blocks it, and the reset that prevents a skip. If the offset
 commits themselves may be lost, the answer is UNDETERMINED.
 
+--group also reads the group's earlier commits. It says when a position went back,
+or jumped over offsets that were deleted before the group read them. Add --server-log
+to see jumps below the present log start too. The number of each group's commits
+shows who fills __consumer_offsets.
+
 --as-of shows the positions at a time, or before an offset in __consumer_offsets.
 The logs are always taken as they are now. --topic and --partition select
 positions, not inputs. A transactional commit counts only after its COMMIT marker.
@@ -85,7 +91,7 @@ Only records that survived compaction are visible, and only in the partitions of
 __consumer_offsets that are among the inputs. Each group is stored in one of those
 partitions. Only a running coordinator knows whether a member is still alive.` + pathHelp + exitHelp(
 			"0  no group is affected",
-			"1  a group skips or rereads records, is blocked, or has read lost records; or offset commits were lost",
+			"1  a group skips, has skipped or rereads records, is blocked, or has read lost records; or offset commits were lost",
 			"2  offset commits may be lost, something could not be read, or the group's partition of __consumer_offsets is not among",
 			"   the inputs (3: both)",
 			"4  refused: the --out directory exists or is inside a PATH"),
@@ -130,8 +136,9 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	}
 	// Compare is set only after opening, because opening with it reports every partition that was not copied as an
 	// error.
-	s.inc = s.inc.With(func(opt *incident.Options) { opt.Compare, opt.Transactions = true, true })
-	g := o.read(ctx, s.inc)
+	var g *incident.Groups
+	var homes []int32
+	s.inc, g, homes = o.read(ctx, s.inc)
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
@@ -178,7 +185,7 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	}
 	a.Fail(verdict.GroupsStatus(g, views, gaps))
 	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: missing, Gaps: gaps, Out: o.out,
-		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0}
+		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0, OnlyHomes: homes != nil}
 	if dir != nil {
 		if err := writeElectionFiles(dir, x.Files()); err != nil {
 			return err
@@ -203,13 +210,29 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	return finishError(ctx, err)
 }
 
-// read returns the groups at the requested moment. If that is the end of the log, the search for losses shares the
-// result.
-func (o *groupsOptions) read(ctx context.Context, inc *incident.Incident) *incident.Groups {
-	if o.asOf.text == "" {
-		return inc.Groups(ctx)
+// read returns the groups at the requested moment, and the incident in which to judge them. If every named group is in
+// the partition of __consumer_offsets where it belongs, only those partitions are read, and homes lists them.
+func (o *groupsOptions) read(ctx context.Context, opened *incident.Incident) (inc *incident.Incident, g *incident.Groups, homes []int32) {
+	query := incident.GroupQuery{AsOf: o.asOf.moment, Counts: true, Follows: o.filter().Group}
+	read := func() {
+		inc = opened.With(func(opt *incident.Options) {
+			opt.Compare = true
+			opt.Transactions = true
+			opt.OffsetsPartitions = homes
+		})
+		g = inc.QueryGroups(ctx, query)
 	}
-	return inc.GroupsAsOf(ctx, o.asOf.moment)
+	if len(o.groups) > 0 && !slices.ContainsFunc(o.groups, isPattern) && o.asOf.partition < 0 {
+		homes = opened.GroupHomes(o.groups)
+		read()
+		found := g.Views(incident.GroupFilter{Group: query.Follows, OffsetsPartition: -1})
+		if len(opened.Clusters) == 1 && len(found) == len(lists.Distinct(slices.Clone(o.groups))) {
+			return inc, g, homes
+		}
+	}
+	homes = nil
+	read()
+	return inc, g, nil
 }
 
 // concerns reports whether a gap may hold commits of the requested groups. Unless the groups are named, every gap may.

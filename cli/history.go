@@ -134,7 +134,8 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 	}
 	var failed []logdir.PathError
 	if o.all || len(r.elections.Needed) > 0 {
-		for p := range s.partitions(ctx, r.elections.Add) {
+		add := func(p *incident.Partition) verdict.Status { return r.elections.Add(s.scope.Closing.Reopen(p)) }
+		for p := range s.partitions(ctx, add) {
 			read := len(p.Errors)
 			t.Add(p)
 			if line != nil {

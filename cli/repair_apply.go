@@ -13,6 +13,7 @@ import (
 	"kafsck/cli/internal/repairrun"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/repair/apply"
 	"kafsck/report"
@@ -116,6 +117,9 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	}
 	if o.inPlace {
 		a.Aftermath = console.NothingChanged
+		if err := refuseUnwritable(plan, "", args[0]); err != nil {
+			return err
+		}
 	}
 	began := time.Now()
 	done, err := applyPlan(ctx, a, plan, opt)
@@ -126,6 +130,17 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 		return err
 	}
 	return printApplied(ctx, a, done, time.Since(began), append(o.command(args), "--patches", "patches"), commandConfigOf(cmd))
+}
+
+// refuseUnwritable refuses a repair in place of a directory that this user cannot change. planCommand writes planFile, or
+// is "" if that exists.
+func refuseUnwritable(plan *repair.Plan, planCommand, planFile string) error {
+	dir := apply.Unwritable(plan)
+	if dir == "" {
+		return nil
+	}
+	commands := words.When(planCommand != "", planCommand+", and then ") + visible.Command("kafsck", "repair", "apply", planFile, "--out", "repaired")
+	return exit.Refusedf("%s is not writable; nothing was changed. Run this as the directory's owner, or write a repaired copy: %s", dir, commands)
 }
 
 // command returns the words that repeat a repair in place.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -65,6 +66,7 @@ func (x *pathRepair) run(cmd *cobra.Command, args []string) (err error) {
 	if err != nil {
 		return err
 	}
+	x.repeatWithLogDirs()
 	return x.repair(cmd.Context(), x.target.LogDirs, false)
 }
 
@@ -74,8 +76,25 @@ func (x *pathRepair) command(flags ...string) []string {
 	for _, arg := range x.args {
 		line = append(line, input.NotFlag(arg))
 	}
-	typed := flagStatements(x.cmd).Where(func(s statement.Statement) bool { return s.Flag != statement.Quick || !x.target.NodeFiles })
-	return slices.Concat(line, typed.Words(), flags)
+	return slices.Concat(line, x.typedFlags(), flags)
+}
+
+// typedFlags leaves out a --quick that the PATHs imply.
+func (x *pathRepair) typedFlags() []string {
+	return flagStatements(x.cmd).Where(func(s statement.Statement) bool { return s.Flag != statement.Quick || !x.target.NodeFiles }).Words()
+}
+
+// repeatWithLogDirs names the log directories in place of a foreign folder such as lost+found, which is gone once it has
+// been repaired or removed.
+func (x *pathRepair) repeatWithLogDirs() {
+	isForeign := func(arg string) bool {
+		info, err := os.Stat(arg)
+		return err == nil && info.IsDir() && !slices.Contains(x.target.Dirs, arg)
+	}
+	if slices.ContainsFunc(x.args, isForeign) {
+		x.args = x.target.Dirs
+		x.target.NodeFiles = false
+	}
 }
 
 func (x *pathRepair) repeat(flags ...string) string { return visible.Command(x.command(flags...)...) }
@@ -158,6 +177,9 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		fmt.Fprintf(a.Output(), "\n%s\n", strings.Join(steps.Wrap("NOT YET  ", why), "\n"))
 	}
 	if x.agrees(ctx, offered) {
+		if err := refuseUnwritable(plan, runbook.OnPaths(plan.Paths...)("repair plan", slices.Concat(x.typedFlags(), []string{"--out", "plan.json"})...), "plan.json"); err != nil {
+			return err
+		}
 		guide.Done, err = applyPlan(ctx, a, plan, apply.Options{InPlace: true, Command: x.command("--yes")})
 		if _, failed := errors.AsType[*apply.Failed](err); failed {
 			return fmt.Errorf("%w. Nothing was changed. Repair the other partitions by their paths, and use kafsck salvage for this one", err)

@@ -240,6 +240,9 @@ func (o *repairPlanOptions) build(ctx context.Context, cmd *cobra.Command, work 
 	})
 	t.Plan = plan
 	t.Notes = notes
+	t.LacksWatermarks = slices.ContainsFunc(work.s.findings, func(f finding.Finding) bool {
+		return f.Code == finding.WatermarkFileMalformed && f.Severity == finding.Note
+	})
 	return t, err
 }
 

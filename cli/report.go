@@ -192,6 +192,8 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 		a.Bits = bitsOfFirst // the closing check has accepted the newest evidence
 	} else if !s.isRestored(v) {
 		doc.Recall(whole, s.recovery(gone))
+		v.Closing = s.scope.Closing
+		a.Fail(v.Status())
 		return doc, nil
 	}
 	whole.Conclude(doc, s.recovery(gone))

@@ -139,6 +139,7 @@ func (s *session) openIncident(cmd *cobra.Command, args []string, in *input.Opti
 	}
 	s.c.Notes = slices.Concat(s.c.Notes, s.inc.Notes, newerReleaseNote(cmd))
 	s.paths = s.newPaths(cmd, args, in, &opt)
+	s.scope.Evidence, s.scope.FirstEvidence = s.shownEvidence(cmd)
 	if folder.CanKeep(s.inc, statedOf(cmd)) {
 		s.paths.NewFolder = name
 		s.paths.FolderExists = open

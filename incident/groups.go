@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internaltopic"
 )
 
 // These types describe what a group finds at its committed position.
@@ -39,15 +40,39 @@ const (
 	StopPendingCommit = topics.StopPendingCommit
 )
 
+// These types describe the earlier commits of a group.
+type (
+	GroupQuery   = topics.GroupQuery
+	Movement     = topics.Movement
+	Movements    = topics.Movements
+	MovementKind = topics.MovementKind
+)
+
+// The values of MovementKind.
+const (
+	WentBack      = topics.WentBack
+	Jumped        = topics.Jumped
+	MayHaveJumped = topics.MayHaveJumped
+)
+
+// QueryGroups is like Groups, but reads only Options.OffsetsPartitions. Call it before anything else that reads commits.
+func (inc *Incident) QueryGroups(ctx context.Context, q GroupQuery) *Groups {
+	return inc.topics().QueryGroups(ctx, q)
+}
+
+// GroupHomes returns the partitions of __consumer_offsets in which some groups should be.
+func (inc *Incident) GroupHomes(groups []string) []int32 { return topics.HomesOf(inc.inputs(), groups) }
+
 // MeetGroups judges the partitions that hold the groups' commits or their positions, and the outputs of pipelines. It
 // fills in what each group finds at its position. It needs Options.Compare to see losses, and Options.Transactions to
 // see hanging transactions.
 func (inc *Incident) MeetGroups(ctx context.Context, views GroupViews) iter.Seq[*Partition] {
 	refs, wanted := inc.Refs(), views.Wants()
-	pipelines := slices.DeleteFunc(inc.Pipelines(ctx), func(p *Pipeline) bool {
-		return !slices.ContainsFunc(views, func(v *GroupView) bool { return v.Cluster == p.Cluster && v.Group == p.ID() })
-	})
+	pipelines := inc.topics().PipelinesOf(ctx, views)
 	keep := func(i int) bool {
+		if only := inc.opt.OffsetsPartitions; only != nil && refs[i].Topic == internaltopic.ConsumerOffsets.String() {
+			return slices.Contains(only, refs[i].Number)
+		}
 		output := func(p *Pipeline) bool { return slices.Contains(p.Outputs, refs[i].Topic) }
 		return topics.KeepsPositions(refs[i].Topic) || wanted(refs[i].Topic, refs[i].Number) || slices.ContainsFunc(pipelines, output)
 	}

@@ -116,7 +116,9 @@ func (inc *Incident) readEvidence(ctx context.Context, g *reader.PartitionDirs, 
 // then has __consumer_offsets decoded while it is read for the first time. A quick run waits until a
 // partition asks, because often none does.
 func (inc *Incident) needsCommits(list []*reader.PartitionDirs) bool {
-	return inc.opt.Compare && !inc.opt.Quick && !inc.opt.FilesOnly && !inc.opt.DivergencesOnly && slices.ContainsFunc(list, func(g *reader.PartitionDirs) bool {
+	waits := inc.opt.Quick || inc.opt.OffsetsPartitions != nil
+	seeksLosses := inc.opt.Compare && !inc.opt.FilesOnly && !inc.opt.DivergencesOnly
+	return seeksLosses && !waits && slices.ContainsFunc(list, func(g *reader.PartitionDirs) bool {
 		return !slices.Contains(model.InternalTopics, g.Ref().Topic)
 	})
 }

@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"kafsck/incident/internal/history"
 	"kafsck/incident/internal/model"
 	"kafsck/replica"
 )
@@ -10,6 +11,15 @@ type (
 	Removal = model.Removal
 	Remains = model.Remains
 )
+
+// Deletion is a rise of a log start that a server log reports.
+type Deletion = model.Deletion
+
+// TimeDeletion is the kind of a TimelineEvent that joins the deletions of a partition.
+const TimeDeletion = history.TimeDeletion
+
+// JoinDeletions joins neighbours that have the same cause.
+func JoinDeletions(list []Deletion) []Deletion { return model.JoinDeletions(list) }
 
 // The values of Removal.
 const (

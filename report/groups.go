@@ -88,6 +88,7 @@ type groupLine struct {
 	RecordOffset     *int64       `json:"recordOffset"`
 	Positions        int          `json:"positions"`
 	Members          []memberLine `json:"members"`
+	Commits          int64        `json:"commits"`
 }
 
 type groupOffsetLine struct {
@@ -136,6 +137,18 @@ type groupOffsetLine struct {
 	AtOpenTransaction bool      `json:"atOpenTransaction,omitempty"`
 	HistoryGone       bool      `json:"historyGone,omitempty"`
 	ShortestLogEnd    *int64    `json:"shortestLogEnd,omitempty"`
+
+	Moves        []moveLine `json:"moves,omitempty"`
+	EarlierMoves int64      `json:"earlierMoves,omitempty"`
+}
+
+type moveLine struct {
+	Kind      string  `json:"kind"`
+	From      int64   `json:"from"`
+	To        int64   `json:"to"`
+	Time      *string `json:"time"`
+	TimeMs    *int64  `json:"timeMs"`
+	DeletedTo int64   `json:"deletedTo,omitempty"`
 }
 
 // Groups writes which replicas the commits were read from, what could not be decoded, and each group with its
@@ -174,7 +187,7 @@ func (j *JSON) Groups(t *Groups) {
 }
 
 func (j *JSON) group(v *incident.GroupView) {
-	l := groupLine{Type: "group", Group: v.Group, GroupBytes: jsonline.RawBytes(v.Group), Cluster: text(v.Cluster.ID), OffsetsPartition: clients.OffsetsPartition(v.Partition), Positions: v.Live(), Members: []memberLine{}}
+	l := groupLine{Type: "group", Group: v.Group, GroupBytes: jsonline.RawBytes(v.Group), Cluster: text(v.Cluster.ID), OffsetsPartition: clients.OffsetsPartition(v.Partition), Positions: v.Live(), Members: []memberLine{}, Commits: v.Commits()}
 	if s := v.State; s != nil {
 		l.Kind, l.State, l.Epoch, l.TargetEpoch = text(string(s.Kind)), text(s.State), atLeast0(s.Epoch), atLeast0(s.TargetEpoch)
 		l.ProtocolType, l.Protocol, l.RecordOffset = text(s.ProtocolType), text(s.Protocol), &s.At.Offset
@@ -237,6 +250,12 @@ func positionOf(v *incident.GroupView, p *incident.GroupPosition) groupOffsetLin
 		if s.IntactOn.Name != "" {
 			l.Stop.IntactOn = brokerOf(s.IntactOn)
 		}
+	}
+	l.EarlierMoves = p.Movements().Earlier
+	for _, moved := range p.Movements().List {
+		move := moveLine{Kind: string(moved.Kind), From: moved.From, To: moved.To, DeletedTo: moved.DeletedTo}
+		move.Time, move.TimeMs = timestamp(moved.ToMs)
+		l.Moves = append(l.Moves, move)
 	}
 	if offset, ok := p.Reset(); ok {
 		l.ResetTo = &offset

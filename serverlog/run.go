@@ -46,6 +46,7 @@ func (f *File) IsLog() bool { return f.entries.logged > 0 && f.Dated > 0 }
 // LastRun reads the files of one broker as one log.
 func LastRun(files ...*File) (run Run) {
 	entries := mergeEntries(files)
+	oneBroker := !slices.ContainsFunc(files, func(f *File) bool { return len(f.Brokers) > 1 })
 	var failedAt int
 	var current, signalled bool // the failure is of the run that is being read; that run was told to stop
 	for i := range entries {
@@ -63,7 +64,8 @@ func LastRun(files ...*File) (run Run) {
 		case markSignal: // a start that is interrupted ends with fatal errors too
 			signalled = true
 		case markOffline, markFatal:
-			if signalled {
+			ofEarlierProcess := oneBroker && run.Up && e.endsStart()
+			if signalled || ofEarlierProcess {
 				continue
 			}
 			if !current || e.TimeMs-run.Failure.TimeMs > oneFailureMs {
@@ -73,6 +75,10 @@ func LastRun(files ...*File) (run Run) {
 			}
 			run.Fatal = run.Fatal || e.mark == markFatal
 		}
+	}
+	if current && oneBroker && run.WasUp && run.Fatal && outlives(files, run.Failure) {
+		run = Run{Begun: true, Up: true}
+		current = false
 	}
 	if last, waitedMs := waitForQuorum(entries); last != nil && !current {
 		run.Up = false
@@ -93,6 +99,29 @@ func LastRun(files ...*File) (run Run) {
 	}
 	run.Errors = errorsUpTo(entries, false)
 	return run
+}
+
+// startFails matches the messages with which only a process that has not finished its start gives up.
+var startFails = lazy(`Fatal error during \w+ startup|Exiting Kafka due to fatal exception|fatal fault: Error starting|none of the specified log dirs`)
+
+func (e *Entry) endsStart() bool { return e.mark == markFatal && startFails().MatchString(e.Lines[0]) }
+
+// outlives reports whether a broker kept working on its partitions long after a fatal message, without a shutdown or a
+// new start. Another process has written that message then.
+func outlives(files []*File, fatal *Entry) (works bool) {
+	for _, f := range files {
+		for e := range lists.Pointers(f.Events) {
+			sinceMs := e.TimeMs - fatal.TimeMs
+			switch {
+			case fatal.TimeMs < 0 || sinceMs < 0:
+			case sinceMs > oneFailureMs:
+				works = true
+			case e.Kind == Stopping:
+				return false
+			}
+		}
+	}
+	return works
 }
 
 // electionMs is far longer than an election takes once a majority of the voters runs.

@@ -29,3 +29,56 @@ func TestWordingsOfSeveralReleases(t *testing.T) {
 		}
 	}
 }
+
+func readLines(t *testing.T, lines ...string) *File {
+	t.Helper()
+	f, err := Read(t.Context(), "server.log", strings.NewReader(strings.Join(lines, "\n")+"\n"), Options{Broker: -1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+func TestEarlierProcessDiesIntoTheLog(t *testing.T) {
+	const (
+		begins     = "[2026-12-28 06:00:00,000] INFO Registered signal handlers for TERM, INT, HUP (LoggingSignalHandler)"
+		started    = "[2026-12-28 06:00:05,000] INFO [KafkaRaftServer nodeId=1] Kafka Server started (KafkaRaftServer)"
+		givesUp    = "[2026-12-28 06:00:30,000] ERROR Exiting Kafka due to fatal exception during startup. (Kafka$)"
+		halts      = "[2026-12-28 06:00:30,000] ERROR Shutdown broker because all log dirs in /data have failed (LogManager)"
+		stops      = "[2026-12-28 06:00:31,000] INFO [BrokerServer id=1] shutting down (BrokerServer)"
+		works      = "[2026-12-28 06:05:00,000] INFO [UnifiedLog partition=t-0, dir=/data] Incremented log start offset to 9 due to segment deletion (UnifiedLog)"
+		otherWorks = "[2026-12-28 06:00:20,000] INFO [BrokerServer id=2] shutting down (BrokerServer)"
+	)
+	for name, c := range map[string]struct {
+		lines  []string
+		failed bool
+	}{
+		"a start fails":                   {[]string{begins, givesUp}, true},
+		"another start fails":             {[]string{begins, begins, started, givesUp}, false},
+		"another broker's start may fail": {[]string{begins, begins, started, otherWorks, givesUp}, true},
+		"the broker halts":                {[]string{begins, started, halts}, true},
+		"another process halts":           {[]string{begins, started, halts, works}, false},
+		"a slow shutdown":                 {[]string{begins, started, halts, stops, works}, true},
+	} {
+		if run := LastRun(readLines(t, c.lines...)); (run.Failure != nil) != c.failed {
+			t.Errorf("%s: failure %v, want one: %v", name, run.Failure, c.failed)
+		}
+	}
+}
+
+func TestDeletionCauses(t *testing.T) {
+	const log = "[2026-12-28 06:00:00,000] INFO [UnifiedLog partition=t-0, dir=/d] "
+	const segment = "Deleting segment LogSegment(baseOffset=60, size=9) due to "
+	for message, want := range map[string]DeletionCause{
+		segment + "log retention time 1000ms breach based on the largest record timestamp in the segment": ByRetentionTime,
+		segment + "retention size 1000 breach. Log size after deletion will be 5.":                        ByRetentionSize,
+		segment + "local log retention size 1000 breach. Local log size after deletion will be 5.":        "",
+		"Found deletable segments with base offsets [60,70] due to retention size in bytes 1000 breach":   ByRetentionSize,
+	} {
+		e := readLines(t, log+message).Events[0]
+		cause, limit := e.DeletionCause()
+		if cause != want || (limit == 1000) != (want != "") || e.FirstSegment() != 60 {
+			t.Errorf("%s: cause %q, limit %d, first segment %d", message, cause, limit, e.FirstSegment())
+		}
+	}
+}

@@ -44,8 +44,9 @@ type app struct {
 
 // notice is the message in the status line.
 type notice struct {
-	level narrate.Level
-	text  string // not escaped
+	level  narrate.Level
+	text   string // not escaped
+	detail string // shown above the status line
 }
 
 // tick redraws progress while something runs.
@@ -165,8 +166,8 @@ func (a *app) refresh(e *entry) {
 	}
 }
 
-func (a *app) inform(text string) { a.notice = notice{narrate.LevelOK, text} }
-func (a *app) warn(text string)   { a.notice = notice{narrate.LevelWarning, text} }
+func (a *app) inform(text string) { a.notice = notice{level: narrate.LevelOK, text: text} }
+func (a *app) warn(text string)   { a.notice = notice{level: narrate.LevelWarning, text: text} }
 
 // dispatch handles the root's own intents and passes the others to the screen.
 func (a *app) dispatch(b ui.Binding) {

@@ -194,7 +194,7 @@ func TestJumps(t *testing.T) {
 		t.Errorf(":time went to %d, want %d", got.From, f.From)
 	}
 	s.keys(":").text("epoch 3").keys("enter").sees("no batch has leader epoch 3; the epochs are 0, 1, 4").keys("esc")
-	s.keys(":").text("goto 999999").keys("enter").sees("is not in this log")
+	s.keys(":").text("goto 999999").keys("enter").sees("offset 999999: not yet written")
 	s.open(batches.NewBatchAtOffset(s.app.session, batches.LogOf(p, c), 200))
 	s.sees("record 200", "offsetDelta", "offset 200")
 	s.keys("r").sees("── offset 200 of epochs-0")

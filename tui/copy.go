@@ -82,9 +82,9 @@ func (a *app) openSave(e *entry) {
 		}
 		a.runInBackground(e.ctx, func(context.Context) any {
 			if err := a.opt.Save(name, write); err != nil {
-				return notice{narrate.LevelWarning, "nothing was saved: " + err.Error()}
+				return notice{level: narrate.LevelWarning, text: "nothing was saved: " + err.Error()}
 			}
-			return notice{narrate.LevelOK, "saved " + name}
+			return notice{level: narrate.LevelOK, text: "saved " + name}
 		})
 		return nil
 	}})

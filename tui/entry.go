@@ -30,6 +30,11 @@ func (e *entry) Warn(format string, args ...any) {
 	e.app.warn(fmt.Sprintf(format, args...))
 }
 
+func (e *entry) Explain(text, detail string) {
+	e.app.warn(text)
+	e.app.notice.detail = detail
+}
+
 func (e *entry) Show(title string, lines []string) {
 	e.app.overlay = &overlay{title: title, lines: lines, copyText: visible.Escape(strings.Join(lines, "\n"))}
 }

@@ -214,3 +214,16 @@ func TestFirstScreenOfAPowerCut(t *testing.T) {
 		t.Errorf("the row does not say who holds the records at risk:\n%s", s.view())
 	}
 }
+
+func TestOffsetWithoutARecordGetsItsReason(t *testing.T) {
+	data := fixture.Unpack(t, "everyday/data")
+	for _, c := range []struct{ log, offset, reason string }{
+		{"clicks-0", "10", "offset 10: below the log start, 360"},
+		{"purged-0", "121", "offset 121: below the log start, 150"},
+		{"state-0", "30", "offset 30: removed by compaction"},
+		{"ledger-0", "5", "offset 5: taken by a transaction marker"},
+		{"orders-0", "400", "offset 400: not yet written"},
+	} {
+		opened(t, 80, 24, filepath.Join(data, c.log)).keys(":").text(c.offset).keys("enter").sees(c.reason)
+	}
+}

@@ -396,7 +396,7 @@ func TestZoom(t *testing.T) {
 	s.keys("G").sees("after its last record")
 	s.keys("N").sees("offset 120 on broker 2")
 	s.keys(":").text("epoch 2").keys("enter").sees("offset 100 on broker 2: epoch 2")
-	s.keys(":").text("goto 500").keys("enter").sees("the logs hold offsets 0–199")
+	s.keys(":").text("goto 500").keys("enter").sees("offset 500: not yet written")
 }
 
 // On the smallest screen and with everything too long, lines fit.

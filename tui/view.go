@@ -47,7 +47,17 @@ func (a *app) View() (out string) {
 	} else {
 		body = strings.Split(a.top().screen.View(a.w, h, a.styles), "\n")
 	}
-	return ui.Stack(slices.Concat([]string{a.header()}, ui.Box(body, a.w, h), a.bottomLines()))
+	return ui.Stack(slices.Concat([]string{a.header()}, a.withDetail(ui.Box(body, a.w, h)), a.bottomLines()))
+}
+
+// withDetail lays the detail of the notice over the last rows of a body.
+func (a *app) withDetail(body []string) []string {
+	if a.notice.detail == "" {
+		return body
+	}
+	lines := append([]string{""}, visible.Wrap(" ", " ", visible.Escape(a.notice.detail), a.w)...)
+	rows := min(len(lines), len(body))
+	return append(body[:len(body)-rows], ui.Box(lines, a.w, rows)...)
 }
 
 // bodyHeight returns the number of rows left for a screen's content.

@@ -14,3 +14,5 @@ func lockFile(path string) (release func(), err error) { return func() {}, nil }
 func hasRoomBeside(around, dir string) bool { return true }
 
 func mayOverwrite(info fs.FileInfo) (allocated int64, ok bool) { return info.Size(), false }
+
+func mayNotWrite(dir string) bool { return false }

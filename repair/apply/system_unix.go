@@ -69,3 +69,9 @@ func mayOverwrite(info fs.FileInfo) (allocated int64, ok bool) {
 	user := os.Geteuid()
 	return st.Blocks * 512, st.Nlink == 1 && (user == 0 || user == int(st.Uid) && info.Mode()&0o200 != 0)
 }
+
+// mayNotWrite reports whether permissions or a read-only mount keep this user from changing a directory.
+func mayNotWrite(dir string) bool {
+	err := unix.Access(dir, unix.W_OK)
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, unix.EROFS)
+}

@@ -5,11 +5,14 @@ import (
 	"errors"
 	"iter"
 	"math"
+	"slices"
 
 	"kafsck/batch"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/logs/logseek"
 	"kafsck/internal/search"
+	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/segment"
 )
@@ -25,7 +28,8 @@ func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64
 	file := d.searchFile(t, d.schemas)
 	gaps := search.NewGaps(file, l.addGap)
 	defer gaps.End()
-	parts := plainParts(f, size, t.baseOffset)
+	start, seeks := d.startOf(ctx, t, size)
+	parts := plainParts(f, size, t.baseOffset, start)
 	if d.search != nil {
 		parts = d.reader.Parts(file)
 	}
@@ -41,15 +45,46 @@ func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64
 		if d.hasEnough() {
 			break
 		}
+		if seeks && l.isPastOffsets(p.Frame) {
+			d.sum.Bytes -= size - p.Frame.End()
+			break
+		}
 	}
+	d.sum.Bytes -= start
 	return nil
 }
 
+// seekFrom is the size from which a segment is read only around --offsets. A smaller one is read in full, which also
+// finds batches that are out of order.
+const seekFrom = 4 << 20
+
+// startOf returns the position at which to begin, and reports whether the file is read only around --offsets.
+func (d *Dumper) startOf(ctx context.Context, t *target, size int64) (position int64, seeks bool) {
+	if !d.asksOnlyOffsets() || size < seekFrom || t.owner.dir == nil {
+		return 0, false
+	}
+	segments := t.owner.dir.Segments
+	at := slices.IndexFunc(segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Log.Name == t.file.Name })
+	if at < 0 {
+		return 0, false
+	}
+	position, err := logseek.Log{Segments: segments, At: at}.StartFor(ctx, d.Offsets.First)
+	return position, err == nil
+}
+
+// isPastOffsets reports whether a frame is the second intact batch in a row after --offsets. One alone may have a damaged
+// base offset.
+func (l *logDump) isPastOffsets(f *segment.Frame) bool {
+	wasPast := l.pastOffsets
+	l.pastOffsets = f.Kind == segment.Batch && f.Damage == nil && f.Batch.BaseOffset > l.Offsets.Last
+	return wasPast && l.pastOffsets
+}
+
 // plainParts yields the frames of a file without searching them.
-func plainParts(f rofs.File, size, baseOffset int64) iter.Seq2[*search.Part, error] {
+func plainParts(f rofs.File, size, baseOffset, start int64) iter.Seq2[*search.Part, error] {
 	return func(yield func(*search.Part, error) bool) {
 		p := new(search.Part)
-		for frame, err := range segment.Walk(f, size, segment.ScanOptions{NextOffset: baseOffset}) {
+		for frame, err := range segment.Walk(f, size, segment.ScanOptions{From: start, NextOffset: baseOffset}) {
 			p.Frame = frame
 			if !yield(p, err) {
 				return
@@ -87,6 +122,7 @@ type logDump struct {
 	pending         []segment.Frame
 	nextOffset      int64 // the offset after the previous batch; negative if unknown
 	previousMatched bool  // the previous batch matched the filters
+	pastOffsets     bool  // the previous frame was an intact batch after --offsets
 	afterZeros      bool  // the frame that was printed last consisted of zeros
 
 	decoded       report.DumpRecord // reused for each record
@@ -251,6 +287,7 @@ func (l *logDump) printFrame(f *segment.Frame) {
 			l.Fail(exit.Findings) // Zeros followed by a batch are a hole, not preallocated space.
 		}
 		s.Batches++
+		l.cover(f)
 		if f.Kind == segment.Legacy {
 			s.Records++
 		} else {

@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/search"
 	"kafsck/report"
+	"kafsck/serverlog"
 )
 
 // Options are the flags of kafsck dump.
@@ -32,6 +33,8 @@ type Options struct {
 	Full        bool
 	Strict      bool
 	As          Kind
+	// ServerLogs give the reason and the time of a deletion.
+	ServerLogs []*serverlog.File
 	// SkipsEarlierEvidence means that the paths are the newest of several in an incident's folder.
 	SkipsEarlierEvidence bool
 }
@@ -90,14 +93,15 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	}
 	sum := &d.sum
 	a := d.App
-	if sum.Files == 0 && sum.Failed == 0 {
+	foundFiles := sum.Files > 0 || d.skippedFiles || d.explained
+	if !foundFiles && sum.Failed == 0 {
 		a.Complain("found no file to dump")
 		a.Complain("%s", KnownFiles())
 		a.Fail(exit.Incomplete)
 	}
 	whereMatchedNothing := d.where != nil && !d.printedAnyFile
 	rangesMatchedNothing := d.where == nil && d.hasRange() && sum.Batches == 0 && sum.Entries == 0
-	if sum.Files > 0 && (whereMatchedNothing || rangesMatchedNothing) {
+	if foundFiles && !d.explained && (whereMatchedNothing || rangesMatchedNothing) {
 		if d.readAnyIndex || d.Positions.Given || d.Times.Given || d.Epochs.Given || d.where != nil {
 			d.out.Note("Nothing %smatches %s", words.When(d.unsearched.Bytes > 0, "that could be searched "), d.filterFlags())
 		} else {
@@ -106,6 +110,9 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	}
 	if d.SkipsEarlierEvidence && d.where.asksRecords() {
 		d.out.Note("Only the newest evidence was searched. kafsck grep '' --where also searches the earlier ones, which have the lost records.")
+	}
+	if d.SkipsEarlierEvidence && d.mayBeInEarlierEvidence {
+		d.out.Note("This is the newest evidence. kafsck grep '' --offsets %s also searches the earlier ones, which have the lost records.", d.Offsets.String())
 	}
 	if notes := d.changed.Notes(); len(notes) > 0 {
 		d.out.Notes(notes)

@@ -12,6 +12,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/search"
@@ -43,6 +44,10 @@ type Dumper struct {
 
 	readAnyIndex      bool // at least one index file or snapshot was read
 	printedKnownFiles bool // KnownFiles has been printed
+
+	skippedFiles           bool // some segment lies outside --offsets
+	explained              bool // the output says why some offsets have no record
+	mayBeInEarlierEvidence bool // such a record may have existed once
 }
 
 // target is one file to decode.
@@ -55,6 +60,8 @@ type target struct {
 	nextBaseOffset int64 // that of the log's next segment; 0 if it is unknown
 	// keptOf is set if the file is no segment, but joins the records that a bundle has of this log.
 	keptOf *replica.Log
+	// coverage is shared by the files of a directory. It is nil for a file that was named by itself.
+	coverage *coverage
 }
 
 // decoder returns the format of the file's records, or kindNone for a user topic.
@@ -102,6 +109,7 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 		defer d.reader.Close()
 	}
 	files, dirs := in.split(args)
+	var aroundFiles []string
 	for _, arg := range files {
 		if d.stopped(ctx) {
 			return
@@ -110,9 +118,13 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 			d.unknownKind(t)
 		} else if t != nil {
 			d.dumpFiles(ctx, []*target{t})
+			if t.owner.dir != nil && isLiveSegment(t.file) {
+				aroundFiles = lists.AppendNew(aroundFiles, t.owner.dir.HostPath)
+			}
 		}
 		in.Close()
 	}
+	d.explainFiles(ctx, aroundFiles)
 	if len(dirs) == 0 || d.stopped(ctx) {
 		return
 	}
@@ -227,6 +239,7 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 			d.reader.Plan(d.searchFile(t, d.schemas))
 		}
 	}
+	unanswered := map[*logdir.Partition]*coverage{}
 	for _, b := range c.Brokers {
 		for _, ld := range b.Dirs {
 			if !ld.Partial && !d.selective() { // Skip the log directory's own files if only partitions were requested.
@@ -240,12 +253,13 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 			}
 			for _, p := range input.PartitionsOf(ld) {
 				if d.Input.Selects(p.Topic, p.Partition) {
-					d.partition(ctx, p)
+					d.partition(ctx, p, unanswered)
 				}
 			}
 		}
 	}
 	d.zooKeeperDirs(ctx, c)
+	d.explainAbsent(ctx, c, unanswered)
 }
 
 // segmentName identifies a segment by the parts that its file names share.
@@ -270,11 +284,21 @@ func nextBaseOffsets(p *logdir.Partition) map[segmentName]int64 {
 	return next
 }
 
-// partition decodes the files of a partition directory.
-func (d *Dumper) partition(ctx context.Context, p *logdir.Partition) {
+// partition decodes the files of a partition directory. It adds the directory to unanswered if --offsets asks for more
+// than its records.
+func (d *Dumper) partition(ctx context.Context, p *logdir.Partition, unanswered map[*logdir.Partition]*coverage) {
 	targets, skipped := d.targetsOf(p)
+	found := new(coverage)
+	for _, t := range targets {
+		t.coverage = found
+	}
 	d.dumpFiles(ctx, targets)
-	if skipped > 0 && !d.stopped(ctx) {
+	d.skippedFiles = d.skippedFiles || skipped > 0
+	isAsked := d.asksOnlyOffsets() || (d.Offsets.Given && len(targets) == 0)
+	if isAsked && p != p.LogDir.Metadata && d.needsAnswer(p, found) {
+		unanswered[p] = found
+	}
+	if skipped > 0 && !d.stopped(ctx) && (found.batches > 0 || unanswered[p] == nil) {
 		d.out.Note("%s: skipped %s outside --offsets", p.Dir, words.Quantity(skipped, ".log file"))
 	}
 }

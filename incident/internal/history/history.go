@@ -138,6 +138,9 @@ func Histories(inc *model.Inputs, opt HistoryOptions) (out []*History) {
 		if h.State != nil {
 			h.reach()
 			h.selectPartitions(inc.Options.Match)
+			for _, p := range h.Partitions {
+				p.Deletions = deletionsDuring(inc.ServerLines(cl, p.Topic.Name, p.Number, p.TopicID()), h.FromMs, h.ToMs)
+			}
 			h.logsAhead(cl)
 			h.events()
 			h.countAll(inc.Options.MinISR, inc.Options.MinISRSource)

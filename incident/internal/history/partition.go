@@ -23,6 +23,8 @@ type PartitionHistory struct {
 	Changes   []kraft.Change         // in metadata order, never empty
 	Numbering clusterstate.Numbering // formats the offsets in Changes and Topic
 	Unclean   []UncleanElection
+	// Deletions are the rises of the log start that the server logs report, joined by their cause.
+	Deletions []model.Deletion
 	// Crashes are the times when all of its in-sync replicas crashed.
 	Crashes []model.Crash
 	// RecoveringBefore is set if the oldest known state is RECOVERING. An unclean election then happened before it, at

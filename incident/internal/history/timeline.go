@@ -12,6 +12,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/serverlog"
 )
 
@@ -60,6 +61,8 @@ type TimelineEvent struct {
 	Source         string
 	// SaysIfOnly replaces Says where the first batch of an epoch is also its last.
 	SaysIfOnly string
+	// Joined is set for a line of a server log that a row of kind TimeDeletion sums up.
+	Joined bool
 
 	line int64 // in a server log
 
@@ -79,6 +82,7 @@ const (
 	TimeFile       = "file"
 	TimeGap        = "gap"
 	TimeServerLog  = "server-log"
+	TimeDeletion   = "deletion"
 )
 
 // Timeline merges all events that have a time.
@@ -211,10 +215,12 @@ const (
 func (t *Timeline) ServerLogs(ctx context.Context) {
 	byFile := map[string][]TimelineEvent{}
 	take := func(cl *model.Cluster, partition, topicID string, lines []model.LogLine) {
+		hasDeletions := t.deletions(cl, partition, topicID, lines)
 		for l := range lists.Pointers(lines) {
 			e := event(cl, TimeServerLog)
 			e.Partition, e.TopicID, e.Epoch, e.Source, e.rank = partition, topicID, l.Epoch, l.Source(), rankServerLog
 			e.line = l.Line
+			e.Joined = hasDeletions && l.IsAboutLogStart()
 			if l.Offset >= 0 {
 				e.From = l.Offset
 			}
@@ -245,6 +251,34 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 			t.add(e)
 		}
 	}
+}
+
+// deletions adds a row for each run of deletions with the same cause, and reports whether there is one.
+func (t *Timeline) deletions(cl *model.Cluster, partition, topicID string, lines []model.LogLine) bool {
+	list := deletionsDuring(lines, t.opt.FromMs, t.opt.ToMs)
+	for _, d := range list {
+		e := event(cl, TimeDeletion)
+		e.Partition = partition
+		e.TopicID = topicID
+		e.From = d.From
+		e.To = d.To
+		e.Source = d.Line.Source()
+		e.rank = rankServerLog
+		e.Says = d.Says() + words.When(d.FirstMs < d.LastMs, ", in steps since "+words.Time(d.FirstMs))
+		if d.Line.Broker >= 0 {
+			e.Brokers = []model.BrokerRef{model.NodeRef(d.Line.Broker)}
+		}
+		t.at(&e, d.LastMs, BrokerClock, d.Line.Broker)
+		t.add(e)
+	}
+	return len(list) > 0
+}
+
+// deletionsDuring joins the deletions within a period, and those without a time.
+func deletionsDuring(lines []model.LogLine, fromMs, toMs int64) []model.Deletion {
+	return model.JoinDeletions(lists.Filter(model.Deletions(lines), func(d model.Deletion) bool {
+		return d.LastMs < 0 || (fromMs <= d.LastMs && d.LastMs < toMs)
+	}))
 }
 
 // replayed returns the metadata offset of the unclean election in a controller's log line, or -1. Every

@@ -88,6 +88,12 @@ type Options struct {
 	QuickIgnoresOpenTransactions bool
 	// QuickSkipsCompacted does the same for a caller that compares no replicas.
 	QuickSkipsCompacted bool
+	// QuickTrustsQuietLogs lets a quick run skip a large internal topic unless a partition shows an incident, even if
+	// its leader is not certain.
+	QuickTrustsQuietLogs bool
+	// OffsetsPartitions, if not nil, are the only partitions of __consumer_offsets that the caller needs. The others are read
+	// only as evidence for a partition that shows an incident.
+	OffsetsPartitions []int32
 	// Tell also reports divergences and losses as findings.
 	Tell     bool
 	Progress replica.Progress

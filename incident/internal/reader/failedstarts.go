@@ -8,6 +8,7 @@ import (
 	"kafsck/check"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/serverlog"
 )
@@ -27,9 +28,14 @@ func failedStarts(inc *model.Inputs, cl *model.Cluster, files []*serverlog.File)
 		return cl.BrokerRefs[owners[0]].Name
 	}
 	for _, x := range check.LastStarts(files, guess) {
+		hasDisks := slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return x.Broker == "" || cl.BrokerRefs[b].Name == x.Broker })
+		// The metadata answer for a controller whose own disk is missing.
+		isController := slices.Contains(words.Each(model.VoterIDs(cl)), x.Broker)
+		isAnswered := x.Message.DisksAnswer() && (hasDisks || isController)
+		isOpen := x.Interrupted > 0 || (!x.Up && !isAnswered)
 		if x.Failure != nil {
 			failed = append(failed, x)
-		} else if x.Quote != "" && (!x.Up || x.Interrupted > 0) {
+		} else if x.Quote != "" && isOpen {
 			text := fmt.Sprintf("%s: %s. %s %s", x.Source(), strings.TrimSuffix(x.Summary(), "."), x.Message.Cause, strings.TrimSuffix(x.Message.Do, "."))
 			inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{}, Text: text})
 		}

@@ -26,6 +26,7 @@ func joinUnknown(inc *model.Inputs) {
 
 // Open sorts the brokers into clusters and reads their metadata and server logs.
 func Open(inc *model.Inputs) {
+	takeLoggedID(inc)
 	byID := map[string]*model.Cluster{}
 	for _, b := range inc.Case.Brokers {
 		cl := byID[b.ClusterID]

@@ -16,10 +16,40 @@ import (
 // GroupsAsOf returns the positions and states that __consumer_offsets had at an earlier moment. Every call reads the
 // topic again.
 func (t *Source) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
-	b := groupsBuilder{g: &Groups{AsOf: asOf, store: newCommitStore()}, held: map[*InternalPartition]rowList{}}
-	r := internalReader{Source: t, topic: internaltopic.ConsumerOffsets, begin: b.begin, done: b.done, duringPass: true}
-	b.g.InternalTopic = r.read(ctx)
-	g := b.g
+	return t.readGroups(ctx, GroupQuery{AsOf: asOf}, nil)
+}
+
+// GroupQuery asks for more than the positions at the end of the log.
+type GroupQuery struct {
+	AsOf AsOf
+	// Counts asks for the number of each group's commits.
+	Counts bool
+	// Follows, unless nil, selects the groups whose positions get their Movements.
+	Follows func(group string) bool
+}
+
+// QueryGroups reads the partitions of __consumer_offsets that Options.OffsetsPartitions selects. If that is all of them,
+// up to their ends, Groups shares the result, and must not have been called before.
+func (t *Source) QueryGroups(ctx context.Context, q GroupQuery) *Groups {
+	only := t.Inputs.Options.OffsetsPartitions
+	read := func() *Groups { return t.readGroups(ctx, q, only) }
+	if only != nil || q.AsOf != (AsOf{}) {
+		return read()
+	}
+	return readOnce(ctx, &t.Cache.mu, &t.Cache.groups, read)
+}
+
+// fewGroupsShare divides the limit on stored commits if only the partitions of some groups are read.
+const fewGroupsShare = 8
+
+func (t *Source) readGroups(ctx context.Context, q GroupQuery, only []int32) *Groups {
+	g := &Groups{AsOf: q.AsOf, store: newCommitStore(), commitCounts: map[groupID]int64{}, movements: map[uint32]Movements{}}
+	if only != nil {
+		g.store.limit /= fewGroupsShare
+	}
+	b := groupsBuilder{g: g, query: q, starts: logStarts{inputs: t.Inputs}, held: map[*InternalPartition]rowList{}}
+	r := internalReader{Source: t, topic: internaltopic.ConsumerOffsets, only: only, begin: b.begin, done: b.done, duringPass: true}
+	g.InternalTopic = r.read(ctx)
 	g.findOwners()
 	g.store.settleAll(g.misplaced)
 	names := g.topicNames(t.Inputs)
@@ -70,8 +100,10 @@ func (g *Groups) nameAssignedTopics(names map[wire.UUID]string) {
 
 // groupsBuilder combines the collectors' results into Groups.
 type groupsBuilder struct {
-	g  *Groups
-	mu sync.Mutex
+	g      *Groups
+	query  GroupQuery
+	starts logStarts // guarded by the lock of the store
+	mu     sync.Mutex
 	// held are the rows of the authoritative copy, by record offset, until its partition's other copies are
 	// read.
 	held map[*InternalPartition]rowList
@@ -81,6 +113,8 @@ func (b *groupsBuilder) begin(read copyToRead) collector {
 	gc := &groupCollector{groupsBuilder: b, copyToRead: read, open: map[int64]*openCommits{}, last: map[string]*lastCommit{}}
 	if read.from {
 		gc.positions, gc.apart, gc.states = map[uint32]int{}, map[uint32]commitRow{}, map[string]*groupFold{}
+		gc.counts = map[uint32]int64{}
+		gc.followers = map[uint32]*follower{}
 	}
 	return gc
 }
@@ -115,6 +149,8 @@ type groupCollector struct {
 	positions map[uint32]int
 	apart     map[uint32]commitRow
 	states    map[string]*groupFold
+	counts    map[uint32]int64     // by key
+	followers map[uint32]*follower // by key; nil for a group that is not followed
 }
 
 func (c *groupCollector) record(r *internalRecord) {
@@ -139,6 +175,10 @@ func (c *groupCollector) commit(row commitRow, r *internalRecord) {
 	s := c.g.store
 	row.recordOffset, row.recordEpoch, row.atMs, row.authoritative = r.offset, r.epoch, r.timeMs, c.from
 	counts := c.g.AsOf.includes(r.offset, r.timeMs)
+	isCounted := c.query.Counts && c.from && counts
+	if isCounted && !row.deleted {
+		c.counts[row.key]++
+	}
 	rows := &c.rows
 	if r.transactional {
 		o := c.open[r.producerID]
@@ -154,6 +194,7 @@ func (c *groupCollector) commit(row commitRow, r *internalRecord) {
 		c.unplace(row.key)
 		row.position = true
 		c.positions[row.key] = rows.n
+		c.follow(&row)
 		if row.deleted {
 			c.dropOpen(row.key)
 		}
@@ -193,6 +234,7 @@ func (c *groupCollector) placeCommitted(row commitRow) {
 		c.unplace(row.key)
 	}
 	c.positions[row.key], c.apart[row.key] = notInRows, row
+	c.follow(&row)
 }
 
 // dropOpen forgets pending commits that a tombstone deletes (OffsetMetadataManager.replay).
@@ -245,6 +287,7 @@ func (c *groupCollector) end() {
 	for _, row := range c.apart {
 		s.apart = append(s.apart, row)
 	}
+	c.keepHistories()
 	s.mu.Unlock()
 	for _, f := range c.states {
 		c.g.States = append(c.g.States, f.finish())

@@ -121,6 +121,9 @@ type Groups struct {
 	checksOnce sync.Once
 	totals     map[*model.Cluster]int32 // see findOwners; 0 if unknown
 	unloadable map[coordinatorShard]Stop
+
+	commitCounts map[groupID]int64
+	movements    map[uint32]Movements // by key
 }
 
 // Cache holds what is read of internal topics, once for each Incident.

@@ -39,8 +39,19 @@ func addSorted(list []string, name string) []string {
 }
 
 // Pipelines lists the pipelines by cluster and name, with the outputs that __transaction_state shows.
-func (t *Source) Pipelines(ctx context.Context) []*Pipeline {
-	g := t.Groups(ctx)
+func (t *Source) Pipelines(ctx context.Context) []*Pipeline { return t.pipelinesIn(ctx, t.Groups(ctx)) }
+
+// PipelinesOf lists the pipelines among some groups.
+func (t *Source) PipelinesOf(ctx context.Context, views GroupViews) []*Pipeline {
+	if len(views) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(t.pipelinesIn(ctx, views[0].list.groups), func(p *Pipeline) bool {
+		return !slices.ContainsFunc(views, func(v *GroupView) bool { return v.Cluster == p.Cluster && v.Group == p.ID() })
+	})
+}
+
+func (t *Source) pipelinesIn(ctx context.Context, g *Groups) []*Pipeline {
 	s, found := g.store, map[groupID]*Pipeline{}
 	for part := range lists.Pointers(s.parts) {
 		for k := range part.n {

@@ -22,7 +22,14 @@ const largeInProbes = 256
 // topic's size. So a large topic is decoded only for partitions to which something has happened.
 func (t *Source) Skips(topic internaltopic.Topic, p *model.Partition) bool {
 	opt := t.Inputs.Options
-	return opt.Quick && opt.Acks == nil && isUneventful(p) && t.largestReplica(topic) > largeInProbes*cmp.Or(opt.QuickProbeBytes, replica.DefaultProbeBytes)
+	if opt.Acks != nil {
+		return false
+	}
+	if topic == internaltopic.ConsumerOffsets && opt.OffsetsPartitions != nil {
+		return !showsIncident(p)
+	}
+	isQuiet := opt.Quick && (isUneventful(p) || (opt.QuickTrustsQuietLogs && !showsIncident(p)))
+	return isQuiet && t.largestReplica(topic) > largeInProbes*cmp.Or(opt.QuickProbeBytes, replica.DefaultProbeBytes)
 }
 
 // largestReplica returns the size in bytes of the largest directory of an internal topic.
@@ -41,17 +48,23 @@ func (t *Source) largestReplica(topic internaltopic.Topic) int64 {
 
 // isUneventful reports whether neither the cluster state nor the replicas give a reason to look for a loss.
 func isUneventful(p *model.Partition) bool {
+	leaderIsCertain := p.Ruling.LeaderCopy != nil && p.Ruling.Judged && p.Ruling.Basis == model.LeaderByMetadata && !p.Stale
+	return leaderIsCertain && len(p.ServerLines) == 0 && !showsIncident(p)
+}
+
+// showsIncident reports whether something has happened to a partition that can lose records.
+func showsIncident(p *model.Partition) bool {
 	leader := p.Ruling.LeaderCopy
-	leaderIsCertain := leader != nil && p.Ruling.Judged && p.Ruling.Basis == model.LeaderByMetadata && !p.Stale
-	if !leaderIsCertain || len(p.Crashes)+len(p.Losses)+len(p.Undetermined)+len(p.ServerLines) > 0 {
-		return false
+	if len(p.Crashes)+len(p.Losses)+len(p.Undetermined) > 0 {
+		return true
 	}
 	mayBeUnclean := slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean || c.Recovering || c.Uncertain })
+	hidesElections := (len(p.Changes) == 0 || p.Stale) && p.LatestEpoch() > 0
 	diverges := slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind != diff.Behind && d.Kind != diff.Compaction })
 	// A checkpoint above the leader's log end shows that the log was once longer. In a hot copy it only
 	// shows that the files were copied at different moments.
-	wasLonger := !leader.Hot() && slices.ContainsFunc(p.Copies, func(c *model.Copy) bool {
+	wasLonger := leader != nil && !leader.Hot() && slices.ContainsFunc(p.Copies, func(c *model.Copy) bool {
 		return !c.Readable() || c.Log.HighWatermark != nil && *c.Log.HighWatermark > leader.Log.LogEndOffset
 	})
-	return !mayBeUnclean && !diverges && !wasLonger
+	return mayBeUnclean || hidesElections || diverges || wasLonger
 }

@@ -10,6 +10,8 @@ type groupFold struct {
 	out     GroupState
 	members map[string]*memberFold // of a KIP-848 group, and share and streams groups
 	classic []GroupMember
+	// joinedMs is when the group last got a member while it had none, or 0.
+	joinedMs int64
 }
 
 // memberFold is a member's state, joined from records with different keys.
@@ -29,6 +31,7 @@ func (c *groupCollector) state(r *internalRecord) {
 		f = &groupFold{out: GroupState{Cluster: c.p.Cluster, Group: id, Partition: c.p.Number, Epoch: -1, TargetEpoch: -1, StateMs: -1}, members: map[string]*memberFold{}}
 		c.states[id] = f
 	}
+	wasEmpty := f.out.Kind != "" && f.isEmpty()
 	if kind := r.GroupKind(); kind != f.out.Kind {
 		// A group that changes its protocol writes tombstones for the old one, before or after the new records. They
 		// say nothing about the new protocol.
@@ -45,7 +48,12 @@ func (c *groupCollector) state(r *internalRecord) {
 	} else if m, ok := r.Member(); ok {
 		f.member(&m)
 	}
+	if wasEmpty && !f.isEmpty() {
+		f.joinedMs = r.timeMs
+	}
 }
+
+func (f *groupFold) isEmpty() bool { return len(f.classic)+len(f.members) == 0 }
 
 func (f *groupFold) reset(kind internaltopic.GroupKind) {
 	o := &f.out

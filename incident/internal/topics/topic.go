@@ -126,6 +126,7 @@ func (copyToRead) marker(int64, bool, int64, int64) {}
 type internalReader struct {
 	*Source
 	topic internaltopic.Topic
+	only  []int32 // the partitions to read; nil for all
 	out   InternalTopic
 	// begin makes the collector of a copy; from says that it is InternalPartition.From,
 	// which is read before the others of its partition.
@@ -151,7 +152,9 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 	out.Topic = r.topic
 	r.undecoded = map[string]*Undecoded{}
 	groups := reader.List(&model.Inputs{Clusters: r.Inputs.Clusters, Options: &model.Options{
-		Match: func(topic string, _ int32) bool { return topic == r.topic.String() }}})
+		Match: func(topic string, n int32) bool {
+			return topic == r.topic.String() && (r.only == nil || slices.Contains(r.only, n))
+		}}})
 	var bytes int64
 	for _, g := range groups {
 		if !r.Shared(g.Ref()) {

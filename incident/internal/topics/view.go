@@ -22,6 +22,16 @@ type GroupPosition struct {
 	// Expired is set if the commit has its own expiry time, and that is before the newest record of __consumer_offsets.
 	// The broker drops such a commit at its next check.
 	Expired bool
+	// movements is a pointer, because released code may compare positions.
+	movements *Movements
+}
+
+// Movements returns how the position has moved other than by reading. It needs GroupQuery.Follows.
+func (p *GroupPosition) Movements() Movements {
+	if p.movements == nil {
+		return Movements{}
+	}
+	return *p.movements
 }
 
 // Reset is the offset to which the position should be moved: back, so that nothing is skipped, up to the log start, or past a
@@ -92,6 +102,9 @@ func (l *viewList) position(i uint32) GroupPosition {
 	p.Pending = p.Pending || x.pending
 	if p.Meeting.Lag >= 0 {
 		p.Meeting.Lag = p.Meeting.LogEnd - p.Offset
+	}
+	if moved, found := l.groups.movements[x.row.key]; found && !p.Pending && !p.Deleted {
+		p.movements = &moved
 	}
 	p.Expired = !p.Deleted && p.ExpireMs >= 0 && p.ExpireMs < l.groups.newestMs(x.row)
 	return p
@@ -466,4 +479,32 @@ func (g *Groups) WhyAbsent(cl *model.Cluster, group string) string {
 		return "no partition of __consumer_offsets is among the inputs, so nothing is known about group " + strconv.Quote(group)
 	}
 	return fmt.Sprintf("group %s is in none of the %d partitions of __consumer_offsets that were read; without the cluster metadata, it is unknown whether there are more partitions", strconv.Quote(group), len(have))
+}
+
+// HomesOf returns the partitions of __consumer_offsets that have some groups. Without metadata it is a guess.
+func HomesOf(inputs *model.Inputs, groups []string) (homes []int32) {
+	for _, cl := range inputs.Clusters {
+		total := (&InternalTopic{Topic: internaltopic.ConsumerOffsets}).Total(cl)
+		if total == 0 {
+			total = guessOffsetsPartitions(cl)
+		}
+		for _, group := range groups {
+			homes = lists.AppendNew(homes, internaltopic.PartitionFor(group, total))
+		}
+	}
+	return homes
+}
+
+// guessOffsetsPartitions counts the directories if their numbers have no gap, and otherwise returns Kafka's default.
+func guessOffsetsPartitions(cl *model.Cluster) int32 {
+	var numbers []int32
+	for dir := range cl.AllPartitions() {
+		if dir.Topic == internaltopic.ConsumerOffsets.String() {
+			numbers = lists.AppendNew(numbers, dir.Partition)
+		}
+	}
+	if len(numbers) > 0 && int(slices.Max(numbers)) == len(numbers)-1 {
+		return int32(len(numbers))
+	}
+	return defaultOffsetsPartitions
 }

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -77,8 +78,26 @@ func missingSentence(r *closing.Result) string {
 	return strings.Join(parts, ", and ")
 }
 
+func missingOffsets(x *verdict.Closing) string {
+	var list []string
+	for _, g := range x.Check.Gaps {
+		list = append(list, words.Span(g.From, g.To)+" of "+g.Partition.Name)
+	}
+	return words.Some(list, shownTopics)
+}
+
+func missingCauses(x *verdict.Closing) string {
+	var list []string
+	for g := range lists.Pointers(x.Check.Gaps) {
+		if l := x.CauseOf(g); l != nil {
+			list = lists.AppendNew(list, cmp.Or(Causes[l.Cause], l.Cause)+electedAt(l))
+		}
+	}
+	return strings.Join(words.First(list, shownTopics), "; ")
+}
+
 // ClosingLines returns the rows below the headline of the closing check.
-func ClosingLines(x *verdict.Closing) (out Lines) {
+func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	r := x.Check
 	if r == nil || r.IsPremature() {
 		return nil
@@ -99,6 +118,10 @@ func ClosingLines(x *verdict.Closing) (out Lines) {
 		}
 	}
 	add("topics", strings.Join(words.First(topics, shownTopics), "; "))
+	if withOffsets {
+		add("offsets", missingOffsets(x))
+		add("cause", missingCauses(x))
+	}
 	for _, text := range Unverified(r.Unverified) {
 		add("not verified", text)
 	}

@@ -19,7 +19,7 @@ func CrashHappened(e *verdict.CrashEvent) string {
 		return "ZooKeeper's data is older than the disks, and it expired the sessions of " + brokerIDs(e.Brokers()) +
 			". That follows a restore of ZooKeeper from a backup, and also a crash of the brokers"
 	}
-	return brokerIDs(e.Brokers()) + " crashed" + inTurn(e.FromMs, e.ToMs) + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
+	return brokerIDs(e.Brokers()) + " crashed" + inTurn(len(e.Brokers()), e.FromMs, e.ToMs) + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
 }
 
 // CrashOfPartition describes one crash of a partition.
@@ -48,7 +48,7 @@ func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 }
 
 var settledBy = map[string]string{
-	incident.SettledByAcks:       "The acknowledgements show what was lost",
+	incident.SettledByAcks:       "The acknowledgements show that this lost nothing, apart from any loss that is reported here",
 	incident.SettledByTruncation: "The server logs show what was truncated",
 	incident.SettledByCleanStart: "The server logs show that the shutdown was clean",
 }

@@ -24,7 +24,7 @@ type GroupHeadline struct{ Word, Text string }
 
 // Headlines says what is wrong with the groups, the worst first, or else that nothing is.
 func (t *GroupResult) Headlines() []GroupHeadline {
-	list := slices.Concat(t.problems(), t.pipelines(), t.doubts())
+	list := slices.Concat(t.problems(), t.jumps(), t.pipelines(), t.doubts())
 	if len(list) == 0 || !t.anyRead() {
 		return []GroupHeadline{t.allClear()}
 	}
@@ -165,7 +165,7 @@ func (t *GroupResult) remarks() (s string) {
 	if n := t.finds(incident.OtherTopic); n > 0 {
 		s += "; " + words.Count(n, "belongs", "belong") + " to a deleted topic of the same name"
 	}
-	return s
+	return s + t.wentBack()
 }
 
 // allClear returns the headline for a run that found no problem. That includes a run in which

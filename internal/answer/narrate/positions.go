@@ -95,6 +95,7 @@ func ExplainPosition(v *incident.GroupView, p *incident.GroupPosition) (out []st
 	case m.AtOpenTransaction:
 		out = append(out, "A read_committed consumer gets nothing more until the transaction ends. kafsck txns shows what is known of it.")
 	}
+	out = append(out, explainMovements(p.Movements())...)
 	if m.Absent {
 		return out
 	}

@@ -52,12 +52,12 @@ func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 
 // Crashed says who crashed and when, as a sentence without a full stop.
 func Crashed(e *verdict.CrashEvent) string {
-	return words.Capital(brokerIDs(e.Brokers())) + words.If(e.MayBeSnapshot(), " may have crashed", " crashed") + inTurn(e.FromMs, e.ToMs)
+	return words.Capital(brokerIDs(e.Brokers())) + words.If(e.MayBeSnapshot(), " may have crashed", " crashed") + inTurn(len(e.Brokers()), e.FromMs, e.ToMs)
 }
 
 // inTurn says when some brokers went down, given the times of the first and the last.
-func inTurn(firstMs, lastMs int64) string {
-	if lastMs-firstMs > sameTimeMs {
+func inTurn(brokers int, firstMs, lastMs int64) string {
+	if brokers > 1 && lastMs-firstMs > sameTimeMs {
 		return " one after the other, from " + words.Time(firstMs)
 	}
 	return words.Prefixed(" at ", words.TimeOr(firstMs, ""))
@@ -71,7 +71,7 @@ func ElectionStory(e *verdict.Event) (text string) {
 		for _, x := range e.Down {
 			ids = append(ids, fmt.Sprint(x.Broker))
 		}
-		text = words.Capital(words.Named("broker", ids, 5)) + " went down" + inTurn(e.Down[0].TimeMs, e.Down[n-1].TimeMs) + ". "
+		text = words.Capital(words.Named("broker", ids, 5)) + " went down" + inTurn(n, e.Down[0].TimeMs, e.Down[n-1].TimeMs) + ". "
 	}
 	return text + fmt.Sprintf("Broker %d was elected uncleanly in %s%s%s.", e.Leader, words.Partitions(max(e.Elected, e.Partitions)),
 		words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)), words.Prefixed(", and ", lostShare(e)))

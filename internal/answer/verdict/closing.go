@@ -10,6 +10,8 @@ type Closing struct {
 	Permanent Permanent
 	// Exposures has an entry for each earlier evidence.
 	Exposures []Exposure
+	// Earlier has the losses that the earlier evidence shows.
+	Earlier EarlierLosses
 	// Open is set if steps are left that the inputs do not show as a fault, such as a restore.
 	Open bool
 	// Partial is set if only some partitions were selected, so that the check says nothing about the incident.

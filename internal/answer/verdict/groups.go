@@ -14,6 +14,7 @@ func GroupsStatus(g *incident.Groups, views incident.GroupViews, gaps []incident
 	}
 	s := StatusOf(some((*incident.Meeting).Alerts), some(func(m *incident.Meeting) bool { return m.HistoryGone && !m.Known }))
 	for _, v := range views {
+		s |= StatusOf(v.Moved(incident.Jumped)+v.Moved(incident.MayHaveJumped) > 0, false)
 		if p := v.Pipeline; p != nil {
 			s |= StatusOf(p.Duplicates > 0, p.Undecided)
 		}

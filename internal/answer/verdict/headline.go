@@ -109,6 +109,9 @@ func (h *headings) add(q Question, p *incident.Partition, v Partition) {
 		k = MaybeLost // they share a headline
 	}
 	h.counts[k]++
+	if q.KeysDifferBesideLoss(p) {
+		h.counts[Differs]++
+	}
 	h.leaderless[k] += OutageOf(p).Partitions
 	h.extending = h.extending || AwaitsExtension(p)
 	for i := range p.Findings {

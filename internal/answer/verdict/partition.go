@@ -167,11 +167,22 @@ func Differences(p *incident.Partition) []*incident.Divergence {
 		overlaps := func(l incident.Loss) bool {
 			return l.Counts() && l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
 		}
-		if Matters(d) && !shortenedByCrash(p, d) && (d.Kind == diff.SameEpochConflict || !slices.ContainsFunc(p.Losses, overlaps)) {
+		isOwnFault := d.Kind == diff.SameEpochConflict || followerLacksKeys(d)
+		if Matters(d) && !shortenedByCrash(p, d) && (isOwnFault || !slices.ContainsFunc(p.Losses, overlaps)) {
 			out = append(out, d)
 		}
 	}
 	return out
+}
+
+// followerLacksKeys reports whether a follower lacks keys that the leader has. No loss of the leader says that.
+func followerLacksKeys(d *incident.Divergence) bool {
+	return d.Kind == diff.RecordLoss && d.Ruled && d.Bad == 1
+}
+
+// KeysDifferBesideLoss reports whether a partition with a loss is also counted among those whose replicas differ.
+func (q Question) KeysDifferBesideLoss(p *incident.Partition) bool {
+	return !q.LossOnly && len(Parts(p)) > 0 && slices.ContainsFunc(Differences(p), followerLacksKeys)
 }
 
 // FindingClass returns Damaged, Warning or OK.

@@ -66,3 +66,22 @@ func (l *Log) moveTo(ctx context.Context, t Target) (moved bool) {
 	}
 	return l.At != current
 }
+
+// StartFor returns a frame boundary of the current segment that no batch with an offset, or a higher one, precedes. It is 0
+// unless the index points to an intact batch that begins at or below the offset.
+func (l Log) StartFor(ctx context.Context, offset int64) (int64, error) {
+	f, err := Open(ctx, l.File())
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	position := l.startFor(f, Offset.At(offset), nil)
+	if position == 0 {
+		return 0, nil
+	}
+	frame, err := f.FrameAt(position)
+	if first, _ := frame.Offsets(); err != nil || first > offset {
+		return 0, err
+	}
+	return position, nil
+}

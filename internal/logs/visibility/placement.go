@@ -1,6 +1,7 @@
 package visibility
 
 import (
+	"cmp"
 	"math"
 	"sort"
 
@@ -47,21 +48,22 @@ type Placement struct {
 
 // NewPlacement begins the comparisons for a copy.
 func NewPlacement(log *replica.Log, served Served) *Placement {
-	p := &Placement{leaderMayGrow: served.LeaderMayGrow}
-	switch {
-	case served.Leader != nil:
-		p.logStart = logStartOf(served.Leader)
-	case len(served.Replicas) == 0:
-		p.logStart = logStartOf(log)
-	default: // A follower learns the log start from its leader, so the highest one is the newest.
-		for _, l := range served.Replicas {
-			p.logStart = max(p.logStart, logStartOf(l))
-		}
-	}
+	p := &Placement{leaderMayGrow: served.LeaderMayGrow, logStart: served.LogStart(log)}
 	if served.Leader != log {
 		p.leader = served.Leader
 	}
 	return p
+}
+
+// LogStart returns the first offset that consumers can fetch. It is that of log if no replica is among the inputs.
+func (s Served) LogStart(log *replica.Log) (start int64) {
+	if s.Leader != nil || len(s.Replicas) == 0 {
+		return logStartOf(cmp.Or(s.Leader, log))
+	}
+	for _, l := range s.Replicas { // A follower learns the log start from its leader, so the highest one is the newest.
+		start = max(start, logStartOf(l))
+	}
+	return start
 }
 
 // logStartOf returns the first offset that a consumer can fetch. With tiered storage, that is before the first segment, and

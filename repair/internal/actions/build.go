@@ -15,6 +15,7 @@ import (
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/repair/internal/plan"
+	"kafsck/replica"
 )
 
 // BuildOptions configures Build.
@@ -149,6 +150,8 @@ type dirFacts struct {
 	start, end, last int64 // log start, log end, base offset of the last segment
 	repairedEnd      int64 // the log end after the repair
 	epoch            int32 // newest epoch of its batches, -1 none
+	// returning has the offsets that may have been deleted, and that a lost log start serves again.
+	returning replica.Span
 	// For a broker's second live directory of a partition, compared is set, and losses says which other replicas have
 	// each of its offsets.
 	losses   []plan.PlanLoss

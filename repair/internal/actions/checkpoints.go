@@ -113,6 +113,9 @@ func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 	}
 }
 
+// namedLogStarts is how many partitions the description of a new log-start-offset-checkpoint names in each list.
+const namedLogStarts = 20
+
 // rewriteCheckpoints replaces malformed offset checkpoints, from their plausible lines and from the logs.
 func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 	for _, c := range []struct {
@@ -121,8 +124,9 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		without string // what happens to a partition without a usable line
 	}{
 		{finding.RecoveryPointFileMalformed, plan.RecoveryPoints, "is recovered from its last segment"},
-		{finding.WatermarkFileMalformed, plan.HighWatermarks, "loses its high watermark, so where this broker leads, consumers get no records until its in-sync followers have fetched"},
-		{finding.LogStartFileMalformed, plan.LogStarts, "gets the start offset on which its epoch file and another replica agree. Otherwise deleted records in its first segment reappear"},
+		{finding.WatermarkFileMalformed, plan.HighWatermarks, "loses its high watermark, so where this broker leads, consumers get no records until its in-sync followers have fetched. " +
+			"Kafka then fills the file again. No value is taken from a log or another replica, because one that is too high would show uncommitted records to consumers"},
+		{finding.LogStartFileMalformed, plan.LogStarts, "keeps its log start if its epoch file proves it, together with its batches or another replica. Otherwise it starts at its first segment"},
 		{finding.CleanerFileMalformed, plan.CleanerOffsets, "is compacted again from its start"},
 	} {
 		name := c.name
@@ -131,6 +135,7 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 			continue
 		}
 		var lines []checkpoint.OffsetEntry
+		var kept, returning words.Phrases
 		for _, f := range b.dirs[t] {
 			offset, known := f.plausibleLine(file)
 			switch {
@@ -139,6 +144,12 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 				offset, known = f.last, true
 			case name == plan.LogStarts:
 				offset, known = f.start, f.start > f.first
+				if known && f.dir.State == logdir.Live {
+					kept.Addf("%s starts at %d", f.dir.Name(), f.start)
+				}
+				if r := f.returning; r.From < r.To && f.dir.State == logdir.Live {
+					returning.Addf("%s of %s", words.Offsets(r.From, r.To), f.dir.Name())
+				}
 			}
 			if known && f.dir.State == logdir.Live {
 				lines = append(lines, checkpoint.OffsetEntry{Topic: f.dir.Topic, Partition: f.dir.Partition, Offset: min(offset, f.repairedEnd)})
@@ -146,7 +157,9 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		}
 		a := plan.Action{Kind: plan.RewriteOffsets, Edits: []plan.Edit{assemble.Write(name, string(checkpoint.FormatOffsets(lines)))}}
 		subject := name + " with lines for " + words.Comma(len(lines)) + " of " + words.Partitions(len(t.Live))
-		b.addTo(t, nil, a, list, words.If(len(lines) == 0, "an empty "+name, subject), "a partition without a usable line "+c.without)
+		subject = words.If(len(lines) == 0, "an empty "+name, subject) + words.Prefixed(": ", words.Some(kept, namedLogStarts))
+		subject += words.Prefixed("; consumers get these records again, although they may have been deleted: ", words.Some(returning, namedLogStarts))
+		b.addTo(t, nil, a, list, subject, "a partition without a usable line "+c.without)
 	}
 }
 

@@ -56,6 +56,7 @@ func (w *dirPlanner) planActions() {
 	if start, known := assemble.RecoverLogStart(w.p, w.copy); known && w.t.Partition == nil {
 		w.start, facts.start = start, start
 	}
+	facts.returning = assemble.ReturningOffsets(w.p, w.copy, facts.start)
 	steps := []func(){w.resolveCleaning, w.resolveRenames, w.extendOrRepairLog, w.splitSegments, w.rewriteEpochs, w.rebuildIndexes, w.repairSnapshots, w.removeTempFiles, w.writePartitionMeta, w.correctTopicID, w.fixCheckpointLines, w.rescan}
 	if w.copy.State == replica.Stray {
 		steps = nil

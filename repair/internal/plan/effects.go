@@ -48,7 +48,7 @@ func (t *PlanTxn) Said() string {
 	case t.Now == TxnOpen:
 		was := map[string]string{TxnAborted: "was aborted", TxnCommitted: "was committed", TxnOpen: "was open", TxnUnknown: "may have been ended"}[t.Was]
 		return fmt.Sprintf("%s %s (%s) and will hang: read_committed consumers stop at offset %d until it gets a marker. A follower fetches the marker from the leader. "+
-			"On the leader, kafka-transactions.sh abort writes one", at, was, t.Proof, t.From)
+			"For the leader, kafsck txns says how to end it", at, was, t.Proof, t.From)
 	case t.Was == TxnAborted:
 		return fmt.Sprintf("%s was aborted (%s), but its marker is removed, so %s, and read_committed consumers see %s as committed", at, t.Proof, stay, them)
 	case t.Was == TxnCommitted:

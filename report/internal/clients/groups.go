@@ -32,6 +32,8 @@ type Groups struct {
 	Members bool
 	All     bool
 	Chosen  bool // --group was given
+	// OnlyHomes is set if only the partitions of __consumer_offsets that have these groups were read.
+	OnlyHomes bool
 }
 
 // These limit the groups, and the positions of one group, that are shown without --all.
@@ -49,6 +51,7 @@ func (t *Groups) Print(w io.Writer) error {
 	for _, h := range t.Homeless {
 		out.Wrap("  ", h+".")
 	}
+	say(t.busiest()...)
 	headlines := len(out)
 	order := slices.SortedStableFunc(slices.Values(t.Views), func(a, b *incident.GroupView) int { return rank(a) - rank(b) })
 	if !t.All && !t.Chosen {
@@ -85,6 +88,20 @@ func (t *Groups) Print(w io.Writer) error {
 	return page.Write(w, out)
 }
 
+// busiest names the groups with the most commits.
+func (t *Groups) busiest() []string {
+	commits := page.Tallies{}
+	for _, v := range t.Views {
+		if n := v.Commits(); n > 0 {
+			commits[v.Group] += int(n)
+		}
+	}
+	if len(commits) < 2 {
+		return nil
+	}
+	return page.Wrap("Most commits: ", commits.Of("commit", "commits"))
+}
+
 // groupSummary returns a row for each group, with the topics in which it is affected.
 func groupSummary(order []*incident.GroupView) []string {
 	tab := page.Table{Header: []string{"GROUP", ">PARTITIONS", ">AFFECTED", "AFFECTED IN"}, Wrap: true}
@@ -119,7 +136,7 @@ func affected(v *incident.GroupView) int { return v.Count((*incident.Meeting).Af
 
 // block shows one group.
 func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
-	lines := page.Lines(page.Wrap("", t.head(v)))
+	lines := page.Lines(page.Wrap("", t.head(v)+words.When(v.Commits() > 0, "; "+words.Quantity(v.Commits(), "commit"))))
 	lines.Add(t.members(v)...)
 	if s := narrate.PipelineSentence(v); s != "" {
 		lines.Wrap("  ", s)
@@ -134,6 +151,9 @@ func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 		lines.Add("  … and " + words.Quantity(n, "more partition") + " (--full shows all)")
 	}
 	lines.Add(explanations(v, positions)...)
+	if ms := v.CompleteSinceMs(); t.Chosen && ms > 0 {
+		lines.Wrap("  ", "Compaction has removed commits from before "+words.Time(ms)+", so a jump or a move back before then may not show.")
+	}
 	if n, _ := v.Len(); n > v.Live() && !t.All {
 		n -= v.Live()
 		lines.Add("  " + words.Count(n, "deleted offset is not shown", "deleted offsets are not shown") + " (--full shows all)")
@@ -178,7 +198,7 @@ func (t *Groups) sources() []string {
 	paths := t.Paths
 	lines := slices.Concat(page.FirstSentences(paths, "Read: ", read), page.FirstSentences(paths, "Not read: ", unread),
 		page.FirstSentences(paths, "Skipped: ", skipped), page.FirstSentences(paths, "Not decoded: ", undecoded))
-	if n := groups.Thinned; n > 0 {
+	if n := groups.Thinned; n > 0 && !t.Chosen {
 		lines = append(lines, page.Wrap("Left out: ", words.Comma(n)+" intermediate commits, each followed by another within "+words.Duration(float64(max(groups.ThinnedMs, 1000))/1000)+". The final offsets are not affected")...)
 	}
 	return append(lines, t.missing()...)
@@ -193,6 +213,9 @@ func (t *Groups) Topics() []*incident.InternalTopic {
 func (t *Groups) missing() []string {
 	var lines page.Lines
 	for _, topic := range t.Topics() {
+		if t.OnlyHomes && topic.Topic == internaltopic.ConsumerOffsets {
+			continue
+		}
 		for _, cl := range t.clusters() {
 			total, have := topic.Total(cl), topic.Readable(cl)
 			var not []int32

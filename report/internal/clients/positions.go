@@ -63,7 +63,7 @@ func trouble(p *incident.GroupPosition) int {
 		return 3
 	case p.Meeting.Harmful():
 		return 0
-	case p.Meeting.Kind == incident.BelowStart || p.Meeting.Affected():
+	case p.Meeting.Kind == incident.BelowStart || p.Meeting.Affected() || len(p.Movements().List) > 0:
 		return 1
 	}
 	return 2

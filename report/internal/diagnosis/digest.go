@@ -60,8 +60,10 @@ func DigestOf(t *Triage, bits int) Digest {
 	if s := back.StraySentence(); s != "" {
 		d.Removed = append(d.Removed, "The "+s+".")
 	}
-	for _, line := range narrate.Known(&t.Scope.Known) {
-		d.Remarks = append(d.Remarks, words.Capital(line.Label)+": "+line.Text+".")
+	if x := t.Scope.Closing; x == nil || x.Check == nil { // the closing check has the better numbers
+		for _, line := range narrate.Known(&t.Scope.Known) {
+			d.Remarks = append(d.Remarks, words.Capital(line.Label)+": "+line.Text+".")
+		}
 	}
 	d.Remarks = append(d.Remarks, t.Scope.Bundles, page.ScopeProse(t.Scope))
 	for _, list := range []*[]string{&d.Limits, &d.Remarks, &d.Removed} {

@@ -40,7 +40,9 @@ func (t *Triage) headlines(bits int) []narrate.Headline {
 func (t *Triage) sheet(room, bits int) *sheet {
 	t.finish()
 	v := &t.verdict
-	s := &sheet{paths: t.Paths, room: room, bottom: t.footer()}
+	s := &sheet{paths: t.Paths, room: room}
+	var namesDetails bool
+	s.bottom, namesDetails = t.footer()
 	var told []verdict.Event
 	if v.LossOnly {
 		s.referral = page.Referral(t.Paths, t.Scope, "loss")
@@ -53,7 +55,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		switch k, items := h.Class, t.itemsOf(h.Class); {
 		case h.Closing:
 			var rows [][]string
-			for _, l := range narrate.ClosingLines(v.Closing) {
+			for _, l := range narrate.ClosingLines(v.Closing, t.proves()) {
 				rows = append(rows, labelRow(l.Label, l.Text))
 			}
 			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: rows})
@@ -80,7 +82,8 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		s.sections = append(s.sections, section{word: "note", headline: text})
 	}
 	s.sections = append(s.sections, grouped(t.itemsOf(verdict.OK))...)
-	if len(t.items) > 0 && t.Paths.Again != nil && t.Paths.TakeSteps == nil {
+	hasDetails := len(t.items) > 0 && t.Paths.Again != nil && t.Paths.TakeSteps == nil
+	if hasDetails && !namesDetails {
 		s.details = []string{"Details: add --full, or --partition " + cmp.Or(t.items[0].partition, "NAME")}
 	}
 	return s
@@ -160,8 +163,9 @@ func (t *Triage) conditionLines() (out []string) {
 	return out
 }
 
-// footer returns the remarks on the verdict, its limits, and what was checked.
-func (t *Triage) footer() (out []string) {
+// footer returns the remarks on the verdict, its limits, and what was checked. namesDetails is set if they say how to see
+// more.
+func (t *Triage) footer() (out []string, namesDetails bool) {
 	sentences := t.remarks(page.ShowsDetail(t.Paths))
 	if page.ShowsDetail(t.Paths) || t.verdict.LossOnly {
 		sentences = append(t.limits(), sentences...)
@@ -170,12 +174,11 @@ func (t *Triage) footer() (out []string) {
 	if unseen := narrate.UnseenVoters(&t.Scope.Metadata.Quorum); unseen != "" && !hasLongForm {
 		sentences = append(sentences, unseen)
 	}
-	if t.KeptIn != "" {
-		sentences = append(sentences, "Kept the evidence in "+visible.Word(t.KeptIn)+".")
-	}
+	onFolder := words.When(t.KeptIn != "", "Kept the evidence in "+visible.Word(t.KeptIn)+". ")
 	if f := page.Commands(t.Paths).Folder; f != nil && len(f.Stated) > 0 {
-		sentences = append(sentences, "Your answers in force: "+visible.Command(f.Stated...))
+		onFolder += "Your answers in force: " + visible.Command(f.Stated...)
 	}
+	sentences = append(sentences, strings.TrimSpace(onFolder))
 	for _, sentence := range slices.DeleteFunc(sentences, func(s string) bool { return s == "" }) {
 		out = append(out, steps.Wrap("", sentence)...)
 	}
@@ -183,9 +186,10 @@ func (t *Triage) footer() (out []string) {
 		out = append(out, page.RebuildLines(t.Scope)...)
 	}
 	if page.ShowsDetail(t.Paths) {
-		return append(out, strings.Split(page.CheckedLine(t.Scope), "\n")...)
+		return append(out, strings.Split(page.CheckedLine(t.Scope), "\n")...), false
 	}
-	return append(out, page.BriefScope(t.Scope)...)
+	scope, namesDetails := page.BriefScope(t.Scope)
+	return append(out, scope...), namesDetails
 }
 
 // limits says what cannot be seen because an input is missing.

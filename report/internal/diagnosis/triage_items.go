@@ -66,14 +66,18 @@ func (t *Triage) Add(x *incident.Partition) {
 	first, name := len(t.items), page.PartitionLabel(t.Paths, x)
 	t.items = append(t.items, unreadItems(x.Errors)...)
 	t.losses(name, x)
+	keysDiffer := t.verdict.KeysDifferBesideLoss(x)
 	if len(verdict.Parts(x)) == 0 {
 		t.heading(name, x, v)
 	} else if t.proves() { // show the partition's other problems as details of its loss
 		it := &t.items[len(t.items)-1]
-		if !t.verdict.LossOnly {
+		if !t.verdict.LossOnly && !keysDiffer {
 			differences(it, x)
 		}
 		t.leadership(it, x, v.Leader)
+	}
+	if keysDiffer {
+		t.items = append(t.items, differingItem(name, x))
 	}
 	for i := range x.Findings {
 		if f := &x.Findings[i]; t.verdict.Listed(x, f) {
@@ -151,10 +155,7 @@ func (t *Triage) heading(name string, x *incident.Partition, v verdict.Partition
 	case verdict.OK:
 		return
 	case verdict.Differs:
-		it.prose = "the replicas of " + name + " differ"
-		differences(&it, x)
-		it.short = name + ": " + it.short
-		it.row("leader", narrate.RulingProse(x))
+		it = differingItem(name, x)
 	case verdict.Undetermined:
 		why := whyUndetermined(x, v.Leader)
 		it.prose, it.short = "whether "+name+" has lost records: "+why, name+": "+why
@@ -173,6 +174,14 @@ func (t *Triage) heading(name string, x *incident.Partition, v verdict.Partition
 	}
 	t.leadership(&it, x, v.Leader)
 	t.items = append(t.items, it)
+}
+
+func differingItem(name string, x *incident.Partition) item {
+	it := item{class: verdict.Differs, prose: "the replicas of " + name + " differ"}
+	differences(&it, x)
+	it.short = name + ": " + it.short
+	it.row("leader", narrate.RulingProse(x))
+	return it
 }
 
 func whyUndetermined(x *incident.Partition, leader verdict.Class) string {

@@ -17,15 +17,19 @@ import (
 // answer is one of the questions on the first screen.
 type answer struct {
 	Question string
-	Text     []string // the first is the short answer
-	Steps    steps.List
+	Text     []string   // the first is the short answer
+	Steps    steps.List // shown at the end of the report
 }
 
+// ID is the anchor of the answer in a page, or "".
+func (a answer) ID() string { return words.When(a.Question == whatWouldHavePrevented, "prevention") }
+
 const (
-	whatHappened       = "What happened"
-	whatWasLost        = "What was lost"
-	whatCanBeRecovered = "What can be recovered"
-	whatWasRestored    = "What was restored, and when"
+	whatHappened           = "What happened"
+	whatWasLost            = "What was lost"
+	whatCanBeRecovered     = "What can be recovered"
+	whatWasRestored        = "What was restored, and when"
+	whatWouldHavePrevented = "What would have prevented the loss"
 
 	shownCauses    = 3
 	uncleanMeaning = "In an unclean election, a broker with outdated data takes over, and newer records disappear."
@@ -233,7 +237,7 @@ func (d *Document) recoverable() (text []string) {
 	case r.IsPremature():
 		text = []string{"Not known.", "These inputs are from before the restore, and do not show its result."}
 	case len(r.Gaps) > 0:
-		text = []string{"The earlier evidence shows " + words.Records(r.Fates[closing.Missing]) + " that the cluster lacks.", "The steps below say whether and how they can be restored."}
+		text = []string{"The earlier evidence shows " + words.Records(r.Fates[closing.Missing]) + " that the cluster lacks.", "The steps at the end say whether and how they can be restored."}
 	case r.Fails():
 		text = []string{"The cluster still lacks " + topicList(r.NotBack) + "."}
 	case r.Incomplete():
@@ -295,7 +299,7 @@ func (d *Document) advice() (text []string) {
 	}
 	switch {
 	case len(v.Steps) > 0:
-		return append(text, words.If(v.Steps[0].Kind == steps.KeepStopped, v.Steps[0].Text+" ", "")+"The cluster's operator takes the steps below.")
+		return append(text, words.If(v.Steps[0].Kind == steps.KeepStopped, v.Steps[0].Text+" ", "")+"The cluster's operator takes the steps at the end.")
 	case len(text) > 0:
 		return text
 	case v.Verdict.Class() == verdict.OK && d.others.partitions == 0:

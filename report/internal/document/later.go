@@ -106,7 +106,9 @@ func (d *Document) Recall(whole *Document, r *Recovery) {
 	v.Prevention = whole.view.Prevention
 	if v.Verdict.Gone.Partitions == 0 && first.Gone.Partitions > 0 {
 		known := narrate.HeadlineOf(first, verdict.Lost)
-		known.Word = "KNOWN"
+		if x := v.Verdict.Closing; x == nil || x.Closed {
+			known.Word = "KNOWN"
+		}
 		known.Text = words.If(first.Gone.Committed.Ranges > 0, "the incident lost ", "the incident may have lost ") + first.Gone.Phrase() + " in " + words.Partitions(first.Gone.Partitions)
 		if v.Headlines[0].Class <= verdict.Warning {
 			v.Headlines = slices.Insert(v.Headlines, 0, known)

@@ -110,6 +110,10 @@ func (d *Document) stillLacks(topic string) int64 {
 }
 
 func lostOrMayHave(t verdict.Totals) string {
+	if c := t.Committed; t.Lost().Records == 0 && c.Unclassified > 0 {
+		bound := words.If(c.About, "about ", words.When(c.AtLeast || t.Unproven.Ranges > 0, "at least "))
+		return "lost " + bound + words.Quantity(c.Unclassified, "offset") + " (some may have been transaction markers)"
+	}
 	return words.If(t.Committed.Ranges > 0, "lost "+t.Phrase(), "may have lost "+t.Lost().Phrase(""))
 }
 

@@ -76,7 +76,7 @@ func (d *Document) finishPostmortem() {
 		{Question: whatWasRestored, Text: d.restored()},
 	}
 	if len(r.steps) > 0 {
-		v.Answers = append(v.Answers, answer{"What is left to do", []string{"The incident is not closed yet. The cluster's operator takes the steps below."}, r.steps})
+		v.Answers = append(v.Answers, answer{"What is left to do", []string{"The incident is not closed yet. The cluster's operator takes the steps at the end."}, r.steps})
 	}
 	v.Notices = slices.Concat(d.topicNotices(), d.groupNotices())
 }

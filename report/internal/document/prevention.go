@@ -145,6 +145,9 @@ func electionLesson(unclean clusterstate.Setting) lesson {
 }
 
 func describeSetting(s clusterstate.Setting) string {
+	if s.Origin == clusterstate.KafkaDefault && s.Assumed {
+		return s.Name + " is not set in the metadata (Kafka's default is " + s.Value + ")"
+	}
 	return s.Name + " was " + s.Value + " (" + s.From() + ")" + unlessFile(s)
 }
 

@@ -8,11 +8,14 @@ import (
 	"encoding/base64"
 	"html/template"
 	"io"
+	"slices"
 	"strings"
 	texttemplate "text/template"
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -77,6 +80,17 @@ type layout struct {
 func (l layout) Title() string {
 	return words.If(l.Postmortem, "Kafka postmortem", "Kafka data report")
 }
+
+// Opening returns the answers of the first screen. The prevention follows what happened and what was lost.
+func (l layout) Opening() []answer {
+	if len(l.Prevention) == 0 {
+		return l.Answers
+	}
+	return slices.Insert(slices.Clone(l.Answers), 2, answer{Question: whatWouldHavePrevented, Text: l.Prevention})
+}
+
+// LastSteps returns the steps with which the report ends.
+func (l layout) LastSteps() steps.List { return lists.Last(l.Answers).Steps }
 
 // NoticeTitle is the heading of the paragraphs to forward.
 func (l layout) NoticeTitle() string {

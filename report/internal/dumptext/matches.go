@@ -124,7 +124,7 @@ func (t *MatchText) appendText(b, text []byte) []byte {
 func (t *MatchText) appendExcerpt(b, text []byte, quote string, escape func(dst, b []byte) []byte) []byte {
 	b = append(b, quote...)
 	if !t.Colour && !t.Shorten {
-		return append(escape(b, text), quote...)
+		return appendSizeIfLarge(append(escape(b, text), quote...), text)
 	}
 	const maxMarks = 1000
 	matches := t.find(text, maxMarks)
@@ -147,9 +147,19 @@ func (t *MatchText) appendExcerpt(b, text []byte, quote string, escape func(dst,
 	}
 	b = append(b, quote...)
 	if end-start < len(text) {
-		b = appendSize(append(b, ' '), text)
+		return appendSize(append(b, ' '), text)
 	}
-	return b
+	return appendSizeIfLarge(b, text)
+}
+
+// largeText is the length from which a reader cannot judge the size of a text that is shown in full.
+const largeText = 16 << 10
+
+func appendSizeIfLarge(b, text []byte) []byte {
+	if len(text) < largeText {
+		return b
+	}
+	return appendSize(append(b, ' '), text)
 }
 
 // excerpt returns the part of a text to show. It includes the start of the first match.

@@ -67,7 +67,21 @@ func (t *History) block(h *incident.History, p *incident.PartitionHistory) []str
 		out = slices.Concat(out, page.Narration(2, lines[:1]), page.Narration(4, lines[1:]))
 	}
 	out.Add(t.changes(h, p)...)
+	out.Add(t.deletions(p)...)
 	return append(out, page.LabelRow(2, "totals", churnProse(p))...)
+}
+
+// deletions returns a row for each of the newest runs of deletions.
+func (t *History) deletions(p *incident.PartitionHistory) (out page.Lines) {
+	list := p.Deletions
+	if earlier := len(list) - t.Limit; t.Limit > 0 && earlier > 0 {
+		out.Row(2, "log start", "… "+words.Quantity(earlier, "earlier deletion")+", all with --limit 0")
+		list = list[earlier:]
+	}
+	for _, d := range list {
+		out.Row(2, "log start", d.Says()+words.Prefixed(", ", words.Period(d.FirstMs, d.LastMs)))
+	}
+	return out
 }
 
 func deleted(p *incident.PartitionHistory) string {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -37,7 +38,7 @@ func clockOf(e *incident.TimelineEvent) string {
 
 // lines returns the table and the caveats about its clocks.
 func (t *Timeline) lines() []string {
-	events := onlyBatches(t.Events)
+	events := onlyBatches(lists.Without(t.Events, func(e incident.TimelineEvent) bool { return e.Joined }))
 	var times []int64
 	for i := range events {
 		times = append(times, events[i].TimeMs)
@@ -47,7 +48,7 @@ func (t *Timeline) lines() []string {
 	h := &History{Limit: t.Limit}
 	rows, skipped := h.shownRows(len(events), func(i int) bool {
 		k := events[i].Kind
-		return k == incident.TimeUnclean || k == incident.TimeTrace || k == incident.TimeSetAside
+		return slices.Contains([]string{incident.TimeUnclean, incident.TimeTrace, incident.TimeSetAside, incident.TimeDeletion}, k)
 	})
 	for k, i := range rows {
 		e := &events[i]

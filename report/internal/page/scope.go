@@ -51,7 +51,8 @@ type Scope struct {
 	// HotCopies are the brokers that were copied while they ran.
 	HotCopies []incident.HotCopy
 	// Bundles says which period the bundles among the inputs cover. It is "" if there are none.
-	Bundles string
+	// BriefBundles is the same as a clause.
+	Bundles, BriefBundles string
 	// Quick says what a quick run did not read. Preliminary means that the full run is already under way.
 	Quick       verdict.QuickScope
 	Preliminary bool
@@ -67,6 +68,8 @@ type Scope struct {
 	// History is set if the inputs hold cluster metadata, but no partition.
 	History *verdict.History
 
+	// Evidence says which evidence of an incident's folder is shown, and FirstEvidence is the command that shows the first.
+	Evidence, FirstEvidence string `json:"-"`
 	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
 	Closing *verdict.Closing `json:"-"`
 
@@ -164,35 +167,56 @@ func ScopeLine(s *Scope, prose string) string {
 	if hot := verdict.HotCopy(s.HotCopies); hot != "" {
 		lines = append(Wrap("", visible.Escape(hot)), lines...)
 	}
-	return strings.Join(append(s.knownLines(), lines...), "\n")
+	return strings.Join(slices.Concat(s.knownLines(), s.evidenceLines(), lines), "\n")
 }
 
-// BriefScope is CheckedLine for an answer that must fit a screen. It leaves out the evidence for a hot copy, and
-// mentions a quick run only if that skipped something.
-func BriefScope(s *Scope) []string {
-	var hot []incident.BrokerRef
-	proved := true
-	for _, h := range s.HotCopies {
-		hot, proved = verdict.Union(hot, h.Broker), proved && h.Proved
+func (s *Scope) evidenceLines() []string {
+	switch {
+	case s.Evidence == "":
+		return nil
+	case s.FirstEvidence == "":
+		return Wrap("", s.Evidence)
 	}
-	running := words.If(proved, words.Plural(len(hot), " was", " were"), " may have been") + " running"
-	var lines []string
+	return WithCommand(s.Evidence, s.FirstEvidence)
+}
+
+// BriefScope is CheckedLine for an answer that must fit a screen. Each limit of the run gets a clause, and --full has
+// the sentences. isShortened reports that there is such a clause.
+func BriefScope(s *Scope) (lines []string, isShortened bool) {
 	if s.Known.Present || s.all.Missing().Partitions == 0 { // a past incident takes no room from a new loss
 		lines = s.knownLines()
 	}
+	lines = append(lines, s.evidenceLines()...)
 	checked := *s
 	if s.Quick.SkippedBytes == 0 {
 		checked.BytesVerified = s.Bytes // the findings report the bytes that are in no batch
 	}
-	for _, text := range []string{
-		words.If(len(hot) > 0, words.Capital(narrate.Brokers(hot))+running+"; records written during the copy were not judged.", ""),
-		s.Bundles, words.If(s.Quick.SkippedLogs > 0, s.Quick.Sentence(), ""), ScopeProse(&checked),
-	} {
-		if text != "" {
-			lines = append(lines, steps.Wrap("", text)...)
-		}
+	limits := s.limitClauses()
+	if len(limits) == 0 {
+		return append(lines, steps.Wrap("", ScopeProse(&checked))...), false
 	}
-	return lines
+	text := fmt.Sprintf("Checked: %s, %s; %s%s. Details: add --full", Nodes(s), words.Partitions(s.Partitions), strings.Join(limits, "; "), ManifestClause(s))
+	return append(lines, steps.Wrap("", text)...), true
+}
+
+// limitClauses says in few words what the run could not judge.
+func (s *Scope) limitClauses() (clauses []string) {
+	var hot []incident.BrokerRef
+	proved := true
+	for _, h := range s.HotCopies {
+		hot = verdict.Union(hot, h.Broker)
+		proved = proved && h.Proved
+	}
+	if s.Quick.SkippedLogs > 0 {
+		clauses = append(clauses, words.Bytes(s.Quick.SkippedBytes)+" of "+words.Bytes(s.Bytes)+" not read, where damage would go unseen")
+	}
+	if s.BriefBundles != "" {
+		clauses = append(clauses, s.BriefBundles)
+	}
+	if len(hot) > 0 {
+		clauses = append(clauses, narrate.Brokers(hot)+words.If(proved, words.Plural(len(hot), " was", " were"), " may have been")+" running")
+	}
+	return clauses
 }
 
 // knownLines leaves the known losses to the closing check, if there is one, so that each number stands once.
@@ -220,6 +244,7 @@ func ManifestClause(s *Scope) string {
 // CountNodes counts the nodes among the inputs, and notes the period that bundles cover.
 func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
+	s.BriefBundles = verdict.BriefBundleScope(inc.Case)
 	s.Quick, s.History = verdict.QuickScopeOf(inc), verdict.HistoryOf(inc)
 	s.Metadata, s.ExtraCopies, s.all.Disks = verdict.MetadataOf(inc.Clusters), 0, verdict.DisksOf(inc)
 	for _, cl := range inc.Clusters {

@@ -28,8 +28,10 @@ type RepairPlan struct {
 	Paths *page.Paths
 	// Notes counts the findings that are notes. A plan has actions for them only if All is set.
 	Notes int
-	All   bool
-	Level page.Level // batches or records
+	// LacksWatermarks is set if a log directory has no replication-offset-checkpoint.
+	LacksWatermarks bool
+	All             bool
+	Level           page.Level // batches or records
 	// Skipped is set if --skip named actions to leave out.
 	Skipped bool
 	Forks   PlanForks
@@ -195,6 +197,10 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 		}
 		out := page.Lines(page.Wrap(label, head))
 		out.Add(alreadyLost(cost)...)
+		if t.LacksWatermarks {
+			out.Wrap("  ", "A missing replication-offset-checkpoint is left to Kafka, which writes it again once the in-sync replicas have fetched. "+
+				"A high watermark from a log or another replica could be too high, and show uncommitted records to consumers.")
+		}
 		if t.Notes > 0 && !t.All && !t.InPlace {
 			out.Wrapf("  ", "%s left alone: harmless, or fixed by the broker's next start. --all includes them in the plan.", words.Quantity(t.Notes, "note"))
 		}

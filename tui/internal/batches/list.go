@@ -201,6 +201,9 @@ func (s *batchesScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		if v.note != "" && v.Selected >= 0 {
 			ctl.Warn("%s", v.note)
 		}
+		if v.target.Kind == logseek.Offset {
+			ExplainOffset(s.w, s.log.Dir(), s.log.State(), v.target.N, ctl)
+		}
 	case *extension:
 		if v.back && len(v.Frames) > 0 {
 			s.frames.Items[0].Follow(v.Frames)

@@ -11,8 +11,9 @@ import (
 
 type seekResult struct {
 	*logseek.Window
-	log  *Log   // at the window's segment
-	note string // set if the target was not found
+	log    *Log // at the window's segment
+	target logseek.Target
+	note   string // set if the target was not found
 }
 
 // seekTask reads the frames around a target. bounds are known boundaries in the current segment.
@@ -25,7 +26,7 @@ func locate(ctx context.Context, l *Log, t logseek.Target, bounds []int64) (*see
 	if err != nil {
 		return nil, err
 	}
-	r := &seekResult{Window: w, log: l.AtSegment(w.Segment), note: "the file is empty"}
+	r := &seekResult{Window: w, target: t, log: l.AtSegment(w.Segment), note: "the file is empty"}
 	if w.Selected >= 0 {
 		r.note = missNote(t, &w.Frames[w.Selected])
 	}

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/files"
 	"kafsck/tui/internal/recordlist"
 	"kafsck/tui/internal/state"
@@ -204,7 +205,10 @@ func (s *partitionScreen) atCursor(open func(*incident.Copy, int64, ui.Control))
 
 func (s *partitionScreen) Commands() []ui.Command {
 	return []ui.Command{
-		ui.NumberCommand("goto", "OFFSET", "put the cursor on an offset", func(n int64, _ ui.Control) error {
+		ui.NumberCommand("goto", "OFFSET", "put the cursor on an offset", func(n int64, ctl ui.Control) error {
+			if c := s.copy(); c.Readable() {
+				batches.ExplainOffset(s.Session, c.Log.Partition, c.State, n, ctl)
+			}
 			if n < s.whole.low || n > s.whole.high {
 				return fmt.Errorf("the logs hold offsets %s", words.Span(s.whole.low, s.whole.high))
 			}

@@ -33,6 +33,7 @@ type listScreen struct {
 	opened bool
 	// narrowed is what z switches: see source.hides.
 	narrowed    bool
+	typedOffset bool // the user has asked for the offset of the pending jump
 	fromResults bool // the results of lastSearch have opened the list
 }
 
@@ -155,6 +156,11 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		}
 		s.show(v.rows)
 		s.reportMiss(v, ctl)
+		if s.typedOffset && v.to.Kind == logseek.Offset {
+			log := s.sources[0].log
+			batches.ExplainOffset(s.session, log.Dir(), log.State(), v.to.N, ctl)
+		}
+		s.typedOffset = false
 	case extended:
 		s.unread = readError(v.err)
 		s.window.Extend(v.rows, v.backwards, v.last)
@@ -362,6 +368,7 @@ func (s *listScreen) Commands() []ui.Command {
 	}
 	return batches.LogCommands(log, nearMs, func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
 		if t.Kind == logseek.Offset {
+			s.typedOffset = true
 			return s.jump(0, offsetTarget(t.N), ctl)
 		}
 		return s.jump(0, target{t, l.At, -1}, ctl)

@@ -95,6 +95,8 @@ type Control interface {
 	// Notify shows a message in the status line until the next key. Warn does the same for a failure.
 	Notify(format string, args ...any)
 	Warn(format string, args ...any)
+	// Explain is like Warn, with sentences that cover the last rows of the screen until the next key.
+	Explain(text, detail string)
 	// Show lays raw text over the screen until a key is pressed.
 	Show(title string, lines []string)
 	// Ask lets the user type a line.
