@@ -91,6 +91,7 @@ var stateFiles = map[replica.State]string{
 	replica.Swap:     ".swap files",
 	replica.Cleaned:  ".cleaned files",
 	replica.Replaced: "files that a compaction replaces",
+	replica.Prestart: "a prestart file",
 }
 
 // StateFiles names the files or the directory of a copy that its broker does not use, such as ".deleted files".

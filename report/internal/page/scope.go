@@ -380,11 +380,10 @@ func EvidenceNotes(notes []logdir.Note) []logdir.Note {
 	})
 }
 
-// IsSetAside reports whether a copy consists of renamed files inside a partition directory, such as .deleted
-// files, rather than of a directory.
+// IsSetAside reports whether a copy is no directory, but renamed files such as .deleted files, or a prestart file.
 func IsSetAside(s replica.State) bool {
 	switch s {
-	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned:
+	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned, replica.Prestart:
 		return true
 	}
 	return false

@@ -1,5 +1,0 @@
-package narrate
-
-import "kafsck/replica"
-
-func init() { stateFiles[replica.Prestart] = "a prestart file" }
