@@ -282,8 +282,8 @@ func TestAnEntireISRIsJudgedAsStopped(t *testing.T) {
 	rewrite(t, dir+"/broker-1"+segment, corruptBatch(3))
 	rewrite(t, dir+"/broker-3"+segment, corruptBatch(9))
 	rewrite(t, dir+"/broker-5"+segment, func(b []byte) []byte { return b[:9000] })
-	expectProse(t, "--json", dir, 1, "Stop any of brokers 1, 3 and 5 .*kafsck --stopped", "![Ss]tart brokers")
-	expectProse(t, "--stopped --json", dir, 3, "extends every replica")
+	expectProse(t, "--json", dir, 1, `"kind":"stop","brokers":\[1,3,5\]`, "![Ss]tart brokers")
+	expectProse(t, "--stopped --json --keep "+filepath.Join(t.TempDir(), "incident-1"), dir, 3, "extends every replica")
 }
 
 // Broker 3 would start with an empty log of orders-9, and Kafka may elect it.

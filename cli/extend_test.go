@@ -172,7 +172,7 @@ func collectWithTails(t *testing.T, cluster string, collectFlags ...string) stri
 	// A script can use the directory of the bundles in place of the incident's folder.
 	withoutFolder := strings.NewReplacer(" incident-1/evidence-1", " "+bundles, " incident-1", " "+bundles)
 	printed := func() (commands [][]string) {
-		for _, step := range ofType(t, runWith(t, anyVerdict, "--json", bundles), "step") {
+		for _, step := range ofType(t, runWith(t, anyVerdict, "--json", "--keep", filepath.Join(t.TempDir(), "incident-1"), bundles), "step") {
 			if step["onBroker"] == true {
 				commands = append(commands, strings.Fields(withoutFolder.Replace(step["command"].(string)))[1:])
 			}

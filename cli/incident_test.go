@@ -141,7 +141,7 @@ func TestServingBrokerIsNotStoppedForNothing(t *testing.T) {
 	d := deskWith(t, "zookeeper-busy/incident")
 	d.expect("kafsck export --lost --json --out lost.jsonl in", 0, "--saved lost.jsonl")
 	for _, flags := range []string{"", "--down 1", "--stopped"} {
-		d.expect("kafsck --json --saved lost.jsonl "+flags+" in", exit.Findings|exit.Incomplete, `!"kind":"stop"`, "repair plan --out plan.json --saved lost.jsonl")
+		d.expect("kafsck --json --saved lost.jsonl "+flags+" in", exit.Findings|exit.Incomplete, `!"kind":"stop"`, `"kind":"plan"`, "--saved lost.jsonl")
 	}
 }
 

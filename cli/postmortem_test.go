@@ -29,8 +29,10 @@ func TestPostmortemOfAPowerCut(t *testing.T) {
 	page := d.expect("rm -r in; kafsck report -q incident-1 --out p.md && cat p.md", 0, "**CLOSED**", "Brokers 1, 2 and 3 crashed at 2026-12-26 01:55:52Z",
 		"At least "+gone[1]+", in topics orders", "gave up 1,019 records", "In the incident of 2026-12-26, topic orders lost at least 78 committed records for good.",
 		"!stopped", "!at risk", "!no incident")
-	if last := page[strings.LastIndex(page, "\n## "):]; !strings.Contains(last, "would have prevented") || !strings.Contains(last, "flush.messages was not set") {
-		t.Errorf("the postmortem ends with\n%s", last)
+	_, prevention, _ := strings.Cut(page, "would have prevented")
+	prevention, _, _ = strings.Cut(prevention, "\n## ")
+	if !strings.Contains(prevention, "flush.messages was not set") {
+		t.Errorf("the postmortem does not say what would have prevented the loss:\n%s", page)
 	}
 }
 

@@ -47,6 +47,7 @@ func TestMissingDiskComesFirst(t *testing.T) {
 				}
 				_, next, _ := strings.Cut(out, "\nNow:")
 				next = laterStep.Split(next, 2)[0]
+				next, _, _ = strings.Cut(next, "Until you have that, you can keep the evidence")
 				if code == 0 || code > 3 || !strings.Contains(next, c.add) || strings.Contains(next, "kafsck") || startAdvice.MatchString(out) {
 					t.Errorf("kafsck %s: exit %d, want no start and a next step that asks for %s\n%s%s", verb, code, c.add, out, errs)
 				}

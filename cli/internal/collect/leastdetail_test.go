@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"regexp"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -254,7 +255,7 @@ func TestTailsUnderANamedLeader(t *testing.T) {
 	bundles := collectAll(t, stage, "--quick")
 	leader := "--leader=" + kafsck(t, "loss", "--json", bundles).decoded("loss")[0].Partition + "=1"
 	visits := func() []jsonLine {
-		all := kafsck(t, "--json", "--stopped", leader, bundles).decoded("step")
+		all := kafsck(t, "--json", "--stopped", "--keep", filepath.Join(t.TempDir(), "incident-1"), leader, bundles).decoded("step")
 		return slices.DeleteFunc(all, func(l jsonLine) bool { return !strings.Contains(l.Command, "--tails") })
 	}
 	if list := visits(); len(list) == 0 || !strings.Contains(list[0].Command, leader) {
