@@ -29,7 +29,12 @@ func diagnose(broker string, run serverlog.Run) FailedStart {
 // line in full, and a file of zeros is a single line.
 var binaryData = regexp.MustCompile(`(?s)(?:(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000).*){4}(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000)`)
 
-func shortenBinary(line string) string { return binaryData.ReplaceAllString(line, "(binary data)") }
+func shortenBinary(line string) string {
+	if at := binaryData.FindStringIndex(line); at != nil {
+		return line[:at[0]] + "(binary data)" + line[at[1]:]
+	}
+	return line
+}
 
 // explainFailure prefers an error that names a cause, and then an unknown one, to one that only states an effect.
 func (x *FailedStart) explainFailure() {

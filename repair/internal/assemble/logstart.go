@@ -26,6 +26,10 @@ func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, kno
 	}
 	isContradicted := slices.ContainsFunc(others, func(o *incident.Copy) bool {
 		start, known := firstEpochStart(o.Log)
+		if o.Log.LogStartSource == "checkpoint" && !lostLogStarts(o.Log) {
+			start = o.Log.LogStartOffset
+			known = true
+		}
 		return known && start < offset && offset <= o.Log.LogEndOffset
 	})
 	return offset, !isContradicted && followsOwnEpoch(l) && !mayHaveBegunLate(p, c)

@@ -206,13 +206,16 @@ func (s *partitionScreen) atCursor(open func(*incident.Copy, int64, ui.Control))
 func (s *partitionScreen) Commands() []ui.Command {
 	return []ui.Command{
 		ui.NumberCommand("goto", "OFFSET", "put the cursor on an offset", func(n int64, ctl ui.Control) error {
-			if c := s.copy(); c.Readable() {
-				batches.ExplainOffset(s.Session, c.Log.Partition, c.State, n, ctl)
-			}
-			if n < s.whole.low || n > s.whole.high {
+			c := s.copy()
+			hasAnswer := c.Readable() && slices.Contains(s.Result.Directories(), c)
+			if n >= s.whole.low && n <= s.whole.high {
+				s.goTo(n, -1)
+			} else if !hasAnswer {
 				return fmt.Errorf("the logs hold offsets %s", words.Span(s.whole.low, s.whole.high))
 			}
-			s.goTo(n, -1)
+			if hasAnswer {
+				batches.ExplainOffset(s.Session, c.Log.Partition, c.State, n, ctl)
+			}
 			return nil
 		}),
 		ui.NumberCommand("epoch", "EPOCH", "go to the first offset of a leader epoch", func(n int64, _ ui.Control) error {
