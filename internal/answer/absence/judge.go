@@ -28,6 +28,7 @@ func Judge(ctx context.Context, inc *incident.Incident, ref incident.Ref) *Subje
 		o.Quick = true
 		o.QuickIgnoresOpenTransactions = true
 		o.QuickTrustsQuietLogs = true
+		o.QuickSkipsCompacted = len(ref.Brokers) == 1 // There are no keys to compare.
 		o.Progress = func(n int64) {
 			if read.Add(n) > fullReadLimit {
 				stop()
