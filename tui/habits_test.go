@@ -177,7 +177,7 @@ func TestZShowsOnlyFaults(t *testing.T) {
 
 // The lines of a command hold nothing else, and a shell reads them as the command.
 func TestCommandsOfTheVerdictStandAlone(t *testing.T) {
-	s := newSim(t, 50, 200, openFixture(t, "unclean-election/stage-b")).settle()
+	s := newSim(t, 40, 200, openFixture(t, "unclean-election/stage-b")).settle()
 	var want, got []string
 	for _, step := range s.app.session.Steps() {
 		if step.Command != "" {

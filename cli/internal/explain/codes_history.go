@@ -30,6 +30,7 @@ var historyGroups = []group{
 		{"last-write", "The last batch of a leader epoch in a replica."},
 		{"set-aside", "The last write to a segment or directory that is no longer part of the log."},
 		{"trace", "Evidence of lost records that no copy has."},
+		{"deletion", "The log start rose once or several times, for one cause."},
 		{"checkpoint", "A checkpoint file was written."},
 		{"file", "Another file was written."},
 		{"gap", "Offsets are missing from a replica."},

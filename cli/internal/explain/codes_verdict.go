@@ -19,6 +19,7 @@ var verdictGroups = []group{
 	{"kind of note about the inputs", "logdir.NoteKind", []entry{
 		{"symlink", "A symbolic link points to a directory that is already among the inputs."},
 		{"live", "A running broker has locked the log directory, so files may change while they are read."},
+		{"prestart", "A file of kafsck prestart lacks something, or was not read completely."},
 		{"clusters", "The inputs come from more than one cluster."},
 		{"duplicate", "An input was given twice, or two directories claim to be the same."},
 		{"broker", "A --broker flag was ignored."},
@@ -40,6 +41,7 @@ var verdictGroups = []group{
 		{"delete", "A -delete directory. The broker deletes it soon after it starts."},
 		{"stray", "A -stray directory. The broker keeps it but never serves it."},
 		{"deleted", ".log.deleted files, which are no longer part of the log. The next start deletes them."},
+		{"prestart", "The end of a log that kafsck prestart kept before a start. It is earlier evidence, and no replica."},
 		{"swap", ".log.swap files of an unfinished compaction or split. The next start deletes them."},
 		{"replaced", "Original segments that the next start replaces with complete .swap files."},
 		{"cleaned", ".log.cleaned files, the unfinished output of the log cleaner. The next start deletes them."},
