@@ -21,9 +21,6 @@ type answer struct {
 	Steps    steps.List // shown at the end of the report
 }
 
-// ID is the anchor of the answer in a page, or "".
-func (a answer) ID() string { return words.When(a.Question == whatWouldHavePrevented, "prevention") }
-
 const (
 	whatHappened           = "What happened"
 	whatWasLost            = "What was lost"

@@ -81,7 +81,8 @@ func (l layout) Title() string {
 	return words.If(l.Postmortem, "Kafka postmortem", "Kafka data report")
 }
 
-// Opening returns the answers of the first screen. The prevention follows what happened and what was lost.
+// Opening returns the answers with which the Markdown begins. The prevention follows what happened and what was lost.
+// The page has it after all answers, because they must fit on its first screen.
 func (l layout) Opening() []answer {
 	if len(l.Prevention) == 0 {
 		return l.Answers
