@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"kafsck/internal/base/lists"
 	"kafsck/serverlog"
@@ -27,10 +28,12 @@ func diagnose(broker string, run serverlog.Run) FailedStart {
 
 // binaryData matches from the first to the last of five or more characters that are no text. Kafka quotes a damaged
 // line in full, and a file of zeros is a single line.
-var binaryData = regexp.MustCompile(`(?s)(?:(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000).*){4}(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000)`)
+var binaryData = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?s)(?:(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000).*){4}(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000)`)
+})
 
 func shortenBinary(line string) string {
-	if at := binaryData.FindStringIndex(line); at != nil {
+	if at := binaryData().FindStringIndex(line); at != nil {
 		return line[:at[0]] + "(binary data)" + line[at[1]:]
 	}
 	return line

@@ -107,7 +107,7 @@ func (d *discovery) attach(f prestartFile) {
 		return slices.ContainsFunc(b.Dirs, func(ld *LogDir) bool { return ld.Path == path.Dir(f.shown) && ld.Collected == nil })
 	})
 	if !found {
-		b, found = lists.Find(d.Brokers, func(b *Broker) bool { return b.ClusterID+"/"+b.String() == f.Ends.Node })
+		b, found = lists.Find(d.Brokers, func(b *Broker) bool { return b.PrestartName() == f.Ends.Node })
 	}
 	if !found {
 		d.fail(f.shown, errors.New("it only has the ends of logs from before a start; give the log directories or the bundle of the same broker too"))
@@ -161,3 +161,6 @@ func (d *discovery) addEnd(p *Partition, origin *PrestartOrigin, content rofs.FS
 	}
 	p.Prestart = append(p.Prestart, end)
 }
+
+// PrestartName is how a prestart file names the node that it was taken on.
+func (b *Broker) PrestartName() string { return b.ClusterID + "/" + b.String() }

@@ -29,6 +29,11 @@ const (
 	Prestart State = "prestart" // the end of the log before an earlier start, in a file of kafsck prestart
 )
 
+// IsSetAside reports whether the state is that of files inside a directory, and not of the directory's own log.
+func (s State) IsSetAside() bool {
+	return slices.Contains([]State{Deleted, Swap, Replaced, Cleaned, Prestart}, s)
+}
+
 // Source is one set of segment files that together form a log.
 type Source struct {
 	Partition *logdir.Partition

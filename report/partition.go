@@ -5,7 +5,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/report/internal/diagnosis"
-	"kafsck/report/internal/page"
 )
 
 // The types below are the lines of the JSON output, with their fields in output order. A pointer is null if the value
@@ -56,7 +55,7 @@ type candidateLine struct {
 // of files put aside in it.
 func (j *JSON) Replicas(p *incident.Partition) {
 	for _, c := range p.Copies {
-		if page.IsSetAside(c.State) {
+		if c.State.IsSetAside() {
 			j.Line(jsonline.SetAsideOf(p, c))
 		} else {
 			j.Line(jsonline.ReplicaOf(p, c))

@@ -96,7 +96,7 @@ func (f *folder) keep(ctx context.Context, n *node, opt Options) (*Result, error
 	if len(logs) == 0 {
 		return r, nil
 	}
-	ends := &bundle.Ends{Node: first.Broker.ClusterID + "/" + first.Broker.String(), MetadataOffset: -1}
+	ends := &bundle.Ends{Node: first.Broker.PrestartName(), MetadataOffset: -1}
 	if n.metadata != nil {
 		ends.MetadataOffset = n.metadata.EndOffset
 	}

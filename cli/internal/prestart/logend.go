@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
+	"kafsck/internaltopic"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -68,7 +69,7 @@ func newLogEnd(p *logdir.Partition, outOfSyncMs int64) *logEnd {
 }
 
 func (l *logEnd) isInternal() bool {
-	return l.dir.Topic == "__transaction_state" || l.dir.Topic == "__consumer_offsets"
+	return l.dir.Topic == internaltopic.TransactionState.String() || l.dir.Topic == internaltopic.ConsumerOffsets.String()
 }
 
 // hasRecent reports whether the copy has all that another replica is known to be able to lack.
@@ -259,7 +260,7 @@ func eachBatch(ctx context.Context, s *logdir.Segment, file rofs.File, from, to 
 		switch f.Kind {
 		case segment.Batch:
 			h := &f.Batch.Header
-			b.LastBatch = bundle.LastBatch{End: h.BaseOffset + int64(h.LastOffsetDelta) + 1, Epoch: h.PartitionLeaderEpoch, CRC: h.CRC}
+			b.LastBatch = bundle.LastBatch{End: h.NextOffset(), Epoch: h.PartitionLeaderEpoch, CRC: h.CRC}
 			b.base = h.BaseOffset
 			b.timeMs = h.MaxTimestamp
 		case segment.Legacy:

@@ -96,7 +96,7 @@ func (n *node) needless(ctx context.Context, files []earlierFile) (paths []strin
 	for _, f := range files {
 		x := found[f.ends]
 		hasServed := n.canTell(f.ends) || x.grown
-		isOwn := f.ends.Node == c.Brokers[0].ClusterID+"/"+c.Brokers[0].String()
+		isOwn := f.ends.Node == c.Brokers[0].PrestartName()
 		if isOwn && hasServed && x.harmless == len(lists.Without(f.ends.Logs, n.isDeleted)) {
 			paths = append(paths, f.path)
 		}

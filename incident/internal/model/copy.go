@@ -104,11 +104,8 @@ func Logs(copies []*Copy) []*replica.Log {
 // file returns the path that identifies the copy. That is its directory, or its first file if the copy consists of
 // files set aside inside a directory.
 func (c *Copy) file() string {
-	switch c.State {
-	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned, replica.Prestart:
-		if len(c.Log.Segments) > 0 {
-			return c.Log.Segments[0].Log.Path
-		}
+	if c.State.IsSetAside() && len(c.Log.Segments) > 0 {
+		return c.Log.Segments[0].Log.Path
 	}
 	return c.Dir
 }

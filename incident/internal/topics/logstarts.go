@@ -67,7 +67,7 @@ func (s *logStarts) liveDirs(log clusterLog) []*logdir.Partition {
 // storedStart returns the log start on which the epoch file and the other files of a directory agree, or 0. They differ
 // if the epoch file was lost once, and with tiered storage.
 func storedStart(dir *logdir.Partition) int64 {
-	first := slices.IndexFunc(dir.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Suffix == logdir.NoSuffix })
+	first := slices.IndexFunc(dir.Segments, (*logdir.Segment).HasCurrentLog)
 	if first < 0 || dir.Epochs == nil || len(dir.Epochs.Entries) == 0 {
 		return 0
 	}

@@ -126,6 +126,9 @@ func (c *groupCollector) follow(r *commitRow) {
 	}
 	s := c.g.store
 	f, known := c.followers[r.key]
+	if known && f == nil {
+		return // most commits are of groups that nobody asked for, and need not wait for the lock
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !known {

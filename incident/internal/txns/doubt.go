@@ -37,7 +37,7 @@ func (l *tracedLog) isAtCut(x *model.Loss) bool {
 // missing disk always may have lost records, so those count only if follow has found the pipeline uneven.
 func (c *clusterTrace) doubt(p *topics.Pipeline, list []*transaction, reads []read, isUneven bool) (affected *groupreset.Doubt, inDoubt bool) {
 	home := c.home(p.Home)
-	inDoubt = len(p.Rewinds) > 0 || p.Undecided && home != nil && len(home.cuts) > 0
+	inDoubt = len(p.Rewinds) > 0 || (p.Undecided && home != nil && len(home.cuts) > 0)
 	reads = slices.DeleteFunc(slices.Clone(reads), func(r read) bool { return r.Group != p.ID() })
 	sinceMs := c.firstAffected(reads)
 	for _, l := range c.logs {

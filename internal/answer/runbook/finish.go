@@ -76,13 +76,8 @@ func (r *runbook) correctByHand() {
 	x := r.restart
 	f := r.onlyCorrection()
 	switch {
-	case f != nil && r.isCorrectedByStart(f):
-	case f != nil && isMarkedForDeletion(f) && r.check() != nil:
-		r.add(steps.Copy, "copy again", nil, "Wait until broker %s has removed %s, which takes a minute by default. %s", f.At.Broker, path.Base(f.At.File), r.newInputs()).
-			Task = &task.Collect{After: time.Minute}
-	case f != nil && !r.isStopped(f):
-		r.byHand(f)
-	case f != nil: // correctBeforeStart has added it
+	case f != nil:
+		r.correctAfterStart(f)
 	case len(x.Unrepaired) == 1 && x.Unrepaired[0].Code == incident.HangingTransaction:
 		r.add(steps.Abort, "end hanging transactions", nil, "End the hanging transactions with the commands that this prints, and then go on with this list.").Command = r.Again("txns")
 	case x.UnrepairedCount > 0:
@@ -90,6 +85,18 @@ func (r *runbook) correctByHand() {
 	}
 	if len(r.list)+len(r.damagedAndRunning()) == 0 && slices.Contains(r.Case.Headlines(), verdict.Differs) {
 		r.inspect("diff", "See how the replicas differ.")
+	}
+}
+
+// correctAfterStart adds the step for a finding, unless the start corrects it or correctBeforeStart has added one.
+func (r *runbook) correctAfterStart(f *finding.Finding) {
+	switch {
+	case r.isCorrectedByStart(f):
+	case isMarkedForDeletion(f) && r.check() != nil:
+		r.add(steps.Copy, "copy again", nil, "Wait until broker %s has removed %s, which takes a minute by default. %s", f.At.Broker, path.Base(f.At.File), r.newInputs()).
+			Task = &task.Collect{After: time.Minute}
+	case !r.isStopped(f):
+		r.byHand(f)
 	}
 }
 

@@ -34,15 +34,17 @@ func mayDestroy(s steps.Step) bool {
 // all others if a leader lacks such records, because a broker that starts or runs deletes them without any step. It works
 // on the finished list, so that no stage can forget it. It reports whether the list now ends earlier.
 func (r *runbook) keepFirst() (ends bool) {
+	isClosingCheck := !r.Folder.isOnDisk() && r.check() != nil && !r.list.Has(steps.Stop, steps.Repair, steps.Start, steps.Elect)
+	isPartial := len(r.Unfinished) > 0 || r.Unfiltered != ""
+	changesNoRecord := r.needsNoFolder() || (r.onlyQuorum && !r.FolderExists)
+	if isPartial || isClosingCheck || changesNoRecord {
+		return false
+	}
 	at := slices.IndexFunc(r.list, func(s steps.Step) bool { return mayDestroy(s) && !(r.exportsKept && s.Kind == steps.Save) })
 	if r.FolderExists || r.leaderLacksUnkept() {
 		at = 0
 	}
-	isClosingCheck := !r.Folder.isOnDisk() && r.check() != nil && !r.list.Has(steps.Stop, steps.Repair, steps.Start, steps.Elect)
-	isPartial := len(r.Unfinished) > 0 || r.Unfiltered != ""
-	changesNoRecord := r.needsNoFolder() || (r.onlyQuorum && !r.FolderExists)
-	needsNoKeeping := isPartial || isClosingCheck || changesNoRecord
-	if at < 0 || needsNoKeeping {
+	if at < 0 {
 		return false
 	}
 	rest := slices.Clone(r.list[at:])

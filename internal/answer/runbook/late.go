@@ -44,9 +44,9 @@ func (r *runbook) mayExportLater() bool {
 
 // awaitsExport reports whether a plan has truncated lost records that only the folder's earlier evidence has.
 func (r *runbook) awaitsExport() bool {
-	return r.check() == nil && slices.ContainsFunc(r.Applied, func(p Planned) bool {
+	return r.check() == nil && r.Folder.isOnDisk() && slices.ContainsFunc(r.Applied, func(p Planned) bool {
 		c := p.Plan.Continuation
-		return p.NeedsItsExport() && c != nil && p.Plan.Saved == c.Incident && r.Folder.isOnDisk()
+		return p.NeedsItsExport() && c != nil && p.Plan.Saved == c.Incident
 	})
 }
 

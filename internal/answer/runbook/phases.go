@@ -90,7 +90,7 @@ func (r *runbook) current() steps.List {
 	}
 	list := r.list[:end:end]
 	for _, s := range r.list[end:] {
-		if s.Title == checkStartTitle {
+		if s.ChecksStart {
 			continue
 		}
 		list = append(list, steps.Step{Kind: s.Kind, Brokers: s.Brokers, Title: s.Title, Text: words.Capital(s.Title) + ".", IsLater: true})

@@ -141,8 +141,8 @@ func (r *runbook) onNewEvidence(paths ...string) func(verb string, extra ...stri
 	}
 	return func(verb string, extra ...string) string {
 		flags := slices.Clone(r.Lasting)
-		for _, path := range first {
-			if verb == "" {
+		if verb == "" {
+			for _, path := range first {
 				flags = append(flags, "--before", path)
 			}
 		}

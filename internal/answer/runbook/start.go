@@ -125,8 +125,6 @@ func (r *runbook) start() (ends bool) {
 	return false
 }
 
-const checkStartTitle = "check the start"
-
 // observeStart ends the steps of a start with the verdict on new evidence. Without a folder on disk, that is left out
 // if no later phase has work.
 func (r *runbook) observeStart() {
@@ -141,8 +139,12 @@ func (r *runbook) observeStart() {
 	if len(later.list) == len(r.list) {
 		return
 	}
-	r.add(steps.Copy, checkStartTitle, nil, "%s", r.newEvidence()).Task = new(task.Collect)
-	s := r.add(steps.Inspect, checkStartTitle, nil, "See what the running cluster lacks. This prints the remaining steps.")
+	const title = "check the start"
+	s := r.add(steps.Copy, title, nil, "%s", r.newEvidence())
+	s.Task = new(task.Collect)
+	s.ChecksStart = true
+	s = r.add(steps.Inspect, title, nil, "See what the running cluster lacks. This prints the remaining steps.")
+	s.ChecksStart = true
 	s.Command = r.onNewEvidence(r.Folder.NextEvidence)("", r.progressFlags()...)
 	s.Continues = true
 	s.Task = verdictTask()

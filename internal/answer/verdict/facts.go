@@ -105,7 +105,7 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 				}
 			}
 			// A restore of lost records gives new values to the keys that the follower had compacted against them.
-			if d.Ruled && d.B == c && d.Kind == diff.RecordLoss && d.Bad == 1 && !slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() }) {
+			if d.B == c && followerLacksKeys(d) && !slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() }) {
 				f.Forked = Union(f.Forked, c.Broker)
 			}
 		}

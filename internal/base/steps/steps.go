@@ -64,6 +64,8 @@ type Step struct {
 	// Question means that the step asks for one of its alternatives, and not for files. OnlyHeaders means that it collects
 	// no records. Both matter only while the list is built.
 	Question, OnlyHeaders bool `json:"-"`
+	// ChecksStart means that the step is part of the verdict after a start, which a list of later steps does not name.
+	ChecksStart bool `json:"-"`
 	// Nodes names the Brokers of a KeepStopped step, if some may be controllers.
 	Nodes string `json:"-"`
 	// Asks is the title of a question that Command puts before the later steps, or "".

@@ -64,19 +64,11 @@ func (l *Lookup) Of(ctx context.Context, r *records.Record) (Facts, error) {
 		return f, nil
 	}
 	state, err := l.states.Of(ctx, &replica.Block{Base: h.BaseOffset, ProducerID: h.ProducerID})
-	if err == nil && (state != Open || !l.endsEarly()) {
+	// The marker may be in the log after files that were set aside.
+	if err == nil && (state != Open || !l.states.log.State.IsSetAside()) {
 		f.Transaction = state
 	}
 	return f, err
-}
-
-// endsEarly reports whether the copy is some files that were set aside, so that a marker may be in the log after them.
-func (l *Lookup) endsEarly() bool {
-	switch l.states.log.State {
-	case replica.Deleted, replica.Replaced, replica.Swap, replica.Cleaned, replica.Prestart:
-		return true
-	}
-	return false
 }
 
 // WithoutLog returns the facts for a record whose log is not known.

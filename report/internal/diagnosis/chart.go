@@ -54,7 +54,7 @@ func (c *soleChart) placeIn(s *sheet) {
 func partitionChart(x *incident.Partition, width int, ascii bool) []string {
 	var bars []bar
 	for _, c := range x.Copies {
-		if c.Log == nil || c.Err != nil || page.IsSetAside(c.State) {
+		if c.Log == nil || c.Err != nil || c.State.IsSetAside() {
 			continue
 		}
 		label := "broker " + page.CopyName(c)

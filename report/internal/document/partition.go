@@ -11,7 +11,6 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
-	"kafsck/report/internal/page"
 )
 
 type partition struct {
@@ -52,7 +51,7 @@ func newPartition(name string, class verdict.Class, p *incident.Partition) *part
 // replicaChart draws the epochs of each replica around the offsets in question; nil without a log.
 func replicaChart(p *incident.Partition) *chart {
 	copies := lists.Without(p.Copies, func(c *incident.Copy) bool {
-		return c.Err != nil || c.Log == nil || page.IsSetAside(c.State)
+		return c.Err != nil || c.Log == nil || c.State.IsSetAside()
 	})
 	var whole, focus, forks span
 	for _, c := range copies {

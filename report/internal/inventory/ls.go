@@ -46,7 +46,7 @@ func (t *Listing) Add(x *incident.Partition) {
 	}
 	t.errors = append(t.errors, x.Errors...)
 	for _, c := range x.Copies {
-		if page.IsSetAside(c.State) {
+		if c.State.IsSetAside() {
 			lists.AppendAt(t.rows, c.Dir, listed{aside: true, line: asideProse(c)})
 			continue
 		}

@@ -85,7 +85,7 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	s.all.Add(p)
 	live := 0
 	for _, c := range p.Copies {
-		if !IsSetAside(c.State) {
+		if !c.State.IsSetAside() {
 			s.Replicas++
 		}
 		switch {
@@ -378,13 +378,4 @@ func EvidenceNotes(notes []logdir.Note) []logdir.Note {
 	return slices.DeleteFunc(slices.Clone(notes), func(n logdir.Note) bool {
 		return n.Kind != logdir.NoteServerLog && n.Kind != logdir.NoteGroupCommit && n.Kind != logdir.NoteRepaired
 	})
-}
-
-// IsSetAside reports whether a copy is no directory, but renamed files such as .deleted files, or a prestart file.
-func IsSetAside(s replica.State) bool {
-	switch s {
-	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned, replica.Prestart:
-		return true
-	}
-	return false
 }

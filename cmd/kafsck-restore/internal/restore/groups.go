@@ -130,8 +130,8 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 		}
 	}
 	active := r.client.ActiveGroups(ctx)
-	for id := range active {
-		if len(r.Export.CrashFiles) > 0 { // a client of any group may have run through the crash
+	if len(r.Export.CrashFiles) > 0 { // a client of any group may have run through the crash
+		for id := range active {
 			group(id, groupreset.Consumer)
 		}
 	}
