@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fakecluster"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -90,6 +91,17 @@ func TestFolderRemembers(t *testing.T) {
 	d.expect("kafsck export --lost --out moved/lost.jsonl moved", exit.Refused, "kafsck moved gives the next one")
 	d.expect("kafsck moved", exit.Findings, "Now: Start broker 1", "moved/evidence-2", "Later: restore the records; close the incident")
 	d.expect("kafsck --close moved", exit.Findings, "NOT CLOSED 100 records")
+}
+
+// The first copies lack __consumer_offsets. An export that read them after the start would name no group to reset.
+func TestExportUsesTheEvidenceThatCompletedTheInputs(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "commits-lost/kafka-4.4/copies")
+	d.expect("cp -r in part && rm -r part/*/__consumer_offsets-* && kafsck --keep incident-1 part", exit.Findings|exit.Incomplete, "incident-1/evidence-2")
+	d.expect("cp -r in incident-1/evidence-2", 0)
+	fakecluster.New(t, filepath.Join(d.dir, "in")).Start(4)
+	d.expect("cp -r in incident-1/evidence-3 && kafsck --running 1,3,4 incident-1 | grep Next:", 0, "kafsck export --lost --out incident-1/lost.jsonl incident-1")
+	d.expect(`kafsck export --lost --out incident-1/lost.jsonl incident-1 >/dev/null; grep -c '"legacy"' incident-1/lost.jsonl`, 0)
 }
 
 // Broker 1 is named as the leader although it is not, and its loss is declared known.

@@ -58,8 +58,9 @@ func (r *runbook) saveAfterStart() {
 }
 
 // EvidenceToExport returns the index of the earlier evidence that kafsck export --lost reads after the start: the first
-// whose verdict names committed records that are still missing. Only it shows who had read them. So that the steps end,
-// there is at most one such export for each evidence. If no record is missing, the applications still need one.
+// whose verdict names committed records that are still missing. Only evidence from before the truncation shows who had
+// read them. So that the steps end, there is at most one such export for each evidence. If no record is missing, the
+// applications still need one.
 func EvidenceToExport(x *verdict.Closing, p Progress) (index int, found bool) {
 	if x == nil || x.Check == nil || p.Folder == nil || !p.Folder.isOnDisk() {
 		return 0, false
@@ -75,7 +76,7 @@ func EvidenceToExport(x *verdict.Closing, p Progress) (index int, found bool) {
 		isNew := g.Evidence >= exports && !isIn(saved, &g)
 		isLoss := g.Committed > 0 && !g.Gone && g.Producer == nil
 		if isNew && isLoss && g.HasRecords() {
-			return g.Evidence, true
+			return x.WithReaders(g.Evidence), true
 		}
 	}
 	if x.Closed || x.Check.Fails() || p.describesLoss() {
