@@ -42,6 +42,8 @@ func TestStepsLeadToTheEnd(t *testing.T) {
 	if fixture.Exhaustive() {
 		closing = []uint64{5, 8, 10, 24, 283}
 		seeds = append(slices.Clone(closing), 16) // ZooKeeper, where only the locks show that idle brokers run
+		// These stop a broker for a repair after the restore, or export in vain, or start a broker unasked before an election.
+		seeds = append(seeds, 42, 61, 63, 72)
 	}
 	if os.Getenv("KAFSCK_SEED") != "" {
 		seeds = seedsOf(t, 0)

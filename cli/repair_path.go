@@ -122,7 +122,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	if running, ok := errors.AsType[*repair.Running](err); ok {
 		dir := filepath.Clean(s.paths.Typed(running.Dir))
 		why := fmt.Errorf("%s: a running broker has locked this directory; nothing was changed. Run this again once it is down", dir)
-		return &exit.Failure{Bits: exit.Refused, Err: why, Steps: runbook.BeforePlanOn(&repair.Running{Dir: dir}, x.repeat())}
+		return &exit.Failure{Bits: exit.Refused, Err: why, Steps: runbook.BeforePlanOn(&repair.Running{Dir: dir}, x.repeat(), s.paths.Progress)}
 	}
 	if _, unknown := errors.AsType[*repair.NeedRelease](err); unknown && alone {
 		return x.repairInLogDir(ctx, s)

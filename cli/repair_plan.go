@@ -170,7 +170,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	}
 	if err := work.end(ctx, err); err != nil {
 		if running, ok := errors.AsType[*repair.Running](err); ok {
-			return &exit.Failure{Bits: exit.Refused, Err: running, Steps: runbook.BeforePlanOn(running, work.again(o.out, o.asked()))}
+			return &exit.Failure{Bits: exit.Refused, Err: running, Steps: runbook.BeforePlanOn(running, work.again(o.out, o.asked()), s.paths.Progress)}
 		}
 		return err
 	}
@@ -220,7 +220,7 @@ func (o *repairPlanOptions) build(ctx context.Context, cmd *cobra.Command, work 
 	s.scope.HotCopies = s.inc.HotCopies
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
 		Kafsck: version(), Kafka: broker.Version(o.kafka), KafkaNamed: cmd.Flags().Changed("kafka"), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Truncate: cuts, Rescan: scans, Findings: s.findings,
-		Typed: s.paths.Typed, MissingFiles: o.inPlace, Controllers: o.voters,
+		Typed: s.paths.Typed, MissingFiles: o.inPlace, Controllers: o.voters, SpareRunning: s.run.IsRecovered(),
 		Seen: func(p *incident.Partition) {
 			work.seen(p)
 			t.Add(p)

@@ -87,7 +87,10 @@ func (p *Progress) isPending(x *runbook.Planned) bool {
 		return repairrun.IsUnapplied(x.Plan, p.inc.Case)
 	}
 	sameRound := p.run != nil && !p.run.hasNewerEvidence(x.Plan)
-	return sameRound && !p.run.IsRecovered() && !c.Diverged
+	if !sameRound || c.Diverged || StartedSince(p.inc, Moment{TimeMs: x.Plan.Made.UnixMilli()}, -1) {
+		return false
+	}
+	return !p.run.IsRecovered() || someoneIsDown(p.inc, p.run.Stated)
 }
 
 // hasNewerEvidence reports whether evidence was added to the folder after a plan was made.

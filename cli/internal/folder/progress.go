@@ -26,8 +26,9 @@ func ReadProgress(into *runbook.Progress, a *console.App, inc *incident.Incident
 		p.Folder = &runbook.Folder{
 			Path: r.Path, Evidence: round.Dir, NextEvidence: r.NextRound(),
 			Outside: round.IsOutside(), Kept: round.Kept, KeepLimit: r.keepLimit(), Stated: r.answers.Words(),
-			Closes:      r.command.Closes || r.Phase == Closed,
-			IsStillDown: len(r.Rounds) > 1 && someoneIsDown(inc, r.Stated),
+			Closes:       r.command.Closes || r.Phase == Closed,
+			StoppedTwice: r.stoppedTwice(),
+			IsStillDown:  len(r.Rounds) > 1 && someoneIsDown(inc, r.Stated),
 		}
 		if r.Phase == Closed {
 			p.Folder.ClosedOn = r.Inputs

@@ -39,7 +39,7 @@ const (
 	Unstarted Phase = iota
 	// Starting means that a broker has started, and that one is down.
 	Starting
-	// Recovered means that the brokers are back, so that the closing check applies.
+	// Recovered means that the brokers have come back, so that the closing check applies.
 	Recovered
 	// Closed means that the closing check has passed.
 	Closed
@@ -138,6 +138,8 @@ func (r *Run) phaseOf(inc *incident.Incident) Phase {
 	case r.Closed():
 		return Closed
 	case r.command.Closes, changed && !someoneIsDown(inc, r.Stated):
+		return Recovered
+	case changed && r.isRepairing(inc):
 		return Recovered
 	case r.started:
 		return Starting

@@ -81,18 +81,26 @@ func patchSteps(folder string, patches []repair.Patch) (list steps.List) {
 // BeforePatch returns the steps for a patch that has found its broker running, for example after a service manager has
 // restarted it. The patch still refuses if the broker has changed one of its files.
 func BeforePatch(p *repair.Patch, again []string) (list steps.List) {
-	var brokers []incident.BrokerRef
-	if p.Broker != nil {
-		brokers = verdict.BrokerRefs(*p.Broker)
-	}
+	brokers := brokerIfKnown(p.Broker)
 	addTo(&list, steps.Stop, "stop the broker", brokers, "Stop this broker, and keep its service manager from starting it again.")
 	addTo(&list, steps.Repair, "apply the patch", brokers, "Apply the patch again.").Command = visible.Command(again...)
 	return list
 }
 
-// BeforePlanOn returns the steps for a plan that would change the directory of a running broker.
-func BeforePlanOn(running *repair.Running, again string) (list steps.List) {
-	addTo(&list, steps.Stop, "stop the broker", nil, "Stop the broker that runs on %s. A partition that it leads stays online only if another replica is in sync.", running.Dir)
+func brokerIfKnown(id *int32) []incident.BrokerRef {
+	if id == nil {
+		return nil
+	}
+	return verdict.BrokerRefs(*id)
+}
+
+// BeforePlanOn returns the steps for a plan that would change the directory of a running broker. A bundle goes on showing
+// that broker as running, so a new one has to come before the next plan.
+func BeforePlanOn(running *repair.Running, again string, p Progress) (list steps.List) {
+	addTo(&list, steps.Stop, "stop the broker", brokerIfKnown(running.Broker), "Stop the broker that runs on %s. A partition that it leads stays online only if another replica is in sync.", running.Dir)
+	if running.IsBundle {
+		return append(list, verdictOnNewInputs("", p.Continuation(), false)...)
+	}
 	return append(list, BeforePlan(new(repair.NeedDetail), again)...)
 }
 

@@ -59,13 +59,16 @@ func (r *runbook) recoverMissing() (ends bool) {
 		}
 		s.Command = OnPaths(r.Before[g.Evidence]...)("export", flags...)
 		s.Task = &task.Run{Verb: task.Export, Flags: flags, Paths: r.Before[g.Evidence], Ask: true}
+	case r.addsNothing():
+		s = r.add(steps.Manual, "decide on the missing records", nil, "The last export has saved no further record. Its output says what it has left out, and why.")
+		s.Instead = []steps.Alternative{r.alternative("Once that cause is removed, export again:", task.Export, "--missing", "--out", r.Out(lostFile))}
 	default:
 		s = r.add(steps.Save, "save the missing records", nil, "Save the missing records from the first evidence. The restore sends only those that the cluster lacks.")
 		r.runs(s, task.Export, "--missing", "--out", r.Out(lostFile))
 	}
 	s.Text += gradeSentence(x.Gaps)
 	s.Continues = s.Command != ""
-	s.Instead = []steps.Alternative{r.acceptLoss("Or, if the owners of the data give them up for good:", topics)}
+	s.Instead = append(s.Instead, r.acceptLoss("Or, if the owners of the data give them up for good:", topics))
 	return true
 }
 

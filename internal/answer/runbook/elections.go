@@ -181,7 +181,7 @@ func (r *runbook) followCourse(c *incident.Course) {
 			followers = nil
 		}
 	}
-	if brokers := verdict.BrokerRefs(followers...); len(brokers) > 0 {
+	if brokers := r.withoutRunning(verdict.BrokerRefs(followers...)); len(brokers) > 0 {
 		r.addStart(brokers, "Start %s. Followers truncate their logs to match the leader.", narrate.Brokers(brokers))
 	}
 	if len(c.Preferred) > 0 {
@@ -288,11 +288,22 @@ func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerE
 	if len(x.Automatic) > 0 {
 		text += fmt.Sprintf(" The controller elects broker %d for %s.", x.Broker, namesOf(x.Automatic))
 	}
-	r.addStart(brokers, "Start %s.%s", narrate.Brokers(brokers), text)
+	if brokers = r.withoutRunning(brokers); len(brokers) > 0 {
+		r.addStart(brokers, "Start %s.%s", narrate.Brokers(brokers), text)
+	}
 	if len(x.Unclean) > 0 {
 		r.list = append(r.list, forceElections(x.Unclean, e.release, false, e.file, fmt.Sprintf("Elect broker %d for %s. Repeat this until it leads.", x.Broker, namesOf(x.Unclean)))...)
 	}
 	r.list = append(r.list, Inspect("Continue only when each of these partitions has that leader.", describeCommand(slices.Concat(x.Automatic, x.Resumed, x.Unclean), e.release)))
+}
+
+// withoutRunning leaves out the brokers that hold their locks and that no step stops. Without a quorum, the metadata do
+// not show their start.
+func (r *runbook) withoutRunning(brokers []incident.BrokerRef) []incident.BrokerRef {
+	stopped := r.list.Brokers(steps.Stop)
+	return slices.DeleteFunc(brokers, func(b incident.BrokerRef) bool {
+		return slices.Contains(r.Nodes.Locked(), b) && !slices.Contains(stopped, b.ID)
+	})
 }
 
 // electWithoutMetadata makes a broker the leader of partitions whose ISR is not known.

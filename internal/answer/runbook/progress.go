@@ -54,6 +54,8 @@ type Folder struct {
 	// IsStillDown is set if the evidence has been renewed, and a broker is not running by its files and the metadata, or by
 	// the operator's word.
 	IsStillDown bool
+	// StoppedTwice are the brokers that the operator has stopped twice since the first evidence.
+	StoppedTwice []int32
 	// Started is set if a restore has run since the inputs were taken, so that they no longer show who is down.
 	Started bool
 	// FromEarlier is set if this run is an export from earlier evidence; see EvidenceToExport.

@@ -97,6 +97,10 @@ func (r *runbook) repairRunning() (ends bool) {
 	if len(brokers) == 0 {
 		return false
 	}
+	if r.endOnFutileStops(brokers) {
+		return true
+	}
+	brokers = r.notStoppedTwice(brokers)
 	r.add(steps.Stop, "repair "+narrate.Brokers(brokers), brokers[:1], "A repair needs the files of a stopped broker. Stop %s%s.", narrate.Brokers(brokers[:1]),
 		words.If(len(brokers) > 1, ", and leave "+narrate.Brokers(brokers[1:])+" for later", ""))
 	var flags []string

@@ -156,7 +156,7 @@ func (r *runbook) startInOrder() {
 	first := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(later, b) })
 	if len(first) > 0 {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.
-		clients := words.If(r.afterOutage(), "Keep producers and consumers stopped. ", "")
+		clients := words.If(r.afterOutage() && r.check() == nil, "Keep producers and consumers stopped. ", "")
 		wait := inSync
 		goal := &task.AwaitStart{Until: task.InSync}
 		if len(x.Elections) > 0 {

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/repair"
 )
@@ -39,15 +40,31 @@ func changesOf(p *repair.Plan) (list []string) {
 // endOnFutileExport ends the list if the export of this run has added nothing to the earlier ones, although records are
 // still unsaved. Another one would do the same.
 func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
-	last := len(r.Exports) - 1
-	if r.Verb != "export" || last < 1 {
-		return false
-	}
-	earlier := Progress{Exports: r.Exports[:last]}.exported()
-	if !earlier.Has(r.exported()) {
+	if r.Verb != "export" || !r.addsNothing() {
 		return false
 	}
 	r.add(steps.Manual, "decide on the unsaved records", holders,
 		"Exporting again has saved no further record of %s. Remove the cause that the export names above, because a start deletes the records that it has left out.", narrate.Brokers(holders))
+	return true
+}
+
+// addsNothing reports whether the newest export has only what the earlier ones have.
+func (p Progress) addsNothing() bool {
+	last := len(p.Exports) - 1
+	return last >= 1 && Progress{Exports: p.Exports[:last]}.exported().Has(p.exported())
+}
+
+func (r *runbook) notStoppedTwice(brokers []incident.BrokerRef) []incident.BrokerRef {
+	return lists.Without(brokers, func(b incident.BrokerRef) bool { return slices.Contains(r.Folder.StoppedTwice, b.ID) })
+}
+
+// endOnFutileStops ends the list if each of the running brokers that need a repair has been stopped twice already. A third
+// stop would have the same result.
+func (r *runbook) endOnFutileStops(brokers []incident.BrokerRef) (ends bool) {
+	if len(r.notStoppedTwice(brokers)) > 0 {
+		return false
+	}
+	r.add(steps.Manual, "decide on the remaining damage", brokers,
+		"Two stops of %s have not repaired what the verdict names above. If the leader's replica is intact, replace the damaged one: reassign the partition without that broker, and then with it again.", narrate.Brokers(brokers))
 	return true
 }

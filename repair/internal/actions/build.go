@@ -33,6 +33,9 @@ type BuildOptions struct {
 	MissingFiles bool
 	// Only and Skip are as in Plan.Select. A name that matches no action is an *Unnamed error.
 	Only, Skip []string
+	// SpareRunning leaves out the actions on running brokers if a stopped one has any, so that brokers are repaired one
+	// at a time.
+	SpareRunning bool
 	// Truncate lists the cuts that the user requests. One that cannot be planned is an *Uncut error.
 	Truncate []Truncation
 	// Rescan lists logs for the broker to read in full at its next start. Offset and Epoch are ignored.
@@ -117,7 +120,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 // complete selects the actions that the user has asked for, and lists their inputs.
 func (b *builder) complete() (*plan.Plan, error) {
 	opt := b.BuildOptions
-	if err := b.Plan.Select(opt.Only, opt.Skip); err != nil {
+	if err := b.Plan.Select(opt.Only, slices.Concat(opt.Skip, b.spared())); err != nil {
 		return nil, err
 	}
 	planner := b.Planner // the rest of b can be freed now
@@ -125,6 +128,22 @@ func (b *builder) complete() (*plan.Plan, error) {
 		return nil, err
 	}
 	return planner.Plan, planner.Plan.Validate()
+}
+
+// spared returns the ids of the actions that SpareRunning leaves out. The repair after a crash needs all of its brokers.
+func (b *builder) spared() (ids []string) {
+	if !b.SpareRunning || b.Plan.AfterCrash != nil || b.Plan.Inseparable() != nil {
+		return nil
+	}
+	for _, a := range b.Plan.Actions {
+		if b.Roots[a.Root].Dir.InUse() {
+			ids = append(ids, a.ID)
+		}
+	}
+	if len(ids) == len(b.Plan.Actions) {
+		return nil
+	}
+	return ids
 }
 
 // builder holds the state of one Build call.

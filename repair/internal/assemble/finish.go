@@ -34,7 +34,7 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 			continue
 		}
 		if (t.repaired || p.Salvaged != nil) && t.Dir.InUse() && !spec.New {
-			return &Running{Dir: t.Dir.Path}
+			return RunningOn(t.Dir)
 		}
 		t.Index, spec.Source = len(p.Roots), !t.repaired && !spec.New
 		p.Roots = append(p.Roots, t.Spec)

@@ -209,7 +209,21 @@ func AddAction(p *plan.Plan, a plan.Action) {
 }
 
 // Running says that a process holds the lock of a log directory that the plan would repair.
-type Running struct{ Dir string }
+type Running struct {
+	Dir string
+	// Broker is nil if the broker's id is not known. IsBundle is set if kafsck collect has seen the lock.
+	Broker   *int32
+	IsBundle bool
+}
+
+// RunningOn returns the error for a log directory that is in use.
+func RunningOn(d *logdir.LogDir) *Running {
+	r := &Running{Dir: d.Path, IsBundle: d.Collected != nil}
+	if d.Broker != nil && d.Broker.IDKnown {
+		r.Broker = new(d.Broker.ID)
+	}
+	return r
+}
 
 // DirName returns the name of a partition directory, even if it was given without its log directory.
 func DirName(p *logdir.Partition) string {
