@@ -61,18 +61,26 @@ func TestStepsLeadToTheEnd(t *testing.T) {
 	}
 }
 
-// After the first of two starts, nothing is wrong except that a broker is down.
+// After the first of two starts, nothing is wrong except that a broker is down. Without a clean stop, only the metadata
+// show that, because it is fenced long after its last write.
 func TestStepsGoOnFromNewEvidenceAfterEachStart(t *testing.T) {
-	exhaustiveInParallel(t)
-	withOperator(t, uint64(slices.Index(smallStages, "unclean-election/stage-a")), func(o *operator) {
-		fakecluster.New(o.T, o.root).Stop(2)
-		o.flags = "--stopped"
-		o.usesBundles = true
-		o.checksEachStart = true
-		if end := o.follow(); end != closed {
-			o.Errorf("the run has ended as %q", end)
+	t.Parallel()
+	for _, stopsCleanly := range []bool{false, true} {
+		if stopsCleanly && !fixture.Exhaustive() {
+			continue
 		}
-	})
+		withOperator(t, uint64(slices.Index(smallStages, "unclean-election/stage-a")), func(o *operator) {
+			if stopsCleanly {
+				fakecluster.New(o.T, o.root).Stop(2)
+			}
+			o.flags = "--stopped"
+			o.usesBundles = true
+			o.checksEachStart = true
+			if end := o.follow(); end != closed {
+				o.Errorf("the run has ended as %q", end)
+			}
+		})
+	}
 }
 
 // withOperator runs a test on the recording and the faults that a seed chooses.

@@ -51,6 +51,8 @@ type Node struct {
 	HasReplicas bool
 	// IsRegistered is set if the newest metadata show it as serving. It may have started after it was copied.
 	IsRegistered bool
+	// IsFenced is set if the newest metadata know it, and show it as not serving. It may have gone down after it was copied.
+	IsFenced bool
 }
 
 // Table has the nodes among the inputs, and the dead ones.
@@ -74,6 +76,8 @@ func Of(inc *incident.Incident) (t Table) {
 func rowOf(cl *incident.Cluster, b *logdir.Broker) Node {
 	w := cl.Disks[b].Window
 	n := Node{Broker: cl.BrokerRefs[b], IsHot: w.Hot(), HasReplicas: b.HasPartitions(), IsRegistered: b.IDKnown && incident.IsRunning(cl, b.ID)}
+	isInMetadata := b.IDKnown && cl.State != nil && cl.State.Brokers[b.ID] != nil
+	n.IsFenced = isInMetadata && !n.IsRegistered
 	n.LooksStopped = w.State == copywindow.Stopped
 	switch {
 	case slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live }):
@@ -157,5 +161,15 @@ func (t Table) OutOfService() []incident.BrokerRef {
 	return t.Where(func(n Node) bool {
 		isBroker := n.HasReplicas && n.Broker.Known
 		return isBroker && n.LooksStopped && !n.IsRegistered
+	})
+}
+
+// FencedSinceCopy returns the brokers with replicas that only the newest metadata show as down. An idle broker's files are
+// much older than its fencing, and so look like those of a running one.
+func (t Table) FencedSinceCopy() []incident.BrokerRef {
+	return t.Where(func(n Node) bool {
+		isInferred := n.Source == Files || n.Source == NoFencing
+		isBroker := n.HasReplicas && n.Broker.Known
+		return isBroker && isInferred && n.IsFenced
 	})
 }

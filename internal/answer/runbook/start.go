@@ -14,7 +14,21 @@ import (
 )
 
 // startPhase ends when evidence shows that every broker runs.
-var startPhase = phase{(*runbook).checkStart, always((*runbook).correctBeforeStart), (*runbook).start, always((*runbook).observeStart)}
+var startPhase = phase{(*runbook).askAboutFenced, (*runbook).checkStart, always((*runbook).correctBeforeStart), (*runbook).start, always((*runbook).observeStart)}
+
+// askAboutFenced ends the list if nothing is to be started, although the newest metadata show a broker as down.
+func (r *runbook) askAboutFenced() (ends bool) {
+	fenced := r.Nodes.FencedSinceCopy()
+	mayClose := r.check() != nil && !r.Case.Closing.Closed && r.Folder.isOnDisk()
+	if !mayClose || len(fenced) == 0 || len(r.toStart) > 0 {
+		return false
+	}
+	named := words.Join(ids(fenced), ",")
+	s := r.add(steps.AddInput, whoRunsTitle, fenced, "Say whether %s running now. The newest cluster metadata say no.", narrate.Brokers(fenced)+words.Plural(len(fenced), " is", " are"))
+	s.Question = true
+	s.Instead = []steps.Alternative{r.alternative("If not:", task.Verdict, "--down", named), r.alternative("If so:", task.Verdict, "--running", named)}
+	return true
+}
 
 // checkStart ends the list unless the inputs show that a start keeps all of their records.
 func (r *runbook) checkStart() (ends bool) {
