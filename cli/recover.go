@@ -20,7 +20,7 @@ import (
 
 func newRecoverCommand(a *console.App) *cobra.Command {
 	var o recovery.Options
-	var via, operation string
+	var via, operation, nodeBinary string
 	cmd := &cobra.Command{
 		Use:   "recover FOLDER --nodes FILE",
 		Short: "Take all steps of a recovery over ssh, and ask before each change",
@@ -57,11 +57,16 @@ neither --via nor --bootstrap-server.` + exitHelp(
 			if o.Via, err = remote.ParseVia(via); err != nil {
 				return exit.Usagef("--via: %v", err).Hint("give the command that reaches a host, such as --via 'ssh -l kafka {}'")
 			}
+			if nodeBinary != "" {
+				if o.NodeBinary, err = remote.ReadBinary(nodeBinary); err != nil {
+					return exit.Usagef("--node-binary: %v", err).Hint("give the file of this same kafsck for the nodes' platform")
+				}
+			}
 			o.Folder = input.NotFlag(filepath.Clean(args[0]))
 			o.Stated = flagStatements(cmd).Where(func(s statement.Statement) bool { return s.Flag != statement.Quick })
 			o.QuickProbeBytes = quickProbeBytes()
 			o.Verbs = nestedVerbs{resources: typedFlags(cmd, resourceFlags...)}
-			own := typedFlags(cmd, slices.Concat([]string{"nodes", "via", "bootstrap-server", "yes", quickFlag}, resourceFlags)...)
+			own := typedFlags(cmd, slices.Concat([]string{"nodes", "via", "node-binary", "bootstrap-server", "yes", quickFlag}, resourceFlags)...)
 			o.Again = visible.Command(slices.Concat([]string{"kafsck", "recover", o.Folder}, own, o.Stated.Words())...)
 			return recovery.Run(cmd.Context(), a, o)
 		},
@@ -69,6 +74,7 @@ neither --via nor --bootstrap-server.` + exitHelp(
 	f := cmd.Flags()
 	f.StringVar(&o.NodesFile, "nodes", "", "`FILE` with a line for each node: HOST LOGDIR...")
 	f.StringVar(&via, "via", remote.DefaultVia, "the `COMMAND` that reaches the host {}")
+	f.StringVar(&nodeBinary, "node-binary", "", "the `FILE` of kafsck to copy to nodes of another platform")
 	f.StringVar(&o.Bootstrap, "bootstrap-server", "", "`HOST:PORT` of one or more brokers, for watching the start and for the restore")
 	f.BoolVar(&o.Yes, "yes", false, "confirm the changes that drop no record and involve no choice")
 	f.BoolVar(&o.Quick, quickFlag, true, "read only the end of each log and its leader changes; --quick=false finds damage elsewhere too")

@@ -166,13 +166,14 @@ func TestRecoverSurvivesCutsAndKills(t *testing.T) {
 			t.Run(fmt.Sprint(name, " ", request), func(t *testing.T) {
 				t.Parallel()
 				f := fleetOf(t, copyOf(t, original))
-				f.hook(fmt.Sprintf(`request=%d cluster=%s; if [ $host = kafka-1 ] && [ $(grep -c ^kafka-1 "$desk/requests") = $request ]; then %s; exit; fi`,
+				f.hook(fmt.Sprintf(`request=%d cluster=%s; if [ $host = kafka-1 ] && [ $(grep -c ^kafka-1 "$desk/requests") -ge $request ]; then %s; exit; fi`,
 					request, visible.Word(f.cluster), fault))
 				if strings.HasPrefix(name, "killed") {
 					f.requires(f.recover(-1, "--yes"), noStart)
 				} else {
 					f.requires(f.recover(exit.Incomplete, "--yes"), "kafka-1: ", "!kafka-2: ", noStart)
 				}
+				f.hook("")
 				f.requires(f.recover(exit.Findings, "--yes"), startAll)
 				requireSameContents(t, "after the second run", contentsOf(t, f.cluster), want)
 			})
@@ -296,6 +297,23 @@ func TestRecoverCopiesItself(t *testing.T) {
 	if !f.has("home/kafka-1/.kafsck/kafsck") || !f.has("kafsck-*/kafsck") {
 		t.Error("the copies are not in the home and in the temporary directory")
 	}
+}
+
+// The home of Kafka's user can be its log directory, where a foreign folder keeps it from starting.
+func TestRecoverCopiesItselfIntoNoLogDirectory(t *testing.T) {
+	exhaustiveInParallel(t)
+	f := afterElection(t)
+	before := contentsOf(t, f.cluster)
+	f.hook(`PATH=/usr/bin:/bin HOME=` + visible.Word(f.cluster) + `/broker-1`)
+	f.requires(f.recover(exit.Findings, "--yes"), "until you delete "+f.path("kafsck-"), "Start broker 1")
+	requireSameContents(t, "after the copy", contentsOf(t, f.cluster), before)
+}
+
+func TestRecoverTriesADroppedConnectionAgain(t *testing.T) {
+	exhaustiveInParallel(t)
+	f := afterElection(t)
+	f.hook(`[ $(grep -c "^$host " "$desk/requests") -gt 2 ] || exit 255`)
+	f.requires(f.recover(exit.Findings), "Start broker 1")
 }
 
 func TestRecoverAsAUserWhoMayNotWrite(t *testing.T) {

@@ -58,6 +58,8 @@ type Reply struct {
 	// Error is why the request has failed. Refused is set if a patch does not fit the node's present state.
 	Error   string
 	Refused bool
+	// Program is the path of kafsck, in the reply to a ping.
+	Program string
 	// Warnings are the first lines that the node had for standard error.
 	Warnings []string
 }

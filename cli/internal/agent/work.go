@@ -28,6 +28,7 @@ type work struct {
 
 func (w *work) do(ctx context.Context, operation string, in io.Reader) error {
 	if operation == remote.Ping {
+		w.reply.Program, _ = os.Executable() // it is only shown
 		return nil
 	}
 	patch, err := readRequest(in, &w.request)

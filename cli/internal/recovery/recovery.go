@@ -30,6 +30,8 @@ type Options struct {
 	Yes, Quick      bool
 	QuickProbeBytes int64
 	Stated          statement.List
+	// NodeBinary is kafsck for the nodes of another platform, or nil.
+	NodeBinary *remote.Binary
 	// Again is the command that repeats this run.
 	Again string
 	Verbs Verbs
@@ -66,7 +68,7 @@ type recovery struct {
 
 // Run takes steps until the incident is closed, or until it needs a person who is not there.
 func Run(ctx context.Context, a *console.App, o Options) error {
-	r := &recovery{Options: o, screen: newScreen(a), app: a, client: remote.NewClient(o.Via), lists: map[string]int{}}
+	r := &recovery{Options: o, screen: newScreen(a), app: a, client: remote.NewClient(o.Via, o.NodeBinary), lists: map[string]int{}}
 	quietterm.Restore() // for the programs that this starts
 	a.Aftermath = "run the same command again to go on"
 	defer func() { r.lock.Close() }()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -37,7 +38,7 @@ type lack struct {
 	text string
 	// isCatchingUp is set if all nodes are up and all partitions have leaders, so that only time is needed.
 	isCatchingUp bool
-	// detail is the error of kafsck-restore, if the cluster does not answer.
+	// detail says why the cluster, or one of its brokers, does not answer.
 	detail string
 }
 
@@ -119,7 +120,8 @@ func (r *recovery) checkFirst(ctx context.Context, s *start) (lack, error) {
 	}
 	byNodes, err := r.checkNodes(ctx, s)
 	if err == nil && byNodes.text == "" && missing.detail != "" {
-		return byNodes, nil // the address is wrong, which the restore will report
+		r.sayDetail(missing) // the nodes are up, so the address is wrong or out of reach
+		return byNodes, nil
 	}
 	missing.detail = ""
 	return missing, err
@@ -129,7 +131,7 @@ func (r *recovery) checkFirst(ctx context.Context, s *start) (lack, error) {
 func (r *recovery) watch(ctx context.Context, s *start, missing lack) (err error) {
 	var status atomic.Value
 	status.Store(missing.text)
-	defer r.app.NewStatus(func() (string, float64) { return fmt.Sprint("waiting: ", status.Load()), 0 }).Finish()
+	defer r.showProgress(func() (string, float64) { return fmt.Sprint("waiting: ", status.Load()), 0 })()
 	interval := nodesInterval
 	if s.asksCluster {
 		interval = clusterInterval
@@ -144,6 +146,7 @@ func (r *recovery) watch(ctx context.Context, s *start, missing lack) (err error
 		case time.Since(since) < patience:
 		case !r.app.CanAsk():
 			r.say("Still waiting: %s.", missing.text)
+			r.sayDetail(missing)
 			return r.pause(nil, "Run this again once that has changed.")
 		case r.isNew(missing.text):
 			r.say("Still waiting: %s. Ctrl-C is safe, and the same command goes on from here.", missing.text)
@@ -172,7 +175,11 @@ func (r *recovery) check(ctx context.Context, s *start) (lack, error) {
 	case cluster.ID != "" && s.clusterID != "" && cluster.ID != s.clusterID:
 		return lack{}, exit.Usagef("--bootstrap-server leads to the cluster %s, but the incident is of %s", cluster.ID, s.clusterID)
 	}
-	return s.lacks(cluster, func(id int32) bool { return slices.Contains(cluster.Up, id) }), nil
+	missing := s.lacks(cluster, func(id int32) bool { return slices.Contains(cluster.Up, id) })
+	if ids := slices.Sorted(maps.Keys(cluster.Unreachable)); len(ids) > 0 && missing.text != "" {
+		missing.detail = fmt.Sprintf("Broker %d is registered, but this machine cannot reach its advertised address %s.", ids[0], cluster.Unreachable[ids[0]])
+	}
+	return missing, nil
 }
 
 func (r *recovery) checkNodes(ctx context.Context, s *start) (lack, error) {

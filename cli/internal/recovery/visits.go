@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+	"math/rand/v2"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -71,6 +71,11 @@ func (r *recovery) visitAll(ctx context.Context, doing string, nodes []*node, wo
 		return nil, err
 	}
 	r.inParallel(doing, installed, work)
+	for _, v := range installed {
+		if errors.As(v.err, new(*remote.Absent)) {
+			v.err = errCopyIsGone
+		}
+	}
 	for _, v := range visits {
 		for _, warning := range v.reply.Warnings {
 			if line := v.Host + ": " + warning; r.isNew(line) {
@@ -89,7 +94,7 @@ func (r *recovery) inParallel(doing string, visits []*visit, work func(*visit) e
 		v.done.Store(false)
 		working.Go(func() {
 			slots <- struct{}{}
-			v.err = work(v)
+			v.err = tryAgain(v, work)
 			v.done.Store(true)
 			<-slots
 		})
@@ -98,15 +103,30 @@ func (r *recovery) inParallel(doing string, visits []*visit, work func(*visit) e
 	working.Wait()
 }
 
-// progressOf says how far each node has come that is not done.
+// tryAgain repeats work whose connection has ended without an answer, as when a busy jump host drops it.
+func tryAgain(v *visit, work func(*visit) error) error {
+	err := work(v)
+	for _, pause := range []time.Duration{200 * time.Millisecond, time.Second} {
+		if !errors.Is(err, remote.ErrNoAnswer) {
+			break
+		}
+		time.Sleep(pause/2 + rand.N(pause))
+		err = work(v)
+	}
+	return err
+}
+
+// progressOf says how far the first nodes have come that are at work.
 func progressOf(doing string, visits []*visit) (text string, share float64) {
 	var busy []string
+	done := 0
 	for _, v := range visits {
-		if !v.done.Load() {
+		if v.done.Load() {
+			done++
+		} else if v.meter.HasBegun() && len(busy) < maxRows {
 			busy = append(busy, visible.Escape(v.Host)+" "+v.meter.String())
 		}
 	}
-	done := len(visits) - len(busy)
 	return fmt.Sprintf("%s, %d of %d done%s", doing, done, len(visits), words.Prefixed(": ", strings.Join(busy, ", "))), float64(done) / float64(max(len(visits), 1))
 }
 
@@ -133,41 +153,6 @@ func (s *screen) showProgress(describe func() (string, float64)) (stop func()) {
 		close(stopped)
 		printing.Wait()
 	}
-}
-
-// install offers to copy kafsck to the nodes that lack it, and returns the visits that can now be repeated.
-func (r *recovery) install(ctx context.Context, visits []*visit) (installed []*visit, err error) {
-	var nodes []*node
-	for _, v := range visits {
-		switch absent, isAbsent := errors.AsType[*remote.Absent](v.err); {
-		case !isAbsent:
-		case absent.CanRunThis():
-			installed = append(installed, v)
-			nodes = append(nodes, v.node)
-		default:
-			v.err = fmt.Errorf("it needs kafsck %s for %s on its PATH, because this program is for another platform", r.app.Version, absent.System)
-		}
-	}
-	if len(nodes) == 0 {
-		return nil, nil
-	}
-	if !r.Yes {
-		r.say("%s %s this version of kafsck. A copy would go into ~/.kafsck, or else into the temporary directory, and replace no installed one.",
-			hostsOf(nodes), words.Plural(len(nodes), "lacks", "lack"))
-	}
-	if err := r.confirm(ctx, "Copy kafsck there?", true, nil); err != nil {
-		return nil, err
-	}
-	r.inParallel("copying kafsck", installed, func(v *visit) error {
-		if err := r.client.Install(ctx, v.Host, v.meter); err != nil {
-			return fmt.Errorf("kafsck could not be copied there: %w", err)
-		}
-		return nil
-	})
-	if copied := succeeded(installed); len(copied) > 0 {
-		r.say("Copied kafsck to %s.", hostsOf(copied))
-	}
-	return slices.DeleteFunc(installed, func(v *visit) bool { return v.err != nil }), nil
 }
 
 func succeeded(visits []*visit) (nodes []*node) {

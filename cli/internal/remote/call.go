@@ -1,6 +1,8 @@
 package remote
 
 import (
+	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -8,6 +10,7 @@ import (
 	"io"
 	"os/exec"
 	"strings"
+	"sync"
 	"time"
 
 	"kafsck/internal/base/visible"
@@ -15,15 +18,30 @@ import (
 
 // Client calls kafsck on nodes.
 type Client struct {
-	via   Via
-	build string
+	via Via
+	// binaries count as this kafsck on a node. The last one is this program.
+	binaries []*Binary
+	// connecting has an entry for each call that has not answered yet.
+	connecting chan struct{}
 	// A call fails after this long without a sign of life, or without progress.
 	silence, stall time.Duration
 }
 
-// NewClient returns a client for the nodes that a command reaches.
-func NewClient(via Via) *Client {
-	return &Client{via: via, build: Build(), silence: time.Minute, stall: 15 * time.Minute}
+// By default, sshd drops connections at random once ten await authentication, and all nodes may share one jump host.
+const (
+	maxConnecting = 8
+	// connectTime is when a silent node no longer holds up the others.
+	connectTime = 10 * time.Second
+)
+
+// NewClient returns a client for the nodes that a command reaches. other is the binary for nodes of another platform,
+// or nil.
+func NewClient(via Via, other *Binary) *Client {
+	c := &Client{via: via, binaries: []*Binary{ownBinary()}, connecting: make(chan struct{}, maxConnecting), silence: time.Minute, stall: 15 * time.Minute}
+	if other != nil {
+		c.binaries = append([]*Binary{other}, c.binaries...)
+	}
+	return c
 }
 
 // Call is one request to a node.
@@ -51,9 +69,18 @@ func (c *Client) run(ctx context.Context, script string, call Call) error {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	select {
+	case c.connecting <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	connected := sync.OnceFunc(func() { <-c.connecting })
+	defer connected()
+	defer time.AfterFunc(connectTime, connected).Stop()
 	line := c.via.command(call.Host, script)
-	var complaint lastLine
+	var complaint lastLines
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
+	withoutTerminal(cmd)
 	cmd.Stdin = meteredReader{call.Input, call.Meter}
 	cmd.Stderr = &complaint
 	cmd.WaitDelay = exitGrace / 4 // the master of a shared ssh connection can keep the pipes open
@@ -69,14 +96,17 @@ func (c *Client) run(ctx context.Context, script string, call Call) error {
 		cancel(c.watch(ctx, call.Meter))
 		out.Close() // a child of the command may still hold the other end
 	}()
-	err = call.readAnswer(out)
+	answer := bufio.NewReader(out)
+	_, _ = answer.Peek(1) // readAnswer meets the end too
+	connected()
+	err = call.readAnswer(answer)
 	if err != nil {
 		err = cmp.Or(context.Cause(ctx), err)
 		out.Close()
 	}
 	defer time.AfterFunc(exitGrace, func() { cancel(nil) }).Stop()
 	_ = cmd.Wait() // only the reply counts, since not every command passes on an exit code
-	return explain(err, complaint.String(), cmd.ProcessState.ExitCode())
+	return explain(err, &complaint, cmd.ProcessState.ExitCode())
 }
 
 // watch returns when a call is overdue or has ended.
@@ -93,11 +123,24 @@ func (c *Client) watch(ctx context.Context, m *Meter) error {
 	}
 }
 
+// cures has what to do about the questions that ssh could not ask, by the words of its error.
+var cures = [][2]string{
+	{"Host key verification failed", "kafsck cannot answer ssh's question about a host key, so connect once by hand and check the key"},
+	{"Permission denied (", "kafsck cannot type a password or a passphrase, so load a key that the host accepts with ssh-add"},
+}
+
 // explain adds what the user's command has said to the error of a call.
-func explain(err error, complaint string, exitCode int) error {
+func explain(err error, complaint *lastLines, exitCode int) error {
+	if err == nil || errors.As(err, new(*Absent)) {
+		return err
+	}
+	for _, cure := range cures {
+		if errors.Is(err, ErrNoAnswer) && bytes.Contains(complaint.end, []byte(cure[0])) {
+			return fmt.Errorf("%s (%s)", cure[1], complaint) // no longer ErrNoAnswer, since another try would fail too
+		}
+	}
 	switch {
-	case err == nil, errors.As(err, new(*Absent)):
-	case complaint != "":
+	case complaint.String() != "":
 		return fmt.Errorf("%w (%s)", err, complaint)
 	case exitCode > 0:
 		return fmt.Errorf("%w (exit code %d)", err, exitCode)
@@ -105,16 +148,22 @@ func explain(err error, complaint string, exitCode int) error {
 	return err
 }
 
-// lastLine keeps the end of a command's standard error.
-type lastLine struct{ end []byte }
+// lastLines keeps the end of a command's standard error.
+type lastLines struct{ end []byte }
 
-func (l *lastLine) Write(p []byte) (int, error) {
+func (l *lastLines) Write(p []byte) (int, error) {
 	l.end = append(l.end, p...)
 	l.end = l.end[max(len(l.end)-4096, 0):]
 	return len(p), nil
 }
 
-func (l *lastLine) String() string {
-	text := strings.TrimSpace(string(l.end))
-	return visible.Clip(text[strings.LastIndexByte(text, '\n')+1:], 200)
+// String has three lines, because docker and kubectl add their own after the cause.
+func (l *lastLines) String() string {
+	var lines []string
+	for line := range strings.Lines(string(l.end)) {
+		if line = strings.TrimSpace(line); line != "" {
+			lines = append(lines, visible.Clip(line, 200))
+		}
+	}
+	return strings.Join(lines[max(len(lines)-3, 0):], " | ")
 }

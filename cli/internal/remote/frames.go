@@ -94,8 +94,10 @@ type Absent struct {
 
 func (*Absent) Error() string { return "it lacks this version of kafsck" }
 
+// ErrNoAnswer means that the command has ended before kafsck began an answer. Another try may succeed.
+var ErrNoAnswer = errors.New("it gave no answer")
+
 var (
-	errNoAnswer = errors.New("it gave no answer")
 	errCut      = errors.New("the connection ended before the answer was complete")
 	errDamaged  = errors.New("its answer arrived damaged, or mixed with other output")
 	errTerminal = errors.New("a terminal changes its answer; leave -t out of --via")
@@ -103,7 +105,7 @@ var (
 
 // skipBanner reads up to the first frame.
 func skipBanner(r *bufio.Reader) error {
-	other := errNoAnswer
+	other := ErrNoAnswer
 	for read := 0; read < maxBanner; {
 		raw, err := r.ReadSlice('\n')
 		read += len(raw)

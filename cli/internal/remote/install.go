@@ -2,14 +2,10 @@ package remote
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
+	"io"
 	"os"
-	"runtime"
-	"slices"
 	"strings"
-
-	"kafsck/internal/base/buildinfo"
 )
 
 // ServeFlag is the hidden flag of kafsck recover that answers a request on a node. Its value is the operation.
@@ -19,34 +15,34 @@ const ServeFlag = "serve"
 const (
 	// PrintBuild prints Build, and nothing else.
 	PrintBuild = "build"
-	// Ping gives an empty reply.
+	// Ping replies with the path of the program.
 	Ping = "ping"
 )
-
-// Build identifies the source of this program in one plain word. A release has the same on every platform.
-func Build() string {
-	build := buildinfo.This()
-	text := build.String()
-	if build.Version == "dev" || strings.HasSuffix(build.Version, "+dirty") { // such a name fits many builds
-		path, _ := os.Executable()
-		if info, err := os.Stat(path); err == nil {
-			text += fmt.Sprint(info.Size())
-		}
-	}
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text)))
-}
 
 // The scripts have no single quote, newline or exclamation mark, which some login shells would change.
 const (
 	// eachPlace loops over the directories for a copy. A service's user often has no home that it can write.
-	eachPlace = `for d in "$HOME/.kafsck" "${TMPDIR:-/tmp}/kafsck-$(id -u)"; do `
+	eachPlace = `for d in "$HOME/.kafsck" "${TMPDIR:-/tmp}/kafsck-$(id -u)" "/var/tmp/kafsck-$(id -u)"; do `
 	// ownPlace passes over a directory that another user could have prepared.
 	ownPlace = `[ -h "$d" ] && continue; [ -O "$d" ] || continue; `
+
+	// readDirs reads the node's directories, up to an empty line, and makes their real paths the script's arguments.
+	readDirs = `while IFS= read -r l && [ -n "$l" ]; do p=$(cd -- "$l" 2>/dev/null && pwd -P) && set -- "$@" "$p"; done; `
+	// isOutside defines a function, outside PLACE DIR..., that fails for a place within one of the directories, or within
+	// any other log directory. Kafka does not start with a foreign folder there, and its user's home can be one.
+	isOutside = `outside() { p=$(cd -- "${1%/*}/" 2>/dev/null && pwd -P) || return 1; shift; ` +
+		`while [ -n "$p" ]; do [ -e "$p/meta.properties" ] && return 1; for l; do [ "$l" = "$p" ] && return 1; done; p=${p%/*}; done; return 0; }; `
+	// lacksRoom defines a function, full PLACE KIB, that succeeds only if df reports too little space.
+	lacksRoom = `full() { set -- "$2" $(df -Pk "$1" 2>/dev/null | tail -n 1); [ "$5" -lt "$1" ] 2>/dev/null; }; `
 )
 
 // isThisBuild returns a shell function, fits, that tests a program.
 func (c *Client) isThisBuild() string {
-	return fmt.Sprintf(`fits() { [ "$("$1" recover --%s=%s 2>/dev/null </dev/null)" = %s ]; }; `, ServeFlag, PrintBuild, c.build)
+	var builds []string
+	for _, b := range c.binaries {
+		builds = append(builds, b.build)
+	}
+	return fmt.Sprintf(`fits() { case "$("$1" recover --%s=%s 2>/dev/null </dev/null)" in %s) ;; *) false ;; esac; }; `, ServeFlag, PrintBuild, strings.Join(builds, "|"))
 }
 
 func serving(program, operation string) string {
@@ -63,35 +59,29 @@ func (c *Client) serveScript(operation string) string {
 
 // installScript stores its input, which gets its final name only if it is complete and runs.
 func (c *Client) installScript(size int64) string {
-	return c.isThisBuild() + `umask 077; ` +
-		eachPlace + `mkdir "$d" 2>/dev/null; ` + ownPlace + `f="$d/kafsck.$$"; ` +
-		`echo exit >"$f" && chmod 700 "$f" && "$f" || { rm -f "$f"; continue; }; ` + // a mount can forbid programs
+	return c.isThisBuild() + isOutside + lacksRoom + readDirs + `umask 077; ` +
+		eachPlace + `outside "$d" "$@" || continue; mkdir "$d" 2>/dev/null; ` + ownPlace + `f="$d/kafsck.$$"; ` +
+		fmt.Sprintf(`full "$d" %d && { rmdir "$d" 2>/dev/null; continue; }; `, size>>10+1) +
+		`echo exit >"$f" && chmod 700 "$f" && "$f" 2>/dev/null || { rm -f "$f"; rmdir "$d" 2>/dev/null; continue; }; ` + // a mount can forbid programs
 		fmt.Sprintf(`cat >"$f" && [ $(wc -c <"$f") = %d ] && fits "$f" && mv -f "$f" "$d/kafsck" && `, size) + serving(`"$d/kafsck"`, Ping) +
-		`rm -f "$f"; echo "the copy in $d is incomplete or does not run; check the free space" >&2; exit 1; done; ` +
-		`echo "this user can store a program neither in $HOME nor in ${TMPDIR:-/tmp}; install kafsck there" >&2; exit 1`
+		`rm -f "$f"; rmdir "$d" 2>/dev/null; echo "the copy in $d is incomplete or does not run; check the free space" >&2; exit 1; done; ` +
+		fmt.Sprintf(`echo "none of $HOME, ${TMPDIR:-/tmp} and /var/tmp can take a program of %d MiB outside the log directories; put kafsck on the PATH there" >&2; exit 1`, size>>20+1)
 }
 
-// Install copies this program to a host. It leaves a kafsck on the PATH as it is.
-func (c *Client) Install(ctx context.Context, host string, meter *Meter) error {
-	path, err := os.Executable()
+// Install copies a binary to a host, outside its directories, and returns the path of the copy. It leaves a kafsck on
+// the PATH as it is.
+func (c *Client) Install(ctx context.Context, b *Binary, host string, dirs []string, meter *Meter) (path string, err error) {
+	program, err := os.Open(b.Path)
 	if err != nil {
-		return err
-	}
-	program, err := os.Open(path)
-	if err != nil {
-		return err
+		return "", err
 	}
 	defer program.Close()
 	info, err := program.Stat()
 	if err != nil {
-		return err
+		return "", err
 	}
-	return c.run(ctx, c.installScript(info.Size()), Call{Host: host, Input: program, Reply: new(struct{}), Meter: meter})
-}
-
-// CanRunThis reports whether the node has the platform of this program.
-func (a *Absent) CanRunThis() bool {
-	system, machine, _ := strings.Cut(strings.ToLower(a.System), " ")
-	otherNames := map[string][]string{"amd64": {"x86_64"}, "arm64": {"aarch64"}, "386": {"i386", "i686", "x86_64"}}
-	return system == runtime.GOOS && (machine == runtime.GOARCH || slices.Contains(otherNames[runtime.GOARCH], machine))
+	var reply struct{ Program string }
+	input := io.MultiReader(strings.NewReader(strings.Join(dirs, "\n")+"\n\n"), program)
+	err = c.run(ctx, c.installScript(info.Size()), Call{Host: host, Input: input, Reply: &reply, Meter: meter})
+	return reply.Program, err
 }

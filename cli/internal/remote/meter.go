@@ -52,14 +52,19 @@ func (m *Meter) overdue(silence, stall time.Duration) error {
 	return nil
 }
 
+// HasBegun reports whether the call no longer waits for its turn.
+func (m *Meter) HasBegun() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return !m.heard.IsZero()
+}
+
 // String says in a word or two how far the call has come.
 func (m *Meter) String() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	const pipeSize = 64 << 10 // this much can be written although nobody reads
 	switch p := m.progress; {
-	case m.heard.IsZero():
-		return "queued"
 	case 0 < p.Done && p.Done < p.Total:
 		return fmt.Sprintf("%d%%", p.Done*100/p.Total)
 	case m.bytes > 2*pipeSize:

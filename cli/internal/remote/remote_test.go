@@ -2,8 +2,10 @@ package remote
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -60,7 +62,7 @@ func TestAHostStaysAName(t *testing.T) {
 }
 
 func TestScriptsSuitEveryLoginShell(t *testing.T) {
-	c := NewClient(nil)
+	c := NewClient(nil, nil)
 	if scripts := c.serveScript(Ping) + c.installScript(1); strings.ContainsAny(scripts, "'!\n\\") {
 		t.Errorf("some shells change this: %s", scripts)
 	}
@@ -101,10 +103,46 @@ func TestACallThatHangsEnds(t *testing.T) {
 		"sent nothing": {silence: 20 * time.Millisecond, stall: time.Hour},
 		"no progress":  {silence: time.Hour, stall: 20 * time.Millisecond},
 	} {
+		c.binaries = []*Binary{ownBinary()}
+		c.connecting = make(chan struct{}, 1)
 		c.via = Via{"sh", "-c", "exec sleep 3600"}
 		err := c.Do(t.Context(), Ping, Call{Host: "a", Input: strings.NewReader(""), Meter: new(Meter)})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
+	}
+}
+
+func TestAFailureShowsItsCause(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("it needs sh")
+	}
+	for _, c := range []struct {
+		complaint, want string
+		isRepeated      bool
+	}{
+		{"a\nb\nNo such container\n\nRun 'docker run --help'", "(b | No such container | Run 'docker run --help')", true},
+		{"Host key verification failed.\r\nConnection closed by UNKNOWN port 65535", "connect once by hand", false},
+		{"kafka@a: Permission denied (publickey).", "ssh-add", false},
+	} {
+		client := NewClient(Via{"sh", "-c", `printf %s "$0" >&2; exit 255`, c.complaint}, nil)
+		err := client.Do(t.Context(), Ping, Call{Host: "a", Input: strings.NewReader(""), Meter: new(Meter)})
+		if !strings.Contains(fmt.Sprint(err), c.want) || errors.Is(err, ErrNoAnswer) != c.isRepeated {
+			t.Errorf("%q gives %v", c.complaint, err)
+		}
+	}
+}
+
+func TestBuildsOfOneCommitAreTheSame(t *testing.T) {
+	build := func(version, commit, modified, file string) string {
+		settings := []debug.BuildSetting{{Key: "vcs.revision", Value: commit}, {Key: "vcs.modified", Value: modified}}
+		return buildOf(&debug.BuildInfo{Main: debug.Module{Version: version}, Settings: settings}, file)
+	}
+	release := build("v1.0.0", "abc", "false", "call.go")
+	if release != build("v0.0.0-20260101-abc", "abc", "false", "via.go") {
+		t.Error("the version or the size counts")
+	}
+	if release == build("v1.0.0", "def", "false", "call.go") || release == build("v1.0.0", "abc", "true", "call.go") {
+		t.Error("another commit, or a changed tree, counts as the same")
 	}
 }

@@ -22,6 +22,8 @@ type Cluster struct {
 	ID string
 	// Up are the brokers that answer.
 	Up []int32
+	// Unreachable has the advertised address and the error of each broker that the metadata list, and that does not answer.
+	Unreachable map[int32]string
 	// These count partitions.
 	Leaderless, UnderReplicated int
 }

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"fmt"
+	"net"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -29,11 +31,14 @@ func (c *Client) Health(ctx context.Context) (h restorecall.Cluster, err error) 
 		})
 	}
 	asking.Wait()
+	h.Unreachable = map[int32]string{}
 	isUp := map[int32]bool{}
 	for i, b := range metadata.Brokers {
 		if failures[i] == nil {
 			isUp[b.NodeID] = true
 			h.Up = append(h.Up, b.NodeID)
+		} else {
+			h.Unreachable[b.NodeID] = fmt.Sprintf("%s (%v)", net.JoinHostPort(b.Host, fmt.Sprint(b.Port)), failures[i])
 		}
 	}
 	for _, t := range metadata.Topics {

@@ -1,0 +1,7 @@
+//go:build !unix
+
+package remote
+
+import "os/exec"
+
+func withoutTerminal(*exec.Cmd) {}
