@@ -24,7 +24,7 @@ type offsetLine struct {
 	Broker, Leader                                    any
 	Offset                                            int64
 	From, To                                          *int64
-	Control, StillOnDisk, BelowLogStart               bool
+	Control, StillOnDisk, BelowLogStart, AtRisk       bool
 }
 
 func offsetLines(t *testing.T, args ...string) (list []offsetLine, code int) {
@@ -60,18 +60,11 @@ func (d *dumpedDir) reasonAt(offset int64) offsetLine {
 	return found
 }
 
-// openExceptions are the stages on which the law does not hold yet. docs/limits.md describes them.
-var openExceptions = []string{
-	"pairs/base-offset-flipped-follower", "pairs/swap-complete", "single-node/old-files-removed-started", "hot-copies/name-order", "busy/healthy-hot",
-	"recovery-power-loss/power", "cleaner-swap/stage-b", "drills/commit-in-one-partition", "drills/reassigned-and-power", "drills/three-branches",
-	"cases/BR-26b", "cases/BR-56d", "cases/BR-56g", "cases/BR-85c", "cases/BR-86b",
-}
-
 // TestEveryOffsetHasOneAnswer runs on a few recordings, and with KAFSCK_EVERY on all.
 func TestEveryOffsetHasOneAnswer(t *testing.T) {
 	names := []string{"everyday", "unclean-election", "tiered"}
 	if fixture.Exhaustive() {
-		names = append(names, "compaction", "divergence", "old-formats", "purged", "transactions")
+		names = append(names, "cleaner-swap", "compaction", "divergence", "old-formats", "purged", "transactions")
 	}
 	if os.Getenv("KAFSCK_EVERY") != "" {
 		names = nil
@@ -89,12 +82,7 @@ func TestEveryOffsetHasOneAnswer(t *testing.T) {
 				nodes, _ := filepath.Glob(filepath.Join(stage, "*", "meta.properties"))
 				disks, _ := filepath.Glob(filepath.Join(stage, "broker-*", "*", "meta.properties"))
 				if len(alone)+len(nodes)+len(disks) > 0 {
-					t.Run(filepath.Base(stage), func(t *testing.T) {
-						if slices.Contains(openExceptions, name+"/"+filepath.Base(stage)) {
-							t.Skip("a known exception")
-						}
-						requireOneAnswerPerOffset(t, stage)
-					})
+					t.Run(filepath.Base(stage), func(t *testing.T) { requireOneAnswerPerOffset(t, stage) })
 				}
 			}
 		})
@@ -117,7 +105,7 @@ func requireOneAnswerPerOffset(t *testing.T, stage string) {
 		}
 		if d := dirs[name]; l.Type == "no-record" {
 			d.absent = append(d.absent, l)
-		} else if !l.Control && strings.HasSuffix(l.File, ".log") {
+		} else if !l.Control && isInLog(l.File) {
 			d.records[l.Offset] = true
 		}
 	}
@@ -127,7 +115,7 @@ func requireOneAnswerPerOffset(t *testing.T, stage string) {
 	exported, _ := offsetLines(t, "export", "--json", stage)
 	for _, l := range exported {
 		d := dirs[path.Dir(l.File)]
-		if l.Type != "record" || l.Control || !strings.HasSuffix(l.File, ".log") {
+		if l.Type != "record" || l.Control || !isInLog(l.File) {
 			continue
 		}
 		if said := d.reasonAt(l.Offset); !d.records[l.Offset] || (said.Reason != "") != l.BelowLogStart {
@@ -139,6 +127,9 @@ func requireOneAnswerPerOffset(t *testing.T, stage string) {
 		requireSameLosses(t, d, losses)
 	}
 }
+
+// isInLog accepts a .swap file, which either becomes a segment at the next start, or has only records of the segments.
+func isInLog(file string) bool { return strings.HasSuffix(strings.TrimSuffix(file, ".swap"), ".log") }
 
 // requireTiling checks that the records and the reasons cover each offset once. dump also prints the records of a damaged
 // batch, whose offsets may be anything.
@@ -166,14 +157,15 @@ func requireTiling(t *testing.T, name string, d *dumpedDir, isIntact bool) {
 }
 
 // requireSameLosses checks that dump calls only those offsets lost that loss names, and has no harmless reason for those
-// on the leader.
+// on the leader. Of a range that is only at risk, nothing is gone yet, so it can include compacted offsets.
 func requireSameLosses(t *testing.T, d *dumpedDir, lines []offsetLine) {
 	for _, a := range d.absent {
 		own := lists.Filter(lines, func(l offsetLine) bool { return l.Partition == a.Partition && l.TopicID == a.TopicID })
 		isLeader := slices.ContainsFunc(own, func(l offsetLine) bool { return l.Type == "ruling" && l.Leader == a.Broker })
 		isLost := slices.ContainsFunc(own, func(l offsetLine) bool {
 			isBounded := l.Type == "loss" && l.From != nil && l.To != nil
-			return isBounded && l.Committed != "no" && *l.From < *a.To && *a.From < *l.To
+			isGone := l.Committed != "no" && !l.AtRisk
+			return isBounded && isGone && *l.From < *a.To && *a.From < *l.To
 		})
 		isHarmless := a.Reason == "not-written" || a.Reason == "compacted"
 		if (a.Reason == "lost" && !isLost) || (isLeader && isLost && isHarmless) {

@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -31,6 +32,8 @@ type coverage struct {
 	batches int
 	next    int64 // the offsets from the start of the range up to here are certain to have records
 	hasGap  bool  // an offset before the last batch may have none
+	// undecodable is set if the records of an intact batch could not be decoded.
+	undecodable bool
 }
 
 // cover notes a printed batch.
@@ -57,7 +60,9 @@ func (o *Options) needsAnswer(dir *logdir.Partition, c *coverage) bool {
 	start, _ := dir.LogDir.LogStarts.Line(dir)
 	endsEarly := o.Offsets.Last < math.MaxInt64 && c.next <= o.Offsets.Last
 	startsLate := start > max(o.Offsets.First, 0)
-	return c.batches == 0 || c.hasGap || endsEarly || startsLate
+	isSwapping := slices.ContainsFunc(dir.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })
+	mayLackSome := c.batches == 0 || c.hasGap || c.undecodable
+	return mayLackSome || isSwapping || endsEarly || startsLate
 }
 
 // explainAbsent says why directories of a listing have no records at offsets within --offsets.
@@ -115,7 +120,9 @@ type tally struct {
 // explainCopy writes the JSON lines of a copy, and returns its answers as text.
 func (d *Dumper) explainCopy(ctx context.Context, c *absence.Copy, found *coverage) (answers []string) {
 	owner := ownerOfPartition(c.Log.Partition)
-	dir := &report.DumpFile{Path: owner.dir.Dir, Partition: owner.partition, TopicID: owner.topicID, Broker: owner.broker}
+	// A directory without partition.metadata belongs to the topic that loss names.
+	dir := &report.DumpFile{Path: owner.dir.Dir, Partition: owner.partition, TopicID: cmp.Or(owner.topicID, c.TopicID), Broker: owner.broker}
+	c.Decodes = found.undecodable
 	var tallies []*tally
 	for a, err := range c.Between(ctx, d.Offsets.First, min(d.Offsets.Last, math.MaxInt64-1)+1) {
 		if err != nil {

@@ -99,6 +99,9 @@ func decodeRecord(rec *report.DumpRecord, kind Kind) {
 func (l *logDump) undecoded(err error) {
 	l.printDeferredBatch()
 	limit := errors.Is(err, batch.ErrTooLarge)
+	if c := l.t.coverage; c != nil && !limit {
+		c.undecodable = true
+	}
 	if limit {
 		l.Fail(exit.Incomplete)
 	} else {

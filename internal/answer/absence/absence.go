@@ -46,10 +46,11 @@ const (
 type Cause struct {
 	Reason Reason
 	Doubt  Doubt
-	// StillOnDisk is set for records below the log start that the copy has.
+	// StillOnDisk is set for records that a .log file has, but below the log start, with a damaged base offset, or
+	// replaced by the cleaner's output.
 	StillOnDisk bool
 	Deletion    *incident.Deletion // nil unless a server log reports it
-	Loss        *incident.Loss     // for Lost, and for a MaybeLost doubt that comes from a loss
+	Loss        *incident.Loss     // for Lost, a MaybeLost doubt that comes from a loss, and Damaged if a start causes one
 	Holder      *incident.Copy     // for OtherCopy
 }
 
@@ -65,18 +66,22 @@ type Copy struct {
 	Log *replica.Log
 	// LogStart is the first offset that consumers can fetch.
 	LogStart int64
+	// Decodes is set to find the batches whose records cannot be decoded although their CRC is right. That takes longer.
+	Decodes bool
 
-	own       *incident.Copy
-	deletions []incident.Deletion
-	losses    []incident.Loss
-	cleanedTo int64   // the highest position of any cleaner, or the largest int64 if there is none
-	limits    []int64 // the offsets at which the cause can change, ascending
+	own           *incident.Copy
+	deletions     []incident.Deletion
+	losses        []incident.Loss
+	awaitingStart []incident.Loss // only the files that the cleaner's output replaces have these
+	cleanedTo     int64           // the highest position of any cleaner, or the largest int64 if there is none
+	limits        []int64         // the offsets at which the cause can change, ascending
 }
 
 // Copy prepares the answers for a readable copy.
 func (s *Subject) Copy(c *incident.Copy) *Copy {
 	x := &Copy{Subject: s, Log: c.Log, own: c, deletions: s.Deletions(), cleanedTo: -1}
 	x.losses = lists.Filter(s.AllLosses(), func(l incident.Loss) bool { return verdict.LossClass(s.Partition, &l) >= verdict.MaybeLost })
+	x.awaitingStart = lists.Filter(s.AllLosses(), func(l incident.Loss) bool { return c == s.Ruling.LeaderCopy && s.Pending(&l) })
 	x.LogStart = x.findLogStart()
 	x.limits = []int64{x.LogStart}
 	for other := range s.ReadableCopies {
@@ -92,7 +97,7 @@ func (s *Subject) Copy(c *incident.Copy) *Copy {
 	for _, d := range x.deletions {
 		x.limits = append(x.limits, d.From, d.To)
 	}
-	for l := range lists.Pointers(x.losses) {
+	for l := range lists.Pointers(slices.Concat(x.losses, x.awaitingStart)) {
 		from, to := bounds(l)
 		x.limits = append(x.limits, from, to)
 	}
@@ -144,7 +149,7 @@ func (x *Copy) Between(ctx context.Context, from, to int64) iter.Seq2[Absence, e
 	return func(yield func(Absence, error) bool) {
 		var pending Absence
 		flush := func() bool { return pending.Reason == "" || yield(pending, nil) }
-		for r, err := range scan(ctx, x.Log, max(from, 0), to) {
+		for r, err := range x.runs(ctx, max(from, 0), to) {
 			if err != nil {
 				if flush() {
 					yield(Absence{}, err)
@@ -181,15 +186,19 @@ func (x *Copy) causeAt(offset int64, c content) Cause {
 	loss := x.lossAt(offset, true)
 	switch {
 	case loss != nil && !hasBatch:
-		return Cause{Reason: Lost, Loss: loss}
+		return Cause{Reason: Lost, Loss: loss, StillOnDisk: c == replaced}
 	case offset < x.LogStart:
-		return Cause{Reason: BelowLogStart, StillOnDisk: hasBatch, Deletion: x.deletionAt(offset)}
+		return Cause{Reason: BelowLogStart, StillOnDisk: hasBatch || c == replaced, Deletion: x.deletionAt(offset)}
 	case c == data:
 		return Cause{}
 	case c == marker:
 		return Cause{Reason: Marker}
-	case c == emptied:
-		return Cause{Reason: Compacted}
+	case c == claimed:
+		return Cause{Reason: Damaged, StillOnDisk: true}
+	case x.lossAtStart(offset) != nil:
+		return Cause{Reason: Damaged, StillOnDisk: c == replaced, Loss: x.lossAtStart(offset)}
+	case c == emptied || c == replaced:
+		return Cause{Reason: Compacted, StillOnDisk: c == replaced}
 	case offset >= x.Log.LogEndOffset:
 		return x.afterEnd(offset, c)
 	case c == unreadable:
@@ -253,6 +262,16 @@ func (x *Copy) lossAt(offset int64, exact bool) *incident.Loss {
 			return l
 		}
 		if !exact && from <= offset && !(isBounded && l.ToExact) {
+			return l
+		}
+	}
+	return nil
+}
+
+// lossAtStart returns the loss that the next start causes at an offset, or nil.
+func (x *Copy) lossAtStart(offset int64) *incident.Loss {
+	for l := range lists.Pointers(x.awaitingStart) {
+		if l.Overlaps(offset, offset+1) {
 			return l
 		}
 	}

@@ -21,13 +21,16 @@ func Absence(c *absence.Copy, cause absence.Cause) (reason, evidence string) {
 	case absence.Remote:
 		return "in the remote tier", fmt.Sprintf("The log starts at %d, and its local segments at %d. The remote storage was not checked.", c.LogStart, c.Log.LogStartOffset)
 	case absence.Compacted:
+		if cause.StillOnDisk {
+			return "being removed by compaction", "A .log file still has these records, but the cleaner's output, which replaces that file, does not."
+		}
 		return "removed by compaction", whyCompacted(c)
 	case absence.Marker:
 		return "taken by a transaction marker", "Consumers never get a marker."
 	case absence.Lost:
 		return words.If(cause.Loss.Committed == commitment.Yes, "lost", "lost, but not proved to have been committed"), whyLost(cause.Loss)
 	case absence.Damaged:
-		return "damaged in this copy", "kafsck loss says whether another copy has the records."
+		return "damaged in this copy", whyDamaged(cause)
 	case absence.OtherCopy:
 		holder := ReplicaName(cause.Holder.Broker.Name, cause.Holder.State)
 		return "not in this copy, but within the log of " + holder, "Its files are in " + cause.Holder.Dir + "."
@@ -72,6 +75,16 @@ func whyCompacted(c *absence.Copy) string {
 		text += " In the metadata, " + settingChange(change) + "."
 	}
 	return text
+}
+
+func whyDamaged(cause absence.Cause) string {
+	switch {
+	case cause.Loss != nil:
+		return "The next start deletes these records, because the cleaner's output lacks them. kafsck loss shows the evidence."
+	case cause.StillOnDisk:
+		return "A batch claims these offsets, but its neighbours show that its base offset is damaged."
+	}
+	return "kafsck loss says whether another copy has the records."
 }
 
 func whyLost(l *incident.Loss) string {

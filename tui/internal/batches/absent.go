@@ -52,6 +52,7 @@ func ExplainOffset(w *state.Session, dir *logdir.Partition, logState replica.Sta
 
 // answerFor ignores a failed read, because the screen reports that itself.
 func answerFor(ctx context.Context, c *absence.Copy, offset int64) (a answer) {
+	c.Decodes = true
 	for absent, err := range c.Between(ctx, offset, min(offset, math.MaxInt64-1)+1) {
 		if err == nil {
 			a.reason, a.evidence = narrate.Absence(c, absent.Cause)
