@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"path/filepath"
 	"testing"
 
 	"kafsck/internal/base/exit"
@@ -69,4 +70,14 @@ func TestEveryLostRecordOfACompactedTopicHasAFate(t *testing.T) {
 	d := deskWith(t, "busy")
 	d.expect("kafsck loss --topic state in/incident; true", 0, "2,823 committed records")
 	d.expect("kafsck --topic state --before in/incident in/healed; true", 0, "NOT CLOSED 5 records", "2,818 superseded")
+}
+
+// The first release stored no scope. The metadata of the last two rounds are the same.
+func TestAnAcceptedLossOfTheFirstReleaseDoesNotGrow(t *testing.T) {
+	t.Parallel()
+	d := healedFolder(t)
+	acceptAsReleased(t, filepath.Join(d.dir, "f"))
+	d.expect("cp -a in/stage-c f/evidence-3 && truncate -s 1577 f/evidence-3/*/unclean-demo-0/*.log", 0)
+	d.expect("kafsck --close f", exit.Findings, "NOT CLOSED 20 records", "100 accepted")
+	d.expect("kafsck --close f; ls f", 0, "NOT CLOSED 20 records", "stated-10", "!stated-11")
 }

@@ -3,9 +3,11 @@ package cli
 import (
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 // forEachReleasedFolder runs a test on the incident folders that a release left in one state. The incident is an
@@ -92,4 +94,44 @@ func TestReleasedFolderOfRecoverSuppliesItsNodesAndChecksums(t *testing.T) {
 			t.Errorf("the checksums do not show the missing file:\n%s%s", out, errs)
 		}
 	})
+}
+
+// acceptAsReleased stores an --accept-loss as release 2b8ba7c6 did, on the newest evidence of a folder.
+func acceptAsReleased(t *testing.T, folder string) {
+	t.Helper()
+	today := folder + "-today"
+	if err := os.CopyFS(today, os.DirFS(folder)); err != nil {
+		t.Fatal(err)
+	}
+	kafsck("--accept-loss", "*", today)
+	answers, _ := filepath.Glob(today + "/stated-*/flags.json")
+	text, _ := os.ReadFile(answers[len(answers)-1])
+	var stored []map[string]any
+	if err := json.Unmarshal(text, &stored); err != nil {
+		t.Fatal(err)
+	}
+	delete(stored[0], "scope")
+	delete(stored[0], "round")
+	text, _ = json.Marshal(stored)
+	if err := os.CopyFS(folder+"/stated-9", fstest.MapFS{"flags.json": {Data: text}}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestReleasedAcceptanceIsHonoured(t *testing.T) {
+	for _, isGivenFirst := range []bool{true, false} {
+		forEachReleasedFolder(t, "exported", func(t *testing.T, folder string) {
+			if isGivenFirst {
+				acceptAsReleased(t, folder)
+			}
+			if err := os.CopyFS(folder+"/evidence-2", os.DirFS("before-restore")); err != nil {
+				t.Fatal(err)
+			}
+			if !isGivenFirst {
+				acceptAsReleased(t, folder)
+			}
+			_, out, _ := kafsck("--close", "--json", folder)
+			requireClosingLine(t, out, map[string]any{"missing": json.Number("0"), "accepted": json.Number("30")})
+		})
+	}
 }

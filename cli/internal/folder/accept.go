@@ -76,11 +76,11 @@ func (s *Stored) accepts(topic string) bool {
 	return s.Flag == statement.AcceptLoss && input.Patterns{s.Value}.Match(topic)
 }
 
-// scopeOf returns the scope of an --accept-loss that is given on some inputs.
-func (r *Run) scopeOf(ctx context.Context, s *Stored, inc *incident.Incident) *Scope {
-	scope := &Scope{Safe: verdict.Saved{}, AtRisk: verdict.Saved{}, Checked: r.IsRecovered(), Missing: s.missing}
-	for i := range r.Rounds {
-		scope.Evidence += max(len(r.Rounds[i].kept), 1)
+// scopeOf returns the scope of an --accept-loss that is given on some inputs, when the folder has these rounds.
+func scopeOf(ctx context.Context, s *Stored, inc *incident.Incident, rounds []Round, checked bool) *Scope {
+	scope := &Scope{Safe: verdict.Saved{}, AtRisk: verdict.Saved{}, Checked: checked, Missing: s.missing}
+	for i := range rounds {
+		scope.Evidence += max(len(rounds[i].kept), 1)
 	}
 	onlyLogs := inc.With(func(o *incident.Options) {
 		*o = incident.Options{Quick: true, Match: func(topic string, _ int32) bool { return s.accepts(topic) }}
@@ -118,7 +118,7 @@ func (r *Run) Accepts(evidence int, old *incident.Partition, lost *closing.Gap) 
 		switch {
 		case !s.accepts(old.Topic):
 			return false
-		case s.Scope == nil: // The first release recorded none. Its closed folders stay closed, and its open ones ask again.
+		case s.Scope == nil: // The first release recorded none. Its closed folders stay closed, and scopeReleasedAnswers deals with the others.
 			return r.Phase == Closed
 		}
 		wasSeen := evidence < s.Scope.Evidence || s.Moment == r.Moment && s.Round == r.Latest().number

@@ -92,6 +92,7 @@ func (f *Folder) enter(c Command, repeats bool) (*Run, error) {
 	}
 	defer inc.Case.Close()
 	r.Moment = MomentOf(inc)
+	r.scopeReleasedAnswers()
 	r.mergeStatements(inc, repeats)
 	r.started = StartedSince(inc, r.Rounds[0].seen.Moment, -1)
 	r.Phase = r.phaseOf(inc)

@@ -156,7 +156,7 @@ func (r *Run) RecordStatements(ctx context.Context, inc *incident.Incident) erro
 	}
 	for i := range r.fresh {
 		if s := &r.fresh[i]; s.Flag == statement.AcceptLoss {
-			s.Scope = r.scopeOf(ctx, s, inc)
+			s.Scope = scopeOf(ctx, s, inc, r.Rounds, r.IsRecovered())
 		}
 	}
 	if ctx.Err() != nil {
