@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Measure what the answer for one offset, and one group's history, read (Linux; needs go). See bench/README.md."""
 import argparse
+import json
 import shutil
 import subprocess
 import sys
@@ -43,10 +44,18 @@ def one_offset(binary: str, work: Path, gibibytes: int) -> Iterator[tuple[bool, 
 
 def one_group(binary: str, work: Path, commits: int) -> tuple[bool, str]:
     data, _ = generate(work, "b", commits, 0)
-    own = sum(log.stat().st_size for log in data.glob("*/__consumer_offsets-*/*.log")) / 50 / MIB
-    run = spawn([binary, "groups", "--group", "service-0", str(data)], work / "groups.txt", MIB, SECONDS)
-    met = run.code == 0 and run.read <= 1.05 * own + 4 and run.rss <= 128
-    return met, f"one group: {run.read:.1f} MiB read, of which its partition has {own:.1f}; {run.rss:.0f} MiB of memory, at most 128"
+    output = work / "groups.jsonl"
+    run = spawn([binary, "groups", "--json", "--group", "service-0", str(data)], output, MIB, SECONDS)
+    lines = [json.loads(line) for line in output.read_text().splitlines()]
+
+    def size(partitions: list[str]) -> float:
+        return sum(log.stat().st_size for name in partitions for log in data.glob(f"*/{name}/*.log")) / MIB
+
+    own = size([line["partition"] for line in lines if line["type"] == "offsets-source"][:1])
+    # The positions are compared with the logs that the group consumes. The metadata and checkpoints take the rest.
+    consumed = size([line["partition"] for line in lines if line["type"] == "group-offset"])
+    met = run.code == 0 and run.read <= own + consumed + 0.25 and run.rss <= 128
+    return met, f"one group: {run.read:.1f} MiB read; its partition has {own:.1f}, and its topics {consumed:.1f}; {run.rss:.0f} MiB of memory, at most 128"
 
 
 def main() -> int:
