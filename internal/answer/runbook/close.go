@@ -122,6 +122,7 @@ func (r *runbook) close() {
 		r.closeOnNewInputs("")
 	case !hasEarlierEvidence:
 		r.addClosingCheck(r.Again)
+		r.endWithReport()
 	case r.Folder.isOnDisk() && len(r.damagedAndRunning()) > 0: // the check cannot pass before their repair
 	case r.list.Has(steps.Abort, steps.ResetGroups), x == nil && r.Folder.Started:
 		r.closeOnNewInputs("")
@@ -186,6 +187,6 @@ func (r *runbook) closeOnNewInputs(why string) {
 // IsOpen reports whether steps are left that have to be taken before an incident can be closed.
 func IsOpen(list steps.List) bool {
 	return slices.ContainsFunc(list, func(s steps.Step) bool {
-		return !slices.Contains([]steps.Kind{steps.KeepStopped, steps.Clients, steps.UndoSetting, steps.Close}, s.Kind)
+		return !s.IsEpilogue && !slices.Contains([]steps.Kind{steps.KeepStopped, steps.Clients, steps.UndoSetting, steps.Close}, s.Kind)
 	})
 }

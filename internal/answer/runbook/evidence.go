@@ -239,7 +239,7 @@ func (r *runbook) inputsPlace() string {
 	return " The inputs are in " + r.Folder.Evidence + ", and newer ones of all nodes go into " + r.Folder.NextEvidence + "."
 }
 
-const whoRunsTitle = "say who runs"
+const whoRunsTitle = "say which brokers were running"
 
 func (r *runbook) mustAskWhoRuns() bool {
 	return len(r.Unsure) > 0 && len(r.Down) == 0 && len(r.toStart)+len(r.restart.Dead) > 0

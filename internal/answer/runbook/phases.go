@@ -87,10 +87,13 @@ func (r *runbook) current() steps.List {
 		r.offerToGoOn(end)
 	} else {
 		end++
+		if end < len(r.list) && r.list[end].IsEpilogue {
+			end++
+		}
 	}
 	list := r.list[:end:end]
 	for _, s := range r.list[end:] {
-		if s.ChecksStart {
+		if s.ChecksStart || s.IsEpilogue {
 			continue
 		}
 		list = append(list, steps.Step{Kind: s.Kind, Brokers: s.Brokers, Title: s.Title, Text: words.Capital(s.Title) + ".", IsLater: true})

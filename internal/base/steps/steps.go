@@ -61,6 +61,8 @@ type Step struct {
 	Instead   []Alternative `json:"instead,omitempty"`
 	// IsLater means that the step is only named. A later list has its details, if newer evidence still calls for it.
 	IsLater bool `json:"-"`
+	// IsEpilogue means that no later list repeats the step, so it is given in full even after one that Continues.
+	IsEpilogue bool `json:"-"`
 	// Question means that the step asks for one of its alternatives, and not for files. OnlyHeaders means that it collects
 	// no records. Both matter only while the list is built.
 	Question, OnlyHeaders bool `json:"-"`
@@ -129,8 +131,11 @@ func (l List) Lines(all bool) (out []string) {
 			out = append(out, Wrap(indent, a.Text)...)
 			out = append(out, commandPrefix+visible.Escape(a.Command))
 		}
-		if i+1 < len(l) && (l[i+1].IsLater || (s.Continues && !all)) {
-			later := l[i+1:]
+		later := l[i+1:]
+		if len(later) == 0 {
+			break
+		}
+		if isRepeated := s.Continues && !later[0].IsEpilogue; later[0].IsLater || (isRepeated && !all) {
 			if s.Asks != "" {
 				later = slices.Concat(List{{Title: s.Asks}}, later)
 			}
