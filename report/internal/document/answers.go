@@ -202,7 +202,7 @@ func lossesByTopic(topics []verdict.Topic, all verdict.Totals) (text []string) {
 	}
 	for _, set := range []*topicSet{&counted, &certain} {
 		if len(set.names) > 0 {
-			text = append(text, sentence(words.If(len(text) > 0, "also ", "")+set.Phrase()+", in "+topicList(set.names)))
+			text = append(text, sentence(words.If(len(text) > 0, "also ", "")+lostPhrase(set.Totals)+", in "+topicList(set.names)))
 		}
 	}
 	if len(possible.names) > 0 {

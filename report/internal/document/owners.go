@@ -109,12 +109,17 @@ func (d *Document) stillLacks(topic string) int64 {
 	return d.check().FatesByTopic[topic][closing.Missing]
 }
 
-func lostOrMayHave(t verdict.Totals) string {
+// lostPhrase is Totals.Phrase, but says only once that lost offsets need not have been records.
+func lostPhrase(t verdict.Totals) string {
 	if c := t.Committed; t.Lost().Records == 0 && c.Unclassified > 0 {
 		bound := words.If(c.About, "about ", words.When(c.AtLeast || t.Unproven.Ranges > 0, "at least "))
-		return "lost " + bound + words.Quantity(c.Unclassified, "offset") + " (some may have been transaction markers)"
+		return bound + words.Quantity(c.Unclassified, "offset") + " (some may have been transaction markers)"
 	}
-	return words.If(t.Committed.Ranges > 0, "lost "+t.Phrase(), "may have lost "+t.Lost().Phrase(""))
+	return t.Phrase()
+}
+
+func lostOrMayHave(t verdict.Totals) string {
+	return words.If(t.Committed.Ranges > 0, "lost "+lostPhrase(t), "may have lost "+t.Lost().Phrase(""))
 }
 
 // lossSentences says when the lost records of a topic were written, why they are gone, whether they
