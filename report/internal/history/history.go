@@ -87,6 +87,7 @@ func (t *History) lines(folded bool) []string {
 		if t.isQuiet(h) {
 			say(t.sources(h, true)...)
 			say("No leader or ISR has changed. --full shows the partitions, brokers and settings.")
+			say(t.newestDeletions(h.Partitions)...)
 			continue
 		}
 		say(t.sources(h, false)...)

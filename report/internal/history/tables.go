@@ -44,6 +44,24 @@ func (t *History) partitions(h *incident.History) []string {
 		out.Add("")
 		out.Wrap("", "Unclean elections also in "+words.List(rest)+". --full shows all, and --partition NAME shows one.")
 	}
+	if len(full) < len(h.Partitions) {
+		out.Add(t.newestDeletions(h.Partitions)...)
+	}
+	return out
+}
+
+// newestDeletions returns a row for each of the first partitions whose log start has moved, if they get no block.
+func (t *History) newestDeletions(partitions []*incident.PartitionHistory) (out page.Lines) {
+	moved := lists.Filter(partitions, func(p *incident.PartitionHistory) bool { return len(p.Deletions) > 0 })
+	if len(moved) == 0 {
+		return nil
+	}
+	out.Add("")
+	out.Wrap("", "The log start has moved in "+words.Partitions(len(moved))+". --partition NAME shows all deletions of one.")
+	for _, p := range moved[:min(len(moved), page.MaxListed)] {
+		d := lists.Last(p.Deletions)
+		out.Wrap("  ", t.name(p)+": "+d.Says()+words.Prefixed(", ", words.Period(d.FirstMs, d.LastMs)))
+	}
 	return out
 }
 
