@@ -26,7 +26,7 @@ type placed struct {
 }
 
 // PlacedCommits returns the group commits whose leader epoch is known, from the commit or from its time.
-// The others are kept in unplaced. Deletions and uncommitted transactional offsets are skipped.
+// The others are kept in unplaced. Deletions, uncommitted transactional offsets and positions in a deleted topic are skipped.
 func (j *Finder) PlacedCommits() []placed {
 	if j.placedOnce {
 		return j.placed
@@ -41,10 +41,12 @@ func (j *Finder) PlacedCommits() []placed {
 	if slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean }) && topics.LacksEvidence(groups, p) {
 		j.notChecked("__consumer_offsets has too many commits without a leader epoch to keep in memory")
 	}
-	commits := groups.CommitsOf(p)
+	commits := groups.Commits(p.Topic, p.Number)
 	j.placed = make([]placed, 0, len(commits))
+	isCarriedOver := j.carriedOver(commits)
 	for _, c := range commits {
-		if c.Deleted || c.Pending || c.Offset < 0 {
+		isPosition := !c.Deleted && !c.Pending && c.Offset >= 0
+		if !isPosition || !c.BelongsTo(p) || isCarriedOver(&c) {
 			continue
 		}
 		if c.Offset-reach > max(reach, farBeyond) {
