@@ -75,6 +75,8 @@ type Log struct {
 	Features   map[string][]FeatureChange // in metadata order
 	ACLs       map[wire.UUID]ACL          // those in force at EndOffset, by id; nil if there never was one
 
+	// Pauses are the newest 1,000, in metadata order.
+	Pauses []Pause
 	// Leaders of the quorum itself, in metadata order, from LEADER_CHANGE records.
 	Leaders      []RaftLeader
 	KRaftVersion int16   // 1: dynamic quorum

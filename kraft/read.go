@@ -193,6 +193,7 @@ func (rd *reader) batch(f *segmentFile, pos int64, v batch.View) error {
 	rd.next, rd.lost = v.NextOffset(), 0
 	l.Batches++
 	l.batches.add(f, pos, &v.Header)
+	l.notePause(v.BaseOffset, v.MaxTimestamp, v.PartitionLeaderEpoch)
 	l.EndOffset, l.EndTimeMs = v.NextOffset(), v.MaxTimestamp
 
 	fail := func(offset int64, err error) {

@@ -309,7 +309,9 @@ func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 			if !slices.ContainsFunc(c.Processes, func(p model.Process) bool { return p.Broker == b }) && j.crashed(run) {
 				c.Processes = append(c.Processes, run.Process)
 				if run.Down.Recorded() && run.Down.TimeMs > 0 {
-					c.LeadMs = max(c.LeadMs, ms-run.Down.TimeMs)
+					seenMs, isLate := j.cluster.State.LastSeenMs(run.Registered.Offset, run.Down.Offset, run.Down.TimeMs)
+					c.LeadMs = max(c.LeadMs, ms-seenMs)
+					c.NoticedLate = c.NoticedLate || isLate
 				}
 			}
 		}

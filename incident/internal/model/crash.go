@@ -54,6 +54,9 @@ type Crash struct {
 	TimeMs int64
 	// LeadMs is how long before TimeMs the controller had noticed that the first of Processes was gone.
 	LeadMs int64
+	// NoticedLate is set if the controllers were down too, and noticed the crash only after their own start. LeadMs then
+	// reaches back to their last sign of life, and the crash lies between FirstMs and TimeMs.
+	NoticedLate bool
 	// Recorded is false if the controllers went down too and the metadata still name a leader.
 	Recorded bool
 	// MaybeRestored is set if ZooKeeper's data is older than the partition's logs. A ZooKeeper that was restored from a

@@ -162,9 +162,9 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 	}
 	for _, c := range p.Crashes {
 		if c.Pending {
-			add(l.end, c.TimeMs)
+			add(l.end, c.FirstMs())
 		} else if c.End != nil && !c.Past {
-			add(*c.End, c.TimeMs)
+			add(*c.End, c.FirstMs())
 		}
 	}
 	for x := range model.Pieces(p.Losses) {

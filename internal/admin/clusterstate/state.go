@@ -76,6 +76,7 @@ type State struct {
 	Configs     []ConfigChange             // oldest first
 	Features    map[string][]FeatureChange // by feature name, oldest first
 	Controllers []Controller               // oldest first
+	Pauses      []kraft.Pause              // oldest first
 
 	indexOnce sync.Once
 	configs   map[configKey][]*ConfigChange

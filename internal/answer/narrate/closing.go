@@ -130,9 +130,9 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	}
 	add("not compared", words.Some(r.Unchecked, shownTopics))
 	if gone := x.Permanent.Totals(); IsCertain(gone) {
-		add("lost for good", gone.Phrase()+", which no disk had"+words.When(x.Permanent.Traceless, "; others may have left no trace"))
+		add("lost for good", gone.Phrase()+", which "+words.If(x.Permanent.MayBeTruncated, "a broker's start may have truncated", "no disk had")+words.When(x.Permanent.Traceless, "; others may have left no trace"))
 	} else if gone.Partitions > 0 || x.Permanent.Traceless {
-		add("not known", "whether records are lost that no disk had")
+		add("not known", "whether records are lost that "+words.If(x.Permanent.MayBeTruncated, "no evidence has", "no disk had"))
 	}
 	for _, text := range NotKnown(x.Permanent.Unseen, x.Permanent.SkippingGroups()) {
 		add("not known", text)

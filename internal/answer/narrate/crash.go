@@ -13,18 +13,18 @@ import (
 // CrashRisk says why a crash of all in-sync replicas leaves a partition undetermined.
 const CrashRisk = "If a machine went down, its unflushed records are gone, which the files do not show."
 
-// CrashHappened says which brokers crashed, and when the controller noticed that.
+// CrashHappened says which brokers crashed, and when.
 func CrashHappened(e *verdict.CrashEvent) string {
 	if e.MaybeRestored {
 		return "ZooKeeper's data is older than the disks, and it expired the sessions of " + brokerIDs(e.Brokers()) +
 			". That follows a restore of ZooKeeper from a backup, and also a crash of the brokers"
 	}
-	return brokerIDs(e.Brokers()) + " crashed" + inTurn(len(e.Brokers()), e.FromMs, e.ToMs) + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
+	return brokerIDs(e.Brokers()) + " crashed" + crashTime(e) + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
 }
 
 // CrashOfPartition describes one crash of a partition.
 func CrashOfPartition(c *incident.Crash) string {
-	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored}
+	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Recorded: c.Recorded, NoticedLate: c.NoticedLate, MaybeRestored: c.MaybeRestored}
 	if e.MaybeRestored {
 		return CrashHappened(&e)
 	}

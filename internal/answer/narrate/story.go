@@ -52,7 +52,14 @@ func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 
 // Crashed says who crashed and when, as a sentence without a full stop.
 func Crashed(e *verdict.CrashEvent) string {
-	return words.Capital(brokerIDs(e.Brokers())) + words.If(e.MayBeSnapshot(), " may have crashed", " crashed") + inTurn(len(e.Brokers()), e.FromMs, e.ToMs)
+	return words.Capital(brokerIDs(e.Brokers())) + words.If(e.MayBeSnapshot(), " may have crashed", " crashed") + crashTime(e)
+}
+
+func crashTime(e *verdict.CrashEvent) string {
+	if e.NoticedLate {
+		return " between " + words.Time(e.FromMs) + ", the last sign of life, and " + words.Time(e.ToMs+999)
+	}
+	return inTurn(len(e.Brokers()), e.FromMs, e.ToMs)
 }
 
 // inTurn says when some brokers went down, given the times of the first and the last.

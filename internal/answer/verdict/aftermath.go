@@ -32,8 +32,8 @@ type Aftermath struct {
 	// Gone totals the records that neither a disk nor an export had, and GoneByTopic splits it.
 	Gone        Totals
 	GoneByTopic map[string]Totals
-	// Traceless and HidesElections are those of Permanent.
-	Traceless, HidesElections bool
+	// Traceless, HidesElections and MayBeTruncated are those of Permanent.
+	Traceless, HidesElections, MayBeTruncated bool
 	// Unseen and Skipping are those of Permanent too.
 	Unseen   Unseen
 	Skipping []receipt.Group
@@ -89,6 +89,7 @@ func NewAftermath(gone *Permanent, check *closing.Result) *Aftermath {
 	a.Unseen = gone.Unseen
 	a.Skipping = gone.SkippingGroups()
 	a.Traceless = gone.Traceless
+	a.MayBeTruncated = gone.MayBeTruncated
 	a.HidesElections = gone.HidesElections
 	a.Sent = a.Fates[closing.Restored]
 	a.Unverified = map[closing.Doubt]map[string]int64{closing.NotReproduced: {}}

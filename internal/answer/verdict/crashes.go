@@ -14,7 +14,7 @@ type CrashEvent struct {
 	Processes    []incident.Process // by broker
 	FromMs, ToMs int64
 	// Each of these flags is set if incident.Crash has it set for at least one of the partitions.
-	Pending, Recorded, MaybeRestored, AcksGiven, AcksComplete bool
+	Pending, Recorded, MaybeRestored, AcksGiven, AcksComplete, NoticedLate bool
 	// Open counts the partitions that stay undetermined, and Topics counts them by topic.
 	Open   int
 	Topics map[string]int
@@ -51,7 +51,7 @@ func (cs *Crashes) Add(cluster *incident.Cluster, topic, partition string, crash
 	for i := range crashes {
 		c := &crashes[i]
 		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored,
-			AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete, Topics: map[string]int{}, Settled: map[string]int{}}
+			AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete, NoticedLate: c.NoticedLate, Topics: map[string]int{}, Settled: map[string]int{}}
 		switch {
 		case c.Open():
 			e.Open, e.Topics[topic] = 1, 1
@@ -81,6 +81,7 @@ func (e *CrashEvent) merge(o *CrashEvent) {
 	e.FromMs, e.ToMs = min(e.FromMs, o.FromMs), max(e.ToMs, o.ToMs)
 	e.Pending, e.Recorded, e.AcksGiven = e.Pending || o.Pending, e.Recorded || o.Recorded, e.AcksGiven || o.AcksGiven
 	e.AcksComplete, e.MaybeRestored = e.AcksComplete || o.AcksComplete, e.MaybeRestored || o.MaybeRestored
+	e.NoticedLate = e.NoticedLate || o.NoticedLate
 	e.Open, e.Single = e.Open+o.Open, e.Single+o.Single
 	names := slices.Sorted(slices.Values(slices.Concat(e.SingleNames, o.SingleNames)))
 	e.SingleNames = names[:min(len(names), 3)]

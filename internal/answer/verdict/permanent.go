@@ -24,6 +24,9 @@ type Permanent struct {
 	// HidesElections is set if some evidence lacks the metadata of a replicated partition. An election before it can
 	// then have taken commits back, which makes applications process records again.
 	HidesElections bool
+	// MayBeTruncated is set if the first evidence of a loss is from after a start or an election. A disk may have had
+	// the records until then.
+	MayBeTruncated bool
 	Unseen         Unseen
 	partitions     map[[2]string]*permanentLosses
 }
@@ -35,6 +38,8 @@ type permanentLosses struct {
 	// saved are the lost ranges that an export or an earlier evidence has, and intact are all records of that evidence.
 	saved  []incident.Loss
 	intact keep.Holding
+	// wasSeenBefore is set once some evidence has shown the logs before a follower could truncate them.
+	wasSeenBefore bool
 }
 
 // Add adds a partition of the next evidence.
@@ -44,6 +49,8 @@ func (x *Permanent) Add(p *incident.Partition) {
 	x.Unseen.Add(p)
 	own := x.of(p)
 	held, traces := ownLosses(p)
+	own.wasSeenBefore = own.wasSeenBefore || p.PendingCrash() != nil || len(held) > 0
+	x.MayBeTruncated = x.MayBeTruncated || (!own.wasSeenBefore && followerMayHaveTruncated(p, traces))
 	intact := keep.Holding{}
 	for _, c := range keep.Sources(p) {
 		intact.Merge(keep.Intact(p, c))
@@ -68,6 +75,16 @@ func (x *Permanent) Add(p *incident.Partition) {
 	own.gone = slices.Concat(proved, newlyProved, suspected, outside(newlySuspected, suspected))
 	own.saved = append(own.saved, held...)
 	own.intact.Merge(intact)
+}
+
+// followerMayHaveTruncated reports whether another replica may have had records that the leader lacks.
+func followerMayHaveTruncated(p *incident.Partition, traces []incident.Loss) bool {
+	if len(p.Live()) < 2 {
+		return false
+	}
+	return p.OpenCrash() != nil || slices.ContainsFunc(traces, func(l incident.Loss) bool {
+		return l.Election != nil || l.Cause == incident.CauseCrash
+	})
 }
 
 func (x *Permanent) of(p *incident.Partition) *permanentLosses {

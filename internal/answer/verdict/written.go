@@ -157,16 +157,19 @@ func isNear(a, b incident.Period) bool {
 }
 
 // Replay returns the span to replay from upstream. It covers the lost records that no copy has, and those that the same
-// crash may have lost in their topics without a trace. If there are only the latter, it covers those. It leaves out
+// crash may have lost in any topic without a trace. If there are only the latter, it covers those. It leaves out
 // Held, because a replay would write those records twice.
 func (t *Times) Replay() incident.Period {
 	var found, possible incident.Period
 	for _, x := range t.byTopic {
 		found = found.With(x.written)
-		if x.written.FromMs > 0 && isNear(x.written, x.unflushed) {
-			found = found.With(x.unflushed)
-		}
 		possible = possible.With(x.unflushed)
 	}
-	return cmp.Or(found, possible)
+	span := found
+	for _, x := range t.byTopic {
+		if found.FromMs > 0 && isNear(found, x.unflushed) {
+			span = span.With(x.unflushed)
+		}
+	}
+	return cmp.Or(span, possible)
 }

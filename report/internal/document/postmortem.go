@@ -190,7 +190,7 @@ func (d *Document) goneForGood() []string {
 	var text []string
 	// Lost offset commits matter only through what the groups did, which their paragraphs say.
 	if topics := slices.DeleteFunc(r.GoneTopics(), func(t verdict.Topic) bool { return verdict.IsInternal(t.Name) }); len(topics) > 0 {
-		text = append(lossesByTopic(topics, r.Gone), onNoDisk(v))
+		text = append(lossesByTopic(topics, r.Gone), r.onNoDisk(v))
 	}
 	if n := r.Fates.GivenUp(); n > 0 {
 		text = append(text, "The operator gave up "+words.Records(n)+" of "+topicList(r.TopicsWith(verdict.Fates.GivenUp))+", which a disk still had.")
@@ -218,9 +218,10 @@ const declinedWhy = " as outdated or to avoid duplicates. The export still has t
 
 func mayHaveLostMore(v *verdict.Case) bool { return v.Crashes.Open() && !v.LostByUncleanElection() }
 
-// onNoDisk says when the records that no disk had were written.
-func onNoDisk(v *verdict.Case) string {
-	return "No disk had them" + words.Prefixed(", and they were written during ", narrate.Span(v.Times.Replay())) + "."
+// onNoDisk says when the records that no evidence has were written.
+func (r *Recovery) onNoDisk(v *verdict.Case) string {
+	where := words.If(r.MayBeTruncated, "A disk may have had them until a broker's start truncated them", "No disk had them")
+	return where + words.Prefixed(", and they were written during ", narrate.Span(v.Times.Replay())) + "."
 }
 
 // counted returns a text about n records, or nothing if there are none.
@@ -323,7 +324,7 @@ func (d *Document) topicNotices() (list []notice) {
 		var text []string
 		fates := r.FatesByTopic[t.Name]
 		if gone := r.GoneByTopic[t.Name]; gone.Partitions > 0 {
-			text = append(text, lostOrMayHave(gone)+" for good. "+onNoDisk(&t.Case)+" They can only come from a backup or from the applications that sent them.")
+			text = append(text, lostOrMayHave(gone)+" for good. "+r.onNoDisk(&t.Case)+" They can only come from a backup or from the applications that sent them.")
 		} else if t.Times.Replay().FromMs > 0 && mayHaveLostMore(&t.Case) {
 			doubtful = append(doubtful, t.Name)
 			written = written.With(t.Times.Replay())

@@ -18,6 +18,9 @@ type lesson struct {
 	would, was string
 }
 
+var startLesson = lesson{4, "A start truncates the records that only a follower has. Turn off automatic starts after a crash, or run kafsck prestart before each start, which keeps those records.",
+	"the brokers had started again before the first evidence was taken"}
+
 // prevention has the topics that each lesson applies to.
 type prevention map[lesson][]string
 
@@ -47,7 +50,11 @@ func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
 	replicas := len(before[len(before)-1].Replicas)
 	switch {
 	case isOfCrash(p, l):
-		return flushLessons(config.Get("flush.messages"), replicas)
+		list = flushLessons(config.Get("flush.messages"), replicas)
+		if crash := p.CrashBefore(l); replicas > 1 && crash != nil && !crash.Pending && len(l.HeldBy) == 0 {
+			list = append(list, startLesson)
+		}
+		return list
 	case replicas == 1:
 		return []lesson{{0, "With 3 replicas and min.insync.replicas=2, another broker would have had the records.", "the replication factor was 1"}}
 	case l.Cause != incident.CauseUnclean || l.Election == nil:
