@@ -89,6 +89,12 @@ var indexCodes = inScope(ScopeSegment, []Code{
 		Kafka:          "read_committed consumers stop at its first offset, and compaction stops there too.",
 		Do:             "kafsck txns prints the kafka-transactions command that aborts the transaction. If the coordinator committed the transaction, do not abort it; elect a replica that has the marker instead.",
 		WhyNotRepaired: "only a broker can end a transaction; a marker written into a file would exist on only one replica"},
+	{Code: finding.ProducerBlocked, Severities: severities(damage), Meaning: "The partitions reject the transaction markers of a transactional id, so its producer cannot commit.",
+		How:   "A crash or an unclean election removed the newest records of __transaction_state. The partitions have a later producer epoch than the coordinator.",
+		Kafka: "Logs that the marker has permanently failed, and answers the producer with CONCURRENT_TRANSACTIONS. Restarting the producer or the brokers does not help.",
+		Do: "Give the producer a new transactional.id, and name the old one with --retired-id. " +
+			"Or stop the brokers of that partition of __transaction_state, and let a plan expire the id.",
+		WhyNotRepaired: "a plan can expire the id only while all replicas of that partition are stopped and among the inputs"},
 	{Code: finding.TxnIndexMalformed, Plan: warning, Severities: severities(damage), Meaning: "A .txnindex has an unknown version or impossible offsets.",
 		How:   "Damaged bytes, or a partial write.",
 		Kafka: "If an entry's last offset is below the segment, the next start recovers the segment, even after a clean shutdown. An unknown version aborts the start.",

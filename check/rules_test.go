@@ -96,6 +96,7 @@ var faults = []fault{
 	{"a preallocated .timeindex beside an empty active segment without .index", nil, "hard-crash"},
 	{"a log.preallocate segment of full size after a kill", codes("zero-tail"), "hard-crash"},
 	{"old LZ4 framing, index entries at the first offset, no leader epochs", nil, "hw-truncation-loss"},
+	{"a transactional id whose markers are rejected", codes("producer-blocked"), "TestBlockedProducerKeepsTheIncidentOpen"},
 	{"a transaction that never ends", codes("hanging-transaction"), "BR-50a BR-50b TestHangingFindings"},
 	{"an open transaction that somebody will end", nil, "transactions TestHangingByTime"},
 	{"a marker that was removed before its data", codes("txn-data-without-marker"), "BR-51"},

@@ -57,7 +57,7 @@ func (s *session) openEarlier(cmd *cobra.Command, paths []string, in *input.Opti
 	}
 	allowForCases(append(slices.Clip(s.earlier), s.c))
 	opt := incident.Options{
-		Compare: true, Transactions: true, Quick: s.opt.Quick, QuickProbeBytes: s.opt.QuickProbeBytes, Match: in.Selects, Known: known,
+		Compare: true, Transactions: true, CountsPartial: true, Quick: s.opt.Quick, QuickProbeBytes: s.opt.QuickProbeBytes, Match: in.Selects, Known: known,
 		MinISR: s.opt.MinISR, MinISRSource: s.opt.MinISRSource, ServerProperties: s.opt.ServerProperties, PropertyFiles: s.opt.PropertyFiles,
 		Release: s.opt.Release, MaxTransactionTimeout: s.opt.MaxTransactionTimeout,
 	}

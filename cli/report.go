@@ -115,6 +115,7 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 		return nil, err
 	}
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
+	opt.CountsPartial = true
 	opt.RetentionAtMs = retentionClock().UnixMilli()
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {

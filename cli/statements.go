@@ -33,6 +33,8 @@ func valuesOf(f *pflag.Flag) (values []string) {
 		return *v
 	case *input.Patterns:
 		return *v
+	case pflag.SliceValue:
+		return v.GetSlice()
 	case *brokerIDsFlag:
 		for _, id := range *v {
 			values = append(values, fmt.Sprint(id))

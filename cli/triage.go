@@ -117,6 +117,7 @@ const scriptFlag = "script"
 // withTriageChecks turns on everything that the verdict is based on.
 func withTriageChecks(opt incident.Options) incident.Options {
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
+	opt.CountsPartial = true
 	opt.RetentionAtMs = retentionClock().UnixMilli()
 	return opt
 }

@@ -85,6 +85,7 @@ const (
 	PartialRename                        Code = "partial-rename"
 	PartitionMetadataMalformed           Code = "partition-metadata-malformed"
 	PartitionMetadataMissing             Code = "partition-metadata-missing"
+	ProducerBlocked                      Code = "producer-blocked"
 	ProducerEpochRegression              Code = "producer-epoch-regression"
 	ProducerSnapshotBeyondEnd            Code = "producer-snapshot-beyond-end"
 	ProducerSnapshotContent              Code = "producer-snapshot-content"

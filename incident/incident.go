@@ -38,6 +38,7 @@ type Incident struct {
 	unserved findings.UnservedDirs
 	search   *txns.Search
 	txns     *TransactionJudge
+	partial  partialCounts
 }
 
 func (inc *Incident) inputs() *model.Inputs {

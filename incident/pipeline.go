@@ -88,6 +88,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	findings.CheckJournal(p)
 	compare.MissingDetail(in, p, &losses.Estimates)
 	known.Rest(opt.Known, p)
+	inc.judgeProducers(ctx, p)
 	if opt.Tell {
 		findings.ReportComparison(p)
 	}

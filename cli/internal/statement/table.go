@@ -96,6 +96,7 @@ var Table = []Row{
 	{Flag: Running, Form: BrokerIDs, Lifetime: ThisEvidence, Option: func(o *incident.Options, s Statement) { s.addBrokerTo(&o.Running) }},
 	{Flag: "before", Form: Files},
 	{Flag: AcceptLoss, Form: Several, Lifetime: UntilClosed},
+	{Flag: "retired-id", Form: Several, Lifetime: UntilClosed, Option: func(o *incident.Options, s Statement) { o.RetiredIDs = append(o.RetiredIDs, s.Value) }},
 	{Flag: KeepLimit, Lifetime: UntilClosed},
 	{Flag: "acks-complete", Form: Switch, Lifetime: UntilAnyBrokerStarts},
 	{Flag: "no-outage", Form: Switch, Lifetime: UntilAnyBrokerStarts, Option: func(o *incident.Options, s Statement) { o.NoOutage = s.Value == On }},

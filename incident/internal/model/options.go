@@ -50,6 +50,8 @@ type Options struct {
 	Dead []int32
 	// Freed are the brokers on which space has been freed since their server logs reported a full disk.
 	Freed []int32
+	// RetiredIDs are the transactional ids that no producer uses any more.
+	RetiredIDs []string
 	// Known lists losses and undetermined partitions that the user has already dealt with. They are not reported
 	// again. It may be nil.
 	Known *knownfile.List
@@ -75,6 +77,8 @@ type Options struct {
 	Transactions bool
 	// Hanging sets Partition.Hanging after a crash, which the steps need. Unlike Transactions, it adds no findings.
 	Hanging bool
+	// CountsPartial sets Partition.Partial. It needs Compare and Transactions.
+	CountsPartial bool
 	// FilesOnly checks only file names, sizes and small files, and compares nothing. Of the .log files it reads
 	// only the few bytes that a starting broker reads to find the log end.
 	FilesOnly bool

@@ -133,7 +133,11 @@ type Partition struct {
 	// Retried counts the truncated records that their producer wrote again at another offset.
 	Retried int64
 	// Hanging lists the transactions that are proved to hang, and whose marker no replica has.
-	Hanging  []Hanging
+	Hanging []Hanging
+	// Blocked are the transactional ids of this partition of __transaction_state whose markers other partitions reject.
+	Blocked []string
+	// Partial is set if the partition has transactions and may have lost records. It counts those of the whole cluster.
+	Partial  PartialCount
 	Findings []finding.Finding
 	Errors   []logdir.PathError
 

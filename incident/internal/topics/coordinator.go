@@ -21,7 +21,9 @@ const maxDecisions = 8
 type Coordinator struct {
 	unknown string // why the coordinator's state is unknown; "" if at least one partition was read
 	// Whole is set if every partition of __transaction_state is among the inputs.
-	Whole     bool
+	Whole bool
+	// Rewound is set if one of those partitions may have lost its end.
+	Rewound   bool
 	NewestMs  int64 // the time of the newest state, by the coordinators' clocks; -1 if there is none
 	producers map[int64]*producerStates
 }
@@ -111,6 +113,7 @@ func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Clus
 	damaged := false
 	for _, p := range topic.Partitions {
 		damaged = damaged || p.Cluster == cl && p.From != nil && p.From.Skipped > 0
+		w.Rewound = w.Rewound || (p.Cluster == cl && p.Story != nil && p.Story.LastRewind().ToMs > 0)
 	}
 	// If the number of partitions is unknown, total is 0.
 	w.Whole = len(read) == int(total) && !damaged && len(topic.Undecoded) == 0

@@ -118,6 +118,9 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	x.Uncertain = j.uncertain(c, x)
 	limit := (j.opt.MaxTimeout + abortGrace).Milliseconds()
 	truncated := j.lost.truncated(c, &x.Transaction)
+	if !truncated && j.byBlockedID(x) {
+		return
+	}
 	if settled, hot := model.SettledBeforeMs(j.p.Cluster); !truncated && hot && x.LastMs >= settled-limit && !j.unchangedSince(c, x, settled) {
 		x.Why = "it was open while running brokers were copied, so its marker may have come later"
 	} else if !truncated && c.Disk != nil && c.Disk.Window.MayBeLater(x.LastMs) {

@@ -23,6 +23,8 @@ type Search struct {
 	mu          sync.Mutex
 	logged, all *Evidence
 	errors      []logdir.PathError
+	// blockedIDs is nil until blocked has searched.
+	blockedIDs []*coordinated
 }
 
 // outcome judges a transaction by __transaction_state and, with markers, by the other partitions too. A failed read

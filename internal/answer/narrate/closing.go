@@ -49,6 +49,8 @@ func withClosing(v *verdict.Case, list []Headline) []Headline {
 		h.Text = "the first evidence could not be compared for " + words.Count(len(r.Unchecked)+len(r.Errors), "partition or file", "partitions or files")
 	case v.Gone.Partitions > 0 || v.Crashes.Open():
 		h.Text = accounted + ", but these inputs show a later fault"
+	case len(v.Restart.Blocked) > 0:
+		h.Text = accounted + ", but " + words.Plural(len(v.Restart.Blocked), "a transactional producer", "transactional producers") + " cannot commit"
 	case x.Open || v.Class() > verdict.Warning:
 		h.Text = accounted + ", but " + words.If(len(faults) > 0, "something else is wrong", "steps are left")
 	default:
@@ -134,6 +136,8 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	} else if gone.Partitions > 0 || x.Permanent.Traceless {
 		add("not known", "whether records are lost that "+words.If(x.Permanent.MayBeTruncated, "no evidence has", "no disk had"))
 	}
+	add("undetermined", StayedUndetermined(x.Permanent.Undetermined()))
+	add("transactions", PartlyVisible(x.Permanent.Partial()))
 	for _, text := range NotKnown(x.Permanent.Unseen, x.Permanent.SkippingGroups()) {
 		add("not known", text)
 	}

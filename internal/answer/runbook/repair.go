@@ -61,7 +61,7 @@ func (r *runbook) needsPlan() bool {
 	if p := r.Planned; p != nil {
 		return p.hasWork() || len(p.Forks) > 0
 	}
-	return r.needsExtension() || r.restart.Plan.Planned && (len(r.restart.Damaged) == 0 || len(r.repaired()) > 0)
+	return r.needsExtension() || r.expiresIDs() || r.restart.Plan.Planned && (len(r.restart.Damaged) == 0 || len(r.repaired()) > 0)
 }
 
 // planIsOptional reports whether a plan is no reason to stop or start a broker. That is so if the plan was only
@@ -69,7 +69,7 @@ func (r *runbook) needsPlan() bool {
 // known to be down.
 func (r *runbook) planIsOptional() bool {
 	p := r.Planned
-	if !p.hasWork() || p.File != "" || len(p.Flags)+len(p.Forks) > 0 || r.needsExtension() || r.restart.Plan.Planned {
+	if !p.hasWork() || p.File != "" || len(p.Flags)+len(p.Forks) > 0 || r.needsExtension() || r.restart.Plan.Planned || r.expiresIDs() {
 		return false
 	}
 	isDown := func(b incident.BrokerRef) bool { return slices.Contains(r.restart.Stopped, b) }

@@ -49,6 +49,9 @@ func Of(p *incident.Partition) []Request {
 	r.addReplaced()
 	r.addTransactions()
 	x := tails.Of(p)
+	if x == nil && len(p.Blocked) > 0 {
+		x = tails.OfStopped(p)
+	}
 	if x != nil {
 		for _, t := range x.Requests() {
 			r.list = append(r.list, Request{Range: t.Range, Copy: t.Source})

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -66,6 +67,28 @@ func Of(p *incident.Partition) *Extension {
 	if crash == nil || len(Running(p)) > 0 {
 		return nil
 	}
+	x := extensionOf(p)
+	x.leaveLagging(crash)
+	return x
+}
+
+// OfStopped returns the extension of a partition that has not crashed, for a plan that appends batches of its own. It
+// returns nil unless all replicas are stopped and can take them.
+func OfStopped(p *incident.Partition) *Extension {
+	isRunning := func(c *incident.Copy) bool {
+		isDown := c.ConfirmedDown() || (c.Disk != nil && c.Disk.Window.State == copywindow.Stopped)
+		return !isDown || c.Log.Partition.LogDir.InUse()
+	}
+	if slices.ContainsFunc(p.ReadableLive(), isRunning) {
+		return nil
+	}
+	if x := extensionOf(p); x.Longest != nil && x.Complete() {
+		return x
+	}
+	return nil
+}
+
+func extensionOf(p *incident.Partition) *Extension {
 	x := &Extension{Absent: absent(p)}
 	newest := incident.MostRecent(p.ReadableLive())
 	var sources []holding
@@ -99,7 +122,6 @@ func Of(p *incident.Partition) *Extension {
 		}
 		x.Replicas = append(x.Replicas, r)
 	}
-	x.leaveLagging(crash)
 	return x
 }
 

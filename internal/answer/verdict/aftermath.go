@@ -37,6 +37,9 @@ type Aftermath struct {
 	// Unseen and Skipping are those of Permanent too.
 	Unseen   Unseen
 	Skipping []receipt.Group
+	// Partial and Undetermined are those of Permanent as well.
+	Partial      incident.PartialCount
+	Undetermined map[string]int
 	// Fates are those of the other records, and FatesByTopic splits them.
 	Fates        Fates
 	FatesByTopic map[string]Fates
@@ -87,6 +90,8 @@ func NewAftermath(gone *Permanent, check *closing.Result) *Aftermath {
 	}
 	a.Doubts = gone.Doubts()
 	a.Unseen = gone.Unseen
+	a.Partial = gone.Partial()
+	a.Undetermined = gone.Undetermined()
 	a.Skipping = gone.SkippingGroups()
 	a.Traceless = gone.Traceless
 	a.MayBeTruncated = gone.MayBeTruncated

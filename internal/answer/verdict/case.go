@@ -31,6 +31,8 @@ type Case struct {
 	Closing *Closing
 	// Times says when the records of Gone were written, as far as that is known.
 	Times Times
+	// Partial counts the committed transactions that are visible only in part.
+	Partial incident.PartialCount
 	// PassedOver has the unclean elections whose new leader is not among the inputs.
 	PassedOver Events
 	// UnknownEnd is set if some loss has an unknown end offset and no copy has its records.
@@ -150,6 +152,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.Restart.add(p, facts, &advice)
 	c.Seen.add(p)
 	c.Unseen.Add(p)
+	c.Partial = larger(c.Partial, p.Partial)
 	c.Outlook.add(p, v.Leader)
 	c.PassedOver.addUnjudged(p)
 	c.headings.add(c.Question, p, v)

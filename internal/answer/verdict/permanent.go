@@ -28,6 +28,7 @@ type Permanent struct {
 	// the records until then.
 	MayBeTruncated bool
 	Unseen         Unseen
+	partial        incident.PartialCount
 	partitions     map[[2]string]*permanentLosses
 }
 
@@ -39,7 +40,8 @@ type permanentLosses struct {
 	saved  []incident.Loss
 	intact keep.Holding
 	// wasSeenBefore is set once some evidence has shown the logs before a follower could truncate them.
-	wasSeenBefore bool
+	wasSeenBefore  bool
+	isUndetermined bool
 }
 
 // Add adds a partition of the next evidence.
@@ -48,6 +50,8 @@ func (x *Permanent) Add(p *incident.Partition) {
 	x.Traceless = x.Traceless || p.OpenCrash() != nil || x.HidesElections
 	x.Unseen.Add(p)
 	own := x.of(p)
+	own.isUndetermined = own.isUndetermined || p.OpenCrash() != nil
+	x.partial = larger(x.partial, p.Partial)
 	held, traces := ownLosses(p)
 	own.wasSeenBefore = own.wasSeenBefore || p.PendingCrash() != nil || len(held) > 0
 	x.MayBeTruncated = x.MayBeTruncated || (!own.wasSeenBefore && followerMayHaveTruncated(p, traces))

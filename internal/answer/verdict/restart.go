@@ -41,6 +41,10 @@ type Restart struct {
 	UnrepairedCount int
 	// Hanging are the transactions that have to be aborted after the start.
 	Hanging []Hanging
+	// Blocked are the transactional ids whose markers the partitions reject, and Coordinators the brokers that have
+	// their partitions of __transaction_state.
+	Blocked      []string
+	Coordinators []incident.BrokerRef
 	// Blocking are the node-level findings that make a start unsafe and that no plan repairs.
 	Blocking []finding.Finding
 	// Failed are the starts that failed according to the server logs. They block nothing, since only a start ends them.
@@ -113,6 +117,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	r.Unchecked = sortedIDs(r.Unchecked, f.Unchecked...)
 	r.Guessed = r.Guessed || p.Ruling.Guess && len(Parts(p)) > 0
 	r.Exposure.Add(p)
+	r.addBlocked(p)
 	r.Unkept = append(r.Unkept, f.Unkept...)
 	r.Trusted = Union(r.Trusted, f.Trusted...)
 	if p.Ruling.Leader != nil {
@@ -163,7 +168,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	}
 	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
 		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })
-		return aborted || Repeats(p, &x) && !check.Planned(&x)
+		return aborted || x.Code == finding.ProducerBlocked || (Repeats(p, &x) && !check.Planned(&x))
 	}))
 }
 

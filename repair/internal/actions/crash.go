@@ -39,6 +39,9 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 		return false // the user chooses where the logs end
 	}
 	x, c := tails.Of(p), &b.crashState
+	if x == nil && len(p.Blocked) > 0 {
+		x = tails.OfStopped(p)
+	}
 	if wait = c.resolver.Add(p, x); x == nil {
 		b.noteRunning(p)
 		return false

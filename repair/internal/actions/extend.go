@@ -17,7 +17,7 @@ import (
 
 // crashCodes are the findings that only say that a replica is shorter than another, or than it was.
 var crashCodes = []finding.Code{finding.ReplicaAheadOfLeader, finding.AckedRecordsOnlyOn, finding.Divergence, finding.ReplicaFarBehindOwnHW,
-	finding.ActiveSegmentRemoved, finding.EpochStartsBeyondEnd, finding.HangingTransaction, finding.UncleanElectionEstimate}
+	finding.ActiveSegmentRemoved, finding.EpochStartsBeyondEnd, finding.HangingTransaction, finding.UncleanElectionEstimate, finding.ProducerBlocked}
 
 // extendOrRepairLog plans the one action on the directory's .log files.
 func (w *dirPlanner) extendOrRepairLog() {

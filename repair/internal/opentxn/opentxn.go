@@ -177,6 +177,8 @@ func (r *Resolver) gather(read *logread.Reader, coordinator *incident.Transactio
 		newest[id] = who
 		if !t.Deleted {
 			who.state = t
+			home := r.coordinators[coordinatorKey{t.Last.Cluster, t.Last.Partition}]
+			who.isBlocked = home != nil && slices.Contains(home.Blocked, t.TransactionalID)
 		}
 		r.evidence.AddLogged(t)
 	}

@@ -12,6 +12,8 @@ type producer struct {
 	epoch int16                       // the highest producer epoch in any partition
 	// loadsStale is set if the coordinator will load a state that is stale, because the plan cannot expire it.
 	loadsStale bool
+	// isBlocked is set if the verdict has found that the partitions reject its markers.
+	isBlocked bool
 }
 
 type producerKey struct {
@@ -34,7 +36,9 @@ func (all *producers) of(cl *incident.Cluster, id int64) *producer {
 }
 
 // stale reports whether a partition has seen a later epoch than the coordinator will load.
-func (who *producer) stale() bool { return who.state != nil && who.epoch > who.state.ProducerEpoch }
+func (who *producer) stale() bool {
+	return who.state != nil && (who.isBlocked || who.epoch > who.state.ProducerEpoch)
+}
 
 // coordinatorEnds reports whether the coordinator will send the right marker for an open transaction by itself. It
 // aborts whatever it has as ongoing, which may be a later transaction than the one that was committed. That abort uses

@@ -208,6 +208,9 @@ func (t *Triage) remarks(all bool) (out []string) {
 	out = narrate.CrashRemarks(t.verdict.Crashes.List())
 	if x := t.verdict.Closing; x == nil || x.Check == nil { // the closing check says it for all evidence
 		out = append(out, visible.Escape(narrate.Unseen(t.verdict.Unseen)))
+		if text := narrate.PartlyVisible(t.verdict.Partial); text != "" {
+			say("%s.", words.Capital(text))
+		}
 	}
 	if n := t.verdict.Seen.Removed; n > 0 && len(t.verdict.Remains.Topics(incident.RemovedWithTopic, incident.RemovedOrMoved, incident.RemovedAsStray)) == 0 {
 		say("%s to a deleted topic, so missing records there are not counted as lost.", words.Count(n, "partition belongs", "partitions belong"))

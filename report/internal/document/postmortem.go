@@ -208,6 +208,12 @@ func (d *Document) goneForGood() []string {
 	if d.hadCrash() {
 		text = append(text, "A crash can also lose records without leaving a trace.")
 	}
+	if open := narrate.StayedUndetermined(r.Undetermined); open != "" {
+		text = append(text, "It stayed undetermined "+open+".")
+	}
+	if partial := narrate.PartlyVisible(r.Partial); partial != "" {
+		text = append(text, sentence(partial))
+	}
 	if r.Unseen.Any() {
 		text = append(text, narrate.Unseen(r.Unseen))
 	}

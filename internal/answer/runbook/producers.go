@@ -1,0 +1,49 @@
+package runbook
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
+	"kafsck/internal/base/words"
+)
+
+const unblockTitle = "unblock the producers"
+
+// runningCoordinators returns the brokers that have to stop before a plan can expire the blocked transactional ids.
+func (r *runbook) runningCoordinators() []incident.BrokerRef {
+	return lists.Without(r.restart.Coordinators, func(b incident.BrokerRef) bool {
+		isDown := slices.Contains(r.restart.Stopped, b) && !r.Nodes.IsProvedRunning(b)
+		return isDown || r.isDead(b.ID)
+	})
+}
+
+// expiresIDs reports whether a plan is due for the blocked transactional ids. If one has been applied, a second one
+// would do no more.
+func (r *runbook) expiresIDs() bool {
+	isTried := slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.AfterCrash != nil && len(p.Plan.AfterCrash.StaleIDs) > 0 })
+	return len(r.restart.Blocked) > 0 && len(r.runningCoordinators()) == 0 && !isTried
+}
+
+// unblockProducers ends the list with the two ways on for a producer whose markers the partitions reject. They come after
+// the restore, which needs the brokers that one of them stops.
+func (r *runbook) unblockProducers() (ends bool) {
+	blocked := r.restart.Blocked
+	if len(blocked) == 0 {
+		return false
+	}
+	var flags []string
+	for _, id := range blocked {
+		flags = append(flags, "--retired-id", id)
+	}
+	named := words.Few(blocked, examples)
+	retire := r.alternative("Or, without an outage, give "+words.Plural(len(blocked), "that producer", "each of those producers")+" a new transactional.id, and then run:", task.Verdict, flags...)
+	brokers := r.restart.Coordinators
+	s := r.add(steps.Stop, unblockTitle, brokers, "Stop %s, so that a plan can expire the %s %s. Until then, no restart lets %s commit.",
+		narrate.Brokers(brokers), words.Plural(len(blocked), "transactional id", "transactional ids"), named, words.Plural(len(blocked), "its producer", "their producers"))
+	s.Instead = []steps.Alternative{retire}
+	return r.copyAndRunAgain("--down", words.Join(ids(brokers), ","))
+}

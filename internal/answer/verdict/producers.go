@@ -1,0 +1,44 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
+)
+
+func (r *Restart) addBlocked(p *incident.Partition) {
+	if len(p.Blocked) == 0 {
+		return
+	}
+	r.Blocked = lists.Distinct(slices.Concat(r.Blocked, p.Blocked))
+	r.Coordinators = Union(r.Coordinators, BrokerRefs(lists.Last(p.Changes).Replicas...)...)
+}
+
+// larger combines two counts that may be of the same transactions.
+func larger(a, b incident.PartialCount) incident.PartialCount {
+	if b.Proven+b.Possible > a.Proven+a.Possible || a == (incident.PartialCount{}) {
+		return b
+	}
+	return a
+}
+
+// Partial counts the transactions that stay visible only in part, even once all records that a copy has are restored.
+func (x *Permanent) Partial() incident.PartialCount {
+	count := x.partial
+	count.Proven -= count.Restorable
+	count.Restorable = 0
+	count.Untraced = count.Untraced && (x.Traceless || x.Totals().Partitions > 0)
+	return count
+}
+
+// Undetermined counts by topic the partitions that a crash may have shortened, although no evidence shows a loss there.
+func (x *Permanent) Undetermined() map[string]int {
+	topics := map[string]int{}
+	for _, p := range x.partitions {
+		if p.isUndetermined && len(p.gone) == 0 {
+			topics[p.topic]++
+		}
+	}
+	return topics
+}
