@@ -153,6 +153,7 @@ func (s *session) openIncident(cmd *cobra.Command, args []string, in *input.Opti
 // readCluster reads the cluster's state, checks the brokers that flags name against it, and counts the inputs.
 func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 	s.inc, s.opt = incident.Open(s.c, opt), opt
+	s.c.Errors = slices.DeleteFunc(s.c.Errors, s.inc.IsNewDisk)
 	s.inc.VerifyAcks(ctx)
 	if opt.Leadership == nil { // a prediction may assume a leader that is not among the inputs
 		if err := s.checkLeaders(opt.Leaders); err != nil {
@@ -162,7 +163,7 @@ func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 	if err := s.checkDead(opt.Dead); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.checkGiven("--down", opt.Down), s.checkGiven("--running", opt.Running)); err != nil {
+	if err := cmp.Or(s.checkGiven("--down", opt.Down), s.checkGiven("--running", opt.Running), s.checkGiven("--new-disk", opt.NewDisks)); err != nil {
 		return err
 	}
 	if !s.metadataFirst {

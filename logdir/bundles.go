@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"errors"
+	"fmt"
 	"path"
 	"slices"
 
@@ -22,6 +23,14 @@ func (in *input) isSupplement() bool {
 	return b != nil && (b.Supplement || b.Prestart)
 }
 
+// storedError decodes the cause of a failure in a bundle.
+func storedError(why string) error {
+	if why == errNoLogDir.Error() {
+		return errNoLogDir
+	}
+	return errors.New(why)
+}
+
 // reportBundles repeats what collect could not read, and names the supplements whose bundle is missing.
 func (d *discovery) reportBundles() {
 	for _, fd := range d.dirs {
@@ -29,7 +38,7 @@ func (d *discovery) reportBundles() {
 	}
 	for _, b := range d.bundles {
 		for _, e := range b.Errors {
-			d.fail(path.Join(b.shown, e.Path), errors.New("when it was collected: "+e.Why))
+			d.fail(path.Join(b.shown, e.Path), fmt.Errorf("when it was collected: %w", storedError(e.Why)))
 			d.bad.add(path.Join(b.shown, e.Path), e.Unreadable...)
 		}
 		if b.Supplement && !slices.ContainsFunc(d.dirs, func(fd *found) bool {

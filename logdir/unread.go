@@ -89,8 +89,12 @@ var (
 	anyNumber  = regexp.MustCompile(`\d+`)
 	brokerName = regexp.MustCompile(`(?i)^(broker|kafka|node|controller)[-_]?\d+$`)
 
+	// Bundles store this text as the only sign of such a folder, so it must not change.
 	errNoLogDir = errors.New("no log directory in it; is the volume mounted, and did the copy finish?")
 )
+
+// HasNoLogDir reports whether the path is a folder without a log directory in it, such as a mount point.
+func (e PathError) HasNoLogDir() bool { return errors.Is(e.Err, errNoLogDir) }
 
 // checkEmptyBrokers reports folders and archives without a log directory that are named like their siblings which have
 // one, such as an empty broker-1 beside broker-2.

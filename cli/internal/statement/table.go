@@ -81,6 +81,7 @@ var Table = []Row{
 	{Flag: Down, Form: BrokerIDs, Lifetime: UntilItsBrokerStarts, Option: func(o *incident.Options, s Statement) { s.addBrokerTo(&o.Down) }},
 	{Flag: Dead, Form: BrokerIDs, Lifetime: UntilItsBrokerStarts, Portable: true, Option: func(o *incident.Options, s Statement) { s.addBrokerTo(&o.Dead) }},
 	{Flag: "freed", Form: BrokerIDs, Lifetime: UntilItsBrokerStarts, Option: func(o *incident.Options, s Statement) { s.addBrokerTo(&o.Freed) }},
+	{Flag: "new-disk", Form: BrokerIDs, Lifetime: UntilItsBrokerStarts, Option: func(o *incident.Options, s Statement) { s.addBrokerTo(&o.NewDisks) }},
 	{Flag: MinISR, Lifetime: UntilClosed, Portable: true},
 	{Flag: ServerProperties, Form: Files, Lifetime: UntilClosed},
 	{Flag: Acks, Form: Files, Lifetime: UntilAnyBrokerStarts},

@@ -22,6 +22,8 @@ type absentReplica struct {
 	lastEligible bool
 	// uncovered is set if all assigned brokers are among the inputs, and none of them has the partition.
 	uncovered bool
+	// isInSyncElsewhere is set if another member of the ISR has the partition among the inputs.
+	isInSyncElsewhere bool
 }
 
 // brokerHoldings is what the directories of one broker hold.
@@ -92,6 +94,10 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 			eligible := slices.Concat(last.ISR, last.ELR)
 			r.lastEligible = len(last.Replicas) > 1 && slices.Equal(eligible, []int32{node})
 			r.uncovered = !present[name] && !model.LacksAnyOf(cl, last.Replicas)
+			r.isInSyncElsewhere = slices.ContainsFunc(last.ISR, func(id int32) bool {
+				other := holdings[cl.Broker(id)]
+				return other != nil && other.partitions[name]
+			})
 			lists.AppendAt(out, b, r)
 		}
 	}
@@ -158,7 +164,7 @@ func uncoveredPartitions(inc *model.Inputs, cl *model.Cluster) (names []string) 
 	}
 	for _, list := range absentReplicas(inc, cl) {
 		for _, r := range list {
-			if r.uncovered && !read[r.name] {
+			if r.uncovered && !read[r.name] && !wasOnNewDisk(cl, r.name) {
 				names = append(names, r.name)
 			}
 		}

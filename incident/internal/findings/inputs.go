@@ -46,6 +46,7 @@ func CheckInputs(inc *model.Inputs) (out []finding.Finding) {
 		out = append(out, copiedIDs(inc, cl)...)
 		out = append(out, missingReplicas(inc, cl)...)
 		out = append(out[:first], quorum.AddConsequences(inc, cl, out[first:])...)
+		out = append(out[:first], withNewDisks(cl, out[first:])...)
 		out = append(out, agreement.Findings(cl)...)
 	}
 	out = append(out, ensemble.Findings(inc)...)

@@ -31,6 +31,8 @@ type Cluster struct {
 	Relabelled map[int32]int32
 	// Dead are the nodes whose disks are gone for good; see Options.Dead.
 	Dead []int32
+	// EmptyDisks has an entry for each node that has an empty log directory beside its others.
+	EmptyDisks []EmptyDisk
 	// NoOutage is Options.NoOutage.
 	NoOutage bool
 	// CommandConfig is Options.CommandConfig.

@@ -50,6 +50,8 @@ type Options struct {
 	Dead []int32
 	// Freed are the brokers on which space has been freed since their server logs reported a full disk.
 	Freed []int32
+	// NewDisks are the brokers whose empty log directories are on new disks.
+	NewDisks []int32
 	// RetiredIDs are the transactional ids that no producer uses any more.
 	RetiredIDs []string
 	// Known lists losses and undetermined partitions that the user has already dealt with. They are not reported

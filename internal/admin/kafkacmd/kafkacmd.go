@@ -103,6 +103,11 @@ func AddController() []string {
 	return []string{"kafka-metadata-quorum.sh", "--bootstrap-server", Broker, "--command-config", "server.properties", "add-controller"}
 }
 
+// RemoveController takes a voter with one directory.id out of a dynamic quorum.
+func RemoveController(id int32, directory string) []string {
+	return []string{"kafka-metadata-quorum.sh", "--bootstrap-server", Broker, "remove-controller", fmt.Sprint("--controller-id=", id), "--controller-directory-id=" + directory}
+}
+
 // ControllerOnly says how to change server.properties so that a combined node starts without its broker.
 func ControllerOnly(v broker.Version) string {
 	how := "set process.roles=controller and leave only the controller listener in listeners"

@@ -131,6 +131,7 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 		add("not known", Doubt(d))
 	}
 	add("not compared", words.Some(r.Unchecked, shownTopics))
+	add("lost for good", OnlyOnReplacedDisks(x.Permanent.NewDisks))
 	if gone := x.Permanent.Totals(); IsCertain(gone) {
 		add("lost for good", gone.Phrase()+", which "+words.If(x.Permanent.MayBeTruncated, "a broker's start may have truncated", "no disk had")+words.When(x.Permanent.Traceless, "; others may have left no trace"))
 	} else if gone.Partitions > 0 || x.Permanent.Traceless {

@@ -3,6 +3,7 @@ package narrate
 import (
 	"fmt"
 
+	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
@@ -42,4 +43,13 @@ func NotKnown(u verdict.Unseen, skipping []receipt.Group) (list []string) {
 		list = append(list, "whether records were skipped by "+words.Some(groups, shownTopics)+"; the receipt lists all offsets")
 	}
 	return list
+}
+
+// OnlyOnReplacedDisks names the partitions that have lost all their records with a disk, or returns "". It is not escaped.
+func OnlyOnReplacedDisks(disks []incident.EmptyDisk) string {
+	var names []string
+	for _, d := range disks {
+		names = append(names, d.OnlyCopies...)
+	}
+	return words.When(len(names) > 0, "all records of "+words.Some(names, shownTopics)+", whose only copy was on a replaced disk")
 }

@@ -23,6 +23,7 @@ var evidencePhase = phase{
 	(*runbook).restoreQuorum,
 	(*runbook).repairAlone,
 	always((*runbook).keepDeleted),
+	(*runbook).settleEmptyDisks,
 	(*runbook).askWhoRuns,
 	(*runbook).awaitRepairedInputs,
 	always((*runbook).addZooKeeperLogs),

@@ -82,11 +82,15 @@ func (r *runbook) replaceDead() {
 	share(r.list[first:], start.Task) // a node that is up must not be formatted again
 	for _, b := range dead {
 		if node := []incident.BrokerRef{b}; slices.Contains(r.Metadata.Quorum.Removed, b.ID) {
-			s := r.add(steps.Manual, "add the voters", node, "On %s, make it a voter again. Its server.properties must also have any client settings that the brokers require.", r.nodes(node))
-			s.Command = visible.Command(kafkacmd.AddController()...)
-			s.OnBroker = true
+			r.addVoter(node)
 		}
 	}
+}
+
+func (r *runbook) addVoter(node []incident.BrokerRef) {
+	s := r.add(steps.Manual, "add the voters", node, "On %s, make it a voter again. Its server.properties must also have any client settings that the brokers require.", r.nodes(node))
+	s.Command = visible.Command(kafkacmd.AddController()...)
+	s.OnBroker = true
 }
 
 // isRetired reports whether other controllers have taken the place of a dead one.

@@ -140,7 +140,7 @@ func (r *runbook) isIncident() bool {
 	hasFault := c.Class() > verdict.Warning || c.Extension.Needed || r.lacksMetadata()
 	hasBegun := len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.restores() || r.waitsForStart()
 	hasWork := r.needsPlan() || r.electsBest() || r.deletedWhileDown()
-	hasFault = hasFault || r.Metadata.Quorum.Outage != nil
+	hasFault = hasFault || r.Metadata.Quorum.Outage != nil || len(r.Metadata.EmptyDisks) > 0
 	return hasFault || hasBegun || hasWork
 }
 

@@ -167,6 +167,7 @@ func (r *runbook) observeStart() {
 func (r *runbook) startInOrder() {
 	x := r.restart
 	_, later, _ := x.StartOrder()
+	later = verdict.Union(later, r.startsLast()...)
 	first := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(later, b) })
 	if len(first) > 0 {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.
@@ -187,7 +188,7 @@ func (r *runbook) startInOrder() {
 		default:
 			wait = "wait until every partition has a leader"
 		}
-		r.addStart(first, "%s%sStart %s, and %s.", clients, r.controllersFirst(), r.nodes(first)+words.If(len(first) > 1, " in any order", ""), wait).Task = goal
+		r.startOnDisks(first, goal, "%s%sStart %s, and %s.", clients, r.controllersFirst(), r.nodes(first)+words.If(len(first) > 1, " in any order", ""), wait)
 	}
 	if len(x.Elections) > 0 {
 		// The short command covers all partitions, including any that were not checked or that must wait for a later
@@ -198,10 +199,12 @@ func (r *runbook) startInOrder() {
 		r.list = append(r.list, elect...)
 	}
 	if len(later) > 0 {
-		s := r.addStart(later, "Only then start %s%s.", narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
+		goal := &task.AwaitStart{Until: task.InSync}
 		if len(x.Dead) > 0 {
-			s.Task = &task.AwaitStart{Until: task.Up}
+			goal.Until = task.Up
 		}
+		followsOthers := len(first)+len(x.Elections) > 0 || len(r.withNewDisk(later)) == 0
+		r.startOnDisks(later, goal, "%s %s%s.", words.If(followsOthers, "Only then start", "Start"), narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
 	}
 }
 

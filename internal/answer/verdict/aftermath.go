@@ -37,7 +37,8 @@ type Aftermath struct {
 	// Unseen and Skipping are those of Permanent too.
 	Unseen   Unseen
 	Skipping []receipt.Group
-	// Partial and Undetermined are those of Permanent as well.
+	// NewDisks, Partial and Undetermined are those of Permanent as well.
+	NewDisks     []incident.EmptyDisk
 	Partial      incident.PartialCount
 	Undetermined map[string]int
 	// Fates are those of the other records, and FatesByTopic splits them.
@@ -90,6 +91,7 @@ func NewAftermath(gone *Permanent, check *closing.Result) *Aftermath {
 	}
 	a.Doubts = gone.Doubts()
 	a.Unseen = gone.Unseen
+	a.NewDisks = gone.NewDisks
 	a.Partial = gone.Partial()
 	a.Undetermined = gone.Undetermined()
 	a.Skipping = gone.SkippingGroups()

@@ -40,6 +40,8 @@ type Metadata struct {
 	AbsentControllers []incident.BrokerRef
 	// Quorum is that of the only cluster.
 	Quorum incident.Quorum
+	// EmptyDisks are those of the only cluster.
+	EmptyDisks []incident.EmptyDisk
 	// Refetching are the nodes that must fetch their metadata log from the controllers again.
 	Refetching []incident.BrokerRef
 
@@ -80,6 +82,7 @@ func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
 	m.ZooKeeper = m.ZooKeeper && !kraft
 	if len(clusters) == 1 {
 		m.Quorum = clusters[0].Quorum
+		m.EmptyDisks = clusters[0].EmptyDisks
 		m.AbsentControllers = absentControllers(clusters[0])
 	}
 	m.Journal = len(clusters) == 1 && clusters[0].IsGraylogJournal()

@@ -27,9 +27,11 @@ type Permanent struct {
 	// MayBeTruncated is set if the first evidence of a loss is from after a start or an election. A disk may have had
 	// the records until then.
 	MayBeTruncated bool
-	Unseen         Unseen
-	partial        incident.PartialCount
-	partitions     map[[2]string]*permanentLosses
+	// NewDisks are the disks that were replaced, as the first evidence of each shows them.
+	NewDisks   []incident.EmptyDisk
+	Unseen     Unseen
+	partial    incident.PartialCount
+	partitions map[[2]string]*permanentLosses
 }
 
 // permanentLosses are those of one partition.
@@ -49,6 +51,7 @@ func (x *Permanent) Add(p *incident.Partition) {
 	x.HidesElections = x.HidesElections || p.Cluster.State == nil && len(p.Live()) > 1
 	x.Traceless = x.Traceless || p.OpenCrash() != nil || x.HidesElections
 	x.Unseen.Add(p)
+	x.addNewDisks(p.Cluster)
 	own := x.of(p)
 	own.isUndetermined = own.isUndetermined || p.OpenCrash() != nil
 	x.partial = larger(x.partial, p.Partial)
@@ -79,6 +82,15 @@ func (x *Permanent) Add(p *incident.Partition) {
 	own.gone = slices.Concat(proved, newlyProved, suspected, outside(newlySuspected, suspected))
 	own.saved = append(own.saved, held...)
 	own.intact.Merge(intact)
+}
+
+func (x *Permanent) addNewDisks(cl *incident.Cluster) {
+	for _, d := range cl.EmptyDisks {
+		if d.IsNew && !slices.ContainsFunc(x.NewDisks, func(old incident.EmptyDisk) bool { return old.Broker == d.Broker }) {
+			x.NewDisks = append(x.NewDisks, d)
+			x.Traceless = x.Traceless || !d.IsReplicated()
+		}
+	}
 }
 
 // followerMayHaveTruncated reports whether another replica may have had records that the leader lacks.

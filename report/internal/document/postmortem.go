@@ -162,6 +162,9 @@ func (d *Document) history(first *view) (text []string) {
 	if v.LostByUncleanElection() || d.later.LostByUncleanElection() {
 		text = append(text, uncleanMeaning)
 	}
+	for _, disk := range d.Recovery.NewDisks {
+		text = append(text, fmt.Sprintf("A disk of broker %d with %s was replaced.", disk.Broker, words.Count(disk.Replicas, "replica", "replicas")))
+	}
 	deleted := slices.Clone(d.Recovery.Vanished)
 	for _, t := range (narrate.WayBack{Remains: &v.Remains}).Deleted() {
 		deleted = lists.AppendNew(deleted, t.Topic)
@@ -195,6 +198,9 @@ func (d *Document) goneForGood() []string {
 	if n := r.Fates.GivenUp(); n > 0 {
 		text = append(text, "The operator gave up "+words.Records(n)+" of "+topicList(r.TopicsWith(verdict.Fates.GivenUp))+", which a disk still had.")
 		text = append(text, counted("That includes %s that Kafka had never committed.", r.GivenUpUncommitted)...)
+	}
+	if gone := narrate.OnlyOnReplacedDisks(r.NewDisks); gone != "" {
+		text = append(text, sentence(gone))
 	}
 	if len(r.Vanished) > 0 {
 		text = append(text, "The records of the deleted "+topicList(r.Vanished)+", which no evidence has.")

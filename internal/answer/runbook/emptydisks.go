@@ -1,0 +1,98 @@
+package runbook
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+// settleEmptyDisks ends the list with the question whether an empty log directory is on a new disk, and then with the stop
+// of a broker that still runs without it.
+func (r *runbook) settleEmptyDisks() (ends bool) {
+	for _, d := range r.Metadata.EmptyDisks {
+		node := verdict.BrokerRefs(d.Broker)
+		isRunning := r.Nodes.SeemsToServe(node[0]) || r.Nodes.IsProvedRunning(node[0])
+		if !isRunning {
+			r.toStart = verdict.Union(r.toStart, node...)
+		}
+		switch {
+		case !d.IsNew:
+			s := r.add(steps.Manual, "say whether the disk is new", node, "%s%s of %s %s empty. If the disk is only not mounted, mount it, and run this again on new copies or bundles.",
+				onlyOnDisk(&d), words.Few(d.Paths, examples), r.nodes(node), words.Plural(len(d.Paths), "is", "are"))
+			s.Instead = []steps.Alternative{r.alternative("If the disk is new, get the steps to format it and start the broker:", task.Verdict, "--new-disk", fmt.Sprint(d.Broker))}
+			return true
+		case isRunning && len(d.Paths) > 0:
+			r.add(steps.Stop, "stop "+r.nodes(node), node, "Stop %s, which takes a new disk into use only when it starts.", r.nodes(node))
+			return r.copyAndRunAgain("--down", fmt.Sprint(d.Broker))
+		}
+	}
+	return false
+}
+
+// onlyOnDisk returns the sentence on the records that no other broker has, or "".
+func onlyOnDisk(d *incident.EmptyDisk) string {
+	switch {
+	case len(d.OnlyCopies) > 0:
+		return "The old disk held the only copy of " + words.Few(d.OnlyCopies, examples) + ". Without it, those records are lost. "
+	case len(d.OnlyInSync) > 0:
+		return "The old disk held the only replica of " + words.Few(d.OnlyInSync, examples) + " that is known to be in sync. "
+	}
+	return ""
+}
+
+// withNewDisk returns those of some brokers that have a new disk.
+func (r *runbook) withNewDisk(brokers []incident.BrokerRef) []incident.BrokerRef {
+	return lists.Filter(brokers, func(b incident.BrokerRef) bool {
+		return slices.ContainsFunc(r.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return d.IsNew && d.Broker == b.ID })
+	})
+}
+
+// startsLast returns the brokers with a new disk, unless the others need their votes.
+func (r *runbook) startsLast() []incident.BrokerRef {
+	brokers := r.withNewDisk(r.toStart)
+	voters := r.Metadata.Quorum.Voters
+	others := lists.Without(voters, func(id int32) bool { return slices.Contains(ids(brokers), id) })
+	if len(voters) > 0 && 2*len(others) <= len(voters) {
+		return nil
+	}
+	return brokers
+}
+
+// startOnDisks is addStart, with the steps around it that the new disks of those brokers need.
+func (r *runbook) startOnDisks(brokers []incident.BrokerRef, goal *task.AwaitStart, format string, args ...any) {
+	q := &r.Metadata.Quorum
+	disks := lists.Filter(r.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return d.IsNew && slices.Contains(ids(brokers), d.Broker) })
+	first := len(r.list)
+	for _, d := range disks {
+		node := verdict.BrokerRefs(d.Broker)
+		isComplete := d.IsReplicated() && r.Case.Class() <= verdict.Warning
+		outcome := onlyOnDisk(&d) + words.When(isComplete, "Nothing is lost, because the other replicas are complete. ")
+		switch {
+		case len(d.Paths) == 0:
+		case r.restart.ZooKeeper:
+			r.add(steps.Format, "prepare the new disk", node, "%sOn %s, give the empty directory to Kafka's user. It needs no format.", outcome, r.nodes(node))
+		default:
+			s := r.add(steps.Format, "format the new disk", node, "%sOn %s, format the new disk as Kafka's user. This leaves its other directories alone.", outcome, r.nodes(node))
+			s.Command = visible.Command(kafkacmd.Format(cmp.Or(r.restart.ClusterID, q.ClusterID), q.Dynamic && slices.Contains(q.Voters, d.Broker))...)
+			s.OnBroker = true
+		}
+	}
+	r.addStart(brokers, format, args...)
+	share(r.list[first:], goal)
+	for _, d := range disks {
+		if node := verdict.BrokerRefs(d.Broker); d.VoterDirectory != "" {
+			r.add(steps.Manual, "replace the voter", nil, "Remove the voter that %s was on its old disk.", r.nodes(node)).
+				Command = visible.Command(kafkacmd.RemoveController(d.Broker, d.VoterDirectory)...)
+			r.addVoter(node)
+		}
+	}
+}
