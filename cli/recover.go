@@ -28,7 +28,8 @@ func newRecoverCommand(a *console.App) *cobra.Command {
 repair, restore, close the incident and write the postmortem. You confirm each change,
 and start and stop the nodes and applications. Run it again at any time to go on.
 Each line of FILE has a host and its log directories, separated by spaces. List every
-broker and controller, or a ZooKeeper server with its dataDir and dataLogDir.
+broker and controller, or a ZooKeeper server with its dataDir and dataLogDir. A line may
+also name server logs or their folder; otherwise those of the running broker are used.
 
 --via is split into words, {} stands for the host, and one shell command is appended.
 It has to pass on standard input, ask for no password, and run as Kafka's user or root.

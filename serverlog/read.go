@@ -83,6 +83,11 @@ func (f *File) Broker() (id int32, ok bool) {
 // Read reads a log, which may be compressed or in UTF-16, to its end. On a failed read the error
 // comes with what was read before it.
 func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, error) {
+	return read(ctx, name, r, opt, func([]byte) {})
+}
+
+// read is Read. It passes each line that has added something to the result to keep.
+func read(ctx context.Context, name string, r io.Reader, opt Options, keep func(line []byte)) (*File, error) {
 	if opt.Zone == nil {
 		opt.Zone = time.UTC
 	}
@@ -113,6 +118,7 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 		if n%4096 == 0 && ctx.Err() != nil {
 			return f, ctx.Err()
 		}
+		before := f.gathered()
 		h, ok := parseHead(l.bytes, opt.Zone)
 		if ok && h.context != "" {
 			f.Understood++
@@ -126,13 +132,15 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 			f.takeDiskFull(&newest, n, &opt)
 		}
 		f.entries.take(&newest, &l, ok && h.level != "")
-		if !ok {
-			continue
+		if ok {
+			if h.timeMs >= 0 {
+				f.date(&h, &last)
+			}
+			f.take(&h, &l, &opt)
 		}
-		if h.timeMs >= 0 {
-			f.date(&h, &last)
+		if f.gathered() != before {
+			keep(l.bytes)
 		}
-		f.take(&h, &l, &opt)
 	}
 	return f, nil
 }

@@ -28,10 +28,13 @@ const (
 	Collect = "collect"
 	Apply   = "apply"
 	Status  = "status"
+	// Logs answers with a list of ServerLog in JSON.
+	Logs = "logs"
 )
 
 // Request is the JSON on a node's standard input. A patch follows it.
 type Request struct {
+	// Dirs may include server logs and their folders.
 	Dirs    []string
 	Collect collect.Options
 	// PatchName and PatchBytes are for Apply.
@@ -53,6 +56,8 @@ type Reply struct {
 	Running, HasPartitions bool
 	// HasMetadata is set if the node's metadata log has records.
 	HasMetadata bool
+	// HasServerLogs is set if the request names server logs, or the running broker writes some.
+	HasServerLogs bool
 	// Applied confirms that the patch, or the plan, is in place and verified.
 	Applied bool
 	// Error is why the request has failed. Refused is set if a patch does not fit the node's present state.
@@ -78,7 +83,7 @@ func Serve(ctx context.Context, a *console.App, operation string) error {
 		return err
 	case Apply:
 		signal.Ignore(syscall.SIGPIPE) // a repair that has begun is finished without the connection
-	case Collect, Status, remote.Ping:
+	case Collect, Status, Logs, remote.Ping:
 	default:
 		return exit.Usagef("--%s %s: there is no such operation", remote.ServeFlag, operation)
 	}

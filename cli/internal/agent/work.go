@@ -11,7 +11,6 @@ import (
 
 	"kafsck/cli/internal/collect"
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/remote"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/outfile"
@@ -24,6 +23,8 @@ type work struct {
 	app     *console.App
 	request Request
 	reply   Reply
+	// logs are the files that may be server logs.
+	logs []string
 }
 
 func (w *work) do(ctx context.Context, operation string, in io.Reader) error {
@@ -43,8 +44,10 @@ func (w *work) do(ctx context.Context, operation string, in io.Reader) error {
 }
 
 func (w *work) carryOut(ctx context.Context, operation string, patch io.Reader) error {
-	for i, dir := range w.request.Dirs {
-		w.request.Dirs[i] = input.NotFlag(dir)
+	if err := w.setLogsApart(ctx); err != nil {
+		return err
+	}
+	for _, dir := range w.request.Dirs {
 		// A repair may have outlived its connection, and would look like a running broker.
 		lock, err := outfile.Lock(ctx, dir)
 		if err == nil {
@@ -58,6 +61,9 @@ func (w *work) carryOut(ctx context.Context, operation string, patch io.Reader) 
 	}
 	if err := w.identify(operation == Collect); err != nil {
 		return err
+	}
+	if operation == Logs {
+		return w.sendLogs(ctx)
 	}
 	if operation == Collect {
 		return collect.Run(ctx, w.app, w.request.Dirs, collect.Stdout, w.request.Collect)
@@ -74,6 +80,10 @@ func (w *work) identify(mayGuess bool) error {
 		return err
 	}
 	defer c.Close()
+	if len(w.logs) == 0 {
+		w.logs = logsOfProcess(c)
+	}
+	w.reply.HasServerLogs = len(w.logs) > 0
 	for _, b := range c.Brokers {
 		w.reply.Running = w.reply.Running || slices.ContainsFunc(b.Dirs, (*logdir.LogDir).InUse)
 		w.reply.HasPartitions = w.reply.HasPartitions || b.HasPartitions()

@@ -103,6 +103,9 @@ func (f *Folder) enter(c Command, repeats bool) (*Run, error) {
 		}
 	}
 	r.nameUnread()
+	if note := f.UnusedEvidence(c.Stated); note != "" {
+		r.note("%s", note)
+	}
 	if err := r.recordRounds(); err != nil { // a folder that cannot be written still gives its answer
 		r.note("the checksums of the evidence were not recorded: %v", err)
 	}

@@ -139,6 +139,9 @@ func (r *Run) mergeStatements(inc *incident.Incident, repeats bool) {
 	}
 	current := inForce(append(fitting(r.Statements, inc), r.fresh...), inc)
 	for _, s := range current {
+		if _, path := s.File(); s.Flag == statement.ServerLog && !exists(path) { // recover has fetched it
+			s.Statement = withCopies([]Stored{s})[0]
+		}
 		r.answers = append(r.answers, s.Statement)
 	}
 	for _, path := range incidentdir.Known(r.Path) {

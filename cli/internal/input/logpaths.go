@@ -60,6 +60,33 @@ func isServerLog(ctx context.Context, a *console.App, name string) bool {
 	})
 }
 
+// ServerLogsAt returns the server logs that a path is or holds. A folder with any file of a log directory holds none.
+func ServerLogsAt(ctx context.Context, a *console.App, path string) (files []string) {
+	entries, err := os.ReadDir(path)
+	if err != nil {
+		// A log that has just been rotated is empty.
+		if !mayBeData(a, path) && sniff(ctx, path) != nil {
+			return []string{path}
+		}
+		return nil
+	}
+	if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return logdir.KnownName(e.Name()) }) {
+		return nil
+	}
+	for _, e := range entries {
+		if file := filepath.Join(path, e.Name()); anyLog.MatchString(e.Name()) && !IsOtherLog(e.Name()) && !mayBeData(a, file) {
+			files = append(files, file)
+		}
+	}
+	if !slices.ContainsFunc(files, func(file string) bool { return isLogOrMessage(sniff(ctx, file)) }) {
+		return nil
+	}
+	return files
+}
+
+// IsOtherLog reports whether a file's name is that of one of the logs that Kafka writes beside server.log.
+func IsOtherLog(name string) bool { return otherLog.MatchString(name) }
+
 func mayBeData(a *console.App, file string) bool {
 	info, err := a.Opener.Stat(file) // an archive counts as a folder
 	return err != nil || !info.Mode().IsRegular() || logdir.KnownName(filepath.Base(file))

@@ -78,6 +78,7 @@ func (r *recovery) collect(ctx context.Context, path string, e *evidence, t *tas
 	r.learnIdentities(visits, e.clusterID)
 	for _, v := range visits {
 		v.collected = v.err == nil
+		v.hasServerLogs = v.collected && v.reply.HasServerLogs
 	}
 	if len(succeeded(visits))+len(excused) < len(visits) {
 		return nil, r.failure(visits, "could not be collected, so nothing was concluded",

@@ -21,8 +21,10 @@ import (
 type node struct {
 	remote.Node
 	agent.Identity
-	// collected is set if it is among the newest bundles of this run.
-	collected bool
+	// WasAskedForLogs is set once the operator has been asked for its server logs.
+	WasAskedForLogs bool `json:"wasAskedForLogs,omitempty"`
+	// collected is set if it is among the newest bundles of this run, and hasServerLogs if it then showed some.
+	collected, hasServerLogs bool
 }
 
 func (n *node) is(id int32) bool { return n.ID != nil && *n.ID == id }

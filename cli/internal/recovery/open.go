@@ -51,6 +51,9 @@ func (r *recovery) revisit(ctx context.Context, f *folder.Folder) error {
 		r.showVerdict()
 		return &halt{bits: exit.Findings, steps: r.todo}
 	}
+	if note := f.UnusedEvidence(r.Stated); note != "" {
+		r.app.Complain("note: %s", note)
+	}
 	_, next := folder.Beside(filepath.Dir(r.Folder), f.ClusterID)
 	r.say("%s is closed, so no node was asked. For a new fault, name a new folder, such as %s.", r.Folder, next)
 	return nil
@@ -111,18 +114,32 @@ func (r *recovery) begin(ctx context.Context) (isIncident bool, err error) {
 	r.sayCollected()
 	inputs := []string{bundles.Stage()}
 	needsNoFolder := func(s statement.Statement) bool { return s.Flag != statement.KeepLimit }
-	first, err := r.answer(ctx, &task.Run{Verb: task.Verdict, Flags: append(r.Stated.Where(needsNoFolder).Words(), r.pastIncidents()...), Paths: inputs})
+	flags := append(r.Stated.Where(needsNoFolder).Words(), r.pastIncidents()...)
+	first, err := r.answer(ctx, &task.Run{Verb: task.Verdict, Flags: flags, Paths: inputs})
 	if err != nil {
 		return false, err
 	}
 	r.verdict = first.text
-	r.showVerdict()
 	work := slices.DeleteFunc(first.steps, func(s steps.Step) bool { return s.Kind == steps.Keep })
 	if first.bits == 0 && !runbook.IsOpen(work) {
+		r.showVerdict()
 		r.say("There is nothing to recover. Nothing was changed, and no folder was made.")
 		return false, nil
 	}
-	if err := r.runVerb(ctx, &task.Run{Verb: task.Verdict, Flags: append(r.Stated.Words(), "--keep", r.Folder), Paths: inputs}); err != nil {
+	logs, err := r.firstLogs(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer logs.discard()
+	if logs.dir != nil {
+		if first, err = r.answer(ctx, &task.Run{Verb: task.Verdict, Flags: append(flags, logs.flags()...), Paths: inputs}); err != nil {
+			return false, err
+		}
+		r.verdict = first.text
+	}
+	r.showVerdict()
+	flags = slices.Concat(r.Stated.Words(), logs.flags(), []string{"--keep", r.Folder})
+	if err := r.runVerb(ctx, &task.Run{Verb: task.Verdict, Flags: flags, Paths: inputs}); err != nil {
 		return false, err
 	}
 	r.verdict = ""

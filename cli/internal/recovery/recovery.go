@@ -151,6 +151,8 @@ func (r *recovery) take(ctx context.Context, group steps.List) error {
 		return r.collectAgain(ctx, t, brokersOf(group))
 	case *task.Supplement:
 		return r.supplement(ctx, t, group)
+	case *task.ServerLogs:
+		return r.addServerLogs(ctx)
 	case *task.WritePatches:
 		return r.writePatches(ctx, t, group)
 	case *task.ApplyPatches:

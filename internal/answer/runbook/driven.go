@@ -22,3 +22,17 @@ func BeforeVerdict() (list steps.List) {
 func AfterStops() steps.Step {
 	return steps.Step{Kind: steps.Clients, Brokers: []int32{}, Title: "start the clients", Text: "Start the applications that have stopped.", Task: &task.Notice{Lasting: true}}
 }
+
+const serverLogsTitle = "add the server logs"
+
+// WithoutServerLogs returns the step for an operator whose nodes have shown no server logs.
+func WithoutServerLogs(again string) steps.Step {
+	return steps.Step{Kind: steps.AddInput, Brokers: []int32{}, Title: serverLogsTitle, Command: again + " --server-log LOGS",
+		Text: "Only the server logs can count this loss, and none were found. Name them or their folder in each node's line of the file of nodes, " +
+			"or save them in a folder LOGS here. Without them, the incident closes with a count that may be far too low.",
+		Instead: []steps.Alternative{
+			{Text: "To get them from systemd:", Command: "ssh HOST journalctl -u kafka -o cat > LOGS/HOST.log"},
+			{Text: "From Docker:", Command: "docker logs CONTAINER > LOGS/CONTAINER.log 2>&1"},
+			{Text: "From Kubernetes:", Command: "(kubectl logs --previous POD; kubectl logs POD) > LOGS/POD.log"},
+		}}
+}

@@ -323,8 +323,9 @@ func (r *runbook) addLateEvidence() (ends bool) {
 		s := r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
 		s.Instead = r.rebuildOnlyNode()
 	case inexact && !r.ServerLogs:
-		r.add(steps.AddInput, "add the server logs", nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more.").
-			Command = r.Again("", "--server-log", "LOGS")
+		s := r.add(steps.AddInput, serverLogsTitle, nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more.")
+		s.Command = r.Again("", "--server-log", "LOGS")
+		s.Task = new(task.ServerLogs)
 	}
 	return false
 }

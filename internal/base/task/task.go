@@ -49,6 +49,9 @@ type Supplement struct {
 	Leaders []string
 }
 
+// ServerLogs fetches the server logs of all nodes, and judges the folder with them.
+type ServerLogs struct{}
+
 // Range is the offsets [From, To) of a partition. Detail is a bundle.Detail.
 type Range struct {
 	Partition        string
@@ -103,6 +106,7 @@ type Notice struct {
 func (*Run) isTask()          {}
 func (*Collect) isTask()      {}
 func (*Supplement) isTask()   {}
+func (*ServerLogs) isTask()   {}
 func (*WritePatches) isTask() {}
 func (*ApplyPatches) isTask() {}
 func (*AwaitStart) isTask()   {}
