@@ -266,12 +266,9 @@ func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 
 // readServerLogs reads the logs of --server-log in the zone of --server-log-zone.
 func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, error) {
-	zone, err := serverlog.ParseZone(o.serverLogZone)
-	if o.serverLogZone == "" {
-		zone, err = time.UTC, nil
-	}
+	zone, err := serverLogZone(o.serverLogZone)
 	if err != nil {
-		return nil, exit.Usagef("--server-log-zone %s: want UTC, an offset such as +02:00, or a name that this machine knows, such as Europe/Berlin", o.serverLogZone)
+		return nil, err
 	}
 	if cmd.Flags().Changed("server-log-zone") && len(o.serverLogs) == 0 {
 		return nil, exit.Usagef("--server-log-zone needs --server-log FILE")
@@ -281,6 +278,17 @@ func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, er
 		opt.Match = selectionOf(cmd)
 	}
 	return input.ReadServerLogs(cmd.Context(), appOf(cmd), o.serverLogs, opt)
+}
+
+func serverLogZone(name string) (*time.Location, error) {
+	if name == "" {
+		return time.UTC, nil
+	}
+	zone, err := serverlog.ParseZone(name)
+	if err != nil {
+		return nil, exit.Usagef("--server-log-zone %s: want UTC, an offset such as +02:00, or a name that this machine knows, such as Europe/Berlin", name)
+	}
+	return zone, nil
 }
 
 // selectionOf is what --topic and --partition of a command select.
