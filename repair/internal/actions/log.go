@@ -33,6 +33,9 @@ func (w *dirPlanner) repairLog() {
 	list := append(tails, w.findingsIn(dir, logCodes...)...)
 	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == finding.IndexOrphan && x.Severity < finding.Loss })
 	cut, asked := w.divergenceCut(), w.requestedCut()
+	if cut == nil {
+		cut = w.refetchCut()
+	}
 	if w.Err() != nil {
 		return
 	}
