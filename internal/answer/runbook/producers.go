@@ -21,12 +21,14 @@ func (r *runbook) runningCoordinators() []incident.BrokerRef {
 	})
 }
 
-// expiresIDs reports whether a plan is due for the blocked transactional ids. If one has been applied, a second one
-// would do no more.
-func (r *runbook) expiresIDs() bool {
+// mayExpireIDs reports whether a plan can unblock the transactional ids. If one has tried, a second one would do no more.
+func (r *runbook) mayExpireIDs() bool {
 	isTried := slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.AfterCrash != nil && len(p.Plan.AfterCrash.StaleIDs) > 0 })
-	return len(r.restart.Blocked) > 0 && len(r.runningCoordinators()) == 0 && !isTried
+	return len(r.restart.Blocked) > 0 && !r.restart.CannotExpire && !isTried
 }
+
+// expiresIDs reports whether that plan is due.
+func (r *runbook) expiresIDs() bool { return r.mayExpireIDs() && len(r.runningCoordinators()) == 0 }
 
 // unblockProducers ends the list with the two ways on for a producer whose markers the partitions reject. They come after
 // the restore, which needs the brokers that one of them stops.
@@ -41,6 +43,12 @@ func (r *runbook) unblockProducers() (ends bool) {
 	}
 	named := words.Few(blocked, examples)
 	retire := r.alternative("Or, without an outage, give "+words.Plural(len(blocked), "that producer", "each of those producers")+" a new transactional.id, and then run:", task.Verdict, flags...)
+	if !r.mayExpireIDs() {
+		retire.Text = "Then run:"
+		r.add(steps.Manual, unblockTitle, nil, "Give each producer that uses %s a new transactional.id. A plan cannot expire the old one on these replicas.", named).
+			Instead = []steps.Alternative{retire}
+		return true
+	}
 	brokers := r.restart.Coordinators
 	s := r.add(steps.Stop, unblockTitle, brokers, "Stop %s, so that a plan can expire the %s %s. Until then, no restart lets %s commit.",
 		narrate.Brokers(brokers), words.Plural(len(blocked), "transactional id", "transactional ids"), named, words.Plural(len(blocked), "its producer", "their producers"))

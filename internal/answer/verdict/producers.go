@@ -13,6 +13,9 @@ func (r *Restart) addBlocked(p *incident.Partition) {
 	}
 	r.Blocked = lists.Distinct(slices.Concat(r.Blocked, p.Blocked))
 	r.Coordinators = Union(r.Coordinators, BrokerRefs(lists.Last(p.Changes).Replicas...)...)
+	isAbsent := slices.ContainsFunc(AbsentBrokers(p), func(id int32) bool { return !slices.Contains(p.Cluster.Dead, id) })
+	differs := slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) })
+	r.CannotExpire = r.CannotExpire || isAbsent || differs || len(p.Errors) > 0
 }
 
 // larger combines two counts that may be of the same transactions.

@@ -45,6 +45,8 @@ type Restart struct {
 	// their partitions of __transaction_state.
 	Blocked      []string
 	Coordinators []incident.BrokerRef
+	// CannotExpire is set if a plan cannot append to all replicas of those partitions.
+	CannotExpire bool
 	// Blocking are the node-level findings that make a start unsafe and that no plan repairs.
 	Blocking []finding.Finding
 	// Failed are the starts that failed according to the server logs. They block nothing, since only a start ends them.
