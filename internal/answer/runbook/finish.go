@@ -80,7 +80,7 @@ func (r *runbook) correctByHand() {
 		r.correctAfterStart(f)
 	case len(x.Unrepaired) == 1 && x.Unrepaired[0].Code == incident.HangingTransaction:
 		r.add(steps.Abort, "end hanging transactions", nil, "End the hanging transactions with the commands that this prints, and then go on with this list.").Command = r.Again("txns")
-	case x.UnrepairedCount > 0:
+	case x.UnrepairedCount > len(r.withNewDisk(r.toStart)): // the start corrects the finding about a new disk
 		r.inspect("check", fmt.Sprintf("See what to do about the %s that no plan repairs.", words.Count(x.UnrepairedCount, "finding", "findings")))
 	}
 	if len(r.list)+len(r.damagedAndRunning()) == 0 && slices.Contains(r.Case.Headlines(), verdict.Differs) {
