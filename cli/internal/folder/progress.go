@@ -30,6 +30,7 @@ func ReadProgress(into *runbook.Progress, a *console.App, inc *incident.Incident
 			StoppedTwice: r.stoppedTwice(),
 			IsStillDown:  len(r.Rounds) > 1 && someoneIsDown(inc, r.Stated),
 		}
+		p.Folder.Supplements = round.supplements()
 		if r.Phase == Closed {
 			p.Folder.ClosedOn = r.Inputs
 		}

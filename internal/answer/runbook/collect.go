@@ -10,6 +10,9 @@ import (
 	"kafsck/internal/base/task"
 )
 
+// maxSupplements is how often a node is asked for detail that no start depends on.
+const maxSupplements = 2
+
 // collectTails ends the list with the one round of visits that fetches all that the bundles lack. The given brokers and
 // those that an extension needs come first. The others only add detail, so no later list waits for them.
 func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
@@ -71,6 +74,10 @@ func (r *runbook) collectRecords(holders []incident.BrokerRef) (ends bool) {
 
 // collectDetail ends the list with the steps that settle the ranges which the bundles leave undetermined, if there are any.
 func (r *runbook) collectDetail() (ends bool) {
+	// Without a start to judge, the detail only improves a count.
+	if r.Folder.Supplements >= maxSupplements && len(r.toStart)+len(r.restart.Dead) == 0 {
+		return false
+	}
 	if text, list := r.Case.Collections(); len(list) > 0 {
 		if whole, replaces := r.Case.Replacements(); replaces {
 			return r.addCollections(text, list, &task.Collect{InFull: true, Whole: whole})

@@ -56,6 +56,8 @@ type Folder struct {
 	IsStillDown bool
 	// StoppedTwice are the brokers that the operator has stopped twice since the first evidence.
 	StoppedTwice []int32
+	// Supplements is the largest number of supplements that one node has sent for the present inputs.
+	Supplements int
 	// Started is set if a restore has run since the inputs were taken, so that they no longer show who is down.
 	Started bool
 	// FromEarlier is set if this run is an export from earlier evidence; see EvidenceToExport.
