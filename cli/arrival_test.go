@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"kafsck/internal/testing/fixture"
+)
+
+// requirePhrases runs a command line, and fails unless its output has some phrases and lacks those that begin with an
+// exclamation mark.
+func requirePhrases(t *testing.T, dir, line string, phrases ...string) {
+	t.Helper()
+	_, out, errs := shellIn(t, dir, line)
+	text := strings.Join(strings.Fields(out+errs), " ")
+	for _, phrase := range phrases {
+		if bare, isAbsent := strings.CutPrefix(phrase, "!"); strings.Contains(text, bare) == isAbsent {
+			t.Errorf("the output of %s does not fit %q:\n%.4000s%s", line, phrase, out, errs)
+		}
+	}
+}
+
+func TestBlockedProducerKeepsTheIncidentOpen(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "arrival/self-start")
+	requirePhrases(t, dir, "kafsck bundles", "transactional id payments-1 cannot commit", "may be visible only in part",
+		"Stop brokers 1, 2 and 3, so that a plan can expire", "--retired-id payments-1", "!--known")
+	requirePhrases(t, dir, "kafsck --retired-id payments-1 bundles", "!cannot commit", "--known")
+	if fixture.Exhaustive() {
+		requirePhrases(t, dir, "kafsck -q --keep incident bundles; kafsck --close --accept-loss '*' incident", "NOT CLOSED", "producer cannot commit",
+			"a broker's start may have truncated", "!no disk had", "whether anything is lost in 130 partitions of ledger, orders")
+	}
+}
+
+// The producer of this recording went on committing, and its coordinator lost nothing.
+func TestTransactionsThatAreVisibleInPartAreCounted(t *testing.T) {
+	t.Parallel()
+	requirePhrases(t, fixture.Unpack(t, "arrival/unclean"), "kafsck bundles", "At least 27 committed transactions are visible only in part", "!cannot commit")
+}
+
+// The nodes crashed at 10:15:34, and registered again 41 seconds later. The oldest lost record is from 10:15:09.
+func TestCrashIsDatedBeforeTheRestart(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "arrival/self-start")
+	_, out, _ := shellIn(t, dir, "kafsck --json bundles")
+	crashed := time.Date(2026, 12, 30, 10, 15, 34, 0, time.UTC).UnixMilli()
+	var verdict struct {
+		Crashes []struct{ FromTimeMs, ToTimeMs int64 }
+	}
+	for line := range strings.Lines(out) {
+		if strings.HasPrefix(line, `{"type":"verdict"`) {
+			if err := json.Unmarshal([]byte(line), &verdict); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if c := verdict.Crashes; len(c) != 1 || c[0].FromTimeMs > crashed+1000 || c[0].FromTimeMs < crashed-2000 || c[0].ToTimeMs < crashed {
+		t.Errorf("the crashes are %v, want one from just before %d", c, crashed)
+	}
+	requirePhrases(t, dir, "kafsck loss bundles", "10:15:08–10:16:16Z: replay that span")
+}
+
+func TestCommitFromADeletedTopicProvesNoLoss(t *testing.T) {
+	t.Parallel()
+	requirePhrases(t, fixture.Unpack(t, "arrival/recreated"), "kafsck loss --json --topic audit bundles", `"type":"verdict"`, `!"type":"loss"`)
+}
+
+func TestEmptyDiskLeadsToItsFormat(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "arrival/empty-disk")
+	requirePhrases(t, dir, "kafsck bundles", "DO NOT START broker 2", "not mounted", "kafsck --new-disk 2 bundles", "!kafka-storage.sh", "!Start broker")
+	requirePhrases(t, dir, "kafsck --new-disk 2 bundles", "Nothing is lost", "--config server.properties --ignore-formatted Then: Start broker 2", "!NOT READ")
+}
+
+func TestWhatAnEmptyDiskHeld(t *testing.T) {
+	t.Parallel()
+	emptied := func(patterns ...string) string {
+		dir := fixture.Unpack(t, "recovery-disks/unregistered")
+		for _, pattern := range append(patterns, "*/*/*-delete") {
+			paths, _ := filepath.Glob(filepath.Join(dir, pattern))
+			for _, path := range paths {
+				if err := os.RemoveAll(path); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		return dir
+	}
+	const stated = "kafsck --running 1,2 --down 3 "
+	dir := emptied("broker-3/d0/*")
+	requirePhrases(t, dir, stated+"--new-disk 3 .", "--ignore-formatted", "Start broker 3", "!--no-initial-controllers", "!is a voter")
+
+	dir = emptied("broker-3/d0/*", "*/*/audit-0")
+	requirePhrases(t, dir, stated+".", "Now: The old disk held the only copy of audit-0")
+
+	dir = emptied()
+	if err := os.Mkdir(filepath.Join(dir, "broker-3/d2"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	requirePhrases(t, dir, stated+".", "NOT READ", "!--new-disk", "!format")
+}
+
+// The cleaner keeps the header of a batch from which it has removed records, so the follower has no gap there.
+func TestOnePlanReturnsKeysFromInsideABatch(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "keys-missing-after-restore")
+	const segment, base, headerSize = "state-0/00000000000000000000.log", 148, 61
+	log := []byte(fileText(t, filepath.Join(dir, "broker-2/d0", segment)))
+	for binary.BigEndian.Uint64(log) != base {
+		log = log[12+binary.BigEndian.Uint32(log[8:]):]
+	}
+	header := slices.Clone(log[:headerSize])
+	binary.BigEndian.PutUint32(header[8:], headerSize-12)
+	binary.BigEndian.PutUint32(header[57:], 0)
+	binary.BigEndian.PutUint32(header[17:], crc32.Checksum(header[21:], crc32.MakeTable(crc32.Castagnoli)))
+	follower := filepath.Join(dir, "broker-3/d1", segment)
+	write(t, follower, fileText(t, follower)+string(header))
+
+	const flags = " --topic state --down 3 --known lost.jsonl.receipt broker-*"
+	requirePhrases(t, dir, "kafsck repair plan --out plan.json"+flags, "a1 truncate broker-3/d1/state-0", "fetches them from the leader")
+	requirePhrases(t, dir, "kafsck repair apply plan.json --in-place --confirm truncate >&2 && kafsck diff --json"+flags, `"type":"summary"`, "!record-loss")
+}
