@@ -74,7 +74,9 @@ func (r *runbook) startOnDisks(brokers []incident.BrokerRef, goal *task.AwaitSta
 	first := len(r.list)
 	for _, d := range disks {
 		node := verdict.BrokerRefs(d.Broker)
-		isComplete := d.IsReplicated() && r.Case.Class() <= verdict.Warning
+		// A stopped leader can differ by records that were never committed.
+		mayLack := slices.ContainsFunc(r.Case.Classes(), func(k verdict.Class) bool { return k > verdict.Warning && k != verdict.Differs })
+		isComplete := d.IsReplicated() && !mayLack
 		outcome := onlyOnDisk(&d) + words.When(isComplete, "Nothing is lost, because the other replicas are complete. ")
 		switch {
 		case len(d.Paths) == 0:
