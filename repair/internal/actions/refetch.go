@@ -50,7 +50,9 @@ func (w *dirPlanner) mayFetchAgain() bool {
 		return false
 	}
 	leader := ruling.LeaderCopy
-	mayLead := w.p.Stale || w.p.PendingCrash() != nil || slices.Contains(slices.Concat(state.ISR, state.ELR), c.Broker.ID)
+	leaderIsDown := leader.ConfirmedDown() || leader.Log.Partition.LogDir.CleanShutdown
+	isEligible := slices.Contains(slices.Concat(state.ISR, state.ELR), c.Broker.ID)
+	mayLead := w.p.Stale || w.p.PendingCrash() != nil || (leaderIsDown && isEligible)
 	differsOtherwise := slices.ContainsFunc(w.p.Divergences, func(d incident.Divergence) bool {
 		lacksValue := d.Kind == diff.RecordLoss && d.Bad == 1
 		isHarmless := lacksValue || d.Kind == diff.Behind || d.Kind == diff.Compaction
