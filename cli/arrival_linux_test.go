@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 )
 
 // healedFleet is a cluster whose old leader has truncated 100 records, and the folder of its server logs.
 func healedFleet(t *testing.T) (f *fleet, logs string) {
 	f = newFleet(t, "unclean-election", "stage-c")
 	f.run("1", "2", "3")
-	return f, filepath.Join(filepath.Dir(f.cluster), "logs")
+	return f, fixture.Unpack(t, "server-logs/unclean-election")
 }
 
 func TestRecoverFetchesTheServerLogsOfItsNodes(t *testing.T) {

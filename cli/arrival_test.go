@@ -95,10 +95,10 @@ func TestWhatAnEmptyDiskHeld(t *testing.T) {
 	}
 	const stated = "kafsck --running 1,2 --down 3 "
 	dir := emptied("broker-3/d0/*")
-	requirePhrases(t, dir, stated+"--new-disk 3 .", "--ignore-formatted", "Start broker 3", "!--no-initial-controllers", "!is a voter")
+	requirePhrases(t, dir, stated+"--new-disk 3 --keep ../incident .", "--ignore-formatted", "Start broker 3", "!--no-initial-controllers", "!is a voter")
 
-	dir = emptied("broker-3/d0/*", "*/*/audit-0")
-	requirePhrases(t, dir, stated+".", "Now: The old disk held the only copy of audit-0")
+	dir = emptied("broker-3/d0/*", "*/*/jobs-1")
+	requirePhrases(t, dir, stated+".", "Now: The old disk held the only copy of jobs-1")
 
 	dir = emptied()
 	if err := os.Mkdir(filepath.Join(dir, "broker-3/d2"), 0o755); err != nil {
@@ -124,6 +124,6 @@ func TestOnePlanReturnsKeysFromInsideABatch(t *testing.T) {
 	write(t, follower, fileText(t, follower)+string(header))
 
 	const flags = " --topic state --down 3 --known lost.jsonl.receipt broker-*"
-	requirePhrases(t, dir, "kafsck repair plan --out plan.json"+flags, "a1 truncate broker-3/d1/state-0", "fetches them from the leader")
+	requirePhrases(t, dir, "kafsck repair plan --out plan.json"+flags, "truncate broker-3/d1/state-0", "fetches them from the leader")
 	requirePhrases(t, dir, "kafsck repair apply plan.json --in-place --confirm truncate >&2 && kafsck diff --json"+flags, `"type":"summary"`, "!record-loss")
 }

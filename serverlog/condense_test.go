@@ -18,8 +18,8 @@ func TestCondensedLogHasTheSameEvents(t *testing.T) {
 		return events
 	}
 	var before, after int
-	for name, file := range fixture.Tree(t, "unclean-election") {
-		if path.Dir(name) != "logs" {
+	for name, file := range fixture.Tree(t, "server-logs") {
+		if path.Ext(name) != ".log" {
 			continue
 		}
 		opt := serverlog.Options{Broker: -1}
