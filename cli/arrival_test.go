@@ -125,5 +125,5 @@ func TestOnePlanReturnsKeysFromInsideABatch(t *testing.T) {
 
 	const flags = " --topic state --down 3 --known lost.jsonl.receipt broker-*"
 	requirePhrases(t, dir, "kafsck repair plan --out plan.json"+flags, "truncate broker-3/d1/state-0", "fetches them from the leader")
-	requirePhrases(t, dir, "kafsck repair apply plan.json --in-place --confirm truncate >&2 && kafsck diff --json"+flags, `"type":"summary"`, "!record-loss")
+	requirePhrases(t, dir, "kafsck repair apply plan.json --in-place --confirm truncate >&2 && kafsck diff --json --topic state broker-*", `"type":"summary"`, "!record-loss")
 }
