@@ -8,7 +8,7 @@ import (
 // Condense is Read, and also returns the lines that the result rests on: the events, the stages of each start, the errors
 // with their exceptions, and the first line that names the broker, the cluster or the release.
 func Condense(ctx context.Context, name string, r io.Reader, opt Options) (f *File, text []byte, err error) {
-	f, err = read(ctx, name, r, opt, func(line []byte) { text = append(append(text, line...), '\n') })
+	f, err = readKeeping(ctx, name, r, opt, func(line []byte) { text = append(append(text, line...), '\n') })
 	return f, text, err
 }
 

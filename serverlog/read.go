@@ -83,11 +83,11 @@ func (f *File) Broker() (id int32, ok bool) {
 // Read reads a log, which may be compressed or in UTF-16, to its end. On a failed read the error
 // comes with what was read before it.
 func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, error) {
-	return read(ctx, name, r, opt, func([]byte) {})
+	return readKeeping(ctx, name, r, opt, func([]byte) {})
 }
 
-// read is Read. It passes each line that has added something to the result to keep.
-func read(ctx context.Context, name string, r io.Reader, opt Options, keep func(line []byte)) (*File, error) {
+// readKeeping is Read. It passes each line that has added something to the result to keep.
+func readKeeping(ctx context.Context, name string, r io.Reader, opt Options, keep func(line []byte)) (*File, error) {
 	if opt.Zone == nil {
 		opt.Zone = time.UTC
 	}
