@@ -164,6 +164,8 @@ func (o *judgeOptions) addStoppedFlag(f *pflag.FlagSet) {
 	f.Var(new(brokerIDsFlag), "down", "this broker was down when it was copied, although the metadata do not show that (repeatable)")
 	f.Var(new(brokerIDsFlag), "running", "this broker was running when it was copied, although the files do not show that (repeatable)")
 	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, which a full disk had stopped (repeatable)")
+	f.Var(new(brokerIDsFlag), "new-disk", "the empty log directory of this broker is on a new disk, and the old one is gone for good (repeatable)")
+	f.StringArray("retired-id", nil, "no producer uses this transactional `ID` any more, so it does not matter that its markers are rejected (repeatable)")
 	f.Bool("no-outage", false, "do not stop a running broker to extend replicas; their records are exported and restored instead")
 	f.Var(new(input.FileList), savedFlag, "an export `FILE` that has lost records; the steps then restore it, and ask only for the records that it lacks (repeatable)")
 	f.Var(new(input.FileList), appliedFlag, "a plan `FILE` that has been applied, while its brokers are still down; the steps then include those that it left (repeatable)")
@@ -264,12 +266,9 @@ func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 
 // readServerLogs reads the logs of --server-log in the zone of --server-log-zone.
 func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, error) {
-	zone, err := serverlog.ParseZone(o.serverLogZone)
-	if o.serverLogZone == "" {
-		zone, err = time.UTC, nil
-	}
+	zone, err := serverLogZone(o.serverLogZone)
 	if err != nil {
-		return nil, exit.Usagef("--server-log-zone %s: want UTC, an offset such as +02:00, or a name that this machine knows, such as Europe/Berlin", o.serverLogZone)
+		return nil, err
 	}
 	if cmd.Flags().Changed("server-log-zone") && len(o.serverLogs) == 0 {
 		return nil, exit.Usagef("--server-log-zone needs --server-log FILE")
@@ -279,6 +278,17 @@ func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, er
 		opt.Match = selectionOf(cmd)
 	}
 	return input.ReadServerLogs(cmd.Context(), appOf(cmd), o.serverLogs, opt)
+}
+
+func serverLogZone(name string) (*time.Location, error) {
+	if name == "" {
+		return time.UTC, nil
+	}
+	zone, err := serverlog.ParseZone(name)
+	if err != nil {
+		return nil, exit.Usagef("--server-log-zone %s: want UTC, an offset such as +02:00, or a name that this machine knows, such as Europe/Berlin", name)
+	}
+	return zone, nil
 }
 
 // selectionOf is what --topic and --partition of a command select.

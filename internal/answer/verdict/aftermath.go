@@ -32,11 +32,15 @@ type Aftermath struct {
 	// Gone totals the records that neither a disk nor an export had, and GoneByTopic splits it.
 	Gone        Totals
 	GoneByTopic map[string]Totals
-	// Traceless and HidesElections are those of Permanent.
-	Traceless, HidesElections bool
+	// Traceless, HidesElections and MayBeTruncated are those of Permanent.
+	Traceless, HidesElections, MayBeTruncated bool
 	// Unseen and Skipping are those of Permanent too.
 	Unseen   Unseen
 	Skipping []receipt.Group
+	// NewDisks, Partial and Undetermined are those of Permanent as well.
+	NewDisks     []incident.EmptyDisk
+	Partial      incident.PartialCount
+	Undetermined map[string]int
 	// Fates are those of the other records, and FatesByTopic splits them.
 	Fates        Fates
 	FatesByTopic map[string]Fates
@@ -87,8 +91,12 @@ func NewAftermath(gone *Permanent, check *closing.Result) *Aftermath {
 	}
 	a.Doubts = gone.Doubts()
 	a.Unseen = gone.Unseen
+	a.NewDisks = gone.NewDisks
+	a.Partial = gone.Partial()
+	a.Undetermined = gone.Undetermined()
 	a.Skipping = gone.SkippingGroups()
 	a.Traceless = gone.Traceless
+	a.MayBeTruncated = gone.MayBeTruncated
 	a.HidesElections = gone.HidesElections
 	a.Sent = a.Fates[closing.Restored]
 	a.Unverified = map[closing.Doubt]map[string]int64{closing.NotReproduced: {}}

@@ -24,8 +24,14 @@ type Permanent struct {
 	// HidesElections is set if some evidence lacks the metadata of a replicated partition. An election before it can
 	// then have taken commits back, which makes applications process records again.
 	HidesElections bool
-	Unseen         Unseen
-	partitions     map[[2]string]*permanentLosses
+	// MayBeTruncated is set if the first evidence of a loss is from after a start or an election. A disk may have had
+	// the records until then.
+	MayBeTruncated bool
+	// NewDisks are the disks that were replaced, as the first evidence of each shows them.
+	NewDisks   []incident.EmptyDisk
+	Unseen     Unseen
+	partial    incident.PartialCount
+	partitions map[[2]string]*permanentLosses
 }
 
 // permanentLosses are those of one partition.
@@ -35,6 +41,9 @@ type permanentLosses struct {
 	// saved are the lost ranges that an export or an earlier evidence has, and intact are all records of that evidence.
 	saved  []incident.Loss
 	intact keep.Holding
+	// wasSeenBefore is set once some evidence has shown the logs before a follower could truncate them.
+	wasSeenBefore  bool
+	isUndetermined bool
 }
 
 // Add adds a partition of the next evidence.
@@ -42,8 +51,13 @@ func (x *Permanent) Add(p *incident.Partition) {
 	x.HidesElections = x.HidesElections || p.Cluster.State == nil && len(p.Live()) > 1
 	x.Traceless = x.Traceless || p.OpenCrash() != nil || x.HidesElections
 	x.Unseen.Add(p)
+	x.addNewDisks(p.Cluster)
 	own := x.of(p)
+	own.isUndetermined = own.isUndetermined || p.OpenCrash() != nil
+	x.partial = larger(x.partial, p.Partial)
 	held, traces := ownLosses(p)
+	own.wasSeenBefore = own.wasSeenBefore || p.PendingCrash() != nil || len(held) > 0
+	x.MayBeTruncated = x.MayBeTruncated || (!own.wasSeenBefore && followerMayHaveTruncated(p, traces))
 	intact := keep.Holding{}
 	for _, c := range keep.Sources(p) {
 		intact.Merge(keep.Intact(p, c))
@@ -68,6 +82,25 @@ func (x *Permanent) Add(p *incident.Partition) {
 	own.gone = slices.Concat(proved, newlyProved, suspected, outside(newlySuspected, suspected))
 	own.saved = append(own.saved, held...)
 	own.intact.Merge(intact)
+}
+
+func (x *Permanent) addNewDisks(cl *incident.Cluster) {
+	for _, d := range cl.EmptyDisks {
+		if d.IsNew && !slices.ContainsFunc(x.NewDisks, func(old incident.EmptyDisk) bool { return old.Broker == d.Broker }) {
+			x.NewDisks = append(x.NewDisks, d)
+			x.Traceless = x.Traceless || !d.IsReplicated()
+		}
+	}
+}
+
+// followerMayHaveTruncated reports whether another replica may have had records that the leader lacks.
+func followerMayHaveTruncated(p *incident.Partition, traces []incident.Loss) bool {
+	if len(p.Live()) < 2 {
+		return false
+	}
+	return p.OpenCrash() != nil || slices.ContainsFunc(traces, func(l incident.Loss) bool {
+		return l.Election != nil || l.Cause == incident.CauseCrash
+	})
 }
 
 func (x *Permanent) of(p *incident.Partition) *permanentLosses {

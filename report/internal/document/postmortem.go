@@ -162,6 +162,9 @@ func (d *Document) history(first *view) (text []string) {
 	if v.LostByUncleanElection() || d.later.LostByUncleanElection() {
 		text = append(text, uncleanMeaning)
 	}
+	for _, disk := range d.Recovery.NewDisks {
+		text = append(text, fmt.Sprintf("A disk of broker %d with %s was replaced.", disk.Broker, words.Count(disk.Replicas, "replica", "replicas")))
+	}
 	deleted := slices.Clone(d.Recovery.Vanished)
 	for _, t := range (narrate.WayBack{Remains: &v.Remains}).Deleted() {
 		deleted = lists.AppendNew(deleted, t.Topic)
@@ -190,11 +193,14 @@ func (d *Document) goneForGood() []string {
 	var text []string
 	// Lost offset commits matter only through what the groups did, which their paragraphs say.
 	if topics := slices.DeleteFunc(r.GoneTopics(), func(t verdict.Topic) bool { return verdict.IsInternal(t.Name) }); len(topics) > 0 {
-		text = append(lossesByTopic(topics, r.Gone), onNoDisk(v))
+		text = append(lossesByTopic(topics, r.Gone), r.onNoDisk(v))
 	}
 	if n := r.Fates.GivenUp(); n > 0 {
 		text = append(text, "The operator gave up "+words.Records(n)+" of "+topicList(r.TopicsWith(verdict.Fates.GivenUp))+", which a disk still had.")
 		text = append(text, counted("That includes %s that Kafka had never committed.", r.GivenUpUncommitted)...)
+	}
+	if gone := narrate.OnlyOnReplacedDisks(r.NewDisks); gone != "" {
+		text = append(text, sentence(gone))
 	}
 	if len(r.Vanished) > 0 {
 		text = append(text, "The records of the deleted "+topicList(r.Vanished)+", which no evidence has.")
@@ -208,6 +214,12 @@ func (d *Document) goneForGood() []string {
 	if d.hadCrash() {
 		text = append(text, "A crash can also lose records without leaving a trace.")
 	}
+	if open := narrate.StayedUndetermined(r.Undetermined); open != "" {
+		text = append(text, "It stayed undetermined "+open+".")
+	}
+	if partial := narrate.PartlyVisible(r.Partial); partial != "" {
+		text = append(text, sentence(partial))
+	}
 	if r.Unseen.Any() {
 		text = append(text, narrate.Unseen(r.Unseen))
 	}
@@ -218,9 +230,10 @@ const declinedWhy = " as outdated or to avoid duplicates. The export still has t
 
 func mayHaveLostMore(v *verdict.Case) bool { return v.Crashes.Open() && !v.LostByUncleanElection() }
 
-// onNoDisk says when the records that no disk had were written.
-func onNoDisk(v *verdict.Case) string {
-	return "No disk had them" + words.Prefixed(", and they were written during ", narrate.Span(v.Times.Replay())) + "."
+// onNoDisk says when the records that no evidence has were written.
+func (r *Recovery) onNoDisk(v *verdict.Case) string {
+	where := words.If(r.MayBeTruncated, "A disk may have had them until a broker's start truncated them", "No disk had them")
+	return where + words.Prefixed(", and they were written during ", narrate.Span(v.Times.Replay())) + "."
 }
 
 // counted returns a text about n records, or nothing if there are none.
@@ -323,7 +336,7 @@ func (d *Document) topicNotices() (list []notice) {
 		var text []string
 		fates := r.FatesByTopic[t.Name]
 		if gone := r.GoneByTopic[t.Name]; gone.Partitions > 0 {
-			text = append(text, lostOrMayHave(gone)+" for good. "+onNoDisk(&t.Case)+" They can only come from a backup or from the applications that sent them.")
+			text = append(text, lostOrMayHave(gone)+" for good. "+r.onNoDisk(&t.Case)+" They can only come from a backup or from the applications that sent them.")
 		} else if t.Times.Replay().FromMs > 0 && mayHaveLostMore(&t.Case) {
 			doubtful = append(doubtful, t.Name)
 			written = written.With(t.Times.Replay())
