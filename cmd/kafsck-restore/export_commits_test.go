@@ -28,7 +28,9 @@ type written struct {
 // forks is a partition whose leaders were elected with shorter logs while transactions were open.
 type forks struct {
 	// logs has the log of each broker. The last one leads.
-	logs      [][]written
+	logs [][]written
+	// other is a partition that has lost nothing. Its markers can prove the commit of records that have lost theirs.
+	other     []written
 	committed map[int]bool // by transaction
 }
 
@@ -46,16 +48,27 @@ func newForks(random *rand.Rand) *forks {
 	var log []written
 	ms := 0
 	for leaderEpoch := range int32(3 + random.IntN(2)) {
-		log = slices.Clone(log[:max(len(log)-1-random.IntN(12), min(len(log), 1))])
-		for range 4 + random.IntN(10) {
-			ms++
+		end := max(len(log)-1-random.IntN(12), min(len(log), 1))
+		lost := log[end:]
+		log = slices.Clone(log[:end])
+		for _, w := range lost { // a producer sends again what was not acknowledged
+			if w.transaction == producers[w.producer].transaction && random.IntN(2) == 0 {
+				w.leaderEpoch = leaderEpoch + 1
+				log = append(log, w)
+			}
+		}
+		for range 2 + random.IntN(10) {
+			ms += 1000
 			id := random.IntN(len(producers))
-			log = append(log, f.next(random, &producers[id], written{leaderEpoch: leaderEpoch + 1, producer: int64(id), ms: ms}))
+			w := f.next(random, &producers[id], written{leaderEpoch: leaderEpoch + 1, producer: int64(id), ms: ms})
+			log = append(log, w)
+			w.leaderEpoch = 0
+			f.other = append(f.other, w)
 		}
 		f.logs = append(f.logs, log)
 	}
 	for i := range len(f.logs) - 1 { // a power cut can take the end of an old leader's log
-		f.logs[i] = f.logs[i][:len(f.logs[i])-random.IntN(3)]
+		f.logs[i] = f.logs[i][:len(f.logs[i])-min(random.IntN(3), len(f.logs[i])-1)]
 	}
 	return f
 }
@@ -88,19 +101,25 @@ func (f *forks) spec(brokers []int) string {
 	var b strings.Builder
 	for _, broker := range brokers {
 		fmt.Fprintf(&b, "broker %d\ntopic t-0 ; segment 0\n", broker)
-		for offset, w := range f.logs[broker] {
-			switch {
-			case !w.isMarker:
-				fmt.Fprintf(&b, "batch txn seq=%d key=%d value=at%d", w.sequence, w.transaction, w.ms)
-			case f.committed[w.transaction]:
-				b.WriteString("marker commit")
-			default:
-				b.WriteString("marker abort")
-			}
-			fmt.Fprintf(&b, " base=%d epoch=%d pid=%d pepoch=%d ts=%d\n", offset, w.leaderEpoch, w.producer, w.producerEpoch, 1_700_000_000_000+w.ms)
-		}
+		f.describe(&b, f.logs[broker])
 	}
+	b.WriteString("topic u-0 ; segment 0\n")
+	f.describe(&b, f.other)
 	return b.String()
+}
+
+func (f *forks) describe(b *strings.Builder, log []written) {
+	for offset, w := range log {
+		switch {
+		case !w.isMarker:
+			fmt.Fprintf(b, "batch txn seq=%d key=%d value=at%d", w.sequence, w.transaction, w.ms)
+		case f.committed[w.transaction]:
+			b.WriteString("marker commit")
+		default:
+			b.WriteString("marker abort")
+		}
+		fmt.Fprintf(b, " base=%d epoch=%d pid=%d pepoch=%d ts=%d\n", offset, w.leaderEpoch, w.producer, w.producerEpoch, 1_700_000_000_000+w.ms)
+	}
 }
 
 // hasOwnCommit reports whether a broker has a record, and the COMMIT of its transaction under the same leader.
@@ -112,7 +131,7 @@ func (f *forks) hasOwnCommit(broker int, record written) bool {
 }
 
 // exports returns exports that were made from different disks, and split at an offset. The disks of some brokers are
-// in none.
+// in none. Some exports have what the closing check misses.
 func (f *forks) exports(t *testing.T, random *rand.Rand) (files []*lostfile.Export, given []int) {
 	leader := len(f.logs) - 1
 	for range 1 + random.IntN(2) {
@@ -122,6 +141,10 @@ func (f *forks) exports(t *testing.T, random *rand.Rand) (files []*lostfile.Expo
 		cut := 1 + random.IntN(len(f.logs[0]))
 		for _, offsets := range []string{fmt.Sprint("..", cut), fmt.Sprint(cut, "..")} {
 			file, _ := exportLostTo(t, "lost.jsonl", "--leader", fmt.Sprint("t-0=", leader), "--offsets", offsets, dir)
+			files = append(files, file)
+		}
+		if random.IntN(2) == 0 {
+			file, _ := exportLostTo(t, "missing.jsonl", "--leader", fmt.Sprint("t-0=", leader), "--missing", "--before", dir, logtest.Dir(t, f.spec([]int{leader})))
 			files = append(files, file)
 		}
 	}
@@ -150,7 +173,12 @@ func (f *forks) decide(t *testing.T, p *lostfile.Partition) *match.Partition {
 
 func TestOnlyRecordsOfCommittedTransactionsAreSent(t *testing.T) {
 	outcomes := map[receipt.Outcome]int{}
-	for seed := range uint64(fixture.Size(12, 300, 3000)) {
+	hidden := 0                                // sent records that the leader's log has
+	seeds := []uint64{106, 148, 204, 229, 274} // each has a commit at the offsets of another transaction
+	for seed := range uint64(fixture.Size(5, 100, 3000)) {
+		seeds = append(seeds, seed)
+	}
+	for _, seed := range seeds {
 		random := rand.New(rand.NewPCG(seed, 0))
 		f := newForks(random)
 		files, given := f.exports(t, random)
@@ -166,8 +194,11 @@ func TestOnlyRecordsOfCommittedTransactionsAreSent(t *testing.T) {
 				outcomes[outcome]++
 				at := slices.IndexFunc(f.logs, func(log []written) bool { return offset < int64(len(log)) && log[offset].leaderEpoch == leaderEpoch })
 				record := f.logs[at][offset]
+				if outcome == receipt.Missing && slices.Contains(f.logs[len(f.logs)-1], record) {
+					hidden++
+				}
 				if outcome == receipt.Missing && !f.committed[record.transaction] {
-					t.Errorf("seed %d: offset %d of epoch %d is sent, but was not committed", seed, offset, leaderEpoch)
+					t.Errorf("seed %d: offset %d of epoch %d is sent, but was not committed:\n%s", seed, offset, leaderEpoch, f.spec(append(given, len(f.logs)-1)))
 				}
 				isLeftOut := outcome == receipt.Uncommitted || outcome == receipt.Aborted
 				if isLeftOut && slices.ContainsFunc(given, func(broker int) bool { return f.hasOwnCommit(broker, record) }) {
@@ -179,8 +210,8 @@ func TestOnlyRecordsOfCommittedTransactionsAreSent(t *testing.T) {
 			file.Close()
 		}
 	}
-	t.Log(outcomes)
-	if min(outcomes[receipt.Missing], outcomes[receipt.Uncommitted], outcomes[receipt.Aborted]) == 0 {
+	t.Log(outcomes, hidden)
+	if min(hidden, outcomes[receipt.Missing], outcomes[receipt.Uncommitted], outcomes[receipt.Aborted]) == 0 {
 		t.Error("the seeds do not reach every outcome")
 	}
 }

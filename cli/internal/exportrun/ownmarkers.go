@@ -6,6 +6,7 @@ import (
 
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
 )
 
@@ -46,12 +47,23 @@ func (x *Exporter) withOwnMarkers(ctx context.Context, p *incident.Partition, so
 		}
 	}
 	return func(s *export.Source, r *export.Record) bool {
-		hasOutcome := r.Transactional && !r.Control && !s.Committed
-		if markers := byLog[s.Log]; hasOutcome && markers != nil {
+		switch markers := byLog[s.Log]; {
+		case !r.Transactional || r.Control:
+		case s.Committed && !x.isProvedCommitted(p, r):
+			r.State = export.Open
+		case !s.Committed && markers != nil:
 			r.State = markers.stateOf(ctx, r)
 		}
 		return x.keepsLost(s, r)
 	}
+}
+
+// isProvedCommitted reports whether a record belongs to a committed transaction that has lost its marker. The offsets of
+// such a transaction can also have records of the producer's next one.
+func (x *Exporter) isProvedCommitted(p *incident.Partition, r *export.Record) bool {
+	return slices.ContainsFunc(x.committed, func(t receipt.CommittedTransaction) bool {
+		return t.Partition == p.Name && t.Has(r.ProducerID, r.ProducerEpoch, r.Offset, r.LeaderEpoch)
+	})
 }
 
 // readOwnMarkers returns nil unless a source reads transactions from the copy.

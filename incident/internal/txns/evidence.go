@@ -50,8 +50,7 @@ func Locate(p *model.Partition, c *model.Copy, t replica.Transaction) Located {
 	crashed := slices.ContainsFunc(p.Crashes, func(x model.Crash) bool {
 		return !x.Pending && x.End != nil && t.First < *x.End && *x.End <= last
 	})
-	elected := uncleanElection(p, c.EpochAt(t.First))
-	return Located{t, p.Cluster, place{p.Topic, p.Number}, crashed || elected != nil && elected.LeaderEpoch <= c.EpochAt(last)}
+	return Located{t, p.Cluster, place{p.Topic, p.Number}, crashed || mayBeCutBetween(p, c, t.First, last)}
 }
 
 func (at place) String() string { return fmt.Sprint(at.topic, "-", at.number) }

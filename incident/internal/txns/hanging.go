@@ -54,7 +54,7 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 		x := OpenTransaction{Transaction: t, SinceMs: t.FirstMs, OpenMs: -1}
 		x.TransactionalID = j.coordinator.TransactionalID(t.ProducerID)
 		switch same := ref.holding(&t); {
-		case same != nil:
+		case same != nil && !j.mayIncludeAnother(c.Copy, ref.Copy, &t):
 			x = *same
 			x.Transaction = t
 			x.Uncertain = j.uncertain(c.Copy, &x)
@@ -80,13 +80,20 @@ func (j *hanging) mayBeDecided(c *model.Copy, t *replica.Transaction) bool {
 	return decided || mayHaveLostMarker(j.p, c, t)
 }
 
+// mayIncludeAnother reports whether t goes on in a fork of c that the reference lacks, after a marker may have been lost.
+func (j *hanging) mayIncludeAnother(c, ref *model.Copy, t *replica.Transaction) bool {
+	return c.EpochAt(t.Last) != ref.EpochAt(t.Last) && mayBeCutBetween(j.p, c, t.First, t.Last)
+}
+
 // holding returns the open transaction of c that matches t, a transaction of another copy, or nil.
 func (c *CopyTransactions) holding(t *replica.Transaction) *OpenTransaction {
 	if c == nil {
 		return nil
 	}
 	for x := range lists.Pointers(c.Open) {
-		if x.ProducerID == t.ProducerID && x.First == t.First {
+		// Another fork can have another transaction of the producer at the same offset.
+		hasSameBatch := x.FromSnapshot || t.FromSnapshot || (x.FirstEpoch == t.FirstEpoch && x.FirstMs == t.FirstMs)
+		if x.ProducerID == t.ProducerID && x.First == t.First && hasSameBatch {
 			return x
 		}
 	}

@@ -43,6 +43,9 @@ type tracedLog struct {
 	// gone is set if some lost records are in no copy, and undated if no cut shows when they were written. mayBeGone is set
 	// if others may have left no trace, because of a crash or a disk that is not among the inputs.
 	gone, undated, mayBeGone bool
+	// history has the partition's elections and crashes, and holders has the copy of each log.
+	history *model.Partition
+	holders map[*replica.Log]*model.Copy
 	// heldTo is the end of the lost offsets that some copy has.
 	heldTo int64
 	// reads finds the commits of pipelines for the partition.
@@ -90,6 +93,7 @@ func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
 		return
 	}
 	l := &tracedLog{cluster: p.Cluster, topic: p.Topic, topicID: p.TopicID, number: p.Number, end: kept.Log.LogEndOffset}
+	l.holders = map[*replica.Log]*model.Copy{}
 	t.logs = append(t.logs, l)
 	l.findCuts(p, kept)
 	l.findGone(p)
@@ -100,6 +104,8 @@ func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
 	if kept.Log.HasTransactions() || len(l.lost) > 0 {
 		l.kept = kept.Log
 		l.kept.Fingerprint.Coarsen()
+		l.history = &model.Partition{Changes: p.Changes, Crashes: p.Crashes}
+		l.holders[kept.Log] = kept
 	}
 	if len(l.cuts) > 0 {
 		reads := t.readsOf(ctx, p, kept)
@@ -187,6 +193,7 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 		})
 		if found && x.To != nil {
 			holder.Log.Fingerprint.Coarsen()
+			l.holders[holder.Log] = holder
 			l.lost = append(l.lost, lostRange{*x.From, *x.To, holder.Log})
 		}
 	}
@@ -307,7 +314,7 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 			}
 			known := heads[start{x.ProducerID, p.from}]
 			switch {
-			case known == nil || known.epoch != x.FirstEpoch:
+			case known == nil || known.epoch != x.FirstEpoch || !beginAlike(known, p):
 				out, heads[start{x.ProducerID, p.from}] = append(out, p), p
 			case known.cutShort: // this copy has more of the transaction
 				p.visible, p.open = min(known.visible, x.Records), min(known.open, x.Records)
@@ -318,6 +325,29 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		}
 	}
 	return out, nil
+}
+
+// beginAlike reports whether two parts with the same first offset begin with the same batch. Another fork has another
+// transaction there, unless the producer has sent that batch again to the next leader.
+func beginAlike(a, b *part) bool {
+	if a.holder.Lineage.At(a.from) == b.holder.Lineage.At(b.from) {
+		return true
+	}
+	first := a.firstBatch()
+	other := b.firstBatch()
+	return first != nil && other != nil && first.SameRecords(other)
+}
+
+// firstBatch returns nil if the holder cannot show that batch.
+func (p *part) firstBatch() *replica.Block {
+	defer p.holder.Release()
+	for b, err := range p.holder.Blocks(p.from, p.from+1) {
+		if err == nil {
+			return &b
+		}
+		break
+	}
+	return nil
 }
 
 // lastEpochFrom returns the offset of the first batch that x has in its last producer epoch. If the log cannot show its

@@ -69,24 +69,28 @@ func (t *transaction) unmarked(evidence *Evidence, pipelines []*topics.Pipeline)
 	}
 	for _, p := range cutShort {
 		if outcome := evidence.Outcome(p.located()); outcome != nil && outcome.Committed {
-			from := max(p.from, p.epochFrom)
-			epochs := p.leaderEpochs(from)
-			list = append(list, UnmarkedPart{Partition: p.log.name(), TopicID: p.log.topicID, ProducerID: p.producer, ProducerEpoch: p.epoch,
-				From: from, To: p.to, HiddenTo: max(p.hiddenTo, from), Aborted: p.abortedLater,
-				FromLeaderEpoch: slices.Min(epochs), ToLeaderEpoch: slices.Max(epochs) + 1})
+			list = append(list, p.asCommitted()...)
 		}
 	}
 	return list
 }
 
-// leaderEpochs returns those of the part's first and last records from an offset on. The records that the kept log
-// hides can have another epoch than in the holder, if their producer has sent them again to the next leader.
-func (p *part) leaderEpochs(from int64) []int32 {
-	epochs := []int32{p.holder.Lineage.At(from), p.holder.Lineage.At(p.to - 1)}
-	if from < p.hiddenTo {
-		epochs = append(epochs, p.log.kept.Lineage.At(from), p.log.kept.Lineage.At(p.hiddenTo-1))
+// asCommitted describes the part in its holder. If its producer has sent the first records again to the next leader, a
+// second element describes those that the kept log hides.
+func (p *part) asCommitted() []UnmarkedPart {
+	from := max(p.from, p.epochFrom)
+	held := UnmarkedPart{Partition: p.log.name(), TopicID: p.log.topicID, ProducerID: p.producer, ProducerEpoch: p.epoch,
+		From: from, To: p.to, HiddenTo: max(p.hiddenTo, from), Aborted: p.abortedLater,
+		FromLeaderEpoch: p.holder.Lineage.At(from), ToLeaderEpoch: p.holder.Lineage.At(p.to-1) + 1}
+	if held.HiddenTo == from || p.log.kept.Lineage.At(from) == held.FromLeaderEpoch {
+		return []UnmarkedPart{held}
 	}
-	return epochs
+	resent := held
+	resent.To = held.HiddenTo
+	resent.FromLeaderEpoch = p.log.kept.Lineage.At(from)
+	resent.ToLeaderEpoch = resent.FromLeaderEpoch + 1
+	held.HiddenTo = from
+	return []UnmarkedPart{held, resent}
 }
 
 // undecided names the partitions that hide records of t, if none of its markers was seen and one may be too old for
@@ -110,5 +114,7 @@ func (p *part) located() Located {
 	if p.committed {
 		t.State = replica.TransactionCommitted
 	}
-	return Located{t, p.log.cluster, place{p.log.topic, p.log.number}, p.afterCut}
+	// The trace knows a cut only if something shows the lost records.
+	interrupted := p.afterCut || mayBeCutBetween(p.log.history, p.log.holders[p.holder], p.from, p.to-1)
+	return Located{t, p.log.cluster, place{p.log.topic, p.log.number}, interrupted}
 }

@@ -45,7 +45,7 @@ func (a *account) settle(x *lack) {
 			a.settleOffsets(x, from, to, false)
 		case isUnclaimed && isEntire && to <= a.expiredBelow:
 			a.count(Expired, int64(b.Records))
-		case isUnclaimed && x.gap.Producer == nil && a.isAborted(&b):
+		case isUnclaimed && a.isAborted(&b):
 			a.count(Aborted, int64(b.Records))
 			if _, isDoubtful := a.outcomeOf(&b); isDoubtful {
 				a.doubt(UnprovedCommit, int64(b.Records))

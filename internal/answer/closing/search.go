@@ -86,7 +86,7 @@ func (a *account) noteLastRecords(last map[uint64]position, x *lack, from int64)
 		if b.Summary || !x.concerns(&b) {
 			continue
 		}
-		if x.gap.Producer == nil && a.isAborted(&b) {
+		if a.isAborted(&b) {
 			continue
 		}
 		for r, err := range recordsOf(x.Copy.Log, &b, a.decompressors.lost) {

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/keep"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
@@ -18,7 +19,8 @@ func (a *account) addHidden(sources []*incident.Copy) {
 		for producer, list := range a.transactionsOf(x.Copy.Log, x.From) {
 			for _, t := range list {
 				if t.State == replica.TransactionCommitted && t.spans(x.From) && a.holds(x.Copy, t.First) {
-					commits = append(commits, incident.UnmarkedPart{ProducerID: producer, From: t.First, To: x.From})
+					commits = append(commits, incident.UnmarkedPart{ProducerID: producer, From: t.First, To: x.From, ToLeaderEpoch: x.Epoch + 1})
+					a.addCommit(x, producer, t)
 				}
 			}
 		}
@@ -32,10 +34,26 @@ func (a *account) addHidden(sources []*incident.Copy) {
 		key := fmt.Sprint(a.key, t.ProducerID)
 		own := keep.Intact(a.old, sources[at])
 		for epoch, s := range own.Without(own.Without(a.held)).All() {
+			if epoch < t.FromLeaderEpoch || epoch >= t.ToLeaderEpoch { // the transaction is in another fork
+				continue
+			}
 			for _, part := range spans.Gaps(a.hidden[key], max(s.From, t.From), min(s.To, t.To)) {
 				a.addLack(keep.Piece{Span: part, Epoch: epoch, Copy: sources[at]}, &t.ProducerID)
 				a.hidden[key] = spans.Merge(append(a.hidden[key], part))
 			}
+		}
+	}
+}
+
+// addCommit notes which records before a lack the COMMIT marker of t proves. Earlier ones may have lost another marker.
+func (a *account) addCommit(x *lack, producer int64, t transaction) {
+	lineage := x.Copy.Log.Lineage
+	for _, run := range lineage {
+		from := max(run.From, t.First)
+		if from < x.From && incident.IsOwnMarker(a.old, x.Copy, t.ended(), from, t.ProducerEpoch) {
+			a.commits[a.key] = lists.AppendNew(a.commits[a.key], incident.UnmarkedPart{Partition: a.old.Name, ProducerID: producer, ProducerEpoch: t.ProducerEpoch,
+				From: from, To: x.From, FromLeaderEpoch: lineage.At(from), ToLeaderEpoch: lineage.At(x.From-1) + 1})
+			return
 		}
 	}
 }
@@ -64,6 +82,11 @@ type transaction struct {
 	ProducerEpoch int16
 	MarkerEpoch   int16
 	unlisted      bool // State is assumed, because the bundle lists only newer transactions
+}
+
+// ended returns what incident.IsOwnMarker needs.
+func (t transaction) ended() *replica.Transaction {
+	return &replica.Transaction{ProducerEpoch: t.ProducerEpoch, MarkerEpoch: t.MarkerEpoch, Marker: t.Marker}
 }
 
 // spans reports whether a transaction that has ended has records below an offset, and its marker not.
@@ -141,12 +164,11 @@ func (a *account) outcomeOf(b *replica.Block) (isAborted, isDoubtful bool) {
 			continue
 		}
 		t := a.transactionAt(c.Log, b.ProducerID, b.Base)
-		ended := &replica.Transaction{ProducerEpoch: t.ProducerEpoch, MarkerEpoch: t.MarkerEpoch, Marker: t.Marker}
 		switch {
 		case t.unlisted:
 			unlisted = append(unlisted, c.Log)
 		case t.State == replica.TransactionOpen:
-		case !incident.IsOwnMarker(a.old, c, ended, b.Base, b.ProducerEpoch):
+		case !incident.IsOwnMarker(a.old, c, t.ended(), b.Base, b.ProducerEpoch):
 			isDoubtful = isDoubtful || t.State == replica.TransactionCommitted
 		case t.State == replica.TransactionCommitted:
 			return false, false
