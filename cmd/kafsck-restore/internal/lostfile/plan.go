@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -47,13 +46,11 @@ type planFile struct {
 	}
 }
 
-// Crash describes the logs after the plan for a crash.
+// Crash identifies the plan for a crash.
 type Crash struct {
 	// File is the number of the plan among the merged files, and PlannedMs is when it was made.
 	File      int
 	PlannedMs int64
-	// Ends are the log ends of the partitions that are known to lack records.
-	Ends map[string]int64
 }
 
 // OpenPlan reads the work of a repair plan. Committed transactions are not among its aborts,
@@ -75,14 +72,13 @@ func OpenPlan(path string) (*Export, error) {
 		e.ClusterID = cmp.Or(e.ClusterID, root.ClusterID)
 	}
 	if plan.AfterCrash.Partitions > 0 {
-		e.Crash = &Crash{PlannedMs: plan.Made.UnixMilli(), Ends: map[string]int64{}}
-		for _, x := range plan.AfterCrash.Missing {
-			e.Crash.Ends[x.Partition] = x.From
-		}
+		e.Crash = &Crash{PlannedMs: plan.Made.UnixMilli()}
 		for _, x := range plan.Promises {
 			e.CrashEnds[x.Partition] = max(e.CrashEnds[x.Partition], x.LogEndOffset)
 		}
-		maps.Copy(e.CrashEnds, e.Crash.Ends)
+		for _, x := range plan.AfterCrash.Missing {
+			e.CrashEnds[x.Partition] = x.From
+		}
 	}
 	return e, nil
 }

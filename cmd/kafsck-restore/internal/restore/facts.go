@@ -136,14 +136,8 @@ func (g *Group) passedOver(p receipt.Position) (list []receipt.Span) {
 // It notices that only by a leader epoch, and a leader can keep its epoch through a crash. The span may be empty.
 // A log without a leader is named by the live check.
 func (r *Restore) passedWhileRunning(ctx context.Context, g *Group, at cluster.Place, p receipt.Position) receipt.Span {
-	log := r.client.Log(at.Topic, at.Number)
-	name := fmt.Sprint(at.Topic.Name, "-", at.Number)
-	if _, isKnown := r.Export.CrashEnds[name]; !isKnown && r.Export.Crash != nil {
-		end, _ := log.FirstSince(ctx, r.Export.Crash.PlannedMs)
-		r.Export.CrashEnds[name] = max(end, 0)
-	}
 	var cuts []int64
-	if end, crashed := r.Export.CrashEnds[name]; crashed {
+	if end, crashed, _ := r.crashEnd(ctx, at); crashed {
 		cuts = append(cuts, end)
 	}
 	for _, x := range g.readers {
@@ -157,7 +151,7 @@ func (r *Restore) passedWhileRunning(ctx context.Context, g *Group, at cluster.P
 	}
 	passed := receipt.Span{From: slices.Min(cuts), To: min(p.Before, p.After)}
 	if g.Active && p.Before == p.After && passed.To <= passed.From { // it may be further than it has committed
-		_, passed.To, _ = log.Bounds(ctx, false)
+		_, passed.To, _ = r.client.Log(at.Topic, at.Number).Bounds(ctx, false)
 	}
 	return passed
 }

@@ -122,16 +122,12 @@ func (r *Restore) addLateCommits(ctx context.Context) error {
 				continue
 			}
 			// The end is read after the position, because a running group follows a growing log.
-			log := r.client.Log(at.Topic, at.Number)
-			_, end, err := log.Bounds(ctx, true)
+			_, end, err := r.client.Log(at.Topic, at.Number).Bounds(ctx, true)
 			ends[placeOf(at)] = end
 			if err != nil || (position.Offset <= end && !wasBeyond) {
 				continue
 			}
-			fork, known := r.Export.Crash.Ends[fmt.Sprint(at.Topic.Name, "-", at.Number)]
-			if !known {
-				fork, err = log.FirstSince(ctx, r.Export.Crash.PlannedMs)
-			}
+			fork, _, err := r.crashEnd(ctx, at)
 			reader := groupreset.ReaderOf(groupreset.Reset{Group: id, Topic: at.Topic.Name, Partition: at.Number, Offset: fork})
 			reader.File = r.Export.Crash.File
 			r.late = append(r.late, reader)
@@ -143,6 +139,16 @@ func (r *Restore) addLateCommits(ctx context.Context) error {
 	r.Partitions = r.Export.Partitions
 	r.Topics = nil
 	return r.describe(ctx)
+}
+
+// crashEnd returns the end of a log after a crash. If no file has it, it is where the records since the plan begin.
+func (r *Restore) crashEnd(ctx context.Context, at cluster.Place) (end int64, crashed bool, err error) {
+	end, crashed = r.Export.CrashEnds[fmt.Sprint(at.Topic.Name, "-", at.Number)]
+	if crashed || r.Export.Crash == nil {
+		return end, crashed, nil
+	}
+	end, err = r.client.Log(at.Topic, at.Number).FirstSince(ctx, r.Export.Crash.PlannedMs)
+	return max(end, 0), true, err
 }
 
 func (r *Restore) replacesDeleted(topic string) bool {
