@@ -55,7 +55,7 @@ interrupts a repair, and kafsck repair undo reverts it until the broker starts.`
 			r := prestart.Run(cmd.Context(), dirs, o)
 			r.Errors = append(failed, r.Errors...)
 			a.Committed(cmd.Context())
-			printPrestart(a, r)
+			printPrestart(a, r, o.Out)
 			return nil
 		},
 	}
@@ -90,7 +90,7 @@ type prestartFile struct {
 }
 
 // printPrestart ignores a failed write, which must not fail the start.
-func printPrestart(a *console.App, r *prestart.Result) {
+func printPrestart(a *console.App, r *prestart.Result, out string) {
 	if a.JSON {
 		line := prestartLine{Type: prestartVerb, Running: r.Running, Kept: []prestartFile{}, Unchanged: r.Unchanged,
 			Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...), Repaired: append([]string{}, r.Repaired...)}
@@ -116,6 +116,9 @@ func printPrestart(a *console.App, r *prestart.Result) {
 		said = append(said, "an earlier file has the end of "+words.Quantity(r.Unchanged, "unchanged log"))
 	case len(said) == 0:
 		said = append(said, words.If(len(r.Errors) > 0, "kept nothing", "nothing to keep"))
+	}
+	if out != "" && len(r.Kept)+r.Unchanged > 0 {
+		said = append(said, "collect and recover do not look in "+out+", so after an incident copy its files into a log directory first")
 	}
 	if len(r.Removed) > 0 {
 		said = append(said, "removed "+words.Count(len(r.Removed), "file that is", "files that are")+" no longer needed")

@@ -142,8 +142,23 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 		add("deleted", words.Named("topic", r.Vanished, shownTopics)+", whose records no evidence has")
 	}
 	add("records", strings.Join(fates, ", "))
+	add("prestart", prestartFiles(x))
 	add("from now on", words.If(x.Closed, "kafsck report on this folder writes the postmortem, and --known with it keeps these losses out of later runs", ""))
 	return out
+}
+
+// prestartFiles says when the files of kafsck prestart are no longer needed. It names each, because a later start adds
+// one that this incident has not seen.
+func prestartFiles(x *verdict.Closing) string {
+	names := slices.Sorted(slices.Values(x.Permanent.PrestartFiles))
+	isComplete := !x.Check.Fails() && !x.Check.Incomplete() && !x.Partial
+	switch {
+	case len(names) == 0:
+		return ""
+	case isComplete && (x.Closed || !x.Open):
+		return "it is now safe to delete " + words.List(names) + " on the brokers; keep any other such file"
+	}
+	return "keep the files prestart-*.kafsck on the brokers until the incident is closed"
 }
 
 // HiddenElection is what stays unknown about applications if the metadata were lost.

@@ -25,7 +25,9 @@ type Permanent struct {
 	// then have taken commits back, which makes applications process records again.
 	HidesElections bool
 	Unseen         Unseen
-	partitions     map[[2]string]*permanentLosses
+	// PrestartFiles are the names of the files of kafsck prestart that some evidence has.
+	PrestartFiles []string
+	partitions    map[[2]string]*permanentLosses
 }
 
 // permanentLosses are those of one partition.
@@ -42,6 +44,7 @@ func (x *Permanent) Add(p *incident.Partition) {
 	x.HidesElections = x.HidesElections || p.Cluster.State == nil && len(p.Live()) > 1
 	x.Traceless = x.Traceless || p.OpenCrash() != nil || x.HidesElections
 	x.Unseen.Add(p)
+	x.addPrestartFiles(p)
 	own := x.of(p)
 	held, traces := ownLosses(p)
 	intact := keep.Holding{}

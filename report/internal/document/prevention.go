@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/replica"
 )
 
 // lesson says what another value of a setting would have done, and which value allowed the loss. The topics stand between the two.
@@ -56,6 +57,9 @@ func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
 	if couldReturn(p, l, before) {
 		list = append(list, electionLesson(config.OnController().Get(clusterstate.UncleanElection)))
 	}
+	if mayHaveTruncatedAtStart(p, l) {
+		list = append(list, prestartLesson)
+	}
 	if minISR := config.Get(clusterstate.MinISR); minISR.Int() == 1 && wasWrittenAlone(l, before) {
 		would := "With min.insync.replicas=2, Kafka would have refused the records that it stored on one broker only, if they were sent with acks=all. "
 		if replicas > 2 {
@@ -101,6 +105,17 @@ func couldReturn(p *incident.Partition, l *incident.Loss, before []clusterstate.
 		}
 	}
 	return true
+}
+
+var prestartLesson = lesson{5, "With kafsck prestart before each start, the records that the former leader truncated when it came back may have been saved.",
+	"it had started again before the first evidence was taken"}
+
+// mayHaveTruncatedAtStart reports whether the records that an election lost are in no copy, although the inputs have
+// every replica, and none of them has a file of kafsck prestart.
+func mayHaveTruncatedAtStart(p *incident.Partition, l *incident.Loss) bool {
+	isKept := slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State == replica.Prestart })
+	hasAllDisks := len(p.Live()) >= len(lists.Last(p.Changes).Replicas) && len(p.Cluster.Dead) == 0
+	return len(l.HeldBy) == 0 && hasAllDisks && !isKept
 }
 
 // togetherMs is how far apart the controller can fence brokers that died together, since it goes by their heartbeats.
