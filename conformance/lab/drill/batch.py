@@ -22,7 +22,7 @@ from kafkalab import HERE
 
 from .assisted import AssistedOperator
 from .cluster import PATIENCE, Cluster, ZooKeeperCluster
-from .drawing import NEWEST, Draw, draw, with_recover
+from .drawing import NEWEST, Draw, draw, with_recover, with_restarts
 from .evidence import Evidence
 from .faults import Faults
 from .judge import NEEDLESS, UNKEPT, Judge, json_lines
@@ -67,6 +67,8 @@ def run(lab: Cluster, drawn: Draw, out: Path, programs: Path) -> tuple[str, str]
     faults = Faults(lab, load, drawn)
     faults.prepare()
     lab.up()
+    if drawn.restarts == "prestart":
+        lab.prestart = programs / "kafsck"
     load.create_topics()
     load.warm_up()
     settings = lab.settings()
@@ -109,7 +111,8 @@ def run_with_streams(drawn: Draw, out: Path, args: argparse.Namespace) -> tuple[
 
 
 def draw_of(seed: int, args: argparse.Namespace) -> Draw:
-    return draw(seed) if args.by_hand else with_recover(draw(seed))
+    drawn = with_restarts(draw(seed))
+    return drawn if args.by_hand else with_recover(drawn)
 
 
 def run_seed(seed: int, args: argparse.Namespace) -> str:

@@ -6,6 +6,7 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
+import account
 from jvm import Jvm
 from loadlab import LoadCluster, Shape, ZooKeeperLoadCluster
 from secured import Security
@@ -41,12 +42,20 @@ class Cluster(LoadCluster):
         self.failing_dir = ""  # the log directory that has an unreadable sector
         self.last_kill = 0.0
         self.controllers_only: set[int] = set()  # the combined nodes that run without their broker
+        self.prestart: Path | None = None  # the kafsck that runs before each start of a broker
         self.security = Security(self) if draw.secured else None
 
     def up(self) -> None:
         super().up()
         if self.security:
             self.security.grant()
+
+    def start(self, n: int, wait: bool = False) -> None:
+        if self.prestart and n in self.brokers:
+            if self.corrects_owners:
+                account.hand_over(Path(self.node_dir(n)), self.user(n))
+            self.say(shell(*account.command_prefix(self.user(n)), self.prestart, "prestart", "--repair", self.write_config(n)))
+        super().start(n, wait)
 
     def address(self) -> str:
         """Return what the operator puts for HOST:9092."""

@@ -9,6 +9,7 @@ FAULTS = {"power": 5, "unclean": 4, "dead": 2, "full": 1, "unreadable": 1.5, "de
 MEANWHILE = ("reassignment", "partitions", "lag", "restart")
 HABITS = {"slow": 0.1, "repeats": 0.25, "forgets": 0.35}  # with their chances
 RECOVER = 0.7  # the chance that the operator uses kafsck recover
+RESTARTS = ("", "", "plain", "prestart")  # after a power cut or an election
 ONE_NODE = 0.12  # the chance that the cluster is one combined node
 ONE_NODE_FAULTS = ("power", "full", "unreadable", "deleted", "metadata")
 STREAMS_FAULTS = ("unclean", "power", "deleted")
@@ -39,6 +40,7 @@ class Draw:
     clients_survive: bool  # they run through a power cut
     streams: bool  # the applications and the cluster are those of streamsdrill.py
     recover: bool = False
+    restarts: str = ""  # the nodes start by themselves before the operator arrives: plain, or with kafsck prestart
 
     def random(self, purpose: str) -> random.Random:
         """Each purpose has its own generator, so that the timing of one cannot change the choices of another."""
@@ -80,7 +82,7 @@ class Draw:
             [self.release, self.quorum, f"brokers={len(self.brokers)}", f"dirs={self.dirs}", *["secured"] * self.secured],
             [*self.topics, *self.groups],
             [f"{fault}({details[fault]})" if fault in details else fault for fault in self.faults],
-            list(self.meanwhile) or ["-"],
+            [*self.meanwhile, *[f"all-restart({self.restarts})"] * bool(self.restarts)] or ["-"],
             ["recover" if self.recover else self.evidence, "quick" if self.quick else "full", *["server-logs"] * self.server_logs],
             habits,
         ]
@@ -104,6 +106,14 @@ def with_recover(drawn: Draw) -> Draw:
     if drawn.streams or drawn.random("recover").random() >= RECOVER:
         return drawn
     return replace(drawn, recover=True, evidence="bundles")
+
+
+def with_restarts(drawn: Draw) -> Draw:
+    """Let all nodes restart by themselves in half of the draws with a power cut or an election. The clients then keep running."""
+    if drawn.streams or not {"power", "unclean"} & set(drawn.faults):
+        return drawn
+    restarts = drawn.random("nodes return").choice(RESTARTS)
+    return replace(drawn, restarts=restarts, clients_survive=drawn.clients_survive or bool(restarts))
 
 
 def on_one_node(drawn: Draw, rng: random.Random) -> Draw:

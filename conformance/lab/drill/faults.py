@@ -1,6 +1,7 @@
 """Causes the faults of a draw, and what happens meanwhile."""
 
 import os
+import re
 import shutil
 import time
 from pathlib import Path
@@ -16,6 +17,7 @@ PAGE = 4096
 DISK_BYTES = 48 << 20
 UNFLUSHED_SECONDS = [(0.0, 0.3), (0.6, 1.5), (1.5, 3.0), (3.0, 4.5)]
 SMALL_FILES = ("replication-offset-checkpoint", "recovery-point-offset-checkpoint", "*/leader-epoch-checkpoint", "*/*.snapshot")
+STARTED = re.compile(rb"Kafka Server started|\[KafkaServer id=\d+\] started")
 THROTTLED = "leader.replication.throttled.replicas"
 
 
@@ -26,6 +28,7 @@ class Faults:
         self.bad_sector: tuple[Path, int] | None = None
         self.began_ms = 0.0
         self.damaged: list[Row] = []  # the records that each disk had just before a fault changed it
+        self.at_starts: list[list[Row]] = []  # the records that a disk had at each start with kafsck prestart
 
     def prepare(self) -> None:
         if "full" in self.victims:
@@ -44,6 +47,7 @@ class Faults:
             ("power", self.cut_power),
             ("lag", self.resume),
             ("restart", self.restart),
+            ("all-restart", self.restart_all),
             ("dead", self.destroy_disk),
             ("unreadable", self.lose_sector),
             ("metadata", self.lose_metadata),
@@ -51,7 +55,7 @@ class Faults:
         if self.draw.quorum == "zookeeper" and self.draw.outages:  # it assigns replicas only to brokers that are up
             events.sort(key=lambda event: event[0] not in ("partitions", "reassignment"))
         for name, event in events:
-            if name in self.draw.faults + self.draw.meanwhile:
+            if name in self.draw.faults + self.draw.meanwhile + ("all-restart",) * bool(self.draw.restarts):
                 self.lab.say("--", event.__name__)
                 event()
         if not self.lab.running() and not self.draw.clients_survive:
@@ -87,7 +91,8 @@ class Faults:
         for number in range(self.draw.elections):
             leader = self.victims[f"election-{number + 1}"]
             self.isolate(leader)
-            self.load.stop(["legacy"])  # a running consumer would notice the truncation
+            if not self.draw.restarts:
+                self.load.stop(["legacy"])  # a running consumer would notice the truncation
             lab.kill(leader)
             lab.until("new leaders", self.elect, PATIENCE, 0.5)
             self.throttle(None)
@@ -200,11 +205,30 @@ class Faults:
         n = self.draw.random("restart").choice(lab.stopped() or lab.brokers)
         lab.kill_at_once([n] * lab.alive(n))
         lab.wait_noticed()
-        log = Path(lab.log_file(n))
-        before = log.stat().st_size
-        lab.start(n)
-        deadline = time.time() + 15  # without a quorum it never gets further
-        while lab.alive(n) and b"Kafka Server started" not in log.read_bytes()[before:] and time.time() < deadline:
+        self.start_by_themselves([n], 15)  # without a quorum it never gets further
+
+    def restart_all(self) -> None:
+        """A service manager starts every broker that is down, and the clients go on. A broker may fail again."""
+        lab = self.lab
+        lab.wait_noticed()
+        self.start_by_themselves(lab.stopped(), PATIENCE)
+        if lab.has_quorum() and not lab.stopped():
+            lab.wait_in_sync()
+            self.load.wait_rounds(5)
+
+    def start_by_themselves(self, brokers: list[int], seconds: float) -> None:
+        lab = self.lab
+        if lab.prestart:  # it has no room on a full disk
+            self.at_starts += [lab.list_disks([n], contents=True) for n in brokers if n != self.victims.get("full")]
+        sizes = {n: Path(lab.log_file(n)).stat().st_size for n in brokers}
+        for n in brokers:
+            lab.start(n)
+
+        def is_starting(n: int) -> bool:
+            return lab.alive(n) and not STARTED.search(Path(lab.log_file(n)).read_bytes(), sizes[n])
+
+        deadline = time.time() + seconds
+        while any(map(is_starting, brokers)) and time.time() < deadline:
             time.sleep(0.3)
         time.sleep(3)
         lab.forget_exits()

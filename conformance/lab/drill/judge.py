@@ -95,9 +95,12 @@ class Judge:
         self.lab, self.load, self.draw, self.out = lab, load, faults.draw, out
         self.acks_before = len(load.acks.rows())
         self.received_before = list(load.received.rows())
-        self.disks = lab.freeze(out / "first")
+        first = lab.freeze(out / "first")
+        # What kafsck prestart could keep is due as well. Each of those logs counts as one of another node.
+        kept = [[row for row in rows if lab.has_disk(row["node"])] for rows in faults.at_starts]
+        self.disks = first + [row | {"node": -number} for number, rows in enumerate(kept, 1) for row in rows]
         self.held = {row["id"] for row in written(self.disks) if "id" in row}
-        self.counts = Counts(self.disks, faults.damaged, load.acks.rows()[: self.acks_before], self.received_before, faults.began_ms)
+        self.counts = Counts(first + [row for rows in kept for row in rows], faults.damaged, load.acks.rows()[: self.acks_before], self.received_before, faults.began_ms)
         self.first_verdict: list[Row] = []
         self.doubted = False  # a stated doubt has come true
         self.closed_ms = 0.0  # when the steps had ended
@@ -165,6 +168,7 @@ class Judge:
         self.check_settings(operator)
         self.check_reports(operator, final)
         self.check_counts(operator, final)
+        self.object("transactional ids cannot commit", load.blocked_ids())
 
     def check_transactions_end(self, topics: list[str]) -> None:
         """The coordinator ends every transaction that it knows within the producer's timeout."""

@@ -30,6 +30,7 @@ class Load:
         self.transactions = GrowingLog(out / "transactions.jsonl")
         self.received = GrowingLog(out / "received.jsonl")
         self.running: set[str] = set()
+        self.transactional_ids: dict[str, str] = {}  # with the topic that each writes to
         self.starts = 0
         self.first_key = 0
 
@@ -60,6 +61,8 @@ class Load:
                 continue
             self.running.add(name)
             transactional = {"transactional.id": f"{name}-{self.starts}", "transaction.timeout.ms": "8000"}
+            if name in ("ledger", COPIER):
+                self.transactional_ids[transactional["transactional.id"]] = "mirror" if name == COPIER else name
             if name in self.writers:
                 self.start_writer(name, {"orders": {"compression.type": "lz4"}, "ledger": transactional}.get(name, {}))
             elif name == COPIER:
@@ -130,6 +133,22 @@ class Load:
             self.tune(topic, perRound=PER_ROUND[topic] * 10)
         self.lab.until("new records in every partition", past, PATIENCE)
         self.stop(self.writers)
+
+    def blocked_ids(self) -> list[str]:
+        """Return the transactional ids with which a new producer cannot commit to every partition. It writes records that no log lists."""
+        outcomes = {name: GrowingLog(self.out / f"{name}.transactions.jsonl") for name in self.transactional_ids}
+        for name, topic in self.transactional_ids.items():
+            files = {"acks": str(self.out / f"{name}.acks.jsonl"), "transactions": str(outcomes[name].path)}
+            pace = {"partitions": self.partitions[topic], "perRound": self.partitions[topic], "first": 0, "keys": KEYS, "tombstones": False}
+            self.lab.call("writer", check=True, name=name, topic=topic, props={"transactional.id": name}, seed=0, **files, **pace)
+
+        def blocked() -> list[str]:
+            # The coordinator answers the first commit before it writes the markers. The second one needs them.
+            return [name for name, log in outcomes.items() if sum(row["outcome"] == "committed" for row in log.rows()) < 2]
+
+        self.lab.within(PATIENCE, lambda: not blocked())
+        self.lab.call("finish", names=list(outcomes), abandon=True)
+        return blocked()
 
     def read(self) -> list[Row]:
         """Return what a new read_committed consumer gets."""
