@@ -104,7 +104,7 @@ class Clients(Load):
         for name in TOPICS.keys() - self.running:
             self.start_writer(name, {"transactional.id": name} if name == "ledger" else {})
         for name in GROUPS.keys() - self.running:
-            protocol = "consumer" if name == "analytics" else "classic"
+            protocol = "consumer" if name == "analytics" and not self.lab.jvm.before_4 else "classic"
             props = {"isolation.level": "read_committed", "request.timeout.ms": "30000", "group.protocol": protocol}
             self.lab.call("reader", name=name, received=str(self.received.path), topics=GROUPS[name], bareOffsets=False, props=props)
         self.running = {*TOPICS, *GROUPS}

@@ -80,14 +80,15 @@ def elect_uncleanly(lab: DefaultCluster, clients: Clients, megabytes: float) -> 
     return Truth("unclean-election", acks, longest, longest, shortest, began * 1000, ended * 1000)
 
 
-def cut_power(lab: DefaultCluster, clients: Clients, rng: random.Random) -> Truth:
+def cut_power(lab: DefaultCluster, clients: Clients, rng: random.Random, clients_survive: bool = False) -> Truth:
     """Each active segment loses its pages of the last seconds. A fifth of them keep their length, with zeros."""
     first = len(clients.acks.rows())
     time.sleep(10)  # a page can begin before the records that are cut
     clients.write(20, UNFLUSHED_SECONDS)
     now = time.time()
     lab.kill_at_once(lab.all_ids())
-    clients.stop_all()
+    if not clients_survive:
+        clients.stop_all()
     written = longest_of([log_ends(lab, n) for n in lab.brokers])
     lengths = {}
     for replica in (replica for n in lab.brokers for replica in lab.replica_dirs(n)):
