@@ -295,12 +295,13 @@ func TestADeadBrokerStartsOnlyAfterTheElections(t *testing.T) {
 	}
 }
 
-// An abort hides four committed records of ledger-1, and two copies of the earlier evidence have them.
+// Two copies of the earlier evidence have the lost records. Offsets 95 to 98 of ledger-1 are not missing: they were aborted
+// under producer epoch 20, and the commit for those offsets is that of epoch 26, in the fork of broker 6.
 func TestClosingCheckCountsARecordOnceInAllEvidence(t *testing.T) {
 	t.Parallel()
 	d := deskWith(t, "folder-drills/aborted-commit")
 	shellIn(t, d.dir, "kafsck --keep incident-1 --dead 2 --stopped in/first; cp -a in/first incident-1/evidence-2; mv in/later incident-1/evidence-3")
-	if _, out, _ := shellIn(t, d.dir, "kafsck --close incident-1"); !strings.Contains(out, "ledger: 4 records") {
+	if _, out, _ := shellIn(t, d.dir, "kafsck --close incident-1"); !strings.Contains(out, "12 aborted, 20 restored") || !strings.Contains(out, "is accounted for") {
 		t.Error(out)
 	}
 }
