@@ -32,6 +32,8 @@ type Permanent struct {
 	Unseen     Unseen
 	partial    incident.PartialCount
 	partitions map[[2]string]*permanentLosses
+	// PrestartFiles are the names of the files of kafsck prestart that some evidence has.
+	PrestartFiles []string
 }
 
 // permanentLosses are those of one partition.
@@ -52,6 +54,7 @@ func (x *Permanent) Add(p *incident.Partition) {
 	x.Traceless = x.Traceless || p.OpenCrash() != nil || x.HidesElections
 	x.Unseen.Add(p)
 	x.addNewDisks(p.Cluster)
+	x.addPrestartFiles(p)
 	own := x.of(p)
 	own.isUndetermined = own.isUndetermined || p.OpenCrash() != nil
 	x.partial = larger(x.partial, p.Partial)
