@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"net"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -38,7 +37,7 @@ func (c *Client) Health(ctx context.Context) (h restorecall.Cluster, err error) 
 			isUp[b.NodeID] = true
 			h.Up = append(h.Up, b.NodeID)
 		} else {
-			h.Unreachable[b.NodeID] = fmt.Sprintf("%s (%v)", net.JoinHostPort(b.Host, fmt.Sprint(b.Port)), failures[i])
+			h.Unreachable[b.NodeID] = fmt.Sprintf("%s, port %d (%v)", b.Host, b.Port, failures[i])
 		}
 	}
 	for _, t := range metadata.Topics {
