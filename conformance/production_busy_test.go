@@ -9,15 +9,18 @@ import (
 )
 
 // TestBusyProduction recovers a cluster with default settings and 300 MB a broker from two incidents in a row.
-func TestBusyProduction(t *testing.T) { runProduction(t, "target/production") }
+func TestBusyProduction(t *testing.T) { runProduction(t, "production", "target/production") }
 
 // TestBusyProductionInterrupted cuts the connections or kills kafsck recover at each step.
 func TestBusyProductionInterrupted(t *testing.T) {
-	runProduction(t, "target/production-interrupted", "--interrupt", "--megabytes", "100")
+	runProduction(t, "production", "target/production-interrupted", "--interrupt", "--megabytes", "100")
 }
 
+// TestBusyArrival has the incidents in which Kafka acts before the operator arrives.
+func TestBusyArrival(t *testing.T) { runProduction(t, "production.arrival", "target/arrival") }
+
 // runProduction keeps the files of a failed run until the next one.
-func runProduction(t *testing.T, out string, flags ...string) {
+func runProduction(t *testing.T, module, out string, flags ...string) {
 	if err := os.RemoveAll(out); err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +28,7 @@ func runProduction(t *testing.T, out string, flags ...string) {
 	if output, err := exec.Command("go", "-C", "..", "build", "-o", programs, ".", "./cmd/kafsck-restore").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
-	runInLab(t, append([]string{"-m", "production", "../" + out, "--bin", programs, "--libs", "../target/lab"}, flags...)...)
+	runInLab(t, append([]string{"-m", module, "../" + out, "--bin", programs, "--libs", "../target/lab"}, flags...)...)
 	if err := os.RemoveAll(out); err != nil {
 		t.Error(err)
 	}

@@ -175,7 +175,7 @@ func TestOnlyRecordsOfCommittedTransactionsAreSent(t *testing.T) {
 	outcomes := map[receipt.Outcome]int{}
 	hidden := 0                                // sent records that the leader's log has
 	seeds := []uint64{106, 148, 204, 229, 274} // each has a commit at the offsets of another transaction
-	for seed := range uint64(fixture.Size(5, 100, 3000)) {
+	for seed := range uint64(fixture.Size(12, 300, 3000)) {
 		seeds = append(seeds, seed)
 	}
 	for _, seed := range seeds {

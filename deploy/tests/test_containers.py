@@ -134,7 +134,8 @@ class Live(Podman):
         self.write("nodes.txt", "".join(f"kafka-{n} {DATA}/log\n" for n in NODES))
 
     def jvm(self, main: str, *args: str) -> list[str]:
-        return [str(self.java), "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", f"{JARS}/*", main, *args]
+        level = "-Dlog4j2.level=" + ("INFO" if main == "kafka.Kafka" else "OFF")
+        return [str(self.java), "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", level, "-cp", f"{JARS}/*", main, *args]
 
     def tool(self, name: str, *args: str) -> str:
         return self.call(*self.jvm(f"org.apache.kafka.tools.{name}", *args))
@@ -156,10 +157,16 @@ class Live(Podman):
             self.call("podman", "run", "--rm", *container, IMAGE,
                       *self.jvm("kafka.tools.StorageTool", "format", "-t", "kafsckContainerTest00A", "-c", str(config)))
             self.call("podman", "run", "-d", "--name", f"kafka-{n}", *container, *flags, IMAGE, *entrypoint, *self.jvm("kafka.Kafka", str(config)))
+        self.wait_until(self.have_started)
         self.tool("TopicCommand", "--bootstrap-server", self.bootstrap, "--create", "--topic", "orders", "--replica-assignment", "1:2:3,2:3:1,3:1:2")
         self.tool("ProducerPerformance", "--bootstrap-server", self.bootstrap, "--topic", "orders", "--num-records", "3000",
                   "--record-size", "500", "--throughput", "-1")
         time.sleep(6)  # the high watermarks are checkpointed every five seconds
+
+    def have_started(self) -> bool:
+        logs = [self.call("sh", "-c", f"podman logs kafka-{n} 2>&1") for n in NODES]
+        self.assertEqual(len(self.call("podman", "ps", "-q").split()), len(NODES), "\n".join(log[-2000:] for log in logs))
+        return all("Kafka Server started" in log for log in logs)
 
     def records(self) -> int:
         ends = self.tool("GetOffsetShell", "--bootstrap-server", self.bootstrap, "--topic", "orders")

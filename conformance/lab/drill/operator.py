@@ -143,6 +143,12 @@ class Operator:
         if step.kind == "reset-groups" and not step.command and step.instead:  # a pipeline's reset that causes duplicates
             self.rewound = True
             return replace(step, command=step.instead[0])
+        if retired := step.offer("--retired-id"):  # the clients take new transactional ids at each start
+            words = shlex.split(retired.command)
+            for flag, value in itertools.pairwise(words):
+                if flag == "--retired-id":
+                    self.load.transactional_ids.pop(value, None)
+            return retired
         if keep_all := step.offer("--keep-limit"):
             return keep_all
         if running := step.offer("--running"):  # the question who runs
