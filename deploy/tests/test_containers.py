@@ -156,7 +156,8 @@ class Live(Podman):
             container = ["--network", "host", *RESTRICTED, "-v", f"data-{n}:{DATA}", "-v", f"{program('kafsck')}:/bin/kafsck:ro", *mounts]
             self.call("podman", "run", "--rm", *container, IMAGE,
                       *self.jvm("kafka.tools.StorageTool", "format", "-t", "kafsckContainerTest00A", "-c", str(config)))
-            self.call("podman", "run", "-d", "--name", f"kafka-{n}", *container, *flags, IMAGE, *entrypoint, *self.jvm("kafka.Kafka", str(config)))
+            self.call("podman", "create", "--name", f"kafka-{n}", *container, *flags, IMAGE, *entrypoint, *self.jvm("kafka.Kafka", str(config)))
+        self.call("podman", "start", *(f"kafka-{n}" for n in NODES))  # a node gives up after a minute without a quorum
         self.wait_until(self.have_started)
         self.tool("TopicCommand", "--bootstrap-server", self.bootstrap, "--create", "--topic", "orders", "--replica-assignment", "1:2:3,2:3:1,3:1:2")
         self.tool("ProducerPerformance", "--bootstrap-server", self.bootstrap, "--topic", "orders", "--num-records", "3000",
