@@ -63,3 +63,11 @@ func TestViewsOfAnOpenFolder(t *testing.T) {
 	}
 	requireExit(t, 1, "report --out "+filepath.Join(t.TempDir(), "report.md")+" "+folder)
 }
+
+// Broker 2 has lost a segment with the latest value of a key, which the other replicas have.
+func TestCompactionExplainsNoMissingValue(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "compaction/stage1-clean")
+	requirePhrases(t, dir, "rm broker-2/compact-plain-0/00000000000000000097.* && kafsck dump --offsets 106 --topic compact-plain .", "not in this copy", "!by compaction")
+	requirePhrases(t, dir, "kafsck dump --offsets 9999 broker-1/compact-plain-0", "not yet written", "Only this copy was read")
+}

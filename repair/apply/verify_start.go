@@ -155,7 +155,7 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	if promise == nil || x.waits(promise) || x.leavesWithoutTopicID(promise) {
 		switch {
 		case l.Outcome != broker.OK:
-			if told.OK {
+			if told.OK && l.Why != "" { // a -delete or -stray directory loads
 				x.note("%s was not repaired, and a broker would fail to load it (%s)", name, l.Why)
 			}
 			return nil

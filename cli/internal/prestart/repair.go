@@ -2,6 +2,7 @@ package prestart
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -85,7 +86,17 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 		return
 	}
 	r.addRepaired(plan)
+	for _, d := range c.LogDirs() {
+		isRepaired := slices.ContainsFunc(r.Repaired, func(path string) bool { return path == filepath.Join(d.HostPath, logStartFile) })
+		if d.LogStarts != nil && d.LogStarts.Malformed != nil && !isRepaired {
+			r.fail(filepath.Join(d.HostPath, logStartFile), errLeftToOperator)
+		}
+	}
 }
+
+const logStartFile = "log-start-offset-checkpoint"
+
+var errLeftToOperator = errors.New("not repaired, because deleted records could reappear. Run kafsck repair on this file, and decide")
 
 func (r *Result) addRepaired(plan *repair.Plan) {
 	for a := range plan.Carried() {

@@ -22,7 +22,7 @@ type absentReplica struct {
 	lastEligible bool
 	// uncovered is set if all assigned brokers are among the inputs, and none of them has the partition.
 	uncovered bool
-	// isInSyncElsewhere is set if another member of the ISR has the partition among the inputs.
+	// isInSyncElsewhere is set if another member of the ISR, or an eligible leader replica, has the partition among the inputs.
 	isInSyncElsewhere bool
 }
 
@@ -94,7 +94,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 			eligible := slices.Concat(last.ISR, last.ELR)
 			r.lastEligible = len(last.Replicas) > 1 && slices.Equal(eligible, []int32{node})
 			r.uncovered = !present[name] && !model.LacksAnyOf(cl, last.Replicas)
-			r.isInSyncElsewhere = slices.ContainsFunc(last.ISR, func(id int32) bool {
+			r.isInSyncElsewhere = slices.ContainsFunc(eligible, func(id int32) bool {
 				other := holdings[cl.Broker(id)]
 				return other != nil && other.partitions[name]
 			})

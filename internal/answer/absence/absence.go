@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/verdict"
@@ -73,6 +74,7 @@ type Copy struct {
 	deletions     []incident.Deletion
 	losses        []incident.Loss
 	awaitingStart []incident.Loss // only the files that the cleaner's output replaces have these
+	lacked        []replica.Span  // another copy has latest values of keys there, so no compaction explains their absence
 	cleanedTo     int64           // the highest position of any cleaner, or the largest int64 if there is none
 	limits        []int64         // the offsets at which the cause can change, ascending
 }
@@ -94,6 +96,13 @@ func (s *Subject) Copy(c *incident.Copy) *Copy {
 		x.cleanedTo = math.MaxInt64
 	}
 	x.limits = append(x.limits, x.cleanedTo)
+	for d := range lists.Pointers(s.Divergences) {
+		isOwn := (d.Bad == 0 && d.A == c) || (d.Bad == 1 && d.B == c)
+		if d.Kind == diff.RecordLoss && isOwn {
+			x.lacked = append(x.lacked, replica.Span{From: d.From, To: d.To})
+			x.limits = append(x.limits, d.From, d.To)
+		}
+	}
 	for _, d := range x.deletions {
 		x.limits = append(x.limits, d.From, d.To)
 	}
@@ -197,6 +206,8 @@ func (x *Copy) causeAt(offset int64, c content) Cause {
 		return Cause{Reason: Damaged, StillOnDisk: true}
 	case x.lossAtStart(offset) != nil:
 		return Cause{Reason: Damaged, StillOnDisk: c == replaced, Loss: x.lossAtStart(offset)}
+	case (c == emptied || c == nothing) && x.lacksValueAt(offset):
+		return x.inOtherCopyOr(offset, Cause{Reason: Unknown, Doubt: Unexplained})
 	case c == emptied || c == replaced:
 		return Cause{Reason: Compacted, StillOnDisk: c == replaced}
 	case offset >= x.Log.LogEndOffset:
@@ -212,6 +223,13 @@ func (x *Copy) causeAt(offset int64, c content) Cause {
 	}
 	return Cause{Reason: Compacted}
 }
+
+func (x *Copy) lacksValueAt(offset int64) bool {
+	return slices.ContainsFunc(x.lacked, func(s replica.Span) bool { return s.From <= offset && offset < s.To })
+}
+
+// IsAlone reports whether neither another copy nor the cluster metadata are among the inputs.
+func (x *Copy) IsAlone() bool { return len(x.Copies) == 1 && x.Metadata.Topic == nil }
 
 func (x *Copy) beforeFirstSegment(offset int64) Cause {
 	_, hasLine := x.Log.Partition.LogDir.LogStarts.Line(x.Log.Partition)

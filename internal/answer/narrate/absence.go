@@ -28,6 +28,9 @@ func Absence(c *absence.Copy, cause absence.Cause) (reason, evidence string) {
 	case absence.Marker:
 		return "taken by a transaction marker", "Consumers never get a marker."
 	case absence.Lost:
+		if c.IsAlone() {
+			return "lost from this copy", "No other replica was read, and one may have the records. " + whyLost(cause.Loss)
+		}
 		return words.If(cause.Loss.Committed == commitment.Yes, "lost", "lost, but not proved to have been committed"), whyLost(cause.Loss)
 	case absence.Damaged:
 		return "damaged in this copy", whyDamaged(cause)
@@ -35,7 +38,8 @@ func Absence(c *absence.Copy, cause absence.Cause) (reason, evidence string) {
 		holder := ReplicaName(cause.Holder.Broker.Name, cause.Holder.State)
 		return "not in this copy, but within the log of " + holder, "Its files are in " + cause.Holder.Dir + "."
 	case absence.NotWritten:
-		return fmt.Sprint("not yet written; the next offset of this log is ", c.Log.LogEndOffset), ""
+		return fmt.Sprint("not yet written; the next offset of this log is ", c.Log.LogEndOffset),
+			words.When(c.IsAlone(), "Only this copy was read. The other replicas and the cluster metadata would show whether the log was ever longer.")
 	}
 	return "not known", whyUnknown(c, cause)
 }

@@ -48,6 +48,8 @@ func Steps(s State) steps.List {
 		r.toStart = r.downOrRepaired()
 	case s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb):
 		return nil // these verbs do not claim that the cluster is healthy, so they need not ask for more evidence
+	case r.orderMatters():
+		r.toStart = r.downOrRepaired()
 	}
 	ended := r.run(phases...)
 	ended = r.leaveClosedFolder() || ended

@@ -164,6 +164,12 @@ func (r *runbook) observeStart() {
 	s.Task = verdictTask()
 }
 
+// orderMatters reports whether a stopped broker has to wait for others, even if nothing else is wrong.
+func (r *runbook) orderMatters() bool {
+	_, later, _ := r.restart.StartOrder()
+	return len(later) > 0
+}
+
 func (r *runbook) startInOrder() {
 	x := r.restart
 	_, later, _ := x.StartOrder()

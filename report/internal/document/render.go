@@ -90,8 +90,10 @@ func (l layout) Opening() []answer {
 	return slices.Insert(slices.Clone(l.Answers), 2, answer{Question: whatWouldHavePrevented, Text: l.Prevention})
 }
 
-// LastSteps returns the steps with which the report ends.
-func (l layout) LastSteps() steps.List { return lists.Last(l.Answers).Steps }
+// LastSteps returns the steps with which the report ends. Later steps have only a name, which several can share.
+func (l layout) LastSteps() steps.List {
+	return slices.CompactFunc(slices.Clone(lists.Last(l.Answers).Steps), func(a, b steps.Step) bool { return a.IsLater && b.IsLater && a.Text == b.Text })
+}
 
 // NoticeTitle is the heading of the paragraphs to forward.
 func (l layout) NoticeTitle() string {
