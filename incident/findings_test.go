@@ -239,6 +239,7 @@ func TestEveryCode(t *testing.T) {
 // generator writes (packages replica and check), or a metadata log of a certain age (pairs).
 var raisedElsewhere = []finding.Code{
 	finding.TruncatedAtStart,  // cli/testdata/script/prestart.txtar
+	finding.ProducerBlocked,   // cli.TestBlockedProducerKeepsTheIncidentOpen
 	finding.JournalReadOffset, // cli/testdata/script/field_errors.txtar
 	finding.StartFailed,       // cli/testdata/script/failed_start.txtar
 	"disk-full",               // cli.TestFullDiskInTheServerLog

@@ -22,9 +22,12 @@ func (j *Finder) carriedOver(commits []topics.Commit) func(*topics.Commit) bool 
 	lastOld := map[string]topics.Commit{}
 	firstNew := map[string]topics.Commit{}
 	for _, c := range all {
+		if _, seen := firstNew[c.Group]; seen {
+			continue // only an earlier position can be carried over
+		}
 		if isOld(c) {
 			lastOld[c.Group] = c
-		} else if _, seen := firstNew[c.Group]; !seen {
+		} else {
 			firstNew[c.Group] = c
 		}
 	}
