@@ -124,17 +124,17 @@ func (r *Receipt) readLine(lines *json.Decoder) (done bool, err error) {
 	var line struct {
 		partitionLine
 		Doubt
-		Group
-		Name       string `json:"group"` // of either
-		Partitions int    `json:"partitions"`
+		Partitions int `json:"partitions"`
 	}
-	err = lines.Decode(&line)
-	line.Doubt.Group = line.Name
-	line.Group.ID = line.Name
+	var text json.RawMessage
+	if err := lines.Decode(&text); err != nil {
+		return false, err
+	}
+	err = json.Unmarshal(text, &line)
 	switch line.Type {
 	case "group":
-		r.Groups = append(r.Groups, line.Group)
-		return false, err
+		r.Groups = append(r.Groups, Group{})
+		return false, json.Unmarshal(text, &r.Groups[len(r.Groups)-1])
 	case "partition":
 		if err == nil {
 			err = line.check()
