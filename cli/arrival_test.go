@@ -111,9 +111,9 @@ func TestReplacedDisksOfAStoppedCluster(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "way-back")
 	// Broker 2 had left the ISR first, and eligible leader replicas are left.
-	requirePhrases(t, dir, "cp -a combined/stopped a && rm -r a/broker-2/d1/* && kafsck a", "--new-disk 2", "!only replica")
+	requirePhrases(t, dir, "cp -a combined/stopped a && find a/broker-2/d1 -mindepth 1 -delete && kafsck a", "--new-disk 2", "!only replica")
 	// The operator has copied replicas to the new disk, which only the order of the starts still concerns.
-	requirePhrases(t, dir, "cp -a combined/stopped b && rm -r b/broker-3/d1/* && for p in __consumer_offsets-1 __transaction_state-0 state-0; "+
+	requirePhrases(t, dir, "cp -a combined/stopped b && find b/broker-3/d1 -mindepth 1 -delete && for p in __consumer_offsets-1 __transaction_state-0 state-0; "+
 		"do cp -a b/broker-1/*/$p b/broker-3/d1; done; kafsck --new-disk 3 b", "Checked:", "!internal error")
 	requirePhrases(t, dir, "cp -a separate/stopped c && rm -r c/broker-2 && mkdir c/broker-2 && kafsck --dead 2 c", "!NOT READ", "!could not be read")
 }
