@@ -173,7 +173,11 @@ func TestRepartitionTopicsNeedNoRepair(t *testing.T) {
 // Broker 2 stopped with one record of clicks-1 that it had not replicated, and the producer sent it to broker 1.
 func TestAGroupThatReadARetryHasSkippedNothing(t *testing.T) {
 	t.Parallel()
-	deskWith(t, "streams/retried").expect("kafsck groups --group alo in", exit.Findings, "read lost offsets 283–365", "!skipped offset")
+	d := deskWith(t, "streams/retried")
+	for _, policy := range []string{"delete", "compact"} {
+		write(t, filepath.Join(d.dir, "server.properties"), "log.cleanup.policy="+policy)
+		d.expect("kafsck groups --group alo --server-properties server.properties in", exit.Findings, "read lost offsets 283–365", "!SKIPPED", "!skipped offset")
+	}
 }
 
 func TestABrokerThatWasStoppedDuringAnIncidentIsStarted(t *testing.T) {

@@ -196,10 +196,11 @@ func (r *Readers) Meet(now *Commit) Meeting {
 func (r *Readers) meetUnder(c *Commit) Meeting {
 	m := MeetUnder(c, r.p, r.leader)
 	// Unless a record was moved or cleaned away, both histories have the same records before the first lost one.
-	inPlace := r.p.Retried == 0 && !r.p.Compacted()
 	readPast := m.Harmful() && c.Reach() > m.From && len(r.p.Losses) > 0
-	if inPlace && readPast {
-		if l := &r.p.Losses[0]; l.From != nil && *l.From == m.From && len(l.Copies) > 0 {
+	if readPast && r.p.Retried == 0 && m.sharedTo < m.From {
+		l := &r.p.Losses[0]
+		isLostFromThere := l.From != nil && *l.From == m.From && len(l.Copies) > 0
+		if isLostFromThere && !r.mayBeCleaned(m.Epoch, m.sharedTo, m.From) {
 			m.sharedTo = m.From
 		}
 	}
@@ -212,6 +213,29 @@ func (r *Readers) meetUnder(c *Commit) Meeting {
 		}
 	}
 	return m
+}
+
+// mayBeCleaned reports whether compaction may have removed one of the offsets [from, to) from each copy that has an epoch.
+func (r *Readers) mayBeCleaned(epoch int32, from, to int64) bool {
+	if !r.p.Compacted() {
+		return false
+	}
+	for c := range r.p.ReadableCopies {
+		if c.Log.Lineage.Has(epoch) && hasEveryOffset(c, from, to) {
+			return false
+		}
+	}
+	return true
+}
+
+func hasEveryOffset(c *model.Copy, from, to int64) bool {
+	for b, err := range c.Blocks(from, to) {
+		if err != nil || b.Base > from || int64(b.Records) != b.Next()-b.Base {
+			return false
+		}
+		from = b.Next()
+	}
+	return from >= to
 }
 
 // placed finds where an earlier commit lies in the log. Unlike a position, it counts as diverged only if the log has
