@@ -14,6 +14,8 @@ const (
 	maxSessions = 1 << 16
 	// maxInvalid bounds Cluster.Invalid.
 	maxInvalid = 100
+	// minPauseMs is less than a machine takes to come back.
+	minPauseMs = 5_000
 )
 
 // write is one version of a node, from a snapshot or a transaction.
@@ -42,6 +44,9 @@ type replayer struct {
 	snapshot    *zookeeper.Snapshot // the one being read
 	inSnapshot  map[nodeKey]bool
 	started     bool // a snapshot or transaction has been replayed
+	// lastLog and lastMs are the file and the time of the last transaction.
+	lastLog string
+	lastMs  int64
 
 	topics     map[string]*topic
 	allTopics  []*topic // including deleted ones, in the order in which they were seen
@@ -146,7 +151,18 @@ func (r *replayer) cite(path string, zxid int64) {
 	}
 }
 
+// notePause records that ZooKeeper may have been down before a transaction, because each start begins a new log.
+func (r *replayer) notePause(log *zookeeper.File, t *zookeeper.Txn) {
+	followsOtherLog := r.lastLog != "" && r.lastLog != log.Path
+	if followsOtherLog && t.TimeMs-r.lastMs >= minPauseMs {
+		r.State.Pauses = append(r.State.Pauses, kraft.Pause{Offset: t.Zxid, FromMs: r.lastMs, ToMs: t.TimeMs})
+	}
+	r.lastLog = log.Path
+	r.lastMs = t.TimeMs
+}
+
 func (r *replayer) Txn(log *zookeeper.File, t *zookeeper.Txn) {
+	r.notePause(log, t)
 	r.interrupted = r.interrupted || t.Zxid != r.last+1
 	r.last, r.started = t.Zxid, true
 	r.cite(log.Path, t.Zxid)

@@ -269,3 +269,17 @@ func TestPauseIsNoRestart(t *testing.T) {
 		t.Errorf("events %v of %d processes", kinds, len(processes))
 	}
 }
+
+// ZooKeeper expires the sessions of crashed brokers only after its own start, which begins a new log.
+func TestBrokerIsLastSeenBeforeZooKeeperWentDown(t *testing.T) {
+	const restart = 1<<32 + 1
+	first := logOf(1, create("/brokers/ids/1", ""), create("/brokers/ids/2", ""))
+	state := read(t, zookeeper.Member{Logs: []zookeeper.File{first, logOf(restart, remove("/brokers/ids/1"))}}, "").State
+	if ms, isLate := state.LastSeenMs(1, restart, timeOf(restart)); ms != timeOf(2) || !isLate {
+		t.Errorf("after a restart: %d, %v; want %d", ms, isLate, timeOf(2))
+	}
+	state = read(t, zookeeper.Member{Logs: []zookeeper.File{first, logOf(3, remove("/brokers/ids/1"))}}, "").State
+	if ms, isLate := state.LastSeenMs(1, 3, timeOf(3)); ms != timeOf(3) || isLate {
+		t.Errorf("after a mere roll of the log: %d, %v; want %d", ms, isLate, timeOf(3))
+	}
+}
