@@ -20,6 +20,7 @@ import time
 from collections import Counter
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from kafkalab import HERE, Cluster
 
@@ -104,11 +105,11 @@ class Drill:
             if command := re.fullmatch(r"(?:Next:| +\$)?\s+((?:printf|kafka-consumer-groups\.sh|kafka-transactions\.sh) [-'].*)", line):
                 self.lab.until(command[1], partial(self.succeeds, command[1]), 90, step=3)
 
-    def apply(self, *flags: str) -> tuple[str, dict[str, object]]:
+    def apply(self, *flags: str) -> None:
         self.sh(f"kafsck repair plan --out plan.json {' '.join(flags)} {self.nodes}", range(4))
         plan = json.loads((self.root / "plan.json").read_text())
         kinds = sorted({action["kind"] for action in plan["actions"] if action.get("confirm")})
-        return self.sh("kafsck repair apply plan.json --in-place" + "".join(f" --confirm {kind}" for kind in kinds), range(2)), plan
+        self.sh("kafsck repair apply plan.json --in-place" + "".join(f" --confirm {kind}" for kind in kinds), range(2))
 
     def judge_copier(self, allowed: int) -> str:
         """Lets the copier catch up, and compares its output with its input."""
@@ -161,6 +162,20 @@ class Drill:
     def last_segment(self, broker: int, partition: str) -> Path:
         return max((self.root / f"node{broker}" / partition).glob("*.log"))
 
+    def steps_of(self, command: str) -> list[dict[str, Any]]:
+        lines = map(json.loads, self.sh(f"{command} --json 2>/dev/null", range(4)).splitlines())
+        return [line for line in lines if line["type"] == "step"]
+
+    def start_and_reset(self) -> None:
+        """Starts the repaired brokers. Only the verdict on new copies has the aborts and the resets."""
+        self.lab.snapshot(str(self.root / "repaired"))
+        command = next(step["command"] for step in self.steps_of("kafsck --stopped --applied plan.json repaired") if step["continues"])
+        self.start_brokers()
+        self.lab.snapshot(str(self.root / "NEW-COPIES"))
+        for step in (step for step in self.steps_of(command) if step["kind"] in ("abort", "reset-groups")):
+            command = step["command"] or step["instead"][0]["command"]  # a reset that causes duplicates is a choice
+            self.lab.until(command, partial(self.succeeds, command), 90, step=3)
+
     def power(self) -> str:
         now = self.cut_power()
         for name in sorted(path.name for path in (self.root / "node1").glob("*-[0-9]") if not path.name.startswith("__cluster")):
@@ -170,11 +185,7 @@ class Drill:
         lines = [json.loads(line) for line in self.sh(f"kafsck groups --json --group copier {self.nodes} 2>/dev/null", range(4)).splitlines()]
         stated = next(line["duplicates"] for line in lines if line["type"] == "pipeline")
         self.apply()
-        lines = [json.loads(line) for line in self.sh(f"kafsck --json --applied plan.json {self.nodes} 2>/dev/null", range(4)).splitlines()]
-        self.start_brokers()
-        for step in (line for line in lines if line["type"] == "step" and line["kind"] in ("abort", "reset-groups")):
-            command = step["command"] or step["instead"][0]["command"]  # a reset that causes duplicates is a choice
-            self.lab.until(command, partial(self.succeeds, command), 90, step=3)
+        self.start_and_reset()
         self.run_clients("orders", "copier")
         self.wait_for_copies(3)
         return self.judge_copier(stated)
@@ -246,9 +257,8 @@ class Drill:
         for topic in topics:
             self.create(topic)
         self.lab.stop(1)
-        printed, _ = self.apply(*(f"--adopt {topic}" for topic in topics))
-        self.start_brokers()
-        self.run_resets(printed)
+        self.apply(*(f"--adopt {topic}" for topic in topics))
+        self.start_and_reset()
         self.run_clients("orders", "copier")
         self.wait_for_copies(3)
         return self.judge_copier(0)

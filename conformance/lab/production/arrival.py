@@ -20,7 +20,7 @@ from .__main__ import absolute
 from .cluster import DRAW, PATIENCE, PLAIN, TOPICS, Clients, DefaultCluster
 from .faults import UNFLUSHED_SECONDS, drop_pages
 from .hosts import Hosts
-from .judge import CLOCK_MS, LASTING, SPAN, Result, milliseconds, none, of_type
+from .judge import CLOCK_MS, LASTING, Result, none, of_type, spans_in
 from .recovery import CONFIRM, START, Answers, Person, recover
 from .terminal import Terminal
 
@@ -155,7 +155,8 @@ def judge(fault: Fault, answers: Answers, missing: list[Row]) -> Iterator[Result
     closing = of_type(answers.later, "closing")[-1]
     yield Result(closing["closed"], f"closed after {len(answers.actions)} actions: {', '.join(answers.actions)}")
     stated = closing["lostForGood"]["committed"]["userRecords"]
-    counted = [int(n.replace(",", "")) for n in re.findall(r"at least ([\d,]+) committed records", " ".join(answers.verdict.split()))]
+    screens = re.sub(r"(?m)^KNOWN .*", "", answers.verdict)  # that line counts the losses of earlier incidents
+    counted = [int(n.replace(",", "")) for n in re.findall(r"at least ([\d,]+) committed records", " ".join(screens.split()))]
     yield Result(max([stated, *counted]) <= len(missing), f"at least {stated} lost, and {counted} on the screens; {len(missing)} are missing")
     if fault.is_disk:
         yield Result(not missing and "Nothing is lost" in answers.verdict, "nothing is lost, and kafsck says so")
@@ -170,7 +171,7 @@ def judge(fault: Fault, answers: Answers, missing: list[Row]) -> Iterator[Result
         yield Result(-CLOCK_MS <= early <= 5 * CLOCK_MS and fault.crashed_ms <= crash["toTimeMs"], f"the last sign of life is {early:.0f} ms before the crash")
         yield Result("cannot commit" in " ".join(answers.verdict.split()), "the blocked producer is named")
     yield Result("No disk had them" not in answers.postmortem, "the postmortem does not claim that no disk had the records")
-    spans = [(milliseconds(day, first), milliseconds(day, last)) for day, first, last in SPAN.findall(answers.postmortem)]
+    spans = spans_in(answers.postmortem)
     written = (row["timestamp"] for row in missing if row["topic"] in PLAIN)
     yield none("lost records were written outside the postmortem's times", (at for at in written if not any(a - CLOCK_MS <= at <= b for a, b in spans)))
 

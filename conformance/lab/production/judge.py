@@ -16,7 +16,7 @@ TOLERANCE = 0.05
 MIN_INTERRUPTIONS = 8  # a quick step shows no status line
 CLOCK_MS = 2000  # the metadata log gets a record twice a second, and texts round to seconds
 LASTING = (*PLAIN, "ledger")  # neither retention nor compaction removes their records
-SPAN = re.compile(r"written during (\S+) ([\d:]+)–([\d:]+)Z")
+SPAN = re.compile(r"written during (\S+) ([\d:]+)(?:–|Z – (\S+) )([\d:]+)Z")  # the end has a date only after midnight
 
 
 class Result(NamedTuple):
@@ -43,6 +43,10 @@ def none(what: str, cases: Iterable[object]) -> Result:
 
 def milliseconds(day: str, clock: str) -> float:
     return datetime.fromisoformat(f"{day} {clock}").replace(tzinfo=timezone.utc).timestamp() * 1000
+
+
+def spans_in(postmortem: str) -> list[tuple[float, float]]:
+    return [(milliseconds(day, first), milliseconds(last_day or day, last)) for day, first, last_day, last in SPAN.findall(postmortem)]
 
 
 class Judge:
@@ -151,7 +155,7 @@ class Judge:
         yield Result(f"{count:,}" in text, f"the postmortem has the closing check's count of {count}")
         yield Result(("unclean" in text) != bool(self.gone), "the postmortem names an unclean election only if this incident had one")
         yield Result("min.insync.replicas=2" not in text, "the postmortem does not advise min.insync.replicas, which saved no record of payments")
-        spans = [(milliseconds(day, first), milliseconds(day, last)) for day, first, last in SPAN.findall(text)]
+        spans = spans_in(text)
         written = [row["timestamp"] for row in self.gone or self.held if row["topic"] in LASTING]
         outside = (at for at in written if not any(first - CLOCK_MS <= at <= last + CLOCK_MS for first, last in spans))
         yield none("lost records were written outside the postmortem's times", outside)
