@@ -26,8 +26,10 @@ func Losses(list *knownfile.List, p *model.Partition) {
 	for c := range lists.Pointers(p.Crashes) {
 		if c.Open() && m.listsCrash(c) {
 			c.SettledBy = model.SettledByKnown
-			c.Past = past.listsCrash(c)
 		}
+		// A crash that the server logs had settled is in no list.
+		wasBeforeClosing := !c.Pending && 0 < c.TimeMs && c.TimeMs <= list.PastUntilMs()
+		c.Past = past.listsCrash(c) || (!c.Open() && wasBeforeClosing)
 	}
 	counted := map[[2]int64]bool{} // by offsets, since two files may list the same records
 	p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool {
@@ -92,7 +94,10 @@ func Rest(list *knownfile.List, p *model.Partition) {
 	}
 	p.Hanging = slices.DeleteFunc(p.Hanging, func(h model.Hanging) bool { return endedBeforeRestore(p, h.First) })
 	for f := range lists.Pointers(p.Findings) {
-		if endsAtKnownLoss(p, f) || f.Code == finding.HangingTransaction && endedBeforeRestore(p, f.At.From) || known.Unsettled && f.Code == finding.LeaderNotAmongInputs {
+		hasEnded := f.Code == finding.HangingTransaction && endedBeforeRestore(p, f.At.From)
+		lacksLeader := known.Unsettled && f.Code == finding.LeaderNotAmongInputs
+		isKnownLoss := endsAtKnownLoss(p, f) || isGapOfKnownLoss(p, f)
+		if isKnownLoss || hasEnded || lacksLeader {
 			f.Severity = finding.Note
 		}
 	}
@@ -169,5 +174,16 @@ func endsAtKnownLoss(p *model.Partition, f *finding.Finding) bool {
 	return slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool {
 		c := p.CrashBefore(&k.Loss)
 		return k.Loss.Election == nil && (c == nil || c.Pending) && k.Loss.To != nil && f.At.From < *k.Loss.To
+	})
+}
+
+// isGapOfKnownLoss reports whether f is about offsets that no copy has, and that are known to be lost. A repair leaves
+// such a gap for good.
+func isGapOfKnownLoss(p *model.Partition, f *finding.Finding) bool {
+	if !check.Has(f.Code, check.Gap) || check.Planned(f) || model.AnyCounts(p.Losses) {
+		return false
+	}
+	return slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool {
+		return len(k.Loss.HeldBy) == 0 && k.Loss.Overlaps(f.At.From, f.At.To)
 	})
 }
