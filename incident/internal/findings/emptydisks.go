@@ -45,6 +45,9 @@ func FindEmptyDisks(inc *model.Inputs, cl *model.Cluster) {
 		if !b.IDKnown || losesQuorum || (len(d.Paths) == 0 && !isFormatted) {
 			continue
 		}
+		for _, path := range d.Paths {
+			d.Origins = append(d.Origins, originOf(b, path))
+		}
 		for _, r := range absent[b] {
 			if r.uncovered {
 				d.OnlyCopies = append(d.OnlyCopies, r.name)
@@ -61,6 +64,21 @@ func FindEmptyDisks(inc *model.Inputs, cl *model.Cluster) {
 		}
 		cl.EmptyDisks = append(cl.EmptyDisks, d)
 	}
+}
+
+// originOf returns the path that collect was given for a folder that it could not read.
+func originOf(b *logdir.Broker, shown string) string {
+	for _, d := range b.Dirs {
+		if d.Collected == nil {
+			continue
+		}
+		for _, e := range d.Collected.LogDir.Bundle.Errors {
+			if strings.HasSuffix(shown, filepath.ToSlash(filepath.Clean(e.Path))) {
+				return e.Path
+			}
+		}
+	}
+	return shown
 }
 
 // nearestNodes returns the nodes whose log directories share the most leading folders with a path.

@@ -5,6 +5,8 @@ type EmptyDisk struct {
 	Broker int32
 	// Paths are the empty folders. There are none once they have been formatted.
 	Paths []string
+	// Origins are the same folders as the node's own machine names them.
+	Origins []string
 	// IsNew is set if the operator has said that the disk was replaced. Otherwise it may just not be mounted.
 	IsNew bool
 	// Replicas counts those that the node lacks. OnlyCopies are those of them that no other broker has, and OnlyInSync

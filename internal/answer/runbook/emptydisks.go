@@ -27,7 +27,7 @@ func (r *runbook) settleEmptyDisks() (ends bool) {
 		switch {
 		case !d.IsNew:
 			s := r.add(steps.Manual, "say whether the disk is new", node, "%s%s of %s %s empty. If the disk is only not mounted, mount it, and run this again on new copies or bundles.",
-				onlyOnDisk(&d), words.Few(d.Paths, examples), r.nodes(node), words.Plural(len(d.Paths), "is", "are"))
+				onlyOnDisk(&d), words.Few(d.Origins, examples), r.nodes(node), words.Plural(len(d.Paths), "is", "are"))
 			s.Instead = []steps.Alternative{r.alternative("If the disk is new, get the steps to format it and start the broker:", task.Verdict, "--new-disk", fmt.Sprint(d.Broker))}
 			return true
 		case isRunning && len(d.Paths) > 0:
