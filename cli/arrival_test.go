@@ -75,7 +75,7 @@ func TestCommitFromADeletedTopicProvesNoLoss(t *testing.T) {
 func TestEmptyDiskLeadsToItsFormat(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "arrival/empty-disk")
-	requirePhrases(t, dir, "kafsck bundles", "DO NOT START broker 2", "not mounted", "kafsck --new-disk 2 bundles", "!kafka-storage.sh", "!Start broker")
+	requirePhrases(t, dir, "kafsck bundles", "DO NOT START broker 2", "Now: /", "not mounted", "kafsck --new-disk 2 bundles", "!kafka-storage.sh", "!Start broker")
 	requirePhrases(t, dir, "kafsck --new-disk 2 bundles", "Nothing is lost", "--config server.properties --ignore-formatted Then: Start broker 2", "!NOT READ")
 }
 
@@ -137,4 +137,12 @@ func TestOnePlanReturnsKeysFromInsideABatch(t *testing.T) {
 	const flags = " --topic state --down 3 --known lost.jsonl.receipt broker-*"
 	requirePhrases(t, dir, "kafsck repair plan --out plan.json"+flags, "truncate broker-3/d1/state-0", "fetches them from the leader")
 	requirePhrases(t, dir, "kafsck repair apply plan.json --in-place --confirm truncate >&2 && kafsck diff --json --topic state broker-*", `"type":"summary"`, "!record-loss")
+}
+
+// After the restore, nothing asks for the server logs any more.
+func TestServerLogsAreOfferedBeforeTheExport(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "arrival/unclean")
+	shellIn(t, dir, "kafsck --keep incident-1 bundles")
+	requirePhrases(t, dir, "kafsck incident-1", "kafsck export --lost", "kafsck --server-log LOGS incident-1")
 }

@@ -146,13 +146,19 @@ func (r *recovery) take(ctx context.Context, group steps.List) error {
 		if t.Ask {
 			return r.leaveToPerson(ctx, group)
 		}
+		if slices.ContainsFunc(group[0].Instead, addsServerLogs) {
+			if added, err := r.addServerLogs(ctx); added || err != nil {
+				return err
+			}
+		}
 		return r.runVerb(ctx, t)
 	case *task.Collect:
 		return r.collectAgain(ctx, t, brokersOf(group))
 	case *task.Supplement:
 		return r.supplement(ctx, t, group)
 	case *task.ServerLogs:
-		return r.addServerLogs(ctx)
+		_, err := r.addServerLogs(ctx)
+		return err
 	case *task.WritePatches:
 		return r.writePatches(ctx, t, group)
 	case *task.ApplyPatches:

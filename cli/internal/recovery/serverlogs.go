@@ -16,6 +16,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
 	"kafsck/internal/files/outfile"
 )
 
@@ -112,18 +113,28 @@ func (r *recovery) firstLogs(ctx context.Context) (serverLogs, error) {
 	return r.fetchLogs(ctx, lists.Filter(r.nodes, func(n *node) bool { return n.hasServerLogs }))
 }
 
-// addServerLogs judges the folder with the server logs. If the nodes have none, it asks for them once in an incident.
-func (r *recovery) addServerLogs(ctx context.Context) error {
+func addsServerLogs(a steps.Alternative) bool {
+	_, is := a.Task.(*task.ServerLogs)
+	return is
+}
+
+// addServerLogs judges the folder with the server logs. If the nodes have none, it asks for them.
+func (r *recovery) addServerLogs(ctx context.Context) (added bool, err error) {
 	logs, err := r.fetchLogs(ctx, lists.Filter(r.nodes, func(n *node) bool { return n.hasServerLogs || !n.collected }))
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer logs.discard()
-	if logs.dir != nil {
-		err := r.judge(ctx, logs.flags()...)
-		r.showVerdict()
-		return err
+	if logs.dir == nil {
+		return false, r.askForServerLogs(ctx)
 	}
+	err = r.judge(ctx, logs.flags()...)
+	r.showVerdict()
+	return true, err
+}
+
+// askForServerLogs asks only once in an incident.
+func (r *recovery) askForServerLogs(ctx context.Context) error {
 	if slices.ContainsFunc(r.nodes, func(n *node) bool { return n.WasAskedForLogs }) {
 		return nil
 	}

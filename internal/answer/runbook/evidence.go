@@ -311,7 +311,6 @@ func (r *runbook) addLateEvidence() (ends bool) {
 		return true
 	}
 	asked := r.waitsForEvidence() || !c.NotCompared() && c.Seen.WithoutMetadata && r.addMetadata()
-	inexact := slices.ContainsFunc(c.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending }) || c.UnknownEnd
 	switch {
 	case !asked && len(c.Seen.Absent) > 0 && (c.NotCompared() || len(r.restart.Unchecked) > 0 || c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0):
 		r.addDisks(verdict.BrokerRefs(c.Seen.Absent...), words.Plural(len(c.Seen.Absent), "has", "have")+" the other replicas")
@@ -322,12 +321,18 @@ func (r *runbook) addLateEvidence() (ends bool) {
 	case !asked && c.NotCompared():
 		s := r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
 		s.Instead = r.rebuildOnlyNode()
-	case inexact && !r.ServerLogs:
+	case r.lacksServerLogs():
 		s := r.add(steps.AddInput, serverLogsTitle, nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more.")
 		s.Command = r.Again("", "--server-log", "LOGS")
 		s.Task = new(task.ServerLogs)
 	}
 	return false
+}
+
+// lacksServerLogs reports whether only the server logs can count some loss, and the inputs have none.
+func (r *runbook) lacksServerLogs() bool {
+	hasRestarted := slices.ContainsFunc(r.Case.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending })
+	return (hasRestarted || r.Case.UnknownEnd) && !r.ServerLogs
 }
 
 // AfterCollect returns the steps to follow after collecting one node's bundle. needsZooKeeper is set if the cluster

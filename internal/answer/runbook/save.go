@@ -113,6 +113,11 @@ func (r *runbook) addExport(holders []incident.BrokerRef, text string) *steps.St
 	s := r.add(steps.Save, saveTitle, holders, "%s", text)
 	r.runs(s, task.Export, "--lost", "--out", r.newExport)
 	s.Continues = true
+	// After the restore, the losses of the export count as known, and nothing would ask for the logs.
+	if len(r.toStart)+len(r.Exports) == 0 && r.lacksServerLogs() {
+		s.Instead = []steps.Alternative{{Text: "If you have the brokers' server logs, add their folder first. Only they count what was truncated:",
+			Command: r.Again("", "--server-log", "LOGS"), Task: new(task.ServerLogs)}}
+	}
 	return s
 }
 
