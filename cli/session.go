@@ -241,9 +241,12 @@ func (s *session) checkLeaders(leaders map[string]int32) error {
 func (s *session) checkDead(ids []int32) error {
 	for _, id := range ids {
 		isVoter := slices.ContainsFunc(s.inc.Clusters, func(cl *incident.Cluster) bool { return cl.WasVoter(id) })
-		isReplaced := slices.ContainsFunc(s.inc.Clusters, func(cl *incident.Cluster) bool { return cl.HasNewVoterDisk(id) })
+		isReplaced := slices.ContainsFunc(s.inc.Clusters, func(cl *incident.Cluster) bool {
+			isOnlyFormatted := cl.IsBroker(id) && cl.Broker(id) != nil && !cl.Broker(id).HasPartitions()
+			return isOnlyFormatted || cl.HasNewVoterDisk(id)
+		})
 		if s.hasDisksOf(id) && !isReplaced {
-			return exit.Usagef("--dead %d: the directories of node %[1]d are among the inputs. Leave them out if they are a new, empty disk", id)
+			return exit.Usagef("--dead %d: the directories of node %[1]d are among the inputs, and are not those of a new disk", id)
 		}
 		if !s.hasBroker(id) && !isVoter {
 			return exit.Usagef("--dead %d: the cluster metadata among these inputs know no such broker or controller", id).Hint("check the id, or add a controller's __cluster_metadata-0 or ZooKeeper's version-2 directory")

@@ -160,7 +160,11 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 	}
 	waitsForDead := slices.ContainsFunc(slices.Concat(f.MayLead, f.Awaited), dead)
 	f.MayLead = slices.DeleteFunc(slices.Clone(f.MayLead), dead)
-	if first := slices.IndexFunc(last.replicas, func(id int32) bool { return !dead(id) }); first >= 0 && (len(f.MayLead) == 0 || waitsForDead && crash != nil) {
+	// If all who may lead are running, the controller has not elected them by itself, and may prefer a new, empty disk.
+	isOverdue := slices.ContainsFunc(last.replicas, dead) && !slices.ContainsFunc(f.MayLead, func(id int32) bool { return !incident.IsRunning(p.Cluster, id) })
+	staysLeaderless := len(f.MayLead) == 0 || (waitsForDead && crash != nil) || (isOverdue && !ledByDead)
+	first := slices.IndexFunc(last.replicas, func(id int32) bool { return !dead(id) })
+	if first >= 0 && staysLeaderless {
 		// An unclean election chooses the first running replica of the assignment.
 		f.NeedsElection, f.Awaited, f.MayLead = true, nil, sortedIDs(f.MayLead, last.replicas[first])
 	}
