@@ -44,6 +44,8 @@ func TestStepsLeadToTheEnd(t *testing.T) {
 		seeds = append(slices.Clone(closing), 16) // ZooKeeper, where only the locks show that idle brokers run
 		// These stop a broker for a repair after the restore, or export in vain, or start a broker unasked before an election.
 		seeds = append(seeds, 42, 61, 63, 72)
+		// These start a broker unasked while it is asked for records, or replace a disk before an election.
+		seeds = append(seeds, 112, 119, 129, 142, 148)
 	}
 	if os.Getenv("KAFSCK_SEED") != "" {
 		seeds = seedsOf(t, 0)

@@ -66,7 +66,9 @@ func (o *operator) note(format string, args ...any) {
 
 // takeAll takes the steps that a command leads to. Sometimes the operator loses the terminal, and resumes.
 func (o *operator) takeAll(command string) ending {
-	const maxSteps = 100
+	// Each interruption can repeat a whole list, so the steps can have a limit only if the interruptions have one.
+	const maxSteps, maxInterruptions = 100, 3
+	interruptions := 0
 	end := o.continueWith(command)
 	for n := 1; end == goesOn; n++ {
 		isNoticed := n == o.unaskedAt && o.startUnasked() && o.random.IntN(2) == 0
@@ -85,7 +87,9 @@ func (o *operator) takeAll(command string) ending {
 		case hasFolder && isNoticed:
 			o.gather()
 			end = o.continueWith(o.resume)
-		case hasFolder && o.random.IntN(12) == 0:
+		case hasFolder && o.random.IntN(12) == 0 && interruptions < maxInterruptions:
+			interruptions++
+			o.note("lose the terminal")
 			clear(o.lists)
 			end = o.continueWith(o.resume)
 		default:

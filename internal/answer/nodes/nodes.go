@@ -144,6 +144,11 @@ func (t Table) Locked() []incident.BrokerRef {
 	return t.Where(func(n Node) bool { return n.Source == Lock })
 }
 
+// HasProcess reports whether a node was seen to hold its lock. It may still wait for the quorum, and no metadata then show it.
+func (t Table) HasProcess(b incident.BrokerRef) bool {
+	return slices.Contains(t.Where(func(n Node) bool { return n.Source == Lock || n.Source == Bundle }), b)
+}
+
 // Unsure returns the brokers of which only the operator can say whether they were running. afterStart is set once the
 // brokers are back: without new records, a copy then looks as if it were from before the start.
 func (t Table) Unsure(afterStart bool) []incident.BrokerRef {

@@ -135,9 +135,20 @@ func (r *runbook) close() {
 		r.closeOnNewInputs("The inputs have no leader of " + words.Few(x.Unchecked, examples) + ". Wait for one, if there is none yet. ")
 	case isOpen && x != nil && r.hasPermanentLoss():
 		r.closeOnNewInputs("The later fault is now part of this incident. ")
+	case isOpen && r.hasFailedToClose():
+		r.add(steps.Manual, "decide on the remaining damage", nil, "No step of kafsck removes what the verdict names above, and the incident stays open until it is gone. Correct it by hand. %s", r.newEvidence())
 	case isOpen, r.recordsLosses():
 		r.addClosingCheck(r.onNewEvidence(r.Paths...))
 	}
+}
+
+// hasFailedToClose reports whether the closing check of this run has failed, and no step would change its result.
+func (r *runbook) hasFailedToClose() bool {
+	changesSomething := func(s steps.Step) bool {
+		_, isNotice := s.Task.(*task.Notice)
+		return !isNotice
+	}
+	return r.Folder.Closes && r.Case.Class() > verdict.Warning && !slices.ContainsFunc(r.list, changesSomething)
 }
 
 // recordsLosses reports whether a file has to list what is in no receipt. A folder on disk does that itself.

@@ -13,9 +13,16 @@ import (
 // maxSupplements is how often a node is asked for detail that no start depends on.
 const maxSupplements = 2
 
+// futileSupplements is the number of visits after which a node cannot have what its bundle lists.
+const futileSupplements = 3
+
 // collectTails ends the list with the one round of visits that fetches all that the bundles lack. The given brokers and
 // those that an extension needs come first. The others only add detail, so no later list waits for them.
 func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
+	if r.Folder.Supplements >= futileSupplements {
+		r.add(steps.Copy, "copy again", nil, "A broker no longer has the records that its bundle lists, perhaps because it has started. %s", r.newEvidence()).Task = new(task.Collect)
+		return r.runAgain()
+	}
 	x := &r.Case.Extension
 	var sources []verdict.BundledBroker
 	for _, b := range x.Brokers {

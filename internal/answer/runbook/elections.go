@@ -297,15 +297,6 @@ func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerE
 	r.list = append(r.list, Inspect("Continue only when each of these partitions has that leader.", describeCommand(slices.Concat(x.Automatic, x.Resumed, x.Unclean), e.release)))
 }
 
-// withoutRunning leaves out the brokers that hold their locks and that no step stops. Without a quorum, the metadata do
-// not show their start.
-func (r *runbook) withoutRunning(brokers []incident.BrokerRef) []incident.BrokerRef {
-	stopped := r.list.Brokers(steps.Stop)
-	return slices.DeleteFunc(brokers, func(b incident.BrokerRef) bool {
-		return slices.Contains(r.Nodes.Locked(), b) && !slices.Contains(stopped, b.ID)
-	})
-}
-
 // electWithoutMetadata makes a broker the leader of partitions whose ISR is not known.
 func (r *runbook) electWithoutMetadata(b incident.BrokerRef, partitions []incident.ElectedPartition) {
 	v, who := r.Elections.release, []incident.BrokerRef{b}

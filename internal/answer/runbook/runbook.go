@@ -127,7 +127,13 @@ func newRunbook(s State) *runbook {
 // downOrRepaired returns the brokers that are down, or have to be for a repair.
 func (r *runbook) downOrRepaired() []incident.BrokerRef {
 	brokers := verdict.Union(r.restart.Stopped, slices.Concat(r.repaired(), r.repairedBefore())...)
-	return lists.Without(brokers, func(b incident.BrokerRef) bool { return slices.Contains(r.restart.NewDisks, b.ID) })
+	return lists.Without(r.withoutRunning(brokers), func(b incident.BrokerRef) bool { return slices.Contains(r.restart.NewDisks, b.ID) })
+}
+
+// withoutRunning leaves out the brokers that have a process, unless a step stops it.
+func (r *runbook) withoutRunning(brokers []incident.BrokerRef) []incident.BrokerRef {
+	stopped := r.list.Brokers(steps.Stop)
+	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Nodes.HasProcess(b) && !slices.Contains(stopped, b.ID) })
 }
 
 func asksForFiles(s steps.Step) bool {
@@ -155,7 +161,7 @@ func (r *runbook) waitsForStart() bool {
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
 func (r *runbook) keepStopped(ended bool) (list steps.List) {
-	brokers := verdict.Union(r.toStart, slices.Concat(r.Wait.KeepStopped, r.Wait.Holders)...)
+	brokers := r.withoutRunning(verdict.Union(r.toStart, slices.Concat(r.Wait.KeepStopped, r.Wait.Holders)...))
 	if first := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start }); first == 0 || first < 0 && !ended && !r.list.Has(steps.Plan, steps.Save) {
 		brokers = nil
 	}

@@ -45,7 +45,7 @@ func (r *runbook) checkStart() (ends bool) {
 		}
 		return !r.restores() && r.addLateEvidence()
 	}
-	if r.forbidsStart() || r.endOnDamagedLeader() {
+	if r.forbidsStart() || r.endOnDamagedLeader() || r.stopEarlyStarts() {
 		return true
 	}
 	r.isPredicted = true
@@ -93,6 +93,18 @@ func (r *runbook) forbidsStart() bool {
 		return false
 	}
 	return true
+}
+
+// stopEarlyStarts ends the list if a broker that must not be elected has started already. It can lead as soon as the
+// others give it a quorum.
+func (r *runbook) stopEarlyStarts() (ends bool) {
+	_, later, _ := r.restart.StartOrder()
+	early := lists.Filter(later, r.Nodes.HasProcess)
+	if len(early) == 0 || r.electsBest() {
+		return false
+	}
+	r.add(steps.Stop, "stop "+narrate.Brokers(early), early, "Stop %s, or Kafka may elect a replica that lacks records once the others start.", narrate.Brokers(early))
+	return r.copyAndRunAgain("--down", words.Join(ids(early), ","))
 }
 
 // endOnDamagedLeader ends the list if a replica that may lead has damaged bytes inside its log. Its start can drop the
