@@ -53,7 +53,7 @@ func offsetsText(list []groupreset.Offset) string {
 
 // mustStop includes the readers of a deleted topic that has yet to be sent, because a running one may still be at its old position.
 func (s *session) mustStop(g *restore.Group) bool {
-	mustWait := g.MustStop() || (g.ReadsRemoved && s.totals().open() > 0)
+	mustWait := g.MustStop() || (g.ReadsRemoved && s.totals().of.Open() > 0)
 	return g.Open() || (!s.execute && mustWait)
 }
 

@@ -52,6 +52,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 // Run is Main with a context whose end interrupts it. network is for a test that replaces the connections.
 func Run(ctx context.Context, args []string, stdout, stderr io.Writer, network ...cluster.Option) int {
 	o, err := parseArguments(args)
+	s := session{options: o, stdout: stdout, stderr: stderr, network: network}
 	code := 0
 	switch {
 	case err != nil:
@@ -60,10 +61,8 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer, network .
 	case o.version:
 		_, err = fmt.Fprintln(stdout, program, buildinfo.This())
 	case o.answer != "":
-		s := session{options: o, stdout: stdout, stderr: stderr, network: network}
 		code, err = s.runCalled(ctx)
 	default:
-		s := session{options: o, stdout: stdout, stderr: stderr, network: network}
 		code, err = s.runAll(ctx)
 	}
 	if ctx.Err() != nil && (err != nil || code == exit.Incomplete) {
@@ -221,7 +220,7 @@ func (s *session) send(ctx context.Context) (r result, err error) {
 	if err != nil {
 		return r, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent; run the command again once that is resolved", err)}
 	}
-	s.progress.total.Store(s.totals()[receipt.Missing])
+	s.progress.total.Store(s.totals().of[receipt.Missing])
 	s.progress.phase.Store(sending)
 	failure := s.restore.Execute(ctx)
 	if failure == nil {
@@ -251,7 +250,7 @@ func (s *session) finish(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("checking the result: %w", err)
 	}
-	if s.execute && s.totals().open() == 0 {
+	if s.execute && s.totals().of.Open() == 0 {
 		s.restore.SetBack(ctx, s.state)
 	}
 	return nil
@@ -308,7 +307,7 @@ func readReceipt(path string) (*receipt.Receipt, error) {
 
 // writeReceipts writes the receipt of each file, and counts the partitions whose export is incomplete.
 func (s *session) writeReceipts() (partial int, err error) {
-	_, sent := s.counts()
+	sent := s.totals().sent
 	for i, path := range s.files {
 		header := receipt.Header{Program: program + " " + buildinfo.This().Version, WrittenMs: time.Now().UnixMilli(), Export: path, OpenGroups: s.openGroups}
 		if sent > 0 {

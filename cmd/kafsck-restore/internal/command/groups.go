@@ -94,20 +94,13 @@ func (s *session) groupLines() (out []string) {
 	}
 	out = append(out, indent+"and "+words.Count(len(sorted)-shown, "more group", "more groups")+words.When(s.execute, ", which the receipt lists"))
 	name := func(label string, is func(*restore.Group) bool) {
-		if names := idsOf(lists.Filter(sorted[shown:], is)); len(names) > 0 {
+		if names := restore.IDs(lists.Filter(sorted[shown:], is)); len(names) > 0 {
 			out = append(out, paragraph(indent, label+words.Some(names, maxRows))...)
 		}
 	}
 	name("Stop these too: ", func(g *restore.Group) bool { return g.Active && s.mustStop(g) })
 	name("These may have skipped records too: ", func(g *restore.Group) bool { return g.Facts.MayHaveSkipped() })
 	return out
-}
-
-func idsOf(groups []*restore.Group) (ids []string) {
-	for _, g := range groups {
-		ids = append(ids, g.ID)
-	}
-	return ids
 }
 
 // needsOwnLine reports whether the summary of further groups would leave out something that a group's owner must know.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/cmd/kafsck-restore/internal/restore"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -24,13 +25,10 @@ func (s *session) planWithStoppedGroups(ctx context.Context, o restore.Options) 
 	if err != nil {
 		return nil, fmt.Errorf("checking the groups: %w", err)
 	}
-	var awaited []string
-	for _, g := range groups {
+	awaited := restore.IDs(lists.Filter(groups, func(g *restore.Group) bool {
 		isToBeReset := g.Err == nil && g.Open() && s.mayMove(g)
-		if g.Active && (isToBeReset || g.MustStop()) {
-			awaited = append(awaited, g.ID)
-		}
-	}
+		return g.Active && (isToBeReset || g.MustStop())
+	}))
 	// A group may also have stopped just after the plan was refused because of it.
 	if s.client.AwaitStopped(ctx, awaited) || len(r.Problems) > 0 && len(awaited) == 0 {
 		return restore.Plan(ctx, s.client, o, true)

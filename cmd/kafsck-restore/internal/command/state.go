@@ -24,7 +24,7 @@ func (s *session) stateLines() (out []string) {
 		say("BLOCKED  ", "read_committed consumers cannot pass %s.%s", hangingText(s.state.Hanging),
 			words.If(s.wholeIncident && !s.execute, " The restore aborts each, and sends its records again if the export shows that they were committed.", ""))
 	}
-	if names := idsOf(s.state.Beyond); len(names) > 0 && s.execute {
+	if names := restore.IDs(s.state.Beyond); len(names) > 0 && s.execute {
 		say("BEYOND   ", "%s would skip records, because of a position after the log end.", words.Some(names, 5))
 	}
 	if len(s.state.Undone) > 0 {

@@ -83,7 +83,7 @@ func (s *session) afterDryRun() steps.List {
 // isIdle reports whether a dry run has found nothing to change.
 func (s *session) isIdle() bool {
 	moves := slices.ContainsFunc(s.groups, func(g *restore.Group) bool { return len(g.Moves) > 0 || s.mustStop(g) })
-	return s.totals().open() == 0 && len(s.state.Hanging)+len(s.changes(true)) == 0 && !moves
+	return s.totals().of.Open() == 0 && len(s.state.Hanging)+len(s.changes(true)) == 0 && !moves
 }
 
 // alternative executes this command with more flags.
@@ -147,7 +147,7 @@ func (s *session) closing() steps.Step {
 }
 
 func (s *session) awaitsChoice() bool {
-	return s.totals()[receipt.Held] > 0 || slices.ContainsFunc(s.groups, (*restore.Group).AwaitsChoice)
+	return s.totals().of[receipt.Held] > 0 || slices.ContainsFunc(s.groups, (*restore.Group).AwaitsChoice)
 }
 
 // choice offers the ways to finish the topics that are held back. It has no command of its own, because neither is safe to run unread.

@@ -28,28 +28,26 @@ type result struct {
 	code  int
 }
 
-type counts map[receipt.Outcome]int64
+// tally adds up what has become of the records of some partitions.
+type tally struct {
+	of                       restore.Counts
+	sent, inDoubt, rewritten int64
+}
 
-func countsOf(partitions ...*restore.Partition) (c counts, sent int64) {
-	c = counts{}
+func tallyOf(partitions []*restore.Partition) tally {
+	t := tally{of: restore.Counts{}}
 	for _, p := range partitions {
 		for outcome, n := range p.Outcomes() {
-			c[outcome] += n
+			t.of[outcome] += n
 		}
-		sent += p.Sent
+		t.sent += p.Sent
+		t.inDoubt += p.InDoubt
+		t.rewritten += p.Rewritten
 	}
-	return c, sent
+	return t
 }
 
-// open counts the records that a later run may still send.
-func (c counts) open() int64 { return c[receipt.Missing] + c[receipt.Undecided] + c[receipt.Held] }
-
-func (s *session) counts() (counts, int64) { return countsOf(slices.Collect(s.restore.All())...) }
-
-func (s *session) totals() counts {
-	c, _ := s.counts()
-	return c
-}
+func (s *session) totals() tally { return tallyOf(slices.Collect(s.restore.All())) }
 
 // paragraph wraps prose, which may contain text from the export or the cluster.
 func paragraph(first, prose string) []string {
@@ -60,30 +58,30 @@ func paragraph(first, prose string) []string {
 func (s *session) refusal(viaZooKeeper bool) result {
 	problems := s.restore.Problems
 	out := []string{"REFUSED  " + words.Count(len(problems), "check", "checks") + " failed; nothing was sent", ""}
-	for _, p := range problems[:min(len(problems), maxRows)] {
+	for _, p := range lists.Head(problems, maxRows) {
 		out = append(out, paragraph("", words.If(p.Topic == "", "", p.Topic+": ")+p.Text)...)
 	}
 	if len(problems) > maxRows {
 		out = append(out, fmt.Sprintf("%d more are shown once these are resolved.", len(problems)-maxRows))
 	}
-	return result{out, s.remedies(problems[:min(len(problems), maxRows)], viaZooKeeper), exit.Refused}
+	return result{out, s.remedies(lists.Head(problems, maxRows), viaZooKeeper), exit.Refused}
 }
 
 // dryRun is the text without --execute.
 func (s *session) dryRun() result {
 	total := s.totals()
-	out := []string{"DRY RUN  " + records(total[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
+	out := []string{"DRY RUN  " + records(total.of[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
 	if s.isIdle() {
 		out[0] = "DRY RUN  nothing is left to send, reset or set back; the checks passed, and nothing was changed"
-	} else if total.open() == 0 {
+	} else if total.of.Open() == 0 {
 		out[0] = "DRY RUN  no record needs to be sent; the checks passed, and nothing was changed"
 	}
 	out = append(out, s.table()...)
 	out = append(out, s.warnings()...)
-	if s.restore.OfRemovedRecords() && len(s.groups) == 0 && total.open() > 0 {
+	if s.restore.OfRemovedRecords() && len(s.groups) == 0 && total.of.Open() > 0 {
 		out = append(out, "", "They get new offsets, so an application that had read them cannot tell them from new records.")
 	}
-	if n := total[receipt.Undecided] - s.unknown(); n > 0 {
+	if n := total.of[receipt.Undecided] - s.unknown(); n > 0 {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
 	}
@@ -102,10 +100,10 @@ func (s *session) unknown() (n int64) {
 // whose export is incomplete.
 func (s *session) result(partlySaved int) result {
 	code := exit.Findings
-	total, sent := s.counts()
-	open := total.open()
-	headline := words.Count(sent, "record was", "records were") + " sent and read back"
-	if sent == 0 {
+	total := s.totals()
+	open := total.of.Open()
+	headline := words.Count(total.sent, "record was", "records were") + " sent and read back"
+	if total.sent == 0 {
 		headline = "no record needed to be sent"
 	}
 	twice, where := s.twice()
@@ -113,7 +111,7 @@ func (s *session) result(partlySaved int) result {
 	case twice > 0:
 		headline = "DUPLICATES  " + words.Count(twice, "record is", "records are") + " in the log twice; " + headline + words.If(open > 0, ", and "+words.Comma(open)+" held back", "")
 	case open > 0:
-		headline = "INCOMPLETE  " + words.If(sent > 0, headline+"; ", "") + words.Count(open, "record was", "records were") + " held back"
+		headline = "INCOMPLETE  " + words.If(total.sent > 0, headline+"; ", "") + words.Count(open, "record was", "records were") + " held back"
 	case left > 0:
 		headline = "INCOMPLETE  " + headline + "; " + words.Count(left, "group was", "groups were") + " not reset"
 	case len(s.state.Hanging)+len(s.state.Beyond) > 0:
@@ -125,7 +123,7 @@ func (s *session) result(partlySaved int) result {
 	case len(s.state.Unknown) > 0:
 		headline = "UNVERIFIED  " + headline + "; this user may not check the result"
 	default:
-		headline = "RESTORED  " + headline + "; the live check has passed" + words.Prefixed(", but gaps or duplicates are possible for ", visible.Escape(words.Some(idsOf(lists.Filter(s.groups, isDoubtful)), 3)))
+		headline = "RESTORED  " + headline + "; the live check has passed" + words.Prefixed(", but gaps or duplicates are possible for ", visible.Escape(words.Some(restore.IDs(lists.Filter(s.groups, isDoubtful)), 3)))
 		code = 0
 	}
 	out := slices.Concat([]string{headline}, s.table(), s.warnings(), s.stateLines(), s.groupLines(), []string{""})
@@ -133,24 +131,20 @@ func (s *session) result(partlySaved int) result {
 		out = append(out, paragraph("", "The second copies are at "+words.Some(where, 5)+"; the receipt lists all. A request arrived late, or another program sent the same records. "+
 			"Kafka cannot remove them, so tell the owners of the data.")...)
 	}
-	var rewritten int64
-	for p := range s.restore.All() {
-		rewritten += p.Rewritten
-	}
-	if rewritten > 0 {
-		out = append(out, paragraph("", words.Count(rewritten, "key was", "keys were")+" updated by another producer just before the lost value was restored. The newer value was written again, so that it remains the latest.")...)
+	if total.rewritten > 0 {
+		out = append(out, paragraph("", words.Count(total.rewritten, "key was", "keys were")+" updated by another producer just before the lost value was restored. The newer value was written again, so that it remains the latest.")...)
 	}
 	if n := s.unknown(); n > 0 {
 		out = append(out, paragraph("", "The marker that ended the transaction of "+records(n)+" is damaged, so those records may have been aborted. Export again from another copy, if there is one.")...)
 	}
-	if n := total[receipt.Uncommitted]; n > 0 {
+	if n := total.of[receipt.Uncommitted]; n > 0 {
 		out = append(out, paragraph("", "The files do not prove that the transactions of "+records(n)+" were committed, so those remain in the export.")...)
 	}
 	if partlySaved > 0 {
 		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(partlySaved, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)
 	}
 	out = append(out, words.Plural(len(s.receipts), "Receipt: ", "Receipts: ")+visible.Escape(words.List(s.receipts)))
-	list := s.afterRestore(open > s.unknown()+total[receipt.Held])
+	list := s.afterRestore(open > s.unknown()+total.of[receipt.Held])
 	if len(list) == 0 {
 		out = append(out, "The records have new offsets, which the receipt lists."+words.If(len(s.warnings()) == 0, " Nothing else is left to do.", ""))
 	}
@@ -181,20 +175,16 @@ func (s *session) stopped(ctx context.Context, failure, receiptError error) resu
 	if ctx.Err() != nil && failure != nil {
 		failure = exit.ErrInterrupted
 	}
-	var inDoubt int64
-	for p := range s.restore.All() {
-		inDoubt += p.InDoubt
-	}
-	total, sent := s.counts()
-	out := []string{fmt.Sprintf("STOPPED  %s written in this run, and %s left to send", words.Count(sent, "record was", "records were"),
-		words.Count(total[receipt.Missing]+total[receipt.Undecided], "is", "are"))}
+	total := s.totals()
+	out := []string{fmt.Sprintf("STOPPED  %s written in this run, and %s left to send", words.Count(total.sent, "record was", "records were"),
+		words.Count(total.of[receipt.Missing]+total.of[receipt.Undecided], "is", "are"))}
 	for _, err := range []error{failure, receiptError} {
 		if err != nil {
 			out = append(out, paragraph(indent+"cause: ", err.Error())...)
 		}
 	}
-	if inDoubt > 0 {
-		out = append(out, indent+"Of those left, "+words.Comma(inDoubt)+" may have been written too.")
+	if total.inDoubt > 0 {
+		out = append(out, indent+"Of those left, "+words.Comma(total.inDoubt)+" may have been written too.")
 	}
 	if receiptError == nil {
 		out = append(out, "", "Every offset is listed in "+visible.Escape(words.List(s.receipts))+".")
@@ -207,7 +197,7 @@ func (s *session) warnings() (out []string) {
 		out = append(out, paragraph("HELD     ", t.Name+": Records wait for your choice. "+t.Suspicion)...)
 	}
 	list := s.restore.Warnings
-	for _, w := range list[:min(len(list), maxRows)] {
+	for _, w := range lists.Head(list, maxRows) {
 		if !s.execute || w.Check != restore.CheckReplicas { // they have come back since
 			out = append(out, paragraph("WARNING  ", w.Topic+": "+w.Text)...)
 		}
@@ -258,26 +248,26 @@ func (s *session) table() []string {
 				t = x
 			}
 		}
-		c, sent := countsOf(partitions...)
-		if len(c) == 0 {
+		total := tallyOf(partitions)
+		if len(total.of) == 0 {
 			continue
 		}
 		var left []string
-		first := sent
+		first := total.sent
 		if !s.execute {
-			first = c[receipt.Missing]
-		} else if n := c[receipt.Missing]; n > 0 {
+			first = total.of[receipt.Missing]
+		} else if n := total.of[receipt.Missing]; n > 0 {
 			left = append(left, words.Comma(n)+" held back")
 		}
 		for _, x := range notSent {
-			if c[x.outcome] > 0 {
-				left = append(left, words.Count(c[x.outcome], x.one, x.many))
+			if total.of[x.outcome] > 0 {
+				left = append(left, words.Count(total.of[x.outcome], x.one, x.many))
 			}
 		}
 		name := t.Name + words.If(t.Live != nil && s.toTopic != "" && s.toTopic != t.Name, " -> "+s.toTopic, "")
-		there := max(c[receipt.Present]+c[receipt.Restored]-sent, 0)
+		there := max(total.of[receipt.Present]+total.of[receipt.Restored]-total.sent, 0)
 		policy := words.If(t.Internal, "internal", words.If(t.Compacted, "compacted", "events"))
-		rows = append(rows, row{first + c[receipt.Undecided], []string{name, policy, words.Comma(first), words.Comma(there), strings.Join(left, ", ")}})
+		rows = append(rows, row{first + total.of[receipt.Undecided], []string{name, policy, words.Comma(first), words.Comma(there), strings.Join(left, ", ")}})
 	}
 	if len(rows) == 0 {
 		return nil
@@ -286,7 +276,7 @@ func (s *session) table() []string {
 		return cmp.Or(cmp.Compare(b.weight, a.weight), cmp.Compare(a.cells[0], b.cells[0]))
 	})
 	more := len(rows) - maxRows
-	rows = slices.Insert(rows[:min(len(rows), maxRows)], 0, row{0, []string{"TOPIC", "KIND", words.If(s.execute, "SENT", "TO SEND"), "ALREADY THERE", "NOT SENT"}})
+	rows = slices.Insert(lists.Head(rows, maxRows), 0, row{0, []string{"TOPIC", "KIND", words.If(s.execute, "SENT", "TO SEND"), "ALREADY THERE", "NOT SENT"}})
 	var widths [4]int
 	for _, r := range rows {
 		for i := range widths {

@@ -61,6 +61,14 @@ type groupReader struct {
 	deleted receipt.Span
 }
 
+// IDs returns the ids of some groups.
+func IDs(groups []*Group) (ids []string) {
+	for _, g := range groups {
+		ids = append(ids, g.ID)
+	}
+	return ids
+}
+
 // Open reports whether the group may still skip records.
 func (g *Group) Open() bool {
 	unmoved := len(g.Moves) > 0 && !g.Moved
@@ -145,7 +153,7 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 	if len(groups) == 0 {
 		return nil, nil
 	}
-	_, topics, err := r.client.Describe(ctx, slices.Compact(slices.Sorted(slices.Values(names))))
+	_, topics, err := r.client.Describe(ctx, lists.Distinct(names))
 	if err != nil {
 		return nil, err
 	}

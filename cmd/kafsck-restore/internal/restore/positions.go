@@ -28,11 +28,7 @@ func (r *Restore) checkPositions(ctx context.Context) error {
 		return err
 	}
 	r.Outdated = slices.DeleteFunc(outdated, func(g *Group) bool { return slices.Contains(r.Unmoved, g.ID) })
-	var names []string
-	for _, g := range r.Outdated {
-		names = append(names, g.ID)
-	}
-	if len(names) > 0 && !r.ResetsGroups {
+	if names := IDs(r.Outdated); len(names) > 0 && !r.ResetsGroups {
 		r.Problems = append(r.Problems, Problem{Check: CheckGroups,
 			Text: words.Plural(len(names), "Group ", "Groups ") + words.Some(names, 5) + " would skip restored records, because of positions that are left from an earlier topic."})
 	}

@@ -10,9 +10,15 @@ import (
 	"kafsck/internal/formats/receipt"
 )
 
-// Outcomes counts the partition's records by what has become of them.
-func (p *Partition) Outcomes() map[receipt.Outcome]int64 {
-	counts := map[receipt.Outcome]int64{}
+// Counts are the numbers of records by what has become of them.
+type Counts map[receipt.Outcome]int64
+
+// Open counts the records that a later run may still send.
+func (c Counts) Open() int64 { return c[receipt.Missing] + c[receipt.Undecided] + c[receipt.Held] }
+
+// Outcomes counts the partition's records.
+func (p *Partition) Outcomes() Counts {
+	counts := Counts{}
 	switch {
 	case p.Lost.Count == 0:
 	case p.topic.Internal:
@@ -228,8 +234,7 @@ func (p *Partition) ranges(file int) ([]receipt.Range, error) {
 	}
 	// A range is complete only if the rest of its partition is, because the records of one transaction, or the values
 	// of one key, can span several ranges.
-	counts := p.Outcomes()
-	done := counts[receipt.Missing]+counts[receipt.Undecided]+counts[receipt.Held] == 0
+	done := p.Outcomes().Open() == 0
 	for i := range ranges {
 		r := &ranges[i]
 		if !intact && r.Saved == receipt.SavedAll {
