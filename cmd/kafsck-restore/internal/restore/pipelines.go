@@ -72,11 +72,20 @@ type record struct {
 type step struct {
 	inputs, outputs []record // the records that are missing from the log
 	visible         int64    // the number of output records that are in the log
-	// Each flag applies to some of the transaction's input. restored input is read again after a restore, and reread
-	// input because the group went back. once input is never read again. unsure input may be read again, if the group
-	// went back.
-	restored, reread, once, unsure bool
+	fates           []fate   // those of the parts of its input
 }
+
+// fate says whether a pipeline reads some of its input again.
+type fate int
+
+const (
+	readAfterRestore fate = iota
+	readAfterRewind
+	readIfRewound // it is not known whether the group went back
+	notReadAgain
+)
+
+func (s *step) has(anyOf ...fate) bool { return lists.ContainsAny(s.fates, anyOf) }
 
 // planPipelines leaves out the records that the pipelines will produce again. If that cannot be decided for a pipeline,
 // it holds back the pipeline's topics.
@@ -121,7 +130,7 @@ func (x *Pipeline) topics(toSend bool) (names []string) {
 			}
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(names)))
+	return lists.Distinct(names)
 }
 
 func (x *Pipeline) plan(ctx context.Context) error {
@@ -139,7 +148,8 @@ func (x *Pipeline) plan(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		allAgain, noneAgain := !s.once && !s.unsure, !s.restored && !s.reread && !s.unsure
+		allAgain := !s.has(notReadAgain, readIfRewound)
+		noneAgain := !s.has(readAfterRestore, readAfterRewind, readIfRewound)
 		doubles := s.visible > 0 && len(s.inputs) > 0
 		switch mixed := !allAgain && !noneAgain && len(s.outputs) > 0; {
 		case noneAgain:
@@ -173,7 +183,7 @@ func (x *Pipeline) plan(ctx context.Context) error {
 // declines returns the records that must be left out so that no output is written twice.
 func (s *step) declines() []record {
 	switch {
-	case !s.reread && !s.unsure && len(s.inputs) > 0:
+	case !s.has(readAfterRewind, readIfRewound) && len(s.inputs) > 0:
 		return s.inputs // all of the transaction's output is then restored, without duplicates
 	case s.visible > 0:
 		return slices.Concat(s.inputs, s.outputs)
@@ -312,7 +322,7 @@ func (x *Pipeline) judge(ctx context.Context, t *groupreset.Transaction) (s step
 	}
 	wentBack := x.wentBack[t.ProducerID] || x.settled
 	if len(t.Reads) == 0 {
-		s.reread, s.unsure, s.once = t.CommitLost && wentBack, t.CommitLost && !wentBack, !t.CommitLost
+		s.fates = append(s.fates, fateOf(t.CommitLost, wentBack))
 	}
 	for _, r := range t.Reads {
 		at := place{r.Topic, r.Partition}
@@ -324,16 +334,22 @@ func (x *Pipeline) judge(ctx context.Context, t *groupreset.Transaction) (s step
 		}
 		target, isReset := x.targets[at]
 		resumes, isCertain := x.resumes[at]
-		switch mayGoBack := t.CommitLost || isReset && target < r.LostFrom; {
-		case isCertain && resumes <= r.From, mayGoBack && wentBack:
-			s.reread = true
-		case mayGoBack:
-			s.unsure = true
-		default:
-			s.once = true
-		}
+		resumesBefore := isCertain && resumes <= r.From
+		mayGoBack := t.CommitLost || (isReset && target < r.LostFrom)
+		s.fates = append(s.fates, fateOf(resumesBefore || mayGoBack, resumesBefore || wentBack))
 	}
 	return s, nil
+}
+
+// fateOf returns the fate of input that is still in the log.
+func fateOf(mayGoBack, goesBack bool) fate {
+	switch {
+	case !mayGoBack:
+		return notReadAgain
+	case goesBack:
+		return readAfterRewind
+	}
+	return readIfRewound
 }
 
 // judgeLost adds the lost input of a transaction to s, and returns the offset at which that input begins on the live
@@ -353,6 +369,11 @@ func (x *Pipeline) judgeLost(ctx context.Context, s *step, r groupreset.Read) (f
 	}
 	// A topic that was not selected counts as restored, because a later run may restore it.
 	saved := x.run.Export.SavedUpTo(r.Topic, r.Partition, from)
-	s.restored, s.once = s.restored || from < min(saved, r.To), s.once || max(from, saved) < r.To
+	if from < min(saved, r.To) {
+		s.fates = append(s.fates, readAfterRestore)
+	}
+	if max(from, saved) < r.To {
+		s.fates = append(s.fates, notReadAgain)
+	}
 	return min(from, r.To), nil
 }
