@@ -45,6 +45,25 @@ func TestWhereAPositionLies(t *testing.T) {
 	}
 }
 
+// The leader had not replicated offset 99 when it stopped, and the producer sent that record to the leader of epoch 1.
+func TestACommitAfterARetryShowsNoSkip(t *testing.T) {
+	p := afterUncleanElection()
+	p.Copies[0].Log.Lineage[1].Epoch = 2
+	p.Changes[1].LeaderEpoch = 2
+	p.Copies = append(p.Copies, &model.Copy{Log: &replica.Log{LogEndOffset: 150, Lineage: epoch.Lineage{{Epoch: 0, From: 10, To: 99}, {Epoch: 1, From: 99, To: 150}}}})
+	for lostFrom, want := range map[int64]Skip{100: NoSkip, 99: HasSkipped} {
+		p.Losses = []model.Loss{{From: &lostFrom, Copies: make([]model.CopyRef, 1)}}
+		r := &Readers{p: p, Forks: []Fork{{Offset: 100}}}
+		var got trail
+		for _, c := range []Commit{{Offset: 100, LeaderEpoch: 1}, {Offset: 150, LeaderEpoch: 1}, {Offset: 180, LeaderEpoch: 2}} {
+			got.follow(&c, r.meetUnder(&c))
+		}
+		if got.skip != want {
+			t.Errorf("with a loss from %d: %q, want %q", lostFrom, got.skip, want)
+		}
+	}
+}
+
 func TestWhatAGroupSkips(t *testing.T) {
 	checked := func(offset int64, epoch int32) Commit { return Commit{Offset: offset, LeaderEpoch: epoch} }
 	bare := func(offset, ms int64) Commit { return Commit{Offset: offset, LeaderEpoch: -1, CommitMs: ms} }

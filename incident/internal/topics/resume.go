@@ -195,13 +195,13 @@ func (r *Readers) Meet(now *Commit) Meeting {
 // when it stopped, and which their producer then sent to its successor. A group that read them there has not skipped them.
 func (r *Readers) meetUnder(c *Commit) Meeting {
 	m := MeetUnder(c, r.p, r.leader)
-	// Unless a record was moved or cleaned away, both histories have the same records before the first lost one.
-	readPast := m.Harmful() && c.Reach() > m.From && len(r.p.Losses) > 0
-	if readPast && r.p.Retried == 0 && m.sharedTo < m.From {
-		l := &r.p.Losses[0]
-		isLostFromThere := l.From != nil && *l.From == m.From && len(l.Copies) > 0
-		if isLostFromThere && !r.mayBeCleaned(m.Epoch, m.sharedTo, m.From) {
-			m.sharedTo = m.From
+	switch {
+	case m.Harmful() && c.Reach() > m.From && r.isSameUpTo(m.From, &m):
+		m.sharedTo = m.From
+	case m.Kind == LostEpoch && len(r.Forks) > 0 && r.isSameUpTo(r.Forks[0].Offset, &m):
+		if c.Reach() <= r.Forks[0].Offset { // it has read nothing but the retries
+			m.Kind = InLog
+			m.From = -1
 		}
 	}
 	// A position beyond the log end was never valid in this log, so it does not show that the group read past a fork.
@@ -213,6 +213,17 @@ func (r *Readers) meetUnder(c *Commit) Meeting {
 		}
 	}
 	return m
+}
+
+// isSameUpTo reports whether the history that a group has read has the leader's records up to an offset, although its
+// epochs differ earlier. That is so before the first lost record, unless a record was moved or cleaned away.
+func (r *Readers) isSameUpTo(offset int64, m *Meeting) bool {
+	if len(r.p.Losses) == 0 || r.p.Retried > 0 || m.sharedTo >= offset {
+		return false
+	}
+	l := &r.p.Losses[0]
+	isLostFromThere := l.From != nil && *l.From == offset && len(l.Copies) > 0
+	return isLostFromThere && !r.mayBeCleaned(m.Epoch, m.sharedTo, offset)
 }
 
 // mayBeCleaned reports whether compaction may have removed one of the offsets [from, to) from each copy that has an epoch.
