@@ -60,7 +60,8 @@ class Benchmark:
     def prepare(self) -> None:
         for tool in ("gen", "browse"):
             subprocess.run(["go", "build", "-o", self.work / tool, f"./{tool}"], cwd=BENCH, check=True)
-        subprocess.run(["go", "build", "-o", self.work / "decompress", "bench/search/decompress.go"], cwd=BENCH.parent, check=True)
+        for tool in ("decompress", "floor"):
+            subprocess.run(["go", "build", "-o", self.work / tool, f"bench/search/{tool}.go"], cwd=BENCH.parent, check=True)
         for codec in CODECS:
             self.generate(codec, "-count", str(RECORDS), "-batch", "12000", "-codec", codec)
 
@@ -79,7 +80,9 @@ class Benchmark:
 
     def best(self, *commands: list[str], keep_output: bool = True) -> list[Cost]:
         """Run the commands in turn, so that other work on the machine affects them alike, and keep the best times."""
-        rounds = [[once(argv, keep_output) for argv in commands] for _ in range(self.runs)]
+        rounds = [[once(argv, keep_output) for argv in commands]]
+        # A child's peak memory includes that of this process, so only the first outputs are kept.
+        rounds += [[once(argv, keep_output)._replace(output=b"") for argv in commands] for _ in range(self.runs - 1)]
         return [Cost(min(c.cpu for c in costs), min(c.wall for c in costs), max(c.mib for c in costs), costs[0].output)
                 for costs in zip(*rounds, strict=True)]
 
@@ -146,6 +149,9 @@ class Benchmark:
         for log, batch in PEER_BATCHES.items():
             self.generate(log, "-bytes", str(PEER_BYTES), "-batch", str(batch))
         self.against_ripgrep("text, 25 a batch, elapsed / rg", "batched", [TEXT], 1, elapsed=True)
+        segment = self.segment("batched")
+        floor, start, peer = self.best([str(self.work / "floor"), "-map", TEXT, segment], [self.kafsck, "--version"], ["rg", "-aoN", TEXT, segment])
+        self.ratio("floor and start, elapsed / rg", floor.wall + start.wall, peer.wall, None)
         self.against_ripgrep("text, 1 a batch / rg", "single", [TEXT], 3)
         for kind in ID_KINDS:
             for count in (1000, 100_000):
