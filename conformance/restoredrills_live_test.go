@@ -4,7 +4,6 @@ package conformance
 
 import (
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -17,17 +16,7 @@ func TestLiveRestoreDrills(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	streams := t.TempDir()
-	if out, err := exec.Command("mvn", "-q", "-B", "-f", "lab/pom.xml", "-Pstreams", "dependency:copy-dependencies", "-DoutputDirectory="+streams).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	python := filepath.Join(t.TempDir(), "bin", "python")
-	for _, args := range [][]string{{"python3", "-m", "venv", filepath.Dir(filepath.Dir(python))}, {python, "-m", "pip", "install", "-q", "-r", "lab/requirements.txt"}} {
-		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %v\n%s", args, err, out)
-		}
-	}
-	applications := " 1 2 --libs " + streams + " --work " + t.TempDir()
+	applications := " 1 2 --libs target/lab-streams --work " + t.TempDir()
 	pipeline := " 1 2 3 --libs target/lab --work " + t.TempDir()
 	for name, line := range map[string]string{
 		"login":             "lab/restoredrills.py login 1 --libs target/lab",
@@ -46,7 +35,7 @@ func TestLiveRestoreDrills(t *testing.T) {
 		"streams, deleted":  "lab/streamsdrill.py deleted" + applications,
 	} {
 		t.Run(name, func(t *testing.T) {
-			out, err := exec.Command(python, append(strings.Fields("-B "+line), "--bin", binaries)...).CombinedOutput()
+			out, err := exec.Command("python3", append(strings.Fields("-B "+line), "--bin", binaries)...).CombinedOutput()
 			if t.Logf("%s", out); err != nil {
 				t.Fatal(err)
 			}

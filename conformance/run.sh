@@ -71,6 +71,13 @@ if [[ ${1:-} == --brokers ]]; then
 			touch "target/.lab-$version"
 		fi
 	done
+	if newer_than target/.lab-streams "$lab" lab/requirements.txt; then
+		mvn -q -B -Dstyle.color=never -f "$lab" -Pstreams dependency:copy-dependencies -DoutputDirectory="$PWD/target/lab-streams"
+		python3 -m venv target/venv
+		target/venv/bin/pip install -q -r lab/requirements.txt
+		touch target/.lab-streams
+	fi
+	PATH=$PWD/target/venv/bin:$PATH # librdkafka
 	flags=(-tags broker -timeout 3h -p 1) # packages side by side would starve their brokers
 fi
 

@@ -30,6 +30,7 @@ from applications import READERS, STREAMS, Applications, pages
 from drill.cluster import Cluster
 from drill.drawing import draw
 from drill.evidence import Evidence
+from drill.judge import HARMED
 from drill.load import Load
 from drill.operator import REFUSED, RESTORE_COMMAND, Operator, Step, Wrong
 from drill.statements import last_closing, named_settings, receipt_lines, stated_group
@@ -240,6 +241,8 @@ class Drill:
         figures["settings changed unnamed"] = (sum(name not in named for name in changed), 0)
         text = "; ".join(f"{name} {found} (limit {limit})" for name, (found, limit) in figures.items())
         text += f"; lines twice {lines.total() - len(lines)}; repeated before the restore {owner.repeated}; settings changed {sorted(changed)}"
+        harmed = sum(max(found - limit, 0) for name, (found, limit) in figures.items() if name.startswith(("clicks", "profiles", "lines")))
+        text += f"; {HARMED}={harmed}" * bool(harmed)
         return all(found <= limit for found, limit in figures.values()), f"commands={len(owner.commands)}; {len(written)} clicks; {text}"
 
     def resume_service(self) -> None:

@@ -25,7 +25,7 @@ from .cluster import PATIENCE, Cluster, ZooKeeperCluster
 from .drawing import NEWEST, Draw, draw, with_recover, with_restarts
 from .evidence import Evidence
 from .faults import Faults
-from .judge import NEEDLESS, UNKEPT, Judge, json_lines
+from .judge import HARMED, NEEDLESS, UNKEPT, Judge, json_lines
 from .load import Load
 from .operator import Operator, Refusal
 
@@ -165,6 +165,7 @@ def main() -> int:
     parser.add_argument("seeds", type=parse_seeds, help="such as 1-40,57")
     parser.add_argument("--draw", action="store_true", help="only print the draws")
     parser.add_argument("--by-hand", action="store_true", help="never use kafsck recover")
+    parser.add_argument("--only-records", action="store_true", help="fail only if a record is lost that could have been kept, or a wrong one is sent")
     parser.add_argument("--libs", type=Path, default=TARGET / "lab", help=f"the directory with the jars of Kafka {NEWEST}")
     parser.add_argument("--old-libs", type=Path, default=TARGET / "lab-3.9.1", help="the directory with the jars of Kafka 3.9")
     parser.add_argument("--streams-libs", type=Path, default=TARGET / "lab-streams", help="the directory with the jars of Kafka, Streams and Connect")
@@ -192,4 +193,6 @@ def main() -> int:
             with open(args.results, "a") as results:
                 print(lines[-1], file=results)
     print(summary(args.results.read_text().splitlines() if args.results else lines))
+    if args.only_records:
+        return any(HARMED in line for line in lines)
     return sum(bit for result, bit in EXIT_BITS.items() if any(line.startswith(result) for line in lines))

@@ -32,6 +32,7 @@ COMPACTED = ("state-", "__")
 CLOCK_MS = 2000  # the copier notes a record only after its commit
 NEEDLESS = "needless-doubts"
 RESTORE_PRODUCERS = range(1 << 52, 1 << 53)
+HARMED = "harmed-records"
 UNKEPT = "records are neither readable nor kept"
 
 
@@ -111,6 +112,12 @@ class Judge:
         if found := list(cases):
             self.objections.append(f"{len(found)} {what}, such as {', '.join(found[:3])}")
 
+    def object_to_records(self, what: str, cases: Iterable[str]) -> None:
+        """Like object, for records that are lost although they could have been kept, or that were wrongly sent."""
+        if found := list(cases):
+            self.figures[HARMED] = self.figures.get(HARMED, 0) + len(found)
+        self.object(what, found)
+
     def weigh_doubt(self, has_come_true: bool) -> None:
         """Count a doubt that was stated. A needless one is a cost, and no wrong answer."""
         self.doubted |= has_come_true
@@ -144,14 +151,14 @@ class Judge:
         lines = [json.loads(line) for file in operator.desk.rglob("*.jsonl") for line in file.read_text().splitlines()]
         saved = {(row["partition"], row["offset"]) for row in lines if row.get("type") == "record"}
         gone = [row for row in due if row["id"] not in left and (partition_of(row), row["offset"]) not in saved]
-        self.object(UNKEPT, map(place, gone))
+        self.object_to_records(UNKEPT, map(place, gone))
 
     def check_service(self, operator: Operator) -> None:
         """Put the cluster back to use. The groups that are stopped start only after the lost offsets have been used again."""
         self.closed_ms = time.time() * 1000
         load, present = self.load, {state["topic"] for state in self.lab.retry("states")["partitions"]}
         if absent := sorted(set(self.draw.topics) - present):
-            self.object("topics are not back", absent)
+            self.object_to_records("topics are not back", absent)
             return
         load.write_past_old_ends()
         load.start(load.reads)
@@ -201,15 +208,15 @@ class Judge:
                 unproved = [row for row in unreadable if row["topic"] == doubt["topic"] and row["transaction"]][: doubt["records"]]
                 unreadable = [row for row in unreadable if row not in unproved]
                 self.weigh_doubt(bool(unproved))
-        self.object("acknowledged records are not readable", map(place, unreadable))
-        self.object("records are readable twice", (place(row) for name, row in found.items() if times[name] > 1 and name not in retried))
+        self.object_to_records("acknowledged records are not readable", map(place, unreadable))
+        self.object_to_records("records are readable twice", (place(row) for name, row in found.items() if times[name] > 1 and name not in retried))
         changed = (row for row in due if any(found.get(row["id"], row)[field] != row[field] for field in ("partition", "key", "value")))
-        self.object("records came back changed", map(place, changed))
+        self.object_to_records("records came back changed", map(place, changed))
         # When an election loses an abort marker, Kafka itself commits the records with the producer's next marker.
         aborted = self.outcomes("aborted")
         visible = [row for row in self.load.acks.rows() if row["transaction"] in aborted and times[row["id"]]]
         by_kafka = with_commit(self.disks)
-        self.object("aborted records are readable", (place(row) for row in visible if row["id"] not in by_kafka))
+        self.object_to_records("aborted records are readable", (place(row) for row in visible if row["id"] not in by_kafka))
         self.figures |= {"acknowledged": len(self.promised()), "moved": sum(found.get(r["id"], r)["offset"] != r["offset"] for r in due)}
 
     def last_values(self) -> dict[str, Row]:
@@ -223,12 +230,12 @@ class Judge:
             got = table.get((want["partition"], key))
             if (got["value"] if got else None) != want["value"] and not (got and sequence(got) > sequence(want)):
                 wrong.append(f"{key} ({got and got['value']} for {want['value']})")
-        self.object("keys have a wrong value", wrong)
+        self.object_to_records("keys have a wrong value", wrong)
         if "deleted" not in self.draw.faults or self.draw.deleted != "state":
             offsets = {row["id"]: row["offset"] for row in self.load.acks.rows()}
             sent_again = [row for row in table.values() if offsets.get(row["id"], row["offset"]) != row["offset"] and row["key"] in wanted]
             stale = [row for row in sent_again if sequence(row) < sequence(wanted[row["key"]]) and wanted[row["key"]]["id"] in self.held]
-            self.object("keys went back in time", map(place, stale))
+            self.object_to_records("keys went back in time", map(place, stale))
 
     def check_groups(self, operator: Operator, final: list[Row], mirror: list[Row]) -> None:
         draw, promised = self.draw, {row["id"] for row in self.promised()}
