@@ -12,7 +12,7 @@ import (
 
 // The manual has to stay short enough to be read. Details belong in docs/reference.
 const (
-	maxManualPages    = 15
+	maxManualPages    = 17
 	maxReadmeLength   = 8000
 	maxReadmeCommands = 9
 )

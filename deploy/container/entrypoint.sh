@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs kafsck prestart, and then Kafka, in the apache/kafka and Confluent images; see docs/monitoring.md.
+# Runs kafsck prestart, and then Kafka, in the apache/kafka and Confluent images; see docs/prestart.md.
 # Its arguments are the command that starts Kafka. Without any, it uses that of the image.
 #
 # The images write their properties only later, so the log directories come from the environment.
