@@ -11,7 +11,7 @@ const (
 	LeaderBehind      Kind = "leader-behind"       // the shorter side is the leader
 	EpochFork         Kind = "epoch-fork"          // other epochs at the same offsets: an election explains it
 	ContentFork       Kind = "content-fork"        // different records, in logs that have no epochs
-	SameEpochConflict Kind = "same-epoch-conflict" // different records in the same epoch, which Kafka never writes
+	SameEpochConflict Kind = "same-epoch-conflict" // different records in the same epoch, which Kafka does not notice
 	MissingRange      Kind = "missing-range"       // one side has a hole
 	Damaged           Kind = "damaged"             // one side's bytes are damaged
 	RecordLoss        Kind = "record-loss"         // compacted topic: the latest value of a key is gone on one side

@@ -70,7 +70,8 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 		if d.Kind == diff.Compaction && !opt.All {
 			continue
 		}
-		p.Divergences = append(p.Divergences, model.Divergence{Divergence: d, A: a, B: b, Ruled: leader == a, Key: missingKey(&d, a, b)})
+		superseded := d.Kind == diff.SameEpochConflict && opt.Compacted && diff.Superseded(a.Content(), b.Content(), d.From, d.To)
+		p.Divergences = append(p.Divergences, model.Divergence{Divergence: d, A: a, B: b, Ruled: leader == a, Key: missingKey(&d, a, b), Superseded: superseded})
 	}
 	return nil
 }

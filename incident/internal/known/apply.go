@@ -109,9 +109,11 @@ func isFork(d model.Divergence) bool {
 }
 
 // holdsKnownRecords reports whether two replicas differ because one still has records that are
-// known to be lost, and nothing else in that range is lost.
+// known to be lost, and nothing else in that range is lost. No start removes a conflict within one epoch, so that
+// counts only if compaction will.
 func (m matcher) holdsKnownRecords(d *model.Divergence) bool {
-	if !isFork(*d) || slices.ContainsFunc(m.Losses, func(l model.Loss) bool { return l.Counts() && l.Overlaps(d.From, d.To) }) {
+	endsByItself := isFork(*d) || d.Superseded
+	if !endsByItself || slices.ContainsFunc(m.Losses, func(l model.Loss) bool { return l.Counts() && l.Overlaps(d.From, d.To) }) {
 		return false
 	}
 	if slices.ContainsFunc(m.Known.Losses, func(k model.KnownLoss) bool {

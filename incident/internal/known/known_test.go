@@ -28,6 +28,12 @@ func TestWhatAKnownFileSetsAside(t *testing.T) {
 			replica 1 e0:0..5 e1:5..7
 			replica 2 e0:0..5 e1:5..7
 		`
+		// After a power cut, the coordinator on broker 1 has written offset 3 again before it learned of a new leader.
+		conflict = `
+			create 1,2 cleanup.policy=compact
+			replica 1 e0:0..3 ; records e0:3..4 key=a size=20 ; records e0:4..5 key=KEY
+			replica 2 e0:0..3 ; records e0:3..4 key=a size=30 ; records e0:4..5 key=KEY
+		`
 		// The process of broker 1 has broker epoch 1.
 		crashed = `
 			create 1,2
@@ -67,6 +73,10 @@ func TestWhatAKnownFileSetsAside(t *testing.T) {
 			truncated + "commit g 11 0", loss(`"from":5,"to":10,"epochs":[0]` + election1), reported{Loss: true}},
 		{"A listed loss without an exact end covers all such evidence",
 			truncated + "commit g 11 0", line("loss", `"from":5,"to":null,"epochs":[0]`+election1), reported{}},
+		{"A conflict within an epoch is set aside if its keys have later values",
+			strings.ReplaceAll(conflict, "KEY", "a"), loss(`"from":3,"to":4,"epochs":[0]`), reported{}},
+		{"Otherwise a change of the leader would change a value",
+			strings.ReplaceAll(conflict, "KEY", "b"), loss(`"from":3,"to":4,"epochs":[0]`), reported{Divergence: true}},
 		{"A crash is known by its broker processes",
 			crashed, line("crash", `"processes":["1@1"]`), reported{}},
 		{"The crash of a later process is a new one",

@@ -75,6 +75,8 @@ type Divergence struct {
 	// Key is the first record key that one replica lacks, in a divergence of kind record-loss. It is truncated to
 	// MaxKeyBytes, and empty if unknown.
 	Key string
+	// Superseded is set for a conflict within one epoch of a compacted log, if both replicas have later values for its keys.
+	Superseded bool
 }
 
 // MaxKeyBytes is how much of a key a Divergence keeps.

@@ -48,7 +48,7 @@ func meaning(d *incident.Divergence) string {
 	case diff.ContentFork:
 		s = a + " and " + b + " hold different records, and the leader epochs do not explain why"
 	case diff.SameEpochConflict:
-		s = a + " and " + b + " have different batches in the same leader epoch, which Kafka never allows"
+		s = a + " and " + b + " have different batches in the same leader epoch, which Kafka does not notice"
 	case diff.MissingRange:
 		s = "missing on " + fault
 	case diff.Damaged:
