@@ -16,6 +16,8 @@ import (
 type page struct {
 	bundle.Stretch
 	in *bundle.Bundle
+	// holes are the offsets of the log's batches that a page of a supplement spans and lacks.
+	holes []Span
 }
 
 // pageData is the decoded detail of a page.

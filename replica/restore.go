@@ -125,7 +125,7 @@ func pagesOf(in *bundle.Listing, x *bundle.Log) (pages []*page, err error) {
 		if s.Detail < bundle.Summary || s.Detail > bundle.Records {
 			return nil, errInconsistent
 		}
-		pages = append(pages, &page{s, in.LogDir.Bundle})
+		pages = append(pages, &page{Stretch: s, in: in.LogDir.Bundle})
 	}
 	return pages, err
 }
@@ -166,6 +166,9 @@ func (l *Log) supplement(in *bundle.Listing) error {
 				s.Detail, c.blocks[i] = bundle.Batches, pages
 			}
 		}
+		for _, p := range pages {
+			p.holes = l.holesIn(p)
+		}
 	}
 	for _, r := range facts.Ranges {
 		for level := bundle.Batches; level <= min(r.Detail, bundle.Records); level++ {
@@ -186,6 +189,27 @@ func (l *Log) isOfOtherHistory(p *page) bool {
 		certain := l.Ascending && b.Flaws == 0 && min(own, b.Epoch) >= 0
 		return certain && own != b.Epoch
 	})
+}
+
+// holesIn returns the offsets of the log's own batches that a page of a supplement lacks. The cleaner may have removed
+// them since, or the page may be from other files of the same directory.
+func (l *Log) holesIn(p *page) (holes []Span) {
+	d, err := l.loadPage(p)
+	if err != nil || !d.ascending {
+		return nil
+	}
+	var have []Span
+	for _, b := range d.blocks {
+		have = spans.Append(have, Span{b.Base, b.Next()})
+	}
+	for _, gap := range spans.Gaps(have, p.From, p.To) {
+		for b, err := range l.Outline(gap.From, gap.To) {
+			if err == nil && b.Whole() && b.Base >= gap.From {
+				holes = append(holes, Span{b.Base, b.Next()})
+			}
+		}
+	}
+	return merged(holes)
 }
 
 // restoreFingerprint rebuilds the fingerprint if the bundle has every batch header. Otherwise it sets a
@@ -251,7 +275,7 @@ func (l *Log) Lacks(from, to int64, level bundle.Detail) *bundle.Missing {
 	var have []Span
 	for _, p := range c.pages {
 		if p.Detail >= level {
-			have = append(have, Span{p.From, p.To})
+			have = append(have, spans.Gaps(p.holes, p.From, p.To)...)
 		}
 	}
 	have = merged(have)

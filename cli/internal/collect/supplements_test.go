@@ -51,6 +51,18 @@ func TestLostRecordsAreExportedAlthoughTheLeaderWasCleanedBetweenTwoBundles(t *t
 	}
 }
 
+func TestLostRecordsComeFromTheSupplementThatHasThem(t *testing.T) {
+	holder := longLog{to: 15}
+	stage := writeCluster(t, holder, longLog{to: 20, forkAt: 10}, holder)
+	bundles := collectAll(t, stage)
+	withoutBatches(t, stage, 1, holder, 22, 26)
+	collectInto(t, stage, bundles, ".records", "--records", "t-0:0-39")
+	saved := kafsck(t, "export", "--lost", "--leader", "t-0=2", bundles).lines("record")
+	if len(saved) != 10 {
+		t.Errorf("%d of the 10 lost records are exported", len(saved))
+	}
+}
+
 // The supplement has a gap where the truncated log has new records, so no offset shows that the epochs differ.
 func TestSupplementFromBeforeATruncationDoesNotCountForTheNewRecords(t *testing.T) {
 	before := longLog{to: 30}
