@@ -139,13 +139,14 @@ func (l *Log) supplement(in *bundle.Listing) error {
 	}
 	c := l.collected
 	for _, x := range facts.Logs {
-		pages, err := pagesOf(in, x)
+		all, err := pagesOf(in, x)
 		if err != nil {
 			return err
 		}
-		pages = slices.DeleteFunc(pages, l.isOfOtherHistory)
+		// The .deleted files of two histories can share a page. It supplies records, but no batch headers.
+		pages := slices.DeleteFunc(slices.Clone(all), l.hasOtherHistory)
 		l.supplementTransactions(in.LogDir.Bundle, x)
-		c.pages = append(c.pages, pages...)
+		c.pages = append(c.pages, all...)
 		if err := l.supplementUnread(pages); err != nil {
 			return err
 		}
@@ -166,7 +167,7 @@ func (l *Log) supplement(in *bundle.Listing) error {
 				s.Detail, c.blocks[i] = bundle.Batches, pages
 			}
 		}
-		for _, p := range pages {
+		for _, p := range all {
 			p.holes = l.holesIn(p)
 		}
 	}
@@ -178,31 +179,35 @@ func (l *Log) supplement(in *bundle.Listing) error {
 	return nil
 }
 
-// isOfOtherHistory reports whether a truncation lies between the log's own batches and those in a page of a supplement.
-func (l *Log) isOfOtherHistory(p *page) bool {
+// hasOtherHistory reports whether a truncation lies between the log's own batches and some in a page of a supplement.
+func (l *Log) hasOtherHistory(p *page) bool {
 	d, err := l.loadPage(p) // whoever needs the page gets the error
-	return err == nil && slices.ContainsFunc(d.blocks, func(b Block) bool {
-		own := l.Lineage.At(b.Base)
-		if b.Base >= l.LogEndOffset { // the log may have grown since, but not in an earlier epoch
-			own = max(b.Epoch, l.Lineage.Latest())
-		}
-		certain := l.Ascending && b.Flaws == 0 && min(own, b.Epoch) >= 0
-		return certain && own != b.Epoch
-	})
+	return err == nil && slices.ContainsFunc(d.blocks, l.isOfOtherHistory)
+}
+
+func (l *Log) isOfOtherHistory(b Block) bool {
+	own := l.Lineage.At(b.Base)
+	if b.Base >= l.LogEndOffset { // the log may have grown since, but not in an earlier epoch
+		own = max(b.Epoch, l.Lineage.Latest())
+	}
+	certain := l.Ascending && b.Flaws == 0 && min(own, b.Epoch) >= 0
+	return certain && own != b.Epoch
 }
 
 // holesIn returns the offsets of the log's own batches that a page of a supplement lacks. The cleaner may have removed
 // them since, or the page may be from other files of the same directory.
 func (l *Log) holesIn(p *page) (holes []Span) {
 	d, err := l.loadPage(p)
-	if err != nil || !d.ascending {
+	if err != nil || !l.Ascending {
 		return nil
 	}
 	var have []Span
 	for _, b := range d.blocks {
-		have = spans.Append(have, Span{b.Base, b.Next()})
+		if !l.isOfOtherHistory(b) {
+			have = append(have, Span{b.Base, b.Next()})
+		}
 	}
-	for _, gap := range spans.Gaps(have, p.From, p.To) {
+	for _, gap := range spans.Gaps(merged(have), p.From, p.To) {
 		for b, err := range l.Outline(gap.From, gap.To) {
 			if err == nil && b.Whole() && b.Base >= gap.From {
 				holes = append(holes, Span{b.Base, b.Next()})
