@@ -144,7 +144,15 @@ func (l *Log) supplement(in *bundle.Listing) error {
 			return err
 		}
 		// The .deleted files of two histories can share a page. It supplies records, but no batch headers.
-		pages := slices.DeleteFunc(slices.Clone(all), l.hasOtherHistory)
+		var pages []*page
+		gaps := make([][]Span, len(all))
+		for i, p := range all {
+			var isMixed bool
+			gaps[i], isMixed = l.gapsOf(p)
+			if !isMixed {
+				pages = append(pages, p)
+			}
+		}
 		l.supplementTransactions(in.LogDir.Bundle, x)
 		c.pages = append(c.pages, all...)
 		if err := l.supplementUnread(pages); err != nil {
@@ -167,8 +175,8 @@ func (l *Log) supplement(in *bundle.Listing) error {
 				s.Detail, c.blocks[i] = bundle.Batches, pages
 			}
 		}
-		for _, p := range all {
-			p.holes = l.holesIn(p)
+		for i, p := range all {
+			p.holes = l.batchesIn(gaps[i])
 		}
 	}
 	for _, r := range facts.Ranges {
@@ -179,42 +187,44 @@ func (l *Log) supplement(in *bundle.Listing) error {
 	return nil
 }
 
-// hasOtherHistory reports whether a truncation lies between the log's own batches and some in a page of a supplement.
-func (l *Log) hasOtherHistory(p *page) bool {
-	d, err := l.loadPage(p) // whoever needs the page gets the error
-	return err == nil && slices.ContainsFunc(d.blocks, l.isOfOtherHistory)
+// gapsOf returns the offsets that a page of a supplement spans without a batch of this log's history, and whether it
+// has batches of another. The cleaner may have removed some since, or the page may be from other files of the directory.
+func (l *Log) gapsOf(p *page) (gaps []Span, isMixed bool) {
+	d, err := l.loadPage(p)
+	if err != nil || !l.Ascending { // whoever needs the page gets the error
+		return nil, false
+	}
+	var have []Span
+	for _, b := range d.blocks {
+		if l.isOfOtherHistory(&b) {
+			isMixed = true
+		} else {
+			have = append(have, Span{b.Base, b.Next()})
+		}
+	}
+	return spans.Gaps(merged(have), p.From, p.To), isMixed
 }
 
-func (l *Log) isOfOtherHistory(b Block) bool {
+// isOfOtherHistory reports whether a truncation lies between the log's own batches and one of a supplement.
+func (l *Log) isOfOtherHistory(b *Block) bool {
 	own := l.Lineage.At(b.Base)
 	if b.Base >= l.LogEndOffset { // the log may have grown since, but not in an earlier epoch
 		own = max(b.Epoch, l.Lineage.Latest())
 	}
-	certain := l.Ascending && b.Flaws == 0 && min(own, b.Epoch) >= 0
+	certain := b.Flaws == 0 && min(own, b.Epoch) >= 0
 	return certain && own != b.Epoch
 }
 
-// holesIn returns the offsets of the log's own batches that a page of a supplement lacks. The cleaner may have removed
-// them since, or the page may be from other files of the same directory.
-func (l *Log) holesIn(p *page) (holes []Span) {
-	d, err := l.loadPage(p)
-	if err != nil || !l.Ascending {
-		return nil
-	}
-	var have []Span
-	for _, b := range d.blocks {
-		if !l.isOfOtherHistory(b) {
-			have = append(have, Span{b.Base, b.Next()})
-		}
-	}
-	for _, gap := range spans.Gaps(merged(have), p.From, p.To) {
-		for b, err := range l.Outline(gap.From, gap.To) {
-			if err == nil && b.Whole() && b.Base >= gap.From {
-				holes = append(holes, Span{b.Base, b.Next()})
+// batchesIn returns the offsets of the intact batches that begin in some spans.
+func (l *Log) batchesIn(list []Span) (found []Span) {
+	for _, s := range list {
+		for b, err := range l.Outline(s.From, s.To) {
+			if err == nil && b.Whole() && b.Base >= s.From {
+				found = append(found, Span{b.Base, b.Next()})
 			}
 		}
 	}
-	return merged(holes)
+	return merged(found)
 }
 
 // restoreFingerprint rebuilds the fingerprint if the bundle has every batch header. Otherwise it sets a
