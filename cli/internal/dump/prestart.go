@@ -1,5 +1,14 @@
 package dump
 
+import (
+	"fmt"
+	"os"
+	"slices"
+
+	"kafsck/internal/files/bundle"
+	"kafsck/logdir"
+)
+
 // PrestartLogs returns the selected segments that kafsck prestart has kept in the directories found so far.
 func (in *Inputs) PrestartLogs(schemas *Schemas) (logs []LogFile) {
 	for _, c := range in.open {
@@ -16,4 +25,25 @@ func (in *Inputs) PrestartLogs(schemas *Schemas) (logs []LogFile) {
 		}
 	}
 	return logs
+}
+
+// UnreadPrestartFiles names the log directories whose files of kafsck prestart were left out, because only some of
+// their partitions were given.
+func (in *Inputs) UnreadPrestartFiles() (notes []logdir.Note) {
+	for _, c := range in.open {
+		seen := map[*logdir.LogDir]bool{}
+		for p := range c.AllPartitions() {
+			d := p.LogDir
+			if !d.Partial || len(p.Prestart) > 0 || seen[d] {
+				continue
+			}
+			seen[d] = true
+			entries, _ := os.ReadDir(d.HostPath) // a directory that cannot be listed was not asked for
+			if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return bundle.IsPrestartName(e.Name()) }) {
+				text := fmt.Sprintf("the records that kafsck prestart has kept were not searched; for those, give %q as the PATH", d.HostPath)
+				notes = append(notes, logdir.Note{Kind: logdir.NotePrestart, Paths: []string{d.Path}, Text: text})
+			}
+		}
+	}
+	return notes
 }

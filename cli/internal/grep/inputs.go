@@ -21,7 +21,7 @@ func (g *run) findLogs(ctx context.Context, in *dump.Inputs, paths []string, sch
 	if !in.HasSegments && g.totals.Errors == 0 {
 		g.failed(strings.Join(paths, " "), errors.New("found no log segment to search"))
 	}
-	return append(files, in.PrestartLogs(schemas)...), notes
+	return append(files, in.PrestartLogs(schemas)...), append(notes, in.UnreadPrestartFiles()...)
 }
 
 // findInFolder takes all evidence of an incident, because the lost records are not in the newest.
