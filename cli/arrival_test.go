@@ -112,8 +112,11 @@ func TestReplacedDisksOfAStoppedCluster(t *testing.T) {
 	dir := fixture.Unpack(t, "way-back")
 	// Broker 2 had left the ISR first, and eligible leader replicas are left.
 	requirePhrases(t, dir, "cp -a combined/stopped a && find a/broker-2/d1 -mindepth 1 -delete && kafsck a", "--new-disk 2", "!only replica")
+	// The format comes before the copies, after which the disk no longer looks empty.
+	requirePhrases(t, dir, "cp -a combined/stopped b && find b/broker-3/d1 -mindepth 1 -delete && kafsck --new-disk 3 b",
+		"--ignore-formatted Then: Broker 3 has no directory of __consumer_offsets-1, orders-0 and state-0.")
 	// The operator has copied replicas to the new disk, which only the order of the starts still concerns.
-	requirePhrases(t, dir, "cp -a combined/stopped b && find b/broker-3/d1 -mindepth 1 -delete && for p in __consumer_offsets-1 __transaction_state-0 state-0; "+
+	requirePhrases(t, dir, "for p in __consumer_offsets-1 __transaction_state-0 state-0; "+
 		"do cp -a b/broker-1/*/$p b/broker-3/d1; done; kafsck --new-disk 3 b", "Checked:", "!internal error")
 	requirePhrases(t, dir, "cp -a separate/stopped c && rm -r c/broker-2 && mkdir c/broker-2 && kafsck --dead 2 c", "!NOT READ", "!could not be read")
 }

@@ -67,11 +67,10 @@ func (r *runbook) startsLast() []incident.BrokerRef {
 	return brokers
 }
 
-// startOnDisks is addStart, with the steps around it that the new disks of those brokers need.
-func (r *runbook) startOnDisks(brokers []incident.BrokerRef, goal *task.AwaitStart, format string, args ...any) {
+// formatNewDisks adds the steps that prepare the new disks of some brokers, and returns those disks.
+func (r *runbook) formatNewDisks(brokers []incident.BrokerRef) []incident.EmptyDisk {
 	q := &r.Metadata.Quorum
 	disks := lists.Filter(r.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return d.IsNew && slices.Contains(ids(brokers), d.Broker) })
-	first := len(r.list)
 	for _, d := range disks {
 		node := verdict.BrokerRefs(d.Broker)
 		// A stopped leader can differ by records that were never committed.
@@ -88,6 +87,13 @@ func (r *runbook) startOnDisks(brokers []incident.BrokerRef, goal *task.AwaitSta
 			s.OnBroker = true
 		}
 	}
+	return disks
+}
+
+// startOnDisks is addStart, with the steps around it that the new disks of those brokers need.
+func (r *runbook) startOnDisks(brokers []incident.BrokerRef, goal *task.AwaitStart, format string, args ...any) {
+	first := len(r.list)
+	disks := r.formatNewDisks(brokers)
 	r.addStart(brokers, format, args...)
 	share(r.list[first:], goal)
 	for _, d := range disks {

@@ -75,11 +75,7 @@ func (r *runbook) forbidsStart() bool {
 	case !x.HasQuorumWithout(func(int32) bool { return false }):
 		r.add(steps.AddInput, "add the metadata", nil, "Most of the controllers are dead. Run this again on the nodes of this cluster alone, with their metadata logs.")
 	case !ordered && len(x.NoDirectory) > 0:
-		first := x.NoDirectory[0]
-		r.add(steps.Manual, "give each replica its directory", verdict.BrokerRefs(first.Broker),
-			"Broker %d has no directory of %s%s. If Kafka elects it, the other replicas are emptied. If one of its disks was left out, add that. Otherwise copy the directory to it from the longest replica, and take new copies.",
-			first.Broker, first.Partition, words.If(len(x.NoDirectory) > 1, ", and "+words.Count(len(x.NoDirectory)-1, "other replica lacks its", "other replicas lack their")+" own", ""))
-		r.runAgain()
+		r.giveDirectories()
 	case !ordered:
 		s := ToElections(&r.Commands)
 		s.Command = r.goOn("predict", "leader", "--out", r.Out(electionsDir))
@@ -93,6 +89,24 @@ func (r *runbook) forbidsStart() bool {
 		return false
 	}
 	return true
+}
+
+// giveDirectories ends the list with the steps for the first broker that may be elected without a replica's directory.
+func (r *runbook) giveDirectories() {
+	const maxNamed = 30
+	broker := r.restart.NoDirectory[0].Broker
+	var partitions []string
+	for _, x := range r.restart.NoDirectory {
+		if x.Broker == broker {
+			partitions = append(partitions, x.Partition)
+		}
+	}
+	node := verdict.BrokerRefs(broker)
+	hasNewDisk := len(r.formatNewDisks(node)) > 0 // with the copies, the disk would no longer be seen as empty
+	r.add(steps.Manual, "give each replica its directory", node,
+		"Broker %d has no directory of %s. If Kafka elects it, the other replicas are emptied. %s each such directory to %s from the longest replica, which kafsck epochs shows, and take new copies.",
+		broker, words.Some(partitions, maxNamed), words.If(hasNewDisk, "Copy", "If one of its disks was left out, add that. Otherwise copy"), words.If(hasNewDisk, "its new disk", "it"))
+	r.runAgain()
 }
 
 // stopEarlyStarts ends the list if a broker that must not be elected has started already. It can lead as soon as the
