@@ -137,7 +137,7 @@ var product = rules{
 		"github.com/zeebo/xxh3":                      {"cmd/kafsck-restore/internal/restore", "cmd/kafsck-restore/internal/match", "diff", "replica"},
 		"golang.org/x/text":                          {"internal/files/textfile"},
 		"golang.org/x/term":                          {"cmd/kafsck-restore/internal/command", "cli/internal/console", "tui"},
-		"golang.org/x/sys":                           {"cli", "logdir", "internal/base/literal", "repair/apply", "internal/files/rofs", "internal/files/outfile"},
+		"golang.org/x/sys":                           {"cli", "logdir", "internal/base/literal", "internal/search", "repair/apply", "internal/files/rofs", "internal/files/outfile"},
 		"github.com/google/go-cmp":                   {"internal/testing"},
 		"github.com/rogpeppe/go-internal":            {"internal/testing/logtest"},
 	},
