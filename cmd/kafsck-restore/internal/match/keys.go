@@ -47,7 +47,7 @@ func (p *Partition) mergeKeys() {
 	p.findLastValues()
 }
 
-// findLastValues is repeated because a marker in the live log can commit lost records.
+// findLastValues is repeated because LeaveOut can take a key's last value.
 func (p *Partition) findLastValues() {
 	for i := range p.keys {
 		p.keys[i].last = none
@@ -97,9 +97,6 @@ func (p *Partition) superseded(k *key) bool {
 func (p *Partition) keyedOutcome(i int32) (receipt.Outcome, int64) {
 	e := &p.entries[i]
 	k := &p.keys[e.key]
-	if k.last == none {
-		return receipt.Undecided, none // committed by a marker since the last Decide
-	}
 	// The last value has to be the latest of the key's copies, too: an older one may have been
 	// sent after it.
 	stands := k.copy == none || p.entries[k.copy].body == e.body

@@ -50,7 +50,8 @@ type Partition struct {
 	repeated  map[int32]bool      // by entry; see Repeated
 	written   []written
 	marks     []mark // only if not Redirected
-	pending   map[int64]*liveTransaction
+	// pending has the records of each producer's open transaction that matter for a lost record if it commits.
+	pending   map[int64][]seen
 	producers map[int64]*producer
 	// lostProducers are the producer ids of the lost records; nil until it is needed.
 	lostProducers map[int64]bool
@@ -139,7 +140,7 @@ type mark struct {
 func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Partition, error) {
 	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64,
 		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, repeated: map[int32]bool{}, ownSequence: none,
-		pending: map[int64]*liveTransaction{}, producers: map[int64]*producer{}}
+		pending: map[int64][]seen{}, producers: map[int64]*producer{}}
 	if o.Compacted {
 		p.keys = make([]key, 0, count)
 	}

@@ -2,20 +2,9 @@ package match
 
 import "slices"
 
-// liveTransaction is a transaction of the live log that no marker has ended yet.
-type liveTransaction struct {
-	// records are those that matter for a lost record if it commits.
-	records []seen
-}
-
 func (p *Partition) observeTransactional(s *seen) {
-	t := p.pending[s.producerID]
-	if t == nil {
-		t = &liveTransaction{}
-		p.pending[s.producerID] = t
-	}
 	if i := p.copyOf(s); i != none || s.key != none || len(p.sameOutput(s)) > 0 {
-		t.records = append(t.records, *s)
+		p.pending[s.producerID] = append(p.pending[s.producerID], *s)
 		p.hold(s, i, true)
 	}
 }
@@ -37,13 +26,13 @@ func (p *Partition) hold(s *seen, i int32, held bool) {
 // ObserveMarker takes in the next transaction marker of the live log. It proves nothing about lost records, because it
 // is in another fork, where it may end a later transaction of their producer.
 func (p *Partition) ObserveMarker(producerID int64, commit bool) {
-	t := p.pending[producerID]
+	records := p.pending[producerID]
 	delete(p.pending, producerID)
-	if t == nil || len(t.records) == 0 {
+	if len(records) == 0 {
 		return
 	}
-	for i := range t.records {
-		s := &t.records[i]
+	for i := range records {
+		s := &records[i]
 		if p.hold(s, p.copyOf(s), false); commit {
 			p.observeOther(s, true)
 			for _, same := range p.sameOutput(s) {
@@ -52,8 +41,8 @@ func (p *Partition) ObserveMarker(producerID int64, commit bool) {
 		}
 	}
 	for _, other := range p.pending { // they may hold the same keys
-		for i := range other.records {
-			if k := other.records[i].key; k != none {
+		for i := range other {
+			if k := other[i].key; k != none {
 				p.keys[k].inOpen = true
 			}
 		}
@@ -62,8 +51,8 @@ func (p *Partition) ObserveMarker(producerID int64, commit bool) {
 
 // openBefore reports whether an open transaction wrote a key below an offset.
 func (p *Partition) openBefore(key int32, offset int64) bool {
-	for _, t := range p.pending {
-		if slices.ContainsFunc(t.records, func(s seen) bool { return s.key == key && s.offset < offset }) {
+	for _, records := range p.pending {
+		if slices.ContainsFunc(records, func(s seen) bool { return s.key == key && s.offset < offset }) {
 			return true
 		}
 	}
@@ -72,6 +61,5 @@ func (p *Partition) openBefore(key int32, offset int64) bool {
 
 // Holds reports whether a producer's open transaction keeps lost records from being decided.
 func (p *Partition) Holds(producerID int64) bool {
-	t := p.pending[producerID]
-	return t != nil && len(t.records) > 0
+	return len(p.pending[producerID]) > 0
 }
