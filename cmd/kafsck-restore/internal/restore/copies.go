@@ -83,7 +83,7 @@ func (r *Restore) spare(ctx context.Context, g *Group) error {
 		}
 		_, end, err := x.partition.log.Bounds(ctx, true)
 		if err != nil {
-			return &PartitionError{x.partition.Lost.Name(), err}
+			return x.partition.failure(err)
 		}
 		g.ToSkip += unsent
 		g.Lags = g.Lags || goesBack || to < end

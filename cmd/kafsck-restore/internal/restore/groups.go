@@ -219,7 +219,7 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 		x.live = live[x.place]
 		to, needed, err := r.target(ctx, x)
 		if err != nil {
-			return &PartitionError{x.partition.Lost.Name(), err}
+			return x.partition.failure(err)
 		}
 		if !needed {
 			continue

@@ -359,7 +359,7 @@ func (x *Pipeline) judgeLost(ctx context.Context, s *step, r groupreset.Read) (f
 	p := x.partitions[place{r.Topic, r.Partition}]
 	if from < r.To && p != nil && p.log != nil && p.Lost.Described != nil {
 		if from, err = p.liveFork(ctx, p.log, from); err != nil {
-			return from, &PartitionError{p.Lost.Name(), err}
+			return from, p.failure(err)
 		}
 		for i := range p.records.ReadUnder(r.LeaderEpoch, from, r.To) {
 			if p.records.Unsent(i) {

@@ -290,7 +290,7 @@ func (r *Restore) eachPartition(ctx context.Context, work func(context.Context, 
 		running.Go(func() {
 			defer func() { <-slots }()
 			if err := work(ctx, p); err != nil {
-				stop(&PartitionError{p.Lost.Name(), err})
+				stop(p.failure(err))
 			}
 		})
 	}
@@ -298,11 +298,5 @@ func (r *Restore) eachPartition(ctx context.Context, work func(context.Context, 
 	return context.Cause(ctx)
 }
 
-// PartitionError is a failure in one partition.
-type PartitionError struct {
-	Partition string
-	Err       error
-}
-
-func (e *PartitionError) Error() string { return e.Partition + ": " + e.Err.Error() }
-func (e *PartitionError) Unwrap() error { return e.Err }
+// failure adds the partition's name to an error.
+func (p *Partition) failure(err error) error { return fmt.Errorf("%s: %w", p.Lost.Name(), err) }

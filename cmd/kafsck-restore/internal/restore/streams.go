@@ -148,7 +148,7 @@ func (r *Restore) planApplication(ctx context.Context, a *Streams) error {
 		}
 		concerned, err := a.sortOut(ctx, p, sourceTimes)
 		if err != nil {
-			return &PartitionError{p.Lost.Name(), err}
+			return p.failure(err)
 		}
 		if concerned {
 			topics = append(topics, p.Lost.Topic)

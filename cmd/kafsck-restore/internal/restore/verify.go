@@ -60,7 +60,7 @@ func (r *Restore) Verify(ctx context.Context) (*State, error) {
 			unread = append(unread, t.Name)
 		case errors.Is(err, cluster.ErrNoLeader): // the client's Outages name it
 		case err != nil:
-			return nil, &PartitionError{p.Lost.Name(), err}
+			return nil, p.failure(err)
 		case !p.topic.Internal && !listed[at]:
 			listed[at] = true
 			places = append(places, at)
