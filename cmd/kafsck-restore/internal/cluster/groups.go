@@ -32,23 +32,23 @@ var ErrActive = errors.New("it has members. Stop its consumers; one that was kil
 // IsGroupDenied reports whether an error is the lack of a permission on a group.
 func IsGroupDenied(err error) bool { return errors.Is(err, kerr.GroupAuthorizationFailed) }
 
-// ActiveGroups returns the ids of all groups, and whether each has members. Groups that the user may not list are
-// missing, and so are those whose coordinator does not answer in time; see Outages.OfGroups.
-func (c *Client) ActiveGroups(ctx context.Context) map[string]bool {
-	active := map[string]bool{}
-	for _, g := range c.listGroups(ctx) {
-		active[g.Group] = g.GroupState != "" && g.GroupState != "Empty" && g.GroupState != "Dead"
-	}
-	return active
-}
+// Membership says whether a group has members, and whether it has never had any.
+type Membership struct{ Active, Memberless bool }
 
-func (c *Client) listGroups(ctx context.Context) (groups []kmsg.ListGroupsResponseGroup) {
+// Groups returns all groups by their ids. Groups that the user may not list are missing, and so are those whose
+// coordinator does not answer in time; see Outages.OfGroups.
+func (c *Client) Groups(ctx context.Context) map[string]Membership {
+	groups := map[string]Membership{}
 	err := c.patiently(ctx, offsetsTopic, func() error {
 		response, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, c.Kafka)
 		if response == nil {
 			return err
 		}
-		groups = response.Groups
+		clear(groups)
+		for _, g := range response.Groups {
+			isActive := g.GroupState != "" && g.GroupState != "Empty" && g.GroupState != "Dead"
+			groups[g.Group] = Membership{Active: isActive, Memberless: g.ProtocolType == ""} // a group gets that type from its first member
+		}
 		return cmp.Or(c.checkCoordinators(ctx, offsetsTopic), err, kerr.ErrorForCode(response.ErrorCode))
 	})
 	if err != nil {
@@ -221,13 +221,4 @@ func (c *Client) alterStartOffsets(ctx context.Context, id string, topics map[*T
 		}
 	}
 	return err
-}
-
-// MemberlessGroups returns the groups that have no protocol type, which a group gets from its first member.
-func (c *Client) MemberlessGroups(ctx context.Context) map[string]bool {
-	memberless := map[string]bool{}
-	for _, g := range c.listGroups(ctx) {
-		memberless[g.Group] = g.ProtocolType == ""
-	}
-	return memberless
 }

@@ -29,10 +29,10 @@ func (c *Client) AwaitStopped(ctx context.Context, ids []string) (anyStopped boo
 		if err != nil {
 			break
 		}
-		active := c.ActiveGroups(ctx)
+		listed := c.Groups(ctx)
 		for id, watch := range waiting {
-			anyStopped = anyStopped || !active[id]
-			if !active[id] || watch.keepsCommitting(ctx, c, id) {
+			anyStopped = anyStopped || !listed[id].Active
+			if !listed[id].Active || watch.keepsCommitting(ctx, c, id) {
 				delete(waiting, id)
 			}
 		}

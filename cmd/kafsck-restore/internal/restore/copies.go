@@ -101,7 +101,7 @@ func (r *Restore) checkApplications(ctx context.Context, execute bool) error {
 		return err
 	}
 	refuse := func(text string) { r.Problems = append(r.Problems, Problem{Check: CheckApplication, Text: text}) }
-	live := r.client.ActiveGroups(ctx)
+	live := r.client.Groups(ctx)
 	for _, id := range slices.Concat(r.Spare, r.Unmoved) {
 		if _, exists := live[id]; !exists && !slices.ContainsFunc(groups, func(g *Group) bool { return g.ID == id }) {
 			refuse("This user sees no such consumer group as " + id + ". Check its spelling.")

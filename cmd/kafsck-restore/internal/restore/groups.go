@@ -137,9 +137,9 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 			names = append(names, p.Lost.Topic)
 		}
 	}
-	active := r.client.ActiveGroups(ctx)
+	listed := r.client.Groups(ctx)
 	if len(r.Export.CrashFiles) > 0 { // a client of any group may have run through the crash
-		for id := range active {
+		for id := range listed {
 			group(id, groupreset.Consumer)
 		}
 	}
@@ -157,10 +157,9 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 	if err != nil {
 		return nil, err
 	}
-	memberless := r.client.MemberlessGroups(ctx)
 	for _, g := range groups {
-		g.Active = active[g.ID]
-		g.Memberless = memberless[g.ID] && g.Streams == nil
+		g.Active = listed[g.ID].Active
+		g.Memberless = listed[g.ID].Memberless && g.Streams == nil
 		g.place(topics)
 		g.Err = r.judge(ctx, g)
 	}

@@ -204,7 +204,7 @@ func (x *Pipeline) observe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	x.Running = client.ActiveGroups(ctx)[x.ID()]
+	x.Running = client.Groups(ctx)[x.ID()].Active
 	g := &Group{Group: cluster.Group{ID: x.ID(), Kind: groupreset.Consumer}, Unmoved: slices.Contains(x.run.Unmoved, x.ID())}
 	for p := range x.run.All() {
 		for _, reader := range p.Lost.Readers {

@@ -42,9 +42,9 @@ func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place, orIn
 		return nil, nil, nil
 	}
 	ends := map[cluster.Place]int64{}
-	active := r.client.ActiveGroups(ctx)
-	for _, id := range slices.Sorted(maps.Keys(active)) {
-		g := &Group{Group: cluster.Group{ID: id, Kind: groupreset.Consumer}, Active: active[id], outdated: map[cluster.Place]int64{}}
+	listed := r.client.Groups(ctx)
+	for _, id := range slices.Sorted(maps.Keys(listed)) {
+		g := &Group{Group: cluster.Group{ID: id, Kind: groupreset.Consumer}, Active: listed[id].Active, outdated: map[cluster.Place]int64{}}
 		live, err := r.client.Positions(ctx, g.Group, places)
 		if err != nil {
 			unread = append(unread, id)
@@ -110,7 +110,7 @@ func placesOf(topics map[string]*cluster.Topic) (places []cluster.Place) {
 // its old position after the start, so no disk could show it.
 func (r *Restore) addLateCommits(ctx context.Context) error {
 	ends := map[place]int64{}
-	for id := range r.client.ActiveGroups(ctx) {
+	for id := range r.client.Groups(ctx) {
 		positions, _ := r.positionsOf(ctx, cluster.Group{ID: id, Kind: groupreset.Consumer}, nil) // the live check reports a group that cannot be read
 		for at, position := range positions {
 			wasBeyond := r.wasBeyond(id, at, position.Offset)

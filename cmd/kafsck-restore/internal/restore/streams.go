@@ -54,10 +54,10 @@ func (r *Restore) findStreams(ctx context.Context) ([]*Streams, error) {
 	if names = slices.DeleteFunc(names, func(name string) bool { return !streamsTopic.MatchString(name) }); len(names) == 0 {
 		return nil, err
 	}
-	groups := r.client.ActiveGroups(ctx)
+	groups := r.client.Groups(ctx)
 	for _, p := range r.Export.Partitions {
 		for _, x := range p.Readers {
-			groups[x.ID()] = false
+			groups[x.ID()] = cluster.Membership{}
 		}
 	}
 	_, topics, err := r.client.Describe(ctx, names)
