@@ -7,6 +7,7 @@ package clientconfig
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -54,7 +55,7 @@ func Load(path string) (*Config, error) {
 	if err := s.resolve(slices.Concat(general, tlsProperties, saslProperties, oauthProperties, []string{serviceKey})); err != nil {
 		return nil, err
 	}
-	c := &Config{Protocol: strings.ToUpper(s.get("security.protocol", "PLAINTEXT"))}
+	c := &Config{Protocol: strings.ToUpper(cmp.Or(s["security.protocol"], "PLAINTEXT"))}
 	if !slices.Contains([]string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}, c.Protocol) {
 		return nil, errors.New("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
 	}
@@ -138,11 +139,4 @@ func parse(data []byte, encoding properties.Encoding) (settings, error) {
 		s[name] = strings.TrimSpace(value)
 	}
 	return s, nil
-}
-
-func (s settings) get(name, otherwise string) string {
-	if s[name] == "" {
-		return otherwise
-	}
-	return s[name]
 }

@@ -20,7 +20,7 @@ import (
 const serviceKey = "sasl.kerberos.service.name"
 
 func (s settings) kerberosMechanism(jaas settings) (sasl.Mechanism, error) {
-	service := jaas.get("serviceName", s[serviceKey])
+	service := cmp.Or(jaas["serviceName"], s[serviceKey])
 	if service == "" {
 		return nil, errors.New(serviceKey + " is missing. It is the first part of the brokers' principal, usually kafka")
 	}

@@ -56,8 +56,8 @@ func (s settings) oauthMechanism(jaas settings) (sasl.Mechanism, error) {
 			return nil, fmt.Errorf("%s must be Kafka's %s, because OAUTHBEARER is supported only with client credentials. %s", name, classes[0], UsePutBack)
 		}
 	}
-	t := &tokenSource{url: s[tokenURLKey], id: s.get(clientIDKey, jaas["clientId"]), secret: s.get(clientSecretKey, jaas["clientSecret"]),
-		scope: s.get(scopeKey, jaas["scope"]), extensions: map[string]string{}}
+	t := &tokenSource{url: s[tokenURLKey], id: cmp.Or(s[clientIDKey], jaas["clientId"]), secret: cmp.Or(s[clientSecretKey], jaas["clientSecret"]),
+		scope: cmp.Or(s[scopeKey], jaas["scope"]), extensions: map[string]string{}}
 	server, err := url.Parse(t.url)
 	if err != nil || !slices.Contains([]string{"https", "http"}, server.Scheme) || server.Host == "" {
 		return nil, errors.New(tokenURLKey + " must be the http or https address of a token server")

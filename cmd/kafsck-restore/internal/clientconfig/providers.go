@@ -79,7 +79,7 @@ func (s settings) provide(prefix, path, key string) (string, error) {
 		return string(data), err
 	case "EnvVarConfigProvider":
 		allowlist := prefix + ".param.allowlist.pattern"
-		if ok, _ := regexp.MatchString("^(?:"+s.get(allowlist, ".*")+")$", key); !ok {
+		if ok, _ := regexp.MatchString("^(?:"+cmp.Or(s[allowlist], ".*")+")$", key); !ok {
 			return "", fmt.Errorf("the environment variable %s does not match %s", key, allowlist)
 		}
 		if value, ok := os.LookupEnv(key); ok && path == "" {

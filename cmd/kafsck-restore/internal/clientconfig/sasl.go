@@ -1,6 +1,7 @@
 package clientconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -24,7 +25,7 @@ var loginModules = map[string]string{"PLAIN": "PlainLoginModule", "SCRAM-SHA-256
 	"OAUTHBEARER": "OAuthBearerLoginModule", "GSSAPI": "Krb5LoginModule"}
 
 func (s settings) mechanism() (sasl.Mechanism, error) {
-	name := strings.ToUpper(s.get("sasl.mechanism", "GSSAPI"))
+	name := strings.ToUpper(cmp.Or(s["sasl.mechanism"], "GSSAPI"))
 	if loginModules[name] == "" {
 		return nil, fmt.Errorf("sasl.mechanism %sis not supported, only PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI. %s",
 			words.If(mechanismName.MatchString(name), name+" ", ""), UsePutBack)

@@ -31,15 +31,15 @@ func readTrustStore(data []byte, password string) ([]*x509.Certificate, error) {
 		if err != nil {
 			return nil, err
 		}
-		var all []keystore.Certificate
+		var der []byte
 		for _, alias := range store.Aliases() {
 			if entry, err := store.GetTrustedCertificateEntry(alias); err == nil {
-				all = append(all, entry.Certificate)
+				der = append(der, entry.Certificate.Content...)
 			} else if chain, err := store.GetPrivateKeyEntryCertificateChain(alias); err == nil && len(chain) > 0 {
-				all = append(all, chain[0])
+				der = append(der, chain[0].Content...)
 			}
 		}
-		return parseCertificates(all)
+		return x509.ParseCertificates(der)
 	}
 	if certificates, err := pkcs12.DecodeTrustStore(data, password); err == nil {
 		return certificates, nil
@@ -71,7 +71,11 @@ func readKeyStore(data []byte, storePassword, keyPassword string) (key any, chai
 			if key, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey); err != nil {
 				return nil, nil, errKey
 			}
-			chain, err = parseCertificates(entry.CertificateChain)
+			var der []byte
+			for _, c := range entry.CertificateChain {
+				der = append(der, c.Content...)
+			}
+			chain, err = x509.ParseCertificates(der)
 			return key, chain, err
 		}
 		return nil, nil, nil
@@ -96,17 +100,6 @@ func loadJKS(data []byte, password string) (keystore.KeyStore, error) {
 		return store, errStore
 	}
 	return store, nil
-}
-
-func parseCertificates(list []keystore.Certificate) (parsed []*x509.Certificate, err error) {
-	for _, c := range list {
-		certificate, err := x509.ParseCertificate(c.Content)
-		if err != nil {
-			return nil, err
-		}
-		parsed = append(parsed, certificate)
-	}
-	return parsed, nil
 }
 
 // pemBlock also matches PEM text in a property, where the line breaks are gone.

@@ -1,6 +1,7 @@
 package clientconfig
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -30,7 +31,7 @@ func (s settings) tlsDialer() (d *tlsDialer, err error) {
 		return nil, err
 	}
 	for _, name := range []string{"ssl.truststore.type", "ssl.keystore.type"} {
-		if !slices.Contains([]string{"JKS", "PKCS12", "PEM"}, strings.ToUpper(s.get(name, "JKS"))) {
+		if !slices.Contains([]string{"JKS", "PKCS12", "PEM"}, strings.ToUpper(cmp.Or(s[name], "JKS"))) {
 			return nil, errors.New(name + " must be JKS, PKCS12 or PEM; other stores are not supported")
 		}
 	}
@@ -104,12 +105,12 @@ func poolOf(certificates []*x509.Certificate) *x509.CertPool {
 // versions returns the lowest and the highest TLS version that are allowed.
 func (s settings) versions() (lowest, highest uint16, err error) {
 	known := map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13, "TLS": tls.VersionTLS13}
-	limit := known[s.get("ssl.protocol", "TLS")]
+	limit := known[cmp.Or(s["ssl.protocol"], "TLS")]
 	if limit == 0 {
 		return 0, 0, errors.New("ssl.protocol must be TLSv1.2 or TLSv1.3; older versions are not supported")
 	}
 	var enabled []uint16
-	for name := range strings.SplitSeq(s.get("ssl.enabled.protocols", "TLSv1.2,TLSv1.3"), ",") {
+	for name := range strings.SplitSeq(cmp.Or(s["ssl.enabled.protocols"], "TLSv1.2,TLSv1.3"), ",") {
 		if version := known[strings.TrimSpace(name)]; version != 0 && version <= limit {
 			enabled = append(enabled, version)
 		}
@@ -142,7 +143,7 @@ func (s settings) identity() (*tls.Certificate, error) {
 	if data == nil || err != nil {
 		return nil, err
 	}
-	key, chain, err := readKeyStore(data, s["ssl.keystore.password"], s.get("ssl.key.password", s["ssl.keystore.password"]))
+	key, chain, err := readKeyStore(data, s["ssl.keystore.password"], cmp.Or(s["ssl.key.password"], s["ssl.keystore.password"]))
 	if err == nil && (key == nil || len(chain) == 0) {
 		err = errors.New("it needs a private key and its certificate")
 	}

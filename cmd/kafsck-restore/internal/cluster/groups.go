@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -159,14 +161,8 @@ func (c *Client) Move(ctx context.Context, g Group, to map[Place]int64) error {
 	if g.Kind == groupreset.Share {
 		alter = c.alterStartOffsets
 	}
-	topics := map[*Topic]map[int32]int64{}
-	for p, offset := range to {
-		if topics[p.Topic] == nil {
-			topics[p.Topic] = map[int32]int64{}
-		}
-		topics[p.Topic][p.Number] = offset
-	}
-	err := c.atCoordinator(ctx, g.ID, func() error { return alter(ctx, g.ID, topics) })
+	topics := byTopic(slices.Collect(maps.Keys(to)))
+	err := c.atCoordinator(ctx, g.ID, func() error { return alter(ctx, g.ID, topics, to) })
 	for _, active := range []error{kerr.NonEmptyGroup, kerr.UnknownMemberID, kerr.RebalanceInProgress, kerr.IllegalGeneration} {
 		if errors.Is(err, active) {
 			return ErrActive
@@ -176,14 +172,15 @@ func (c *Client) Move(ctx context.Context, g Group, to map[Place]int64) error {
 }
 
 // commitOffsets commits as no member and without a leader epoch, as Kafka's own tool does.
-func (c *Client) commitOffsets(ctx context.Context, id string, topics map[*Topic]map[int32]int64) error {
+func (c *Client) commitOffsets(ctx context.Context, id string, topics map[*Topic][]int32, to map[Place]int64) error {
 	request := kmsg.NewPtrOffsetCommitRequest()
 	request.Group = id
-	for t, offsets := range topics {
+	for t, numbers := range topics {
 		topic := kmsg.OffsetCommitRequestTopic{Topic: t.Name, TopicID: t.id}
-		for number, offset := range offsets {
+		for _, number := range numbers {
 			p := kmsg.NewOffsetCommitRequestTopicPartition()
-			p.Partition, p.Offset = number, offset
+			p.Partition = number
+			p.Offset = to[Place{t, number}]
 			topic.Partitions = append(topic.Partitions, p)
 		}
 		request.Topics = append(request.Topics, topic)
@@ -200,13 +197,13 @@ func (c *Client) commitOffsets(ctx context.Context, id string, topics map[*Topic
 	return err
 }
 
-func (c *Client) alterStartOffsets(ctx context.Context, id string, topics map[*Topic]map[int32]int64) error {
+func (c *Client) alterStartOffsets(ctx context.Context, id string, topics map[*Topic][]int32, to map[Place]int64) error {
 	request := kmsg.NewPtrAlterShareGroupOffsetsRequest()
 	request.GroupID = id
-	for t, offsets := range topics {
+	for t, numbers := range topics {
 		topic := kmsg.AlterShareGroupOffsetsRequestTopic{Topic: t.Name}
-		for number, offset := range offsets {
-			topic.Partitions = append(topic.Partitions, kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: number, StartOffset: offset})
+		for _, number := range numbers {
+			topic.Partitions = append(topic.Partitions, kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: number, StartOffset: to[Place{t, number}]})
 		}
 		request.Topics = append(request.Topics, topic)
 	}

@@ -333,5 +333,3 @@ func (s *session) writeReceipts() (partial int, err error) {
 	}
 	return partial, nil
 }
-
-func records(n int64) string { return words.Count(n, "record", "records") }

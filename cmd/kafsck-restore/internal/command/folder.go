@@ -72,7 +72,7 @@ func (s *session) readFiles(ctx context.Context, o *restore.Options) (opened []*
 		}
 		opened = append(opened, file)
 		if n := file.Removed(); n > 0 {
-			s.note("%s has %s fewer than its summary says; only the records in the file are restored", path, records(n))
+			s.note("%s has %s fewer than its summary says; only the records in the file are restored", path, words.Records(n))
 		}
 	}
 	// A new file needs a new choice.

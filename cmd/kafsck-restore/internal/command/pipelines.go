@@ -23,7 +23,7 @@ func pipelineState(p *restore.Pipeline) string {
 		text += " " + declinedText(p) + " left out to avoid duplicates; only the export has them."
 	}
 	if p.Reproduced > 0 {
-		text += " " + records(p.Reproduced) + " of its output " + words.Plural(p.Reproduced, "is", "are") + " not sent, because it reads their input again."
+		text += " " + words.Records(p.Reproduced) + " of its output " + words.Plural(p.Reproduced, "is", "are") + " not sent, because it reads their input again."
 	}
 	if len(p.WithoutPosition) > 0 {
 		text += " It has no committed offset in " + words.Some(p.WithoutPosition, 5) + ", so auto.offset.reset decides where it starts."
@@ -37,5 +37,5 @@ func pipelineState(p *restore.Pipeline) string {
 
 // declinedText names the topics, because records of a pipeline's input leave no gap in its output.
 func declinedText(p *restore.Pipeline) string {
-	return records(p.Declined) + words.Prefixed(" of ", words.Some(p.DeclinedIn, 5)) + words.Plural(p.Declined, " is", " are")
+	return words.Records(p.Declined) + words.Prefixed(" of ", words.Some(p.DeclinedIn, 5)) + words.Plural(p.Declined, " is", " are")
 }

@@ -68,11 +68,11 @@ func (p *progress) String() string {
 	sent := p.Sent.Load()
 	switch waiting := p.Waiting.Load(); {
 	case p.phase.Load() == reading:
-		return "reading the export: " + records(p.read.Load())
+		return "reading the export: " + words.Records(p.read.Load())
 	case p.phase.Load() == comparing:
-		return "reading the live logs: " + records(p.Compared.Load())
+		return "reading the live logs: " + words.Records(p.Compared.Load())
 	case waiting > 0:
-		return fmt.Sprintf("sent %s; waiting for transactions to end in %s", records(sent), words.Count(waiting, "partition", "partitions"))
+		return fmt.Sprintf("sent %s; waiting for transactions to end in %s", words.Records(sent), words.Count(waiting, "partition", "partitions"))
 	}
-	return fmt.Sprintf("sent %s of %s", words.Comma(sent), records(max(sent, p.total.Load())))
+	return fmt.Sprintf("sent %s of %s", words.Comma(sent), words.Records(max(sent, p.total.Load())))
 }

@@ -70,7 +70,7 @@ func (s *session) refusal(viaZooKeeper bool) result {
 // dryRun is the text without --execute.
 func (s *session) dryRun() result {
 	total := s.totals()
-	out := []string{"DRY RUN  " + records(total.of[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
+	out := []string{"DRY RUN  " + words.Records(total.of[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
 	if s.isIdle() {
 		out[0] = "DRY RUN  nothing is left to send, reset or set back; the checks passed, and nothing was changed"
 	} else if total.of.Open() == 0 {
@@ -135,10 +135,10 @@ func (s *session) result(partlySaved int) result {
 		out = append(out, paragraph("", words.Count(total.rewritten, "key was", "keys were")+" updated by another producer just before the lost value was restored. The newer value was written again, so that it remains the latest.")...)
 	}
 	if n := s.unknown(); n > 0 {
-		out = append(out, paragraph("", "The marker that ended the transaction of "+records(n)+" is damaged, so those records may have been aborted. Export again from another copy, if there is one.")...)
+		out = append(out, paragraph("", "The marker that ended the transaction of "+words.Records(n)+" is damaged, so those records may have been aborted. Export again from another copy, if there is one.")...)
 	}
 	if n := total.of[receipt.Uncommitted]; n > 0 {
-		out = append(out, paragraph("", "The files do not prove that the transactions of "+records(n)+" were committed, so those remain in the export.")...)
+		out = append(out, paragraph("", "The files do not prove that the transactions of "+words.Records(n)+" were committed, so those remain in the export.")...)
 	}
 	if partlySaved > 0 {
 		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(partlySaved, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)

@@ -205,9 +205,7 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 		if t := x.place.Topic; t.Partitions == nil {
 			return fmt.Errorf("topic %s: %w", t.Name, t.Err)
 		}
-		if !slices.Contains(places, x.place) {
-			places = append(places, x.place)
-		}
+		places = lists.AppendNew(places, x.place)
 	}
 	live, err := r.client.Positions(ctx, g.Group, places)
 	if err != nil {

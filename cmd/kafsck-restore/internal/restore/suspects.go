@@ -53,16 +53,16 @@ func (r *Restore) holdSuspects() error {
 }
 
 func (p *Partition) hold(s suspect) error {
-	var list []int
-	for record, err := range p.Lost.Records() {
+	var list []record
+	for lost, err := range p.Lost.Records() {
 		if err != nil {
 			return err
 		}
-		if s.key == nil || s.key.Match(lostfile.KeyOf(record.Body)) {
-			list = append(list, record.Index)
+		if s.key == nil || s.key.Match(lostfile.KeyOf(lost.Body)) {
+			list = append(list, record{p, lost.Index})
 		}
 	}
-	if !slices.ContainsFunc(list, p.records.Unsent) {
+	if !slices.ContainsFunc(list, record.isUnsent) {
 		return nil
 	}
 	outcome := receipt.Declined
@@ -70,9 +70,7 @@ func (p *Partition) hold(s suspect) error {
 		outcome = receipt.Held
 		p.topic.Suspicion = s.why
 	}
-	for _, i := range list {
-		p.records.LeaveOut(i, outcome)
-	}
+	leaveOut(list, outcome)
 	p.records.Decide()
 	return nil
 }
