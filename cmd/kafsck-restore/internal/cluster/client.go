@@ -26,6 +26,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"kafsck/cmd/kafsck-restore/internal/clientconfig"
+	"kafsck/internal/base/lists"
 )
 
 // Client is a connection to a cluster.
@@ -140,9 +141,9 @@ func (t *Topic) Number(name string, otherwise int64) int64 {
 // ErrNoConfigs is a Topic's error if its settings may not be read.
 var ErrNoConfigs = errors.New("no permission to read its settings")
 
-// Describe returns the cluster's id and the named topics. It creates none.
+// Describe returns the cluster's id and the named topics. It creates none. A name may be repeated.
 func (c *Client) Describe(ctx context.Context, names []string) (clusterID string, topics map[string]*Topic, err error) {
-	metadata, err := c.metadata(ctx, names...)
+	metadata, err := c.metadata(ctx, lists.Distinct(names)...)
 	if err != nil {
 		return "", nil, err
 	}

@@ -32,7 +32,7 @@ func (p *Partition) skippable(position, processed int64) (to, unsent int64) {
 // spares reports whether this run or an earlier one was told to spare a group.
 func (r *Restore) spares(group string) bool {
 	for p := range r.All() {
-		if slices.ContainsFunc(p.resetsOf(group), func(d groupreset.Done) bool { return d.Back() < 0 }) {
+		if slices.ContainsFunc(p.allResets(), func(d groupreset.Done) bool { return d.Group == group && d.Back() < 0 }) {
 			return true
 		}
 	}

@@ -153,7 +153,7 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 	if len(groups) == 0 {
 		return nil, nil
 	}
-	_, topics, err := r.client.Describe(ctx, lists.Distinct(names))
+	_, topics, err := r.client.Describe(ctx, names)
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +176,7 @@ func (g *Group) addReader(p *Partition, x groupreset.Reader) {
 	g.ReadsRemoved = g.ReadsRemoved || p.Lost.Removed != nil
 	settled := slices.ContainsFunc(p.resetsFor(x.File), func(d groupreset.Done) bool { return d.Settles(x) })
 	g.readers = append(g.readers, groupReader{Reader: x, partition: p, settled: settled})
-	for _, d := range p.resetsOf(x.Group) {
+	for _, d := range p.allResets() {
 		if d.Moved && d.Settles(x) && !slices.Contains(g.Earlier, d) {
 			g.Earlier = append(g.Earlier, d)
 		}

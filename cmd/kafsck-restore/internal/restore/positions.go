@@ -9,7 +9,6 @@ import (
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -87,7 +86,7 @@ func (r *Restore) MoveOutdated(ctx context.Context) error {
 // positionsOf returns the positions of a group in the topics that it has committed to, and in some more.
 func (r *Restore) positionsOf(ctx context.Context, g cluster.Group, more []string) (map[cluster.Place]groupreset.Position, error) {
 	names, _ := r.client.TopicsOf(ctx, g.ID) // the live check reports a group that cannot be read
-	if names = lists.Distinct(append(names, more...)); len(names) == 0 {
+	if names = append(names, more...); len(names) == 0 {
 		return nil, nil
 	}
 	_, topics, err := r.client.Describe(ctx, names)

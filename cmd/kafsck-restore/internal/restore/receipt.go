@@ -131,14 +131,10 @@ func (p *Partition) resetsFor(file int) (list []groupreset.Done) {
 	return append(slices.Clip(list), p.resets[file]...)
 }
 
-// resetsOf returns the resets of a group for all files. One reset can be in several receipts.
-func (p *Partition) resetsOf(group string) (list []groupreset.Done) {
+// allResets returns the resets for all files. One reset can be in several receipts.
+func (p *Partition) allResets() (list []groupreset.Done) {
 	for file := range p.run.Earlier {
-		for _, d := range p.resetsFor(file) {
-			if d.Group == group && !slices.Contains(list, d) {
-				list = append(list, d)
-			}
-		}
+		list = append(list, p.resetsFor(file)...)
 	}
 	return list
 }

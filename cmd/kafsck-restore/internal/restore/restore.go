@@ -220,9 +220,7 @@ func (r *Restore) describe(ctx context.Context) error {
 			}
 			t.turn = turns[t.Name]
 			turns[t.Name]++
-			if t.turn == 0 {
-				names = append(names, targets[t])
-			}
+			names = append(names, targets[t])
 		}
 	}
 	clusterID, live, err := r.client.Describe(ctx, names)

@@ -220,7 +220,7 @@ func (r *Restore) dropSharedTimes(ctx context.Context, a *Streams, times timesta
 	if err != nil || len(names) == 0 {
 		return cmp.Or(err, errors.New("the group has no position"))
 	}
-	_, topics, err := r.client.Describe(ctx, slices.DeleteFunc(slices.Compact(names), a.owns))
+	_, topics, err := r.client.Describe(ctx, slices.DeleteFunc(names, a.owns))
 	for _, t := range topics {
 		err = cmp.Or(err, t.Err)
 		for number := range t.Partitions {

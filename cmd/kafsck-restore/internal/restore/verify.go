@@ -41,7 +41,7 @@ func (r *Restore) Verify(ctx context.Context) (*State, error) {
 			names = append(names, t.Name)
 		}
 	}
-	_, topics, err := r.client.Describe(ctx, lists.Distinct(names))
+	_, topics, err := r.client.Describe(ctx, names)
 	if err != nil {
 		return nil, err
 	}
