@@ -32,6 +32,7 @@ type result struct {
 type tally struct {
 	of                       restore.Counts
 	sent, inDoubt, rewritten int64
+	unknown                  int64 // records whose transaction marker the export could not read
 }
 
 func tallyOf(partitions []*restore.Partition) tally {
@@ -43,6 +44,7 @@ func tallyOf(partitions []*restore.Partition) tally {
 		t.sent += p.Sent
 		t.inDoubt += p.InDoubt
 		t.rewritten += p.Rewritten
+		t.unknown += p.Unknown()
 	}
 	return t
 }
@@ -81,19 +83,11 @@ func (s *session) dryRun() result {
 	if s.restore.OfRemovedRecords() && len(s.groups) == 0 && total.of.Open() > 0 {
 		out = append(out, "", "They get new offsets, so an application that had read them cannot tell them from new records.")
 	}
-	if n := total.of[receipt.Undecided] - s.unknown(); n > 0 {
+	if n := total.of[receipt.Undecided] - total.unknown; n > 0 {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
 	}
 	return result{slices.Concat(out, s.stateLines(), s.groupLines()), s.afterDryRun(), 0}
-}
-
-// unknown counts the records whose transaction marker the export could not read.
-func (s *session) unknown() (n int64) {
-	for p := range s.restore.All() {
-		n += p.Unknown()
-	}
-	return n
 }
 
 // result is the text and the exit code after a restore that ran to its end. partlySaved counts the partitions
@@ -134,7 +128,7 @@ func (s *session) result(partlySaved int) result {
 	if total.rewritten > 0 {
 		out = append(out, paragraph("", words.Count(total.rewritten, "key was", "keys were")+" updated by another producer just before the lost value was restored. The newer value was written again, so that it remains the latest.")...)
 	}
-	if n := s.unknown(); n > 0 {
+	if n := total.unknown; n > 0 {
 		out = append(out, paragraph("", "The marker that ended the transaction of "+words.Records(n)+" is damaged, so those records may have been aborted. Export again from another copy, if there is one.")...)
 	}
 	if n := total.of[receipt.Uncommitted]; n > 0 {
@@ -144,7 +138,7 @@ func (s *session) result(partlySaved int) result {
 		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(partlySaved, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)
 	}
 	out = append(out, words.Plural(len(s.receipts), "Receipt: ", "Receipts: ")+visible.Escape(words.List(s.receipts)))
-	list := s.afterRestore(open > s.unknown()+total.of[receipt.Held])
+	list := s.afterRestore(open > total.unknown+total.of[receipt.Held])
 	if len(list) == 0 {
 		out = append(out, "The records have new offsets, which the receipt lists."+words.If(len(s.warnings()) == 0, " Nothing else is left to do.", ""))
 	}

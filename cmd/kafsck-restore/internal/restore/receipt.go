@@ -16,27 +16,30 @@ type Counts map[receipt.Outcome]int64
 // Open counts the records that a later run may still send.
 func (c Counts) Open() int64 { return c[receipt.Missing] + c[receipt.Undecided] + c[receipt.Held] }
 
+// outcome returns what has become of record i, and its offset in the live log or -1.
+func (p *Partition) outcome(i int) (receipt.Outcome, int64) {
+	switch {
+	case p.topic.Internal:
+		return receipt.Internal, -1
+	case p.records == nil:
+		return receipt.Missing, -1
+	}
+	return p.records.Outcome(i)
+}
+
 // Outcomes counts the partition's records.
 func (p *Partition) Outcomes() Counts {
 	counts := Counts{}
-	switch {
-	case p.Lost.Count == 0:
-	case p.topic.Internal:
-		counts[receipt.Internal] = int64(p.Lost.Count)
-	case p.records == nil:
-		counts[receipt.Missing] = int64(p.Lost.Count)
-	default:
-		var run int64 // most neighbours have the same outcome, and a map is slow
-		var previous receipt.Outcome
-		for i := range p.records.Len() {
-			if outcome, _ := p.records.Outcome(i); outcome != previous {
-				counts[previous], previous, run = counts[previous]+run, outcome, 0
-			}
-			run++
+	var run int64 // most neighbours have the same outcome, and a map is slow
+	var previous receipt.Outcome
+	for i := range p.Lost.Count {
+		if outcome, _ := p.outcome(i); outcome != previous {
+			counts[previous], previous, run = counts[previous]+run, outcome, 0
 		}
-		counts[previous] += run
-		delete(counts, "")
+		run++
 	}
+	counts[previous] += run
+	delete(counts, "")
 	return counts
 }
 
@@ -242,12 +245,7 @@ func (p *Partition) ranges(file int) ([]receipt.Range, error) {
 }
 
 func (p *Partition) count(r *receipt.Range, i int, old int64) {
-	outcome, now := receipt.Internal, int64(-1)
-	if p.records != nil {
-		outcome, now = p.records.Outcome(i)
-	} else if !p.topic.Internal {
-		outcome = receipt.Missing
-	}
+	outcome, now := p.outcome(i)
 	if r.Outcomes == nil {
 		r.Outcomes = map[receipt.Outcome]int64{}
 	}
