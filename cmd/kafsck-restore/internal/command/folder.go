@@ -40,7 +40,7 @@ func (s *session) findFiles(o *restore.Options) (err error) {
 	}
 	path := filepath.Join(s.export, askedFile)
 	if err := lostfile.ReadDocument(path, &o.Asked); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s: %w", path, err)
+		return err
 	}
 	s.asked = slices.Clone(o.Asked)
 	o.Settings, err = lostfile.ReadSettings(s.export)
@@ -109,7 +109,7 @@ func (s *session) dryRunFile() string {
 func (s *session) readDryRun(o *restore.Options) error {
 	err := lostfile.ReadDocument(s.dryRunFile(), &o.DryRun)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s: the resets of the last dry run cannot be read (%w); remove it, and make another dry run", s.dryRunFile(), cmp.Or(errors.Unwrap(err), err))
+		return fmt.Errorf("%s: the resets of the last dry run cannot be read (%w); remove it, and make another dry run", s.dryRunFile(), errors.Unwrap(err))
 	}
 	return nil
 }

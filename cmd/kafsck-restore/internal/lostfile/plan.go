@@ -57,12 +57,11 @@ type Crash struct {
 // because only an export has their records.
 func OpenPlan(path string) (*Export, error) {
 	var plan planFile
-	err := ReadDocument(path, &plan)
-	if err == nil && plan.Type != "repair-plan" {
-		err = errors.New("not a repair plan")
+	if err := ReadDocument(path, &plan); err != nil {
+		return nil, err
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+	if plan.Type != "repair-plan" {
+		return nil, fmt.Errorf("%s: not a repair plan", path)
 	}
 	e := &Export{Work: plan.work(), Adopts: len(plan.Adopted.Topics) > 0, CrashEnds: map[string]int64{}}
 	if slices.ContainsFunc(e.Readers, func(x groupreset.Reader) bool { return x.Fork < 0 || x.Group == "" }) {
@@ -110,18 +109,15 @@ func (plan *planFile) work() (w groupreset.Work) {
 // ReadSettings returns the settings that an incident's folder has kept.
 func ReadSettings(folder string) ([]incidentdir.Settings, error) {
 	var header struct{ Settings []incidentdir.Settings }
-	path := filepath.Join(folder, incidentdir.Header)
-	if err := ReadDocument(path, &header); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return header.Settings, nil
+	err := ReadDocument(filepath.Join(folder, incidentdir.Header), &header)
+	return header.Settings, err
 }
 
-// ReadDocument reads a JSON file of an incident's folder.
+// ReadDocument reads a JSON file of an incident's folder. Its errors name the path.
 func ReadDocument(path string, into any) error {
 	f, err := os.Open(path)
 	if err != nil {
-		return errors.Unwrap(err)
+		return fmt.Errorf("%s: %w", path, errors.Unwrap(err))
 	}
 	defer f.Close()
 	text, err := textfile.NewReader(f)
@@ -129,7 +125,7 @@ func ReadDocument(path string, into any) error {
 		err = json.NewDecoder(text).Decode(into)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; the file is damaged or truncated, so copy the incident's folder again", err)
+		return fmt.Errorf("%s: %w; the file is damaged or truncated, so copy the incident's folder again", path, err)
 	}
 	return nil
 }
