@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
 )
@@ -66,33 +67,45 @@ func TestOutcomeIsThatOfTheLostMarker(t *testing.T) {
 	}
 }
 
-// An unclean election cuts the coordinator's log just before an aborted transaction, and the producer continues in the
-// same epoch two seconds later. The next commit is not that transaction's.
+// The coordinator's log is cut just before an aborted transaction, and the producer continues in the same epoch two seconds
+// later. The next commit is not that transaction's.
 func TestATransactionThatTheCoordinatorLostHasNoOutcome(t *testing.T) {
 	t.Parallel()
 	inc := openWith(t, below(fixture.Tree(t, "zookeeper-busy"), "healthy-frozen"), incident.Options{Transactions: true})
-	var checked int
-	for _, x := range endedTransactions(t, inc) {
-		if x.State != replica.TransactionAborted || x.BeforeMs < 0 {
-			continue
-		}
-		var evidence incident.TransactionEvidence
-		for _, l := range inc.TransactionLog(t.Context()).Transactions {
-			if l.StartMs > x.MarkerMs+2000 {
-				l.First.Epoch++
-				l.Last.Epoch++
-			} else if l.UpdateMs > x.BeforeMs {
-				continue
-			}
-			evidence.AddLogged(&l)
-		}
-		checked++
-		if outcome := evidence.Outcome(withoutMarker(x)); outcome != nil {
-			t.Errorf("the aborted transaction at offset %d has the outcome %+v", x.First, outcome)
-		}
+	aborted := lists.Filter(endedTransactions(t, inc), func(x incident.LocatedTransaction) bool {
+		return x.State == replica.TransactionAborted && x.BeforeMs >= 0
+	})
+	if len(aborted) == 0 {
+		t.Fatal("the recording has no aborted transaction")
 	}
-	if checked == 0 {
-		t.Error("the recording has no aborted transaction")
+	for name, c := range map[string]struct {
+		elections         int32
+		completesPrevious bool
+	}{
+		"a new leader": {1, false},
+		"a new leader that completes the previous transaction": {1, true},
+		"the same leader after a restart":                      {0, true},
+	} {
+		for _, x := range aborted {
+			var evidence incident.TransactionEvidence
+			resumedMs := x.MarkerMs + 2000
+			for _, l := range inc.TransactionLog(t.Context()).Transactions {
+				switch {
+				case l.StartMs > resumedMs:
+					l.First.Epoch += c.elections
+					l.Last.Epoch += c.elections
+				case l.UpdateMs > x.BeforeMs:
+					continue
+				case c.completesPrevious && l.Last.TimeMs >= x.BeforeMs:
+					l.Last.Epoch += c.elections
+					l.Last.TimeMs = resumedMs
+				}
+				evidence.AddLogged(&l)
+			}
+			if outcome := evidence.Outcome(withoutMarker(x)); outcome != nil {
+				t.Errorf("%s: the aborted transaction at offset %d has the outcome %+v", name, x.First, outcome)
+			}
+		}
 	}
 }
 

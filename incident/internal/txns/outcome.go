@@ -133,7 +133,10 @@ func (h *history) identifyByOneClock(t *Located) *topics.LoggedTransaction {
 // canBeDated reports whether times can show that t is l, which the coordinator's log has next after before. They cannot
 // if a new coordinator began l after t's records: it may have lost the transaction that they belong to.
 func (t *Located) canBeDated(before, l *topics.LoggedTransaction) bool {
-	mayBeLost := before != nil && before.Last.Epoch != l.First.Epoch && t.LastMs+skewMs < l.StartMs
+	hasNewLeader := before != nil && before.First.Epoch != l.First.Epoch
+	// A coordinator can restart without a new leader epoch. It then completes the last transaction that it still has.
+	endedLate := t.follows(before) && t.BeforeMs+skewMs < before.Last.TimeMs
+	mayBeLost := (hasNewLeader || endedLate) && t.LastMs+skewMs < l.StartMs
 	return !t.interrupted && !mayBeLost
 }
 
