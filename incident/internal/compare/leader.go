@@ -89,8 +89,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 		r.Eligible = slices.Clone(last.ELR)
 	}
 	r.Basis = model.LeaderByMetadata
-	if last.Leader < 0 && len(last.ISR) == 1 && last.FromSnapshot && !p.Cluster.StateFromZooKeeper() && len(p.Cluster.State.Brokers) == 0 {
-		// Only rebuilt metadata have partitions before any broker has registered.
+	if len(last.ISR) == 1 && len(p.Cluster.State.Brokers) == 0 && p.Cluster.IsFromRebuild(last) {
 		r.Why = "it is the only in-sync replica in the rebuilt metadata, so it is elected when it starts"
 		setLeader(p, last.ISR[0])
 		return nil

@@ -94,7 +94,7 @@ func rewoundIDs(log *topics.TransactionLog) map[producerOf]*coordinated {
 			return p.Cluster == t.Last.Cluster && p.Number == t.Last.Partition
 		})
 		// Without the leader's log, the newest state is not known.
-		if !found || home.Story == nil || !home.Ruling.LeaderCopy.Readable() {
+		if !found || home.Story == nil || !home.Story.CurrentCopy().Readable() {
 			continue
 		}
 		if rewind := home.Story.LastRewind(); rewind.ToMs > 0 {
@@ -107,7 +107,7 @@ func rewoundIDs(log *topics.TransactionLog) map[producerOf]*coordinated {
 // compareEpochs holds the ids against the leader of a partition. Only what was written before the coordinator's election
 // counts, because a running cluster is not copied at one moment.
 func compareEpochs(ctx context.Context, p *model.Partition, ids map[producerOf]*coordinated) {
-	leader := p.Ruling.LeaderCopy
+	leader := p.CurrentCopy()
 	if !leader.Readable() || !leader.Log.HasTransactions() || p.Ruling.Removed {
 		return
 	}
@@ -151,7 +151,7 @@ func (c *coordinated) hasStalled() bool {
 	for _, x := range c.Partitions {
 		partitions += len(x.Partitions)
 	}
-	leader := c.home.Ruling.LeaderCopy
+	leader := c.home.CurrentCopy()
 	if !c.awaitsMarkers() || partitions == 0 || c.steady < partitions {
 		return false
 	}

@@ -58,7 +58,7 @@ func (r *Resolver) Add(p *incident.Partition, x *tails.Extension) (pending bool)
 	q := &partition{Partition: p, extension: x, readOnly: r.ReadOnly}
 	if x != nil && x.Longest != nil {
 		q.longest = x.Longest
-	} else if c := p.Ruling.LeaderCopy; c != nil && c.Readable() {
+	} else if c := p.CurrentCopy(); c.Readable() {
 		q.longest = c
 	} else {
 		return false
