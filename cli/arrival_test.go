@@ -39,6 +39,20 @@ func TestBlockedProducerKeepsTheIncidentOpen(t *testing.T) {
 	}
 }
 
+// The metadata that showed the power cut are gone.
+func TestBlockedProducerIsFoundAfterARebuild(t *testing.T) {
+	t.Parallel()
+	requirePhrases(t, fixture.Unpack(t, "rebuilt/blocked"), "kafsck .", "transactional id copier-1 cannot commit", "!ledger-1 cannot commit")
+}
+
+// Broker 6 must not be elected, so the quorum needs the node with the new disks from the first start on.
+func TestSecondDirectoryOfANewVoterIsFormatted(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Dir(fixture.Unpack(t, "rebuilt/new-voter"))
+	requirePhrases(t, dir, "kafsck --stopped --keep incident new-voter", "kafsck --new-disk 1 incident")
+	requirePhrases(t, dir, "kafsck --new-disk 1 incident", "--ignore-formatted", "Start controller 1 and broker 2", "Only then start broker 6")
+}
+
 // The producer of this recording went on committing, and its coordinator lost nothing.
 func TestTransactionsThatAreVisibleInPartAreCounted(t *testing.T) {
 	t.Parallel()

@@ -149,6 +149,8 @@ class Operator:
                 if flag == "--retired-id":
                     self.load.transactional_ids.pop(value, None)
             return retired
+        if "dead" in self.draw.faults and (new_disk := step.offer("--new-disk")):
+            return new_disk
         if keep_all := step.offer("--keep-limit"):
             return keep_all
         if running := step.offer("--running"):  # the question who runs

@@ -28,7 +28,9 @@ func FindEmptyDisks(inc *model.Inputs, cl *model.Cluster) {
 	paths := map[*logdir.Broker][]string{}
 	for _, e := range empty {
 		owners := lists.Filter(nearestNodes(inc.Case.Brokers, e.Path), func(b *logdir.Broker) bool {
-			isShown := len(absent[b]) > 0 || lacksMetadata(b)
+			// A rebuild of the metadata gives a node with new disks only the directory of its metadata log.
+			isNewNode := len(cl.State.Brokers) == 0 && !b.HasPartitions()
+			isShown := len(absent[b]) > 0 || lacksMetadata(b) || isNewNode
 			return isShown || isConfigured(cl, b, e.Path) || slices.Contains(inc.Options.NewDisks, b.ID)
 		})
 		if len(owners) == 1 {

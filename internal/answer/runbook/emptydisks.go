@@ -56,15 +56,14 @@ func (r *runbook) withNewDisk(brokers []incident.BrokerRef) []incident.BrokerRef
 	})
 }
 
-// startsLast returns the brokers with a new disk, unless the others need their votes.
-func (r *runbook) startsLast() []incident.BrokerRef {
-	brokers := r.withNewDisk(r.toStart)
-	voters := r.Metadata.Quorum.Voters
-	others := lists.Without(voters, func(id int32) bool { return slices.Contains(ids(brokers), id) })
-	if len(voters) > 0 && 2*len(others) <= len(voters) {
-		return nil
+// startingLast returns the brokers that must not be elected, and those with a new disk unless the others need their votes.
+func (r *runbook) startingLast() []incident.BrokerRef {
+	_, later, _ := r.restart.StartOrder()
+	all := verdict.Union(later, r.withNewDisk(r.toStart)...)
+	if r.restart.HasQuorumWithout(func(id int32) bool { return slices.Contains(ids(all), id) }) {
+		return all
 	}
-	return brokers
+	return later
 }
 
 // formatNewDisks adds the steps that prepare the new disks of some brokers, and returns those disks.

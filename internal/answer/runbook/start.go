@@ -198,8 +198,7 @@ func (r *runbook) orderMatters() bool {
 
 func (r *runbook) startInOrder() {
 	x := r.restart
-	_, later, _ := x.StartOrder()
-	later = verdict.Union(later, r.startsLast()...)
+	later := r.startingLast()
 	first := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(later, b) })
 	if len(first) > 0 {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.

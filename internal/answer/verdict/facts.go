@@ -39,7 +39,7 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 	findLeaders(p, f)
 	findUnchecked(p, f)
 	findPeriods(p, f)
-	if len(f.Harmful)+len(p.Cluster.Dead) > 0 {
+	if len(f.Harmful)+len(p.Cluster.Dead)+len(p.Cluster.EmptyDisks) > 0 {
 		f.Voters = incident.VoterIDs(p.Cluster)
 		f.DynamicQuorum = p.Cluster.Metadata != nil && p.Cluster.Metadata.KRaftVersion > 0
 	}
