@@ -12,8 +12,11 @@ import (
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/files/outfile"
+	"kafsck/internal/logs/copywindow"
+	"kafsck/logdir"
 )
 
 const statementsFile = "flags.json"
@@ -45,13 +48,22 @@ func (s *Stored) holdsFor(inc *incident.Incident) bool {
 	return !StartedSince(inc, s.Moment, s.BrokerID())
 }
 
-// fitting leaves out what was said about whether a broker runs if the inputs lack it, and that a disk is dead if it has
-// turned up.
-func fitting(list []Stored, inc *incident.Incident) []Stored {
-	return slices.DeleteFunc(slices.Clone(list), func(s Stored) bool {
+// fitting leaves out what was said about whether a broker runs if the inputs of a round lack it or contradict that, and
+// that a disk is dead if it has turned up.
+func fitting(list []Stored, inc *incident.Incident, round int) []Stored {
+	return lists.Without(list, func(s Stored) bool {
+		// A process that waits for the quorum has not registered, so only its lock shows the start.
+		hasStartedSince := func(b *logdir.Broker) bool {
+			isEarlier := 0 < s.Round && s.Round < round
+			return isEarlier && b.HasPartitions() && copywindow.SeenRunning(b)
+		}
 		node := nodeOf(inc, s.BrokerID())
 		switch s.Flag {
-		case statement.Down, statement.Running:
+		case statement.Stopped:
+			return slices.ContainsFunc(inc.Case.Brokers, hasStartedSince)
+		case statement.Down:
+			return node == nil || hasStartedSince(node)
+		case statement.Running:
 			return node == nil
 		case statement.Dead:
 			return s.isReplaced(inc)
@@ -103,7 +115,7 @@ func withCopies(stored []Stored) (list statement.List) {
 // it holds for the whole incident, or explains why a disk is absent.
 func (f *Folder) StatedOn(inc *incident.Incident) statement.List {
 	round := f.roundOfEarlier(inc.Case.Inputs)
-	return withCopies(inForce(slices.DeleteFunc(fitting(f.Statements, inc), func(s Stored) bool {
+	return withCopies(inForce(slices.DeleteFunc(fitting(f.Statements, inc, round), func(s Stored) bool {
 		isAboutItsRound := s.Flag.Row().Lifetime != statement.UntilClosed && s.Flag != statement.Dead
 		return isAboutItsRound && s.Round > round && s.Moment != MomentOf(inc)
 	}), inc))
@@ -122,7 +134,8 @@ func (r *Run) canStore(s statement.Statement) bool {
 // mergeStatements joins the statements of the command with those that the folder has for the inputs. repeats is set for
 // the command that has made the folder, whose flags may be out of date if it is run again.
 func (r *Run) mergeStatements(inc *incident.Incident, repeats bool) {
-	known := inForce(fitting(r.Statements, inc), inc)
+	stored := fitting(r.Statements, inc, r.Latest().number)
+	known := inForce(stored, inc)
 	if repeats {
 		known = r.Statements
 	}
@@ -137,7 +150,7 @@ func (r *Run) mergeStatements(inc *incident.Incident, repeats bool) {
 			r.fresh = append(r.fresh, Stored{Statement: s, Moment: r.Moment, Round: r.Latest().number})
 		}
 	}
-	current := inForce(append(fitting(r.Statements, inc), r.fresh...), inc)
+	current := inForce(append(stored, r.fresh...), inc)
 	for _, s := range current {
 		if _, path := s.File(); s.Flag == statement.ServerLog && !exists(path) { // recover has fetched it
 			s.Statement = withCopies([]Stored{s})[0]
