@@ -94,7 +94,7 @@ func withOperator(t *testing.T, seed uint64, test func(*operator)) {
 	stage, flags, _ := strings.Cut(chosen, " ")
 	t.Run(fmt.Sprint(seed, "/", stage), func(t *testing.T) {
 		t.Parallel()
-		o := &operator{T: t, random: rand.New(rand.NewPCG(seed, 0)), root: fixture.Unpack(t, stage), work: t.TempDir(), flags: flags, lists: map[string]int{}}
+		o := &operator{T: t, random: rand.New(rand.NewPCG(seed, 0)), root: fixture.Unpack(t, stage), work: t.TempDir(), flags: flags, lists: map[string]int{}, stops: map[string]int{}}
 		o.recorded = rawReplicas(t, o.root)
 		if seed >= firstDamaged {
 			o.flags += o.damage(slices.Clone(o.recorded))
@@ -104,17 +104,17 @@ func withOperator(t *testing.T, seed uint64, test func(*operator)) {
 }
 
 // follow takes the steps from the first verdict on, checks the result, and returns how the run has ended.
-func (o *operator) follow() ending {
+func (o *operator) follow() (end ending) {
+	defer func() { o.Logf("%s after:\n%s", end, strings.Join(o.history, "\n")) }()
 	o.first = rawReplicas(o.T, o.root)
 	o.cluster = fakecluster.New(o.T, o.root)
-	end := o.takeAll("kafsck " + o.flags + " " + o.firstInputs())
+	end = o.takeAll("kafsck " + o.flags + " " + o.firstInputs())
 	if end != reachedStart {
 		o.checkKept(nil)
 	}
 	if down := o.down(); end == closed && len(down) > 0 {
 		o.Errorf("the incident is closed while brokers %v are down", down)
 	}
-	o.Logf("%s after:\n%s", end, strings.Join(o.history, "\n"))
 	return end
 }
 

@@ -80,16 +80,33 @@ func (o *operator) startUnasked() bool {
 	return true
 }
 
-func (o *operator) stop(ids []int32) {
+func (o *operator) stop(ids []int32) ending {
+	const maxStops = 3 // one after an unasked start, and two for a repair
 	if len(ids) == 0 {
 		ids = o.cluster.Brokers()
 	}
 	o.note("stop %v", ids)
+	o.stops[fmt.Sprint(ids)]++
+	if o.stops[fmt.Sprint(ids)] > maxStops {
+		o.Errorf("brokers %v are stopped again and again", ids)
+		return endless
+	}
 	if o.hasStarted {
 		o.change(func() { o.cluster.Stop(ids...) })
 	} else {
 		o.cluster.Kill(ids...)
 	}
+	return goesOn
+}
+
+// format skips a step that only comes up again because the bundles are from before it.
+func (o *operator) format(id int32) {
+	if o.usesBundles && slices.Contains(o.formatted, id) {
+		return
+	}
+	o.note("format %d", id)
+	o.cluster.Format(id)
+	o.formatted = append(o.formatted, id)
 }
 
 // change starts or stops brokers. From then on, each node that runs holds its locks.
@@ -137,6 +154,7 @@ func (o *operator) gather() {
 		return
 	}
 	o.hasOldBundles = false
+	o.formatted = nil
 	if rounds := len(glob(o.T, o.work, "incident-1/evidence-*[0-9]")); rounds > 0 {
 		o.collectInto(fmt.Sprint("incident-1/evidence-", rounds+1))
 		return

@@ -49,6 +49,8 @@ type operator struct {
 	unaskedAt int
 	// hasOldBundles is set if brokers have started or stopped since the newest bundles.
 	hasOldBundles bool
+	// formatted are the nodes that have got a new disk since the newest bundles.
+	formatted []int32
 
 	todo              steps.List
 	resume, lastError string
@@ -56,7 +58,9 @@ type operator struct {
 	// followsVerdict is set if the steps come from a verdict, and none of them has changed a file yet.
 	followsVerdict bool
 	// lists counts how often a command has printed the same steps since the last start.
-	lists   map[string]int
+	lists map[string]int
+	// stops counts the stops that the steps have asked of the same brokers.
+	stops   map[string]int
 	history []string
 }
 
@@ -67,7 +71,9 @@ func (o *operator) note(format string, args ...any) {
 // takeAll takes the steps that a command leads to. Sometimes the operator loses the terminal, and resumes.
 func (o *operator) takeAll(command string) ending {
 	// Each interruption can repeat a whole list, so the steps can have a limit only if the interruptions have one.
-	const maxSteps, maxInterruptions = 100, 3
+	const maxInterruptions = 3
+	// With bundles, most steps are taken once for each broker.
+	maxSteps := 50 * max(len(o.cluster.Brokers()), 2)
 	interruptions := 0
 	end := o.continueWith(command)
 	for n := 1; end == goesOn; n++ {
@@ -110,9 +116,9 @@ func (o *operator) take(s steps.Step) ending {
 	case steps.Start:
 		return o.start(s)
 	case steps.Stop:
-		o.stop(s.Brokers)
+		return o.stop(s.Brokers)
 	case steps.Format:
-		o.cluster.Format(s.Brokers[0])
+		o.format(s.Brokers[0])
 	case steps.Restore:
 		o.restoreNothing(s)
 	case steps.Setting, steps.UndoSetting, steps.Clients, steps.ResetGroups, steps.Abort: // no file of the fake cluster shows these
@@ -169,6 +175,8 @@ func (o *operator) choose(s steps.Step) string {
 	}
 	down := slices.DeleteFunc(slices.Clone(s.Brokers), o.cluster.Runs)
 	givesUp := s.Kind == steps.Manual || strings.Contains(s.Command, " --deleted ")
+	// A false answer can cost records once the fake cluster elects another leader in place of that broker.
+	mayRun := offer("--running") != "" && (o.endsAtStart || len(down) == 0)
 	switch {
 	case givesUp:
 		return offer("--accept-loss")
@@ -176,7 +184,7 @@ func (o *operator) choose(s steps.Step) string {
 		return offer("--keep-limit")
 	case s.Kind != steps.AddInput:
 		return ""
-	case !o.hasStarted && offer("--running") != "" && o.random.IntN(2) == 0:
+	case !o.hasStarted && mayRun && o.random.IntN(2) == 0:
 		return offer("--running")
 	case !o.hasStarted:
 		return offer("--stopped")
