@@ -221,7 +221,11 @@ func (l *Log) findStored(b *Block, has int64) (*pageData, *storedBlock, error) {
 			return nil, nil, err
 		}
 		for i := range d.overlapping(b.Base, b.Base+1) {
-			if x := &d.blocks[i]; x.Base == b.Base && x.CRC == b.CRC && x.Length == b.Length && d.stored[i].flags&has != 0 {
+			x := &d.blocks[i]
+			hasSameHeader := x.Base == b.Base && x.CRC == b.CRC && x.Length == b.Length
+			// A supplement from before a repair can have damaged bytes after that header.
+			isWorse := x.Flaws&BadCRC != 0 && b.Flaws&BadCRC == 0
+			if hasSameHeader && !isWorse && d.stored[i].flags&has != 0 {
 				return d, &d.stored[i], nil
 			}
 		}

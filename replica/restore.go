@@ -198,7 +198,7 @@ func (l *Log) gapsOf(p *page) (gaps []Span, isMixed bool) {
 	for _, b := range d.blocks {
 		if l.isOfOtherHistory(&b) {
 			isMixed = true
-		} else {
+		} else if b.Flaws&BadCRC == 0 {
 			have = append(have, Span{b.Base, b.Next()})
 		}
 	}

@@ -63,6 +63,21 @@ func TestLostRecordsComeFromTheSupplementThatHasThem(t *testing.T) {
 	}
 }
 
+func TestDamagedBatchOfAnOlderSupplementDoesNotStandForTheRepairedOne(t *testing.T) {
+	stage := writeCluster(t, longLog{to: 15}, longLog{to: 20, forkAt: 10})
+	bundles := collectAll(t, stage)
+	collectInto(t, stage, bundles, ".repaired", "--records", "t-0:0-39")
+	segment := stage + "/broker-1/t-0/" + logtest.LogName(0)
+	data := must(os.ReadFile(segment))
+	data[len(data)-2]++
+	write(t, segment, data)
+	collectInto(t, stage, bundles, ".damaged", "--records", "t-0:0-39")
+	result := kafsck(t, "export", "--lost", "--leader", "t-0=2", bundles)
+	if saved := result.lines("record"); len(saved) != 10 {
+		t.Errorf("%d of the 10 lost records are exported: %s", len(saved), result.err)
+	}
+}
+
 // The supplement has a gap where the truncated log has new records, so no offset shows that the epochs differ.
 func TestSupplementFromBeforeATruncationDoesNotCountForTheNewRecords(t *testing.T) {
 	before := longLog{to: 30}
