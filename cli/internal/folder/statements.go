@@ -48,27 +48,21 @@ func (s *Stored) holdsFor(inc *incident.Incident) bool {
 	return !StartedSince(inc, s.Moment, s.BrokerID())
 }
 
-// fitting leaves out what was said about whether a broker runs if the inputs of a round lack it or contradict that, and
-// that a disk is dead if it has turned up.
+// fitting leaves out what was said about whether a broker runs if the inputs of a round lack it or refute that, and that
+// a disk is dead if it has turned up.
 func fitting(list []Stored, inc *incident.Incident, round int) []Stored {
 	return lists.Without(list, func(s Stored) bool {
-		// A process that waits for the quorum has not registered, so only its lock shows the start.
-		hasStartedSince := func(b *logdir.Broker) bool {
-			isEarlier := 0 < s.Round && s.Round < round
-			return isEarlier && b.HasPartitions() && copywindow.SeenRunning(b)
-		}
-		node := nodeOf(inc, s.BrokerID())
-		switch s.Flag {
-		case statement.Stopped:
-			return slices.ContainsFunc(inc.Case.Brokers, hasStartedSince)
-		case statement.Down:
-			return node == nil || hasStartedSince(node)
-		case statement.Running:
-			return node == nil
-		case statement.Dead:
-			return s.isReplaced(inc)
-		}
-		return false
+		isAbsent := (s.Flag == statement.Down || s.Flag == statement.Running) && nodeOf(inc, s.BrokerID()) == nil
+		return isAbsent || isRefuted(s.Statement, inc, round) || (s.Flag == statement.Dead && s.isReplaced(inc))
+	})
+}
+
+// isRefuted reports whether a broker that is said to be down holds its lock in evidence that the steps have asked for.
+// A service manager may have started it again, and it cannot register while it waits for the quorum.
+func isRefuted(s statement.Statement, inc *incident.Incident, round int) bool {
+	return round > 1 && slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
+		isMeant := s.Flag == statement.Stopped || (s.Flag == statement.Down && s.BrokerID() == b.ID)
+		return isMeant && b.HasPartitions() && copywindow.SeenRunning(b)
 	})
 }
 
@@ -144,9 +138,12 @@ func (r *Run) mergeStatements(inc *incident.Incident, repeats bool) {
 		isOwnFile := path != "" && console.Within(path, r.Path)
 		// An --accept-loss that is given again may cover more.
 		isKnown := s.Flag != statement.AcceptLoss && slices.ContainsFunc(known, func(old Stored) bool { return old.Statement == s })
-		if !r.canStore(s) {
+		switch {
+		case isRefuted(s, inc, r.Latest().number):
+			r.note("--%s does not count, because %s shows Kafka running there. Its service manager may have started it again", s.Flag, r.Latest().Dir)
+		case !r.canStore(s):
 			r.NotKept = append(r.NotKept, s)
-		} else if !isOwnFile && !isKnown {
+		case !isOwnFile && !isKnown:
 			r.fresh = append(r.fresh, Stored{Statement: s, Moment: r.Moment, Round: r.Latest().number})
 		}
 	}
