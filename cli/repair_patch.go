@@ -80,7 +80,8 @@ func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *
 	done, err := patch.Apply(ctx, args[1:], apply.Options{Kafsck: version(), Progress: bar.Update, Command: o.command(args)})
 	bar.Finish()
 	if _, failed := errors.AsType[*apply.Failed](err); failed {
-		err = fmt.Errorf("%w. Nothing was changed. Collect or copy this node again, without --quick, and make a new plan", err)
+		next := runbook.AfterFailedPatch(patch.Plan.Patch)
+		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed. %s", err, next[0].Text), Steps: next}
 	}
 	if _, running := errors.AsType[apply.Locked](err); running {
 		return &exit.Failure{Bits: exit.Refused, Err: err, Steps: runbook.BeforePatch(patch.Plan.Patch, o.command(args))}

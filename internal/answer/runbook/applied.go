@@ -87,6 +87,13 @@ func BeforePatch(p *repair.Patch, again []string) (list steps.List) {
 	return list
 }
 
+// AfterFailedPatch returns the step for a patch whose result has failed its verification.
+func AfterFailedPatch(p *repair.Patch) (list steps.List) {
+	addTo(&list, steps.Manual, "decide on the failed repair", brokerIfKnown(p.Broker), "If this node was collected with --quick, collect it without, and make a new plan. "+
+		"Otherwise write the patches again with --skip for this partition's actions, and use kafsck salvage for it.")
+	return list
+}
+
 func brokerIfKnown(id *int32) []incident.BrokerRef {
 	if id == nil {
 		return nil

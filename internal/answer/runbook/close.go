@@ -134,7 +134,7 @@ func (r *runbook) close() {
 	case x != nil && len(x.Unchecked) > 0:
 		r.closeOnNewInputs("The inputs have no leader of " + words.Few(x.Unchecked, examples) + ". Wait for one, if there is none yet. ")
 	case isOpen && x != nil && r.hasPermanentLoss():
-		r.closeOnNewInputs("The later fault is now part of this incident. ")
+		r.closeAfter("The later fault is now part of this incident. Put " + r.nextRound()) // the brokers' own directories add no round
 	case isOpen && r.hasFailedToClose():
 		r.add(steps.Manual, "decide on the remaining damage", nil, "No step of kafsck removes what the verdict names above, and the incident stays open until it is gone. Correct it by hand. %s", r.newEvidence())
 	case isOpen, r.recordsLosses():
@@ -190,14 +190,18 @@ func (r *runbook) addClosingCheck(again func(verb string, extra ...string) strin
 }
 
 // closeOnNewInputs adds the steps that run the closing check on new copies.
-func (r *runbook) closeOnNewInputs(why string) {
-	r.add(steps.Copy, closeTitle, nil, "%s%s", why, r.newEvidence()).Task = new(task.Collect)
+func (r *runbook) closeOnNewInputs(why string) { r.closeAfter(why + r.newEvidence()) }
+
+func (r *runbook) closeAfter(copying string) {
+	r.add(steps.Copy, closeTitle, nil, "%s", copying).Task = new(task.Collect)
 	r.addClosingCheck(r.onNewEvidence(r.Folder.NextEvidence))
 }
 
 // IsOpen reports whether steps are left that have to be taken before an incident can be closed.
 func IsOpen(list steps.List) bool {
 	return slices.ContainsFunc(list, func(s steps.Step) bool {
-		return !s.IsEpilogue && !slices.Contains([]steps.Kind{steps.KeepStopped, steps.Clients, steps.UndoSetting, steps.Close}, s.Kind)
+		_, isNotice := s.Task.(*task.Notice)
+		onlyShows := s.IsEpilogue || (isNotice && s.Kind == steps.Inspect) // no later evidence could show it as taken
+		return !onlyShows && !slices.Contains([]steps.Kind{steps.KeepStopped, steps.Clients, steps.UndoSetting, steps.Close}, s.Kind)
 	})
 }

@@ -56,6 +56,15 @@ func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
 			return slices.Concat([]string{"kafsck", "collect"}, b.Dirs, leaders, []string{"--tails", folder, "--out", out(b.Bundle + ".tails.kafsck")})
 		})
 	share(r.list[first:], &task.Supplement{Leaders: r.Case.NamedLeaders})
+	return r.runOnDetail()
+}
+
+// runOnDetail is runAgain after steps that change nothing but the detail of the inputs. A closing check has to go on as
+// one, or the steps would ask for newer inputs, which lack that detail again.
+func (r *runbook) runOnDetail() (ends bool) {
+	if r.Folder.isOnDisk() && r.Folder.Closes && len(r.toStart) == 0 {
+		return r.runAgain("--close")
+	}
 	return r.runAgain()
 }
 
@@ -112,5 +121,5 @@ func (r *runbook) addCollections(text string, list []verdict.Collection, t task.
 		s.OnlyHeaders = true
 		s.Task = t
 	}
-	return r.runAgain()
+	return r.runOnDetail()
 }

@@ -6,6 +6,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
@@ -67,6 +68,9 @@ func (r *runbook) completeForStart() (ends bool) {
 	if !r.needsExtension() || r.Case.Unread == 0 {
 		return false
 	}
+	if r.Case.Extension.LacksTails() { // the plan of the alternative needs them
+		return r.collectTails(nil)
+	}
 	r.addUnread().Instead = []steps.Alternative{r.alternative("If that is impossible, extend the other replicas before any broker starts:", task.Plan, "--out", r.Out(planFile))}
 	return true
 }
@@ -77,8 +81,9 @@ func (r *runbook) stopEntireISR() (ends bool) {
 	if r.Stopped || r.waitsForEvidence() || !r.restart.RisksElection(r.toStart) && !r.stopsAllBesideDead() {
 		return false
 	}
-	r.add(steps.Stop, "stop "+narrate.Brokers(r.toStart), r.toStart,
-		"All in-sync replicas of a partition have to be down at once, and one may lack committed records. Stop any of %s that still runs.", narrate.Brokers(r.toStart))
+	brokers := verdict.Union(r.toStart, lists.Filter(r.Case.Seen.Brokers, r.Nodes.HasProcess)...) // --stopped is about all of them
+	r.add(steps.Stop, "stop "+narrate.Brokers(brokers), brokers,
+		"All in-sync replicas of a partition have to be down at once, and one may lack committed records. Stop any of %s that still runs.", narrate.Brokers(brokers))
 	return r.copyAndRunAgain("--stopped")
 }
 
@@ -229,7 +234,11 @@ func (r *runbook) newInputs() string {
 func (r *runbook) newEvidence() string {
 	f := r.Folder
 	readsOriginals := f.Outside && f.isOnDisk()
-	return words.If(readsOriginals, "Unless the inputs are the brokers' own directories, put", "Put") + " new bundles or copies of all nodes into a new folder, " + f.NextEvidence + "."
+	return words.If(readsOriginals, "Unless the inputs are the brokers' own directories, put", "Put") + " " + r.nextRound()
+}
+
+func (r *runbook) nextRound() string {
+	return "new bundles or copies of all nodes into a new folder, " + r.Folder.NextEvidence + "."
 }
 
 // inputsPlace says where a further input goes.
