@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/testing/fakecluster"
 )
@@ -57,7 +58,9 @@ type operator struct {
 	isClosed          bool
 	// followsVerdict is set if the steps come from a verdict, and none of them has changed a file yet.
 	followsVerdict bool
-	// lists counts how often a command has printed the same steps since the last start.
+	// patches are those that have been applied.
+	patches []string
+	// lists counts how often a command has printed the same steps since the last start or new patch.
 	lists map[string]int
 	// stops counts the stops that the steps have asked of the same brokers.
 	stops   map[string]int
@@ -127,6 +130,7 @@ func (o *operator) take(s steps.Step) ending {
 			return o.continueWith(s.Command)
 		}
 		o.cluster.ElectUncleanly()
+		o.followsVerdict = false
 	case steps.Copy:
 		if s.Command != "" { // it rescues a disk, or copies deleted topics
 			return o.leave(s)
@@ -199,7 +203,13 @@ func (o *operator) applyPatch(s steps.Step) ending {
 	command := strings.Replace(s.Command, " "+filepath.Base(s.File), " "+s.File, 1)
 	code, list := o.run(command)
 	switch {
+	case code == exit.Findings && len(list) == 1: // the result has failed its verification
+		return o.leave(list[0])
 	case code != exit.Refused:
+		if !slices.Contains(o.patches, s.File) {
+			o.patches = append(o.patches, s.File)
+			clear(o.lists)
+		}
 	case list.Has(steps.Stop):
 		o.todo = slices.Concat(list[:1], steps.List{s}, o.todo)
 	default: // the error asks for a new plan
@@ -222,7 +232,8 @@ func (o *operator) continueWith(command string) ending {
 	}
 	key := outline(list)
 	o.lists[key]++
-	if o.lists[key] > 1 && list.Next() >= 0 && list[list.Next()].Kind == steps.Copy {
+	next, _ := lists.Find(list, func(s steps.Step) bool { return s.Kind != steps.KeepStopped && s.Kind != steps.Clients })
+	if o.lists[key] > 1 && next.Kind == steps.Copy {
 		o.usesBundles = true // the brokers' own directories are not enough
 	}
 	switch {
@@ -230,6 +241,8 @@ func (o *operator) continueWith(command string) ending {
 		return goesOn
 	case list.Has(steps.Abort): // only a coordinator or Kafka's tools end a transaction
 		return o.leave(steps.Step{Kind: steps.Abort})
+	case next.Kind == steps.ResetGroups: // the fake cluster takes no commits
+		return o.leave(next)
 	}
 	o.Errorf("these steps keep coming back: %s", key)
 	return endless

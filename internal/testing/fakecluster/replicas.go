@@ -10,6 +10,7 @@ import (
 	"kafsck/broker"
 	"kafsck/checkpoint"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 )
@@ -151,6 +152,7 @@ func (c *Cluster) writeCheckpoints() {
 			if p.State != logdir.Live {
 				continue
 			}
+			c.preallocate(p)
 			line := checkpoint.OffsetEntry{Topic: p.Topic, Partition: p.Partition, Offset: c.stateOf(p.HostPath).LogEnd}
 			flushed = append(flushed, line)
 			if old, _ := d.HighWatermarks.Line(p); !hasLeader[p.Name()] {
@@ -166,4 +168,15 @@ func (c *Cluster) writeCheckpoints() {
 		c.write(filepath.Join(d.HostPath, "replication-offset-checkpoint"), checkpoint.FormatOffsets(committed))
 		c.write(filepath.Join(d.HostPath, "cleaner-offset-checkpoint"), checkpoint.FormatOffsets(cleaned))
 	}
+}
+
+// preallocate gives an empty active segment the indexes that it has while Kafka runs.
+func (c *Cluster) preallocate(p *logdir.Partition) {
+	const entries = 100
+	segments := c.segments(p.HostPath)
+	if len(segments) < 2 || len(c.read(lists.Last(segments))) > 0 {
+		return
+	}
+	c.write(withExtension(lists.Last(segments), ".index"), make([]byte, entries*offsetEntry))
+	c.write(withExtension(lists.Last(segments), ".timeindex"), make([]byte, entries*timeEntry))
 }
