@@ -7,39 +7,28 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
 
 // nodeOf returns the node of some inputs that has an id, or nil.
 func nodeOf(inc *incident.Incident, id int32) *logdir.Broker {
-	for _, b := range inc.Case.Brokers {
-		if b.IDKnown && b.ID == id {
-			return b
-		}
-	}
-	return nil
+	found, _ := lists.Find(inc.Case.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+	return found
 }
 
-// someoneIsDown reports whether the operator or the inputs say that a broker with partitions is not running.
-func someoneIsDown(inc *incident.Incident, stated statement.List) bool {
+// outOfService counts the brokers with partitions that are not running, according to the operator or the inputs. All of
+// them count if a disk is dead, because the steps for that are those of an outage.
+func outOfService(inc *incident.Incident, stated statement.List) (down, all int) {
 	var opt incident.Options
 	stated.Apply(&opt)
-	if opt.Stopped || len(opt.Down)+len(opt.Dead) > 0 {
-		return true
-	}
-	return slices.ContainsFunc(nodes.Of(inc).OutOfService(), func(b incident.BrokerRef) bool { return !slices.Contains(opt.Running, b.ID) })
-}
-
-// isRepairing reports whether a single broker is down after a restore. That does not take the incident back to its start:
-// without the closing check, the settled losses would count again, and the verdict would not ask for the same repair.
-func (r *Run) isRepairing(inc *incident.Incident) bool {
-	var opt incident.Options
-	r.Stated.Apply(&opt)
 	table := nodes.Of(inc)
-	brokers := table.Where(func(n nodes.Node) bool { return n.HasReplicas })
-	down := verdict.Union(verdict.BrokerRefs(opt.Down...), table.OutOfService()...)
-	isOutage := opt.Stopped || len(opt.Dead) > 0 || len(down) >= min(2, len(brokers))
-	return !isOutage && len(r.Receipts()) > 0
+	all = max(len(table.Where(func(n nodes.Node) bool { return n.HasReplicas })), 1)
+	if opt.Stopped || len(opt.Dead) > 0 {
+		return all, all
+	}
+	inferred := lists.Without(table.OutOfService(), func(b incident.BrokerRef) bool { return slices.Contains(opt.Running, b.ID) })
+	return len(verdict.Union(verdict.BrokerRefs(opt.Down...), inferred...)), all
 }
 
 // stoppedTwice returns the brokers that the operator has stated to be down at two moments after the first evidence.

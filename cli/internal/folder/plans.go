@@ -90,7 +90,7 @@ func (p *Progress) isPending(x *runbook.Planned) bool {
 	if !sameRound || c.Diverged || StartedSince(p.inc, Moment{TimeMs: x.Plan.Made.UnixMilli()}, -1) {
 		return false
 	}
-	return !p.run.IsRecovered() || someoneIsDown(p.inc, p.run.Stated)
+	return !p.run.IsRecovered() || p.run.down > 0
 }
 
 // hasNewerEvidence reports whether evidence was added to the folder after a plan was made.

@@ -28,7 +28,7 @@ func ReadProgress(into *runbook.Progress, a *console.App, inc *incident.Incident
 			Outside: round.IsOutside(), Kept: round.Kept, KeepLimit: r.keepLimit(), Stated: r.answers.Words(),
 			Closes:       r.command.Closes || r.Phase == Closed,
 			StoppedTwice: r.stoppedTwice(),
-			IsStillDown:  len(r.Rounds) > 1 && someoneIsDown(inc, r.Stated),
+			IsStillDown:  len(r.Rounds) > 1 && r.down > 0,
 		}
 		p.Folder.Supplements = round.supplements()
 		if r.Phase == Closed {

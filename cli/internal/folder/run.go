@@ -59,6 +59,8 @@ type Run struct {
 	command Command
 	// started is set if a broker has started since the first evidence. --close does not change that.
 	started bool
+	// down counts the brokers that are out of service in the inputs, and brokers counts all.
+	down, brokers int
 	// fresh are the statements that this command adds.
 	fresh []Stored
 	// answers are the statements in force that the folder keeps, as they were typed.
@@ -95,9 +97,10 @@ func (f *Folder) enter(c Command, repeats bool) (*Run, error) {
 	r.scopeReleasedAnswers()
 	r.mergeStatements(inc, repeats)
 	r.started = StartedSince(inc, r.Rounds[0].seen.Moment, -1)
-	r.Phase = r.phaseOf(inc)
+	r.down, r.brokers = outOfService(inc, r.Stated)
+	r.Phase = r.phase()
 	latest := r.Latest()
-	latest.seen.Replaceable = latest.Host == "" && r.started && !someoneIsDown(inc, r.Stated)
+	latest.seen.Replaceable = latest.Host == "" && r.started && r.down == 0
 	for i := range r.Rounds {
 		if round := &r.Rounds[i]; round.isOlder {
 			round.seen.Replaceable = true
@@ -134,16 +137,17 @@ func (r *Run) note(format string, args ...any) {
 	}
 }
 
-func (r *Run) phaseOf(inc *incident.Incident) Phase {
+func (r *Run) phase() Phase {
 	// Newer evidence alone is no sign of a recovery, because the steps also ask for it before one.
 	isRenewed := len(r.Rounds) > 1 || r.Latest().IsOutside()
 	changed := r.started || isRenewed && len(r.Receipts()) > 0
+	// One broker that is down after a restore does not take the incident back to its start. Without the closing check, the
+	// settled losses would count again, and the verdict would not ask for the same repair.
+	isRepairing := r.down == 1 && r.brokers > 1 && len(r.Receipts()) > 0
 	switch {
 	case r.Closed():
 		return Closed
-	case r.command.Closes, changed && !someoneIsDown(inc, r.Stated):
-		return Recovered
-	case changed && r.isRepairing(inc):
+	case r.command.Closes, changed && (r.down == 0 || isRepairing):
 		return Recovered
 	case r.started:
 		return Starting
