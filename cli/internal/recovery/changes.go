@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -53,8 +54,7 @@ func (l changes) nodes() (ids []int32) {
 			ids = append(ids, *c.node)
 		}
 	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
+	return lists.Distinct(ids)
 }
 
 func (l changes) ids() (ids []string) {

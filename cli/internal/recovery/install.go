@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/cli/internal/remote"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -53,8 +54,7 @@ func (r *recovery) install(ctx context.Context, visits []*visit) (installed []*v
 		paths = append(paths, v.reply.Program)
 	}
 	if len(paths) > 0 {
-		slices.Sort(paths)
-		r.say("Copied kafsck to %s. It stays until you delete %s.", hostsOf(succeeded(installed)), words.Few(slices.Compact(paths), maxNames))
+		r.say("Copied kafsck to %s. It stays until you delete %s.", hostsOf(succeeded(installed)), words.Few(lists.Distinct(paths), maxNames))
 	}
 	return installed, nil
 }

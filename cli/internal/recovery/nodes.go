@@ -13,6 +13,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/remote"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/segment"
 )
@@ -106,10 +107,8 @@ func (r *recovery) clusterID() (id string) {
 }
 
 func (r *recovery) nodeOf(id int32) *node {
-	if at := slices.IndexFunc(r.nodes, func(n *node) bool { return n.is(id) }); at >= 0 {
-		return r.nodes[at]
-	}
-	return nil
+	found, _ := lists.Find(r.nodes, func(n *node) bool { return n.is(id) })
+	return found
 }
 
 var errNoLine = errors.New("no line of the file of nodes has the directories of node")

@@ -15,6 +15,7 @@ import (
 	"kafsck/cli/internal/remote"
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/quietterm"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -178,8 +179,7 @@ func brokersOf(group steps.List) (ids []int32) {
 	for _, s := range group {
 		ids = append(ids, s.Brokers...)
 	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
+	return lists.Distinct(ids)
 }
 
 // maxRepeats is how often the same list is followed. Newer evidence can rightly lead to it once more.

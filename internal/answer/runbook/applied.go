@@ -143,19 +143,10 @@ func checkResult(d *repair.Done, patched bool) steps.List {
 	if isElsewhere {
 		return verdictOnNewInputs("", c, stopped)
 	}
-	paths := resultPaths(d)
-	flags := c.Flags
-	if c.Incident != "" && d.Out == "" {
-		paths = []string{c.Incident}
-		flags = nil
+	if d.Out != "" { // the folder does not have that result
+		c = &repair.Continuation{Flags: c.Flags}
 	}
-	if stopped && !slices.Contains(flags, "--stopped") {
-		flags = append(slices.Clip(flags), "--stopped")
-	}
-	s := Inspect("Check the result before any broker starts. This prints the remaining steps.", OnPaths(paths...)("", flags...))
-	s.Title = checkTitle
-	s.Continues = true
-	return steps.List{s}
+	return steps.List{checkStep("the result", resultPaths(d), c, stopped)}
 }
 
 // resultPaths returns the repaired directories and the inputs that needed no repair. Without the latter, kafsck could

@@ -43,6 +43,9 @@ func (r *runbook) recoverMissing() (ends bool) {
 	switch gone := slices.IndexFunc(x.Gaps, func(g closing.Gap) bool { return g.Gone }); {
 	case len(x.Gaps) == 0:
 		s = r.add(steps.CreateTopic, "create the topics", nil, "Create %s again, and take new copies or bundles.", words.Few(x.NotBack, examples))
+	case r.wereNeverCollected(x.Gaps):
+		s = r.add(steps.Manual, "decide on the missing records", nil, "The missing records cannot be saved, because the earlier bundles list them but do not hold them. "+
+			"Only a backup or their producers can still have them.")
 	case r.Folder.isOnDisk() && slices.ContainsFunc(x.Gaps, func(g closing.Gap) bool { return g.LostAgain }):
 		s = r.add(steps.Restore, restoreTitle, nil, "Restored records were lost again. Stop their applications, and send them once more.")
 		s.Command = restoreCommand(r.Folder.Path) + " --execute"

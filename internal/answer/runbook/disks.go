@@ -10,6 +10,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -73,9 +74,7 @@ func (r *runbook) freeSpace() (ends bool) {
 	var brokers []*logdir.Broker
 	full := slices.DeleteFunc(slices.Clone(r.Case.Disks.Full), func(x check.FullDisk) bool { return !x.Stops() })
 	for _, x := range full {
-		if !slices.Contains(brokers, x.Dir.Broker) {
-			brokers = append(brokers, x.Dir.Broker)
-		}
+		brokers = lists.AppendNew(brokers, x.Dir.Broker)
 	}
 	if len(brokers) == 0 {
 		return false

@@ -88,7 +88,7 @@ func (e *Elections) Stops() (ids []int32) {
 func (e *Elections) Files() map[string]string { return e.files }
 
 // file implements fileFor.
-func (e *Elections) file(name, content string, _ int) (string, []string) {
+func (e *Elections) file(name, content string) (string, []string) {
 	base, ext, _ := strings.Cut(name, ".")
 	name = fmt.Sprintf("%s-%08x.%s", base, crc32.ChecksumIEEE([]byte(content)), ext)
 	e.files[name] = content + "\n"
@@ -203,7 +203,7 @@ func (e *Elections) alterTopics(topics []string, change ...string) string {
 		return visible.Command(kafkacmd.Alter(e.release, "topics", topic, change...)...)
 	}
 	if len(topics) > maxInline {
-		file, _ := e.file("topics.txt", lines(topics), len(topics))
+		file, _ := e.file("topics.txt", lines(topics))
 		return "xargs -I TOPIC " + alter("TOPIC") + " < " + visible.Word(file)
 	}
 	var commands []string
@@ -273,7 +273,7 @@ func (r *runbook) saveDropped(c *incident.Course) {
 	s := r.add(steps.Save, "save the dropped records", e.Dropped.Holders, "Save the records that the new leaders lack, and then go on with this list.%s", conflicts)
 	named := visible.Command(flags...)
 	if len(flags) > maxInline {
-		file, _ := e.file("leaders.txt", lines(flags), len(flags))
+		file, _ := e.file("leaders.txt", lines(flags))
 		named = "$(cat " + visible.Word(file) + ")"
 	}
 	s.Command = r.Again("export", "--lost", "--quiet", "--out", r.newExport) + words.Prefixed(" ", named)

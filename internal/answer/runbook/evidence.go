@@ -214,12 +214,8 @@ func (r *runbook) endWith(command string) (ends bool) {
 // copyAndRunAgain is like runAgain, but first asks for new copies. It is used when an earlier step changes the brokers'
 // own disks.
 func (r *runbook) copyAndRunAgain(flags ...string) (ends bool) {
-	r.copyAgain()
-	return r.runAgain(flags...)
-}
-
-func (r *runbook) copyAgain() {
 	r.add(steps.Copy, "copy again", nil, "%s", r.newInputs()).Task = new(task.Collect)
+	return r.runAgain(flags...)
 }
 
 // newInputs says where newer copies or bundles go, if no broker has started since the inputs were taken.

@@ -110,14 +110,12 @@ func resetSteps(all []groupreset.Reset, notes map[string]string, provide fileFor
 
 // GroupStep returns the step with all resets of one group. i is its place in the series, and out names its input file.
 func GroupStep(i int, g kafkacmd.Group, resets []groupreset.Reset, out func(name string) string) steps.Step {
-	return groupStep(i, g, resets, func(name, content string, entries int) (string, []string) {
-		return inlineFile(out(name), content, entries)
-	})
+	return groupStep(i, g, resets, inlineFileAt(out))
 }
 
 // ScriptStep is GroupStep for ScriptOf. It adds the input file to files, which have to lie beside the script.
 func ScriptStep(i int, g kafkacmd.Group, resets []groupreset.Reset, files map[string]string) steps.Step {
-	return groupStep(i, g, resets, func(name, content string, _ int) (string, []string) {
+	return groupStep(i, g, resets, func(name, content string) (string, []string) {
 		files[name] = content + "\n"
 		return besideScript + name, nil
 	})
@@ -137,7 +135,7 @@ func groupStep(i int, g kafkacmd.Group, resets []groupreset.Reset, provide fileF
 	}
 	if len(lines) > 0 {
 		// The name has a number, because a group id may be any text.
-		file, create := provide(fmt.Sprintf("reset-%d.csv", i+1), strings.Join(lines, "\n"), len(lines))
+		file, create := provide(fmt.Sprintf("reset-%d.csv", i+1), strings.Join(lines, "\n"))
 		commands = append(create, visible.Command(g.ResetFromFile(file)...))
 	}
 	return ResetStep("group "+g.ID, commands, i == 0)

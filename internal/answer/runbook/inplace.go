@@ -7,6 +7,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -98,8 +99,7 @@ func (x *InPlace) askToApply(r *runbook, waiting []*repair.Action) {
 		for _, a := range waiting {
 			kinds = append(kinds, string(a.Kind))
 		}
-		slices.Sort(kinds)
-		flags = append(flags, "--confirm", strings.Join(slices.Compact(kinds), ","))
+		flags = append(flags, "--confirm", strings.Join(lists.Distinct(kinds), ","))
 		text = "Review the " + words.Plural(len(waiting), "action that needs", "actions that need") + " confirmation. If you accept the consequences, run this."
 		if r.Case.Seen.WithoutMetadata && !r.Metadata.Journal {
 			text += " If there are other replicas, give them to kafsck instead, because they may have the records."

@@ -9,6 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -16,16 +17,20 @@ import (
 
 const uncleanEnable = "unclean.leader.election.enable"
 
-// fileFor provides an input file for a command. entries is the number of items in content. It returns the path of
-// the file and the commands that create it.
-type fileFor func(name, content string, entries int) (path string, create []string)
+// fileFor provides an input file for a command. It returns the path of the file and the commands that create it.
+type fileFor func(name, content string) (path string, create []string)
 
 // inlineFile creates the file with a shell command.
-func inlineFile(name, content string, _ int) (string, []string) {
+func inlineFile(name, content string) (string, []string) {
 	if lines := strings.Split(content, "\n"); len(lines) > 1 {
 		return name, []string{`printf '%s\n' ` + visible.Command(lines...) + " > " + visible.Word(name)}
 	}
 	return name, []string{"echo " + visible.Word(content) + " > " + visible.Word(name)}
+}
+
+// inlineFileAt is inlineFile for the path that out returns, which is outside the inputs.
+func inlineFileAt(out func(name string) string) fileFor {
+	return func(name, content string) (string, []string) { return inlineFile(out(name), content) }
 }
 
 // ElectionCommands returns the commands that make the recommended replica the leader, once the right brokers are
@@ -65,9 +70,7 @@ func describeCommand(list []incident.ElectedPartition, v broker.Version) string 
 // topicsOf returns the distinct topics of the partitions, in order.
 func topicsOf(list []incident.ElectedPartition) (out []string) {
 	for _, p := range list {
-		if !slices.Contains(out, p.Topic) {
-			out = append(out, p.Topic)
-		}
+		out = lists.AppendNew(out, p.Topic)
 	}
 	return out
 }
@@ -90,7 +93,7 @@ func electCommands(kind, file string, list []incident.ElectedPartition, provide 
 	for _, p := range list {
 		parts = append(parts, fmt.Sprintf(`{"topic":%s,"partition":%d}`, quoted(p.Topic), p.Number))
 	}
-	file, out := provide(file, `{"partitions":[`+strings.Join(parts, ",")+`]}`, len(list))
+	file, out := provide(file, `{"partitions":[`+strings.Join(parts, ",")+`]}`)
 	return append(out, visible.Command(append(tool, "--path-to-json-file", file)...))
 }
 
@@ -170,7 +173,7 @@ func preferredCommands(list []preferredElection, v broker.Version, provide fileF
 	}
 	if len(orders) > 0 {
 		plan := `{"version":1,"partitions":[` + strings.Join(orders, ",") + `]}`
-		file, create := provide("first.json", plan, len(orders))
+		file, create := provide("first.json", plan)
 		out = append(create, visible.Command(kafkacmd.Reassign(v, file)...))
 	}
 	return append(out, electCommands("preferred", "preferred.json", all, provide)...)

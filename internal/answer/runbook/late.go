@@ -106,19 +106,8 @@ func (r *runbook) saveKept() bool {
 	return true
 }
 
-// endWithoutRecords ends the list if the missing records were never collected, since an export could only fail.
-func (r *runbook) endWithoutRecords() (ends bool) {
-	x := r.check()
-	isDue := x != nil && len(x.Gaps) > 0 && !x.Outdated
-	if !isDue || !r.Folder.isOnDisk() || r.list.Has(steps.Start, steps.Restore, steps.Save) {
-		return false
-	}
+// wereNeverCollected reports whether no bundle and no export has any of the gaps, so that an export could only fail.
+func (r *runbook) wereNeverCollected(gaps []closing.Gap) bool {
 	saved := r.exported()
-	if slices.ContainsFunc(x.Gaps, func(g closing.Gap) bool { return g.HasRecords() || isIn(saved, &g) }) {
-		return false
-	}
-	s := r.add(steps.Manual, "decide on the missing records", nil, "The missing records cannot be saved, because the earlier bundles list them but do not hold them. "+
-		"Only a backup or their producers can still have them.%s", gradeSentence(x.Gaps))
-	s.Instead = []steps.Alternative{r.acceptLoss("If the owners of the data give them up for good:", slices.Sorted(maps.Keys(x.Topics())))}
-	return true
+	return r.Folder.isOnDisk() && !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return g.HasRecords() || isIn(saved, &g) })
 }

@@ -1,10 +1,9 @@
 package runbook
 
 import (
-	"slices"
-
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 )
@@ -26,8 +25,7 @@ func (r *runbook) openFolder(later steps.List) {
 		for _, x := range unkept {
 			partitions = append(partitions, x.Partition)
 		}
-		slices.Sort(partitions)
-		r.add(steps.Keep, "keep copies", holdersOf(unkept), "Keep a copy of the files of %s on %s, because they have records that some replica lacks.", words.Few(slices.Compact(partitions), 3), narrate.Brokers(holdersOf(unkept)))
+		r.add(steps.Keep, "keep copies", holdersOf(unkept), "Keep a copy of the files of %s on %s, because they have records that some replica lacks.", words.Few(lists.Distinct(partitions), 3), narrate.Brokers(holdersOf(unkept)))
 	}
 }
 

@@ -7,8 +7,10 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
 
@@ -156,26 +158,30 @@ func (r *runbook) onNewEvidence(paths ...string) func(verb string, extra ...stri
 
 // verdictOnNewInputs returns the steps that get the verdict on new copies. stopped adds that all brokers are down.
 func verdictOnNewInputs(why string, c *repair.Continuation, stopped bool) (list steps.List) {
-	into := newCopies
-	path := newCopies
-	flags := c.Flags
-	if c.Incident != "" {
-		into = c.Evidence
-		path = c.Incident
-		flags = nil
-	}
-	if stopped && !slices.Contains(flags, "--stopped") {
-		flags = append(slices.Clip(flags), "--stopped")
-	}
+	into := words.If(c.Incident == "", newCopies, c.Evidence)
 	addTo(&list, steps.Copy, "copy the log directories", nil, "%sPut new copies or bundles of all nodes into a new folder, %s.", why, into).Task = new(task.Collect)
-	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(path)("", flags...))
-	s.Title = checkTitle
-	s.Continues = true
+	s := checkStep("them", []string{newCopies}, c, stopped)
 	s.Task = verdictTask() // the flags of c may come from a plan file
 	if stopped {
 		s.Task = verdictTask("--stopped")
 	}
 	return append(list, s)
+}
+
+// checkStep returns the verdict after a repair. It runs on the folder of c, or else on some paths.
+func checkStep(what string, paths []string, c *repair.Continuation, stopped bool) steps.Step {
+	flags := c.Flags
+	if c.Incident != "" {
+		paths = []string{c.Incident}
+		flags = nil
+	}
+	if stopped {
+		flags = lists.AppendNew(slices.Clip(flags), "--stopped")
+	}
+	s := Inspect("Check "+what+" before any broker starts. This prints the remaining steps.", OnPaths(paths...)("", flags...))
+	s.Title = checkTitle
+	s.Continues = true
+	return s
 }
 
 // plans returns the applied plans, followed by that of this run.

@@ -107,8 +107,7 @@ func (r *runbook) repairRunning() (ends bool) {
 	for _, id := range ids(brokers[:1]) { // its files do not always show that it has stopped
 		flags = []string{"--down", fmt.Sprint(id)}
 	}
-	r.copyAgain()
-	return r.runAgain(flags...)
+	return r.copyAndRunAgain(flags...)
 }
 
 // repaired returns the stopped brokers whose files a plan changes, apart from extensions.

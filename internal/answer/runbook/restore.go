@@ -27,7 +27,6 @@ var restorePhase = phase{
 	always((*runbook).resetGroups), // before the restore, which decides by the groups' positions what a pipeline writes again
 	always((*runbook).saveAfterStart),
 	always((*runbook).restore),
-	(*runbook).endWithoutRecords,
 	(*runbook).recoverMissing,
 	always((*runbook).startClients),
 	always((*runbook).finishAdoptions),
@@ -58,7 +57,7 @@ func (r *runbook) kafkaSteps() (commands, byHand steps.List, restorable bool) {
 	hasRun := slices.ContainsFunc(r.plans(), func(p Planned) bool { return p.Reset })
 	after := r.firstExtension()
 	if after != nil && !slices.ContainsFunc(r.plans(), func(p Planned) bool { return p.Reset && p.Plan.AfterCrash == after }) {
-		list = append(list, crashResets(after, r.files())...)
+		list = append(list, crashResets(after, inlineFileAt(r.Out))...)
 	}
 	for _, adopted := range r.adoptions() {
 		list = append(list, adoptionResets(adopted)...)

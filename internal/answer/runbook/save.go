@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
@@ -171,6 +172,5 @@ func (r *runbook) wantedTopics(x verdict.Export) (topics []string, isReduced boo
 			isReduced = true
 		}
 	}
-	slices.Sort(topics)
-	return slices.Compact(topics), isReduced
+	return lists.Distinct(topics), isReduced
 }

@@ -225,7 +225,7 @@ func (r *runbook) startInOrder() {
 		// The short command covers all partitions, including any that were not checked or that must wait for a later
 		// broker.
 		all := len(later)+len(r.Case.Seen.Absent) == 0
-		elect := forceElections(x.Elections, x.Release, all, r.files(), "Elect leaders for the partitions that still have none. Repeat this until every partition has one.")
+		elect := forceElections(x.Elections, x.Release, all, inlineFileAt(r.Out), "Elect leaders for the partitions that still have none. Repeat this until every partition has one.")
 		elect[0].Task = &task.AwaitStart{Until: task.Leaders}
 		r.list = append(r.list, elect...)
 	}
@@ -261,13 +261,6 @@ func (r *runbook) controllersFirst() string {
 		return "If the separate controllers are down, start them first. "
 	}
 	return ""
-}
-
-// files returns a fileFor that creates each file with a shell command, outside the input directories.
-func (r *runbook) files() fileFor {
-	return func(name, content string, entries int) (string, []string) {
-		return inlineFile(r.Out(name), content, entries)
-	}
 }
 
 // AfterPrediction returns the steps to follow after kafsck predict start. If a start fails with the given release or
