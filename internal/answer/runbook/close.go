@@ -140,6 +140,10 @@ func (r *runbook) close() {
 		r.closeAfter("The later fault is now part of this incident. Put " + r.nextRound()) // the brokers' own directories add no round
 	case isOpen && r.hasFailedToClose():
 		r.add(steps.Manual, "decide on the remaining damage", nil, "No step of kafsck removes what the verdict names above, and the incident stays open until it is gone. Correct it by hand. %s", r.newEvidence())
+	case isOpen && r.Case.Class() == verdict.Warning && r.list.Has(steps.Inspect): // they would fail every closing check
+		s := r.add(steps.Close, closeTitle, nil, "If those warnings need no action, close the incident with them.")
+		r.runs(s, task.Verdict, "--close", "--fail-on", "damage").Ask = true
+		s.Continues = true
 	case isOpen, r.recordsLosses():
 		r.addClosingCheck(r.onNewEvidence(r.Paths...))
 	}
