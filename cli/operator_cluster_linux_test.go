@@ -99,6 +99,19 @@ func (o *operator) stop(ids []int32) ending {
 	return goesOn
 }
 
+// elect makes the unclean elections that a command names in its flags or in its file.
+func (o *operator) elect(command string) {
+	named := command + "\n"
+	if _, file, hasFile := strings.Cut(command, " --path-to-json-file "); hasFile && !strings.HasPrefix(command, "echo ") {
+		named = contentOf(filepath.Join(o.work, file))
+	}
+	o.cluster.ElectUncleanly(func(topic string, partition int32) bool {
+		forms := []string{"--all-topic-partitions", fmt.Sprintf("--topic %s --partition %d\n", topic, partition), fmt.Sprintf(`{"topic":%q,"partition":%d}`, topic, partition)}
+		return slices.ContainsFunc(forms, func(form string) bool { return strings.Contains(named, form) })
+	})
+	o.followsVerdict = false
+}
+
 // format skips a step that only comes up again because the bundles are from before it.
 func (o *operator) format(id int32) {
 	if o.usesBundles && slices.Contains(o.formatted, id) {

@@ -129,8 +129,7 @@ func (o *operator) take(s steps.Step) ending {
 		if s.Continues {
 			return o.continueWith(s.Command)
 		}
-		o.cluster.ElectUncleanly()
-		o.followsVerdict = false
+		o.elect(s.Command)
 	case steps.Copy:
 		if s.Command != "" { // it rescues a disk, or copies deleted topics
 			return o.leave(s)

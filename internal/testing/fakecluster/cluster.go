@@ -79,7 +79,7 @@ func (c *Cluster) Stop(ids ...int32) {
 		}
 	}
 	c.Kill(ids...)
-	c.settle(false)
+	c.settle(nil)
 }
 
 // Start starts the nodes that are down, and lets all running replicas catch up.
@@ -97,11 +97,13 @@ func (c *Cluster) Start(ids ...int32) {
 			c.unregistered[id] = true
 		}
 	}
-	c.settle(false)
+	c.settle(nil)
 }
 
-// ElectUncleanly gives a leader to each partition that has a running replica.
-func (c *Cluster) ElectUncleanly() { c.settle(true) }
+// ElectUncleanly gives a leader to each of the chosen partitions that has a running replica.
+func (c *Cluster) ElectUncleanly(isChosen func(topic string, partition int32) bool) {
+	c.settle(isChosen)
+}
 
 // Format gives a node a new, empty disk.
 func (c *Cluster) Format(id int32) {

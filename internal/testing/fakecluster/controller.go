@@ -30,8 +30,8 @@ type store interface {
 	flush()
 }
 
-// settle does all that follows from the present set of running brokers.
-func (c *Cluster) settle(uncleanly bool) {
+// settle does all that follows from the present set of running brokers. uncleanly may be nil.
+func (c *Cluster) settle(uncleanly func(topic string, partition int32) bool) {
 	m := c.open()
 	defer m.files.Close()
 	if m.State == nil || !m.hasQuorum() {
@@ -56,7 +56,7 @@ func (c *Cluster) settle(uncleanly bool) {
 	}
 	clear(c.unregistered)
 	for _, p := range partitions {
-		p.elect(s, c.Runs, uncleanly)
+		p.elect(s, c.Runs, uncleanly != nil && uncleanly(p.topic, p.Partition))
 		if p.leader == noLeader {
 			continue
 		}
