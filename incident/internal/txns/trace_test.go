@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internaltopic"
@@ -183,5 +184,19 @@ func TestWhenAPipelineIsInDoubt(t *testing.T) {
 		if inDoubt != c.want || d.FromMs != 2000 || d.Rerun[0].Offset != 20 {
 			t.Errorf("%s: %+v", name, d)
 		}
+	}
+}
+
+// Each start of a crash loop can leave a file of prestart, and only one of them has the lost records.
+func TestLostTransactionsAreReadFromTheCopyThatHasThem(t *testing.T) {
+	kept := func(dir string) *model.Copy {
+		return &model.Copy{Dir: dir, State: replica.Prestart, Log: &replica.Log{Txns: &replica.TransactionTally{Committed: 1}}}
+	}
+	holder := kept("first")
+	loss := model.Loss{From: new(int64(5)), To: new(int64(9)), Copies: []model.CopyRef{holder.Ref()}}
+	l := &tracedLog{end: 5, holders: map[*replica.Log]*model.Copy{}}
+	l.findCuts(&model.Partition{Copies: []*model.Copy{kept("second"), holder}, Losses: []model.Loss{loss}}, nil)
+	if len(l.lost) != 1 || l.lost[0].holder != holder.Log {
+		t.Errorf("the lost ranges are %+v", l.lost)
 	}
 }

@@ -189,7 +189,7 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 		}
 		add(at, 0)
 		holder, found := lists.Find(p.Copies, func(c *model.Copy) bool {
-			return c.Readable() && c.Log.HasTransactions() && slices.ContainsFunc(x.Copies, func(r model.CopyRef) bool { return r.Broker == c.Broker && r.State == c.State })
+			return c.Readable() && c.Log.HasTransactions() && slices.Contains(x.Copies, c.Ref())
 		})
 		if found && x.To != nil {
 			holder.Log.Fingerprint.Coarsen()
