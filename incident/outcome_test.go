@@ -67,8 +67,8 @@ func TestOutcomeIsThatOfTheLostMarker(t *testing.T) {
 	}
 }
 
-// The coordinator's log is cut just before an aborted transaction, and the producer continues in the same epoch two seconds
-// later. The next commit is not that transaction's.
+// The coordinator's log is cut just before an aborted transaction, and the producer continues in the same epoch some
+// seconds later. The next commit is not that transaction's.
 func TestATransactionThatTheCoordinatorLostHasNoOutcome(t *testing.T) {
 	t.Parallel()
 	inc := openWith(t, below(fixture.Tree(t, "zookeeper-busy"), "healthy-frozen"), incident.Options{Transactions: true})
@@ -81,14 +81,15 @@ func TestATransactionThatTheCoordinatorLostHasNoOutcome(t *testing.T) {
 	for name, c := range map[string]struct {
 		elections         int32
 		completesPrevious bool
+		downMs            int64
 	}{
-		"a new leader": {1, false},
-		"a new leader that completes the previous transaction": {1, true},
-		"the same leader after a restart":                      {0, true},
+		"a new leader": {1, false, 2000},
+		"a new leader that completes the previous transaction": {1, true, 2000},
+		"the same leader after a restart":                      {0, true, 5000},
 	} {
 		for _, x := range aborted {
 			var evidence incident.TransactionEvidence
-			resumedMs := x.MarkerMs + 2000
+			resumedMs := x.MarkerMs + c.downMs
 			for _, l := range inc.TransactionLog(t.Context()).Transactions {
 				switch {
 				case l.StartMs > resumedMs:
@@ -99,6 +100,7 @@ func TestATransactionThatTheCoordinatorLostHasNoOutcome(t *testing.T) {
 				case c.completesPrevious && l.Last.TimeMs >= x.BeforeMs:
 					l.Last.Epoch += c.elections
 					l.Last.TimeMs = resumedMs
+					l.UpdateMs = resumedMs
 				}
 				evidence.AddLogged(&l)
 			}

@@ -131,13 +131,20 @@ func (h *history) identifyByOneClock(t *Located) *topics.LoggedTransaction {
 }
 
 // canBeDated reports whether times can show that t is l, which the coordinator's log has next after before. They cannot
-// if a new coordinator began l after t's records: it may have lost the transaction that they belong to.
+// if a new coordinator began or ended l after t's records: it may have lost the transaction that they belong to.
 func (t *Located) canBeDated(before, l *topics.LoggedTransaction) bool {
 	hasNewLeader := before != nil && before.First.Epoch != l.First.Epoch
-	// A coordinator can restart without a new leader epoch. It then completes the last transaction that it still has.
-	endedLate := t.follows(before) && t.BeforeMs+skewMs < before.Last.TimeMs
-	mayBeLost := (hasNewLeader || endedLate) && t.LastMs+skewMs < l.StartMs
-	return !t.interrupted && !mayBeLost
+	mayBeLost := (hasNewLeader || t.isInGapOf(before)) && t.LastMs+skewMs < l.StartMs
+	return !t.interrupted && !mayBeLost && !t.isInGapOf(l)
+}
+
+// restartMs is less than a broker takes to restart, and more than a busy coordinator takes to complete a transaction.
+const restartMs = 3000
+
+// isInGapOf reports whether a new coordinator may have ended l after the producer's previous marker. If its log has lost
+// its end, l seems to last through all the lost transactions. A restart need not change the leader epoch.
+func (t *Located) isInGapOf(l *topics.LoggedTransaction) bool {
+	return t.follows(l) && (l.First.Epoch != l.Last.Epoch || t.BeforeMs+restartMs < l.Last.TimeMs)
 }
 
 // follows reports whether the producer's previous marker was written during l, which may be nil.
