@@ -299,7 +299,9 @@ func TestRepairMakesNoChoice(t *testing.T) {
 		{"the start would then truncate intact batches", log + badEpochs + "damage batch=1 field=crc flip=1", ""},
 		{"watermarks beside damage", "file replication-offset-checkpoint zeros=9\n" + log + "damage batch=1 field=crc flip=1", "replication-offset-checkpoint"},
 		{"log starts", badStarts + log, "log-start-offset-checkpoint"},
-		{"deleted records would reappear", badStarts + log + "epochs 0:2", ""},
+		{"the epochs and the log prove the log start", badStarts + log + "epochs 0:2", "log-start-offset-checkpoint"},
+		{"deleted records would reappear", badStarts + log + "batch epoch=1 ; epochs 1:3", ""},
+		{"no file shows the log start", badStarts + log + badEpochs, ""},
 	} {
 		dir := disk(t, c.spec)
 		before := logBytes(t, open(t, dir).LogDirs()[0].Partitions[0])
@@ -313,5 +315,23 @@ func TestRepairMakesNoChoice(t *testing.T) {
 		if strings.Join(got, " ") != c.want || !bytes.Equal(before, logBytes(t, open(t, dir).LogDirs()[0].Partitions[0])) {
 			t.Errorf("%s: repaired %v, want %q; %v", c.name, got, c.want, r.Errors)
 		}
+	}
+}
+
+func TestRepairKeepsDeletedRecordsDeleted(t *testing.T) {
+	var dir *logdir.LogDir
+	for p := range open(t, fixture.Unpack(t, "everyday")).AllPartitions() {
+		dir = p.LogDir
+	}
+	checkpoints, err := filepath.Glob(filepath.Join(dir.HostPath, "*-offset-checkpoint"))
+	must(t, err)
+	for _, file := range checkpoints {
+		must(t, os.WriteFile(file, make([]byte, 20), 0o644))
+	}
+	opt := defaults
+	opt.Repair = true
+	run(t, dir.HostPath, opt)
+	if start, _ := open(t, dir.HostPath).LogDirs()[0].LogStarts.Lookup("purged", 0); start != 150 {
+		t.Errorf("purged-0 starts at %d, want 150", start)
 	}
 }

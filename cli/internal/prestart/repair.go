@@ -86,17 +86,9 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 		return
 	}
 	r.addRepaired(plan)
-	for _, d := range c.LogDirs() {
-		isRepaired := slices.ContainsFunc(r.Repaired, func(path string) bool { return path == filepath.Join(d.HostPath, logStartFile) })
-		if d.LogStarts != nil && d.LogStarts.Malformed != nil && !isRepaired {
-			r.fail(filepath.Join(d.HostPath, logStartFile), errLeftToOperator)
-		}
-	}
 }
 
-const logStartFile = "log-start-offset-checkpoint"
-
-var errLeftToOperator = errors.New("not repaired, because deleted records could reappear. Run kafsck repair on this file, and decide")
+var errLeftToOperator = errors.New("log-start-offset-checkpoint is damaged, and deleted records could reappear. Run kafsck repair on the node's log directories, and decide")
 
 func (r *Result) addRepaired(plan *repair.Plan) {
 	for a := range plan.Carried() {
@@ -110,9 +102,29 @@ func hasMalformedCheckpoint(c *logdir.Case) bool {
 	isMalformed := func(f *logdir.CheckpointFile) bool { return f != nil && f.Malformed != nil }
 	hasMalformedEpochs := func(p *logdir.Partition) bool { return p.Epochs != nil && p.Epochs.Malformed != nil }
 	return slices.ContainsFunc(c.LogDirs(), func(d *logdir.LogDir) bool {
-		offsets := []*logdir.CheckpointFile{d.HighWatermarks, d.RecoveryPoints, d.LogStarts, d.CleanerOffsets}
-		return slices.ContainsFunc(offsets, isMalformed) || slices.ContainsFunc(d.Partitions, hasMalformedEpochs)
+		return slices.ContainsFunc(offsetCheckpoints(d), isMalformed) || slices.ContainsFunc(d.Partitions, hasMalformedEpochs)
 	})
+}
+
+func offsetCheckpoints(d *logdir.LogDir) []*logdir.CheckpointFile {
+	return []*logdir.CheckpointFile{d.HighWatermarks, d.RecoveryPoints, d.LogStarts, d.CleanerOffsets}
+}
+
+// takesDirOffline reports whether Kafka gives up the log directory when it reads a checkpoint.
+func takesDirOffline(f *logdir.CheckpointFile) bool {
+	return f != nil && f.Malformed != nil && !f.Malformed.Unchecked
+}
+
+// concernsFatalCheckpoint also finds the checkpoints that are only warnings, because the start fails before it reads them.
+func concernsFatalCheckpoint(f *finding.Finding, c *logdir.Case) bool {
+	for _, d := range c.LogDirs() {
+		for _, file := range offsetCheckpoints(d) {
+			if takesDirOffline(file) && f.Concerns(file.File.Path) {
+				return slices.Contains(fatalCodes, f.Code)
+			}
+		}
+	}
+	return false
 }
 
 // planRepair shows the planner only the findings that are to be repaired. Otherwise it would make the repair of a checkpoint
@@ -122,7 +134,7 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (*repair.Pl
 	inc := incident.Open(c, opt)
 	ofNode := []finding.Finding{} // with nil, the planner would look for them again
 	for _, f := range inc.Findings() {
-		if isFatal(f) && !mayRestoreDeleted(f, slices.Collect(c.AllPartitions())) {
+		if isFatal(f) || concernsFatalCheckpoint(&f, c) {
 			ofNode = append(ofNode, f)
 		}
 	}
@@ -130,7 +142,9 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (*repair.Pl
 	for _, f := range ofNode {
 		wanted[string(f.Code)] = true
 	}
+	needsChoice := false
 	plan, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, Seen: func(p *incident.Partition) {
+		needsChoice = needsChoice || losesLogStart(p)
 		p.Findings = neededIn(ctx, p)
 		p.Crashes = nil
 		for _, f := range p.Findings {
@@ -139,6 +153,9 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (*repair.Pl
 	}})
 	if err != nil {
 		return nil, err
+	}
+	if needsChoice { // no other repair would let the broker start
+		return nil, errLeftToOperator
 	}
 	var skip []string
 	for _, a := range plan.Actions {
@@ -177,27 +194,36 @@ func neededIn(ctx context.Context, p *incident.Partition) []finding.Finding {
 		indexMatters = err == nil && (loaded.Outcome != broker.OK || loaded.LogEndOffset < l.LogEndOffset)
 	}
 	return lists.Filter(p.Findings, func(f finding.Finding) bool {
-		if slices.Contains(check.CodesWith(check.LogEdit), f.Code) || mayRestoreDeleted(f, []*logdir.Partition{l.Partition}) {
+		if slices.Contains(check.CodesWith(check.LogEdit), f.Code) || (f.Code == finding.LogStartBeyondEnd && mayHaveDeleted(l.Partition)) {
 			return false
 		}
 		return isFatal(f) || (indexMatters && isOfIndex(f))
 	})
 }
 
-// mayRestoreDeleted reports whether the repair of a finding may lower the start of one of these logs. The first entry of
-// leader-epoch-checkpoint follows the log start, so it shows whether records were deleted from the first segment.
-func mayRestoreDeleted(f finding.Finding, dirs []*logdir.Partition) bool {
-	if f.Code != finding.LogStartFileMalformed && f.Code != finding.LogStartBeyondEnd {
-		return false
-	}
-	return slices.ContainsFunc(dirs, func(p *logdir.Partition) bool {
-		first, found := lists.Find(p.Segments, (*logdir.Segment).HasCurrentLog)
-		if !found || p.State != logdir.Live || p.LogBytes() == 0 {
-			return false
+// losesLogStart reports whether a new log-start-offset-checkpoint may bring back deleted records of a partition.
+func losesLogStart(p *incident.Partition) bool {
+	for _, d := range p.Dirs {
+		if !takesDirOffline(d.Dir.LogDir.LogStarts) || !mayHaveDeleted(d.Dir) {
+			continue
 		}
-		if p.Epochs == nil || p.Epochs.Malformed != nil || len(p.Epochs.Entries) == 0 {
+		isProved := func(c *incident.Copy) bool { return c.Log.Partition == d.Dir && repair.ProvesLogStart(p, c) }
+		if !slices.ContainsFunc(p.ReadableLive(), isProved) {
 			return true
 		}
-		return p.Epochs.Entries[0].StartOffset > first.BaseOffset
-	})
+	}
+	return false
+}
+
+// mayHaveDeleted reports whether records may have been deleted from the first segment of a log. The first entry of
+// leader-epoch-checkpoint shows that, because it follows the log start.
+func mayHaveDeleted(p *logdir.Partition) bool {
+	first, found := lists.Find(p.Segments, (*logdir.Segment).HasCurrentLog)
+	if !found || p.State != logdir.Live || p.LogBytes() == 0 {
+		return false
+	}
+	if p.Epochs == nil || p.Epochs.Malformed != nil || len(p.Epochs.Entries) == 0 {
+		return true
+	}
+	return p.Epochs.Entries[0].StartOffset > first.BaseOffset
 }

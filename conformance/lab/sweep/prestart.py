@@ -20,7 +20,7 @@ from .starts import Case, Changes, contents, judge, share_starts
 
 
 def is_covered(damage: Damage) -> bool:
-    """The recording has deleted records, which would reappear with a new log-start-offset-checkpoint."""
+    """The recording has deleted records, so a new log-start-offset-checkpoint may be a choice."""
     name = Path(damage.file).name
     is_checkpoint = name in (*CHECKPOINTS, "leader-epoch-checkpoint") and name != "log-start-offset-checkpoint"
     if name.endswith(".txnindex"):
