@@ -90,15 +90,13 @@ func rewoundIDs(log *topics.TransactionLog) map[producerOf]*coordinated {
 		if isReplaced || !t.Rules || t.Deleted {
 			continue
 		}
-		home, found := lists.Find(log.Partitions, func(p *topics.InternalPartition) bool {
-			return p.Cluster == t.Last.Cluster && p.Number == t.Last.Partition
-		})
+		home := homeOf(log, t)
 		// Without the leader's log, the newest state is not known.
-		if !found || home.Story == nil || !home.Story.CurrentCopy().Readable() {
+		if home == nil || !home.CurrentCopy().Readable() {
 			continue
 		}
-		if rewind := home.Story.LastRewind(); rewind.ToMs > 0 {
-			ids[producerOf{t.Last.Cluster, t.ProducerID}] = &coordinated{LoggedTransaction: t, home: home.Story, rewind: rewind}
+		if rewind := home.LastRewind(); rewind.ToMs > 0 {
+			ids[producerOf{t.Last.Cluster, t.ProducerID}] = &coordinated{LoggedTransaction: t, home: home, rewind: rewind}
 		}
 	}
 	return ids

@@ -8,7 +8,9 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
+	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -67,15 +69,43 @@ func (e *Evidence) of(cluster *model.Cluster, producer int64) *history {
 }
 
 // loggedEvidence returns what __transaction_state shows. A decision that only a diverged copy has counts if it was
-// carried out, because it may otherwise never have been replicated.
+// carried out or replicated, because its producer may otherwise have got an error.
 func loggedEvidence(log *topics.TransactionLog) *Evidence {
 	e := &Evidence{}
 	for i := range log.Transactions {
-		if t := &log.Transactions[i]; t.Rules || t.Completed() {
+		if t := &log.Transactions[i]; t.Rules || t.Completed() || (isDecided(t) && wasReplicated(log, t)) {
 			e.AddLogged(t)
 		}
 	}
 	return e
+}
+
+// homeOf returns the partition of __transaction_state that has a transaction, or nil.
+func homeOf(log *topics.TransactionLog, t *topics.LoggedTransaction) *model.Partition {
+	home, found := lists.Find(log.Partitions, func(p *topics.InternalPartition) bool {
+		return p.Cluster == t.Last.Cluster && p.Number == t.Last.Partition
+	})
+	if !found {
+		return nil
+	}
+	return home.Story
+}
+
+// wasReplicated reports whether every replica that was in sync at the time has the newest record of a transaction.
+func wasReplicated(log *topics.TransactionLog, t *topics.LoggedTransaction) bool {
+	home := homeOf(log, t)
+	if home == nil {
+		return false
+	}
+	at := &t.Last
+	state := lists.LastOrNil(lists.Filter(home.Changes, func(c kraft.Change) bool { return c.TimeMs <= at.TimeMs }))
+	if state == nil || state.Uncertain || state.LeaderEpoch != at.Epoch {
+		return false
+	}
+	holders := lists.Filter(home.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.Lineage.At(at.Offset) == at.Epoch })
+	return !slices.ContainsFunc(state.ISR, func(id int32) bool {
+		return !slices.ContainsFunc(holders, func(c *model.Copy) bool { return c.Broker.Is(id) })
+	})
 }
 
 // AddLogged adds a transaction of __transaction_state. If copies disagree on one, the earlier decision holds: a
