@@ -111,6 +111,9 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	if d.SkipsEarlierEvidence && d.where.asksRecords() {
 		d.out.Note("Only the newest evidence was searched. kafsck grep '' --where also searches the earlier ones, which have the lost records.")
 	}
+	if d.skipsPrestart && d.where.asksRecords() {
+		d.out.Note("The records that kafsck prestart has kept were not searched. kafsck grep '' --where also searches those.")
+	}
 	if d.SkipsEarlierEvidence && d.mayBeInEarlierEvidence {
 		d.out.Note("This is the newest evidence. kafsck grep '' --offsets %s also searches the earlier ones, which have the lost records.", d.Offsets.String())
 	}

@@ -46,6 +46,7 @@ type Dumper struct {
 	printedKnownFiles bool // KnownFiles has been printed
 
 	skippedFiles           bool // some segment lies outside --offsets
+	skipsPrestart          bool // some log directory has files of kafsck prestart
 	explained              bool // the output says why some offsets have no record
 	mayBeInEarlierEvidence bool // such a record may have existed once
 }
@@ -231,6 +232,9 @@ func brokerRef(b *logdir.Broker) *incident.BrokerRef {
 // DumpCase decodes all files of a known kind in the discovered directories.
 func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	d.out.Notes(c.Notes)
+	for p := range c.AllPartitions() {
+		d.skipsPrestart = d.skipsPrestart || len(p.Prestart) > 0
+	}
 	for _, e := range c.Errors {
 		d.failed(e.Path, e.Err)
 	}
