@@ -47,8 +47,8 @@ func (m *Markers) Requests() (list []Request) {
 	return list
 }
 
-// TransactionsCutAt returns, for each loss, the time from which it may have affected transactions. That is before the
-// loss if it may have separated records of the leader from their marker.
+// TransactionsCutAt returns, for each loss or crash, the time from which it may have affected transactions. That is
+// before the cut if it may have separated records of the leader from their marker.
 func TransactionsCutAt(p *incident.Partition) (timesMs []int64) {
 	c := transactionalLeader(p)
 	mayHide := c != nil && p.PendingCrash() == nil
@@ -60,6 +60,12 @@ func TransactionsCutAt(p *incident.Partition) (timesMs []int64) {
 			timesMs = append(timesMs, before)
 		case l.Counts() && l.FirstMs > 0:
 			timesMs = append(timesMs, l.FirstMs)
+		}
+	}
+	for _, end := range endsAfterCrashes(p) {
+		if mayHide && mayHideRecords(c.Log, end) {
+			before, _ := c.Log.TimesAround(end)
+			timesMs = append(timesMs, before)
 		}
 	}
 	return timesMs

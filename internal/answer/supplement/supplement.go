@@ -132,13 +132,13 @@ func (r *requests) addReplaced() {
 	}
 }
 
-// addTransactions asks every replica for its transactions from the first loss on. It also asks for the records of
-// those that a loss has cut, because an abort can hide them.
+// addTransactions asks every replica for its transactions from the first loss or crash on. It also asks for the records
+// of those that were cut there, because an abort can hide them.
 func (r *requests) addTransactions() {
-	var cuts []int64
+	cuts := endsAfterCrashes(r.p)
 	for _, l := range r.p.Losses {
 		if l.From != nil && l.Cause != incident.CauseRecordLoss {
-			cuts = append(cuts, *l.From)
+			cuts = lists.AppendNew(cuts, *l.From)
 		}
 	}
 	for _, c := range r.p.ReadableLive() {
@@ -155,6 +155,17 @@ func (r *requests) addTransactions() {
 			r.addBeginnings(c, cuts)
 		}
 	}
+}
+
+// endsAfterCrashes returns the offsets at which the log has continued after a crash. A marker may be missing there even
+// if no disk shows a loss.
+func endsAfterCrashes(p *incident.Partition) (ends []int64) {
+	for _, c := range p.Crashes {
+		if !c.Pending && !c.Past && c.End != nil {
+			ends = lists.AppendNew(ends, *c.End)
+		}
+	}
+	return ends
 }
 
 func (r *requests) addBeginnings(c *incident.Copy, cuts []int64) {
