@@ -79,6 +79,8 @@ func rowOf(cl *incident.Cluster, b *logdir.Broker) Node {
 	isInMetadata := b.IDKnown && cl.State != nil && cl.State.Brokers[b.ID] != nil
 	n.IsFenced = isInMetadata && !n.IsRegistered
 	n.LooksStopped = w.State == copywindow.Stopped
+	// Rebuilt metadata have no broker that a controller could fence.
+	canBeFenced := (cl.State == nil || len(cl.State.Brokers) > 0) && slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController)
 	switch {
 	case slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live }):
 		n.Source = Lock
@@ -86,7 +88,7 @@ func rowOf(cl *incident.Cluster, b *logdir.Broker) Node {
 		n.Source = Operator
 	case copywindow.SeenRunning(b):
 		n.Source = Bundle
-	case w.State == copywindow.Consistent && slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController):
+	case w.State == copywindow.Consistent && canBeFenced:
 		n.Source = NoFencing
 	}
 	isStatedRunning := n.Source == Operator && !n.LooksStopped
