@@ -17,6 +17,11 @@ const longestLoadMs = 14 * 60_000
 // Settle marks the crashes of p whose loss other evidence shows. The losses must have been found.
 func Settle(in *model.Inputs, p *model.Partition) {
 	j := judge{in, p.Cluster, p}
+	for _, c := range p.Crashes {
+		if j.replacedByElection(c) && len(c.Processes) > 1 {
+			j.doubtEnds(c)
+		}
+	}
 	p.Crashes = slices.DeleteFunc(p.Crashes, j.replacedByElection)
 	for c := range lists.Pointers(p.Crashes) {
 		end, known := j.survivingEnd(c)
@@ -36,6 +41,17 @@ func Settle(in *model.Inputs, p *model.Partition) {
 	}
 	for i := range p.Losses {
 		j.blame(&p.Losses[i])
+	}
+}
+
+// doubtEnds marks the losses before a crash of several brokers as lower bounds. A broker reports what it truncated after
+// its start, and a power cut may have shortened its log before that.
+func (j judge) doubtEnds(c model.Crash) {
+	for l := range lists.Pointers(j.Losses) {
+		isLater := len(l.Epochs) > 0 && slices.Min(l.Epochs) >= c.LeaderEpoch
+		if l.Basis == "trace" && !isLater {
+			l.ToExact = false
+		}
 	}
 }
 

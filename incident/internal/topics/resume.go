@@ -41,6 +41,7 @@ type Readers struct {
 	// Forks are in the order of their offsets.
 	Forks []Fork
 
+	returns []leaderReturn
 	g       *Groups
 	p       *model.Partition
 	leader  *model.Copy
@@ -53,6 +54,7 @@ func (g *Groups) ReadersOf(p *model.Partition, leader *model.Copy, losses []mode
 	r := &Readers{g: g, p: p, leader: leader, history: map[string][]Commit{}}
 	if l := cmp.Or(leader, SurvivingLog(p)); l != nil {
 		r.Forks = forksOf(p, l, losses)
+		r.returns = returnsOf(p, l, losses)
 	}
 	if p.LatestEpoch() <= 0 && len(r.Forks) == 0 && !g.hasLostCommits() {
 		return r
@@ -187,6 +189,9 @@ func (r *Readers) Meet(now *Commit) Meeting {
 	}
 	for _, f := range r.Forks {
 		r.addDoubts(&m, f, append(slices.Clip(earlier), *now))
+	}
+	for _, x := range r.returns {
+		r.addDoubtOfReturn(&m, x, append(slices.Clip(earlier), *now))
 	}
 	return m
 }
