@@ -45,10 +45,29 @@ func TestBlockedProducerIsFoundAfterARebuild(t *testing.T) {
 	requirePhrases(t, fixture.Unpack(t, "rebuilt/blocked"), "kafsck .", "transactional id copier-1 cannot commit", "!ledger-1 cannot commit")
 }
 
+// The groups' commits in the lost epoch are gone too, and the power cut took records before the brokers truncated the rest.
+func TestReturnOfAFormerLeaderIsReportedWithItsDoubts(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "leader-returns/healed")
+	requirePhrases(t, dir, "kafsck --server-log logs bundles", "orders (308+ records)")
+	requirePhrases(t, dir, "kafsck groups --group billing --partition orders-0 --server-log logs bundles", "may have skipped offsets 188–191")
+}
+
+// Only the checks of the files need the hashes here, which the search for losses does not run.
+func TestOneCollectionOfTailsHasAllThatTheVerdictAsksFor(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "zeroed-restart/healed")
+	const verdict = "kafsck --json --topic ledger bundles"
+	requirePhrases(t, dir, verdict, `"type":"undetermined"`)
+	collect := "for n in 4 5 6; do kafsck collect node$n/d? --tails bundles --out bundles/$n.tails.kafsck; done; "
+	requirePhrases(t, dir, collect+verdict, `"type":"summary"`, `!"type":"undetermined"`)
+}
+
 // Broker 6 must not be elected, so the quorum needs the node with the new disks from the first start on.
 func TestSecondDirectoryOfANewVoterIsFormatted(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Dir(fixture.Unpack(t, "rebuilt/new-voter"))
+	requirePhrases(t, dir, "kafsck --new-disk 1 --keep unstated new-voter", "If all brokers were down", "!Start broker")
 	requirePhrases(t, dir, "kafsck --stopped --keep incident new-voter", "kafsck --new-disk 1 incident")
 	requirePhrases(t, dir, "kafsck --new-disk 1 incident", "--ignore-formatted", "Start controller 1 and broker 2", "Only then start broker 6")
 }

@@ -46,6 +46,10 @@ func TestStepsLeadToTheEnd(t *testing.T) {
 		seeds = append(seeds, 42, 61, 63, 72)
 		// These start a broker unasked while it is asked for records, or replace a disk before an election.
 		seeds = append(seeds, 112, 119, 129, 142, 148)
+		// These stop all brokers for a blocked producer, meet a later fault, or end with warnings or a patch that fails.
+		seeds = append(seeds, 20, 264, 375, 545)
+		// These start a broker unasked although it was stated to be stopped, or need records before a plan on incomplete inputs.
+		seeds = append(seeds, 218, 504, 925, 750)
 	}
 	if os.Getenv("KAFSCK_SEED") != "" {
 		seeds = seedsOf(t, 0)
