@@ -276,6 +276,10 @@ class Judge:
         self.figures |= {"not-copied": len(missing), "copied-twice": len(twice)}
         faults = len(missing) + len(twice)
         first_read = {row["id"]: row["readMs"] for row in reversed(self.load.received.rows()) if row["group"] == COPIER}
+        # The copier notes a record only after its commit. If a fault interrupted that, the order's own time has to stand in.
+        unnoted = {row.get("id") for row in self.disks if row["partition"].startswith("mirror-")}
+        unnoted -= {row["id"] for row in self.received_before if row["group"] == COPIER}
+        first_read |= {row["id"]: row["ackMs"] for row in self.load.acks.rows() if row["id"] in unnoted}
 
         def read_outside(span: Row) -> set[str]:
             return {name for name, ms in first_read.items() if not span["fromMs"] <= ms <= span["toMs"] + CLOCK_MS}

@@ -115,7 +115,9 @@ public class Workload {
             long deadline = System.currentTimeMillis() + 60_000;
             while (all.stream().anyMatch(tp -> c.position(tp) < end.get(tp))) {
                 if (System.currentTimeMillis() > deadline) throw new TimeoutException("the read does not reach the end");
-                for (var r : c.poll(Duration.ofMillis(100))) out.println(row(r));
+                var records = c.poll(Duration.ofMillis(100));
+                for (var r : records) out.println(row(r));
+                if (!records.isEmpty()) deadline = System.currentTimeMillis() + 60_000;
             }
         }
         return object();
