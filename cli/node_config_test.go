@@ -276,7 +276,7 @@ func TestAdviceForASingleNode(t *testing.T) {
 		s.expect("check", exit.Findings, "only voter", "!Keep it stopped")
 	})
 	runScene(t, "unchanged", singleNode, func(s scene) {
-		s.expect("", 0, "without a clean shutdown before an earlier start")
+		s.expect("", 0, "without a clean shutdown before an earlier start", "as far as these inputs show", `skip\s+or\s+repeat`)
 		s.expect("predict start --kafka 7.6", 0, `use --kafka 3\.6`)
 		s.expect("predict start"+s.configured("log.dirs="+s.dir+",/second"), 0, "the inputs lack /second,")
 	})

@@ -248,7 +248,8 @@ func (c *Case) allClear() string {
 	s, intact := &c.Seen, words.If(c.LossOnly, "no sign of a loss", "nothing is damaged")
 	// Without metadata, nothing shows that a broker is absent, or that an election was unclean.
 	mayLackInputs := len(s.Absent) > 0 || s.WithoutMetadata || c.Unseen.Any()
-	text := c.Known.NothingLost() + words.If(mayLackInputs, " as far as these inputs show", "") + words.If(c.LossOnly, "", ", nothing is damaged")
+	onlyReplicaCrashed := slices.ContainsFunc(c.Crashes.events, func(e CrashEvent) bool { return e.Single > 0 })
+	text := c.Known.NothingLost() + words.If(mayLackInputs || onlyReplicaCrashed, " as far as these inputs show", "") + words.If(c.LossOnly, "", ", nothing is damaged")
 	switch alone := s.Partitions - s.Removed - s.Compared; {
 	case c.History != nil && c.History.ZooKeeperOnly:
 		return "ZooKeeper's data only: its files are intact, and it starts. No broker was checked"
