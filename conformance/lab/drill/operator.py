@@ -70,6 +70,7 @@ class Step:
     host: int | None = None  # the node on which the command runs; None is the operator's own machine
     text: str = ""  # only for the result line
     file: str = ""  # has to be copied to the host first
+    later: bool = False  # the list only names it
 
     def offer(self, flag: str) -> "Step | None":
         """Return the alternative that has a flag."""
@@ -292,6 +293,7 @@ class Operator:
             causes = [line["message"] for line in printed if line["type"] == "error"]
             raise Refusal(f"{step.command}: {' '.join(causes) or output[-300:]}")
         if step.kind == "close" and code and steps and all(later.kind != "close" for later in self.todo):  # the last check has found more to do
+            self.todo = [other for other in self.todo if not other.later]
             if self.todo:  # first take the steps that an export has added, and then check new copies
                 self.todo += [Step("copy"), step]
                 return
@@ -413,6 +415,7 @@ def steps_in(printed: list[Row], host: int | None, brokers: list[int]) -> list[S
         if row["type"] == "step":
             instead = tuple(alternative["command"] for alternative in row["instead"])
             step = Step(row["kind"], row["command"] or "", tuple(row["brokers"]), row["continues"], instead, host, row["text"], row.get("file", ""))
+            step = replace(step, later=row.get("later", False))
             hosts = (step.brokers or tuple(brokers)) if row["onBroker"] else (host,)
             steps += [replace(step, host=n, continues=step.continues and len(hosts) == 1) for n in hosts]
     return steps
