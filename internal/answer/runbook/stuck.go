@@ -3,10 +3,13 @@ package runbook
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/repair"
@@ -48,10 +51,12 @@ func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
 	return true
 }
 
-// addsNothing reports whether the newest export has only what the earlier ones have.
+// addsNothing reports whether the newest export of missing records has only what the earlier ones have. The exports for an
+// election are listed last, whatever their age.
 func (p Progress) addsNothing() bool {
-	last := len(p.Exports) - 1
-	return last >= 1 && Progress{Exports: p.Exports[:last]}.exported().Has(p.exported())
+	exports := lists.Without(p.Exports, func(x verdict.Export) bool { return strings.HasPrefix(filepath.Base(x.File), "dropped") })
+	last := len(exports) - 1
+	return last >= 1 && Progress{Exports: exports[:last]}.exported().Has(Progress{Exports: exports}.exported())
 }
 
 func (r *runbook) notStoppedTwice(brokers []incident.BrokerRef) []incident.BrokerRef {
