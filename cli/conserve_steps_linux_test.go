@@ -50,6 +50,8 @@ func TestStepsLeadToTheEnd(t *testing.T) {
 		seeds = append(seeds, 20, 264, 375, 545)
 		// These start a broker unasked although it was stated to be stopped, or need records before a plan on incomplete inputs.
 		seeds = append(seeds, 218, 504, 925, 750)
+		// This one repeats an export after an election.
+		seeds = append(seeds, 1815)
 	}
 	if os.Getenv("KAFSCK_SEED") != "" {
 		seeds = seedsOf(t, 0)

@@ -58,6 +58,8 @@ type operator struct {
 	isClosed          bool
 	// followsVerdict is set if the steps come from a verdict, and none of them has changed a file yet.
 	followsVerdict bool
+	// gaveUp is set once a loss was accepted. An export of only such records needs no restore.
+	gaveUp bool
 	// patches are those that have been applied.
 	patches []string
 	// lists counts how often a command has printed the same steps since the last start or new patch.
@@ -182,6 +184,7 @@ func (o *operator) choose(s steps.Step) string {
 	mayRun := offer("--running") != "" && (o.endsAtStart || len(down) == 0)
 	switch {
 	case givesUp:
+		o.gaveUp = o.gaveUp || offer("--accept-loss") != ""
 		return offer("--accept-loss")
 	case s.Kind == steps.Keep && s.Command == "":
 		return offer("--keep-limit")
@@ -318,7 +321,8 @@ func (o *operator) checkList(list steps.List) {
 		o.Errorf("a start precedes a save: %s", outline(list))
 	}
 	exported := len(glob(o.T, o.work, "incident-1/lost*.jsonl")) > len(glob(o.T, o.work, "incident-1/lost*.receipt"))
-	if exported && list[len(list)-1].Kind == steps.Close && !list.Has(steps.Restore) {
+	closesWithoutRestore := list[len(list)-1].Kind == steps.Close && !list.Has(steps.Restore)
+	if exported && closesWithoutRestore && !o.gaveUp {
 		o.Errorf("the export is not restored: %s", outline(list))
 	}
 }

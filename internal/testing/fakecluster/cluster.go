@@ -66,6 +66,7 @@ func (c *Cluster) Kill(ids ...int32) {
 
 // Stop shuts brokers down cleanly.
 func (c *Cluster) Stop(ids ...int32) {
+	c.settle(nil) // the metadata log reaches up to the stop, even if that takes the quorum away
 	m := c.open()
 	defer m.files.Close()
 	for _, id := range ids {
