@@ -234,7 +234,8 @@ func (o *operator) continueWith(command string) ending {
 	}
 	key := outline(list)
 	o.lists[key]++
-	next, _ := lists.Find(list, func(s steps.Step) bool { return s.Kind != steps.KeepStopped && s.Kind != steps.Clients })
+	withoutEffect := []steps.Kind{steps.KeepStopped, steps.Clients, steps.Setting}
+	next, _ := lists.Find(list, func(s steps.Step) bool { return !slices.Contains(withoutEffect, s.Kind) })
 	if o.lists[key] > 1 && next.Kind == steps.Copy {
 		o.usesBundles = true // the brokers' own directories are not enough
 	}
