@@ -2,6 +2,7 @@ package literal
 
 import (
 	"encoding/binary"
+	"math"
 	"math/bits"
 	"slices"
 	"strings"
@@ -110,17 +111,28 @@ func (s *Set) Any(b []byte, accept func(index, start, end int) bool) bool {
 	return false
 }
 
+// anyAfterPrefix gathers many positions before it tests them, because nearly every record has the prefix. Stopping at each
+// one would cost two mispredicted branches.
 func (s *Set) anyAfterPrefix(b []byte, accept func(index, start, end int) bool) bool {
-	for at := 0; ; at++ {
-		i := index(b[at:], s.prefix)
-		if i < 0 {
-			return false
+	var found [maxCandidates]candidates
+	at := 0
+	for len(b)-at >= len(s.prefix)+vectorBytes {
+		n, end := allOfThree(b[at:][:min(len(b)-at, math.MaxInt32)], s.prefix, &found)
+		for _, c := range found[:n] {
+			for ; c.bits != 0; c.bits &= c.bits - 1 {
+				if s.anyAt(b, at+int(c.start)+bits.TrailingZeros32(c.bits), accept) {
+					return true
+				}
+			}
 		}
-		at += i
-		if s.anyAt(b, at, accept) {
+		at += end
+	}
+	for ; at+s.lengths[0] <= len(b); at++ {
+		if b[at] == s.prefix[0] && s.anyAt(b, at, accept) {
 			return true
 		}
 	}
+	return false
 }
 
 // skip passes over the samples that are no piece of a window, and stops early near the end of b.

@@ -1,3 +1,4 @@
+#include "go_asm.h"
 #include "textflag.h"
 
 // COMPARE sets a byte of result for each of 32 positions, from AX+offset on, at which all three bytes are right.
@@ -14,27 +15,28 @@
 	VPMOVMSKB Y3, DX; \
 	TESTL     DX, DX
 
+// PREPARE makes Y0, Y1 and Y2 repeat the first, the middle and the last byte of the text. SI, R8 and R9 are where those
+// would be in b. BX is the start of the last 32 positions at which the text fits. Nothing after them is read.
+#define PREPARE \
+	MOVQ         b_base+0(FP), SI;     \
+	MOVQ         b_len+8(FP), BX;      \
+	MOVQ         text_base+24(FP), DI; \
+	MOVQ         text_len+32(FP), CX;  \
+	DECQ         CX;                   \
+	MOVQ         CX, DX;               \
+	SHRQ         $1, DX;               \
+	VPBROADCASTB (DI), Y0;             \
+	VPBROADCASTB (DI)(DX*1), Y1;       \
+	VPBROADCASTB (DI)(CX*1), Y2;       \
+	LEAQ         (SI)(DX*1), R8;       \
+	LEAQ         (SI)(CX*1), R9;       \
+	SUBQ         CX, BX;               \
+	SUBQ         $32, BX;              \
+	XORQ         AX, AX
+
 // func indexOfThree(b []byte, text string) int
 TEXT ·indexOfThree(SB), NOSPLIT, $0-48
-	MOVQ b_base+0(FP), SI
-	MOVQ b_len+8(FP), BX
-	MOVQ text_base+24(FP), DI
-	MOVQ text_len+32(FP), CX
-
-	// Y0, Y1 and Y2 repeat the first, the middle and the last byte. SI, R8 and R9 are where those would be in b.
-	DECQ         CX
-	MOVQ         CX, DX
-	SHRQ         $1, DX
-	VPBROADCASTB (DI), Y0
-	VPBROADCASTB (DI)(DX*1), Y1
-	VPBROADCASTB (DI)(CX*1), Y2
-	LEAQ         (SI)(DX*1), R8
-	LEAQ         (SI)(CX*1), R9
-
-	// BX is the start of the last 32 positions at which the text fits. Nothing after them is read.
-	SUBQ CX, BX
-	SUBQ $32, BX
-	XORQ AX, AX
+	PREPARE
 
 	// Most of the time is spent here, on 128 positions at once. The last loop finds the exact one.
 	LEAQ -96(BX), R10
@@ -82,4 +84,32 @@ found:
 	ADDQ DX, AX
 	VZEROUPPER
 	MOVQ AX, ret+40(FP)
+	RET
+
+// func allOfThree(b []byte, text string, found *[maxCandidates]candidates) (n, end int)
+TEXT ·allOfThree(SB), NOSPLIT, $0-64
+	PREPARE
+	MOVQ found+40(FP), DI
+	XORQ CX, CX
+
+	PCALIGN $64
+
+next:
+	// An entry is always written, and counts only if it has a bit. So no branch depends on the data.
+	COMPARE(0, Y3)
+	VPMOVMSKB Y3, DX
+	MOVL      AX, candidates_start(DI)(CX*8)
+	MOVL      DX, candidates_bits(DI)(CX*8)
+	NEGL      DX
+	ADCQ      $0, CX
+	ADDQ      $32, AX
+	CMPQ      CX, $const_maxCandidates
+	JEQ       done
+	CMPQ      AX, BX
+	JLE       next
+
+done:
+	VZEROUPPER
+	MOVQ CX, n+48(FP)
+	MOVQ AX, end+56(FP)
 	RET

@@ -5,3 +5,7 @@ package literal
 const hasVectors = false
 
 func indexOfThree([]byte, string) int { panic("literal: this processor has no vector search") }
+
+func allOfThree([]byte, string, *[maxCandidates]candidates) (n, end int) {
+	panic("literal: this processor has no vector search")
+}
