@@ -7,9 +7,9 @@ import (
 	"kafsck/internal/admin/clusterstate"
 )
 
-// stateSources lists the stores from which the state of a cluster can be read. Each function returns
+// StateSources lists the stores from which the state of a cluster can be read. Each function returns
 // nil if its store is not among the inputs, and adds failed reads to Inputs.Errors.
-var stateSources = []func(*model.Inputs, *model.Cluster) *clusterstate.State{
+var StateSources = []func(*model.Inputs, *model.Cluster) *clusterstate.State{
 	quorum.ReadState,
 	ensemble.ReadState,
 }
@@ -18,7 +18,7 @@ var stateSources = []func(*model.Inputs, *model.Cluster) *clusterstate.State{
 // what the earlier ones found, and so decide which store was in charge during a migration.
 func readState(inc *model.Inputs, cl *model.Cluster) {
 	cl.Properties, cl.NamedRelease = model.StaticProperties(inc.Options), inc.Options.Release
-	for _, read := range stateSources {
+	for _, read := range StateSources {
 		if state := read(inc, cl); state != nil {
 			cl.State = state
 		}

@@ -11,6 +11,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/files/rofs"
@@ -87,7 +88,11 @@ func TestAnotherSourceGivesTheSameLosses(t *testing.T) {
 	for _, id := range []string{"1", "2", "3"} {
 		tree["stage-b/broker-"+id+"/meta.properties"].Data = []byte("version=0\ncluster.id=" + fromKRaft.Cluster.ID + "\nbroker.id=" + id + "\n")
 	}
-	reader.AddStateSource(t, uncleanElectionState(fromKRaft.Metadata.Topic.ID))
+	sources := reader.StateSources
+	defer func() { reader.StateSources = sources }()
+	reader.StateSources = append(slices.Clip(sources), func(*model.Inputs, *model.Cluster) *clusterstate.State {
+		return uncleanElectionState(fromKRaft.Metadata.Topic.ID)
+	})
 	inc := incident.Open(discover(t, tree), opt)
 	p := slices.Collect(inc.Partitions(t.Context()))[0]
 

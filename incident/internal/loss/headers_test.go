@@ -1,4 +1,4 @@
-package incident
+package loss_test
 
 import (
 	"errors"
@@ -7,13 +7,17 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"testing"
 
 	"kafsck/batch"
 	"kafsck/diff"
+	"kafsck/incident"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/loss"
+	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
+	"kafsck/incident/internal/topics"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -50,12 +54,14 @@ func TestLossesFromHeadersAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer copies.Close()
-	ctx, inc := t.Context(), Open(copies, Options{Compare: true, Match: func(topic string, _ int32) bool { return topic == "unclean-demo" }})
-	in := inc.inputs()
-	dirs := reader.List(in)[0]
-	want := inc.judge(ctx, dirs).Losses
+	ctx := t.Context()
+	opt := incident.Options{Compare: true, Match: func(topic string, _ int32) bool { return topic == "unclean-demo" }}
+	inc := incident.Open(copies, opt)
+	want := slices.Collect(inc.Partitions(ctx))[0].Losses
 
-	p := reader.Read(ctx, in, dirs, nil)
+	in := &model.Inputs{Case: copies, Clusters: inc.Clusters, HotCopies: inc.HotCopies, Options: &opt, Slots: reader.NewReadSlots(&opt)}
+	source := &topics.Source{Inputs: in, Cache: new(topics.Cache)}
+	p := reader.Read(ctx, in, reader.List(in)[0], nil)
 	for _, c := range p.Copies {
 		h := headersOnly{Content: c.Content()}
 		for b, err := range c.Log.Blocks(0, math.MaxInt64) {
@@ -72,7 +78,7 @@ func TestLossesFromHeadersAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	compare.Prepare(ctx, in, p)
-	if err := errors.Join(compare.FindLeader(in, p), compare.Replicas(in, p), loss.NewFinder(ctx, inc.topics(), &inc.ignored, p).Find()); err != nil {
+	if err := errors.Join(compare.FindLeader(in, p), compare.Replicas(in, p), loss.NewFinder(ctx, source, new(loss.IgnoredEvidence), p).Find()); err != nil {
 		t.Fatal(err)
 	}
 	if len(want) != 1 || *want[0].Records != 100 || !reflect.DeepEqual(p.Losses, want) {
