@@ -37,7 +37,25 @@ func (r *Report) findSteps() steps.List {
 	if room.Assumed {
 		room.Again = r.onBroker("--server-properties", "server.properties")
 	}
+	room.Verdict = r.verdictOn(node)
 	return runbook.ForFullDisk(room)
+}
+
+// verdictOn returns the verdict on the directories of a node on which space has been freed, for its own machine.
+func (r *Report) verdictOn(node *Node) string {
+	var dirs, flags []string
+	for _, d := range r.Disks {
+		if d.Node == node {
+			dirs = append(dirs, d.Dir.Origin())
+		}
+	}
+	if node.Ref.Known {
+		flags = []string{"--freed", node.Ref.Name, "--down", node.Ref.Name}
+	}
+	if r.CommandConfig != "" {
+		flags = append(flags, "--command-config", r.CommandConfig)
+	}
+	return runbook.OnPaths(dirs...)("", flags...)
 }
 
 func (r *Report) diskOf(dir *logdir.LogDir) *Disk {

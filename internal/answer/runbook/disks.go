@@ -68,8 +68,7 @@ func (r *runbook) rescue() (ends bool) {
 	return true
 }
 
-// freeSpace adds a step that runs kafsck usage on each broker that a full disk has stopped. The steps that kafsck usage
-// prints end by starting the broker, unless something else must be done first.
+// freeSpace adds a step that runs kafsck usage on each broker that a full disk has stopped.
 func (r *runbook) freeSpace() (ends bool) {
 	var brokers []*logdir.Broker
 	full := slices.DeleteFunc(slices.Clone(r.Case.Disks.Full), func(x check.FullDisk) bool { return !x.Stops() })
@@ -82,7 +81,6 @@ func (r *runbook) freeSpace() (ends bool) {
 	if r.Metadata.Rebuildable && r.addMetadata() { // the topics' settings decide what may be moved away
 		return true
 	}
-	onlyFault := len(brokers) == 1 && len(r.restart.Blocking) == len(full) && r.needsOnlyOneStart()
 	for _, b := range brokers[:min(len(brokers), maxBrokerSteps)] {
 		command := []string{"kafsck", "usage", "--server-properties", "server.properties"}
 		for _, d := range b.Dirs {
@@ -91,15 +89,13 @@ func (r *runbook) freeSpace() (ends bool) {
 		if r.CommandConfig != "" {
 			command = append(command, "--command-config", r.CommandConfig)
 		}
-		text := words.If(onlyFault, "", " Take them, but do not start the broker yet.")
+		text := " Take all but the last one, and then go on with this list."
 		if r.restart.ZooKeeper || r.rebuilt() != nil { // the broker's own files do not have the topics' settings
 			command, text = append(command, "METADATA"), text+" METADATA is a copy of "+words.If(r.restart.ZooKeeper, zooKeeper, kraft)+"."
 		}
 		s := r.add(steps.Inspect, "free space", verdict.BrokerNamed(b.String()), "On broker %s, with its own server.properties, get the steps that free space.%s", b, text)
-		s.Command, s.OnBroker, s.Continues = visible.Command(slices.Compact(command)...), true, onlyFault
-	}
-	if onlyFault {
-		return true
+		s.Command = visible.Command(slices.Compact(command)...)
+		s.OnBroker = true
 	}
 	var flags []string
 	for _, b := range brokers {
@@ -108,15 +104,6 @@ func (r *runbook) freeSpace() (ends bool) {
 		}
 	}
 	return r.copyAndRunAgain(flags...)
-}
-
-// needsOnlyOneStart reports whether the start of at most one broker is all that remains to be done.
-func (r *runbook) needsOnlyOneStart() bool {
-	x := r.restart
-	if r.Case.Class() > verdict.Damaged || r.needsExtension() || r.Wait.Forbids() || len(r.Wait.MayBeDown) > 0 {
-		return false
-	}
-	return !r.Folder.isOnDisk() && len(r.Exports)+len(r.Applied) == 0 && len(r.toStart) <= 1 && len(x.Damaged)+len(x.Dead)+len(x.Unchecked)+len(r.deletedByUsers()) == 0
 }
 
 // Room says how space can be freed on a broker that a full disk has stopped.
@@ -135,6 +122,8 @@ type Room struct {
 	// settings.
 	Assumed bool
 	Again   string
+	// Verdict is the command that judges the broker once it has room.
+	Verdict string
 }
 
 // Limit is a retention.bytes value for a topic. Move is a command that prints a script to move away the segments above
@@ -145,15 +134,15 @@ type Limit struct {
 	Move         string
 }
 
-// ForFullDisk returns the steps that free space on a full disk and bring the broker back in sync.
+// ForFullDisk returns the steps that free space on a full disk and end with the verdict on the result.
 func ForFullDisk(room Room) (list steps.List) {
 	who := []incident.BrokerRef{room.Broker}
 	move := func(command, what string) {
-		s := addTo(&list, steps.Manual, "move files away", who, "Move %s to OTHER_DISK, a directory on another disk.", what)
+		s := addTo(&list, steps.Manual, "move files away", who, "Move %s to OTHER_DISK, a directory on another disk. Keep them until no partition is under-replicated, and -stray directories even then.", what)
 		s.Command, s.OnBroker = command+" | sh", true
 	}
 	addTo(&list, steps.KeepStopped, "keep stopped", who, "Keep broker %s stopped: a start fails again, and retention frees nothing while it is down.%s",
-		room.Broker.Name, words.If(len(room.Limits) > 0, " If you can enlarge its volume, do that instead of the steps before the start.", ""))
+		room.Broker.Name, words.If(len(room.Limits) > 0, " If you can enlarge its volume, do that instead of all steps but the last.", ""))
 	if room.Unneeded > 0 {
 		move(room.Move, words.Bytes(room.Unneeded)+" of leftovers and expired segments")
 	}
@@ -172,13 +161,9 @@ func ForFullDisk(room Room) (list steps.List) {
 	case room.Short:
 		addTo(&list, steps.Manual, "enlarge the volume", who, "Enlarge the volume: too little can be moved away safely.")
 	}
-	// This broker's files cannot show what has happened to the others. Without an unclean election or a crash, it
-	// follows leaders that have all of its committed records.
-	addUnjudgedStart(&list, "start broker "+room.Broker.Name, who, "Start broker %s.", room.Broker.Name).Instead = []steps.Alternative{{
-		Text:    "If other brokers have crashed too, or an unclean election has happened since, get the verdict on all brokers first:",
-		Command: "kafsck LOGDIR-OR-BUNDLE...",
-	}}
-	addTo(&list, steps.Close, "finish", who, "Wait until this prints no partition. Then the moved files may be deleted, except -stray directories.").
-		Command = visible.Command(kafkacmd.Describe(room.Release, "--under-replicated-partitions")...)
+	s := addTo(&list, steps.Inspect, checkTitle, who, "Check the result before the broker starts. This prints the remaining steps.")
+	s.Command = room.Verdict
+	s.OnBroker = true
+	s.Continues = true
 	return list
 }

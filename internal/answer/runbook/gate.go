@@ -9,8 +9,8 @@ import (
 	"kafsck/internal/base/task"
 )
 
-// mayStart is the gate of every start that follows from a verdict. It reports whether the disks, as they are, show that
-// the start destroys no record that is not saved.
+// mayStart is the gate of every start. It reports whether the disks, as they are, show that the start destroys no
+// record that is not saved.
 func (r *runbook) mayStart() bool {
 	if r.list.Has(steps.Plan, steps.Repair) {
 		return false
@@ -29,12 +29,7 @@ func (r *runbook) addStart(brokers []incident.BrokerRef, format string, args ...
 	if r.Metadata.Journal {
 		title = "start Graylog"
 	}
-	return addUnjudgedStart(&r.list, title, brokers, format, args...)
-}
-
-// addUnjudgedStart is for the verbs that have no verdict on the cluster. Their step has to name its conditions.
-func addUnjudgedStart(list *steps.List, title string, brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
-	s := appendStep(list, steps.Start, title, brokers, fmt.Sprintf(format, args...))
+	s := appendStep(&r.list, steps.Start, title, brokers, fmt.Sprintf(format, args...))
 	s.Task = &task.AwaitStart{Until: task.InSync}
 	return s
 }

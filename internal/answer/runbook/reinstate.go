@@ -96,9 +96,12 @@ func SettingWords(list []repair.Setting) (out []string) {
 
 // AfterReinstatePlan returns the steps that apply a plan to adopt topics or replace the metadata. If the topics'
 // settings would delete the adopted records, the steps change those settings first, which needs running brokers.
-func AfterReinstatePlan(p *Planned, c *Commands, replan Replan) (list steps.List) {
+func AfterReinstatePlan(state State, replan Replan) (list steps.List) {
+	p := state.Planned
+	c := &state.Commands
 	if a := p.Plan.Adopted; a != nil && slices.ContainsFunc(a.Topics, func(t repair.AdoptedTopic) bool { return t.Expiry != nil }) {
-		addUnjudgedStart(&list, "start the brokers", changedBy(p.Plan), "To accept the warning, apply the plan with --confirm adopt. To keep the records, do not apply it, and start the brokers but no clients.")
+		list = steps.List{Inspect("To accept the warning, apply the plan with --confirm adopt. To keep the records, do not apply it. "+
+			"Take the steps that this prints until the brokers run, start no clients, and then go on with this list.", c.Again("", "--down", words.Join(ids(changedBy(p.Plan)), ",")))}
 		for _, t := range a.Topics {
 			if settings := []string{"retention.ms=-1", "retention.bytes=-1"}; t.Expiry != nil {
 				if t.Expiry.Offsets == 0 {
@@ -113,11 +116,7 @@ func AfterReinstatePlan(p *Planned, c *Commands, replan Replan) (list steps.List
 		addTo(&list, steps.KeepStopped, "keep stopped", verdict.BrokerRefs(q.Nodes...), "Keep all nodes stopped for now.").Nodes = "any node"
 	}
 	if p.File != "" {
-		apply := applyStep(p.Plan, p.File, c.Out, false, nil)
-		if c.Folder != nil && !c.Folder.Outside {
-			apply.Instead = nil // a repair in place would change the evidence
-		}
-		return append(list, apply)
+		return append(list, newRunbook(state).applyStep())
 	}
 	s := addTo(&list, steps.Plan, "plan the repair", changedBy(p.Plan), "Write this plan to a file.")
 	s.Command, s.Continues = c.Again("repair", append([]string{"plan", "--out", c.Out(planFile)}, p.Flags...)...), true

@@ -288,18 +288,12 @@ func historyChoice(forks []verdict.Fork) (text string, followers []incident.Brok
 		forks[0].Leader, forks[0].Partition, words.If(len(forks) > 1, " for example", ""), narrate.Brokers(followers)), followers
 }
 
+// applyStep returns the step that applies the plan's file. It confirms no action on a spared broker.
 func (r *runbook) applyStep() steps.Step {
-	p := r.Planned
-	s := applyStep(p.Plan, p.File, r.Out, len(r.exports()) > 0 || r.exportsLater, r.spared())
-	if !r.Folder.Outside {
-		s.Instead = nil // a repair in place would change the evidence
-	}
-	return s
-}
-
-// applyStep returns the step that applies a plan file. saved is set if the lost records are exported or kept. The
-// actions on the spared brokers are not confirmed.
-func applyStep(p *repair.Plan, file string, out func(string) string, saved bool, spared []incident.BrokerRef) steps.Step {
+	p := r.Planned.Plan
+	file := r.Planned.File
+	spared := r.spared()
+	saved := len(r.exports()) > 0 || r.exportsLater
 	isSpared := func(a *repair.Action) bool {
 		id := p.Roots[a.Root].Broker
 		return id != nil && slices.Contains(ids(spared), *id)
@@ -336,8 +330,8 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool,
 	changed := brokersOf(p, func(a *repair.Action) bool { return !isSpared(a) })
 	s := steps.Step{Kind: steps.Repair, Brokers: ids(changed), Title: "apply the plan", Text: text, Command: command("--in-place"), Continues: true}
 	if patches {
-		s.Command = command("--patches", out(patchDir))
-		write := &task.WritePatches{Plan: file, Dir: out(patchDir)}
+		s.Command = command("--patches", r.Out(patchDir))
+		write := &task.WritePatches{Plan: file, Dir: r.Out(patchDir)}
 		for _, a := range p.Unconfirmed() {
 			if slices.Contains(confirmed, a) {
 				write.Confirm = append(write.Confirm, a.ID)
@@ -347,7 +341,8 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool,
 		}
 		s.Task = write
 	}
-	if patches && canChangeInputs && !slices.ContainsFunc(p.Roots, func(r repair.Root) bool { return r.New }) {
+	mayBeOriginals := canChangeInputs && r.Folder.Outside // a repair in place must not change the evidence
+	if patches && mayBeOriginals && !slices.ContainsFunc(p.Roots, func(r repair.Root) bool { return r.New }) {
 		s.Instead = []steps.Alternative{{Text: "Or, if these are the brokers' own directories and not copies:", Command: command("--in-place")}}
 	}
 	return s

@@ -150,13 +150,11 @@ func (r *runbook) isIncident() bool {
 	return hasFault || hasBegun || hasWork
 }
 
-// waitsForStart reports whether a broker is down although the steps of an open incident have begun.
+// waitsForStart reports whether the operator has stated a broker to be down, or one is down although the steps have begun.
 func (r *runbook) waitsForStart() bool {
-	if !r.Folder.isOnDisk() || r.Case.Closing.Closed {
-		return false
-	}
 	hasBegun := len(r.Exports) > 0 || r.Folder.IsStillDown
-	return len(r.Down) > 0 || (len(r.restart.Stopped) > 0 && hasBegun)
+	isDown := len(r.Down) > 0 || (len(r.restart.Stopped) > 0 && hasBegun)
+	return isDown && r.Folder.ClosedOn == nil
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.

@@ -325,7 +325,7 @@ func (t *RepairPlan) Steps() steps.List {
 		}
 	}
 	if t.Plan.Inseparable() != nil {
-		return runbook.Secured(runbook.AfterReinstatePlan(state.Planned, &state.Commands, runbook.Replan(t.Replan)), state.CommandConfig)
+		return runbook.Secured(runbook.AfterReinstatePlan(state, runbook.Replan(t.Replan)), state.CommandConfig)
 	}
 	return runbook.Steps(state)
 }
