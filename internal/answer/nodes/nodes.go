@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/logdir"
 )
@@ -36,6 +37,8 @@ const (
 	Operator
 	// Lock means that the node holds its lock right now.
 	Lock
+	// Replicas means that the verdict on a partition has found the broker down.
+	Replicas
 )
 
 // Node is a row of the table.
@@ -53,6 +56,8 @@ type Node struct {
 	IsRegistered bool
 	// IsFenced is set if the newest metadata know it, and show it as not serving. It may have gone down after it was copied.
 	IsFenced bool
+
+	isStopped bool
 }
 
 // Table has the nodes among the inputs, and the dead ones.
@@ -115,6 +120,36 @@ func OfOlderShard(hot []incident.HotCopy, locked []int32) (t Table) {
 		t = append(t, n)
 	}
 	return t
+}
+
+// WithStopped adds the brokers that the verdicts on the partitions have found down. Some are not among the inputs. A proof
+// that a broker was running outranks those verdicts.
+func (t Table) WithStopped(brokers []incident.BrokerRef) Table {
+	t = slices.Clone(t)
+	for _, b := range lists.Without(brokers, t.IsProvedRunning) {
+		at := slices.IndexFunc(t, func(n Node) bool { return n.Broker == b })
+		if at < 0 {
+			at = len(t)
+			t = append(t, Node{Broker: b})
+		}
+		n := &t[at]
+		n.isStopped = true
+		if n.Source == Files || n.Source == NoFencing {
+			n.State = Down
+			n.Source = Replicas
+		}
+	}
+	return t
+}
+
+// Stopped returns the brokers that some judged partition lacks because they are down.
+func (t Table) Stopped() []incident.BrokerRef {
+	return verdict.Union(nil, t.Where(func(n Node) bool { return n.isStopped })...)
+}
+
+// IsStopped reports whether a broker is among those of Stopped.
+func (t Table) IsStopped(b incident.BrokerRef) bool {
+	return slices.ContainsFunc(t, func(n Node) bool { return n.Broker == b && n.isStopped })
 }
 
 // Where returns the nodes for which is returns true.

@@ -1,10 +1,12 @@
 package nodes_test
 
 import (
+	"slices"
 	"testing"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/nodes"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -29,4 +31,16 @@ func TestWhoRuns(t *testing.T) {
 		t.Fatal("broker 2 is not in the table")
 		return row{}
 	})
+}
+
+func TestOnlyAProofOutranksTheVerdictOnAPartition(t *testing.T) {
+	brokers := verdict.BrokerRefs(1, 2, 3) // the last one is not among the inputs
+	table := nodes.Table{
+		{Broker: brokers[0], State: nodes.Running, Source: nodes.Lock},
+		{Broker: brokers[1], State: nodes.Running, Source: nodes.NoFencing},
+	}.WithStopped(brokers)
+	down := table.Where(func(n nodes.Node) bool { return n.State == nodes.Down && n.Source == nodes.Replicas })
+	if !slices.Equal(down, brokers[1:]) || !slices.Equal(table.Stopped(), down) {
+		t.Errorf("%+v", table)
+	}
 }

@@ -90,12 +90,9 @@ func (r *runbook) stopEntireISR() (ends bool) {
 // stopsAllBesideDead reports whether the steps keep every broker down that has a disk, although the logs were judged as
 // if some were running. Only the dead disk could have shown that their logs are too short.
 func (r *runbook) stopsAllBesideDead() bool {
-	isOutside := func(list []incident.BrokerRef) func(incident.BrokerRef) bool {
-		return func(b incident.BrokerRef) bool { return !slices.Contains(list, b) }
-	}
 	brokers := r.Case.Seen.Brokers
-	return len(r.restart.Dead) > 0 && !r.Case.Extension.Needed && len(r.Applied) == 0 &&
-		!slices.ContainsFunc(brokers, isOutside(r.toStart)) && slices.ContainsFunc(brokers, isOutside(r.restart.Stopped))
+	wasMisjudged := !r.Case.Extension.Needed && len(r.Applied) == 0 && len(lists.Without(brokers, r.Nodes.IsStopped)) > 0
+	return len(r.restart.Dead) > 0 && wasMisjudged && !slices.ContainsFunc(brokers, r.staysUp)
 }
 
 // decisiveDisks returns the missing brokers that may hold the last copy of records.
@@ -262,13 +259,17 @@ func (r *runbook) askWhoRuns() (ends bool) {
 	s := r.add(steps.AddInput, whoRunsTitle, r.Unsure, "Say whether %s running when %s copied. The files do not show it.",
 		narrate.Brokers(r.Unsure)+words.Plural(n, " was", " were"), words.Plural(n, "it was", "they were"))
 	s.Question = true
-	s.Instead = []steps.Alternative{r.alternative("If so:", task.Verdict, "--running", named), r.alternative("If all brokers were down:", task.Verdict, "--stopped")}
-	if n > 1 {
-		s.Instead = append(s.Instead, steps.Alternative{Text: "If only some were down, give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")})
-	} else {
-		s.Instead = append(s.Instead, r.alternative("If it was down while another broker ran:", task.Verdict, "--down", named))
-	}
+	s.Instead = append([]steps.Alternative{r.alternative("If so:", task.Verdict, "--running", named)}, r.ifDown(r.Unsure)...)
 	return true
+}
+
+// ifDown returns the commands with which the operator says that brokers of an unknown state were down.
+func (r *runbook) ifDown(unsure []incident.BrokerRef) []steps.Alternative {
+	some := steps.Alternative{Text: "If only some were down, give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")}
+	if len(unsure) == 1 {
+		some = r.alternative("If it was down while another broker ran:", task.Verdict, "--down", unsure[0].Name)
+	}
+	return []steps.Alternative{r.alternative("If all brokers were down:", task.Verdict, "--stopped"), some}
 }
 
 // awaitRepairedInputs ends the list if --applied names a plan that the inputs do not show. A folder goes on with its

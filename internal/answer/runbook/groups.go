@@ -29,7 +29,7 @@ func ForGroups(s State, blocked bool) steps.List {
 	c := s.Case
 	if len(s.Applied) == 0 && (c.Extension.Needed || len(c.Restart.Unsaved) > 0 || len(s.Resets) == 0 && blocked) {
 		r := newRunbook(s)
-		r.toStart = c.Restart.Stopped
+		r.toStart = r.Nodes.Stopped()
 		r.list = ToVerdict(s.Commands)
 		r.list[0].Continues = len(s.Resets) == 0
 		return slices.Concat(r.keepStopped(true), r.list, s.Resets)

@@ -55,7 +55,7 @@ func lowersWatermark(p *repair.Plan) bool {
 // if others were left out because of MayChangeLogs.
 func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 	r := newRunbook(x.State)
-	r.toStart = verdict.Union(changedBy(r.Planned.Plan), r.restart.Stopped...)
+	r.toStart = verdict.Union(changedBy(r.Planned.Plan), r.Nodes.Stopped()...)
 	if len(r.Case.Seen.Brokers) == 1 && !r.Metadata.LoneCopy && !r.Metadata.Journal {
 		r.toStart = slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), r.Nodes.IsProvedRunning)
 	}

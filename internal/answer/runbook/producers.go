@@ -5,7 +5,6 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
@@ -13,22 +12,17 @@ import (
 
 const unblockTitle = "unblock the producers"
 
-// runningCoordinators returns the brokers that have to stop before a plan can expire the blocked transactional ids.
-func (r *runbook) runningCoordinators() []incident.BrokerRef {
-	return lists.Without(r.restart.Coordinators, func(b incident.BrokerRef) bool {
-		isDown := slices.Contains(r.restart.Stopped, b) && !r.Nodes.IsProvedRunning(b)
-		return isDown || r.isDead(b.ID)
-	})
-}
-
 // mayExpireIDs reports whether a plan can unblock the transactional ids. If one has tried, a second one would do no more.
 func (r *runbook) mayExpireIDs() bool {
 	isTried := slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.AfterCrash != nil && len(p.Plan.AfterCrash.StaleIDs) > 0 })
 	return len(r.restart.Blocked) > 0 && !r.restart.CannotExpire && !isTried
 }
 
-// expiresIDs reports whether that plan is due.
-func (r *runbook) expiresIDs() bool { return r.mayExpireIDs() && len(r.runningCoordinators()) == 0 }
+// expiresIDs reports whether that plan is due. It needs the coordinators stopped.
+func (r *runbook) expiresIDs() bool {
+	mayRun := func(b incident.BrokerRef) bool { return !r.Nodes.IsStopped(b) && !r.isDead(b.ID) }
+	return r.mayExpireIDs() && !slices.ContainsFunc(r.restart.Coordinators, mayRun)
+}
 
 // unblockProducers ends the list with the two ways on for a producer whose markers the partitions reject. They come after
 // the restore, which needs the brokers that one of them stops.

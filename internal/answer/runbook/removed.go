@@ -26,8 +26,7 @@ const (
 // because by default they wait for only a minute.
 func (r *runbook) keepDeleted() {
 	sum := verdict.SumRemains(r.deletedTopics())
-	runs := func(b incident.BrokerRef) bool { return !slices.Contains(r.toStart, b) }
-	if !sum.Queued || sum.DelayMs >= deleteDelayMs || !slices.ContainsFunc(sum.Brokers, runs) {
+	if !sum.Queued || sum.DelayMs >= deleteDelayMs || !slices.ContainsFunc(sum.Brokers, r.staysUp) {
 		return
 	}
 	r.undo = append(r.undo, undoDeleteDelay(r.Case.Remains.Release))
@@ -53,7 +52,7 @@ func (r *runbook) notExported(topics []verdict.TopicRemains) []verdict.TopicRema
 // disk may be dead, and the topic must then not be created on it again.
 func (r *runbook) deletedWhileDown() bool {
 	isAbsent := func(b incident.BrokerRef) bool { return b.Known && slices.Contains(r.Case.Seen.Absent, b.ID) }
-	return slices.ContainsFunc(r.restart.Stopped, isAbsent) && len(r.deletedByUsers()) > 0
+	return slices.ContainsFunc(r.Nodes.Stopped(), isAbsent) && len(r.deletedByUsers()) > 0
 }
 
 // saveDeleted adds the step that exports deleted topics, whose files a broker removes when it runs or starts. A deletion

@@ -72,14 +72,13 @@ func (r *runbook) planIsOptional() bool {
 	if !p.hasWork() || p.File != "" || len(p.Flags)+len(p.Forks) > 0 || r.needsExtension() || r.restart.Plan.Planned || r.expiresIDs() {
 		return false
 	}
-	isDown := func(b incident.BrokerRef) bool { return slices.Contains(r.restart.Stopped, b) }
-	return len(p.Plan.Unconfirmed()) == len(p.Plan.Actions) && !slices.ContainsFunc(changedBy(p.Plan), isDown)
+	return len(p.Plan.Unconfirmed()) == len(p.Plan.Actions) && !slices.ContainsFunc(changedBy(p.Plan), r.Nodes.IsStopped)
 }
 
 // mayServe reports whether a broker that needs a repair may still be running. A follower that merely has other records
 // than its leader has had no reason to stop, unless the operator has come as far as a plan.
 func (r *runbook) mayServe(b incident.BrokerRef) bool {
-	hasOnlyForked := r.Planned == nil && slices.Contains(r.restart.Forked, b) && !slices.Contains(r.restart.Stopped, b)
+	hasOnlyForked := r.Planned == nil && slices.Contains(r.restart.Forked, b) && !r.Nodes.IsStopped(b)
 	return r.Nodes.SeemsToServe(b) || hasOnlyForked
 }
 
@@ -129,7 +128,7 @@ func (r *runbook) spared() []incident.BrokerRef {
 	if len(r.restart.Damaged) == 0 || len(p.Flags) > 0 || p.Plan.AfterCrash != nil || p.Plan.Inseparable() != nil {
 		return nil
 	}
-	needed := slices.Concat(r.restart.Stopped, r.restart.Damaged, brokersOf(p.Plan, (*repair.Action).Carried))
+	needed := slices.Concat(r.Nodes.Stopped(), r.restart.Damaged, brokersOf(p.Plan, (*repair.Action).Carried))
 	changed := changedBy(p.Plan)
 	spared := lists.Without(changed, func(b incident.BrokerRef) bool { return slices.Contains(needed, b) })
 	if len(spared) == len(changed) {

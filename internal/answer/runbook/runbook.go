@@ -64,8 +64,6 @@ type State struct {
 	// Wait is Case.Advice.Wait without the brokers that are proved to have been running.
 	Wait      verdict.Wait
 	HotCopies []incident.HotCopy
-	// HasController is set if a node that is only a controller is among the inputs.
-	HasController bool
 	// Verb is the verb that is running. The steps never suggest running it again for details.
 	Verb string
 
@@ -90,8 +88,7 @@ func StateOf(inc *incident.Incident, c *verdict.Case, commands Commands) State {
 	if commands.Nodes == nil {
 		commands.Nodes = nodes.Of(inc)
 	}
-	return State{Case: c, Commands: commands, Metadata: verdict.MetadataOf(inc.Clusters), Wait: c.Advice.Wait.Given(inc.HotCopies, controller), HotCopies: inc.HotCopies,
-		HasController: controller}
+	return State{Case: c, Commands: commands, Metadata: verdict.MetadataOf(inc.Clusters), Wait: c.Advice.Wait.Given(inc.HotCopies, controller), HotCopies: inc.HotCopies}
 }
 
 // runbook builds a list of steps.
@@ -121,12 +118,13 @@ func newRunbook(s State) *runbook {
 	if s.Folder == nil {
 		s.Folder = folderInMemory(&s.Commands)
 	}
+	s.Nodes = s.Nodes.WithStopped(s.Case.Restart.Stopped)
 	return &runbook{State: s, restart: &s.Case.Restart}
 }
 
 // downOrRepaired returns the brokers that are down, or have to be for a repair.
 func (r *runbook) downOrRepaired() []incident.BrokerRef {
-	brokers := verdict.Union(r.restart.Stopped, slices.Concat(r.repaired(), r.repairedBefore())...)
+	brokers := verdict.Union(r.Nodes.Stopped(), slices.Concat(r.repaired(), r.repairedBefore())...)
 	return lists.Without(r.withoutRunning(brokers), func(b incident.BrokerRef) bool { return slices.Contains(r.restart.NewDisks, b.ID) })
 }
 
@@ -135,6 +133,8 @@ func (r *runbook) withoutRunning(brokers []incident.BrokerRef) []incident.Broker
 	stopped := r.list.Brokers(steps.Stop)
 	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Nodes.HasProcess(b) && !slices.Contains(stopped, b.ID) })
 }
+
+func (r *runbook) staysUp(b incident.BrokerRef) bool { return !slices.Contains(r.toStart, b) }
 
 func asksForFiles(s steps.Step) bool {
 	return s.Kind == steps.AddInput && s.Command == "" && !s.Question
@@ -153,7 +153,7 @@ func (r *runbook) isIncident() bool {
 // waitsForStart reports whether the operator has stated a broker to be down, or one is down although the steps have begun.
 func (r *runbook) waitsForStart() bool {
 	hasBegun := len(r.Exports) > 0 || r.Folder.IsStillDown
-	isDown := len(r.Down) > 0 || (len(r.restart.Stopped) > 0 && hasBegun)
+	isDown := len(r.Down) > 0 || (len(r.Nodes.Stopped()) > 0 && hasBegun)
 	return isDown && r.Folder.ClosedOn == nil
 }
 
@@ -175,31 +175,24 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	if n := len(unsure); n > 0 {
 		addTo(&list, steps.KeepStopped, "keep stopped", unsure, "If %s stopped.", narrate.Brokers(unsure)+words.Plural(n, " is down, keep it", " are down, keep them")).IfDown = true
 	} else if assumed := r.assumedRunning(); len(assumed) > 0 {
-		s := addTo(&list, steps.KeepStopped, "keep stopped", assumed, "These steps assume that %s running, which the files do not show.",
+		s := addTo(&list, steps.KeepStopped, "keep stopped", assumed, "These steps assume that %s running, which the files do not show. If not, start none yet.",
 			narrate.Brokers(assumed)+words.Plural(len(assumed), " is", " are"))
-		if s.IfDown = true; !slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning) {
-			s.Instead = []steps.Alternative{{Text: "If all brokers are down, start none, and get the steps from:", Command: r.Again("", "--stopped")}}
-		}
-		if len(assumed) > 1 || len(s.Instead) == 0 {
-			s.Instead = append(s.Instead, steps.Alternative{Text: "If some are down while another broker runs, keep them stopped, and give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")})
-		}
+		s.IfDown = true
+		s.Instead = r.ifDown(assumed)
 	}
 	return list
 }
 
-// assumedRunning returns the brokers that the first list of an incident leaves running without proof. If combined nodes
-// go down together, no majority of the controllers is left to record that, and their files look like those of running
-// brokers. Intact copies of all brokers give no reason to suspect that.
+// assumedRunning returns the brokers that the first list of an incident leaves running, although their state is unknown
+// and no folder asks for it. Intact copies of all brokers give no reason to suspect that more of them are down.
 func (r *runbook) assumedRunning() []incident.BrokerRef {
 	x := r.restart
-	combined := !r.HasController && !r.Metadata.FromZooKeeper && !r.Case.Seen.WithoutMetadata
-	suspect := len(x.Dead) > 0 || len(r.toStart) > 0 && len(r.HotCopies)+len(x.Damaged)+x.UnrepairedCount > 0
-	settled := r.Stopped || len(r.Down) > 0 || r.Case.Extension.Needed
-	begun := r.Folder.isOnDisk() || r.list.Has(steps.Keep) || len(r.Exports)+len(r.plans()) > 0 // a folder asks instead
-	if !combined || !suspect || settled || begun {
+	isSuspect := len(x.Dead)+len(r.HotCopies)+len(x.Damaged)+x.UnrepairedCount > 0
+	hasBegun := r.Folder.isOnDisk() || r.list.Has(steps.Keep) || len(r.Exports)+len(r.plans()) > 0
+	if !r.mustAskWhoRuns() || !isSuspect || hasBegun {
 		return nil
 	}
-	return lists.Without(r.Case.Seen.Brokers, func(b incident.BrokerRef) bool { return slices.Contains(r.toStart, b) || r.Nodes.IsProvedRunning(b) })
+	return lists.Filter(r.Unsure, r.staysUp)
 }
 
 // Warning returns the "DO NOT START" warning for the first line of a verdict, and the brokers that it applies to. word

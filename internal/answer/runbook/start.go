@@ -243,8 +243,7 @@ func (r *runbook) startInOrder() {
 // Their files do not show that.
 func (r *runbook) controllersFirst() string {
 	seen := &r.Case.Seen
-	staysUp := func(b incident.BrokerRef) bool { return !slices.Contains(r.toStart, b) }
-	if !r.afterOutage() && slices.ContainsFunc(seen.Brokers, staysUp) {
+	if !r.afterOutage() && slices.ContainsFunc(seen.Brokers, r.staysUp) {
 		return ""
 	}
 	if r.restart.ZooKeeper {

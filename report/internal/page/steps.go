@@ -42,7 +42,7 @@ func State(p *Paths, s *Scope, verb string) runbook.State {
 	c.AddFindings(s.NodeFindings)
 	c.Unread, c.History, c.Empty = s.Errors, s.History, s.Partitions+s.MetadataLogs+len(s.NodeFindings) == 0
 	c.Closing = s.Closing
-	return runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, HasController: s.Controllers > 0, Verb: verb, Metadata: s.Metadata}
+	return runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, Verb: verb, Metadata: s.Metadata}
 }
 
 // Steps returns what remains to be done after a verb that only reads the inputs.
