@@ -41,7 +41,7 @@ func (p *Progress) readPlans(named []string) error {
 			return err
 		}
 		p.noteRestore(&receipt)
-		plans = append(plans, runbook.Planned{Plan: plan, File: name, Restored: receipt.Restored, Reset: receipt.Reset})
+		plans = append(plans, runbook.Planned{Plan: plan, File: name, IsStatedApplied: i < len(named), Restored: receipt.Restored, Reset: receipt.Reset})
 	}
 	if p.run != nil {
 		plans = p.run.current(plans, len(named))

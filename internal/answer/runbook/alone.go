@@ -26,7 +26,7 @@ func (r *runbook) rejoinsAlone() bool {
 	oneOfSeveral := c.NotCompared() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known && !r.Nodes.IsProvedRunning(c.Seen.Brokers[0])
 	inPart := c.Unread > 0 || r.Unfiltered != "" || r.LacksPartitions
 	dropsRecords := r.Planned != nil && len(r.Planned.Plan.Unconfirmed()) > 0
-	widerIncident := r.Stopped || (!r.Folder.isOnDisk() && r.Pending != nil)
+	widerIncident := r.Stopped || r.predatesRepair()
 	needsOthers := r.showsDanger() || inPart || dropsRecords
 	return oneOfSeveral && !needsOthers && !widerIncident
 }

@@ -39,11 +39,12 @@ func (r *runbook) recoverMissing() (ends bool) {
 		return true
 	}
 	topics := slices.Sorted(maps.Keys(x.Topics()))
+	saved := r.exported()
 	var s *steps.Step
 	switch gone := slices.IndexFunc(x.Gaps, func(g closing.Gap) bool { return g.Gone }); {
 	case len(x.Gaps) == 0:
 		s = r.add(steps.CreateTopic, "create the topics", nil, "Create %s again, and take new copies or bundles.", words.Few(x.NotBack, examples))
-	case r.wereNeverCollected(x.Gaps):
+	case !slices.ContainsFunc(x.Gaps, func(g closing.Gap) bool { return g.HasRecords() || isIn(saved, &g) }):
 		s = r.add(steps.Manual, "decide on the missing records", nil, "The missing records cannot be saved, because the earlier bundles list them but do not hold them. "+
 			"Only a backup or their producers can still have them.")
 	case r.Folder.isOnDisk() && slices.ContainsFunc(x.Gaps, func(g closing.Gap) bool { return g.LostAgain }):
@@ -104,11 +105,7 @@ func (r *runbook) isSaved(gaps []closing.Gap) bool {
 	for _, x := range r.Exports {
 		saved.Merge(x.Tried)
 	}
-	wanted := verdict.Saved{}
-	for _, g := range gaps {
-		wanted.Of(g.Partition.Name, g.Partition.TopicID).Add(g.Epoch, g.From, g.To)
-	}
-	return saved.Has(wanted)
+	return !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return !isIn(saved, &g) })
 }
 
 // close adds the steps that compare new copies with the first evidence, and that record the permanent losses, so that
@@ -116,7 +113,7 @@ func (r *runbook) isSaved(gaps []closing.Gap) bool {
 func (r *runbook) close() {
 	x := r.check()
 	isOpen := r.Folder.isOnDisk() && !r.Case.Closing.Closed
-	hasEarlierEvidence := r.Folder.isOnDisk() || x != nil
+	hasEarlierEvidence := r.Case.Closing != nil
 	hasNothingToClose := !hasEarlierEvidence && !r.needsClosing() && len(r.exports()) == 0
 	changesCluster := r.list.Has(steps.Start, steps.Restore) || r.Folder.FromEarlier
 	switch {
@@ -126,7 +123,7 @@ func (r *runbook) close() {
 	case !hasEarlierEvidence:
 		r.addClosingCheck(r.Again)
 		r.endWithReport()
-	case r.Folder.isOnDisk() && len(r.damagedAndRunning()) > 0: // the check cannot pass before their repair
+	case len(r.damagedAndRunning()) > 0: // the check cannot pass before their repair
 	case r.list.Has(steps.Abort, steps.ResetGroups), x == nil && r.Folder.Started:
 		r.closeOnNewInputs("")
 	case x != nil && len(x.Open) > 0:

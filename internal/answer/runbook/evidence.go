@@ -170,7 +170,7 @@ func (r *runbook) addMetadata() bool {
 
 // rebuild returns the ways to new metadata, if the condition holds. The first one leads through the incident's folder.
 func (r *runbook) rebuild(condition, text string) (list []steps.Alternative) {
-	if !r.Folder.isOnDisk() && r.NewFolder != "" && len(r.plans()) == 0 {
+	if r.NewFolder != "" && len(r.plans()) == 0 {
 		list = []steps.Alternative{{Text: condition + ", keep the evidence in a folder, and take its steps:", Command: r.Again("", "--keep", r.NewFolder)}}
 		condition = "Or, without a folder"
 	}
@@ -272,18 +272,18 @@ func (r *runbook) ifDown(unsure []incident.BrokerRef) []steps.Alternative {
 	return []steps.Alternative{r.alternative("If all brokers were down:", task.Verdict, "--stopped"), some}
 }
 
-// awaitRepairedInputs ends the list if --applied names a plan that the inputs do not show. A folder goes on with its
-// plan for the metadata, because its inputs would only ask for another one.
+// predatesRepair reports whether --applied names a plan that the inputs do not show.
+func (r *runbook) predatesRepair() bool { return r.Pending != nil && r.Pending.IsStatedApplied }
+
+// awaitRepairedInputs ends the list on such inputs. It also goes on with a pending plan for the metadata, because the
+// inputs would only ask for another one.
 func (r *runbook) awaitRepairedInputs() (ends bool) {
-	if r.Pending == nil {
-		return false
+	if r.Pending != nil && r.Planned == r.Pending && r.Pending.Plan.ReplacesMetadata() {
+		r.applyPlanned()
+		return true
 	}
-	if r.Folder.isOnDisk() {
-		ends = r.Planned == r.Pending && r.Pending.Plan.ReplacesMetadata()
-		if ends {
-			r.applyPlanned()
-		}
-		return ends
+	if !r.predatesRepair() {
+		return false
 	}
 	p := r.progress()
 	p.Applied = append(slices.Clip(r.Applied), *r.Pending)

@@ -69,7 +69,7 @@ func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 	case x.rebuildFirst(r), x.correctFirst(r):
 	case withheld || !x.startAlone(r):
 		if x.Done == nil && x.Rest == "" {
-			return untilNewInput(Steps(x.State))
+			return Steps(x.State)
 		}
 		r.list = ToVerdict(x.Commands)
 	}
@@ -79,14 +79,6 @@ func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 		r.list = append(first, r.list...)
 	}
 	return Secured(r.list, r.CommandConfig)
-}
-
-// untilNewInput ends a list at its request for more files. The next run of the same command has the steps after it.
-func untilNewInput(list steps.List) steps.List {
-	if at := slices.IndexFunc(list, asksForFiles); at >= 0 {
-		return list[:at+1]
-	}
-	return list
 }
 
 // askToApply adds the command that applies the waiting actions. It confirms some only if no others are left, and by

@@ -44,7 +44,7 @@ func (r *runbook) mayExportLater() bool {
 
 // awaitsExport reports whether a plan has truncated lost records that only the folder's earlier evidence has.
 func (r *runbook) awaitsExport() bool {
-	return r.check() == nil && r.Folder.isOnDisk() && slices.ContainsFunc(r.Applied, func(p Planned) bool {
+	return r.check() == nil && slices.ContainsFunc(r.Applied, func(p Planned) bool {
 		c := p.Plan.Continuation
 		return p.NeedsItsExport() && c != nil && p.Plan.Saved == c.Incident
 	})
@@ -104,10 +104,4 @@ func (r *runbook) saveKept() bool {
 	s := r.addExport(nil, "Save the missing records, which the folder has kept."+gradeSentence(x.Gaps))
 	s.Instead = []steps.Alternative{r.acceptLoss("Or, if the owners of the data give them up for good:", slices.Sorted(maps.Keys(x.Topics())))}
 	return true
-}
-
-// wereNeverCollected reports whether no bundle and no export has any of the gaps, so that an export could only fail.
-func (r *runbook) wereNeverCollected(gaps []closing.Gap) bool {
-	saved := r.exported()
-	return r.Folder.isOnDisk() && !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return g.HasRecords() || isIn(saved, &g) })
 }

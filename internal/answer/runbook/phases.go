@@ -30,7 +30,7 @@ var phases = []phase{evidencePhase, keepPhase, repairPhase, startPhase, restoreP
 // Steps returns the steps of the first phase whose exit condition does not hold, followed by the names of later ones.
 func Steps(s State) steps.List {
 	r := newRunbook(s)
-	if r.Planned == nil && r.Folder.isOnDisk() {
+	if r.Planned == nil && !r.predatesRepair() {
 		r.Planned = r.Pending
 	}
 	if r.planIsOptional() {

@@ -65,16 +65,11 @@ func (r *runbook) saveDeleted() (ends bool) {
 	if r.collectDeleted(deleted) {
 		return true
 	}
-	deliberate := r.goOnWithout("If the deletion was deliberate", deleted)
+	s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
 	if r.isIncident() { // an adoption has to wait until the cluster is healthy
-		s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
-		s.Instead = []steps.Alternative{deliberate}
-		return false
+		s.Instead = nil
 	}
-	s := r.saveRemoved(deleted, words.If(r.list.Has(steps.Setting), "Save", "If the deletion was a mistake, save"), "deleted", "--deleted")
-	if r.Folder.isOnDisk() {
-		s.Instead = append(s.Instead, deliberate)
-	}
+	s.Instead = append(s.Instead, r.goOnWithout("If the deletion was deliberate", deleted))
 	return false
 }
 

@@ -34,6 +34,8 @@ type Planned struct {
 	Plan *repair.Plan
 	// File is where the plan was written, or "" if it was only shown.
 	File string
+	// IsStatedApplied is set if --applied names it.
+	IsStatedApplied bool
 	// Flags are the command-line flags that selected what to plan.
 	Flags []string
 	// Needless is set if the plan only truncates what the followers truncate by themselves.
@@ -237,7 +239,7 @@ func (r *runbook) applyPlanned() {
 		r.list = append(r.list, verdictOnNewInputs(why, unplanned.Continuation(), false)...)
 	case p.File == "":
 		r.plan(p.Flags)
-	case p.Plan.Inseparable() != nil && len(p.Patches) > 0:
+	case len(p.Patches) > 0:
 		r.list = append(r.list, slices.Concat(patchSteps(p.PatchDir, p.Patches), afterRepair(&repair.Done{Plan: p.Plan}, true))...)
 	case r.endOnRepeatedPlan():
 	default:
@@ -245,11 +247,7 @@ func (r *runbook) applyPlanned() {
 		if len(r.Applied) > 1 && slices.ContainsFunc(p.Plan.Unconfirmed(), needsChoice) {
 			r.add(steps.Manual, "decide on the skipped actions", nil, "Earlier repairs have not settled this. Decide on the actions that need confirmation, or the steps ask for the same plan again.")
 		}
-		if len(p.Patches) > 0 {
-			r.list = append(r.list, patchSteps(p.PatchDir, p.Patches)...)
-		} else {
-			r.list = append(r.list, r.applyStep())
-		}
+		r.list = append(r.list, r.applyStep())
 		r.list = append(r.list, CheckAfter(p.Plan)...)
 	}
 }

@@ -19,7 +19,7 @@ var startPhase = phase{(*runbook).askAboutFenced, (*runbook).checkStart, always(
 // askAboutFenced ends the list if nothing is to be started, although the newest metadata show a broker as down.
 func (r *runbook) askAboutFenced() (ends bool) {
 	fenced := r.Nodes.FencedSinceCopy()
-	mayClose := r.check() != nil && !r.Case.Closing.Closed && r.Folder.isOnDisk()
+	mayClose := r.check() != nil && !r.Case.Closing.Closed
 	if !mayClose || len(fenced) == 0 || len(r.toStart) > 0 {
 		return false
 	}

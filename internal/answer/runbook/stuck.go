@@ -20,7 +20,7 @@ import (
 func (r *runbook) endOnRepeatedPlan() (ends bool) {
 	p := r.Planned
 	at := slices.IndexFunc(r.Applied, func(old Planned) bool { return slices.Equal(changesOf(old.Plan), changesOf(p.Plan)) })
-	if at < 0 || len(p.Patches) > 0 {
+	if at < 0 {
 		return false
 	}
 	s := r.add(steps.Manual, "find out why the repair had no effect", changedBy(p.Plan),
