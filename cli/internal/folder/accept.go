@@ -119,7 +119,7 @@ func (r *Run) Accepts(evidence int, old *incident.Partition, lost *closing.Gap) 
 		case !s.accepts(old.Topic):
 			return false
 		case s.Scope == nil: // The first release recorded none. Its closed folders stay closed, and scopeReleasedAnswers deals with the others.
-			return r.Phase == Closed
+			return r.wasClosed
 		}
 		wasSeen := evidence < s.Scope.Evidence || s.Moment == r.Moment && s.Round == r.Latest().number
 		return wasSeen && s.Scope.covers(old, lost)
@@ -154,7 +154,7 @@ func (r *Run) AcceptsDeletion(topic string) bool {
 		case s.Moment == r.Moment: // a deletion changes the metadata
 			return true
 		case s.Scope == nil:
-			return r.Phase == Closed
+			return r.wasClosed
 		}
 		isMeant := s.Value == topic || s.Round == r.Latest().number
 		return isMeant && s.Scope.Safe[topic+"-0"] == nil

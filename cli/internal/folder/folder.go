@@ -9,7 +9,7 @@
 //	closed.jsonl       the losses of the first evidence, once the closing check has passed
 //
 // No file is ever replaced, so a command that is killed or repeated loses nothing. Enter and Add return the folder
-// as one command uses it: its verified inputs, the statements in force, and the phase of the incident.
+// as one command uses it: its verified inputs, and the statements in force.
 package folder
 
 import (

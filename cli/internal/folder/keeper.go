@@ -27,7 +27,7 @@ type Keeper struct {
 
 // NewKeeper returns nil unless the newest evidence has log directories outside the folder.
 func (r *Run) NewKeeper() *Keeper {
-	if !r.Latest().IsOutside() || r.Phase == Closed {
+	if !r.Latest().IsOutside() || r.wasClosed {
 		return nil
 	}
 	return &Keeper{run: r, limit: r.CollectLimit()}

@@ -26,12 +26,12 @@ func ReadProgress(into *runbook.Progress, a *console.App, inc *incident.Incident
 		p.Folder = &runbook.Folder{
 			Path: r.Path, Evidence: round.Dir, NextEvidence: r.NextRound(),
 			Outside: round.IsOutside(), Kept: round.Kept, KeepLimit: r.keepLimit(), Stated: r.answers.Words(),
-			Closes:       r.command.Closes || r.Phase == Closed,
+			Closes:       r.command.Closes || r.wasClosed,
 			StoppedTwice: r.stoppedTwice(),
 			IsStillDown:  len(r.Rounds) > 1 && r.down > 0,
 		}
 		p.Folder.Supplements = round.supplements()
-		if r.Phase == Closed {
+		if r.wasClosed {
 			p.Folder.ClosedOn = r.Inputs
 		}
 	}

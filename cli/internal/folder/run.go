@@ -30,25 +30,9 @@ func (c Command) peek(paths []string) (*incident.Incident, error) {
 	return incident.Open(found, incident.Options{Quick: true}), nil
 }
 
-// Phase says how far an incident has come, according to its newest evidence.
-type Phase int
-
-// The phases, in the order of an incident.
-const (
-	// Unstarted means that no broker has started since the first evidence.
-	Unstarted Phase = iota
-	// Starting means that a broker has started, and that one is down.
-	Starting
-	// Recovered means that the brokers have come back, so that the closing check applies.
-	Recovered
-	// Closed means that the closing check has passed.
-	Closed
-)
-
 // Run is the folder of an incident, as one command uses it.
 type Run struct {
 	*Folder
-	Phase Phase
 	// Inputs are the paths of the newest evidence, and Moment is their moment.
 	Inputs []string
 	Moment Moment
@@ -57,6 +41,8 @@ type Run struct {
 	Stated, Supplied, NotKept statement.List
 
 	command Command
+	// wasClosed is set if the closing check had passed before this command.
+	wasClosed bool
 	// started is set if a broker has started since the first evidence. --close does not change that.
 	started bool
 	// down counts the brokers that are out of service in the inputs, and brokers counts all.
@@ -87,7 +73,7 @@ func (f *Folder) enter(c Command, repeats bool) (*Run, error) {
 	if misnamed := incidentdir.Misnamed(f.Path); len(misnamed) > 0 && !f.Closed() {
 		return nil, exit.Usagef("%s is not read under that name, so the steps could be out of date", misnamed[0]).Hint("rename it to %s, or move it out of the folder", f.NextRound())
 	}
-	r := &Run{Folder: f, command: c}
+	r := &Run{Folder: f, command: c, wasClosed: f.Closed()}
 	inc, err := r.openNewest()
 	if err != nil {
 		return nil, err
@@ -98,7 +84,6 @@ func (f *Folder) enter(c Command, repeats bool) (*Run, error) {
 	r.mergeStatements(inc, repeats)
 	r.started = StartedSince(inc, r.Rounds[0].seen.Moment, -1)
 	r.down, r.brokers = outOfService(inc, r.Stated)
-	r.Phase = r.phase()
 	latest := r.Latest()
 	latest.seen.Replaceable = latest.Host == "" && r.started && r.down == 0
 	for i := range r.Rounds {
@@ -137,23 +122,17 @@ func (r *Run) note(format string, args ...any) {
 	}
 }
 
-func (r *Run) phase() Phase {
+// IsRecovered reports whether the brokers have come back, so that the closing check applies. r may be nil.
+func (r *Run) IsRecovered() bool {
+	if r == nil {
+		return false
+	}
 	// Newer evidence alone is no sign of a recovery, because the steps also ask for it before one.
 	isRenewed := len(r.Rounds) > 1 || r.Latest().IsOutside()
-	changed := r.started || isRenewed && len(r.Receipts()) > 0
+	changed := r.started || (isRenewed && len(r.Receipts()) > 0)
 	// One broker that is down after a restore does not take the incident back to its start. Without the closing check, the
 	// settled losses would count again, and the verdict would not ask for the same repair.
 	isRepairing := r.down == 1 && r.brokers > 1 && len(r.Receipts()) > 0
-	switch {
-	case r.Closed():
-		return Closed
-	case r.command.Closes, changed && (r.down == 0 || isRepairing):
-		return Recovered
-	case r.started:
-		return Starting
-	}
-	return Unstarted
+	isBack := changed && (r.down == 0 || isRepairing)
+	return r.wasClosed || r.command.Closes || isBack
 }
-
-// IsRecovered reports whether the closing check applies. r may be nil.
-func (r *Run) IsRecovered() bool { return r != nil && r.Phase >= Recovered }

@@ -164,7 +164,7 @@ func (r *Run) mergeStatements(inc *incident.Incident, repeats bool) {
 
 // RecordStatements stores the new statements of the command, which are about inc. A closed folder takes none.
 func (r *Run) RecordStatements(ctx context.Context, inc *incident.Incident) error {
-	if r.Phase == Closed {
+	if r.wasClosed {
 		return nil
 	}
 	for i := range r.fresh {

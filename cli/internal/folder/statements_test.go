@@ -30,8 +30,8 @@ func TestAnAnswerHoldsForItsEvidence(t *testing.T) {
 	d.enter("down 1", "down 2", "running 3", "no-outage true", "min-isr 2")
 	d.collect(healed, "f/evidence-2") // only broker 1 has started
 	d.wantText(d.enter().Stated.Words(), "[--down 2 --min-isr 2]")
-	if phase := d.enter().Phase; phase != Starting {
-		t.Errorf("the phase is %v", phase)
+	if r := d.enter(); !r.started || r.IsRecovered() {
+		t.Errorf("started: %v, recovered: %v", r.started, r.IsRecovered())
 	}
 }
 

@@ -78,8 +78,8 @@ func TestHarmlessChangesAreAccepted(t *testing.T) {
 	d.collect(healed, "f/evidence-3")
 	d.enter("running 1", "running 2")
 	d.copy(healed, "f/evidence-3")
-	if r := d.enter(); r.Phase != Recovered {
-		t.Errorf("the phase is %v", r.Phase)
+	if r := d.enter(); !r.IsRecovered() || r.wasClosed {
+		t.Errorf("recovered: %v, closed: %v", r.IsRecovered(), r.wasClosed)
 	}
 }
 
@@ -117,8 +117,10 @@ func TestAPathIsAlwaysRead(t *testing.T) {
 	d.wantText(d.keep("in").Inputs, "[f/evidence-2]")
 	d.wantText(&d.notes, "f/evidence-1 has these inputs already")
 	d.copy(elected, "in")
-	if r := d.keep("in"); !slices.Equal(r.Inputs, []string{"in"}) || len(r.Rounds) != 3 || r.Phase != Unstarted {
-		t.Errorf("%d rounds, inputs %v, phase %v", len(r.Rounds), r.Inputs, r.Phase)
+	r := d.keep("in")
+	hasBegun := r.started || r.IsRecovered()
+	if !slices.Equal(r.Inputs, []string{"in"}) || len(r.Rounds) != 3 || hasBegun {
+		t.Errorf("%d rounds, inputs %v, begun: %v", len(r.Rounds), r.Inputs, hasBegun)
 	}
 }
 
@@ -139,7 +141,7 @@ func TestAClosedFolderNoLongerChanges(t *testing.T) {
 	d.copy(healed, "new")
 	_, err := Add("f", []string{"new"}, d.command())
 	d.wantText(err, "takes no new evidence")
-	if d.enter("down 2").Phase != Closed || len(filesBelow("f")) != before {
+	if !d.enter("down 2").wasClosed || len(filesBelow("f")) != before {
 		t.Error("the folder has changed")
 	}
 	d.must(os.Rename("new", "f/evidence-2"))
