@@ -2,10 +2,12 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/statement"
@@ -14,6 +16,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/serverlog"
 )
 
 // evidenceLog takes the losses of each evidence of an incident in turn.
@@ -87,14 +90,19 @@ func applyEvidence(cmd *cobra.Command, stated statement.List, opt *incident.Opti
 	if err != nil {
 		return err
 	}
-	logs := judgeOptions{serverLogZone: stated.Last("server-log-zone")}
+	opt.ServerLogs, err = statedServerLogs(cmd.Context(), appOf(cmd), stated, serverlog.Options{Match: selectionOf(cmd)})
+	return err
+}
+
+func statedServerLogs(ctx context.Context, a *console.App, stated statement.List, opt serverlog.Options) (_ []*serverlog.File, err error) {
+	var files input.ServerLogFlag
 	for _, value := range stated.Values(statement.ServerLog) {
-		if err := logs.serverLogs.Set(value); err != nil {
-			return err
+		if err := files.Set(value); err != nil {
+			return nil, err
 		}
 	}
-	if len(logs.serverLogs) > 0 {
-		opt.ServerLogs, err = logs.readServerLogs(cmd)
+	if opt.Zone, err = serverLogZone(stated.Last("server-log-zone")); err != nil {
+		return nil, err
 	}
-	return err
+	return input.ReadServerLogs(ctx, a, files, opt)
 }

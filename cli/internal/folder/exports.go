@@ -19,16 +19,9 @@ import (
 )
 
 func (p *Progress) readExports(named []string) error {
-	files := slices.Clone(named)
-	if p.run != nil {
-		files = append(files, incidentdir.Exports(p.run.Path)...)
-	}
-	for i, name := range files {
-		if slices.Index(files, name) < i {
-			continue
-		}
+	for _, name := range p.filesOf(named, incidentdir.Exports) {
 		err := p.AddExport(name, func() (*input.SavedFile, error) { return input.ReadSaved(name) })
-		if err != nil && i < len(named) {
+		if err != nil && slices.Contains(named, name) {
 			return exit.Usagef("--saved %s: %v", name, segment.PlainCause(err)).Hint("give the file that kafsck export --lost --out wrote")
 		}
 		if err != nil {

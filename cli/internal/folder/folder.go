@@ -20,6 +20,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"kafsck/cli/internal/console"
@@ -114,6 +115,18 @@ func unused(dir, stem string) string {
 			return path
 		}
 	}
+}
+
+// newest returns the entry of a directory that has the highest number in the place of %d. The number is 0 if there is none.
+func newest(dir, format string) (path string, number int) {
+	for _, file := range incidentdir.Files(dir, strings.Replace(format, "%d", "*", 1)) {
+		var n int
+		if _, err := fmt.Sscanf(filepath.Base(file), format, &n); err == nil && n > number {
+			path = file
+			number = n
+		}
+	}
+	return path, number
 }
 
 // Files returns the entries whose names match the patterns, in the order in which they were numbered.

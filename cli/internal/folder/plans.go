@@ -13,6 +13,7 @@ import (
 	"kafsck/cli/internal/repairrun"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/repair"
 )
@@ -20,15 +21,8 @@ import (
 // readPlans reads the plans. The newest one is pending if the inputs do not show its changes.
 func (p *Progress) readPlans(named []string) error {
 	var plans []runbook.Planned
-	named = slices.Compact(slices.Clone(named))
-	files := slices.Clone(named)
-	if p.run != nil {
-		files = append(files, incidentdir.Plans(p.run.Path)...)
-	}
-	for i, name := range files {
-		if i >= len(named) && slices.Contains(named, name) {
-			continue
-		}
+	named = lists.AppendNew([]string{}, named...)
+	for i, name := range p.filesOf(named, incidentdir.Plans) {
 		plan, err := repairrun.ReadPlan(name)
 		if err == nil && repairrun.IsOfOtherCluster(plan, p.inc.Case) {
 			err = errors.New(name + " is a plan for another cluster")

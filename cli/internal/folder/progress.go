@@ -8,6 +8,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
 )
 
 // Progress reads how far the operator has come from the exports, plans and receipts, and holds them against the inputs.
@@ -36,6 +37,14 @@ func ReadProgress(into *runbook.Progress, a *console.App, inc *incident.Incident
 		}
 	}
 	return p, cmp.Or(p.readExports(saved), p.readPlans(applied))
+}
+
+// filesOf returns the files that a flag names, and then those that find lists in the folder, each once.
+func (p *Progress) filesOf(named []string, find func(dir string) []string) []string {
+	if p.run != nil {
+		named = slices.Concat(named, find(p.run.Path))
+	}
+	return lists.AppendNew([]string{}, named...)
 }
 
 // NewestExport returns the newest export of lost records, or "".

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/statement"
@@ -205,7 +203,8 @@ func (f *Folder) record(list []Stored) error {
 	if len(list) == 0 {
 		return nil
 	}
-	dir, err := outfile.NewDir(f.unusedAfter("stated"))
+	_, last := newest(f.Path, "stated-%d") // the operator may have left a gap by removing a statement
+	dir, err := outfile.NewDir(filepath.Join(f.Path, fmt.Sprint("stated-", last+1)))
 	if err != nil {
 		return err
 	}
@@ -232,14 +231,4 @@ func (f *Folder) record(list []Stored) error {
 		}
 	}
 	return commit(dir, statementsFile, list)
-}
-
-// unusedAfter is like unused, but never fills a gap that the operator has left by removing a statement.
-func (f *Folder) unusedAfter(stem string) string {
-	number := 0
-	for _, path := range f.Files(stem + "-*") {
-		n, _ := strconv.Atoi(strings.TrimPrefix(filepath.Base(path), stem+"-"))
-		number = max(number, n)
-	}
-	return filepath.Join(f.Path, fmt.Sprint(stem, "-", number+1))
 }

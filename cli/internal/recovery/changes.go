@@ -64,14 +64,10 @@ func (l changes) ids() (ids []string) {
 	return ids
 }
 
-func (l changes) byKind() (kinds []changes) {
+func (l changes) byKind() *lists.Groups[repair.Kind, change] {
+	kinds := new(lists.Groups[repair.Kind, change])
 	for _, c := range l {
-		at := slices.IndexFunc(kinds, func(kind changes) bool { return kind[0].Kind == c.Kind })
-		if at < 0 {
-			at = len(kinds)
-			kinds = append(kinds, nil)
-		}
-		kinds[at] = append(kinds[at], c)
+		kinds.Add(c.Kind, c)
 	}
 	return kinds
 }
@@ -85,7 +81,7 @@ func (l changes) question() string {
 func (l changes) lines() []string {
 	risk := words.If(l.isHarmless(), "no record is dropped", "it "+l.risk())
 	lines := steps.Wrap("REPAIR  ", words.Quantity(len(l), "action")+"; "+risk)
-	for _, kind := range l.byKind() {
+	for _, kind := range l.byKind().All {
 		example := kind[max(slices.IndexFunc(kind, func(c change) bool { return c.isChoice }), 0)]
 		label := fmt.Sprintf("  %-13s ", words.Comma(len(kind))+" "+string(example.Kind))
 		lines = append(lines, steps.Wrap(visible.Escape(label), words.Plural(len(kind), "in ", "for example, in ")+example.place()+", it "+example.Does)...)

@@ -30,8 +30,8 @@ func (r *recovery) writePatches(ctx context.Context, t *task.WritePatches, group
 	list := changesOf(plan, func(a *repair.Action) bool { return a.Carried() || slices.Contains(t.Optional, a.ID) })
 	r.showChanges(list)
 	if r.app.CanAsk() {
-		for _, kind := range list.byKind() {
-			optional := slices.DeleteFunc(kind, func(c change) bool { return c.Carried() })
+		for _, kind := range list.byKind().All {
+			optional := slices.DeleteFunc(changes(kind), func(c change) bool { return c.Carried() })
 			if len(optional) == 0 || !r.ask(ctx, optional.question()) {
 				continue
 			}

@@ -94,7 +94,7 @@ func (r *recovery) run(ctx context.Context) error {
 		if errors.As(err, new(deadEnd)) {
 			err = r.leaveDeadEnd(ctx, err)
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, errReplaced) {
 			return err
 		}
 	}

@@ -42,7 +42,7 @@ type lack struct {
 	detail string
 }
 
-// awaitStart returns once the nodes are up, or newer evidence has replaced the steps.
+// awaitStart returns once the nodes are up, or with errReplaced.
 func (r *recovery) awaitStart(ctx context.Context, goal task.AwaitStart, group steps.List) error {
 	s, err := r.newStart(ctx, goal, brokersOf(group))
 	if err != nil {
@@ -51,7 +51,7 @@ func (r *recovery) awaitStart(ctx context.Context, goal task.AwaitStart, group s
 	missing := lack{text: "nothing has started yet"}
 	if !r.seenDown || len(s.ids) == 0 {
 		if missing, err = r.checkFirst(ctx, s); err != nil {
-			return ignoreReplaced(err)
+			return err
 		}
 	}
 	r.seenDown = false
@@ -72,7 +72,7 @@ func (r *recovery) awaitStart(ctx context.Context, goal task.AwaitStart, group s
 		}
 	}
 	if err := r.watch(ctx, s, missing); err != nil {
-		return ignoreReplaced(err)
+		return err
 	}
 	reached := [...]string{task.Leaders: ", and every partition has a leader", task.InSync: " and in sync"}[goal.Until]
 	r.say("The nodes are up%s.", words.When(goal.Leaderless == 0, reached))
@@ -81,13 +81,6 @@ func (r *recovery) awaitStart(ctx context.Context, goal task.AwaitStart, group s
 
 // errReplaced means that a node has gone down again or has been changed, so that the steps have to come from newer evidence.
 var errReplaced = errors.New("newer evidence has replaced the steps")
-
-func ignoreReplaced(err error) error {
-	if err == errReplaced {
-		return nil
-	}
-	return err
-}
 
 func (r *recovery) newStart(ctx context.Context, goal task.AwaitStart, ids []int32) (*start, error) {
 	e, err := r.evidence()

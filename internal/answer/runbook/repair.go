@@ -104,11 +104,7 @@ func (r *runbook) repairRunning() (ends bool) {
 	brokers = r.notStoppedTwice(brokers)
 	r.add(steps.Stop, "repair "+narrate.Brokers(brokers), brokers[:1], "A repair needs the files of a stopped broker. Stop %s%s.", narrate.Brokers(brokers[:1]),
 		words.If(len(brokers) > 1, ", and leave "+narrate.Brokers(brokers[1:])+" for later", ""))
-	var flags []string
-	for _, id := range ids(brokers[:1]) { // its files do not always show that it has stopped
-		flags = []string{"--down", fmt.Sprint(id)}
-	}
-	return r.copyAndRunAgain(flags...)
+	return r.copyAndRunAgain(Progress{Down: ids(brokers[:1])}.Flags()...) // its files do not always show that it has stopped
 }
 
 // repaired returns the stopped brokers whose files a plan changes, apart from extensions.
