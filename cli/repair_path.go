@@ -229,7 +229,7 @@ func (x *pathRepair) finish(ctx context.Context, work *planning) error {
 	if !done.Complete() {
 		a.Fail(exit.Findings)
 	}
-	return x.print(a.Committed(ctx), work, nil, done, "", runbook.AfterFinishing(x.repeat()))
+	return x.print(a.Committed(ctx), work, nil, done, "", steps.List{runbook.GoOn(x.repeat())})
 }
 
 // print ends the output with the result, or else with a remark, and with the steps. plan and done may be nil.

@@ -10,6 +10,7 @@ import (
 	"kafsck/cli/internal/folder"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -97,21 +98,18 @@ func (r *recovery) end(err error) error {
 
 // complainOfNodes names every node that has failed, and each cause once.
 func (r *recovery) complainOfNodes(failures []logdir.PathError) {
-	var causes []string
-	hosts := map[string][]string{}
+	var byCause lists.Groups[string, string]
 	for _, f := range failures {
-		cause := f.Err.Error()
-		if hosts[cause] == nil {
-			causes = append(causes, cause)
-		}
-		hosts[cause] = append(hosts[cause], f.Path)
+		byCause.Add(f.Err.Error(), f.Path)
 	}
 	var others []string
-	for i, cause := range causes {
-		if i < maxRows {
-			r.app.Complain("  %s: %s", words.List(hosts[cause]), cause)
+	rows := 0
+	for cause, hosts := range byCause.All {
+		rows++
+		if rows <= maxRows {
+			r.app.Complain("  %s: %s", words.List(hosts), cause)
 		} else {
-			others = append(others, hosts[cause]...)
+			others = append(others, hosts...)
 		}
 	}
 	if len(others) > 0 {

@@ -69,13 +69,10 @@ func (r *runbook) repairByOneCommand(more ...incident.BrokerRef) {
 	if !RepairsInPlace {
 		s.Text = "Plan a patch for the original. On Windows, a repair in place needs WSL."
 		s.Command = plan
-		r.add(steps.Repair, "apply the plan", brokers, "Write the patch, and apply it.")
-		return
-	}
-	if !r.Metadata.LoneCopy {
+	} else if !r.Metadata.LoneCopy {
 		s.Instead = []steps.Alternative{{Text: "Or, if these are copies, plan a patch for the original:", Command: plan}}
 	}
-	r.add(steps.Repair, "apply the plan", brokers, "Let that command apply the plan. It checks the result, and prints the remaining steps.")
+	r.add(steps.Repair, "apply the plan", brokers, "Apply the plan as that command says.")
 }
 
 // repairAlone ends the list with the repair and the start of such a broker, if it needs them.

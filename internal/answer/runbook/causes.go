@@ -72,8 +72,5 @@ func (r *runbook) adviseOnFailedStarts() (ends bool) {
 // filesShowCause reports whether the files of a broker need a repair, or have had one.
 func (r *runbook) filesShowCause(b incident.BrokerRef) bool {
 	repaired := slices.Concat(r.restart.Damaged, r.repairedBefore())
-	if r.Planned.hasWork() {
-		repaired = append(repaired, changedBy(r.Planned.Plan)...)
-	}
 	return slices.Contains(repaired, b) || b.Name == "" && len(repaired) > 0
 }

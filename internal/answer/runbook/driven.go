@@ -5,12 +5,12 @@ import (
 	"kafsck/internal/base/task"
 )
 
-// These steps belong to kafsck recover, whose command line is again.
-
 // Repeat returns the step that goes on once a person has done what text says.
 func Repeat(text, again string) steps.Step {
 	return steps.Step{Kind: steps.Inspect, Brokers: []int32{}, Title: "run kafsck again", Text: text, Command: again, Continues: true}
 }
+
+// The other steps belong to kafsck recover, whose command line is again.
 
 // BeforeVerdict returns the warning that holds while some node has not been seen.
 func BeforeVerdict() (list steps.List) {

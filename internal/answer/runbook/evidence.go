@@ -101,10 +101,11 @@ func (r *runbook) decisiveDisks() []incident.BrokerRef {
 	return verdict.Union(w.Disks, slices.Concat(w.Holders, verdict.BrokerRefs(r.Case.Advice.AskFor...))...)
 }
 
-// addDisks asks for the disks of the given brokers. The step has no command, because a reader who pasted one with
+// addDisks asks for the disks of the given nodes. The step has no command, because a reader who pasted one with
 // --dead would give up a disk that may be intact.
 func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
-	n, who := len(disks), narrate.Brokers(disks)
+	n := len(disks)
+	who := r.nodes(disks)
 	if unnamed := r.Wait.Unidentified; len(unnamed) > 0 {
 		r.add(steps.AddInput, "name the brokers", disks, "No meta.properties gives the id of %s, which may be the missing %s. Run this again with --broker ID=PATH.", narrate.Brokers(unnamed), who)
 		return
@@ -195,17 +196,15 @@ func (r *runbook) waitsForEvidence() bool { return r.list.Has(steps.AddInput) }
 
 // runAgain ends the list with a step that runs kafsck again. It is used when an earlier step changes the inputs.
 func (r *runbook) runAgain(flags ...string) (ends bool) {
-	r.endWith(r.goOn("", flags...))
-	r.list[len(r.list)-1].Task = verdictTask(flags...)
+	s := GoOn(r.goOn("", flags...))
+	s.Task = verdictTask(flags...)
+	r.list = append(r.list, s)
 	return true
 }
 
-// endWith ends the list with a command that prints the remaining steps.
-func (r *runbook) endWith(command string) (ends bool) {
-	s := r.add(steps.Inspect, "run kafsck again", nil, "Run this again for the remaining steps.")
-	s.Command = command
-	s.Continues = true
-	return true
+// GoOn returns the step whose command prints the remaining ones.
+func GoOn(command string) steps.Step {
+	return Repeat("Run this again for the remaining steps.", command)
 }
 
 // copyAndRunAgain is like runAgain, but first asks for new copies. It is used when an earlier step changes the brokers'

@@ -148,7 +148,8 @@ func (x *InPlace) correctFirst(r *runbook) bool {
 	}
 	l := left[at]
 	r.add(steps.Manual, "correct "+l.Code, r.toStart, "For %s%s: %s", l.Code, words.Prefixed(" of ", l.Partition), l.Next)
-	return r.endWith(x.Repeat())
+	r.list = append(r.list, GoOn(x.Repeat()))
+	return true
 }
 
 // startAlone adds the start of a node that needs nothing else, and reports whether the inputs are such a node.
@@ -208,13 +209,6 @@ func (r *runbook) startOnlyNode() {
 
 func lacksRecords(l repair.Left) bool {
 	return check.Has(finding.Code(l.Code), check.Gap|check.ShortLog|check.MetadataFile)
-}
-
-// AfterFinishing returns the step that follows the completion of an interrupted run, whose command is again.
-func AfterFinishing(again string) steps.List {
-	r := new(runbook)
-	r.endWith(again)
-	return r.list
 }
 
 func (x *InPlace) checkRest(r *runbook) {

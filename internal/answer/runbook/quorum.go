@@ -37,7 +37,7 @@ func (r *runbook) restoreQuorum() (ends bool) {
 		r.add(steps.Stop, "stop all nodes", running, "%sUnless the quorum has a leader that knows the topics, stop %s. Kill a node that waits for the quorum, and keep its service manager from starting it again.", r.ifLogsAreElsewhere(o), r.nodes(running))
 		r.copyAndRunAgain()
 	case len(o.Unseen) > 0:
-		r.askForUnseenNodes(o.Unseen)
+		r.addDisks(verdict.BrokerRefs(o.Unseen...), "may have the newest metadata")
 	case o.NoCopy:
 		s := r.add(steps.AddInput, "add the metadata", nil, "%s. Add a better __cluster_metadata-0 from a backup to its node's directory, and run this again.", words.Capital(o.Refusal))
 		s.Instead = r.rebuild("If there is none", "rebuild the metadata from all brokers. ID is each controller's node.id"+words.When(r.Metadata.Quorum.Dynamic, " with @HOST:PORT"))
@@ -62,13 +62,6 @@ func (r *runbook) ifLogsAreElsewhere(o *incident.QuorumOutage) string {
 		return ""
 	}
 	return "If the metadata.log.dir of " + r.nodes(verdict.BrokerRefs(o.WithoutLog...)) + " was only left out, add it and run this again instead. "
-}
-
-// askForUnseenNodes has no command, for the same reason as addDisks.
-func (r *runbook) askForUnseenNodes(unseen []int32) {
-	nodes := verdict.BrokerRefs(unseen...)
-	r.add(steps.AddInput, "add "+r.nodes(nodes), nodes, "Add the log directories or bundles of %s, which may have the newest metadata, and run this again. If a disk is gone for good, run this again with --dead %s.",
-		r.nodes(nodes), words.Plural(len(nodes), nodes[0].Name, "ID"))
 }
 
 // renameStrays puts replicas back into service that may have the newest records. Their brokers would otherwise start empty.

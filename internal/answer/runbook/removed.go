@@ -156,10 +156,9 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 // puts those steps in their place among the others.
 func AfterExport(file, folder string, notes, create []string) (list steps.List) {
 	if folder != "" {
-		s := Inspect(strings.Join(append(notes, "Get the remaining steps."), " "), OnPaths(folder)(""))
-		s.Task = verdictTask()
-		s.Continues = true
-		return steps.List{s}
+		list = ToVerdict(Commands{Again: OnPaths(folder)})
+		list[0].Text = strings.Join(append(notes, "Get the remaining steps."), " ")
+		return list
 	}
 	list = append(CreateSteps(create), restoreSteps(file)...)
 	list[0].Text = strings.Join(append(notes, list[0].Text), " ")

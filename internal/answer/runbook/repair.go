@@ -85,9 +85,6 @@ func (r *runbook) mayServe(b incident.BrokerRef) bool {
 }
 
 func (r *runbook) damagedAndRunning() []incident.BrokerRef {
-	if r.list.Has(steps.Repair) {
-		return nil
-	}
 	return lists.Without(r.restart.Damaged, func(b incident.BrokerRef) bool { return !r.mayServe(b) })
 }
 
