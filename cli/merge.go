@@ -58,7 +58,7 @@ func runMerge(a *console.App, cmd *cobra.Command, files, knownFiles []string) er
 		return fmt.Errorf("the shards' flags: %w", err)
 	}
 	m.Paths.Again = followUpOnDisk(original, m.Args, m.Unpacked, m.Scope.Bundles != "")
-	m.Paths.Unused = unusedPaths(m.Paths.OutDir)
+	m.Paths.Unused = console.UnusedPaths(m.Paths.OutDir)
 	if cmd.Flags().Changed("full") {
 		m.Paths.Full, _ = cmd.Flags().GetBool("full")
 	}

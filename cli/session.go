@@ -470,7 +470,7 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 	stopped := statedOf(cmd).Last(statement.Stopped) == statement.On
 	table := nodes.Of(s.inc)
 	return &report.Paths{
-		Unused: unusedPaths(outDir(cmd, args)), Unfiltered: unfilteredCommand(cmd, args, in), Down: opt.Down, Freed: opt.Freed,
+		Unused: console.UnusedPaths(outDir(cmd, args)), Unfiltered: unfilteredCommand(cmd, args, in), Down: opt.Down, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: commandConfigOf(cmd), ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: outDir(cmd, args),

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"kafsck/cli/internal/agent"
 	"kafsck/cli/internal/collect"
+	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -205,7 +205,7 @@ func (r *recovery) supplement(ctx context.Context, t *task.Supplement, group ste
 		if err := v.checkIdentity(); err != nil {
 			return err
 		}
-		return file.CommitAs(unusedSupplement(e.dir, *v.ID))
+		return file.CommitAs(console.UnusedPaths(e.dir)(fmt.Sprint("broker-", *v.ID, ".tails", bundle.Extension)))
 	})
 	if err := cmp.Or(err, r.failure(visits, "did not send the records to keep")); err != nil {
 		return err
@@ -227,17 +227,6 @@ func (r *recovery) requestsOf(ctx context.Context, t *task.Supplement) (list []c
 		}
 	}
 	return list, nil
-}
-
-func unusedSupplement(dir string, id int32) string {
-	stem := filepath.Join(dir, fmt.Sprintf("broker-%d.tails", id))
-	path := stem + bundle.Extension
-	for n := 2; ; n++ {
-		if _, err := os.Lstat(path); err != nil {
-			return path
-		}
-		path = fmt.Sprint(stem, "-", n, bundle.Extension)
-	}
 }
 
 func sleep(ctx context.Context, d time.Duration) {
