@@ -80,7 +80,7 @@ func (r *runbook) repairAlone() (ends bool) {
 	if r.repairOwnMetadata() {
 		return true
 	}
-	needsStart := len(r.repaired())+len(r.repairedBefore())+len(r.restart.Failed) > 0
+	needsStart := len(r.repaired())+len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0
 	if !needsStart || !r.rejoinsAlone() {
 		return false
 	}
@@ -110,17 +110,18 @@ func (r *runbook) repairOwnMetadata() (ends bool) {
 
 // rejoin adds the check that the leaders serve, and the start of the broker that follows them.
 func (r *runbook) rejoin() {
+	if r.Metadata.Absent { // the start would make strays of all partitions if this is the only node
+		s := r.add(steps.AddInput, "add the metadata", r.toStart, "No input has __cluster_metadata-0, so the start cannot be checked. Add it: METADATA is this node's metadata.log.dir, or a controller's bundle.")
+		s.Command = OnPaths(append(slices.Clone(r.Paths), "METADATA")...)("", Progress{Down: ids(r.toStart)}.Flags()...)
+		s.Continues = true
+		s.Instead = r.rebuild("If no node has the metadata any more", "rebuild them from all brokers. ID is each controller's node.id")
+		return
+	}
 	// Without the metadata, nothing shows whether there is another broker.
 	run := words.If(r.Case.Seen.WithoutMetadata, "Unless this is the only broker, run this.", "Run this.")
-	if r.Metadata.Absent {
-		run = "No input has __cluster_metadata-0. If this is the only node, do not start it, but add its metadata.log.dir. Otherwise run this."
-	}
 	s := r.add(steps.Inspect, "check that the other brokers serve", nil, "%s If %s, start the broker. The controller's log shows such elections.", run, othersServe)
 	s.Command = unavailablePartitions
 	s.Instead = []steps.Alternative{{Text: "Otherwise the start may truncate the last copy of records. Keep the broker stopped, put bundles of all nodes into a folder, and run:", Command: OnPaths(newCopies)("")}}
-	if r.Metadata.Absent {
-		s.Instead = append(s.Instead, r.rebuild("If no node has the metadata any more", "rebuild them from all brokers. ID is each controller's node.id")...)
-	}
 	r.addStart(r.toStart, "Start %s only if that check allows it, and %s.", narrate.Brokers(r.toStart), inSync)
 }
 

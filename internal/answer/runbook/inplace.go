@@ -172,8 +172,6 @@ func (x *InPlace) startAlone(r *runbook) bool {
 		r.startOnlyNode()
 	case slices.Equal(r.toStart, r.Metadata.Controllers) && len(r.Planned.Plan.Left) == 0:
 		r.addStart(r.toStart, "Start %s.", r.nodes(r.toStart))
-	case r.rejoinsAlone() && r.Metadata.Absent:
-		x.askForOwnMetadata(r)
 	case r.rejoinsAlone():
 		x.checkRest(r)
 		r.rejoin()
@@ -181,14 +179,6 @@ func (x *InPlace) startAlone(r *runbook) bool {
 		return false
 	}
 	return true
-}
-
-// askForOwnMetadata takes the place of the start, which would make strays of all partitions if this is the only node.
-func (x *InPlace) askForOwnMetadata(r *runbook) {
-	s := r.add(steps.AddInput, "add the metadata", r.toStart, "No input has __cluster_metadata-0, so the start cannot be checked. Add it: METADATA is this node's metadata.log.dir, or a controller's bundle.")
-	s.Command = OnPaths(append(slices.Clone(r.Paths), "METADATA")...)("")
-	s.Continues = true
-	s.Instead = r.rebuild("If no node has the metadata any more", "rebuild them from all brokers. ID is each controller's node.id")
 }
 
 // startOnlyNode adds the start of a cluster's only node, which cannot fetch what it lacks.
