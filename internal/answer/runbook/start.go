@@ -202,7 +202,8 @@ func (r *runbook) startInOrder() {
 	first := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(later, b) })
 	if len(first) > 0 {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.
-		clients := words.If(r.afterOutage() && r.check() == nil, "Keep producers and consumers stopped. ", "")
+		endsOutage := r.check() == nil || !slices.ContainsFunc(r.Case.Seen.Brokers, r.staysUp)
+		clients := words.If(r.afterOutage() && endsOutage, "Keep producers and consumers stopped. ", "")
 		wait := inSync
 		goal := &task.AwaitStart{Until: task.InSync}
 		if len(x.Elections) > 0 {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/repair"
@@ -53,5 +54,26 @@ func TestTheGateIsShutUnlessAFactOpensIt(t *testing.T) {
 		if r.mayStart() != c.opens {
 			t.Errorf("%s: the gate is open: %v", name, !c.opens)
 		}
+	}
+}
+
+func TestAnEarlyClosingCheckStillKeepsTheClientsStopped(t *testing.T) {
+	r := emptyRunbook()
+	r.Case.Closing = &verdict.Closing{Check: new(closing.Result)}
+	r.Case.Extension.Needed = true
+	r.Case.Seen.Brokers = verdict.BrokerRefs(1, 2)
+	r.toStart = r.Case.Seen.Brokers
+	r.isPredicted = true
+	r.startInOrder()
+	if !strings.HasPrefix(r.list[0].Text, "Keep producers and consumers stopped.") {
+		t.Error(r.list[0].Text)
+	}
+}
+
+func TestFreeingSpaceEndsWithTheVerdict(t *testing.T) {
+	room := Room{Unneeded: 1, Limits: []Limit{{Topic: "t"}}, Verdict: "kafsck --freed 1 /data"}
+	list := ForFullDisk(room)
+	if last := list[len(list)-1]; list.Has(steps.Start) || !last.Continues || last.Command != room.Verdict {
+		t.Errorf("%+v", list)
 	}
 }
