@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// Exports returns the exports that have to be restored, oldest first. An export of lost records counts under any name.
-// One that is cut off no longer counts once a newer one has replaced it.
+// Exports returns the exports that have to be restored, those of one kind oldest first. An export of lost records counts
+// under any name. One that is cut off no longer counts once a newer one has replaced it.
 func Exports(dir string) []string {
 	paths := Files(dir, "deleted*", "stray*")
 	lost := Files(dir, "lost*.jsonl", "lost*.parquet", "dropped*.jsonl")
