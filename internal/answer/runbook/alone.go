@@ -26,7 +26,8 @@ func (r *runbook) rejoinsAlone() bool {
 	oneOfSeveral := c.NotCompared() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known && !r.Nodes.IsProvedRunning(c.Seen.Brokers[0])
 	inPart := c.Unread > 0 || r.Unfiltered != "" || r.LacksPartitions
 	dropsRecords := r.Planned != nil && len(r.Planned.Plan.Unconfirmed()) > 0
-	widerIncident := r.Stopped || r.predatesRepair()
+	needsNewRound := r.Metadata.Absent && r.Folder.isOnDisk() // a folder takes no further PATH
+	widerIncident := r.Stopped || r.predatesRepair() || needsNewRound
 	needsOthers := r.showsDanger() || inPart || dropsRecords
 	return oneOfSeveral && !needsOthers && !widerIncident
 }

@@ -92,11 +92,7 @@ func gradeSentence(gaps []closing.Gap) string {
 
 // acceptLoss returns the explicit choice to close the incident without the records of some topics.
 func (r *runbook) acceptLoss(text string, topics []string) steps.Alternative {
-	var flags []string
-	for _, topic := range topics {
-		flags = append(flags, "--accept-loss", topic)
-	}
-	return r.alternative(text, task.Verdict, flags...)
+	return r.alternative(text, task.Verdict, repeated("--accept-loss", topics)...)
 }
 
 // isSaved reports whether the exports have all of the gaps, so that another one would change nothing.

@@ -31,10 +31,7 @@ func (r *runbook) unblockProducers() (ends bool) {
 	if len(blocked) == 0 {
 		return false
 	}
-	var flags []string
-	for _, id := range blocked {
-		flags = append(flags, "--retired-id", id)
-	}
+	flags := repeated("--retired-id", blocked)
 	named := words.Few(blocked, examples)
 	retire := r.alternative("Or, without an outage, give "+words.Plural(len(blocked), "that producer", "each of those producers")+" a new transactional.id, and then run:", task.Verdict, flags...)
 	if !r.mayExpireIDs() || len(r.notStoppedTwice(r.restart.Coordinators)) == 0 {

@@ -82,12 +82,7 @@ func folderInMemory(c *Commands) *Folder {
 
 // Flags returns the flags that describe the progress to a command on other paths.
 func (p Progress) Flags() (flags []string) {
-	for _, x := range p.Exports {
-		flags = append(flags, "--saved", x.File)
-	}
-	for _, file := range PlanFiles(p.Applied) {
-		flags = append(flags, "--applied", file)
-	}
+	flags = append(repeated("--saved", exportFiles(p.Exports)), repeated("--applied", PlanFiles(p.Applied))...)
 	for i, list := range [][]int32{p.Down, p.Running, p.Dead, p.Freed} {
 		for _, id := range list {
 			flags = append(flags, [...]string{"--down", "--running", "--dead", "--freed"}[i], fmt.Sprint(id))
@@ -148,12 +143,18 @@ func (r *runbook) onNewEvidence(paths ...string) func(verb string, extra ...stri
 	return func(verb string, extra ...string) string {
 		flags := slices.Clone(r.Lasting)
 		if verb == "" {
-			for _, path := range first {
-				flags = append(flags, "--before", path)
-			}
+			flags = append(flags, repeated("--before", first)...)
 		}
 		return OnPaths(paths...)(verb, append(flags, extra...)...)
 	}
+}
+
+// repeated gives a flag once for each value.
+func repeated(flag string, values []string) (flags []string) {
+	for _, value := range values {
+		flags = append(flags, flag, value)
+	}
+	return flags
 }
 
 // verdictOnNewInputs returns the steps that get the verdict on new copies. stopped adds that all brokers are down.

@@ -105,10 +105,7 @@ func (r *runbook) formatVoters(o *incident.QuorumOutage) {
 }
 
 func (r *runbook) planQuorum(o *incident.QuorumOutage) {
-	var flags []string
-	for _, value := range o.Controllers {
-		flags = append(flags, "--controller", value)
-	}
+	flags := repeated("--controller", o.Controllers)
 	if len(o.Emptied) > 0 {
 		flags = append(flags, r.deadWith(o.Emptied)...)
 	}

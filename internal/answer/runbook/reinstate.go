@@ -36,13 +36,7 @@ type Replan struct {
 // steps returns the steps that stop the brokers and plan again. The command has --stopped, because the last of several
 // combined nodes cannot shut down cleanly without its quorum, and then looks as if it were running.
 func (r Replan) steps(c *Commands) (list steps.List) {
-	parts := []string{"kafsck", "repair", "plan"}
-	for _, topic := range r.Adopt {
-		parts = append(parts, "--adopt", topic)
-	}
-	for _, path := range r.With {
-		parts = append(parts, "--with", path)
-	}
+	parts := slices.Concat([]string{"kafsck", "repair", "plan"}, repeated("--adopt", r.Adopt), repeated("--with", r.With))
 	into := newCopies
 	inputs := newCopies
 	if f := c.Folder; f != nil {

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -26,19 +27,22 @@ func AfterSalvage(p *repair.Plan, out string) (list steps.List) {
 			continue
 		}
 		at := path.Join(out, r.Name)
-		check := Inspect("Check the result.", OnPaths(at)("check"))
+		check := Inspect("Check the result, and then go on with this list.", OnPaths(at)("check"))
 		check.Instead = []steps.Alternative{{Text: "To use only its records, export them:", Command: OnPaths(at)("export", "--out", "records/")}}
 		list = append(list, check)
 		// A scanned log may be incomplete. If its partition is unknown, its name is only a placeholder.
 		isKnown := r.Broker != nil || slices.ContainsFunc(partitions, func(x incident.ElectedPartition) bool { return x.Topic != repair.CarvedTopic })
 		if !scanned && isKnown {
 			addTo(&list, steps.Stop, "stop the brokers", nil, "Stop all brokers that have a replica of %s. This also affects their other partitions.", namesOf(partitions))
-			addTo(&list, steps.Manual, "put the result in place", nil, "For every such replica, move its directory out of the log directory, and keep it. "+
+			addTo(&list, steps.Manual, "check the inputs", nil, "The result has only the records of %s. If one of those brokers is not among these inputs, or has run since, "+
+				"do not go on: the next step would drop its records. Salvage new copies of all that still have their disks.", words.Few(p.Paths, examples))
+			addTo(&list, steps.Manual, "put the result in place", nil, "For every replica of those partitions, move its directory out of the log directory, and keep it. "+
 				"Put a copy of the one from %s in its place, owned by the broker's user. Also copy its lines of the checkpoint files.", at)
 		}
 	}
 	if list.Has(steps.Stop) {
-		list = append(list, verdictOnNewInputs("", &repair.Continuation{Flags: []string{"--down", "ID"}}, false)...)
+		flags := append([]string{"--down", "ID"}, repeated("--before", p.Paths)...) // the result no longer shows a loss at the end of a log
+		list = append(list, verdictOnNewInputs("", &repair.Continuation{Flags: flags}, false)...)
 		list[len(list)-1].Text += " For ID, put the stopped brokers, such as 1,2."
 	}
 	return list

@@ -67,7 +67,7 @@ func troubles(p *repair.SalvagedPartition) int {
 		return 3
 	case len(p.Gaps) > 0:
 		return 2
-	case p.Other != nil || p.Unproven != nil:
+	case p.Other != nil, p.Unproven != nil, slices.ContainsFunc(p.Copies, func(c repair.SalvagedOf) bool { return c.Damaged > 0 }):
 		return 1
 	}
 	return 0
@@ -349,7 +349,7 @@ func changedOutcomesProse(s *repair.Salvaged) string {
 	if n == 0 {
 		return ""
 	}
-	return words.Transactions(n) + may + words.If(n == 1 && may == "", "has", "have") + " a different outcome than in the copies"
+	return words.Transactions(n) + " " + may + words.If(n == 1 && may == "", "has", "have") + " a different outcome than in the copies"
 }
 
 // transactionRows lists the transactions that lost their marker or changed their outcome.
