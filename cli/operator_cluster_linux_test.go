@@ -14,9 +14,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/formats/receipt"
+	"kafsck/logdir"
 )
 
 // This file has what the operator does on the nodes and on the running cluster.
@@ -42,11 +45,27 @@ func (o *operator) start(s steps.Step) ending {
 	}
 	o.note("start %v", ids)
 	o.change(func() { o.cluster.Start(ids...) })
+	if len(o.down()) == 0 {
+		o.checkAllServe()
+	}
 	if o.checksEachStart {
 		o.gather()
 		return o.continueWith(o.resume)
 	}
 	return goesOn
+}
+
+// checkAllServe compares the table of nodes with a cluster that is up. The steps alone do not show a broker that is taken for
+// one that still waits for the quorum, because they start nobody who holds a lock.
+func (o *operator) checkAllServe() {
+	c := sure(logdir.Discover([]string{o.root}, logdir.Options{}))
+	defer c.Close()
+	table := nodes.Of(incident.Open(c, incident.Options{Quick: true}))
+	for _, n := range table {
+		if n.HasReplicas && !table.SeemsToServe(n.Broker) {
+			o.Errorf("broker %s serves, but its row is %+v", n.Broker.Name, n)
+		}
+	}
 }
 
 // checkPlanAgrees checks that kafsck repair plan starts, or holds back for a repair, the brokers that the verdict starts.
