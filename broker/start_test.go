@@ -176,7 +176,7 @@ func TestStartWithoutMetaProperties(t *testing.T) {
 
 // TestStartStrays: directories that the metadata do not give to the broker.
 func TestStartStrays(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b", "broker-1")
+	dir := fixture.Unpack(t, "unclean-election/stage-b/broker-1")
 	for _, x := range []struct {
 		membership broker.Membership
 		release    broker.Version

@@ -105,7 +105,7 @@ func TestAdviceOnABusyCluster(t *testing.T) {
 // The only replica has 300 committed records. Recovery cuts it at the first of three faults.
 func TestTotalsWithSeveralFaultsInOneLog(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "base"), "P1")
+	dir := fixture.Unpack(t, "base/P1")
 	if err := errors.Join(os.Remove(dir+"/.kafka_cleanshutdown"), os.Remove(dir+"/recovery-point-offset-checkpoint")); err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func TestLostRecordsAreSavedBeforeAnyStart(t *testing.T) {
 // Broker 1 is the best leader of one partition and cannot start because of another.
 func TestRepairsComeBeforeElections(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")
+	dir := fixture.Unpack(t, "divergence/stage-b")
 	rewrite(t, dir+"/broker-1/div-unclean-shorter-0/leader-epoch-checkpoint", func([]byte) []byte { return []byte("x\n") })
 	expectProse(t, "predict leader --full", dir, 1, "Keep brokers 1 and 2 stopped.*plan the repair", "![Ss]tart broker 1.*plan the repair")
 	expectProse(t, "predict leader --out "+filepath.Join(t.TempDir(), "elections"), dir, 1, "repair plan", "![Ss]tart broker 1.*repair plan")
@@ -183,7 +183,7 @@ func TestStaticUncleanSetting(t *testing.T) {
 
 func TestThrottleByRelease(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "kraft39-unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "kraft39-unclean-election/stage-b")
 	const catchup = "predict catchup --throttle 1KB --leader-throttle 1KB --all --kafka "
 	expectProse(t, catchup+"3.8", dir, 1, "!--entity-default", "as soon as it is up.*--entity-name 2 --add-config leader.*--entity-name 1 --add-config follower")
 	expectProse(t, catchup+"3.9", dir, 1, "--entity-default")
@@ -204,7 +204,7 @@ func editBatches(edit func(batch []byte)) func([]byte) []byte {
 
 func TestUncleanSettingInHistory(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "kraft39-unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "kraft39-unclean-election/stage-b")
 	replace := func(old, with string) {
 		logs, _ := filepath.Glob(dir + "/*/__cluster_metadata-0/*.log")
 		for _, name := range logs {
@@ -242,7 +242,7 @@ func TestTransactionLimitIsAssumed(t *testing.T) {
 // Epoch 16 is real, but in the middle of this log.
 func TestFlippedEpochAtTheEdgeOfALog(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "epoch-history"), "stage-c")
+	dir := fixture.Unpack(t, "epoch-history/stage-c")
 	first, _ := filepath.Glob(dir + "/broker-1/epochs-0/*.log")
 	rewrite(t, first[0], func(b []byte) []byte { b[15] = 16; return b })
 	last, _ := filepath.Glob(dir + "/broker-2/epochs-0/*.log")
@@ -277,7 +277,7 @@ func TestAdviceOnHealthyHotCopies(t *testing.T) {
 func TestAnEntireISRIsJudgedAsStopped(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "busy"), "healthy-frozen")
+	dir := fixture.Unpack(t, "busy/healthy-frozen")
 	const segment = "/safe-1/00000000000000000000.log"
 	rewrite(t, dir+"/broker-1"+segment, corruptBatch(3))
 	rewrite(t, dir+"/broker-3"+segment, corruptBatch(9))
@@ -291,7 +291,7 @@ func TestAnEntireISRIsJudgedAsStopped(t *testing.T) {
 func TestAReplicaWithoutItsDirectoryIsNotStarted(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "busy"), "healthy-frozen")
+	dir := fixture.Unpack(t, "busy/healthy-frozen")
 	if err := os.RemoveAll(dir + "/broker-3/orders-9"); err != nil {
 		t.Fatal(err)
 	}

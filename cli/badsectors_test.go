@@ -42,7 +42,7 @@ func TestABadSectorCostsNoMoreThanZeros(t *testing.T) {
 	for i, name := range incidents {
 		t.Run(name, func(t *testing.T) {
 			recording, stage, _ := strings.Cut(name, "/")
-			dir, err := filepath.EvalSymlinks(filepath.Join(fixture.Unpack(t, recording), stage))
+			dir, err := filepath.EvalSymlinks(fixture.Unpack(t, filepath.Join(recording, stage)))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -254,7 +254,7 @@ func lowerBounds(t *testing.T, dir string) map[string]int64 {
 }
 
 func TestManyBadSectorsStopWithTheRescueCommand(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	defer rofs.FaultOnDisk(func(string, int64, int64) error { return syscall.EIO })()
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	code, _, stderr := kafsck("repair", "plan", "--out", plan, dir)
@@ -264,7 +264,7 @@ func TestManyBadSectorsStopWithTheRescueCommand(t *testing.T) {
 }
 
 func TestUnreadableBytesAreDroppedOnlyIfConfirmed(t *testing.T) {
-	dir, err := filepath.EvalSymlinks(filepath.Join(fixture.Unpack(t, "base"), "R3"))
+	dir, err := filepath.EvalSymlinks(fixture.Unpack(t, "base/R3"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 // TestChangedWhileRead: .log files that grow, shrink or go between the listing and the end of the
 // reading are a note of check, triage, loss and dump, in text and JSON, and no error.
 func TestChangedWhileRead(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	logs, err := filepath.Glob(filepath.Join(dir, "broker-*", "*-0", "00000000000000000000.log"))
 	if err != nil || len(logs) < 2 {
 		t.Fatal(logs, err)

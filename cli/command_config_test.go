@@ -69,7 +69,7 @@ func TestEveryPrintedCommandHasTheClientProperties(t *testing.T) {
 func TestTheFolderKeepsTheSettingsOfADeletedTopic(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "incident-1")
-	kafsck("--keep", folder, filepath.Join(fixture.Unpack(t, "way-back/deleted"), "deleted"))
+	kafsck("--keep", folder, fixture.Unpack(t, "way-back/deleted/deleted"))
 	text, err := os.ReadFile(filepath.Join(folder, "incident.json"))
 	if !regexp.MustCompile(`"name": "orders",\s+"values": {[^}]*"retention.ms": "2592000000"`).Match(text) {
 		t.Errorf("%s %v", text, err)

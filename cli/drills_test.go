@@ -260,7 +260,7 @@ func TestExportCoversPlannedTruncations(t *testing.T) {
 // The extension makes the logs equal, and they then look like those of running brokers.
 func TestBundlesAfterExtensionStillShowTheCrash(t *testing.T) {
 	t.Parallel()
-	dir, plan := filepath.Join(fixture.Unpack(t, "crashes/combined-3.9"), "power"), filepath.Join(t.TempDir(), "plan.json")
+	dir, plan := fixture.Unpack(t, "crashes/combined-3.9/power"), filepath.Join(t.TempDir(), "plan.json")
 	kafsck("repair", "plan", "--out", plan, dir)
 	if code, _, errs := kafsck("repair", "apply", plan, "--in-place", "--confirm", "extend"); code > 1 {
 		t.Fatal(errs)

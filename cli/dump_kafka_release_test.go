@@ -11,7 +11,7 @@ import (
 
 func TestKafkaFormatByRelease(t *testing.T) {
 	t.Parallel()
-	broker := filepath.Join(fixture.Unpack(t, "recovery-disks"), "unregistered", "broker-1", "d0")
+	broker := fixture.Unpack(t, "recovery-disks/unregistered/broker-1/d0")
 	dump := func(dir string, flags ...string) (stdout, stderr string, code int) {
 		return typed(t, append([]string{"dump", "--format", "kafka", "--files", filepath.Join(broker, dir, segmentZero)}, flags...)...)
 	}

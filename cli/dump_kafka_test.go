@@ -189,7 +189,7 @@ func kafkaLines(t *testing.T, path string) []string {
 
 // Every batch and every record reads as kafka-dump-log reads it.
 func TestDumpAgreesWithKafka(t *testing.T) {
-	recording := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	recording := fixture.Unpack(t, "unclean-election/stage-b")
 	for _, c := range []struct{ log, output string }{
 		{"testdata/kafka-dump/tx-0/00000000000000000100.log", ""},
 		{"testdata/kafka-dump/kv-0/00000000000000000115.log", ""},

@@ -12,7 +12,7 @@ import (
 func TestExportAsksForAnAbsentReplicaBeforeAnyStart(t *testing.T) {
 	t.Parallel()
 	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
-	stage := filepath.Join(fixture.Unpack(t, "busy"), "incident")
+	stage := fixture.Unpack(t, "busy/incident")
 	_, out, _ := kafsck("export", "--lost", "--topic", "state", "--out", filepath.Join(t.TempDir(), "lost.jsonl"), stage+"/broker-1", stage+"/broker-5", stage+"/broker-9")
 	out = strings.Join(strings.Fields(out), " ")
 	if !strings.Contains(out, "Now: Add the log directories or the bundle of broker 3") || strings.Contains(out, "all that were lost") || strings.Contains(out, "Start broker") {

@@ -17,9 +17,9 @@ import (
 func TestExportCSVHasEveryRecord(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{
-		{"--lost", filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")},
-		{filepath.Join(fixture.Unpack(t, "transactions"), "stage1-killed/broker-2/tx-orders-0")},
-		{filepath.Join(fixture.Unpack(t, "codecs"), "stage2-clean/broker-1/codec-zstd-0")},
+		{"--lost", fixture.Unpack(t, "unclean-election/stage-b")},
+		{fixture.Unpack(t, "transactions/stage1-killed/broker-2/tx-orders-0")},
+		{fixture.Unpack(t, "codecs/stage2-clean/broker-1/codec-zstd-0")},
 	} {
 		wantCode, jsonl, _ := kafsck(append([]string{"export"}, args...)...)
 		code, out, errs := kafsck(append([]string{"export", "--format", "csv"}, args...)...)
@@ -56,7 +56,7 @@ func TestExportCSVHasEveryRecord(t *testing.T) {
 
 func TestExportCSVDecodesSchemaValues(t *testing.T) {
 	t.Parallel()
-	broker := filepath.Join(fixture.Unpack(t, "schemas"), "broker-1")
+	broker := fixture.Unpack(t, "schemas/broker-1")
 	for flag, want := range map[string]string{"--full": "decoded", "--value-format=base64": "base64", "--redact": "sha256"} {
 		code, out, errs := kafsck("export", "--format", "csv", "--topic", "avro", flag, broker)
 		rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
@@ -71,7 +71,7 @@ func TestExportCSVDecodesSchemaValues(t *testing.T) {
 
 func TestExportCSVIsNotOfferedForARestore(t *testing.T) {
 	t.Parallel()
-	stage, dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b"), t.TempDir()
+	stage, dir := fixture.Unpack(t, "unclean-election/stage-b"), t.TempDir()
 	_, out, _ := kafsck("export", "--lost", "--format", "csv", "--out", filepath.Join(dir, "a.csv"), inFolder(t, "--running", "2", stage))
 	if !strings.Contains(out, "Later: save the lost records") {
 		t.Errorf("a later step must be an export that can be restored:\n%s", out)

@@ -68,7 +68,7 @@ func TestExportRedactedSaysWhatDumpSays(t *testing.T) {
 // TestExportLostRedacted: the lost records with all that is known of them, but for what is in them.
 func TestExportLostRedacted(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	_, out, _ := kafsck("export", "--lost", dir)
 	want := linesOf(t, "record", out)
 	code, out, errs := kafsck("export", "--lost", "--redact", dir)

@@ -284,7 +284,7 @@ func TestExportCountsWhatLossCounts(t *testing.T) {
 // there is a whole file, or none and an error that says so.
 func TestExportLeavesNoFileBehind(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	out := t.TempDir()
 	n := 0
 	names := namesBelow(t, dir)
@@ -366,7 +366,7 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 // TestExportParquetIsTheSame holds the Parquet of a recording against its JSON lines.
 func TestExportParquetIsTheSame(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "transactions"), "stage1-killed")
+	dir := fixture.Unpack(t, "transactions/stage1-killed")
 	file := filepath.Join(t.TempDir(), "all.parquet")
 	if code, _, errs := kafsck("export", "--out", file, dir); code != 0 {
 		t.Fatal(code, errs)

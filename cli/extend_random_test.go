@@ -128,7 +128,7 @@ func TestExtendRandomCuts(t *testing.T) {
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			checkRandomCuts(t, filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power"), seed, "ledger-0", "ledger-1", "__transaction_state-1", "audit-0", "orders-1")
+			checkRandomCuts(t, fixture.Unpack(t, "recovery-power-loss/power"), seed, "ledger-0", "ledger-1", "__transaction_state-1", "audit-0", "orders-1")
 		})
 	}
 }

@@ -222,7 +222,7 @@ func TestExtendIsNotPlanned(t *testing.T) {
 // TestPlanAfterUncleanElection: the cuts are in the plan, but the advice is to save the records.
 func TestPlanAfterUncleanElection(t *testing.T) {
 	t.Parallel()
-	incident := filepath.Join(fixture.Unpack(t, "busy"), "incident")
+	incident := fixture.Unpack(t, "busy/incident")
 	paths := []string{"--partition", "orders-0", "--partition", "orders-1", incident}
 	text := runWith(t, anyVerdict, append([]string{"repair", "plan"}, paths...)...)
 	if strings.Contains(text, "kafsck repair apply") || !strings.Contains(text, "\nNext: kafsck "+incident) {
@@ -238,7 +238,7 @@ func TestPlanAfterUncleanElection(t *testing.T) {
 // TestExtendStopsAtAFork: broker 3 holds records that a leader of epoch 2 had abandoned.
 func TestExtendStopsAtAFork(t *testing.T) {
 	t.Parallel()
-	power := filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power")
+	power := fixture.Unpack(t, "recovery-power-loss/power")
 	const fork = 2754 // the end of broker 2's log
 	for i, dir := range replicaDirs(t, power, "orders-1") {
 		var data []byte

@@ -30,7 +30,7 @@ import (
 // named, and a failed read is never called damage, nor is there an all-clear.
 func TestFailedReads(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	names := namesBelow(t, dir)
 	if !fixture.Exhaustive() {
 		names = sampled(names, 7)

@@ -87,7 +87,7 @@ func TestFormsOfArchives(t *testing.T) {
 
 func TestFormsOfTheBusyCluster(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "the busy recording in every kind of archive")
-	dir := fixture.Unpack(t, "busy") + "/incident"
+	dir := fixture.Unpack(t, "busy/incident")
 	want := runForm(t, "loss", dir).exits(exit.Findings | exit.Incomplete).of("loss") // all replicas of safe have crashed
 	for _, kind := range archiveKinds {
 		got := runForm(t, "loss", pack(dir, t.TempDir()+"/a"+kind)).exits(exit.Findings | exit.Incomplete).of("loss")

@@ -38,7 +38,7 @@ java.io.IOException: No space left on device
 
 func TestFullDiskInTheServerLog(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "base"), "R3", "b1")
+	dir := fixture.Unpack(t, "base/R3/b1")
 	for name, c := range map[string]struct{ log, want string }{
 		"died":          {serverStarted + failedWrite, "damage"},
 		"started again": {failedWrite + serverStarted, ""},
@@ -85,7 +85,7 @@ func packOwned(t *testing.T, dir string, change func(h *tar.Header)) string {
 
 func TestOwnersInAnArchive(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "base"), "R3", "b1")
+	dir := fixture.Unpack(t, "base/R3/b1")
 	give := func(suffix string, gid int, mode int64) func(*tar.Header) {
 		return func(h *tar.Header) {
 			if strings.HasSuffix(h.Name, suffix) && h.Name != "b1" {
@@ -125,7 +125,7 @@ func TestOwnersInAnArchive(t *testing.T) {
 
 func TestMoveToAcceptsTheMetadata(t *testing.T) {
 	t.Parallel()
-	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	metadata := filepath.Join(stage, "broker-3", "__cluster_metadata-0")
 	if code, _, stderr := kafsck("usage", "--move-to", t.TempDir(), filepath.Join(stage, "broker-1"), metadata); code != 0 {
 		t.Errorf("exit code %d: %s", code, stderr)

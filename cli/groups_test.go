@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -51,7 +50,7 @@ func groupsOf(t *testing.T, fsys rofs.FS, json bool, o *groupsOptions) (code int
 func TestGroupsFailedReads(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "one run for each read that can fail")
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "unclean-three-replicas"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-three-replicas/stage-b")
 	names := namesBelow(t, dir)
 	var made operations
 	for _, json := range []bool{false, true} {

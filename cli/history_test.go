@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"path/filepath"
 	"testing"
 
 	"kafsck/internal/testing/fixture"
@@ -9,6 +8,6 @@ import (
 
 // Every field of the lines of history stands in the JSON reference.
 func TestHistoryFieldsAreDocumented(t *testing.T) {
-	_, out, _ := kafsck("history", "--json", "--all", filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b"))
+	_, out, _ := kafsck("history", "--json", "--all", fixture.Unpack(t, "unclean-election/stage-b"))
 	requireDocumented(t, out, "metadata-copy", "metadata-history", "leadership", "metadata-event", "unclean-election", "churn", "broker-history", "timeline", "note")
 }

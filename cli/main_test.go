@@ -193,7 +193,7 @@ func write(t *testing.T, path, content string) {
 // TestManyPartitions: a verdict over many partitions stays short and says where
 // the rest is; the full answer names each.
 func TestManyPartitions(t *testing.T) {
-	from := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	from := fixture.Unpack(t, "unclean-election/stage-b")
 	dir := t.TempDir()
 	const n = 60
 	for _, broker := range []string{"broker-1", "broker-2"} {
@@ -224,7 +224,7 @@ func TestManyPartitions(t *testing.T) {
 
 // TestInterrupted: an interrupt ends every command with 130 and no summary.
 func TestInterrupted(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	for _, args := range [][]string{{}, {"ls"}, {"diff"}, {"loss"}, {"epochs"}} {
 		for _, extra := range [][]string{nil, {"--json"}, {"--quiet"}} {
 			ctx, cancel := context.WithCancel(context.Background())
@@ -255,7 +255,7 @@ type failing struct{ err error }
 func (f failing) Write([]byte) (int, error) { return 0, f.err }
 
 func TestResultCannotBeWritten(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-a")
+	dir := fixture.Unpack(t, "unclean-election/stage-a")
 	for _, args := range [][]string{{dir}, {"ls", dir}, {"diff", "--json", dir}, {"loss", dir}, {"completion", "bash"}, {"--help"}} {
 		var errs bytes.Buffer
 		if code := Main(args, strings.NewReader(""), failing{io.ErrShortWrite}, &errs); code&exit.Incomplete == 0 || !strings.Contains(errs.String(), "writing the result") {

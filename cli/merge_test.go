@@ -109,7 +109,7 @@ func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 
 func TestMergeKeepsFlagsAndEvidence(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "unpacks three recordings")
-	h, fullDisk := newHandover(t, "unclean-election"), filepath.Join(fixture.Unpack(t, "cases"), "BR-87")
+	h, fullDisk := newHandover(t, "unclean-election"), fixture.Unpack(t, "cases/BR-87")
 	t.Chdir(t.TempDir())
 	oddName := linkTree(h.held, "odd")
 	sure(0, os.Rename(filepath.Join(oddName, h.holder), filepath.Join(oddName, "not\xffutf8")))
@@ -131,7 +131,7 @@ func TestMergeKeepsFlagsAndEvidence(t *testing.T) {
 }
 
 func TestMergeNamesBadShards(t *testing.T) {
-	healthy := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-a")
+	healthy := fixture.Unpack(t, "unclean-election/stage-a")
 	good := runShards(3, "check", healthy)
 	requireDocumented(t, good[0], "shard", "shard-state", "shard-end")
 	_, unsplit, _ := kafsck("check", "--json", healthy)
@@ -173,7 +173,7 @@ func TestMergeNamesBadShards(t *testing.T) {
 }
 
 func TestMissingShardIsNeverOK(t *testing.T) {
-	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	for _, verb := range []string{"", "check", "diff", "loss"} {
 		for _, output := range runShards(2, append(strings.Fields(verb), stage)...) {
 			code, out, errs := kafsck("merge", saveShards(t, output))
@@ -191,7 +191,7 @@ func TestShardFlagIsChecked(t *testing.T) {
 }
 
 func TestShardTextStatesItsScope(t *testing.T) {
-	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	if code, out, _ := kafsck("--shard", "1/2", stage); code != 1 || !strings.HasPrefix(out, "Shard 1/2 covers 1 of 1 partition.\nDO NOT START broker 1") {
 		t.Errorf("exit %d\n%s", code, out)
 	}

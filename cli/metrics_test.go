@@ -45,7 +45,7 @@ type readerFunc func([]byte) (int, error)
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 func TestMetrics(t *testing.T) {
-	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	const lost = `run_complete=1 lost_records{committed="yes"}=100 lost_partitions=1 diverging_partitions=1 unclean_elections=1 unread_inputs=0`
 
 	form(t, "results", func(t *testing.T) {

@@ -68,7 +68,7 @@ func TestNewerMetadataAreNamed(t *testing.T) {
 }
 
 func TestNewerReleaseIsAccepted(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "kraft-nodes"), "plain")
+	dir := fixture.Unpack(t, "kraft-nodes/plain")
 	for _, verb := range []string{"predict start", "predict leader", "predict catchup", "repair plan"} {
 		for release, newer := range map[string]bool{"4": false, "4.4.0": false, "4.5": true, "5": true} {
 			code, text := prose(append(strings.Fields(verb), "--kafka", release, dir)...)

@@ -89,7 +89,7 @@ func TestPowerCutsAgainstWhatTheClientsSaw(t *testing.T) {
 
 func TestThePlanAndTheReportKnowOfPipelines(t *testing.T) {
 	t.Parallel()
-	copies, out := filepath.Join(fixture.Unpack(t, "pipelines"), "dead-disk"), t.TempDir()
+	copies, out := fixture.Unpack(t, "pipelines/dead-disk"), t.TempDir()
 	kafsck("repair", "plan", "--out", out+"/plan.json", copies)
 	kafsck("report", "--out", out+"/report.md", copies)
 	var plan repair.Plan
@@ -144,7 +144,7 @@ func TestAnExportSaysWhatAPipelineMadeOfWhichInput(t *testing.T) {
 // Broker 5 was elected uncleanly, so no other replica can stand in for it.
 func TestAnExportDoesNotAskForADeadDisk(t *testing.T) {
 	t.Parallel()
-	others, _ := filepath.Glob(filepath.Join(fixture.Unpack(t, "busy"), "incident", "broker-[^5]"))
+	others, _ := filepath.Glob(filepath.Join(fixture.Unpack(t, "busy/incident"), "broker-[^5]"))
 	_, _, said := kafsck(append([]string{"export", "--lost", "--dead", "5", "--topic", "ledger", "--out", filepath.Join(t.TempDir(), "lost.jsonl")}, others...)...)
 	if !strings.Contains(said, "is dead") || strings.Contains(said, "not among the inputs") {
 		t.Error(said)

@@ -154,7 +154,7 @@ func (r *terminalRun) ends() int {
 // answers nothing, no verb writes an escape sequence, whatever libraries are linked in.
 // So none asks the terminal anything: bubbletea's init would write ESC ] 11 ; ? and wait five seconds.
 func onlyTheBrowserTouchesTheTerminal(t *testing.T, program string) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	part := filepath.Join(dir, "broker-1", "unclean-demo-0")
 	runs := [][]string{
 		{dir}, {"verdict", dir}, {"ls", dir}, {"check", dir}, {"diff", dir}, {"loss", dir}, {"epochs", dir}, {"history", dir}, {"txns", dir}, {"groups", dir}, {"usage", dir},
@@ -209,7 +209,7 @@ func (r *terminalRun) restored() {
 // browserGivesTheTerminalBack: it opens on a terminal that answers nothing, asks it nothing, and
 // gives it back.
 func browserGivesTheTerminalBack(t *testing.T, program string) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	for _, args := range [][]string{{"tui", dir}, {"demo", "--tui"}} {
 		r := runOnTerminal(t, program, args...)
 		r.sees("READ-ONLY")
@@ -234,7 +234,7 @@ func browserGivesTheTerminalBack(t *testing.T, program string) {
 // browserOnAClosedTerminal: it ends when the terminal goes away, by hangup or by the
 // end of its input.
 func browserOnAClosedTerminal(t *testing.T, program string) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	r := runOnTerminal(t, program, "tui", dir)
 	r.sees("LOST: 100")
 	r.other.Close()

@@ -30,7 +30,7 @@ func sumOf(t *testing.T, text, pattern string) (sum int) {
 
 func TestQuestionsPrintNoSteps(t *testing.T) {
 	t.Parallel()
-	stages := []string{filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")}
+	stages := []string{fixture.Unpack(t, "unclean-election/stage-b")}
 	if fixture.Exhaustive() {
 		for _, name := range fixture.Names {
 			found, _ := filepath.Glob(filepath.Join(fixture.Unpack(t, name), "stage*"))
@@ -57,7 +57,7 @@ func TestQuestionsPrintNoSteps(t *testing.T) {
 func TestViewsOfABusyClusterAddUp(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "busy"), "incident")
+	dir := fixture.Unpack(t, "busy/incident")
 	ask := func(args ...string) string {
 		_, text, _ := kafsck(append(args, dir)...)
 		return text

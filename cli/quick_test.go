@@ -39,7 +39,7 @@ func skippedBytes(t *testing.T, out string) int64 {
 // Every verb gives the full run's answer with --quick, and states in JSON and in text what it did not read.
 func TestQuickVerbsAgreeAndStateTheirScope(t *testing.T) {
 	tinyProbes(t)
-	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	for _, verb := range slices.DeleteFunc(slices.Clone(quickVerbs), func(v string) bool { return v == "report" }) {
 		args := append(strings.Fields(strings.Replace(verb, "export", "export --lost", 1)), stage)
 		wantCode, full, _ := kafsck(append(args, "--json")...)
@@ -62,7 +62,7 @@ func TestQuickVerbsAgreeAndStateTheirScope(t *testing.T) {
 // Damage that a quick run does not see lies in bytes that it names, and its all-clear is not that of a full run.
 func TestQuickAllClear(t *testing.T) {
 	tinyProbes(t)
-	dir := filepath.Join(fixture.Unpack(t, "codecs"), "stage2-clean")
+	dir := fixture.Unpack(t, "codecs/stage2-clean")
 	_, out, _ := kafsck("--quick", "--json", dir)
 	i := slices.IndexFunc(ofType(t, out, "replica"), func(l map[string]any) bool { return l["skipped"] != nil })
 	if i < 0 {
@@ -146,7 +146,7 @@ func TestQuickIsNotTakenForQuiet(t *testing.T) {
 
 func TestQuickExportDoesNotClaimAllLosses(t *testing.T) {
 	tinyProbes(t)
-	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	if _, text := prose("export", "--lost", "--quick", "--out", filepath.Join(t.TempDir(), "lost.jsonl"), stage); !strings.Contains(text, "all that this quick run found") {
 		t.Error(text)
 	}

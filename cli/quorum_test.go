@@ -185,7 +185,7 @@ func TestAQuorumThatCanMeetIsQuiet(t *testing.T) {
 
 func TestAControllerNeedsAQuorumToHaveStarted(t *testing.T) {
 	t.Parallel()
-	s := scene{t, fixture.Unpack(t, "quorum") + "/moved-logs/server-1.log"}
+	s := scene{t, fixture.Unpack(t, "quorum/moved-logs") + "/server-1.log"}
 	s.expect("", exit.Findings|exit.Incomplete, "^FAILED .*no quorum", "--server-properties")
 	log := contentOf(s.dir)
 	write(t, s.dir, log+"[2026-12-29 04:54:17,000] INFO [MetadataLoader id=1] maybePublishMetadata(LOG_DELTA): The loader finished catching up to the current high water mark of 243 (MetadataLoader)\n")

@@ -231,7 +231,7 @@ func TestRecoverDropsRecordsOnlyIfAPersonAgrees(t *testing.T) {
 func TestRecoverNamesAWrongAnswer(t *testing.T) {
 	exhaustiveInParallel(t)
 	f := afterElection(t)
-	other := filepath.Join(fixture.Unpack(t, "recovery-recovered"), "incident/broker-1")
+	other := fixture.Unpack(t, "recovery-recovered/incident/broker-1")
 	for script, want := range map[string]string{
 		`printf 'This account is \033[31mlocked\n'`: `kafka-1: it answered with something else: "This account is \x1b[31mlocked"`,
 		`yes`:                                   "kafka-1: it answered with something else",

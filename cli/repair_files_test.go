@@ -11,7 +11,7 @@ import (
 
 // The evidence of a finding shows four examples. A repair must reach the files after them too.
 func TestRepairReachesEveryFileOfAFinding(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "base"), "B1")
+	dir := fixture.Unpack(t, "base/B1")
 	orphans := "0\n5\n"
 	for i := range 5 {
 		orphans += fmt.Sprintf("gone %d 7\n", i)

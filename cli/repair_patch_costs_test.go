@@ -16,7 +16,7 @@ import (
 // threeReplicas returns a copy of three brokers, b1 to b3, whose orders-0 has segments at the offsets 0, 100 and 200.
 func threeReplicas(t *testing.T) string {
 	t.Helper()
-	return sure(filepath.EvalSymlinks(filepath.Join(fixture.Unpack(t, "base"), "R3")))
+	return sure(filepath.EvalSymlinks(fixture.Unpack(t, "base/R3")))
 }
 
 func TestPatchSumsUpClosedSegments(t *testing.T) {

@@ -194,7 +194,7 @@ func TestPatchesOfDamagedCases(t *testing.T) {
 
 func TestPatchesAfterPowerCut(t *testing.T) {
 	exhaustiveInParallel(t)
-	power := filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power")
+	power := fixture.Unpack(t, "recovery-power-loss/power")
 	withTails := func(cluster string) string { return collectWithTails(t, cluster, "--quick", "--detail", "1KiB") }
 	if !requirePatchesEqualInPlace(t, power, withTails) {
 		t.Error("the plan from bundles has other actions")

@@ -25,7 +25,7 @@ import (
 // code has bit 2, nothing is written, and nobody speaks of damage.
 func TestRepairFailedReads(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	if err := os.Remove(filepath.Join(dir, "broker-1/unclean-demo-0/leader-epoch-checkpoint")); err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +179,7 @@ func TestRepairWhileWritten(t *testing.T) {
 // TestRepairLiveWitness: the result says when it rests on files that a broker goes on
 // writing to.
 func TestRepairLiveWitness(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	own := filepath.Join(dir, "broker-1")
 	c, err := logdir.Discover([]string{own, filepath.Join(dir, "broker-2")}, logdir.Options{})
 	if err != nil {

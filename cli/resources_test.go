@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -15,7 +14,7 @@ import (
 func TestResourceFlags(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	defer budget.Set(budget.Set(budget.Limits{}))
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	diff := func(flags ...string) (int, string) {
 		var out bytes.Buffer
 		code := Main(append([]string{"diff", dir}, flags...), nil, &out, &out)

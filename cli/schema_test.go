@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/zeebo/xxh3"
 
 	"kafsck/internal/testing/fixture"
 )
@@ -71,12 +72,24 @@ func forbidUnlisted(schema any) {
 	}
 }
 
+// validLines has each validLine as a key. Many commands on one recording print the same lines.
+var validLines sync.Map
+
+type validLine struct {
+	schema *jsonschema.Schema
+	hash   xxh3.Uint128
+}
+
 func validateLines(output string, load lazySchema) error {
 	schema, err := load()
 	if err != nil {
 		return err
 	}
 	for line := range strings.Lines(output) {
+		key := validLine{schema, xxh3.HashString128(line)}
+		if _, isValid := validLines.Load(key); isValid {
+			continue
+		}
 		value, err := jsonschema.UnmarshalJSON(strings.NewReader(line))
 		if err == nil {
 			err = forTypeOf(value, schema).Validate(value)
@@ -84,6 +97,7 @@ func validateLines(output string, load lazySchema) error {
 		if err != nil {
 			return fmt.Errorf("%w\nin %.300s", err, line)
 		}
+		validLines.Store(key, nil)
 	}
 	return nil
 }
@@ -146,8 +160,8 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 	}
 	t.Parallel()
 	for _, name := range []string{"unclean-election/stage-a", "unclean-election/stage-b", "reassigned-dirs/stage-b", "divergence/stage-a"} {
-		recording, stage, _ := strings.Cut(name, "/")
-		path := filepath.Join(fixture.Unpack(t, recording), stage)
+		path := fixture.Unpack(t, name)
+		recording, _, _ := strings.Cut(name, "/")
 		verbs := []string{"", "ls", "diff", "loss", "epochs", "check " + filepath.Join(path, "nowhere")}
 		if recording == "unclean-election" {
 			verbs = append(verbs, "history", "groups", "txns", "predict start", "predict leader", "predict catchup",

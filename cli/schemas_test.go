@@ -78,7 +78,7 @@ func TestSchemaValuesAreWhatWasSent(t *testing.T) {
 
 func TestWhereReachesDecodedFields(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "schemas"), "broker-1")
+	dir := fixture.Unpack(t, "schemas/broker-1")
 	for where, want := range map[string]string{
 		`value.customer.name == "Acme"`:          "03",
 		`value.total > 19.5`:                     "03",

@@ -13,7 +13,7 @@ import (
 // TestManySegments: 20,000 segments at level files take seconds, not minutes.
 func TestManySegments(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "writes 40,000 files")
-	dir := filepath.Join(fixture.Unpack(t, "cases"), "BR-32")
+	dir := fixture.Unpack(t, "cases/BR-32")
 	read := func(kind string) []byte {
 		data, err := os.ReadFile(filepath.Join(dir, "orders-0", "00000000000000000100."+kind))
 		if err != nil {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,7 +12,7 @@ import (
 func TestEveryVerbSummarisesABusyCluster(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
 	t.Parallel()
-	incident := filepath.Join(fixture.Unpack(t, "busy"), "incident")
+	incident := fixture.Unpack(t, "busy/incident")
 	saysLive := regexp.MustCompile(`\blive\b`)
 	for _, verb := range []string{"", "check", "diff", "loss", "epochs", "history", "ls", "groups", "predict start", "predict leader", "predict catchup", "repair plan", "salvage"} {
 		args := append(strings.Fields(verb), incident)
@@ -31,7 +30,7 @@ func TestEveryVerbSummarisesABusyCluster(t *testing.T) {
 func TestDiffIsNotOKAfterAPowerCut(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "unpacks the power-loss recording")
 	t.Parallel()
-	_, text, _ := kafsck("diff", filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power"))
+	_, text, _ := kafsck("diff", fixture.Unpack(t, "recovery-power-loss/power"))
 	if !strings.HasPrefix(text, "UNEVEN") || !strings.Contains(text, "\nDO NOT START ") {
 		t.Error(text)
 	}

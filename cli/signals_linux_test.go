@@ -71,7 +71,7 @@ func hasOpen(pid int, folder string) bool {
 func stoppedBySignals(t *testing.T, program string) {
 	dir := t.TempDir()
 	copies := filepath.Join(dir, "copies")
-	if err := os.CopyFS(copies, os.DirFS(filepath.Join(fixture.Unpack(t, "base"), "B1"))); err != nil {
+	if err := os.CopyFS(copies, os.DirFS(fixture.Unpack(t, "base/B1"))); err != nil {
 		t.Fatal(err)
 	}
 	write(t, filepath.Join(copies, "orders-0", "leader-epoch-checkpoint"), "half a block")

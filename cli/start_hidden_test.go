@@ -15,7 +15,7 @@ import (
 // base of that segment (LogSegment.readNextOffset), though whole batches stand before the torn one.
 func TestStartHides(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "base"), "B1")
+	dir := fixture.Unpack(t, "base/B1")
 	index, err := os.ReadFile(filepath.Join(dir, "orders-0", "00000000000000000200.index"))
 	if err != nil {
 		t.Fatal(err)

@@ -87,7 +87,7 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 }
 
 func TestExportNamesWhatItLeftOut(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")
+	dir := fixture.Unpack(t, "divergence/stage-b")
 	for out, file := range map[string]string{"a.jsonl": "a.jsonl", "a.parquet": "a.parquet", "a/": "a/" + exportrun.LeftOutFile} {
 		tmp := t.TempDir()
 		code, _, errs := kafsck("export", "--lost", "--out", tmp+"/"+out, dir)
@@ -99,7 +99,7 @@ func TestExportNamesWhatItLeftOut(t *testing.T) {
 }
 
 func TestUnreadInputIsNeverOK(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "base"), "B1")
+	dir := fixture.Unpack(t, "base/B1")
 	for _, verb := range []string{"", "loss", "diff", "epochs", "check", "history", "groups"} {
 		code, out, _ := kafsck(append(strings.Fields(verb), dir, filepath.Join(dir, "missing"))...)
 		if code&exit.Incomplete == 0 || strings.Contains("\n"+out, "\nOK ") {

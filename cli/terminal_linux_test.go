@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -69,7 +68,7 @@ func screen(t *testing.T, run func(terminal *os.File)) []byte {
 func TestNoEscapeSequences(t *testing.T) {
 	t.Setenv("TERM", "xterm-256color")
 	t.Setenv("CI", "")
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	for _, args := range [][]string{{dir}, {"ls", dir}, {"diff", dir}, {"loss", dir}, {"loss", "--json", dir}, {"--help"}, {"nonsense"}} {
 		got := screen(t, func(terminal *os.File) { Main(args, terminal, terminal, terminal) })
 		if len(got) == 0 || bytes.ContainsRune(got, 0x1b) {

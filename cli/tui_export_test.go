@@ -19,7 +19,7 @@ import (
 
 func TestBrowserSavesThroughTheExport(t *testing.T) {
 	const partition = "unclean-demo-0"
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	a := &console.App{}
 	b := browse{cmd: newTUICommand(a), args: []string{dir}, input: &input.Options{}, discover: func() (*logdir.Case, error) { return logdir.Discover([]string{dir}, logdir.Options{}) }}
 	b.cmd.SetContext(t.Context())

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"path/filepath"
 	"testing"
 
 	"kafsck/internal/testing/fixture"
@@ -16,7 +15,7 @@ func TestTransactionFieldsAreDocumented(t *testing.T) {
 		"broker 2\ntopic a-0 ; segment 0 ; "+first+"batch records=4 ; batch pid=3 pepoch=0 txn ; batch pid=3 pepoch=1 txn\n"+
 		"topic b-0 ; segment 0 ; batch pid=1 pepoch=0 txn ; marker commit pid=1 pepoch=0 ; batch\n")
 	all := ""
-	for _, path := range []string{odd, filepath.Join(fixture.Unpack(t, "transactions"), "stage1-killed")} {
+	for _, path := range []string{odd, fixture.Unpack(t, "transactions/stage1-killed")} {
 		_, out, _ := kafsck("txns", "--json", "--all", path)
 		all += out
 	}

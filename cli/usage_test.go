@@ -85,7 +85,7 @@ func TestUsageReadsReleasedBundles(t *testing.T) {
 }
 
 func TestUsageTriesSettings(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "base"), "P1") // three segments of 23,010 bytes, from 2023-11-14
+	dir := fixture.Unpack(t, "base/P1") // three segments of 23,010 bytes, from 2023-11-14
 	for _, tc := range []struct {
 		args    string
 		due     string
@@ -182,7 +182,7 @@ func TestUsageMoveScriptWarns(t *testing.T) {
 
 // The broker of this recording was killed before it had checkpointed its last high watermarks.
 func TestUsageSeesNoFaultInALaggingCheckpoint(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "tiered"), "stage1-killed")
+	dir := fixture.Unpack(t, "tiered/stage1-killed")
 	if !slices.ContainsFunc(usageLines(t, 0, dir)["usage"], func(l map[string]any) bool { return l["reason"] == "high-watermark" }) {
 		t.Error("no replica waits for its high watermark")
 	}
@@ -205,7 +205,7 @@ func TestUsageFitsAScreen(t *testing.T) {
 }
 
 func TestStartPredictsExpiry(t *testing.T) {
-	base := filepath.Join(fixture.Unpack(t, "base"), "P1") // 300 records of 2023
+	base := fixture.Unpack(t, "base/P1") // 300 records of 2023
 	const old = "broker 1 ; clean ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; segment 0 ; batch records=5 ; "
 	for _, tc := range []struct {
 		dir, properties string

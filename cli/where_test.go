@@ -42,7 +42,7 @@ func atLeast(s string, n int64) bool {
 // kafka-dump-log's output of which the same is true.
 func TestWhereAgreesWithKafka(t *testing.T) {
 	t.Parallel()
-	recording := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	recording := fixture.Unpack(t, "unclean-election/stage-b")
 	is := func(name, want string) func(map[string]string) bool {
 		return func(f map[string]string) bool { return f[name] == want }
 	}

@@ -22,7 +22,7 @@ func TestLostMarker(t *testing.T) {
 		size   = 78
 	)
 	states := func(damaged int64, change func(dir string)) map[string]string {
-		dir := filepath.Join(fixture.Unpack(t, "base"), "B1")
+		dir := fixture.Unpack(t, "base/B1")
 		log := filepath.Join(dir, "tx-0", "00000000000000000100.log")
 		if damaged >= 0 {
 			b, err := os.ReadFile(log)
@@ -129,7 +129,7 @@ batch base=9 records=1 value=d%d`), 1, "t-0")
 
 // TestBytesBetween: bytes that are no batch are told also where no offset is missing.
 func TestBytesBetween(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "base"), "B1")
+	dir := fixture.Unpack(t, "base/B1")
 	log := filepath.Join(dir, "orders-0", "00000000000000000100.log")
 	b, err := os.ReadFile(log)
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -78,7 +77,7 @@ func columns(t *testing.T, row any) map[string]any {
 // TestRedactedParquet holds the rows of a redacted file against the whole file of the same
 // recording: all columns but the payload are the same.
 func TestRedactedParquet(t *testing.T) {
-	fsys, err := rofs.Dir(filepath.Join(fixture.Unpack(t, "transactions"), "stage1-killed"))
+	fsys, err := rofs.Dir(fixture.Unpack(t, "transactions/stage1-killed"))
 	if err != nil {
 		t.Fatal(err)
 	}

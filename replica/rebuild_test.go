@@ -124,7 +124,7 @@ func onlyOf(t *testing.T, b, other []byte) []byte {
 // TestRebuildFromSnapshots: beginning with any snapshot gives what beginning with nothing
 // gives.
 func TestRebuildFromSnapshots(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "transactions"), "stage3-resolved-clean", "broker-2", "tx-orders-0")
+	dir := fixture.Unpack(t, "transactions/stage3-resolved-clean/broker-2/tx-orders-0")
 	names, bases := logsOf(t, dir)
 	build := func(from int, snap []byte, to int64) []byte {
 		var s *segment.ProducerSnapshot

@@ -138,8 +138,8 @@ func flipBit(t *testing.T, dir string, nth int) {
 // Where the text says NOT COMPARED or DELETED, nothing else may say OK.
 func TestOneVerdictWithoutAnAllClear(t *testing.T) {
 	for dir, want := range map[string]string{
-		filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b", "broker-1"): "NOT COMPARED ",
-		filepath.Join(fixture.Unpack(t, "deleted"), "deleted"):                      "DELETED ",
+		fixture.Unpack(t, "unclean-election/stage-b/broker-1"): "NOT COMPARED ",
+		fixture.Unpack(t, "deleted/deleted"):                   "DELETED ",
 	} {
 		if got := agreedHeadline(t, dir); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
@@ -148,7 +148,7 @@ func TestOneVerdictWithoutAnAllClear(t *testing.T) {
 }
 
 func TestOneVerdictOnRepairableDamage(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "below-hw-clean"), "stage-c")
+	dir := fixture.Unpack(t, "below-hw-clean/stage-c")
 	flipBit(t, filepath.Join(dir, "broker-1", "tail-acks1-0"), 2)
 	const want = "DAMAGED 9 committed records"
 	_, loss := run("loss", dir)
@@ -159,7 +159,7 @@ func TestOneVerdictOnRepairableDamage(t *testing.T) {
 
 // A fork and a damaged batch in the same log are counted apart, and alike by every verb.
 func TestTotalsWithSeveralFaults(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")
+	dir := fixture.Unpack(t, "divergence/stage-b")
 	flipBit(t, filepath.Join(dir, "broker-3", "div-multi-0"), 2)
 	agreedHeadline(t, dir)
 	for _, args := range [][]string{{}, {"loss"}, {"history"}, {"export", "--lost", "--out", filepath.Join(t.TempDir(), "lost.jsonl")}} {
@@ -176,7 +176,7 @@ func TestTotalsWithSeveralFaults(t *testing.T) {
 
 func TestBrowserOpensWorstFirst(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "analyses the busy recording")
-	if _, got := tui.Headline(t, filepath.Join(fixture.Unpack(t, "busy"), "incident")); got != "brief-4" {
+	if _, got := tui.Headline(t, fixture.Unpack(t, "busy/incident")); got != "brief-4" {
 		t.Errorf("the cursor is on %s", got)
 	}
 }

@@ -1,13 +1,12 @@
 package tui
 
 import (
-	"path/filepath"
 	"testing"
 
 	"kafsck/internal/testing/fixture"
 )
 
 func TestFirstScreenNamesWhatCanStillBeSaved(t *testing.T) {
-	stage := filepath.Join(fixture.Unpack(t, "deleted"), "recreated-and-retention")
+	stage := fixture.Unpack(t, "deleted/recreated-and-retention")
 	opened(t, 120, 30, stage).sees("DELETED: topics oops and again were deleted; 600 records", "If the deletion was a mistake")
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -56,7 +55,7 @@ var partitionScreens = []string{"partition", "diff", "loss", "leader", "start", 
 func TestFaultsOnStories(t *testing.T) {
 	t.Parallel()
 	fixture.SkipUnlessExhaustive(t, "fails every read of every screen in turn")
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	var names []string
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 		if err == nil && e.Type().IsRegular() && (strings.Contains(name, "broker-1/") || strings.Contains(name, "broker-2/unclean-demo-0/")) {

@@ -461,7 +461,7 @@ func TestRandomKeysOnStories(t *testing.T) {
 
 // One disk alone: no all-clear over what is not here.
 func TestOneReplicaAlone(t *testing.T) {
-	s := newSim(t, 160, 30, openDir(filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b", "broker-1"))).settle()
+	s := newSim(t, 160, 30, openDir(fixture.Unpack(t, "unclean-election/stage-b/broker-1"))).settle()
 	s.keys("enter").sees("no second replica")
 	s.keys("C").sees("broker 2 has a replica")
 	s.keys("esc", "d").sees("fewer than two copies")

@@ -15,7 +15,7 @@ import (
 // The quick verdict comes first and states its scope. The verification then finds damage in the
 // bytes that the quick reading left out.
 func TestQuickVerdictIsVerified(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "epoch-history"), "stage-c")
+	dir := fixture.Unpack(t, "epoch-history/stage-c")
 	open := func() *sim {
 		s := newSim(t, 80, 24, func(ctx context.Context) (*Source, error) {
 			src, err := openDir(dir)(ctx)

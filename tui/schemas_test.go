@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"path/filepath"
 	"testing"
 
 	"kafsck/internal/formats/registry"
@@ -10,7 +9,7 @@ import (
 )
 
 func TestSchemaValues(t *testing.T) {
-	s := newSim(t, 160, 50, openDir(filepath.Join(fixture.Unpack(t, "schemas"), "broker-1"))).settle()
+	s := newSim(t, 160, 50, openDir(fixture.Unpack(t, "schemas/broker-1"))).settle()
 	source, logs := s.app.session.Source, map[string]*batches.Log{}
 	for p := range source.Incident.Case.AllPartitions() {
 		logs[p.Topic] = batches.LogContaining(p, p.Segments[0].Log)

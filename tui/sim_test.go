@@ -47,7 +47,7 @@ func newSim(t testing.TB, w, h int, open func(context.Context) (*Source, error))
 func openFixture(t *testing.T, name string) func(context.Context) (*Source, error) {
 	t.Helper()
 	recording, stage, _ := strings.Cut(name, "/")
-	return openDir(filepath.Join(fixture.Unpack(t, recording), stage))
+	return openDir(fixture.Unpack(t, filepath.Join(recording, stage)))
 }
 
 func openDir(dirs ...string) func(context.Context) (*Source, error) {

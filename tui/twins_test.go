@@ -26,9 +26,9 @@ func dumpedRecords(args ...string) (lines []string) {
 }
 
 func TestCopiedRecordsAreTheLinesOfDump(t *testing.T) {
-	broker := filepath.Join(fixture.Unpack(t, "transactions/stage1-killed"), "broker-2")
+	broker := fixture.Unpack(t, "transactions/stage1-killed/broker-2")
 	logs, _ := filepath.Glob(filepath.Join(broker, "__transaction_state-*"))
-	logs = append(logs, filepath.Join(broker, "tx-orders-0"), filepath.Join(fixture.Unpack(t, "unclean-election/stage-b"), "broker-1", "__cluster_metadata-0"))
+	logs = append(logs, filepath.Join(broker, "tx-orders-0"), fixture.Unpack(t, "unclean-election/stage-b/broker-1/__cluster_metadata-0"))
 	decoded := func(lines []string) (objects []map[string]any) {
 		if err := json.Unmarshal([]byte("["+strings.Join(lines, ",")+"]"), &objects); err != nil {
 			t.Fatal(err)
@@ -51,7 +51,7 @@ func TestCopiedRecordsAreTheLinesOfDump(t *testing.T) {
 }
 
 func TestCommandOfASearchFindsTheSameRecords(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election/stage-b"), "broker-1", "unclean-demo-0")
+	dir := fixture.Unpack(t, "unclean-election/stage-b/broker-1/unclean-demo-0")
 	screen := tui.Typed(t, dir, "/^only.*-\\d$\nx")
 	pattern := regexp.MustCompile(`kafsck grep -i -e '(.*?)' -e '(.*?)'`).FindStringSubmatch(screen)
 	if pattern == nil {

@@ -83,7 +83,7 @@ func TestRemovedRecordsAreThoseThatWereAcknowledged(t *testing.T) {
 }
 
 func TestRetentionIsExportedFromWhicheverReplicaHasTheFiles(t *testing.T) {
-	stage := filepath.Join(fixture.Unpack(t, "deleted"), "recreated-and-retention")
+	stage := fixture.Unpack(t, "deleted/recreated-and-retention")
 	out := func() string { return filepath.Join(t.TempDir(), "audit.jsonl") }
 	removeAll(t, stage+"/broker-[12]/d1/audit-0/*.deleted")
 	mustPrint(t, 0, "Retention removed 180 records of audit", "--full", "--topic", "audit", stage)
@@ -121,7 +121,7 @@ func TestAcknowledgementsOfAnEarlierTopic(t *testing.T) {
 }
 
 func TestMovedReplicaIsNotADeletedTopic(t *testing.T) {
-	stage := filepath.Join(fixture.Unpack(t, "deleted"), "deleted")
+	stage := fixture.Unpack(t, "deleted/deleted")
 	if err := os.Rename(stage+"/broker-1/d1/orders-1", stage+"/broker-1/d1/orders-1.09dafc95c0e440fc9ed4264fe6a7c398-delete"); err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestMovedReplicaIsNotADeletedTopic(t *testing.T) {
 }
 
 func TestTransactionsKeepTheirOutcomeAcrossTheLogStart(t *testing.T) {
-	stage := filepath.Join(fixture.Unpack(t, "transactions"), "stage2-clean")
+	stage := fixture.Unpack(t, "transactions/stage2-clean")
 	states := func(args ...string) (list []string) {
 		path := filepath.Join(t.TempDir(), "out.jsonl")
 		mustPrint(t, 0, "DONE", slices.Concat([]string{"export", "--partition", "tx-orders-0", "--out", path, stage}, args)...)

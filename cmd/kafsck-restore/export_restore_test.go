@@ -154,7 +154,7 @@ marker base=6 commit pid=7 pepoch=0 epoch=1
 
 // The restore reads plans with types of its own, so that it does not depend on the planner.
 func TestAPlanIsReadAsItWasWritten(t *testing.T) {
-	comparePlan(t, filepath.Join(fixture.Unpack(t, "pipelines"), "dead-disk"))
+	comparePlan(t, fixture.Unpack(t, "pipelines/dead-disk"))
 	comparePlan(t, fixture.Unpack(t, "drills/commit-in-one-partition"))
 }
 

@@ -50,7 +50,7 @@ func TestDeletedKey(t *testing.T) {
 
 // TestSalvageTakesMarkers: a marker that is gone from a compacted log without a trace comes from another copy.
 func TestSalvageTakesMarkers(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "base"), "C1t")
+	dir := fixture.Unpack(t, "base/C1t")
 	must(t, os.Truncate(filepath.Join(dir, "b1", "kvt-0", logtest.LogName(100)), 1402)) // the COMMIT at offset 150
 	if s := salvagedOne(t, dir); s.Batches != 25 {
 		t.Errorf("%d batches of the 25 that were recorded", s.Batches)
@@ -112,7 +112,7 @@ func TestLostLogStart(t *testing.T) {
 
 // TestSalvageForReplicas: no partition is put where the metadata give it to other brokers.
 func TestSalvageForReplicas(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "reassigned-dirs"), "stage-a")
+	dir := fixture.Unpack(t, "reassigned-dirs/stage-a")
 	p, _ := salvaged(t, dir, repair.SalvageOptions{})
 	for _, s := range p.Salvaged.Partitions {
 		if s.Partition == "rd-dropped-0" { // a deleted topic
@@ -166,7 +166,7 @@ func TestOldMessageAstray(t *testing.T) {
 // replica does not show that it is.
 func TestSalvageGapInCompactedLog(t *testing.T) {
 	t.Parallel()
-	recording := os.DirFS(filepath.Join(fixture.Unpack(t, "base"), "C1"))
+	recording := os.DirFS(fixture.Unpack(t, "base/C1"))
 	cutAt := func(size int64) func(string) error { return func(name string) error { return os.Truncate(name, size) } }
 	for name, c := range map[string]struct {
 		harm          map[string]func(string) error // by glob
@@ -196,7 +196,7 @@ func TestSalvageGapInCompactedLog(t *testing.T) {
 
 // TestDamagedDonorsOfACompactedLog replays damage in which donors lack a batch or have it at a wrong offset.
 func TestDamagedDonorsOfACompactedLog(t *testing.T) {
-	recording := filepath.Join(fixture.Unpack(t, "base"), "C1")
+	recording := fixture.Unpack(t, "base/C1")
 	var written []byte
 	for _, broker := range []string{"b1", "b2", "b3"} {
 		written = append(written, logBytes(t, filepath.Join(recording, broker))...)

@@ -92,7 +92,7 @@ func TestMarkerOfAllLogs(t *testing.T) {
 // TestMarkerThatGoes: with an ABORT marker the plan says what becomes of the records before it, by the
 // .txnindex of the input. truth.json of the recording: 123–131 of producer 4001 were aborted, by the marker at 135.
 func TestMarkerThatGoes(t *testing.T) {
-	root := filepath.Join(fixture.Unpack(t, "base"), "B1")
+	root := fixture.Unpack(t, "base/B1")
 	flip(t, filepath.Join(root, "tx-0", "00000000000000000100.log"), 3078)
 	p, err := planOn(t, repair.BuildOptions{}, root)
 	must(t, err)
@@ -107,7 +107,7 @@ func TestMarkerThatGoes(t *testing.T) {
 
 // TestBelowWatermark: what was committed and is gone is told, and so is a transaction that stays open.
 func TestBelowWatermark(t *testing.T) {
-	p, err := planOn(t, repair.BuildOptions{}, filepath.Join(fixture.Unpack(t, "cases"), "BR-87"))
+	p, err := planOn(t, repair.BuildOptions{}, fixture.Unpack(t, "cases/BR-87"))
 	must(t, err)
 	want := map[string][2]int64{"kv-0": {295, 300}, "orders-0": {290, 300}, "tx-0": {184, 185}}
 	for _, a := range p.Actions {
@@ -124,7 +124,7 @@ func TestBelowWatermark(t *testing.T) {
 	if len(p.Actions) != len(want) {
 		t.Errorf("%d actions", len(p.Actions))
 	}
-	p, err = planOn(t, repair.BuildOptions{}, filepath.Join(fixture.Unpack(t, "cases"), "BR-30"))
+	p, err = planOn(t, repair.BuildOptions{}, fixture.Unpack(t, "cases/BR-30"))
 	must(t, err)
 	if len(p.Actions) != 1 || len(p.Actions[0].Loses) != 1 || *p.Actions[0].Loses[0].Records != 10 {
 		t.Errorf("%+v", p.Actions)
@@ -137,7 +137,7 @@ func TestSeveralSources(t *testing.T) {
 	var roots []string
 	for i, hits := range [][]int64{{2401, 4700, 7000}, {7000}, {2401}} { // batches of 2,301 bytes: 10–39 here, 30–39 of one, 10–19 of the other
 		root := filepath.Join(dir, []string{"b1", "b2", "b3"}[i])
-		must(t, os.CopyFS(root, os.DirFS(filepath.Join(fixture.Unpack(t, "base"), "B1"))))
+		must(t, os.CopyFS(root, os.DirFS(fixture.Unpack(t, "base/B1"))))
 		meta, err := os.ReadFile(filepath.Join(root, "meta.properties"))
 		must(t, err)
 		text := strings.Replace(string(meta), "node.id=1", "node.id="+[]string{"1", "2", "3"}[i], 1)

@@ -146,7 +146,7 @@ func truncation(t testing.TB, p *repair.Plan, dir string, offset int64) {
 // transactionsRoot is a log directory in a folder of its own, of which tests may do what they
 // like.
 func transactionsRoot(t testing.TB) string {
-	return filepath.Join(fixture.Unpack(t, "transactions"), "stage3-resolved-clean", "broker-2")
+	return fixture.Unpack(t, "transactions/stage3-resolved-clean/broker-2")
 }
 
 // sumTree is every file below a directory with the SHA-256 of its content.

@@ -70,7 +70,7 @@ func TestLogIsRestored(t *testing.T) {
 // those of the recording's own checkpoint.
 func TestHighEpochGoes(t *testing.T) {
 	for _, segment := range []int{100, 200} {
-		dir := filepath.Join(fixture.Unpack(t, "base"), "P1")
+		dir := fixture.Unpack(t, "base/P1")
 		flip(t, filepath.Join(dir, "orders-0", fmt.Sprintf("%020d.log", segment)), 2301+13)
 		flip(t, filepath.Join(dir, "orders-0", "00000000000000000000.log"), 5000)
 		p := plannedFor(t, dir, false)

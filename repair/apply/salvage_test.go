@@ -335,7 +335,7 @@ func tellSalvage(s *repair.SalvagedPartition) string {
 func brokenPlan(t *testing.T) (dir string, p *repair.Plan) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "copies")
-	must(t, os.CopyFS(dir, os.DirFS(filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-c"))))
+	must(t, os.CopyFS(dir, os.DirFS(fixture.Unpack(t, "unclean-election/stage-c"))))
 	logs := rawLogs(t, dir)
 	for _, at := range slices.Sorted(maps.Keys(logs)) {
 		b := logs[at][0]
@@ -469,7 +469,7 @@ func TestSalvageOfManyHoles(t *testing.T) {
 	if !fixture.Exhaustive() {
 		n = 5_000
 	}
-	from := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-a")
+	from := fixture.Unpack(t, "unclean-election/stage-a")
 	dir := filepath.Join(t.TempDir(), "copies")
 	must(t, os.CopyFS(dir, os.DirFS(from)))
 	logs := rawLogs(t, dir)

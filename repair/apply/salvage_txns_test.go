@@ -13,7 +13,7 @@ import (
 // TestSalvageWithoutMarker: an ABORT marker that no copy has whole leaves aborted records that read as committed, and
 // the salvage says so as a plan does (TestMarkerThatGoes: the same recording and the same byte).
 func TestSalvageWithoutMarker(t *testing.T) {
-	root := filepath.Join(fixture.Unpack(t, "base"), "B1")
+	root := fixture.Unpack(t, "base/B1")
 	flip(t, filepath.Join(root, "tx-0", "00000000000000000100.log"), 3078)
 	p, _ := salvaged(t, root, repair.SalvageOptions{})
 	told := 0

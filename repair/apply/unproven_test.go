@@ -130,7 +130,7 @@ func TestBatchTwoPlacesEarly(t *testing.T) {
 // TestSalvageOfSwappedBatches: salvage restores a recorded segment whichever two neighbours are swapped.
 func TestSalvageOfSwappedBatches(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(fixture.Unpack(t, "base"), "P1")
+	dir := fixture.Unpack(t, "base/P1")
 	want := logBytes(t, filepath.Join(dir, "orders-0"))
 	b, name := batchesOf(t, dir, "orders-0/"+logtest.LogName(200))
 	for i := range len(b) - 1 {
@@ -159,7 +159,7 @@ func TestSwapIsNoEvidence(t *testing.T) {
 // TestSwappedBatchWithWrongOffset: the other replicas refute its offset, so the batches after it are
 // not duplicates.
 func TestSwappedBatchWithWrongOffset(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "base"), "R3")
+	dir := fixture.Unpack(t, "base/R3")
 	want := logBytes(t, filepath.Join(dir, "b1", "orders-0"))
 	b, name := batchesOf(t, dir, "b1/orders-0/"+logtest.LogName(200))
 	b[3], b[4] = b[4], b[3]

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"math"
 	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"testing"
@@ -48,7 +47,7 @@ func (headersOnly) Records(*replica.Block, *batch.Decompressor) iter.Seq2[batch.
 }
 
 func TestLossesFromHeadersAlone(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	copies, err := logdir.Discover([]string{dir}, logdir.Options{})
 	if err != nil {
 		t.Fatal(err)

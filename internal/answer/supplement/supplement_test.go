@@ -1,7 +1,6 @@
 package supplement_test
 
 import (
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -16,7 +15,7 @@ import (
 
 // A crash can take the same marker from every replica, so that no disk shows a loss. A later abort then hides the records.
 func TestTransactionAcrossACrashIsRequestedWithoutALoss(t *testing.T) {
-	dir := filepath.Join(fixture.Unpack(t, "arrival/self-start"), "bundles")
+	dir := fixture.Unpack(t, "arrival/self-start/bundles")
 	c, err := logdir.Discover([]string{dir}, logdir.Options{Opener: &archive.Opener{Context: t.Context()}})
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package verdict
+package verdict_test
 
 import (
 	"fmt"
@@ -7,22 +7,23 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 )
 
 func TestHeadlinesCountUserRecords(t *testing.T) {
 	loss := []incident.Loss{{Committed: commitment.Yes, Records: new(int64(10)), DataRecords: new(int64(8)), AbortedRecords: 3}}
-	totals := Total("__consumer_offsets", loss)
+	totals := verdict.Total("__consumer_offsets", loss)
 	if got := totals.Phrase(); got != "10 committed internal-topic records" || totals.Apart() != "" {
 		t.Errorf("%q, apart %q", got, totals.Apart())
 	}
-	totals.Add(Total("__mine", loss))
+	totals.Add(verdict.Total("__mine", loss))
 	if got := totals.Phrase() + "; " + totals.Apart(); got != "5 committed records; 3 aborted records, 2 transaction markers and 10 internal-topic records" {
 		t.Error(got)
 	}
 }
 
 func TestEventIsOneBrokerAtAboutOneTime(t *testing.T) {
-	var events Events
+	var events verdict.Events
 	for _, e := range []struct {
 		partition string
 		leader    int32
@@ -41,9 +42,9 @@ func TestEventIsOneBrokerAtAboutOneTime(t *testing.T) {
 }
 
 func TestUndeterminedIsNeitherLostNorOK(t *testing.T) {
-	var c Case
+	var c verdict.Case
 	c.Add(&incident.Partition{Ruling: incident.Ruling{Judged: true}, Undetermined: []incident.Undetermined{{From: 1, To: 2}}})
-	if c.Class() != Undetermined || c.Status() != Incomplete {
+	if c.Class() != verdict.Undetermined || c.Status() != verdict.Incomplete {
 		t.Errorf("%v, exit code %d", c.Class(), c.Status())
 	}
 }

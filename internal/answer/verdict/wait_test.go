@@ -1,4 +1,4 @@
-package verdict
+package verdict_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 )
 
 func broker1And2() (a, b incident.BrokerRef) {
@@ -14,7 +15,7 @@ func broker1And2() (a, b incident.BrokerRef) {
 
 func TestOnlyAnUnprovedHotCopyMayBeACrash(t *testing.T) {
 	one, two := broker1And2()
-	w := Wait{MayBeDown: []incident.BrokerRef{one, two}}
+	w := verdict.Wait{MayBeDown: []incident.BrokerRef{one, two}}
 	copies := []incident.HotCopy{{Broker: one, Proved: true}, {Broker: two}}
 	if got := w.Given(copies, false); !slices.Equal(got.MayBeDown, []incident.BrokerRef{two}) || !got.Doubts() || got.Forbids() {
 		t.Errorf("without a controller: %+v", got)
@@ -26,7 +27,7 @@ func TestOnlyAnUnprovedHotCopyMayBeACrash(t *testing.T) {
 
 func TestCrashesThatShareAProcessAreOneEvent(t *testing.T) {
 	first, second, later := incident.Process{Broker: 1, BrokerEpoch: 10}, incident.Process{Broker: 2, BrokerEpoch: 11}, incident.Process{Broker: 1, BrokerEpoch: 50}
-	var crashes Crashes
+	var crashes verdict.Crashes
 	crashes.Add(nil, "a", "a-0", []incident.Crash{{Processes: []incident.Process{first}, TimeMs: 100}, {Processes: []incident.Process{later}, TimeMs: 900}})
 	crashes.Add(nil, "b", "b-0", []incident.Crash{{Processes: []incident.Process{first, second}, TimeMs: 200}})
 	events := crashes.List()
@@ -38,7 +39,7 @@ func TestCrashesThatShareAProcessAreOneEvent(t *testing.T) {
 func TestARecordThatSeveralReplicasLoseCountsOnce(t *testing.T) {
 	loss := &incident.Loss{Records: new(int64(100)), Committed: commitment.Yes}
 	short, long := []incident.GoneRecords{{Of: loss, Records: 40}}, []incident.GoneRecords{{Of: loss, Records: 30}, {Of: loss, Records: 40}}
-	if got := RemovedTotals("orders", short, long); got.Committed.Records != 70 || got.Partitions != 1 {
+	if got := verdict.RemovedTotals("orders", short, long); got.Committed.Records != 70 || got.Partitions != 1 {
 		t.Errorf("%+v", got)
 	}
 }

@@ -2,7 +2,6 @@ package logseek
 
 import (
 	"errors"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -12,7 +11,7 @@ import (
 
 // recordedLogs returns the logs of a recording that Kafka wrote, with their indexes.
 func recordedLogs(t *testing.T) (logs []Log) {
-	c, err := logdir.Discover([]string{filepath.Join(fixture.Unpack(t, "epoch-history"), "stage-c")}, logdir.Options{})
+	c, err := logdir.Discover([]string{fixture.Unpack(t, "epoch-history/stage-c")}, logdir.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 // TestSecondDirectoryLoses: of two directories of one broker the one of the older epoch goes, and the
 // plan says what only that one has: 220 to 299, by cases.json of BR-67c.
 func TestSecondDirectoryLoses(t *testing.T) {
-	p := planOf(t, fixture.Unpack(t, "cases")+"/BR-67c")
+	p := planOf(t, fixture.Unpack(t, "cases/BR-67c"))
 	var got []string
 	for _, a := range p.Actions {
 		for _, l := range a.Loses {

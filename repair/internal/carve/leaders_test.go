@@ -14,7 +14,7 @@ import (
 // TestCarveRules: of two histories of a partition the one that the metadata follow gets its name. In the
 // recording broker 1 led epoch 0, and broker 2 was elected uncleanly for epoch 2 (truth.json).
 func TestCarveRules(t *testing.T) {
-	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	var old, ruling []byte
 	for broker, b := range map[string]*[]byte{"broker-1": &old, "broker-2": &ruling} {
 		var err error

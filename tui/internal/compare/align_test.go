@@ -3,7 +3,6 @@ package compare
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -16,7 +15,7 @@ import (
 // Reading by windows, in both directions and from anywhere, gives what reading all at
 // once does.
 func TestDiffWindows(t *testing.T) {
-	c, err := logdir.Discover([]string{filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")}, logdir.Options{})
+	c, err := logdir.Discover([]string{fixture.Unpack(t, "divergence/stage-b")}, logdir.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

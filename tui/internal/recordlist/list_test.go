@@ -39,7 +39,7 @@ func drain(t *testing.T, task ui.Task, take func(any) ui.Task) {
 // analysed returns the session for a stage of a recording, such as "divergence/stage-b".
 func analysed(t *testing.T, name string) *state.Session {
 	recording, stage, _ := strings.Cut(name, "/")
-	c, err := logdir.Discover([]string{filepath.Join(fixture.Unpack(t, recording), stage)}, logdir.Options{})
+	c, err := logdir.Discover([]string{fixture.Unpack(t, filepath.Join(recording, stage))}, logdir.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -95,7 +95,7 @@ func FuzzBundleEndToEnd(f *testing.F) {
 }
 
 func TestResume(t *testing.T) {
-	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	bundles, want := collectAll(t, stage), kafsck(t, "--json", stage).lines(conclusions...)
 	name := bundles + "/broker-1.kafsck"
 	whole := must(os.ReadFile(name))
@@ -132,7 +132,7 @@ func TestVerbs(t *testing.T) {
 	kafsck(t, "export", version1, "--out", t.TempDir()+"/all.jsonl").want(t, 2, "lacks the records of offsets 0–119", "nothing was written")
 	kafsck(t, "dump", version1).want(t, 2, "needs the real files")
 	kafsck(t, "collect", version1, "--out", "-").want(t, 64, "is already a bundle")
-	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	bundles := collectAll(t, stage)
 	for _, verb := range []string{"ls", "check", "diff", "groups"} {
 		kafsck(t, verb, bundles).want(t, kafsck(t, verb, stage).code)

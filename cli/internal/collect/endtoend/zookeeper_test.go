@@ -92,7 +92,7 @@ func TestDamagedZooKeeperInABundle(t *testing.T) {
 }
 
 func TestDataLogDirAlone(t *testing.T) {
-	logs := filepath.Join(fixture.Unpack(t, "zookeeper-clusters"), "3.9.1/healed/zookeeper/datalog")
+	logs := fixture.Unpack(t, "zookeeper-clusters/3.9.1/healed/zookeeper/datalog")
 	must(0, os.Remove(logs+"/version-2/log.1"))
 	kafsck(t, "collect", logs, "--out", t.TempDir()+"/zookeeper.kafsck").want(t, 2, "give its dataDir and its dataLogDir")
 }
