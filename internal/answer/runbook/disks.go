@@ -89,7 +89,7 @@ func (r *runbook) freeSpace() (ends bool) {
 		if r.CommandConfig != "" {
 			command = append(command, "--command-config", r.CommandConfig)
 		}
-		text := " Take all but the last one, and then go on with this list."
+		text := " Take them without their final check, and then go on with this list."
 		if r.restart.ZooKeeper || r.rebuilt() != nil { // the broker's own files do not have the topics' settings
 			command, text = append(command, "METADATA"), text+" METADATA is a copy of "+words.If(r.restart.ZooKeeper, zooKeeper, kraft)+"."
 		}

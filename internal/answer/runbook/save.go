@@ -29,7 +29,7 @@ func (r *runbook) unsaved() (holders []incident.BrokerRef, records int64) {
 		}
 	}
 	if n := r.unsavedCommits(saved); n > 0 {
-		return verdict.Union(holders, r.Nodes.Stopped()...), records + n
+		return verdict.Union(holders, r.restart.Stopped...), records + n // also if they have been started since
 	}
 	return holders, records
 }
