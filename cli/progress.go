@@ -69,6 +69,7 @@ func (s *session) notePlan(cmd *cobra.Command, plan *repair.Plan, out string) {
 		c.Flags = append(c.Flags, carried(lasting, cmd.Root(), c.Flags).Words()...)
 	}
 	plan.Continuation.CommandConfig = s.paths.CommandConfig
+	plan.Continuation.EvidenceMs = folder.MomentOf(s.inc).TimeMs
 	plan.Continuation.ModifiedUs = map[string]int64{}
 	for _, b := range s.c.Brokers {
 		plan.Continuation.ModifiedUs[b.String()] = repairrun.ModifiedUs(b)

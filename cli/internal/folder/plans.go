@@ -81,7 +81,7 @@ func (p *Progress) isPending(x *runbook.Planned) bool {
 		return repairrun.IsUnapplied(x.Plan, p.inc.Case)
 	}
 	sameRound := p.run != nil && !p.run.hasNewerEvidence(x.Plan)
-	if !sameRound || c.Diverged || StartedSince(p.inc, Moment{TimeMs: x.Plan.Made.UnixMilli()}, -1) {
+	if !sameRound || c.Diverged || StartedSince(p.inc, Moment{TimeMs: max(c.EvidenceMs, x.Plan.Made.UnixMilli())}, -1) {
 		return false
 	}
 	return !p.run.IsRecovered() || p.run.down > 0

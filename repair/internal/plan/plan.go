@@ -341,6 +341,8 @@ type Continuation struct {
 	CommandConfig string `json:"commandConfig,omitempty"`
 	// ModifiedUs has, for each broker, when its files were last changed before the plan.
 	ModifiedUs map[string]int64 `json:"modifiedUs,omitempty"`
+	// EvidenceMs is the time at which the inputs end. Unlike Plan.Made, it is by the cluster's clock.
+	EvidenceMs int64 `json:"evidenceMs,omitempty"`
 	// Running are the brokers among the inputs that the steps of the plan leave running.
 	Running []int32 `json:"running,omitempty"`
 	// Needless is set if the plan only truncates what the followers truncate by themselves.
