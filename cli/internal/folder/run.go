@@ -43,6 +43,8 @@ type Run struct {
 	command Command
 	// wasClosed is set if the closing check had passed before this command.
 	wasClosed bool
+	// recovered is read from the files once, so that it cannot change during a command.
+	recovered bool
 	// started is set if a broker has started since the first evidence. --close does not change that.
 	started bool
 	// down counts the brokers that are out of service in the inputs, and brokers counts all.
@@ -84,6 +86,7 @@ func (f *Folder) enter(c Command, repeats bool) (*Run, error) {
 	r.mergeStatements(inc, repeats)
 	r.started = StartedSince(inc, r.Rounds[0].seen.Moment, -1)
 	r.down, r.brokers = outOfService(inc, r.Stated)
+	r.recovered = r.showsRecovery()
 	latest := r.Latest()
 	latest.seen.Replaceable = latest.Host == "" && r.started && r.down == 0
 	for i := range r.Rounds {
@@ -123,10 +126,9 @@ func (r *Run) note(format string, args ...any) {
 }
 
 // IsRecovered reports whether the brokers have come back, so that the closing check applies. r may be nil.
-func (r *Run) IsRecovered() bool {
-	if r == nil {
-		return false
-	}
+func (r *Run) IsRecovered() bool { return r != nil && r.recovered }
+
+func (r *Run) showsRecovery() bool {
 	// Newer evidence alone is no sign of a recovery, because the steps also ask for it before one.
 	isRenewed := len(r.Rounds) > 1 || r.Latest().IsOutside()
 	changed := r.started || (isRenewed && len(r.Receipts()) > 0)
