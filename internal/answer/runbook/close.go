@@ -39,12 +39,11 @@ func (r *runbook) recoverMissing() (ends bool) {
 		return true
 	}
 	topics := slices.Sorted(maps.Keys(x.Topics()))
-	saved := r.exported()
 	var s *steps.Step
 	switch gone := slices.IndexFunc(x.Gaps, func(g closing.Gap) bool { return g.Gone }); {
 	case len(x.Gaps) == 0:
 		s = r.add(steps.CreateTopic, "create the topics", nil, "Create %s again, and take new copies or bundles.", words.Few(x.NotBack, examples))
-	case !slices.ContainsFunc(x.Gaps, func(g closing.Gap) bool { return g.HasRecords() || isIn(saved, &g) }):
+	case r.wereNeverCollected(x.Gaps):
 		s = r.add(steps.Manual, "decide on the missing records", nil, "The missing records cannot be saved, because the earlier bundles list them but do not hold them. "+
 			"Only a backup or their producers can still have them.")
 	case r.Folder.isOnDisk() && slices.ContainsFunc(x.Gaps, func(g closing.Gap) bool { return g.LostAgain }):
@@ -93,6 +92,12 @@ func gradeSentence(gaps []closing.Gap) string {
 // acceptLoss returns the explicit choice to close the incident without the records of some topics.
 func (r *runbook) acceptLoss(text string, topics []string) steps.Alternative {
 	return r.alternative(text, task.Verdict, repeated("--accept-loss", topics)...)
+}
+
+// wereNeverCollected reports whether no bundle and no export has any of the gaps, so that an export could only fail.
+func (r *runbook) wereNeverCollected(gaps []closing.Gap) bool {
+	saved := r.exported()
+	return !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return g.HasRecords() || isIn(saved, &g) })
 }
 
 // isSaved reports whether the exports have all of the gaps, so that another one would change nothing.
