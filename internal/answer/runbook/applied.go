@@ -19,14 +19,15 @@ import (
 // AfterApply returns the steps that remain once a plan has been applied. patches is the command that writes the same
 // actions as patches. It is needed if the result went to a new directory, which repairs no broker.
 func AfterApply(d *repair.Done, patches []string, commandConfig string) steps.List {
+	if d.Plan.Salvaged != nil {
+		return AfterSalvage(d.Plan, d.Out, commandConfig)
+	}
 	return securedFor(d.Plan, afterApply(d, patches), commandConfig)
 }
 
 func afterApply(d *repair.Done, patches []string) (list steps.List) {
 	p := d.Plan
 	switch {
-	case p.Salvaged != nil:
-		return AfterSalvage(p, d.Out)
 	case !d.OK() && !p.ReplacesMetadata(): // such a plan repairs no other file, and is always followed by the verdict
 		addTo(&list, steps.KeepStopped, "keep stopped", changedBy(p), "A broker would not start on this result. Keep it stopped.")
 		return append(list, checkResult(d, false)...)

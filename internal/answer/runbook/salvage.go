@@ -19,7 +19,7 @@ func Write(text, command string) steps.List {
 
 // AfterSalvage returns the steps that check salvaged log directories and put them to use. Every replica gets the result,
 // so that Kafka may elect any. It would elect an emptied one in the ISR or ELR too, and truncate the others (KIP-966).
-func AfterSalvage(p *repair.Plan, out string) (list steps.List) {
+func AfterSalvage(p *repair.Plan, out, commandConfig string) (list steps.List) {
 	scanned := slices.ContainsFunc(p.Roots, func(r repair.Root) bool { return r.File })
 	for i, r := range p.Roots {
 		partitions := placedIn(p, i)
@@ -42,6 +42,9 @@ func AfterSalvage(p *repair.Plan, out string) (list steps.List) {
 	}
 	if list.Has(steps.Stop) {
 		flags := append([]string{"--down", "ID"}, repeated("--before", p.Paths)...) // the result no longer shows a loss at the end of a log
+		if commandConfig != "" {
+			flags = append(flags, "--command-config", commandConfig)
+		}
 		list = append(list, verdictOnNewInputs("", &repair.Continuation{Flags: flags}, false)...)
 		list[len(list)-1].Text += " For ID, put the stopped brokers, such as 1,2."
 	}

@@ -31,13 +31,10 @@ func withFile(list steps.List, file string) steps.List {
 	return list
 }
 
-// securedFor is Secured for the steps after a plan. Without a file, it takes the one that the plan was made with.
+// securedFor is withFile for the steps after a plan. Without a file, it takes the one that the plan was made with.
 func securedFor(p *repair.Plan, list steps.List, file string) steps.List {
 	if c := p.Continuation; c != nil {
 		file = cmp.Or(file, c.CommandConfig)
 	}
-	if p.Salvaged == nil {
-		return withFile(list, file)
-	}
-	return Secured(list, file)
+	return withFile(list, file)
 }

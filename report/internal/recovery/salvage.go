@@ -439,7 +439,7 @@ func (t *Salvage) next() []string {
 	case t.contradicted():
 		out.Wrap("", "The batches with conflicting offsets are listed in "+path.Join(t.Done.Out, "lost+found", "manifest.json"))
 	}
-	return append(out, runbook.Secured(runbook.AfterSalvage(plan, t.Done.Out), commands.CommandConfig).Lines(true)...)
+	return append(out, runbook.AfterSalvage(plan, t.Done.Out, commands.CommandConfig).Lines(true)...)
 }
 
 // results returns the log directories of the result. Topics of the same name, or of different clusters, need
