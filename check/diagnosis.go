@@ -2,11 +2,10 @@ package check
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/serverlog"
 )
@@ -28,9 +27,7 @@ func diagnose(broker string, run serverlog.Run) FailedStart {
 
 // binaryData matches from the first to the last of five or more characters that are no text. Kafka quotes a damaged
 // line in full, and a file of zeros is a single line.
-var binaryData = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?s)(?:(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000).*){4}(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000)`)
-})
+var binaryData = lazy.Regexp(`(?s)(?:(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000).*){4}(?:[\x00-\x08\x0e-\x1a\x1c-\x1f\x{fffd}]|\\u0000)`)
 
 func shortenBinary(line string) string {
 	if at := binaryData().FindStringIndex(line); at != nil {
@@ -112,13 +109,13 @@ func (x *FailedStart) blameFirst(table []Message, entries []serverlog.Entry) boo
 }
 
 // storedID finds the id of meta.properties in a message that does not say which of its two ids that is.
-var storedID = regexp.MustCompile(`Invalid cluster\.id .*but read ([\w-]{22})`)
+var storedID = lazy.Regexp(`Invalid cluster\.id .*but read ([\w-]{22})`)
 
 func (x *FailedStart) blame(m Message, e *serverlog.Entry) {
 	x.Message = m
 	x.Quote = shortenBinary(cmp.Or(m.quote(e.Lines), m.quote(e.Text), lists.Last(e.Lines)))
 	x.entry = e
-	if id := storedID.FindStringSubmatch(oneLine(e, " ")); id != nil {
+	if id := storedID().FindStringSubmatch(oneLine(e, " ")); id != nil {
 		x.Message.Do += " The stored id is " + id[1] + "."
 	}
 }

@@ -3,11 +3,11 @@ package check
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -88,7 +88,7 @@ func (x FailedStart) Source() string {
 	return fmt.Sprintf("%s line %d", words.If(x.entry.File == "-", "standard input", x.entry.File), x.entry.Line)
 }
 
-var absolutePath = regexp.MustCompile(`(?:^|[\s\[('"=])(/[^\s\[\]()'",:;]*\w)`)
+var absolutePath = lazy.Regexp(`(?:^|[\s\[('"=])(/[^\s\[\]()'",:;]*\w)`)
 
 // DamagedFile returns the file that the error names, if its repair is the remedy, and otherwise "".
 func (x FailedStart) DamagedFile() string {
@@ -97,7 +97,7 @@ func (x FailedStart) DamagedFile() string {
 	if x.Quote == "" || serves || !isRepairable {
 		return ""
 	}
-	for _, match := range absolutePath.FindAllStringSubmatch(x.Quote+" "+strings.Join(x.entry.Lines, " "), -1) {
+	for _, match := range absolutePath().FindAllStringSubmatch(x.Quote+" "+strings.Join(x.entry.Lines, " "), -1) {
 		if logdir.IsKafkaFile(filepath.Base(match[1])) {
 			return match[1]
 		}

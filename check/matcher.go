@@ -1,11 +1,12 @@
 package check
 
 import (
-	"regexp"
 	"regexp/syntax"
 	"slices"
 	"strings"
 	"sync"
+
+	"kafsck/internal/base/lazy"
 )
 
 // matcher recognizes one of Kafka's messages in the wordings of all releases, in any case.
@@ -24,7 +25,7 @@ type expression func(text string) bool
 // compile defers its work to the first use, because most runs read no server log. A log can have hundreds of stack
 // traces, so the regular expression runs only on a text that has one of its literals.
 func compile(pattern string) expression {
-	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("(?i)" + pattern) })
+	compiled := lazy.Regexp("(?i)" + pattern)
 	literals := sync.OnceValue(func() []string {
 		tree, err := syntax.Parse(pattern, syntax.Perl)
 		if err != nil {

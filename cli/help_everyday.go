@@ -1,9 +1,10 @@
 package cli
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"kafsck/internal/base/lazy"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -41,7 +42,7 @@ var everydayFlags = map[string]string{
 // maxEverydayExamples keeps a command's flags on the first screen of its --help.
 const maxEverydayExamples = 4
 
-var exampleFlag = regexp.MustCompile(` --([a-z-]+)`)
+var exampleFlag = lazy.Regexp(` --([a-z-]+)`)
 
 // everydayFlagSet returns the flags that --help shows.
 func everydayFlagSet(cmd *cobra.Command) *pflag.FlagSet {
@@ -70,7 +71,7 @@ func everydayExamples(cmd *cobra.Command) string {
 	commands, _, _ := strings.Cut(cmd.Example, "\n\n") // remarks may follow
 	lines := slices.DeleteFunc(strings.Split(commands, "\n"), func(line string) bool {
 		isRare := func(flag []string) bool { return shown.Lookup(flag[1]) == nil }
-		return slices.ContainsFunc(exampleFlag.FindAllStringSubmatch(line, -1), isRare)
+		return slices.ContainsFunc(exampleFlag().FindAllStringSubmatch(line, -1), isRare)
 	})
 	return strings.Join(lines[:min(len(lines), maxEverydayExamples)], "\n")
 }

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
@@ -29,10 +29,10 @@ type identity struct {
 }
 
 // diskName matches folder names that distinguish the disks of one broker, rather than brokers.
-var diskName = regexp.MustCompile(`(?i)^(d|data|disks?|dir|log-?dirs?|logs?|kafka-(data|logs)|vol(ume)?|mount|mnt|ssd|nvme)[-_.]?[0-9]*$`)
+var diskName = lazy.Regexp(`(?i)^(d|data|disks?|dir|log-?dirs?|logs?|kafka-(data|logs)|vol(ume)?|mount|mnt|ssd|nvme)[-_.]?[0-9]*$`)
 
 // copyName matches folder names that people give to a second copy.
-var copyName = regexp.MustCompile(`(?i)(\b|_)(before|after|bak|backup|copy|orig)\b`)
+var copyName = lazy.Regexp(`(?i)(\b|_)(before|after|bak|backup|copy|orig)\b`)
 
 // identify takes a broker's identity from meta.properties or from Options.BrokerIDs. For its name, it uses the
 // folders above a PATH, but never looks into them.
@@ -62,7 +62,7 @@ func folderName(full string) (name string, disk bool) {
 	parts := strings.FieldsFunc(full, func(r rune) bool { return r == '/' })
 	slices.Reverse(parts)
 	for i, p := range parts {
-		if p = archive.Stem(p); !diskName.MatchString(p) {
+		if p = archive.Stem(p); !diskName().MatchString(p) {
 			return p, i > 0
 		}
 	}
@@ -250,7 +250,7 @@ func apart(a, b member) string {
 	if fd.alone && b.fd.alone && fd.name == b.fd.name {
 		return "" // partitions of one folder, given one by one
 	}
-	namedAsCopy := copyName.MatchString(path.Base(fd.name)) || copyName.MatchString(path.Base(b.fd.name))
+	namedAsCopy := copyName().MatchString(path.Base(fd.name)) || copyName().MatchString(path.Base(b.fd.name))
 	if namedAsCopy && shared(a, b) != "" || !(is.disk && b.is.disk) && mostlyShared(fd.LogDir, b.fd.LogDir) {
 		return "they hold the same partitions, so they are copies of one directory"
 	}

@@ -3,10 +3,10 @@ package logdir
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/lazy"
 )
 
 const (
@@ -27,7 +27,7 @@ type DirName struct {
 }
 
 // suffixed is the form of a name that ends in a state. \v makes the class equal to Java's \S.
-var suffixed = regexp.MustCompile(`^[^\s\v]+-[^\s\v]+\.[^\s\v]+-(delete|future|stray)$`)
+var suffixed = lazy.Regexp(`^[^\s\v]+-[^\s\v]+\.[^\s\v]+-(delete|future|stray)$`)
 
 // ParseDirName parses the name of a partition directory as LocalLog.parseTopicPartitionName does: a
 // broker refuses to start with a directory for which this gives an error. The characters of the
@@ -45,7 +45,7 @@ func ParseDirName(name string) (DirName, error) {
 		if !strings.HasSuffix(name, suffix) {
 			continue
 		}
-		if !suffixed.MatchString(name) {
+		if !suffixed().MatchString(name) {
 			return DirName{}, fmt.Errorf("ends in %q but is not TOPIC-PARTITION.ID%[1]s", suffix)
 		}
 		d.State = state

@@ -11,12 +11,12 @@ import (
 // not proof.
 func (d *LogDir) Disk() (folder string, numbered, ok bool) {
 	full := cmp.Or(filepath.ToSlash(d.HostPath), d.Path)
-	if !diskName.MatchString(path.Base(full)) {
+	if !diskName().MatchString(path.Base(full)) {
 		return "", false, false
 	}
 	folder = path.Dir(full)
-	if diskName.MatchString(path.Base(folder)) {
+	if diskName().MatchString(path.Base(folder)) {
 		return folder, false, true
 	}
-	return folder, nodeName.MatchString(path.Base(folder)), true
+	return folder, nodeName().MatchString(path.Base(folder)), true
 }

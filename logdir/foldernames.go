@@ -1,24 +1,25 @@
 package logdir
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"kafsck/internal/base/lazy"
 )
 
 var (
 	// nodeName matches the names that say that their number is a node's: broker-3, b3, prod-kafka-3, 3. The number of a
 	// ticket, as in incident-4711, is none.
-	nodeName = regexp.MustCompile(`(?i)^((.*(broker|node|controller)s?|(.*[-_.])?[bnk])[-_ ]?[0-9]+|(.*(kafka|server|host)[-_ ]?)?[0-9]{1,3})$`)
+	nodeName = lazy.Regexp(`(?i)^((.*(broker|node|controller)s?|(.*[-_.])?[bnk])[-_ ]?[0-9]+|(.*(kafka|server|host)[-_ ]?)?[0-9]{1,3})$`)
 	// numberAtEnd does not match the last part of a version (kafka-3.9.2).
-	numberAtEnd = regexp.MustCompile(`^(|.*[^0-9.])([0-9]{1,10})$`)
-	dateAtEnd   = regexp.MustCompile(`[0-9]{4}-[0-9]{2}-[0-9]{2}$`)
+	numberAtEnd = lazy.Regexp(`^(|.*[^0-9.])([0-9]{1,10})$`)
+	dateAtEnd   = lazy.Regexp(`[0-9]{4}-[0-9]{2}-[0-9]{2}$`)
 )
 
 func splitNumber(name string) (stem string, number int32, ok bool) {
-	m := numberAtEnd.FindStringSubmatch(name)
-	if m == nil || dateAtEnd.MatchString(name) {
+	m := numberAtEnd().FindStringSubmatch(name)
+	if m == nil || dateAtEnd().MatchString(name) {
 		return "", 0, false
 	}
 	n, err := strconv.ParseInt(m[2], 10, 32)
@@ -40,7 +41,7 @@ func identifyByNames(all []member) {
 	for i := range all {
 		is := &all[i].is
 		stem, number, ok := splitNumber(is.name)
-		namesNode := ok && (isSeries[stem] || nodeName.MatchString(is.name))
+		namesNode := ok && (isSeries[stem] || nodeName().MatchString(is.name))
 		if namesNode && !is.known {
 			is.id = number
 			is.known = true

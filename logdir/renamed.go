@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 )
@@ -71,7 +71,7 @@ func (d *discovery) missingName(f *folder, e *entry) string {
 	// An index or an empty .log shows that the segment belongs here. Without one the file may be
 	// an old copy of a segment that retention has removed.
 	log := f.entry(stem + ".log")
-	if log != nil && log.info != nil && log.info.Size() == 0 && namedBase(e.name) >= 0 && rotatedName.MatchString(e.name) ||
+	if log != nil && log.info != nil && log.info.Size() == 0 && namedBase(e.name) >= 0 && rotatedName().MatchString(e.name) ||
 		log == nil && f.entry(stem+".index") != nil {
 		return stem + ".log"
 	}
@@ -80,7 +80,7 @@ func (d *discovery) missingName(f *folder, e *entry) string {
 
 // rotatedName matches what logrotate makes of a name. Any other copy beside an empty segment may
 // have been made before the broker truncated it.
-var rotatedName = regexp.MustCompile(`\.log([-._][-_\d]+)?(\.(gz|zst|bz2|xz))?$`)
+var rotatedName = lazy.Regexp(`\.log([-._][-_\d]+)?(\.(gz|zst|bz2|xz))?$`)
 
 func baseOf(name string, c content) int64 {
 	if base := namedBase(name); base >= 0 {
@@ -127,12 +127,12 @@ func (d *discovery) redundant(f *folder, e *entry) bool {
 	return err == io.EOF
 }
 
-var partitionNumber = regexp.MustCompile(`-\d+`)
+var partitionNumber = lazy.Regexp(`-\d+`)
 
 // setAsideName reads the partition out of a name such as orders-0.bak or "orders-0 (copy)". Of
 // several readings it prefers one that names a directory in beside.
 func setAsideName(name string, beside *folder) (dn DirName, ok bool) {
-	for _, at := range slices.Backward(partitionNumber.FindAllStringIndex(name, -1)) {
+	for _, at := range slices.Backward(partitionNumber().FindAllStringIndex(name, -1)) {
 		reading, err := ParseDirName(name[:at[1]])
 		if err != nil {
 			continue
@@ -151,7 +151,7 @@ func setAsideName(name string, beside *folder) (dn DirName, ok bool) {
 // setAside loads a partition directory that somebody renamed, because it may hold lost records.
 func (d *discovery) setAside(ld *LogDir, f *folder, e *entry) bool {
 	dn, ok := setAsideName(e.name, f)
-	if !ok || !d.recovers() || dn.Topic == metadataTopic || repairFolder.MatchString(e.name) {
+	if !ok || !d.recovers() || dn.Topic == metadataTopic || repairFolder().MatchString(e.name) {
 		return false
 	}
 	child := d.listChild(f, e)

@@ -3,10 +3,10 @@ package logdir
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/files/archive"
 )
 
@@ -28,16 +28,16 @@ func (d *discovery) leaveOut(f *folder, name string, why error) {
 // isSetAside reports whether a folder is never searched. Such folders come from a repair, a file system check, or a zip
 // archive made on macOS.
 func isSetAside(name string) bool {
-	return name == "lost+found" || name == "__MACOSX" || repairFolder.MatchString(name)
+	return name == "lost+found" || name == "__MACOSX" || repairFolder().MatchString(name)
 }
 
 // remoteObject matches the name of a segment in tiered storage, which has a base offset and a segment id. Such a file
 // is not misplaced, and kafsck learns about it from __remote_log_metadata.
-var remoteObject = regexp.MustCompile(`^\d{20}-[-\w]{22}\.log$`)
+var remoteObject = lazy.Regexp(`^\d{20}-[-\w]{22}\.log$`)
 
 // checkUnused applies the rule to an entry that has no place in the case.
 func (d *discovery) checkUnused(f *folder, e *entry) {
-	if d.Opener == nil || e.standsFor != "" || remoteObject.MatchString(e.name) {
+	if d.Opener == nil || e.standsFor != "" || remoteObject().MatchString(e.name) {
 		return
 	}
 	if c := d.inspect(f, e); c.segment {
@@ -63,7 +63,7 @@ func strayRecords(name string, c content) error {
 func (d *discovery) holdsRecords(f *folder, e *entry, depth int) (holds bool, err error) {
 	var below *folder
 	switch c := d.inspect(f, e); {
-	case e.info == nil || e.link || isSetAside(e.name) || remoteObject.MatchString(e.name):
+	case e.info == nil || e.link || isSetAside(e.name) || remoteObject().MatchString(e.name):
 		return false, nil
 	case !e.isDir() && !c.archive:
 		return c.segment || depth > 0 && e.info.Size() > 0 && parseFileName(e.ownName()).kind == KindLog, nil
@@ -86,8 +86,8 @@ func (d *discovery) holdsRecords(f *folder, e *entry, depth int) (holds bool, er
 }
 
 var (
-	anyNumber  = regexp.MustCompile(`\d+`)
-	brokerName = regexp.MustCompile(`(?i)^(broker|kafka|node|controller)[-_]?\d+$`)
+	anyNumber  = lazy.Regexp(`\d+`)
+	brokerName = lazy.Regexp(`(?i)^(broker|kafka|node|controller)[-_]?\d+$`)
 
 	// Bundles store this text as the only sign of such a folder, so it must not change.
 	errNoLogDir = errors.New("no log directory in it; is the volume mounted, and did the copy finish?")
@@ -99,7 +99,7 @@ func (e PathError) HasNoLogDir() bool { return errors.Is(e.Err, errNoLogDir) }
 // checkEmptyBrokers reports folders and archives without a log directory that are named like their siblings which have
 // one, such as an empty broker-1 beside broker-2.
 func (d *discovery) checkEmptyBrokers(f *folder, used map[string]bool, children map[string]*folder) {
-	pattern := func(name string) string { return anyNumber.ReplaceAllString(archive.Stem(name), "0") }
+	pattern := func(name string) string { return anyNumber().ReplaceAllString(archive.Stem(name), "0") }
 	patterns, stems := map[string]bool{}, map[string]bool{}
 	for name := range used {
 		patterns[pattern(name)], stems[archive.Stem(name)] = true, true
@@ -111,7 +111,7 @@ func (d *discovery) checkEmptyBrokers(f *folder, used map[string]bool, children 
 		if len(used) == 0 || stems[archive.Stem(e.name)] || !searched && !d.inspect(f, e).archive {
 			continue
 		}
-		mountPoint := searched && (len(child.entries) == 0 && brokerName.MatchString(e.name) || len(child.entries) == 1 && child.entry("lost+found") != nil)
+		mountPoint := searched && (len(child.entries) == 0 && brokerName().MatchString(e.name) || len(child.entries) == 1 && child.entry("lost+found") != nil)
 		if mountPoint || patterns[pattern(e.name)] {
 			d.leaveOut(f, e.name, errNoLogDir)
 		}

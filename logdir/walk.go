@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/bundle"
@@ -415,13 +415,13 @@ func (d *discovery) bareLogDir(f *folder) *LogDir {
 }
 
 // repairFolder matches the backup of a repair in place, and the stage of one that was stopped.
-var repairFolder = regexp.MustCompile(`\.kafsck-[0-9a-f]{16}$`)
+var repairFolder = lazy.Regexp(`\.kafsck-[0-9a-f]{16}$`)
 
 // isBackupAmong reports whether a path is the backup of a repair whose directory is also among the paths. That happens
 // when a shell pattern such as data* matches both.
 func isBackupAmong(backup string, paths []string) bool {
 	backup = filepath.Clean(backup)
-	repaired := repairFolder.ReplaceAllString(backup, "")
+	repaired := repairFolder().ReplaceAllString(backup, "")
 	return repaired != backup && slices.ContainsFunc(paths, func(p string) bool { return filepath.Clean(p) == repaired })
 }
 

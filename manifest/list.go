@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/files/textfile"
 )
 
@@ -96,11 +96,11 @@ func Parse(r io.Reader) ([]Entry, error) {
 }
 
 // tagged matches the lines of sha256sum --tag, BSD's sha256 and openssl.
-var tagged = regexp.MustCompile(`^SHA(?:2-)?256 ?\((.+)\) ?= (\w{64})$`)
+var tagged = lazy.Regexp(`^SHA(?:2-)?256 ?\((.+)\) ?= (\w{64})$`)
 
 func parseLine(line string) (e Entry, why string) {
 	rest, escaped := strings.CutPrefix(line, `\`)
-	if m := tagged.FindStringSubmatch(rest); m != nil {
+	if m := tagged().FindStringSubmatch(rest); m != nil {
 		rest = m[2] + "  " + m[1]
 	}
 	if len(rest) < 67 || rest[64] != ' ' || rest[65] != ' ' && rest[65] != '*' {

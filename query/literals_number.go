@@ -3,17 +3,17 @@ package query
 import (
 	"bytes"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/literal"
 )
 
 // plainName matches the names that JSON can spell differently only with the escapes \u0020 to \u007f.
-var plainName = regexp.MustCompile(`^[\w $@.-]+$`)
+var plainName = lazy.Regexp(`^[\w $@.-]+$`)
 
 // comparedNumber returns what a record needs for a comparison of a JSON member with a number. A number has many
 // spellings, so the text to look for is the member's name, and the number after it is tested.
@@ -25,7 +25,7 @@ func (w *rewriter) comparedNumber(n *ast.BinaryNode) literal.Need {
 	bound, isLiteral := numberLiteral(n.Right)
 	name, _ := s.path[len(s.path)-1].(string)
 	isMember := s.field[Record].payload && s.as == Number && !s.count
-	if !isLiteral || !isMember || !plainName.MatchString(name) {
+	if !isLiteral || !isMember || !plainName().MatchString(name) {
 		return literal.Need{}
 	}
 	// Both ends are included, because different large integers can be the same float.

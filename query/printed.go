@@ -3,13 +3,13 @@ package query
 import (
 	"encoding/base64"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/expr-lang/expr/ast"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/visible"
 )
@@ -19,18 +19,18 @@ import (
 var (
 	// stringOrComparison matches a string literal, so that its content is passed over, or a key, value or header with the
 	// operator after it.
-	stringOrComparison = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`" +
+	stringOrComparison = lazy.Regexp(`(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`" +
 		`|((?:^|[^\w.])(?:key|value|header\("[^"]*"\))\s*(?:[=!]=|(?:not\s+)?(?:contains|startsWith|endsWith))\s*)`)
-	leadingHex    = regexp.MustCompile(`^` + visible.HexSyntax)
-	anyEscapePair = regexp.MustCompile(`\\[ -~]`)
-	leadingSpace  = regexp.MustCompile(`^(?:\\[nrt])*`)
+	leadingHex    = lazy.Regexp(`^` + visible.HexSyntax)
+	anyEscapePair = lazy.Regexp(`\\[ -~]`)
+	leadingSpace  = lazy.Regexp(`^(?:\\[nrt])*`)
 )
 
 // quotePrinted puts quotes around the hex digits and the JSON that are printed without any, and escapes invalid bytes.
 func quotePrinted(expression string) string {
 	var b strings.Builder
 	for rest := escapeInvalidBytes(expression); ; {
-		m := stringOrComparison.FindStringSubmatchIndex(rest)
+		m := stringOrComparison().FindStringSubmatchIndex(rest)
 		if m == nil {
 			return b.String() + rest
 		}
@@ -63,15 +63,15 @@ func escapeInvalidBytes(s string) string {
 // printedLength returns the length of the hex data or the JSON that s begins with, or 0.
 func printedLength(s string) int {
 	if !looksLikeJSON(s) {
-		return len(leadingHex.FindString(s))
+		return len(leadingHex().FindString(s))
 	}
 	// Line breaks are printed as escapes. Without any escapes, the JSON is valid again and has the same length.
-	d := json.NewDecoder(strings.NewReader(anyEscapePair.ReplaceAllString(s, "  ")))
+	d := json.NewDecoder(strings.NewReader(anyEscapePair().ReplaceAllString(s, "  ")))
 	if d.Decode(new(json.RawMessage)) != nil {
 		return 0
 	}
 	end := int(d.InputOffset())
-	return end + len(leadingSpace.FindString(s[end:]))
+	return end + len(leadingSpace().FindString(s[end:]))
 }
 
 func looksLikeJSON(s string) bool { return strings.HasPrefix(s, "{") || strings.HasPrefix(s, "[") }

@@ -1,5 +1,7 @@
 package serverlog
 
+import "kafsck/internal/base/lazy"
+
 // DeletionCause says why a broker raised a log start. The values appear in JSON.
 type DeletionCause string
 
@@ -17,13 +19,13 @@ var (
 		cause   DeletionCause
 		pattern pattern
 	}{
-		{ByRetentionTime, lazy(`due to (?:log )?retention time (\d+)ms breach`)},
-		{ByRetentionSize, lazy(`due to (?:log )?retention size (?:in bytes )?(\d+) breach`)},
-		{ByRequest, lazy(`^client delete records request()`)},
-		{ByLeader, lazy(`^leader offset increment()`)},
+		{ByRetentionTime, lazy.Regexp(`due to (?:log )?retention time (\d+)ms breach`)},
+		{ByRetentionSize, lazy.Regexp(`due to (?:log )?retention size (?:in bytes )?(\d+) breach`)},
+		{ByRequest, lazy.Regexp(`^client delete records request()`)},
+		{ByLeader, lazy.Regexp(`^leader offset increment()`)},
 	}
-	belowLogStart = lazy(`due to (?:(?:log )?retention|log start offset)`)
-	firstSegment  = lazy(`(?:baseOffset=|base offsets \[)(\d+)`)
+	belowLogStart = lazy.Regexp(`due to (?:(?:log )?retention|log start offset)`)
+	firstSegment  = lazy.Regexp(`(?:baseOffset=|base offsets \[)(\d+)`)
 )
 
 // DeletionCause returns the cause in an event of kind SegmentsDeleted or LogStartMoved. limit is the value of retention.ms

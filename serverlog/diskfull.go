@@ -4,15 +4,16 @@ import (
 	"bytes"
 	"strings"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 )
 
 var (
 	// noSpace matches the text of ENOSPC as the message of an exception. A client id or topic name cannot
 	// make a broker write that at the start of a line.
-	noSpace = lazy(`^(?:\S+ \w+ [FP] )?(?:Caused by: )?java\.(?:io|nio\.file)\.\w+Exception: .*No space left on device`)
+	noSpace = lazy.Regexp(`^(?:\S+ \w+ [FP] )?(?:Caused by: )?java\.(?:io|nio\.file)\.\w+Exception: .*No space left on device`)
 	// failedDir finds the log directory in the messages of LogDirFailureChannel.
-	failedDir = lazy(` in dir (\S+)`)
+	failedDir = lazy.Regexp(` in dir (\S+)`)
 )
 
 // isNoSpace reports whether a line is that of an exception about a full disk. It follows the line of its

@@ -5,15 +5,16 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 )
 
 var (
 	// thrown and frame find the parts of a stack trace in any layout.
-	thrown = lazy(`(?:[a-z]\w*\.)+[\w$]*(?:Exception|Error)(?::.*|\s*$)`)
-	frame  = lazy(`(?:\b|\\t)at [\w.$/<>]+\(`)
+	thrown = lazy.Regexp(`(?:[a-z]\w*\.)+[\w$]*(?:Exception|Error)(?::.*|\s*$)`)
+	frame  = lazy.Regexp(`(?:\b|\\t)at [\w.$/<>]+\(`)
 	// setting matches a line of the configuration that Kafka lists at its start.
-	setting = lazy(`(?:^|\s|\\t)[a-z]+(?:\.\w+)+ =(?: |$)`)
+	setting = lazy.Regexp(`(?:^|\s|\\t)[a-z]+(?:\.\w+)+ =(?: |$)`)
 )
 
 const (

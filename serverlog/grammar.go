@@ -4,7 +4,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"sync"
+
+	"kafsck/internal/base/lazy"
 )
 
 // rule is one sentence of a broker. literal is looked for first, since most lines
@@ -107,11 +108,7 @@ var rules = []rule{
 type pattern func() *regexp.Regexp
 
 // re matches from the beginning of the text.
-func re(s string) pattern { return lazy(`^(?s:` + s + `)`) }
-
-func lazy(s string) pattern {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(s) })
-}
+func re(s string) pattern { return lazy.Regexp(`^(?s:` + s + `)`) }
 
 // ofLog accepts a line whose context names the partition.
 func ofLog(e match) bool { return e.speaker.topic != "" }
@@ -149,10 +146,10 @@ func strayDir(e match) bool {
 }
 
 var (
-	brokerState   = lazy(`BrokerState\(brokerId=(\d+)[^)]*\)`)
-	changedLeader = lazy(`(?:^|, )leader: -?\d+ -> (-?\d+)(?:,|$| )`)
-	changedEpoch  = lazy(`(?:^|, )leaderEpoch: (-?\d+) -> (\d+)(?:,|$| )`)
-	changedISR    = lazy(`(?:^|, )isr: \[[\d, ]*\] -> \[([\d, ]*)\]`)
+	brokerState   = lazy.Regexp(`BrokerState\(brokerId=(\d+)[^)]*\)`)
+	changedLeader = lazy.Regexp(`(?:^|, )leader: -?\d+ -> (-?\d+)(?:,|$| )`)
+	changedEpoch  = lazy.Regexp(`(?:^|, )leaderEpoch: (-?\d+) -> (\d+)(?:,|$| )`)
+	changedISR    = lazy.Regexp(`(?:^|, )isr: \[[\d, ]*\] -> \[([\d, ]*)\]`)
 )
 
 // quorumChange reads a line of ReplicationControlManager. UNCLEAN also stands on

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/files/textfile"
 )
 
@@ -139,9 +140,9 @@ func isContext(s string) bool {
 }
 
 var (
-	colour = lazy(`\x1b\[[\d;]*m`)
+	colour = lazy.Regexp(`\x1b\[[\d;]*m`)
 	// location matches "UnifiedLog:66 - " (Strimzi) and "kafka.log.Log info - " (Confluent).
-	location = lazy(`^(?:[\w.$]+(?::[\d?]*)?|\w+\.[\w.$]+ [\w$<>]+) +- `)
+	location = lazy.Regexp(`^(?:[\w.$]+(?::[\d?]*)?|\w+\.[\w.$]+ [\w$<>]+) +- `)
 )
 
 // cutLogger removes a logger's name from the start of s, with its line number or method.

@@ -1,6 +1,10 @@
 package serverlog
 
-import "strings"
+import (
+	"strings"
+
+	"kafsck/internal/base/lazy"
+)
 
 // mark says what a message means for the broker's process.
 type mark uint8
@@ -71,9 +75,9 @@ const lineStart = `(?:^\s*|[|FPZ:\]] +|"log":")`
 
 // The JVM prints these itself, without Kafka's logger.
 var (
-	launchFails = lazy(lineStart + `((?:Exception in thread \\?"main|Error occurred during initialization of VM|Could not create the Java Virtual Machine|` +
+	launchFails = lazy.Regexp(lineStart + `((?:Exception in thread \\?"main|Error occurred during initialization of VM|Could not create the Java Virtual Machine|` +
 		`Could not find or load main class|Error opening log file|Invalid -Xlog option|Unrecognized (?:VM )?option|Invalid (?:initial|maximum) heap size).*)`)
-	jvmEnds = lazy(lineStart + `((?:# There is insufficient memory for the Java|# A fatal error has been detected by the Java|` +
+	jvmEnds = lazy.Regexp(lineStart + `((?:# There is insufficient memory for the Java|# A fatal error has been detected by the Java|` +
 		`(?:Terminating|Aborting) due to java\.lang\.OutOfMemoryError).*)`)
-	threadEnds = lazy(lineStart + `(Exception in thread .*)`)
+	threadEnds = lazy.Regexp(lineStart + `(Exception in thread .*)`)
 )

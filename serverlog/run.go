@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 )
 
@@ -102,7 +103,7 @@ func LastRun(files ...*File) (run Run) {
 }
 
 // startFails matches the messages with which only a process that has not finished its start gives up.
-var startFails = lazy(`Fatal error during \w+ startup|fatal exception during startup|fatal fault: Error starting|none of the specified log dirs`)
+var startFails = lazy.Regexp(`Fatal error during \w+ startup|fatal exception during startup|fatal fault: Error starting|none of the specified log dirs`)
 
 func (e *Entry) endsStart() bool { return e.mark == markFatal && startFails().MatchString(e.Lines[0]) }
 

@@ -2,9 +2,9 @@ package tui
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
@@ -33,14 +33,14 @@ func (o *overlay) key(key string) bool {
 }
 
 // lineHead matches what precedes the text of a command, a labelled step, the second of two columns or an indented line.
-var lineHead = regexp.MustCompile(`^(?: +\$ |[A-Z][a-z]{2,4}: +| +\S.*  | *)`)
+var lineHead = lazy.Regexp(`^(?: +\$ |[A-Z][a-z]{2,4}: +| +\S.*  | *)`)
 
 // wrapLine wraps a line, keeping its text aligned.
 func (o *overlay) wrapLine(l string, w int) (out []string) {
 	if o.wrapped || ui.Width(l) <= w {
 		return ui.Wrap(l, w)
 	}
-	head := lineHead.FindString(l)
+	head := lineHead().FindString(l)
 	text := l[len(head):]
 	wrap := ui.Wrap
 	if head == ui.Prompt {
@@ -58,13 +58,13 @@ func (o *overlay) wrapLine(l string, w int) (out []string) {
 }
 
 // shellWord matches a word of a command, with the spaces in its quotes.
-var shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\.|\S)+`)
+var shellWord = lazy.Regexp(`(?:'[^']*'|"[^"]*"|\\.|\S)+`)
 
 // wrapCommand breaks a command between its words with a backslash, so that a shell reads the lines as one. Only a word
 // that is wider than w is broken without one.
 func wrapCommand(command string, w int) (lines []string) {
 	line := ""
-	for _, word := range shellWord.FindAllString(command, -1) {
+	for _, word := range shellWord().FindAllString(command, -1) {
 		if line != "" && ui.Width(line+word)+len(` \`) > w {
 			lines = append(lines, ui.Wrap(line+`\`, w)...)
 			line = ""

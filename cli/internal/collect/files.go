@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"io"
 	"iter"
-	"regexp"
 	"slices"
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
@@ -85,7 +85,7 @@ var textCleaners = map[logdir.Kind]func([]byte) string{
 	logdir.KindCleanerOffsets:    cleanOffsets,
 	logdir.KindEpochs:            func(b []byte) string { return maskUnless(checkpoint.ParseEpochs(b).Malformed == nil, b) },
 	logdir.KindQuorumState:       func(b []byte) string { return maskUnless(checkpoint.ParseQuorumState(b).Malformed == nil, b) },
-	logdir.KindCleanShutdown:     func(b []byte) string { return maskUnless(cleanMarker.Match(b), b) },
+	logdir.KindCleanShutdown:     func(b []byte) string { return maskUnless(cleanMarker().Match(b), b) },
 	logdir.KindPartitionMetadata: func(b []byte) string { return maskUnless(false, b) },
 	logdir.KindMetaProperties:    func(b []byte) string { return maskUnless(false, b) },
 }
@@ -93,11 +93,11 @@ var textCleaners = map[logdir.Kind]func([]byte) string{
 func cleanOffsets(b []byte) string { return maskUnless(checkpoint.ParseOffsets(b).Malformed == nil, b) }
 
 var (
-	anyLine = regexp.MustCompile(`[^\r\n]+`)
+	anyLine = lazy.Regexp(`[^\r\n]+`)
 	// kafkasLine matches the lines of checkpoints, partition.metadata and meta.properties.
-	kafkasLine  = regexp.MustCompile(`^\x{feff}?\s*(-?\d{1,10}|([-\w.]+\s+)?-?\d+\s+-?\d+|(version|topic_id|(node|broker|cluster|directory)\.id)[\s:=]+[ -~]{0,64})\s*$`)
-	maskable    = regexp.MustCompile(`[^\s#\x00]`)
-	cleanMarker = regexp.MustCompile(`^([{}:,\s]|"(version|brokerEpoch)"\s*:\s*-?\d+)*$`)
+	kafkasLine  = lazy.Regexp(`^\x{feff}?\s*(-?\d{1,10}|([-\w.]+\s+)?-?\d+\s+-?\d+|(version|topic_id|(node|broker|cluster|directory)\.id)[\s:=]+[ -~]{0,64})\s*$`)
+	maskable    = lazy.Regexp(`[^\s#\x00]`)
+	cleanMarker = lazy.Regexp(`^([{}:,\s]|"(version|brokerEpoch)"\s*:\s*-?\d+)*$`)
 )
 
 // maskUnless masks every line that Kafka would not have written, unless the text is known to be
@@ -106,11 +106,11 @@ func maskUnless(intact bool, text []byte) string {
 	if intact {
 		return string(text)
 	}
-	return anyLine.ReplaceAllStringFunc(string(text), func(line string) string {
-		if kafkasLine.MatchString(line) {
+	return anyLine().ReplaceAllStringFunc(string(text), func(line string) string {
+		if kafkasLine().MatchString(line) {
 			return line
 		}
-		return maskable.ReplaceAllStringFunc(line, func(char string) string { return strings.Repeat("*", len(char)) }) // keep the length, because a patch compares file sizes
+		return maskable().ReplaceAllStringFunc(line, func(char string) string { return strings.Repeat("*", len(char)) }) // keep the length, because a patch compares file sizes
 	})
 }
 

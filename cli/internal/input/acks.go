@@ -4,18 +4,18 @@ import (
 	"bytes"
 	"io"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"kafsck/cli/internal/console"
 	"kafsck/commitment"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/files/textfile"
 )
 
 // acksName matches the names of files in a folder that must be acks files. A file with another name
 // is used only if its content looks like JSON.
-var acksName = regexp.MustCompile(`(?i)\back|\.(nd)?json`)
+var acksName = lazy.Regexp(`(?i)\back|\.(nd)?json`)
 
 // ReadAcks reads and joins the files of --acks.
 func ReadAcks(a *console.App, values []string, complete bool) (*commitment.AckLog, error) {
@@ -25,7 +25,7 @@ func ReadAcks(a *console.App, values []string, complete bool) (*commitment.AckLo
 	}
 	var logs []*commitment.AckLog
 	for _, file := range files {
-		if file.inFolder && !acksName.MatchString(filepath.Base(file.name)) && !startsWithJSON(a, file.name) {
+		if file.inFolder && !acksName().MatchString(filepath.Base(file.name)) && !startsWithJSON(a, file.name) {
 			continue
 		}
 		f, err := OpenSide(a, file.name)

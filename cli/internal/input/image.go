@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 
 	"kafsck/checkpoint"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 )
@@ -68,7 +68,7 @@ func OpenImage(name string) (*Image, error) {
 		return nil, err
 	}
 	s := &Image{ReaderAt: f, Close: func() { f.Close(); rofs.Close(fsys) }, Size: info.Size(), info: info, Hole: rofs.Holes(f)}
-	if d, err := logdir.ParseDirName(filepath.Base(folder)); err == nil && segmentLog.MatchString(filepath.Base(host)) {
+	if d, err := logdir.ParseDirName(filepath.Base(folder)); err == nil && segmentLog().MatchString(filepath.Base(host)) {
 		s.Within, s.Dir = fmt.Sprintf("%s-%d", d.Topic, d.Partition), filepath.Dir(folder)
 		if b, err := rofs.ReadFile(fsys, "partition.metadata", 1<<16); err == nil {
 			if m := checkpoint.ParsePartitionMetadata(b); m.Malformed == nil {
@@ -80,7 +80,7 @@ func OpenImage(name string) (*Image, error) {
 }
 
 // segmentLog matches the name of a segment's .log, also with a suffix.
-var segmentLog = regexp.MustCompile(`^\d{20}\.log(\.|$)`)
+var segmentLog = lazy.Regexp(`^\d{20}\.log(\.|$)`)
 
 // Changed describes how the file changed during the scan, or returns "".
 func (s *Image) Changed(name string) string {

@@ -74,7 +74,7 @@ func ServerLogsAt(ctx context.Context, a *console.App, path string) (files []str
 		return nil
 	}
 	for _, e := range entries {
-		if file := filepath.Join(path, e.Name()); anyLog.MatchString(e.Name()) && !IsOtherLog(e.Name()) && !mayBeData(a, file) {
+		if file := filepath.Join(path, e.Name()); anyLog().MatchString(e.Name()) && !IsOtherLog(e.Name()) && !mayBeData(a, file) {
 			files = append(files, file)
 		}
 	}
@@ -85,7 +85,7 @@ func ServerLogsAt(ctx context.Context, a *console.App, path string) (files []str
 }
 
 // IsOtherLog reports whether a file's name is that of one of the logs that Kafka writes beside server.log.
-func IsOtherLog(name string) bool { return otherLog.MatchString(name) }
+func IsOtherLog(name string) bool { return otherLog().MatchString(name) }
 
 func mayBeData(a *console.App, file string) bool {
 	info, err := a.Opener.Stat(file) // an archive counts as a folder

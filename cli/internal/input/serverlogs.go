@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/cli/internal/console"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lazy"
 	"kafsck/serverlog"
 )
 
@@ -82,8 +82,8 @@ func ReadServerLogs(ctx context.Context, a *console.App, values ServerLogFlag, o
 var (
 	// otherLog matches the files that a broker's logs folder holds besides server.log. It is normal
 	// for them to contain no events.
-	otherLog = regexp.MustCompile(`(?i)gc\.log|kafka-request|kafka-authorizer|log-cleaner|^controller\.log|state-change|kafkaServer\.out|zookeeper`)
-	anyLog   = regexp.MustCompile(`(?i)\.log|\.out\b|server|broker`)
+	otherLog = lazy.Regexp(`(?i)gc\.log|kafka-request|kafka-authorizer|log-cleaner|^controller\.log|state-change|kafkaServer\.out|zookeeper`)
+	anyLog   = lazy.Regexp(`(?i)\.log|\.out\b|server|broker`)
 )
 
 // dropUnrelated drops the files that are not expected to mention partitions, provided that some other file mentions
@@ -99,7 +99,7 @@ func dropUnrelated(logs []*serverlog.File, files []sideFile) (kept []*serverlog.
 		quietPeriod := (f.Lines == 0 || f.Dated > 0) && slices.ContainsFunc(logs, func(other *serverlog.File) bool {
 			return useful(other) && strings.HasPrefix(other.Name, strings.TrimSuffix(f.Name, base)+series+".log")
 		})
-		clutter := otherLog.MatchString(base) || quietPeriod || files[i].inFolder && (!anyLog.MatchString(base) || filepath.Ext(base) == ".properties")
+		clutter := otherLog().MatchString(base) || quietPeriod || files[i].inFolder && (!anyLog().MatchString(base) || filepath.Ext(base) == ".properties")
 		if useful(f) || f.Garbled > 0 || f.Err != nil || !clutter {
 			kept = append(kept, f)
 		}

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"time"
 
 	"kafsck/cli/internal/agent"
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -50,7 +50,7 @@ func (b *limitedBuffer) Write(p []byte) (int, error) {
 }
 
 // unusual matches what the name of a file from a node must not bring to this machine.
-var unusual = regexp.MustCompile(`^\.|[^\w.-]|\.(gz|zst|xz|bz2|lz4)$`)
+var unusual = lazy.Regexp(`^\.|[^\w.-]|\.(gz|zst|xz|bz2|lz4)$`)
 
 // fetchLogs gets the server logs of the nodes that have shown some. They only improve a count, so a node that fails is
 // merely named.
@@ -89,7 +89,7 @@ func (r *recovery) fetchLogs(ctx context.Context, nodes []*node) (logs serverLog
 			owner = fmt.Sprint("broker-", *v.ID)
 		}
 		for n, log := range answers[i] {
-			name := fmt.Sprintf("server-logs/%s/%d-%s", owner, n+1, unusual.ReplaceAllString(log.Name[:min(len(log.Name), 100)], "_"))
+			name := fmt.Sprintf("server-logs/%s/%d-%s", owner, n+1, unusual().ReplaceAllString(log.Name[:min(len(log.Name), 100)], "_"))
 			if err := dir.WriteFile(name, bytes.NewReader(log.Text), time.Time{}); err != nil {
 				dir.Discard()
 				return logs, err

@@ -2,13 +2,13 @@ package repairrun
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/internal/formats/wire"
 	"kafsck/repair"
@@ -19,8 +19,8 @@ const defaultListener = "CONTROLLER"
 
 // The characters that Kafka accepts in the parts of a listener.
 var (
-	listenerName = regexp.MustCompile(`^[\w.-]+$`)
-	hostName     = regexp.MustCompile(`^[\w.:%-]+$`)
+	listenerName = lazy.Regexp(`^[\w.-]+$`)
+	hostName     = lazy.Regexp(`^[\w.:%-]+$`)
 )
 
 // ParseAdoptions parses the values of --adopt, each TOPIC or TOPIC@ID.
@@ -86,11 +86,11 @@ func parseController(value string) (c repair.Controller, ok bool) {
 	if c.ID = int32(id); err != nil || id < 0 || !dynamic {
 		return c, err == nil && id >= 0
 	}
-	if listener, rest, named := strings.Cut(address, "://"); named && listenerName.MatchString(listener) {
+	if listener, rest, named := strings.Cut(address, "://"); named && listenerName().MatchString(listener) {
 		c.Listener, address = strings.ToUpper(listener), rest // Kafka normalises listener names to upper case
 	}
 	colon := strings.LastIndexByte(address, ':')
 	port, err := strconv.ParseUint(address[colon+1:], 10, 16)
 	c.Host, c.Port = strings.Trim(address[:max(colon, 0)], "[]"), uint16(port) // an IPv6 address is in brackets
-	return c, err == nil && port > 0 && hostName.MatchString(c.Host)
+	return c, err == nil && port > 0 && hostName().MatchString(c.Host)
 }

@@ -1,11 +1,11 @@
 package loss
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/serverlog"
 )
@@ -236,10 +236,10 @@ func (f *follower) inferEpochs(t *truncation) {
 	}
 }
 
-var answered = regexp.MustCompile(`leaderEpoch=(\d+)`)
+var answered = lazy.Regexp(`leaderEpoch=(\d+)`)
 
 func answeredEpoch(detail string) int32 {
-	if m := answered.FindStringSubmatch(detail); m != nil {
+	if m := answered().FindStringSubmatch(detail); m != nil {
 		if n, err := strconv.ParseInt(m[1], 10, 32); err == nil {
 			return int32(n)
 		}

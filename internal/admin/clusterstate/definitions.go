@@ -2,9 +2,10 @@ package clusterstate
 
 import (
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"kafsck/internal/base/lazy"
 )
 
 // Names of the settings that kafsck's rules use. TopicConfig.Get also accepts the other names in definitions.
@@ -165,11 +166,11 @@ func definitionOf(name string) definition {
 	return def
 }
 
-var replicaList = regexp.MustCompile(`^(\*|(\d+:\d+)?(\s*,\s*(\d+:\d+)?)*)$`)
+var replicaList = lazy.Regexp(`^(\*|(\d+:\d+)?(\s*,\s*(\d+:\d+)?)*)$`)
 
 // releaseName matches what ApiVersion and MetadataVersion accept. They ignore everything after the first two numbers,
 // or after the first three for releases before 1.0.
-var releaseName = regexp.MustCompile(`^(0\.\d+\.\d+|[1-9]\.\d+)(-IV\d)?(\..*)?$`)
+var releaseName = lazy.Regexp(`^(0\.\d+\.\d+|[1-9]\.\d+)(-IV\d)?(\..*)?$`)
 
 // parse checks the value that was set under a key, and converts it to the unit of the setting.
 func (d definition) parse(key, raw string) (value string, ok bool) {
@@ -189,9 +190,9 @@ func (d definition) parse(key, raw string) (value string, ok bool) {
 		value = strings.ToLower(value)
 		return value, value == "true" || value == "false"
 	case replicas:
-		return value, replicaList.MatchString(value)
+		return value, replicaList().MatchString(value)
 	case release:
-		return releaseName.ReplaceAllString(value, "$1"), releaseName.MatchString(value)
+		return releaseName().ReplaceAllString(value, "$1"), releaseName().MatchString(value)
 	case policies:
 		for policy := range strings.SplitSeq(value, ",") {
 			if policy = strings.TrimSpace(policy); value != "" && policy != "delete" && policy != "compact" {

@@ -4,9 +4,10 @@ package parse
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"kafsck/internal/base/lazy"
 
 	"github.com/dustin/go-humanize"
 )
@@ -15,9 +16,9 @@ import (
 const digits = `(?:\d+|[1-9]\d{0,2}(?:[,_]\d{3})+)`
 
 var (
-	wholeNumber = regexp.MustCompile(`^\+?` + digits + `$`)
-	sizeText    = regexp.MustCompile(`^(` + digits + `(?:\.\d*)?|\.\d+) *((?i:bytes?|[kmgtpe]?i?b?))$`)
-	bitUnit     = regexp.MustCompile(`^[A-Z]b$`)
+	wholeNumber = lazy.Regexp(`^\+?` + digits + `$`)
+	sizeText    = lazy.Regexp(`^(` + digits + `(?:\.\d*)?|\.\d+) *((?i:bytes?|[kmgtpe]?i?b?))$`)
+	bitUnit     = lazy.Regexp(`^[A-Z]b$`)
 	ungroup     = strings.NewReplacer(",", "", "_", "")
 )
 
@@ -25,7 +26,7 @@ var (
 func Number(s string) (int64, error) {
 	s = strings.TrimSpace(s)
 	n, err := strconv.ParseInt(ungroup.Replace(s), 10, 64)
-	if err != nil || !wholeNumber.MatchString(s) {
+	if err != nil || !wholeNumber().MatchString(s) {
 		return 0, fmt.Errorf("%q is not a whole number of 0 or more", s)
 	}
 	return n, nil
@@ -33,7 +34,7 @@ func Number(s string) (int64, error) {
 
 // Size reads a number of bytes: 1048576, 1.5 GB or 50MiB. It refuses 50Mb, which may mean bits.
 func Size(s string) (float64, error) {
-	if m := sizeText.FindStringSubmatch(strings.TrimSpace(s)); m != nil && !bitUnit.MatchString(m[2]) {
+	if m := sizeText().FindStringSubmatch(strings.TrimSpace(s)); m != nil && !bitUnit().MatchString(m[2]) {
 		unit, _, _ := strings.Cut(strings.ToLower(m[2]), "yte")
 		if factor, err := humanize.ParseBytes("1" + unit); err == nil {
 			n, err := strconv.ParseFloat(ungroup.Replace(m[1]), 64)

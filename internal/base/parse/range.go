@@ -3,20 +3,21 @@ package parse
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"strings"
+
+	"kafsck/internal/base/lazy"
 )
 
 // Span is a range with both ends included. An open end is the least or the greatest int64.
 type Span struct{ First, Last int64 }
 
 var (
-	rangeSeparator = regexp.MustCompile(`\.\.|[–—…]| to | - `)
+	rangeSeparator = lazy.Regexp(`\.\.|[–—…]| to | - `)
 	// A hyphen without spaces separates only plain numbers, because dates contain hyphens and -5
 	// must not be read as ..5.
-	hyphenated = regexp.MustCompile(`^([\d,_]+)-([\d,_]*)$`)
-	yearMonth  = regexp.MustCompile(`^\d{4}-\d{0,2}$`)
-	timeOfDay  = regexp.MustCompile(`^\d\d:\d\d`)
+	hyphenated = lazy.Regexp(`^([\d,_]+)-([\d,_]*)$`)
+	yearMonth  = lazy.Regexp(`^\d{4}-\d{0,2}$`)
+	timeOfDay  = lazy.Regexp(`^\d\d:\d\d`)
 )
 
 // Numbers reads a range written as A..B, A-B, A–B, A.., ..B or N. No number may exceed limit. what
@@ -34,13 +35,13 @@ func Numbers(s, what string, limit int64) (Span, error) {
 
 // Times reads a range of [Time] values, written as for [Numbers]. The second may omit the date.
 func Times(s string) (Span, error) {
-	if yearMonth.MatchString(s) {
+	if yearMonth().MatchString(s) {
 		return Time(s)
 	}
 	from, to, isRange := cutRange(s)
-	if m := dateTime.FindStringSubmatch(from); m != nil && timeOfDay.MatchString(to) {
+	if m := dateTime().FindStringSubmatch(from); m != nil && timeOfDay().MatchString(to) {
 		to = m[1] + " " + to
-		if end := dateTime.FindStringSubmatch(to); end != nil && end[5] == "" {
+		if end := dateTime().FindStringSubmatch(to); end != nil && end[5] == "" {
 			to += m[5]
 		}
 	}
@@ -49,10 +50,10 @@ func Times(s string) (Span, error) {
 
 func cutRange(s string) (from, to string, isRange bool) {
 	s = strings.TrimSpace(s)
-	if m := hyphenated.FindStringSubmatch(s); m != nil {
+	if m := hyphenated().FindStringSubmatch(s); m != nil {
 		return m[1], m[2], true
 	}
-	if at := rangeSeparator.FindStringIndex(s); at != nil {
+	if at := rangeSeparator().FindStringIndex(s); at != nil {
 		return strings.TrimSpace(s[:at[0]]), strings.TrimSpace(s[at[1]:]), true
 	}
 	return s, "", false

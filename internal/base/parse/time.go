@@ -4,16 +4,17 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"kafsck/internal/base/lazy"
 )
 
 var (
 	// The groups: date, hour and minute, second, fraction, zone.
-	dateTime  = regexp.MustCompile(`(?i)^\[?(\d{4}-\d\d-\d\d)(?:(?:T| +)(\d\d?:\d\d)(?::(\d\d)([.,]\d+)?)? *(Z|[+-]\d\d(?::?\d\d)?)?)?( *(?:UTC|GMT))?\]?$`)
-	epochTime = regexp.MustCompile(`^(` + digits + `) *(s|ms)?$`)
+	dateTime  = lazy.Regexp(`(?i)^\[?(\d{4}-\d\d-\d\d)(?:(?:T| +)(\d\d?:\d\d)(?::(\d\d)([.,]\d+)?)? *(Z|[+-]\d\d(?::?\d\d)?)?)?( *(?:UTC|GMT))?\]?$`)
+	epochTime = lazy.Regexp(`^(` + digits + `) *(s|ms)?$`)
 )
 
 // Time reads a [Date], or a count since 1970, as the milliseconds that it covers. A count of ten
@@ -22,7 +23,7 @@ func Time(s string) (Span, error) {
 	if t, ok := Date(s); ok && t.First >= 0 {
 		return t, nil
 	}
-	if m := epochTime.FindStringSubmatch(Word(s)); m != nil {
+	if m := epochTime().FindStringSubmatch(Word(s)); m != nil {
 		if n, err := Number(m[1]); err == nil && (m[2] != "s" || n < math.MaxInt64/1000) {
 			return sinceEpoch(n, m[2])
 		}
@@ -52,7 +53,7 @@ func sinceEpoch(n int64, unit string) (Span, error) {
 // of milliseconds that the text covers: 2026-11-30 is the entire day, and 2026-11-30 10:00 the
 // entire minute.
 func Date(s string) (Span, bool) {
-	m := dateTime.FindStringSubmatch(strings.TrimSpace(s))
+	m := dateTime().FindStringSubmatch(strings.TrimSpace(s))
 	if m == nil {
 		return Span{}, false
 	}
@@ -76,14 +77,14 @@ func Date(s string) (Span, bool) {
 var (
 	unitNames = strings.NewReplacer(" ", "", "days", "d", "day", "d", "hours", "h", "hour", "h",
 		"minutes", "m", "minute", "m", "min", "m", "seconds", "s", "second", "s", "sec", "s")
-	dayCount      = regexp.MustCompile(`\d+(\.\d+)?d`)
-	groupedNumber = regexp.MustCompile(`[1-9]\d{0,2}(,\d{3})+`)
+	dayCount      = lazy.Regexp(`\d+(\.\d+)?d`)
+	groupedNumber = lazy.Regexp(`[1-9]\d{0,2}(,\d{3})+`)
 )
 
 // Duration reads a length of time with its units: 90s, -1.5 s, 1 h 30 min or 7 days.
 func Duration(s string) (time.Duration, error) {
-	text := groupedNumber.ReplaceAllStringFunc(unitNames.Replace(Word(s)), ungroup.Replace)
-	text = dayCount.ReplaceAllStringFunc(text, func(days string) string {
+	text := groupedNumber().ReplaceAllStringFunc(unitNames.Replace(Word(s)), ungroup.Replace)
+	text = dayCount().ReplaceAllStringFunc(text, func(days string) string {
 		n, _ := strconv.ParseFloat(strings.TrimSuffix(days, "d"), 64) // an overflow gives +Inf, which is refused below
 		return strconv.FormatFloat(24*n, 'f', -1, 64) + "h"
 	})

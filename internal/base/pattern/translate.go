@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/internal/base/dfa"
+	"kafsck/internal/base/lazy"
 )
 
 // ErrCollation is returned for the parts of POSIX brackets that RE2 would silently take for single characters.
@@ -25,10 +26,10 @@ const escapeSyntax = `\\x[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\U[[:xdigit:]]{8}|\
 
 var (
 	// token matches quoted text, an escape, a bracket expression, a repetition without a minimum, or one character.
-	token = regexp.MustCompile(`(?s)\\Q.*?(?:\\E|$)|` + escapeSyntax + `|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*\]|\{,\d*\}|.`)
+	token = lazy.Regexp(`(?s)\\Q.*?(?:\\E|$)|` + escapeSyntax + `|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*\]|\{,\d*\}|.`)
 	// member matches a named class, an escape or one character inside brackets.
-	member    = regexp.MustCompile(`(?s)\[:\^?\w+:\]|` + escapeSyntax + `|.`)
-	collating = regexp.MustCompile(`^\[.*\[(=.+=|\..+\.)\]$`)
+	member    = lazy.Regexp(`(?s)\[:\^?\w+:\]|` + escapeSyntax + `|.`)
+	collating = lazy.Regexp(`^\[.*\[(=.+=|\..+\.)\]$`)
 
 	grepSyntax = map[string]string{
 		`\<`:  `(?:\b` + dfa.NotAfterWord + `)`,
@@ -42,8 +43,8 @@ var (
 func translate(e string, opt Options) (s source, err error) {
 	// The first version keeps the classes and bytes as they were typed, so that an error can quote them.
 	var typed, full strings.Builder
-	for _, t := range token.FindAllString(e, -1) {
-		if opt.Grep && collating.MatchString(t) {
+	for _, t := range token().FindAllString(e, -1) {
+		if opt.Grep && collating().MatchString(t) {
 			return s, ErrCollation
 		}
 		if opt.Grep && strings.HasPrefix(t, "{,") {
@@ -52,7 +53,7 @@ func translate(e string, opt Options) (s source, err error) {
 		if quoted, is := strings.CutPrefix(t, `\Q`); is {
 			t = regexp.QuoteMeta(strings.TrimSuffix(quoted, `\E`))
 		}
-		t = member.ReplaceAllStringFunc(t, respell)
+		t = member().ReplaceAllStringFunc(t, respell)
 		typed.WriteString(t)
 		switch {
 		case opt.Grep && grepSyntax[t] != "":
@@ -60,7 +61,7 @@ func translate(e string, opt Options) (s source, err error) {
 		case len(t) > 1 && t[0] == '[':
 			full.WriteString(s.brackets(t))
 		default:
-			full.WriteString(member.ReplaceAllStringFunc(t, s.single))
+			full.WriteString(member().ReplaceAllStringFunc(t, s.single))
 		}
 	}
 	s.text = full.String()
@@ -96,7 +97,7 @@ func (s *source) brackets(t string) string {
 	if t[1] == '^' {
 		opening = "[^"
 	}
-	members := member.FindAllString(t[len(opening):len(t)-1], -1)
+	members := member().FindAllString(t[len(opening):len(t)-1], -1)
 	var b strings.Builder
 	for i := 0; i < len(members); i++ {
 		first := members[i]

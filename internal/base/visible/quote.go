@@ -2,10 +2,11 @@ package visible
 
 import (
 	"encoding/hex"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"kafsck/internal/base/lazy"
 )
 
 var quoteEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
@@ -54,11 +55,11 @@ func Unescape(s string) []string {
 	return []string{string(asBytes), string(asCharacters)}
 }
 
-var quoted = regexp.MustCompile(`^"((?:[^"\\]|\\.)*)"$`)
+var quoted = lazy.Regexp(`^"((?:[^"\\]|\\.)*)"$`)
 
 // Unquote reverses Quote, with the results of Unescape. It returns nil for any other text.
 func Unquote(s string) []string {
-	if !strings.HasPrefix(s, `"`) || !quoted.MatchString(s) {
+	if !strings.HasPrefix(s, `"`) || !quoted().MatchString(s) {
 		return nil
 	}
 	return Unescape(s[1 : len(s)-1])
@@ -67,11 +68,11 @@ func Unquote(s string) []string {
 // HexSyntax matches binary data as it is printed in full: 0x and the digits, which its size may follow.
 const HexSyntax = `0x[0-9a-fA-F]*(?: \([\d,]+ bytes?\))?`
 
-var printedHex = regexp.MustCompile(`^` + HexSyntax + `$`)
+var printedHex = lazy.Regexp(`^` + HexSyntax + `$`)
 
 // ParseHex returns the bytes of a text that has the HexSyntax.
 func ParseHex(s string) (data string, ok bool) {
-	if !strings.HasPrefix(s, "0x") || s == "0x" || !printedHex.MatchString(s) {
+	if !strings.HasPrefix(s, "0x") || s == "0x" || !printedHex().MatchString(s) {
 		return "", false
 	}
 	digits, _, _ := strings.Cut(s[len("0x"):], " ")

@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"io"
 	"math"
-	"regexp"
+
+	"kafsck/internal/base/lazy"
 )
 
 // Head is the start of a file's content, after decompression.
@@ -50,15 +51,15 @@ var (
 	// archiveName matches the names of archives. It also matches unsupported formats, pieces of
 	// split archives, unfinished downloads and disk images. Such files may hold a broker's data, so
 	// they must cause an error rather than be skipped silently.
-	archiveName = regexp.MustCompile(`(?i)\.(tar(\.(gz|zstd?|bz2|xz|lz4|lzo|lzma|lz|br|z))?|tgz|tzst|tbz2?|txz|zip|kafsck|7z|rar|cpio(\.gz)?|img|qcow2|vmdk|vhdx?|squashfs)` +
+	archiveName = lazy.Regexp(`(?i)\.(tar(\.(gz|zstd?|bz2|xz|lz4|lzo|lzma|lz|br|z))?|tgz|tzst|tbz2?|txz|zip|kafsck|7z|rar|cpio(\.gz)?|img|qcow2|vmdk|vhdx?|squashfs)` +
 		`(\.(gpg|age|enc|crdownload|part[-\w]*|\d+|a[a-z]))?$`)
 	// documentName matches programs and documents that use zip as their container.
-	documentName = regexp.MustCompile(`(?i)\.([jwen]ar|whl|docx|xlsx|pptx|od[tsp]|pages|numbers|epub)$`)
+	documentName = lazy.Regexp(`(?i)\.([jwen]ar|whl|docx|xlsx|pptx|od[tsp]|pages|numbers|epub)$`)
 )
 
 // IsArchive reports whether the file is an archive by its content, or claims to be one by its name.
 func (h Head) IsArchive(name string) bool {
-	return h.isTar() || h.IsZip() && !documentName.MatchString(name) || archiveName.MatchString(name) && !h.IsAppleDouble()
+	return h.isTar() || h.IsZip() && !documentName().MatchString(name) || archiveName().MatchString(name) && !h.IsAppleDouble()
 }
 
 // IsAppleDouble reports whether the file is one in which macOS keeps another file's attributes.
@@ -66,7 +67,7 @@ func (h Head) IsAppleDouble() bool { return bytes.HasPrefix(h.Bytes, []byte{0, 5
 
 // Stem returns a file name without its archive extension.
 func Stem(name string) string {
-	if at := archiveName.FindStringIndex(name); at != nil && at[0] > 0 {
+	if at := archiveName().FindStringIndex(name); at != nil && at[0] > 0 {
 		return name[:at[0]]
 	}
 	return name

@@ -6,10 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"kafsck/internal/base/lazy"
 )
 
 // avroType holds the parts of an Avro schema that decoding needs.
@@ -111,13 +112,13 @@ func (types avroTypes) checkReferences(t *avroType, seen map[*avroType]bool) err
 
 // stringOrComment finds the comments that Avro's Java library allows in a schema. It also matches
 // strings, so that "http://…" is not taken for a comment.
-var stringOrComment = regexp.MustCompile(`("(?:[^"\\]|\\.)*")|//[^\n]*|/\*(?s:.*?)\*/`)
+var stringOrComment = lazy.Regexp(`("(?:[^"\\]|\\.)*")|//[^\n]*|/\*(?s:.*?)\*/`)
 
 // parseText adds the named types that a schema defines, and returns its top-level type.
 func (types avroTypes) parseText(text string) (*avroType, error) {
 	var tree any
 	if json.Unmarshal([]byte(text), &tree) != nil {
-		if err := json.Unmarshal([]byte(stringOrComment.ReplaceAllString(text, "$1")), &tree); err != nil {
+		if err := json.Unmarshal([]byte(stringOrComment().ReplaceAllString(text, "$1")), &tree); err != nil {
 			return nil, err
 		}
 	}

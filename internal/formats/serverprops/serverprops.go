@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/properties"
 )
@@ -32,9 +32,9 @@ var ErrOtherFile = errors.New("it has no Kafka broker settings; give a server.pr
 
 var (
 	// brokerKey matches settings by which a broker's configuration differs from any other file.
-	brokerKey = regexp.MustCompile(`^(node|broker|process|controller|log|num|zookeeper|offsets|advertised|default|replica|auto\.create)\.|^listeners$`)
+	brokerKey = lazy.Regexp(`^(node|broker|process|controller|log|num|zookeeper|offsets|advertised|default|replica|auto\.create)\.|^listeners$`)
 	// variable matches a reference to a config provider, or a placeholder of a template.
-	variable = regexp.MustCompile(`\$\{.*\}|\{\{.*\}\}`)
+	variable = lazy.Regexp(`\$\{.*\}|\{\{.*\}\}`)
 )
 
 // Parse reads a server.properties file. It refuses a file with which Kafka would not start, or in which Kafka would
@@ -49,7 +49,7 @@ func Parse(data []byte, check func(file map[string]string, key string) (want str
 			malformed = fmt.Errorf(`line %d: %w. Kafka does not start with it: write a backslash as \\`, p.Line, p.Err)
 		}
 		f[p.Key], last[p.Key] = trim(p.Value), entry{p.Key, trim(p.Value), p.Line}
-		ofBroker = ofBroker || isUsed(p.Key) || brokerKey.MatchString(p.Key)
+		ofBroker = ofBroker || isUsed(p.Key) || brokerKey().MatchString(p.Key)
 	}
 	for _, s := range slices.SortedFunc(maps.Values(last), func(a, b entry) int { return cmp.Compare(a.Line, b.Line) }) {
 		meant := intendedKey(s.Key)
@@ -105,7 +105,7 @@ func list(value string) (items []string) {
 
 // IsVariable reports whether the value of one of the keys is a variable, which only the node can resolve.
 func (f Settings) IsVariable(keys ...string) bool {
-	return slices.ContainsFunc(keys, func(key string) bool { return variable.MatchString(f[key]) })
+	return slices.ContainsFunc(keys, func(key string) bool { return variable().MatchString(f[key]) })
 }
 
 // Variables returns the keys that kafsck uses and whose value is a variable, in ascending order.

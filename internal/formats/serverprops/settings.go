@@ -1,10 +1,11 @@
 package serverprops
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"kafsck/internal/base/lazy"
 )
 
 // The keys that say which node a file configures, and where its directories and controllers are.
@@ -70,10 +71,10 @@ func roles(value string) string {
 	return unless(!other, "broker, controller or both")
 }
 
-var voterEntry = regexp.MustCompile(`^([+-]?\d+)@\S*:\d+$`)
+var voterEntry = lazy.Regexp(`^([+-]?\d+)@\S*:\d+$`)
 
 func voterID(entry string) (id int32, ok bool) {
-	m := voterEntry.FindStringSubmatch(entry)
+	m := voterEntry().FindStringSubmatch(entry)
 	if m == nil {
 		return 0, false
 	}

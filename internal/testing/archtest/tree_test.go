@@ -33,7 +33,8 @@ type pkg struct {
 	files []*file
 	// info describes the files that are compiled on this platform; nil when
 	// the package has test files only.
-	info *types.Info
+	info  *types.Info
+	types *types.Package
 }
 
 // file is one file that is no test.
@@ -205,7 +206,7 @@ func (t *tree) resolve() error {
 		}
 		p.info = &types.Info{Uses: map[*ast.Ident]types.Object{}}
 		conf := types.Config{Importer: imp}
-		if _, err := conf.Check(p.name, t.fset, files, p.info); err != nil {
+		if p.types, err = conf.Check(p.name, t.fset, files, p.info); err != nil {
 			return fmt.Errorf("package %s: %w", p.name, err)
 		}
 	}

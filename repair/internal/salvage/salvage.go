@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"time"
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -39,7 +39,7 @@ const maxListedTxns = 100
 
 // topicName matches the names that Kafka accepts (org.apache.kafka.common.internals.Topic.validate), apart from their
 // length. A counted repetition would take a tenth of the program's start to compile.
-var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
+var topicName = lazy.Regexp(`^[a-zA-Z0-9._-]+$`)
 
 const maxTopicName = 249
 
@@ -58,7 +58,7 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 	b.Plan.Salvaged = &plan.Salvaged{Type: "salvage", Version: 1, Partitions: []plan.SalvagedPartition{}}
 	s := &builder{Planner: b, opt: opt}
 	for p := range inc.Partitions(ctx) {
-		named := topicName.MatchString(p.Topic) && len(p.Topic) <= maxTopicName
+		named := topicName().MatchString(p.Topic) && len(p.Topic) <= maxTopicName
 		if !named && len(p.Copies) > 0 {
 			p.Errors = append(p.Errors, logdir.PathError{Path: p.Copies[0].Dir, Err: errNoTopic})
 		}

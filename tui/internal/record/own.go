@@ -2,11 +2,11 @@ package record
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"kafsck/internal/answer/recordtext"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
@@ -90,12 +90,12 @@ func (o *Own) setSubject(key []recordtext.Field, topicNames map[string]string) {
 }
 
 // topicID matches the text of a UUID as Kafka writes it.
-var topicID = regexp.MustCompile(`[\w-]{22}`)
+var topicID = lazy.Regexp(`[\w-]{22}`)
 
 // nameTopics replaces the ids of known topics by their names, also inside lists.
 func nameTopics(f recordtext.Field, names map[string]string) {
 	for i, word := range f.Value {
-		f.Value[i] = topicID.ReplaceAllStringFunc(word, func(id string) string { return cmp.Or(names[id], id) })
+		f.Value[i] = topicID().ReplaceAllStringFunc(word, func(id string) string { return cmp.Or(names[id], id) })
 	}
 }
 

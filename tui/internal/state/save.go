@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"regexp"
 	"strings"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/words"
 )
 
@@ -87,10 +87,10 @@ func (w *Session) NoLostRecords(s Scope) error {
 // ErrNotOpen is returned for a command that is given before the inputs are open.
 var ErrNotOpen = errors.New("the inputs are not open yet")
 
-var unsafeInName = regexp.MustCompile(`[^\w.-]`)
+var unsafeInName = lazy.Regexp(`[^\w.-]`)
 
 // FileName suggests a name for a file of records. Names from a disk cannot put it in another folder.
 func FileName(parts ...string) string {
-	name := unsafeInName.ReplaceAllString(strings.Join(parts, "-"), "_")
+	name := unsafeInName().ReplaceAllString(strings.Join(parts, "-"), "_")
 	return name[:min(len(name), 200)] + ".jsonl"
 }
