@@ -60,8 +60,7 @@ class Benchmark:
     def prepare(self) -> None:
         for tool in ("gen", "browse"):
             subprocess.run(["go", "build", "-o", self.work / tool, f"./{tool}"], cwd=BENCH, check=True)
-        for tool in ("decompress", "floor"):
-            subprocess.run(["go", "build", "-o", self.work / tool, f"bench/search/{tool}.go"], cwd=BENCH.parent, check=True)
+        subprocess.run(["go", "build", "-o", self.work / "decompress", "bench/search/decompress.go"], cwd=BENCH.parent, check=True)
         for codec in CODECS:
             self.generate(codec, "-count", str(RECORDS), "-batch", "12000", "-codec", codec)
 
@@ -149,9 +148,6 @@ class Benchmark:
         for log, batch in PEER_BATCHES.items():
             self.generate(log, "-bytes", str(PEER_BYTES), "-batch", str(batch))
         self.against_ripgrep("text, 25 a batch, elapsed / rg", "batched", [TEXT], 1, elapsed=True)
-        segment = self.segment("batched")
-        floor, start, peer = self.best([str(self.work / "floor"), "-map", TEXT, segment], [self.kafsck, "--version"], ["rg", "-aoN", TEXT, segment])
-        self.ratio("floor and start, elapsed / rg", floor.wall + start.wall, peer.wall, None)
         self.against_ripgrep("text, 1 a batch / rg", "single", [TEXT], 3)
         for kind in ID_KINDS:
             for count in (1000, 100_000):
