@@ -2,7 +2,6 @@ package literal
 
 import (
 	"encoding/binary"
-	"math"
 	"math/bits"
 	"slices"
 	"strings"
@@ -30,8 +29,9 @@ type Set struct {
 	prefix  string // "" if the input is sampled
 
 	windowStart, window, step int
-	pieceMask, windowMask     uint64
-	pieces                    []uint8 // by hash, a bit for each offset in a window
+	pieceMask                 uint64
+	windowMasks               [2]uint64 // for the two words that a window may have
+	pieces                    []uint8   // by hash, a bit for each offset in a window
 	pieceShift                uint
 	windows                   []uint64 // by hash, one bit
 	windowShift               uint
@@ -60,10 +60,13 @@ func NewSet(indexes map[string]int) *Set {
 	piece := max(min(s.window, 4), (s.window+1)/2)
 	s.step = min(s.window-piece+1, 8)
 	s.pieceMask = firstBytes(piece)
-	s.windowMask = firstBytes(min(s.window, wordBytes))
+	s.windowMasks = [2]uint64{firstBytes(min(s.window, wordBytes)), firstBytes(max(s.window-wordBytes, 0))}
 
 	const sparseness = 6 // One entry in 2⁶ is used.
 	pieceBits := min(bits.Len(uint(len(indexes)*s.step))+sparseness, maxPieceBits)
+	if s.prefix != "" {
+		pieceBits = 1 // Nothing is sampled.
+	}
 	s.pieces = make([]uint8, 1<<pieceBits)
 	s.pieceShift = uint(64 - pieceBits)
 	windowBits := bits.Len(uint(len(indexes))) + sparseness
@@ -88,12 +91,16 @@ func (s *Set) pieceHash(word uint64) uint64 {
 
 // windowHash returns the hash of the window that b begins with.
 func (s *Set) windowHash(b []byte) uint64 {
-	h := (paddedWord(b) & s.windowMask) * goldenRatio
-	if s.window > wordBytes {
-		h = (bits.RotateLeft64(h, 29) ^ binary.LittleEndian.Uint64(b[s.window-wordBytes:])) * goldenRatio
-	}
-	return h >> (s.windowShift % 64)
+	return s.hashOfWords(paddedWord(b), paddedWord(b[min(len(b), wordBytes):]))
 }
+
+// hashOfWords returns the hash of the window that two words begin with.
+func (s *Set) hashOfWords(first, second uint64) uint64 {
+	h := bits.RotateLeft64((first&s.windowMasks[0])*goldenRatio, 29)
+	return (h ^ (second & s.windowMasks[1])) * goldenRatio >> (s.windowShift % 64)
+}
+
+func (s *Set) hasWindow(hash uint64) bool { return s.windows[hash/64]&(1<<(hash%64)) != 0 }
 
 // Any calls accept with the index and the range of each occurrence of a text in b, until it returns true. It reports
 // whether that happened. The occurrences are not in order.
@@ -114,25 +121,32 @@ func (s *Set) Any(b []byte, accept func(index, start, end int) bool) bool {
 // anyAfterPrefix gathers many positions before it tests them, because nearly every record has the prefix. Stopping at each
 // one would cost two mispredicted branches.
 func (s *Set) anyAfterPrefix(b []byte, accept func(index, start, end int) bool) bool {
-	var found [maxCandidates]candidates
+	var found candidates
+	positions := make([]uint16, 0, 2*len(found))
 	at := 0
-	for len(b)-at >= len(s.prefix)+vectorBytes {
-		n, end := allOfThree(b[at:][:min(len(b)-at, math.MaxInt32)], s.prefix, &found)
-		for _, c := range found[:n] {
-			for ; c.bits != 0; c.bits &= c.bits - 1 {
-				if s.anyAt(b, at+int(c.start)+bits.TrailingZeros32(c.bits), accept) {
-					return true
-				}
+	last := len(b) - len(s.prefix) - maxWindow // up to here, a full window can be read
+	for last-at >= groupBytes {
+		groups := min((last-at)/groupBytes, len(found))
+		used := allOfThree(b[at:], s.prefix, groups, &found)
+		positions = found.appendPositions(positions[:0], used)
+		for _, position := range positions {
+			start := at + int(position)
+			// anyAt makes this test too, but the call would cost more than the test.
+			window := (*[maxWindow]byte)(b[start+s.windowStart:])
+			hash := s.hashOfWords(binary.LittleEndian.Uint64(window[:]), binary.LittleEndian.Uint64(window[wordBytes:]))
+			if s.hasWindow(hash) && s.anyAt(b, start, accept) {
+				return true
 			}
 		}
-		at += end
+		at += groups * groupBytes
 	}
-	for ; at+s.lengths[0] <= len(b); at++ {
-		if b[at] == s.prefix[0] && s.anyAt(b, at, accept) {
-			return true
+	for {
+		i := index(b[at:], s.prefix)
+		if i < 0 || s.anyAt(b, at+i, accept) {
+			return i >= 0
 		}
+		at += i + 1
 	}
-	return false
 }
 
 // skip passes over the samples that are no piece of a window, and stops early near the end of b.
@@ -148,7 +162,7 @@ func (s *Set) anyAt(b []byte, start int, accept func(index, start, end int) bool
 	if start < 0 || start+s.lengths[0] > len(b) {
 		return false
 	}
-	if h := s.windowHash(b[start+s.windowStart:]); s.windows[h/64]&(1<<(h%64)) == 0 {
+	if !s.hasWindow(s.windowHash(b[start+s.windowStart:])) {
 		return false
 	}
 	for _, length := range s.lengths {

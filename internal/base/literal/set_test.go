@@ -4,17 +4,25 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 )
 
 func TestSetFindsEveryOccurrenceAfterACommonPrefix(t *testing.T) {
-	texts := []string{"abab", "ababa", "ababbab"}
-	set := NewSet(map[string]int{texts[0]: 0, texts[1]: 1, texts[2]: 2})
 	random := rand.New(rand.NewPCG(1, 2))
-	for size := range 2 * maxCandidates * vectorBytes {
+	for size := range (len(candidates{}) + 4) * groupBytes {
 		b := make([]byte, size)
 		for i := range b {
 			b[i] = "abc"[random.IntN(2+size%2)]
+		}
+		// The prefix and the texts are shorter or longer than a word and a window.
+		prefix := strings.Repeat("ab", maxWindow)[:minPrefix+random.IntN(maxWindow)]
+		rest := strings.Repeat("b", random.IntN(maxWindow+2))
+		texts := []string{prefix + rest, prefix + "a" + rest, prefix + rest + "bab"}
+		set := NewSet(map[string]int{texts[0]: 0, texts[1]: 1, texts[2]: 2})
+		for _, text := range texts {
+			copy(b[random.IntN(size+1):], text)
+			copy(b[max(size-random.IntN(2*groupBytes), 0):], text)
 		}
 		var got, want []int
 		for at := range b {

@@ -10,8 +10,8 @@ var hasVectors = cpu.X86.HasAVX2
 //go:noescape
 func indexOfThree(b []byte, text string) int
 
-// allOfThree is indexOfThree for a text that is frequent. It fills n entries with all such positions before end, and stops
-// when found is full or fewer than vectorBytes positions are left. b must be shorter than 4 GiB.
+// allOfThree is indexOfThree for a text that is frequent. It fills the first words of found, one for each group, and returns
+// a bit for each of them that is not 0. There must be a group, and the text must fit at all positions.
 //
 //go:noescape
-func allOfThree(b []byte, text string, found *[maxCandidates]candidates) (n, end int)
+func allOfThree(b []byte, text string, groups int, found *candidates) (used uint64)

@@ -86,30 +86,34 @@ found:
 	MOVQ AX, ret+40(FP)
 	RET
 
-// func allOfThree(b []byte, text string, found *[maxCandidates]candidates) (n, end int)
+// func allOfThree(b []byte, text string, groups int, found *candidates) (used uint64)
 TEXT ·allOfThree(SB), NOSPLIT, $0-64
 	PREPARE
-	MOVQ found+40(FP), DI
-	XORQ CX, CX
+	MOVQ groups+40(FP), CX
+	MOVQ found+48(FP), DI
+	XORQ R10, R10
+
+	// The last group comes first, so that the bit of the first one ends up lowest in R10.
+	LEAQ  -1(CX), AX
+	IMULQ $const_groupBytes, AX
 
 	PCALIGN $64
 
 next:
-	// An entry is always written, and counts only if it has a bit. So no branch depends on the data.
-	COMPARE(0, Y3)
-	VPMOVMSKB Y3, DX
-	MOVL      AX, candidates_start(DI)(CX*8)
-	MOVL      DX, candidates_bits(DI)(CX*8)
-	NEGL      DX
-	ADCQ      $0, CX
-	ADDQ      $32, AX
-	CMPQ      CX, $const_maxCandidates
-	JEQ       done
-	CMPQ      AX, BX
-	JLE       next
+	// Neither a branch nor an address depends on the data, so the processor works on several groups at once.
+	COMPARE(32, Y7)
+	COMPARE(0, Y6)
+	VPMOVMSKB Y7, BX
+	VPMOVMSKB Y6, DX
+	SHLQ      $32, BX
+	ORQ       BX, DX
+	MOVQ      DX, -8(DI)(CX*8)
+	NEGQ      DX
+	ADCQ      R10, R10
+	SUBQ      $const_groupBytes, AX
+	DECQ      CX
+	JNZ       next
 
-done:
 	VZEROUPPER
-	MOVQ CX, n+48(FP)
-	MOVQ AX, end+56(FP)
+	MOVQ R10, used+56(FP)
 	RET

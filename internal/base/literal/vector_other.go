@@ -6,6 +6,6 @@ const hasVectors = false
 
 func indexOfThree([]byte, string) int { panic("literal: this processor has no vector search") }
 
-func allOfThree([]byte, string, *[maxCandidates]candidates) (n, end int) {
+func allOfThree([]byte, string, int, *candidates) uint64 {
 	panic("literal: this processor has no vector search")
 }
