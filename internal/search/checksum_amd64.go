@@ -7,18 +7,20 @@ import (
 )
 
 // The standard library computes the CRC of less than 504 bytes one word after the other, and each word waits for the one
-// before it. Three parts side by side take half the time, which counts for a log with one record in each batch.
+// before it. Three parts side by side take half the time, which counts for a log with one record in each batch. For a
+// larger batch, the library joins its parts many times, through tables that the search has pushed out of the cache.
 const (
 	partsBytes = 3 * 8 // one word of each part
 	minWords   = 4
-	maxWords   = 64
+	maxWords   = (16 << 10) / partsBytes // the default batch.size
 )
 
 // shifts has, for a number of words, the factor that moves a CRC past them: x^(64*words-33) modulo the polynomial.
 var shifts = func() (factors [2*maxWords + 1]uint32) {
 	factors[1] = 1
+	word := make([]byte, 8)
 	for words := 2; words < len(factors); words++ {
-		factors[words] = ^crc32.Update(^factors[words-1], castagnoli, make([]byte, 8))
+		factors[words] = ^crc32.Update(^factors[words-1], castagnoli, word)
 	}
 	return factors
 }()

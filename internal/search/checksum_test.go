@@ -7,7 +7,7 @@ import (
 )
 
 func TestChecksumAgreesWithTheStandardLibrary(t *testing.T) {
-	data := make([]byte, 2000)
+	data := make([]byte, 17_000)
 	rand.NewChaCha8([32]byte{}).Read(data)
 	for from := range 8 {
 		for to := from; to <= len(data); to++ {

@@ -5,29 +5,30 @@ import "kafsck/internal/formats/registry"
 // mayNameSchemas reports whether one of the records in a decompressed batch may refer to a schema. Nearly every record of a
 // search passes through here, so it reads only the lengths and a few bytes. Whatever is malformed is left to the decoder.
 func mayNameSchemas(b []byte) bool {
-	for at := 0; at < len(b); {
-		length, start := lengthAt(b, at)
-		end := start + length
+	// The next record is found by the length alone, so that the processor can work on several at once.
+	for end := 0; end < len(b); {
+		length, start := lengthAt(b, end)
+		end = start + length
 		if length == 0 || end > len(b) {
 			return true
 		}
 		record := b[:end]
-		at = afterNumber(record, afterNumber(record, start+1)) // the attributes, the timestamp and the offset
+		at := afterNumber(record, afterNumber(record, start+1)) // the attributes, the timestamp and the offset
 		length, start = lengthAt(record, at)
 		at = start + length
-		if at > end || registry.MayBeFramed(record[start:at]) { // the key
+		if at >= end || registry.MayBeFramed(record[start:at]) { // the key
 			return true
 		}
 		length, start = lengthAt(record, at)
 		at = start + length
-		if at > end || registry.MayBeFramed(record[start:at]) { // the value
+		if at >= end || registry.MayBeFramed(record[start:at]) { // the value
 			return true
 		}
 		var headers int
 		for headers, at = lengthAt(record, at); headers > 0; headers-- {
 			length, start = lengthAt(record, at)
 			at = start + length
-			if at > end || registry.MayNameSchema(record[start:at]) {
+			if at >= end || registry.MayNameSchema(record[start:at]) {
 				return true
 			}
 			length, start = lengthAt(record, at)

@@ -73,6 +73,9 @@ type Reader struct {
 	window  int       // the limit on len(chunks)
 	spare   []*chunk
 
+	queue      chan *chunk // the chunks that wait for a goroutine
+	goroutines int
+
 	skipsQuiet bool
 }
 
@@ -151,6 +154,10 @@ func (r *Reader) OffsetAfter(p *Part) int64 {
 // Close ends the work and closes the files.
 func (r *Reader) Close() {
 	r.cancel()
+	if r.goroutines > 0 {
+		close(r.queue)
+		r.goroutines = 0
+	}
 	for len(r.sources) > 0 {
 		r.endFile()
 	}
@@ -259,10 +266,22 @@ func (r *Reader) startChunk(s *source) {
 	}
 	s.next = c.to
 	r.chunks = append(r.chunks, c)
-	go func() {
-		w := <-r.search.workers
+	if r.goroutines == 0 {
+		r.queue = make(chan *chunk, r.window)
+	}
+	r.queue <- c
+	if r.goroutines < min(len(r.chunks), cap(r.search.workers)) {
+		r.goroutines++
+		go r.search.serve(r.queue)
+	}
+}
+
+// serve searches the chunks of one reader. A goroutine for each chunk would have to grow its stack every time.
+func (s *Search) serve(queue <-chan *chunk) {
+	for c := range queue {
+		w := <-s.workers
 		c.panicked = overlap.Guard(func() { w.search(c) })
-		r.search.workers <- w
+		s.workers <- w
 		close(c.done)
-	}()
+	}
 }

@@ -56,7 +56,7 @@ func (w *worker) search(c *chunk) {
 		view.Header.Decode((*[batch.HeaderSize]byte)(w.unseen))
 		if size := int(view.Size()); isLikely(&view.Header) && w.load(size) {
 			view.Raw = w.unseen[:size:size]
-			if view.ComputedCRC() == view.CRC {
+			if checksum(view.Raw[attributesField:]) == view.CRC {
 				isQuiet := w.test(c)
 				w.advance(size)
 				if isQuiet && joins {
