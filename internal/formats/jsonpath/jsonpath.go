@@ -83,3 +83,10 @@ func Unquote(quoted []byte) string {
 	_ = json.Unmarshal(quoted, &s) // A valid string always decodes.
 	return s
 }
+
+// Valid is json.Valid, but several times as fast.
+func Valid(document []byte) bool {
+	var root Node
+	root.Read(document)
+	return root.Raw != nil
+}

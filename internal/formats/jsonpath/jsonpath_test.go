@@ -49,7 +49,7 @@ func compareWithStandardLibrary(t *testing.T, document []byte) {
 	}
 	root.Read([]byte(documents[0])) // Nothing may remain of an earlier document.
 	root.Read(document)
-	if got, want := root.Raw != nil, json.Valid(document); got != want {
+	if got, want := root.Raw != nil, json.Valid(document); got != want || Valid(document) != want {
 		t.Fatalf("%q: valid is %v, want %v", document, got, want)
 	}
 	all := decode(document)

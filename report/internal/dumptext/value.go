@@ -5,12 +5,12 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"strings"
 
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/jsonpath"
 	"kafsck/internal/formats/registry"
 )
 
@@ -126,7 +126,7 @@ func isBareJSON(b []byte) bool {
 		return false
 	}
 	hasBackslash := bytes.IndexByte(b, '\\') >= 0
-	return json.Valid(b) && !(hasBackslash && visible.IsAmbiguous(string(b)))
+	return jsonpath.Valid(b) && !(hasBackslash && visible.IsAmbiguous(string(b)))
 }
 
 // excessForBase64 returns how many bytes to drop from a shortened value so that its length is a
