@@ -23,5 +23,6 @@ for c in cases:
         c["leader"] = "orders-0=1"
 json.dump({"cases": cases}, open(sys.argv[1], "w"), indent=1)
 EOF
-tar -C "$work" --sort=name --mtime='2024-01-01 00:00:00Z' --owner=0 --group=0 --numeric-owner -cf - cases | zstd -19 --long=25 -q -f -o "$out"
+find "$work/cases" -name '*index*' -size +64k -exec fallocate --dig-holes {} \;
+tar -C "$work" --sparse --sort=name --mtime='2024-01-01 00:00:00Z' --owner=0 --group=0 --numeric-owner -cf - cases | zstd -19 --long=25 -q -f -o "$out"
 ls -l "$out"
