@@ -13,6 +13,7 @@ import (
 	"kafsck/broker"
 	"kafsck/cli/internal/console"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/rofs"
 	"kafsck/internaltopic"
@@ -104,9 +105,9 @@ func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
 		return exit.Usagef("kafsck dump --format kafka needs a FILE, or --files FILE,FILE")
 	}
 	w := a.Output()
-	var terminal *terminalText
+	var terminal *visible.Writer
 	if !a.Quiet && console.IsTerminal(a.RawOut) {
-		terminal = &terminalText{w: w}
+		terminal = &visible.Writer{Out: w}
 		w = terminal
 	}
 	d := &dumper{a: a, k: k, Kafka: report.NewKafka(w, opt), deep: k.Deep || opt.Contents}
@@ -130,7 +131,7 @@ func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
 		if err == nil {
 			err = terminal.Flush()
 		}
-		if terminal.escaped {
+		if terminal.Escaped {
 			d.warn(`control characters are shown as \x1b and the like on a terminal; a pipe or a file gets them as kafka-dump-log writes them`)
 		}
 	}

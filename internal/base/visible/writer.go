@@ -1,23 +1,21 @@
-package dumpcompat
+package visible
 
 import (
 	"bytes"
 	"io"
-
-	"kafsck/internal/base/visible"
 )
 
-// terminalText escapes control and invisible characters, so that record contents cannot control a terminal.
-type terminalText struct {
-	w       io.Writer
+// Writer escapes control and invisible characters, so that record contents cannot control a terminal.
+type Writer struct {
+	Out     io.Writer
 	line    []byte // the start of a line whose end has not been written yet
-	escaped bool   // at least one character was escaped
+	Escaped bool   // at least one character was escaped
 }
 
 // maxTerminalLine bounds what is kept of a line, in bytes.
 const maxTerminalLine = 64 << 10
 
-func (t *terminalText) Write(p []byte) (int, error) {
+func (t *Writer) Write(p []byte) (int, error) {
 	n := len(p)
 	for len(p) > 0 {
 		end := bytes.IndexByte(p, '\n')
@@ -26,7 +24,7 @@ func (t *terminalText) Write(p []byte) (int, error) {
 			if len(t.line) < maxTerminalLine {
 				return n, nil
 			}
-			whole := visible.WholeRunes(t.line)
+			whole := WholeRunes(t.line)
 			rest := bytes.Clone(t.line[len(whole):])
 			err := t.show(whole, "")
 			t.line = append(t.line[:0], rest...)
@@ -43,15 +41,15 @@ func (t *terminalText) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-func (t *terminalText) show(line []byte, end string) error {
-	text := visible.Escape(string(line))
-	t.escaped = t.escaped || len(text) != len(line) // escaping always makes the text longer
-	_, err := io.WriteString(t.w, text+end)
+func (t *Writer) show(line []byte, end string) error {
+	text := Escape(string(line))
+	t.Escaped = t.Escaped || len(text) != len(line) // escaping always makes the text longer
+	_, err := io.WriteString(t.Out, text+end)
 	return err
 }
 
 // Flush writes the last line if it has no newline.
-func (t *terminalText) Flush() error {
+func (t *Writer) Flush() error {
 	err := t.show(t.line, "")
 	t.line = nil
 	return err
