@@ -1,12 +1,16 @@
-package query
+package query_test
 
-import "testing"
+import (
+	"testing"
+
+	"kafsck/query"
+)
 
 // BenchmarkMatch is the time for a batch or record, once its condition is compiled.
 func BenchmarkMatch(b *testing.B) {
 	for _, bm := range []struct {
 		name, text string
-		line       *Line
+		line       *query.Line
 	}{
 		{"three", `epoch == 7 && codec == "zstd" && offset >= 1000`, aBatch()},
 		{"offset", `offset >= 1000`, aBatch()},
@@ -16,7 +20,7 @@ func BenchmarkMatch(b *testing.B) {
 		{"metadata", `metadata.data.partitionId == 3`, aRecord()},
 	} {
 		b.Run(bm.name, func(b *testing.B) {
-			c, err := Compile(bm.text, DumpKinds)
+			c, err := query.Compile(bm.text, query.DumpKinds)
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -1,4 +1,4 @@
-package query
+package query_test
 
 import (
 	"encoding/json"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kafsck/batch"
+	"kafsck/query"
 	"kafsck/segment"
 )
 
@@ -16,18 +17,18 @@ type document4 string
 
 func (d document4) MarshalJSON() ([]byte, error) { return []byte(d), nil }
 
-func aBatch() *Line {
+func aBatch() *query.Line {
 	f := &segment.Frame{Kind: segment.Batch, Pos: 1577, Len: 200}
 	f.Batch.Header = batch.Header{
 		BaseOffset: 1000, Length: 188, PartitionLeaderEpoch: 7, Magic: 2, CRC: 0x6ec98a7c, Attributes: 0x14, LastOffsetDelta: 9,
 		BaseTimestamp: 1_796_003_529_416, MaxTimestamp: 1_796_003_529_419, ProducerID: 4000, ProducerEpoch: 1, BaseSequence: 20, RecordCount: 10,
 	}
-	return &Line{Kind: Batch, Frame: f, At: Place{Partition: "orders-eu-3", Broker: 2, BrokerKnown: true, File: "orders-eu-3/0.log"}}
+	return &query.Line{Kind: query.Batch, Frame: f, At: query.Place{Partition: "orders-eu-3", Broker: 2, BrokerKnown: true, File: "orders-eu-3/0.log"}}
 }
 
-func aRecord() *Line {
+func aRecord() *query.Line {
 	l := aBatch()
-	l.Kind = Record
+	l.Kind = query.Record
 	l.Record = &batch.Record{
 		Offset: 1003, Timestamp: 1_796_003_529_417, Key: []byte("order-17"), Value: []byte(`{"amount": 12}`), Sequence: 23,
 		Headers: []batch.RecordHeader{{Key: "trace", Value: []byte("a")}, {Key: "trace", Value: []byte("b")}, {Key: "none"}},
@@ -36,7 +37,7 @@ func aRecord() *Line {
 	return l
 }
 
-func withKey(key string) *Line {
+func withKey(key string) *query.Line {
 	l := aRecord()
 	l.Record.Key = []byte(key)
 	return l
@@ -47,7 +48,7 @@ func withKey(key string) *Line {
 func TestConditions(t *testing.T) {
 	for _, tt := range []struct {
 		text string
-		line *Line
+		line *query.Line
 		want bool
 	}{
 		{`epoch == 7 && codec == "zstd" && offset >= 1000`, aBatch(), true},
@@ -104,9 +105,9 @@ func TestConditions(t *testing.T) {
 		{`decoded.group == "billing"`, aRecord(), false},
 		{`key == 'order-17' and not control`, aRecord(), true},
 		{`offset / 0.5 == 2000 && offset / (3 - 1) == 500 && offset == 9223372036854775807 or offset / -1 == -1000`, aBatch(), true},
-		{`offset == 1 && logPosition == 2`, &Line{Kind: IndexEntry, Offset: &segment.OffsetEntry{Offset: 1, Position: 2}}, true},
+		{`offset == 1 && logPosition == 2`, &query.Line{Kind: query.IndexEntry, Offset: &segment.OffsetEntry{Offset: 1, Position: 2}}, true},
 	} {
-		c, err := Compile(tt.text, DumpKinds)
+		c, err := query.Compile(tt.text, query.DumpKinds)
 		if err != nil {
 			t.Errorf("%s: %v", tt.text, err)
 			continue
@@ -158,8 +159,8 @@ func TestErrors(t *testing.T) {
 		{strings.Repeat("!", 1000) + "control", ``, "too long"},
 		{strings.Repeat("(", 5000), ``, "at most 4096 bytes"},
 	} {
-		_, err := Compile(tt.text, DumpKinds)
-		var e *Error
+		_, err := query.Compile(tt.text, query.DumpKinds)
+		var e *query.Error
 		if !errors.As(err, &e) || !strings.Contains(e.Error(), tt.want) {
 			t.Errorf("%.60s: %v", tt.text, err)
 			continue
@@ -168,11 +169,11 @@ func TestErrors(t *testing.T) {
 			t.Errorf("%s: points at %q", tt.text, e.Text[e.From:e.To])
 		}
 	}
-	_, err := Compile("ofset > 1", DumpKinds)
-	if e := err.(*Error); e.Names[0] != "offset" {
+	_, err := query.Compile("ofset > 1", query.DumpKinds)
+	if e := err.(*query.Error); e.Names[0] != "offset" {
 		t.Errorf("nearest names: %q", e.Names[:5])
 	}
-	line, carets := err.(*Error).Pointer(func(s string) string { return s })
+	line, carets := err.(*query.Error).Pointer(func(s string) string { return s })
 	if line != "ofset > 1" || carets != "^^^^^" {
 		t.Errorf("%q, %q", line, carets)
 	}
@@ -180,7 +181,7 @@ func TestErrors(t *testing.T) {
 
 func TestOfBatch(t *testing.T) {
 	for text, want := range map[string]bool{`codec == "zstd" && producerId == 3`: true, `offset > 3`: false, `key == "a"`: false, `time > "2026-01-01"`: false, `epoch == 1 && control`: true} {
-		c, err := Compile(text, []*Kind{Record, Message, Embedded, Stretch})
+		c, err := query.Compile(text, []*query.Kind{query.Record, query.Message, query.Embedded, query.Stretch})
 		if err != nil || c.OfBatch() != want {
 			t.Errorf("%s: %v, %v", text, c.OfBatch(), err)
 		}
@@ -189,8 +190,8 @@ func TestOfBatch(t *testing.T) {
 
 // TestTypesAgree holds that a name means one type in all kinds of lines.
 func TestTypesAgree(t *testing.T) {
-	seen := map[string]Type{}
-	for _, k := range DumpKinds {
+	seen := map[string]query.Type{}
+	for _, k := range query.DumpKinds {
 		for _, f := range k.Fields {
 			if s, known := seen[f.Name]; known && s != f.Type {
 				t.Errorf("%s of %s is %s, elsewhere %s", f.Name, k.Name, f.Type, s)
@@ -201,15 +202,15 @@ func TestTypesAgree(t *testing.T) {
 }
 
 func TestTable(t *testing.T) {
-	k := TableKind([]string{"size", "max time", "state", ""})
+	k := query.TableKind([]string{"size", "max time", "state", ""})
 	cells := []any{int64(2048), time.Date(2026, 11, 30, 1, 0, 0, 0, time.UTC), "deleted", nil}
 	shown := []string{"2.0 KiB", "2026-11-30 01:00:00", "deleted", ""}
-	l := &Line{Kind: k, Cell: func(c int) (any, string) { return cells[c], shown[c] }}
+	l := &query.Line{Kind: k, Cell: func(c int) (any, string) { return cells[c], shown[c] }}
 	for text, want := range map[string]bool{
 		`size > 2000 && state == "deleted"`: true, `maxTime > date("2026-11-30")`: true, `MaxTime < date("2026-11-30")`: false,
 		`maxTime > "2026-11-29"`: true, `size == nil`: false, `size contains "KiB"`: true, `state startsWith "del" and size <= 2048`: true,
 	} {
-		c, err := Compile(text, []*Kind{k})
+		c, err := query.Compile(text, []*query.Kind{k})
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
 			continue
@@ -218,7 +219,7 @@ func TestTable(t *testing.T) {
 			t.Errorf("%s: not %v", text, want)
 		}
 	}
-	if _, err := Compile("sise > 3", []*Kind{k}); err == nil || err.(*Error).Names[0] != "size" {
+	if _, err := query.Compile("sise > 3", []*query.Kind{k}); err == nil || err.(*query.Error).Names[0] != "size" {
 		t.Errorf("%v", err)
 	}
 }

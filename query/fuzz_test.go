@@ -1,4 +1,4 @@
-package query
+package query_test
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/batch"
+	"kafsck/query"
 	"kafsck/segment"
 )
 
@@ -24,9 +25,9 @@ func FuzzCondition(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string, key, val []byte, n int64, m int32, attributes int16) {
 		began := time.Now()
-		c, err := Compile(text, DumpKinds)
+		c, err := query.Compile(text, query.DumpKinds)
 		if err != nil {
-			e := err.(*Error)
+			e := err.(*query.Error)
 			if e.From < 0 || e.To < e.From || e.To > len(e.Text) || !utf8.ValidString(e.Text[:e.From]) && utf8.ValidString(text) {
 				t.Fatalf("%q: %d..%d of %d", text, e.From, e.To, len(e.Text))
 			}
@@ -36,12 +37,12 @@ func FuzzCondition(f *testing.F) {
 			frame := &segment.Frame{Kind: segment.Batch, Pos: n, Len: int64(m)}
 			frame.Batch.Header = batch.Header{BaseOffset: n, Length: m, PartitionLeaderEpoch: m, Attributes: batch.Attributes(attributes), BaseTimestamp: n, MaxTimestamp: -n, ProducerID: n, RecordCount: m, LastOffsetDelta: m}
 			matcher := c.Matcher()
-			for _, l := range []*Line{
-				{Kind: Batch, Frame: frame},
-				{Kind: Record, Frame: frame, Record: &batch.Record{Offset: n, Timestamp: n, Key: key, Value: val, Sequence: m, Headers: []batch.RecordHeader{{Key: string(key), Value: val}}}, Metadata: document4(val), Decoded: document4(key)},
-				{Kind: Stretch, Frame: &segment.Frame{Kind: segment.Zeros, Pos: n, Len: n}},
-				{Kind: IndexEntry, Offset: &segment.OffsetEntry{Offset: n, Position: n}},
-				{Kind: Producer, Producer: &segment.ProducerEntry{ProducerID: n, LastOffset: n, OffsetDelta: m}},
+			for _, l := range []*query.Line{
+				{Kind: query.Batch, Frame: frame},
+				{Kind: query.Record, Frame: frame, Record: &batch.Record{Offset: n, Timestamp: n, Key: key, Value: val, Sequence: m, Headers: []batch.RecordHeader{{Key: string(key), Value: val}}}, Metadata: document4(val), Decoded: document4(key)},
+				{Kind: query.Stretch, Frame: &segment.Frame{Kind: segment.Zeros, Pos: n, Len: n}},
+				{Kind: query.IndexEntry, Offset: &segment.OffsetEntry{Offset: n, Position: n}},
+				{Kind: query.Producer, Producer: &segment.ProducerEntry{ProducerID: n, LastOffset: n, OffsetDelta: m}},
 			} {
 				got := matcher.Match(l)
 				if got && !c.Asks(l.Kind) {

@@ -1,4 +1,4 @@
-package query
+package query_test
 
 import (
 	"flag"
@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
+	"kafsck/query"
 )
 
 var update = flag.Bool("update", false, "write docs/reference/where.md")
@@ -24,7 +25,7 @@ func TestReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	language, names, _ := strings.Cut(string(page), generatedMark)
-	if want := "\n" + Reference(); *update {
+	if want := "\n" + query.Reference(); *update {
 		if err := os.WriteFile(path, []byte(language+generatedMark+want), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -34,7 +35,7 @@ func TestReference(t *testing.T) {
 	expressions, _, _ := strings.Cut(language, "\n## ") // The later tables have no expressions.
 	examples := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| ").FindAllStringSubmatch(expressions, -1)
 	for _, m := range examples {
-		if _, err := Compile(m[1], DumpKinds); err != nil {
+		if _, err := query.Compile(m[1], query.DumpKinds); err != nil {
 			t.Errorf("%s: %v", m[1], err)
 		}
 	}

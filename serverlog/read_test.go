@@ -1,4 +1,4 @@
-package serverlog
+package serverlog_test
 
 import (
 	"bytes"
@@ -14,11 +14,12 @@ import (
 	"time"
 
 	"kafsck/internal/testing/fixture"
+	"kafsck/serverlog"
 )
 
-func read(t *testing.T, text string, opt Options) *File {
+func read(t *testing.T, text string, opt serverlog.Options) *serverlog.File {
 	t.Helper()
-	f, err := Read(context.Background(), "server.log", strings.NewReader(text), opt)
+	f, err := serverlog.Read(context.Background(), "server.log", strings.NewReader(text), opt)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +73,7 @@ func TestWordings(t *testing.T) {
 		{"[2026-11-30 02:05:15,894] INFO [QuorumController id=1] UNCLEAN partition change for compact-swap-0 with topic ID 3_wj6MsmSIS99uOmVVSppw: isr: [1] -> [], leader: 1 -> -1, leaderEpoch: 2 -> 3, elr: [] -> [1], lastKnownElr: [] -> [1], partitionEpoch: 3 -> 4 (ReplicationControlManager)",
 			"leader-known compact-swap-0 broker 1 epoch 3 previous 2 leader -1 isr []"},
 	} {
-		f := read(t, tc.line+"\n", Options{Broker: -1})
+		f := read(t, tc.line+"\n", serverlog.Options{Broker: -1})
 		if len(f.Events) != 1 {
 			t.Errorf("%s: %d events", tc.line, len(f.Events))
 			continue
@@ -88,7 +89,7 @@ func TestWordings(t *testing.T) {
 	}
 }
 
-func show(e *Event) string {
+func show(e *serverlog.Event) string {
 	s := string(e.Kind)
 	add := func(format string, args ...any) { s += " " + fmt.Sprintf(format, args...) }
 	if e.Topic != "" {
@@ -105,14 +106,14 @@ func show(e *Event) string {
 			add("%s %d", n.name, n.value)
 		}
 	}
-	if e.Leader != NotSaid {
+	if e.Leader != serverlog.NotSaid {
 		add("leader %d", e.Leader)
 	}
-	if e.ISR != nil || e.Kind == LeaderKnown {
+	if e.ISR != nil || e.Kind == serverlog.LeaderKnown {
 		add("isr %v", e.ISR)
 	}
 	switch e.Kind {
-	case FetchReset, TruncationAnswer, TruncatedFully:
+	case serverlog.FetchReset, serverlog.TruncationAnswer, serverlog.TruncatedFully:
 		add("(%s)", e.Detail)
 	}
 	return s
@@ -133,7 +134,7 @@ func TestLayouts(t *testing.T) {
 		{`{"log":"[2026-11-30 01:56:46,566] WARN ` + message + ` (UnifiedLog)\n","stream":"stdout","time":"2026-11-30T05:00:00.1Z"}`, "05:00:00.100"},
 		{"WARN " + message, ""},
 	} {
-		f := read(t, tc.line+"\n", Options{Broker: -1, Zone: berlin})
+		f := read(t, tc.line+"\n", serverlog.Options{Broker: -1, Zone: berlin})
 		if len(f.Events) != 1 || f.Events[0].Offset != 100 || f.Events[0].HighWatermark != 150 || f.Events[0].Topic != "t" || f.Events[0].Dir != "/d/[1]/x" {
 			t.Errorf("%s: %+v", tc.line, f.Events)
 			continue
@@ -165,7 +166,7 @@ func TestNothingIsInvented(t *testing.T) {
 		strings.Repeat("\x00", 100_000),
 		"\xff\xfe[2026-11-30\x00",
 	} {
-		if f := read(t, text, Options{Broker: -1}); len(f.Events) != 0 {
+		if f := read(t, text, serverlog.Options{Broker: -1}); len(f.Events) != 0 {
 			t.Errorf("%.80q: %s", text, show(&f.Events[0]))
 		}
 	}
@@ -187,7 +188,7 @@ func TestWhoWroteIt(t *testing.T) {
 		{truncated + one + two, -1, -1},
 		{truncated + one + two, 7, -1},
 	} {
-		f := read(t, tc.text, Options{Broker: tc.broker})
+		f := read(t, tc.text, serverlog.Options{Broker: tc.broker})
 		if f.Events[0].Broker != tc.want {
 			t.Errorf("told %d: broker %d, want %d (%v)", tc.broker, f.Events[0].Broker, tc.want, f.Brokers)
 		}
@@ -195,7 +196,7 @@ func TestWhoWroteIt(t *testing.T) {
 }
 
 func TestClockBackwards(t *testing.T) {
-	f := read(t, "[2026-11-30 01:00:10,000] INFO a\n[2026-11-30 01:00:05,500] INFO b\n[2026-11-30 01:00:06,000] INFO c\n", Options{Broker: -1})
+	f := read(t, "[2026-11-30 01:00:10,000] INFO a\n[2026-11-30 01:00:05,500] INFO b\n[2026-11-30 01:00:06,000] INFO c\n", serverlog.Options{Broker: -1})
 	if f.Backwards != 1 || f.BackwardsMs != 4500 || f.Dated != 3 || f.LastMs-f.FirstMs != 4500 {
 		t.Errorf("%+v", f)
 	}
@@ -222,7 +223,7 @@ func TestNewestFirst(t *testing.T) {
 		for i, s := range tc.seconds {
 			text += line(s, i)
 		}
-		f, err := Read(context.Background(), "log", strings.NewReader(text), Options{Broker: 1})
+		f, err := serverlog.Read(context.Background(), "log", strings.NewReader(text), serverlog.Options{Broker: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -255,7 +256,7 @@ func TestBrokenGzip(t *testing.T) {
 		{"garbage behind it", append(bytes.Clone(whole), "garbage behind the end"...), func(n int64) bool { return n == 200 }, gzip.ErrHeader},
 		{"no header", []byte{0x1f, 0x8b, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, func(n int64) bool { return n == 0 }, gzip.ErrHeader},
 	} {
-		f, err := Read(context.Background(), "log", bytes.NewReader(tc.data), Options{Broker: 1})
+		f, err := serverlog.Read(context.Background(), "log", bytes.NewReader(tc.data), serverlog.Options{Broker: 1})
 		if !errors.Is(err, tc.err) || f.Err == nil || !tc.lines(f.Lines) || int64(len(f.Events)) > f.Lines || int64(len(f.Events)) < f.Lines-1 {
 			t.Errorf("%s: %d lines, %d events, %v, %v", tc.name, f.Lines, len(f.Events), f.Err, err)
 		}
@@ -267,7 +268,7 @@ func TestBrokenGzip(t *testing.T) {
 
 func TestLongLines(t *testing.T) {
 	long := "[2026-11-30 01:00:10,000] INFO [Broker id=1] " + strings.Repeat("x", 1<<20) + "\n"
-	f := read(t, long+"[2026-11-30 01:56:46,566] INFO [UnifiedLog partition=t-0, dir=/d] Truncating to offset 10 (UnifiedLog)\r\n", Options{Broker: -1})
+	f := read(t, long+"[2026-11-30 01:56:46,566] INFO [UnifiedLog partition=t-0, dir=/d] Truncating to offset 10 (UnifiedLog)\r\n", serverlog.Options{Broker: -1})
 	if f.Long != 1 || len(f.Events) != 1 || f.Events[0].Line != 2 || f.Events[0].Broker != 1 {
 		t.Errorf("%+v", f)
 	}
@@ -282,10 +283,10 @@ func TestRoomForEvidence(t *testing.T) {
 	for i := range 5 {
 		fmt.Fprintf(&b, "[2026-11-30 01:56:46,566] INFO [UnifiedLog partition=t-0, dir=/d] Truncating to offset %d (UnifiedLog)\n", i)
 	}
-	f := read(t, b.String(), Options{Broker: -1, MaxEvents: 10})
+	f := read(t, b.String(), serverlog.Options{Broker: -1, MaxEvents: 10})
 	n := 0
 	for _, e := range f.Events {
-		if e.Kind == Truncated {
+		if e.Kind == serverlog.Truncated {
 			n++
 		}
 	}
@@ -297,7 +298,7 @@ func TestRoomForEvidence(t *testing.T) {
 func TestFailedRead(t *testing.T) {
 	const text = "[2026-11-30 01:56:46,566] INFO [UnifiedLog partition=t-0, dir=/d] Truncating to offset 10 (UnifiedLog)\n"
 	broken := errors.New("input/output error")
-	f, err := Read(context.Background(), "server.log", io.MultiReader(strings.NewReader(text), iotest.ErrReader(broken)), Options{Broker: -1})
+	f, err := serverlog.Read(context.Background(), "server.log", io.MultiReader(strings.NewReader(text), iotest.ErrReader(broken)), serverlog.Options{Broker: -1})
 	if !errors.Is(err, broken) || len(f.Events) != 1 {
 		t.Errorf("%v, %d events", err, len(f.Events))
 	}
@@ -305,10 +306,10 @@ func TestFailedRead(t *testing.T) {
 	w := gzip.NewWriter(&z)
 	io.WriteString(w, strings.Repeat(text, 1000))
 	w.Close()
-	if f, err := Read(context.Background(), "server.log.gz", bytes.NewReader(z.Bytes()), Options{Broker: -1}); err != nil || len(f.Events) != 1000 {
+	if f, err := serverlog.Read(context.Background(), "server.log.gz", bytes.NewReader(z.Bytes()), serverlog.Options{Broker: -1}); err != nil || len(f.Events) != 1000 {
 		t.Errorf("%v, %d events", err, len(f.Events))
 	}
-	if _, err := Read(context.Background(), "server.log.gz", bytes.NewReader(z.Bytes()[:z.Len()-20]), Options{Broker: -1}); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if _, err := serverlog.Read(context.Background(), "server.log.gz", bytes.NewReader(z.Bytes()[:z.Len()-20]), serverlog.Options{Broker: -1}); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("cut gzip: %v", err)
 	}
 }
@@ -317,9 +318,9 @@ func TestFailedRead(t *testing.T) {
 // and each truncation that a log tells stands in it.
 func TestRecordedLogs(t *testing.T) {
 	tree := fixture.Tree(t, "server-logs")
-	total := map[Kind]int{}
+	total := map[serverlog.Kind]int{}
 	for name, file := range tree {
-		f, err := Read(context.Background(), name, bytes.NewReader(file.Data), Options{Broker: -1})
+		f, err := serverlog.Read(context.Background(), name, bytes.NewReader(file.Data), serverlog.Options{Broker: -1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -330,7 +331,7 @@ func TestRecordedLogs(t *testing.T) {
 		n := 0
 		for _, e := range f.Events {
 			total[e.Kind]++
-			if e.Kind == Truncated {
+			if e.Kind == serverlog.Truncated {
 				n++
 			}
 		}
@@ -344,8 +345,8 @@ func TestRecordedLogs(t *testing.T) {
 			t.Errorf("%s: %d truncations, %d lines tell one", name, n, want)
 		}
 	}
-	for _, k := range []Kind{Truncated, TruncatedBelow, TruncatedFully, NothingTruncated, FetchReset, TruncationAnswer, LeaderStarts, FollowerStarts, LeaderKnown, UncleanElection, ISRChanged,
-		WatermarkLoaded, WatermarkBack, LogLoaded, SegmentRecovered, SegmentsDeleted, LogStartMoved, DirRenamed, EpochAssigned, Started, Stopping, CleanStart, UncleanStart} {
+	for _, k := range []serverlog.Kind{serverlog.Truncated, serverlog.TruncatedBelow, serverlog.TruncatedFully, serverlog.NothingTruncated, serverlog.FetchReset, serverlog.TruncationAnswer, serverlog.LeaderStarts, serverlog.FollowerStarts, serverlog.LeaderKnown, serverlog.UncleanElection, serverlog.ISRChanged,
+		serverlog.WatermarkLoaded, serverlog.WatermarkBack, serverlog.LogLoaded, serverlog.SegmentRecovered, serverlog.SegmentsDeleted, serverlog.LogStartMoved, serverlog.DirRenamed, serverlog.EpochAssigned, serverlog.Started, serverlog.Stopping, serverlog.CleanStart, serverlog.UncleanStart} {
 		if total[k] == 0 {
 			t.Errorf("no recorded line of kind %s", k)
 		}
@@ -355,7 +356,7 @@ func TestRecordedLogs(t *testing.T) {
 func TestParseZone(t *testing.T) {
 	at := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	for s, want := range map[string]int{"UTC": 0, "Z": 0, "+02:00": 7200, "-0530": -19800, "+01": 3600} {
-		z, err := ParseZone(s)
+		z, err := serverlog.ParseZone(s)
 		if err != nil {
 			t.Errorf("%s: %v", s, err)
 			continue
@@ -365,7 +366,7 @@ func TestParseZone(t *testing.T) {
 		}
 	}
 	for _, s := range []string{"+99:00", "2", "nowhere/land", "+2"} {
-		if _, err := ParseZone(s); err == nil {
+		if _, err := serverlog.ParseZone(s); err == nil {
 			t.Errorf("%s is no zone", s)
 		}
 	}
@@ -389,7 +390,7 @@ func FuzzRead(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data []byte, cut uint16) {
-		file, err := Read(context.Background(), "log", bytes.NewReader(data), Options{Broker: -1, MaxEvents: 50})
+		file, err := serverlog.Read(context.Background(), "log", bytes.NewReader(data), serverlog.Options{Broker: -1, MaxEvents: 50})
 		if err != nil && !(len(data) >= 2 && data[0] == 0x1f && data[1] == 0x8b) {
 			t.Fatalf("bytes in memory cannot fail: %v", err)
 		}
@@ -401,7 +402,7 @@ func FuzzRead(f *testing.F) {
 		}
 		last := int64(0)
 		for _, e := range file.Events {
-			if e.Line <= last || e.Line > file.Lines || len(e.Text) > MaxText || !bytes.Contains(data, []byte(e.Text)) && data[0] != 0x1f && !bytes.Contains(data, []byte{'\\'}) {
+			if e.Line <= last || e.Line > file.Lines || len(e.Text) > serverlog.MaxText || !bytes.Contains(data, []byte(e.Text)) && data[0] != 0x1f && !bytes.Contains(data, []byte{'\\'}) {
 				t.Fatalf("event %+v", e)
 			}
 			last = e.Line
@@ -413,11 +414,11 @@ func FuzzRead(f *testing.F) {
 		if int(cut) >= len(data) || err != nil {
 			return
 		}
-		short, err := Read(context.Background(), "log", bytes.NewReader(data[:cut]), Options{Broker: -1, MaxEvents: 1 << 20})
+		short, err := serverlog.Read(context.Background(), "log", bytes.NewReader(data[:cut]), serverlog.Options{Broker: -1, MaxEvents: 1 << 20})
 		if err != nil {
 			return
 		}
-		whole, _ := Read(context.Background(), "log", bytes.NewReader(append(bytes.Clone(data), 10)), Options{Broker: -1, MaxEvents: 1 << 20})
+		whole, _ := serverlog.Read(context.Background(), "log", bytes.NewReader(append(bytes.Clone(data), 10)), serverlog.Options{Broker: -1, MaxEvents: 1 << 20})
 		if short.NewestFirst || whole.NewestFirst {
 			return // the part may be too short to tell
 		}

@@ -1,4 +1,4 @@
-package closing
+package closing_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/closing"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/testing/logtest"
@@ -44,9 +45,9 @@ func open(t *testing.T, facts string) *incident.Incident {
 }
 
 // options returns those of a check with a receipt that is newer than any scenario.
-func options(t *testing.T, receipt string) Options {
-	o := Options{
-		Accepts:  func(int, *incident.Partition, *Gap) bool { return false },
+func options(t *testing.T, receipt string) closing.Options {
+	o := closing.Options{
+		Accepts:  func(int, *incident.Partition, *closing.Gap) bool { return false },
 		Skips:    func(string) bool { return false },
 		Judged:   func(*incident.Partition) {},
 		Finished: func() {},
@@ -69,7 +70,7 @@ func receiptAt(t *testing.T, ms int64, fields string) *knownfile.List {
 	return list
 }
 
-func summary(r *Result) string {
+func summary(r *closing.Result) string {
 	var parts []string
 	add := func(applies bool, format string, args ...any) {
 		if applies {
@@ -86,7 +87,7 @@ func summary(r *Result) string {
 		add(g.Producer != nil, "hidden")
 		add(g.Gone, "gone")
 	}
-	for _, doubt := range Doubts {
+	for _, doubt := range closing.Doubts {
 		for _, n := range r.Unverified[doubt] {
 			add(true, "%d unverified %s", n, doubt)
 		}
@@ -111,7 +112,7 @@ func checkRows(t *testing.T, rows []row) {
 				o := options(t, x.receipt)
 				o.MaxPending = maxPending
 				evidence := slices.Repeat([]*incident.Incident{first}, 1+maxPending)
-				if got := summary(Check(t.Context(), evidence, now, o)); got != x.want {
+				if got := summary(closing.Check(t.Context(), evidence, now, o)); got != x.want {
 					t.Errorf("with MaxPending %d: %q, want %q", maxPending, got, x.want)
 				}
 			}
@@ -164,7 +165,7 @@ func TestOnlyTheNewLogProvesAReceipt(t *testing.T) {
 func TestALogThatIsShortAfterTheRestoreHasLostTheRecordsAgain(t *testing.T) {
 	o := options(t, "")
 	o.Receipts = receiptAt(t, 1, allSent)
-	if got := summary(Check(t.Context(), []*incident.Incident{open(t, lost)}, open(t, healed), o)); got != "3 missing, gap 5..8 yes, again" {
+	if got := summary(closing.Check(t.Context(), []*incident.Incident{open(t, lost)}, open(t, healed), o)); got != "3 missing, gap 5..8 yes, again" {
 		t.Error(got)
 	}
 }
@@ -223,8 +224,8 @@ func TestAnAcceptedLossPasses(t *testing.T) {
 		want  string
 	}{{8, "3 accepted, passes"}, {7, "3 missing, gap 5..8 yes"}} {
 		o := options(t, "")
-		o.Accepts = func(_ int, _ *incident.Partition, lost *Gap) bool { return lost != nil && lost.To <= x.below }
-		if got := summary(Check(t.Context(), []*incident.Incident{open(t, lost)}, open(t, healed), o)); got != x.want {
+		o.Accepts = func(_ int, _ *incident.Partition, lost *closing.Gap) bool { return lost != nil && lost.To <= x.below }
+		if got := summary(closing.Check(t.Context(), []*incident.Incident{open(t, lost)}, open(t, healed), o)); got != x.want {
 			t.Errorf("with the offsets below %d given up: %q, want %q", x.below, got, x.want)
 		}
 	}
@@ -266,8 +267,8 @@ func TestTheStateOfAnApplicationIsNotVerified(t *testing.T) {
 			return incident.Open(c, incident.Options{Compare: true, Leaders: map[string]int32{x.topic + "-0": 1}})
 		}
 		o := options(t, "")
-		o.Accepts = func(_ int, _ *incident.Partition, lost *Gap) bool { return lost != nil }
-		if got := summary(Check(t.Context(), []*incident.Incident{with(abc)}, with(x.since), o)); got != x.want {
+		o.Accepts = func(_ int, _ *incident.Partition, lost *closing.Gap) bool { return lost != nil }
+		if got := summary(closing.Check(t.Context(), []*incident.Incident{with(abc)}, with(x.since), o)); got != x.want {
 			t.Errorf("%s: %q, want %q", x.topic, got, x.want)
 		}
 	}

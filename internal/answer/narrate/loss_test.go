@@ -1,10 +1,11 @@
-package narrate
+package narrate_test
 
 import (
 	"testing"
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 )
 
@@ -31,7 +32,7 @@ func TestSums(t *testing.T) {
 		{[]incident.Loss{nowhere}, "an unknown number of records", "the offsets are not recorded"},
 		{[]incident.Loss{copies(0, 1), copies(2, 3), copies(4, 5), copies(6, 7), copies(8, 9)}, "5 records", "offsets 0, 2, 4 and 2 more ranges"},
 	} {
-		s := RangesOf(c.losses, commitment.Yes)
+		s := narrate.RangesOf(c.losses, commitment.Yes)
 		number := verdict.Total("t", c.losses).Committed.Phrase("")
 		if number != c.number || s.Where() != c.where {
 			t.Errorf("got %q, %q, want %q, %q", number, s.Where(), c.number, c.where)

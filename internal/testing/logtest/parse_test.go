@@ -1,4 +1,4 @@
-package logtest
+package logtest_test
 
 import (
 	"bytes"
@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"kafsck/internal/testing/logtest"
 )
 
 const example = `
@@ -28,7 +30,7 @@ topic a-b-0 ; file note.txt text="x\ny" ; file empty
 `
 
 func TestFilesOfAnExample(t *testing.T) {
-	fsys := FS(t, example)
+	fsys := logtest.FS(t, example)
 	got := map[string]string{}
 	for name, f := range fsys {
 		if strings.Contains(name, ".log") {
@@ -63,17 +65,17 @@ func TestFilesOfAnExample(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	wantLog := Batch{Epoch: 4, Codec: Zstd, Records: []Record{
-		{Timestamp: T0, Key: []byte("k0"), Value: []byte("v0")}, {Timestamp: T0 + 1, Key: []byte("k1"), Value: []byte("v1")}, {Timestamp: T0 + 2, Key: []byte("k2"), Value: []byte("v2")}}}.Encode()
-	wantLog = append(wantLog, Batch{BaseOffset: 3, Epoch: 4, Records: []Record{{Timestamp: T0 + 3, Key: []byte("k3"), Value: []byte("v3")}}}.Encode()...)
-	wantLog = append(wantLog, Batch{BaseOffset: 10, Epoch: 5, Records: []Record{
-		{Timestamp: T0 + 10, Key: []byte("k10"), Value: []byte("v 10")}, {Timestamp: T0 + 11, Key: []byte("k11"), Value: []byte("v 11")}}}.Encode()...)
+	wantLog := logtest.Batch{Epoch: 4, Codec: logtest.Zstd, Records: []logtest.Record{
+		{Timestamp: logtest.T0, Key: []byte("k0"), Value: []byte("v0")}, {Timestamp: logtest.T0 + 1, Key: []byte("k1"), Value: []byte("v1")}, {Timestamp: logtest.T0 + 2, Key: []byte("k2"), Value: []byte("v2")}}}.Encode()
+	wantLog = append(wantLog, logtest.Batch{BaseOffset: 3, Epoch: 4, Records: []logtest.Record{{Timestamp: logtest.T0 + 3, Key: []byte("k3"), Value: []byte("v3")}}}.Encode()...)
+	wantLog = append(wantLog, logtest.Batch{BaseOffset: 10, Epoch: 5, Records: []logtest.Record{
+		{Timestamp: logtest.T0 + 10, Key: []byte("k10"), Value: []byte("v 10")}, {Timestamp: logtest.T0 + 11, Key: []byte("k11"), Value: []byte("v 11")}}}.Encode()...)
 	if !bytes.Equal(wantLog, fsys["broker-1/d1/orders-0/00000000000000000000.log"].Data) {
 		t.Error("segment 0 differs")
 	}
 
 	// The same on disk.
-	dir := Dir(t, example)
+	dir := logtest.Dir(t, example)
 	files := 0
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -97,10 +99,10 @@ func TestFilesOfAnExample(t *testing.T) {
 
 func TestDamage(t *testing.T) {
 	const two = "batch records=2 ; batch records=1 value=xy\n"
-	sound := Log(t, two)
-	second := len(Log(t, "batch records=2"))
+	sound := logtest.Log(t, two)
+	second := len(logtest.Log(t, "batch records=2"))
 	differs := func(spec string) (at []int) {
-		b := Log(t, two+spec)
+		b := logtest.Log(t, two+spec)
 		for i := range sound {
 			if i >= len(b) || b[i] != sound[i] {
 				at = append(at, i)
@@ -132,29 +134,29 @@ func TestDamage(t *testing.T) {
 	if got := differs("damage pos=5 flip=17"); len(got) != 1 || got[0] != 7 {
 		t.Error("pos:", got)
 	}
-	if got := Log(t, two+"tail zeros=10 ; raw hex=01ff"); !bytes.Equal(got, append(append(bytes.Clone(sound), make([]byte, 10)...), 1, 255)) {
+	if got := logtest.Log(t, two+"tail zeros=10 ; raw hex=01ff"); !bytes.Equal(got, append(append(bytes.Clone(sound), make([]byte, 10)...), 1, 255)) {
 		t.Error("tail")
 	}
-	if got := Log(t, two+"torn bytes=3"); !bytes.Equal(got, sound[:len(sound)-3]) {
+	if got := logtest.Log(t, two+"torn bytes=3"); !bytes.Equal(got, sound[:len(sound)-3]) {
 		t.Error("torn")
 	}
-	fixed := Log(t, "batch value=ab ; damage field=attributes set=0x20 fixcrc")
+	fixed := logtest.Log(t, "batch value=ab ; damage field=attributes set=0x20 fixcrc")
 	again := bytes.Clone(fixed)
-	if SetCRC(again); !bytes.Equal(fixed, again) || fixed[22] != 0x20 {
+	if logtest.SetCRC(again); !bytes.Equal(fixed, again) || fixed[22] != 0x20 {
 		t.Error("fixcrc")
 	}
-	if b := Log(t, "message magic=0 count=2 ; damage batch=1 field=crc set=1"); binary.BigEndian.Uint32(b[len(b)/2+12:]) != 1 {
+	if b := logtest.Log(t, "message magic=0 count=2 ; damage batch=1 field=crc set=1"); binary.BigEndian.Uint32(b[len(b)/2+12:]) != 1 {
 		t.Error("message crc")
 	}
 }
 
 func TestOptionsOfBatches(t *testing.T) {
-	got := Log(t, "batch base=5 epoch=2 txn pid=9 pepoch=1 seq=4 deltas=1,3 lastdelta=6 ts=100 step=0 key=null value=null ; batch size=5 ; marker abort pid=9 pepoch=1 coordinator=8 ; batch records=0 lastdelta=1 maxts=3 appendtime=77")
+	got := logtest.Log(t, "batch base=5 epoch=2 txn pid=9 pepoch=1 seq=4 deltas=1,3 lastdelta=6 ts=100 step=0 key=null value=null ; batch size=5 ; marker abort pid=9 pepoch=1 coordinator=8 ; batch records=0 lastdelta=1 maxts=3 appendtime=77")
 	var want []byte
-	for _, b := range []Batch{
-		{BaseOffset: 5, Epoch: 2, Transactional: true, Producer: &Producer{9, 1, 4}, Deltas: []int32{1, 3}, LastDelta: 6, Records: []Record{{Timestamp: 100}, {Timestamp: 100}}},
-		{BaseOffset: 12, Epoch: 2, Records: []Record{{Timestamp: T0 + 12, Key: []byte("k12"), Value: []byte("v12..")}}},
-		Marker{Offset: 13, Epoch: 2, Timestamp: T0 + 13, ProducerID: 9, ProducerEpoch: 1, CoordinatorEpoch: 8}.Batch(),
+	for _, b := range []logtest.Batch{
+		{BaseOffset: 5, Epoch: 2, Transactional: true, Producer: &logtest.Producer{9, 1, 4}, Deltas: []int32{1, 3}, LastDelta: 6, Records: []logtest.Record{{Timestamp: 100}, {Timestamp: 100}}},
+		{BaseOffset: 12, Epoch: 2, Records: []logtest.Record{{Timestamp: logtest.T0 + 12, Key: []byte("k12"), Value: []byte("v12..")}}},
+		logtest.Marker{Offset: 13, Epoch: 2, Timestamp: logtest.T0 + 13, ProducerID: 9, ProducerEpoch: 1, CoordinatorEpoch: 8}.Batch(),
 		{BaseOffset: 14, Epoch: 2, LastDelta: 1, AppendTime: 77},
 	} {
 		want = append(want, b.Encode()...)
@@ -189,7 +191,7 @@ func TestMistakesAreNamed(t *testing.T) {
 		in + "hw":                           "line 2: hw: offset is missing",
 		in + "raw hex=0":                    "line 2: raw: encoding/hex",
 	} {
-		_, err := Parse(spec)
+		_, err := logtest.Parse(spec)
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", spec, err, want)
 		}

@@ -1,8 +1,10 @@
-package plan
+package plan_test
 
 import (
 	"strings"
 	"testing"
+
+	"kafsck/repair/internal/plan"
 )
 
 // TestNamesOfFields: a field in other letters is refused, whatever encoding/json makes of it, and a long
@@ -14,7 +16,7 @@ func TestNamesOfFields(t *testing.T) {
 		{`{"type":"` + strings.Repeat("x", 1<<20) + `","version":1}`, `xxx…" is no`},
 		{`{"type":"loses","version":1}`, `"loses" is not "repair-plan"`},
 	} {
-		_, err := Decode([]byte(c.text))
+		_, err := plan.Decode([]byte(c.text))
 		if err == nil || !strings.Contains(err.Error(), c.want) || len(err.Error()) > 300 {
 			t.Errorf("%.80s: %.300v", c.text, err)
 		}

@@ -1,14 +1,16 @@
-package inventory
+package inventory_test
 
 import (
 	"bytes"
 	"slices"
 	"strings"
 	"testing"
+
+	"kafsck/report/internal/inventory"
 )
 
 func TestDemoPrints(t *testing.T) {
-	var d Demo
+	var d inventory.Demo
 	d.Story("\nOnce upon a time.\n\n")
 	d.Command("It was lost.", "kafsck x", []byte("LOST\n"))
 	d.Lesson(220, 100, "kafsck demo --extract x")

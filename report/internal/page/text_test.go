@@ -1,4 +1,4 @@
-package page
+package page_test
 
 import (
 	"strings"
@@ -7,10 +7,11 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
+	"kafsck/report/internal/page"
 )
 
 func TestTableAligns(t *testing.T) {
-	rows := Table{Header: []string{"NAME", ">N", "END"}}
+	rows := page.Table{Header: []string{"NAME", ">N", "END"}}
 	rows.Add("größe", "1", "x")
 	rows.Note("below")
 	rows.Add("a", "1,000", "y")
@@ -27,7 +28,7 @@ func TestTableAligns(t *testing.T) {
 
 func TestIndentedWraps(t *testing.T) {
 	for _, n := range []int{0, 1, 30, 400} {
-		lines := Wrap("label  ", strings.Repeat("word ", n)+strings.Repeat("x", 300))
+		lines := page.Wrap("label  ", strings.Repeat("word ", n)+strings.Repeat("x", 300))
 		if !strings.HasPrefix(lines[0], "label  ") {
 			t.Errorf("%q", lines[0])
 		}
@@ -46,21 +47,21 @@ func TestIndentedWraps(t *testing.T) {
 }
 
 func TestWideCharactersTakeTwoColumns(t *testing.T) {
-	tab := Table{Header: []string{"GROUP", "LAG"}}
+	tab := page.Table{Header: []string{"GROUP", "LAG"}}
 	tab.Add("注文処理", "1")
 	if got := strings.Join(tab.Lines(""), "\n"); got != "GROUP     LAG\n注文処理  1" {
 		t.Error(got)
 	}
-	if got := Wrap("", strings.Repeat("注文処理 ", 13)); len(got) != 2 {
+	if got := page.Wrap("", strings.Repeat("注文処理 ", 13)); len(got) != 2 {
 		t.Errorf("116 columns are not wrapped: %q", got)
 	}
 }
 
 func TestNarrationIsEscaped(t *testing.T) {
 	const raw, escaped = "a\x1b[2J\n", `a\x1b[2J\n`
-	table := Table{Header: []string{"", ""}}
+	table := page.Table{Header: []string{"", ""}}
 	table.Add(raw, raw)
-	for _, lines := range [][]string{Narration(0, narrate.Lines{{Label: raw, Text: raw}}), table.Lines("")} {
+	for _, lines := range [][]string{page.Narration(0, narrate.Lines{{Label: raw, Text: raw}}), table.Lines("")} {
 		if len(lines) != 1 || strings.Count(lines[0], escaped) != 2 {
 			t.Errorf("got %q", lines)
 		}
