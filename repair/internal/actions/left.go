@@ -1,27 +1,13 @@
 package actions
 
 import (
-	"cmp"
 	"path"
 	"slices"
 
-	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 )
-
-// whyLeft returns why a finding is not repaired and what to do instead.
-func whyLeft(x *locatedFinding) (why, next string) {
-	c, _ := check.Lookup(x.Code)
-	if why = cmp.Or(x.refusal, c.WhyNotRepaired); why == "" {
-		why = "no safe repair is possible with these inputs"
-	}
-	if check.Has(x.Code, check.ShortLog) { // only the summary says how much is missing
-		why = x.Summary + "; " + why
-	}
-	return why, cmp.Or(check.ByHand(x.Finding), "kafsck explain "+string(x.Code)+" has details; kafsck diff compares the replicas.")
-}
 
 // listUnrepaired adds each finding above a note that no action repairs to Plan.Left.
 func (b *builder) listUnrepaired() {
@@ -49,7 +35,7 @@ func (b *builder) listUnrepaired() {
 			l.Root = new(x.target.Index)
 			l.File = relativeFile(x)
 		}
-		l.Why, l.Next = whyLeft(x)
+		l.Why, l.Next = assemble.WhyLeft(x.Finding, x.refusal)
 		if k := (key{l.Code, l.Partition, l.File, x.target}); !listed[k] {
 			listed[k] = true
 			p.Left = append(p.Left, l)

@@ -39,14 +39,10 @@ func (b *builder) plansQuorum() bool {
 
 func (b *builder) changesVoters() bool { return b.Plan.Quorum != nil && b.Plan.Quorum.Voters() != nil }
 
-func refusef(format string, args ...any) error {
-	return &assemble.Refused{Why: fmt.Sprintf(format, args...)}
-}
-
 // planQuorum is Build for such a plan.
 func (b *builder) planQuorum(findings []finding.Finding) (*plan.Plan, error) {
 	if n := len(b.inc.Clusters); n != 1 {
-		return nil, refusef("the inputs have the nodes of %d clusters. Give those of one cluster, and format a new controller with its cluster id", n)
+		return nil, assemble.Refusef("the inputs have the nodes of %d clusters. Give those of one cluster, and format a new controller with its cluster id", n)
 	}
 	cl := b.inc.Clusters[0]
 	restore, err := b.chooseRestore(cl)
@@ -60,14 +56,14 @@ func (b *builder) planQuorum(findings []finding.Finding) (*plan.Plan, error) {
 	b.Plan.Quorum = q
 	roots, directories := b.restoredRoots(cl, restore)
 	if len(b.Controllers) > 0 && cl.Quorum.Dynamic {
-		voters, err := newVoters(newest.Log, b.Controllers, directories)
+		voters, err := assemble.NewVoters(newest.Log, b.Controllers, directories)
 		if err != nil {
 			return nil, err
 		}
 		if err := refuseOtherAddresses(cl, voters); err != nil {
 			return nil, err
 		}
-		q.VoterSets = voterSets(newest.Log, voters, b.Kafka)
+		q.VoterSets = assemble.VoterSets(newest.Log, voters, b.Kafka)
 	}
 	for i, t := range roots {
 		b.restoreNode(t, &restore.Nodes[i])
@@ -97,15 +93,15 @@ func (b *builder) chooseRestore(cl *incident.Cluster) (*incident.QuorumRestore, 
 	namesOtherVoters := wanted != nil && (b.Controllers[0].Host != "" || !slices.Equal(wanted, cl.Quorum.Voters))
 	switch {
 	case len(cl.MetadataCopies) == 0:
-		return nil, refusef("no node among the inputs has a metadata log to give to the controllers. Add the other nodes. If no copy is left, add --rebuild-metadata")
+		return nil, assemble.Refusef("no node among the inputs has a metadata log to give to the controllers. Add the other nodes. If no copy is left, add --rebuild-metadata")
 	case restore.NoCopy:
-		return nil, refusef("%s. If no node and no backup has a better copy, add --rebuild-metadata", restore.Refusal)
+		return nil, assemble.Refusef("%s. If no node and no backup has a better copy, add --rebuild-metadata", restore.Refusal)
 	case restore.Newest.FromSnapshot:
-		return nil, refusef("the metadata log contradicts its snapshot. Repair that first, without --controller")
+		return nil, assemble.Refusef("the metadata log contradicts its snapshot. Repair that first, without --controller")
 	case namesOtherVoters && !cl.Quorum.Dynamic:
-		return nil, refusef("this quorum is static, so only controller.quorum.voters has its addresses, and its voters must stay %s. Plan without --controller", words.List(words.Each(cl.Quorum.Voters)))
+		return nil, assemble.Refusef("this quorum is static, so only controller.quorum.voters has its addresses, and its voters must stay %s. Plan without --controller", words.List(words.Each(cl.Quorum.Voters)))
 	case restore.Refusal != "":
-		return nil, refusef("%s", restore.Refusal)
+		return nil, assemble.Refusef("%s", restore.Refusal)
 	}
 	return restore, nil
 }
@@ -118,7 +114,7 @@ func refuseOtherAddresses(cl *incident.Cluster, voters []plan.Voter) error {
 			endpoints = append(endpoints, batch.Endpoint(e))
 		}
 		if configured := incident.OtherAddress(cl, v.ID, endpoints); configured != "" {
-			return refusef("the server.properties of voter %d has %s, but --controller gives it another address. Correct one of them", v.ID, configured)
+			return assemble.Refusef("the server.properties of voter %d has %s, but --controller gives it another address. Correct one of them", v.ID, configured)
 		}
 	}
 	return nil

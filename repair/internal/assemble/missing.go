@@ -22,6 +22,11 @@ type Refused struct{ Why string }
 
 func (r *Refused) Error() string { return r.Why }
 
+// Refusef returns a *Refused with a formatted reason.
+func Refusef(format string, args ...any) error {
+	return &Refused{Why: fmt.Sprintf(format, args...)}
+}
+
 // NeedDetail says that the bundles lack batches which the plan needs. It wraps a *Refused.
 type NeedDetail struct{ Collections []Collection }
 

@@ -1,4 +1,4 @@
-package actions
+package assemble_test
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/repair/internal/assemble"
 )
 
 // What a plan leaves has a reason and advice. The advice is never to make the same plan again, and it keeps the
@@ -16,7 +17,7 @@ func TestAdviceForUnrepairedFindings(t *testing.T) {
 		if slices.Max(c.Severities) == finding.Note {
 			continue // a plan does not list notes
 		}
-		why, next := whyLeft(&locatedFinding{Finding: &finding.Finding{Code: c.Code, Next: c.Do}})
+		why, next := assemble.WhyLeft(&finding.Finding{Code: c.Code, Next: c.Do}, "")
 		otherPlans := strings.NewReplacer("repair plan --adopt", "", "repair plan --rebuild-metadata", "")
 		if why == "" || next == "" || strings.Contains(otherPlans.Replace(next), "kafsck repair plan") {
 			t.Errorf("%s: %q, then %q", c.Code, why, next)
@@ -32,7 +33,7 @@ func TestAdviceForUnrepairedFindings(t *testing.T) {
 // The table says to fetch the metadata again, which would destroy those of an only voter.
 func TestOwnAdviceOutranksTheTable(t *testing.T) {
 	f := finding.Finding{Code: finding.MetadataLogDamaged, Next: "Never remove it."}
-	if _, next := whyLeft(&locatedFinding{Finding: &f}); next != f.Next {
+	if _, next := assemble.WhyLeft(&f, ""); next != f.Next {
 		t.Errorf("the advice is %q", next)
 	}
 }

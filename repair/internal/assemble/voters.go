@@ -1,4 +1,4 @@
-package actions
+package assemble
 
 import (
 	"slices"
@@ -11,8 +11,8 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// newVoters returns the voters that the user has named.
-func newVoters(log *kraft.Log, wanted []plan.Controller, directories map[int32]wire.UUID) (voters []plan.Voter, err error) {
+// NewVoters returns the voters that the user has named.
+func NewVoters(log *kraft.Log, wanted []plan.Controller, directories map[int32]wire.UUID) (voters []plan.Voter, err error) {
 	for _, c := range wanted {
 		endpoints, err := newEndpoints(log, c)
 		if err != nil {
@@ -21,7 +21,7 @@ func newVoters(log *kraft.Log, wanted []plan.Controller, directories map[int32]w
 		voters = append(voters, plan.Voter{ID: c.ID, DirectoryID: directories[c.ID], Endpoints: endpoints})
 		name := voters[0].Endpoints[0].Name
 		if !slices.ContainsFunc(endpoints, func(e plan.Endpoint) bool { return e.Name == name }) {
-			return nil, refusef("voter %d would have no listener %s, as voter %d has. Give all voters the first of controller.listener.names", c.ID, name, voters[0].ID)
+			return nil, Refusef("voter %d would have no listener %s, as voter %d has. Give all voters the first of controller.listener.names", c.ID, name, voters[0].ID)
 		}
 	}
 	return voters, nil
@@ -33,14 +33,14 @@ func newEndpoints(log *kraft.Log, c plan.Controller) ([]plan.Endpoint, error) {
 	stored := storedEndpoints(log, c.ID)
 	switch names := listenerNames(log); {
 	case c.Host == "" && len(stored) == 0:
-		return nil, refusef("the metadata have no address of node %d. Give --controller %[1]d@HOST:PORT", c.ID)
+		return nil, Refusef("the metadata have no address of node %d. Give --controller %[1]d@HOST:PORT", c.ID)
 	case c.Host == "":
 		return stored, nil
 	case c.Listener != "":
 	case len(names) == 1:
 		c.Listener = names[0]
 	default:
-		return nil, refusef("the voters have the listeners %s. Give the first of controller.listener.names, as in --controller %d@LISTENER://HOST:PORT", words.List(names), c.ID)
+		return nil, Refusef("the voters have the listeners %s. Give the first of controller.listener.names, as in --controller %d@LISTENER://HOST:PORT", words.List(names), c.ID)
 	}
 	others := slices.DeleteFunc(stored, func(e plan.Endpoint) bool { return e.Name == c.Listener })
 	return slices.Insert(others, 0, plan.Endpoint{Name: c.Listener, Host: c.Host, Port: c.Port}), nil
@@ -62,9 +62,9 @@ func listenerNames(log *kraft.Log) (names []string) {
 	return lists.Distinct(names)
 }
 
-// voterSets returns the records that lead from the voters of a log to the wanted ones. Kafka 3.9.0 refuses a record that
+// VoterSets returns the records that lead from the voters of a log to the wanted ones. Kafka 3.9.0 refuses a record that
 // adds or removes more than one voter (VoterSetHistory.addAt), and no file tells it from 3.9.1.
-func voterSets(log *kraft.Log, wanted []plan.Voter, release broker.Version) (sets []plan.VoterSet) {
+func VoterSets(log *kraft.Log, wanted []plan.Voter, release broker.Version) (sets []plan.VoterSet) {
 	last := plan.VoterSet{Voters: wanted}
 	if !release.Before(4, 0) {
 		return []plan.VoterSet{last}

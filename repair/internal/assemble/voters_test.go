@@ -1,4 +1,4 @@
-package actions
+package assemble_test
 
 import (
 	"reflect"
@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 )
 
@@ -27,7 +28,7 @@ func TestVotersChangeOneAtATimeBeforeKafka4(t *testing.T) {
 			}
 			digits /= 3
 		}
-		sets := voterSets(log, wanted, broker.Version{Major: 3, Minor: 9})
+		sets := assemble.VoterSets(log, wanted, broker.Version{Major: 3, Minor: 9})
 		before := log.Voters
 		for _, set := range sets {
 			var now []kraft.Voter
