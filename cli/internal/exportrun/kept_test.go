@@ -1,4 +1,4 @@
-package exportrun
+package exportrun_test
 
 import (
 	"os"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"kafsck/cli/internal/exportrun"
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/testing/logtest"
@@ -40,7 +41,7 @@ func sourceWith(t *testing.T, epoch int32, values ...string) *export.Source {
 func TestABatchThatTwoLeadersTookIsExportedOnce(t *testing.T) {
 	hanging := sourceWith(t, 0, "resent", "only first")
 	missing := sourceWith(t, 1, "resent", "only later", "more")
-	if got := resentIn(missing, []*export.Source{hanging}); !slices.Equal(got, []replica.Span{{From: 0, To: 1}}) {
+	if got := exportrun.ResentIn(missing, []*export.Source{hanging}); !slices.Equal(got, []replica.Span{{From: 0, To: 1}}) {
 		t.Errorf("the resent offsets are %v, want only 0", got)
 	}
 }

@@ -1,4 +1,4 @@
-package exportrun
+package exportrun_test
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"testing"
 
+	"kafsck/cli/internal/exportrun"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/base/exit"
 	"kafsck/report"
@@ -25,8 +26,8 @@ func TestOnlyRunningBrokersExplainAChangedFile(t *testing.T) {
 		{fs.ErrPermission, locked, false},
 		{io.EOF, nil, false},
 	} {
-		x := &Exporter{Source: Source{Paths: &report.Paths{Nodes: c.nodes}}}
-		err := x.explainChangedFile(fmt.Errorf("state-0/00000000000000000076.log: %w", c.cause))
+		x := &exportrun.Exporter{Source: exportrun.Source{Paths: &report.Paths{Nodes: c.nodes}}}
+		err := x.ExplainChangedFile(fmt.Errorf("state-0/00000000000000000076.log: %w", c.cause))
 		failure, explained := errors.AsType[*exit.Failure](err)
 		if !errors.Is(err, c.cause) || explained != c.explained || explained && len(failure.Steps) == 0 {
 			t.Errorf("%v with running brokers %v: got %v", c.cause, c.nodes, err)

@@ -1,4 +1,4 @@
-package input
+package input_test
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/cli/internal/input"
 	"kafsck/logdir"
 )
 
@@ -26,7 +27,7 @@ func TestChanged(t *testing.T) {
 	for _, n := range names[1:] {
 		overwrite(t, n, "1")
 	}
-	var x Changes
+	var x input.Changes
 	for p := range c.AllPartitions() {
 		for f := range p.AllFiles() {
 			x.Check(f)
@@ -36,7 +37,7 @@ func TestChanged(t *testing.T) {
 	if len(notes) != 1 || !strings.HasPrefix(notes[0].Text, "7 .log files changed while they were read: ") || !strings.Contains(notes[0].Text, "0.log was deleted or renamed; also ") || !strings.Contains(notes[0].Text, "4.log and 2 more. ") {
 		t.Errorf("%v", notes)
 	}
-	x = Changes{}
+	x = input.Changes{}
 	for p := range c.AllPartitions() {
 		for f := range p.AllFiles() {
 			if f.BaseOffset == 3 {

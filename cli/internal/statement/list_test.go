@@ -1,16 +1,17 @@
-package statement
+package statement_test
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
+	"kafsck/cli/internal/statement"
 	"kafsck/incident"
 )
 
-func parse(text string) Statement {
+func parse(text string) statement.Statement {
 	flag, value, _ := strings.Cut(text, " ")
-	return Statement{Flag(flag), value}
+	return statement.Statement{statement.Flag(flag), value}
 }
 
 func TestALaterAnswerToTheSameQuestionReplaces(t *testing.T) {
@@ -40,7 +41,7 @@ func TestALaterAnswerToTheSameQuestionReplaces(t *testing.T) {
 }
 
 func TestWordsAndOptionsAgree(t *testing.T) {
-	var list List
+	var list statement.List
 	for text := range strings.SplitSeq("stopped true,down 3,topic a,down 1,down 3,min-isr 1,min-isr 2,no-outage false", ",") {
 		list = append(list, parse(text))
 	}

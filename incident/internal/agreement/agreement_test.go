@@ -1,4 +1,4 @@
-package agreement
+package agreement_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/finding"
+	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/zkstate"
@@ -73,7 +74,7 @@ func TestDirectoryAgainstZooKeeper(t *testing.T) {
 		for _, apply := range c.changes {
 			apply(p)
 		}
-		if got, certain := Of(p, p.Copies[0]); got != c.want || certain != c.certain {
+		if got, certain := agreement.Of(p, p.Copies[0]); got != c.want || certain != c.certain {
 			t.Errorf("%s: %v, certain %v", c.name, got, certain)
 		}
 	}
@@ -112,9 +113,9 @@ func TestNodesAgainstZooKeeper(t *testing.T) {
 		for _, apply := range c.changes {
 			apply(p)
 		}
-		FindFormerIDs(p.Cluster)
+		agreement.FindFormerIDs(p.Cluster)
 		var got, want []string
-		for _, f := range Findings(p.Cluster) {
+		for _, f := range agreement.Findings(p.Cluster) {
 			got = append(got, fmt.Sprint(f.Code, f.Severity))
 		}
 		if c.code != "" {

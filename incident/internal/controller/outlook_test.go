@@ -1,19 +1,21 @@
-package controller
+package controller_test
 
 import (
 	"fmt"
 	"maps"
 	"slices"
 	"testing"
+
+	"kafsck/incident/internal/controller"
 )
 
 // leadersOfAllOrders returns who leads after every interleaving of the ends of sessions, the
 // registrations and the unfencings of dead brokers. A broker registers only after its session has ended.
-func leadersOfAllOrders(p Partition, clean func(int32) bool) []int32 {
+func leadersOfAllOrders(p controller.Partition, clean func(int32) bool) []int32 {
 	const dead, fenced, registered, serving = 0, 1, 2, 3
 	leaders, seen := map[int32]bool{}, map[string]bool{}
-	var visit func(p Partition, phases [3]int)
-	visit = func(p Partition, phases [3]int) {
+	var visit func(p controller.Partition, phases [3]int)
+	visit = func(p controller.Partition, phases [3]int) {
 		key := fmt.Sprint(p.Leader, p.LastKnown, p.ISR, p.ELR, phases)
 		if seen[key] {
 			return
@@ -50,9 +52,9 @@ func leadersOfAllOrders(p Partition, clean func(int32) bool) []int32 {
 // Outlook tries only some orders, and must still find every possible leader.
 func TestOutlookFindsTheLeadersOfAllOrders(t *testing.T) {
 	all := []int32{0, 1, 2}
-	for _, rules := range []Rules{{}, {Before4: true}, {Unclean: true}, {ELR: true, MinISR: 1}, {ELR: true, MinISR: 2}, {ELR: true, MinISR: 3}, {ELR: true, MinISR: 2, Unclean: true}} {
+	for _, rules := range []controller.Rules{{}, {Before4: true}, {Unclean: true}, {ELR: true, MinISR: 1}, {ELR: true, MinISR: 2}, {ELR: true, MinISR: 3}, {ELR: true, MinISR: 2, Unclean: true}} {
 		for _, stopped := range [][]int32{{}, {0}, {2}, {1, 0}, {0, 1, 2}, {2, 0, 1}} {
-			p := Partition{Rules: rules, Replicas: all, ISR: all, LastKnown: -1, Active: all}
+			p := controller.Partition{Rules: rules, Replicas: all, ISR: all, LastKnown: -1, Active: all}
 			for _, b := range stopped {
 				p = p.Fence(b)
 			}
@@ -68,7 +70,7 @@ func TestOutlookFindsTheLeadersOfAllOrders(t *testing.T) {
 }
 
 func TestCrashedMemberOfTheELRIsNotElected(t *testing.T) {
-	p := Partition{Rules: Rules{ELR: true, MinISR: 2}, Replicas: []int32{1, 2, 3}, ELR: []int32{2, 3}, Leader: -1, LastKnown: 3}
+	p := controller.Partition{Rules: controller.Rules{ELR: true, MinISR: 2}, Replicas: []int32{1, 2, 3}, ELR: []int32{2, 3}, Leader: -1, LastKnown: 3}
 	o := p.Outlook(func(int32) bool { return false })
 	if !slices.Equal(o.MayLead, []int32{3}) || !slices.Equal(o.Awaited, []int32{2, 3}) {
 		t.Errorf("both crashed: %+v", o)

@@ -1,20 +1,22 @@
-package controller
+package controller_test
 
 import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"kafsck/incident/internal/controller"
 )
 
 func TestElections(t *testing.T) {
 	ids := func(list ...int32) []int32 { return list }
 	// The assignment is 3, 1, 2. Broker 3 leads, and all are in sync.
-	healthy := func(r Rules) Partition {
-		return Partition{Rules: r, Replicas: ids(3, 1, 2), ISR: ids(1, 2, 3), Leader: 3, LastKnown: -1, Active: ids(1, 2, 3)}
+	healthy := func(r controller.Rules) controller.Partition {
+		return controller.Partition{Rules: r, Replicas: ids(3, 1, 2), ISR: ids(1, 2, 3), Leader: 3, LastKnown: -1, Active: ids(1, 2, 3)}
 	}
-	plain, unclean, elr := healthy(Rules{}), healthy(Rules{Unclean: true}), healthy(Rules{ELR: true, MinISR: 2})
-	allDown := func(p Partition) Partition { return p.Fence(1).Fence(2).Fence(3) }
+	plain, unclean, elr := healthy(controller.Rules{}), healthy(controller.Rules{Unclean: true}), healthy(controller.Rules{ELR: true, MinISR: 2})
+	allDown := func(p controller.Partition) controller.Partition { return p.Fence(1).Fence(2).Fence(3) }
 	const clean, crashed = true, false
 	type state struct {
 		Leader   int32
@@ -22,7 +24,7 @@ func TestElections(t *testing.T) {
 	}
 	for _, row := range []struct {
 		rule string
-		got  Partition
+		got  controller.Partition
 		want state
 	}{
 		{"A fenced follower leaves the ISR, and the leader stays", plain.Fence(1), state{3, ids(2, 3), nil}},
@@ -38,7 +40,7 @@ func TestElections(t *testing.T) {
 		{"The last known leader waits while the ELR has a member", allDown(elr).Start(3, crashed), state{-1, nil, ids(2)}},
 		{"The last known leader is elected once the ELR is empty", allDown(elr).Start(3, crashed).Register(2, crashed), state{3, ids(3), nil}},
 		{"Kafka 4 removes a broker from the ISR when it registers again", plain.Register(3, crashed), state{1, ids(1, 2), nil}},
-		{"Kafka 3 leaves it its place", healthy(Rules{Before4: true}).Register(3, crashed), state{3, ids(1, 2, 3), nil}},
+		{"Kafka 3 leaves it its place", healthy(controller.Rules{Before4: true}).Register(3, crashed), state{3, ids(1, 2, 3), nil}},
 	} {
 		if diff := cmp.Diff(row.want, state{row.got.Leader, row.got.ISR, row.got.ELR}, cmpopts.EquateEmpty()); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", row.rule, diff)

@@ -1,18 +1,17 @@
-package history
+package history_test
 
 import (
-	"math"
 	"testing"
 	"time"
 
+	"kafsck/incident/internal/history"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 )
 
 // clocks is a history whose second controller's clock is 40 s behind the first one's.
-func clocks() *History {
+func clocks() *history.History {
 	lists := &kraft.Members{Replicas: []int32{1, 2}, ISR: []int32{1, 2}, ELR: []int32{}, LastKnownELR: []int32{}, Removing: []int32{}, Adding: []int32{}}
 	id := wire.UUID{15: 7}
 	change := func(offset, ms int64, leader, epoch int32) kraft.Change {
@@ -26,24 +25,19 @@ func clocks() *History {
 		Brokers:    map[int32]*kraft.Broker{},
 		Leaders:    []kraft.RaftLeader{{Offset: 1, TimeMs: 99_000, LeaderID: 1}, {Offset: 30, TimeMs: 70_000, LeaderID: 3}},
 	}
-	h := &History{Cluster: &model.Cluster{}, Log: log, State: clusterstate.FromKRaft(log, ""), ToMs: math.MaxInt64}
-	h.reach()
-	h.selectPartitions(nil)
-	h.events()
-	h.countAll(0, "")
-	h.backwards()
-	return h
+	cluster := &model.Cluster{Joined: func() model.JoinedMetadata { return model.JoinedMetadata{Log: log} }}
+	return history.Histories(&model.Inputs{Options: &model.Options{}, Clusters: []*model.Cluster{cluster}}, history.HistoryOptions{})[0]
 }
 
 // The order is that of the metadata offsets; where the clocks contradict it is said.
 func TestClocksThatRunBackwards(t *testing.T) {
 	h := clocks()
 	// The election of controller 3 at 30, 40 s before what stands at 20; and at 40.
-	if want := (Backwards{Count: 2, At: 30, ByMs: 40_000, Before: 1, After: 3}); h.Backwards != want {
+	if want := (history.Backwards{Count: 2, At: 30, ByMs: 40_000, Before: 1, After: 3}); h.Backwards != want {
 		t.Errorf("%+v, want %+v", h.Backwards, want)
 	}
 	inc := &model.Inputs{Clusters: []*model.Cluster{}}
-	rows := NewTimeline(inc, []*History{h}, TimelineOptions{}).Events()
+	rows := history.NewTimeline(inc, []*history.History{h}, history.TimelineOptions{}).Events()
 	offsets, backwards := []int64{}, []bool{}
 	for _, e := range rows {
 		offsets, backwards = append(offsets, e.MetadataOffset), append(backwards, e.Backwards)
@@ -55,7 +49,7 @@ func TestClocksThatRunBackwards(t *testing.T) {
 		}
 	}
 	// With the skew of controller 3 taken off, nothing is out of order, and no time is negative.
-	rows = NewTimeline(inc, []*History{h}, TimelineOptions{Skew: map[int32]time.Duration{3: -45 * time.Second}}).Events()
+	rows = history.NewTimeline(inc, []*history.History{h}, history.TimelineOptions{Skew: map[int32]time.Duration{3: -45 * time.Second}}).Events()
 	for _, e := range rows {
 		if e.Backwards {
 			t.Errorf("%+v", e)

@@ -1,4 +1,4 @@
-package terminal
+package terminal_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -19,7 +20,7 @@ func TestRenderEscapesEveryPartOfABlock(t *testing.T) {
 	b.Command(0, hostile, hostile)
 	b.List(item, narrate.NoLimit, "%s")
 	b.Table(0, narrate.Table{Header: []string{"A"}, Rows: []narrate.TableRow{{Cells: []string{hostile}, Notes: []string{hostile}}}, Total: []string{hostile}})
-	lines := Render(b)
+	lines := terminal.Render(b)
 	if len(lines) != 8 {
 		t.Errorf("%d lines, want 8: %q", len(lines), lines)
 	}
@@ -36,13 +37,13 @@ func TestRenderWrapsProseButNoCommand(t *testing.T) {
 	prose.Headline("LOST", "%s", long)
 	prose.Row(2, "cause", "%s", long)
 	prose.Text(4, "%s", long)
-	for _, line := range Render(prose) {
+	for _, line := range terminal.Render(prose) {
 		if visible.Width(line) > words.Width() {
 			t.Errorf("too wide: %q", line)
 		}
 	}
 	command.Command(0, "Next: ", long)
-	if got := Render(command); !slices.Equal(got, []string{"Next: " + long}) {
+	if got := terminal.Render(command); !slices.Equal(got, []string{"Next: " + long}) {
 		t.Errorf("the command became %q", got)
 	}
 }
@@ -61,7 +62,7 @@ func TestRenderFoldsAndSeparates(t *testing.T) {
 	b.Gap()
 	b.Table(0, table)
 	b.Gap()
-	if got, want := Render(b), []string{" a", " b", " +1", "", "N", "a", "sum", "2 more"}; !slices.Equal(got, want) {
+	if got, want := terminal.Render(b), []string{" a", " b", " +1", "", "N", "a", "sum", "2 more"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

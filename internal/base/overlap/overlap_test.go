@@ -1,4 +1,4 @@
-package overlap
+package overlap_test
 
 import (
 	"context"
@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"kafsck/internal/base/overlap"
 )
 
 // The tests run on synctest's simulated clock, so their durations are exact.
@@ -14,7 +16,7 @@ import (
 func TestMapOverlapsAndKeepsTheOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		got := slices.Collect(Map(8, 8, func(i int) int {
+		got := slices.Collect(overlap.Map(8, 8, func(i int) int {
 			time.Sleep(time.Duration(8-i) * time.Second)
 			return i
 		}))
@@ -30,7 +32,7 @@ func TestWeightsBoundRunningAndWaitingWork(t *testing.T) {
 		weight := func(i int) int { return []int{1, 1, 4, 2, 3}[i%5] }
 		var running, undelivered atomic.Int32
 		delivered := 0
-		for i := range Weighted(t.Context(), 50, capacity, weight, func(i int) int {
+		for i := range overlap.Weighted(t.Context(), 50, capacity, weight, func(i int) int {
 			if r, u := running.Add(int32(weight(i))), undelivered.Add(int32(weight(i))); r > capacity || u > 2*capacity {
 				t.Errorf("task %d: %d units are running and %d are undelivered", i, r, u)
 			}
@@ -57,7 +59,7 @@ func TestStoppingEarly(t *testing.T) {
 			defer cancel()
 			var calls atomic.Int32
 			delivered := 0
-			for range Weighted(ctx, 1000, 4, func(int) int { return 1 }, func(int) int32 { return calls.Add(1) }) {
+			for range overlap.Weighted(ctx, 1000, 4, func(int) int { return 1 }, func(int) int32 { return calls.Add(1) }) {
 				if delivered++; !byContext {
 					break
 				}
@@ -71,8 +73,8 @@ func TestStoppingEarly(t *testing.T) {
 }
 
 func TestPanicReachesTheCaller(t *testing.T) {
-	caught := Guard(func() {
-		for range Map(10, 3, func(i int) int { return 1 / (i - 5) }) {
+	caught := overlap.Guard(func() {
+		for range overlap.Map(10, 3, func(i int) int { return 1 / (i - 5) }) {
 		}
 	})
 	if caught == nil {

@@ -1,18 +1,20 @@
-package steps
+package steps_test
 
 import (
 	"strings"
 	"testing"
+
+	"kafsck/internal/base/steps"
 )
 
 func TestOneStepIsMarkedAndOneLineNamesTheLaterOnes(t *testing.T) {
-	list := List{
-		{Kind: KeepStopped, Text: "Wait."},
-		{Kind: Stop, Text: "Stop it."},
-		{Kind: Save, Text: "Save.", Command: "save", Continues: true, Instead: []Alternative{{Text: "Or:", Command: "other"}}},
-		{Kind: Start, Title: "start"},
-		{Kind: Start, Title: "start"},
-		{Kind: Close, Title: "close"},
+	list := steps.List{
+		{Kind: steps.KeepStopped, Text: "Wait."},
+		{Kind: steps.Stop, Text: "Stop it."},
+		{Kind: steps.Save, Text: "Save.", Command: "save", Continues: true, Instead: []steps.Alternative{{Text: "Or:", Command: "other"}}},
+		{Kind: steps.Start, Title: "start"},
+		{Kind: steps.Start, Title: "start"},
+		{Kind: steps.Close, Title: "close"},
 	}
 	want := `text
 

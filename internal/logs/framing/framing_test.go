@@ -1,9 +1,11 @@
-package framing
+package framing_test
 
 import (
 	"encoding/binary"
 	"math"
 	"testing"
+
+	"kafsck/internal/logs/framing"
 )
 
 func TestNextStopsWhereKafkaDoes(t *testing.T) {
@@ -11,11 +13,11 @@ func TestNextStopsWhereKafkaDoes(t *testing.T) {
 		length int32
 		end    int64
 		want   error
-	}{{14, 26, nil}, {14, 25, ErrEnd}, {13, 26, ErrLength}, {0, 17, ErrEnd}, {0, 18, ErrLength}, {math.MinInt32, 26, ErrLength}, {math.MaxInt32, 26, ErrEnd}} {
+	}{{14, 26, nil}, {14, 25, framing.ErrEnd}, {13, 26, framing.ErrLength}, {0, 17, framing.ErrEnd}, {0, 18, framing.ErrLength}, {math.MinInt32, 26, framing.ErrLength}, {math.MaxInt32, 26, framing.ErrEnd}} {
 		log := make([]byte, c.end)
 		binary.BigEndian.PutUint32(log[8:], uint32(c.length))
-		e, err := Next(func(pos, n int64) ([]byte, error) { return log[pos : pos+n], nil }, 0, c.end)
-		if err != c.want || err != ErrEnd && e.Length() != c.length {
+		e, err := framing.Next(func(pos, n int64) ([]byte, error) { return log[pos : pos+n], nil }, 0, c.end)
+		if err != c.want || err != framing.ErrEnd && e.Length() != c.length {
 			t.Errorf("length %d in %d bytes: %+v, %v; want %v", c.length, c.end, e, err, c.want)
 		}
 	}

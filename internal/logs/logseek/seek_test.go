@@ -1,31 +1,32 @@
-package logseek
+package logseek_test
 
 import (
 	"errors"
 	"slices"
 	"testing"
 
+	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 
 // recordedLogs returns the logs of a recording that Kafka wrote, with their indexes.
-func recordedLogs(t *testing.T) (logs []Log) {
+func recordedLogs(t *testing.T) (logs []logseek.Log) {
 	c, err := logdir.Discover([]string{fixture.Unpack(t, "epoch-history/stage-c")}, logdir.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
 	for p := range c.AllPartitions() {
-		logs = append(logs, Log{Segments: slices.DeleteFunc(slices.Clone(p.Segments), func(s *logdir.Segment) bool {
+		logs = append(logs, logseek.Log{Segments: slices.DeleteFunc(slices.Clone(p.Segments), func(s *logdir.Segment) bool {
 			return s.Log == nil || s.Suffix != logdir.NoSuffix
 		})})
 	}
 	return logs
 }
 
-func framesOf(t *testing.T, l Log) (frames []Frame) {
-	if _, err := l.Scan(t.Context(), false, func(f *Frame) bool { frames = append(frames, *f); return true }); err != nil {
+func framesOf(t *testing.T, l logseek.Log) (frames []logseek.Frame) {
+	if _, err := l.Scan(t.Context(), false, func(f *logseek.Frame) bool { frames = append(frames, *f); return true }); err != nil {
 		t.Fatal(err)
 	}
 	return frames
@@ -39,16 +40,16 @@ func TestSeekAgreesWithScan(t *testing.T) {
 			frames := framesOf(t, l)
 			for i, want := range frames {
 				first, last := want.Offsets()
-				targets := []Target{Offset.At(first), Offset.At(last), Position.At(want.End() - 1)}
+				targets := []logseek.Target{logseek.Offset.At(first), logseek.Offset.At(last), logseek.Position.At(want.End() - 1)}
 				if want.MaxTimestamp() > newest {
 					newest = want.MaxTimestamp()
-					targets = append(targets, Time.At(newest))
+					targets = append(targets, logseek.Time.At(newest))
 				}
 				if i == 0 || frames[i-1].Epoch() != want.Epoch() {
-					targets = append(targets, Epoch.At(int64(want.Epoch())))
+					targets = append(targets, logseek.Epoch.At(int64(want.Epoch())))
 				}
 				if i == len(frames)-1 {
-					targets = append(targets, End.At(0))
+					targets = append(targets, logseek.End.At(0))
 				}
 				for _, target := range targets {
 					seeks++
@@ -74,20 +75,20 @@ func TestProbesAgreeWithScan(t *testing.T) {
 				continue
 			}
 			var entries, last int64
-			for e, err := range IndexEntries(t.Context(), s.Index, s.BaseOffset) {
+			for e, err := range logseek.IndexEntries(t.Context(), s.Index, s.BaseOffset) {
 				if err != nil {
 					t.Fatal(err)
 				}
 				entries, last = entries+1, e.Position
 			}
-			if got, err := LastIndexed(t.Context(), s); got != last || err != nil {
+			if got, err := logseek.LastIndexed(t.Context(), s); got != last || err != nil {
 				t.Errorf("%s: last indexed position %d, want %d: %v", s.Log.Path, got, last, err)
 			}
-			got, err := Summarize(t.Context(), s)
+			got, err := logseek.Summarize(t.Context(), s)
 			if err != nil || got.IndexEntries != entries || got.Batches != int64(len(frames)) || got.FirstMs != frames[0].Batch.BaseTimestamp {
 				t.Errorf("%s: %+v, want %d entries and %d batches: %v", s.Log.Path, got, entries, len(frames), err)
 			}
-			if _, err := l.Before(t.Context(), frames[0].End()-1, nil); !errors.Is(err, ErrNoBoundary) {
+			if _, err := l.Before(t.Context(), frames[0].End()-1, nil); !errors.Is(err, logseek.ErrNoBoundary) {
 				t.Errorf("%s: before the inside of a batch: %v", s.Log.Path, err)
 			}
 		}

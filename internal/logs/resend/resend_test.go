@@ -1,10 +1,11 @@
-package resend
+package resend_test
 
 import (
 	"iter"
 	"slices"
 	"testing"
 
+	"kafsck/internal/logs/resend"
 	"kafsck/replica"
 )
 
@@ -19,7 +20,7 @@ func TestOnlyTheFirstFiveBatchesOfEachProducerCanBeResent(t *testing.T) {
 		"each producer has five":  {producers: []int64{7, 7, 7, 8, 7, 7, 8, 7, 8}, outside: []int64{7}},
 		"a batch without numbers": {producers: []int64{plain, 7}, outside: []int64{0}},
 	} {
-		w := Window{}
+		w := resend.Window{}
 		for i, id := range c.producers {
 			b := replica.Block{Base: int64(i), Last: int64(i), ProducerID: id}
 			for range 2 { // as for two records
@@ -52,7 +53,7 @@ func TestOnlyTheLastFiveBatchesOfEachProducerCanBeInFlight(t *testing.T) {
 				}
 			}
 		}
-		batches, all, err := InFlight(blocks, 0, int64(len(c.producers)))
+		batches, all, err := resend.InFlight(blocks, 0, int64(len(c.producers)))
 		var got []int64
 		for _, b := range batches {
 			got = append(got, b.From)

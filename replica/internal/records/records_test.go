@@ -1,4 +1,4 @@
-package records
+package records_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 
 	"kafsck/internal/testing/logtest"
 	"kafsck/replica/internal/anomaly"
+	"kafsck/replica/internal/records"
 )
 
 func TestAnomaliesAreInFileOrder(t *testing.T) {
@@ -13,7 +14,7 @@ func TestAnomaliesAreInFileOrder(t *testing.T) {
 	wrongCount := logtest.Log(t, "batch records=3 ; damage batch=0 field=count set=2 fixcrc")
 	wrongTime := logtest.Log(t, "batch records=3 codec=zstd ; damage batch=0 field=maxtimestamp set=5 fixcrc")
 	var found anomaly.List
-	checker := NewChecker(&found)
+	checker := records.NewChecker(&found)
 	for i, raw := range [][]byte{wrongCount, intact, intact, intact, wrongTime, intact, intact, intact, wrongCount} {
 		checker.Batch(0, int64(i), raw)
 	}

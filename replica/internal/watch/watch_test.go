@@ -1,4 +1,4 @@
-package watch
+package watch_test
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
+	"kafsck/replica/internal/watch"
 )
 
 func TestClosed(t *testing.T) {
@@ -17,7 +18,7 @@ func TestClosed(t *testing.T) {
 		want     [2]bool
 	}{{"clean", true, [2]bool{true, true}}, {"", true, [2]bool{true, false}}, {"clean", false, [2]bool{}}} {
 		p := partition(t, c.shutdown+"\ntopic t-0 ; segment 0 ; batch ; segment 1 ; batch")
-		l := Log{Partition: p, Segments: p.Segments, OwnsDirectory: c.own}
+		l := watch.Log{Partition: p, Segments: p.Segments, OwnsDirectory: c.own}
 		if got := [2]bool{l.Closed(0), l.Closed(1)}; got != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
@@ -29,11 +30,11 @@ func TestMarker(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c, timestamp, ok := Marker(&v.Header, v.Raw); !ok || c.Type != batch.ControlAbort || c.CoordinatorEpoch != 4 || timestamp != 77 {
+	if c, timestamp, ok := watch.Marker(&v.Header, v.Raw); !ok || c.Type != batch.ControlAbort || c.CoordinatorEpoch != 4 || timestamp != 77 {
 		t.Errorf("%+v, %d, %t", c, timestamp, ok)
 	}
 	v.RecordCount = 0
-	if _, _, ok := Marker(&v.Header, v.Raw); ok {
+	if _, _, ok := watch.Marker(&v.Header, v.Raw); ok {
 		t.Error("an emptied control batch is not a marker")
 	}
 }

@@ -1,4 +1,4 @@
-package recovery
+package recovery_test
 
 import (
 	"bytes"
@@ -9,12 +9,13 @@ import (
 
 	"kafsck/repair"
 	"kafsck/report/internal/page"
+	"kafsck/report/internal/recovery"
 )
 
 func planText(t *testing.T, p *repair.Plan) string {
 	t.Helper()
 	var b bytes.Buffer
-	x := &RepairPlan{Plan: p, Paths: &page.Paths{Again: func(verb string, extra ...string) string { return "kafsck " + verb }}, Scope: &page.Scope{}}
+	x := &recovery.RepairPlan{Plan: p, Paths: &page.Paths{Again: func(verb string, extra ...string) string { return "kafsck " + verb }}, Scope: &page.Scope{}}
 	if err := x.Print(&b); err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +83,7 @@ func TestActionIDs(t *testing.T) {
 		for _, id := range x.ids {
 			list = append(list, &repair.Action{ID: id})
 		}
-		if got := actionIDs(list); got != x.want {
+		if got := recovery.ActionIDs(list); got != x.want {
 			t.Errorf("%v: %s, want %s", x.ids, got, x.want)
 		}
 	}
@@ -90,7 +91,7 @@ func TestActionIDs(t *testing.T) {
 	for i := range 100 {
 		odd = append(odd, &repair.Action{ID: fmt.Sprint("a", 2*i+1)})
 	}
-	if got := actionIDs(odd); !strings.HasSuffix(got, "and 88 more") || strings.Count(got, "a") > 20 {
+	if got := recovery.ActionIDs(odd); !strings.HasSuffix(got, "and 88 more") || strings.Count(got, "a") > 20 {
 		t.Error(got)
 	}
 	if !slices.IsSortedFunc(odd, func(a, b *repair.Action) int { return len(a.ID) - len(b.ID) }) {
