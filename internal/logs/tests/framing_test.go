@@ -1,0 +1,24 @@
+package tests
+
+import (
+	"encoding/binary"
+	"math"
+	"testing"
+
+	"kafsck/internal/logs/framing"
+)
+
+func TestNextStopsWhereKafkaDoes(t *testing.T) {
+	for _, c := range []struct {
+		length int32
+		end    int64
+		want   error
+	}{{14, 26, nil}, {14, 25, framing.ErrEnd}, {13, 26, framing.ErrLength}, {0, 17, framing.ErrEnd}, {0, 18, framing.ErrLength}, {math.MinInt32, 26, framing.ErrLength}, {math.MaxInt32, 26, framing.ErrEnd}} {
+		log := make([]byte, c.end)
+		binary.BigEndian.PutUint32(log[8:], uint32(c.length))
+		e, err := framing.Next(func(pos, n int64) ([]byte, error) { return log[pos : pos+n], nil }, 0, c.end)
+		if err != c.want || err != framing.ErrEnd && e.Length() != c.length {
+			t.Errorf("length %d in %d bytes: %+v, %v; want %v", c.length, c.end, e, err, c.want)
+		}
+	}
+}
