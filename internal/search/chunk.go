@@ -49,9 +49,6 @@ func (c *chunk) add(p *Part) {
 	} else {
 		raw = raw[:batch.HeaderSize]
 	}
-	if len(raw) > cap(c.kept)-len(c.kept) {
-		c.kept = slices.Grow(c.kept, len(raw)+len(c.kept)) // append would grow it in many small steps.
-	}
 	c.kept = append(c.kept, raw...)
 	b.end = int32(len(c.kept))
 	savesWork := len(p.Hits) > 0 && p.Frame.Batch.Attributes.Codec() != batch.None
