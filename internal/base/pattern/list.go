@@ -2,7 +2,6 @@ package pattern
 
 import (
 	"sync"
-	"unicode"
 	"unicode/utf8"
 
 	"kafsck/internal/base/dfa"
@@ -22,12 +21,14 @@ type list struct {
 func newLists(forms []form, opt Options) (lists []*list, empty []form) {
 	exact := &list{words: opt.Words, indexes: map[string]int{}}
 	folded := &list{words: opt.Words, indexes: map[string]int{}, foldsCase: true}
+	var text foldedText
 	for _, f := range forms {
 		switch {
 		case f.bytes == "":
 			empty = append(empty, f)
 		case opt.IgnoreCase && !f.keepsCase && utf8.ValidString(f.bytes):
-			folded.add(string(foldCase(nil, []byte(f.bytes))), f.place)
+			text.set([]byte(f.bytes))
+			folded.add(string(text.bytes), f.place)
 		default:
 			exact.add(f.bytes, f.place)
 		}
@@ -50,16 +51,18 @@ func (l *list) add(text string, at place) {
 	l.places = append(l.places, at)
 }
 
-var foldBuffers = sync.Pool{New: func() any { return new([]byte) }}
+var foldBuffers = sync.Pool{New: func() any { return new(foldedText) }}
 
 func (l *list) anyOccurrence(b []byte, accept func(index, start, end int) bool) bool {
 	if !l.foldsCase {
 		return l.set.Any(b, accept)
 	}
-	buffer := foldBuffers.Get().(*[]byte)
-	defer foldBuffers.Put(buffer)
-	*buffer = foldCase(*buffer, b)
-	return l.set.Any(*buffer, accept)
+	folded := foldBuffers.Get().(*foldedText)
+	defer foldBuffers.Put(folded)
+	folded.set(b)
+	return l.set.Any(folded.bytes, func(index, start, end int) bool {
+		return accept(index, folded.original(start), folded.original(end))
+	})
 }
 
 func (l *list) mayContain(b []byte) bool {
@@ -85,34 +88,3 @@ func isWord(b []byte, start, end int) bool {
 	after, _ := utf8.DecodeRune(b[end:])
 	return !dfa.IsWord(before) && !dfa.IsWord(after)
 }
-
-// foldCase copies b into buffer, with one spelling for all cases of a letter. Positions stay the same, so it passes over
-// the few spellings of another length, such as the Kelvin sign for k.
-func foldCase(buffer, b []byte) []byte {
-	folded := append(buffer[:0], b...)
-	for i := 0; i < len(folded); i++ {
-		if c := folded[i]; c < utf8.RuneSelf {
-			folded[i] = upperASCII[c]
-			continue
-		}
-		r, size := utf8.DecodeRune(folded[i:])
-		least := r
-		for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
-			if utf8.RuneLen(other) == size {
-				least = min(least, other)
-			}
-		}
-		if least != r {
-			utf8.EncodeRune(folded[i:], least)
-		}
-		i += size - 1
-	}
-	return folded
-}
-
-var upperASCII = func() (table [utf8.RuneSelf]byte) {
-	for c := range table {
-		table[c] = byte(unicode.ToUpper(rune(c)))
-	}
-	return table
-}()

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"unicode"
+	"unicode/utf8"
 )
 
 func mustCompile(t *testing.T, texts, expressions []string, opt Options) *Pattern {
@@ -116,6 +118,24 @@ func TestAListMatchesWhatItsTextsMatch(t *testing.T) {
 	}
 	if matches < 1000 || matches > 5000 {
 		t.Errorf("%d of 6000 texts match", matches)
+	}
+}
+
+// Some letters have cases of different lengths, such as ß and ẞ, or k and the Kelvin sign.
+func TestAListIgnoresEveryCaseOfALetter(t *testing.T) {
+	for r := range rune(0x20000) {
+		other := unicode.SimpleFold(r)
+		if utf8.RuneLen(other) == utf8.RuneLen(r) {
+			continue
+		}
+		texts := slices.Repeat([]string{fmt.Sprintf("%c1%[1]c", r)}, maxSpelledOut+1)
+		p := mustCompile(t, texts, nil, Options{IgnoreCase: true, Words: true})
+		word := fmt.Sprintf("%c1%[1]c", other)
+		before := "ſẞ\u212a" + word + " \xff"
+		b := []byte(before + word + " ſ")
+		if got, want := p.FindIndex(b), []int{len(before), len(before + word)}; !slices.Equal(got, want) || !p.MayContain(b) {
+			t.Errorf("%q in %q: found at %v, want %v", texts[0], b, got, want)
+		}
 	}
 }
 
