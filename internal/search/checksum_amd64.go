@@ -8,7 +8,7 @@ import (
 
 // The standard library computes the CRC of less than 504 bytes one word after the other, and each word waits for the one
 // before it. Three parts side by side take half the time, which counts for a log with one record in each batch. For a
-// larger batch, the library joins its parts many times, through tables that the search has pushed out of the cache.
+// larger batch, the library has three parts too, but joins them many times instead of once.
 const (
 	partsBytes = 3 * 8 // one word of each part
 	minWords   = 4

@@ -84,7 +84,7 @@ func Unquote(quoted []byte) string {
 	return s
 }
 
-// Valid is json.Valid, but several times as fast.
+// Valid is json.Valid, but faster.
 func Valid(document []byte) bool {
 	var root Node
 	root.Read(document)
