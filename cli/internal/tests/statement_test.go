@@ -11,7 +11,7 @@ import (
 
 func parse(text string) statement.Statement {
 	flag, value, _ := strings.Cut(text, " ")
-	return statement.Statement{statement.Flag(flag), value}
+	return statement.Statement{Flag: statement.Flag(flag), Value: value}
 }
 
 func TestALaterAnswerToTheSameQuestionReplaces(t *testing.T) {

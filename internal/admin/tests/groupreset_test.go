@@ -16,20 +16,20 @@ func TestTarget(t *testing.T) {
 		live     groupreset.Position
 		want     int64
 	}{
-		{"before the fork", groupreset.Consumer, groupreset.Skips, 150, groupreset.Position{90, -1}, none},
-		{"at the fork", groupreset.Consumer, groupreset.Skips, 150, groupreset.Position{100, -1}, none},
-		{"on the lost branch", groupreset.Consumer, groupreset.Stranded, 150, groupreset.Position{150, 1}, 100},
-		{"its client went back and read on", groupreset.Consumer, groupreset.Stranded, 150, groupreset.Position{400, 2}, none},
-		{"skipped, then committed with an epoch", groupreset.Consumer, groupreset.Skips, 150, groupreset.Position{400, 2}, 100},
-		{"kept running, and committed on the lost branch later", groupreset.Consumer, groupreset.Open, 80, groupreset.Position{150, 1}, 100},
-		{"kept running without epochs", groupreset.Consumer, groupreset.Open, 80, groupreset.Position{150, -1}, 100},
-		{"resumed before the fork without epochs", groupreset.Consumer, groupreset.Safe, 80, groupreset.Position{400, -1}, none},
-		{"its commits were lost", groupreset.Consumer, groupreset.Skips, -1, groupreset.Position{-1, -1}, 100},
-		{"deleted since the export", groupreset.Consumer, groupreset.Skips, 150, groupreset.Position{-1, -1}, none},
-		{"a share group that has skipped", groupreset.Share, groupreset.Skips, 150, groupreset.Position{400, 2}, 100},
-		{"a share group with acknowledgements after the fork", groupreset.Share, groupreset.Skips, 95, groupreset.Position{95, 2}, 95},
-		{"a share group that was reset by hand", groupreset.Share, groupreset.Skips, 150, groupreset.Position{100, 2}, none},
-		{"a share group that lagged", groupreset.Share, groupreset.Safe, 80, groupreset.Position{400, 2}, none},
+		{"before the fork", groupreset.Consumer, groupreset.Skips, 150, groupreset.Position{Offset: 90, Epoch: -1}, none},
+		{"at the fork", groupreset.Consumer, groupreset.Skips, 150, groupreset.Position{Offset: 100, Epoch: -1}, none},
+		{"on the lost branch", groupreset.Consumer, groupreset.Stranded, 150, groupreset.Position{Offset: 150, Epoch: 1}, 100},
+		{"its client went back and read on", groupreset.Consumer, groupreset.Stranded, 150, groupreset.Position{Offset: 400, Epoch: 2}, none},
+		{"skipped, then committed with an epoch", groupreset.Consumer, groupreset.Skips, 150, groupreset.Position{Offset: 400, Epoch: 2}, 100},
+		{"kept running, and committed on the lost branch later", groupreset.Consumer, groupreset.Open, 80, groupreset.Position{Offset: 150, Epoch: 1}, 100},
+		{"kept running without epochs", groupreset.Consumer, groupreset.Open, 80, groupreset.Position{Offset: 150, Epoch: -1}, 100},
+		{"resumed before the fork without epochs", groupreset.Consumer, groupreset.Safe, 80, groupreset.Position{Offset: 400, Epoch: -1}, none},
+		{"its commits were lost", groupreset.Consumer, groupreset.Skips, -1, groupreset.Position{Offset: -1, Epoch: -1}, 100},
+		{"deleted since the export", groupreset.Consumer, groupreset.Skips, 150, groupreset.Position{Offset: -1, Epoch: -1}, none},
+		{"a share group that has skipped", groupreset.Share, groupreset.Skips, 150, groupreset.Position{Offset: 400, Epoch: 2}, 100},
+		{"a share group with acknowledgements after the fork", groupreset.Share, groupreset.Skips, 95, groupreset.Position{Offset: 95, Epoch: 2}, 95},
+		{"a share group that was reset by hand", groupreset.Share, groupreset.Skips, 150, groupreset.Position{Offset: 100, Epoch: 2}, none},
+		{"a share group that lagged", groupreset.Share, groupreset.Safe, 80, groupreset.Position{Offset: 400, Epoch: 2}, none},
 	} {
 		got, ok := groupreset.Reader{Kind: x.kind, Risk: x.risk, Position: x.exported, Fork: 100, Epoch: 2}.Target(x.live)
 		if !ok {
@@ -54,7 +54,7 @@ func TestRewindOfAPipeline(t *testing.T) {
 		{"it has read on, so only the fork counts", 400, 100, true},
 	} {
 		r := groupreset.Reader{Kind: groupreset.Consumer, Risk: groupreset.Skips, Position: 150, Fork: 100, Epoch: 2, Rewind: &groupreset.Rewind{To: 60, Position: 150}}
-		if got, moves := r.Target(groupreset.Position{x.live, -1}); got != x.want || moves != x.moves {
+		if got, moves := r.Target(groupreset.Position{Offset: x.live, Epoch: -1}); got != x.want || moves != x.moves {
 			t.Errorf("%s: %d, %v", x.name, got, moves)
 		}
 	}

@@ -46,7 +46,7 @@ func TestDeleteRecordsUsesAFileOnOldReleases(t *testing.T) {
 		6: list + " > delete-records.json && " + tool + "delete-records.json", // what a cluster of 2.4 is taken for
 		7: list + " | " + tool + "/dev/stdin",
 	} {
-		if got := kafkacmd.DeleteRecords(broker.Version{Major: 2, Minor: minor}, []kafkacmd.LogStart{{"t", 3, 7}}); got != want {
+		if got := kafkacmd.DeleteRecords(broker.Version{Major: 2, Minor: minor}, []kafkacmd.LogStart{{Topic: "t", Partition: 3, Offset: 7}}); got != want {
 			t.Errorf("Kafka 2.%d: %s", minor, got)
 		}
 	}

@@ -20,19 +20,19 @@ func TestSuccessor(t *testing.T) {
 		return successor.Old{Topic: &clusterstate.Topic{Name: "t", RemovedAt: deletedAt}, State: state, Partitions: 2, Replicas: 3}
 	}
 	kept := func(settings ...successor.Setting) []successor.Setting {
-		return append(settings, successor.Setting{"retention.bytes", "-1"}, successor.Setting{"retention.ms", "-1"})
+		return append(settings, successor.Setting{Name: "retention.bytes", Value: "-1"}, successor.Setting{Name: "retention.ms", Value: "-1"})
 	}
 	for name, c := range map[string]struct {
 		old                 successor.Old
 		settings, retention []successor.Setting
 	}{
-		"its own settings stay": {old: deleted(set(1, "t", "compression.type", "zstd"), set(2, "other", "max.message.bytes", "9")), settings: kept(successor.Setting{"compression.type", "zstd"})},
-		"retention is off":      {old: deleted(set(1, "t", "retention.ms", "1000")), settings: kept(), retention: []successor.Setting{{"retention.ms", "1000"}}},
+		"its own settings stay": {old: deleted(set(1, "t", "compression.type", "zstd"), set(2, "other", "max.message.bytes", "9")), settings: kept(successor.Setting{Name: "compression.type", Value: "zstd"})},
+		"retention is off":      {old: deleted(set(1, "t", "retention.ms", "1000")), settings: kept(), retention: []successor.Setting{{Name: "retention.ms", Value: "1000"}}},
 		"a later topic's go":    {old: deleted(set(deletedAt+1, "t", "compression.type", "zstd")), settings: kept()},
 		"throttles and tiering go": {old: deleted(set(1, "t", "leader.replication.throttled.replicas", "*"), set(2, "t", "remote.storage.enable", "true")),
 			settings: kept()},
 		"what Kafka 4 refuses goes":     {old: deleted(set(1, "t", "message.format.version", "2.8")), settings: kept()},
-		"without metadata, logs decide": {old: successor.Old{Partitions: 2, Replicas: 3, LooksCompacted: true}, settings: kept(successor.Setting{"cleanup.policy", "compact"})},
+		"without metadata, logs decide": {old: successor.Old{Partitions: 2, Replicas: 3, LooksCompacted: true}, settings: kept(successor.Setting{Name: "cleanup.policy", Value: "compact"})},
 	} {
 		want := successor.Topic{Name: "t", Partitions: 2, ReplicationFactor: 3, Settings: c.settings, Retention: c.retention, Known: c.old.Topic != nil}
 		if got := c.old.Successor("t"); !reflect.DeepEqual(got, want) {

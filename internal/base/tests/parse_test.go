@@ -25,20 +25,20 @@ func check[T comparable](t *testing.T, read func(string) (T, error), good map[st
 
 func TestTimes(t *testing.T) {
 	const at = 1796003529000 // 2026-11-30 01:52:09 UTC
-	second := parse.Span{at, at + 999}
+	second := parse.Span{First: at, Last: at + 999}
 	check(t, parse.Times, map[string]parse.Span{
 		"2026-11-30T01:52:09Z": second, "2026-11-30 01:52:09Z": second, "2026-11-30 01:52:09 UTC": second,
 		"2026-11-30t03:52:09+02:00": second, "2026-11-29 20:52:09 -0500": second, "1796003529": second,
-		"1796003529000": {at, at}, "1796003529ms": {at / 1000, at / 1000}, "[2026-11-30 01:52:09,250]": {at + 250, at + 250},
-		"2026-11-30 01:52": {at - 9000, at + 50_999}, "..2026-11-30": {math.MinInt64, 1796083199999},
-		"2026-11-30 03:52:09+02 – 03:52:10": {at, at + 1999},
+		"1796003529000": {First: at, Last: at}, "1796003529ms": {First: at / 1000, Last: at / 1000}, "[2026-11-30 01:52:09,250]": {First: at + 250, Last: at + 250},
+		"2026-11-30 01:52": {First: at - 9000, Last: at + 50_999}, "..2026-11-30": {First: math.MinInt64, Last: 1796083199999},
+		"2026-11-30 03:52:09+02 – 03:52:10": {First: at, Last: at + 1999},
 	}, "", "yesterday", "01/02/2026", "2026-02-30", "2026-11", "20261130", "1796003529000000", "1969-12-31", "-5")
 }
 
 func TestNumbers(t *testing.T) {
-	both := parse.Span{100, 1999}
+	both := parse.Span{First: 100, Last: 1999}
 	check(t, func(s string) (parse.Span, error) { return parse.Numbers(s, "offset", 5000) }, map[string]parse.Span{
-		"100..1999": both, "100-1999": both, "100–1,999": both, "100 to 1999": both, "7": {7, 7}, "7..": {7, math.MaxInt64},
+		"100..1999": both, "100-1999": both, "100–1,999": both, "100 to 1999": both, "7": {First: 7, Last: 7}, "7..": {First: 7, Last: math.MaxInt64},
 	}, "", "-5", "9..3", "1,2", "1.5", "5001", "1..2..3")
 }
 

@@ -148,13 +148,13 @@ func TestEditLines(t *testing.T) {
 		was, want string
 		edits     []plan.OffsetLine
 	}{
-		{"0\n3\nkv 0 812\nt 0 300\nkv  1 77 \n", "0\n3\nkv 0 812\nt 0 280\nkv  1 77 \n", []plan.OffsetLine{{"t", 0, n(280)}}},
-		{"0\n3\nkv 0 812\nt 0 300\nkv 1 77\n", "0\n2\nkv 0 812\nkv 1 77\n", []plan.OffsetLine{{"t", 0, nil}}},
-		{"0\n2\nt 0 1\nt 0 2\n", "0\n1\nt 0 5\n", []plan.OffsetLine{{"t", 0, n(5)}}},
-		{"0\r\n1\r\na 1 2\r\n", "0\n2\na 1 2\nt 0 5\n", []plan.OffsetLine{{"t", 0, n(5)}}},
-		{"", "0\n1\nt 0 5\n", []plan.OffsetLine{{"t", 0, n(5)}, {"u", 0, nil}}},
-		{"", "0\n1\nt 0 5\n", []plan.OffsetLine{{"t", 0, n(5)}, {"t", 0, n(5)}}},
-		{"0\n0\n", "0\n0\n", []plan.OffsetLine{{"u", 0, nil}}},
+		{"0\n3\nkv 0 812\nt 0 300\nkv  1 77 \n", "0\n3\nkv 0 812\nt 0 280\nkv  1 77 \n", []plan.OffsetLine{{Topic: "t", Partition: 0, Offset: n(280)}}},
+		{"0\n3\nkv 0 812\nt 0 300\nkv 1 77\n", "0\n2\nkv 0 812\nkv 1 77\n", []plan.OffsetLine{{Topic: "t", Partition: 0, Offset: nil}}},
+		{"0\n2\nt 0 1\nt 0 2\n", "0\n1\nt 0 5\n", []plan.OffsetLine{{Topic: "t", Partition: 0, Offset: n(5)}}},
+		{"0\r\n1\r\na 1 2\r\n", "0\n2\na 1 2\nt 0 5\n", []plan.OffsetLine{{Topic: "t", Partition: 0, Offset: n(5)}}},
+		{"", "0\n1\nt 0 5\n", []plan.OffsetLine{{Topic: "t", Partition: 0, Offset: n(5)}, {Topic: "u", Partition: 0, Offset: nil}}},
+		{"", "0\n1\nt 0 5\n", []plan.OffsetLine{{Topic: "t", Partition: 0, Offset: n(5)}, {Topic: "t", Partition: 0, Offset: n(5)}}},
+		{"0\n0\n", "0\n0\n", []plan.OffsetLine{{Topic: "u", Partition: 0, Offset: nil}}},
 	} {
 		got, err := plan.EditLines([]byte(c.was), c.edits)
 		if err != nil || string(got) != c.want {
