@@ -43,5 +43,9 @@ func holdFolder(path string) (release func(), busy bool, err error) {
 		f.Close()
 		return nil, false, err
 	}
-	return func() { f.Close() }, false, nil
+	return func() {
+		// Closing is not enough while a process that is just starting has a copy of the descriptor.
+		_ = unix.Flock(int(f.Fd()), unix.LOCK_UN)
+		f.Close()
+	}, false, nil
 }
