@@ -146,7 +146,7 @@ func (b *planner) planTopic(t *topic) error {
 	}
 	for _, number := range t.numbers() {
 		if len(target.replicas[number]) == 0 {
-			return reinstate.Refuse("the old topic %s has partition %d, but the new one has only %s among the inputs. Start the brokers, "+
+			return assemble.Refusef("the old topic %s has partition %d, but the new one has only %s among the inputs. Start the brokers, "+
 				"raise it to %d with kafka-topics.sh --alter --partitions, and stop them again", t.Topic, number, words.Partitions(len(target.replicas)), t.partitionCount())
 		}
 	}
@@ -162,7 +162,7 @@ func (b *planner) planTopic(t *topic) error {
 		}
 		intact := lists.Without(copies, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
 		if len(intact) == 0 {
-			return reinstate.Refuse("every old directory of %s-%d is damaged, such as %s. Save its records with kafsck export --deleted, "+
+			return assemble.Refusef("every old directory of %s-%d is damaged, such as %s. Save its records with kafsck export --deleted, "+
 				"or build an intact directory with kafsck salvage and give that with --with", t.Topic, number, copies[0].Dir)
 		}
 		equal := reinstate.Equals(intact, reinstate.Best(intact))

@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/repair/internal/reinstate"
+	"kafsck/repair/internal/assemble"
 	"kafsck/replica"
 )
 
@@ -68,8 +68,8 @@ func chooseOld(r Request, all map[string]*oldTopic, newID string) (*oldTopic, er
 		choices.Addf("%s@%s (%s, last written %s)", r.Topic, o.id, words.Partitions(len(o.copies)), words.Time(o.newestMs))
 	}
 	if len(list) == 0 {
-		return nil, reinstate.Refuse("no -delete or -stray directory of topic %s with records is among the inputs. A running broker removes -delete directories within "+
+		return nil, assemble.Refusef("no -delete or -stray directory of topic %s with records is among the inputs. A running broker removes -delete directories within "+
 			"a minute, so give the copies that still have them with --with", r.Topic)
 	}
-	return nil, reinstate.Refuse("%s. Give --adopt one of these: %s", words.If(r.ID == "", "several old topics are called "+r.Topic, "no old topic "+r.Topic+" has the id "+r.ID), words.List(choices))
+	return nil, assemble.Refusef("%s. Give --adopt one of these: %s", words.If(r.ID == "", "several old topics are called "+r.Topic, "no old topic "+r.Topic+" has the id "+r.ID), words.List(choices))
 }

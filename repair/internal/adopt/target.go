@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/logs/logread"
 	"kafsck/kraft"
 	"kafsck/logdir"
-	"kafsck/repair/internal/reinstate"
+	"kafsck/repair/internal/assemble"
 )
 
 // newTopic is the topic that exists now under the name.
@@ -59,11 +59,11 @@ func findNew(r *logread.Reader, cl *incident.Cluster, name, id string, partition
 	for _, p := range partitions {
 		for _, c := range p.Live() {
 			if p.TopicID != id && p.TopicID != "" {
-				return nil, reinstate.Refuse("%s belongs to another topic called %s than the current one, so broker %s was down when the topic was created. "+
+				return nil, assemble.Refusef("%s belongs to another topic called %s than the current one, so broker %s was down when the topic was created. "+
 					"Start it, wait until it has created its replicas, and stop all brokers again", c.Dir, name, c.Broker.Name)
 			}
 			if hasRecords(r, c) {
-				return nil, reinstate.Refuse("the new topic %s already has records, in %s. If an adoption put them there, nothing is left to do. Otherwise the old records would replace them, so either stop its producers, save those records "+
+				return nil, assemble.Refusef("the new topic %s already has records, in %s. If an adoption put them there, nothing is left to do. Otherwise the old records would replace them, so either stop its producers, save those records "+
 					"with kafsck export, and delete and create the topic once more, or send the old records to a topic with kafsck export --deleted and kafsck-restore", name, c.Dir)
 			}
 			lists.AppendAt(n.replicas, p.Number, place{c.Log.Partition.LogDir, c})
@@ -97,7 +97,7 @@ func (n *newTopic) assign(cl *incident.Cluster, name string, number int32, membe
 			dir = assignedDir(b, members, i)
 		}
 		if dir == nil {
-			return reinstate.Refuse("the new topic has a replica of %s-%d on broker %d, and that log directory is not among the inputs. Kafka could elect the empty replica, "+
+			return assemble.Refusef("the new topic has a replica of %s-%d on broker %d, and that log directory is not among the inputs. Kafka could elect the empty replica, "+
 				"and the others would then truncate all adopted records. Add the directory. If it is lost, delete the new topic and create it on the other brokers", name, number, id)
 		}
 		places = append(places, place{dir: dir})

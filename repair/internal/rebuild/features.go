@@ -11,8 +11,8 @@ import (
 	"kafsck/internal/base/releases"
 	"kafsck/logdir"
 	"kafsck/repair/internal/actions"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
-	"kafsck/repair/internal/reinstate"
 )
 
 // lastWithZooKeeper is the release that is assumed for brokers that ran with ZooKeeper. Kafka 4 can run its
@@ -37,7 +37,7 @@ func (b *planner) chooseFeatures(remnants []remnant) error {
 		return &actions.NeedRelease{Why: "the new metadata must suit the brokers' release. Kafka 4.3 or older formatted them, but they may have been upgraded since"}
 	}
 	if v.Before(3, 3) {
-		return reinstate.Refuse("kafsck writes metadata for Kafka 3.3 and later, not for %s. Upgrade the brokers, and name that release with --kafka", v)
+		return assemble.Refusef("kafsck writes metadata for Kafka 3.3 and later, not for %s. Upgrade the brokers, and name that release with --kafka", v)
 	}
 	if len(levels) == 0 {
 		for _, r := range releases.All {
@@ -54,7 +54,7 @@ func (b *planner) chooseFeatures(remnants []remnant) error {
 		}
 	}
 	if b.Dynamic() && v.Before(3, 9) {
-		return reinstate.Refuse("a dynamic quorum needs Kafka 3.9 or later, not %s. Give --controller the ids alone, or name the release with --kafka", v)
+		return assemble.Refusef("a dynamic quorum needs Kafka 3.9 or later, not %s. Give --controller the ids alone, or name the release with --kafka", v)
 	}
 	b.release, b.Plan.Kafka = v, v.String()
 	return nil

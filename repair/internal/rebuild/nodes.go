@@ -27,7 +27,7 @@ func (b *planner) identifyDirs() error {
 	}
 	for _, d := range b.LogDirs() {
 		if !d.HasMeta() || !d.Meta.HasNodeID {
-			return reinstate.Refuse("%s has no meta.properties that names its node. Repair that first with kafsck repair plan", d.Path)
+			return assemble.Refusef("%s has no meta.properties that names its node. Repair that first with kafsck repair plan", d.Path)
 		}
 		id, err := wire.ParseUUID(d.Meta.DirectoryID)
 		if fromZooKeeper := d.Meta.Version == 0; err != nil && (fromZooKeeper || b.Dynamic()) {

@@ -9,8 +9,8 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
-	"kafsck/repair/internal/reinstate"
 )
 
 // remnant is a copy of the cluster's state among the inputs.
@@ -104,9 +104,9 @@ func refuseIfIntact(remnants []remnant, topics []*diskTopic) error {
 		switch {
 		case r.intact == nil || outdated(r.intact, topics):
 		case r.log == nil:
-			return reinstate.Refuse("%s is intact and knows every partition on these disks, so nothing has to be rebuilt. Start ZooKeeper on that data", r.intact.Source.Name)
+			return assemble.Refusef("%s is intact and knows every partition on these disks, so nothing has to be rebuilt. Start ZooKeeper on that data", r.intact.Source.Name)
 		default:
-			return reinstate.Refuse("%s is intact and knows every partition on these disks, so nothing has to be rebuilt. If the controllers have lost their copies, "+
+			return assemble.Refusef("%s is intact and knows every partition on these disks, so nothing has to be rebuilt. If the controllers have lost their copies, "+
 				"run kafsck repair plan without --rebuild-metadata on all nodes; it restores them from that one, with all settings and ACLs", r.intact.Source.Name)
 		}
 	}

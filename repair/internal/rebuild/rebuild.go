@@ -130,7 +130,7 @@ func (b *planner) refuseRunning() error {
 // refuseStaticQuorum refuses to replace a dynamic quorum with a static one, which the nodes are not configured for.
 func (b *planner) refuseStaticQuorum(remnants []remnant) error {
 	if !b.Dynamic() && slices.ContainsFunc(remnants, func(r remnant) bool { return r.log != nil && r.log.KRaftVersion > 0 }) {
-		return reinstate.Refuse("this cluster has a dynamic quorum, whose metadata must name the address of each controller. Give --controller ID@HOST:PORT, " +
+		return assemble.Refusef("this cluster has a dynamic quorum, whose metadata must name the address of each controller. Give --controller ID@HOST:PORT, " +
 			"or ID@LISTENER://HOST:PORT if controller.listener.names is not CONTROLLER")
 	}
 	return nil

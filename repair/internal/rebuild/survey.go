@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
 	"kafsck/replica"
@@ -119,7 +120,7 @@ func (b *planner) examine(p *incident.Partition, setAside map[int32]bool) *diskP
 		b.noteProducers(c.Log)
 		d.epoch = max(d.epoch, c.Log.LatestEpoch(), c.Log.Loaded.Latest())
 		if c.Extra {
-			d.obstacle = reinstate.Refuse("broker %s has two directories of %s, and would not start. Repair that first with kafsck repair plan", c.Broker.Name, p.Name)
+			d.obstacle = assemble.Refusef("broker %s has two directories of %s, and would not start. Repair that first with kafsck repair plan", c.Broker.Name, p.Name)
 		}
 	}
 	strays := lists.Without(p.Copies, func(c *incident.Copy) bool {
@@ -154,18 +155,18 @@ func (b *planner) chooseLeaders(d *diskPartition) error {
 		d.best = intact
 	}
 	if len(d.best) == 0 {
-		return reinstate.Refuse("%s is the longest copy of %s, but it is damaged, or lacks offsets that another copy has. First repair the logs with kafsck repair plan, "+
+		return assemble.Refusef("%s is the longest copy of %s, but it is damaged, or lacks offsets that another copy has. First repair the logs with kafsck repair plan, "+
 			"without --rebuild-metadata, and then plan the rebuild on the result. Or choose another leader with --leader %s=BROKER", best.Dir, d.Name, d.Name)
 	}
 	for _, x := range d.Divergences {
 		if x.Kind == diff.SameEpochConflict || x.Kind == diff.ContentFork {
-			return reinstate.Refuse("%s and %s have different records from offset %d on, which Kafka cannot detect from their leader epochs. "+
+			return assemble.Refusef("%s and %s have different records from offset %d on, which Kafka cannot detect from their leader epochs. "+
 				"Save both with kafsck export, and move one of them out of its log directory", x.A.Dir, x.B.Dir, x.CommonEnd)
 		}
 	}
 	for _, c := range d.copies {
 		if c.State == replica.Stray && !reinstate.Intact(b.Reader, c.Log) {
-			return reinstate.Refuse("%s is damaged. Move it out of its log directory; the other replicas have its records", c.Dir)
+			return assemble.Refusef("%s is damaged. Move it out of its log directory; the other replicas have its records", c.Dir)
 		}
 	}
 	d.truncated = reinstate.Surpluses(b.Reader, d.Partition, d.best[0], d.copies)

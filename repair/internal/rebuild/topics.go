@@ -51,7 +51,7 @@ func (b *planner) chooseTopics(all []*diskTopic, remnants []remnant) (chosen, ot
 		for _, t := range list[1:] {
 			mayBeCurrent := t.liveBytes > 0 || t.strayBytes > 0 && (list[0].liveBytes == 0 || slices.ContainsFunc(remnants, func(r remnant) bool { return neverKnew(r.State, t) }))
 			if mayBeCurrent {
-				return nil, nil, reinstate.Refuse("two topics called %s have records, such as in %s and %s, and only one can have that name. "+
+				return nil, nil, assemble.Refusef("two topics called %s have records, such as in %s and %s, and only one can have that name. "+
 					"Move all directories of the other one out of the log directories; kafsck ls shows their topic ids", name, list[0].example(), t.example())
 			}
 		}
@@ -85,7 +85,7 @@ func (b *planner) addTopic(t *diskTopic) error {
 		count = max(count, int64(number)+1)
 	}
 	if count-int64(len(t.partitions)) > maxEmpty {
-		return reinstate.Refuse("topic %s has a partition %d, but only %d partitions are among the inputs. Move the directories that are not Kafka's out of the log directories", t.name, count-1, len(t.partitions))
+		return assemble.Refusef("topic %s has a partition %d, but only %d partitions are among the inputs. Move the directories that are not Kafka's out of the log directories", t.name, count-1, len(t.partitions))
 	}
 	topic := plan.RebuiltTopic{Name: t.name, ID: t.id, Chosen: known == nil}
 	differ := false

@@ -2,7 +2,6 @@ package reinstate
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -35,9 +34,6 @@ type Options struct {
 // Refused says why no safe plan exists for these inputs, and what to do.
 type Refused = assemble.Refused
 
-// Refuse returns a *Refused.
-func Refuse(format string, args ...any) error { return &Refused{Why: fmt.Sprintf(format, args...)} }
-
 // Cluster returns the only cluster that has partitions among the inputs. The inputs must be the entire log directories
 // of its nodes, each given once, or they are refused. earlier may be nil.
 func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
@@ -48,24 +44,24 @@ func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
 	case err != nil:
 		return nil, err
 	case len(clusters) == 0:
-		return nil, Refuse("there is no partition directory among the inputs. Give the log directories of all brokers")
+		return nil, assemble.Refusef("there is no partition directory among the inputs. Give the log directories of all brokers")
 	case len(clusters) > 1:
-		return nil, Refuse("the inputs have partitions of %d clusters, such as %s and %s. Give those of one cluster", len(clusters), describe(clusters[0]), describe(clusters[1]))
+		return nil, assemble.Refusef("the inputs have partitions of %d clusters, such as %s and %s. Give those of one cluster", len(clusters), describe(clusters[0]), describe(clusters[1]))
 	}
 	seen := map[int32]*logdir.Broker{}
 	for _, b := range clusters[0].Brokers {
 		for _, d := range b.Dirs {
 			switch {
 			case d.Collected != nil && d.Collected.LogDir.Bundle.SinceMs != 0:
-				return nil, Refuse("%s was collected with --since, so it lacks the older segments. Collect it again with --quick instead", d.Path)
+				return nil, assemble.Refusef("%s was collected with --since, so it lacks the older segments. Collect it again with --quick instead", d.Path)
 			case d.Partial:
-				return nil, Refuse("only some partitions of %s were given. Give the entire log directory, because its checkpoint files change too", d.Path)
+				return nil, assemble.Refusef("only some partitions of %s were given. Give the entire log directory, because its checkpoint files change too", d.Path)
 			case !b.IDKnown:
-				return nil, Refuse("%s has no meta.properties that names its broker. Repair that first with kafsck repair plan", d.Path)
+				return nil, assemble.Refusef("%s has no meta.properties that names its broker. Repair that first with kafsck repair plan", d.Path)
 			}
 		}
 		if other := seen[b.ID]; other != nil {
-			return nil, Refuse("%s and %s are both copies of node %d. Give the newer one as a PATH, and the earlier one with --with", other.Dirs[0].Path, b.Dirs[0].Path, b.ID)
+			return nil, assemble.Refusef("%s and %s are both copies of node %d. Give the newer one as a PATH, and the earlier one with --with", other.Dirs[0].Path, b.Dirs[0].Path, b.ID)
 		}
 		seen[b.ID] = b
 	}
