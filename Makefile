@@ -128,10 +128,10 @@ layout: ## imports, writers and package comments are as the table in internal/te
 test:
 	go test ./...
 
-# The packages that start goroutines or share memory between them, and the shared test packages:
-# the detector can find nothing in the others. -short: less of what the test target does in
-# full, where that is long.
-RACED ?= $$(grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=conformance --exclude-dir=bench --exclude-dir=tools --exclude-dir=.build '\bgo func|\.Go\(|"sync("|/atomic)' . | xargs -n1 dirname | sort -u) ./.../tests
+# The packages that start goroutines or share memory between them: the detector can find
+# nothing in the others. -short: less of what the test target does in full, where that is
+# long.
+RACED ?= $$(grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=conformance --exclude-dir=bench --exclude-dir=tools --exclude-dir=.build '\bgo func|\.Go\(|"sync("|/atomic)' . | xargs -n1 dirname | sort -u)
 
 .PHONY: race
 race:

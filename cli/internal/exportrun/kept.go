@@ -73,7 +73,7 @@ func (x *Exporter) withUnpredicted(ctx context.Context, p *incident.Partition, l
 		if s.Producer != nil || r.Committed == string(commitment.Yes) {
 			continue
 		}
-		for _, span := range ResentIn(s, predicted) {
+		for _, span := range resentIn(s, predicted) {
 			covered.Add(r.Epochs[0], span.From, span.To)
 		}
 		for _, span := range covered.Lacks(s.From, s.To, r.Epochs...) {
@@ -89,9 +89,9 @@ func (x *Exporter) withUnpredicted(ctx context.Context, p *incident.Partition, l
 	return all
 }
 
-// ResentIn returns the batches of a source that the transactions among other sources have too, in any leader epoch. A
+// resentIn returns the batches of a source that the transactions among other sources have too, in any leader epoch. A
 // producer sends its last batches again to the next leader, which can give them the same offsets.
-func ResentIn(s *export.Source, others []*export.Source) (list []replica.Span) {
+func resentIn(s *export.Source, others []*export.Source) (list []replica.Span) {
 	for _, other := range others {
 		from := max(s.From, other.From)
 		to := min(s.To, other.To)

@@ -111,7 +111,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 			if ctx.Err() != nil {
 				return exit.ErrInterrupted
 			}
-			return x.abort(x.ExplainChangedFile(err))
+			return x.abort(x.explainChangedFile(err))
 		}
 	}
 	x.findPipelines(ctx)
@@ -182,9 +182,9 @@ func (x *Exporter) partitions(ctx context.Context, keep []bool) iter.Seq[*incide
 	}
 }
 
-// ExplainChangedFile adds the likely cause to a failed read of a running broker's directory. The log cleaner and
+// explainChangedFile adds the likely cause to a failed read of a running broker's directory. The log cleaner and
 // retention replace and delete segments at any time.
-func (x *Exporter) ExplainChangedFile(err error) error {
+func (x *Exporter) explainChangedFile(err error) error {
 	changed := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, fs.ErrNotExist)
 	if !changed || len(x.Paths.Nodes.Locked()) == 0 {
 		return err

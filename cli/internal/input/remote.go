@@ -51,7 +51,7 @@ func (f RemoteListFlag) Read(a *console.App, c *logdir.Case) (map[string][]check
 			if err != nil {
 				return nil, exit.Usagef("--remote-segments: %v", err)
 			}
-			list, err := ParseRemoteList(data, file.name)
+			list, err := parseRemoteList(data, file.name)
 			if err != nil {
 				return nil, exit.Usagef("--remote-segments: %s: %v", file.name, err).Hint(`write a list such as [{"id":"Q2Fz","startOffset":0,"endOffset":40,"epochs":{"5":0,"7":15}}]`)
 			}
@@ -64,13 +64,13 @@ func (f RemoteListFlag) Read(a *console.App, c *logdir.Case) (map[string][]check
 	return out, nil
 }
 
-// ParseRemoteList reads a list of remote segments:
+// parseRemoteList reads a list of remote segments:
 //
 //	[{"id":"Q2Fz…","startOffset":0,"endOffset":40,"epochs":{"5":0,"7":15}}]
 //
 // endOffset is inclusive, as in RemoteLogSegmentMetadata. epochs maps leader epochs to their start offsets in the
 // segment.
-func ParseRemoteList(data []byte, file string) ([]check.RemoteSegment, error) {
+func parseRemoteList(data []byte, file string) ([]check.RemoteSegment, error) {
 	var lines []struct {
 		ID     string           `json:"id"`
 		Start  *int64           `json:"startOffset"`

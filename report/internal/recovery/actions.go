@@ -83,7 +83,7 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 		head += "  (needs --confirm " + words.If(t.Plan.Inseparable() != nil || t.InPlace, string(a.Kind), a.ID) + ")"
 	}
 	if len(g.list) > 1 {
-		head = ActionIDs(g.list) + "  " + string(a.Kind)
+		head = actionIDs(g.list) + "  " + string(a.Kind)
 	}
 	out := page.Lines{head}
 	say := func(label, prose string) {
@@ -185,8 +185,8 @@ func readsProse(a *repair.Action) string {
 // maxIDs is how many runs of ids are printed.
 const maxIDs = 12
 
-// ActionIDs names actions: "a1–a18", "a1, a3 and a7".
-func ActionIDs(actions []*repair.Action) string {
+// actionIDs names actions: "a1–a18", "a1, a3 and a7".
+func actionIDs(actions []*repair.Action) string {
 	var numbers []int
 	var ids words.Phrases
 	for _, a := range actions {

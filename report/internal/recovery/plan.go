@@ -239,9 +239,9 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 		out.Wrap("  ", "kafsck loss counts "+cost.Reported.Phrase()+" as lost. The plan counts only the records that it deletes itself.")
 	}
 	if list := p.Unconfirmed(); len(list) > 0 && t.InPlace {
-		out.Wrapf("  ", "%s %s confirmation, which --yes does not give.", ActionIDs(list), words.Plural(len(list), "needs", "need"))
+		out.Wrapf("  ", "%s %s confirmation, which --yes does not give.", actionIDs(list), words.Plural(len(list), "needs", "need"))
 	} else if len(list) > 0 && t.Paths.TakeSteps == nil {
-		out.Wrapf("  ", "%s %s confirmation: run kafsck repair apply with --confirm and an id or a kind, or set \"confirmed\": true in the plan.", ActionIDs(list), words.Plural(len(list), "needs", "need"))
+		out.Wrapf("  ", "%s %s confirmation: run kafsck repair apply with --confirm and an id or a kind, or set \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need"))
 	}
 	return out
 }

@@ -49,7 +49,7 @@ func (t *Salvage) Print(w io.Writer) error {
 	}
 	foot := []string{page.CheckedLine(t.Scope)}
 	if len(list) > 1 && page.ShouldFold(t.Paths, len(list), slices.Concat(head, body, t.kept())) {
-		body = SalvageByTopic(list)
+		body = salvageByTopic(list)
 		if t.Done == nil {
 			foot = append(foot, page.UnfoldHint(t.Paths, list[0].Partition, "salvage")...)
 		} else {

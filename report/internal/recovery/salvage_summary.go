@@ -51,8 +51,8 @@ func salvagedTopics(partitions []repair.SalvagedPartition) []*salvagedTopic {
 	})
 }
 
-// SalvageByTopic replaces the details of many partitions.
-func SalvageByTopic(partitions []repair.SalvagedPartition) []string {
+// salvageByTopic replaces the details of many partitions.
+func salvageByTopic(partitions []repair.SalvagedPartition) []string {
 	table := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">BATCHES", ">GAPS", ">OFFSETS MISSING", ">BATCHES LEFT OUT", ""}}
 	for _, topic := range salvagedTopics(partitions) {
 		remark := words.When(topic.empty > 0, "no intact batch in "+words.Partitions(topic.empty))

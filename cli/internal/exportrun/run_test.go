@@ -1,0 +1,35 @@
+package exportrun
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"testing"
+
+	"kafsck/internal/answer/nodes"
+	"kafsck/internal/base/exit"
+	"kafsck/report"
+)
+
+// A shorter or missing file in a copy is not the cleaner's work, so trying again would not help there.
+func TestOnlyRunningBrokersExplainAChangedFile(t *testing.T) {
+	locked := nodes.Table{{State: nodes.Running, Source: nodes.Lock}}
+	for _, c := range []struct {
+		cause     error
+		nodes     nodes.Table
+		explained bool
+	}{
+		{io.EOF, locked, true},
+		{fs.ErrNotExist, locked, true},
+		{fs.ErrPermission, locked, false},
+		{io.EOF, nil, false},
+	} {
+		x := &Exporter{Source: Source{Paths: &report.Paths{Nodes: c.nodes}}}
+		err := x.explainChangedFile(fmt.Errorf("state-0/00000000000000000076.log: %w", c.cause))
+		failure, explained := errors.AsType[*exit.Failure](err)
+		if !errors.Is(err, c.cause) || explained != c.explained || explained && len(failure.Steps) == 0 {
+			t.Errorf("%v with running brokers %v: got %v", c.cause, c.nodes, err)
+		}
+	}
+}

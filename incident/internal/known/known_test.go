@@ -1,0 +1,96 @@
+package known_test
+
+import (
+	"strings"
+	"testing"
+
+	"kafsck/incident"
+	"kafsck/internal/formats/knownfile"
+	"kafsck/internal/testing/scenario"
+)
+
+func TestWhatAKnownFileSetsAside(t *testing.T) {
+	const (
+		// Broker 1 still has the offsets 5 to 9, which the election of epoch 1 discarded.
+		held = `
+			create 1,2
+			change isr=1
+			leader 2 isr=2
+			replica 1 e0:0..10
+			replica 2 e0:0..5 e1:5..7
+		`
+		// After the same election broker 1 has rejoined, so that no copy is left.
+		truncated = `
+			create 1,2
+			change isr=1
+			leader 2 isr=2
+			change isr=1,2
+			replica 1 e0:0..5 e1:5..7
+			replica 2 e0:0..5 e1:5..7
+		`
+		// After a power cut, the coordinator on broker 1 has written offset 3 again before it learned of a new leader.
+		conflict = `
+			create 1,2 cleanup.policy=compact
+			replica 1 e0:0..3 ; records e0:3..4 key=a size=20 ; records e0:4..5 key=KEY
+			replica 2 e0:0..3 ; records e0:3..4 key=a size=30 ; records e0:4..5 key=KEY
+		`
+		// The process of broker 1 has broker epoch 1.
+		crashed = `
+			create 1,2
+			change isr=1
+			fence 1 ; leader none
+			replica 1 e0:0..10
+			replica 2 e0:0..10
+		`
+	)
+	line := func(kind, fields string) string { return `{"type":"` + kind + `","partition":"t-0",` + fields + "}\n" }
+	loss := func(fields string) string { return line("loss", `"toExact":true,`+fields) }
+	const election1, election3 = `,"election":{"leaderEpoch":1,"leader":2}`, `,"election":{"leaderEpoch":3,"leader":2}`
+	// Without a line about one of the cluster's topics, a file is refused as that of another cluster.
+	thisTopic := line("crash", `"topicId":"hF7bEvJ3TEm5wvFBX5mlPw","processes":["9@9"]`)
+	type reported struct{ Loss, Divergence, Crash bool }
+	for _, row := range []struct {
+		rule, scenario, file string
+		want                 reported
+	}{
+		{"A listed loss is set aside, with the divergence that shows it",
+			held, loss(`"from":5,"to":10,"epochs":[0]`), reported{}},
+		{"Several lines may list one loss together",
+			held, loss(`"from":5,"to":7,"epochs":[0]`) + loss(`"from":7,"to":10,"epochs":[0]`), reported{}},
+		{"A loss whose last offset is not listed is reported in full",
+			held, loss(`"from":5,"to":9,"epochs":[0]`), reported{Loss: true, Divergence: true}},
+		{"A loss whose first offset is not listed is reported in full",
+			held, loss(`"from":6,"to":10,"epochs":[0]`), reported{Loss: true, Divergence: true}},
+		{"The same offsets in another epoch are other records",
+			held, loss(`"from":5,"to":10,"epochs":[3]`), reported{Loss: true, Divergence: true}},
+		{"The same offsets of another topic id are other records",
+			held, loss(`"topicId":"other","from":5,"to":10,"epochs":[0]`) + thisTopic, reported{Loss: true, Divergence: true}},
+		{"The same file works after the last copy was truncated",
+			truncated, loss(`"from":5,"to":10,"epochs":[0]` + election1), reported{}},
+		{"A loss at another election does not cover this one",
+			truncated, loss(`"from":5,"to":10,"epochs":[0]` + election3), reported{Loss: true}},
+		{"Evidence of more records than the file lists is a new loss",
+			truncated + "commit g 11 0", loss(`"from":5,"to":10,"epochs":[0]` + election1), reported{Loss: true}},
+		{"A listed loss without an exact end covers all such evidence",
+			truncated + "commit g 11 0", line("loss", `"from":5,"to":null,"epochs":[0]`+election1), reported{}},
+		{"A conflict within an epoch is set aside if its keys have later values",
+			strings.ReplaceAll(conflict, "KEY", "a"), loss(`"from":3,"to":4,"epochs":[0]`), reported{}},
+		{"Otherwise a change of the leader would change a value",
+			strings.ReplaceAll(conflict, "KEY", "b"), loss(`"from":3,"to":4,"epochs":[0]`), reported{Divergence: true}},
+		{"A crash is known by its broker processes",
+			crashed, line("crash", `"processes":["1@1"]`), reported{}},
+		{"The crash of a later process is a new one",
+			crashed, line("crash", `"processes":["1@0"]`), reported{Crash: true}},
+	} {
+		t.Run(row.rule, func(t *testing.T) {
+			list := new(knownfile.List)
+			if err := list.Read("known.jsonl", strings.NewReader(row.file)); err != nil {
+				t.Fatal(err)
+			}
+			p := scenario.Partition(t, scenario.Open(t, row.scenario, incident.Options{Known: list}))
+			if got := (reported{len(p.Losses) > 0, len(p.Divergences) > 0, p.OpenCrash() != nil}); got != row.want {
+				t.Errorf("still reported: %+v, want %+v", got, row.want)
+			}
+		})
+	}
+}

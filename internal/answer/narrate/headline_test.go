@@ -1,0 +1,28 @@
+package narrate_test
+
+import (
+	"strings"
+	"testing"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+)
+
+func TestWording(t *testing.T) {
+	unproven := []incident.Loss{{Records: new(int64(5)), Committed: commitment.Unknown, HeldBy: []incident.BrokerRef{{ID: 1, Name: "1"}, {ID: 3, Name: "3"}}}}
+	_, leaderless := narrate.PartitionHeadline(&incident.Partition{Ruling: incident.Ruling{Judged: true, Grounds: "(epoch 2, ISR [], ELR [1])"}})
+	lost := narrate.Headline{Class: verdict.Lost, Word: "LOST", Text: "5 records"}
+	for _, c := range [][2]string{
+		{narrate.CandidateLoses("t", unproven), "loses 5 records that may have been committed"},
+		{lost.Sentence(&verdict.Case{Gone: verdict.Total("t", unproven)}), "LOST: 5 records; still on brokers 1 and 3"},
+		{leaderless[strings.Index(leaderless, ". ")+2:], "The metadata shows no leader (epoch 2, ISR [], ELR [1])."},
+		{narrate.GroupEffect(&incident.GroupLoss{Meets: incident.MeetsReset, Position: 3, LogEnd: 9}),
+			"its offset 3 is below the log start offset, so it skips to the end or starts over, as auto.offset.reset decides"},
+	} {
+		if c[0] != c[1] {
+			t.Errorf("got %q, want %q", c[0], c[1])
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package verdict_test
+
+import (
+	"slices"
+	"testing"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+)
+
+func broker1And2() (a, b incident.BrokerRef) {
+	return incident.BrokerRef{ID: 1, Known: true, Name: "1"}, incident.BrokerRef{ID: 2, Known: true, Name: "2"}
+}
+
+func TestOnlyAnUnprovedHotCopyMayBeACrash(t *testing.T) {
+	one, two := broker1And2()
+	w := verdict.Wait{MayBeDown: []incident.BrokerRef{one, two}}
+	copies := []incident.HotCopy{{Broker: one, Proved: true}, {Broker: two}}
+	if got := w.Given(copies, false); !slices.Equal(got.MayBeDown, []incident.BrokerRef{two}) || !got.Doubts() || got.Forbids() {
+		t.Errorf("without a controller: %+v", got)
+	}
+	if got := w.Given(copies, true); got.Any() {
+		t.Errorf("with a controller: %+v", got)
+	}
+}
+
+func TestCrashesThatShareAProcessAreOneEvent(t *testing.T) {
+	first, second, later := incident.Process{Broker: 1, BrokerEpoch: 10}, incident.Process{Broker: 2, BrokerEpoch: 11}, incident.Process{Broker: 1, BrokerEpoch: 50}
+	var crashes verdict.Crashes
+	crashes.Add(nil, "a", "a-0", []incident.Crash{{Processes: []incident.Process{first}, TimeMs: 100}, {Processes: []incident.Process{later}, TimeMs: 900}})
+	crashes.Add(nil, "b", "b-0", []incident.Crash{{Processes: []incident.Process{first, second}, TimeMs: 200}})
+	events := crashes.List()
+	if len(events) != 2 || events[0].ToMs != 900 || !slices.Equal(events[1].Brokers(), []int32{1, 2}) || events[1].FromMs != 100 || events[1].ToMs != 200 {
+		t.Errorf("%+v", events)
+	}
+}
+
+func TestARecordThatSeveralReplicasLoseCountsOnce(t *testing.T) {
+	loss := &incident.Loss{Records: new(int64(100)), Committed: commitment.Yes}
+	short, long := []incident.GoneRecords{{Of: loss, Records: 40}}, []incident.GoneRecords{{Of: loss, Records: 30}, {Of: loss, Records: 40}}
+	if got := verdict.RemovedTotals("orders", short, long); got.Committed.Records != 70 || got.Partitions != 1 {
+		t.Errorf("%+v", got)
+	}
+}

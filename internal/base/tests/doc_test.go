@@ -1,2 +1,0 @@
-// Package tests has the external tests of the packages in internal/base, so that Go links one binary for them all.
-package tests
