@@ -30,6 +30,7 @@ var releases = []release{
 	pinned("f50f6ade", "release-f50f6ade"),
 	pinned("2b8ba7c6", "release-2b8ba7c6"),
 	pinned("25c74538", "release-25c74538"),
+	pinned("999952d0", "release-999952d0"),
 }
 
 func pinned(commit, fixture string) release {
@@ -307,6 +308,16 @@ func TestReleasedBundlesOfLaterVersionsOpen(t *testing.T) {
 			if diff := cmp.Diff(want, lostRanges(t, now)); len(want) == 0 || diff != "" {
 				t.Errorf("%s: %d losses\n%s", dir, len(want), diff)
 			}
+		}
+	})
+}
+
+func TestReleasedPrestartFileGivesItsRecords(t *testing.T) {
+	withReleasedFiles(t, releases[6:], func(t *testing.T) {
+		requireExit(t, 0, "export --lost prestart --out again.jsonl")
+		old := exportedRecords(t, "prestart.jsonl")
+		if diff := cmp.Diff(old, exportedRecords(t, "again.jsonl")); len(old) != 100 || diff != "" {
+			t.Errorf("%d records, want 100\n%s", len(old), diff)
 		}
 	})
 }

@@ -87,6 +87,13 @@ shards transactions ../transactions/stage1-killed
 shards truncation ../hw-truncation-loss/stage-d --acks ../hw-truncation-loss/acks.jsonl
 shards power-cut ../recovery-power-loss/power-restarted
 
+# A file of prestart, which is a bundle of version 4, beside the logs after the start has truncated them.
+chmod -R u+w ../unclean-election
+kafsck prestart ../unclean-election/stage-b/broker-1
+cp -a ../unclean-election/stage-c prestart
+cp -a ../unclean-election/stage-b/broker-1/prestart-* prestart/broker-1
+kafsck export --lost prestart --out prestart.jsonl
+
 # Plans and journals hold absolute paths. The tests put their own directory back in.
 find . -name '*.json' -exec sed -i "s|$PWD|@ROOT@|g" {} +
 tar -C "$work" --format=posix --sort=name --owner=0 --group=0 --numeric-owner -cf - "release-$commit" |
