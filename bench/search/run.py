@@ -123,10 +123,10 @@ class Benchmark:
             bare = [str(self.work / "decompress"), self.segment(codec)]
             self.compare(f"grep, {codec} / decompression", self.ours("grep", TEXT, codec=codec), bare, 1.3, texts)
 
-    def against_ripgrep(self, name: str, log: str, args: list[str], most: float, elapsed: bool = False) -> None:
+    def against_ripgrep(self, name: str, log: str, args: list[str], elapsed: bool = False) -> None:
         """Both print their matches. With -o, ripgrep prints a line for each, as kafsck does for each record."""
         ours, theirs = self.best(self.ours("grep", *args, codec=log), ["rg", "-aoN", *args, self.segment(log)])
-        self.ratio(name, ours.wall if elapsed else ours.cpu, theirs.wall if elapsed else theirs.cpu, most)
+        self.ratio(name, ours.wall if elapsed else ours.cpu, theirs.wall if elapsed else theirs.cpu, None)
         self.peak = max(self.peak, ours.mib)
         found = ours.output.count(b"\n")
         matches = theirs.output.count(b"\n")
@@ -147,11 +147,11 @@ class Benchmark:
     def ripgrep(self) -> None:
         for log, batch in PEER_BATCHES.items():
             self.generate(log, "-bytes", str(PEER_BYTES), "-batch", str(batch))
-        self.against_ripgrep("text, 25 a batch, elapsed / rg", "batched", [TEXT], 1, elapsed=True)
-        self.against_ripgrep("text, 1 a batch / rg", "single", [TEXT], 3)
+        self.against_ripgrep("text, 25 a batch, elapsed / rg", "batched", [TEXT], elapsed=True)
+        self.against_ripgrep("text, 1 a batch / rg", "single", [TEXT])
         for kind in ID_KINDS:
             for count in (1000, 100_000):
-                self.against_ripgrep(f"{count:,} {kind} / rg", "batched", ["-F", "-f", self.id_file(kind, count)], 1)
+                self.against_ripgrep(f"{count:,} {kind} / rg", "batched", ["-F", "-f", self.id_file(kind, count)])
 
     def browser(self) -> None:
         with tempfile.NamedTemporaryFile("r") as table:

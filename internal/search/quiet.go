@@ -79,7 +79,7 @@ func (w *worker) quietBatch() (size int, h *[batch.HeaderSize]byte) {
 		return 0, nil
 	}
 	payload := w.unseen[batch.HeaderSize:size]
-	isIntact := checksum(w.unseen[attributesField:size]) == uint32(int32Field(h, crcField))
+	isIntact := crc32.Checksum(w.unseen[attributesField:size], castagnoli) == uint32(int32Field(h, crcField))
 	if !isIntact || w.mayHaveLiterals(size) || mayNameSchemas(payload) {
 		return 0, nil
 	}

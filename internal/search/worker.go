@@ -3,6 +3,7 @@ package search
 import (
 	"bytes"
 	"errors"
+	"hash/crc32"
 
 	"kafsck/batch"
 	"kafsck/internal/logs/logseek"
@@ -56,7 +57,7 @@ func (w *worker) search(c *chunk) {
 		view.Header.Decode((*[batch.HeaderSize]byte)(w.unseen))
 		if size := int(view.Size()); isLikely(&view.Header) && w.load(size) {
 			view.Raw = w.unseen[:size:size]
-			if checksum(view.Raw[attributesField:]) == view.CRC {
+			if crc32.Checksum(view.Raw[attributesField:], castagnoli) == view.CRC {
 				isQuiet := w.test(c)
 				w.advance(size)
 				if isQuiet && joins {

@@ -2,7 +2,7 @@
 
 package literal
 
-const hasVectors = false
+var hasVectors = false
 
 func indexOfThree([]byte, string) int { panic("literal: this processor has no vector search") }
 

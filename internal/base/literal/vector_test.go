@@ -28,3 +28,12 @@ func TestIndexAgreesWithTheStandardLibrary(t *testing.T) {
 		}
 	}
 }
+
+// Other processors, such as arm64, search without vector instructions.
+func TestWithoutVectors(t *testing.T) {
+	had := hasVectors
+	t.Cleanup(func() { hasVectors = had })
+	hasVectors = false
+	t.Run("index", TestIndexAgreesWithTheStandardLibrary)
+	t.Run("set", TestSetFindsEveryOccurrenceAfterACommonPrefix)
+}
