@@ -41,7 +41,6 @@ type pkg struct {
 type file struct {
 	name    string // relative to the module, slashes
 	ast     *ast.File
-	tokens  int
 	imports map[string]*ast.ImportSpec // by path
 	// compiled files are described by pkg.info, the others belong to another
 	// operating system.
@@ -137,7 +136,7 @@ func (t *tree) readFile(path string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &file{name: filepath.ToSlash(rel), tokens: countTokens(src), imports: map[string]*ast.ImportSpec{}}
+	f := &file{name: filepath.ToSlash(rel), imports: map[string]*ast.ImportSpec{}}
 	f.ast, err = parser.ParseFile(t.fset, path, src, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err

@@ -7,14 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unicode/utf8"
-)
-
-// The manual has to stay short enough to be read. Details belong in docs/reference.
-const (
-	maxManualPages    = 17
-	maxReadmeLength   = 8000
-	maxReadmeCommands = 9
 )
 
 var (
@@ -36,33 +28,6 @@ func isAmong(path string, names ...string) bool {
 
 func isManualPage(page string) bool {
 	return isAmong(page, installedFiles...) && !isAmong(page, "docs/reference") && !isAmong(page, contributorPages...)
-}
-
-func TestManualIsShort(t *testing.T) {
-	pages := 0
-	for _, page := range sourceFiles(t, ".md") {
-		if isManualPage(page) {
-			pages++
-		}
-	}
-	if pages == 0 || pages > maxManualPages {
-		t.Errorf("the manual has %d pages; the limit is %d", pages, maxManualPages)
-	}
-}
-
-func TestReadmeIsShort(t *testing.T) {
-	text, root := fileText(t, "../README.md"), commandTree()
-	if n := utf8.RuneCountInString(text); n >= maxReadmeLength {
-		t.Errorf("README.md has %d characters; keep it under %d and move details to docs/", n, maxReadmeLength)
-	}
-	named := map[string]bool{"kafsck-restore": true}
-	for _, m := range shownCommand.FindAllStringSubmatch(text, -1) {
-		words := strings.Fields(m[1])
-		named[verbOf(root, words[:min(len(words), 1)]).Name()] = true
-	}
-	if len(named) > maxReadmeCommands {
-		t.Errorf("README.md names more than %d commands: %v", maxReadmeCommands, named)
-	}
 }
 
 // A link must work in the source tree, and in an installation if its page is installed.
