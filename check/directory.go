@@ -102,6 +102,7 @@ func Names(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 // partitionMetadata checks partition.metadata as PartitionMetadataFile.read and LogManager.isStrayKraftReplica do.
 func partitionMetadata(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 	switch {
+	case p.MetaFile == nil && p.Partition < 0: // no broker loads a folder of this name
 	case p.MetaFile == nil && kraft && p.State == logdir.Live && !p.Incomplete:
 		return only(raise(finding.PartitionMetadataMissing, damage, s.At(p.Dir), "partition.metadata is missing, so the broker would rename the directory to -stray"))
 	case p.Meta != nil && p.Meta.Malformed != nil:

@@ -114,8 +114,8 @@ func epochFinding(l *replica.Log, s Subject, d difference, list []epoch.Differen
 		severity = damage
 	case epoch.FileAbsent, epoch.FileEmpty:
 		severity = warning
-		if RebuildsEpochs(l) || l.Partition.EpochsFile == nil && l.Partition.MetaFile == nil && l.Partition.LogDir.Bare {
-			severity = note // if both files are missing, the copy is probably incomplete
+		if RebuildsEpochs(l) {
+			severity = note
 		}
 	}
 	at := s.At(l.Partition.Dir)

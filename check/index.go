@@ -63,6 +63,14 @@ func absent(code finding.Code) func(*view, replica.Anomaly) verdict {
 	}
 }
 
+// txnIndexMismatch is only a note if the .txnindex may not have been copied.
+func txnIndexMismatch(v *view, a replica.Anomaly) verdict {
+	if a.File == nil && v.Partition.IsLoose() {
+		return verdict{finding.TxnIndexMismatch, note}
+	}
+	return verdict{finding.TxnIndexMismatch, damage}
+}
+
 func onlyLogs(p *logdir.Partition) bool {
 	if p.EpochsFile != nil || p.MetaFile != nil {
 		return false
@@ -88,7 +96,7 @@ var indexRules = []rule{
 	{replica.TimeIndexWrong, is(finding.TimeIndexWrong, warning), ".timeindex entry does not match the batches", ".timeindex entries do not match the batches"},
 	{replica.IndexSpanMissing, is(finding.IndexSpanMissing, warning), "part of a segment has no index entry", "parts of segments have no index entry"},
 	{replica.TxnIndexMalformed, is(finding.TxnIndexMalformed, damage), ".txnindex entry is invalid", ".txnindex entries are invalid"},
-	{replica.TxnIndexMismatch, is(finding.TxnIndexMismatch, damage), "aborted transaction differs between .txnindex and .log", "aborted transactions differ between .txnindex and .log"},
+	{replica.TxnIndexMismatch, txnIndexMismatch, "aborted transaction differs between .txnindex and .log", "aborted transactions differ between .txnindex and .log"},
 	{replica.TxnDataWithoutMarker, is(finding.TxnDataWithoutMarker, damage), "aborted transaction has records but no marker", "aborted transactions have records but no markers"},
 	{replica.TxnIndexBehind, is(finding.TxnIndexBehind, note), ".txnindex lacks the newest aborted transactions", ".txnindex files lack the newest aborted transactions"},
 	{replica.SnapshotMalformed, is(finding.ProducerSnapshotCorrupt, warning), "producer snapshot cannot be read", "producer snapshots cannot be read"},

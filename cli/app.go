@@ -205,6 +205,7 @@ func addOpener(a *console.App, root *cobra.Command) {
 		cmd.SetContext(context.WithValue(cmd.Context(), appKey{}, a))
 		a.Verb = strings.Fields(cmd.CommandPath())[1:]
 		a.NeedsDisk = input.NeedsDisk(a.Verb, cmd.Flags().Changed)
+		a.Compares = input.Compares(a.Verb, cmd.Flags().Changed)
 		a.Opener = &archive.Opener{Context: cmd.Context(), TmpDir: resources.tmpDir, Progress: func(name string, size int64) (func(int64), func()) {
 			bar := a.NewBar("decompressing "+visible.Escape(name), size)
 			return bar.Add, bar.Finish

@@ -27,11 +27,15 @@ func newDiffCommand(a *console.App) *cobra.Command {
 		Long: `Compare the replicas of each partition: what they have in common, every range
 in which they differ, and what kind of difference it is. Each replica is
 compared with the leader's, or with all others if there is no leader. For one
-partition, it also draws the leader epochs of each replica.` + pathHelp + exitHelp(
+partition, it also draws the leader epochs of each replica.
+
+Folders, segments or archives that each hold one log are taken as copies of one
+partition, unless their topic ids differ or their names show different partitions.` + pathHelp + exitHelp(
 			"0  the replicas agree, or a follower only lags",
 			"1  they differ",
-			"2  something could not be read, or a leader's disk is not among the inputs (3: both)"),
-		Example: `  kafsck diff copies/
+			"2  something could not be read, a leader's disk is not among the inputs, or no two logs could be paired (3: both)"),
+		Example: `  kafsck diff leader/ follower/
+  kafsck diff copies/
   kafsck diff --partition orders-3 broker-1/ broker-2/`,
 		Args: needPaths,
 		RunE: judging(a, &o.input, &o.judge, o, diffCase),
@@ -55,6 +59,10 @@ func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		return err
 	}
 	defer s.close()
+	if err := input.Unpaired(c, &o.input); err != nil {
+		s.explainErrors()
+		return err
+	}
 	return s.answer(ctx, cmd, args, shard.Question{Verb: "diff"})
 }
 

@@ -33,7 +33,9 @@ func newEpochsCommand(a *console.App) *cobra.Command {
 batch headers, what leader-epoch-checkpoint contains, how Kafka loads that file,
 and the elections in the cluster metadata. Every disagreement is listed with its
 likely cause and whether it is normal for a healthy broker. Partitions that agree
-are summarised; --all shows them too.` + pathHelp + exitHelp(
+are summarised; --all shows them too.
+
+A PATH may also be a leader-epoch-checkpoint without its log, under any name.` + pathHelp + exitHelp(
 			"0  every leader-epoch-checkpoint matches its log, and the replicas agree or only lag",
 			"1  a leader-epoch-checkpoint does not match its log, replicas have different epochs at the same",
 			"   offsets, or a batch has an epoch that nothing confirms",

@@ -171,6 +171,12 @@ func hasSchemaTopic(c *logdir.Case) bool {
 // exportCase runs the verb on discovered inputs.
 func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *exportrun.Options, opt incident.Options, t *exportrun.Target) error {
 	opt.KeepAtRisk = true
+	isAssumed := func(p *logdir.Partition) bool { return p.Assumed && o.Input.Selects(p.Topic, p.Partition) }
+	if (o.Lost || o.Picked == nil) && slices.ContainsFunc(input.AllPartitions(c), isAssumed) {
+		c.Close()
+		return fmt.Errorf("these logs are only assumed to be copies of one partition, so nothing was exported. To save lost records for a restore, %s. "+
+			"Without --lost, kafsck export saves every record of each log", logdir.CopyLayout)
+	}
 	x, err := exportrun.New(c, o, &opt, t)
 	if err != nil {
 		c.Close()

@@ -147,7 +147,7 @@ const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, dir
 func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	f.IntVar(&o.minISR, "min-isr", 0, "`N` is min.insync.replicas in the brokers' server.properties, which the metadata does not show")
 	f.Var(&o.serverProperties, "server-properties", serverPropertiesHelp)
-	f.Var(&o.acks, "acks", "`FILE` or folder of acknowledged records: JSON Lines with topic, partition, offset, value and acks (repeatable)")
+	f.Var(&o.acks, "acks", "`FILE` or folder of acknowledged records: JSON Lines with topic, partition, offset, and timestamp or value (repeatable)")
 	f.BoolVar(&o.acksComplete, "acks-complete", false, "the --acks file is complete, so records that it does not list were not acknowledged")
 	o.addStoppedFlag(f)
 	o.addServerLogFlags(f)

@@ -83,7 +83,11 @@ func TestFormsOfAcks(t *testing.T) {
 	changed(`("value":"[^"]{6})[^"]*`, `$1`).loses(0).notRead("a.jsonl", "values")
 	changed(`"value":"`, `${0}x`).loses(0).notRead("a.jsonl", "values")
 	runForm(t, h.gone, "--acks", "a.jsonl", "acks.jsonl").loses(100).notRead("a.jsonl")
-	changed(`"value"`, `"payload"`).exits(exit.Usage).says("value")
+	changed(`"value"`, `"payload"`).equals(clean).says("timestamp")
+	runForm(t, h.held, "--acks", "a.jsonl").equals(runForm(t, h.held, "--acks", "acks.jsonl"))
+	changed(`"(value|acks)"`, `"other-$1"`).exits(exit.Findings).says(`"type":"loss"`)
+	changed(`"value"(.*"timestamp":)1`, `"payload"${1}2`).loses(0).notRead("a.jsonl", "timestamps")
+	changed(`"(value|timestamp)"`, `"other-$1"`).exits(exit.Usage).says("value", "timestamp")
 	changed(`"all"`, `"quorum"`).exits(exit.Usage).says("quorum")
 }
 

@@ -80,6 +80,16 @@ func (r formResult) of(kind string) []map[string]any {
 	return slices.DeleteFunc(slices.Clone(r.rows), func(row map[string]any) bool { return row["type"] != kind })
 }
 
+// unnamed drops the names that a log takes from its path.
+func (r formResult) unnamed() formResult {
+	for _, row := range r.rows {
+		delete(row, "partition")
+		delete(row, "broker")
+		delete(row, "leader")
+	}
+	return r
+}
+
 // facts are the result without paths, prose and notes.
 func (r formResult) facts() []string {
 	out := []string{fmt.Sprint("exit ", r.code)}

@@ -114,9 +114,10 @@ func (h *handover) testSegments(t *testing.T) {
 	form(t, "alone", func(t *testing.T) {
 		put(firstSegment, lost)
 		for _, name := range []string{put("broken.log", lost), put("x", lost), put(firstSegment+".gz", gzipped(lost))} {
-			runForm(t, name).equals(runForm(t, firstSegment))
-			runForm(t, "dump", name).equals(runForm(t, "dump", firstSegment))
-			pipeForm(t, contentOf(name), "dump", "-").equals(runForm(t, "dump", firstSegment))
+			runForm(t, name).unnamed().equals(runForm(t, firstSegment).unnamed())
+			dumped := runForm(t, "dump", firstSegment).unnamed()
+			runForm(t, "dump", name).unnamed().equals(dumped)
+			pipeForm(t, contentOf(name), "dump", "-").unnamed().equals(dumped)
 		}
 	})
 }

@@ -21,11 +21,42 @@ const (
 type Ack struct {
 	Offset int64
 	Value  string
+	// TimeMs is the timestamp of the record if the line has no value, and otherwise 0.
+	TimeMs int64
 	All    bool
 	// Unstated is set if the line does not give the producer's acks.
 	Unstated bool
 	// Order is its position among all acknowledgements of the log.
 	Order int
+}
+
+// Mark tells apart the records that have had one offset. It has either a value or a timestamp.
+type Mark struct {
+	value  string
+	timeMs int64
+}
+
+// Mark returns the mark of the acknowledged record. stored converts a value to the form in which a log yields it.
+func (a Ack) Mark(stored func(string) string) Mark { return Mark{stored(a.Value), a.TimeMs} }
+
+// MarksOf returns the marks by which an acknowledgement can refer to a record.
+func MarksOf(value []byte, timeMs int64) []Mark {
+	if timeMs <= 0 {
+		return []Mark{{value: string(value)}}
+	}
+	return []Mark{{value: string(value)}, {timeMs: timeMs}}
+}
+
+// IsOf reports whether the acknowledgement is that of a record at its offset. stored is as for Mark.
+func (a Ack) IsOf(value []byte, timeMs int64, stored func(string) string) bool {
+	return slices.Contains(MarksOf(value, timeMs), a.Mark(stored))
+}
+
+// Reuses reports whether the acknowledgement is for another record at the offset of an earlier one.
+func (a Ack) Reuses(before Ack) bool {
+	isComparable := (a.TimeMs == 0) == (before.TimeMs == 0)
+	differs := a.Value != before.Value || a.TimeMs != before.TimeMs
+	return a.Offset == before.Offset && isComparable && differs
 }
 
 // Answer says to which kind of producer the record was acknowledged.
@@ -40,16 +71,18 @@ func (a Ack) Answer() Acked {
 }
 
 // AckLog is the producers' log of acknowledgements, in JSON Lines. Each line has the topic, partition, offset, value
-// and acks ("all" or "1") of one record. A line with an error is skipped, because Kafka refused that record.
+// or timestamp, and acks ("all" or "1") of one record. A line with an error is skipped, because Kafka refused that record.
 type AckLog struct {
 	Name     string
 	Complete bool // nothing is missing from it
 	acks     map[string][]Ack
 	// Skipped counts lines that are no acknowledgement.
 	Skipped int
-	files   []*AckLog // the logs that JoinAcks has joined
-	count   int
-	reuses  []int // the Order of each acknowledgement that reuses an offset, ascending
+	// ByTime counts the acknowledgements that have a timestamp in place of a value.
+	ByTime int
+	files  []*AckLog // the logs that JoinAcks has joined
+	count  int
+	reuses []int // the Order of each acknowledgement that reuses an offset, ascending
 }
 
 // Of returns the acknowledgements of a partition, named like "t-0", in [from,
@@ -87,12 +120,17 @@ func (l *AckLog) InOneFile(a, b int) bool {
 // Answer says what the log knows of one record. An offset is acknowledged again
 // after a fork, so the value must match too.
 func (l *AckLog) Answer(partition string, offset int64, value []byte) Acked {
+	return l.AnswerFunc(partition, offset, func(a Ack) bool { return a.TimeMs == 0 && a.Value == string(value) })
+}
+
+// AnswerFunc is like Answer, but asks a function which acknowledgements are those of the record.
+func (l *AckLog) AnswerFunc(partition string, offset int64, matches func(Ack) bool) Acked {
 	answer := AckedUnknown
 	if l.Complete {
 		answer = AckedNo
 	}
 	for _, a := range l.Of(partition, offset, offset+1) {
-		if a.Value != string(value) {
+		if !matches(a) {
 			continue
 		}
 		if answer = a.Answer(); a.All {

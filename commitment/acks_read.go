@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/files/textfile"
 )
 
@@ -22,6 +23,7 @@ type ackLine struct {
 	Partition json.Number     `json:"partition"`
 	Offset    json.Number     `json:"offset"`
 	Value     json.RawMessage `json:"value"`
+	Timestamp json.RawMessage `json:"timestamp"`
 	Acks      any             `json:"acks"`
 	Error     any             `json:"error"`
 }
@@ -63,7 +65,7 @@ func (l *AckLog) addLine(line []byte) error {
 		return errors.New("expected one JSON object per line; jq -c '.[]' converts an array")
 	}
 	if line[0] != '{' && bytes.ContainsAny(line, ",;\t") {
-		return errors.New("this looks like CSV, but each line must be a JSON object with topic, partition, offset, value and acks")
+		return errors.New("this looks like CSV, but each line must be a JSON object with topic, partition, offset, and timestamp or value")
 	}
 	if err := json.Unmarshal(line, &x); err != nil {
 		return err
@@ -88,12 +90,30 @@ func (l *AckLog) addLine(line []byte) error {
 	case !ack.All && setting != "1":
 		return fmt.Errorf("acks is %q; want all, -1, 1 or 0", setting)
 	case json.Unmarshal(x.Value, &ack.Value) != nil: // the null of a tombstone leaves the value empty
-		return errors.New("the line needs \"value\" as text, because an offset alone does not identify the acknowledged record")
+		var err error
+		if ack.TimeMs, err = recordTime(x.Timestamp); err != nil {
+			return err
+		}
+		l.ByTime++
 	}
 	key := fmt.Sprintf("%s-%d", strings.TrimSpace(x.Topic), partition)
 	ack.Order, l.count = l.count, l.count+1
 	l.acks[key] = append(l.acks[key], ack)
 	return nil
+}
+
+// recordTime reads the timestamp of a record, which must be exact to the millisecond.
+func recordTime(field json.RawMessage) (int64, error) {
+	if field == nil {
+		return 0, errors.New(`the line needs "timestamp", or "value" as text, because an offset alone does not identify the acknowledged record`)
+	}
+	t, err := parse.Time(strings.TrimSuffix(strings.Trim(string(field), `"`), ".0"))
+	isDate := bytes.Contains(field, []byte(":")) // Java leaves out a fraction of zero
+	isExact := t.First == t.Last || isDate
+	if err != nil || !isExact || t.First <= 0 {
+		return 0, fmt.Errorf(`"timestamp" is %.40s; want the milliseconds since 1970 that the producer's callback gives, or else "value" as text`, field)
+	}
+	return t.First, nil
 }
 
 // wholeNumber also accepts 17.0, as data frames write a column that has gaps.
@@ -105,7 +125,7 @@ func (l *AckLog) sort() {
 	for _, list := range l.acks {
 		lists.SortStableBy(list, func(a Ack) int64 { return a.Offset })
 		for i := 1; i < len(list); i++ {
-			if list[i].Offset == list[i-1].Offset && list[i].Value != list[i-1].Value {
+			if list[i].Reuses(list[i-1]) {
 				l.reuses = append(l.reuses, list[i].Order)
 			}
 		}
@@ -119,6 +139,9 @@ func JoinAcks(files []*AckLog, complete bool) *AckLog {
 		return nil
 	}
 	joined := &AckLog{Name: files[0].Name, Complete: complete, acks: map[string][]Ack{}, files: files}
+	for _, f := range files {
+		joined.ByTime += f.ByTime
+	}
 	if len(files) == 1 {
 		joined.acks, joined.Skipped, joined.reuses = files[0].acks, files[0].Skipped, files[0].reuses
 		return joined

@@ -85,6 +85,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	}
 	losses := loss.NewFinder(ctx, source, &inc.ignored, p)
 	inc.compareCopies(ctx, p, losses)
+	compare.LimitToCopied(p)
 	findings.CheckJournal(p)
 	compare.MissingDetail(in, p, &losses.Estimates)
 	known.Rest(opt.Known, p)

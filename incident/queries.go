@@ -116,4 +116,5 @@ func (inc *Incident) VerifyAcks(ctx context.Context) {
 	in := inc.inputs()
 	reader.VerifyAcks(in, ctx)
 	inc.Errors = append(inc.Errors, in.Errors...)
+	inc.Notes = append(inc.Notes, in.Notes...)
 }

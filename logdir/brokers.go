@@ -26,6 +26,7 @@ type identity struct {
 	clusterID string
 	dirID     string
 	disk      bool // the folder's name only says which disk it is
+	isTyped   bool // name is that of a single log, as the user has typed it
 }
 
 // diskName matches folder names that distinguish the disks of one broker, rather than brokers.
@@ -39,6 +40,9 @@ var copyName = lazy.Regexp(`(?i)(\b|_)(before|after|bak|backup|copy|orig)\b`)
 func (d *discovery) identify(fd *found) identity {
 	var is identity
 	is.name, is.disk = folderName(fd.name)
+	if name := d.ownName(fd); name != "" {
+		is = identity{name: name, isTyped: true}
+	}
 	asked := d.askedID(fd)
 	if meta := fd.Meta; meta != nil {
 		is.clusterID, is.dirID = trustedClusterID(meta), meta.DirectoryID
@@ -245,6 +249,9 @@ func apart(a, b member) string {
 			return fmt.Sprintf("they have the same directory.id %q, so they are copies of one directory", is.dirID)
 		}
 		return ""
+	}
+	if is.isTyped || b.is.isTyped {
+		return "they were named as separate logs"
 	}
 	fd := a.fd
 	if fd.alone && b.fd.alone && fd.name == b.fd.name {

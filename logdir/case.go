@@ -111,6 +111,10 @@ const (
 	NoteDeletedTopic
 	// NotePrestart says what a file of kafsck prestart lacks, or what was not read of it.
 	NotePrestart
+	// NoteAssumed names logs that are taken as copies of one partition, although their names do not say so.
+	NoteAssumed
+	// NoteAcks says how much the acknowledgements prove.
+	NoteAcks
 )
 
 var noteNames = map[NoteKind]string{
@@ -131,6 +135,8 @@ var noteNames = map[NoteKind]string{
 	NoteDeletedTopic: "deleted-topic",
 	NoteChanged:      "changed",
 	NotePrestart:     "prestart",
+	NoteAssumed:      "assumed",
+	NoteAcks:         "acks",
 }
 
 func (k NoteKind) String() string {

@@ -1,10 +1,12 @@
 package logdir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"kafsck/internal/base/lists"
@@ -27,6 +29,11 @@ type Options struct {
 	PreferUnpacked bool
 	// IgnorePrestart leaves Partition.Prestart empty. Without an Opener, the files of kafsck prestart are never read.
 	IgnorePrestart bool
+	// PairCopies takes logs that were named together as copies of one partition, unless their topic ids or their names
+	// contradict that. See Partition.Assumed.
+	PairCopies bool
+	// BareCheckpoints takes a leader-epoch-checkpoint that is itself a PATH as a log without segments.
+	BareCheckpoints bool
 	// Progress, if not nil, is called with the number of further entries that were found and that were listed.
 	Progress func(found, listed int)
 }
@@ -41,6 +48,7 @@ type BrokerID struct {
 // input is one PATH.
 type input struct {
 	given  string // as the user wrote it
+	label  string // what to call the log, if it is one
 	host   string // absolute, with links resolved; "" if not on disk
 	name   string // the absolute slash path with links unresolved, which gives the names of the parent folders
 	prefix string // the prefix of all shown paths; "" with a single PATH
@@ -65,6 +73,9 @@ type discovery struct {
 	looked     bool   // at least one PATH could be examined
 	used       []bool // which opt.BrokerIDs matched
 
+	// hasLogDirs is set if a PATH has led to the partitions of a broker, and not only to single logs.
+	hasLogDirs bool
+
 	inputs                   []*input
 	leftOut                  []leftOut
 	emptyPaths               []PathError // PATHs that hold nothing to read
@@ -82,6 +93,7 @@ type found struct {
 	paths []string    // names by which Options.BrokerIDs may mean it
 	whole bool        // the PATH itself is this log directory
 	alone bool        // there is no log directory, only the partition or file given
+	typed string      // what the user has called it, if it stands for one log
 }
 
 // Discover examines paths. A path or a part of one that cannot be read goes to Case.Errors, and everything else is
@@ -93,7 +105,18 @@ type found struct {
 // are shown by their own name. The log directory around a partition PATH is shown by its folder's name.
 func Discover(paths []string, opt Options) (*Case, error) {
 	d := newDiscovery(opt)
-	d.Inputs = append(d.Inputs, paths...)
+	d.walk(paths, nil)
+	if logs, labels := d.looseLogs(paths); !slices.Equal(logs, paths) {
+		d.Close()
+		d = newDiscovery(opt)
+		d.walk(logs, labels)
+	}
+	d.Inputs = slices.Clone(paths)
+	return d.finish()
+}
+
+// walk examines paths. labels has the name of each that the user has typed in another way.
+func (d *discovery) walk(paths []string, labels map[string]string) {
 	inputs := d.openInputs(paths)
 	setPrefixes(inputs)
 	d.inputs = inputs
@@ -101,11 +124,12 @@ func Discover(paths []string, opt Options) (*Case, error) {
 	// Whole directories come first, so that a partition PATH inside one of them is noticed.
 	var partitions, files []*input
 	for _, in := range inputs {
+		in.label = filepath.ToSlash(filepath.Clean(cmp.Or(labels[in.given], in.given)))
 		if in.info.Mode().IsRegular() {
 			files = append(files, in)
 			continue
 		}
-		fsys, err := opt.Opener.Dir(in.host)
+		fsys, err := d.Opener.Dir(in.host)
 		if err != nil {
 			d.fail(in.given, err)
 			continue
@@ -123,13 +147,11 @@ func Discover(paths []string, opt Options) (*Case, error) {
 		d.Case.trees = append(d.Case.trees, fsys)
 	}
 	d.followLinks()
+	d.hasLogDirs = slices.ContainsFunc(d.dirs, (*found).isOfBroker)
 	for _, in := range partitions {
 		d.partitionInput(in)
 	}
-	for _, in := range files {
-		d.fileInput(in)
-	}
-	return d.finish()
+	d.fileInputs(files)
 }
 
 // DiscoverFS looks at the tree fsys as Discover does at one directory; name is what to call it
@@ -164,6 +186,7 @@ func (d *discovery) finish() (*Case, error) {
 	if d.PreferUnpacked {
 		d.preferUnpacked()
 	}
+	d.pairCopies()
 	d.assignBrokers()
 	d.markSharedSpace()
 	d.nameCutTopics()

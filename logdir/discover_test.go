@@ -325,7 +325,7 @@ func TestPartitionWithoutAName(t *testing.T) {
 	wantSummary(t, discover(t, dir+"/copies/before"), `
 broker copies () "copies"
   dir . bare partial
-    before--1 live before 0
+    before live before 0
 note name ["before"]
 `)
 	wantSummary(t, discover(t, dir+"/copies"), `

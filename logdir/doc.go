@@ -11,7 +11,8 @@
 //	broker-1/    d0/ d1/                     a folder of log directories of one broker (JBOD)
 //	copies/      broker-1/ broker-2/ …       a folder of brokers, folders of those, down to a fixed depth
 //
-// With [Options.Opener] an archive is a directory, as a PATH or below one.
+// With [Options.Opener] an archive is a directory, as a PATH or below one. With [Options.PairCopies], logs that were
+// renamed and are given together are copies of one partition.
 //
 // Nothing outside a PATH is looked at, with one exception: for a partition directory the folder
 // above it, if that is a log directory, because the high watermark, recovery point and broker id of

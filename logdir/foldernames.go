@@ -42,7 +42,7 @@ func identifyByNames(all []member) {
 		is := &all[i].is
 		stem, number, ok := splitNumber(is.name)
 		namesNode := ok && (isSeries[stem] || nodeName().MatchString(is.name))
-		if namesNode && !is.known {
+		if namesNode && !is.known && !is.isTyped {
 			is.id = number
 			is.known = true
 			is.source = "folder name"

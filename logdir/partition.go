@@ -36,6 +36,9 @@ type Partition struct {
 	TopicID    wire.UUID
 	HasTopicID bool // partition.metadata was read and holds an id
 	State      DirState
+	// Assumed marks a log that has the same Topic and Partition as others only because they were named together. Such
+	// logs can be compared, but none may supply records to another. See Options.PairCopies.
+	Assumed bool
 	// Renamed marks a directory that a person set aside, such as t-0.bak. Its State is Stray.
 	Renamed  bool
 	Dir      string // shown path, such as broker-1/t-0
@@ -72,8 +75,16 @@ type Partition struct {
 	files []*File
 }
 
-// Name is TOPIC-PART.
-func (p *Partition) Name() string { return p.Topic + "-" + strconv.Itoa(int(p.Partition)) }
+// Name is TOPIC-PART, or only the name of the log if that does not show a partition.
+func (p *Partition) Name() string {
+	if p.Partition < 0 {
+		return p.Topic
+	}
+	return p.Topic + "-" + strconv.Itoa(int(p.Partition))
+}
+
+// IsLoose reports whether the log is outside any log directory. A file that it lacks may just not have been copied.
+func (p *Partition) IsLoose() bool { return p.LogDir != nil && p.LogDir.Bare }
 
 // LogBytes is the size of the .log files, those set aside included.
 func (p *Partition) LogBytes() (bytes int64) {

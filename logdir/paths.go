@@ -3,7 +3,6 @@ package logdir
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"path/filepath"
@@ -12,7 +11,6 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
-	"kafsck/internal/formats/zookeeper"
 )
 
 // partitionInput loads a partition directory that is itself a PATH, with the files of the surrounding log directory if
@@ -35,14 +33,19 @@ func (d *discovery) partitionInput(in *input) {
 		dn, err = ParseDirName(archive.Stem(base))
 	}
 	renamed := false
-	if err != nil && d.recovers() && len(d.dirs) > 0 {
+	if err != nil && d.recovers() && d.hasLogDirs {
 		dn, renamed = setAsideName(base, &folder{})
 	}
-	if err != nil && !renamed {
-		dn = DirName{Topic: base, Partition: -1}
-		d.noteName(f.shown, base, err)
+	isNameless := err != nil && !renamed
+	if isNameless {
+		dn = namelessLog(f.shown)
 	}
-	fd := d.logDirAround(in)
+	// A broker does not load a folder of such a name, so the checkpoints beside it are not about it. A repair still needs
+	// the lock of that log directory.
+	var fd *found
+	if !isNameless || !d.recovers() {
+		fd = d.logDirAround(in)
+	}
 	if fd == nil {
 		if in.fsys == nil { // closed since it was listed
 			if in.fsys, err = d.tree(host); err != nil {
@@ -70,15 +73,16 @@ func (d *discovery) isArchive(in *input) bool {
 	return err == nil && archive.Of(fsys) != nil && archive.Of(fsys).Path == in.host
 }
 
-func (d *discovery) noteName(shown, base string, err error) {
-	d.note(NoteName, []string{shown}, "the name of %q is not TOPIC-PARTITION (%v), so it is treated as topic %q, partition -1", shown, err, base)
+// namelessLog names a log whose name is not TOPIC-PARTITION by its shown path, which differs from that of any other.
+func namelessLog(shown string) DirName {
+	return DirName{Topic: strings.ReplaceAll(shown, "/", "_"), Partition: -1} // the name becomes part of file names
 }
 
 // alone makes up a log directory for a partition or file that is not in one.
 func (d *discovery) alone(in *input, shown string, info fs.FileInfo) *found {
 	fd := &found{
 		LogDir: &LogDir{FS: in.fsys, Path: shown, Root: ".", Bare: true, Partial: true},
-		in:     in, info: info, name: path.Dir(in.name), alone: true,
+		in:     in, info: info, name: path.Dir(in.name), alone: true, typed: in.label,
 	}
 	d.dirs = append(d.dirs, fd)
 	return fd
@@ -137,105 +141,6 @@ func (d *discovery) logDirAround(in *input) *found {
 		d.logDirFile(ld, f, &f.entries[i])
 	}
 	return fd
-}
-
-// fileInput loads a single file. A .log becomes a partition with just that segment, and anything else is listed as
-// unknown.
-func (d *discovery) fileInput(in *input) {
-	dir := filepath.Dir(in.host)
-	fsys, err := d.tree(dir)
-	given := in.given
-	if err != nil {
-		d.fail(given, err)
-		return
-	}
-	d.looked = true
-	base := filepath.Base(in.host)
-	shown := cmp.Or(in.prefix, base)
-	parent := &folder{in: &input{given: given, host: dir, name: path.Dir(in.name), fsys: fsys}, name: "."}
-	e := &entry{name: base, info: in.info}
-	if d.recovers() {
-		d.recoverSingle(parent, e)
-	}
-	if e.err != nil {
-		d.fail(given, e.err)
-		return
-	}
-	fn := parseFileName(e.ownName())
-	if fn.kind == KindOther {
-		if known := parseLogDirFile(e.ownName()); known.kind != KindOther {
-			fn = known
-		}
-	}
-	isLog := fn.kind == KindLog && fn.suffix == NoSuffix
-	switch {
-	case isLog:
-	case fn.kind != KindOther:
-		fn.why = "this file cannot be judged alone; give its directory"
-	case fn.why == "":
-		fn.why = "a single file that is not a .log"
-	}
-	file := d.newFile(parent, e, fn)
-	file.Path = shown
-	if !isLog {
-		d.Unknown = append(d.Unknown, file)
-		if kind, _ := zookeeper.ParseName(base); kind != zookeeper.OtherFile && parent.startsLikeZooKeeper(e) {
-			d.emptyPaths = append(d.emptyPaths, PathError{given, errors.New("a single file of ZooKeeper; give its version-2 directory instead")})
-			return
-		}
-		why := "not a directory, an archive or a segment; a broker's text log needs --server-log, and kafsck dump shows Kafka's other files"
-		if fn.kind != KindOther {
-			why = fn.why + ", " + filepath.Dir(given)
-		}
-		d.emptyPaths = append(d.emptyPaths, PathError{given, errors.New(why)})
-		return
-	}
-	dirInfo, err := d.Opener.Stat(dir)
-	if err != nil {
-		d.fail(given, err)
-		return
-	}
-	if v, ok := d.seen(dirInfo); ok && v.part != nil {
-		d.addFile(v.part, file)
-		return
-	}
-	folderName := lastParts(parent.in.name, 1)
-	dn, err := ParseDirName(folderName)
-	if err != nil {
-		dn = DirName{Topic: folderName, Partition: -1}
-		d.noteName(shown, folderName, err)
-	}
-	fd := d.alone(parent.in, ".", dirInfo)
-	fd.paths = []string{in.name, filepath.ToSlash(in.host)}
-	partitionDir := folderName
-	if i := strings.LastIndexByte(shown, '/'); i >= 0 {
-		partitionDir = shown[:i] // the prefix was lengthened to be unique
-	}
-	p := &Partition{
-		Topic: dn.Topic, Partition: dn.Partition, State: dn.State, TopicCut: dn.TopicCut,
-		Dir: partitionDir, HostPath: dir, Root: ".", files: []*File{file},
-	}
-	p.Segments = groupSegments(p.files)
-	d.visited = append(d.visited, visit{dirInfo, p})
-	d.addPartition(fd.LogDir, p)
-}
-
-// addFile joins a second file PATH of one partition directory with the first.
-func (d *discovery) addFile(p *Partition, file *File) {
-	for _, f := range p.files {
-		if f.Kind == KindLog && f.Suffix == NoSuffix && f.BaseOffset == file.BaseOffset && f.Name != file.Name || f.Name == file.Name && f.Why != "" {
-			d.fail(file.Path, fmt.Errorf("cannot belong to the same log as the other files in %q; give it alone, or move it to a folder of its own", p.Dir))
-			return
-		}
-		if f.Name == file.Name {
-			d.note(NoteDuplicate, []string{f.Path, file.Path}, "%q and %q are the same file; it was read once", f.Path, file.Path)
-			return
-		}
-	}
-	p.files = append(p.files, file)
-	sortByName(p.files)
-	p.Segments = groupSegments(p.files)
-	p.LogDir.newest(file)
 }
 
 // tree opens a directory on disk once.

@@ -61,6 +61,7 @@ type epochPairLine struct {
 	CommonEnd int64       `json:"commonEnd"`
 	Overlap   bool        `json:"overlap"`
 	Parted    bool        `json:"parted"`
+	Unproved  bool        `json:"unproved,omitempty"`
 	Epochs    []int32     `json:"epochs"`
 }
 
@@ -105,7 +106,7 @@ func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 	}
 	for _, x := range e.Pairs {
 		l := epochPairLine{subject: jsonline.AboutPartition("epoch-pair", p), Brokers: [2]brokerID{brokerOf(x.A.Broker), brokerOf(x.B.Broker)},
-			Epoch: atLeast0(x.Epoch), CommonEnd: x.Offset, Overlap: x.Overlap, Parted: x.Parted, Epochs: []int32{}}
+			Epoch: atLeast0(x.Epoch), CommonEnd: x.Offset, Overlap: x.Overlap, Parted: x.Parted, Unproved: x.Unproved, Epochs: []int32{}}
 		if x.Parted {
 			l.Epochs = x.Epochs[:]
 		}

@@ -42,6 +42,7 @@ type App struct {
 
 	Verb       []string        // the command that runs, such as "repair", "plan"
 	NeedsDisk  bool            // the command cannot work on archives
+	Compares   bool            // the command only compares logs, so it may assume which are copies of each other
 	Opener     *archive.Opener // nil until the command runs
 	StdinTaken bool
 	Version    string // the version of kafsck, for output that records it

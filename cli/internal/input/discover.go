@@ -19,7 +19,20 @@ import (
 func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options {
 	verb := strings.Join(a.Verb, " ")
 	asBroker := a.NeedsDisk || verb == "salvage" || verb == "predict start"
-	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk, IgnorePrestart: asBroker}
+	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk, IgnorePrestart: asBroker,
+		PairCopies: a.Compares, BareCheckpoints: verb == "epochs"}
+}
+
+// Compares reports whether a verb may assume that logs are copies of one partition. The others would take records
+// from one copy for another, or show only one. An export of lost records needs the assumption to refuse it.
+func Compares(verb []string, hasFlag func(name string) bool) bool {
+	switch strings.Join(verb, " ") {
+	case "", "verdict", "check", "diff", "epochs", "loss", "ls", "report", "tui", "txns":
+		return true
+	case "export":
+		return hasFlag("lost")
+	}
+	return false
 }
 
 // Discover lists the log directories below paths. A failed read is added to the case's Errors and

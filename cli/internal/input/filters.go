@@ -49,6 +49,9 @@ func matchPartition(topic string, partition int32) Matcher {
 		if number := fmt.Sprint(partition); MatchName(number)(pattern) || MatchName(topic+"-"+number)(pattern) {
 			return true
 		}
+		if partition < 0 {
+			return MatchName(topic)(pattern)
+		}
 		if strings.ContainsFunc(pattern, func(r rune) bool { return r == ',' || unicode.IsLetter(r) }) {
 			return false
 		}

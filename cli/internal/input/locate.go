@@ -20,6 +20,11 @@ func Locate(c *logdir.Case) func(string) string {
 	}
 	for _, p := range AllPartitions(c) {
 		dirs[p.Dir] = p.HostPath
+		for f := range p.AllFiles() {
+			if p.IsLoose() && p.HostPath != "" { // the file may be a PATH, whose shown path lacks the folder
+				dirs[f.Path] = filepath.Join(p.HostPath, f.Name)
+			}
+		}
 		onDisk = onDisk || p.HostPath != ""
 	}
 	typed := TypedPaths(c.Inputs)

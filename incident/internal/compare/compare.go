@@ -15,6 +15,9 @@ func Replicas(inc *model.Inputs, p *model.Partition) error {
 	if p.Ruling.Removed || p.Metadata.Foreign {
 		return nil
 	}
+	if err := findUnrelated(p); err != nil {
+		return err
+	}
 	live := p.ReadableLive()
 	if p.Compacted() {
 		p.Work.Expect(bytesToCompare(live))
@@ -55,6 +58,10 @@ func compareDuplicates(inc *model.Inputs, p *model.Partition, leader *model.Copy
 }
 
 func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy) error {
+	overlaps := max(a.Log.LogStartOffset, b.Log.LogStartOffset) < min(a.Log.LogEndOffset, b.Log.LogEndOffset)
+	if !overlaps && !a.IsRelatedTo(b) {
+		return nil
+	}
 	opt := diff.Options{Ruler: -1, Compacted: p.Compacted(), All: inc.Options.All}
 	if leader == a {
 		opt.Ruler = 0

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -66,6 +67,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 		return nil
 	}
 	switch {
+	case p.HasUnknownIdentity():
 	case metadata.Removed:
 		r.Removed = true
 		r.Why = "according to the cluster metadata, the topic was deleted (" + p.Cluster.Numbering().Position(metadata.Topic.RemovedAt) + ")"
@@ -222,7 +224,7 @@ func guessLeader(p *model.Partition) error {
 			}
 			for _, d := range ds {
 				if d.Kind == diff.EpochFork || d.Kind == diff.ContentFork {
-					r.Why = fmt.Sprintf("%s; brokers %s have the same latest leader epoch (%d) but different records at offsets %d–%d, so guessing a leader could hide a loss",
+					r.Why = fmt.Sprintf("%s; %s have the same latest leader epoch (%d) but different records at offsets %d–%d, so guessing a leader could hide a loss",
 						because, nameList(tied), newest, d.From, d.To-1)
 					leaderByLogs(p, because)
 					return nil
@@ -238,7 +240,7 @@ func guessLeader(p *model.Partition) error {
 	}
 	if len(tied) > 1 {
 		r.Basis = model.LeaderByTieBreak
-		r.Grounds += "; brokers " + nameList(tied) + " share that epoch, so the one with the longest log was chosen"
+		r.Grounds += "; " + nameList(tied) + " share that epoch, so the one with the longest log was chosen"
 	}
 	r.Why = "guess " + r.GuessGrounds("lowest id")
 	return nil
@@ -249,5 +251,5 @@ func nameList(copies []*model.Copy) string {
 	for _, c := range copies {
 		out = append(out, c.Broker.Name)
 	}
-	return "[" + strings.Join(out, ", ") + "]"
+	return words.When(copies[0].Broker.Known, "brokers ") + "[" + strings.Join(out, ", ") + "]"
 }

@@ -85,9 +85,9 @@ func reportStuckFollowers(p *model.Partition) bool {
 // describeLeader names the leader, and says so if it is a guess.
 func describeLeader(p *model.Partition) string {
 	if p.Ruling.Guess {
-		return "broker " + p.Ruling.Leader.Name + " (guessed to be the leader)"
+		return p.Ruling.Leader.Label() + " (guessed to be the leader)"
 	}
-	return "the leader, broker " + p.Ruling.Leader.Name
+	return "the leader, " + p.Ruling.Leader.Label()
 }
 
 // reportForks reports replicas that have different records at the same offsets.
@@ -110,10 +110,10 @@ func reportForks(p *model.Partition) {
 		}
 		if len(evidence) < 4 {
 			if d.Kind == diff.RecordLoss && d.Bad >= 0 {
-				evidence = append(evidence, model.Evidencef("%s: the log of broker %s lacks the latest value of a key (comparing brokers %s and %s)", words.Offsets(d.From, d.To), [2]*model.Copy{d.A, d.B}[d.Bad].Broker.Name, d.A.Broker.Name, d.B.Broker.Name))
+				evidence = append(evidence, model.Evidencef("%s: the log of %s lacks the latest value of a key (comparing %s and %s)", words.Offsets(d.From, d.To), [2]*model.Copy{d.A, d.B}[d.Bad].Broker.Label(), d.A.Broker.Label(), d.B.Broker.Label()))
 				continue
 			}
-			evidence = append(evidence, model.Evidencef("brokers %s and %s, %s at %s: %s versus %s", d.A.Broker.Name, d.B.Broker.Name, d.Kind, words.Offsets(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
+			evidence = append(evidence, model.Evidencef("%s and %s, %s at %s: %s versus %s", d.A.Broker.Label(), d.B.Broker.Label(), d.Kind, words.Offsets(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
 		}
 	}
 	if first == nil {
@@ -127,7 +127,7 @@ func reportForks(p *model.Partition) {
 		summary += "; there is no proof that the records missing from the leader were committed"
 	}
 	if slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return p.Pending(&l) && l.Overlaps(first.From, first.To) }) {
-		summary += "; broker " + p.Ruling.LeaderCopy.Broker.Name + " still has them, in files that its next start deletes"
+		summary += "; " + p.Ruling.LeaderCopy.Broker.Label() + " still has them, in files that its next start deletes"
 	}
 	f := addRangeFinding(p, finding.Divergence, severity, first.B, first.From, first.To, summary, evidence...)
 	f.Count = n
@@ -270,7 +270,7 @@ func copyOf(p *model.Partition, l *model.Loss) *model.Copy {
 func describeBrokers(refs []model.BrokerRef) string {
 	var phrases words.Phrases
 	for _, b := range refs {
-		phrases.Add(words.If(b.IsRemoteTier(), "the ", "broker ") + b.Name)
+		phrases.Add(b.Label())
 	}
 	return words.List(phrases)
 }
@@ -302,7 +302,7 @@ func reportLeaderBehind(p *model.Partition) {
 		if hw := d.B.Log.HighWatermark; hw != nil {
 			below = max(min(*hw, d.To)-d.From, 0)
 		}
-		evidence = append(evidence, model.Evidencef("broker %s ends at offset %d, which is %s offsets past the leader's log end; %s of these are below its high watermark", d.B.Broker.Name, d.To, words.Comma(d.To-d.From), words.Comma(below)))
+		evidence = append(evidence, model.Evidencef("%s ends at offset %d, which is %s offsets past the leader's log end; %s of these are below its high watermark", d.B.Broker.Label(), d.To, words.Comma(d.To-d.From), words.Comma(below)))
 	}
 	if longest == nil {
 		return
@@ -312,13 +312,13 @@ func reportLeaderBehind(p *model.Partition) {
 	if !counts {
 		if !model.HasCode(p.Findings, finding.Divergence) {
 			addRangeFinding(p, finding.Divergence, finding.Warning, longest.B, from, longest.To,
-				fmt.Sprintf("broker %s has %s, which the leader lacks; there is no proof that they were committed", longest.B.Broker.Name, words.Offsets(from, longest.To)), evidence...)
+				fmt.Sprintf("%s has %s, which the leader lacks; there is no proof that they were committed", longest.B.Broker.Label(), words.Offsets(from, longest.To)), evidence...)
 		}
 		return
 	}
 	if leader.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {
 		addRangeFinding(p, finding.ReplicaAheadOfLeader, finding.Loss, longest.B, from, longest.To,
-			fmt.Sprintf("broker %s has %s more offsets than %s (%s) in the same leader epoch, so the leader lost the end of its log", longest.B.Broker.Name, words.Comma(longest.To-from), describeLeader(p), words.Offsets(from, longest.To)), evidence...)
+			fmt.Sprintf("%s has %s more offsets than %s (%s) in the same leader epoch, so the leader lost the end of its log", longest.B.Broker.Label(), words.Comma(longest.To-from), describeLeader(p), words.Offsets(from, longest.To)), evidence...)
 		return
 	}
 	// Offsets that two or more replicas held may have been acknowledged to acks=all
@@ -338,5 +338,5 @@ func reportLeaderBehind(p *model.Partition) {
 		estimate = append(estimate, model.Evidencef("with acks=all and min.insync.replicas=2, no records, provided that every replica is among the inputs"))
 	}
 	addRangeFinding(p, finding.UncleanElectionEstimate, finding.Loss, longest.B, from, longest.To,
-		fmt.Sprintf("broker %s leads in epoch %d but lacks up to %s records from offset %d on, which other replicas have from earlier epochs", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-from), from), append(estimate, evidence...)...)
+		fmt.Sprintf("%s leads in epoch %d but lacks up to %s records from offset %d on, which other replicas have from earlier epochs", leader.Broker.Label(), leader.Log.LatestEpoch(), words.Comma(ends[0]-from), from), append(estimate, evidence...)...)
 }

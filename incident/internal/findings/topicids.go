@@ -31,7 +31,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) (out []finding.Finding) {
 		switch {
 		case !p.HasTopicID || p.TopicCut || p.State != logdir.Live && p.State != logdir.Future:
 			continue
-		case !inc.Selects(p.Topic, p.Partition):
+		case !inc.Selects(p.Topic, p.Partition), p.IsLoose(): // a person has named a loose log
 			continue
 		case cl.State != nil && cl.State.Topics[p.TopicID] != nil:
 			continue

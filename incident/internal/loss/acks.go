@@ -29,12 +29,12 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 	}
 	type id struct {
 		offset int64
-		value  string
+		mark   commitment.Mark
 	}
 	wanted := map[id]bool{}
 	last := start
 	for _, a := range acks {
-		wanted[id{a.Offset, j.comparable(a.Value)}] = true
+		wanted[id{a.Offset, a.Mark(j.comparable)}] = true
 		last = max(last, a.Offset)
 	}
 	// In a compacted log, a record that is gone may have been cleaned away. It is lost for certain only
@@ -49,7 +49,9 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 			if err != nil {
 				return nil, err
 			}
-			delete(wanted, id{r.Offset, string(r.Value)})
+			for _, mark := range commitment.MarksOf(r.Value, r.Timestamp) {
+				delete(wanted, id{r.Offset, mark})
+			}
 			if c == leader && p.Compacted() {
 				reused[r.Offset] = true
 			}
@@ -59,7 +61,7 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 	var firstHeld *commitment.Ack
 	var missing []commitment.Ack
 	for i, a := range acks {
-		if wanted[id{a.Offset, j.comparable(a.Value)}] {
+		if wanted[id{a.Offset, a.Mark(j.comparable)}] {
 			missing = append(missing, a)
 			continue
 		}
@@ -81,7 +83,7 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 	var out []model.Loss
 	for _, a := range missing {
 		offset := a.Offset
-		k := id{offset, j.comparable(a.Value)}
+		k := id{offset, a.Mark(j.comparable)}
 		if !wanted[k] || p.Compacted() && !reused[offset] && offset < end {
 			continue
 		}

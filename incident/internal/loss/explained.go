@@ -77,7 +77,7 @@ func (j *Finder) withoutResentAcks(leader *model.Copy, missing []commitment.Ack)
 	if leader == nil || len(missing) == 0 {
 		return missing, nil
 	}
-	attempts := map[string]int{} // by value
+	attempts := map[commitment.Mark]int{}
 	for _, r := range leader.Log.Lineage {
 		if !slices.ContainsFunc(missing, func(a commitment.Ack) bool { return r.To-nearFork < a.Offset && a.Offset < r.To+nearFork }) {
 			continue
@@ -90,15 +90,16 @@ func (j *Finder) withoutResentAcks(leader *model.Copy, missing []commitment.Ack)
 			if err != nil {
 				return nil, err
 			}
-			value := string(record.Value)
-			if !slices.ContainsFunc(j.inc.Options.Acks.Of(j.p.Name, record.Offset, record.Offset+1), func(a commitment.Ack) bool { return j.comparable(a.Value) == value }) {
-				attempts[value]++
+			if !slices.ContainsFunc(j.inc.Options.Acks.Of(j.p.Name, record.Offset, record.Offset+1), func(a commitment.Ack) bool { return a.IsOf(record.Value, record.Timestamp, j.comparable) }) {
+				for _, mark := range commitment.MarksOf(record.Value, record.Timestamp) {
+					attempts[mark]++
+				}
 			}
 		}
 	}
 	return slices.DeleteFunc(missing, func(a commitment.Ack) bool {
-		value := j.comparable(a.Value)
-		attempts[value]--
-		return attempts[value] >= 0
+		mark := a.Mark(j.comparable)
+		attempts[mark]--
+		return attempts[mark] >= 0
 	}), nil
 }

@@ -103,7 +103,7 @@ func (j *Finder) withoutEarlierTopics(acks []commitment.Ack, firstHeld *commitme
 func reuses(acks []commitment.Ack) iter.Seq2[commitment.Ack, commitment.Ack] {
 	return func(yield func(a, before commitment.Ack) bool) {
 		for i := 1; i < len(acks); i++ {
-			if a, before := acks[i], acks[i-1]; a.Offset == before.Offset && a.Value != before.Value && !yield(a, before) {
+			if acks[i].Reuses(acks[i-1]) && !yield(acks[i], acks[i-1]) {
 				return
 			}
 		}

@@ -107,7 +107,8 @@ func Sort(list []model.Loss) {
 func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []replica.Span, err error) {
 	p := j.p
 	holders := lists.Filter(p.Copies, func(c *model.Copy) bool {
-		return c != leader && c.Readable() && c.State != replica.Cleaned && !c.Log.Empty()
+		hasRecords := c.Readable() && c.State != replica.Cleaned && !c.Log.Empty()
+		return c != leader && hasRecords && leader.IsRelatedTo(c)
 	})
 	compacted := p.Compacted()
 	estimatesBefore := j.Estimates.Count

@@ -78,25 +78,24 @@ func (j *Finder) withoutHeldBy(dir *logdir.Partition, acks []commitment.Ack) ([]
 		return nil, err
 	}
 	defer log.Release()
-	values := map[int64]string{}
+	marks := map[int64][]commitment.Mark{}
 	for _, a := range acks {
-		values[a.Offset] = ""
+		marks[a.Offset] = nil
 	}
-	present := map[int64]bool{}
 	for r, err := range diff.Records(diff.LogContent{Log: log}, []replica.Span{{From: acks[0].Offset, To: min(acks[len(acks)-1].Offset, math.MaxInt64-1) + 1}}) {
 		if err != nil {
 			return nil, err
 		}
-		if _, wanted := values[r.Offset]; wanted {
-			values[r.Offset], present[r.Offset] = string(r.Value), true
+		if _, wanted := marks[r.Offset]; wanted {
+			marks[r.Offset] = commitment.MarksOf(r.Value, r.Timestamp)
 		}
 	}
 	// Where retention or compaction has removed that topic's record, it explains one acknowledgement: the first.
 	explained := map[int64]bool{}
 	return slices.DeleteFunc(acks, func(a commitment.Ack) bool {
 		offset := a.Offset
-		if present[offset] {
-			return values[offset] == log.Comparable(a.Value)
+		if marks[offset] != nil {
+			return slices.Contains(marks[offset], a.Mark(log.Comparable))
 		}
 		first := offset < log.LogEndOffset && !explained[offset]
 		explained[offset] = true

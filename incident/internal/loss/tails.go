@@ -18,7 +18,7 @@ import (
 func beyondEnds(p *model.Partition, leader *model.Copy) (out []model.Loss, err error) {
 	byEnd := map[int64][]*model.Copy{}
 	for _, c := range p.ReadableLive() {
-		if c.End != model.EndFinal || highestMark(c) <= c.Log.LogEndOffset {
+		if c.End != model.EndFinal || c.Log.Partition.IsLoose() || highestMark(c) <= c.Log.LogEndOffset {
 			continue
 		}
 		end, err := historyEnd(p, c)

@@ -386,12 +386,7 @@ func (j *Finder) ackWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 			if err != nil {
 				return nil, err
 			}
-			for _, a := range log.Of(j.p.Name, r.Offset, r.Offset+1) {
-				if j.comparable(a.Value) == string(r.Value) {
-					r.Value = []byte(a.Value)
-				}
-			}
-			answer := log.Answer(j.p.Name, r.Offset, r.Value)
+			answer := log.AnswerFunc(j.p.Name, r.Offset, func(a commitment.Ack) bool { return a.IsOf(r.Value, r.Timestamp, j.comparable) })
 			if last := lists.LastOrNil(w.Runs); last != nil && last.Copy == h.Index && last.To == r.Offset && last.Answer == answer {
 				last.To++
 				continue

@@ -24,6 +24,17 @@ var RemoteTier = BrokerRef{ID: -900, Name: "remote tier"}
 // IsRemoteTier reports whether b is remote storage rather than a broker.
 func (b BrokerRef) IsRemoteTier() bool { return b == RemoteTier }
 
+// Label names the broker in a sentence: "broker 1", or the quoted name of its folder or file if it has no id.
+func (b BrokerRef) Label() string {
+	switch {
+	case b.Known:
+		return "broker " + b.Name
+	case b.IsRemoteTier():
+		return "the " + b.Name
+	}
+	return `"` + b.Name + `"`
+}
+
 // Is reports whether the broker is known to have this id.
 func (b BrokerRef) Is(id int32) bool { return b.Known && b.ID == id }
 
@@ -51,6 +62,10 @@ type Copy struct {
 	// Fragments counts the segments, batches and bytes that could still be read from a log that had a read
 	// error. It is zero if the log was read without an error.
 	Fragments Extent
+
+	// Unrelated has the Index of each copy that is only assumed to be of the same partition, and has no batch in common
+	// with this one.
+	Unrelated []int
 
 	Disk *Disk
 	End  LogEnd

@@ -71,6 +71,8 @@ type EpochRange struct {
 type EpochPair struct {
 	A, B *Copy
 	epoch.Meeting
+	// Unproved is set if a bare checkpoint differs in a way that lag or compaction would also explain.
+	Unproved bool
 }
 
 // Election describes one leader epoch of a partition according to the cluster metadata: who became
@@ -178,9 +180,7 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 	}
 	out.Differences = epoch.Compare(in)
 	ExcuseEpochSkew(p, c, out.Differences)
-	if onlyLogs(l.Partition) {
-		out.Differences = []epoch.Difference{{Kind: epoch.FileAbsent, Epoch: -1, StartOffset: -1, Legitimate: true, Reason: "only .log files are among the inputs"}}
-	}
+	out.Differences = excuseUncopied(c, out.Differences)
 	if m := out.Malformed; m != nil {
 		does := "on start, Kafka takes the entire log directory offline (3.2.0 and earlier fail to start)"
 		if m.Unchecked {
@@ -189,6 +189,13 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 		out.Differences[0].Reason = fmt.Sprintf("%s: %s", m, does)
 	}
 	out.Ranges = rangesOf(l, p.Changes)
+	if c.IsBareCheckpoint() && out.Malformed == nil {
+		out.Loaded = epoch.Load(l.Checkpoint)
+		out.Ranges = []EpochRange{}
+		for _, r := range out.Lineage(0) {
+			out.Ranges = append(out.Ranges, EpochRange{Epoch: r.Epoch, From: r.From, To: r.To, InCheckpoint: true, InMetadata: inMetadata(r.Epoch, p.Changes)})
+		}
+	}
 	out.SuspectCount = l.Anomalies.Counts[replica.EpochOutOfLine]
 	for _, a := range l.Anomalies.Kept {
 		if a.Kind == replica.EpochOutOfLine {
@@ -196,20 +203,6 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 		}
 	}
 	return out, nil
-}
-
-// onlyLogs reports whether the user gave only .log files of a partition, either one by one or in a folder with no
-// other files.
-func onlyLogs(p *logdir.Partition) bool {
-	if !p.LogDir.Bare || !p.LogDir.Partial {
-		return false
-	}
-	for f := range p.AllFiles() {
-		if f.Kind != logdir.KindLog {
-			return false
-		}
-	}
-	return true
 }
 
 // rangesOf combines the epochs in the batches with those in leader-epoch-checkpoint. An epoch that is only in the
@@ -278,14 +271,14 @@ func (e *Epochs) compareCopies(p *Partition) {
 	}
 	for i, a := range live {
 		for _, b := range live[i+1:] {
-			e.Pairs = append(e.Pairs, EpochPair{A: a.Copy, B: b.Copy, Meeting: epoch.Meet(a.Copy.Log.Lineage, b.Copy.Log.Lineage)})
+			e.Pairs = append(e.Pairs, pairOf(a, b))
 		}
 	}
 	for _, a := range live {
 		for _, b := range live {
 			if a != b && a.Malformed == nil && contradicts(a.Differences) && epoch.Agrees(b.Differences) && slices.Equal(a.Written, b.Written) {
 				a.Differences = append(a.Differences, epoch.Difference{Kind: SiblingFile, Epoch: -1, StartOffset: -1,
-					Reason: "the file is identical to that of broker " + b.Copy.Broker.Name + " and matches that broker's log, so it was copied from there"})
+					Reason: "the file is identical to that of " + b.Copy.Broker.Label() + " and matches that replica's log, so it was copied from there"})
 				break
 			}
 		}
@@ -312,7 +305,7 @@ func laterStarts(live []*CopyEpochs) {
 	for _, c := range live {
 		for _, x := range c.Loaded {
 			if s, known := earliest[x.Epoch]; !known || x.StartOffset < s.offset {
-				earliest[x.Epoch] = start{x.StartOffset, c.Copy.Broker.Name}
+				earliest[x.Epoch] = start{x.StartOffset, c.Copy.Broker.Label()}
 			}
 		}
 	}
@@ -323,7 +316,7 @@ func laterStarts(live []*CopyEpochs) {
 				continue
 			}
 			c.Differences = append(c.Differences, epoch.Difference{Kind: LaterStart, Epoch: x.Epoch, StartOffset: x.StartOffset, Legitimate: true,
-				Reason: fmt.Sprintf("epoch %d starts at offset %d here but at %d on broker %s, because this replica fetched from a leader whose log was already compacted", x.Epoch, x.StartOffset, s.offset, s.broker)})
+				Reason: fmt.Sprintf("epoch %d starts at offset %d here but at %d on %s, because this replica fetched from a leader whose log was already compacted", x.Epoch, x.StartOffset, s.offset, s.broker)})
 		}
 	}
 }

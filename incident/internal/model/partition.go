@@ -91,6 +91,8 @@ type Partition struct {
 	Number  int32
 	TopicID string // as Kafka prints it; empty if unknown
 	Cluster *Cluster
+	// Assumed is set if the copies belong together only because they were named together.
+	Assumed bool
 	// Copies lists the live replicas in order of broker id, followed by the copies that were set aside, such as
 	// -stray directories.
 	Copies []*Copy

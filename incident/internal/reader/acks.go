@@ -12,6 +12,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -23,6 +24,8 @@ type ackSample struct {
 	// value, or the record is from the first leader epoch and so cannot have replaced another.
 	unexplained int
 	first       string // where the first difference is
+	// hasOtherClock is set if a timestamp is slightly off between two that match. No election explains that.
+	hasOtherClock bool
 }
 
 // sampleSize is the number of matching values after which a file is accepted.
@@ -45,12 +48,15 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 	var usable []*commitment.AckLog
 	for _, s := range samples {
 		var err error
+		isContradicted := s.hasOtherClock || s.unexplained > s.same || (s.different > 0 && !anyMatch)
 		switch partitions := s.file.Partitions(); {
 		case len(partitions) == 0:
-			err = errors.New(`this acks file has no acknowledgement with an "offset"; each line needs topic, partition, offset, value and acks`)
+			err = errors.New(`this acks file has no acknowledgement with an "offset"; each line needs topic, partition, offset, and timestamp or value`)
 		case !slices.ContainsFunc(partitions, func(name string) bool { return known[name] }):
 			err = fmt.Errorf("this acks file covers only partitions that are not among the inputs, such as %s", partitions[0])
-		case s.unexplained > s.same || s.different > 0 && !anyMatch:
+		case isContradicted && s.file.ByTime > 0:
+			err = fmt.Errorf("this acks file was ignored, because its timestamps do not match the records at their offsets (first: %s); it must have the timestamps that the producer's callback gives, and not the times of logging", s.first)
+		case isContradicted:
 			err = fmt.Errorf("this acks file was ignored, because its values do not match the records at their offsets (first: %s); the file must have the complete record values, as text, from this cluster", s.first)
 		default:
 			usable = append(usable, s.file)
@@ -60,6 +66,10 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 	}
 	if len(usable) < len(samples) {
 		inc.Options.Acks = commitment.JoinAcks(usable, false)
+	}
+	if log := inc.Options.Acks; log != nil && log.ByTime > 0 {
+		inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteAcks, Paths: []string{log.Name},
+			Text: "the acknowledgements in " + log.Name + " are matched by offset and timestamp. Another timestamp proves that a record was replaced, but a replacement with the same millisecond goes unseen"})
 	}
 }
 
@@ -93,21 +103,30 @@ func (s *ackSample) compare(partition string, log *replica.Log) {
 		return
 	}
 	span := replica.Span{From: acks[0].Offset, To: lists.Last(acks).Offset + 1}
+	const nearMs = 1000
+	matchedEpoch := int32(-1) // of the last match
+	isOff := false            // a timestamp since then
 	for r, err := range diff.Records(diff.LogContent{Log: log}, []replica.Span{span}) {
 		if err != nil || s.cleared() {
 			return
 		}
 		here, value := s.file.Of(partition, r.Offset, r.Offset+1), string(r.Value)
 		switch {
-		case len(here) == 0 || value == "":
-		case slices.ContainsFunc(here, func(a commitment.Ack) bool { return log.Comparable(a.Value) == value }):
+		case len(here) == 0 || (value == "" && here[0].TimeMs == 0):
+		case slices.ContainsFunc(here, func(a commitment.Ack) bool { return a.IsOf(r.Value, r.Timestamp, log.Comparable) }):
 			s.same++
+			s.hasOtherClock = s.hasOtherClock || (isOff && matchedEpoch == log.Lineage.At(r.Offset))
+			matchedEpoch = log.Lineage.At(r.Offset)
+			isOff = false
 		default:
+			late := here[0].TimeMs - r.Timestamp
+			isOff = isOff || (here[0].TimeMs != 0 && 0 < late && late < nearMs)
 			if s.different++; s.first == "" {
 				s.first = fmt.Sprintf("%s, offset %d", partition, r.Offset)
 			}
 			firstEpoch := len(log.Lineage) > 0 && log.Lineage[0].Epoch == 0 && r.Offset < log.Lineage[0].To
-			if firstEpoch || strings.HasPrefix(value, strings.TrimRight(here[0].Value, ".…")) {
+			isCut := here[0].TimeMs == 0 && strings.HasPrefix(value, strings.TrimRight(here[0].Value, ".…"))
+			if firstEpoch || isCut {
 				s.unexplained++
 			}
 		}

@@ -2,7 +2,6 @@ package reader
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -127,7 +126,7 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 		}
 	}
 	for _, g := range out {
-		g.name = fmt.Sprintf("%s-%d", g.topic, g.Number)
+		g.name = (&logdir.Partition{Topic: g.topic, Partition: g.Number}).Name()
 	}
 	slices.SortStableFunc(out, func(a, b *PartitionDirs) int {
 		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.Number, b.Number), strings.Compare(a.id.String(), b.id.String()))
@@ -139,7 +138,7 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 // the topics that exist.
 func lookUpMetadata(g *PartitionDirs, p *model.Partition) (k model.PartitionMetadata) {
 	m := p.Cluster.State
-	if m == nil {
+	if m == nil || p.HasUnknownIdentity() {
 		return k
 	}
 	id := g.id

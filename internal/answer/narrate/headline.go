@@ -21,11 +21,11 @@ func PartitionHeadline(p *incident.Partition) (Level, string) {
 	case p.Ruling.Leader == nil:
 		text += " No leader: " + p.Ruling.Why + "."
 	case p.Ruling.Guess && p.Ruling.Grounds != "":
-		text += fmt.Sprintf(" Broker %s is guessed to lead %s.", p.Ruling.Leader.Name, p.Ruling.GuessGrounds("lowest id"))
+		text += fmt.Sprintf(" %s is guessed to lead %s.", words.Capital(p.Ruling.Leader.Label()), p.Ruling.GuessGrounds("lowest id"))
 	default:
 		text += fmt.Sprintf(" Broker %s leads: %s.", p.Ruling.Leader.Name, p.Ruling.Why)
 	}
-	return l, text
+	return l, text + words.When(p.Assumed, " The logs are assumed to be copies of one partition.")
 }
 
 func classHeadline(p *incident.Partition) (Level, string) {
@@ -51,7 +51,7 @@ func classHeadline(p *incident.Partition) (Level, string) {
 	case class == verdict.NoLeader || class == verdict.LosesAnyway:
 		text += "nothing is lost yet"
 		for _, c := range p.Candidates {
-			text += fmt.Sprintf("; if broker %s leads: %s", c.Leader.Name, CandidateLoses(p.Topic, c.Losses))
+			text += fmt.Sprintf("; if %s leads: %s", c.Leader.Label(), CandidateLoses(p.Topic, c.Losses))
 		}
 	case class == verdict.Differs:
 		text += "the replicas differ, but no committed record is lost"
@@ -132,15 +132,11 @@ func (h Headline) Sentence(v *verdict.Case) string {
 // heldAndApart says which brokers still have the lost records, and mentions further losses that the headline does not
 // count.
 func heldAndApart(t verdict.Totals) string {
-	var names []string
-	for _, b := range t.Holders {
-		names = append(names, b.Name)
-	}
-	holders := words.Named("broker", names, 10)
+	holders := Brokers(t.Holders)
 	text := "; no copy here holds them"
 	if t.Recoverable.Ranges == t.Lost().Ranges {
 		text = "; still on " + holders
-	} else if len(names) > 0 {
+	} else if len(t.Holders) > 0 {
 		text = "; some still on " + holders
 	}
 	return text + words.Prefixed("; plus ", t.Apart())

@@ -11,7 +11,7 @@ import (
 )
 
 func TestWording(t *testing.T) {
-	unproven := []incident.Loss{{Records: new(int64(5)), Committed: commitment.Unknown, HeldBy: []incident.BrokerRef{{ID: 1, Name: "1"}, {ID: 3, Name: "3"}}}}
+	unproven := []incident.Loss{{Records: new(int64(5)), Committed: commitment.Unknown, HeldBy: []incident.BrokerRef{{ID: 1, Name: "1", Known: true}, {ID: 3, Name: "3", Known: true}}}}
 	_, leaderless := narrate.PartitionHeadline(&incident.Partition{Ruling: incident.Ruling{Judged: true, Grounds: "(epoch 2, ISR [], ELR [1])"}})
 	lost := narrate.Headline{Class: verdict.Lost, Word: "LOST", Text: "5 records"}
 	for _, c := range [][2]string{

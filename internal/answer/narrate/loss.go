@@ -23,7 +23,7 @@ func LossHeadline(name string, x *incident.Partition, part verdict.Part) string 
 	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l incident.Loss) bool { return l.To != nil || l.Cause != incident.CauseUnclean }):
 		return "records of " + name + " may have been lost in an unclean election. Their number is unknown: " + all.Where()
 	case part.Class == verdict.AtRisk && x.NeedsExtension():
-		return records + ": nothing is gone yet, but " + all.Where() + words.If(all.single(), " is", " are") + " truncated if Kafka elects broker " + x.LossBaseline().Broker.Name
+		return records + ": nothing is gone yet, but " + all.Where() + words.If(all.single(), " is", " are") + " truncated if Kafka elects " + x.LossBaseline().Broker.Label()
 	case part.Class == verdict.AtRisk:
 		return records + ": nothing is gone yet, but the next start of " + LeaderOf(x) + " deletes " + all.Where() + " from its log"
 	}
@@ -154,7 +154,10 @@ func UndeterminedProse(u incident.Undetermined) string {
 	if u.Collect != "" {
 		return u.Why
 	}
-	return "broker " + u.Broker.Name + " lacks " + words.Offsets(u.From, u.To) + words.Prefixed(": ", u.Why)
+	if u.Uncopied {
+		return fmt.Sprintf("%s. Those of %s end at offset %d, but its other files name offset %d", u.Why, u.Broker.Label(), u.From, u.To)
+	}
+	return u.Broker.Label() + " lacks " + words.Offsets(u.From, u.To) + words.Prefixed(": ", u.Why)
 }
 
 // LossLine describes a loss in one line.

@@ -6,33 +6,37 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
-// Brokers names brokers with their noun: "brokers 1 and 3".
+// Brokers names brokers with their noun: "brokers 1 and 3". Those without an id follow under their own names.
 func Brokers(refs []incident.BrokerRef) string {
-	var names []string
-	tier := ""
+	var ids, others []string
 	for _, b := range refs {
-		if b.IsRemoteTier() {
-			tier = "the remote tier"
+		if b.Known {
+			ids = lists.AppendNew(ids, b.Name)
 		} else {
-			names = lists.AppendNew(names, b.Name)
+			others = lists.AppendNew(others, b.Label())
 		}
 	}
-	parts := "brokers " + words.List(names)
-	switch {
-	case len(names) == 0 && tier != "":
-		return tier
-	case len(names) == 1:
-		parts = "broker " + names[0]
+	if len(ids) > 0 || len(others) == 0 {
+		others = slices.Insert(others, 0, words.Plural(len(ids), "broker ", "brokers ")+words.List(ids))
 	}
-	if tier != "" {
-		parts += " and " + tier
+	return words.List(others)
+}
+
+// Assumptions returns a sentence for each group of logs that are taken as copies of one partition.
+func Assumptions(c *logdir.Case) (sentences []string) {
+	for _, n := range c.Notes {
+		if n.Kind == logdir.NoteAssumed {
+			sentences = append(sentences, n.Text+".")
+		}
 	}
-	return parts
+	return sentences
 }
 
 // BrokerIDs names each broker with its noun: "broker 1 and broker 3".
@@ -51,11 +55,11 @@ func LeaderOf(x *incident.Partition) string {
 	case r.Leader == nil, crash != nil && crash.Shortest != nil:
 		return "whoever is elected"
 	case kept != nil:
-		return "broker " + r.Leader.Name + " in " + kept.Dir + " (the newer of its two directories for this partition)"
+		return r.Leader.Label() + " in " + kept.Dir + " (the newer of its two directories for this partition)"
 	case r.Guess:
-		return "broker " + r.Leader.Name + " (guessed to be the leader)"
+		return r.Leader.Label() + " (guessed to be the leader)"
 	}
-	return "its leader, broker " + r.Leader.Name
+	return "its leader, " + r.Leader.Label()
 }
 
 // duplicateLeaderCopy returns the leader's replica if the leader has two directories for the partition, and
@@ -81,7 +85,7 @@ func RulingProse(x *incident.Partition) string {
 	if x.Ruling.Leader == nil {
 		return "nobody: " + x.Ruling.Why
 	}
-	return "broker " + x.Ruling.Leader.Name + ": " + x.Ruling.Why
+	return x.Ruling.Leader.Label() + ": " + x.Ruling.Why
 }
 
 // stateFiles describes each kind of file that a broker keeps in a partition directory but does not
@@ -102,8 +106,8 @@ func StateFiles(state replica.State) string {
 // ReplicaName names a broker's copy of a partition: "broker 1", or "broker 1 (.deleted files)". The state of an
 // ordinary replica is left out, because its name, "live", would suggest that the broker is running.
 func ReplicaName(broker string, state replica.State) string {
-	if state == replica.Live {
-		return "broker " + broker
+	if refs := verdict.BrokerNamed(broker); len(refs) > 0 {
+		broker = refs[0].Label()
 	}
-	return "broker " + broker + " (" + StateFiles(state) + ")"
+	return broker + words.When(state != replica.Live, " ("+StateFiles(state)+")")
 }

@@ -73,7 +73,7 @@ const noCopy = "no copy among these inputs"
 func copyLines(l *incident.Loss) (out Lines) {
 	for i, c := range l.Copies {
 		holder := words.If(c.Broker.IsRemoteTier(), "the remote tier: segment ", ReplicaName(c.Broker.Name, c.State)+": ")
-		out.Add(onFirst(i, "still on"), holder+c.File)
+		out.Add(onFirst(i, "still on"), words.When(c.File != c.Broker.Name, holder)+c.File)
 	}
 	if len(l.Copies) == 0 {
 		out.At(LevelWarning.When(len(l.AskFor) > 0), "still on", noCopy+otherDisks(l.AskFor))

@@ -48,7 +48,9 @@ func (r *runbook) addEvidence() (ends bool) {
 	if r.LacksPartitions && len(r.Exports) == 0 && r.hasUnsaved() {
 		r.addUnread()
 	}
-	if r.addNewerCopies(); r.restart.Guessed && !r.waitsForEvidence() {
+	r.addUncopied()
+	r.addNewerCopies()
+	if r.restart.Guessed && !r.waitsForEvidence() {
 		r.addMetadata()
 	}
 	r.lacksEvidence = r.waitsForEvidence() && !r.electsBest() // those steps have a way without the metadata

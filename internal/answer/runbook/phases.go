@@ -42,6 +42,8 @@ func Steps(s State) steps.List {
 	case r.Folder.FromEarlier || r.Folder.Started: // newer evidence or a receipt has shown that the brokers run
 		r.run(restorePhase, closePhase)
 		return r.current()
+	case r.hasOnlyRenamedLogs():
+		return r.nameCopies()
 	case r.hasNoBroker():
 		return r.repairWithoutBroker()
 	case r.isIncident():

@@ -132,7 +132,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.Unread += len(p.Errors)
 	c.counts[v.Leader]++
 	if len(p.Undetermined) > 0 {
-		if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return !u.Unreadable }) {
+		if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return !u.Unreadable && !u.Uncopied }) {
 			c.TornCopies++
 			c.addRequests(p)
 			if onlyFollowersAreTorn(p) {

@@ -25,10 +25,20 @@ type Seen struct {
 	WithoutMetadata, Lagging bool
 	// Unclean counts the partitions that had an unclean election, and whose leader's log is missing.
 	Unclean int
+	// Uncopied counts the partitions whose later segments may not have been copied.
+	Uncopied int
+	// UnknownIdentity counts the partitions whose logs do not have Kafka's names.
+	UnknownIdentity int
 }
 
 func (s *Seen) add(p *incident.Partition) {
 	s.Partitions++
+	if p.HasUnknownIdentity() {
+		s.UnknownIdentity++
+	}
+	if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Uncopied }) {
+		s.Uncopied++
+	}
 	read := slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool { return c.State != replica.Live || c.Err != nil })
 	for _, c := range read {
 		s.Brokers = Union(s.Brokers, c.Broker)

@@ -172,7 +172,7 @@ func stopPlaces(x *incident.Partition, tx *incident.Transactions) string {
 		end := c.Copy.Log.LogEndOffset
 		text := fmt.Sprintf("offset %d", c.LastStable)
 		if len(tx.Copies) > 1 {
-			text += " on broker " + c.Copy.Broker.Name
+			text += " on " + c.Copy.Broker.Label()
 			switch {
 			case c == leader && x.Ruling.Guess:
 				text += " (guessed to be the leader)"
@@ -222,7 +222,7 @@ func finishedTable(f *Finished) []string {
 	if f.More > 0 {
 		tab.Note("… " + words.Count(f.More, "more", "more") + ", all with --json")
 	}
-	lines := []string{"", "  broker " + visible.Escape(f.Copy.Broker.Name)}
+	lines := []string{"", "  " + visible.Escape(f.Copy.Broker.Label())}
 	return append(append(lines, tab.Lines("  ")...), "")
 }
 

@@ -30,6 +30,8 @@ type bar struct {
 	ranges   epoch.Lineage
 	// These are set if the log has offsets outside [from, to).
 	beginsEarlier, endsLater bool
+	// isOpen is set if the end of the log is not known.
+	isOpen bool
 }
 
 // drawBars draws bars to a common scale, below an axis of offsets. Each epoch's range begins with a mark, and shows the
@@ -59,6 +61,7 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 		return int(c)
 	}
 	var ticks []int64
+	end := fmt.Sprint(high)
 	for _, b := range bars {
 		if b.from >= b.to {
 			lines = append(lines, fmt.Sprintf("%s%s  (no batches)", indent, visible.Pad(b.label, labels, false)))
@@ -102,18 +105,21 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 		if b.endsLater {
 			cells[min(last, room)] = '>'
 		}
+		if b.isOpen {
+			cells[min(last, room)] = '?'
+			end = "?"
+		}
 		gaps = gaps || slices.Contains(cells, style.gap)
 		lines = append(lines, fmt.Sprintf("%s%s  %s", indent, visible.Pad(b.label, labels, false), strings.TrimRight(string(cells), " ")))
 	}
-	return append([]string{indent + strings.Repeat(" ", labels) + "  " + axis(ticks, low, high, room, column)}, lines...), crowded, gaps
+	return append([]string{indent + strings.Repeat(" ", labels) + "  " + axis(ticks, low, end, room, column)}, lines...), crowded, gaps
 }
 
 // axis returns the line of offsets above the bars: the start of each epoch where there is room, and the greatest
 // log end offset.
-func axis(ticks []int64, low, high int64, room int, column func(int64) int) string {
+func axis(ticks []int64, low int64, end string, room int, column func(int64) int) string {
 	slices.Sort(ticks)
 	ticks = slices.Compact(append([]int64{low}, ticks...))
-	end := fmt.Sprint(high)
 	limit := room + 1 - len(end)
 	var line strings.Builder
 	for _, t := range ticks {

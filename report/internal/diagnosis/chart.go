@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 
@@ -57,7 +58,7 @@ func partitionChart(x *incident.Partition, width int, ascii bool) []string {
 		if c.Log == nil || c.Err != nil || c.State.IsSetAside() {
 			continue
 		}
-		label := "broker " + page.CopyName(c)
+		label := words.When(c.Broker.Known, "broker ") + page.CopyName(c)
 		if slices.ContainsFunc(x.Copies, func(o *incident.Copy) bool { return o != c && o.Broker == c.Broker && o.State == c.State }) {
 			label += " " + visible.Escape(c.Dir)
 		}

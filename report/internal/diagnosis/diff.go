@@ -58,6 +58,9 @@ func meaning(d *incident.Divergence) string {
 	case diff.Compaction:
 		s = a + " and " + b + " were compacted at different times, which is normal"
 	}
+	if !d.A.IsRelatedTo(d.B) {
+		s = a + " and " + b + " have no batch in common, so they may be different partitions"
+	}
 	if d.EqualFrom != nil {
 		s += fmt.Sprintf("; equal again from offset %d", *d.EqualFrom)
 	}
@@ -77,7 +80,7 @@ func missingKeys(d *incident.Divergence) string {
 
 // sideName names one of two compared copies. It adds the directory if both are on the same broker.
 func sideName(copies [2]*incident.Copy, i int) string {
-	name := "broker " + visible.Escape(copies[i].Broker.Name)
+	name := visible.Escape(copies[i].Broker.Label())
 	if copies[0].Broker == copies[1].Broker {
 		name += " (" + visible.Escape(copies[i].Dir) + ")"
 	}
@@ -194,7 +197,7 @@ func (t *Diff) compare(it *item, x *incident.Partition) {
 		rows := page.Table{Header: []string{"", "", "", ""}}
 		for i, c := range copies {
 			has := sides[i].From < sides[i].To
-			rows.Add("broker "+c.Broker.Name, words.If(has, words.Span(sides[i].From, sides[i].To), "nothing"), words.If(has, held(sides[i]), ""), c.Dir)
+			rows.Add(c.Broker.Label(), words.If(has, words.Span(sides[i].From, sides[i].To), "nothing"), words.If(has, held(sides[i]), ""), words.When(c.Dir != c.Broker.Name, c.Dir))
 		}
 		it.body = append(it.body, rows.Lines(page.BodyPad+strings.Repeat(" ", page.LabelWidth)))
 	}
@@ -221,7 +224,7 @@ func normalReason(d *incident.Divergence) string {
 func logEnds(replicas []*incident.Copy) string {
 	var ends []string
 	for _, c := range replicas {
-		ends = append(ends, fmt.Sprintf("%d on broker %s", c.Log.LogEndOffset, c.Broker.Name))
+		ends = append(ends, fmt.Sprintf("%d on %s", c.Log.LogEndOffset, c.Broker.Label()))
 	}
 	return "the log ends at offset " + words.List(ends)
 }

@@ -22,7 +22,7 @@ func defectRows(c *incident.CopyEpochs, name string) []string {
 	if c.Agree {
 		return nil
 	}
-	lines := page.Lines{"  " + name + ": its leader-epoch-checkpoint does not match its log"}
+	lines := page.Lines{"  " + name + words.If(isBare(*c), ": the file is damaged", ": its leader-epoch-checkpoint does not match its log")}
 	n := 0
 	for _, d := range c.Differences {
 		if d.Legitimate {
@@ -171,6 +171,9 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 	same := !slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool {
 		return p.Meeting != e.Pairs[0].Meeting || p.Parted || !p.Overlap
 	})
+	if same && slices.ContainsFunc(e.Copies, isBare) {
+		return page.WideLabelRow(2, "in common", "all have the same leader epochs up to epoch "+epochName(e.Pairs[0].Epoch))
+	}
 	if p := e.Pairs[0]; same {
 		return page.WideLabelRow(2, "in common", "all replicas have the same leader epochs up to "+upTo(p.Meeting))
 	}
@@ -180,6 +183,9 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 		sides := [2]*incident.Copy{p.A, p.B}
 		a, b := sideName(sides, 0), sideName(sides, 1)
 		switch {
+		case p.Unproved:
+			parted.WideRow(2, "differ", fmt.Sprintf("from offset %d on, %s has epoch %s and %s has epoch %s. They have diverged if both logs have records there, which only the segments show",
+				p.Offset, a, epochName(p.Epochs[0]), b, epochName(p.Epochs[1])))
 		case p.Parted:
 			if l := x.Ruling.Leader; l != nil && *l == p.B.Broker && p.A.Broker != p.B.Broker { // say that the follower diverged from the leader
 				a, b = b, a
@@ -193,7 +199,7 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 		case !p.Overlap:
 			apart = append(apart, page.WideLabelRow(2, "nothing in common", fmt.Sprintf("%s and %s have no offsets in common", a, b))...)
 		default:
-			extents.Add(p.Meeting, fmt.Sprintf("brokers %s and %s", visible.Escape(p.A.Broker.Name), visible.Escape(p.B.Broker.Name)))
+			extents.Add(p.Meeting, page.Brokers([]incident.BrokerRef{p.A.Broker, p.B.Broker}))
 		}
 	}
 	lines := slices.Concat(parted, apart)

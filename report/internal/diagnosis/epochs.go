@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 
@@ -24,17 +25,18 @@ type Epochs struct {
 	Width int  // width of the bars, in columns
 	ASCII bool // bars without line-drawing characters
 
-	blocks  []string // the text of each partition with a problem, or of every partition if All is set
-	first   string   // the first partition that is fine
-	fine    []string // one line for each partition that is fine
-	defects int      // partitions with a file that does not fit its log
-	files   int      // files that do not fit their log
-	parted  int      // partitions whose replicas diverged
-	suspect int      // batches with a suspect epoch
-	repair  bool     // "repair epochs" would help, because the fault is in a file and not in a log that is too short
-	legacy  int      // partitions with messages that carry no epochs
-	topics  page.TopicTable
-	events  verdict.Events // unclean elections after which replicas diverged
+	blocks   []string // the text of each partition with a problem, or of every partition if All is set
+	first    string   // the first partition that is fine
+	fine     []string // one line for each partition that is fine
+	defects  int      // partitions with a file that does not fit its log
+	files    int      // files that do not fit their log
+	parted   int      // partitions whose replicas diverged
+	unproved int      // those of parted in which only bare checkpoints suggest it
+	suspect  int      // batches with a suspect epoch
+	repair   bool     // "repair epochs" would help, because the fault is in a file and not in a log that is too short
+	legacy   int      // partitions with messages that carry no epochs
+	topics   page.TopicTable
+	events   verdict.Events // unclean elections after which replicas diverged
 	// shorter counts by topic the partitions that have not diverged, but whose leader lacks offsets. Copies of running
 	// brokers can look like that, so it is reported only beside a divergence, or if such a leader was elected uncleanly.
 	shorter        page.Tallies
@@ -63,6 +65,9 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	}
 	if parted {
 		t.parted++
+		if !slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool { return p.Parted && !p.Unproved }) {
+			t.unproved++
+		}
 	} else if leaderIsShorter(x) {
 		t.shorter.Add(x.Topic)
 		t.electedShorter = t.electedShorter || awaitsFirstBatch(e)
@@ -141,13 +146,35 @@ func copyNames(e *incident.Epochs, noun string) []string {
 	return names
 }
 
+func isBare(c incident.CopyEpochs) bool { return c.Copy.IsBareCheckpoint() }
+
 func (t *Epochs) bars(e *incident.Epochs, names []string) []string {
 	var list []bar
-	for i := range e.Copies {
-		l := e.Copies[i].Copy.Log
-		list = append(list, bar{label: names[i], from: l.LogStartOffset, to: l.LogEndOffset, ranges: l.Lineage})
+	var legend []string
+	end := openEnd(e)
+	for i, c := range e.Copies {
+		l := c.Copy.Log
+		b := bar{label: names[i], from: l.LogStartOffset, to: l.LogEndOffset, ranges: c.Lineage(end)}
+		if isBare(c) && len(b.ranges) > 0 {
+			b.from = max(b.ranges[0].From, 0)
+			b.to = end
+			b.isOpen = true
+			legend = []string{"? a checkpoint does not show where its log ends"}
+		}
+		list = append(list, b)
 	}
-	return chartLines(list, t.Width, t.ASCII, "  ")
+	return chartLines(list, t.Width, t.ASCII, "  ", legend...)
+}
+
+// openEnd returns an offset up to which the last epoch of a bare checkpoint can be drawn.
+func openEnd(e *incident.Epochs) int64 {
+	all := offsetRange{From: math.MaxInt64}
+	for _, c := range e.Copies {
+		for _, r := range c.Ranges {
+			all = offsetRange{From: max(min(all.From, r.From), 0), To: max(all.To, r.To)}
+		}
+	}
+	return verdict.Sum(all.To, max((all.To-all.From)/4, 1))
 }
 
 // Without --all, a long epoch table shows only this many of its oldest and newest rows.
@@ -182,6 +209,8 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 			seen[r.Epoch] = true
 			start, written := starts[r.Epoch]
 			switch {
+			case isBare(e.Copies[i]):
+				*cell = words.If(r.From < r.To, words.Span(r.From, r.To), fmt.Sprintf("from %d", r.From))
 			case !r.InBatches:
 				*cell, odd = fmt.Sprintf("(%d)", r.From), true
 			case e.Copies[i].Malformed != nil, e.Copies[i].Written == nil && e.Copies[i].Agree:
@@ -311,8 +340,11 @@ func (t *Epochs) Print(w io.Writer) error {
 		say("DIFFER ", "%s of %s: %s", words.Comma(t.defects), words.Partitions(n),
 			words.Count(t.files, "leader-epoch-checkpoint does not match its log", "leader-epoch-checkpoint files do not match their logs"))
 	}
-	if t.parted > 0 {
-		say("DIVERGED ", "%s of %s: the replicas have different leader epochs at the same offsets", words.Comma(t.parted), words.Partitions(n))
+	if t.parted > t.unproved {
+		say("DIVERGED ", "%s of %s: the replicas have different leader epochs at the same offsets", words.Comma(t.parted-t.unproved), words.Partitions(n))
+	}
+	if t.unproved > 0 {
+		say("DIVERGED? ", "%s of %s: the checkpoints differ, but without the segments that is no proof", words.Comma(t.unproved), words.Partitions(n))
 	}
 	if t.suspect > 0 {
 		say("SUSPECT ", "%s a leader epoch that nothing else confirms; the CRC does not cover this field", words.Count(t.suspect, "batch carries", "batches carry"))
@@ -357,6 +389,12 @@ func (t *Epochs) Print(w io.Writer) error {
 	var referral []string
 	if t.defects+t.parted+t.suspect > 0 || t.repair || t.electedShorter {
 		referral = runbook.Referral(page.Commands(t.Paths), words.If(t.parted > 0 || t.electedShorter, runbook.DivergenceWarning, ""))
+	}
+	if t.Scope.Segments == 0 && t.Scope.OnlyCopies { // the verdict needs the logs
+		referral = nil
+		if t.parted > 0 {
+			referral = append([]string{""}, page.Wrap("", runbook.DivergenceWarning+" It needs the log directories.")...)
+		}
 	}
 	if !t.All && page.ShouldFold(t.Paths, len(t.blocks), slices.Concat(out, referral)) {
 		out = slices.Concat(out[:headlines], t.causes(), t.topics.Lines("PROBLEM"), out[bottom:], page.UnfoldHint(t.Paths, t.topics.Example(), "epochs"))

@@ -246,6 +246,9 @@ func unreadItems(list []logdir.PathError) (items []item) {
 // noteItems returns an item for each note about the inputs.
 func noteItems(notes []logdir.Note) (items []item) {
 	for _, n := range notes {
+		if n.Kind == logdir.NoteAssumed {
+			continue // every verb prints it with what was checked
+		}
 		items = append(items, item{group: "input " + n.Kind.String(), prose: n.Text})
 	}
 	return items

@@ -168,7 +168,7 @@ func (t *Triage) heading(name string, x *incident.Partition, v verdict.Partition
 	if it.class == verdict.LosesAnyway {
 		best := leastLoss(x)
 		lost := verdict.Total(x.Topic, best.Losses)
-		it.short = name + ": at best " + narrate.CandidateLoses(x.Topic, best.Losses) + " (broker " + best.Leader.Name + " leads)"
+		it.short = name + ": at best " + narrate.CandidateLoses(x.Topic, best.Losses) + " (" + best.Leader.Label() + " leads)"
 		it.gist = "the best choice loses " + lost.Phrase()
 		t.unavoidable.Add(lost)
 	}

@@ -104,7 +104,7 @@ func replicaChart(p *incident.Partition) *chart {
 
 // replicaLane draws one replica and returns the top of its bar.
 func (c *chart) replicaLane(r *incident.Copy, leader bool) int {
-	title := "broker " + visible.Escape(r.Broker.Name) + words.If(leader, " (leader)", "") + words.If(r.State == replica.Live, "", " ("+string(r.State)+")")
+	title := visible.Escape(r.Broker.Label()) + words.If(leader, " (leader)", "") + words.If(r.State == replica.Live, "", " ("+string(r.State)+")")
 	title += fmt.Sprint(": ends at ", r.Log.LogEndOffset)
 	watermark := r.Log.HighWatermark
 	if watermark != nil {

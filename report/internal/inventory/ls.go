@@ -132,7 +132,7 @@ func (t *Listing) lines(folded bool) []string {
 }
 
 func brokerHead(b *logdir.Broker) string {
-	head := "broker " + visible.Escape(b.String())
+	head := words.When(b.IDKnown, "broker ") + visible.Escape(b.String())
 	if !b.IDKnown {
 		head += " (named after its folder; give its id with --broker ID=PATH)"
 	} else if b.IDSource != "" {

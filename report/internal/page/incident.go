@@ -92,6 +92,9 @@ func LossPointer(c *verdict.Case) []string {
 
 // TornHeadline reports undetermined ranges in a verb that does not list them.
 func TornHeadline(c *verdict.Case) []string {
+	if c.TornCopies == 0 && c.Seen.Uncopied > 0 {
+		return Headline(verdict.Undetermined.Word(), "later segments may not have been copied in "+words.Partitions(c.Seen.Uncopied)+": other files name offsets after the last segment")
+	}
 	if c.TornCopies == 0 {
 		return nil
 	}

@@ -63,6 +63,10 @@ type Scope struct {
 	Removed         int            // partitions of topics that are out of service, which are not compared
 	Absent          map[int32]bool // brokers that have replicas according to the metadata, but no disk among the inputs
 
+	// Assumptions say which logs were taken as copies of one partition. OnlyCopies is set if no input is of a known broker.
+	Assumptions []string
+	OnlyCopies  bool
+
 	// NodeFindings are the findings about whole nodes that the runbook needs, whether the verb reports them or not.
 	NodeFindings []finding.Finding
 	// History is set if the inputs hold cluster metadata, but no partition.
@@ -172,6 +176,8 @@ func ScopeLine(s *Scope, prose string) string {
 
 func (s *Scope) evidenceLines() []string {
 	switch {
+	case len(s.Assumptions) > 0:
+		return Wrap("", strings.Join(s.Assumptions, " "))
 	case s.Evidence == "":
 		return nil
 	case s.FirstEvidence == "":
@@ -244,6 +250,8 @@ func ManifestClause(s *Scope) string {
 // CountNodes counts the nodes among the inputs, and notes the period that bundles cover.
 func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
+	s.Assumptions = narrate.Assumptions(inc.Case)
+	s.OnlyCopies = s.Brokers > 0 && !slices.ContainsFunc(inc.Case.LogDirs(), func(d *logdir.LogDir) bool { return !d.Bare || d.Broker.IDKnown })
 	s.BriefBundles = verdict.BriefBundleScope(inc.Case)
 	s.Quick, s.History = verdict.QuickScopeOf(inc), verdict.HistoryOf(inc)
 	s.Metadata, s.ExtraCopies, s.all.Disks = verdict.MetadataOf(inc.Clusters), 0, verdict.DisksOf(inc)
@@ -262,6 +270,9 @@ func (s *Scope) CountNodes(inc *incident.Incident) {
 
 // Nodes states the number of brokers, or of nodes if dedicated controllers are among them.
 func Nodes(s *Scope) string {
+	if s.OnlyCopies {
+		return words.Count(s.Brokers, "copy", "copies")
+	}
 	noun := words.If(s.Controllers > 0, "node", "broker")
 	return words.Count(s.Brokers-s.ExtraCopies, noun, noun+"s") + words.If(s.ExtraCopies > 0, " in "+words.Comma(s.Brokers)+" copies", "")
 }
@@ -376,6 +387,6 @@ const ScopeHeight = 4
 // EvidenceNotes returns the notes that affect the evidence for a loss, such as those on server logs.
 func EvidenceNotes(notes []logdir.Note) []logdir.Note {
 	return slices.DeleteFunc(slices.Clone(notes), func(n logdir.Note) bool {
-		return n.Kind != logdir.NoteServerLog && n.Kind != logdir.NoteGroupCommit && n.Kind != logdir.NoteRepaired
+		return !slices.Contains([]logdir.NoteKind{logdir.NoteServerLog, logdir.NoteGroupCommit, logdir.NoteRepaired, logdir.NoteAcks}, n.Kind)
 	})
 }

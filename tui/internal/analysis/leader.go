@@ -46,7 +46,7 @@ func (s *leadersScreen) Start() ui.Task {
 
 func (s *leadersScreen) openLosses(row int, ctl ui.Control) {
 	if c := &s.Result.Leadership.Candidates[row]; len(c.Losses) == 0 {
-		ctl.Notify("with broker %s as leader, no record in the inputs is lost", c.Copy.Broker.Name)
+		ctl.Notify("with %s as leader, no record in the inputs is lost", c.Copy.Broker.Label())
 	} else {
 		ctl.Push(&lossScreen{state.PartitionList{Subject: s.Subject, List: ui.NewList(1)}, c})
 	}

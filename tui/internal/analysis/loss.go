@@ -28,7 +28,7 @@ func NewLoss(w *state.Session, r state.ScreenRoute) ui.Screen {
 
 func (s *lossScreen) Title() string {
 	if s.of != nil {
-		return "lost if broker " + s.of.Copy.Broker.Name + " leads"
+		return "lost if " + s.of.Copy.Broker.Label() + " leads"
 	}
 	return "loss"
 }

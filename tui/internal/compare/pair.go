@@ -10,6 +10,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -138,7 +139,7 @@ func (s *diffScreen) compare() ui.Task {
 }
 
 func hunkOf(d *diff.Divergence, a, b *incident.Copy) diffHunk {
-	text := fmt.Sprintf("Broker %s has %s. Broker %s has %s", a.Broker.Name, narrate.SideText(&d.Sides[0]), b.Broker.Name, narrate.SideText(&d.Sides[1]))
+	text := fmt.Sprintf("%s has %s. %s has %s", words.Capital(a.Broker.Label()), narrate.SideText(&d.Sides[0]), words.Capital(b.Broker.Label()), narrate.SideText(&d.Sides[1]))
 	if d.Sides[1].From >= d.Sides[1].To {
 		text += " there"
 	}

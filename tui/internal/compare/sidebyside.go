@@ -118,9 +118,9 @@ func itemText(x *diffItem) string {
 func (s *diffScreen) matchText(m rowMatch) string {
 	switch m {
 	case leftOnly:
-		return "only on broker " + s.copyOn(0).Broker.Name
+		return "only on " + s.copyOn(0).Broker.Label()
 	case rightOnly:
-		return "only on broker " + s.copyOn(1).Broker.Name
+		return "only on " + s.copyOn(1).Broker.Label()
 	case epochDiffers:
 		return "the same, but in different leader epochs"
 	case identical:

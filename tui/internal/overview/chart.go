@@ -131,7 +131,7 @@ func (s *partitionScreen) info(w int, st *ui.Theme) []string {
 	if !c.Readable() {
 		return lines
 	}
-	where := "offset " + ui.Itoa(s.cursor) + " on broker " + c.Broker.Name
+	where := "offset " + ui.Itoa(s.cursor) + " on " + c.Broker.Label()
 	var facts []string
 	switch e := c.Log.Lineage.At(s.cursor); {
 	case s.cursor >= c.Log.LogEndOffset:

@@ -94,12 +94,12 @@ func markDivergences(p *incident.Partition, lanes []lane) {
 			if side == 1 {
 				other = d.A
 			}
-			m := barMark{d.From, '~', narrate.LevelWarning, fmt.Sprintf("differs from broker %s at %s (%s)", other.Broker.Name, words.Offsets(d.From, d.To), d.Kind)}
+			m := barMark{d.From, '~', narrate.LevelWarning, fmt.Sprintf("differs from %s at %s (%s)", other.Broker.Label(), words.Offsets(d.From, d.To), d.Kind)}
 			x := laneSpan{d.Sides[side].From, d.Sides[side].To, fillDiffer, narrate.LevelWarning}
 			switch {
 			case fork:
 				m.sign = '≠'
-				m.text = "diverges from broker " + other.Broker.Name
+				m.text = "diverges from " + other.Broker.Label()
 			case d.Kind == diff.Behind || d.Kind == diff.LeaderBehind:
 				m.sign, m.level = '<', narrate.LevelNote
 				x.level = narrate.LevelNone

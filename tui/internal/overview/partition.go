@@ -196,7 +196,7 @@ func (s *partitionScreen) atCursor(open func(*incident.Copy, int64, ui.Control))
 			files.OpenCopy(s.Session, s.Result, c, ctl)
 		case s.cursor >= c.Log.LogEndOffset && c.Log.LogEndOffset > c.Log.LogStartOffset:
 			open(c, c.Log.LogEndOffset-1, ctl)
-			ctl.Notify("the log of broker %s ends before the cursor; this is its last record", c.Broker.Name)
+			ctl.Notify("the log of %s ends before the cursor; this is its last record", c.Broker.Label())
 		default:
 			open(c, s.cursor, ctl)
 		}

@@ -47,6 +47,7 @@ func (w *Session) Describe(s Scope) string {
 // Flags returns the flags that limit a command to a scope.
 func (w *Session) Flags(s Scope) []string {
 	switch {
+	case len(w.assumptions()) > 0: // dump and grep know each log by its own name
 	case s.Partition >= 0:
 		return []string{"--partition", w.NameOf(s.Partition)}
 	case s.Topic != "":

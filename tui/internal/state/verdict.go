@@ -46,7 +46,7 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	for i, h := range headlines {
 		text := words.If(brief, h.Word+": "+h.Text, h.Sentence(&v)) + words.If(i == 0, progress+"."+narrate.KnownSentences(&v.Known), ".")
 		if f := w.worst; f != nil && v.FindingClass(f) == h.Class && h.Class != verdict.OK {
-			text += " For example" + words.Prefixed(" in ", f.At.Partition) + words.Prefixed(" on broker ", f.At.Broker) + ": " + f.Summary + "."
+			text += " For example" + words.Prefixed(words.If(f.At.Partition == "", " on ", " in "), narrate.Place(f.At.Partition, f.At.Broker, nil)) + ": " + f.Summary + "."
 		} else if h.Deleted {
 			text += " " + back.Lifetime()
 		}
@@ -95,14 +95,24 @@ func (w *Session) verdict() verdict.Case {
 	return v
 }
 
-// ScopeNote says what the verdict has not read. It is empty once everything is verified.
+func (w *Session) assumptions() []string {
+	if w.Source == nil { // the inputs are still being listed
+		return nil
+	}
+	return narrate.Assumptions(w.Source.Incident.Case)
+}
+
+// ScopeNote says what the verdict has assumed, and what it has not read.
 func (w *Session) ScopeNote() (lines narrate.Lines) {
+	for _, sentence := range w.assumptions() {
+		lines.Add("", sentence)
+	}
 	if !w.preliminary && w.unreadBytes > 0 {
 		lines.At(narrate.LevelWarning, "", "The bundles were collected with --quick, which did not read "+ui.HumanBytes(w.unreadBytes)+" of the logs. Damage there would go unseen.")
 		return lines
 	}
 	if !w.preliminary || w.analysed == 0 {
-		return nil
+		return lines
 	}
 	text := "This is the quick verdict."
 	if w.unreadBytes > 0 {
