@@ -139,3 +139,17 @@ func (x *run) openResult(t *target) (rofs.File, error) {
 	}
 	return splicedFile{original, staged, t}, nil
 }
+
+// subtree is one folder of a tree.
+type subtree struct {
+	tree rofs.FS
+	dir  string
+}
+
+func (s subtree) Open(name string) (rofs.File, error) { return s.tree.Open(path.Join(s.dir, name)) }
+
+func (s subtree) ReadDir(name string) ([]fs.DirEntry, error) {
+	return s.tree.ReadDir(path.Join(s.dir, name))
+}
+
+func (s subtree) Lstat(name string) (fs.FileInfo, error) { return s.tree.Lstat(path.Join(s.dir, name)) }

@@ -15,6 +15,11 @@ import (
 
 // result opens the result of one root as a separate logdir.Case.
 func (x *run) result(r *root) (*logdir.Case, error) {
+	if name := filepath.Base(r.host); x.inPlace && r.Partition {
+		if _, err := logdir.ParseDirName(name); err != nil { // such a folder is a partition only if it is the PATH
+			return logdir.DiscoverFS(subtree{x.overlay(r), name}, name, logdir.Options{})
+		}
+	}
 	if x.inPlace {
 		return logdir.DiscoverFS(x.overlay(r), filepath.Base(r.host), logdir.Options{})
 	}
@@ -64,7 +69,7 @@ func firstObstacle(failed []logdir.PathError) error {
 // dirOf is the slash path of a partition directory below its root.
 func dirOf(r *root, p *logdir.Partition) string {
 	if r.Partition {
-		return path.Base(cmp.Or(filepath.ToSlash(p.HostPath), p.Root))
+		return path.Base(cmp.Or(filepath.ToSlash(p.HostPath), p.Dir))
 	}
 	return path.Base(p.Root)
 }

@@ -77,7 +77,9 @@ func (x *run) judging(r *root, partitions map[string]bool) incident.Options {
 	return incident.Options{Files: true, Tell: true, Compare: true, Transactions: true, Records: x.readsRecords(r), Quick: !x.readsRecords(r),
 		QuickSkipsCompacted:          onlyEpochs,
 		QuickIgnoresOpenTransactions: onlyEpochs || x.l.plan.AfterCrash != nil, // the plan lists them; see toldOf
-		Match:                        func(topic string, number int32) bool { return partitions[fmt.Sprintf("%s-%d", topic, number)] }}
+		Match: func(topic string, number int32) bool {
+			return number < 0 || partitions[fmt.Sprintf("%s-%d", topic, number)]
+		}}
 }
 
 // readsRecords reports whether an action on a root claims to repair damage that shows only inside batches.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -60,7 +61,10 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 	unread := func(p *logdir.Partition) []logdir.UnreadRange {
 		return x.unread[at{of[p.LogDir], dirOf(of[p.LogDir], p)}]
 	}
-	started, err := broker.Start(ctx, &n.Broker, broker.StartOptions{Version: version, Only: only, Unread: unread})
+	keepStray := slices.ContainsFunc(n.Dirs, func(d *logdir.LogDir) bool {
+		return slices.ContainsFunc(d.Partitions, func(p *logdir.Partition) bool { return x.staysWithoutTopicID(of[d], p) })
+	})
+	started, err := broker.Start(ctx, &n.Broker, broker.StartOptions{Version: version, Only: only, Unread: unread, KeepStray: keepStray})
 	if err != nil {
 		return err
 	}
@@ -98,7 +102,7 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 		if !slices.Contains(group, r) || !r.written || x.waits(p) {
 			continue
 		}
-		if !loaded[path.Join(r.Name, p.Dir)] {
+		if !loaded[path.Join(r.Name, p.Dir)] && !x.rewritesEpochsDespiteFault(p) {
 			return x.fail(path.Join(r.Name, p.Dir), "the plan expects a log here, but a broker would find none")
 		}
 	}
@@ -152,11 +156,11 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	if cuts := repair.StartCuts(l); len(cuts) > 0 {
 		cut = cutSaid(&cuts[0]) + ": " + cuts[0].Why
 	}
-	if promise == nil || x.waits(promise) || x.leavesWithoutTopicID(promise) {
+	if promise == nil || x.waits(promise) || x.mayNotLoad(promise) {
 		switch {
 		case l.Outcome != broker.OK:
 			if told.OK && l.Why != "" { // a -delete or -stray directory loads
-				x.note("%s was not repaired, and a broker would fail to load it (%s)", name, l.Why)
+				x.note("%s has a fault that was not repaired, and a broker would fail to load it (%s)", name, l.Why)
 			}
 			return nil
 		case cut != "":
@@ -165,6 +169,9 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 		case promise == nil:
 			return nil
 		}
+	}
+	if x.staysWithoutTopicID(r, p.Partition) {
+		x.note("%s has no partition.metadata. With KRaft, a broker renames such a directory to -stray, so take that file from a replica before a broker uses this one", name)
 	}
 	got := repair.DonePartition{Partition: p.Partition.Name(), Dir: name, LogStartOffset: l.LogStartOffset, LogEndOffset: l.LogEndOffset, Epochs: [][2]int64{}}
 	for _, e := range l.Epochs {
@@ -183,4 +190,35 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	}
 	told.Partitions = append(told.Partitions, got)
 	return nil
+}
+
+// staysWithoutTopicID reports whether a repaired copy had no partition.metadata, and gets none. The repair is right
+// whether or not somebody has copied that file.
+func (x *run) staysWithoutTopicID(r *root, p *logdir.Partition) bool {
+	dir := dirOf(r, p)
+	promise := x.l.promiseOf(r, dir)
+	if r.New || promise == nil || x.leavesWithoutTopicID(promise) {
+		return false
+	}
+	version, err := broker.ParseVersion(x.l.plan.Kafka)
+	needsID := err == nil && !version.Before(3, 7)
+	return needsID && p.MetaFile == nil && r.inputs[dir+"/partition.metadata"] == nil
+}
+
+func (x *run) mayNotLoad(p *repair.Promise) bool {
+	return x.leavesWithoutTopicID(p) || x.rewritesEpochsDespiteFault(p)
+}
+
+// rewritesEpochsDespiteFault reports whether a plan writes the leader-epoch-checkpoint of an unchanged log, and lists
+// another fault of it as not repaired. The new file is right even if that fault stops Kafka.
+func (x *run) rewritesEpochsDespiteFault(p *repair.Promise) bool {
+	hasFault := slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
+		return l.Partition == p.Partition && l.Root != nil && *l.Root == p.Root
+	})
+	if !hasFault {
+		return false
+	}
+	actions := lists.Filter(x.l.todo, func(a *repair.Action) bool { return slices.Contains(p.Actions, a.ID) })
+	rewrites := slices.ContainsFunc(actions, func(a *repair.Action) bool { return a.Kind == repair.RewriteEpochs })
+	return rewrites && !slices.ContainsFunc(actions, (*repair.Action).ChangesLogs)
 }

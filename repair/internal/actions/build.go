@@ -220,7 +220,7 @@ func (b *builder) findingsOfRoot(t *assemble.Target, codes ...finding.Code) []*l
 }
 
 func (b *builder) wants(x *locatedFinding, codes ...finding.Code) bool {
-	missing := x.Code == finding.EpochFileMissing || x.Code == finding.IndexMissing || x.Code == finding.TimeIndexMissing
+	missing := slices.Contains([]finding.Code{finding.EpochFileMissing, finding.IndexMissing, finding.TimeIndexMissing, finding.TxnIndexMismatch}, x.Code)
 	evenAsNote := b.All || b.MissingFiles && missing
 	return slices.Contains(codes, x.Code) && (evenAsNote || x.Severity > finding.Note)
 }

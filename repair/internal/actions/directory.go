@@ -64,6 +64,7 @@ func (w *dirPlanner) planActions() {
 	for _, step := range steps {
 		step()
 	}
+	w.writeAbsentEpochs(len(w.Plan.Actions) > before)
 	facts.repairedEnd = w.end
 	if len(w.Plan.Actions) > before {
 		if w.changesLogs() {

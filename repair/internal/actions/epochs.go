@@ -8,6 +8,8 @@ import (
 	"kafsck/check"
 	"kafsck/epoch"
 	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -39,6 +41,31 @@ func (w *dirPlanner) rewriteEpochs() {
 	}
 	a := plan.Action{Kind: plan.RewriteEpochs, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
 	w.add(a, list, describeEpochs(w.lineage), describeSources(w.epochs), describeUndetermined(w.epochs))
+	w.dismissStaleMetadata()
+}
+
+// writeAbsentEpochs writes a missing leader-epoch-checkpoint that no finding reports, because it may just not have been
+// copied. isRepaired is set if the directory has other actions, whose result must be complete.
+func (w *dirPlanner) writeAbsentEpochs(isRepaired bool) {
+	isAbsent := w.dir.EpochsFile == nil && !w.edited("leader-epoch-checkpoint") && len(w.lineage) > 0
+	isReported := slices.ContainsFunc(w.findingsByDir[w.dir], func(x *locatedFinding) bool { return x.Code == finding.EpochFileMissing })
+	isWanted := w.copy.State.Served() && (w.MissingFiles || w.All || isRepaired)
+	if isAbsent && !isReported && isWanted {
+		a := plan.Action{Kind: plan.RewriteEpochs, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
+		w.add(a, nil, describeEpochs(w.lineage), "leader-epoch-checkpoint is absent", describeSources(w.epochs), describeUndetermined(w.epochs))
+	}
+}
+
+// dismissStaleMetadata drops the finding that the metadata are older than the logs, if only the replaced file had a
+// later epoch.
+func (w *dirPlanner) dismissStaleMetadata() {
+	last := w.p.Metadata.Last()
+	if last == nil || last.Uncertain || w.lineage.Latest() > last.LeaderEpoch {
+		return
+	}
+	if !slices.ContainsFunc(w.p.ReadableLive(), func(c *incident.Copy) bool { return c != w.copy && c.Log.LatestEpoch() > last.LeaderEpoch }) {
+		dismiss(lists.Filter(w.findingsByName[w.p.Name], func(x *locatedFinding) bool { return x.Code == finding.MetadataStale && x.At.TopicID == w.p.TopicID }))
+	}
 }
 
 func describeEpochs(c epoch.Cache) string {

@@ -68,8 +68,15 @@ func (b *builder) checkStrayRisk() error {
 		for _, d := range parts {
 			old = old && d.MetaFile == nil && !b.writes(t, assemble.FilePath(d, "partition.metadata"))
 		}
-		if old {
-			return &NeedRelease{fmt.Sprintf("%s has no partition.metadata, so Kafka %s would rename it to -stray (releases before 2.8 do not write that file)", shown, b.Kafka)}
+		if !old {
+			continue
+		}
+		why := fmt.Sprintf("%s has no partition.metadata, so Kafka %s would rename it to -stray (releases before 2.8 do not write that file)", shown, b.Kafka)
+		// Checkpoints and indexes are the same for every release. A log directory around the partition may know its id.
+		changesLogs := slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == p.Root && a.ChangesLogs() })
+		mayLearnMore := t.Dir.Partial && !t.Dir.Bare && t.Partition.Partition >= 0
+		if !b.MissingFiles || changesLogs || mayLearnMore {
+			return &NeedRelease{why}
 		}
 	}
 	return nil
