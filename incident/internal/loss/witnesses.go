@@ -7,7 +7,6 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/diff"
-	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
@@ -258,120 +257,6 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 		}
 	}
 	return w, nil
-}
-
-// cleanElectionWitness prepares, for each epoch that has ended, the proof that every election since was clean. Stale
-// metadata cannot prove that, because they may lack an unclean election.
-func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Witness {
-	if p.Stale || p.Metadata.Part == nil {
-		return nil
-	}
-	w := &commitment.CleanElection{Source: p.Cluster.State.Source.Name, Numbering: p.Cluster.Numbering(), Files: p.Cluster.State.Source.Files, After: map[int32]commitment.CleanSuccession{}}
-	for _, c := range p.Changes {
-		if _, done := w.After[c.LeaderEpoch]; done || c.Leader < 0 {
-			continue
-		}
-		next, clean := nextElection(p, c.LeaderEpoch)
-		if next == nil || !clean && !stillFollows(p, leader, next) || uncleanRestart(p, c.LeaderEpoch, next) {
-			continue
-		}
-		start, ok := successorStart(p, leader, next.Leader, next.LeaderEpoch)
-		if !ok {
-			continue
-		}
-		// A candidate may have been elected later, with less than the leaders in between had.
-		if own, ownStart := firstElectionIn(p, leader, c.LeaderEpoch); clean && own != nil && ownStart < start && !uncleanRestart(p, c.LeaderEpoch, own) {
-			next, start = own, ownStart
-		}
-		w.After[c.LeaderEpoch] = commitment.CleanSuccession{Leader: next.Leader, Epoch: next.LeaderEpoch, Start: start, MetadataOffset: next.Offset}
-	}
-	if len(w.After) == 0 {
-		return nil
-	}
-	return w
-}
-
-// firstElectionIn returns the election of the first epoch after e that has batches in a log, and where they
-// begin. It is nil if there is none, or if retention or compaction may have moved that beginning.
-func firstElectionIn(p *model.Partition, log *model.Copy, e int32) (*kraft.Change, int64) {
-	lineage := log.Log.Lineage
-	i := slices.IndexFunc(lineage, func(r epoch.Range) bool { return r.Epoch > e })
-	if i <= 0 || lineage[i-1].To != lineage[i].From {
-		return nil, 0
-	}
-	run := lineage[i]
-	k := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == run.Epoch && c.Leader >= 0 })
-	if k < 0 {
-		return nil, 0
-	}
-	return &p.Changes[k], run.From
-}
-
-// stillFollows reports whether a log continues the epoch of a clean election, and lacks what that election dropped. A
-// later unclean election could have brought those records back, unless it elected this same replica.
-func stillFollows(p *model.Partition, log *model.Copy, elected *kraft.Change) bool {
-	return !elected.Unclean && hasEpoch(log, elected.LeaderEpoch) && !slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
-		return c.Offset >= elected.Offset && (c.Uncertain || c.Unclean && c.Leader != log.Broker.ID)
-	})
-}
-
-// nextElection returns the first election of a leader after epoch e, and whether it and all later ones were clean. It
-// returns nil if there was none, or if the metadata do not go back to e.
-func nextElection(p *model.Partition, e int32) (next *kraft.Change, clean bool) {
-	clean, reached := true, false
-	for c := range lists.Pointers(p.Changes) {
-		reached = reached || c.LeaderEpoch == e
-		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
-			continue
-		}
-		if !reached {
-			return nil, false
-		}
-		if next == nil {
-			next = c
-		}
-		clean = clean && !c.Unclean && !c.Uncertain
-	}
-	return next, clean
-}
-
-// uncleanRestart reports whether the next leader restarted without a controlled shutdown between the start of epoch e
-// and its election. It may then have lost records that it had not flushed. A restart before it last joined the ISR does
-// not count, because it had caught up by then.
-func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
-	from := int64(-1)
-	for _, c := range p.Changes {
-		if c.LeaderEpoch == e {
-			from = c.Offset
-			break
-		}
-	}
-	inSync := true
-	for _, c := range p.Changes {
-		was := inSync
-		if inSync = slices.Contains(c.ISR, next.Leader); inSync && !was && c.Offset < next.Offset {
-			from = max(from, c.Offset)
-		}
-	}
-	b := p.Cluster.State.Brokers[next.Leader]
-	if b == nil {
-		return false
-	}
-	controlled := false
-	for _, ev := range b.Events {
-		switch {
-		case ev.Offset >= next.Offset:
-			return false
-		case ev.Kind == kraft.ControlledShutdown:
-			controlled = true
-		case ev.Kind == kraft.Registered:
-			if ev.Offset > from && !ev.FromSnapshot && !controlled {
-				return true
-			}
-			controlled = false
-		}
-	}
-	return false
 }
 
 // ackWitness matches the acknowledgement log with the lost records of each holder.
