@@ -22,10 +22,11 @@ from kafkalab import HERE
 
 from .assisted import AssistedOperator
 from .cluster import PATIENCE, Cluster, ZooKeeperCluster
-from .drawing import NEWEST, Draw, draw, with_recover, with_restarts
+from .drawing import NEWEST, Draw, draw, with_life, with_recover, with_restarts
 from .evidence import Evidence
 from .faults import Faults
 from .judge import HARMED, NEEDLESS, UNKEPT, Judge, json_lines
+from .life import Life
 from .load import Load
 from .operator import Operator, Refusal
 
@@ -71,6 +72,8 @@ def run(lab: Cluster, drawn: Draw, out: Path, programs: Path) -> tuple[str, str]
         lab.prestart = programs / "kafsck"
     load.create_topics()
     load.warm_up()
+    if drawn.life:
+        Life(lab, load).short()
     settings = lab.settings()
     faults.cause()
     lab.stop_correcting_owners()
@@ -111,7 +114,7 @@ def run_with_streams(drawn: Draw, out: Path, args: argparse.Namespace) -> tuple[
 
 
 def draw_of(seed: int, args: argparse.Namespace) -> Draw:
-    drawn = with_restarts(draw(seed))
+    drawn = with_life(with_restarts(draw(seed)))
     return drawn if args.by_hand else with_recover(drawn)
 
 

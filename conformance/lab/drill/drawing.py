@@ -10,6 +10,7 @@ MEANWHILE = ("reassignment", "partitions", "lag", "restart")
 HABITS = {"slow": 0.1, "repeats": 0.25, "forgets": 0.35}  # with their chances
 RECOVER = 0.7  # the chance that the operator uses kafsck recover
 RESTARTS = ("", "", "plain", "prestart")  # after a power cut or an election
+LIFE = 1 / 3  # the chance that a short ordinary life comes before the faults
 ONE_NODE = 0.12  # the chance that the cluster is one combined node
 ONE_NODE_FAULTS = ("power", "full", "unreadable", "deleted", "metadata")
 STREAMS_FAULTS = ("unclean", "power", "deleted")
@@ -41,6 +42,7 @@ class Draw:
     streams: bool  # the applications and the cluster are those of streamsdrill.py
     recover: bool = False
     restarts: str = ""  # the nodes start by themselves before the operator arrives: plain, or with kafsck prestart
+    life: bool = False
 
     def random(self, purpose: str) -> random.Random:
         """Each purpose has its own generator, so that the timing of one cannot change the choices of another."""
@@ -79,7 +81,7 @@ class Draw:
             "deleted": f"{self.deleted},{'adopt' if self.adopt else 'export'}",
         } | {fault: str(n) for fault, n in self.victims.items()}
         parts = [
-            [self.release, self.quorum, f"brokers={len(self.brokers)}", f"dirs={self.dirs}", *["secured"] * self.secured],
+            [self.release, self.quorum, f"brokers={len(self.brokers)}", f"dirs={self.dirs}", *["secured"] * self.secured, *["life"] * self.life],
             [*self.topics, *self.groups],
             [f"{fault}({details[fault]})" if fault in details else fault for fault in self.faults],
             [*self.meanwhile, *[f"all-restart({self.restarts})"] * bool(self.restarts)] or ["-"],
@@ -114,6 +116,11 @@ def with_restarts(drawn: Draw) -> Draw:
         return drawn
     restarts = drawn.random("nodes return").choice(RESTARTS)
     return replace(drawn, restarts=restarts, clients_survive=drawn.clients_survive or bool(restarts))
+
+
+def with_life(drawn: Draw) -> Draw:
+    """Begin a third of the draws with restarts and changes of leader. The incident stays the same."""
+    return replace(drawn, life=not drawn.streams and drawn.random("life").random() < LIFE)
 
 
 def on_one_node(drawn: Draw, rng: random.Random) -> Draw:

@@ -152,5 +152,8 @@ class Load:
 
     def read(self) -> list[Row]:
         """Return what a new read_committed consumer gets."""
-        self.lab.call("read", topics=self.draw.topics, out=str(self.out / "read.jsonl"), props={"isolation.level": "read_committed"})
+        return self.read_topics(self.draw.topics, "read_committed")
+
+    def read_topics(self, topics: Iterable[str], isolation: str) -> list[Row]:
+        self.lab.call("read", topics=list(topics), out=str(self.out / "read.jsonl"), props={"isolation.level": isolation})
         return read_rows(self.out / "read.jsonl")

@@ -17,6 +17,7 @@ class Writer extends Workload.App {
     final PrintStream acks, transactions;
     final Random random;
     final int padding; // random bytes in a further header, which the logs of the clients leave out
+    final int pauseMs; // between two rounds
     volatile int partitions, perRound, firstKey, keys;
     long sent;
 
@@ -27,6 +28,7 @@ class Writer extends Workload.App {
         tombstones = q.get("tombstones").asBoolean();
         random = new Random(q.get("seed").asLong());
         padding = LabClient.i(q, "padding", 0);
+        pauseMs = LabClient.i(q, "pauseMs", 400);
         acks = Workload.file(q, "acks");
         transactions = Workload.file(q, "transactions");
         properties = Workload.properties(q);
@@ -51,7 +53,7 @@ class Writer extends Workload.App {
                 if (transactional) producer.initTransactions();
                 while (running) {
                     if (transactional) transaction(producer); else send(producer, null);
-                    Thread.sleep(400);
+                    Thread.sleep(pauseMs);
                 }
                 producer.flush();
             } catch (Exception e) {
@@ -98,7 +100,8 @@ class Writer extends Workload.App {
                 // A retry that the broker recognises as a duplicate may be acknowledged without an offset.
                 if (error == null && meta.hasOffset())
                     acks.println(Workload.object().put("topic", topic).put("partition", meta.partition()).put("offset", meta.offset())
-                        .put("key", record.key()).put("value", value).put("id", id).put("acks", "all").put("transaction", transaction)
+                        .put("key", record.key()).put("value", value).put("id", id).put("transaction", transaction)
+                        .put("acks", properties.getOrDefault("acks", "all").toString())
                         .put("timestamp", meta.timestamp()).put("ackMs", System.currentTimeMillis()));
             });
         }

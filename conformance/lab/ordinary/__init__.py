@@ -1,0 +1,1 @@
+"""The ordinary life of a cluster, and three incidents after it."""
