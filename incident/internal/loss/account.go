@@ -166,12 +166,18 @@ func splitOff(l *model.Loss, at int64) model.Loss {
 func (a *account) losses() []model.Loss {
 	var open []model.Loss
 	for _, t := range a.open {
-		if !a.absorb(&t) {
+		if a.absorb(&t) {
+			continue
+		}
+		if i := slices.IndexFunc(open, func(o model.Loss) bool { return isSameTail(&o, &t) }); i >= 0 {
+			open[i].Evidence = appendEvidence(open[i].Evidence, t.Evidence)
+		} else {
 			open = append(open, t)
 		}
 	}
 	list := slices.Concat(a.held, joinTraces(a.traces), open)
 	Sort(list)
+	withdrawRefuted(list)
 	commitEarlier(a.p, list)
 	for l := range lists.Pointers(list) {
 		if l.Basis == "trace" {
@@ -181,17 +187,28 @@ func (a *account) losses() []model.Loss {
 	return joinLosses(list)
 }
 
+// isSameTail reports whether two traces without an end report the same thing, as the logs of two followers do.
+func isSameTail(a, b *model.Loss) bool {
+	isSameStart := a.From != nil && b.From != nil && *a.From == *b.From
+	return isSameStart && a.Committed == b.Committed && sameCause(a, b)
+}
+
 // absorb handles a trace whose end is unknown. If other traces of the same history give offsets, it adds its evidence
 // to them and returns true. Otherwise it makes the trace begin after the records that copies hold.
 func (a *account) absorb(open *model.Loss) bool {
+	if open.From != nil {
+		began := *open.From
+		for _, s := range a.covered(open) {
+			if s.From <= *open.From || a.canReach(open, s.From) {
+				open.From = new(max(*open.From, s.To))
+			}
+		}
+		if !open.Counts() && *open.From > began {
+			return true
+		}
+	}
 	first := int64(math.MaxInt64)
-	for t := range lists.Pointers(a.traces) {
-		if isInLeadingHistory(t) || !a.sameHistory(t, open) || open.From != nil && *t.To <= *open.From {
-			continue
-		}
-		if a.isOfLaterFault(t, open) {
-			continue
-		}
+	for _, t := range a.tracesOf(open) {
 		first = min(first, *t.From)
 		t.Evidence = appendEvidence(t.Evidence, open.Evidence)
 		t.Committed = commitment.Weigh(t.Evidence)
@@ -204,9 +221,6 @@ func (a *account) absorb(open *model.Loss) bool {
 	}
 	if open.From == nil {
 		return first < math.MaxInt64
-	}
-	if covered := a.covered(open); len(covered) > 0 {
-		open.From = new(max(*open.From, lists.Last(covered).To))
 	}
 	if first == math.MaxInt64 {
 		return false

@@ -13,6 +13,11 @@
 // The cause of a loss is the election since which the leader's log has lacked the records. Earlier clean elections,
 // whose leaders still had them, are not the cause.
 //
+// # Truncations
+//
+// cleanSuccession judges every truncation, whichever file shows it. A trace without an end stays without one, unless
+// other evidence of the same election gives offsets.
+//
 // # Traces
 //
 //   - A trace gives offsets, not records, so markers cannot be recognised. In a partition with transactions its

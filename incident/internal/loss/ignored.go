@@ -10,20 +10,24 @@ import (
 
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 
-// IgnoredEvidence collects implausible group commits, and truncations that happened after the copy.
+// IgnoredEvidence collects implausible group commits, and truncations that happened after the copy or before
+// the metadata begin.
 type IgnoredEvidence struct {
-	mu      sync.Mutex
-	byFile  map[string]laterTruncations
-	commits map[ignoredCommitKey]ignoredCommits
+	mu       sync.Mutex
+	byFile   map[string]laterTruncations
+	commits  map[ignoredCommitKey]ignoredCommits
+	unjudged int
 }
 
 // SavedEvidence is IgnoredEvidence as plain data.
 type SavedEvidence struct {
-	ByFile  map[string]laterTruncations
-	Commits map[ignoredCommitKey]ignoredCommits
+	ByFile   map[string]laterTruncations
+	Commits  map[ignoredCommitKey]ignoredCommits
+	Unjudged int
 }
 
 type ignoredCommitKey struct{ Partition, Why string }
@@ -79,15 +83,23 @@ func (n *IgnoredEvidence) addTruncations(file string, x laterTruncations) {
 	n.byFile[file] = x
 }
 
+// addUnjudged counts truncations whose elections the metadata no longer have.
+func (n *IgnoredEvidence) addUnjudged(count int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.unjudged += count
+}
+
 // Save returns a copy of the evidence.
 func (n *IgnoredEvidence) Save() SavedEvidence {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return SavedEvidence{maps.Clone(n.byFile), maps.Clone(n.commits)}
+	return SavedEvidence{maps.Clone(n.byFile), maps.Clone(n.commits), n.unjudged}
 }
 
 // Restore adds saved evidence.
 func (n *IgnoredEvidence) Restore(saved SavedEvidence) {
+	n.addUnjudged(saved.Unjudged)
 	for file, x := range saved.ByFile {
 		n.addTruncations(file, x)
 	}
@@ -111,6 +123,10 @@ func (n *IgnoredEvidence) Notes() (out []logdir.Note) {
 		}
 		out = append(out, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{name},
 			Text: fmt.Sprintf("server log %q reports %d %s after these directories were copied%s; records removed then are not counted", name, f.Count, what, when)})
+	}
+	if n.unjudged > 0 {
+		out = append(out, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{}, Text: "the server logs have " + words.Quantity(n.unjudged, "truncation") +
+			" from before the metadata begin, none below a high watermark; it is not known whether those elections were clean"})
 	}
 	keys := slices.SortedFunc(maps.Keys(n.commits), func(a, b ignoredCommitKey) int {
 		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Why, b.Why))

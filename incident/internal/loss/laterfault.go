@@ -6,11 +6,48 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // checkpointAgeMs is how long a checkpoint can describe records that its log no longer has. A broker rewrites its high
 // watermarks every 5 seconds, and its recovery points every minute.
 const checkpointAgeMs = 60_000
+
+// tracesOf returns the traces that give offsets of the same fault as one without an end. A trace that begins further on
+// needs evidence for that, because all offsets up to it are then counted as lost.
+func (a *account) tracesOf(open *model.Loss) (same []*model.Loss) {
+	var candidates []*model.Loss
+	for t := range lists.Pointers(a.traces) {
+		isBelow := open.From != nil && *t.To <= *open.From
+		isOther := isInLeadingHistory(t) || !a.sameHistory(t, open) || a.isOfLaterFault(t, open)
+		if !isBelow && !isOther {
+			candidates = append(candidates, t)
+		}
+	}
+	if open.From == nil {
+		return candidates
+	}
+	lists.SortStableBy(candidates, func(t *model.Loss) int64 { return *t.From })
+	end := *open.From
+	for _, t := range candidates {
+		isTied := open.Counts() && (sameElection(t.Election, open.Election) || a.canReach(open, *t.From))
+		if *t.From <= end || isTied {
+			same = append(same, t)
+			end = max(end, *t.To)
+		}
+	}
+	return same
+}
+
+// canReach reports whether only the election of a trace without an end can have removed a record at an offset: no
+// later leader began at or below it.
+func (a *account) canReach(open *model.Loss, offset int64) bool {
+	if open.Election == nil || a.leader == nil {
+		return false
+	}
+	next, found := model.StartAtOrAfter(a.leader, epochAfter(a.leader, open.Election.Epoch-1)+1)
+	return !found || offset < next || a.leader.Log.LatestEpoch() < open.Election.Epoch
+}
 
 // isOfLaterFault reports whether a trace without epochs belongs to a fault after the election that left the trace open.
 // Joining the two would count every offset between them as lost, although the replicas have those records.

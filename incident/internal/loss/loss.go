@@ -192,6 +192,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		}
 	}
 	Sort(losses)
+	withdrawRefuted(losses)
 	commitEarlier(p, losses)
 	losses = joinLosses(losses)
 	if compacted || slices.ContainsFunc(holders, func(h *model.Copy) bool { return h.Log.Sparse }) {

@@ -26,13 +26,18 @@ func (j *Finder) truncationTraces(a *account) (out []model.Loss, err error) {
 			j.ignored.add(&t)
 			continue
 		}
+		boundEpochs(leader, &t)
 		inferFollowedEpoch(p, leader, &t)
 		epochs := epochsCut(p, leader, &t)
 		lost, err := lostOf(leader, &t, epochs, p.Compacted())
 		if err != nil {
 			return nil, err
 		}
-		if len(lost) == 0 {
+		if lost = t.keepOpen(lost); len(lost) == 0 {
+			continue
+		}
+		if predatesMetadata(p, &t) {
+			j.ignored.addUnjudged(1)
 			continue
 		}
 		explained, err := explainedOffsets(p, leader, &t, epochs, all)
@@ -81,6 +86,39 @@ func afterTheCopies(p *model.Partition, leader *model.Copy, t *truncation) bool 
 	return at >= 0 && !written.IsZero() && at > written.UnixMilli()+model.CopySlack.Milliseconds()
 }
 
+// boundEpochs narrows the epochs of a truncation by the leader's log. The leader answers with its newest epoch that is not
+// above the follower's last one (KIP-279), so the truncated records are older than its next epoch. That identifies the
+// election without the lines of state-change.log, and without a clock.
+func boundEpochs(leader *model.Copy, t *truncation) {
+	if t.oldest < 0 {
+		t.oldest = leader.Log.Lineage.At(t.to - 1)
+	}
+	next := epochAfter(leader, t.oldest)
+	if !t.isAnswered || next < 0 {
+		return
+	}
+	if t.epoch < 0 && leader.EpochAt(t.to) != t.oldest { // a leader that crashes can keep its epoch
+		t.epoch = next
+	}
+	if t.newest < t.oldest {
+		t.newest = next - 1
+	}
+}
+
+// predatesMetadata reports whether the election before a truncation is older than the metadata, and nothing suggests that
+// it lost records. Server logs are often kept much longer, and every change of leader under load leaves such a line.
+func predatesMetadata(p *model.Partition, t *truncation) bool {
+	if len(p.Changes) == 0 || t.epoch < 0 || t.watermark > t.to {
+		return false
+	}
+	first := &p.Changes[0]
+	wasUnclean := slices.ContainsFunc(p.ServerLines, func(l model.LogLine) bool {
+		isBetween := t.oldest < l.Epoch && l.Epoch <= t.epoch
+		return l.Kind == serverlog.UncleanElection && (l.Epoch < 0 || isBetween)
+	})
+	return t.epoch <= first.LeaderEpoch && !first.Recovering && !wasUnclean
+}
+
 // inferFollowedEpoch infers the epoch that a broker followed when it truncated: the leader starts an epoch
 // at exactly that offset, and no later election forked the log again.
 func inferFollowedEpoch(p *model.Partition, leader *model.Copy, t *truncation) {
@@ -109,9 +147,6 @@ func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 		return out
 	}
 	oldest, newest := t.oldest, t.newest
-	if oldest < 0 {
-		oldest = leader.Log.Lineage.At(t.to - 1)
-	}
 	if newest < oldest || newest >= t.epoch {
 		newest = t.epoch - 1
 	}
@@ -188,6 +223,18 @@ func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]rep
 	return list, nil
 }
 
+// keepOpen corrects the lost offsets of a truncation without an end. Only its first record is known to have existed, so
+// it is one open range if the leader lacks that record, and otherwise none.
+func (t *truncation) keepOpen(lost []replica.Span) []replica.Span {
+	switch {
+	case len(lost) == 0 || lists.Last(lost).To != unknownEnd:
+		return lost
+	case lost[0].From > t.to:
+		return nil
+	}
+	return []replica.Span{{From: t.to, To: unknownEnd}}
+}
+
 // pieces cuts a lost range at the broker's high watermark.
 func (t *truncation) pieces(s replica.Span) []replica.Span {
 	if s.From < t.watermark && t.watermark < s.To {
@@ -204,7 +251,7 @@ func truncationTrace(p *model.Partition, leader *model.Copy, t *truncation, s re
 	}
 	claim := fmt.Sprintf("%s truncated its log to offset %d%s", who, t.to, clockOf(last))
 	if t.epoch >= 0 {
-		claim += fmt.Sprintf(", following the leader of epoch %d", t.epoch)
+		claim += fmt.Sprintf(", after the election for epoch %d", t.epoch)
 	}
 	e := commitment.Evidence{Kind: commitment.ServerLogKind, Says: commitment.Unknown, Source: last.Source()}
 	switch {
@@ -219,7 +266,7 @@ func truncationTrace(p *model.Partition, leader *model.Copy, t *truncation, s re
 		e.Claim = claim + fmt.Sprintf("; the log had ended at %d, and it is unknown whether these records were replicated", t.end)
 	}
 	evidence := []commitment.Evidence{e}
-	if proof, ok := neverCommitted(p, t, epochs); ok {
+	if proof, ok := neverCommitted(p, leader, t, epochs); ok {
 		evidence = append(evidence, proof)
 	}
 	cause, election := traceCause(p, leader, s.From, epochs...)
@@ -228,7 +275,9 @@ func truncationTrace(p *model.Partition, leader *model.Copy, t *truncation, s re
 		l.To = nil
 		l.Records = nil
 	}
-	l.Epochs, l.ToExact = slices.Clone(epochs), l.To != nil && (t.end >= 0 || s.To < t.watermark)
+	hasEnd := t.end >= 0 && !t.mayEndLater
+	l.Epochs = slices.Clone(epochs)
+	l.ToExact = l.To != nil && (hasEnd || s.To < t.watermark)
 	l.Election = election
 	return l
 }
@@ -241,24 +290,20 @@ func clockOf(l *model.LogLine) string {
 	return " at " + time.UnixMilli(l.TimeMs).UTC().Format("2006-01-02 15:04:05.000Z") + " by the broker's clock"
 }
 
-// neverCommitted returns proof that the records which a follower truncated were never committed. It needs every
-// election since they were written to be clean, because a cleanly elected leader has all committed records.
-func neverCommitted(p *model.Partition, t *truncation, epochs []int32) (commitment.Evidence, bool) {
-	if len(epochs) == 0 || p.Stale {
+// neverCommitted returns proof that the records which a follower truncated were never committed.
+func neverCommitted(p *model.Partition, leader *model.Copy, t *truncation, epochs []int32) (commitment.Evidence, bool) {
+	if len(epochs) == 0 || t.watermark > t.to {
 		return commitment.Evidence{}, false
 	}
-	e := slices.Min(epochs)
-	reached, last := false, (*kraft.Change)(nil)
-	for c := range lists.Pointers(p.Changes) {
-		reached = reached || c.LeaderEpoch == e
-		if c.LeaderEpoch <= e || c.LeaderEpoch > t.epoch || !c.LeaderWritten || c.Leader < 0 {
-			continue
-		}
-		if !reached || c.Unclean || c.Uncertain || last == nil && uncleanRestart(p, e, c) {
-			return commitment.Evidence{}, false
-		}
-		last = c
+	until := t.epoch
+	if next := epochAfter(leader, slices.Max(epochs)); next >= 0 {
+		until = min(until, next)
 	}
+	oldest := slices.Min(epochs)
+	if t.isAnswered { // the metadata may begin later
+		oldest = t.oldest
+	}
+	last := cleanSuccession(p, oldest, until)
 	if last == nil {
 		return commitment.Evidence{}, false
 	}

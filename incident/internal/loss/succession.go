@@ -10,6 +10,85 @@ import (
 	"kafsck/kraft"
 )
 
+// unflushedMs is how long before the controller notices a crash a record can have been written and not yet flushed.
+const unflushedMs = 60_000
+
+// cleanSuccession is the rule for every truncation, whether a copy, a file of kafsck prestart or a server log shows it.
+// If the metadata prove that each leader after epoch e, up to that of epoch until, had every committed record, then what
+// those leaders lacked was never committed. It returns the last of their elections, or nil without such proof.
+// See also withdrawRefuted.
+func cleanSuccession(p *model.Partition, e, until int32) (last *kraft.Change) {
+	first := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == e })
+	if first < 0 || p.Stale {
+		return nil
+	}
+	for i := first + 1; i < len(p.Changes); i++ {
+		before := &p.Changes[i-1]
+		c := &p.Changes[i]
+		switch {
+		case !c.LeaderWritten:
+		case before.LeaderEpoch >= until:
+			return last
+		case c.Unclean || mayHideElection(before, c):
+			return nil
+		case c.Leader < 0:
+		case mayHaveLostData(p, e, before, c):
+			return nil
+		default:
+			last = c
+		}
+	}
+	return last
+}
+
+// mayHideElection reports whether the metadata do not show how a partition got from one state to the next.
+func mayHideElection(before, c *kraft.Change) bool {
+	isNext := c.PartitionEpoch == before.PartitionEpoch+1 && (c.Leader < 0 || slices.Contains(before.ISR, c.Leader))
+	return c.Uncertain || (c.FromSnapshot && !isNext)
+}
+
+// mayHaveLostData reports whether a cleanly elected leader may have lost records of epoch e or later in a crash.
+func mayHaveLostData(p *model.Partition, e int32, before, elected *kraft.Change) bool {
+	crashed := slices.ContainsFunc(p.Crashes, func(c model.Crash) bool {
+		return c.LeaderEpoch == elected.LeaderEpoch && c.InPlace && c.FirstMs() < elected.TimeMs+unflushedMs
+	})
+	// The controller removes a broker from the ELR unless it registers after a clean shutdown.
+	return crashed || (!slices.Contains(before.ELR, elected.Leader) && uncleanRestart(p, e, elected))
+}
+
+// withdrawRefuted takes back the proof of each clean election whose leader turns out to have lacked a committed record,
+// such as one below a high watermark. That leader had lost data, so the records after it may have been committed too.
+func withdrawRefuted(losses []model.Loss) {
+	var refuted []string
+	for l := range lists.Pointers(losses) {
+		for _, e := range l.Evidence {
+			if e.Kind == commitment.CleanElectionKind && l.Committed == commitment.Yes {
+				refuted = lists.AppendNew(refuted, e.Source)
+			}
+		}
+	}
+	isRefuted := func(e commitment.Evidence) bool {
+		return e.Kind == commitment.CleanElectionKind && slices.Contains(refuted, e.Source)
+	}
+	for l := range lists.Pointers(losses) {
+		if !l.Counts() && slices.ContainsFunc(l.Evidence, isRefuted) {
+			l.Evidence = lists.Without(l.Evidence, isRefuted)
+			l.Committed = commitment.Weigh(l.Evidence)
+		}
+	}
+}
+
+// epochAfter returns the first leader epoch above e that a log knows, or -1.
+func epochAfter(log *model.Copy, e int32) int32 {
+	next := int32(-1)
+	for _, x := range slices.Concat(log.Log.Loaded, log.Log.Lineage.Rebuild()) {
+		if x.Epoch > e && (next < 0 || x.Epoch < next) {
+			next = x.Epoch
+		}
+	}
+	return next
+}
+
 // cleanElectionWitness prepares, for each epoch that has ended, the proof that every election since was clean. Stale
 // metadata cannot prove that, because they may lack an unclean election.
 func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Witness {
@@ -22,7 +101,14 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 			continue
 		}
 		next, clean := nextElection(p, c.LeaderEpoch)
-		if next == nil || !clean && !stillFollows(p, leader, next) || uncleanRestart(p, c.LeaderEpoch, next) {
+		if next == nil || (!clean && !stillFollows(p, leader, next)) {
+			continue
+		}
+		until := next.LeaderEpoch
+		if leader == p.Ruling.LeaderCopy { // any leader up to its next epoch can have shortened it
+			until = max(until, epochAfter(leader, c.LeaderEpoch))
+		}
+		if cleanSuccession(p, c.LeaderEpoch, until) == nil {
 			continue
 		}
 		start, ok := successorStart(p, leader, next.Leader, next.LeaderEpoch)
@@ -30,7 +116,9 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 			continue
 		}
 		// A candidate may have been elected later, with less than the leaders in between had.
-		if own, ownStart := firstElectionIn(p, leader, c.LeaderEpoch); clean && own != nil && ownStart < start && !uncleanRestart(p, c.LeaderEpoch, own) {
+		own, ownStart := firstElectionIn(p, leader, c.LeaderEpoch)
+		hadLess := clean && own != nil && ownStart < start
+		if hadLess && cleanSuccession(p, c.LeaderEpoch, own.LeaderEpoch) != nil {
 			next, start = own, ownStart
 		}
 		w.After[c.LeaderEpoch] = commitment.CleanSuccession{Leader: next.Leader, Epoch: next.LeaderEpoch, Start: start, MetadataOffset: next.Offset}

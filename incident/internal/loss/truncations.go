@@ -15,6 +15,8 @@ type truncation struct {
 	broker int32
 	// [to, end) are the truncated offsets; end is -1 if it was not logged.
 	to, end int64
+	// mayEndLater is set if the broker may have appended records since the line that gives end.
+	mayEndLater bool
 	// logStart is the broker's log start offset before the truncation, or 0 if no line gives it.
 	logStart int64
 	// watermark is the broker's high watermark before the truncation, or -1 if unknown. The records below it were
@@ -30,18 +32,21 @@ type truncation struct {
 	// split is set if a line says that the logs diverge at the offset to. Other truncations may remove records that the
 	// leader has.
 	split bool
-	lines []model.LogLine // the lines that show the truncation, in order
+	// isAnswered is set if a line has the leader's answer. The leader then had none of the truncated epochs above oldest.
+	isAnswered bool
+	lines      []model.LogLine // the lines that show the truncation, in order
 }
 
 // follower is the state of one broker's replica according to the lines so far.
 type follower struct {
-	start     *model.LogLine // the line in which it became a follower
-	answer    *model.LogLine
-	below     *model.LogLine
-	reset     *model.LogLine
-	end       int64
-	logStart  int64
-	watermark int64
+	start        *model.LogLine // the line in which it became a follower
+	answer       *model.LogLine
+	below        *model.LogLine
+	reset        *model.LogLine
+	end          int64
+	mayHaveGrown bool // since the line that gave end
+	logStart     int64
+	watermark    int64
 	// truncatedTo is the high watermark to which it truncated when it became a follower, or -1. Kafka 0.8 to 0.10
 	// always does that, and later releases do it for logs without epochs.
 	truncatedTo int64
@@ -127,7 +132,13 @@ func (f *follower) announced() truncation {
 
 // truncationAt returns a truncation to the offset of a line, with what is known of the follower.
 func (f *follower) truncationAt(l *model.LogLine) truncation {
-	return truncation{broker: l.Broker, to: l.Offset, end: f.end, logStart: f.logStart, watermark: -1, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest}
+	t := truncation{broker: l.Broker, to: l.Offset, end: f.end, mayEndLater: f.mayHaveGrown, logStart: f.logStart, watermark: -1,
+		epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest}
+	// By default, the lines on a change of role go to state-change.log. The end in server.log can then be months old.
+	if f.mayHaveGrown && (f.end <= l.Offset || f.below != nil) {
+		t.end = -1
+	}
+	return t
 }
 
 // cite adds the lines that are not nil to the evidence.
@@ -143,6 +154,8 @@ func (f *follower) take(l *model.LogLine) (t truncation, ok bool) {
 	switch l.Kind {
 	case serverlog.LogLoaded:
 		f.forget()
+		f.end = l.End
+		f.mayHaveGrown = true
 		if l.From >= 0 {
 			f.logStart = l.From
 		}
@@ -176,11 +189,14 @@ func (f *follower) take(l *model.LogLine) (t truncation, ok bool) {
 		f.reset = l
 	case serverlog.TruncatedFully:
 		f.end, f.logStart = l.Offset, l.Offset
+		f.mayHaveGrown = true
 	case serverlog.Truncated:
 		t, ok = f.cut(l)
 		for len(f.led) > 0 && lists.Last(f.led).start >= l.Offset {
 			f.led = f.led[:len(f.led)-1]
 		}
+		f.mayHaveGrown = f.answer == nil || !isIncomplete(f.answer)
+		f.watermark = min(f.watermark, l.Offset)
 		f.answer, f.below, f.reset, f.end = nil, nil, nil, l.Offset
 		f.logStart = min(f.logStart, l.Offset)
 	}
@@ -204,6 +220,7 @@ func (f *follower) cut(l *model.LogLine) (truncation, bool) {
 		// The leader ended below the follower's fetch offset. In that era this offset was the
 		// follower's high watermark, to which it had just truncated.
 		t.end = f.reset.From
+		t.mayEndLater = false
 		if f.truncatedTo == f.reset.From {
 			t.watermark = f.truncatedTo
 		}
@@ -225,7 +242,8 @@ func (f *follower) cut(l *model.LogLine) (truncation, bool) {
 func (f *follower) inferEpochs(t *truncation) {
 	if f.answer != nil && f.answer.Offset == t.to {
 		t.oldest = answeredEpoch(f.answer.Detail)
-		if t.oldest >= 0 && strings.Contains(f.answer.Text, "completed=false") {
+		t.isAnswered = t.oldest >= 0
+		if t.isAnswered && isIncomplete(f.answer) {
 			t.oldest++ // the follower did not know that epoch, and drops all its later ones
 		}
 	}
@@ -234,6 +252,11 @@ func (f *follower) inferEpochs(t *truncation) {
 			t.oldest = max(t.oldest, x.epoch)
 		}
 	}
+}
+
+// isIncomplete reports whether the follower asks the leader again before it fetches.
+func isIncomplete(answer *model.LogLine) bool {
+	return strings.Contains(answer.Text, "completed=false")
 }
 
 var answered = lazy.Regexp(`leaderEpoch=(\d+)`)
