@@ -17,6 +17,9 @@ import (
 // stalledMs is far longer than a coordinator takes to write markers to partitions whose replicas are all in sync.
 const stalledMs = 60_000
 
+// forgottenMs is the default of producer.id.expiration.ms, after which a partition accepts any epoch of an idle producer.
+const forgottenMs = 24 * 3600_000
+
 // coordinated is a transactional id whose partition of __transaction_state may have lost its end.
 type coordinated struct {
 	*topics.LoggedTransaction
@@ -26,6 +29,8 @@ type coordinated struct {
 	proof string
 	// steady counts the partitions of its transaction that have been able to take a marker for stalledMs.
 	steady int
+	// hasCommitted is set if a transaction that began after the rewind has been committed in all its partitions.
+	hasCommitted bool
 }
 
 func (c *coordinated) awaitsMarkers() bool {
@@ -38,7 +43,7 @@ func (c *coordinated) awaitsMarkers() bool {
 func (c *coordinated) isRejectedBy(p *model.Partition, epoch int16, isOpen bool) bool {
 	ahead := int(epoch) - int(c.ProducerEpoch)
 	if !c.awaitsMarkers() || !c.Has(p.Topic, p.Number) {
-		return ahead > 1
+		return ahead > 1 && (isOpen || !c.hasCommitted)
 	}
 	hasRaised := c.FirstEpoch < c.ProducerEpoch
 	return ahead > 0 || (ahead == 0 && isOpen && hasRaised)
@@ -99,6 +104,12 @@ func rewoundIDs(log *topics.TransactionLog) map[producerOf]*coordinated {
 			ids[producerOf{t.Last.Cluster, t.ProducerID}] = &coordinated{LoggedTransaction: t, home: home, rewind: rewind}
 		}
 	}
+	for t := range lists.Pointers(log.Transactions) {
+		isCommitted := t.Rules && t.Status == internaltopic.TransactionCompleteCommit
+		if c := ids[producerOf{t.Last.Cluster, t.ProducerID}]; c != nil && isCommitted && t.StartMs > c.rewind.ToMs {
+			c.hasCommitted = true
+		}
+	}
 	return ids
 }
 
@@ -117,9 +128,10 @@ func compareEpochs(ctx context.Context, p *model.Partition, ids map[producerOf]*
 			c.steady++
 		}
 	}
+	ahead := map[*coordinated]int16{} // the epochs with which the partition rejects markers
 	for t, err := range leader.Log.TransactionsSince(ctx, leader.Log.TransactionsBefore(since.FromMs-unflushedMs)) {
 		if err != nil {
-			return // the partition's own verdict reports the failed read
+			break // the partition's own verdict reports the failed read
 		}
 		c := ids[producerOf{p.Cluster, t.ProducerID}]
 		isOpen := t.State == replica.TransactionOpen
@@ -128,9 +140,15 @@ func compareEpochs(ctx context.Context, p *model.Partition, ids map[producerOf]*
 			epoch, ms = t.ProducerEpoch, t.LastMs
 		}
 		isEarlier := c != nil && 0 < ms && ms <= c.rewind.ToMs
-		if isEarlier && c.isRejectedBy(p, epoch, isOpen) {
-			c.proof = fmt.Sprintf("%s has producer epoch %d, but the coordinator has gone back to epoch %d", p.Name, epoch, c.ProducerEpoch)
+		isForgotten := !isOpen && ms+forgottenMs < leader.Log.MaxTimestamp
+		if isEarlier && !isForgotten && c.isRejectedBy(p, epoch, isOpen) {
+			ahead[c] = epoch
+		} else if !isEarlier && !isOpen && epoch < ahead[c] {
+			delete(ahead, c) // it has accepted a lower epoch since, so it had forgotten the producer
 		}
+	}
+	for c, epoch := range ahead {
+		c.proof = fmt.Sprintf("%s has producer epoch %d, but the coordinator has gone back to epoch %d", p.Name, epoch, c.ProducerEpoch)
 	}
 }
 

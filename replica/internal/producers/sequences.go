@@ -80,7 +80,9 @@ func (w *Watcher) checkMarker(p *Producer, position int64, h *batch.Header, c *b
 }
 
 func (w *Watcher) reportEpochBack(p *Producer, position int64, h *batch.Header, what string) {
-	if !w.Anomalies.Room(anomaly.ProducerEpochBack) {
+	// A leader accepts an older epoch only once it has forgotten the producer, and after a pause that is no fault.
+	mayHaveExpired := !p.open() && p.Timestamp >= 0 && h.MaxTimestamp-p.Timestamp >= shortestExpiry.Milliseconds()
+	if mayHaveExpired || !w.Anomalies.Room(anomaly.ProducerEpochBack) {
 		return
 	}
 	a := w.batchAnomaly(anomaly.ProducerEpochBack, position, h)

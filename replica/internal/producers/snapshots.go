@@ -20,6 +20,8 @@ const (
 	// producerExpiry is the default of producer.id.expiration.ms. A broker may forget a producer that is idle for
 	// longer.
 	producerExpiry = 24 * time.Hour
+	// shortestExpiry is the lowest value of that setting that is allowed for. The log's files do not show it.
+	shortestExpiry = 5 * time.Second
 	// maxCompared bounds the work on a log with many producers and many snapshots.
 	maxCompared = 1 << 27
 )
@@ -101,7 +103,7 @@ func (w *Watcher) checkSnapshot(f *logdir.File, compare bool) error {
 	q.number++
 	limit := int64(budget.Scale(maxCompared))
 	compare = compare && q.compared <= limit && !w.state.wentBackwards
-	c := snapshotComparison{w: w, file: f}
+	c := snapshotComparison{w: w, file: f, oldestMs: math.MaxInt64}
 	var snap *segment.ProducerSnapshot
 	err := readfile.With(f, func(r rofs.File) error {
 		var err error
@@ -151,10 +153,15 @@ type snapshotComparison struct {
 	w       *Watcher
 	file    *logdir.File
 	entries int
-	wrong   []anomaly.Anomaly
+	// oldestMs is the last timestamp of the listed producer that would expire first.
+	oldestMs int64
+	wrong    []anomaly.Anomaly
 }
 
 func (c *snapshotComparison) entry(e *segment.ProducerEntry) {
+	if e.CurrentTxnFirstOffset < 0 {
+		c.oldestMs = min(c.oldestMs, e.Timestamp)
+	}
 	position := segment.ProducerPos(c.entries)
 	if c.entries++; len(c.wrong) == watch.MaxBadEntries {
 		return
@@ -188,7 +195,8 @@ func (c *snapshotComparison) finish() {
 	w, f := c.w, c.file
 	for p := range w.state.table.all() {
 		inRange := p.lastEvent() >= w.floor && p.lastEvent() < f.BaseOffset
-		if len(c.wrong) < watch.MaxBadEntries && p.seen != w.snaps.number && inRange && !w.expired(f, p) {
+		isMissing := p.seen != w.snaps.number && inRange && !c.expired(p)
+		if isMissing && len(c.wrong) < watch.MaxBadEntries {
 			c.add(f.Size, 0, &p.ProducerEntry, "missing", fmt.Sprintf("an entry, because the producer wrote at offset %d", p.lastEvent()), "none")
 		}
 	}
@@ -200,16 +208,18 @@ func (c *snapshotComparison) finish() {
 	}
 }
 
-// expired reports whether the broker may have forgotten a producer before it wrote the snapshot f. If the file has
+// expired reports whether the broker may have forgotten a producer before it wrote the snapshot. If the file has
 // no modification time, or one long before the producer's last batch, which cannot be true, the answer is yes.
-func (w *Watcher) expired(f *logdir.File, p *Producer) bool {
+func (c *snapshotComparison) expired(p *Producer) bool {
 	if p.open() {
 		// A producer with an open transaction never expires. But in an incomplete log, the transaction may only
 		// appear open because its marker is gone.
-		return !w.state.Complete
+		return !c.w.state.Complete
 	}
-	idle := f.ModTime.Sub(time.UnixMilli(p.Timestamp))
-	return idle <= -producerExpiry || idle >= producerExpiry
+	idle := c.file.ModTime.Sub(time.UnixMilli(p.Timestamp))
+	// Producers expire in the order of their timestamps, so an older one in the snapshot rules out a shorter setting.
+	fitsShorterExpiry := idle >= shortestExpiry && p.Timestamp < c.oldestMs
+	return idle <= -producerExpiry || idle >= producerExpiry || fitsShorterExpiry
 }
 
 // contradiction compares a snapshot entry with p, the state rebuilt from the batches. p is nil if the log has no
