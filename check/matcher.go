@@ -72,6 +72,12 @@ func (m matcher) unless(text string) matcher {
 	return m
 }
 
+// where adds a condition that no regular expression can state.
+func (m matcher) where(holds expression) matcher {
+	m.excluded = func(text string) bool { return !holds(text) }
+	return m
+}
+
 func (m matcher) matches(text string) bool {
 	text = strings.ToLower(text)
 	found := slices.ContainsFunc(m.wordings, func(w wording) bool { return w.text(text) && w.context(text) })

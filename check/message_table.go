@@ -1,6 +1,9 @@
 package check
 
-import "kafsck/finding"
+import (
+	"kafsck/finding"
+	"kafsck/serverlog"
+)
 
 // Advice that several rows share.
 const (
@@ -219,11 +222,17 @@ var generalMessages = []Message{
 		"The JVM does not start with its options, so Kafka has not run.", "The lines around this one name the option. Check KAFKA_OPTS, KAFKA_HEAP_OPTS, KAFKA_GC_LOG_OPTS and the Java version.", keepIntact},
 }
 
+var lastLeaderAgain = Message{"UNCLEAN partition change: leader: -1 -> 1, leaderRecoveryState: RECOVERED -> RECOVERING, lastKnownElr: [1] -> []",
+	saying(`RECOVERED -> RECOVERING`).where(serverlog.ElectsLastLeader), codes(finding.UncleanElectionEstimate),
+	"The last leader was elected again after it had stopped uncleanly. A killed process loses nothing; if its machine went down, the unflushed records are gone.",
+	askAllNodes, keepReplicas}
+
 // runningMessages are what clients and running brokers report because of a finding. None of them stops a start.
 var runningMessages = []Message{
 	{"OffsetOutOfRangeException: Fetch position is out of range", saying(`OFFSET_?OUT_?OF_?RANGE|Fetch (position|offset) .{0,400}is out of range|Offsets? out of range`).unless(`increment the log start|__cluster_metadata|ReplicaFetcher|DeleteRecords`), codes(finding.UncleanElectionEstimate, finding.ReplicaFarBehindOwnHW, finding.RetentionEmptiesLog, finding.TimestampInSeconds),
 		"The consumer's position is not in the log. Usually retention has overtaken the group. A position above the log end means that records were lost.",
 		"kafsck groups --group NAME on the same inputs shows which it is, even if the consumer has reset itself since, and prints any reset that is needed.", "Do not delete the group or reset it to the latest offset: that skips records."},
+	lastLeaderAgain,
 	{"Truncating to offset 100 below high watermark 200", saying(`below high watermark|LogTruncationException|truncation detected|Detected truncated partitions|RECOVERED -> RECOVERING|using an unclean election|Unclean leader election\. Partition|There.s potential data loss`),
 		codes(finding.AckedRecordsOnlyOn, finding.UncleanElectionEstimate, finding.ReplicaAheadOfLeader, finding.Divergence),
 		"A replica that lacked committed records became the leader, after an unclean election or a power cut.", askAllNodes + " Hurry: truncated segments are deleted after a minute.", keepReplicas},
@@ -245,6 +254,15 @@ var runningMessages = []Message{
 		"If this lasts, a partition of __consumer_offsets or __transaction_state has no leader, is damaged, or is no longer compacted. A new cluster may have fewer brokers than the replication factor of those topics.", askAllNodes, "Do not delete those partitions: every group on them would lose its position."},
 	{"Marking its partition as uncleanable", saying(`as uncleanable|LogCleaningException|Resetting first dirty offset`), codes(finding.CleanerStuckBefore, finding.CleanerPositionOutOfRange),
 		"The log cleaner skips a partition after an error, or begins it again because its position is outside the log. Damage is one cause.", planIt, keepSegments},
+	{"Could not find offset index file corresponding to log file", saying(`Could not find (offset )?index file corresponding to log file`), codes(finding.IndexMissing),
+		"A segment has no .index file. The broker rebuilds it from the batches, which loses nothing unless that segment is damaged.",
+		"Let the start finish. If this repeats, look for a job that deletes files in the log directory.", keepSegments},
+	{"Non-monotonic update of high watermark", saying(`Non-monotonic update of high watermark`), codes(),
+		"A replica's high watermark went back. That is common on a follower after a change of leader, and by itself shows no loss.",
+		"Look for \"below high watermark\" about the same partition, which does show that committed records were truncated.", keepIntact},
+	{"UNKNOWN_LEADER_EPOCH", saying(`(UNKNOWN|FENCED)_?LEADER_?EPOCH`), codes(),
+		"One side of a request has heard of a change of leader before the other. The request is repeated, and for some seconds after an election this is normal.",
+		"If it lasts, check that both brokers reach the controller. If the metadata were restored from a backup, give kafsck all nodes.", keepIntact},
 }
 
 const findQuorum = "A dynamic quorum keeps calling its old addresses: if they have changed, give kafsck all nodes, and each controller's file with --server-properties. If controllers have lost their disks, add --dead with their ids."

@@ -176,6 +176,15 @@ func quorumChange(e match) bool {
 	return true
 }
 
+var lastKnownLeader = lazy.Regexp(`(?i)\bleader: -1 -> (\d+),.*\blastKnownElr: \[(\d+)[,\]]`)
+
+// ElectsLastLeader reports whether a controller's line about a change of a partition gives it back to its last leader.
+// Kafka calls that unclean if the broker had not shut down cleanly (KIP-966).
+func ElectsLastLeader(line string) bool {
+	m := lastKnownLeader().FindStringSubmatch(line)
+	return m != nil && m[1] == m[2]
+}
+
 func number64(s string) int64 {
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil {
