@@ -41,3 +41,17 @@ func (j *JSON) NoRecord(dir *DumpFile, c *absence.Copy, a absence.Absence) {
 	}
 	j.Line(l)
 }
+
+type reusedLine struct {
+	Type string `json:"type"`
+	place
+	From      int64  `json:"from"`
+	To        int64  `json:"to"`
+	Cause     string `json:"cause"`
+	Committed string `json:"committed"`
+}
+
+// Reused writes the offsets at which a partition directory has newer records in the place of lost ones.
+func (j *JSON) Reused(dir *DumpFile, r absence.Reuse) {
+	j.Line(reusedLine{Type: "reused-offsets", place: placeOfFile(dir), From: r.From, To: r.To, Cause: r.Loss.Cause, Committed: string(r.Loss.Committed)})
+}

@@ -34,6 +34,8 @@ type coverage struct {
 	hasGap  bool  // an offset before the last batch may have none
 	// undecodable is set if the records of an intact batch could not be decoded.
 	undecodable bool
+	// afterElection is set if a batch is not of the first leader, so that its offsets may have had other records before.
+	afterElection bool
 }
 
 // cover notes a printed batch.
@@ -47,6 +49,7 @@ func (l *logDump) cover(f *segment.Frame) {
 	c.hasGap = c.hasGap || !isDense || h.BaseOffset > max(c.next, l.Offsets.First)
 	c.next = h.NextOffset()
 	c.batches++
+	c.afterElection = c.afterElection || h.PartitionLeaderEpoch > 0
 }
 
 // asksOnlyOffsets reports whether a batch that is not printed lies outside --offsets.
@@ -70,11 +73,11 @@ func (d *Dumper) explainAbsent(ctx context.Context, c *logdir.Case, dirs map[*lo
 	if len(dirs) == 0 || d.stopped(ctx) {
 		return
 	}
-	names := map[string]bool{}
-	for dir := range dirs {
-		names[dir.Name()] = true
-	}
 	inc := incident.Open(c, incident.Options{ServerLogs: d.ServerLogs})
+	names := map[string]bool{}
+	for dir, found := range dirs {
+		names[dir.Name()] = names[dir.Name()] || d.needsAnswer(dir, found) || mayHaveLost(inc, dir)
+	}
 	for _, e := range inc.Errors {
 		if slices.ContainsFunc(d.ServerLogs, func(f *serverlog.File) bool { return f.Name == e.Path }) {
 			d.failed(e.Path, e.Err)
@@ -83,7 +86,7 @@ func (d *Dumper) explainAbsent(ctx context.Context, c *logdir.Case, dirs map[*lo
 	refs := lists.Filter(inc.Refs(), func(r incident.Ref) bool { return names[r.Name] })
 	for i, ref := range refs {
 		if i == shownAnswers && !d.JSON {
-			d.out.Note("… and %s with offsets that have no record. --partition selects one, and --json has all.", words.Quantity(len(refs)-i, "more partition"))
+			d.out.Note("… and %s with offsets that may lack a record. --partition selects one, and --json has all.", words.Quantity(len(refs)-i, "more partition"))
 			return
 		}
 		if s := absence.Judge(ctx, inc, ref); s != nil && !d.stopped(ctx) {
@@ -122,6 +125,10 @@ func (d *Dumper) explainCopy(ctx context.Context, c *absence.Copy, found *covera
 	owner := ownerOfPartition(c.Log.Partition)
 	// A directory without partition.metadata belongs to the topic that loss names.
 	dir := &report.DumpFile{Path: owner.dir.Dir, Partition: owner.partition, TopicID: cmp.Or(owner.topicID, c.TopicID), Broker: owner.broker}
+	answers = d.explainReuse(dir, c)
+	if !d.needsAnswer(c.Log.Partition, found) {
+		return answers
+	}
 	c.Decodes = found.undecodable
 	var tallies []*tally
 	for a, err := range c.Between(ctx, d.Offsets.First, min(d.Offsets.Last, math.MaxInt64-1)+1) {

@@ -299,7 +299,7 @@ func (d *Dumper) partition(ctx context.Context, p *logdir.Partition, unanswered 
 	d.dumpFiles(ctx, targets)
 	d.skippedFiles = d.skippedFiles || skipped > 0
 	isAsked := d.asksOnlyOffsets() || (d.Offsets.Given && len(targets) == 0)
-	if isAsked && p != p.LogDir.Metadata && d.needsAnswer(p, found) {
+	if isAsked && p != p.LogDir.Metadata && (d.needsAnswer(p, found) || found.afterElection) {
 		unanswered[p] = found
 	}
 	if skipped > 0 && !d.stopped(ctx) && (found.batches > 0 || unanswered[p] == nil) {

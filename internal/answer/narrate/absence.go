@@ -123,3 +123,8 @@ func whyUnknown(c *absence.Copy, cause absence.Cause) string {
 	}
 	return "These offsets are missing inside the log, and nothing shows that the topic is compacted. kafsck loss says whether records are lost."
 }
+
+// Reused says that offsets had the records of a loss before their present ones. It follows the offsets, and is not escaped.
+func Reused(l *incident.Loss) string {
+	return "reused; what was written there before is lost" + words.When(l.Committed != commitment.Yes, ", but not proved to have been committed") + ". " + whyLost(l)
+}
