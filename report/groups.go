@@ -149,6 +149,8 @@ type moveLine struct {
 	Time      *string `json:"time"`
 	TimeMs    *int64  `json:"timeMs"`
 	DeletedTo int64   `json:"deletedTo,omitempty"`
+	Lost      int64   `json:"lostOffsets,omitempty"`
+	Readable  int64   `json:"readableOffsets,omitempty"`
 }
 
 // Groups writes which replicas the commits were read from, what could not be decoded, and each group with its
@@ -253,7 +255,7 @@ func positionOf(v *incident.GroupView, p *incident.GroupPosition) groupOffsetLin
 	}
 	l.EarlierMoves = p.Movements().Earlier
 	for _, moved := range p.Movements().List {
-		move := moveLine{Kind: string(moved.Kind), From: moved.From, To: moved.To, DeletedTo: moved.DeletedTo}
+		move := moveLine{Kind: string(moved.Kind), From: moved.From, To: moved.To, DeletedTo: moved.DeletedTo, Lost: moved.Lost, Readable: moved.Readable}
 		move.Time, move.TimeMs = timestamp(moved.ToMs)
 		l.Moves = append(l.Moves, move)
 	}

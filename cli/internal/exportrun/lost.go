@@ -127,6 +127,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	}
 	if !text.Redacted {
 		described.Groups = x.Inc.GroupReaders(ctx, p)
+		described.Resumed = x.Inc.Groups(ctx).Resumed(p)
 	}
 	defer func() {
 		described.Records = out.Records

@@ -31,6 +31,15 @@ type Movement struct {
 	DeletedTo int64
 	// Deletion is nil unless a server log reports the deletion.
 	Deletion *model.Deletion
+
+	// The following are set once the position has been compared with its log.
+
+	// Lost counts the offsets directly below From whose records the group had read, and the log has lost. It is for WentBack.
+	Lost int64
+	// Readable counts the offsets directly below To that a jump may have passed too, and that the log still has.
+	Readable int64
+	// MayBeMarkers is set if the deleted offsets can all have been transaction markers.
+	MayBeMarkers bool
 }
 
 // Movements are the newest movements of a position of each direction, oldest first.
@@ -146,6 +155,53 @@ func (c *groupCollector) follow(r *commitRow) {
 		joinedMs = state.joinedMs
 	}
 	f.follow(r, s.ids[r.id], joinedMs)
+}
+
+// fewMarkers is the longest run of offsets that transaction markers are taken to explain.
+const fewMarkers = 4
+
+// placeMovements completes the movements of a group's position with what the log shows.
+func (r *Readers) placeMovements(group string, list []Movement) {
+	leader := SurvivingLog(r.p)
+	if leader == nil {
+		return
+	}
+	for m := range lists.Pointers(list) {
+		if m.Kind == WentBack {
+			m.Lost = r.lostBefore(group, m)
+			continue
+		}
+		m.Readable = max(0, m.To-max(m.DeletedTo, leader.Log.LogStartOffset))
+		mayHaveMarkers := leader.Log.HasTransactions() || leader.Log.Empty()
+		if m.MayBeMarkers = mayHaveMarkers && m.DeletedTo-m.From <= fewMarkers; m.MayBeMarkers {
+			m.Kind = MayHaveJumped
+		}
+	}
+}
+
+// lostBefore counts the lost offsets that a group had read before it went back.
+func (r *Readers) lostBefore(group string, m *Movement) int64 {
+	shared := m.From
+	for c := range lists.Pointers(r.history[group]) {
+		if c.Offset != m.From || c.AtMs > m.FromMs {
+			continue
+		}
+		if then := r.placed(c); then.Harmful() {
+			shared = min(shared, then.From)
+		}
+	}
+	for _, f := range r.Forks {
+		if m.FromMs <= f.TimeMs && f.TimeMs <= m.ToMs {
+			shared = min(shared, f.Offset)
+		}
+	}
+	return m.From - shared
+}
+
+// Unread returns the first offset that a jump may have passed, and that can still be read.
+func (m Movements) Unread() (offset int64, ok bool) {
+	first, ok := lists.Find(m.List, func(x Movement) bool { return x.Readable > 0 })
+	return first.To - first.Readable, ok
 }
 
 // keepHistories passes the counts and movements of the authoritative copy to the result. The caller holds both locks.

@@ -408,6 +408,9 @@ func (vs GroupViews) Meet(p *model.Partition) {
 			c.Pending = c.Pending || x.pending
 			l.meet(x, l.withCoordinator(x, meet(&c)))
 			x.met = true
+			if c.BelongsTo(p) {
+				readers.placeMovements(c.Group, l.groups.movements[x.row.key].List)
+			}
 		}
 	}
 	for _, x := range l.others[log] {

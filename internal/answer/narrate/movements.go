@@ -44,7 +44,7 @@ func explainMovements(moved incident.Movements) (out []string) {
 	for _, m := range moved.List {
 		when := words.Prefixed(" at ", words.TimeOr(m.ToMs, ""))
 		if m.Kind == incident.WentBack {
-			out = append(out, fmt.Sprintf("The group went back from offset %d to %d%s, and gets %s again.", m.From, m.To, when, words.Offsets(m.To, m.From)))
+			out = append(out, fmt.Sprintf("The group went back from offset %d to %d%s", m.From, m.To, when)+repeated(m))
 			continue
 		}
 		text := fmt.Sprintf("The group jumped from offset %d to %d%s. ", m.From, m.To, when)
@@ -53,12 +53,32 @@ func explainMovements(moved incident.Movements) (out []string) {
 		if d := m.Deletion; d != nil {
 			how = " " + d.Why() + words.Prefixed(" at ", words.TimeOr(d.LastMs, ""))
 		}
-		if m.Kind == incident.Jumped {
+		switch {
+		case m.MayBeMarkers:
+			text += "Kafka has deleted " + passed + how + ", which may have held only transaction markers."
+		case m.Kind == incident.Jumped:
 			text += "It never committed " + passed + ", which Kafka deleted" + how + " before the group came back."
-		} else {
+		default:
 			text += "That is an unusually large step, and Kafka has deleted " + passed + how + ". The group skipped them unless it had fetched them before."
+		}
+		if m.Readable > 0 {
+			text += " If auto.offset.reset is latest, the default, it may also have skipped " + words.Offsets(m.To-m.Readable, m.To) + " (" + words.Comma(m.Readable) + "), which can still be read."
 		}
 		out = append(out, text)
 	}
 	return out
+}
+
+// repeated ends the sentence on a move back. A commit comes only after some reading, so it does not show where the
+// consumer began.
+func repeated(m incident.Movement) string {
+	shared := m.From - m.Lost
+	text := words.When(m.To < shared, ", and gets "+words.Offsets(m.To, shared)+" again") + "."
+	if m.Lost > 0 {
+		text += " What it had read at " + words.Offsets(shared, m.From) + " was lost, so any records there now are new to it."
+	}
+	if m.Lost > 0 && min(m.To, shared) > 0 {
+		text += fmt.Sprintf(" Its reset may have gone below offset %d, which is only its next commit.", m.To)
+	}
+	return text
 }

@@ -66,6 +66,15 @@ func AsChoice(reset steps.Step, p *groupreset.Pipeline) steps.Step {
 	return reset
 }
 
+// AfterJump turns the reset of a group that has passed deleted offsets into an alternative, because no file shows where
+// its consumers began to read again.
+func AfterJump(reset steps.Step, group string) steps.Step {
+	reset.Instead = []steps.Alternative{{Text: "If it has skipped them: " + reset.Text, Command: reset.Command}}
+	reset.Command = ""
+	reset.Text = "Ask the owners of " + group + " whether it has skipped the records that can still be read. Going back also repeats all that it has read since."
+	return reset
+}
+
 // crashResets returns the steps that rewind the groups that had read beyond the end of an extended log, and the
 // pipelines whose output is missing.
 func crashResets(after *repair.AfterCrash, provide fileFor) steps.List {

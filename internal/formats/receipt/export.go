@@ -29,6 +29,8 @@ type ExportedPartition struct {
 	CrashEnd *int64 `json:"crashEnd,omitempty"`
 	// Groups are the groups that read the partition. Their offsets may have to be reset.
 	Groups []groupreset.Reader `json:"groups,omitempty"`
+	// Resumed has, by group, the first offset that it committed after the crash or the election.
+	Resumed map[string]int64 `json:"resumed,omitempty"`
 	// GivenUp is set if the export leaves out the lost records because the operator has given them up.
 	GivenUp bool `json:"givenUp,omitempty"`
 	// Hanging are the first offsets of the hanging transactions that were not committed.

@@ -95,7 +95,28 @@ func (t *Groups) Steps() steps.List {
 		state.Resets = steps.List{runbook.Inspect("There are too many resets to print. Write them to a script.", state.Again("groups", "--out", state.Out("resets")))}
 		state.Resets[0].Continues = true
 	}
-	return runbook.Secured(runbook.ForGroups(state, t.blocked()), state.CommandConfig)
+	return runbook.Secured(append(runbook.ForGroups(state, t.blocked()), t.waysBack(len(resets), state.Out)...), state.CommandConfig)
+}
+
+// waysBack returns a choice for each group that may have jumped over records which can still be read. before is the
+// number of the groups with a reset.
+func (t *Groups) waysBack(before int, out func(name string) string) (list steps.List) {
+	for _, v := range t.Views {
+		if len(list) == shownResetGroups || v.Moved(incident.Jumped)+v.Moved(incident.MayHaveJumped) == 0 {
+			continue
+		}
+		var targets []groupreset.Reset
+		for p := range v.Positions() {
+			_, hasReset := p.Reset()
+			if offset, ok := p.Movements().Unread(); ok && !hasReset && offset < p.Offset {
+				targets = append(targets, groupreset.Reset{Group: v.Group, Topic: p.Topic, Partition: p.Partition, Offset: offset})
+			}
+		}
+		if len(targets) > 0 {
+			list = append(list, runbook.AfterJump(runbook.GroupStep(before+len(list), kafkacmd.Group{ID: v.Group}, targets, out), v.Group))
+		}
+	}
+	return list
 }
 
 // next returns what the resets cost, and the steps.

@@ -35,6 +35,8 @@ type Export struct {
 	Adopts bool
 	// Crash is set for a plan after a crash.
 	Crash *Crash
+	// Resumed has that field of each described partition, by its name.
+	Resumed map[string]map[string]int64
 	// CrashEnds are the log ends after a crash, by partition. CrashFiles are the merged files that know of a crash.
 	CrashEnds  map[string]int64
 	CrashFiles []int
@@ -116,7 +118,7 @@ func Open(ctx context.Context, path string, onRead func()) (*Export, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Export{byName: map[string][]*Partition{}, CrashEnds: map[string]int64{}, spool: spool, ctx: ctx, onRead: onRead}
+	e := &Export{byName: map[string][]*Partition{}, CrashEnds: map[string]int64{}, Resumed: map[string]map[string]int64{}, spool: spool, ctx: ctx, onRead: onRead}
 	for _, file := range files {
 		if err := e.readFile(file); err != nil {
 			e.Close()

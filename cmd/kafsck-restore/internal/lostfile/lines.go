@@ -145,6 +145,7 @@ func (e *Export) describe(line []byte) error {
 	p, err := e.identify(d.Partition, d.TopicID, d.ClusterID)
 	if err == nil {
 		p.Described = &d
+		e.Resumed[d.Partition] = d.Resumed
 		if d.CrashEnd != nil {
 			e.CrashEnds[d.Partition] = *d.CrashEnd
 		}

@@ -17,6 +17,7 @@ import (
 // The files must stay open.
 func Merge(files []*Export) (*Export, error) {
 	e := &Export{byName: map[string][]*Partition{}, CrashEnds: map[string]int64{}, ConfirmWith: files[0].ConfirmWith, Inputs: files[0].Inputs}
+	e.Resumed = map[string]map[string]int64{}
 	for number, file := range files {
 		if e.ClusterID != "" && file.ClusterID != "" && file.ClusterID != e.ClusterID {
 			return nil, fmt.Errorf("its files are from the clusters %s and %s: move those of the other cluster away", e.ClusterID, file.ClusterID)
@@ -29,6 +30,11 @@ func Merge(files []*Export) (*Export, error) {
 		for name, end := range file.CrashEnds {
 			if known, ok := e.CrashEnds[name]; !ok || end < known {
 				e.CrashEnds[name] = end
+			}
+		}
+		for name, groups := range file.Resumed {
+			if _, ok := e.Resumed[name]; !ok && e.Crash == nil { // a newer file may know of a later fault
+				e.Resumed[name] = groups
 			}
 		}
 		if e.Crash == nil && file.Crash != nil {

@@ -50,7 +50,9 @@ func (r *Restore) describeGroup(ctx context.Context, g *Group, restored map[plac
 		p.Restored = restored[placeOf(at)]
 		p.Change = r.changeOf(g, p, shown)
 		skipped := append(g.passedOver(p), last.MayHaveSkipped...)
-		if !earlier.Stopped || len(r.Export.CrashFiles) == 0 {
+		// A client skips only when it resumes, so what it has read since an earlier run saw it past that point is safe.
+		wasPast := len(last.MayHaveSkipped) > 0 && last.MayHaveSkipped[0].From < last.Before && !slices.Contains(r.Earlier, nil)
+		if !wasPast && (!earlier.Stopped || len(r.Export.CrashFiles) == 0) {
 			skipped = append(skipped, r.passedWhileRunning(ctx, g, at, p))
 		}
 		p.MayHaveSkipped = spans.Merge(lists.Filter(skipped, func(s receipt.Span) bool { return s.From < s.To }))
@@ -150,7 +152,9 @@ func (r *Restore) passedWhileRunning(ctx context.Context, g *Group, at cluster.P
 		return receipt.Span{}
 	}
 	passed := receipt.Span{From: slices.Min(cuts), To: min(p.Before, p.After)}
-	if g.Active && p.Before == p.After && passed.To <= passed.From { // it may be further than it has committed
+	if resumed, ok := r.Export.Resumed[fmt.Sprint(at.Topic.Name, "-", at.Number)][g.ID]; ok && g.Kind == groupreset.Consumer {
+		passed.To = min(passed.To, resumed)
+	} else if g.Active && p.Before == p.After && passed.To <= passed.From { // it may be further than it has committed
 		_, passed.To, _ = r.client.Log(at.Topic, at.Number).Bounds(ctx, false)
 	}
 	return passed
