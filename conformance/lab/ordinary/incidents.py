@@ -73,6 +73,13 @@ class Incidents:
     def leaderless(self) -> list[Row]:
         return [state for state in self.lab.states() if state["leader"] == -1]
 
+    def force_elections(self) -> bool:
+        """Report whether none was needed. An election fails as long as the new broker is fenced."""
+        states = self.leaderless()
+        for state in states:
+            self.lab.call("elect", topic=state["topic"], partition=state["partition"], type="unclean")
+        return not states
+
     def elect_uncleanly(self, folder: str) -> Iterator[Result]:
         """Broker 3 misses some records of clicks and takes over from broker 1, which then returns and truncates them."""
         lab = self.lab
@@ -85,8 +92,7 @@ class Incidents:
         lab.wait_noticed()
         lab.ready(timeout=PATIENCE)
         lab.until("partitions without leaders", self.leaderless, PATIENCE, 1)
-        for state in self.leaderless():
-            lab.retry("elect", topic=state["topic"], partition=state["partition"], type="unclean")
+        lab.until("new leaders", self.force_elections, PATIENCE, 1)
         self.clients.wait_rounds(3)
         self.life.start_stopped()
         time.sleep(3)  # for the checkpoints of the high watermarks

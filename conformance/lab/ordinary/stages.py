@@ -66,6 +66,7 @@ def live(lab: Cluster, clients: Clients) -> Iterator[str]:
     for n in lab.brokers:
         lab.stop(n)
     yield "stopped"
+    del lab.s["config"]["producer.id.expiration.ms"]  # or producers would expire during every later outage
     life.start_stopped()
     life.elect_preferred()
     yield "restarted"
