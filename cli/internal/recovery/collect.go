@@ -210,6 +210,7 @@ func (r *recovery) supplement(ctx context.Context, t *task.Supplement, group ste
 	if err := cmp.Or(err, r.failure(visits, "did not send the records to keep")); err != nil {
 		return err
 	}
+	r.hasNewEnds = true
 	r.say("Kept the ends of the logs of %s.", hostsOf(nodes))
 	return nil
 }

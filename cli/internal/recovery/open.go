@@ -99,7 +99,7 @@ func (r *recovery) enter(ctx context.Context) (err error) {
 	return r.rememberNodes()
 }
 
-// begin collects the first evidence, and shows the verdict.
+// begin collects the first evidence, and judges it.
 func (r *recovery) begin(ctx context.Context) (isIncident bool, err error) {
 	r.held = runbook.BeforeVerdict()
 	path, err := filepath.Abs(r.Folder)
@@ -126,6 +126,7 @@ func (r *recovery) begin(ctx context.Context) (isIncident bool, err error) {
 		r.say("There is nothing to recover. Nothing was changed, and no folder was made.")
 		return false, nil
 	}
+	r.warnOfStart(work)
 	logs, err := r.firstLogs(ctx)
 	if err != nil {
 		return false, err
@@ -135,14 +136,16 @@ func (r *recovery) begin(ctx context.Context) (isIncident bool, err error) {
 		if first, err = r.answer(ctx, &task.Run{Verb: task.Verdict, Flags: append(flags, logs.flags()...), Paths: inputs}); err != nil {
 			return false, err
 		}
-		r.verdict = first.text
 	}
-	r.showVerdict()
+	r.firstVerdict = first.text
 	flags = slices.Concat(r.Stated.Words(), logs.flags(), []string{"--keep", r.Folder})
 	if err := r.runVerb(ctx, &task.Run{Verb: task.Verdict, Flags: flags, Paths: inputs}); err != nil {
 		return false, err
 	}
 	r.verdict = ""
+	if !r.fetchesEnds() {
+		r.showFirstVerdict()
+	}
 	r.isFresh = true
 	r.seenDown = true
 	r.say("Kept the evidence in %s.", r.Folder)

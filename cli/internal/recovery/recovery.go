@@ -63,6 +63,10 @@ type recovery struct {
 	seenDown bool
 	// hasWaited is set once a person has had reason to type although there was no question.
 	hasWaited bool
+	// firstVerdict is the text of that verdict until it or a newer one is shown. hasNewEnds is set if ends of logs have
+	// arrived since the newest verdict.
+	firstVerdict string
+	hasNewEnds   bool
 	// planText describes the plan that this run has made, and confirmed is the id of the one that may be applied.
 	planText, confirmed string
 }
@@ -77,6 +81,7 @@ func Run(ctx context.Context, a *console.App, o Options) error {
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
+	r.showFirstVerdict()
 	return r.end(err)
 }
 
@@ -86,6 +91,9 @@ func (r *recovery) run(ctx context.Context) error {
 		return err
 	}
 	for !r.isClosed() {
+		if err := r.showFigures(ctx); err != nil {
+			return err
+		}
 		if len(r.todo) == 0 {
 			err = r.judge(ctx)
 		} else {

@@ -103,6 +103,7 @@ func (r *recovery) runVerb(ctx context.Context, t *task.Run) error {
 	switch t.Verb {
 	case task.Verdict:
 		r.verdict = o.text
+		r.hasNewEnds = false
 	case task.Plan:
 		r.planText = o.text
 	case task.Export:
