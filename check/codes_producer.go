@@ -30,7 +30,7 @@ var recordCodes = []Code{
 		Kafka:          "Deletes every segment, including the active one, about 30 seconds after the start.",
 		Do:             "If the records are meant to expire, nothing needs to be done. To keep them, raise the retention before the start, or save them with kafsck export. kafsck usage shows what is due.",
 		WhyNotRepaired: "the files are intact, and retention is a setting"},
-	{Code: finding.TruncatedAtStart, Scope: ScopeReplica, Severities: severities(warning, loss), When: "a warning if nothing proves that the records were committed",
+	{Code: finding.TruncatedAtStart, Scope: ScopeReplica, Severities: severities(note, warning, loss), When: "a warning if nothing proves that the records were committed; a note if they were above the high watermark, and no metadata show the election",
 		Meaning:        "A replica no longer has records that kafsck prestart kept before a start. If the leader is among the inputs, they are reported as a loss instead.",
 		How:            "An unclean election, or a crash of all in-sync replicas after which a shorter log was elected.",
 		Kafka:          "Has truncated them to follow its leader. Consumers do not get them.",

@@ -89,6 +89,7 @@ func (s *session) compareEarlier(cmd *cobra.Command, in *input.Options) (err err
 			}
 		},
 	})
+	x.Permanent.Onset = x.Check.Onset
 	// The steps check the applications even then, but an operator who gives up every loss and closes at once does without.
 	if cmd.Flags().Changed(closeFlag) && x.Check.Fates[closing.Accepted] > 0 && !keepsSome {
 		x.Exposures = nil

@@ -146,9 +146,9 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 	if s.evidence != nil {
 		began = s.firstEvidence()
 		whole = newDocument(began)
+		whole.Onset = s.scope.Closing.Check.Onset
 		for p := range began.Partitions(ctx) {
-			p.Facts = verdict.FactsOf(p)
-			add(whole, p)
+			add(whole, verdict.Since(whole.Onset, p))
 		}
 		whole.Triage.Findings(began.Findings())
 	} else if s.opt.Known.HasPresent() {
@@ -161,7 +161,7 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 	for p := range s.partitions(ctx, func(p *incident.Partition) verdict.Status { return v.Add(p).Status }) {
 		add(doc, p)
 		if s.evidence != nil {
-			whole.AddLater(verdict.BeforeKnown(p))
+			whole.AddLater(verdict.Since(whole.Onset, verdict.BeforeKnown(p)))
 		} else if whole != nil {
 			before := verdict.BeforeKnown(p)
 			add(whole, before)

@@ -10,27 +10,48 @@ import (
 )
 
 type closingLine struct {
-	Type             string            `json:"type"`
-	Passed           bool              `json:"passed"`
-	Closed           bool              `json:"closed"`
-	Missing          int64             `json:"missing"`
-	Restored         int64             `json:"restored"`
-	Superseded       int64             `json:"superseded"`
-	Aborted          int64             `json:"aborted"`
-	Expired          int64             `json:"expired"`
-	Accepted         int64             `json:"accepted"`
-	LeftOut          int64             `json:"leftOut"`
-	LostForGood      totalsLine        `json:"lostForGood"`
-	TopicsNotBack    []string          `json:"topicsNotBack"`
-	Unchecked        []string          `json:"unchecked"`
-	OpenTransactions int               `json:"openTransactions"`
-	NotVerified      []notVerifiedLine `json:"notVerified"`
-	TopicsDeleted    []string          `json:"topicsDeleted"`
-	Doubts           []receipt.Doubt   `json:"doubts,omitempty"`
-	MayHaveLostMore  bool              `json:"mayHaveLostMore,omitempty"`
-	MayHaveRepeated  bool              `json:"mayHaveRepeated,omitempty"`
-	Unseen           verdict.Unseen    `json:"unseen,omitzero"`
-	SkippingGroups   []string          `json:"mayHaveSkipped,omitempty"`
+	Type             string                `json:"type"`
+	Passed           bool                  `json:"passed"`
+	Closed           bool                  `json:"closed"`
+	Missing          int64                 `json:"missing"`
+	Restored         int64                 `json:"restored"`
+	Superseded       int64                 `json:"superseded"`
+	Aborted          int64                 `json:"aborted"`
+	Expired          int64                 `json:"expired"`
+	Accepted         int64                 `json:"accepted"`
+	LeftOut          int64                 `json:"leftOut"`
+	LostForGood      totalsLine            `json:"lostForGood"`
+	TopicsNotBack    []string              `json:"topicsNotBack"`
+	Unchecked        []string              `json:"unchecked"`
+	OpenTransactions int                   `json:"openTransactions"`
+	NotVerified      []notVerifiedLine     `json:"notVerified"`
+	TopicsDeleted    []string              `json:"topicsDeleted"`
+	Doubts           []receipt.Doubt       `json:"doubts,omitempty"`
+	MayHaveLostMore  bool                  `json:"mayHaveLostMore,omitempty"`
+	MayHaveRepeated  bool                  `json:"mayHaveRepeated,omitempty"`
+	Unseen           verdict.Unseen        `json:"unseen,omitzero"`
+	SkippingGroups   []string              `json:"mayHaveSkipped,omitempty"`
+	Whereabouts      []verdict.Whereabouts `json:"whereabouts,omitempty"`
+	Earlier          *earlierLine          `json:"earlier,omitempty"`
+}
+
+type earlierLine struct {
+	Closed       totalsLine `json:"closed"`
+	LostForGood  totalsLine `json:"lostForGood"`
+	Restored     int64      `json:"restored"`
+	Accepted     int64      `json:"accepted"`
+	LeftOut      int64      `json:"leftOut"`
+	Undetermined int        `json:"undeterminedPartitions"`
+}
+
+// earlierLineOf returns nil if nothing was lost before the incident.
+func earlierLineOf(p verdict.Prior) *earlierLine {
+	all := verdict.Sum(slices.Collect(maps.Values(p.Fates))...)
+	if all == 0 && p.Closed.Partitions+p.Gone.Partitions+p.Undetermined == 0 {
+		return nil
+	}
+	return &earlierLine{Closed: totalsLineOf(p.Closed), LostForGood: totalsLineOf(p.Gone), Restored: p.Fates.Restored(), Accepted: p.Fates.GivenUp(),
+		LeftOut: all - p.Fates.Restored() - p.Fates.GivenUp(), Undetermined: p.Undetermined}
 }
 
 type notVerifiedLine struct {
@@ -65,8 +86,10 @@ func (j *JSON) closing(x *verdict.Closing) {
 	n := r.Fates
 	line := closingLine{"closing", !r.Fails() && !r.Incomplete() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
 		0, totalsLineOf(x.Permanent.Totals()), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open),
-		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless, x.Permanent.HidesElections, x.Permanent.Unseen, nil}
-	line.MayHaveLostMore = line.MayHaveLostMore || line.Unseen.Any() || len(r.Vanished) > 0
+		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless(), x.Permanent.HidesElections, x.Permanent.Unseen, nil,
+		x.Permanent.Whereabouts(""), earlierLineOf(x.Permanent.Prior(r))}
+	line.TopicsDeleted = append(line.TopicsDeleted, r.PriorVanished...)
+	line.MayHaveLostMore = line.MayHaveLostMore || line.Unseen.Any() || len(line.TopicsDeleted) > 0
 	for _, g := range x.Permanent.SkippingGroups() {
 		line.SkippingGroups = append(line.SkippingGroups, g.ID)
 	}

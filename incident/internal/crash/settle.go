@@ -10,10 +10,6 @@ import (
 	"kafsck/serverlog"
 )
 
-// longestLoadMs bounds the time from loading the logs to the registration. It is less than the
-// smallest difference between time zones, so that a log read in the wrong zone proves nothing.
-const longestLoadMs = 14 * 60_000
-
 // Settle marks the crashes of p whose loss other evidence shows. The losses must have been found.
 func Settle(in *model.Inputs, p *model.Partition) {
 	j := judge{in, p.Cluster, p}
@@ -175,7 +171,7 @@ func (j judge) startedClean(c *model.Crash) bool {
 		return false
 	}
 	to := run.Replaced.TimeMs + model.ClockMargin.Milliseconds()
-	from := max(run.Registered.TimeMs+model.ClockMargin.Milliseconds(), to-longestLoadMs)
+	from := max(run.Registered.TimeMs+model.ClockMargin.Milliseconds(), to-model.LongestLoadMs)
 	clean := false
 	for _, line := range j.inputs.Lines.Others[j.cluster] {
 		if line.Broker != c.Leader || line.TimeMs < from || line.TimeMs > to {

@@ -1,11 +1,14 @@
 package findings
 
 import (
+	"slices"
+
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
 )
 
 // ReportTruncated adds a finding for the records that a replica has truncated since kafsck prestart kept them.
@@ -14,6 +17,9 @@ func ReportTruncated(p *model.Partition, c *model.Copy, losses []model.Loss) {
 		return
 	}
 	severity := finding.Warning
+	if p.Cluster.State == nil && hasWatermarks(c) { // every failover truncates above the high watermark, and no metadata can tell
+		severity = finding.Note
+	}
 	var kept int64
 	var evidence []finding.Evidence
 	for l := range lists.Pointers(losses) {
@@ -32,4 +38,9 @@ func ReportTruncated(p *model.Partition, c *model.Copy, losses []model.Loss) {
 		"broker "+c.Broker.Name+" has truncated "+words.Quantity(kept, "record")+" that kafsck prestart kept before its start", "")
 	addEvidence(p, evidence...)
 	lists.LastOrNil(p.Findings).Records = kept
+}
+
+// hasWatermarks reports whether every kept end of a replica has a high watermark.
+func hasWatermarks(c *model.Copy) bool {
+	return !slices.ContainsFunc(c.Log.Partition.Prestart, func(end *logdir.Partition) bool { return end.Origin.HighWatermark == nil })
 }

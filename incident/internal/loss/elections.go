@@ -85,6 +85,9 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	if previous <= highest {
 		from = new(model.StartOrLogEnd(leader, c.LeaderEpoch))
 	}
+	if from != nil && hadNothingAbove(p, leader, c, *from) {
+		return model.Loss{}, false
+	}
 	// Files that the old leader has set aside may show the loss as well.
 	for x := range lists.Pointers(p.Losses) {
 		reported := slices.ContainsFunc(x.HeldBy, func(b model.BrokerRef) bool { return b.Is(loser) })
@@ -99,6 +102,18 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	l.Records = nil
 	l.Epochs, l.Election = epochs, model.ElectionOf(p, c)
 	return l, true
+}
+
+// hadNothingAbove reports whether the former leader had shut down before an election, and its log then ended exactly
+// where the new leader's epoch begins.
+func hadNothingAbove(p *model.Partition, leader *model.Copy, elected *kraft.Change, offset int64) bool {
+	run := p.FormerLeader(elected.LeaderEpoch)
+	if run == nil || !run.Stopping.Recorded() || run.Stopping.Offset > elected.Offset {
+		return false
+	}
+	end, known := p.EndLeftBy(run)
+	mayHaveMoved := offset > 0 && offset <= leader.Log.LogStartOffset // retention moves the start of an epoch
+	return known && end == offset && !mayHaveMoved
 }
 
 func hasEpoch(c *model.Copy, e int32) bool {

@@ -150,8 +150,9 @@ func (g *grader) gradePiece(l model.Loss, p *commitment.Piece, unsure bool) mode
 	if p.Epoch >= 0 {
 		l.Epochs = []int32{p.Epoch}
 	}
-	if !unsure { // if unsure, compaction may explain the absence, so no evidence applies
-		l.Evidence = g.witnesses.Hear(p)
+	l.Evidence = g.witnesses.Hear(p)
+	if unsure && commitment.Weigh(l.Evidence) != commitment.No { // compaction may explain the absence of a committed record
+		l.Evidence = nil
 	}
 	if l.Cause == model.CauseUnclean {
 		// These records survived until the unclean election, perhaps because a producer sent them again. An earlier

@@ -80,17 +80,21 @@ func (a *account) run() {
 		a.cursor = cursor{check: a.check, log: a.leader.Log, decompressor: a.decompressors.found}
 		defer a.cursor.close()
 	}
-	for _, x := range a.lacks {
-		a.settle(x)
-	}
-	a.search()
-	for _, x := range a.lacks {
-		a.addGap(x.gap)
-	}
+	a.settleAll(a.settlePrior())
 	if strings.HasSuffix(a.old.Topic, "-changelog") {
 		for _, fate := range []Fate{Restored, Superseded, Reproduced, Declined, Accepted} {
 			a.doubt(ApplicationState, a.fates[fate])
 		}
+	}
+}
+
+func (a *account) settleAll(lacks []*lack) {
+	for _, x := range lacks {
+		a.settle(x)
+	}
+	a.search()
+	for _, x := range lacks {
+		a.addGap(x.gap)
 	}
 }
 

@@ -31,7 +31,7 @@ func (a *account) newlyReported() keep.Holding {
 func (a *account) countCleaned(reported keep.Holding) {
 	for epoch, s := range reported.All() {
 		compared, offsets := a.comparedRecords(epoch, s)
-		if offsets < s.To-s.From {
+		if offsets < s.To-s.From && !a.isPrior(epoch, s.From) {
 			a.count(Superseded, max(0, a.mostRecords(epoch, s)-compared))
 		}
 	}

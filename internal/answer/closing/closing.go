@@ -58,6 +58,11 @@ type check struct {
 	hidden map[string][]replica.Span
 	// grades has the records that the verdict on the current evidence gave each grade.
 	grades map[gradeKey]keep.Holding
+	// firstMs is where the metadata of the first evidence end, or 0.
+	firstMs int64
+	// lostForks has the forks in which a verdict reports a loss, and judged the partitions whose verdict is complete.
+	lostForks map[forkKey]bool
+	judged    map[[2]string]bool
 	// The record at a receipt's offset is read while a lost batch is being decoded, so each needs its own buffer.
 	decompressors struct{ lost, found *batch.Decompressor }
 }
@@ -71,7 +76,10 @@ type gradeKey struct {
 func Check(ctx context.Context, first []*incident.Incident, now *incident.Incident, o Options) *Result {
 	x := &check{Options: o, ctx: ctx, now: now.With(onlyLogs), seen: map[[2]string]keep.Holding{}, hidden: map[string][]replica.Span{}}
 	x.cleaned = map[[2]string]keep.Holding{}
+	x.lostForks = map[forkKey]bool{}
+	x.judged = map[[2]string]bool{}
 	x.Fates = map[Fate]int64{}
+	x.PriorFates = map[Fate]int64{}
 	x.FatesByTopic = map[string]map[Fate]int64{}
 	x.commits = map[[2]string][]incident.UnmarkedPart{}
 	x.Unverified = map[Doubt]map[string]int64{}
@@ -84,7 +92,9 @@ func Check(ctx context.Context, first []*incident.Incident, now *incident.Incide
 		x.compare(inc.With(onlyLogs))
 		x.Finished()
 	}
-	x.Vanished = vanished(append(slices.Clip(first), now))
+	all := append(slices.Clip(first), now)
+	x.Vanished = vanished(all)
+	x.splitVanished(all)
 	x.Unchecked = lists.Distinct(x.Unchecked)
 	x.NotBack = lists.Distinct(x.NotBack)
 	return new(x.Result)
@@ -128,6 +138,7 @@ func (x *check) judge(inc *incident.Incident) {
 	for p := range inc.Partitions(x.ctx) {
 		x.Judged(p)
 		x.noteGrades(p)
+		x.noteFaults(p)
 		tracer.Add(x.ctx, p)
 		found = append(found, judge.Judge(x.ctx, p).Committed(p)...)
 		release(p)

@@ -42,6 +42,7 @@ type zone struct {
 // receiptRange is what a receipt says about one range.
 type receiptRange struct {
 	*receipt.Range
+	isPast bool // the receipt is of a closed incident
 	// zones may overlap. The first one that has an offset applies.
 	zones []zone
 	// leftOut counts the records that the restore did not have to send, and that no record has been matched with yet.
@@ -59,7 +60,7 @@ func (a *account) loadReceipts() {
 			if known.From == nil || known.To == nil {
 				continue
 			}
-			r := receiptRange{Range: known.Receipt, zones: zones}
+			r := receiptRange{Range: known.Receipt, isPast: a.Receipts.IsPast(p.File), zones: zones}
 			slices.SortFunc(r.Offsets, func(x, y receipt.Run) int { return cmp.Compare(x.Old, y.Old) })
 			if r.Complete {
 				r.leftOut = maps.Clone(r.Outcomes)

@@ -47,6 +47,11 @@ type Result struct {
 	Fates map[Fate]int64
 	// FatesByTopic splits Fates.
 	FatesByTopic map[string]map[Fate]int64
+	// Onset is that of the first evidence. PriorFates and PriorVanished are what Fates and Vanished leave out because it
+	// is from before that. Missing records are always in Fates.
+	Onset         incident.Onset
+	PriorFates    map[Fate]int64
+	PriorVanished []string
 	// AcceptedUncommitted counts the accepted records that were never committed.
 	AcceptedUncommitted int64
 	// Unverified counts by topic the records of Fates about which a doubt remains.

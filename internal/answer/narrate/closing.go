@@ -57,6 +57,9 @@ func withClosing(v *verdict.Case, list []Headline) []Headline {
 		h.Class = verdict.OK
 		h.Word = words.If(x.Closed, "CLOSED", v.Word(verdict.OK))
 		h.Text = accounted + words.If(len(r.Unverified) > 0, ", but not all are verified", ", and no damage was found")
+		if x.LostNothing() {
+			h.Text = "nothing is lost" + words.When(Prior(x.Permanent.Prior(r)) != "", " in this incident") + ": " + h.Text
+		}
 		if len(x.Permanent.Doubts())+len(x.Permanent.SkippingGroups()) > 0 {
 			h.Text = accounted + ", but the output of an application can have gaps or duplicates"
 		}
@@ -132,10 +135,11 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	}
 	add("not compared", words.Some(r.Unchecked, shownTopics))
 	add("lost for good", OnlyOnReplacedDisks(x.Permanent.NewDisks))
+	where := x.Permanent.Whereabouts("")
 	if gone := x.Permanent.Totals(); IsCertain(gone) {
-		add("lost for good", gone.Phrase()+", which "+words.If(x.Permanent.MayBeTruncated, "a broker's start may have truncated", "no disk had")+words.When(x.Permanent.Traceless, "; others may have left no trace"))
-	} else if gone.Partitions > 0 || x.Permanent.Traceless {
-		add("not known", "whether records are lost that "+words.If(x.Permanent.MayBeTruncated, "no evidence has", "no disk had"))
+		add("lost for good", gone.Phrase()+": "+Whereabouts(where)+words.When(x.Permanent.Traceless(), "; others may have left no trace"))
+	} else if gone.Partitions > 0 || x.Permanent.Traceless() {
+		add("not known", "whether records are lost that "+words.If(slices.Equal(where, []verdict.Whereabouts{verdict.OnNoDisk}), "no disk had", "no evidence has"))
 	}
 	add("undetermined", StayedUndetermined(x.Permanent.Undetermined()))
 	add("transactions", PartlyVisible(x.Permanent.Partial()))
@@ -147,6 +151,7 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 		add("deleted", words.Named("topic", r.Vanished, shownTopics)+", whose records no evidence has")
 	}
 	add("records", strings.Join(fates, ", "))
+	add("earlier", Prior(x.Permanent.Prior(r)))
 	add("prestart", prestartFiles(x))
 	add("from now on", words.If(x.Closed, "kafsck report on this folder writes the postmortem, and --known with it keeps these losses out of later runs", ""))
 	return out

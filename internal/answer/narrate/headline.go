@@ -134,7 +134,7 @@ func (h Headline) Sentence(v *verdict.Case) string {
 func heldAndApart(t verdict.Totals) string {
 	holders := Brokers(t.Holders)
 	text := "; no copy here holds them"
-	if t.Recoverable.Ranges == t.Lost().Ranges {
+	if t.HoldsAll() {
 		text = "; still on " + holders
 	} else if len(t.Holders) > 0 {
 		text = "; some still on " + holders

@@ -25,12 +25,28 @@ func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, cau
 		}
 	}
 	rows.Add("recoverable", RecoverableProse(v.Gone)+words.If(v.Crashes.Open() && !v.LostByUncleanElection(), "; the crash may have lost more", ""))
-	if span := Span(v.Times.Replay()); span != "" && v.Gone.Recoverable.Ranges < v.Gone.Lost().Ranges {
-		rows.Add("written", span+words.If(len(v.Advice.AskFor) == 0, ": replay that span from upstream", ""))
+	if before, onsetMs := v.GoneBefore(); before.Partitions > 0 {
+		rows.Add("earlier", "of these, "+before.Phrase()+" went missing before the newest fault, which began at "+words.Time(onsetMs))
+	}
+	if span := Span(v.Times.Replay()); span != "" && !v.Gone.HoldsAll() {
+		rows.Add("written", span+replayAdvice(v))
+	}
+	if v.Gone.HoldsAll() && v.Gone.InternalOnly > 0 {
+		rows.Add("internal", "Kafka's own topics may have lost more, which no application has to send again")
 	}
 	rows.Add("read by", words.Prefixed(words.Plural(len(v.Restart.Readers), "consumer group ", "consumer groups "), words.Some(v.Restart.Readers, 5)))
 	rows.Add("plus", v.Gone.Apart())
 	return rows
+}
+
+// replayAdvice names the topics whose producers have to send records again, unless another disk may still have them.
+func replayAdvice(v *verdict.Case) string {
+	topics := v.ToReplay()
+	if len(topics) == 0 || len(v.Advice.AskFor) > 0 {
+		return ""
+	}
+	lack := words.Some(topics, shownTopics) + words.If(v.Gone.Recoverable.Ranges > 0, " still", "") + words.Plural(len(topics), " lacks", " lack")
+	return ": " + words.When(v.Gone.Recoverable.Ranges > 0, "after the restore, ") + "replay from upstream what " + lack
 }
 
 // worstTopics names the topics that lack most: "orders (4,336 records), ledger (20+ records) and 3 more".
@@ -58,11 +74,12 @@ func EventProse(e *verdict.Event) string {
 
 // RecoverableProse says how many of the lost records can be recovered, and from which brokers.
 func RecoverableProse(t verdict.Totals) string {
-	switch t.Recoverable.Ranges {
-	case 0:
+	switch {
+	case t.Recoverable.Ranges == 0:
 		return "none from these inputs"
-	case t.Lost().Ranges:
-		return words.If(t.Lost().AtLeast, "all that were counted", "all") + ", from " + Brokers(t.Holders)
+	case t.HoldsAll():
+		isLowerBound := t.MayHaveMore || (t.Lost().AtLeast && t.InternalOnly == 0)
+		return words.If(isLowerBound, "all that were counted", "all") + ", from " + Brokers(t.Holders)
 	}
 	return t.Recoverable.Phrase("") + ", from " + Brokers(t.Holders) + "; these inputs do not have the rest"
 }

@@ -32,8 +32,10 @@ type Aftermath struct {
 	// Gone totals the records that neither a disk nor an export had, and GoneByTopic splits it.
 	Gone        Totals
 	GoneByTopic map[string]Totals
-	// Traceless, HidesElections and MayBeTruncated are those of Permanent.
-	Traceless, HidesElections, MayBeTruncated bool
+	// Traceless, HidesElections, Whereabouts and Prior are those of Permanent.
+	Traceless, HidesElections bool
+	Whereabouts               func(topic string) []Whereabouts
+	Prior                     Prior
 	// Unseen and Skipping are those of Permanent too.
 	Unseen   Unseen
 	Skipping []receipt.Group
@@ -95,8 +97,9 @@ func NewAftermath(gone *Permanent, check *closing.Result) *Aftermath {
 	a.Partial = gone.Partial()
 	a.Undetermined = gone.Undetermined()
 	a.Skipping = gone.SkippingGroups()
-	a.Traceless = gone.Traceless
-	a.MayBeTruncated = gone.MayBeTruncated
+	a.Traceless = gone.Traceless()
+	a.Whereabouts = gone.Whereabouts
+	a.Prior = gone.Prior(check)
 	a.HidesElections = gone.HidesElections
 	a.Sent = a.Fates[closing.Restored]
 	a.Unverified = map[closing.Doubt]map[string]int64{closing.NotReproduced: {}}

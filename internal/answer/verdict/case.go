@@ -71,6 +71,7 @@ type Case struct {
 	status Status
 	counts [classes]int // counts findings for Damaged and Warning, and partitions for the other classes
 	events Events
+	faults faultTimes
 	// takeovers are all unclean elections, with or without a loss.
 	takeovers Events
 	topics    map[topicClass]Totals
@@ -185,6 +186,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 
 func (c *Case) addLosses(p *incident.Partition) {
 	c.Uncommitted.Add(Total(p.Topic, p.Losses).Uncommitted)
+	c.faults.onset.Add(p)
 	for _, part := range Parts(p) {
 		c.counts[part.Class]++
 		c.Totals(part.Class).Add(part.Totals)
@@ -199,6 +201,7 @@ func (c *Case) addLosses(p *incident.Partition) {
 		}
 		for _, l := range part.Losses {
 			c.UnknownEnd = c.UnknownEnd || l.Basis == "trace" && l.To == nil && l.Cause != incident.CauseDamage
+			c.faults.add(p, l)
 			c.events.Add(p.Cluster, p.Topic, p.Name, l.Cause, l.Election, l)
 		}
 	}

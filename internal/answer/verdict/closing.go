@@ -32,3 +32,14 @@ func (x *Closing) addTo(s Status) Status {
 	}
 	return s | StatusOf(false, s == 0 && x.Open)
 }
+
+// LostNothing reports whether an incident is closed in which no record ever went missing, or may have.
+func (x *Closing) LostNothing() bool {
+	for fate := range x.Check.Fates {
+		if fate != closing.Expired {
+			return false
+		}
+	}
+	hasDoubt := x.Partial || len(x.Check.Vanished)+len(x.Check.Unverified) > 0
+	return x.Closed && !hasDoubt && x.Permanent.IsLossless()
+}

@@ -18,15 +18,13 @@ import (
 type Permanent struct {
 	// Known has the receipts. It may be nil.
 	Known *incident.KnownList
-	// Traceless is set if records may have been lost without a trace: in a crash, or in an election that only the lost
-	// metadata showed.
-	Traceless bool
 	// HidesElections is set if some evidence lacks the metadata of a replicated partition. An election before it can
 	// then have taken commits back, which makes applications process records again.
 	HidesElections bool
-	// MayBeTruncated is set if the first evidence of a loss is from after a start or an election. A disk may have had
-	// the records until then.
-	MayBeTruncated bool
+	// Onset is that of the first evidence. It sets the losses of earlier incidents apart.
+	Onset incident.Onset
+	// Past has the losses of closed incidents that the first evidence still shows.
+	Past Totals
 	// NewDisks are the disks that were replaced, as the first evidence of each shows them.
 	NewDisks   []incident.EmptyDisk
 	Unseen     Unseen
@@ -44,23 +42,21 @@ type permanentLosses struct {
 	saved  []incident.Loss
 	intact keep.Holding
 	// wasSeenBefore is set once some evidence has shown the logs before a follower could truncate them.
-	wasSeenBefore  bool
-	isUndetermined bool
+	wasSeenBefore bool
+	// origins has every loss and open crash, as the first evidence of each shows it.
+	origins []origin
 }
 
 // Add adds a partition of the next evidence.
 func (x *Permanent) Add(p *incident.Partition) {
 	x.HidesElections = x.HidesElections || p.Cluster.State == nil && len(p.Live()) > 1
-	x.Traceless = x.Traceless || p.OpenCrash() != nil || x.HidesElections
 	x.Unseen.Add(p)
 	x.addNewDisks(p.Cluster)
 	x.addPrestartFiles(p)
 	own := x.of(p)
-	own.isUndetermined = own.isUndetermined || p.OpenCrash() != nil
 	x.partial = larger(x.partial, p.Partial)
 	held, traces := ownLosses(p)
-	own.wasSeenBefore = own.wasSeenBefore || p.PendingCrash() != nil || len(held) > 0
-	x.MayBeTruncated = x.MayBeTruncated || (!own.wasSeenBefore && followerMayHaveTruncated(p, traces))
+	own.addOrigins(p)
 	intact := keep.Holding{}
 	for _, c := range keep.Sources(p) {
 		intact.Merge(keep.Intact(p, c))
@@ -91,19 +87,8 @@ func (x *Permanent) addNewDisks(cl *incident.Cluster) {
 	for _, d := range cl.EmptyDisks {
 		if d.IsNew && !slices.ContainsFunc(x.NewDisks, func(old incident.EmptyDisk) bool { return old.Broker == d.Broker }) {
 			x.NewDisks = append(x.NewDisks, d)
-			x.Traceless = x.Traceless || !d.IsReplicated()
 		}
 	}
-}
-
-// followerMayHaveTruncated reports whether another replica may have had records that the leader lacks.
-func followerMayHaveTruncated(p *incident.Partition, traces []incident.Loss) bool {
-	if len(p.Live()) < 2 {
-		return false
-	}
-	return p.OpenCrash() != nil || slices.ContainsFunc(traces, func(l incident.Loss) bool {
-		return l.Election != nil || l.Cause == incident.CauseCrash
-	})
 }
 
 func (x *Permanent) of(p *incident.Partition) *permanentLosses {
@@ -112,13 +97,14 @@ func (x *Permanent) of(p *incident.Partition) *permanentLosses {
 		x.partitions = map[[2]string]*permanentLosses{}
 	}
 	if x.partitions[key] == nil {
+		x.Past.Add(Total(p.Topic, pastLosses(p)))
 		x.partitions[key] = &permanentLosses{topic: p.Topic, saved: x.exported(p), intact: keep.Holding{}}
 	}
 	return x.partitions[key]
 }
 
-// ownLosses returns the losses of the present incident that a copy has, and those that none has.
-func ownLosses(p *incident.Partition) (held, traces []incident.Loss) {
+// presentLosses returns the losses that no closed incident accounts for.
+func presentLosses(p *incident.Partition) []incident.Loss {
 	losses := slices.Clone(p.Losses)
 	for _, k := range p.Known.Losses {
 		// A known loss without an end only repeats its election.
@@ -126,7 +112,12 @@ func ownLosses(p *incident.Partition) (held, traces []incident.Loss) {
 			losses = append(losses, k.Loss)
 		}
 	}
-	for _, l := range losses {
+	return losses
+}
+
+// ownLosses returns those of presentLosses that a copy has, and those that none has.
+func ownLosses(p *incident.Partition) (held, traces []incident.Loss) {
+	for _, l := range presentLosses(p) {
 		l.Evidence = nil
 		l.Groups = nil
 		switch {
@@ -254,11 +245,11 @@ func partsOf(l incident.Loss, parts []replica.Span) (list []incident.Loss) {
 	return list
 }
 
-// ByTopic returns the totals of each topic that has such losses.
+// ByTopic returns the totals of each topic that has such losses in this incident.
 func (x *Permanent) ByTopic() map[string]Totals {
 	topics := map[string]Totals{}
 	for _, p := range x.partitions {
-		if t := Total(p.topic, p.gone); t.Partitions > 0 {
+		if t := Total(p.topic, x.goneOf(p, false)); t.Partitions > 0 {
 			t.Add(topics[p.topic])
 			topics[p.topic] = t
 		}

@@ -31,7 +31,7 @@ func (x *Permanent) Partial() incident.PartialCount {
 	count := x.partial
 	count.Proven -= count.Restorable
 	count.Restorable = 0
-	count.Untraced = count.Untraced && (x.Traceless || x.Totals().Partitions > 0)
+	count.Untraced = count.Untraced && (x.Traceless() || x.Totals().Partitions > 0)
 	return count
 }
 
@@ -39,7 +39,7 @@ func (x *Permanent) Partial() incident.PartialCount {
 func (x *Permanent) Undetermined() map[string]int {
 	topics := map[string]int{}
 	for _, p := range x.partitions {
-		if p.isUndetermined && len(p.gone) == 0 {
+		if len(x.crashesOf(p)) > 0 && len(x.goneOf(p, false)) == 0 {
 			topics[p.topic]++
 		}
 	}

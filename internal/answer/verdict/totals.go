@@ -145,6 +145,10 @@ type Totals struct {
 	Holders     []incident.BrokerRef
 	// Partitions is the number of partitions that contribute to Lost.
 	Partitions int
+	// InternalOnly counts the ranges of Lost that are in Kafka's own topics and in no copy. Nobody can send those again.
+	InternalOnly int
+	// MayHaveMore is set if a replica that is not among the inputs may have more lost records.
+	MayHaveMore bool
 }
 
 // Total adds up the losses of one partition of a topic.
@@ -160,10 +164,13 @@ func Total(topic string, losses []incident.Loss) Totals {
 		t.Partitions = 1
 		if len(l.MayHaveMore) > 0 {
 			t.OfGrade(l.Committed).AtLeast = true
+			t.MayHaveMore = true
 		}
 		if len(l.HeldBy) > 0 {
 			t.Recoverable.Add(c)
 			t.Holders = Union(t.Holders, l.HeldBy...)
+		} else if IsInternal(topic) {
+			t.InternalOnly++
 		}
 	}
 	return t
@@ -200,6 +207,13 @@ func (t *Totals) Add(o Totals) {
 	t.Recoverable.Add(o.Recoverable)
 	t.Holders = Union(t.Holders, o.Holders...)
 	t.Partitions += o.Partitions
+	t.InternalOnly += o.InternalOnly
+	t.MayHaveMore = t.MayHaveMore || o.MayHaveMore
+}
+
+// HoldsAll reports whether copies have every lost range of the user topics.
+func (t Totals) HoldsAll() bool {
+	return t.Recoverable.Ranges == t.Lost().Ranges || (t.Recoverable.Records > 0 && t.Recoverable.Ranges+t.InternalOnly == t.Lost().Ranges)
 }
 
 // Lost returns Committed plus Unproven.

@@ -35,10 +35,10 @@ func findPeriods(p *incident.Partition, f *incident.Facts) {
 		case l.FirstMs > 0:
 			f.Written = f.Written.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
 		case l.From != nil && crash != nil:
-			f.Written = f.Written.With(periodFrom(p, *l.From, latestTime(crash)))
+			f.Written = f.Written.With(besideHeld(p, l, periodFrom(p, *l.From, latestTime(crash))))
 		case l.To == nil && crashedSince(p, l.Election): // a replay from an old election on would write all later records twice
 		case l.From != nil && l.Election != nil && !l.Election.FromSnapshot:
-			f.Written = f.Written.With(periodFrom(p, *l.From, l.Election.TimeMs))
+			f.Written = f.Written.With(besideHeld(p, l, periodFrom(p, *l.From, l.Election.TimeMs)))
 		}
 	}
 	if earliest != nil && earliest.From != nil {
@@ -47,6 +47,22 @@ func findPeriods(p *incident.Partition, f *incident.Facts) {
 	if crash := p.OpenCrash(); crash != nil && crash.TimeMs > 0 {
 		f.Unflushed = unflushed(p, crash)
 	}
+}
+
+// besideHeld narrows the period of a loss that no copy has by its neighbours that a copy has, which the restore sends.
+func besideHeld(p *incident.Partition, l *incident.Loss, period incident.Period) incident.Period {
+	for _, held := range p.Losses {
+		isWithin := period.FromMs <= held.FirstMs && held.LastMs <= period.ToMs
+		isDated := len(held.HeldBy) > 0 && held.FirstMs > 0 && !held.Estimated
+		switch {
+		case !isDated || !isWithin || !mayBeSame(l, &held):
+		case *held.To <= *l.From:
+			period.FromMs = held.LastMs
+		case l.To != nil && *l.To <= *held.From:
+			period.ToMs = held.FirstMs
+		}
+	}
+	return period
 }
 
 // unflushed returns when the records were written that a crash may have lost without a trace.
@@ -172,4 +188,15 @@ func (t *Times) Replay() incident.Period {
 		}
 	}
 	return cmp.Or(span, possible)
+}
+
+// ToReplay returns the user topics that are known to have lost records which no copy has.
+func (c *Case) ToReplay() (topics []string) {
+	for _, t := range c.Topics() {
+		lacksSome := t.Lost().All() > t.Recoverable.All() || t.Committed.Ranges > t.Recoverable.Ranges
+		if lacksSome && !IsInternal(t.Name) {
+			topics = append(topics, t.Name)
+		}
+	}
+	return topics
 }

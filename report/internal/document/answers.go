@@ -167,7 +167,7 @@ func (d *Document) gone() []string {
 // whenWritten says when the lost records were written. Those that no copy has get a span of their own, because only
 // they have to be replayed.
 func whenWritten(v *verdict.Case) (text []string) {
-	all := v.Gone.Recoverable.Ranges == v.Gone.Lost().Ranges
+	all := v.Gone.HoldsAll()
 	if span := narrate.Span(v.Times.Held); span != "" {
 		text = append(text, words.If(all, "The records", "Those that a disk still has")+" were written during "+span+".")
 	}
@@ -275,7 +275,7 @@ func (d *Document) recoverableFromInputs() []string {
 	if v.Gone.Recoverable.Ranges > 0 {
 		text = append(text, "Export them, then send them with kafsck-restore.")
 	}
-	if missing.Recoverable.Ranges < missing.Lost().Ranges && len(v.Advice.AskFor) == 0 {
+	if !missing.HoldsAll() && len(v.Advice.AskFor) == 0 {
 		text = append(text, "What no broker holds can only come from a backup, or from the applications that sent or read it.")
 	}
 	return text

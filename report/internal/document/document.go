@@ -30,6 +30,8 @@ type Document struct {
 	Recovery *Recovery
 	// SinceMs is the end of the last closed incident, or 0. The report leaves out what happened before.
 	SinceMs int64
+	// Onset is when the incident began, if the report is on its folder.
+	Onset incident.Onset
 
 	histories []*incident.History
 	elections *verdict.Elections
@@ -148,7 +150,7 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 			v.Timelines = append(v.Timelines, t)
 		}
 	}
-	d.others = otherElectionsOf(d.histories, d.SinceMs)
+	d.others = otherElectionsOf(d.histories, max(d.SinceMs, int64(d.Onset)-1))
 	d.addLimits(inc)
 	if d.topics.Outage.Partitions > 0 { // the answer about unavailable topics replaces the less important NoLeader headline
 		v.Headlines = append(v.Headlines[:1], slices.DeleteFunc(v.Headlines[1:], func(h narrate.Headline) bool { return h.Class == verdict.NoLeader })...)

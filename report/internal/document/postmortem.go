@@ -118,7 +118,7 @@ func (d *Document) hadCrash() bool { return d.view.Verdict.Crashes.Open() || d.l
 // outcome is the headline of a postmortem.
 func (d *Document) outcome() string {
 	r := d.Recovery
-	parts := []string{"no record is known to be lost for good"}
+	parts := []string{"no record is known to be lost for good" + words.When(r.Prior.Gone.Partitions+len(r.Prior.Deleted) > 0, " in this incident")}
 	if gone := r.lostForGood(); narrate.IsCertain(gone) {
 		parts[0] = gone.Phrase() + words.Plural(gone.Lost().All(), " was", " were") + " lost for good"
 	} else if d.mayHaveLost() && r.Fates.Restored() > 0 {
@@ -193,7 +193,7 @@ func (d *Document) goneForGood() []string {
 	var text []string
 	// Lost offset commits matter only through what the groups did, which their paragraphs say.
 	if topics := slices.DeleteFunc(r.GoneTopics(), func(t verdict.Topic) bool { return verdict.IsInternal(t.Name) }); len(topics) > 0 {
-		text = append(lossesByTopic(topics, r.Gone), r.onNoDisk(v))
+		text = append(lossesByTopic(topics, r.Gone), r.onNoDisk("", v))
 	}
 	if n := r.Fates.GivenUp(); n > 0 {
 		text = append(text, "The operator gave up "+words.Records(n)+" of "+topicList(r.TopicsWith(verdict.Fates.GivenUp))+", which a disk still had.")
@@ -223,6 +223,9 @@ func (d *Document) goneForGood() []string {
 	if r.Unseen.Any() {
 		text = append(text, narrate.Unseen(r.Unseen))
 	}
+	if prior := narrate.Prior(r.Prior); prior != "" {
+		text = append(text, sentence(prior))
+	}
 	return text
 }
 
@@ -230,10 +233,9 @@ const declinedWhy = " as outdated or to avoid duplicates. The export still has t
 
 func mayHaveLostMore(v *verdict.Case) bool { return v.Crashes.Open() && !v.LostByUncleanElection() }
 
-// onNoDisk says when the records that no evidence has were written.
-func (r *Recovery) onNoDisk(v *verdict.Case) string {
-	where := words.If(r.MayBeTruncated, "A disk may have had them until a broker's start truncated them", "No disk had them")
-	return where + words.Prefixed(", and they were written during ", narrate.Span(v.Times.Replay())) + "."
+// onNoDisk says why no evidence has some records of a topic, or of all topics, and when they were written.
+func (r *Recovery) onNoDisk(topic string, v *verdict.Case) string {
+	return words.Capital(narrate.Whereabouts(r.Whereabouts(topic))) + words.Prefixed(". They were written during ", narrate.Span(v.Times.Replay())) + "."
 }
 
 // counted returns a text about n records, or nothing if there are none.
@@ -293,7 +295,7 @@ func (d *Document) restored() (text []string) {
 		text = []string{"No record was restored."}
 	}
 	switch lost := d.view.Verdict.Missing(); {
-	case r.Sent > lost.Lost().Records && lost.Partitions > 0:
+	case r.Sent-r.Prior.Fates.Restored() > lost.Lost().Records && lost.Partitions > 0:
 		text = append(text, "These inputs show a loss of only "+lost.Phrase()+". The exports also had records from other copies, or of other kinds.")
 	case d.view.Verdict.Gone.Lost().Records > r.Gone.Lost().Records:
 		text = append(text, "Before the recovery, the leaders lacked "+d.view.Verdict.Gone.Phrase()+".")
@@ -336,7 +338,7 @@ func (d *Document) topicNotices() (list []notice) {
 		var text []string
 		fates := r.FatesByTopic[t.Name]
 		if gone := r.GoneByTopic[t.Name]; gone.Partitions > 0 {
-			text = append(text, lostOrMayHave(gone)+" for good. "+r.onNoDisk(&t.Case)+" They can only come from a backup or from the applications that sent them.")
+			text = append(text, lostOrMayHave(gone)+" for good. "+r.onNoDisk(t.Name, &t.Case)+" They can only come from a backup or from the applications that sent them.")
 		} else if t.Times.Replay().FromMs > 0 && mayHaveLostMore(&t.Case) {
 			doubtful = append(doubtful, t.Name)
 			written = written.With(t.Times.Replay())

@@ -10,7 +10,6 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
 )
 
 // lesson says what another value of a setting would have done, and which value allowed the loss. The topics stand between the two.
@@ -51,11 +50,7 @@ func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
 	replicas := len(before[len(before)-1].Replicas)
 	switch {
 	case isOfCrash(p, l):
-		list = flushLessons(config.Get("flush.messages"), replicas)
-		if crash := p.CrashBefore(l); replicas > 1 && crash != nil && !crash.Pending && len(l.HeldBy) == 0 {
-			list = append(list, startLesson)
-		}
-		return list
+		return append(flushLessons(config.Get("flush.messages"), replicas), keepingLessons(p, l, startLesson)...)
 	case replicas == 1:
 		return []lesson{{0, "With 3 replicas and min.insync.replicas=2, another broker would have had the records.", "the replication factor was 1"}}
 	case l.Cause != incident.CauseUnclean || l.Election == nil:
@@ -64,9 +59,7 @@ func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
 	if couldReturn(p, l, before) {
 		list = append(list, electionLesson(config.OnController().Get(clusterstate.UncleanElection)))
 	}
-	if mayHaveTruncatedAtStart(p, l) {
-		list = append(list, prestartLesson)
-	}
+	list = append(list, keepingLessons(p, l, prestartLesson)...)
 	if minISR := config.Get(clusterstate.MinISR); minISR.Int() == 1 && wasWrittenAlone(l, before) {
 		would := "With min.insync.replicas=2, Kafka would have refused the records that it stored on one broker only, if they were sent with acks=all. "
 		if replicas > 2 {
@@ -117,12 +110,39 @@ func couldReturn(p *incident.Partition, l *incident.Loss, before []clusterstate.
 var prestartLesson = lesson{5, "With kafsck prestart before each start, the records that the former leader truncated when it came back may have been saved.",
 	"it had started again before the first evidence was taken"}
 
-// mayHaveTruncatedAtStart reports whether the records that an election lost are in no copy, although the inputs have
-// every replica, and none of them has a file of kafsck prestart.
-func mayHaveTruncatedAtStart(p *incident.Partition, l *incident.Loss) bool {
-	isKept := slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State == replica.Prestart })
-	hasAllDisks := len(p.Live()) >= len(lists.Last(p.Changes).Replicas) && len(p.Cluster.Dead) == 0
-	return len(l.HeldBy) == 0 && hasAllDisks && !isKept
+var stopLesson = lesson{5, "Stop the former leader before you force an election. Its disk then keeps the records, and kafsck prestart saves them at its start.",
+	"it kept running, and truncated them as soon as it reached the new leader"}
+
+// keepingLessons says what would have kept a copy of the lost records. atStart applies if a start has truncated them, or
+// may have on brokers that show no sign of kafsck prestart.
+func keepingLessons(p *incident.Partition, l *incident.Loss, atStart lesson) []lesson {
+	if len(l.HeldBy) > 0 {
+		return nil
+	}
+	switch verdict.WhereaboutsOf(p, l) {
+	case verdict.TruncatedAtStart:
+		return []lesson{atStart}
+	case verdict.TruncatedRunning:
+		return []lesson{stopLesson}
+	case verdict.LeftOutByPrestart:
+		return []lesson{{5, "With a higher --max-size, and the space and time for it, kafsck prestart could have kept more of the records.",
+			"it kept less than the start truncated" + words.Prefixed(": ", verdict.KeptInPart(p, l).LeftOut)}}
+	case verdict.WhereaboutsUnknown:
+		hasAllDisks := len(p.Live()) >= len(lists.Last(p.Changes).Replicas) && len(p.Cluster.Dead) == 0
+		if hasAllDisks && p.LossOverMs(l) > 0 && !hasPrestartFile(p.Cluster) {
+			return []lesson{atStart}
+		}
+	}
+	return nil
+}
+
+func hasPrestartFile(cl *incident.Cluster) bool {
+	for dir := range cl.AllPartitions() {
+		if len(dir.Prestart) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // togetherMs is how far apart the controller can fence brokers that died together, since it goes by their heartbeats.

@@ -1,0 +1,72 @@
+package model
+
+import (
+	"slices"
+
+	"kafsck/internal/base/lists"
+	"kafsck/logdir"
+	"kafsck/serverlog"
+)
+
+// LongestLoadMs bounds the time from loading the logs to the registration. It is less than the
+// smallest difference between time zones, so that a log read in the wrong zone proves nothing.
+const LongestLoadMs = 14 * 60_000
+
+// FormerLeader returns the process that last led the partition before a leader epoch, or nil.
+func (p *Partition) FormerLeader(epoch int32) *Run {
+	for _, c := range slices.Backward(p.Changes) {
+		if c.LeaderEpoch >= epoch || c.Leader < 0 {
+			continue
+		}
+		for _, run := range slices.Backward(p.Cluster.Runs[c.Leader]) {
+			if run.Registered.Offset <= c.Offset {
+				return &run
+			}
+		}
+		break
+	}
+	return nil
+}
+
+// KeptAfter returns what kafsck prestart has kept of the log that a process left, or nil.
+func (p *Partition) KeptAfter(run *Run) (kept *logdir.PrestartOrigin) {
+	for _, c := range p.ReadableLive() {
+		if !c.Broker.Is(run.Broker) {
+			continue
+		}
+		for _, end := range c.Log.Partition.Prestart {
+			writtenUs := end.Origin.CheckpointUs
+			if last := lists.LastOrNil(end.Origin.Segments); last != nil && writtenUs == 0 {
+				writtenUs = last.ModifiedUs
+			}
+			isOfRun := run.Registered.TimeMs < writtenUs/1000 && writtenUs/1000 < run.Replaced.TimeMs
+			if isOfRun && (kept == nil || end.Origin.Last.End >= kept.Last.End) {
+				kept = end.Origin
+			}
+		}
+	}
+	return kept
+}
+
+// EndLeftBy returns the end of the log that a process left on its disk, as kafsck prestart or the server log saw it at
+// the next start.
+func (p *Partition) EndLeftBy(run *Run) (end int64, known bool) {
+	if !run.Replaced.Recorded() {
+		return 0, false
+	}
+	if kept := p.KeptAfter(run); kept != nil {
+		return kept.Last.End, true
+	}
+	// With KRaft, a broker loads its logs after it has registered, and with ZooKeeper before.
+	from := run.Replaced.TimeMs
+	to := from + LongestLoadMs
+	if p.Cluster.StateFromZooKeeper() {
+		to = from
+		from = max(run.Registered.TimeMs, to-LongestLoadMs)
+	}
+	line, known := lists.Find(p.ServerLines, func(l LogLine) bool {
+		isLoad := l.Kind == serverlog.LogLoaded && l.Broker == run.Broker
+		return isLoad && from <= l.TimeMs && l.TimeMs <= to
+	})
+	return line.End, known
+}
