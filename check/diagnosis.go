@@ -81,6 +81,13 @@ func (x *FailedStart) explainWithoutFailure() {
 			return
 		}
 	}
+	hasOther := slices.ContainsFunc(entries, func(e serverlog.Entry) bool {
+		_, isRoutine := rowFor(routineMessages, &e)
+		return !isRoutine
+	})
+	if !x.Up && !hasOther && x.blameFirst(routineMessages, entries) {
+		return
+	}
 	if len(entries) == 1 {
 		if m, ok := rowForPart(&entries[0]); ok {
 			x.blame(m, &entries[0])

@@ -22,7 +22,7 @@ type Message struct {
 
 // Messages returns the table. A text belongs to the first row that matches it.
 func Messages() []Message {
-	return slices.Concat(causeMessages, generalMessages, runningMessages, effectMessages, []Message{gaveUp})
+	return slices.Concat(causeMessages, generalMessages, runningMessages, effectMessages, routineMessages, []Message{gaveUp})
 }
 
 // LookupMessage finds the row for a pasted message, stack trace or log, or for a part of a typical wording.

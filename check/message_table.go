@@ -254,6 +254,10 @@ var runningMessages = []Message{
 		"If this lasts, a partition of __consumer_offsets or __transaction_state has no leader, is damaged, or is no longer compacted. A new cluster may have fewer brokers than the replication factor of those topics.", askAllNodes, "Do not delete those partitions: every group on them would lose its position."},
 	{"Marking its partition as uncleanable", saying(`as uncleanable|LogCleaningException|Resetting first dirty offset`), codes(finding.CleanerStuckBefore, finding.CleanerPositionOutOfRange),
 		"The log cleaner skips a partition after an error, or begins it again because its position is outside the log. Damage is one cause.", planIt, keepSegments},
+}
+
+// routineMessages look alarming, but a healthy broker writes them too. They never stand for a log with other errors.
+var routineMessages = []Message{
 	{"Could not find offset index file corresponding to log file", saying(`Could not find (offset )?index file corresponding to log file`), codes(finding.IndexMissing),
 		"A segment has no .index file. The broker rebuilds it from the batches, which loses nothing unless that segment is damaged.",
 		"Let the start finish. If this repeats, look for a job that deletes files in the log directory.", keepSegments},

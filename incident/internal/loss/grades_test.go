@@ -118,10 +118,10 @@ func TestWasItCommitted(t *testing.T) {
 			change isr=1 elr=2
 			leader 2 isr=2 elr=1` + forked,
 			[]graded{{5, 10, no, by("clean-election")}}},
-		{"A proof that records were committed overrules a clean election", `
+		{"A clean election proves nothing once its leader has lacked a committed record", `
 			create 1,2
 			leader 2 isr=2` + forked + "hw 8",
-			[]graded{{5, 8, yes, by("high-watermark")}, {8, 10, no, by("clean-election")}}},
+			[]graded{{5, 8, yes, by("high-watermark")}, {8, 10, unknown, nil}}},
 		{"A clean election proves nothing if its leader had just crashed and restarted", `
 			create 1,2
 			start 2

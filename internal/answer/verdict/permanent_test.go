@@ -61,7 +61,7 @@ func TestWhenALossCanHaveLeftNoTrace(t *testing.T) {
 	}.Check(t, incident.Options{}, func(p *incident.Partition) unknown {
 		gone := verdict.Permanent{Known: new(incident.KnownList)}
 		gone.Add(p)
-		return unknown{gone.Traceless, gone.HidesElections}
+		return unknown{gone.Traceless(), gone.HidesElections}
 	})
 }
 

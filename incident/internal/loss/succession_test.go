@@ -1,0 +1,67 @@
+package loss_test
+
+import (
+	"fmt"
+	"testing"
+
+	"kafsck/incident"
+	"kafsck/internal/testing/scenario"
+)
+
+// truncates returns the lines of server.log in which broker 1 follows broker 2, whose epoch ends at an offset. A
+// watermark above that offset adds Kafka's warning.
+func truncates(epoch, offset, watermark int) string {
+	text := fmt.Sprintf("log 1 [ReplicaFetcher replicaId=1, leaderId=2, fetcherId=0] Truncating partition t-0 with TruncationState(offset=%[2]d, completed=true) "+
+		"due to leader epoch and offset EpochEndOffset(errorCode=0, partition=0, leaderEpoch=%[1]d, endOffset=%[2]d)\n", epoch, offset)
+	const log = "log 1 [UnifiedLog partition=t-0, dir=/d] "
+	if watermark > offset {
+		text += fmt.Sprintf(log+"Truncating t-0 to offset %d below high watermark %d\n", offset, watermark)
+	}
+	return text + fmt.Sprintf(log+"Truncating to offset %d\n", offset)
+}
+
+func TestATruncationHasOneGradeInACopyAndInAServerLog(t *testing.T) {
+	const loads = "log 1 Completed load of Log(dir=/d/t-0, topic=t, partition=0, highWatermark=0, lastStableOffset=0, logStartOffset=0, logEndOffset=8)\n"
+	never := []graded{{5, 8, no, by("clean-election")}}
+	doubt := []graded{{5, 8, unknown, nil}}
+	var rules scenario.Rules[[]graded]
+	for _, c := range []struct {
+		name, history string
+		epoch         int
+		want          []graded
+	}{
+		{"a clean election", "leader 2 isr=2", 1, never},
+		{"a leader that had stopped cleanly", "stop 2\nstart 2\nleader 2 isr=2", 1, never},
+		{"a leader that had crashed and caught up", "fence 2 ; change isr=1\nstart 2\nchange isr=1,2\nleader 2 isr=2", 1, never},
+		{"a leader that had crashed and not caught up", "start 2\nleader 2 isr=2", 1, doubt},
+		{"a leader that crashed before its next election", "leader 2 isr=2\nfence 2 ; leader none\nstart 2\nleader 2 isr=2", 3, doubt},
+	} {
+		history := "create 1,2\n" + c.history + "\n"
+		records := fmt.Sprintf(" e0:0..5 e%d:5..20\n", c.epoch)
+		rules = append(rules, scenario.Rules[[]graded]{
+			{"A copy after " + c.name, history + "replica 1 e0:0..8\nreplica 2" + records, c.want},
+			{"A server log after " + c.name, history + loads + truncates(0, 5, 0) + "change isr=1,2\nreplica 1" + records + "replica 2" + records, c.want},
+		}...)
+	}
+	rules.Check(t, incident.Options{}, each(func(l incident.Loss) graded {
+		g := gradeOf(l)
+		if g.Committed == unknown {
+			g.By = nil
+		}
+		return g
+	}))
+}
+
+func TestAnUnknownEndNeverBecomesACount(t *testing.T) {
+	laterLoss := "change isr=1,2\nleader 1\nchange isr=1\nleader 2 isr=2\n" + truncates(2, 30, 35) + `
+		change isr=1,2
+		replica 1 e0:0..5 e1:5..20 e2:20..30 e3:30..40
+		replica 2 e0:0..5 e1:5..20 e2:20..30 e3:30..40`
+	second := graded{30, 35, yes, by("server-log")}
+	scenario.Rules[[]graded]{
+		{"After a clean election", "create 1,2\nleader 2 isr=2\n" + truncates(0, 5, 0) + laterLoss,
+			[]graded{{5, notKnown, no, by("clean-election")}, second}},
+		{"After an unclean election", "create 1,2\nchange isr=1\nleader 2 isr=2\n" + truncates(0, 5, 0) + laterLoss,
+			[]graded{{5, notKnown, unknown, by("server-log", "unclean-election")}, second}},
+	}.Check(t, incident.Options{}, each(gradeOf))
+}
