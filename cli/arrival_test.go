@@ -35,7 +35,7 @@ func TestBlockedProducerKeepsTheIncidentOpen(t *testing.T) {
 	requirePhrases(t, dir, "kafsck --retired-id payments-1 bundles", "!cannot commit", "--known")
 	if fixture.Exhaustive() {
 		requirePhrases(t, dir, "kafsck -q --keep incident bundles; kafsck --close --accept-loss '*' incident", "NOT CLOSED", "producer cannot commit",
-			"a broker's start may have truncated", "!no disk had", "whether anything is lost in 130 partitions of ledger, orders")
+			"it is not known whether a disk had", "!no disk had", "whether anything is lost in 130 partitions of ledger, orders")
 	}
 }
 
@@ -97,7 +97,7 @@ func TestCrashIsDatedBeforeTheRestart(t *testing.T) {
 	if c := verdict.Crashes; len(c) != 1 || c[0].FromTimeMs > crashed+1000 || c[0].FromTimeMs < crashed-2000 || c[0].ToTimeMs < crashed {
 		t.Errorf("the crashes are %v, want one from just before %d", c, crashed)
 	}
-	requirePhrases(t, dir, "kafsck loss bundles", "10:15:08–10:16:16Z: replay that span")
+	requirePhrases(t, dir, "kafsck loss bundles", "10:15:08–10:16:16Z: replay from upstream what")
 }
 
 func TestCommitFromADeletedTopicProvesNoLoss(t *testing.T) {

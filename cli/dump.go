@@ -38,8 +38,9 @@ directory or FILE. Long values are shortened only on a terminal.
 
 Where --offsets finds no record, dump says why: below the log start, compacted, a marker,
 lost, in the remote tier or not yet written. The cluster metadata and --server-log add
-the reason and the time. Of a large segment, --offsets reads only the part that the index
-gives; add --positions 0.. to read all of it.
+the reason and the time. It also says where a record has taken the offset of a lost one.
+Of a large segment, --offsets reads only the part that the index gives;
+add --positions 0.. to read all of it.
 
 A search with --where says how many records it searched, and names what it could not
 search. To find a text in any record, with one line for all replicas, use kafsck grep.

@@ -162,10 +162,11 @@ const fewMarkers = 4
 
 // placeMovements completes the movements of a group's position with what the log shows.
 func (r *Readers) placeMovements(group string, list []Movement) {
-	leader := SurvivingLog(r.p)
-	if leader == nil {
+	live := r.p.ReadableLive()
+	if len(live) == 0 {
 		return
 	}
+	leader := cmp.Or(SurvivingLog(r.p), model.Longest(live))
 	for m := range lists.Pointers(list) {
 		if m.Kind == WentBack {
 			m.Lost = r.lostBefore(group, m)

@@ -147,3 +147,22 @@ func TestAClientThatRanThroughACrashMayHaveSkippedRecords(t *testing.T) {
 		})
 	}
 }
+
+func TestWhatAGroupMayHaveSkippedDoesNotGrow(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.write("orders", "new=1", "new=2", "new=3")
+	m.commit("ahead", fork+3)
+	m.commit("exact", fork+3)
+	m.commit("running", fork+1)
+	member := m.connect(kgo.ConsumerGroup("running"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+	m.must(member.PollFetches(context.Background()).Err())
+	m.save(nil, `{"type":"lost-partition","partition":"orders-0","crashEnd":2,"resumed":{"ahead":3,"exact":2}}`)
+	m.run(0, "--execute")
+	m.must(member.CommitUncommittedOffsets(context.Background()))
+	m.run(0, "--execute")
+	bounded := receipt.Position{Before: 5, After: 5, MayHaveSkipped: []receipt.Span{{From: 2, To: 3}}}
+	m.requireFacts("lost.jsonl", "ahead", bounded)
+	m.requireFacts("lost.jsonl", "running", bounded)
+	m.requireFacts("lost.jsonl", "exact", receipt.Position{Before: 5, After: 5})
+}
