@@ -1,7 +1,6 @@
 package input
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 
@@ -25,15 +24,15 @@ func LogDirsOf(a *console.App, args []string) (dirs []string, failed []logdir.Pa
 		for _, p := range properties.Parse(text) {
 			settings[p.Key] = p.Value
 		}
-		logs, metadata := settings.Dirs()
-		if err == nil && len(logs) == 0 {
-			err = errors.New("it does not set log.dirs, or sets it to a variable; give the log directories instead")
+		var named []string
+		if err == nil {
+			named, err = settings.DirsOnNode(os.LookupEnv)
 		}
 		if err != nil {
 			failed = append(failed, logdir.PathError{Path: arg, Err: err})
 			continue
 		}
-		dirs = lists.AppendNew(dirs, append(logs, metadata)...)
+		dirs = lists.AppendNew(dirs, named...)
 	}
 	return dirs, failed
 }
