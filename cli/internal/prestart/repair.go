@@ -10,7 +10,6 @@ import (
 
 	"kafsck/broker"
 	"kafsck/check"
-	"kafsck/cli/internal/repairrun"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
@@ -62,30 +61,36 @@ func findUnfinished(path string) ([]apply.Unfinished, error) {
 	return apply.FindUnfinished(&logdir.Case{Brokers: []*logdir.Broker{{Dirs: []*logdir.LogDir{{HostPath: host}}}}}), nil
 }
 
-// repair applies those repairs that the start needs, and that nobody has to decide.
+// repair applies those repairs that the start needs, and that nobody has to decide. Each log directory gets a plan and a
+// journal of its own, because Kafka starts without one that has failed.
 func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 	looking, cancel := context.WithTimeout(ctx, opt.Timeout)
 	defer cancel()
 	c, err := await(looking, func() (*logdir.Case, error) { return logdir.Discover(n.paths(), logdir.Options{AsBroker: true}) })
-	var plan *repair.Plan
+	var plans []outcome[string, *repair.Plan]
 	if err == nil {
 		defer c.Close()
 		if hasMalformedCheckpoint(c) {
 			looking = ctx // giving up would not let the broker start
 		}
-		plan, err = await(looking, func() (*repair.Plan, error) { return planRepair(looking, c, opt.Version) })
-	}
-	if err == nil && len(plan.Actions) > 0 {
-		plan.Paths = n.paths()
-		_, err = await(context.WithoutCancel(ctx), func() (*repair.Done, error) {
-			return apply.Run(ctx, plan, apply.Options{InPlace: true, LeaveTails: true, Kafsck: opt.Version, Command: opt.Command})
-		})
+		plans, err = await(looking, func() ([]outcome[string, *repair.Plan], error) { return planRepair(looking, c, opt.Version) })
 	}
 	if err != nil {
 		r.fail(n.dirs[0].path, fmt.Errorf("not repaired: %w", err))
-		return
 	}
-	r.addRepaired(plan)
+	for _, plan := range plans {
+		if plan.err == nil && len(plan.value.Actions) > 0 {
+			plan.value.Paths = []string{plan.item}
+			_, plan.err = await(context.WithoutCancel(ctx), func() (*repair.Done, error) {
+				return apply.Run(ctx, plan.value, apply.Options{InPlace: true, LeaveTails: true, Kafsck: opt.Version, Command: opt.Command})
+			})
+		}
+		if plan.err != nil {
+			r.fail(plan.item, fmt.Errorf("not repaired: %w", plan.err))
+		} else {
+			r.addRepaired(plan.value)
+		}
+	}
 }
 
 var errLeftToOperator = errors.New("log-start-offset-checkpoint is damaged, and deleted records could reappear. Run kafsck repair on the node's log directories, and decide")
@@ -129,7 +134,7 @@ func concernsFatalCheckpoint(f *finding.Finding, c *logdir.Case) bool {
 
 // planRepair shows the planner only the findings that are to be repaired. Otherwise it would make the repair of a checkpoint
 // part of a change to the log, as when it cuts a torn batch.
-func planRepair(ctx context.Context, c *logdir.Case, version string) (*repair.Plan, error) {
+func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []outcome[string, *repair.Plan], err error) {
 	opt := incident.Options{Files: true, Quick: true, QuickSkipsCompacted: true, QuickIgnoresOpenTransactions: true, Stopped: true, NowMs: time.Now().UnixMilli()}
 	inc := incident.Open(c, opt)
 	ofNode := []finding.Finding{} // with nil, the planner would look for them again
@@ -142,9 +147,9 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (*repair.Pl
 	for _, f := range ofNode {
 		wanted[string(f.Code)] = true
 	}
-	needsChoice := false
+	var needChoice []string // log directories, which no other repair would let the broker use
 	plan, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, Seen: func(p *incident.Partition) {
-		needsChoice = needsChoice || losesLogStart(p)
+		needChoice = lists.AppendNew(needChoice, dirsLosingLogStart(p)...)
 		p.Findings = neededIn(ctx, p)
 		p.Crashes = nil
 		for _, f := range p.Findings {
@@ -154,24 +159,26 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (*repair.Pl
 	if err != nil {
 		return nil, err
 	}
-	if needsChoice { // no other repair would let the broker start
-		return nil, errLeftToOperator
+	for _, path := range needChoice {
+		plans = append(plans, outcome[string, *repair.Plan]{item: path, err: errLeftToOperator})
 	}
 	var skip []string
 	for _, a := range plan.Actions {
 		isWanted := slices.ContainsFunc(a.Findings, func(code string) bool { return wanted[code] })
-		if !isWanted || a.Confirm || a.ChangesLogs() {
+		host, _ := archive.RealPath(plan.Roots[a.Root].Path) // after an error the repair fails too
+		needsOperator := a.Confirm || a.ChangesLogs() || slices.Contains(needChoice, host)
+		if !isWanted || needsOperator {
 			skip = append(skip, a.ID)
 		}
 	}
-	if err := plan.Select(nil, skip); err != nil || len(plan.Actions) == 0 {
-		return plan, err
+	if err := plan.Select(nil, skip); err != nil {
+		return nil, err
 	}
-	// What the start does to the other logs is compared with a start without the repair, and need not be harmless.
-	plan.Promises = slices.DeleteFunc(plan.Promises, func(p repair.Promise) bool {
-		return !slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Root == p.Root && a.Dir == p.Dir })
-	})
-	return plan, repairrun.DropInvalidActions(plan)
+	for _, roots := range independentRoots(plan) {
+		part, err := planFor(plan, roots)
+		plans = append(plans, outcome[string, *repair.Plan]{plan.Roots[roots[0]].Path, part, err})
+	}
+	return plans, nil
 }
 
 func isFatal(f finding.Finding) bool {
@@ -201,18 +208,19 @@ func neededIn(ctx context.Context, p *incident.Partition) []finding.Finding {
 	})
 }
 
-// losesLogStart reports whether a new log-start-offset-checkpoint may bring back deleted records of a partition.
-func losesLogStart(p *incident.Partition) bool {
+// dirsLosingLogStart returns the log directories in which a new log-start-offset-checkpoint may bring back deleted
+// records of a partition.
+func dirsLosingLogStart(p *incident.Partition) (paths []string) {
 	for _, d := range p.Dirs {
 		if !takesDirOffline(d.Dir.LogDir.LogStarts) || !mayHaveDeleted(d.Dir) {
 			continue
 		}
 		isProved := func(c *incident.Copy) bool { return c.Log.Partition == d.Dir && repair.ProvesLogStart(p, c) }
 		if !slices.ContainsFunc(p.ReadableLive(), isProved) {
-			return true
+			paths = append(paths, d.Dir.LogDir.HostPath)
 		}
 	}
-	return false
+	return paths
 }
 
 // mayHaveDeleted reports whether records may have been deleted from the first segment of a log. The first entry of
