@@ -2,7 +2,7 @@
 # Tests the files in deploy/ against the real programs, all on loopback. Needs Debian or Ubuntu,
 # Java 17, Maven and micromamba, and root for the containers; the rest is installed below .build/deploy.
 #
-#   deploy/tests/run.sh [test_ansible|test_containers|test_kubernetes|test_monitoring|test_spark|test_ssh]...
+#   deploy/tests/run.sh [test_ansible|test_containers|test_kubernetes|test_monitoring|test_prestart|test_spark|test_ssh]...
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 tools=$PWD/.build/deploy

@@ -44,7 +44,7 @@ class Monitoring(Case):
             self.assertIn(f"kafsck_run_complete {int(code == 0)}", self.metrics().splitlines())
 
     def test_prestart_drop_in(self) -> None:
-        drop_in = (DEPLOY / "systemd/kafsck-prestart.conf").read_text().replace("/usr/bin/kafsck", str(program("kafsck")))
+        drop_in = (DEPLOY / "systemd/kafsck-prestart.conf").read_text()
         self.call("systemd-analyze", "verify", "--recursive-errors=no", self.write("kafka.service", "[Service]\nExecStart=/bin/true\n" + drop_in))
 
     def test_entrypoint(self) -> None:

@@ -1,0 +1,143 @@
+"""The hooks of kafsck prestart in containers: the units under this machine's systemd, and the entrypoint as process 1."""
+
+import shutil
+from pathlib import Path
+
+from harness import DEPLOY, program
+from test_containers import IMAGE, JARS, USER, Podman
+
+BITNAMI = "/opt/bitnami/scripts/kafka"
+APACHE = "/etc/kafka/docker/run"
+STRIMZI = "/opt/kafka/kafka_run.sh"
+STARTS = '#!/bin/sh\necho "started $0 $*"\n'
+
+
+class Entrypoint(Podman):
+    """Each image is imitated by the paths of its scripts and properties."""
+
+    def container(self, files: dict[str, str], *flags: str) -> list[str]:
+        mounts = [f"{DEPLOY}/container/entrypoint.sh:/hook.sh:ro", f"{program('kafsck')}:/bin/kafsck:ro"]
+        for i, (path, text) in enumerate(files.items()):
+            self.write(f"file-{i}", text).chmod(0o755)
+            mounts.append(f"{self.dir}/file-{i}:{path}:ro")
+        return ["podman", "run", "--network", "none", "--user", f"{USER}:0", "--entrypoint", "/hook.sh", *(f"-v={m}" for m in mounts), *flags, IMAGE]
+
+    def test_images(self) -> None:
+        volume = self.volume("data", self.recording("unclean-election/stage-b") / "broker-1")
+        apache = {APACHE: STARTS, "/etc/kafka/docker/server.properties": "log.dirs=/tmp/kraft-combined-logs"}
+        bitnami = {f"{BITNAMI}/entrypoint.sh": STARTS, f"{BITNAMI}/run.sh": STARTS}
+        strimzi = {STRIMZI: STARTS, "/opt/kafka/custom-config/server.config": "log.dirs=/var/lib/kafka/data-0/kafka-log1"}
+        for files, variable, data in [
+            (apache, "NONE=", "/tmp/kraft-combined-logs"),
+            (apache, "KAFKA_PROCESS_ROLES=broker", "/tmp/kafka-logs"),
+            (apache | {"/mnt/shared/config/server.properties": "log.dirs = /data"}, "NONE=", "/data"),
+            ({"/etc/confluent/docker/run": STARTS}, "NONE=", "/var/lib/kafka/data"),
+            (bitnami, "KAFKA_LOG_DIR=/opt/bitnami/kafka/logs", "/bitnami/kafka/data"),
+            (bitnami, "KAFKA_CFG_LOG_DIRS=/data", "/data"),
+            (strimzi, "NONE=", "/var/lib/kafka/data-0/kafka-log1"),
+        ]:
+            output = self.call(*self.container(files, "--rm", "-e", variable, "-v", f"data:{data}"), *[STRIMZI] * (files is strimzi))
+            self.assertRegex(output, f"^kafsck prestart: kept .* in {data}/prestart-.*\nstarted {next(iter(files))}")
+            next(volume.glob("prestart-*")).unlink()
+        self.assertEqual(self.call(*self.container(strimzi, "--rm"), "echo", "Connect"), "Connect\n")
+
+    def test_stop(self) -> None:
+        slow = "#!/bin/sh\ntrap 'sleep 1; echo finished; exit' TERM\necho keeping\nwhile :; do sleep 1; done\n"
+        self.call(*self.container({APACHE: STARTS, "/slow": slow}, "-d", "--name", "kafka", "-e", "KAFSCK=/slow"))
+        self.wait_until(lambda: "keeping" in self.call("podman", "logs", "kafka"))
+        self.call("podman", "stop", "--time", "60", "kafka")
+        self.assertEqual(self.call("podman", "logs", "kafka").split(), ["keeping", "finished"])
+        self.assertEqual(self.call("podman", "wait", "kafka").strip(), "143")
+
+
+class Systemd(Podman):
+    """The container has this machine's /usr, but only the units of the test and of the journal."""
+
+    def put(self, path: str, text: str) -> None:
+        (self.root / path).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / path).write_text(text)
+
+    def inside(self, command: str) -> str:
+        return self.call("podman", "exec", "host", "sh", "-c", command)
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.root = self.dir / "root"
+        self.put("etc/passwd", f"root:x:0:0::/:/bin/sh\ncp-kafka:x:{USER}:{USER}::/:/bin/sh\n")
+        self.put("etc/group", f"root:x:0:\nconfluent:x:{USER}:\n")
+        for name in "bin", "lib", "lib64", "sbin":
+            (self.root / name).symlink_to(f"usr/{name}")
+        for folder in "var/tmp", "local/bin", "local/kafka", "metrics":
+            (self.root / folder).mkdir(parents=True)
+        self.call("chown", str(USER), self.root / "local/kafka", self.root / "metrics")
+        shutil.copy(program("kafsck"), self.root / "local/bin")
+        self.put("units/default.target", "[Unit]\nWants=systemd-journald.service\n")
+        self.put("units/sysinit.target", "[Unit]\n")
+        for unit in [*Path("/lib/systemd/system").glob("systemd-journald.s*"), *(DEPLOY / "systemd").glob("kafsck-scrub.*")]:
+            if unit.is_file():
+                shutil.copy(unit, self.root / "units")
+        self.put("units/kafsck-scrub.service.d/user.conf", "[Service]\nUser=cp-kafka\n")
+        self.settings = "KAFSCK_LOG_DIRS=/usr/local/kafka/data\nKAFSCK_METRICS=/metrics/kafsck.prom\n"
+        self.put("etc/default/kafsck", self.settings)
+        self.java = Path(program("java")).resolve()
+        self.data = self.root / "local/kafka/data"
+
+    def boot(self) -> None:
+        shared = [Path("/usr"), self.java.parent.parent, *Path("/etc").glob("java-*")]
+        mounts = [*(f"{path}:{path}:ro" for path in shared), f"{JARS}:/jars:ro", f"{self.root}/local:/usr/local"]
+        # The sandbox of the nightly unit needs namespaces of its own.
+        self.call("podman", "run", "-d", "--name", "host", "--network", "none", "--systemd", "always", "--cap-add", "SYS_ADMIN,NET_ADMIN",
+                  "-e", "SYSTEMD_UNIT_PATH=/units", *(f"-v={m}" for m in mounts), "--rootfs", self.root, "/lib/systemd/systemd")
+        self.wait_until(lambda: self.inside("systemctl is-system-running || true").strip() in ("running", "degraded"))
+
+    def scrub(self) -> list[str]:
+        self.inside("systemctl start kafsck-scrub || { journalctl -u kafsck-scrub; false; }")
+        return (self.root / "metrics/kafsck.prom").read_text().splitlines()
+
+    def test_broker_is_killed(self) -> None:
+        java = f"{self.java} -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '/jars/*'"
+        self.put("etc/kafka/server.properties", """
+            process.roles=broker,controller
+            node.id=1
+            listeners=PLAINTEXT://127.0.0.1:23090,CONTROLLER://127.0.0.1:23091
+            controller.listener.names=CONTROLLER
+            controller.quorum.voters=1@127.0.0.1:23091
+            log.dirs=/usr/local/kafka/data
+            log.cleaner.dedupe.buffer.size=4194304
+        """)
+        self.put("units/confluent-server.service", f"""
+            [Service]
+            User=cp-kafka
+            Group=confluent
+            ExecStart={java} -Dlog4j2.level=INFO kafka.Kafka /etc/kafka/server.properties
+            Restart=on-failure
+        """)
+        self.put("units/confluent-server.service.d/kafsck-prestart.conf", (DEPLOY / "systemd/kafsck-prestart.conf").read_text())
+        self.boot()
+        self.inside(f"{java} kafka.tools.StorageTool format -t kafsckContainerTest00A -c /etc/kafka/server.properties")
+        self.inside("chown -R cp-kafka /usr/local/kafka && systemctl start confluent-server kafsck-scrub.timer")
+
+        def write_after_start(count: int) -> None:
+            self.wait_until(lambda: self.inside("journalctl -u confluent-server").count("Kafka Server started") == count)
+            self.inside(f"{java} org.apache.kafka.tools.ProducerPerformance --bootstrap-server 127.0.0.1:23090 --topic orders "
+                        "--num-records 100 --record-size 500 --throughput -1")
+
+        write_after_start(1)
+        self.inside("systemctl kill --signal KILL confluent-server")
+        write_after_start(2)
+        self.assertIn("kept the end of 1 log", self.inside("journalctl -u confluent-server | grep 'kafsck prestart:'"))
+        self.assertEqual([(file.stat().st_uid, file.stat().st_mode & 0o777) for file in self.data.glob("prestart-*")], [(USER, 0o600)])
+        self.inside("systemctl start kafsck-scrub || true")  # the crash of the only replica leaves the verdict incomplete
+        self.assertIn("removed 1 file", self.inside("journalctl -u kafsck-scrub"))
+        self.assertEqual(list(self.data.glob("prestart-*")), [])
+
+    def test_known_loss(self) -> None:
+        before = self.recording("unclean-election/stage-b")
+        self.call("cp", "-a", self.recording("unclean-election/stage-c") / "broker-1", self.data)
+        self.put("etc/kafsck/incident-1.jsonl", self.call("kafsck", "loss", "--json", before, code=1))
+        self.call("kafsck", "prestart", before / "broker-1", "--out", self.data)
+        self.call("chown", "-R", str(USER), self.data)
+        self.boot()
+        self.assertIn('kafsck_findings{severity="loss"} 1', self.scrub())
+        self.put("etc/default/kafsck", self.settings + "KAFSCK_FLAGS=--known /etc/kafsck/incident-1.jsonl\n")
+        self.assertIn("kafsck_exit_code 0", self.scrub())
