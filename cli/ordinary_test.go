@@ -30,7 +30,10 @@ func alarmsOf(t *testing.T, dir, line string) (alarms []string) {
 		isLoss := l["type"] == "loss" && l["committed"] != "no"
 		// The recordings are older than their short retention.
 		isFault := l["type"] == "finding" && l["severity"] != "note" && l["code"] != "retention-empties-log"
+		// Only KRaft's metadata can prove that the kept end of a deleted or moved partition is needless.
+		isExpected := l["code"] == "prestart-file-stays" && strings.Contains(dir, "ordinary-zookeeper")
 		switch {
+		case isExpected:
 		case isLoss:
 			alarms = append(alarms, fmt.Sprint(l["partition"]))
 		case isFault, l["type"] == "undetermined", l["type"] == "error":

@@ -22,7 +22,7 @@ import (
 const prestartVerb = "prestart"
 
 func newPrestartCommand(a *console.App) *cobra.Command {
-	o := prestart.Options{MaxBytes: 2 << 30, Timeout: 30 * time.Second}
+	o := prestart.Options{Timeout: 30 * time.Second}
 	cmd := &cobra.Command{
 		Use:   prestartVerb + " {LOGDIR... | SERVER.PROPERTIES}",
 		Short: "Keep the records that a broker's start can truncate",
@@ -33,10 +33,12 @@ read these files without a flag.
 
 It keeps a log's end after an unclean stop, while another replica is outside the
 ISR, and whenever the node's metadata cannot tell, as with ZooKeeper. A healthy
-rolling restart keeps nothing. All files take at most 5% of the free space.
+rolling restart keeps nothing. What this broker wrote while it was alone in the
+ISR comes first. All files take at most 5% of the free space. Without --max-size,
+a run copies at most 1 GiB of other records; it clones where it can, as on XFS.
 
-It removes a file once the node has caught up and has truncated nothing of it that
-may be committed. On a running broker it does only that.
+It removes a file once it has proof for each log that the start has truncated
+nothing that may be committed. On a running broker it does only that.
 
 --repair also repairs checkpoints and indexes on which Kafka would fail or delete
 records. It changes no .log file and makes no choice. The time limit never
@@ -62,7 +64,10 @@ interrupts a repair, and kafsck repair undo reverts it until the broker starts.`
 	f := cmd.Flags()
 	f.BoolVar(&o.Repair, "repair", false, "also repair checkpoints and indexes that would stop the start or delete records")
 	f.StringVar(&o.Out, "out", "", "keep the files in this existing `FOLDER` instead of the log directories")
-	f.Func("max-size", "all files together take at most `SIZE`, and a new one half of what is left (default 2GiB)", setBytes(&o.MaxBytes))
+	f.Func("max-size", "all files together take at most `SIZE`, and a new one half of what is left", func(s string) error {
+		o.MaxBytes = new(int64)
+		return setBytes(o.MaxBytes)(s)
+	})
 	f.Func("timeout", "finish the files after this `DURATION` (default 30s)", func(s string) (err error) {
 		if o.Timeout, err = parse.Duration(s); err != nil || o.Timeout <= 0 {
 			return errors.New("want a duration such as 30s or 2m")

@@ -37,6 +37,7 @@ func TestOnATerminal(t *testing.T) {
 		name string
 		run  func(t *testing.T, program string)
 	}{
+		{"a file of prestart", browserOnAFileOfPrestart},
 		{"verbs", onlyTheBrowserTouchesTheTerminal},
 		{"browser", browserGivesTheTerminalBack},
 		{"closed", browserOnAClosedTerminal},
@@ -229,6 +230,18 @@ func browserGivesTheTerminalBack(t *testing.T, program string) {
 			}
 		}
 	}
+}
+
+func browserOnAFileOfPrestart(t *testing.T, program string) {
+	out := t.TempDir()
+	runOnTerminal(t, program, "prestart", "--out", out, fixture.Unpack(t, "unclean-election/stage-b/broker-1")).ends()
+	files, _ := filepath.Glob(filepath.Join(out, "*"))
+	r := runOnTerminal(t, program, append([]string{"tui"}, files...)...)
+	r.sees("unclean-demo")
+	r.typed("r")
+	r.sees("base-2")
+	r.typed("q")
+	r.ends()
 }
 
 // browserOnAClosedTerminal: it ends when the terminal goes away, by hangup or by the

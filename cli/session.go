@@ -130,6 +130,7 @@ func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt
 
 // openIncident reads the cluster's state, and how far the operator has come.
 func (s *session) openIncident(cmd *cobra.Command, args []string, in *input.Options, opt incident.Options) error {
+	opt.Recovering = incidentOf(cmd) != nil || len(filesOf(cmd, beforeFlag)) > 0
 	name, open, err := s.findIncidents(cmd, args, &opt)
 	if err == nil {
 		err = s.readCluster(cmd.Context(), opt)

@@ -126,6 +126,7 @@ const (
 	TopicIDMismatch                      Code = "topic-id-mismatch"
 	TornTail                             Code = "torn-tail"
 	TransactionMarkerInvalid             Code = "transaction-marker-invalid"
+	PrestartFileStays                    Code = "prestart-file-stays"
 	TruncatedAtStart                     Code = "truncated-at-start"
 	TxnDataWithoutMarker                 Code = "txn-data-without-marker"
 	TxnIndexBehind                       Code = "txnindex-behind"

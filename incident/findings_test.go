@@ -238,6 +238,7 @@ func TestEveryCode(t *testing.T) {
 // raisedElsewhere are codes that other tests raise: those that need a log that only a
 // generator writes (packages replica and check), or a metadata log of a certain age (pairs).
 var raisedElsewhere = []finding.Code{
+	finding.PrestartFileStays, // cli/testdata/script/prestart.txtar
 	finding.TruncatedAtStart,  // cli/testdata/script/prestart.txtar
 	finding.ProducerBlocked,   // cli.TestBlockedProducerKeepsTheIncidentOpen
 	finding.JournalReadOffset, // cli/testdata/script/field_errors.txtar

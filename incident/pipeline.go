@@ -115,7 +115,7 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition, losses *lo
 		}
 	}
 	if opt.Files && len(p.Losses) == 0 && lacksLeader(p) {
-		succeeded(p, reportTruncated(p, losses))
+		succeeded(p, inc.reportTruncated(p, losses))
 	}
 	if opt.Leadership != nil {
 		succeeded(p, predict.Leaders(ctx, in, source, p, losses))
@@ -133,7 +133,7 @@ func lacksLeader(p *Partition) bool {
 }
 
 // reportTruncated compares each replica with what kafsck prestart has kept of it, where no leader's log can say what is lost.
-func reportTruncated(p *Partition, losses *loss.Finder) error {
+func (inc *Incident) reportTruncated(p *Partition, losses *loss.Finder) error {
 	for _, c := range p.ReadableLive() {
 		if len(c.Log.Partition.Prestart) == 0 || p.Ruling.Removed {
 			continue
@@ -142,7 +142,7 @@ func reportTruncated(p *Partition, losses *loss.Finder) error {
 		if err != nil {
 			return err
 		}
-		findings.ReportTruncated(p, c, list)
+		findings.ReportTruncated(p, c, known.Without(inc.opt.Known, p, list))
 	}
 	return nil
 }

@@ -215,6 +215,8 @@ type LogDir struct {
 
 	Partitions []*Partition // by topic, partition, state, name
 	Metadata   *Partition   // __cluster_metadata-0, nil absent; not in Partitions
+	// PrestartFiles are those in this directory. A broker's first directory also has those that lie elsewhere.
+	PrestartFiles []*PrestartFile
 	// Unknown holds everything else: files that no broker looks at, and directories whose names do
 	// not parse (a broker refuses to start with those), by name.
 	Unknown []*File

@@ -34,6 +34,9 @@ type Options struct {
 	PairCopies bool
 	// BareCheckpoints takes a leader-epoch-checkpoint that is itself a PATH as a log without segments.
 	BareCheckpoints bool
+	// PrestartAlone lists such files as log directories if there is no real one. They have only the ends of the logs, so
+	// it is for showing records and not for a verdict.
+	PrestartAlone bool
 	// Progress, if not nil, is called with the number of further entries that were found and that were listed.
 	Progress func(found, listed int)
 }
@@ -187,6 +190,7 @@ func (d *discovery) finish() (*Case, error) {
 		d.preferUnpacked()
 	}
 	d.pairCopies()
+	d.listPrestartFilesAlone()
 	d.assignBrokers()
 	d.markSharedSpace()
 	d.nameCutTopics()

@@ -3,7 +3,6 @@ package logdir
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -30,40 +29,24 @@ func (o *PrestartOrigin) Checkpoint() *File {
 	return &File{Name: o.File, Path: o.Path, ModTime: time.UnixMicro(o.CheckpointUs), Kind: KindHighWatermarks, BaseOffset: -1, Epoch: -1, fsys: archive.Empty}
 }
 
-// isPrestartFile also matches an unfinished file. Neither kind is listed with Kafka's files, because its time says
-// nothing about the broker, and a repair must not depend on it.
-func isPrestartFile(name string) bool {
-	return bundle.IsPrestartName(strings.TrimSuffix(name, ".partial"))
+// PrestartFile is a file of kafsck prestart.
+type PrestartFile struct {
+	Path string // shown path
+	// Owner is known only if the file was found in a folder.
+	Owner Owner
+	// Bundle is nil if only a bundle of kafsck collect describes the file.
+	Bundle *bundle.Bundle
+	Ends   *bundle.Ends
+	// Logs is empty for a file of another cluster.
+	Logs []*PrestartLog
 }
 
-// prestartFile is a file of kafsck prestart among the inputs.
-type prestartFile struct {
-	*bundle.Bundle
-	content rofs.FS
-	shown   string
-}
-
-// openPrestartFiles opens those of a folder.
-func (d *discovery) openPrestartFiles(f *folder) {
-	if d.Opener == nil || d.IgnorePrestart {
-		return
-	}
-	for _, name := range f.prestart {
-		if _, err := d.enter(f, &entry{name: name}); err != nil {
-			d.fail(f.shownOf(name), err)
-		}
-	}
-}
-
-// notePrestartFile remembers an input if it is a file of kafsck prestart, under whatever name.
-func (d *discovery) notePrestartFile(in *input, shown string) {
-	b := archive.BundleOf(in.fsys)
-	if b == nil || !b.Prestart || (in.host != "" && in.host != b.Path) { // a PATH inside it is an ordinary partition
-		return
-	}
-	if !slices.ContainsFunc(d.prestart, func(f prestartFile) bool { return f.Bundle == b }) {
-		d.prestart = append(d.prestart, prestartFile{b, in.fsys, shown})
-	}
+// PrestartLog is one log of such a file.
+type PrestartLog struct {
+	*bundle.LogEnd
+	// Dir is the node's directory of that partition, and End the entry of Dir.Prestart. Both are nil if there is no such
+	// directory on a disk.
+	Dir, End *Partition
 }
 
 // attachPrestartFiles fills in Partition.Prestart, once the brokers are known.
@@ -74,7 +57,9 @@ func (d *discovery) attachPrestartFiles() {
 	for _, f := range d.prestart {
 		d.attach(f)
 	}
-	leftOut := map[string]map[string][]string{} // partitions, by file and cause
+	for _, ld := range d.LogDirs() {
+		ld.addCollectedPrestartFiles()
+	}
 	for p := range d.AllPartitions() {
 		if p.Collected != nil {
 			for _, l := range p.Collected.Ends {
@@ -85,17 +70,44 @@ func (d *discovery) attachPrestartFiles() {
 		slices.SortStableFunc(p.Prestart, func(a, b *Partition) int {
 			return cmp.Or(cmp.Compare(a.Origin.Last.Epoch, b.Origin.Last.Epoch), cmp.Compare(a.Origin.Last.End, b.Origin.Last.End))
 		})
+	}
+	d.noteShortEnds()
+}
+
+func (d *LogDir) addCollectedPrestartFiles() {
+	if d.Collected == nil {
+		return
+	}
+	for described := range lists.Pointers(d.Collected.PrestartFiles) {
+		f := &PrestartFile{Path: joinShown(d.Path, described.Name), Ends: &described.Ends}
+		for _, l := range described.Logs {
+			f.Logs = append(f.Logs, &PrestartLog{LogEnd: l})
+		}
+		d.PrestartFiles = append(d.PrestartFiles, f)
+	}
+}
+
+// noteShortEnds names the ends that were cut short and not completed later, those at the highest risk first.
+func (d *discovery) noteShortEnds() {
+	var short []*PrestartOrigin
+	for p := range d.AllPartitions() {
 		for _, end := range p.Prestart {
-			if o := end.Origin; o.LeftOut != "" {
-				if leftOut[o.Path] == nil {
-					leftOut[o.Path] = map[string][]string{}
-				}
-				lists.AppendAt(leftOut[o.Path], o.LeftOut, p.Name())
+			isCompletion := func(other *Partition) bool { return other.Origin.Last == end.Origin.Last && other.Origin.LeftOut == "" }
+			if !slices.ContainsFunc(p.Prestart, isCompletion) {
+				short = append(short, end.Origin)
 			}
 		}
 	}
-	for _, file := range slices.Sorted(maps.Keys(leftOut)) {
-		for _, why := range slices.Sorted(maps.Keys(leftOut[file])) {
+	lists.SortStableBy(short, func(o *PrestartOrigin) int { return o.Risk })
+	leftOut := map[string]map[string][]string{} // partitions, by file and cause
+	for _, o := range short {
+		if leftOut[o.Path] == nil {
+			leftOut[o.Path] = map[string][]string{}
+		}
+		lists.AppendAt(leftOut[o.Path], o.LeftOut, o.Partition)
+	}
+	for _, file := range lists.SortedKeys(leftOut) {
+		for _, why := range lists.SortedKeys(leftOut[file]) {
 			d.note(NotePrestart, []string{file}, "%q lacks some records of %s that the start could truncate: %s", file, words.Few(leftOut[file][why], 3), why)
 		}
 	}
@@ -103,15 +115,27 @@ func (d *discovery) attachPrestartFiles() {
 
 // attach gives each log of a file to the directory of that partition on the same node.
 func (d *discovery) attach(f prestartFile) {
-	b, found := lists.Find(d.Brokers, func(b *Broker) bool {
-		return slices.ContainsFunc(b.Dirs, func(ld *LogDir) bool { return ld.Path == path.Dir(f.shown) && ld.Collected == nil })
-	})
+	home, found := lists.Find(d.LogDirs(), func(ld *LogDir) bool { return ld.Path == path.Dir(f.shown) && ld.Collected == nil })
 	if !found {
-		b, found = lists.Find(d.Brokers, func(b *Broker) bool { return b.PrestartName() == f.Ends.Node })
+		home, found = lists.Find(d.LogDirs(), func(ld *LogDir) bool { return ld.Broker.PrestartName() == f.Ends.Node })
 	}
-	if !found {
+	switch {
+	case !found && f.Ends.Node == "":
+		d.fail(f.shown, ErrPrestartDamaged)
+		return
+	case !found:
 		d.fail(f.shown, errors.New("it only has the ends of logs from before a start; give the log directories or the bundle of the same broker too"))
 		return
+	}
+	file := &PrestartFile{Path: f.shown, Owner: f.owner, Bundle: f.Bundle, Ends: f.Ends}
+	home.PrestartFiles = append(home.PrestartFiles, file)
+	b := home.Broker
+	if cluster, _, _ := strings.Cut(f.Ends.Node, "/"); !sameCluster(identity{clusterID: cluster}, identity{clusterID: b.ClusterID}) {
+		d.note(NotePrestart, []string{f.shown}, "%q was not read, because it is from the cluster %q; to read it, give it as the only PATH of dump or grep", f.shown, cluster)
+		return
+	}
+	if f.Ends.Damaged {
+		d.note(NotePrestart, []string{f.shown}, "%q: %v", f.shown, ErrPrestartDamaged)
 	}
 	byName := map[string][]*Partition{}
 	for _, ld := range b.Dirs {
@@ -121,6 +145,8 @@ func (d *discovery) attach(f prestartFile) {
 	}
 	var gone []string
 	for _, l := range f.Ends.Logs {
+		kept := &PrestartLog{LogEnd: l}
+		file.Logs = append(file.Logs, kept)
 		dirs := lists.Filter(byName[l.Partition], func(p *Partition) bool {
 			return l.TopicID == "" || !p.HasTopicID || p.TopicID.String() == l.TopicID
 		})
@@ -129,7 +155,13 @@ func (d *discovery) attach(f prestartFile) {
 			continue
 		}
 		p := slices.MinFunc(dirs, func(a, b *Partition) int { return cmp.Compare(a.State, b.State) })
-		d.addEnd(p, &PrestartOrigin{LogEnd: l, Path: f.shown, Bundle: f.Bundle}, f.content)
+		end := d.addEnd(p, &PrestartOrigin{LogEnd: l, Path: f.shown, Bundle: f.Bundle}, f.in.fsys)
+		if p.Collected == nil {
+			kept.Dir = p
+			kept.End = end
+		} else {
+			file.Logs = file.Logs[:len(file.Logs)-1] // a bundle has no batches to compare it with
+		}
 	}
 	if len(gone) > 0 {
 		d.note(NotePrestart, []string{f.shown}, "the records of %s in %q were not read, because the inputs have no such directory of broker %s; to read them, give a PATH such as %q",
@@ -137,11 +169,8 @@ func (d *discovery) attach(f prestartFile) {
 	}
 }
 
-// addEnd adds the end of a log to its directory, unless another copy of the same file has added it.
-func (d *discovery) addEnd(p *Partition, origin *PrestartOrigin, content rofs.FS) {
-	if slices.ContainsFunc(p.Prestart, func(other *Partition) bool { return other.Origin.File == origin.File }) {
-		return
-	}
+// addEnd returns the end of a log, and adds it to its directory unless another copy of the same file has done that.
+func (d *discovery) addEnd(p *Partition, origin *PrestartOrigin, content rofs.FS) *Partition {
 	end := &Partition{
 		LogDir: p.LogDir, Topic: p.Topic, Partition: p.Partition, TopicID: p.TopicID, HasTopicID: p.HasTopicID,
 		State: p.State, Dir: p.Dir, Root: p.Root, HostPath: p.HostPath, Origin: origin,
@@ -159,7 +188,39 @@ func (d *discovery) addEnd(p *Partition, origin *PrestartOrigin, content rofs.FS
 		end.files = append(end.files, file)
 		end.Segments = append(end.Segments, &Segment{BaseOffset: file.BaseOffset, Log: file})
 	}
-	p.Prestart = append(p.Prestart, end)
+	i := slices.IndexFunc(p.Prestart, func(other *Partition) bool { return other.Origin.File == origin.File })
+	if i < 0 {
+		p.Prestart = append(p.Prestart, end)
+	} else if origin.Bundle != nil && end.LogBytes() > p.Prestart[i].LogBytes() { // the other copy is damaged
+		p.Prestart[i] = end
+	}
+	return end
+}
+
+// PrestartFrom returns an entry of Prestart as if it had been kept only from a batch on, which is given by its segment,
+// position and base offset.
+func (p *Partition) PrestartFrom(segment int, position, base int64) *Partition {
+	first := *p.Segments[segment].Log
+	content, err := archive.Tail(first.fsys, first.name, position)
+	if err != nil {
+		return p // reading it reports the error
+	}
+	kept := p.Origin.Described()
+	kept.Segments = kept.Segments[segment:]
+	kept.Segments[0].Base = base
+	kept.Segments[0].Size -= position
+	name := archive.SegmentName(kept, kept.Segments[0])
+	first.Name = kept.File + ":" + path.Base(name)
+	first.Path = p.Origin.Path + "/" + name
+	first.BaseOffset = base
+	first.Size -= position
+	first.fsys = content
+
+	end := *p
+	end.Origin = &PrestartOrigin{LogEnd: kept, Path: p.Origin.Path, Bundle: p.Origin.Bundle}
+	end.files = slices.Concat([]*File{&first}, p.files[segment+1:])
+	end.Segments = slices.Concat([]*Segment{{BaseOffset: base, Log: &first}}, p.Segments[segment+1:])
+	return &end
 }
 
 // PrestartName is how a prestart file names the node that it was taken on.

@@ -96,6 +96,7 @@ func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 			dir := &logDir{LogDir: d, listing: &bundle.Listing{Path: d.Path, ReadFromMs: now(), State: stateOfLogDir(d), Space: d.Space}}
 			if !x.Supplement {
 				listFiles(dir.listing, d.Self, d.AllFiles())
+				dir.listing.PrestartFiles = describePrestartFiles(ctx, d)
 			}
 			dir.listing.ReadToMs = now()
 			x.dirs = append(x.dirs, dir)

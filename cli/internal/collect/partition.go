@@ -10,6 +10,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/copywindow"
+	"kafsck/internal/logs/keptend"
 	"kafsck/internal/logs/stored"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
@@ -39,7 +40,7 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 	}()
 	if !x.Supplement {
 		listFiles(l, s.Self, s.AllFiles())
-		l.Ends = describeEnds(s.Partition)
+		l.Ends = describeEnds(s.Prestart)
 	}
 	if s.isMetadata() {
 		x.saveContents(l, s.AllFiles(), func(f *logdir.File) bool { return f.BaseOffset >= 0 })
@@ -70,19 +71,6 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 	}
 	l.Facts = x.AddJSON(factsName, facts)
 	return l, clean && len(l.Errors) == 0 && !s.swapping()
-}
-
-// describeEnds returns what the files of kafsck prestart have of a partition, without the places of their bytes.
-func describeEnds(p *logdir.Partition) (list []*bundle.LogEnd) {
-	for _, end := range p.Prestart {
-		described := *end.Origin.LogEnd
-		described.Segments = slices.Clone(described.Segments)
-		for i := range described.Segments {
-			described.Segments[i].Pieces = nil
-		}
-		list = append(list, &described)
-	}
-	return list
 }
 
 func (x *collection) collector(src replica.Source) *replica.Collector {
@@ -126,6 +114,9 @@ func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, so
 				skippable = log.SkippableRanges()
 			}
 			j.skippedBytes = log.UnreadBytes()
+			if c.Quick && !keptend.MayLackShared(log) {
+				x.trimEnds(l, sources)
+			}
 		}
 		// Overlapping segments can be harmless: the cleaner may have been replacing them while they
 		// were read. That can be decided only later, by comparing with the other brokers' replicas.

@@ -12,6 +12,7 @@ import (
 // PrestartLogs returns the selected segments that kafsck prestart has kept in the directories found so far.
 func (in *Inputs) PrestartLogs(schemas *Schemas) (logs []LogFile) {
 	for _, c := range in.open {
+		in.reportDamagedPrestartFiles(c)
 		for p := range c.AllPartitions() {
 			for _, end := range p.Prestart {
 				if end.Collected != nil || !in.Input.Selects(p.Topic, p.Partition) {
@@ -25,6 +26,17 @@ func (in *Inputs) PrestartLogs(schemas *Schemas) (logs []LogFile) {
 		}
 	}
 	return logs
+}
+
+// reportDamagedPrestartFiles keeps a search from saying that there is no match.
+func (in *Inputs) reportDamagedPrestartFiles(c *logdir.Case) {
+	for _, d := range c.LogDirs() {
+		for _, f := range d.PrestartFiles {
+			if f.Ends.Damaged && f.Bundle != nil {
+				in.Failed(f.Path, logdir.ErrPrestartDamaged)
+			}
+		}
+	}
 }
 
 // UnreadPrestartFiles names the log directories whose files of kafsck prestart were left out, because only some of

@@ -20,7 +20,7 @@ func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options 
 	verb := strings.Join(a.Verb, " ")
 	asBroker := a.NeedsDisk || verb == "salvage" || verb == "predict start"
 	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk, IgnorePrestart: asBroker,
-		PairCopies: a.Compares, BareCheckpoints: verb == "epochs"}
+		PairCopies: a.Compares, BareCheckpoints: verb == "epochs", PrestartAlone: slices.Contains([]string{"dump", "grep", "tui"}, verb)}
 }
 
 // Compares reports whether a verb may assume that logs are copies of one partition. The others would take records

@@ -1,12 +1,11 @@
 package prestart
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,147 +15,196 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/outfile"
+	"kafsck/internal/logs/keptend"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
 
-// freeShare is the inverse of the part of the free space that the files may take.
-const freeShare = 20
-
-// earlierFile is a file of an earlier run.
-type earlierFile struct {
-	path string
-	size int64
-	ends *bundle.Ends // nil if it cannot be read
-}
-
-// files returns the finished files in the folder.
-func (f *folder) files() (list []earlierFile, err error) {
-	entries, err := os.ReadDir(f.path)
-	for _, e := range entries {
-		if !bundle.IsPrestartName(e.Name()) || !e.Type().IsRegular() {
-			continue
+// keep writes a file for each folder, if the start can truncate a log whose end no earlier file has.
+func (r *Result) keep(reading, finishing context.Context, n *node, opt Options) {
+	if !slices.ContainsFunc(n.dirs, n.mayTruncateAny) {
+		return
+	}
+	listings := r.list(reading, n, opt)
+	var folders []*folder
+	for _, d := range listings {
+		defer d.Close()
+		if opt.Out == "" || len(folders) == 0 {
+			folders = append(folders, d.folder)
 		}
-		file := earlierFile{path: filepath.Join(f.path, e.Name())}
-		if info, err := e.Info(); err == nil {
-			file.size = info.Size()
-		}
-		if r, err := os.Open(file.path); err == nil {
-			if b, err := bundle.Open(io.NewSectionReader(r, 0, file.size), e.Name()); err == nil {
-				file.ends = b.Ends
-			}
-			r.Close()
-		}
-		list = append(list, file)
 	}
-	return list, segment.PlainCause(err)
-}
-
-// room returns the most bytes that a new file may have. It leaves half of the space to later starts.
-func (f *folder) room(earlier []earlierFile, limit int64) int64 {
-	var used int64
-	for _, e := range earlier {
-		used += e.size
-	}
-	if free, known := outfile.FreeSpace(f.path); known {
-		limit = min(limit, (free+used)/freeShare)
-	}
-	return (limit/f.shares - used) / 2
-}
-
-// keep writes a file, if the start can truncate a log whose end no earlier file has. It stops reading when ctx ends.
-func (f *folder) keep(ctx context.Context, n *node, opt Options) (*Result, error) {
-	r := new(Result)
-	outfile.RemoveAbandoned(f.path, bundle.IsPrestartName)
-	dirs := lists.Filter(f.dirs, func(d *logDir) bool {
-		return slices.ContainsFunc(d.partitions, func(p logdir.DirName) bool { return n.mayTruncate(d, p.Topic, p.Partition) })
-	})
-	if len(dirs) == 0 {
-		return r, nil
-	}
-	earlier, err := f.files()
-	if err != nil {
-		return nil, err
-	}
+	room := newRoom(folders, opt.MaxBytes)
 	var logs []*logEnd
-	var first *logdir.LogDir
-	for _, d := range dirs {
-		c, err := logdir.Discover([]string{d.path}, logdir.Options{AsBroker: true})
-		if err != nil {
-			r.fail(d.path, err)
+	var outputs []*output
+	for _, d := range listings {
+		for _, l := range n.logsOf(d) {
+			if len(outputs) == 0 || lists.Last(outputs).path != d.folder.path {
+				outputs = append(outputs, n.newOutput(d, l, room, opt.Version))
+			}
+			l.out = lists.Last(outputs)
+			l.out.indexBytes += bytesPerLog + int64(len(l.Partition))
+			l.File = filepath.Base(l.out.name)
+			logs = append(logs, l)
 		}
-		defer c.Close()
-		for p := range c.AllPartitions() {
-			if p.State == logdir.Live && p.LogBytes() > 0 && n.mayTruncate(d, p.Topic, p.Partition) {
-				logs = append(logs, newLogEnd(p, n.outOfSyncSince(d, p.Topic, p.Partition)))
-				first = p.LogDir
+	}
+	if !slices.ContainsFunc(logs, func(l *logEnd) bool { return l.atRisk }) {
+		return
+	}
+	n.findEarlierEnds(logs, folders, opt.MaxBytes != nil)
+	keepEnds(reading, logs, opt.Timeout/10)
+	r.finishFiles(finishing, outputs, logs)
+}
+
+func (n *node) mayTruncateAny(d *logDir) bool {
+	return slices.ContainsFunc(d.partitions, func(p logdir.DirName) bool { return n.exposureOf(d, p.Topic, p.Partition).mayTruncate(d) })
+}
+
+// listing is a log directory with all its files, and the folder that gets the ends of its logs.
+type listing struct {
+	*logdir.Case
+	dir    *logDir
+	folder *folder
+}
+
+// list gives up on a directory that takes far longer than another, because they must all be known before any is kept.
+func (r *Result) list(ctx context.Context, n *node, opt Options) (list []listing) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	listOne := func(d *logDir) (l listing, err error) {
+		l.dir = d
+		if l.folder, err = readFolder(cmp.Or(opt.Out, d.path)); err != nil {
+			return l, err
+		}
+		if l.Case, err = logdir.Discover([]string{d.path}, logdir.Options{AsBroker: true}); err == nil && len(d.partitions) > 0 {
+			time.AfterFunc(opt.Timeout/3, cancel)
+		}
+		return l, err
+	}
+	for _, done := range inParallel(ctx, n.dirs, listOne) {
+		if done.err != nil {
+			r.fail(cmp.Or(opt.Out, done.item.path), fmt.Errorf("nothing was kept: %w", done.err))
+		} else {
+			list = append(list, done.value)
+		}
+	}
+	return list
+}
+
+// logsOf returns the logs that the start can truncate, and those of the coordinators.
+func (n *node) logsOf(d listing) (logs []*logEnd) {
+	for p := range d.AllPartitions() {
+		e := n.exposureOf(d.dir, p.Topic, p.Partition)
+		hasRecords := slices.ContainsFunc(p.Segments, func(s *logdir.Segment) bool { return s.HasCurrentLog() && s.Log.Size > 0 })
+		isWanted := e.mayTruncate(d.dir) || isOfCoordinator(p.Topic)
+		if p.State == logdir.Live && hasRecords && isWanted {
+			l := newLogEnd(p, e, n.metadataMs())
+			l.atRisk = e.mayTruncate(d.dir)
+			logs = append(logs, l)
+		}
+	}
+	return logs
+}
+
+// metadataMs returns the time at which the node's metadata end, or 0.
+func (n *node) metadataMs() int64 {
+	if n.metadata == nil {
+		return 0
+	}
+	return max(n.metadata.EndTimeMs, 0)
+}
+
+func (n *node) newOutput(d listing, first *logEnd, room *room, version string) *output {
+	name := fmt.Sprintf("%s%d-%s%s", bundle.PrestartPrefix, max(d.dir.id, 0), strings.ToLower(rand.Text()[:8]), bundle.Extension)
+	o := &output{
+		folder: d.folder, name: filepath.Join(d.folder.path, name), header: bundle.PrestartHeader(version, time.Now().UnixMilli()),
+		owner: lists.Last(first.source).Log.Owner, room: room, indexBytes: bytesPerFile, clone: (*outfile.Resumable).CloneAt,
+		ends: bundle.Ends{Node: first.dir.LogDir.Broker.PrestartName(), MetadataOffset: -1, MetadataMs: n.metadataMs()},
+	}
+	o.ends.Room = room.left(o.fileSystem, passes[0], false)
+	if n.metadata != nil {
+		o.ends.MetadataOffset = n.metadata.EndOffset
+	}
+	return o
+}
+
+// earlierEnd is the end of a log in an earlier file.
+type earlierEnd struct {
+	*bundle.LogEnd
+	// mayGrow is set if it was cut short, and this run may keep more.
+	mayGrow bool
+}
+
+// findEarlierEnds fills in logEnd.earlier. An end whose log has followed a leader since does not count, because its file
+// may be removed before this start has truncated the log.
+func (n *node) findEarlierEnds(logs []*logEnd, folders []*folder, hasMaxSize bool) {
+	byName := map[[3]string]*logEnd{}
+	for _, l := range logs {
+		byName[[3]string{l.out.ends.Node, l.Partition, l.TopicID}] = l
+	}
+	history := keptend.NewHistory(n.metadata, logs[0].dir.LogDir.Broker.ID)
+	for _, f := range folders {
+		for _, file := range lists.Filter(f.earlier, func(e earlierFile) bool { return e.ends != nil }) {
+			for _, end := range file.ends.Logs {
+				l := byName[[3]string{file.ends.Node, end.Partition, end.TopicID}]
+				if l == nil || keptend.HasNewerEpoch(l.dir, end) || history.HasFollowed(file.ends, end) {
+					continue
+				}
+				e := earlierEnd{LogEnd: end, mayGrow: end.LeftOut != ""}
+				switch end.Limit {
+				case bundle.RoomLimit:
+					e.mayGrow = isClearlyMore(l.out.ends.Room, file.ends.Room)
+				case bundle.DefaultLimit:
+					e.mayGrow = hasMaxSize && isClearlyMore(l.out.ends.Room, defaultBytes/2)
+				}
+				l.earlier = append(l.earlier, e)
 			}
 		}
 	}
-	if len(logs) == 0 {
-		return r, nil
-	}
-	ends := &bundle.Ends{Node: first.Broker.PrestartName(), MetadataOffset: -1}
-	if n.metadata != nil {
-		ends.MetadataOffset = n.metadata.EndOffset
-	}
-	name := fmt.Sprintf("%s%d-%s%s", bundle.PrestartPrefix, max(dirs[0].id, 0), strings.ToLower(rand.Text()[:8]), bundle.Extension)
-	x := &copier{
-		path: filepath.Join(f.path, name), owner: first.Self.Owner, room: f.room(earlier, opt.MaxBytes), known: lastBatches(earlier, ends.Node),
-		hangTime: opt.Timeout / 3,
-		header:   bundle.Header{Writer: opt.Version, StartedMs: time.Now().UnixMilli(), WithRecords: true, Prestart: true},
-	}
-	defer x.discard()
-	x.copyEnds(ctx, logs)
+}
 
-	kept := Kept{File: x.path}
+// isClearlyMore keeps a crash loop from adding a file for every few bytes that it can gain.
+func isClearlyMore(bytes, before int64) bool { return bytes > before+before/4 }
+
+// addsRecords reports whether an end is worth a new file.
+func (l *logEnd) addsRecords() bool {
+	if l.shorter == nil {
+		return len(l.Segments) > 0
+	}
+	isCompleted := l.LeftOut == "" && len(l.Segments) > 0
+	return isCompleted || isClearlyMore(l.Bytes(), l.shorter.Bytes())
+}
+
+func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*logEnd) {
+	listed := map[*output][]*bundle.LogEnd{}
+	isWorthIt := map[*output]bool{}
 	for _, l := range logs {
-		if l.unchanged {
+		isWorthIt[l.out] = isWorthIt[l.out] || l.addsRecords()
+	}
+	for _, l := range logs {
+		isListed := (len(l.Segments) > 0 || l.LeftOut != "") && (isWorthIt[l.out] || l.shorter == nil)
+		if isListed {
+			lists.AppendAt(listed, l.out, &l.LogEnd)
+		} else if l.shorter != nil && len(l.shorter.Segments) > 0 {
 			r.Unchanged++
 		}
-		if len(l.Segments) > 0 {
-			kept.Logs++
+	}
+	finish := func(o *output) (int64, error) {
+		if !isWorthIt[o] {
+			return o.finish(nil)
 		}
-		if l.LeftOut != "" {
-			kept.LeftOut++
-		}
-		if len(l.Segments) > 0 || l.LeftOut != "" {
-			l.File = name
-			ends.Logs = append(ends.Logs, &l.LogEnd)
+		return o.finish(listed[o])
+	}
+	for _, done := range inParallel(ctx, outputs, finish) {
+		o := done.item
+		short := lists.Filter(listed[o], func(l *bundle.LogEnd) bool { return l.LeftOut != "" })
+		switch {
+		case done.err != nil:
+			r.fail(o.path, fmt.Errorf("nothing was kept: %w", segment.PlainCause(done.err)))
+		case isWorthIt[o]:
+			kept := lists.Filter(listed[o], func(l *bundle.LogEnd) bool { return len(l.Segments) > 0 })
+			r.Kept = append(r.Kept, Kept{File: o.name, Logs: len(kept), Bytes: done.value, LeftOut: len(short)})
+		case len(short) > 0:
+			r.fail(o.path, errors.New("nothing was kept of "+words.Quantity(len(short), "log")+": "+short[0].LeftOut))
 		}
 	}
-	switch {
-	case x.err != nil:
-		return nil, segment.PlainCause(x.err)
-	case kept.Logs == 0 && kept.LeftOut > 0:
-		r.fail(f.path, errors.New("nothing was kept of "+words.Quantity(kept.LeftOut, "log")+": "+ends.Logs[0].LeftOut))
-	case kept.Logs > 0:
-		if kept.Bytes, err = x.finish(ends); err != nil {
-			return nil, segment.PlainCause(err)
-		}
-		r.Kept = append(r.Kept, kept)
-	}
-	return r, nil
-}
-
-// logVersion identifies the end of a log at one time.
-type logVersion struct {
-	partition, topicID string
-	last               bundle.LastBatch
-}
-
-// lastBatches returns the ends that a node's earlier files have.
-func lastBatches(earlier []earlierFile, node string) map[logVersion]bool {
-	known := map[logVersion]bool{}
-	for _, e := range earlier {
-		if e.ends == nil || e.ends.Node != node {
-			continue
-		}
-		for _, l := range e.ends.Logs {
-			if len(l.Segments) > 0 {
-				known[logVersion{l.Partition, l.TopicID, l.Last}] = true
-			}
-		}
-	}
-	return known
 }

@@ -1,11 +1,9 @@
 package prestart
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -149,61 +147,4 @@ func (n *node) changesOf(topic string, partition int32) []kraft.Change {
 		return p.Changes
 	}
 	return nil
-}
-
-// Results of outOfSyncSince that are no time.
-const (
-	allInSync  = math.MaxInt64
-	notKnownMs = math.MinInt64
-)
-
-// outOfSyncSince returns the earliest time at which another replica left the ISR that has not returned to it.
-func (n *node) outOfSyncSince(d *logDir, topic string, partition int32) (ms int64) {
-	changes := n.changesOf(topic, partition)
-	if len(changes) == 0 || lists.Last(changes).Uncertain {
-		return notKnownMs
-	}
-	ms = allInSync
-	for _, other := range lists.Last(changes).Replicas {
-		if other == d.id {
-			continue
-		}
-		left := int64(allInSync)
-		inSync := false
-		for _, c := range slices.Backward(changes) {
-			if inSync = slices.Contains(c.ISR, other); inSync || c.FromSnapshot {
-				break
-			}
-			left = c.TimeMs
-		}
-		if !inSync {
-			return notKnownMs
-		}
-		ms = min(ms, left)
-	}
-	return ms
-}
-
-// mayTruncate reports whether the start can remove records from a log that no other replica has.
-func (n *node) mayTruncate(d *logDir, topic string, partition int32) bool {
-	return !d.clean || n.outOfSyncSince(d, topic, partition) != allInSync
-}
-
-// folder is a place for files, with the log directories whose logs they get.
-type folder struct {
-	path string
-	dirs []*logDir
-	// shares is the number of folders that divide the space among them.
-	shares int64
-}
-
-func (n *node) folders(opt Options) (list []*folder) {
-	if opt.Out != "" {
-		return []*folder{{path: opt.Out, dirs: n.dirs, shares: 1}}
-	}
-	used := lists.Filter(n.dirs, func(d *logDir) bool { return len(d.partitions) > 0 })
-	for _, d := range n.dirs {
-		list = append(list, &folder{path: d.path, dirs: []*logDir{d}, shares: int64(cmp.Or(len(used), 1))})
-	}
-	return list
 }

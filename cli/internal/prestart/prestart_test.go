@@ -2,10 +2,8 @@ package prestart
 
 import (
 	"bytes"
-	"context"
+	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,17 +12,15 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
+	"kafsck/repair/apply"
 )
 
 func TestMain(m *testing.M) { os.Exit(fixture.Main(m)) }
 
-var defaults = Options{MaxBytes: 2 << 30, Timeout: time.Hour}
+var defaults = Options{Timeout: time.Hour}
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -126,8 +122,9 @@ func TestRecordedStarts(t *testing.T) {
 		{"zk-unclean-election", "stage-b", "stage-c", 140, nil},
 		{"unclean-three-replicas", "stage-a", "stage-b", 80, nil},
 		{"divergence", "stage-a", "stage-a2", 0, []string{"broker-1"}}, // an ordinary failover
-		{"compaction", "stage1-clean", "stage2-killed", 0, []string{"broker-1", "broker-2", "broker-3"}},
-		{"old-formats", "stage1-0.9.0.1", "stage2-0.10.2.2", 0, []string{"broker-4"}},
+		// Without metadata, nothing can be proved once the cleaner has removed the last kept batch.
+		{"compaction", "stage1-clean", "stage2-killed", 0, []string{"broker-3"}},
+		{"old-formats", "stage1-0.9.0.1", "stage2-0.10.2.2", 0, nil},
 	} {
 		t.Run(c.recording, func(t *testing.T) {
 			top := t.TempDir()
@@ -158,85 +155,30 @@ func TestRecordedStarts(t *testing.T) {
 	}
 }
 
-// busyLog has 200 batches of about 10 kB in two segments, written a second apart.
-func busyLog(partition string) string {
-	spec := "topic " + partition + "\n"
-	for i := range 200 {
-		if i%150 == 0 {
-			spec += fmt.Sprintf("segment %d\n", i)
-		}
-		spec += fmt.Sprintf("batch size=10000 ts=%d\n", logtest.T0+int64(i)*1000)
+// Each stage stands for the disks before a start, and the last one for those of the nightly run.
+func TestOrdinaryLifeLeavesNoFile(t *testing.T) {
+	top := t.TempDir()
+	dirsAt := func(stage string) []string {
+		node := "ordinary-kraft/" + stage + "/nodes/broker-1"
+		fixture.UnpackTo(t, node, top)
+		return []string{filepath.Join(top, node, "d0"), filepath.Join(top, node, "d1")}
 	}
-	return spec
-}
-
-func TestSpaceGoesToInternalTopicsAndThenEqually(t *testing.T) {
-	dir := disk(t, busyLog("a-0")+busyLog("__transaction_state-0")+busyLog("z-0"))
-	opt := defaults
-	opt.MaxBytes = 4_000_000
-	r := run(t, dir, opt)
-	sizes := keptSizes(t, dir)
-	const twoMinutes, batch = 1_200_000, 11_000
-	isEqual := max(sizes["a-0"]-sizes["z-0"], sizes["z-0"]-sizes["a-0"]) <= 2*batch
-	if sizes["__transaction_state-0"] < twoMinutes || sizes["a-0"] == 0 || !isEqual {
-		t.Errorf("kept %v", sizes)
+	last := dirsAt("restarted")
+	kept := 0
+	for _, stage := range []string{"rolling", "killed", "stalled", "reassigned"} {
+		r := Run(t.Context(), dirsAt(stage), defaults)
+		carry(t, r, last[0])
+		kept += len(r.Kept)
 	}
-	if size := r.Kept[0].Bytes; size > opt.MaxBytes/2 || size < opt.MaxBytes/2-10*batch {
-		t.Errorf("the file has %d bytes", size)
-	}
-	if notes := open(t, dir).Notes; len(notes) != 1 || notes[0].Kind != logdir.NotePrestart {
-		t.Errorf("what was left out is not named: %v", notes)
+	if r := Run(t.Context(), last, defaults); kept == 0 || len(r.Removed) < kept || len(r.Earlier) > 0 {
+		t.Errorf("of %d files, %v stay", kept, r.Earlier)
 	}
 }
 
-// copyFrom copies the logs of a tree, whose other replicas have been out of sync since some time.
-func copyFrom(t *testing.T, ctx context.Context, tree rofs.FS, outOfSyncMs int64, hangTime time.Duration) map[string]*logEnd {
-	c, err := logdir.DiscoverFS(tree, "case", logdir.Options{})
-	must(t, err)
-	logs := map[string]*logEnd{}
-	for p := range c.AllPartitions() {
-		p.Segments[len(p.Segments)-1].Log.ModTime = time.UnixMilli(logtest.T0 + 200_000)
-		logs[p.Name()] = newLogEnd(p, outOfSyncMs)
-	}
-	x := &copier{path: filepath.Join(t.TempDir(), "file"), header: bundle.Header{Prestart: true}, room: 1 << 30, hangTime: hangTime}
-	defer x.discard()
-	x.copyEnds(ctx, slices.Collect(maps.Values(logs)))
-	return logs
-}
-
-func TestEndReachesBackFarEnough(t *testing.T) {
-	for _, c := range []struct {
-		name, spec      string
-		outOfSyncMs     int64
-		atLeast, atMost int64 // the first offset
-	}{
-		{"two minutes", busyLog("t-0"), allInSync, 1, 79},
-		{"since another replica left the ISR", busyLog("t-0"), logtest.T0 + 130_000, 0, 10},
-		{"everything above the high watermark", busyLog("t-0") + "hw 5", allInSync, 0, 5},
-		{"a minimum for wrong timestamps", busyLog("t-0") + fmt.Sprintf("batch size=90000 ts=5 ; batch ts=%d", logtest.T0+900_000), allInSync, 1, 105},
-		{"everything if the metadata cannot tell", busyLog("t-0"), notKnownMs, 0, 0},
-		{"across damage and a tail of zeros", busyLog("t-0") + "damage batch=40 field=length set=7 ; tail zeros=300000", allInSync, 1, 79},
-	} {
-		l := copyFrom(t, t.Context(), rofs.FromFS(logtest.FS(t, "broker 1\n"+c.spec)), c.outOfSyncMs, time.Hour)["t-0"]
-		if first := l.Segments[0].Base; first < c.atLeast || first > c.atMost || l.Last.End < 200 || l.LeftOut != "" {
-			t.Errorf("%s: kept offsets %d to %d; %s", c.name, first, l.Last.End, l.LeftOut)
-		}
-	}
-}
-
-func TestHangingReadCostsOnlyItsLog(t *testing.T) {
-	ctx, deadline := context.WithCancel(t.Context())
-	tree := rofstest.Fault(rofs.FromFS(logtest.FS(t, "broker 1\n"+busyLog("t-0"))), func(op, name string, _, _ int64) error {
-		if op == "read" && strings.HasSuffix(name, "00000.log") {
-			deadline()
-			<-t.Context().Done()
-			return fs.ErrClosed
-		}
-		return nil
-	})
-	l := copyFrom(t, ctx, tree, notKnownMs, time.Hour)["t-0"]
-	if len(l.Segments) != 1 || l.Segments[0].Base != 150 || l.LeftOut == "" {
-		t.Errorf("got %+v", l.LogEnd)
+func TestLargeLogIsCopiedInStreams(t *testing.T) {
+	dir := disk(t, "topic t-0\n"+batches(60_000))
+	if run(t, dir, defaults); keptSizes(t, dir)["t-0"] < 200*60_000 {
+		t.Error("not all of it was kept")
 	}
 }
 
@@ -255,7 +197,7 @@ func TestLaterAnswers(t *testing.T) {
 		{"more was truncated than kept", busyLog("t-0") + "hw 200", "topic t-0 ; segment 0 ; batch ; batch epoch=1 ; epochs 0:0 1:1", 28_000, "trace 1-199 copy 199-200"},
 	} {
 		opt := defaults
-		opt.MaxBytes = c.maxBytes
+		opt.MaxBytes = &c.maxBytes
 		after := disk(t, c.after)
 		carry(t, run(t, disk(t, c.before), opt), after)
 		var got []string
@@ -269,22 +211,49 @@ func TestLaterAnswers(t *testing.T) {
 	}
 }
 
-func TestDamagedFileIsRefusedOrReadWithoutPanic(t *testing.T) {
-	dir := disk(t, "topic t-0 ; segment 0 ; batch ; batch")
+func TestDamageCostsOnlyItsOwnPiece(t *testing.T) {
+	dir := disk(t, "topic a-0 ; segment 0 ; batch value=first ; topic b-0 ; segment 0 ; batch value=second")
 	file := run(t, dir, defaults).Kept[0].File
 	good, err := os.ReadFile(file)
 	must(t, err)
+	check := func(bad []byte) {
+		must(t, os.WriteFile(file, bad, 0o600))
+		for p := range open(t, dir).AllPartitions() {
+			batch := logBytes(t, p)
+			isRead := len(p.Prestart) == 1 && bytes.Equal(logBytes(t, p.Prestart[0]), batch)
+			if isRead != bytes.Contains(bad, batch) {
+				t.Fatalf("%s is read: %v, from %x", p.Name(), isRead, bad)
+			}
+		}
+	}
 	for at := 0; at < len(good); at += 7 {
 		bad := slices.Clone(good)
 		bad[at] ^= 0x11
-		must(t, os.WriteFile(file, bad, 0o600))
-		opener := new(logdir.Opener)
-		c, _ := logdir.Discover([]string{dir}, logdir.Options{Opener: opener})
-		if isKept := len(c.LogDirs()[0].Partitions[0].Prestart) == 1; isKept == (len(c.Errors) > 0) {
-			t.Errorf("byte %d: read %v, with errors %v", at, isKept, c.Errors)
-		}
-		c.Close()
-		opener.Close()
+		check(bad)
+		check(good[:at])
+	}
+	if r := run(t, dir, defaults); len(r.Removed) > 0 || len(r.Kept) != 1 {
+		t.Errorf("beside a damaged file: %+v", r)
+	}
+}
+
+func TestEachDirectoryIsRepairedAndUndoneAlone(t *testing.T) {
+	const badWatermarks = "file replication-offset-checkpoint zeros=9\n"
+	const log = " id=AAAAAAAAAAAAAAAAAAAAAg ; segment 0 ; batch ; batch epoch=1 ; epochs "
+	top := t.TempDir()
+	must(t, os.CopyFS(top, logtest.FS(t, "broker 1 dir=d0/kafka\n"+badWatermarks+"topic t-0"+log+"0:0 1:1\n"+
+		"broker 1 dir=d1/kafka\n"+badWatermarks+"topic t-1"+log+"0:0 1:1\n"+
+		"broker 1 dir=d2/kafka ; file log-start-offset-checkpoint zeros=4 ; topic t-2"+log+"1:1")))
+	dirs, _ := filepath.Glob(filepath.Join(top, "*", "kafka"))
+	opt := defaults
+	opt.Repair = true
+	r := Run(t.Context(), dirs, opt)
+	if len(r.Repaired) != 2 || len(r.Errors) != 1 || !errors.Is(r.Errors[0].Err, errLeftToOperator) {
+		t.Fatalf("repaired %v, with errors %v", r.Repaired, r.Errors)
+	}
+	must(t, os.RemoveAll(filepath.Dir(dirs[1])))
+	if undone, err := apply.Undo(t.Context(), dirs[0]); err != nil || undone.Files != 1 {
+		t.Errorf("after the other disk has failed: %+v, %v", undone, err)
 	}
 }
 
@@ -333,5 +302,16 @@ func TestRepairKeepsDeletedRecordsDeleted(t *testing.T) {
 	run(t, dir.HostPath, opt)
 	if start, _ := open(t, dir.HostPath).LogDirs()[0].LogStarts.Lookup("purged", 0); start != 150 {
 		t.Errorf("purged-0 starts at %d, want 150", start)
+	}
+}
+
+func TestFilesBelongToTheOwnerOfTheSegments(t *testing.T) {
+	const user = 1234
+	before := disk(t, "topic t-0 ; segment 0 ; batch ; batch ; hw 2")
+	if os.Chown(filepath.Join(before, "t-0", logtest.LogName(0)), user, user) != nil {
+		t.Skip("it needs root")
+	}
+	if run(t, before, defaults); open(t, before).LogDirs()[0].PrestartFiles[0].Owner.UID != user {
+		t.Error("the file belongs to another user")
 	}
 }

@@ -2,165 +2,210 @@ package prestart
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/files/archive"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/outfile"
+	"kafsck/internal/logs/keptend"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/segment"
 )
 
-// removeFiles removes the files of earlier runs that are no longer needed. In doubt, a file stays.
-func (r *Result) removeFiles(ctx context.Context, n *node, folders []*folder) {
+// removeFiles removes the files of earlier runs that are proved needless.
+func (r *Result) removeFiles(ctx context.Context, n *node, out string) {
 	var files []earlierFile
-	for _, done := range inParallel(ctx, folders, (*folder).files) {
-		files = append(files, done.value...)
+	for _, done := range inParallel(ctx, n.folders(out), readFolder) {
+		if done.err == nil {
+			files = append(files, done.value.earlier...)
+		}
 	}
-	if len(files) == 0 {
-		return
+	var c *logdir.Case
+	if slices.ContainsFunc(files, n.mayHaveStartedSince) {
+		opener := &logdir.Opener{Context: ctx}
+		// Without a listing, every file stays.
+		c, _ = await(ctx, func() (*logdir.Case, error) {
+			return logdir.Discover(lists.AppendNew(n.paths(), n.folders(out)...), logdir.Options{Opener: opener, AsBroker: true})
+		})
+		if c != nil {
+			defer opener.Close()
+			defer c.Close()
+		}
 	}
-	needless, _ := await(ctx, func() ([]string, error) { return n.needless(ctx, files), nil })
 	for _, f := range files {
-		if !slices.Contains(needless, f.path) {
-			r.Earlier = append(r.Earlier, f.path)
-			continue
+		removed := false
+		var err error
+		if c != nil && n.mayHaveStartedSince(f) {
+			removed, err = await(ctx, func() (bool, error) { return n.removeIfNeedless(ctx, c, f.path) })
 		}
-		_, err := await(ctx, func() (struct{}, error) { return struct{}{}, outfile.Remove(f.path) })
-		if err != nil {
-			r.fail(f.path, fmt.Errorf("it is no longer needed, but could not be removed: %w", segment.PlainCause(err)))
-		} else {
+		if err != nil && ctx.Err() == nil {
+			r.fail(f.path, err)
+		}
+		if removed {
 			r.Removed = append(r.Removed, f.path)
+		} else {
+			r.Earlier = append(r.Earlier, f.path)
 		}
 	}
 }
 
-// comparison is what the search for losses says about one file.
-type comparison struct {
-	// harmless counts the logs that have caught up, and have lost nothing of the file that may be committed.
-	harmless int
-	grown    bool // some log has new records
+// mayHaveStartedSince spares a crash loop the comparison of the logs.
+func (n *node) mayHaveStartedSince(f earlierFile) bool {
+	if f.ends == nil || len(n.dirs) == 0 {
+		return false
+	}
+	if n.metadata == nil || f.ends.MetadataOffset < 0 {
+		return true
+	}
+	return slices.ContainsFunc(n.dirs, func(d *logDir) bool {
+		b := n.metadata.Brokers[d.id]
+		return b != nil && slices.ContainsFunc(b.Events, func(e kraft.BrokerEvent) bool { return e.BrokerEpoch >= f.ends.MetadataOffset })
+	})
 }
 
-// needless returns the files of which the node has truncated nothing that may be committed, and never will.
-func (n *node) needless(ctx context.Context, files []earlierFile) (paths []string) {
-	files = lists.Filter(files, func(f earlierFile) bool { return f.ends != nil && n.hasStartedSince(f.ends) })
-	if len(files) == 0 {
+// ownFile returns a file among the inputs, unless it is damaged or is not that of their only node.
+func ownFile(c *logdir.Case, path string) *logdir.PrestartFile {
+	host, err := archive.RealPath(path)
+	if err != nil || len(c.Brokers) != 1 || !c.Brokers[0].IDKnown {
+		return nil
+	}
+	for _, d := range c.LogDirs() {
+		for _, f := range d.PrestartFiles {
+			isOwn := !f.Ends.Damaged && f.Ends.Node == d.Broker.PrestartName()
+			if isOwn && f.Bundle != nil && f.Bundle.Path == host {
+				return f
+			}
+		}
+	}
+	return nil
+}
+
+func (n *node) removeIfNeedless(ctx context.Context, c *logdir.Case, path string) (removed bool, err error) {
+	f := ownFile(c, path)
+	if f == nil {
+		return false, nil
+	}
+	history := keptend.NewHistory(n.metadata, c.Brokers[0].ID)
+	unproved := len(f.Logs)
+	forks := map[string]fork{}
+	lost := map[string]*bundle.LostRange{}
+	var untruncated []*logdir.PrestartLog
+	for _, l := range f.Logs {
+		now := keptend.Compare(ctx, l)
+		switch state := history.Judge(f.Ends, l.LogEnd, now); {
+		case state == keptend.Needless:
+			unproved--
+			if now != nil && now.SameLast {
+				untruncated = append(untruncated, l)
+			}
+		case state == keptend.Lost || l.Lost != nil:
+			lost[l.Partition] = keptend.LossOf(l.LogEnd, now)
+		case state == keptend.Truncated:
+			forks[l.Partition] = fork{*now.Fork, history.HadTakeover(f.Ends, l.LogEnd)}
+		}
+	}
+	for partition, gone := range gradeTruncations(ctx, c, f, forks) {
+		if gone == nil {
+			unproved--
+		} else {
+			lost[partition] = gone
+		}
+	}
+	if unproved > 0 {
+		return false, saveLostList(path, f, lost)
+	}
+	for _, l := range untruncated {
+		if has, err := keptend.HasEveryBatch(ctx, l); !has {
+			return false, err // the log is damaged, which the check reports
+		}
+	}
+	if ctx.Err() != nil {
+		return false, errTimeout
+	}
+	if err := outfile.Remove(path); err != nil {
+		return false, fmt.Errorf("it is no longer needed, but could not be removed: %w", segment.PlainCause(err))
+	}
+	return true, nil
+}
+
+// fork is where a log has truncated a kept end.
+type fork struct {
+	offset        int64
+	afterTakeover bool
+}
+
+// gradeTruncations searches the logs that have truncated a file's records from some offsets on. The result has nil for a
+// log that has lost nothing that may be committed, and no entry for one that could not be judged.
+func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFile, forks map[string]fork) map[string]*bundle.LostRange {
+	if len(forks) == 0 {
 		return nil
 	}
 	// With the node as their leader, the losses are what its own logs lack.
-	inputs := n.paths()
-	leaders := map[string]int32{}
-	byName := map[string]*bundle.Ends{}
-	for _, f := range files {
-		inputs = append(inputs, f.path)
-		byName[filepath.Base(f.path)] = f.ends
-		for _, l := range f.ends.Logs {
-			leaders[l.Partition] = n.dirs[0].id
-		}
+	opt := incident.Options{Leaders: map[string]int32{}, Compare: true, Quick: true, QuickIgnoresOpenTransactions: true}
+	for partition := range forks {
+		opt.Leaders[partition] = c.Brokers[0].ID
 	}
-	opener := &logdir.Opener{Context: ctx}
-	defer opener.Close()
-	c, _ := logdir.Discover(inputs, logdir.Options{Opener: opener, AsBroker: true}) // after an error it has no broker
-	defer c.Close()
-	if len(c.Brokers) != 1 {
-		return nil
+	opt.Match = func(topic string, partition int32) bool {
+		_, isTruncated := forks[fmt.Sprint(topic, "-", partition)]
+		return isTruncated
 	}
-	isKept := func(topic string, partition int32) bool {
-		_, kept := leaders[fmt.Sprint(topic, "-", partition)]
-		return kept
+	isInFile := func(c incident.CopyRef) bool {
+		return c.State == replica.Prestart && strings.HasPrefix(c.File, f.Path+"/")
 	}
-	found := map[*bundle.Ends]comparison{}
-	for p := range incident.Open(c, incident.Options{Leaders: leaders, Match: isKept, Compare: true, Quick: true, QuickIgnoresOpenTransactions: true}).Partitions(ctx) {
+	graded := map[string]*bundle.LostRange{}
+	for p := range incident.Open(c, opt).Partitions(ctx) {
 		own := p.Ruling.LeaderCopy
-		if own == nil || !p.Ruling.Judged || len(p.Errors)+len(p.Undetermined) > 0 {
+		isJudged := own != nil && p.Ruling.Judged && len(p.Errors)+len(p.Undetermined) == 0
+		// The search ignores the logs of a deleted topic, and offsets that retention has passed meanwhile.
+		isSearched := isJudged && !p.Metadata.Foreign && own.Log.LogStartOffset <= forks[p.Name].offset
+		hasFile := slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.Readable() && isInFile(c.Ref()) })
+		if !isSearched || !hasFile || ctx.Err() != nil {
 			continue
 		}
-		for _, end := range own.Log.Partition.Prestart {
-			ends := byName[end.Origin.File]
-			if ends == nil || !n.hasCaughtUp(ends, p, end.Origin) || hasLoss(p, end.Origin) {
+		var gone *bundle.LostRange
+		for _, l := range p.Losses {
+			mayBeCommitted := l.Counts() || forks[p.Name].afterTakeover
+			if !mayBeCommitted || !slices.ContainsFunc(l.Copies, isInFile) {
 				continue
 			}
-			x := found[ends]
-			x.harmless++
-			x.grown = x.grown || own.Log.LogEndOffset > end.Origin.Last.End
-			found[ends] = x
+			if gone == nil {
+				gone = &bundle.LostRange{From: *l.From, Doubted: true}
+			}
+			gone.Doubted = gone.Doubted && !l.Counts()
+			gone.To = max(gone.To, *l.To)
+			gone.Committed = gone.Committed || l.Committed == commitment.Yes
 		}
+		graded[p.Name] = gone
 	}
-	for _, f := range files {
-		x := found[f.ends]
-		hasServed := n.canTell(f.ends) || x.grown
-		isOwn := f.ends.Node == c.Brokers[0].PrestartName()
-		if isOwn && hasServed && x.harmless == len(lists.Without(f.ends.Logs, n.isDeleted)) {
-			paths = append(paths, f.path)
-		}
-	}
-	return paths
+	return graded
 }
 
-func hasLoss(p *incident.Partition, origin *logdir.PrestartOrigin) bool {
-	isInFile := func(c incident.CopyRef) bool {
-		return c.State == replica.Prestart && strings.HasPrefix(c.File, origin.Path+"/")
+// saveLostList writes the list beside a file, if it has a new entry.
+func saveLostList(path string, f *logdir.PrestartFile, lost map[string]*bundle.LostRange) error {
+	if !slices.ContainsFunc(f.Logs, func(l *logdir.PrestartLog) bool { return l.Lost == nil && lost[l.Partition] != nil }) {
+		return nil
 	}
-	return slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() && slices.ContainsFunc(l.Copies, isInFile) })
-}
-
-// canTell reports whether the metadata show what the node has done since a file was written.
-func (n *node) canTell(ends *bundle.Ends) bool { return n.metadata != nil && ends.MetadataOffset >= 0 }
-
-// isDeleted reports whether the topic of a log no longer exists.
-func (n *node) isDeleted(l *bundle.LogEnd) bool {
-	name, _ := logdir.ParseDirName(l.Partition)
-	t := n.topics[name.Topic]
-	return n.metadata != nil && l.TopicID != "" && (t == nil || t.ID.String() != l.TopicID)
-}
-
-// hasStartedSince spares a crash loop the comparison of the logs.
-func (n *node) hasStartedSince(ends *bundle.Ends) bool {
-	if len(n.dirs) == 0 || n.dirs[0].id < 0 {
-		return false
+	uid := -1
+	gid := -1
+	if f.Owner.Known {
+		uid = int(f.Owner.UID)
+		gid = int(f.Owner.GID)
 	}
-	if n.metadata == nil {
-		return !slices.ContainsFunc(n.dirs, func(d *logDir) bool { return d.metadata }) // with ZooKeeper, only the logs can tell
+	text, err := json.Marshal(lost)
+	if err == nil {
+		err = outfile.ReplacePrivate(filepath.Join(filepath.Dir(path), bundle.LostListName(filepath.Base(path))), text, uid, gid)
 	}
-	return !n.canTell(ends) || n.unfencedAt(ends) >= 0
-}
-
-// unfencedAt returns the metadata offset at which a process that began after a file was written first served, or -1.
-// A broker's epoch is the offset of its registration.
-func (n *node) unfencedAt(ends *bundle.Ends) int64 {
-	if b := n.metadata.Brokers[n.dirs[0].id]; b != nil {
-		if e, found := lists.Find(b.Events, func(e kraft.BrokerEvent) bool { return !e.Fenced && e.BrokerEpoch >= ends.MetadataOffset }); found {
-			return e.Offset
-		}
+	if err != nil {
+		return fmt.Errorf("it has lost records, but their list could not be written beside it: %w", err)
 	}
-	return -1
-}
-
-// hasCaughtUp reports whether the node has been in sync with a leader since a file was written. Until then, it may still
-// truncate its log.
-func (n *node) hasCaughtUp(ends *bundle.Ends, p *incident.Partition, origin *logdir.PrestartOrigin) bool {
-	if n.isDeleted(origin.LogEnd) {
-		return false // it is not counted
-	}
-	if !n.canTell(ends) {
-		l := p.Ruling.LeaderCopy.Log
-		return l.HighWatermark != nil && *l.HighWatermark >= min(origin.Last.End, l.LogEndOffset)
-	}
-	unfenced := n.unfencedAt(ends)
-	for _, c := range slices.Backward(n.changesOf(p.Topic, p.Number)) {
-		if c.Leader >= 0 && slices.Contains(c.ISR, n.dirs[0].id) {
-			return true
-		}
-		if c.Offset <= unfenced {
-			break
-		}
-	}
-	return false
+	return nil
 }

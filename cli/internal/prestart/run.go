@@ -15,8 +15,8 @@ import (
 type Options struct {
 	// Out is the folder for the files. If it is "", each log directory gets its own.
 	Out string
-	// MaxBytes limits all files together, and Timeout the time until the new ones are finished.
-	MaxBytes int64
+	// MaxBytes limits all files together, or is nil for the default. Timeout is the time until the new ones are finished.
+	MaxBytes *int64
 	Timeout  time.Duration
 	Repair   bool
 	// Version is that of kafsck, and Command is this run's command line, which the journal of a repair stores.
@@ -68,20 +68,11 @@ func Run(ctx context.Context, paths []string, opt Options) *Result {
 	if r.Running {
 		preparing = ctx // no start is waiting
 	}
-	folders := n.folders(opt)
-	r.removeFiles(preparing, n, folders)
+	r.removeFiles(preparing, n, opt.Out)
 	if r.Running {
 		return r
 	}
-	for _, done := range inParallel(finishing, folders, func(f *folder) (*Result, error) { return f.keep(reading, n, opt) }) {
-		if done.err != nil {
-			r.fail(done.item.path, fmt.Errorf("nothing was kept: %w", done.err))
-			continue
-		}
-		r.Kept = append(r.Kept, done.value.Kept...)
-		r.Unchanged += done.value.Unchanged
-		r.Errors = append(r.Errors, done.value.Errors...)
-	}
+	r.keep(reading, finishing, n, opt)
 	if opt.Repair && len(n.dirs) > 0 {
 		r.repair(ctx, n, opt)
 	}

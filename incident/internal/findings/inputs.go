@@ -29,6 +29,7 @@ func CheckInputs(inc *model.Inputs) (out []finding.Finding) {
 				own := check.LogDir(d, name, options.Match)
 				quorum.SuggestMetaProperties(inc, cl, b, d, own)
 				out = append(out, own...)
+				out = append(out, prestartFiles(inc, cl, d)...)
 				if d.Metadata != nil {
 					out = append(out, check.MetadataFiles(d.Metadata, name)...)
 				}

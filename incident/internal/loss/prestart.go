@@ -41,7 +41,11 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 			return l.Counts() && *l.From == first.From && slices.Contains(l.Copies, c.Ref())
 		})
 		from := max(model.StartOrLogEnd(log, first.Epoch+1), log.Log.LogStartOffset)
-		if !found || from >= first.From {
+		keepsMore := func(other *model.Copy) bool {
+			isKept := other.State == replica.Prestart && other.Broker == c.Broker && other.Readable()
+			return isKept && other.Log.Lineage.At(first.From-1) == first.Epoch && first.Epoch >= 0
+		}
+		if !found || from >= first.From || slices.ContainsFunc(p.Copies, keepsMore) {
 			continue
 		}
 		t := trace(from, first.From, l.Cause, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: l.Committed, Source: c.Ref().File,

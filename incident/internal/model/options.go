@@ -59,6 +59,9 @@ type Options struct {
 	Known *knownfile.List
 	// KeepAtRisk keeps reporting records that the next start of the brokers would lose, even if Known lists them.
 	KeepAtRisk bool
+	// Recovering says that the run is a step of a recovery, which a file of kafsck prestart that cannot be judged must
+	// not hold up.
+	Recovering bool
 	// ServerLogs are the parsed server.log files of the brokers.
 	ServerLogs []*serverlog.File
 	// Match selects the partitions to read. If it is nil, all are read.

@@ -46,6 +46,7 @@ func listCopies(g *PartitionDirs) (copies []*model.Copy) {
 // readCopies reads every copy of a partition.
 func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *model.Partition, tap Tap) {
 	p.Copies = listCopies(g)
+	trimmed := tap == nil && trimKeptEnds(ctx, inc, g, p.Copies)
 	small, leader := g.Bytes() < smallPartition, likelyLeader(p)
 	light := NewSchedule(inc.Options).isLight(g)
 	var wg sync.WaitGroup
@@ -88,6 +89,10 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 		if c != nil {
 			panic(c)
 		}
+	}
+	if trimmed && slices.ContainsFunc(p.Copies, mayNeedKeptEnds) {
+		readCopies(inc, ctx, g.InFull(), p, nil)
+		return
 	}
 	p.Errors = append(p.Errors, slices.Concat(unread...)...)
 	order := map[replica.State]int{replica.Live: 0, replica.Deleted: 1, replica.Swap: 2, replica.Replaced: 3, replica.Stray: 4, replica.Delete: 5, replica.Future: 6, replica.Cleaned: 7, replica.Prestart: 8}

@@ -57,6 +57,7 @@ func UnreadRanges(ctx context.Context, inc *model.Inputs) func(*logdir.Partition
 	for _, g := range List(inc) {
 		read := sync.OnceValue(func() map[*logdir.Partition][]logdir.UnreadRange {
 			copies, unread := listCopies(g), map[*logdir.Partition][]logdir.UnreadRange{}
+			trimKeptEnds(ctx, inc, g, copies)
 			if readQuick(ctx, inc, g, copies, replica.Options{}) {
 				for _, c := range copies {
 					if _, seen := unread[c.Log.Partition]; !seen { // the directory's own log comes first

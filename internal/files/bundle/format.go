@@ -7,7 +7,7 @@ import (
 )
 
 // Version is the newest version of the format.
-const Version = 4
+const Version = 5
 
 // lowestVersion returns the oldest version that can describe a bundle, so that earlier releases can read
 // as many bundles as possible. They must refuse a quick one, since they would take it for fully verified,
@@ -15,7 +15,9 @@ const Version = 4
 // kafsck prestart has kept.
 func (h Header) lowestVersion() int {
 	switch {
-	case h.Prestart || h.ListsEnds:
+	case h.Prestart:
+		return 5
+	case h.ListsEnds:
 		return 4
 	case h.ZooKeeper:
 		return 3
@@ -107,6 +109,8 @@ type Listing struct {
 	Digest *Digest `json:"digest,omitempty"`
 	// Ends describe what the files of kafsck prestart have of this partition. Facts has a log for each that has segments.
 	Ends []*LogEnd `json:"ends,omitempty"`
+	// PrestartFiles are those in this log directory.
+	PrestartFiles []PrestartFile `json:"prestartFiles,omitempty"`
 
 	LogDir *LogDir `json:"-"`
 }

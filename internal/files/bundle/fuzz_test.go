@@ -50,3 +50,33 @@ func FuzzTable(f *testing.F) {
 		}
 	})
 }
+
+// FuzzPrestart reads the input as a file of kafsck prestart, and also as the content of a label with a right CRC.
+func FuzzPrestart(f *testing.F) {
+	log := LogEnd{Partition: "t-0"}
+	piece := EndSegment{Size: 3}
+	file := PrestartHeader("", 0)
+	file = append(file, NewLabel(Ends{}, log, piece).At(int64(len(file)))...)
+	piece.Extents = []Extent{{int64(len(file)), piece.Size}}
+	log.Prepend(piece, false)
+	file = append(file, "abc"...)
+	f.Add(file)
+	f.Add(slices.Concat(file, PrestartIndex(&Ends{Logs: []*LogEnd{&log}}, int64(len(file)))))
+	f.Add([]byte(`{"logs":[{"partition":"t-0","segments":[{"size":3,"extents":[{"at":1,"size":3}]}]}]}`))
+	f.Add([]byte(`{"logs":[{"partition":"t-0","segments":[{"size":5,"pieces":[1]}]}]}`))
+	var zipped bytes.Buffer
+	w := NewWriter(&zipped, Header{Prestart: true})
+	log.Segments = []EndSegment{{Size: int64(len(deflate(nil))), Pieces: []Ref{w.Add("raw", nil)}}}
+	w.Close(&Index{Ends: &Ends{Logs: []*LogEnd{&log}}})
+	f.Add(zipped.Bytes())
+	f.Fuzz(func(t *testing.T, data []byte) {
+		labelled := append(Label{deflate(data)}.At(0), make([]byte, positionSize)...)
+		for _, data := range [][]byte{data, labelled} {
+			size := int64(len(data))
+			b, err := Open(io.NewSectionReader(bytes.NewReader(data), 0, size), "prestart-1-a.kafsck")
+			if err == nil && b.Prestart && !(b.Ends.hasValidNames() && b.Ends.fit(size)) {
+				t.Fatalf("a file of %d bytes cannot have %+v", size, b.Ends)
+			}
+		}
+	})
+}

@@ -1,9 +1,7 @@
 package bundle
 
 import (
-	"archive/zip"
-	"errors"
-	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -18,9 +16,14 @@ func IsPrestartName(name string) bool {
 // Ends is the content of a file of kafsck prestart.
 type Ends struct {
 	Node string `json:"node"` // cluster id and node id
-	// MetadataOffset is where the node's metadata log ended, or -1.
-	MetadataOffset int64     `json:"metadataOffset"`
-	Logs           []*LogEnd `json:"logs"`
+	// MetadataOffset is where the node's metadata log ended, or -1. MetadataMs is the time of its last record, or 0.
+	MetadataOffset int64 `json:"metadataOffset"`
+	MetadataMs     int64 `json:"metadataMs,omitempty"`
+	// Room is what the free space and a given --max-size allowed the run.
+	Room int64     `json:"room,omitempty"`
+	Logs []*LogEnd `json:"logs"`
+	// Damaged is set by a reader that found no intact index. Logs then has what the rest of the file shows.
+	Damaged bool `json:"damaged,omitempty"`
 }
 
 // LogEnd is the end of one log, as it was before a start.
@@ -28,8 +31,11 @@ type LogEnd struct {
 	File      string `json:"file"` // the name of the file that has the batches
 	Partition string `json:"partition"`
 	TopicID   string `json:"topicId,omitempty"`
-	// Last identifies the last intact batch.
-	Last LastBatch `json:"last"`
+	// Last identifies the last intact batch. LastBytes is its size, or 0 in version 4.
+	Last      LastBatch `json:"last"`
+	LastBytes int64     `json:"lastBytes,omitempty"`
+	// LatestEpoch is from leader-epoch-checkpoint. It is nil if that file was not usable.
+	LatestEpoch *int32 `json:"latestEpoch,omitempty"`
 	// HighWatermark is from the checkpoint file that was written at CheckpointUs.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`
 	CheckpointUs  int64  `json:"checkpointUs,omitempty"`
@@ -37,6 +43,42 @@ type LogEnd struct {
 	Segments []EndSegment `json:"segments,omitempty"`
 	// LeftOut says why less was kept than the start could truncate. It is "" if nothing was left out.
 	LeftOut string `json:"leftOut,omitempty"`
+	// Limit is set if that cause was a limit on the size. Risk is the class of the newest records left out, from 1 to 4.
+	Limit SizeLimit `json:"limit,omitempty"`
+	Risk  int       `json:"risk,omitempty"`
+
+	// Lost is set by a reader if an earlier run has found that the start truncated records of this end.
+	Lost *LostRange `json:"lost,omitempty"`
+	// Now is set in a Listing.PrestartFiles, unless the node had no such log.
+	Now *LogNow `json:"now,omitempty"`
+}
+
+// SizeLimit is a limit on the size of a file of kafsck prestart.
+type SizeLimit string
+
+// The limits on the size.
+const (
+	RoomLimit    SizeLimit = "room"    // the free space, or a given --max-size
+	DefaultLimit SizeLimit = "default" // the default of --max-size
+)
+
+// Bytes returns the size of the kept batches.
+func (l *LogEnd) Bytes() (bytes int64) {
+	for _, s := range l.Segments {
+		bytes += s.Size
+	}
+	return bytes
+}
+
+// Described returns a copy without the places of the bytes, for a bundle of kafsck collect.
+func (l *LogEnd) Described() *LogEnd {
+	described := *l
+	described.Segments = slices.Clone(l.Segments)
+	for i := range described.Segments {
+		described.Segments[i].Pieces = nil
+		described.Segments[i].Extents = nil
+	}
+	return &described
 }
 
 // LastBatch is the last intact batch of a log.
@@ -51,21 +93,58 @@ type EndSegment struct {
 	Base       int64 `json:"base"`
 	Size       int64 `json:"size"`
 	ModifiedUs int64 `json:"modifiedUs"`
-	// Pieces have its bytes, in order. A bundle of kafsck collect has none.
+	// Extents have its bytes, in order. A bundle of kafsck collect has none.
+	Extents []Extent `json:"extents,omitempty"`
+	// Pieces are the members that have them in version 4. A reader adds their Extents.
 	Pieces []Ref `json:"pieces,omitempty"`
 }
 
-// AddPiece stores bytes of a segment without compressing them.
-func (w *Writer) AddPiece(data []byte) Ref {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.put(fmt.Sprintf("%d.raw", w.members), zip.Store, data, data)
+// Extent is a range of bytes in a file of kafsck prestart.
+type Extent struct {
+	At   int64 `json:"at"`
+	Size int64 `json:"size"`
 }
 
-// Piece returns the position and the size of a piece in the bundle's file.
-func (b *Bundle) Piece(ref Ref) (at, size int64, err error) {
-	if ref <= 0 || int(ref) >= len(b.members) {
-		return 0, 0, Malformed(errors.New("a piece of a segment is missing"))
-	}
-	return b.members[ref].at, b.members[ref].size, nil
+// LogNow is what a node's log shows about an end that was kept of it.
+type LogNow struct {
+	// SameLast is set if it has the last kept batch, and Grown if it has records beyond that offset.
+	SameLast bool `json:"sameLast,omitempty"`
+	Grown    bool `json:"grown,omitempty"`
+	// NewerEpoch is set if it has a leader epoch that it did not have then.
+	NewerEpoch bool `json:"newerEpoch,omitempty"`
+	// SameEpoch is set if the epoch of the last kept batch still reaches to the end of that batch.
+	SameEpoch bool `json:"sameEpoch,omitempty"`
+	// Fork is an offset from which on the kept batches were truncated, or nil if the log does not show that.
+	Fork *int64 `json:"fork,omitempty"`
+	// Expired is set if retention or compaction has removed records that the comparison needs.
+	Expired bool `json:"expired,omitempty"`
+	// Error says why the comparison failed.
+	Error string `json:"error,omitempty"`
+}
+
+// PrestartFile describes a file of kafsck prestart in a bundle of kafsck collect.
+type PrestartFile struct {
+	Name string `json:"name"`
+	Ends
+}
+
+// LostRange is the offsets of a kept end that a start has truncated, and that may have been committed.
+type LostRange struct {
+	From      int64 `json:"from"`
+	To        int64 `json:"to"`
+	Committed bool  `json:"committed,omitempty"`
+	// Doubted is set if an election seems to show that they were not, but a leader may have lacked records since.
+	Doubted bool `json:"doubted,omitempty"`
+}
+
+const lostSuffix = ".lost"
+
+// LostListName names the file that has the LostRange of each partition of a file of kafsck prestart. Without that list,
+// a loss would be forgotten once retention has removed the records that took its offsets.
+func LostListName(file string) string { return "." + file + lostSuffix }
+
+// FileOfLostList is the reverse of LostListName.
+func FileOfLostList(name string) (file string, ok bool) {
+	file = strings.TrimSuffix(strings.TrimPrefix(name, "."), lostSuffix)
+	return file, IsPrestartName(file) && name == LostListName(file)
 }

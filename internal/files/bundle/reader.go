@@ -52,14 +52,21 @@ func Malformed(why error) error {
 // Open verifies a bundle and reads its index.
 func Open(file *io.SectionReader, name string) (*Bundle, error) {
 	b := &Bundle{Name: name, file: file}
-	if err := b.readHeader(file); err != nil {
+	err := b.readHeader(file)
+	if err != nil && b.Version <= Version && IsPrestartName(name) {
+		b.Header = Header{Prestart: true, WithRecords: true} // the rest of such a file needs no header
+	} else if err != nil {
 		return nil, err
 	}
+	if b.Prestart {
+		b.Ends = readEnds(file)
+		return b, nil
+	}
 	sum, err := readChecksum(file)
-	if err == errCut && !b.Prestart && strings.HasSuffix(name, ".partial") {
+	if err == errCut && strings.HasSuffix(name, ".partial") {
 		return nil, errors.New("this collection was interrupted; the same kafsck collect command resumes it")
 	}
-	if err == nil && !b.Prestart {
+	if err == nil {
 		err = verify(file, 0, sum)
 	}
 	if err != nil {
@@ -77,16 +84,8 @@ func Open(file *io.SectionReader, name string) (*Bundle, error) {
 		}
 		b.members[i] = extent{at, int64(min(f.CompressedSize64, 2*MaxMember))}
 	}
-	if n := len(b.members); b.Prestart && n > 1 { // its checksum begins with the index
-		if err := verify(file, b.members[n-2].at+b.members[n-2].size, sum); err != nil {
-			return nil, err
-		}
-	}
 	if err := b.readJSON(Ref(len(b.members)-1), &b.Index); err != nil {
 		return nil, err
-	}
-	if b.Prestart && (b.Ends == nil || slices.Contains(b.Ends.Logs, nil)) {
-		return nil, Malformed(errors.New("an empty entry in its index"))
 	}
 	listed := map[Ref]bool{}
 	for _, d := range b.LogDirs {
@@ -215,7 +214,7 @@ func (d *LogDir) ReadListing(ref Ref) (*Listing, error) {
 	const usualFiles = 16 // encoding/json would grow the list from one entry
 	l := &Listing{LogDir: d, Files: make([]File, 0, usualFiles)}
 	err := d.Bundle.readJSON(ref, l)
-	if slices.Contains(l.Ends, nil) {
+	if slices.Contains(l.Ends, nil) || slices.ContainsFunc(l.PrestartFiles, func(f PrestartFile) bool { return !f.hasValidNames() }) {
 		return l, Malformed(errors.New("its list of kept logs has an empty entry"))
 	}
 	return l, err

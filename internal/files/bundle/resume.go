@@ -1,7 +1,6 @@
 package bundle
 
 import (
-	"archive/zip"
 	"bufio"
 	"bytes"
 	"encoding/binary"
@@ -60,7 +59,7 @@ func Resume(unfinished io.Reader, out io.Writer) (w *Writer, size int64, done ma
 		if err != nil || w.members == 0 && json.Unmarshal(data, &w.Header) != nil {
 			break
 		}
-		ref := w.put(name, zip.Deflate, packed, data)
+		ref := w.put(name, packed, data)
 		intact = read.sum.Sum(intact[:0])
 		if l := new(Listing); strings.HasSuffix(name, listingName) && json.Unmarshal(data, l) == nil {
 			done[l.Path] = Done{ref, l.State, l.Errors}

@@ -47,7 +47,7 @@ func NewWriter(out io.Writer, h Header) *Writer {
 }
 
 func newWriter(out io.Writer, h Header) *Writer {
-	w := &Writer{Header: h, out: checksummed{to: out, sum: sha256.New(), paused: h.Prestart}}
+	w := &Writer{Header: h, out: checksummed{to: out, sum: sha256.New()}}
 	w.zip = zip.NewWriter(&w.out)
 	return w
 }
@@ -57,15 +57,19 @@ var deflaters = sync.Pool{New: func() any {
 	return w
 }}
 
-// Add stores a member whose name ends in kind.
-func (w *Writer) Add(kind string, data []byte) Ref {
+func deflate(data []byte) []byte {
 	var packed bytes.Buffer
 	deflater := deflaters.Get().(*flate.Writer)
 	deflater.Reset(&packed)
 	deflater.Write(data) // writing to a bytes.Buffer cannot fail
 	deflater.Close()
 	deflaters.Put(deflater)
+	return packed.Bytes()
+}
 
+// Add stores a member whose name ends in kind.
+func (w *Writer) Add(kind string, data []byte) Ref {
+	packed := deflate(data)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(data) > MaxMember && w.err == nil {
@@ -74,15 +78,15 @@ func (w *Writer) Add(kind string, data []byte) Ref {
 	if w.members > 0 {
 		kind = fmt.Sprintf("%d.%s", w.members, kind)
 	}
-	return w.put(kind, zip.Deflate, packed.Bytes(), data)
+	return w.put(kind, packed, data)
 }
 
-func (w *Writer) put(name string, method uint16, packed, data []byte) Ref {
+func (w *Writer) put(name string, packed, data []byte) Ref {
 	const zipVersion, firstDate = 20, 1<<5 | 1 // 1980-01-01
 	var member io.Writer
 	if w.err == nil {
 		//lint:ignore SA1019 CreateRaw does not fill in ModifiedDate from Modified.
-		member, w.err = w.zip.CreateRaw(&zip.FileHeader{ModifiedDate: firstDate, Name: name, Method: method, ReaderVersion: zipVersion,
+		member, w.err = w.zip.CreateRaw(&zip.FileHeader{ModifiedDate: firstDate, Name: name, Method: zip.Deflate, ReaderVersion: zipVersion,
 			CRC32: crc32.ChecksumIEEE(data), CompressedSize64: uint64(len(packed)), UncompressedSize64: uint64(len(data))})
 	}
 	if w.err == nil {
@@ -122,10 +126,6 @@ func (w *Writer) Err() error {
 
 // Close ends the bundle with its index and checksum, and returns its size.
 func (w *Writer) Close(index *Index) (int64, error) {
-	if w.err == nil {
-		w.err = w.zip.Flush()
-	}
-	w.out.paused = false
 	if w.AddJSON("index.json", index); w.err != nil {
 		return 0, w.err
 	}
@@ -154,18 +154,13 @@ type checksummed struct {
 	sum  hash.Hash
 	size int64
 	held *bytes.Buffer // if not nil, writes go here and are neither hashed nor counted
-	// paused leaves the batches in a file of kafsck prestart to their own CRCs. Hashing them would take longer than
-	// copying them, and one bad sector would make all of them unusable.
-	paused bool
 }
 
 func (c *checksummed) Write(p []byte) (int, error) {
 	if c.held != nil {
 		return c.held.Write(p)
 	}
-	if !c.paused {
-		c.sum.Write(p)
-	}
+	c.sum.Write(p)
 	c.size += int64(len(p))
 	return c.to.Write(p)
 }

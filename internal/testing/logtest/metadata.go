@@ -5,6 +5,8 @@ import "encoding/binary"
 // The types of metadata records, from Kafka's MetadataRecordType.
 const (
 	registerBroker     = 0
+	topicRecord        = 2
+	partitionRecord    = 3
 	partitionChange    = 5
 	registrationChange = 17
 	noOp               = 20
@@ -46,6 +48,19 @@ func RegisterBroker(id int32, epoch int64) []byte {
 // ChangeBroker returns the record that sets a flag of a registration to 1 or -1.
 func ChangeBroker(id int32, epoch int64, tag byte, value int8) []byte {
 	return MetadataRecord(registrationChange, 1, id, epoch, byte(1), tag, byte(1), value)
+}
+
+// CreateTopic returns the record of a new topic, whose name has fewer than 127 bytes.
+func CreateTopic(name string, id []byte) []byte {
+	return MetadataRecord(topicRecord, 0, byte(len(name)+1), []byte(name), id, NoTags)
+}
+
+// CreatePartition returns the record of a new partition, which the first replica leads.
+func CreatePartition(topicID []byte, partition int32, replicas ...int32) []byte {
+	all := CompactIDs(replicas)
+	none := CompactIDs([]int32{})
+	const firstEpoch = int32(0)
+	return MetadataRecord(partitionRecord, 0, partition, topicID, all, all, none, none, replicas[0], firstEpoch, firstEpoch, NoTags)
 }
 
 // ChangePartition returns the record that sets some fields of a partition, which are given by their tags.

@@ -1,0 +1,254 @@
+package prestart
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/internal/base/lists"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
+)
+
+// life takes broker 1 through random events. It knows which records were committed, which the disk does not show.
+type life struct {
+	*testing.T
+	*rand.Rand
+	dir           string
+	kraft, faults bool
+	metadata      *metadataLog
+	partitions    []*partition
+	up, clean     bool
+	written       int
+	lost          []string // the committed values that broker 1 has truncated
+}
+
+type record struct {
+	epoch     int32
+	value     string
+	timeMs    int64
+	committed bool
+}
+
+type partition struct {
+	topic         string
+	leader, epoch int32
+	own, leaders  []record // by offset
+	start         int      // of the own log
+	// follows is set once the running process has reached a leader, and gone after a reassignment.
+	inISR, follows, gone bool
+}
+
+func (x *life) write(p *partition, log *[]record, committed bool) {
+	for range 1 + x.IntN(3) {
+		x.written++
+		*log = append(slices.Clip(*log), record{p.epoch, fmt.Sprintf("value-%d.", x.written), x.metadata.nowMs, committed})
+	}
+}
+
+func (x *life) elect(p *partition, leader int32, isr ...int32) {
+	p.leader = leader
+	p.epoch++
+	p.inISR = slices.Contains(isr, 1)
+	x.metadata.elect(p.topic, leader, isr...)
+}
+
+// stop ends broker 1, and lets the cluster go on without it.
+func (x *life) stop() {
+	x.clean = x.IntN(3) == 0
+	active := lists.Filter(x.partitions, func(p *partition) bool { return !p.gone })
+	for _, p := range active {
+		switch {
+		case p.leader == 1 && x.faults && x.IntN(3) == 0:
+			x.metadata.change(p.topic, logtest.TagISR, 1)
+			x.write(p, &p.own, true)
+		case p.leader == 1 && x.IntN(2) == 0:
+			x.write(p, &p.own, false)
+		}
+	}
+	if x.clean {
+		x.metadata.set(1, logtest.TagControlledShutdown, 1)
+	}
+	x.save()
+	x.up = false
+	x.metadata.nowMs += 10_000
+	x.metadata.set(1, logtest.TagFenced, 1)
+	powerCut := x.faults && !x.clean && x.IntN(4) == 0
+	if powerCut {
+		x.metadata.start(2)
+	}
+	for _, p := range active {
+		p.follows = false
+		if powerCut { // broker 2 has lost what it had not flushed, and may lead again in the same epoch
+			p.leaders = p.leaders[:max(len(p.leaders)-x.IntN(3), p.start)]
+		}
+		if p.leader == 1 || x.IntN(4) == 0 {
+			x.elect(p, 2, 2)
+		} else if p.inISR {
+			x.metadata.change(p.topic, logtest.TagISR, 2)
+		}
+		p.inISR = false
+	}
+}
+
+func (x *life) start() {
+	if x.IntN(4) == 0 { // a run that is interrupted, and is followed by no start
+		ctx, cancel := context.WithCancel(x.Context())
+		cancel()
+		Run(ctx, []string{x.dir}, defaults)
+	}
+	run(x.T, x.dir, defaults)
+	if x.IntN(4) > 0 { // otherwise Kafka fails
+		x.up = true
+		x.clean = false
+		x.metadata.start(1)
+	}
+}
+
+// truncate replaces the own log by the leader's.
+func (x *life) truncate(p *partition) {
+	for _, r := range p.own[p.start:] {
+		if r.committed && !slices.Contains(p.leaders, r) {
+			x.lost = append(x.lost, r.value)
+		}
+	}
+	p.own = p.leaders
+}
+
+func (x *life) follow(p *partition) {
+	if x.up && !p.follows && !p.gone {
+		x.truncate(p)
+		p.follows = true
+		p.inISR = true
+		x.metadata.change(p.topic, logtest.TagISR, 1, 2)
+	}
+}
+
+func (x *life) step() {
+	p := x.partitions[x.IntN(len(x.partitions))]
+	x.metadata.nowMs += 20_000
+	switch event := x.IntN(20); {
+	case event < 4:
+		x.write(p, &p.leaders, true)
+		if p.follows {
+			p.own = p.leaders
+		}
+	case !x.up:
+		x.start()
+	case event < 7:
+		x.stop()
+	case event < 10:
+		x.nightly()
+	case event == 10 && !p.gone && x.IntN(3) == 0:
+		x.truncate(p)
+		x.elect(p, 2, 2, 3)
+		x.metadata.change(p.topic, logtest.TagReplicas, 2, 3)
+		p.gone = true
+		p.follows = false
+	case !p.follows:
+		x.follow(p)
+	case event < 16:
+		p.start = max(p.start, len(p.own)-x.IntN(3))
+	default:
+		x.elect(p, 1, 1, 2)
+	}
+}
+
+func (x *life) nightly() *Result {
+	x.save()
+	r := new(Result)
+	r.removeFiles(x.Context(), r.inspect(x.Context(), []string{x.dir}), "")
+	if len(r.Errors) > 0 {
+		x.Fatal(r.Errors)
+	}
+	return r
+}
+
+// save writes what the running broker has on its disk. Its high watermarks are too old to prove anything.
+func (x *life) save() {
+	spec := "broker 1 dir=data\n"
+	if x.clean {
+		spec += "clean\n"
+	}
+	for _, p := range lists.Filter(x.partitions, func(p *partition) bool { return !p.gone }) {
+		spec += fmt.Sprintf("%ssegment %d ; hw %[2]d\n", topicLine(p.topic), p.start)
+		epochs := "epochs"
+		latest := int32(-1)
+		for i, r := range p.own[p.start:] {
+			spec += fmt.Sprintf("batch base=%d epoch=%d value=%s ts=%d\n", p.start+i, r.epoch, r.value, r.timeMs)
+			if r.epoch > latest {
+				epochs += fmt.Sprintf(" %d:%d", r.epoch, p.start+i)
+			}
+			latest = r.epoch
+		}
+		if p.leader == 1 && p.epoch > latest {
+			epochs += fmt.Sprintf(" %d:%d", p.epoch, len(p.own))
+		}
+		spec += epochs + "\n"
+	}
+	entries, _ := os.ReadDir(x.dir) // it does not exist at first
+	for _, e := range entries {
+		if !strings.Contains(e.Name(), "prestart-") {
+			must(x.T, os.RemoveAll(filepath.Join(x.dir, e.Name())))
+		}
+	}
+	must(x.T, os.CopyFS(filepath.Dir(x.dir), logtest.FS(x.T, spec)))
+	if x.kraft {
+		x.metadata.writeTo(x.T, x.dir)
+	}
+}
+
+func (x *life) checkLostRecords() {
+	files, _ := filepath.Glob(filepath.Join(x.dir, "prestart-*.kafsck"))
+	var kept []byte
+	for _, file := range files {
+		data, err := os.ReadFile(file)
+		must(x.T, err)
+		kept = append(kept, data...)
+	}
+	for _, value := range x.lost {
+		if !bytes.Contains(kept, []byte(value)) {
+			x.Fatalf("no file has the committed record %s", value)
+		}
+	}
+}
+
+func TestNoRunRemovesTheLastCopy(t *testing.T) {
+	seeds := 32
+	if fixture.Exhaustive() {
+		seeds = 1000
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			x := &life{T: t, Rand: rand.New(rand.NewPCG(uint64(seed), 0)), dir: filepath.Join(t.TempDir(), "data"),
+				kraft: seed%4 != 0, faults: seed%4 != 1, metadata: newMetadataLog(), up: true}
+			for _, topic := range []string{"a", "b"} {
+				p := &partition{topic: topic, leader: 1, inISR: true, follows: true}
+				x.metadata.create(topic, 1, 2)
+				x.write(p, &p.leaders, true)
+				p.own = p.leaders
+				x.partitions = append(x.partitions, p)
+			}
+			for range 50 {
+				x.step()
+				x.checkLostRecords()
+			}
+			for !x.up {
+				x.start()
+			}
+			for _, p := range x.partitions {
+				x.follow(p)
+			}
+			if left := x.nightly().Earlier; !x.faults && len(left) > 0 {
+				t.Errorf("an ordinary life leaves %v", left)
+			}
+			x.checkLostRecords()
+		})
+	}
+}

@@ -1,0 +1,212 @@
+package keptend
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	"kafsck/epoch"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/logseek"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// ownLog is the log of which an end was kept, as it is now.
+type ownLog struct {
+	Segments
+	dir    *logdir.Partition
+	epochs epoch.Cache
+	// start is the log start offset, and cleanedTo the offset below which the cleaner may have changed batches.
+	start, cleanedTo int64
+}
+
+func ownLogOf(p *logdir.Partition) *ownLog {
+	l := &ownLog{Segments: SegmentsOf(p), dir: p, epochs: EpochsOf(p)}
+	if len(l.Segments) > 0 {
+		l.start = l.Segments[0].BaseOffset
+	}
+	if offset, ok := p.LogDir.LogStarts.Line(p); ok {
+		l.start = max(l.start, offset)
+	}
+	if offset, ok := p.LogDir.CleanerOffsets.Line(p); ok {
+		l.cleanedTo = offset
+	}
+	return l
+}
+
+// EpochsOf returns the entries of leader-epoch-checkpoint, or none if that file is not usable.
+func EpochsOf(p *logdir.Partition) epoch.Cache {
+	if p.Epochs == nil || p.Epochs.Malformed != nil {
+		return nil
+	}
+	return epoch.Load(p.Epochs.Entries)
+}
+
+// eachFrom passes the intact batches that end after an offset to use, until that returns false.
+func (l *ownLog) eachFrom(ctx context.Context, offset int64, use func(Batch) bool) error {
+	if len(l.Segments) == 0 {
+		return nil
+	}
+	at, err := l.seek(ctx, offset)
+	for more := true; more && err == nil && at.Segment < len(l.Segments); at = (Place{Segment: at.Segment + 1}) {
+		err = l.Each(ctx, at, l.Size(at.Segment), func(b Batch) bool {
+			more = b.End <= offset || use(b)
+			return more
+		})
+	}
+	return err
+}
+
+// seek returns a place shortly before an offset.
+func (l *ownLog) seek(ctx context.Context, offset int64) (Place, error) {
+	log := logseek.Log{Segments: l.Segments}
+	log.At = log.SegmentOf(offset)
+	position, err := log.StartFor(ctx, offset)
+	if err != nil || position > 0 || offset <= l.Segments[log.At].BaseOffset {
+		return Place{log.At, position}, err
+	}
+	// After a crash the index may be empty.
+	search := Search{Wants: func(b Batch) bool { return b.End > offset }, Run: 1, MaxBytes: math.MaxInt64}
+	position = l.Size(log.At)
+	b, err := l.Segments[log.At:log.At+1].Oldest(ctx, Place{Position: position}, search)
+	if b != nil {
+		position = b.Position
+	}
+	return Place{log.At, position}, err
+}
+
+// presence is what has become of a kept batch.
+type presence int
+
+const (
+	present presence = iota
+	truncated
+	removed // by retention or compaction, or else truncated before that
+)
+
+func (l *ownLog) find(ctx context.Context, kept bundle.LastBatch) (presence, error) {
+	var own *Batch
+	err := l.eachFrom(ctx, kept.End-1, func(b Batch) bool {
+		own = &b
+		return false
+	})
+	hasOffset := own != nil && own.Base < kept.End
+	epochThere := l.epochs.EpochFor(kept.End - 1)
+	if hasOffset {
+		epochThere = own.Epoch
+	}
+	switch {
+	case hasOffset && own.LastBatch == kept:
+		return present, err
+	case min(epochThere, kept.Epoch) >= 0 && epochThere != kept.Epoch:
+		return truncated, err
+	case kept.End <= l.cleanedTo, !hasOffset && kept.End <= l.start:
+		return removed, err
+	}
+	return truncated, err
+}
+
+// firstTruncated returns the oldest batch of a kept end that the log is seen to have truncated, or nil.
+func (l *ownLog) firstTruncated(ctx context.Context, kept Segments) (*Batch, error) {
+	var failed error
+	isTruncated := func(b Batch) bool {
+		found, err := l.find(ctx, b.LastBatch)
+		failed = errors.Join(failed, err)
+		return found == truncated && failed == nil
+	}
+	last := len(kept) - 1
+	first, err := kept.Oldest(ctx, Place{last, kept.Size(last)}, Search{Wants: isTruncated, Run: 1, MaxBytes: math.MaxInt64})
+	return first, errors.Join(failed, err)
+}
+
+// Compare returns what the node's log shows about a kept end, or nil if the node has no such log.
+func Compare(ctx context.Context, k *logdir.PrestartLog) *bundle.LogNow {
+	if k.End == nil {
+		return k.Now
+	}
+	if k.Dir.State != logdir.Live || len(k.Segments) == 0 {
+		return nil
+	}
+	now, err := ownLogOf(k.Dir).compare(ctx, k)
+	if err != nil {
+		return &bundle.LogNow{Error: segment.PlainCause(err).Error()}
+	}
+	return now
+}
+
+func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.LogNow, error) {
+	if l.dir.Incomplete {
+		return nil, errors.New("its directory could not be listed completely")
+	}
+	now := &bundle.LogNow{Grown: l.start > k.Last.End, NewerEpoch: HasNewerEpoch(l.dir, k.LogEnd)}
+	err := l.eachFrom(ctx, k.Last.End, func(Batch) bool {
+		now.Grown = true
+		return false
+	})
+	if err != nil {
+		return nil, err
+	}
+	found, err := l.find(ctx, k.Last)
+	if err != nil {
+		return nil, err
+	}
+	switch found {
+	case present:
+		now.SameLast = true
+	case removed:
+		now.Expired = true
+		_, end := l.epochs.EndOffsetFor(k.Last.Epoch, math.MaxInt64)
+		now.SameEpoch = l.epochs.Has(k.Last.Epoch) && end >= k.Last.End
+	case truncated:
+		first, err := l.firstTruncated(ctx, k.End.Segments)
+		if err != nil {
+			return nil, err
+		}
+		if first == nil {
+			return nil, errors.New("the last kept batch is damaged")
+		}
+		now.Fork = &first.Base
+		// Unless the batch before it can be compared too, the truncation may have begun earlier.
+		now.Expired = first.Base <= l.start && k.Segments[0].Base < l.start
+	}
+	return now, nil
+}
+
+// HasNewerEpoch reports whether a log has a leader epoch that it did not have when an end was kept.
+func HasNewerEpoch(dir *logdir.Partition, kept *bundle.LogEnd) bool {
+	return kept.LatestEpoch != nil && EpochsOf(dir).Latest() > max(*kept.LatestEpoch, kept.Last.Epoch)
+}
+
+// HasEveryBatch reads all of a kept end, and reports whether the node's log has each of its batches intact, apart from
+// those that retention or compaction may have removed.
+func HasEveryBatch(ctx context.Context, k *logdir.PrestartLog) (bool, error) {
+	const atOnce = 1 << 14
+	l := ownLogOf(k.Dir)
+	kept := Segments(k.End.Segments)
+	var pending []bundle.LastBatch
+	var failed error
+	hasPending := func() bool {
+		if len(pending) > 0 && failed == nil {
+			failed = l.eachFrom(ctx, pending[0].End-1, func(b Batch) bool {
+				if b.LastBatch == pending[0] {
+					pending = pending[1:]
+				}
+				return len(pending) > 0 && b.End < pending[0].End
+			})
+		}
+		return len(pending) == 0 && failed == nil
+	}
+	for i := range kept {
+		err := kept.Each(ctx, Place{Segment: i}, kept.Size(i), func(b Batch) bool {
+			if b.End > max(l.start, l.cleanedTo) {
+				pending = append(pending, b.LastBatch)
+			}
+			return len(pending) < atOnce || hasPending()
+		})
+		if err != nil || !hasPending() {
+			return false, errors.Join(err, failed)
+		}
+	}
+	return true, nil
+}

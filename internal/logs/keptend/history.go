@@ -1,0 +1,174 @@
+package keptend
+
+import (
+	"slices"
+	"time"
+
+	"kafsck/internal/base/lists"
+	"kafsck/internal/files/bundle"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// settlingTime is how long a follower that has kept its place in the ISR may need for its first fetch. A leader that is
+// down has been replaced by then.
+const settlingTime = time.Minute
+
+// History is what the KRaft metadata show about the logs of one node. The zero value shows nothing.
+type History struct {
+	log    *kraft.Log
+	node   int32
+	topics map[string]*kraft.Topic // by id
+}
+
+// NewHistory returns the history of a node. metadata may be nil.
+func NewHistory(metadata *kraft.Log, node int32) History {
+	if metadata == nil || len(metadata.Damaged)+len(metadata.Gaps) > 0 {
+		return History{}
+	}
+	h := History{log: metadata, node: node, topics: map[string]*kraft.Topic{}}
+	for id, t := range metadata.Topics {
+		h.topics[id.String()] = t
+	}
+	return h
+}
+
+// partitionHistory is the History of one kept end. It has no changes if the metadata cannot tell.
+type partitionHistory struct {
+	History
+	file    *bundle.Ends
+	last    bundle.LastBatch
+	changes []kraft.Change
+	deleted bool
+}
+
+func (h History) of(file *bundle.Ends, l *bundle.LogEnd) partitionHistory {
+	p := partitionHistory{History: h, file: file, last: l.Last}
+	t := h.topics[l.TopicID]
+	if t == nil || file.MetadataOffset < 0 || file.MetadataOffset > h.log.EndOffset {
+		return p
+	}
+	name, err := logdir.ParseDirName(l.Partition)
+	if found := h.log.Partitions[kraft.PartitionID{Topic: t.ID, Partition: name.Partition}]; found != nil && err == nil {
+		p.changes = found.Changes
+		p.deleted = t.RemovedAt >= 0
+	}
+	return p
+}
+
+func (h History) events(broker int32) []kraft.BrokerEvent {
+	if b := h.log.Brokers[broker]; b != nil {
+		return b.Events
+	}
+	return nil
+}
+
+// HasFollowed reports whether the node has led a partition, or has been in sync with its leader, since an end was kept.
+// Only its latest process counts, because each start relies on the file for as long as the log is unchanged.
+func (h History) HasFollowed(file *bundle.Ends, l *bundle.LogEnd) bool {
+	changes := h.of(file, l).changes
+	if len(changes) == 0 {
+		return false
+	}
+	events := h.events(h.node)
+	served, found := lists.Find(events, func(e kraft.BrokerEvent) bool { return !e.Fenced && e.BrokerEpoch == lists.Last(events).BrokerEpoch })
+	if !found || served.BrokerEpoch < file.MetadataOffset { // a broker's epoch is the offset of its registration
+		return false
+	}
+	untilMs := h.log.EndTimeMs
+	for i, c := range slices.Backward(changes) {
+		hasJoined := i > 0 && c.Offset > served.BrokerEpoch && !slices.Contains(changes[i-1].ISR, h.node)
+		hasSettled := untilMs-max(c.TimeMs, served.TimeMs) >= settlingTime.Milliseconds()
+		hasTruncated := c.Leader == h.node || hasJoined || hasSettled
+		if hasTruncated && c.Leader >= 0 && slices.Contains(c.ISR, h.node) {
+			return true
+		}
+		if c.Offset <= served.Offset {
+			break
+		}
+		untilMs = c.TimeMs
+	}
+	return false
+}
+
+// hasLeft reports whether the node is meant to have no such log any more.
+func (p partitionHistory) hasLeft() bool {
+	return len(p.changes) > 0 && (p.deleted || !slices.Contains(lists.Last(p.changes).Replicas, p.node))
+}
+
+// takeover is a moment from which on a broker led that may have lacked committed records.
+type takeover struct {
+	offset        int64
+	leader, epoch int32
+	// sameEpoch is set if it had led in this epoch before it stopped.
+	sameEpoch bool
+}
+
+// takeovers lists the unclean elections, and the leaders that had not caught up since they stopped uncleanly.
+func (p partitionHistory) takeovers() (list []takeover) {
+	mayLack := map[int32]bool{}
+	for i, c := range p.changes {
+		for _, id := range c.ISR {
+			hasCaughtUp := i > 0 && id != c.Leader && !slices.Contains(p.changes[i-1].ISR, id)
+			if hasCaughtUp {
+				delete(mayLack, id)
+			}
+		}
+		isUnclean := c.Unclean || (c.Recovering && c.LeaderWritten)
+		if isUnclean || mayLack[c.Leader] {
+			list = append(list, takeover{offset: c.Offset, leader: c.Leader, epoch: c.LeaderEpoch})
+			delete(mayLack, c.Leader)
+		}
+		until := p.log.EndOffset
+		if i+1 < len(p.changes) {
+			until = p.changes[i+1].Offset
+		}
+		for _, id := range c.Replicas {
+			offset, found := p.uncleanStart(id, c.Offset, until)
+			if found && id == c.Leader {
+				list = append(list, takeover{offset: offset, leader: id, epoch: c.LeaderEpoch, sameEpoch: true})
+			} else if found {
+				mayLack[id] = true
+			}
+		}
+	}
+	return list
+}
+
+// uncleanStart returns the last registration of a broker between two offsets that no controlled shutdown preceded.
+func (h History) uncleanStart(broker int32, from, to int64) (offset int64, found bool) {
+	controlled := false
+	for _, e := range h.events(broker) {
+		if e.Kind == kraft.Registered {
+			if from < e.Offset && e.Offset < to && !controlled {
+				offset = e.Offset
+				found = true
+			}
+			controlled = false
+		}
+		controlled = controlled || e.InControlledShutdown
+	}
+	return offset, found
+}
+
+// takeoversSince returns the takeovers that the kept end may not reflect. complete is false if the metadata do not go
+// back to a time at which that end agreed with its leader's log.
+func (p partitionHistory) takeoversSince() (list []takeover, complete bool) {
+	agreed := -1
+	for i, c := range p.changes {
+		// Metadata that were rebuilt use the same offsets again, but at a later time.
+		if c.Offset >= p.file.MetadataOffset || (p.file.MetadataMs > 0 && c.TimeMs > p.file.MetadataMs) {
+			break
+		}
+		hasJoined := slices.Contains(c.ISR, p.node) && (i == 0 || !slices.Contains(p.changes[i-1].ISR, p.node))
+		beginsLastEpoch := c.LeaderEpoch == p.last.Epoch && c.LeaderWritten
+		if c.Leader == p.node || hasJoined || beginsLastEpoch {
+			agreed = i
+		}
+	}
+	if agreed < 0 {
+		return p.takeovers(), false
+	}
+	hasGap := slices.ContainsFunc(p.changes[agreed+1:], func(c kraft.Change) bool { return c.Uncertain || c.FromSnapshot })
+	return lists.Filter(p.takeovers(), func(t takeover) bool { return t.offset > p.changes[agreed].Offset }), !hasGap
+}
