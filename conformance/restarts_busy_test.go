@@ -28,3 +28,19 @@ func TestBusyRestarts(t *testing.T) {
 		})
 	}
 }
+
+// TestBusyRestartsAfterWritingAlone exports 3 GiB that a start has truncated, once from copies and once from clones.
+func TestBusyRestartsAfterWritingAlone(t *testing.T) {
+	programs := t.TempDir()
+	if output, err := exec.Command("go", "-C", "..", "build", "-o", programs, ".").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	for _, fileSystem := range []string{"ext4", "xfs"} {
+		t.Run(fileSystem, func(t *testing.T) {
+			if _, err := exec.LookPath("mkfs." + fileSystem); err != nil || os.Geteuid() != 0 {
+				t.Skipf("it needs root and mkfs.%s", fileSystem)
+			}
+			runInLab(t, "-m", "production.alone", t.TempDir(), "--bin", programs, "--libs", "../target/lab", "--file-system", fileSystem)
+		})
+	}
+}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""prestart.py KAFSCK: what kafsck prestart adds to a start (Linux; needs go and 4 GB). See bench/README.md."""
+"""prestart.py KAFSCK [restart|keeping|cloning]...: what kafsck prestart adds to a start (Linux; needs go). See bench/README.md."""
 import os
 import shutil
 import statistics
@@ -12,6 +12,8 @@ from pathlib import Path
 from measure import Run, spawn
 
 MAX_CPU_SHARE, MAX_COPY_RATIO, MAX_RSS_MIB = 0.1, 2, 128
+MAX_CLONE_RATIO = 0.1
+MAX_READ_SHARE = 0.1
 ROUNDS = 5
 
 
@@ -36,12 +38,14 @@ def rolling_restart(kafsck: Path, work: Path) -> bool:
     return plain <= MAX_CPU_SHARE * collect
 
 
-def keeping(kafsck: Path, work: Path) -> bool:
-    data = generate(work, "g", 90)
+def keeps_in_time(kafsck: Path, work: Path, data: Path, max_ratio: float) -> bool:
+    """Leave the file of the last round."""
     shutil.rmtree(data / "__cluster_metadata-0")  # without metadata, all of each log is kept
     ratios = []
     peak = 0.0
     for _ in range(ROUNDS):
+        for kept in data.glob("prestart-*"):
+            kept.unlink()
         os.sync()
         began = time.monotonic()
         subprocess.run(["cp", "--reflink=never", *data.glob("*/*.log"), "--backup=numbered", tempfile.mkdtemp(dir=work, prefix="copy")], check=True)
@@ -52,19 +56,44 @@ def keeping(kafsck: Path, work: Path) -> bool:
         shutil.rmtree(copy)
         os.sync()
         began = time.monotonic()
-        peak = max(peak, run(work, kafsck, "prestart", "--max-size", "4GiB", "--timeout", "5m", data).rss)
+        peak = max(peak, run(work, kafsck, "prestart", "--max-size", "10GiB", "--timeout", "5m", data).rss)
         took = time.monotonic() - began
         kept = next(data.glob("prestart-*"))
         size = kept.stat().st_size
         ratios.append(took / size / (copied / copied_bytes))  # a small disk limits what is kept
-        kept.unlink()
-    print(f"keeping {size / 2**20:.0f} MiB: {statistics.median(ratios):.2f} times cp and sync ({min(ratios):.2f} to {max(ratios):.2f}), {peak:.0f} MiB")
-    return statistics.median(ratios) <= MAX_COPY_RATIO and peak <= MAX_RSS_MIB
+    print(f"keeping {size / 2**20:.0f} MiB: {statistics.median(ratios):.3f} times cp and sync ({min(ratios):.3f} to {max(ratios):.3f}), {peak:.0f} MiB")
+    return statistics.median(ratios) <= max_ratio and peak <= MAX_RSS_MIB
 
+
+def costs_little_later(kafsck: Path, work: Path, data: Path) -> bool:
+    size = next(data.glob("prestart-*")).stat().st_size
+    runs = {"--quick": run(work, kafsck, "--quick", data), "collect --quick": run(work, kafsck, "collect", "--quick", data, "--out", "-")}
+    for name, done in runs.items():
+        print(f"{name} beside that file: reads {done.read / 1e6:.1f} MB, {done.read / size:.3f} of it; {done.cpu:.2f} CPU s, {done.rss:.0f} MiB")
+    return all(done.read <= MAX_READ_SHARE * size and done.rss <= MAX_RSS_MIB for done in runs.values())
+
+
+def keeping(kafsck: Path, work: Path) -> bool:
+    data = generate(work, "g", 90)
+    return all([keeps_in_time(kafsck, work, data, MAX_COPY_RATIO), costs_little_later(kafsck, work, data)])
+
+
+def cloning(kafsck: Path, work: Path) -> bool:
+    (work / "probe").write_bytes(bytes(4096))
+    if subprocess.run(["cp", "--reflink=always", work / "probe", work / "clone"], capture_output=True, check=False).returncode:
+        print("cloning is not measured: set TMPDIR to a folder on XFS")
+        return True
+    data = generate(work, "k", 44)
+    return all([keeps_in_time(kafsck, work, data, MAX_CLONE_RATIO), costs_little_later(kafsck, work, data)])
+
+
+PARTS = {"restart": rolling_restart, "keeping": keeping, "cloning": cloning}
 
 if __name__ == "__main__":
-    if len(sys.argv) != 2:
+    if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(PARTS):
         sys.exit(__doc__)
-    with tempfile.TemporaryDirectory() as folder:
-        results = [part(Path(sys.argv[1]).resolve(), Path(folder)) for part in (rolling_restart, keeping)]
+    results = []
+    for part in sys.argv[2:] or PARTS:
+        with tempfile.TemporaryDirectory() as folder:
+            results.append(PARTS[part](Path(sys.argv[1]).resolve(), Path(folder)))
     sys.exit(0 if all(results) else 1)
