@@ -104,11 +104,11 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	return l, true
 }
 
-// hadNothingAbove reports whether the former leader had shut down before an election, and its log then ended exactly
-// where the new leader's epoch begins.
+// hadNothingAbove reports whether the former leader was down at an election, and its log then ended exactly where the
+// new leader's epoch begins. What a crash may have taken from it before is reported as that crash.
 func hadNothingAbove(p *model.Partition, leader *model.Copy, elected *kraft.Change, offset int64) bool {
 	run := p.FormerLeader(elected.LeaderEpoch)
-	if run == nil || !run.Stopping.Recorded() || run.Stopping.Offset > elected.Offset {
+	if run == nil || !run.Down.Recorded() || run.Down.Offset > elected.Offset {
 		return false
 	}
 	end, known := p.EndLeftBy(run)

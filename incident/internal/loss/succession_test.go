@@ -65,3 +65,22 @@ func TestAnUnknownEndNeverBecomesACount(t *testing.T) {
 			[]graded{{5, notKnown, unknown, by("server-log", "unclean-election")}, second}},
 	}.Check(t, incident.Options{}, each(gradeOf))
 }
+
+func TestAnUncleanElectionLosesNothingOfAnIdlePartition(t *testing.T) {
+	history := func(end int) string {
+		return fmt.Sprintf(`
+			create 1,2
+			change isr=1
+			stop 1
+			leader 2 isr=2
+			start 1
+			log 1 Completed load of Log(dir=/d/t-0, topic=t, partition=0, highWatermark=0, lastStableOffset=0, logStartOffset=0, logEndOffset=%d)
+			change isr=1,2
+			replica 1 e0:0..5 e1:5..9
+			replica 2 e0:0..5 e1:5..9`, end)
+	}
+	scenario.Rules[[]graded]{
+		{"The former leader's log ended where the new epoch begins", history(5), nil},
+		{"It was longer", history(6), []graded{{5, notKnown, unknown, by("unclean-election")}}},
+	}.Check(t, incident.Options{}, each(gradeOf))
+}

@@ -66,6 +66,22 @@ func KeptInPart(p *incident.Partition, l *incident.Loss) *logdir.PrestartOrigin 
 	return nil
 }
 
+// TruncatedBytes estimates the size of all that a start has truncated, if kafsck prestart has kept only a part of it.
+func TruncatedBytes(p *incident.Partition) (most int64) {
+	for l := range lists.Pointers(p.Losses) {
+		if !l.Counts() || len(l.HeldBy) > 0 || WhereaboutsOf(p, l) != LeftOutByPrestart {
+			continue
+		}
+		kept := KeptInPart(p, l)
+		var bytes int64
+		for _, s := range kept.Segments {
+			bytes += s.Size
+		}
+		most = max(most, bytes/max(kept.Last.End-firstKept(p, kept), 1)*(kept.Last.End-*l.From))
+	}
+	return most
+}
+
 // firstKept returns the first offset of a kept end, or -1 if it was not read.
 func firstKept(p *incident.Partition, kept *logdir.PrestartOrigin) int64 {
 	for c := range p.ReadableCopies {

@@ -42,9 +42,11 @@ type Document struct {
 
 	view       view
 	prevention prevention
-	groups     [][]cell
-	records    [][]cell
-	unknowns   map[string][]string // partitions by open question
+	// truncatedBytes is about how much kafsck prestart would have had to keep of the logs that it kept only in part.
+	truncatedBytes int64
+	groups         [][]cell
+	records        [][]cell
+	unknowns       map[string][]string // partitions by open question
 }
 
 // Record is a lost record with its key and value as text.
@@ -89,6 +91,7 @@ func (d *Document) Add(p *incident.Partition) {
 	d.elections.Add(p)
 	d.topics.Add(p)
 	d.prevention.add(p)
+	d.truncatedBytes += verdict.TruncatedBytes(p)
 	for _, c := range p.Crashes {
 		for _, process := range c.Processes {
 			d.crashed[process] = true
@@ -156,7 +159,7 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 		v.Headlines = append(v.Headlines[:1], slices.DeleteFunc(v.Headlines[1:], func(h narrate.Headline) bool { return h.Class == verdict.NoLeader })...)
 	}
 	v.Answers, v.Notices, v.Restored = d.answers(), d.notices(), d.restoredTable()
-	v.Prevention = d.prevention.paragraphs()
+	v.Prevention = d.prevention.paragraphs(d.truncatedBytes)
 	if len(v.Prevention) == 0 && v.Verdict.Missing().Partitions > 0 {
 		v.Prevention = []string{"The evidence shows no setting that would have prevented it."}
 	}

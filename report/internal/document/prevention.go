@@ -19,7 +19,7 @@ type lesson struct {
 }
 
 var startLesson = lesson{4, "A start truncates the records that only a follower has. Turn off automatic starts after a crash, or run kafsck prestart before each start, which keeps those records.",
-	"the brokers had started again before the first evidence was taken"}
+	"the brokers had started again before the first evidence was taken, and it has no file of that start"}
 
 // prevention has the topics that each lesson applies to.
 type prevention map[lesson][]string
@@ -110,7 +110,7 @@ func couldReturn(p *incident.Partition, l *incident.Loss, before []clusterstate.
 var prestartLesson = lesson{5, "With kafsck prestart before each start, the records that the former leader truncated when it came back may have been saved.",
 	"it had started again before the first evidence was taken"}
 
-var stopLesson = lesson{5, "Stop the former leader before you force an election. Its disk then keeps the records, and kafsck prestart saves them at its start.",
+var stopLesson = lesson{5, "If the former leader had been stopped before the election, its disk would have kept the records until they were saved.",
 	"it kept running, and truncated them as soon as it reached the new leader"}
 
 // keepingLessons says what would have kept a copy of the lost records. atStart applies if a start has truncated them, or
@@ -125,7 +125,7 @@ func keepingLessons(p *incident.Partition, l *incident.Loss, atStart lesson) []l
 	case verdict.TruncatedRunning:
 		return []lesson{stopLesson}
 	case verdict.LeftOutByPrestart:
-		return []lesson{{5, "With a higher --max-size, and the space and time for it, kafsck prestart could have kept more of the records.",
+		return []lesson{{6, "With a higher --max-size, and the space and time for it, kafsck prestart could have kept more of the records.",
 			"it kept less than the start truncated" + words.Prefixed(": ", verdict.KeptInPart(p, l).LeftOut)}}
 	case verdict.WhereaboutsUnknown:
 		hasAllDisks := len(p.Live()) >= len(lists.Last(p.Changes).Replicas) && len(p.Cluster.Dead) == 0
@@ -199,11 +199,14 @@ func unlessFile(s clusterstate.Setting) string {
 }
 
 // paragraphs returns one for each lesson.
-func (x prevention) paragraphs() (text []string) {
+func (x prevention) paragraphs(truncatedBytes int64) (text []string) {
 	lessons := slices.Collect(maps.Keys(x))
 	lists.SortBy(lessons, func(l lesson) string { return fmt.Sprint(l) })
 	for _, l := range lessons {
 		text = append(text, l.would+" In "+topicList(x[l])+", "+l.was+".")
+	}
+	if truncatedBytes > 0 {
+		text = append(text, "The truncated records of those logs alone needed a --max-size of about "+words.Bytes(truncatedBytes)+".")
 	}
 	return text
 }

@@ -28,7 +28,7 @@ func TestASettingIsNamedOnlyIfItWouldHaveSavedTheRecords(t *testing.T) {
 	}.Check(t, incident.Options{}, func(p *incident.Partition) (settings []string) {
 		lessons := prevention{}
 		lessons.add(p)
-		for _, text := range lessons.paragraphs() {
+		for _, text := range lessons.paragraphs(0) {
 			setting, _, _ := strings.Cut(text, ",")
 			settings = append(settings, setting)
 		}
