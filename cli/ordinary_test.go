@@ -113,3 +113,14 @@ func TestTheAdviceFollowsFromWhatWasKept(t *testing.T) {
 	requirePhrases(t, dir, "rm nodes/*/*/prestart-*; kafsck loss nodes"+serverLogsAlone, "replay from upstream what clicks lacks")
 	requirePhrases(t, dir, "kafsck -q --running 1,2,3 --keep incident nodes"+serverLogsAlone+"; kafsck --close incident", "truncated them at its start", "!no disk had")
 }
+
+// Whoever has no folder of the first election still gets only the figures of the second.
+func TestASecondIncidentCountsOnlyItsOwnRecords(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "second-election/elected-again")
+	if got := alarmsOf(t, dir, "kafsck loss --json nodes"+serverLogsAlone); !slices.Equal(got, []string{"clicks-1", "clicks-2"}) {
+		t.Errorf("the losses are in %v", got)
+	}
+	requirePhrases(t, dir, "kafsck -q --running 1,2,3 --keep incident nodes; kafsck --close incident",
+		"56 records of the first evidence are missing", "not counted in it: 54 records restored")
+}

@@ -12,6 +12,8 @@ type CleanSuccession struct {
 	Epoch          int32 // its epoch
 	Start          int64 // the offset at which that epoch starts in the leader's log
 	MetadataOffset int64
+	// OlderTail counts the offsets directly below Start at which that leader had records of an even earlier epoch.
+	OlderTail int64
 }
 
 // CleanElection uses the cluster metadata as evidence that records were not committed. A leader from the ISR or the ELR
@@ -29,7 +31,7 @@ type CleanElection struct {
 // Cuts implements Witness.
 func (w *CleanElection) Cuts(from, to int64) (out []int64) {
 	for _, s := range w.After {
-		out = appendInside(out, from, to, s.Start)
+		out = appendInside(out, from, to, s.Start-s.OlderTail)
 	}
 	return out
 }
@@ -37,7 +39,7 @@ func (w *CleanElection) Cuts(from, to int64) (out []int64) {
 // Testify implements Witness.
 func (w *CleanElection) Testify(p *Piece) (Evidence, bool) {
 	s, ok := w.After[p.Epoch]
-	if !ok || s.Start > p.From {
+	if !ok || s.Start-s.OlderTail > p.From {
 		return Evidence{}, false
 	}
 	return Evidence{Kind: CleanElectionKind, Says: No, Source: clusterstate.Source{Name: w.Source, Numbering: w.Numbering, Files: w.Files}.Cite(s.MetadataOffset),

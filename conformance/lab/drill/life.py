@@ -18,9 +18,10 @@ class Life:
         """Restart one broker, kill another, and give both their partitions back."""
         self.lab.stop(self.lab.brokers[0])
         self.start_stopped()
-        self.kill(self.lab.brokers[-1])
-        self.start_stopped()
-        self.elect_preferred()
+        if len(self.lab.brokers) > 1:  # the kill of an only node is an incident
+            self.kill(self.lab.brokers[-1])
+            self.start_stopped()
+            self.elect_preferred()
 
     def start_stopped(self) -> None:
         self.lab.start_all(self.lab.stopped())

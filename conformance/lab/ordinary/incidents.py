@@ -18,7 +18,7 @@ from .clients import TOPICS, Clients
 from .stages import copy_logs, record
 
 MAX_RUNS = 4
-IN_FLIGHT = 20  # records that a killed leader can have had, and not committed
+IN_FLIGHT = 10  # records that a killed leader can have had, and not committed
 
 
 class Incidents:

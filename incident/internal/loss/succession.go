@@ -121,12 +121,26 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 		if hadLess && cleanSuccession(p, c.LeaderEpoch, own.LeaderEpoch) != nil {
 			next, start = own, ownStart
 		}
-		w.After[c.LeaderEpoch] = commitment.CleanSuccession{Leader: next.Leader, Epoch: next.LeaderEpoch, Start: start, MetadataOffset: next.Offset}
+		w.After[c.LeaderEpoch] = commitment.CleanSuccession{Leader: next.Leader, Epoch: next.LeaderEpoch, Start: start, MetadataOffset: next.Offset,
+			OlderTail: olderTail(leader, c.LeaderEpoch, start)}
 	}
 	if len(w.After) == 0 {
 		return nil
 	}
 	return w
+}
+
+// olderTail counts the offsets below start if a log has only epochs before e there. A replica that stops with unreplicated
+// records can be elected from the ELR without ever having followed the leader of e.
+func olderTail(log *model.Copy, e int32, start int64) int64 {
+	last := log.Log.Lineage.At(start - 1)
+	if log.Log.Sparse { // the cleaner may have removed that batch
+		last = log.EpochAt(start - 1)
+	}
+	if last < 0 || last >= e || hasEpoch(log, e) {
+		return 0
+	}
+	return start - log.Log.LogStartOffset
 }
 
 // firstElectionIn returns the election of the first epoch after e that has batches in a log, and where they

@@ -2,6 +2,7 @@ package loss_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"kafsck/incident"
@@ -82,5 +83,22 @@ func TestAnUncleanElectionLosesNothingOfAnIdlePartition(t *testing.T) {
 	scenario.Rules[[]graded]{
 		{"The former leader's log ended where the new epoch begins", history(5), nil},
 		{"It was longer", history(6), []graded{{5, notKnown, unknown, by("unclean-election")}}},
+	}.Check(t, incident.Options{}, each(gradeOf))
+}
+
+// In a full stop, broker 2 leaves with an unreplicated record. Broker 1 then takes some alone, which cannot be committed.
+func TestALeaderFromTheELRMayHaveAnOlderTail(t *testing.T) {
+	const history = `
+		create 2,1 elr min.insync.replicas=2
+		stop 2 ; leader 1 isr=1 elr=2
+		stop 1 ; leader none isr= elr=1,2
+		start 2
+		leader 2 isr=2 elr=1
+		replica 2 e0:0..6 e3:6..20
+	`
+	logged := strings.Replace(truncates(0, 5, 0), "endOffset=5", "endOffset=6", 1)
+	scenario.Rules[[]graded]{
+		{"In a copy", history + "replica 1 e0:0..5 e1:5..9", []graded{{5, 9, no, by("clean-election")}}},
+		{"In a server log", history + "replica 1 e0:0..6 e3:6..20\n" + logged, []graded{{5, notKnown, no, by("clean-election")}}},
 	}.Check(t, incident.Options{}, each(gradeOf))
 }

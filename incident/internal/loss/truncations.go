@@ -243,8 +243,8 @@ func (f *follower) inferEpochs(t *truncation) {
 	if f.answer != nil && f.answer.Offset == t.to {
 		t.oldest = answeredEpoch(f.answer.Detail)
 		t.isAnswered = t.oldest >= 0
-		if t.isAnswered && isIncomplete(f.answer) {
-			t.oldest++ // the follower did not know that epoch, and drops all its later ones
+		if t.isAnswered && (isIncomplete(f.answer) || answeredEnd(f.answer.Detail) > t.to) {
+			t.oldest++ // the follower has less of that epoch than the leader, or nothing, and drops all its later ones
 		}
 	}
 	for _, x := range f.led {
@@ -265,6 +265,18 @@ func answeredEpoch(detail string) int32 {
 	if m := answered().FindStringSubmatch(detail); m != nil {
 		if n, err := strconv.ParseInt(m[1], 10, 32); err == nil {
 			return int32(n)
+		}
+	}
+	return -1
+}
+
+var endOfEpoch = lazy.Regexp(`endOffset=(\d+)`)
+
+// answeredEnd returns where the answered epoch ends in the leader's log, or -1.
+func answeredEnd(detail string) int64 {
+	if m := endOfEpoch().FindStringSubmatch(detail); m != nil {
+		if n, err := strconv.ParseInt(m[1], 10, 64); err == nil {
+			return n
 		}
 	}
 	return -1

@@ -39,7 +39,9 @@ func (a *account) isPrior(e int32, from int64) bool {
 		return false
 	}
 	next, found := lists.Find(a.leader.Log.Loaded, func(x epoch.Entry) bool { return x.Epoch > e })
-	if !found || next.StartOffset > from {
+	now := a.leader.EpochAt(from)
+	hasOlderTail := 0 <= now && now < e
+	if !found || (next.StartOffset > from && !hasOlderTail) {
 		return false
 	}
 	onset := max(cmp.Or(a.Onset, incident.Onset(a.firstMs)), incident.Onset(a.Receipts.PastUntilMs()))
