@@ -66,7 +66,8 @@ func requireNoLoss(t *testing.T, dir string) {
 			t.Errorf("%s reports %v", line, alarms)
 		}
 	}
-	requirePhrases(t, dir, "kafsck report nodes --out report.md"+serverLogsAlone+"; cat report.md",
+	// While no broker runs, the report also predicts what each election would lose.
+	requirePhrases(t, dir, "kafsck report nodes --out report.md"+serverLogsAlone+"; sed 's/nothing is lost yet; if broker.*//' report.md",
 		"What was lost", "!LOST", "!may have lost", "!may have been committed", "!went missing", "!every replica would lose", "!replay")
 	for n := 1; n <= 3; n++ {
 		nightly := fmt.Sprintf("kafsck collect -q nodes/broker-%[1]d --out %[1]d.kafsck; kafsck --json %[1]d.kafsck --metrics %[1]d.prom", n)
@@ -122,5 +123,5 @@ func TestASecondIncidentCountsOnlyItsOwnRecords(t *testing.T) {
 		t.Errorf("the losses are in %v", got)
 	}
 	requirePhrases(t, dir, "kafsck -q --running 1,2,3 --keep incident nodes; kafsck --close incident",
-		"56 records of the first evidence are missing", "not counted in it: 54 records restored")
+		"clicks: 56 records", "!metrics:", "not counted in it: 54 records restored")
 }

@@ -11,4 +11,11 @@ var closingGroups = []group{
 		{"superseded", "The restore left the records out because of newer values, which the check has not seen."},
 		{"expired", "The records were restored, and retention has deleted them since."},
 	}},
+	{"why no file has the lost records", "verdict.Whereabouts", []entry{
+		{"on-no-disk", "No disk had the records when its broker started again."},
+		{"left-out-by-prestart", "A disk had the records until its broker's start, but kafsck prestart kept only a later part of that log."},
+		{"truncated-without-prestart", "A broker truncated the records at its start, and no file of kafsck prestart is from that start."},
+		{"truncated-while-running", "The former leader truncated the records without a restart, so kafsck prestart never saw them."},
+		{"unknown", "The files do not show whether a disk had the records until a truncation."},
+	}},
 }

@@ -11,7 +11,6 @@ from .clients import TOPICS, Clients
 
 EXPIRY_SECONDS = 15
 CONFIG = {
-    "producer.id.expiration.ms": EXPIRY_SECONDS * 1000,
     "producer.id.expiration.check.interval.ms": 2000,
     "transactional.id.expiration.ms": EXPIRY_SECONDS * 1000,
     "transaction.remove.expired.transaction.cleanup.interval.ms": 2000,
@@ -57,7 +56,10 @@ def live(lab: Cluster, clients: Clients) -> Iterator[str]:
     clients.wait_rounds(2)
     yield "deleted"
 
+    # Only for now: a producer that expires during an outage can really skip sequence numbers.
+    lab.retry("alterBroker", broker="", configs={"producer.id.expiration.ms": str(EXPIRY_SECONDS * 1000)})
     time.sleep(EXPIRY_SECONDS + 5)
+    lab.retry("alterBroker", broker="", configs={"producer.id.expiration.ms": None})
     clients.start(["ledger"])
     clients.tune("clicks", perRound=TOPICS["clicks"].per_round)
     life.settle()
@@ -66,7 +68,6 @@ def live(lab: Cluster, clients: Clients) -> Iterator[str]:
     for n in lab.brokers:
         lab.stop(n)
     yield "stopped"
-    del lab.s["config"]["producer.id.expiration.ms"]  # or producers would expire during every later outage
     life.start_stopped()
     life.elect_preferred()
     yield "restarted"

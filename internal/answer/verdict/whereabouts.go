@@ -17,7 +17,7 @@ type Whereabouts string
 const (
 	OnNoDisk           Whereabouts = "on-no-disk"
 	LeftOutByPrestart  Whereabouts = "left-out-by-prestart"
-	TruncatedAtStart   Whereabouts = "truncated-at-start" // and no file of kafsck prestart is from that start
+	TruncatedAtStart   Whereabouts = "truncated-without-prestart"
 	TruncatedRunning   Whereabouts = "truncated-while-running"
 	WhereaboutsUnknown Whereabouts = "unknown"
 )
