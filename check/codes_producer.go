@@ -63,6 +63,12 @@ var producerCodes = inScope(ScopeSegment, []Code{
 		Kafka:          "A leader rejects such a batch from a client (OutOfOrderSequenceException); followers, recovery and readers do not check. Nothing fails.",
 		Do:             "kafsck diff shows whether another replica has the batches in between; the producer's own log shows whether it sent them.",
 		WhyNotRepaired: "the batches have valid CRCs, and it is unknown what is missing"},
+	{Code: finding.SequenceStart, Severities: severities(note, warning), Meaning: "The first batch of an idempotent producer does not begin with sequence 0, although the log is complete from offset 0.",
+		How:            "Its second batch overtook the first during a change of leader, the first was truncated, or the topic was created again while the producer ran.",
+		When:           "warning if a server log shows that the leader refused sequence 0",
+		Kafka:          "Accepts any first sequence from a producer that it does not know, and then refuses the earlier ones (OutOfOrderSequenceException).",
+		Do:             "Look in the producer's own log for failed sends, and send those records again.",
+		WhyNotRepaired: "the missing records are in no log"},
 	{Code: finding.SequenceRepeat, Severities: severities(warning), Meaning: "A batch of an idempotent producer repeats sequence numbers from lower offsets: its records may be duplicates.",
 		How: "The broker did not recognize a retry. Causes include a lost producer snapshot, a repeated append (KAFKA-7866), and a client older than 2.4 " +
 			"that restarted at sequence 0 in the same epoch.",

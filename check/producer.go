@@ -22,6 +22,7 @@ func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replic
 // producerRules check that the batches of one producer are consistent with each other.
 var producerRules = []rule{
 	{replica.SequenceGap, inDenseLog(finding.SequenceGap, warning), "batch skips producer sequence numbers", "batches skip producer sequence numbers"},
+	{replica.FirstSequence, inDenseLog(finding.SequenceStart, note), "producer does not begin with sequence 0, so its first records are not in the log", "producers do not begin with sequence 0, so their first records are not in the log"},
 	{replica.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), "batch repeats producer sequence numbers", "batches repeat producer sequence numbers"},
 	{replica.ProducerEpochBack, is(finding.ProducerEpochRegression, damage), "batch has an older producer epoch than the one before it", "batches have older producer epochs than those before them"},
 	{replica.CoordinatorEpochBack, is(finding.CoordinatorEpochRegression, note), "transaction marker has an older coordinator epoch than the one before it", "transaction markers have older coordinator epochs than those before them"},

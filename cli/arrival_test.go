@@ -39,6 +39,18 @@ func TestBlockedProducerKeepsTheIncidentOpen(t *testing.T) {
 	}
 }
 
+// The coordinator's log is cut back, as if the crash had taken more of it.
+func TestTxnsNamesABlockedProducer(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "pipelines/self-restart")
+	requirePhrases(t, dir, "kafsck txns .", "!BLOCKED")
+	for _, log := range sure(filepath.Glob(dir + "/*/__transaction_state-*/*.log")) {
+		data := take(log)
+		put(log, data[:min(len(data), 2000)])
+	}
+	requirePhrases(t, dir, "kafsck txns .", "BLOCKED transactional id", "!is normal")
+}
+
 // The metadata that showed the power cut are gone.
 func TestBlockedProducerIsFoundAfterARebuild(t *testing.T) {
 	t.Parallel()

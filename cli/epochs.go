@@ -36,7 +36,7 @@ likely cause and whether it is normal for a healthy broker. Partitions that agre
 are summarised; --all shows them too.
 
 A PATH may also be a leader-epoch-checkpoint without its log, under any name.` + pathHelp + exitHelp(
-			"0  every leader-epoch-checkpoint matches its log, and the replicas agree or only lag",
+			"0  every epoch checkpoint matches its log, and the replicas agree or only lag",
 			"1  a leader-epoch-checkpoint does not match its log, replicas have different epochs at the same",
 			"   offsets, or a batch has an epoch that nothing confirms",
 			"2  something could not be read (3: both)"),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +13,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/serverlog"
@@ -85,8 +87,6 @@ func runHistory(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		return exit.Usagef("--limit %d: want a number of rows, 0 for all", o.limit)
 	case len(o.skew) > 0 && !o.all:
 		return exit.Usagef("--skew needs --all, because it only corrects the timeline")
-	case o.from.set && o.to.set && o.to.ms <= o.from.ms:
-		return exit.Usagef("--to must be later than --from")
 	}
 	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
@@ -103,8 +103,12 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		return err
 	}
 	defer s.close()
-	window := incident.HistoryOptions{FromMs: o.from.ms, ToMs: o.to.ms}
+	window, err := o.window(s.inc)
+	if err != nil {
+		return err
+	}
 	r.histories = s.inc.Histories(window)
+	s.scope.Period = verdict.PeriodOf(r.histories, window)
 	r.elections = verdict.NewElections(r.histories)
 	if !o.all && len(opt.ServerLogs) > 0 {
 		r.elections.NeedTruncated(s.inc, o.input.Selects)
@@ -196,6 +200,25 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 	t.Timeline, t.Others = rows, r.elections.Others
 	t.Notes(c.Notes)
 	return finishError(ctx, t.Print(a.Stdout))
+}
+
+// window returns the selected period. A time without a year or a day is completed from the end of the metadata.
+func (o *historyOptions) window(inc *incident.Incident) (w incident.HistoryOptions, err error) {
+	near := time.Now()
+	for _, cl := range inc.Clusters {
+		if cl.State != nil && cl.State.EndTimeMs > 0 {
+			near = time.UnixMilli(cl.State.EndTimeMs)
+		}
+	}
+	w.FromMs = o.from.near(near).First
+	w.ToMs = o.to.near(near).First
+	if parse.IsPeriod(string(o.to)) {
+		w.ToMs = o.to.near(near).Last + 1
+	}
+	if o.to != "" && w.ToMs <= w.FromMs {
+		return w, exit.Usagef("--to must be later than --from")
+	}
+	return w, nil
 }
 
 // historyRun is the working state of one run.

@@ -12,18 +12,21 @@ import (
 )
 
 // timeFlag is --from and --to.
-type timeFlag struct {
-	ms  int64
-	set bool
-}
+type timeFlag string
 
 func (f *timeFlag) String() string { return "" }
 func (f *timeFlag) Type() string   { return "TIME" }
 
 func (f *timeFlag) Set(s string) error {
-	t, err := parse.Time(s)
-	f.ms, f.set = t.First, err == nil
+	*f = timeFlag(s)
+	_, err := parse.TimeNear(s, time.Now())
 	return err
+}
+
+// near returns the time, or zero if the flag was not given.
+func (f timeFlag) near(t time.Time) parse.Span {
+	span, _ := parse.TimeNear(string(f), t) // Set has checked it
+	return span
 }
 
 // skewFlag is --skew ID=DURATION, repeatable.

@@ -61,6 +61,7 @@ func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 
 func lossOutput(s *session, _ shard.Question) verbOutput {
 	v := &verdict.Case{Question: verdict.Question{LossOnly: true}}
+	v.Omitted = s.scope.Omitted
 	var unserved []finding.Finding
 	return verbOutput{
 		verb: "loss", judged: true, verdict: v, steps: s.stepsOf("loss"),

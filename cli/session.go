@@ -71,7 +71,8 @@ type session struct {
 // openCase opens a session for a verb that judges the selected partitions.
 func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.Options, opt incident.Options) (*session, error) {
 	s := &session{app: a, c: c, shard: shardOf(cmd)}
-	if err := s.selectPartitions(args, in, opt.Leaders, !opt.Compare || opt.Files, opt.Files); err != nil {
+	destroyed := input.OnDeadDisks(c, opt)
+	if err := s.selectPartitions(args, in, destroyed, opt.Leaders, !opt.Compare || opt.Files, opt.Files); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -84,7 +85,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 		c.Close()
 		return nil, err
 	}
-	c.Errors = append(c.Errors, in.Unmatched(c)...)
+	c.Errors = append(c.Errors, in.Unmatched(c, destroyed...)...)
 	opt.Match = in.Selects
 	if !opt.FilesOnly {
 		s.read = in.Selects
@@ -199,8 +200,13 @@ func (s *session) close() {
 }
 
 // selectPartitions checks that some partition is selected, and that --leader names only selected ones.
-func (s *session) selectPartitions(args []string, in *input.Options, leaders map[string]int32, mayBeEmpty, judgesFiles bool) error {
-	all, names := 0, map[string]bool{}
+func (s *session) selectPartitions(args []string, in *input.Options, destroyed []input.PartitionID, leaders map[string]int32, mayBeEmpty, judgesFiles bool) error {
+	all, names := len(destroyed), map[string]bool{}
+	for _, p := range destroyed {
+		if in.Selects(p.Topic, p.Number) {
+			names[fmt.Sprintf("%s-%d", p.Topic, p.Number)] = true
+		}
+	}
 	for p := range s.c.AllPartitions() {
 		all++
 		if in.Selects(p.Topic, p.Partition) {
@@ -214,7 +220,11 @@ func (s *session) selectPartitions(args []string, in *input.Options, leaders map
 	if all > 0 && len(names) == 0 {
 		s.explainErrors()
 		e := exit.Usagef("none of the %d partition directories matches --topic and --partition", all)
-		for _, filter := range in.Unmatched(s.c) {
+		unknown := in.Unmatched(s.c, input.MetadataPartitions(incident.Open(s.c, incident.Options{}))...)
+		if len(unknown) == 0 {
+			e.Hint("only the metadata have such a partition. Add the brokers with its replicas, or give --dead if their disks are gone")
+		}
+		for _, filter := range unknown {
 			e.Hint("%s", filter)
 		}
 		return e

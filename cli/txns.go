@@ -9,9 +9,11 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -77,7 +79,7 @@ state distinguishes a hanging transaction from an open one, and gives its
 transactional id. Without it, a transaction counts as hanging only once it has been
 open for longer than transaction.max.timeout.ms.` + pathHelp + exitHelp(
 			"0  no transaction hangs; open transactions are normal",
-			"1  a transaction hangs or is visible only in part, or a replica lacks a marker that another has",
+			"1  a transaction hangs or is visible only in part, a producer is blocked, or a replica lacks a marker",
 			"2  something could not be read (3: both)"),
 		Example: `  kafsck txns copies/
   kafsck txns --topic orders --all copies/
@@ -129,6 +131,7 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 	tracer := s.inc.Tracer(false)
 	var partial []incident.PartialTransaction
 	var untraced bool
+	var blocked []incident.BlockedProducer
 	judge := s.inc.TransactionJudge(incident.TransactionOptions{})
 	var tx *incident.Transactions // of the current partition
 	told := 0                     // failed reads of __transaction_state
@@ -156,6 +159,10 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		partial = slices.DeleteFunc(trace.Partial, func(t incident.PartialTransaction) bool {
 			return !o.keeps("committed", &replica.Transaction{ProducerID: t.ProducerID}, t.TransactionalID)
 		})
+		blocked = lists.Filter(judge.Blocked(ctx), func(b incident.BlockedProducer) bool {
+			return o.keeps("hanging", &replica.Transaction{ProducerID: b.ProducerID}, b.TransactionalID)
+		})
+		a.Fail(verdict.StatusOf(len(blocked) > 0, false))
 		a.ComplainAll(trace.Errors)
 		untraced = trace.Untraced && len(trace.Errors) == 0
 		a.Fail(verdict.StatusOf(len(partial) > 0 && partial[0].Proven, len(trace.Errors) > 0))
@@ -181,7 +188,12 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 	}
 	return s.writeOutput(ctx, verbOutput{
 		verb: "txns", bits: bits, later: later,
-		end: func(j *report.JSON) { j.PartialTransactions(partial) },
+		end: func(j *report.JSON) {
+			j.PartialTransactions(partial)
+			for _, b := range blocked {
+				j.CaseFindings(s.c, []finding.Finding{b.Finding})
+			}
+		},
 		lines: func(j *report.JSON, p *incident.Partition) {
 			if o.finished() {
 				for i := range tx.Copies {
@@ -206,6 +218,9 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 			return add, func() error {
 				s.explainErrors()
 				t.Partial, t.Untraced = partial, untraced
+				for _, b := range blocked {
+					t.Blocked = append(t.Blocked, b.TransactionalID)
+				}
 				return t.Print(a.Stdout)
 			}
 		},

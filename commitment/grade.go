@@ -22,6 +22,7 @@ const (
 	LogStartKind        Kind = "log-start"
 	ISRHistoryKind      Kind = "isr-history"
 	CleanElectionKind   Kind = "clean-election"
+	LostDisksKind       Kind = "lost-disks"
 	UncleanElectionKind Kind = "unclean-election"
 	AcksKind            Kind = "acks"
 	RecoveryPointKind   Kind = "recovery-point"

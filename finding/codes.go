@@ -111,6 +111,7 @@ const (
 	SegmentOffsetOverflow                Code = "segment-offset-overflow"
 	SegmentOverlap                       Code = "segment-overlap"
 	SequenceGap                          Code = "sequence-gap"
+	SequenceStart                        Code = "sequence-start"
 	SequenceRepeat                       Code = "sequence-repeat"
 	StartFailed                          Code = "start-failed"
 	StartUnsafe                          Code = "start-unsafe"

@@ -241,6 +241,7 @@ var raisedElsewhere = []finding.Code{
 	finding.PrestartFileStays, // cli/testdata/script/prestart.txtar
 	finding.TruncatedAtStart,  // cli/testdata/script/prestart.txtar
 	finding.ProducerBlocked,   // cli.TestBlockedProducerKeepsTheIncidentOpen
+	finding.SequenceStart,     // cli/testdata/script/coverage.txtar
 	finding.JournalReadOffset, // cli/testdata/script/field_errors.txtar
 	finding.StartFailed,       // cli/testdata/script/failed_start.txtar
 	"disk-full",               // cli.TestFullDiskInTheServerLog

@@ -35,6 +35,7 @@ const (
 	MayHaveSkipped = topics.MayHaveSkipped
 
 	StopDamage        = topics.StopDamage
+	StopMinISR        = topics.StopMinISR
 	StopTransaction   = topics.StopTransaction
 	StopCoordinator   = topics.StopCoordinator
 	StopPendingCommit = topics.StopPendingCommit

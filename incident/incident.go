@@ -114,6 +114,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	in.Errors = append(in.Errors, known.Foreign(opt.Known, in.Clusters)...)
 	for _, cl := range in.Clusters {
 		cl.Runs = crash.Runs(cl)
+		cl.FindDiskLosses()
 		findings.FindEmptyDisks(in, cl)
 	}
 	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.Lines, in.Errors, in.Notes

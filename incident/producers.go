@@ -12,6 +12,9 @@ import (
 // PartialCount counts the committed transactions that a loss has left visible only in part.
 type PartialCount = model.PartialCount
 
+// BlockedProducer is a transactional producer whose markers the partitions reject.
+type BlockedProducer = txns.BlockedProducer
+
 // partialCounts is the result of one trace, which the first partition that needs it makes for all others.
 type partialCounts struct {
 	once  sync.Once

@@ -23,7 +23,10 @@ type sharedRead struct {
 // isShared reports whether both needs can arise for a partition.
 func (inc *Incident) isShared(ref Ref) bool {
 	_, internal := internaltopic.TopicOf(ref.Topic)
-	return internal && inc.opt.Compare && !inc.opt.FilesOnly && (inc.opt.Match == nil || inc.opt.Match(ref.Topic, ref.Number))
+	if !internal || len(ref.Brokers) == 0 {
+		return false
+	}
+	return inc.opt.Compare && !inc.opt.FilesOnly && (inc.opt.Match == nil || inc.opt.Match(ref.Topic, ref.Number))
 }
 
 // sharedReads is no sync.Map, because the compiler would generate that type's methods again in every package that sees an

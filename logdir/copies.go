@@ -3,6 +3,7 @@ package logdir
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
 )
 
 // This file decides which logs are copies of one partition, where their names do not say so.
@@ -184,4 +186,16 @@ func (d *discovery) assume(group []namedLog) {
 func (d *discovery) ownName(fd *found) string {
 	isLoose := slices.ContainsFunc(fd.Partitions, func(p *Partition) bool { return p.Assumed || p.Partition < 0 })
 	return words.When(isLoose && d.recovers(), fd.typed)
+}
+
+// UnreadPrestartDirs returns the log directories whose files of kafsck prestart were left out, because only some of
+// their partitions were given.
+func (c *Case) UnreadPrestartDirs() []*LogDir {
+	return lists.Filter(c.LogDirs(), func(d *LogDir) bool {
+		if !d.Partial || len(d.Partitions) == 0 || len(d.Partitions[0].Prestart) > 0 {
+			return false
+		}
+		entries, _ := os.ReadDir(d.HostPath) // a directory that cannot be listed was not asked for
+		return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return bundle.IsPrestartName(e.Name()) })
+	})
 }

@@ -84,6 +84,7 @@ const (
 	LZ4LegacyChecksum    = anomaly.LZ4LegacyChecksum
 	MaxTimestampMismatch = anomaly.MaxTimestampMismatch
 	DecompressionLimit   = anomaly.DecompressionLimit
+	FirstSequence        = anomaly.FirstSequence
 	SequenceGap          = anomaly.SequenceGap
 	SequenceRepeat       = anomaly.SequenceRepeat
 	ProducerEpochBack    = anomaly.ProducerEpochBack

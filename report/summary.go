@@ -25,7 +25,34 @@ type summaryLine struct {
 	Known    *knownTotalsLine   `json:"known,omitempty"`
 	Quick    *quickLine         `json:"quick,omitempty"`
 
-	Conditions []string `json:"conditions,omitempty"`
+	Conditions []string      `json:"conditions,omitempty"`
+	Coverage   *coverageLine `json:"coverage,omitempty"`
+}
+
+type coverageLine struct {
+	MayLackInputs   bool           `json:"mayLackInputs"`
+	Filtered        bool           `json:"filtered"`
+	NotCompared     map[string]int `json:"notCompared,omitempty"`
+	KeysNotCompared []string       `json:"keysNotCompared,omitempty"`
+	Leaderless      []string       `json:"leaderless,omitempty"`
+	Period          *periodLine    `json:"period,omitempty"`
+}
+
+type periodLine struct {
+	FromMs         int64 `json:"fromTimeMs,omitempty"`
+	ToMs           int64 `json:"toTimeMs,omitempty"`
+	UncleanOutside int   `json:"uncleanOutside"`
+	IsCovered      bool  `json:"covered"`
+}
+
+// coverageLineOf returns nil if nothing limits the result.
+func coverageLineOf(v *verdict.Coverage) *coverageLine {
+	l := &coverageLine{v.MayLackInputs(), v.Omitted.Filtered, v.Uncompared(), v.Seen.KeysUncompared, v.Omitted.Leaderless, (*periodLine)(v.Period)}
+	isNarrowed := l.MayLackInputs || l.Filtered || l.Period != nil
+	if !isNarrowed && len(l.NotCompared)+len(l.KeysNotCompared) == 0 {
+		return nil
+	}
+	return l
 }
 
 type quickLine struct {
@@ -52,7 +79,7 @@ type judgedSummaryLine struct {
 // Summary ends the JSON output. judged is true if partitions were judged, not only listed.
 func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
 	j.hotCopies(s.HotCopies)
-	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known), quickLineOf(s.Quick), nil}}
+	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known), quickLineOf(s.Quick), nil, coverageLineOf(page.Covered(s))}}
 	for _, c := range page.Premises(s).Conditions() {
 		l.Conditions = append(l.Conditions, c.Name)
 	}

@@ -333,7 +333,7 @@ func TestCompactedReplicas(t *testing.T) {
 				t.Fatalf("%s has differences in expected.json", name)
 			}
 			s.keys(":").text("partition " + name).keys("enter")
-			s.sees("OK: nothing is lost; the replicas agree.")
+			s.sees("OK: nothing is lost as far as these inputs show, nothing is damaged, and the replicas agree.")
 			sameReplicas(t, s, want)
 			s.keys("d")
 			if v := s.view(); strings.Contains(v, "difference 1/") || !strings.Contains(v, "differ only in how they were compacted") && !strings.Contains(v, "The two logs are identical") {
@@ -462,7 +462,7 @@ func TestRandomKeysOnStories(t *testing.T) {
 // One disk alone: no all-clear over what is not here.
 func TestOneReplicaAlone(t *testing.T) {
 	s := newSim(t, 160, 30, openDir(fixture.Unpack(t, "unclean-election/stage-b/broker-1"))).settle()
-	s.keys("enter").sees("no second replica")
+	s.keys("enter").sees("NOT COMPARED: one broker of 2")
 	s.keys("C").sees("broker 2 has a replica")
 	s.keys("esc", "d").sees("fewer than two copies")
 }

@@ -203,3 +203,7 @@ func TestGroups(t *testing.T) {
 		t.Errorf("the group's position opens at offset %s", got)
 	}
 }
+
+func TestGroupsShowAJumpOverDeletedRecords(t *testing.T) {
+	newSim(t, 120, 30, openFixture(t, "everyday/data")).settle().text(":groups").keys("enter").sees("SKIPPED", "warehouse")
+}

@@ -2,10 +2,7 @@ package dump
 
 import (
 	"fmt"
-	"os"
-	"slices"
 
-	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 )
 
@@ -43,18 +40,9 @@ func (in *Inputs) reportDamagedPrestartFiles(c *logdir.Case) {
 // their partitions were given.
 func (in *Inputs) UnreadPrestartFiles() (notes []logdir.Note) {
 	for _, c := range in.open {
-		seen := map[*logdir.LogDir]bool{}
-		for p := range c.AllPartitions() {
-			d := p.LogDir
-			if !d.Partial || len(p.Prestart) > 0 || seen[d] {
-				continue
-			}
-			seen[d] = true
-			entries, _ := os.ReadDir(d.HostPath) // a directory that cannot be listed was not asked for
-			if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return bundle.IsPrestartName(e.Name()) }) {
-				text := fmt.Sprintf("the records that kafsck prestart has kept were not searched; for those, give %q as the PATH", d.HostPath)
-				notes = append(notes, logdir.Note{Kind: logdir.NotePrestart, Paths: []string{d.Path}, Text: text})
-			}
+		for _, d := range c.UnreadPrestartDirs() {
+			text := fmt.Sprintf("the records that kafsck prestart has kept were not searched; for those, give %q as the PATH", d.HostPath)
+			notes = append(notes, logdir.Note{Kind: logdir.NotePrestart, Paths: []string{d.Path}, Text: text})
 		}
 	}
 	return notes

@@ -41,6 +41,7 @@ var clientsGroups = []group{
 		{"damaged-batch", "A batch cannot be read, so the consumer fails there until the group's offset is reset past the batch."},
 		{"hanging-transaction", "A transaction hangs, so a read_committed consumer waits at its first record."},
 		{"coordinator-load", "The group's partition of __consumer_offsets has a batch or record that its coordinator may fail to load."},
+		{"under-min-isr", "The partition has fewer in-sync replicas than min.insync.replicas, so its high watermark does not advance."},
 		{"pending-commit", "A later commit of the group is in a transaction that hangs in __consumer_offsets, so the coordinator gives out no position."},
 	}},
 	{"type of group", "internaltopic.GroupKind groupreset.Kind", []entry{

@@ -106,6 +106,10 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		return nil // deleted on purpose, which kafsck loss does not count as a loss either
 	}
 	x.app.Fail(verdict.HotCopyStatus(p))
+	if p.IsDestroyed() {
+		x.describeDestroyed(ctx, p)
+		return nil
+	}
 	log, why := x.leaderLog(p)
 	if live := p.ReadableLive(); log == nil && len(live) > 0 && x.hasCommittedHanging(p) {
 		log, why = incident.Fullest(live), "the longest log, since there is no leader"
@@ -183,6 +187,18 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		sources = append(sources, s)
 	}
 	return x.writeLost(ctx, p, out, log, x.withUnpredicted(ctx, p, log, described, sources))
+}
+
+// describeDestroyed records the losses and the readers of a partition of which no log is left.
+func (x *Exporter) describeDestroyed(ctx context.Context, p *incident.Partition) {
+	described := describe(p)
+	for l := range incident.Pieces(p.Losses) {
+		described.Ranges = append(described.Ranges, rangeOf(l, receipt.NoCopy))
+	}
+	if !x.text.Redacted {
+		described.Groups = x.Inc.GroupReaders(ctx, p)
+	}
+	x.addPartition(described, false)
 }
 
 // writeLost writes the records of the sources, each marked with what the leader's log has in its place.

@@ -171,3 +171,16 @@ func MetadataPartitions(inc *incident.Incident) (list []PartitionID) {
 	}
 	return list
 }
+
+// OnDeadDisks returns the partitions that a run reports although they have no directory.
+func OnDeadDisks(c *logdir.Case, opt incident.Options) (list []PartitionID) {
+	if len(opt.Dead) == 0 {
+		return nil
+	}
+	for _, r := range incident.Open(c, incident.Options{Dead: opt.Dead}).Refs() {
+		if len(r.Brokers) == 0 {
+			list = append(list, PartitionID{r.Topic, r.Number})
+		}
+	}
+	return list
+}

@@ -104,6 +104,10 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 		r.Why = "the cluster metadata has no leader " + r.Grounds
 		return nil
 	}
+	if p.IsDestroyed() {
+		r.Why = "the disks of all its replicas are dead"
+		return nil
+	}
 	if next := successorOfDead(p, last); next != nil {
 		r.Why = fmt.Sprintf("the disk of the leader, broker %d, is dead, and it has the longest log of the other in-sync replicas", last.Leader)
 		setLeader(p, next.Broker.ID)

@@ -93,7 +93,8 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 			}
 			eligible := slices.Concat(last.ISR, last.ELR)
 			r.lastEligible = len(last.Replicas) > 1 && slices.Equal(eligible, []int32{node})
-			r.uncovered = !present[name] && !model.LacksAnyOf(cl, last.Replicas)
+			isLost := cl.DiskLosses[id] != nil && cl.DiskLosses[id].AllDead
+			r.uncovered = !present[name] && !model.LacksAnyOf(cl, last.Replicas) && !isLost
 			r.isInSyncElsewhere = slices.ContainsFunc(eligible, func(id int32) bool {
 				other := holdings[cl.Broker(id)]
 				return other != nil && other.partitions[name]

@@ -36,6 +36,8 @@ type History struct {
 	Errors    []logdir.PathError // failed reads
 	// FromMs and ToMs are the window that was asked for, half open.
 	FromMs, ToMs int64
+	// UncleanOutside counts the unclean elections of Partitions outside that window.
+	UncleanOutside int
 }
 
 // HistoryOptions narrow a history.

@@ -196,7 +196,11 @@ func (p *PartitionHistory) findUnclean(h *History) {
 			prev = &p.Changes[i-1]
 		}
 		marked := c.LeaderWritten && c.Leader >= 0 && c.Recovering && !c.FromSnapshot && (prev == nil || !prev.Recovering)
-		if !c.Unclean && !marked || !h.within(c.TimeMs) {
+		if !c.Unclean && !marked {
+			continue
+		}
+		if !h.within(c.TimeMs) {
+			h.UncleanOutside++
 			continue
 		}
 		u := UncleanElection{Index: i, SameLeader: c.PrevLeader == c.Leader, Lost: LostUnknown}
@@ -208,7 +212,9 @@ func (p *PartitionHistory) findUnclean(h *History) {
 			u.MayBeIgnored = s.Bool() && model.MayIgnoreUnclean(h.Cluster)
 		}
 		u.Why = "no copy of the partition is among the inputs"
-		if u.SameLeader {
+		if d := h.DiskLoss(p); d != nil && d.NextEpoch == c.LeaderEpoch {
+			u.Why = "every replica had come back with a new directory id, and no log shows what was kept"
+		} else if u.SameLeader {
 			u.Lost, u.Why = LostNothing, fmt.Sprintf("broker %d was also the previous leader and kept its log; if its machine crashed, unflushed records may be lost without any evidence", c.Leader)
 		} else if p.Topic.RemovedAt >= 0 {
 			u.Why = "the topic was deleted later"
@@ -226,7 +232,33 @@ func (p *PartitionHistory) Join(x *model.Partition) {
 		}
 	}
 	p.joinCrashes(x)
+	p.joinLostDisks(x)
 	p.joinKnown(x)
+}
+
+// DiskLoss returns nil unless every replica of a partition lost its disk.
+func (h *History) DiskLoss(p *PartitionHistory) *model.DiskLoss {
+	return h.Cluster.DiskLosses[kraft.PartitionID{Topic: p.Topic.ID, Partition: p.Number}]
+}
+
+// joinLostDisks gives the losses of the old disks to the election of the first new one.
+func (p *PartitionHistory) joinLostDisks(x *model.Partition) {
+	losses := lists.Filter(x.Losses, func(l model.Loss) bool { return l.Cause == model.CauseLostDisks })
+	d := x.DiskLoss()
+	if d == nil || len(losses) == 0 {
+		return
+	}
+	for u := range lists.Pointers(p.Unclean) {
+		if p.Changes[u.Index].LeaderEpoch != d.NextEpoch {
+			continue
+		}
+		u.Losses = losses
+		u.Why = "every replica had lost its disk"
+		u.Lost = LostMaybe
+		if u.hasLoss(commitment.Yes) {
+			u.Lost = LostYes
+		}
+	}
 }
 
 func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
@@ -279,13 +311,11 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 
 // Tells reports whether a loss belongs to an unclean election of this history.
 func (p *PartitionHistory) Tells(l *model.Loss) bool {
-	if !p.Here || l.Cause != model.CauseUnclean {
-		return false
+	isSame := func(x model.Loss) bool {
+		hasSameOffsets := equal(x.From, l.From) && equal(x.To, l.To)
+		return hasSameOffsets && x.Cause == l.Cause && slices.Equal(x.Epochs, l.Epochs)
 	}
-	at := p.lostBy(l)
-	return slices.ContainsFunc(p.Unclean, func(u UncleanElection) bool {
-		return u.Index == at && slices.ContainsFunc(u.Losses, func(x model.Loss) bool { return equal(x.From, l.From) && equal(x.To, l.To) })
-	})
+	return slices.ContainsFunc(p.Unclean, func(u UncleanElection) bool { return slices.ContainsFunc(u.Losses, isSame) })
 }
 
 func equal(a, b *int64) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }

@@ -23,6 +23,7 @@ func (j *Finder) Find() error {
 	if err := j.find(); err != nil {
 		return err
 	}
+	j.addLostDisks()
 	return withdrawUnreadable(j.p)
 }
 

@@ -33,6 +33,8 @@ type Cluster struct {
 	Dead []int32
 	// EmptyDisks has an entry for each node that has an empty log directory beside its others.
 	EmptyDisks []EmptyDisk
+	// DiskLosses has the partitions whose replicas have all lost their disks.
+	DiskLosses map[kraft.PartitionID]*DiskLoss
 	// NoOutage is Options.NoOutage.
 	NoOutage bool
 	// CommandConfig is Options.CommandConfig.

@@ -86,6 +86,7 @@ const (
 	CauseRecordLoss    = "record-loss"
 	CauseDamage        = "damage"
 	CauseCrash         = "crash"
+	CauseLostDisks     = "lost-disks"
 	CauseUnknown       = "unknown"
 )
 

@@ -136,6 +136,10 @@ type Partition struct {
 	Remains *Remains
 	// Retried counts the truncated records that their producer wrote again at another offset.
 	Retried int64
+	// Stall is nil unless the leader holds records back from consumers.
+	Stall *Stall
+	// FailedOver is set if a leader was fenced lately, and has followed its successor since.
+	FailedOver bool
 	// Hanging lists the transactions that are proved to hang, and whose marker no replica has.
 	Hanging []Hanging
 	// Blocked are the transactional ids of this partition of __transaction_state whose markers other partitions reject.

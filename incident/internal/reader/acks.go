@@ -42,8 +42,8 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 	samples := sampleAcks(inc, ctx)
 	anyMatch := slices.ContainsFunc(samples, func(s *ackSample) bool { return s.same > 0 })
 	known := map[string]bool{}
-	for p := range inc.Case.AllPartitions() {
-		known[p.Name()] = true
+	for _, g := range List(&model.Inputs{Clusters: inc.Clusters, Options: &model.Options{Dead: inc.Options.Dead}}) {
+		known[g.name] = true
 	}
 	var usable []*commitment.AckLog
 	for _, s := range samples {

@@ -124,6 +124,11 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 				put(wire.UUID{}, m.Dir.Topic, m)
 			}
 		}
+		for _, g := range onDeadDisks(inc, cl) {
+			if byKey[key{g.id, g.topic, g.Number}] == nil {
+				out = append(out, g)
+			}
+		}
 	}
 	for _, g := range out {
 		g.name = (&logdir.Partition{Topic: g.topic, Partition: g.Number}).Name()
@@ -131,6 +136,23 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 	slices.SortStableFunc(out, func(a, b *PartitionDirs) int {
 		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.Number, b.Number), strings.Compare(a.id.String(), b.id.String()))
 	})
+	return out
+}
+
+// onDeadDisks returns the selected partitions whose replicas are all declared dead. They have no directories.
+func onDeadDisks(inc *model.Inputs, cl *model.Cluster) (out []*PartitionDirs) {
+	if len(inc.Options.Dead) == 0 { // the caller only wants to read logs
+		return nil
+	}
+	for id, loss := range cl.DiskLosses {
+		g := &PartitionDirs{Cluster: cl, topic: cl.State.Topics[id.Topic].Name, Number: id.Partition}
+		if !clusterstate.IsStandIn(id.Topic) {
+			g.id = id.Topic
+		}
+		if loss.AllDead && inc.Selects(g.topic, g.Number) {
+			out = append(out, g)
+		}
+	}
 	return out
 }
 
@@ -175,7 +197,7 @@ func lookUpMetadata(g *PartitionDirs, p *model.Partition) (k model.PartitionMeta
 	return k
 }
 
-// Key identifies the partition across calls of List.
+// Key identifies the partition across calls of List. It must have a directory.
 func (g *PartitionDirs) Key() *logdir.Partition { return g.dirs[0].Dir }
 
 // Bytes is the size of the .log files of all copies.

@@ -12,6 +12,14 @@ import (
 
 // Exported describes, for an export, the groups that read p if its log was cut or their commits were lost.
 func (g *Groups) Exported(p *model.Partition) (out []groupreset.Reader) {
+	if p.IsDestroyed() {
+		for _, c := range g.PositionsIn(p) {
+			x := readerOf(p, &c, groupreset.Skips)
+			x.Epoch = p.DiskLoss().Last.LeaderEpoch + 1
+			out = append(out, x)
+		}
+		return out
+	}
 	leader := p.LossBaseline()
 	if leader == nil || slices.Contains(model.InternalTopics, p.Topic) {
 		return nil

@@ -116,6 +116,10 @@ func (m *Meeting) Affected() bool {
 // Alerts is like Affected, but ignores the harm that a known loss has already done. Harm that is still to come counts,
 // because it can be prevented.
 func (m *Meeting) Alerts() bool {
+	if m.Stop.Cause == StopMinISR { // a rolling restart causes that, and ends it
+		m = new(*m)
+		m.Stop = Stop{}
+	}
 	return m.Affected() && (!m.Known || m.Harmful() || m.Overtaken || m.Skip == WillSkip || m.Stop.Cause != "" || m.BeyondShortest || m.OutputLost)
 }
 
@@ -150,6 +154,9 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 		return m
 	case !p.Ruling.Judged:
 		m.Why = p.Ruling.Reason
+		return m
+	case p.IsDestroyed():
+		m.Why = "every replica has lost its disk, so the log begins again at offset 0"
 		return m
 	case extendedLog(p) != nil:
 		m.Basis = "extended"

@@ -16,6 +16,8 @@ const (
 	StopDamage StopCause = "damaged-batch"
 	// StopTransaction: a transaction hangs, so a read_committed consumer waits at its first record.
 	StopTransaction StopCause = "hanging-transaction"
+	// StopMinISR means that the ISR is too small for the high watermark to advance.
+	StopMinISR StopCause = "under-min-isr"
 	// StopCoordinator: the group's partition of __consumer_offsets may fail to load. The offsets are of that partition.
 	StopCoordinator StopCause = "coordinator-load"
 	// StopPendingCommit means that the group's latest commit belongs to a hanging transaction, so the coordinator
@@ -41,12 +43,13 @@ type obstacles struct {
 	leader  *model.Copy
 	damage  []Stop // by offset
 	hanging Stop
+	stall   *model.Stall
 	// markersBefore remembers, for an offset, where the run of markers that ends there begins.
 	markersBefore map[int64]int64
 }
 
 func obstaclesIn(p *model.Partition) *obstacles {
-	o := &obstacles{leader: SurvivingLog(p), markersBefore: map[int64]int64{}}
+	o := &obstacles{leader: SurvivingLog(p), stall: p.Stall, markersBefore: map[int64]int64{}}
 	leader := o.leader
 	if leader == nil || !p.Ruling.Judged {
 		return o
@@ -103,6 +106,9 @@ func (o *obstacles) add(m *Meeting, c *Commit) {
 	// The commit does not name the isolation level, so only a group that waits there is known to be stopped.
 	if o.hanging.Cause != "" && o.onlyMarkers(c.Offset, o.hanging.From) {
 		m.Stop = o.hanging
+	}
+	if s := o.stall; s != nil && m.Stop.Cause == "" {
+		m.Stop = Stop{Cause: StopMinISR, From: max(s.HighWatermark, c.Offset), To: s.LogEnd}
 	}
 	// Nothing proves that this transaction hangs. In a copy of a running broker, it is probably just in progress.
 	if stable := o.leader.Log.FirstUnstableOffset(); m.Stop.Cause == "" && stable < m.LogEnd && !o.leader.Hot() {

@@ -179,24 +179,42 @@ func (c *coordinated) hasStalled() bool {
 	return leader.Log.Txns != nil && isSteady(c.home) && c.UpdateMs+stalledMs < copied
 }
 
-// BlockedFindings sets p.Blocked, and returns a finding for each of those ids.
-func (j *TransactionJudge) BlockedFindings(ctx context.Context, p *model.Partition) (out []finding.Finding) {
+// BlockedProducer is a producer that cannot commit.
+type BlockedProducer struct {
+	TransactionalID string
+	ProducerID      int64
+	Finding         finding.Finding
+	home            *model.Partition
+}
+
+// Blocked returns the blocked producers, whichever partitions are selected.
+func (j *TransactionJudge) Blocked(ctx context.Context) (out []BlockedProducer) {
 	opt := j.source.Inputs.Options
-	if p.Topic != internaltopic.TransactionState.String() || p.LastRewind().ToMs <= opt.Known.PastUntilMs() {
-		return nil
-	}
 	for _, c := range j.search.blocked(ctx, j.source) {
-		isHere := c.home.Cluster == p.Cluster && c.home.Number == p.Number
-		if !isHere || slices.Contains(opt.RetiredIDs, c.TransactionalID) {
+		if c.rewind.ToMs <= opt.Known.PastUntilMs() || slices.Contains(opt.RetiredIDs, c.TransactionalID) {
 			continue
 		}
-		p.Blocked = append(p.Blocked, c.TransactionalID)
+		p := c.home
 		f := finding.Finding{Code: finding.ProducerBlocked, Severity: finding.Damage, Count: 1,
 			At:      finding.Location{Partition: p.Name, TopicID: p.TopicID, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1},
 			Summary: "the producer with the transactional id " + c.TransactionalID + " cannot commit, because the partitions reject its markers",
 			Next:    "Give that producer a new transactional.id, or stop the brokers of this partition and let a plan expire the id."}
 		f.AddClaim("%s (%s)", c.proof, c.Status)
-		out = append(out, f)
+		out = append(out, BlockedProducer{c.TransactionalID, c.ProducerID, f, p})
+	}
+	return out
+}
+
+// BlockedFindings sets p.Blocked, and returns a finding for each of those ids.
+func (j *TransactionJudge) BlockedFindings(ctx context.Context, p *model.Partition) (out []finding.Finding) {
+	if p.Topic != internaltopic.TransactionState.String() || p.LastRewind().ToMs <= j.source.Inputs.Options.Known.PastUntilMs() {
+		return nil
+	}
+	for _, b := range j.Blocked(ctx) {
+		if b.home.Cluster == p.Cluster && b.home.Number == p.Number {
+			p.Blocked = append(p.Blocked, b.TransactionalID)
+			out = append(out, b.Finding)
+		}
 	}
 	return out
 }

@@ -56,13 +56,14 @@ func withClosing(v *verdict.Case, list []Headline) []Headline {
 	default:
 		h.Class = verdict.OK
 		h.Word = words.If(x.Closed, "CLOSED", v.Word(verdict.OK))
-		h.Text = accounted + words.If(len(r.Unverified) > 0, ", but not all are verified", ", and no damage was found")
-		if x.LostNothing() {
+		h.Text = accounted + words.If(len(r.Unverified)+len(v.Seen.KeysUncompared) > 0, ", but not all are verified", ", and no damage was found")
+		if x.LostNothing() && len(v.Seen.KeysUncompared) == 0 {
 			h.Text = "nothing is lost" + words.When(Prior(x.Permanent.Prior(r)) != "", " in this incident") + ": " + h.Text
 		}
 		if len(x.Permanent.Doubts())+len(x.Permanent.SkippingGroups()) > 0 {
 			h.Text = accounted + ", but the output of an application can have gaps or duplicates"
 		}
+		h.Text += words.Prefixed(". It is not verified ", v.UnverifiedKeys())
 	}
 	if x.Partial && r != nil {
 		h.Text += "; the other partitions were not checked"

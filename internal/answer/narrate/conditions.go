@@ -54,7 +54,7 @@ func (p Premises) OnlyIf(v *verdict.Case) (out []string) {
 	}
 	for _, c := range p.Conditions() {
 		switch {
-		case !v.NotCompared(), c.Name == controllersHaveMetadata:
+		case !v.LacksReplicas(), c.Name == controllersHaveMetadata:
 			out = append(out, c.Text)
 		case c.Name == metadataElsewhere:
 			out = append(out, c.Text+" If no node has it, a start renames all partitions to -stray.")

@@ -6,6 +6,9 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/closing"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -17,6 +20,9 @@ type GroupResult struct {
 	Gaps   []incident.CommitGap
 	AsOf   string // as typed; "" means the end of the logs
 	Unread bool   // some input could not be read
+	// Named is set if the groups were asked for by name. It is normal for the offsets of others to expire.
+	Named    bool
+	Coverage verdict.Coverage
 }
 
 // GroupHeadline is one result: a status word and the sentence after it, not escaped.
@@ -24,7 +30,7 @@ type GroupHeadline struct{ Word, Text string }
 
 // Headlines says what is wrong with the groups, the worst first, or else that nothing is.
 func (t *GroupResult) Headlines() []GroupHeadline {
-	list := slices.Concat(t.problems(), t.jumps(), t.pipelines(), t.doubts())
+	list := slices.Concat(t.problems(), t.expired(), t.jumps(), t.pipelines(), t.doubts())
 	if len(list) == 0 || !t.anyRead() {
 		return []GroupHeadline{t.allClear()}
 	}
@@ -93,6 +99,45 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 	}
 	add("REPEATS", "will read records twice", func(m *incident.Meeting) bool { return m.AgainTo > 0 })
 	return out
+}
+
+// expired reports the positions of named groups that Kafka no longer has, unless their topic is gone too.
+func (t *GroupResult) expired() []GroupHeadline {
+	if !t.Named {
+		return nil
+	}
+	const shown = 3
+	var groups, places []string
+	for _, v := range t.Views {
+		for p := range v.Positions() {
+			if !p.Deleted || (v.Live() > 0 && !closing.HasTopic([]*incident.Cluster{v.Cluster}, p.Topic)) {
+				continue
+			}
+			groups = lists.AppendNew(groups, v.Group)
+			place := fmt.Sprintf("%s-%d", p.Topic, p.Partition)
+			if len(places) <= shown {
+				place += t.lastOffset(&p)
+			}
+			places = append(places, place)
+		}
+	}
+	if len(groups) == 0 {
+		return nil
+	}
+	return []GroupHeadline{{"EXPIRED", "the offsets of " + words.Some(groups, shown) + " have expired or were deleted in " + words.Some(places, shown) +
+		". auto.offset.reset decides where a consumer starts"}}
+}
+
+// lastOffset says what a deleted position was, if compaction has left that commit.
+func (t *GroupResult) lastOffset(p *incident.GroupPosition) string {
+	for _, c := range slices.Backward(t.Groups.Commits(p.Topic, p.Partition)) {
+		isEarlier := c.Cluster == p.Cluster && c.Group == p.Group && c.RecordOffset < p.RecordOffset
+		wasInForce := c.Rules && !c.Deleted && !c.Pending
+		if isEarlier && wasInForce {
+			return fmt.Sprintf(" (last at %d)", c.Offset)
+		}
+	}
+	return ""
 }
 
 // doubts says which of the groups' offset commits are missing, and what cannot be known without
@@ -188,12 +233,15 @@ func (t *GroupResult) allClear() GroupHeadline {
 		return GroupHeadline{"POSITIONS", what + "; they could not be checked"}
 	case t.Unread:
 		return GroupHeadline{"OK?", what + fits + ", but not everything could be read" + t.remarks()}
-	case unknown+t.waiting() > 0:
+	case unknown > 0:
+		return GroupHeadline{"OK?", what + ": the checked offsets fit their logs" + t.remarks()}
+	case t.waiting() > 0:
 		return GroupHeadline{"OK?", what + fits + t.remarks()}
 	case ahead > 0:
 		return GroupHeadline{"OK", what + ": no group is stranded; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}
 	}
-	return GroupHeadline{"OK", what + fits + t.remarks()}
+	word, text := t.Coverage.Claim(what + fits)
+	return GroupHeadline{word, text + t.remarks()}
 }
 
 // AllAbsent reports whether the inputs lack the logs of all partitions in which the groups have

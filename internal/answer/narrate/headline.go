@@ -2,11 +2,13 @@ package narrate
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -57,14 +59,10 @@ func classHeadline(p *incident.Partition) (Level, string) {
 		text += "the replicas differ, but no committed record is lost"
 	case class != verdict.OK:
 		text += v.Headline(class)
-	case v.Known.Any():
-		text += v.Known.NothingLost()
-	case len(p.Live()) < 2:
-		text += "there is no sign of a loss, but the inputs have no second replica to compare with"
-	case len(p.Divergences) > 0:
-		text += "nothing is lost, and the differences between the replicas are normal"
+	case p.Stall != nil:
+		return LevelWarning, blockedWord + ": " + stallSentence(v.Stalls) + "."
 	default:
-		text += "nothing is lost; the replicas agree"
+		text = v.Word(class) + ": " + v.Headline(class)
 	}
 	if class < verdict.Repairable && v.Uncommitted.Ranges > 0 {
 		text += "; the leader's log lacks " + v.Uncommitted.Phrase("uncommitted ")
@@ -93,6 +91,8 @@ type Headline struct {
 	Deleted bool
 	// Closing marks the headline of the closing check.
 	Closing bool
+	// Stall marks the headline about consumers that wait. Its class is OK, because a rolling restart can cause it.
+	Stall bool
 }
 
 // HeadlineOf returns the headline of one class.
@@ -118,7 +118,24 @@ func Headlines(v *verdict.Case) (list []Headline) {
 	if deleted != "" {
 		list = append(list, Headline{Level: LevelWarning, Word: "DELETED", Text: deleted, Deleted: true})
 	}
+	if len(v.Stalls) > 0 && v.Class() <= verdict.Warning {
+		list = slices.Insert(list, 0, Headline{Level: LevelWarning, Word: blockedWord, Text: stallSentence(v.Stalls), Stall: true})
+	}
 	return withClosing(v, list)
+}
+
+const blockedWord = "BLOCKED"
+
+// stallSentence says which consumers wait, and for which brokers.
+func stallSentence(stalls []*incident.Stall) string {
+	var places []string
+	var lagging []int32
+	for _, s := range stalls {
+		places = append(places, fmt.Sprintf("%s at offset %d", s.Partition, s.HighWatermark))
+		lagging = lists.AppendNew(lagging, s.OutOfSync...)
+	}
+	return "consumers wait in " + words.Some(places, 3) + ": fewer replicas than min.insync.replicas are in sync. " +
+		words.Capital(BrokerIDs(lists.Distinct(lagging))) + words.Plural(len(lagging), " has", " have") + " to run and catch up"
 }
 
 // Sentence returns the headline with its status word and the brokers that hold the records, without a full stop.

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 )
@@ -24,5 +25,14 @@ func TestWording(t *testing.T) {
 		if c[0] != c[1] {
 			t.Errorf("got %q, want %q", c[0], c[1])
 		}
+	}
+}
+
+func TestClosedNamesUncomparedKeys(t *testing.T) {
+	v := verdict.Case{Closing: &verdict.Closing{Check: new(closing.Result), Closed: true}}
+	v.Add(&incident.Partition{Name: "state-3", KeysUncompared: true, Ruling: incident.Ruling{Judged: true}})
+	h := narrate.Headlines(&v)[0]
+	if h.Word != "CLOSED" || !strings.Contains(h.Text, "not verified that each replica of state-3") || strings.Contains(h.Text, "nothing is lost") {
+		t.Errorf("got %s %s", h.Word, h.Text)
 	}
 }

@@ -80,6 +80,7 @@ type Elections struct {
 	Yes, Maybe, None, Unknown  int
 	Same                       int            // the elections in None that re-elected the last leader
 	records, unproven          verdict.Totals // what the elections in Yes and in Maybe lost
+	onNewDisks                 int            // the elections before which every replica had lost its disk
 	RecoveringAlone            int            // partitions that are RECOVERING but have only one replica
 	Single                     *incident.PartitionHistory
 	Selected, RecoveringBefore int
@@ -110,6 +111,9 @@ func CountElections(histories []*incident.History) (n Elections) {
 			n.Single = p
 			for _, u := range p.Unclean {
 				n.Elections++
+				if len(u.Losses) > 0 && u.Losses[0].Cause == incident.CauseLostDisks {
+					n.onNewDisks++
+				}
 				switch u.Lost {
 				case incident.LostYes:
 					n.Yes++
@@ -171,7 +175,7 @@ func (n *Elections) Outcome() string {
 	default:
 		add(n.None, "lost nothing", "lost nothing")
 	}
-	return words.List(parts)
+	return words.List(parts) + words.When(n.onNewDisks > 0, "; in "+words.Partitions(n.onNewDisks)+", every replica had come back on a new disk")
 }
 
 // Reach says which period the metadata of the histories covers.
@@ -191,9 +195,6 @@ func Reach(histories []*incident.History) string {
 		}
 		if r.ToMs >= 0 {
 			w += " until " + words.Time(r.ToMs)
-		}
-		if h.Windowed() {
-			w += "; only the selected period is shown"
 		}
 		if h.Cluster.ID != "" && len(histories) > 1 {
 			w += " in cluster " + h.Cluster.ID

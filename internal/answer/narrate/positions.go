@@ -61,6 +61,8 @@ func positionEffects(p *incident.GroupPosition) (notes []string) {
 		notes = append(notes, "stops at damaged "+words.Offsets(m.Stop.From, m.Stop.To))
 	case incident.StopTransaction:
 		notes = append(notes, fmt.Sprintf("waits at the hanging transaction at %d", m.Stop.From))
+	case incident.StopMinISR:
+		notes = append(notes, fmt.Sprintf("waits at the high watermark %d", m.Stop.From))
 	case incident.StopCoordinator:
 		notes = append(notes, "its coordinator may not load")
 	case incident.StopPendingCommit:
@@ -108,6 +110,8 @@ func ExplainPosition(v *incident.GroupView, p *incident.GroupPosition) (out []st
 	switch stop := m.Stop; {
 	case stop.Cause == incident.StopTransaction:
 		out = append(out, "A read_committed consumer gets nothing more until the transaction is ended.")
+	case stop.Cause == incident.StopMinISR:
+		out = append(out, "The partition has fewer in-sync replicas than min.insync.replicas. Since Kafka 3.7, consumers then get no new record until another replica has caught up.")
 	case stop.IntactOn.Name != "":
 		out = append(out, fmt.Sprintf("A consumer fails at the damaged batch. Broker %s has the batch intact, so repair the log and do not reset the group.", stop.IntactOn.Name))
 	case stop.MoreReplicas:

@@ -23,7 +23,7 @@ const unavailablePartitions = "kafka-topics.sh --bootstrap-server " + kafkacmd.B
 // broker can follow the leaders without a comparison, provided that they serve and were elected cleanly.
 func (r *runbook) rejoinsAlone() bool {
 	c := r.Case
-	oneOfSeveral := c.NotCompared() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known && !r.Nodes.IsProvedRunning(c.Seen.Brokers[0])
+	oneOfSeveral := c.LacksReplicas() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known && !r.Nodes.IsProvedRunning(c.Seen.Brokers[0])
 	inPart := c.Unread > 0 || r.Unfiltered != "" || r.LacksPartitions
 	dropsRecords := r.Planned != nil && len(r.Planned.Plan.Unconfirmed()) > 0
 	needsNewRound := r.Metadata.Absent && r.Folder.isOnDisk() // a folder takes no further PATH

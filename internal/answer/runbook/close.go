@@ -113,14 +113,15 @@ func (r *runbook) isSaved(gaps []closing.Gap) bool {
 // later runs report only new ones.
 func (r *runbook) close() {
 	x := r.check()
-	isOpen := r.Folder.isOnDisk() && !r.Case.Closing.Closed
 	hasEarlierEvidence := r.Case.Closing != nil
+	isOpen := r.Folder.isOnDisk() && hasEarlierEvidence && !r.Case.Closing.Closed
 	hasNothingToClose := !hasEarlierEvidence && !r.needsClosing() && len(r.exports()) == 0
 	changesCluster := r.list.Has(steps.Start, steps.Restore) || r.Folder.FromEarlier
 	switch {
 	case r.Unfiltered != "" || hasNothingToClose:
 	case changesCluster:
 		r.closeOnNewInputs("")
+	case !hasEarlierEvidence && r.Case.Truncated > 0: // only the leaders' logs show which of those records must be saved
 	case !hasEarlierEvidence:
 		r.addClosingCheck(r.Again)
 		r.endWithReport()

@@ -317,15 +317,15 @@ func (r *runbook) addLateEvidence() (ends bool) {
 	if len(r.list) == 0 && r.collectForAcks() {
 		return true
 	}
-	asked := r.waitsForEvidence() || !c.NotCompared() && c.Seen.WithoutMetadata && r.addMetadata()
+	asked := r.waitsForEvidence() || !c.LacksReplicas() && c.Seen.WithoutMetadata && r.addMetadata()
 	switch {
-	case !asked && len(c.Seen.Absent) > 0 && (c.NotCompared() || len(r.restart.Unchecked) > 0 || c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0):
+	case !asked && len(c.Seen.Absent) > 0 && (c.LacksReplicas() || len(r.restart.Unchecked) > 0 || c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0):
 		r.addDisks(verdict.BrokerRefs(c.Seen.Absent...), words.Plural(len(c.Seen.Absent), "has", "have")+" the other replicas")
 		return true
 	case !asked && r.LacksPartitions && c.Class() >= verdict.MaybeLost: // the groups' positions may be among them
 		r.addUnread()
 		return true
-	case !asked && c.NotCompared():
+	case !asked && c.LacksReplicas():
 		s := r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
 		s.Instead = r.rebuildOnlyNode()
 	case r.lacksServerLogs():

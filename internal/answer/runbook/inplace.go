@@ -36,7 +36,7 @@ func (x *InPlace) MayChangeLogs() bool {
 	if r.Metadata.OnlyNode || r.hasNoBroker() {
 		return true // the backup keeps every byte, and no other copy exists
 	}
-	if r.Case.NotCompared() {
+	if r.Case.LacksReplicas() {
 		r.Unfiltered = ""
 		// Without the metadata, only the operator knows whether there is another replica, and has to confirm a loss.
 		return r.rejoinsAlone() || r.Case.Seen.WithoutMetadata && !lowersWatermark(r.Planned.Plan)

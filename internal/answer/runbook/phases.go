@@ -114,6 +114,10 @@ func (r *runbook) offerToGoOn(end int) {
 		return
 	}
 	s := r.list[end+next]
+	// The steps in between write the files that the closing check reads, or save the records that it would give up.
+	if s.Kind == steps.Close && (r.Case.Truncated > 0 || r.list[end:end+next].Has(steps.Save, steps.Close)) {
+		return
+	}
 	if !slices.ContainsFunc(r.list[at].Instead, func(a steps.Alternative) bool { return a.Command == s.Command }) {
 		r.list[at].Instead = append(r.list[at].Instead, steps.Alternative{Text: "Until you have that, you can " + s.Title + ":", Command: s.Command})
 	}

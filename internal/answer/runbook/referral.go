@@ -20,7 +20,7 @@ func StartWarning(s State, list steps.List) string {
 	if word, brokers := Warning(list); word != "" {
 		return word + " " + brokers + startRisk
 	}
-	if n := len(s.Wait.MayBeDown); n > 0 && !s.Case.NotCompared() && list.Has(steps.KeepStopped) {
+	if n := len(s.Wait.MayBeDown); n > 0 && !s.Case.LacksReplicas() && list.Has(steps.KeepStopped) {
 		return "If " + narrate.Brokers(s.Wait.MayBeDown) + words.Plural(n, " is down, keep it", " are down, keep them") + " stopped" + startRisk
 	}
 	return ""

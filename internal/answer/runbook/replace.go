@@ -107,6 +107,9 @@ func (r *runbook) addFormat(b incident.BrokerRef) *steps.Step {
 	q := &r.Metadata.Quorum
 	node := []incident.BrokerRef{b}
 	s := r.add(steps.Format, "replace the dead disk", node, "Give %s empty log directories%s.", r.nodes(node), words.If(x.ZooKeeper, "", ", and format them there"))
+	if slices.ContainsFunc(r.Case.Events(), func(e verdict.Event) bool { return e.Cause == incident.CauseLostDisks }) {
+		s.Text += " Keep its old disk: the partitions that have lost every replica begin again at offset 0."
+	}
 	if !x.ZooKeeper {
 		isController := slices.Contains(slices.Concat(x.Voters, q.Voters, q.Removed), b.ID)
 		s.Command = visible.Command(kafkacmd.Format(cmp.Or(x.ClusterID, q.ClusterID), isController && (x.DynamicQuorum || q.Dynamic))...)

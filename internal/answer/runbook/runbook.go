@@ -164,7 +164,7 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 		brokers = nil
 	}
 	unsure := r.Wait.MayBeDown
-	if r.Case.NotCompared() && !r.Metadata.LoneCopy {
+	if r.Case.LacksReplicas() && !r.Metadata.LoneCopy {
 		unsure = lists.Without(r.Case.Seen.Brokers, r.Nodes.SeemsToServe)
 	}
 	unsure = lists.Without(unsure, func(b incident.BrokerRef) bool { return slices.Contains(brokers, b) })

@@ -68,7 +68,7 @@ func (r *runbook) forbidsStart() bool {
 		r.addUnread()
 	case len(x.Unchecked) > 0:
 		r.addDisks(verdict.BrokerRefs(x.Unchecked...), words.Plural(len(x.Unchecked), "decides", "decide")+" what the start truncates")
-	case r.Case.NotCompared() && r.Case.Seen.WithoutMetadata:
+	case r.Case.LacksReplicas() && r.Case.Seen.WithoutMetadata:
 		r.add(steps.AddInput, "add the other nodes", nil, "Before the start, add the log directories or bundles of the other brokers, and those of the controllers or ZooKeeper, and run this again. They decide what the start truncates.").
 			Instead = r.rebuildOnlyNode()
 	case r.addMetadata():

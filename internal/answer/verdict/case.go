@@ -8,12 +8,12 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/logdir"
 )
 
 // Case is the verdict on all inputs. The zero value is ready for Add.
 type Case struct {
 	Question
+	Coverage
 	// Gone, AtRisk and Repairable total the losses of all partitions, split in the same way as by Parts.
 	Gone, AtRisk, Repairable Totals
 	Uncommitted              Count
@@ -21,10 +21,8 @@ type Case struct {
 	Crashes                  Crashes
 	Extension                Extension
 	Known                    Known
-	Quick                    QuickScope
 	Remains                  Remains
 	Restart                  Restart
-	Seen                     Seen
 	Outlook                  Outlook
 	Unseen                   Unseen
 	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
@@ -37,9 +35,7 @@ type Case struct {
 	PassedOver Events
 	// UnknownEnd is set if some loss has an unknown end offset and no copy has its records.
 	UnknownEnd bool
-	// History is set if the inputs hold cluster metadata, but no partition.
-	History *History
-	Disks   Disks
+	Disks      Disks
 	// Crashed is the number of partitions that are undetermined only because of a crash.
 	Crashed int
 	// LeftOut is the number of partitions whose losses the totals may lack, because their replicas could not be compared.
@@ -54,8 +50,12 @@ type Case struct {
 	withOlderMarkers []incident.BrokerRef
 	// Unread is the number of paths that could not be read, including paths in partitions.
 	Unread int
-	// Empty says that the inputs hold neither a partition nor cluster metadata.
-	Empty bool
+	// Stalls has the partitions whose leaders hold records back from consumers.
+	Stalls []*incident.Stall
+	// FailedOver is set if a leader was fenced and has followed another one since, which truncates what only it had.
+	FailedOver bool
+	// Truncated counts the records that only files of kafsck prestart have, where no leader's log can judge them.
+	Truncated int64
 	// TornCopies is the number of partitions that a hot copy leaves undetermined.
 	TornCopies int
 	// TornFollowers is how many of those partitions are undetermined only in the copies of followers.
@@ -91,37 +91,9 @@ func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Se
 	return c
 }
 
-// Coverage says how much of a cluster the inputs hold. OneBroker is described in Question, and
-// Empty in Case.
-type Coverage struct {
-	OneBroker, Empty bool
-	Quick            QuickScope
-	History          *History
-}
-
-// CoverageOf determines the coverage from the directory listing, without reading any log.
-func CoverageOf(inc *incident.Incident) Coverage {
-	type node struct {
-		cluster *incident.Cluster
-		broker  incident.BrokerRef
-	}
-	withData := map[node]bool{}
-	for _, ref := range inc.Refs() {
-		for _, b := range ref.Brokers {
-			withData[node{ref.Cluster, b}] = true
-		}
-	}
-	history := HistoryOf(inc)
-	metadata := history != nil && history.ZooKeeperOnly || slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
-		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
-	})
-	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata, Quick: QuickScopeOf(inc), History: history}
-}
-
-// Begin creates a Case that has no partitions yet. It copies the fields of v into the Case, and
-// counts the findings that belong to no partition.
+// Begin creates a Case that has no partitions yet. It counts the findings that belong to no partition.
 func (v Coverage) Begin(findings []finding.Finding, failOn finding.Severity) *Case {
-	c := &Case{Question: Question{OneBroker: v.OneBroker, FailOn: failOn}, Empty: v.Empty, Quick: v.Quick, History: v.History}
+	c := &Case{Question: Question{OneBroker: v.HasOneBroker, FailOn: failOn}, Coverage: v}
 	c.AddFindings(findings)
 	return c
 }
@@ -170,8 +142,12 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	}
 	c.Known.Add(p)
 	c.Remains.Add(p)
+	c.FailedOver = c.FailedOver || p.FailedOver
 	if c.LossOnly {
 		return v
+	}
+	if p.Stall != nil {
+		c.Stalls = append(c.Stalls, p.Stall)
 	}
 	if len(Differences(p)) > 0 {
 		c.counts[Differs]++
@@ -179,6 +155,9 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	for i := range p.Findings {
 		if f := &p.Findings[i]; !Repeats(p, f) {
 			c.counts[c.FindingClass(f)]++
+			if f.Code == finding.TruncatedAtStart && f.Severity > finding.Note {
+				c.Truncated += f.Records
+			}
 		}
 	}
 	return v
@@ -200,7 +179,8 @@ func (c *Case) addLosses(p *incident.Partition) {
 			continue
 		}
 		for _, l := range part.Losses {
-			c.UnknownEnd = c.UnknownEnd || l.Basis == "trace" && l.To == nil && l.Cause != incident.CauseDamage
+			wasTruncated := l.Basis == "trace" && l.Cause != incident.CauseDamage && l.Cause != incident.CauseLostDisks
+			c.UnknownEnd = c.UnknownEnd || (wasTruncated && l.To == nil)
 			c.faults.add(p, l)
 			c.events.Add(p.Cluster, p.Topic, p.Name, l.Cause, l.Election, l)
 		}

@@ -31,7 +31,8 @@ func NewElections(histories []*incident.History) *Elections {
 				continue
 			}
 			e.histories[historyKey{h.Cluster, "", p.Name}] = p
-			if slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) ||
+			lostDisks := h.DiskLoss(p) != nil && (!h.Windowed() || len(p.Unclean) > 0)
+			if lostDisks || slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) ||
 				slices.ContainsFunc(p.Crashes, func(c incident.Crash) bool { return c.Open() }) {
 				e.Needed[p.Name] = true
 			}

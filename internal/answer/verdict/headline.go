@@ -1,88 +1,14 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/check"
-	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
 )
-
-// Seen counts how much of the cluster a verdict could compare.
-type Seen struct {
-	Partitions int
-	// Compared counts the partitions of which at least two replicas were read. Removed counts the partitions of topics
-	// that are out of service.
-	Compared, Removed int
-	// Brokers are the brokers that hold the live replicas.
-	Brokers []incident.BrokerRef
-	// Absent are the brokers that have replicas, but no disk among the inputs.
-	Absent []int32
-	// WithoutMetadata is set if nothing says which replicas a partition has. Lagging is set if a follower is behind.
-	WithoutMetadata, Lagging bool
-	// Unclean counts the partitions that had an unclean election, and whose leader's log is missing.
-	Unclean int
-	// Uncopied counts the partitions whose later segments may not have been copied.
-	Uncopied int
-	// UnknownIdentity counts the partitions whose logs do not have Kafka's names.
-	UnknownIdentity int
-}
-
-func (s *Seen) add(p *incident.Partition) {
-	s.Partitions++
-	if p.HasUnknownIdentity() {
-		s.UnknownIdentity++
-	}
-	if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Uncopied }) {
-		s.Uncopied++
-	}
-	read := slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool { return c.State != replica.Live || c.Err != nil })
-	for _, c := range read {
-		s.Brokers = Union(s.Brokers, c.Broker)
-	}
-	if p.Removal != "" {
-		s.Removed++
-	} else if len(read) > 1 {
-		s.Compared++
-	}
-	if !p.Ruling.Judged && HadUncleanElection(p) {
-		s.Unclean++
-	}
-	s.Absent = sortedIDs(s.Absent, AbsentBrokers(p)...)
-	s.WithoutMetadata = s.WithoutMetadata || p.Cluster == nil || p.Cluster.State == nil && !p.Cluster.IsAlone()
-	s.Lagging = s.Lagging || slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
-}
-
-// History summarises the cluster metadata when the inputs have no partition logs.
-type History struct {
-	UncleanElections, Leaderless int
-	// ZooKeeperOnly is set if the inputs are ZooKeeper's files without any broker. Nothing is counted then.
-	ZooKeeperOnly bool
-}
-
-// HistoryOf returns the History of inputs that hold cluster metadata and no partition. Otherwise it returns nil.
-func HistoryOf(inc *incident.Incident) (sum *History) {
-	for range inc.Case.AllPartitions() {
-		return nil
-	}
-	if len(inc.Case.Brokers) == 0 && len(inc.Case.ZooKeeper) > 0 {
-		return &History{ZooKeeperOnly: true}
-	}
-	for _, h := range inc.Histories(incident.HistoryOptions{}) {
-		if sum == nil && h.State != nil {
-			sum = new(History)
-		}
-		for _, p := range h.Partitions {
-			if sum.UncleanElections += len(p.Unclean); p.Topic.RemovedAt < 0 && p.Last().Leader < 0 {
-				sum.Leaderless++
-			}
-		}
-	}
-	return sum
-}
 
 // headings counts each partition under one class. For Damaged and Warning it counts findings.
 type headings struct {
@@ -164,19 +90,13 @@ func (c *Case) Headlines() []Class {
 	return list
 }
 
-// NotCompared reports whether the inputs lack the other replicas, so that a loss would go unseen.
-func (c *Case) NotCompared() bool {
-	s := &c.Seen
-	return c.History != nil || s.Compared == 0 && s.Partitions > s.Removed && (len(s.Absent) > 0 || s.WithoutMetadata)
-}
-
 // Word returns the status word of a headline.
 func (c *Case) Word(k Class) string {
 	switch {
 	case k != OK:
 		return k.Word()
 	case c.NotCompared():
-		return "NOT COMPARED"
+		return NotComparedWord
 	case c.Known.AtRisk.Partitions > 0:
 		return AtRisk.Word()
 	}
@@ -200,7 +120,7 @@ func (c *Case) Headline(k Class) string {
 	case LosesAnyway:
 		return have + " no leader, and electing any of these replicas loses records"
 	case Damaged:
-		return words.Count(n, "finding", "findings")
+		return words.Count(n, "finding", "findings") + c.TruncatedClause()
 	case Warning:
 		return words.Count(n, "warning", "warnings") + words.If(c.Class() == Warning, "; "+c.allClear(), "")
 	case Differs:
@@ -256,29 +176,43 @@ func (c *Case) undetermined(n int) string {
 // allClear returns the sentence of an OK headline, including its caveats.
 func (c *Case) allClear() string {
 	s, intact := &c.Seen, words.If(c.LossOnly, "no sign of a loss", "nothing is damaged")
-	// Without metadata, nothing shows that a broker is absent, or that an election was unclean.
-	mayLackInputs := len(s.Absent) > 0 || s.WithoutMetadata || c.Unseen.Any()
+	mayLackInputs := c.MayLackInputs() || c.Unseen.Any()
 	onlyReplicaCrashed := slices.ContainsFunc(c.Crashes.events, func(e CrashEvent) bool { return e.Single > 0 })
-	text := c.Known.NothingLost() + words.If(mayLackInputs || onlyReplicaCrashed, " as far as these inputs show", "") + words.If(c.LossOnly, "", ", nothing is damaged")
-	switch alone := s.Partitions - s.Removed - s.Compared; {
+	text := c.NothingLost() + words.When(mayLackInputs || onlyReplicaCrashed, asFarAsShown) + words.If(c.LossOnly, "", ", nothing is damaged")
+	switch {
 	case c.History != nil && c.History.ZooKeeperOnly:
 		return "ZooKeeper's data only: its files are intact, and it starts. No broker was checked"
 	case c.History != nil:
 		return "cluster metadata only: " + words.Count(c.History.UncleanElections, "unclean election", "unclean elections") + ", " +
 			words.Count(c.History.Leaderless, "partition", "partitions") + " without a leader. No records were checked"
-	case c.NotCompared() && len(s.Absent) > 0:
+	case c.LacksReplicas() && len(s.Absent) > 0:
 		text = "one broker of " + words.Comma(len(s.Absent)+1) + ": " + intact + " on it, but a loss shows only beside the other replicas"
-	case c.NotCompared():
+	case c.LacksReplicas():
 		text = "one replica of each partition: " + intact + ", but a loss shows only beside other replicas"
+	case c.NotCompared():
+		text = intact + ", but " + c.WhyNotCompared()
 	case c.Known.AtRisk.Partitions > 0:
 		return "records that --known lists can still be saved"
 	case c.LeftOut > 0:
 		text += "; " + words.Partitions(c.LeftOut) + " could not be compared in full"
-	case c.LossOnly || c.Known.Any() || s.Compared == 0:
-	case alone > 0:
-		text += ", and the replicas agree (" + words.Count(alone, "partition", "partitions") + " had only one replica among these inputs)"
+	case c.LossOnly || c.Known.Any() || s.By[Compared] == 0:
+		text += c.exceptions()
+	case len(c.Stalls) > 0: // the lag is not normal
 	default:
-		text += ", and the replicas agree" + words.If(s.Lagging, ", apart from normal follower lag", "")
+		text += ", and the replicas agree" + cmp.Or(c.exceptions(), words.When(s.Lagging, ", apart from normal follower lag"))
 	}
-	return c.Quick.Limit(text)
+	return c.ofWhatWasRead(text)
+}
+
+// NothingLost says that no loss was found. Kafka promises nothing for the records that a former leader has truncated.
+func (c *Case) NothingLost() string {
+	if c.FailedOver || c.Uncommitted.Ranges > 0 {
+		return "no committed record is lost" + words.When(c.Known.Any(), " beyond the known losses") + " (acks=1 records may be)"
+	}
+	return c.Known.NothingLost()
+}
+
+// TruncatedClause continues a headline with the number of Truncated, if there are any.
+func (c *Case) TruncatedClause() string {
+	return words.When(c.Truncated > 0, ": "+words.Count(c.Truncated, "record was", "records were")+" truncated, so keep the files of kafsck prestart that have them")
 }

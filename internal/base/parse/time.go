@@ -17,11 +17,19 @@ var (
 	epochTime = lazy.Regexp(`^(` + digits + `) *(s|ms)?$`)
 )
 
-// Time reads a [Date], or a count since 1970, as the milliseconds that it covers. A count of ten
-// digits is seconds and any other milliseconds, unless it ends in "s" or "ms".
+// Time reads a [Date], a time or period as kafsck prints it, or a count since 1970, as the milliseconds that it covers.
+// A count of ten digits is seconds and any other milliseconds, unless it ends in "s" or "ms".
 func Time(s string) (Span, error) {
 	if t, ok := Date(s); ok && t.First >= 0 {
 		return t, nil
+	}
+	if t, ok := period(s); ok {
+		return t, nil
+	}
+	if full, ok := withYear(s, time.Now().AddDate(0, -6, 2)); ok { // the latest such day that has begun
+		if t, ok := Date(full); ok {
+			return t, nil
+		}
 	}
 	if m := epochTime().FindStringSubmatch(Word(s)); m != nil {
 		if n, err := Number(m[1]); err == nil && (m[2] != "s" || n < math.MaxInt64/1000) {
@@ -29,6 +37,50 @@ func Time(s string) (Span, error) {
 		}
 	}
 	return Span{}, fmt.Errorf("%q is not a time; use RFC 3339 (2026-11-30T01:52:09Z), '2026-11-30 01:52' (UTC), or seconds or milliseconds since 1970", s)
+}
+
+// zones has the common abbreviations that stand for one offset only. time.Parse would take them all for UTC.
+var zones = map[string]string{
+	"WET": "+00", "WEST": "+01", "CET": "+01", "CEST": "+02", "EET": "+02", "EEST": "+03", "JST": "+09",
+	"EDT": "-04", "EST": "-05", "MDT": "-06", "MST": "-07", "PDT": "-07", "PST": "-08",
+}
+
+// TimeNear is Time, but completes a time as a table shows it. "08:33" is on the day of near, and "Dec 25 08:33" in the
+// closest year.
+func TimeNear(s string, near time.Time) (Span, error) {
+	full, ok := withYear(s, near)
+	if !ok {
+		full = near.UTC().Format("2006-01-02 ") + s
+	}
+	if t, ok := Date(full); ok && strings.TrimSpace(s) != "" {
+		return t, nil
+	}
+	return Time(s)
+}
+
+// withYear rewrites a text that begins with a month and a day.
+func withYear(s string, near time.Time) (full string, ok bool) {
+	const year = 365 * 24 * time.Hour
+	parts := strings.Fields(s)
+	if len(parts) < 2 {
+		return "", false
+	}
+	day, err := time.Parse("2006 Jan 2", near.Format("2006 ")+parts[0]+" "+parts[1])
+	day = day.AddDate(int(near.Sub(day).Round(year)/year), 0, 0)
+	return day.Format("2006-01-02 ") + strings.Join(parts[2:], " "), err == nil
+}
+
+// IsPeriod reports whether a text has two times, as in "2026-11-30 01:52:09–01:52:10Z".
+func IsPeriod(s string) bool { return strings.Count(s, "–") == 1 }
+
+func period(s string) (Span, bool) {
+	begin, end, _ := strings.Cut(s, "–")
+	first, ok := Date(begin)
+	if !ok || !IsPeriod(s) || !strings.HasSuffix(end, "Z") {
+		return Span{}, false
+	}
+	last, err := TimeNear(end, time.UnixMilli(first.First))
+	return Span{first.First, last.Last}, err == nil && 0 <= first.First && first.First <= last.Last
 }
 
 // LooksLikeSeconds reports whether a count since 1970 has ten digits. As seconds that is a time
@@ -53,7 +105,11 @@ func sinceEpoch(n int64, unit string) (Span, error) {
 // of milliseconds that the text covers: 2026-11-30 is the entire day, and 2026-11-30 10:00 the
 // entire minute.
 func Date(s string) (Span, bool) {
-	m := dateTime().FindStringSubmatch(strings.TrimSpace(s))
+	s = strings.TrimSpace(s)
+	if at := strings.LastIndexByte(s, ' ') + 1; zones[strings.ToUpper(s[at:])] != "" {
+		s = s[:at] + zones[strings.ToUpper(s[at:])]
+	}
+	m := dateTime().FindStringSubmatch(s)
 	if m == nil {
 		return Span{}, false
 	}

@@ -34,6 +34,8 @@ const (
 // The kinds of anomaly in the batches of one producer. Position and Length locate the batch or marker that
 // contradicts the producer's previous one.
 const (
+	// FirstSequence means that a producer's first batch in a complete log does not begin with sequence 0.
+	FirstSequence Kind = "first-sequence"
 	// SequenceGap means that sequence numbers are missing since the producer's previous batch.
 	SequenceGap Kind = "sequence-gap"
 	// SequenceRepeat means that the producer has already used these sequence numbers.

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"kafsck/batch"
+	"kafsck/internal/base/words"
 	"kafsck/replica/internal/anomaly"
 )
 
@@ -18,8 +19,12 @@ import (
 // may have forgotten the producer. Nothing is reported either if a batch in between may be missing because of
 // damage or compaction.
 func (w *Watcher) checkSequence(p *Producer, position int64, h *batch.Header) {
-	if h.ProducerEpoch == p.ProducerEpoch && h.BaseSequence == p.LastSequence+1 || p.breaks < 0 {
-		return // the sequence continues, or this is the producer's first batch
+	if p.breaks < 0 {
+		w.checkFirstSequence(position, h)
+		return
+	}
+	if h.ProducerEpoch == p.ProducerEpoch && h.BaseSequence == p.LastSequence+1 {
+		return
 	}
 	if w.state.wentBackwards || w.forgotten(p, h) {
 		return
@@ -58,6 +63,19 @@ func (w *Watcher) checkSequence(p *Producer, position int64, h *batch.Header) {
 	}
 	a := w.batchAnomaly(kind, position, h)
 	a.Want, a.Got, a.Detail = fmt.Sprintf("sequence %d", want), fmt.Sprintf("sequence %d", h.BaseSequence), detail
+	w.Anomalies.Add(a)
+}
+
+// checkFirstSequence reports a producer whose first batch does not begin with 0, in a log that has every record so far.
+func (w *Watcher) checkFirstSequence(position int64, h *batch.Header) {
+	hasAllRecords := w.state.First == 0 && w.state.Complete && w.state.breaks == 0
+	if h.BaseSequence <= 0 || !hasAllRecords || !w.Anomalies.Room(anomaly.FirstSequence) {
+		return
+	}
+	a := w.batchAnomaly(anomaly.FirstSequence, position, h)
+	a.Want = "sequence 0"
+	a.Got = fmt.Sprintf("sequence %d", h.BaseSequence)
+	a.Detail = fmt.Sprintf("the log lacks the first %s of producer %d", words.Quantity(h.BaseSequence, "record"), h.ProducerID)
 	w.Anomalies.Add(a)
 }
 

@@ -39,6 +39,8 @@ type Txns struct {
 	Filtered bool // only some transactions were asked for
 	Partial  []incident.PartialTransaction
 	Untraced bool // see incident.Trace
+	// Blocked are the transactional ids whose producers cannot commit.
+	Blocked []string
 
 	blocks   []txnBlock      // the partitions that are shown in detail
 	topics   page.TopicTable // the partitions in t.blocks that are not urgent
@@ -336,6 +338,9 @@ func (t *Txns) Print(w io.Writer) error {
 	if scope.Errors > 0 {
 		say("NOT READ ", "%s", words.Count(scope.Errors, "path could not be read", "paths could not be read"))
 	}
+	if len(t.Blocked) > 0 {
+		say("BLOCKED ", "%s cannot commit, because the partitions reject the markers", visible.Escape(words.Named("transactional id", t.Blocked, 3)))
+	}
 	if t.sure > 0 {
 		say("HANGING ", "%s in %s: "+narrate.Hanging, words.Transactions(t.sure), of(t.hangs))
 	}
@@ -349,7 +354,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("CONFLICT ", "%s at which replicas hold different markers", words.Quantity(t.contrary, "offset"))
 	}
 	if t.open > 0 {
-		say("OPEN    ", "%s in %s, which is normal while a producer is running", words.Transactions(t.open), of(t.opens))
+		say("OPEN    ", "%s in %s%s", words.Transactions(t.open), of(t.opens), words.When(len(t.Blocked) == 0, ", which is normal while a producer is running"))
 	}
 	if t.open+t.sure+t.likely > 0 && len(t.stops) == 1 && t.stops[0] != "" {
 		say("        ", "Consumers with read_committed stop at %s.", t.stops[0])
@@ -363,20 +368,25 @@ func (t *Txns) Print(w io.Writer) error {
 	if t.doubtful > 0 {
 		say("UNKNOWN ", "the outcome of %s: a marker cannot be read, and no .txnindex records it", words.Quantity(t.doubtful, "finished transaction"))
 	}
+	claim := func(statement string) {
+		word, text := page.Covered(scope).Claim(statement)
+		say(fmt.Sprintf("%-7s ", word), "%s", text)
+	}
 	switch {
+	case len(t.Blocked) > 0:
 	case t.sure+t.likely+t.missing+t.contrary+t.open+len(t.Partial)+scope.Errors > 0 || t.doubtful > 0 || t.Untraced:
 	case t.behind > 0:
-		say("OK      ", "in the leaders' logs every transaction has ended")
+		claim("in the leaders' logs every transaction has ended")
 	case t.Filtered && t.ended > 0:
-		say("OK      ", "%s, and none is open", words.Count(t.ended, "transaction matches", "transactions match"))
+		claim(words.Count(t.ended, "transaction matches", "transactions match") + ", and none is open")
 	case t.Filtered:
-		say("OK      ", "no open transaction matches")
+		claim("no open transaction matches")
 	case n == 0:
 		say("", "Nothing to look at: no partition directory is among these inputs.")
 	case t.none == n:
-		say("OK      ", "these logs contain no transactions")
+		claim("these logs contain no transactions")
 	default:
-		say("OK      ", "every transaction has ended, so no consumer is blocked")
+		claim("every transaction has ended, so no consumer is blocked")
 	}
 	if t.behind > 0 {
 		say("LAGGING ", "%s open only on followers that have not fetched the marker yet; on the leader %s ended", words.Count(t.behind, "transaction is", "transactions are"),
@@ -404,7 +414,7 @@ func (t *Txns) Print(w io.Writer) error {
 	}
 	out.Add(page.CheckedLine(scope))
 	out.Add(hint...)
-	if t.missing+t.contrary > 0 {
+	if t.missing+t.contrary+len(t.Blocked) > 0 {
 		out.Add(runbook.ToVerdict(page.Commands(t.Paths)).Lines(false)...)
 	}
 	return page.Write(w, out)

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/replica"
 	"kafsck/report/internal/page"
 )
 
@@ -55,7 +56,7 @@ func (c *soleChart) placeIn(s *sheet) {
 func partitionChart(x *incident.Partition, width int, ascii bool) []string {
 	var bars []bar
 	for _, c := range x.Copies {
-		if c.Log == nil || c.Err != nil || c.State.IsSetAside() {
+		if !c.Readable() || (c.State.IsSetAside() && !isTruncatedEnd(x, c)) {
 			continue
 		}
 		label := words.When(c.Broker.Known, "broker ") + page.CopyName(c)
@@ -72,6 +73,16 @@ func partitionChart(x *incident.Partition, width int, ascii bool) []string {
 		legend = append(legend, "< > the log continues")
 	}
 	return chartLines(bars, width, ascii, page.BodyPad, legend...)
+}
+
+// isTruncatedEnd reports whether kafsck prestart has kept a copy, and its broker has truncated some of it since.
+func isTruncatedEnd(x *incident.Partition, c *incident.Copy) bool {
+	if c.State != replica.Prestart || !c.Readable() {
+		return false
+	}
+	return slices.ContainsFunc(x.ReadableLive(), func(now *incident.Copy) bool {
+		return now.Broker == c.Broker && (now.Log.LogEndOffset < c.Log.LogEndOffset || now.Log.DivergesFrom(c.Log))
+	})
 }
 
 // offsetsInQuestion returns the offsets from the first to the last lost one, or else those at which replicas differ.

@@ -186,10 +186,11 @@ func (t *Check) verdict() []string {
 	if t.Level == page.LevelFiles {
 		line = "file names, sizes and checkpoint files are correct"
 	}
+	word, line := page.Covered(t.Scope).Claim(line)
 	if notes > 0 && !t.foldsNotes() {
 		line += "; " + words.Count(notes, "note", "notes") + " on harmless details"
 	}
-	return headline("OK", line)
+	return headline(word, line)
 }
 
 var severityWords = [...]string{"note", "WARNING", "DAMAGE", "LOSS"}

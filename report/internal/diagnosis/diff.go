@@ -147,7 +147,7 @@ func (t *Diff) classify(x *incident.Partition) {
 		t.items = append(t.items, it)
 		return
 	case len(x.Divergences) == 0 && len(live) < 2:
-		t.alone = append(t.alone, name+oneReplica)
+		t.alone = append(t.alone, name+words.If(len(x.Copies) == 0, ": no replica is left", oneReplica))
 		return
 	case len(x.Divergences) == 0:
 		t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, %s", name, words.Count(len(live), "replica", "replicas"), extent(live)))
@@ -325,13 +325,12 @@ func (t *Diff) section(k verdict.Class, items []item) section {
 }
 
 func (t *Diff) allClear() []string {
-	switch {
-	case t.Scope.Known.Any():
-		return page.AllClear(t.Scope, "OK     ", "the replicas agree, apart from what --known lists")
-	case t.Scope.Compared == 0:
+	covered := page.Covered(t.Scope)
+	if covered.Seen.Paired == 0 && !covered.NotCompared() {
 		return page.Wrap("", "Nothing to compare: these inputs have only one replica of each partition.")
 	}
-	return page.AllClear(t.Scope, "OK     ", "the replicas agree"+words.If(len(t.normal) > 0, ", apart from normal differences", ""))
+	apart := words.If(t.Scope.Known.Any(), ", apart from what --known lists", words.When(len(t.normal) > 0, ", apart from normal differences"))
+	return page.AllClear(covered.ClaimOfReplicas("the replicas agree" + apart))
 }
 
 // others lists the partitions without a problem, or only counts them if there are more than limit.

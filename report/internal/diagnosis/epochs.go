@@ -25,18 +25,20 @@ type Epochs struct {
 	Width int  // width of the bars, in columns
 	ASCII bool // bars without line-drawing characters
 
-	blocks   []string // the text of each partition with a problem, or of every partition if All is set
-	first    string   // the first partition that is fine
-	fine     []string // one line for each partition that is fine
-	defects  int      // partitions with a file that does not fit its log
-	files    int      // files that do not fit their log
-	parted   int      // partitions whose replicas diverged
-	unproved int      // those of parted in which only bare checkpoints suggest it
-	suspect  int      // batches with a suspect epoch
-	repair   bool     // "repair epochs" would help, because the fault is in a file and not in a log that is too short
-	legacy   int      // partitions with messages that carry no epochs
-	topics   page.TopicTable
-	events   verdict.Events // unclean elections after which replicas diverged
+	blocks    []string // the text of each partition with a problem, or of every partition if All is set
+	first     string   // the first partition that is fine
+	fine      []string // one line for each partition that is fine
+	defects   int      // partitions with a file that does not fit its log
+	files     int      // files that do not fit their log
+	parted    int      // partitions whose replicas diverged
+	unproved  int      // those of parted in which only bare checkpoints suggest it
+	suspect   int      // batches with a suspect epoch
+	repair    bool     // "repair epochs" would help, because the fault is in a file and not in a log that is too short
+	legacy    int      // partitions with messages that carry no epochs
+	checked   int      // checkpoints that were compared with their logs
+	truncated []string // partitions of which kafsck prestart has kept offsets that the log no longer has
+	topics    page.TopicTable
+	events    verdict.Events // unclean elections after which replicas diverged
 	// shorter counts by topic the partitions that have not diverged, but whose leader lacks offsets. Copies of running
 	// brokers can look like that, so it is reported only beside a divergence, or if such a leader was elected uncleanly.
 	shorter        page.Tallies
@@ -51,6 +53,9 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 			defects++
 		}
 		suspect += c.SuspectCount
+		if c.Copy.Log.Partition.EpochsFile != nil && len(c.Copy.Log.Segments) > 0 {
+			t.checked++
+		}
 		for _, d := range c.Differences {
 			if !d.Legitimate && d.Kind != epoch.BatchesMissing && d.Kind != epoch.BeyondEnd {
 				t.repair = true
@@ -73,6 +78,9 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 		t.electedShorter = t.electedShorter || awaitsFirstBatch(e)
 	}
 	t.suspect += suspect
+	if slices.ContainsFunc(x.Copies, func(c *incident.Copy) bool { return isTruncatedEnd(x, c) }) {
+		t.truncated = append(t.truncated, visible.Escape(x.Name))
+	}
 	if slices.ContainsFunc(e.Copies, func(c incident.CopyEpochs) bool { return c.Copy.Log.HasLegacy }) {
 		t.legacy++
 	}
@@ -353,10 +361,11 @@ func (t *Epochs) Print(w io.Writer) error {
 	case t.defects+t.parted+t.suspect+t.Scope.Errors > 0:
 	case n == 0:
 		say("", "Nothing to compare: no partition directory is among these inputs.")
-	case t.legacy > 0:
-		out.Add(page.AllClear(t.Scope, "OK     ", "every leader-epoch-checkpoint matches its log, but only kafsck diff can compare the messages without a leader epoch")...)
 	default:
-		out.Add(page.AllClear(t.Scope, "OK     ", "every leader-epoch-checkpoint matches its log, and no replicas have diverged")...)
+		out.Add(page.AllClear(t.allClear())...)
+	}
+	if len(t.truncated) > 0 {
+		say("CAUTION ", "kafsck prestart has kept records of %s that were truncated since. kafsck loss judges and draws them.", words.Some(t.truncated, 3))
 	}
 	headlines := len(out)
 	if len(t.blocks) == 0 && len(t.fine) == 1 {
@@ -400,6 +409,23 @@ func (t *Epochs) Print(w io.Writer) error {
 		out = slices.Concat(out[:headlines], t.causes(), t.topics.Lines("PROBLEM"), out[bottom:], page.UnfoldHint(t.Paths, t.topics.Example(), "epochs"))
 	}
 	return page.Write(w, append(out, referral...))
+}
+
+// allClear returns the headline if no fault was found.
+func (t *Epochs) allClear() (word, text string) {
+	covered := page.Covered(t.Scope)
+	files := words.If(t.checked > 0, "every epoch checkpoint matches its log", "no leader-epoch-checkpoint is among the inputs")
+	switch {
+	case t.Scope.Segments == 0 && t.Scope.OnlyCopies:
+		return verdict.NotComparedWord, "these inputs have no .log files" + words.When(covered.Seen.Paired > 0, "; the checkpoints alone show no divergence")
+	case covered.NotCompared():
+		return verdict.NotComparedWord, covered.WhyNotCompared() + words.When(t.Scope.Segments > 0, "; "+files)
+	case t.legacy > 0:
+		return covered.Claim(files + ", but only kafsck diff can compare the messages without a leader epoch")
+	case covered.Seen.Paired == 0:
+		return covered.Claim(files)
+	}
+	return covered.ClaimOfReplicas(files + ", and no replicas have diverged")
 }
 
 // causes names the unclean elections after which replicas diverged.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
@@ -65,10 +66,17 @@ func (t *Triage) sheet(room, bits int) *sheet {
 				rows = append(rows, terminal.Render(back.Table(page.BodyIndent)))
 			}
 			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: rows})
+		case h.Stall:
+			s.top = append(headline(h.Word, visible.Escape(h.Text)), s.top...)
 		case k == verdict.OK:
 			s.top = append(append(s.top, headline(h.Word, h.Text)...), t.conditionLines()...)
 		case k == verdict.Damaged || k == verdict.Warning:
-			s.sections = append(s.sections, grouped(items)...)
+			for _, group := range grouped(items) {
+				if len(group.items) > 1 && group.items[0].group == string(finding.TruncatedAtStart) {
+					group.headline += v.TruncatedClause()
+				}
+				s.sections = append(s.sections, group)
+			}
 		case len(items) == 1 && !items[0].crashOnly:
 			s.sections = append(s.sections, section{items: items})
 		default:
@@ -108,6 +116,7 @@ func (t *Triage) finish() {
 	v := &t.verdict
 	v.Empty = v.Empty || t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0 && t.Scope.History == nil && len(t.items) == 0
 	v.History, v.Quick = t.Scope.History, t.Scope.Quick
+	v.Omitted = t.Scope.Omitted
 	v.Closing = t.Scope.Closing
 	slices.SortStableFunc(t.items, func(a, b item) int {
 		return cmp.Or(cmp.Compare(b.class, a.class), verdict.Compare(b.totals, a.totals))
@@ -169,6 +178,8 @@ func (t *Triage) footer() (out []string, namesDetails bool) {
 	sentences := t.remarks(page.ShowsDetail(t.Paths))
 	if page.ShowsDetail(t.Paths) || t.verdict.LossOnly {
 		sentences = append(t.limits(), sentences...)
+	} else {
+		sentences = append(page.Remarks(t.Scope), sentences...)
 	}
 	hasLongForm := t.Scope.Quorum != "" && page.ShowsAll(t.Paths)
 	if unseen := narrate.UnseenVoters(&t.Scope.Metadata.Quorum); unseen != "" && !hasLongForm {

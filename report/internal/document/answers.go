@@ -90,7 +90,7 @@ func (d *Document) happened() (text []string) {
 		text = append(text, uncleanMeaning)
 	}
 	if text = append(text, v.Removed...); len(text) == 0 && v.Verdict.NotCompared() {
-		return []string{"Not known.", "These inputs lack the other replicas, so they cannot show a loss."}
+		return []string{"Not known.", words.If(v.Verdict.LacksReplicas(), "These inputs lack the other replicas", "The replicas could not be compared") + ", so they cannot show a loss."}
 	} else if len(text) == 0 {
 		return []string{words.If(v.Selection == "", "These inputs", "The selected partitions") + " show no " + words.If(v.Verdict.Known.Any(), "new ", "") + "incident.",
 			"The report covers " + words.Partitions(d.Triage.Scope.Partitions) + "."}

@@ -160,6 +160,7 @@ var plainCauses = map[string]string{
 	incident.CauseMissingRange:  "part of the topic's data is missing on the broker that serves it",
 	incident.CauseRecordLoss:    "the latest value of a key is missing on the broker that serves the topic",
 	incident.CauseDamage:        "the topic's files are damaged on the broker that serves it",
+	incident.CauseLostDisks:     "all brokers that had these records lost their disks",
 	incident.CauseCrash:         "all brokers that had these records crashed before they had written them to disk",
 }
 

@@ -29,9 +29,10 @@ type Recovery struct {
 	// RepairedMs is when the newest repair that was applied had been planned, or 0.
 	RepairedMs int64
 
-	steps    steps.List // those that are left
-	restored table
-	day      string // on which the incident began, or ""
+	steps          steps.List // those that are left
+	restored       table
+	unverifiedKeys string
+	day            string // on which the incident began, or ""
 }
 
 // Follow gives a postmortem the steps and the table of receipts from the finished report on the same inputs.
@@ -44,6 +45,7 @@ func (d *Document) Follow(present *Document) {
 // newest inputs.
 func (d *Document) Conclude(present *Document, r *Recovery) {
 	d.Recovery = r
+	r.unverifiedKeys = page.Covered(present.Triage.Scope).UnverifiedKeys()
 	if !r.Closed {
 		d.Follow(present)
 	}
@@ -91,6 +93,9 @@ func (r *Recovery) unverified() (list []narrate.Headline) {
 	}
 	if r.HidesElections {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: narrate.HiddenElection})
+	}
+	if r.unverifiedKeys != "" {
+		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT VERIFIED", Text: r.unverifiedKeys})
 	}
 	for _, text := range narrate.Unverified(r.Unverified) {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT VERIFIED", Text: text})

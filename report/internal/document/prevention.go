@@ -76,7 +76,7 @@ func isOfCrash(p *incident.Partition, l *incident.Loss) bool {
 	switch l.Cause {
 	case incident.CauseCrash:
 		return true
-	case incident.CauseUnclean:
+	case incident.CauseUnclean, incident.CauseLostDisks:
 		return false
 	case incident.CauseDamage:
 		return p.AwaitsStart(l)

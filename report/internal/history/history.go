@@ -173,7 +173,8 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 	}
 	n := narrate.CountElections(histories)
 	clear := fmt.Sprintf("%-7s ", scope.Quick.Word("OK"))
-	if otherProblem || n.RecoveringBefore > 0 {
+	hidesElections := len(n.Ahead) > 0 || (scope.Period != nil && scope.Period.UncleanOutside > 0)
+	if otherProblem || hidesElections || n.RecoveringBefore > 0 {
 		clear = "        "
 	}
 	if scope.Errors > 0 {
@@ -194,7 +195,8 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 	case n.Selected == 0:
 		say("NOTHING ", "no partition to show: the metadata has no topic, or none that is selected")
 	case n.RecoveringBefore == 0:
-		say(clear, "no unclean election in %s, %s", words.Partitions(n.Selected), narrate.Reach(histories))
+		word, text := page.Covered(scope).ClaimOfElections(n.Selected, narrate.Reach(histories))
+		say(words.If(word == scope.Quick.Word("OK"), clear, word+" "), "%s", text)
 	}
 	if n.RecoveringBefore > 0 {
 		say("UNCLEAN ", "%s, so an unclean election happened before the metadata begins. Its details are not recorded",
@@ -214,6 +216,9 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 	}
 	if n.Elections+n.RecoveringBefore > 0 {
 		say("        ", "The metadata covers the time %s.", narrate.Reach(histories))
+		if scope.Period != nil {
+			say("        ", "The selected period is %s.", scope.Period)
+		}
 	}
 	return out, n.Elections == n.Same && n.RecoveringBefore == 0
 }

@@ -223,8 +223,11 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "DONE   %s\n", what)
 	case e.Lost && records == 0 && e.OtherGrades.Losses > 0:
 		fmt.Fprintf(&b, "NONE   no recoverable record has these grades; without --grade, %s exported\n", e.OtherGrades.text())
+	case e.Lost && records == 0 && page.HasLoss(&e.Scope):
+		fmt.Fprintln(&b, "NONE   records are lost, but none was exported")
 	case e.Lost && records == 0:
-		fmt.Fprintln(&b, strings.Join(page.AllClear(&e.Scope, "OK     ", e.Scope.Known.NothingLost()+" as far as these inputs show, so there is nothing to export"), "\n"))
+		word, text := page.Covered(&e.Scope).ClaimOfReplicas(e.Scope.Known.NothingLost())
+		writeLines(&b, page.AllClear(word, text+", so there is nothing to export"))
 		writeLines(&b, page.LaterElectionLines(&e.Scope))
 	default:
 		fmt.Fprintf(&b, "DONE   %s\n", what)

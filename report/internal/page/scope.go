@@ -18,7 +18,6 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/manifest"
-	"kafsck/replica"
 )
 
 // Scope counts what was looked at and what was found, for the last line of every
@@ -71,6 +70,9 @@ type Scope struct {
 	NodeFindings []finding.Finding
 	// History is set if the inputs hold cluster metadata, but no partition.
 	History *verdict.History
+	// Omitted and Period are those of the coverage.
+	Omitted incident.Omitted
+	Period  *verdict.Period `json:"-"`
 
 	// Evidence says which evidence of an incident's folder is shown, and FirstEvidence is the command that shows the first.
 	Evidence, FirstEvidence string `json:"-"`
@@ -87,7 +89,6 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	s.Quick.Add(p)
 	s.all.OneBroker = s.Brokers-s.Controllers-s.ExtraCopies <= 1
 	s.all.Add(p)
-	live := 0
 	for _, c := range p.Copies {
 		if !c.State.IsSetAside() {
 			s.Replicas++
@@ -105,16 +106,8 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 			s.BytesVerified += c.Log.BytesVerified
 		}
 	}
-	for _, c := range p.Copies {
-		if c.State == replica.Live && c.Err == nil {
-			live++
-		}
-	}
-	if p.Removal != "" {
-		s.Removed++
-	} else if live > 1 {
-		s.Compared++
-	}
+	s.Compared = s.all.Seen.Paired
+	s.Removed = s.all.Seen.Removed
 	s.AddFindings(p.Findings)
 	for i := range p.Divergences {
 		switch d := &p.Divergences[i]; {
@@ -252,6 +245,7 @@ func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
 	s.Assumptions = narrate.Assumptions(inc.Case)
 	s.OnlyCopies = s.Brokers > 0 && !slices.ContainsFunc(inc.Case.LogDirs(), func(d *logdir.LogDir) bool { return !d.Bare || d.Broker.IDKnown })
+	s.Omitted = inc.Omitted()
 	s.BriefBundles = verdict.BriefBundleScope(inc.Case)
 	s.Quick, s.History = verdict.QuickScopeOf(inc), verdict.HistoryOf(inc)
 	s.Metadata, s.ExtraCopies, s.all.Disks = verdict.MetadataOf(inc.Clusters), 0, verdict.DisksOf(inc)
@@ -298,21 +292,22 @@ func (s *Scope) counted() string {
 // OkWord returns the status word of a prediction that found nothing wrong. It is "OK?" if an input was not read, or if
 // a missing disk might show that a start is unsafe.
 func OkWord(s *Scope) string {
-	if s.Errors > 0 || s.Wait().Doubts() {
+	if s.Errors > 0 || s.Wait().Doubts() || s.all.Seen.By[verdict.NoSegments] > 0 {
 		return s.Quick.Word("OK?")
 	}
 	return s.Quick.Word("OK")
 }
 
-// AllClear returns the headline of a verb that found nothing wrong. word is the status word, including
-// its padding. After a quick run, the headline has a different status word and refers only to the parts
-// that were read.
-func AllClear(s *Scope, word, prose string) []string {
-	if s.Quick.Used {
-		word = s.Quick.Word("OK ")
-	}
-	return Wrap(word, s.Quick.Limit(prose))
+// Covered returns what the run has covered.
+func Covered(s *Scope) *verdict.Coverage {
+	return &verdict.Coverage{History: s.History, Omitted: s.Omitted, Seen: s.all.Seen, Quick: s.Quick, Period: s.Period}
 }
+
+// HasLoss reports whether records are gone that may have been committed.
+func HasLoss(s *Scope) bool { return s.all.Gone.Partitions > 0 }
+
+// AllClear lays out a claim of the coverage.
+func AllClear(word, text string) []string { return Wrap(fmt.Sprintf("%-6s ", word), text) }
 
 // UnreadHeadline is the first line of a prediction or plan that lacks some of its inputs.
 func UnreadHeadline(s *Scope, result string) []string {
@@ -337,6 +332,14 @@ func Limits(s *Scope) (out []string) {
 	}
 	if len(s.Absent) > 0 {
 		out = append(out, "Not among these inputs: the replicas on "+BrokerIDs(slices.Sorted(maps.Keys(s.Absent)))+".")
+	}
+	return append(out, Remarks(s)...)
+}
+
+// Remarks returns the part of Limits that even a brief answer shows.
+func Remarks(s *Scope) (out []string) {
+	for _, sentence := range Covered(s).Remarks() {
+		out = append(out, visible.Escape(sentence))
 	}
 	return out
 }

@@ -66,7 +66,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 // depends on a condition, which an ONLY IF line then states.
 // One broker of several is never OK, because a loss shows only beside the other replicas.
 func (t *Starts) okWord() string {
-	if c := page.State(t.Paths, t.Scope, "predict start").Case; c.NotCompared() && len(c.Seen.Absent) > 0 {
+	if c := page.State(t.Paths, t.Scope, "predict start").Case; c.LacksReplicas() && len(c.Seen.Absent) > 0 {
 		return c.Word(verdict.OK)
 	}
 	return words.If(len(t.conditions()) > 0, t.Scope.Quick.Word("OK?"), page.OkWord(t.Scope))

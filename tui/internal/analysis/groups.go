@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -53,8 +54,8 @@ func (s *groupsScreen) Start() ui.Task {
 		progress := ui.Progress(ctx, "checking the groups", 0, true)
 		// The groups' commits count even if --topic leaves __consumer_offsets out.
 		inc := source.Incident.With(func(o *incident.Options) { o.Progress, o.Match, o.Transactions = progress, nil, true })
-		groups := inc.Groups(ctx)
-		result := narrate.GroupResult{Groups: groups, Views: groups.Views(filter)}
+		groups := inc.QueryGroups(ctx, incident.GroupQuery{Follows: func(string) bool { return true }})
+		result := narrate.GroupResult{Groups: groups, Views: groups.Views(filter), Coverage: verdict.CoverageOf(source.Incident)}
 		c.Unread = slices.Concat(groups.Errors, groups.Shares.Errors)
 		for p := range inc.MeetGroups(ctx, result.Views) {
 			c.Unread = append(c.Unread, p.Errors...)
@@ -97,7 +98,7 @@ func (p *groupPosition) level() narrate.Level {
 	switch m := &p.Meeting; {
 	case m.Harmful():
 		return narrate.LevelLoss
-	case m.Affected():
+	case m.Affected(), p.Movements().Has(incident.Jumped), p.Movements().Has(incident.MayHaveJumped):
 		return narrate.LevelWarning
 	case m.Kind == incident.InLog:
 		return narrate.LevelOK

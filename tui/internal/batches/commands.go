@@ -3,7 +3,6 @@ package batches
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"kafsck/epoch"
@@ -55,25 +54,13 @@ func LogCommands(l *Log, nearMs int64, task func(*Log, logseek.Target, ui.Contro
 // TimeCommand is ":time". nearMs is the time of the selected row, or at most 0 if it has none.
 func TimeCommand(nearMs int64, goTo func(logseek.Target, ui.Control) error) ui.Command {
 	return ui.Command{Name: "time", Args: "TIME", Help: "go to a time in UTC: 08:33, Dec 25 08:33:00, RFC 3339 or ms since 1970", Run: func(arg string, ctl ui.Control) error {
-		t, ok := parse.Date(withDate(arg, time.UnixMilli(nearMs).UTC()))
-		if !ok || arg == "" || nearMs <= 0 {
-			var err error
-			if t, err = parse.Time(arg); err != nil {
-				return err
-			}
+		t, err := parse.Time(arg)
+		if nearMs > 0 {
+			t, err = parse.TimeNear(arg, time.UnixMilli(nearMs))
+		}
+		if err != nil {
+			return err
 		}
 		return goTo(logseek.Time.At(t.First), ctl)
 	}}
-}
-
-// withDate completes a time as a table shows it. "08:33" is on the day of near, and "Dec 25 08:33" in the closest year.
-func withDate(text string, near time.Time) string {
-	const year = 365 * 24 * time.Hour
-	if parts := strings.Fields(text); len(parts) >= 2 {
-		if day, err := time.Parse("2006 Jan 2", near.Format("2006 ")+parts[0]+" "+parts[1]); err == nil {
-			near = day.AddDate(int(near.Sub(day).Round(year)/year), 0, 0)
-			text = strings.Join(parts[2:], " ")
-		}
-	}
-	return near.Format("2006-01-02 ") + text
 }

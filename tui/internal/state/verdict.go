@@ -59,6 +59,9 @@ func (w *Session) Statements() (lines narrate.Lines) {
 			lines.At(l.Level, "", l.Label+": "+l.Text)
 		}
 	}
+	for _, sentence := range v.Remarks() {
+		lines.At(narrate.LevelWarning, "", sentence)
+	}
 	if v.Unread > 0 {
 		lines.At(narrate.LevelUnread, "", "Not read: "+words.Some(w.unread, 1)+".")
 	}
