@@ -48,7 +48,9 @@ func TestRecoverAfterAPowerCut(t *testing.T) {
 func TestRecoverAfterAnElection(t *testing.T) {
 	t.Parallel()
 	f := afterElection(t)
-	f.requires(f.recover(exit.Findings), "DO NOT START broker 1", "Start broker 1")
+	before, after, _ := strings.Cut(f.recover(exit.Findings), "Kept the ends of the logs")
+	f.requires(before, "DO NOT START broker 1", "!LOST")
+	f.requires(after, "100 committed records", "Start broker 1")
 	f.requires(f.recover(exit.Findings), "Start broker 1", "!in sync")
 	f.advance("stage-c")
 	f.requires(f.recover(exit.Findings), "up and in sync", "--bootstrap-server HOST:9092", "!DO NOT START", "!CLOSED")

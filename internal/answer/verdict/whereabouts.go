@@ -73,6 +73,9 @@ func TruncatedBytes(p *incident.Partition) (most int64) {
 			continue
 		}
 		kept := KeptInPart(p, l)
+		if kept.LeftOut == "" {
+			continue
+		}
 		var bytes int64
 		for _, s := range kept.Segments {
 			bytes += s.Size

@@ -114,7 +114,8 @@ var stopLesson = lesson{5, "If the former leader had been stopped before the ele
 	"it kept running, and truncated them as soon as it reached the new leader"}
 
 // keepingLessons says what would have kept a copy of the lost records. atStart applies if a start has truncated them, or
-// may have on brokers that show no sign of kafsck prestart.
+// may have after an election on brokers that show no sign of kafsck prestart. After a crash, the lack of its files
+// shows nothing, because the nightly run removes those of which nothing was truncated.
 func keepingLessons(p *incident.Partition, l *incident.Loss, atStart lesson) []lesson {
 	if len(l.HeldBy) > 0 {
 		return nil
@@ -125,11 +126,14 @@ func keepingLessons(p *incident.Partition, l *incident.Loss, atStart lesson) []l
 	case verdict.TruncatedRunning:
 		return []lesson{stopLesson}
 	case verdict.LeftOutByPrestart:
-		return []lesson{{6, "With a higher --max-size, and the space and time for it, kafsck prestart could have kept more of the records.",
-			"it kept less than the start truncated" + words.Prefixed(": ", verdict.KeptInPart(p, l).LeftOut)}}
+		if why := verdict.KeptInPart(p, l).LeftOut; why != "" { // otherwise it had seen no risk, and no flag would have helped
+			return []lesson{{6, "With a higher --max-size, and the space and time for it, kafsck prestart could have kept more of the records.",
+				"it kept less than the start truncated: " + why}}
+		}
 	case verdict.WhereaboutsUnknown:
 		hasAllDisks := len(p.Live()) >= len(lists.Last(p.Changes).Replicas) && len(p.Cluster.Dead) == 0
-		if hasAllDisks && p.LossOverMs(l) > 0 && !hasPrestartFile(p.Cluster) {
+		hasRejoined := l.Election != nil && p.LossOverMs(l) > 0
+		if hasAllDisks && hasRejoined && !hasPrestartFile(p.Cluster) {
 			return []lesson{atStart}
 		}
 	}
