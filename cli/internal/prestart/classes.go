@@ -32,6 +32,8 @@ type pass struct {
 	concerns func(*logEnd) bool
 	// batches is called once the last batch of the log is known.
 	batches func(*logEnd) wants
+	// bytes takes the place of batches for a pass that extends each end to about that size.
+	bytes int64
 	// withCoordinators adds the coordinators' logs for the period of the other logs' batches.
 	withCoordinators bool
 	// asMuchAsFits lets the default limit apply to clones too.
@@ -46,9 +48,8 @@ var passes = []pass{
 	{risk: recent, concerns: func(*logEnd) bool { return true }, batches: (*logEnd).recent},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.outOfSyncMs != never }, withCoordinators: true,
 		batches: func(l *logEnd) wants { return l.since(l.outOfSyncMs - recentTime.Milliseconds()) }},
-	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.atRisk && l.Bytes() < minBytes }, batches: (*logEnd).minimum},
-	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.unknown }, asMuchAsFits: true,
-		batches: func(*logEnd) wants { return func(keptend.Batch) bool { return true } }},
+	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.atRisk && l.Bytes() < minBytes }, bytes: minBytes},
+	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.unknown }, asMuchAsFits: true, bytes: unlimited},
 }
 
 func (l *logEnd) wasAlone() bool { return l.aloneMs != never }
@@ -82,11 +83,6 @@ func (l *logEnd) aboveWatermark() wants {
 }
 
 func (l *logEnd) recent() wants { return l.since(l.writtenMs - recentTime.Milliseconds()) }
-
-func (l *logEnd) minimum() wants {
-	missing := minBytes - l.Bytes()
-	return func(b keptend.Batch) bool { return l.source.Between(b.After(), l.from) < missing }
-}
 
 func either(a, b wants) wants {
 	switch {

@@ -181,7 +181,7 @@ func TestEndReachesBackFarEnough(t *testing.T) {
 		{"two minutes", busyLog("t-0"), inSync, 79},
 		{"everything above the high watermark", busyLog("t-0") + "hw 5", inSync, 5},
 		{"across a wrong timestamp", busyLog("t-0") + "batch size=90000 ts=5 ; batch ts=" + fmt.Sprint(second(199)), inSync, 79},
-		{"a minimum for many wrong timestamps", busyLog("t-0") + strings.Repeat("batch size=10000 ts=5\n", 20) + "batch ts=" + fmt.Sprint(second(199)), inSync, 115},
+		{"a minimum for many wrong timestamps", busyLog("t-0") + strings.Repeat("batch size=10000 ts=5\n", 20) + "batch ts=" + fmt.Sprint(second(199)), inSync, 116},
 		{"everything if the metadata cannot tell", busyLog("t-0"), unknown, 0},
 		{"across damage and a tail of zeros", busyLog("t-0") + "damage batch=40 field=length set=7 ; tail zeros=300000", inSync, 79},
 	} {
@@ -253,10 +253,11 @@ func TestHangingReadCostsOnlyItsLog(t *testing.T) {
 	ctx, deadline := context.WithCancel(t.Context())
 	defer deadline()
 	// The time runs out when the other log has gone on to its last pass.
-	defer func(original func(*logEnd) wants) { passes[len(passes)-1].batches = original }(passes[len(passes)-1].batches)
-	passes[len(passes)-1].batches = func(*logEnd) wants {
+	last := &passes[len(passes)-1]
+	defer func(original func(*logEnd) bool) { last.concerns = original }(last.concerns)
+	last.concerns = func(*logEnd) bool {
 		deadline()
-		return nil
+		return false
 	}
 	keepEnds(ctx, logs, time.Millisecond)
 	if logs[0].LeftOut == "" || logs[1].Segments[0].Base != 79 {

@@ -119,6 +119,10 @@ func (l *logEnd) findTarget(ctx context.Context, p pass, sinceMs int64) (err err
 			return err
 		}
 	}
+	if p.bytes > 0 {
+		l.target, err = l.source.FirstWithin(ctx, l.from, p.bytes-l.Bytes())
+		return err
+	}
 	wanted := l.since(sinceMs)
 	if p.concerns(l) {
 		wanted = either(wanted, p.batches(l))

@@ -15,11 +15,9 @@ import (
 )
 
 const (
-	bufferBytes = 256 << 10
+	bufferBytes = 1 << 20
 	// flushBytes limits the unflushed bytes, so that finishing the file takes little time.
 	flushBytes = 64 << 20
-	// A large piece is copied in several streams, because one log often has most of the bytes.
-	streams, minStreamBytes = 4, 2 << 20
 	// minCloneBlocks is the size from which on a clone saves more than its alignment costs.
 	minCloneBlocks = 8
 	// These bound what the index needs, besides the names of the logs.
@@ -65,11 +63,7 @@ func (o *output) add(ctx context.Context, label bundle.Label, source *logdir.Fil
 	if at, err = o.allocate(label, from, size, tryClone); err != nil {
 		return 0, errors.Join(err, o.room.charge(p, -charged, tryClone))
 	}
-	var copies []bundle.Extent
-	share := max(size/streams+1, minStreamBytes)
-	for done := int64(0); done < size; done += share {
-		copies = append(copies, bundle.Extent{At: from + done, Size: min(share, size-done)})
-	}
+	copies := []bundle.Extent{{At: from, Size: size}}
 	if tryClone {
 		head := (o.blockSize - from%o.blockSize) % o.blockSize
 		tail := (from + size) % o.blockSize
@@ -155,11 +149,12 @@ func (o *output) copy(ctx context.Context, source *logdir.File, parts []bundle.E
 		return err
 	}
 	defer file.Close()
-	copyPart := func(part bundle.Extent) (struct{}, error) { return struct{}{}, o.copyPart(ctx, file, part, shift) }
-	for _, done := range inParallel(ctx, parts, copyPart) {
-		err = cmp.Or(err, done.err)
+	for _, part := range parts {
+		if err := o.copyPart(ctx, file, part, shift); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 func (o *output) copyPart(ctx context.Context, source io.ReaderAt, part bundle.Extent, shift int64) error {
@@ -209,10 +204,11 @@ func (o *output) finish(logs []*bundle.LogEnd) (int64, error) {
 	ends.Logs = logs
 	index := bundle.PrestartIndex(&ends, o.size)
 	_, err := o.file.WriteAt(index, o.size)
+	size := o.size + int64(len(index))
 	o.flushing.Lock()
 	defer o.flushing.Unlock()
 	if err = cmp.Or(err, o.flushErr); err != nil {
 		return 0, err
 	}
-	return o.size + int64(len(index)), o.file.Commit()
+	return size, o.file.Commit()
 }

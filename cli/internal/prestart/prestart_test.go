@@ -175,13 +175,6 @@ func TestOrdinaryLifeLeavesNoFile(t *testing.T) {
 	}
 }
 
-func TestLargeLogIsCopiedInStreams(t *testing.T) {
-	dir := disk(t, "topic t-0\n"+batches(60_000))
-	if run(t, dir, defaults); keptSizes(t, dir)["t-0"] < 200*60_000 {
-		t.Error("not all of it was kept")
-	}
-}
-
 func TestLaterAnswers(t *testing.T) {
 	const three = "topic t-0 ; segment 0 ; batch key=a ; batch key=b ; batch key=c ; epochs 0:0\n"
 	for _, c := range []struct {

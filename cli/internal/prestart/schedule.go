@@ -18,7 +18,7 @@ const (
 	readers = 4
 	// smallestStep is how little a step takes if space is short. firstCopy and largestCopy limit what is copied out of
 	// turn, or in vain, if the time runs out.
-	smallestStep, firstCopy, largestCopy, largestClone = 2 << 10, 256 << 10, 16 << 20, 256 << 20
+	smallestStep, firstCopy, largestCopy, largestClone = 2 << 10, 256 << 10, 128 << 20, 256 << 20
 	// sharesOfRoom is the least number of steps into which the remaining room is divided.
 	sharesOfRoom = 256
 )
@@ -189,7 +189,7 @@ func (s *schedule) stepOf(l *logEnd) (step int64, fits bool) {
 	fits = l.target != nil && missing+missing/16 < left
 	step = largestClone
 	if !clones {
-		step = min(firstCopy+l.Bytes()/2, largestCopy)
+		step = min(firstCopy+l.Bytes()/4, largestCopy)
 	}
 	if !fits {
 		share := left / max(4*s.logs[l.pass()], sharesOfRoom)

@@ -43,6 +43,8 @@ def mounted(kind: str, folder: Path) -> Iterator[None]:
         subprocess.run([*MAKE[kind], image], check=True)
         subprocess.run(["mount", "-o", "loop", image, folder], check=True)
         try:
+            device = subprocess.check_output(["findmnt", "-n", "-o", "SOURCE", folder], text=True).strip()
+            subprocess.run(["losetup", "--direct-io=on", device], check=False)  # or else each byte is cached twice, which halves the speed
             yield
         finally:
             subprocess.run(["umount", folder], check=True)

@@ -101,6 +101,21 @@ func (s Segments) First(ctx context.Context, from Place, to int64) (first *Batch
 	return first, err
 }
 
+// FirstWithin returns the oldest batch that begins at most some bytes before a place, or nil.
+func (s Segments) FirstWithin(ctx context.Context, before Place, bytes int64) (*Batch, error) {
+	from := Place{before.Segment, before.Position - bytes}
+	for from.Position < 0 && from.Segment > 0 {
+		from.Segment--
+		from.Position += s.Size(from.Segment)
+	}
+	for ; from.Segment < before.Segment; from = (Place{Segment: from.Segment + 1}) {
+		if first, err := s.First(ctx, from, s.Size(from.Segment)); first != nil || err != nil {
+			return first, err
+		}
+	}
+	return s.First(ctx, from, before.Position)
+}
+
 // Last returns the last intact batch, or nil. newestMs is the largest timestamp of the batches that were read with it.
 func (s Segments) Last(ctx context.Context) (last *Batch, newestMs int64, err error) {
 	for i := range slices.Backward(s) {
@@ -154,7 +169,7 @@ func (s Segments) Oldest(ctx context.Context, before Place, search Search) (olde
 	}
 	window := int64(searchWindow)
 	for i := before.Segment; i >= 0; i-- {
-		for high := sizeOf(i); high > 0; window = min(4*window, 1<<31) {
+		for high := sizeOf(i); high > 0; window = min(8*window, 1<<31) {
 			low := max(high-window, 0)
 			if probe(Place{i, low}, 0) {
 				for high-low > searchWindow && err == nil {

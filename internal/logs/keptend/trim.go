@@ -52,15 +52,7 @@ func (l *ownLog) firstToRead(ctx context.Context, end *logdir.Partition) (*Batch
 		if fork == nil || err != nil {
 			return nil, err
 		}
-		from := Place{fork.Segment, fork.Position - contextBytes}
-		for from.Position < 0 && from.Segment > 0 {
-			from.Segment--
-			from.Position += kept.Size(from.Segment)
-		}
-		if first, err := kept.First(ctx, from, kept.Size(from.Segment)); first != nil || err != nil {
-			return first, err
-		}
-		return fork, nil
+		return kept.FirstWithin(ctx, fork.After(), fork.Size+contextBytes)
 	}
 	if i := len(kept) - 1; end.Origin.LastBytes > 0 {
 		return kept.First(ctx, Place{i, kept.Size(i) - end.Origin.LastBytes}, kept.Size(i))
