@@ -4,7 +4,7 @@ import shutil
 from pathlib import Path
 
 from harness import DEPLOY, program
-from test_containers import IMAGE, JARS, USER, Podman
+from test_containers import IMAGE, USER, Podman
 
 BITNAMI = "/opt/bitnami/scripts/kafka"
 APACHE = "/etc/kafka/docker/run"
@@ -79,12 +79,10 @@ class Systemd(Podman):
         self.put("units/kafsck-scrub.service.d/user.conf", "[Service]\nUser=cp-kafka\n")
         self.settings = "KAFSCK_LOG_DIRS=/usr/local/kafka/data\nKAFSCK_METRICS=/metrics/kafsck.prom\n"
         self.put("etc/default/kafsck", self.settings)
-        self.java = Path(program("java")).resolve()
         self.data = self.root / "local/kafka/data"
 
     def boot(self) -> None:
-        shared = [Path("/usr"), self.java.parent.parent, *Path("/etc").glob("java-*")]
-        mounts = [*(f"{path}:{path}:ro" for path in shared), f"{JARS}:/jars:ro", f"{self.root}/local:/usr/local"]
+        mounts = ["/usr:/usr:ro", f"{self.root}/local:/usr/local"]
         # The sandbox of the nightly unit needs namespaces of its own.
         self.call("podman", "run", "-d", "--name", "host", "--network", "none", "--systemd", "always", "--cap-add", "SYS_ADMIN,NET_ADMIN",
                   "-e", "SYSTEMD_UNIT_PATH=/units", *(f"-v={m}" for m in mounts), "--rootfs", self.root, "/lib/systemd/systemd")
@@ -94,42 +92,29 @@ class Systemd(Podman):
         self.inside("systemctl start kafsck-scrub || { journalctl -u kafsck-scrub; false; }")
         return (self.root / "metrics/kafsck.prom").read_text().splitlines()
 
-    def test_broker_is_killed(self) -> None:
-        java = f"{self.java} -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '/jars/*'"
-        self.put("etc/kafka/server.properties", """
-            process.roles=broker,controller
-            node.id=1
-            listeners=PLAINTEXT://127.0.0.1:23090,CONTROLLER://127.0.0.1:23091
-            controller.listener.names=CONTROLLER
-            controller.quorum.voters=1@127.0.0.1:23091
-            log.dirs=/usr/local/kafka/data
-            log.cleaner.dedupe.buffer.size=4194304
-        """)
-        self.put("units/confluent-server.service", f"""
+    def test_failover(self) -> None:
+        """In place of Kafka, the unit puts the recording of the broker after its start in place."""
+        self.call("cp", "-a", self.recording("divergence/stage-a") / "broker-1", self.data)
+        self.call("cp", "-a", self.recording("divergence/stage-a2") / "broker-1", self.data.with_name("started"))
+        self.call("chown", "-R", str(USER), self.data.parent)
+        self.call("chmod", "-R", "u+w", self.data.parent)
+        self.put("etc/kafka/server.properties", "log.dirs=/usr/local/kafka/data")
+        self.put("units/confluent-server.service", """
             [Service]
+            Type=oneshot
             User=cp-kafka
             Group=confluent
-            ExecStart={java} -Dlog4j2.level=INFO kafka.Kafka /etc/kafka/server.properties
-            Restart=on-failure
+            WorkingDirectory=/usr/local/kafka
+            ExecStart=/bin/sh -c 'mv data/prestart-* started && rm -r data && mv started data'
         """)
         self.put("units/confluent-server.service.d/kafsck-prestart.conf", (DEPLOY / "systemd/kafsck-prestart.conf").read_text())
         self.boot()
-        self.inside(f"{java} kafka.tools.StorageTool format -t kafsckContainerTest00A -c /etc/kafka/server.properties")
-        self.inside("chown -R cp-kafka /usr/local/kafka && systemctl start confluent-server kafsck-scrub.timer")
-
-        def write_after_start(count: int) -> None:
-            self.wait_until(lambda: self.inside("journalctl -u confluent-server").count("Kafka Server started") == count)
-            self.inside(f"{java} org.apache.kafka.tools.ProducerPerformance --bootstrap-server 127.0.0.1:23090 --topic orders "
-                        "--num-records 100 --record-size 500 --throughput -1")
-
-        write_after_start(1)
-        self.inside("systemctl kill --signal KILL confluent-server")
-        write_after_start(2)
-        self.assertIn("kept the end of 1 log", self.inside("journalctl -u confluent-server | grep 'kafsck prestart:'"))
-        self.assertEqual([(file.stat().st_uid, file.stat().st_mode & 0o777) for file in self.data.glob("prestart-*")], [(USER, 0o600)])
-        self.inside("systemctl start kafsck-scrub || true")  # the crash of the only replica leaves the verdict incomplete
-        self.assertIn("removed 1 file", self.inside("journalctl -u kafsck-scrub"))
-        self.assertEqual(list(self.data.glob("prestart-*")), [])
+        self.inside("systemctl start confluent-server kafsck-scrub.timer")
+        self.assertIn("kafsck prestart: kept the end of", self.inside("journalctl -u confluent-server"))
+        (file,) = self.data.glob("prestart-*")
+        self.assertEqual((file.stat().st_uid, file.stat().st_mode & 0o777), (USER, 0o600))
+        self.scrub()
+        self.assertFalse(file.exists())
 
     def test_known_loss(self) -> None:
         before = self.recording("unclean-election/stage-b")

@@ -181,7 +181,7 @@ func TestEndReachesBackFarEnough(t *testing.T) {
 		{"two minutes", busyLog("t-0"), inSync, 79},
 		{"everything above the high watermark", busyLog("t-0") + "hw 5", inSync, 5},
 		{"across a wrong timestamp", busyLog("t-0") + "batch size=90000 ts=5 ; batch ts=" + fmt.Sprint(second(199)), inSync, 79},
-		{"a minimum for many wrong timestamps", busyLog("t-0") + strings.Repeat("batch size=10000 ts=5\n", 20) + "batch ts=" + fmt.Sprint(second(199)), inSync, 116},
+		{"a minimum for many wrong timestamps", busyLog("t-0") + strings.Repeat("batch size=10000 ts=5\n", 60) + "batch ts=" + fmt.Sprint(second(199)), inSync, 156},
 		{"everything if the metadata cannot tell", busyLog("t-0"), unknown, 0},
 		{"across damage and a tail of zeros", busyLog("t-0") + "damage batch=40 field=length set=7 ; tail zeros=300000", inSync, 79},
 	} {
