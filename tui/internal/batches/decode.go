@@ -9,10 +9,10 @@ import (
 	"sort"
 
 	"kafsck/batch"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 

@@ -7,10 +7,10 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
 	"kafsck/segment"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 

@@ -11,11 +11,12 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/answer/jsonline"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
 	"kafsck/segment"
-	"kafsck/tui/internal/record"
+	"kafsck/tui/internal/recordview"
 	"kafsck/tui/internal/ui"
 )
 
@@ -57,7 +58,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 				if err := json.Unmarshal(line, &fields); err != nil || fields["valueSha256"] == nil || fields["value"] != nil {
 					t.Errorf("%s", line)
 				}
-				detail := d.decoder.Detail(whole, 120, &ui.Theme{}, nil).Lines
+				detail := recordview.Of(&d.decoder, whole, 120, &ui.Theme{}, nil).Lines
 				shown := string(line) + fmt.Sprint(detail) + fmt.Sprint(d.fieldsOf(i)) + d.decoder.Line(whole)
 				if !strings.Contains(shown, "not shown: it holds a secret") || !strings.Contains(shown, "USER_SCRAM_CREDENTIAL_RECORD") {
 					t.Errorf("%s", shown)

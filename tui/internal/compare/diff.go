@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/aligned"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
@@ -24,9 +25,9 @@ type diffScreen struct {
 	log     string
 	offset  *int64
 	batches bool // rows are batches, not records
-	src     *diffSource
+	src     *aligned.Source
 	ui.Viewport
-	window ui.Window[diffRow]
+	window ui.Window[aligned.Row]
 	side   int    // the side that Enter opens
 	none   string // why there is nothing to compare
 }
@@ -39,7 +40,7 @@ const (
 // NewDiff compares the brokers that the route names, else the pair with the worst difference.
 func NewDiff(w *state.Session, r state.ScreenRoute) ui.Screen {
 	s := &diffScreen{Subject: state.Subject{Session: w, Index: r.Partition}, pair: [2]int{-1, -1}, brokers: r.Brokers, log: r.Log, offset: r.Offset}
-	s.Height, s.window = 10, ui.NewWindow[diffRow](&s.Viewport, diffWindow)
+	s.Height, s.window = 10, ui.NewWindow[aligned.Row](&s.Viewport, diffWindow)
 	return s
 }
 
@@ -81,13 +82,13 @@ func (s *diffScreen) Waiting() string {
 }
 
 // begin shows the record that was asked for, or else the worst difference.
-func (s *diffScreen) begin(src *diffSource) ui.Task {
+func (s *diffScreen) begin(src *aligned.Source) ui.Task {
 	s.src = src
-	from := src.from
-	if len(src.hunks) > 0 {
-		from = src.worst().from
+	from := src.From
+	if len(src.Hunks) > 0 {
+		from = src.Worst().From
 	} else {
-		src.context = -1
+		src.Context = -1
 	}
 	if s.offset != nil {
 		from, s.offset = *s.offset, nil
@@ -107,17 +108,17 @@ func (s *diffScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	case ui.NextPane, ui.PrevPane:
 		s.side = 1 - s.side
 	case ui.Top:
-		return s.goTo(s.src.from, ctl)
+		return s.goTo(s.src.From, ctl)
 	case ui.Bottom:
-		return s.goTo(s.src.to-1, ctl)
+		return s.goTo(s.src.To-1, ctl)
 	case ui.Next, ui.Previous:
 		return s.jump(in == ui.Next, ctl)
 	case moreContext, lessContext:
 		s.changeContext(in == moreContext, ctl)
-		return s.goTo(s.current().at, ctl)
+		return s.goTo(s.current().At, ctl)
 	case toggleBatches:
-		s.batches, s.src.records = !s.batches, s.batches
-		return s.goTo(s.current().at, ctl)
+		s.batches, s.src.Records = !s.batches, s.batches
+		return s.goTo(s.current().At, ctl)
 	}
 	by, _ := ui.Step(in, max(s.Height-1, 1))
 	s.window.MoveBy(by)
@@ -125,15 +126,15 @@ func (s *diffScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 }
 
 // current returns the row under the cursor. Without rows, that is an empty fold at the start of the logs.
-func (s *diffScreen) current() *diffRow {
-	return cmp.Or(s.window.Current(), &diffRow{at: s.src.from, to: max(s.src.from, 1), hunk: -1})
+func (s *diffScreen) current() *aligned.Row {
+	return cmp.Or(s.window.Current(), &aligned.Row{At: s.src.From, To: max(s.src.From, 1), Hunk: -1})
 }
 
 // jump goes to the next or the previous difference.
 func (s *diffScreen) jump(forward bool, ctl ui.Control) ui.Task {
 	here, h := s.current(), -1
-	for i, x := range s.src.hunks {
-		if forward && h < 0 && x.from > here.at && i != here.hunk || !forward && x.from < here.at {
+	for i, x := range s.src.Hunks {
+		if forward && h < 0 && x.From > here.At && i != here.Hunk || !forward && x.From < here.At {
 			h = i
 		}
 	}
@@ -141,27 +142,27 @@ func (s *diffScreen) jump(forward bool, ctl ui.Control) ui.Task {
 		ctl.Notify("no further difference in this direction")
 		return nil
 	}
-	ctl.Notify("difference %d of %d", h+1, len(s.src.hunks))
+	ctl.Notify("difference %d of %d", h+1, len(s.src.Hunks))
 	// The first row in memory may lie in the middle of the difference.
-	if i := slices.IndexFunc(s.window.Items, func(r diffRow) bool { return r.hunk == h }); i > 0 || i == 0 && s.window.AtStart {
+	if i := slices.IndexFunc(s.window.Items, func(r aligned.Row) bool { return r.Hunk == h }); i > 0 || i == 0 && s.window.AtStart {
 		s.Select(i, len(s.window.Items))
 		return s.extend()
 	}
-	return s.goTo(s.src.hunks[h].from, ctl)
+	return s.goTo(s.src.Hunks[h].From, ctl)
 }
 
 var contextSizes = []int{0, 1, 3, 10, 50, -1}
 
 func (s *diffScreen) changeContext(more bool, ctl ui.Control) {
-	i := slices.Index(contextSizes, s.src.context) - 1
+	i := slices.Index(contextSizes, s.src.Context) - 1
 	if more {
 		i = min(i+2, len(contextSizes)-1)
 	}
-	s.src.context = contextSizes[max(i, 0)]
-	if s.src.context < 0 {
+	s.src.Context = contextSizes[max(i, 0)]
+	if s.src.Context < 0 {
 		ctl.Notify("all equal rows are shown")
 	} else {
-		ctl.Notify("%d equal rows are shown around each difference", s.src.context)
+		ctl.Notify("%d equal rows are shown around each difference", s.src.Context)
 	}
 }
 
@@ -191,15 +192,15 @@ func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl u
 	if r == nil {
 		return
 	}
-	if r.fold() {
+	if r.Fold() {
 		ctl.Notify("equal rows are hidden here; press + to show more of them")
 		return
 	}
 	side := s.side
-	if !r.side[side].ok {
+	if !r.Side[side].OK {
 		side = 1 - side
 	}
-	open(s.copyOn(side), r.side[side].base, ctl)
+	open(s.copyOn(side), r.Side[side].Base, ctl)
 }
 
 func (s *diffScreen) Commands() []ui.Command {
@@ -207,8 +208,8 @@ func (s *diffScreen) Commands() []ui.Command {
 		if s.src == nil {
 			return errNotCompared
 		}
-		if n < s.src.from || n >= s.src.to {
-			return fmt.Errorf("the two logs hold offsets %s", words.Span(s.src.from, s.src.to))
+		if n < s.src.From || n >= s.src.To {
+			return fmt.Errorf("the two logs hold offsets %s", words.Span(s.src.From, s.src.To))
 		}
 		ctl.Run(s.goTo(n, ctl))
 		return nil
@@ -221,10 +222,10 @@ func (s *diffScreen) Position() string {
 	if s.src == nil {
 		return ""
 	}
-	if n, h := len(s.src.hunks), s.current().hunk; h >= 0 {
+	if n, h := len(s.src.Hunks), s.current().Hunk; h >= 0 {
 		return fmt.Sprintf("difference %d/%d", h+1, n)
 	}
-	return fmt.Sprintf("offset %d", s.current().at)
+	return fmt.Sprintf("offset %d", s.current().At)
 }
 
 // CopyText returns the selected row. Its JSON form contains both sides.
@@ -237,17 +238,17 @@ func (s *diffScreen) CopyText(kind ui.CopyKind) (string, error) {
 	case ui.CopyPath:
 		return s.Session.Quoted(s.copyOn(s.side).Dir), nil
 	case ui.CopyJSON:
-		out := map[string]any{"partition": s.Result.Name, "offset": r.at}
-		for i, x := range r.side {
-			if x.ok {
-				out["broker "+s.copyOn(i).Broker.Name] = map[string]any{"from": x.base, "to": x.last + 1, "leaderEpoch": x.epoch, "crc": fmt.Sprintf("0x%08x", x.sum), "records": x.records}
+		out := map[string]any{"partition": s.Result.Name, "offset": r.At}
+		for i, x := range r.Side {
+			if x.OK {
+				out["broker "+s.copyOn(i).Broker.Name] = map[string]any{"from": x.Base, "to": x.Last + 1, "leaderEpoch": x.Epoch, "crc": fmt.Sprintf("0x%08x", x.Sum), "records": x.Records}
 			}
 		}
 		return ui.JSONLine(out), nil
 	case ui.CopyCell:
-		return visible.Escape(itemText(&r.side[s.side])), nil
+		return visible.Escape(itemText(&r.Side[s.side])), nil
 	}
-	return visible.Escape(itemText(&r.side[0]) + "\t" + itemText(&r.side[1])), nil
+	return visible.Escape(itemText(&r.Side[0]) + "\t" + itemText(&r.Side[1])), nil
 }
 
 // Save writes the differences of the pair.
@@ -255,12 +256,12 @@ func (s *diffScreen) Save(format string) (func(io.Writer) error, error) {
 	if s.src == nil {
 		return nil, errNotCompared
 	}
-	hunks := slices.Clone(s.src.hunks)
+	hunks := slices.Clone(s.src.Hunks)
 	r := &ui.Rows{Count: len(hunks), Columns: []ui.Column{
-		ui.TextColumn("kind", 0, func(i int) string { return string(hunks[i].kind) }),
-		ui.TextColumn("from", 0, func(i int) string { return ui.Itoa(hunks[i].from) }),
-		ui.TextColumn("to", 0, func(i int) string { return ui.Itoa(hunks[i].to) }),
-		ui.TextColumn("what", 0, func(i int) string { return hunks[i].text }),
+		ui.TextColumn("kind", 0, func(i int) string { return string(hunks[i].Kind) }),
+		ui.TextColumn("from", 0, func(i int) string { return ui.Itoa(hunks[i].From) }),
+		ui.TextColumn("to", 0, func(i int) string { return ui.Itoa(hunks[i].To) }),
+		ui.TextColumn("what", 0, func(i int) string { return hunks[i].Text }),
 	}}
 	return r.Saver(format, nil), nil
 }

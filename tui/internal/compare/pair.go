@@ -8,6 +8,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/answer/aligned"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -111,34 +112,34 @@ func (s *diffScreen) compare() ui.Task {
 		return nil
 	}
 	a, b := s.copyOn(0), s.copyOn(1)
-	src := &diffSource{logs: [2]*replica.Log{a.Log, b.Log}, context: 3, records: !s.batches, decoder: s.Session.Decoders.For(s.Result.Topic),
-		from: min(a.Log.LogStartOffset, b.Log.LogStartOffset), to: max(a.Log.LogEndOffset, b.Log.LogEndOffset)}
+	src := &aligned.Source{Logs: [2]*replica.Log{a.Log, b.Log}, Context: 3, Records: !s.batches, Decoder: s.Session.Decoders.For(s.Result.Topic),
+		From: min(a.Log.LogStartOffset, b.Log.LogStartOffset), To: max(a.Log.LogEndOffset, b.Log.LogEndOffset)}
 	for i := range s.Result.Divergences {
 		d := &s.Result.Divergences[i]
 		switch {
 		case d.A == a && d.B == b:
-			src.hunks = append(src.hunks, hunkOf(&d.Divergence, a, b))
+			src.Hunks = append(src.Hunks, hunkOf(&d.Divergence, a, b))
 		case d.A == b && d.B == a:
 			x := d.Divergence
 			x.Sides[0], x.Sides[1] = x.Sides[1], x.Sides[0]
-			src.hunks = append(src.hunks, hunkOf(&x, a, b))
+			src.Hunks = append(src.Hunks, hunkOf(&x, a, b))
 		}
 	}
 	compacted := strings.Contains(s.Result.Ruling.Policy, "compact")
-	return ui.Then(func(ctx context.Context) (_ *diffSource, err error) {
-		if len(src.hunks) == 0 && !a.Log.SameBlocks(b.Log) { // the analysis compares only some pairs
+	return ui.Then(func(ctx context.Context) (_ *aligned.Source, err error) {
+		if len(src.Hunks) == 0 && !a.Log.SameBlocks(b.Log) { // the analysis compares only some pairs
 			var list []diff.Divergence
 			list, err = diff.Pair(a.Content(), b.Content(), diff.Options{Ruler: -1, Compacted: compacted})
 			for i := range list {
-				src.hunks = append(src.hunks, hunkOf(&list[i], a, b))
+				src.Hunks = append(src.Hunks, hunkOf(&list[i], a, b))
 			}
 		}
-		lists.SortStableBy(src.hunks, func(h diffHunk) int64 { return h.from })
+		lists.SortStableBy(src.Hunks, func(h aligned.Hunk) int64 { return h.From })
 		return src, err
 	}, s.begin)
 }
 
-func hunkOf(d *diff.Divergence, a, b *incident.Copy) diffHunk {
+func hunkOf(d *diff.Divergence, a, b *incident.Copy) aligned.Hunk {
 	text := fmt.Sprintf("%s has %s. %s has %s", words.Capital(a.Broker.Label()), narrate.SideText(&d.Sides[0]), words.Capital(b.Broker.Label()), narrate.SideText(&d.Sides[1]))
 	if d.Sides[1].From >= d.Sides[1].To {
 		text += " there"
@@ -149,5 +150,5 @@ func hunkOf(d *diff.Divergence, a, b *incident.Copy) diffHunk {
 	if d.CopiedLater {
 		text += ". The difference is only that one copy was taken later"
 	}
-	return diffHunk{d.From, d.To, d.Kind, hunkLevel(d.Kind), text}
+	return aligned.Hunk{From: d.From, To: d.To, Kind: d.Kind, Level: hunkLevel(d.Kind), Text: text}
 }

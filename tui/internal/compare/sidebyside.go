@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/answer/aligned"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/recordview"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -34,15 +36,15 @@ func (s *diffScreen) View(w, h int, st *ui.Theme) string {
 // head names the pair and the difference that the cursor is in.
 func (s *diffScreen) head(w, h int, st *ui.Theme) []string {
 	l, text := narrate.LevelOK, "The two logs are identical."
-	switch n := len(s.src.hunks); {
-	case n == 0 && !s.src.logs[0].SameBlocks(s.src.logs[1]):
+	switch n := len(s.src.Hunks); {
+	case n == 0 && !s.src.Logs[0].SameBlocks(s.src.Logs[1]):
 		text = "The two logs differ only in how they were compacted or batched."
-	case s.current().hunk >= 0:
-		k := s.current().hunk
-		l, text = s.src.hunks[k].level, fmt.Sprintf("%s (%s).", s.src.hunks[k].text, s.src.hunks[k].kind)
+	case s.current().Hunk >= 0:
+		k := s.current().Hunk
+		l, text = s.src.Hunks[k].Level, fmt.Sprintf("%s (%s).", s.src.Hunks[k].Text, s.src.Hunks[k].Kind)
 	case n > 0:
-		worst := s.src.worst()
-		l, text = worst.level, fmt.Sprintf("The logs have %s. %s (%s).", words.Count(n, "difference", "differences"), worst.text, worst.kind)
+		worst := s.src.Worst()
+		l, text = worst.Level, fmt.Sprintf("The logs have %s. %s (%s).", words.Count(n, "difference", "differences"), worst.Text, worst.Kind)
 	}
 	lines := s.Headed(l, text).Head(w, h, st)
 	half := max((w-5)/2, 4)
@@ -66,26 +68,26 @@ func (s *diffScreen) row(i, half, w int, st *ui.Theme) string {
 	if selected {
 		plain, dim, sign = st.Selected, st.Selected, "› "
 	}
-	if r.fold() {
+	if r.Fold() {
 		what := words.If(strings.Contains(s.Result.Ruling.Policy, "compact"), "only compaction differs", "nothing differs")
-		return dim.Render(sign + ui.Fit(fmt.Sprintf("··· offsets %s: %s ···", words.Span(r.at, r.to), what), w-2))
+		return dim.Render(sign + ui.Fit(fmt.Sprintf("··· offsets %s: %s ···", words.Span(r.At, r.To), what), w-2))
 	}
 	l := narrate.LevelNone
-	if r.hunk >= 0 {
-		l = s.src.hunks[r.hunk].level
+	if r.Hunk >= 0 {
+		l = s.src.Hunks[r.Hunk].Level
 	}
-	mid := map[rowMatch]string{identical: " = ", epochDiffers: " ≈ ", different: " ≠ ", leftOnly: " < ", rightOnly: " > "}[r.same]
+	mid := map[aligned.Match]string{aligned.Identical: " = ", aligned.EpochDiffers: " ≈ ", aligned.Different: " ≠ ", aligned.LeftOnly: " < ", aligned.RightOnly: " > "}[r.Same]
 	var b strings.Builder
 	b.WriteString(plain.Render(sign))
-	for k := range r.side {
-		x := &r.side[k]
+	for k := range r.Side {
+		x := &r.Side[k]
 		look := plain
-		if l != narrate.LevelNone && x.ok {
+		if l != narrate.LevelNone && x.OK {
 			look = ui.LevelStyle(st, l, selected)
-		} else if r.same == identical {
+		} else if r.Same == aligned.Identical {
 			look = dim
 		}
-		if x.damaged {
+		if x.Damaged {
 			look = ui.LevelStyle(st, narrate.LevelDamage, selected)
 		}
 		if selected && k == s.side {
@@ -102,28 +104,28 @@ func (s *diffScreen) row(i, half, w int, st *ui.Theme) string {
 }
 
 // itemText returns a batch or a record on one line, the most informative part first.
-func itemText(x *diffItem) string {
+func itemText(x *aligned.Item) string {
 	switch {
-	case !x.ok:
+	case !x.OK:
 		return ""
-	case x.isRecord:
-		return ui.Itoa(x.base) + " " + x.text
+	case x.IsRecord:
+		return ui.Itoa(x.Base) + " " + x.Text
 	}
-	parts := []string{words.If(x.damaged, "damaged", ""), words.If(x.epoch >= 0, "epoch "+ui.Itoa(x.epoch), ""),
-		words.If(x.records >= 0, words.Records(x.records), ""), x.text}
-	return words.Span(x.base, x.last+1) + " " + strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
+	parts := []string{words.If(x.Damaged, "damaged", ""), words.If(x.Epoch >= 0, "epoch "+ui.Itoa(x.Epoch), ""),
+		words.If(x.Records >= 0, words.Records(x.Records), ""), x.Text}
+	return words.Span(x.Base, x.Last+1) + " " + strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
 }
 
 // matchText says how the two sides of a row compare.
-func (s *diffScreen) matchText(m rowMatch) string {
+func (s *diffScreen) matchText(m aligned.Match) string {
 	switch m {
-	case leftOnly:
+	case aligned.LeftOnly:
 		return "only on " + s.copyOn(0).Broker.Label()
-	case rightOnly:
+	case aligned.RightOnly:
 		return "only on " + s.copyOn(1).Broker.Label()
-	case epochDiffers:
+	case aligned.EpochDiffers:
 		return "the same, but in different leader epochs"
-	case identical:
+	case aligned.Identical:
 		return "the same on both sides"
 	}
 	return "different"
@@ -132,16 +134,16 @@ func (s *diffScreen) matchText(m rowMatch) string {
 // below shows both sides of the selected row in full, in h lines.
 func (s *diffScreen) below(w, h int, st *ui.Theme) []string {
 	r, half := s.current(), max((w-5)/2, 4)
-	if r.fold() {
+	if r.Fold() {
 		return make([]string, h)
 	}
 	var sides [2][]string
 	for i := range sides {
-		if sides[i] = s.detail(&r.side[i], half, st); len(sides[i]) > h-1 {
+		if sides[i] = s.detail(&r.Side[i], half, st); len(sides[i]) > h-1 {
 			sides[i] = append(sides[i][:h-2], st.Dim.Render("… enter shows all"))
 		}
 	}
-	lines := []string{st.TitledRule(fmt.Sprintf("offset %d: %s", r.at, s.matchText(r.same)), "", false, w)}
+	lines := []string{st.TitledRule(fmt.Sprintf("offset %d: %s", r.At, s.matchText(r.Same)), "", false, w)}
 	for _, line := range st.Beside(sides[0], sides[1], half, h-1) {
 		lines = append(lines, "  "+line)
 	}
@@ -149,15 +151,15 @@ func (s *diffScreen) below(w, h int, st *ui.Theme) []string {
 }
 
 // detail lays out one side of a row.
-func (s *diffScreen) detail(x *diffItem, w int, st *ui.Theme) []string {
+func (s *diffScreen) detail(x *aligned.Item, w int, st *ui.Theme) []string {
 	switch {
-	case !x.ok:
+	case !x.OK:
 		return []string{st.Dim.Render(words.If(s.batches, "no batch starts at this offset", "no record at this offset"))}
-	case x.record != nil:
-		lines := s.src.decoder.Detail(x.record, w, st, nil).Lines
+	case x.Record != nil:
+		lines := recordview.Of(&s.src.Decoder, x.Record, w, st, nil).Lines
 		return lines
-	case x.isRecord:
-		return append(ui.Wrap(visible.Escape(x.text), w), st.Dim.Render("… enter shows all"))
+	case x.IsRecord:
+		return append(ui.Wrap(visible.Escape(x.Text), w), st.Dim.Render("… enter shows all"))
 	}
-	return ui.Wrap(fmt.Sprintf("batch of offsets %s, CRC %08x%s", itemText(x), x.sum, words.Prefixed(", written ", ui.Clock(x.timeMs))), w)
+	return ui.Wrap(fmt.Sprintf("batch of offsets %s, CRC %08x%s", itemText(x), x.Sum, words.Prefixed(", written ", ui.Clock(x.TimeMs))), w)
 }

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"sort"
 
+	"kafsck/internal/answer/aligned"
 	"kafsck/internal/base/lists"
 	"kafsck/tui/internal/ui"
 )
 
 // diffPart holds rows that were read. last means that the logs have no more rows in that direction.
 type diffPart struct {
-	rows []diffRow
+	rows []aligned.Row
 	last bool
 }
 
@@ -25,27 +26,27 @@ func (s *diffScreen) goTo(offset int64, ctl ui.Control) ui.Task {
 // load reads a new window around an offset.
 func (s *diffScreen) load(offset int64) ui.Task {
 	d := *s.src
-	s.window.Reading, offset = true, max(min(offset, d.to), d.from)
+	s.window.Reading, offset = true, max(min(offset, d.To), d.From)
 	return ui.Then(func(ctx context.Context) (diffPart, error) {
-		margin := d.context
+		margin := d.Context
 		if margin < 0 {
 			margin = diffAhead / 2
 		}
-		head, err := d.before(ctx, offset, margin)
+		head, err := d.Before(ctx, offset, margin)
 		if err != nil {
 			return diffPart{}, err
 		}
-		at, since := diffPlace{offset, offset}, margin
+		at, since := aligned.Place{offset, offset}, margin
 		if len(head) > 0 {
-			at, since = lists.Last(head).next, noFold
+			at, since = lists.Last(head).Next, aligned.NoFold
 			for i := range at { // the two sides may have reached different offsets
-				at[i] = max(at[i], head[0].at)
+				at[i] = max(at[i], head[0].At)
 			}
 		}
-		rows, last, err := d.forward(ctx, at, since, diffAhead)
+		rows, last, err := d.Forward(ctx, at, since, diffAhead)
 		return diffPart{append(head, rows...), last}, err
 	}, func(p diffPart) ui.Task {
-		s.window.Reset(p.rows, false, p.last, sort.Search(len(p.rows), func(i int) bool { return p.rows[i].at > offset })-1)
+		s.window.Reset(p.rows, false, p.last, sort.Search(len(p.rows), func(i int) bool { return p.rows[i].At > offset })-1)
 		return s.extend()
 	})
 }
@@ -60,9 +61,9 @@ func (s *diffScreen) extend() ui.Task {
 	d, rows := *s.src, s.window.Items
 	return ui.Then(func(ctx context.Context) (p diffPart, err error) {
 		if after {
-			p.rows, p.last, err = d.forward(ctx, lists.Last(rows).next, equalRun(slices.Backward(rows)), diffAhead)
+			p.rows, p.last, err = d.Forward(ctx, lists.Last(rows).Next, equalRun(slices.Backward(rows)), diffAhead)
 		} else {
-			p.rows, p.last, err = d.backward(ctx, rows[0].at, equalRun(slices.All(rows)), diffAhead)
+			p.rows, p.last, err = d.Backward(ctx, rows[0].At, equalRun(slices.All(rows)), diffAhead)
 		}
 		return p, err
 	}, func(p diffPart) ui.Task {
@@ -72,12 +73,12 @@ func (s *diffScreen) extend() ui.Task {
 }
 
 // equalRun counts the equal rows before the first difference; noFold if a fold comes first.
-func equalRun(list iter.Seq2[int, diffRow]) (n int) {
+func equalRun(list iter.Seq2[int, aligned.Row]) (n int) {
 	for _, r := range list {
-		if r.fold() {
-			return noFold
+		if r.Fold() {
+			return aligned.NoFold
 		}
-		if r.hunk >= 0 {
+		if r.Hunk >= 0 {
 			break
 		}
 		n++

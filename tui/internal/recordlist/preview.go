@@ -6,10 +6,11 @@ import (
 	"strings"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/words"
 	"kafsck/segment"
-	"kafsck/tui/internal/record"
+	"kafsck/tui/internal/recordview"
 	"kafsck/tui/internal/ui"
 )
 
@@ -23,7 +24,7 @@ type preview struct {
 	loaded  loadedRecord
 
 	// detail is kept between frames, because laying out a large record takes milliseconds.
-	detail record.Detail
+	detail recordview.Detail
 	of     previewKey
 	// followsMatch keeps the first match in sight until the user scrolls.
 	followsMatch bool
@@ -80,9 +81,9 @@ func (t *table) previewLines(r *row, w int, st *ui.Theme) (lines []string, brief
 			p.Top = 0
 		}
 		p.of = key
-		p.detail = record.Detail{MatchLine: -1}
+		p.detail = recordview.Detail{MatchLine: -1}
 		if key.record != nil {
-			p.detail = r.source.decoder.Detail(key.record, w, st, key.match)
+			p.detail = recordview.Of(&r.source.decoder, key.record, w, st, key.match)
 		}
 		p.followsMatch = p.detail.MatchLine >= 0
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"kafsck/internal/answer/record"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/visible"
@@ -13,7 +14,6 @@ import (
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
 	"kafsck/query"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 
@@ -134,7 +134,8 @@ func (q Query) forSearch() search.Query {
 
 // searchLog describes a source for a search. Kafka's own records also match by the line that the list shows for them.
 func searchLog(s *source, q search.Query, typed string) search.Log {
-	log := s.decoder.SearchLog(s.at)
+	d := &s.decoder
+	log := search.Log{At: s.at, Topic: d.Topic(), Metadata: d.IsMetadata(), Internal: d.Internal(), Schemas: d.Schemas(), ShowsDecoded: d.Schemas() != nil}
 	if s.bounded() {
 		log.Offsets = search.Range{Given: true, First: s.from, Last: s.to - 1}
 	}

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/segment"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 

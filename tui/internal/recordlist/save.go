@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )

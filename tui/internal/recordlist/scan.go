@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/answer/record"
 	"kafsck/internal/search"
 	"kafsck/replica"
 	"kafsck/segment"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )

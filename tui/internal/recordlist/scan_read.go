@@ -5,10 +5,10 @@ import (
 	"context"
 	"slices"
 
+	"kafsck/internal/answer/record"
 	"kafsck/internal/search"
 	"kafsck/logdir"
 	"kafsck/segment"
-	"kafsck/tui/internal/record"
 )
 
 // plan returns the copies of each partition, and announces their files to the reader.

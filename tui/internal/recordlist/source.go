@@ -11,13 +11,13 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/visibility"
 	"kafsck/logdir"
 	"kafsck/query"
 	"kafsck/replica"
 	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/state"
 )
 

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/answer/record"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
 	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )

@@ -9,12 +9,12 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
 	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 

@@ -5,10 +5,10 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 

@@ -9,6 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -16,7 +17,6 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 

@@ -1,4 +1,4 @@
-package record
+package recordview
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/pattern"
@@ -47,15 +48,15 @@ type Detail struct {
 	MatchLine int
 }
 
-// Detail lays out a record in lines of at most width cells. It marks the matches of pattern, which may be nil.
-func (d *Decoder) Detail(r *Record, width int, theme *ui.Theme, pattern *pattern.Pattern) Detail {
+// Of lays out a record in lines of at most width cells. It marks the matches of pattern, which may be nil.
+func Of(d *record.Decoder, r *record.Record, width int, theme *ui.Theme, pattern *pattern.Pattern) Detail {
 	t := &layout{width: max(width, 10), theme: theme, pattern: pattern, matchLine: -1}
 	brief := 0
 	if own := d.Own(r); own != nil { // a small window has no room for the JSON below
 		for _, line := range ui.WrapTo(visible.Escape(visible.Clip(own.String(), maxOwnLines*t.width)), t.width, maxOwnLines) {
 			t.addMarked("", t.search([]byte(line)))
 		}
-		if d.internal {
+		if !d.IsMetadata() {
 			t.origin(r)
 			brief = len(t.lines)
 		}
@@ -93,7 +94,7 @@ func (t *layout) add(style ui.Style, raw string) {
 func (t *layout) problem(raw string) { t.add(t.theme.Level(narrate.LevelDamage), raw) }
 
 // origin says when and by whom the record was written.
-func (t *layout) origin(r *Record) {
+func (t *layout) origin(r *record.Record) {
 	h := r.Header()
 	facts := []string{"no timestamp"}
 	if r.Timestamp != -1 {
@@ -112,10 +113,10 @@ func (t *layout) origin(r *Record) {
 }
 
 // keyAndValue shows key and value decoded where that is possible, and otherwise as they are stored.
-func (t *layout) keyAndValue(d *Decoder, r *Record) {
-	rec := d.decode(r)
+func (t *layout) keyAndValue(d *record.Decoder, r *record.Record) {
+	rec := d.Decode(r)
 	if rec.Why != "" {
-		t.problem("This is not a valid record of " + d.topic + ": " + rec.Why)
+		t.problem("This is not a valid record of " + d.Topic() + ": " + rec.Why)
 	}
 	show := func(name string, stored, asJSON []byte, schema *registry.Value) {
 		switch {
@@ -127,12 +128,12 @@ func (t *layout) keyAndValue(d *Decoder, r *Record) {
 		case asJSON != nil && rec.Decoded != nil:
 			t.bytes("decoded "+name+" ("+rec.Decoded.Type+")", asJSON)
 		case name == "value" && rec.Secret:
-			t.add(t.theme.Key, "value: "+Hidden(stored))
+			t.add(t.theme.Key, "value: "+record.Hidden(stored))
 		default:
 			t.bytes(name, stored)
 		}
 	}
-	if !d.metadata || r.Key != nil {
+	if !d.IsMetadata() || r.Key != nil {
 		show("key", r.Key, d.DecodedKey(r), rec.Schema.Key)
 	}
 	show("value", r.Value, d.DecodedValue(r), rec.Schema.Value)
@@ -144,7 +145,7 @@ func (t *layout) bytes(name string, b []byte) { t.field(t.theme.Key, name, b) }
 func (t *layout) field(nameStyle ui.Style, name string, b []byte) {
 	size := words.ExactBytes(len(b))
 	label := visible.Escape(name) + ": "
-	short := visible.Escape(Cell(b))
+	short := visible.Escape(record.Cell(b))
 	var indented bytes.Buffer
 	switch {
 	case len(b) > 0 && !visible.IsText(visible.WholeRunes(lists.Head(b, maxShownBytes))):
@@ -153,8 +154,8 @@ func (t *layout) field(nameStyle ui.Style, name string, b []byte) {
 	case len(b) <= maxShownBytes && looksLikeJSON(b) && json.Indent(&indented, b, "", "  ") == nil:
 		t.add(nameStyle, name+": JSON, "+size)
 		t.text(t.search(b).indentedAs(indented.String()))
-	case len(b) <= maxCellText && ui.Width(label+short) <= t.width && !bytes.ContainsRune(b, '\n'):
-		t.addMarked(nameStyle.Render(label), t.search(b).within(Cell(b)).escaped())
+	case len(b) <= record.MaxCellText && ui.Width(label+short) <= t.width && !bytes.ContainsRune(b, '\n'):
+		t.addMarked(nameStyle.Render(label), t.search(b).within(record.Cell(b)).escaped())
 	case len(b) == 0:
 		t.add(nameStyle, name+": "+short)
 	default:
@@ -235,7 +236,7 @@ func (t *layout) control(r *batch.Record, h *batch.Header) {
 		t.bytes("value", r.Value)
 		return
 	}
-	t.add(t.theme.Key, "control record: "+controlLine(r))
+	t.add(t.theme.Key, "control record: "+record.ControlLine(r))
 	say := func(format string, args ...any) { t.add(t.theme.Text, fmt.Sprintf(format, args...)) }
 	switch c.Type {
 	case batch.ControlAbort:

@@ -38,13 +38,13 @@ func (d *Decoder) Own(r *Record) *Own {
 	if !d.IsOwn() || r.IsControl() {
 		return nil
 	}
-	rec := d.decode(r)
+	rec := d.Decode(r)
 	decoded := rec.Decoded
 	if decoded == nil || rec.Why != "" {
 		return nil
 	}
 	decoded.Type = strings.TrimSuffix(decoded.Type, "_RECORD")
-	quote := func(s string) string { return shorten([]byte(s), maxCellText, true) }
+	quote := func(s string) string { return shorten([]byte(s), MaxCellText, true) }
 	o := &Own{title: recordtext.Title(decoded), fields: recordtext.Fields(decoded.Value, quote)}
 	key := recordtext.Fields(decoded.Key, quote)
 	if len(key) == 0 && slices.ContainsFunc(o.fields, isPartition) { // metadata records name their partition in the value

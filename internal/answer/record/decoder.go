@@ -6,10 +6,8 @@ import (
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
-	"kafsck/internal/search"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
-	"kafsck/query"
 )
 
 // Decoder interprets the records of one log. It may be used from several goroutines.
@@ -89,20 +87,24 @@ func (d *Decoder) DecodedValue(r *Record) []byte {
 	return nil
 }
 
-// decode returns the record as dump decodes it.
-func (d *Decoder) decode(r *Record) *dumprecord.Record {
+// Decode returns the record as dump decodes it.
+func (d *Decoder) Decode(r *Record) *dumprecord.Record {
 	rec := dumprecord.Of((*records.Record)(r))
 	dumprecord.Decode(&rec, d.metadata, d.own)
 	rec.Schema = d.withSchemas(r)
 	return &rec
 }
 
-// SearchLog tells a search to decode the records as the browser does.
-func (d *Decoder) SearchLog(at query.Place) search.Log {
-	return search.Log{At: at, Topic: d.topic, Metadata: d.metadata, Internal: d.own, Schemas: d.schemas, ShowsDecoded: d.schemas != nil}
-}
-
 // JSON returns the line of dump --records --json.
 func (d *Decoder) JSON(r *Record, at jsonline.Place) any {
-	return jsonline.RecordOf(at, d.decode(r), false, func(b *[]byte) *[]byte { return b })
+	return jsonline.RecordOf(at, d.Decode(r), false, func(b *[]byte) *[]byte { return b })
 }
+
+// Topic returns the name of the log's topic.
+func (d *Decoder) Topic() string { return d.topic }
+
+// Internal says which of Kafka's own topics that is. It is 0 for any other log.
+func (d *Decoder) Internal() internaltopic.Topic { return d.own }
+
+// Schemas returns the schemas that apply to the log, or nil.
+func (d *Decoder) Schemas() *registry.Registry { return d.schemas }

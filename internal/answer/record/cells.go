@@ -13,7 +13,7 @@ import (
 
 // The number of bytes that a cell shows of text and of binary data.
 const (
-	maxCellText   = 160
+	MaxCellText   = 160
 	maxCellBinary = 32
 )
 
@@ -29,7 +29,7 @@ func (d *Decoder) KeyCell(r *Record) string {
 }
 
 // ValueCell returns the start of the value on one line, as raw text.
-func (d *Decoder) ValueCell(r *Record) string { return d.valueUpTo(r, maxCellText) }
+func (d *Decoder) ValueCell(r *Record) string { return d.valueUpTo(r, MaxCellText) }
 
 // LongCell is ValueCell, or Line for Kafka's own records, with up to limit bytes.
 func (d *Decoder) LongCell(r *Record, limit int) string {
@@ -44,7 +44,7 @@ func (d *Decoder) LongCell(r *Record, limit int) string {
 
 func (d *Decoder) valueUpTo(r *Record, limit int) string {
 	if r.IsControl() {
-		return controlLine(&r.Record)
+		return ControlLine(&r.Record)
 	}
 	if decoded := d.DecodedValue(r); decoded != nil {
 		return cellUpTo(decoded, limit)
@@ -58,7 +58,7 @@ func (d *Decoder) valueUpTo(r *Record, limit int) string {
 // Line returns the start of the entire record on one line, as raw text.
 func (d *Decoder) Line(r *Record) string {
 	if own := d.Own(r); own != nil {
-		return visible.Clip(own.String(), 2*maxCellText)
+		return visible.Clip(own.String(), 2*MaxCellText)
 	}
 	if r.IsControl() || d.metadata {
 		return d.ValueCell(r)
@@ -67,7 +67,7 @@ func (d *Decoder) Line(r *Record) string {
 }
 
 // Cell is like Quoted, but quotes only text that could be mistaken for null, binary data or an empty value.
-func Cell(b []byte) string { return cellUpTo(b, maxCellText) }
+func Cell(b []byte) string { return cellUpTo(b, MaxCellText) }
 
 func cellUpTo(b []byte, limit int) string {
 	ambiguous := len(b) == 0 || string(b) == "null" || bytes.HasPrefix(b, []byte("0x")) || b[0] == ' ' || b[len(b)-1] == ' '
@@ -76,7 +76,7 @@ func cellUpTo(b []byte, limit int) string {
 
 // Quoted returns the start of some bytes: text in quotes, JSON as it is, and binary data in hex.
 func Quoted(b []byte) string {
-	return shorten(b, maxCellText, len(b) == 0 || b[0] != '{' && b[0] != '[')
+	return shorten(b, MaxCellText, len(b) == 0 || b[0] != '{' && b[0] != '[')
 }
 
 func shorten(b []byte, limit int, quote bool) string {
@@ -86,7 +86,7 @@ func shorten(b []byte, limit int, quote bool) string {
 	var text string
 	switch start := visible.WholeRunes(lists.Head(b, limit)); {
 	case !visible.IsText(visible.WholeRunes(lists.Head(b, 1024))):
-		limit = limit * maxCellBinary / maxCellText
+		limit = limit * maxCellBinary / MaxCellText
 		text = "0x" + hex.EncodeToString(lists.Head(b, limit))
 	case quote || visible.IsAmbiguous(string(start)):
 		text = visible.Quote(string(start))
@@ -104,8 +104,8 @@ func Hidden(value []byte) string {
 	return words.ExactBytes(len(value)) + ", not shown: it holds a secret"
 }
 
-// controlLine returns a control record on one line.
-func controlLine(r *batch.Record) string {
+// ControlLine returns a control record on one line.
+func ControlLine(r *batch.Record) string {
 	c, err := batch.ParseControl(r.Key, r.Value)
 	if err != nil {
 		return err.Error()

@@ -1,15 +1,12 @@
 package record
 
 import (
-	"bytes"
-	"slices"
 	"strings"
 	"testing"
 
 	"kafsck/batch"
 	"kafsck/internal/testing/logtest"
 	"kafsck/segment"
-	"kafsck/tui/internal/ui"
 )
 
 func TestCellsTellValuesApart(t *testing.T) {
@@ -47,23 +44,6 @@ func TestCloneOwnsItsBytes(t *testing.T) {
 		}
 		if got[1].Key != nil || got[1].Value == nil {
 			t.Errorf("codec %v: null and empty are confused: %+v", codec, got[1])
-		}
-	}
-}
-
-func TestDetailIndentsJSONAndFits(t *testing.T) {
-	values := [][]byte{[]byte(`{"id":17,"items":[1]}`), bytes.Repeat([]byte("long --text "), 40), bytes.Repeat([]byte{0xff, 0}, 40)}
-	decoder := Decoders{}.For("orders")
-	for i, value := range values {
-		r := recordsOf(t, logtest.Batch{Records: []logtest.Record{{Value: value}}})[0]
-		for width := 17; width <= 80; width++ {
-			lines := decoder.Detail(r, width, &ui.Theme{}, nil).Lines
-			if slices.ContainsFunc(lines, func(line string) bool { return ui.Width(line) > width }) {
-				t.Fatalf("a line is wider than %d: %q", width, lines)
-			}
-			if i == 0 && !slices.Contains(lines, `    "id": 17,`) {
-				t.Fatalf("the JSON is not indented: %q", lines)
-			}
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package compare
+package aligned
 
 import (
 	"context"
@@ -24,28 +24,28 @@ func TestDiffWindows(t *testing.T) {
 	ctx := context.Background()
 	for _, name := range []string{"div-multi-0", "div-unclean-longer-0", "div-tail-longer-0"} {
 		p := inc.One(ctx, inc.Refs()[slices.IndexFunc(inc.Refs(), func(r incident.Ref) bool { return r.Name == name })])
-		d := &diffSource{logs: [2]*replica.Log{p.Copies[0].Log, p.Copies[1].Log}, context: -1}
-		d.to = max(d.logs[0].LogEndOffset, d.logs[1].LogEndOffset)
+		d := &Source{Logs: [2]*replica.Log{p.Copies[0].Log, p.Copies[1].Log}, Context: -1}
+		d.To = max(d.Logs[0].LogEndOffset, d.Logs[1].LogEndOffset)
 		for i := range p.Divergences {
 			if x := &p.Divergences[i]; x.A == p.Copies[0] && x.B == p.Copies[1] {
-				d.hunks = append(d.hunks, hunkOf(&x.Divergence, x.A, x.B))
+				d.Hunks = append(d.Hunks, Hunk{From: x.From, To: x.To})
 			}
 		}
 		for _, records := range []bool{false, true} {
-			d.records, d.context = records, -1
+			d.Records, d.Context = records, -1
 			var all []string
 			var at []int64
-			for r, err := range d.rows(ctx, diffPlace{}) {
+			for r, err := range d.Rows(ctx, Place{}) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				all, at = append(all, rowText(r)), append(at, r.at)
+				all, at = append(all, rowText(r)), append(at, r.At)
 			}
 			for _, n := range []int{1, 3, 50} {
 				var got []string
-				place := diffPlace{}
+				place := Place{}
 				for {
-					rows, done, err := d.forward(ctx, place, 0, n)
+					rows, done, err := d.Forward(ctx, place, 0, n)
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -55,7 +55,7 @@ func TestDiffWindows(t *testing.T) {
 					if done {
 						break
 					}
-					place = rows[len(rows)-1].next
+					place = rows[len(rows)-1].Next
 				}
 				if !slices.Equal(got, all) {
 					t.Fatalf("%s forwards by %d: %d rows, want %d\n%v\n%v", name, n, len(got), len(all), got, all)
@@ -63,7 +63,7 @@ func TestDiffWindows(t *testing.T) {
 				got = nil
 				from := at[len(at)-1]
 				for {
-					rows, done, err := d.backward(ctx, from, 0, n)
+					rows, done, err := d.Backward(ctx, from, 0, n)
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -75,7 +75,7 @@ func TestDiffWindows(t *testing.T) {
 					if done || len(rows) == 0 {
 						break
 					}
-					from = rows[0].at
+					from = rows[0].At
 				}
 				if !slices.Equal(got, all[:len(all)-1]) {
 					t.Fatalf("%s backwards by %d: %d rows, want %d", name, n, len(got), len(all)-1)
@@ -83,36 +83,36 @@ func TestDiffWindows(t *testing.T) {
 			}
 			// With little context the differences are all there, and what is left out is
 			// told by its offsets.
-			if len(d.hunks) == 0 {
+			if len(d.Hunks) == 0 {
 				continue
 			}
-			d.context = 2
-			rows, done, err := d.forward(ctx, diffPlace{}, 2, 1<<20)
+			d.Context = 2
+			rows, done, err := d.Forward(ctx, Place{}, 2, 1<<20)
 			if err != nil || !done {
 				t.Fatal(done, err)
 			}
 			next, differing := int64(0), 0
 			for _, r := range rows {
-				if r.at > next {
-					t.Errorf("%s: nothing is said of offsets %d–%d", name, next, r.at-1)
+				if r.At > next {
+					t.Errorf("%s: nothing is said of offsets %d–%d", name, next, r.At-1)
 				}
-				if r.fold() {
-					next = r.to
+				if r.Fold() {
+					next = r.To
 					continue
 				}
-				next = max(next, r.side[0].last+1, r.side[1].last+1)
-				if r.hunk >= 0 {
+				next = max(next, r.Side[0].Last+1, r.Side[1].Last+1)
+				if r.Hunk >= 0 {
 					differing++
 				}
 			}
-			if next < d.to || differing == 0 {
-				t.Errorf("%s: %d rows differ, told up to %d of %d", name, differing, next, d.to)
+			if next < d.To || differing == 0 {
+				t.Errorf("%s: %d rows differ, told up to %d of %d", name, differing, next, d.To)
 			}
 		}
 	}
 }
 
-func rowText(r diffRow) string {
-	r.side[0].record, r.side[1].record = nil, nil
-	return fmt.Sprintf("%d %v %v %d", r.at, r.side[0], r.side[1], r.same)
+func rowText(r Row) string {
+	r.Side[0].Record, r.Side[1].Record = nil, nil
+	return fmt.Sprintf("%d %v %v %d", r.At, r.Side[0], r.Side[1], r.Same)
 }
