@@ -115,6 +115,9 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	add, print := x.text()
 	for p := range s.partitions(ctx, x.bits) {
 		add(p)
+		if s.diffRecords != nil {
+			s.notUsed(s.diffRecords.Add(ctx, p))
+		}
 	}
 	s.progress.Finish()
 	if ctx.Err() != nil {

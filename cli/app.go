@@ -28,7 +28,7 @@ import (
 // Main runs kafsck with args (without the program's name) and returns its exit
 // code.
 func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	words.SetWidth(console.TerminalWidth(stdout))
+	words.SetWidth(console.TextWidth(stdout, stderr))
 	a := &console.App{Stdin: stdin, RawOut: stdout, RawErr: stderr, Version: version()}
 	stdout, stderr, stopProgress := a.ShowProgress()
 	defer stopProgress()

@@ -6,17 +6,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/shard"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/report"
 )
 
 type diffOptions struct {
-	input input.Options
-	judge judgeOptions
+	input   input.Options
+	judge   judgeOptions
+	records dump.RecordCount
 }
 
 func newDiffCommand(a *console.App) *cobra.Command {
@@ -29,6 +32,9 @@ in which they differ, and what kind of difference it is. Each replica is
 compared with the leader's, or with all others if there is no leader. For one
 partition, it also draws the leader epochs of each replica.
 
+--records shows the last common record, and then those that differ, as git diff
+would. They are decoded as in the browser. Without it, no value is printed.
+
 Folders, segments or archives that each hold one log are taken as copies of one
 partition, unless their topic ids differ or their names show different partitions.` + pathHelp + exitHelp(
 			"0  the replicas agree, or a follower only lags",
@@ -36,10 +42,17 @@ partition, unless their topic ids differ or their names show different partition
 			"2  something could not be read, a leader's disk is not among the inputs, or no two logs could be paired (3: both)"),
 		Example: `  kafsck diff leader/ follower/
   kafsck diff copies/
+  kafsck diff --records 5 --partition orders-3 copies/
   kafsck diff --partition orders-3 broker-1/ broker-2/`,
 		Args: needPaths,
-		RunE: judging(a, &o.input, &o.judge, o, diffCase),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if o.records > 0 && a.JSON {
+				return exit.Usagef("--records cannot be combined with --json").Hint("kafsck dump --records --json --offsets A..B prints the records of a range")
+			}
+			return judging(a, &o.input, &o.judge, o, diffCase)(cmd, args)
+		},
 	}
+	cmd.Flags().Var(&o.records, "records", "show the first `N` differing records of each side")
 	addInputFlags(&o.input, cmd.Flags())
 	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
@@ -63,6 +76,10 @@ func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		s.explainErrors()
 		return err
 	}
+	if o.records > 0 && !a.Quiet {
+		schemas := browserSchemas{}.orFound(ctx, a, c)
+		s.diffRecords = &report.DiffRecords{Paths: s.paths, Limit: int64(o.records), Schemas: schemas.registry, Normal: s.paths.Proof || len(s.inc.Refs()) == 1}
+	}
 	return s.answer(ctx, cmd, args, shard.Question{Verb: "diff"})
 }
 
@@ -75,7 +92,7 @@ func diffOutput(s *session, _ shard.Question) verbOutput {
 			j.Divergences(p)
 		},
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Diff{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale()}
+			t := &report.Diff{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale(), Records: s.diffRecords}
 			return t.Add, func() error { s.explainErrors(); return t.Print(s.app.Stdout) }
 		},
 	}

@@ -152,11 +152,16 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 	if err != nil {
 		return err
 	}
-	// CSV is for people, so it decodes records by default, as the browser does.
-	if o.Format == exportrun.FormatCSV && !o.Redact && !cmd.Flags().Changed("value-format") && (len(o.Schemas) > 0 || hasSchemaTopic(c)) {
+	if !cmd.Flags().Changed("value-format") && decodesByDefault(o, c) {
 		o.Decode = true
 	}
 	return exportCase(ctx, a, cmd, c, args, o, opt, t)
+}
+
+// decodesByDefault reports whether an export without --value-format decodes records. CSV is for people, so it does.
+func decodesByDefault(o *exportrun.Options, c *logdir.Case) bool {
+	hasSchemas := len(o.Schemas) > 0 || hasSchemaTopic(c)
+	return o.Format == exportrun.FormatCSV && !o.Redact && hasSchemas
 }
 
 func hasSchemaTopic(c *logdir.Case) bool {

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +13,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -18,6 +21,7 @@ import (
 type lossOptions struct {
 	input input.Options
 	judge judgeOptions
+	csv   bool
 }
 
 func newLossCommand(a *console.App) *cobra.Command {
@@ -29,16 +33,26 @@ func newLossCommand(a *console.App) *cobra.Command {
 evidence on whether it was committed (acknowledged to an acks=all producer), which
 copies still have it, and which consumer groups are affected. For a partition
 without a leader, show what electing each replica would lose. For one partition,
-it also draws the leader epochs of each replica. --full shows every proof.` + pathHelp + exitHelp(
+it also draws the leader epochs of each replica. --full shows every proof.
+
+With --topic, a table has the lost offsets of each partition. --csv writes such rows
+for all chosen partitions, and the summary to standard error.` + pathHelp + exitHelp(
 			"0  nothing lost",
 			"1  records are lost, may be lost or are only in -stray directories; or there is no leader and every election loses some",
 			"2  something could not be read, or the disk of a leader, or of an eligible replica, is not among the inputs (3: both)"),
 		Example: `  kafsck loss copies/
+  kafsck loss --topic orders --csv copies/ > lost-offsets.csv
   kafsck loss --server-log logs/broker-1.log --server-log logs/broker-2.log.gz copies/
   kafsck loss --topic 'orders*' --acks acks.jsonl copies/broker-1 copies/broker-2`,
 		Args: needPaths,
-		RunE: judging(a, &o.input, &o.judge, o, lossCase),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if o.csv && (a.JSON || cmd.Flags().Changed("shard")) {
+				return exit.Usagef("--csv cannot be combined with --json or --shard")
+			}
+			return judging(a, &o.input, &o.judge, o, lossCase)(cmd, args)
+		},
 	}
+	cmd.Flags().BoolVar(&o.csv, "csv", false, "print the lost offsets of each partition as CSV; ranges include both ends")
 	addInputFlags(&o.input, cmd.Flags())
 	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
@@ -56,10 +70,10 @@ func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		return err
 	}
 	defer s.close()
-	return s.answer(ctx, cmd, args, shard.Question{Verb: "loss"})
+	return s.answer(ctx, cmd, args, shard.Question{Verb: "loss", CSV: o.csv})
 }
 
-func lossOutput(s *session, _ shard.Question) verbOutput {
+func lossOutput(s *session, q shard.Question) verbOutput {
 	v := &verdict.Case{Question: verdict.Question{LossOnly: true}}
 	v.Omitted = s.scope.Omitted
 	var unserved []finding.Finding
@@ -79,12 +93,23 @@ func lossOutput(s *session, _ shard.Question) verbOutput {
 		text: func() (func(*incident.Partition), func() error) {
 			t := &report.Losses{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale()}
 			t.Notes(s.c.Notes)
-			return t.Add, func() error {
+			printTo := func(w io.Writer) error {
 				t.Notes(append(s.inc.LaterNotes(), s.changes()...))
 				t.Unserved(unserved)
 				s.explainErrors()
-				return t.Print(s.app.Stdout)
+				return t.Print(w)
 			}
+			if !q.CSV {
+				return t.Add, func() error { return printTo(s.app.Stdout) }
+			}
+			// The rows cannot say what the inputs lack, or that a broker must not start, so the summary stays.
+			s.paths.ByPartition = false
+			rows := report.NewLossCSV(s.app.Stdout)
+			add := func(p *incident.Partition) {
+				t.Add(p)
+				rows.Add(p)
+			}
+			return add, func() error { return cmp.Or(rows.Flush(), s.app.Flush(), printTo(s.app.Stderr)) }
 		},
 	}
 }

@@ -249,7 +249,7 @@ func (x *pathRepair) print(ctx context.Context, work *planning, plan *repair.Pla
 	}, func(w io.Writer) error {
 		if done != nil {
 			fmt.Fprintln(w)
-			return (&report.Applied{Done: done, Remaining: &list}).Print(w)
+			return (&report.Applied{Done: done, Remaining: &list, Brief: !work.s.paths.Full}).Print(w)
 		}
 		_, err := fmt.Fprintln(w, strings.Join(list.After([]string{remark}, true), "\n"))
 		return err

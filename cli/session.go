@@ -51,6 +51,8 @@ type session struct {
 	findings []finding.Finding
 	// late are reads that failed after the partitions were judged; see changes.
 	late []logdir.PathError
+	// diffRecords is nil without diff --records.
+	diffRecords *report.DiffRecords
 
 	// done is how far the operator has come. It is nil for a verb that does not ask.
 	done *folder.Progress
@@ -487,6 +489,7 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: commandConfigOf(cmd), ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: outDir(cmd, args),
 		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: typedPaths(cmd, args),
 		Accepts: acceptedTopics(cmd), Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
+		ByPartition:     len(in.Topics) > 0,
 		TakeSteps:       s.app.TakeSteps,
 		InFull:          fullRunCommand(cmd, args),
 		LacksPartitions: s.lacksPartitions, Nodes: table, WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),

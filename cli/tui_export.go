@@ -48,6 +48,7 @@ func (b browse) export(ctx context.Context, a *console.App, name string, chosen 
 	if err != nil {
 		return "", err
 	}
+	o.Decode = o.Decode || decodesByDefault(o, c)
 	// --leader may name partitions that this export leaves out, which the verb would refuse.
 	opt := b.judge
 	opt.Leaders, opt.Quick = map[string]int32{}, chosen.Quick

@@ -78,3 +78,18 @@ func TestBrowserSavesThroughTheExport(t *testing.T) {
 		t.Errorf("a file was written into an input: %v", err)
 	}
 }
+
+func TestBrowserSavesDecodedValues(t *testing.T) {
+	dir := fixture.Unpack(t, "schemas/broker-1")
+	a := &console.App{}
+	b := browse{cmd: newTUICommand(a), args: []string{dir}, input: &input.Options{}, discover: func() (*logdir.Case, error) { return logdir.Discover([]string{dir}, logdir.Options{}) }}
+	b.cmd.SetContext(t.Context())
+	table := filepath.Join(t.TempDir(), "saved.csv")
+	if _, err := b.export(t.Context(), a, table, tui.Selection{Topic: "avro"}); err != nil {
+		t.Fatal(err)
+	}
+	_, want, _ := kafsck("export", "--format", "csv", "--topic", "avro", dir)
+	if got, _ := os.ReadFile(table); want == "" || !bytes.HasSuffix(got, []byte(want)) {
+		t.Errorf("got %.600s\nwant %.600s", got, want)
+	}
+}

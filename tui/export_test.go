@@ -2,11 +2,14 @@ package tui
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
 	"kafsck/incident"
 	"kafsck/internal/base/steps"
+	"kafsck/tui/internal/overview"
+	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
@@ -83,4 +86,28 @@ func RecordLines(t *testing.T, dir string) (lines []string) {
 		s.keys("j")
 	}
 	return lines
+}
+
+// LostCells returns the count and the offsets that the table of all partitions has for each one with a loss.
+func LostCells(t *testing.T, dir string) map[string][2]string {
+	s := opened(t, 160, 50, dir)
+	cells := map[string][2]string{}
+	if len(s.app.session.Refs) == 0 {
+		return cells
+	}
+	s.app.Push(overview.NewPartitions(s.app.session, state.Everything))
+	table := s.settle().app.top().screen
+	columns := table.(ui.Sortable).ColumnNames()
+	offsets := slices.Index(columns, "offsets")
+	for range s.app.session.Refs {
+		line, err := table.(ui.Copier).CopyText(ui.CopyRow)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if row := strings.Split(line, "\t"); offsets >= 0 && row[offsets] != "" {
+			cells[row[0]] = [2]string{row[slices.Index(columns, "lost")], row[offsets]}
+		}
+		s.keys("j")
+	}
+	return cells
 }

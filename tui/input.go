@@ -5,6 +5,8 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
+	"kafsck/tui/internal/recordlist"
+	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
@@ -73,6 +75,11 @@ func (a *app) key(m tea.KeyMsg) {
 		s.Stop(a.top())
 		return
 	}
+	if q, err := recordlist.TextQuery(a.unmatchedFilter()); key == "enter" && err == nil {
+		a.clearFilter(a.top())
+		a.Push(recordlist.NewSearch(a.session, state.Everything, q))
+		return
+	}
 	b, ok := findBinding(key, a.top().screen.Bindings())
 	if !ok {
 		if m.Type == tea.KeyRunes {
@@ -88,6 +95,16 @@ func (a *app) key(m tea.KeyMsg) {
 	if b.Intent == typeOffset {
 		a.line.set(key)
 	}
+}
+
+// unmatchedFilter returns the text for which enter searches all records, or "".
+func (a *app) unmatchedFilter() string {
+	table, ok := a.top().screen.(interface{ Unmatched() string })
+	isBusy := a.overlay != nil || (a.line != nil && a.line.kind != lineFilter)
+	if !ok || isBusy || len(a.session.Refs) == 0 {
+		return ""
+	}
+	return table.Unmatched()
 }
 
 // clearFilter removes the filter or the search, and reports whether there was one.

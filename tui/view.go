@@ -50,12 +50,16 @@ func (a *app) View() (out string) {
 	return ui.Stack(slices.Concat([]string{a.header()}, a.withDetail(ui.Box(body, a.w, h)), a.bottomLines()))
 }
 
-// withDetail lays the detail of the notice over the last rows of a body.
+// withDetail lays the detail of the notice, or the offer to search, over the last rows of a body.
 func (a *app) withDetail(body []string) []string {
-	if a.notice.detail == "" {
+	detail := a.notice.detail
+	if text := a.unmatchedFilter(); text != "" {
+		detail = "No row matches. Press enter" + words.When(a.line != nil, " twice") + ` to search all records for "` + text + `".`
+	}
+	if detail == "" {
 		return body
 	}
-	lines := append([]string{""}, visible.Wrap(" ", " ", visible.Escape(a.notice.detail), a.w)...)
+	lines := append([]string{""}, visible.Wrap(" ", " ", visible.Escape(detail), a.w)...)
 	rows := min(len(lines), len(body))
 	return append(body[:len(body)-rows], ui.Box(lines, a.w, rows)...)
 }

@@ -122,6 +122,16 @@ func TerminalWidth(out io.Writer) int {
 	return 0
 }
 
+// TextWidth is TerminalWidth, but takes a pipe to lead to a pager on the terminal of stderr.
+func TextWidth(stdout, stderr io.Writer) int {
+	if f, ok := stdout.(*os.File); ok {
+		if info, err := f.Stat(); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+			return TerminalWidth(stderr)
+		}
+	}
+	return TerminalWidth(stdout)
+}
+
 // ApplyProgress is a bar whose total becomes known only with the first update.
 type ApplyProgress struct {
 	App  *App

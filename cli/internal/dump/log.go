@@ -26,6 +26,8 @@ func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64
 	defer d.changed.Check(t.file)
 	defer l.flush(math.MaxInt64, false)
 	file := d.searchFile(t, d.schemas)
+	l.file = &LogFile{File: file, Dir: t.owner.dir, listing: d.listing}
+	d.openMarker(l.file)
 	gaps := search.NewGaps(file, l.addGap)
 	defer gaps.End()
 	start, seeks := d.startOf(ctx, t, size)
@@ -112,6 +114,7 @@ func (l *logDump) addGap(g search.Gap) {
 type logDump struct {
 	*Dumper
 	t              *target
+	file           *LogFile
 	size           int64
 	headingPrinted bool
 	decompressor   *batch.Decompressor

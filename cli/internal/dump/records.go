@@ -3,6 +3,7 @@ package dump
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"kafsck/batch"
 	"kafsck/internal/answer/dumprecord"
@@ -27,7 +28,7 @@ func (l *logDump) records(ctx context.Context, p *search.Part) {
 			return
 		}
 		if l.Offsets.Contains(r.Offset) && l.Times.Contains(r.Timestamp) {
-			l.record(r)
+			l.record(ctx, r)
 		}
 	}
 }
@@ -46,7 +47,7 @@ func (l *logDump) matches(ctx context.Context, p *search.Part) {
 			return
 		}
 		if l.window.takes() {
-			l.record(r)
+			l.record(ctx, r)
 		}
 	}
 	if p.Err != nil {
@@ -55,10 +56,11 @@ func (l *logDump) matches(ctx context.Context, p *search.Part) {
 }
 
 // record prints and counts a record.
-func (l *logDump) record(r *records.Record) {
+func (l *logDump) record(ctx context.Context, r *records.Record) {
 	rec := &l.decoded
 	*rec = dumprecord.Of(r)
 	decodeRecord(rec, l.decoder)
+	rec.Mark(l.marker.FactsOf(ctx, r, l.file))
 	l.printDeferredBatch()
 	s := &l.sum
 	s.Shown++
@@ -79,6 +81,26 @@ func (l *logDump) record(r *records.Record) {
 		l.failIfStrict(rec.Offset, failure)
 	}
 	l.out.Record(rec)
+}
+
+// openMarker prepares the marks of a file's records. The files of one listing or one directory share what it reads.
+func (d *Dumper) openMarker(f *LogFile) {
+	var dirs []string
+	if f.listing == nil && f.Dir != nil {
+		dirs = []string{f.Dir.HostPath}
+	}
+	if d.marker == nil || !slices.Equal(d.marker.inputs.fileDirs, dirs) {
+		d.closeMarker()
+		d.marker = NewMarker(&Inputs{App: d.App, Options: d.Options, Failed: d.failed, fileDirs: dirs})
+	}
+}
+
+func (d *Dumper) closeMarker() {
+	if d.marker != nil {
+		d.marker.Close()
+		d.marker.inputs.Close()
+		d.marker = nil
+	}
 }
 
 // failIfStrict reports a record that could not be decoded and sets the exit code, if --strict was

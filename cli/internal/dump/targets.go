@@ -40,6 +40,9 @@ type Dumper struct {
 	unsearched Unsearched
 	notShown   damageCount // frames that were read, less those that were printed
 
+	marker  *Marker      // of the current listing or directory
+	listing *logdir.Case // nil for a file that was named by itself
+
 	changed input.Changes // detects .log files that change while they are read
 
 	readAnyIndex      bool // at least one index file or snapshot was read
@@ -110,6 +113,7 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 		defer d.reader.Close()
 	}
 	files, dirs := in.split(args)
+	defer d.closeMarker()
 	var aroundFiles []string
 	for _, arg := range files {
 		if d.stopped(ctx) {
@@ -231,6 +235,9 @@ func brokerRef(b *logdir.Broker) *incident.BrokerRef {
 
 // DumpCase decodes all files of a known kind in the discovered directories.
 func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
+	d.closeMarker()
+	defer d.closeMarker()
+	d.listing = c
 	d.out.Notes(c.Notes)
 	for p := range c.AllPartitions() {
 		d.skipsPrestart = d.skipsPrestart || len(p.Prestart) > 0

@@ -47,7 +47,7 @@ type run struct {
 	app        *console.App
 	opt        *Options
 	pattern    *pattern.Pattern
-	marker     marker
+	marker     *dump.Marker
 	json       *report.JSON // nil for text
 	text       report.MatchText
 	onTerminal bool
@@ -91,8 +91,8 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 	}
 	in := dump.Inputs{App: a, Options: &opt.Options, Failed: g.failed}
 	defer in.Close()
-	g.marker = marker{inputs: &in, incidents: map[*logdir.Case]*incident.Incident{}, failed: g.failed}
-	defer g.marker.begin(nil)
+	g.marker = dump.NewMarker(&in)
+	defer g.marker.Close()
 	files, notes := g.findLogs(ctx, &in, paths, schemas)
 	logs := groupLogs(files)
 	if err := g.printMatches(ctx, search.New(q), logs); err != nil {
@@ -134,7 +134,11 @@ func (g *run) printMatches(ctx context.Context, s *search.Search, logs []*log) e
 func (g *run) print(ctx context.Context, l *log, same []*hit) error {
 	first := same[0]
 	rec := g.decode(first)
-	rec.Visibility = g.marker.factsOf(ctx, l, same)
+	var files []*dump.LogFile
+	for _, h := range same {
+		files = append(files, h.file)
+	}
+	rec.Visibility = g.marker.FactsOf(ctx, first.Record, files...)
 	var brokers []incident.BrokerRef
 	var names []string
 	for _, h := range same {
@@ -229,6 +233,9 @@ func (g *run) finish(schemas *dump.Schemas, notes []logdir.Note) error {
 		}
 	}
 	schemas.NoteUndecoded(a, totals.Undecoded)
+	if g.opt.Words && totals.Undecoded > 0 && !a.Quiet {
+		a.Complain("warning: -w can miss a word in those records, because the length that is stored before a text may look like a letter; search without -w too")
+	}
 	g.unsearched.Report(a)
 	if totals.Untested > 0 {
 		a.Complain("could not search %s:", words.Records(totals.Untested))

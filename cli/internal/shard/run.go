@@ -26,6 +26,8 @@ type Question struct {
 	FailOn   finding.Severity
 	Level    report.Level
 	Coverage verdict.Coverage
+	// CSV changes only the text, which a shard file does not have.
+	CSV bool `json:"-"`
 }
 
 // Run is what every shard knows before it judges its first partition.

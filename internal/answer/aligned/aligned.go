@@ -30,6 +30,7 @@ type Item struct {
 	Records    int32
 	Damaged    bool
 	IsRecord   bool
+	Hashed     bool // a bundle has only the hashes of its key and value
 	TimeMs     int64
 	Text       string // a record's key and value, shortened and not escaped
 	// Record is nil for a batch, and for a record that is too large to keep.
@@ -137,7 +138,9 @@ func (d *Source) items(side int, from int64) iter.Seq2[Item, error] {
 				if log.RecordsHashed() && !b.Control() {
 					r.Key, r.Value = showHash(r.Key), showHash(r.Value)
 				}
-				if !yield(d.recordItem(&b, &r, saved[r.Offset]), nil) {
+				item := d.recordItem(&b, &r, saved[r.Offset])
+				item.Hashed = log.RecordsHashed() && !b.Control() && saved[r.Offset] == nil
+				if !yield(item, nil) {
 					return
 				}
 			}
@@ -151,7 +154,8 @@ func (d *Source) items(side int, from int64) iter.Seq2[Item, error] {
 // savedRecords returns the records of a batch that a bundle has saved, by offset. They are for display only. Bundles
 // are compared by hashes, because the other side may have only hashes.
 func (d *Source) savedRecords(log *replica.Log, b *replica.Block, unpack *batch.Decompressor) (map[int64]*record.Record, error) {
-	if !log.FromBundle() || b.Legacy || log.Lacks(b.Base, b.Next(), bundle.Records) != nil {
+	isHashed := log.FromBundle() || log.RecordsHashed() // a directory is hashed too if it is compared with a bundle
+	if !isHashed || b.Legacy || log.Lacks(b.Base, b.Next(), bundle.Records) != nil {
 		return nil, nil
 	}
 	raw, err := log.ReadBlock(b, nil)

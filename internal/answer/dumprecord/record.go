@@ -34,7 +34,7 @@ type Record struct {
 
 	Schema registry.Record // the key and value, decoded with their schemas
 
-	Visibility visibility.Facts // zero unless the record is a match of grep
+	Visibility visibility.Facts // zero unless the record is a match of grep, or dump marks it
 }
 
 // Of returns a stored record, of which nothing is decoded yet.
@@ -44,6 +44,16 @@ func Of(r *records.Record) Record {
 		rec.TimestampType = r.Legacy.TimestampType
 	}
 	return rec
+}
+
+// Mark sets the facts as dump shows them: only if consumers may not get the record, and with a hanging transaction as open.
+func (r *Record) Mark(facts visibility.Facts) {
+	if facts.Transaction == visibility.Hanging {
+		facts.Transaction = visibility.Open
+	}
+	if len(facts.Marks()) > 0 {
+		r.Visibility = facts
+	}
 }
 
 // decodeControl decodes a control record.

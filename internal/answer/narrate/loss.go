@@ -88,6 +88,9 @@ func holdersProse(losses []incident.Loss) string {
 	case all:
 		return who + have + " them intact"
 	}
+	if withAll, withSome := splitHolders(losses); len(withAll) > 0 {
+		return ". " + words.Capital(Brokers(withAll)) + words.Plural(len(withAll), " has", " have") + " all of them intact" + words.When(len(withSome) > 0, ", "+Brokers(withSome)+" some")
+	}
 	return who + " together have them intact"
 }
 

@@ -6,6 +6,7 @@ import (
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 )
@@ -96,8 +97,10 @@ func (d *Decoder) Decode(r *Record) *dumprecord.Record {
 }
 
 // JSON returns the line of dump --records --json.
-func (d *Decoder) JSON(r *Record, at jsonline.Place) any {
-	return jsonline.RecordOf(at, d.Decode(r), false, func(b *[]byte) *[]byte { return b })
+func (d *Decoder) JSON(r *Record, at jsonline.Place, facts visibility.Facts) any {
+	rec := d.Decode(r)
+	rec.Mark(facts)
+	return jsonline.RecordOf(at, rec, false, func(b *[]byte) *[]byte { return b })
 }
 
 // Topic returns the name of the log's topic.

@@ -14,7 +14,7 @@ import (
 )
 
 // othersServe is the result of unavailablePartitions that an operator can rely on in place of the other brokers' files.
-const othersServe = "it prints nothing, or only partitions with one replica, and there was no unclean election since this broker stopped"
+const othersServe = "this lists no replicated partition, and the controller's log has no unclean election since the broker stopped"
 
 // unavailablePartitions lists the partitions without a leader.
 const unavailablePartitions = "kafka-topics.sh --bootstrap-server " + kafkacmd.Broker + " --describe --unavailable-partitions"
@@ -119,8 +119,8 @@ func (r *runbook) rejoin() {
 		return
 	}
 	// Without the metadata, nothing shows whether there is another broker.
-	run := words.If(r.Case.Seen.WithoutMetadata, "Unless this is the only broker, run this.", "Run this.")
-	s := r.add(steps.Inspect, "check that the other brokers serve", nil, "%s If %s, start the broker. The controller's log shows such elections.", run, othersServe)
+	when := words.If(r.Case.Seen.WithoutMetadata, "If there are other brokers", "Before the start")
+	s := r.add(steps.Inspect, "check that the other brokers serve", nil, "%s, check that %s.", when, othersServe)
 	s.Command = unavailablePartitions
 	s.Instead = []steps.Alternative{{Text: "Otherwise the start may truncate the last copy of records. Keep the broker stopped, put bundles of all nodes into a folder, and run:", Command: OnPaths(newCopies)("")}}
 	r.addStart(r.toStart, "Start %s only if that check allows it, and %s.", narrate.Brokers(r.toStart), inSync)
@@ -144,7 +144,7 @@ func (r *runbook) repairInPlace() (ends bool) {
 // with the steps before it.
 func (r *runbook) offerOwnCheck(s *steps.Step) {
 	if r.rejoinsAlone() && !r.needsPlan() && !r.Nodes.SeemsToServe(r.Case.Seen.Brokers[0]) {
-		s.Instead = append(s.Instead, steps.Alternative{Text: "Or, if only this broker is down, run this. If " + othersServe + ", start the broker:", Command: unavailablePartitions})
+		s.Instead = append(s.Instead, steps.Alternative{Text: "Or, if only this broker is down, check that " + othersServe + ". If both hold, start it:", Command: unavailablePartitions})
 	}
 }
 

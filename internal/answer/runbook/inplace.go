@@ -203,7 +203,7 @@ func lacksRecords(l repair.Left) bool {
 
 func (x *InPlace) checkRest(r *runbook) {
 	if x.Rest != "" {
-		s := r.add(steps.Inspect, "check the other partitions", r.toStart, "Check the other partitions too, because one fault often damages several files.")
+		s := r.add(steps.Inspect, "check the other partitions", r.toStart, "Check the other partitions too before any start, because one fault often damages several files.")
 		s.Command = x.Rest
 		s.Continues = true
 	}

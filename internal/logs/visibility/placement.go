@@ -3,9 +3,11 @@ package visibility
 import (
 	"cmp"
 	"math"
+	"slices"
 	"sort"
 
 	"kafsck/batch"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -73,6 +75,19 @@ func logStartOf(l *replica.Log) int64 {
 		return start
 	}
 	return l.LogStartOffset
+}
+
+// ServedFrom returns an offset that is not below the log start of a directory, without reading its log. It is the largest
+// int64 if the listing does not show which segments a broker would load.
+func ServedFrom(dir *logdir.Partition) int64 {
+	first := slices.IndexFunc(dir.Segments, (*logdir.Segment).HasCurrentLog)
+	isSwapping := slices.ContainsFunc(dir.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })
+	isOrdinary := dir.State == logdir.Live && dir.Collected == nil && !isSwapping
+	if first < 0 || !isOrdinary {
+		return math.MaxInt64
+	}
+	start, _ := dir.LogDir.LogStarts.Line(dir)
+	return max(start, dir.Segments[first].BaseOffset)
 }
 
 // Of reports whether a record is below the log start, or else whether the leader lacks it. What cannot be read counts as

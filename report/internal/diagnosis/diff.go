@@ -97,6 +97,8 @@ type Diff struct {
 	Scope *page.Scope
 	Width int  // of the chart of epochs, in columns
 	ASCII bool // draw the chart without line-drawing characters
+	// Records adds the records at which the replicas differ, unless it is nil.
+	Records *DiffRecords
 
 	// items are the partitions that differ, have uneven replicas or cannot be compared.
 	items   []item
@@ -108,6 +110,7 @@ type Diff struct {
 	// partition counts once, so that the numbers add up.
 	healthy, kinds page.Tallies
 	chart          soleChart
+	forks          []forkRow
 	// lost describes the losses of the first item. It is shown if that is the only one.
 	lost narrate.Lines
 }
@@ -137,6 +140,13 @@ func (t *Diff) classify(x *incident.Partition) {
 		kinds := strings.Join(differenceKinds(x), " + ")
 		it.short = name + ": " + kinds
 		t.kinds.Add(kinds)
+		fork := forkRow{partition: name, problem: kinds}
+		for d := range lists.Pointers(x.Divergences) {
+			if verdict.Matters(d) {
+				fork.offsets = append(fork.offsets, d.From)
+			}
+		}
+		t.forks = append(t.forks, fork)
 	case len(x.Errors) > 0:
 		it.class, it.prose = verdict.NotRead, name+" could not be read entirely"
 	case !x.Ruling.Judged || lacksDetail:
@@ -289,6 +299,7 @@ func (t *Diff) Print(w io.Writer) error {
 		s.details = page.UnfoldHint(t.Paths, t.items[0].partition, "diff")
 	}
 	t.chart.placeIn(s)
+	s.appendix = t.Records.text()
 	return page.Write(w, s.lines())
 }
 
@@ -311,7 +322,9 @@ func (t *Diff) section(k verdict.Class, items []item) section {
 	switch k {
 	case verdict.Differs:
 		s.headline = fmt.Sprintf("the replicas differ in %s of %s", words.Comma(len(items)), words.Partitions(t.Scope.Partitions))
-		if len(items) > page.FewPartitions {
+		if t.Paths.ByPartition {
+			s.table = forkTable(t.forks)
+		} else if len(items) > page.FewPartitions {
 			s.summary = [][]string{labelRow("how", t.kinds.String())}
 		}
 	case verdict.Warning:

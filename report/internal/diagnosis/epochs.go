@@ -38,6 +38,7 @@ type Epochs struct {
 	checked   int      // checkpoints that were compared with their logs
 	truncated []string // partitions of which kafsck prestart has kept offsets that the log no longer has
 	topics    page.TopicTable
+	forks     []forkRow
 	events    verdict.Events // unclean elections after which replicas diverged
 	// shorter counts by topic the partitions that have not diverged, but whose leader lacks offsets. Copies of running
 	// brokers can look like that, so it is reported only beside a divergence, or if such a leader was elected uncleanly.
@@ -92,6 +93,13 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	}
 	if len(problems) > 0 {
 		t.topics.Add(x.Topic, x.Name, problems...)
+		fork := forkRow{partition: page.PartitionLabel(t.Paths, x), problem: words.List(lists.Distinct(problems))}
+		for _, p := range e.Pairs {
+			if p.Parted {
+				fork.offsets = append(fork.offsets, p.Offset)
+			}
+		}
+		t.forks = append(t.forks, fork)
 	}
 	t.events.AddForks(x, e)
 	name := page.PartitionLabel(t.Paths, x)
@@ -406,7 +414,11 @@ func (t *Epochs) Print(w io.Writer) error {
 		}
 	}
 	if !t.All && page.ShouldFold(t.Paths, len(t.blocks), slices.Concat(out, referral)) {
-		out = slices.Concat(out[:headlines], t.causes(), t.topics.Lines("PROBLEM"), out[bottom:], page.UnfoldHint(t.Paths, t.topics.Example(), "epochs"))
+		table := t.topics.Lines("PROBLEM")
+		if t.Paths.ByPartition {
+			table = forkTable(t.forks)
+		}
+		out = slices.Concat(out[:headlines], t.causes(), table, out[bottom:], page.UnfoldHint(t.Paths, t.topics.Example(), "epochs"))
 	}
 	return page.Write(w, append(out, referral...))
 }

@@ -25,6 +25,9 @@ type item struct {
 	gist      string     // the main fact of body, for layouts that omit body
 	body      [][]string // the rows of detail, each laid out in one or more lines
 	totals    verdict.Totals
+	number    int32  // of the partition
+	name      string // of the partition, with its topic id if that is needed
+	lost      narrate.LossRow
 	crashOnly bool // the partition is undetermined only because of a crash
 }
 
@@ -60,6 +63,8 @@ type section struct {
 	// summary holds the rows that apply to all items, the most important first.
 	summary [][]string
 	items   []item
+	// table has a row for each item. It is never shortened.
+	table []string
 	// namesTopics is set if the first row of summary names the worst topics.
 	namesTopics bool
 }
@@ -84,7 +89,7 @@ func (s *section) inFull() []string {
 	if s.headline == "" {
 		return slices.Concat(s.head(), slices.Concat(s.items[0].body...))
 	}
-	lines := append(s.head(), slices.Concat(s.summary...)...)
+	lines := slices.Concat(s.head(), slices.Concat(s.summary...), s.table)
 	for i := range s.items {
 		it := &s.items[i]
 		if it.crashOnly {
@@ -104,7 +109,7 @@ func (s *section) folded() [][]string {
 		return s.items[0].body
 	}
 	rows := slices.Clone(s.summary)
-	if len(s.items) == 0 {
+	if len(s.items) == 0 || s.table != nil {
 		return rows
 	}
 	var topics page.Tallies
@@ -139,6 +144,8 @@ type sheet struct {
 	paths    *page.Paths
 	top      []string
 	sections []section
+	// appendix follows the sections, and takes none of their room.
+	appendix []string
 	bottom   []string
 	steps    steps.List
 	// referral takes the place of the steps in the answer to a question.
@@ -158,12 +165,13 @@ func (s *sheet) lines() []string {
 		all = append(all, s.sections[i].inFull()...)
 	}
 	few := !slices.ContainsFunc(s.sections, func(x section) bool { return len(x.items) > page.FewPartitions })
-	if all = append(all, end...); page.ShowsDetail(s.paths) || few && steps.Height(all) <= s.room {
-		return all
+	if page.ShowsDetail(s.paths) || (few && steps.Height(all)+steps.Height(end) <= s.room) {
+		return slices.Concat(all, s.appendix, end)
 	}
 	left := s.room - steps.Height(slices.Concat(s.top, s.details, end))
 	var shown [][]string
 	var rows [][][]string
+	var tables [][]string
 	for i := range s.sections {
 		head := s.sections[i].head()
 		rest := len(s.sections) - i
@@ -177,6 +185,7 @@ func (s *sheet) lines() []string {
 			left--
 			break
 		}
+		tables = append(tables, s.sections[i].table)
 		folded := s.sections[i].folded()
 		if i == 0 && len(s.sections[i].items) == 0 { // no flag but --full would show these rows
 			head = append(head, slices.Concat(folded...)...)
@@ -196,10 +205,13 @@ func (s *sheet) lines() []string {
 			}
 		}
 	}
+	for i, table := range tables {
+		shown[i] = append(shown[i], table...)
+	}
 	if left < 0 { // the empty line above the steps matters least
 		end = slices.DeleteFunc(end, func(line string) bool { return line == "" })
 	}
-	return slices.Concat(s.top, slices.Concat(shown...), s.details, end)
+	return slices.Concat(s.top, slices.Concat(shown...), s.appendix, s.details, end)
 }
 
 // mayFold reports whether the headline of a section may be left out for lack of room. Records that are at risk or lost

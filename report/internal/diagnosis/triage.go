@@ -81,6 +81,9 @@ func (t *Triage) sheet(room, bits int) *sheet {
 			s.sections = append(s.sections, section{items: items})
 		default:
 			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: t.summary(k, items, told, s.top != nil), items: items, namesTopics: len(v.TopicsOf(k)) > 0})
+			if k >= verdict.Repairable && t.listsPartitions() {
+				s.sections[len(s.sections)-1].table = lossTable(items)
+			}
 		}
 	}
 	if v.Class() == verdict.Warning && bits != 0 && v.Closing == nil {
@@ -159,7 +162,8 @@ func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, op
 		}
 		add("plus", words.If(k < verdict.MaybeLost && (page.ShowsDetail(t.Paths) || v.LossOnly), v.Totals(k).Apart(), ""))
 	}
-	if k >= verdict.MaybeLost && (v.LossOnly || page.ShowsDetail(t.Paths)) {
+	listsTopics := (v.LossOnly || page.ShowsDetail(t.Paths)) && !t.listsPartitions()
+	if k >= verdict.MaybeLost && listsTopics {
 		rows = append(rows, page.LossTable(t.Paths, v))
 	}
 	return rows

@@ -59,6 +59,9 @@ func (t *Triage) Errors(list []logdir.PathError) {
 // proves reports whether items show their evidence.
 func (t *Triage) proves() bool { return t.verdict.LossOnly || page.ShowsDetail(t.Paths) }
 
+// listsPartitions reports whether each partition with a loss gets a row.
+func (t *Triage) listsPartitions() bool { return t.verdict.LossOnly && t.Paths.ByPartition }
+
 // Add adds one partition. Only the text to print is kept.
 func (t *Triage) Add(x *incident.Partition) {
 	t.verdict.OneBroker = t.OneBroker
@@ -101,6 +104,11 @@ func (t *Triage) losses(name string, x *incident.Partition) {
 	}
 	for _, part := range parts {
 		it := item{class: part.Class, prose: narrate.LossHeadline(name, x, part), totals: part.Totals}
+		if t.listsPartitions() {
+			it.name = name
+			it.number = x.Number
+			it.lost = narrate.LossRowOf(part)
+		}
 		all := narrate.RangesOf(part.Losses, narrate.LossGrades...)
 		it.short = name + ": " + part.Totals.Lost().Phrase("") + ", " + all.Where() + ", " + narrate.HeldBy(part.Losses)
 		if apart := part.Totals.Apart(); apart != "" {

@@ -22,6 +22,7 @@ type partition struct {
 	topic        string
 	gone, atRisk verdict.Totals
 	incomplete   bool
+	offsets      []string // of gone and atRisk
 }
 
 const shownRanges = 20
@@ -30,6 +31,9 @@ func newPartition(name string, class verdict.Class, p *incident.Partition) *part
 	out := &partition{Name: name, topic: p.Topic, Class: class, Chart: replicaChart(p), incomplete: verdict.Question{}.Of(p).Status&verdict.Incomplete != 0}
 	_, out.Headline = narrate.PartitionHeadline(p)
 	for _, part := range verdict.Parts(p) {
+		if row := narrate.LossRowOf(part); part.Class >= verdict.AtRisk {
+			out.offsets = append(out.offsets, row.Offsets()+words.When(part.Class == verdict.AtRisk, " at risk"))
+		}
 		if part.Class == verdict.AtRisk {
 			out.atRisk = part.Totals
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
@@ -77,13 +78,13 @@ func groupRows(name string, p *incident.Partition) (rows [][]cell) {
 func (d *Document) fillLossTables() {
 	v := &d.view
 	v.Topics = newTable("topics", nil, "Topic", "Lost", "Recoverable", "At risk", "Partitions", "Still held by")
-	v.Affected = newTable("partitions", nil, "Partition", "Lost", "Recoverable", "At risk", "Verdict", "Still held by")
+	v.Affected = newTable("partitions", nil, "Partition", "Lost", "Recoverable", "At risk", "Verdict", "Still held by", "Offsets")
 	counted := map[string]int{}
 	for i, p := range v.Partitions {
 		p.ID = fmt.Sprint("p", i)
 		counted[p.topic] += max(p.gone.Partitions, p.atRisk.Partitions)
 		lost := words.If(p.incomplete && p.gone.Partitions == 0, "?", p.gone.Lost().Cell())
-		v.Affected.add(p.Name, lost, p.gone.Recoverable.Cell(), p.atRisk.Lost().Cell(), p.Class.Word(), holders(p.gone, p.atRisk))[0].Link = p.ID
+		v.Affected.add(p.Name, lost, p.gone.Recoverable.Cell(), p.atRisk.Lost().Cell(), p.Class.Word(), holders(p.gone, p.atRisk), cmp.Or(strings.Join(p.offsets, "; "), "–"))[0].Link = p.ID
 	}
 	for _, t := range d.topics.List() {
 		if n := counted[t.Name]; n > 0 {

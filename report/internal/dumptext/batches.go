@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 
 	"kafsck/batch"
 	"kafsck/internal/answer/recordtext"
@@ -203,6 +204,9 @@ func (t *dumpText) limit(n int) int {
 func (t *dumpText) Record(r *DumpRecord) {
 	b := field(t.buf[:0], "      offset ", r.Offset)
 	b = append(recordtext.AppendTime(append(b, "  "...), r.Timestamp), "  "...)
+	if marks := r.Visibility.Marks(); len(marks) > 0 {
+		b = append(b, "("+strings.Join(marks, ", ")+")  "...)
+	}
 	decoded := r.Decoded
 	opt := &t.opt
 	if opt.Values == ValueRedacted {

@@ -42,6 +42,8 @@ type Paths struct {
 	// Full shows everything. Proof shows each partition in detail, because the user chose them by
 	// name. Without either, long text is replaced by a summary.
 	Full, Proof bool
+	// ByPartition gives each partition a row in a summary, because the user chose their topics.
+	ByPartition bool
 	// OutDir is where suggested commands write: outside the inputs. "" is the working directory.
 	OutDir string
 	// Unused returns a path in OutDir for a new file, with a number added if the name is taken.

@@ -27,6 +27,8 @@ type Applied struct {
 	CommandConfig string
 	// Remaining, unless nil, are the steps of a command that has just printed the plan.
 	Remaining *steps.List
+	// Brief leaves out the files and bytes, and only names the steps that the next command prints again.
+	Brief bool
 }
 
 // maxApplied is how many partitions and ranges of dropped bytes are printed.
@@ -39,6 +41,35 @@ func (t *Applied) Print(w io.Writer) error {
 	if r := d.Plan.Rebuilt; r != nil {
 		out = append(aclWarning(r), out...)
 	}
+	if t.Brief {
+		out.Add(t.cautions()...)
+	} else {
+		out.Add(t.details()...)
+	}
+	for _, x := range d.NotDone {
+		out.Row(2, "not done", x.ID+": "+x.Why)
+	}
+	for _, s := range d.Starts {
+		if !s.OK {
+			out.Row(2, "start", "of "+strings.Join(s.Roots, ", ")+" fails: "+s.Why)
+		}
+	}
+	for _, note := range d.Notes {
+		out.Row(2, "note", note)
+	}
+	if t.Remaining == nil {
+		out.Add(notRepaired(d.Plan, false)...)
+	}
+	if !t.Brief {
+		out.Add("")
+	}
+	out.Add(t.next()...)
+	return page.Write(w, out)
+}
+
+// details says what was written and set aside, and what the next start will find.
+func (t *Applied) details() (out page.Lines) {
+	d := t.Done
 	out.Add("")
 	out.Add(t.written()...)
 	if m := d.Plan.Manifest; m != nil {
@@ -57,23 +88,7 @@ func (t *Applied) Print(w io.Writer) error {
 	} else {
 		out = slices.Concat(out, page.LabelRows("start", logs, maxApplied, "repair.json"), t.cautions(), t.dropped(maxApplied))
 	}
-	for _, x := range d.NotDone {
-		out.Row(2, "not done", x.ID+": "+x.Why)
-	}
-	for _, s := range d.Starts {
-		if !s.OK {
-			out.Row(2, "start", "of "+strings.Join(s.Roots, ", ")+" fails: "+s.Why)
-		}
-	}
-	for _, note := range d.Notes {
-		out.Row(2, "note", note)
-	}
-	if t.Remaining == nil {
-		out.Add(notRepaired(d.Plan, false)...)
-	}
-	out.Add("")
-	out.Add(t.next()...)
-	return page.Write(w, out)
+	return out
 }
 
 // logRange formats the offsets [start, end) of a log.
@@ -205,6 +220,9 @@ func (t *Applied) Steps() steps.List {
 func (t *Applied) next() (out []string) {
 	if backups := t.Done.Backups; len(backups) > 0 { // keep the command inside a sentence, so that it is not mistaken for a step
 		out = []string{"Until a broker starts, this can be reverted with " + visible.Command("kafsck", "repair", "undo", backups[0])}
+	}
+	if t.Brief {
+		return append(out, t.Steps().Lines(false)...)
 	}
 	return t.Steps().After(out, true)
 }

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/record"
 	"kafsck/internal/logs/logseek"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
 	"kafsck/segment"
@@ -50,7 +51,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 					t.Fatal(err)
 				}
 				whole := &record.Record{Record: r, Frame: &f}
-				line, err := json.Marshal(d.decoder.JSON(whole, jsonline.Place{}))
+				line, err := json.Marshal(d.decoder.JSON(whole, jsonline.Place{}, visibility.Facts{}))
 				if err != nil {
 					t.Fatal(err)
 				}

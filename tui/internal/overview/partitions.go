@@ -174,6 +174,9 @@ func partitionRows(w *state.Session, indexes []int) *ui.Rows {
 		}, severity, pending),
 		lostColumn(func(i int) state.Part { return parts[i].Missing() }).Unless(func(i int) bool { return parts[i].Missing().Class == verdict.OK }, ""),
 	}
+	if slices.ContainsFunc(parts, func(s *state.Summary) bool { return s != nil && s.Offsets != "" }) {
+		columns = append(columns, ui.TextColumn("offsets", 0, func(i int) string { return parts[i].Offsets }).Unless(pending, ""))
+	}
 	for _, b := range w.Brokers {
 		if present[b] {
 			columns = append(columns, replicaColumn(b, parts, len(present) <= fewBrokers).
@@ -244,6 +247,6 @@ func summaryJSON(ref *incident.Ref, s *state.Summary) any {
 	return map[string]any{
 		"partition": ref.Name, "topicId": jsonline.Text(ref.TopicID), "worst": s.Worst.Word(), "judged": s.Judged, "bytes": s.Bytes,
 		"leader": jsonline.Text(s.Leader), "logEndOffset": ui.OrNil(s.To), "lost": missing.Committed.All(), "maybeLost": missing.Unproven.All(),
-		"verdict": s.Class.String(), "brokers": brokers,
+		"verdict": s.Class.String(), "brokers": brokers, "offsets": jsonline.Text(s.Offsets),
 	}
 }

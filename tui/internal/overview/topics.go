@@ -8,7 +8,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/recordlist"
@@ -134,48 +133,24 @@ func (s *topicsScreen) openRecords(ctl ui.Control) {
 }
 
 func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
-	// The advice and the scope are never shortened for the sake of the other lines.
-	var advice []string
-	for i, l := range s.w.Advice() {
-		for k, line := range ui.Wrap(visible.Escape(l.Text), w-len(doNow)) {
-			label := words.If(i+k == 0, doNow, strings.Repeat(" ", len(doNow)))
-			advice = append(advice, st.Strong.Render(label)+st.Level(l.Level).Bold(true).Render(line))
-		}
-	}
-	for _, l := range s.w.ScopeNote() {
-		advice = append(advice, st.Flagged(l.Level, l.Text, w)...)
-	}
-	advice = shortened(advice, max(h/2, 2), w, st)
-	var lines []string
-	for _, l := range s.w.Statements() {
-		lines = append(lines, st.Headline(l.Level, l.Text, w, h)...)
-	}
-	// The topics come before the later statements. The table has a heading and three lines around it.
-	spare := max(h-len(advice)-len(s.topics)-4, h/5)
-	lines = shortened(lines, max(min(spare, h/3, h*2/3-len(advice)), 2), w, st)
 	if s.w.Source == nil {
-		return ui.Stack(lines)
+		return ui.Stack(shortened(s.statements(w, st), h, w, st))
 	}
-	if h >= 16 && len(advice) > 0 {
-		lines = append(lines, "")
+	lines := s.verdictLines(w, h, st)
+	var notes []string
+	for _, l := range s.w.ScopeNote() {
+		notes = append(notes, st.Flagged(l.Level, l.Text, w)...)
 	}
-	if lines = append(lines, advice...); len(s.topics) == 0 {
-		return ui.Stack(lines, "", st.Dim.Render(ui.Cut("No topic is among the inputs. r lists the metadata log, and M its partitions.", w)))
-	} else if h < 16 {
-		return ui.Stack(lines, s.ViewTable(w, max(h-len(lines), 1), st))
+	notes = shortened(notes, max(h/4, 1), w, st)
+	room := h - len(lines) - len(notes)
+	switch {
+	case len(s.topics) == 0:
+		return ui.Stack(append(lines, notes...), "", st.Dim.Render(ui.Cut("No topic is among the inputs. r lists the metadata log, and M its partitions.", w)))
+	case h < 16:
+		return ui.Stack(append(lines, s.ViewTable(w, max(room, 1), st)), notes...)
 	}
-	return ui.Stack(lines, "", s.ViewTable(w, h-len(lines)-2, st), st.Dim.Render(ui.Cut(s.extent(w), w)))
-}
-
-const doNow = "Do now: "
-
-// shortened keeps at most n lines, and says where the rest is.
-func shortened(lines []string, n, w int, st *ui.Theme) []string {
-	if len(lines) <= n {
-		return lines
-	}
-	const more = "… v shows all"
-	return append(lines[:n-1:n-1], ui.Fit(strings.TrimSuffix(ui.Cut(lines[n-1], w-len(more)+1), "…"), w-ui.Width(more))+st.Dim.Render(more))
+	table := ui.Box(strings.Split(s.viewTopics(w, room-2, h >= largeHeight, st), "\n"), w, room-2)
+	return ui.Stack(slices.Concat(lines, []string{""}, table, notes), st.Dim.Render(ui.Cut(s.extent(w), w)))
 }
 
 // extent summarises the size of the inputs. If there is room, it also explains the symbol for notes, which appears

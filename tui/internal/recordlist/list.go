@@ -187,6 +187,8 @@ func readError(err error) error {
 func (s *listScreen) reportMiss(j jumped, ctl ui.Control) {
 	switch r := s.selected(); {
 	case r == nil || j.to.Kind == logseek.End:
+	case j.missed && j.to.Kind == logseek.Time && s.nearestRecord().Timestamp >= 0:
+		ctl.Warn("no record is that late; the last has %s UTC", shortTime(s.nearestRecord().Timestamp))
 	case j.missed:
 		ctl.Warn("the list ends before that place; this is its last row")
 	case j.to.Kind == logseek.Offset && r.record != nil && r.record.Offset != j.to.N:
@@ -389,10 +391,16 @@ func (s *listScreen) goToLost(offset int64, ctl ui.Control) error {
 
 // area returns the logs of the list, for a search in them.
 func (s *listScreen) area() *area {
-	if s.lost {
-		return &area{"the lost records of " + s.session.Describe(s.scope), s.sources}
+	a := &area{logs: s.sources}
+	if s.Cursor > 0 || !s.window.AtStart { // at the top, a search includes the first record
+		a.cursor = s.selected()
 	}
-	return &area{s.sources[0].label(), s.sources}
+	if s.lost {
+		a.name = "the lost records of " + s.session.Describe(s.scope)
+	} else {
+		a.name = s.sources[0].label()
+	}
+	return a
 }
 
 // OpenSearch searches the list's own log if that belongs to no topic, and else its scope.

@@ -23,6 +23,7 @@ type Query struct {
 	keys      [][]byte // the forms in which a key may be stored
 	condition *query.Condition
 	pattern   *pattern.Pattern // set for a text
+	after     *row             // unless it is nil, only the records after it match
 }
 
 var errEmptyQuery = errors.New("type what to look for")

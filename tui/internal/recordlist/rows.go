@@ -40,6 +40,11 @@ type rowID struct {
 
 func (r *row) id() rowID { return rowID{r.source, r.at} }
 
+// precedes reports whether a row comes before a place in the same list.
+func (r *row) precedes(s *source, at place) bool {
+	return cmp.Or(r.source.index-s.index, r.at.compare(at)) < 0
+}
+
 // isIn reports whether a search found the row in the log and the offsets of a source.
 func (r *row) isIn(s *source) bool {
 	return s.covers(r.record.Offset) && slices.ContainsFunc(r.holders, func(x *source) bool { return x.id() == s.id() })
@@ -79,7 +84,7 @@ func (r *row) file() string { return r.source.log.Segments[r.at.segment].Log.Pat
 
 // json returns the line of dump for the row's record, which must be complete.
 func (r *row) json(complete *record.Record) any {
-	return r.source.decoder.JSON(complete, r.source.log.AtSegment(r.at.segment).Place())
+	return r.source.decoder.JSON(complete, r.source.log.AtSegment(r.at.segment).Place(), r.facts())
 }
 
 // brokersOf returns the brokers of some logs, each once.
@@ -108,6 +113,7 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 	list = append(list, ui.OptionalColumn("epoch", ui.Itoa, "-", func(i int) int64 { return int64(rows[i].record.Header().PartitionLeaderEpoch) }).Unless(isGap, ""))
 	when := ui.TimeColumn("time", shortTime, func(i int) int64 { return rows[i].record.Timestamp }).Unless(isGap, "")
 	when.Min = 0
+	when.Unit = "(UTC)"
 	list = append(list, when)
 	own := len(rows) > 0 && !slices.ContainsFunc(rows, func(r *row) bool { return !r.source.decoder.IsOwn() })
 	if !own {

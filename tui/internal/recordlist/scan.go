@@ -125,6 +125,9 @@ func (s *scan) search(ctx context.Context, copies sources) {
 
 // add keeps a matching record, and reports whether there is room for more.
 func (s *scan) add(log *source, at place, r *record.Record) bool {
+	if after := s.query.after; after != nil && !after.precedes(log, at) {
+		return true
+	}
 	id := s.contentOf(r)
 	s.changed = true
 	if i, known := s.seen[id]; known {

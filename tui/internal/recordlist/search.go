@@ -18,6 +18,8 @@ import (
 type area struct {
 	name string
 	logs sources
+	// cursor is the row after which the first selected match lies, or nil.
+	cursor *row
 }
 
 // searchScreen lists the records that a query finds, as it finds them.
@@ -28,6 +30,10 @@ type searchScreen struct {
 	found found
 	// running is false once the search has ended or was stopped.
 	running bool
+	// seeking is set until the first match after the area's cursor is selected, or the user moves.
+	seeking bool
+	// skipsEarlier is set if the matches before that cursor are too many to keep.
+	skipsEarlier bool
 }
 
 // Searcher is a screen that decides itself what a search covers.
@@ -129,7 +135,12 @@ func (s *searchScreen) Start() ui.Task {
 	s.show(nil)
 	s.MoveTo(0)
 	if s.area != nil {
-		return searchTask(s.query, s.area.logs, nil)
+		s.seeking = s.area.cursor != nil
+		q := s.query
+		if s.skipsEarlier {
+			q.after = s.area.cursor
+		}
+		return searchTask(q, s.area.logs, nil)
 	}
 	return searchTask(s.query, nil, partitionsIn(s.session, s.scope))
 }
@@ -150,7 +161,11 @@ func (s *searchScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	case found:
 		s.found, s.running, s.unread = v, !v.done, ui.CauseFirst(v.unread)
 		selected, height := s.selected(), s.Cursor-s.First
-		if s.show(v.rows); s.Cursor > 0 && selected != nil { // new hits may come before the selected one
+		s.show(v.rows)
+		if s.seeking {
+			return s.seek(ctl)
+		}
+		if s.Cursor > 0 && selected != nil { // new hits may come before the selected one
 			s.Cursor = max(slices.IndexFunc(v.rows, func(r *row) bool { return r.id() == selected.id() }), 0)
 			s.First = max(s.Cursor-height, 0)
 		} else {
@@ -165,7 +180,23 @@ func (s *searchScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	return nil
 }
 
+// seek selects the first match after the cursor of the list, once the search has found it.
+func (s *searchScreen) seek(ctl ui.Control) ui.Task {
+	at := slices.IndexFunc(s.rows, func(r *row) bool { return s.area.cursor.precedes(r.source, r.at) })
+	s.seeking = at < 0
+	switch {
+	case at < 0 && s.found.full:
+		s.skipsEarlier = true
+		return s.Start()
+	case at < 0 && s.found.done && len(s.rows) > 0:
+		ctl.Notify("no match after the cursor; this is the first one")
+	}
+	s.MoveTo(max(at, 0))
+	return s.Rearrange()
+}
+
 func (s *searchScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
+	s.seeking = false
 	defer s.complete(ctl)
 	return s.handle(in, ctl)
 }
@@ -190,6 +221,9 @@ func (s *searchScreen) incomplete() string {
 		return "Some files could not be read, so there may be more."
 	}
 	var reasons []string
+	if s.skipsEarlier {
+		reasons = append(reasons, "The matches before the cursor are too many to list.")
+	}
 	if f := &s.found; f.gaps > 0 {
 		parts := words.Count(f.gaps, "damaged or missing part", "damaged or missing parts")
 		reasons = append(reasons, parts+" of the logs could not be searched"+words.If(f.gaps > 1, ", the first", ",")+" in "+f.firstGap+".")

@@ -224,7 +224,7 @@ func (t *table) openKeyHistory(r *row, ctl ui.Control) {
 	case whole == nil || whole.Key == nil || whole.IsControl():
 		ctl.Notify("this row has no key")
 	case r.source.partition == nil:
-		ctl.Push(newSearch(t.session, t.scope, exactKey(whole.Key), &area{r.source.label(), sources{r.source}}))
+		ctl.Push(newSearch(t.session, t.scope, exactKey(whole.Key), &area{name: r.source.label(), logs: sources{r.source}}))
 	default:
 		ctl.Push(newSearch(t.session, t.session.ScopeOf(r.source.partition.index), exactKey(whole.Key), nil))
 	}

@@ -28,7 +28,10 @@ type Summary struct {
 	// Parts count the records that the leader lacks, worst first; see verdict.Parts.
 	Parts      []Part
 	LostRanges []LostRange
-	Findings   int
+	// Offsets are those of the first part, and Proof has its time, its holders and its cause.
+	Offsets  string
+	Proof    narrate.Lines
+	Findings int
 }
 
 // Part is a verdict.Part without its losses.
@@ -45,6 +48,10 @@ type BrokerCell struct {
 	// Held is how many of the records of Summary.Missing the broker has.
 	Held  int64
 	State replica.State // of its first copy
+	// Start, End and Epoch describe its current log, if HasLog is set.
+	Start, End int64
+	Epoch      int32
+	HasLog     bool
 }
 
 // AnalysedPartition is delivered for each partition.
@@ -72,6 +79,11 @@ func summarize(p *incident.Partition, class verdict.Class) *Summary {
 	parts := verdict.Parts(p)
 	for _, part := range parts {
 		s.Parts = append(s.Parts, Part{part.Class, part.Totals})
+	}
+	if len(parts) > 0 {
+		row := narrate.LossRowOf(parts[0])
+		s.Offsets = row.Offsets()
+		s.Proof = narrate.ShortProof(p.Topic, parts[0].Losses)
 	}
 	for _, c := range p.Copies {
 		s.addCopy(p, c)
@@ -115,6 +127,12 @@ func (s *Summary) addCopy(p *incident.Partition, c *incident.Copy) {
 	}
 	for _, seg := range c.Log.Segments {
 		s.Bytes += seg.Log.Size
+	}
+	if c.State == replica.Live && !cell.HasLog {
+		cell.HasLog = true
+		cell.Start = c.Log.LogStartOffset
+		cell.End = c.Log.LogEndOffset
+		cell.Epoch = c.Log.LatestEpoch()
 	}
 	leads := p.Ruling.Leader != nil && c.Broker == *p.Ruling.Leader
 	if c.State == replica.Live && (s.To < 0 || leads || s.Leader == "" && c.Log.LogEndOffset > s.To) {

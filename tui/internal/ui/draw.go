@@ -108,7 +108,7 @@ func (c *Column) minUsefulWidth() int {
 
 // heading returns the name of a column, with an arrow if the rows are sorted by it.
 func (t *Table) heading(column int) string {
-	name := t.Rows.Columns[column].name
+	name := t.Rows.Columns[column].name + words.Prefixed(" ", t.Rows.Columns[column].Unit)
 	if column == t.sortCol {
 		name += words.If(t.desc, "↓", "↑")
 	}
@@ -124,7 +124,7 @@ func (t *Table) head(shown []placedColumn, w int, st *Theme) string {
 			name = "‹ " + name + " +" + Itoa(shift)
 		}
 		style := st.Header
-		if p.index == t.Col {
+		if p.index == t.Col && !t.hidesCursor {
 			style = style.Underline(true)
 		}
 		names = append(names, style.Render(col.align(name, p.width)))
@@ -138,7 +138,7 @@ func (t *Table) head(shown []placedColumn, w int, st *Theme) string {
 
 func (t *Table) line(i int, shown []placedColumn, w int, st *Theme) string {
 	row := t.At(i)
-	selected := i == t.Cursor
+	selected := i == t.Cursor && !t.hidesCursor
 	l := t.Rows.LevelOf(row)
 	sign := " "
 	switch {

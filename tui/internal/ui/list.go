@@ -108,7 +108,7 @@ func (l *List) View(w, h int, st *Theme) string {
 	}
 	var text []string
 	if l.Row() >= 0 && l.Content.Details != nil {
-		text = drawLines(l.Content.Details(l.Row()), w, st)
+		text = DrawLines(l.Content.Details(l.Row()), w, st)
 	}
 	above, below := l.Len()+1, len(text)+1
 	switch {
@@ -136,8 +136,8 @@ func (l *List) View(w, h int, st *Theme) string {
 	return Stack(append(lines, st.TitledRule(title, "", l.textFocused, w)), text[from:to]...)
 }
 
-// drawLines wraps labelled lines to w cells. In a narrow window the labels get no column.
-func drawLines(d narrate.Lines, w int, st *Theme) (out []string) {
+// DrawLines wraps labelled lines to w cells. In a narrow window the labels get no column.
+func DrawLines(d narrate.Lines, w int, st *Theme) (out []string) {
 	const labelWidth = 16
 	for _, l := range d {
 		if w < 60 {

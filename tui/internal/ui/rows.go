@@ -67,7 +67,8 @@ func (r *Rows) object(row int) any {
 // Column is a heading with the functions that give its cells.
 type Column struct {
 	name     string
-	Min, max int // limits of the width; a max of 0 means maxCell
+	Unit     string // follows the name in the heading
+	Min, max int    // limits of the width; a max of 0 means maxCell
 	Right    bool
 	grow     bool
 	Quiet    bool // filters match this column only if they name it

@@ -35,6 +35,7 @@ type Table struct {
 	activeFilter *filter
 	highlighted  *filter // shown like a filter's matches, without leaving out rows
 	onlyFaults   bool
+	hidesCursor  bool
 	Marks        map[int]bool
 
 	arrangement atomic.Int64 // counts changes of sort and filter
@@ -353,3 +354,25 @@ func (t *Table) Restarted() Task {
 
 // SortDescending sets the initial order. The cursor stays on the top row until a key is pressed.
 func (t *Table) SortDescending(column int) { t.sortCol, t.desc, t.stickToTop = column, true, true }
+
+// Preview draws the first rows as a table without a cursor.
+func Preview(r *Rows, w, h int, st *Theme) string {
+	t := NewTable(r, 1)
+	t.hidesCursor = true
+	return t.ViewTable(w, h, st)
+}
+
+// Unmatched returns the text of a filter that leaves no row, if it is one that could also be searched for in records.
+func (t *Table) Unmatched() string {
+	if t.activeFilter == nil || t.arranging || t.Len() > 0 {
+		return ""
+	}
+	var texts []string
+	for i, w := range splitWords(t.activeFilter.text) {
+		if w.not || i >= len(t.activeFilter.terms) || t.activeFilter.terms[i].pattern == nil {
+			return ""
+		}
+		texts = append(texts, w.text)
+	}
+	return strings.Join(texts, " ")
+}

@@ -1,0 +1,123 @@
+package overview
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"unicode"
+
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/tui/internal/ui"
+)
+
+const (
+	// briefRows is the height of the verdict on a small screen. Only warnings not to start can make it higher.
+	briefRows = 4
+	doNow     = "Do now: "
+	showsAll  = " … v shows all"
+)
+
+// verdictLines lays out the verdict and the advice above the topics.
+func (s *topicsScreen) verdictLines(w, h int, st *ui.Theme) []string {
+	statements := s.statements(w, st)
+	advice := adviceLines(s.w.Advice(), w, st)
+	switch {
+	case len(statements)+len(advice) <= briefRows:
+	case h >= largeHeight:
+		statements = shortened(statements, h/4, w, st)
+		advice = shortened(advice, h/4, w, st)
+	default:
+		advice = shortened(adviceLines(s.briefAdvice(w), w, st), max(h/2, 2), w, st)
+		if rows := max(briefRows-len(advice), 1); len(statements) > rows {
+			statements = briefStatements(s.w.Statements(), rows, w, st)
+		}
+	}
+	return append(statements, advice...)
+}
+
+func (s *topicsScreen) statements(w int, st *ui.Theme) (lines []string) {
+	for _, l := range s.w.Statements() {
+		lines = append(lines, st.Headline(l.Level, l.Text, w, math.MaxInt)...)
+	}
+	return lines
+}
+
+// briefAdvice has every warning in full. It leaves the next command to v, because without its conditions it could do harm.
+func (s *topicsScreen) briefAdvice(w int) narrate.Lines {
+	all := s.w.Advice()
+	var brief narrate.Lines
+	rows := 0
+	for _, l := range all {
+		if l.Level == narrate.LevelWarning {
+			brief = append(brief, l)
+			rows += len(ui.Wrap(visible.Escape(l.Text), w-len(doNow)))
+		}
+	}
+	if list := s.w.Steps(); len(brief) < len(all) && rows < briefRows-1 {
+		next := list[list.Next()]
+		text := next.Text + " v shows how."
+		switch {
+		case rows+len(ui.Wrap(visible.Escape(text), w-len(doNow))) <= briefRows/2:
+		case rows == 0 && next.Kind == steps.Setting: // it is urgent, and says what a start would delete
+			text = wordsThatFit(next.Text, showsAll, w-len(doNow), briefRows-1)
+		default:
+			text = words.Capital(next.Title) + ": v shows how."
+		}
+		brief.Add("", text)
+	}
+	return brief
+}
+
+func adviceLines(advice narrate.Lines, w int, st *ui.Theme) (lines []string) {
+	for _, l := range advice {
+		for _, line := range ui.Wrap(visible.Escape(l.Text), w-len(doNow)) {
+			label := words.If(len(lines) == 0, doNow, strings.Repeat(" ", len(doNow)))
+			lines = append(lines, st.Strong.Render(label)+st.Level(l.Level).Bold(true).Render(line))
+		}
+	}
+	return lines
+}
+
+// briefStatements gives a row to each headline and condition, the worst first, before any of them gets a second one.
+func briefStatements(all narrate.Lines, rows, w int, st *ui.Theme) (lines []string) {
+	shown := slices.Concat(all[:1], lists.Filter(all[1:], func(l narrate.Line) bool { return l.Level != narrate.LevelNone }))
+	shown = lists.Head(shown, rows)
+	for i, l := range shown {
+		later := len(shown) - 1 - i
+		room := rows - len(lines) - later
+		drawn := st.Headline(l.Level, l.Text, w, math.MaxInt)
+		if later == 0 || len(drawn) > room {
+			drawn = st.Headline(l.Level, wordsThatFit(l.Text, words.If(later == 0, showsAll, " …"), w, room), w, room)
+		}
+		lines = append(lines, drawn...)
+	}
+	return lines
+}
+
+// wordsThatFit returns the start of a text and a suffix. It does not cut beside a number, which may be half of a time or
+// of a list of brokers.
+func wordsThatFit(text, suffix string, w, rows int) string {
+	all := strings.Fields(text)
+	isNumber := func(word string) bool { return unicode.IsDigit(rune(word[0])) }
+	for n := min(len(all), w*rows/2); n > 1; n-- {
+		start := strings.Join(all[:n], " ") + suffix
+		splitsNumbers := n < len(all) && slices.ContainsFunc(all[n-1:n+1], isNumber)
+		if !splitsNumbers && len(ui.Wrap(visible.Escape(start), w)) <= rows {
+			return start
+		}
+	}
+	return text
+}
+
+// shortened keeps at most n lines, and says where the rest is.
+func shortened(lines []string, n, w int, st *ui.Theme) []string {
+	if len(lines) <= n {
+		return lines
+	}
+	const more = "… v shows all"
+	return append(lines[:n-1:n-1], ui.Fit(strings.TrimSuffix(ui.Cut(lines[n-1], w-len(more)+1), "…"), w-ui.Width(more))+st.Dim.Render(more))
+}
