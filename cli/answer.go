@@ -46,7 +46,12 @@ func loadInputs(a *console.App, cmd *cobra.Command, args []string, in *input.Opt
 	if err != nil {
 		return nil, opt, err
 	}
-	c, err := input.Discover(a, args, in.Brokers)
+	// The other verbs judge entire nodes, and folders and shards identify their inputs by all files.
+	isView := cmd.Name() == "loss" || cmd.Name() == "diff"
+	if !isView || incidentOf(cmd) != nil || shardOf(cmd).Count > 0 {
+		in = &input.Options{Brokers: in.Brokers}
+	}
+	c, err := input.DiscoverSelected(a, args, in)
 	return c, opt, err
 }
 

@@ -54,7 +54,7 @@ A PATH may also be a leader-epoch-checkpoint without its log, under any name.` +
 }
 
 func runEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *epochsOptions) error {
-	c, err := input.Discover(a, args, o.input.Brokers)
+	c, err := input.DiscoverSelected(a, args, &o.input)
 	if err != nil {
 		return err
 	}

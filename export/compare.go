@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -11,6 +12,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/threshold"
 	"kafsck/internal/files/bundle"
+	"kafsck/replica"
 )
 
 // maxCompared limits how many lost records are compared with the new log in one pass. Each needs about 300 bytes. More
@@ -54,45 +56,60 @@ type entry struct {
 // nor duplicate anything.
 func Compare(ctx context.Context, lost func() iter.Seq2[*Record, error], log *Source) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
-		learn, stop := iter.Pull2(lost())
-		defer stop()
-		again, stop2 := iter.Pull2(lost())
-		defer stop2()
 		c := comparison{ctx: ctx, log: log, lowestOffset: math.MaxInt64}
-		for {
-			n, err := c.learn(learn)
-			c.repeated = c.repeated || n == maxCompared
-			if err == nil && n > 0 {
-				err = c.compare()
+		ahead, stop := iter.Pull2(c.candidates(lost()))
+		defer stop()
+		for r, err := range lost() {
+			if err == nil {
+				if r.Lost == nil {
+					r.Lost = &Lost{}
+				}
+				r.Lost.Mark, err = c.markOf(r, ahead)
 			}
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			for i := range n {
-				r, err, ok := again()
-				if !ok {
-					return
-				}
-				if err == nil {
-					if r.Lost == nil {
-						r.Lost = &Lost{}
-					}
-					r.Lost.Mark = c.entries[i].mark
-				}
-				if !yield(r, err) || err != nil {
-					return
-				}
-			}
-			if n < maxCompared {
-				// Read the source to its end, so that it also reports what it skips after its last record.
-				if _, err, _ := again(); err != nil {
-					yield(nil, err)
-				}
+			if !yield(r, nil) {
 				return
 			}
 		}
 	}
+}
+
+// candidates leaves out the records that the filter has shown to be absent.
+func (c *comparison) candidates(all iter.Seq2[*Record, error]) iter.Seq2[*Record, error] {
+	return func(yield func(*Record, error) bool) {
+		for r, err := range all {
+			if (err != nil || !c.filter.excludes(r)) && !yield(r, err) {
+				return
+			}
+		}
+	}
+}
+
+// markOf returns the mark of the next lost record. ahead gives the candidates once more, for a pass that begins with r.
+func (c *comparison) markOf(r *Record, ahead func() (*Record, error, bool)) (Mark, error) {
+	isBetweenPasses := c.marked == len(c.entries)
+	if isBetweenPasses && c.filter == nil && c.cache != nil {
+		c.filter = c.newFilter()
+	}
+	if c.filter.excludes(r) {
+		return Mark{Kind: Absent, Offset: -1}, nil
+	}
+	if isBetweenPasses {
+		c.marked = 0
+		n, err := c.learn(ahead)
+		if n == 0 {
+			return Mark{}, cmp.Or(err, replica.ErrChanged)
+		}
+		c.repeated = c.repeated || n == maxCompared
+		if err := c.compare(); err != nil {
+			return Mark{}, err
+		}
+	}
+	c.marked++
+	return c.entries[c.marked-1].mark, nil
 }
 
 type comparison struct {
@@ -104,6 +121,8 @@ type comparison struct {
 	lowestOffset int64
 	repeated     bool // the lost records need more than one pass
 	cache        *digestCache
+	filter       *absenceFilter // nil during the first pass, and if the digests do not fit in memory
+	marked       int            // how many entries have been handed out
 
 	bySequence map[sequenceKey]int
 	byContent  map[sum][]int32 // the entries that have not been matched yet, in order
@@ -255,9 +274,8 @@ func (h *hasher) of(r *Record) (body, content sum) {
 		b = appendSized(appendText(b, header.Key), header.Value)
 	}
 	body = sumOf(b)
-	b = binary.BigEndian.AppendUint64(b, uint64(r.Timestamp))
-	b = append(b, byte(r.TimestampType))
-	content = sumOf(b)
+	b = binary.BigEndian.AppendUint64(append(b[:0], body[:]...), uint64(r.Timestamp))
+	content = sumOf(append(b, byte(r.TimestampType)))
 	if h.buf = b; cap(b) > keepBuffer {
 		h.buf = nil
 	}

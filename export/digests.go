@@ -23,6 +23,7 @@ var maxDigests = threshold.Of(1<<19, 128)
 type digestCache struct {
 	from    int64
 	digests []digest
+	slots   *slotSet // of their records
 }
 
 // firstRelevant returns the offset below which no record of the new log is newer than an entry.
@@ -61,6 +62,10 @@ func (c *comparison) laterRecords() iter.Seq2[*digest, error] {
 func (c *comparison) readDigests(log *Source, yield func(*digest, error) bool) {
 	c.cache = nil
 	var kept []digest
+	var slots *slotSet
+	if c.repeated {
+		slots = new(slotSet)
+	}
 	keeps := c.repeated
 	limit := budget.Scale(maxDigests)
 	var d digest
@@ -79,12 +84,13 @@ func (c *comparison) readDigests(log *Source, yield func(*digest, error) bool) {
 		keeps = keeps && len(kept) < limit
 		if keeps {
 			kept = append(kept, d)
+			slots.add(r)
 		}
 		if !yield(&d, nil) {
 			return
 		}
 	}
 	if keeps {
-		c.cache = &digestCache{log.From, kept}
+		c.cache = &digestCache{log.From, kept, slots}
 	}
 }

@@ -16,6 +16,9 @@ type JSONL struct {
 
 	w   io.Writer
 	buf []byte
+	// lostText has the fields for lost, which most lines share with the previous one.
+	lost     Lost
+	lostText []byte
 }
 
 // NewJSONL writes to w.
@@ -55,19 +58,11 @@ func (j *JSONL) Write(r *Record) error {
 		b = append(b, `,"overlaps":true`...)
 	}
 	if l := r.Lost; l != nil {
-		b = recordjson.AppendString(append(b, `,"committed":`...), l.Committed)
-		b = recordjson.AppendString(append(b, `,"acknowledged":`...), l.Acknowledged)
-		b = recordjson.AppendString(append(b, `,"cause":`...), l.Cause)
-		mark := &l.Mark
-		b = recordjson.AppendString(append(b, `,"mark":`...), string(mark.Kind))
-		if mark.Offset >= 0 {
-			b = recordjson.AppendNumber(b, "markOffset", mark.Offset)
-		} else {
-			b = append(b, `,"markOffset":null`...)
+		if j.lostText == nil || *l != j.lost {
+			j.lost = *l
+			j.lostText = appendLost(j.lostText[:0], l)
 		}
-		if mark.By != "" {
-			b = recordjson.AppendString(append(b, `,"duplicateBy":`...), mark.By)
-		}
+		b = append(b, j.lostText...)
 	}
 	b = line.AppendEnd(b)
 	_, err := j.w.Write(b)
@@ -75,4 +70,21 @@ func (j *JSONL) Write(r *Record) error {
 		j.buf = nil
 	}
 	return err
+}
+
+func appendLost(b []byte, l *Lost) []byte {
+	b = recordjson.AppendString(append(b, `,"committed":`...), l.Committed)
+	b = recordjson.AppendString(append(b, `,"acknowledged":`...), l.Acknowledged)
+	b = recordjson.AppendString(append(b, `,"cause":`...), l.Cause)
+	mark := &l.Mark
+	b = recordjson.AppendString(append(b, `,"mark":`...), string(mark.Kind))
+	if mark.Offset >= 0 {
+		b = recordjson.AppendNumber(b, "markOffset", mark.Offset)
+	} else {
+		b = append(b, `,"markOffset":null`...)
+	}
+	if mark.By != "" {
+		b = recordjson.AppendString(append(b, `,"duplicateBy":`...), mark.By)
+	}
+	return b
 }

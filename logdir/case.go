@@ -228,7 +228,8 @@ type LogDir struct {
 	Partial    bool // only some partitions were given; Unknown is not listed
 	Incomplete bool // not everything in it could be listed: see Case.Errors
 
-	files []*File
+	files          []*File
+	findActiveLogs func() // for the deferred partitions, once
 }
 
 // HasMeta reports whether the directory has a meta.properties that Kafka can parse.

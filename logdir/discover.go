@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
@@ -22,6 +23,9 @@ type Options struct {
 	// recognises compressed and renamed segments, and lists in Case.Errors everything unused that may hold a broker or
 	// records.
 	Opener *Opener
+	// Wanted, if not nil, allows large log directories to defer the listing of all other partitions, except those of
+	// internal topics. Such a Partition has only its names, and Partition.Listed gives its files.
+	Wanted func(topic string, partition int32) bool
 	// AsBroker uses only files under the names that a broker reads, for predicting or repairing
 	// its start. Compressed and renamed segments are then in Case.Errors.
 	AsBroker bool
@@ -65,6 +69,7 @@ type discovery struct {
 	*Case
 	Options
 	bad        *badSectors
+	listing    sync.Mutex // deferred listings share the Opener
 	dirs       []*found
 	visited    []visit  // directories that were listed, to notice links to them
 	links      []func() // links to directories, looked through at the end
@@ -186,6 +191,7 @@ func newDiscovery(opt Options) *discovery {
 }
 
 func (d *discovery) finish() (*Case, error) {
+	d.listAllDeferred()
 	if d.PreferUnpacked {
 		d.preferUnpacked()
 	}

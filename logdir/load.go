@@ -121,6 +121,8 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 	d.saw(f, nil)
 	d.openPrestartFiles(f)
 	d.progress(len(f.entries), 0)
+	f = d.deferUnwanted(ld, f)
+	d.progress(0, len(ld.Partitions))
 	nextPrefetched, stop := prefetch(f, listed)
 	defer stop()
 	for i := range f.entries {

@@ -72,7 +72,8 @@ type Partition struct {
 	Prestart []*Partition
 	Origin   *PrestartOrigin // nil for a real directory
 
-	files []*File
+	files    []*File
+	deferred *deferred
 }
 
 // Name is TOPIC-PART, or only the name of the log if that does not show a partition.

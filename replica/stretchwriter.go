@@ -33,6 +33,7 @@ type stretchWriter struct {
 	done   []bundle.Stretch
 	end    int64 // end offset of everything added so far
 	flawed int
+	buffer []byte // for one batch
 
 	// These fields hold the stretch that is being built.
 	open bundle.Stretch
@@ -149,11 +150,13 @@ func (w *stretchWriter) addAtDetail(b *Block, detail bundle.Detail) error {
 		}
 	}
 	if s.Detail == bundle.Records && b.Length < bundle.MaxMember-int64(stretchPayload) {
-		raw, err := w.log.ReadRaw(b.Segment, b.Position, b.Length, nil)
+		raw, err := w.log.ReadRaw(b.Segment, b.Position, b.Length, w.buffer)
 		if err != nil {
 			return err
 		}
-		w.raw, row.Flags = append(w.raw, raw...), row.Flags|bundle.HasRaw
+		w.buffer = raw
+		w.raw = append(w.raw, raw...)
+		row.Flags |= bundle.HasRaw
 	}
 	w.batches = append(w.batches, row)
 	return w.ctx.Err()

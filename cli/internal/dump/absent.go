@@ -73,7 +73,13 @@ func (d *Dumper) explainAbsent(ctx context.Context, c *logdir.Case, dirs map[*lo
 	if len(dirs) == 0 || d.stopped(ctx) {
 		return
 	}
-	inc := incident.Open(c, incident.Options{ServerLogs: d.ServerLogs})
+	asked := map[input.PartitionID]bool{}
+	for dir := range dirs {
+		asked[idOf(dir)] = true
+	}
+	inc := incident.Open(c, incident.Options{ServerLogs: d.ServerLogs, Match: func(topic string, partition int32) bool {
+		return asked[input.PartitionID{Topic: topic, Number: partition}]
+	}})
 	names := map[string]bool{}
 	for dir, found := range dirs {
 		names[dir.Name()] = names[dir.Name()] || d.needsAnswer(dir, found) || mayHaveLost(inc, dir)

@@ -57,7 +57,7 @@ func (in *Inputs) split(args []string) (files, dirs []string) {
 
 // directories lists directories and archives. It returns nil if they cannot be used.
 func (in *Inputs) directories(dirs []string) *logdir.Case {
-	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(in.App, in.Input.Brokers)) // The error is also in c.Errors.
+	c, _ := logdir.Discover(dirs, in.Input.SelectedDiscovery(in.App)) // The error is also in c.Errors.
 	in.open = append(in.open, c)
 	if err := input.RefuseBundlesForVerb(in.App, c); err != nil {
 		in.Failed(strings.Join(dirs, " "), err)
@@ -143,7 +143,7 @@ func (in *Inputs) Logs(args []string, schemas *Schemas) (logs []LogFile, notes [
 				logs = append(logs, in.logFile(t, c, schemas))
 			}
 			notes = c.Notes
-			in.HasSegments = slices.ContainsFunc(input.AllPartitions(c), func(p *logdir.Partition) bool { return p.LogBytes() > 0 })
+			in.HasSegments = slices.ContainsFunc(input.AllPartitions(c), func(p *logdir.Partition) bool { return p.Listed().LogBytes() > 0 })
 		}
 	}
 	in.HasSegments = in.HasSegments || len(logs) > 0

@@ -38,6 +38,21 @@ func Compares(verb []string, hasFlag func(name string) bool) bool {
 // Discover lists the log directories below paths. A failed read is added to the case's Errors and
 // sets exit.Incomplete in the exit code. A returned error means that no input is usable.
 func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdir.Case, error) {
+	return DiscoverSelected(a, paths, &Options{Brokers: brokers})
+}
+
+// SelectedDiscovery is DiscoveryOptions for a verb that answers only for the selected partitions. The others are listed
+// if the answer turns out to depend on them.
+func (o *Options) SelectedDiscovery(a *console.App) logdir.Options {
+	opt := DiscoveryOptions(a, o.Brokers)
+	if len(o.Topics)+len(o.Partitions) > 0 {
+		opt.Wanted = o.Selects
+	}
+	return opt
+}
+
+// DiscoverSelected is Discover for such a verb.
+func DiscoverSelected(a *console.App, paths []string, in *Options) (*logdir.Case, error) {
 	if a.NeedsDisk {
 		if err := RefuseArchives(paths); err != nil {
 			return nil, err
@@ -48,7 +63,8 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 			return nil, errStdinPath
 		}
 	}
-	opt, bar := DiscoveryOptions(a, brokers), a.NewCount("listing directories")
+	opt := in.SelectedDiscovery(a)
+	bar := a.NewCount("listing directories")
 	logDirs, entries := 0, 0
 	opt.Progress = func(found, listed int) {
 		if found > 0 { // the total is not known yet, so each log directory gets its own bar

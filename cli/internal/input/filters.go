@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"kafsck/check"
 	"kafsck/incident"
@@ -46,6 +47,9 @@ func MatchName(name string) Matcher {
 // matchPartition matches a partition by number, by range of numbers, or by name.
 func matchPartition(topic string, partition int32) Matcher {
 	return func(pattern string) bool {
+		if namesOtherTopic(pattern, topic) {
+			return false
+		}
 		if number := fmt.Sprint(partition); MatchName(number)(pattern) || MatchName(topic+"-"+number)(pattern) {
 			return true
 		}
@@ -58,6 +62,21 @@ func matchPartition(topic string, partition int32) Matcher {
 		span, err := parse.Numbers(pattern, "partition", math.MaxInt32)
 		return err == nil && span.First <= int64(partition) && int64(partition) <= span.Last
 	}
+}
+
+// namesOtherTopic reports whether a pattern begins with a letter, and leaves the topic's name before any wildcard. That
+// decides most partitions of a large cluster without formatting their names.
+func namesOtherTopic(pattern, topic string) bool {
+	for i := range min(len(pattern), len(topic)) {
+		switch c := pattern[i]; c {
+		case '*', '?', '[', '\\':
+			return false
+		case topic[i]:
+		default:
+			return pattern[0] < utf8.RuneSelf && unicode.IsLetter(rune(pattern[0]))
+		}
+	}
+	return false
 }
 
 // accepts reports whether any pattern matches; an empty list accepts everything. Each value is

@@ -69,7 +69,8 @@ func schemaPlaces(a *console.App, paths []string) (places []string) {
 // whether it found one. With anyName, a partition directory that is given directly is read whatever
 // its name, because the topic's name is configurable.
 func addSchemaTopics(ctx context.Context, a *console.App, r *registry.Registry, paths []string, anyName bool, complain func(string, ...any)) (found bool) {
-	c, _ := logdir.Discover(paths, logdir.Options{Opener: a.Opener}) // the verb reports paths that it cannot read
+	isRegistry := func(topic string, _ int32) bool { return topic == registry.Topic }
+	c, _ := logdir.Discover(paths, logdir.Options{Opener: a.Opener, Wanted: isRegistry}) // the verb reports paths that it cannot read
 	defer c.Close()
 	for p := range c.AllPartitions() {
 		if p.Topic != registry.Topic && !(anyName && p.LogDir.Partial) {

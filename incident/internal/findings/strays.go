@@ -113,7 +113,7 @@ func isUnserved(ctx context.Context, inc *model.Inputs, p *model.Partition, c *m
 func liveDirsNamed(p *model.Partition) (out []*logdir.Partition) {
 	for dir := range p.Cluster.AllPartitions() {
 		if dir.Partition == p.Number && dir.State == logdir.Live && dir.Topic == p.Topic {
-			out = append(out, dir)
+			out = append(out, dir.Listed())
 		}
 	}
 	return out

@@ -157,7 +157,7 @@ func (h *History) logsAhead(cl *model.Cluster) {
 			byName[p.Name] = p
 		}
 	}
-	for dir := range cl.AllPartitions() {
+	for dir := range cl.ListedPartitions() {
 		if dir.State != logdir.Live || dir.Epochs == nil || dir.Epochs.Malformed != nil {
 			continue
 		}

@@ -202,3 +202,14 @@ func (cl *Cluster) LogDirs() []*logdir.LogDir { return (&logdir.Case{Brokers: cl
 func (cl *Cluster) AllPartitions() iter.Seq[*logdir.Partition] {
 	return (&logdir.Case{Brokers: cl.Brokers}).AllPartitions()
 }
+
+// ListedPartitions is AllPartitions for a caller that needs the files or the topic ids of partitions that were not selected.
+func (cl *Cluster) ListedPartitions() iter.Seq[*logdir.Partition] {
+	return func(yield func(*logdir.Partition) bool) {
+		for p := range cl.AllPartitions() {
+			if !yield(p.Listed()) {
+				return
+			}
+		}
+	}
+}

@@ -44,9 +44,12 @@ func (cl *Cluster) FindDiskLosses() {
 		}
 	}
 	find()
+	if len(cl.DiskLosses) == 0 {
+		return
+	}
 	// A new meta.properties gives an old disk a new id. A log that has outlived its supposed loss shows that.
 	before := len(gone)
-	for dir := range cl.AllPartitions() {
+	for dir := range cl.ListedPartitions() {
 		loss := cl.DiskLosses[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
 		if loss != nil && !loss.CouldFetch && hasOutlived(dir, loss) {
 			for _, id := range loss.Last.Directories {

@@ -123,8 +123,8 @@ func (p *Partition) Tiered() bool { return p.Config().Get(clusterstate.RemoteSto
 // Namesakes returns the directories of other topics that have or had the name of this partition.
 func (p *Partition) Namesakes() (out []*logdir.Partition) {
 	for dir := range p.Cluster.AllPartitions() {
-		if dir.Partition == p.Number && dir.Topic == p.Topic && !slices.ContainsFunc(p.Dirs, func(m ReplicaDir) bool { return m.Dir == dir }) {
-			out = append(out, dir)
+		if dir.Partition == p.Number && dir.Topic == p.Topic && !slices.ContainsFunc(p.Dirs, func(m ReplicaDir) bool { return m.Dir == dir.Listed() }) {
+			out = append(out, dir.Listed())
 		}
 	}
 	return out

@@ -159,7 +159,7 @@ func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) 
 // strays returns the names of the partitions that the quorum no longer knows after its start.
 func (q *Loss) strays(cl *model.Cluster) map[string]bool {
 	strays := map[string]bool{}
-	for p := range cl.AllPartitions() {
+	for p := range cl.ListedPartitions() {
 		if p.State == logdir.Live && q.Forgets(cl, p) {
 			strays[p.Name()] = true
 		}

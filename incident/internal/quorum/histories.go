@@ -2,9 +2,11 @@ package quorum
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -18,7 +20,7 @@ type diskTopics map[wire.UUID]int64
 
 func topicsOnDisks(cl *model.Cluster) diskTopics {
 	topics := diskTopics{}
-	for p := range cl.AllPartitions() {
+	for p := range cl.ListedPartitions() {
 		if p.State == logdir.Live && p.HasTopicID {
 			topics[p.TopicID] += 1 + p.LogBytes()
 		}
@@ -40,7 +42,7 @@ func (topics diskTopics) knownTo(l *kraft.Log) (weight int64) {
 
 // markOtherHistories marks the copies that do not belong to the true history.
 func markOtherHistories(cl *model.Cluster, copies []*pendingCopy) {
-	if len(copies) < 2 {
+	if knowSameTopics(copies) {
 		return
 	}
 	topics := topicsOnDisks(cl)
@@ -61,6 +63,14 @@ func markOtherHistories(cl *model.Cluster, copies []*pendingCopy) {
 			c.otherHistory = slices.ContainsFunc(copies, func(o *pendingCopy) bool { return o.otherHistory && isPrefix(c.Log, o.Log) })
 		}
 	}
+}
+
+// knowSameTopics reports whether the disks cannot favour any of the copies that were replayed.
+func knowSameTopics(copies []*pendingCopy) bool {
+	replayed := lists.Filter(copies, func(c *pendingCopy) bool { return c.Log.Topics != nil })
+	return !slices.ContainsFunc(replayed, func(c *pendingCopy) bool {
+		return !maps.EqualFunc(c.Log.Topics, replayed[0].Log.Topics, func(_, _ *kraft.Topic) bool { return true })
+	})
 }
 
 // beginsApart reports whether a copy has another beginning than the true log, or will get one at its node's start.

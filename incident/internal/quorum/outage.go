@@ -126,7 +126,7 @@ func noteStrays(cl *model.Cluster, o *model.QuorumOutage, b *logdir.Broker) {
 		if p.State == logdir.Stray {
 			strays = append(strays, p)
 		} else if p.State == logdir.Live {
-			inService[partitionID(p)] = true
+			inService[partitionID(p.Listed())] = true
 		}
 	}
 	wanted := lists.Filter(strays, func(p *logdir.Partition) bool { return !inService[partitionID(p)] && isAssigned(cl.Metadata, p, b.ID) })

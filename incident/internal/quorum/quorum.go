@@ -100,7 +100,7 @@ func awaitsFirstElection(cl *model.Cluster) bool {
 
 // knowsAllPartitions reports whether a metadata log has the creation of every current partition directory with a topic id.
 func knowsAllPartitions(cl *model.Cluster, log *kraft.Log) bool {
-	for p := range cl.AllPartitions() {
+	for p := range cl.ListedPartitions() {
 		if p.State == logdir.Live && p.HasTopicID && log.Partitions[partitionID(p)] == nil {
 			return false
 		}

@@ -77,7 +77,7 @@ func (r *Restore) unusableNode(inc *model.Inputs, cl *model.Cluster, needsAllNod
 func (r *Restore) checkTopics(cl *model.Cluster) {
 	newest := r.Newest.Log
 	var unknown []string
-	for p := range cl.AllPartitions() {
+	for p := range cl.ListedPartitions() {
 		isKnown := newest.Topics == nil || newest.Topics[p.TopicID] != nil
 		if p.State != logdir.Live || !p.HasTopicID || isKnown {
 			continue

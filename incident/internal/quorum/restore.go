@@ -154,7 +154,7 @@ func snapshotSuffices(cl *model.Cluster) bool {
 		return false
 	}
 	log := cl.MetadataCopies[0].Log
-	for p := range cl.AllPartitions() {
+	for p := range cl.ListedPartitions() {
 		topic := log.Topics[p.TopicID]
 		known := topic != nil && topic.RemovedAt < 0 && log.Partitions[partitionID(p)] != nil
 		if p.State == logdir.Live && !known {

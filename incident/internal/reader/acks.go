@@ -85,7 +85,7 @@ func sampleAcks(inc *model.Inputs, ctx context.Context) (samples []*ackSample) {
 		if len(open) == 0 || ctx.Err() != nil {
 			continue
 		}
-		sources, _ := replica.View(p) // failed reads are reported when the partition is judged
+		sources, _ := replica.View(p.Listed()) // failed reads are reported when the partition is judged
 		for _, source := range sources {
 			if log, _, err := ReadLog(inc, ctx, source, nil); err == nil {
 				for _, s := range open {

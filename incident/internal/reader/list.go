@@ -47,14 +47,14 @@ func (g *PartitionDirs) Ref() Ref {
 
 // PartitionDirs is the directories of one partition.
 type PartitionDirs struct {
-	Cluster *model.Cluster
-	name    string
-	topic   string
-	Number  int32
-	id      wire.UUID // zero when unknown
-	dirs    []model.ReplicaDir
-	liveIDs []wire.UUID // of all current directories with the name of its topic
-	inFull  bool        // see InFull
+	Cluster  *model.Cluster
+	name     string
+	topic    string
+	Number   int32
+	id       wire.UUID // zero when unknown
+	dirs     []model.ReplicaDir
+	liveDirs []*logdir.Partition // all current directories with the name of its topic
+	inFull   bool                // see InFull
 }
 
 // nameMayBeCut reports whether the topic name may have been shortened to fit a directory name.
@@ -72,13 +72,14 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 			topic  string
 			number int32
 		}
-		byKey, live := map[key]*PartitionDirs{}, liveTopics(cl)
+		byKey := map[key]*PartitionDirs{}
+		live := liveDirectories(cl)
 		var nameless, cut []model.ReplicaDir
 		put := func(id wire.UUID, topic string, m model.ReplicaDir) {
 			k := key{id, topic, m.Dir.Partition}
 			g := byKey[k]
 			if g == nil {
-				g = &PartitionDirs{Cluster: cl, topic: topic, Number: m.Dir.Partition, id: id, liveIDs: live[topic]}
+				g = &PartitionDirs{Cluster: cl, topic: topic, Number: m.Dir.Partition, id: id, liveDirs: live[topic]}
 				byKey[k] = g
 				out = append(out, g)
 			}
@@ -90,6 +91,7 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 					if !inc.Selects(p.Topic, p.Partition) {
 						continue
 					}
+					p = p.Listed()
 					switch m := (model.ReplicaDir{Broker: b, Dir: p}); {
 					case !p.HasTopicID:
 						nameless = append(nameless, m)

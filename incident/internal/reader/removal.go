@@ -6,19 +6,18 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
 )
 
-// liveTopics returns, for each topic name, the ids in its current directories. The zero id stands for none.
-func liveTopics(cl *model.Cluster) map[string][]wire.UUID {
-	ids := map[string][]wire.UUID{}
+// liveDirectories returns the current directories of each topic name.
+func liveDirectories(cl *model.Cluster) map[string][]*logdir.Partition {
+	dirs := map[string][]*logdir.Partition{}
 	for p := range cl.AllPartitions() {
 		if p.State == logdir.Live {
-			ids[p.Topic] = lists.AppendNew(ids[p.Topic], p.TopicID)
+			lists.AppendAt(dirs, p.Topic, p)
 		}
 	}
-	return ids
+	return dirs
 }
 
 // removal says whether the partition's topic is out of service, and whether another topic has its name now. It
@@ -27,8 +26,11 @@ func liveTopics(cl *model.Cluster) map[string][]wire.UUID {
 func (g *PartitionDirs) removal() (why model.Removal, nameTaken bool) {
 	p := &model.Partition{Topic: g.topic, Number: g.Number, Cluster: g.Cluster}
 	known, state := lookUpMetadata(g, p), g.Cluster.State
-	served := slices.ContainsFunc(g.liveIDs, func(id wire.UUID) bool { return id == g.id || id.IsZero() && state == nil })
-	nameTaken = !served && len(g.liveIDs) > 0
+	served := slices.ContainsFunc(g.liveDirs, func(dir *logdir.Partition) bool {
+		id := dir.Listed().TopicID
+		return id == g.id || (id.IsZero() && state == nil)
+	})
+	nameTaken = !served && len(g.liveDirs) > 0
 	if state != nil {
 		nameTaken = slices.ContainsFunc(state.TopicByName(g.topic), func(t *clusterstate.Topic) bool { return t.RemovedAt < 0 && t != known.Topic })
 	}

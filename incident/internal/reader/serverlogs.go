@@ -172,7 +172,7 @@ func topicNames(cl *model.Cluster) map[string]string {
 			out[id.String()] = t.Name
 		}
 	}
-	for p := range cl.AllPartitions() {
+	for p := range cl.ListedPartitions() {
 		if p.HasTopicID {
 			out[p.TopicID.String()] = p.Topic
 		}

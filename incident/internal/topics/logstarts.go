@@ -61,6 +61,9 @@ func (s *logStarts) liveDirs(log clusterLog) []*logdir.Partition {
 			}
 		}
 	}
+	for i, dir := range s.dirs[log] {
+		s.dirs[log][i] = dir.Listed()
+	}
 	return s.dirs[log]
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"kafsck/commitment"
 	"kafsck/incident"
@@ -30,6 +31,9 @@ type Count struct {
 
 // IsInternal reports whether a topic is one of Kafka's own.
 func IsInternal(topic string) bool {
+	if !strings.HasPrefix(topic, "__") { // an export asks for every record
+		return false
+	}
 	_, ok := internaltopic.TopicOf(topic)
 	return ok
 }

@@ -53,7 +53,7 @@ func newWriter(out io.Writer, h Header) *Writer {
 }
 
 var deflaters = sync.Pool{New: func() any {
-	w, _ := flate.NewWriter(nil, 3) // fails only for an invalid level
+	w, _ := flate.NewWriter(nil, 2) // fails only for an invalid level; 3 takes twice as long for about the same size
 	return w
 }}
 

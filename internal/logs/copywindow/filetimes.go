@@ -97,8 +97,12 @@ func precedesRecords(n Node, newest time.Time, reset bool) bool {
 	read := 0
 	for _, d := range n.Broker.Dirs {
 		for _, p := range d.Partitions {
+			if read == datingLogs {
+				break
+			}
+			p = p.Listed()
 			s := lastSegment(p)
-			if s == nil || s.Log.Size <= 0 || read == datingLogs {
+			if s == nil || s.Log.Size <= 0 {
 				continue
 			}
 			last, ok, err := (&tail{dir: p, segment: s}).read()
@@ -117,7 +121,8 @@ func precedesRecords(n Node, newest time.Time, reset bool) bool {
 	return !reset && read > 1
 }
 
-// datedFiles yields the regular files of a node that have a modification time.
+// datedFiles yields the regular files of a node that have a modification time. Its active segment stands for a
+// deferred directory.
 func datedFiles(b *logdir.Broker) iter.Seq[*logdir.File] {
 	var folders []iter.Seq[*logdir.File]
 	for _, d := range b.Dirs {
@@ -126,7 +131,11 @@ func datedFiles(b *logdir.Broker) iter.Seq[*logdir.File] {
 			folders = append(folders, d.Metadata.AllFiles())
 		}
 		for _, p := range d.Partitions {
-			folders = append(folders, p.AllFiles())
+			if !p.IsDeferred() {
+				folders = append(folders, p.AllFiles())
+			} else if f := p.ActiveLog(); f != nil {
+				folders = append(folders, slices.Values([]*logdir.File{f}))
+			}
 		}
 	}
 	return func(yield func(*logdir.File) bool) {

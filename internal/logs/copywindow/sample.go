@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/crc32"
 	"slices"
+	"time"
 
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/budget"
@@ -42,6 +43,7 @@ type tail struct {
 	dir         *logdir.Partition
 	segment     *logdir.Segment
 	nameHash    uint32
+	modified    time.Time
 	longest     replica.Tail // the tail of the longest sampled replica of this partition
 	shortLeader bool         // this is the leader, yet a follower has more records of its current epoch
 }
@@ -69,18 +71,23 @@ func takeSample(n Node) sample {
 			return sample{Node: n}
 		}
 		for _, p := range d.Partitions {
-			if s := lastSegment(p); s != nil && s.Log.Size > 0 {
-				all = append(all, tail{dir: p, segment: s, nameHash: crc32.ChecksumIEEE([]byte(p.Name()))})
+			if f := p.ActiveLog(); f != nil && f.Size > 0 && p.State == logdir.Live {
+				all = append(all, tail{dir: p, modified: f.ModTime, nameHash: crc32.ChecksumIEEE([]byte(p.Name()))})
 			}
 		}
 	}
 	if len(all) > sampleSize+newestSize {
 		slices.SortFunc(all, func(a, b tail) int { return cmp.Compare(a.nameHash, b.nameHash) })
-		slices.SortFunc(all[sampleSize:], func(a, b tail) int { return b.segment.Log.ModTime.Compare(a.segment.Log.ModTime) })
+		slices.SortFunc(all[sampleSize:], func(a, b tail) int { return b.modified.Compare(a.modified) })
 		all = all[:sampleSize+newestSize]
 	}
 	s := sample{Node: n}
 	for t := range overlap.Map(len(all), min(budget.Requests(), tailsAtOnce), func(i int) *tail {
+		all[i].dir = all[i].dir.Listed()
+		all[i].segment = lastSegment(all[i].dir)
+		if all[i].segment == nil {
+			return nil
+		}
 		read, ok, err := all[i].read()
 		if !ok || err != nil {
 			return nil // a failed read is reported by the pass over the whole log
