@@ -11,7 +11,7 @@ func TestSmallRepairHasSmallAnswer(t *testing.T) {
 	const checkpoint = "orders-0/leader-epoch-checkpoint"
 	for path, check := range map[string]string{checkpoint: "check that the other brokers serve", ".": "--unavailable-partitions"} {
 		dir := filepath.Join(t.TempDir(), "healthy")
-		kafsck("demo", "--extract", dir)
+		kafsck("demo", "healthy", "--extract", dir)
 		dir = filepath.Join(dir, "broker-2")
 		if err := os.WriteFile(filepath.Join(dir, checkpoint), []byte("junk"), 0o644); err != nil {
 			t.Fatal(err)

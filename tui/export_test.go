@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/steps"
+	"kafsck/logdir"
 	"kafsck/tui/internal/overview"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -90,7 +91,15 @@ func RecordLines(t *testing.T, dir string) (lines []string) {
 
 // LostCells returns the count and the offsets that the table of all partitions has for each one with a loss.
 func LostCells(t *testing.T, dir string) map[string][2]string {
-	s := opened(t, 160, 50, dir)
+	// Only with an Opener are the files of kafsck prestart read, as the verb reads them.
+	s := newSim(t, 160, 50, func(context.Context) (*Source, error) {
+		c, err := logdir.Discover([]string{dir}, logdir.Options{Opener: &logdir.Opener{Context: t.Context()}})
+		if err != nil {
+			return nil, err
+		}
+		inc := incident.Open(c, incident.Options{Compare: true, Files: true, Tell: true, Transactions: true})
+		return &Source{Incident: inc, Findings: inc.Findings(), Quick: true, Close: func() { c.Close() }}, nil
+	}).settle()
 	cells := map[string][2]string{}
 	if len(s.app.session.Refs) == 0 {
 		return cells
