@@ -133,6 +133,9 @@ func TestCopiesMadeByHand(t *testing.T) {
 	})
 	form(t, "names of two partitions", func(t *testing.T) {
 		runForm(t, "diff", copyPartition(leader, "broker-2"), copyPartition(follower, "broker-1")).exits(exit.Incomplete).says("broker-1/orders-0")
+		if _, out, _ := kafsck("broker-2", "broker-1"); !strings.Contains(out, "broker-1/orders-0") {
+			t.Error(out)
+		}
 	})
 	form(t, "no common batch", func(t *testing.T) {
 		r := runForm(t, "loss", copyPartition(history+"/epochs-0", "a", ".metadata"), copyPartition(follower, "b", ".metadata"))

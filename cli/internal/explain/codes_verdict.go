@@ -78,6 +78,7 @@ var verdictGroups = []group{
 		{"damaged-batch", "A replica has batches at these offsets, but they are damaged and cannot be exported."},
 	}},
 	{"cause of a loss", "model.Cause", []entry{
+		{"lost-disks", "Every replica lost its disk before any had caught up again."},
 		{"unknown", "The inputs do not show why the records are missing."},
 	}},
 	{"what settled a crash of all in-sync replicas", "model.Settled", []entry{

@@ -115,8 +115,14 @@ func (v *Coverage) Remarks() (sentences []string) {
 	if names := v.Omitted.Leaderless; len(names) > 0 && v.History == nil {
 		sentences = append(sentences, "No leader, and no replica among these inputs: "+words.Some(names, 3)+".")
 	}
+	if n := v.Omitted.Absent; v.Omitted.Filtered && n > len(v.Omitted.Leaderless) {
+		sentences = append(sentences, words.Count(n, "selected partition has", "selected partitions have")+" no replica among these inputs.")
+	}
+	if n := v.Seen.By[NoSegments]; n > 0 {
+		sentences = append(sentences, "In "+words.Partitions(n)+", a replica has no .log file. If those files were just not copied, add them before you act on this answer.")
+	}
 	if v.Omitted.Prestart {
-		sentences = append(sentences, "The files of kafsck prestart beside these folders were not read. They may have lost records, so give the log directories.")
+		sentences = append(sentences, "The files of kafsck prestart beside these folders were not read. To include their records, give the log directories.")
 	}
 	return sentences
 }

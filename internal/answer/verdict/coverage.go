@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
@@ -67,7 +68,7 @@ type Seen struct {
 	// that are out of service, and By all others.
 	Paired, Removed int
 	By              [comparisons]int
-	// InPart counts the partitions with a replica whose segments were not read.
+	// InPart counts the partitions with a replica whose segments were not all read.
 	InPart int
 	// Brokers are the brokers that hold the live replicas.
 	Brokers []incident.BrokerRef
@@ -119,7 +120,8 @@ func (s *Seen) addReplicas(p *incident.Partition, read []*incident.Copy) {
 		s.Paired++
 	}
 	isInPart := len(logs) < len(read) || lacksReplica(p, read)
-	if isInPart {
+	lacksOldest := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.OldestSegmentRemoved })
+	if isInPart || lacksOldest {
 		s.InPart++
 	}
 	switch {

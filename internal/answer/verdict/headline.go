@@ -95,7 +95,7 @@ func (c *Case) Word(k Class) string {
 	switch {
 	case k != OK:
 		return k.Word()
-	case c.NotCompared():
+	case c.NotCompared() || c.Omitted.Prestart:
 		return NotComparedWord
 	case c.Known.AtRisk.Partitions > 0:
 		return AtRisk.Word()
@@ -191,6 +191,8 @@ func (c *Case) allClear() string {
 		text = "one replica of each partition: " + intact + ", but a loss shows only beside other replicas"
 	case c.NotCompared():
 		text = intact + ", but " + c.WhyNotCompared()
+	case c.Omitted.Prestart:
+		text = intact + " in these folders, but they do not show what a start has truncated"
 	case c.Known.AtRisk.Partitions > 0:
 		return "records that --known lists can still be saved"
 	case c.LeftOut > 0:

@@ -18,7 +18,7 @@ type Outlook struct {
 }
 
 func (o *Outlook) add(p *incident.Partition, leader Class) {
-	rebuilt := slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool { return !IsRebuilt(c, p.Ruling.LeaderCopy) })
+	rebuilt := slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool { return p.Assumed || !IsRebuilt(c, p.Ruling.LeaderCopy) })
 	for _, c := range rebuilt {
 		o.Rebuilt = Union(o.Rebuilt, c.Broker)
 	}

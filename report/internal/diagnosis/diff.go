@@ -130,6 +130,7 @@ func (t *Diff) Add(x *incident.Partition) {
 
 func (t *Diff) classify(x *incident.Partition) {
 	name := page.PartitionLabel(t.Paths, x)
+	compared := t.verdict.Seen.By[verdict.Compared]
 	t.verdict.Add(x)
 	live := lists.Without(x.Copies, func(c *incident.Copy) bool { return c.State != replica.Live || c.Err != nil })
 	lacksDetail := slices.ContainsFunc(x.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" })
@@ -159,6 +160,8 @@ func (t *Diff) classify(x *incident.Partition) {
 	case len(x.Divergences) == 0 && len(live) < 2:
 		t.alone = append(t.alone, name+words.If(len(x.Copies) == 0, ": no replica is left", oneReplica))
 		return
+	case len(x.Divergences) == 0 && t.verdict.Seen.By[verdict.Compared] == compared && x.Removal == "":
+		return // the coverage says why
 	case len(x.Divergences) == 0:
 		t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, %s", name, words.Count(len(live), "replica", "replicas"), extent(live)))
 		return

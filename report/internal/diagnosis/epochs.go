@@ -396,6 +396,9 @@ func (t *Epochs) Print(w io.Writer) error {
 		say("", "In %s whose epochs agree, the leader's log is shorter than a follower's, which kafsck diff reports too: %s.",
 			words.Partitions(t.shorter.Sum()), t.shorter)
 	}
+	for _, hint := range page.LayoutHint(t.Scope) {
+		say("", "%s", hint)
+	}
 	if t.Scope.WithoutMetadata > 0 {
 		say("", "%s, so elections cannot be shown.", t.Scope.Metadata.Lack())
 	}

@@ -306,7 +306,8 @@ func (t *Triage) Findings(list []finding.Finding) {
 func (t *Triage) finding(label string, f *finding.Finding) {
 	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), prose: findingPlace(t.Scope, label, f)}
 	it.prose += words.If(it.prose == "", "", ": ") + visible.Escape(f.Summary)
-	if f.Severity == finding.Note && f.Code != incident.HangingTransaction { // a hanging transaction is only a note, but it may block consumers
+	mayAffectConsumers := f.Code == incident.HangingTransaction || f.Code == finding.OldestSegmentRemoved
+	if f.Severity == finding.Note && !mayAffectConsumers {
 		t.harmless(f)
 		return
 	}

@@ -341,7 +341,15 @@ func Remarks(s *Scope) (out []string) {
 	for _, sentence := range Covered(s).Remarks() {
 		out = append(out, visible.Escape(sentence))
 	}
-	return out
+	return append(out, LayoutHint(s)...)
+}
+
+// LayoutHint explains why several folders were not compared, if the user may have meant them as copies.
+func LayoutHint(s *Scope) []string {
+	if !s.OnlyCopies || s.Compared > 0 || s.Partitions < 2 {
+		return nil
+	}
+	return []string{"These logs were taken for different partitions. If they are copies of one, " + logdir.CopyLayout + "."}
 }
 
 // LaterElectionLines adds a condition to an OK. A stopped broker's metadata ends when it stopped, so a broker that
