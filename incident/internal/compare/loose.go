@@ -15,6 +15,9 @@ func findUnrelated(p *model.Partition) error {
 		return nil
 	}
 	copies := slices.Collect(p.ReadableCopies)
+	for _, c := range copies {
+		c.Unrelated = new([]int)
+	}
 	for i, a := range copies {
 		for _, b := range copies[i+1:] {
 			shares, err := sharesBatch(a, b)
@@ -22,8 +25,8 @@ func findUnrelated(p *model.Partition) error {
 				return err
 			}
 			if !shares && a.Broker != b.Broker {
-				a.Unrelated = append(a.Unrelated, b.Index)
-				b.Unrelated = append(b.Unrelated, a.Index)
+				*a.Unrelated = append(*a.Unrelated, b.Index)
+				*b.Unrelated = append(*b.Unrelated, a.Index)
 			}
 		}
 	}

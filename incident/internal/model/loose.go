@@ -17,7 +17,9 @@ const MayBeUncopied = "later segments may not have been copied"
 func (p *Partition) HasUnknownIdentity() bool { return p.Assumed || p.Number < 0 }
 
 // IsRelatedTo reports whether the names or a common batch show two copies to be of one partition.
-func (c *Copy) IsRelatedTo(other *Copy) bool { return !slices.Contains(c.Unrelated, other.Index) }
+func (c *Copy) IsRelatedTo(other *Copy) bool {
+	return c.Unrelated == nil || !slices.Contains(*c.Unrelated, other.Index)
+}
 
 // IsBareCheckpoint reports whether a leader-epoch-checkpoint was given without any segment.
 func (c *Copy) IsBareCheckpoint() bool {
