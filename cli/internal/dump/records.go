@@ -60,7 +60,9 @@ func (l *logDump) record(ctx context.Context, r *records.Record) {
 	rec := &l.decoded
 	*rec = dumprecord.Of(r)
 	decodeRecord(rec, l.decoder)
-	rec.Mark(l.marker.FactsOf(ctx, r, l.file))
+	if !l.App.JSON { // each field of dump's JSON is a name in --where, which does not know these facts
+		rec.Mark(l.marker.FactsOf(ctx, r, l.file))
+	}
 	l.printDeferredBatch()
 	s := &l.sum
 	s.Shown++
