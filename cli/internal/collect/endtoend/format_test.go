@@ -57,14 +57,14 @@ func TestSpoiledBundles(t *testing.T) {
 		}
 	}
 	var newer bytes.Buffer
-	header := []byte(`{"format":"kafsck-bundle","version":5,"writer":"9.0"}`)
+	header := []byte(`{"format":"kafsck-bundle","version":6,"writer":"9.0"}`)
 	stored := append(binary.LittleEndian.AppendUint16([]byte{1, byte(len(header)), 0}, ^uint16(len(header))), header...)
 	z := zip.NewWriter(&newer)
 	must(z.CreateRaw(&zip.FileHeader{Name: "kafsck-bundle.json", Method: zip.Deflate, CRC32: crc32.ChecksumIEEE(header), CompressedSize64: uint64(len(stored))})).Write(stored)
 	z.Close()
 	for message, data := range map[string][]byte{
 		"is empty": nil, "is truncated": good[:len(good)/2], "SHA-256 does not match": flipped(len(good) / 2),
-		"its start was altered": append([]byte("Welcome to broker-1\n"), good...), "version 5, and this kafsck reads up to version 4; use kafsck 9.0": newer.Bytes(),
+		"its start was altered": append([]byte("Welcome to broker-1\n"), good...), "version 6, and this kafsck reads up to version 5; use kafsck 9.0": newer.Bytes(),
 	} {
 		name := write(t, filepath.Join(t.TempDir(), "broker-1.kafsck"), data)
 		kafsck(t, name).want(t, 2, message)
