@@ -150,6 +150,7 @@ func TestCopiesMadeByHand(t *testing.T) {
 	})
 	form(t, "checkpoints alone", func(t *testing.T) {
 		runForm(t, "epochs", put("a.txt", contentOf(leader+epochFile)), put("b.txt", contentOf(follower+epochFile))).exits(exit.Findings).says(`"commonEnd":100`, `"unproved":true`)
+		runForm(t, "epochs", put("c.txt", contentOf("a.txt")+"\n\n")).exits(exit.Findings).says(`"malformed":{`)
 	})
 	for _, obstacle := range []string{"partition.metadata", "notes.log"} {
 		form(t, "checkpoint beside a bad "+obstacle, func(t *testing.T) {

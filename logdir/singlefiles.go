@@ -107,14 +107,19 @@ func (d *discovery) fileInput(in *input) (f namedFile, isOfLog bool) {
 	return f, false
 }
 
-// isCheckpoint recognises a renamed leader-epoch-checkpoint. Only its name can show a damaged one.
+// isCheckpoint recognises a renamed leader-epoch-checkpoint. Its name or its first entry shows a malformed one.
 func isCheckpoint(f *File) bool {
 	if strings.Contains(f.Name, KindEpochs.String()) {
 		return true
 	}
 	text, err := f.ReadAll(maxEpochsFile)
-	return err == nil && len(text) > 0 && checkpoint.ParseEpochs(text).Malformed == nil
+	if err != nil || len(text) == 0 {
+		return false
+	}
+	return firstEpochEntry().Match(text) || checkpoint.ParseEpochs(text).Malformed == nil
 }
+
+var firstEpochEntry = lazy.Regexp(`^0\s+\d+\s+\d+ \d+\s`)
 
 // kafkasPart matches the part of a file name that Kafka has given.
 var kafkasPart = lazy.Regexp(`\d{20}(\.log)?|leader-epoch-checkpoint`)
