@@ -3,31 +3,34 @@ package rofs
 import (
 	"errors"
 	"io/fs"
-	"os"
-	"path/filepath"
+	"slices"
 )
 
 // StatOne describes the entry of a directory that choose picks from the sorted names, without following a link. Unlike
 // ReadDir it examines no other entry. It fails if choose returns "", or if the tree is not on disk.
-//
-// ReadDir must have shown dir to be a directory. That allows plain paths, which take half the system calls of os.Root.
 func StatOne(fsys FS, dir string, choose func(names []string) string) (fs.FileInfo, error) {
 	d, isOnDisk := fsys.(*dirFS)
 	if !isOnDisk || !fs.ValidPath(dir) {
 		return nil, errors.ErrUnsupported
 	}
-	path := filepath.Join(d.root.Name(), filepath.FromSlash(dir))
-	entries, err := os.ReadDir(path)
+	root, err := d.root.OpenRoot(dir)
 	if err != nil {
 		return nil, err
 	}
-	names := make([]string, len(entries))
-	for i, e := range entries {
-		names[i] = e.Name()
+	defer root.Close()
+	listing, err := root.Open(".")
+	if err != nil {
+		return nil, err
 	}
+	defer listing.Close()
+	names, err := listing.Readdirnames(0)
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(names)
 	name := choose(names)
 	if name == "" {
 		return nil, fs.ErrNotExist
 	}
-	return os.Lstat(path + string(filepath.Separator) + name)
+	return root.Lstat(name)
 }
