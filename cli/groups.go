@@ -150,6 +150,7 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		}
 	}
 	views := g.Views(filter)
+	s.scope.Omitted.Filtered = len(o.input.Topics)+len(o.input.Partitions) > 0
 	s.notUsed(o.input.Unmatched(c, slices.Collect(maps.Keys(committed))...))
 	if err := o.onePartition(views); err != nil {
 		return err
