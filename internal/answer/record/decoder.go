@@ -6,7 +6,6 @@ import (
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
-	"kafsck/internal/logs/visibility"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 )
@@ -97,9 +96,8 @@ func (d *Decoder) Decode(r *Record) *dumprecord.Record {
 }
 
 // JSON returns the line of dump --records --json.
-func (d *Decoder) JSON(r *Record, at jsonline.Place, facts visibility.Facts) any {
+func (d *Decoder) JSON(r *Record, at jsonline.Place) any {
 	rec := d.Decode(r)
-	rec.Mark(facts)
 	return jsonline.RecordOf(at, rec, false, func(b *[]byte) *[]byte { return b })
 }
 

@@ -13,7 +13,6 @@ import (
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/record"
 	"kafsck/internal/logs/logseek"
-	"kafsck/internal/logs/visibility"
 	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
 	"kafsck/segment"
@@ -51,7 +50,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 					t.Fatal(err)
 				}
 				whole := &record.Record{Record: r, Frame: &f}
-				line, err := json.Marshal(d.decoder.JSON(whole, jsonline.Place{}, visibility.Facts{}))
+				line, err := json.Marshal(d.decoder.JSON(whole, jsonline.Place{}))
 				if err != nil {
 					t.Fatal(err)
 				}

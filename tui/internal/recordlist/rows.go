@@ -84,7 +84,7 @@ func (r *row) file() string { return r.source.log.Segments[r.at.segment].Log.Pat
 
 // json returns the line of dump for the row's record, which must be complete.
 func (r *row) json(complete *record.Record) any {
-	return r.source.decoder.JSON(complete, r.source.log.AtSegment(r.at.segment).Place(), r.facts())
+	return r.source.decoder.JSON(complete, r.source.log.AtSegment(r.at.segment).Place())
 }
 
 // brokersOf returns the brokers of some logs, each once.
