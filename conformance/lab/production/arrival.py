@@ -137,7 +137,7 @@ class LatePerson(Person):
                 raise RuntimeError(f"an unexpected question: {text[-2000:]}")
 
     def format_as_printed(self, text: str) -> None:
-        if command := re.search(r"kafka-storage.sh format --cluster-id (\S+) --config server.properties((?: --\S+)+)", text):
+        if command := re.search(r"kafka-storage.sh format --cluster-id=(\S+) --config server.properties((?: --\S+)+)", text):
             assert command[1] == self.lab.s["cluster"], text
             self.act("format the disk")
             self.lab.format_node(VICTIM, *shlex.split(command[2]))

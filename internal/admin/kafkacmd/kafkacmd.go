@@ -88,9 +88,10 @@ func Transactions(subcommand, topic string, partition int32) []string {
 
 // Format returns the command that writes a missing meta.properties and leaves the node's other
 // disks alone. A controller of a dynamic quorum must join the existing voters, because --standalone
-// would create a second quorum.
+// would create a second quorum. An id from ZooKeeper can begin with a hyphen, and would count as an option if it were
+// a word of its own.
 func Format(clusterID string, dynamicVoter bool) []string {
-	args := []string{"kafka-storage.sh", "format", "--cluster-id", clusterID, "--config", "server.properties", "--ignore-formatted"}
+	args := []string{"kafka-storage.sh", "format", "--cluster-id=" + clusterID, "--config", "server.properties", "--ignore-formatted"}
 	if dynamicVoter {
 		args = append(args, "--no-initial-controllers")
 	}

@@ -85,8 +85,23 @@ func (r *runbook) formatNewDisks(brokers []incident.BrokerRef) []incident.EmptyD
 			s.Command = visible.Command(kafkacmd.Format(cmp.Or(r.restart.ClusterID, q.ClusterID), q.Dynamic && slices.Contains(q.Voters, d.Broker))...)
 			s.OnBroker = true
 		}
+		if len(d.Paths) > 0 {
+			r.removeLostAndFound(node, d.Origins...)
+		}
 	}
 	return disks
+}
+
+// removeLostAndFound adds the step for the folder that a new ext4 file system has. The command succeeds if there is none,
+// and rmdir refuses one in which a check of the file system has put files.
+func (r *runbook) removeLostAndFound(node []incident.BrokerRef, dirs ...string) {
+	s := r.add(steps.Format, "remove lost+found", node, "Remove the empty folder lost+found if the new disk has one, because Kafka does not start with it.")
+	if len(dirs) == 0 {
+		s.Text += " LOGDIR... are the new log directories."
+		dirs = []string{"LOGDIR..."}
+	}
+	s.Command = visible.Command(append([]string{"find", "-H"}, dirs...)...) + " -maxdepth 1 -name lost+found -exec rmdir {} +"
+	s.OnBroker = true
 }
 
 // startOnDisks is addStart, with the steps around it that the new disks of those brokers need.

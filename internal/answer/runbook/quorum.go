@@ -100,6 +100,7 @@ func (r *runbook) formatVoters(o *incident.QuorumOutage) {
 		lists.LastOrNil(r.list).Instead = []steps.Alternative{{Text: "Or, for other ids or addresses, name each new controller, and let a plan write its directory:",
 			Command: r.Again("repair", "plan", "--controller", "ID@HOST:PORT", "--out", r.Out(planFile))}}
 	}
+	r.removeLostAndFound(dead)
 	r.add(steps.Copy, "copy again", dead, "%s They must now include %s.", r.newInputs(), r.nodes(dead)).Task = new(task.Collect)
 	r.runAgain()
 }

@@ -71,6 +71,7 @@ func (r *runbook) replaceDead() {
 			continue
 		}
 		r.addFormat(b)
+		r.removeLostAndFound([]incident.BrokerRef{b})
 		if x.DynamicQuorum && slices.Contains(x.Voters, b.ID) {
 			after = " A controller with a new disk is no voter until kafka-metadata-quorum.sh has removed and added it."
 		}
