@@ -62,7 +62,7 @@ func TestStepsLeadToTheEnd(t *testing.T) {
 				o.unaskedAt = 1 + o.random.IntN(16) // many runs have started all brokers by then
 			}
 			o.usesBundles = o.random.IntN(3) == 0
-			if end := o.follow(); end != closed && slices.Contains(closing, seed) {
+			if end := o.follow(); end.kind != closed && slices.Contains(closing, seed) {
 				o.Errorf("the run has ended as %q", end)
 			}
 		})
@@ -84,7 +84,7 @@ func TestStepsGoOnFromNewEvidenceAfterEachStart(t *testing.T) {
 			o.flags = "--stopped"
 			o.usesBundles = true
 			o.checksEachStart = true
-			if end := o.follow(); end != closed {
+			if end := o.follow(); end.kind != closed {
 				o.Errorf("the run has ended as %q", end)
 			}
 		})
@@ -111,14 +111,14 @@ func withOperator(t *testing.T, seed uint64, test func(*operator)) {
 
 // follow takes the steps from the first verdict on, checks the result, and returns how the run has ended.
 func (o *operator) follow() (end ending) {
-	defer func() { o.Logf("%s after:\n%s", end, strings.Join(o.history, "\n")) }()
+	defer func() { o.Logf("ending: %s, after:\n%s", end, strings.Join(o.history, "\n")) }()
 	o.first = rawReplicas(o.T, o.root)
 	o.cluster = fakecluster.New(o.T, o.root)
 	end = o.takeAll("kafsck " + o.flags + " " + o.firstInputs())
-	if end != reachedStart {
+	if end.kind != reachedStart {
 		o.checkKept(nil)
 	}
-	if down := o.down(); end == closed && len(down) > 0 {
+	if down := o.down(); end.kind == closed && len(down) > 0 {
 		o.Errorf("the incident is closed while brokers %v are down", down)
 	}
 	return end

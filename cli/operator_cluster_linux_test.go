@@ -38,10 +38,10 @@ func (o *operator) start(s steps.Step) ending {
 		o.checkPlanAgrees(starting)
 	}
 	if o.endsAtStart {
-		return reachedStart
+		return ending{kind: reachedStart}
 	}
 	if !o.cluster.CanStart() {
-		return o.leave(s)
+		return limit("it cannot start these nodes")
 	}
 	o.note("start %v", ids)
 	o.change(func() { o.cluster.Start(ids...) })
@@ -107,8 +107,7 @@ func (o *operator) stop(ids []int32) ending {
 	o.note("stop %v", ids)
 	o.stops[fmt.Sprint(ids)]++
 	if o.stops[fmt.Sprint(ids)] > maxStops {
-		o.Errorf("brokers %v are stopped again and again", ids)
-		return endless
+		return failure("brokers are stopped again and again")
 	}
 	if o.hasStarted {
 		o.change(func() { o.cluster.Stop(ids...) })

@@ -17,18 +17,6 @@ import (
 	"kafsck/internal/testing/fakecluster"
 )
 
-// ending is how a run of the operator has ended.
-type ending string
-
-const (
-	goesOn       ending = ""
-	closed       ending = "closed"
-	noStepLeft   ending = "no step left"
-	needsPerson  ending = "needs a person"
-	reachedStart ending = "reached a start"
-	endless      ending = "endless"
-)
-
 // operator does exactly what the steps say. root has the brokers' own directories, and work is the desk.
 type operator struct {
 	*testing.T
@@ -55,6 +43,8 @@ type operator struct {
 
 	todo              steps.List
 	resume, lastError string
+	lastCode          int
+	lastCommand       string
 	isClosed          bool
 	// followsVerdict is set if the steps come from a verdict, and none of them has changed a file yet.
 	followsVerdict bool
@@ -67,6 +57,8 @@ type operator struct {
 	// stops counts the stops that the steps have asked of the same brokers.
 	stops   map[string]int
 	history []string
+	// taken are the kinds of the steps so far, each once.
+	taken []steps.Kind
 }
 
 func (o *operator) note(format string, args ...any) {
@@ -86,15 +78,13 @@ func (o *operator) takeAll(command string) ending {
 		hasFolder := strings.HasSuffix(o.resume, " incident-1")
 		switch {
 		case o.isClosed:
-			return closed
+			return ending{kind: closed}
 		case n > maxSteps:
-			o.Error("the steps do not end")
-			return endless
-		case len(o.todo) == 0 && hasFolder:
-			o.Error("no step is left, but the incident is not closed")
-			return noStepLeft
+			return failure("the steps do not end")
+		case len(o.todo) == 0 && (hasFolder || o.lastCode&exit.Incomplete != 0):
+			return failure("no step is left, but the incident is not closed")
 		case len(o.todo) == 0:
-			return noStepLeft
+			return ending{closed, "without a folder"}
 		case hasFolder && isNoticed:
 			o.gather()
 			end = o.continueWith(o.resume)
@@ -113,6 +103,7 @@ func (o *operator) takeAll(command string) ending {
 }
 
 func (o *operator) take(s steps.Step) ending {
+	o.taken = lists.AppendNew(o.taken, s.Kind)
 	switch s.Kind {
 	case steps.KeepStopped:
 		if !o.hasStarted && !s.IfDown {
@@ -133,19 +124,14 @@ func (o *operator) take(s steps.Step) ending {
 		}
 		o.elect(s.Command)
 	case steps.Copy:
-		if s.Command != "" { // it rescues a disk, or copies deleted topics
-			return o.leave(s)
+		if s.Command != "" {
+			return limit("it rescues no disk, and copies no deleted topic")
 		}
 		o.gather()
 	default:
 		return o.runStep(s)
 	}
 	return goesOn
-}
-
-func (o *operator) leave(s steps.Step) ending {
-	o.note("left to a person: %s: %s", s.Kind, s.Text)
-	return needsPerson
 }
 
 // runStep takes a step that is one of kafsck's commands, or a choice between some.
@@ -205,8 +191,8 @@ func (o *operator) applyPatch(s steps.Step) ending {
 	command := strings.Replace(s.Command, " "+filepath.Base(s.File), " "+s.File, 1)
 	code, list := o.run(command)
 	switch {
-	case code == exit.Findings && len(list) == 1: // the result has failed its verification
-		return o.leave(list[0])
+	case code == exit.Findings && len(list) == 1:
+		return failure("a patch fails its verification")
 	case code != exit.Refused:
 		if !slices.Contains(o.patches, s.File) {
 			o.patches = append(o.patches, s.File)
@@ -230,7 +216,7 @@ func (o *operator) continueWith(command string) ending {
 	code, list := o.run(command)
 	o.todo = list
 	if code != 0 && len(list) == 0 && o.lastError != "" {
-		return o.leave(steps.Step{Text: o.lastError})
+		return failure("a command fails without steps")
 	}
 	key := outline(list)
 	o.lists[key]++
@@ -242,13 +228,12 @@ func (o *operator) continueWith(command string) ending {
 	switch {
 	case o.lists[key] <= maxRepeats:
 		return goesOn
-	case list.Has(steps.Abort): // only a coordinator or Kafka's tools end a transaction
-		return o.leave(steps.Step{Kind: steps.Abort})
-	case next.Kind == steps.ResetGroups: // the fake cluster takes no commits
-		return o.leave(next)
+	case list.Has(steps.Abort):
+		return limit("it ends no transaction")
+	case next.Kind == steps.ResetGroups:
+		return limit("it takes no commits of groups")
 	}
-	o.Errorf("these steps keep coming back: %s", key)
-	return endless
+	return failure("a step keeps coming back: " + next.Title)
 }
 
 func outline(list steps.List) string {
@@ -272,6 +257,8 @@ func (o *operator) run(command string) (code int, list steps.List) {
 	}
 	code, out, errs := shellIn(o.T, o.work, command)
 	o.lastError = errs
+	o.lastCode = code
+	o.lastCommand = command
 	o.followsVerdict = false
 	for line := range strings.Lines(out) {
 		var row struct {
