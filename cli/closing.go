@@ -69,9 +69,10 @@ func (s *session) compareEarlier(cmd *cobra.Command, in *input.Options) (err err
 	keepsSome := false // some topic has a loss that was not given up
 	var exposure verdict.Exposure
 	x.Check = closing.Check(cmd.Context(), earlier, s.inc, closing.Options{
-		Receipts: s.opt.Known,
-		Accepts:  accepts,
-		Skips:    verdict.IsInternal,
+		Receipts:    s.opt.Known,
+		Accepts:     accepts,
+		IsNewerThan: s.run.IsNewerThan,
+		Skips:       verdict.IsInternal,
 		Judged: func(p *incident.Partition) {
 			s.evidence.add(p)
 			x.Earlier.Add(p)

@@ -236,6 +236,9 @@ func (o *operator) restoreNothing(s steps.Step) {
 			o.Fatal(err)
 		}
 		write(o.T, file+".receipt", text.String())
+		if err := incidentdir.Record(file + ".receipt"); err != nil {
+			o.Fatal(err)
+		}
 	}
 	o.note("restore %s", path)
 }

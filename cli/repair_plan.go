@@ -190,6 +190,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	}
 	if o.out != "" {
 		ctx = a.Committed(ctx)
+		s.run.Record(a, o.out)
 	}
 	return work.printPlan(ctx, t)
 }

@@ -168,6 +168,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 	}
 	if a.Fail(exit.Findings); o.out != "" {
 		ctx = a.Committed(ctx)
+		s.run.Record(a, o.out)
 	}
 	t := &report.RepairPlan{Plan: plan, Paths: s.paths, Scope: &s.scope, Out: o.out, Asked: r.asked(), Replan: replan}
 	return work.printPlan(ctx, t)

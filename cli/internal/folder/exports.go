@@ -19,8 +19,10 @@ import (
 )
 
 func (p *Progress) readExports(named []string) error {
-	for _, name := range p.filesOf(named, incidentdir.Exports) {
-		err := p.AddExport(name, func() (*input.SavedFile, error) { return input.ReadSaved(name) })
+	files := p.filesOf(named, incidentdir.Exports)
+	slices.SortStableFunc(files, func(a, b string) int { return p.run.placeOfExport(a).compare(p.run.placeOfExport(b)) })
+	for _, name := range files {
+		err := p.addExport(name, func() (*input.SavedFile, error) { return input.ReadSaved(name) })
 		if err != nil && slices.Contains(named, name) {
 			return exit.Usagef("--saved %s: %v", name, segment.PlainCause(err)).Hint("give the file that kafsck export --lost --out wrote")
 		}
@@ -31,8 +33,16 @@ func (p *Progress) readExports(named []string) error {
 	return nil
 }
 
-// AddExport adds an export to the progress. read gives its content, unless the folder remembers that.
+// AddExport adds the export that this command has written to the progress, and to the folder's history.
 func (p *Progress) AddExport(name string, read func() (*input.SavedFile, error)) error {
+	p.run.Record(p.app, name)
+	err := p.addExport(name, read)
+	p.listAttempts()
+	return err
+}
+
+// addExport adds an export to the progress. read gives its content, unless the folder remembers that.
+func (p *Progress) addExport(name string, read func() (*input.SavedFile, error)) error {
 	x, err := p.readSaved(name, read)
 	if err == nil {
 		err = x.ReadReceipt(name)
@@ -44,7 +54,7 @@ func (p *Progress) AddExport(name string, read func() (*input.SavedFile, error))
 		return errors.New("it is from another cluster, " + x.ClusterID)
 	}
 	p.Exports = append(p.Exports, x.Export)
-	p.noteRestore(x)
+	p.noteRestore(name, x)
 	return nil
 }
 

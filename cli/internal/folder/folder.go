@@ -3,7 +3,7 @@
 //	incident.json      the format's version and the cluster's id
 //	evidence-N/        the bundles or copies of one moment; source.json says where they came from
 //	evidence-N.kept/   bundles of the log directories that lie outside the folder, with the records in danger
-//	checksums/         the nodes, the moment and the checksums of each round, and what each export has
+//	checksums/         the nodes, the moment and the checksums of each round, what each export has, and the history
 //	stated-N/          what the operator has stated, and copies of the files that those flags named
 //	lost.jsonl, ...    the exports, receipts, plans and patches that the steps have written
 //	closed.jsonl       the losses of the first evidence, once the closing check has passed

@@ -6,8 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
@@ -34,7 +32,7 @@ func (p *Progress) readPlans(named []string) error {
 		if err := receipt.ReadReceipt(name); err != nil {
 			return err
 		}
-		p.noteRestore(&receipt)
+		p.noteRestore(name, &receipt)
 		plans = append(plans, runbook.Planned{Plan: plan, File: name, IsStatedApplied: i < len(named), Restored: receipt.Restored, Reset: receipt.Reset})
 	}
 	if p.run != nil {
@@ -47,7 +45,7 @@ func (p *Progress) readPlans(named []string) error {
 	p.Applied = slices.DeleteFunc(plans, func(x runbook.Planned) bool { return p.run != nil && !hasWork(x.Plan) })
 	if p.Pending != nil && p.run != nil {
 		repairrun.FindPatches(p.Pending, p.run.Files("*/*.patch"))
-		if len(p.Pending.Patches) == 0 && (hasMoved(p.Pending.Plan) || p.run.hasNewerEvidence(p.Pending.Plan)) {
+		if len(p.Pending.Patches) == 0 && (hasMoved(p.Pending.Plan) || p.run.hasNewerEvidence(p.Pending)) {
 			p.Pending = nil // it has to be made again from the inputs at their new place
 		}
 	}
@@ -60,7 +58,9 @@ func (r *Run) current(plans []runbook.Planned, named int) []runbook.Planned {
 	if len(own) == 0 {
 		return plans
 	}
-	slices.SortStableFunc(own, func(a, b runbook.Planned) int { return a.Plan.Made.Compare(b.Plan.Made) })
+	slices.SortStableFunc(own, func(a, b runbook.Planned) int {
+		return cmp.Or(r.placeOfPlan(a).compare(r.placeOfPlan(b)), guessOrderOfPlans(a.Plan, b.Plan))
+	})
 	newest := own[len(own)-1]
 	own = slices.DeleteFunc(own, func(p runbook.Planned) bool {
 		return p.File != newest.File && !slices.ContainsFunc(newest.Plan.Files, func(name string) bool { return filepath.Base(name) == filepath.Base(p.File) })
@@ -80,29 +80,22 @@ func (p *Progress) isPending(x *runbook.Planned) bool {
 	if hasWork(x.Plan) {
 		return repairrun.IsUnapplied(x.Plan, p.inc.Case)
 	}
-	sameRound := p.run != nil && !p.run.hasNewerEvidence(x.Plan)
-	if !sameRound || c.Diverged || StartedSince(p.inc, Moment{TimeMs: max(c.EvidenceMs, x.Plan.Made.UnixMilli())}, -1) {
+	sameRound := p.run != nil && !p.run.hasNewerEvidence(x)
+	if !sameRound || c.Diverged || StartedSince(p.inc, Moment{TimeMs: cmp.Or(c.EvidenceMs, guessEvidenceMs(x.Plan))}, -1) {
 		return false
 	}
 	return !p.run.IsRecovered() || p.run.down > 0
 }
 
 // hasNewerEvidence reports whether evidence was added to the folder after a plan was made.
-func (r *Run) hasNewerEvidence(p *repair.Plan) bool { return roundAfter(p) <= r.Latest().number }
-
-// roundAfter returns the number of the first round that was taken after a plan, or 0 for a plan from outside a folder.
-func roundAfter(p *repair.Plan) int {
-	if p.Continuation == nil {
-		return 0
-	}
-	number, _ := strconv.Atoi(strings.TrimPrefix(filepath.Base(p.Continuation.Evidence), roundPrefix))
-	return number
+func (r *Run) hasNewerEvidence(p *runbook.Planned) bool {
+	return r.placeOfPlan(*p).round < r.Latest().number
 }
 
 // AppliedBefore returns those of the plans that an entry of Earlier shows as applied.
 func (r *Run) AppliedBefore(plans []runbook.Planned, earlier []string) []runbook.Planned {
 	round := r.roundOfEarlier(earlier)
-	return slices.DeleteFunc(slices.Clone(plans), func(p runbook.Planned) bool { return roundAfter(p.Plan) > round })
+	return slices.DeleteFunc(slices.Clone(plans), func(p runbook.Planned) bool { return r.placeOfPlan(p).round >= round })
 }
 
 func hasMoved(p *repair.Plan) bool {

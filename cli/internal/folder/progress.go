@@ -2,6 +2,7 @@ package folder
 
 import (
 	"cmp"
+	"path/filepath"
 	"slices"
 
 	"kafsck/cli/internal/console"
@@ -27,16 +28,16 @@ func ReadProgress(into *runbook.Progress, a *console.App, inc *incident.Incident
 		p.Folder = &runbook.Folder{
 			Path: r.Path, Evidence: round.Dir, NextEvidence: r.NextRound(),
 			Outside: round.IsOutside(), Kept: round.Kept, KeepLimit: r.keepLimit(), Stated: r.answers.Words(),
-			Closes:       r.command.Closes || r.wasClosed,
-			StoppedTwice: r.stoppedTwice(),
-			IsStillDown:  len(r.Rounds) > 1 && r.down > 0,
+			Closes:      r.command.Closes || r.wasClosed,
+			IsStillDown: len(r.Rounds) > 1 && r.down > 0,
 		}
-		p.Folder.Supplements = round.supplements()
 		if r.wasClosed {
 			p.Folder.ClosedOn = r.Inputs
 		}
 	}
-	return p, cmp.Or(p.readExports(saved), p.readPlans(applied))
+	err := cmp.Or(p.readExports(saved), p.readPlans(applied))
+	p.listAttempts()
+	return p, err
 }
 
 // filesOf returns the files that a flag names, and then those that find lists in the folder, each once.
@@ -57,9 +58,16 @@ func (p *Progress) NewestExport() string {
 	return ""
 }
 
-// noteRestore notes that the brokers have started, if a restore has run since the inputs were taken.
-func (p *Progress) noteRestore(x *input.SavedFile) {
-	if f := p.Folder; f != nil && !p.run.IsRecovered() && x.RestoredMs > p.run.Moment.TimeMs {
-		f.Started = true
+// noteRestore notes that the brokers have started, if a restore of a file has run since the inputs were taken.
+func (p *Progress) noteRestore(file string, x *input.SavedFile) {
+	if p.Folder == nil || p.run.IsRecovered() || x.RestoredMs == 0 {
+		return
 	}
+	receipt := filepath.Clean(file) + ".receipt"
+	isNewer, isKnown := p.run.IsNewerThan(receipt)
+	if _, isRecorded := p.run.placeOf(receipt); !isRecorded {
+		isNewer = p.run.guessIsNewer(x)
+		isKnown = true
+	}
+	p.Folder.Started = p.Folder.Started || (isKnown && !isNewer)
 }

@@ -2,10 +2,45 @@ package folder
 
 import (
 	"context"
+	"math"
+	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 
+	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/statement"
+	"kafsck/repair"
 )
+
+// This file has what is needed only for the folders of earlier releases. They kept no history, so the order of their
+// files has to be guessed. The same goes for a file that lies outside the folder.
+
+// guessRoundOfPlan reads the round from the name that a plan gives to the next one. It is -1 for a plan that was made
+// without a folder.
+func guessRoundOfPlan(p *repair.Plan) int {
+	if p.Continuation == nil {
+		return -1
+	}
+	next, _ := strconv.Atoi(strings.TrimPrefix(filepath.Base(p.Continuation.Evidence), roundPrefix))
+	return next - 1
+}
+
+func guessOrderOfPlans(a, b *repair.Plan) int { return a.Made.Compare(b.Made) }
+
+// guessEvidenceMs stands in for Continuation.EvidenceMs.
+func guessEvidenceMs(p *repair.Plan) int64 { return p.Made.UnixMilli() }
+
+// guessPlaceOfExport takes an export for one of the newest evidence, after all plans, so that a repetition is noticed.
+func (p *Progress) guessPlaceOfExport() place {
+	if p.run == nil {
+		return place{round: math.MaxInt}
+	}
+	return place{round: p.run.Latest().number}
+}
+
+// guessIsNewer compares the cluster's clock with that of the machine that has written a receipt.
+func (r *Run) guessIsNewer(x *input.SavedFile) bool { return r.Moment.TimeMs >= x.RestoredMs }
 
 // scopeReleasedAnswers gives a scope to each --accept-loss that the first release stored without one. It comes from the
 // evidence on which the answer was given, and is stored, so that the answer covers no later loss.

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	roundPrefix = "evidence-"
+	roundPrefix = incidentdir.RoundPrefix
 	sourceFile  = "source.json"
 	rangesFile  = "ranges.json"
 )

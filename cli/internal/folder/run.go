@@ -4,6 +4,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/incidentdir"
@@ -53,6 +54,7 @@ type Run struct {
 	fresh []Stored
 	// answers are the statements in force that the folder keeps, as they were typed.
 	answers statement.List
+	history []incidentdir.Entry
 }
 
 // Enter opens a folder for a command.
@@ -75,7 +77,7 @@ func (f *Folder) enter(c Command, repeats bool) (*Run, error) {
 	if misnamed := incidentdir.Misnamed(f.Path); len(misnamed) > 0 && !f.Closed() {
 		return nil, exit.Usagef("%s is not read under that name, so the steps could be out of date", misnamed[0]).Hint("rename it to %s, or move it out of the folder", f.NextRound())
 	}
-	r := &Run{Folder: f, command: c, wasClosed: f.Closed()}
+	r := &Run{Folder: f, command: c, wasClosed: f.Closed(), history: incidentdir.History(f.Path)}
 	inc, err := r.openNewest()
 	if err != nil {
 		return nil, err
@@ -84,8 +86,10 @@ func (f *Folder) enter(c Command, repeats bool) (*Run, error) {
 	r.Moment = MomentOf(inc)
 	r.scopeReleasedAnswers()
 	r.mergeStatements(inc, repeats)
+	var stated incident.Options
+	r.Stated.Apply(&stated)
 	r.started = StartedSince(inc, r.Rounds[0].seen.Moment, -1)
-	r.down, r.brokers = outOfService(inc, r.Stated)
+	r.down, r.brokers = nodes.Of(inc).Given(&stated).CountDown()
 	r.recovered = r.showsRecovery()
 	latest := r.Latest()
 	latest.seen.Replaceable = latest.Host == "" && r.started && r.down == 0

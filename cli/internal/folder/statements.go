@@ -9,12 +9,11 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/files/outfile"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/logdir"
 )
 
 const statementsFile = "flags.json"
@@ -49,19 +48,19 @@ func (s *Stored) holdsFor(inc *incident.Incident) bool {
 // fitting leaves out what was said about whether a broker runs if the inputs of a round lack it or refute that, and that
 // a disk is dead if it has turned up.
 func fitting(list []Stored, inc *incident.Incident, round int) []Stored {
+	table := nodes.Of(inc)
 	return lists.Without(list, func(s Stored) bool {
 		isAbsent := (s.Flag == statement.Down || s.Flag == statement.Running) && nodeOf(inc, s.BrokerID()) == nil
-		return isAbsent || isRefuted(s.Statement, inc, round) || (s.Flag == statement.Dead && s.isReplaced(inc))
+		return isAbsent || isOutdated(s.Statement, table, round) || (s.Flag == statement.Dead && s.isReplaced(inc))
 	})
 }
 
-// isRefuted reports whether a broker that is said to be down holds its lock in evidence that the steps have asked for.
-// A service manager may have started it again, and it cannot register while it waits for the quorum.
-func isRefuted(s statement.Statement, inc *incident.Incident, round int) bool {
-	return round > 1 && slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
-		isMeant := s.Flag == statement.Stopped || (s.Flag == statement.Down && s.BrokerID() == b.ID)
-		return isMeant && b.HasPartitions() && copywindow.SeenRunning(b)
-	})
+// isOutdated reports whether the table contradicts a statement in evidence that the steps have asked for. On the first
+// evidence, the operator knows better.
+func isOutdated(s statement.Statement, table nodes.Table, round int) bool {
+	var stated incident.Options
+	statement.List{s}.Apply(&stated)
+	return round > 1 && table.Contradicts(&stated)
 }
 
 // isReplaced reports whether a node that was stated dead no longer needs a new disk and a late start.
@@ -137,7 +136,7 @@ func (r *Run) mergeStatements(inc *incident.Incident, repeats bool) {
 		// An --accept-loss that is given again may cover more.
 		isKnown := s.Flag != statement.AcceptLoss && slices.ContainsFunc(known, func(old Stored) bool { return old.Statement == s })
 		switch {
-		case isRefuted(s, inc, r.Latest().number):
+		case isOutdated(s, nodes.Of(inc), r.Latest().number):
 			r.note("--%s does not count, because %s shows Kafka running there. Its service manager may have started it again", s.Flag, r.Latest().Dir)
 		case !r.canStore(s):
 			r.NotKept = append(r.NotKept, s)

@@ -220,7 +220,7 @@ func (f *Folder) verifyCluster(inc *incident.Incident, paths []string) error {
 func (f *Folder) followsPlan(r *Round) bool {
 	return slices.ContainsFunc(incidentdir.Plans(f.Path), func(name string) bool {
 		p, err := repairrun.ReadPlan(name)
-		return err == nil && roundAfter(p) <= r.number && changesMetadata(p)
+		return err == nil && guessRoundOfPlan(p) < r.number && changesMetadata(p)
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"kafsck/cli/internal/collect"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/statement"
+	"kafsck/internal/answer/attempts"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/files/bundle"
@@ -140,6 +141,7 @@ func (r *recovery) addRound(dir *outfile.Dir) error {
 	if err := dir.Commit(); err != nil {
 		return err
 	}
+	r.attempts = append(r.attempts, attempts.NewEvidence)
 	r.isFresh = true
 	r.seenDown = true
 	r.isOutdated = false

@@ -9,11 +9,11 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/remote"
 	"kafsck/cli/internal/statement"
+	"kafsck/internal/answer/attempts"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/quietterm"
@@ -53,8 +53,8 @@ type recovery struct {
 	todo, held steps.List
 	// lasting are the notices that are repeated at the end.
 	lasting steps.List
-	// lists counts how often each list of steps has come up.
-	lists map[string]int
+	// attempts are the lists of steps that this run has followed, and the rounds of evidence that it has added.
+	attempts attempts.List
 
 	// isFresh is set once this run has collected evidence, or found it unchanged. isOutdated is set if a person has
 	// changed something since.
@@ -73,7 +73,7 @@ type recovery struct {
 
 // Run takes steps until the incident is closed, or until it needs a person who is not there.
 func Run(ctx context.Context, a *console.App, o Options) error {
-	r := &recovery{Options: o, screen: newScreen(a), app: a, client: remote.NewClient(o.Via, o.NodeBinary), lists: map[string]int{}}
+	r := &recovery{Options: o, screen: newScreen(a), app: a, client: remote.NewClient(o.Via, o.NodeBinary)}
 	quietterm.Restore() // for the programs that this starts
 	a.Aftermath = "run the same command again to go on"
 	defer func() { r.lock.Close() }()
@@ -118,7 +118,7 @@ func (d deadEnd) Unwrap() error { return d.error }
 func (r *recovery) leaveDeadEnd(ctx context.Context, cause error) error {
 	replaced, err := r.refresh(ctx, nil)
 	if err != nil || replaced {
-		clear(r.lists)
+		r.attempts = nil
 		return err
 	}
 	r.showVerdict()
@@ -190,27 +190,20 @@ func brokersOf(group steps.List) (ids []int32) {
 	return lists.Distinct(ids)
 }
 
-// maxRepeats is how often the same list is followed. Newer evidence can rightly lead to it once more.
-const maxRepeats = 2
-
 // follow replaces the remaining steps with those that a verb has given. Every round of the loop passes through here, so
 // this is what ends one that makes no progress.
-func (r *recovery) follow(verb task.Verb, list steps.List) error {
+func (r *recovery) follow(list steps.List) error {
 	first := list.Next()
 	if first < 0 {
 		first = len(list)
 	}
 	r.held = list[:first]
 	r.todo = slices.DeleteFunc(slices.Clone(list[first:]), func(s steps.Step) bool { return s.IsLater })
-	var key strings.Builder
-	key.WriteString(string(verb))
-	for _, s := range r.todo {
-		fmt.Fprint(&key, s.Kind, s.Title, s.Brokers)
-	}
-	r.lists[key.String()]++
-	if r.lists[key.String()] > maxRepeats && !r.isClosed() {
+	attempt := attempts.OfSteps(r.todo)
+	if r.attempts.HadNoEffect(attempt) && !r.isClosed() {
 		return r.stuck()
 	}
+	r.attempts = append(r.attempts, attempt)
 	return nil
 }
 

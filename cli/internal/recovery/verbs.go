@@ -116,5 +116,5 @@ func (r *recovery) runVerb(ctx context.Context, t *task.Run) error {
 			r.block(o.text)
 		}
 	}
-	return r.follow(t.Verb, o.steps)
+	return r.follow(o.steps)
 }

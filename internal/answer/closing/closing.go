@@ -32,6 +32,9 @@ type Options struct {
 	// Accepts reports whether the operator has given up missing records of an evidence. lost is nil for all of the
 	// partition. It is asked only about what would keep the incident open.
 	Accepts func(evidence int, old *incident.Partition, lost *Gap) bool
+	// IsNewerThan reports whether the newest inputs were taken after a receipt was written. Where that is not known, or
+	// if this is nil, the clocks decide.
+	IsNewerThan func(receipt string) (isNewer, isKnown bool)
 	// Skips reports whether a topic is left out.
 	Skips func(topic string) bool
 	// Judged is called with each partition of the first evidence, after its verdict.

@@ -78,7 +78,7 @@ func (a *account) zonesOf(p *knownfile.Partition) (zones []zone) {
 		zones = append(zones, zone{replica.Span{From: from, To: to}, proof})
 	}
 	absent := notYet
-	if a.copiedAfter(p.WrittenMs) {
+	if a.copiedAfter(p) {
 		absent = refuted
 	}
 	switch {
@@ -115,9 +115,16 @@ func (a *account) isTargetOf(p *knownfile.Partition) bool {
 	return id == "" || a.now.TopicID == "" || id == a.now.TopicID
 }
 
-// copiedAfter reports whether the newest inputs are surely from after a time.
-func (x *check) copiedAfter(ms int64) bool {
-	return slices.ContainsFunc(x.now.Clusters, func(cl *incident.Cluster) bool { return cl.State != nil && cl.State.EndTimeMs > ms+clockSkewMs })
+// copiedAfter reports whether the newest inputs are surely from after a receipt.
+func (x *check) copiedAfter(p *knownfile.Partition) bool {
+	if x.IsNewerThan != nil {
+		if isNewer, isKnown := x.IsNewerThan(p.File); isKnown {
+			return isNewer
+		}
+	}
+	return slices.ContainsFunc(x.now.Clusters, func(cl *incident.Cluster) bool {
+		return cl.State != nil && cl.State.EndTimeMs > p.WrittenMs+clockSkewMs
+	})
 }
 
 // receiptsOf returns the ranges that say something about a gap.

@@ -58,6 +58,8 @@ type Node struct {
 	IsFenced bool
 
 	isStopped bool
+	// wasSeenRunning is set if it held its lock when its files were read, whatever the operator has stated.
+	wasSeenRunning bool
 }
 
 // Table has the nodes among the inputs, and the dead ones.
@@ -83,6 +85,7 @@ func rowOf(cl *incident.Cluster, b *logdir.Broker) Node {
 	n := Node{Broker: cl.BrokerRefs[b], IsHot: w.Hot(), HasReplicas: b.HasPartitions(), IsRegistered: b.IDKnown && incident.IsRunning(cl, b.ID)}
 	isInMetadata := b.IDKnown && cl.State != nil && cl.State.Brokers[b.ID] != nil
 	n.IsFenced = isInMetadata && !n.IsRegistered
+	n.wasSeenRunning = copywindow.SeenRunning(b)
 	n.LooksStopped = w.State == copywindow.Stopped
 	// Rebuilt metadata have no broker that a controller could fence.
 	canBeFenced := (cl.State == nil || len(cl.State.Brokers) > 0) && slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController)
@@ -91,7 +94,7 @@ func rowOf(cl *incident.Cluster, b *logdir.Broker) Node {
 		n.Source = Lock
 	case w.Confirmed:
 		n.Source = Operator
-	case copywindow.SeenRunning(b):
+	case n.wasSeenRunning:
 		n.Source = Bundle
 	case w.State == copywindow.Consistent && canBeFenced:
 		n.Source = NoFencing
@@ -195,14 +198,6 @@ func (t Table) Unsure(afterStart bool) []incident.BrokerRef {
 			return isInferred && n.IsRegistered
 		}
 		return isInferred && n.State == Unknown
-	})
-}
-
-// OutOfService returns the brokers with replicas that neither their files nor the metadata show as serving.
-func (t Table) OutOfService() []incident.BrokerRef {
-	return t.Where(func(n Node) bool {
-		isBroker := n.HasReplicas && n.Broker.Known
-		return isBroker && n.LooksStopped && !n.IsRegistered
 	})
 }
 

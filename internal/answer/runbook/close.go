@@ -62,7 +62,7 @@ func (r *runbook) recoverMissing() (ends bool) {
 		}
 		s.Command = OnPaths(r.Before[g.Evidence]...)("export", flags...)
 		s.Task = &task.Run{Verb: task.Export, Flags: flags, Paths: r.Before[g.Evidence], Ask: true}
-	case r.addsNothing():
+	case r.exportHadNoEffect():
 		s = r.add(steps.Manual, "decide on the missing records", nil, "The last export has saved no further record. Its output says what it has left out, and why.")
 		s.Instead = []steps.Alternative{r.alternative("Once that cause is removed, export again:", task.Export, "--missing", "--out", r.Out(lostFile))}
 	default:

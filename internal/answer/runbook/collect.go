@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -13,13 +14,10 @@ import (
 // maxSupplements is how often a node is asked for detail that no start depends on.
 const maxSupplements = 2
 
-// futileSupplements is the number of visits after which a node cannot have what its bundle lists.
-const futileSupplements = 3
-
 // collectTails ends the list with the one round of visits that fetches all that the bundles lack. The given brokers and
 // those that an extension needs come first. The others only add detail, so no later list waits for them.
 func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
-	if r.Folder.Supplements >= futileSupplements {
+	if r.Attempts.HadNoEffect(attempts.Supplement) {
 		r.add(steps.Copy, "copy again", nil, "A broker no longer has the records that its bundle lists, perhaps because it has started. %s", r.newEvidence()).Task = new(task.Collect)
 		return r.runAgain()
 	}
@@ -91,7 +89,7 @@ func (r *runbook) collectRecords(holders []incident.BrokerRef) (ends bool) {
 // collectDetail ends the list with the steps that settle the ranges which the bundles leave undetermined, if there are any.
 func (r *runbook) collectDetail() (ends bool) {
 	// Without a start to judge, the detail only improves a count.
-	if r.Folder.Supplements >= maxSupplements && len(r.toStart)+len(r.restart.Dead) == 0 {
+	if r.Attempts.Count(attempts.Supplement) >= maxSupplements && len(r.toStart)+len(r.restart.Dead) == 0 {
 		return false
 	}
 	if text, list := r.Case.Collections(); len(list) > 0 {

@@ -34,7 +34,7 @@ func (r *runbook) unblockProducers() (ends bool) {
 	flags := repeated("--retired-id", blocked)
 	named := words.Few(blocked, examples)
 	retire := r.alternative("Or, without an outage, give "+words.Plural(len(blocked), "that producer", "each of those producers")+" a new transactional.id, and then run:", task.Verdict, flags...)
-	if !r.mayExpireIDs() || len(r.notStoppedTwice(r.restart.Coordinators)) == 0 {
+	if !r.mayExpireIDs() || len(r.worthStopping(r.restart.Coordinators)) == 0 {
 		retire.Text = "Then run:"
 		r.add(steps.Manual, unblockTitle, nil, "Give each producer that uses %s a new transactional.id. A plan cannot expire the old one on these replicas.", named).
 			Instead = []steps.Alternative{retire}

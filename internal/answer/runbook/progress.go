@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -30,6 +31,8 @@ type Progress struct {
 	Applied []Planned
 	// Pending is a plan whose changes the inputs do not show yet.
 	Pending *Planned
+	// Attempts are the steps that have been taken, as far as files show them.
+	Attempts attempts.List
 	// Folder is the incident's folder. If it is nil, the flags fill one in memory; see newRunbook.
 	Folder *Folder
 	// Lasting are the flags of this command that hold for the whole incident, apart from the exports and plans.
@@ -56,10 +59,6 @@ type Folder struct {
 	// IsStillDown is set if the evidence has been renewed, and a broker is not running by its files and the metadata, or by
 	// the operator's word.
 	IsStillDown bool
-	// StoppedTwice are the brokers that the operator has stopped twice since the first evidence.
-	StoppedTwice []int32
-	// Supplements is the largest number of supplements that one node has sent for the present inputs.
-	Supplements int
 	// Started is set if a restore has run since the inputs were taken, so that they no longer show who is down.
 	Started bool
 	// FromEarlier is set if this run is an export from earlier evidence; see EvidenceToExport.

@@ -3,11 +3,11 @@ package runbook
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -19,31 +19,47 @@ import (
 // would only lead to a third one.
 func (r *runbook) endOnRepeatedPlan() (ends bool) {
 	p := r.Planned
-	at := slices.IndexFunc(r.Applied, func(old Planned) bool { return slices.Equal(changesOf(old.Plan), changesOf(p.Plan)) })
-	if at < 0 {
+	if !r.Attempts.HadNoEffect(RepairAttempt(p.Plan)) {
 		return false
 	}
 	s := r.add(steps.Manual, "find out why the repair had no effect", changedBy(p.Plan),
-		"This plan repeats %s, so that repair has not changed these inputs. Either a patch or an action was skipped, or a broker has undone it. Find out which.", r.Applied[at].File)
+		"This plan repeats an earlier one, so that repair has not changed these inputs. Either a patch or an action was skipped, or a broker has undone it. Find out which.")
 	s.Instead = []steps.Alternative{{Text: "Once the cause is removed, apply this plan:", Command: r.applyStep().Command}}
 	return true
 }
 
-// changesOf identifies the actions of a plan.
-func changesOf(p *repair.Plan) (list []string) {
+// RepairAttempt identifies a repair by the actions of its plan.
+func RepairAttempt(p *repair.Plan) attempts.Attempt {
+	var list []string
 	for i := range p.Actions {
 		a := &p.Actions[i]
 		broker := *cmp.Or(p.Roots[a.Root].Broker, new(int32))
 		list = append(list, fmt.Sprintln(broker, a.Kind, a.Partition, len(a.Edits)))
 	}
 	slices.Sort(list)
-	return list
+	return attempts.Attempt{Kind: steps.Repair, Subject: strings.Join(list, "")}
 }
+
+// ExportAttempt identifies the last of some exports by its result, which is the number of those that have added a record.
+func ExportAttempt(exports []verdict.Export) attempts.Attempt {
+	saved := verdict.Saved{}
+	useful := 0
+	for i := range exports {
+		own := Progress{Exports: exports[i : i+1]}.exported()
+		if !saved.Has(own) {
+			useful++
+		}
+		saved.Merge(own)
+	}
+	return attempts.Attempt{Kind: steps.Save, Subject: fmt.Sprint(useful)}
+}
+
+func (r *runbook) exportHadNoEffect() bool { return r.Attempts.HadNoEffect(ExportAttempt(r.Exports)) }
 
 // endOnFutileExport ends the list if the export of this run has added nothing to the earlier ones, although records are
 // still unsaved. Another one would do the same.
 func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
-	if r.Verb != "export" || !r.addsNothing() {
+	if r.Verb != "export" || !r.exportHadNoEffect() {
 		return false
 	}
 	r.add(steps.Manual, "decide on the unsaved records", holders,
@@ -51,22 +67,15 @@ func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
 	return true
 }
 
-// addsNothing reports whether the newest export of missing records has only what the earlier ones have. The exports for an
-// election are listed last, whatever their age.
-func (p Progress) addsNothing() bool {
-	exports := lists.Without(p.Exports, func(x verdict.Export) bool { return strings.HasPrefix(filepath.Base(x.File), "dropped") })
-	last := len(exports) - 1
-	return last >= 1 && Progress{Exports: exports[:last]}.exported().Has(Progress{Exports: exports}.exported())
-}
-
-func (r *runbook) notStoppedTwice(brokers []incident.BrokerRef) []incident.BrokerRef {
-	return lists.Without(brokers, func(b incident.BrokerRef) bool { return slices.Contains(r.Folder.StoppedTwice, b.ID) })
+// worthStopping leaves out the brokers whose stops have had no effect.
+func (r *runbook) worthStopping(brokers []incident.BrokerRef) []incident.BrokerRef {
+	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Attempts.HadNoEffect(attempts.Stop(b.ID)) })
 }
 
 // endOnFutileStops ends the list if each of the running brokers that need a repair has been stopped twice already. A third
 // stop would have the same result.
 func (r *runbook) endOnFutileStops(brokers []incident.BrokerRef) (ends bool) {
-	if len(r.notStoppedTwice(brokers)) > 0 {
+	if len(r.worthStopping(brokers)) > 0 {
 		return false
 	}
 	r.add(steps.Manual, "decide on the remaining damage", brokers,

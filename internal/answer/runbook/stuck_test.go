@@ -7,6 +7,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/repair"
@@ -23,7 +24,7 @@ func TestARepeatedPlanEndsTheList(t *testing.T) {
 	}
 	for partition, repeats := range map[string]bool{"t-0": true, "t-1": false} {
 		r := emptyRunbook()
-		r.Applied = []Planned{plan("t-0")}
+		r.Attempts = attempts.List{RepairAttempt(plan("t-0").Plan)}
 		r.Planned = new(plan(partition))
 		r.applyPlanned()
 		if r.list.Has(steps.Manual) != repeats || r.list.Has(steps.Repair) == repeats {
@@ -43,6 +44,7 @@ func TestAFutileExportEndsTheList(t *testing.T) {
 		r.Verb = "export"
 		r.restart.ToSave = []incident.RecordRange{{Partition: "t-0", To: 9, Holders: verdict.BrokerRefs(1)}}
 		r.Exports = []verdict.Export{export(5), export(to)}
+		r.Attempts = attempts.List{ExportAttempt(r.Exports[:1]), ExportAttempt(r.Exports)}
 		if r.save() != isFutile || r.list.Has(steps.Save) == isFutile {
 			t.Errorf("up to %d: %v", to, r.list)
 		}

@@ -27,6 +27,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/formats/receipt"
 )
@@ -329,6 +330,7 @@ func (s *session) writeReceipts() (partial int, err error) {
 		if err != nil {
 			return 0, fmt.Errorf("the receipt %s cannot be written: %w; name another file with --receipt", s.receipts[i], err)
 		}
+		_ = incidentdir.Record(s.receipts[i]) // without the entry, kafsck goes by the time in the receipt
 		partial += partlySaved(r)
 	}
 	return partial, nil
