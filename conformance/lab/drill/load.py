@@ -31,6 +31,7 @@ class Load:
         self.received = GrowingLog(out / "received.jsonl")
         self.running: set[str] = set()
         self.transactional_ids: dict[str, str] = {}  # with the topic that each writes to
+        self.current_ids: dict[str, str] = {}  # the transactional id of each client's last start
         self.starts = 0
         self.first_key = 0
 
@@ -63,6 +64,7 @@ class Load:
             transactional = {"transactional.id": f"{name}-{self.starts}", "transaction.timeout.ms": "8000"}
             if name in ("ledger", COPIER):
                 self.transactional_ids[transactional["transactional.id"]] = "mirror" if name == COPIER else name
+                self.current_ids[name] = transactional["transactional.id"]
             if name in self.writers:
                 self.start_writer(name, {"orders": {"compression.type": "lz4"}, "ledger": transactional}.get(name, {}))
             elif name == COPIER:
@@ -83,6 +85,14 @@ class Load:
         ending = self.running.intersection(names)
         self.running -= ending
         self.lab.call("finish", names=sorted(ending), abandon=abandon)
+
+    def retire_id(self, transactional_id: str) -> None:
+        """Restart a client that still runs with a transactional id, because each start gives it a new one."""
+        self.transactional_ids.pop(transactional_id, None)
+        users = [name for name in self.running if self.current_ids.get(name) == transactional_id]
+        if users:
+            self.stop(users, abandon=True)
+            self.start(users)
 
     def stop_all(self) -> None:
         self.stop(self.running, abandon=True)

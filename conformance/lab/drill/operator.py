@@ -144,11 +144,11 @@ class Operator:
         if step.kind == "reset-groups" and not step.command and step.instead:  # a pipeline's reset that causes duplicates
             self.rewound = True
             return replace(step, command=step.instead[0])
-        if retired := step.offer("--retired-id"):  # the clients take new transactional ids at each start
+        if retired := step.offer("--retired-id"):
             words = shlex.split(retired.command)
             for flag, value in itertools.pairwise(words):
                 if flag == "--retired-id":
-                    self.load.transactional_ids.pop(value, None)
+                    self.load.retire_id(value)
             return retired
         if "dead" in self.draw.faults and (new_disk := step.offer("--new-disk")):
             return new_disk
