@@ -153,6 +153,9 @@ func reportError(a *console.App, err error) int {
 		return reportSignal(a, interrupted, err)
 	}
 	a.Complain("%s", pathFirst(err))
+	if f, ok := errors.AsType[*exit.Failure](err); ok && len(f.Steps) > 0 && !a.JSON {
+		fmt.Fprintf(a.Stderr, "\n%s\n", strings.Join(f.Steps.Lines(true), "\n"))
+	}
 	return exitCodeOf(a, err)
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"kafsck/internal/testing/fakecluster"
 	"kafsck/internal/testing/fixture"
@@ -37,36 +38,42 @@ func TestStepsKeepEveryRecord(t *testing.T) {
 // damaged recording some nodes may start unasked. A run takes some seconds, so KAFSCK_SEED has to ask for more seeds.
 func TestStepsLeadToTheEnd(t *testing.T) {
 	t.Parallel()
-	closing := []uint64{24}
-	seeds := closing
-	if fixture.Exhaustive() {
-		closing = []uint64{5, 8, 10, 24, 283}
-		seeds = append(slices.Clone(closing), 16) // ZooKeeper, where only the locks show that idle brokers run
-		// These stop a broker for a repair after the restore, or export in vain, or start a broker unasked before an election.
-		seeds = append(seeds, 42, 61, 63, 72)
-		// These start a broker unasked while it is asked for records, or replace a disk before an election.
-		seeds = append(seeds, 112, 119, 129, 142, 148)
-		// These stop all brokers for a blocked producer, meet a later fault, or end with warnings or a patch that fails.
-		seeds = append(seeds, 20, 264, 375, 545)
-		// These start a broker unasked although it was stated to be stopped, or need records before a plan on incomplete inputs.
-		seeds = append(seeds, 218, 504, 925, 750)
-		// This one repeats an export after an election.
-		seeds = append(seeds, 1815)
-	}
 	if os.Getenv("KAFSCK_SEED") != "" {
-		seeds = seedsOf(t, 0)
+		for _, seed := range seedsOf(t, 0) {
+			followToTheEnd(t, seed, 0)
+		}
+		return
 	}
-	for _, seed := range seeds {
-		withOperator(t, seed, func(o *operator) {
-			if seed >= firstDamaged {
-				o.unaskedAt = 1 + o.random.IntN(16) // many runs have started all brokers by then
-			}
-			o.usesBundles = o.random.IntN(3) == 0
-			if end := o.follow(); end.kind != closed && slices.Contains(closing, seed) {
-				o.Errorf("the run has ended as %q", end)
-			}
-		})
+	const day = 24 * time.Hour
+	if !fixture.Exhaustive() {
+		followToTheEnd(t, 24, day)
+		return
 	}
+	for seed := range pinnedEndings {
+		for _, clockOffset := range []time.Duration{0, day, -day} {
+			followToTheEnd(t, seed, clockOffset)
+		}
+	}
+}
+
+// followToTheEnd requires the pinned ending of a seed. Any other seed must only not end with a new kind of error.
+func followToTheEnd(t *testing.T, seed uint64, clockOffset time.Duration) {
+	withOperator(t, seed, func(o *operator) {
+		if seed >= firstDamaged {
+			o.unaskedAt = 1 + o.random.IntN(16) // many runs have started all brokers by then
+		}
+		o.usesBundles = o.random.IntN(3) == 0
+		o.clockOffset = clockOffset
+		end := o.follow()
+		got := fmt.Sprint(end, " ", o.taken)
+		want, isPinned := pinnedEndings[seed]
+		switch {
+		case isPinned && got != want:
+			o.Errorf("with the clock %v off, the run is\n%s\nwant\n%s", clockOffset, got, want)
+		case end.kind == productError && !end.isKnown():
+			o.Errorf("the run has ended with an error that docs/limits.md does not name: %s", end.reason)
+		}
+	})
 }
 
 // After the first of two starts, nothing is wrong except that a broker is down. Without a clean stop, only the metadata
@@ -111,7 +118,7 @@ func withOperator(t *testing.T, seed uint64, test func(*operator)) {
 
 // follow takes the steps from the first verdict on, checks the result, and returns how the run has ended.
 func (o *operator) follow() (end ending) {
-	defer func() { o.Logf("ending: %s, after:\n%s", end, strings.Join(o.history, "\n")) }()
+	defer func() { o.Logf("ending: %s, after: %v\n%s", end, o.taken, strings.Join(o.history, "\n")) }()
 	o.first = rawReplicas(o.T, o.root)
 	o.cluster = fakecluster.New(o.T, o.root)
 	end = o.takeAll("kafsck " + o.flags + " " + o.firstInputs())

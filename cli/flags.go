@@ -165,6 +165,7 @@ func (o *judgeOptions) addStoppedFlag(f *pflag.FlagSet) {
 	f.Var(new(brokerIDsFlag), "running", "this broker was running when it was copied, although the files do not show that (repeatable)")
 	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, which a full disk had stopped (repeatable)")
 	f.Var(new(brokerIDsFlag), "new-disk", "the empty log directory of this broker is on a new disk, and the old one is gone for good (repeatable)")
+	f.StringArray("gone", nil, "no disk has a directory of this `PARTITION` any more, so its records count as lost (a list or a pattern; repeatable)")
 	f.StringArray("retired-id", nil, "no producer uses this transactional `ID` any more, so it does not matter that its markers are rejected (repeatable)")
 	f.Bool("no-outage", false, "do not stop a running broker to extend replicas; their records are exported and restored instead")
 	f.Var(new(input.FileList), savedFlag, "an export `FILE` that has lost records; the steps then restore it, and ask only for the records that it lacks (repeatable)")

@@ -206,7 +206,7 @@ func (o *operator) collectInto(folder string) {
 	for id, dirs := range nodesOf(o.T, o.root) {
 		sources["broker-"+id] = dirs
 	}
-	for _, dir := range glob(o.T, o.root, "zookeeper") {
+	for _, dir := range slices.Concat(glob(o.T, o.root, "zookeeper"), glob(o.T, o.root, "zookeeper-1")) {
 		sources["zookeeper"] = []string{dir}
 	}
 	for name, dirs := range sources {
@@ -225,7 +225,7 @@ func (o *operator) restoreNothing(s steps.Step) {
 		files = slices.Concat(incidentdir.Exports(path), incidentdir.Plans(path))
 	}
 	for _, file := range files {
-		r := receipt.Receipt{Header: receipt.Header{WrittenMs: time.Now().UnixMilli(), OpenGroups: new(0)}}
+		r := receipt.Receipt{Header: receipt.Header{WrittenMs: time.Now().Add(o.clockOffset).UnixMilli(), OpenGroups: new(0)}}
 		for line := range strings.Lines(contentOf(file)) {
 			if strings.HasPrefix(line, `{"type":"`+receipt.ExportedPartitionType+`"`) {
 				o.decline(&r, line)

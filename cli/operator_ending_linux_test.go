@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 )
@@ -42,16 +43,24 @@ func failure(reason string) ending { return ending{productError, reason} }
 // command follows each choice.
 func (o *operator) leave(s steps.Step) ending {
 	o.note("left to a person: %s: %s", s.Kind, s.Text)
-	if _, text, _ := shellIn(o.T, o.work, strings.TrimSuffix(o.lastCommand, " --json")); !strings.Contains(o.lastCommand, "--out") {
-		o.note("%s", text)
-	}
+	reason := strings.Join(lists.Head(strings.Fields(s.Text), 4), " ")
 	choices := slices.Clone(s.Instead)
 	if s.Command != "" {
 		choices = append(choices, steps.Alternative{Command: s.Command})
 	}
 	lacksCommand := func(a steps.Alternative) bool { return a.Command == "" }
 	if len(choices) < 2 || slices.ContainsFunc(choices, lacksCommand) {
-		return failure("no way on: " + s.Title)
+		return failure("no way on: " + reason)
 	}
-	return ending{decision, s.Title}
+	return ending{decision, reason}
 }
+
+// knownErrors begin the reasons of the errors that docs/limits.md names.
+var knownErrors = []string{}
+
+func (e ending) isKnown() bool {
+	return slices.ContainsFunc(knownErrors, func(start string) bool { return strings.HasPrefix(e.reason, start) })
+}
+
+// pinnedEndings has the ending of some seeds, and the kinds of their steps in the order in which each is first taken.
+var pinnedEndings = map[uint64]string{}

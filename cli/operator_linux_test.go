@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
@@ -25,6 +26,8 @@ type operator struct {
 	// flags are those of the first command.
 	flags                    string
 	usesBundles, endsAtStart bool
+	// clockOffset is how far the clock of the desk is ahead of that of the nodes.
+	clockOffset time.Duration
 	// checksEachStart makes the operator get the steps from new evidence after a start.
 	checksEachStart bool
 	// recorded are the replicas before they were damaged, and first are those of the first evidence.
@@ -44,7 +47,6 @@ type operator struct {
 	todo              steps.List
 	resume, lastError string
 	lastCode          int
-	lastCommand       string
 	isClosed          bool
 	// followsVerdict is set if the steps come from a verdict, and none of them has changed a file yet.
 	followsVerdict bool
@@ -104,7 +106,12 @@ func (o *operator) takeAll(command string) ending {
 
 func (o *operator) take(s steps.Step) ending {
 	o.taken = lists.AppendNew(o.taken, s.Kind)
+	if s.Optional {
+		return goesOn
+	}
 	switch s.Kind {
+	case steps.CreateTopic:
+		return limit("it creates no topic")
 	case steps.KeepStopped:
 		if !o.hasStarted && !s.IfDown {
 			o.cluster.Kill(s.Brokers...)
@@ -114,7 +121,11 @@ func (o *operator) take(s steps.Step) ending {
 	case steps.Stop:
 		return o.stop(s.Brokers)
 	case steps.Format:
-		o.format(s.Brokers[0])
+		if strings.Contains(s.Command, "rmdir") {
+			o.run(strings.Replace(s.Command, "LOGDIR...", o.root+"/*", 1) + " > /dev/null")
+		} else {
+			o.format(s.Brokers[0])
+		}
 	case steps.Restore:
 		o.restoreNothing(s)
 	case steps.Setting, steps.UndoSetting, steps.Clients, steps.ResetGroups, steps.Abort: // no file of the fake cluster shows these
@@ -139,6 +150,20 @@ func (o *operator) runStep(s steps.Step) ending {
 	if chosen := o.choose(s); chosen != "" {
 		return o.continueWith(chosen)
 	}
+	// New evidence is always at hand, so the operator tries that once before leaving a request for files.
+	if s.Kind == steps.AddInput && s.Command == "" && o.hasStarted && o.lists["new evidence"] == 0 {
+		o.lists["new evidence"]++
+		o.usesBundles = true
+		o.gather()
+		return o.continueWith(o.resume)
+	}
+	if outage := offerOf(s, "--stopped"); outage != "" && o.hasStarted {
+		if end := o.stop(nil); end != goesOn {
+			return end
+		}
+		o.gather()
+		return o.continueWith(outage)
+	}
 	isOwn := strings.HasPrefix(s.Command, "kafsck ")
 	command := strings.ReplaceAll(s.Command, "NEW-COPIES", o.newCopies())
 	switch {
@@ -155,20 +180,24 @@ func (o *operator) runStep(s steps.Step) ending {
 	return goesOn
 }
 
+// offerOf returns the command of the first alternative that has a flag, or "".
+func offerOf(s steps.Step, flag string) string {
+	found, _ := lists.Find(s.Instead, func(a steps.Alternative) bool { return slices.Contains(strings.Fields(a.Command), flag) })
+	return found.Command
+}
+
 // choose returns the alternative that fits the cluster, or "". The operator gives up what no step can bring back.
 func (o *operator) choose(s steps.Step) string {
-	offer := func(flag string) string {
-		at := slices.IndexFunc(s.Instead, func(a steps.Alternative) bool { return slices.Contains(strings.Fields(a.Command), flag) })
-		if at < 0 {
-			return ""
-		}
-		return s.Instead[at].Command
-	}
+	offer := func(flag string) string { return offerOf(s, flag) }
 	down := slices.DeleteFunc(slices.Clone(s.Brokers), o.cluster.Runs)
 	givesUp := s.Kind == steps.Manual || strings.Contains(s.Command, " --deleted ")
 	// A false answer can cost records once the fake cluster elects another leader in place of that broker.
 	mayRun := offer("--running") != "" && (o.endsAtStart || len(down) == 0)
 	switch {
+	case offer("--gone") != "": // the recordings lack some partitions
+		return offer("--gone")
+	case offer("--retired-id") != "": // the fake cluster has no producers
+		return offer("--retired-id")
 	case givesUp:
 		o.gaveUp = o.gaveUp || offer("--accept-loss") != ""
 		return offer("--accept-loss")
@@ -221,7 +250,7 @@ func (o *operator) continueWith(command string) ending {
 	key := outline(list)
 	o.lists[key]++
 	withoutEffect := []steps.Kind{steps.KeepStopped, steps.Clients, steps.Setting}
-	next, _ := lists.Find(list, func(s steps.Step) bool { return !slices.Contains(withoutEffect, s.Kind) })
+	next, _ := lists.Find(list, func(s steps.Step) bool { return !s.Optional && !slices.Contains(withoutEffect, s.Kind) })
 	if o.lists[key] > 1 && next.Kind == steps.Copy {
 		o.usesBundles = true // the brokers' own directories are not enough
 	}
@@ -233,7 +262,7 @@ func (o *operator) continueWith(command string) ending {
 	case next.Kind == steps.ResetGroups:
 		return limit("it takes no commits of groups")
 	}
-	return failure("a step keeps coming back: " + next.Title)
+	return failure("a step keeps coming back: " + string(next.Kind))
 }
 
 func outline(list steps.List) string {
@@ -256,21 +285,23 @@ func (o *operator) run(command string) (code int, list steps.List) {
 		command += " --json"
 	}
 	code, out, errs := shellIn(o.T, o.work, command)
+	o.shiftPlan(command)
 	o.lastError = errs
 	o.lastCode = code
-	o.lastCommand = command
 	o.followsVerdict = false
 	for line := range strings.Lines(out) {
 		var row struct {
 			steps.Step
 			Type, Resume string
 			Closed       bool
+			IsOptional   bool `json:"optional"`
 		}
 		if json.Unmarshal([]byte(line), &row) != nil { // other lines use these names for other types
 			continue
 		}
 		switch row.Type {
 		case "step":
+			row.Optional = row.IsOptional
 			list = append(list, row.Step)
 		case "verdict":
 			o.resume = row.Resume
@@ -287,10 +318,28 @@ func (o *operator) run(command string) (code int, list steps.List) {
 	return code, list
 }
 
+var (
+	planOutput = regexp.MustCompile(`^kafsck repair plan .*--out (\S+)`)
+	planTime   = regexp.MustCompile(`"made": "([^"]+)"`)
+)
+
+// shiftPlan gives the plan that a command has written the time of the desk's clock.
+func (o *operator) shiftPlan(command string) {
+	out := planOutput.FindStringSubmatch(command)
+	if out == nil || o.clockOffset == 0 {
+		return
+	}
+	for _, path := range glob(o.T, o.work, out[1]) {
+		text := contentOf(path)
+		made := sure(time.Parse(time.RFC3339, planTime.FindStringSubmatch(text)[1]))
+		write(o.T, path, planTime.ReplaceAllString(text, `"made": "`+made.Add(o.clockOffset).Format(time.RFC3339)+`"`))
+	}
+}
+
 // checkList checks the laws that hold for every list of steps.
 func (o *operator) checkList(list steps.List) {
-	if o.hasStarted && !o.hasOldBundles && !list.Has(steps.Stop) {
-		held := slices.DeleteFunc(slices.Clone(list), func(s steps.Step) bool { return s.IfDown })
+	if o.hasStarted && !o.hasOldBundles {
+		held := slices.DeleteFunc(slices.Clone(list), func(s steps.Step) bool { return s.IfDown || (s.Kind == steps.Start && list.Has(steps.Stop)) })
 		if slices.ContainsFunc(slices.Concat(held.Brokers(steps.KeepStopped), held.Brokers(steps.Start)), o.cluster.Runs) {
 			o.Errorf("a running broker is to stay stopped, or to start: %s", outline(list))
 		}

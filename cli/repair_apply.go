@@ -11,6 +11,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -125,6 +126,12 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	done, err := applyPlan(ctx, a, plan, opt)
 	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil && plan.Inseparable() == nil {
 		err = fmt.Errorf("%w. The inputs are unchanged. If you did not edit the plan, --skip this partition's actions and use kafsck salvage for it", err)
+		if o.inPlace {
+			return &exit.Failure{Bits: exit.Findings, Err: err, Steps: runbook.AfterFailedRepair(plan, o.command(args))}
+		}
+	}
+	if locked, isLocked := errors.AsType[apply.Locked](err); isLocked && o.inPlace {
+		return &exit.Failure{Bits: exit.Refused, Err: locked, Steps: runbook.AfterLockedRepair(plan)}
 	}
 	if err != nil {
 		return err

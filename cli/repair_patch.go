@@ -80,8 +80,7 @@ func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *
 	done, err := patch.Apply(ctx, args[1:], apply.Options{Kafsck: version(), Progress: bar.Update, Command: o.command(args)})
 	bar.Finish()
 	if _, failed := errors.AsType[*apply.Failed](err); failed {
-		next := runbook.AfterFailedPatch(patch.Plan.Patch)
-		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed. %s", err, next[0].Text), Steps: next}
+		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedPatch(patch.Plan.Patch)}
 	}
 	if _, running := errors.AsType[apply.Locked](err); running {
 		return &exit.Failure{Bits: exit.Refused, Err: err, Steps: runbook.BeforePatch(patch.Plan.Patch, o.command(args))}

@@ -26,6 +26,8 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -164,7 +166,7 @@ func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 			return err
 		}
 	}
-	if err := s.checkDead(opt.Dead); err != nil {
+	if err := cmp.Or(s.checkDead(opt.Dead), s.checkGone(opt.Gone)); err != nil {
 		return err
 	}
 	if err := cmp.Or(s.checkGiven("--down", opt.Down), s.checkGiven("--running", opt.Running), s.checkGiven("--new-disk", opt.NewDisks)); err != nil {
@@ -263,6 +265,25 @@ func (s *session) checkDead(ids []int32) error {
 		}
 		if !s.hasBroker(id) && !isVoter {
 			return exit.Usagef("--dead %d: the cluster metadata among these inputs know no such broker or controller", id).Hint("check the id, or add a controller's __cluster_metadata-0 or ZooKeeper's version-2 directory")
+		}
+	}
+	return nil
+}
+
+// checkGone refuses a --gone that names no partition. Earlier flags are repeated after a start has made new directories,
+// so one that has a directory is no mistake.
+func (s *session) checkGone(values []string) error {
+	if len(values) == 0 {
+		return nil
+	}
+	var names []string
+	for _, p := range input.MetadataPartitions(s.inc) {
+		names = append(names, fmt.Sprintf("%s-%d", p.Topic, p.Number))
+	}
+	for _, pattern := range parse.List(strings.Join(values, ",")) {
+		isStored := s.run != nil && slices.ContainsFunc(s.run.Supplied, func(x statement.Statement) bool { return slices.Contains(parse.List(x.Value), pattern) })
+		if !isStored && !slices.ContainsFunc(names, input.Patterns{pattern}.Match) {
+			return exit.Usagef("--gone %s: the cluster metadata among these inputs know no such partition", pattern).Hint("name a partition, such as orders-0, or all of a topic, such as 'orders-*'")
 		}
 	}
 	return nil
@@ -482,7 +503,9 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	stopped := statedOf(cmd).Last(statement.Stopped) == statement.On
 	table := nodes.Of(s.inc)
+	withoutDirectory, unread := splitErrors(s.errors())
 	return &report.Paths{
+		WithoutDirectory: withoutDirectory, UnreadPaths: unread,
 		Unused: console.UnusedPaths(outDir(cmd, args)), Unfiltered: unfilteredCommand(cmd, args, in), Down: opt.Down, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
@@ -494,4 +517,16 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 		InFull:          fullRunCommand(cmd, args),
 		LacksPartitions: s.lacksPartitions, Nodes: table, WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}
+}
+
+// splitErrors returns the partitions that have no directory, and the paths of the other errors.
+func splitErrors(list []logdir.PathError) (partitions, paths []string) {
+	for _, e := range list {
+		if missing, ok := errors.AsType[*incident.NoDirectoryError](e.Err); ok {
+			partitions = append(partitions, missing.Partitions...)
+		} else {
+			paths = append(paths, e.Path)
+		}
+	}
+	return partitions, lists.Distinct(paths)
 }

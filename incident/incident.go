@@ -115,6 +115,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	for _, cl := range in.Clusters {
 		cl.Runs = crash.Runs(cl)
 		cl.FindDiskLosses()
+		cl.AddGonePartitions(opt.Gone)
 		findings.FindEmptyDisks(in, cl)
 	}
 	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.Lines, in.Errors, in.Notes

@@ -16,6 +16,9 @@ type Stall = model.Stall
 // CauseLostDisks is the cause of a loss if every replica lost its disk.
 const CauseLostDisks = model.CauseLostDisks
 
+// NoDirectoryError is the error of MissingPartitions. It names all partitions that it is about.
+type NoDirectoryError = model.NoDirectoryError
+
 // Omitted describes what exists, but is no part of a run.
 type Omitted struct {
 	// Filtered is set if Options.Match leaves a partition out.

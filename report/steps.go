@@ -29,6 +29,7 @@ type stepLine struct {
 	Instead   []steps.Alternative `json:"instead"`
 	File      string              `json:"file,omitempty"`
 	Later     bool                `json:"later,omitempty"`
+	Optional  bool                `json:"optional,omitempty"`
 }
 
 // Steps writes a line for each step of a runbook.
@@ -38,7 +39,7 @@ func (j *JSON) Steps(list steps.List) {
 		return
 	}
 	for i, s := range list {
-		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead), s.File, s.IsLater})
+		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead), s.File, s.IsLater, s.Optional})
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/formats/receipt"
 	"kafsck/logdir"
@@ -206,6 +207,10 @@ func (x *Exporter) abort(err error) error {
 	}
 	if f, ok := errors.AsType[*exit.Failure](err); ok {
 		return &exit.Failure{Bits: f.Bits, Err: err, Steps: f.Steps}
+	}
+	_, isLacking := errors.AsType[*bundle.Missing](err)
+	if (isLacking || x.lacking > 0) && x.Folder != "" {
+		return &exit.Failure{Bits: exit.Incomplete, Err: err, Steps: runbook.AfterLackingBundle(report.Commands(x.Paths))}
 	}
 	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }

@@ -2,6 +2,7 @@ package folder
 
 import (
 	"cmp"
+	"math"
 	"path/filepath"
 	"slices"
 
@@ -73,11 +74,11 @@ func (r *Run) IsNewerThan(file string) (isNewer, isKnown bool) {
 	return false, !latest.IsOutside() || latest.Moment == r.Moment
 }
 
-// Within a round, these come before the files, whose numbers begin at 0.
+// No entry records these events, so they have fixed places before and after the files of their round.
 const (
-	numberOfRound = iota - 3
-	numberOfStop
-	numberOfSupplement
+	numberOfRound      = -2
+	numberOfStop       = -1
+	numberOfSupplement = math.MaxInt
 )
 
 // listAttempts puts all that the operator has done into one order.

@@ -87,7 +87,7 @@ func (r *recovery) end(err error) error {
 		r.complainOfNodes(h.nodes)
 		failures = append(failures, logdir.PathError{Path: r.Folder, Err: h.cause})
 	}
-	r.showSteps(slices.Concat(r.held, h.steps))
+	r.showSteps(slices.Concat(runbook.Hold(r.held, slices.Concat(r.current, r.todo)), h.steps))
 	if !r.app.JSON || r.app.Quiet {
 		return nil
 	}

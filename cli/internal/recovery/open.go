@@ -30,6 +30,7 @@ func (r *recovery) open(ctx context.Context) (isIncident bool, err error) {
 	if r.isClosed() {
 		return true, r.revisit(ctx, f)
 	}
+	r.held = runbook.BeforeVerdict()
 	if err := r.loadNodes(); err != nil {
 		return false, err
 	}
@@ -101,7 +102,6 @@ func (r *recovery) enter(ctx context.Context) (err error) {
 
 // begin collects the first evidence, and judges it.
 func (r *recovery) begin(ctx context.Context) (isIncident bool, err error) {
-	r.held = runbook.BeforeVerdict()
 	path, err := filepath.Abs(r.Folder)
 	if err != nil {
 		return false, err

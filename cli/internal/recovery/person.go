@@ -53,6 +53,9 @@ func isYes(answer string) bool { return answer == "y" || answer == "yes" }
 func (r *recovery) leaveToPerson(ctx context.Context, group steps.List) error {
 	s := group[0]
 	if done, err := r.isOvertaken(ctx, s); done || err != nil {
+		if done && s.Kind == steps.Stop {
+			r.noteStop(s)
+		}
 		return err
 	}
 	r.showVerdict()
@@ -82,6 +85,9 @@ func (r *recovery) leaveToPerson(ctx context.Context, group steps.List) error {
 	return nil
 }
 
+// noteStop makes every ending before the next verdict explain why the brokers of a step are down.
+func (r *recovery) noteStop(s steps.Step) { r.held = slices.Concat(r.held, runbook.AfterStop(s)) }
+
 // isAboutEvidence reports whether a step asks for a statement or a decision, which newer evidence cannot replace.
 func isAboutEvidence(s steps.Step) bool {
 	return s.Question || s.Kind == steps.Keep || s.Task != nil
@@ -106,7 +112,7 @@ func (r *recovery) offer(ctx context.Context, group steps.List) (task.Task, erro
 	if !r.app.CanAsk() {
 		return nil, r.pause(group, goOn)
 	}
-	lines, choices := menu(r.held, group)
+	lines, choices := menu(runbook.Hold(r.held, slices.Concat(group, r.todo)), group)
 	r.block(lines...)
 	question := "Is that done? [y/N]"
 	if len(choices) > 0 {
@@ -182,6 +188,7 @@ func (r *recovery) checkStopped(ctx context.Context, s steps.Step) error {
 	for {
 		running, _, err := r.stillRunning(ctx, s)
 		if err != nil || len(running) == 0 {
+			r.noteStop(s)
 			return err
 		}
 		if !r.ask(ctx, "Kafka still runs on "+hostsOf(running)+". Check again?") {

@@ -51,6 +51,8 @@ type recovery struct {
 
 	// todo are the steps that remain of the present list, and held its warnings against a start.
 	todo, held steps.List
+	// current are the steps that are being taken.
+	current steps.List
 	// lasting are the notices that are repeated at the end.
 	lasting steps.List
 	// attempts are the lists of steps that this run has followed, and the rounds of evidence that it has added.
@@ -97,7 +99,11 @@ func (r *recovery) run(ctx context.Context) error {
 		if len(r.todo) == 0 {
 			err = r.judge(ctx)
 		} else {
-			err = r.take(ctx, r.next())
+			r.current = r.next()
+			err = r.take(ctx, r.current)
+		}
+		if err == nil {
+			r.current = nil
 		}
 		if errors.As(err, new(deadEnd)) {
 			err = r.leaveDeadEnd(ctx, err)
@@ -198,6 +204,7 @@ func (r *recovery) follow(list steps.List) error {
 		first = len(list)
 	}
 	r.held = list[:first]
+	r.current = nil
 	r.todo = slices.DeleteFunc(slices.Clone(list[first:]), func(s steps.Step) bool { return s.IsLater })
 	attempt := attempts.OfSteps(r.todo)
 	if r.attempts.HadNoEffect(attempt) && !r.isClosed() {

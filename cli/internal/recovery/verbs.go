@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"kafsck/cli/internal/collect"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/internal/base/exit"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 )
@@ -96,6 +98,10 @@ func (r *recovery) runVerb(ctx context.Context, t *task.Run) error {
 	o, err := r.answer(ctx, t)
 	if err != nil && t.Verb == task.Plan {
 		return deadEnd{err}
+	}
+	if f, ok := errors.AsType[*exit.Failure](err); ok && len(f.Steps) > 0 {
+		r.app.Complain("%v", err)
+		return r.follow(f.Steps)
 	}
 	if err != nil {
 		return err

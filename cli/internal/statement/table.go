@@ -82,6 +82,7 @@ var Table = []Row{
 	{Flag: Dead, Form: BrokerIDs, Lifetime: UntilItsBrokerStarts, Portable: true, Option: func(o *incident.Options, s Statement) { s.addBrokerTo(&o.Dead) }},
 	{Flag: "freed", Form: BrokerIDs, Lifetime: UntilItsBrokerStarts, Option: func(o *incident.Options, s Statement) { s.addBrokerTo(&o.Freed) }},
 	{Flag: "new-disk", Form: BrokerIDs, Lifetime: UntilItsBrokerStarts, Option: func(o *incident.Options, s Statement) { s.addBrokerTo(&o.NewDisks) }},
+	{Flag: "gone", Form: Several, Lifetime: UntilClosed, Portable: true, Option: func(o *incident.Options, s Statement) { o.Gone = append(o.Gone, s.Value) }},
 	{Flag: MinISR, Lifetime: UntilClosed, Portable: true},
 	{Flag: ServerProperties, Form: Files, Lifetime: UntilClosed},
 	{Flag: Acks, Form: Files, Lifetime: UntilAnyBrokerStarts},

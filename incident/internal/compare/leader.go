@@ -105,7 +105,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 		return nil
 	}
 	if p.IsDestroyed() {
-		r.Why = "the disks of all its replicas are dead"
+		r.Why = "no disk has a replica of it any more"
 		return nil
 	}
 	if next := successorOfDead(p, last); next != nil {

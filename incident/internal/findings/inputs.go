@@ -91,6 +91,9 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 			if t == nil || t.RemovedAt >= 0 || !inc.Selects(t.Name, id.Partition) {
 				continue
 			}
+			if loss := cl.DiskLosses[id]; loss != nil && loss.AllDead { // it is reported as lost
+				continue
+			}
 			name := fmt.Sprintf("%s-%d", t.Name, id.Partition)
 			for _, node := range lists.Last(p.Changes).Replicas {
 				for _, d := range dirs[node] {
@@ -101,17 +104,17 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 			}
 		}
 		if names := slices.DeleteFunc(uncoveredPartitions(inc, cl), func(name string) bool { return watermarks[name] > 0 }); len(names) > 0 {
-			out = append(out, logdir.PathError{Path: names[0], Err: fmt.Errorf("no replica of this partition is among the inputs%s. Add the missing disk. "+
+			out = append(out, model.NoDirectory(names, fmt.Errorf("no replica of this partition is among the inputs%s. Add the missing disk. "+
 				"If the disk is gone, the records are lost, and the broker creates an empty partition when it starts",
-				words.Prefixed("; likewise ", words.Some(names[1:], 3)))})
+				words.Prefixed("; likewise ", words.Some(names[1:], 3)))))
 		}
 		if len(watermarks) == 0 {
 			continue
 		}
 		names := lists.SortedKeys(watermarks)
 		more := words.Prefixed("; likewise ", words.Some(names[1:], 3))
-		out = append(out, logdir.PathError{Path: names[0], Err: fmt.Errorf("no broker among the inputs has its directory, but it is still assigned and has high watermark %d%s. "+
-			"If the directory was removed, the broker creates an empty one when it starts. If you left it out of the copy, select the copied topics with --topic", watermarks[names[0]], more)})
+		out = append(out, model.NoDirectory(names, fmt.Errorf("no broker among the inputs has its directory, but it is still assigned and has high watermark %d%s. "+
+			"If the directory was removed, the broker creates an empty one when it starts. If you left it out of the copy, select the copied topics with --topic", watermarks[names[0]], more)))
 	}
 	return out
 }

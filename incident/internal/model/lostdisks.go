@@ -1,9 +1,12 @@
 package model
 
 import (
+	"fmt"
 	"maps"
 	"math"
+	"path"
 	"slices"
+	"strings"
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
@@ -19,7 +22,7 @@ type DiskLoss struct {
 	NextEpoch int32
 	// CouldFetch is set if a new disk may have received a part of the log before the last old one went.
 	CouldFetch bool
-	// AllDead is set if all replicas are declared dead, so that no directory of the partition is expected.
+	// AllDead is set if all replicas are declared dead, or the partition is declared gone, so that no directory of the partition is expected.
 	AllDead bool
 }
 
@@ -60,6 +63,56 @@ func (cl *Cluster) FindDiskLosses() {
 	if len(gone) < before {
 		find()
 	}
+}
+
+// AddGonePartitions adds to DiskLosses the partitions that match some patterns, and have no directory among the inputs.
+func (cl *Cluster) AddGonePartitions(patterns []string) {
+	if cl.State == nil || len(patterns) == 0 {
+		return
+	}
+	present := map[string]bool{}
+	for p := range cl.AllPartitions() {
+		present[p.Name()] = true
+	}
+	for id, p := range cl.State.Partitions {
+		t := cl.State.Topics[id.Topic]
+		if t == nil || t.RemovedAt >= 0 {
+			continue
+		}
+		name := fmt.Sprintf("%s-%d", t.Name, id.Partition)
+		last := lists.Last(p.Changes)
+		// A broker that is not among the inputs may still have the directory, unless its disks are dead.
+		isUnseen := func(b int32) bool { return cl.Broker(b) == nil && !slices.Contains(cl.Dead, b) }
+		if present[name] || !MatchesAny(patterns, name) || slices.ContainsFunc(last.Replicas, isUnseen) {
+			continue
+		}
+		loss := &DiskLoss{Last: &p.Changes[0], NextEpoch: -1, AllDead: true}
+		for c := range lists.Pointers(p.Changes) {
+			if c.Leader >= 0 {
+				loss.Last = c
+			}
+		}
+		cl.DiskLosses[id] = loss
+	}
+}
+
+// MatchesAny reports whether a name matches one of some patterns, which may be lists with commas.
+func MatchesAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(strings.Split(strings.Join(patterns, ","), ","), func(pattern string) bool {
+		matches, _ := path.Match(strings.TrimSpace(pattern), name) // a malformed pattern matches nothing
+		return matches
+	})
+}
+
+// NoDirectoryError is the reason why some partitions that had records were not read.
+type NoDirectoryError struct {
+	Partitions []string
+	error
+}
+
+// NoDirectory returns the error for some partitions, of which there is at least one.
+func NoDirectory(partitions []string, err error) logdir.PathError {
+	return logdir.PathError{Path: partitions[0], Err: &NoDirectoryError{partitions, err}}
 }
 
 // hasOutlived reports whether a directory with a new id has a leader epoch from before the loss.
@@ -154,7 +207,7 @@ func (p *Partition) DiskLoss() *DiskLoss {
 	return p.Cluster.DiskLosses[kraft.PartitionID{Topic: p.Metadata.Topic.ID, Partition: p.Number}]
 }
 
-// IsDestroyed reports whether all replicas are declared dead, so that the log will begin again at offset 0.
+// IsDestroyed reports whether no directory of the partition is left, so that the log will begin again at offset 0.
 func (p *Partition) IsDestroyed() bool {
 	d := p.DiskLoss()
 	return d != nil && d.AllDead

@@ -48,6 +48,8 @@ type Options struct {
 	Down []int32
 	// Dead are the brokers whose disks are gone for good.
 	Dead []int32
+	// Gone are names or patterns of partitions that no disk has any more. They apply only to those without a directory.
+	Gone []string
 	// Freed are the brokers on which space has been freed since their server logs reported a full disk.
 	Freed []int32
 	// NewDisks are the brokers whose empty log directories are on new disks.

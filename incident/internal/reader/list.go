@@ -143,7 +143,7 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 
 // onDeadDisks returns the selected partitions whose replicas are all declared dead. They have no directories.
 func onDeadDisks(inc *model.Inputs, cl *model.Cluster) (out []*PartitionDirs) {
-	if len(inc.Options.Dead) == 0 { // the caller only wants to read logs
+	if len(inc.Options.Dead)+len(inc.Options.Gone) == 0 { // the caller only wants to read logs
 		return nil
 	}
 	for id, loss := range cl.DiskLosses {

@@ -34,7 +34,7 @@ const (
 
 func scopeOf(kind steps.Kind) int {
 	switch kind {
-	case steps.Copy:
+	case steps.Copy, steps.Save: // after the start, an export reads earlier evidence, so newer evidence does not change its result
 		return changesEvidence
 	case steps.Stop, steps.Repair, steps.Start, steps.Elect, steps.Restore:
 		return changesCluster

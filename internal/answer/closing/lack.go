@@ -3,6 +3,7 @@ package closing
 import (
 	"kafsck/commitment"
 	"kafsck/internal/answer/keep"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
@@ -21,6 +22,13 @@ type lack struct {
 func (a *account) addLack(piece keep.Piece, producer *int64) *lack {
 	x := &lack{Piece: piece, gap: Gap{Piece: piece, Partition: a.old, Evidence: a.evidence, Producer: producer, Gone: a.recreated()}}
 	x.receipts = a.receiptsOf(&x.gap)
+	for _, r := range x.receipts {
+		for outcome, records := range r.Outcomes {
+			if records > 0 {
+				x.gap.Outcomes = lists.AppendNew(x.gap.Outcomes, outcome)
+			}
+		}
+	}
 	a.lacks = append(a.lacks, x)
 	return x
 }

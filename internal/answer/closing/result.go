@@ -7,6 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/formats/receipt"
 	"kafsck/logdir"
 )
 
@@ -89,6 +90,8 @@ type Gap struct {
 	Records  int64
 	// Committed and Uncommitted count those of the records that the verdict on that evidence graded so.
 	Committed, Uncommitted int64
+	// Outcomes are those that the receipts give to some records of the same ranges.
+	Outcomes []receipt.Outcome
 	// LostAgain is set if a receipt lists some of the records as restored.
 	LostAgain bool
 	// Producer is set if the records are in the new log, where an abort hides them although they were committed.

@@ -1,14 +1,17 @@
 package runbook
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
@@ -86,6 +89,51 @@ func BeforePatch(p *repair.Patch, again []string) (list steps.List) {
 	addTo(&list, steps.Stop, "stop the broker", brokers, "Stop this broker, and keep its service manager from starting it again.")
 	addTo(&list, steps.Repair, "apply the patch", brokers, "Apply the patch again.").Command = visible.Command(again...)
 	return list
+}
+
+// AfterLockedRepair returns the steps for a repair in place that has found a broker running. That broker has changed its
+// files, so the plan no longer holds.
+func AfterLockedRepair(p *repair.Plan) steps.List {
+	c := cmp.Or(p.Continuation, new(repair.Continuation))
+	paths := p.Paths
+	if c.Incident != "" {
+		paths = []string{c.Incident}
+	}
+	if len(paths) == 0 {
+		return nil
+	}
+	return steps.List{Repeat("A broker has started since the plan was made, perhaps through its service manager. Get the steps for the disks as they are now.", OnPaths(paths...)(""))}
+}
+
+// AfterFailedRepair returns the choices for a plan whose result has failed its verification. again repeats the repair.
+func AfterFailedRepair(p *repair.Plan, again []string) (list steps.List) {
+	s := addTo(&list, steps.Manual, "decide on the failed repair", changedBy(p), "The result would not have been what the plan says, so nothing was changed.")
+	if kinds := unconfirmedKinds(p); kinds != "" {
+		s.Instead = append(s.Instead, steps.Alternative{Text: "An action that was skipped may be needed. To include those, which can drop records, read the plan and run:",
+			Command: visible.Command(append(slices.Clip(again), "--confirm", kinds)...)})
+	}
+	s.Instead = append(s.Instead,
+		steps.Alternative{Text: "To repair the other partitions and leave this one as it is, put the ids of its actions in place of ID:", Command: visible.Command(append(slices.Clip(again), "--skip", "ID")...)},
+		steps.Alternative{Text: "To combine the intact batches of its copies, which needs space for the result:", Command: OnPaths(p.Paths...)("salvage")})
+	return list
+}
+
+// unconfirmedKinds returns the value of --confirm that includes all actions of a plan, or "".
+func unconfirmedKinds(p *repair.Plan) string {
+	var kinds []string
+	for _, a := range p.Unconfirmed() {
+		kinds = lists.AppendNew(kinds, string(a.Kind))
+	}
+	return strings.Join(kinds, ",")
+}
+
+// AfterLackingBundle returns the steps for an export that has written nothing, because a bundle lists records that it
+// does not hold. A broker that has started since no longer has them, and only new evidence shows that.
+func AfterLackingBundle(c Commands) steps.List {
+	if c.Folder == nil || !c.Folder.isOnDisk() || c.Folder.FromEarlier {
+		return ToVerdict(c)
+	}
+	return verdictOnNewInputs("A broker may have started since it was collected. ", c.Continuation(), false)
 }
 
 // AfterFailedPatch returns the step for a patch whose result has failed its verification.

@@ -4,14 +4,18 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/receipt"
 )
 
 const closeTitle = "close the incident"
@@ -43,15 +47,18 @@ func (r *runbook) recoverMissing() (ends bool) {
 	switch gone := slices.IndexFunc(x.Gaps, func(g closing.Gap) bool { return g.Gone }); {
 	case len(x.Gaps) == 0:
 		s = r.add(steps.CreateTopic, "create the topics", nil, "Create %s again, and take new copies or bundles.", words.Few(x.NotBack, examples))
+		s.Instead = []steps.Alternative{{Text: "Once that is done:", Command: r.onNewEvidence(r.Folder.NextEvidence)("")}}
 	case r.wereNeverCollected(x.Gaps):
 		s = r.add(steps.Manual, "decide on the missing records", nil, "The missing records cannot be saved, because the earlier bundles list them but do not hold them. "+
 			"Only a backup or their producers can still have them.")
+		s.Instead = []steps.Alternative{r.onceResent()}
 	case r.Folder.isOnDisk() && slices.ContainsFunc(x.Gaps, func(g closing.Gap) bool { return g.LostAgain }):
 		s = r.add(steps.Restore, restoreTitle, nil, "Restored records were lost again. Stop their applications, and send them once more.")
 		s.Command = restoreCommand(r.Folder.Path) + " --execute"
 		s.Task = &task.Restore{Path: r.Folder.Path}
 	case r.isSaved(x.Gaps):
-		s = r.add(steps.Manual, "decide on the missing records", nil, "The restore has left out the missing records. Its output says why.")
+		s = r.add(steps.Manual, "decide on the missing records", nil, "%s", r.whyNotRestored(x.Gaps))
+		s.Instead = []steps.Alternative{r.onceResent()}
 	case gone >= 0:
 		g := x.Gaps[gone]
 		topics = []string{g.Partition.Topic}
@@ -63,8 +70,8 @@ func (r *runbook) recoverMissing() (ends bool) {
 		s.Command = OnPaths(r.Before[g.Evidence]...)("export", flags...)
 		s.Task = &task.Run{Verb: task.Export, Flags: flags, Paths: r.Before[g.Evidence], Ask: true}
 	case r.exportHadNoEffect():
-		s = r.add(steps.Manual, "decide on the missing records", nil, "The last export has saved no further record. Its output says what it has left out, and why.")
-		s.Instead = []steps.Alternative{r.alternative("Once that cause is removed, export again:", task.Export, "--missing", "--out", r.Out(lostFile))}
+		s = r.add(steps.Manual, "decide on the missing records", nil, "Two exports could not read the missing records of %s from the earlier evidence. A file of it may be damaged, or a bundle may lack them.", gapNames(x.Gaps))
+		s.Instead = []steps.Alternative{r.alternative("If you have mended or added such a file, export again:", task.Export, "--missing", "--out", r.Out(lostFile))}
 	default:
 		s = r.add(steps.Save, "save the missing records", nil, "Save the missing records from the first evidence. The restore sends only those that the cluster lacks.")
 		r.runs(s, task.Export, "--missing", "--out", r.Out(lostFile))
@@ -73,6 +80,52 @@ func (r *runbook) recoverMissing() (ends bool) {
 	s.Continues = s.Command != ""
 	s.Instead = append(s.Instead, r.acceptLoss("Or, if the owners of the data give them up for good:", topics))
 	return true
+}
+
+// onceResent is the choice to get records back in some other way than by a restore.
+func (r *runbook) onceResent() steps.Alternative {
+	return steps.Alternative{Text: "If their producers can send them again, with the same keys, values and timestamps, have them do that. " + r.newEvidence() + " Then run:",
+		Command: r.onNewEvidence(r.Folder.NextEvidence)("", r.progressFlags()...)}
+}
+
+func gapNames(gaps []closing.Gap) string {
+	var names []string
+	for _, g := range gaps {
+		names = lists.AppendNew(names, g.Partition.Name)
+	}
+	return words.Few(names, examples)
+}
+
+// whyNotRestored says why records are missing that the exports account for.
+func (r *runbook) whyNotRestored(gaps []closing.Gap) string {
+	exported := verdict.Saved{}
+	for _, x := range r.Exports {
+		exported.Merge(x.Records)
+	}
+	var byReason lists.Groups[string, closing.Gap]
+	for _, g := range gaps {
+		reason := "are in an export, but no receipt lists them as sent or as left out"
+		switch {
+		case !overlaps(exported, &g):
+			reason = "are in no export, because the evidence has them only as damaged bytes, or not at all"
+		case slices.Contains(g.Outcomes, receipt.Uncommitted) || slices.Contains(g.Outcomes, receipt.Aborted):
+			reason = "were not sent, because the restore found their transaction aborted or without a commit, although the first evidence does not show an abort"
+		case g.Producer != nil:
+			reason = "are in the log, but an abort hides them, and the restore has not sent them again"
+		}
+		byReason.Add(reason, g)
+	}
+	var sentences []string
+	for reason, list := range byReason.All {
+		sentences = append(sentences, "The missing records of "+gapNames(list)+" "+reason+".")
+	}
+	return strings.Join(sentences, " ")
+}
+
+// overlaps reports whether a set has any record of a gap.
+func overlaps(saved verdict.Saved, g *closing.Gap) bool {
+	lacking := saved.Lacks(&incident.RecordRange{Partition: g.Partition.Name, TopicID: g.Partition.TopicID, Epochs: []int32{g.Epoch}, From: g.From, To: g.To})
+	return lacking < g.To-g.From
 }
 
 // gradeSentence says how many of the missing records were never committed, since their owners may not want those back.

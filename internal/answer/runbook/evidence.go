@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -73,7 +74,8 @@ func (r *runbook) completeForStart() (ends bool) {
 	if r.Case.Extension.LacksTails() { // the plan of the alternative needs them
 		return r.collectTails(nil)
 	}
-	r.addUnread().Instead = []steps.Alternative{r.alternative("If that is impossible, extend the other replicas before any broker starts:", task.Plan, "--out", r.Out(planFile))}
+	s := r.addUnread()
+	s.Instead = append(s.Instead, r.alternative("If that is impossible, extend the other replicas before any broker starts:", task.Plan, "--out", r.Out(planFile)))
 	return true
 }
 
@@ -141,6 +143,9 @@ func (r *runbook) addNewerCopies() {
 	if s != nil && !r.Stopped && (len(r.Wait.MayBeDown) > 0 || len(r.HotCopies) == 0) {
 		// A node that a service manager has restarted waits for the quorum, and newer metadata never come.
 		s.Instead = []steps.Alternative{r.alternative("Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:", task.Verdict, "--stopped")}
+		s.Instead[0].Task.(*task.Run).Anew = true
+	} else if s != nil && r.Attempts.Count(attempts.NewEvidence) > 1 {
+		s.Instead = []steps.Alternative{r.alternative("If new copies keep showing this, it takes an outage. Stop all brokers, take new copies, and run:", task.Verdict, "--stopped")}
 		s.Instead[0].Task.(*task.Run).Anew = true
 	}
 }
@@ -329,9 +334,11 @@ func (r *runbook) addLateEvidence() (ends bool) {
 		s := r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
 		s.Instead = r.rebuildOnlyNode()
 	case r.lacksServerLogs():
-		s := r.add(steps.AddInput, serverLogsTitle, nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more.")
+		s := r.add(steps.AddInput, serverLogsTitle, nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more. "+
+			"If they are gone, skip this step, and expect a count that is too low.")
 		s.Command = r.Again("", "--server-log", "LOGS")
 		s.Task = new(task.ServerLogs)
+		s.Optional = true
 	}
 	return false
 }

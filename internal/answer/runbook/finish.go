@@ -66,8 +66,16 @@ func (r *runbook) isStopped(f *finding.Finding) bool {
 
 // correctBeforeStart adds the advice on a stopped broker, for which it may be too late after the start.
 func (r *runbook) correctBeforeStart() {
-	if f := r.onlyCorrection(); f != nil && r.isStopped(f) && !r.isCorrectedByStart(f) {
-		r.byHand(f)
+	f := r.onlyCorrection()
+	if f == nil || !r.isStopped(f) || r.isCorrectedByStart(f) {
+		return
+	}
+	first := len(r.list)
+	r.byHand(f)
+	if len(r.list) > first && r.keepsRecords() {
+		s := &r.list[first]
+		s.Text += " If that is not possible, go on. The start was checked with these files, and the verdict after it shows whether the finding remains."
+		s.Optional = true
 	}
 }
 

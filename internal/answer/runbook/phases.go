@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 )
@@ -61,8 +62,31 @@ func Steps(s State) steps.List {
 		r.list[at].Text += r.inputsPlace()
 		r.offerOwnCheck(&r.list[at])
 	}
-	r.list = append(r.keepStopped(ended), r.list...)
+	r.addWayOn()
+	warnings := r.keepStopped(ended)
+	if r.explainsOutage() {
+		warnings = Hold(warnings, r.list)
+	}
+	r.list = append(warnings, r.list...)
 	return r.current()
+}
+
+// addWayOn gives the command that follows if the steps of a folder stop at something that a person has to supply or correct.
+func (r *runbook) addWayOn() {
+	end := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.IsLater || s.Continues })
+	if !r.Folder.isOnDisk() || (end >= 0 && !r.list[end].IsLater) {
+		return
+	}
+	if end < 0 {
+		end = len(r.list)
+	}
+	for s := range lists.Pointers(r.list[:end]) {
+		hasWayOn := slices.ContainsFunc(s.Instead, func(a steps.Alternative) bool { return a.Command == r.Again("") })
+		isCorrection := s.Kind == steps.Manual && s.Command == "" && len(s.Instead) == 0
+		if (asksForFiles(*s) || isCorrection) && !hasWayOn {
+			s.Instead = slices.Insert(s.Instead, 0, steps.Alternative{Text: "Once that is done:", Command: r.Again("")})
+		}
+	}
 }
 
 // run adds the steps of some phases, and reports whether a stage has ended the list.

@@ -236,10 +236,6 @@ func (r *runbook) applyPlanned() {
 		r.list = append(r.list, slices.Concat(patchSteps(p.PatchDir, p.Patches), afterRepair(&repair.Done{Plan: p.Plan}, true))...)
 	case r.endOnRepeatedPlan():
 	default:
-		needsChoice := func(a *repair.Action) bool { return a.Kind != repair.Extend && a.Kind != repair.Truncate }
-		if len(r.Applied) > 1 && slices.ContainsFunc(p.Plan.Unconfirmed(), needsChoice) {
-			r.add(steps.Manual, "decide on the skipped actions", nil, "Earlier repairs have not settled this. Decide on the actions that need confirmation, or the steps ask for the same plan again.")
-		}
 		r.list = append(r.list, r.applyStep())
 		r.list = append(r.list, CheckAfter(p.Plan)...)
 	}

@@ -50,6 +50,8 @@ type Commands struct {
 	Unsure []incident.BrokerRef
 	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.
 	LacksPartitions bool
+	// WithoutDirectory names those partitions, and UnreadPaths the inputs that could not be read.
+	WithoutDirectory, UnreadPaths []string
 	// Nodes says who was running.
 	Nodes nodes.Table
 	// Unfinished are the interrupted repairs among the inputs.
@@ -159,7 +161,8 @@ func (r *runbook) waitsForStart() bool {
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
 func (r *runbook) keepStopped(ended bool) (list steps.List) {
-	brokers := r.withoutRunning(verdict.Union(r.toStart, slices.Concat(r.Wait.KeepStopped, r.Wait.Holders)...))
+	isRunning := func(b incident.BrokerRef) bool { return r.Nodes.HasProcess(b) || slices.Contains(r.Running, b.ID) }
+	brokers := lists.Without(verdict.Union(r.toStart, slices.Concat(r.Wait.KeepStopped, r.Wait.Holders)...), isRunning)
 	if first := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start }); first == 0 || first < 0 && !ended && !r.list.Has(steps.Plan, steps.Save) {
 		brokers = nil
 	}
@@ -171,6 +174,7 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	if len(brokers) > 0 {
 		s := addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped %s.", r.nodes(brokers), words.If(r.list.Has(steps.Start, steps.Repair), "until a step says otherwise", "for now"))
 		s.Nodes = r.nodes(brokers)
+		s.StartCost = r.startCost()
 	}
 	if n := len(unsure); n > 0 {
 		addTo(&list, steps.KeepStopped, "keep stopped", unsure, "If %s stopped.", narrate.Brokers(unsure)+words.Plural(n, " is down, keep it", " are down, keep them")).IfDown = true

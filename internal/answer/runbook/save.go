@@ -3,7 +3,6 @@ package runbook
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/closing"
@@ -23,7 +22,8 @@ func (r *runbook) unsaved() (holders []incident.BrokerRef, records int64) {
 	for i := range r.restart.ToSave {
 		x := &r.restart.ToSave[i]
 		// The records of Kafka's own topics are never sent again, so they are no reason for a second export.
-		if lacking := saved.Lacks(x); lacking > 0 && (!x.Internal || len(r.Exports) == 0) {
+		isWanted := !x.Internal || len(r.Exports) == 0
+		if lacking := saved.Lacks(x); lacking > 0 && isWanted && !r.isGivenUp(x) {
 			holders = verdict.Union(holders, x.Holders...)
 			records += min(lacking, x.Records)
 		}
@@ -105,8 +105,18 @@ func (r *runbook) save() (ends bool) {
 	if len(r.Exports) > 0 && records > 0 {
 		lacks = words.Count(records, "lost record is", "lost records are") + " not in " + words.Few(exportFiles(r.Exports), examples) + ". "
 	}
-	r.addExport(holders, lacks+"Save the lost records from "+narrate.Brokers(holders)+".")
+	s := r.addExport(holders, lacks+"Save the lost records from "+narrate.Brokers(holders)+".")
+	if r.Case.Gone.Recoverable.Ranges == 0 && r.savesOnlyHanging() {
+		s.Title = "save the records whose commit marker is lost"
+		s.Text = "Save the records whose commit marker is lost, from " + narrate.Brokers(holders) + "."
+	}
 	return false
+}
+
+// savesOnlyHanging reports whether the only records to save are in the logs, in committed transactions that hang.
+func (r *runbook) savesOnlyHanging() bool {
+	committed := lists.Filter(r.restart.Hanging, func(h verdict.Hanging) bool { return h.Committed })
+	return len(committed) > 0 && len(committed) == len(r.restart.ToSave) && len(r.Exports) == 0
 }
 
 func (r *runbook) addExport(holders []incident.BrokerRef, text string) *steps.Step {
@@ -165,7 +175,7 @@ func (r *runbook) wantedTopics(x verdict.Export) (topics []string, isReduced boo
 	}
 	missing := c.Topics()
 	for partition := range x.Records {
-		topic := partition[:max(strings.LastIndexByte(partition, '-'), 0)]
+		topic := topicOf(partition)
 		if _, lacks := missing[topic]; lacks {
 			topics = append(topics, topic)
 		} else if c.FatesByTopic[topic][closing.Accepted] > 0 {

@@ -135,18 +135,18 @@ func (r *runbook) endOnDamagedLeader() (ends bool) {
 	if len(partitions) == 0 {
 		return false
 	}
-	s := r.add(steps.Manual, "repair the damage", brokers, "A start can truncate %s at the damage, and ", words.Few(partitions, examples))
+	s := r.add(steps.Manual, "repair the damage", brokers, "A start can truncate %s at the damage, with all intact records after it, and ", words.Few(partitions, examples))
 	if len(r.Bundles) > 0 {
 		s.Text += "bundles are not enough to repair that. On " + narrate.Brokers(brokers) + ", run kafsck repair plan on the log directories together with the bundles of any other nodes, and apply that plan."
 	} else {
-		s.Text += "no plan has repaired that. Do what kafsck repair plan says about it, or combine the intact batches with kafsck salvage."
+		s.Text += "no repair has removed that damage."
+		s.Instead = []steps.Alternative{
+			r.alternative("To give up only the damaged batches, plan that repair, and confirm its actions:", task.Plan, "--out", r.Out(planFile)),
+			{Text: "Or combine the intact batches of all copies, which needs space for the result:", Command: r.Again("salvage")},
+		}
+		s.Instead[0].Command = r.goOn("repair", "plan", "--out", r.Out(planFile))
 	}
 	return r.copyAndRunAgain()
-}
-
-func (r *runbook) addUnread() *steps.Step {
-	return r.add(steps.AddInput, "complete the inputs", nil, "Some inputs are missing or could not be read, so the %s. Correct that, and run this again.",
-		words.If(len(r.toStart) > 0, "start is not checked", "steps may be incomplete"))
 }
 
 func (r *runbook) isDead(id int32) bool { return slices.Contains(r.restart.Dead, id) }
@@ -203,7 +203,8 @@ func (r *runbook) startInOrder() {
 	if len(first) > 0 {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.
 		endsOutage := r.check() == nil || !slices.ContainsFunc(r.Case.Seen.Brokers, r.staysUp)
-		clients := words.If(r.afterOutage() && endsOutage, "Keep producers and consumers stopped. ", "")
+		holdsClients := r.afterOutage() && endsOutage && !r.endsPlannedStop()
+		clients := words.When(holdsClients, "No producer or consumer may reconnect yet, so stop any that still runs. ")
 		wait := inSync
 		goal := &task.AwaitStart{Until: task.InSync}
 		if len(x.Elections) > 0 {
@@ -238,6 +239,15 @@ func (r *runbook) startInOrder() {
 		followsOthers := len(first)+len(x.Elections) > 0 || len(r.withNewDisk(later)) == 0
 		r.startOnDisks(later, goal, "%s %s%s.", words.If(followsOthers, "Only then start", "Start"), narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
 	}
+}
+
+// endsPlannedStop reports whether the brokers were stopped for a repair after a restore. Their logs are then no shorter,
+// and the restore has dealt with the applications.
+func (r *runbook) endsPlannedStop() bool {
+	isRestored := slices.ContainsFunc(r.Exports, func(x verdict.Export) bool { return x.Restored }) ||
+		slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Restored })
+	wentDownUnasked := func(b incident.BrokerRef) bool { return r.Attempts.Count(stopOf(b)) == 0 }
+	return isRestored && !slices.ContainsFunc(r.toStart, wentDownUnasked)
 }
 
 // controllersFirst returns the sentence on the separate controllers, which an outage of all brokers may have stopped too.

@@ -65,7 +65,7 @@ func TestAnEarlyClosingCheckStillKeepsTheClientsStopped(t *testing.T) {
 	r.toStart = r.Case.Seen.Brokers
 	r.isPredicted = true
 	r.startInOrder()
-	if !strings.HasPrefix(r.list[0].Text, "Keep producers and consumers stopped.") {
+	if !strings.HasPrefix(r.list[0].Text, "No producer or consumer may reconnect yet") {
 		t.Error(r.list[0].Text)
 	}
 }

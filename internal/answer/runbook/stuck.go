@@ -12,6 +12,8 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
 
@@ -22,9 +24,15 @@ func (r *runbook) endOnRepeatedPlan() (ends bool) {
 	if !r.Attempts.HadNoEffect(RepairAttempt(p.Plan)) {
 		return false
 	}
-	s := r.add(steps.Manual, "find out why the repair had no effect", changedBy(p.Plan),
-		"This plan repeats an earlier one, so that repair has not changed these inputs. Either a patch or an action was skipped, or a broker has undone it. Find out which.")
-	s.Instead = []steps.Alternative{{Text: "Once the cause is removed, apply this plan:", Command: r.applyStep().Command}}
+	apply := r.applyStep().Command
+	s := r.add(steps.Manual, "decide on the repeated repair", changedBy(p.Plan),
+		"This plan repeats an earlier one, so that repair has not changed these inputs. Either a patch or an action was skipped, or a broker has undone it.")
+	s.Instead = []steps.Alternative{{Text: "If a patch was skipped, or the cause is removed, apply this plan. Otherwise that only costs time:", Command: apply}}
+	if kinds := unconfirmedKinds(p.Plan); kinds != "" {
+		s.Instead = append(s.Instead, steps.Alternative{Text: "To include all actions that need confirmation, which can drop records, read the plan and run:",
+			Command: apply + " --confirm " + kinds})
+	}
+	s.Instead = append(s.Instead, steps.Alternative{Text: "Or combine the intact batches of all replicas, which needs space for a copy of them:", Command: r.Again("salvage")})
 	return true
 }
 
@@ -62,14 +70,37 @@ func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
 	if r.Verb != "export" || !r.exportHadNoEffect() {
 		return false
 	}
-	r.add(steps.Manual, "decide on the unsaved records", holders,
-		"Exporting again has saved no further record of %s. Remove the cause that the export names above, because a start deletes the records that it has left out.", narrate.Brokers(holders))
+	var partitions, topics []string
+	saved := r.exported()
+	for x := range lists.Pointers(r.restart.ToSave) {
+		if !x.Internal && saved.Lacks(x) > 0 {
+			partitions = lists.AppendNew(partitions, x.Partition)
+			topics = lists.AppendNew(topics, topicOf(x.Partition))
+		}
+	}
+	s := r.add(steps.Manual, "decide on the unsaved records", holders,
+		"Two exports could not read some lost records%s from %s, and a start deletes them. The bundles lack them if a broker has started since it was collected.",
+		words.Prefixed(" of ", words.Few(partitions, examples)), narrate.Brokers(holders))
+	s.Instead = []steps.Alternative{{Text: "To see what the disks have now, do this first: " + r.newInputs() + " Then run:", Command: r.goOn(""),
+		Task: &task.Run{Verb: task.Verdict, Anew: true}}}
+	if len(topics) > 0 {
+		giveUp := r.acceptLoss("Or, if the owners of the data give them up for good:", topics)
+		giveUp.Command = r.goOn("", repeated("--accept-loss", topics)...)
+		s.Instead = append(s.Instead, giveUp)
+	}
 	return true
 }
 
+// isGivenUp reports whether the operator has given up lost records that no export can read.
+func (r *runbook) isGivenUp(x *incident.RecordRange) bool {
+	return r.Accepts != nil && r.Accepts(topicOf(x.Partition)) && r.exportHadNoEffect()
+}
+
+func stopOf(b incident.BrokerRef) attempts.Attempt { return attempts.Stop(b.ID) }
+
 // worthStopping leaves out the brokers whose stops have had no effect.
 func (r *runbook) worthStopping(brokers []incident.BrokerRef) []incident.BrokerRef {
-	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Attempts.HadNoEffect(attempts.Stop(b.ID)) })
+	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Attempts.HadNoEffect(stopOf(b)) })
 }
 
 // endOnFutileStops ends the list if each of the running brokers that need a repair has been stopped twice already. A third
@@ -78,7 +109,12 @@ func (r *runbook) endOnFutileStops(brokers []incident.BrokerRef) (ends bool) {
 	if len(r.worthStopping(brokers)) > 0 {
 		return false
 	}
-	r.add(steps.Manual, "decide on the remaining damage", brokers,
-		"Two stops of %s have not repaired what the verdict names above. If the leader's replica is intact, replace the damaged one: reassign the partition without that broker, and then with it again.", narrate.Brokers(brokers))
+	s := r.add(steps.Manual, "decide on the remaining damage", brokers,
+		"Two stops have not repaired the files of %s. The incident stays open, and that broker can serve the damage if it is elected. Either choice ends with new evidence. %s", narrate.Brokers(brokers), r.newInputs())
+	s.Instead = []steps.Alternative{
+		{Text: "If the leader's replica is intact, reassign the partition without that broker, and then with it again. That copies all of it over the network. Then run:",
+			Command: r.goOn(""), Task: &task.Run{Verb: task.Verdict, Anew: true}},
+		{Text: "Or stop " + narrate.Brokers(brokers[:1]) + " once more, if you have removed the cause. Then run:", Command: r.goOn("", Progress{Down: ids(brokers[:1])}.Flags()...)},
+	}
 	return true
 }

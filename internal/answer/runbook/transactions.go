@@ -73,24 +73,33 @@ func (r *runbook) aborts() (list steps.List, unplanned bool) {
 	if r.restores() {
 		open = slices.DeleteFunc(open, repair.CrashTxn.Committed)
 	}
-	return abortSteps(open, r.restart.Release), unplanned
+	txns := OnPaths("FIRST-COPIES")("txns")
+	if len(r.Before) > 0 {
+		txns = OnPaths(r.Before[0]...)("txns")
+	}
+	return abortSteps(open, r.restart.Release, txns), unplanned
 }
 
-// abortSteps returns the steps that end the transactions that would hang.
-func abortSteps(open []repair.CrashTxn, v broker.Version) (list steps.List) {
+// abortSteps returns the steps that end the transactions that would hang. txns is the command that shows them in
+// the first evidence.
+func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list steps.List) {
 	for _, t := range open {
 		if t.EndedBy != repair.ByOperator {
 			continue
 		}
 		place := fmt.Sprintf("%s-%d at offset %d", t.Topic, t.Partition, t.First)
+		abort := visible.Command(kafkacmd.Abort(v, t.Topic, t.Partition, t.First, t.ProducerID, t.ProducerEpoch, t.CoordinatorEpoch)...)
 		if t.Committed() { // an abort would hide committed records
-			addTo(&list, steps.Manual, "end hanging transactions", nil, "The committed transaction in %s hangs, and no Kafka tool can commit it. "+
-				"kafsck txns on the copies from before the repair prints how to save its records, abort it, and send them again.", place)
+			s := addTo(&list, steps.Manual, "end hanging transactions", nil, "The committed transaction in %s hangs, and no Kafka tool can commit it. read_committed consumers stop there until it is aborted.", place)
+			s.Instead = []steps.Alternative{
+				{Text: "To keep its records, get the commands that save them, abort it, and send them again. This needs the copies from before the repair:", Command: txns},
+				{Text: "Or, if they have been sent again or given up, abort it, which hides them for good:", Command: abort},
+			}
 			continue
 		}
 		addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.%s",
 			place, words.Count(t.Records, "record", "records"), words.If(kafkacmd.TransactionsTool.In(v), "", " Take the tool from Kafka 3.0 or later.")).
-			Command = visible.Command(kafkacmd.Abort(v, t.Topic, t.Partition, t.First, t.ProducerID, t.ProducerEpoch, t.CoordinatorEpoch)...)
+			Command = abort
 	}
 	return list
 }

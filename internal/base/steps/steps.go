@@ -59,6 +59,8 @@ type Step struct {
 	// Continues means that Command prints the remaining steps, which then replace those of this list.
 	Continues bool          `json:"continues,omitempty"`
 	Instead   []Alternative `json:"instead,omitempty"`
+	// Optional means that the list goes on even if the step cannot be taken. Text says what that costs.
+	Optional bool `json:"-"`
 	// IsLater means that the step is only named. A later list has its details, if newer evidence still calls for it.
 	IsLater bool `json:"-"`
 	// IsEpilogue means that no later list repeats the step, so it is given in full even after one that Continues.
@@ -70,6 +72,8 @@ type Step struct {
 	ChecksStart bool `json:"-"`
 	// Nodes names the Brokers of a KeepStopped step, if some may be controllers.
 	Nodes string `json:"-"`
+	// StartCost says what a start of the Brokers of a KeepStopped step would cost now.
+	StartCost string `json:"-"`
 	// Asks is the title of a question that Command puts before the later steps, or "".
 	Asks string `json:"-"`
 	// Task is how kafsck recover takes the step. If it is nil, a person has to.

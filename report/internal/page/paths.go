@@ -71,6 +71,8 @@ type Paths struct {
 	WithoutRecords []string
 	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.
 	LacksPartitions bool
+	// WithoutDirectory names those partitions, and UnreadPaths the inputs that could not be read.
+	WithoutDirectory, UnreadPaths []string
 	// Nodes says who was running.
 	Nodes nodes.Table
 	// Locked takes the place of Nodes in the shards of earlier releases.

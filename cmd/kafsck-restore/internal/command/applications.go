@@ -65,6 +65,8 @@ func (s *session) stopAdvice(g *restore.Group) string {
 		return " It cannot be spared unless you decline that reset with --no-reset."
 	case g.Lags:
 		return " Pause the producers of its input, let it catch up, and stop it."
+	case !g.Active && g.Memberless: // a consumer that assigns its own partitions runs without being a member
+		return words.If(stops, " If it is running, stop it for the restore.", "")
 	case !g.Active:
 		return words.If(stops, " Keep it stopped for the restore.", "")
 	case !stops:

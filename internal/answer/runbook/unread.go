@@ -1,0 +1,54 @@
+package runbook
+
+import (
+	"strings"
+
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
+	"kafsck/internal/base/words"
+)
+
+// maxGone is the largest number of names that a command gives to --gone.
+const maxGone = 12
+
+// addUnread asks for the inputs that are missing or could not be read, and offers the way on if they are gone for good.
+func (r *runbook) addUnread() *steps.Step {
+	effect := words.If(len(r.toStart) > 0, "the start is not checked", "the steps may be incomplete")
+	s := r.add(steps.AddInput, "complete the inputs", nil, "")
+	if n := len(r.WithoutDirectory); n > 0 {
+		s.Text = "No input has a directory of " + words.Few(r.WithoutDirectory, examples) + ", so " + effect + ". Add the disks or directories that were left out, and run this again."
+		s.Instead = []steps.Alternative{r.alternative("Only if no disk has "+words.Plural(n, "it", "them")+" any more, go on. "+
+			words.Plural(n, "Its records then count as lost, and it begins", "Their records then count as lost, and they begin")+" again at offset 0:", task.Verdict, "--gone", goneNames(r.WithoutDirectory))}
+		return s
+	}
+	what := "Some inputs"
+	if len(r.UnreadPaths) > 0 {
+		what = words.Few(r.UnreadPaths, examples)
+	}
+	s.Text = what + " could not be read, so " + effect + ". Remove the cause, and run this again."
+	if !r.Metadata.OnlyNode && !r.Case.Seen.WithoutMetadata {
+		s.Instead = []steps.Alternative{{Text: "Only if the disks of a node are gone for good, leave that node out, and put its id in place of ID. What only it had is then lost:",
+			Command: r.Again("", "--dead", "ID")}}
+	}
+	return s
+}
+
+// goneNames returns the value of --gone for some partitions. A pattern covers only those that have no directory.
+func goneNames(partitions []string) string {
+	if len(partitions) <= maxGone {
+		return strings.Join(partitions, ",")
+	}
+	var patterns []string
+	for _, name := range partitions {
+		patterns = lists.AppendNew(patterns, topicOf(name)+"-*")
+	}
+	if len(patterns) > maxGone {
+		return "*"
+	}
+	return strings.Join(patterns, ",")
+}
+
+func topicOf(partition string) string {
+	return partition[:max(strings.LastIndexByte(partition, '-'), 0)]
+}
