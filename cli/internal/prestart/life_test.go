@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
@@ -26,7 +27,7 @@ type life struct {
 	partitions    []*partition
 	up, clean     bool
 	written       int
-	lost          []string // the committed values that broker 1 has truncated
+	lost          []record // the committed ones that broker 1 has truncated
 }
 
 type record struct {
@@ -34,6 +35,8 @@ type record struct {
 	value     string
 	timeMs    int64
 	committed bool
+	topic     string
+	offset    int64
 }
 
 type partition struct {
@@ -48,7 +51,7 @@ type partition struct {
 func (x *life) write(p *partition, log *[]record, committed bool) {
 	for range 1 + x.IntN(3) {
 		x.written++
-		*log = append(slices.Clip(*log), record{p.epoch, fmt.Sprintf("value-%d.", x.written), x.metadata.nowMs, committed})
+		*log = append(slices.Clip(*log), record{p.epoch, fmt.Sprintf("value-%d.", x.written), x.metadata.nowMs, committed, p.topic, int64(len(*log))})
 	}
 }
 
@@ -115,7 +118,7 @@ func (x *life) start() {
 func (x *life) truncate(p *partition) {
 	for _, r := range p.own[p.start:] {
 		if r.committed && !slices.Contains(p.leaders, r) {
-			x.lost = append(x.lost, r.value)
+			x.lost = append(x.lost, r)
 		}
 	}
 	p.own = p.leaders
@@ -212,9 +215,23 @@ func (x *life) checkLostRecords() {
 		must(x.T, err)
 		kept = append(kept, data...)
 	}
-	for _, value := range x.lost {
-		if !bytes.Contains(kept, []byte(value)) {
-			x.Fatalf("no file has the committed record %s", value)
+	for _, r := range x.lost {
+		if !bytes.Contains(kept, []byte(r.value)) {
+			x.Fatalf("no file has the committed record %s", r.value)
+		}
+	}
+}
+
+// checkGrades fails if a committed record is said never to have been committed.
+func (x *life) checkGrades() {
+	for p := range incident.Open(open(x.T, x.dir), incident.Options{Compare: true, Running: []int32{1}}).Partitions(x.Context()) {
+		for _, l := range lists.Without(p.Losses, func(l incident.Loss) bool { return l.Counts() }) {
+			for _, r := range x.lost {
+				isInRange := *l.From <= r.offset && r.offset < *l.To
+				if isInRange && r.topic == p.Topic && slices.Contains(l.Epochs, r.epoch) {
+					x.Errorf("%+v is graded as not committed: %+v", r, l.Evidence)
+				}
+			}
 		}
 	}
 }
@@ -249,6 +266,7 @@ func TestNoRunRemovesTheLastCopy(t *testing.T) {
 				t.Errorf("an ordinary life leaves %v", left)
 			}
 			x.checkLostRecords()
+			x.checkGrades()
 		})
 	}
 }

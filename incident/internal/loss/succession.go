@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"math"
 	"slices"
 
 	"kafsck/commitment"
@@ -10,16 +11,17 @@ import (
 	"kafsck/kraft"
 )
 
-// unflushedMs is how long before the controller notices a crash a record can have been written and not yet flushed.
-const unflushedMs = 60_000
+// unflushedMs is how long before the controller notices a crash a record can have been written and not yet flushed. It
+// is far more than the 35 s of Linux, because tuning can raise that, and a proof must not depend on a default.
+const unflushedMs = 15 * 60_000
 
 // cleanSuccession is the rule for every truncation, whether a copy, a file of kafsck prestart or a server log shows it.
-// If the metadata prove that each leader after epoch e, up to that of epoch until, had every committed record, then what
+// If the metadata prove that each leader from epoch e up to epoch until had every committed record, then what
 // those leaders lacked was never committed. It returns the last of their elections, or nil without such proof.
 // See also withdrawRefuted.
 func cleanSuccession(p *model.Partition, e, until int32) (last *kraft.Change) {
 	first := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == e })
-	if first < 0 || p.Stale {
+	if first < 0 || p.Stale || crashedInPlace(p, e, math.MaxInt64) {
 		return nil
 	}
 	for i := first + 1; i < len(p.Changes); i++ {
@@ -49,11 +51,38 @@ func mayHideElection(before, c *kraft.Change) bool {
 
 // mayHaveLostData reports whether a cleanly elected leader may have lost records of epoch e or later in a crash.
 func mayHaveLostData(p *model.Partition, e int32, before, elected *kraft.Change) bool {
-	crashed := slices.ContainsFunc(p.Crashes, func(c model.Crash) bool {
-		return c.LeaderEpoch == elected.LeaderEpoch && c.InPlace && c.FirstMs() < elected.TimeMs+unflushedMs
-	})
+	crashed := crashedInPlace(p, elected.LeaderEpoch, elected.TimeMs+unflushedMs)
 	// The controller removes a broker from the ELR unless it registers after a clean shutdown.
 	return crashed || (!slices.Contains(before.ELR, elected.Leader) && uncleanRestart(p, e, elected))
+}
+
+// crashedInPlace reports whether the leader of an epoch may have crashed before a time, and then led on in that epoch.
+// Its followers truncate to what it has left, so a later leader can lack committed records although no election shows it.
+func crashedInPlace(p *model.Partition, e int32, beforeMs int64) bool {
+	if slices.ContainsFunc(p.Crashes, func(c model.Crash) bool { return c.LeaderEpoch == e && c.InPlace && c.FirstMs() < beforeMs }) {
+		return true
+	}
+	// Crashes lists only those that are certain, and that no in-sync replica survived.
+	for i := range p.Changes {
+		c := &p.Changes[i]
+		if c.LeaderEpoch != e {
+			continue
+		}
+		until := int64(math.MaxInt64)
+		if i+1 < len(p.Changes) {
+			until = p.Changes[i+1].Offset
+		}
+		for _, run := range p.Cluster.Runs[c.Leader] {
+			isReplaced := c.Offset < run.Replaced.Offset && run.Replaced.Offset < until
+			if !isReplaced || run.Stopping.Recorded() {
+				continue
+			}
+			if seenMs, _ := p.Cluster.State.LastSeenMs(run.Registered.Offset, run.Down.Offset, run.Down.TimeMs); seenMs < beforeMs {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // withdrawRefuted takes back the proof of each clean election whose leader turns out to have lacked a committed record,
@@ -89,6 +118,19 @@ func epochAfter(log *model.Copy, e int32) int32 {
 	return next
 }
 
+// lastToShorten returns the last epoch whose leader can have removed the end of epoch e from a log. That is the next one
+// that the log knows. If nothing was written since, it can be any.
+func lastToShorten(log *model.Copy, e int32) int32 {
+	if next := epochAfter(log, e); next >= 0 {
+		return next
+	}
+	beginsAtEnd := func(x epoch.Entry) bool { return x.Epoch > e && x.StartOffset == log.Log.LogEndOffset }
+	if x, found := lists.Find(log.Log.Checkpoint, beginsAtEnd); found {
+		return x.Epoch
+	}
+	return math.MaxInt32
+}
+
 // cleanElectionWitness prepares, for each epoch that has ended, the proof that every election since was clean. Stale
 // metadata cannot prove that, because they may lack an unclean election.
 func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Witness {
@@ -105,8 +147,8 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 			continue
 		}
 		until := next.LeaderEpoch
-		if leader == p.Ruling.LeaderCopy { // any leader up to its next epoch can have shortened it
-			until = max(until, epochAfter(leader, c.LeaderEpoch))
+		if leader == p.Ruling.LeaderCopy {
+			until = max(until, lastToShorten(leader, c.LeaderEpoch))
 		}
 		if cleanSuccession(p, c.LeaderEpoch, until) == nil {
 			continue

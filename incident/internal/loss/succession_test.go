@@ -36,6 +36,11 @@ func TestATruncationHasOneGradeInACopyAndInAServerLog(t *testing.T) {
 		{"a leader that had crashed and caught up", "fence 2 ; change isr=1\nstart 2\nchange isr=1,2\nleader 2 isr=2", 1, never},
 		{"a leader that had crashed and not caught up", "start 2\nleader 2 isr=2", 1, doubt},
 		{"a leader that crashed before its next election", "leader 2 isr=2\nfence 2 ; leader none\nstart 2\nleader 2 isr=2", 3, doubt},
+		{"a leader that crashed soon after its election and led on", "leader 2 isr=2\nstart 2", 1, doubt},
+		{"a leader that crashed ten minutes after its election and led on", "leader 2 isr=2\nwait\nstart 2", 1, doubt},
+		{"a leader that crashed long after its election and led on", "leader 2 isr=2\nwait\nwait\nstart 2", 1, never},
+		{"a leader that stopped cleanly and led on", "leader 2 isr=2\nstop 2 ; start 2", 1, never},
+		{"a leader that crashed and led on beside a follower in sync", "leader 2 isr=1,2 ; start 2", 1, doubt},
 	} {
 		history := "create 1,2\n" + c.history + "\n"
 		records := fmt.Sprintf(" e0:0..5 e%d:5..20\n", c.epoch)
@@ -51,6 +56,31 @@ func TestATruncationHasOneGradeInACopyAndInAServerLog(t *testing.T) {
 		}
 		return g
 	}))
+}
+
+// Broker 2 loses the end of its own epoch, which broker 1 had replicated. Broker 3 follows the shorter log, and is then
+// elected cleanly.
+func TestACleanElectionProvesNothingAfterALeaderHasCrashedAndLedOn(t *testing.T) {
+	const copies = `
+		change isr=2,3
+		leader 3 isr=3
+		replica 1 e0:0..8
+		replica 3 e0:0..5 e1:5..20`
+	const created = "create 2,1,3\nwait\nwait\n"
+	scenario.Rules[[]graded]{
+		{"It crashed", created + "fence 1 ; fence 3 ; change isr=2 ; start 2\nstart 3" + copies, []graded{{5, 8, unknown, nil}}},
+		{"It kept running", created + "fence 1 ; fence 3 ; change isr=2\nstart 3" + copies, []graded{{5, 8, no, by("clean-election")}}},
+	}.Check(t, incident.Options{}, each(gradeOf))
+}
+
+// The leader's log does not show at which election it lost the end of epoch 0, because nothing was written since.
+func TestEveryElectionCountsForAnIdlePartition(t *testing.T) {
+	const failover = "create 1,2,3\nfence 1 ; leader 2 isr=2,3\n"
+	const copies = "\nreplica 1 e0:0..8\nreplica 3 e0:0..5"
+	scenario.Rules[[]graded]{
+		{"A later leader had crashed", failover + "start 3\nleader 3 isr=3" + copies, []graded{{5, 8, unknown, nil}}},
+		{"No leader had crashed", failover + "leader 3 isr=3" + copies, []graded{{5, 8, no, by("clean-election")}}},
+	}.Check(t, incident.Options{}, each(gradeOf))
 }
 
 func TestAnUnknownEndNeverBecomesACount(t *testing.T) {
