@@ -1,10 +1,40 @@
 package epoch_test
 
 import (
+	"context"
 	"fmt"
+	"log"
 
 	"kafsck/epoch"
+	"kafsck/logdir"
+	"kafsck/replica"
 )
+
+// List which offsets of a partition directory were written in which leader epoch, according to its batches.
+func ExampleLineage() {
+	found, err := logdir.Discover([]string{"../testdata/example/broker-2/unclean-demo-0"}, logdir.Options{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer found.Close()
+
+	for dir := range found.AllPartitions() {
+		sources, err := replica.View(dir)
+		if err != nil {
+			log.Fatal(err)
+		}
+		live, err := replica.Read(context.Background(), sources[0], replica.Options{})
+		if err != nil {
+			log.Fatal(err)
+		}
+		for _, r := range live.Lineage {
+			fmt.Printf("epoch %d has offsets %d to %d\n", r.Epoch, r.From, r.To-1)
+		}
+	}
+	// Output:
+	// epoch 0 has offsets 0 to 99
+	// epoch 2 has offsets 100 to 119
+}
 
 // Find the offset to which a former leader truncates its log after an unclean election.
 func ExampleRelate() {
