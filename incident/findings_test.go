@@ -222,7 +222,7 @@ func TestEveryCode(t *testing.T) {
 			raised[code(e.Code)] = true
 		}
 	}
-	for _, c := range raisedElsewhere {
+	for c := range raisedElsewhere {
 		if raised[c] {
 			t.Errorf("%s is raised here, and listed as raised elsewhere", c)
 		}
@@ -230,34 +230,36 @@ func TestEveryCode(t *testing.T) {
 	}
 	for _, c := range check.Codes() {
 		if !raised[c.Code] {
-			t.Errorf("no test raises %s", c.Code)
+			t.Errorf("no test raises %s; add a change here, or name its test in raisedElsewhere", c.Code)
 		}
 	}
 }
 
-// raisedElsewhere are codes that other tests raise: those that need a log that only a
-// generator writes (packages replica and check), or a metadata log of a certain age (pairs).
-var raisedElsewhere = []finding.Code{
-	finding.PrestartFileStays, // cli/testdata/script/prestart.txtar
-	finding.TruncatedAtStart,  // cli/testdata/script/prestart.txtar
-	finding.ProducerBlocked,   // cli.TestBlockedProducerKeepsTheIncidentOpen
-	finding.SequenceStart,     // cli/testdata/script/coverage.txtar
-	finding.JournalReadOffset, // cli/testdata/script/field_errors.txtar
-	finding.StartFailed,       // cli/testdata/script/failed_start.txtar
-	"disk-full",               // cli.TestFullDiskInTheServerLog
-	"retention-empties-log",   // cli.TestStartPredictsExpiry
-	"replicas-missing",        // TestMissingReplicas
-	"timestamp-in-seconds",    // check.TestTimestampsInSeconds
-	"quorum-lost",             // cli.TestStepsRestoreTheQuorum
-	// TestStartOfZooKeeper and TestControllerThatBeginsAMigration
-	"zookeeper-epoch", "zookeeper-members-differ", "zookeeper-migration-left",
-	// TestZooKeeperAgreement
-	"zookeeper-damaged", "zookeeper-incomplete", // TestZooKeeperLayoutsGiveTheSameLeadersAndLosses
-	"zookeeper-broker-id", "zookeeper-cluster-id", "zookeeper-older", "zookeeper-topic-deleting", "zookeeper-topic-id", "zookeeper-topic-missing",
-	"embedded-batch", "index-span-missing", "txnindex-behind", "not-compared", "records-not-decoded", "metadata-stale",
-	"batch-header-impossible", "batch-attributes-unknown", "records-missing-in-batches", "timestamp-negative", "sequence-repeat", "transaction-marker-invalid", "producers-not-compared", "message-format-falls-back",
-	"directory-id", "node-id-mismatch", "bootstrap-checkpoint-damaged", "metadata-snapshot-missing", "metadata-snapshot-unusable", "metadata-snapshot-conflict", "quorum-leader-conflict",
-	"voter-directory-mismatch", "remote-segments-not-checked"} // the last two lines: TestDirectoriesAndNodes, check.TestQuorum
+func TestQuorumLost(t *testing.T) {
+	tree := below(fixture.Tree(t, "quorum"), "one-survivor")
+	if got := checked(t, incident.Options{Dead: []int32{1, 2}}, tree); !has(got, finding.QuorumLost, finding.Damage) {
+		t.Errorf("two dead voters of three raise %v", got)
+	}
+	if got := checked(t, incident.Options{}, tree)[finding.QuorumLost]; len(got) > 0 {
+		t.Errorf("two voters that may return raise %v", got)
+	}
+}
+
+// The coordinator's log is cut back, as if the crash had taken more of it.
+func TestProducerBlocked(t *testing.T) {
+	tree := below(fixture.Tree(t, "pipelines"), "self-restart")
+	if got := checked(t, incident.Options{}, tree)[finding.ProducerBlocked]; len(got) > 0 {
+		t.Errorf("the unchanged recording raises %v", got)
+	}
+	for name := range tree {
+		if strings.Contains(name, "/__transaction_state-") && strings.HasSuffix(name, ".log") {
+			patch(name, func(b []byte) []byte { return b[:min(len(b), 2000)] })(t, tree)
+		}
+	}
+	if got := checked(t, incident.Options{}, tree); !has(got, finding.ProducerBlocked, finding.Damage) {
+		t.Errorf("the shortened logs raise %v", got)
+	}
+}
 
 func has(got map[finding.Code][]finding.Finding, c finding.Code, s finding.Severity) bool {
 	return slices.ContainsFunc(got[c], func(f finding.Finding) bool { return f.Severity == s })
