@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"kafsck/checkpoint"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
 )
@@ -174,16 +175,58 @@ func TestCopiesMadeByHand(t *testing.T) {
 	})
 }
 
-// FuzzBareCheckpoints: no two files make epochs fail, or claim that their logs agree.
+// addRecordedCheckpoints passes on the first few recorded files of a kind, since each seed runs whole commands.
+func addRecordedCheckpoints(f *testing.F, kind string, add func(text string)) {
+	left := 4
+	fixture.Seeds(f, kind, func(b []byte) {
+		if left > 0 {
+			add(string(b))
+		}
+		left--
+	})
+}
+
+// FuzzBareCheckpoints: no two files make epochs fail, or claim that their logs agree. Their order does not change the
+// exit code.
 func FuzzBareCheckpoints(f *testing.F) {
 	f.Add("0\n2\n0 0\n2 100\n", "0\n1\n0 0\n")
 	f.Add("0\n2\n5 9223372036854775807\n2 -7\n", "0\n0\n")
 	f.Add("", "\x00\x00")
+	previous := ""
+	addRecordedCheckpoints(f, epochFile, func(text string) {
+		f.Add(previous, text)
+		previous = text
+	})
 	f.Fuzz(func(t *testing.T, a, b string) {
 		prefix := filepath.Join(t.TempDir(), epochFile)
 		code, out, errs := kafsck("epochs", put(prefix+".a", a), put(prefix+".b", b))
 		if code > exit.Findings|exit.Incomplete || strings.HasPrefix(out, "OK") {
 			t.Errorf("exit code %d:\n%s%s", code, out, errs)
+		}
+		if swapped, other, _ := kafsck("epochs", put(prefix+".a", b), put(prefix+".b", a)); swapped != code {
+			t.Errorf("exit code %d:\n%s\nbut %d in the other order:\n%s", code, out, swapped, other)
+		}
+	})
+}
+
+// FuzzLoneCheckpointEndToEnd dumps a file alone, under the name of each kind of checkpoint and under another one. The
+// output is JSON, and a file that Kafka would refuse never exits with 0.
+func FuzzLoneCheckpointEndToEnd(f *testing.F) {
+	const watermarkFile = "replication-offset-checkpoint"
+	for _, kind := range []string{epochFile, watermarkFile} {
+		addRecordedCheckpoints(f, kind, func(text string) { f.Add(text) })
+	}
+	f.Add("0\n2147483647\n0 0\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		badEpochs := checkpoint.ParseEpochs([]byte(text)).Malformed != nil
+		badOffsets := checkpoint.ParseOffsets([]byte(text)).Malformed != nil
+		dir := t.TempDir()
+		for name, isMalformed := range map[string]bool{epochFile: badEpochs, watermarkFile: badOffsets, "renamed.txt": false} {
+			code, out, errs := kafsck("dump", "--json", put(filepath.Join(dir, name), text))
+			lines(t, out)
+			if code > exit.Findings|exit.Incomplete || (isMalformed && code == 0) {
+				t.Errorf("%s: exit code %d:\n%s%s", name, code, out, errs)
+			}
 		}
 	})
 }

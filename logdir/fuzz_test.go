@@ -2,12 +2,17 @@ package logdir
 
 import (
 	"io/fs"
+	"os"
 	"path"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 
+	"kafsck/checkpoint"
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 )
 
 // FuzzDiscover: whatever the names are, every file below the root is in exactly one place of the
@@ -84,4 +89,56 @@ func FuzzDiscover(f *testing.F) {
 			}
 		}
 	})
+}
+
+// FuzzBareCheckpoint gives a file as the only PATH, under several names. It is either read as the parser of
+// leader-epoch-checkpoint reads it, or reported. A well-formed one is read under any name.
+func FuzzBareCheckpoint(f *testing.F) {
+	for _, kind := range []string{"leader-epoch-checkpoint", "replication-offset-checkpoint"} {
+		fixture.Seeds(f, kind, func(b []byte) { f.Add(b) })
+	}
+	f.Add([]byte("0\n2147483647\n0 0\n"))
+	dir := f.TempDir()
+	f.Fuzz(func(t *testing.T, text []byte) {
+		want := checkpoint.ParseEpochs(text)
+		for _, name := range []string{"leader-epoch-checkpoint", "leader-epoch-checkpoint.b1", "epochs.txt"} {
+			file := filepath.Join(dir, name)
+			if err := os.WriteFile(file, text, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			got := readBareCheckpoint(t, file)
+			if got == nil {
+				if len(text) > 0 && want.Malformed == nil {
+					t.Errorf("%s is well-formed, but was not read", name)
+				}
+				continue
+			}
+			if !slices.Equal(got.Entries, want.Entries) || (got.Malformed == nil) != (want.Malformed == nil) {
+				t.Errorf("%s: got %+v, want %+v", name, got, want)
+			}
+			if cap(got.Entries) > len(text) {
+				t.Errorf("%s: %d bytes took room for %d entries", name, len(text), cap(got.Entries))
+			}
+		}
+	})
+}
+
+// readBareCheckpoint returns nil for a file that is reported as unusable.
+func readBareCheckpoint(t *testing.T, file string) *checkpoint.EpochFile {
+	opener := new(Opener)
+	defer opener.Close()
+	c, err := Discover([]string{file}, Options{Opener: opener, BareCheckpoints: true})
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
+	for p := range c.AllPartitions() {
+		if p.Epochs != nil {
+			return p.Epochs
+		}
+	}
+	if len(c.Brokers) > 0 && len(c.Errors) == 0 { // without a broker, the caller says that there is no Kafka data
+		t.Errorf("%s is neither read nor reported", file)
+	}
+	return nil
 }
