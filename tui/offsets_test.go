@@ -137,8 +137,9 @@ func checkSameOffsets(t *testing.T, dir string) {
 // stagesIn returns the folders that have log directories.
 func stagesIn(t *testing.T, root string) (stages []string) {
 	err := filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
-		if err == nil && e.Name() == "meta.properties" && filepath.Dir(path) != root {
-			stages = lists.AppendNew(stages, filepath.Dir(filepath.Dir(path)))
+		stage := filepath.Dir(filepath.Dir(path))
+		if err == nil && e.Name() == "meta.properties" && stage != root {
+			stages = lists.AppendNew(stages, stage)
 		}
 		return err
 	})
@@ -162,9 +163,10 @@ func TestSameOffsetsInEveryView(t *testing.T) {
 	for _, name := range names {
 		name = strings.TrimSuffix(filepath.Base(name), ".tar.zst")
 		t.Run(name, func(t *testing.T) {
-			root := fixture.Unpack(t, name)
+			root := t.TempDir() // not every archive has a folder of its own name
+			fixture.UnpackTo(t, name, root)
 			for _, dir := range stagesIn(t, root) {
-				t.Run(strings.TrimPrefix(dir, root+"/"), func(t *testing.T) { checkSameOffsets(t, dir) })
+				t.Run(strings.TrimPrefix(dir, filepath.Join(root, name)+"/"), func(t *testing.T) { checkSameOffsets(t, dir) })
 			}
 		})
 	}
