@@ -98,14 +98,15 @@ func briefStatements(all narrate.Lines, rows, w int, st *ui.Theme) (lines []stri
 	return lines
 }
 
-// wordsThatFit returns the start of a text and a suffix. It does not cut beside a number, which may be half of a time or
-// of a list of brokers.
+// wordsThatFit returns the start of a text and a suffix. Within a clause it does not cut beside a number, which may be
+// half of a time or of a list of brokers.
 func wordsThatFit(text, suffix string, w, rows int) string {
 	all := strings.Fields(text)
 	isNumber := func(word string) bool { return unicode.IsDigit(rune(word[0])) }
 	for n := min(len(all), w*rows/2); n > 1; n-- {
 		start := strings.Join(all[:n], " ") + suffix
-		splitsNumbers := n < len(all) && slices.ContainsFunc(all[n-1:n+1], isNumber)
+		endsClause := n == len(all) || strings.HasSuffix(all[n-1], ";")
+		splitsNumbers := !endsClause && slices.ContainsFunc(all[n-1:n+1], isNumber)
 		if !splitsNumbers && len(ui.Wrap(visible.Escape(start), w)) <= rows {
 			return start
 		}
