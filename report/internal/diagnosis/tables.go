@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -50,10 +51,12 @@ func lossTable(items []item) []string {
 // periodColumn returns the title and the formatter for the time spans. If all are on one day, the date goes in the title.
 func periodColumn(items []item) (title string, cell func(*narrate.LossRow) string) {
 	format := func(ms int64, layout string) string { return time.UnixMilli(ms).UTC().Format(layout) }
+	// As in narrate.Span, the end is rounded up, so that a replay of the span includes the last record.
+	endMs := func(r *narrate.LossRow) int64 { return verdict.Sum(r.LastMs, 999) }
 	var days []string
 	for _, it := range items {
 		if it.lost.FirstMs >= 0 {
-			days = append(days, format(it.lost.FirstMs, time.DateOnly), format(it.lost.LastMs, time.DateOnly))
+			days = append(days, format(it.lost.FirstMs, time.DateOnly), format(endMs(&it.lost), time.DateOnly))
 		}
 	}
 	days = lists.Distinct(days)
@@ -66,9 +69,9 @@ func periodColumn(items []item) (title string, cell func(*narrate.LossRow) strin
 		case r.FirstMs < 0:
 			return "unknown"
 		case len(days) > 1:
-			return words.Period(r.FirstMs, r.LastMs)
+			return words.Period(r.FirstMs, endMs(r))
 		}
-		return format(r.FirstMs, time.TimeOnly) + "–" + format(r.LastMs, time.TimeOnly)
+		return format(r.FirstMs, time.TimeOnly) + "–" + format(endMs(r), time.TimeOnly)
 	}
 }
 
