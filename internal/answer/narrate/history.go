@@ -79,6 +79,7 @@ type Elections struct {
 	Elections, Partitions      int
 	Yes, Maybe, None, Unknown  int
 	Same                       int            // the elections in None that re-elected the last leader
+	sameUnknown                int            // those in Unknown that did
 	records, unproven          verdict.Totals // what the elections in Yes and in Maybe lost
 	onNewDisks                 int            // the elections before which every replica had lost its disk
 	RecoveringAlone            int            // partitions that are RECOVERING but have only one replica
@@ -130,6 +131,9 @@ func CountElections(histories []*incident.History) (n Elections) {
 					}
 				default:
 					n.Unknown++
+					if u.SameLeader {
+						n.sameUnknown++
+					}
 				}
 			}
 		}
@@ -164,14 +168,19 @@ func (n *Elections) Outcome() string {
 	add(n.Maybe, maybe, maybe)
 	add(n.Known, "has a known or restored loss", "have known or restored losses")
 	if n.Unknown > 0 {
-		parts = append(parts, words.If(n.Elections == 1, "whether it lost anything cannot be determined", "for "+words.Comma(n.Unknown)+" the loss cannot be determined"))
+		unknown := words.If(n.Elections == 1, "whether it lost anything cannot be determined", "for "+words.Comma(n.Unknown)+" the loss cannot be determined")
+		if n.sameUnknown > 0 { // the verdict does not count these as unclean elections
+			which := words.If(n.sameUnknown == n.Unknown, words.Plural(n.Unknown, "it", "they"), words.Comma(n.sameUnknown)+" of them")
+			unknown += " (" + which + " re-elected the last leader)"
+		}
+		parts = append(parts, unknown)
 	}
 	switch {
 	case n.Same == n.Elections:
 		parts = append(parts, words.Plural(n.Same, "it", "each")+sameLeaderAgain)
 	case n.Same > 0:
 		add(n.None-n.Same, "lost nothing", "lost nothing")
-		parts = append(parts, words.Comma(n.Same)+sameLeaderAgain)
+		parts = append(parts, words.Comma(n.Same)+words.When(n.sameUnknown > 0, " more")+sameLeaderAgain)
 	default:
 		add(n.None, "lost nothing", "lost nothing")
 	}
