@@ -202,12 +202,15 @@ func unlessFile(s clusterstate.Setting) string {
 	return words.If(s.Assumed, ", as far as the metadata show", "")
 }
 
-// paragraphs returns one for each lesson.
+// paragraphs returns one for each remedy, with all the values that it would have replaced.
 func (x prevention) paragraphs(truncatedBytes int64) (text []string) {
 	lessons := slices.Collect(maps.Keys(x))
 	lists.SortBy(lessons, func(l lesson) string { return fmt.Sprint(l) })
-	for _, l := range lessons {
-		text = append(text, l.would+" In "+topicList(x[l])+", "+l.was+".")
+	for i, l := range lessons {
+		if i == 0 || l.would != lessons[i-1].would {
+			text = append(text, l.would)
+		}
+		text[len(text)-1] += " In " + topicList(x[l]) + ", " + l.was + "."
 	}
 	if truncatedBytes > 0 {
 		text = append(text, "The truncated records of those logs alone needed a --max-size of about "+words.Bytes(truncatedBytes)+".")

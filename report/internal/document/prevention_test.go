@@ -37,3 +37,15 @@ func TestASettingIsNamedOnlyIfItWouldHaveSavedTheRecords(t *testing.T) {
 		return settings
 	})
 }
+
+func TestARemedyIsGivenOnce(t *testing.T) {
+	x := prevention{
+		{1, "Do this.", "it was off"}:   {"a"},
+		{1, "Do this.", "it was unset"}: {"b"},
+		{2, "Do that.", "it was off"}:   {"a"},
+	}
+	got := strings.Join(x.paragraphs(0), "\n")
+	if want := "Do this. In topic a, it was off. In topic b, it was unset.\nDo that. In topic a, it was off."; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
