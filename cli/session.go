@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -75,8 +76,8 @@ type session struct {
 // openCase opens a session for a verb that judges the selected partitions.
 func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.Options, opt incident.Options) (*session, error) {
 	s := &session{app: a, c: c, shard: shardOf(cmd)}
-	destroyed := input.OnDeadDisks(c, opt)
-	if err := s.selectPartitions(args, in, destroyed, opt.Leaders, !opt.Compare || opt.Files, opt.Files); err != nil {
+	unmatched, err := s.selectPartitions(args, in, &opt)
+	if err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -84,12 +85,11 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 		c.Close()
 		return nil, exit.Usagef("--manifest needs the name of a checksum file")
 	}
-	var err error
 	if s.scope.Manifest, err = manifestrun.Cite(cmd.Context(), a, in.Manifest, args); err != nil {
 		c.Close()
 		return nil, err
 	}
-	c.Errors = append(c.Errors, in.Unmatched(c, destroyed...)...)
+	c.Errors = append(c.Errors, unmatched...)
 	opt.Match = in.Selects
 	if !opt.FilesOnly {
 		s.read = in.Selects
@@ -203,42 +203,61 @@ func (s *session) close() {
 	}
 }
 
-// selectPartitions checks that some partition is selected, and that --leader names only selected ones.
-func (s *session) selectPartitions(args []string, in *input.Options, destroyed []input.PartitionID, leaders map[string]int32, mayBeEmpty, judgesFiles bool) error {
-	all, names := len(destroyed), map[string]bool{}
-	for _, p := range destroyed {
-		if in.Selects(p.Topic, p.Number) {
-			names[fmt.Sprintf("%s-%d", p.Topic, p.Number)] = true
-		}
-	}
+// selectPartitions checks that some partition is selected, and that --leader names only selected ones. It returns the
+// filters that match nothing.
+func (s *session) selectPartitions(args []string, in *input.Options, opt *incident.Options) (unmatched []logdir.PathError, err error) {
+	all := 0
+	names := map[string]bool{}
 	for p := range s.c.AllPartitions() {
 		all++
 		if in.Selects(p.Topic, p.Partition) {
 			names[p.Name()] = true
 		}
 	}
-	if all == 0 && !(mayBeEmpty && s.anyLogDir()) && !(judgesFiles && onlyZooKeeper(s.c)) {
+	unmatched = in.Unmatched(s.c)
+	leaders := slices.Sorted(maps.Keys(opt.Leaders))
+	isUnknown := func(name string) bool { return !names[name] }
+	// The run reads the metadata again, so they are read here only if the directories leave a question open.
+	metadata := sync.OnceValue(func() *incident.Incident { return incident.Open(s.c, incident.Options{Dead: opt.Dead}) })
+	isOpen := len(names) == 0 || len(unmatched) > 0 || slices.ContainsFunc(leaders, isUnknown)
+	if isOpen && len(opt.Dead) > 0 {
+		destroyed := input.OnDeadDisks(metadata())
+		all += len(destroyed)
+		for _, p := range destroyed {
+			if in.Selects(p.Topic, p.Number) {
+				names[fmt.Sprintf("%s-%d", p.Topic, p.Number)] = true
+			}
+		}
+		unmatched = in.Unmatched(s.c, destroyed...)
+	}
+	if all == 0 && !s.answersWithoutPartitions(opt) {
 		s.explainErrors()
-		return s.nothingFound(args)
+		return nil, s.nothingFound(args)
 	}
 	if all > 0 && len(names) == 0 {
 		s.explainErrors()
 		e := exit.Usagef("none of the %d partition directories matches --topic and --partition", all)
-		unknown := in.Unmatched(s.c, input.MetadataPartitions(incident.Open(s.c, incident.Options{}))...)
+		unknown := in.Unmatched(s.c, input.MetadataPartitions(metadata())...)
 		if len(unknown) == 0 {
 			e.Hint("only the metadata have such a partition. Add the brokers with its replicas, or give --dead if their disks are gone")
 		}
 		for _, filter := range unknown {
 			e.Hint("%s", filter)
 		}
-		return e
+		return nil, e
 	}
-	for name := range leaders {
-		if !names[name] {
-			return exit.Usagef("--leader %s=%d: no such partition among the inputs", name, leaders[name])
-		}
+	if i := slices.IndexFunc(leaders, isUnknown); i >= 0 {
+		return nil, exit.Usagef("--leader %s=%d: no such partition among the inputs", leaders[i], opt.Leaders[leaders[i]])
 	}
-	return nil
+	return unmatched, nil
+}
+
+// answersWithoutPartitions reports whether the verb has something to say about inputs that have no partition.
+func (s *session) answersWithoutPartitions(opt *incident.Options) bool {
+	if opt.Files {
+		return s.anyLogDir() || onlyZooKeeper(s.c)
+	}
+	return !opt.Compare && s.anyLogDir()
 }
 
 // checkLeaders refuses a --leader that names an unknown broker, which would silently displace the known

@@ -192,11 +192,8 @@ func MetadataPartitions(inc *incident.Incident) (list []PartitionID) {
 }
 
 // OnDeadDisks returns the partitions that a run reports although they have no directory.
-func OnDeadDisks(c *logdir.Case, opt incident.Options) (list []PartitionID) {
-	if len(opt.Dead) == 0 {
-		return nil
-	}
-	for _, r := range incident.Open(c, incident.Options{Dead: opt.Dead}).Refs() {
+func OnDeadDisks(inc *incident.Incident) (list []PartitionID) {
+	for _, r := range inc.Refs() {
 		if len(r.Brokers) == 0 {
 			list = append(list, PartitionID{r.Topic, r.Number})
 		}
