@@ -39,6 +39,7 @@ type Incident struct {
 	search   *txns.Search
 	txns     *TransactionJudge
 	partial  partialCounts
+	omitted  omittedOnce
 }
 
 func (inc *Incident) inputs() *model.Inputs {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
@@ -31,8 +32,20 @@ type Omitted struct {
 	Prestart bool
 }
 
+type omittedOnce struct {
+	once  sync.Once
+	found Omitted
+}
+
 // Omitted compares the inputs with the metadata. It reads no log.
-func (inc *Incident) Omitted() (o Omitted) {
+func (inc *Incident) Omitted() Omitted {
+	inc.omitted.once.Do(func() { inc.omitted.found = inc.findOmitted() })
+	o := inc.omitted.found
+	o.Leaderless = slices.Clone(o.Leaderless)
+	return o
+}
+
+func (inc *Incident) findOmitted() (o Omitted) {
 	in := inc.inputs()
 	o.Prestart = len(inc.Case.UnreadPrestartDirs()) > 0
 	for _, cl := range inc.Clusters {
