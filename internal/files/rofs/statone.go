@@ -3,6 +3,7 @@ package rofs
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"slices"
 )
 
@@ -13,7 +14,7 @@ func StatOne(fsys FS, dir string, choose func(names []string) string) (fs.FileIn
 	if !isOnDisk || !fs.ValidPath(dir) {
 		return nil, errors.ErrUnsupported
 	}
-	root, err := d.root.OpenRoot(dir)
+	root, err := d.openRoot(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -33,4 +34,14 @@ func StatOne(fsys FS, dir string, choose func(names []string) string) (fs.FileIn
 		return nil, fs.ErrNotExist
 	}
 	return root.Lstat(name)
+}
+
+// openRoot starts from the handle of the parent, which thousands of partitions share.
+func (d *dirFS) openRoot(name string) (*os.Root, error) {
+	if parent, base := handles.parentOf(d.root, name); parent != nil {
+		if root, err := parent.OpenRoot(base); err == nil {
+			return root, nil
+		}
+	}
+	return d.root.OpenRoot(name)
 }
