@@ -39,8 +39,16 @@ type SavedFile struct {
 	// Partitions are the names and topic ids of the partitions of which it has records.
 	Partitions [][2]string
 
-	counts    map[[2]string]int64 // of records, by partition and topic id
-	described []exportLine
+	partitions map[[2]string]*savedPartition // by name and topic id
+	last       *savedPartition               // most records belong to the same one as the record before
+	described  []exportLine
+}
+
+// savedPartition has the records of one partition in an export.
+type savedPartition struct {
+	key     [2]string
+	offsets keep.Holding
+	count   int64
 }
 
 // exportLine combines the fields of the lines that are not records.
@@ -73,7 +81,7 @@ func ReadSaved(path string) (*SavedFile, error) {
 }
 
 func newSavedFile(path string) *SavedFile {
-	return &SavedFile{Export: verdict.Export{File: path, Records: verdict.Saved{}, Tried: verdict.Saved{}}, counts: map[[2]string]int64{}}
+	return &SavedFile{Export: verdict.Export{File: path, Records: verdict.Saved{}, Tried: verdict.Saved{}}, partitions: map[[2]string]*savedPartition{}}
 }
 
 // finish applies the descriptions, once all records have been counted.
@@ -81,7 +89,7 @@ func (x *SavedFile) finish() {
 	for i := range x.described {
 		x.addDescription(&x.described[i])
 	}
-	x.Partitions = slices.SortedFunc(maps.Keys(x.counts), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) })
+	x.Partitions = slices.SortedFunc(maps.Keys(x.partitions), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) })
 }
 
 func (x *SavedFile) readFile(name string) error {
@@ -157,8 +165,22 @@ func (x *SavedFile) readLines(in io.Reader, needsSummary bool) error {
 var errNoExport = errors.New("it is not an export in JSON Lines or Parquet")
 
 func (x *SavedFile) addRecord(r *export.Record) {
-	x.Records.Of(r.Partition, r.TopicID).Add(r.LeaderEpoch, r.Offset, r.Offset+1)
-	x.counts[[2]string{r.Partition, r.TopicID}]++
+	key := [2]string{r.Partition, r.TopicID}
+	if x.last == nil || x.last.key != key {
+		if x.partitions[key] == nil {
+			x.partitions[key] = &savedPartition{key: key, offsets: x.Records.Of(r.Partition, r.TopicID)}
+		}
+		x.last = x.partitions[key]
+	}
+	x.last.offsets.Add(r.LeaderEpoch, r.Offset, r.Offset+1)
+	x.last.count++
+}
+
+func (x *SavedFile) countOf(partition, topicID string) int64 {
+	if p := x.partitions[[2]string{partition, topicID}]; p != nil {
+		return p.count
+	}
+	return 0
 }
 
 func (x *SavedFile) addLine(kind string, text []byte) error {
@@ -203,7 +225,7 @@ func (x *SavedFile) addDescription(line *exportLine) {
 		x.Topics = append(x.Topics, [2]string{line.Partition[:max(strings.LastIndexByte(line.Partition, '-'), 0)], id})
 	}
 	x.HasReaders = x.HasReaders || slices.ContainsFunc(line.Groups, groupreset.Reader.AtRisk)
-	if line.Records != x.counts[[2]string{line.Partition, id}] {
+	if line.Records != x.countOf(line.Partition, id) {
 		return // someone has removed lines
 	}
 	for _, r := range line.Ranges {

@@ -187,7 +187,7 @@ func (e *Export) Print(w io.Writer) error {
 		skippedOf += p.SkippedOf
 	}
 	what := words.Records(records) + " of " + words.Partitions(len(e.List))
-	if n := e.totals.written.Lost().Records; n > 0 {
+	if n := e.totals.written().Lost().Records; n > 0 {
 		kind := words.If(e.totals.found.Repairable.Partitions > 0, "lost or repairable ", "lost ")
 		what = words.Quantity(n, kind+"record") + " of " + words.Partitions(e.partitionsWithLoss())
 	}

@@ -16,7 +16,7 @@ import (
 func (e *Export) SavedAll() bool {
 	t := &e.totals
 	return e.Lost && !e.Redacted && !e.Partial && e.Unread == 0 && t.found.TornCopies == 0 && len(t.leftOut) == t.leaderless &&
-		t.written.Lost().All() > 0 && !slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
+		t.written().Lost().All() > 0 && !slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
 }
 
 // savedHeadline returns the first line of the summary if SavedAll is true.

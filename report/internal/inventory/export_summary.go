@@ -21,9 +21,8 @@ type exportTotals struct {
 	leaderless    int // partitions in leftOut that lose nothing if the right replica is elected
 	// waiting counts by topic all partitions that lose nothing if the right replica is elected, as the verdict does.
 	waiting page.Tallies
-	// written counts the lost records in the export. found counts those that kafsck loss reports.
-	written verdict.Totals
-	byTopic map[string]*verdict.Totals // written, broken down by topic
+	// byTopic counts the lost records in the export. found counts those that kafsck loss reports.
+	byTopic map[string]*verdict.Totals
 	found   verdict.Case
 }
 
@@ -67,21 +66,30 @@ func (e *Export) AddLosses(p *incident.Partition) {
 // AddLostRecord counts a lost record that was written.
 func (e *Export) AddLostRecord(topic string, committed commitment.Grade, control, aborted bool) {
 	t := &e.totals
-	if t.byTopic == nil {
-		t.byTopic = map[string]*verdict.Totals{}
+	ofTopic := t.byTopic[topic]
+	if ofTopic == nil {
+		if t.byTopic == nil {
+			t.byTopic = map[string]*verdict.Totals{}
+		}
+		ofTopic = new(verdict.Totals)
+		t.byTopic[topic] = ofTopic
 	}
-	if t.byTopic[topic] == nil {
-		t.byTopic[topic] = &verdict.Totals{}
+	ofTopic.AddRecord(topic, committed, control, aborted)
+}
+
+// written counts the lost records in the export.
+func (t *exportTotals) written() (all verdict.Totals) {
+	for _, ofTopic := range t.byTopic {
+		all.Add(*ofTopic)
 	}
-	t.written.AddRecord(topic, committed, control, aborted)
-	t.byTopic[topic].AddRecord(topic, committed, control, aborted)
+	return all
 }
 
 // lostRows explains every difference between the records written and the totals of kafsck loss.
 func (e *Export) lostRows(records int64) (out []string) {
 	row := func(label, prose string) { out = append(out, page.LabelRow(page.BodyIndent, label, prose)...) }
 	totals := &e.totals
-	written, found := totals.written, totals.found.Missing()
+	written, found := totals.written(), totals.found.Missing()
 	lost := written.Lost()
 	if lost.Records < records {
 		var kinds words.Phrases
