@@ -121,7 +121,8 @@ func TestEmptyDiskLeadsToItsFormat(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "arrival/empty-disk")
 	requirePhrases(t, dir, "kafsck bundles", "DO NOT START broker 2", "Now: /", "not mounted", "kafsck --new-disk 2 bundles", "!kafka-storage.sh", "!Start broker")
-	requirePhrases(t, dir, "kafsck --new-disk 2 bundles", "Nothing is lost", "--config server.properties --ignore-formatted Then: Start broker 2", "!NOT READ")
+	requirePhrases(t, dir, "kafsck --new-disk 2 bundles", "Nothing is lost", "--config server.properties --ignore-formatted Then: Remove the empty folder lost+found",
+		"find -H /srv/kafka/data2 -maxdepth 1 -name lost+found -exec rmdir {} + Then: Start broker 2", "--cluster-id=", "!rm -r", "!NOT READ")
 }
 
 func TestWhatAnEmptyDiskHeld(t *testing.T) {
@@ -159,7 +160,7 @@ func TestReplacedDisksOfAStoppedCluster(t *testing.T) {
 	requirePhrases(t, dir, "cp -a combined/stopped a && find a/broker-2/d1 -mindepth 1 -delete && kafsck a", "--new-disk 2", "!only replica")
 	// The format comes before the copies, after which the disk no longer looks empty.
 	requirePhrases(t, dir, "cp -a combined/stopped b && find b/broker-3/d1 -mindepth 1 -delete && kafsck --new-disk 3 b",
-		"--ignore-formatted Then: Broker 3 has no directory of __consumer_offsets-1, orders-0 and state-0.")
+		"--ignore-formatted Then: Remove the empty folder", "find -H LOGDIR... -maxdepth 1 -name lost+found -exec rmdir {} + Then: Broker 3 has no directory of __consumer_offsets-1, orders-0 and state-0.")
 	// The operator has copied replicas to the new disk, which only the order of the starts still concerns.
 	requirePhrases(t, dir, "for p in __consumer_offsets-1 __transaction_state-0 state-0; "+
 		"do cp -a b/broker-1/*/$p b/broker-3/d1; done; kafsck --new-disk 3 b", "Checked:", "!internal error")

@@ -19,6 +19,12 @@ func TestBusyProductionInterrupted(t *testing.T) {
 // TestBusyArrival has the incidents in which Kafka acts before the operator arrives.
 func TestBusyArrival(t *testing.T) { runProduction(t, "production.arrival", "target/arrival") }
 
+// TestBusyArrivalWithPrestart has a recovery that stops all brokers for a blocked producer, and collects the ends of the
+// logs once more for each evidence.
+func TestBusyArrivalWithPrestart(t *testing.T) {
+	runProduction(t, "production.arrival", "target/arrival-prestart", "--prestart", "--incidents", "self-start", "--megabytes", "40")
+}
+
 // runProduction keeps the files of a failed run until the next one.
 func runProduction(t *testing.T, module, out string, flags ...string) {
 	if err := os.RemoveAll(out); err != nil {

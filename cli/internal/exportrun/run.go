@@ -205,14 +205,18 @@ func (x *Exporter) abort(err error) error {
 	if x.target.writes() {
 		err = fmt.Errorf("%w; nothing was written", err)
 	}
-	if f, ok := errors.AsType[*exit.Failure](err); ok {
-		return &exit.Failure{Bits: f.Bits, Err: err, Steps: f.Steps}
-	}
+	failure := &exit.Failure{Bits: exit.Incomplete, Err: err}
 	_, isLacking := errors.AsType[*bundle.Missing](err)
-	if (isLacking || x.lacking > 0) && x.Folder != "" {
-		return &exit.Failure{Bits: exit.Incomplete, Err: err, Steps: runbook.AfterLackingBundle(report.Commands(x.Paths))}
+	if f, ok := errors.AsType[*exit.Failure](err); ok {
+		failure.Bits = f.Bits
+		failure.Steps = f.Steps
+	} else if (isLacking || x.lacking > 0) && x.Folder != "" {
+		failure.Steps = runbook.AfterLackingBundle(report.Commands(x.Paths))
 	}
-	return &exit.Failure{Bits: exit.Incomplete, Err: err}
+	if x.lines != nil && x.target.writes() { // once the JSON output has begun, nothing else adds them
+		x.lines.Steps(failure.Steps)
+	}
+	return failure
 }
 
 // finish commits the output and prints the report.

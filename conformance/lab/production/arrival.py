@@ -199,6 +199,8 @@ def run_incident(cause: Callable[[], Fault], person: LatePerson, clients: MixedC
 def run(lab: CombinedCluster, hosts: Hosts, args: argparse.Namespace) -> bool:
     hosts.start(args.bin / "kafsck", args.port + 20)
     lab.up()
+    if args.prestart:
+        lab.prestart = args.bin / "kafsck"
     clients = MixedClients(lab, args.out)
     clients.create_topics()
     clients.start_all()
@@ -228,6 +230,7 @@ def main() -> int:
     parser.add_argument("--megabytes", type=int, default=160, help="written before the first incident (default: 160)")
     incidents = ["data-disk", "metadata-disk", "self-start", "truncated"]
     parser.add_argument("--incidents", nargs="+", choices=incidents, default=incidents)
+    parser.add_argument("--prestart", action="store_true", help="run kafsck prestart --repair before each start")
     parser.add_argument("--seed", type=int, default=1, help="of the pages that the power cut loses")
     parser.add_argument("--port", type=int, default=21100, help="the first of 24 loopback ports")
     args = parser.parse_args()

@@ -3,6 +3,7 @@ package runbook
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 
 	"kafsck/incident"
@@ -96,7 +97,8 @@ func (r *runbook) formatNewDisks(brokers []incident.BrokerRef) []incident.EmptyD
 // and rmdir refuses one in which a check of the file system has put files.
 func (r *runbook) removeLostAndFound(node []incident.BrokerRef, dirs ...string) {
 	s := r.add(steps.Format, "remove lost+found", node, "Remove the empty folder lost+found if the new disk has one, because Kafka does not start with it.")
-	if len(dirs) == 0 {
+	isRelative := func(dir string) bool { return !path.IsAbs(dir) } // such a name is that of a copy
+	if len(dirs) == 0 || slices.ContainsFunc(dirs, isRelative) {
 		s.Text += " LOGDIR... are the new log directories."
 		dirs = []string{"LOGDIR..."}
 	}

@@ -27,7 +27,7 @@ func (r *runbook) mayExportLater() bool {
 		return false
 	}
 	kept := r.exported()
-	if r.unsavedCommits(kept) > 0 { // only a plan shows those commits, so the closing check would not miss them
+	if len(r.unsavedCommits(kept)) > 0 { // only a plan shows those commits, so the closing check would not miss them
 		return false
 	}
 	for _, x := range slices.Concat(r.restart.Exportable, r.restart.Unkept) {

@@ -73,6 +73,8 @@ type State struct {
 	SavedInPart bool
 	// Uncollected names the brokers whose bundles lacked records of that export.
 	Uncollected []string
+	// Undetermined names the partitions that it has left out because they have no leader.
+	Undetermined []string
 	// Planned is the repair plan, if this run has made one.
 	Planned *Planned
 	// Elections are the predictions for each possible leader, if this run has made them.

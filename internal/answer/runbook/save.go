@@ -18,20 +18,25 @@ import (
 // unsaved returns the brokers that hold lost records which no export has and no repair restores, and the number of those
 // records.
 func (r *runbook) unsaved() (holders []incident.BrokerRef, records int64) {
-	saved := r.exported()
-	for i := range r.restart.ToSave {
-		x := &r.restart.ToSave[i]
-		// The records of Kafka's own topics are never sent again, so they are no reason for a second export.
-		isWanted := !x.Internal || len(r.Exports) == 0
-		if lacking := saved.Lacks(x); lacking > 0 && isWanted && !r.isGivenUp(x) {
-			holders = verdict.Union(holders, x.Holders...)
-			records += min(lacking, x.Records)
-		}
-	}
-	if n := r.unsavedCommits(saved); n > 0 {
-		return verdict.Union(holders, r.restart.Stopped...), records + n // also if they have been started since
+	for _, x := range r.unsavedRanges() {
+		holders = verdict.Union(holders, x.Holders...)
+		records += x.Records
 	}
 	return holders, records
+}
+
+// unsavedRanges returns those records. Each range counts only the ones that no export has.
+func (r *runbook) unsavedRanges() (list []incident.RecordRange) {
+	saved := r.exported()
+	for _, x := range r.restart.ToSave {
+		// The records of Kafka's own topics are never sent again, so they are no reason for a second export.
+		isWanted := !x.Internal || len(r.Exports) == 0
+		if lacking := saved.Lacks(&x); lacking > 0 && isWanted {
+			x.Records = min(lacking, x.Records)
+			list = append(list, x)
+		}
+	}
+	return slices.DeleteFunc(append(list, r.unsavedCommits(saved)...), r.isGivenUp)
 }
 
 // exported returns the records that a further export would not add.
@@ -44,8 +49,8 @@ func (p Progress) exported() verdict.Saved {
 	return saved
 }
 
-// unsavedCommits counts the records of the transactions that a plan has proved to be committed, but has left open.
-func (r *runbook) unsavedCommits(saved verdict.Saved) (records int64) {
+// unsavedCommits returns the first offsets of the transactions that a plan has proved to be committed, but has left open.
+func (r *runbook) unsavedCommits(saved verdict.Saved) (list []incident.RecordRange) {
 	for _, t := range OpenTransactions(r.Applied) {
 		first := incident.RecordRange{Partition: fmt.Sprint(t.Topic, "-", t.Partition), From: t.First, To: t.First + 1}
 		lacking := true
@@ -53,10 +58,12 @@ func (r *runbook) unsavedCommits(saved verdict.Saved) (records int64) {
 			lacking = lacking && saved.Lacks(&first) > 0
 		}
 		if lacking && r.check() == nil && hasCommitted([]repair.CrashTxn{t}) {
-			records += max(t.Records, 1)
+			first.Records = max(t.Records, 1)
+			first.Holders = r.restart.Stopped // also if they have been started since
+			list = append(list, first)
 		}
 	}
-	return records
+	return list
 }
 
 // hasUnsaved reports whether lost records still have to be exported.

@@ -204,7 +204,7 @@ func (r *runbook) startInOrder() {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.
 		endsOutage := r.check() == nil || !slices.ContainsFunc(r.Case.Seen.Brokers, r.staysUp)
 		holdsClients := r.afterOutage() && endsOutage && !r.endsPlannedStop()
-		clients := words.When(holdsClients, "No producer or consumer may reconnect yet, so stop any that still runs. ")
+		clients := words.When(holdsClients, "Stop any client that runs, and let none reconnect yet. ")
 		wait := inSync
 		goal := &task.AwaitStart{Until: task.InSync}
 		if len(x.Elections) > 0 {

@@ -1,9 +1,11 @@
 package runbook
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -65,7 +67,7 @@ func TestAnEarlyClosingCheckStillKeepsTheClientsStopped(t *testing.T) {
 	r.toStart = r.Case.Seen.Brokers
 	r.isPredicted = true
 	r.startInOrder()
-	if !strings.HasPrefix(r.list[0].Text, "No producer or consumer may reconnect yet") {
+	if !strings.HasPrefix(r.list[0].Text, "Stop any client that runs") {
 		t.Error(r.list[0].Text)
 	}
 }
@@ -75,5 +77,20 @@ func TestFreeingSpaceEndsWithTheVerdict(t *testing.T) {
 	list := ForFullDisk(room)
 	if last := list[len(list)-1]; list.Has(steps.Start) || !last.Continues || last.Command != room.Verdict {
 		t.Errorf("%+v", list)
+	}
+}
+
+func TestClientsThatMayRunAreNotHeldBackAfterAPlannedStop(t *testing.T) {
+	for stops, holds := range map[int]bool{0: true, 1: false} {
+		r := emptyRunbook()
+		r.Applied = []Planned{{Plan: &repair.Plan{AfterCrash: new(repair.AfterCrash)}, Restored: true}}
+		r.Attempts = slices.Repeat(attempts.List{attempts.Stop(1)}, stops)
+		r.Case.Seen.Brokers = verdict.BrokerRefs(1)
+		r.toStart = r.Case.Seen.Brokers
+		r.isPredicted = true
+		r.startInOrder()
+		if strings.Contains(r.list[0].Text, "client") != holds {
+			t.Errorf("after %d stops: %s", stops, r.list[0].Text)
+		}
 	}
 }

@@ -71,28 +71,41 @@ func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
 		return false
 	}
 	var partitions, topics []string
-	saved := r.exported()
-	for x := range lists.Pointers(r.restart.ToSave) {
-		if !x.Internal && saved.Lacks(x) > 0 {
-			partitions = lists.AppendNew(partitions, x.Partition)
-			topics = lists.AppendNew(topics, topicOf(x.Partition))
-		}
+	for _, x := range r.unsavedRanges() {
+		partitions = lists.AppendNew(partitions, x.Partition)
+		topics = lists.AppendNew(topics, topicOf(x.Partition))
 	}
-	s := r.add(steps.Manual, "decide on the unsaved records", holders,
-		"Two exports could not read some lost records%s from %s, and a start deletes them. The bundles lack them if a broker has started since it was collected.",
-		words.Prefixed(" of ", words.Few(partitions, examples)), narrate.Brokers(holders))
-	s.Instead = []steps.Alternative{{Text: "To see what the disks have now, do this first: " + r.newInputs() + " Then run:", Command: r.goOn(""),
-		Task: &task.Run{Verb: task.Verdict, Anew: true}}}
-	if len(topics) > 0 {
-		giveUp := r.acceptLoss("Or, if the owners of the data give them up for good:", topics)
-		giveUp.Command = r.goOn("", repeated("--accept-loss", topics)...)
-		s.Instead = append(s.Instead, giveUp)
+	s := r.add(steps.Manual, "decide on the unsaved records", holders, "Two exports have left out lost records of %s, and a start of %s can delete them. %s",
+		words.Few(partitions, examples), narrate.Brokers(holders), r.whyNotExported())
+	giveUp := r.acceptLoss("Or, if the owners of the data give them up for good:", topics)
+	giveUp.Command = r.goOn("", repeated("--accept-loss", topics)...)
+	s.Instead = []steps.Alternative{r.onceRenewed("New evidence shows what the disks have now."), giveUp}
+	if len(r.Undetermined) > 0 {
+		named := steps.Alternative{Text: "To save what a leader would lack, put its id in place of ID:",
+			Command: r.Again("export", "--lost", "--leader", r.Undetermined[0]+"=ID", "--out", r.Out(lostFile))}
+		s.Instead = slices.Insert(s.Instead, 0, named)
 	}
 	return true
 }
 
+// whyNotExported gives the cause that the export of this run has found.
+func (r *runbook) whyNotExported() string {
+	switch {
+	case len(r.Uncollected) > 0:
+		return "A bundle lists them without holding them, which happens if its broker has started since."
+	case len(r.Undetermined) > 0:
+		return "It is not known what " + words.Few(r.Undetermined, examples) + " will lose, because that depends on the next leader."
+	}
+	return "They could not be read."
+}
+
+// onceRenewed is the choice to go on with new evidence after what text says.
+func (r *runbook) onceRenewed(text string) steps.Alternative {
+	return steps.Alternative{Text: text + " " + r.newInputs() + " Then run:", Command: r.goOn(""), Task: &task.Run{Verb: task.Verdict, Anew: true}}
+}
+
 // isGivenUp reports whether the operator has given up lost records that no export can read.
-func (r *runbook) isGivenUp(x *incident.RecordRange) bool {
+func (r *runbook) isGivenUp(x incident.RecordRange) bool {
 	return r.Accepts != nil && r.Accepts(topicOf(x.Partition)) && r.exportHadNoEffect()
 }
 
@@ -110,11 +123,10 @@ func (r *runbook) endOnFutileStops(brokers []incident.BrokerRef) (ends bool) {
 		return false
 	}
 	s := r.add(steps.Manual, "decide on the remaining damage", brokers,
-		"Two stops have not repaired the files of %s. The incident stays open, and that broker can serve the damage if it is elected. Either choice ends with new evidence. %s", narrate.Brokers(brokers), r.newInputs())
+		"Two stops have not repaired the files of %s. Until that is done, the incident stays open, and an election can expose the damage to consumers.", narrate.Brokers(brokers))
 	s.Instead = []steps.Alternative{
-		{Text: "If the leader's replica is intact, reassign the partition without that broker, and then with it again. That copies all of it over the network. Then run:",
-			Command: r.goOn(""), Task: &task.Run{Verb: task.Verdict, Anew: true}},
-		{Text: "Or stop " + narrate.Brokers(brokers[:1]) + " once more, if you have removed the cause. Then run:", Command: r.goOn("", Progress{Down: ids(brokers[:1])}.Flags()...)},
+		r.onceRenewed("If the leader's replica is intact, reassign the partition without that broker, and then with it again. That copies all of it over the network."),
+		{Text: "Or stop " + narrate.Brokers(brokers[:1]) + " once more, if you have removed the cause. " + r.newInputs() + " Then run:", Command: r.goOn("", Progress{Down: ids(brokers[:1])}.Flags()...)},
 	}
 	return true
 }

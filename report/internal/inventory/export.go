@@ -141,6 +141,8 @@ type Export struct {
 	CSV bool
 	// Untold lists the partitions that were left out, each with the reason.
 	Untold []string
+	// withoutLeader names those of them that wait for an election.
+	withoutLeader []string
 	// Next is the command that shows what is damaged.
 	Next func(partition string) string
 	Full bool

@@ -70,6 +70,7 @@ func (e *Export) Steps() steps.List {
 	}
 	state := page.State(e.Paths, &e.Scope, "export")
 	state.Uncollected = e.Uncollected
+	state.Undetermined = e.withoutLeader
 	state.SavedInPart = e.Out != "" && slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
 	return runbook.Steps(state)
 }

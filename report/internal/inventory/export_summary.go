@@ -33,6 +33,7 @@ func (e *Export) LeaveOut(p *incident.Partition, why string) {
 	e.totals.leftOutTopics.Add(p.Topic)
 	if awaitsLeader(p) {
 		e.totals.leaderless++
+		e.withoutLeader = append(e.withoutLeader, p.Name)
 	}
 }
 

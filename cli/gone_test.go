@@ -1,0 +1,22 @@
+package cli
+
+import (
+	"testing"
+
+	"kafsck/internal/testing/fixture"
+)
+
+// The recording lacks one partition of each of Kafka's own topics.
+func TestPartitionsThatAreGoneCountAsLostAndLetTheStepsGoOn(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "drills/two-lost-markers")
+	const gone = "--gone __consumer_offsets-1,__transaction_state-0"
+	requirePhrases(t, dir, "kafsck --keep ../incident .", "They wait for this step: complete the inputs", "would cost is not known",
+		"No input has a directory of __consumer_offsets-1 and __transaction_state-0", "kafsck "+gone+" ../incident", "!Start broker")
+	requirePhrases(t, dir, "kafsck --gone __consumer_offsets-1 .", "NOT READ __transaction_state-0")
+	requirePhrases(t, dir, "kafsck --gone ordres-0 . 2>&1 || true", "--gone ordres-0: the cluster metadata among these inputs know no such partition")
+	// A pattern covers no partition that has a directory.
+	requirePhrases(t, dir, "kafsck --gone '*' .", "at least 1,120 committed records in 9 partitions", "!NOT READ")
+	requirePhrases(t, dir, "kafsck "+gone+" ../incident", "Start brokers 7 and 8")
+	requirePhrases(t, dir, "kafsck ../incident", "Your answers in force: "+gone, "Start brokers 7 and 8")
+}
