@@ -151,13 +151,15 @@ class LatePerson(Person):
                 self.lab.kill(n)
 
 
-def judge(fault: Fault, answers: Answers, missing: list[Row]) -> Iterator[Result]:
+def judge(fault: Fault, answers: Answers, missing: list[Row], has_prestart: bool) -> Iterator[Result]:
     closing = of_type(answers.later, "closing")[-1]
     yield Result(closing["closed"], f"closed after {len(answers.actions)} actions: {', '.join(answers.actions)}")
     stated = closing["lostForGood"]["committed"]["userRecords"]
     screens = re.sub(r"(?m)^KNOWN .*", "", answers.verdict)  # that line counts the losses of earlier incidents
     counted = [int(n.replace(",", "")) for n in re.findall(r"at least ([\d,]+) committed records", " ".join(screens.split()))]
-    yield Result(max([stated, *counted]) <= len(missing), f"at least {stated} lost, and {counted} on the screens; {len(missing)} are missing")
+    restored = closing["restored"] if has_prestart else 0  # the screens before the restore count those as lost too
+    is_lower_bound = stated <= len(missing) and max(counted, default=0) <= len(missing) + restored
+    yield Result(is_lower_bound, f"at least {stated} lost, and {counted} on the screens; {len(missing)} are missing, and {restored} restored")
     if fault.is_disk:
         yield Result(not missing and "Nothing is lost" in answers.verdict, "nothing is lost, and kafsck says so")
         yield Result("was replaced" in answers.postmortem, "the postmortem names the disk")
@@ -170,7 +172,7 @@ def judge(fault: Fault, answers: Answers, missing: list[Row]) -> Iterator[Result
         early = fault.crashed_ms - crash["fromTimeMs"]
         yield Result(-CLOCK_MS <= early <= 5 * CLOCK_MS and fault.crashed_ms <= crash["toTimeMs"], f"the last sign of life is {early:.0f} ms before the crash")
         yield Result("cannot commit" in " ".join(answers.verdict.split()), "the blocked producer is named")
-    yield Result("No disk had them" not in answers.postmortem, "the postmortem does not claim that no disk had the records")
+    yield Result(("No disk had them" in answers.postmortem) == has_prestart, "the postmortem says that no disk had the records only if prestart has shown that")
     spans = spans_in(answers.postmortem)
     written = (row["timestamp"] for row in missing if row["topic"] in PLAIN)
     yield none("lost records were written outside the postmortem's times", (at for at in written if not any(a - CLOCK_MS <= at <= b for a, b in spans)))
@@ -193,7 +195,7 @@ def run_incident(cause: Callable[[], Fault], person: LatePerson, clients: MixedC
         for row in promised
         if (row["id"] not in readable if row["topic"] in LASTING else newest[row["topic"], row["partition"], row["offset"]] != row["id"])
     ]
-    yield from judge(fault, answers, missing)
+    yield from judge(fault, answers, missing, args.prestart)
 
 
 def run(lab: CombinedCluster, hosts: Hosts, args: argparse.Namespace) -> bool:
