@@ -175,12 +175,15 @@ class Benchmark:
         self.peak = max(self.peak, dump.mib)
         self.ratio("dump --json / export", dump.cpu, export.cpu, 1.2)
 
-    def kafka(self, libs: str) -> None:
+    def peers(self, libs: str) -> None:
+        """Give the README's table: the CPU seconds of each program on the same files."""
         pipeline = 'java -cp "$1/*" org.apache.kafka.tools.DumpLogSegments --print-data-log --files "$2" 2>/dev/null | grep -ac "$3"'
-        yardstick = self.best(self.gnu(TEXT))[0].cpu
-        for codec in CODECS:
-            cost = once(["sh", "-c", pipeline, "sh", libs, self.segment(codec), TEXT], True)
-            self.ratio(f"kafka-dump-log | grep, {codec}", cost.cpu, yardstick, None)
+        for codec in "none", "zstd":
+            ours, ripgrep = self.best(self.ours("grep", TEXT, codec=codec), ["rg", "-ac", TEXT, self.segment("none")])
+            kafka = once(["sh", "-c", pipeline, "sh", libs, self.segment(codec), TEXT], True)
+            if codec == "none":
+                self.ratio("grep / ripgrep", ours.cpu, ripgrep.cpu, None)
+            self.ratio(f"grep / kafka-dump-log, {codec}", ours.cpu, kafka.cpu, None)
 
 
 def main() -> int:
@@ -203,7 +206,7 @@ def main() -> int:
         if bench.peak:
             bench.report("peak memory", f"{bench.peak:.0f} MiB, at most {MAX_MIB}", bench.peak <= MAX_MIB)
         if args.kafka:
-            bench.kafka(args.kafka)
+            bench.peers(args.kafka)
     return 1 if bench.misses else 0
 
 
