@@ -16,7 +16,7 @@ func TestPartitionsThatAreGoneCountAsLostAndLetTheStepsGoOn(t *testing.T) {
 	requirePhrases(t, dir, "kafsck --gone __consumer_offsets-1 .", "NOT READ __transaction_state-0")
 	requirePhrases(t, dir, "kafsck --gone ordres-0 . 2>&1 || true", "--gone ordres-0: the cluster metadata among these inputs know no such partition")
 	// A pattern covers no partition that has a directory.
-	requirePhrases(t, dir, "kafsck --gone '*' .", "at least 1,120 committed records in 9 partitions", "!NOT READ")
+	requirePhrases(t, dir, "kafsck --gone '*' .", "at least 1,120 committed records in 10 partitions", "!NOT READ")
 	requirePhrases(t, dir, "kafsck "+gone+" ../incident", "Start brokers 7 and 8")
 	requirePhrases(t, dir, "kafsck ../incident", "Your answers in force: "+gone, "Start brokers 7 and 8")
 }
