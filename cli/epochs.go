@@ -68,6 +68,7 @@ func epochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		return err
 	}
 	defer s.close()
+	s.notUsed(s.inc.MissingPartitions())
 	var e *incident.Epochs // of the current partition
 	bits := func(p *incident.Partition) verdict.Status {
 		e = p.Epochs()

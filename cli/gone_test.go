@@ -20,3 +20,12 @@ func TestPartitionsThatAreGoneCountAsLostAndLetTheStepsGoOn(t *testing.T) {
 	requirePhrases(t, dir, "kafsck "+gone+" ../incident", "Start brokers 7 and 8")
 	requirePhrases(t, dir, "kafsck ../incident", "Your answers in force: "+gone, "Start brokers 7 and 8")
 }
+
+func TestAPartitionWithoutADirectoryIsNeitherSearchedNorCompared(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "drills/two-lost-markers")
+	for _, verb := range []string{"grep no-such-text", "epochs"} {
+		requirePhrases(t, dir, "kafsck "+verb+" .; echo incomplete=$(($? & 2))", "__consumer_offsets-1: no broker among the inputs has its directory", "incomplete=2")
+	}
+	requirePhrases(t, dir, "kafsck grep no-such-text --topic orders .; echo code=$?", "code=1")
+}

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
@@ -176,4 +177,16 @@ func (o *Options) searchFile(t *target, schemas *Schemas) *search.File {
 		f.BaseOffset = 0 // Its name has the offset at which it was taken.
 	}
 	return f
+}
+
+// ReportAbsent reports the selected partitions that had records according to the inputs, but have no directory in them.
+func (in *Inputs) ReportAbsent() {
+	if len(in.Input.Partitions) > 0 { // a pattern that matches no directory has been reported
+		return
+	}
+	for _, c := range in.open {
+		for _, e := range incident.Open(c, incident.Options{Quick: true, Match: in.Input.Selects}).MissingPartitions() {
+			in.Failed(e.Path, e.Err)
+		}
+	}
 }

@@ -104,6 +104,9 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 	for _, l := range logs {
 		g.totals.Undecoded += l.undecoded()
 	}
+	if g.totals.Matches == 0 && opt.MaxCount != 0 && !opt.InFolder { // only "no match" is a claim about all partitions
+		in.ReportAbsent()
+	}
 	return g.finish(schemas, notes)
 }
 
