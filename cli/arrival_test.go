@@ -150,7 +150,8 @@ func TestWhatAnEmptyDiskHeld(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, "broker-3/d2"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	requirePhrases(t, dir, stated+".", "NOT READ", "!--new-disk", "!format")
+	// Nothing shows that a disk is missing, so a new one is only a choice.
+	requirePhrases(t, dir, stated+".", "NOT READ", "Now: broker-3/d2 could not be read", "--new-disk ID", "!--new-disk 3", "!format")
 }
 
 func TestReplacedDisksOfAStoppedCluster(t *testing.T) {

@@ -263,6 +263,16 @@ func TestRecoverGoesOnWithoutANodeOnlyIfItIsDeclaredDead(t *testing.T) {
 	f.requires(f.recover(exit.Findings, "--yes", "--dead", "2", "--stopped"), "kafka-2 is left out", "Start brokers 1 and 3")
 }
 
+// A node that has died without its patch must not start with the others, because Kafka could elect it.
+func TestRecoverGoesOnIfANodeDiesDuringTheRepair(t *testing.T) {
+	exhaustiveInParallel(t)
+	f := newFleet(t, "drills", "power")
+	f.recover(exit.Findings)
+	f.hook(`[ $host != kafka-4 ] || exit 255`)
+	f.requires(f.recover(exit.Incomplete, "--yes"), "They wait for these steps: apply the patches", "A start now can", "--dead ID", noStart)
+	f.requires(f.recover(exit.Findings, "--yes", "--dead", "4"), "Start brokers 3 and 8", "!3, 4 and 8")
+}
+
 func TestRecoverNamesASlowNodeAndWaits(t *testing.T) {
 	exhaustiveInParallel(t)
 	f := afterElection(t)

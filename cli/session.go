@@ -280,13 +280,20 @@ func (s *session) checkDead(ids []int32) error {
 			return isOnlyFormatted || cl.HasNewVoterDisk(id)
 		})
 		if s.hasDisksOf(id) && !isReplaced {
-			return exit.Usagef("--dead %d: the directories of node %[1]d are among the inputs, and are not those of a new disk", id)
+			return exit.Usagef("--dead %d: the directories of node %[1]d are among the inputs, and are not those of a new disk", id).Hint("%s", s.howToLeaveOut())
 		}
 		if !s.hasBroker(id) && !isVoter {
 			return exit.Usagef("--dead %d: the cluster metadata among these inputs know no such broker or controller", id).Hint("check the id, or add a controller's __cluster_metadata-0 or ZooKeeper's version-2 directory")
 		}
 	}
 	return nil
+}
+
+func (s *session) howToLeaveOut() string {
+	if s.run == nil {
+		return "check the id, or leave that node out of the inputs"
+	}
+	return "check the id, or first put bundles or copies of only the other nodes into " + s.run.NextRound()
 }
 
 // checkGone refuses a --gone that names no partition. Earlier flags are repeated after a start has made new directories,
@@ -524,7 +531,7 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 	table := nodes.Of(s.inc)
 	withoutDirectory, unread := splitErrors(s.errors())
 	return &report.Paths{
-		WithoutDirectory: withoutDirectory, UnreadPaths: unread,
+		WithoutDirectory: withoutDirectory, UnreadPaths: unread, HasEmptyFolder: slices.ContainsFunc(s.c.Errors, logdir.PathError.HasNoLogDir),
 		Unused: console.UnusedPaths(outDir(cmd, args)), Unfiltered: unfilteredCommand(cmd, args, in), Down: opt.Down, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),

@@ -83,7 +83,7 @@ func (r *recovery) collect(ctx context.Context, path string, e *evidence, t *tas
 	}
 	if len(succeeded(visits))+len(excused) < len(visits) {
 		return nil, r.failure(visits, "could not be collected, so nothing was concluded",
-			"To see what the others show, take such a node out of the file. Only if its disks are gone for good, add --dead with its id.")
+			"To see what the others show, take such a node out of the file.")
 	}
 	for _, v := range excused {
 		if line := fmt.Sprintf("%s is left out because of --dead: %v", v.Host, v.err); r.isNew(line) {

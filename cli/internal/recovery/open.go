@@ -40,7 +40,36 @@ func (r *recovery) open(ctx context.Context) (isIncident bool, err error) {
 	if err := r.enter(ctx); err != nil {
 		return false, err
 	}
-	return true, r.judge(ctx, statementsFor(f, r.Stated).Words()...)
+	stated := statementsFor(f, r.Stated)
+	if err := r.leaveOutDead(ctx, stated); err != nil {
+		return false, err
+	}
+	return true, r.judge(ctx, stated.Words()...)
+}
+
+// leaveOutDead collects new evidence if a node has been declared dead since the newest evidence, which still has its disks.
+func (r *recovery) leaveOutDead(ctx context.Context, stated statement.List) error {
+	dead := stated.Where(func(s statement.Statement) bool { return s.Flag == statement.Dead })
+	if len(dead) == 0 {
+		return nil
+	}
+	e, err := r.evidence()
+	if err != nil {
+		return err
+	}
+	isNews := func(s statement.Statement) bool {
+		_, wasCollected := e.nodes[s.BrokerID()]
+		return wasCollected && !slices.Contains(e.stated, s)
+	}
+	if !slices.ContainsFunc(dead, isNews) {
+		return nil
+	}
+	e.stated = slices.Concat(e.stated, dead)
+	dir, err := r.collect(ctx, e.nextDir, e, new(task.Collect), nil)
+	if err != nil {
+		return err
+	}
+	return r.addRound(dir)
 }
 
 // revisit judges a closed folder. After a later restore, it needs another closing check, which is left to a person.

@@ -206,6 +206,9 @@ func (r *recovery) follow(list steps.List) error {
 	r.held = list[:first]
 	r.current = nil
 	r.todo = slices.DeleteFunc(slices.Clone(list[first:]), func(s steps.Step) bool { return s.IsLater })
+	for s := range lists.Pointers(r.todo) {
+		s.Instead = lists.Without(s.Instead, func(a steps.Alternative) bool { return a.Repeats })
+	}
 	attempt := attempts.OfSteps(r.todo)
 	if r.attempts.HadNoEffect(attempt) && !r.isClosed() {
 		return r.stuck()

@@ -68,7 +68,7 @@ func (r *recovery) awaitStart(ctx context.Context, goal task.AwaitStart, group s
 			r.say("kafsck is watching the cluster, and goes on by itself.")
 			r.hasWaited = true
 		} else if !r.ask(ctx, "Is that done?") {
-			return r.declined()
+			return r.pause(slices.Concat(group, beforeCollection(r.todo)), goOn+" It checks the result.")
 		}
 	}
 	if err := r.watch(ctx, s, missing); err != nil {
@@ -77,6 +77,18 @@ func (r *recovery) awaitStart(ctx context.Context, goal task.AwaitStart, group s
 	reached := [...]string{task.Leaders: ", and every partition has a leader", task.InSync: " and in sync"}[goal.Until]
 	r.say("The nodes are up%s.", words.When(goal.Leaderless == 0, reached))
 	return nil
+}
+
+// beforeCollection returns the steps up to the next one that kafsck takes itself. They include the later starts.
+func beforeCollection(list steps.List) steps.List {
+	end := slices.IndexFunc(list, func(s steps.Step) bool {
+		_, isAwaited := s.Task.(*task.AwaitStart)
+		return !isAwaited
+	})
+	if end < 0 {
+		return list
+	}
+	return list[:end]
 }
 
 // errReplaced means that a node has gone down again or has been changed, so that the steps have to come from newer evidence.

@@ -184,5 +184,8 @@ func (r *recovery) failure(visits []*visit, what string, advice ...string) error
 	}
 	h.cause = fmt.Errorf("%d of %s %s", len(h.nodes), words.Quantity(len(visits), "node"), what)
 	h.steps = steps.List{runbook.Repeat(strings.Join(append([]string{"Remove the cause, and run this again."}, advice...), " "), r.Again)}
+	if h.bits&exit.Incomplete != 0 {
+		h.steps[0].Instead = []steps.Alternative{runbook.IfNodeIsDead(r.Again)}
+	}
 	return h
 }

@@ -21,7 +21,7 @@ func LossHeadline(name string, x *incident.Partition, part verdict.Part) string 
 	}
 	switch {
 	case !slices.ContainsFunc(part.Losses, func(l incident.Loss) bool { return l.To != nil || l.Cause != incident.CauseLostDisks }):
-		return "the records of " + name + ": every replica lost its disk, and no input shows how many there were"
+		return "the records of " + name + ": every replica lost its disk or its directory, and no input shows how many there were"
 	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l incident.Loss) bool { return l.To != nil || l.Cause != incident.CauseUnclean }):
 		return "records of " + name + " may have been lost in an unclean election. Their number is unknown: " + all.Where()
 	case part.Class == verdict.AtRisk && x.NeedsExtension():

@@ -47,7 +47,7 @@ func (r *runbook) recoverMissing() (ends bool) {
 	switch gone := slices.IndexFunc(x.Gaps, func(g closing.Gap) bool { return g.Gone }); {
 	case len(x.Gaps) == 0:
 		s = r.add(steps.CreateTopic, "create the topics", nil, "Create %s again, and take new copies or bundles.", words.Few(x.NotBack, examples))
-		s.Instead = []steps.Alternative{{Text: "Once that is done:", Command: r.onNewEvidence(r.Folder.NextEvidence)("")}}
+		s.Instead = []steps.Alternative{{Text: "Once that is done:", Command: r.onNewEvidence(r.Folder.NextEvidence)("", r.progressFlags()...), Repeats: true}}
 	case r.wereNeverCollected(x.Gaps):
 		s = r.add(steps.Manual, "decide on the missing records", nil, "The missing records cannot be saved, because the earlier bundles list them but do not hold them. "+
 			"Only a backup or their producers can still have them.")

@@ -18,6 +18,11 @@ func BeforeVerdict() (list steps.List) {
 	return list
 }
 
+// IfNodeIsDead returns the way on without a node that does not answer.
+func IfNodeIsDead(again string) steps.Alternative {
+	return steps.Alternative{Text: "Only if its disks are gone for good, put its id in place of ID. What only it had is then lost:", Command: again + " --dead ID"}
+}
+
 // AfterStops returns the step that follows a restore for which applications were stopped.
 func AfterStops() steps.Step {
 	return steps.Step{Kind: steps.Clients, Brokers: []int32{}, Title: "start the clients", Text: "Start the applications that have stopped.", Task: &task.Notice{Lasting: true}}

@@ -75,7 +75,7 @@ func (r *runbook) completeForStart() (ends bool) {
 		return r.collectTails(nil)
 	}
 	s := r.addUnread()
-	s.Instead = append(s.Instead, r.alternative("If that is impossible, extend the other replicas before any broker starts:", task.Plan, "--out", r.Out(planFile)))
+	s.Instead = append(s.Instead, r.alternative("Meanwhile, you can extend the other replicas. This question then comes back before the start:", task.Plan, "--out", r.Out(planFile)))
 	return true
 }
 

@@ -104,8 +104,28 @@ func (r *runbook) correctAfterStart(f *finding.Finding) {
 		r.add(steps.Copy, "copy again", nil, "Wait until broker %s has removed %s, which takes a minute by default. %s", f.At.Broker, path.Base(f.At.File), r.newInputs()).
 			Task = &task.Collect{After: time.Minute}
 	case !r.isStopped(f):
+		first := len(r.list)
 		r.byHand(f)
+		if len(r.list) > first && r.Folder.isOnDisk() {
+			r.offerWayAround(&r.list[first], f)
+		}
 	}
+}
+
+// offerWayAround completes a correction by hand, so that an operator who cannot make it is not left there.
+func (r *runbook) offerWayAround(s *steps.Step, f *finding.Finding) {
+	switch {
+	case r.restores():
+		s.Text += " If that is not possible now, go on with the restore. The incident stays open until it is done."
+		s.Optional = true
+	case f.At.Partition != "" && f.At.Broker != "":
+		s.Instead = []steps.Alternative{r.onceRenewed("That correction needs new evidence."), r.replaceReplica()}
+	}
+}
+
+// replaceReplica is the choice to let Kafka copy a damaged replica again.
+func (r *runbook) replaceReplica() steps.Alternative {
+	return r.onceRenewed("If the leader's replica is intact, you can reassign the partition without that broker, and then with it again. That copies all of it over the network.")
 }
 
 // inspect adds a step that runs verb to show details, unless that verb is the one that just ran.

@@ -84,7 +84,7 @@ func (r *runbook) addWayOn() {
 		hasWayOn := slices.ContainsFunc(s.Instead, func(a steps.Alternative) bool { return a.Command == r.Again("") })
 		isCorrection := s.Kind == steps.Manual && s.Command == "" && len(s.Instead) == 0
 		if (asksForFiles(*s) || isCorrection) && !hasWayOn {
-			s.Instead = slices.Insert(s.Instead, 0, steps.Alternative{Text: "Once that is done:", Command: r.Again("")})
+			s.Instead = slices.Insert(s.Instead, 0, steps.Alternative{Text: "Once that is done:", Command: r.Again(""), Repeats: true})
 		}
 	}
 }

@@ -52,6 +52,8 @@ type Commands struct {
 	LacksPartitions bool
 	// WithoutDirectory names those partitions, and UnreadPaths the inputs that could not be read.
 	WithoutDirectory, UnreadPaths []string
+	// HasEmptyFolder is set if one of those inputs looks like an empty log directory.
+	HasEmptyFolder bool
 	// Nodes says who was running.
 	Nodes nodes.Table
 	// Unfinished are the interrupted repairs among the inputs.
@@ -126,10 +128,11 @@ func newRunbook(s State) *runbook {
 	return &runbook{State: s, restart: &s.Case.Restart}
 }
 
-// downOrRepaired returns the brokers that are down, or have to be for a repair.
+// downOrRepaired returns the brokers that are down, or have to be for a repair. A dead one is left to replaceDead, even if
+// an earlier plan names it.
 func (r *runbook) downOrRepaired() []incident.BrokerRef {
 	brokers := verdict.Union(r.Nodes.Stopped(), slices.Concat(r.repaired(), r.repairedBefore())...)
-	return lists.Without(r.withoutRunning(brokers), func(b incident.BrokerRef) bool { return slices.Contains(r.restart.NewDisks, b.ID) })
+	return lists.Without(r.withoutRunning(brokers), func(b incident.BrokerRef) bool { return r.isDead(b.ID) })
 }
 
 // withoutRunning leaves out the brokers that have a process, unless a step stops it.

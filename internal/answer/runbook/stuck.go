@@ -125,7 +125,7 @@ func (r *runbook) endOnFutileStops(brokers []incident.BrokerRef) (ends bool) {
 	s := r.add(steps.Manual, "decide on the remaining damage", brokers,
 		"Two stops have not repaired the files of %s. Until that is done, the incident stays open, and an election can expose the damage to consumers.", narrate.Brokers(brokers))
 	s.Instead = []steps.Alternative{
-		r.onceRenewed("If the leader's replica is intact, reassign the partition without that broker, and then with it again. That copies all of it over the network."),
+		r.replaceReplica(),
 		{Text: "Or stop " + narrate.Brokers(brokers[:1]) + " once more, if you have removed the cause. " + r.newInputs() + " Then run:", Command: r.goOn("", Progress{Down: ids(brokers[:1])}.Flags()...)},
 	}
 	return true

@@ -27,10 +27,16 @@ func (r *runbook) addUnread() *steps.Step {
 		what = words.Few(r.UnreadPaths, examples)
 	}
 	s.Text = what + " could not be read, so " + effect + ". Remove the cause, and run this again."
-	if !r.Metadata.OnlyNode && !r.Case.Seen.WithoutMetadata {
-		s.Instead = []steps.Alternative{{Text: "Only if the disks of a node are gone for good, leave that node out, and put its id in place of ID. What only it had is then lost:",
-			Command: r.Again("", "--dead", "ID")}}
+	if r.Metadata.OnlyNode || r.Case.Seen.WithoutMetadata {
+		return s
 	}
+	if r.HasEmptyFolder {
+		s.Instead = []steps.Alternative{{Text: "If an empty folder is on a new disk, and not just unmounted, put its node's id in place of ID. What only the old disk had is then lost:",
+			Command: r.Again("", "--new-disk", "ID")}}
+	}
+	leaveOut := words.If(r.Folder.isOnDisk(), "put bundles or copies of only the other nodes into "+r.Folder.NextEvidence, "leave it out of the inputs")
+	s.Instead = append(s.Instead, steps.Alternative{Text: "Only if all disks of a node are gone for good, " + leaveOut + ", and put its id in place of ID. What only it had is then lost:",
+		Command: r.Again("", "--dead", "ID")})
 	return s
 }
 

@@ -84,6 +84,8 @@ type Step struct {
 type Alternative struct {
 	Text    string `json:"text"`
 	Command string `json:"command"`
+	// Repeats means that Command only gets the steps again, which kafsck recover does by itself.
+	Repeats bool `json:"-"`
 	// Task is as in Step.
 	Task task.Task `json:"-"`
 }

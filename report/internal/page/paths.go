@@ -73,6 +73,8 @@ type Paths struct {
 	LacksPartitions bool
 	// WithoutDirectory names those partitions, and UnreadPaths the inputs that could not be read.
 	WithoutDirectory, UnreadPaths []string
+	// HasEmptyFolder is set if one of those inputs looks like an empty log directory.
+	HasEmptyFolder bool
 	// Nodes says who was running.
 	Nodes nodes.Table
 	// Locked takes the place of Nodes in the shards of earlier releases.

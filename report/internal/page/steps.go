@@ -20,7 +20,7 @@ func Commands(p *Paths) runbook.Commands {
 		p = new(Paths)
 	}
 	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, ServerLogs: p.ServerLogs, ReleaseNamed: p.ReleaseNamed,
-		LacksPartitions: p.LacksPartitions, WithoutDirectory: p.WithoutDirectory, UnreadPaths: p.UnreadPaths, Nodes: p.Nodes, Unfinished: p.Unfinished,
+		LacksPartitions: p.LacksPartitions, WithoutDirectory: p.WithoutDirectory, UnreadPaths: p.UnreadPaths, HasEmptyFolder: p.HasEmptyFolder, Nodes: p.Nodes, Unfinished: p.Unfinished,
 		Progress: p.Progress, Paths: p.Inputs, Before: p.Before, NewFolder: p.NewFolder, FolderExists: p.FolderExists, Accepts: p.Accepts, Bundles: p.Bundles, Unsure: p.Unsure}
 	c.CommandConfig = p.CommandConfig
 	c.Stopped = p.Stopped
