@@ -15,6 +15,8 @@ func TestPartitionsThatAreGoneCountAsLostAndLetTheStepsGoOn(t *testing.T) {
 		"No input has a directory of __consumer_offsets-1 and __transaction_state-0", "kafsck "+gone+" ../incident", "!Start broker")
 	requirePhrases(t, dir, "kafsck --gone __consumer_offsets-1 .", "NOT READ __transaction_state-0")
 	requirePhrases(t, dir, "kafsck --gone ordres-0 . 2>&1 || true", "--gone ordres-0: the cluster metadata among these inputs know no such partition")
+	requirePhrases(t, dir, "kafsck loss "+gone+" --partition __consumer_offsets-1 .", "__consumer_offsets-1", "every replica lost its disk or its directory")
+	requirePhrases(t, dir, "kafsck --keep ../part broker-4 broker-7 broker-9", "!--gone")
 	// A pattern covers no partition that has a directory.
 	requirePhrases(t, dir, "kafsck --gone '*' .", "at least 1,120 committed records in 10 partitions", "!NOT READ")
 	requirePhrases(t, dir, "kafsck "+gone+" ../incident", "Start brokers 7 and 8")

@@ -218,9 +218,9 @@ func (s *session) selectPartitions(args []string, in *input.Options, opt *incide
 	leaders := slices.Sorted(maps.Keys(opt.Leaders))
 	isUnknown := func(name string) bool { return !names[name] }
 	// The run reads the metadata again, so they are read here only if the directories leave a question open.
-	metadata := sync.OnceValue(func() *incident.Incident { return incident.Open(s.c, incident.Options{Dead: opt.Dead}) })
+	metadata := sync.OnceValue(func() *incident.Incident { return incident.Open(s.c, incident.Options{Dead: opt.Dead, Gone: opt.Gone}) })
 	isOpen := len(names) == 0 || len(unmatched) > 0 || slices.ContainsFunc(leaders, isUnknown)
-	if isOpen && len(opt.Dead) > 0 {
+	if isOpen && len(opt.Dead)+len(opt.Gone) > 0 {
 		destroyed := input.OnDeadDisks(metadata())
 		all += len(destroyed)
 		for _, p := range destroyed {

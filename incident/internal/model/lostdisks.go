@@ -83,7 +83,7 @@ func (cl *Cluster) AddGonePartitions(patterns []string) {
 		last := lists.Last(p.Changes)
 		// A broker that is not among the inputs may still have the directory, unless its disks are dead.
 		isUnseen := func(b int32) bool { return cl.Broker(b) == nil && !slices.Contains(cl.Dead, b) }
-		if present[name] || !MatchesAny(patterns, name) || slices.ContainsFunc(last.Replicas, isUnseen) {
+		if present[name] || !matchesAny(patterns, name) || slices.ContainsFunc(last.Replicas, isUnseen) {
 			continue
 		}
 		loss := &DiskLoss{Last: &p.Changes[0], NextEpoch: -1, AllDead: true}
@@ -96,8 +96,8 @@ func (cl *Cluster) AddGonePartitions(patterns []string) {
 	}
 }
 
-// MatchesAny reports whether a name matches one of some patterns, which may be lists with commas.
-func MatchesAny(patterns []string, name string) bool {
+// matchesAny reports whether a name matches one of some patterns, which may be lists with commas.
+func matchesAny(patterns []string, name string) bool {
 	return slices.ContainsFunc(strings.Split(strings.Join(patterns, ","), ","), func(pattern string) bool {
 		matches, _ := path.Match(strings.TrimSpace(pattern), name) // a malformed pattern matches nothing
 		return matches

@@ -3,6 +3,8 @@ package runbook
 import (
 	"strings"
 
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -18,6 +20,11 @@ func (r *runbook) addUnread() *steps.Step {
 	s := r.add(steps.AddInput, "complete the inputs", nil, "")
 	if n := len(r.WithoutDirectory); n > 0 {
 		s.Text = "No input has a directory of " + words.Few(r.WithoutDirectory, examples) + ", so " + effect + ". Add the disks or directories that were left out, and run this again."
+		if absent := r.Case.Seen.Absent; len(absent) > 0 { // --gone covers no partition that such a broker may have
+			s.Instead = []steps.Alternative{{Text: "The inputs lack " + narrate.Brokers(verdict.BrokerRefs(absent...)) + ". Only if all disks of a broker are gone for good, put its id in place of ID. What only it had is then lost:",
+				Command: r.Again("", "--dead", "ID")}}
+			return s
+		}
 		s.Instead = []steps.Alternative{r.alternative("Only if no disk has "+words.Plural(n, "it", "them")+" any more, go on. "+
 			words.Plural(n, "Its records then count as lost, and it begins", "Their records then count as lost, and they begin")+" again at offset 0:", task.Verdict, "--gone", goneNames(r.WithoutDirectory))}
 		return s
