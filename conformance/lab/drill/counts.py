@@ -24,6 +24,16 @@ def is_above(count: int, limit: int) -> bool:
     return count > limit * (1 + TOLERANCE) + PER_ROUND["orders"]
 
 
+def most_without_leader(lines: list[Row]) -> int:
+    """A partition without a leader has a count for each replica that may be elected. Add up the largest of each partition."""
+    largest: dict[str, int] = defaultdict(int)
+    for line in lines:
+        if line["type"] == "candidate":
+            records = sum(loss["records"] or 0 for loss in line["losses"])
+            largest[line["partition"]] = max(largest[line["partition"]], records)
+    return sum(largest.values())
+
+
 class Counts:
     def __init__(self, disks: list[Row], damaged: list[Row], acks: list[Row], received: list[Row], began_ms: float) -> None:
         """All lists are from just before kafsck first runs."""
@@ -67,7 +77,7 @@ class Counts:
             yield f"the first verdict counts {proved} committed orders, but the replicas lack only {most}"
         is_open = any(line["type"] == "undetermined" or line["type"] == "ruling" and not line["judged"] for line in own)
         is_open = is_open or any(line["records"] is None for line in losses)
-        stated = sum(line["records"] or 0 for line in losses)
+        stated = sum(line["records"] or 0 for line in losses) + most_without_leader(own)
         least = self.moved(final, "orders")
         if is_complete and not is_open and is_above(least, stated):
             yield f"the first verdict counts {stated} orders, but {least} acknowledged ones had to be restored"
