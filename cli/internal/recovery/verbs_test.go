@@ -28,7 +28,7 @@ func (x exportWithWarning) Execute(_ context.Context, a *console.App, args []str
 func TestTheWarningsOfAnExportAreShownWithoutItsDetails(t *testing.T) {
 	var out strings.Builder
 	a := &console.App{Stdout: &out, Stderr: &out}
-	r := &recovery{Options: Options{Verbs: exportWithWarning{}}, screen: newScreen(a), app: a, lists: map[string]int{}}
+	r := &recovery{Options: Options{Verbs: exportWithWarning{}}, screen: newScreen(a), app: a}
 	if err := r.runVerb(t.Context(), &task.Run{Verb: task.Export, Flags: []string{"--out", "lost.jsonl"}}); err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestTheWarningsOfAnExportAreShownWithoutItsDetails(t *testing.T) {
 func TestTheWarningsOfAnIncompleteExportAreShownBesideJSON(t *testing.T) {
 	var lines, notes strings.Builder
 	a := &console.App{Stdout: &lines, Stderr: &notes, JSON: true}
-	r := &recovery{Options: Options{Verbs: exportWithWarning{bits: 1}}, screen: newScreen(a), app: a, lists: map[string]int{}}
+	r := &recovery{Options: Options{Verbs: exportWithWarning{bits: 1}}, screen: newScreen(a), app: a}
 	if err := r.runVerb(t.Context(), &task.Run{Verb: task.Export}); err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -144,7 +143,7 @@ func (r *runbook) addNewerCopies() {
 		// A node that a service manager has restarted waits for the quorum, and newer metadata never come.
 		s.Instead = []steps.Alternative{r.alternative("Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:", task.Verdict, "--stopped")}
 		s.Instead[0].Task.(*task.Run).Anew = true
-	} else if s != nil && r.Attempts.Count(attempts.NewEvidence) > 1 {
+	} else if s != nil && r.Folder.isOnDisk() && !r.Stopped {
 		s.Instead = []steps.Alternative{r.alternative("If new copies keep showing this, it takes an outage. Stop all brokers, take new copies, and run:", task.Verdict, "--stopped")}
 		s.Instead[0].Task.(*task.Run).Anew = true
 	}
