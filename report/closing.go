@@ -32,6 +32,7 @@ type closingLine struct {
 	Unseen           verdict.Unseen        `json:"unseen,omitzero"`
 	SkippingGroups   []string              `json:"mayHaveSkipped,omitempty"`
 	Whereabouts      []verdict.Whereabouts `json:"whereabouts,omitempty"`
+	Conflicts        []verdict.Conflict    `json:"conflicts,omitempty"`
 	Earlier          *earlierLine          `json:"earlier,omitempty"`
 }
 
@@ -87,7 +88,7 @@ func (j *JSON) closing(x *verdict.Closing) {
 	line := closingLine{"closing", !r.Fails() && !r.Incomplete() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
 		0, totalsLineOf(x.Permanent.Totals()), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open),
 		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless(), x.Permanent.HidesElections, x.Permanent.Unseen, nil,
-		x.Permanent.Whereabouts(""), earlierLineOf(x.Permanent.Prior(r))}
+		x.Permanent.Whereabouts(""), x.Permanent.Conflicts, earlierLineOf(x.Permanent.Prior(r))}
 	line.TopicsDeleted = append(line.TopicsDeleted, r.PriorVanished...)
 	line.MayHaveLostMore = line.MayHaveLostMore || line.Unseen.Any() || len(line.TopicsDeleted) > 0
 	for _, g := range x.Permanent.SkippingGroups() {

@@ -170,7 +170,7 @@ class Judge:
         final = [row for row in read if row["topic"] != "mirror"]
         self.check_events(operator, final)
         self.check_keys(final)
-        self.check_replicas()
+        self.check_replicas(operator)
         self.check_groups(operator, final, [row for row in read if row["topic"] == "mirror"])
         self.check_settings(operator)
         self.check_reports(operator, final)
@@ -342,19 +342,24 @@ class Judge:
                 unnamed.append(f"{key} ({value} for {self.settings[key]})")
         self.object("settings have changed", unnamed)
 
-    def check_replicas(self) -> None:
+    def check_replicas(self, operator: Operator) -> None:
         """Compare the replicas below each high watermark. Compaction runs at another time on each."""
         self.lab.wait_in_sync()
         states = [state for state in self.lab.retry("states", offsets=True)["partitions"] if state["topic"] != BALLAST]
         logs: dict[tuple[str, int], dict[int, int]] = defaultdict(dict)
         for row in self.lab.freeze(self.out / "last", backups=False):
             logs[row["partition"], row["node"]][row["offset"]] = row["content"]
+        conflicts = last_closing(operator.seen).get("conflicts", [])
+        stated = {(row["partition"], offset) for row in conflicts for offset in range(row["from"], row["to"]) if row["partition"].startswith(COMPACTED)}
         diverged = []
         for state in states:
             name = partition_of(state)
             for offset in range(state["end"]):
                 versions = {logs[name, n].get(offset) for n in state["replicas"]}
-                if len(versions - {None} if name.startswith(COMPACTED) else versions) > 1:
+                differs = len(versions - {None} if name.startswith(COMPACTED) else versions) > 1
+                if differs and (name, offset) in stated:
+                    self.doubted = True
+                elif differs:
                     diverged.append(f"{name}@{offset}")
                     break
         self.object("partitions have replicas that differ", diverged)

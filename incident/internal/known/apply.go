@@ -87,7 +87,13 @@ func Rest(list *knownfile.List, p *model.Partition) {
 	}
 	known.Unsettled = known.Unsettled || m.stillUnsettled()
 	before := len(p.Divergences)
-	p.Divergences = slices.DeleteFunc(p.Divergences, func(d model.Divergence) bool { return m.holdsKnownRecords(&d) })
+	p.Divergences = slices.DeleteFunc(p.Divergences, func(d model.Divergence) bool {
+		isKnown := m.holdsKnownRecords(&d)
+		if isKnown && d.Superseded {
+			known.Superseded = append(known.Superseded, replica.Span{From: d.From, To: d.To})
+		}
+		return isKnown
+	})
 	// Only a merge meets such findings: in one run they are made later, from what is left.
 	if len(p.Divergences) < before && !slices.ContainsFunc(p.Divergences, isFork) && !model.AnyCounts(p.Losses) {
 		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.Restates) })

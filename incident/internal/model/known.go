@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
+	"kafsck/replica"
 )
 
 // SettledByKnown is the Crash.SettledBy of a crash that a --known file lists.
@@ -19,6 +20,8 @@ type Known struct {
 	Unsettled bool
 	// Elections are the leader epochs of the unclean elections that the files account for.
 	Elections []int32
+	// Superseded are the offsets of the conflicts that were removed from Partition.Divergences; see Divergence.Superseded.
+	Superseded []replica.Span
 }
 
 // KnownState says what became of a known loss.

@@ -135,6 +135,7 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 		add("not known", Doubt(d))
 	}
 	add("not compared", words.Some(r.Unchecked, shownTopics))
+	add("differ", conflicts(x.Permanent.Conflicts))
 	add("lost for good", OnlyOnReplacedDisks(x.Permanent.NewDisks))
 	where := x.Permanent.Whereabouts("")
 	if gone := x.Permanent.Totals(); IsCertain(gone) {
@@ -156,6 +157,17 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	add("prestart", prestartFiles(x))
 	add("from now on", words.If(x.Closed, "kafsck report on this folder writes the postmortem, and --known with it keeps these losses out of later runs", ""))
 	return out
+}
+
+func conflicts(list []verdict.Conflict) string {
+	var places []string
+	for _, c := range list {
+		places = append(places, words.Offsets(c.From, c.To)+" of "+c.Partition)
+	}
+	if len(places) == 0 {
+		return ""
+	}
+	return "the replicas at " + words.Some(places, shownTopics) + ", until compaction removes those records; later values have replaced them"
 }
 
 // prestartFiles says when the files of kafsck prestart are no longer needed. It names each, because a later start adds

@@ -32,6 +32,15 @@ type Permanent struct {
 	partitions map[[2]string]*permanentLosses
 	// PrestartFiles are the names of the files of kafsck prestart that some evidence has.
 	PrestartFiles []string
+	// Conflicts do not keep the incident open, because later values have replaced their records on both replicas.
+	Conflicts []Conflict
+}
+
+// Conflict is offsets of a compacted partition at which two replicas have different records of the same leader epoch.
+type Conflict struct {
+	Partition string `json:"partition"`
+	From      int64  `json:"from"`
+	To        int64  `json:"to"`
 }
 
 // permanentLosses are those of one partition.
@@ -53,6 +62,7 @@ func (x *Permanent) Add(p *incident.Partition) {
 	x.Unseen.Add(p)
 	x.addNewDisks(p.Cluster)
 	x.addPrestartFiles(p)
+	x.setConflicts(p)
 	own := x.of(p)
 	x.partial = larger(x.partial, p.Partial)
 	held, traces := ownLosses(p)
@@ -81,6 +91,14 @@ func (x *Permanent) Add(p *incident.Partition) {
 	own.gone = slices.Concat(proved, newlyProved, suspected, outside(newlySuspected, suspected))
 	own.saved = append(own.saved, held...)
 	own.intact.Merge(intact)
+}
+
+// setConflicts replaces those of earlier evidence, which a repair or the log cleaner may have ended.
+func (x *Permanent) setConflicts(p *incident.Partition) {
+	x.Conflicts = slices.DeleteFunc(x.Conflicts, func(c Conflict) bool { return c.Partition == p.Name })
+	for _, s := range p.Known.Superseded {
+		x.Conflicts = lists.AppendNew(x.Conflicts, Conflict{p.Name, s.From, s.To})
+	}
 }
 
 func (x *Permanent) addNewDisks(cl *incident.Cluster) {

@@ -1,6 +1,7 @@
 package verdict_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,4 +78,31 @@ func TestWhenMoreMayBeLost(t *testing.T) {
 		u.Add(p)
 		return u
 	})
+}
+
+func TestAConflictThatLetsTheIncidentCloseIsNamed(t *testing.T) {
+	const logs = `
+		create 1,2 cleanup.policy=compact
+		replica 1 e0:0..3 ; records e0:3..4 key=a size=20 ; records e0:4..5 key=a
+		replica 2 e0:0..3 ; records e0:3..4 key=a size=SIZE ; records e0:4..5 key=a
+	`
+	gone := verdict.Permanent{Known: new(incident.KnownList)}
+	const file = `{"type":"kafsck","schema":1,"command":"loss"}
+{"type":"loss","partition":"t-0","from":3,"to":4,"epochs":[0]}
+{"type":"summary"}
+`
+	if err := gone.Known.Read("known.jsonl", strings.NewReader(file)); err != nil {
+		t.Fatal(err)
+	}
+	add := func(size string) {
+		gone.Add(scenario.Partition(t, scenario.Open(t, strings.ReplaceAll(logs, "SIZE", size), incident.Options{Known: gone.Known})))
+	}
+	add("30")
+	if want := []verdict.Conflict{{Partition: "t-0", From: 3, To: 4}}; !slices.Equal(gone.Conflicts, want) {
+		t.Errorf("the conflicts are %v, want %v", gone.Conflicts, want)
+	}
+	add("20")
+	if len(gone.Conflicts) > 0 {
+		t.Errorf("newer evidence has equal replicas, but the conflicts are %v", gone.Conflicts)
+	}
 }
