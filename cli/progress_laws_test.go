@@ -168,7 +168,8 @@ func brokenLaw(s *runbook.State, list steps.List) string {
 	allExported := exported.Has(savedOf(userRecords))
 
 	isExport := func(x steps.Step) bool {
-		return strings.HasPrefix(x.Command, "kafsck export --lost") || (x.IsLater && x.Title == "save the lost records")
+		titles := []string{"save the lost records", "save the records whose commit marker is lost"}
+		return strings.HasPrefix(x.Command, "kafsck export --lost") || (x.IsLater && slices.Contains(titles, x.Title))
 	}
 	start := slices.IndexFunc(list, func(x steps.Step) bool { return x.Kind == steps.Start })
 	before := list[:max(start, 0)]

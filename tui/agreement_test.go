@@ -27,7 +27,7 @@ var outcomes = map[string]struct {
 	words []string
 	codes []int
 }{
-	"ok":                 {[]string{"OK", "NOT COMPARED", "DELETED"}, []int{0}},
+	"ok":                 {[]string{"OK", "NOT COMPARED", "DELETED", "BLOCKED"}, []int{0}},
 	"warning":            {[]string{"WARNING"}, []int{1}},
 	"no-leader":          {[]string{"NO LEADER"}, []int{0, 1}},
 	"undetermined":       {[]string{"UNDETERMINED"}, []int{2, 3}},

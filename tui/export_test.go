@@ -39,8 +39,11 @@ func Steps(t *testing.T, newFolder string, dirs ...string) steps.List {
 		return list
 	}
 	// Whoever browses an intact copy gets no advice about a broker that may be down.
-	onlyBrowses := list[0].IfDown && strings.HasPrefix(s.app.session.Statements()[0].Text, "NOT COMPARED")
-	if !onlyBrowses {
+	notCompared := false
+	for _, statement := range s.app.session.Statements() {
+		notCompared = notCompared || strings.HasPrefix(statement.Text, "NOT COMPARED")
+	}
+	if !list[0].IfDown || !notCompared {
 		s.sees(list[0].Text)
 	}
 	return list
