@@ -20,7 +20,7 @@ var Causes = map[string]string{
 	incident.CauseRecordLoss:    "the latest value of a key is missing from a compacted topic",
 	incident.CauseDamage:        "the leader's log is damaged at these offsets",
 	incident.CauseCrash:         "all in-sync replicas crashed before these records were flushed everywhere",
-	incident.CauseLostDisks:     "every replica lost its disk or its directory, and a new one begins empty",
+	incident.CauseLostDisks:     "every replica lost its disk or its directory, and a new directory begins empty",
 	incident.CauseUnknown:       "not known",
 }
 
