@@ -130,13 +130,14 @@ func (r *Run) mergeStatements(inc *incident.Incident, repeats bool) {
 	if repeats {
 		known = r.Statements
 	}
+	table := nodes.Of(inc)
 	for _, s := range r.command.Stated {
 		_, path := s.File()
 		isOwnFile := path != "" && console.Within(path, r.Path)
 		// An --accept-loss that is given again may cover more.
 		isKnown := s.Flag != statement.AcceptLoss && slices.ContainsFunc(known, func(old Stored) bool { return old.Statement == s })
 		switch {
-		case isOutdated(s, nodes.Of(inc), r.Latest().number):
+		case isOutdated(s, table, r.Latest().number):
 			r.note("--%s does not count, because %s shows Kafka running there. Its service manager may have started it again", s.Flag, r.Latest().Dir)
 		case !r.canStore(s):
 			r.NotKept = append(r.NotKept, s)

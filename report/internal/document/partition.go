@@ -31,7 +31,8 @@ func newPartition(name string, class verdict.Class, p *incident.Partition) *part
 	out := &partition{Name: name, topic: p.Topic, Class: class, Chart: replicaChart(p), incomplete: verdict.Question{}.Of(p).Status&verdict.Incomplete != 0}
 	_, out.Headline = narrate.PartitionHeadline(p)
 	for _, part := range verdict.Parts(p) {
-		if row := narrate.LossRowOf(part); part.Class >= verdict.AtRisk {
+		if part.Class >= verdict.AtRisk {
+			row := narrate.LossRowOf(part)
 			out.offsets = append(out.offsets, row.Offsets()+words.When(part.Class == verdict.AtRisk, " at risk"))
 		}
 		if part.Class == verdict.AtRisk {
