@@ -5,6 +5,7 @@ import (
 
 	"kafsck/export"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
 	"kafsck/query"
@@ -47,7 +48,7 @@ func (w *RecordFilter) Keeps(r *export.Record) bool {
 
 func (w *RecordFilter) logOfExport(p export.Place, file string) search.Log {
 	at := query.Place{Partition: p.Partition, TopicID: p.TopicID, Broker: p.Broker, BrokerKnown: p.Broker >= 0, File: file}
-	return w.schemas.logAt(at, decoderOf(topicOf(p.Partition)))
+	return w.schemas.logAt(at, decoderOf(parse.Topic(p.Partition)))
 }
 
 // SearchAhead lets the sources leave out the records that a search on all cores has ruled out, and adds their number to

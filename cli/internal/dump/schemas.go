@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/export"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/search"
@@ -61,7 +61,7 @@ func (s *Schemas) decode(partition string, r *report.DumpRecord) registry.Record
 	if s == nil || r.Decoded != nil || r.Why != "" {
 		return registry.Record{}
 	}
-	return s.registry.Decode(topicOf(partition), r.Record)
+	return s.registry.Decode(parse.Topic(partition), r.Record)
 }
 
 // attach decodes a record that is about to be written, and returns the reason if that fails.
@@ -141,7 +141,7 @@ func (s *Schemas) Unsearched() int64 {
 
 // logAt tells a search how to decode the records of a file whose records have the given format.
 func (s *Schemas) logAt(at query.Place, decoder Kind) search.Log {
-	log := search.Log{At: at, Topic: topicOf(at.Partition), Metadata: decoder == kindMetadata, Internal: topicDecoders[decoder]}
+	log := search.Log{At: at, Topic: parse.Topic(at.Partition), Metadata: decoder == kindMetadata, Internal: topicDecoders[decoder]}
 	if s != nil {
 		log.Schemas = s.registry
 		log.ShowsDecoded = s.show
@@ -149,12 +149,8 @@ func (s *Schemas) logAt(at query.Place, decoder Kind) search.Log {
 	return log
 }
 
-func topicOf(partition string) string {
-	return partition[:max(strings.LastIndexByte(partition, '-'), 0)]
-}
-
 func dumpRecordOf(r *export.Record) report.DumpRecord {
 	rec := report.DumpRecord{Frame: r.Origin.Frame, Record: r.Origin.Record, TimestampType: r.TimestampType, Legacy: r.Origin.Legacy}
-	decodeRecord(&rec, decoderOf(topicOf(r.Partition)))
+	decodeRecord(&rec, decoderOf(parse.Topic(r.Partition)))
 	return rec
 }

@@ -2,7 +2,6 @@ package folder
 
 import (
 	"cmp"
-	"path/filepath"
 	"slices"
 
 	"kafsck/cli/internal/console"
@@ -10,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/formats/receipt"
 )
 
 // Progress reads how far the operator has come from the exports, plans and receipts, and holds them against the inputs.
@@ -63,9 +63,9 @@ func (p *Progress) noteRestore(file string, x *input.SavedFile) {
 	if p.Folder == nil || p.run.IsRecovered() || x.RestoredMs == 0 {
 		return
 	}
-	receipt := filepath.Clean(file) + ".receipt"
-	isNewer, isKnown := p.run.IsNewerThan(receipt)
-	if _, isRecorded := p.run.placeOf(receipt); !isRecorded {
+	path := receipt.Beside(file)
+	isNewer, isKnown := p.run.IsNewerThan(path)
+	if _, isRecorded := p.run.placeOf(path); !isRecorded {
 		isNewer = p.run.guessIsNewer(x)
 		isKnown = true
 	}

@@ -19,6 +19,7 @@ import (
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/files/textfile"
 	"kafsck/internal/formats/receipt"
@@ -222,7 +223,7 @@ func (x *SavedFile) addDescription(line *exportLine) {
 	case receipt.RemovedPartitionType:
 		tried.Add(keep.AnyEpoch, 0, math.MaxInt64)
 		x.Removed = true
-		x.Topics = append(x.Topics, [2]string{line.Partition[:max(strings.LastIndexByte(line.Partition, '-'), 0)], id})
+		x.Topics = append(x.Topics, [2]string{parse.Topic(line.Partition), id})
 	}
 	x.HasReaders = x.HasReaders || slices.ContainsFunc(line.Groups, groupreset.Reader.AtRisk)
 	if line.Records != x.countOf(line.Partition, id) {
@@ -249,7 +250,7 @@ func (x *SavedFile) addDescription(line *exportLine) {
 
 // ReadReceipt reads the receipt beside an export or a plan, if there is one.
 func (x *SavedFile) ReadReceipt(of string) error {
-	path := filepath.Clean(of) + ".receipt"
+	path := receipt.Beside(of)
 	f, err := os.Open(path)
 	if err != nil {
 		return nil // the restore has not run

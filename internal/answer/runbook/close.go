@@ -47,7 +47,7 @@ func (r *runbook) recoverMissing() (ends bool) {
 	switch gone := slices.IndexFunc(x.Gaps, func(g closing.Gap) bool { return g.Gone }); {
 	case len(x.Gaps) == 0:
 		s = r.add(steps.CreateTopic, "create the topics", nil, "Create %s again, and take new copies or bundles.", words.Few(x.NotBack, examples))
-		s.Instead = []steps.Alternative{{Text: "Once that is done:", Command: r.onNewEvidence(r.Folder.NextEvidence)("", r.progressFlags()...), Repeats: true}}
+		s.Instead = []steps.Alternative{{Text: "Once that is done:", Command: r.verdictOnNextEvidence(), Repeats: true}}
 	case r.wereNeverCollected(x.Gaps):
 		s = r.add(steps.Manual, "decide on the missing records", nil, "The missing records cannot be saved, because the earlier bundles list them but do not hold them. "+
 			"Only a backup or their producers can still have them.")
@@ -82,10 +82,15 @@ func (r *runbook) recoverMissing() (ends bool) {
 	return true
 }
 
+// verdictOnNextEvidence returns the command that judges the next round of evidence.
+func (r *runbook) verdictOnNextEvidence() string {
+	return r.onNewEvidence(r.Folder.NextEvidence)("", r.progressFlags()...)
+}
+
 // onceResent is the choice to get records back in some other way than by a restore.
 func (r *runbook) onceResent() steps.Alternative {
 	return steps.Alternative{Text: "If their producers can send them again, with the same keys, values and timestamps, have them do that. " + r.newEvidence() + " Then run:",
-		Command: r.onNewEvidence(r.Folder.NextEvidence)("", r.progressFlags()...)}
+		Command: r.verdictOnNextEvidence()}
 }
 
 func gapNames(gaps []closing.Gap) string {
@@ -233,7 +238,7 @@ func (r *runbook) addClosingCheck(again func(verb string, extra ...string) strin
 	if !r.Folder.isOnDisk() {
 		flags = nil
 		for _, x := range r.exports() {
-			flags = append(flags, "--known", filepath.Clean(x.File)+".receipt")
+			flags = append(flags, "--known", receipt.Beside(x.File))
 		}
 	}
 	if r.recordsLosses() {

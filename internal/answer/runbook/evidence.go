@@ -139,14 +139,21 @@ func (r *runbook) addNewerCopies() {
 		s = r.add(steps.AddInput, "copy again", nil, "A copy of a running broker can lack records that were never lost. Take new copies, from stopped brokers or from snapshots of their volumes, and run this again.")
 		s.Task = &task.Collect{Continues: true}
 	}
-	if s != nil && !r.Stopped && (len(r.Wait.MayBeDown) > 0 || len(r.HotCopies) == 0) {
-		// A node that a service manager has restarted waits for the quorum, and newer metadata never come.
-		s.Instead = []steps.Alternative{r.alternative("Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:", task.Verdict, "--stopped")}
-		s.Instead[0].Task.(*task.Run).Anew = true
-	} else if s != nil && r.Folder.isOnDisk() && !r.Stopped {
-		s.Instead = []steps.Alternative{r.alternative("If new copies keep showing this, it takes an outage. Stop all brokers, take new copies, and run:", task.Verdict, "--stopped")}
-		s.Instead[0].Task.(*task.Run).Anew = true
+	if s == nil || r.Stopped {
+		return
 	}
+	var outage string
+	switch {
+	case len(r.Wait.MayBeDown) > 0 || len(r.HotCopies) == 0:
+		// A node that a service manager has restarted waits for the quorum, and newer metadata never come.
+		outage = "Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:"
+	case r.Folder.isOnDisk():
+		outage = "If new copies keep showing this, it takes an outage. Stop all brokers, take new copies, and run:"
+	default:
+		return
+	}
+	s.Instead = []steps.Alternative{r.alternative(outage, task.Verdict, "--stopped")}
+	s.Instead[0].Task.(*task.Run).Anew = true
 }
 
 // lacksMetadata reports whether several stopped KRaft brokers are among the inputs, and none has a metadata log.

@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
@@ -182,7 +183,7 @@ func (r *runbook) wantedTopics(x verdict.Export) (topics []string, isReduced boo
 	}
 	missing := c.Topics()
 	for partition := range x.Records {
-		topic := topicOf(partition)
+		topic := parse.Topic(partition)
 		if _, lacks := missing[topic]; lacks {
 			topics = append(topics, topic)
 		} else if c.FatesByTopic[topic][closing.Accepted] > 0 {

@@ -185,7 +185,7 @@ func (r *runbook) observeStart() {
 	s.ChecksStart = true
 	s = r.add(steps.Inspect, title, nil, "See what the running cluster lacks. This prints the remaining steps.")
 	s.ChecksStart = true
-	s.Command = r.onNewEvidence(r.Folder.NextEvidence)("", r.progressFlags()...)
+	s.Command = r.verdictOnNextEvidence()
 	s.Continues = true
 	s.Task = verdictTask()
 }

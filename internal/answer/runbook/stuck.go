@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
@@ -73,7 +74,7 @@ func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
 	var partitions, topics []string
 	for _, x := range r.unsavedRanges() {
 		partitions = lists.AppendNew(partitions, x.Partition)
-		topics = lists.AppendNew(topics, topicOf(x.Partition))
+		topics = lists.AppendNew(topics, parse.Topic(x.Partition))
 	}
 	s := r.add(steps.Manual, "decide on the unsaved records", holders, "Two exports have left out lost records of %s, and a start of %s can delete them. %s",
 		words.Few(partitions, examples), narrate.Brokers(holders), r.whyNotExported())
@@ -106,7 +107,7 @@ func (r *runbook) onceRenewed(text string) steps.Alternative {
 
 // isGivenUp reports whether the operator has given up lost records that no export can read.
 func (r *runbook) isGivenUp(x incident.RecordRange) bool {
-	return r.Accepts != nil && r.Accepts(topicOf(x.Partition)) && r.exportHadNoEffect()
+	return r.Accepts != nil && r.Accepts(parse.Topic(x.Partition)) && r.exportHadNoEffect()
 }
 
 func stopOf(b incident.BrokerRef) attempts.Attempt { return attempts.Stop(b.ID) }

@@ -6,6 +6,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
@@ -54,14 +55,10 @@ func goneNames(partitions []string) string {
 	}
 	var patterns []string
 	for _, name := range partitions {
-		patterns = lists.AppendNew(patterns, topicOf(name)+"-*")
+		patterns = lists.AppendNew(patterns, parse.Topic(name)+"-*")
 	}
 	if len(patterns) > maxGone {
 		return "*"
 	}
 	return strings.Join(patterns, ",")
-}
-
-func topicOf(partition string) string {
-	return partition[:max(strings.LastIndexByte(partition, '-'), 0)]
 }

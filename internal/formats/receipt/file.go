@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 
 	"kafsck/internal/files/textfile"
 )
@@ -169,3 +170,6 @@ func (p *Partition) check() error {
 	}
 	return nil
 }
+
+// Beside returns the path at which the receipt of an export or a plan is expected.
+func Beside(file string) string { return filepath.Clean(file) + ".receipt" }

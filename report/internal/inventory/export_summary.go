@@ -9,6 +9,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -134,7 +135,7 @@ func (e *Export) summary() []string {
 	}
 	topics := map[string]topic{}
 	for _, p := range e.List {
-		name := p.Partition[:max(strings.LastIndexByte(p.Partition, '-'), 0)]
+		name := parse.Topic(p.Partition)
 		t := topics[name]
 		t.partitions++
 		t.records += p.Records

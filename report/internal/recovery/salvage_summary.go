@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
@@ -23,7 +23,7 @@ type salvagedTopic struct {
 func salvagedTopics(partitions []repair.SalvagedPartition) []*salvagedTopic {
 	topics := map[string]*salvagedTopic{}
 	for _, p := range partitions {
-		name := p.Partition[:max(strings.LastIndexByte(p.Partition, '-'), 0)]
+		name := parse.Topic(p.Partition)
 		if topics[name] == nil {
 			topics[name] = &salvagedTopic{name: name}
 		}
