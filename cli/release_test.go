@@ -31,6 +31,7 @@ var releases = []release{
 	pinned("2b8ba7c6", "release-2b8ba7c6"),
 	pinned("25c74538", "release-25c74538"),
 	pinned("999952d0", "release-999952d0"),
+	pinned("fcb7c1c9", "release-fcb7c1c9"),
 }
 
 func pinned(commit, fixture string) release {

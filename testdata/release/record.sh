@@ -87,7 +87,7 @@ shards transactions ../transactions/stage1-killed
 shards truncation ../hw-truncation-loss/stage-d --acks ../hw-truncation-loss/acks.jsonl
 shards power-cut ../recovery-power-loss/power-restarted
 
-# A file of prestart, which is a bundle of version 4, beside the logs after the start has truncated them.
+# A file of prestart, which is a bundle too, beside the logs after the start has truncated them.
 chmod -R u+w ../unclean-election
 kafsck prestart ../unclean-election/stage-b/broker-1
 cp -a ../unclean-election/stage-c prestart
