@@ -23,6 +23,7 @@ type difference struct {
 // differences lists causes before their consequences. For example, if Kafka loads other entries than the file has,
 // every other difference follows from that.
 var differences = []difference{
+	{epoch.RemoteMissing, finding.EpochFileLacksRemote, "leader-epoch-checkpoint lacks the epochs of segments in remote storage"},
 	{epoch.FileAbsent, finding.EpochFileMissing, "leader-epoch-checkpoint is absent, though batches have leader epochs"},
 	{epoch.FileEmpty, finding.EpochFileMissing, "leader-epoch-checkpoint has no entries, though batches have leader epochs"},
 	{epoch.FileOnOldFormat, finding.EpochFileOnLegacyFormat, "leader-epoch-checkpoint has entries, but no batch of this log has a leader epoch"},

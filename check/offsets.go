@@ -31,7 +31,7 @@ func logStart(l *replica.Log, s Subject) []finding.Finding {
 	}
 	at := s.At(d.LogStarts.File.Path)
 	var f finding.Finding
-	switch first := l.Segments[0].BaseOffset; {
+	switch first := l.Segments[0].BaseOffset - s.RemoteOffsets; {
 	case v < 0:
 		f = raisef(finding.LogStartNegative, warning, at, "log-start-offset-checkpoint has the negative offset %d", v)
 	case v > l.LogEndOffset && l.LogEndOffset > first:

@@ -24,6 +24,23 @@ type RemoteSegment struct {
 	Source   string // where the entry was found, for people
 }
 
+// Cache returns the epochs that have records in the segment.
+func (r RemoteSegment) Cache() epoch.Cache {
+	var entries []epoch.Entry
+	for _, e := range withData(r.Epochs) {
+		entries = append(entries, epoch.Entry{Epoch: e.Epoch, StartOffset: e.Start})
+	}
+	return epoch.Load(entries).TruncateFromEnd(r.To)
+}
+
+// RemoteEpochSources says which inputs supply the epochs of a partition's remote part. isCertain is set if the cluster
+// metadata show that the topic is tiered.
+func RemoteEpochSources(partition string, isCertain bool) string {
+	return "Do not empty or delete leader-epoch-checkpoint. Add the log directory or bundle of a broker that has another replica of " + partition +
+		", or those with __remote_log_metadata. Or download the newest remote segment with its leader epoch index, and give kafsck repair that index as --remote-segments " + partition + "=FILE." +
+		words.When(!isCertain, " If the topic is not tiered, add __cluster_metadata-0 or ZooKeeper's data, which show that.")
+}
+
 // RemoteLineage finds remote segments whose epochs are not in the leader's history, so that the broker neither serves
 // nor deletes them. epochs is the epoch cache of the log to compare with. end is that log's end offset, or -1 if it is
 // not known to be the leader's. Segments below the first epoch are not reported, because retention is about to delete

@@ -24,6 +24,8 @@ type Subject struct {
 	RetentionMs int64
 	// AlsoDeletes is set if retention applies to a compacted topic: its cleanup.policy is compact,delete.
 	AlsoDeletes bool
+	// RemoteOffsets is how many offsets below the first segment may be in remote storage.
+	RemoteOffsets int64
 }
 
 // At returns a location that has only the names filled in, without positions or offsets.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,7 +100,7 @@ those where Kafka would load different epochs from the two files.
 Inputs are opened read-only and never changed.` + exitHelp(
 			"0  done: the files were written, or with --changed all are already correct",
 			"2  something could not be read (nothing is written if a checkpoint depends on it), or a name cannot be written",
-			"4  refused: DIR exists or is inside an input, a broker is running on PATH, an input changed since or while it was read"),
+			"4  refused: DIR exists or is inside an input, a broker is running on PATH, an input changed since or while it was read, no input has the epochs of a remote part"),
 		Example: `  kafsck repair epochs copies/broker-1/orders-0 --out repaired --with copies/broker-2
   kafsck repair epochs copies/ --out repaired --partition 'orders-*'
   kafsck repair epochs copies/broker-1/orders-0 --out repaired --source headers`,
@@ -180,6 +181,7 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 	defer s.close()
 	opt := repair.EpochOptions{HeadersOnly: o.source == "headers", KeepEmptyTail: o.keepTail}
 	var files []report.RepairedFile
+	var refusal error
 	var aside []logdir.PathError // reported, but the checkpoints can be written all the same
 	unread := slices.DeleteFunc(s.errors(), func(e logdir.PathError) bool {
 		if repairrun.IsUnselected(c, &in, e.Path) {
@@ -207,6 +209,10 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 				continue
 			}
 			plan, err := repair.PlanEpochs(ctx, p, cp, opt)
+			if _, isRefused := errors.AsType[*repair.NoRemoteEpochs](err); isRefused {
+				refusal = cmp.Or(refusal, fmt.Errorf("%s: nothing was written: %w", s.paths.Typed(cp.Dir), err))
+				continue
+			}
 			if err != nil {
 				unread = append(unread, logdir.PathError{Path: cp.Dir, Err: err})
 				break
@@ -228,6 +234,9 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 		a.Fail(exit.Incomplete)
 		files = nil
 		stop = &exit.Failure{Bits: exit.Incomplete, Err: errors.New("nothing was written, because some inputs could not be read")}
+	case refusal != nil:
+		files = nil
+		stop = &exit.Failure{Bits: exit.Refused, Err: refusal}
 	default:
 		var unwritable []logdir.PathError
 		files, unwritable = t.Writable(files)

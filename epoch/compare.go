@@ -19,6 +19,7 @@ const (
 	FileAbsent      DifferenceKind = "file-absent"        // there is none
 	FileEmpty       DifferenceKind = "file-empty"         // it has no entries, and batches carry epochs
 	FileOnOldFormat DifferenceKind = "file-on-old-format" // entries for messages that carry no epochs
+	RemoteMissing   DifferenceKind = "remote-missing"     // it lacks epochs of the segments in remote storage
 
 	// One entry.
 	NotMonotonic     DifferenceKind = "not-monotonic"      // Kafka drops it when loading, because it contradicts an adjacent entry

@@ -29,6 +29,7 @@ const (
 	EpochBatchesMissing                  Code = "epoch-batches-missing"
 	EpochEntryWithoutBatches             Code = "epoch-entry-without-batches"
 	EpochFallsBack                       Code = "epoch-falls-back"
+	EpochFileLacksRemote                 Code = "epoch-file-lacks-remote"
 	EpochFileMalformed                   Code = "epoch-file-malformed"
 	EpochFileMissing                     Code = "epoch-file-missing"
 	EpochFileNotMonotonic                Code = "epoch-file-not-monotonic"

@@ -65,6 +65,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	if !ready {
 		return
 	}
+	findings.ListRemote(ctx, in, source, p)
 	findings.CheckCopies(ctx, in, p)
 	inc.unserved.Add(p.Unserved)
 	if opt.Compare && !opt.FilesOnly {
@@ -76,7 +77,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 		inc.txns.Findings(ctx, p)
 	}
 	if opt.Files {
-		findings.CheckRemoteLineage(ctx, in, source, p)
+		findings.CheckRemoteLineage(in, p)
 		findings.ReportExpiries(p, predict.ExpiringCopies(ctx, in, p))
 		inc.space.Add(p)
 	}

@@ -20,6 +20,7 @@ import (
 // anomaly of package replica, or a sentence in the output, is not enough.
 var raisedElsewhere = map[finding.Code]string{
 	"embedded-batch":               "check.TestEmbeddedBatch",
+	"epoch-file-lacks-remote":      "cli.TestShortCheckpointOfTieredLog",
 	"index-span-missing":           "check.TestIndexesThatLackEntries",
 	"txnindex-behind":              "check.TestIndexesThatLackEntries",
 	"not-compared":                 "check.TestLimitsOfTheComparison",

@@ -224,6 +224,9 @@ type LogDir struct {
 	// partitions; zero without any.
 	NewestModTime time.Time
 
+	// RemoteStorage is set if the directory has a folder that only a broker with tiered storage creates.
+	RemoteStorage bool
+
 	Bare       bool // found by its partitions alone: it has no meta.properties and no checkpoint file
 	Partial    bool // only some partitions were given; Unknown is not listed
 	Incomplete bool // not everything in it could be listed: see Case.Errors

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"kafsck/internal/base/lists"
@@ -135,6 +136,7 @@ func (d *discovery) logDirAround(in *input) *found {
 	d.Case.trees = append(d.Case.trees, fsys)
 	d.report(f)
 	ld := &LogDir{FS: fsys, Path: f.shown, Root: ".", HostPath: host, Partial: true, Incomplete: f.incomplete, Collected: archive.ListingOf(fsys, ".")}
+	ld.RemoteStorage = slices.ContainsFunc(ld.names(), showsRemoteStorage)
 	fd := &found{LogDir: ld, in: around, info: info, name: path.Dir(in.name), paths: []string{name, path.Dir(in.name)}}
 	d.dirs = append(d.dirs, fd)
 	for i := range f.entries {

@@ -187,7 +187,7 @@ func EditLines(content []byte, edits []OffsetLine) ([]byte, error) {
 // KeptAs returns the name below lost+found for a piece of a file of the given size.
 func KeptAs(root *Root, x Piece, size int64) string { return plan.KeptAs(root, x, size) }
 
-// PlanEpochs regenerates the leader-epoch-checkpoint of one copy of p. An error is a failed read.
+// PlanEpochs regenerates the leader-epoch-checkpoint of one copy of p. An error is a failed read, or a *NoRemoteEpochs.
 func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, opt EpochOptions) (*EpochPlan, error) {
 	return epochfile.PlanEpochs(ctx, p, c, opt)
 }

@@ -55,6 +55,9 @@ func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 	}
 	l := epochRepairLine{Copy: about("epoch-repair"), State: string(p.State),
 		LogStart: p.LogStart, LogEnd: p.LogEnd, Changed: p.Changed, Written: text(written), New: jsonline.Pairs(p.Cache()), Unknown: orEmpty(p.Unknown), Notes: orEmpty(p.Notes), Inputs: []repairInputLine{}}
+	if p.Warning != "" {
+		l.Notes = append([]string{p.Warning}, l.Notes...)
+	}
 	if !p.Old.Absent {
 		l.Old = new(jsonline.Pairs(p.Old.Written))
 		if p.Old.Malformed != nil {

@@ -48,6 +48,9 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 		codes := x.mended(r, p.Name)
 		all = append(all, p.Findings...)
 		for _, f := range p.Findings {
+			if f.Code == finding.EpochFileLacksRemote && x.writesEpochs(r, p.Name) { // as a plan of an earlier release may
+				return x.fail(f.At.File, "the new %s, so Kafka would delete them. Make a new plan", f.Summary)
+			}
 			if id := codes[string(f.Code)]; id != "" && !x.leftTo(r, p.Name, f.At.File) && !x.ofGap(r, &f) {
 				return x.fail(cmp.Or(f.At.File, p.Name), "%s remains after action %s: %s", f.Code, id, f.Summary)
 			}
@@ -68,6 +71,13 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 		return ctx.Err()
 	}
 	return x.verifyNothingNew(ctx, r, all, partitions)
+}
+
+// writesEpochs reports whether the run gives a partition a new leader-epoch-checkpoint.
+func (x *run) writesEpochs(r *root, partition string) bool {
+	return slices.ContainsFunc(x.l.todoFor[at{r, partition}], func(a *repair.Action) bool {
+		return slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return path.Base(e.File) == "leader-epoch-checkpoint" })
+	})
 }
 
 // judging returns the options for checking the given partitions of a root.

@@ -24,7 +24,7 @@ import (
 var fatalCodes = []finding.Code{
 	finding.EpochFileMalformed, finding.PartitionMetadataMalformed, finding.PartitionMetadataMissing, finding.QuorumState, finding.BootstrapCheckpointDamaged,
 	finding.WatermarkFileMalformed, finding.RecoveryPointFileMalformed, finding.CleanerFileMalformed, finding.LogStartFileMalformed, finding.LogStartBeyondEnd,
-	finding.TimeIndexFullOfZeros, finding.IndexNotTrimmed,
+	finding.EpochFileLacksRemote, finding.TimeIndexFullOfZeros, finding.IndexNotTrimmed,
 }
 
 // finishRepairs completes the repairs that an earlier run began, or else undoes them. Until then Kafka refuses the
@@ -95,6 +95,8 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 
 var errLeftToOperator = errors.New("log-start-offset-checkpoint is damaged, and deleted records could reappear. Run kafsck repair on the node's log directories, and decide")
 
+var errNoRemoteEpochs = errors.New("leader-epoch-checkpoint is damaged, and this node does not have the epochs of the log's remote part. Do not delete the file. kafsck repair on this partition says what it needs")
+
 func (r *Result) addRepaired(plan *repair.Plan) {
 	for a := range plan.Carried() {
 		for _, e := range a.Edits {
@@ -153,6 +155,9 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 		p.Findings = neededIn(ctx, p)
 		p.Crashes = nil
 		for _, f := range p.Findings {
+			if f.Unrepairable && check.Has(f.Code, check.EpochFile) {
+				plans = append(plans, outcome[string, *repair.Plan]{item: p.ReadableLive()[0].Log.Partition.HostPath, err: errNoRemoteEpochs})
+			}
 			wanted[string(f.Code)] = true
 		}
 	}})

@@ -29,6 +29,9 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		}
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
+		if tier := p.TierOf(c); tier.HasRemotePart() {
+			s.RemoteOffsets = tier.LocalStart - tier.Start
+		}
 		if err := check.ExplainChecksums(ctx, c.Log); err != nil {
 			if ctx.Err() == nil {
 				c.Err = err
@@ -50,6 +53,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		for i := range own {
 			addHolders(p, c, &own[i])
 		}
+		askForRemoteEpochs(p, c, own)
 		p.Findings = append(p.Findings, own...)
 	}
 	markSalvageGaps(inc, p)

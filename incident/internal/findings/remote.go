@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"kafsck/check"
@@ -14,6 +15,7 @@ import (
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
@@ -118,11 +120,10 @@ func cachedIndexFlaw(r io.ReaderAt, size, base int64, kind logdir.Kind) (string,
 
 // CheckRemoteLineage checks that remote segments match the leader's epochs or, without a leader, those of
 // some live copy. A tiered partition without a segment list is reported as not checked.
-func CheckRemoteLineage(ctx context.Context, inc *model.Inputs, source *topics.Source, p *model.Partition) {
+func CheckRemoteLineage(inc *model.Inputs, p *model.Partition) {
 	if inc.Options.FilesOnly || strings.HasPrefix(p.Topic, "__") {
 		return
 	}
-	list, listed := remoteList(ctx, inc, source, p)
 	var judges []*model.Copy
 	end := int64(-1)
 	for _, c := range p.ReadableLive() {
@@ -135,12 +136,16 @@ func CheckRemoteLineage(ctx context.Context, inc *model.Inputs, source *topics.S
 	if len(judges) == 0 {
 		return
 	}
-	if !listed {
+	if !p.Remote.Listed {
 		if why := whyTiered(p, judges); why != "" {
 			p.Findings = append(p.Findings, check.RemoteNotChecked(subjectOf(p, ""), judges[0].Dir, why)...)
 		}
 		return
 	}
+	// A damaged file has a finding of its own, and shows nothing about the segments.
+	judges = lists.Without(judges, func(c *model.Copy) bool {
+		return p.RemoteEpochsOf(c) != nil || c.Log.LogStartOffset > c.Log.LogEndOffset
+	})
 	var best []finding.Finding
 	for i, c := range judges {
 		s := subjectOf(p, c.Broker.Name)
@@ -148,7 +153,7 @@ func CheckRemoteLineage(ctx context.Context, inc *model.Inputs, source *topics.S
 		if f := c.Log.Partition.EpochsFile; f != nil {
 			where = f.Path
 		}
-		got := check.RemoteLineage(s, where, c.Log.Loaded, end, list)
+		got := check.RemoteLineage(s, where, c.Log.Loaded, end, p.Remote.Held)
 		if len(got) == 0 {
 			return
 		}
@@ -159,24 +164,35 @@ func CheckRemoteLineage(ctx context.Context, inc *model.Inputs, source *topics.S
 	p.Findings = append(p.Findings, best...)
 }
 
-// remoteList returns the remote segments from the user's list, else from __remote_log_metadata. listed is
-// false if neither covers the partition.
-func remoteList(ctx context.Context, inc *model.Inputs, source *topics.Source, p *model.Partition) (list []check.RemoteSegment, listed bool) {
+// ListRemote sets Partition.Remote from the user's list, else from __remote_log_metadata.
+func ListRemote(ctx context.Context, inc *model.Inputs, source *topics.Source, p *model.Partition) {
 	if given, ok := inc.Options.RemoteSegments[p.Name]; ok {
-		return given, true
+		p.Remote = model.RemoteList{Held: given, Listed: true}
+		return
 	}
-	if !p.Config().Get(clusterstate.RemoteStorageEnable).Bool() && source.Skips(internaltopic.RemoteLogMetadata, p) {
-		return nil, false
+	if _, isInternal := internaltopic.TopicOf(p.Topic); isInternal || inc.Options.FilesOnly {
+		return
 	}
-	for _, s := range source.RemoteSegments(ctx).Of(p) {
-		listed = true
-		if s.Held() {
-			at := s.FinishedAt
-			list = append(list, check.RemoteSegment{ID: s.ID.String(), From: s.From, To: s.To, Epochs: append([]internaltopic.EpochStart(nil), s.Epochs...),
-				Source: fmt.Sprintf("%s, %s-%d offset %d", at.File, model.RemoteLogTopic, at.Partition, at.Offset)})
+	isTiered := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return p.TierOf(c) != nil })
+	isChecked := inc.Options.Files && (p.Tiered() || !source.Skips(internaltopic.RemoteLogMetadata, p))
+	if isTiered || isChecked {
+		p.Remote = source.RemoteSegments(ctx).ListOf(p)
+	}
+}
+
+// askForRemoteEpochs marks the faults of leader-epoch-checkpoint that no repair of a copy can correct with these inputs.
+func askForRemoteEpochs(p *model.Partition, c *model.Copy, list []finding.Finding) {
+	for f := range lists.Pointers(list) {
+		isOfFile := check.Has(f.Code, check.EpochFile) && f.Severity > finding.Note
+		if !isOfFile || !c.State.Served() {
+			continue
+		}
+		if why := p.RemoteEpochsOf(c).Refusal(); why != "" {
+			f.Unrepairable = true
+			f.Next = check.RemoteEpochSources(p.Name, p.Tiered())
+			f.AddClaim("%s", why)
 		}
 	}
-	return list, listed
 }
 
 // whyTiered returns the evidence that a partition has segments in tiered storage, or "" if there is none. The evidence

@@ -180,7 +180,7 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 	}
 	out.Differences = epoch.Compare(in)
 	ExcuseEpochSkew(p, c, out.Differences)
-	out.Differences = excuseUncopied(c, out.Differences)
+	out.Differences = excuseUncopied(c, p.withRemoteDifference(c, out.Differences))
 	if m := out.Malformed; m != nil {
 		does := "on start, Kafka takes the entire log directory offline (3.2.0 and earlier fail to start)"
 		if m.Unchecked {

@@ -132,6 +132,8 @@ type Partition struct {
 	// Removal is set if the partition's topic is out of service. NameTaken then says that another topic has its name.
 	Removal   Removal
 	NameTaken bool
+	// Remote lists the partition's segments in remote storage.
+	Remote RemoteList
 	// Remains is nil unless records that Kafka has removed can still be saved.
 	Remains *Remains
 	// Retried counts the truncated records that their producer wrote again at another offset.

@@ -3,10 +3,12 @@ package topics
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
+	"kafsck/check"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/lists"
@@ -61,6 +63,28 @@ func (r *RemoteSegments) Of(p *model.Partition) []RemoteSegment {
 	return lists.Filter(r.Segments, func(s RemoteSegment) bool {
 		return s.Cluster == p.Cluster && s.Topic == p.Topic && s.Partition == p.Number && mayBeTopic(s.TopicID, p.TopicID)
 	})
+}
+
+// ListOf returns the segments of a partition whose upload was completed.
+func (r *RemoteSegments) ListOf(p *model.Partition) model.RemoteList {
+	list := model.RemoteList{MayLackOldest: r.Dropped > 0 || len(r.Errors)+len(r.Undecoded) > 0}
+	for _, part := range r.Partitions {
+		if c := part.From; c == nil || c.Skipped > 0 || c.LogStartOffset > 0 {
+			list.MayLackOldest = true
+		}
+	}
+	for _, s := range r.Of(p) {
+		list.Listed = true
+		at := s.FinishedAt
+		listed := check.RemoteSegment{ID: s.ID.String(), From: s.From, To: s.To, Epochs: s.Epochs,
+			Source: fmt.Sprintf("%s, %s-%d offset %d", at.File, model.RemoteLogTopic, at.Partition, at.Offset)}
+		if s.Held() {
+			list.Held = append(list.Held, listed)
+		} else if s.Known && s.Finished {
+			list.Deleted = append(list.Deleted, listed)
+		}
+	}
+	return list
 }
 
 // RemoteSegments reads __remote_log_metadata, once.

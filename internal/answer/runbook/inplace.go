@@ -131,7 +131,7 @@ func (r *runbook) blocks(code finding.Code) bool {
 
 // harmStart are the findings, apart from Restart.Blocking, with which a start fails or loses records.
 var harmStart = []finding.Code{finding.ForeignDirectory, finding.StartUnsafe, finding.PartitionMetadataMissing, finding.PartitionMetadataMalformed,
-	finding.EpochFileMalformed, finding.IndexNotTrimmed, finding.BadSegmentName, finding.DuplicatePartitionDirs}
+	finding.EpochFileMalformed, finding.EpochFileLacksRemote, finding.IndexNotTrimmed, finding.BadSegmentName, finding.DuplicatePartitionDirs}
 
 // correctFirst adds the correction of the first obstacle that the plan leaves, and reports whether there is one.
 func (x *InPlace) correctFirst(r *runbook) bool {

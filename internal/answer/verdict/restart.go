@@ -47,7 +47,7 @@ type Restart struct {
 	Coordinators []incident.BrokerRef
 	// CannotExpire is set if a plan cannot append to all replicas of those partitions.
 	CannotExpire bool
-	// Blocking are the node-level findings that make a start unsafe and that no plan repairs.
+	// Blocking are the findings that make a start unsafe and that no plan repairs.
 	Blocking []finding.Finding
 	// Failed are the starts that failed according to the server logs. They block nothing, since only a start ends them.
 	Failed []finding.Finding
@@ -268,6 +268,8 @@ func (r *Restart) addFindings(list []finding.Finding) {
 		case f.Listed:
 		case check.Planned(f):
 			r.Damaged = Union(r.Damaged, BrokerNamed(f.At.Broker)...)
+		case f.Code == finding.EpochFileMalformed, f.Code == finding.EpochFileLacksRemote:
+			r.Blocking = append(slices.Clip(r.Blocking), *f)
 		case f.Severity > finding.Note:
 			if r.UnrepairedCount++; !slices.ContainsFunc(r.Unrepaired, func(old finding.Finding) bool { return old.Code == f.Code }) {
 				r.Unrepaired = append(slices.Clip(r.Unrepaired), *f)

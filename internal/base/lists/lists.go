@@ -80,6 +80,9 @@ func SortStableBy[T any, K cmp.Ordered](list []T, key func(T) K) {
 	slices.SortStableFunc(list, by(key))
 }
 
+// MinBy returns the first item with the smallest key. The list must not be empty.
+func MinBy[T any, K cmp.Ordered](list []T, key func(T) K) T { return slices.MinFunc(list, by(key)) }
+
 // MaxBy returns the first item with the largest key. The list must not be empty.
 func MaxBy[T any, K cmp.Ordered](list []T, key func(T) K) T { return slices.MaxFunc(list, by(key)) }
 

@@ -165,10 +165,11 @@ type builder struct {
 // dirFacts has the offsets of a log that its checkpoint lines are checked against.
 type dirFacts struct {
 	dir              *logdir.Partition
-	first            int64 // base offset of the first segment
-	start, end, last int64 // log start, log end, base offset of the last segment
-	repairedEnd      int64 // the log end after the repair
-	epoch            int32 // newest epoch of its batches, -1 none
+	first            int64  // base offset of the first segment
+	start, end, last int64  // log start, log end, base offset of the last segment
+	repairedEnd      int64  // the log end after the repair
+	epoch            int32  // newest epoch of its batches, -1 none
+	remoteStart      *int64 // the log start, if it lies in remote storage
 	// returning has the offsets that may have been deleted, and that a lost log start serves again.
 	returning replica.Span
 	// For a broker's second live directory of a partition, compared is set, and losses says which other replicas have

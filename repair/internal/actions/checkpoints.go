@@ -23,14 +23,20 @@ func (w *dirPlanner) fixCheckpointLines() {
 	if len(log.Segments) > 0 {
 		first = log.Segments[0].BaseOffset
 	}
+	start := first
+	startsAt := "the log starts at its first segment"
+	if tier := w.p.TierOf(w.copy); tier.HasRemotePart() {
+		start = tier.Start
+		startsAt = "the log counts as tiered, and this start keeps its remote segments"
+	}
 	for _, l := range []struct {
 		code   finding.Code
 		name   string
 		offset int64
 		why    string
 	}{
-		{finding.LogStartBeyondEnd, plan.LogStarts, first, "the log starts at its first segment"},
-		{finding.LogStartNegative, plan.LogStarts, first, "the log starts at its first segment"},
+		{finding.LogStartBeyondEnd, plan.LogStarts, start, startsAt},
+		{finding.LogStartNegative, plan.LogStarts, start, startsAt},
 		{finding.RecoveryPointBeyondEnd, plan.RecoveryPoints, w.end, "a recovery point cannot be above the log end"},
 		{finding.CleanerPositionOutOfRange, plan.CleanerOffsets, log.LogStartOffset, "the log cleaner begins again at the log start, which only costs time"},
 	} {
@@ -40,7 +46,7 @@ func (w *dirPlanner) fixCheckpointLines() {
 			continue
 		}
 		if l.name == plan.LogStarts {
-			w.start = l.offset
+			w.start = first // a promise is about the local part
 		}
 		a := plan.Action{Kind: plan.FixLine}
 		w.setLine(&a, l.name, l.offset)
@@ -126,7 +132,7 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		{finding.RecoveryPointFileMalformed, plan.RecoveryPoints, "is recovered from its last segment"},
 		{finding.WatermarkFileMalformed, plan.HighWatermarks, "loses its high watermark, so where this broker leads, consumers get no records until its in-sync followers have fetched. " +
 			"Kafka then fills the file again. No value is taken from a log or another replica, because one that is too high would show uncommitted records to consumers"},
-		{finding.LogStartFileMalformed, plan.LogStarts, "keeps its log start if its epoch file proves it, together with its batches or another replica. Otherwise it starts at its first segment"},
+		{finding.LogStartFileMalformed, plan.LogStarts, "keeps its log start if its epoch file proves it, together with its batches or another replica. Otherwise it starts at its first segment, local or remote"},
 		{finding.CleanerFileMalformed, plan.CleanerOffsets, "is compacted again from its start"},
 	} {
 		name := c.name
@@ -139,6 +145,9 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		for _, f := range b.dirs[t] {
 			offset, known := f.plausibleLine(file)
 			switch {
+			case name == plan.LogStarts && f.remoteStart != nil:
+				offset = *f.remoteStart
+				known = true
 			case known:
 			case name == plan.RecoveryPoints:
 				offset, known = f.last, true

@@ -84,7 +84,7 @@ func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 			lineage = insertEpoch(lineage, b.Epoch, from)
 		}
 	}
-	fits := len(placed) > 0 && w.epochFileFits(edit.Kept, placed)
+	fits := len(placed) > 0 && w.p.RemoteEpochsOf(w.copy) == nil && w.epochFileFits(edit.Kept, placed)
 	if fits {
 		lineage = w.epochs.Old.Loaded.TruncateFromEnd(end)
 		dismiss(w.findingsIn(w.dir, epochCodes...)) // the log was wrong, not the file
@@ -155,7 +155,9 @@ func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, lastBase int64) {
 	unchanged := max(min(changed, w.end), 0)
 	lower(plan.RecoveryPoints, unchanged, unchanged)
 	lower(plan.HighWatermarks, w.end, w.end)
-	lower(plan.LogStarts, w.end, w.end)
+	if !w.p.TierOf(w.copy).HasRemotePart() { // otherwise the line is either low enough, or left to fixCheckpointLines
+		lower(plan.LogStarts, w.end, w.end)
+	}
 	if !w.setsLine(plan.CleanerOffsets) {
 		lower(plan.CleanerOffsets, w.end, lastBase) // the cleaner never goes beyond the base of the last segment
 	}

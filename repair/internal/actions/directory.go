@@ -28,11 +28,12 @@ type dirPlanner struct {
 	// firstAction indexes the first action of this partition in the plan.
 	firstAction int
 
-	epochs      *epochfile.EpochPlan // regenerated for the unrepaired log
-	swapPlanned bool                 // an action finishes or undoes a swap or a rename of its segments
-	rebuilt     map[int64]bool       // base offsets of segments whose derived files an action rebuilds
-	end         int64                // the log end after the repair
-	start       int64
+	epochs        *epochfile.EpochPlan      // regenerated for the unrepaired log
+	epochsRefused *epochfile.NoRemoteEpochs // if set, no action may write those epochs
+	swapPlanned   bool                      // an action finishes or undoes a swap or a rename of its segments
+	rebuilt       map[int64]bool            // base offsets of segments whose derived files an action rebuilds
+	end           int64                     // the log end after the repair
+	start         int64
 	// restored has the offsets that the repair brings back, and lacking those that it drops or leaves missing.
 	restored, lacking []replica.Span
 	lineage           epoch.Cache // the epochs after the repair
@@ -48,7 +49,8 @@ func (w *dirPlanner) planActions() {
 	}
 	before := len(w.Plan.Actions)
 	var err error
-	if w.epochs, err = epochfile.ForRepair(w.Ctx, w.p, w.copy); !w.Check(err) {
+	w.epochs, w.epochsRefused, err = epochfile.ForRepair(w.Ctx, w.p, w.copy)
+	if !w.Check(err) {
 		return
 	}
 	w.lineage = w.epochs.Cache()
@@ -57,11 +59,7 @@ func (w *dirPlanner) planActions() {
 		w.start, facts.start = start, start
 	}
 	facts.returning = assemble.ReturningOffsets(w.p, w.copy, facts.start)
-	steps := []func(){w.resolveCleaning, w.resolveRenames, w.extendOrRepairLog, w.splitSegments, w.rewriteEpochs, w.rebuildIndexes, w.repairSnapshots, w.removeTempFiles, w.writePartitionMeta, w.correctTopicID, w.fixCheckpointLines, w.rescan}
-	if w.copy.State == replica.Stray {
-		steps = nil
-	}
-	for _, step := range steps {
+	for _, step := range w.steps() {
 		step()
 	}
 	w.writeAbsentEpochs(len(w.Plan.Actions) > before)
@@ -85,6 +83,21 @@ func (w *dirPlanner) planActions() {
 	}
 }
 
+// steps returns the planners that apply to the directory, in their order.
+func (w *dirPlanner) steps() []func() {
+	ofSegments := []func(){w.resolveCleaning, w.resolveRenames, w.extendOrRepairLog, w.splitSegments}
+	ofOtherFiles := []func(){w.rebuildIndexes, w.repairSnapshots, w.removeTempFiles, w.writePartitionMeta, w.correctTopicID, w.fixCheckpointLines, w.rescan}
+	switch {
+	case w.copy.State == replica.Stray:
+		return nil
+	case w.epochsRefused != nil && w.epochs.Old.Malformed != nil: // Kafka loads no result, so none can be verified
+		return []func(){w.refuseEpochs}
+	case w.epochsRefused != nil: // a change of the segments writes leader-epoch-checkpoint too
+		return append(ofOtherFiles, w.refuseEpochs)
+	}
+	return slices.Concat(ofSegments, []func(){w.rewriteEpochs}, ofOtherFiles)
+}
+
 // add is addTo for this directory.
 func (w *dirPlanner) add(a plan.Action, repairs []*locatedFinding, subject string, evidence ...string) {
 	w.addTo(w.t, w.dir, a, repairs, subject, evidence...)
@@ -106,6 +119,9 @@ func (w *dirPlanner) recordFacts() *dirFacts {
 	f := &dirFacts{dir: w.dir, start: log.LogStartOffset, end: log.LogEndOffset, epoch: log.Lineage.Latest(), partlyRead: len(log.Unread) > 0}
 	if n := len(log.Segments); n > 0 {
 		f.first, f.last = log.Segments[0].BaseOffset, log.Segments[n-1].BaseOffset
+	}
+	if tier := w.p.TierOf(w.copy); tier.HasRemotePart() {
+		f.remoteStart = &tier.Start
 	}
 	lists.AppendAt(w.dirs, w.t, f)
 	w.compareWithSurvivor(f)

@@ -48,12 +48,40 @@ func (w *dirPlanner) rewriteEpochs() {
 // copied. isRepaired is set if the directory has other actions, whose result must be complete.
 func (w *dirPlanner) writeAbsentEpochs(isRepaired bool) {
 	isAbsent := w.dir.EpochsFile == nil && !w.edited("leader-epoch-checkpoint") && len(w.lineage) > 0
-	isReported := slices.ContainsFunc(w.findingsByDir[w.dir], func(x *locatedFinding) bool { return x.Code == finding.EpochFileMissing })
+	isReported := slices.ContainsFunc(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
+		return x.Code == finding.EpochFileMissing || x.Code == finding.EpochFileLacksRemote
+	})
 	isWanted := w.copy.State.Served() && (w.MissingFiles || w.All || isRepaired)
 	if isAbsent && !isReported && isWanted {
+		if w.epochsRefused != nil {
+			w.reportAbsentEpochs()
+			return
+		}
 		a := plan.Action{Kind: plan.RewriteEpochs, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
 		w.add(a, nil, describeEpochs(w.lineage), "leader-epoch-checkpoint is absent", describeSources(w.epochs), describeUndetermined(w.epochs))
 	}
+}
+
+// refuseEpochs says why the findings of a tiered log stay, if no input has the epochs of its remote part.
+func (w *dirPlanner) refuseEpochs() {
+	const waits = "leader-epoch-checkpoint has to be repaired first"
+	refuse(lists.Filter(w.findingsByDir[w.dir], func(x *locatedFinding) bool { return check.Planned(x.Finding) }), waits)
+	for _, x := range w.findingsIn(w.dir, epochCodes...) {
+		x.refusal = w.epochsRefused.Why
+		if x.Code == finding.EpochFileMissing && x.Severity == finding.Note {
+			w.reportAbsentEpochs()
+		}
+	}
+	if x := w.extensions[w.p]; x != nil && x.Replica(w.copy) != nil {
+		x.Replica(w.copy).Obstacle = waits
+		w.noteUnextended(w.p, w.copy.Broker.ID, waits)
+	}
+}
+
+// reportAbsentEpochs lists a file as not repaired that is wanted, although no finding above a note asks for it.
+func (w *dirPlanner) reportAbsentEpochs() {
+	w.Plan.Left = append(w.Plan.Left, plan.Left{Code: string(finding.EpochFileLacksRemote), Partition: w.p.Name, Root: new(w.t.Index),
+		File: w.path("leader-epoch-checkpoint"), Why: w.epochsRefused.Why, Next: w.epochsRefused.Advice})
 }
 
 // dismissStaleMetadata drops the finding that the metadata are older than the logs, if only the replaced file had a
@@ -72,7 +100,8 @@ func describeEpochs(c epoch.Cache) string {
 	return words.Count(len(c), "entry", "entries") + words.Prefixed(": ", formatEpochs(c))
 }
 
-var sourceNames = map[epochfile.Source]string{epochfile.Headers: "the batch headers", epochfile.File: "the old file", epochfile.Metadata: "the cluster metadata"}
+var sourceNames = map[epochfile.Source]string{epochfile.Headers: "the batch headers", epochfile.File: "the old file", epochfile.Metadata: "the cluster metadata",
+	epochfile.Remote: "the epochs of the remote segments"}
 
 // describeSources names the sources that have given an entry to the new file.
 func describeSources(p *epochfile.EpochPlan) string {

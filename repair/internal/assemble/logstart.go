@@ -20,6 +20,9 @@ func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, kno
 	if !lostLogStarts(l) || !known || offset <= l.LogStartOffset || offset > l.LogEndOffset {
 		return 0, false
 	}
+	if p.TierOf(c).HasRemotePart() { // a wrong value would delete all remote segments
+		return 0, false
+	}
 	others := lists.Without(p.ReadableLive(), func(o *incident.Copy) bool { return o == c })
 	if highestLine(others) >= offset {
 		return offset, true

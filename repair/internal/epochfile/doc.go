@@ -11,6 +11,7 @@
 // epoch and CRC). Above that batch their leaders may differ, and the other replica's entries would make Kafka truncate
 // at the wrong offset. Nothing is guessed; [EpochPlan.Unknown] lists what no source shows. In detail:
 //
+//   - A tiered log also gets the epochs of its remote part, from package remoteepochs. Without them there is no file.
 //   - Epoch 0 begins at the log start. An epoch that contradicts both neighbouring batches is reported and ignored.
 //     At either end of the log, another replica or the metadata must contradict it.
 //   - An old file that does not parse is not used at all, because a truncated number still looks valid.

@@ -17,6 +17,7 @@ type draft struct {
 	*facts
 	undetermined []replica.Span
 	cut          int64 // the log start at which earlier entries are cut, or -1
+	provedBelow  int64 // the remote part has supplied all epochs below this offset
 	entries      []EpochEntry
 	refused      []RefusedEntry
 	notes        []string

@@ -23,6 +23,7 @@ const (
 	File     Source = "file"     // its existing leader-epoch-checkpoint
 	Sibling  Source = "sibling"  // another replica
 	Metadata Source = "metadata" // the cluster metadata
+	Remote   Source = "remote"   // the metadata or the epoch index of a remote segment
 )
 
 // EpochEntry is one line of the new file.
@@ -85,6 +86,8 @@ type EpochPlan struct {
 	// Undetermined are the offsets without batches at which another epoch may have begun than the new file says.
 	Undetermined []replica.Span
 	Notes        []string // other remarks, such as that the old file is a sibling's
+	// Warning says why the new file may not be installed on a broker, or is "".
+	Warning string
 
 	// Changed is set if Kafka would hold different epochs with the new file than with the old one. Lines that Kafka
 	// drops on loading, such as a leader's empty tail, do not count.
@@ -153,15 +156,24 @@ func (p *EpochPlan) whyRemoved(e epoch.Entry) string {
 }
 
 // PlanEpochs regenerates the leader-epoch-checkpoint of one copy of p, which must have been read without error. The
-// other directories of p are its siblings. If a read fails, PlanEpochs returns the error and no plan.
+// other directories of p are its siblings. The error is a failed read, or a *NoRemoteEpochs.
 func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, opt EpochOptions) (*EpochPlan, error) {
+	out, refusal, err := regenerate(ctx, p, c, opt)
+	if refusal != nil {
+		return nil, refusal
+	}
+	return out, err
+}
+
+// regenerate is PlanEpochs. With a refusal, the plan describes only the local part of the log, and must not be written.
+func regenerate(ctx context.Context, p *incident.Partition, c *incident.Copy, opt EpochOptions) (out *EpochPlan, refusal *NoRemoteEpochs, err error) {
 	read := &logread.Reader{Ctx: ctx}
 	own := newFacts(read, p, c, !opt.HeadersOnly)
 	if err := read.Err(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	dir := c.Log.Partition
-	out := &EpochPlan{
+	out = &EpochPlan{
 		Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker, State: c.State, Dir: c.Dir, HostDir: dir.HostPath,
 		Live:     dir.LogDir.Live,
 		LogStart: own.start, LogEnd: own.end,
@@ -181,13 +193,14 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 		for _, s := range d.siblings {
 			read.Check(out.addInputs(s.facts, opt))
 		}
+		refusal = d.addRemote(p)
 		if opt.KeepEmptyTail {
 			d.tailFromMetadata(p)
 		}
 		d.noteCopiedFile(&out.Old)
 	}
 	if err := read.Err(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	d.extendEpochZero()
 	out.Entries, out.Refused = d.entries, d.refused
@@ -198,7 +211,9 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 	d.listUnknowns(p)
 	out.Undetermined = d.undetermined
 	out.Notes, out.Unknown = d.notes, d.unknowns
-	return out, nil
+	out.LogStart = d.start
+	out.Warning = d.warning(p)
+	return out, refusal, nil
 }
 
 // siblings returns the partition's other live and future directories.
@@ -213,10 +228,10 @@ func Regenerates(c *incident.Copy) bool {
 
 // ForNewLog returns the entries for a new log with offsets [start, end) that follows the history of chosen. It applies
 // the rules of PlanEpochs. startLine says whether the log gets a line in log-start-offset-checkpoint.
-func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Copy, lineage epoch.Lineage, start, end int64, startLine bool) epoch.Cache {
+func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Copy, lineage epoch.Lineage, start, end int64, startLine bool) (epoch.Cache, error) {
 	own := newFacts(read, p, chosen, true)
 	if own == nil {
-		return nil
+		return nil, read.Err()
 	}
 	own.lineage, own.end, own.start = lineage, end, start
 	if !startLine {
@@ -225,11 +240,14 @@ func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Cop
 	d := &draft{facts: own, cut: own.cutOffset()}
 	d.addOwn(false)
 	d.addFromSiblings(p, slices.DeleteFunc(siblings(p, chosen), func(c *incident.Copy) bool { return !c.Readable() }))
+	if refusal := d.addRemote(p); refusal != nil {
+		return nil, refusal
+	}
 	d.extendEpochZero()
-	return (&EpochPlan{Entries: d.entries}).Cache()
+	return (&EpochPlan{Entries: d.entries}).Cache(), nil
 }
 
-// ForRepair is PlanEpochs as part of a whole repair plan.
-func ForRepair(ctx context.Context, p *incident.Partition, c *incident.Copy) (*EpochPlan, error) {
-	return PlanEpochs(ctx, p, c, EpochOptions{KeepEmptyTail: true, ownFilesOnly: true})
+// ForRepair is PlanEpochs as part of a whole repair plan. With a refusal, the result must not be written.
+func ForRepair(ctx context.Context, p *incident.Partition, c *incident.Copy) (*EpochPlan, *NoRemoteEpochs, error) {
+	return regenerate(ctx, p, c, EpochOptions{KeepEmptyTail: true, ownFilesOnly: true})
 }

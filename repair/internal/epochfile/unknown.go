@@ -48,7 +48,7 @@ func (d *draft) listUnknowns(p *incident.Partition) {
 // epochs may have had records there.
 func (d *draft) unknownStarts() {
 	for i, e := range d.entries {
-		if e.Source != Headers {
+		if e.Source != Headers || e.StartOffset <= d.provedBelow {
 			continue
 		}
 		stretch := d.gapAt(e.StartOffset - 1)

@@ -158,7 +158,10 @@ func (w *partitionBuilder) planFiles() {
 	o := &w.result
 	w.chooseLogStart()
 	p := w.p
-	cache := epochfile.ForNewLog(w.Reader, p, w.ref.Copy, o.lineage, o.start, o.end, o.startLine != nil)
+	cache, err := epochfile.ForNewLog(w.Reader, p, w.ref.Copy, o.lineage, o.start, o.end, o.startLine != nil)
+	if !w.Check(err) {
+		return
+	}
 	r := w.rootFor(p, w.ref)
 	r.dirs[p.Name] = true
 	n := assemble.NewLog{Topic: p.Topic, Partition: p.Number, TopicID: p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: len(o.seen) > 0}

@@ -33,7 +33,8 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 		if f.Written != "" {
 			written++
 		}
-		if f.Plan.Changed || len(t.Files) == 1 && f.Written != "" {
+		isOnlyFile := len(t.Files) == 1 && f.Written != ""
+		if f.Plan.Changed || f.Plan.Warning != "" || isOnlyFile {
 			changed = append(changed, f)
 		} else {
 			right = append(right, f)
@@ -71,6 +72,8 @@ func (t *RepairedEpochs) verdict(written int) []string {
 		return page.Wrap("OK     ", right+": nothing was written")
 	case changed == 0:
 		return page.Wrap("OK     ", right+"; what was written to "+out+" is equivalent")
+	case len(files) == 1 && files[0].Plan.Warning != "":
+		return page.Wrap("CAUTION ", "a leader-epoch-checkpoint was written to "+out+", but it may lack earlier epochs")
 	case len(files) == 1:
 		return page.Wrap("WRONG  ", "the leader-epoch-checkpoint "+wrong(files[0].Plan)+"; a regenerated one was written to "+out)
 	}
@@ -122,6 +125,9 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 	}
 	for _, u := range p.Unknown {
 		say("undetermined", u)
+	}
+	if p.Warning != "" {
+		say("WARNING", p.Warning)
 	}
 	for _, n := range p.Notes {
 		say("note", n)
@@ -194,7 +200,7 @@ const maxCommands = 3
 
 // next returns the commands that compare the files, install them, and verify the result.
 func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
-	changed := changedFiles(written)
+	changed := lists.Filter(changedFiles(written), func(f page.RepairedFile) bool { return f.Plan.Warning == "" })
 	if len(changed) == 0 {
 		return nil
 	}

@@ -1,0 +1,126 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
+	"kafsck/internaltopic"
+	"kafsck/logdir"
+)
+
+// RemoteList is what the inputs say about a partition's segments in remote storage.
+type RemoteList struct {
+	// Held are the segments that the remote tier has. Deleted are those that it had, which still show their epochs.
+	Held, Deleted []check.RemoteSegment
+	// Listed is set if some input names a segment of the partition, even an unfinished one.
+	Listed bool
+	// MayLackOldest is set if records of __remote_log_metadata are gone or could not be read.
+	MayLackOldest bool
+}
+
+// Tier describes a copy that counts as tiered. Its offsets [Start, LocalStart) may be only in remote storage.
+type Tier struct {
+	// Start is the start of the entire log. If no checkpoint has it, it may be too low, which costs no record.
+	Start int64
+	// LocalStart is the base offset of the first local segment.
+	LocalStart int64
+	Why        string // the evidence that the log is tiered, for people
+}
+
+// HasRemotePart reports whether the log may start below its first local segment. The receiver may be nil.
+func (t *Tier) HasRemotePart() bool { return t != nil && t.Start < t.LocalStart }
+
+// TierOf returns nil unless a copy counts as tiered, and its first local segment begins above 0.
+func (p *Partition) TierOf(c *Copy) *Tier {
+	_, isInternal := internaltopic.TopicOf(p.Topic)
+	if isInternal || !c.Readable() || len(c.Log.Segments) == 0 {
+		return nil
+	}
+	t := &Tier{LocalStart: c.Log.Segments[0].BaseOffset}
+	if t.LocalStart == 0 {
+		return nil
+	}
+	t.Why = p.whyTiered(c, t.LocalStart)
+	if t.Why == "" {
+		return nil
+	}
+	t.Start = p.tieredStart(c, t.LocalStart)
+	return t
+}
+
+// MayBeTiered is false only if current cluster metadata show that the topic has no remote storage.
+func (p *Partition) MayBeTiered() bool { return p.Metadata.Topic == nil || p.Stale || p.Tiered() }
+
+func (p *Partition) whyTiered(c *Copy, localStart int64) string {
+	line, hasLine := checkpointedStart(c)
+	switch {
+	case !p.MayBeTiered():
+		return ""
+	case p.Metadata.Topic != nil && p.Tiered():
+		return "the topic has " + clusterstate.RemoteStorageEnable + "=true"
+	case len(p.Remote.Held) > 0:
+		return "it has segments in remote storage"
+	case hasLine && line < localStart:
+		return fmt.Sprintf("it starts at offset %d, and its first local segment at %d", line, localStart)
+	case usesRemoteStorage(c):
+		return "its broker uses remote storage, and no cluster metadata show for which topics"
+	}
+	return ""
+}
+
+func usesRemoteStorage(c *Copy) bool {
+	d := c.Log.Partition.LogDir
+	if d.Broker == nil {
+		return d.RemoteStorage
+	}
+	return slices.ContainsFunc(d.Broker.Dirs, func(d *logdir.LogDir) bool { return d.RemoteStorage })
+}
+
+// checkpointedStart returns a copy's line in log-start-offset-checkpoint, unless that is impossible.
+func checkpointedStart(c *Copy) (offset int64, ok bool) {
+	dir := c.Log.Partition
+	offset, ok = dir.LogDir.LogStarts.Line(dir)
+	isPossible := offset >= 0 && offset <= c.Log.LogEndOffset
+	return offset, ok && isPossible && c.State.Served()
+}
+
+// tieredStart returns the start of the entire log. Kafka deletes the remote segments below that offset, whereas a leader
+// raises one that is too low to its first remote segment (RemoteLogManager.findLogStartOffset).
+func (p *Partition) tieredStart(c *Copy, localStart int64) int64 {
+	if line, ok := checkpointedStart(c); ok {
+		return line
+	}
+	// Kafka cuts leader-epoch-checkpoint at the log start. But a file that was rebuilt from the local batches begins later.
+	firstEntry := localStart
+	if file := fittingEpochs(c); len(file) > 0 {
+		firstEntry = file[0].StartOffset
+	}
+	r := &p.Remote
+	if len(r.Held) > 0 {
+		oldest := lists.MinBy(r.Held, func(s check.RemoteSegment) int64 { return s.From })
+		if firstEntry < min(oldest.To, localStart) {
+			return firstEntry
+		}
+		if !r.MayLackOldest {
+			return min(oldest.From, localStart)
+		}
+	} else if firstEntry < localStart {
+		return firstEntry
+	}
+	var proved []int64
+	for _, other := range p.ReadableLive() {
+		if line, ok := checkpointedStart(other); ok {
+			proved = append(proved, line)
+		}
+	}
+	if len(r.Held) == 0 && len(r.Deleted) > 0 && !r.MayLackOldest {
+		proved = append(proved, lists.MaxBy(r.Deleted, func(s check.RemoteSegment) int64 { return s.To }).To)
+	}
+	if len(proved) == 0 {
+		return 0
+	}
+	return min(slices.Min(proved), localStart)
+}
