@@ -20,6 +20,8 @@ import (
 //	/kafka/data.kafsck-ID/journal.json     /kafka/data.t-0.kafsck-ID/… for the root /kafka/data/t-0
 //	                     /old/t-0/0.index
 //
+// A partition outside any log directory has that folder directly beside it.
+//
 // If the log directory is a mount point, or the user cannot write beside it, the backup is instead a name prefix for
 // plain files inside it, which Kafka ignores:
 //
@@ -52,8 +54,11 @@ func backupOf(r *root, plan string) backup {
 		beside, inside = beside+"."+filepath.Base(r.host), fmt.Sprint(inside, "-", r.index)
 	}
 	folder, flat := backup(beside+beforeID+plan), backup(inside+beforeID+plan)
-	loneCopy := r.Partition && !logdir.IsLogDir(os.DirFS(logDir)) // the folder above it is not ours to write beside
-	goesBeside := !loneCopy && !flat.exists() && hasRoomBeside(filepath.Dir(logDir), logDir)
+	isLoneCopy := r.Partition && !logdir.IsLogDir(os.DirFS(logDir))
+	if isLoneCopy && !folder.exists() && !flat.exists() { // no broker reads the folder that it lies in
+		return backup(r.host + beforeID + plan)
+	}
+	goesBeside := !flat.exists() && hasRoomBeside(filepath.Dir(logDir), logDir)
 	if folder.exists() || goesBeside {
 		return folder
 	}
@@ -71,8 +76,35 @@ func backupsAround(logDir string) (list []backup) {
 			}
 		}
 	}
+	list = append(list, backupsOfCopies(logDir)...)
 	slices.Sort(list)
 	return slices.Compact(list)
+}
+
+// backupsOfCopies lists the backups of the copied partitions in a folder that is no log directory.
+func backupsOfCopies(dir string) (list []backup) {
+	if logdir.IsLogDir(os.DirFS(dir)) {
+		return nil
+	}
+	entries, _ := os.ReadDir(dir) // no backup was made in a folder that this user cannot list
+	for _, e := range entries {
+		_, id, _ := strings.Cut(e.Name(), beforeID)
+		b := backup(filepath.Join(dir, e.Name()))
+		if e.IsDir() && goodID(id) && b.isOfCopy() {
+			list = append(list, b)
+		}
+	}
+	return list
+}
+
+// isOfCopy reports whether the backup lies directly beside the partition that it belongs to.
+func (b backup) isOfCopy() bool {
+	repaired := strings.TrimSuffix(string(b), beforeID+b.plan())
+	if logdir.IsLogDir(os.DirFS(repaired)) {
+		return false
+	}
+	j, err := readJournal(b)
+	return err == nil && j.Partition && j.Root == repaired
 }
 
 // plan returns the id of the plan.
@@ -84,6 +116,9 @@ func (b backup) plan() string {
 func (b backup) logDir() string {
 	if b.flat() {
 		return b.folder()
+	}
+	if b.isOfCopy() {
+		return filepath.Dir(string(b))
 	}
 	dir := strings.TrimSuffix(string(b), beforeID+b.plan())
 	for there, _ := exists(dir); !there && filepath.Ext(dir) != ""; there, _ = exists(dir) { // strip the partition name
