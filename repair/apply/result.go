@@ -44,6 +44,9 @@ func (x *run) resultOrInput(r *root) (c *logdir.Case, err error) {
 	} else {
 		c, err = logdir.Discover([]string{r.Path}, logdir.Options{})
 	}
+	if err == nil && r.written && r.Partition {
+		err = addLogStarts(c, r)
+	}
 	if err == nil {
 		err = firstObstacle(c.Errors)
 	}
@@ -51,6 +54,28 @@ func (x *run) resultOrInput(r *root) (c *logdir.Case, err error) {
 		c.Close()
 	}
 	return c, err
+}
+
+// addLogStarts gives the result of a partition the log starts of the log directory around its input. A broker loads it
+// with those, and no action on a partition alone changes them.
+func addLogStarts(result *logdir.Case, r *root) error {
+	if r.New {
+		return nil
+	}
+	input, err := openInput(r)
+	if err != nil {
+		return err
+	}
+	defer input.Close()
+	for _, around := range input.LogDirs() {
+		for _, d := range result.LogDirs() {
+			d.RemoteStorage = around.RemoteStorage
+			if f := around.LogStarts; f != nil && f.Malformed == nil {
+				d.LogStarts = f
+			}
+		}
+	}
+	return nil
 }
 
 // firstObstacle returns the first failed read that prevents verification. Bad sectors are ignored, because they read as
