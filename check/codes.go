@@ -77,6 +77,11 @@ func Planned(f *finding.Finding) bool {
 	return !f.Unrepairable && c.Plan > finding.Note && f.Severity >= c.Plan
 }
 
+// NeedsSegmentChange reports whether the repair of a finding edits, renames or removes .log files.
+func NeedsSegmentChange(code finding.Code) bool {
+	return Has(code, Tail|LogEdit) || code == finding.InterruptedSwap || code == finding.PartialRename
+}
+
 // Near returns the codes that a mistyped one may mean, best first, at most five:
 // those that contain it, then those within a few edits, then those that share a
 // word with it.

@@ -70,7 +70,7 @@ a crash that the next start repairs are only notes.
 	o.judge.addFailOnFlag(cmd.Flags())
 	o.judge.addReleaseFlag(cmd.Flags())
 	addMaxTimeoutFlag(cmd, &o.judge)
-	cmd.Flags().Var(&o.remote, "remote-segments", "list of a partition's remote segments, such as orders-0=remote.json, for when __remote_log_metadata is not among the inputs (a JSON list with startOffset, endOffset and epochs; repeatable)")
+	addRemoteSegmentsFlag(cmd, &o.remote)
 	cmd.Flags().Var(&o.level, "level", "how deeply to check: files, batches or records")
 	addFullFlag(cmd)
 	addShardFlag(cmd)
@@ -131,4 +131,9 @@ func checkOutput(s *session, q shard.Question) verbOutput {
 			}
 		},
 	}
+}
+
+func addRemoteSegmentsFlag(cmd *cobra.Command, value *input.RemoteListFlag) {
+	cmd.Flags().Var(value, "remote-segments", "a partition's remote segments, if __remote_log_metadata is not among the inputs: "+
+		"the leader epoch index of the newest one, or a JSON list with startOffset, endOffset and epochs (repeatable)")
 }

@@ -18,6 +18,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
@@ -38,7 +39,7 @@ The originals are kept for repair undo. For bundles or copies, use repair plan a
 Without a terminal, nothing is changed unless --yes is given. --yes never covers an
 action that drops records or rests on a choice: name those with --confirm.
 
-For a partition or one of its files, only that partition is read. For any other file,
+For a partition or one of its files, no other user topic is read. For any other file,
 the log directory is read as with --quick.` + exitHelp(
 			"0  repaired, or nothing needs a repair",
 			"1  something is not repaired: the steps say what to do",
@@ -48,16 +49,18 @@ the log directory is read as with --quick.` + exitHelp(
   kafsck repair /var/lib/kafka/data/orders-0/leader-epoch-checkpoint --yes
   kafsck repair undo /var/lib/kafka/data`,
 		SuggestionsMinimumDistance: 2,
-		SuggestFor:                 []string{"checkpoint", "fix", "fsck", "rebuild", "recover", "regenerate"},
+		SuggestFor:                 []string{"checkpoint", "fix", "rebuild", "recover", "regenerate"},
 		Args:                       needArgs(math.MaxInt, "a PATH: a log directory, a partition, or the file that Kafka's error names"),
 		RunE:                       x.run,
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&x.yes, "yes", "y", false, "apply the actions that need no confirmation, without asking")
+	f.BoolVarP(&x.dryRun, "dry-run", "n", false, "show the plan with every entry of each new checkpoint, and change nothing")
 	f.StringSliceVar(&x.confirm, "confirm", nil, "confirm these actions, by `KIND` or id")
 	f.Var(&x.plan.kafka, "kafka", "the `RELEASE` of Kafka that will run on the result (default: inferred from the files)")
 	f.Var(&x.plan.input.Brokers, "broker", "broker id of a directory without meta.properties (repeatable)")
 	x.plan.judge.addFlags(f)
+	addRemoteSegmentsFlag(cmd, &x.plan.remote)
 	addFullFlag(cmd)
 	cmd.AddCommand(newRepairEpochsCommand(a))
 	cmd.AddCommand(newRepairPlanCommand(a))
@@ -74,6 +77,7 @@ type repairEpochsOptions struct {
 	source   string
 	keepTail bool
 	changed  bool
+	remote   input.RemoteListFlag
 }
 
 func newRepairEpochsCommand(a *console.App) *cobra.Command {
@@ -87,7 +91,8 @@ offsets whose batches were compacted, expired or moved to remote storage, entrie
 are merged in from the old file and from other replicas. Another replica's entry is
 used only below the last batch that both logs hold, and never where this log's
 batches carry a different epoch. Rejected entries are listed, and no replica's file
-is copied as it is.
+is copied as it is. A tiered log needs the epochs of its remote part, from
+__remote_log_metadata, another replica or --remote-segments.
 
 PATH is a partition directory, a log directory, or a folder of brokers. Replicas
 below PATH are used as evidence for each other; --with adds more.
@@ -108,11 +113,12 @@ Inputs are opened read-only and never changed.` + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error { return runRepairEpochs(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
+	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist. - prints a single file")
 	f.StringArrayVar(&o.with, "with", nil, "also use the replicas in this `PATH` as evidence (repeatable)")
 	f.StringVar(&o.source, "source", "merge", "\"`headers`\" takes entries only from the batches; \"merge\" also uses the old file and other replicas")
 	f.BoolVar(&o.keepTail, "keep-empty-tail", false, "keep the entry of a leader that has written nothing (it starts at the log end)")
 	f.BoolVar(&o.changed, "changed", false, "write only the files whose epochs differ from those that Kafka loads now")
+	addRemoteSegmentsFlag(cmd, &o.remote)
 	addInputFlags(&o.input, f)
 	return cmd
 }
@@ -125,6 +131,10 @@ func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		return exit.Usagef("--source %s: want headers or merge", o.source)
 	case o.source == "headers" && len(o.with) > 0:
 		return exit.Usagef("--with cannot be used with --source headers, which ignores other replicas")
+	case o.source == "headers" && len(o.remote) > 0:
+		return exit.Usagef("--remote-segments cannot be used with --source headers, which reads only the local batches")
+	case o.out == standardOutput && a.JSON:
+		return exit.Usagef("--out - and --json both write to standard output; give one of them")
 	}
 	if err := input.RefuseArchives(slices.Concat(args, o.with)); err != nil {
 		return err
@@ -140,10 +150,10 @@ func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 			keepOut = append(keepOut, host)
 		}
 	}
-	if err := apply.MayCreate(o.out, keepOut); err != nil {
+	if err := apply.MayCreate(o.out, keepOut); err != nil && o.out != standardOutput {
 		return refusalOrFailure(err)
 	}
-	c, err := input.Discover(a, inputs, o.input.Brokers)
+	c, err := input.DiscoverForRepair(a, inputs, &o.input)
 	if err != nil {
 		return err
 	}
@@ -174,7 +184,12 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 		}
 		return exit.Usagef("no partition directory of %s matches --topic and --partition", args[0])
 	}
-	s, err := openCase(a, cmd, c, args, &in, incident.Options{})
+	remote, err := o.remote.Read(a, c)
+	if err != nil {
+		c.Close()
+		return err
+	}
+	s, err := openCase(a, cmd, c, args, &in, incident.Options{RemoteSegments: remote})
 	if err != nil {
 		return err
 	}
@@ -237,6 +252,8 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 	case refusal != nil:
 		files = nil
 		stop = &exit.Failure{Bits: exit.Refused, Err: refusal}
+	case o.out == standardOutput:
+		return printEpochFile(a, files, aside, o.changed)
 	default:
 		var unwritable []logdir.PathError
 		files, unwritable = t.Writable(files)
@@ -283,4 +300,35 @@ func printRepairedEpochs(ctx context.Context, a *console.App, s *session, files 
 	}
 	t := &report.RepairedEpochs{Paths: s.paths, Scope: &s.scope, Out: out, Files: files}
 	return finishError(ctx, t.Print(a.Stdout))
+}
+
+// standardOutput is the value of --out that prints the file.
+const standardOutput = "-"
+
+// printEpochFile prints the only new file, and its doubts on standard error.
+func printEpochFile(a *console.App, files []report.RepairedFile, unread []logdir.PathError, onlyChanged bool) error {
+	if onlyChanged {
+		files = slices.DeleteFunc(files, func(f report.RepairedFile) bool { return !f.Plan.Changed })
+	}
+	if len(files) > 1 {
+		return exit.Usagef("--out - prints one file, but there are %d", len(files)).Hint("name one partition directory, or give --out DIR")
+	}
+	if len(unread) > 0 {
+		a.Fail(exit.Incomplete)
+		a.ComplainAll(unread)
+	}
+	if len(files) == 0 {
+		return nil
+	}
+	plan := files[0].Plan
+	if plan.Live {
+		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("a running broker has locked the log directory of %s, so its epochs can still change", plan.Dir)}
+	}
+	for _, doubt := range slices.Concat(plan.Unknown, plan.Notes, []string{plan.Warning}) {
+		if doubt != "" {
+			fmt.Fprintln(a.Stderr, "kafsck: "+visible.Escape(doubt))
+		}
+	}
+	_, err := a.Stdout.Write(plan.Text())
+	return err
 }

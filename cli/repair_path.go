@@ -35,6 +35,7 @@ type pathRepair struct {
 	app     *console.App
 	plan    repairPlanOptions
 	yes     bool
+	dryRun  bool
 	confirm []string
 
 	cmd    *cobra.Command
@@ -99,14 +100,16 @@ func (x *pathRepair) repeatWithLogDirs() {
 
 func (x *pathRepair) repeat(flags ...string) string { return visible.Command(x.command(flags...)...) }
 
-// repair plans on dirs. If alone is set, they are partitions without their log directory, which spares reading the
-// metadata log. That is enough unless the repair needs the topic id or the lines of the offset checkpoints.
+// repair plans on dirs. If alone is set, they are partitions, and no other user topic is listed. That is enough unless
+// the repair changes the lines of the offset checkpoints.
 func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) error {
+	x.plan.epochsFirst = x.target.EpochFiles && len(x.confirm) == 0
 	s, err := x.plan.open(x.app, x.cmd, dirs)
 	if err != nil {
 		return err
 	}
 	defer s.close()
+	s.paths.Full = s.paths.Full || x.dryRun
 	if !slices.ContainsFunc(s.c.LogDirs(), func(d *logdir.LogDir) bool { return d.Collected == nil }) && s.scope.Bundles != "" {
 		return exit.Usagef("a bundle cannot be repaired in place").Hint("plan a patch with %s", s.paths.Again("repair", "plan", "--out", "plan.json"))
 	}
@@ -131,7 +134,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		return err
 	}
 	plan := t.Plan
-	if alone && repairrun.NeedsLogDir(plan) {
+	if alone && repairrun.NeedsLogDir(plan, x.plan.epochsFirst) {
 		return x.repairInLogDir(ctx, s)
 	}
 	plan.Paths = dirs
@@ -176,11 +179,11 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		why := words.Quantity(withheld, "action") + " must wait, because segments are changed only after the replicas have been compared and their records kept"
 		fmt.Fprintf(a.Output(), "\n%s\n", strings.Join(steps.Wrap("NOT YET  ", why), "\n"))
 	}
-	if x.agrees(ctx, offered) {
+	if !x.dryRun && x.agrees(ctx, offered) {
 		if err := refuseUnwritable(plan, runbook.OnPaths(plan.Paths...)("repair plan", slices.Concat(x.typedFlags(), []string{"--out", "plan.json"})...), "plan.json"); err != nil {
 			return err
 		}
-		guide.Done, err = applyPlan(ctx, a, plan, apply.Options{InPlace: true, Command: x.command("--yes")})
+		guide.Done, err = applyPlan(ctx, a, plan, apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst, Command: x.command("--yes")})
 		if _, failed := errors.AsType[*apply.Failed](err); failed {
 			return fmt.Errorf("%w. Nothing was changed. Repair the other partitions by their paths, and use kafsck salvage for this one", err)
 		}
@@ -198,7 +201,8 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 			return x.repeat(append(flags, "--confirm", strings.Join(x.confirm, ","))...)
 		}
 	}
-	return x.print(ctx, work, plan, guide.Done, words.When(len(plan.Actions) > 0, "Nothing was changed."), guide.Steps(offered, withheld > 0))
+	leavesSegments := withheld > 0 || (x.plan.epochsFirst && repairrun.LeavesDamagedSegments(plan))
+	return x.print(ctx, work, plan, guide.Done, words.When(len(plan.Actions) > 0, "Nothing was changed."), guide.Steps(offered, leavesSegments))
 }
 
 // agrees asks for the offered actions, and reports whether any is to be applied. Those that need confirmation get a
@@ -216,7 +220,7 @@ func (x *pathRepair) finish(ctx context.Context, work *planning) error {
 	s := work.s
 	s.progress.Finish()
 	u := apply.FindUnfinished(s.c)[0]
-	possible := u.HasJournal && !u.Undoing
+	possible := u.HasJournal && !u.Undoing && !x.dryRun
 	agreed := possible && (x.yes || a.CanAsk() && a.Ask(ctx, "Finish the interrupted repair?"))
 	if !agreed {
 		return x.print(ctx, work, nil, nil, "Nothing was changed.", runbook.AfterInterruption(report.Commands(s.paths)))

@@ -41,6 +41,9 @@ type repairPlanOptions struct {
 	level      levelFlag
 	reinstate  reinstateOptions
 	voters     []repair.Controller
+	remote     input.RemoteListFlag
+	// epochsFirst is repair.BuildOptions.EpochsFirst.
+	epochsFirst bool
 	// inPlace is set if a node will start on these very files, so that no fault can be blamed on copying them.
 	inPlace bool
 }
@@ -119,6 +122,7 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
 	f.BoolVar(&o.all, "all", false, "also plan what a broker would fix at its next start, and remove harmless leftovers")
 	o.reinstate.addFlags(f)
+	addRemoteSegmentsFlag(cmd, &o.remote)
 	addFullFlag(cmd)
 	addMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
@@ -197,8 +201,17 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 
 // open opens the inputs with the checks that a plan needs.
 func (o *repairPlanOptions) open(a *console.App, cmd *cobra.Command, args []string) (*session, error) {
-	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	opt, err := o.judge.options(cmd)
 	if err != nil {
+		return nil, err
+	}
+	c, err := input.DiscoverForRepair(a, args, &o.input)
+	if err != nil {
+		return nil, err
+	}
+	opt.RemoteSegments, err = o.remote.Read(a, c)
+	if err != nil {
+		c.Close()
 		return nil, err
 	}
 	oneNode := len(c.Brokers) == 1 && c.Brokers[0].IDKnown
@@ -221,7 +234,7 @@ func (o *repairPlanOptions) build(ctx context.Context, cmd *cobra.Command, work 
 	s.scope.HotCopies = s.inc.HotCopies
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
 		Kafsck: version(), Kafka: broker.Version(o.kafka), KafkaNamed: cmd.Flags().Changed("kafka"), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Truncate: cuts, Rescan: scans, Findings: s.findings,
-		Typed: s.paths.Typed, MissingFiles: o.inPlace, Controllers: o.voters, SpareRunning: s.run.IsRecovered(),
+		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: s.run.IsRecovered(),
 		Seen: func(p *incident.Partition) {
 			work.seen(p)
 			t.Add(p)

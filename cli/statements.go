@@ -31,6 +31,8 @@ func valuesOf(f *pflag.Flag) (values []string) {
 	switch v := f.Value.(type) {
 	case *input.FileList:
 		return *v
+	case *input.RemoteListFlag:
+		return v.Values()
 	case *input.Patterns:
 		return *v
 	case pflag.SliceValue:

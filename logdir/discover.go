@@ -29,6 +29,8 @@ type Options struct {
 	// AsBroker uses only files under the names that a broker reads, for predicting or repairing
 	// its start. Compressed and renamed segments are then in Case.Errors.
 	AsBroker bool
+	// WithEvidence also lists the metadata log and __remote_log_metadata in the log directory around a partition PATH.
+	WithEvidence bool
 	// PreferUnpacked leaves out a log directory in an archive if a copy of it is on disk.
 	PreferUnpacked bool
 	// IgnorePrestart leaves Partition.Prestart empty. Without an Opener, the files of kafsck prestart are never read.
@@ -158,6 +160,9 @@ func (d *discovery) walk(paths []string, labels map[string]string) {
 	d.hasLogDirs = slices.ContainsFunc(d.dirs, (*found).isOfBroker)
 	for _, in := range partitions {
 		d.partitionInput(in)
+	}
+	if d.WithEvidence {
+		d.addEvidence()
 	}
 	d.fileInputs(files)
 }

@@ -74,6 +74,9 @@ type Partition struct {
 
 	files    []*File
 	deferred *deferred
+
+	// OnlyEvidence is set if no PATH has this directory, and Options.WithEvidence has added it.
+	OnlyEvidence bool
 }
 
 // Name is TOPIC-PART, or only the name of the log if that does not show a partition.

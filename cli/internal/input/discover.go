@@ -45,6 +45,7 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 // if the answer turns out to depend on them.
 func (o *Options) SelectedDiscovery(a *console.App) logdir.Options {
 	opt := DiscoveryOptions(a, o.Brokers)
+	opt.WithEvidence = o.withEvidence
 	if len(o.Topics)+len(o.Partitions) > 0 {
 		opt.Wanted = o.Selects
 	}

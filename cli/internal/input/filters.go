@@ -115,6 +115,9 @@ func (f Patterns) Unmatched(flag string, candidates []Matcher, names ...string) 
 
 // Selects reports whether a partition passes --topic and --partition.
 func (o *Options) Selects(topic string, partition int32) bool {
+	if o.named != nil && !o.named[PartitionID{topic, partition}] {
+		return false
+	}
 	return o.Topics.Match(topic) && o.Partitions.accepts(matchPartition(topic, partition))
 }
 
@@ -157,6 +160,9 @@ type Options struct {
 	Topics     Patterns
 	Partitions Patterns
 	Manifest   string
+
+	withEvidence bool                 // see DiscoverForRepair
+	named        map[PartitionID]bool // unless nil, no other partition is selected
 }
 
 // BrokerFlag is --broker ID=PATH, repeatable.

@@ -1,6 +1,7 @@
 package input
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -34,6 +35,18 @@ func (f *RemoteListFlag) Set(s string) error {
 	return nil
 }
 
+// Values returns the values as they were typed.
+func (f RemoteListFlag) Values() (values []string) {
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		for _, file := range f[name] {
+			values = append(values, name+"="+file)
+		}
+	}
+	return values
+}
+
+const remoteListHint = `give a remote segment's leader epoch index, or write a list such as [{"id":"Q2Fz","startOffset":0,"endOffset":40,"epochs":{"5":0,"7":15}}]`
+
 // maxRemoteList bounds a list of remote segments: 500,000 of them take some 60 MB.
 const maxRemoteList = 64 << 20
 
@@ -46,6 +59,10 @@ func (f RemoteListFlag) Read(a *console.App, c *logdir.Case) (map[string][]check
 		if err != nil {
 			return nil, exit.Usagef("--remote-segments: %v", err)
 		}
+		files = slices.DeleteFunc(files, func(file sideFile) bool { return isOtherRemoteObject(file.name) })
+		if len(files) == 0 {
+			return nil, exit.Usagef("--remote-segments: %s is no list of segments and no leader epoch index", f[name][0]).Hint(remoteListHint)
+		}
 		for _, file := range files {
 			data, err := ReadText(a, file.name, maxRemoteList)
 			if err != nil {
@@ -53,7 +70,7 @@ func (f RemoteListFlag) Read(a *console.App, c *logdir.Case) (map[string][]check
 			}
 			list, err := parseRemoteList(data, file.name)
 			if err != nil {
-				return nil, exit.Usagef("--remote-segments: %s: %v", file.name, err).Hint(`write a list such as [{"id":"Q2Fz","startOffset":0,"endOffset":40,"epochs":{"5":0,"7":15}}]`)
+				return nil, exit.Usagef("--remote-segments: %s: %v", file.name, err).Hint(remoteListHint)
 			}
 			out[name] = append(out[name], list...)
 		}
@@ -69,8 +86,11 @@ func (f RemoteListFlag) Read(a *console.App, c *logdir.Case) (map[string][]check
 //	[{"id":"Q2Fz…","startOffset":0,"endOffset":40,"epochs":{"5":0,"7":15}}]
 //
 // endOffset is inclusive, as in RemoteLogSegmentMetadata. epochs maps leader epochs to their start offsets in the
-// segment.
+// segment. A file that is not JSON is read as a leader epoch index.
 func parseRemoteList(data []byte, file string) ([]check.RemoteSegment, error) {
+	if !bytes.ContainsAny(data, "[{") {
+		return parseEpochIndex(data, file)
+	}
 	var lines []struct {
 		ID     string           `json:"id"`
 		Start  *int64           `json:"startOffset"`

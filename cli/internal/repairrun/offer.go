@@ -3,18 +3,30 @@ package repairrun
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"kafsck/check"
+	"kafsck/finding"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
 
-// NeedsLogDir reports whether a plan for partitions alone may be better with their log directory.
-func NeedsLogDir(plan *repair.Plan) bool {
-	return plan.Findings() > 0 || slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
+// NeedsLogDir reports whether a plan for partitions alone may be better with their log directory. With
+// epochsFirst, the faults that it leaves inside a repaired partition do not count.
+func NeedsLogDir(plan *repair.Plan, epochsFirst bool) bool {
+	isOutside := func(l repair.Left) bool { return l.Root == nil || !strings.HasPrefix(l.File, l.Partition) }
+	leavesFaults := plan.Findings() > 0 && (!epochsFirst || slices.ContainsFunc(plan.Left, isOutside))
+	return leavesFaults || slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
+}
+
+// LeavesDamagedSegments reports whether a plan leaves a fault that only a change of the segments repairs.
+func LeavesDamagedSegments(plan *repair.Plan) bool {
+	return slices.ContainsFunc(plan.Left, func(l repair.Left) bool { return check.NeedsSegmentChange(finding.Code(l.Code)) })
 }
 
 // Offer returns the actions that the operator may allow, and marks the others as unconfirmed. Unless segments may be
 // changed, those are all actions on a partition that needs such a change, because they are planned for its result.
+// A new leader-epoch-checkpoint has an action of its own only if it is right either way.
 func Offer(plan *repair.Plan, mayChangeLogs bool) (offered []*repair.Action) {
 	withheld := map[string]bool{}
 	for _, a := range plan.Actions {
@@ -24,7 +36,7 @@ func Offer(plan *repair.Plan, mayChangeLogs bool) (offered []*repair.Action) {
 	}
 	for i := range plan.Actions {
 		a := &plan.Actions[i]
-		if withheld[a.Dir] {
+		if withheld[a.Dir] && a.Kind != repair.RewriteEpochs {
 			a.Confirm = true
 			a.Confirmed = false
 		} else {

@@ -22,11 +22,13 @@ type Target struct {
 	Partitions []string
 	// NodeFiles is set if every PATH is a file of a log directory itself, or belongs to its metadata log.
 	NodeFiles bool
+	// EpochFiles is set if every PATH is a leader-epoch-checkpoint.
+	EpochFiles bool
 }
 
 // FindTarget resolves the PATHs. A file of Kafka need not exist, because its absence may be the fault.
 func FindTarget(paths []string) (*Target, error) {
-	t := &Target{NodeFiles: true}
+	t := &Target{NodeFiles: true, EpochFiles: true}
 	for _, p := range paths {
 		dir, err := directoryOf(p)
 		if err != nil {
@@ -35,6 +37,7 @@ func FindTarget(paths []string) (*Target, error) {
 		logDir, partition := logDirAround(dir)
 		isMetadata := partition == repair.MetadataDir
 		t.NodeFiles = t.NodeFiles && (isMetadata || dir != p && logdir.IsLogDir(os.DirFS(dir)))
+		t.EpochFiles = t.EpochFiles && filepath.Base(p) == "leader-epoch-checkpoint"
 		if partition != "" && !isMetadata {
 			t.Partitions = append(t.Partitions, partition)
 		}

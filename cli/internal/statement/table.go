@@ -92,6 +92,7 @@ var Table = []Row{
 	{Flag: "kafka", Lifetime: UntilClosed, OnlyFromVerdict: true, Portable: true},
 	{Flag: "command-config", Lifetime: UntilClosed},
 	{Flag: "prefer"},
+	{Flag: "remote-segments", Form: Several},
 	{Flag: "manifest"},
 	{Flag: Saved, Form: Files, Lifetime: UntilClosed},
 	{Flag: Applied, Form: Files, Lifetime: UntilClosed},

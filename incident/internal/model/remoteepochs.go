@@ -207,5 +207,5 @@ func (p *Partition) withRemoteDifference(c *Copy, list []epoch.Difference) []epo
 	// An empty file is not normal here, and a start rebuilds only the local part of it.
 	list = slices.DeleteFunc(list, func(d epoch.Difference) bool { return d.Kind == epoch.FileAbsent || d.Kind == epoch.FileEmpty })
 	return append(list, epoch.Difference{Kind: epoch.RemoteMissing, Epoch: -1, StartOffset: r.Lacking.From,
-		Reason: "the file lacks the epochs of " + words.Offsets(r.Lacking.From, r.Lacking.To) + " in remote storage, so as the leader this broker cannot read those records, and can delete them"})
+		Reason: "the file lacks the epochs of " + words.Offsets(r.Lacking.From, r.Lacking.To) + ", which are in remote storage"})
 }

@@ -31,6 +31,8 @@ type BuildOptions struct {
 	All bool
 	// MissingFiles also regenerates a missing epoch file or index that the next start would write.
 	MissingFiles bool
+	// EpochsFirst leaves the segments of a log alone while its leader-epoch-checkpoint needs a repair.
+	EpochsFirst bool
 	// Only and Skip are as in Plan.Select. A name that matches no action is an *Unnamed error.
 	Only, Skip []string
 	// SpareRunning leaves out the actions on running brokers if a stopped one has any, so that brokers are repaired one

@@ -73,6 +73,9 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 	a, placed, end := &edit.Action, edit.Placed, w.end
 	lineage := w.lineage.TruncateFromEnd(end)
+	if end == w.log.LogEndOffset && len(placed) == 0 { // the file is the same as without the edit
+		lineage = w.lineage
+	}
 	for _, b := range placed {
 		for i, e := range lineage { // an epoch that began inside b came from the header that b replaces
 			if e.Epoch > b.Epoch && e.StartOffset >= b.Base && e.StartOffset <= b.Last && b.Epoch >= 0 {

@@ -94,6 +94,8 @@ func (w *dirPlanner) steps() []func() {
 		return []func(){w.refuseEpochs}
 	case w.epochsRefused != nil: // a change of the segments writes leader-epoch-checkpoint too
 		return append(ofOtherFiles, w.refuseEpochs)
+	case w.EpochsFirst && w.epochs.Changed:
+		ofSegments = []func(){w.leaveSegments}
 	}
 	return slices.Concat(ofSegments, []func(){w.rewriteEpochs}, ofOtherFiles)
 }

@@ -25,9 +25,8 @@ func (w *dirPlanner) rewriteEpochs() {
 	if len(list) == 0 {
 		return
 	}
-	if a := w.actionEditing("leader-epoch-checkpoint"); a != nil && (!a.Confirm || !w.epochs.Changed || !slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(w.log.LogEndOffset))) {
-		// The action on the log already writes the file. A separate action is worthwhile only if that action needs
-		// confirmation and does not affect the file's content.
+	if a := w.actionEditing("leader-epoch-checkpoint"); a != nil && !w.repairsEpochsApart(a) {
+		a.Warning = w.epochs.Warning
 		a.Why += "; it also repairs this: " + worstSummary(list)
 		answer(a, list...)
 		return
@@ -39,9 +38,27 @@ func (w *dirPlanner) rewriteEpochs() {
 		refuse(list, "ZooKeeper's data is older than the logs, so the broker would drop the later epochs again; correct that first (zookeeper-older)")
 		return
 	}
-	a := plan.Action{Kind: plan.RewriteEpochs, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
+	a := plan.Action{Kind: plan.RewriteEpochs, Warning: w.epochs.Warning, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
 	w.add(a, list, describeEpochs(w.lineage), describeSources(w.epochs), describeUndetermined(w.epochs))
 	w.dismissStaleMetadata()
+}
+
+// repairsEpochsApart reports whether the file gets an action of its own, although an action on the log writes it too.
+// That is worthwhile if the other action may have to wait, and does not affect the file's content.
+func (w *dirPlanner) repairsEpochsApart(onLog *plan.Action) bool {
+	end := w.log.LogEndOffset
+	isSame := slices.Equal(w.lineage, w.epochs.Cache()) || slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(end))
+	mayWait := onLog.Confirm || w.MissingFiles
+	return w.epochs.Changed && isSame && mayWait
+}
+
+// leaveSegments says why the faults of the segments are not repaired along with leader-epoch-checkpoint.
+func (w *dirPlanner) leaveSegments() {
+	for _, x := range w.findingsByDir[w.dir] {
+		if check.NeedsSegmentChange(x.Code) {
+			x.refusal = x.Summary + "; only the checkpoint was named, so the segments stay as they are"
+		}
+	}
 }
 
 // writeAbsentEpochs writes a missing leader-epoch-checkpoint that no finding reports, because it may just not have been
@@ -57,7 +74,7 @@ func (w *dirPlanner) writeAbsentEpochs(isRepaired bool) {
 			w.reportAbsentEpochs()
 			return
 		}
-		a := plan.Action{Kind: plan.RewriteEpochs, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
+		a := plan.Action{Kind: plan.RewriteEpochs, Warning: w.epochs.Warning, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
 		w.add(a, nil, describeEpochs(w.lineage), "leader-epoch-checkpoint is absent", describeSources(w.epochs), describeUndetermined(w.epochs))
 	}
 }

@@ -93,6 +93,9 @@ func (b *Planner) addLogDir(c *logdir.Case, d *logdir.LogDir, typed func(string)
 		t = add(d.Path, d.HostPath, nil)
 	}
 	for _, part := range parts {
+		if part.OnlyEvidence {
+			continue
+		}
 		if d.Partial {
 			t = add(part.Dir, part.HostPath, part)
 		} else if part.State == logdir.Live && part != d.Metadata {

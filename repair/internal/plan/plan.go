@@ -160,6 +160,8 @@ type Action struct {
 	// Does says in a sentence what is written. Why says what is wrong and why the remedy is right.
 	Does string `json:"does"`
 	Why  string `json:"why"`
+	// Warning says why its result may not be installed on a broker.
+	Warning string `json:"warning,omitempty"`
 	// Loses are the offsets that it drops. Their bytes are kept in the backup, or with --out in lost+found.
 	Loses []PlanLoss `json:"loses"`
 	// Transactions are those whose outcome it changes.

@@ -1,11 +1,14 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
 
+	"kafsck/checkpoint"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -32,6 +35,7 @@ func groupSimilar(p *repair.Plan) (out []*actionGroup) {
 			does = does[:cut]
 		}
 		key := [5]string{string(a.Kind), does, a.Why, losesProse(a)}
+		key[1] += strings.Join(newCheckpoints(a), "") // Does may leave out entries
 		for j := range a.Transactions {
 			key[3] += a.Transactions[j].Said()
 		}
@@ -98,6 +102,11 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 		say("in", words.If(t.Paths.Full, words.List(dirs), words.Few(dirs, maxDirs)))
 	}
 	say("does", g.does)
+	if t.Paths.Full {
+		for _, entries := range newCheckpoints(a) {
+			say("new", entries)
+		}
+	}
 	say("why", why)
 	say("loses", losesProse(a))
 	if a.Committed != nil {
@@ -114,6 +123,42 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 		say("start", readsProse(a))
 	}
 	return out
+}
+
+// newCheckpoints returns each checkpoint that an action writes, with all its entries.
+func newCheckpoints(a *repair.Action) (files []string) {
+	for _, e := range a.Edits {
+		name := path.Base(e.File)
+		if e.Op != repair.Write || e.Text == nil || !strings.HasSuffix(name, "-checkpoint") {
+			continue
+		}
+		var entries words.Phrases
+		if name == "leader-epoch-checkpoint" {
+			for _, x := range checkpoint.ParseEpochs([]byte(*e.Text)).Entries {
+				entries.Addf("%d@%d", x.Epoch, x.StartOffset)
+			}
+		} else {
+			for _, x := range checkpoint.ParseOffsets([]byte(*e.Text)).Entries {
+				entries.Addf("%s-%d@%d", x.Topic, x.Partition, x.Offset)
+			}
+		}
+		files = append(files, name+": "+cmp.Or(strings.Join(entries, " "), "no entries"))
+	}
+	return files
+}
+
+// warnings returns the first warning of the actions, and names the other directories that have one.
+func warnings(p *repair.Plan) []string {
+	warned := lists.Filter(p.Actions, func(a repair.Action) bool { return a.Warning != "" })
+	if len(warned) == 0 {
+		return nil
+	}
+	var others []string
+	for _, a := range warned[1:] {
+		others = append(others, a.Dir)
+	}
+	likewise := words.When(len(others) > 0, " Likewise for "+words.Few(others, maxDirs)+".")
+	return page.Wrap("WARNING  ", warned[0].Dir+": "+warned[0].Warning+likewise)
 }
 
 // where names the directory of an action.

@@ -58,6 +58,7 @@ func (t *Applied) Print(w io.Writer) error {
 		out.Row(2, "note", note)
 	}
 	if t.Remaining == nil {
+		out.Add(warnings(d.Plan)...)
 		out.Add(notRepaired(d.Plan, false)...)
 	}
 	if !t.Brief {

@@ -95,6 +95,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	}
 	out.Add(body...)
 	out.Add("")
+	out.Add(warnings(p)...)
 	decoded := words.When(len(p.Actions) == 0 && !t.InPlace, "; records inside batches were not decoded (--level records)")
 	switch {
 	case t.Undecoded:
