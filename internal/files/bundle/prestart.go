@@ -31,7 +31,8 @@ type LogEnd struct {
 	File      string `json:"file"` // the name of the file that has the batches
 	Partition string `json:"partition"`
 	TopicID   string `json:"topicId,omitempty"`
-	// Last identifies the last intact batch. LastBytes is its size, or 0 in version 4.
+	// Last identifies the last intact batch. LastBytes is its size, or 0 in version 4. For a log without one, it has the
+	// first offset and the epoch -1. It is zero if the log was not read.
 	Last      LastBatch `json:"last"`
 	LastBytes int64     `json:"lastBytes,omitempty"`
 	// LatestEpoch is from leader-epoch-checkpoint. It is nil if that file was not usable.
@@ -46,6 +47,15 @@ type LogEnd struct {
 	// Limit is set if that cause was a limit on the size. Risk is the class of the newest records left out, from 1 to 4.
 	Limit SizeLimit `json:"limit,omitempty"`
 	Risk  int       `json:"risk,omitempty"`
+	Stop  Stop      `json:"stop,omitempty"`
+	// LastMinute is set if no more than that was wanted, because the broker stopped cleanly with all replicas in sync.
+	LastMinute bool `json:"lastMinute,omitempty"`
+
+	// Fork is the lowest offset from which on a later run has seen the kept batches truncated.
+	Fork  *int64 `json:"fork,omitempty"`
+	Grade *Grade `json:"grade,omitempty"`
+	// Shrunk is set once a later run has dropped the batches that are no longer needed, which may be all of them.
+	Shrunk bool `json:"shrunk,omitempty"`
 
 	// Lost is set by a reader if an earlier run has found that the start truncated records of this end.
 	Lost *LostRange `json:"lost,omitempty"`
@@ -60,6 +70,7 @@ type SizeLimit string
 const (
 	RoomLimit    SizeLimit = "room"    // the free space, or a given --max-size
 	DefaultLimit SizeLimit = "default" // the default of --max-size
+	MinuteLimit  SizeLimit = "minute"  // that on the last minutes of the logs after a clean stop
 )
 
 // Bytes returns the size of the kept batches.
@@ -118,6 +129,12 @@ type LogNow struct {
 	Fork *int64 `json:"fork,omitempty"`
 	// Expired is set if retention or compaction has removed records that the comparison needs.
 	Expired bool `json:"expired,omitempty"`
+	// EpochAtWatermark is set if the kept end is below its high watermark, and the log now reaches that offset in a leader
+	// epoch that it had then. OldAtWatermark is set if the batch there is also older than the checkpoint.
+	EpochAtWatermark bool `json:"epochAtWatermark,omitempty"`
+	OldAtWatermark   bool `json:"oldAtWatermark,omitempty"`
+	// NewAtWatermark is set if it has a later epoch there.
+	NewAtWatermark bool `json:"newAtWatermark,omitempty"`
 	// Error says why the comparison failed.
 	Error string `json:"error,omitempty"`
 }
