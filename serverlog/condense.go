@@ -16,10 +16,11 @@ func Condense(ctx context.Context, name string, r io.Reader, opt Options) (f *Fi
 type gathered struct {
 	events, names, entries, entryBytes int
 	dropped                            int64
+	preallocates                       bool
 }
 
 func (f *File) gathered() gathered {
-	g := gathered{events: len(f.Events), names: len(f.Brokers) + len(f.Clusters) + len(f.Versions), entries: f.entries.added, dropped: f.Dropped}
+	g := gathered{events: len(f.Events), names: len(f.Brokers) + len(f.Clusters) + len(f.Versions), entries: f.entries.added, dropped: f.Dropped, preallocates: f.Preallocates}
 	if n := len(f.entries.list); n > 0 {
 		g.entryBytes = f.entries.list[n-1].bytes
 	}

@@ -28,6 +28,12 @@ const (
 	LeaderKnown Kind = "leader-known"
 	// UncleanElection: the controller made Leader leader without it being in the ISR.
 	UncleanElection Kind = "unclean-election"
+	// LeaderRecovering: this broker is about to lead after an unclean election (KIP-704).
+	LeaderRecovering Kind = "leader-recovering"
+	// DamageTruncated: the recovery after an unclean stop cut the log to Offset, where its intact batches end.
+	DamageTruncated Kind = "damage-truncated"
+	// SequenceRefused: at Offset, the leader refused the sequence number End of ProducerID, whose last one was From.
+	SequenceRefused Kind = "sequence-refused"
 	// ISRChanged: the leader's ISR is now ISR.
 	ISRChanged Kind = "isr-changed"
 	// WatermarkLoaded: the replica begins with HighWatermark from the checkpoint file.
@@ -64,7 +70,7 @@ const (
 // others.
 func (k Kind) rare() bool {
 	switch k {
-	case Truncated, TruncatedBelow, TruncatedFully, FetchReset, UncleanElection, LeaderStarts, FollowerStarts, DirRenamed, DiskFull:
+	case Truncated, TruncatedBelow, TruncatedFully, FetchReset, UncleanElection, LeaderStarts, FollowerStarts, DirRenamed, DiskFull, LeaderRecovering, DamageTruncated:
 		return true
 	}
 	return false
@@ -94,6 +100,7 @@ type Event struct {
 	Leader        int32
 	ISR           []int32
 	Detail        string
+	ProducerID    int64 // valid only for SequenceRefused
 
 	// Text is the message without time and level, at most MaxText bytes, as it stands in
 	// the file: foreign bytes that must be escaped before they are shown.

@@ -77,6 +77,7 @@ var rules = []rule{
 		func(e match) bool { return e.TopicID != "" }},
 	{"potential data loss", re(`No broker in ISR (?:is alive )?for (?:partition )?(?P<tp>\S+?)(?: is alive)?\. Elect leader (?P<leader>\d+) from live brokers`), UncleanElection, nil},
 	{"nclean leader election.", re(`Unclean leader election\. Partition (?P<tp>\S+) has been assigned leader (?P<leader>\d+)`), UncleanElection, nil},
+	{"was marked as RECOVERING", re(`The topic partition (?P<tp>\S+) was marked as RECOVERING`), LeaderRecovering, nil},
 
 	{"ISR updated to", re(`ISR updated to \[?(?P<isr>[\d,]+)\]? `), ISRChanged, ofLog},
 	{"ing ISR ", re(`(?:Shrinking|Expanding) ISR (?:for partition (?P<tp>\S+) )?from [\d,]+ to (?P<isr>[\d,]*)`), ISRChanged, hasPartition},
@@ -88,6 +89,7 @@ var rules = []rule{
 	{"Completed load of log", re(`Completed load of log with \d+ segments, (?:log start offset (?P<from>\d+) and )?log end offset (?P<end>\d+)`), LogLoaded, ofLog},
 	{"Completed load of Log(", re(`Completed load of Log\(dir=(?P<dir>.*?), (?:topicId=(?P<id>[^,\s]+), )?topic=(?P<topic>[^,\s]+), partition=(?P<number>\d+), highWatermark=(?P<hw>\d+), lastStableOffset=\d+, logStartOffset=(?P<from>\d+), logEndOffset=(?P<end>\d+)`), LogLoaded, nil},
 	{"Recovering unflushed segment", re(`Recovering unflushed segment (?P<offset>\d+)(?: in log (?P<tp>\S+?)\.)?`), SegmentRecovered, hasPartition},
+	{"Corruption found in segment", re(`Corruption found in segment \d+(?: of log (?P<tp>\S+))?, truncating to offset (?P<offset>\d+)`), DamageTruncated, hasPartition},
 	{"eleting segment", re(`Deleting segments? (?:files? )?(?:LogSegment\(.{0,300}?\) )?(?P<detail>(?:due to|as part of) [^:]{1,120})`), SegmentsDeleted, ofLog},
 	{"Found deletable segments", re(`Found deletable segments (?P<detail>with base offsets \[[\d,]*\].*)`), SegmentsDeleted, ofLog},
 	{"log start offset", re(`Increment(?:ed|ing) (?:partition (?P<tp>\S+) )?log start offset to (?P<offset>\d+)(?: due to (?P<detail>[^(]{1,80}))?`), LogStartMoved, hasPartition},

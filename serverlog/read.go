@@ -67,6 +67,8 @@ type File struct {
 
 	// Clusters are the cluster ids that the lines name, Versions the releases.
 	Clusters, Versions []string
+	// Preallocates is set if a broker has listed log.preallocate as true at its start.
+	Preallocates bool
 }
 
 // Broker returns the one broker that the lines name as their writer; ok is false
@@ -131,6 +133,10 @@ func readKeeping(ctx context.Context, name string, r io.Reader, opt Options, kee
 		if isNoSpace(l.bytes) {
 			f.takeDiskFull(&newest, n, &opt)
 		}
+		if e, found := skippedSequence(&newest, l.bytes); found {
+			f.add(e, &newest, &l, &opt)
+		}
+		f.Preallocates = f.Preallocates || bytes.Contains(l.bytes, []byte("log.preallocate = true"))
 		f.entries.take(&newest, &l, ok && h.level != "")
 		if ok {
 			if h.timeMs >= 0 {
@@ -201,6 +207,11 @@ func (f *File) take(h *head, l *line, opt *Options) {
 		}
 		return
 	}
+	f.add(e, h, l, opt)
+}
+
+// add keeps the event of a line, if it is selected and there is room.
+func (f *File) add(e Event, h *head, l *line, opt *Options) {
 	if e.Topic != "" && opt.Match != nil && !opt.Match(e.Topic, e.Partition) {
 		return
 	}
