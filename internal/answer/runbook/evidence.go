@@ -132,6 +132,8 @@ func (r *runbook) addNewerCopies() {
 		torn = 0 // that export reads earlier evidence, and new copies follow the restore anyway
 	}
 	switch w := &r.Wait; {
+	case len(w.MayBeDown) > 0 && w.IsOwnController:
+		s = r.add(steps.AddInput, "say whether it was down", w.MayBeDown, "The logs of %s were either cut by a crash or copied while running. If it was running, run this again on a snapshot of its volume.", narrate.Brokers(w.MayBeDown))
 	case len(w.MayBeDown) > 0:
 		what := words.If(w.HasZooKeeper, "new copies of the stopped brokers", words.If(w.ZooKeeper, zooKeeper, kraft)+", copied a minute after the logs,")
 		s = r.add(steps.AddInput, "add newer metadata", w.MayBeDown, "Add %s and run this again. The logs of %s were either cut by a crash or copied while running.", what, narrate.Brokers(w.MayBeDown))
@@ -144,6 +146,8 @@ func (r *runbook) addNewerCopies() {
 	}
 	var outage string
 	switch {
+	case len(r.Wait.MayBeDown) > 0 && r.Wait.IsOwnController:
+		outage = "If it was down, keep it stopped, and run:"
 	case len(r.Wait.MayBeDown) > 0 || len(r.HotCopies) == 0:
 		// A node that a service manager has restarted waits for the quorum, and newer metadata never come.
 		outage = "Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:"

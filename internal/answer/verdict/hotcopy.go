@@ -16,7 +16,7 @@ const (
 // BetterCopy returns the constant BetterCopy, or different advice if the cluster uses ZooKeeper.
 func (w Wait) BetterCopy() string {
 	switch {
-	case w.HasZooKeeper:
+	case w.HasZooKeeper, w.IsOwnController:
 		return hotCopyDoubt + "take " + newCopy
 	case w.ZooKeeper:
 		return hotCopyDoubt + "add ZooKeeper's version-2 directory, copied a minute later. Or take " + newCopy

@@ -26,6 +26,8 @@ type Wait struct {
 	MayBeDown []incident.BrokerRef
 	// ZooKeeper is set if those brokers use ZooKeeper, and HasZooKeeper if its data is among the inputs already.
 	ZooKeeper, HasZooKeeper bool
+	// IsOwnController is set if such a broker is the only controller, so that no newer metadata exist while it is down.
+	IsOwnController bool
 }
 
 // Add merges the Wait of other partitions into w.
@@ -34,12 +36,15 @@ func (w *Wait) Add(o Wait) {
 	w.Holders, w.ZooKeeper = Union(w.Holders, o.Holders...), w.ZooKeeper || o.ZooKeeper
 	w.Unidentified = Union(w.Unidentified, o.Unidentified...)
 	w.HasZooKeeper = w.HasZooKeeper || o.HasZooKeeper
+	w.IsOwnController = w.IsOwnController || o.IsOwnController
 	w.Leaderless, w.MayBeDown = w.Leaderless || o.Leaderless, Union(w.MayBeDown, o.MayBeDown...)
 }
 
 // Evidence names the input that shows whether the brokers of MayBeDown were running.
 func (w Wait) Evidence() string {
 	switch {
+	case w.IsOwnController:
+		return "a copy of the stopped node"
 	case w.HasZooKeeper:
 		return "copies of the stopped brokers"
 	case w.ZooKeeper:
@@ -65,6 +70,7 @@ func WaitOf(p *incident.Partition) (w Wait) {
 		if u.Collect == "" && !u.Unreadable {
 			w.MayBeDown, w.ZooKeeper = Union(w.MayBeDown, u.Broker), p.Cluster.UsesZooKeeper()
 			w.HasZooKeeper = p.Cluster.StateFromZooKeeper()
+			w.IsOwnController = w.IsOwnController || isOnlyController(p.Cluster, u.Broker)
 		}
 	}
 	absent := AbsentBrokers(p)
@@ -99,6 +105,16 @@ func WaitOf(p *incident.Partition) (w Wait) {
 		w.Add(Wait{Disks: missing, Leaderless: true})
 	}
 	return w
+}
+
+func isOnlyController(cl *incident.Cluster, b incident.BrokerRef) bool {
+	m := cl.Metadata
+	if m == nil {
+		return false
+	}
+	// A snapshot does not list the voters of a static quorum.
+	isOnlyNode := len(m.Voters) == 0 && len(m.Brokers) == 1 && len(cl.Brokers) == 1
+	return isOnlyNode || (len(m.Voters) == 1 && b.Is(m.Voters[0].ID))
 }
 
 // Given removes from MayBeDown the brokers that are proved to have been running. It removes all of them if a
