@@ -114,7 +114,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	}
 	in.Errors = append(in.Errors, known.Foreign(opt.Known, in.Clusters)...)
 	for _, cl := range in.Clusters {
-		cl.Runs = crash.Runs(cl)
+		cl.Runs = crash.Runs(cl, in.Lines.Others[cl])
 		cl.FindDiskLosses()
 		cl.AddGonePartitions(opt.Gone)
 		findings.FindEmptyDisks(in, cl)

@@ -56,6 +56,18 @@ func TestWhenAllInSyncReplicasCrashed(t *testing.T) {
 			create 1,2
 			fence 2 ; change isr=1 ; stop 1 ; leader none` + equalLogs,
 			nil},
+		{"A leader that has less than its follower did not complete its shutdown", `
+			create 1,2
+			fence 2 ; change isr=1 ; stop 1 ; leader none
+			replica 1 e0:0..8 ; metadata
+			replica 2 e0:0..10`,
+			[]crash{{Brokers: brokers(1, 2), Pending: true}}},
+		{"A copy from before that shutdown does not show this", `
+			create 1,2
+			replica 1 e0:0..8 ; metadata
+			fence 2 ; change isr=1 ; stop 1 ; leader none
+			replica 2 e0:0..10`,
+			nil},
 		{"A clean shutdown file shows that the broker flushed its logs", bothDown + `
 			replica 1 e0:0..10 ; clean
 			replica 2 e0:0..10`,

@@ -18,14 +18,15 @@ const (
 	recordsShutdowns = 7
 )
 
-// Runs lists the processes of every broker in a cluster's metadata.
-func Runs(cl *model.Cluster) map[int32][]model.Run {
+// Runs lists the processes of every broker in a cluster's metadata. lines are those of its server logs that name no partition.
+func Runs(cl *model.Cluster, lines []model.LogLine) map[int32][]model.Run {
 	if cl.State == nil {
 		return nil
 	}
 	out := map[int32][]model.Run{}
 	for id, b := range cl.State.Brokers {
 		out[id] = runsOf(b)
+		markInterrupted(out[id], cl.Broker(id), lines)
 	}
 	return out
 }
@@ -76,11 +77,14 @@ func (j judge) crashed(run *model.Run) bool {
 	if run == nil {
 		return false
 	}
+	if j.lostOwnRecords(run) {
+		return true
+	}
 	if run.Replaced.Recorded() {
 		if crashed, known := j.byELR(run); known {
 			return crashed
 		}
-		return !run.Stopping.Recorded() && j.wouldRecordShutdown(run)
+		return run.Interrupted || (!run.Stopping.Recorded() && j.wouldRecordShutdown(run))
 	}
 	b := j.cluster.Broker(run.Broker)
 	switch {

@@ -31,6 +31,7 @@ func Settle(in *model.Inputs, p *model.Partition) {
 		case !p.Ruling.Judged, j.expired(c):
 		case j.acksCover(c.End):
 			c.SettledBy = model.SettledByAcks
+		case c.Single: // it has no follower that could have truncated
 		case known && !c.Pending && j.lossShownBy(commitment.ServerLogKind, c.End):
 			c.SettledBy = model.SettledByTruncation
 		}
@@ -167,7 +168,7 @@ func (j judge) lossShownBy(kind commitment.Kind, from *int64) bool {
 func (j judge) startedClean(c *model.Crash) bool {
 	runs := j.cluster.Runs[c.Leader]
 	run, found := lists.Find(runs, func(r model.Run) bool { return slices.Contains(c.Processes, r.Process) })
-	if !found || !run.Replaced.Recorded() {
+	if !found || !run.Replaced.Recorded() || run.Interrupted {
 		return false
 	}
 	to := run.Replaced.TimeMs + model.ClockMargin.Milliseconds()

@@ -34,8 +34,11 @@ func ReportTruncated(p *model.Partition, c *model.Copy, losses []model.Loss) {
 		kept += *l.DataRecords
 		evidence = append(evidence, model.Evidencef("%s: in %s", offsets, l.Copies[0].File))
 	}
-	addFinding(p, finding.TruncatedAtStart, severity, c.Broker.Name, c.Dir,
-		"broker "+c.Broker.Name+" has truncated "+words.Quantity(kept, "record")+" that kafsck prestart kept before its start", "")
+	summary := " has truncated " + words.Quantity(kept, "record") + " that kafsck prestart kept before its start"
+	if len(losses[0].Copies) == 0 {
+		summary = " lacks records below a high watermark that kafsck prestart saw before a start"
+	}
+	addFinding(p, finding.TruncatedAtStart, severity, c.Broker.Name, c.Dir, "broker "+c.Broker.Name+summary, "")
 	addEvidence(p, evidence...)
 	lists.LastOrNil(p.Findings).Records = kept
 }

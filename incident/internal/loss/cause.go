@@ -54,6 +54,17 @@ func electionCause(p *model.Partition, c *kraft.Change) (string, *model.Election
 	return model.CauseNotReplicated, model.ElectionOf(p, c)
 }
 
+// excuseElections withdraws a clean election as the cause of a loss if its leader had once had the records.
+func excuseElections(p *model.Partition, leader *model.Copy, losses []model.Loss) {
+	wasDropped := func(e int32) bool { return !inheritsEpoch(p, e, lastToShorten(leader, e)) }
+	for l := range lists.Pointers(losses) {
+		if l.Cause == model.CauseNotReplicated && len(l.Epochs) > 0 && !slices.ContainsFunc(l.Epochs, wasDropped) {
+			l.Cause = model.CauseUnknown
+			l.Election = nil
+		}
+	}
+}
+
 // removingElection returns the election since which the leading log has lacked the record that
 // was written at an offset in epoch e. It is nil if no election in the metadata explains that.
 func removingElection(p *model.Partition, leader *model.Copy, offset int64, e int32, holders []*model.Copy) (firstPossible *kraft.Change) {

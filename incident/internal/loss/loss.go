@@ -52,6 +52,7 @@ func (j *Finder) find() error {
 		}
 		p.Losses = a.losses()
 		blameElections(p, leader, p.Losses)
+		excuseElections(p, leader, p.Losses)
 		nameAbsentReplicas(p, leader, p.Losses)
 		if err := markUnclassified(leader, p.Losses); err != nil {
 			return err
@@ -81,7 +82,12 @@ func (j *Finder) find() error {
 		if err != nil {
 			return err
 		}
-		a.addUnheld(gone...)
+		beforeStarts, err := beyondKeptEnds(p, model.Longest(live), nil)
+		if err != nil {
+			return err
+		}
+		a.addUnheld(append(gone, beforeStarts...)...)
+		a.addReported(j.unflushedEnd(live[0])...)
 	}
 	a.addAcknowledged(acked...)
 	p.Losses = a.losses()
@@ -138,6 +144,9 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		again, err := diff.Retried(leader.Content(), h.Content(), list)
 		if err != nil {
 			return nil, nil, err
+		}
+		if compacted {
+			again = spans.Merge(append(again, storedAsResent(h, list)...))
 		}
 		for _, s := range again {
 			retried = append(spans.Remove(retried, s.From, s.To), s)

@@ -60,6 +60,10 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 // TruncatedAtStart returns what a replica has lost since kafsck prestart kept the end of its log. It needs no leader.
 func (j *Finder) TruncatedAtStart(own *model.Copy) ([]model.Loss, error) {
 	losses, _, err := j.Under(own)
+	if err != nil {
+		return nil, err
+	}
+	unflushed, err := beyondKeptEnds(j.p, own, losses)
 	last := j.p.Metadata.Last()
 	inSync := last != nil && last.Leader >= 0 && own.Broker.In(last.ISR)
 	losses = slices.DeleteFunc(losses, func(l model.Loss) bool {
@@ -67,5 +71,5 @@ func (j *Finder) TruncatedAtStart(own *model.Copy) ([]model.Loss, error) {
 		mayFetchAgain := !inSync && *l.From >= own.Log.LogEndOffset
 		return !isKept || !l.Counts() || mayFetchAgain
 	})
-	return append(losses, beforeKeptEnds(j.p, own, losses)...), err
+	return slices.Concat(losses, beforeKeptEnds(j.p, own, losses), unflushed), err
 }

@@ -112,11 +112,7 @@ func predatesMetadata(p *model.Partition, t *truncation) bool {
 		return false
 	}
 	first := &p.Changes[0]
-	wasUnclean := slices.ContainsFunc(p.ServerLines, func(l model.LogLine) bool {
-		isBetween := t.oldest < l.Epoch && l.Epoch <= t.epoch
-		return l.Kind == serverlog.UncleanElection && (l.Epoch < 0 || isBetween)
-	})
-	return t.epoch <= first.LeaderEpoch && !first.Recovering && !wasUnclean
+	return t.epoch <= first.LeaderEpoch && !first.Recovering && !loggedDoubt(p, t.oldest, t.epoch)
 }
 
 // inferFollowedEpoch infers the epoch that a broker followed when it truncated: the leader starts an epoch
@@ -292,7 +288,13 @@ func clockOf(l *model.LogLine) string {
 
 // neverCommitted returns proof that the records which a follower truncated were never committed.
 func neverCommitted(p *model.Partition, leader *model.Copy, t *truncation, epochs []int32) (commitment.Evidence, bool) {
-	if len(epochs) == 0 || t.watermark > t.to {
+	if t.watermark > t.to {
+		return commitment.Evidence{}, false
+	}
+	if t.isAnswered && t.newest == t.oldest && !isInMetadata(p, t.oldest) {
+		return loggedFailover(p, t.oldest, t.to)
+	}
+	if len(epochs) == 0 {
 		return commitment.Evidence{}, false
 	}
 	until := t.epoch
@@ -304,7 +306,8 @@ func neverCommitted(p *model.Partition, leader *model.Copy, t *truncation, epoch
 		oldest = t.oldest
 	}
 	last := cleanSuccession(p, oldest, until)
-	if last == nil {
+	isExplained := slices.ContainsFunc(epochs, func(e int32) bool { return !inheritsEpoch(p, e, until) })
+	if last == nil || !isExplained {
 		return commitment.Evidence{}, false
 	}
 	return commitment.Evidence{Kind: commitment.CleanElectionKind, Says: commitment.No, Source: metadataSource(p, last.Offset),

@@ -51,9 +51,50 @@ func mayHideElection(before, c *kraft.Change) bool {
 
 // mayHaveLostData reports whether a cleanly elected leader may have lost records of epoch e or later in a crash.
 func mayHaveLostData(p *model.Partition, e int32, before, elected *kraft.Change) bool {
-	crashed := crashedInPlace(p, elected.LeaderEpoch, elected.TimeMs+unflushedMs)
+	crashed := crashedInPlace(p, elected.LeaderEpoch, max(elected.TimeMs+unflushedMs, firstWriteMs(p, elected.LeaderEpoch)))
 	// The controller removes a broker from the ELR unless it registers after a clean shutdown.
 	return crashed || (!slices.Contains(before.ELR, elected.Leader) && uncleanRestart(p, e, elected))
+}
+
+// firstWriteMs returns the time of the first batch of an epoch, or 0. A crash that this batch has survived removed nothing
+// of earlier epochs, but one before it may have, however long the leader had led. In a compacted log, the first batch that
+// is left says nothing.
+func firstWriteMs(p *model.Partition, e int32) int64 {
+	leader := p.Ruling.LeaderCopy
+	if !leader.Readable() {
+		return 0
+	}
+	first, found := lists.Find(leader.Log.Lineage, func(r epoch.Range) bool { return r.Epoch >= e })
+	switch {
+	case !found:
+		return math.MaxInt64
+	case first.From > model.StartOrLogEnd(leader, e), first.From <= leader.Log.LogStartOffset && first.From > 0:
+		return 0
+	}
+	return leader.Log.EpochStarted[first.Epoch]
+}
+
+// inheritsEpoch reports whether every leader after epoch e, up to epoch until, had all records of e: it had written them
+// itself, or had caught up with such a leader afterwards. No election then explains that it lacks some, so it has lost data.
+func inheritsEpoch(p *model.Partition, e, until int32) bool {
+	first := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == e && c.Leader >= 0 })
+	if first < 0 {
+		return false
+	}
+	complete := []int32{p.Changes[first].Leader}
+	for i := first + 1; i < len(p.Changes) && p.Changes[i].LeaderEpoch <= until; i++ {
+		c := &p.Changes[i]
+		if c.Leader < 0 || c.LeaderEpoch == e {
+			continue
+		}
+		if !slices.Contains(complete, c.Leader) {
+			return false
+		}
+		if !c.LeaderWritten { // a follower joins the ISR only once it has reached the start of the current epoch
+			complete = append(complete, lists.Without(c.ISR, func(id int32) bool { return slices.Contains(p.Changes[i-1].ISR, id) })...)
+		}
+	}
+	return true
 }
 
 // crashedInPlace reports whether the leader of an epoch may have crashed before a time, and then led on in that epoch.
@@ -74,7 +115,7 @@ func crashedInPlace(p *model.Partition, e int32, beforeMs int64) bool {
 		}
 		for _, run := range p.Cluster.Runs[c.Leader] {
 			isReplaced := c.Offset < run.Replaced.Offset && run.Replaced.Offset < until
-			if !isReplaced || run.Stopping.Recorded() {
+			if !isReplaced || run.ShutDown() {
 				continue
 			}
 			if seenMs, _ := p.Cluster.State.LastSeenMs(run.Registered.Offset, run.Down.Offset, run.Down.TimeMs); seenMs < beforeMs {
@@ -163,6 +204,9 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 		if hadLess && cleanSuccession(p, c.LeaderEpoch, own.LeaderEpoch) != nil {
 			next, start = own, ownStart
 		}
+		if inheritsEpoch(p, c.LeaderEpoch, max(until, next.LeaderEpoch)) {
+			continue
+		}
 		w.After[c.LeaderEpoch] = commitment.CleanSuccession{Leader: next.Leader, Epoch: next.LeaderEpoch, Start: start, MetadataOffset: next.Offset,
 			OlderTail: olderTail(leader, c.LeaderEpoch, start)}
 	}
@@ -229,7 +273,7 @@ func nextElection(p *model.Partition, e int32) (next *kraft.Change, clean bool) 
 	return next, clean
 }
 
-// uncleanRestart reports whether the next leader restarted without a controlled shutdown between the start of epoch e
+// uncleanRestart reports whether the next leader restarted without a clean shutdown between the start of epoch e
 // and its election. It may then have lost records that it had not flushed. A restart before it last joined the ISR does
 // not count, because it had caught up by then.
 func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
@@ -259,7 +303,9 @@ func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
 		case ev.Kind == kraft.ControlledShutdown:
 			controlled = true
 		case ev.Kind == kraft.Registered:
-			if ev.Offset > from && !ev.FromSnapshot && !controlled {
+			wasInterrupted := slices.ContainsFunc(p.Cluster.Runs[next.Leader], func(r model.Run) bool { return r.Interrupted && r.Replaced.Offset == ev.Offset })
+			isUnclean := !controlled || wasInterrupted
+			if ev.Offset > from && !ev.FromSnapshot && isUnclean {
 				return true
 			}
 			controlled = false

@@ -89,12 +89,19 @@ func historyEnd(p *model.Partition, c *model.Copy) (int64, error) {
 	end := c.Log.LogEndOffset
 	longer := lists.Without(p.Copies, func(o *model.Copy) bool { return !o.Readable() || o.Log.LogEndOffset <= end })
 	holdings, err := splice.Holders(c.Log, replica.Span{From: end, To: highestMark(c)}, model.Logs(longer)...)
-	for _, h := range holdings {
+	short := shortNow(p, c)
+	for i, h := range holdings {
+		reach := h.Log.LogEndOffset
 		if forked := h.Offsets(splice.OtherHistory); len(forked) > 0 && !mayHaveLeft(p, c, h.Log) {
-			end = max(end, forked[0].From)
-		} else {
-			end = max(end, h.Log.LogEndOffset)
+			reach = forked[0].From
 		}
+		if short != nil && short.hasEpochFile {
+			// A new leader may have begun exactly at c's end, or above it, so that no batch of the two conflicts.
+			if fork, _ := short.forkIn(p, longer[i]); fork < short.watermark {
+				reach = min(reach, fork)
+			}
+		}
+		end = max(end, reach)
 	}
 	return end, err
 }

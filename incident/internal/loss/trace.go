@@ -35,12 +35,26 @@ func (j *Finder) addTraces(a *account) error {
 	if err != nil {
 		return err
 	}
+	beforeStarts, err := beyondKeptEnds(p, leader, a.held)
+	if err != nil {
+		return err
+	}
+	recovered, err := j.recoveryTraces(leader)
+	if err != nil {
+		return err
+	}
+	readEarly, err := j.readBeforeWritten(leader)
+	if err != nil {
+		return err
+	}
 	unheld := slices.Concat(gone, forks)
 	reported := slices.Concat(uncleanElectionTraces(p, leader), cut, j.consumedTraces(leader), j.readBeyondEveryEnd(leader), j.onlyRemote(leader),
-		beforeKeptEnds(p, leader, a.held))
+		readEarly, beforeKeptEnds(p, leader, a.held))
 	forked := forkReachesEnd(p, leader, slices.Concat(unheld, reported, acked))
 	a.addUnheld(withoutSkewedTraces(p, leader, forked, unheld)...)
+	a.addUnheld(beforeStarts...)
 	a.addReported(withoutSkewedTraces(p, leader, forked, reported)...)
+	a.addReported(append(recovered, j.unflushedEnd(leader)...)...)
 	a.addAcknowledged(withoutSkewedTraces(p, leader, forked, acked)...)
 	return nil
 }

@@ -40,7 +40,9 @@ func (j *Finder) witnesses(leader *model.Copy, holders []*model.Copy, gone map[i
 	}
 	witnesses = append(witnesses, isr, cleanElectionWitness(j.p, leader))
 	if anyGone(gone) {
-		witnesses = append(witnesses, j.groupWitness(holders))
+		witnesses = append(witnesses, shortLogWitnesses(j.p, holders)...)
+		witnesses = append(witnesses, storedGradeWitnesses(j.p, leader, holders)...)
+		witnesses = append(witnesses, failoverWitness{j.p}, j.groupWitness(holders))
 		done, err := j.transactionWitness(holders, gone)
 		if err != nil {
 			return nil, err
@@ -122,7 +124,7 @@ func watermarkWitness(p *model.Partition, leader, c *model.Copy, holders []*mode
 // datedWatermark returns the high watermark of a copy, with the time of its file and the times at which the epochs
 // began. A file that is older than an epoch proves nothing about that epoch.
 func datedWatermark(p *model.Partition, c *model.Copy) *commitment.HighWatermark {
-	w := &commitment.HighWatermark{Copy: c.Index, Broker: c.Broker.ID, Value: *c.Log.HighWatermark, FileTime: commitment.FileTime{Began: map[int32]int64{}}}
+	w := &commitment.HighWatermark{Copy: c.Index, Broker: c.Broker.ID, Value: *c.Log.HighWatermark, FileTime: commitment.FileTime{Began: epochsBegan(p, c)}}
 	if f := c.Log.HighWatermarkFile; f != nil {
 		w.Source = f.Path
 		if written := c.Disk.Window.Times.Of(f); !written.IsZero() {
@@ -132,15 +134,21 @@ func datedWatermark(p *model.Partition, c *model.Copy) *commitment.HighWatermark
 	if m := c.Disk.Metadata; m != nil && m.EndTimeMs > 0 && (!w.Dated || w.WrittenMs > m.EndTimeMs) {
 		w.WrittenMs, w.Dated = m.EndTimeMs-model.CheckpointInterval.Milliseconds(), true
 	}
-	maps.Copy(w.Began, c.Log.EpochStarted)
+	return w
+}
+
+// epochsBegan returns the time of each epoch's election, or else that of its first batch in a copy.
+func epochsBegan(p *model.Partition, c *model.Copy) map[int32]int64 {
+	began := map[int32]int64{}
+	maps.Copy(began, c.Log.EpochStarted)
 	if p.Metadata.Part != nil {
 		for _, x := range p.Changes {
 			if x.LeaderWritten && !x.FromSnapshot && !x.Uncertain {
-				w.Began[x.LeaderEpoch] = x.TimeMs
+				began[x.LeaderEpoch] = x.TimeMs
 			}
 		}
 	}
-	return w
+	return began
 }
 
 // shareLater reports whether two logs have a common epoch newer than e in their

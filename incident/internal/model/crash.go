@@ -33,7 +33,12 @@ type Run struct {
 	// Stopping is when the process began a controlled shutdown. Down is when it was last fenced or, if it never
 	// was, when it was replaced. Replaced is when the broker's next process registered.
 	Stopping, Down, Replaced Moment
+	// Interrupted is set if the next start found that the process had not completed a shutdown.
+	Interrupted bool
 }
+
+// ShutDown reports whether the process began a controlled shutdown, and nothing shows that it ended before the flush.
+func (r *Run) ShutDown() bool { return r.Stopping.Recorded() && !r.Interrupted }
 
 // The kinds of evidence that can show what a crash lost. They are the values of Crash.SettledBy, and appear in JSON
 // output.

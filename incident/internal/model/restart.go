@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/serverlog"
 )
@@ -28,6 +29,15 @@ func (p *Partition) FormerLeader(epoch int32) *Run {
 	return nil
 }
 
+// Left reports whether kafsck prestart kept an end between this process and the next one.
+func (r *Run) Left(end *bundle.LogEnd) bool {
+	writtenUs := end.CheckpointUs
+	if last := lists.LastOrNil(end.Segments); last != nil && writtenUs == 0 {
+		writtenUs = last.ModifiedUs
+	}
+	return r.Registered.TimeMs < writtenUs/1000 && writtenUs/1000 < r.Replaced.TimeMs
+}
+
 // KeptAfter returns what kafsck prestart has kept of the log that a process left, or nil.
 func (p *Partition) KeptAfter(run *Run) (kept *logdir.PrestartOrigin) {
 	for _, c := range p.ReadableLive() {
@@ -35,12 +45,7 @@ func (p *Partition) KeptAfter(run *Run) (kept *logdir.PrestartOrigin) {
 			continue
 		}
 		for _, end := range c.Log.Partition.Prestart {
-			writtenUs := end.Origin.CheckpointUs
-			if last := lists.LastOrNil(end.Origin.Segments); last != nil && writtenUs == 0 {
-				writtenUs = last.ModifiedUs
-			}
-			isOfRun := run.Registered.TimeMs < writtenUs/1000 && writtenUs/1000 < run.Replaced.TimeMs
-			if isOfRun && (kept == nil || end.Origin.Last.End >= kept.Last.End) {
+			if run.Left(end.Origin.LogEnd) && (kept == nil || end.Origin.Last.End >= kept.Last.End) {
 				kept = end.Origin
 			}
 		}
