@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -113,6 +114,11 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 		setLeader(p, next.Broker.ID)
 		return nil
 	}
+	if next := runningSuccessor(p, last); next != nil {
+		r.Why = fmt.Sprintf("the leader, broker %d, is down and has lost the end of its log, and this is the longest of the running in-sync replicas", last.Leader)
+		setLeader(p, next.Broker.ID)
+		return nil
+	}
 	r.Why = fmt.Sprintf("the cluster metadata names it as leader in epoch %d, with ISR %s", last.LeaderEpoch, model.IdList(last.ISR))
 	setLeader(p, last.Leader)
 	if r.LeaderCopy != nil {
@@ -133,6 +139,24 @@ func successorOfDead(p *model.Partition, last *kraft.Change) (longest *model.Cop
 		}
 	}
 	return longest
+}
+
+// runningSuccessor returns the running in-sync replica that takes over from a leader which has just lost power, or nil. The
+// controller fences that leader only when its session expires, and does not let it register again before.
+func runningSuccessor(p *model.Partition, last *kraft.Change) *model.Copy {
+	live := p.ReadableLive()
+	leader, found := lists.Find(live, func(c *model.Copy) bool { return c.Broker.Is(last.Leader) })
+	if !found || leader.Disk.Window.State != copywindow.Stopped {
+		return nil
+	}
+	running := lists.Filter(live, func(c *model.Copy) bool {
+		isRunning := c.Disk.Window.State == copywindow.Running || (c.Disk.Window.Confirmed && !c.ConfirmedDown())
+		return isRunning && c.Broker.In(last.ISR) && model.Continues(c, leader)
+	})
+	if len(running) == 0 {
+		return nil
+	}
+	return model.Longest(running)
 }
 
 // setLeader sets the leader and finds its live replica among the inputs.
