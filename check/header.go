@@ -110,7 +110,8 @@ func date(ms int64) string {
 // recordsMissing reports batches with fewer records than offsets, on a topic that the metadata shows as not compacted.
 // Kafka writes no such batch (LogValidator), unless the topic was compacted earlier.
 func (v *view) recordsMissing() []finding.Finding {
-	if !v.Sparse || v.s.Compacted || !v.s.PolicyKnown || v.State != replica.Live {
+	isUnexplained := v.DenseFrom() == math.MaxInt64 && !v.s.Compacted
+	if !isUnexplained || !v.s.PolicyKnown || v.State != replica.Live {
 		return nil
 	}
 	return only(raise(finding.RecordsMissingInBatches, note, v.s.At(v.Partition.Dir), "batches have fewer records than offsets, on a topic that is not compacted"))

@@ -96,7 +96,7 @@ func checksum(v *view, a replica.Anomaly) verdict {
 // zeroHole judges zeros that batches follow. If they reach the end of a closed segment and no offset is missing after
 // them, the file was preallocated and never trimmed.
 func zeroHole(v *view, a replica.Anomaly) verdict {
-	explained := a.From < 0 || v.s.Compacted || v.Sparse // no offset is missing, or compaction explains the gap
+	explained := a.From < 0 || v.s.Compacted || (v.Sparse && a.To <= v.DenseFrom()) // no offset is missing, or compaction explains the gap
 	if explained && a.Position+a.Length == v.Segments[a.Segment].Log.Size && !v.last(a.Segment) {
 		if v.cutsOff(a) {
 			return verdict{finding.ZeroTail, damage}
@@ -167,10 +167,11 @@ func (v *view) overflow() []finding.Finding {
 // pieces of a log. Everywhere else offsets are consecutive, because transaction markers have offsets too.
 func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
 	return func(v *view, a replica.Anomaly) verdict {
-		if v.aside[a.From] {
+		isExplained := v.s.Compacted || !v.State.Served() || !v.IsUnexplainedGap(a)
+		if isExplained || v.aside[a.From] {
 			return verdict{}
 		}
-		return inDenseLog(code, severity)(v, a)
+		return verdict{code, severity}
 	}
 }
 
@@ -347,7 +348,13 @@ func (v *view) judge(r rule) (out []finding.Finding) {
 		if v.State == replica.Deleted {
 			d.severity = finding.Note // they are about to be removed, and those deleted at different times do not fit together
 		}
+		if replica.IsGap(a) {
+			a.From = max(a.From, v.DenseFrom())
+		}
 		groups.Add(d, a)
+	}
+	if v.Sparse && replica.IsGap(replica.Anomaly{Kind: r.kind}) {
+		notKept = 0 // the gaps that were only counted may be the cleaner's
 	}
 	for d, list := range groups.All {
 		out = append(out, v.finding(r, d, len(list)+notKept, list))

@@ -100,15 +100,18 @@ func leftovers(l *replica.Log) (out []*logdir.File) {
 func cleanerPosition(l *replica.Log, s Subject) []finding.Finding {
 	d := l.Partition.LogDir
 	v, ok := d.CleanerOffsets.Line(l.Partition)
-	if !ok || len(l.Segments) == 0 {
+	// Kafka keeps the line of a topic that is no longer compacted, and retention then passes it.
+	if !ok || len(l.Segments) == 0 || !s.Compacted {
 		return nil
 	}
+	// If the leader epochs begin earlier, the older segments were not copied, or oldestRemoved reports them.
+	hadOffset := len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset <= v
 	first, active := l.Segments[0].BaseOffset, lists.Last(l.Segments).BaseOffset
 	where := ""
 	switch {
 	case v > l.LogEndOffset:
 		where = fmt.Sprintf("above the log end, %d", l.LogEndOffset)
-	case v < first && l.Partition.OmittedSegments() == 0:
+	case v < first && l.Partition.OmittedSegments() == 0 && !hadOffset:
 		where = fmt.Sprintf("below the first segment, %d", first)
 	case v > active:
 		where = fmt.Sprintf("inside the active segment, which begins at %d", active)

@@ -19,9 +19,19 @@ func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replic
 	}
 }
 
+// sequenceGap ignores skipped sequence numbers that a gap below the log start explains. A follower leaves such a gap
+// when it truncates to an offset inside a batch, and then fetches from its log start.
+func sequenceGap(v *view, a replica.Anomaly) verdict {
+	isHidden := func(gap replica.Anomaly) bool { return replica.IsGap(gap) && gap.To <= min(a.From, v.LogStartOffset) }
+	if v.Anomalies.Any(isHidden) {
+		return verdict{}
+	}
+	return inDenseLog(finding.SequenceGap, warning)(v, a)
+}
+
 // producerRules check that the batches of one producer are consistent with each other.
 var producerRules = []rule{
-	{replica.SequenceGap, inDenseLog(finding.SequenceGap, warning), "batch skips producer sequence numbers", "batches skip producer sequence numbers"},
+	{replica.SequenceGap, sequenceGap, "batch skips producer sequence numbers", "batches skip producer sequence numbers"},
 	{replica.FirstSequence, inDenseLog(finding.SequenceStart, note), "producer does not begin with sequence 0, so its first records are not in the log", "producers do not begin with sequence 0, so their first records are not in the log"},
 	{replica.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), "batch repeats producer sequence numbers", "batches repeat producer sequence numbers"},
 	{replica.ProducerEpochBack, is(finding.ProducerEpochRegression, damage), "batch has an older producer epoch than the one before it", "batches have older producer epochs than those before them"},

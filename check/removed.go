@@ -27,6 +27,6 @@ func (v *view) oldestRemoved() []finding.Finding {
 	at := v.s.At(l.Segments[0].Log.Path)
 	at.From, at.To = entry.StartOffset, first
 	return only(raise(finding.OldestSegmentRemoved, note, at,
-		fmt.Sprintf("the log starts at offset %d; %s were removed by hand, or the broker was killed while deleting them", first, span(entry.StartOffset, first)),
+		fmt.Sprintf("the log starts at offset %d; %s were not copied or were removed by hand, or the broker was killed while deleting them", first, span(entry.StartOffset, first)),
 		finding.Evidence{Place: finding.InFile(dir.EpochsFile.Path), Claim: dir.EpochsFile.Path + ", first entry", Want: fmt.Sprintf("an offset of at least %d, since the broker updates the entry when it deletes old segments", first), Got: fmt.Sprintf("epoch %d from offset %d", entry.Epoch, entry.StartOffset)}))
 }

@@ -7,12 +7,12 @@ import (
 	"kafsck/replica"
 )
 
-// missingCompacted is Missing for compacted topics.
-func missingCompacted(log, holder Content, from int64) ([]Gone, error) {
+// missingCompacted is Missing for the offsets [from, end) of compacted logs.
+func missingCompacted(log, holder Content, from, end int64) ([]Gone, error) {
 	_, endLog := log.Bounds()
 	_, endHolder := holder.Bounds()
 	var found []Gone
-	if to := min(endLog, endHolder); from < to {
+	if to := min(endLog, endHolder, end); from < to {
 		d, swapped, err := recordsOrEpochs(log, holder, replica.Span{From: from, To: to})
 		if err != nil {
 			return nil, err
@@ -32,7 +32,7 @@ func missingCompacted(log, holder Content, from int64) ([]Gone, error) {
 			}
 		}
 	}
-	return inOrder(appendGone(found, Gone{From: max(endLog, from), To: endHolder, Reason: Absent})), nil
+	return inOrder(appendGone(found, Gone{From: max(endLog, from), To: min(endHolder, end), Reason: Absent})), nil
 }
 
 // pairCompacted is Pair for compacted topics.
@@ -41,13 +41,7 @@ func pairCompacted(a, b Content, from, to int64, opt Options) ([]Divergence, err
 	if err != nil {
 		return nil, err
 	}
-	found := slices.Concat(d.conflicts, recordLosses(d.latest))
-	if opt.All {
-		found = append(found, d.skew...)
-	}
-	for i := range found {
-		found[i].detach(swapped)
-	}
+	found := d.divergences(swapped, opt.All)
 	c := [2]Content{a, b}
 	var ends [2]int64
 	for i := range c {
@@ -71,6 +65,39 @@ func pairCompacted(a, b Content, from, to int64, opt Options) ([]Divergence, err
 	}
 	lists.SortStableBy(found, func(d Divergence) int64 { return d.From })
 	return found, nil
+}
+
+// pairPartlyCompacted is Pair for logs that both reach from below Options.CompactedBelow to above it.
+func pairPartlyCompacted(a, b Content, from int64, opt Options) ([]Divergence, error) {
+	d, swapped, err := recordsOrEpochs(a, b, replica.Span{From: from, To: opt.CompactedBelow})
+	if err != nil {
+		return nil, err
+	}
+	later, err := pairDense(a, b, opt.CompactedBelow, opt)
+	if err != nil {
+		return nil, err
+	}
+	found := d.divergences(swapped, opt.All)
+	if d.endsForked && len(later) > 0 && later[0].Kind == EpochFork {
+		fork := &found[len(d.conflicts)-1]
+		fork.extend(&later[0])
+		fork.EqualFrom = later[0].EqualFrom
+		later = later[1:]
+	}
+	lists.SortStableBy(found, func(d Divergence) int64 { return d.From })
+	return append(found, later...), nil
+}
+
+// divergences returns copies of the divergences, with the conflicts first. all includes the cleaner's own differences.
+func (d *recordDiff) divergences(swapped, all bool) []Divergence {
+	found := slices.Concat(d.conflicts, recordLosses(d.latest))
+	if all {
+		found = append(found, d.skew...)
+	}
+	for i := range found {
+		found[i].detach(swapped)
+	}
+	return found
 }
 
 // detach gives a copy of a shared divergence its own memory, and exchanges its sides if asked to.

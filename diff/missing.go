@@ -34,14 +34,29 @@ type Gone struct {
 // Missing returns the records at or above from that holder has and log lacks. Two records are the same if they have the
 // same offset, timestamp, key, value and headers, however they are batched or compressed. An error is a failed read.
 func Missing(log, holder Content, from int64, compacted bool) ([]Gone, error) {
+	return MissingWith(log, holder, from, Options{Compacted: compacted})
+}
+
+// MissingWith is Missing for logs that may be compacted only in part. It uses no other options than those of compaction.
+func MissingWith(log, holder Content, from int64, opt Options) (gone []Gone, err error) {
 	startLog, _ := log.Bounds()
 	startHolder, endHolder := holder.Bounds()
 	from = max(from, startLog, startHolder)
-	if compacted {
-		return missingCompacted(log, holder, from)
+	if opt.Compacted {
+		return missingCompacted(log, holder, from, math.MaxInt64)
 	}
-	gone, err := missingIn(log, holder, replica.Span{From: from, To: endHolder}, sameSpan)
-	return slices.Clone(gone), err
+	if max(from, 0) < opt.CompactedBelow {
+		gone, err = missingCompacted(log, holder, from, opt.CompactedBelow)
+		if err != nil || endHolder <= opt.CompactedBelow {
+			return gone, err
+		}
+		from = opt.CompactedBelow
+	}
+	later, err := missingIn(log, holder, replica.Span{From: from, To: endHolder}, sameSpan)
+	for _, g := range later {
+		gone = appendGone(gone, g)
+	}
+	return gone, err
 }
 
 // missingIn compares the records in a span by offset. The result must not be changed.

@@ -15,6 +15,8 @@ type Options struct {
 	Ruler     int  // the side of the leader, 0 or 1; -1 if neither leads
 	Compacted bool // compare by record
 	All       bool // also report legitimate compaction differences
+	// CompactedBelow compares by record below an offset, for a topic that is no longer compacted.
+	CompactedBelow int64
 }
 
 // Pair compares two live replicas a (side 0) and b (side 1) and returns their
@@ -26,10 +28,21 @@ func Pair(a, b Content, opt Options) ([]Divergence, error) {
 	if from >= to {
 		return withoutOverlap(a, b, opt), nil
 	}
-	if opt.Compacted {
+	switch {
+	case opt.Compacted || to <= opt.CompactedBelow:
 		return pairCompacted(a, b, from, to, opt)
+	case max(from, 0) < opt.CompactedBelow:
+		return pairPartlyCompacted(a, b, from, opt)
 	}
-	damaged := uncomparedDamage(a, b)
+	return pairDense(a, b, from, opt)
+}
+
+// pairDense compares two logs batch by batch, from an offset that both have.
+func pairDense(a, b Content, from int64, opt Options) ([]Divergence, error) {
+	_, endA := a.Bounds()
+	_, endB := b.Bounds()
+	to := min(endA, endB)
+	damaged := spans.Clip(uncomparedDamage(a, b), from, math.MaxInt64)
 	a = Exact(a) // this walk needs no more than Outline yields
 	b = Exact(b)
 	p := &pairWalk{a: a, b: b, opt: opt, from: from}
@@ -232,19 +245,24 @@ func joinForkTail(ds []Divergence) (out []Divergence) {
 	for _, d := range ds {
 		if f := lists.LastOrNil(out); f != nil {
 			if (f.Kind == EpochFork || f.Kind == ContentFork) && f.EqualFrom == nil && d.From <= f.To {
-				for i := range f.Sides {
-					if d.Sides[i].To > d.Sides[i].From {
-						f.Sides[i].To = max(f.Sides[i].To, d.Sides[i].To)
-						f.Sides[i].Epochs = lists.AppendNew(f.Sides[i].Epochs, d.Sides[i].Epochs...)
-					}
-				}
-				f.To = max(f.To, d.To)
+				f.extend(&d)
 				continue
 			}
 		}
 		out = append(out, d)
 	}
 	return out
+}
+
+// extend makes a fork include a later divergence.
+func (d *Divergence) extend(later *Divergence) {
+	for i, side := range later.Sides {
+		if side.To > side.From {
+			d.Sides[i].To = max(d.Sides[i].To, side.To)
+			d.Sides[i].Epochs = lists.AppendNew(d.Sides[i].Epochs, side.Epochs...)
+		}
+	}
+	d.To = max(d.To, later.To)
 }
 
 // tailOf classifies the records that one side lacks after its log end. If they are below its own high watermark, it had

@@ -56,7 +56,7 @@ func (l *Log) Damage(compacted bool) (list []Anomaly) {
 			a.From = a.To - 1 // the offset of the marker
 			list = append(list, a)
 		case a.File != nil || a.Kind == FutureTimestamp:
-		case (a.Kind == Gap || a.Kind == SegmentGap) && (compacted || l.Sparse):
+		case IsGap(a) && (compacted || !l.IsUnexplainedGap(a)):
 		default:
 			list = append(list, a)
 		}

@@ -73,12 +73,12 @@ func (l *Log) compare(o *Log) *comparison {
 			c.leaveOutUnread(l, o, shared)
 		}
 	}
-	if l.byRecord {
+	if l.comparesByRecord(shared.From) {
 		// In a compacted log any later record may supersede one that differs, so record hashes are needed from
 		// the difference to the end of the log.
 		hashedFrom := max(l.hashedFrom(), o.hashedFrom())
 		for _, s := range spans.Clip(c.differing, shared.From, shared.To) {
-			if s.From < hashedFrom {
+			if s.From < hashedFrom && l.comparesByRecord(s.From) {
 				c.uncompared = append(c.uncompared, s)
 			}
 		}

@@ -155,7 +155,7 @@ func (c *comparison) leaveOutUnread(a, b *Log, shared Span) {
 		assumedEqual = spans.Remove(assumedEqual, s.From, s.To)
 	}
 	for _, x := range slices.Concat(a.Anomalies.Kept, b.Anomalies.Kept) {
-		leftByCleaner := a.byRecord && (x.Kind == Gap || x.Kind == SegmentGap)
+		leftByCleaner := IsGap(x) && a.comparesByRecord(x.To-1)
 		if x.File == nil && x.From >= 0 && x.From < x.To && !leftByCleaner {
 			assumedEqual = spans.Remove(assumedEqual, x.From, x.To)
 			if x.Kind == Gap || x.Kind == SegmentGap { // a gap has the same checksum as a range that was not read

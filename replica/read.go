@@ -49,7 +49,7 @@ type Log struct {
 	Anomalies   Anomalies
 	Skipped     []SkippedCheck
 	Ascending   bool // offsets never go backwards
-	Sparse      bool // some batch has fewer records than offsets, so the log was compacted
+	Sparse      bool // the log was compacted: some batch has fewer records than offsets, or see SetCompactedBelow
 	HasLegacy   bool // the log has messages of format 0 or 1
 
 	Batches       int64
@@ -83,6 +83,7 @@ type Log struct {
 	first             Block // valid if Batches > 0
 
 	dense          bool    // no gap and no compacted batch was found
+	compactedBelow int64   // see SetCompactedBelow
 	segmentTimes   []int64 // largest timestamp of each segment in ms, or -1
 	doubts         []Doubt
 	stepBack       uint64           // the furthest that any block starts below the end of the earlier blocks, in offsets

@@ -248,8 +248,12 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 	}
 	for _, s := range sources {
 		s.Skipped = func(k export.Skipped) { x.skipped(w, out, k) }
-		if !x.o.Lost && !s.Compacted {
-			s.Missing = func(from, to int64) { x.missing(w, out, from, to) }
+		if !x.o.Lost && !p.Compacted() {
+			s.Missing = func(from, to int64) {
+				if dense := s.Log.DenseFrom(); to > dense {
+					x.missing(w, out, max(from, dense), to)
+				}
+			}
 		}
 	}
 	for r, err := range records {

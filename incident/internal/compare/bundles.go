@@ -87,7 +87,7 @@ func (m *missingDetail) add(lack *bundle.Missing) {
 // ask requests a range together with its neighbouring batches, which a repair needs to recognise a source. In a
 // compacted topic any later record may matter too.
 func (m *missingDetail) ask(c *model.Copy, s replica.Span, detail bundle.Detail) {
-	if m.Compacted() && detail == bundle.Hashes {
+	if m.CompactedAt(s.From) && detail == bundle.Hashes {
 		s.To = math.MaxInt64
 	}
 	if fromBundle(c) {
@@ -135,7 +135,7 @@ func (m *missingDetail) uncompared(a, b *model.Copy, refinements *missingDetail)
 // Leader epochs cannot tell that from the work of the cleaner.
 func (m *missingDetail) mayHideKeys(a, b *model.Copy, s replica.Span) bool {
 	bothLive := a.State == replica.Live && b.State == replica.Live
-	return m.Compacted() && bothLive && !spans.Contains(a.Log.OtherEpochs(b.Log), s.From, s.To)
+	return m.CompactedAt(s.From) && bothLive && !spans.Contains(a.Log.OtherEpochs(b.Log), s.From, s.To)
 }
 
 // atEdge reports whether one log begins or ends in a span, and the other goes on.
@@ -148,7 +148,7 @@ func atEdge(x, y *replica.Log, s replica.Span) bool {
 // askToCompare requests the detail with which two logs can be compared in a span.
 func (m *missingDetail) askToCompare(x, y *replica.Log, s replica.Span) {
 	// At an edge, headers nearly always show that the logs agree.
-	if !atEdge(x, y, s) || x.HasLegacy || m.Compacted() {
+	if !atEdge(x, y, s) || x.HasLegacy || m.CompactedAt(s.From) {
 		m.askAll(s, bundle.Hashes)
 		return
 	}
@@ -168,7 +168,7 @@ func (m *missingDetail) epochsSuffice(a, b *model.Copy, s replica.Span) bool {
 		return true
 	}
 	hasIncident := slices.ContainsFunc(m.allLosses(), func(l model.Loss) bool { return l.Basis == "copy" })
-	mustDiffer := m.Compacted() || atEdge(a.Log, b.Log, s)
+	mustDiffer := m.CompactedAt(s.From) || atEdge(a.Log, b.Log, s)
 	return mustDiffer && (hasIncident || slices.ContainsFunc(m.Copies, fromQuickBundle))
 }
 
@@ -191,7 +191,7 @@ func fromQuickBundle(c *model.Copy) bool {
 func (m *missingDetail) isDamaged(l *replica.Log, s replica.Span) bool {
 	return !l.Ascending || l.Swapped || l.Anomalies.Any(func(a replica.Anomaly) bool {
 		isGap := a.Kind == replica.Gap || a.Kind == replica.SegmentGap && !isGapOfSetAside(l, a)
-		isFault := slices.Contains(model.UnreadableKinds, a.Kind) || isGap && !m.Compacted()
+		isFault := slices.Contains(model.UnreadableKinds, a.Kind) || (isGap && !m.CompactedAt(a.To-1))
 		return isFault && a.From < s.To && s.From < a.To
 	})
 }

@@ -62,7 +62,8 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 	if !overlaps && !a.IsRelatedTo(b) {
 		return nil
 	}
-	opt := diff.Options{Ruler: -1, Compacted: p.Compacted(), All: inc.Options.All}
+	opt := p.DiffOptions()
+	opt.All = inc.Options.All
 	if leader == a {
 		opt.Ruler = 0
 	}
@@ -77,7 +78,7 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 		if d.Kind == diff.Compaction && !opt.All {
 			continue
 		}
-		superseded := d.Kind == diff.SameEpochConflict && opt.Compacted && diff.Superseded(a.Content(), b.Content(), d.From, d.To)
+		superseded := d.Kind == diff.SameEpochConflict && p.CompactedAt(d.To-1) && diff.Superseded(a.Content(), b.Content(), d.From, d.To)
 		p.Divergences = append(p.Divergences, model.Divergence{Divergence: d, A: a, B: b, Ruled: leader == a, Key: missingKey(&d, a, b), Superseded: superseded})
 	}
 	return nil
@@ -112,6 +113,7 @@ func Prepare(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	if !inc.Options.FilesOnly {
 		correctEpochs(ctx, p)
 	}
+	findEarlierCompaction(p)
 	shared := new(diff.Shared) // the logs no longer change
 	for _, c := range p.Copies {
 		c.Shared = shared

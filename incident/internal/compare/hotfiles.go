@@ -2,7 +2,11 @@ package compare
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
+	"kafsck/check"
+	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
 	"kafsck/replica"
@@ -15,10 +19,13 @@ func dropReplacedSegments(ctx context.Context, inc *model.Inputs, p *model.Parti
 		return
 	}
 	for _, c := range p.ReadableLive() {
-		for c.Hot() && c.Readable() {
+		for c.Readable() && (c.Hot() || mayBeHot(c)) {
 			source, found := c.Log.WithoutOverlappingSegment()
 			if !found {
 				break
+			}
+			if !c.Hot() {
+				noteReplacedSegment(p, c, source)
 			}
 			c.Log.Release()
 			// Files beside the log that cannot be read were reported by the first pass.
@@ -29,10 +36,29 @@ func dropReplacedSegments(ctx context.Context, inc *model.Inputs, p *model.Parti
 	}
 }
 
+// mayBeHot reports whether a copy lacks the other files of its broker, which would show whether that was running.
+func mayBeHot(c *model.Copy) bool {
+	d := c.Log.Partition.LogDir
+	wasDown := d.CleanShutdown || c.ConfirmedDown() || c.Disk.Window.LostPower
+	return (d.Bare || d.Partial) && !wasDown
+}
+
+// noteReplacedSegment names the segment of a copy that rest leaves out.
+func noteReplacedSegment(p *model.Partition, c *model.Copy, rest replica.Source) {
+	subject := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name}
+	for _, s := range c.Log.Segments {
+		if !slices.Contains(rest.Segments, s) {
+			p.Findings = append(p.Findings, finding.Finding{Code: finding.SegmentOverlap, Severity: finding.Note, At: subject.At(s.Log.Path), Count: 1,
+				Summary: fmt.Sprintf("segment %d overlaps the one before it and is left out; that is normal if the broker was running and its cleaner replaced the segment", s.BaseOffset),
+				Next:    "If the broker was not running, check its entire log directory."})
+		}
+	}
+}
+
 // CleanedMeanwhile reports whether the cleaner may have replaced the segments of some offsets while
 // they were copied, and records them as undetermined if so.
 func CleanedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
-	if !c.Hot() || !p.Compacted() || model.DamagedAt(c, from, to) {
+	if !p.SeemsHot(c) || !p.Compacted() || model.DamagedAt(c, from, to) {
 		return false
 	}
 	AddUndetermined(p, c, from, to, "the log cleaner replaced segments during the copy, or the copy is incomplete")

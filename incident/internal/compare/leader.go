@@ -31,6 +31,8 @@ func findPolicy(p *model.Partition) {
 			r.Policy = model.CompactPolicy
 		}
 		return
+	case endOfCompaction(p) != nil: // the topic's own setting was deleted, and the signs below are from before that
+		return
 	}
 	for _, c := range p.Copies {
 		if c.Log == nil || c.State != replica.Live && (p.Removal == "" || p.NameTaken) { // the checkpoint has no topic ids, so its entry may be of another topic
@@ -246,7 +248,7 @@ func guessLeader(p *model.Partition) error {
 	tied := lists.Filter(live, func(c *model.Copy) bool { return c.Log.LatestEpoch() == newest })
 	for i, a := range tied {
 		for _, b := range tied[i+1:] {
-			ds, err := diff.Pair(a.Content(), b.Content(), diff.Options{Ruler: -1, Compacted: r.Policy == model.CompactPolicy})
+			ds, err := diff.Pair(a.Content(), b.Content(), p.DiffOptions())
 			if err != nil {
 				return err
 			}

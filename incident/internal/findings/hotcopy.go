@@ -25,7 +25,8 @@ func isCopyArtifact(p *model.Partition, c *model.Copy, f *finding.Finding) bool 
 		return c.End != model.EndFinal && c.Hot() && active
 	}
 	if !c.Hot() {
-		return false
+		mayBeReplaced := check.Has(f.Code, check.DerivedFile) && !active
+		return mayBeReplaced && compare.CleanedMeanwhile(p, c, from, to)
 	}
 	switch {
 	case check.Has(f.Code, check.FileAhead):
@@ -34,7 +35,7 @@ func isCopyArtifact(p *model.Partition, c *model.Copy, f *finding.Finding) bool 
 		return true // records that are really missing are reported as a gap or a short log
 	case f.Code == finding.SegmentGap:
 		return !c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
-			return a.Kind == replica.SegmentGap && !compare.DeletedMeanwhile(p, c, a.From, a.To)
+			return a.Kind == replica.SegmentGap && c.Log.IsUnexplainedGap(a) && !compare.DeletedMeanwhile(p, c, a.From, a.To)
 		})
 	case f.Code == finding.InterruptedSwap:
 		return compare.CleanedMeanwhile(p, c, from, to)

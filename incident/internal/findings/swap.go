@@ -197,7 +197,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		if o.State == replica.Deleted && !swapReplaces(c, o) {
 			continue
 		}
-		gone, err := diff.Missing(c.Content(), o.Content(), c.Log.LogStartOffset, p.Compacted())
+		gone, err := diff.MissingWith(c.Content(), o.Content(), c.Log.LogStartOffset, p.DiffOptions())
 		if err != nil {
 			p.ReadFailed(o.Dir, err)
 		}

@@ -124,12 +124,12 @@ func leaderOfEpoch(changes []kraft.Change, e int32) int32 {
 // holes adds the offsets that a live log of a delete-policy topic misses; their time is that of the batch
 // after them.
 func (t *Timeline) holes(p *model.Partition, c *model.Copy) error {
-	if c.State != replica.Live || p.Compacted() || c.Log.Sparse {
+	if c.State != replica.Live || p.Compacted() {
 		return nil
 	}
 	n := 0
 	for _, a := range c.Log.Anomalies.Kept {
-		if a.Kind != replica.Gap && a.Kind != replica.SegmentGap || a.To <= c.Log.LogStartOffset {
+		if !c.Log.IsUnexplainedGap(a) {
 			continue
 		}
 		if n++; n > maxTimelineGaps {

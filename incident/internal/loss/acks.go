@@ -52,7 +52,7 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 			for _, mark := range commitment.MarksOf(r.Value, r.Timestamp) {
 				delete(wanted, id{r.Offset, mark})
 			}
-			if c == leader && p.Compacted() {
+			if c == leader && p.CompactedAt(r.Offset) {
 				reused[r.Offset] = true
 			}
 		}
@@ -84,7 +84,7 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 	for _, a := range missing {
 		offset := a.Offset
 		k := id{offset, a.Mark(j.comparable)}
-		if !wanted[k] || p.Compacted() && !reused[offset] && offset < end {
+		if !wanted[k] || (p.CompactedAt(offset) && !reused[offset] && offset < end) {
 			continue
 		}
 		delete(wanted, k)

@@ -122,7 +122,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
-		list, err := diff.Missing(leader.Content(), h.Content(), leader.Log.LogStartOffset, compacted)
+		list, err := diff.MissingWith(leader.Content(), h.Content(), leader.Log.LogStartOffset, p.DiffOptions())
 		if err != nil {
 			return nil, nil, err
 		}
@@ -188,7 +188,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		for _, x := range parts {
 			// A producer's retry can put the same records at the same offsets in the next epoch. A holder
 			// that has them there shows that the leader has only compacted them away.
-			if compacted && x.Reason == diff.Other && slices.ContainsFunc(x.copies, func(c *model.Copy) bool {
+			if p.CompactedAt(x.To-1) && x.Reason == diff.Other && slices.ContainsFunc(x.copies, func(c *model.Copy) bool {
 				e := c.EpochAt(x.To - 1)
 				return e > h.EpochAt(x.To-1) && e == leader.EpochAt(x.To-1)
 			}) {
@@ -294,6 +294,7 @@ func joinLoss(a, b *model.Loss) {
 	a.To = b.To
 	a.Evidence = joinEvidence(a.Evidence, b.Evidence)
 	a.Records = new(*a.Records + *b.Records)
+	a.FirstMs = min(a.FirstMs, b.FirstMs)
 	a.LastMs = max(a.LastMs, b.LastMs)
 	a.DataRecords = new(*a.DataRecords + *b.DataRecords)
 	a.AbortedRecords += b.AbortedRecords

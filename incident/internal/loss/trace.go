@@ -108,7 +108,6 @@ func trace(from, to int64, cause string, evidence ...commitment.Evidence) model.
 
 // damagedEverywhere finds offsets that are damaged in the leader's log and intact in no copy.
 func damagedEverywhere(p *model.Partition, leader *model.Copy) (out []model.Loss, err error) {
-	compacted := p.Compacted()
 	if !model.HasUnreadableBytes(leader) {
 		return nil, nil
 	}
@@ -116,6 +115,7 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) (out []model.Loss
 		if err != nil {
 			return nil, err
 		}
+		compacted := p.CompactedAt(b.Last)
 		// In a compacted topic, unreadable bytes prove no loss: their offsets may have been empty, or their records may
 		// have been superseded.
 		if b.Whole() || compacted && b.Flaws&replica.Unreadable != 0 {
@@ -155,16 +155,17 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) (out []model.Loss
 // missingEverywhere finds the gaps in the leader's offsets that no copy fills. Gaps are normal in a compacted topic, so
 // it skips those.
 func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
-	if p.Compacted() || leader.Log.Sparse {
+	from := leader.Log.DenseFrom()
+	if p.Compacted() || from >= leader.Log.LogEndOffset {
 		return nil, nil
 	}
 	var out []model.Loss
-	anomalies, err := leader.Log.AnomaliesIn(leader.Log.LogStartOffset, math.MaxInt64)
+	anomalies, err := leader.Log.AnomaliesIn(from, math.MaxInt64)
 	if err != nil {
 		return nil, err
 	}
 	for _, a := range anomalies {
-		if a.Kind != replica.Gap && a.Kind != replica.SegmentGap || a.To <= leader.Log.LogStartOffset {
+		if !leader.Log.IsUnexplainedGap(a) {
 			continue
 		}
 		// Kafka starts a new segment before an offset that does not fit the index
@@ -173,7 +174,7 @@ func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 		if base := leader.Log.Segments[a.Segment].BaseOffset; a.Kind == replica.Gap && a.To-base > math.MaxInt32 && a.From-base <= math.MaxInt32 {
 			continue
 		}
-		rest, err := heldNowhere(p, leader, replica.Span{From: max(a.From, leader.Log.LogStartOffset), To: a.To})
+		rest, err := heldNowhere(p, leader, replica.Span{From: max(a.From, from), To: a.To})
 		if err != nil {
 			return nil, err
 		}
@@ -197,7 +198,6 @@ func tornEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error
 	if err != nil {
 		return nil, err
 	}
-	compacted := p.Compacted() || leader.Log.Sparse
 	var out []model.Loss
 	for _, t := range tears {
 		rest, err := heldNowhere(p, leader, replica.Span{From: t.From, To: t.To})
@@ -205,7 +205,7 @@ func tornEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error
 			return nil, err
 		}
 		for _, l := range gapLosses(p, rest, model.CauseDamage) {
-			if compacted {
+			if p.Compacted() || (leader.Log.Sparse && t.From < leader.Log.DenseFrom()) {
 				// How many of these offsets the cleaner had emptied is not known.
 				l.Records = nil
 				if !t.Last {

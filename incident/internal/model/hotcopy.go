@@ -83,6 +83,18 @@ func SettledBeforeMs(cl *Cluster) (ms int64, hot bool) {
 // Hot reports whether the files of the copy may have been read at different moments.
 func (c *Copy) Hot() bool { return c.Disk != nil && c.Disk.Window.Hot() }
 
+// SeemsHot is Hot, and also covers a partition's folder that was copied without the other files of its broker. The only
+// sign of running brokers is then that the replicas have one history, and end at different offsets.
+func (p *Partition) SeemsHot(c *Copy) bool {
+	if c.Hot() || !c.Log.Partition.IsLoose() || c.ConfirmedDown() {
+		return c.Hot()
+	}
+	live := p.ReadableLive()
+	endsElsewhere := func(other *Copy) bool { return other.Log.LogEndOffset != c.Log.LogEndOffset }
+	diverges := func(other *Copy) bool { return other.Log.DivergesFrom(c.Log) }
+	return slices.ContainsFunc(live, endsElsewhere) && !slices.ContainsFunc(live, diverges)
+}
+
 // ConfirmedDown reports whether the operator or the lock says that the broker of the copy was down.
 func (c *Copy) ConfirmedDown() bool {
 	return c.Disk != nil && c.Disk.Window.Confirmed && c.Disk.Window.State == copywindow.Stopped
@@ -120,6 +132,6 @@ func ExcuseEpochSkew(p *Partition, c *Copy, differences []epoch.Difference) {
 func (p *Partition) logStartMoved(c *Copy) bool {
 	start := c.Log.Checkpoint[0].StartOffset
 	return !c.Log.Partition.LogDir.CleanShutdown && start > c.Log.LogStartOffset && slices.ContainsFunc(p.Live(), func(other *Copy) bool {
-		return other.Readable() && (other.Log.LogStartOffset >= start || c.Hot() && other.Log.LogStartOffset > 0)
+		return other.Readable() && (other.Log.LogStartOffset >= start || (p.SeemsHot(c) && other.Log.LogStartOffset > 0))
 	})
 }

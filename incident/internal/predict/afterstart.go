@@ -147,10 +147,10 @@ func intactOver(p *model.Partition, c *model.Copy, s replica.Span) (bool, error)
 		switch {
 		case err != nil:
 			return false, err
-		case !b.Whole(), b.Base > next && !p.Compacted() && !c.Log.Sparse:
+		case !b.Whole(), b.Base > next && !p.Compacted() && (!c.Log.Sparse || b.Base > c.Log.DenseFrom()):
 			return false, nil
 		}
 		next = max(next, b.Next())
 	}
-	return next >= s.To || p.Compacted(), nil
+	return next >= s.To || p.CompactedAt(s.To-1), nil
 }

@@ -70,7 +70,7 @@ func (w *leaderPrediction) remainingDifferences(leader, follower *model.Copy, to
 	ds, known := w.pairs[key]
 	if !known {
 		var err error
-		ds, err = diff.Pair(key[0].Content(), key[1].Content(), diff.Options{Ruler: -1, Compacted: w.Compacted()})
+		ds, err = diff.Pair(key[0].Content(), key[1].Content(), w.DiffOptions())
 		if err != nil {
 			return nil, err
 		}

@@ -238,12 +238,11 @@ func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []rep
 	if leader := p.LossBaseline(); p.Ruling.Judged && leader != nil && leader != c && !deleted(leader) {
 		return model.LossesWith(p.Losses, c, ranges)
 	}
-	compacted := p.Compacted()
 	for _, other := range p.ReadableLive() {
 		if other == c || other.Log.Empty() || deleted(other) {
 			continue
 		}
-		missing, err := diff.Missing(other.Content(), c.Content(), other.Log.LogStartOffset, compacted)
+		missing, err := diff.MissingWith(other.Content(), c.Content(), other.Log.LogStartOffset, p.DiffOptions())
 		if err != nil {
 			return nil, err
 		}

@@ -312,7 +312,7 @@ func (x *Copy) deletionAt(offset int64) *incident.Deletion {
 
 // wasCompacted reports whether the topic is compacted, or was so at some time.
 func (x *Copy) wasCompacted() bool {
-	return x.Compacted() || x.Log.Sparse || x.CompactedSince() != nil
+	return x.CompactedAt(0) || x.Log.Sparse || x.CompactedSince() != nil
 }
 
 // CompactedSince returns the first change of the metadata that made the topic compacted, or nil.

@@ -105,7 +105,8 @@ func Intact(p *incident.Partition, c *incident.Copy) Holding {
 	}
 	for _, a := range l.Anomalies.Kept {
 		// A segment that lost its end in a crash leaves a gap too, but only where nothing was flushed or cleaned.
-		leftByCleaner := compacted && (a.Kind == replica.Gap || a.From < max(cleaned, flushed(l)))
+		mayBeCleaned := p.Compacted() || (l.Sparse && !l.IsUnexplainedGap(a))
+		leftByCleaner := mayBeCleaned && (a.Kind == replica.Gap || a.From < max(cleaned, flushed(l)))
 		gap := (a.Kind == replica.Gap || a.Kind == replica.SegmentGap) && !leftByCleaner
 		lacksRecords := gap || slices.Contains(damage, a.Kind)
 		if a.File == nil && a.From >= 0 && lacksRecords {

@@ -64,7 +64,7 @@ func holdingOf(p *incident.Partition, c *incident.Copy, newest *incident.Copy) h
 			h.disordered = h.disordered || a.Segment >= first
 		case replica.Gap, replica.SegmentGap:
 			// A segment whose end was not flushed leaves a gap too. Compaction cannot explain that gap, because it has not reached the segment yet.
-			if p.Compacted() && (a.Kind == replica.Gap || a.From < max(flushed, cleaned)) {
+			if p.CompactedAt(a.To-1) && (a.Kind == replica.Gap || a.From < max(flushed, cleaned)) {
 				h.compacted = spans.Append(h.compacted, replica.Span{From: a.From, To: a.To})
 				continue
 			}

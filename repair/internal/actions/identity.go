@@ -273,7 +273,7 @@ func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 	if !w.copy.Extra || !found || !w.copy.Broker.Known {
 		return
 	}
-	gone, err := diff.Missing(stays.Content(), w.copy.Content(), 0, w.p.Ruling.Policy == "compact")
+	gone, err := diff.MissingWith(stays.Content(), w.copy.Content(), 0, w.p.DiffOptions())
 	w.Check(err)
 	for _, g := range gone {
 		l := plan.PlanLoss{From: g.From, To: g.To, HeldBy: []int32{}, Note: "not in the remaining directory"}

@@ -25,7 +25,8 @@ func (s *editor) isMissing(from, to int64) bool {
 // filesShowMissing reports whether the replica's own files show that a gap is not the cleaner's work. The cleaner
 // never touches the newest segment, and it replaces a .log together with its indexes.
 func (s *editor) filesShowMissing(from, to int64) bool {
-	return from >= assemble.ActiveBase(s.Copy.Log) || len(s.orphansIn(from, to)) > 0 ||
+	isAfterCompaction := s.log.Sparse && !s.Partition.Compacted() && to > s.log.DenseFrom()
+	return isAfterCompaction || from >= assemble.ActiveBase(s.Copy.Log) || len(s.orphansIn(from, to)) > 0 ||
 		s.log.Anomalies.Any(func(a replica.Anomaly) bool {
 			return a.Kind == replica.IndexPointsNowhere && a.From >= from && a.From < to
 		})

@@ -179,7 +179,7 @@ func (b *planner) lacksRange(d *diskPartition, c *incident.Copy) bool {
 		return false
 	}
 	for _, a := range c.Log.Anomalies.Kept {
-		if a.Kind != replica.Gap && a.Kind != replica.SegmentGap || a.To <= c.Log.LogStartOffset {
+		if !c.Log.IsUnexplainedGap(a) {
 			continue
 		}
 		for _, other := range d.copies {

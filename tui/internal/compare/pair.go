@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/diff"
 	"kafsck/incident"
@@ -125,11 +124,11 @@ func (s *diffScreen) compare() ui.Task {
 			src.Hunks = append(src.Hunks, hunkOf(&x, a, b))
 		}
 	}
-	compacted := strings.Contains(s.Result.Ruling.Policy, "compact")
+	options := s.Result.DiffOptions()
 	return ui.Then(func(ctx context.Context) (_ *aligned.Source, err error) {
 		if len(src.Hunks) == 0 && !a.Log.SameBlocks(b.Log) { // the analysis compares only some pairs
 			var list []diff.Divergence
-			list, err = diff.Pair(a.Content(), b.Content(), diff.Options{Ruler: -1, Compacted: compacted})
+			list, err = diff.Pair(a.Content(), b.Content(), options)
 			for i := range list {
 				src.Hunks = append(src.Hunks, hunkOf(&list[i], a, b))
 			}

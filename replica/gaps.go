@@ -1,0 +1,28 @@
+package replica
+
+import "math"
+
+// IsGap reports whether an anomaly is a range of missing offsets, inside a segment or between two.
+func IsGap(a Anomaly) bool { return a.Kind == Gap || a.Kind == SegmentGap }
+
+// SetCompactedBelow states that the topic is no longer compacted, and that the cleaner has only worked below an offset.
+// A log that has a gap there becomes Sparse.
+func (l *Log) SetCompactedBelow(offset int64) {
+	l.compactedBelow = offset
+	l.Sparse = l.Sparse || l.Anomalies.Any(func(a Anomaly) bool { return IsGap(a) && a.From < offset })
+}
+
+// DenseFrom returns the offset from which a gap means missing records, unless the topic is compacted now. Below it,
+// earlier compaction explains a gap, or the log start hides it from every consumer.
+func (l *Log) DenseFrom() int64 {
+	if l.Sparse && l.compactedBelow == 0 {
+		return math.MaxInt64 // nothing shows how far the cleaner came
+	}
+	return max(l.compactedBelow, l.LogStartOffset)
+}
+
+// IsUnexplainedGap reports whether an anomaly is a gap that reaches above DenseFrom.
+func (l *Log) IsUnexplainedGap(a Anomaly) bool { return IsGap(a) && a.To > l.DenseFrom() }
+
+// comparesByRecord reports whether the cleaner may have made two replicas differ at an offset.
+func (l *Log) comparesByRecord(offset int64) bool { return l.byRecord || offset < l.compactedBelow }
