@@ -14,7 +14,10 @@ import (
 // RecordsOf yields the records of a block. Each record is valid only until the next iteration. Keys and values are
 // hashed if [Log.RecordsHashed] is true, except in control records. A failed read is a *segment.ReadError.
 func (l *Log) RecordsOf(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
-	hashed := l.hashRecords && !b.Control()
+	return l.recordsOf(b, d, l.hashRecords && !b.Control())
+}
+
+func (l *Log) recordsOf(b *Block, d *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
 	var records iter.Seq2[batch.Record, error]
 	switch {
 	case l.collected != nil:
@@ -34,6 +37,17 @@ func (l *Log) RecordsOf(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record,
 			return yield(r, err)
 		})
 	}
+}
+
+// EachTimestamp calls use for each record of a block. It fails as RecordsOf does, but hashes nothing.
+func (l *Log) EachTimestamp(b *Block, d *batch.Decompressor, use func(offset, ms int64)) error {
+	for r, err := range l.recordsOf(b, d, false) {
+		if err != nil {
+			return err
+		}
+		use(r.Offset, r.Timestamp)
+	}
+	return nil
 }
 
 // RedactedRecords yields the records of an internal topic as a bundle stored them, with sensitive fields removed.

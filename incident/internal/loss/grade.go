@@ -3,6 +3,7 @@ package loss
 import (
 	"slices"
 
+	"kafsck/batch"
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
@@ -21,12 +22,17 @@ type grader struct {
 	// from is the lowest lost offset. aborted caches each copy's aborted transactions from that offset on.
 	from    int64
 	aborted map[*model.Copy]diff.Aborted
+
+	decompressor *batch.Decompressor
 }
 
 // grade walks the batches of one part in one of its holders and gives each stretch its grade.
 // Stretches with the same answer are joined.
 func (g *grader) grade(x part) (out []model.Loss, err error) {
 	holder := x.mostDetailed()
+	if g.decompressor == nil {
+		g.decompressor = batch.NewDecompressor(batch.DefaultLimit)
+	}
 	estimatesBefore := g.Estimates.Count
 	var indexes []int
 	common := model.Loss{Basis: "copy", ToExact: true, Acknowledged: commitment.AckedUnknown, HeldBy: slices.Clip(refsOf(x.copies))}
@@ -38,6 +44,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 	var causeEpoch int32
 	var last commitment.Piece // the last one that the witnesses were asked about
 	cuts := g.witnesses.Cuts(x.From, x.To)
+	times := recordTimes{p: g.p, holder: holder, decompressor: g.decompressor}
 	for b, err := range holder.Blocks(x.From, x.To) {
 		if err != nil {
 			return nil, err
@@ -60,6 +67,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 		} else if err != nil {
 			return nil, err
 		}
+		times.moveTo(&b)
 		for _, run := range runs {
 			for from, to := run.From, run.To; from < run.To; from, to = to, run.To {
 				next, atCut := slices.BinarySearch(cuts, from)
@@ -88,6 +96,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 						}
 					}
 					*l.To, l.LastMs = to, max(l.LastMs, b.MaxTimestamp)
+					l.FirstMs = times.oldest(from, to, l.FirstMs)
 					*l.Records += records
 					*l.DataRecords += data
 					l.AbortedRecords += abortedRecords
@@ -98,11 +107,12 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 				*l.Records = records
 				*l.DataRecords = data
 				l.AbortedRecords = abortedRecords
-				if b.Summary {
-					l.FirstMs = timeBefore(g.p, holder, from)
-				}
+				l.FirstMs = times.oldest(from, to, undated)
 				out = appendLoss(out, l)
 			}
+		}
+		if times.err != nil {
+			return nil, times.err
 		}
 	}
 	for i := range out {
@@ -146,6 +156,7 @@ func timeBefore(p *model.Partition, holder *model.Copy, offset int64) int64 {
 // gradePiece completes l for a piece that has a record at every offset.
 func (g *grader) gradePiece(l model.Loss, p *commitment.Piece, unsure bool) model.Loss {
 	l.From, l.To, l.Records, l.DataRecords = new(p.From), new(p.To), new(p.To-p.From), new(p.To-p.From)
+	l.FirstBatchMs = p.MaxTimestamp
 	l.FirstMs, l.LastMs, l.Epochs = p.MaxTimestamp, p.MaxTimestamp, []int32{}
 	if p.Epoch >= 0 {
 		l.Epochs = []int32{p.Epoch}

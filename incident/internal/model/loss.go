@@ -44,8 +44,11 @@ type Loss struct {
 	Groups []GroupLoss
 	// GroupsUnknown says why Groups may be incomplete. It is empty if the list is complete.
 	GroupsUnknown string
-	// FirstMs and LastMs are the largest timestamps in the first and in the last lost batch, or -1 if unknown.
+	// FirstMs and LastMs are the timestamps of the oldest and the newest lost record, or -1 if unknown. Where records
+	// could not be read, FirstMs is an earlier bound.
 	FirstMs, LastMs int64
+	// FirstBatchMs is the newest timestamp in the first lost batch. The lower offsets had been written by then.
+	FirstBatchMs int64
 	// DataRecords is Records without the control records, and is nil if Records is nil. If no copy holds the range,
 	// control records cannot be recognised and the two are equal.
 	DataRecords *int64

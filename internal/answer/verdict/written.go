@@ -2,9 +2,7 @@ package verdict
 
 import (
 	"cmp"
-	"slices"
 
-	"kafsck/batch"
 	"kafsck/incident"
 )
 
@@ -22,16 +20,12 @@ func findPeriods(p *incident.Partition, f *incident.Facts) {
 	if IsInternal(p.Topic) {
 		return
 	}
-	var earliest *incident.Loss
 	for i := range p.Losses {
 		l := &p.Losses[i]
 		switch crash := p.CrashBefore(l); {
 		case LossClass(p, l) < MaybeLost:
 		case len(l.HeldBy) > 0:
 			f.Held = f.Held.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
-			if l.FirstMs == f.Held.FromMs {
-				earliest = l
-			}
 		case l.FirstMs > 0:
 			f.Written = f.Written.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
 		case l.From != nil && crash != nil:
@@ -41,9 +35,6 @@ func findPeriods(p *incident.Partition, f *incident.Facts) {
 			f.Written = f.Written.With(besideHeld(p, l, periodFrom(p, *l.From, l.Election.TimeMs)))
 		}
 	}
-	if earliest != nil && earliest.From != nil {
-		f.Held = f.Held.With(incident.Period{FromMs: firstTime(p, earliest)})
-	}
 	if crash := p.OpenCrash(); crash != nil && crash.TimeMs > 0 {
 		f.Unflushed = unflushed(p, crash)
 	}
@@ -52,14 +43,14 @@ func findPeriods(p *incident.Partition, f *incident.Facts) {
 // besideHeld narrows the period of a loss that no copy has by its neighbours that a copy has, which the restore sends.
 func besideHeld(p *incident.Partition, l *incident.Loss, period incident.Period) incident.Period {
 	for _, held := range p.Losses {
-		isWithin := period.FromMs <= held.FirstMs && held.LastMs <= period.ToMs
-		isDated := len(held.HeldBy) > 0 && held.FirstMs > 0 && !held.Estimated
+		isWithin := period.FromMs <= held.FirstBatchMs && held.LastMs <= period.ToMs
+		isDated := len(held.HeldBy) > 0 && held.FirstBatchMs > 0 && !held.Estimated
 		switch {
 		case !isDated || !isWithin || !mayBeSame(l, &held):
 		case *held.To <= *l.From:
 			period.FromMs = held.LastMs
 		case l.To != nil && *l.To <= *held.From:
-			period.ToMs = held.FirstMs
+			period.ToMs = held.FirstBatchMs
 		}
 	}
 	return period
@@ -90,32 +81,6 @@ func latestTime(c *incident.Crash) int64 {
 		return c.TimeMs
 	}
 	return c.TimeMs + idleMs
-}
-
-// firstTime returns the time of the first record of a loss, or 0 if no copy shows it. The loss itself has only the
-// newest time of that batch.
-func firstTime(p *incident.Partition, l *incident.Loss) int64 {
-	for _, c := range p.Copies {
-		if c.Readable() && slices.Contains(l.HeldBy, c.Broker) {
-			if h, ok := headerAt(c, *l.From); ok && h.MaxTimestamp == l.FirstMs {
-				return min(h.BaseTimestamp, l.FirstMs)
-			}
-		}
-	}
-	return 0
-}
-
-// headerAt reads the header of the intact batch at an offset. A bundle may lack it.
-func headerAt(c *incident.Copy, offset int64) (h batch.Header, ok bool) {
-	defer c.Log.Release()
-	for b, err := range c.Log.Blocks(offset, offset+1) {
-		if err == nil && b.Whole() && !b.Legacy {
-			raw, readErr := c.Log.ReadBlock(&b, nil)
-			h, err = batch.ParseHeader(raw)
-			return h, cmp.Or(readErr, err) == nil
-		}
-	}
-	return h, false
 }
 
 // periodFrom returns the period from the newest record below offset until the loss at lostMs. It begins at -1 if there
