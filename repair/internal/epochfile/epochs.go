@@ -199,6 +199,7 @@ func regenerate(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 		}
 		d.noteCopiedFile(&out.Old)
 	}
+	d.addFromDamagedBatches()
 	if err := read.Err(); err != nil {
 		return nil, nil, err
 	}
