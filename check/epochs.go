@@ -93,7 +93,8 @@ func contradiction(l *replica.Log, d epoch.Difference) bool {
 func explainedElsewhere(l *replica.Log, d epoch.Difference) bool {
 	switch d.Kind {
 	case epoch.BeyondEnd:
-		return lacks(l) != ""
+		isMovedByLogStart := d.StartOffset == l.LogStartOffset && !slices.Contains(l.Checkpoint, epoch.Entry{Epoch: d.Epoch, StartOffset: d.StartOffset})
+		return lacks(l) != "" || isMovedByLogStart
 	case epoch.BatchesMissing:
 		for _, a := range l.Anomalies.Kept {
 			switch a.Kind {

@@ -150,13 +150,16 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 		wanted[string(f.Code)] = true
 	}
 	var needChoice []string // log directories, which no other repair would let the broker use
+	var unsafe []string     // log directories in which another repair could allow a start that deletes remote segments
 	plan, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, Seen: func(p *incident.Partition) {
 		needChoice = lists.AppendNew(needChoice, dirsLosingLogStart(p)...)
 		p.Findings = neededIn(ctx, p)
 		p.Crashes = nil
 		for _, f := range p.Findings {
 			if f.Unrepairable && check.Has(f.Code, check.EpochFile) {
-				plans = append(plans, outcome[string, *repair.Plan]{item: p.ReadableLive()[0].Log.Partition.HostPath, err: errNoRemoteEpochs})
+				dir := p.ReadableLive()[0].Log.Partition
+				plans = append(plans, outcome[string, *repair.Plan]{item: dir.HostPath, err: errNoRemoteEpochs})
+				unsafe = append(unsafe, dir.LogDir.HostPath)
 			}
 			wanted[string(f.Code)] = true
 		}
@@ -172,7 +175,8 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 		isWanted := slices.ContainsFunc(a.Findings, func(code string) bool { return wanted[code] })
 		host, _ := archive.RealPath(plan.Roots[a.Root].Path) // after an error the repair fails too
 		needsOperator := a.Confirm || a.ChangesLogs() || slices.Contains(needChoice, host)
-		if !isWanted || needsOperator {
+		enablesUnsafeStart := slices.Contains(unsafe, host) && !slices.ContainsFunc(a.Findings, deletesAtStart)
+		if !isWanted || needsOperator || enablesUnsafeStart {
 			skip = append(skip, a.ID)
 		}
 	}
@@ -184,6 +188,11 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 		plans = append(plans, outcome[string, *repair.Plan]{plan.Roots[roots[0]].Path, part, err})
 	}
 	return plans, nil
+}
+
+// deletesAtStart reports whether a finding lets the broker start, and then costs records.
+func deletesAtStart(code string) bool {
+	return slices.Contains([]finding.Code{finding.EpochFileLacksRemote, finding.LogStartBeyondEnd, finding.TimeIndexFullOfZeros, finding.IndexNotTrimmed}, finding.Code(code))
 }
 
 func isFatal(f finding.Finding) bool {
@@ -205,8 +214,9 @@ func neededIn(ctx context.Context, p *incident.Partition) []finding.Finding {
 		loaded, err := broker.LoadReplicaWithout(ctx, l.Partition, broker.Latest, l.Unread)
 		indexMatters = err == nil && (loaded.Outcome != broker.OK || loaded.LogEndOffset < l.LogEndOffset)
 	}
+	startNeedsChoice := mayHaveDeleted(l.Partition) && !p.TierOf(live[0]).HasRemotePart()
 	return lists.Filter(p.Findings, func(f finding.Finding) bool {
-		if slices.Contains(check.CodesWith(check.LogEdit), f.Code) || (f.Code == finding.LogStartBeyondEnd && mayHaveDeleted(l.Partition)) {
+		if slices.Contains(check.CodesWith(check.LogEdit), f.Code) || (f.Code == finding.LogStartBeyondEnd && startNeedsChoice) {
 			return false
 		}
 		return isFatal(f) || (indexMatters && isOfIndex(f))

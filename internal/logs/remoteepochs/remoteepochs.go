@@ -103,7 +103,12 @@ func (t *tracer) before(at Entry) (Entry, bool) {
 		if isConfirmed {
 			return confirming, true
 		}
-		if !isListed || len(candidates) == 0 {
+		// Without a local batch, nothing else shows that the file lacks its last entries.
+		endsInNewerEpoch := at.Epoch == NoBatch && slices.ContainsFunc(candidates, func(c Entry) bool {
+			return c.Epoch > e.Epoch && c.Source.End == at.StartOffset
+		})
+		isOverruled := (isListed && len(candidates) > 0) || endsInNewerEpoch
+		if !isOverruled {
 			return e, true
 		}
 	}

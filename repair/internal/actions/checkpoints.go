@@ -147,7 +147,7 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 			switch {
 			case name == plan.LogStarts && f.remoteStart != nil:
 				offset = *f.remoteStart
-				known = true
+				known = offset > 0 // which is what Kafka assumes without a line
 			case known:
 			case name == plan.RecoveryPoints:
 				offset, known = f.last, true
