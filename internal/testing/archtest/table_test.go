@@ -19,6 +19,7 @@ var product = rules{
 	// a deeper folder that has a rule of its own. They may import each other and the folders that it names.
 	Folders: []folder{
 		{".", []string{"cli"}},
+		{"internal/testing/historytest/resident", []string{"cli", "internal/testing"}},
 		{"internal/testing/scenario", with(judges, "incident", "internal/testing")},
 		{"internal/testing/fakecluster", with(judges, "incident", "internal/testing")},
 		{"internal/testing/plantest", with(answers, "internal/testing")},
@@ -89,7 +90,8 @@ var product = rules{
 
 	// TestSupport packages are imported by tests only. They may import
 	// "testing" and write: no product code reaches them.
-	TestSupport: []string{"internal/testing/logtest", "internal/testing/fixture", "internal/testing/busytest", "internal/testing/scenario", "internal/testing/plantest", "internal/testing/rofstest", "internal/testing/fakecluster"},
+	TestSupport: []string{"internal/testing/logtest", "internal/testing/fixture", "internal/testing/busytest", "internal/testing/scenario", "internal/testing/plantest", "internal/testing/rofstest", "internal/testing/fakecluster",
+		"internal/testing/historytest", "internal/testing/historytest/resident"},
 
 	// Forbidden packages of the standard library, each with the remedy.
 	Forbidden: map[string]string{

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"kafsck/internal/testing/historytest"
+)
+
+// readLines returns the lines of a file, without empty ones and comments.
+func readLines(file string) ([]string, error) {
+	text, err := os.ReadFile(file)
+	var lines []string
+	for line := range strings.Lines(string(text)) {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
+			lines = append(lines, line)
+		}
+	}
+	return lines, err
+}
+
+// save copies a history and its shapes to the new folder out/name.
+func save(h *historytest.History, out, name string) error {
+	truth, err := json.Marshal(h.Truth)
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(out, name)
+	if err := errors.Join(os.MkdirAll(out, 0o755), os.Mkdir(dir, 0o755)); err != nil {
+		return err
+	}
+	return errors.Join(
+		runTool(".", "cp", "-pR", h.Scratch+"/.", dir),
+		os.WriteFile(filepath.Join(dir, "truth.json"), truth, 0o644),
+		os.WriteFile(filepath.Join(dir, "script.txt"), []byte(strings.Join(h.Script, "\n")+"\n"), 0o644),
+		os.WriteFile(filepath.Join(dir, "story.txt"), []byte(strings.Join(h.Story, "\n")+"\n"), 0o644))
+}

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"errors"
+	"hash/crc32"
+	"slices"
+	"sync"
+
+	"kafsck/internal/testing/historytest"
+)
+
+// kindError is the kind of failure in which the generator or kafsck gives no answer.
+const kindError = "error"
+
+// trial is a script, and what its checks have found.
+type trial struct {
+	name   string
+	script []string
+
+	results  map[historytest.Shape]historytest.Result
+	failures []failure
+}
+
+// sweep plays and checks the trials on o.jobs workers.
+func sweep(trials []*trial, o options) error {
+	queue := make(chan *trial, len(trials))
+	for _, t := range trials {
+		queue <- t
+	}
+	close(queue)
+	errs := make([]error, min(o.jobs, len(trials)))
+	var group sync.WaitGroup
+	for i := range errs {
+		group.Go(func() { errs[i] = work(queue, o) })
+	}
+	group.Wait()
+	return errors.Join(errs...)
+}
+
+func work(queue <-chan *trial, o options) error {
+	w, err := newWorker(o.program)
+	if err != nil {
+		return err
+	}
+	for t := range queue {
+		h := w.try(t, o)
+		if o.shrink && len(t.failures) > 0 {
+			t.script = shrink(t.script, func(script []string) bool { return w.breaks(script, t.failures[0]) })
+			h = w.try(t, o)
+		}
+		if o.out != "" && h != nil {
+			err = errors.Join(err, save(h, o.out, t.name))
+		}
+	}
+	return errors.Join(err, w.close())
+}
+
+func (w *worker) try(t *trial, o options) *historytest.History {
+	t.results, t.failures = map[historytest.Shape]historytest.Result{}, nil
+	fail := func(shape historytest.Shape, v historytest.Violation) {
+		t.failures = append(t.failures, failure{v, t.name, shape})
+	}
+	h, err := w.play(t.script)
+	if err != nil {
+		fail(historytest.Complete, historytest.Violation{Kind: kindError, Detail: err.Error()})
+		return h
+	}
+	for _, shape := range chooseShapes(h, t.name, o.shapes) {
+		result, err := w.check(h, shape)
+		if err != nil {
+			fail(shape, historytest.Violation{Kind: kindError, Detail: err.Error()})
+			continue
+		}
+		t.results[shape] = result
+		for _, v := range result.Violations {
+			fail(shape, v)
+		}
+	}
+	return h
+}
+
+// chooseShapes resolves the flag -shapes. The name of the history decides what is left to chance.
+func chooseShapes(h *historytest.History, name, wanted string) []historytest.Shape {
+	chance := int(crc32.ChecksumIEEE([]byte(name)) >> 1)
+	others, withoutBroker := h.Shapes()
+	if len(withoutBroker) > 0 {
+		others = append(others, withoutBroker[chance%len(withoutBroker)], regenerated)
+	}
+	switch {
+	case wanted == "one" && len(others) > 0:
+		return []historytest.Shape{historytest.Complete, others[chance%len(others)]}
+	case wanted == "one", wanted == "all":
+		return slices.Insert(others, 0, historytest.Complete)
+	}
+	return []historytest.Shape{historytest.Shape(wanted)}
+}

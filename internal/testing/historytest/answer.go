@@ -1,0 +1,157 @@
+package historytest
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+)
+
+// Kafsck runs a command of the program under test. An exit code is no error.
+type Kafsck func(args ...string) (Output, error)
+
+// Output is what a command left.
+type Output struct {
+	Stdout, Stderr string
+	Code           int
+}
+
+// Capture runs a command in this process. main is cli.Main.
+func Capture(main func([]string, io.Reader, io.Writer, io.Writer) int, args []string) Output {
+	var stdout, stderr strings.Builder
+	code := main(args, strings.NewReader(""), &stdout, &stderr)
+	return Output{stdout.String(), stderr.String(), code}
+}
+
+// Lines decodes the JSON lines of one type.
+func Lines[T any](out Output, lineType string) ([]T, error) {
+	var found []T
+	for text := range strings.Lines(out.Stdout) {
+		if !strings.HasPrefix(text, `{"type":"`+lineType+`"`) {
+			continue
+		}
+		var line T
+		if err := json.Unmarshal([]byte(text), &line); err != nil {
+			return nil, fmt.Errorf("%w in %s", err, text)
+		}
+		found = append(found, line)
+	}
+	return found, nil
+}
+
+// The values of a loss's "committed".
+const (
+	yes     = "yes"
+	no      = "no"
+	unknown = "unknown"
+)
+
+// incomplete is the bit of the exit code that says that something could not be determined.
+const incomplete = 2
+
+type loss struct {
+	From, To                *int64
+	Epochs                  []int32
+	Basis, Committed, Cause string
+	AtRisk                  bool
+}
+
+// covers reports whether the loss names a record. A range without an end names none.
+func (l loss) covers(r Record) bool {
+	if l.From == nil || l.To == nil {
+		return false
+	}
+	// Without a copy, the files show offsets, and not always the epoch in which they were written.
+	ofEpoch := slices.Contains(l.Epochs, r.Epoch) || l.Basis == "trace"
+	return ofEpoch && *l.From <= r.Offset && r.Offset < *l.To
+}
+
+type finding struct{ Code, Severity string }
+
+type count struct {
+	UserRecords    int
+	AtLeast, About bool
+}
+
+type totals struct{ Committed, Unproven count }
+
+func (t totals) isLowerBound() bool { return t.Committed.AtLeast || t.Unproven.AtLeast }
+
+// answer is the verdict on one shape of a history.
+type answer struct {
+	Class, Headline string
+	Lost, AtRisk    totals
+
+	code     int
+	losses   []loss
+	findings []finding
+}
+
+func ask(kafsck Kafsck, args []string) (*answer, error) {
+	out, err := kafsck(append([]string{"verdict", "--json"}, args...)...)
+	if err != nil {
+		return nil, err
+	}
+	verdicts, err := Lines[answer](out, "verdict")
+	if err != nil {
+		return nil, err
+	}
+	if len(verdicts) != 1 || out.Code > 3 {
+		return nil, fmt.Errorf("exit code %d, want a verdict on %v: %s", out.Code, args, out.Stderr)
+	}
+	a := &verdicts[0]
+	a.code = out.Code
+	a.findings, err = Lines[finding](out, "finding")
+	if err != nil {
+		return nil, err
+	}
+	a.losses, err = Lines[loss](out, "loss")
+	return a, err
+}
+
+// grade returns the strongest "committed" of the losses that name a record, or "" if none does.
+func (a *answer) grade(r Record) string {
+	for _, grade := range []string{yes, unknown, no} {
+		if slices.ContainsFunc(a.losses, func(l loss) bool { return l.Committed == grade && l.covers(r) }) {
+			return grade
+		}
+	}
+	return ""
+}
+
+// allowsMore reports whether the answer says that records may be lost which it does not name.
+func (a *answer) allowsMore() bool {
+	// These two report a loss without a range or a total.
+	isTruncation := func(f finding) bool { return f.Code == "truncated-at-start" && f.Severity != "note" }
+	isUncounted := a.Class == "every-leader-loses" || slices.ContainsFunc(a.findings, isTruncation)
+	isLowerBound := a.Lost.isLowerBound() || a.AtRisk.isLowerBound()
+	return a.code&incomplete != 0 || isLowerBound || isUncounted
+}
+
+// reports is true if some records are called lost, with that value of "committed".
+func (a *answer) reports(grade string) bool {
+	return slices.ContainsFunc(a.losses, func(l loss) bool { return l.Committed == grade && !l.AtRisk })
+}
+
+// onlyWarnsOfAge reports whether the only complaint is that retention would empty the log if its broker started today.
+// That is true, because every history lies in the past.
+func (a *answer) onlyWarnsOfAge() bool {
+	warnings := slices.DeleteFunc(slices.Clone(a.findings), func(f finding) bool { return f.Severity == "note" })
+	isMild := a.code == 1 && (a.Class == "warning" || a.Class == "no-leader")
+	return isMild && slices.Equal(slices.Compact(warnings), []finding{{"retention-empties-log", "warning"}})
+}
+
+func (a *answer) String() string {
+	return fmt.Sprintf("exit code %d, %s", a.code, a.Headline)
+}
+
+// gradeOfCopy is grade for the losses that a copy has, which name records and not only offsets.
+func (a *answer) gradeOfCopy(r Record) string {
+	for _, l := range a.losses {
+		if l.Basis == "copy" && l.covers(r) {
+			return l.Committed
+		}
+	}
+	return ""
+}
