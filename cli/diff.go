@@ -30,7 +30,8 @@ func newDiffCommand(a *console.App) *cobra.Command {
 		Long: `Compare the replicas of each partition: what they have in common, every range
 in which they differ, and what kind of difference it is. Each replica is
 compared with the leader's, or with all others if there is no leader. For one
-partition, it also draws the leader epochs of each replica.
+partition, it begins with the fork and the records that each side lacks, and
+draws the leader epochs of each replica.
 
 --records shows the last common record, and then those that differ, as git diff
 would. They are decoded as in the browser. Without it, no value is printed.
@@ -39,7 +40,7 @@ Folders, segments or archives that each hold one log are taken as copies of one
 partition, unless their topic ids differ or their names show different partitions.` + pathHelp + exitHelp(
 			"0  the replicas agree, or a follower only lags",
 			"1  they differ",
-			"2  something could not be read, a leader's disk is not among the inputs, or no two logs could be paired (3: both)"),
+			"2  something could not be read, a leader's disk is not among the inputs, or the logs could not be compared (3: both)"),
 		Example: `  kafsck diff leader/ follower/
   kafsck diff copies/
   kafsck diff --records 5 --partition orders-3 copies/
@@ -66,6 +67,7 @@ partition, unless their topic ids differ or their names show different partition
 // diffCase runs the verb on discovered inputs.
 func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *diffOptions, opt incident.Options) error {
 	opt.Compare = true
+	opt.CountDifferences = true
 	opt.DivergencesOnly = opt.Known == nil && !a.JSON && a.Quiet // the steps need the losses
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {

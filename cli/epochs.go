@@ -35,11 +35,13 @@ and the elections in the cluster metadata. Every disagreement is listed with its
 likely cause and whether it is normal for a healthy broker. Partitions that agree
 are summarised; --all shows them too.
 
+Replicas have diverged if one would truncate its log to follow the other.
+
 A PATH may also be a leader-epoch-checkpoint without its log, under any name.` + pathHelp + exitHelp(
 			"0  every epoch checkpoint matches its log, and the replicas agree or only lag",
-			"1  a leader-epoch-checkpoint does not match its log, replicas have different epochs at the same",
-			"   offsets, or a batch has an epoch that nothing confirms",
-			"2  something could not be read (3: both)"),
+			"1  a leader-epoch-checkpoint does not match its log, the replicas have diverged,",
+			"   or a batch has an epoch that nothing confirms",
+			"2  something could not be read, or assumed copies have no batch in common (3: both)"),
 		Example: `  kafsck epochs copies/
   kafsck epochs --all --partition orders-3 broker-1/ broker-2/`,
 		Args: needPaths,
@@ -81,7 +83,7 @@ func epochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 				}
 			}
 		}
-		return verdict.EpochsStatus(e)
+		return verdict.EpochsStatus(e) | verdict.PairingStatus(p)
 	}
 	return s.writeOutput(ctx, verbOutput{
 		verb: "epochs", bits: bits,

@@ -39,9 +39,9 @@ or archive of those. No cluster is needed. Only "recover" and "repair" change lo
   kafsck incident
       LOST   100 committed records of unclean-demo-0: offsets 100–199 are not in the log …
   kafsck epochs incident
-      DIVERGED 1 of 1 partition: the replicas have different leader epochs at the same offsets
+      DIVERGED 1 of 1 partition: the replicas fork at offset 100, so broker 1 would truncate …
   kafsck diff incident
-      DIFFER the replicas of unclean-demo-0 differ
+      DIFFER unclean-demo-0 forks at offset 100: 100 records only on broker 1, …
 
   Find a record, or browse them all with "kafsck tui incident":
   kafsck grep onlyleader-42 incident

@@ -36,6 +36,24 @@ type Divergence struct {
 	Bad       int // the index of the side that is damaged or lacks records; -1 for neither or both
 	// CopiedLater marks records that are only in the copy taken later.
 	CopiedLater bool
+	// Fork is the offset at which the leader epochs diverge, in the first divergence that this explains. It lies below
+	// From if compaction or retention has removed the first records after it. [Pair] leaves it and Count to its caller.
+	Fork  *int64
+	Count *Count
+}
+
+// Count has the number of records that each side of a divergence has, and the other lacks.
+type Count struct {
+	Records   [2]int64
+	Estimated bool // each offset was counted as a record
+}
+
+// Start returns the first offset at which the copies are known to differ, even if neither has a record there any more.
+func (d *Divergence) Start() int64 {
+	if d.Fork == nil {
+		return d.From
+	}
+	return min(d.From, *d.Fork)
 }
 
 // region gathers one stretch of differing blocks.

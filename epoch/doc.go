@@ -13,7 +13,8 @@
 //	Cache       (0,0)           (2,100)        (3,180)
 //
 // [Compare] lists how the file differs from the batches, and which differences a healthy broker can cause. [Relate]
-// says where a log leaves the history of another, and [Meet] where their batches first show different epochs.
+// says where a log leaves the history of another, and [FindFork] applies that to two logs in either order. [Meet] says
+// where their batches first show different epochs.
 //
 // The rules of Cache follow org.apache.kafka.storage.internals.epoch.
 // LeaderEpochFileCache as it has been since Kafka 2.7.

@@ -14,6 +14,8 @@ type Log struct {
 	// End is the log end offset. If the last offsets before it have no intact batch, the checkpoint supplies their
 	// epoch. Leave End at 0 to consider only the batches.
 	End int64
+	// Leads is set if the log is known to be the leader's, and to have ended at End. Its last epoch then ends there.
+	Leads bool
 }
 
 // Kind says whether a log is part of the history of another.
@@ -39,7 +41,7 @@ type Relation struct {
 // An epoch has one leader, and a leader assigns each offset once. Two logs that have the same epoch at an offset
 // therefore have the same records up to that offset.
 //
-// The other log's last epoch has no end, because its leader may have written more than this copy has.
+// Unless the other log leads, its last epoch has no end, because its leader may have written more than this copy has.
 func Relate(log, other Log) Relation {
 	own, history := log.ranges(), other.History()
 	if len(own) == 0 {
@@ -52,6 +54,8 @@ func Relate(log, other Log) Relation {
 	}
 	r := Relation{Shared, sharedEnd(own, history)}
 	switch {
+	case other.Leads && last.Epoch >= 0 && other.End < last.To:
+		r = Relation{Diverged, min(r.SharedEnd, other.End)}
 	case last.Epoch < 0 || len(history) == 0:
 		r.Kind = Unknown
 	case r.SharedEnd < last.To:

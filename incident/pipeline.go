@@ -53,7 +53,7 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 	if opt.FilesOnly {
 		return p, true
 	}
-	ready = succeeded(p, compare.FindLeader(in, p))
+	ready = succeeded(p, compare.FindUnrelated(p)) && succeeded(p, compare.FindLeader(in, p))
 	crash.Find(in, p)
 	return p, ready
 }
@@ -93,6 +93,9 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	findings.CheckJournal(p)
 	compare.MissingDetail(in, p, &losses.Estimates)
 	known.Rest(opt.Known, p)
+	if opt.CountDifferences {
+		succeeded(p, compare.CountDifferences(p))
+	}
 	inc.judgeProducers(ctx, p)
 	if opt.Tell {
 		findings.ReportComparison(p)

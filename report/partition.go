@@ -76,7 +76,7 @@ func (j *JSON) Ruling(p *incident.Partition) {
 func (j *JSON) Divergences(p *incident.Partition) {
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
-		l := divergenceLine{subject: jsonline.AboutPartition("divergence", p), Kind: d.Kind, From: d.From, To: d.To, CommonEnd: d.CommonEnd,
+		l := divergenceLine{subject: jsonline.AboutPartition("divergence", p), Kind: d.Kind, From: d.Start(), To: d.To, CommonEnd: min(d.CommonEnd, d.Start()),
 			EqualFrom: d.EqualFrom, CopiedLater: d.CopiedLater}
 		copies, sides := diagnosis.OrderSides(d)
 		for i, c := range copies {

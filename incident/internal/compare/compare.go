@@ -9,16 +9,13 @@ import (
 	"kafsck/replica"
 )
 
-// Replicas compares the live replicas: each with the leader, or all pairs where there is no leader or the
+// Replicas compares the live and the requested copies: each with the leader, or all pairs where there is no leader or the
 // leader's disk is absent.
 func Replicas(inc *model.Inputs, p *model.Partition) error {
 	if p.Ruling.Removed || p.Metadata.Foreign {
 		return nil
 	}
-	if err := findUnrelated(p); err != nil {
-		return err
-	}
-	live := p.ReadableLive()
+	live := lists.Filter(p.Copies, func(c *model.Copy) bool { return c.Readable() && c.IsCompared() && !c.Extra })
 	if p.Compacted() {
 		p.Work.Expect(bytesToCompare(live))
 	}
@@ -71,6 +68,7 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 	if err != nil {
 		return err
 	}
+	markFork(p, a, b, ds)
 	for _, d := range ds {
 		if err := markCopySkew(p, &d, [2]*model.Copy{a, b}); err != nil {
 			return err

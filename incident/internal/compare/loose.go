@@ -8,13 +8,13 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// findUnrelated fills in Copy.Unrelated. Two partitions of one topic have the same id, so only a common batch shows that
+// FindUnrelated fills in Copy.Unrelated. Two partitions of one topic have the same id, so only a common batch shows that
 // logs of other names belong together.
-func findUnrelated(p *model.Partition) error {
+func FindUnrelated(p *model.Partition) error {
 	if !p.Assumed {
 		return nil
 	}
-	copies := slices.Collect(p.ReadableCopies)
+	copies := slices.DeleteFunc(slices.Collect(p.ReadableCopies), (*model.Copy).IsBareCheckpoint)
 	for _, c := range copies {
 		c.Unrelated = new([]int)
 	}

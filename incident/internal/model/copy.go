@@ -59,6 +59,8 @@ type Copy struct {
 	// Extra is set if the broker has two live directories of this partition and this is the one with the older
 	// epoch or the shorter log. A broker refuses to start with both.
 	Extra bool
+	// Requested is set for the log of a directory with logdir.Partition.Requested.
+	Requested bool
 	// Fragments counts the segments, batches and bytes that could still be read from a log that had a read
 	// error. It is zero if the log was read without an error.
 	Fragments Extent

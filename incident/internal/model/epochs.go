@@ -71,8 +71,10 @@ type EpochRange struct {
 type EpochPair struct {
 	A, B *Copy
 	epoch.Meeting
-	// Unproved is set if a bare checkpoint differs in a way that lag or compaction would also explain.
+	// Unproved is set if lag or compaction would also explain the difference, or if the logs may be different partitions.
 	Unproved bool
+	// Truncates is the copy that would drop its records from Offset on to follow the other one, or nil.
+	Truncates *Copy
 }
 
 // Election describes one leader epoch of a partition according to the cluster metadata: who became
@@ -265,13 +267,13 @@ func inMetadata(e int32, changes []kraft.Change) *bool {
 func (e *Epochs) compareCopies(p *Partition) {
 	var live []*CopyEpochs
 	for x := range lists.Pointers(e.Copies) {
-		if c := x.Copy; c.State == replica.Live {
+		if x.Copy.IsCompared() {
 			live = append(live, x)
 		}
 	}
 	for i, a := range live {
 		for _, b := range live[i+1:] {
-			e.Pairs = append(e.Pairs, pairOf(a, b))
+			e.Pairs = append(e.Pairs, p.pairOf(a, b))
 		}
 	}
 	for _, a := range live {

@@ -83,11 +83,11 @@ func (e *CopyEpochs) Lineage(openEnd int64) (l epoch.Lineage) {
 }
 
 // pairOf compares the epochs of two copies.
-func pairOf(a, b *CopyEpochs) EpochPair {
-	pair := EpochPair{A: a.Copy, B: b.Copy, Meeting: epoch.Meet(a.Lineage(0), b.Lineage(0))}
+func (p *Partition) pairOf(a, b *CopyEpochs) EpochPair {
 	if !a.Copy.IsBareCheckpoint() && !b.Copy.IsBareCheckpoint() {
-		return pair
+		return p.ForkOf(a.Copy, b.Copy)
 	}
+	pair := EpochPair{A: a.Copy, B: b.Copy, Meeting: epoch.Meet(a.Lineage(0), b.Lineage(0))}
 	if pair.Parted {
 		// A follower of a compacted log begins an epoch at the first batch that is left.
 		later := max(pair.Epochs[0], pair.Epochs[1])

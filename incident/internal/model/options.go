@@ -114,6 +114,8 @@ type Options struct {
 	// DivergencesOnly promises that the caller will not look at losses, which may then be incomplete. Internal
 	// topics are read only if Partition.Undetermined depends on them.
 	DivergencesOnly bool
+	// CountDifferences fills in the Count of each divergence.
+	CountDifferences bool
 	// Background keeps one core free, if there are several, so that an interactive program stays responsive.
 	Background bool
 	// Leadership, if not nil, asks what would happen if each replica became the leader.

@@ -8,7 +8,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
-	"kafsck/replica"
 )
 
 // Coverage says what a run has covered. A headline that reports no fault claims only what it shows; see claim.go.
@@ -97,11 +96,12 @@ func (s *Seen) add(p *incident.Partition) {
 	if p.KeysUncompared {
 		s.KeysUncompared = append(s.KeysUncompared, p.Name)
 	}
-	read := lists.Filter(p.Copies, func(c *incident.Copy) bool { return c.State == replica.Live && c.Err == nil })
+	read := lists.Filter(p.Copies, func(c *incident.Copy) bool { return c.IsCompared() && c.Err == nil })
 	for _, c := range read {
 		s.Brokers = Union(s.Brokers, c.Broker)
 	}
-	if p.Removal != "" {
+	isRequested := slices.ContainsFunc(read, func(c *incident.Copy) bool { return c.Requested })
+	if p.Removal != "" && !isRequested {
 		s.Removed++
 	} else {
 		s.addReplicas(p, read)

@@ -60,6 +60,7 @@ func (q Question) Of(p *incident.Partition) Partition {
 	if len(p.Errors) > 0 {
 		raise(NotRead, Incomplete)
 	}
+	v.Status |= PairingStatus(p)
 	if q.LossOnly {
 		return v
 	}
@@ -147,7 +148,8 @@ func EligibleElsewhere(p *incident.Partition) []int32 {
 // Matters reports whether a divergence needs attention. It does not if it is explained by follower
 // lag, by compaction at different times, or by disks that were copied one after the other.
 func Matters(d *incident.Divergence) bool {
-	return d.Kind != diff.Behind && d.Kind != diff.Compaction && !d.CopiedLater
+	isLag := d.Kind == diff.Behind && d.Fork == nil
+	return !isLag && d.Kind != diff.Compaction && !d.CopiedLater
 }
 
 // Diverges reports whether any divergence of a partition matters.

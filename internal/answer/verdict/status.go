@@ -34,7 +34,15 @@ func (q Question) CheckStatus(p *incident.Partition) Status {
 
 // DiffStatus is the status of a partition in kafsck diff.
 func DiffStatus(p *incident.Partition) Status {
-	return StatusOf(Diverges(p), Unjudged(p)) | HotCopyStatus(p)
+	return StatusOf(Diverges(p), Unjudged(p)) | HotCopyStatus(p) | PairingStatus(p)
+}
+
+// PairingStatus is Incomplete if a log is assumed to be a copy of others, but has no batch in common with any.
+func PairingStatus(p *incident.Partition) Status {
+	if !p.Assumed {
+		return 0
+	}
+	return StatusOf(false, !eachHasPartner(p.Directories(), (*incident.Copy).IsRelatedTo))
 }
 
 // EpochsStatus is Problem for a wrong epoch file, a batch with an unconfirmed epoch, or diverged replicas.

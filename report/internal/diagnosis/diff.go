@@ -15,7 +15,6 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
 	"kafsck/report/internal/page"
 )
 
@@ -35,7 +34,9 @@ func meaning(d *incident.Divergence) string {
 	switch d.Kind {
 	case diff.Behind:
 		s = lacks + " has not fetched these yet, which is normal"
-		if verdict.IsRebuilt(d.A, d.B) || verdict.IsRebuilt(d.B, d.A) {
+		if d.Fork != nil {
+			s = fmt.Sprintf("%s lacks these, and the leader epochs diverge at offset %d", lacks, *d.Fork)
+		} else if verdict.IsRebuilt(d.A, d.B) || verdict.IsRebuilt(d.B, d.A) {
 			s = lacks + " has not fetched these, and retention has removed some of them since"
 		}
 	case diff.LeaderBehind:
@@ -78,11 +79,14 @@ func missingKeys(d *incident.Divergence) string {
 	return fmt.Sprintf("key %q is", d.Key)
 }
 
-// sideName names one of two compared copies. It adds the directory if both are on the same broker.
+// sideName names one of two compared copies. It adds the state or the directory if the broker does not identify it.
 func sideName(copies [2]*incident.Copy, i int) string {
 	name := visible.Escape(copies[i].Broker.Label())
-	if copies[0].Broker == copies[1].Broker {
-		name += " (" + visible.Escape(copies[i].Dir) + ")"
+	switch c := copies[i]; {
+	case copies[0].Broker == copies[1].Broker && copies[0].State == copies[1].State:
+		name += " (" + visible.Escape(c.Dir) + ")"
+	case c.Requested:
+		name += " (" + string(c.State) + ")"
 	}
 	return name
 }
@@ -113,6 +117,9 @@ type Diff struct {
 	forks          []forkRow
 	// lost describes the losses of the first item. It is shown if that is the only one.
 	lost narrate.Lines
+	// lag counts the normal differences of the last such partition. mayNotLag is set if a shorter log may be the leader's.
+	lag       string
+	mayNotLag bool
 }
 
 // Add adds one partition. Only the text to print is kept.
@@ -132,19 +139,19 @@ func (t *Diff) classify(x *incident.Partition) {
 	name := page.PartitionLabel(t.Paths, x)
 	compared := t.verdict.Seen.By[verdict.Compared]
 	t.verdict.Add(x)
-	live := lists.Without(x.Copies, func(c *incident.Copy) bool { return c.State != replica.Live || c.Err != nil })
+	live := lists.Without(x.Copies, func(c *incident.Copy) bool { return !c.IsCompared() || c.Err != nil })
 	lacksDetail := slices.ContainsFunc(x.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" })
 	it := item{topic: x.Topic, partition: x.Name, totals: verdict.Total(x.Topic, x.Losses)}
 	switch {
 	case verdict.Diverges(x):
-		it.class, it.prose = verdict.Differs, "the replicas of "+name+" differ"
+		it.class, it.prose = verdict.Differs, differenceHeadline(x, name)
 		kinds := strings.Join(differenceKinds(x), " + ")
 		it.short = name + ": " + kinds
 		t.kinds.Add(kinds)
 		fork := forkRow{partition: name, problem: kinds}
 		for d := range lists.Pointers(x.Divergences) {
 			if verdict.Matters(d) {
-				fork.offsets = append(fork.offsets, d.From)
+				fork.offsets = append(fork.offsets, d.Start())
 			}
 		}
 		t.forks = append(t.forks, fork)
@@ -170,8 +177,14 @@ func (t *Diff) classify(x *incident.Partition) {
 		for i := range x.Divergences {
 			d := &x.Divergences[i]
 			reasons = append(reasons, normalReason(d))
-			t.normal = append(t.normal, fmt.Sprintf("%s, %s: %s", name, words.Offsets(d.From, d.To), meaning(d)))
+			text := meaning(d)
+			if d.Kind == diff.Behind && hasUnknownLeader(x) && !d.B.Requested {
+				t.mayNotLag = true
+				text = lagWithoutLeader(d)
+			}
+			t.normal = append(t.normal, fmt.Sprintf("%s, %s: %s", name, words.Offsets(d.From, d.To), text))
 		}
+		t.lag = lagClause(x)
 		t.healthy.Add(strings.Join(lists.Distinct(reasons), " + "))
 		return
 	}
@@ -196,14 +209,20 @@ func whyUncompared(x *incident.Partition) string {
 // compare adds each divergence of a partition to its item, with what either side holds.
 func (t *Diff) compare(it *item, x *incident.Partition) {
 	var pair [2]*incident.Copy
+	counts := map[[2]*incident.Copy]string{}
+	if totals := pairTotals(x); len(totals) > 1 { // the headline has only one of them
+		for _, total := range totals {
+			counts[total.copies] = words.When(total.sum() > 0, "; "+total.counts(false))
+		}
+	}
 	for i := range x.Divergences {
 		d := &x.Divergences[i]
 		copies, sides := OrderSides(d)
 		if copies != pair {
 			pair = copies
-			it.row("compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d))
+			it.row("compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d)+counts[[2]*incident.Copy{d.A, d.B}])
 		}
-		it.row(string(d.Kind), words.Offsets(d.From, d.To)+": "+meaning(d))
+		it.row(string(d.Kind), words.Offsets(d.Start(), d.To)+": "+meaning(d))
 		if d.Kind == diff.RecordLoss && !page.ShowsDetail(t.Paths) {
 			continue // the row above says it all
 		}
@@ -219,7 +238,7 @@ func (t *Diff) compare(it *item, x *incident.Partition) {
 // differenceNames are the kinds of divergence in plain words.
 var differenceNames = map[diff.Kind]string{
 	diff.EpochFork: "diverged", diff.ContentFork: "different records", diff.SameEpochConflict: "diverged within an epoch",
-	diff.LeaderBehind: "leader is shorter", diff.MissingRange: "records missing", diff.RecordLoss: "keys missing",
+	diff.Behind: "diverged", diff.LeaderBehind: "leader is shorter", diff.MissingRange: "records missing", diff.RecordLoss: "keys missing",
 }
 
 // normalReason says why a difference is harmless.
@@ -255,10 +274,11 @@ func differenceKinds(x *incident.Partition) (kinds []string) {
 // prefix says up to which offset two replicas are identical.
 func prefix(d *incident.Divergence) string {
 	start := max(d.A.Log.LogStartOffset, d.B.Log.LogStartOffset)
-	if d.CommonEnd <= start {
+	end := min(d.CommonEnd, d.Start())
+	if end <= start {
 		return "they differ from the first offset"
 	}
-	return "identical at " + words.Offsets(start, d.CommonEnd)
+	return "identical at " + words.Offsets(start, end)
 }
 
 // extent returns the offsets that all of the replicas have.
@@ -297,13 +317,29 @@ func (t *Diff) Print(w io.Writer) error {
 	} else if len(t.items) > page.FewPartitions {
 		limit = 0
 	}
-	s.bottom = slices.Concat(s.bottom, t.others(limit), t.lossPointer(), page.RebuildLines(t.Scope), page.LimitLines(t.Scope), strings.Split(page.CheckedLine(t.Scope), "\n"))
+	s.bottom = slices.Concat(s.bottom, t.others(limit), t.lossPointer(), page.RebuildLines(t.Scope), t.remarks())
 	if len(t.items) > 0 {
 		s.details = page.UnfoldHint(t.Paths, t.items[0].partition, "diff")
 	}
 	t.chart.placeIn(s)
 	s.appendix = t.Records.text()
 	return page.Write(w, s.lines())
+}
+
+// remarks says what was checked, and what limits the answer. For one partition without metadata, which is the same in
+// every run on copied logs, that takes one line.
+func (t *Diff) remarks() []string {
+	s := *t.Scope
+	hasOtherLimit := s.Metadata.Unusable || s.Metadata.SnapshotOnly || s.BytesVerified < s.Bytes
+	isRoutine := s.Partitions == 1 && s.WithoutMetadata == 1 && !hasOtherLimit
+	checked := page.ScopeProse(&s)
+	if isRoutine && !t.Paths.Full {
+		logs := words.If(len(s.Assumptions) > 0, words.Quantity(s.Replicas, "log")+" assumed to be copies", words.Quantity(s.Replicas, "replica"))
+		checked = fmt.Sprintf("Checked: %s, %s; without cluster metadata a loss may go unnoticed%s", logs, words.Batches(s.Batches), page.ManifestClause(&s))
+		s.WithoutMetadata = 0
+		s.Assumptions = nil
+	}
+	return append(page.LimitLines(&s), strings.Split(page.ScopeLine(&s, checked), "\n")...)
 }
 
 // lossPointer states the losses that the text has not shown. Replicas agree again once lost records are truncated, and
@@ -345,6 +381,9 @@ func (t *Diff) allClear() []string {
 	if covered.Seen.Paired == 0 && !covered.NotCompared() {
 		return page.Wrap("", "Nothing to compare: these inputs have only one replica of each partition.")
 	}
+	if t.Scope.Partitions == 1 && t.lag != "" && !t.Scope.Known.Any() {
+		return page.AllClear(covered.ClaimOfReplicas("no fork: " + t.lag + ", and otherwise the replicas agree"))
+	}
 	apart := words.If(t.Scope.Known.Any(), ", apart from what --known lists", words.When(len(t.normal) > 0, ", apart from normal differences"))
 	return page.AllClear(covered.ClaimOfReplicas("the replicas agree" + apart))
 }
@@ -361,6 +400,9 @@ func (t *Diff) others(limit int) []string {
 		}
 	}
 	add(t.normal, words.Count(t.healthy.Sum(), "partition has", "partitions have")+" only normal differences: "+t.healthy.String()+".")
+	if t.mayNotLag && len(t.items) == 0 {
+		out.Wrap("", lagPremise)
+	}
 	if len(t.normal) > limit {
 		limit = 0 // partitions listed by name would stand out next to others that are only counted
 	}

@@ -126,7 +126,7 @@ func legitimateRows(e *incident.Epochs, names []string) []string {
 	for i := range e.Copies {
 		byKind := map[epoch.DifferenceKind][]string{}
 		for _, d := range e.Copies[i].Differences {
-			if !d.Legitimate {
+			if !d.Legitimate || beginsFork(e, d) {
 				continue
 			}
 			g := slices.IndexFunc(groups, func(g *group) bool { return g.kind == d.Kind })
@@ -163,6 +163,13 @@ func legitimateRows(e *incident.Epochs, names []string) []string {
 	return lines
 }
 
+// beginsFork reports whether replicas diverge at an entry of a checkpoint, which must then not be called normal.
+func beginsFork(e *incident.Epochs, d epoch.Difference) bool {
+	return slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool {
+		return p.Parted && p.Offset == d.StartOffset && slices.Contains(p.Epochs[:], d.Epoch)
+	})
+}
+
 // commonHistoryRows says up to which offset the replicas have the same leader epochs.
 func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 	if len(e.Pairs) == 0 {
@@ -183,19 +190,21 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 		sides := [2]*incident.Copy{p.A, p.B}
 		a, b := sideName(sides, 0), sideName(sides, 1)
 		switch {
-		case p.Unproved:
+		case p.Unproved && (p.A.IsBareCheckpoint() || p.B.IsBareCheckpoint()):
 			parted.WideRow(2, "differ", fmt.Sprintf("from offset %d on, %s has epoch %s and %s has epoch %s. They have diverged if both logs have records there, which only the segments show",
 				p.Offset, a, epochName(p.Epochs[0]), b, epochName(p.Epochs[1])))
 		case p.Parted:
-			if l := x.Ruling.Leader; l != nil && *l == p.B.Broker && p.A.Broker != p.B.Broker { // say that the follower diverged from the leader
+			if p.Truncates == p.A || x.Ruling.LeaderCopy == p.B { // say that the follower diverged from the leader
 				a, b = b, a
 				p.Epochs[0], p.Epochs[1] = p.Epochs[1], p.Epochs[0]
 			}
 			last := fmt.Sprintf("at offset %d, after epoch %s", p.Offset, epochName(p.Epoch))
 			if p.Epoch < 0 {
-				last = fmt.Sprintf("at offset %d", p.Offset)
+				last = fmt.Sprintf("at offset %d%s", p.Offset, words.When(mayForkEarlier(p), " or earlier"))
 			}
-			parted.WideRow(2, "diverged", fmt.Sprintf("%s diverged from %s %s. From there on, %s has epoch %s and %s has epoch %s", b, a, last, a, epochName(p.Epochs[0]), b, epochName(p.Epochs[1])))
+			leaderHas := words.If(p.Truncates != nil && p.Epochs[0] < 0, "nothing", "epoch "+epochName(p.Epochs[0]))
+			parted.WideRow(2, words.If(p.Unproved, "diverged?", "diverged"),
+				fmt.Sprintf("%s diverged from %s %s. From there on, %s has %s and %s has epoch %s", b, a, last, a, leaderHas, b, epochName(p.Epochs[1])))
 		case !p.Overlap:
 			apart = append(apart, page.WideLabelRow(2, "nothing in common", fmt.Sprintf("%s and %s have no offsets in common", a, b))...)
 		default:

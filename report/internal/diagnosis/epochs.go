@@ -31,7 +31,7 @@ type Epochs struct {
 	defects   int      // partitions with a file that does not fit its log
 	files     int      // files that do not fit their log
 	parted    int      // partitions whose replicas diverged
-	unproved  int      // those of parted in which only bare checkpoints suggest it
+	unproved  int      // those of parted in which that is not proved
 	suspect   int      // batches with a suspect epoch
 	repair    bool     // "repair epochs" would help, because the fault is in a file and not in a log that is too short
 	legacy    int      // partitions with messages that carry no epochs
@@ -40,10 +40,9 @@ type Epochs struct {
 	topics    page.TopicTable
 	forks     []forkRow
 	events    verdict.Events // unclean elections after which replicas diverged
-	// shorter counts by topic the partitions that have not diverged, but whose leader lacks offsets. Copies of running
-	// brokers can look like that, so it is reported only beside a divergence, or if such a leader was elected uncleanly.
-	shorter        page.Tallies
-	electedShorter bool
+	// fork and doubt describe the last proved and unproved divergence, and replica the last partition with a single log.
+	fork, doubt, replica string
+	mayNotLag            bool // a shorter log may be the leader's
 }
 
 // Add adds one partition. Only the text to print is kept.
@@ -63,7 +62,7 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 			}
 		}
 	}
-	parted := slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool { return p.Parted })
+	diverged, parted := lists.Find(e.Pairs, func(p incident.EpochPair) bool { return p.Parted })
 	unread := len(x.Errors) > 0
 	if defects > 0 {
 		t.defects++
@@ -71,12 +70,16 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	}
 	if parted {
 		t.parted++
-		if !slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool { return p.Parted && !p.Unproved }) {
+		if fork := forkHeadline(x, e); fork != "" {
+			t.fork = fork
+		} else {
 			t.unproved++
+			t.doubt = whyUnproved(diverged)
 		}
-	} else if leaderIsShorter(x) {
-		t.shorter.Add(x.Topic)
-		t.electedShorter = t.electedShorter || awaitsFirstBatch(e)
+	}
+	t.mayNotLag = t.mayNotLag || (hasUnknownLeader(x) && slices.ContainsFunc(e.Pairs, isUneven))
+	if len(e.Copies) == 1 && len(e.Copies[0].Copy.Log.Segments) > 0 {
+		t.replica = replicaHeadline(&e.Copies[0])
 	}
 	t.suspect += suspect
 	if slices.ContainsFunc(x.Copies, func(c *incident.Copy) bool { return isTruncatedEnd(x, c) }) {
@@ -121,12 +124,7 @@ func summary(e *incident.Epochs) string {
 			known[r.Epoch] = true
 		}
 	}
-	es := lists.SortedKeys(known)
-	parts := words.Epochs(es)
-	if len(es) > 6 {
-		parts = fmt.Sprintf("%d epochs, %d to %d", len(es), es[0], es[len(es)-1])
-	}
-	return words.Count(len(e.Copies), "copy", "copies") + ", " + parts
+	return words.Count(len(e.Copies), "copy", "copies") + ", " + someEpochs(lists.SortedKeys(known))
 }
 
 // block shows one partition in full: the bars, the table of epochs, faults in the files, and how far the replicas
@@ -352,15 +350,18 @@ func (t *Epochs) Print(w io.Writer) error {
 	if t.Scope.Errors > 0 {
 		say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 	}
-	if t.defects > 0 {
+	isOneReplica := n == 1 && t.replica != ""
+	if t.defects > 0 && isOneReplica {
+		say("DIFFER ", "%s", t.replica)
+	} else if t.defects > 0 {
 		say("DIFFER ", "%s of %s: %s", words.Comma(t.defects), words.Partitions(n),
 			words.Count(t.files, "leader-epoch-checkpoint does not match its log", "leader-epoch-checkpoint files do not match their logs"))
 	}
-	if t.parted > t.unproved {
-		say("DIVERGED ", "%s of %s: the replicas have different leader epochs at the same offsets", words.Comma(t.parted-t.unproved), words.Partitions(n))
+	if proved := t.parted - t.unproved; proved > 0 {
+		say("DIVERGED ", "%s of %s: %s", words.Comma(proved), words.Partitions(n), words.If(proved == 1, t.fork, "the leader epochs of the replicas contradict each other"))
 	}
 	if t.unproved > 0 {
-		say("DIVERGED? ", "%s of %s: the checkpoints differ, but without the segments that is no proof", words.Comma(t.unproved), words.Partitions(n))
+		say("DIVERGED? ", "%s of %s: %s", words.Comma(t.unproved), words.Partitions(n), t.doubt)
 	}
 	if t.suspect > 0 {
 		say("SUSPECT ", "%s a leader epoch that nothing else confirms; the CRC does not cover this field", words.Count(t.suspect, "batch carries", "batches carry"))
@@ -369,6 +370,10 @@ func (t *Epochs) Print(w io.Writer) error {
 	case t.defects+t.parted+t.suspect+t.Scope.Errors > 0:
 	case n == 0:
 		say("", "Nothing to compare: no partition directory is among these inputs.")
+	case isOneReplica && page.Covered(t.Scope).NotCompared():
+		say("ONE REPLICA ", "%s", t.Scope.Quick.Limit(t.replica))
+	case isOneReplica:
+		out.Add(page.AllClear(page.Covered(t.Scope).Claim(t.replica))...)
 	default:
 		out.Add(page.AllClear(t.allClear())...)
 	}
@@ -392,9 +397,8 @@ func (t *Epochs) Print(w io.Writer) error {
 	}
 	bottom := len(out)
 	out.Add("")
-	if len(t.shorter) > 0 && (t.parted > 0 || t.electedShorter) {
-		say("", "In %s whose epochs agree, the leader's log is shorter than a follower's, which kafsck diff reports too: %s.",
-			words.Partitions(t.shorter.Sum()), t.shorter)
+	if t.mayNotLag && t.parted == 0 {
+		say("", "%s", lagPremise)
 	}
 	for _, hint := range page.LayoutHint(t.Scope) {
 		say("", "%s", hint)
@@ -407,8 +411,8 @@ func (t *Epochs) Print(w io.Writer) error {
 	}
 	out.Add(page.CheckedLine(t.Scope))
 	var referral []string
-	if t.defects+t.parted+t.suspect > 0 || t.repair || t.electedShorter {
-		referral = runbook.Referral(page.Commands(t.Paths), words.If(t.parted > 0 || t.electedShorter, runbook.DivergenceWarning, ""))
+	if t.defects+t.parted+t.suspect > 0 || t.repair {
+		referral = runbook.Referral(page.Commands(t.Paths), words.If(t.parted > 0, runbook.DivergenceWarning, ""))
 	}
 	if t.Scope.Segments == 0 && t.Scope.OnlyCopies { // the verdict needs the logs
 		referral = nil
@@ -453,20 +457,8 @@ func (t *Epochs) causes() []string {
 	return page.FirstSentences(t.Paths, page.BodyPad, sentences)
 }
 
-// awaitsFirstBatch reports whether the leader was elected uncleanly, and has written nothing that could show a divergence.
-func awaitsFirstBatch(e *incident.Epochs) bool {
-	if len(e.Elections) == 0 {
-		return false
-	}
-	last := lists.Last(e.Elections)
-	return last.Unclean && slices.Contains(e.Unwritten, last.Epoch)
-}
-
-// leaderIsShorter reports whether a follower has offsets beyond the end of its leader's log.
-func leaderIsShorter(x *incident.Partition) bool {
-	leader := x.Ruling.LeaderCopy
-	if leader == nil || leader.Log == nil || leader.Err != nil {
-		return false
-	}
-	return slices.ContainsFunc(x.ReadableLive(), func(c *incident.Copy) bool { return c.Log.LogEndOffset > leader.Log.LogEndOffset })
+// isUneven reports whether two live replicas end at different offsets.
+func isUneven(p incident.EpochPair) bool {
+	hasEnd := func(c *incident.Copy) bool { return !c.Requested && len(c.Log.Segments) > 0 }
+	return hasEnd(p.A) && hasEnd(p.B) && p.A.Log.LogEndOffset != p.B.Log.LogEndOffset
 }
