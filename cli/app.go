@@ -213,6 +213,7 @@ func addOpener(a *console.App, root *cobra.Command) {
 			bar := a.NewBar("decompressing "+visible.Escape(name), size)
 			return bar.Add, bar.Finish
 		}}
+		a.Opener.Stdin = func() (io.ReadCloser, error) { return input.OpenSide(a, input.StdinName) }
 		return nil
 	}
 }

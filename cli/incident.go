@@ -12,6 +12,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/files/archive"
 )
 
 const (
@@ -130,6 +131,9 @@ func useFolder(cmd *cobra.Command, run *folder.Run) error {
 func typedPaths(cmd *cobra.Command, args []string) (paths []string) {
 	if run := incidentOf(cmd); run != nil {
 		args = []string{run.Path}
+	}
+	if slices.ContainsFunc(args, archive.IsPipe) { // no later command can read it again
+		return []string{"LOGDIR..."}
 	}
 	for _, path := range args {
 		paths = append(paths, input.NotFlag(path))

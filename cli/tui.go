@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -63,7 +65,7 @@ func runTUI(ctx context.Context, a *console.App, cmd *cobra.Command, args []stri
 		return err
 	}
 	for _, path := range args {
-		if _, err := os.Lstat(path); err != nil && os.IsNotExist(err) {
+		if _, err := os.Lstat(path); os.IsNotExist(err) && path != input.StdinName {
 			return exit.Usagef("%s: there is no such file or directory", path)
 		}
 	}
@@ -102,6 +104,13 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 		name = "kafsck demo --tui"
 	}
 	in, inOK := a.Stdin.(*os.File)
+	if slices.Contains(b.args, input.StdinName) || slices.Contains(b.args, "/dev/stdin") {
+		keyboard, err := os.Open("/dev/tty") // standard input has the segment
+		if err == nil {
+			defer keyboard.Close()
+			in = keyboard
+		}
+	}
 	out, outOK := a.RawOut.(*os.File)
 	switch {
 	case a.JSON || a.Quiet:
@@ -160,9 +169,9 @@ func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if ctx.Err() != nil {
+	if err := cmp.Or(ctx.Err(), input.RefuseLoneFiles(c)); err != nil {
 		c.Close()
-		return nil, ctx.Err()
+		return nil, err
 	}
 	// The browser shows progress and errors itself, and has no exit bits.
 	quiet := &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true, Opener: a.Opener}

@@ -22,7 +22,7 @@ const CopyLayout = "put each copy into a folder of its own under the partition's
 
 // isOfBroker reports whether the directory has a broker's partitions, as opposed to a single log that somebody copied.
 func (fd *found) isOfBroker() bool {
-	return slices.ContainsFunc(fd.Partitions, func(p *Partition) bool { return !fd.Bare || p.Name() != fd.Partitions[0].Name() })
+	return !fd.hasCopies && slices.ContainsFunc(fd.Partitions, func(p *Partition) bool { return !fd.Bare || p.Name() != fd.Partitions[0].Name() })
 }
 
 // looseLogs replaces each PATH that only holds renamed logs by the paths of those logs. If that is one log, labels has
@@ -71,7 +71,7 @@ func (d *discovery) renamedBelow(in *input) (hosts []string) {
 		}
 		for _, p := range fd.Partitions {
 			hosts = append(hosts, p.HostPath)
-			hasRenamed = hasRenamed || p.Renamed
+			hasRenamed = hasRenamed || p.Renamed || fd.hasCopies
 		}
 	}
 	for _, l := range d.leftOut {
@@ -124,8 +124,12 @@ func (d *discovery) pairCopies() {
 		for _, p := range fd.Partitions {
 			if fd.Partial || !fd.isOfBroker() {
 				logs = append(logs, namedLog{p, fd, readingsOf(p)})
+				p.Requested = d.CompareLeftovers && p.State != Live
 			}
 		}
+	}
+	if d.PairCopies && !d.hasLogDirs {
+		logs = d.pairByContent(logs)
 	}
 	taken := map[string]bool{}
 	for _, l := range logs {
@@ -146,6 +150,20 @@ func (d *discovery) pairCopies() {
 	}
 }
 
+// pairByContent pairs the logs outside any log directory whose batches refute their names. It returns the others.
+func (d *discovery) pairByContent(logs []namedLog) []namedLog {
+	var loose []*Partition
+	for _, l := range logs {
+		if l.dir.alone {
+			loose = append(loose, l.Partition)
+		}
+	}
+	for _, copies := range copiesByContent(loose) {
+		d.assume(lists.Filter(logs, func(l namedLog) bool { return slices.Contains(copies, l.Partition) }))
+	}
+	return lists.Without(logs, func(l namedLog) bool { return l.Assumed })
+}
+
 // isPairing reports whether each log of a group may be a copy of exactly the others.
 func isPairing(group, all []namedLog) bool {
 	return len(group) > 1 && !slices.ContainsFunc(group, func(l namedLog) bool {
@@ -161,7 +179,7 @@ func (d *discovery) assume(group []namedLog) {
 	for _, l := range group {
 		shown = append(shown, l.Dir)
 		typed = append(typed, strconv.Quote(cmp.Or(l.dir.typed, l.Dir)))
-		topics = append(topics, l.Topic)
+		topics = append(topics, l.Name())
 		readings = append(readings, l.readings...)
 	}
 	// Copies of the metadata log are joined and not compared, so that name must not be given here.

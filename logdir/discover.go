@@ -38,6 +38,10 @@ type Options struct {
 	// PairCopies takes logs that were named together as copies of one partition, unless their topic ids or their names
 	// contradict that. See Partition.Assumed.
 	PairCopies bool
+	// CompareLeftovers marks the -stray, -delete and -future directories that were named by themselves as Requested.
+	CompareLeftovers bool
+	// DeletedSegments takes a .log.deleted file that is itself a PATH as a renamed segment.
+	DeletedSegments bool
 	// BareCheckpoints takes a leader-epoch-checkpoint that is itself a PATH as a log without segments.
 	BareCheckpoints bool
 	// PrestartAlone lists such files as log directories if there is no real one. They have only the ends of the logs, so
@@ -104,6 +108,8 @@ type found struct {
 	whole bool        // the PATH itself is this log directory
 	alone bool        // there is no log directory, only the partition or file given
 	typed string      // what the user has called it, if it stands for one log
+	// hasCopies is set for a folder in which copies of one partition have the names of different ones.
+	hasCopies bool
 }
 
 // Discover examines paths. A path or a part of one that cannot be read goes to Case.Errors, and everything else is
@@ -157,6 +163,9 @@ func (d *discovery) walk(paths []string, labels map[string]string) {
 		d.Case.trees = append(d.Case.trees, fsys)
 	}
 	d.followLinks()
+	for _, fd := range d.dirs {
+		fd.hasCopies = d.PairCopies && fd.Bare && len(copiesByContent(fd.Partitions)) > 0
+	}
 	d.hasLogDirs = slices.ContainsFunc(d.dirs, (*found).isOfBroker)
 	for _, in := range partitions {
 		d.partitionInput(in)
@@ -208,6 +217,7 @@ func (d *discovery) finish() (*Case, error) {
 	d.attachPrestartFiles()
 	d.noteLimits()
 	d.reportUnused()
+	d.reportDumpTexts()
 	d.reportBundles()
 	for i, used := range d.used {
 		if !used {
@@ -240,31 +250,39 @@ next:
 			d.note(NoteDuplicate, []string{p}, "%q has the originals from before a repair, and was not read", p)
 			continue
 		}
-		info, err := d.Opener.Stat(p)
-		if err == nil && !info.IsDir() && !info.Mode().IsRegular() {
-			err = &fs.PathError{Op: "open", Path: p, Err: errors.New("neither a directory nor a regular file")}
-		}
-		var abs, host string
-		if err == nil {
-			abs, err = filepath.Abs(p)
-		}
-		if err == nil {
-			// The user may name a link; what it points to is the tree.
-			host, err = archive.RealPath(abs)
-		}
+		in, err := d.openInput(p)
 		if err != nil {
 			d.fail(p, err)
 			continue
 		}
 		for _, earlier := range inputs {
-			if archive.SameFile(earlier.info, info) {
+			if archive.SameFile(earlier.info, in.info) {
 				d.note(NoteDuplicate, []string{earlier.given, p}, "%q and %q are the same; it was read once", earlier.given, p)
 				continue next
 			}
 		}
-		inputs = append(inputs, &input{given: p, host: host, name: filepath.ToSlash(abs), info: info})
+		inputs = append(inputs, in)
 	}
 	return inputs
+}
+
+func (d *discovery) openInput(p string) (*input, error) {
+	if d.recovers() && archive.IsPipe(p) {
+		return d.pipeInput(p)
+	}
+	info, err := d.Opener.Stat(p)
+	if err != nil {
+		return nil, err
+	}
+	if !info.IsDir() && !info.Mode().IsRegular() {
+		return nil, &fs.PathError{Op: "open", Path: p, Err: errors.New("neither a directory nor a regular file")}
+	}
+	abs, err := filepath.Abs(p)
+	if err != nil {
+		return nil, err
+	}
+	host, err := archive.RealPath(abs) // the user may name a link, whose target is the tree
+	return &input{given: p, host: host, name: filepath.ToSlash(abs), info: info}, err
 }
 
 // setPrefixes gives each of several inputs the shortest unique end of its path.

@@ -39,6 +39,8 @@ type Partition struct {
 	// Assumed marks a log that has the same Topic and Partition as others only because they were named together. Such
 	// logs can be compared, but none may supply records to another. See Options.PairCopies.
 	Assumed bool
+	// Requested marks a directory that is not Live, but was named for a comparison. See Options.CompareLeftovers.
+	Requested bool
 	// Renamed marks a directory that a person set aside, such as t-0.bak. Its State is Stray.
 	Renamed  bool
 	Dir      string // shown path, such as broker-1/t-0

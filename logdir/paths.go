@@ -76,7 +76,7 @@ func (d *discovery) isArchive(in *input) bool {
 
 // namelessLog names a log whose name is not TOPIC-PARTITION by its shown path, which differs from that of any other.
 func namelessLog(shown string) DirName {
-	return DirName{Topic: strings.ReplaceAll(shown, "/", "_"), Partition: -1} // the name becomes part of file names
+	return DirName{Topic: strings.ReplaceAll(strings.TrimPrefix(shown, "/"), "/", "_"), Partition: -1} // the name becomes part of file names
 }
 
 // alone makes up a log directory for a partition or file that is not in one.

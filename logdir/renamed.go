@@ -97,6 +97,9 @@ func (d *discovery) recoverSingle(f *folder, e *entry) {
 	} else if c.segment {
 		e.standsFor = fmt.Sprintf("%020d.log", baseOf(e.name, c))
 	}
+	if name := parseFileName(e.ownName()); d.DeletedSegments && name.kind == KindLog && name.suffix == Deleted {
+		e.standsFor = strings.TrimSuffix(e.ownName(), Deleted.String())
+	}
 	if c.compressed {
 		d.expand(f, e)
 	}

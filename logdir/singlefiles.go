@@ -34,37 +34,61 @@ func (d *discovery) fileInputs(inputs []*input) {
 		}
 	}
 	for dir, files := range byFolder.All {
+		if dir == "" {
+			d.addLogs(files, nil, false) // pipes
+			continue
+		}
 		info, err := d.Opener.Stat(dir)
 		if err != nil {
 			d.fail(dir, err)
 			continue
 		}
-		if v, ok := d.seen(info); ok && v.part != nil {
-			for _, f := range files {
-				d.reportRepeated(v.part, f.File)
-			}
+		v, isSeen := d.seen(info)
+		if !isSeen || v.part == nil {
+			d.addLogs(files, info, true)
 			continue
 		}
-		logs := joinContinuing(groupBySeries(files))
-		for _, log := range logs {
-			d.addLog(log, info, len(logs) == 1)
+		isOwnLog := func(f namedFile) bool { return d.CompareLeftovers && !d.hasLogDirs && SuffixOf(f.Name) == Deleted }
+		d.addLogs(lists.Filter(files, isOwnLog), info, false)
+		for _, f := range lists.Without(files, isOwnLog) {
+			d.reportRepeated(v.part, f.File)
 		}
 	}
 }
 
-// fileInput recognises a single file. It lists it as unknown unless it is a part of a log.
-func (d *discovery) fileInput(in *input) (f namedFile, isOfLog bool) {
+// addLogs sorts the files of one folder into logs. isNameFree is set if one log may take the name of that folder.
+func (d *discovery) addLogs(files []namedFile, folderInfo fs.FileInfo, isNameFree bool) {
+	logs := joinContinuing(groupBySeries(files))
+	for _, log := range logs {
+		d.addLog(log, folderInfo, isNameFree && len(logs) == 1)
+	}
+}
+
+// placeOf returns the folder of a file PATH, and its entry there.
+func (d *discovery) placeOf(in *input) (*folder, *entry, error) {
+	if in.host == "" { // a pipe
+		in.prefix = in.given
+		return &folder{in: in, name: "."}, &entry{name: in.info.Name(), info: in.info}, nil
+	}
 	dir := filepath.Dir(in.host)
 	fsys, err := d.tree(dir)
+	parent := &folder{in: &input{given: in.given, host: dir, name: path.Dir(in.name), fsys: fsys}, name: "."}
+	return parent, &entry{name: filepath.Base(in.host), info: in.info}, err
+}
+
+// fileInput recognises a single file. It lists it as unknown unless it is a part of a log.
+func (d *discovery) fileInput(in *input) (f namedFile, isOfLog bool) {
+	parent, e, err := d.placeOf(in)
+	if err == nil && d.recovers() {
+		err = dumpTextError(d.newFile(parent, e, otherFile("")))
+	}
 	given := in.given
 	if err != nil {
 		d.fail(given, err)
 		return f, false
 	}
 	d.looked = true
-	base := filepath.Base(in.host)
-	parent := &folder{in: &input{given: given, host: dir, name: path.Dir(in.name), fsys: fsys}, name: "."}
-	e := &entry{name: base, info: in.info}
+	base := e.name
 	if d.recovers() {
 		d.recoverSingle(parent, e)
 	}
@@ -87,7 +111,7 @@ func (d *discovery) fileInput(in *input) (f namedFile, isOfLog bool) {
 	case fn.kind == KindEpochs:
 		fn.why = "only kafsck epochs and kafsck dump take this file alone; give its directory"
 	case fn.kind != KindOther:
-		fn.why = "this file cannot be judged alone; give its directory"
+		fn.why = "this file cannot be judged alone, and only kafsck dump shows it; give its directory"
 	case fn.why == "":
 		fn.why = "a single file that is not a .log"
 	}

@@ -20,7 +20,8 @@ func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options 
 	verb := strings.Join(a.Verb, " ")
 	asBroker := a.NeedsDisk || verb == "salvage" || verb == "predict start"
 	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk, IgnorePrestart: asBroker,
-		PairCopies: a.Compares, BareCheckpoints: verb == "epochs", PrestartAlone: slices.Contains([]string{"dump", "grep", "tui"}, verb)}
+		PairCopies: a.Compares, BareCheckpoints: verb == "epochs", PrestartAlone: slices.Contains([]string{"dump", "grep", "tui"}, verb),
+		CompareLeftovers: verb == "diff" || verb == "epochs", DeletedSegments: verb != "dump" && verb != "grep"}
 }
 
 // Compares reports whether a verb may assume that logs are copies of one partition. The others would take records
@@ -59,12 +60,10 @@ func DiscoverSelected(a *console.App, paths []string, in *Options) (*logdir.Case
 			return nil, err
 		}
 	}
-	for _, p := range paths {
-		if _, err := os.Lstat(p); p == StdinName && err != nil {
-			return nil, errStdinPath
-		}
-	}
 	opt := in.SelectedDiscovery(a)
+	if opt.AsBroker && slices.ContainsFunc(paths, IsPipe) {
+		return nil, exit.Usagef("standard input or a pipe cannot be a PATH of this command").Hint("give the log directory")
+	}
 	bar := a.NewCount("listing directories")
 	logDirs, entries := 0, 0
 	opt.Progress = func(found, listed int) {
@@ -82,9 +81,9 @@ func DiscoverSelected(a *console.App, paths []string, in *Options) (*logdir.Case
 	if err != nil {
 		return nil, err
 	}
-	if len(c.Brokers) == 0 && len(c.Unknown) == len(paths) && len(paths) > 0 && c.Unknown[0].Kind != logdir.KindOther {
-		c.Close() // Kafka's exceptions name a checkpoint file, and people paste that path
-		return nil, fmt.Errorf("%s: %s, %s", paths[0], c.Unknown[0].Why, filepath.Dir(paths[0]))
+	if err := RefuseLoneFiles(c); err != nil {
+		c.Close()
+		return nil, err
 	}
 	if err := RefuseBundlesForVerb(a, c); err != nil {
 		c.Close()
@@ -102,14 +101,22 @@ func DiscoverSelected(a *console.App, paths []string, in *Options) (*logdir.Case
 	return c, nil
 }
 
+// RefuseLoneFiles returns an error if all inputs are files of Kafka's that are no log. Kafka's exceptions name a
+// checkpoint file, and people paste that path.
+func RefuseLoneFiles(c *logdir.Case) error {
+	hasOnlyFiles := len(c.Brokers) == 0 && len(c.Unknown) == len(c.Inputs) && len(c.Inputs) > 0
+	if !hasOnlyFiles || c.Unknown[0].Kind == logdir.KindOther {
+		return nil
+	}
+	return fmt.Errorf("%s: %s, %s", c.Inputs[0], c.Unknown[0].Why, filepath.Dir(c.Inputs[0]))
+}
+
 // allowForListings raises Go's soft memory limit to fit the listings of n replicas. In a very large
 // cluster the garbage collector would otherwise run without pause.
 func allowForListings(n int) {
 	const bytesPerReplica = 8 << 10
 	debug.SetMemoryLimit(max(int64(n)*bytesPerReplica, debug.SetMemoryLimit(-1)))
 }
-
-var errStdinPath = exit.Usagef("standard input cannot be a PATH").Hint("save it to a file; only \"kafsck dump -\" can read a segment from a pipe, and \"kafsck -\" a server log")
 
 // OpenArchivesEarly decompresses the archives that paths name or directly contain, while a progress
 // bar can still be drawn. It ignores failures, because discovery reports them later.
@@ -118,6 +125,9 @@ func OpenArchivesEarly(a *console.App, paths []string) {
 		return
 	}
 	for _, p := range paths {
+		if logdir.IsSegmentPipe(a.Opener, p) { // its command may need the terminal to ask for a password
+			continue
+		}
 		a.Opener.Stat(p)
 		entries, _ := os.ReadDir(p)
 		for _, e := range entries {

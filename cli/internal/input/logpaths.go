@@ -47,11 +47,14 @@ func SplitServerLogs(ctx context.Context, a *console.App, names []string) (logs,
 	return logs, data
 }
 
-// isServerLog reports whether a PATH is a pipe, a text log or a part of one, or a folder with logs and no Kafka data.
+// isServerLog reports whether a PATH is a pipe without a segment, a text log or a part of one, or a folder with logs and no Kafka data.
 func isServerLog(ctx context.Context, a *console.App, name string) bool {
+	if IsPipe(name) {
+		return !logdir.IsSegmentPipe(a.Opener, name)
+	}
 	entries, err := os.ReadDir(name)
 	if err != nil {
-		return IsPipe(name) || !mayBeData(a, name) && isLogOrMessage(sniff(ctx, name))
+		return !mayBeData(a, name) && isLogOrMessage(sniff(ctx, name))
 	}
 	hasData := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return mayBeData(a, filepath.Join(name, e.Name())) })
 	return !hasData && slices.ContainsFunc(entries, func(e os.DirEntry) bool {
@@ -123,7 +126,7 @@ func CheckPiped(log *serverlog.File) error {
 	switch {
 	case !IsPipe(log.Name):
 	case log.Binary:
-		return errStdinPath
+		return exit.Usagef("the pipe has neither a segment nor a server log").Hint("save it to a file, and give that as the PATH")
 	case log.Lines == 0 && log.Err == nil:
 		return exit.Usagef("the pipe is empty").Hint("include standard error, as in: docker logs kafka 2>&1 | kafsck -")
 	}

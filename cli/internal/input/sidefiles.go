@@ -22,7 +22,7 @@ import (
 )
 
 // StdinName stands for standard input.
-const StdinName = "-"
+const StdinName = archive.StdinName
 
 // FileList is a repeatable flag that names files, folders or patterns.
 type FileList []string
@@ -144,6 +144,9 @@ func filesAt(a *console.App, name string, depth int) ([]sideFile, error) {
 
 // OpenSide opens a file on disk or in an archive, a pipe, or standard input.
 func OpenSide(a *console.App, name string) (io.ReadCloser, error) {
+	if pipe := a.Opener.OpenedPipe(name); pipe != nil { // a PATH that has turned out to be text
+		return io.NopCloser(pipe), nil
+	}
 	if name == StdinName {
 		if a.StdinTaken || a.Stdin == nil || console.IsTerminal(a.Stdin) {
 			return nil, errors.New("standard input must be a pipe or a file, and can be read only once")

@@ -37,7 +37,8 @@ func listCopies(g *PartitionDirs) (copies []*model.Copy) {
 			continue
 		}
 		for _, s := range sources {
-			copies = append(copies, &model.Copy{Broker: ref, State: s.State, Dir: dir.Dir, Log: &replica.Log{Source: s}, Disk: d})
+			isRequested := dir.Requested && !s.State.IsSetAside()
+			copies = append(copies, &model.Copy{Broker: ref, State: s.State, Dir: dir.Dir, Log: &replica.Log{Source: s}, Disk: d, Requested: isRequested})
 		}
 	}
 	return copies

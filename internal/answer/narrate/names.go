@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -29,14 +30,17 @@ func Brokers(refs []incident.BrokerRef) string {
 	return words.List(others)
 }
 
-// Assumptions returns a sentence for each group of logs that are taken as copies of one partition.
+// Assumptions says which logs are taken as copies of one partition. The list is empty if none are.
 func Assumptions(c *logdir.Case) (sentences []string) {
-	for _, n := range c.Notes {
-		if n.Kind == logdir.NoteAssumed {
-			sentences = append(sentences, n.Text+".")
-		}
+	notes := lists.Filter(c.Notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteAssumed })
+	if len(notes) == 0 {
+		return nil
 	}
-	return sentences
+	var others []string
+	for _, n := range notes[1:] {
+		others = append(others, words.Some(n.Paths, 4))
+	}
+	return []string{notes[0].Text + words.Prefixed(". So are ", strings.Join(words.First(others, 8), "; ")) + "."}
 }
 
 // BrokerIDs names each broker with its noun: "broker 1 and broker 3".

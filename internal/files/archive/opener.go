@@ -25,9 +25,12 @@ type Opener struct {
 	TmpDir string
 	// Progress, if not nil, is called before a file of size bytes is decompressed.
 	Progress func(name string, size int64) (advance func(bytes int64), done func())
+	// Stdin, if not nil, opens standard input.
+	Stdin func() (io.ReadCloser, error)
 
 	mu      sync.Mutex
 	opened  map[string]result // by Archive.Path
+	pipes   map[string]*Pipe  // by the name that was given
 	files   []io.Closer
 	spool   spool
 	bundles bundle.Set
@@ -49,6 +52,7 @@ func (o *Opener) Close() error {
 	if o.spool.file != nil {
 		errs = append(errs, o.spool.file.Close())
 	}
+	o.pipes = nil
 	o.opened, o.files, o.spool = nil, nil, spool{}
 	return errors.Join(errs...)
 }
@@ -164,7 +168,7 @@ func (o *Opener) Expand(r io.Reader, name string, like fs.FileInfo) (rofs.FS, er
 		release(content)
 	}
 	if m.size > math.MaxInt32 {
-		err = refusal{errors.New("it expands to 2 GiB or more, which is over the size limit for a Kafka file")}
+		err = refusal{errors.New("it has or expands to 2 GiB or more, which is over the size limit for a Kafka file")}
 	}
 	if err != nil {
 		return nil, explain("compressed file", err)

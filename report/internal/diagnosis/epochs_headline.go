@@ -29,7 +29,9 @@ func forkHeadline(x *incident.Partition, e *incident.Epochs) string {
 	return fmt.Sprintf("the replicas fork at offset %d%s", p.Offset, words.When(mayForkEarlier(p), " or earlier")) + words.Prefixed(", so ", truncation(p))
 }
 
-func mayForkEarlier(p incident.EpochPair) bool { return p.Epoch < 0 && p.Offset > 0 && p.Truncates != nil }
+func mayForkEarlier(p incident.EpochPair) bool {
+	return p.Epoch < 0 && p.Offset > 0 && p.Truncates != nil
+}
 
 // truncation says what the follower of a pair would drop, or is "".
 func truncation(p incident.EpochPair) string {

@@ -1,0 +1,59 @@
+package logdir
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+
+	"kafsck/internal/base/lazy"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/files/textfile"
+)
+
+var (
+	// dumpLine matches a line that kafka-dump-log prints about a file, a batch or a record.
+	dumpLine = lazy.Regexp(`(?m)^\s*(Dumping .*\d{20}\.\w+|(Log s|S)tarting offset: \d|baseOffset: \d+\s+lastOffset: \d|(\| )?offset: \d+ (position|CreateTime|LogAppendTime|isValid): )`)
+	// dumpedSegment matches the path of the file that was dumped, without its extension.
+	dumpedSegment = lazy.Regexp(`(?m)^\s*Dumping\s+(.{0,500}\d{20})\.`)
+)
+
+// dumpTextError names the files to ask for, if f is the output of kafka-dump-log. Otherwise it returns nil.
+func dumpTextError(f *File) error {
+	const sniffedBytes = 8 << 10
+	if !f.Mode.IsRegular() {
+		return nil
+	}
+	file, err := f.fsys.Open(f.name)
+	if err != nil {
+		return nil // whoever needs the file reports that
+	}
+	defer file.Close()
+	text, err := textfile.NewReader(io.NewSectionReader(file, 0, f.Size))
+	if err != nil {
+		return nil
+	}
+	head, _ := io.ReadAll(io.LimitReader(text, sniffedBytes))
+	if bytes.IndexByte(head, 0) >= 0 || !dumpLine().Match(head) { // the records of a segment can have such lines too
+		return nil
+	}
+	example := ""
+	if m := dumpedSegment().FindSubmatch(head); m != nil {
+		example = fmt.Sprintf(", such as %q,", string(m[1])+".log")
+	}
+	return fmt.Errorf("this is the text output of kafka-dump-log, and kafsck needs the files themselves. "+
+		"Ask for the partition's .log files%s and its leader-epoch-checkpoint from each broker, or for bundles from kafsck collect", example)
+}
+
+// reportDumpTexts explains a folder that has the output of kafka-dump-log in place of any log.
+func (d *discovery) reportDumpTexts() {
+	const mostFiles = 64
+	if !d.recovers() || len(d.dirs)+len(d.ZooKeeper) > 0 {
+		return
+	}
+	for _, f := range lists.Head(d.Unknown, mostFiles) {
+		if err := dumpTextError(f); err != nil {
+			d.fail(f.Path, err)
+			return
+		}
+	}
+}
