@@ -19,9 +19,10 @@ import (
 )
 
 type epochsOptions struct {
-	input input.Options
-	all   bool
-	ascii bool
+	input   input.Options
+	leaders leadersFlag
+	all     bool
+	ascii   bool
 }
 
 func newEpochsCommand(a *console.App) *cobra.Command {
@@ -49,6 +50,7 @@ A PATH may also be a leader-epoch-checkpoint without its log, under any name.` +
 	}
 	addInputFlags(&o.input, cmd.Flags())
 	addManifestFlag(&o.input, cmd.Flags())
+	o.leaders.addTo(cmd.Flags())
 	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition and every epoch")
 	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "draw bars with ASCII characters (the default if the locale is not UTF-8)")
 	addFullFlag(cmd)
@@ -65,7 +67,7 @@ func runEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 
 // epochsCase runs the verb on discovered inputs.
 func epochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *epochsOptions) error {
-	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{})
+	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{Leaders: o.leaders.ids})
 	if err != nil {
 		return err
 	}

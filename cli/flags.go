@@ -43,6 +43,13 @@ func (f *leaderFlag) add(s string) error {
 	return nil
 }
 
+func (f leaderFlag) values() (values []string) {
+	for name, id := range sorted(f) {
+		values = append(values, fmt.Sprintf("%s=%d", name, id))
+	}
+	return values
+}
+
 // brokerIDsFlag is a repeatable list of broker ids.
 type brokerIDsFlag []int32
 
@@ -110,7 +117,7 @@ func addManifestFlag(o *input.Options, f *pflag.FlagSet) {
 
 // judgeOptions steer the judgement.
 type judgeOptions struct {
-	leaders          leaderFlag
+	leaders          leadersFlag
 	minISR           int
 	serverProperties input.FileList
 	acks             input.FileList
@@ -125,7 +132,7 @@ type judgeOptions struct {
 }
 
 func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
-	f.Var(&o.leaders, "leader", "treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
+	o.leaders.addTo(f)
 	f.Var(new(brokerIDsFlag), "dead", "this broker's or controller's disks are gone for good, so the steps go on without them (repeatable)")
 	addCommandConfigFlag(f)
 }
@@ -216,7 +223,7 @@ func (o *judgeOptions) addReleaseFlag(f *pflag.FlagSet) {
 // options reads the files that the flags name. A named file that cannot be used is a usage error, because the answer
 // would ignore evidence that the user supplied.
 func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
-	opt := incident.Options{Leaders: o.leaders, All: o.all, Release: broker.Version(o.release), CommandConfig: commandConfigOf(cmd)}
+	opt := incident.Options{Leaders: o.leaders.ids, All: o.all, Release: broker.Version(o.release), CommandConfig: commandConfigOf(cmd)}
 	statedOf(cmd).Apply(&opt)
 	if cmd.Flags().Changed("min-isr") {
 		if o.minISR < 1 {

@@ -91,6 +91,8 @@ func folderOf(a *console.App, cmd *cobra.Command, args []string) (*folder.Run, e
 	at := slices.IndexFunc(args, folder.Is)
 	keepsElsewhere := at >= 0 && name != "" && filepath.Clean(name) != filepath.Clean(args[at])
 	switch {
+	case (at >= 0 || name != "") && len(leadersOf(cmd).paths) > 0:
+		return nil, exit.Usagef("the folder of an incident takes no path for --leader, because its evidence changes").Hint("give PARTITION=ID, such as orders-0=2")
 	case at >= 0 && len(args) > 1, keepsElsewhere:
 		f, err := folder.Open(args[at])
 		if err != nil {

@@ -21,7 +21,7 @@ import (
 
 type salvageOptions struct {
 	input        input.Options
-	leaders      leaderFlag
+	leaders      leadersFlag
 	prefer       string
 	kafka        versionFlag
 	out          string
@@ -83,7 +83,7 @@ for kafsck repair apply. Cluster metadata are not salvaged.
 	addInputFlags(&o.input, f)
 	addFullFlag(cmd)
 	addManifestFlag(&o.input, f)
-	f.Var(&o.leaders, "leader", "treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
+	o.leaders.addTo(f)
 	addCommandConfigFlag(f)
 	f.StringVar(&o.prefer, "prefer", "", "if replicas diverge, follow this `BROKER` (id or folder) in every partition that it has")
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that will run on the result, such as 3.9")
@@ -105,7 +105,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	if err != nil {
 		return err
 	}
-	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{Leaders: o.leaders, Compare: true})
+	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{Leaders: o.leaders.ids, Compare: true})
 	if err != nil {
 		return err
 	}

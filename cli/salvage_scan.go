@@ -27,7 +27,7 @@ import (
 // runSalvageScan looks for batches in a file.
 func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *salvageOptions) error {
 	switch {
-	case o.prefer != "" || len(o.leaders) > 0:
+	case o.prefer != "" || len(o.leaders.values()) > 0:
 		return exit.Usagef("--prefer and --leader cannot be used with --scan, where the PATHs only identify which partition a batch belongs to")
 	case o.input.Manifest != "":
 		return exit.Usagef("--manifest cannot be used with --scan; the plan of a scan records the file's SHA-256 itself")

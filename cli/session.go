@@ -77,6 +77,9 @@ type session struct {
 func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.Options, opt incident.Options) (*session, error) {
 	s := &session{app: a, c: c, shard: shardOf(cmd)}
 	unmatched, err := s.selectPartitions(args, in, &opt)
+	if err == nil {
+		err = leadersOf(cmd).resolve(c, in, &opt)
+	}
 	if err != nil {
 		c.Close()
 		return nil, err

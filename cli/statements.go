@@ -46,9 +46,9 @@ func valuesOf(f *pflag.Flag) (values []string) {
 			values = append(values, fmt.Sprintf("%d=%s", b.ID, b.Path))
 		}
 	case *leaderFlag:
-		for name, id := range sorted(*v) {
-			values = append(values, fmt.Sprintf("%s=%d", name, id))
-		}
+		return v.values()
+	case *leadersFlag:
+		return v.values()
 	case *input.ServerLogFlag:
 		for _, l := range *v {
 			if input.IsPipe(l.Path) { // no later command can read it again

@@ -53,7 +53,7 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 	if opt.FilesOnly {
 		return p, true
 	}
-	ready = succeeded(p, compare.FindUnrelated(p)) && succeeded(p, compare.FindLeader(in, p))
+	ready = succeeded(p, compare.Identify(in, p))
 	crash.Find(in, p)
 	return p, ready
 }

@@ -8,9 +8,9 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// FindUnrelated fills in Copy.Unrelated. Two partitions of one topic have the same id, so only a common batch shows that
+// findUnrelated fills in Copy.Unrelated. Two partitions of one topic have the same id, so only a common batch shows that
 // logs of other names belong together.
-func FindUnrelated(p *model.Partition) error {
+func findUnrelated(p *model.Partition) error {
 	if !p.Assumed {
 		return nil
 	}

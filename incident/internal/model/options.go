@@ -21,6 +21,8 @@ import (
 type Options struct {
 	// Leaders maps a partition name, such as "t-0", to the id of its leader. It overrides the cluster state.
 	Leaders map[string]int32
+	// LeaderDirs has the logdir.Partition.Dir of the copies that lead. Unlike Leaders, it needs no broker id.
+	LeaderDirs map[string]bool
 	// Release is the Kafka release that the user named for the findings and commands of a run, or zero.
 	Release broker.Version
 	// CommandConfig is the file with client properties that the commands of Kafka's tools get, or "".

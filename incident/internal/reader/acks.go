@@ -39,6 +39,7 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 	if inc.Options.Acks == nil {
 		return
 	}
+	matchRenamedLogs(inc, ctx)
 	samples := sampleAcks(inc, ctx)
 	anyMatch := slices.ContainsFunc(samples, func(s *ackSample) bool { return s.same > 0 })
 	known := map[string]bool{}
