@@ -132,8 +132,8 @@ func TestCopiesMadeByHand(t *testing.T) {
 			}
 		}
 	})
-	form(t, "names of two partitions", func(t *testing.T) {
-		runForm(t, "diff", copyPartition(leader, "copies/broker-2"), copyPartition(follower, "copies/broker-1")).exits(exit.Incomplete).says("broker-1/orders-0")
+	form(t, "names of two partitions, without topic ids", func(t *testing.T) {
+		runForm(t, "diff", copyPartition(leader, "copies/broker-2", ".metadata"), copyPartition(follower, "copies/broker-1", ".metadata")).exits(exit.Incomplete).says("broker-1/orders-0")
 		if _, out, _ := kafsck("copies/broker-2", "copies/broker-1"); !strings.Contains(out, "broker-1/orders-0") {
 			t.Error(out)
 		}

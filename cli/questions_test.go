@@ -68,7 +68,7 @@ func TestViewsOfABusyClusterAddUp(t *testing.T) {
 	if all := differ + sumOf(t, diff, `(\d+) partitions have only normal`) + sumOf(t, diff, `agree in (\d+)`); all != 47 {
 		t.Errorf("diff accounts for %d of 47 partitions:\n%s", all, diff)
 	}
-	if n := sumOf(t, epochs, `DIVERGED (\d+)`) + sumOf(t, epochs, `In (\d+) partitions whose epochs agree`); n != differ {
+	if n := sumOf(t, epochs, `DIVERGED (\d+)`); n != differ {
 		t.Errorf("epochs accounts for %d of the %d partitions that differ:\n%s", n, differ, epochs)
 	}
 	if !strings.Contains(diff, "--partition brief-4") {

@@ -77,9 +77,6 @@ type session struct {
 func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.Options, opt incident.Options) (*session, error) {
 	s := &session{app: a, c: c, shard: shardOf(cmd)}
 	unmatched, err := s.selectPartitions(args, in, &opt)
-	if err == nil {
-		err = leadersOf(cmd).resolve(c, in, &opt)
-	}
 	if err != nil {
 		c.Close()
 		return nil, err
@@ -138,6 +135,9 @@ func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt
 
 // openIncident reads the cluster's state, and how far the operator has come.
 func (s *session) openIncident(cmd *cobra.Command, args []string, in *input.Options, opt incident.Options) error {
+	if err := leadersOf(cmd).resolve(s.c, in, &opt); err != nil {
+		return err
+	}
 	opt.Recovering = incidentOf(cmd) != nil || len(filesOf(cmd, beforeFlag)) > 0
 	name, open, err := s.findIncidents(cmd, args, &opt)
 	if err == nil {

@@ -1,6 +1,9 @@
 package diff
 
-import "kafsck/internal/base/lists"
+import (
+	"kafsck/epoch"
+	"kafsck/internal/base/lists"
+)
 
 // Kind names how two copies differ.
 type Kind string
@@ -36,9 +39,9 @@ type Divergence struct {
 	Bad       int // the index of the side that is damaged or lacks records; -1 for neither or both
 	// CopiedLater marks records that are only in the copy taken later.
 	CopiedLater bool
-	// Fork is the offset at which the leader epochs diverge, in the first divergence that this explains. It lies below
+	// Fork says where the leader epochs diverge, in the first divergence that this explains. It lies below
 	// From if compaction or retention has removed the first records after it. [Pair] leaves it and Count to its caller.
-	Fork  *int64
+	Fork  *epoch.Meeting
 	Count *Count
 }
 
@@ -53,7 +56,7 @@ func (d *Divergence) Start() int64 {
 	if d.Fork == nil {
 		return d.From
 	}
-	return min(d.From, *d.Fork)
+	return min(d.From, d.Fork.Offset)
 }
 
 // region gathers one stretch of differing blocks.

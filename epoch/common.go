@@ -19,6 +19,12 @@ type Meeting struct {
 	Epochs [2]int32
 }
 
+// MayBeEarlier reports whether the logs may have diverged below Offset, because they show no epoch in common.
+func (m Meeting) MayBeEarlier() bool {
+	differ := m.Parted && min(m.Epochs[0], m.Epochs[1]) >= 0
+	return m.Epoch < 0 && m.Offset > 0 && differ
+}
+
 // Meet compares two lineages offset by offset, as far as both logs have batches. It does not compare records, which may
 // differ even within one epoch.
 func Meet(a, b Lineage) Meeting {

@@ -7,8 +7,7 @@ import (
 	"kafsck/internal/base/lists"
 )
 
-// Fork says whether two logs have diverged, and where. Offset may lie below the first batch of either log. If no Epoch
-// is common to both, they may have diverged even earlier.
+// Fork says whether two logs have diverged, and where. Offset may lie below the first batch of either log.
 type Fork struct {
 	Meeting
 	// Follower is the log that would follow the other one: 0 or 1.
@@ -38,7 +37,7 @@ func FindFork(a, b Log) Fork {
 	found := firstConflict(logs, common, Log.extents)
 	proved := firstConflict(logs, common, func(l Log) Lineage { return l.Batches })
 	isLonger := leader.Leads && end(follower.Batches) > leader.End
-	f.ByCheckpoints = found.Parted && !proved.Parted && !(isLonger || f.Parted)
+	f.ByCheckpoints = found.Parted && !proved.Parted && !isLonger
 	if isLonger && !found.Parted {
 		found = Meeting{Epoch: common, Offset: leader.End, Parted: true, Epochs: [2]int32{-1, -1}}
 		found.Epochs[f.Follower] = follower.Batches.atOrAfter(leader.End)

@@ -24,3 +24,5 @@ func (d *discovery) pipeInput(name string) (*input, error) {
 	info, err := fsys.Lstat(pipe.Name)
 	return &input{given: name, name: name, info: info, fsys: fsys}, err
 }
+
+func (in *input) isPipe() bool { return in.host == "" && in.info.Mode().IsRegular() }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"kafsck/checkpoint"
 	"kafsck/internal/base/lazy"
@@ -66,7 +67,7 @@ func (d *discovery) addLogs(files []namedFile, folderInfo fs.FileInfo, isNameFre
 
 // placeOf returns the folder of a file PATH, and its entry there.
 func (d *discovery) placeOf(in *input) (*folder, *entry, error) {
-	if in.host == "" { // a pipe
+	if in.isPipe() {
 		in.prefix = in.given
 		return &folder{in: in, name: "."}, &entry{name: in.info.Name(), info: in.info}, nil
 	}
@@ -111,12 +112,15 @@ func (d *discovery) fileInput(in *input) (f namedFile, isOfLog bool) {
 	case fn.kind == KindEpochs:
 		fn.why = "only kafsck epochs and kafsck dump take this file alone; give its directory"
 	case fn.kind != KindOther:
-		fn.why = "this file cannot be judged alone, and only kafsck dump shows it; give its directory"
+		fn.why = "this file cannot be judged alone; give its directory"
 	case fn.why == "":
 		fn.why = "a single file that is not a .log"
 	}
 	file := d.newFile(parent, e, fn)
 	file.Path = cmp.Or(in.prefix, base)
+	if in.isPipe() {
+		file.ModTime = time.Time{}
+	}
 	if isOfLog {
 		return namedFile{file, in, parent}, true
 	}

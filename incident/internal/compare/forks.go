@@ -21,7 +21,7 @@ func markFork(p *model.Partition, a, b *model.Copy, found []diff.Divergence) {
 		isNoLag := d.Kind == diff.Behind && !fork.Unproved
 		isExplained := d.Kind == diff.EpochFork || d.Kind == diff.LeaderBehind || isNoLag
 		if isExplained && fork.Offset < d.To {
-			d.Fork = new(fork.Offset)
+			d.Fork = &fork.Meeting
 			return
 		}
 	}

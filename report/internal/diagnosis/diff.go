@@ -35,7 +35,7 @@ func meaning(d *incident.Divergence) string {
 	case diff.Behind:
 		s = lacks + " has not fetched these yet, which is normal"
 		if d.Fork != nil {
-			s = fmt.Sprintf("%s lacks these, and the leader epochs diverge at offset %d", lacks, *d.Fork)
+			s = fmt.Sprintf("%s lacks these, and the leader epochs diverge at offset %d", lacks, d.Fork.Offset)
 		} else if verdict.IsRebuilt(d.A, d.B) || verdict.IsRebuilt(d.B, d.A) {
 			s = lacks + " has not fetched these, and retention has removed some of them since"
 		}
@@ -145,6 +145,7 @@ func (t *Diff) classify(x *incident.Partition) {
 	switch {
 	case verdict.Diverges(x):
 		it.class, it.prose = verdict.Differs, differenceHeadline(x, name)
+		it.isOneLine = true
 		kinds := strings.Join(differenceKinds(x), " + ")
 		it.short = name + ": " + kinds
 		t.kinds.Add(kinds)
@@ -401,7 +402,7 @@ func (t *Diff) others(limit int) []string {
 	}
 	add(t.normal, words.Count(t.healthy.Sum(), "partition has", "partitions have")+" only normal differences: "+t.healthy.String()+".")
 	if t.mayNotLag && len(t.items) == 0 {
-		out.Wrap("", lagPremise)
+		out.Wrap("", words.When(len(t.normal) > limit, lagPremise)+leaderHint)
 	}
 	if len(t.normal) > limit {
 		limit = 0 // partitions listed by name would stand out next to others that are only counted

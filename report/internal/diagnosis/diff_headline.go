@@ -77,23 +77,20 @@ func differenceHeadline(x *incident.Partition, name string) string {
 	d := t.first
 	verb := words.If(isFork(d), "fork", "differ")
 	subject := words.If(x.Number < 0, "the copies "+verb, name+" "+verb+"s")
-	mayBeEarlier := isFork(d) && d.Start() > 0 && d.Start() <= max(firstKnownOffset(d.A), firstKnownOffset(d.B))
-	where := fmt.Sprintf("%s at offset %d%s: ", subject, d.Start(), words.When(mayBeEarlier, " or earlier"))
-	switch {
-	case t.sum() == 0 || d.Kind == diff.Damaged:
+	where := fmt.Sprintf("%s at offset %d%s: ", subject, d.Start(), words.When(mayForkEarlier(d), " or earlier"))
+	if t.sum() == 0 || d.Kind == diff.Damaged {
 		return where + meaning(d)
-	case !d.A.IsRelatedTo(d.B):
-		return where + t.counts(false) + ", but without a common batch they may be different partitions"
 	}
-	return where + t.counts(len(lists.Filter(x.Copies, (*incident.Copy).IsCompared)) == 2)
+	isOnlyPair := len(lists.Filter(x.Copies, (*incident.Copy).IsCompared)) == 2
+	return where + t.counts(isOnlyPair) + words.When(!d.A.IsRelatedTo(d.B), ", unless they are different partitions")
 }
 
-// firstKnownOffset returns the lowest offset whose leader epoch the files of a copy show.
-func firstKnownOffset(c *incident.Copy) int64 {
-	if history := c.Log.LeaderEpochs().History(); len(history) > 0 {
-		return min(history[0].StartOffset, c.Log.LogStartOffset)
+// mayForkEarlier reports whether the copies do not reach back to a point at which they agree.
+func mayForkEarlier(d *incident.Divergence) bool {
+	if d.Fork != nil {
+		return d.Fork.MayBeEarlier()
 	}
-	return c.Log.LogStartOffset
+	return isFork(d) && 0 < d.From && d.From <= max(d.A.Log.LogStartOffset, d.B.Log.LogStartOffset)
 }
 
 // lagClause gives the greatest normal difference of a partition that has divergences, or "".
@@ -105,8 +102,11 @@ func lagClause(x *incident.Partition) string {
 // hasUnknownLeader reports whether neither the metadata nor the user say who leads, or that nobody does.
 func hasUnknownLeader(x *incident.Partition) bool { return x.Ruling.Guess || x.Ruling.Basis == "" }
 
-// lagPremise says on what it depends that a shorter log is harmless.
-const lagPremise = "A shorter log only lags if it is not the leader's. --leader PATH says which copy leads."
+// These say on what it depends that a shorter log is harmless, and how to settle that.
+const (
+	lagPremise = "A shorter log only lags if it is not the leader's. "
+	leaderHint = "If you know which copy leads, add --leader PATH."
+)
 
 // lagWithoutLeader describes the records that the shorter of two logs lacks, if either may be the leader's.
 func lagWithoutLeader(d *incident.Divergence) string {

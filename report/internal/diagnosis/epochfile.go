@@ -200,7 +200,7 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 			}
 			last := fmt.Sprintf("at offset %d, after epoch %s", p.Offset, epochName(p.Epoch))
 			if p.Epoch < 0 {
-				last = fmt.Sprintf("at offset %d%s", p.Offset, words.When(mayForkEarlier(p), " or earlier"))
+				last = fmt.Sprintf("at offset %d%s", p.Offset, words.When(p.MayBeEarlier(), " or earlier"))
 			}
 			leaderHas := words.If(p.Truncates != nil && p.Epochs[0] < 0, "nothing", "epoch "+epochName(p.Epochs[0]))
 			parted.WideRow(2, words.If(p.Unproved, "diverged?", "diverged"),

@@ -398,7 +398,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	bottom := len(out)
 	out.Add("")
 	if t.mayNotLag && t.parted == 0 {
-		say("", "%s", lagPremise)
+		say("", "%s", lagPremise+leaderHint)
 	}
 	for _, hint := range page.LayoutHint(t.Scope) {
 		say("", "%s", hint)

@@ -26,11 +26,7 @@ func forkHeadline(x *incident.Partition, e *incident.Epochs) string {
 		}
 		return p.Truncates.Log.LogEndOffset - p.Offset
 	})
-	return fmt.Sprintf("the replicas fork at offset %d%s", p.Offset, words.When(mayForkEarlier(p), " or earlier")) + words.Prefixed(", so ", truncation(p))
-}
-
-func mayForkEarlier(p incident.EpochPair) bool {
-	return p.Epoch < 0 && p.Offset > 0 && p.Truncates != nil
+	return fmt.Sprintf("the replicas fork at offset %d%s", p.Offset, words.When(p.MayBeEarlier(), " or earlier")) + words.Prefixed(", so ", truncation(p))
 }
 
 // truncation says what the follower of a pair would drop, or is "".

@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
@@ -28,6 +29,7 @@ type item struct {
 	number    int32  // of the partition
 	name      string // of the partition, with its topic id if that is needed
 	lost      narrate.LossRow
+	isOneLine bool // as the only headline, prose is not wrapped, so that the first line has all of it
 	crashOnly bool // the partition is undetermined only because of a crash
 }
 
@@ -78,6 +80,9 @@ func (s *section) status() string {
 }
 
 func (s *section) head() []string {
+	if s.headline == "" && s.items[0].isOneLine {
+		return []string{s.status() + " " + visible.Escape(s.items[0].prose)}
+	}
 	if s.headline == "" {
 		return headline(s.status(), s.items[0].prose)
 	}
