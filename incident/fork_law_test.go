@@ -16,14 +16,13 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
-	"kafsck/replica"
 )
 
 // TestOneForkInEveryAnswer holds the epochs, the divergences and the losses of the recordings against each other, with
 // and without the cluster metadata:
 //
 //   - If a replica has lost records after its epochs leave the leader's history, the epochs and the divergences both have
-//     a fork, at one offset. The first lost record is the first that the replica has after it.
+//     a fork, at one offset. The first lost record is the first after it that the leader lacks.
 //   - The epochs show no fork where the comparison of the batches finds only lag.
 //
 // Without KAFSCK_EXHAUSTIVE it takes only some recordings.
@@ -82,7 +81,7 @@ func checkForks(t *testing.T, stage string, disks fstest.MapFS) (losses int) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	for p := range incident.Open(c, incident.Options{Compare: true}).Partitions(t.Context()) {
+	for p := range incident.Open(c, incident.Options{Compare: true, CountDifferences: true}).Partitions(t.Context()) {
 		leader := p.Ruling.LeaderCopy
 		for _, pair := range p.Epochs().Pairs {
 			at := stage + ": " + pair.A.Dir + " and " + pair.B.Dir
@@ -101,19 +100,48 @@ func checkForks(t *testing.T, stage string, disks fstest.MapFS) (losses int) {
 			if pair.Parted && !slices.ContainsFunc(p.Divergences, isSameFork) {
 				t.Errorf("%s: the epochs fork at %d, want a divergence there among %+v", at, pair.Offset, p.Divergences)
 			}
+			checkCount(t, at, p, follower)
 			first := firstLostAfterFork(p, follower)
 			if first == math.MaxInt64 {
 				continue
 			}
 			losses++
-			between := replica.Span{From: max(pair.Offset, leader.Log.LogStartOffset, follower.Log.LogStartOffset), To: first}
-			spared, _, _ := incident.EstimateRecords(follower, between)
+			spared := countMissing(t, p, follower, pair.Offset, first)
 			if !pair.Parted || first < pair.Offset || spared > p.Retried {
 				t.Errorf("%s: the epochs give %+v, want a fork just before the first lost record, %d", at, pair.Meeting, first)
 			}
 		}
 	}
 	return losses
+}
+
+// checkCount holds the count of a fork against a comparison by record, where the leader's log covers all of it.
+func checkCount(t *testing.T, at string, p *incident.Partition, follower *incident.Copy) {
+	for _, d := range p.Divergences {
+		isCovered := d.Fork != nil && d.Start() >= d.A.Log.LogStartOffset && !p.Compacted()
+		if d.B != follower || !isCovered {
+			continue
+		}
+		if want := countMissing(t, p, follower, d.Start(), d.To); d.Count.Records[1] != want {
+			t.Errorf("%s: %d records only on the follower, want %d", at, d.Count.Records[1], want)
+		}
+	}
+}
+
+// countMissing counts the records in [from, to) that a follower has, and the leader lacks at those offsets.
+func countMissing(t *testing.T, p *incident.Partition, follower *incident.Copy, from, to int64) (sum int64) {
+	gone, err := diff.Missing(p.Ruling.LeaderCopy.Content(), follower.Content(), from, p.Compacted())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, g := range gone {
+		n, _, err := incident.EstimateRecords(follower, g.From, min(g.To, to))
+		if err != nil {
+			t.Fatal(err)
+		}
+		sum += n
+	}
+	return sum
 }
 
 // firstLostAfterFork returns the first offset of the losses that a follower has outside the leader's history, or MaxInt64.

@@ -4,6 +4,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/files/bundle"
 	"kafsck/replica"
 )
 
@@ -47,6 +48,30 @@ func CountDifferences(p *model.Partition) error {
 			count.Estimated = count.Estimated || !exact
 		}
 		d.Count = count
+		if err := discountResent(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// discountResent leaves out of the count the batches that a producer has sent to both leaders. Those that the old leader
+// did not acknowledge often get the same offsets from the new one.
+func discountResent(d *model.Divergence) error {
+	if d.Kind != diff.EpochFork || d.Count.Estimated {
+		return nil
+	}
+	for b, err := range commonBatches(d.A, d.B, d.From, d.To) {
+		if bundle.IsMissing(err) {
+			d.Count.Estimated = true
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		for i, n := range d.Count.Records {
+			d.Count.Records[i] = max(n-int64(b.Records), 0)
+		}
 	}
 	return nil
 }
