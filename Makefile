@@ -113,6 +113,14 @@ staticcheck: $(staticcheck)
 $(staticcheck): tools/go.mod tools/go.sum
 	go -C tools build -o ../$@ honnef.co/go/tools/cmd/staticcheck
 
+# The imports do not show this, because Parquet's brotli imports net/http for a function that the linker drops.
+.PHONY: offline
+offline: ## the binary of kafsck has no HTTP server and no HTTP client
+	CGO_ENABLED=0 go build -trimpath -ldflags=-w -o .build/kafsck-with-symbols .
+	go tool nm .build/kafsck-with-symbols >.build/symbols
+	grep -q ' main\.main$$' .build/symbols
+	! grep -E ' (net\.Listen|net/http\.\(\*(Server|conn|Client)\)\.(Serve|serve|do))$$' .build/symbols
+
 .PHONY: workflow
 workflow: ## actionlint accepts the GitHub workflow
 	go -C tools tool actionlint ../.github/workflows/ci.yml

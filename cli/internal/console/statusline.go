@@ -1,19 +1,20 @@
 package console
 
 import (
+	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
-	"github.com/schollz/progressbar/v3"
+	"kafsck/internal/base/visible"
 )
 
 const (
 	// firstDraw is the delay before the status line appears, so that quick commands show none.
 	firstDraw = 500 * time.Millisecond
 	redraw    = 200 * time.Millisecond
-	barSteps  = 100
 	barWidth  = 12
 	// barColumns is what the bar takes with its percentage and frame.
 	barColumns = barWidth + 12
@@ -26,8 +27,8 @@ type statusLine struct {
 
 	mu      sync.Mutex
 	phases  []*Progress
-	bar     *progressbar.ProgressBar // nil while the line is empty
-	midLine bool                     // other output has not ended its line
+	drawn   int  // the columns that the line takes
+	midLine bool // other output has not ended its line
 }
 
 // ShowProgress draws the status line until stop is called, if RawErr is a terminal. It returns
@@ -90,20 +91,22 @@ func (l *statusLine) tick(passed time.Duration, draw bool) {
 		}
 	}
 	l.clear()
-	l.bar = progressbar.NewOptions(barSteps, progressbar.OptionSetWriter(l.out), progressbar.OptionSetWidth(barWidth),
-		progressbar.OptionSetDescription(text), progressbar.OptionShowDescriptionAtLineEnd(),
-		progressbar.OptionSetPredictTime(false), progressbar.OptionSetElapsedTime(false))
-	if steps := min(int(share*barSteps), barSteps-1); steps > 0 {
-		l.bar.Set(steps)
-	} else {
-		l.bar.RenderBlank()
-	}
+	line := bar(share) + "  " + text
+	l.drawn = visible.Width(line)
+	io.WriteString(l.out, "\r"+line)
+}
+
+// bar draws a share of the work. It never shows 100%, because the line disappears once the work is done.
+func bar(share float64) string {
+	percent := min(max(int(share*100), 0), 99)
+	filled := percent * barWidth / 100
+	return fmt.Sprintf("%4d%% |%s%s|", percent, strings.Repeat("█", filled), strings.Repeat(" ", barWidth-filled))
 }
 
 func (l *statusLine) clear() {
-	if l.bar != nil {
-		l.bar.Clear()
-		l.bar = nil
+	if l.drawn > 0 {
+		io.WriteString(l.out, "\r"+strings.Repeat(" ", l.drawn)+"\r")
+		l.drawn = 0
 	}
 }
 

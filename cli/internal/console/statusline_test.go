@@ -20,7 +20,7 @@ func TestStatusLineShowsTheNewestPhase(t *testing.T) {
 	outer := a.NewCount("listing")
 	after(time.Second, "listing, 1s so far")
 	outer.Adjust(100, 400)
-	after(time.Second, "listing 100 of 400, about 6s left")
+	after(time.Second, " 25% |███         |  listing 100 of 400, about 6s left")
 
 	inner := a.NewBar("hashing", 10)
 	after(time.Minute, "hashing")

@@ -127,7 +127,6 @@ var product = rules{
 		"github.com/segmentio/encoding":              {"export"},
 		"github.com/spf13/cobra":                     {"cli"},
 		"github.com/spf13/pflag":                     {"cmd/kafsck-restore/internal/command", "cli"},
-		"github.com/schollz/progressbar/v3":          {"cli/internal/console"},
 		"github.com/dustin/go-humanize":              {"internal/files/archive", "internal/base/parse", "check", "incident", "replica", "report/internal/restart", "internal/base/words"},
 		"github.com/charmbracelet":                   {"internal/base/visible", "tui", "tui/internal/ui"},
 		"github.com/expr-lang/expr":                  {"query"},
