@@ -202,6 +202,7 @@ func addOpener(a *console.App, root *cobra.Command) {
 	var resources resourceOptions
 	resources.addFlags(root.PersistentFlags())
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		dropFalseSwitches(cmd.Flags())
 		if err := resources.apply(cmd.Flags()); err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ const (
 
 // addHelpAllFlags gives every command the flag --help-all, which is --help with every flag and detail.
 func addHelpAllFlags(cmd *cobra.Command) {
-	cmd.Flags().BoolFunc(helpAllFlag, "the full description and all flags", func(string) error { return cmd.Flags().Set("help", "true") })
+	cmd.Flags().VarPF(&helpAllSwitch{flags: cmd.Flags()}, helpAllFlag, "", "the full description and all flags").NoOptDefVal = "true"
 	for _, sub := range cmd.Commands() {
 		addHelpAllFlags(sub)
 	}

@@ -32,7 +32,8 @@ func beginMetrics(a *console.App, root *cobra.Command, args []string) error {
 		lenient.Lookup(f.Name).NoOptDefVal = f.NoOptDefVal
 	})
 	_ = lenient.Parse(args) // cobra reports mistakes
-	if !lenient.Changed("metrics") || lenient.Changed("help") || lenient.Changed(helpAllFlag) || lenient.Changed("version") {
+	onlyInforms := isOn(lenient, "help") || isOn(lenient, helpAllFlag) || isOn(lenient, "version")
+	if !lenient.Changed("metrics") || onlyInforms {
 		return nil
 	}
 	name, _ := lenient.GetString("metrics")
