@@ -64,7 +64,7 @@ func TestRecoverAfterAnElection(t *testing.T) {
 }
 
 func TestRecoverAsksForAnotherCheckAfterALaterRestore(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterElection(t)
 	restore := func(outcome receipt.Outcome, offsets ...receipt.Run) {
 		done := receipt.Range{Complete: true, Outcomes: map[receipt.Outcome]int64{outcome: 100}, Offsets: offsets}
@@ -95,7 +95,7 @@ func TestRecoverLeavesAHealthyClusterAlone(t *testing.T) {
 }
 
 func TestRecoverAsksOnATerminal(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterPowerCut(t)
 	before := contentsOf(t, f.cluster)
 	run := f.onTerminal()
@@ -119,7 +119,7 @@ func TestRecoverAsksOnATerminal(t *testing.T) {
 }
 
 func TestRecoverPutsTheRunbooksQuestion(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := newFleet(t, "unclean-election", "stage-b")
 	f.requires(f.recover(exit.Findings, "--yes"), "--running 2", noStart)
 	run := f.onTerminal()
@@ -131,7 +131,7 @@ func TestRecoverPutsTheRunbooksQuestion(t *testing.T) {
 }
 
 func TestRecoverAsksForAMissingNode(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterElection(t)
 	all := contentOf(f.path("nodes.txt"))
 	_, others, _ := strings.Cut(all, "\n")
@@ -146,7 +146,7 @@ func TestRecoverAsksForAMissingNode(t *testing.T) {
 
 // Whatever happens to one request, no start is advised, and the next run has the result of an undisturbed one.
 func TestRecoverSurvivesCutsAndKills(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	undisturbed := afterPowerCut(t)
 	original := copyOf(t, undisturbed.cluster)
 	undisturbed.recover(exit.Findings, "--yes")
@@ -184,7 +184,7 @@ func TestRecoverSurvivesCutsAndKills(t *testing.T) {
 }
 
 func TestRecoverTakesTurnsWithAnOperator(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterPowerCut(t)
 	dirs := nodesOf(t, f.cluster)
 	f.kafsck("--keep", "incident-1", collectNodes(t, f.cluster))
@@ -206,7 +206,7 @@ func TestRecoverTakesTurnsWithAnOperator(t *testing.T) {
 }
 
 func TestRecoverNoticesAnEarlyStart(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterPowerCut(t)
 	f.recover(exit.Findings, "--stopped")
 	f.advance("power-restarted")
@@ -219,7 +219,7 @@ func TestRecoverNoticesAnEarlyStart(t *testing.T) {
 }
 
 func TestRecoverDropsRecordsOnlyIfAPersonAgrees(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := newFleet(t, "drills", "unclean-and-power")
 	before := contentsOf(t, f.cluster)
 	f.requires(f.recover(exit.Findings, "--yes", "--stopped"), "Dropped, with the lost records kept in incident-1", "--confirm", noStart)
@@ -231,7 +231,7 @@ func TestRecoverDropsRecordsOnlyIfAPersonAgrees(t *testing.T) {
 }
 
 func TestRecoverNamesAWrongAnswer(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterElection(t)
 	other := fixture.Unpack(t, "recovery-recovered/incident/broker-1")
 	for script, want := range map[string]string{
@@ -255,7 +255,7 @@ func TestRecoverNamesAWrongAnswer(t *testing.T) {
 }
 
 func TestRecoverGoesOnWithoutANodeOnlyIfItIsDeclaredDead(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterPowerCut(t)
 	f.hook(`[ $host = kafka-1 ] || exit 255`)
 	f.requires(f.recover(exit.Incomplete, "--yes", "--dead", "2"), "kafka-2 and kafka-3", noStart)
@@ -265,7 +265,7 @@ func TestRecoverGoesOnWithoutANodeOnlyIfItIsDeclaredDead(t *testing.T) {
 
 // A node that has died without its patch must not start with the others, because Kafka could elect it.
 func TestRecoverGoesOnIfANodeDiesDuringTheRepair(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := newFleet(t, "drills", "power")
 	f.recover(exit.Findings)
 	f.hook(`[ $host != kafka-4 ] || exit 255`)
@@ -274,7 +274,7 @@ func TestRecoverGoesOnIfANodeDiesDuringTheRepair(t *testing.T) {
 }
 
 func TestRecoverNamesASlowNodeAndWaits(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterElection(t)
 	f.instead("kafka-3", "collect", `until [ -e "$desk/named" ]; do sleep 0.1; done; serve`)
 	run := f.onTerminal()
@@ -284,14 +284,14 @@ func TestRecoverNamesASlowNodeAndWaits(t *testing.T) {
 }
 
 func TestRecoverEndsWithoutProgress(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterElection(t)
 	f.instead("kafka-1", "collect", `sed 's/"Ranges":/"Ignored":/' | serve`)
 	f.requires(f.recover(exit.Incomplete, "--yes"), "keeps coming back", noStart)
 }
 
 func TestRecoverCopiesItself(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterElection(t)
 	write(t, f.path("old/README"), "")
 	f.script("old/kafsck", "#!/bin/sh\necho kafsck v0.1.0\n")
@@ -313,7 +313,7 @@ func TestRecoverCopiesItself(t *testing.T) {
 
 // The home of Kafka's user can be its log directory, where a foreign folder keeps it from starting.
 func TestRecoverCopiesItselfIntoNoLogDirectory(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterElection(t)
 	before := contentsOf(t, f.cluster)
 	f.hook(`PATH=/usr/bin:/bin HOME=` + visible.Word(f.cluster) + `/broker-1`)
@@ -322,14 +322,14 @@ func TestRecoverCopiesItselfIntoNoLogDirectory(t *testing.T) {
 }
 
 func TestRecoverTriesADroppedConnectionAgain(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterElection(t)
 	f.hook(`[ $(grep -c "^$host " "$desk/requests") -gt 2 ] || exit 255`)
 	f.requires(f.recover(exit.Findings), "Start broker 1")
 }
 
 func TestRecoverAsAUserWhoMayNotWrite(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterPowerCut(t)
 	if os.Geteuid() == 0 { // without its capabilities, root obeys the modes
 		f.hook(`serve() { setpriv --inh-caps=-all --bounding-set=-all sh -c "$command"; }`)
@@ -346,7 +346,7 @@ func TestRecoverAsAUserWhoMayNotWrite(t *testing.T) {
 }
 
 func TestRecoverKeepsNamesAsText(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterPowerCut(t)
 	const name = "-o a'b\" $(touch marker) `touch marker`;touch marker {} *"
 	home := f.path("home/" + name)
@@ -386,7 +386,7 @@ esac
 }
 
 func TestRecoverTakesTheStepsOfTheRestore(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	f := afterElection(t)
 	flags := []string{"--yes", "--bootstrap-server", "127.0.0.1:24999", "--command-config", "client.properties"}
 	f.recover(exit.Findings, flags...)
@@ -415,7 +415,7 @@ func TestRecoverTakesTheStepsOfTheRestore(t *testing.T) {
 
 // On every recorded drill, a run ends at a person's step, and has kept all that a start could destroy before it advises one.
 func TestRecoverOnRecordedDrills(t *testing.T) {
-	exhaustiveInParallel(t)
+	t.Parallel()
 	for _, cluster := range glob(t, fixture.Unpack(t, "drills"), "*") {
 		if len(nodesOf(t, cluster)) == 0 {
 			continue
