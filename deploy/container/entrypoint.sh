@@ -25,7 +25,11 @@ if [ -x /opt/kafka/kafka_run.sh ]; then
 elif [ -x $bitnami/run.sh ]; then
 	[ $# -gt 0 ] || set -- $bitnami/run.sh
 	[ "$1" = $bitnami/entrypoint.sh ] || set -- $bitnami/entrypoint.sh "$@"
-	dirs=${KAFKA_CFG_LOG_DIRS:-$(properties_or "${KAFKA_MOUNTED_CONF_DIR:-/bitnami/kafka/config}/server.properties" /bitnami/kafka/data)}
+	# The Helm chart mounts its properties in place of the image's sample, whose log.dirs the image never uses.
+	dirs=/bitnami/kafka/data
+	chart=/opt/bitnami/kafka/config/server.properties
+	grep -Eqs '^log\.dirs=/tmp/(kafka|kraft-combined)-logs$' $chart || dirs=$(properties_or $chart $dirs)
+	dirs=${KAFKA_CFG_LOG_DIRS:-$(properties_or "${KAFKA_MOUNTED_CONF_DIR:-/bitnami/kafka/config}/server.properties" "$dirs")}
 	metadata=$KAFKA_CFG_METADATA_LOG_DIR
 elif [ -x /etc/confluent/docker/run ]; then
 	[ $# -gt 0 ] || set -- /etc/confluent/docker/run
@@ -36,6 +40,9 @@ else
 	properties=/mnt/shared/config/server.properties
 	[ -s $properties ] || [ -n "$KAFKA_PROCESS_ROLES" ] || properties=/etc/kafka/docker/server.properties
 	dirs=${dirs:-$(properties_or $properties /tmp/kafka-logs)}
+	# This script replaces the entrypoint of Temurin's base image, which implements USE_SYSTEM_CA_CERTS.
+	temurin=/__cacert_entrypoint.sh
+	[ ! -x $temurin ] || [ "$1" = $temurin ] || set -- $temurin "$@"
 fi
 paths=${KAFSCK_LOG_DIRS:-$dirs${metadata:+,$metadata}}
 

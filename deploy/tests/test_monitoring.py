@@ -32,9 +32,10 @@ class Monitoring(Case):
         self.call("promtool", "test", "rules", DEPLOY / "tests/alerts_test.yml")
 
     def test_units(self) -> None:
-        service, timer = (self.write(unit.name, re.sub(r"(ExecStart=-?)kafsck", rf"\g<1>{program('kafsck')}", unit.read_text()))
+        service, timer = (self.write(unit.name, re.sub(r"(/usr/bin/env )kafsck", rf"\g<1>{program('kafsck')}", unit.read_text()))
                           for unit in sorted((DEPLOY / "systemd").glob("kafsck-scrub.*")))
         self.call("systemd-analyze", "verify", "--recursive-errors=no", service, timer)
+        self.assertNotRegex(service.read_text(), r"ExecStart=-?\w", "systemd before version 239 needs an absolute path")
         script = "\n".join(re.findall(r"ExecStart=-?(.*)", service.read_text())).replace("/var/tmp/", "")
         healthy = self.recording("busy/healthy-frozen") / "broker-1"
         for log_dirs, code in [(f"{healthy}", 0), (f"{healthy} nowhere", 2), ("nowhere", 64)]:

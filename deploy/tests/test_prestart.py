@@ -7,6 +7,7 @@ from harness import DEPLOY, program
 from test_containers import IMAGE, USER, Podman
 
 BITNAMI = "/opt/bitnami/scripts/kafka"
+CHART = "/opt/bitnami/kafka/config/server.properties"
 APACHE = "/etc/kafka/docker/run"
 STRIMZI = "/opt/kafka/kafka_run.sh"
 STARTS = '#!/bin/sh\necho "started $0 $*"\n'
@@ -34,6 +35,9 @@ class Entrypoint(Podman):
             ({"/etc/confluent/docker/run": STARTS}, "NONE=", "/var/lib/kafka/data"),
             (bitnami, "KAFKA_LOG_DIR=/opt/bitnami/kafka/logs", "/bitnami/kafka/data"),
             (bitnami, "KAFKA_CFG_LOG_DIRS=/data", "/data"),
+            (bitnami | {CHART: "log.dirs=/data"}, "NONE=", "/data"),
+            (bitnami | {CHART: "log.dirs=/tmp/kafka-logs"}, "NONE=", "/bitnami/kafka/data"),
+            ({"/__cacert_entrypoint.sh": STARTS} | apache, "NONE=", "/tmp/kraft-combined-logs"),
             (strimzi, "NONE=", "/var/lib/kafka/data-0/kafka-log1"),
         ]:
             output = self.call(*self.container(files, "--rm", "-e", variable, "-v", f"data:{data}"), *[STRIMZI] * (files is strimzi))
