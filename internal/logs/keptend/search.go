@@ -1,6 +1,7 @@
 package keptend
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -61,35 +62,44 @@ func (s Segments) Each(ctx context.Context, from Place, to int64, use func(Batch
 		return err
 	}
 	defer file.Close()
-	for f, err := range segment.Walk(file, to, segment.ScanOptions{From: from.Position, NextOffset: in.BaseOffset, FirstRead: firstRead, Reuse: true}) {
-		if ctx.Err() != nil {
-			return ctx.Err()
+	limit := dataEnd(file, to)
+reading:
+	for from.Position < limit {
+		for f, err := range segment.Walk(file, limit, segment.ScanOptions{From: from.Position, NextOffset: in.BaseOffset, FirstRead: firstRead, Reuse: true}) {
+			if err := cmp.Or(ctx.Err(), err); err != nil {
+				return err
+			}
+			// A file system that compresses turns the zeros at the end of the last batch into a hole too.
+			if end := f.Pos + f.Claimed; f.Kind == segment.Torn && limit < end && end <= to {
+				from.Position = f.Pos
+				limit = min(end+holeMargin, to)
+				continue reading
+			}
+			if b, isIntact := s.batchOf(from.Segment, f); isIntact && !use(b) {
+				return nil
+			}
 		}
-		if err != nil {
-			return err
-		}
-		if f.Damage != nil {
-			continue
-		}
-		b := Batch{Place: Place{from.Segment, f.Pos}, Size: f.Len}
-		switch f.Kind {
-		case segment.Batch:
-			h := &f.Batch.Header
-			b.LastBatch = bundle.LastBatch{End: h.NextOffset(), Epoch: h.PartitionLeaderEpoch, CRC: h.CRC}
-			b.Base = h.BaseOffset
-			b.TimeMs = h.MaxTimestamp
-		case segment.Legacy:
-			b.LastBatch = bundle.LastBatch{End: f.Legacy.Offset + 1, Epoch: -1, CRC: f.Legacy.CRC}
-			b.Base = in.BaseOffset // a compressed message shows only its last offset
-			b.TimeMs = f.Legacy.Timestamp
-		default:
-			continue
-		}
-		if !use(b) {
-			break
-		}
+		break
 	}
 	return nil
+}
+
+func (s Segments) batchOf(i int, f *segment.Frame) (b Batch, isIntact bool) {
+	b = Batch{Place: Place{i, f.Pos}, Size: f.Len}
+	switch f.Kind {
+	case segment.Batch:
+		h := &f.Batch.Header
+		b.LastBatch = bundle.LastBatch{End: h.NextOffset(), Epoch: h.PartitionLeaderEpoch, CRC: h.CRC}
+		b.Base = h.BaseOffset
+		b.TimeMs = h.MaxTimestamp
+	case segment.Legacy:
+		b.LastBatch = bundle.LastBatch{End: f.Legacy.Offset + 1, Epoch: -1, CRC: f.Legacy.CRC}
+		b.Base = s[i].BaseOffset // a compressed message shows only its last offset
+		b.TimeMs = f.Legacy.Timestamp
+	default:
+		return b, false
+	}
+	return b, f.Damage == nil
 }
 
 // First returns the first batch that Each would pass on, or nil.
@@ -119,9 +129,10 @@ func (s Segments) FirstWithin(ctx context.Context, before Place, bytes int64) (*
 // Last returns the last intact batch, or nil. newestMs is the largest timestamp of the batches that were read with it.
 func (s Segments) Last(ctx context.Context) (last *Batch, newestMs int64, err error) {
 	for i := range slices.Backward(s) {
-		from := s.Size(i)
+		size := s.dataSize(i)
+		from := size
 		for window := int64(searchWindow); from > 0; window *= 4 {
-			from = max(s.Size(i)-window, 0)
+			from = max(size-window, 0)
 			err = s.Each(ctx, Place{i, from}, s.Size(i), func(b Batch) bool {
 				last = &b
 				newestMs = max(newestMs, b.TimeMs)
