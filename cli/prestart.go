@@ -32,10 +32,11 @@ each log directory. The verdict, loss, export --lost, grep, the browser and reco
 read these files without a flag.
 
 It keeps a log's end after an unclean stop, while another replica is outside the
-ISR, and whenever the node's metadata cannot tell, as with ZooKeeper. A healthy
-rolling restart keeps nothing. What this broker wrote while it was alone in the
-ISR comes first. All files take at most 5% of the free space. Without --max-size,
-a run copies at most 1 GiB of other records; it clones where it can, as on XFS.
+ISR, and whenever the node's metadata cannot tell, as with ZooKeeper. Of any other
+replicated log it keeps the last minute, and copies at most 256 MiB for that. What
+this broker wrote while it was alone in the ISR comes first. All files take at most
+5% of the free space. Without --max-size, a run copies at most 1 GiB of other
+records; it clones where it can, as on XFS.
 
 It removes a file once it has proof for each log that the start has truncated
 nothing that may be committed. On a running broker it does only that.
@@ -78,13 +79,20 @@ interrupts a repair, and kafsck repair undo reverts it until the broker starts.`
 }
 
 type prestartLine struct {
-	Type      string         `json:"type"` // "prestart"
-	Running   bool           `json:"running"`
-	Kept      []prestartFile `json:"kept"`
-	Unchanged int            `json:"unchanged"`
-	Removed   []string       `json:"removed"`
-	Earlier   []string       `json:"earlier"`
-	Repaired  []string       `json:"repaired"`
+	Type      string             `json:"type"` // "prestart"
+	Running   bool               `json:"running"`
+	Kept      []prestartFile     `json:"kept"`
+	Unchanged int                `json:"unchanged"`
+	Removed   []string           `json:"removed"`
+	Earlier   []string           `json:"earlier"`
+	Repaired  []string           `json:"repaired"`
+	Short     []prestartShortLog `json:"short"`
+}
+
+type prestartShortLog struct {
+	Partition     string `json:"partition"`
+	End           int64  `json:"end"`
+	HighWatermark int64  `json:"highWatermark"`
 }
 
 type prestartFile struct {
@@ -94,13 +102,25 @@ type prestartFile struct {
 	LeftOut int    `json:"leftOut"`
 }
 
+func describeShortLogs(logs []prestart.ShortLog) string {
+	var names []string
+	for _, l := range logs {
+		names = append(names, l.Partition+" ("+words.Offsets(l.End, l.HighWatermark)+")")
+	}
+	return words.Count(len(logs), "log ends below its high watermark", "logs end below their high watermarks") +
+		", so these committed records are lost unless another replica has them: " + words.Few(names, 3)
+}
+
 // printPrestart ignores a failed write, which must not fail the start.
 func printPrestart(a *console.App, r *prestart.Result, out string) {
 	if a.JSON {
-		line := prestartLine{Type: prestartVerb, Running: r.Running, Kept: []prestartFile{}, Unchanged: r.Unchanged,
+		line := prestartLine{Type: prestartVerb, Running: r.Running, Kept: []prestartFile{}, Short: []prestartShortLog{}, Unchanged: r.Unchanged,
 			Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...), Repaired: append([]string{}, r.Repaired...)}
 		for _, k := range r.Kept {
 			line.Kept = append(line.Kept, prestartFile(k))
+		}
+		for _, l := range r.Short {
+			line.Short = append(line.Short, prestartShortLog(l))
 		}
 		j := a.JSONWriter(prestartVerb)
 		j.Errors(r.Errors)
@@ -111,6 +131,10 @@ func printPrestart(a *console.App, r *prestart.Result, out string) {
 	a.ComplainAll(r.Errors)
 	var said []string
 	for _, k := range r.Kept {
+		if k.Logs == 0 {
+			said = append(said, "kept only the high watermarks in "+k.File)
+			continue
+		}
 		said = append(said, fmt.Sprintf("kept the end of %s in %s (%s%s)", words.Quantity(k.Logs, "log"), k.File, words.Bytes(k.Bytes),
 			words.When(k.LeftOut > 0, "; less than the start can truncate for "+words.Quantity(k.LeftOut, "log"))))
 	}
@@ -132,6 +156,9 @@ func printPrestart(a *console.App, r *prestart.Result, out string) {
 		said = append(said, words.Count(len(r.Earlier), "earlier file stays", "earlier files stay"))
 	}
 	fmt.Fprintln(a.Output(), "kafsck prestart:", visible.Escape(strings.Join(said, "; ")))
+	if len(r.Short) > 0 {
+		fmt.Fprintln(a.Output(), "kafsck prestart:", visible.Escape(describeShortLogs(r.Short)))
+	}
 	if len(r.Repaired) > 0 {
 		fmt.Fprintln(a.Output(), "kafsck prestart: repaired", visible.Escape(words.Few(r.Repaired, 3)))
 	}

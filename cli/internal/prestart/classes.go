@@ -38,6 +38,8 @@ type pass struct {
 	withCoordinators bool
 	// asMuchAsFits lets the default limit apply to clones too.
 	asMuchAsFits bool
+	// lastMinute applies the limits of a healthy restart.
+	lastMinute bool
 }
 
 // passes are in the order of risk.
@@ -45,10 +47,11 @@ var passes = []pass{
 	{risk: writtenAlone, concerns: (*logEnd).wasAlone, withCoordinators: true, batches: func(l *logEnd) wants { return l.whileAlone(0) }},
 	{risk: writtenAlone, concerns: (*logEnd).wasAlone, withCoordinators: true, batches: func(l *logEnd) wants { return l.whileAlone(l.delay) }},
 	{risk: aboveWatermark, concerns: func(l *logEnd) bool { return l.atRisk && l.HighWatermark != nil }, withCoordinators: true, batches: (*logEnd).aboveWatermark},
-	{risk: recent, concerns: func(*logEnd) bool { return true }, batches: (*logEnd).recent},
+	{risk: recent, concerns: func(l *logEnd) bool { return l.atRisk || l.isEvidence }, batches: (*logEnd).recent},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.outOfSyncMs != never }, withCoordinators: true,
 		batches: func(l *logEnd) wants { return l.since(l.outOfSyncMs - recentTime.Milliseconds()) }},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.atRisk && l.Bytes() < minBytes }, bytes: minBytes},
+	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.LastMinute }, lastMinute: true, batches: (*logEnd).lastMinute},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.unknown }, asMuchAsFits: true, bytes: unlimited},
 }
 
@@ -83,6 +86,12 @@ func (l *logEnd) aboveWatermark() wants {
 }
 
 func (l *logEnd) recent() wants { return l.since(l.writtenMs - recentTime.Milliseconds()) }
+
+// lastMinute wants what the other replicas may not have flushed when this broker stopped cleanly. If they lose power
+// then, and one of them leads again, this start truncates the only copy.
+func (l *logEnd) lastMinute() wants {
+	return either(l.since(l.writtenMs-time.Minute.Milliseconds()), func(b keptend.Batch) bool { return b.LastBatch == l.Last })
+}
 
 func either(a, b wants) wants {
 	switch {

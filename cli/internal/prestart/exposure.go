@@ -31,9 +31,12 @@ type exposure struct {
 	outOfSyncMs int64
 	// unknown is set if another replica may lack any record.
 	unknown bool
+	// replicated is set if the metadata show another replica.
+	replicated bool
 }
 
-// mayTruncate reports whether the start can remove records from a log that no other replica has.
+// mayTruncate reports whether the start can remove records from a log that no other replica has, as far as this node
+// has seen. Its metadata cannot show a crash of the others after its own stop.
 func (e exposure) mayTruncate(d *logDir) bool { return !d.clean || e.unknown || e.outOfSyncMs != never }
 
 func (n *node) exposureOf(d *logDir, topic string, partition int32) exposure {
@@ -47,6 +50,7 @@ func (n *node) exposureOf(d *logDir, topic string, partition int32) exposure {
 		if other == d.id {
 			continue
 		}
+		e.replicated = true
 		left := startOfLastRun(changes, func(c kraft.Change) bool { return !slices.Contains(c.ISR, other) })
 		if left < len(changes) {
 			e.outOfSyncMs = min(e.outOfSyncMs, changes[left].TimeMs)

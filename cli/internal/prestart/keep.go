@@ -47,8 +47,15 @@ func (r *Result) keep(reading, finishing context.Context, n *node, opt Options) 
 			logs = append(logs, l)
 		}
 	}
-	if !slices.ContainsFunc(logs, func(l *logEnd) bool { return l.atRisk }) {
+	if !slices.ContainsFunc(logs, (*logEnd).isWanted) {
 		return
+	}
+	isAnyAtRisk := slices.ContainsFunc(logs, func(l *logEnd) bool { return l.atRisk })
+	for _, l := range logs {
+		l.isEvidence = isAnyAtRisk && l.isCoordinator()
+	}
+	for _, o := range outputs {
+		room.forMinutes -= o.indexBytes
 	}
 	n.findEarlierEnds(logs, folders, opt.MaxBytes != nil)
 	keepEnds(reading, logs, opt.Timeout/10)
@@ -56,7 +63,10 @@ func (r *Result) keep(reading, finishing context.Context, n *node, opt Options) 
 }
 
 func (n *node) mayTruncateAny(d *logDir) bool {
-	return slices.ContainsFunc(d.partitions, func(p logdir.DirName) bool { return n.exposureOf(d, p.Topic, p.Partition).mayTruncate(d) })
+	return slices.ContainsFunc(d.partitions, func(p logdir.DirName) bool {
+		e := n.exposureOf(d, p.Topic, p.Partition)
+		return e.replicated || e.mayTruncate(d)
+	})
 }
 
 // listing is a log directory with all its files, and the folder that gets the ends of its logs.
@@ -94,11 +104,15 @@ func (r *Result) list(ctx context.Context, n *node, opt Options) (list []listing
 func (n *node) logsOf(d listing) (logs []*logEnd) {
 	for p := range d.AllPartitions() {
 		e := n.exposureOf(d.dir, p.Topic, p.Partition)
-		hasRecords := slices.ContainsFunc(p.Segments, func(s *logdir.Segment) bool { return s.HasCurrentLog() && s.Log.Size > 0 })
-		isWanted := e.mayTruncate(d.dir) || isOfCoordinator(p.Topic)
-		if p.State == logdir.Live && hasRecords && isWanted {
-			l := newLogEnd(p, e, n.metadataMs())
-			l.atRisk = e.mayTruncate(d.dir)
+		l := newLogEnd(p, e, n.metadataMs())
+		l.atRisk = e.mayTruncate(d.dir)
+		l.LastMinute = e.replicated && !l.atRisk
+		l.Stop = bundle.UncleanStop
+		if d.dir.clean {
+			l.Stop = bundle.CleanStop
+		}
+		mayBeKept := l.isWanted() || l.isCoordinator()
+		if p.State == logdir.Live && l.hadRecords() && mayBeKept {
 			logs = append(logs, l)
 		}
 	}
@@ -146,7 +160,10 @@ func (n *node) findEarlierEnds(logs []*logEnd, folders []*folder, hasMaxSize boo
 		for _, file := range lists.Filter(f.earlier, func(e earlierFile) bool { return e.ends != nil }) {
 			for _, end := range file.ends.Logs {
 				l := byName[[3]string{file.ends.Node, end.Partition, end.TopicID}]
-				if l == nil || keptend.HasNewerEpoch(l.dir, end) || history.HasFollowed(file.ends, end) {
+				if l == nil || end.Shrunk {
+					continue
+				}
+				if keptend.HasNewerEpoch(l.dir, end) || history.HasFollowed(file.ends, end) {
 					continue
 				}
 				e := earlierEnd{LogEnd: end, mayGrow: end.LeftOut != ""}
@@ -155,7 +172,10 @@ func (n *node) findEarlierEnds(logs []*logEnd, folders []*folder, hasMaxSize boo
 					e.mayGrow = isClearlyMore(l.out.ends.Room, file.ends.Room)
 				case bundle.DefaultLimit:
 					e.mayGrow = hasMaxSize && isClearlyMore(l.out.ends.Room, defaultBytes/2)
+				case bundle.MinuteLimit:
+					e.mayGrow = false
 				}
+				e.mayGrow = e.mayGrow || (end.LastMinute && l.atRisk)
 				l.earlier = append(l.earlier, e)
 			}
 		}
@@ -168,7 +188,7 @@ func isClearlyMore(bytes, before int64) bool { return bytes > before+before/4 }
 // addsRecords reports whether an end is worth a new file.
 func (l *logEnd) addsRecords() bool {
 	if l.shorter == nil {
-		return len(l.Segments) > 0
+		return len(l.Segments) > 0 || l.EndsBelowWatermark()
 	}
 	isCompleted := l.LeftOut == "" && len(l.Segments) > 0
 	return isCompleted || isClearlyMore(l.Bytes(), l.shorter.Bytes())
@@ -181,7 +201,11 @@ func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*log
 		isWorthIt[l.out] = isWorthIt[l.out] || l.addsRecords()
 	}
 	for _, l := range logs {
-		isListed := (len(l.Segments) > 0 || l.LeftOut != "") && (isWorthIt[l.out] || l.shorter == nil)
+		if l.EndsBelowWatermark() {
+			r.Short = append(r.Short, ShortLog{Partition: l.Partition, End: l.Last.End, HighWatermark: *l.HighWatermark})
+		}
+		hasEntry := len(l.Segments) > 0 || l.LeftOut != "" || l.addsRecords()
+		isListed := hasEntry && (isWorthIt[l.out] || l.shorter == nil)
 		if isListed {
 			lists.AppendAt(listed, l.out, &l.LogEnd)
 		} else if l.shorter != nil && len(l.shorter.Segments) > 0 {

@@ -2,6 +2,7 @@ package prestart
 
 import (
 	"context"
+	"slices"
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
@@ -21,8 +22,8 @@ type logEnd struct {
 	dir    *logdir.Partition
 	source keptend.Segments
 	out    *output
-	// atRisk is false for a coordinator's log that is kept only for the sake of others.
-	atRisk bool
+	// atRisk is the result of mayTruncate. isEvidence is set for a coordinator's log if any log is at risk.
+	atRisk, isEvidence bool
 	// earlier are the ends in earlier files on which this start can rely, if the log is unchanged.
 	earlier []earlierEnd
 	// writtenMs is the time of the last write by the broker's clock, and newestMs by the producers'.
@@ -70,6 +71,17 @@ func newLogEnd(p *logdir.Partition, e exposure, metadataMs int64) *logEnd {
 	return l
 }
 
+// hadRecords also holds for a log that a power cut has emptied, if its high watermark shows that.
+func (l *logEnd) hadRecords() bool {
+	if slices.ContainsFunc(l.source, func(s *logdir.Segment) bool { return s.Log.Size > 0 }) {
+		return true
+	}
+	return len(l.source) > 0 && l.HighWatermark != nil && *l.HighWatermark > l.source[0].BaseOffset
+}
+
+// isWanted reports whether a log is kept for its own sake.
+func (l *logEnd) isWanted() bool { return l.atRisk || l.LastMinute }
+
 func (l *logEnd) isCoordinator() bool { return isOfCoordinator(l.dir.Topic) }
 
 func isOfCoordinator(topic string) bool {
@@ -90,17 +102,22 @@ func (l *logEnd) missing() int64 {
 // begin finds the last intact batch. Kafka truncates the bytes after it, and they hold no record.
 func (l *logEnd) begin(ctx context.Context) error {
 	last, newestMs, err := l.source.Last(ctx)
-	if last == nil || err != nil {
+	if err != nil {
 		l.ended = true
 		return err
 	}
 	l.begun = true
-	l.Last = last.LastBatch
-	l.LastBytes = last.Size
-	l.from = last.After()
-	l.newestMs = newestMs
+	l.Last = bundle.LastBatch{End: l.source[0].BaseOffset, Epoch: -1}
+	if last != nil {
+		l.Last = last.LastBatch
+		l.LastBytes = last.Size
+		l.from = last.After()
+		l.newestMs = newestMs
+	}
 	for _, e := range l.earlier {
-		if e.Last != l.Last {
+		// A log ends with the same batch again if a second power cut took all that was written after the first.
+		provesMore := l.EndsBelowWatermark() && (e.HighWatermark == nil || *e.HighWatermark < *l.HighWatermark)
+		if e.Last != l.Last || provesMore {
 			continue
 		}
 		l.unchanged = l.unchanged || !e.mayGrow
@@ -108,7 +125,7 @@ func (l *logEnd) begin(ctx context.Context) error {
 			l.shorter = e.LogEnd
 		}
 	}
-	l.ended = l.unchanged
+	l.ended = l.unchanged || last == nil
 	return nil
 }
 

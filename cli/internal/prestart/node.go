@@ -19,8 +19,7 @@ import (
 
 const metadataDir = "__cluster_metadata-0"
 
-// node is what a look at the top of the log directories and at the metadata log shows. That is all that a healthy
-// rolling restart needs, and it costs far less than listing every partition.
+// node is what a look at the top of the log directories and at the metadata log shows.
 type node struct {
 	dirs []*logDir
 	// metadata is nil if they cannot tell which replicas are in sync, as with ZooKeeper.

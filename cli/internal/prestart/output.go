@@ -60,7 +60,7 @@ func (o *output) add(ctx context.Context, label bundle.Label, source *logdir.Fil
 	if err := o.room.charge(p, charged, tryClone); err != nil {
 		return 0, err
 	}
-	if at, err = o.allocate(label, from, size, tryClone); err != nil {
+	if at, err = o.allocate(p, label, from, size, tryClone); err != nil {
 		return 0, errors.Join(err, o.room.charge(p, -charged, tryClone))
 	}
 	copies := []bundle.Extent{{At: from, Size: size}}
@@ -81,7 +81,7 @@ func (o *output) add(ctx context.Context, label bundle.Label, source *logdir.Fil
 }
 
 // allocate finds the place of a piece. One that is to be cloned lies within its blocks as it does in the segment.
-func (o *output) allocate(label bundle.Label, from, size int64, aligned bool) (at int64, err error) {
+func (o *output) allocate(p pass, label bundle.Label, from, size int64, aligned bool) (at int64, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.closed {
@@ -96,7 +96,7 @@ func (o *output) allocate(label bundle.Label, from, size int64, aligned bool) (a
 	if aligned {
 		at += ((from-at)%o.blockSize + o.blockSize) % o.blockSize
 	}
-	if err := o.room.take(o.fileSystem, at+size-o.size+bytesPerPiece); err != nil {
+	if err := o.room.take(o.fileSystem, p, at+size-o.size+bytesPerPiece); err != nil {
 		return 0, err
 	}
 	o.size = at + size
@@ -113,7 +113,7 @@ func (o *output) create() error {
 		file.GiveTo(o.owner.UID, o.owner.GID)
 	}
 	if _, err = file.Write(o.header); err == nil {
-		err = o.room.take(o.fileSystem, int64(len(o.header))+o.indexBytes)
+		err = o.room.take(o.fileSystem, passes[0], int64(len(o.header))+o.indexBytes)
 	}
 	if err != nil {
 		file.Discard()
@@ -193,6 +193,11 @@ func (o *output) finish(logs []*bundle.LogEnd) (int64, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.closed = true
+	if o.file == nil && len(logs) > 0 { // their high watermarks are all that there is to keep
+		if err := o.create(); err != nil {
+			return 0, err
+		}
+	}
 	if o.file == nil {
 		return 0, nil
 	}

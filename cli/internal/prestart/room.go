@@ -12,12 +12,15 @@ const (
 	// defaultBytes is the default of --max-size. It does not limit the first class of risk, nor clones, and earlier
 	// files do not count against it.
 	defaultBytes = 2 << 30
-	unlimited    = math.MaxInt64 / 4
+	// minuteBytes limits the copies of the last minutes after a clean stop.
+	minuteBytes = 256 << 20
+	unlimited   = math.MaxInt64 / 4
 )
 
 var (
 	errNoRoom      = errors.New("the size limit was reached")
 	errOverDefault = errors.New("the default of --max-size was reached")
+	errOverMinute  = errors.New("the size limit after a clean stop was reached")
 )
 
 // room is what the new files of a run may still take. They leave half of each limit to later starts.
@@ -27,10 +30,15 @@ type room struct {
 	byFileSystem map[uint64]int64
 	// byDefault is what remains of the default for copies, and cloned is what it has not been charged for.
 	byDefault, cloned int64
+	// forMinutes is what remains of minuteBytes.
+	forMinutes int64
+	// earlier has the size of the earlier files on each file system, and allEarlier their sum.
+	earlier    map[uint64]int64
+	allEarlier int64
 }
 
 func newRoom(folders []*folder, maxBytes *int64) *room {
-	r := &room{given: unlimited, byDefault: defaultBytes / 2, byFileSystem: map[uint64]int64{}}
+	r := &room{given: unlimited, byDefault: defaultBytes / 2, forMinutes: minuteBytes, byFileSystem: map[uint64]int64{}}
 	used := map[uint64]int64{}
 	var total int64
 	for _, f := range folders {
@@ -45,6 +53,8 @@ func newRoom(folders []*folder, maxBytes *int64) *room {
 			r.byFileSystem[f.fileSystem] = bytes
 		}
 	}
+	r.earlier = used
+	r.allEarlier = total
 	if maxBytes != nil {
 		r.given = (*maxBytes - total) / 2
 		r.byDefault = unlimited
@@ -56,7 +66,16 @@ func newRoom(folders []*folder, maxBytes *int64) *room {
 func (r *room) left(fileSystem uint64, p pass, clones bool) int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return max(min(r.given, r.byFileSystem[fileSystem], r.leftByDefault(p, clones)), 0)
+	return max(min(r.space(fileSystem, p), r.leftByDefault(p, clones)), 0)
+}
+
+// space returns what the free space and --max-size allow a pass. Healthy restarts together stop at half of each, so that
+// files which nobody removes leave room for an incident.
+func (r *room) space(fileSystem uint64, p pass) int64 {
+	if p.lastMinute {
+		return min(r.given-r.allEarlier/2, r.byFileSystem[fileSystem]-r.earlier[fileSystem]/2)
+	}
+	return min(r.given, r.byFileSystem[fileSystem])
 }
 
 func (r *room) leftByDefault(p pass, clones bool) int64 {
@@ -65,15 +84,17 @@ func (r *room) leftByDefault(p pass, clones bool) int64 {
 		return r.byDefault - r.cloned
 	case clones || p.risk == writtenAlone:
 		return unlimited
+	case p.lastMinute:
+		return min(r.byDefault, r.forMinutes)
 	}
 	return r.byDefault
 }
 
 // take takes space in a file, which counts the same whether it is copied or cloned.
-func (r *room) take(fileSystem uint64, bytes int64) error {
+func (r *room) take(fileSystem uint64, p pass, bytes int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if bytes > min(r.given, r.byFileSystem[fileSystem]) {
+	if bytes > r.space(fileSystem, p) {
 		return errNoRoom
 	}
 	r.given -= bytes
@@ -85,12 +106,18 @@ func (r *room) take(fileSystem uint64, bytes int64) error {
 func (r *room) charge(p pass, bytes int64, cloned bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	isOver := bytes > max(r.leftByDefault(p, cloned), 0)
 	switch {
-	case bytes > max(r.leftByDefault(p, cloned), 0):
+	case isOver && p.lastMinute:
+		return errOverMinute
+	case isOver:
 		return errOverDefault
 	case p.risk == writtenAlone:
 	case cloned:
 		r.cloned += bytes
+	case p.lastMinute:
+		r.forMinutes -= bytes
+		r.byDefault -= bytes
 	default:
 		r.byDefault -= bytes
 	}

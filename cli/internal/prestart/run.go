@@ -32,6 +32,8 @@ type Result struct {
 	Unchanged int
 	// Removed and Earlier are the files of earlier runs that were removed, and that stay.
 	Removed, Earlier []string
+	// Short are the logs that end below their high watermarks.
+	Short []ShortLog
 	// Repaired are the files that a repair has changed.
 	Repaired []string
 	Errors   []logdir.PathError
@@ -44,6 +46,12 @@ type Kept struct {
 	Bytes int64
 	// LeftOut counts the logs of which the file has less than the start can truncate.
 	LeftOut int
+}
+
+// ShortLog is a log that lacks the committed offsets [End, HighWatermark).
+type ShortLog struct {
+	Partition          string
+	End, HighWatermark int64
 }
 
 // finishingTime is how long a file may take to be finished and flushed, after the last read.

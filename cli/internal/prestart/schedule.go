@@ -89,15 +89,18 @@ func (l *logEnd) stop(cause error) {
 	if errors.Is(cause, context.DeadlineExceeded) || errors.Is(cause, context.Canceled) {
 		cause = errTimeout
 	}
-	if !l.atRisk {
+	if !l.isWanted() {
 		return
 	}
 	l.LeftOut = segment.PlainCause(cause).Error()
 	l.Risk = passes[l.pass()].risk
-	if errors.Is(cause, errNoRoom) {
+	switch {
+	case errors.Is(cause, errNoRoom):
 		l.Limit = bundle.RoomLimit
-	} else if errors.Is(cause, errOverDefault) {
+	case errors.Is(cause, errOverDefault):
 		l.Limit = bundle.DefaultLimit
+	case errors.Is(cause, errOverMinute):
+		l.Limit = bundle.MinuteLimit
 	}
 }
 
