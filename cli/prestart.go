@@ -38,8 +38,10 @@ this broker wrote while it was alone in the ISR comes first. All files take at m
 5% of the free space. Without --max-size, a run copies at most 1 GiB of other
 records; it clones where it can, as on XFS.
 
-It removes a file once it has proof for each log that the start has truncated
-nothing that may be committed. On a running broker it does only that.
+It removes an earlier file once it has proof that the start has truncated nothing
+of it, and otherwise shrinks it to the truncated batches. Those stay for 30 days if
+they were never committed or were sent again, and else until you delete the file.
+On a running broker it only removes and shrinks.
 
 --repair also repairs checkpoints and indexes on which Kafka would fail or delete
 records. It changes no .log file and makes no choice. The time limit never
@@ -85,6 +87,7 @@ type prestartLine struct {
 	Unchanged int                `json:"unchanged"`
 	Removed   []string           `json:"removed"`
 	Earlier   []string           `json:"earlier"`
+	Shrunk    []string           `json:"shrunk"`
 	Repaired  []string           `json:"repaired"`
 	Short     []prestartShortLog `json:"short"`
 }
@@ -115,7 +118,8 @@ func describeShortLogs(logs []prestart.ShortLog) string {
 func printPrestart(a *console.App, r *prestart.Result, out string) {
 	if a.JSON {
 		line := prestartLine{Type: prestartVerb, Running: r.Running, Kept: []prestartFile{}, Short: []prestartShortLog{}, Unchanged: r.Unchanged,
-			Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...), Repaired: append([]string{}, r.Repaired...)}
+			Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...),
+			Shrunk: append([]string{}, r.Shrunk...), Repaired: append([]string{}, r.Repaired...)}
 		for _, k := range r.Kept {
 			line.Kept = append(line.Kept, prestartFile(k))
 		}
@@ -151,6 +155,9 @@ func printPrestart(a *console.App, r *prestart.Result, out string) {
 	}
 	if len(r.Removed) > 0 {
 		said = append(said, "removed "+words.Count(len(r.Removed), "file that is", "files that are")+" no longer needed")
+	}
+	if len(r.Shrunk) > 0 {
+		said = append(said, "shrank "+words.Quantity(len(r.Shrunk), "file")+" to what is still needed")
 	}
 	if len(r.Earlier) > 0 {
 		said = append(said, words.Count(len(r.Earlier), "earlier file stays", "earlier files stay"))

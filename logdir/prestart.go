@@ -47,6 +47,8 @@ type PrestartLog struct {
 	// Dir is the node's directory of that partition, and End the entry of Dir.Prestart. Both are nil if there is no such
 	// directory on a disk.
 	Dir, End *Partition
+	// Kept are the segments in the file, even without such a directory. It is nil if only a bundle describes the file.
+	Kept []*Segment
 }
 
 // attachPrestartFiles fills in Partition.Prestart, once the brokers are known.
@@ -147,18 +149,23 @@ func (d *discovery) attach(f prestartFile) {
 	for _, l := range f.Ends.Logs {
 		kept := &PrestartLog{LogEnd: l}
 		file.Logs = append(file.Logs, kept)
+		origin := &PrestartOrigin{LogEnd: l, Path: f.shown, Bundle: f.Bundle}
 		dirs := lists.Filter(byName[l.Partition], func(p *Partition) bool {
 			return l.TopicID == "" || !p.HasTopicID || p.TopicID.String() == l.TopicID
 		})
 		if len(dirs) == 0 {
-			gone = append(gone, l.Partition)
+			kept.Kept = d.segmentsOf(origin, f.in.fsys)
+			if len(l.Segments) > 0 {
+				gone = append(gone, l.Partition)
+			}
 			continue
 		}
 		p := slices.MinFunc(dirs, func(a, b *Partition) int { return cmp.Compare(a.State, b.State) })
-		end := d.addEnd(p, &PrestartOrigin{LogEnd: l, Path: f.shown, Bundle: f.Bundle}, f.in.fsys)
+		end := d.addEnd(p, origin, f.in.fsys)
 		if p.Collected == nil {
 			kept.Dir = p
 			kept.End = end
+			kept.Kept = end.Segments
 		} else {
 			file.Logs = file.Logs[:len(file.Logs)-1] // a bundle has no batches to compare it with
 		}
@@ -178,15 +185,9 @@ func (d *discovery) addEnd(p *Partition, origin *PrestartOrigin, content rofs.FS
 	if origin.Bundle == nil {
 		end.Collected = p.Collected
 	}
-	for _, s := range origin.Segments {
-		// A bundle finds a log by the names of its segments, so those differ from all others in the directory.
-		name := archive.SegmentName(origin.LogEnd, s)
-		file := &File{
-			Name: origin.File + ":" + path.Base(name), Path: origin.Path + "/" + name, Size: max(s.Size, 0), ModTime: time.UnixMicro(s.ModifiedUs), Mode: 0o400,
-			Kind: KindLog, BaseOffset: max(s.Base, 0), Epoch: -1, fsys: content, name: name, bad: d.bad,
-		}
-		end.files = append(end.files, file)
-		end.Segments = append(end.Segments, &Segment{BaseOffset: file.BaseOffset, Log: file})
+	end.Segments = d.segmentsOf(origin, content)
+	for _, s := range end.Segments {
+		end.files = append(end.files, s.Log)
 	}
 	i := slices.IndexFunc(p.Prestart, func(other *Partition) bool { return other.Origin.File == origin.File })
 	if i < 0 {
@@ -195,6 +196,19 @@ func (d *discovery) addEnd(p *Partition, origin *PrestartOrigin, content rofs.FS
 		p.Prestart[i] = end
 	}
 	return end
+}
+
+func (d *discovery) segmentsOf(origin *PrestartOrigin, content rofs.FS) (segments []*Segment) {
+	for _, s := range origin.Segments {
+		// A bundle finds a log by the names of its segments, so those differ from all others in the directory.
+		name := archive.SegmentName(origin.LogEnd, s)
+		file := &File{
+			Name: origin.File + ":" + path.Base(name), Path: origin.Path + "/" + name, Size: max(s.Size, 0), ModTime: time.UnixMicro(s.ModifiedUs), Mode: 0o400,
+			Kind: KindLog, BaseOffset: max(s.Base, 0), Epoch: -1, fsys: content, name: name, bad: d.bad,
+		}
+		segments = append(segments, &Segment{BaseOffset: file.BaseOffset, Log: file})
+	}
+	return segments
 }
 
 // PrestartFrom returns an entry of Prestart as if it had been kept only from a batch on, which is given by its segment,
@@ -206,9 +220,7 @@ func (p *Partition) PrestartFrom(segment int, position, base int64) *Partition {
 		return p // reading it reports the error
 	}
 	kept := p.Origin.Described()
-	kept.Segments = kept.Segments[segment:]
-	kept.Segments[0].Base = base
-	kept.Segments[0].Size -= position
+	kept.Segments = kept.SegmentsFrom(segment, position, base)
 	name := archive.SegmentName(kept, kept.Segments[0])
 	first.Name = kept.File + ":" + path.Base(name)
 	first.Path = p.Origin.Path + "/" + name

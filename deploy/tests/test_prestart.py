@@ -117,8 +117,10 @@ class Systemd(Podman):
         self.assertIn("kafsck prestart: kept the end of", self.inside("journalctl -u confluent-server"))
         (file,) = self.data.glob("prestart-*")
         self.assertEqual((file.stat().st_uid, file.stat().st_mode & 0o777), (USER, 0o600))
+        size = file.stat().st_size
         self.scrub()
-        self.assertFalse(file.exists())
+        self.assertLess(file.stat().st_size, size)
+        self.assertEqual((file.stat().st_uid, file.stat().st_mode & 0o777), (USER, 0o600))
 
     def test_known_loss(self) -> None:
         before = self.recording("unclean-election/stage-b")

@@ -160,7 +160,7 @@ func (n *node) findEarlierEnds(logs []*logEnd, folders []*folder, hasMaxSize boo
 		for _, file := range lists.Filter(f.earlier, func(e earlierFile) bool { return e.ends != nil }) {
 			for _, end := range file.ends.Logs {
 				l := byName[[3]string{file.ends.Node, end.Partition, end.TopicID}]
-				if l == nil || end.Shrunk {
+				if l == nil || end.Shrunk || end.Grade != nil {
 					continue
 				}
 				if keptend.HasNewerEpoch(l.dir, end) || history.HasFollowed(file.ends, end) {

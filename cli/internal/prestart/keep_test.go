@@ -233,6 +233,43 @@ func TestClonesAndTheDefaultLimit(t *testing.T) {
 	}
 }
 
+// cleanBroker has stopped cleanly at second 199, with all replicas in sync.
+func cleanBroker(t *testing.T) string {
+	m := newMetadataLog()
+	m.create("single", 1)
+	m.create("t", 1, 2)
+	m.nowMs = second(199)
+	dir := disk(t, "clean\n"+topicLine("single")+batches(10)+topicLine("t")+batches(10_000))
+	m.writeTo(t, dir)
+	return dir
+}
+
+func TestLastMinuteAfterACleanStop(t *testing.T) {
+	dir := cleanBroker(t)
+	run(t, dir, defaults)
+	if sizes := keptSizes(t, dir); len(sizes) != 1 || sizes["t-0"]/10_070 != 61 {
+		t.Errorf("kept %v bytes, want only the last 61 batches of t-0", sizes)
+	}
+	if r := run(t, dir, defaults); len(r.Kept) > 0 {
+		t.Errorf("a second run kept %v, want nothing", r.Kept)
+	}
+	must(t, os.Remove(filepath.Join(dir, ".kafka_cleanshutdown")))
+	if r := run(t, dir, defaults); len(r.Kept) != 1 || r.Kept[0].Logs != 2 {
+		t.Errorf("after a crash it kept %v, want more of both logs", r.Kept)
+	}
+}
+
+func TestRoomOfHealthyRestarts(t *testing.T) {
+	const gib = 1 << 30
+	minute := pass{risk: lackedByReplica, lastMinute: true}
+	r := newRoom([]*folder{{fileSystem: 1, free: 200 * gib}, {fileSystem: 2, free: 195 * gib, earlier: []earlierFile{{size: 5 * gib}}}}, new(int64(100*gib)))
+	must(t, r.charge(minute, 56<<20, false))
+	got := [...]int64{r.left(1, minute, false), r.left(1, minute, true), r.left(2, minute, true), r.left(2, passes[0], false)}
+	if want := [...]int64{200 << 20, 5 * gib, 0, 5 * gib / 2}; got != want {
+		t.Errorf("copies, clones, clones beside earlier files and an incident get %v bytes, want %v", got, want)
+	}
+}
+
 // hangingFS does not open the first segment of a-0 until ctx ends.
 type hangingFS struct {
 	rofs.FS

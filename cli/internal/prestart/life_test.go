@@ -13,8 +13,10 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/logdir"
 )
 
 // life takes broker 1 through random events. It knows which records were committed, which the disk does not show.
@@ -28,6 +30,10 @@ type life struct {
 	up, clean     bool
 	written       int
 	lost          []record // the committed ones that broker 1 has truncated
+	// truncatedMs says when it has truncated each record, whether that was committed or not.
+	truncatedMs map[record]int64
+	// randomGrades replaces the search for losses by chance.
+	randomGrades bool
 }
 
 type record struct {
@@ -102,11 +108,9 @@ func (x *life) stop() {
 
 func (x *life) start() {
 	if x.IntN(4) == 0 { // a run that is interrupted, and is followed by no start
-		ctx, cancel := context.WithCancel(x.Context())
-		cancel()
-		Run(ctx, []string{x.dir}, defaults)
+		x.interruptedReview()
 	}
-	run(x.T, x.dir, defaults)
+	run(x.T, x.dir, x.options())
 	if x.IntN(4) > 0 { // otherwise Kafka fails
 		x.up = true
 		x.clean = false
@@ -117,7 +121,11 @@ func (x *life) start() {
 // truncate replaces the own log by the leader's.
 func (x *life) truncate(p *partition) {
 	for _, r := range p.own[p.start:] {
-		if r.committed && !slices.Contains(p.leaders, r) {
+		if slices.Contains(p.leaders, r) {
+			continue
+		}
+		x.truncatedMs[r] = x.metadata.nowMs
+		if r.committed && !x.randomGrades {
 			x.lost = append(x.lost, r)
 		}
 	}
@@ -136,6 +144,9 @@ func (x *life) follow(p *partition) {
 func (x *life) step() {
 	p := x.partitions[x.IntN(len(x.partitions))]
 	x.metadata.nowMs += 20_000
+	if x.IntN(8) == 0 {
+		x.metadata.nowMs += x.Int64N(20 * dayMs)
+	}
 	switch event := x.IntN(20); {
 	case event < 4:
 		x.write(p, &p.leaders, true)
@@ -165,12 +176,42 @@ func (x *life) step() {
 
 func (x *life) nightly() *Result {
 	x.save()
-	r := new(Result)
-	r.removeFiles(x.Context(), r.inspect(x.Context(), []string{x.dir}), "")
-	if len(r.Errors) > 0 {
-		x.Fatal(r.Errors)
+	if x.IntN(3) == 0 {
+		x.interruptedReview()
 	}
-	return r
+	return nightly(x.T, x.dir, x.options())
+}
+
+func (x *life) options() Options {
+	opt := at(x.metadata.nowMs)
+	if x.randomGrades {
+		opt.grade = x.gradeByChance
+	}
+	return opt
+}
+
+func (x *life) gradeByChance(_ context.Context, _ *logdir.Case, _ *logdir.PrestartFile, forks map[string]fork) map[string]grading {
+	grades := map[string]grading{}
+	for _, name := range lists.SortedKeys(forks) {
+		f := forks[name]
+		// The files have random names, so the grade must not depend on their order.
+		switch rand.New(rand.NewPCG(uint64(x.metadata.nowMs), uint64(f.end))).IntN(8) {
+		case 0: // not judged
+		case 1:
+			grades[name] = grading{lost: &bundle.LostRange{From: f.offset, To: f.end}}
+		case 2, 3:
+			grades[name] = grading{harmless: harmlessGrade(f, nil)}
+		default:
+			grades[name] = grading{harmless: harmlessGrade(f, []incident.Loss{{From: &f.offset, To: &f.end}})}
+		}
+	}
+	return grades
+}
+
+// interruptedReview ends at a random point, and leaves the unfinished files that a kill would have left there.
+func (x *life) interruptedReview() {
+	reviewUntil(x.T, x.dir, x.options(), x.IntN(60))
+	x.checkLostRecords()
 }
 
 // save writes what the running broker has on its disk. Its high watermarks are too old to prove anything.
@@ -202,18 +243,18 @@ func (x *life) save() {
 		}
 	}
 	must(x.T, os.CopyFS(filepath.Dir(x.dir), logtest.FS(x.T, spec)))
+	setLastRun(x.T, x.dir, x.metadata.nowMs)
 	if x.kraft {
 		x.metadata.writeTo(x.T, x.dir)
 	}
 }
 
 func (x *life) checkLostRecords() {
-	files, _ := filepath.Glob(filepath.Join(x.dir, "prestart-*.kafsck"))
-	var kept []byte
-	for _, file := range files {
-		data, err := os.ReadFile(file)
-		must(x.T, err)
-		kept = append(kept, data...)
+	kept := keptBatches(x.T, x.dir)
+	for r, ms := range x.truncatedMs {
+		if age := x.metadata.nowMs - ms; age < 30*dayMs && !bytes.Contains(kept, []byte(r.value)) {
+			x.Fatalf("no file has %+v %d days after its truncation, want it kept for 30", r, age/dayMs)
+		}
 	}
 	for _, r := range x.lost {
 		if !bytes.Contains(kept, []byte(r.value)) {
@@ -237,14 +278,15 @@ func (x *life) checkGrades() {
 }
 
 func TestNoRunRemovesTheLastCopy(t *testing.T) {
-	seeds := 32
+	seeds := 64
 	if fixture.Exhaustive() {
 		seeds = 1000
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			x := &life{T: t, Rand: rand.New(rand.NewPCG(uint64(seed), 0)), dir: filepath.Join(t.TempDir(), "data"),
-				kraft: seed%4 != 0, faults: seed%4 != 1, metadata: newMetadataLog(), up: true}
+				kraft: seed%4 != 0, faults: seed%4 != 1, metadata: newMetadataLog(), up: true,
+				truncatedMs: map[record]int64{}, randomGrades: seed%8 >= 4}
 			for _, topic := range []string{"a", "b"} {
 				p := &partition{topic: topic, leader: 1, inISR: true, follows: true}
 				x.metadata.create(topic, 1, 2)
@@ -262,11 +304,15 @@ func TestNoRunRemovesTheLastCopy(t *testing.T) {
 			for _, p := range x.partitions {
 				x.follow(p)
 			}
-			if left := x.nightly().Earlier; !x.faults && len(left) > 0 {
-				t.Errorf("an ordinary life leaves %v", left)
-			}
+			x.nightly()
 			x.checkLostRecords()
 			x.checkGrades()
+			x.metadata.nowMs += 30 * dayMs
+			left := x.nightly().Earlier
+			if !x.faults && !x.randomGrades && len(left) > 0 {
+				t.Errorf("an ordinary life leaves %v after 30 days, want no file", left)
+			}
+			x.checkLostRecords()
 		})
 	}
 }

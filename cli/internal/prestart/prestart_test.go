@@ -121,7 +121,7 @@ func TestRecordedStarts(t *testing.T) {
 		{"kraft39-unclean-election", "stage-b", "stage-c", 100, nil},
 		{"zk-unclean-election", "stage-b", "stage-c", 140, nil},
 		{"unclean-three-replicas", "stage-a", "stage-b", 80, nil},
-		{"divergence", "stage-a", "stage-a2", 0, []string{"broker-1"}}, // an ordinary failover
+		{"divergence", "stage-a", "stage-a2", 0, nil}, // an ordinary failover, whose truncated batches stay
 		// Without metadata, nothing can be proved once the cleaner has removed the last kept batch.
 		{"compaction", "stage1-clean", "stage2-killed", 0, []string{"broker-3"}},
 		{"old-formats", "stage1-0.9.0.1", "stage2-0.10.2.2", 0, nil},
@@ -170,8 +170,10 @@ func TestOrdinaryLifeLeavesNoFile(t *testing.T) {
 		carry(t, r, last[0])
 		kept += len(r.Kept)
 	}
-	if r := Run(t.Context(), last, defaults); kept == 0 || len(r.Removed) < kept || len(r.Earlier) > 0 {
-		t.Errorf("of %d files, %v stay", kept, r.Earlier)
+	first := nightlyOn(t, last, at(futureMs))
+	r := nightlyOn(t, last, at(futureMs+30*dayMs))
+	if kept == 0 || len(first.Removed)+len(r.Removed) < kept || len(r.Earlier) > 0 {
+		t.Errorf("of %d files, %v stay after 30 days, want none", kept, r.Earlier)
 	}
 }
 

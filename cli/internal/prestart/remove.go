@@ -1,15 +1,14 @@
 package prestart
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
+	"time"
 
-	"kafsck/commitment"
-	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/bundle"
@@ -17,14 +16,13 @@ import (
 	"kafsck/internal/logs/keptend"
 	"kafsck/kraft"
 	"kafsck/logdir"
-	"kafsck/replica"
 	"kafsck/segment"
 )
 
-// removeFiles removes the files of earlier runs that are proved needless.
-func (r *Result) removeFiles(ctx context.Context, n *node, out string) {
+// removeFiles removes the files of earlier runs that are proved needless, and shrinks the others.
+func (r *Result) removeFiles(ctx context.Context, n *node, opt Options) {
 	var files []earlierFile
-	for _, done := range inParallel(ctx, n.folders(out), readFolder) {
+	for _, done := range inParallel(ctx, n.folders(opt.Out), readFolder) {
 		if done.err == nil {
 			files = append(files, done.value.earlier...)
 		}
@@ -34,7 +32,7 @@ func (r *Result) removeFiles(ctx context.Context, n *node, out string) {
 		opener := &logdir.Opener{Context: ctx}
 		// Without a listing, every file stays.
 		c, _ = await(ctx, func() (*logdir.Case, error) {
-			return logdir.Discover(lists.AppendNew(n.paths(), n.folders(out)...), logdir.Options{Opener: opener, AsBroker: true})
+			return logdir.Discover(lists.AppendNew(n.paths(), n.folders(opt.Out)...), logdir.Options{Opener: opener, AsBroker: true})
 		})
 		if c != nil {
 			defer opener.Close()
@@ -42,15 +40,18 @@ func (r *Result) removeFiles(ctx context.Context, n *node, out string) {
 		}
 	}
 	for _, f := range files {
-		removed := false
+		done := stays
 		var err error
 		if c != nil && n.mayHaveStartedSince(f) {
-			removed, err = await(ctx, func() (bool, error) { return n.removeIfNeedless(ctx, c, f.path) })
+			done, err = await(ctx, func() (fate, error) { return n.reviewFile(ctx, c, f.path, opt) })
 		}
 		if err != nil && ctx.Err() == nil {
 			r.fail(f.path, err)
 		}
-		if removed {
+		if done == shrunk {
+			r.Shrunk = append(r.Shrunk, f.path)
+		}
+		if done == removed {
 			r.Removed = append(r.Removed, f.path)
 		} else {
 			r.Earlier = append(r.Earlier, f.path)
@@ -89,111 +90,86 @@ func ownFile(c *logdir.Case, path string) *logdir.PrestartFile {
 	return nil
 }
 
-func (n *node) removeIfNeedless(ctx context.Context, c *logdir.Case, path string) (removed bool, err error) {
+// fate is what a run has done to an earlier file.
+type fate int
+
+const (
+	stays fate = iota
+	shrunk
+	removed
+)
+
+func (n *node) reviewFile(ctx context.Context, c *logdir.Case, path string, opt Options) (fate, error) {
 	f := ownFile(c, path)
 	if f == nil {
-		return false, nil
+		return stays, nil
 	}
-	history := keptend.NewHistory(n.metadata, c.Brokers[0].ID)
-	unproved := len(f.Logs)
-	forks := map[string]fork{}
-	lost := map[string]*bundle.LostRange{}
-	var untruncated []*logdir.PrestartLog
-	for _, l := range f.Logs {
-		now := keptend.Compare(ctx, l)
-		switch state := history.Judge(f.Ends, l.LogEnd, now); {
-		case state == keptend.Needless:
-			unproved--
-			if now != nil && now.SameLast {
-				untruncated = append(untruncated, l)
-			}
-		case state == keptend.Lost || l.Lost != nil:
-			lost[l.Partition] = keptend.LossOf(l.LogEnd, now)
-		case state == keptend.Truncated:
-			forks[l.Partition] = fork{*now.Fork, history.HadTakeover(f.Ends, l.LogEnd)}
-		}
+	v := &review{file: f, history: keptend.NewHistory(n.metadata, c.Brokers[0].ID)}
+	v.earliestMs, v.latestMs = n.boundsOfTime(c, opt.now)
+	v.compare(ctx)
+	v.grade(ctx, c, opt.grade)
+	if err := saveLostList(path, v); err != nil {
+		return stays, err
 	}
-	for partition, gone := range gradeTruncations(ctx, c, f, forks) {
-		if gone == nil {
-			unproved--
-		} else {
-			lost[partition] = gone
-		}
+	if v.onlyWaits() {
+		return stays, nil
 	}
-	if unproved > 0 {
-		return false, saveLostList(path, f, lost)
-	}
-	for _, l := range untruncated {
-		if has, err := keptend.HasEveryBatch(ctx, l); !has {
-			return false, err // the log is damaged, which the check reports
-		}
-	}
+	logs, unread := v.decide(ctx)
+	done, err := v.apply(ctx, path, logs)
+	return done, cmp.Or(err, unread)
+}
+
+// apply leaves only some entries in the file.
+func (v *review) apply(ctx context.Context, path string, logs []*bundle.LogEnd) (fate, error) {
 	if ctx.Err() != nil {
-		return false, errTimeout
+		return stays, errTimeout
 	}
-	if err := outfile.Remove(path); err != nil {
-		return false, fmt.Errorf("it is no longer needed, but could not be removed: %w", segment.PlainCause(err))
+	if len(logs) == 0 {
+		if err := outfile.Remove(path); err != nil {
+			return stays, fmt.Errorf("it is no longer needed, but could not be removed: %w", segment.PlainCause(err))
+		}
+		return removed, nil
 	}
-	return true, nil
+	if !v.isWorthWriting(logs) {
+		return stays, nil
+	}
+	if err := rewrite(ctx, path, v.file, logs); err != nil {
+		return stays, fmt.Errorf("it could not be shrunk: %w", segment.PlainCause(err))
+	}
+	if bytesOf(logs) == bytesOf(v.file.Ends.Logs) {
+		return stays, nil
+	}
+	return shrunk, nil
 }
 
-// fork is where a log has truncated a kept end.
-type fork struct {
-	offset        int64
-	afterTakeover bool
-}
-
-// gradeTruncations searches the logs that have truncated a file's records from some offsets on. The result has nil for a
-// log that has lost nothing that may be committed, and no entry for one that could not be judged.
-func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFile, forks map[string]fork) map[string]*bundle.LostRange {
-	if len(forks) == 0 {
-		return nil
-	}
-	// With the node as their leader, the losses are what its own logs lack.
-	opt := incident.Options{Leaders: map[string]int32{}, Compare: true, Quick: true, QuickIgnoresOpenTransactions: true}
-	for partition := range forks {
-		opt.Leaders[partition] = c.Brokers[0].ID
-	}
-	opt.Match = func(topic string, partition int32) bool {
-		_, isTruncated := forks[fmt.Sprint(topic, "-", partition)]
-		return isTruncated
-	}
-	isInFile := func(c incident.CopyRef) bool {
-		return c.State == replica.Prestart && strings.HasPrefix(c.File, f.Path+"/")
-	}
-	graded := map[string]*bundle.LostRange{}
-	for p := range incident.Open(c, opt).Partitions(ctx) {
-		own := p.Ruling.LeaderCopy
-		isJudged := own != nil && p.Ruling.Judged && len(p.Errors)+len(p.Undetermined) == 0
-		// The search ignores the logs of a deleted topic, and offsets that retention has passed meanwhile.
-		isSearched := isJudged && !p.Metadata.Foreign && own.Log.LogStartOffset <= forks[p.Name].offset
-		hasFile := slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.Readable() && isInFile(c.Ref()) })
-		if !isSearched || !hasFile || ctx.Err() != nil {
-			continue
+// boundsOfTime compares the clock with the last time at which the broker ran. Before a start the machine may have just
+// booted, with a clock that is years off in either direction.
+func (n *node) boundsOfTime(c *logdir.Case, clock time.Time) (earliestMs, latestMs int64) {
+	ranMs := n.metadataMs()
+	for _, d := range c.LogDirs() {
+		if d.HighWatermarks != nil {
+			ranMs = max(ranMs, d.HighWatermarks.File.ModTime.UnixMilli())
 		}
-		var gone *bundle.LostRange
-		for _, l := range p.Losses {
-			mayBeCommitted := l.Counts() || forks[p.Name].afterTakeover
-			if !mayBeCommitted || !slices.ContainsFunc(l.Copies, isInFile) {
-				continue
-			}
-			if gone == nil {
-				gone = &bundle.LostRange{From: *l.From, Doubted: true}
-			}
-			gone.Doubted = gone.Doubted && !l.Counts()
-			gone.To = max(gone.To, *l.To)
-			gone.Committed = gone.Committed || l.Committed == commitment.Yes
-		}
-		graded[p.Name] = gone
 	}
-	return graded
+	earliestMs = clock.UnixMilli()
+	if !slices.ContainsFunc(n.dirs, func(d *logDir) bool { return d.running }) {
+		earliestMs = min(earliestMs, ranMs)
+	}
+	return earliestMs, max(clock.UnixMilli(), ranMs)
 }
 
 // saveLostList writes the list beside a file, if it has a new entry.
-func saveLostList(path string, f *logdir.PrestartFile, lost map[string]*bundle.LostRange) error {
-	if !slices.ContainsFunc(f.Logs, func(l *logdir.PrestartLog) bool { return l.Lost == nil && lost[l.Partition] != nil }) {
+func saveLostList(path string, v *review) error {
+	if !slices.ContainsFunc(v.ends, func(e *reviewedEnd) bool { return e.kept.Lost == nil && e.next.Lost != nil }) {
 		return nil
 	}
+	lost := map[string]*bundle.LostRange{}
+	for _, e := range v.ends {
+		if e.next.Lost != nil {
+			lost[e.next.Partition] = e.next.Lost
+		}
+	}
+	f := v.file
 	uid := -1
 	gid := -1
 	if f.Owner.Known {

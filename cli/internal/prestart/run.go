@@ -1,6 +1,7 @@
 package prestart
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,10 @@ type Options struct {
 	// Version is that of kafsck, and Command is this run's command line, which the journal of a repair stores.
 	Version string
 	Command []string
+
+	// Tests replace the clock and the grades.
+	now   time.Time
+	grade grader
 }
 
 // Result is what a run has done.
@@ -30,8 +35,8 @@ type Result struct {
 	Kept    []Kept
 	// Unchanged counts the logs whose ends an earlier file has.
 	Unchanged int
-	// Removed and Earlier are the files of earlier runs that were removed, and that stay.
-	Removed, Earlier []string
+	// Removed and Earlier are the files of earlier runs that were removed, and that stay. Shrunk are among the latter.
+	Removed, Earlier, Shrunk []string
 	// Short are the logs that end below their high watermarks.
 	Short []ShortLog
 	// Repaired are the files that a repair has changed.
@@ -61,6 +66,10 @@ var errTimeout = errors.New("the time limit was reached")
 
 // Run does all that kafsck prestart does, for the log directories of one node.
 func Run(ctx context.Context, paths []string, opt Options) *Result {
+	opt.now = cmp.Or(opt.now, time.Now())
+	if opt.grade == nil {
+		opt.grade = gradeTruncations
+	}
 	r := new(Result)
 	r.finishRepairs(ctx, paths, opt.Timeout)
 
@@ -76,7 +85,7 @@ func Run(ctx context.Context, paths []string, opt Options) *Result {
 	if r.Running {
 		preparing = ctx // no start is waiting
 	}
-	r.removeFiles(preparing, n, opt.Out)
+	r.removeFiles(preparing, n, opt)
 	if r.Running {
 		return r
 	}

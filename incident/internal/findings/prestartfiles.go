@@ -19,6 +19,8 @@ import (
 // whyFileStays has a place for the names of the logs.
 var whyFileStays = map[keptend.State]string{
 	keptend.Unchanged:  "%s: unchanged, and nothing shows that the broker has followed a leader since",
+	keptend.Short:      "%s: ended below the high watermark, and nothing proves that the broker has fetched those offsets again",
+	keptend.Unflushed:  "%s: led since by a broker that had begun a shutdown, and nothing proves that it had flushed its logs",
 	keptend.Expired:    "%s: retention or compaction has removed the records to compare",
 	keptend.Unreadable: "%s: the comparison failed on a read error or damage",
 	keptend.Absent:     "%s: not among the broker's logs, and nothing proves that another broker has the records",
@@ -67,7 +69,7 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, fi
 			continue
 		}
 		now := keptend.Compare(context.Background(), l)
-		state := history.Judge(file.Ends, l.LogEnd, now)
+		state := history.WhyItStays(file.Ends, l.LogEnd, now)
 		gone := keptend.LossOf(l.LogEnd, now)
 		switch {
 		case state <= keptend.Truncated:
@@ -101,6 +103,9 @@ func describeWaiting(f *finding.Finding, waiting map[keptend.State][]string) {
 		f.AddClaim(whyFileStays[state], words.Few(waiting[state], 3))
 	}
 	f.Summary = path.Base(f.At.File) + " stays, because it is not known for " + words.Quantity(logs, "log") + " whether a start has truncated committed records"
+	if len(waiting[keptend.Short]) == logs {
+		f.Summary = path.Base(f.At.File) + " stays, because it shows that " + words.Quantity(logs, "log") + " lacked committed records before a start"
+	}
 }
 
 // isKnown reports whether a file of --known lists lost records of a kept end, in the epoch of its last batch.

@@ -81,6 +81,20 @@ func (l *LogEnd) Bytes() (bytes int64) {
 	return bytes
 }
 
+// SegmentsFrom returns the segments from a batch on, which is given by its segment, position and base offset.
+func (l *LogEnd) SegmentsFrom(segment int, position, base int64) []EndSegment {
+	segments := slices.Clone(l.Segments[segment:])
+	first := EndSegment{Base: base, Size: segments[0].Size - position, ModifiedUs: segments[0].ModifiedUs}
+	for _, x := range segments[0].Extents {
+		if position < x.Size {
+			first.Extents = append(first.Extents, Extent{At: x.At + position, Size: x.Size - position})
+		}
+		position = max(position-x.Size, 0)
+	}
+	segments[0] = first
+	return segments
+}
+
 // Described returns a copy without the places of the bytes, for a bundle of kafsck collect.
 func (l *LogEnd) Described() *LogEnd {
 	described := *l

@@ -62,3 +62,14 @@ func (r *Resumable) Commit() error {
 	os.Remove(r.Name()) // it no longer exists if place renamed it
 	return syncDir(filepath.Dir(r.path))
 }
+
+// Replace closes the file and atomically puts it in the place of another one in the same folder.
+func (r *Resumable) Replace(path string) error {
+	if err := errors.Join(r.Sync(), r.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(r.Name(), path); err != nil {
+		return err
+	}
+	return syncDir(filepath.Dir(path))
+}

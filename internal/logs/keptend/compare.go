@@ -125,7 +125,8 @@ func Compare(ctx context.Context, k *logdir.PrestartLog) *bundle.LogNow {
 	if k.End == nil {
 		return k.Now
 	}
-	if k.Dir.State != logdir.Live || len(k.Segments) == 0 {
+	isEmpty := len(k.Segments) == 0 && !k.EndsBelowWatermark()
+	if k.Dir.State != logdir.Live || isEmpty {
 		return nil
 	}
 	now, err := ownLogOf(k.Dir).compare(ctx, k)
@@ -144,8 +145,15 @@ func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.Lo
 		now.Grown = true
 		return false
 	})
+	if err == nil && k.EndsBelowWatermark() {
+		err = l.compareAtWatermark(ctx, k.LogEnd, now)
+	}
 	if err != nil {
 		return nil, err
+	}
+	if len(k.Segments) == 0 {
+		now.Expired = l.start > k.Last.End
+		return now, nil
 	}
 	found, err := l.find(ctx, k.Last)
 	if err != nil {
@@ -176,37 +184,4 @@ func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.Lo
 // HasNewerEpoch reports whether a log has a leader epoch that it did not have when an end was kept.
 func HasNewerEpoch(dir *logdir.Partition, kept *bundle.LogEnd) bool {
 	return kept.LatestEpoch != nil && EpochsOf(dir).Latest() > max(*kept.LatestEpoch, kept.Last.Epoch)
-}
-
-// HasEveryBatch reads all of a kept end, and reports whether the node's log has each of its batches intact, apart from
-// those that retention or compaction may have removed.
-func HasEveryBatch(ctx context.Context, k *logdir.PrestartLog) (bool, error) {
-	const atOnce = 1 << 14
-	l := ownLogOf(k.Dir)
-	kept := Segments(k.End.Segments)
-	var pending []bundle.LastBatch
-	var failed error
-	hasPending := func() bool {
-		if len(pending) > 0 && failed == nil {
-			failed = l.eachFrom(ctx, pending[0].End-1, func(b Batch) bool {
-				if b.LastBatch == pending[0] {
-					pending = pending[1:]
-				}
-				return len(pending) > 0 && b.End < pending[0].End
-			})
-		}
-		return len(pending) == 0 && failed == nil
-	}
-	for i := range kept {
-		err := kept.Each(ctx, Place{Segment: i}, kept.Size(i), func(b Batch) bool {
-			if b.End > max(l.start, l.cleanedTo) {
-				pending = append(pending, b.LastBatch)
-			}
-			return len(pending) < atOnce || hasPending()
-		})
-		if err != nil || !hasPending() {
-			return false, errors.Join(err, failed)
-		}
-	}
-	return true, nil
 }

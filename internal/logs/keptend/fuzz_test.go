@@ -137,14 +137,14 @@ func checkEnd(t *testing.T, ends *bundle.Ends, l *logdir.PrestartLog) {
 	if now != nil && now.Fork != nil && !slices.ContainsFunc(gone, func(b Batch) bool { return b.Base == *now.Fork }) {
 		t.Errorf("the fork is at %d, but the log lacks %+v", *now.Fork, gone)
 	}
-	hasAll, err := HasEveryBatch(t.Context(), l)
+	d, err := Scan(t.Context(), l)
 	must(t, err)
-	if hasAll && len(gone) > 0 {
+	if d.Missing == nil && len(gone) > 0 {
 		t.Errorf("the log is said to have every batch, but lacks %+v", gone)
 	}
-	// A file is removed on this answer, after HasEveryBatch only if the log has its last batch.
+	// A file is removed on this answer, after Scan has confirmed it.
 	isNeedless := History{}.Judge(ends, l.LogEnd, now) == Needless
-	if isNeedless && len(gone) > 0 && !now.SameLast {
+	if isNeedless && len(gone) > 0 && !now.SameLast && !l.Shrunk {
 		t.Errorf("the end is needless, but the log lacks %+v", gone)
 	}
 }

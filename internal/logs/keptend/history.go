@@ -102,58 +102,88 @@ type takeover struct {
 	leader, epoch int32
 	// sameEpoch is set if it had led in this epoch before it stopped.
 	sameEpoch bool
+	// afterShutdown is set if it had begun a controlled shutdown. That is no sign of a loss, but no proof against one
+	// either: a broker flushes its logs much later, and the power may fail in between.
+	afterShutdown bool
 }
 
-// takeovers lists the unclean elections, and the leaders that had not caught up since they stopped uncleanly.
+// takeovers lists the unclean elections, and the leaders that had not caught up since a stop that is not proved clean.
 func (p partitionHistory) takeovers() (list []takeover) {
-	mayLack := map[int32]bool{}
+	stops := map[int32]stop{}
 	for i, c := range p.changes {
 		for _, id := range c.ISR {
 			hasCaughtUp := i > 0 && id != c.Leader && !slices.Contains(p.changes[i-1].ISR, id)
 			if hasCaughtUp {
-				delete(mayLack, id)
+				delete(stops, id)
 			}
 		}
 		isUnclean := c.Unclean || (c.Recovering && c.LeaderWritten)
-		if isUnclean || mayLack[c.Leader] {
-			list = append(list, takeover{offset: c.Offset, leader: c.Leader, epoch: c.LeaderEpoch})
-			delete(mayLack, c.Leader)
+		t := takeover{offset: c.Offset, leader: c.Leader, epoch: c.LeaderEpoch}
+		switch {
+		case isUnclean || stops[c.Leader] == crash:
+			list = append(list, t)
+		// The controller removes a broker from the ELR unless it registers with the marker of a clean shutdown.
+		case stops[c.Leader] == shutdown && !slices.Contains(p.changes[i-1].ELR, c.Leader):
+			t.afterShutdown = true
+			list = append(list, t)
 		}
+		delete(stops, c.Leader)
 		until := p.log.EndOffset
 		if i+1 < len(p.changes) {
 			until = p.changes[i+1].Offset
 		}
 		for _, id := range c.Replicas {
-			offset, found := p.uncleanStart(id, c.Offset, until)
-			if found && id == c.Leader {
-				list = append(list, takeover{offset: offset, leader: id, epoch: c.LeaderEpoch, sameEpoch: true})
-			} else if found {
-				mayLack[id] = true
+			offset, how := p.restart(id, c.Offset, until)
+			if how != noStop && id == c.Leader {
+				list = append(list, takeover{offset: offset, leader: id, epoch: c.LeaderEpoch, sameEpoch: true, afterShutdown: how == shutdown})
+			} else {
+				stops[id] = max(stops[id], how)
 			}
 		}
 	}
 	return list
 }
 
-// uncleanStart returns the last registration of a broker between two offsets that no controlled shutdown preceded.
-func (h History) uncleanStart(broker int32, from, to int64) (offset int64, found bool) {
-	controlled := false
+// stop is how a broker's process ended, as far as the metadata show.
+type stop int
+
+const (
+	noStop   stop = iota
+	shutdown      // it began one
+	crash
+)
+
+// restart returns the last registration of a broker between two offsets, and the worst stop that preceded one there.
+func (h History) restart(broker int32, from, to int64) (offset int64, worst stop) {
+	how := crash
 	for _, e := range h.events(broker) {
 		if e.Kind == kraft.Registered {
-			if from < e.Offset && e.Offset < to && !controlled {
+			if from < e.Offset && e.Offset < to {
 				offset = e.Offset
-				found = true
+				worst = max(worst, how)
 			}
-			controlled = false
+			how = crash
 		}
-		controlled = controlled || e.InControlledShutdown
+		if e.InControlledShutdown {
+			how = shutdown
+		}
 	}
-	return offset, found
+	return offset, worst
 }
 
 // takeoversSince returns the takeovers that the kept end may not reflect. complete is false if the metadata do not go
 // back to a time at which that end agreed with its leader's log.
 func (p partitionHistory) takeoversSince() (list []takeover, complete bool) {
+	agreed := p.lastAgreement()
+	if agreed < 0 {
+		return p.takeovers(), false
+	}
+	hasGap := slices.ContainsFunc(p.changes[agreed+1:], func(c kraft.Change) bool { return c.Uncertain || c.FromSnapshot })
+	return lists.Filter(p.takeovers(), func(t takeover) bool { return t.offset > p.changes[agreed].Offset }), !hasGap
+}
+
+// lastAgreement returns the last change at which the kept end is known to have agreed with its leader's log, or -1.
+func (p partitionHistory) lastAgreement() int {
 	agreed := -1
 	for i, c := range p.changes {
 		// Metadata that were rebuilt use the same offsets again, but at a later time.
@@ -166,9 +196,13 @@ func (p partitionHistory) takeoversSince() (list []takeover, complete bool) {
 			agreed = i
 		}
 	}
-	if agreed < 0 {
-		return p.takeovers(), false
-	}
-	hasGap := slices.ContainsFunc(p.changes[agreed+1:], func(c kraft.Change) bool { return c.Uncertain || c.FromSnapshot })
-	return lists.Filter(p.takeovers(), func(t takeover) bool { return t.offset > p.changes[agreed].Offset }), !hasGap
+	return agreed
+}
+
+// mayHaveNewLeader reports whether a third broker has led since then, which may have lacked the uncommitted batches.
+func (p partitionHistory) mayHaveNewLeader() bool {
+	agreed := p.lastAgreement()
+	return agreed < 0 || slices.ContainsFunc(p.changes[agreed:], func(c kraft.Change) bool {
+		return c.Leader >= 0 && c.Leader != p.node && c.Leader != p.changes[agreed].Leader
+	})
 }

@@ -11,12 +11,19 @@ type State int
 
 // The states, from the least to the most alarming.
 const (
-	// Needless: the start has truncated nothing of it that may be committed, and will truncate no more.
+	// Needless: the start has truncated nothing of it, and will truncate no more.
 	Needless State = iota
+	// Harmless: it can no longer be compared with the log. A stored grade or the elections show that nothing committed
+	// was lost, but it may have the last copy of other batches.
+	Harmless
 	// Truncated: the log has all that is needed to grade what it has truncated. The search for losses decides.
 	Truncated
 	// Unchanged: nothing shows that the log has followed a leader, so it may still be truncated.
 	Unchanged
+	// Short: it is below its high watermark; see NeedsWatermark. Only WhyItStays gives this state.
+	Short
+	// Unflushed: it has lost nothing committed if a leader completed a shutdown that it is known to have begun.
+	Unflushed
 	// Expired: the log no longer has the records to compare it with, and nothing suggests a loss.
 	Expired
 	// Unreadable: the comparison failed.
@@ -29,18 +36,22 @@ const (
 	Lost
 )
 
-// Judge decides on one end of a file. now is the result of Compare.
+// Judge decides on the batches of one end of a file. now is the result of Compare.
 func (h History) Judge(file *bundle.Ends, l *bundle.LogEnd, now *bundle.LogNow) State {
 	p := h.of(file, l)
+	isUntruncated := ForkOf(l, now) == nil && l.Grade == nil && l.Lost == nil
 	switch {
+	case now != nil && now.Error != "":
+		return Unreadable
 	case len(l.Segments) == 0:
+		return Needless
+	case l.Shrunk && isUntruncated: // an earlier run has proved that, and has left these batches as evidence
 		return Needless
 	case now == nil:
 		return p.judgeAbsent(l)
-	case now.Error != "":
-		return Unreadable
 	}
-	hasFollowed := now.Grown || now.NewerEpoch || h.HasFollowed(file, l)
+	hadFollowed := l.Shrunk || l.Grade != nil
+	hasFollowed := hadFollowed || now.Grown || now.NewerEpoch || h.HasFollowed(file, l)
 	switch {
 	case hasFollowed && now.SameLast:
 		return Needless
@@ -48,16 +59,20 @@ func (h History) Judge(file *bundle.Ends, l *bundle.LogEnd, now *bundle.LogNow) 
 		return Suspect
 	case hasFollowed && !now.Expired:
 		return Truncated
+	case IsGraded(l, now):
+		return Harmless
 	case now.Expired && LossOf(l, now) != nil:
 		return Lost
 	}
 	takeovers, complete := p.takeoversSince()
 	mayRepeatEpoch := slices.ContainsFunc(takeovers, func(t takeover) bool { return t.sameEpoch && t.epoch == l.Last.Epoch })
-	isProved := len(takeovers) == 0 || (now.SameEpoch && !mayRepeatEpoch)
+	hasEpoch := isUntruncated && now.SameEpoch && !mayRepeatEpoch
 	switch {
-	case hasFollowed && complete && isProved:
+	case hasFollowed && complete && hasEpoch:
 		return Needless
-	case now.Fork != nil || p.hasOtherLeader(takeovers):
+	case hasFollowed && complete && areAfterShutdowns(takeovers):
+		return p.judgeByElections(l, now)
+	case !isUntruncated || p.hasOtherLeader(takeovers):
 		return Suspect
 	case now.Expired:
 		return Expired
@@ -70,12 +85,55 @@ func (p partitionHistory) judgeAbsent(l *bundle.LogEnd) State {
 	switch {
 	case l.Lost != nil:
 		return Lost
-	case p.hasLeft() && complete && len(takeovers) == 0:
-		return Needless
+	case IsGraded(l, nil):
+		return Harmless
+	case p.hasLeft() && complete && areAfterShutdowns(takeovers):
+		return p.judgeByElections(l, nil)
 	case p.hasOtherLeader(takeovers):
 		return Suspect
 	}
 	return Absent
+}
+
+func areAfterShutdowns(takeovers []takeover) bool {
+	return !slices.ContainsFunc(takeovers, func(t takeover) bool { return !t.afterShutdown })
+}
+
+// judgeByElections decides on an end that can no longer be compared, if the metadata show no crash of a later leader and
+// no unclean election.
+func (p partitionHistory) judgeByElections(l *bundle.LogEnd, now *bundle.LogNow) State {
+	fork := ForkOf(l, now)
+	switch {
+	case fork != nil && *fork < committedEnd(l):
+		return Suspect
+	case p.AssumesFlush(p.file, l):
+		return Unflushed
+	case fork != nil:
+		return Harmless
+	// A failover truncated the tail, and retention or a reassignment came before any run could see that.
+	case committedEnd(l) < l.Last.End && p.mayHaveNewLeader():
+		return Harmless
+	}
+	return Needless
+}
+
+// WhyItStays is Judge for a report, which also names the other causes that keep an end for good.
+func (h History) WhyItStays(file *bundle.Ends, l *bundle.LogEnd, now *bundle.LogNow) State {
+	state := h.Judge(file, l, now)
+	switch {
+	case state > Truncated:
+	case h.NeedsWatermark(file, l, now):
+		return Short
+	case state != Needless && IsGraded(l, now) && l.Grade.AssumesFlush:
+		return Unflushed
+	}
+	return state
+}
+
+// AssumesFlush reports whether another broker has led since an end was kept, after a shutdown that may not have flushed.
+func (h History) AssumesFlush(file *bundle.Ends, l *bundle.LogEnd) bool {
+	takeovers, _ := h.of(file, l).takeoversSince()
+	return slices.ContainsFunc(takeovers, func(t takeover) bool { return t.leader != h.node && t.afterShutdown })
 }
 
 // HadTakeover reports whether another broker that may have lacked committed records has led since an end was kept. The
@@ -86,9 +144,10 @@ func (h History) HadTakeover(file *bundle.Ends, l *bundle.LogEnd) bool {
 	return p.hasOtherLeader(takeovers)
 }
 
-// hasOtherLeader leaves out the node itself, which leads with the very log of which the end was kept.
+// hasOtherLeader leaves out the node itself, which leads with the very log of which the end was kept, and the
+// leaders that had begun a shutdown.
 func (p partitionHistory) hasOtherLeader(takeovers []takeover) bool {
-	return slices.ContainsFunc(takeovers, func(t takeover) bool { return t.leader != p.node })
+	return slices.ContainsFunc(takeovers, func(t takeover) bool { return t.leader != p.node && !t.afterShutdown })
 }
 
 // LossOf returns what an end in the state Lost has lost.

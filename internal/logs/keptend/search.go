@@ -36,6 +36,9 @@ type Batch struct {
 	bundle.LastBatch
 	Place
 	Size, Base, TimeMs int64
+	// Producer is the id of its producer if it is Transactional. A Marker ends that producer's transaction.
+	Producer              int64
+	Transactional, Marker bool
 }
 
 // After returns the place at which the batch ends.
@@ -92,6 +95,9 @@ func (s Segments) batchOf(i int, f *segment.Frame) (b Batch, isIntact bool) {
 		b.LastBatch = bundle.LastBatch{End: h.NextOffset(), Epoch: h.PartitionLeaderEpoch, CRC: h.CRC}
 		b.Base = h.BaseOffset
 		b.TimeMs = h.MaxTimestamp
+		b.Producer = h.ProducerID
+		b.Transactional = h.Attributes.Transactional()
+		b.Marker = h.Attributes.Control()
 	case segment.Legacy:
 		b.LastBatch = bundle.LastBatch{End: f.Legacy.Offset + 1, Epoch: -1, CRC: f.Legacy.CRC}
 		b.Base = s[i].BaseOffset // a compressed message shows only its last offset

@@ -1,0 +1,96 @@
+package prestart
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/bundle"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// fork is where a log has truncated a kept end.
+type fork struct {
+	offset, end   int64
+	afterTakeover bool
+}
+
+// grading has one of its fields set, or neither for a log that could not be judged.
+type grading struct {
+	lost     *bundle.LostRange
+	harmless *bundle.Grade
+}
+
+// grader grades what the logs have truncated of a file, by partition.
+type grader func(ctx context.Context, c *logdir.Case, f *logdir.PrestartFile, forks map[string]fork) map[string]grading
+
+// gradeTruncations is the grader that uses the verdict's search for losses.
+func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFile, forks map[string]fork) map[string]grading {
+	// With the node as their leader, the losses are what its own logs lack.
+	opt := incident.Options{Leaders: map[string]int32{}, Compare: true, Quick: true, QuickIgnoresOpenTransactions: true}
+	for partition := range forks {
+		opt.Leaders[partition] = c.Brokers[0].ID
+	}
+	opt.Match = func(topic string, partition int32) bool {
+		_, isTruncated := forks[fmt.Sprint(topic, "-", partition)]
+		return isTruncated
+	}
+	isInFile := func(c incident.CopyRef) bool {
+		return c.State == replica.Prestart && strings.HasPrefix(c.File, f.Path+"/")
+	}
+	graded := map[string]grading{}
+	for p := range incident.Open(c, opt).Partitions(ctx) {
+		own := p.Ruling.LeaderCopy
+		isJudged := own != nil && p.Ruling.Judged && len(p.Errors)+len(p.Undetermined) == 0
+		// The search ignores the logs of a deleted topic, and offsets that retention has passed meanwhile.
+		isSearched := isJudged && !p.Metadata.Foreign && own.Log.LogStartOffset <= forks[p.Name].offset
+		hasFile := slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.Readable() && isInFile(c.Ref()) })
+		if !isSearched || !hasFile || ctx.Err() != nil {
+			continue
+		}
+		losses := lists.Filter(p.Losses, func(l incident.Loss) bool { return slices.ContainsFunc(l.Copies, isInFile) })
+		if gone := lostRange(forks[p.Name], losses); gone != nil {
+			graded[p.Name] = grading{lost: gone}
+		} else {
+			graded[p.Name] = grading{harmless: harmlessGrade(forks[p.Name], losses)}
+		}
+	}
+	return graded
+}
+
+// lostRange returns nil if none of the records may have been committed.
+func lostRange(f fork, losses []incident.Loss) (gone *bundle.LostRange) {
+	for _, l := range losses {
+		if !l.Counts() && !f.afterTakeover {
+			continue
+		}
+		if gone == nil {
+			gone = &bundle.LostRange{From: *l.From, Doubted: true}
+		}
+		gone.Doubted = gone.Doubted && !l.Counts()
+		gone.To = max(gone.To, *l.To)
+		gone.Committed = gone.Committed || l.Committed == commitment.Yes
+	}
+	return gone
+}
+
+// harmlessGrade takes losses that were never committed. The search has found the other truncated records in the log.
+func harmlessGrade(f fork, losses []incident.Loss) *bundle.Grade {
+	g := &bundle.Grade{From: f.offset}
+	found := []replica.Span{{From: f.offset, To: f.end}}
+	for _, l := range losses {
+		proof, _ := lists.Find(l.Evidence, func(e commitment.Evidence) bool { return e.Says == commitment.No })
+		g.NeverCommitted = append(g.NeverCommitted, bundle.GradedRange{From: *l.From, To: *l.To, Claim: proof.Claim, Source: proof.Source})
+		found = spans.Remove(found, *l.From, *l.To)
+	}
+	for _, s := range found {
+		g.Resent = append(g.Resent, bundle.GradedRange{From: s.From, To: s.To})
+	}
+	return g
+}

@@ -1,0 +1,53 @@
+package keptend
+
+import (
+	"context"
+	"slices"
+
+	"kafsck/internal/files/bundle"
+)
+
+// compareAtWatermark looks at the last offset that a log had committed, but lacked when its end was kept.
+func (l *ownLog) compareAtWatermark(ctx context.Context, kept *bundle.LogEnd, now *bundle.LogNow) error {
+	offset := *kept.HighWatermark - 1
+	knownEpoch := kept.Last.Epoch
+	if kept.LatestEpoch != nil {
+		knownEpoch = max(knownEpoch, *kept.LatestEpoch)
+	}
+	return l.eachFrom(ctx, offset, func(b Batch) bool {
+		epochThere := b.Epoch
+		if b.Base > offset && b.Epoch > knownEpoch { // retention or compaction has removed that batch
+			epochThere = l.epochs.EpochFor(offset)
+			if epochThere < 0 {
+				return false
+			}
+		}
+		now.NewAtWatermark = epochThere > knownEpoch
+		now.EpochAtWatermark = !now.NewAtWatermark
+		now.OldAtWatermark = now.EpochAtWatermark && 0 <= b.TimeMs && b.TimeMs <= kept.CheckpointUs/1000
+		return false
+	})
+}
+
+// NeedsWatermark reports whether a kept end is below its high watermark, and nothing proves that the offsets in between
+// were fetched again. The file may then have the only proof of their loss.
+func (h History) NeedsWatermark(file *bundle.Ends, l *bundle.LogEnd, now *bundle.LogNow) bool {
+	if !l.EndsBelowWatermark() {
+		return false
+	}
+	p := h.of(file, l)
+	takeovers, complete := p.takeoversSince()
+	if now != nil && now.EpochAtWatermark {
+		// A leader that restarts before it is fenced writes new records at those offsets in the old epoch.
+		mayRepeatEpoch := slices.ContainsFunc(takeovers, func(t takeover) bool { return t.sameEpoch })
+		return mayRepeatEpoch || (!complete && !now.OldAtWatermark)
+	}
+	if l.Shrunk || !complete || len(takeovers) > 0 {
+		return true
+	}
+	// Every leader since had all committed records, which decides if the log can no longer be compared.
+	if now == nil {
+		return !p.hasLeft()
+	}
+	return now.NewAtWatermark || !now.Expired || !h.HasFollowed(file, l)
+}
