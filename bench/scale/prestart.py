@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """prestart.py KAFSCK [restart|keeping|cloning]...: what kafsck prestart adds to a start (Linux; needs go). See bench/README.md."""
+import fcntl
 import os
 import shutil
 import statistics
@@ -14,7 +15,9 @@ from measure import Run, spawn
 MAX_CPU_SHARE, MAX_COPY_RATIO, MAX_RSS_MIB = 0.1, 2, 128
 MAX_CLONE_RATIO = 0.1
 MAX_READ_SHARE = 0.1
+MAX_MINUTE_BYTES = 256 << 20
 ROUNDS = 5
+RESTART_ROUNDS = 3
 
 
 def generate(work: Path, shape: str, size: int) -> Path:
@@ -28,14 +31,42 @@ def run(work: Path, *argv: str | Path) -> Run:
     return done
 
 
+def start_anew(kafsck: Path, work: Path, data: Path, title: str, *flags: str) -> tuple[float, int]:
+    """Return the CPU time and the size of the file, which stays."""
+    cpu = []
+    elapsed = []
+    for _ in range(RESTART_ROUNDS):
+        for kept in data.glob("prestart-*"):
+            kept.unlink()
+        began = time.monotonic()
+        cpu.append(run(work, kafsck, "prestart", "--timeout", "5m", *flags, data).cpu)
+        elapsed.append(time.monotonic() - began)
+    size = next(data.glob("prestart-*")).stat().st_size
+    print(f"{title}: {statistics.median(cpu):.2f} CPU s, {statistics.median(elapsed):.1f} s, {size / 2**20:.1f} MiB kept")
+    return statistics.median(cpu), size
+
+
+def remove_later(kafsck: Path, work: Path, data: Path) -> bool:
+    """A newer epoch in each log stands for the start, and the lock for the running broker."""
+    shutil.rmtree(data / "__cluster_metadata-0")
+    for checkpoint in data.glob("*/leader-epoch-checkpoint"):
+        checkpoint.write_text("0\n1\n1000 1000000\n")
+    with open(data / ".lock", "w") as lock:
+        fcntl.lockf(lock, fcntl.LOCK_EX)
+        print(f"removing that file: {run(work, kafsck, 'prestart', data).cpu:.2f} CPU s")
+    return not list(data.glob("prestart-*"))
+
+
 def rolling_restart(kafsck: Path, work: Path) -> bool:
     data = generate(work, "a", 4000)
-    commands: list[list[str | Path]] = [["collect", "--quick", data, "--out", "-"], ["prestart", data], ["prestart", "--repair", data]]
-    collect, plain, repair = (statistics.median(run(work, kafsck, *command).cpu for _ in range(ROUNDS)) for command in commands)
-    assert not list(data.glob("prestart-*"))
-    print(f"healthy restart of 4,000 replicas: {plain:.3f} CPU s, {plain / collect:.3f} of collect --quick ({collect:.2f} s); "
-          f"with --repair {repair:.2f} s, {repair / collect:.2f} of it")
-    return plain <= MAX_CPU_SHARE * collect
+    collect = run(work, kafsck, "collect", "--quick", data, "--out", "-").cpu
+    print(f"collect --quick of 4,000 replicas: {collect:.2f} CPU s")
+    quiet, _ = start_anew(kafsck, work, data, "healthy restart")
+    start_anew(kafsck, work, data, "with --repair", "--repair")
+    for segment in data.glob("*/*.log"):
+        os.utime(segment, (3600, 3600))  # every batch is then newer than a minute before the last write
+    _, size = start_anew(kafsck, work, data, "with more than fits")
+    return remove_later(kafsck, work, data) and quiet <= MAX_CPU_SHARE * collect and size <= MAX_MINUTE_BYTES
 
 
 def keeps_in_time(kafsck: Path, work: Path, data: Path, max_ratio: float) -> bool:

@@ -21,7 +21,7 @@ var whyFileStays = map[keptend.State]string{
 	keptend.Unchanged:  "%s: unchanged, and nothing shows that the broker has followed a leader since",
 	keptend.Short:      "%s: ended below the high watermark, and nothing proves that the broker has fetched those offsets again",
 	keptend.Unflushed:  "%s: led since by a broker that had begun a shutdown, and nothing proves that it had flushed its logs",
-	keptend.Expired:    "%s: retention or compaction has removed the records to compare",
+	keptend.Expired:    "%s: the broker no longer has the records to compare, as after retention or compaction",
 	keptend.Unreadable: "%s: the comparison failed on a read error or damage",
 	keptend.Absent:     "%s: not among the broker's logs, and nothing proves that another broker has the records",
 	keptend.Suspect:    "%s: truncated, or led since by a broker that may have lacked committed records",

@@ -91,6 +91,8 @@ func (p partitionHistory) judgeAbsent(l *bundle.LogEnd) State {
 		return p.judgeByElections(l, nil)
 	case p.hasOtherLeader(takeovers):
 		return Suspect
+	case l.LastMinute && l.Fork == nil: // a healthy restart, then a reassignment, and no run while the metadata lasted
+		return Expired
 	}
 	return Absent
 }
