@@ -19,8 +19,9 @@ import (
 func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options {
 	verb := strings.Join(a.Verb, " ")
 	asBroker := a.NeedsDisk || verb == "salvage" || verb == "predict start"
+	showsRecords := slices.Contains([]string{"dump", "grep", "tui"}, verb) || (verb == "export" && !a.Compares)
 	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk, IgnorePrestart: asBroker,
-		PairCopies: a.Compares, BareCheckpoints: verb == "epochs", PrestartAlone: slices.Contains([]string{"dump", "grep", "tui"}, verb),
+		PairCopies: a.Compares, BareCheckpoints: verb == "epochs", PrestartAlone: showsRecords,
 		CompareLeftovers: verb == "diff" || verb == "epochs", DeletedSegments: verb != "dump" && verb != "grep"}
 }
 
