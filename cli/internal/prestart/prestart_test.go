@@ -282,6 +282,18 @@ func TestRepairMakesNoChoice(t *testing.T) {
 	}
 }
 
+func TestRepairBesideAPreallocatedSegment(t *testing.T) {
+	dir := disk(t, "topic t-0 id=AAAAAAAAAAAAAAAAAAAAAg ; segment 0 ; batch ; file leader-epoch-checkpoint zeros=8")
+	must(t, os.Truncate(filepath.Join(dir, "t-0", logtest.LogName(0)), 4<<20))
+	opt := defaults
+	opt.Repair = true
+	for _, want := range []int{1, 0} {
+		if r := run(t, dir, opt); len(r.Repaired) != want {
+			t.Errorf("repaired %v, want %d files", r.Repaired, want)
+		}
+	}
+}
+
 func TestRepairKeepsDeletedRecordsDeleted(t *testing.T) {
 	var dir *logdir.LogDir
 	for p := range open(t, fixture.Unpack(t, "everyday")).AllPartitions() {

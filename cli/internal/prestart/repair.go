@@ -73,7 +73,12 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 		if hasMalformedCheckpoint(c) {
 			looking = ctx // giving up would not let the broker start
 		}
-		plans, err = await(looking, func() ([]outcome[string, *repair.Plan], error) { return planRepair(looking, c, opt.Version) })
+		plans, err = await(looking, func() ([]outcome[string, *repair.Plan], error) {
+			if needsNoRepairBeforeHoles(looking, c, opt.Version) {
+				return nil, nil
+			}
+			return planRepair(looking, c, opt.Version)
+		})
 	}
 	if err != nil {
 		r.fail(n.dirs[0].path, fmt.Errorf("not repaired: %w", err))

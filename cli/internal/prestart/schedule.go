@@ -42,6 +42,8 @@ type schedule struct {
 	done    chan outcome[*logEnd, logEnd]
 	// For each pass, these have the number of logs in it, their missing bytes, and the period that they cover.
 	logs, missing, sinceMs []int64
+	// minuteShare is the smallest step for the last minutes. It is a little less than an equal share of their room.
+	minuteShare int64
 }
 
 // keepEnds takes the steps until ctx ends, and notes for each log what stopped it.
@@ -196,6 +198,10 @@ func (s *schedule) stepOf(l *logEnd) (step int64, fits bool) {
 	}
 	if !fits {
 		share := left / max(4*s.logs[l.pass()], sharesOfRoom)
+		if passes[l.pass()].lastMinute { // small steps would divide the room more fairly, but delay every healthy restart
+			s.minuteShare = cmp.Or(s.minuteShare, left/s.logs[l.pass()]*7/8)
+			share = max(share, s.minuteShare)
+		}
 		step = min(step, max(share, min(l.Bytes(), left)/8, smallestStep))
 	}
 	return step, fits

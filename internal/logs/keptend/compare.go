@@ -68,7 +68,7 @@ func (l *ownLog) seek(ctx context.Context, offset int64) (Place, error) {
 	}
 	// After a crash the index may be empty.
 	search := Search{Wants: func(b Batch) bool { return b.End > offset }, Run: 1, MaxBytes: math.MaxInt64}
-	position = l.dataSize(log.At)
+	position = l.DataSize(log.At)
 	b, err := l.Segments[log.At:log.At+1].Oldest(ctx, Place{Position: position}, search)
 	if b != nil {
 		position = b.Position

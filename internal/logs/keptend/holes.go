@@ -28,8 +28,8 @@ func dataEnd(file io.ReaderAt, size int64) int64 {
 	return min(high+holeMargin, size)
 }
 
-// dataSize returns the size of a segment without the hole at its end.
-func (s Segments) dataSize(i int) int64 {
+// DataSize returns the size of a segment without the hole at its end.
+func (s Segments) DataSize(i int) int64 {
 	if s.Size(i) <= searchWindow {
 		return s.Size(i)
 	}

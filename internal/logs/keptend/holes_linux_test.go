@@ -35,7 +35,7 @@ func TestLastBatchBeforeAHole(t *testing.T) {
 		if last == nil || last.End != 2 {
 			t.Errorf("with %d of its zeros in the hole, the last batch is %+v, want offset 1", zeros, last)
 		}
-		if size := log.dataSize(0); size > preallocated/16 {
+		if size := log.DataSize(0); size > preallocated/16 {
 			t.Errorf("the search begins at position %d, want it near the start of the hole", size)
 		}
 	}

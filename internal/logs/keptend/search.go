@@ -135,7 +135,7 @@ func (s Segments) FirstWithin(ctx context.Context, before Place, bytes int64) (*
 // Last returns the last intact batch, or nil. newestMs is the largest timestamp of the batches that were read with it.
 func (s Segments) Last(ctx context.Context) (last *Batch, newestMs int64, err error) {
 	for i := range slices.Backward(s) {
-		size := s.dataSize(i)
+		size := s.DataSize(i)
 		from := size
 		for window := int64(searchWindow); from > 0; window *= 4 {
 			from = max(size-window, 0)
