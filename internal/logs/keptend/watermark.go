@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/internal/files/bundle"
+	"kafsck/kraft"
 )
 
 // compareAtWatermark looks at the last offset that a log had committed, but lacked when its end was kept.
@@ -36,6 +37,10 @@ func (h History) NeedsWatermark(file *bundle.Ends, l *bundle.LogEnd, now *bundle
 		return false
 	}
 	p := h.of(file, l)
+	hasOthers := func(c kraft.Change) bool { return len(c.Replicas) > 1 }
+	if len(p.changes) > 0 && !slices.ContainsFunc(p.changes, hasOthers) {
+		return true
+	}
 	takeovers, complete := p.takeoversSince()
 	if now != nil && now.EpochAtWatermark {
 		// A leader that restarts before it is fenced writes new records at those offsets in the old epoch.
