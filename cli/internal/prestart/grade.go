@@ -7,10 +7,12 @@ import (
 	"strings"
 
 	"kafsck/commitment"
+	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/keptend"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -19,6 +21,8 @@ import (
 type fork struct {
 	offset, end   int64
 	afterTakeover bool
+	// isClean is set if the metadata show, or once showed, that no leader since lacked committed records.
+	isClean bool
 }
 
 // grading has one of its fields set, or neither for a log that could not be judged.
@@ -50,15 +54,15 @@ func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFil
 		isJudged := own != nil && p.Ruling.Judged && len(p.Errors)+len(p.Undetermined) == 0
 		// The search ignores the logs of a deleted topic, and offsets that retention has passed meanwhile.
 		isSearched := isJudged && !p.Metadata.Foreign && own.Log.LogStartOffset <= forks[p.Name].offset
-		hasFile := slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.Readable() && isInFile(c.Ref()) })
+		kept, hasFile := lists.Find(p.Copies, func(c *incident.Copy) bool { return c.Readable() && isInFile(c.Ref()) })
 		if !isSearched || !hasFile || ctx.Err() != nil {
 			continue
 		}
 		losses := lists.Filter(p.Losses, func(l incident.Loss) bool { return slices.ContainsFunc(l.Copies, isInFile) })
 		if gone := lostRange(forks[p.Name], losses); gone != nil {
 			graded[p.Name] = grading{lost: gone}
-		} else {
-			graded[p.Name] = grading{harmless: harmlessGrade(forks[p.Name], losses)}
+		} else if resent, err := foundAgain(own, kept, forks[p.Name]); err == nil {
+			graded[p.Name] = grading{harmless: harmlessGrade(forks[p.Name], losses, resent)}
 		}
 	}
 	return graded
@@ -80,17 +84,38 @@ func lostRange(f fork, losses []incident.Loss) (gone *bundle.LostRange) {
 	return gone
 }
 
-// harmlessGrade takes losses that were never committed. The search has found the other truncated records in the log.
-func harmlessGrade(f fork, losses []incident.Loss) *bundle.Grade {
-	g := &bundle.Grade{From: f.offset}
+// foundAgain returns the truncated offsets whose records the log has in other batches.
+func foundAgain(own, kept *incident.Copy, f fork) ([]replica.Span, error) {
+	gone, err := diff.Missing(own.Content(), kept.Content(), f.offset, false)
+	if err != nil {
+		return nil, err
+	}
 	found := []replica.Span{{From: f.offset, To: f.end}}
+	for _, g := range gone {
+		found = spans.Remove(found, g.From, g.To)
+	}
+	retried, err := diff.Retried(own.Content(), kept.Content(), gone)
+	return spans.Merge(append(found, retried...)), err
+}
+
+// harmlessGrade takes losses that were never committed. The search is silent on the records that compaction may have
+// removed, so the result is nil if there are any, unless the elections were clean.
+func harmlessGrade(f fork, losses []incident.Loss, resent []replica.Span) *bundle.Grade {
+	g := &bundle.Grade{From: f.offset}
+	for _, s := range resent {
+		g.Resent = append(g.Resent, bundle.GradedRange{From: s.From, To: s.To})
+	}
+	unexplained := spans.Gaps(resent, f.offset, f.end)
 	for _, l := range losses {
 		proof, _ := lists.Find(l.Evidence, func(e commitment.Evidence) bool { return e.Says == commitment.No })
 		g.NeverCommitted = append(g.NeverCommitted, bundle.GradedRange{From: *l.From, To: *l.To, Claim: proof.Claim, Source: proof.Source})
-		found = spans.Remove(found, *l.From, *l.To)
+		unexplained = spans.Remove(unexplained, *l.From, *l.To)
 	}
-	for _, s := range found {
-		g.Resent = append(g.Resent, bundle.GradedRange{From: s.From, To: s.To})
+	if len(unexplained) > 0 && !f.isClean {
+		return nil
+	}
+	for _, s := range unexplained {
+		g.NeverCommitted = append(g.NeverCommitted, keptend.AfterCleanElections(s.From, s.To))
 	}
 	return g
 }

@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
+	"kafsck/replica"
 )
 
 // life takes broker 1 through random events. It knows which records were committed, which the disk does not show.
@@ -200,9 +201,9 @@ func (x *life) gradeByChance(_ context.Context, _ *logdir.Case, _ *logdir.Presta
 		case 1:
 			grades[name] = grading{lost: &bundle.LostRange{From: f.offset, To: f.end}}
 		case 2, 3:
-			grades[name] = grading{harmless: harmlessGrade(f, nil)}
+			grades[name] = grading{harmless: harmlessGrade(f, nil, []replica.Span{{From: f.offset, To: f.end}})}
 		default:
-			grades[name] = grading{harmless: harmlessGrade(f, []incident.Loss{{From: &f.offset, To: &f.end}})}
+			grades[name] = grading{harmless: harmlessGrade(f, []incident.Loss{{From: &f.offset, To: &f.end}}, nil)}
 		}
 	}
 	return grades

@@ -51,7 +51,7 @@ func (v *review) compare(ctx context.Context) {
 			e.next.Lost = keptend.LossOf(l.LogEnd, e.now)
 			e.next.Grade = nil
 		case keptend.Harmless:
-			v.setGrade(e, keptend.GradeByElections(l.LogEnd, e.now))
+			v.setGrade(e, keptend.GradeByElections(l.LogEnd))
 		}
 		v.ends = append(v.ends, e)
 	}
@@ -75,8 +75,12 @@ func (v *review) grade(ctx context.Context, c *logdir.Case, search grader) {
 	forks := map[string]fork{}
 	for _, e := range truncated {
 		l := e.kept.LogEnd
-		isDoubted := !keptend.IsGraded(l, e.now) && v.history.HadTakeover(v.file.Ends, l)
-		forks[l.Partition] = fork{offset: *e.next.Fork, end: l.Last.End, afterTakeover: isDoubted}
+		f := fork{offset: *e.next.Fork, end: l.Last.End, isClean: true}
+		if !keptend.IsGraded(l, e.now) {
+			f.afterTakeover = v.history.HadTakeover(v.file.Ends, l)
+			f.isClean = !f.afterTakeover && v.history.ShowsEveryLeader(v.file.Ends, l)
+		}
+		forks[l.Partition] = f
 	}
 	results := search(ctx, c, v.file, forks)
 	for _, e := range truncated {

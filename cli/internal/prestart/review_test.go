@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/testing/fixture"
@@ -142,6 +143,8 @@ func failover(t *testing.T, events func(*metadataLog), after string) string {
 const (
 	forkedLog  = sharedBatches + "batch epoch=1 ; epochs 0:0 1:2 ; hw 3"
 	expiredLog = "segment 9 ; batch epoch=3 ; epochs 3:9 ; hw 10"
+	// lateEpochLog was fetched from a leader that had compacted the offsets 2 to 8.
+	lateEpochLog = sharedBatches + "batch base=9 epoch=1 ; epochs 0:0 1:9 ; hw 10 ; "
 )
 
 func cleanElection(m *metadataLog) { m.elect("t", 2, 2) }
@@ -172,6 +175,9 @@ func TestWhatStaysAndForHowLong(t *testing.T) {
 		{"a clean election", cleanElection, forkedLog, "shared tail", ""},
 		{"retention hides whether it was truncated", cleanElection, expiredLog, "shared tail", ""},
 		{"an unclean election", unclean, forkedLog, "shared tail", "shared tail"},
+		{"compaction hides the fork", cleanElection, lateEpochLog + "cleaner 9", "shared tail", ""},
+		{"the same after an unclean election", unclean, lateEpochLog + "cleaner 9", "old shared tail", "old shared tail"},
+		{"the same before its own cleaner has run", unclean, lateEpochLog + "cleaner 1", "shared tail", "shared tail"},
 		{"a shutdown that has only begun", begunShutdown, sharedBatches + "batch epoch=3 ; epochs 0:0 3:2", "shared tail", "shared tail"},
 		{"the same after retention", begunShutdown, expiredLog, "old shared tail", "old shared tail"},
 		{"the log is damaged before the fork", cleanElection, forkedLog + " ; damage batch=0 field=crc flip=1", "old shared tail", "old shared tail"},
@@ -247,6 +253,42 @@ func TestAGradeOutlivesTheMetadata(t *testing.T) {
 	if r := nightly(t, dir, at(futureMs+30*dayMs)); len(r.Removed) != 1 {
 		t.Errorf("after 30 days: %+v, want the file removed", r)
 	}
+}
+
+// The verdict compares with the leader's log, and so knows of truncations that the broker's own log does not show.
+func TestShrinkingChangesNoLoss(t *testing.T) {
+	lossesIn := func(top string) (list []string) {
+		for p := range incident.Open(open(t, top), incident.Options{Compare: true}).Partitions(t.Context()) {
+			for _, l := range lists.Filter(p.Losses, func(l incident.Loss) bool { return l.From != nil && l.To != nil }) {
+				list = append(list, fmt.Sprintln(p.Name, *l.From, *l.To, l.Basis, l.Committed))
+			}
+		}
+		return list
+	}
+	check := func(top string, nodes ...[]string) {
+		want := lossesIn(top)
+		shrunk := 0
+		for _, dirs := range nodes {
+			shrunk += len(nightlyOn(t, dirs, at(futureMs)).Shrunk)
+		}
+		if got := lossesIn(top); shrunk == 0 || len(want) == 0 || !slices.Equal(got, want) {
+			t.Errorf("%s: after %d files were shrunk, the losses are %v, want %v", top, shrunk, got, want)
+		}
+	}
+	top := t.TempDir()
+	unpack := func(stage, pattern string) (string, []string) {
+		fixture.UnpackTo(t, stage, top)
+		dirs, _ := filepath.Glob(filepath.Join(top, stage, pattern))
+		return filepath.Join(top, stage), dirs
+	}
+	for _, stage := range []string{"truncated", "expired", "alone", "cut-shutdown", "single"} {
+		disks, brokers := unpack("unflushed/"+stage+"/disks", "broker-*")
+		check(disks, slices.Collect(slices.Chunk(brokers, 1))...)
+	}
+	_, stopped := unpack("ordinary-kraft/rolling/nodes/broker-2", "d?")
+	nodes, started := unpack("ordinary-kraft/rolled/nodes", "broker-2/d?")
+	carry(t, Run(t.Context(), stopped, defaults), started[0])
+	check(nodes, started)
 }
 
 func TestAWatermarkAboveTheEndOutlivesLaterStarts(t *testing.T) {

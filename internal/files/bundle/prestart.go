@@ -139,6 +139,8 @@ type LogNow struct {
 	NewerEpoch bool `json:"newerEpoch,omitempty"`
 	// SameEpoch is set if the epoch of the last kept batch still reaches to the end of that batch.
 	SameEpoch bool `json:"sameEpoch,omitempty"`
+	// EpochUnconfirmed is set if only leader-epoch-checkpoint says so, and the next batch has another epoch.
+	EpochUnconfirmed bool `json:"epochUnconfirmed,omitempty"`
 	// Fork is an offset from which on the kept batches were truncated, or nil if the log does not show that.
 	Fork *int64 `json:"fork,omitempty"`
 	// Expired is set if retention or compaction has removed records that the comparison needs.

@@ -166,6 +166,10 @@ func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.Lo
 		now.Expired = true
 		_, end := l.epochs.EndOffsetFor(k.Last.Epoch, math.MaxInt64)
 		now.SameEpoch = l.epochs.Has(k.Last.Epoch) && end >= k.Last.End
+		err = l.eachFrom(ctx, k.Last.End-1, func(b Batch) bool {
+			now.EpochUnconfirmed = now.SameEpoch && b.Epoch != k.Last.Epoch
+			return false
+		})
 	case truncated:
 		first, err := l.firstTruncated(ctx, k.End.Segments)
 		if err != nil {
@@ -178,7 +182,7 @@ func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.Lo
 		// Unless the batch before it can be compared too, the truncation may have begun earlier.
 		now.Expired = first.Base <= l.start && k.Segments[0].Base < l.start
 	}
-	return now, nil
+	return now, err
 }
 
 // HasNewerEpoch reports whether a log has a leader epoch that it did not have when an end was kept.

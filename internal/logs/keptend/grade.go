@@ -23,13 +23,17 @@ func IsGraded(l *bundle.LogEnd, now *bundle.LogNow) bool {
 }
 
 // GradeByElections returns the grade, without its time, of an end in the state Harmless that has none yet.
-func GradeByElections(l *bundle.LogEnd, now *bundle.LogNow) *bundle.Grade {
+func GradeByElections(l *bundle.LogEnd) *bundle.Grade {
 	g := &bundle.Grade{From: committedEnd(l)}
-	if fork := ForkOf(l, now); fork != nil {
-		g.NeverCommitted = []bundle.GradedRange{{From: *fork, To: l.Last.End, Source: "the broker's metadata log",
-			Claim: "every leader since these records were written was elected cleanly, and a clean leader has every committed record"}}
-	}
+	// The log of another broker may still show the truncation that this one hides.
+	g.NeverCommitted = []bundle.GradedRange{AfterCleanElections(g.From, l.Last.End)}
 	return g
+}
+
+// AfterCleanElections is the evidence that those of some offsets which a leader lacks were never committed.
+func AfterCleanElections(from, to int64) bundle.GradedRange {
+	return bundle.GradedRange{From: from, To: to, Source: "the broker's metadata log",
+		Claim: "every leader after these records was elected cleanly, and a clean leader has every committed record"}
 }
 
 // committedEnd returns the offset below which no clean election truncates a kept end.

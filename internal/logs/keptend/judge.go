@@ -66,7 +66,12 @@ func (h History) Judge(file *bundle.Ends, l *bundle.LogEnd, now *bundle.LogNow) 
 	}
 	takeovers, complete := p.takeoversSince()
 	mayRepeatEpoch := slices.ContainsFunc(takeovers, func(t takeover) bool { return t.sameEpoch && t.epoch == l.Last.Epoch })
-	hasEpoch := isUntruncated && now.SameEpoch && !mayRepeatEpoch
+	mayHaveTruncated := p.mayHaveNewLeader() || p.hasOtherLeader(takeovers) || h.AssumesFlush(file, l)
+	// A follower truncates, and then fetches from a leader that has compacted the first batches of the new epoch. Its
+	// checkpoint has that epoch begin too late, so the old one seems to cover the truncated offsets.
+	mayHideFork := now.EpochUnconfirmed && mayHaveTruncated
+	isEpochReliable := !mayRepeatEpoch && !mayHideFork
+	hasEpoch := isUntruncated && now.SameEpoch && isEpochReliable
 	switch {
 	case hasFollowed && complete && hasEpoch:
 		return Needless
@@ -144,6 +149,12 @@ func (h History) HadTakeover(file *bundle.Ends, l *bundle.LogEnd) bool {
 	p := h.of(file, l)
 	takeovers, _ := p.takeoversSince()
 	return p.hasOtherLeader(takeovers)
+}
+
+// ShowsEveryLeader reports whether the metadata reach back far enough for HadTakeover to rule one out.
+func (h History) ShowsEveryLeader(file *bundle.Ends, l *bundle.LogEnd) bool {
+	_, complete := h.of(file, l).takeoversSince()
+	return complete
 }
 
 // hasOtherLeader leaves out the node itself, which leads with the very log of which the end was kept, and the

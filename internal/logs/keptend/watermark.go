@@ -16,15 +16,9 @@ func (l *ownLog) compareAtWatermark(ctx context.Context, kept *bundle.LogEnd, no
 		knownEpoch = max(knownEpoch, *kept.LatestEpoch)
 	}
 	return l.eachFrom(ctx, offset, func(b Batch) bool {
-		epochThere := b.Epoch
-		if b.Base > offset && b.Epoch > knownEpoch { // retention or compaction has removed that batch
-			epochThere = l.epochs.EpochFor(offset)
-			if epochThere < 0 {
-				return false
-			}
-		}
-		now.NewAtWatermark = epochThere > knownEpoch
-		now.EpochAtWatermark = !now.NewAtWatermark
+		// If retention or compaction has removed the batch at that offset, a later epoch after it shows nothing.
+		now.NewAtWatermark = b.Epoch > knownEpoch && b.Base <= offset
+		now.EpochAtWatermark = b.Epoch <= knownEpoch
 		now.OldAtWatermark = now.EpochAtWatermark && 0 <= b.TimeMs && b.TimeMs <= kept.CheckpointUs/1000
 		return false
 	})
