@@ -103,14 +103,22 @@ func (o *output) allocate(p pass, label bundle.Label, from, size int64, aligned 
 	return at, nil
 }
 
-func (o *output) create() error {
-	file, err := outfile.Resume(o.name)
+func createPrivate(path string, owner logdir.Owner) (*outfile.Resumable, error) {
+	file, err := outfile.Resume(path)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	file.MakePrivate()
-	if o.owner.Known {
-		file.GiveTo(o.owner.UID, o.owner.GID)
+	if owner.Known {
+		file.GiveTo(owner.UID, owner.GID)
+	}
+	return file, nil
+}
+
+func (o *output) create() error {
+	file, err := createPrivate(o.name, o.owner)
+	if err != nil {
+		return err
 	}
 	if _, err = file.Write(o.header); err == nil {
 		err = o.room.take(o.fileSystem, passes[0], int64(len(o.header))+o.indexBytes)

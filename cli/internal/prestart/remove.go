@@ -109,7 +109,7 @@ func (n *node) reviewFile(ctx context.Context, c *logdir.Case, path string, opt 
 	v.compare(ctx)
 	v.grade(ctx, c, opt.grade)
 	if err := saveLostList(path, v); err != nil {
-		return stays, err
+		return stays, fmt.Errorf("it has lost records, but their list could not be written beside it: %w", segment.PlainCause(err))
 	}
 	if v.onlyWaits() {
 		return stays, nil
@@ -169,19 +169,13 @@ func saveLostList(path string, v *review) error {
 			lost[e.next.Partition] = e.next.Lost
 		}
 	}
-	f := v.file
-	uid := -1
-	gid := -1
-	if f.Owner.Known {
-		uid = int(f.Owner.UID)
-		gid = int(f.Owner.GID)
-	}
-	text, err := json.Marshal(lost)
-	if err == nil {
-		err = outfile.ReplacePrivate(filepath.Join(filepath.Dir(path), bundle.LostListName(filepath.Base(path))), text, uid, gid)
-	}
+	out, err := createBeside(path, v.file.Owner)
 	if err != nil {
-		return fmt.Errorf("it has lost records, but their list could not be written beside it: %w", err)
+		return err
 	}
-	return nil
+	defer out.Discard()
+	if err := json.NewEncoder(out).Encode(lost); err != nil {
+		return err
+	}
+	return out.Replace(filepath.Join(filepath.Dir(path), bundle.LostListName(filepath.Base(path))))
 }

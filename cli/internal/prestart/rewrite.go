@@ -34,16 +34,11 @@ func rewrite(ctx context.Context, path string, f *logdir.PrestartFile, logs []*b
 	if !hasExtents(old, f.Ends.Logs) { // the nightly run and a start have overlapped
 		return errors.New("another run has changed it")
 	}
-	// With a name of its own, no other run can put an unfinished file in its place.
-	out, err := outfile.Resume(path + "." + rand.Text()[:8] + bundle.Extension)
+	out, err := createBeside(path, f.Owner)
 	if err != nil {
 		return err
 	}
 	defer out.Discard()
-	out.MakePrivate()
-	if f.Owner.Known {
-		out.GiveTo(f.Owner.UID, f.Owner.GID)
-	}
 	w := &rewriter{old: old, out: bufio.NewWriterSize(out, bufferBytes), ends: *f.Ends}
 	w.ends.Logs = nil
 	w.write(bundle.PrestartHeader(f.Bundle.Writer, f.Bundle.StartedMs))
@@ -60,6 +55,12 @@ func rewrite(ctx context.Context, path string, f *logdir.PrestartFile, logs []*b
 		return errors.New("the new file could not be read back")
 	}
 	return out.Replace(path)
+}
+
+// createBeside returns an unfinished file that the next run removes if this one is killed. Its name is random, so that
+// no other run can put another unfinished file in its place.
+func createBeside(path string, owner logdir.Owner) (*outfile.Resumable, error) {
+	return createPrivate(path+"."+rand.Text()[:8]+bundle.Extension, owner)
 }
 
 // hasExtents reports whether a file's index is intact, and has the batches of some logs at the same places.

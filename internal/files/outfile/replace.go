@@ -10,7 +10,7 @@ import (
 // Replace atomically replaces a status file. If that fails, as on a full disk, it removes the
 // previous file, which could otherwise be mistaken for the current status.
 func Replace(path string, content []byte) error {
-	err := replace(path, content, func(f *os.File) error { return f.Chmod(modeOf(false)) })
+	err := replace(path, content)
 	if err != nil {
 		os.Remove(path)
 	}
@@ -20,23 +20,14 @@ func Replace(path string, content []byte) error {
 	return err
 }
 
-// ReplacePrivate atomically replaces a file, or else leaves the previous one. Only root can choose the owner, and -1 means
-// the writer.
-func ReplacePrivate(path string, content []byte, uid, gid int) error {
-	return replace(path, content, func(f *os.File) error {
-		_ = f.Chown(uid, gid) // a temporary file is private already
-		return nil
-	})
-}
-
-func replace(path string, content []byte, setAccess func(*os.File) error) error {
+func replace(path string, content []byte) error {
 	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".kafsck-*")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(tmp.Name())
 	_, err = tmp.Write(content)
-	if err := errors.Join(err, setAccess(tmp), tmp.Sync(), tmp.Close()); err != nil {
+	if err := errors.Join(err, tmp.Chmod(modeOf(false)), tmp.Sync(), tmp.Close()); err != nil {
 		return err
 	}
 	if err := os.Rename(tmp.Name(), path); err != nil {
