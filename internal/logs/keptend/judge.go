@@ -96,7 +96,7 @@ func (p partitionHistory) judgeAbsent(l *bundle.LogEnd) State {
 		return p.judgeByElections(l, nil)
 	case p.hasOtherLeader(takeovers):
 		return Suspect
-	case l.LastMinute && l.Fork == nil: // a healthy restart, then a reassignment, and no run while the metadata lasted
+	case l.Fork == nil && (l.LastMinute || p.hasLeft()): // a reassignment, and no run while the metadata lasted
 		return Expired
 	}
 	return Absent
