@@ -54,7 +54,7 @@ func TestViewsOfAnOpenFolder(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(folder, "evidence-2"), os.DirFS(filepath.Join(root, "stage-c"))); err != nil {
 		t.Fatal(err)
 	}
-	for verb, says := range map[string]string{"history": "lost 100 committed records", "loss": "100–199 of unclean-demo-0", "epochs": "OK", "diff": "OK"} {
+	for verb, says := range map[string]string{"history": "lost at least 100 committed records", "loss": "100–199 of unclean-demo-0", "epochs": "OK", "diff": "OK"} {
 		code, out, _ := kafsck(verb, folder)
 		requireSays(t, out, says, "evidence-2, the newest evidence; the incident is still open", "kafsck "+verb+" "+filepath.Join(folder, "evidence-1.kept"))
 		if says != "OK" && code != 1 {

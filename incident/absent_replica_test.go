@@ -31,6 +31,9 @@ func TestTotalIsALowerBoundWithoutAReplica(t *testing.T) {
 	} {
 		var total verdict.Totals
 		for _, p := range judgeInputs(t, incident.Options{Match: func(topic string, _ int32) bool { return topic == "brief" }}, c.disks) {
+			for i := range p.Losses {
+				p.Losses[i] = p.Losses[i].AsHeld() // the former leader was killed, which makes a lower bound of its own
+			}
 			total.Add(verdict.Total(p.Topic, p.Losses))
 		}
 		if lost := total.Lost(); lost.Records != c.records || lost.AtLeast != c.atLeast || total.Recoverable.AtLeast {

@@ -274,7 +274,7 @@ func transactionsOf(t *testing.T, topic string, partition int) (meant map[int64]
 func TestToTheISRChange(t *testing.T) {
 	s := newSim(t, 120, 40, openFixture(t, "unclean-election/stage-b")).settle()
 	s.keys("enter", "H")
-	s.sees("1 unclean election; it lost 100 committed records.")
+	s.sees("1 unclean election; it lost at least 100 committed records.")
 	row := func() []string {
 		m := regexp.MustCompile(`(?m)^›. +(\d+)  \S+ \S+ +(\d+) +(\d+|none)  (\[[^\]]*\]) +(.*)$`).FindStringSubmatch(s.view())
 		if m == nil {

@@ -74,9 +74,9 @@ func TestSearchCoversHeadersAndNamesAWrongCRC(t *testing.T) {
 }
 
 func TestMetadataScreenHasTheLineOfHistory(t *testing.T) {
-	stages := map[string]string{"unclean-election/stage-b": "lost 100 committed records"}
+	stages := map[string]string{"unclean-election/stage-b": "lost at least 100 committed records"}
 	if fixture.Exhaustive() {
-		stages["busy/incident"] = "31 lost 13,495 committed records"
+		stages["busy/incident"] = "31 lost at least 13,495 committed records"
 	}
 	for stage, outcome := range stages {
 		dir := fixture.Unpack(t, stage)

@@ -13,8 +13,9 @@ import (
 // Settle marks the crashes of p whose loss other evidence shows. The losses must have been found.
 func Settle(in *model.Inputs, p *model.Partition) {
 	j := judge{in, p.Cluster, p}
-	for _, c := range p.Crashes {
-		if j.replacedByElection(c) && len(c.Processes) > 1 {
+	replaced := lists.Filter(p.Crashes, j.replacedByElection)
+	for _, c := range replaced {
+		if len(c.Processes) > 1 {
 			j.doubtEnds(c)
 		}
 	}
@@ -39,6 +40,7 @@ func Settle(in *model.Inputs, p *model.Partition) {
 	for i := range p.Losses {
 		j.blame(&p.Losses[i])
 	}
+	j.markLowerBounds(append(replaced, p.Crashes...))
 }
 
 // doubtEnds marks the losses before a crash of several brokers as lower bounds. A broker reports what it truncated after

@@ -13,6 +13,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
@@ -80,6 +81,8 @@ func TestLossesFromHeadersAlone(t *testing.T) {
 	if err := errors.Join(compare.FindLeader(in, p), compare.Replicas(in, p), loss.NewFinder(ctx, source, new(loss.IgnoredEvidence), p).Find()); err != nil {
 		t.Fatal(err)
 	}
+	crash.Find(in, p)
+	crash.Settle(in, p)
 	if len(want) != 1 || *want[0].Records != 100 || !reflect.DeepEqual(p.Losses, want) {
 		t.Errorf("from headers %+v, from files %+v", p.Losses, want)
 	}

@@ -40,6 +40,9 @@ type Loss struct {
 	// MayHaveMore lists the brokers whose replica is not among the inputs, and may hold lost records that no given
 	// copy has. The range itself is exact, but a total that includes it is a lower bound.
 	MayHaveMore []int32
+	// Uncounted says which further records the same fault may have taken, although no input shows them. If it is not
+	// empty, a total that includes the loss is a lower bound.
+	Uncounted string
 	// Groups lists the consumer groups that had already read some of the lost records.
 	Groups []GroupLoss
 	// GroupsUnknown says why Groups may be incomplete. It is empty if the list is complete.
@@ -69,6 +72,12 @@ type Loss struct {
 // Counts reports whether the loss counts towards the verdict and the exit code. It does if the records may
 // have been committed.
 func (l *Loss) Counts() bool { return l.Committed != commitment.No }
+
+// AsHeld returns the loss as a prediction counts it. A start or an election affects only records that still exist.
+func (l Loss) AsHeld() Loss {
+	l.Uncounted = ""
+	return l
+}
 
 // AnyCounts reports whether one of the losses counts.
 func AnyCounts(losses []Loss) bool {

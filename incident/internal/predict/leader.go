@@ -258,7 +258,12 @@ func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Lo
 	}
 	p := w.Partition
 	if p.LossBaseline() == c && p.Ruling.Judged {
-		return lists.Filter(p.Losses, func(l model.Loss) bool { return l.Basis == "copy" }), later, nil
+		for _, l := range p.Losses {
+			if l.Basis == "copy" {
+				losses = append(losses, l.AsHeld())
+			}
+		}
+		return losses, later, nil
 	}
 	for candidate := range lists.Pointers(p.Candidates) {
 		if candidate.Leader == c.Broker {

@@ -45,6 +45,7 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 	}
 	out.Add("acknowledged", acknowledgement(l))
 	out.Add("cause", causeOf(l))
+	out.Add(uncountedLabel, l.Uncounted)
 	return append(out, readers(l, brief)...)
 }
 

@@ -18,7 +18,17 @@ var allGrades = []commitment.Grade{commitment.Yes, commitment.Unknown, commitmen
 // changes. Here each fact appears once, with one row for each set of holders, and one proof.
 func ShortProof(topic string, losses []incident.Loss) Lines {
 	return slices.Concat(written(losses...), holderLines(topic, losses), CommitProof(losses),
-		distinctLines("acknowledged", losses, acknowledgement), distinctLines("cause", losses, causeOf), joinedReaders(losses))
+		distinctLines("acknowledged", losses, acknowledgement), distinctLines("cause", losses, causeOf), uncountedLines(losses), joinedReaders(losses))
+}
+
+const uncountedLabel = "not counted"
+
+// uncountedLines says once for each reason why the count of some losses is a lower bound.
+func uncountedLines(losses []incident.Loss) (out Lines) {
+	for why := range groupBy(losses, func(l *incident.Loss) string { return l.Uncounted }).All {
+		out.Add(onFirst(len(out), uncountedLabel), why)
+	}
+	return out
 }
 
 // groupBy groups losses by what describe says of them, in the order of their first members.

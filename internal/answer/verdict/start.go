@@ -179,7 +179,7 @@ func RemovedTotals(topic string, replicas ...[]incident.GoneRecords) Totals {
 		}
 	}
 	for l, n := range most {
-		part := *l
+		part := l.AsHeld()
 		if whole := cmp.Or(l.DataRecords, l.Records); whole == nil || n < *whole {
 			part.Records, part.DataRecords, part.AbortedRecords = &n, &n, 0
 		}

@@ -151,7 +151,7 @@ type Totals struct {
 	Partitions int
 	// InternalOnly counts the ranges of Lost that are in Kafka's own topics and in no copy. Nobody can send those again.
 	InternalOnly int
-	// MayHaveMore is set if a replica that is not among the inputs may have more lost records.
+	// MayHaveMore is set if there may be lost records outside the ranges, as on a replica that is not among the inputs.
 	MayHaveMore bool
 }
 
@@ -166,7 +166,7 @@ func Total(topic string, losses []incident.Loss) Totals {
 			continue
 		}
 		t.Partitions = 1
-		if len(l.MayHaveMore) > 0 {
+		if len(l.MayHaveMore) > 0 || l.Uncounted != "" {
 			t.OfGrade(l.Committed).AtLeast = true
 			t.MayHaveMore = true
 		}

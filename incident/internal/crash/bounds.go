@@ -1,0 +1,73 @@
+package crash
+
+import (
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/files/bundle"
+	"kafsck/serverlog"
+)
+
+const mayEndLater = "the former leader had crashed, so later records may be gone if its machine went down too"
+
+// markLowerBounds marks the losses whose end is that of a log which a power cut may have shortened. crashes are all those
+// of the partition.
+func (j judge) markLowerBounds(crashes []model.Crash) {
+	for l := range lists.Pointers(j.Losses) {
+		hasOffsets := l.From != nil && l.To != nil
+		if !l.Counts() || !hasOffsets || l.Uncounted != "" {
+			continue
+		}
+		if j.endsAtCrash(l, crashes) && !j.acksCover(l.To) {
+			l.Uncounted = mayEndLater
+		}
+	}
+}
+
+func (j judge) endsAtCrash(l *model.Loss, crashes []model.Crash) bool {
+	switch {
+	case l.Basis == "trace" && !l.ToExact:
+		return false // it is a lower bound already
+	case l.Election != nil:
+		return slices.ContainsFunc(crashes, func(c model.Crash) bool {
+			return c.LeaderEpoch == l.Election.Epoch && !c.InPlace && c.SettledBy != model.SettledByCleanStart
+		})
+	case l.Cause == model.CauseCrash:
+		return j.PendingCrash() == nil
+	}
+	return l.Cause == model.CauseUnknown && (j.keptAfterCrash(*l.To) || j.recoveredAt(l))
+}
+
+// keptAfterCrash reports whether kafsck prestart has kept a log that a crash had left with this end. Files of earlier
+// releases do not say how the broker had stopped, but a clean stop writes the high watermark.
+func (j judge) keptAfterCrash(end int64) bool {
+	for c := range j.ReadableCopies {
+		kept := c.Log.Partition.Origin
+		if kept == nil || kept.Last.End != end {
+			continue
+		}
+		isCheckpointed := kept.HighWatermark != nil && *kept.HighWatermark == end
+		if kept.Stop == bundle.UncleanStop || (kept.Stop == "" && !isCheckpointed) {
+			return true
+		}
+	}
+	return false
+}
+
+// recoveredAt reports whether a server log shows that a start had to recover a log that ended at either end of a loss.
+func (j judge) recoveredAt(l *model.Loss) bool {
+	recovers := map[int32]bool{}
+	for line := range lists.Pointers(j.ServerLines) {
+		switch line.Kind {
+		case serverlog.SegmentRecovered:
+			recovers[line.Broker] = true
+		case serverlog.LogLoaded:
+			if recovers[line.Broker] && (line.End == *l.From || line.End == *l.To) {
+				return true
+			}
+			recovers[line.Broker] = false
+		}
+	}
+	return false
+}
