@@ -52,6 +52,7 @@ func (j *Finder) find() error {
 		}
 		p.Losses = a.losses()
 		blameElections(p, leader, p.Losses)
+		a.markExpired(p.Losses)
 		excuseElections(p, leader, p.Losses)
 		nameAbsentReplicas(p, leader, p.Losses)
 		if err := markUnclassified(leader, p.Losses); err != nil {

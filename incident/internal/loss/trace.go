@@ -53,6 +53,7 @@ func (j *Finder) addTraces(a *account) error {
 	forked := forkReachesEnd(p, leader, slices.Concat(unheld, reported, acked))
 	a.addUnheld(withoutSkewedTraces(p, leader, forked, unheld)...)
 	a.addUnheld(beforeStarts...)
+	a.addUnheld(a.uncopiedTraces()...)
 	a.addReported(withoutSkewedTraces(p, leader, forked, reported)...)
 	a.addReported(append(recovered, j.unflushedEnd(leader)...)...)
 	a.addAcknowledged(withoutSkewedTraces(p, leader, forked, acked)...)

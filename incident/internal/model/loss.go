@@ -43,6 +43,10 @@ type Loss struct {
 	// Uncounted says which further records the same fault may have taken, although no input shows them. If it is not
 	// empty, a total that includes the loss is a lower bound.
 	Uncounted string
+	// UncountedFrom is set if those records lie directly below From. It is their first offset, usually the fork.
+	UncountedFrom *int64
+	// Uncopied is set if the records are in earlier segments than those among the inputs.
+	Uncopied bool
 	// Groups lists the consumer groups that had already read some of the lost records.
 	Groups []GroupLoss
 	// GroupsUnknown says why Groups may be incomplete. It is empty if the list is complete.
@@ -76,6 +80,7 @@ func (l *Loss) Counts() bool { return l.Committed != commitment.No }
 // AsHeld returns the loss as a prediction counts it. A start or an election affects only records that still exist.
 func (l Loss) AsHeld() Loss {
 	l.Uncounted = ""
+	l.UncountedFrom = nil
 	return l
 }
 

@@ -50,6 +50,7 @@ type Loss struct {
 	AbortedRecords   int64            `json:"abortedRecords"`
 	MayHaveMore      []int32          `json:"mayHaveMore,omitempty"`
 	Uncounted        string           `json:"uncounted,omitempty"`
+	UncountedFrom    *int64           `json:"uncountedFrom,omitempty"`
 	AtRisk           bool             `json:"atRisk,omitempty"`
 	About            bool             `json:"about,omitempty"`
 }
@@ -100,6 +101,7 @@ func LossOf(p *incident.Partition, x *incident.Loss, leader BrokerID) Loss {
 	l.DataRecords, l.AbortedRecords = cmp.Or(x.DataRecords, x.Records), x.AbortedRecords
 	l.AskFor, l.MayHaveMore, l.AtRisk = OrEmpty(x.AskFor), x.MayHaveMore, p.AwaitsStart(x)
 	l.Uncounted = x.Uncounted
+	l.UncountedFrom = x.UncountedFrom
 	l.Groups, l.GroupsUnknown = []groupLossLine{}, Text(x.GroupsUnknown)
 	for _, g := range x.Groups {
 		y := groupLossLine{Group: g.Group, ReadTo: g.Read, Position: AtLeast0(g.Position), LeaderEpoch: AtLeast0(g.LeaderEpoch), Meets: g.Meets, PartsAt: AtLeast0(g.GapFrom), Why: g.Why}

@@ -14,7 +14,7 @@ import (
 
 // LossHeadline returns the headline for one part of a partition's losses, without the status word.
 func LossHeadline(name string, x *incident.Partition, part verdict.Part) string {
-	all := RangesOf(part.Losses, LossGrades...)
+	all := LostRanges(part.Losses)
 	records := part.Totals.Phrase() + " of " + name
 	if part.Totals.Committed.Ranges == 0 {
 		records = part.Totals.Unproven.Phrase("") + " of " + name + " that may have been committed"
@@ -67,6 +67,7 @@ func whereMissing(x *incident.Partition, losses []incident.Loss) string {
 func holdersProse(losses []incident.Loss) string {
 	var refs []incident.BrokerRef
 	n, held, all := 0, 0, true
+	lacksFirst := false
 	for _, l := range losses {
 		if !l.Counts() {
 			continue
@@ -74,6 +75,7 @@ func holdersProse(losses []incident.Loss) string {
 		if n++; len(l.HeldBy) > 0 {
 			held++
 		}
+		lacksFirst = lacksFirst || l.UncountedFrom != nil
 		all = all && (n == 1 || slices.Equal(refs, l.HeldBy))
 		for _, b := range l.HeldBy {
 			refs = lists.AppendNew(refs, b)
@@ -83,7 +85,7 @@ func holdersProse(losses []incident.Loss) string {
 	switch {
 	case n < 2 || held == 0 || incident.Mended(losses):
 		return ""
-	case held < n:
+	case held < n || lacksFirst:
 		return who + have + " some of them intact"
 	case all:
 		return who + have + " them intact"

@@ -25,7 +25,7 @@ type LossRow struct {
 
 // LossRowOf joins the losses of a part.
 func LossRowOf(part verdict.Part) LossRow {
-	r := LossRow{Class: part.Class, Totals: part.Totals, ranges: RangesOf(part.Losses, LossGrades...).ranges}
+	r := LossRow{Class: part.Class, Totals: part.Totals, ranges: LostRanges(part.Losses).ranges}
 	r.FirstMs, r.LastMs = timeSpan(part.Losses)
 	r.WithAll, r.WithSome = splitHolders(part.Losses)
 	return r

@@ -1,6 +1,7 @@
 package narrate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -61,6 +62,15 @@ func RangesOf(losses []incident.Loss, grades ...commitment.Grade) lossRanges {
 		}
 	}
 	return s
+}
+
+// LostRanges returns the offset ranges that count as lost, with the offsets below them that could not be counted.
+func LostRanges(losses []incident.Loss) lossRanges {
+	losses = slices.Clone(losses)
+	for l := range lists.Pointers(losses) {
+		l.From = cmp.Or(l.UncountedFrom, l.From)
+	}
+	return RangesOf(losses, LossGrades...)
 }
 
 // isLaterLoss reports whether l is a proved loss at higher offsets than another one.

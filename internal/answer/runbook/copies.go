@@ -32,6 +32,10 @@ func (r *runbook) nameCopies() steps.List {
 
 // addUncopied asks for the rest of logs of which only a part may have been copied, and reports whether there are any.
 func (r *runbook) addUncopied() bool {
+	if r.Case.Seen.LossUncopied {
+		r.add(steps.AddInput, "add the earlier segments", nil, "Add the earlier segments of the partitions that lost records, from the leader too, and run this again. Without them, an export lacks some of those records.")
+		return true
+	}
 	if r.Case.Seen.Uncopied == 0 {
 		return false
 	}

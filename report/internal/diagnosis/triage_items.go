@@ -109,7 +109,7 @@ func (t *Triage) losses(name string, x *incident.Partition) {
 			it.number = x.Number
 			it.lost = narrate.LossRowOf(part)
 		}
-		all := narrate.RangesOf(part.Losses, narrate.LossGrades...)
+		all := narrate.LostRanges(part.Losses)
 		it.short = name + ": " + part.Totals.Lost().Phrase("") + ", " + all.Where() + ", " + narrate.HeldBy(part.Losses)
 		if apart := part.Totals.Apart(); apart != "" {
 			it.row("plus", apart)
