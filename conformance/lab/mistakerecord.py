@@ -6,6 +6,7 @@
   retention  deleted: running, after retention renamed every segment of orders
   separate   stopped: three brokers and one controller, with intact metadata
   combined   stopped: three combined nodes with two log directories each, with intact metadata
+  healthy    stopped: like separate, but with unlimited retention, so that the demo's example does not expire
 """
 
 import argparse
@@ -17,7 +18,7 @@ from jvm import Jvm
 from loadlab import LoadCluster, Shape, prepared
 from workload import write_rows
 
-NAMES = ("deleted", "stray", "retention", "separate", "combined")
+NAMES = ("deleted", "stray", "retention", "separate", "combined", "healthy")
 
 
 def record(lab: LoadCluster, name: str, out: Path) -> None:
@@ -30,6 +31,8 @@ def record(lab: LoadCluster, name: str, out: Path) -> None:
         return
     if name == "deleted":
         mistakes.delete_topic(lab, out / "deleted")
+    if name == "healthy":
+        lab.retry("alterTopic", topic="orders", configs={"retention.ms": "-1"})
     if name == "stray":
         mistakes.format_anew(lab)
         lab.snapshot(str(out / "stray"))
