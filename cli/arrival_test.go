@@ -143,8 +143,13 @@ func TestWhatAnEmptyDiskHeld(t *testing.T) {
 	dir := emptied("broker-3/d0/*")
 	requirePhrases(t, dir, stated+"--new-disk 3 --keep ../incident .", "--ignore-formatted", "Start broker 3", "!--no-initial-controllers", "!is a voter")
 
+	// The other brokers have all their disks, so jobs-1 may only have been left out of their copies.
 	dir = emptied("broker-3/d0/*", "*/*/jobs-1")
-	requirePhrases(t, dir, stated+".", "Now: The old disk held the only copy of jobs-1")
+	requirePhrases(t, dir, stated+".", "Now: The inputs have no in-sync replica of jobs-1", "!only copy")
+	requirePhrases(t, dir, stated+"--new-disk 3 .", "--gone jobs-1", "!only copy", "!Nothing is lost")
+
+	dir = emptied("*/d1/*")
+	requirePhrases(t, dir, "kafsck --stopped .", "The old disk held the only copy of again-0")
 
 	dir = emptied()
 	if err := os.Mkdir(filepath.Join(dir, "broker-3/d2"), 0o755); err != nil {
@@ -158,7 +163,7 @@ func TestReplacedDisksOfAStoppedCluster(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "way-back")
 	// Broker 2 had left the ISR first, and eligible leader replicas are left.
-	requirePhrases(t, dir, "cp -a combined/stopped a && find a/broker-2/d1 -mindepth 1 -delete && kafsck a", "--new-disk 2", "!only replica")
+	requirePhrases(t, dir, "cp -a combined/stopped a && find a/broker-2/d1 -mindepth 1 -delete && kafsck a", "--new-disk 2", "!no in-sync replica")
 	// The format comes before the copies, after which the disk no longer looks empty.
 	requirePhrases(t, dir, "cp -a combined/stopped b && find b/broker-3/d1 -mindepth 1 -delete && kafsck --new-disk 3 b",
 		"--ignore-formatted Then: Remove the empty folder", "find -H LOGDIR... -maxdepth 1 -name lost+found -exec rmdir {} + Then: Broker 3 has no directory of __consumer_offsets-1, orders-0 and state-0.")

@@ -22,6 +22,8 @@ type absentReplica struct {
 	lastEligible bool
 	// uncovered is set if all assigned brokers are among the inputs, and none of them has the partition.
 	uncovered bool
+	// assigned are all brokers that should have a replica of the partition.
+	assigned []int32
 	// isInSyncElsewhere is set if another member of the ISR, or an eligible leader replica, has the partition among the inputs.
 	isInSyncElsewhere bool
 }
@@ -81,7 +83,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 			if h == nil || h.partitions[name] || slices.Contains(last.Adding, node) || slices.Contains(last.Removing, node) {
 				continue
 			}
-			r := absentReplica{name: name}
+			r := absentReplica{name: name, assigned: last.Replicas}
 			if i < len(last.Directories) && !last.Directories[i].IsReservedDirectory() && h.disks != nil && !h.disks[last.Directories[i].String()] {
 				r.disk = last.Directories[i].String()
 			}

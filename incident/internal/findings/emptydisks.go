@@ -37,6 +37,13 @@ func FindEmptyDisks(inc *model.Inputs, cl *model.Cluster) {
 			lists.AppendAt(paths, owners[0], e.Path)
 		}
 	}
+	// A broker that has all of its disks may lack a partition only because that was left out of the copy.
+	mayStillHave := func(id int32, partition string) bool {
+		b := cl.Broker(id)
+		hasEmptyDisk := len(paths[b]) > 0 || slices.Contains(inc.Options.NewDisks, id)
+		wasOnIt := hasEmptyDisk && slices.ContainsFunc(absent[b], func(r absentReplica) bool { return r.name == partition })
+		return !wasOnIt && !slices.Contains(cl.Dead, id)
+	}
 	voters := model.VoterIDs(cl)
 	for _, b := range cl.Brokers {
 		d := model.EmptyDisk{Broker: b.ID, Paths: paths[b], IsNew: slices.Contains(inc.Options.NewDisks, b.ID), Replicas: len(absent[b])}
@@ -51,7 +58,7 @@ func FindEmptyDisks(inc *model.Inputs, cl *model.Cluster) {
 			d.Origins = append(d.Origins, originOf(b, path))
 		}
 		for _, r := range absent[b] {
-			if r.uncovered {
+			if r.uncovered && !slices.ContainsFunc(r.assigned, func(id int32) bool { return mayStillHave(id, r.name) }) {
 				d.OnlyCopies = append(d.OnlyCopies, r.name)
 			} else if !r.isInSyncElsewhere {
 				d.OnlyInSync = append(d.OnlyInSync, r.name)

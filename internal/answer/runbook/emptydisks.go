@@ -45,7 +45,7 @@ func onlyOnDisk(d *incident.EmptyDisk) string {
 	case len(d.OnlyCopies) > 0:
 		return "The old disk held the only copy of " + words.Few(d.OnlyCopies, examples) + ". Without it, those records are lost. "
 	case len(d.OnlyInSync) > 0:
-		return "The old disk held the only replica of " + words.Few(d.OnlyInSync, examples) + " that is known to be in sync. "
+		return "The inputs have no in-sync replica of " + words.Few(d.OnlyInSync, examples) + ", so the old disk may have held the only one. "
 	}
 	return ""
 }
