@@ -118,18 +118,19 @@ func (s *session) noteNewest(partitions iter.Seq[*incident.Partition]) iter.Seq[
 // move the group back again.
 func (s *session) dropFinishedResets(ctx context.Context) {
 	for _, p := range s.paths.Applied {
+		sinceMs := folder.InServiceSinceMs(p.Plan, s.inc)
 		for i := 0; p.Plan.Adopted != nil && i < len(p.Plan.Adopted.Topics); i++ {
 			t := &p.Plan.Adopted.Topics[i]
 			t.Positions = slices.DeleteFunc(t.Positions, func(at repair.Position) bool {
 				return slices.ContainsFunc(s.inc.Groups(ctx).Positions(t.Name, at.Partition), func(c incident.Commit) bool {
-					return c.Group == at.Group && c.CommitMs >= p.Plan.Made.UnixMilli()
+					return c.Group == at.Group && c.CommitMs >= sinceMs
 				})
 			})
 		}
 		if after := p.Plan.AfterCrash; after != nil {
 			after.Resets = slices.DeleteFunc(after.Resets, func(r repair.GroupReset) bool {
 				return !slices.ContainsFunc(s.inc.Groups(ctx).Positions(r.Topic, r.Partition), func(c incident.Commit) bool {
-					unchanged := !c.Deleted && c.CommitMs < p.Plan.Made.UnixMilli()
+					unchanged := !c.Deleted && c.CommitMs < sinceMs
 					return c.Group == r.Group && unchanged && c.Offset > r.Offset
 				})
 			})
