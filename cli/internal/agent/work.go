@@ -66,6 +66,7 @@ func (w *work) carryOut(ctx context.Context, operation string, patch io.Reader) 
 		return w.sendLogs(ctx)
 	}
 	if operation == Collect {
+		w.request.Collect.WholeIsOfCluster = true
 		return collect.Run(ctx, w.app, w.request.Dirs, collect.Stdout, w.request.Collect)
 	}
 	w.reply.Applied = apply.IsApplied(w.request.Plan, w.request.Dirs)

@@ -30,6 +30,8 @@ type Options struct {
 	Detail int64
 	// Whole selects the partitions that get full detail.
 	Whole input.Patterns
+	// WholeIsOfCluster is set if several nodes get the same Whole, so that each may lack some of those partitions.
+	WholeIsOfCluster bool `json:"-"`
 	// TailBytes is how much of the end of each log is saved with its records. If it is set, all
 	// files that are about to be deleted are saved with their records too.
 	TailBytes int64

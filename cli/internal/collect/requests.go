@@ -120,7 +120,10 @@ func (x *collection) unmatched(c *logdir.Case) []logdir.PathError {
 	for _, gone := range x.removed {
 		here[gone.requests[0].Partition] = true
 	}
-	errs := x.Whole.Unmatched("--whole", names)
+	var errs []logdir.PathError
+	if !x.WholeIsOfCluster {
+		errs = x.Whole.Unmatched("--whole", names)
+	}
 	for _, r := range x.Ranges {
 		if !here[r.Partition] && slices.ContainsFunc(c.Brokers, r.isFor) {
 			errs = append(errs, logdir.PathError{Path: r.Partition, Err: errors.New("no such partition in these log directories; give all log directories of the broker")})
