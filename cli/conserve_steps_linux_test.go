@@ -70,8 +70,8 @@ func followToTheEnd(t *testing.T, seed uint64, clockOffset time.Duration) {
 		switch {
 		case isPinned && got != want:
 			o.Errorf("with the clock %v off, the run is\n%s\nwant\n%s", clockOffset, got, want)
-		case end.kind == productError && !end.isKnown():
-			o.Errorf("the run has ended with an error that docs/limits.md does not name: %s", end.reason)
+		case end.kind == productError:
+			o.Errorf("the run has ended with an error, want a closed incident or a decision: %s", end.reason)
 		}
 	})
 }

@@ -55,13 +55,6 @@ func (o *operator) leave(s steps.Step) ending {
 	return ending{decision, reason}
 }
 
-// knownErrors begin the reasons of the errors that docs/limits.md names.
-var knownErrors = []string{"a patch fails its verification"}
-
-func (e ending) isKnown() bool {
-	return slices.ContainsFunc(knownErrors, func(start string) bool { return strings.HasPrefix(e.reason, start) })
-}
-
 // pinnedEndings has the ending of some seeds, and the kinds of their steps in the order in which each is first taken.
 var pinnedEndings = map[uint64]string{
 	// These take a recording as it is. With ZooKeeper, in 16, only the locks show that idle brokers run.
@@ -86,7 +79,7 @@ var pinnedEndings = map[uint64]string{
 	264: "closed [keep-stopped keep stop copy inspect plan repair elect save start restore restart-clients close manual]",
 	283: "closed [keep-stopped keep plan start copy inspect stop repair save restore close manual]",
 	375: "closed [setting keep save inspect close]",
-	545: "error: a patch fails its verification [keep-stopped keep add-input inspect stop copy plan repair]",
+	545: "decision: The result would not [keep-stopped keep add-input inspect stop copy plan repair]",
 	// These start a broker unasked although it was stated to be stopped, or need records before a plan on incomplete inputs.
 	218: "closed [keep-stopped keep add-input plan repair inspect save start format copy restore close stop]",
 	504: "closed [keep-stopped keep add-input inspect stop copy plan repair save start restore restart-clients close]",

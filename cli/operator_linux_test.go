@@ -221,7 +221,7 @@ func (o *operator) applyPatch(s steps.Step) ending {
 	code, list := o.run(command)
 	switch {
 	case code == exit.Findings && len(list) == 1:
-		return failure("a patch fails its verification")
+		return o.leave(list[0])
 	case code != exit.Refused:
 		if !slices.Contains(o.patches, s.File) {
 			o.patches = append(o.patches, s.File)

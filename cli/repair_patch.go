@@ -79,8 +79,8 @@ func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *
 	began, bar := time.Now(), &console.ApplyProgress{App: a}
 	done, err := patch.Apply(ctx, args[1:], apply.Options{Kafsck: version(), Progress: bar.Update, Command: o.command(args)})
 	bar.Finish()
-	if _, failed := errors.AsType[*apply.Failed](err); failed {
-		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedPatch(patch.Plan.Patch)}
+	if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
+		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedPatch(patch.Plan, failed.Where)}
 	}
 	if _, running := errors.AsType[apply.Locked](err); running {
 		return &exit.Failure{Bits: exit.Refused, Err: err, Steps: runbook.BeforePatch(patch.Plan.Patch, o.command(args))}

@@ -136,13 +136,6 @@ func AfterLackingBundle(c Commands) steps.List {
 	return verdictOnNewInputs("A broker may have started since it was collected. ", c.Continuation(), false)
 }
 
-// AfterFailedPatch returns the step for a patch whose result has failed its verification.
-func AfterFailedPatch(p *repair.Patch) (list steps.List) {
-	addTo(&list, steps.Manual, "decide on the failed repair", brokerIfKnown(p.Broker), "If this node was collected with --quick, collect it without, and make a new plan. "+
-		"Otherwise write the patches again with --skip for this partition's actions, and use kafsck salvage for it.")
-	return list
-}
-
 func brokerIfKnown(id *int32) []incident.BrokerRef {
 	if id == nil {
 		return nil

@@ -1,0 +1,40 @@
+package runbook
+
+import (
+	"slices"
+	"testing"
+
+	"kafsck/repair"
+)
+
+func TestEachChoiceAfterAFailedPatchHasItsCommand(t *testing.T) {
+	const (
+		skip    = "kafsck repair apply plan.json --patches broker-1-without-t-1 --only a2 --skip a1,a3"
+		salvage = "kafsck salvage --partition t-1 NEW-COPIES"
+	)
+	for name, c := range map[string]struct {
+		change func(*repair.Plan)
+		want   []string
+	}{
+		"the only patch":    {func(*repair.Plan) {}, []string{"kafsck --down 1 NEW-COPIES", skip, salvage}},
+		"one of several":    {func(p *repair.Plan) { p.Patch.Others = []string{"broker-2.patch"} }, []string{"kafsck --applied plan.json --down 1 NEW-COPIES", skip, salvage}},
+		"with a folder":     {func(p *repair.Plan) { p.Continuation.Incident = "f" }, []string{"kafsck f", skip, salvage}},
+		"one partition":     {func(p *repair.Plan) { p.Actions = p.Actions[:1] }, []string{"kafsck --down 1 NEW-COPIES", salvage}},
+		"part of a rebuild": {func(p *repair.Plan) { p.Rebuilt = &repair.Rebuilt{Actions: []string{"a1"}} }, []string{"kafsck --down 1 --stopped NEW-COPIES"}},
+	} {
+		p := &repair.Plan{
+			Patch:        &repair.Patch{Name: "broker-1.patch"},
+			Files:        []string{"plan.json"},
+			Continuation: &repair.Continuation{Flags: []string{"--applied", "plan.json", "--down", "1"}},
+			Actions:      []repair.Action{{ID: "a1", Partition: "t-1"}, {ID: "a2", Partition: "t-10"}, {ID: "a3", Partition: "t-1"}},
+		}
+		c.change(p)
+		var got []string
+		for _, choice := range AfterFailedPatch(p, "broker-1/t-1/00000000000000000000.log")[0].Instead {
+			got = append(got, choice.Command)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: the commands are %q, want %q", name, got, c.want)
+		}
+	}
+}
