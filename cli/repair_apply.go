@@ -194,5 +194,8 @@ func applyFailure(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return &exit.Failure{Bits: exit.Interrupted, Err: err}
 	}
+	if full, ok := errors.AsType[*apply.NoSpace](err); ok {
+		return &exit.Failure{Bits: exit.Incomplete, Err: err, Steps: runbook.AfterNoSpace(full.Dirs, full.Bytes, full.Command)}
+	}
 	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }

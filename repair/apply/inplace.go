@@ -61,7 +61,7 @@ func (x *run) runInPlace(ctx context.Context) (*Done, error) {
 	case began:
 		return nil, halfway(err, list[0].dir)
 	case errors.Is(err, syscall.ENOSPC):
-		err = fmt.Errorf("%w; the repair needs about %d KiB of free space, as df counts it, and nothing was changed", err, x.l.cost(true).FreeBytes>>10)
+		err = &NoSpace{Err: err, Dirs: dirs, Bytes: x.l.cost(true).FreeBytes, Command: x.opt.Command}
 	}
 	return nil, x.dropBackups(written, err)
 }
@@ -192,6 +192,22 @@ func (x *run) dropBackups(written []*root, err error) error {
 	}
 	return err
 }
+
+// NoSpace is the error for a repair in place that has found a disk full before it changed anything.
+type NoSpace struct {
+	Err error
+	// Dirs are the log directories of the repair, and Bytes is about how much free space it needs.
+	Dirs  []string
+	Bytes int64
+	// Command is Options.Command.
+	Command []string
+}
+
+func (e *NoSpace) Error() string {
+	return fmt.Sprintf("%v; the repair needs about %d KiB of free space, as df counts it, and nothing was changed", e.Err, e.Bytes>>10)
+}
+
+func (e *NoSpace) Unwrap() error { return e.Err }
 
 // incomplete is an error together with a description of what the run left behind.
 type incomplete struct {

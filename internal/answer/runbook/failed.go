@@ -62,3 +62,15 @@ func planFromEntireLogs(p *repair.Plan) steps.Alternative {
 	withoutPlan.Continuation = &c
 	return steps.Alternative{Text: text, Command: lists.Last(CheckAfter(&withoutPlan)).Command}
 }
+
+// AfterNoSpace returns the steps for a repair in place that lacks space in some log directories. again repeats it.
+func AfterNoSpace(dirs []string, needed int64, again []string) (list steps.List) {
+	dirs = lists.Distinct(dirs)
+	s := addTo(&list, steps.Manual, "free space", nil, "Keep the broker stopped, and free at least %s for %s. Enlarge the volume, or remove files that are not Kafka's.",
+		words.Bytes(needed), words.Few(dirs, examples))
+	s.Instead = []steps.Alternative{{Text: "If that is not possible, see which of Kafka's files can be moved away. The repair may then need a new plan:", Command: OnPaths(dirs...)("usage")}}
+	s = addTo(&list, steps.Repair, "repeat the repair", nil, "Run the repair again.")
+	s.Command = visible.Command(again...)
+	s.Continues = true
+	return list
+}

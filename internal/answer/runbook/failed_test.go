@@ -38,3 +38,11 @@ func TestEachChoiceAfterAFailedPatchHasItsCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestAFullDiskLeadsBackToTheRepair(t *testing.T) {
+	list := AfterNoSpace([]string{"/data", "/data"}, 1<<20, []string{"kafsck", "repair", "/data", "--yes"})
+	got := []string{list[0].Instead[0].Command, list[1].Command}
+	if want := []string{"kafsck usage /data", "kafsck repair /data --yes"}; !slices.Equal(got, want) {
+		t.Errorf("the commands are %q, want %q", got, want)
+	}
+}
