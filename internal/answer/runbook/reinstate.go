@@ -9,7 +9,9 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
@@ -125,6 +127,27 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 		}
 	}
 	return nodes
+}
+
+// unseenSinceRebuild returns the nodes that are to start on rebuilt metadata, and are not among the inputs.
+func (r *runbook) unseenSinceRebuild() []incident.BrokerRef {
+	p := r.rebuilt()
+	if p == nil {
+		return nil
+	}
+	return lists.Filter(changedBy(p), func(b incident.BrokerRef) bool {
+		hasRow := slices.ContainsFunc(r.Nodes, func(n nodes.Node) bool { return n.Broker == b })
+		isAbsent := !hasRow || slices.Contains(r.Case.Seen.Absent, b.ID)
+		return isAbsent && slices.Contains(r.toStart, b)
+	})
+}
+
+// addRebuiltNodes asks for those nodes. A controller whose patch was skipped has no directory to collect, so its absence
+// is the only sign of that.
+func (r *runbook) addRebuiltNodes() {
+	unseen := r.unseenSinceRebuild()
+	r.addDisks(unseen, "cannot start without "+words.Plural(len(unseen), "its part", "their parts")+" of the rebuild")
+	r.list[len(r.list)-1].Text += " If a patch was skipped, apply it first."
 }
 
 // finishAdoptions adds the last steps that put adopted topics back in service.

@@ -56,6 +56,8 @@ func (r *runbook) checkStart() (ends bool) {
 func (r *runbook) forbidsStart() bool {
 	x := r.restart
 	switch _, _, ordered := x.StartOrder(); {
+	case len(r.unseenSinceRebuild()) > 0 && !r.waitsForEvidence():
+		r.addRebuiltNodes()
 	case r.electsBest() && len(r.decisiveDisks())+len(x.Unchecked)+r.Case.Unread == 0:
 		return false // the prediction for each leader checks the steps of electBest
 	case r.waitsForEvidence():
