@@ -209,10 +209,13 @@ func (r *runbook) startInOrder() {
 		clients := words.When(holdsClients, "Stop any client that runs, and let none reconnect yet. ")
 		wait := inSync
 		goal := &task.AwaitStart{Until: task.InSync}
-		if len(x.Elections) > 0 {
+		leaderless := x.WaitingFor(later)
+		// Every partition can wait for a broker with a new disk, if that was the last one to leave the ISRs.
+		noneGetsLeader := leaderless > 0 && leaderless == r.Case.Seen.Partitions-r.Case.Seen.Removed
+		if len(x.Elections) > 0 || noneGetsLeader {
 			goal.Until = task.Up
 		} else if len(later)+len(x.Dead) > 0 {
-			goal = &task.AwaitStart{Until: task.Leaders, Leaderless: x.WaitingFor(later)}
+			goal = &task.AwaitStart{Until: task.Leaders, Leaderless: leaderless}
 		}
 		switch {
 		case len(later)+len(x.Dead) == 0:

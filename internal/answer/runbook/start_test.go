@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/incident"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
@@ -91,6 +92,22 @@ func TestClientsThatMayRunAreNotHeldBackAfterAPlannedStop(t *testing.T) {
 		r.startInOrder()
 		if strings.Contains(r.list[0].Text, "client") != holds {
 			t.Errorf("after %d stops: %s", stops, r.list[0].Text)
+		}
+	}
+}
+
+func TestTheWaitBeforeANewDiskIsForSomethingThatHappens(t *testing.T) {
+	for secondLeader, want := range map[int32]string{1: "wait until all but 1 partition", 2: "wait until it has started"} {
+		r := emptyRunbook()
+		for _, leader := range []int32{2, secondLeader} {
+			r.Case.Add(&incident.Partition{Cluster: new(incident.Cluster), Facts: &incident.Facts{MayLead: []int32{leader}}})
+		}
+		r.Metadata.EmptyDisks = []incident.EmptyDisk{{Broker: 2, IsNew: true}}
+		r.toStart = verdict.BrokerRefs(1, 2)
+		r.isPredicted = true
+		r.startInOrder()
+		if got := r.list[0].Text; !strings.Contains(got, want) {
+			t.Errorf("the first start is %q, want %q in it", got, want)
 		}
 	}
 }
