@@ -17,6 +17,9 @@ func (s *session) recovery(gone *verdict.Permanent) *report.Recovery {
 	if x.Closed && !x.Check.Fails() {
 		r.CheckedMs = s.run.Moment.TimeMs
 	}
+	if s.run != nil {
+		r.WasStopped = s.run.WasStopped
+	}
 	for _, p := range s.paths.Applied {
 		r.RepairedMs = max(r.RepairedMs, p.Plan.Made.UnixMilli())
 	}

@@ -129,3 +129,12 @@ func (r *Run) stops() (list []Stored) {
 	}
 	return list
 }
+
+// WasStopped reports whether the operator has stated that a broker, or all of them, were down after the first evidence.
+func (r *Run) WasStopped(broker int32) bool {
+	return slices.ContainsFunc(r.Statements, func(s Stored) bool {
+		namesBroker := s.Flag == statement.Down && s.BrokerID() == broker
+		namesAll := s.Flag == statement.Stopped && s.Value == statement.On
+		return (namesBroker || namesAll) && s.Moment != r.Rounds[0].seen.Moment
+	})
+}

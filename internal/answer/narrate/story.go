@@ -55,6 +55,11 @@ func Crashed(e *verdict.CrashEvent) string {
 	return words.Capital(brokerIDs(e.Brokers())) + words.If(e.MayBeSnapshot(), " may have crashed", " crashed") + crashTime(e)
 }
 
+// WentDown is Crashed for brokers that may have been stopped on purpose.
+func WentDown(e *verdict.CrashEvent) string {
+	return words.Capital(brokerIDs(e.Brokers())) + " went down" + crashTime(e)
+}
+
 func crashTime(e *verdict.CrashEvent) string {
 	if e.NoticedLate {
 		return " between " + words.Time(e.FromMs) + ", the last sign of life, and " + words.Time(e.ToMs+999)

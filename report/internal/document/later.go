@@ -8,6 +8,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 )
@@ -30,6 +31,12 @@ func (d *Document) AddLater(p *incident.Partition) {
 		d.later.Add(&later)
 		d.prevention.add(&later)
 	}
+}
+
+// wereStopped reports whether the incident's folder has a stop of each of the brokers after the first evidence. The last
+// of several combined nodes stops without a quorum, so the metadata show the same as after a crash.
+func (d *Document) wereStopped(brokers []int32) bool {
+	return d.Recovery.WasStopped != nil && len(lists.Without(brokers, d.Recovery.WasStopped)) == 0
 }
 
 // endMs returns the time at which the metadata of the report's own inputs end.

@@ -28,6 +28,8 @@ type Recovery struct {
 	CheckedMs int64
 	// RepairedMs is when the newest repair that was applied had been planned, or 0.
 	RepairedMs int64
+	// WasStopped reports whether the operator has stated a broker to be down after the first evidence. It may be nil.
+	WasStopped func(broker int32) bool
 
 	steps          steps.List // those that are left
 	restored       table
@@ -147,11 +149,16 @@ func (d *Document) history(first *view) (text []string) {
 			byTime[e.ToMs] = append(byTime[e.ToMs], cause(&e))
 		}
 	}
-	for _, e := range slices.Concat(v.Crashes.List(), d.later.Crashes.List()) {
+	firstCrashes := v.Crashes.List()
+	for i, e := range slices.Concat(firstCrashes, d.later.Crashes.List()) {
 		// The story of an election begins with the crash before it.
 		told := slices.ContainsFunc(events, func(x verdict.Event) bool { return len(x.Down) > 0 && x.Down[0].TimeMs <= e.FromMs && e.ToMs <= x.ToMs })
 		if e.Open > 0 && !told {
-			byTime[e.ToMs] = append(byTime[e.ToMs], narrate.Crashed(&e)+". No in-sync replica of "+words.Partitions(e.Open)+" stayed up.")
+			what := narrate.Crashed(&e)
+			if i >= len(firstCrashes) && d.wereStopped(e.Brokers()) {
+				what = narrate.WentDown(&e) + ", which may have been the stop for a repair; no clean shutdown is recorded"
+			}
+			byTime[e.ToMs] = append(byTime[e.ToMs], what+". No in-sync replica of "+words.Partitions(e.Open)+" stayed up.")
 		}
 	}
 	for _, ms := range lists.SortedKeys(byTime) {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/incident"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
@@ -31,5 +32,23 @@ func TestPostmortemAgreesWithTheRestore(t *testing.T) {
 	d.Recovery.GoneByTopic = map[string]verdict.Totals{"in": {Partitions: 1}}
 	if text := d.groupNotices()[0].Text; !strings.Contains(text, "may have acted on records of topic in that Kafka no longer has") {
 		t.Errorf("a group that was moved back over lost records is told only %q", text)
+	}
+}
+
+func TestAStopForARepairIsNotCalledACrash(t *testing.T) {
+	down := func(broker int32, timeMs int64) []incident.Crash {
+		return []incident.Crash{{Processes: []incident.Process{{Broker: broker, BrokerEpoch: timeMs}}, TimeMs: timeMs, Recorded: true}}
+	}
+	d := &Document{Recovery: &Recovery{Aftermath: new(verdict.Aftermath), WasStopped: func(broker int32) bool { return broker == 1 }}}
+	d.view.Verdict = new(verdict.Case)
+	cluster := new(incident.Cluster)
+	d.view.Verdict.Crashes.Add(cluster, "t", "t-0", down(1, 1000))
+	d.later.Crashes.Add(cluster, "t", "t-0", down(1, 2000))
+	d.later.Crashes.Add(cluster, "t", "t-1", down(2, 3000))
+	got := d.history(&d.view)
+	for i, want := range []string{"Broker 1 crashed", "Broker 1 went down", "Broker 2 crashed"} {
+		if i >= len(got) || !strings.HasPrefix(got[i], want) {
+			t.Errorf("the history is %q, want event %d to begin with %q", got, i, want)
+		}
 	}
 }
