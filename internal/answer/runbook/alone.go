@@ -47,7 +47,8 @@ func (r *runbook) standsAlone() bool {
 
 // needsNoFolder reports whether the steps only repair such a node without changing a segment, and start it.
 func (r *runbook) needsNoFolder() bool {
-	changesLogs := r.restart.Plan.Logs || r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
+	planChangesLogs := r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
+	changesLogs := r.restart.Plan.Logs || planChangesLogs
 	return r.standsAlone() && !changesLogs && !r.list.Has(steps.Save, steps.Restore, steps.Close)
 }
 

@@ -72,7 +72,8 @@ func patchSteps(folder string, patches []repair.Patch) (list steps.List) {
 		if x.Broker != nil {
 			brokers, who = verdict.BrokerRefs(*x.Broker), fmt.Sprint("node ", *x.Broker)
 		}
-		if all = verdict.Union(all, brokers...); len(patches) <= maxBrokerSteps {
+		all = verdict.Union(all, brokers...)
+		if len(patches) <= maxBrokerSteps {
 			add(brokers, "Copy "+path.Join(folder, x.Name)+" to "+who+", which must be stopped, and apply it there.", x.Name, x.Dirs)
 		}
 	}
@@ -201,10 +202,12 @@ func resultPaths(d *repair.Done) (paths []string) {
 		paths = append(paths, d.Out)
 	}
 	for i := range d.Plan.Roots {
-		switch r := &d.Plan.Roots[i]; {
+		r := &d.Plan.Roots[i]
+		isClusterDirectory := !r.Bundle && !r.File && !r.New && !r.Earlier
+		switch {
 		case r.New && d.Out == "":
 			paths = append(paths, r.Place)
-		case !r.Bundle && !r.File && !r.New && !r.Earlier && (d.Out == "" || !isRepaired(d, i)):
+		case isClusterDirectory && (d.Out == "" || !isRepaired(d, i)):
 			paths = append(paths, r.Path)
 		}
 	}

@@ -72,5 +72,6 @@ func (r *runbook) adviseOnFailedStarts() (ends bool) {
 // filesShowCause reports whether the files of a broker need a repair, or have had one.
 func (r *runbook) filesShowCause(b incident.BrokerRef) bool {
 	repaired := slices.Concat(r.restart.Damaged, r.repairedBefore())
-	return slices.Contains(repaired, b) || b.Name == "" && len(repaired) > 0
+	mayBeRepaired := b.Name == "" && len(repaired) > 0
+	return slices.Contains(repaired, b) || mayBeRepaired
 }

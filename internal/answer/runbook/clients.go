@@ -14,7 +14,7 @@ import (
 // afterOutage reports whether all brokers of a partition were down, and may come back with shorter logs.
 func (r *runbook) afterOutage() bool {
 	endsOutage := func(p Planned) bool { return p.Plan.AfterCrash != nil || p.Plan.Rebuilt != nil }
-	planned := slices.ContainsFunc(r.Applied, endsOutage) || r.Pending != nil && endsOutage(*r.Pending)
+	planned := slices.ContainsFunc(r.Applied, endsOutage) || (r.Pending != nil && endsOutage(*r.Pending))
 	return r.Case.Extension.Needed || planned
 }
 

@@ -177,31 +177,45 @@ func (r *runbook) close() {
 	changesCluster := r.list.Has(steps.Start, steps.Restore) || r.Folder.FromEarlier
 	switch {
 	case r.Unfiltered != "" || hasNothingToClose:
+		// This run has judged only some partitions, or no record was ever in danger.
 	case changesCluster:
+		// A start or a restore comes first, or this is an export from earlier evidence. These inputs cannot show the result.
 		r.closeOnNewInputs("")
-	case !hasEarlierEvidence && r.Case.Truncated > 0: // only the leaders' logs show which of those records must be saved
+	case !hasEarlierEvidence && r.Case.Truncated > 0:
+		// A broker has restarted, and prestart has kept what it truncated. Only the leaders' logs, which the inputs lack,
+		// show which of those records must be saved.
 	case !hasEarlierEvidence:
+		// The cluster was running again before the first evidence was taken, and nothing is left to send.
 		r.addClosingCheck(r.Again)
 		r.endWithReport()
-	case len(r.damagedAndRunning()) > 0: // the check cannot pass before their repair
+	case len(r.damagedAndRunning()) > 0:
+		// A broker that kept running still has damaged files. The check cannot pass before repairRunning has had it repaired.
 	case r.list.Has(steps.Abort, steps.ResetGroups), x == nil && r.Folder.Started:
+		// An abort or a reset comes first, or a restore has run since the only evidence was taken.
 		r.closeOnNewInputs("")
 	case x != nil && len(x.Open) > 0:
+		// A transaction of the earlier evidence has no marker in the new copies, so the fate of its records is still open.
 		t := x.Open[0]
 		r.add(steps.Abort, "end hanging transactions", nil, "The transaction at offset %d of %s-%d is still open. Abort it if this lists it, or else wait until its coordinator ends it.", t.First, t.Topic, t.Partition).
 			Command = visible.Command(kafkacmd.Transactions("find-hanging", t.Topic, t.Partition)...)
 		r.closeOnNewInputs("")
 	case x != nil && len(x.Unchecked) > 0:
+		// The new copies were taken before every partition had a leader, or they leave out a leader.
 		r.closeOnNewInputs("The inputs have no leader of " + words.Few(x.Unchecked, examples) + ". Wait for one, if there is none yet. ")
 	case isOpen && x != nil && r.hasPermanentLoss():
-		r.closeAfter("The later fault is now part of this incident. Put " + r.nextRound()) // the brokers' own directories add no round
+		// A second fault has happened during the recovery. The check accounts for it once this evidence is an earlier round.
+		// That takes copies, because the brokers' own directories add no round.
+		r.closeAfter("The later fault is now part of this incident. Put " + r.nextRound())
 	case isOpen && r.hasFailedToClose():
+		// The operator has run --close, and it has failed on damage for which there is no step. It would fail again.
 		r.add(steps.Manual, "decide on the remaining damage", nil, "No step of kafsck removes what the verdict names above, and the incident stays open until it is gone. Correct it by hand. %s", r.newEvidence())
-	case isOpen && r.Case.Class() == verdict.Warning && r.list.Has(steps.Inspect): // they would fail every closing check
+	case isOpen && r.Case.Class() == verdict.Warning && r.list.Has(steps.Inspect):
+		// Only warnings are left, which no plan repairs. They would fail every closing check.
 		s := r.add(steps.Close, closeTitle, nil, "If those warnings need no action, close the incident with them.")
 		r.runs(s, task.Verdict, "--close", "--fail-on", "damage").Ask = true
 		s.Continues = true
 	case isOpen, r.recordsLosses():
+		// These inputs are from after the recovery, and nothing is left but to close it.
 		r.addClosingCheck(r.onNewEvidence(r.Paths...))
 	}
 }

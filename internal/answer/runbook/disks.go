@@ -45,7 +45,8 @@ func (r *runbook) rescue() (ends bool) {
 	for _, x := range failing[:min(len(failing), maxBrokerSteps)] {
 		from, name := x.Dir.Origin(), x.Dir.Broker.String()
 		s := r.add(steps.Copy, "rescue the disk", verdict.BrokerNamed(name), "The disk with this log directory of broker %s is failing. With the broker stopped, ", name)
-		if s.OnBroker = x.Dir.Collected != nil; len(x.Files) > maxRescued {
+		s.OnBroker = x.Dir.Collected != nil
+		if len(x.Files) > maxRescued {
 			s.Text += "unmount it, copy it to a healthy disk, and mount the image. DEVICE is what findmnt -T shows for the directory."
 			s.Command = "ddrescue -d -b 4096 DEVICE disk.img disk.map"
 			continue

@@ -60,13 +60,16 @@ func (e *Elections) Add(x *incident.Partition, matters bool) {
 	if l.Known && kind == incident.Preferred && !l.LeaderAbsent() {
 		e.prefer = append(e.prefer, preferredOf(x))
 	}
+	keepsLeader := !matters && l.Leader >= 0
+	needsNoElection := kind == "" || kind == incident.NoElection || l.Extend
+	hasUncleanCandidate := kind == incident.Unclean && l.Best < len(l.Candidates)
 	switch {
-	case !matters && l.Leader >= 0 || kind == "" || kind == incident.NoElection || l.Extend:
+	case keepsLeader, needsNoElection:
 	case l.Known && best.Copy.Broker.Known:
 		e.Dropped.Add(verdict.Total(x.Topic, best.Losses))
 		e.leaders[x.Name] = best.Copy.Broker.ID
-		e.dropsAnyway = e.dropsAnyway || l.Leader < 0 && best.LostAll() > 0
-	case !l.Known && matters && kind == incident.Unclean && l.Best < len(l.Candidates):
+		e.dropsAnyway = e.dropsAnyway || (l.Leader < 0 && best.LostAll() > 0)
+	case !l.Known && matters && hasUncleanCandidate:
 		e.unknown[best.Copy.Broker] = append(e.unknown[best.Copy.Broker], incident.ElectedPartition{Name: x.Name, Topic: x.Topic, Number: x.Number})
 	}
 }
@@ -176,7 +179,8 @@ func (r *runbook) followCourse(c *incident.Course) {
 	r.saveDropped(c)
 	var followers []int32
 	for _, x := range c.Starts {
-		if followers = append(followers, x.Broker); x.Elects() {
+		followers = append(followers, x.Broker)
+		if x.Elects() {
 			r.startAndElect(verdict.BrokerRefs(followers...), x)
 			followers = nil
 		}
@@ -244,7 +248,8 @@ func (r *runbook) heldVoters(c *incident.Course) []incident.BrokerRef {
 	started := c.Starts[:slices.IndexFunc(c.Starts, incident.BrokerElections.Elects)+1]
 	for _, b := range r.toStart {
 		isUp := slices.ContainsFunc(started, func(s incident.BrokerElections) bool { return s.Broker == b.ID })
-		if len(started) > 0 && !isUp && slices.Contains(c.Voters, b.ID) && !slices.Contains(r.restart.Dead, b.ID) {
+		canVote := slices.Contains(c.Voters, b.ID) && !r.isDead(b.ID)
+		if len(started) > 0 && !isUp && canVote {
 			held = verdict.Union(held, b)
 		}
 	}
@@ -288,7 +293,8 @@ func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerE
 	if len(x.Automatic) > 0 {
 		text += fmt.Sprintf(" The controller elects broker %d for %s.", x.Broker, namesOf(x.Automatic))
 	}
-	if brokers = r.withoutRunning(brokers); len(brokers) > 0 {
+	brokers = r.withoutRunning(brokers)
+	if len(brokers) > 0 {
 		r.addStart(brokers, "Start %s.%s", narrate.Brokers(brokers), text)
 	}
 	if len(x.Unclean) > 0 {

@@ -42,7 +42,9 @@ func (r *runbook) addEvidence() (ends bool) {
 		return true
 	}
 	// An export or a plan that is made from incomplete inputs leaves partitions out, and would have to be repeated.
-	if disks := r.decisiveDisks(); len(disks) > 0 || len(r.restart.Unchecked) > 0 && r.isIncident() {
+	disks := r.decisiveDisks()
+	startIsUnchecked := len(r.restart.Unchecked) > 0 && r.isIncident()
+	if len(disks) > 0 || startIsUnchecked {
 		r.addDisks(verdict.Union(disks, verdict.BrokerRefs(r.restart.Unchecked...)...), "may change what is lost")
 	}
 	if r.LacksPartitions && len(r.Exports) == 0 && r.hasUnsaved() {
@@ -59,7 +61,8 @@ func (r *runbook) addEvidence() (ends bool) {
 
 // completeForStart asks for the inputs without which a repair would leave out part of the cluster.
 func (r *runbook) completeForStart() (ends bool) {
-	if r.Planned != nil || !r.needsPlan() || len(r.toStart) == 0 || r.waitsForEvidence() {
+	planIsNext := r.Planned == nil && r.needsPlan()
+	if !planIsNext || len(r.toStart) == 0 || r.waitsForEvidence() {
 		return false
 	}
 	// Without the metadata, a repair after a crash truncates each replica separately, and erases the evidence of the
@@ -81,7 +84,10 @@ func (r *runbook) completeForStart() (ends bool) {
 // stopEntireISR asks for another run with --stopped if the steps would otherwise stop an entire ISR and restart it
 // without checking which replica is elected.
 func (r *runbook) stopEntireISR() (ends bool) {
-	if r.Stopped || r.waitsForEvidence() || !r.restart.RisksElection(r.toStart) && !r.stopsAllBesideDead() {
+	if r.Stopped || r.waitsForEvidence() {
+		return false
+	}
+	if !r.restart.RisksElection(r.toStart) && !r.stopsAllBesideDead() {
 		return false
 	}
 	brokers := verdict.Union(r.toStart, lists.Filter(r.Case.Seen.Brokers, r.Nodes.HasProcess)...) // --stopped is about all of them
@@ -311,7 +317,8 @@ func (r *runbook) awaitRepairedInputs() (ends bool) {
 func (r *runbook) onBrokers(kind steps.Kind, title string, brokers []verdict.BundledBroker, text string, command func(verdict.BundledBroker) []string) {
 	var all []incident.BrokerRef
 	for i, b := range brokers {
-		if all = verdict.Union(all, verdict.BrokerNamed(b.Name)...); len(brokers) <= maxBrokerSteps {
+		all = verdict.Union(all, verdict.BrokerNamed(b.Name)...)
+		if len(brokers) <= maxBrokerSteps {
 			s := r.add(kind, title, verdict.BrokerNamed(b.Name), "On broker %s, %s.", b.Name, words.If(i == 0, text, "do the same"))
 			s.Command, s.OnBroker = visible.Command(command(b)...), true
 		}
@@ -332,9 +339,14 @@ func (r *runbook) addLateEvidence() (ends bool) {
 	if len(r.list) == 0 && r.collectForAcks() {
 		return true
 	}
-	asked := r.waitsForEvidence() || !c.LacksReplicas() && c.Seen.WithoutMetadata && r.addMetadata()
+	asked := r.waitsForEvidence()
+	if !asked && !c.LacksReplicas() && c.Seen.WithoutMetadata {
+		asked = r.addMetadata()
+	}
+	hasUnjudgedFault := c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0
+	absenceMatters := c.LacksReplicas() || len(r.restart.Unchecked) > 0 || hasUnjudgedFault
 	switch {
-	case !asked && len(c.Seen.Absent) > 0 && (c.LacksReplicas() || len(r.restart.Unchecked) > 0 || c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0):
+	case !asked && len(c.Seen.Absent) > 0 && absenceMatters:
 		r.addDisks(verdict.BrokerRefs(c.Seen.Absent...), words.Plural(len(c.Seen.Absent), "has", "have")+" the other replicas")
 		return true
 	case !asked && r.LacksPartitions && c.Class() >= verdict.MaybeLost: // the groups' positions may be among them

@@ -27,7 +27,9 @@ const failOnError = " 2>&1 | awk '1; /^Error|not found/ {e=1} END {exit e}'"
 // problem that no reset can fix.
 func ForGroups(s State, blocked bool) steps.List {
 	c := s.Case
-	if len(s.Applied) == 0 && (c.Extension.Needed || len(c.Restart.Unsaved) > 0 || len(s.Resets) == 0 && blocked) {
+	hasRecordsAtRisk := c.Extension.Needed || len(c.Restart.Unsaved) > 0
+	noResetHelps := len(s.Resets) == 0 && blocked
+	if len(s.Applied) == 0 && (hasRecordsAtRisk || noResetHelps) {
 		r := newRunbook(s)
 		r.toStart = r.Nodes.Stopped()
 		r.list = ToVerdict(s.Commands)

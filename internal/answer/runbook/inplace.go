@@ -39,11 +39,12 @@ func (x *InPlace) MayChangeLogs() bool {
 	if r.Case.LacksReplicas() {
 		r.Unfiltered = ""
 		// Without the metadata, only the operator knows whether there is another replica, and has to confirm a loss.
-		return r.rejoinsAlone() || r.Case.Seen.WithoutMetadata && !lowersWatermark(r.Planned.Plan)
+		return r.rejoinsAlone() || (r.Case.Seen.WithoutMetadata && !lowersWatermark(r.Planned.Plan))
 	}
 	dropsNothing := !slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return len(a.Loses) > 0 || a.Committed != nil })
 	list := slices.DeleteFunc(Steps(x.State), func(s steps.Step) bool { return s.Kind == steps.Keep && dropsNothing })
-	return list.Next() < 0 || list[list.Next()].Kind == steps.Plan && !r.needsExtension()
+	next := list.Next()
+	return next < 0 || (list[next].Kind == steps.Plan && !r.needsExtension())
 }
 
 // lowersWatermark reports whether a plan erases the evidence of a loss without a confirmation.
@@ -106,7 +107,8 @@ func (x *InPlace) askToApply(r *runbook, waiting []*repair.Action) {
 func (x *InPlace) rebuildFirst(r *runbook) bool {
 	isLost := func(l repair.Left) bool {
 		code := finding.Code(l.Code)
-		return code == finding.MetadataStale || r.blocks(code) && (check.Has(code, check.MetadataFile) || code == finding.VoterLostState)
+		isOfMetadata := check.Has(code, check.MetadataFile) || code == finding.VoterLostState
+		return code == finding.MetadataStale || (isOfMetadata && r.blocks(code))
 	}
 	onlyVoter := len(r.toStart) == 1 && slices.Equal(r.restart.Voters, ids(r.toStart)) && len(r.Case.Seen.Absent) == 0
 	hasLastCopy := onlyVoter || r.Metadata.OnlyNode

@@ -62,7 +62,9 @@ func (r *runbook) saveAfterStart() {
 // read them. So that the steps end, there is at most one such export for each evidence. If no record is missing, the
 // applications still need one.
 func EvidenceToExport(x *verdict.Closing, p Progress) (index int, found bool) {
-	if x == nil || x.Check == nil || p.Folder == nil || !p.Folder.isOnDisk() {
+	isChecked := x != nil && x.Check != nil
+	hasFolder := p.Folder != nil && p.Folder.isOnDisk()
+	if !isChecked || !hasFolder {
 		return 0, false
 	}
 	exports := 0

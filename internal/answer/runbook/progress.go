@@ -215,7 +215,8 @@ func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
 		}
 	}
 	for _, p := range r.Applied {
-		if nodes = verdict.Union(nodes, stoppedFor(p.Plan)...); p.Plan.Rebuilt != nil {
+		nodes = verdict.Union(nodes, stoppedFor(p.Plan)...)
+		if p.Plan.Rebuilt != nil {
 			nodes = verdict.Union(nodes, nodesOf(p.Plan)...)
 		}
 	}

@@ -63,7 +63,12 @@ func (r *runbook) needsPlan() bool {
 	if p := r.Planned; p != nil {
 		return p.hasWork() || len(p.Forks) > 0
 	}
-	return r.needsExtension() || r.expiresIDs() || r.restart.Plan.Planned && (len(r.restart.Damaged) == 0 || len(r.repaired()) > 0)
+	if r.needsExtension() || r.expiresIDs() {
+		return true
+	}
+	// If only running brokers are damaged, the restore comes first, and repairRunning then stops one at a time.
+	onlyRunningAreDamaged := len(r.restart.Damaged) > 0 && len(r.repaired()) == 0
+	return r.restart.Plan.Planned && !onlyRunningAreDamaged
 }
 
 // planIsOptional reports whether a plan is no reason to stop or start a broker. That is so if the plan was only
@@ -71,7 +76,12 @@ func (r *runbook) needsPlan() bool {
 // known to be down.
 func (r *runbook) planIsOptional() bool {
 	p := r.Planned
-	if !p.hasWork() || p.File != "" || len(p.Flags)+len(p.Forks) > 0 || r.needsExtension() || r.restart.Plan.Planned || r.expiresIDs() {
+	if !p.hasWork() {
+		return false
+	}
+	isOnlyDisplayed := p.File == "" && len(p.Flags) == 0
+	isCalledFor := len(p.Forks) > 0 || r.needsExtension() || r.restart.Plan.Planned || r.expiresIDs()
+	if !isOnlyDisplayed || isCalledFor {
 		return false
 	}
 	return len(p.Plan.Unconfirmed()) == len(p.Plan.Actions) && !slices.ContainsFunc(changedBy(p.Plan), r.Nodes.IsStopped)
@@ -120,7 +130,9 @@ func (r *runbook) repaired() []incident.BrokerRef {
 // the damage on other brokers, and an action that needs confirmation is no reason for a further outage.
 func (r *runbook) spared() []incident.BrokerRef {
 	p := r.Planned
-	if len(r.restart.Damaged) == 0 || len(p.Flags) > 0 || p.Plan.AfterCrash != nil || p.Plan.Inseparable() != nil {
+	isForDamage := len(r.restart.Damaged) > 0 && len(p.Flags) == 0
+	needsEveryBroker := p.Plan.AfterCrash != nil || p.Plan.Inseparable() != nil
+	if !isForDamage || needsEveryBroker {
 		return nil
 	}
 	needed := slices.Concat(r.Nodes.Stopped(), r.restart.Damaged, brokersOf(p.Plan, (*repair.Action).Carried))

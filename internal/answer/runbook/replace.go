@@ -98,7 +98,8 @@ func (r *runbook) addVoter(node []incident.BrokerRef) {
 func (r *runbook) isRetired(b incident.BrokerRef) bool {
 	q := &r.Metadata.Quorum
 	p := r.quorumPlan()
-	hasSuccessors := len(q.Voters) >= enoughVoters || p != nil && slices.ContainsFunc(p.Roots, func(root repair.Root) bool { return root.New })
+	hasNewVoter := p != nil && slices.ContainsFunc(p.Roots, func(root repair.Root) bool { return root.New })
+	hasSuccessors := len(q.Voters) >= enoughVoters || hasNewVoter
 	return hasSuccessors && slices.Contains(q.Removed, b.ID) && slices.Contains(r.Metadata.AbsentControllers, b)
 }
 

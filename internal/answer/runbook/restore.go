@@ -53,7 +53,9 @@ func (r *runbook) adoptions() (list []*repair.Adopted) {
 func (r *runbook) kafkaSteps() (commands, byHand steps.List, restorable bool) {
 	list, unplanned := r.aborts()
 	// kafsck-restore learns of the unplanned ones from an export, and older brokers do not show it any.
-	restorable = r.Folder.isOnDisk() && (!unplanned || r.restores()) && (len(list) == 0 || kafkacmd.TransactionsTool.In(r.restart.Release))
+	knowsAborts := !unplanned || r.restores()
+	canAbort := len(list) == 0 || kafkacmd.TransactionsTool.In(r.restart.Release)
+	restorable = r.Folder.isOnDisk() && knowsAborts && canAbort
 	hasRun := slices.ContainsFunc(r.plans(), func(p Planned) bool { return p.Reset })
 	after := r.firstExtension()
 	if after != nil && !slices.ContainsFunc(r.plans(), func(p Planned) bool { return p.Reset && p.Plan.AfterCrash == after }) {
@@ -138,7 +140,8 @@ func (r *runbook) restore() {
 			continue
 		}
 		if r.isInFolder(x.File) {
-			onFolder = onFolder || !x.Restored || x.HasReaders && !x.Reset
+			awaitsReset := x.HasReaders && !x.Reset
+			onFolder = onFolder || !x.Restored || awaitsReset
 			continue
 		}
 		if !x.Restored {

@@ -168,7 +168,9 @@ func (r *runbook) waitsForStart() bool {
 func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	isRunning := func(b incident.BrokerRef) bool { return r.Nodes.HasProcess(b) || slices.Contains(r.Running, b.ID) }
 	brokers := lists.Without(verdict.Union(r.toStart, slices.Concat(r.Wait.KeepStopped, r.Wait.Holders)...), isRunning)
-	if first := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start }); first == 0 || first < 0 && !ended && !r.list.Has(steps.Plan, steps.Save) {
+	firstStart := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start })
+	hasNothingToWaitFor := firstStart < 0 && !ended && !r.list.Has(steps.Plan, steps.Save)
+	if firstStart == 0 || hasNothingToWaitFor {
 		brokers = nil
 	}
 	unsure := r.Wait.MayBeDown
@@ -207,7 +209,8 @@ func (r *runbook) assumedRunning() []incident.BrokerRef {
 // Warning returns the "DO NOT START" warning for the first line of a verdict, and the brokers that it applies to. word
 // is empty if there is no warning.
 func Warning(list steps.List) (word, brokers string) {
-	if len(list) == 0 || list[0].Kind != steps.KeepStopped || len(list[0].Brokers) == 0 || list[0].IfDown {
+	keepsStopped := len(list) > 0 && list[0].Kind == steps.KeepStopped
+	if !keepsStopped || len(list[0].Brokers) == 0 || list[0].IfDown {
 		return "", ""
 	}
 	who := cmp.Or(list[0].Nodes, narrate.Brokers(verdict.BrokerRefs(list[0].Brokers...)))

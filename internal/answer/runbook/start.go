@@ -295,7 +295,8 @@ func AfterPrediction(s State, starts []*incident.BrokerStart, effects verdict.St
 		r.byHand(starts[i].BlockedBy)
 		return append(r.list, Inspect(again, s.Again("predict", "start")))
 	}
-	switch list = Steps(s); {
+	list = Steps(s)
+	switch {
 	case effects&verdict.StartExpires != 0 && list.Next() >= 0 && !list.Has(steps.Plan, steps.Repair):
 		// No further input prevents this loss, so its repair comes first.
 		list = slices.Insert(list, list.Next(), Inspect("See how to repair the time index before the start.", s.Again("check")))
