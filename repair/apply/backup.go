@@ -71,7 +71,10 @@ func backupsAround(logDir string) (list []backup) {
 		entries, _ := os.ReadDir(dir) // no backup was made in a folder that this user cannot list
 		for _, e := range entries {
 			before, after, found := strings.Cut(e.Name(), beforeID)
-			if id, _, _ := strings.Cut(after, "."); found && goodID(id) && strings.HasPrefix(e.Name(), prefix) && e.IsDir() == (dir != logDir) {
+			id, _, _ := strings.Cut(after, ".")
+			hasBackupName := found && goodID(id) && strings.HasPrefix(e.Name(), prefix)
+			isBeside := dir != logDir // a backup is a folder there, and a set of files inside the log directory
+			if hasBackupName && e.IsDir() == isBeside {
 				list = append(list, backup(filepath.Join(dir, before+beforeID+id)))
 			}
 		}
@@ -196,7 +199,8 @@ func (b backup) state() (state, error) {
 func (b backup) holdsOriginals() (bool, error) {
 	originals, err := b.files(oldFolder)
 	s, stateErr := b.state()
-	return len(originals) > 0 || s != "" && s != stateGone, cmp.Or(err, stateErr)
+	isInUse := s != "" && s != stateGone
+	return len(originals) > 0 || isInUse, cmp.Or(err, stateErr)
 }
 
 // reserve fills a file, so that removing it later frees space.

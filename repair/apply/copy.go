@@ -28,7 +28,8 @@ func (t *target) pieces() []repair.Piece {
 
 // copyOf returns the input of which a file is an unchanged and complete copy, or nil.
 func (l *layout) copyOf(t *target) *repair.PlanInput {
-	if !t.isCopied() || len(t.pieces()) != 1 || t.edit != nil && t.edit.Stamp != nil {
+	isStamped := t.edit != nil && t.edit.Stamp != nil
+	if !t.isCopied() || len(t.pieces()) != 1 || isStamped {
 		return nil
 	}
 	p := t.pieces()[0]
@@ -92,7 +93,8 @@ func (x *run) copyTarget(ctx context.Context, t *target) error {
 	switch files := &x.done.Files; {
 	case counter == nil:
 		var stamp *repair.Stamp
-		if counter = &files.Composed; in != nil {
+		counter = &files.Composed
+		if in != nil {
 			counter = &files.Copied
 		} else {
 			stamp = t.edit.Stamp
@@ -106,7 +108,8 @@ func (x *run) copyTarget(ctx context.Context, t *target) error {
 	if err != nil {
 		return err
 	}
-	if in != nil && t.sum != "" && in.SHA256 != repair.NotHashed && t.sum != in.SHA256 {
+	hasBothHashes := in != nil && t.sum != "" && in.SHA256 != repair.NotHashed
+	if hasBothHashes && t.sum != in.SHA256 {
 		return changed(x.l.roots[in.Root], in.File, "its SHA-256 differs")
 	}
 	x.count(counter)
@@ -123,7 +126,9 @@ func (x *run) share(ctx context.Context, t *target, in *repair.PlanInput) (count
 	if !from.isDirectory() || in.Unreadable != nil {
 		return nil, nil
 	}
-	if x.inPlace && x.l.onlyMoves(t) && !endangersCopy(t, from.hostOf(in.File)) || x.opt.Link && linkable(from, in.File) && (t.edit == nil || x.l.closed(t)) {
+	movesByLink := x.inPlace && x.l.onlyMoves(t) && !endangersCopy(t, from.hostOf(in.File))
+	sharesByLink := x.opt.Link && linkable(from, in.File) && (t.edit == nil || x.l.closed(t))
+	if movesByLink || sharesByLink {
 		if err := x.sys.Link(from.hostOf(in.File), at); !crossDevice(err) {
 			return &files.Linked, err
 		}
@@ -163,7 +168,8 @@ func (x *run) resume(ctx context.Context, t *target, in *repair.PlanInput) (comp
 	if there, err := exists(at); err != nil || !there {
 		return false, err
 	}
-	if t.sum, err = x.sumOfInput(ctx, in, 0); err != nil {
+	t.sum, err = x.sumOfInput(ctx, in, 0)
+	if err != nil {
 		return false, err
 	}
 	if wrong, err := differs(ctx, at, in.Size, t.sum, time.Time{}); wrong == "" || err != nil {
@@ -174,7 +180,10 @@ func (x *run) resume(ctx context.Context, t *target, in *repair.PlanInput) (comp
 
 // clone makes a copy that shares the blocks of an input. The error is errNoClone if the file system cannot.
 func (x *run) clone(r *root, file, to string) error {
-	if x.noClone.Load() || !r.isDirectory() || r.inputs[file].Size == 0 || r.inputs[file].Unreadable != nil {
+	if x.noClone.Load() || !r.isDirectory() {
+		return errNoClone
+	}
+	if in := r.inputs[file]; in.Size == 0 || in.Unreadable != nil {
 		return errNoClone
 	}
 	err := x.sys.Clone(r.hostOf(file), to)

@@ -46,7 +46,7 @@ func Fits(p *repair.Plan) (action string, err error) {
 	whole := try()
 	var asked []string
 	for i := range p.Actions {
-		if a := &p.Actions[i]; whole != nil || a.Confirm && !a.Confirmed {
+		if a := &p.Actions[i]; whole != nil || (a.Confirm && !a.Confirmed) {
 			asked = append(asked, a.ID)
 		}
 	}

@@ -24,9 +24,14 @@ func (x *run) sameIdentity(r *root) error {
 	for name, in := range r.inputs {
 		dir, file := path.Split(name)
 		t := x.l.target(r, name)
-		if t != nil && t.edit == nil || in.Size > maxText || dir != "" && !x.l.keepsFolder(r, parent(name)) {
+		isUnchanged := t != nil && t.edit == nil
+		if isUnchanged || in.Size > maxText {
 			continue
 		}
+		if dir != "" && !x.l.keepsFolder(r, parent(name)) {
+			continue // the file goes with its entire folder
+		}
+		isWritten := t != nil && t.edit.Op == repair.Write && t.edit.Text != nil
 		switch {
 		case dir != "" && file == "partition.metadata" && strings.Count(name, "/") == 1:
 			old, err := x.small(r, in)
@@ -34,13 +39,15 @@ func (x *run) sameIdentity(r *root) error {
 				return err
 			}
 			was := checkpoint.ParsePartitionMetadata(old)
-			if was.Malformed != nil || t != nil && t.edit.Op == repair.Write && t.edit.Text != nil && checkpoint.ParsePartitionMetadata([]byte(*t.edit.Text)).TopicID == was.TopicID {
+			keepsID := isWritten && checkpoint.ParsePartitionMetadata([]byte(*t.edit.Text)).TopicID == was.TopicID
+			if was.Malformed != nil || keepsID {
 				continue
 			}
-			if t != nil && t.action.Kind == repair.RebuildMetadata && t.action.Confirm {
+			isConfirmed := t != nil && t.action.Confirm
+			if isConfirmed && t.action.Kind == repair.RebuildMetadata {
 				continue // verifyRebuilt compares the id with the new metadata
 			}
-			if t != nil && t.action.Confirm && slices.Contains(t.action.Findings, string(finding.TopicIDMismatch)) && t.action.Kind == repair.WritePartitionMeta {
+			if isConfirmed && t.action.Kind == repair.WritePartitionMeta && slices.Contains(t.action.Findings, string(finding.TopicIDMismatch)) {
 				continue // a confirmed fix of an id that differs from its siblings'; verification compares them again
 			}
 			return nonsense("it changes the topic id of %s (now %s), which could make the cluster delete the directory", path.Join(r.Name, dir), was.TopicID)
@@ -53,12 +60,14 @@ func (x *run) sameIdentity(r *root) error {
 			if was.Malformed != nil {
 				continue
 			}
-			if t != nil && t.edit.Op == repair.Write && t.edit.Text != nil {
+			if isWritten {
 				now := checkpoint.ParseMetaProperties([]byte(*t.edit.Text))
 				sameNode := now.Malformed == nil && now.NodeID == was.NodeID && now.HasNodeID == was.HasNodeID
 				forNewQuorum := t.action.Confirm && (t.action.Kind == repair.RestoreMetadata || t.action.Kind == repair.RebuildMetadata)
-				sameCluster := now.ClusterID == was.ClusterID || forNewQuorum && was.ClusterID == ""
-				if sameNode && sameCluster && (forNewQuorum || now.Version == was.Version && now.DirectoryID == was.DirectoryID) {
+				sameCluster := now.ClusterID == was.ClusterID || (forNewQuorum && was.ClusterID == "")
+				sameDirectory := now.Version == was.Version && now.DirectoryID == was.DirectoryID
+				keepsIdentity := sameNode && sameCluster && (sameDirectory || forNewQuorum)
+				if keepsIdentity {
 					continue
 				}
 			}
@@ -68,7 +77,8 @@ func (x *run) sameIdentity(r *root) error {
 			if err != nil {
 				return err
 			}
-			if checkpoint.ParseOffsets(old).Malformed == nil && (t == nil || len(t.lines) == 0 && (t.edit.Op != repair.Write || t.edit.Text == nil)) {
+			isEditedByLine := t != nil && len(t.lines) > 0
+			if checkpoint.ParseOffsets(old).Malformed == nil && !isEditedByLine && !isWritten {
 				return nonsense("it removes or replaces the valid %s of %s, which has entries for every partition of the directory", file, r.Name)
 			}
 		}

@@ -75,17 +75,24 @@ func (x *run) locateRoots() (written []*root, err error) {
 		}
 		isNew := r.New
 		if isNew {
-			if r.Path, r.New = filepath.FromSlash(r.Place), false; r.Place == "" {
+			r.Path = filepath.FromSlash(r.Place)
+			r.New = false
+			if r.Place == "" {
 				return nil, refused("this plan creates a new directory, so it cannot be applied in place; use --out; nothing was written")
 			}
 		}
-		if r.host, err = realPath(r.Path); errors.Is(err, fs.ErrNotExist) { // an interrupted run may have moved it aside
+		r.host, err = realPath(r.Path)
+		if errors.Is(err, fs.ErrNotExist) { // an interrupted run may have moved it aside
 			r.host, err = realPath(filepath.Dir(filepath.Clean(r.Path)))
-			if r.host = filepath.Join(r.host, filepath.Base(r.Path)); isNew && err == nil {
-				x.created, err = append(x.created, r.host), makeInherited(x.sys, r.host)
+			r.host = filepath.Join(r.host, filepath.Base(r.Path))
+			if isNew && err == nil {
+				x.created = append(x.created, r.host)
+				err = makeInherited(x.sys, r.host)
 			}
-		} else if entries, err := os.ReadDir(r.host); isNew && x.l.plan.Patch == nil && err == nil && len(entries) == 0 {
-			x.created = append(x.created, r.host) // the plan did not find it, so a run that was killed before its journal has created it
+		} else if isNew && x.l.plan.Patch == nil {
+			if entries, err := os.ReadDir(r.host); err == nil && len(entries) == 0 {
+				x.created = append(x.created, r.host) // the plan did not find it, so a run that was killed before its journal has created it
+			}
 		}
 		switch {
 		case errors.Is(err, fs.ErrNotExist) && isNew:

@@ -57,16 +57,19 @@ func (x *run) openRoot(r *root) error {
 		host, r.base = filepath.Dir(host), filepath.Base(host)
 	}
 	open := x.open
-	if r.host = host; r.Bundle {
+	r.host = host
+	if r.Bundle {
 		open = openBundle
 	}
-	if r.fsys, err = open(host); err != nil {
+	r.fsys, err = open(host)
+	if err != nil {
 		return err
 	}
 	if !r.Bundle {
 		r.fsys = rofs.ZeroFilled(r.fsys, r.readsAsZeros)
 	}
-	if x.closers = append(x.closers, r.fsys); r.File || r.Bundle {
+	x.closers = append(x.closers, r.fsys)
+	if r.File || r.Bundle {
 		return nil
 	}
 	return refuseLive(r)
@@ -101,7 +104,8 @@ func (x *run) checkHashes(ctx context.Context) error {
 		if in.TailSHA256 != "" {
 			want, from = in.TailSHA256, in.Size-repair.TailBytes
 		}
-		if r.fsys == nil || want == repair.NotHashed || from == 0 && copied[in] {
+		isHashedByCopy := from == 0 && copied[in]
+		if r.fsys == nil || want == repair.NotHashed || isHashedByCopy {
 			continue
 		}
 		tasks = append(tasks, func() error {
@@ -120,7 +124,7 @@ func (x *run) checkHashes(ctx context.Context) error {
 
 // needed reports whether the inputs of a root must be unchanged. A root that is neither written nor copied from cannot
 // affect the result, so it is needed only if the plan marks it as a source.
-func (x *run) needed(r *root) bool { return r.used || r.Source && len(r.inputs) > 0 }
+func (x *run) needed(r *root) bool { return r.used || (r.Source && len(r.inputs) > 0) }
 
 // Locked wraps the *Refused for a log directory on which a broker is running.
 type Locked struct{ error }
@@ -198,7 +202,8 @@ type walk struct {
 // folder walks dir, whose name in the plan is name.
 func (w *walk) folder(dir, name string) (err error) {
 	r := w.root
-	if r.infos[name], err = r.fsys.Lstat(dir); err != nil {
+	r.infos[name], err = r.fsys.Lstat(dir)
+	if err != nil {
 		return err
 	}
 	if name != "." {
@@ -211,9 +216,10 @@ func (w *walk) folder(dir, name string) (err error) {
 	for _, e := range entries {
 		child := path.Join(name, e.Name())
 		listed := w.l.anyAt(r, child)
+		isAtTopOfPatch := name == "." && w.l.plan.Patch != nil
 		switch {
 		case listed && !e.IsDir(), logdir.IsRepairFile(child):
-		case !listed && name == "." && w.l.plan.Patch != nil && w.isBesidePatch(e):
+		case !listed && isAtTopOfPatch && w.isBesidePatch(e):
 			r.others[child] = true
 		case e.IsDir():
 			if !listed {

@@ -144,17 +144,23 @@ func readJournal(dir backup) (*journal, error) {
 
 // problem returns why a journal must not be followed, or "".
 func (j *journal) problem() string {
-	if j.Type != "repair-journal" || j.Version < 1 || j.Version > journalVersion || !goodID(j.Plan) || !filepath.IsAbs(j.Root) || !strings.HasSuffix(string(j.dir), beforeID+j.Plan) {
+	hasKnownFormat := j.Type == "repair-journal" && j.Version >= 1 && j.Version <= journalVersion
+	fitsItsBackup := goodID(j.Plan) && strings.HasSuffix(string(j.dir), beforeID+j.Plan)
+	if !hasKnownFormat || !fitsItsBackup || !filepath.IsAbs(j.Root) {
 		return fmt.Sprintf("is not a journal of version 1 to %d", journalVersion)
 	}
 	names := slices.Concat(j.Removed, j.Made, j.Folders)
 	for _, m := range j.Moves {
-		if names = append(names, m.File); m.Old && m.OldSHA256 == "" && m.OldModTime.IsZero() || m.New && m.SHA256 == "" && m.ModTime.IsZero() {
+		names = append(names, m.File)
+		cannotCheckOld := m.Old && m.OldSHA256 == "" && m.OldModTime.IsZero()
+		cannotCheckNew := m.New && m.SHA256 == "" && m.ModTime.IsZero()
+		if cannotCheckOld || cannotCheckNew {
 			return fmt.Sprintf("has no SHA-256 for %q", m.File)
 		}
 	}
 	for _, s := range j.Splices {
-		if names = append(names, s.File); min(s.At, s.Old, s.New) < 0 || s.Old > s.OldSize-s.At {
+		names = append(names, s.File)
+		if min(s.At, s.Old, s.New) < 0 || s.Old > s.OldSize-s.At {
 			return fmt.Sprintf("has an invalid range of %q", s.File)
 		}
 	}

@@ -256,7 +256,8 @@ func (l *layout) place() error {
 		for _, e := range a.Edits {
 			for _, p := range e.Pieces {
 				from := l.roots[p.Root]
-				if from.used = true; e.Op == repair.Keep {
+				from.used = true
+				if e.Op == repair.Keep {
 					l.drops = append(l.drops, &drop{root: from, file: p.File, from: p.Position, to: p.Position + p.Length, whole: p.Length == from.inputs[p.File].Size, action: a, said: e.Kept})
 				}
 			}
@@ -295,8 +296,8 @@ func (l *layout) place() error {
 		}
 		for _, t := range made {
 			old := files[t.root.index][t.file]
-			if old != nil && old.edit != nil && old != t && old.edit.Op == repair.Write && t.edit != nil && t.edit.Op == repair.Write && *old.edit.Text == *t.edit.Text {
-				continue // two actions write the same content
+			if old != t && writeSameText(old, t) {
+				continue
 			}
 			if old != nil && old.action != nil && old != t {
 				return nonsense("actions %s and %s both write %s", old.action.ID, t.action.ID, t.file)
@@ -345,7 +346,9 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 		made.file, made.from, made.size = e.To, e.File, in.Size
 	case repair.Write:
 		// A patch skips a file that already has this text. Other runs list it as replaced, which programs may rely on.
-		if t := files[e.File]; l.plan.Patch != nil && t != nil && t.edit == nil && r.inputs[e.File].SHA256 == sumOfBytes([]byte(*e.Text)) {
+		t := files[e.File]
+		isUnedited := t != nil && t.edit == nil
+		if l.plan.Patch != nil && isUnedited && r.inputs[e.File].SHA256 == sumOfBytes([]byte(*e.Text)) {
 			return nil, nil
 		}
 	case repair.Line:
@@ -434,4 +437,14 @@ func (l *layout) editors(r *root) map[string]*repair.Action {
 		}
 	}
 	return by
+}
+
+// writeSameText reports whether two actions give their targets the same text. A target may be nil.
+func writeSameText(a, b *target) bool {
+	isWritten := func(t *target) bool { return t != nil && t.edit != nil && t.edit.Op == repair.Write }
+	return isWritten(a) && isWritten(b) && *a.edit.Text == *b.edit.Text
+}
+
+func (r *root) isOfSameBroker(other *root) bool {
+	return r.Broker != nil && other.Broker != nil && *r.Broker == *other.Broker
 }

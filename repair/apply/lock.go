@@ -51,13 +51,17 @@ func newGate(sys system, list []*journal) (*gate, error) {
 		}
 		if info != nil {
 			marked, _ := exists(j.markerPath())
-			interrupted := marked || j.Version == 1 && j.State != stateDone && info.Size() == 0
-			j.ownsLock = hasLockMark(j.lockPath()) || interrupted && !j.HadLock
+			// A run with a journal of version 1 left no marker when it was killed, but only an empty lock file.
+			interruptedUnmarked := j.Version == 1 && j.State != stateDone && info.Size() == 0
+			interrupted := marked || interruptedUnmarked
+			j.ownsLock = hasLockMark(j.lockPath()) || (interrupted && !j.HadLock)
 			if err := g.lock(j); err != nil {
 				return g, err
 			}
 		}
-		if isLogDir, _ := exists(j.metaPath()); !j.Partition || isLogDir || info != nil || j.isShut() {
+		isLogDir, _ := exists(j.metaPath())
+		isLonePartition := j.Partition && !isLogDir && info == nil
+		if !isLonePartition || j.isShut() {
 			g.journals = append(g.journals, j)
 		}
 	}

@@ -214,6 +214,17 @@ func (x *run) swapped(ctx context.Context, g *logOf) ([]extent, error) {
 	return spans.Merge(out), nil
 }
 
+// hasContentOf reports whether a frame with the same CRC is this batch. If the bytes of neither were at hand, the size decides.
+func (b *goneBatch) hasContentOf(f *segment.Frame) bool {
+	switch {
+	case b.size != f.Len:
+		return false
+	case f.Raw == nil:
+		return b.content == [sha256.Size]byte{}
+	}
+	return b.content == sha256.Sum256(covered(f))
+}
+
 // settle searches the result for removed batches that are not declared lost, and fails if one is missing.
 func (x *run) settle(ctx context.Context, g *logOf, list []*goneBatch, loses []extent) error {
 	if len(list) == 0 {
@@ -238,7 +249,7 @@ func (x *run) settle(ctx context.Context, g *logOf, list []*goneBatch, loses []e
 			crc = f.Batch.CRC
 		}
 		for _, b := range same[crc] {
-			b.kept = b.kept || b.size == f.Len && (f.Raw == nil && b.content == [sha256.Size]byte{} || f.Raw != nil && b.content == sha256.Sum256(covered(f)))
+			b.kept = b.kept || b.hasContentOf(f)
 		}
 		i, _ := slices.BinarySearchFunc(list, next, func(b *goneBatch, at int64) int { return cmp.Compare(b.base, at) })
 		for i--; i >= 0 && reach[i] > base; i-- {
@@ -276,7 +287,8 @@ func (x *run) settle(ctx context.Context, g *logOf, list []*goneBatch, loses []e
 		}
 	}
 	for _, b := range list {
-		if missing := b.own < b.next && (b.legible || b.any < b.next); b.kept || !missing {
+		missing := b.own < b.next && (b.legible || b.any < b.next)
+		if b.kept || !missing {
 			continue
 		}
 		told, err := x.placed(ctx, g, b, loses)
@@ -299,7 +311,10 @@ func (x *run) settle(ctx context.Context, g *logOf, list []*goneBatch, loses []e
 // is removed as a duplicate, because a broker can load only one of the two.
 func (x *run) eachTwin(ctx context.Context, g *logOf, f func(*segment.Frame) error) error {
 	for _, r := range x.l.roots {
-		if r == g.root || r.New || r.File || r.Broker == nil || g.root.Broker == nil || *r.Broker != *g.root.Broker || r.host == "" {
+		if r == g.root || !r.isOfSameBroker(g.root) {
+			continue
+		}
+		if r.New || r.File || r.host == "" {
 			continue
 		}
 		for _, o := range x.l.logs(r) {
@@ -332,7 +347,8 @@ func (x *run) lent(g *logOf, t *target, pos int64) bool {
 	}
 	switch t.edit.Op {
 	case repair.Rename:
-		return !isLog(t.from) && !strings.HasSuffix(t.from, ".log.swap") || path.Dir(t.from) != g.dir
+		isLoadedByBroker := isLog(t.from) || strings.HasSuffix(t.from, ".log.swap")
+		return !isLoadedByBroker || path.Dir(t.from) != g.dir
 	case repair.Compose:
 		for _, p := range t.edit.Pieces {
 			if pos < p.Length {
@@ -355,7 +371,8 @@ func (x *run) placed(ctx context.Context, g *logOf, b *goneBatch, loses []extent
 	to, follows := int64(-1), false
 	err := x.walkInput(ctx, g.root, g.in[i], 0, func(f *segment.Frame) error {
 		base, next, ok := frameOffsets(f)
-		follows = follows || ok && f.End() == b.pos && next == b.base
+		isJustBefore := ok && f.End() == b.pos && next == b.base
+		follows = follows || isJustBefore
 		if !ok || spans.Contains(gone, f.Pos, f.Pos+1) {
 			return nil
 		}
@@ -398,7 +415,8 @@ func (x *run) filled(ctx context.Context, g *logOf, from, to int64) (found bool,
 		}
 		err = x.walkOutput(ctx, t, func(f *segment.Frame) error {
 			base, next, ok := frameOffsets(f)
-			found = found || ok && base >= from && next <= to && x.lent(g, t, f.Pos)
+			isInRange := ok && base >= from && next <= to
+			found = found || (isInRange && x.lent(g, t, f.Pos))
 			return nil
 		})
 	}

@@ -34,7 +34,8 @@ func (x *run) walkOutput(ctx context.Context, t *target, f func(*segment.Frame) 
 func walkFrames(ctx context.Context, r io.ReaderAt, from, size int64, each func(*segment.Frame) error) error {
 	n := 0
 	for f, err := range segment.Walk(r, size, segment.ScanOptions{From: from, NextOffset: -1}) {
-		if n++; err == nil && n%1024 == 0 {
+		n++
+		if err == nil && n%1024 == 0 {
 			err = ctx.Err()
 		}
 		if err == nil {

@@ -65,7 +65,10 @@ func (x *run) asNew(t *target) fs.FileInfo {
 		return info
 	}
 	for _, o := range x.l.files {
-		if o.root == t.root && o.edit.Op == repair.Compose && (parent(o.file) == parent(t.file) || parent(t.file) == ".") {
+		if o.root != t.root || o.edit.Op != repair.Compose {
+			continue
+		}
+		if parent(o.file) == parent(t.file) || parent(t.file) == "." {
 			of(o.edit)
 		}
 	}

@@ -89,7 +89,8 @@ func (p *Patch) read() error {
 	if err != nil {
 		return err
 	}
-	if len(z.File) != 2 || z.File[0].Name != patchData || z.File[0].Method != zip.Store || z.File[1].Name != patchPlan {
+	hasBothMembers := len(z.File) == 2 && z.File[0].Name == patchData && z.File[1].Name == patchPlan
+	if !hasBothMembers || z.File[0].Method != zip.Store {
 		return fmt.Errorf("its members are not %s and %s", patchData, patchPlan)
 	}
 	start, err := z.File[0].DataOffset()
@@ -103,10 +104,13 @@ func (p *Patch) read() error {
 		return err
 	}
 	defer member.Close()
-	if p.Plan, err = ReadPlan(member, z.File[1].FileInfo()); err != nil {
+	p.Plan, err = ReadPlan(member, z.File[1].FileInfo())
+	if err != nil {
 		return err
 	}
-	if n := len(p.Plan.Roots); p.Plan.Patch == nil || n == 0 || slices.IndexFunc(p.Plan.Roots, func(r repair.Root) bool { return r.File || r.Bundle }) != n-1 {
+	firstFile := slices.IndexFunc(p.Plan.Roots, func(r repair.Root) bool { return r.File || r.Bundle })
+	endsWithItsData := firstFile >= 0 && firstFile == len(p.Plan.Roots)-1
+	if p.Plan.Patch == nil || !endsWithItsData {
 		return errors.New("its plan is not that of a patch")
 	}
 	return nil
@@ -133,7 +137,8 @@ func (p *Patch) Apply(ctx context.Context, logDirs []string, opt Options) (*Done
 	if err != nil {
 		return nil, err
 	}
-	if opt.unlisted, err = p.unlistedInputs(); err != nil {
+	opt.unlisted, err = p.unlistedInputs()
+	if err != nil {
 		return nil, err
 	}
 	opt.InPlace, opt.patchData = true, p.data
@@ -157,7 +162,8 @@ func (p *Patch) bind(logDirs []string) (unused []string, err error) {
 	open := map[*repair.Root]bool{}
 	for i := range p.Plan.Roots {
 		r := &p.Plan.Roots[i]
-		if r.Collected = false; r.File || r.Earlier { // an earlier copy keeps the path at which it was collected
+		r.Collected = false
+		if r.File || r.Earlier { // an earlier copy keeps the path at which it was collected
 			continue
 		}
 		open[r] = true
@@ -174,7 +180,8 @@ func (p *Patch) bind(logDirs []string) (unused []string, err error) {
 	slices.SortStableFunc(matches, func(a, b match) int { return slices.Compare(b.score, a.score) })
 	unused = slices.Compact(slices.Sorted(slices.Values(logDirs)))
 	for _, m := range matches {
-		if !open[m.root] || !m.root.Partition && !slices.Contains(unused, m.dir) {
+		isTaken := !m.root.Partition && !slices.Contains(unused, m.dir) // several partitions can share a log directory
+		if !open[m.root] || isTaken {
 			continue
 		}
 		switch r := m.root; {
@@ -210,7 +217,9 @@ func (p *Patch) score(root int, dir string) ([]int, error) {
 		return nil, err
 	}
 	for _, b := range backupsAround(host) { // an interrupted run may have moved meta.properties
-		if j, err := readJournal(b); err == nil && j.Plan == p.Plan.ID && j.logDir() == host && j.Name == r.Name {
+		j, err := readJournal(b)
+		isOfThisRoot := err == nil && j.Plan == p.Plan.ID && j.logDir() == host && j.Name == r.Name
+		if isOfThisRoot {
 			return []int{2}, nil
 		}
 	}

@@ -113,7 +113,8 @@ func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repai
 	var ids []string
 	var size int64
 	for _, a := range p.Actions {
-		if a.Root = renumbered(a.Root); a.Root < 0 {
+		a.Root = renumbered(a.Root)
+		if a.Root < 0 {
 			continue
 		}
 		a.Edits = slices.Clone(a.Edits)
@@ -121,7 +122,8 @@ func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repai
 			a.Edits[i].Pieces = nil
 			for _, piece := range e.Pieces {
 				pieces, moved := &a.Edits[i].Pieces, piece
-				if moved.Root = renumbered(piece.Root); moved.Root < 0 {
+				moved.Root = renumbered(piece.Root)
+				if moved.Root < 0 {
 					moved = repair.Piece{Root: len(patch.Roots), File: patchData, Position: size, Length: piece.Length}
 					data, size = append(data, piece), size+piece.Length
 				}
@@ -143,18 +145,23 @@ func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repai
 	}
 	for _, in := range p.Inputs {
 		in.Root = renumbered(in.Root)
-		nested := strings.Contains(in.File, "/")
-		if in.Root >= 0 && (used.Uses(in.Root, in.File) || used.Touches(in.Root, in.File) || nested && complete[in.Root]) {
+		if in.Root < 0 {
+			continue
+		}
+		isOfNeededPartition := strings.Contains(in.File, "/") && complete[in.Root]
+		if used.Uses(in.Root, in.File) || used.Touches(in.Root, in.File) || isOfNeededPartition {
 			part.Inputs = append(part.Inputs, in)
 		}
 	}
 	for _, c := range p.Closed {
-		if c.Root = renumbered(c.Root); c.Root >= 0 && (used.Touches(c.Root, c.Before) || complete[c.Root]) {
+		c.Root = renumbered(c.Root)
+		if c.Root >= 0 && (used.Touches(c.Root, c.Before) || complete[c.Root]) {
 			part.Closed = append(part.Closed, c)
 		}
 	}
 	for _, promise := range p.Promises {
-		if promise.Root = renumbered(promise.Root); promise.Root >= 0 {
+		promise.Root = renumbered(promise.Root)
+		if promise.Root >= 0 {
 			part.Promises = append(part.Promises, promise)
 		}
 	}

@@ -68,7 +68,8 @@ func (x *run) beginBackup(r *root, written []*root) (*journal, error) {
 		j.All = append(j.All, o.backup)
 	}
 	locked, err := exists(j.lockPath())
-	if j.HadLock = locked && !hasLockMark(j.lockPath()); err != nil {
+	j.HadLock = locked && !hasLockMark(j.lockPath())
+	if err != nil {
 		return nil, err
 	}
 	if err := r.backup.empty(x.sys); err != nil {

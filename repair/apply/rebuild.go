@@ -56,7 +56,8 @@ func (x *run) rebuildAll(ctx context.Context) error {
 			continue
 		}
 		dir := at{t.root, parent(t.file)}
-		if byDir[dir] = append(byDir[dir], t); len(byDir[dir]) == 1 {
+		byDir[dir] = append(byDir[dir], t)
+		if len(byDir[dir]) == 1 {
 			tasks = append(tasks, func() error { return x.rebuildDir(ctx, byDir[dir]) })
 		}
 	}
@@ -105,7 +106,8 @@ func (x *run) rebuildDir(ctx context.Context, list []*target) error {
 			return err
 		}
 		for _, d := range group {
-			if d.logs = d.logs[min(1, len(d.logs)):]; len(d.logs) > 0 {
+			d.logs = d.logs[min(1, len(d.logs)):]
+			if len(d.logs) > 0 {
 				continue
 			}
 			if err := x.end(ctx, d); err != nil {
@@ -127,7 +129,8 @@ func (d *derived) nextLog() string {
 // nextPass returns the files that need the lowest segment next, among those whose initial snapshot is complete.
 func nextPass(waiting []*derived) (group []*derived) {
 	for _, d := range waiting {
-		if len(group) > 0 && d.nextLog() > group[0].nextLog() || slices.ContainsFunc(waiting, func(o *derived) bool { return o.file == d.edit.Snapshot }) {
+		needsLaterSegment := len(group) > 0 && d.nextLog() > group[0].nextLog()
+		if needsLaterSegment || slices.ContainsFunc(waiting, func(o *derived) bool { return o.file == d.edit.Snapshot }) {
 			continue
 		}
 		if len(group) > 0 && d.nextLog() < group[0].nextLog() {
@@ -147,7 +150,8 @@ func (x *run) begin(d *derived) (err error) {
 	if err != nil {
 		return err
 	}
-	if d.handle, err = x.create(d.target); err != nil {
+	d.handle, err = x.create(d.target)
+	if err != nil {
 		return err
 	}
 	d.out = bufio.NewWriter(d.handle)
@@ -159,7 +163,8 @@ func (x *run) begin(d *derived) (err error) {
 	case ".txnindex":
 		d.state, err = x.initialState(d.target)
 	default:
-		if d.state, err = x.initialState(d.target); err == nil {
+		d.state, err = x.initialState(d.target)
+		if err == nil {
 			d.state.To = base
 		}
 	}
@@ -235,7 +240,8 @@ func (x *run) feed(ctx context.Context, group []*derived) error {
 func (x *run) keepEntries(group []*derived, log io.ReaderAt) int64 {
 	below := int64(math.MaxInt64)
 	for _, d := range group {
-		if below = min(below, d.edit.KeepBelow); d.index == nil || below <= 0 {
+		below = min(below, d.edit.KeepBelow)
+		if d.index == nil || below <= 0 {
 			return 0
 		}
 	}

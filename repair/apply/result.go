@@ -30,7 +30,8 @@ func (x *run) result(r *root) (*logdir.Case, error) {
 	var dirs []string
 	for _, t := range x.l.files {
 		dir, _, _ := strings.Cut(t.file, "/")
-		if dir = filepath.Join(at, dir); t.root == r && !slices.Contains(dirs, dir) {
+		dir = filepath.Join(at, dir)
+		if t.root == r && !slices.Contains(dirs, dir) {
 			dirs = append(dirs, dir)
 		}
 	}

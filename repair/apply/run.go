@@ -140,7 +140,8 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 		complete = editable(plan)
 		complete.Inputs = slices.Concat(plan.Inputs, opt.unlisted)
 	}
-	if x.l, err = newLayout(complete); err != nil {
+	x.l, err = newLayout(complete)
+	if err != nil {
 		return nil, err
 	}
 	switch {
@@ -223,7 +224,9 @@ func (x *run) nothingElse(out string) error {
 		return err
 	}
 	for _, e := range list {
-		if id, ok := strings.CutPrefix(e.Name(), "."+filepath.Base(out)+".kafsck-"); ok && e.IsDir() && goodID(id) && id != x.l.plan.ID {
+		id, hasPrefix := strings.CutPrefix(e.Name(), "."+filepath.Base(out)+".kafsck-")
+		isUnfinishedResult := hasPrefix && e.IsDir() && goodID(id)
+		if isUnfinishedResult && id != x.l.plan.ID {
 			return refused("cannot resume: %s is from a run with a different plan, inputs, options or kafsck version. "+
 				"Use the plan or options of that run, or remove that folder and run without --resume; nothing was written", filepath.Join(filepath.Dir(out), e.Name()))
 		}
@@ -476,7 +479,8 @@ func parallel(tasks []func() error) error {
 	for range min(runtime.GOMAXPROCS(0), len(tasks)) {
 		wg.Go(func() {
 			for i := range next {
-				if errs[i] = tasks[i](); errs[i] != nil {
+				errs[i] = tasks[i]()
+				if errs[i] != nil {
 					for range next { // no further task begins
 					}
 				}

@@ -28,7 +28,8 @@ type splice struct {
 // nil if there is no original.
 func spliceOf(t *target) (*splice, []repair.Piece) {
 	in := t.root.inputs[t.file]
-	if in == nil || t.edit.Op != repair.Compose || t.edit.Stamp != nil || path.Ext(t.file) != ".log" {
+	recomposesSegment := in != nil && t.edit.Op == repair.Compose && path.Ext(t.file) == ".log"
+	if !recomposesSegment || t.edit.Stamp != nil {
 		return nil, nil
 	}
 	pieces, from, to := t.edit.Pieces, int64(0), t.size

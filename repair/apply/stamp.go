@@ -46,7 +46,9 @@ func (s *stamper) stamp(input io.ReaderAt, b []byte, at int64) error {
 			return err
 		}
 		size := batch.LogOverhead + int64(binary.BigEndian.Uint32(buffer[lengthAt:]))
-		if len(header) == stampedTo && header[magicAt] >= 2 && size >= stampedTo && size <= s.end-s.next {
+		isBatchHeader := len(header) == stampedTo && header[magicAt] >= 2
+		hasValidSize := size >= stampedTo && size <= s.end-s.next
+		if isBatchHeader && hasValidSize {
 			s.change(header, size)
 			copy(b[max(s.next-at, 0):end-at], header[max(at-s.next, 0):])
 			if s.next+stampedTo > end {

@@ -52,7 +52,7 @@ func (j *journal) standInFor(text []byte) []byte {
 func (j *journal) placeStandIn(sys system) error {
 	as, err := os.Stat(j.metaPath())
 	missing := errors.Is(err, fs.ErrNotExist)
-	if j.metaIsAside() || missing && !j.movesMeta() {
+	if j.metaIsAside() || (missing && !j.movesMeta()) {
 		return nil
 	}
 	text, _ := os.ReadFile(j.metaPath()) // the plan may replace it because it cannot be read

@@ -56,7 +56,10 @@ func lockFile(path string) (release func(), err error) {
 // hasRoomBeside reports whether this user can make a folder in around, and move files of dir into it.
 func hasRoomBeside(around, dir string) bool {
 	var a, b unix.Stat_t
-	return unix.Stat(around, &a) == nil && unix.Stat(dir, &b) == nil && a.Dev == b.Dev && unix.Access(around, unix.W_OK) == nil && !confinesRenames(dir)
+	if unix.Stat(around, &a) != nil || unix.Stat(dir, &b) != nil {
+		return false
+	}
+	return a.Dev == b.Dev && unix.Access(around, unix.W_OK) == nil && !confinesRenames(dir)
 }
 
 // mayOverwrite reports whether a file can be changed in place, and how much space it occupies. A file with a second
@@ -67,7 +70,8 @@ func mayOverwrite(info fs.FileInfo) (allocated int64, ok bool) {
 		return info.Size(), false
 	}
 	user := os.Geteuid()
-	return st.Blocks * 512, st.Nlink == 1 && (user == 0 || user == int(st.Uid) && info.Mode()&0o200 != 0)
+	mayWrite := user == 0 || (user == int(st.Uid) && info.Mode()&0o200 != 0)
+	return st.Blocks * 512, st.Nlink == 1 && mayWrite
 }
 
 // mayNotWrite reports whether permissions or a read-only mount keep this user from changing a directory.

@@ -67,7 +67,8 @@ func (l *layout) promised() error {
 		}
 		for dir, a := range touched {
 			d, err := logdir.ParseDirName(dir)
-			if !l.keepsFolder(r, dir) || err == nil && d.State != logdir.Live || l.promiseOf(r, dir) != nil {
+			isNotLive := err == nil && d.State != logdir.Live
+			if !l.keepsFolder(r, dir) || isNotLive || l.promiseOf(r, dir) != nil {
 				continue
 			}
 			by := "it"

@@ -76,8 +76,10 @@ func (d *differences) moves(ctx context.Context) error {
 			}
 		}
 		var err error
+		isReplaced := m.New && !waits // the new file has left the backup, so the one in the root is not the original
+		originalIsInRoot := there && !isReplaced
 		switch {
-		case m.Old && !aside && (!there || m.New && !waits):
+		case m.Old && !aside && !originalIsInRoot:
 			d.lost = append(d.lost, m.File+" is missing")
 		case m.Old && !aside && j.State == stateDone:
 			err = d.hold(ctx, &d.lost, m.File, at, m.OldSize, m.OldSHA256, m.OldModTime)
@@ -90,7 +92,8 @@ func (d *differences) moves(ctx context.Context) error {
 		case there:
 			d.since = append(d.since, m.File+" is new")
 		}
-		if err == nil && m.New && waits && d.what == goOn {
+		willBeMovedIn := m.New && waits && d.what == goOn
+		if err == nil && willBeMovedIn {
 			err = d.hold(ctx, &d.since, j.waiting(m.File), j.waiting(m.File), m.Size, m.SHA256, m.ModTime)
 		}
 		if err != nil {
@@ -141,7 +144,9 @@ func (s *splicedSegment) differs(ctx context.Context, file string, now state) (s
 	if now == stateReady {
 		size, length, sum = s.OldSize, s.Old, s.OldSHA256
 	}
-	if (now == stateMove || now == stateUndo) && s.At <= info.Size() && info.Size() <= max(size, s.OldSize) {
+	// A repair or an undo that was killed during the splice leaves any size between its position and the longer version.
+	wasInterrupted := now == stateMove || now == stateUndo
+	if wasInterrupted && s.At <= info.Size() && info.Size() <= max(size, s.OldSize) {
 		return "", nil
 	}
 	if info.Size() != size {
@@ -272,7 +277,8 @@ func (d *differences) rest(ctx context.Context) error {
 	}
 	gone := map[string]bool{}
 	for _, dir := range j.Folders {
-		if gone[dir] = !seen[dir]; gone[dir] && !gone[path.Dir(dir)] {
+		gone[dir] = !seen[dir]
+		if gone[dir] && !gone[path.Dir(dir)] {
 			d.since = append(d.since, dir+" is gone")
 		}
 	}

@@ -107,7 +107,9 @@ func (u *Undone) revert(ctx context.Context, sys system, list []*journal) error 
 	if !began && errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w. Repeat the command as the user who applied the repair; nothing was changed", err)
 	}
-	if _, refusal := errors.AsType[*Refused](err); err == nil || !began && (refusal || complete) {
+	_, refusal := errors.AsType[*Refused](err)
+	isNotHalfway := !began && (refusal || complete)
+	if err == nil || isNotHalfway {
 		return err
 	}
 	return undoHalfway(err, list[0].dir)
@@ -236,7 +238,8 @@ func findBackup(path string) (backup, error) {
 			j, err := readJournal(b)
 			belongs = err == nil && (j.Root == abs || j.logDir() == abs)
 		}
-		if belongs && (open == nil || open.Plan == b.plan()) && !slices.ContainsFunc(found, func(o backup) bool { return o.plan() == b.plan() }) {
+		isWanted := belongs && (open == nil || open.Plan == b.plan())
+		if isWanted && !slices.ContainsFunc(found, func(o backup) bool { return o.plan() == b.plan() }) {
 			found = append(found, b)
 		}
 	}

@@ -52,7 +52,11 @@ func unfinishedIn(logDir string) *Unfinished {
 		if s, _ := b.state(); !marked && s == stateDone {
 			continue // without reading its journal
 		}
-		if j, err := readJournal(b); err == nil && j.logDir() == logDir && (marked || j.State == stateMove || j.State == stateUndo) {
+		j, err := readJournal(b)
+		if err != nil || j.logDir() != logDir {
+			continue
+		}
+		if marked || j.State == stateMove || j.State == stateUndo {
 			return &Unfinished{Plan: j.Plan, HasJournal: true, Undoing: j.State == stateUndo || j.State == stateGone, Command: j.Command, WorkDir: j.WorkDir}
 		}
 	}

@@ -118,7 +118,9 @@ func (x *run) mended(r *root, partition string) map[string]string {
 	}
 	// If an action was removed from the plan, its findings are unknown, so any finding may remain.
 	for i := 0; i < len(x.l.plan.Promises) && len(x.l.cut) > 0; i++ {
-		if p := &x.l.plan.Promises[i]; x.l.roots[p.Root] == r && (p.Partition == partition || partition == "") && x.l.isCut(p) {
+		p := &x.l.plan.Promises[i]
+		applies := x.l.roots[p.Root] == r && (p.Partition == partition || partition == "")
+		if applies && x.l.isCut(p) {
 			clear(codes)
 		}
 	}

@@ -38,7 +38,8 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 			from = max(from, firstEpochStart(r, g.dir))
 		}
 		loses := x.l.loses(r, g.dir)
-		if !ok || after.Malformed != nil || to <= from || covers(loses, from, to) {
+		raisesLogStart := ok && after.Malformed == nil && to > from
+		if !raisesLogStart || covers(loses, from, to) {
 			continue
 		}
 		for _, t := range g.out {
@@ -47,7 +48,8 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 			}
 			err := x.walkOutput(ctx, t, func(f *segment.Frame) error {
 				base, next, ok := frameOffsets(f)
-				if base, next = max(base, from), min(next, to); !ok || base >= next || covers(loses, base, next) {
+				base, next = max(base, from), min(next, to)
+				if !ok || base >= next || covers(loses, base, next) {
 					return nil
 				}
 				return x.fail(path.Join(r.Name, logStartFile), "the log start offset of %s becomes %d, which deletes offsets %d–%d, but no action lists them as lost", g.dir, to, base, next-1)
@@ -81,7 +83,9 @@ func firstEpochStart(r *root, dir string) int64 {
 // from the log start on, using the batch headers that verification has read.
 func (x *run) verifyRecords(r *root, log *replica.Log) error {
 	p, got := x.l.promiseOf(r, dirOf(r, log.Partition)), log.Records
-	if p == nil || p.Records == nil || x.waits(p) || log.HasLegacy || len(log.Unread) > 0 || len(log.Segments) == 0 {
+	hasPromisedCount := p != nil && p.Records != nil && !x.waits(p)
+	isCountable := !log.HasLegacy && len(log.Unread) == 0 && len(log.Segments) > 0
+	if !hasPromisedCount || !isCountable {
 		return nil
 	}
 	if first := log.Segments[0].BaseOffset; first < p.LogStartOffset {

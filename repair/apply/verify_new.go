@@ -22,7 +22,9 @@ type newFinding struct {
 func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Finding, partitions map[string]bool) error {
 	list = slices.DeleteFunc(list, func(f finding.Finding) bool {
 		ofMachine := f.Code == finding.FileUnreadable || f.Code == finding.DiskFull // caused by the machine, not by the result's content
-		return ofMachine || f.Severity < finding.Damage || f.At.Partition != "" && !partitions[f.At.Partition] || x.toldOf(r, &f)
+		ofOtherPartition := f.At.Partition != "" && !partitions[f.At.Partition]
+		matters := !ofMachine && !ofOtherPartition && f.Severity >= finding.Damage
+		return !matters || x.toldOf(r, &f)
 	})
 	if len(list) == 0 || r.New {
 		return nil
@@ -33,7 +35,8 @@ func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Find
 	}
 	for _, f := range list {
 		key := newFinding{f.Code, f.At.Partition}
-		if had[key] -= max(f.Count, 1); had[key] < 0 {
+		had[key] -= max(f.Count, 1)
+		if had[key] < 0 {
 			return x.fail(f.At.File, "new finding %s, which the input did not have: %s", f.Code, f.Summary)
 		}
 	}
@@ -54,10 +57,12 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 		return true
 	}
 	for _, a := range x.l.todoFor[at{r, f.At.Partition}] {
-		if f.Code == finding.HangingTransaction && (len(a.Transactions) > 0 || a.Committed != nil || x.l.plan.AfterCrash != nil) {
+		mayLeaveTransaction := len(a.Transactions) > 0 || len(a.Loses) > 0 || a.Committed != nil || x.l.plan.AfterCrash != nil
+		if f.Code == finding.HangingTransaction && mayLeaveTransaction {
 			return true
 		}
-		if len(a.Loses) > 0 && (f.Code == finding.HangingTransaction || f.At.From < 0 || f.At.To <= f.At.From || covers(x.l.loses(r, a.Dir), f.At.From, f.At.To)) {
+		hasNoRange := f.At.From < 0 || f.At.To <= f.At.From
+		if len(a.Loses) > 0 && (hasNoRange || covers(x.l.loses(r, a.Dir), f.At.From, f.At.To)) {
 			return true
 		}
 		// A compacted log can end before the first offset that is removed. The plan declares those offsets as missing too.
@@ -72,7 +77,8 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 // marker that snapshots and transaction indexes still refer to.
 func (x *run) ofGap(r *root, f *finding.Finding) bool {
 	return f.Code == finding.TxnIndexMismatch && slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
-		return check.Has(finding.Code(l.Code), check.Gap) && l.Partition == f.At.Partition && l.Root != nil && *l.Root == r.index
+		isOfSameLog := l.Partition == f.At.Partition && l.Root != nil && *l.Root == r.index
+		return isOfSameLog && check.Has(finding.Code(l.Code), check.Gap)
 	})
 }
 

@@ -29,7 +29,8 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 	for _, d := range after.Dirs {
 		for _, p := range d.Partitions {
 			r := of[d.LogDir]
-			if p.Err != nil || p.Skipped || !r.written || r.New {
+			wasLoaded := p.Err == nil && !p.Skipped
+			if !wasLoaded || !r.written || r.New {
 				continue
 			}
 			if len(repair.StartCuts(p.Loaded)) > 0 || p.Loaded.Outcome != broker.OK {

@@ -55,7 +55,8 @@ func (x *run) verifyPieces(ctx context.Context) error {
 // verifyBounds fails unless every wanted position is a frame boundary of the input. It starts reading at the frame at
 // position from.
 func (x *run) verifyBounds(ctx context.Context, in *repair.PlanInput, from int64, wanted map[int64]*target) error {
-	if delete(wanted, from); len(wanted) == 0 {
+	delete(wanted, from)
+	if len(wanted) == 0 {
 		return nil
 	}
 	f, err := x.l.roots[in.Root].open(in.File)
@@ -76,7 +77,8 @@ func (x *run) verifyBounds(ctx context.Context, in *repair.PlanInput, from int64
 			return nil
 		}
 		delete(wanted, f.Pos)
-		if delete(wanted, f.End()); f.End() >= positions[len(positions)-1] {
+		delete(wanted, f.End())
+		if f.End() >= positions[len(positions)-1] {
 			return io.EOF
 		}
 		return nil
@@ -95,7 +97,8 @@ func lengthsLead(r io.ReaderAt, from, to int64) bool {
 	buffer, ahead := make([]byte, min(chunk, max(to-from, 0))), int64(batch.LogOverhead)
 	for from < to {
 		if len(window) < batch.LogOverhead {
-			if window = buffer[:min(ahead, to-from)]; len(window) < batch.LogOverhead || readFull(r, window, from) != nil {
+			window = buffer[:min(ahead, to-from)]
+			if len(window) < batch.LogOverhead || readFull(r, window, from) != nil {
 				return false
 			}
 		}
@@ -103,7 +106,8 @@ func lengthsLead(r io.ReaderAt, from, to int64) bool {
 		if size == batch.LogOverhead {
 			return false // zeros
 		}
-		if ahead = batch.LogOverhead; size < block {
+		ahead = batch.LogOverhead
+		if size < block {
 			ahead = chunk
 		}
 		from, window = from+size, window[min(size, int64(len(window))):]

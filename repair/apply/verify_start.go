@@ -28,7 +28,9 @@ func (x *run) verifyStarts(ctx context.Context) error {
 		}
 		group := []*root{r}
 		for _, o := range x.l.roots {
-			if !r.New && !o.New && o != r && r.Broker != nil && o.Broker != nil && *o.Broker == *r.Broker && !o.Source && !r.Partition && !o.Partition {
+			areExistingLogDirs := !r.New && !r.Partition && !o.New && !o.Partition
+			isOtherDisk := o != r && o.isOfSameBroker(r)
+			if areExistingLogDirs && isOtherDisk && !o.Source {
 				group = append(group, o)
 				seen[o] = true
 			}
@@ -133,7 +135,11 @@ func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool 
 	}
 	return func(p *logdir.Partition) bool {
 		r := of[p.LogDir]
-		return r != nil && r.written && (r.New || all[r] || edited[at{r, dirOf(r, p)}] || edited[at{r, p.Name()}])
+		if r == nil || !r.written {
+			return false
+		}
+		isEdited := edited[at{r, dirOf(r, p)}] || edited[at{r, p.Name()}]
+		return r.New || all[r] || isEdited
 	}
 }
 
