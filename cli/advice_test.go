@@ -146,8 +146,7 @@ func TestRepairsComeBeforeElections(t *testing.T) {
 // After a shutdown of the whole cluster, the last broker to stop is the only one that can lead some partitions.
 func TestNoStepWaitsForALeaderThatStartsLater(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(t.TempDir(), "disks")
-	runWith(t, succeeds, "demo", "healthy", "--extract", dir)
+	dir := fixture.Unpack(t, "way-back/separate/stopped")
 	if err := os.Truncate(dir+"/broker-1/orders-0/00000000000000000073.log", 464); err != nil {
 		t.Fatal(err)
 	}

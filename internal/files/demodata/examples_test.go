@@ -16,7 +16,7 @@ import (
 
 // exampleSources maps each example to its folder in testdata/fixtures.
 var exampleSources = map[string]string{
-	"healthy":         "way-back/separate/stopped",
+	"healthy":         "unlimited-retention/stopped",
 	"power-cut":       "recovery-power-loss/power",
 	"deleted-topic":   "way-back/deleted/deleted",
 	"recreated-topic": "way-back/deleted/recreated",
