@@ -60,11 +60,12 @@ func hotStage(t *testing.T, name string) fstest.MapFS {
 }
 
 func TestHealthyHotCopies(t *testing.T) {
+	future := time.Now().AddDate(3, 0, 0)
 	forms := map[string]func(fstest.MapFS){
 		"as copied": func(fstest.MapFS) {},
 		"without file times": func(tree fstest.MapFS) {
 			for name, f := range tree {
-				tree[name] = &fstest.MapFile{Data: f.Data, Mode: f.Mode, ModTime: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
+				tree[name] = &fstest.MapFile{Data: f.Data, Mode: f.Mode, ModTime: future}
 			}
 		},
 		"without metadata": func(tree fstest.MapFS) {
