@@ -15,6 +15,8 @@ type QuickScope struct {
 	// that they belong to.
 	SkippedBytes int64
 	SkippedLogs  int
+	// SkippedMetadataBytes is the part of SkippedBytes that is in copies of the metadata log.
+	SkippedMetadataBytes int64
 	// ByEpochs is set if bundles had too little detail for some ranges, which were compared by leader epochs alone.
 	ByEpochs bool
 }
@@ -26,6 +28,7 @@ func QuickScopeOf(inc *incident.Incident) QuickScope {
 	for _, dir := range inc.UnreadMetadata() {
 		q.add(dir.Unread)
 	}
+	q.SkippedMetadataBytes = q.SkippedBytes
 	return q
 }
 

@@ -207,7 +207,7 @@ func (s *Scope) limitClauses() (clauses []string) {
 		proved = proved && h.Proved
 	}
 	if s.Quick.SkippedLogs > 0 {
-		clauses = append(clauses, words.Bytes(s.Quick.SkippedBytes)+" of "+words.Bytes(s.Bytes)+" not read, where damage would go unseen")
+		clauses = append(clauses, s.skipped()+" not read, where damage would go unseen")
 	}
 	if s.BriefBundles != "" {
 		clauses = append(clauses, s.BriefBundles)
@@ -216,6 +216,19 @@ func (s *Scope) limitClauses() (clauses []string) {
 		clauses = append(clauses, narrate.Brokers(hot)+words.If(proved, words.Plural(len(hot), " was", " were"), " may have been")+" running, so records written during the copy were not judged")
 	}
 	return clauses
+}
+
+// skipped says how much a quick run has not read. Bytes does not count the metadata log, so that is named apart.
+func (s *Scope) skipped() string {
+	var parts []string
+	ofMetadata := s.Quick.SkippedMetadataBytes
+	if ofPartitions := s.Quick.SkippedBytes - ofMetadata; ofPartitions > 0 || ofMetadata == 0 {
+		parts = append(parts, words.Bytes(ofPartitions)+" of "+words.Bytes(s.Bytes))
+	}
+	if ofMetadata > 0 {
+		parts = append(parts, words.Bytes(ofMetadata)+" of metadata")
+	}
+	return words.List(parts)
 }
 
 // knownLines leaves the known losses to the closing check, if there is one, so that each number stands once.
