@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/repair"
 	"kafsck/repair/apply"
 	"kafsck/report"
@@ -120,10 +121,12 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	}
 	work := s.planning()
 	var lost verdict.Totals
+	var absent []int32
 	plan, err := repair.Salvage(ctx, s.inc, repair.SalvageOptions{
 		Kafsck: version(), Kafka: release, Now: time.Now(), Prefer: prefer, Typed: s.paths.Typed,
 		Seen: func(p *incident.Partition) {
 			work.seen(p)
+			absent = append(absent, verdict.AbsentBrokers(p)...)
 			lost.Add(verdict.Total(p.Topic, p.Losses))
 		},
 		Hash:     work.hash,
@@ -139,6 +142,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	}
 	a.Fail(planverdict.SalvageStatus(plan.Salvaged))
 	plan.Paths, plan.Manifest = args, s.scope.Manifest
+	plan.Salvaged.AbsentBrokers = lists.Distinct(absent)
 	if err := file.Write(plan); err != nil {
 		return err
 	}

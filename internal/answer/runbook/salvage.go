@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -33,6 +35,10 @@ func AfterSalvage(p *repair.Plan, out, commandConfig string) (list steps.List) {
 		// A scanned log may be incomplete. If its partition is unknown, its name is only a placeholder.
 		isKnown := r.Broker != nil || slices.ContainsFunc(partitions, func(x incident.ElectedPartition) bool { return x.Topic != repair.CarvedTopic })
 		if !scanned && isKnown {
+			if absent := verdict.BrokerRefs(p.Salvaged.AbsentBrokers...); len(absent) > 0 {
+				addTo(&list, steps.AddInput, "add the other replicas", absent, "The inputs lack the replicas on %s, and the next steps would drop any record that only those have. "+
+					"Salvage again with them, and go on here only if their disks are gone for good.", narrate.Brokers(absent))
+			}
 			addTo(&list, steps.Stop, "stop the brokers", nil, "Stop all brokers that have a replica of %s. This also affects their other partitions.", namesOf(partitions))
 			addTo(&list, steps.Manual, "check the inputs", nil, "The result has only the records of %s. If one of those brokers is not among these inputs, or has run since, "+
 				"do not go on: the next step would drop its records. Salvage new copies of all that still have their disks.", words.Few(p.Paths, examples))

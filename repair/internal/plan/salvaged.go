@@ -7,6 +7,8 @@ type Salvaged struct {
 	Type       string              `json:"type"`    // "salvage"
 	Version    int                 `json:"version"` // 1
 	Partitions []SalvagedPartition `json:"partitions"`
+	// AbsentBrokers have replicas of those partitions according to the metadata, but were not among the inputs.
+	AbsentBrokers []int32 `json:"absentBrokers,omitempty"`
 }
 
 // SalvagedPartition is what became of one partition.
