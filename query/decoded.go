@@ -10,6 +10,7 @@ import (
 
 	"github.com/expr-lang/expr/ast"
 
+	"kafsck/internal/base/jsonescape"
 	"kafsck/internal/formats/jsonpath"
 	"kafsck/internal/formats/registry"
 )
@@ -37,7 +38,7 @@ func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *reg
 	})
 	stored.inside = content
 	stored.payload = true
-	stored.otherForm = new(bytesMaybe(name, "", func(l *Line) []byte {
+	other := bytesMaybe(name, "", func(l *Line) []byte {
 		raw, v := part(l)
 		switch {
 		case v == nil && name == "key":
@@ -50,8 +51,11 @@ func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *reg
 			return raw
 		}
 		return decodedText(v)
-	}))
-	stored.otherForm.payload = true
+	})
+	other.payload = true
+	unescaped := bytesMaybe(name, "", func(l *Line) []byte { return jsonescape.Text(content(l)) })
+	unescaped.payload = true
+	stored.otherForms = map[textForm]*Field{otherForm: &other, unescapedForm: &unescaped}
 	decoded := Field{Name: decodedName, Type: Open, Maybe: true, Doc: "decoded with its schema, or as plain JSON", inside: content, payload: true}
 	schema := document(name+"Schema", "the id, format and name of its schema, or an error", func(l *Line) json.Marshaler {
 		_, v := part(l)

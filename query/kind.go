@@ -27,9 +27,8 @@ type Field struct {
 	inside func(l *Line) []byte
 	// payload marks the key and the value, whose text is in the stored bytes unless a schema decodes them.
 	payload bool
-	// otherForm is the decoded text of a key or value that is shown as stored, and the reverse. It is missing on a line
-	// that is not decoded.
-	otherForm *Field
+	// otherForms has the further texts of a key or value. Each is missing on a line that does not have it.
+	otherForms map[textForm]*Field
 	// keyed returns the value for a key, as in headers["trace"].
 	keyed func(l *Line, key string) value
 }

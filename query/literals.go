@@ -13,7 +13,7 @@ import (
 )
 
 // Literals returns the texts that the stored bytes of every matching record contain. That does not hold for a record
-// that is decoded with a schema.
+// that has to be decoded, nor for the escapes of JSON in a key or value for which SearchesText is true.
 func (c *Condition) Literals() literal.Need { return c.literals }
 
 // literalsOf returns the texts that a record contains if a rewritten condition is true for it.

@@ -148,8 +148,19 @@ func anyOf(n *ast.BinaryNode, tests ...ast.Node) ast.Node {
 	return joined
 }
 
-// inBothForms rewrites a comparison. One of the key or the value with a string applies to the stored and the decoded text.
-func (w *rewriter) inBothForms(n *ast.BinaryNode, rewrite func(*ast.BinaryNode) term) term {
+// textForm is one of the texts that a key or value has.
+type textForm uint8
+
+const (
+	shownForm textForm = iota
+	// otherForm is the decoded text of a key or value that is shown as stored, and the reverse.
+	otherForm
+	// unescapedForm has characters in place of the escapes of JSON.
+	unescapedForm
+)
+
+// inAllForms rewrites a comparison. One of the key or the value with a string applies to each of its texts.
+func (w *rewriter) inAllForms(n *ast.BinaryNode, rewrite func(*ast.BinaryNode) term) term {
 	shown := rewrite(n)
 	name := ""
 	if isLiteralText(n.Right) {
@@ -161,10 +172,12 @@ func (w *rewriter) inBothForms(n *ast.BinaryNode, rewrite func(*ast.BinaryNode) 
 		return shown
 	}
 	w.searched[name] = true
-	w.inOtherForm = true
+	w.form = otherForm
 	other := rewrite(n)
-	w.inOtherForm = false
-	return boolTerm(anyOf(n, shown.node, other.node), n)
+	w.form = unescapedForm
+	unescaped := rewrite(n)
+	w.form = shownForm
+	return boolTerm(anyOf(n, shown.node, other.node, unescaped.node), n)
 }
 
 func isLiteralText(node ast.Node) bool {
@@ -181,7 +194,7 @@ func (w *rewriter) payloadIn(operand ast.Node) string {
 	case *ast.CallNode:
 		return w.payloadIn(n.Arguments[0])
 	case *ast.IdentifierNode:
-		hasForms := func(k *Kind) bool { return k.field(n.Value) != nil && k.field(n.Value).otherForm != nil }
+		hasForms := func(k *Kind) bool { return k.field(n.Value) != nil && k.field(n.Value).otherForms != nil }
 		if slices.ContainsFunc(w.kinds, hasForms) {
 			return n.Value
 		}

@@ -27,10 +27,10 @@ type rewriter struct {
 	used     []string // the names in the expression, in the order of their first use
 	firstUse map[string]ast.Node
 
-	base64      bool                          // see CompileForBase64
-	patterns    map[ast.Node]*pattern.Pattern // by the string after "matches"
-	searched    map[string]bool               // see Condition.SearchesText
-	inOtherForm bool                          // key and value stand for their Field.otherForm
+	base64   bool                          // see CompileForBase64
+	patterns map[ast.Node]*pattern.Pattern // by the string after "matches"
+	searched map[string]bool               // see Condition.SearchesText
+	form     textForm                      // what key and value stand for
 }
 
 // term is a part of the expression with its type.
@@ -167,8 +167,8 @@ func (w *rewriter) name(n *ast.IdentifierNode) term {
 	}
 	s.as = typ
 	for kind, f := range s.field {
-		if w.inOtherForm && f.otherForm != nil {
-			s.field[kind] = f.otherForm
+		if other := f.otherForms[w.form]; other != nil {
+			s.field[kind] = other
 		}
 	}
 	t := w.valueOf(s, maybe, n)

@@ -13,13 +13,13 @@ func (w *rewriter) binary(n *ast.BinaryNode) term {
 	case "&&", "and", "||", "or":
 		return boolTerm(binaryAt(n, w.condition(n.Left), op, w.condition(n.Right)), n)
 	case "in":
-		return w.inBothForms(n, w.in)
+		return w.inAllForms(n, w.in)
 	case "==", "!=":
-		return w.inBothForms(n, w.comparison)
+		return w.inAllForms(n, w.comparison)
 	case "<", "<=", ">", ">=":
 		return w.comparison(n)
 	case "contains", "startsWith", "endsWith", "matches":
-		return w.inBothForms(n, w.texts)
+		return w.inAllForms(n, w.texts)
 	case "+", "-", "*", "/", "%":
 		return w.arithmetic(n)
 	}

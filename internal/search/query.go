@@ -2,6 +2,7 @@ package search
 
 import (
 	"kafsck/batch"
+	"kafsck/internal/base/jsonescape"
 	"kafsck/internal/base/literal"
 	"kafsck/internal/base/pattern"
 	"kafsck/internal/formats/registry"
@@ -28,11 +29,13 @@ func (q *Query) readsText() bool { return q.Pattern != nil || q.Keys != nil }
 // filter rules out stored bytes that have no match, unless it is one in the decoded form.
 type filter struct {
 	literals literal.Filter
-	pattern  *pattern.Pattern // may be nil
+	escapes  *jsonescape.Filter // those that may hide the literals; may be nil
+	pattern  *pattern.Pattern   // may be nil
 }
 
 func (f *filter) accepts(b []byte) bool {
-	return f.literals.Accepts(b) && (f.pattern == nil || f.pattern.MayContain(b))
+	mayHaveLiterals := f.literals.Accepts(b) || (f.escapes != nil && f.escapes.Accepts(b))
+	return mayHaveLiterals && (f.pattern == nil || f.pattern.MayContain(b))
 }
 
 func (q *Query) filter() (f filter) {
@@ -45,6 +48,10 @@ func (q *Query) filter() (f filter) {
 	}
 	if q.Where != nil {
 		need = need.And(q.Where.Literals())
+		if key, value := q.Where.SearchesText(); key || value {
+			f.escapes = new(jsonescape.Filter)
+			need.EachText(f.escapes.Add)
+		}
 	}
 	f.literals = need.Filter()
 	if !q.Invert {

@@ -60,7 +60,7 @@ func readPatternFile(a *console.App, name string) ([]string, error) {
 
 // compile returns the pattern for the alternatives and the flags.
 func (o *Options) compile(lines []string) (p *pattern.Pattern, err error) {
-	opt := pattern.Options{IgnoreCase: o.IgnoreCase, Words: o.Words, Grep: true, Base64: report.ValueFormat(o.Values) == report.ValueBase64}
+	opt := pattern.Options{IgnoreCase: o.IgnoreCase, Words: o.Words, Grep: true, JSON: true, Base64: report.ValueFormat(o.Values) == report.ValueBase64}
 	if o.Fixed {
 		p, err = pattern.Compile(lines, nil, opt)
 	} else {

@@ -86,6 +86,13 @@ func union(a, b choice) choice {
 	return all
 }
 
+// EachText calls add for each of the texts, and says whether its letters match in either case.
+func (n Need) EachText(add func(text string, anyCase bool)) {
+	for _, t := range slices.Concat(n.choices...) {
+		add(t.bytes, t.fold)
+	}
+}
+
 // Filter tests bytes for a Need. It may be used from several goroutines. An empty Filter accepts everything.
 type Filter []*finder
 

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/internal/base/dfa"
+	"kafsck/internal/base/jsonescape"
 	"kafsck/internal/base/literal"
 	"kafsck/internal/base/words"
 )
@@ -36,6 +37,8 @@ type Options struct {
 	Grep bool
 	// Base64 means that keys and values are printed in base64.
 	Base64 bool
+	// JSON also matches the characters that the escapes of JSON stand for.
+	JSON bool
 }
 
 // Pattern matches any of several texts and expressions. It may be used from several goroutines.
@@ -43,6 +46,7 @@ type Pattern struct {
 	expressions []*expression
 	lists       []*list
 	isEmpty     bool
+	escapes     *jsonescape.Filter // nil without Options.JSON
 }
 
 // expression is a compiled alternation.
@@ -77,6 +81,9 @@ func Compile(texts, expressions []string, opt Options) (*Pattern, error) {
 		if err := p.addAlternation(c.sources, hasBytes, opt); err != nil {
 			return nil, err
 		}
+	}
+	if opt.JSON {
+		p.escapes = p.escapeFilter(c.forms, opt)
 	}
 	return p, nil
 }
@@ -124,6 +131,10 @@ func (p *Pattern) Literals() literal.Need {
 
 // MayContain reports whether a key, value or header within b may match. It is much faster than finding those.
 func (p *Pattern) MayContain(b []byte) bool {
+	return p.hasLiterals(b) || (p.escapes != nil && p.escapes.Accepts(b))
+}
+
+func (p *Pattern) hasLiterals(b []byte) bool {
 	for _, e := range p.expressions {
 		if e.filter.Accepts(b) {
 			return true
@@ -134,6 +145,10 @@ func (p *Pattern) MayContain(b []byte) bool {
 
 // Match reports whether b has a match.
 func (p *Pattern) Match(b []byte) bool {
+	return p.matchAsStored(b) || p.matchUnescaped(b, jsonescape.MaxDepth)
+}
+
+func (p *Pattern) matchAsStored(b []byte) bool {
 	for _, e := range p.expressions {
 		if e.filter.Accepts(b) && e.matcher.Match(b) {
 			return true
@@ -145,7 +160,12 @@ func (p *Pattern) Match(b []byte) bool {
 // FindAllIndex returns the starts and ends of the first n matches that are not empty, or of all if n is negative. They
 // are in order, and do not overlap.
 func (p *Pattern) FindAllIndex(b []byte, n int) (matches [][]int) {
-	var found [][]int
+	return p.findAll(b, n, jsonescape.MaxDepth)
+}
+
+// findAll is FindAllIndex. It decodes escapes up to depth times.
+func (p *Pattern) findAll(b []byte, n, depth int) (matches [][]int) {
+	found := p.findUnescaped(b, n, depth)
 	for _, e := range p.expressions {
 		found = append(found, e.findAll(b, n)...)
 	}

@@ -89,7 +89,7 @@ func ParseFilter(text string, r *Rows) (*filter, error) {
 
 // Pattern matches a text as it is typed and, if it is a valid regular expression, also what that describes.
 func Pattern(text string) *pattern.Pattern {
-	opt := pattern.Options{IgnoreCase: IgnoresCase(text), Grep: true}
+	opt := pattern.Options{IgnoreCase: IgnoresCase(text), Grep: true, JSON: true}
 	if either, err := pattern.Compile([]string{text}, []string{text}, opt); err == nil {
 		return either
 	}
