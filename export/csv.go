@@ -83,7 +83,7 @@ func (c *CSV) readable(b []byte, decoded *registry.Value) (text, format string) 
 		return "", "null"
 	case c.options.Redact:
 		return hashOf(b), "sha256"
-	case decoded != nil && !decoded.Failed():
+	case decoded != nil && !decoded.Failed() && decoded.Window == nil: // The decoded key would lack its window.
 		return string(recordjson.AppendPrintable(nil, string(decoded.JSON()))), "decoded"
 	case isPlainText(b):
 		return string(b), "text"

@@ -12,53 +12,72 @@ import (
 
 	"kafsck/internal/base/jsonescape"
 	"kafsck/internal/formats/jsonpath"
+	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 )
 
 // decodedFields are the key and the value, as text and as decoded with their schemas.
 var decodedFields = slices.Concat(
-	payloadFields("key", "decodedKey", "as text, decoded with --value-format schema", func(l *Line) ([]byte, *registry.Value) { return l.Record.Key, l.Schema.Key }),
-	payloadFields("value", "decodedValue", "as text, decoded with --value-format schema; nil is a tombstone", func(l *Line) ([]byte, *registry.Value) { return l.Record.Value, l.Schema.Value }),
+	payloadFields("key", "decodedKey", "as text, decoded with --value-format schema", keyOf),
+	payloadFields("value", "decodedValue", "as text, decoded with --value-format schema; nil is a tombstone", valueOf),
 )
 
-func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *registry.Value)) []Field {
+// payload is a key or value in all its forms.
+type payload struct {
+	stored []byte
+	own    []byte // see Line.OwnKey
+	schema *registry.Value
+	form   *readable.Form
+}
+
+func keyOf(l *Line) payload { return payload{l.Record.Key, l.OwnKey, l.Schema.Key, l.Readable.Key} }
+
+func valueOf(l *Line) payload {
+	return payload{l.Record.Value, l.OwnValue, l.Schema.Value, l.Readable.Value}
+}
+
+// content returns what the application sees, as far as that is known.
+func (p payload) content() []byte {
+	if decoded := p.schema.JSON(); decoded != nil {
+		return decoded
+	}
+	return p.form.Or(p.stored)
+}
+
+func payloadFields(name, decodedName, doc string, part func(*Line) payload) []Field {
 	content := func(l *Line) []byte {
-		raw, v := part(l)
-		if v == nil {
-			return raw
+		p := part(l)
+		if p.form.Needs(p.schema).Failed() {
+			return nil
 		}
-		return v.JSON()
+		return p.content()
 	}
 	stored := bytesMaybe(name, doc+"; "+name+".NAME is short for "+decodedName+".NAME", func(l *Line) []byte {
-		raw, v := part(l)
-		if !l.ShowsDecoded || v == nil || v.Failed() {
-			return raw
+		p := part(l)
+		if !l.ShowsDecoded || p.schema.JSON() == nil {
+			return p.stored
 		}
-		return decodedText(v)
+		return decodedText(p.schema)
 	})
 	stored.inside = content
 	stored.payload = true
 	other := bytesMaybe(name, "", func(l *Line) []byte {
-		raw, v := part(l)
+		p := part(l)
 		switch {
-		case v == nil && name == "key":
-			return l.OwnKey
-		case v == nil:
-			return l.OwnValue
-		case v.Failed():
-			return nil
+		case p.schema.JSON() == nil:
+			return p.form.Or(p.own)
 		case l.ShowsDecoded:
-			return raw
+			return p.stored
 		}
-		return decodedText(v)
+		return decodedText(p.schema)
 	})
 	other.payload = true
-	unescaped := bytesMaybe(name, "", func(l *Line) []byte { return jsonescape.Text(content(l)) })
+	unescaped := bytesMaybe(name, "", func(l *Line) []byte { return jsonescape.Text(part(l).content()) })
 	unescaped.payload = true
 	stored.otherForms = map[textForm]*Field{otherForm: &other, unescapedForm: &unescaped}
 	decoded := Field{Name: decodedName, Type: Open, Maybe: true, Doc: "decoded with its schema, or as plain JSON", inside: content, payload: true}
 	schema := document(name+"Schema", "the id, format and name of its schema, or an error", func(l *Line) json.Marshaler {
-		_, v := part(l)
+		v := part(l).schema
 		if v == nil {
 			return nil
 		}
@@ -145,7 +164,7 @@ func (c *Condition) UndecodableCause(l *Line) string {
 	if isInternal := l.Decoded != nil || l.Metadata != nil || l.Control != nil || l.Why != ""; isInternal || l.Record == nil {
 		return ""
 	}
-	return string(cmp.Or(c.value.undecodable(l, l.Record.Value, l.Schema.Value), c.key.undecodable(l, l.Record.Key, l.Schema.Key)))
+	return string(cmp.Or(c.value.undecodable(l, valueOf(l)), c.key.undecodable(l, keyOf(l))))
 }
 
 // payloadUse says how a condition uses the key or the value.
@@ -155,12 +174,15 @@ func (c *Condition) useOf(name, decodedName string) payloadUse {
 	return payloadUse{c.reads(name, decodedName), c.comparesContent(name)}
 }
 
-func (u payloadUse) undecodable(l *Line, raw []byte, v *registry.Value) registry.Cause {
+func (u payloadUse) undecodable(l *Line, p payload) registry.Cause {
+	v := p.form.Needs(p.schema)
 	needsDecoding := u.readsFields || l.ShowsDecoded && u.comparesContent
 	switch {
+	case p.form.Cause() != "" && needsDecoding:
+		return p.form.Cause()
 	case v.Failed() && needsDecoding:
 		return v.Cause()
-	case v == nil && u.readsFields && registry.IsOpaque(raw):
+	case v == nil && u.readsFields && registry.IsOpaque(p.content()):
 		return registry.CauseOpaque
 	}
 	return ""
@@ -170,10 +192,15 @@ func (u payloadUse) undecodable(l *Line, raw []byte, v *registry.Value) registry
 func (c *Condition) comparesContent(name string) bool {
 	return slices.ContainsFunc(c.slots, func(s slot) bool {
 		f := s.field[Record]
-		return f != nil && f.Name == name && nil != ast.Find(c.program.Node(), func(n ast.Node) bool {
-			id, ok := n.(*ast.IdentifierNode)
-			return ok && id.Value == s.name
-		})
+		return f != nil && f.Name == name && c.usesValue(s)
+	})
+}
+
+// usesValue reports whether the condition uses a slot for more than a test for nil.
+func (c *Condition) usesValue(s slot) bool {
+	return nil != ast.Find(c.program.Node(), func(n ast.Node) bool {
+		id, ok := n.(*ast.IdentifierNode)
+		return ok && id.Value == s.name
 	})
 }
 

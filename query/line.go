@@ -5,6 +5,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
+	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 	"kafsck/segment"
 )
@@ -27,6 +28,7 @@ type Line struct {
 	OwnKey, OwnValue []byte
 	Why              string          // why Metadata and Decoded are both nil; "" if nothing is missing
 	Schema           registry.Record // the key and value, decoded with their schemas
+	Readable         readable.Record // the text that they have without a schema
 	// ShowsDecoded makes key and value stand for Schema instead of the stored bytes.
 	ShowsDecoded bool
 

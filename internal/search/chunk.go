@@ -36,6 +36,7 @@ type testedBatch struct {
 	// chunk.kept has the batch or its header at [start, end), and any decompressed payload at [end, payloadEnd).
 	start, end, payloadEnd int32
 	searched, undecoded    int32
+	otherFraming           int32
 	found                  *Result // nil if there is nothing to report
 }
 
@@ -43,7 +44,9 @@ type testedBatch struct {
 func (c *chunk) add(p *Part) {
 	raw := p.Frame.Raw
 	b := testedBatch{position: p.Frame.Pos, start: int32(len(c.kept)), searched: int32(p.Searched), undecoded: int32(p.Undecoded)}
-	if len(p.Hits) > 0 || len(p.Untested) > 0 || p.Err != nil {
+	b.otherFraming = int32(p.OtherFraming)
+	hasRareDoubts := len(p.Untested) > 0 || p.NoTime > 0 || p.NoEpoch > 0
+	if len(p.Hits) > 0 || hasRareDoubts || p.Err != nil {
 		b.found = &Result{Hits: slices.Clone(p.Hits), Doubts: p.Doubts, Err: p.Err}
 		c.hits += len(p.Hits)
 	} else {
@@ -66,6 +69,7 @@ func (c *chunk) result(b *testedBatch) (r Result) {
 	}
 	r.Searched = int64(b.searched)
 	r.Undecoded = int64(b.undecoded)
+	r.OtherFraming = int64(b.otherFraming)
 	if b.payloadEnd > b.end {
 		r.payload = c.kept[b.end:b.payloadEnd]
 	}

@@ -1,10 +1,14 @@
 package search
 
-import "kafsck/internal/formats/registry"
+import (
+	"kafsck/internal/formats/readable"
+	"kafsck/internal/formats/registry"
+)
 
-// mayNameSchemas reports whether one of the records in a decompressed batch may refer to a schema. Nearly every record of a
-// search passes through here, so it reads only the lengths and a few bytes. Whatever is malformed is left to the decoder.
-func mayNameSchemas(b []byte) bool {
+// mayNeedDecoding reports whether one of the records in a decompressed batch may refer to a schema, or have a compressed
+// value. Nearly every record of a search passes through here, so it reads only the lengths and a few bytes.
+// Whatever is malformed is left to the decoder.
+func mayNeedDecoding(b []byte) bool {
 	// The next record is found by the length alone, so that the processor can work on several at once.
 	for end := 0; end < len(b); {
 		length, start := lengthAt(b, end)
@@ -21,7 +25,7 @@ func mayNameSchemas(b []byte) bool {
 		}
 		length, start = lengthAt(record, at)
 		at = start + length
-		if at >= end || registry.MayBeFramed(record[start:at]) { // the value
+		if at >= end || registry.MayBeFramed(record[start:at]) || readable.MayBeCompressed(record[start:at]) { // the value
 			return true
 		}
 		var headers int

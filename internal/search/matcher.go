@@ -81,6 +81,7 @@ type Matcher struct {
 	// searchesKey and searchesValue say in which of the two it looks for a text, both as stored and as decoded.
 	searchesKey, searchesValue bool
 	whereSearches              bool // the condition is among the reasons for those
+	comparesTime               bool // the condition does
 
 	// These are reused, to avoid allocations for each record.
 	part    Part
@@ -99,6 +100,7 @@ func (s *Search) newMatcher(limit int64) *Matcher {
 		m.where = where.Matcher()
 		m.needsSchemas = where.NeedsSchemas()
 		m.readsShown = where.ReadsKeyOrValue()
+		m.comparesTime = where.ComparesTime(query.Record) || where.ComparesTime(query.LegacyRecord)
 		key, value := where.SearchesText()
 		m.whereSearches = key || value
 		m.searchesKey = m.searchesKey || key
@@ -159,7 +161,7 @@ func (m *Matcher) mayDecode(log *Log, payload []byte) bool {
 	if m.needsSchemas || m.readsOwnText(log) {
 		return true
 	}
-	return m.usesSchemas(log) && mayNameSchemas(payload)
+	return m.usesSchemas(log) && mayNeedDecoding(payload)
 }
 
 func (m *Matcher) usesSchemas(log *Log) bool {
@@ -184,6 +186,7 @@ func (m *Matcher) eachRecord(log *Log, p *Part, hasLiterals, mayDecode bool) {
 		}
 		index++
 		p.badMessage = p.badMessage || r.BadCRC
+		log.CountUnjudged(r, &p.Caveats)
 		if !log.selects(r) {
 			continue
 		}

@@ -80,7 +80,9 @@ type Log struct {
 	Topic    string
 	Metadata bool                // the file belongs to the metadata log
 	Internal internaltopic.Topic // 0 unless it belongs to one of Kafka's own topics
-	Schemas  *registry.Registry  // nil if none are known
+	// Recognised means that only the content of the file shows that it is one of Kafka's own.
+	Recognised bool
+	Schemas    *registry.Registry // nil if none are known
 	// ShowsDecoded means that the user sees keys and values as their schemas decode them.
 	ShowsDecoded bool
 	// Describes, if set, lets one of Kafka's own records satisfy Query.Pattern or Query.Keys by the way in which the caller
@@ -96,17 +98,36 @@ func (l *Log) isOwn() bool { return l.Metadata || l.Internal != 0 }
 func (l *Log) excludes(h *batch.Header) bool {
 	isOlder := l.Times.Given && h.MaxTimestamp < l.Times.First
 	inOffsets := l.Offsets.Overlaps(h.BaseOffset, max(h.BaseOffset, h.LastOffset()))
-	return isOlder || !inOffsets || !l.Epochs.Contains(int64(h.PartitionLeaderEpoch))
+	isOutside := isOlder || !l.Epochs.Contains(int64(h.PartitionLeaderEpoch))
+	return !inOffsets || (isOutside && !l.CannotJudge(h))
+}
+
+// CannotJudge reports whether a header shows that some of its records lack what a range tests.
+func (l *Log) CannotJudge(h *batch.Header) bool {
+	return (l.Times.Given && min(h.BaseTimestamp, h.MaxTimestamp) < 0) || (l.Epochs.Given && h.PartitionLeaderEpoch < 0)
 }
 
 // includes reports whether all records of a batch that is not excluded are within the ranges. No header has the lowest
 // timestamp.
 func (l *Log) includes(h *batch.Header) bool {
-	return !l.Times.Given && l.Offsets.Contains(h.BaseOffset) && l.Offsets.Contains(h.LastOffset())
+	inOffsets := l.Offsets.Contains(h.BaseOffset) && l.Offsets.Contains(h.LastOffset())
+	return inOffsets && !l.Times.Given && !l.CannotJudge(h)
 }
 
 // selects reports whether a record is within the ranges. The old formats have no leader epoch.
 func (l *Log) selects(r *records.Record) bool {
 	inEpochs := !l.Epochs.Given || r.Legacy == nil && l.Epochs.Contains(int64(r.Frame.Batch.PartitionLeaderEpoch))
 	return inEpochs && l.Offsets.Contains(r.Offset) && l.Times.Contains(r.Timestamp)
+}
+
+// CountUnjudged counts a data record within the offsets if it lacks what another range tests.
+func (l *Log) CountUnjudged(r *records.Record, c *Caveats) {
+	if !l.Offsets.Contains(r.Offset) || isControl(r) {
+		return
+	}
+	epoch := r.Frame.Batch.PartitionLeaderEpoch
+	if r.Legacy != nil {
+		epoch = -1
+	}
+	c.CountUnjudged(l.Times, l.Epochs, r.Timestamp, epoch)
 }

@@ -32,8 +32,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // and the offsets of that frame are meaningful. With one record in each batch, that saves most of the work.
 func (r *Reader) SkipQuietBatches() { r.skipsQuiet = true }
 
-// decidesByBytes reports whether a batch has nothing to report if its stored records lack the literal texts and name no
-// schema.
+// decidesByBytes reports whether a batch has nothing to report if its stored records lack the literal texts and need no
+// decoding.
 func (m *Matcher) decidesByBytes(log *Log) bool {
 	hasRange := log.Offsets.Given || log.Times.Given || log.Epochs.Given
 	return !hasRange && m.where == nil && !log.isOwn()
@@ -80,7 +80,7 @@ func (w *worker) quietBatch() (size int, h *[batch.HeaderSize]byte) {
 	}
 	payload := w.unseen[batch.HeaderSize:size]
 	isIntact := crc32.Checksum(w.unseen[attributesField:size], castagnoli) == uint32(int32Field(h, crcField))
-	if !isIntact || w.mayHaveLiterals(size) || mayNameSchemas(payload) {
+	if !isIntact || w.mayHaveLiterals(size) || mayNeedDecoding(payload) {
 		return 0, nil
 	}
 	return size, h

@@ -8,6 +8,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/formats/jsonpath"
+	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
 	"kafsck/query"
@@ -22,9 +23,17 @@ func (m *Matcher) Record(log *Log, r *records.Record, doubts *Doubts) bool {
 	return m.test(log, r, true, doubts)
 }
 
-// Decode returns a record of the log, with what its schemas give if withSchemas is set.
-func (l *Log) Decode(r *records.Record, withSchemas bool) (rec dumprecord.Record) {
+// Decode returns a record of the log, with what its schemas give if withSchemas is set. What kafsck concludes from the content
+// alone is only for people, because programs rely on the fields that a file's name gives.
+func (l *Log) Decode(r *records.Record, withSchemas, forPeople bool) (rec dumprecord.Record) {
+	if l.Recognised && !forPeople {
+		l = &Log{Topic: l.Topic, Schemas: l.Schemas}
+	}
 	l.decode(r, withSchemas, &rec)
+	if forPeople {
+		rec.MakeReadable(l.Topic)
+		rec.Schema = rec.NeededSchemas()
+	}
 	return rec
 }
 
@@ -49,14 +58,20 @@ func (m *Matcher) test(log *Log, r *records.Record, hasLiterals bool, doubts *Do
 	}
 	rec := &m.decoded
 	log.decode(r, m.usesSchemas(log), rec)
-	matches := hasLiterals || rec.Schema != registry.Record{} || m.readsOwnText(log)
+	if m.searchesValue || m.needsSchemas {
+		rec.MakeReadable(log.Topic)
+	} else if m.searchesKey && !log.isOwn() {
+		rec.Readable.Key = readable.Key(log.Topic, rec.Key, rec.Value)
+	}
+	isDecoded := rec.Schema != registry.Record{} || rec.Readable != readable.Record{}
+	matches := hasLiterals || isDecoded || m.readsOwnText(log)
 	var cause registry.Cause
 	lacksText := false // It may be in a text that was not decoded.
 	if m.query.readsText() {
 		lacksText = !matches || !m.hasText(log, r)
 		matches = !isControl(r) && lacksText == m.query.Invert
 		if lacksText && log.ShowsDecoded {
-			cause = m.undecodedText()
+			cause = m.undecodedText().Cause()
 		}
 	}
 	if m.where != nil {
@@ -69,10 +84,17 @@ func (m *Matcher) test(log *Log, r *records.Record, hasLiterals bool, doubts *Do
 			cause = causeFailed
 		}
 	}
+	if lacksText && m.searchesValue {
+		cause = cmp.Or(rec.Readable.Value.Cause(), cause)
+	}
+	lacksTime := m.comparesTime && r.Timestamp < 0 && !log.Times.Given // A range has counted the record already.
+	if lacksTime && !matches {
+		doubts.NoTime++
+	}
 	if cause != "" {
 		doubts.Untested.Add(cause, log.At, r.Offset, rec.Schema)
-	} else if lacksText && m.undecodedText() != "" {
-		doubts.Undecoded++
+	} else if lacksText {
+		doubts.countUndecoded(m.undecodedText())
 	}
 	return matches
 }
@@ -93,6 +115,7 @@ func (m *Matcher) describe(log *Log) {
 	l.Control = rec.Control
 	l.Why = rec.Why
 	l.Schema = rec.Schema
+	l.Readable = rec.Readable
 	l.ShowsDecoded = log.ShowsDecoded
 	l.Metadata = nil
 	if rec.Metadata != nil {
@@ -131,7 +154,7 @@ func (m *Matcher) hasKey(decodedKey []byte) bool {
 	isWanted := func(key []byte) bool {
 		return key != nil && slices.ContainsFunc(m.query.Keys, func(wanted []byte) bool { return bytes.Equal(key, wanted) })
 	}
-	if isWanted(m.decoded.Key) || isWanted(decodedKey) {
+	if isWanted(m.decoded.Key) || isWanted(decodedKey) || isWanted(m.decoded.Readable.Key.Content()) {
 		return true
 	}
 	return bytes.HasPrefix(decodedKey, []byte(`"`)) && isWanted([]byte(jsonpath.Unquote(decodedKey)))
@@ -148,19 +171,21 @@ func (m *Matcher) hasPattern(decodedKey, decodedValue []byte) bool {
 		return true
 	case has(decodedKey) || has(decodedValue):
 		return true
+	case has(rec.Readable.Key.Content()) || has(rec.Readable.Value.Content()):
+		return true
 	case rec.Decoded != nil && rec.Decoded.Type != "" && has([]byte(rec.Decoded.Type)):
 		return true
 	}
 	return slices.ContainsFunc(rec.Headers, func(h batch.RecordHeader) bool { return has(h.Value) || has([]byte(h.Key)) })
 }
 
-// undecodedText says why a decoded text is missing in which the query had to look, or returns "".
-func (m *Matcher) undecodedText() (cause registry.Cause) {
-	if m.searchesValue {
-		cause = m.decoded.Schema.Value.Cause()
+// undecodedText returns the schema of a key or value in which the query had to look, if that could not be applied.
+func (m *Matcher) undecodedText() *registry.Value {
+	switch needed := m.decoded.NeededSchemas(); {
+	case m.searchesValue && needed.Value.Failed():
+		return needed.Value
+	case m.searchesKey && needed.Key.Failed():
+		return needed.Key
 	}
-	if m.searchesKey {
-		cause = cmp.Or(cause, m.decoded.Schema.Key.Cause())
-	}
-	return cause
+	return nil
 }

@@ -12,15 +12,13 @@ import (
 // Doubts counts the records that may match although a search has not found them.
 type Doubts struct {
 	Untested Untested
-	// Undecoded counts the records with a schema that were searched only as stored, and did not match. If the user has
-	// asked for their decoded form, they are Untested instead.
-	Undecoded int64
+	Caveats
 }
 
 // Merge adds the counts of later records.
 func (d *Doubts) Merge(later Doubts) {
 	d.Untested.Merge(later.Untested)
-	d.Undecoded += later.Undecoded
+	d.Caveats.Add(later.Caveats)
 }
 
 // Untested counts the records that a query could not look into. It has one element for each cause.

@@ -169,7 +169,9 @@ func (o *Options) logsOf(c *logdir.Case) (logs []*target) {
 
 // searchFile describes a file of record batches for a search within the ranges.
 func (o *Options) searchFile(t *target, schemas *Schemas) *search.File {
-	f := &search.File{Log: schemas.logAt(t.place(), t.decoder()), Content: t.file, BaseOffset: t.baseOffset, NextBaseOffset: cmp.Or(t.nextBaseOffset, -1)}
+	recognised := o.recognise(t)
+	f := &search.File{Log: schemas.logAt(t.place(), cmp.Or(recognised, t.decoder())), Content: t.file, BaseOffset: t.baseOffset, NextBaseOffset: cmp.Or(t.nextBaseOffset, -1)}
+	f.Recognised = recognised != kindNone
 	f.Offsets = o.Offsets.Range
 	f.Times = o.Times.Range
 	f.Epochs = o.Epochs.Range

@@ -19,7 +19,7 @@ import (
 
 // dumpLog decodes a file of record batches.
 func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64) error {
-	l := logDump{Dumper: d, t: t, size: size, nextOffset: t.baseOffset, decompressor: batch.NewDecompressor(batch.DefaultLimit), decoder: t.decoder()}
+	l := logDump{Dumper: d, t: t, size: size, nextOffset: t.baseOffset, decompressor: batch.NewDecompressor(batch.DefaultLimit)}
 	if !d.hasFilter() {
 		l.printHeading() // With a filter, the heading waits for the first match.
 	}
@@ -118,7 +118,6 @@ type logDump struct {
 	size           int64
 	headingPrinted bool
 	decompressor   *batch.Decompressor
-	decoder        Kind // the format of its records; kindNone for a user topic
 
 	// pending holds the frames that are not batches. They have no offsets of their own, so only the
 	// next batch shows whether they lie within --offsets.
@@ -174,6 +173,9 @@ func (l *logDump) addFrame(ctx context.Context, p *search.Part) {
 	// A search has tested the records themselves, which a damaged header may contradict.
 	inRanges := (inHeaderRanges || len(p.Hits) > 0) && l.Positions.Overlaps(f.Pos, f.End()-1)
 	wanted := inRanges && l.where.batch(f)
+	if !wanted || !l.Records {
+		l.countUnjudged(f)
+	}
 	l.flush(first, wanted)
 	if last >= first && last < math.MaxInt64 {
 		l.nextOffset = last + 1

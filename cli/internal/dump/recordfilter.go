@@ -72,7 +72,7 @@ func (w *RecordFilter) SearchAhead(ctx context.Context, sources []*export.Source
 			if !isSame || result.Err != nil || len(result.Untested) > 0 {
 				return nil, false
 			}
-			w.doubts.Undecoded += result.Undecoded
+			w.doubts.Caveats.Add(result.Caveats)
 			*dropped += result.Searched - int64(len(result.Hits))
 			return result.Hits, true
 		}

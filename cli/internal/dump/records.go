@@ -3,6 +3,7 @@ package dump
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"kafsck/batch"
@@ -11,6 +12,7 @@ import (
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
 	"kafsck/report"
+	"kafsck/segment"
 )
 
 // records prints the wanted records of a batch, or of a message of format 0 or 1.
@@ -27,6 +29,7 @@ func (l *logDump) records(ctx context.Context, p *search.Part) {
 		if l.stopped(ctx) {
 			return
 		}
+		l.file.CountUnjudged(r, &l.caveats)
 		if l.Offsets.Contains(r.Offset) && l.Times.Contains(r.Timestamp) {
 			l.record(ctx, r)
 		}
@@ -37,8 +40,9 @@ func (l *logDump) records(ctx context.Context, p *search.Part) {
 func (l *logDump) matches(ctx context.Context, p *search.Part) {
 	l.searched += p.Searched
 	if l.where != nil {
-		l.where.doubts.Merge(p.Doubts)
+		l.where.doubts.Untested.Merge(p.Untested)
 	}
+	l.caveats.Add(p.Caveats)
 	if l.window.skipsAll(len(p.Hits)) {
 		return
 	}
@@ -55,11 +59,31 @@ func (l *logDump) matches(ctx context.Context, p *search.Part) {
 	}
 }
 
+// countUnjudged counts the records of a frame that lack what a filter tests. It is for a frame whose records are not printed, so
+// it decodes them only if the header gives a reason.
+func (l *logDump) countUnjudged(f *segment.Frame) {
+	log := l.file.Log
+	if l.where != nil && l.where.comparesBatchTime && !log.Times.Given {
+		log.Times = between(math.MinInt64, math.MaxInt64).Range
+	}
+	header := &f.Batch.Header
+	if f.Kind == segment.Legacy {
+		header = &batch.Header{PartitionLeaderEpoch: -1, MaxTimestamp: f.Legacy.Timestamp}
+	}
+	if !log.CannotJudge(header) || !l.Positions.Overlaps(f.Pos, f.End()-1) {
+		return
+	}
+	for r, err := range records.Of(f, l.decompressor) {
+		if err == nil {
+			log.CountUnjudged(r, &l.caveats)
+		}
+	}
+}
+
 // record prints and counts a record.
 func (l *logDump) record(ctx context.Context, r *records.Record) {
 	rec := &l.decoded
-	*rec = dumprecord.Of(r)
-	decodeRecord(rec, l.decoder)
+	*rec = l.file.Decode(r, false, l.IsForPeople(l.App))
 	if !l.App.JSON { // each field of dump's JSON is a name in --where, which does not know these facts
 		rec.Mark(l.marker.FactsOf(ctx, r, l.file))
 	}

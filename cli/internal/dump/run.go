@@ -126,6 +126,7 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	sum.NotAsked = d.where.skippedKinds()
 	d.where.printSkipped(d.out)
 	d.schemas.Report(a)
+	d.schemas.NoteCaveats(a, d.caveats)
 	d.unsearched.Report(a)
 	sum.Unsearched = d.unsearched.Bytes
 	sum.DamageNotShown = d.notShown.frames > 0

@@ -70,6 +70,7 @@ func (s *Schemas) attach(partition string, r *report.DumpRecord) (failure string
 		return ""
 	}
 	r.Schema = s.decode(partition, r)
+	r.Schema = r.NeededSchemas()
 	if failure = r.Schema.Failure(); failure != "" {
 		s.failed.Add(cmp.Or(r.Schema.Value.Cause(), r.Schema.Key.Cause()), query.Place{Partition: partition}, r.Offset, r.Schema)
 	}
@@ -101,24 +102,28 @@ func (s *Schemas) Report(a *console.App) {
 	}
 	s.ListFailures(a, failures)
 	if s.where != nil {
-		s.NoteUndecoded(a, s.where.doubts.Undecoded)
+		s.NoteCaveats(a, s.where.doubts.Caveats)
 	}
 }
 
-// NoteUndecoded says how many records a search saw only as stored. That does not make its result incomplete, because the
-// user has not asked for their decoded form.
-func (s *Schemas) NoteUndecoded(a *console.App, count int64) {
-	if count == 0 || a.Quiet {
-		return
-	}
-	for _, problem := range s.problems {
-		a.Complain("%s", problem)
+// NoteCaveats says how many records lacked something that a filter could have used. That does not make its result incomplete:
+// the user has not asked for their decoded form, and no reader knows a time that was never stored.
+func (s *Schemas) NoteCaveats(a *console.App, c search.Caveats) {
+	if a.Quiet {
+		c = search.Caveats{NoTime: c.NoTime, NoEpoch: c.NoEpoch} // A quiet export must not lack these records without a word.
 	}
 	remedy := "--value-format schema says why"
-	if s.registry.Empty() {
-		remedy = "add --schemas with a copy of " + registry.Topic + "-0 or a folder of schemas"
+	if c.Undecoded > c.OtherFraming {
+		for _, problem := range s.problems {
+			a.Complain("%s", problem)
+		}
+		if s.registry.Empty() {
+			remedy = "add --schemas with a copy of " + registry.Topic + "-0 or a folder of schemas"
+		}
 	}
-	a.Complain("note: %s with a schema %s not decoded, so only the stored bytes were searched; %s", words.Records(count), words.Plural(count, "was", "were"), remedy)
+	for _, note := range c.Notes(remedy) {
+		a.Complain("note: %s", note)
+	}
 }
 
 // ListFailures prints a line for each cause why records could not be decoded.

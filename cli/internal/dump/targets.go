@@ -38,6 +38,7 @@ type Dumper struct {
 	window     window // of the current log
 	searched   int64  // records
 	unsearched Unsearched
+	caveats    search.Caveats
 	notShown   damageCount // frames that were read, less those that were printed
 
 	marker  *Marker      // of the current listing or directory

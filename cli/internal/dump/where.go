@@ -25,6 +25,8 @@ type whereFilter struct {
 	line    query.Line           // reused, to avoid an allocation for each line
 	lacking map[*query.Kind]bool // kinds of lines that were skipped because they lack a field of the condition
 
+	comparesBatchTime bool
+
 	schemas  *Schemas
 	search   *search.Search // tests the records
 	doubts   search.Doubts
@@ -75,6 +77,7 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 		return nil, whereUsageError(err)
 	}
 	w := &whereFilter{Condition: c, matcher: c.Matcher(), records: opt.Records, lacking: map[*query.Kind]bool{}}
+	w.comparesBatchTime = c.ComparesTime(query.Batch)
 	w.search = search.New(search.Query{Where: c})
 	return w, nil
 }

@@ -229,9 +229,12 @@ func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 // --offsets.
 func (x *Exporter) keeps(r *export.Record) bool {
 	o := x.o
-	switch {
-	case o.Lost && (!o.Offsets.Contains(r.Offset) || o.Picked != nil && !covers(o.Picked[r.Partition], r.Offset)):
+	isPicked := !o.Lost || o.Picked == nil || covers(o.Picked[r.Partition], r.Offset)
+	if !isPicked || (o.Lost && !o.Offsets.Contains(r.Offset)) {
 		return false
+	}
+	x.unjudged.CountUnjudged(o.Times.Range, o.Epochs.Range, r.Timestamp, r.LeaderEpoch)
+	switch {
 	case !o.Times.Contains(r.Timestamp) || !o.Epochs.Contains(int64(r.LeaderEpoch)):
 		return false
 	case o.Committed && (r.Control || r.State != export.None && r.State != export.Committed && r.State != export.Unknown):

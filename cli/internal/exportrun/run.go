@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/search"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/report"
@@ -37,6 +38,7 @@ type Exporter struct {
 	hasHeldLoss bool
 	// filtered counts the restorable records that a filter dropped from an export with --lost.
 	filtered      int64
+	unjudged      search.Caveats // the records that lack what --times or --epochs tests
 	lost          []*receipt.ExportedPartition
 	removed       []*receipt.RemovedPartition
 	removedTopics map[string]bool
@@ -122,6 +124,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	}
 	a.ComplainAll(s.Errors())
 	x.schemas.Report(a)
+	x.schemas.NoteCaveats(a, x.unjudged)
 	text.Unsearched = x.schemas.Unsearched()
 
 	if n := len(text.Untold); n > 0 && !text.SavedAll() { // partitions without a leader have lost nothing yet

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/cli/internal/dump"
 	"kafsck/incident"
+	"kafsck/internal/search"
 	"kafsck/logdir"
 )
 
@@ -21,19 +22,18 @@ type log struct {
 
 // logCopy is the segments of a log that have the same directory and suffix, in the order of their offsets.
 type logCopy struct {
-	dir    string
-	broker *incident.BrokerRef // nil if unknown
-	aside  string              // why Kafka does not serve these files, such as ".deleted"; "" if it does
-	files  []dump.LogFile
-	names  map[string]bool // of the files
-	// undecoded is the count of search.Doubts for the files that were searched so far.
-	undecoded int64
+	dir     string
+	broker  *incident.BrokerRef // nil if unknown
+	aside   string              // why Kafka does not serve these files, such as ".deleted"; "" if it does
+	files   []dump.LogFile
+	names   map[string]bool // of the files
+	caveats search.Caveats  // of the files that were searched so far
 }
 
-// undecoded returns the count of the copy that has most, so that replicas do not multiply it.
-func (l *log) undecoded() (most int64) {
+// caveats returns the counts of the copy that has most, so that replicas do not multiply them.
+func (l *log) caveats() (most search.Caveats) {
 	for _, c := range l.copies {
-		most = max(most, c.undecoded)
+		most.AddCopy(c.caveats)
 	}
 	return most
 }

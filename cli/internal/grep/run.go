@@ -57,6 +57,7 @@ type run struct {
 	totals     report.GrepTotals
 	unsearched dump.Unsearched
 	untested   search.Untested
+	caveats    search.Caveats
 	changed    input.Changes
 }
 
@@ -102,7 +103,7 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 		return exit.ErrInterrupted
 	}
 	for _, l := range logs {
-		g.totals.Undecoded += l.undecoded()
+		g.caveats.Add(l.caveats())
 	}
 	if g.totals.Matches == 0 && opt.MaxCount != 0 && !opt.InFolder { // only "no match" is a claim about all partitions
 		in.ReportAbsent()
@@ -169,7 +170,7 @@ func (g *run) print(ctx context.Context, l *log, same []*hit) error {
 // except where that would hide the match.
 func (g *run) decode(h *hit) report.DumpRecord {
 	isAuto := g.text.Values == report.ValueAuto
-	rec := h.file.Decode(h.Record, isAuto || h.file.ShowsDecoded)
+	rec := h.file.Decode(h.Record, isAuto || h.file.ShowsDecoded, g.opt.IsForPeople(g.app))
 	if !isAuto {
 		return rec
 	}
@@ -210,6 +211,7 @@ func (g *run) finish(schemas *dump.Schemas, notes []logdir.Note) error {
 		g.failed(e.Path, e.Err)
 	}
 	totals.Unsearched = g.unsearched.Bytes
+	totals.Undecoded = g.caveats.Undecoded
 	totals.Untested = g.untested.Total()
 	totals.Searched -= totals.Untested
 	switch {
@@ -235,7 +237,7 @@ func (g *run) finish(schemas *dump.Schemas, notes []logdir.Note) error {
 			a.Complain(`hint: as in grep -E, | separates alternatives, and \| is the character itself`)
 		}
 	}
-	schemas.NoteUndecoded(a, totals.Undecoded)
+	schemas.NoteCaveats(a, g.caveats)
 	if g.opt.Words && totals.Undecoded > 0 && !a.Quiet {
 		a.Complain("warning: -w can miss a word in those records, because the length that is stored before a text may look like a letter; search without -w too")
 	}

@@ -86,7 +86,7 @@ func (g *run) searchFile(ctx context.Context, reader *search.Reader, h *hit, yie
 		}
 		g.totals.Searched += p.Searched
 		g.untested.Merge(p.Untested)
-		h.copy.undecoded += p.Undecoded
+		h.copy.caveats.Add(p.Caveats)
 		if len(p.Hits) == 0 {
 			continue
 		}

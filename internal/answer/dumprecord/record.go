@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"kafsck/batch"
+	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/logs/visibility"
@@ -33,6 +34,8 @@ type Record struct {
 	Secret   bool           // the value holds a password or a key, so only its size and hash are shown
 
 	Schema registry.Record // the key and value, decoded with their schemas
+	// Readable is for people and filters. A key or value that Schema has decoded does not need it.
+	Readable readable.Record
 
 	Visibility visibility.Facts // zero unless the record is a match of grep, or dump marks it
 }
@@ -54,6 +57,18 @@ func (r *Record) Mark(facts visibility.Facts) {
 	if len(facts.Marks()) > 0 {
 		r.Visibility = facts
 	}
+}
+
+// MakeReadable sets Readable, unless Decode has found one of Kafka's own records.
+func (r *Record) MakeReadable(topic string) {
+	if r.Decoded == nil && r.Why == "" {
+		r.Readable = readable.Of(topic, r.Key, r.Value)
+	}
+}
+
+// NeededSchemas returns Schema without the failures that Readable makes up for.
+func (r *Record) NeededSchemas() registry.Record {
+	return registry.Record{Key: r.Readable.Key.Needs(r.Schema.Key), Value: r.Readable.Value.Needs(r.Schema.Value)}
 }
 
 // decodeControl decodes a control record.

@@ -22,8 +22,8 @@ func (d *Decoder) KeyCell(r *Record) string {
 	if r.IsControl() {
 		return ""
 	}
-	if decoded := d.DecodedKey(r); decoded != nil {
-		return Cell(decoded)
+	if decoded, window := d.keyAndWindow(r); decoded != nil {
+		return Cell(decoded) + words.When(window != "", " ("+window+")")
 	}
 	return Cell(r.Key)
 }

@@ -4,6 +4,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/answer/jsonline"
+	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
 	"kafsck/internaltopic"
@@ -26,10 +27,15 @@ type Decoders struct {
 	Schemas *registry.Registry
 	// TopicNames gives the name for a topic id.
 	TopicNames map[string]string
+	// Copied gives the real topic for the name of a copied log, or "" if that is unknown.
+	Copied map[string]string
 }
 
 // For returns the decoder for the logs of a topic.
 func (all Decoders) For(topic string) Decoder {
+	if original, isCopy := all.Copied[topic]; isCopy {
+		topic = original
+	}
 	d := Decoder{topic: topic, metadata: topic == "__cluster_metadata", topicNames: all.TopicNames}
 	// Kafka's own records start with a version number, which only looks like a schema's framing.
 	if d.own, d.internal = internaltopic.TopicOf(topic); !d.IsOwn() {
@@ -37,9 +43,6 @@ func (all Decoders) For(topic string) Decoder {
 	}
 	return d
 }
-
-// Decodes reports whether a record may be shown decoded rather than as its stored bytes.
-func (d *Decoder) Decodes() bool { return d.IsOwn() || d.schemas != nil }
 
 // IsSecret reports whether the value is a password, key or token in the cluster metadata.
 func (d *Decoder) IsSecret(r *batch.Record) bool {
@@ -53,27 +56,40 @@ func (d *Decoder) withSchemas(r *Record) registry.Record {
 	return d.schemas.Decode(d.topic, &r.Record)
 }
 
-// DecodedKey returns the key as JSON if it has a known schema or belongs to one of Kafka's own
-// topics, and nil otherwise.
+// DecodedKey returns the key as people read it, or nil if that is its stored bytes.
 func (d *Decoder) DecodedKey(r *Record) []byte {
-	switch {
-	case r.IsControl():
-	case d.schemas != nil:
-		return d.schemas.Decode(d.topic, &batch.Record{Key: r.Key, Headers: r.Headers}).Key.JSON()
-	case d.internal:
-		if own := d.own.Decode(r.Key, nil); own.KeyDecoded {
-			return own.AppendKeyJSON(nil)
-		}
+	key, _ := d.keyAndWindow(r)
+	return key
+}
+
+// keyAndWindow is DecodedKey, and describes the window that Kafka Streams has appended, if any.
+func (d *Decoder) keyAndWindow(r *Record) (key []byte, window string) {
+	if r.IsControl() || d.metadata {
+		return nil, ""
 	}
-	return nil
+	if d.internal {
+		own := d.own.Decode(r.Key, nil)
+		return own.AppendKeyJSON(nil), ""
+	}
+	schema := d.schemas.Decode(d.topic, &batch.Record{Key: r.Key, Headers: r.Headers}).Key
+	switch form := readable.Key(d.topic, r.Key, r.Value); {
+	case schema != nil && schema.Window != nil:
+		return schema.JSON(), schema.Window.String()
+	case schema.JSON() == nil && form != nil:
+		return form.Content(), form.Label
+	}
+	return schema.JSON(), ""
 }
 
 // DecodedValue is DecodedKey for the value. It also decodes metadata records, without their secrets.
 func (d *Decoder) DecodedValue(r *Record) []byte {
 	switch {
 	case r.IsControl():
-	case d.schemas != nil:
-		return d.withSchemas(r).Value.JSON()
+	case !d.IsOwn():
+		if decoded := d.withSchemas(r).Value.JSON(); decoded != nil {
+			return decoded
+		}
+		return readable.Of(d.topic, r.Key, r.Value).Value.Content()
 	case d.internal:
 		if own := d.own.Decode(r.Key, r.Value); own.Name != "" && own.Err == nil && !own.Tombstone {
 			return own.AppendValueJSON(nil)

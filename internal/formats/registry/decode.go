@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/batch"
+	"kafsck/internal/formats/windowkey"
 )
 
 // Value is a key or value whose framing refers to a schema. Marshalling a Value gives a description
@@ -22,6 +23,8 @@ type Value struct {
 	// Framing names a framing other than Confluent's. kafsck does not decode those, so Error is set.
 	Framing string `json:"framing,omitempty"`
 	Error   string `json:"error,omitempty"`
+	// Window is set if Kafka Streams has appended one to the key.
+	Window *windowkey.Window `json:"window,omitempty"`
 
 	data  json.RawMessage
 	cause Cause
@@ -71,6 +74,9 @@ func (v *Value) Label() string {
 	}
 	if v.Failed() {
 		return label + ": " + v.Error
+	}
+	if v.Window != nil {
+		return label + ", " + v.Window.String()
 	}
 	return label
 }
@@ -148,6 +154,9 @@ func (r *Registry) decodeConfluent(p *part) *Value {
 	if cause, err := v.decode(candidates, b); err != nil {
 		v.cause, v.Error = cause, err.Error()
 	}
+	if p.isKey && v.cause == CauseBadPayload {
+		v.decodeWindowed(candidates, b)
+	}
 	if header == nil && v.GUID == "" && r.isPlainNumber(p, v, candidates) {
 		return nil
 	}
@@ -193,6 +202,18 @@ func (v *Value) decode(candidates []*schema, payload []byte) (cause Cause, err e
 	}
 	v.data = out.Bytes()
 	return "", nil
+}
+
+// decodeWindowed withdraws the failure of a key that consists of a valid payload and a window.
+func (v *Value) decodeWindowed(candidates []*schema, payload []byte) {
+	for key, window := range windowkey.Splits(payload) {
+		windowed := Value{ID: v.ID, GUID: v.GUID, Window: &window}
+		_, err := windowed.decode(candidates, key)
+		if err == nil {
+			*v = windowed
+			return
+		}
+	}
 }
 
 // decodeJSON does not validate: a document that violates its schema is still worth reading.

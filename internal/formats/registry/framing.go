@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/batch"
+	"kafsck/internal/base/visible"
 )
 
 // part is the key or the value of a record.
@@ -91,14 +92,14 @@ func (p *part) hasApicurioHeader() bool {
 
 // otherFraming names the framing of data that lacks Confluent's framing. It returns "" if it recognises none.
 func (p *part) otherFraming() string {
-	const glueVersion, glueUncompressed, glueZlib, glueHeaderSize = 3, 0, 5, 18
+	_, isGlue := GluePayload(p.data)
 	switch b := p.data; {
 	case p.hasApicurioHeader():
 		if json.Valid(b) {
 			return "" // JSON can be shown and filtered without its schema.
 		}
 		return framingApicurio
-	case len(b) >= glueHeaderSize && b[0] == glueVersion && (b[1] == glueUncompressed || b[1] == glueZlib):
+	case isGlue:
 		return framingGlue
 	case len(b) >= 9 && b[0] == 0 && isSmallID(binary.BigEndian.Uint64(b[1:])) && !p.mayBeNumbers():
 		return framingApicurio // a zero byte and an id of eight bytes
@@ -108,6 +109,15 @@ func (p *part) otherFraming() string {
 		return framingContainer
 	}
 	return ""
+}
+
+// GluePayload returns what follows the framing of AWS Glue, which is a version, a codec and the UUID of a schema.
+func GluePayload(b []byte) (payload []byte, isGlue bool) {
+	const version, uncompressed, zlib, headerSize = 3, 0, 5, 18
+	if len(b) < headerSize || b[0] != version {
+		return nil, false
+	}
+	return b[headerSize:], b[1] == uncompressed || b[1] == zlib
 }
 
 func isSmallID(id uint64) bool { return id > 0 && id < 1<<32 }
@@ -153,7 +163,7 @@ func IsOpaque(b []byte) bool {
 	if isNumber := len(b) == 2 || len(b) == 4 || len(b) == 8; isNumber && !mayHaveID {
 		return false
 	}
-	return hasControl(b) || !utf8.Valid(b)
+	return hasControl(b) || (!utf8.Valid(b) && !visible.IsText(b))
 }
 
 // hasControl reports whether b has a control character that is unusual in text. A filter asks this of every record, so

@@ -6,7 +6,7 @@ import "slices"
 var (
 	helpers  = []string{"internal/formats", "internal/files", "internal/base"}
 	decoders = with(helpers, "batch", "segment", "checkpoint", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest")
-	readers  = with(decoders, "replica", "internal/logs", "internal/logs/logseek", "internal/logs/indexrows", "internal/formats/registry", "internal/formats/recordjson", "internal/admin/clusterstate")
+	readers  = with(decoders, "replica", "internal/logs", "internal/logs/logseek", "internal/logs/indexrows", "internal/formats/registry", "internal/formats/readable", "internal/formats/recordjson", "internal/admin/clusterstate")
 	judges   = with(readers, "finding", "broker", "diff", "commitment", "check", "internal/logs/splice", "internal/logs/stored", "internal/admin", "internal/admin/zkstate", "internal/admin/groupreset")
 	answers  = with(judges, "incident", "repair", "internal/answer", "internal/answer/tails")
 )
@@ -49,7 +49,7 @@ var product = rules{
 		{"diff", with(readers, "finding")},
 		{"finding", nil},
 
-		{"query", with(decoders, "internal/formats/registry", "internal/logs/indexrows")},
+		{"query", with(decoders, "internal/formats/registry", "internal/formats/readable", "internal/logs/indexrows")},
 		{"internal/logs", with(decoders, "replica", "internal/logs/logseek", "internal/admin/clusterstate")},
 		{"internal/admin/clusterstate", with(decoders, "broker")},
 		{"broker", with(decoders, "internal/logs/framing")},
@@ -57,6 +57,7 @@ var product = rules{
 		{"replica", with(decoders, "internal/logs/logseek")},
 		{"internal/logs/logseek", decoders},
 		{"internal/formats/recordjson", with(decoders, "internal/formats/registry")},
+		{"internal/formats/readable", with(decoders, "internal/formats/registry")},
 		{"internal/formats/registry", decoders},
 
 		{"epoch", with(helpers, "batch", "segment", "checkpoint")},

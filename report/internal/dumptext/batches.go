@@ -221,12 +221,12 @@ func (t *dumpText) Record(r *DumpRecord) {
 		if decoded != nil {
 			b = append(t.decoded(b, decoded), "\n"+decodedIndent...)
 		}
-		b = opt.Values.appendDecoded(append(b, "key "...), r.Key, r.Schema.Key, t.limit(maxShownKey))
+		b = opt.Values.appendDecoded(append(b, "key "...), r.Key, r.Schema.Key, r.Readable.Key, t.limit(maxShownKey))
 		values := opt.Values
 		if r.Secret {
 			values = ValueRedacted
 		}
-		b = values.appendDecoded(append(b, "  value "...), r.Value, r.Schema.Value, t.limit(maxShownValue))
+		b = values.appendDecoded(append(b, "  value "...), r.Value, r.Schema.Value, r.Readable.Value, t.limit(maxShownValue))
 	}
 	for i, h := range r.Headers {
 		if i == 0 {

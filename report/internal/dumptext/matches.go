@@ -7,6 +7,7 @@ import (
 
 	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 )
 
@@ -46,18 +47,18 @@ func (t *MatchText) Append(b []byte, log, holders string, r *DumpRecord, remark 
 	if r.Decoded != nil && r.Why == "" {
 		b = t.appendOwn(b, r.Decoded)
 	} else {
-		b = t.appendPayload(append(b, "  key "...), r.Key, r.Schema.Key)
+		b = t.appendPayload(append(b, "  key "...), r.Key, r.Schema.Key, r.Readable.Key)
 		b = append(b, "  value "...)
 		if r.Secret {
 			b = ValueRedacted.append(b, r.Value, 0)
 		} else {
-			b = t.appendPayload(b, r.Value, r.Schema.Value)
+			b = t.appendPayload(b, r.Value, r.Schema.Value, r.Readable.Value)
 		}
 	}
 	separator := "  headers "
 	for _, h := range r.Headers {
 		b = t.appendText(append(b, separator...), []byte(h.Key))
-		b = t.appendPayload(append(b, '='), h.Value, nil)
+		b = t.appendBytes(append(b, '='), h.Value)
 		separator = ", "
 	}
 	if remark != "" {
@@ -81,10 +82,20 @@ func (t *MatchText) appendOwn(b []byte, d *Decoded) []byte {
 	return t.appendText(append(b, "  value "...), d.Value)
 }
 
-func (t *MatchText) appendPayload(b, stored []byte, schema *registry.Value) []byte {
-	if decoded := schema.JSON(); decoded != nil {
-		return t.appendText(b, decoded)
+// appendPayload appends a key or value. It prefers the readable form, except where that would hide the match.
+func (t *MatchText) appendPayload(b, stored []byte, schema *registry.Value, form *readable.Form) []byte {
+	switch {
+	case schema.JSON() != nil && schema.Window != nil:
+		return appendLabel(t.appendText(b, schema.JSON()), schema.Window.String())
+	case schema.JSON() != nil:
+		return t.appendText(b, schema.JSON())
+	case form == nil || (t.hasMatch(stored) && !t.hasMatch(form.Or(stored))):
+		return t.appendBytes(b, stored)
 	}
+	return appendLabel(t.appendBytes(b, form.Or(stored)), form.Label)
+}
+
+func (t *MatchText) appendBytes(b, stored []byte) []byte {
 	format := t.Values
 	if format == ValueAuto || format == ValueSchema {
 		format = guess(stored)

@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/jsonpath"
+	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 )
 
@@ -73,15 +74,29 @@ func (f ValueFormat) append(dst, b []byte, max int) []byte {
 	return dst
 }
 
-// appendDecoded shows the decoded form of b if there is one, and names its schema.
-func (f ValueFormat) appendDecoded(dst, b []byte, v *registry.Value, max int) []byte {
-	if v == nil || f == ValueRedacted {
+// appendDecoded shows the decoded or the readable form of b if there is one, and says which it is.
+func (f ValueFormat) appendDecoded(dst, b []byte, v *registry.Value, form *readable.Form, max int) []byte {
+	switch {
+	case f == ValueRedacted:
 		return f.append(dst, b, max)
+	case v.JSON() != nil:
+		return appendLabel(valueBare.append(dst, v.JSON(), max), v.Label())
 	}
-	if !v.Failed() {
-		f, b = valueBare, v.JSON()
+	dst = f.append(dst, form.Or(b), max)
+	if form != nil {
+		dst = appendLabel(dst, form.Label)
 	}
-	return fmt.Appendf(f.append(dst, b, max), " (%s)", visible.Escape(v.Label()))
+	if v != nil {
+		dst = appendLabel(dst, v.Label())
+	}
+	return dst
+}
+
+func appendLabel(dst []byte, label string) []byte {
+	if label == "" {
+		return dst
+	}
+	return fmt.Appendf(dst, " (%s)", visible.Escape(label))
 }
 
 func appendSize(dst, b []byte) []byte {

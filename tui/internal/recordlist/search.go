@@ -231,8 +231,8 @@ func (s *searchScreen) incomplete() string {
 	if untested := s.found.Untested; len(untested) > 0 {
 		reasons = append(reasons, words.Records(untested.Total())+" could not be searched, such as one with "+string(untested[0].Cause)+".")
 	}
-	if n := s.found.Undecoded; n > 0 {
-		reasons = append(reasons, words.Records(n)+" with a schema "+words.Plural(n, "was", "were")+" not decoded, so only the stored bytes were searched. Give --value-format schema and --schemas.")
+	for _, note := range s.found.Notes("give --value-format schema and --schemas") {
+		reasons = append(reasons, note+".")
 	}
 	if s.session.Source.Closing != nil {
 		reasons = append(reasons, "Only the newest evidence was searched; kafsck grep also searches the earlier ones.")

@@ -280,7 +280,7 @@ func (t *table) cellText(r *row, whole *record.Record) string {
 	if whole != nil {
 		d := &r.source.decoder
 		switch column := t.ColumnNames()[t.Col]; {
-		case column == "key" && len(whole.Key) > 0 && !d.Decodes() && visible.IsText(whole.Key):
+		case column == "key" && len(whole.Key) > 0 && d.DecodedKey(whole) == nil && visible.IsText(whole.Key):
 			return visible.Escape(string(whole.Key))
 		case column == "value" && d.DecodedValue(whole) != nil:
 			return visible.Escape(string(d.DecodedValue(whole)))

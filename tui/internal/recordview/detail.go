@@ -16,6 +16,7 @@ import (
 	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
 	"kafsck/tui/internal/ui"
@@ -115,10 +116,16 @@ func (t *layout) origin(r *record.Record) {
 // keyAndValue shows key and value decoded where that is possible, and otherwise as they are stored.
 func (t *layout) keyAndValue(d *record.Decoder, r *record.Record) {
 	rec := d.Decode(r)
+	rec.MakeReadable(d.Topic())
+	schemas := rec.NeededSchemas()
 	if rec.Why != "" {
 		t.problem("This is not a valid record of " + d.Topic() + ": " + rec.Why)
 	}
-	show := func(name string, stored, asJSON []byte, schema *registry.Value) {
+	show := func(name string, stored, asJSON []byte, schema *registry.Value, form *readable.Form) {
+		if form != nil && schema.JSON() == nil {
+			name += words.When(form.Label != "", " ("+form.Label+")")
+			stored = form.Or(stored)
+		}
 		switch {
 		case schema.Failed():
 			t.problem(name + " not decoded: " + schema.Label())
@@ -134,9 +141,9 @@ func (t *layout) keyAndValue(d *record.Decoder, r *record.Record) {
 		}
 	}
 	if !d.IsMetadata() || r.Key != nil {
-		show("key", r.Key, d.DecodedKey(r), rec.Schema.Key)
+		show("key", r.Key, d.DecodedKey(r), schemas.Key, rec.Readable.Key)
 	}
-	show("value", r.Value, d.DecodedValue(r), rec.Schema.Value)
+	show("value", r.Value, d.DecodedValue(r), schemas.Value, rec.Readable.Value)
 }
 
 func (t *layout) bytes(name string, b []byte) { t.field(t.theme.Key, name, b) }

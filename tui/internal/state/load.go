@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 
 	"kafsck/finding"
@@ -8,6 +9,8 @@ import (
 	"kafsck/internal/answer/record"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/ownlog"
 	"kafsck/logdir"
 	"kafsck/tui/internal/ui"
 )
@@ -31,6 +34,7 @@ type OpenedCase struct {
 	Source  *Source
 	Refs    []incident.Ref
 	Brokers []incident.BrokerRef
+	copied  map[string]string // see record.Decoders
 }
 
 // AnalysedChunk holds the partitions that were analysed since the previous result.
@@ -115,7 +119,7 @@ func (w *Session) Load() ui.Task {
 		if err != nil {
 			return err
 		}
-		return &OpenedCase{src, src.Incident.Refs(), src.Incident.Brokers()}
+		return &OpenedCase{src, src.Incident.Refs(), src.Incident.Brokers(), copiedTopics(src.Incident.Case)}
 	}
 }
 
@@ -129,7 +133,7 @@ func (w *Session) Apply(result any) ui.Task {
 		}
 	case *OpenedCase:
 		w.Source, w.Refs, w.Brokers = v.Source, v.Refs, v.Brokers
-		w.Decoders = record.Decoders{Schemas: v.Source.Schemas, TopicNames: w.topicNames()}
+		w.Decoders = record.Decoders{Schemas: v.Source.Schemas, TopicNames: w.topicNames(), Copied: v.copied}
 		return w.Load()
 	case AnalysedChunk:
 		for _, p := range v {
@@ -215,4 +219,20 @@ func (w *Session) topicNames() map[string]string {
 		}
 	}
 	return names
+}
+
+// copiedTopics reads the start of each log outside a log directory, because its name may not be that of its topic.
+func copiedTopics(c *logdir.Case) map[string]string {
+	topics := map[string]string{}
+	for p := range c.AllPartitions() {
+		_, isKnown := topics[p.Topic]
+		if isKnown || (!p.IsLoose() && p.Partition >= 0) {
+			continue
+		}
+		first, found := lists.Find(p.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Log.Size > 0 })
+		if found {
+			topics[p.Topic] = cmp.Or(ownlog.TopicOf(first.Log), words.When(p.Partition >= 0, p.Topic))
+		}
+	}
+	return topics
 }

@@ -1,0 +1,28 @@
+package dump
+
+import (
+	"slices"
+
+	"kafsck/cli/internal/console"
+	"kafsck/internal/logs/ownlog"
+	"kafsck/report"
+)
+
+// recognise returns the format of one of Kafka's own logs if only the content of a copied segment shows it, and otherwise kindNone.
+func (o *Options) recognise(t *target) Kind {
+	isInPlace := t.owner.partition != "" && !t.owner.dir.IsLoose()
+	if isInPlace || o.As != kindNone || t.decoder() != kindNone {
+		return kindNone
+	}
+	topic := ownlog.TopicOf(t.file)
+	if topic == ownlog.Metadata {
+		return kindMetadata
+	}
+	return decoderOf(topic)
+}
+
+// IsForPeople reports whether the output may have the readable form of a record in place of its stored bytes.
+func (o *Options) IsForPeople(a *console.App) bool {
+	showsText := slices.Contains([]report.ValueFormat{report.ValueAuto, report.ValueText, report.ValueSchema}, report.ValueFormat(o.Values))
+	return showsText && !a.JSON
+}
