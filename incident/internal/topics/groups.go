@@ -34,6 +34,8 @@ type Commit struct {
 	// acknowledged, which may lie above the start offset.
 	Share  bool
 	DoneTo int64
+	// completed counts the records from the start offset on that a share group has accepted or rejected.
+	completed int32
 
 	// Transactional is set if ProducerID sent the commit in a transaction. It then takes effect only at the COMMIT
 	// marker, which is at MarkerOffset in the same partition. Pending is set if there is no marker.

@@ -44,7 +44,8 @@ type Meeting struct {
 	Kind MeetingKind
 	// LogStart and LogEnd are the leader's, the end exclusive; -1 unknown.
 	LogStart, LogEnd int64
-	// Lag is LogEnd - Offset; -1 if unknown or beyond the end. Brokers report lag up to the high watermark.
+	// Lag is LogEnd - Offset, less the records that a share group has completed; -1 if unknown or beyond the end.
+	// Brokers report lag up to the high watermark.
 	Lag int64
 	// From is where the log diverges from the records that the group had read, [From, Offset). It is -1 if the log does
 	// not diverge.
@@ -273,7 +274,7 @@ func MeetUnder(c *Commit, p *model.Partition, leader *model.Copy) Meeting {
 // locateIn compares the position with one log.
 func (c *Commit) locateIn(l *model.Copy, p *model.Partition, m *Meeting) {
 	m.Broker, m.LogStart, m.LogEnd = l.Broker, l.Log.LogStartOffset, l.Log.LogEndOffset
-	m.Lag = m.LogEnd - c.Offset
+	m.Lag = max(m.LogEnd-c.Offset-int64(c.completed), 0)
 	m.Epoch, m.ByTime = c.epochRead(p)
 	reach := c.Reach()
 	if m.Epoch >= 0 && reach > 0 {

@@ -88,6 +88,7 @@ func (f *shareFold) replay(s *internaltopic.ShareState, next Commit, late bool) 
 	if f.reset = f.reset && s.LeaderEpoch <= 0; f.reset {
 		next.LeaderEpoch = -1
 	}
+	next.completed = max(s.CompleteCount, 0) // An update has the total too. Kafka before 4.2 neither writes it nor reports a lag.
 	for _, b := range s.Batches {
 		if b.State != shareAvailable {
 			next.DoneTo = max(next.DoneTo, b.Last+1)
