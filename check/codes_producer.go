@@ -50,7 +50,7 @@ var recordCodes = []Code{
 		WhyNotRepaired: "timestamps are part of the records, and kafsck does not change records"},
 	{Code: finding.TimestampNegative, Scope: ScopeSegment, Severities: severities(warning), Meaning: "A batch has a timestamp below -1 (-1 means none).",
 		How:            "A third-party client, or a damaged header with a matching CRC.",
-		Kafka:          "A leader rejects it from a client; recovery and followers do not check. Lookups and retention by time treat the segment as older than it is.",
+		Kafka:          "A leader stores -1 for a batch whose records are all from before 1970; recovery and followers do not check. Lookups and retention by time treat the segment as older than it is.",
 		Do:             "kafsck dump --records shows the record; the data needs no repair.",
 		WhyNotRepaired: "timestamps are part of the records, and kafsck does not change records"},
 }

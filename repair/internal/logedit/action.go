@@ -29,7 +29,7 @@ var (
 	dropDamage  = remedy{plan.Quarantine, true, "moves the damaged data at %s to the backup",
 		"no other replica among the inputs has these offsets intact and also matches the batches before and after them"}
 	dropUndecodable = remedy{plan.Quarantine, true, "moves the batches with unreadable records at %s to the backup",
-		"no matching replica among the inputs has a readable version, and consumers fail on such a batch; save its readable records first"}
+		"no matching replica among the inputs has a readable version, and consumers may fail on such a batch or skip records; save its readable records first"}
 	dropMisplaced = remedy{plan.Quarantine, true, "moves %s to the backup", "their CRCs are valid, but they do not belong at these offsets"}
 	dropJunk      = remedy{plan.Quarantine, true, "moves %s after the last batch to the backup",
 		"a crash does not leave such bytes. If another program overwrote or encrypted the file, look for another copy of the log first"}

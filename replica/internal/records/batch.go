@@ -61,7 +61,9 @@ func (d *recordDecoder) batch(it *parcelItem, raw []byte) {
 	default:
 		report(anomaly.RecordInvalid, e.Want, e.Got, e.Place())
 	}
-	if err == nil && h.RecordCount > 0 && h.Attributes.TimestampType() == batch.CreateTime && sum.maxTimestamp != h.MaxTimestamp {
+	hasCreateTimes := err == nil && h.RecordCount > 0 && h.Attributes.TimestampType() == batch.CreateTime
+	// LogValidator begins its maximum at -1, so that is what a batch gets whose records are all from before 1970.
+	if hasCreateTimes && max(sum.maxTimestamp, -1) != max(h.MaxTimestamp, -1) {
 		report(anomaly.MaxTimestampMismatch, fmt.Sprint(sum.maxTimestamp), fmt.Sprint(h.MaxTimestamp), "the header's maxTimestamp is not the largest timestamp of the records")
 	}
 }
