@@ -5,11 +5,13 @@ import (
 	"errors"
 	"hash/fnv"
 	"maps"
+	"slices"
 
 	"kafsck/batch"
 	"kafsck/broker"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -46,6 +48,7 @@ func (x *Replica) readCompactable(ctx context.Context, atMs int64) (int64, error
 			return -1, err
 		}
 	}
+	x.keyless = c.keyless
 	return min(int64(c.freed), x.keptBytes()), nil
 }
 
@@ -65,13 +68,14 @@ func withFile(file *logdir.File, read func(f logdir.OpenFile, size int64) error)
 }
 
 // compactor adds up the records that the cleaner would drop: those with a newer record of the same key,
-// those of aborted transactions, and expired tombstones. The size of each record is taken to be its
+// those without a key, those of aborted transactions, and expired tombstones. The size of each record is taken to be its
 // share of the batch's size.
 //
 // Source: Cleaner.shouldRetainRecord and shouldDiscardBatch.
 type compactor struct {
 	atMs    int64
 	freed   float64
+	keyless int64
 	aborted map[int64][]segment.AbortedTxn // by producer, in the order of offsets
 	codecs  *batch.Decompressor
 
@@ -134,6 +138,9 @@ func (c *compactor) readLog(ctx context.Context, f logdir.OpenFile, size int64) 
 }
 
 func (c *compactor) note(r *batch.Record, tombstonesExpired bool) {
+	if r.Key == nil {
+		c.keyless++
+	}
 	h := fnv.New64a()
 	h.Write(r.Key)
 	// The multiplication mixes the bits, so that a sample of them is a fair sample of the keys.
@@ -158,4 +165,29 @@ func (c *compactor) count(bytes int64) {
 			maps.DeleteFunc(c.latest, func(hash uint64, _ float32) bool { return hash&c.sample != 0 })
 		}
 	}
+}
+
+// beginsCompaction reports whether Options.Set turns compaction on for the replica.
+func (x *Replica) beginsCompaction() bool {
+	return x.settings.before != nil && !x.settings.before.Compact && x.settings.Compact
+}
+
+// keylessWarning says what compacting some replicas does to their records without a key. It returns "" if they are unlikely
+// to have any, since a compacted topic refuses them.
+func keylessWarning(list []*Replica) string {
+	const warning = "Compaction deletes every record without a key"
+	counted := map[string]int64{}
+	var total int64
+	for _, x := range list {
+		more := max(x.keyless-counted[x.Dir.Name()], 0) // Replicas must not multiply the count.
+		counted[x.Dir.Name()] += more
+		total += more
+	}
+	switch {
+	case total > 0:
+		return warning + ", and at least " + words.Count(total, "record here has", "records here have") + " none."
+	case slices.ContainsFunc(list, (*Replica).beginsCompaction):
+		return warning + "."
+	}
+	return ""
 }

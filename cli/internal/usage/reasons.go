@@ -35,6 +35,8 @@ func (x *Replica) why() string {
 		return fmt.Sprintf("Segment %d has a record dated %s. Because of that timestamp, Kafka keeps this segment and all later ones.", oldest.Base, words.Time(oldest.MaxTimestamp))
 	case broker.MissingTimeIndex:
 		return fmt.Sprintf("The time index of segment %d is missing or empty. Kafka dates the segment by its file instead, and keeps it until %s.", oldest.Base, expires)
+	case NoTimestamps:
+		return fmt.Sprintf("The records of segment %d have no timestamps. Kafka dates the segment by its file instead, and keeps it until %s.", oldest.Base, expires)
 	case broker.HighWatermark:
 		return fmt.Sprintf("Its high watermark is %d and its log end offset is %d. Kafka keeps every segment with uncommitted records.%s", rest.HighWatermark, rest.LogEnd,
 			words.When(x.checkpointMayLag(), " The broker may not have checkpointed a newer high watermark yet. In that case retention deletes these segments too."))

@@ -28,8 +28,10 @@ type Remedy struct {
 	What, Cost string
 	Commands   []string
 
-	compacts bool
+	compacted []*Replica // those that it lets the cleaner work on
 }
+
+func (m Remedy) compacts() bool { return len(m.compacted) > 0 }
 
 // A finder returns the remedies for replicas that keep their data for the same reason. The list has
 // the largest replica first.
@@ -84,6 +86,7 @@ func (r *Report) addRemedies(replicas []*Replica, reason broker.Reason, list []R
 		topic = names[0]
 	}
 	for _, m := range list {
+		m.Cost += words.Prefixed(" ", keylessWarning(m.compacted))
 		if m.Topic, m.Reason = topic, reason; m.Bytes > 0 {
 			r.Remedies = append(r.Remedies, m)
 		}
@@ -288,8 +291,9 @@ func (r *Report) chosenWith(list []*Replica, change func(*broker.LogConfig)) []*
 // addCompaction adds the bytes that compacting the given replicas would free. If their records were not read, only an
 // upper bound is known, because a few small tombstones can remove nearly all sealed segments.
 func (m *Remedy) addCompaction(list []*Replica) {
+	m.compacted = append(m.compacted, list...)
 	for _, x := range list {
-		if m.compacts = true; x.Compactable >= 0 {
+		if x.Compactable >= 0 {
 			m.Bytes += x.Compactable
 			continue
 		}

@@ -16,6 +16,9 @@ import (
 // NotRead is the reason of a replica whose files could not be read.
 const NotRead broker.Reason = "not-read"
 
+// NoTimestamps takes the place of broker.MissingTimeIndex if the records have nothing that an index could hold.
+const NoTimestamps broker.Reason = "no-timestamps"
+
 const hourMs = 3_600_000
 
 // Replica is one partition directory that its broker serves or is filling.
@@ -45,7 +48,9 @@ type Replica struct {
 	// dueWithIndexes estimates how many more bytes would be due if the missing time indexes were
 	// rebuilt.
 	dueWithIndexes int64
-	recordsErr     error
+	// keyless counts the records without a key among those that were read for Compactable.
+	keyless    int64
+	recordsErr error
 }
 
 var errIncomplete = errors.New("the directory could not be listed completely, so kafsck cannot say what is due for deletion")
@@ -93,17 +98,30 @@ func (x *Replica) judge(ctx context.Context, opt *Options, remote *uploads) (err
 		}
 	}
 	if x.Reason == broker.MissingTimeIndex {
-		dated, err := l.WithTimeIndexes(ctx)
+		err = x.judgeTimeIndex(ctx, opt.AtMs)
 		if err != nil {
 			return err
 		}
-		x.dueWithIndexes = dueBytes(&dated, c, opt.AtMs) - x.DueBytes
 	}
 	x.Held = x.isFault(opt.AtMs)
 	if opt.Records && c.Compact {
 		x.Compactable, x.recordsErr = x.readCompactable(ctx, opt.AtMs)
 	}
 	return nil
+}
+
+// judgeTimeIndex finds out what a rebuild of the time indexes would change.
+func (x *Replica) judgeTimeIndex(ctx context.Context, atMs int64) error {
+	dated, err := x.log.WithTimeIndexes(ctx)
+	if err != nil {
+		return err
+	}
+	x.dueWithIndexes = dueBytes(&dated, &x.settings.LogConfig, atMs) - x.DueBytes
+	isUndated, err := x.log.LacksTimestamps(ctx, x.Due.Segments())
+	if isUndated {
+		x.Reason = NoTimestamps
+	}
+	return err
 }
 
 // forget clears everything except the sizes, for a replica that could not be read.

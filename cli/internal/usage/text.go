@@ -279,6 +279,11 @@ func (p *printer) whyKept(b *narrate.Blocks, limit int) {
 }
 
 func (p *printer) ways(b *narrate.Blocks, limit int) {
+	// A change that frees nothing yet has no remedy whose cost could give this warning.
+	if slices.ContainsFunc(p.Replicas, (*Replica).beginsCompaction) && !slices.ContainsFunc(p.Remedies, Remedy.compacts) {
+		b.Gap()
+		b.Text(0, "%s", keylessWarning(p.Replicas))
+	}
 	if len(p.Remedies) == 0 {
 		return
 	}
@@ -297,7 +302,7 @@ func (p *printer) ways(b *narrate.Blocks, limit int) {
 	if p.CommandConfig == "" {
 		b.Text(2, "%s", kafkacmd.Hint)
 	}
-	if !p.Records && slices.ContainsFunc(shown, func(m Remedy) bool { return m.AtMost && m.compacts }) {
+	if !p.Records && slices.ContainsFunc(shown, func(m Remedy) bool { return m.AtMost && m.compacts() }) {
 		b.Text(2, "Compaction may free much less than these upper bounds. --level records estimates how much.")
 	}
 }

@@ -74,7 +74,7 @@ func settingChange(c *kraft.ConfigChange) string {
 }
 
 func whyCompacted(c *absence.Copy) string {
-	text := "The cleaner removes a record once its key has a newer one, and also old tombstones and aborted records."
+	text := "The cleaner removes a record once its key has a newer one, and also old tombstones, aborted records and every record without a key."
 	if change := c.CompactedSince(); change != nil {
 		text += " In the metadata, " + settingChange(change) + "."
 	}

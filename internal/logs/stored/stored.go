@@ -210,3 +210,12 @@ func (l *Log) WithTimeIndexes(ctx context.Context) (broker.StoredLog, error) {
 	}
 	return dated, nil
 }
+
+// LacksTimestamps reports whether the last batches of a segment are known to have no timestamps.
+func (l *Log) LacksTimestamps(ctx context.Context, i int) (bool, error) {
+	if l.dir.Collected != nil {
+		return len(l.batchTimes) == len(l.Segments) && l.batchTimes[i] < 0, nil
+	}
+	t, err := l.readTail(ctx, l.Files[i], false)
+	return t.size > 0 && t.maxTimestamp < 0, err
+}
