@@ -17,7 +17,7 @@ import (
 )
 
 // CSV writes records as a table for people, with readable keys and values. No cell can be mistaken for a formula by a
-// spreadsheet. Records cannot be restored from the table.
+// spreadsheet that splits the rows at commas. Records cannot be restored from the table.
 type CSV struct {
 	options CSVOptions
 	rows    *csv.Writer

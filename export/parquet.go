@@ -101,6 +101,7 @@ func NewParquet(out io.Writer, made string, redact bool) *Parquet {
 	p := &Parquet{}
 	options := []parquet.WriterOption{
 		parquet.Compression(&parquet.Snappy),
+		parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain), // fastparquet and older Spark lack the library's default.
 		parquet.PageBufferSize(1 << 20),
 		parquet.SkipPageBounds("value"), parquet.SkipPageBounds("key"),
 		parquet.SkipPageBounds("decodedValue"), parquet.SkipPageBounds("decodedKey"),

@@ -74,8 +74,6 @@ func (t *Target) begin(x *Exporter) {
 	switch {
 	case t.file != nil:
 		t.shared = t.writer(t.file)
-	case t.dir == nil && a.Quiet:
-		t.shared = t.writer(io.Discard)
 	case t.dir == nil:
 		a.JSONBegun = t.Format == FormatJSONL
 		t.shared = t.writer(a.Stdout)
