@@ -55,6 +55,7 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 		Example: `  kafsck dump broker-1/orders-0
   kafsck dump --records --offsets 100..199 broker-1/orders-0/00000000000000000000.log
   kafsck dump --last 10 broker-1/orders-0
+  kafsck dump --format value --offsets 4711 broker-1/orders-0 > value.bin
   kafsck dump --records --json --value-format text orders-0 | jq -r '.valueText // empty'
   kafsck dump --value-format schema --topic orders --where 'value.total > 100' copies/
   kafsck dump --records broker-1/__cluster_metadata-0
@@ -93,6 +94,6 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 	flags.BoolVar(&opt.Strict, "strict", false, "list records of an unknown type or version, and exit with 1 if there are any")
 	flags.Var(&opt.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.Kinds, ", "))
 	judge.addServerLogFlags(flags)
-	addDumpFormat(a, cmd)
+	addDumpFormat(a, cmd, &opt)
 	return cmd
 }

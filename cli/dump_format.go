@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/dumpcompat"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
@@ -16,9 +17,12 @@ import (
 )
 
 // dumpFormats are the values of --format.
-var dumpFormats = []string{"text", "json", "kafka"}
+var dumpFormats = []string{"text", "json", "value", "kafka"}
 
-const kafkaHelp = `
+const formatHelp = `
+--format value writes only the values, as they are stored, with a newline between them.
+On a terminal, control characters are escaped.
+
 --format kafka matches kafka-dump-log of Kafka 4.3.1 byte for byte and takes the same
 options (listed below), so a script only has to change the program name. With
 --kafka 4.4 it matches that release, which prints transactionStatus as a name. Where
@@ -29,14 +33,14 @@ something could not be read, otherwise 0.
 `
 
 // addDumpFormat adds --format, and the options of kafka-dump-log, to dump.
-func addDumpFormat(a *console.App, cmd *cobra.Command) {
+func addDumpFormat(a *console.App, cmd *cobra.Command, opt *dump.Options) {
 	var format string
 	var k dumpcompat.Options
 	flags := cmd.Flags()
 	own := ownFlags(flags)
 	flags.StringVar(&format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (like kafka-dump-log); \"json\" is the same as --json")
 	addKafkaFlags(&k, flags)
-	cmd.Long = strings.Replace(cmd.Long, "\nExit codes:", kafkaHelp+"\nExit codes:", 1)
+	cmd.Long = strings.Replace(cmd.Long, "\nExit codes:", formatHelp+"\nExit codes:", 1)
 	cmd.Example += "\n  kafsck dump --format kafka --print-data-log --files orders-0/00000000000000000000.log"
 	args, run := cmd.Args, cmd.RunE
 	cmd.Args = func(cmd *cobra.Command, list []string) error {
@@ -51,8 +55,12 @@ func addDumpFormat(a *console.App, cmd *cobra.Command) {
 				return exit.Usagef("--json and --format kafka cannot be combined")
 			}
 			return nil
-		case flags.Changed("format") && format == "text" && a.JSON:
-			return exit.Usagef("--json and --format text cannot be combined")
+		case flags.Changed("format") && format != "json" && a.JSON:
+			return exit.Usagef("--json and --format %s cannot be combined", format)
+		case format == "value":
+			if name := firstChanged(flags, []string{"value-format", "indexes"}); name != "" {
+				return exit.Usagef("--%s cannot be used with --format value, which writes only the stored values", name)
+			}
 		}
 		if name := firstChanged(flags, kafkaFlagNames); name != "" {
 			return exit.Usagef("--%s is an option of kafka-dump-log: it needs --format kafka", name)
@@ -63,6 +71,8 @@ func addDumpFormat(a *console.App, cmd *cobra.Command) {
 		switch format {
 		case "json":
 			a.JSON = true
+		case "value":
+			opt.OnlyValues = true
 		case "kafka":
 			k.DecoderGiven = flags.Changed("key-decoder-class") || flags.Changed("value-decoder-class")
 			for _, text := range newerKafka(newerReleaseNote(cmd)) {

@@ -48,7 +48,7 @@ func TestDumpKafkaUsage(t *testing.T) {
 		{"dump --format kafka --records x.log", "--records cannot be used with --format kafka"},
 		{"dump --format kafka --json x.log", "cannot be combined"},
 		{"dump --format kafka", "needs a FILE"},
-		{"dump --format avro x.log", "want text, json, kafka"},
+		{"dump --format avro x.log", "want text, json, value, kafka"},
 		{"dump --format kafka --key-decoder-class kafka.serializer.StringDecoder x.log", "org.apache.kafka.tools.api.LongDecoder"},
 	} {
 		_, errs, code := typed(t, strings.Fields(c.args)...)

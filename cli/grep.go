@@ -30,8 +30,9 @@ alternative. ^ and $ match at the ends of a key, a value, or a header's name or 
 that character, and a key or value matches in the form in which kafsck prints it.
 The empty pattern '' lists every record. Put -e before a pattern that starts with a hyphen.
 
-Records are searched as stored, so é does not find the JSON escape \u00e9; --where on the
-field does. Kafka's own records are also searched as decoded. So are Avro, Protobuf and JSON
+Records are searched as stored, and as the application sees them: é also finds the JSON
+escape \u00e9, and values in gzip, zstd, zlib, lz4 or snappy are unpacked, up to 16 MiB each.
+Kafka's own records are also searched as decoded. So are Avro, Protobuf and JSON
 with a schema, if the _schemas topic is among the inputs or --schemas is given.
 Transaction markers and secrets in the metadata never match.
 

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"kafsck/checkpoint"
@@ -24,6 +25,10 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 	}()
 	file := t.file
 	kind := t.kind
+	if d.OnlyValues && !kind.isLog() {
+		d.failed(t.path, errors.New("--format value writes the values of records, and this file is not a log segment"))
+		return
+	}
 	if kind.isZooKeeper() {
 		d.dumpZooKeeper(ctx, t, zookeeper.File{Name: file.Name, Path: t.path, Size: max(file.Size, 0), Open: file.Open})
 		return

@@ -33,6 +33,8 @@ type Options struct {
 	Full        bool
 	Strict      bool
 	As          Kind
+	// OnlyValues is --format value.
+	OnlyValues bool
 	// ServerLogs give the reason and the time of a deletion.
 	ServerLogs []*serverlog.File
 	// SkipsEarlierEvidence means that the paths are the newest of several in an incident's folder.
@@ -50,7 +52,8 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 	if opt.First > 0 && opt.Last > 0 {
 		return exit.Usagef("--first and --last cannot be combined")
 	}
-	opt.Records = opt.Records || decode || opt.limit() > 0
+	needsRecords := decode || opt.OnlyValues || opt.limit() > 0
+	opt.Records = opt.Records || needsRecords
 	where, err := newWhereFilter(opt)
 	if err != nil {
 		return err
@@ -77,10 +80,13 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 // New returns a Dumper that prints text or JSON, depending on the global flags in a.
 func New(a *console.App, opt *Options) *Dumper {
 	d := &Dumper{App: a, Options: opt}
-	if a.JSON && !a.Quiet {
+	switch {
+	case opt.OnlyValues:
+		d.out = newValueOutput(a)
+	case a.JSON && !a.Quiet:
 		d.unsearched.JSON = a.JSONWriter("dump")
 		d.out = report.NewDumpJSONWithValues(d.unsearched.JSON, report.ValueFormat(opt.Values))
-	} else {
+	default:
 		d.out = report.NewDumpText(a.Output(), report.DumpTextOptions{Values: report.ValueFormat(opt.Values), Full: opt.Full})
 	}
 	return d

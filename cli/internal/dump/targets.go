@@ -270,7 +270,9 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 			}
 		}
 	}
-	d.zooKeeperDirs(ctx, c)
+	if !d.OnlyValues {
+		d.zooKeeperDirs(ctx, c)
+	}
 	d.explainAbsent(ctx, c, unanswered)
 }
 
@@ -310,7 +312,8 @@ func (d *Dumper) partition(ctx context.Context, p *logdir.Partition, unanswered 
 	if isAsked && p != p.LogDir.Metadata && (d.needsAnswer(p, found) || found.afterElection) {
 		unanswered[p] = found
 	}
-	if skipped > 0 && !d.stopped(ctx) && (found.batches > 0 || unanswered[p] == nil) {
+	mentionsSkipped := !d.OnlyValues && (found.batches > 0 || unanswered[p] == nil)
+	if skipped > 0 && !d.stopped(ctx) && mentionsSkipped {
 		d.out.Note("%s: skipped %s outside --offsets", p.Dir, words.Quantity(skipped, ".log file"))
 	}
 }
@@ -364,6 +367,8 @@ func (o *Options) targetOf(f *logdir.File, owner fileOwner) *target {
 		return nil
 	case o.limit() > 0 && !isLiveSegment(f):
 		return nil // Other files have no place in the order of the log.
+	case o.OnlyValues && !kind.isLog():
+		return nil
 	case kind.isIndex():
 		if !o.Indexes || !o.canMatch(kind) {
 			return nil

@@ -1,0 +1,114 @@
+package dump
+
+import (
+	"cmp"
+	"io"
+	"path"
+
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+	"kafsck/report"
+	"kafsck/segment"
+)
+
+// valueOutput is the output of --format value. It writes the stored values with a line feed between them. What the text would
+// show beside them goes to standard error.
+type valueOutput struct {
+	report.Dump // discards everything
+	app         *console.App
+	out         io.Writer
+	terminal    *visible.Writer // nil unless out is a terminal
+	err         error
+
+	file *report.DumpFile
+	// dirs has the first directory from which each partition had a value.
+	dirs map[string]string
+
+	written, null, secret, withheld, ofOtherCopies int64
+}
+
+func newValueOutput(a *console.App) *valueOutput {
+	v := &valueOutput{Dump: report.NewDumpText(io.Discard, report.DumpTextOptions{}), app: a, out: a.Stdout, dirs: map[string]string{}}
+	if console.IsTerminal(a.RawOut) {
+		v.terminal = &visible.Writer{Out: a.Stdout}
+		v.out = v.terminal
+	}
+	return v
+}
+
+func (v *valueOutput) File(f *report.DumpFile) { v.file = f }
+
+func (v *valueOutput) Frame(*segment.Frame) {}
+
+func (v *valueOutput) Record(r *report.DumpRecord) {
+	switch {
+	case r.Legacy == nil && r.Frame.Batch.Attributes.Control():
+		return
+	case r.Secret:
+		v.secret++
+		return
+	case r.Value == nil:
+		v.null++
+	}
+	if len(r.Visibility.Marks()) > 0 {
+		v.withheld++
+	}
+	dir := path.Dir(v.file.Path)
+	v.dirs[v.file.Partition] = cmp.Or(v.dirs[v.file.Partition], dir)
+	if v.file.Partition != "" && v.dirs[v.file.Partition] != dir {
+		v.ofOtherCopies++
+	}
+	if v.written > 0 {
+		v.write([]byte("\n"))
+	}
+	v.write(r.Value)
+	v.written++
+}
+
+func (v *valueOutput) write(b []byte) {
+	if v.err == nil {
+		_, v.err = v.out.Write(b)
+	}
+}
+
+func (v *valueOutput) Undecoded(why string, _ bool) {
+	v.app.Complain("%s: the values of a batch are missing: %s", v.file.Path, why)
+}
+
+func (v *valueOutput) Notes(notes []logdir.Note) {
+	for _, n := range notes {
+		v.Note("note: %s", n.Text)
+	}
+}
+
+func (v *valueOutput) Note(format string, args ...any) {
+	if !v.app.Quiet {
+		v.app.Complain(format, args...)
+	}
+}
+
+func (v *valueOutput) Summary(s *report.DumpSummary) {
+	if v.terminal != nil && v.written > 0 {
+		v.write([]byte("\n"))
+	}
+	if buffered, ok := v.app.Stdout.(interface{ Flush() error }); ok {
+		v.err = cmp.Or(v.err, buffered.Flush()) // The notes come after the values.
+	}
+	note := func(count int64, rest string) {
+		if count > 0 {
+			v.Note("note: %s %s", words.Count(count, "value is", "values are"), rest)
+		}
+	}
+	note(v.null, "null, which is written as no bytes")
+	note(v.secret, "left out, because secrets of the metadata are never shown")
+	note(v.withheld, "among those that consumers may not get; the text format says why")
+	note(v.ofOtherCopies, "from another copy of the same partition; give one partition directory to get each value once")
+	if s.ExitCode&exit.Findings != 0 {
+		v.app.Complain("warning: the log is damaged, so values may be wrong or missing; the text format says where")
+	}
+}
+
+func (v *valueOutput) Err() error { return v.err }
