@@ -34,6 +34,16 @@ func verbGroups() []verbGroup {
 	}
 }
 
+// otherNames has the words that people try in place of a verb that only reads.
+var otherNames = map[string][]string{
+	"verdict": {"fsck", "analyse", "analyze", "diagnose", "scan", "status"},
+	"check":   {"verify", "validate"},
+	"diff":    {"compare", "cmp"},
+	"dump":    {"cat", "consume", "head", "inspect", "print", "read", "show", "tail"},
+	"tui":     {"browse", "less", "open", "view"},
+	"usage":   {"df", "du"},
+}
+
 // helpSection is a title of the main help with its commands.
 type helpSection struct {
 	title    string
@@ -45,7 +55,9 @@ func addVerbs(a *console.App, root *cobra.Command) (sections []helpSection) {
 	for _, group := range verbGroups() {
 		section := helpSection{title: group.title}
 		for _, newVerb := range group.verbs {
-			section.commands = append(section.commands, newVerb(a))
+			verb := newVerb(a)
+			verb.SuggestFor = append(verb.SuggestFor, otherNames[verb.Name()]...)
+			section.commands = append(section.commands, verb)
 		}
 		root.AddCommand(section.commands...)
 		sections = append(sections, section)
