@@ -126,8 +126,15 @@ func (a *app) quit() {
 
 func (a *app) top() *entry { return a.stack[a.at] }
 
-// Push opens s on top, and closes the screens that the user had gone back from.
+// Push opens s on top, and closes the screens that the user had gone back from. If the first of those stands for s,
+// the user returns to it instead.
 func (a *app) Push(s ui.Screen) {
+	if next := a.at + 1; next < len(a.stack) {
+		if left, ok := a.stack[next].screen.(ui.Resumable); ok && left.StandsFor(s) {
+			a.move(1)
+			return
+		}
+	}
 	if len(a.stack) > 0 {
 		a.closeFrom(a.at + 1)
 	}
@@ -196,7 +203,7 @@ func (a *app) dispatch(b ui.Binding) {
 		a.showCommand(e)
 	case openCopy:
 		a.copying = true
-		a.inform("copy what? c cell, r row, p path, j JSON")
+		a.inform("copy what? v value, c cell, r row, p path, j JSON")
 	case openSave:
 		a.openSave(e)
 	case ui.FindKey:
@@ -220,7 +227,7 @@ func (a *app) dispatch(b ui.Binding) {
 			a.inform("stopping")
 		}
 	case suspend:
-		a.pending = append(a.pending, tea.Suspend)
+		a.pending = append(a.pending, suspendCommand())
 	case quit:
 		a.quit()
 	default:

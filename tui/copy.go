@@ -34,6 +34,21 @@ func (a *app) copyFrom(e *entry, kind ui.CopyKind) {
 	a.setClipboard(text, string(kind))
 }
 
+// copyValue copies the value of the selected record to the clipboard.
+func (a *app) copyValue(e *entry) {
+	c, ok := e.screen.(ui.ValueCopier)
+	if !ok {
+		a.inform("y v copies a value in a list of records; y c copies this cell")
+		return
+	}
+	text, err := c.CopyValue()
+	if err != nil {
+		a.warn(err.Error())
+		return
+	}
+	a.setClipboard(text, "value")
+}
+
 // setClipboard sends text to the terminal's clipboard (OSC 52). There is no way to know whether the terminal accepts
 // it.
 func (a *app) setClipboard(text, what string) {

@@ -62,17 +62,18 @@ func (a *app) key(m tea.KeyMsg) {
 	a.notice = notice{}
 	if a.copying {
 		a.copying = false
+		if key == "v" {
+			a.copyValue(a.top())
+			return
+		}
 		kinds := map[string]ui.CopyKind{"c": ui.CopyCell, "y": ui.CopyCell, "r": ui.CopyRow, "p": ui.CopyPath, "j": ui.CopyJSON}
 		if kind, ok := kinds[key]; ok {
 			a.copyFrom(a.top(), kind)
 			return
 		}
 	}
-	if key == "esc" && a.clearFilter(a.top()) {
-		return
-	}
-	if s, ok := a.top().screen.(ui.Stoppable); ok && key == "esc" && s.Running() {
-		s.Stop(a.top())
+	if key == "esc" {
+		a.escape(a.top())
 		return
 	}
 	if q, err := recordlist.TextQuery(a.unmatchedFilter()); key == "enter" && err == nil {
@@ -94,6 +95,19 @@ func (a *app) key(m tea.KeyMsg) {
 	a.dispatch(b)
 	if b.Intent == typeOffset {
 		a.line.set(key)
+	}
+}
+
+// escape goes back by one step: out of a pane, a filter, a running search, or the screen.
+func (a *app) escape(e *entry) {
+	p, hasPanes := e.screen.(ui.Paned)
+	isDone := (hasPanes && p.LeavePane()) || a.clearFilter(e)
+	switch s, isStoppable := e.screen.(ui.Stoppable); {
+	case isDone:
+	case isStoppable && s.Running():
+		s.Stop(e)
+	default:
+		a.move(-1)
 	}
 }
 

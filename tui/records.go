@@ -57,7 +57,7 @@ func (a *app) recordCommands() []ui.Command {
 	}
 	return []ui.Command{
 		search("key", "KEY", "the records with a key, in this partition or topic", recordlist.KeyQuery),
-		search("search", "TEXT", "the records with a text in their key or value", recordlist.TextQuery),
+		search("search", "TEXT", "the records with a text in their key, value or headers", recordlist.TextQuery),
 		search("where", "CONDITION", "the records that match a condition, as in dump --where", recordlist.WhereQuery),
 		{Name: "export", Args: "[FILE]", Help: "save the records in view, or else the lost records", Secondary: true, Run: a.export},
 	}

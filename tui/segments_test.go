@@ -80,7 +80,7 @@ func TestFilesOfADirectory(t *testing.T) {
 			}
 			s.keys("tab")
 			checkFrame(t, s)
-			s.keys("esc", "j")
+			s.keys("[", "j")
 		}
 	}
 }

@@ -37,7 +37,7 @@ func TestCopiedRecordsAreTheLinesOfDump(t *testing.T) {
 	}
 	all := ""
 	for _, dir := range logs {
-		got, want := tui.RecordLines(t, dir), dumpedRecords(dir)
+		got, want := tui.RecordLines(t, dir), dumpedRecords("--value-format", "text", dir)
 		if len(want) == 0 || !reflect.DeepEqual(decoded(got), decoded(want)) {
 			t.Fatalf("%s: %d lines, want %d:\n%.1000s\n%.1000s", dir, len(got), len(want), strings.Join(got, "\n"), strings.Join(want, ""))
 		}

@@ -3,9 +3,11 @@ package record
 import (
 	"bytes"
 	"encoding/hex"
+	"strings"
 
 	"kafsck/batch"
 	"kafsck/internal/answer/recordtext"
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -54,6 +56,23 @@ func (d *Decoder) valueUpTo(r *Record, limit int) string {
 	}
 	return cellUpTo(r.Value, limit)
 }
+
+// FullValue is ValueCell without a limit and without quotes. Unlike a cell it is escaped, apart from its line ends and tabs.
+func (d *Decoder) FullValue(r *Record) string {
+	value := d.DecodedValue(r)
+	if value == nil && !r.IsControl() && !d.IsSecret(&r.Record) {
+		value = r.Value
+	}
+	switch {
+	case value == nil:
+		return visible.Escape(d.ValueCell(r))
+	case !visible.IsText(value):
+		return "0x" + hex.EncodeToString(value)
+	}
+	return withinLine().ReplaceAllStringFunc(strings.ReplaceAll(string(value), "\r\n", "\n"), visible.Escape)
+}
+
+var withinLine = lazy.Regexp(`[^\t\n]+`)
 
 // Line returns the start of the entire record on one line, as raw text.
 func (d *Decoder) Line(r *Record) string {

@@ -4,6 +4,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/answer/jsonline"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
@@ -112,9 +113,25 @@ func (d *Decoder) Decode(r *Record) *dumprecord.Record {
 }
 
 // JSON returns the line of dump --records --json.
-func (d *Decoder) JSON(r *Record, at jsonline.Place) any {
+func (d *Decoder) JSON(r *Record, at jsonline.Place) *jsonline.Record {
 	rec := d.Decode(r)
 	return jsonline.RecordOf(at, rec, false, func(b *[]byte) *[]byte { return b })
+}
+
+// JSONWithText adds the fields of --value-format text. It is for the clipboard, so a value that is only shown as text has one too.
+func (d *Decoder) JSONWithText(r *Record, at jsonline.Place) *jsonline.Record {
+	rec := d.Decode(r)
+	line := d.JSON(r, at)
+	line.AddText(rec)
+	rec.MakeReadable(d.topic)
+	shown := rec.Readable.Value.Or(r.Value)
+	lacksText := line.ValueText == nil || rec.Readable.Value != nil
+	isDecoded := line.DecodedValue != nil || d.IsOwn()
+	isText := shown != nil && visible.IsText(shown)
+	if lacksText && !isDecoded && isText {
+		line.ValueText = new(string(shown))
+	}
+	return line
 }
 
 // Topic returns the name of the log's topic.

@@ -281,3 +281,10 @@ func (s *batchScreen) Commands() []ui.Command {
 		return s.read(l, t, nil)
 	})
 }
+
+// LeavePane returns from the bytes to the fields.
+func (s *batchScreen) LeavePane() bool {
+	hadFocus := s.inHex
+	s.inHex = false
+	return hadFocus
+}

@@ -28,6 +28,7 @@ type listScreen struct {
 	find    func() (sources, error)
 	sources sources // nil until they are found
 	first   target
+	round   int // of the analysis that has found the lost records
 
 	window ui.Window[*row]
 	opened bool
@@ -63,7 +64,7 @@ func NewLost(w *state.Session, scope state.Scope, offset int64) ui.Screen {
 }
 
 func newList(w *state.Session, scope state.Scope, with columns) *listScreen {
-	s := &listScreen{table: newTable(w, scope, with), first: listStart}
+	s := &listScreen{table: newTable(w, scope, with), first: listStart, round: w.Round}
 	s.window = ui.NewWindow[*row](&s.Viewport, windowRows)
 	s.UnsortableWhy = "this list is read as you scroll, so it cannot be sorted; search it with /"
 	return s
@@ -437,16 +438,4 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 		empty = words.If(s.isMetadata(), "This log has no record but NO_OP.", "No record of this log has a fault.") + " Press z to show all."
 	}
 	return s.view(head, words.If(s.unread != nil, "", empty), w, h, st)
-}
-
-// Position says what n and z do at present. It counts the rows only if all of them are in memory.
-func (s *listScreen) Position() string {
-	text := ui.CountMarks(len(s.marked)) + words.If(s.lastSearch != nil, "n next match  ", "")
-	if s.narrowed {
-		text += words.If(s.isMetadata(), "z shows NO_OP  ", "z faults only  ")
-	}
-	if s.window.AtStart && s.window.AtEnd && len(s.rows) > 0 {
-		text += words.Comma(s.Cursor+1) + "/" + words.Comma(len(s.rows))
-	}
-	return text
 }

@@ -115,7 +115,7 @@ func (t *table) viewPreview(lines []string, w, h int, st *ui.Theme) []string {
 	from, to := p.Window(len(lines), room)
 	hidden := len(lines) - (to - from)
 	hint := words.If(hidden > 0, "tab: "+words.Count(hidden, "more line", "more lines"), "")
-	title := st.TitledRule(previewTitle(t.selected()), words.If(p.focused, "tab: back to the list", hint), p.focused, w)
+	title := st.TitledRule(previewTitle(t.selected()), words.If(p.focused, "esc: back to the list", hint), p.focused, w)
 	return slices.Concat([]string{title}, remarks, lines[from+len(remarks):to])
 }
 
@@ -157,4 +157,11 @@ func (t *table) remarks(r *row, w int, st *ui.Theme) (lines []string) {
 		lines = append(lines, st.Dim.Render("Reading …"))
 	}
 	return lines
+}
+
+// LeavePane returns from the preview to the list.
+func (t *table) LeavePane() bool {
+	hadFocus := t.preview.focused
+	t.preview.focused = false
+	return hadFocus
 }

@@ -58,7 +58,7 @@ func SearchKey(w *state.Session, scope state.Scope) ui.Binding {
 }
 
 func searchKey(where string, open func(Query) ui.Screen) ui.Binding {
-	return ui.Key("/", "search", "search keys, values and headers, for a text, a regular expression or =condition", func(ctl ui.Control) {
+	return ui.Key("/", "search", "search keys/values/headers, for a text, a regular expression or =condition", func(ctl ui.Control) {
 		ctl.Ask(ui.Question{Prompt: "search " + where + ": ", Hint: "text, regular expression or =condition", Answer: func(text string) error {
 			q, err := TextQuery(text)
 			if err == nil {

@@ -170,6 +170,9 @@ func (s *source) bounded() bool { return s.to != math.MaxInt64 }
 
 // label names the log: "orders-0 on broker 1".
 func (s *source) label() string {
+	if s.broker == "-" {
+		return "standard input"
+	}
 	label := narrate.Place(s.at.Partition, s.broker, nil)
 	if aside := state.SetAside(s.state); aside != "" {
 		label += " (" + aside + ")"

@@ -270,7 +270,7 @@ func (t *table) CopyText(kind ui.CopyKind) (string, error) {
 		case whole == nil:
 			return "", ui.ErrNothingToCopy
 		default:
-			lines = append(lines, ui.JSONLine(r.json(whole)))
+			lines = append(lines, ui.JSONLine(r.source.decoder.JSONWithText(whole, r.source.log.AtSegment(r.at.segment).Place())))
 		}
 	}
 	return strings.Join(lines, "\n"), nil
@@ -282,7 +282,7 @@ func (t *table) cellText(r *row, whole *record.Record) string {
 		switch column := t.ColumnNames()[t.Col]; {
 		case column == "key" && len(whole.Key) > 0 && d.DecodedKey(whole) == nil && visible.IsText(whole.Key):
 			return visible.Escape(string(whole.Key))
-		case column == "value" && d.DecodedValue(whole) != nil:
+		case column == "value" && d.DecodedValue(whole) != nil && visible.IsText(d.DecodedValue(whole)):
 			return visible.Escape(string(d.DecodedValue(whole)))
 		case column == "value" && len(whole.Value) > 0 && !d.IsSecret(&whole.Record) && visible.IsText(whole.Value):
 			return visible.Escape(string(whole.Value))

@@ -150,3 +150,10 @@ func DrawLines(d narrate.Lines, w int, st *Theme) (out []string) {
 	}
 	return out
 }
+
+// LeavePane returns from the details to the table.
+func (l *List) LeavePane() bool {
+	hadFocus := l.textFocused
+	l.textFocused = false
+	return hadFocus
+}

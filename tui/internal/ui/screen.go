@@ -39,6 +39,8 @@ type (
 	Copier interface {
 		CopyText(what CopyKind) (string, error)
 	}
+	// ValueCopier provides the value of the selected record for the clipboard.
+	ValueCopier interface{ CopyValue() (string, error) }
 	// Saver returns a function that writes the current rows in the background; format is "csv" or
 	// "json".
 	Saver interface {
@@ -68,6 +70,10 @@ type (
 		Running() bool
 		Stop(ctl Control)
 	}
+	// Paned has a second part that can take the focus. LeavePane gives the focus back, and reports whether that is a change.
+	Paned interface{ LeavePane() bool }
+	// Resumable keeps its position if the user goes back and then opens the same thing again.
+	Resumable interface{ StandsFor(opened Screen) bool }
 	// Restarter is notified when its tasks are cancelled, and may return a new one.
 	Restarter interface{ Restarted() Task }
 )
