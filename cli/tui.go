@@ -41,6 +41,7 @@ func newTUICommand(a *console.App) *cobra.Command {
 		Long: `Browse the inputs on the terminal: the verdict by topic, the lost records, what
 differs between replicas, and the bytes of a batch. You can search records and save
 them. It opens on the quick verdict and verifies every CRC in the background.
+A single file that is no segment is shown as dump prints it.
 ? shows the main keys, x the command that gives the same as text, q quits.` + pathHelp + exitHelp(
 			"0  the browser was closed normally",
 			"2  the inputs could not be opened"),
@@ -129,6 +130,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	defer stop()
 	err := tui.Run(ctx, tui.Options{
 		Open:    func(ctx context.Context) (*tui.Source, error) { return b.open(ctx, a) },
+		Files:   b.loneFiles(a),
 		Command: again,
 		Save:    func(name string, write func(io.Writer) error) error { return saveBeside(name, b.args, write) },
 		Export: func(ctx context.Context, name string, chosen tui.Selection) (string, error) {

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/files"
 	"kafsck/tui/internal/overview"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -62,7 +63,11 @@ func newApp(ctx context.Context, opt *Options, st *ui.Theme) *app {
 // Init opens the first screen. Nothing is read before the first frame: tasks begin
 // with the event loop.
 func (a *app) Init() tea.Cmd {
-	a.Push(overview.NewTopics(a.session))
+	if f := a.opt.Files; f != nil {
+		a.Push(files.NewPrinted(f.Name, f.Command, f.Print))
+	} else {
+		a.Push(overview.NewTopics(a.session))
+	}
 	if a.opt.Tour != nil {
 		a.overlay = &overlay{title: "Tour", lines: a.opt.Tour}
 	}

@@ -41,6 +41,9 @@ func (a *app) globalCommands() []ui.Command {
 		list = append(list, ui.Command{Name: "sort", Args: "COLUMN", Help: "sort by a column; repeat to reverse; no column: original order",
 			Complete: oneOf(t.ColumnNames()...), Run: t.SortByName})
 	}
+	if a.opt.Files != nil {
+		return list
+	}
 	list = append(list, simple("case", "the first screen: verdict and topics", a.toCase), a.topicCommand())
 	list = append(list, a.recordCommands()...)
 	for _, d := range namedScreens {

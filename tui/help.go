@@ -33,7 +33,7 @@ func (a *app) openHelp() {
 	lines := slices.Concat(
 		keyColumns("This view", s.Bindings(), a.w),
 		keyColumns("Everywhere", global, a.w),
-		[]string{"  Move: arrows, h j k l, pgup, pgdown, g, G. Find records: :search TEXT"},
+		[]string{"  Move: arrows, h j k l, pgup, pgdown, g, G." + words.When(a.opt.Files == nil, " Find records: :search TEXT")},
 	)
 	letters := "Rows:"
 	for l := narrate.LevelOK; l < narrate.Levels; l++ {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/lists"
+	"kafsck/tui/internal/files"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -70,6 +71,11 @@ var globalKeys = []ui.Binding{
 	{Keys: []string{"q"}, Intent: quit, Help: "quit"},
 }
 
+// needLogs are the intents that mean nothing for a file without its directory.
+var needLogs = []ui.Intent{
+	typeOffset, ui.Faults, openCase, openFindings, state.VerdictBinding.Intent, state.GroupsBinding.Intent, state.MetadataBinding.Intent,
+}
+
 // whyUnavailable says why a global key does nothing on a screen, or returns "" if the key works. A screen without a
 // table has nothing to sort or mark.
 func whyUnavailable(s ui.Screen, in ui.Intent) (why string) {
@@ -79,7 +85,10 @@ func whyUnavailable(s ui.Screen, in ui.Intent) (why string) {
 	if t, ok := s.(ui.TableHider); ok && t.TableHidden() && slices.Contains([]ui.Intent{ui.SortBy, ui.Faults, ui.Mark, ui.NextMark, openFilter, openSave}, in) {
 		return "press tab first, to get to the table"
 	}
+	_, isLoneFile := s.(*files.Printed)
 	switch {
+	case isLoneFile && slices.Contains(needLogs, in):
+		return "open the file's directory for that"
 	case in == ui.SortBy && !rows:
 		return "this view has no columns to sort by"
 	case in == ui.Faults && !rows:

@@ -23,6 +23,8 @@ type Options struct {
 	// Open finds and opens the inputs; it is called in the background after the first
 	// frame.
 	Open func(ctx context.Context) (*Source, error)
+	// Files, if set, takes the place of Open.
+	Files *Files
 	// Command returns the quoted command line that runs a verb on the same inputs. The extra words go before the paths.
 	Command func(verb string, extra ...string) string
 	// Save writes a file that the user named. It never overwrites a file or writes into an input. If Save is nil,
@@ -41,6 +43,14 @@ type Options struct {
 
 	In  *os.File
 	Out *os.File
+}
+
+// Files are inputs that have no log, such as an index or a checkpoint. The browser shows their text.
+type Files struct {
+	Name string
+	// Command is the quoted command line that prints the same text as Print.
+	Command string
+	Print   func(context.Context, io.Writer) error
 }
 
 // Crash is a panic in the browser. The terminal has been restored when it is returned.

@@ -93,6 +93,20 @@ func (in *Inputs) file(arg string) *target {
 	return t
 }
 
+// AreLoneFiles reports whether each argument is a file that dump decodes, but that is no part of a log for the other verbs.
+func AreLoneFiles(a *console.App, args []string) bool {
+	for _, arg := range args {
+		info, err := a.Opener.Stat(arg)
+		if err != nil || !info.Mode().IsRegular() {
+			return false
+		}
+	}
+	c, _ := logdir.Discover(args, input.DiscoveryOptions(a, nil)) // It is an error for the other verbs that there is no log.
+	defer c.Close()
+	isUnknown := func(f *logdir.File) bool { return kindOfFile(f) == kindNone }
+	return len(c.Unknown) == len(args) && !slices.ContainsFunc(c.Unknown, isUnknown)
+}
+
 // stdin returns standard input, as a segment unless --as says otherwise.
 func (in *Inputs) stdin() *target {
 	const name = "standard input"
