@@ -63,7 +63,7 @@ func makeRecord(o options, random *rand.Rand, delta int) []byte {
 	body = binary.AppendVarint(body, int64(delta))
 	body = binary.AppendVarint(body, int64(delta))
 	if o.events {
-		return appendSized(nil, appendEvent(body, random))
+		return appendSized(nil, appendEvent(body, random, o.note))
 	}
 	body = binary.AppendVarint(body, 8)
 	body = binary.BigEndian.AppendUint64(body, random.Uint64())

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
@@ -20,9 +21,10 @@ var (
 )
 
 // appendEvent appends the key, the value and the headers of a record whose value is a JSON object of about 400 bytes.
-func appendEvent(b []byte, random *rand.Rand) []byte {
+// Without a note, it picks one.
+func appendEvent(b []byte, random *rand.Rand, note string) []byte {
 	pick := func(list []string) string { return list[random.IntN(len(list))] }
-	note := pick(notes)
+	note = cmp.Or(note, pick(notes))
 	if random.IntN(rareEvent) == 0 {
 		note = fmt.Sprintf("see %s-%d", pick([]string{"refund", "chargeback"}), random.IntN(1e6))
 	}

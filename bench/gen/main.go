@@ -6,7 +6,7 @@
 // It shares no code with the decoders that are measured.
 //
 //	gen -out DIR [-bytes 1073741824] [-batch 16384] [-record 256] [-codec none|lz4|zstd]
-//	    [-brokers 2] [-segments 1] [-sparse [-indexed 0]] [-events] [-count N]
+//	    [-brokers 2] [-segments 1] [-sparse [-indexed 0]] [-events [-note TEXT]] [-count N]
 //
 // With -cluster it writes three brokers with many partitions of -bytes each and the
 // cluster's metadata instead, see writeCluster.
@@ -42,6 +42,7 @@ func main() {
 	flag.IntVar(&o.indexed, "indexed", 0, "with -sparse: so many ordinary records before each hole, and segments with an index")
 	flag.IntVar(&o.cluster, "cluster", 0, "write a cluster of three brokers with so many partitions, at most 10,000")
 	flag.IntVar(&o.metadata, "metadata", 0, "of a cluster: at least so many metadata records")
+	flag.StringVar(&o.note, "note", "", "the note of nearly every event, as the content of a JSON string")
 	flag.BoolVar(&o.events, "events", false, "records with a text key, a JSON object and a header, instead of values of -record bytes")
 	flag.Int64Var(&o.count, "count", math.MaxInt64, "end a segment once it has so many records")
 	flag.Parse()
@@ -57,6 +58,7 @@ type options struct {
 	batchBytes, recordBytes int
 	codec                   string
 	brokers, segments       int
+	note                    string
 	sparse, events          bool
 	indexed                 int
 	cluster, metadata       int
