@@ -38,6 +38,7 @@ func TestOnATerminal(t *testing.T) {
 		run  func(t *testing.T, program string)
 	}{
 		{"a file of prestart", browserOnAFileOfPrestart},
+		{"a lone file, without a shell", browserOnALoneFileWithoutAShell},
 		{"verbs", onlyTheBrowserTouchesTheTerminal},
 		{"browser", browserGivesTheTerminalBack},
 		{"closed", browserOnAClosedTerminal},
@@ -242,6 +243,19 @@ func browserOnAFileOfPrestart(t *testing.T, program string) {
 	r.sees("base-2")
 	r.typed("q")
 	r.ends()
+}
+
+func browserOnALoneFileWithoutAShell(t *testing.T, program string) {
+	dir := fixture.Unpack(t, "unclean-election/stage-b/broker-2/unclean-demo-0")
+	r := runOnTerminal(t, program, "tui", filepath.Join(dir, "leader-epoch-checkpoint"))
+	r.sees("start offset")
+	r.typed("\x1a")
+	r.sees("no shell to return to")
+	r.typed("q")
+	if code := r.ends(); code != 0 {
+		t.Errorf("exit code %d after Ctrl-Z and q, want 0", code)
+	}
+	r.restored()
 }
 
 // browserOnAClosedTerminal: it ends when the terminal goes away, by hangup or by the

@@ -118,6 +118,7 @@ func TestRecordFaults(t *testing.T) {
 		"batch records=3 ; damage batch=0 field=attributes set=5 fixcrc":                                                   "batch-codec-unknown 0-3",
 		"batch records=3 codec=gzip ; damage batch=0 field=attributes set=4 fixcrc":                                        "record-invalid 0-3",
 		"batch records=3 maxts=17": "",
+		"batch records=3 ts=-6795364578871 ; damage batch=0 field=maxtimestamp set=-1 fixcrc":                      "",
 		"batch records=3 ; damage batch=0 field=maxtimestamp set=1700000000000 fixcrc":                             "max-timestamp-mismatch 0-3",
 		"batch records=3 codec=zstd ; batch records=2 codec=zstd ; damage batch=1 field=maxtimestamp set=5 fixcrc": "max-timestamp-mismatch 3-5",
 		"batch records=3 appendtime=99":                                                                      "",

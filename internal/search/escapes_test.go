@@ -1,6 +1,7 @@
 package search
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -130,6 +131,16 @@ func TestAMatchCoversItsEscapes(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%q in %s: matched %q, want %q", c.text, c.value, got, c.want)
+		}
+	}
+}
+
+func TestACompressedValueIsSearchedOrCounted(t *testing.T) {
+	value := string(logtest.Compress(logtest.Zstd, bytes.Repeat([]byte(`"<Z\u00fcrich>"`), 20)))
+	for name, q := range queriesFor(t, "Zürich") {
+		got := searchValues(t, q, "", value, "", value[:8], "\xfd7zXZ\x00", "x^2")
+		if len(got.Hits) != 1 || got.Untested != 2 {
+			t.Errorf("%s: %d matches and %d not searched, want 1 and 2", name, len(got.Hits), got.Untested)
 		}
 	}
 }

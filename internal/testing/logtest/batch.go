@@ -124,7 +124,7 @@ func (b Batch) Encode() []byte {
 		records = appendRecord(records, r, r.Timestamp-baseTimestamp, b.delta(i))
 	}
 	if len(b.Records) > 0 {
-		records = compress(b.Codec, records)
+		records = Compress(b.Codec, records)
 	}
 
 	out := make([]byte, 61, 61+len(records))

@@ -11,8 +11,8 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// compress writes p in the framing that Kafka's Java classes write.
-func compress(c Codec, p []byte) []byte {
+// Compress writes p in the framing that Kafka's Java classes write.
+func Compress(c Codec, p []byte) []byte {
 	var out bytes.Buffer
 	switch c {
 	case None:

@@ -59,7 +59,7 @@ func Wrapper(c Codec, inner ...Message) Message {
 		}
 		set = append(set, m.Encode()...)
 	}
-	w.Value = compress(c, set)
+	w.Value = Compress(c, set)
 	if c == LZ4 && w.Magic == 0 {
 		w.Value[6] = 0x1a // over magic number and descriptor 60 40, not over the descriptor
 	}

@@ -89,7 +89,7 @@ func (d *recordDecoder) message(it *parcelItem, raw []byte) {
 			report(anomaly.LZ4LegacyChecksum, "", "", why.Error())
 		}
 	}
-	if h.Magic == 1 && h.TimestampType() == batch.CreateTime && sum.maxTimestamp != h.Timestamp {
+	if h.Magic == 1 && h.TimestampType() == batch.CreateTime && max(sum.maxTimestamp, -1) != max(h.Timestamp, -1) {
 		report(anomaly.MaxTimestampMismatch, fmt.Sprint(sum.maxTimestamp), fmt.Sprint(h.Timestamp), "the compressed message does not have the largest timestamp of its inner messages")
 	}
 }
