@@ -10,12 +10,12 @@ import (
 	"testing"
 )
 
-// TestParquetForOthers lets pyarrow, of the version that is pinned here, read what export writes:
+// TestParquetForOthers lets pyarrow and fastparquet, of the versions that are pinned here, read what export writes:
 // the rows are the JSON lines, null and empty told apart.
 func TestParquetForOthers(t *testing.T) {
 	kafsck, dir := buildKafsck(t), t.TempDir()
 	python := filepath.Join(dir, "venv", "bin", "python")
-	for _, args := range [][]string{{"python3", "-m", "venv", filepath.Join(dir, "venv")}, {python, "-m", "pip", "install", "-q", "pyarrow==26.0.1"}} {
+	for _, args := range [][]string{{"python3", "-m", "venv", filepath.Join(dir, "venv")}, {python, "-m", "pip", "install", "-q", "pyarrow==26.0.1", "fastparquet==2026.11.0"}} {
 		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v\n%s", args, err, out)
 		}

@@ -69,10 +69,19 @@ const redactedKey = "kafsck.redacted"
 
 const incidentKey = "kafsck.incident"
 
-// A row group is written when it reaches groupBytes bytes or groupRows records.
+// pandasTypes names the nullable numbers after the headers. Without it, fastparquet takes their counts of nulls from the wrong
+// columns, and fails at the first null.
+const pandasTypes = `{"index_columns":[],"columns":[` +
+	`{"name":"coordinatorEpoch","pandas_type":"Int32","numpy_type":"int32","metadata":null},` +
+	`{"name":"writtenOffset","pandas_type":"Int64","numpy_type":"int64","metadata":null},` +
+	`{"name":"writtenLeaderEpoch","pandas_type":"Int32","numpy_type":"int32","metadata":null},` +
+	`{"name":"markOffset","pandas_type":"Int64","numpy_type":"int64","metadata":null}]}`
+
+// A row group is written when it reaches groupBytes bytes or groupRows records. So many numbers fit into one page,
+// without which fastparquet cannot read a nullable column.
 const (
 	groupBytes = 16 << 20
-	groupRows  = 100_000
+	groupRows  = 64_000
 )
 
 // Parquet writes records as a Parquet file.
@@ -107,6 +116,7 @@ func NewParquet(out io.Writer, made string, redact bool) *Parquet {
 		parquet.SkipPageBounds("decodedValue"), parquet.SkipPageBounds("decodedKey"),
 		parquet.KeyValueMetadata("kafsck.version", made),
 		parquet.KeyValueMetadata("kafsck.schema", "1"),
+		parquet.KeyValueMetadata("pandas", pandasTypes),
 	}
 	if redact {
 		w := parquet.NewGenericWriter[redactedRow](out, append(options, parquet.KeyValueMetadata(redactedKey, "true"))...)
