@@ -42,14 +42,26 @@ func (x *Replica) readCompactable(ctx context.Context, atMs int64) (int64, error
 			return -1, err
 		}
 	}
+	err := c.readLogs(ctx, files)
+	freed := min(int64(c.freed), x.keptBytes())
+	if err == nil && x.beginsCompaction() { // The newer segments lose their records without a key later.
+		err = c.readLogs(ctx, x.log.Files[x.Due.Segments()+len(files):])
+	}
+	if err != nil {
+		return -1, err
+	}
+	x.keyless = c.keyless
+	return freed, nil
+}
+
+func (c *compactor) readLogs(ctx context.Context, files []*logdir.Segment) error {
 	for _, s := range files {
 		err := withFile(s.Log, func(f logdir.OpenFile, size int64) error { return c.readLog(ctx, f, size) })
 		if err != nil {
-			return -1, err
+			return err
 		}
 	}
-	x.keyless = c.keyless
-	return min(int64(c.freed), x.keptBytes()), nil
+	return nil
 }
 
 func withFile(file *logdir.File, read func(f logdir.OpenFile, size int64) error) error {
@@ -172,8 +184,8 @@ func (x *Replica) beginsCompaction() bool {
 	return x.settings.before != nil && !x.settings.before.Compact && x.settings.Compact
 }
 
-// keylessWarning says what compacting some replicas does to their records without a key. It returns "" if they are unlikely
-// to have any, since a compacted topic refuses them.
+// keylessWarning says what compacting some replicas does to their records without a key. It returns "" if none
+// were found, or if the topic is compacted already and so refuses them.
 func keylessWarning(list []*Replica) string {
 	const warning = "Compaction deletes every record without a key"
 	counted := map[string]int64{}
@@ -186,7 +198,7 @@ func keylessWarning(list []*Replica) string {
 	switch {
 	case total > 0:
 		return warning + ", and at least " + words.Count(total, "record here has", "records here have") + " none."
-	case slices.ContainsFunc(list, (*Replica).beginsCompaction):
+	case slices.ContainsFunc(list, func(x *Replica) bool { return x.beginsCompaction() && x.Compactable < 0 }):
 		return warning + "."
 	}
 	return ""

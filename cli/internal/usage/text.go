@@ -280,9 +280,9 @@ func (p *printer) whyKept(b *narrate.Blocks, limit int) {
 
 func (p *printer) ways(b *narrate.Blocks, limit int) {
 	// A change that frees nothing yet has no remedy whose cost could give this warning.
-	if slices.ContainsFunc(p.Replicas, (*Replica).beginsCompaction) && !slices.ContainsFunc(p.Remedies, Remedy.compacts) {
+	if warning := keylessWarning(p.Replicas); warning != "" && !slices.ContainsFunc(p.Remedies, Remedy.compacts) {
 		b.Gap()
-		b.Text(0, "%s", keylessWarning(p.Replicas))
+		b.Text(0, "%s", warning)
 	}
 	if len(p.Remedies) == 0 {
 		return
