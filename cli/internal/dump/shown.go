@@ -22,7 +22,9 @@ func (o *Options) recognise(t *target) Kind {
 }
 
 // IsForPeople reports whether the output may have the readable form of a record in place of its stored bytes.
-func (o *Options) IsForPeople(a *console.App) bool {
-	showsText := slices.Contains([]report.ValueFormat{report.ValueAuto, report.ValueText, report.ValueSchema}, report.ValueFormat(o.Values))
-	return showsText && !a.JSON
+func (o *Options) IsForPeople(a *console.App) bool { return o.Values.ShowsText() && !a.JSON }
+
+// ShowsText reports whether the format is one for reading, and not an encoding of the stored bytes.
+func (f ValueFormat) ShowsText() bool {
+	return slices.Contains([]report.ValueFormat{report.ValueAuto, report.ValueText, report.ValueSchema}, report.ValueFormat(f))
 }

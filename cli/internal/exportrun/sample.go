@@ -8,6 +8,8 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
 	"kafsck/report"
 )
@@ -18,11 +20,15 @@ func SampleLost(ctx context.Context, p *incident.Partition, limit int, format re
 	if limit == 0 || verdict.IsInternal(p.Topic) {
 		return nil, nil
 	}
-	show := func(raw []byte, v *registry.Value) string {
+	show := func(raw []byte, v *registry.Value, form *readable.Form) string {
 		const maxBytes = 2000
 		switch {
+		case v.JSON() == nil && form != nil && dump.ValueFormat(format).ShowsText():
+			return format.Show(form.Or(raw), maxBytes) + words.When(form.Label != "", " ("+form.Label+")")
 		case v == nil:
 			return format.Show(raw, maxBytes)
+		case v.Window != nil:
+			return format.Show(v.JSON(), maxBytes) + " (" + v.Window.String() + ")"
 		case v.Failed():
 			return format.Show(raw, maxBytes) + " (" + v.Label() + ")"
 		}
@@ -43,7 +49,8 @@ func SampleLost(ctx context.Context, p *incident.Partition, limit int, format re
 				continue
 			}
 			schemas.Attach(r)
-			list = append(list, report.DocumentRecord{Offset: r.Offset, TimeMs: r.Timestamp, Key: show(r.Key, r.Schema.Key), Value: show(r.Value, r.Schema.Value)})
+			forms := readable.Of(p.Topic, r.Key, r.Value)
+			list = append(list, report.DocumentRecord{Offset: r.Offset, TimeMs: r.Timestamp, Key: show(r.Key, r.Schema.Key, forms.Key), Value: show(r.Value, r.Schema.Value, forms.Value)})
 			if len(list) == limit {
 				return list, nil
 			}
