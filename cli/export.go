@@ -56,10 +56,11 @@ kafsck-restore writes them to the running cluster again.
 dump --value-format redacted. Such a file can be shared and compared, but records
 cannot be restored from it.
 
---format csv writes a table with readable keys and values for a spreadsheet. Records
-cannot be restored from it.
+--format csv writes a table with readable keys and values for a spreadsheet. Import it
+with the comma as its only separator. Records cannot be restored from it.
 
 Without --out, the records go to standard output and the report to standard error.
+--quiet leaves out only the report.
 A FILE ending in .parquet is written as Parquet. An empty folder, or a name ending
 in /, gets one file for each partition. Output appears only when it is complete:
 an error or an interrupt leaves no file.
