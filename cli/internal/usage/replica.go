@@ -87,6 +87,9 @@ func (x *Replica) judge(ctx context.Context, opt *Options, remote *uploads) (err
 		}
 	}
 	x.Outlook = broker.Forecast(&l.StoredLog, c, opt.AtMs, ranUntil)
+	if x.Reason == broker.StuckCleaner && x.beginsCompaction() {
+		x.Reason = broker.CompactionDue // The policy is only proposed, so the cleaner has had no reason to run.
+	}
 	due := x.Due.Segments()
 	x.DueBytes = l.Bytes(0, due)
 	if x.DueBefore = x.DueBytes; x.settings.before != nil {
