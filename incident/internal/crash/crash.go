@@ -33,7 +33,8 @@ type judge struct {
 
 // Find sets p.Crashes. The leader must have been found.
 func Find(in *model.Inputs, p *model.Partition) {
-	if p.Cluster.State == nil || len(p.Changes) == 0 || p.Ruling.Removed || p.Metadata.Foreign {
+	hasHistory := p.Cluster.State != nil && len(p.Changes) > 0
+	if !hasHistory || p.Ruling.Removed || p.Metadata.Foreign {
 		return
 	}
 	j := judge{in, p.Cluster, p}
@@ -82,7 +83,8 @@ func (j judge) afterOutage(outage int, elected *kraft.Change) {
 // the controller has fenced it stays in the ISR, and can take over from a dead leader at once.
 func (j judge) afterHandover(i int) {
 	before, elected := &j.Changes[i-1], &j.Changes[i]
-	if !elected.FromSnapshot && !before.Uncertain && j.restartedBefore(elected, elected.Offset) && j.allCrashed(before.ISR, elected.Offset) {
+	isRecorded := !elected.FromSnapshot && !before.Uncertain
+	if isRecorded && j.restartedBefore(elected, elected.Offset) && j.allCrashed(before.ISR, elected.Offset) {
 		c := j.describe(i, elected.Offset, elected.TimeMs)
 		c.Resumed = true
 		j.addPast(c, elected)
@@ -124,12 +126,15 @@ func (j judge) syncedRun(broker int32, offset int64) *model.Run {
 	}
 	previous, i := runAt(j.cluster, broker, run.Registered.Offset-1), j.indexAt(run.Registered.Offset)
 	changes := j.Changes
-	if previous == nil || i < 0 || changes[i].Leader < 0 || !slices.Contains(changes[i].ISR, broker) {
+	keptItsPlace := i >= 0 && changes[i].Leader >= 0 && slices.Contains(changes[i].ISR, broker)
+	if previous == nil || !keptItsPlace {
 		return run
 	}
 	soon := run.Registered.TimeMs + noticedMs
 	leader := runAt(j.cluster, changes[i].Leader, changes[i].Offset)
-	if leader == nil || !leader.Down.Recorded() || leader.Down.TimeMs > soon || changes[j.indexAt(offset)].TimeMs > soon {
+	// The leader was dead already if the controller noticed that soon after this broker had registered.
+	leaderWasDown := leader != nil && leader.Down.Recorded() && leader.Down.TimeMs <= soon
+	if !leaderWasDown || changes[j.indexAt(offset)].TimeMs > soon {
 		return run
 	}
 	return previous
@@ -252,7 +257,10 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	belowWatermark := func(c *model.Copy) bool {
 		return slices.ContainsFunc(live, func(o *model.Copy) bool {
 			watermark := o.Log.HighWatermark
-			return watermark != nil && *watermark > c.Log.LogEndOffset && (o == c || slices.Contains(inSync, c.Broker.ID) && model.Continues(o, c))
+			if watermark == nil || *watermark <= c.Log.LogEndOffset {
+				return false
+			}
+			return o == c || (slices.Contains(inSync, c.Broker.ID) && model.Continues(o, c))
 		})
 	}
 	var crashed []int32
@@ -264,7 +272,8 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	cut := func(c *model.Copy) bool {
 		run := runAt(j.cluster, c.Broker.ID, j.cluster.State.EndOffset)
 		together := run != nil && (!run.Down.Recorded() || run.Down.TimeMs >= crash.TimeMs-togetherMs)
-		return belowWatermark(c) || together && slices.ContainsFunc(live, func(o *model.Copy) bool { return model.Continues(o, c) })
+		isLonger := func(o *model.Copy) bool { return model.Continues(o, c) }
+		return belowWatermark(c) || (together && slices.ContainsFunc(live, isLonger))
 	}
 	if slices.ContainsFunc(among(crashed), cut) {
 		// Any of them may be elected, because the expected one may fail to start, and the controller's own properties

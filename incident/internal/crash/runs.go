@@ -37,7 +37,8 @@ func runsOf(b *kraft.Broker) (runs []model.Run) {
 		if i == 0 || e.IncarnationID != b.Events[i-1].IncarnationID {
 			if i > 0 {
 				old := lists.LastOrNil(runs)
-				if old.Replaced = at; !old.Down.Recorded() {
+				old.Replaced = at
+				if !old.Down.Recorded() {
 					old.Down = at
 				}
 			}
@@ -91,11 +92,17 @@ func (j judge) crashed(run *model.Run) bool {
 	case run.Stopping.Recorded():
 		return false // even without .kafka_cleanshutdown, which a copy of "DIR/*" leaves out
 	case b == nil:
-		return run.Down.Recorded() && j.wouldRecordShutdown(run) || j.allLostPower()
+		// Its disk is not among the inputs. The controller has fenced it without a shutdown, or went down with all the others.
+		wasFencedWithoutShutdown := run.Down.Recorded() && j.wouldRecordShutdown(run)
+		return wasFencedWithoutShutdown || j.allLostPower()
 	case shutDownCleanly(b), copywindow.SeenRunning(b):
 		return false
 	}
-	return run.Down.Recorded() || j.cluster.Disks[b].Window.LostPower || j.metadataUnread(b) && j.allLostPower()
+	if run.Down.Recorded() || j.cluster.Disks[b].Window.LostPower {
+		return true
+	}
+	// Its own metadata log would show when it went down. Without that, go by the other brokers.
+	return j.metadataUnread(b) && j.allLostPower()
 }
 
 // metadataUnread reports whether a broker has a metadata log that could not be read. That log would show when the
@@ -188,8 +195,8 @@ func registersClean(cl *model.Cluster, broker int32) bool {
 	case b == nil:
 		return last.Stopping.Recorded()
 	}
-	return last.Stopping.Recorded() || copywindow.SeenRunning(b) ||
-		!slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return !d.CleanShutdown && len(d.Partitions) > 0 })
+	isUnclean := func(d *logdir.LogDir) bool { return !d.CleanShutdown && len(d.Partitions) > 0 }
+	return last.Stopping.Recorded() || copywindow.SeenRunning(b) || !slices.ContainsFunc(b.Dirs, isUnclean)
 }
 
 // lacksMarker reports whether a stopped broker has a log directory whose .kafka_cleanshutdown is missing, or has no

@@ -34,11 +34,13 @@ func nameAbsentReplicas(p *model.Partition, leader *model.Copy, losses []model.L
 	absent := lists.Without(last.Replicas, func(id int32) bool {
 		_, relabelled := p.Cluster.Relabelled[id]
 		given := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Broker.Is(id) })
-		return given || relabelled || serving && slices.Contains(last.ISR, id)
+		followsLeader := serving && slices.Contains(last.ISR, id)
+		return given || relabelled || followsLeader
 	})
 	for l := range lists.Pointers(losses) {
 		// A defect in the leader's log has the same size whichever replicas are given.
-		if len(absent) > 0 && l.Counts() && !isInLeadingHistory(l) && l.Cause != model.CauseRecordLoss {
+		isDefect := isInLeadingHistory(l) || l.Cause == model.CauseRecordLoss
+		if len(absent) > 0 && l.Counts() && !isDefect {
 			l.MayHaveMore = absent
 		}
 	}

@@ -47,7 +47,8 @@ func (a *account) addReported(traces ...model.Loss) {
 		a.gradeHeld(&t)
 		if a.p.Compacted() {
 			// The cleaner empties offsets, so only copies can say how many records were left.
-			if t.Records = nil; a.holdsFork(&t) {
+			t.Records = nil
+			if a.holdsFork(&t) {
 				continue
 			}
 		}
@@ -95,7 +96,8 @@ func (a *account) covered(t *model.Loss) []replica.Span {
 // holdsFork reports whether a copy has records of the abandoned history that a trace belongs to.
 func (a *account) holdsFork(t *model.Loss) bool {
 	return slices.ContainsFunc(a.held, func(l model.Loss) bool {
-		return l.Counts() && l.Cause != model.CauseRecordLoss && !isInLeadingHistory(&l) && a.sameHistory(&l, t)
+		isOfFork := l.Counts() && l.Cause != model.CauseRecordLoss && !isInLeadingHistory(&l)
+		return isOfFork && a.sameHistory(&l, t)
 	})
 }
 
@@ -136,7 +138,10 @@ func (a *account) gradeHeld(t *model.Loss) {
 	}
 	for i := 0; i < len(a.held); i++ {
 		l := &a.held[i]
-		if l.Committed != commitment.Unknown || !sameElection(l.Election, t.Election) || *l.From < *t.From || *l.From >= *t.To {
+		if l.Committed != commitment.Unknown || !sameElection(l.Election, t.Election) {
+			continue
+		}
+		if *l.From < *t.From || *l.From >= *t.To {
 			continue
 		}
 		if *l.To > *t.To {
@@ -228,7 +233,8 @@ func (a *account) absorb(open *model.Loss) bool {
 	if *open.From < first {
 		// A log has no gaps unless it is compacted, so the offsets below a known record existed.
 		below := *open
-		if below.To = new(first); !a.p.Compacted() {
+		below.To = new(first)
+		if !a.p.Compacted() {
 			below.Records = new(first - *open.From)
 		}
 		a.traces = append(a.traces, below)

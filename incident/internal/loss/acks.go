@@ -65,7 +65,8 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 			missing = append(missing, a)
 			continue
 		}
-		if lastHeld = max(lastHeld, a.Order); firstHeld == nil || a.Order < firstHeld.Order {
+		lastHeld = max(lastHeld, a.Order)
+		if firstHeld == nil || a.Order < firstHeld.Order {
 			firstHeld = &acks[i]
 		}
 	}
@@ -84,7 +85,8 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 	for _, a := range missing {
 		offset := a.Offset
 		k := id{offset, a.Mark(j.comparable)}
-		if !wanted[k] || (p.CompactedAt(offset) && !reused[offset] && offset < end) {
+		mayBeCleaned := p.CompactedAt(offset) && !reused[offset] && offset < end
+		if !wanted[k] || mayBeCleaned {
 			continue
 		}
 		delete(wanted, k)
@@ -122,7 +124,9 @@ func blameElections(p *model.Partition, leader *model.Copy, losses []model.Loss)
 		}
 		replacing := epoch.Cache(leader.Log.Checkpoint).EpochFor(*l.From)
 		start, known := model.StartAtOrAfter(leader, replacing)
-		if replacing < 0 || !known || *l.From >= leader.Log.LogEndOffset && start != leader.Log.LogEndOffset {
+		// The leader has written in that epoch, and the missing records lie after all of that, so they may be later ones.
+		mayBeLater := *l.From >= leader.Log.LogEndOffset && start != leader.Log.LogEndOffset
+		if replacing < 0 || !known || mayBeLater {
 			continue
 		}
 		if cause, election := traceCause(p, leader, *l.From, leader.EpochAt(start-1)); cause == model.CauseUnclean {

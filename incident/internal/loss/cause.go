@@ -24,10 +24,11 @@ func causeOf(p *model.Partition, leader *model.Copy, g part, from int64, e int32
 		return electionCause(p, removed)
 	}
 	end := leader.Log.LogEndOffset
+	continuesLeader := g.From >= end && !g.forked
 	switch {
 	case g.Reason == diff.Absent && g.To <= end && g.From < end:
 		return model.CauseMissingRange, nil
-	case g.Reason == diff.Absent && g.From >= end && !g.forked && leader.Log.LatestEpoch() <= e:
+	case g.Reason == diff.Absent && continuesLeader && leader.Log.LatestEpoch() <= e:
 		return model.CauseLeaderBehind, nil // a leader in a newer epoch may have lost them at its election instead
 	}
 	return model.CauseUnknown, nil
@@ -39,7 +40,7 @@ func traceCause(p *model.Partition, leader *model.Copy, from int64, epochs ...in
 	cause = model.CauseUnknown
 	for i, e := range slices.Sorted(slices.Values(epochs)) {
 		removed := removingElection(p, leader, from, e, nil)
-		if removed == nil || i > 0 && removed.Unclean != election.Unclean {
+		if removed == nil || (i > 0 && removed.Unclean != election.Unclean) {
 			return model.CauseUnknown, nil
 		}
 		cause, election = electionCause(p, removed)

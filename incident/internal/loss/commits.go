@@ -73,7 +73,8 @@ func (j *Finder) PlacedCommits() []placed {
 // time range, and near an election that may have forked the log.
 func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 	m := p.Cluster.State
-	if ms < 0 || m == nil || p.Metadata.Part == nil || ms > m.EndTimeMs {
+	isInMetadata := m != nil && 0 <= ms && ms <= m.EndTimeMs
+	if !isInMetadata || p.Metadata.Part == nil {
 		return -1, false
 	}
 	e, ok := int32(-1), false
@@ -84,8 +85,8 @@ func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 			break
 		}
 		// A state from a snapshot may follow an unclean election that the metadata no longer hold.
-		parts := c.Unclean || c.Uncertain || i == 0 && c.FromSnapshot
-		if parts && c.TimeMs > ms-model.CommitLag.Milliseconds() {
+		mayFork := c.Unclean || c.Uncertain || (i == 0 && c.FromSnapshot)
+		if mayFork && c.TimeMs > ms-model.CommitLag.Milliseconds() {
 			return -1, false
 		}
 		if c.TimeMs > ms {
@@ -103,14 +104,16 @@ func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 // epoch. consumedTraces handles those with one.
 func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
 	p := j.p
-	if p.Compacted() || p.Ruling.Guess && !guessSuffices(p) || j.Skips(internaltopic.ConsumerOffsets, p) {
+	leaderIsInDoubt := p.Ruling.Guess && !guessSuffices(p)
+	if p.Compacted() || leaderIsInDoubt || j.Skips(internaltopic.ConsumerOffsets, p) {
 		return nil
 	}
 	j.PlacedCommits()
 	reached := highestLogEnd(p)
 	var best *topics.Commit
 	for c := range lists.Pointers(j.unplaced) {
-		if c.Offset > reached && copiedAfter(leader, c.CommitMs) && (best == nil || c.Offset > best.Offset) {
+		isBeyondEnds := c.Offset > reached && copiedAfter(leader, c.CommitMs)
+		if isBeyondEnds && (best == nil || c.Offset > best.Offset) {
 			best = c
 		}
 	}

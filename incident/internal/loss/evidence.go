@@ -47,7 +47,8 @@ func joinEvidence(list, later []commitment.Evidence) []commitment.Evidence {
 	all := slices.Clone(list)
 	return slices.DeleteFunc(list, func(e commitment.Evidence) bool {
 		return slices.ContainsFunc(all, func(x commitment.Evidence) bool {
-			return x.Kind == e.Kind && x.Says == e.Says && x.From <= e.From && e.To <= x.To && x.To-x.From > e.To-e.From
+			isWider := x.From <= e.From && e.To <= x.To && x.To-x.From > e.To-e.From
+			return x.Kind == e.Kind && x.Says == e.Says && isWider
 		})
 	})
 }

@@ -42,8 +42,9 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 		}
 		// Junk at the end has no offsets of its own. The high watermark says how far the log reached.
 		end, hw := c.Log.LogEndOffset, c.Log.HighWatermark
-		if hw != nil && *hw > end && c.End == model.EndFinal && epoch.Load(c.Log.Checkpoint).EpochFor(*hw-1) == before &&
-			c.Log.Anomalies.Any(func(a replica.Anomaly) bool { return a.Kind == replica.JunkBytes && a.From < 0 }) {
+		reachedFurther := hw != nil && *hw > end && c.End == model.EndFinal
+		isJunkAtEnd := func(a replica.Anomaly) bool { return a.Kind == replica.JunkBytes && a.From < 0 }
+		if reachedFurther && epoch.Load(c.Log.Checkpoint).EpochFor(*hw-1) == before && c.Log.Anomalies.Any(isJunkAtEnd) {
 			damaged = append(damaged, replica.Block{Base: end, Last: *hw - 1, WrittenEpoch: -1, Flaws: replica.Unreadable})
 		}
 		for _, d := range damaged {
@@ -62,9 +63,13 @@ func forkEpoch(p *model.Partition, leader *model.Copy, b *replica.Block, header,
 		switch {
 		case e < 0 || !slices.Contains(votes[i+1:], e):
 		case b.Base >= leader.Log.LogEndOffset:
-			return e, leader.Log.LatestEpoch() > slices.Max(votes) || !leader.Hot() && removingElection(p, leader, b.Base, e, nil) != nil
-		default: // a leader that fetched from a compacted log lists its epochs too late, so its epoch here may be too low
-			return e, own >= 0 && own != header && own != listed && own != after && leader.EpochAt(b.Last) != e && (own > e || !p.Compacted())
+			leaderIsNewer := leader.Log.LatestEpoch() > slices.Max(votes)
+			return e, leaderIsNewer || (!leader.Hot() && removingElection(p, leader, b.Base, e, nil) != nil)
+		default:
+			leaderHasOther := own >= 0 && !slices.Contains([]int32{header, listed, after}, own) && leader.EpochAt(b.Last) != e
+			// A leader that fetched from a compacted log lists its epochs too late, so its epoch here may be too low.
+			mayBeListedLate := own <= e && p.Compacted()
+			return e, leaderHasOther && !mayBeListedLate
 		}
 	}
 	return -1, false

@@ -89,7 +89,9 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 					abortedRecords = data
 				}
 				// Most batches of a long tail get the answer of the one before.
-				if l := lists.LastOrNil(out); l != nil && *l.To == from && !atCut && b.Epoch == last.Epoch && g.sameISR(&last, b.MaxTimestamp) {
+				continuesLast := len(out) > 0 && *out[len(out)-1].To == from && !atCut
+				if continuesLast && b.Epoch == last.Epoch && g.sameISR(&last, b.MaxTimestamp) {
+					l := &out[len(out)-1]
 					for e := range lists.Pointers(l.Evidence) {
 						if e.To == from {
 							e.To = to

@@ -64,7 +64,8 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 		})
 	}
 	for l := range lists.Pointers(losses) {
-		if l.GroupsUnknown = unknown; unknown == "" {
+		l.GroupsUnknown = unknown
+		if unknown == "" {
 			l.GroupsUnknown = j.unplacedIn(l)
 		}
 	}
@@ -75,7 +76,9 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 func (j *Finder) unplacedIn(l *model.Loss) string {
 	var groups []string
 	for c := range lists.Pointers(j.unplaced) {
-		if l.From != nil && c.Offset > *l.From && !slices.Contains(groups, c.Group) && !slices.ContainsFunc(l.Groups, func(g model.GroupLoss) bool { return g.Group == c.Group }) {
+		mayHaveRead := l.From != nil && c.Offset > *l.From
+		isPlaced := func(g model.GroupLoss) bool { return g.Group == c.Group }
+		if mayHaveRead && !slices.Contains(groups, c.Group) && !slices.ContainsFunc(l.Groups, isPlaced) {
 			groups = append(groups, c.Group)
 		}
 	}
@@ -99,7 +102,8 @@ func OnHistoryOf(losses []model.Loss, l *model.Loss, e int32) bool {
 	}
 	return slices.ContainsFunc(losses, func(x model.Loss) bool {
 		sameHolder := lists.ContainsAny(x.Copies, l.Copies)
-		return x.From != nil && *x.From >= *l.To && slices.Contains(x.Epochs, e) && (sameHolder || sameElection(x.Election, l.Election))
+		isLaterInEpoch := x.From != nil && *x.From >= *l.To && slices.Contains(x.Epochs, e)
+		return isLaterInEpoch && (sameHolder || sameElection(x.Election, l.Election))
 	})
 }
 

@@ -76,7 +76,8 @@ func (n *IgnoredEvidence) addTruncations(file string, x laterTruncations) {
 		n.byFile = map[string]laterTruncations{}
 	}
 	old, known := n.byFile[file]
-	if known && old.FirstMs >= 0 && (x.FirstMs < 0 || old.FirstMs < x.FirstMs) {
+	oldIsDated := known && old.FirstMs >= 0
+	if oldIsDated && (x.FirstMs < 0 || old.FirstMs < x.FirstMs) {
 		x.FirstMs = old.FirstMs
 	}
 	x.Count += old.Count

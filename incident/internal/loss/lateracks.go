@@ -36,7 +36,7 @@ func (j *Finder) withoutLaterAcks(missing, all []commitment.Ack, lastHeld int) (
 	truncation, why := j.laterTruncation(log, all, lastHeld)
 	leaveOut(why, func(a commitment.Ack) bool { return a.Order >= truncation })
 	// The log was truncated if its last record has replaced another, or if it was written after offsets past its end.
-	truncated := slices.ContainsFunc(missing, func(a commitment.Ack) bool { return a.Offset == end-1 || a.Offset >= end && a.Order < lastHeld })
+	truncated := slices.ContainsFunc(missing, func(a commitment.Ack) bool { return a.Offset == end-1 || (a.Offset >= end && a.Order < lastHeld) })
 	if !truncated && !log.Hot() && !mayHaveLostItsEnd(p, log) {
 		leaveOut(acknowledgedLater, func(a commitment.Ack) bool { return a.Offset >= end })
 	} else if wentOnAfterTruncation(p, log, all, lastHeld) {
@@ -93,7 +93,7 @@ func (j *Finder) laterTruncation(log *model.Copy, all []commitment.Ack, lastHeld
 // withoutEarlierTopics leaves out the acknowledgements before firstHeld if they may be of an earlier topic with the
 // same name. That topic used the same offsets without any truncation.
 func (j *Finder) withoutEarlierTopics(acks []commitment.Ack, firstHeld *commitment.Ack) []commitment.Ack {
-	if firstHeld == nil || j.earlierTopics() == 0 && len(j.p.Namesakes()) == 0 {
+	if firstHeld == nil || (j.earlierTopics() == 0 && len(j.p.Namesakes()) == 0) {
 		return acks
 	}
 	return lists.Without(acks, func(a commitment.Ack) bool { return a.Order < firstHeld.Order })
@@ -121,6 +121,7 @@ func endIsInDoubt(p *model.Partition, c *model.Copy) bool {
 	l := c.Log
 	above := func(checkpoint *int64) bool { return checkpoint != nil && *checkpoint > l.LogEndOffset }
 	unexplainedElection := l.LatestEpoch() > l.Lineage.Latest() && (len(p.Changes) == 0 || p.Stale)
-	return l.Empty() || above(l.HighWatermark) || above(l.RecoveryPoint) || c.Disk.Window.LostPower || unexplainedElection ||
-		model.UncleanAfter(p, l.Lineage.Latest())
+	mayHaveCrashed := above(l.HighWatermark) || above(l.RecoveryPoint) || c.Disk.Window.LostPower
+	mayBeTruncated := unexplainedElection || model.UncleanAfter(p, l.Lineage.Latest())
+	return l.Empty() || mayHaveCrashed || mayBeTruncated
 }

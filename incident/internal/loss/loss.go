@@ -29,7 +29,8 @@ func (j *Finder) Find() error {
 
 func (j *Finder) find() error {
 	p := j.p
-	if p.Ruling.Removed || p.Metadata.Foreign || p.Removal != "" && len(p.Live()) == 0 || !p.Ruling.Judged {
+	isOutOfService := p.Ruling.Removed || (p.Removal != "" && len(p.Live()) == 0)
+	if isOutOfService || p.Metadata.Foreign || !p.Ruling.Judged {
 		return nil
 	}
 	defer nameAbsentHolders(p)
@@ -287,8 +288,15 @@ func appendLoss(list []model.Loss, l model.Loss) []model.Loss {
 }
 
 func canJoin(a, b *model.Loss) bool {
-	return a.Basis == "copy" && b.Basis == "copy" && *a.To == *b.From && a.Committed == b.Committed && a.Acknowledged == b.Acknowledged && sameCause(a, b) &&
-		slices.Equal(kinds(a.Evidence), kinds(b.Evidence)) && slices.Equal(a.Copies, b.Copies)
+	adjoins := a.Basis == "copy" && b.Basis == "copy" && *a.To == *b.From
+	if !adjoins || !sameGrade(a, b) || !sameCause(a, b) {
+		return false
+	}
+	return slices.Equal(kinds(a.Evidence), kinds(b.Evidence)) && slices.Equal(a.Copies, b.Copies)
+}
+
+func sameGrade(a, b *model.Loss) bool {
+	return a.Committed == b.Committed && a.Acknowledged == b.Acknowledged
 }
 
 func joinLoss(a, b *model.Loss) {

@@ -45,12 +45,14 @@ func pieceOf(l model.Loss, from, to int64) []model.Loss {
 }
 
 func mergeOverlap(a, b model.Loss, from, to int64) model.Loss {
-	exact := a.ToExact && to == *a.To || b.ToExact && to == *b.To || to < *a.To || to < *b.To
+	endsExactly := func(l *model.Loss) bool { return to < *l.To || (to == *l.To && l.ToExact) }
+	exact := endsExactly(&a) || endsExactly(&b)
 	a.From, a.To, a.Records = new(from), new(to), mergedCount(&a, &b, to-from)
 	a.ToExact = exact
 	a.Evidence = appendEvidence(a.Evidence, b.Evidence)
 	a.Committed = commitment.Weigh(a.Evidence)
-	if len(a.Epochs) == 0 || len(b.Epochs) > 0 && len(b.Epochs) < len(a.Epochs) {
+	isNarrower := len(b.Epochs) > 0 && len(b.Epochs) < len(a.Epochs)
+	if len(a.Epochs) == 0 || isNarrower {
 		a.Epochs = b.Epochs
 	}
 	if a.Cause == model.CauseUnknown {
@@ -80,8 +82,11 @@ func joinTraces(list []model.Loss) (out []model.Loss) {
 	})
 	for _, l := range list {
 		if a := lists.LastOrNil(out); a != nil {
-			if *a.To == *l.From && (a.Records == nil) == (l.Records == nil) && a.Committed == l.Committed && a.Acknowledged == l.Acknowledged && a.Cause == l.Cause && slices.Equal(a.Epochs, l.Epochs) && slices.Equal(a.Evidence, l.Evidence) {
-				if a.To, a.ToExact = l.To, l.ToExact; a.Records != nil {
+			adjoins := *a.To == *l.From && (a.Records == nil) == (l.Records == nil)
+			isAlike := sameGrade(a, &l) && a.Cause == l.Cause && slices.Equal(a.Epochs, l.Epochs)
+			if adjoins && isAlike && slices.Equal(a.Evidence, l.Evidence) {
+				a.To, a.ToExact = l.To, l.ToExact
+				if a.Records != nil {
 					a.Records = new(*a.Records + *l.Records)
 				}
 				continue

@@ -57,7 +57,8 @@ func commitEarlier(p *model.Partition, list []model.Loss) {
 	var epochs []int32
 	for i := range slices.Backward(list) {
 		l := &list[i]
-		if len(l.Epochs) == 0 || l.From == nil || l.To == nil || l.Cause == model.CauseRecordLoss {
+		isPlaced := len(l.Epochs) > 0 && l.From != nil && l.To != nil
+		if !isPlaced || l.Cause == model.CauseRecordLoss {
 			continue // a record-loss is uncertain because cleaning may explain it
 		}
 		if l.Basis == "trace" && l.Election == nil {
@@ -98,6 +99,7 @@ func precedes(p *model.Partition, a, b *model.Loss) bool {
 	return slices.ContainsFunc(p.Copies, func(c *model.Copy) bool {
 		// Retention removes an epoch from the checkpoint together with its segments.
 		adjoins := *a.To == *b.From && slices.Contains(a.HeldBy, c.Broker)
-		return c.Readable() && c.EpochAt(*b.From) == b.Epochs[0] && (adjoins || c.EpochAt(*a.To-1) == e)
+		hasLaterRange := c.Readable() && c.EpochAt(*b.From) == b.Epochs[0]
+		return hasLaterRange && (adjoins || c.EpochAt(*a.To-1) == e)
 	})
 }

@@ -37,7 +37,8 @@ func (j *Finder) findRepairSources(leader *model.Copy, losses []model.Loss) erro
 		return nil
 	}
 	for l := range lists.Pointers(lists.Head(losses, maxMends)) {
-		if !l.Counts() || l.Basis != "copy" || !cut && l.Cause != model.CauseDamage && l.Cause != model.CauseMissingRange {
+		isDefect := cut || l.Cause == model.CauseDamage || l.Cause == model.CauseMissingRange
+		if !l.Counts() || l.Basis != "copy" || !isDefect {
 			continue
 		}
 		from := *l.From
@@ -92,14 +93,17 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 	var h splice.Hole
 	var bytes int64
 	for b := range t.Blocks(log, intactBefore(t, from), log.LogEndOffset) {
-		if bytes += b.Length; bytes > maxMendBytes || b.Flaws == 0 && b.Base < h.From {
+		bytes += b.Length
+		isOutOfOrder := b.Flaws == 0 && b.Base < h.From
+		if bytes > maxMendBytes || isOutOfOrder {
 			return nil, read.Err()
 		}
 		if b.Flaws != 0 {
 			h.Headers = append(h.Headers, b)
 			continue
 		}
-		if h.Next, h.To = &b, b.Base; h.Prev != nil && (h.Headers != nil || h.From < h.To) {
+		h.Next, h.To = &b, b.Base
+		if h.Prev != nil && (h.Headers != nil || h.From < h.To) {
 			donors, err := donorsFor(log, h.Span, others)
 			if err != nil {
 				return nil, err
@@ -141,7 +145,8 @@ func intactBefore(t *splice.Target, at int64) int64 {
 		if len(found) == 0 {
 			break
 		}
-		if at = found[0].Base; found[0].Flaws == 0 {
+		at = found[0].Base
+		if found[0].Flaws == 0 {
 			return at
 		}
 	}

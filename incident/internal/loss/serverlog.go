@@ -33,7 +33,8 @@ func (j *Finder) truncationTraces(a *account) (out []model.Loss, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if lost = t.keepOpen(lost); len(lost) == 0 {
+		lost = t.keepOpen(lost)
+		if len(lost) == 0 {
 			continue
 		}
 		if predatesMetadata(p, &t) {
@@ -126,7 +127,8 @@ func inferFollowedEpoch(p *model.Partition, leader *model.Copy, t *truncation) {
 		return
 	}
 	e := run.Epoch
-	if p.Metadata.Part != nil && slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch > e && (c.Unclean || c.Uncertain) }) {
+	mayHaveForked := func(c kraft.Change) bool { return c.LeaderEpoch > e && (c.Unclean || c.Uncertain) }
+	if p.Metadata.Part != nil && slices.ContainsFunc(p.Changes, mayHaveForked) {
 		return
 	}
 	t.epoch = e
@@ -174,7 +176,9 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) (
 		if compacted {
 			return nil, nil // without epochs, records that the leader has cleaned away look lost
 		}
-		if t.leader != serverlog.NotSaid && leader.Broker.Known && (leader.Broker.ID == t.broker || leader.Broker.ID == t.leader) {
+		// The present leader has made this truncation itself, or was the leader for which it was made.
+		leaderTookPart := leader.Broker.Known && (leader.Broker.ID == t.broker || leader.Broker.ID == t.leader)
+		if t.leader != serverlog.NotSaid && leaderTookPart {
 			return writtenSince(leader, t, whole)
 		}
 		if t.split {

@@ -114,7 +114,7 @@ func mayHaveLeft(p *model.Partition, c *model.Copy, other *replica.Log) bool {
 	wasElected := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == own && x.Leader == c.Broker.ID })
 	// A truncation cuts between batches, so junk at the end is what remains of a lost tail.
 	endsInJunk := c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.TornTail || a.Kind == replica.JunkBytes && a.From < 0
+		return a.Kind == replica.TornTail || (a.Kind == replica.JunkBytes && a.From < 0)
 	})
 	return !isOlder && !wasElected && !endsInJunk
 }

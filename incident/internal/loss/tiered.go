@@ -64,7 +64,8 @@ func (j *Finder) tieredWitness() commitment.Witness {
 // alsoRemote adds the remote tier to the holders of a loss if one remote segment has all its records.
 func (j *Finder) alsoRemote(l *model.Loss, e int32) {
 	for _, r := range j.remoteRuns() {
-		if r.held && r.Epoch == e && r.From <= *l.From && *l.To <= r.To {
+		hasAllRecords := r.held && r.Epoch == e && r.From <= *l.From && *l.To <= r.To
+		if hasAllRecords {
 			l.HeldBy = append(slices.Clone(l.HeldBy), model.RemoteTier)
 			l.Copies = append(slices.Clone(l.Copies), model.CopyRef{Broker: model.RemoteTier, State: model.RemoteState, File: r.ID})
 			return

@@ -50,7 +50,9 @@ func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.G
 			r := commitment.TransactionRun{From: x.span.From, To: x.span.To, Copy: h.Index,
 				Claim:  fmt.Sprintf("they belong to a committed transaction of %s (producer id %d, epoch %d; matched %s); the coordinator wrote CompleteCommit, so all in-sync replicas had the commit markers", t.TransactionalID, t.ProducerID, x.epoch, how),
 				Source: fmt.Sprintf("%s, __transaction_state-%d offset %d", t.Last.File, t.Last.Partition, t.Last.Offset)}
-			if last := lists.LastOrNil(w.Runs); last != nil && last.Copy == r.Copy && last.To == r.From && last.Claim == r.Claim && last.Source == r.Source {
+			last := lists.LastOrNil(w.Runs)
+			adjoins := last != nil && last.Copy == r.Copy && last.To == r.From
+			if adjoins && last.Claim == r.Claim && last.Source == r.Source {
 				last.To = r.To
 				continue
 			}
@@ -71,7 +73,9 @@ func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) (runs []inTran
 			if err != nil {
 				return nil, err
 			}
-			if !b.Whole() || b.ProducerID < 0 || b.Legacy || !b.Attributes.Transactional() || b.Attributes.Control() || len(j.loggedOf(b.ProducerID)) == 0 {
+			hasProducer := b.Whole() && !b.Legacy && b.ProducerID >= 0
+			isTransactionalData := b.Attributes.Transactional() && !b.Attributes.Control()
+			if !hasProducer || !isTransactionalData || len(j.loggedOf(b.ProducerID)) == 0 {
 				continue
 			}
 			if last := lists.LastOrNil(runs); last != nil {
@@ -94,7 +98,8 @@ func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) (runs []inTran
 func findMarkers(c diff.Content, runs []inTransaction) error {
 	open, d := map[int64][]*inTransaction{}, new(batch.Decompressor)
 	for b, err := range c.Blocks(runs[0].span.From, math.MaxInt64) {
-		if err != nil || len(runs) == 0 && len(open) == 0 {
+		allHaveEnded := len(runs) == 0 && len(open) == 0
+		if err != nil || allHaveEnded {
 			return err
 		}
 		for ; len(runs) > 0 && runs[0].span.From <= b.Base; runs = runs[1:] {

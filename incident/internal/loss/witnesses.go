@@ -70,14 +70,17 @@ func anyGone(gone map[int][]diff.Gone) bool {
 // no such hole.
 func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.Copy, gone map[int][]diff.Gone) commitment.Witness {
 	l := leader.Log
-	if leader.State != replica.Live || leader.Clipped || l.HighWatermark == nil || len(l.Checkpoint) == 0 {
+	hasCheckpoints := l.HighWatermark != nil && len(l.Checkpoint) > 0
+	if leader.State != replica.Live || leader.Clipped || !hasCheckpoints {
 		return nil
 	}
 	var gaps []commitment.EpochSpan
 	for _, h := range holders {
 		for _, g := range gone[h.Index] {
 			own := h.Log.HighWatermark // if the holder's own watermark covers the range, that is proof enough
-			if g.Reason != diff.Absent && g.Reason != diff.Rotten || g.Unsure || own != nil && *own >= g.To {
+			isProved := own != nil && *own >= g.To
+			isHole := g.Reason == diff.Absent || g.Reason == diff.Rotten
+			if !isHole || g.Unsure || isProved {
 				continue
 			}
 			for i, e := range l.Checkpoint {
@@ -113,7 +116,8 @@ func watermarkWitness(p *model.Partition, leader, c *model.Copy, holders []*mode
 		}
 		for _, s := range conflicts {
 			mine := c.Log.Lineage.At(s.From)
-			if mine >= 0 && o.Log.Lineage.At(s.From) == mine || shareLater(c, o, mine) {
+			isInSameEpoch := mine >= 0 && o.Log.Lineage.At(s.From) == mine
+			if isInSameEpoch || shareLater(c, o, mine) {
 				w.Silent = append(w.Silent, commitment.Span{From: s.From, To: s.To})
 			}
 		}
@@ -131,7 +135,9 @@ func datedWatermark(p *model.Partition, c *model.Copy) *commitment.HighWatermark
 			w.WrittenMs, w.Dated = written.UnixMilli(), true
 		}
 	}
-	if m := c.Disk.Metadata; m != nil && m.EndTimeMs > 0 && (!w.Dated || w.WrittenMs > m.EndTimeMs) {
+	m := c.Disk.Metadata
+	hasDatedMetadata := m != nil && m.EndTimeMs > 0
+	if hasDatedMetadata && (!w.Dated || w.WrittenMs > m.EndTimeMs) {
 		w.WrittenMs, w.Dated = m.EndTimeMs-model.CheckpointInterval.Milliseconds(), true
 	}
 	return w
@@ -280,7 +286,9 @@ func (j *Finder) ackWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 				return nil, err
 			}
 			answer := log.AnswerFunc(j.p.Name, r.Offset, func(a commitment.Ack) bool { return a.IsOf(r.Value, r.Timestamp, j.comparable) })
-			if last := lists.LastOrNil(w.Runs); last != nil && last.Copy == h.Index && last.To == r.Offset && last.Answer == answer {
+			last := lists.LastOrNil(w.Runs)
+			adjoins := last != nil && last.Copy == h.Index && last.To == r.Offset
+			if adjoins && last.Answer == answer {
 				last.To++
 				continue
 			}
