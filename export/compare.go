@@ -57,6 +57,7 @@ type entry struct {
 func Compare(ctx context.Context, lost func() iter.Seq2[*Record, error], log *Source) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		c := comparison{ctx: ctx, log: log, lowestOffset: math.MaxInt64}
+		c.lacksLog = log.Log.Lacks(log.From, log.To, bundle.Records) != nil
 		ahead, stop := iter.Pull2(c.candidates(lost()))
 		defer stop()
 		for r, err := range lost() {
@@ -90,6 +91,9 @@ func (c *comparison) candidates(all iter.Seq2[*Record, error]) iter.Seq2[*Record
 
 // markOf returns the mark of the next lost record. ahead gives the candidates once more, for a pass that begins with r.
 func (c *comparison) markOf(r *Record, ahead func() (*Record, error, bool)) (Mark, error) {
+	if c.lacksLog {
+		return Mark{Kind: NotCompared, Offset: -1}, nil
+	}
 	isBetweenPasses := c.marked == len(c.entries)
 	if isBetweenPasses && c.filter == nil && c.cache != nil {
 		c.filter = c.newFilter()
@@ -113,10 +117,12 @@ func (c *comparison) markOf(r *Record, ahead func() (*Record, error, bool)) (Mar
 }
 
 type comparison struct {
-	ctx     context.Context
-	log     *Source
-	entries []entry
-	lowest  int32 // the lowest leader epoch among the entries
+	ctx context.Context
+	log *Source
+	// lacksLog is set if a bundle lacks records of log, so that no lost record needs to be hashed.
+	lacksLog bool
+	entries  []entry
+	lowest   int32 // the lowest leader epoch among the entries
 	// lowestOffset is the lowest offset among the entries of all passes so far.
 	lowestOffset int64
 	repeated     bool // the lost records need more than one pass
@@ -177,12 +183,9 @@ func newer(epoch int32, offset int64, e *entry) bool {
 // log does not keep them from being exported. That can also show only on reading, if the log was cleaned between two
 // bundles.
 func (c *comparison) compare() error {
-	log := c.log
-	if log.Log.Lacks(log.From, log.To, bundle.Records) == nil {
-		err := c.read()
-		if _, lacks := errors.AsType[*bundle.Missing](err); !lacks {
-			return err
-		}
+	err := c.read()
+	if _, lacks := errors.AsType[*bundle.Missing](err); !lacks {
+		return err
 	}
 	for i := range c.entries {
 		c.entries[i].mark = Mark{Kind: NotCompared, Offset: -1}
