@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 // This file judges whether the steps have kept every record that a start can destroy. It shares no code with the product,
@@ -155,6 +157,7 @@ func (k keptRecords) addBundle(t *testing.T, data []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	archive.RegisterDecompressor(zstd.ZipMethodWinZip, zstd.ZipDecompressor())
 	for _, member := range archive.File {
 		if !strings.HasSuffix(member.Name, ".raw") {
 			continue

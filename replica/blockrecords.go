@@ -18,14 +18,17 @@ func (l *Log) RecordsOf(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record,
 }
 
 func (l *Log) recordsOf(b *Block, d *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
-	var records iter.Seq2[batch.Record, error]
-	switch {
-	case l.collected != nil:
-		return l.storedRecords(b, hashed)
-	case b.Legacy:
+	if l.collected != nil {
+		return l.storedRecords(b, d, hashed)
+	}
+	return l.decodedRecords(b, d, hashed)
+}
+
+// decodedRecords yields the records from the bytes of a block.
+func (l *Log) decodedRecords(b *Block, d *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
+	records := l.batchRecords(b, d)
+	if b.Legacy {
 		records = l.messages(b, d)
-	default:
-		records = l.batchRecords(b, d)
 	}
 	if !hashed {
 		return records
@@ -52,7 +55,7 @@ func (l *Log) EachTimestamp(b *Block, d *batch.Decompressor, use func(offset, ms
 
 // RedactedRecords yields the records of an internal topic as a bundle stored them, with sensitive fields removed.
 func (l *Log) RedactedRecords(b *Block) iter.Seq2[batch.Record, error] {
-	return l.storedRecords(b, false)
+	return l.storedRecords(b, nil, false)
 }
 
 // CompareWithBundles makes RecordsOf yield hashes, so that this log can be compared with a replica from a bundle.
@@ -98,11 +101,15 @@ func (h *hashes) replace(r *batch.Record, key, value, headers int64) {
 	}
 }
 
-func (l *Log) storedRecords(b *Block, hashed bool) iter.Seq2[batch.Record, error] {
+func (l *Log) storedRecords(b *Block, decompressor *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
 	return func(yield func(batch.Record, error) bool) {
 		d, stored, err := l.findStored(b, bundle.HasRecords)
 		if err != nil {
 			yield(batch.Record{}, err)
+			return
+		}
+		if stored.flags&bundle.RecordsInRaw != 0 {
+			l.recordsInRaw(b, decompressor, hashed, yield)
 			return
 		}
 		rows, err := d.records()
@@ -124,6 +131,19 @@ func (l *Log) storedRecords(b *Block, hashed bool) iter.Seq2[batch.Record, error
 			yield(batch.Record{}, batch.ErrRecord)
 		}
 	}
+}
+
+// recordsInRaw decodes a batch of a bundle. One that is too large counts as one whose hashes the bundle lacks.
+func (l *Log) recordsInRaw(b *Block, d *batch.Decompressor, hashed bool, yield func(batch.Record, error) bool) {
+	if d == nil {
+		d = batch.NewDecompressor(batch.DefaultLimit)
+	}
+	l.decodedRecords(b, d, hashed)(func(r batch.Record, err error) bool {
+		if errors.Is(err, batch.ErrTooLarge) {
+			err = l.lackError(b.Base, b.Next(), bundle.Hashes)
+		}
+		return yield(r, err)
+	})
 }
 
 var batchBuffers = sync.Pool{New: func() any { return new([]byte) }}

@@ -212,6 +212,15 @@ func (l *Log) summaries(from, to int64, each func(*Block) bool) {
 // findStored returns the page that stores a block with the required content. The argument has is
 // bundle.HasRecords or bundle.HasRaw.
 func (l *Log) findStored(b *Block, has int64) (*pageData, *storedBlock, error) {
+	// Blocks are read in order, and ten gigabytes have 5,000 pages.
+	l.mu.Lock()
+	latest := l.collected.cache[0]
+	l.mu.Unlock()
+	if latest != nil && b.Flaws == 0 && !b.Summary {
+		if stored := latest.find(b, has); stored != nil {
+			return latest, stored, nil
+		}
+	}
 	for _, p := range l.collected.pages {
 		if p.To <= b.Base || p.From > b.Base || b.Summary {
 			continue
@@ -220,20 +229,28 @@ func (l *Log) findStored(b *Block, has int64) (*pageData, *storedBlock, error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		for i := range d.overlapping(b.Base, b.Base+1) {
-			x := &d.blocks[i]
-			hasSameHeader := x.Base == b.Base && x.CRC == b.CRC && x.Length == b.Length
-			// A supplement from before a repair can have damaged bytes after that header.
-			isWorse := x.Flaws&BadCRC != 0 && b.Flaws&BadCRC == 0
-			if hasSameHeader && !isWorse && d.stored[i].flags&has != 0 {
-				return d, &d.stored[i], nil
-			}
+		if stored := d.find(b, has); stored != nil {
+			return d, stored, nil
 		}
 	}
 	if has == bundle.HasRaw {
 		return nil, nil, l.lackError(b.Base, b.Next(), bundle.Records)
 	}
 	return nil, nil, l.lackError(b.Base, b.Next(), bundle.Hashes)
+}
+
+// find is findStored for one page. It returns nil if the page lacks the block or that content.
+func (d *pageData) find(b *Block, has int64) *storedBlock {
+	for i := range d.overlapping(b.Base, b.Base+1) {
+		x := &d.blocks[i]
+		hasSameHeader := x.Base == b.Base && x.CRC == b.CRC && x.Length == b.Length
+		// A supplement from before a repair can have damaged bytes after that header.
+		isWorse := x.Flaws&BadCRC != 0 && b.Flaws&BadCRC == 0
+		if hasSameHeader && !isWorse && d.stored[i].flags&has != 0 {
+			return &d.stored[i]
+		}
+	}
+	return nil
 }
 
 // ReadBlock reads the bytes of a block into buf, which is grown as needed. Unlike ReadRaw, it also

@@ -194,7 +194,7 @@ func (l *Log) gapsOf(p *page) (gaps []Span, isMixed bool) {
 	if err != nil || !l.Ascending { // whoever needs the page gets the error
 		return nil, false
 	}
-	var have []Span
+	have := make([]Span, 0, len(d.blocks))
 	for _, b := range d.blocks {
 		if l.isOfOtherHistory(&b) {
 			isMixed = true

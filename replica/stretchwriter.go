@@ -33,13 +33,13 @@ type stretchWriter struct {
 	done   []bundle.Stretch
 	end    int64 // end offset of everything added so far
 	flawed int
-	buffer []byte // for one batch
+	raw    rawWriter
 
 	// These fields hold the stretch that is being built.
 	open bundle.Stretch
 	*stretchRows
-	literal, raw []byte
-	position     int64 // position after its last batch
+	literal  []byte
+	position int64 // position after its last batch
 }
 
 // stretchRows are reused from log to log. For thousands of small logs, growing them anew is a fifth of all allocation.
@@ -52,6 +52,7 @@ var spareRows = sync.Pool{New: func() any { return new(stretchRows) }}
 
 // release ends the use of the writer.
 func (w *stretchWriter) release() {
+	w.raw.wait(w.done)
 	spareRows.Put(&stretchRows{w.batches[:0], w.records[:0]})
 	w.stretchRows = nil
 }
@@ -100,9 +101,9 @@ func (w *stretchWriter) addBlocks(from, to int64) error {
 // extend adds s to the current stretch, or starts a new stretch if s does not fit.
 func (w *stretchWriter) extend(s bundle.Stretch) {
 	o := &w.open
-	full := len(w.batches) >= stretchBatches || len(w.records) >= stretchRecords || len(w.literal)+len(w.raw) >= stretchPayload
+	full := len(w.batches) >= stretchBatches || len(w.records) >= stretchRecords || len(w.literal)+w.raw.size() >= stretchPayload
 	if o.Count == 0 || o.Detail != s.Detail || full || s.Detail == bundle.Summary && w.boundaries[w.end] {
-		w.finish()
+		w.endStretch()
 		*o = bundle.Stretch{From: w.end, MaxTimestampMs: -1, Detail: s.Detail}
 	}
 	w.end = max(w.end, s.To)
@@ -112,20 +113,23 @@ func (w *stretchWriter) extend(s bundle.Stretch) {
 
 // finish writes the current stretch, and returns all stretches written so far.
 func (w *stretchWriter) finish() []bundle.Stretch {
+	w.endStretch()
+	w.raw.wait(w.done)
+	return w.done
+}
+
+func (w *stretchWriter) endStretch() {
 	if len(w.batches) > 0 {
-		w.open.Batches = int64(w.Out.Add("batches", bundle.EncodeTable(w.batches)))
+		w.open.Batches = int64(w.Out.AddBulk("batches", bundle.EncodeTable(w.batches), 0))
 	}
 	if len(w.records) > 0 {
 		w.open.Records = int64(w.Out.Add("records", append(bundle.EncodeTable(w.records), w.literal...)))
 	}
-	if len(w.raw) > 0 {
-		w.open.Raw = int64(w.Out.Add("raw", w.raw))
-	}
+	w.raw.flush(w.Out, len(w.done))
 	if w.open.Count > 0 {
 		w.done = append(w.done, w.open)
 	}
-	w.open, w.batches, w.records, w.literal, w.raw, w.position = bundle.Stretch{}, w.batches[:0], w.records[:0], w.literal[:0], w.raw[:0], 0
-	return w.done
+	w.open, w.batches, w.records, w.literal, w.position = bundle.Stretch{}, w.batches[:0], w.records[:0], w.literal[:0], 0
 }
 
 func (w *stretchWriter) addBlock(b *Block) error {
@@ -144,18 +148,23 @@ func (w *stretchWriter) addAtDetail(b *Block, detail bundle.Detail) error {
 	}
 	row := w.log.batchRow(b)
 	row.Position, w.position = b.Position-w.position, b.Position+b.Length
-	if b.Whole() && (s.Detail >= bundle.Hashes || b.Control()) {
+	hasRaw := s.Detail == bundle.Records && b.Length < bundle.MaxMember-int64(stretchPayload)
+	storesFields := b.Control() || w.Redact != nil
+	switch {
+	case !b.Whole():
+	case hasRaw && !storesFields && w.Out.Header.WithRecords:
+		// The brokers are down while records are kept, so decoding and hashing them is left to a reader that needs it.
+		row.Flags |= bundle.HasRecords | bundle.RecordsInRaw
+		w.raw.records += int64(max(b.Records, 1))
+	case s.Detail >= bundle.Hashes || b.Control():
 		if err := w.addRecords(b, &row); err != nil {
 			return err
 		}
 	}
-	if s.Detail == bundle.Records && b.Length < bundle.MaxMember-int64(stretchPayload) {
-		raw, err := w.log.ReadRaw(b.Segment, b.Position, b.Length, w.buffer)
-		if err != nil {
+	if hasRaw {
+		if err := w.raw.add(w.log, b); err != nil {
 			return err
 		}
-		w.buffer = raw
-		w.raw = append(w.raw, raw...)
 		row.Flags |= bundle.HasRaw
 	}
 	w.batches = append(w.batches, row)

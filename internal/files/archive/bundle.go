@@ -14,7 +14,7 @@ import (
 
 // scanBundle builds the directory tree of the files that a bundle lists. A supplement gets no tree.
 func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
-	if a.Bundle, err = bundle.Open(file, filepath.Base(a.Path)); err != nil {
+	if a.Bundle, err = bundle.OpenWith(file, filepath.Base(a.Path), o.Memo); err != nil {
 		return err
 	}
 	a.Bundle.Path = a.Path

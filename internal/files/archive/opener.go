@@ -27,6 +27,8 @@ type Opener struct {
 	Progress func(name string, size int64) (advance func(bytes int64), done func())
 	// Stdin, if not nil, opens standard input.
 	Stdin func() (io.ReadCloser, error)
+	// Memo, if not nil, remembers which bundles have been verified.
+	Memo bundle.Memo
 
 	mu      sync.Mutex
 	opened  map[string]result // by Archive.Path

@@ -7,16 +7,18 @@ import (
 )
 
 // Version is the newest version of the format.
-const Version = 5
+const Version = 6
 
 // lowestVersion returns the oldest version that can describe a bundle, so that earlier releases can read
 // as many bundles as possible. They must refuse a quick one, since they would take it for fully verified,
 // and one with ZooKeeper's data, since they would ignore those and guess the leaders. They cannot read what
-// kafsck prestart has kept.
+// kafsck prestart has kept, nor records that are packed with zstd.
 func (h Header) lowestVersion() int {
 	switch {
 	case h.Prestart:
 		return 5
+	case h.WithRecords:
+		return 6
 	case h.ListsEnds:
 		return 4
 	case h.ZooKeeper:

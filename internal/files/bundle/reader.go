@@ -30,13 +30,18 @@ type Bundle struct {
 	Index
 	Name string // the name of the bundle's file
 	Path string // the path of that file, if an archive.Opener opened it
+	// Checksum is the verified SHA-256 in hex. A file of kafsck prestart has none.
+	Checksum string
 
 	file    io.ReaderAt
 	members []extent
 	set     *Set
 }
 
-type extent struct{ at, size int64 }
+type extent struct {
+	at, size int64
+	method   uint16
+}
 
 // Recognize reports whether a file is a bundle, possibly a damaged one, judging by its name and its
 // first bytes.
@@ -50,7 +55,10 @@ func Malformed(why error) error {
 }
 
 // Open verifies a bundle and reads its index.
-func Open(file *io.SectionReader, name string) (*Bundle, error) {
+func Open(file *io.SectionReader, name string) (*Bundle, error) { return OpenWith(file, name, nil) }
+
+// OpenWith is Open for a bundle that may have been verified before. memo may be nil.
+func OpenWith(file *io.SectionReader, name string, memo Memo) (*Bundle, error) {
 	b := &Bundle{Name: name, file: file}
 	err := b.readHeader(file)
 	if err != nil && b.Version <= Version && IsPrestartName(name) {
@@ -67,11 +75,12 @@ func Open(file *io.SectionReader, name string) (*Bundle, error) {
 		return nil, errors.New("this collection was interrupted; the same kafsck collect command resumes it")
 	}
 	if err == nil {
-		err = verify(file, 0, sum)
+		err = verifyOnce(file, sum, memo)
 	}
 	if err != nil {
 		return nil, err
 	}
+	b.Checksum = sum
 	z, err := zip.NewReader(file, file.Size())
 	if err != nil {
 		return nil, Malformed(err)
@@ -82,7 +91,7 @@ func Open(file *io.SectionReader, name string) (*Bundle, error) {
 		if err != nil {
 			return nil, Malformed(err)
 		}
-		b.members[i] = extent{at, int64(min(f.CompressedSize64, 2*MaxMember))}
+		b.members[i] = extent{at, int64(min(f.CompressedSize64, 2*MaxMember)), f.Method}
 	}
 	if err := b.readJSON(Ref(len(b.members)-1), &b.Index); err != nil {
 		return nil, err
@@ -141,8 +150,16 @@ func readChecksum(file *io.SectionReader) (string, error) {
 
 // verify compares the checksum with that of the bytes from a position on.
 func verify(file *io.SectionReader, from int64, want string) error {
+	return verifyContent(checksummedPart(file, from), want)
+}
+
+func checksummedPart(file *io.SectionReader, from int64) io.Reader {
+	return io.NewSectionReader(file, from, file.Size()-checksumSize-from)
+}
+
+func verifyContent(content io.Reader, want string) error {
 	sum := sha256.New()
-	if _, err := io.Copy(sum, io.NewSectionReader(file, from, file.Size()-checksumSize-from)); err != nil {
+	if _, err := io.Copy(sum, content); err != nil {
 		return err
 	}
 	if hex.EncodeToString(sum.Sum(nil)) != want {
@@ -193,7 +210,8 @@ func (b *Bundle) borrow(ref Ref, use func(data []byte)) error {
 	if ref <= 0 || int(ref) >= len(b.members) {
 		return Malformed(fmt.Errorf("there is no member %d", ref))
 	}
-	err := inflate(io.NewSectionReader(b.file, b.members[ref].at, b.members[ref].size), use)
+	m := b.members[ref]
+	err := unpack(m.method, io.NewSectionReader(b.file, m.at, m.size), use)
 	if _, failedRead := errors.AsType[*fs.PathError](err); err != nil && !failedRead {
 		err = Malformed(fmt.Errorf("member %d: %v", ref, err))
 	}

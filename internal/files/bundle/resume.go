@@ -16,26 +16,27 @@ const localHeaderSize = 30
 
 // nextMember reads the next member of a zip file from its local header, without using the central
 // directory at the end of the file.
-func nextMember(r io.Reader) (name string, packed, data []byte, err error) {
+func nextMember(r io.Reader) (name string, stored packed, data []byte, err error) {
 	var head [localHeaderSize]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return "", nil, nil, err
+		return "", packed{}, nil, err
 	}
 	le := binary.LittleEndian
 	crc, size, nameSize := le.Uint32(head[14:]), int64(le.Uint32(head[18:])), int64(le.Uint16(head[26:]))
 	if string(head[:4]) != "PK\x03\x04" || size > 2*MaxMember {
-		return "", nil, nil, errors.New("not a member")
+		return "", packed{}, nil, errors.New("not a member")
 	}
 	body, err := io.ReadAll(io.LimitReader(r, nameSize+size))
 	if int64(len(body)) < nameSize+size {
-		return "", nil, nil, errors.Join(io.ErrUnexpectedEOF, err)
+		return "", packed{}, nil, errors.Join(io.ErrUnexpectedEOF, err)
 	}
-	name, packed = string(body[:nameSize]), body[nameSize:]
-	err = inflate(bytes.NewReader(packed), func(unpacked []byte) { data = bytes.Clone(unpacked) })
+	name = string(body[:nameSize])
+	stored = packed{le.Uint16(head[8:]), body[nameSize:]}
+	err = unpack(stored.method, bytes.NewReader(stored.bytes), func(unpacked []byte) { data = bytes.Clone(unpacked) })
 	if err == nil && crc32.ChecksumIEEE(data) != crc {
 		err = errors.New("wrong CRC")
 	}
-	return name, packed, data, err
+	return name, stored, data, err
 }
 
 // Done is a directory that an interrupted collection has completed.
@@ -55,11 +56,11 @@ func Resume(unfinished io.Reader, out io.Writer) (w *Writer, size int64, done ma
 	read := newWriter(io.Discard, Header{}).out
 	var intact []byte
 	for {
-		name, packed, data, err := nextMember(io.TeeReader(in, &read))
+		name, stored, data, err := nextMember(io.TeeReader(in, &read))
 		if err != nil || w.members == 0 && json.Unmarshal(data, &w.Header) != nil {
 			break
 		}
-		ref := w.put(name, packed, data)
+		ref := w.put(name, stored, data)
 		intact = read.sum.Sum(intact[:0])
 		if l := new(Listing); strings.HasSuffix(name, listingName) && json.Unmarshal(data, l) == nil {
 			done[l.Path] = Done{ref, l.State, l.Errors}

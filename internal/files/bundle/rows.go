@@ -60,6 +60,7 @@ const (
 	HasRecords
 	Undecodable // the bytes after its last listed record cannot be decoded
 	HasRaw
+	RecordsInRaw // its records have no rows, because a reader can decode and hash the raw bytes
 )
 
 func (b *Batch) columns(to []*int64) []*int64 {

@@ -56,27 +56,47 @@ func DecodeTable[T any, P row[T]](data []byte, buffer ...T) (rows []T, rest []by
 		return nil, nil, errTable
 	}
 	data = data[n:]
-	cells := P(new(T)).columns(nil)
-	columns, above := make([][]byte, len(cells)), make([]int64, len(cells))
-	for c := range columns {
+	current := new(T)
+	cells := P(current).columns(nil)
+	columns := make([]column, len(cells))
+	for c, cell := range cells {
 		size, n := binary.Uvarint(data)
 		if n <= 0 || size < count || size > uint64(len(data)-n) {
 			return nil, nil, errTable
 		}
-		columns[c], data = data[n:][:size], data[n:][size:]
+		columns[c] = column{cell: cell, steps: data[n:][:size]}
+		data = data[n:][size:]
 	}
 	rows = slices.Grow(buffer[:0], int(count))[:count]
 	for i := range rows {
-		for c, cell := range P(&rows[i]).columns(cells[:0]) {
-			step, n := binary.Varint(columns[c])
+		for c := range columns {
+			x := &columns[c]
+			step, n := binary.Varint(x.steps[x.at:])
 			if n <= 0 {
 				return nil, nil, errTable
 			}
-			above[c] += step
-			*cell, columns[c] = above[c], columns[c][n:]
+			*x.cell += step
+			x.at += n
+		}
+		rows[i] = *current
+		if i == 0 { // most columns have one value in all rows
+			columns = slices.DeleteFunc(columns, func(x column) bool { return x.staysFor(len(rows) - 1) })
 		}
 	}
 	return rows, data, nil
+}
+
+// column is the state of one column while a table is decoded.
+type column struct {
+	cell  *int64
+	steps []byte
+	at    int
+}
+
+// staysFor reports whether the rest of a column is so many rows without a change.
+func (c *column) staysFor(rows int) bool {
+	rest := c.steps[c.at:]
+	return len(rest) == rows && bytes.Count(rest, []byte{0}) == rows
 }
 
 // ReadTable decodes the table in a member. Ref 0 is an empty one.

@@ -58,18 +58,32 @@ var deflaters = sync.Pool{New: func() any {
 }}
 
 func deflate(data []byte) []byte {
-	var packed bytes.Buffer
+	var out bytes.Buffer
 	deflater := deflaters.Get().(*flate.Writer)
-	deflater.Reset(&packed)
+	deflater.Reset(&out)
 	deflater.Write(data) // writing to a bytes.Buffer cannot fail
 	deflater.Close()
 	deflaters.Put(deflater)
-	return packed.Bytes()
+	return out.Bytes()
 }
 
 // Add stores a member whose name ends in kind.
 func (w *Writer) Add(kind string, data []byte) Ref {
-	packed := deflate(data)
+	return w.add(kind, packed{zip.Deflate, deflate(data)}, data)
+}
+
+// AddBulk is Add for batches and their tables, which make up nearly all of a bundle with records. records counts
+// those in the batches that have no row in a table.
+func (w *Writer) AddBulk(kind string, data []byte, records int64) Ref {
+	if !w.Header.WithRecords {
+		return w.Add(kind, data)
+	}
+	p := packers.Get().(*packer)
+	defer packers.Put(p)
+	return w.add(kind, p.pack(data, records), data)
+}
+
+func (w *Writer) add(kind string, stored packed, data []byte) Ref {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(data) > MaxMember && w.err == nil {
@@ -78,19 +92,19 @@ func (w *Writer) Add(kind string, data []byte) Ref {
 	if w.members > 0 {
 		kind = fmt.Sprintf("%d.%s", w.members, kind)
 	}
-	return w.put(kind, packed, data)
+	return w.put(kind, stored, data)
 }
 
-func (w *Writer) put(name string, packed, data []byte) Ref {
+func (w *Writer) put(name string, stored packed, data []byte) Ref {
 	const zipVersion, firstDate = 20, 1<<5 | 1 // 1980-01-01
 	var member io.Writer
 	if w.err == nil {
 		//lint:ignore SA1019 CreateRaw does not fill in ModifiedDate from Modified.
-		member, w.err = w.zip.CreateRaw(&zip.FileHeader{ModifiedDate: firstDate, Name: name, Method: zip.Deflate, ReaderVersion: zipVersion,
-			CRC32: crc32.ChecksumIEEE(data), CompressedSize64: uint64(len(packed)), UncompressedSize64: uint64(len(data))})
+		member, w.err = w.zip.CreateRaw(&zip.FileHeader{ModifiedDate: firstDate, Name: name, Method: stored.method, ReaderVersion: zipVersion,
+			CRC32: crc32.ChecksumIEEE(data), CompressedSize64: uint64(len(stored.bytes)), UncompressedSize64: uint64(len(data))})
 	}
 	if w.err == nil {
-		_, w.err = member.Write(packed)
+		_, w.err = member.Write(stored.bytes)
 	}
 	w.members++
 	return w.members - 1

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/klauspost/compress/zstd"
+
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/testing/fixture"
 )
@@ -25,7 +27,9 @@ type member struct {
 }
 
 func unpack(file []byte) (members []member) {
-	for _, f := range must(zip.NewReader(bytes.NewReader(file), int64(len(file)))).File {
+	z := must(zip.NewReader(bytes.NewReader(file), int64(len(file))))
+	z.RegisterDecompressor(zstd.ZipMethodWinZip, zstd.ZipDecompressor())
+	for _, f := range z.File {
 		members = append(members, member{f.Name, must(io.ReadAll(must(f.Open())))})
 	}
 	return members
@@ -57,14 +61,14 @@ func TestSpoiledBundles(t *testing.T) {
 		}
 	}
 	var newer bytes.Buffer
-	header := []byte(`{"format":"kafsck-bundle","version":6,"writer":"9.0"}`)
+	header := []byte(`{"format":"kafsck-bundle","version":7,"writer":"9.0"}`)
 	stored := append(binary.LittleEndian.AppendUint16([]byte{1, byte(len(header)), 0}, ^uint16(len(header))), header...)
 	z := zip.NewWriter(&newer)
 	must(z.CreateRaw(&zip.FileHeader{Name: "kafsck-bundle.json", Method: zip.Deflate, CRC32: crc32.ChecksumIEEE(header), CompressedSize64: uint64(len(stored))})).Write(stored)
 	z.Close()
 	for message, data := range map[string][]byte{
 		"is empty": nil, "is truncated": good[:len(good)/2], "SHA-256 does not match": flipped(len(good) / 2),
-		"its start was altered": append([]byte("Welcome to broker-1\n"), good...), "version 6, and this kafsck reads up to version 5; use kafsck 9.0": newer.Bytes(),
+		"its start was altered": append([]byte("Welcome to broker-1\n"), good...), "version 7, and this kafsck reads up to version 6; use kafsck 9.0": newer.Bytes(),
 	} {
 		name := write(t, filepath.Join(t.TempDir(), "broker-1.kafsck"), data)
 		kafsck(t, name).want(t, 2, message)
