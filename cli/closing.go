@@ -72,6 +72,8 @@ func (s *session) compareEarlier(cmd *cobra.Command, in *input.Options) (err err
 		Receipts:    s.opt.Known,
 		Accepts:     accepts,
 		IsNewerThan: s.run.IsNewerThan,
+		Memo:        s.run.Memo(),
+		Version:     s.app.Version,
 		Skips:       verdict.IsInternal,
 		Judged: func(p *incident.Partition) {
 			s.evidence.add(p)

@@ -83,7 +83,7 @@ func (s *session) earlierEvidence(cmd *cobra.Command) ([][]string, error) {
 	case len(before) == 1 && folder.Is(before[0]):
 		f, err := folder.Open(before[0])
 		if err == nil {
-			err = f.Verify(folder.Command{App: s.app})
+			err = f.Verify(folder.Command{App: s.app, Closes: true})
 		}
 		if err != nil {
 			return nil, err

@@ -3,11 +3,9 @@ package folder
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 
 	"kafsck/cli/internal/console"
@@ -58,16 +56,6 @@ func (p *Progress) addExport(name string, read func() (*input.SavedFile, error))
 	return nil
 }
 
-// summary is what an export has. Checksum covers the export's key and Content, so that a damaged summary is not believed.
-type summary struct {
-	Checksum string          `json:"checksum"`
-	Content  json.RawMessage `json:"content"`
-}
-
-func (s *summary) sum(key string) string {
-	return fmt.Sprintf("%x", sha256.Sum256(append([]byte(key), s.Content...)))
-}
-
 // readSaved parses an export of the folder only once. It is many times as large as the evidence.
 func (p *Progress) readSaved(path string, read func() (*input.SavedFile, error)) (*input.SavedFile, error) {
 	if p.run == nil || !console.Within(path, p.run.Path) {
@@ -77,22 +65,17 @@ func (p *Progress) readSaved(path string, read func() (*input.SavedFile, error))
 	if err != nil {
 		return nil, err
 	}
-	name := "export-" + key + ".json"
-	var known summary
+	const kind = "export"
+	memo := p.run.newMemo(false)
 	x := new(input.SavedFile)
-	err = readDocument(filepath.Join(p.run.Path, incidentdir.Checksums, name), &known)
-	if err == nil && known.Checksum == known.sum(key) && json.Unmarshal(known.Content, x) == nil {
+	if memo.Load(kind, key, x) {
 		x.File = path
 		return x, nil
 	}
 	if x, err = read(); err != nil {
 		return nil, err
 	}
-	if known.Content, err = json.Marshal(x); err != nil {
-		return nil, err
-	}
-	known.Checksum = known.sum(key)
-	_ = p.run.remember(name, known) // without it, the next command parses the export again
+	memo.Store(kind, key, x)
 	return x, nil
 }
 

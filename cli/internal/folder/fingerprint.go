@@ -70,10 +70,13 @@ func filesBelow(root string) map[string]fs.FileInfo {
 
 func isBundle(path string) bool { return strings.HasSuffix(path, bundle.Extension) }
 
-// verifyBundle checks all bytes of a bundle against its own checksum, and reports whether it only adds records or
-// details to another. An opener keeps the bundle open, so that the command does not verify it again. It may be nil.
-func verifyBundle(path string, size int64, opener *archive.Opener) (isSupplement bool, err error) {
-	if opener != nil {
+// bundleCheck checks all bytes of a bundle against its own checksum, and reports whether it only adds records or
+// details to another.
+type bundleCheck func(path string, size int64) (isSupplement bool, err error)
+
+// checkAndKeepOpen leaves the bundles open, so that the command does not verify them again.
+func checkAndKeepOpen(opener *archive.Opener) bundleCheck {
+	return func(path string, _ int64) (bool, error) {
 		tree, err := opener.Dir(path)
 		if err != nil {
 			return false, err
@@ -81,11 +84,15 @@ func verifyBundle(path string, size int64, opener *archive.Opener) (isSupplement
 		b := archive.BundleOf(tree)
 		return b != nil && b.Supplement, nil
 	}
+}
+
+// checkBundle is a bundleCheck that closes the bundle again.
+func (m *memo) checkBundle(path string, size int64) (isSupplement bool, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return false, err
 	}
 	defer file.Close()
-	b, err := bundle.Open(io.NewSectionReader(file, 0, size), filepath.Base(path))
+	b, err := bundle.OpenWith(io.NewSectionReader(file, 0, size), filepath.Base(path), m)
 	return err == nil && b.Supplement, err
 }

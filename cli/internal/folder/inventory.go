@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/files/archive"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/files/outfile"
 )
@@ -58,19 +57,20 @@ func (f *Folder) readInventories() (map[int]*inventory, error) {
 	return newest, nil
 }
 
-// scan finds the files that a round has now. opener is as for verifyBundle.
-func (r *Round) scan(opener *archive.Opener) {
+// scan finds the files that a round has now.
+func (r *Round) scan(checkOwn, checkKept bundleCheck) {
 	r.seen.Round = r.number
 	r.seen.Files = map[string]entry{}
 	r.damaged = nil
-	r.scanDir(r.Dir, opener)
+	r.scanDir(r.Dir, checkOwn)
 	for _, kept := range r.kept {
-		r.scanDir(kept, nil)
+		r.scanDir(kept, checkKept)
 	}
 	slices.Sort(r.damaged)
 }
 
-func (r *Round) scanDir(dir string, opener *archive.Opener) {
+// scanDir adds the files of a directory. check is nil for bundles that this command has just written and hashed.
+func (r *Round) scanDir(dir string, check bundleCheck) {
 	for path, info := range filesBelow(dir) {
 		// Kafka derives its indexes from the log, and an interrupted collection is resumed under another name.
 		if strings.HasSuffix(path, "index") || strings.HasSuffix(path, ".partial") {
@@ -79,8 +79,8 @@ func (r *Round) scanDir(dir string, opener *archive.Opener) {
 		var e entry
 		var err error
 		e.fingerprint, err = fingerprintOf(path, info.Size())
-		if err == nil && isBundle(path) {
-			e.Supplement, err = verifyBundle(path, info.Size(), opener)
+		if err == nil && isBundle(path) && check != nil {
+			e.Supplement, err = check(path, info.Size())
 		}
 		if err != nil {
 			r.damaged = append(r.damaged, path)

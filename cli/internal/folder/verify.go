@@ -30,13 +30,19 @@ func (f *Folder) Verify(c Command) error {
 	if err := f.verifyNumbers(recorded); err != nil {
 		return err
 	}
+	memo := f.newMemo(c.Closes)
+	checkNewest := memo.checkBundle
+	if opener := c.App.Opener; opener != nil {
+		opener.Memo = memo
+		checkNewest = checkAndKeepOpen(opener)
+	}
 	for i := range f.Rounds {
 		r := &f.Rounds[i]
 		r.recorded = recorded[r.number]
 		if i == len(f.Rounds)-1 {
-			r.scan(c.App.Opener)
+			r.scan(checkNewest, memo.checkBundle)
 		} else {
-			r.scan(nil)
+			r.scan(memo.checkBundle, memo.checkBundle)
 		}
 		if err := f.verifyFiles(r, c); err != nil {
 			return err

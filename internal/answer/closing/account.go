@@ -32,6 +32,7 @@ type account struct {
 	lacks        []*lack
 	pending      []pending
 	cursor       cursor
+	newTimes     *newTimes // nil until they are needed
 	// matched are the offsets of the new log that account for a record already.
 	matched offsetSet
 	fates   map[Fate]int64
@@ -80,7 +81,9 @@ func (a *account) run() {
 		a.cursor = cursor{check: a.check, log: a.leader.Log, decompressor: a.decompressors.found}
 		defer a.cursor.close()
 	}
-	a.settleAll(a.settlePrior())
+	own := a.settlePrior()
+	a.settleOrRecall(own)
+	a.addGaps(own)
 	if strings.HasSuffix(a.old.Topic, "-changelog") {
 		for _, fate := range []Fate{Restored, Superseded, Reproduced, Declined, Accepted} {
 			a.doubt(ApplicationState, a.fates[fate])
@@ -93,6 +96,9 @@ func (a *account) settleAll(lacks []*lack) {
 		a.settle(x)
 	}
 	a.search()
+}
+
+func (a *account) addGaps(lacks []*lack) {
 	for _, x := range lacks {
 		a.addGap(x.gap)
 	}

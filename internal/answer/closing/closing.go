@@ -43,6 +43,9 @@ type Options struct {
 	Finished func()
 	// MaxPending is about how many records are searched for at once. If it is 0, the memory budget decides.
 	MaxPending int
+	// Memo, if not nil, remembers the long searches of this Version of kafsck. A check that closes an incident has none.
+	Memo    bundle.Memo
+	Version string
 }
 
 // check is the state of one run.

@@ -41,12 +41,15 @@ func (x *lack) concerns(b *replica.Block) bool {
 
 // settle accounts for the records of a lack, or leaves them to the search.
 func (a *account) settle(x *lack) {
+	byTime := a.maySettleByTime(x)
 	for b := range a.blocksOf(x.Copy.Log, x.From, x.To) {
 		from := max(b.Base, x.From)
 		to := min(b.Next(), x.To)
 		proof, end := x.proofOfOffsets(from, to)
 		isUnclaimed := proof == unclaimed && end == to
 		isEntire := from == b.Base && to == b.Next() && b.Records >= 0
+		isDense := isEntire && int64(b.Records) == to-from
+		isRestored := proof >= inOtherTopic && end == to
 		switch {
 		case !x.concerns(&b):
 		case b.Summary:
@@ -58,6 +61,10 @@ func (a *account) settle(x *lack) {
 			if _, isDoubtful := a.outcomeOf(&b); isDoubtful {
 				a.doubt(UnprovedCommit, int64(b.Records))
 			}
+		case isDense && isRestored && a.showsNoneOf(x, from, to):
+			a.countRestored(proof, to-from)
+		case isDense && byTime && a.predatesNewLog(&b):
+			a.addMissing(x, from, to, unclaimed, a.newTimes.searched)
 		default:
 			a.settleBatch(x, &b, from, to)
 		}

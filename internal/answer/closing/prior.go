@@ -65,6 +65,7 @@ func (a *account) settlePrior() (own []*lack) {
 	uncommitted := a.AcceptedUncommitted
 	a.fates = a.PriorFates
 	a.settleAll(prior)
+	a.addGaps(prior)
 	fates[Missing] += a.fates[Missing] // they keep this incident open until they are saved
 	delete(a.fates, Missing)
 	a.fates = fates

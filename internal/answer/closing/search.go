@@ -132,25 +132,32 @@ func (a *account) indexPending() *wanted {
 // It reports whether no part of the log had to be left out.
 func (a *account) searchNewLog() (searched bool) {
 	w := a.indexPending()
-	from := a.from
-	if len(a.removed) > 0 {
-		from = min(from, a.removed[0].From)
-	}
-	unread := a.searchRange(w, a.leader.Log, from, a.leader.Log.LogEndOffset)
-	// A quick bundle lacks the hashes of older records. The first evidence may have those, such as a producer's retries.
-	for _, c := range keep.Sources(a.old) {
-		own := keep.Intact(a.old, c)
-		for _, shared := range own.Without(own.Without(a.held)).All() {
-			for _, s := range spans.Clip(unread, shared.From, shared.To) {
-				unread = spans.Merge(append(spans.Remove(unread, s.From, s.To), a.searchRange(w, c.Log, s.From, s.To)...))
-			}
-		}
-	}
+	searched = a.eachNewRecord(func(found record) { a.match(w, &found) }, func() bool { return w.left == 0 })
 	for i := range a.pending {
 		r := &a.pending[i]
 		if newest, ok := w.newest[r.key]; ok && !r.settled && newest.supersedes(r) {
 			r.settled = true
 			a.count(Superseded, 1)
+		}
+	}
+	return searched
+}
+
+// eachNewRecord passes on the unmatched records that can be copies of lost ones, until isDone says so. It reports whether
+// no part of the log had to be left out.
+func (a *account) eachNewRecord(use func(record), isDone func() bool) (searched bool) {
+	from := a.from
+	if len(a.removed) > 0 {
+		from = min(from, a.removed[0].From)
+	}
+	unread := a.searchRange(a.leader.Log, from, a.leader.Log.LogEndOffset, use, isDone)
+	// A quick bundle lacks the hashes of older records. The first evidence may have those, such as a producer's retries.
+	for _, c := range keep.Sources(a.old) {
+		own := keep.Intact(a.old, c)
+		for _, shared := range own.Without(own.Without(a.held)).All() {
+			for _, s := range spans.Clip(unread, shared.From, shared.To) {
+				unread = spans.Merge(append(spans.Remove(unread, s.From, s.To), a.searchRange(c.Log, s.From, s.To, use, isDone)...))
+			}
 		}
 	}
 	return len(unread) == 0
@@ -163,12 +170,12 @@ func (v newestValue) supersedes(r *pending) bool {
 	return v.writtenMs >= r.writtenMs
 }
 
-// searchRange matches the records that the new log has at some offsets, as l shows them. It returns what l does not show.
-func (a *account) searchRange(w *wanted, l *replica.Log, from, to int64) (unread []replica.Span) {
+// searchRange passes on the records that the new log has at some offsets, as l shows them. It returns what l does not show.
+func (a *account) searchRange(l *replica.Log, from, to int64, use func(record), isDone func() bool) (unread []replica.Span) {
 	for b := range a.blocksOf(l, from, to) {
 		span := replica.Span{From: max(b.Base, from), To: min(b.Next(), to)}
 		switch {
-		case w.left == 0:
+		case isDone():
 			return nil
 		case b.Summary:
 			unread = spans.Append(unread, span)
@@ -182,7 +189,7 @@ func (a *account) searchRange(w *wanted, l *replica.Log, from, to int64) (unread
 			if err != nil {
 				unread = spans.Append(unread, span)
 			} else if !a.matched.has(found.offset) {
-				a.match(w, &found)
+				use(found)
 			}
 		}
 	}
