@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/klauspost/compress/flate"
+	"github.com/klauspost/compress/huff0"
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -30,16 +30,15 @@ type packed struct {
 // packer packs batches. Its result is valid until the next call.
 type packer struct {
 	encoder *zstd.Encoder
-	huffman *flate.Writer
+	huffman huff0.Scratch
 	buffer  []byte
 }
 
 var packers = sync.Pool{New: func() any {
-	// These fail only for invalid options. The bundle has its own checksums.
+	// This fails only for invalid options. The bundle has its own checksums.
 	e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithEncoderCRC(false),
 		zstd.WithAllLitEntropyCompression(true), zstd.WithWindowSize(zstdWindow))
-	h, _ := flate.NewWriter(nil, flate.HuffmanOnly)
-	return &packer{encoder: e, huffman: h}
+	return &packer{encoder: e}
 }}
 
 // pack uses the cheapest method with which a sample is at most a fifth larger than with zstd and a hash for each
@@ -69,12 +68,8 @@ func (p *packer) withZstd(data []byte) packed {
 }
 
 func (p *packer) withHuffman(data []byte) packed {
-	out := bytes.NewBuffer(p.buffer[:0])
-	p.huffman.Reset(out)
-	p.huffman.Write(data) // writing to a bytes.Buffer cannot fail
-	p.huffman.Close()
-	p.buffer = out.Bytes()
-	return packed{zip.Deflate, p.buffer}
+	p.buffer = appendLiteralsFrame(p.buffer[:0], data, &p.huffman)
+	return packed{zstd.ZipMethodWinZip, p.buffer}
 }
 
 type unpacker struct {

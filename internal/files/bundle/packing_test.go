@@ -26,7 +26,7 @@ func TestPackedBatchesSurviveAResumedCollection(t *testing.T) {
 	members := []struct {
 		data   []byte
 		method uint16
-	}{{text, zstd.ZipMethodWinZip}, {noise(4 * sampleBytes), zip.Store}, {hex.AppendEncode(nil, noise(2*sampleBytes)), zip.Deflate}}
+	}{{text, zstd.ZipMethodWinZip}, {noise(4 * sampleBytes), zip.Store}, {hex.AppendEncode(nil, noise(2*sampleBytes)), zstd.ZipMethodWinZip}}
 	var file bytes.Buffer
 	w := NewWriter(&file, Header{WithRecords: true})
 	for _, m := range members {
@@ -48,6 +48,28 @@ func TestPackedBatchesSurviveAResumedCollection(t *testing.T) {
 		got, err := b.Read(Ref(i + 1))
 		if method := b.members[i+1].method; !bytes.Equal(got, want.data) || method != want.method {
 			t.Errorf("member %d: %d bytes with method %d (%v), want its %d bytes with method %d", i+1, len(got), method, err, len(want.data), want.method)
+		}
+	}
+}
+
+func TestLiteralsFramesAreZstd(t *testing.T) {
+	sizes := []int{maxBlockBytes - 1, maxBlockBytes, maxBlockBytes + 1, 2*maxBlockBytes + 40}
+	for size := 1; size < 5000; size += 1 + size/16 {
+		sizes = append(sizes, size)
+	}
+	var p packer
+	for _, symbols := range []int{1, 2, 3, 26, 128, 200, 256} {
+		for _, size := range sizes {
+			data := noise(size)
+			for i, b := range data {
+				data[i] = byte(int(b) % symbols)
+			}
+			frame := p.withHuffman(data)
+			isSame := false
+			err := unpack(frame.method, bytes.NewReader(frame.bytes), func(got []byte) { isSame = bytes.Equal(got, data) })
+			if !isSame {
+				t.Fatalf("%d bytes of %d symbols unpack to other bytes (%v), want the same", size, symbols, err)
+			}
 		}
 	}
 }
