@@ -3,6 +3,7 @@ package archive
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -44,7 +45,10 @@ type Pipe struct {
 
 // Head returns the beginning of the content, and leaves it unread.
 func (p *Pipe) Head() Head {
-	front, _ := p.Peek(peekedBytes) // whoever reads on gets the error
+	front, err := p.Peek(peekedBytes)
+	if err != nil && err != io.EOF {
+		return Head{Err: err}
+	}
 	return ReadHead(bytes.NewReader(front))
 }
 
@@ -69,7 +73,7 @@ func (o *Opener) Pipe(name string) (*Pipe, error) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	p := &Pipe{Reader: bufio.NewReaderSize(source, peekedBytes), Name: fmt.Sprintf("pipe %d", len(o.pipes)+1)}
+	p := &Pipe{Reader: bufio.NewReaderSize(o.interruptible(source), peekedBytes), Name: fmt.Sprintf("pipe %d", len(o.pipes)+1)}
 	p.Spooled = sync.OnceValues(func() (rofs.FS, error) { return o.spoolPipe(p) })
 	if o.pipes == nil {
 		o.pipes = map[string]*Pipe{}
@@ -77,6 +81,20 @@ func (o *Opener) Pipe(name string) (*Pipe, error) {
 	o.pipes[name] = p
 	o.files = append(o.files, source)
 	return p, nil
+}
+
+// interruptible returns a reader that fails once the context ends, even while ssh stalls and the source delivers nothing.
+func (o *Opener) interruptible(source io.Reader) io.Reader {
+	r, w := io.Pipe()
+	o.files = append(o.files, r)
+	go func() {
+		_, err := io.Copy(w, source)
+		w.CloseWithError(err)
+	}()
+	if o.Context != nil {
+		context.AfterFunc(o.Context, func() { w.CloseWithError(o.interrupted()) })
+	}
+	return r
 }
 
 func (o *Opener) openPipe(name string) (io.ReadCloser, error) {
