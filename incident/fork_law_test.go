@@ -151,7 +151,7 @@ func firstLostAfterFork(p *incident.Partition, follower *incident.Copy) int64 {
 	if !follower.Log.DivergesFrom(leader) || p.PendingCrash() != nil {
 		return first
 	}
-	for _, l := range p.Losses {
+	for l := range incident.Pieces(p.Losses) {
 		if slices.Contains(l.Copies, follower.Ref()) && *l.To > follower.Log.SharedEnd(leader) {
 			first = min(first, *l.From)
 		}

@@ -55,23 +55,32 @@ func CountDifferences(p *model.Partition) error {
 	return nil
 }
 
-// discountResent leaves out of the count the batches that a producer has sent to both leaders. Those that the old leader
+// discountResent leaves out of the count the records that a producer has sent to both leaders. Those that the old leader
 // did not acknowledge often get the same offsets from the new one.
 func discountResent(d *model.Divergence) error {
 	if d.Kind != diff.EpochFork || d.Count.Estimated {
 		return nil
 	}
-	for b, err := range commonBatches(d.A, d.B, d.From, d.To) {
-		if bundle.IsMissing(err) {
+	end := min(d.To, d.A.Log.LogEndOffset, d.B.Log.LogEndOffset)
+	if end <= d.From {
+		return nil
+	}
+	common, err := diff.Held(d.B.Content(), d.A.Content(), []replica.Span{{From: d.From, To: end}})
+	if bundle.IsMissing(err) {
+		d.Count.Estimated = true
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, span := range common {
+		n, exact, err := model.EstimateRecords(d.B, span)
+		if err != nil || !exact {
 			d.Count.Estimated = true
-			return nil
-		}
-		if err != nil {
 			return err
 		}
-		for i, n := range d.Count.Records {
-			d.Count.Records[i] = max(n-int64(b.Records), 0)
-		}
+		d.Count.Records[0] = max(d.Count.Records[0]-n, 0)
+		d.Count.Records[1] = max(d.Count.Records[1]-n, 0)
 	}
 	return nil
 }

@@ -3,11 +3,9 @@ package compare
 import (
 	"cmp"
 	"iter"
-	"math"
 	"slices"
 
 	"kafsck/incident/internal/model"
-	"kafsck/replica"
 )
 
 // findUnrelated fills in Copy.Unrelated. Two partitions of one topic have the same id, so only a common batch shows that
@@ -35,35 +33,25 @@ func findUnrelated(p *model.Partition) error {
 	return nil
 }
 
+// sharesBatch ignores transaction markers, because a coordinator writes the same one to several partitions.
 func sharesBatch(a, b *model.Copy) (bool, error) {
-	for _, err := range commonBatches(a, b, 0, math.MaxInt64) {
-		return err == nil, err
-	}
-	return false, nil
-}
-
-// commonBatches yields the batches in [from, to) that two copies have at the same offsets, under any leader epoch. It
-// ignores transaction markers, because a coordinator writes the same one to several partitions.
-func commonBatches(a, b *model.Copy, from, to int64) iter.Seq2[replica.Block, error] {
-	from = max(from, a.Log.LogStartOffset, b.Log.LogStartOffset)
-	to = min(to, a.Log.LogEndOffset, b.Log.LogEndOffset)
-	return func(yield func(replica.Block, error) bool) {
-		theirs := replica.NewCursor(b.Blocks(from, to))
-		defer theirs.Stop()
-		for mine, err := range a.Blocks(from, to) {
-			for theirs.OK && theirs.Block.Base < mine.Base {
-				theirs.Advance()
-			}
-			if err := cmp.Or(err, theirs.Err); err != nil {
-				yield(mine, err)
-				return
-			}
-			isCommon := mine.SameRecords(&theirs.Block) && !mine.Control()
-			if !theirs.OK || (isCommon && !yield(mine, nil)) {
-				return
-			}
+	from := max(a.Log.LogStartOffset, b.Log.LogStartOffset)
+	to := min(a.Log.LogEndOffset, b.Log.LogEndOffset)
+	next, stop := iter.Pull2(b.Blocks(from, to))
+	defer stop()
+	theirs, failure, more := next()
+	for mine, err := range a.Blocks(from, to) {
+		for more && failure == nil && theirs.Base < mine.Base {
+			theirs, failure, more = next()
+		}
+		if err := cmp.Or(err, failure); err != nil || !more {
+			return false, err
+		}
+		if mine.SameRecords(&theirs) && !mine.Control() {
+			return true, nil
 		}
 	}
+	return false, nil
 }
 
 // LimitToCopied withdraws what segments that were not copied may explain, and reports it as undetermined instead.

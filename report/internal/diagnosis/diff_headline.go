@@ -45,6 +45,14 @@ func pairTotals(x *incident.Partition) (totals []pairTotal) {
 
 func (t pairTotal) sum() int64 { return verdict.Sum(t.Records[0], t.Records[1]) }
 
+// atStake counts the records that the leader lacks, or without a leader those that either copy lacks.
+func (t pairTotal) atStake() int64 {
+	if t.first.Ruled {
+		return t.Records[1]
+	}
+	return t.sum()
+}
+
 // counts says how many records each copy has that the other lacks, the greater number first. isOnlyPair allows a shorter
 // form, which would be wrong if a third copy had the same records.
 func (t pairTotal) counts(isOnlyPair bool) string {
@@ -67,13 +75,13 @@ func (t pairTotal) counts(isOnlyPair bool) string {
 }
 
 // differenceHeadline says where the copies of a partition fork, and what each lacks. Of several pairs it takes the one
-// with the most records. Some divergence must matter.
+// with the most records at stake. Some divergence must matter.
 func differenceHeadline(x *incident.Partition, name string) string {
 	totals := lists.Filter(pairTotals(x), func(t pairTotal) bool { return t.first != nil })
 	if forks := lists.Filter(totals, func(t pairTotal) bool { return isFork(t.first) }); len(forks) > 0 {
 		totals = forks
 	}
-	t := lists.MaxBy(totals, pairTotal.sum)
+	t := lists.MaxBy(totals, pairTotal.atStake)
 	d := t.first
 	verb := words.If(isFork(d), "fork", "differ")
 	subject := words.If(x.Number < 0, "the copies "+verb, name+" "+verb+"s")
