@@ -34,7 +34,7 @@ func newRootCommand(a *console.App) *cobra.Command {
 		Use:   "kafsck PATH...",
 		Short: "Find out what happened to the data in Kafka log directories, and repair them",
 		Long: `A PATH is a bundle from kafsck collect, a log or partition directory, a segment, or a folder
-or archive of those. No cluster is needed. Only "recover" and "repair" change log directories.` + verdictExitHelp,
+or archive of those. No cluster is needed. Only recover, repair and prestart write to log directories.` + verdictExitHelp,
 		Example: `  What happened? "kafsck demo --extract incident" writes these three brokers' directories.
   kafsck incident
       LOST   at least 100 committed records of unclean-demo-0: offsets 100–199 are not in …
@@ -83,7 +83,7 @@ or archive of those. No cluster is needed. Only "recover" and "repair" change lo
 		return e.Hint("%s --help", cmd.CommandPath())
 	})
 	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
-		fmt.Fprint(cmd.OutOrStdout(), helpText(cmd, sections, cmd.Flags().Changed(helpAllFlag)))
+		fmt.Fprint(cmd.OutOrStdout(), helpText(cmd, sections, isOn(cmd.Flags(), helpAllFlag)))
 	})
 	wrapArgErrors(cmd)
 	hideStatedDefaults(cmd)
