@@ -307,8 +307,8 @@ func TestLogStart(t *testing.T) {
 // TestUnreadableStretch: a damaged log gets its file, and is told what is hidden.
 func TestUnreadableStretch(t *testing.T) {
 	p := made(t, p1+"damage batch=1 field=payload flip=3", "broker-1/t-0", epochfile.EpochOptions{})
-	same(t, "new", "0 0 headers, 2 80 headers, 5 240 headers", lines(p))
-	if text := strings.Join(p.Unknown, "\n"); !strings.Contains(text, "offsets 150–239 are damaged, so epoch 5 may have begun there, and epochs 3–4 may") || !strings.Contains(text, "unreadable in 1 place") {
+	same(t, "new", "0 0 headers, 2 80 headers, 3 150 headers, 5 240 headers", lines(p))
+	if text := strings.Join(p.Unknown, "\n"); !strings.Contains(text, "offsets 150–239 are damaged, so epoch 5 may have begun there, and epoch 4 may") || !strings.Contains(text, "unreadable in 1 place") {
 		t.Errorf("unknown: %s", text)
 	}
 }
@@ -530,7 +530,19 @@ func TestLoadedRandomLogs(t *testing.T) {
 			}
 			text.WriteString("\n")
 		}
-		p := made(t, text.String(), "broker-1/t-0", epochfile.EpochOptions{})
+		c, err := logdir.DiscoverFS(rofs.FromFS(logtest.FS(t, text.String())), "made", logdir.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := plan(t, c, "broker-1/t-0", epochfile.EpochOptions{})
+		_, isRefused := errors.AsType[*epochfile.NoRemoteEpochs](err)
+		isTiered := line > 0 && line < base
+		if isRefused && isTiered && kind >= 2 { // only the damaged file had the remote epochs
+			continue
+		}
+		if err != nil {
+			t.Fatalf("log %d, kind %d: %v, want a file\n%s", i, kind, err, text.String())
+		}
 		var fresh [][2]int64
 		for _, x := range p.Cache() {
 			fresh = append(fresh, [2]int64{int64(x.Epoch), x.StartOffset})
