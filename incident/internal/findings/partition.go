@@ -50,6 +50,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		if !inc.Options.FilesOnly {
 			own = gradeByLoad(p, c, load, own)
 		}
+		reportLostBeforeUpload(p, c, own)
 		for i := range own {
 			addHolders(p, c, &own[i])
 		}

@@ -53,6 +53,9 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	}
 	w.deriveEpochs(edit)
 	cleanFrom := max(firstChanged, w.start)
+	if lost, isLost := w.p.LostBeforeUpload(w.copy); isLost { // the edit puts a segment before the first one
+		w.start = lost.From
+	}
 	w.start = max(w.start, kept[0])
 	if w.t.Partition != nil {
 		edit.Evidence = append(edit.Evidence, "the result lacks this partition's checkpoint entries and .kafka_cleanshutdown, so make a plan for the entire log directory before you start a broker on the result")

@@ -22,8 +22,11 @@ type NewLog struct {
 	Start, End    int64
 	Line          *int64
 	HighWatermark *int64 // or nil
-	// Snapshots requests a producer snapshot after each segment, as a broker writes them.
+	// Snapshots requests a producer snapshot after each segment, as a broker writes them. Kafka cannot upload a segment
+	// to remote storage without it.
 	Snapshots bool
+	// FirstSnapshot is the producer snapshot from which the others are built, or nil. See KeepFirstSnapshot.
+	FirstSnapshot *plan.Piece
 	// Compacted resets the cleaner to the log start, since batches may come from copies that were cleaned less.
 	Compacted bool
 }
@@ -35,6 +38,10 @@ func (l *NewLog) Edits(bare bool) (edits []plan.Edit) {
 	dir := l.dir()
 	name := func(base int64, ext string) string { return dir + "/" + SegmentFile(base, ext) }
 	snapshot := ""
+	if l.FirstSnapshot != nil {
+		snapshot = name(l.Segments[0].Base, ".snapshot")
+		edits = append(edits, plan.Edit{Op: plan.Compose, File: snapshot, Pieces: []plan.Piece{*l.FirstSnapshot}})
+	}
 	for i := range l.Segments {
 		s := &l.Segments[i]
 		log := name(s.Base, ".log")
@@ -44,7 +51,7 @@ func (l *NewLog) Edits(bare bool) (edits []plan.Edit) {
 		}
 		// Even an empty segment needs an index, or a broker recovers it and deletes all later snapshots.
 		edits = append(edits, content, RebuildIndex(dir, s.Base, ".index"), RebuildIndex(dir, s.Base, ".timeindex"))
-		if len(s.Pieces)+len(s.Generated) == 0 {
+		if len(s.Pieces)+len(s.Generated) == 0 && i+1 == len(l.Segments) {
 			continue
 		}
 		if s.Markers && l.Snapshots {

@@ -35,6 +35,8 @@ var (
 		"a crash does not leave such bytes. If another program overwrote or encrypted the file, look for another copy of the log first"}
 	dropBadEpoch = remedy{plan.Quarantine, true, "moves the batches at %s to the backup",
 		"an epoch that is too high can block followers, and recovery would adopt it. The records are readable, so save them first"}
+	coverGap = remedy{plan.Quarantine, true, "adds an empty segment for %s",
+		"no other replica among the inputs has these offsets, and consumers can skip them only if a segment covers them"}
 	truncate = remedy{plan.Truncate, true, "truncates the log, which moves %s to the backup", ""}
 )
 
@@ -100,6 +102,8 @@ func (s *editor) describeHole(h *hole) {
 		changesRecords = h.kind != suspectEpoch
 	case h.kind == excessiveEpoch:
 		s.use(dropBadEpoch, fmt.Sprintf("%s, which claim leader epoch %d,", offsets, h.epoch), s.lostParts(h, h.loss("the records are intact, but their leader epoch is wrong"))...)
+	case h.kind == missingOffsets && h.From < s.log.Segments[0].BaseOffset: // see joinRemotePart
+		s.use(coverGap, offsets, s.lostParts(h, h.loss("the segment was removed before its upload"))...)
 	case h.kind != damagedBytes: // without a donor nothing changes
 		return
 	case h.lost && h.From < h.To && h.blocks > 0 && len(h.Undecodable) == h.blocks:

@@ -36,6 +36,9 @@ func (s *editor) filesShowMissing(from, to int64) bool {
 // log cannot show that. There, the zeros must be at the end of a file with a round size, and there must be no sign of
 // missing batches.
 func (s *editor) preallocated(h *hole) bool {
+	if index := s.log.Segments[h.Segment].TimeIndex; h.Position == 0 && index != nil && index.Size > 0 {
+		return false // the time index of a closed segment has an entry only if the segment had a batch
+	}
 	size := s.size(h.Segment)
 	return s.target.Compacted && h.Bytes > 0 && h.Position+h.Bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.isMissing(h.From, h.To)
 }

@@ -150,6 +150,7 @@ func Repair(in Input) *Result {
 		s.Segments = list
 		s.describe()
 		s.summarize()
+		s.describeRemoteEffects()
 	}
 	return &s.Result
 }

@@ -127,6 +127,8 @@ func TestCompactedLog(t *testing.T) {
 			[]string{first + "10-19! 20-29 | 30-39", first + "10-19(deltas=9) 20-29 | 30-39"}, outcome{plan.TakeRange, "0-9 10-19<2 20-29 | 30-39", "10-19[]", true}},
 		{"A value that only another replica has is taken only with confirmation, because that replica may have lost its tombstone",
 			[]string{first + "20-29 | 30-39 hw=40", first + "10-19 20-29 | 30-39 hw=40 leader"}, outcome{kind: plan.TakeRange, log: "0-9 10-19<2 20-29 | 30-39", confirm: true}},
+		{"A segment of zeros is a loss if its time index has an entry, even if its size looks preallocated",
+			[]string{first + "|10 [raw zeros=2000] [file 00000000000000000010.timeindex hex=000001900000000000000009] | 20-29"}, outcome{plan.Quarantine, "0-9 | 20-29", "10-19[]", true}},
 		{"A replica that has diverged cannot help", []string{first + "10-19! 20-29 | 30-39", first + "e1 10-19 20-29 | 30-39"},
 			outcome{plan.Quarantine, "0-9 20-29 | 30-39", "10-19[]", true}},
 	})

@@ -144,7 +144,7 @@ func (s *editor) keptEnd() int64 {
 	if s.last != nil {
 		return s.last.Next()
 	}
-	return s.log.Segments[0].BaseOffset
+	return s.localStart()
 }
 
 // closeHole ends the open hole before the batch next, which is nil at the end of the log. If no hole is open, it adds
@@ -172,7 +172,7 @@ func (s *editor) closeHole(seg int, next *replica.Block) {
 	if h == nil && next != nil && s.last != nil && s.isMissing(s.last.Next(), next.Base) {
 		h = newHole(missingOffsets, s.last, placement.ExtentOf(s.last).End(), s.keptEnd(), next.Base)
 	}
-	if h == nil && next != nil && s.last == nil && next.Base > s.log.LogStartOffset && s.isMissing(s.keptEnd(), next.Base) {
+	if h == nil && next != nil && s.lacksFirstBatches(next) {
 		h = newHole(missingOffsets, nil, placement.Place{}, s.keptEnd(), next.Base)
 	}
 	if h == nil {
@@ -190,6 +190,15 @@ func (s *editor) closeHole(seg int, next *replica.Block) {
 		}
 	}
 	s.addHole(h)
+}
+
+// lacksFirstBatches reports whether next is the first batch, and offsets above the log start are missing before it.
+func (s *editor) lacksFirstBatches(next *replica.Block) bool {
+	if s.last != nil {
+		return false
+	}
+	from := s.localStart()
+	return from < s.log.Segments[0].BaseOffset || (next.Base > s.log.LogStartOffset && s.isMissing(from, next.Base))
 }
 
 // orphansIn returns the Orphans in [from, to).

@@ -74,6 +74,7 @@ func (s *editor) layOut() (layout assemble.Layout) {
 		s.layOutPatch(&layout, h)
 	}
 	s.keepEmptySegments(&layout)
+	s.joinRemotePart(&layout)
 	return layout
 }
 
