@@ -15,6 +15,7 @@ import (
 // chooseReference picks the copy whose history the result follows.
 func (w *partitionBuilder) chooseReference() {
 	usable := where(w.sources, func(x *source) bool { return x.Usable.From < x.Usable.To })
+	usable = w.withoutOffloaded(usable)
 	preferred := where(usable, func(x *source) bool { return slices.Contains(w.opt.Prefer, x.Partition.LogDir.Broker) })
 	switch {
 	case len(usable) == 0:
@@ -115,11 +116,21 @@ func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 
 // chooseEmpty chooses a live log that is empty and undamaged.
 func (w *partitionBuilder) chooseEmpty() {
-	for _, x := range w.sources {
-		if x.rank == 0 && len(x.Segments) > 0 && x.Bytes == 0 {
-			w.ref = x
-			w.Why = x.name() + " has an empty log, and no other copy has a batch either"
-			return
-		}
+	w.ref = w.longestEmpty()
+	switch {
+	case w.ref == nil:
+	case slices.ContainsFunc(w.sources, func(x *source) bool { return x.Usable.From < x.Usable.To }):
+		w.Why = w.ref.name() + " has all its records in remote storage, and no other copy has later ones"
+	default:
+		w.Why = w.ref.name() + " has an empty log, and no other copy has a batch either"
 	}
+}
+
+// longestEmpty returns the empty live log with the highest end offset, or nil.
+func (w *partitionBuilder) longestEmpty() *source {
+	empty := where(w.sources, func(x *source) bool { return x.rank == 0 && len(x.Segments) > 0 && x.Bytes == 0 })
+	if len(empty) == 0 {
+		return nil
+	}
+	return lists.MaxBy(empty, func(x *source) int64 { return x.LogEndOffset })
 }

@@ -132,6 +132,7 @@ func (w *partitionBuilder) run() {
 		return
 	}
 	w.listGaps()
+	w.noteRemoteListLoss()
 	w.noteRevivedKeys()
 	w.listOpenTxns()
 	w.listChangedTxns()
@@ -184,6 +185,9 @@ func (w *partitionBuilder) startFromReference() {
 	}
 	if start, known := assemble.RecoverLogStart(w.p, x.Copy); known {
 		w.logStart = start
+	}
+	if lost, isLost := w.p.LostBeforeUpload(x.Copy); isLost {
+		w.logStart = min(w.logStart, lost.From)
 	}
 	at, damaged := x.Segments[0].BaseOffset, false
 	ends := make([]int64, len(x.Segments)) // how far each segment is covered

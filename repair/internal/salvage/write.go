@@ -1,6 +1,7 @@
 package salvage
 
 import (
+	"errors"
 	"math"
 	"slices"
 	"sort"
@@ -30,10 +31,10 @@ type output struct {
 	lastSource    *source        // the copy that lastBlock comes from
 	suspectEpochs int64          // batches with a suspect epoch
 
-	seen  map[int64]struct{} // the producer ids
-	txns  bool               // some batch is transactional
-	open  map[int64]plan.OpenTxn
-	ended int
+	hasMarker map[int64]bool // has an entry for each producer id
+	txns      bool           // some batch is transactional
+	open      map[int64]plan.OpenTxn
+	ended     int
 }
 
 // outHole is a hole between two batches of the result.
@@ -48,7 +49,8 @@ const maxProducers = 500_000
 // layOut distributes the line over segments, and notes its holes.
 func (w *partitionBuilder) layOut() {
 	o := &w.result
-	o.open, o.seen = map[int64]plan.OpenTxn{}, map[int64]struct{}{}
+	o.open = map[int64]plan.OpenTxn{}
+	o.hasMarker = map[int64]bool{}
 	limit := int64(assemble.MaxSegmentBytes)
 	for _, s := range w.ref.Segments {
 		limit = min(max(limit, s.Log.Size), math.MaxInt32-(1<<20))
@@ -130,8 +132,8 @@ func (o *output) count(b *replica.Block, lastGap int64) {
 	if b.ProducerID < 0 {
 		return
 	}
-	if len(o.seen) <= maxProducers {
-		o.seen[b.ProducerID] = struct{}{}
+	if len(o.hasMarker) <= maxProducers {
+		o.hasMarker[b.ProducerID] = o.hasMarker[b.ProducerID] || b.Control()
 	}
 	o.txns = o.txns || b.Attributes.Transactional()
 	open, is := o.open[b.ProducerID]
@@ -156,16 +158,30 @@ func (w *partitionBuilder) planFiles() {
 		return
 	}
 	o := &w.result
+	w.joinRemotePart()
 	w.chooseLogStart()
 	p := w.p
-	cache, err := epochfile.ForNewLog(w.Reader, p, w.ref.Copy, o.lineage, o.start, o.end, o.startLine != nil)
-	if !w.Check(err) {
+	start, hasRemotePart := assemble.RemoteStart(p, w.ref.Copy)
+	if hasRemotePart {
+		o.startLine = new(start)
+		o.start = max(o.segments[0].Base, start)
+	} else {
+		start = o.start
+	}
+	cache, err := epochfile.ForNewLog(w.Reader, p, w.ref.Copy, o.lineage, start, o.end, o.startLine != nil)
+	if refusal, isRefused := errors.AsType[*epochfile.NoRemoteEpochs](err); isRefused {
+		err = w.refuse(refusal.Error())
+	}
+	if !w.Check(err) || !w.Check(w.refuseShortOfRemote()) {
 		return
 	}
 	r := w.rootFor(p, w.ref)
 	r.dirs[p.Name] = true
-	n := assemble.NewLog{Topic: p.Topic, Partition: p.Number, TopicID: p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: len(o.seen) > 0}
-	if len(o.seen) > maxProducers {
+	n := assemble.NewLog{Topic: p.Topic, Partition: p.Number, TopicID: p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: true}
+	if hasRemotePart {
+		w.keepRemoteProducers(&n)
+	}
+	if len(o.hasMarker) > maxProducers {
 		n.Snapshots, r.unclean = false, true
 		w.note("the log has more than %d producers, so no producer snapshot is written; the broker scans the log once when it starts", maxProducers)
 	}
