@@ -116,8 +116,14 @@ func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 		}
 		oldTopics(all, earlier, t.newID, true)
 	}
+	for _, o := range all {
+		o.remote = b.findRemotePart(o)
+	}
 	if t.oldTopic, err = chooseOld(r, all, t.newID); err != nil {
 		return nil, false, err
+	}
+	if t.remote != nil {
+		return nil, false, refuseRemotePart(r.Topic, t.remote)
 	}
 	t.compacted, t.stamp = t.oldTopic.compacted(), plan.Stamp{LeaderEpoch: adoptedEpoch}
 	if t.mayPredate(b.cluster) {

@@ -24,6 +24,7 @@ type oldTopic struct {
 	state    *clusterstate.State
 	newestMs int64
 	bytes    int64
+	remote   *incident.Copy // see findRemotePart
 }
 
 // numbers returns the partitions that have a copy, in order.
@@ -55,7 +56,7 @@ func oldTopics(into map[string]*oldTopic, partitions []*incident.Partition, newI
 
 // chooseOld picks the old topic that a request means.
 func chooseOld(r Request, all map[string]*oldTopic, newID string) (*oldTopic, error) {
-	list := slices.DeleteFunc(slices.Collect(maps.Values(all)), func(o *oldTopic) bool { return o.bytes == 0 })
+	list := slices.DeleteFunc(slices.Collect(maps.Values(all)), func(o *oldTopic) bool { return o.bytes == 0 && o.remote == nil })
 	slices.SortFunc(list, func(a, b *oldTopic) int { return cmp.Or(cmp.Compare(b.newestMs, a.newestMs), cmp.Compare(a.id, b.id)) })
 	if r.ID == "" && len(list) > 1 { // directories with the id of the new topic are only replicas that were moved
 		list = slices.DeleteFunc(list, func(o *oldTopic) bool { return o.id == newID && newID != "" })

@@ -28,6 +28,9 @@ func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 			if c.State == replica.Stray {
 				log.KeepClosedSegments(root.Index, c.Log)
 			}
+			if !b.Check(log.KeepRemotePart(b.Planner, root, d.Partition, c)) {
+				return
+			}
 			a, promise = log.Action(plan.RebuildMetadata, root)
 			b.replaced[root.Live[d.Name]] = true
 		} else {
@@ -59,7 +62,7 @@ func (b *planner) leaveOut(t *diskTopic) {
 	for _, number := range lists.SortedKeys(t.partitions) {
 		for _, c := range t.partitions[number].copies {
 			dir, root := c.Log.Partition, b.ByDir[c.Dir]
-			if c.Log.Bytes > 0 {
+			if c.Log.Bytes > 0 || t.remote {
 				b.LeftOut = append(b.LeftOut, path.Join(root.Spec.Name, assemble.DirName(dir)))
 			} else if edits := reinstate.Remove(dir); c.State == replica.Live && !b.replaced[dir] && len(edits) > 0 {
 				b.addAction(plan.Action{Root: root.Index, Partition: dir.Name(), Dir: dir.Name(), Edits: edits,

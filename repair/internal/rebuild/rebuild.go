@@ -113,7 +113,7 @@ func (b *planner) plan() error {
 	}
 	result.AbsentBrokers = lists.Distinct(result.AbsentBrokers)
 	result.NextProducerID = b.producerID + b.producerMargin
-	return nil
+	return b.Err()
 }
 
 // refuseRunning refuses the directories of a running node. Copies of running brokers are accepted, because without

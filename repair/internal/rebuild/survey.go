@@ -24,7 +24,9 @@ type diskTopic struct {
 	partitions map[int32]*diskPartition
 	// liveBytes and strayBytes are the sizes of the logs that would become its replicas.
 	liveBytes, strayBytes int64
-	compacted, tiered     bool
+	compacted             bool
+	// tiered is set if a segment was ever uploaded, and remote if some partition has records in remote storage.
+	tiered, remote bool
 }
 
 // diskPartition holds the copies that would become the replicas of one partition.
@@ -35,7 +37,8 @@ type diskPartition struct {
 	best      []*incident.Copy
 	truncated []plan.Surplus
 	epoch     int32 // the highest in any copy
-	// obstacle is why no leader can be chosen. It matters only if the topic is rebuilt.
+	remote    bool  // it has records in remote storage
+	// obstacle is why it cannot be rebuilt safely. It matters only if the topic is rebuilt.
 	obstacle error
 }
 
@@ -50,6 +53,9 @@ func (b *planner) survey() (topics []*diskTopic, err error) {
 			return nil, err
 		}
 		b.leaveDamage(p.Findings)
+		if !p.Remote.Listed { // outdated metadata may have made the list seem needless
+			p.Remote = b.inc.RemoteSegments(b.Ctx).ListOf(p)
+		}
 		d := b.examine(p, setAside)
 		if d == nil {
 			continue
@@ -62,7 +68,6 @@ func (b *planner) survey() (topics []*diskTopic, err error) {
 			byKey[key], topics = t, append(topics, t)
 		}
 		t.add(d)
-		t.tiered = t.tiered || len(b.inc.RemoteSegments(b.Ctx).Of(p)) > 0
 	}
 	for _, t := range b.inc.TransactionLog(b.Ctx).Transactions {
 		b.producerID = max(b.producerID, t.ProducerID)
@@ -84,11 +89,18 @@ func (b *planner) leaveDamage(findings []finding.Finding) {
 
 func (t *diskTopic) add(d *diskPartition) {
 	t.partitions[d.Number] = d
+	t.tiered = t.tiered || d.Remote.Listed
+	t.remote = t.remote || d.remote
 	for _, c := range d.copies {
-		if t.compacted = t.compacted || reinstate.Compacted(d.Partition, c); c.State == replica.Live {
-			t.liveBytes += c.Log.Bytes
+		t.compacted = t.compacted || reinstate.Compacted(d.Partition, c)
+		size := c.Log.Bytes
+		if d.remote { // it has records even if its local log is empty
+			size = max(size, 1)
+		}
+		if c.State == replica.Live {
+			t.liveBytes += size
 		} else {
-			t.strayBytes += c.Log.Bytes
+			t.strayBytes += size
 		}
 	}
 }
@@ -138,7 +150,7 @@ func (b *planner) examine(p *incident.Partition, setAside map[int32]bool) *diskP
 	if len(d.copies) == 0 {
 		return nil
 	}
-	d.obstacle = cmp.Or(d.obstacle, b.chooseLeaders(d))
+	d.obstacle = cmp.Or(d.obstacle, b.chooseLeaders(d), b.examineTier(d))
 	return d
 }
 

@@ -106,7 +106,11 @@ func (b *planner) addTopic(t *diskTopic) error {
 		b.prepareDirs(t, d)
 		b.transactions.Add(d.Partition, d.asStarted())
 		if known != nil {
-			topic.Expiry = reinstate.AddExpiry(b.Reader, topic.Expiry, d.best[0], clusterstate.NewTopicConfig(b.older.State, b.Properties, t.name).OnBroker(p.Leader), b.opt.Now)
+			config := clusterstate.NewTopicConfig(b.older.State, b.Properties, t.name).OnBroker(p.Leader)
+			topic.Expiry = reinstate.AddExpiry(b.Reader, topic.Expiry, d.best[0], config, b.opt.Now)
+			if d.remote {
+				topic.Expiry = reinstate.AddRemoteExpiry(topic.Expiry, b.inc.RemoteSegments(b.Ctx).Of(d.Partition), d.best[0], config, b.opt.Now)
+			}
 		}
 	}
 	b.placeEmpty(topic.Partitions)
@@ -208,15 +212,17 @@ func (b *planner) settings(t *diskTopic, topic *plan.RebuiltTopic, replicasDiffe
 			fewest := slices.MinFunc(topic.Partitions, func(x, y plan.RebuiltPartition) int { return cmp.Compare(len(x.Replicas), len(y.Replicas)) })
 			values[clusterstate.MinISR] = strconv.Itoa(min(2, len(fewest.Replicas)))
 		}
-	case t.compacted || t.name == "_schemas":
+	case !t.remote && (t.compacted || t.name == "_schemas"):
 		// Kafka Connect and Schema Registry refuse a topic with another cleanup policy. The compaction lag stops the
 		// cleaner from removing anything.
 		values[clusterstate.CleanupPolicy], values[clusterstate.MinCompactionLagMs] = "compact", strconv.FormatInt(math.MaxInt64, 10)
 	default:
-		values[clusterstate.CleanupPolicy], values[clusterstate.RetentionMs], values[clusterstate.RetentionBytes] = "delete", "-1", "-1"
-		if t.tiered { // otherwise the log start would move up to the first local segment
-			values[clusterstate.RemoteStorageEnable] = "true"
-		}
+		keepForever(values, t.tiered)
+	}
+	if t.remote && !allowsTier(values) { // older settings, including their retention, are then from before the topic became tiered
+		keepForever(values, true)
+		topic.Chosen = true
+		topic.Expiry = nil
 	}
 	if topic.Chosen || replicasDiffer {
 		values[clusterstate.UncleanElection] = "false"
@@ -226,4 +232,14 @@ func (b *planner) settings(t *diskTopic, topic *plan.RebuiltTopic, replicasDiffe
 		list = append(list, plan.Setting{Name: name, Value: values[name]})
 	}
 	return list
+}
+
+// keepForever adds the settings under which Kafka neither deletes nor compacts a topic.
+func keepForever(values map[string]string, tiered bool) {
+	values[clusterstate.CleanupPolicy] = "delete"
+	values[clusterstate.RetentionMs] = "-1"
+	values[clusterstate.RetentionBytes] = "-1"
+	if tiered {
+		values[clusterstate.RemoteStorageEnable] = "true"
+	}
 }

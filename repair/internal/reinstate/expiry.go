@@ -6,6 +6,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/stored"
 	"kafsck/repair/internal/plan"
@@ -41,13 +42,49 @@ func AddExpiry(r *logread.Reader, total *plan.Expiry, c *incident.Copy, config c
 	if due.ByTime+due.BySize == 0 {
 		return total
 	}
-	if total == nil {
-		limit := settings.TimeLimit
-		if due.ByTime == 0 {
-			limit = settings.SizeLimit
+	limit := settings.TimeLimit
+	if due.ByTime == 0 {
+		limit = settings.SizeLimit
+	}
+	return addOffsets(total, limit, max(log.End(due.Segments()-1)-log.LogStart, 0))
+}
+
+// AddRemoteExpiry is AddExpiry for the remote segments of a copy's partition, which must be in ascending order.
+func AddRemoteExpiry(total *plan.Expiry, segments []incident.RemoteSegment, c *incident.Copy, config clusterstate.TopicConfig, now time.Time) *plan.Expiry {
+	segments = lists.Filter(segments, func(s incident.RemoteSegment) bool { return s.Held() })
+	var size, uploaded int64
+	for _, s := range segments {
+		size += int64(s.SizeBytes)
+		uploaded = max(uploaded, s.To)
+	}
+	for _, s := range c.Log.Segments {
+		if s.BaseOffset >= uploaded {
+			size += s.Log.Size
 		}
+	}
+	timeLimit := config.Get(clusterstate.RetentionMs)
+	sizeLimit := config.Get(clusterstate.RetentionBytes)
+	var counted int64 // segments of different leaders may overlap
+	for _, s := range segments {
+		size -= int64(s.SizeBytes)
+		offsets := max(s.To-max(s.From, counted), 0)
+		counted = max(counted, s.To)
+		switch {
+		case timeLimit.Int() >= 0 && s.MaxTimestampMs <= now.Add(horizon).UnixMilli()-timeLimit.Int():
+			total = addOffsets(total, timeLimit, offsets)
+		case sizeLimit.Int() >= 0 && size >= sizeLimit.Int():
+			total = addOffsets(total, sizeLimit, offsets)
+		default:
+			return total
+		}
+	}
+	return total
+}
+
+func addOffsets(total *plan.Expiry, limit clusterstate.Setting, offsets int64) *plan.Expiry {
+	if total == nil {
 		total = &plan.Expiry{Setting: limit.Name, Value: limit.Value, Assumed: limit.Assumed}
 	}
-	total.Offsets += max(log.End(due.Segments()-1)-log.LogStart, 0)
+	total.Offsets += offsets
 	return total
 }

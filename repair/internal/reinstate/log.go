@@ -1,6 +1,7 @@
 package reinstate
 
 import (
+	"errors"
 	"math"
 	"slices"
 
@@ -11,6 +12,7 @@ import (
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/epochfile"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -73,6 +75,25 @@ func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Part
 	}
 	l.Line = &l.Start
 	return l
+}
+
+// KeepRemotePart gives a log that keeps its topic id the start, the epochs and the producers of its remote part, if it has
+// one. Kafka deletes the remote segments below the log start. Call it after KeepClosedSegments.
+func (l *Log) KeepRemotePart(r *assemble.Planner, root *assemble.Target, p *incident.Partition, c *incident.Copy) error {
+	start, hasRemotePart := assemble.RemoteStart(p, c)
+	if !hasRemotePart {
+		return nil
+	}
+	epochs, err := epochfile.ForNewLog(r.Reader, p, c, l.lineage, start, l.End, false)
+	if refusal, isRefused := errors.AsType[*epochfile.NoRemoteEpochs](err); isRefused {
+		return assemble.Refusef("%s needs a new leader-epoch-checkpoint, but %v", c.Dir, refusal)
+	}
+	l.Epochs = epochs
+	l.Line = &start
+	if len(l.kept) == 0 && intactFilesEnd(c.Log) >= l.Segments[0].Base {
+		l.KeepFirstSnapshot(root, c.Log.Partition)
+	}
+	return err
 }
 
 // Stamp changes the headers of all batches.
