@@ -71,6 +71,10 @@ if [[ ${1:-} == --brokers ]]; then
 			touch "target/.lab-$version"
 		fi
 	done
+	if newer_than target/.lab-tiered "$lab"; then
+		mvn -q -B -Dstyle.color=never -f "$lab" -Ptiered dependency:copy-dependencies -DoutputDirectory="$PWD/target/lab-tiered"
+		touch target/.lab-tiered
+	fi
 	if newer_than target/.lab-streams "$lab" lab/requirements.txt; then
 		mvn -q -B -Dstyle.color=never -f "$lab" -Pstreams dependency:copy-dependencies -DoutputDirectory="$PWD/target/lab-streams"
 		python3 -m venv target/venv

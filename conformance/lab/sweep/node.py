@@ -34,8 +34,8 @@ def replace(source: Path, target: Path) -> None:
 
 
 class CompiledClient(Client):
-    def __init__(self, jvm: Jvm) -> None:
-        self.launch([*jvm.command(), "-Xmx256m", "LabClient"], None, str(jvm.work / "client.log"))
+    def __init__(self, jvm: Jvm, program: str = "LabClient") -> None:
+        self.launch([*jvm.command(), "-Xmx256m", program], None, str(jvm.work / "client.log"))
 
 
 class Node(Cluster):

@@ -24,13 +24,16 @@ class Operator:
         self.kafsck = kafsck
         self.desk = desk
         self.taken: list[str] = []
+        self.actions: list[dict[str, Any]] = []  # of all plans that were shown
 
     def run(self, command: str) -> list[dict[str, Any]]:
         self.taken.append(command)
         if len(self.taken) > MAX_COMMANDS:
             raise DeadEnd("the steps do not end")
         done = subprocess.run([str(self.kafsck), *shlex.split(command)[1:], "--json"], cwd=self.desk, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-        steps = [line for line in map(json.loads, done.stdout.splitlines()) if line["type"] == "step"]
+        lines = [json.loads(line) for line in done.stdout.splitlines()]
+        self.actions += [action for line in lines if line["type"] == "repair-plan" for action in line["actions"]]
+        steps = [line for line in lines if line["type"] == "step"]
         if not steps:
             raise DeadEnd(f"exit code {done.returncode} without a step: {done.stderr.strip()}")
         return steps
@@ -41,8 +44,8 @@ class Operator:
         (self.desk / "data/meta.properties").write_text("\n".join(lines) + "\n")
         hand_over(self.desk / "data/meta.properties")
 
-    def repair(self) -> None:
-        steps = self.run("kafsck repair data --yes")
+    def repair(self, command: str = "kafsck repair data --yes") -> None:
+        steps = self.run(command)
         while steps:
             step = steps.pop(0)
             if step["kind"] == "start":
