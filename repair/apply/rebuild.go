@@ -229,10 +229,25 @@ func (x *run) feed(ctx context.Context, group []*derived) error {
 		}
 		return failed
 	})
-	if err == io.EOF {
+	_, endsEarly := errors.AsType[*segment.Unsound](err)
+	if err == io.EOF || (endsEarly && x.leavesTailOf(source)) {
 		return nil
 	}
 	return unbuilt(first.target, name, err)
+}
+
+// leavesTailOf reports whether a .log is an active segment whose end the next start cuts. After a crash it may end in
+// preallocated zeros or a torn batch, and prestart rebuilds its indexes without changing it.
+func (x *run) leavesTailOf(log *target) bool {
+	if !x.opt.LeaveTails || log.edit != nil || log.root.inputs[cleanMarker] != nil {
+		return false
+	}
+	for name := range log.root.inputs {
+		if parent(name) == parent(log.file) && path.Ext(name) == ".log" && name > log.file {
+			return false
+		}
+	}
+	return true
 }
 
 // keepEntries starts the indexes of a log with their old entries, as far as the plan allows, and returns the position
