@@ -214,8 +214,8 @@ func neededIn(ctx context.Context, p *incident.Partition) []finding.Finding {
 	isOfIndex := func(f finding.Finding) bool {
 		return f.Severity > finding.Note && slices.Contains([]string{".index", ".timeindex", ".txnindex"}, filepath.Ext(f.At.File))
 	}
-	indexMatters := false
-	if slices.ContainsFunc(p.Findings, isOfIndex) {
+	indexMatters := mayUploadIndexes(p, live[0])
+	if !indexMatters && slices.ContainsFunc(p.Findings, isOfIndex) {
 		loaded, err := broker.LoadReplicaWithout(ctx, l.Partition, broker.Latest, l.Unread)
 		indexMatters = err == nil && (loaded.Outcome != broker.OK || loaded.LogEndOffset < l.LogEndOffset)
 	}
@@ -226,6 +226,15 @@ func neededIn(ctx context.Context, p *incident.Partition) []finding.Finding {
 		}
 		return isFatal(f) || (indexMatters && isOfIndex(f))
 	})
+}
+
+// mayUploadIndexes reports whether a log is tiered, and its indexes can be rebuilt. Kafka uploads a damaged index unchecked
+// and deletes the local segment. RemoteIndexCache then refuses that index, so no consumer gets past the segment.
+func mayUploadIndexes(p *incident.Partition, c *incident.Copy) bool {
+	isOfBatches := func(f finding.Finding) bool {
+		return f.Severity > finding.Note && (check.Has(f.Code, check.LogEdit) || check.Has(f.Code, check.Tail))
+	}
+	return (p.Tiered() || p.TierOf(c) != nil) && !slices.ContainsFunc(p.Findings, isOfBatches)
 }
 
 // dirsLosingLogStart returns the log directories in which a new log-start-offset-checkpoint may bring back deleted

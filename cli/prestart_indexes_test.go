@@ -36,3 +36,18 @@ func TestPrestartRebuildsIndexesBesideAnUnwrittenEnd(t *testing.T) {
 		requireContent(t, active+".log", log)
 	}
 }
+
+func TestPrestartRebuildsAnIndexBeforeItsUpload(t *testing.T) {
+	dir := fixture.Unpack(t, "topic-kinds/broker-1")
+	tiered := glob(t, dir, "lagging-0", "*.index")[0]
+	plain := glob(t, dir, "preallocated-0", "*.index")[0]
+	shortened := contentOf(tiered)[:9]
+	put(tiered, shortened)
+	put(plain, shortened)
+
+	runWith(t, succeeds, "prestart", "--repair", dir)
+	if size := len(contentOf(tiered)); size%8 != 0 {
+		t.Errorf("the index of the tiered log has %d bytes, want entire entries", size)
+	}
+	requireContent(t, plain, shortened)
+}
