@@ -138,3 +138,15 @@ func TestPrestartEnablesNoStartThatDeletesRemoteSegments(t *testing.T) {
 		requireContent(t, other, "junk")
 	})
 }
+
+// kafka-delete-records cuts the file at once, and the broker is killed before it writes the new log start.
+func TestNewLogStartOfTieredLogIsNoDamage(t *testing.T) {
+	t.Chdir(fixture.Unpack(t, "tiered/stage1-killed"))
+	put(tieredEpochs, "0\n2\n2 63\n4 105\n")
+	runWith(t, succeeds, "epochs", "broker-3")
+	sure(0, os.RemoveAll(remoteTopic))
+	for _, cut := range []string{"0\n1\n4 105\n", "0\n1\n4 142\n"} {
+		put(tieredEpochs, cut)
+		runWith(t, succeeds, "epochs", "broker-3")
+	}
+}

@@ -186,8 +186,15 @@ func (p *Partition) mayStartAt(c *Copy, offset int64, r *RemoteEpochs) bool {
 			return false
 		}
 	}
-	if c.Hot() {
+	startsThere := func(other *Copy) bool {
+		line, ok := checkpointedStart(other)
+		return ok && line >= offset
+	}
+	if c.Hot() || slices.ContainsFunc(p.ReadableLive(), startsThere) {
 		return true
+	}
+	if len(p.Remote.Held) == 0 { // the records may have been deleted before any segment was uploaded
+		return p.Remote.Searched || offset != r.LocalStart
 	}
 	beginsThere := func(s check.RemoteSegment) bool {
 		return slices.ContainsFunc(s.Cache(), func(e epoch.Entry) bool { return e.StartOffset == offset })

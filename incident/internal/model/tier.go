@@ -17,6 +17,8 @@ type RemoteList struct {
 	Held, Deleted []check.RemoteSegment
 	// Listed is set if some input names a segment of the partition, even an unfinished one.
 	Listed bool
+	// Searched is set if some partition of __remote_log_metadata is among the inputs.
+	Searched bool
 	// MayLackOldest is set if records of __remote_log_metadata are gone or could not be read.
 	MayLackOldest bool
 }

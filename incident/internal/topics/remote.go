@@ -67,7 +67,7 @@ func (r *RemoteSegments) Of(p *model.Partition) []RemoteSegment {
 
 // ListOf returns the segments of a partition whose upload was completed.
 func (r *RemoteSegments) ListOf(p *model.Partition) model.RemoteList {
-	list := model.RemoteList{MayLackOldest: r.Dropped > 0 || len(r.Errors)+len(r.Undecoded) > 0}
+	list := model.RemoteList{Searched: len(r.Partitions) > 0, MayLackOldest: r.Dropped > 0 || len(r.Errors)+len(r.Undecoded) > 0}
 	for _, part := range r.Partitions {
 		if c := part.From; c == nil || c.Skipped > 0 || c.LogStartOffset > 0 {
 			list.MayLackOldest = true

@@ -537,7 +537,8 @@ func TestLoadedRandomLogs(t *testing.T) {
 		p, err := plan(t, c, "broker-1/t-0", epochfile.EpochOptions{})
 		_, isRefused := errors.AsType[*epochfile.NoRemoteEpochs](err)
 		isTiered := line > 0 && line < base
-		if isRefused && isTiered && kind >= 2 { // only the damaged file had the remote epochs
+		lacksEntries := kind >= 2 || len(old) == 0
+		if isRefused && isTiered && lacksEntries { // nothing has the remote epochs
 			continue
 		}
 		if err != nil {
