@@ -22,7 +22,8 @@ func Settle(in *model.Inputs, p *model.Partition) {
 	p.Crashes = slices.DeleteFunc(p.Crashes, j.replacedByElection)
 	for c := range lists.Pointers(p.Crashes) {
 		end, known := j.survivingEnd(c)
-		if c.AcksGiven = in.Options.Acks != nil; known {
+		c.AcksGiven = in.Options.Acks != nil
+		if known {
 			c.End = &end
 		}
 		c.AcksComplete = c.AcksGiven && in.Options.Acks.Complete
@@ -65,8 +66,11 @@ func (j judge) blame(l *model.Loss) {
 		return
 	}
 	e := l.Election
+	// The controller has fenced the crashed brokers one by one, and elected the next of them each time.
 	amongDead := e != nil && !e.Unclean && e.Epoch < c.LeaderEpoch && e.TimeMs >= c.TimeMs-togetherMs
-	if amongDead || e != nil && e.Epoch == c.LeaderEpoch || e == nil && l.Cause == model.CauseUnknown {
+	endedOutage := e != nil && e.Epoch == c.LeaderEpoch
+	isUnexplained := e == nil && l.Cause == model.CauseUnknown
+	if amongDead || endedOutage || isUnexplained {
 		l.Cause, l.Election = model.CauseCrash, nil
 	}
 	if l.Cause == model.CauseCrash && l.Basis == "trace" {
@@ -100,7 +104,8 @@ func (j judge) replacedByElection(c model.Crash) bool {
 // Nothing is then left to compare the evidence with.
 func (j judge) expired(c *model.Crash) bool {
 	leader := j.Ruling.LeaderCopy
-	return !c.Pending && leader != nil && leader.Log.LogStartOffset > 0 && (c.End == nil || *c.End <= leader.Log.LogStartOffset)
+	isTrimmed := !c.Pending && leader != nil && leader.Log.LogStartOffset > 0
+	return isTrimmed && (c.End == nil || *c.End <= leader.Log.LogStartOffset)
 }
 
 // survivingEnd returns the end of the log that the crash left.
@@ -160,8 +165,8 @@ func (j judge) acksCover(end *int64) bool {
 // counts.
 func (j judge) lossShownBy(kind commitment.Kind, from *int64) bool {
 	return slices.ContainsFunc(j.Losses, func(l model.Loss) bool {
-		return l.Counts() && (from == nil || l.From != nil && *l.From == *from) &&
-			slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == kind })
+		beginsThere := from == nil || (l.From != nil && *l.From == *from)
+		return l.Counts() && beginsThere && slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == kind })
 	})
 }
 

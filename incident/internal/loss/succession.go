@@ -249,7 +249,8 @@ func firstElectionIn(p *model.Partition, log *model.Copy, e int32) (*kraft.Chang
 // later unclean election could have brought those records back, unless it elected this same replica.
 func stillFollows(p *model.Partition, log *model.Copy, elected *kraft.Change) bool {
 	return !elected.Unclean && hasEpoch(log, elected.LeaderEpoch) && !slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
-		return c.Offset >= elected.Offset && (c.Uncertain || c.Unclean && c.Leader != log.Broker.ID)
+		mayBringBack := c.Uncertain || (c.Unclean && c.Leader != log.Broker.ID)
+		return c.Offset >= elected.Offset && mayBringBack
 	})
 }
 
@@ -287,7 +288,8 @@ func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
 	inSync := true
 	for _, c := range p.Changes {
 		was := inSync
-		if inSync = slices.Contains(c.ISR, next.Leader); inSync && !was && c.Offset < next.Offset {
+		inSync = slices.Contains(c.ISR, next.Leader)
+		if inSync && !was && c.Offset < next.Offset {
 			from = max(from, c.Offset)
 		}
 	}

@@ -65,7 +65,8 @@ func (j *Finder) addTraces(a *account) error {
 func markUnclassified(leader *model.Copy, losses []model.Loss) (err error) {
 	for l := range lists.Pointers(losses) {
 		if l.Basis == "trace" && l.Records != nil && !isInLeadingHistory(l) {
-			if l.Unclassified, err = transactionsNear(leader, *l.From); err != nil {
+			l.Unclassified, err = transactionsNear(leader, *l.From)
+			if err != nil {
 				return err
 			}
 		}
@@ -82,7 +83,8 @@ func transactionsNear(c *model.Copy, offset int64) (bool, error) {
 		if b.Summary && c.Log.HasTransactions() {
 			return true, nil
 		}
-		if err != nil || b.Whole() && !b.Legacy && b.Attributes.Transactional() {
+		isTransactional := b.Whole() && !b.Legacy && b.Attributes.Transactional()
+		if err != nil || isTransactional {
 			return err == nil, err
 		}
 	}
@@ -119,7 +121,7 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) (out []model.Loss
 		compacted := p.CompactedAt(b.Last)
 		// In a compacted topic, unreadable bytes prove no loss: their offsets may have been empty, or their records may
 		// have been superseded.
-		if b.Whole() || compacted && b.Flaws&replica.Unreadable != 0 {
+		if b.Whole() || (compacted && b.Flaws&replica.Unreadable != 0) {
 			continue
 		}
 		rest, err := heldNowhere(p, leader, replica.Span{From: max(b.Base, leader.Log.LogStartOffset), To: b.Next()})
@@ -136,14 +138,17 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) (out []model.Loss
 			// The cleaner may have emptied some of the offsets. Only the header says how many records were left.
 			if (compacted || leader.Log.Sparse) && int64(b.Records) != b.Next()-b.Base {
 				l.Records = nil
-				if n := int64(b.Records); s.From == b.Base && s.To == b.Next() && 0 <= n && n < s.To-s.From {
+				isEntireBatch := s.From == b.Base && s.To == b.Next()
+				if n := int64(b.Records); isEntireBatch && 0 <= n && n < s.To-s.From {
 					l.Records = &n
 				}
 			}
 			if b.Epoch >= 0 {
 				l.Epochs = []int32{b.Epoch}
 			}
-			if last := lists.LastOrNil(out); last != nil && *last.To == s.From && last.Committed == l.Committed && last.Records != nil && l.Records != nil {
+			last := lists.LastOrNil(out)
+			continuesLast := last != nil && *last.To == s.From && last.Committed == l.Committed
+			if continuesLast && last.Records != nil && l.Records != nil {
 				last.To, last.Records = l.To, new(*last.Records+*l.Records)
 				continue
 			}
@@ -269,7 +274,11 @@ func forkReachesEnd(p *model.Partition, log *model.Copy, traces []model.Loss) bo
 	end := log.Log.LogEndOffset
 	reaches := func(l model.Loss) bool { return l.From != nil && l.To != nil && *l.From < end && end <= *l.To }
 	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
-		return c.Unclean && (log.Log.Lineage.Latest() < c.LeaderEpoch || slices.ContainsFunc(p.Losses, reaches) || slices.ContainsFunc(traces, reaches))
+		if !c.Unclean {
+			return false
+		}
+		hasNotWrittenSince := log.Log.Lineage.Latest() < c.LeaderEpoch
+		return hasNotWrittenSince || slices.ContainsFunc(p.Losses, reaches) || slices.ContainsFunc(traces, reaches)
 	})
 }
 
