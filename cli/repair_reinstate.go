@@ -115,6 +115,11 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 	if err != nil {
 		return err
 	}
+	judging.RemoteSegments, err = o.remote.Read(a, c)
+	if err != nil {
+		c.Close()
+		return err
+	}
 	judging.Files, judging.Compare, judging.DivergencesOnly, judging.Transactions = r.rebuild, r.rebuild, true, true
 	s, err := openCase(a, cmd, c, args, &o.input, judging)
 	if err != nil {

@@ -50,10 +50,10 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		if !inc.Options.FilesOnly {
 			own = gradeByLoad(p, c, load, own)
 		}
-		reportLostBeforeUpload(p, c, own)
 		for i := range own {
 			addHolders(p, c, &own[i])
 		}
+		reportLostBeforeUpload(p, c, own) // after addHolders, because it needs a repair even if no replica has the records
 		askForRemoteEpochs(p, c, own)
 		p.Findings = append(p.Findings, own...)
 	}

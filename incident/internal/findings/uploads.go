@@ -22,5 +22,6 @@ func reportLostBeforeUpload(p *model.Partition, c *model.Copy, list []finding.Fi
 		f.At.To = lost.To
 		f.Summary = "the first local segment has index files but no .log, and no listed remote segment has " + words.Offsets(lost.From, lost.To)
 		f.Kafka = "Answers a fetch of these offsets with OFFSET_OUT_OF_RANGE, so consumers stop, start again or skip to the end."
+		f.Next = "kafsck repair plan restores the records from a replica that has them, or else lets consumers skip these offsets."
 	}
 }
