@@ -49,6 +49,8 @@ func Find(in *model.Inputs, p *model.Partition) {
 		case c.Leader >= 0:
 			if outage >= 0 {
 				j.afterOutage(outage, c)
+			} else if i > 0 && c.LeaderWritten && c.Unclean {
+				j.afterTakeover(i)
 			} else if i > 0 && c.LeaderWritten {
 				j.afterHandover(i)
 			}
@@ -76,6 +78,15 @@ func (j judge) afterOutage(outage int, elected *kraft.Change) {
 		c := j.describe(outage, began.Offset, began.TimeMs)
 		c.Resumed = resumed
 		j.addPast(c, elected)
+	}
+}
+
+// afterTakeover judges an unclean election without an outage. If such elections are enabled, the controller replaces the
+// last in-sync replica in the same change that fences it.
+func (j judge) afterTakeover(i int) {
+	elected := &j.Changes[i]
+	if !elected.FromSnapshot && j.allCrashed(j.inSync(i-1), elected.Offset) {
+		j.addPast(j.describe(i-1, elected.Offset, elected.TimeMs), elected)
 	}
 }
 

@@ -25,8 +25,11 @@ func (j *Finder) readBeforeWritten(leader *model.Copy) (out []model.Loss, err er
 	j.PlacedCommits()
 	for i, next := range lineage[1:] {
 		e := lineage[i].Epoch
+		if isInMetadata(p, e) || next.From <= leader.Log.LogStartOffset {
+			continue
+		}
 		c := j.highestBefore(leader, next)
-		if c == nil || isInMetadata(p, e) || next.From <= leader.Log.LogStartOffset {
+		if c == nil {
 			continue
 		}
 		if _, isClean := loggedFailover(p, e, next.From); isClean {

@@ -109,6 +109,9 @@ func historyEnd(p *model.Partition, c *model.Copy) (int64, error) {
 // mayHaveLeft reports whether c may have been truncated away from another log's history so recently that
 // its checkpoints, which are written every few seconds, still describe that history.
 func mayHaveLeft(p *model.Partition, c *model.Copy, other *replica.Log) bool {
+	if hasLostEpoch(c) {
+		return false
+	}
 	own := max(c.Log.LatestEpoch(), epoch.Cache(c.Log.Checkpoint).Latest())
 	isOlder := own < other.LatestEpoch()
 	wasElected := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == own && x.Leader == c.Broker.ID })
@@ -117,6 +120,17 @@ func mayHaveLeft(p *model.Partition, c *model.Copy, other *replica.Log) bool {
 		return a.Kind == replica.TornTail || (a.Kind == replica.JunkBytes && a.From < 0)
 	})
 	return !isOlder && !wasElected && !endsInJunk
+}
+
+// hasLostEpoch reports whether a log has lost all batches of its latest epoch, and its high watermark is from that epoch.
+func hasLostEpoch(c *model.Copy) bool {
+	l := c.Log
+	last := lists.LastOrNil(l.Checkpoint)
+	if last == nil || last.StartOffset < l.LogEndOffset || l.HighWatermarkFile == nil {
+		return false
+	}
+	began := c.Disk.Window.Times.Of(l.Partition.EpochsFile)
+	return !began.IsZero() && c.Disk.Window.Times.Of(l.HighWatermarkFile).After(began.Add(model.CopySlack))
 }
 
 // namedBeyond returns the offsets from reached on that the copies' high watermarks, recovery points and

@@ -20,6 +20,7 @@ func TestACountIsExactOnlyIfTheEntireRangeWasSeen(t *testing.T) {
 	scenario.Rules[string]{
 		{"All segments are there", stopped + leader + holder, "15 records, offsets 5–19"},
 		{"The former leader had crashed", killed + leader + holder, "at least 15 records, offsets 5–19"},
+		{"It was replaced in the change that fenced it", "create 1,2\nchange isr=1\nfence 1 ; leader 2 isr=2\nreplica 2 e0:0..5 e1:5..30\n" + holder, "at least 15 records, offsets 5–19"},
 		{"Acknowledgements cover that crash", killed + leader + holder + "acked e0:0..20", "15 records, offsets 5–19"},
 		{"Retention has removed the first lost records", stopped + leader + newest, "at least 8 records, offsets 5–19"},
 		{"Their segments were not copied", stopped + leader + newest + " ; epochs 0:0", "at least 8 records, offsets 5–19"},
