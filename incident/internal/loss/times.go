@@ -84,7 +84,7 @@ func (t *recordTimes) read() {
 	}
 	t.decoded += int(b.Next() - b.Base)
 	newestMs := t.previousMs
-	err := t.holder.Log.EachTimestamp(b, t.decompressor, func(offset, ms int64) {
+	err := t.eachTimestamp(func(offset, ms int64) {
 		t.records = append(t.records, recordTime{offset, ms})
 		newestMs = max(newestMs, ms)
 		t.hasEventTimes = t.hasEventTimes || ms < newestMs-deliveryTimeoutMs
@@ -97,6 +97,21 @@ func (t *recordTimes) read() {
 	if _, failed := errors.AsType[*segment.ReadError](err); failed && !bundle.IsMissing(err) {
 		t.err = err
 	}
+}
+
+// eachTimestamp reads the current batch through the copy's content, unless that would hash its records for a comparison
+// with a bundle.
+func (t *recordTimes) eachTimestamp(use func(offset, ms int64)) error {
+	if log := t.holder.Log; log.RecordsHashed() || log.Partition.Collected != nil {
+		return log.EachTimestamp(&t.block, t.decompressor, use)
+	}
+	for r, err := range t.holder.Content().Records(&t.block, t.decompressor) {
+		if err != nil {
+			return err
+		}
+		use(r.Offset, r.Timestamp)
+	}
+	return nil
 }
 
 // bound returns a time before the records of a batch that cannot be read, or -1.
