@@ -30,7 +30,7 @@ func TestRecoverAfterAPowerCut(t *testing.T) {
 	f := afterPowerCut(t)
 	f.hook(`printf 'Welcome\nno newline'; echo warning >&2; trap 'echo logout' EXIT`)
 	before := contentsOf(t, f.cluster)
-	f.requires(f.recover(exit.Findings), "AT RISK 1,464", "PLAN", "--yes", noStart)
+	f.requires(f.recover(exit.Findings), "AT RISK 1,471", "PLAN", "--yes", noStart)
 	requireSameContents(t, "without a confirmation", contentsOf(t, f.cluster), before)
 
 	code, out, _ := f.kafsck("recover", "incident-1", "--yes") // the folder has the nodes

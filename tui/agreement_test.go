@@ -164,7 +164,7 @@ func TestTotalsWithSeveralFaults(t *testing.T) {
 	agreedHeadline(t, dir)
 	for _, args := range [][]string{{}, {"loss"}, {"history"}, {"export", "--lost", "--out", filepath.Join(t.TempDir(), "lost.jsonl")}} {
 		_, out := run(append(args, "--topic", "div-multi", dir)...)
-		want := []string{"LOST   80 committed records", "DAMAGED 2 committed records"}
+		want := []string{"LOST   at least 80 committed records", "DAMAGED 2 committed records"}
 		if slices.Contains(args, "export") {
 			want = []string{"SAVED  82 lost or repairable records", " 2 committed records"}
 		}

@@ -95,7 +95,7 @@ func TestToTheFirstLostRecord(t *testing.T) {
 	loss := want.Losses[0]
 	s := newSim(t, 120, 40, openFixture(t, "unclean-election/stage-b")).settle()
 	s.keys("enter") // the only partition
-	s.sees(fmt.Sprintf("LOST: %d committed records: offsets %d–%d; still on broker %d", *loss.Records, *loss.From, *loss.To-1, loss.HeldBy[0]))
+	s.sees(fmt.Sprintf("LOST: at least %d committed records: offsets %d–%d; still on broker %d", *loss.Records, *loss.From, *loss.To-1, loss.HeldBy[0]))
 	s.sees(fmt.Sprintf("Broker %d leads", *want.Leader))
 	sameReplicas(t, s, want)
 	s.keys("enter") // the cursor stands on the first lost record

@@ -21,7 +21,7 @@ var quantities = map[string]*regexp.Regexp{
 	"crash":             regexp.MustCompile(`(?:crashed|without a clean shutdown) ((?:at|one after the other, from) \S+ \S+Z)`),
 	"elections":         regexp.MustCompile(`(\d+ unclean elections in \d+ of \d+ partitions; \d+ lost [^.;]*?committed records)`),
 	"elected":           regexp.MustCompile(`(?:was elected uncleanly|Unclean election of broker \d+) in (\d+) partitions`),
-	"partitions lost":   regexp.MustCompile(`(?:LOST\W+[\d,]+ committed records (?:\([^)]*\) )?in|SAVED [\d,]+ lost records of) (\d+) partitions`),
+	"partitions lost":   regexp.MustCompile(`(?:LOST\W+(?:at least )?[\d,]+ committed records (?:\([^)]*\) )?in|SAVED [\d,]+ lost records of) (\d+) partitions`),
 	"without a leader":  regexp.MustCompile(`(\d+) partitions (?:of topics [^.]*)?have no leader(?: at the end|, since)`),
 	"awaiting a leader": regexp.MustCompile(`(?:other partitions;|left out) (\d+) (?:partitions )?have no leader`),
 }
@@ -47,7 +47,7 @@ func viewsOf(t *testing.T, dir string) map[string]string {
 	for name, text := range views {
 		views[name] = strings.Join(strings.Fields(text), " ")
 	}
-	if !strings.Contains(views["export"], "all that were lost") {
+	if !strings.Contains(views["export"], "all that were ") {
 		delete(views, "export")
 	}
 	if strings.Contains(views["history"], "kafsck loss reads all and may find more") {

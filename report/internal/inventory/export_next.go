@@ -24,7 +24,8 @@ func (e *Export) savedHeadline(what string) string {
 	if e.noCopy() > 0 || len(e.totals.found.Advice.AskFor) > 0 || len(e.UndecidedTransactions) > 0 {
 		return "SAVED  " + what + ": all that these inputs can recover"
 	}
-	return "SAVED  " + what + words.If(e.Scope.Quick.SkippedLogs > 0, ": all that this quick run found", ": all that were lost") + words.When(e.Selected, " in the selected partitions")
+	all := words.If(e.totals.found.Missing().MayHaveMore, ": all that were counted", ": all that were lost")
+	return "SAVED  " + what + words.If(e.Scope.Quick.SkippedLogs > 0, ": all that this quick run found", all) + words.When(e.Selected, " in the selected partitions")
 }
 
 // AddExposed records an aborted transaction that began in the offsets [from, to) before a fork,
