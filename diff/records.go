@@ -137,6 +137,20 @@ func Records(c Content, spans []replica.Span) iter.Seq2[batch.Record, error] {
 	}
 }
 
+// EachTimestamp calls use for each record of a block. It fails as Content.Records does.
+func EachTimestamp(c Content, b *replica.Block, d *batch.Decompressor, use func(offset, ms int64)) error {
+	if l := logOf(Exact(c)); l != nil {
+		return l.EachTimestamp(b, d, use) // beside a bundle, Records would hash each record
+	}
+	for r, err := range c.Records(b, d) {
+		if err != nil {
+			return err
+		}
+		use(r.Offset, r.Timestamp)
+	}
+	return nil
+}
+
 // CountRecords returns how many records of a block are in [from, to). It uses the count in the header if the range
 // covers the block, and RecordRuns otherwise.
 func CountRecords(c Content, b *replica.Block, from, to int64) (int64, error) {

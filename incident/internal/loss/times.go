@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"kafsck/batch"
+	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
@@ -84,7 +85,7 @@ func (t *recordTimes) read() {
 	}
 	t.decoded += int(b.Next() - b.Base)
 	newestMs := t.previousMs
-	err := t.eachTimestamp(func(offset, ms int64) {
+	err := diff.EachTimestamp(t.holder.Content(), b, t.decompressor, func(offset, ms int64) {
 		t.records = append(t.records, recordTime{offset, ms})
 		newestMs = max(newestMs, ms)
 		t.hasEventTimes = t.hasEventTimes || ms < newestMs-deliveryTimeoutMs
@@ -97,21 +98,6 @@ func (t *recordTimes) read() {
 	if _, failed := errors.AsType[*segment.ReadError](err); failed && !bundle.IsMissing(err) {
 		t.err = err
 	}
-}
-
-// eachTimestamp reads the current batch through the copy's content, unless that would hash its records for a comparison
-// with a bundle.
-func (t *recordTimes) eachTimestamp(use func(offset, ms int64)) error {
-	if log := t.holder.Log; log.RecordsHashed() || log.Partition.Collected != nil {
-		return log.EachTimestamp(&t.block, t.decompressor, use)
-	}
-	for r, err := range t.holder.Content().Records(&t.block, t.decompressor) {
-		if err != nil {
-			return err
-		}
-		use(r.Offset, r.Timestamp)
-	}
-	return nil
 }
 
 // bound returns a time before the records of a batch that cannot be read, or -1.
