@@ -136,7 +136,7 @@ var product = rules{
 		"github.com/bufbuild/protocompile":           {"internal/formats/registry"},
 		"google.golang.org/protobuf":                 {"internal/formats/registry"},
 		"google.golang.org/genproto":                 {"internal/formats/registry"},
-		"github.com/zeebo/xxh3":                      {"cmd/kafsck-restore/internal/restore", "cmd/kafsck-restore/internal/match", "diff", "replica"},
+		"github.com/zeebo/xxh3":                      {"cmd/kafsck-restore/internal/restore", "cmd/kafsck-restore/internal/match", "diff", "replica", "internal/files/bundle"},
 		"golang.org/x/text":                          {"internal/files/textfile"},
 		"golang.org/x/term":                          {"cmd/kafsck-restore/internal/command", "cli/internal/console", "tui"},
 		"golang.org/x/sys":                           {"cli", "logdir", "internal/base/literal", "internal/search", "repair/apply", "internal/files/rofs", "internal/files/outfile"},
