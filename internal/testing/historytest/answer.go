@@ -122,8 +122,10 @@ func (a *answer) grade(r Record) string {
 
 // allowsMore reports whether the answer says that records may be lost which it does not name.
 func (a *answer) allowsMore() bool {
-	// These two report a loss without a range or a total.
-	isTruncation := func(f finding) bool { return f.Code == "truncated-at-start" && f.Severity != "note" }
+	// These report a loss, or the doubt about one, without a range or a total.
+	isTruncation := func(f finding) bool {
+		return f.Severity != "note" && (f.Code == "truncated-at-start" || f.Code == "prestart-file-stays")
+	}
 	isUncounted := a.Class == "every-leader-loses" || slices.ContainsFunc(a.findings, isTruncation)
 	isLowerBound := a.Lost.isLowerBound() || a.AtRisk.isLowerBound()
 	return a.code&incomplete != 0 || isLowerBound || isUncounted
