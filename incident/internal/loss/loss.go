@@ -208,7 +208,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	commitEarlier(p, losses)
 	losses = joinLosses(losses)
 	if compacted || slices.ContainsFunc(holders, func(h *model.Copy) bool { return h.Log.Sparse }) {
-		losses = joinCompactedForks(losses)
+		losses = joinCompactedForks(leader, losses)
 	}
 	nameAbsentReplicas(p, leader, losses)
 	return losses, retried, j.findRepairSources(leader, losses)

@@ -11,14 +11,14 @@ import (
 
 // joinCompactedForks makes one range of each fork of a compacted partition. Every copy was cleaned
 // on its own schedule, so the holders change from record to record. list is sorted.
-func joinCompactedForks(list []model.Loss) (out []model.Loss) {
+func joinCompactedForks(leader *model.Copy, list []model.Loss) (out []model.Loss) {
 	var open []int // indexes into out of ranges that may still grow
 	for _, l := range list {
 		if l.Cause == model.CauseRecordLoss || l.Cause == model.CauseDamage {
 			out = append(out, l)
 			continue
 		}
-		at := slices.IndexFunc(open, func(i int) bool { return sameCause(&out[i], &l) && *out[i].To <= *l.From })
+		at := slices.IndexFunc(open, func(i int) bool { return continuesFork(leader, &out[i], &l) })
 		switch {
 		case at < 0:
 			open = append(open, len(out))
@@ -31,6 +31,19 @@ func joinCompactedForks(list []model.Loss) (out []model.Loss) {
 		}
 	}
 	return out
+}
+
+// continuesFork reports whether no record of the leader's history can lie between two losses.
+func continuesFork(leader *model.Copy, a, b *model.Loss) bool {
+	if !sameCause(a, b) || *a.To > *b.From {
+		return false
+	}
+	if len(a.Epochs) == 0 || len(b.Epochs) == 0 {
+		return true
+	}
+	// Two elections have each abandoned a fork, and the metadata that tell them apart have expired.
+	last, next := slices.Max(a.Epochs), slices.Min(b.Epochs)
+	return last <= next && !hasEpochBetween(leader, last+1, next+1)
 }
 
 // addPart extends a range by a later one that other copies may hold.
