@@ -33,13 +33,7 @@ func uncleanElectionTraces(p *model.Partition, leader *model.Copy) (out []model.
 
 func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraft.Change, i int, previous int32) (model.Loss, bool) {
 	c := &changes[i]
-	loser, loserEpoch := int32(-1), int32(-1)
-	for _, x := range slices.Backward(changes[:i]) {
-		if x.Leader >= 0 {
-			loser, loserEpoch = x.Leader, x.LeaderEpoch
-			break
-		}
-	}
+	loser, loserEpoch := lastLeaderIn(changes[:i])
 	if loser < 0 || loser == c.Leader {
 		return model.Loss{}, false
 	}
@@ -102,6 +96,21 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	l.Records = nil
 	l.Epochs, l.Election = epochs, model.ElectionOf(p, c)
 	return l, true
+}
+
+// lastLeaderIn returns the last broker that led during some changes, and its epoch, or -1.
+func lastLeaderIn(changes []kraft.Change) (broker, e int32) {
+	for _, c := range slices.Backward(changes) {
+		if c.Leader >= 0 {
+			return c.Leader, c.LeaderEpoch
+		}
+		// The partition went offline, and then the metadata of its last leader expired.
+		members := slices.Concat(c.ISR, c.LastKnownELR)
+		if c.Offset == changes[0].Offset && len(members) == 1 && c.LeaderEpoch > 0 {
+			return members[0], c.LeaderEpoch - 1
+		}
+	}
+	return -1, -1
 }
 
 // hadNothingAbove reports whether the former leader was down at an election, and its log then ended exactly where the

@@ -34,7 +34,7 @@ func cleanSuccession(p *model.Partition, e, until int32) (last *kraft.Change) {
 		case c.Unclean || mayHideElection(before, c):
 			return nil
 		case c.Leader < 0:
-		case mayHaveLostData(p, e, before, c):
+		case mayHaveLostData(p, e, before, c), returnedWithNewDisk(p, c):
 			return nil
 		default:
 			last = c

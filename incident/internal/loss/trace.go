@@ -49,7 +49,7 @@ func (j *Finder) addTraces(a *account) error {
 	}
 	unheld := slices.Concat(gone, forks)
 	reported := slices.Concat(uncleanElectionTraces(p, leader), cut, j.consumedTraces(leader), j.readBeyondEveryEnd(leader), j.onlyRemote(leader),
-		readEarly, beforeKeptEnds(p, leader, a.held))
+		emptyLeaderTraces(p, leader), readEarly, beforeKeptEnds(p, leader, a.held))
 	forked := forkReachesEnd(p, leader, slices.Concat(unheld, reported, acked))
 	a.addUnheld(withoutSkewedTraces(p, leader, forked, unheld)...)
 	a.addUnheld(beforeStarts...)
