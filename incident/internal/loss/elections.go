@@ -31,6 +31,21 @@ func uncleanElectionTraces(p *model.Partition, leader *model.Copy) (out []model.
 	return out
 }
 
+// earlierElectionTraces finds what elections had lost before a partition went offline, as when the cluster is stopped after
+// the old leader has truncated. What a copy still has is among the losses of the candidates.
+func earlierElectionTraces(p *model.Partition) []model.Loss {
+	id, e := lastLeaderIn(p.Changes)
+	last, found := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker.Is(id) && hasEpoch(c, e) })
+	// After a crash the partition is undetermined anyway, and its plan decides which log goes on.
+	if !found || p.PendingCrash() != nil {
+		return nil
+	}
+	candidate, _ := lists.Find(p.Candidates, func(c model.Candidate) bool { return c.Leader == last.Broker })
+	return slices.DeleteFunc(append(uncleanElectionTraces(p, last), emptyLeaderTraces(p, last)...), func(t model.Loss) bool {
+		return slices.ContainsFunc(candidate.Losses, func(l model.Loss) bool { return l.Counts() && lists.ContainsAny(l.Epochs, t.Epochs) })
+	})
+}
+
 func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraft.Change, i int, previous int32) (model.Loss, bool) {
 	c := &changes[i]
 	loser, loserEpoch := lastLeaderIn(changes[:i])

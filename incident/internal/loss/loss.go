@@ -90,6 +90,7 @@ func (j *Finder) find() error {
 		}
 		a.addUnheld(append(gone, beforeStarts...)...)
 		a.addReported(j.unflushedEnd(live[0])...)
+		a.addReported(earlierElectionTraces(p)...)
 	}
 	a.addAcknowledged(acked...)
 	p.Losses = a.losses()

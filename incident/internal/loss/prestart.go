@@ -30,10 +30,12 @@ func mayBeFailover(p *model.Partition, losses []model.Loss) bool {
 }
 
 // beforeKeptEnds returns the offsets that a log lacks directly before the lost records in a file of kafsck prestart.
-// The start has truncated more than was kept there, as after damage far from the end.
+// The start has truncated more than was kept there, as after damage far from the end. The .deleted files of a truncation
+// lack their beginning too, because Kafka cuts the first segment in place.
 func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (traces []model.Loss) {
 	for c := range p.ReadableCopies {
-		if c.State != replica.Prestart || len(c.Log.Lineage) == 0 {
+		isEnd := c.State == replica.Prestart || isLeftByTruncation(p, c)
+		if !isEnd || len(c.Log.Lineage) == 0 {
 			continue
 		}
 		first := c.Log.Lineage[0]
@@ -48,13 +50,28 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 		if !found || from >= first.From || slices.ContainsFunc(p.Copies, keepsMore) {
 			continue
 		}
-		t := trace(from, first.From, l.Cause, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: l.Committed, Source: c.Ref().File,
-			Claim: fmt.Sprintf("broker %s had these offsets before a start, but kafsck prestart kept its log only from offset %d on", c.Broker.Name, first.From)})
+		claim := fmt.Sprintf("broker %s had these offsets before a start, but kafsck prestart kept its log only from offset %d on", c.Broker.Name, first.From)
+		if c.State == replica.Deleted {
+			claim = fmt.Sprintf("broker %s had these offsets before a truncation, but its .deleted files begin only at offset %d", c.Broker.Name, first.From)
+		}
+		t := trace(from, first.From, l.Cause, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: l.Committed, Source: c.Ref().File, Claim: claim})
 		t.Committed = l.Committed
 		t.Election = l.Election
 		traces = append(traces, t)
 	}
 	return traces
+}
+
+// isLeftByTruncation reports whether a copy consists of .deleted files that are not from retention or the cleaner.
+func isLeftByTruncation(p *model.Partition, c *model.Copy) bool {
+	if c.State != replica.Deleted || len(c.Log.Lineage) == 0 {
+		return false
+	}
+	first := c.Log.Lineage[0]
+	return slices.ContainsFunc(p.ReadableLive(), func(own *model.Copy) bool {
+		isReplaced := own.Log.LogEndOffset <= first.From || own.EpochAt(first.From) > first.Epoch
+		return own.Broker == c.Broker && own.Log.LogStartOffset < first.From && isReplaced
+	})
 }
 
 // TruncatedAtStart returns what a replica has lost since kafsck prestart kept the end of its log. It needs no leader.
