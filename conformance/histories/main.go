@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync/atomic"
 )
 
 type options struct {
@@ -56,13 +57,14 @@ func run(args []string, o options) error {
 		}
 		trials = append(trials, more...)
 	}
-	if err := sweep(trials, o); err != nil {
+	var unexpected atomic.Int64
+	err = sweep(trials, o, func(t *trial) { unexpected.Add(int64(printFailures(t, known))) })
+	if err != nil {
 		return err
 	}
-	unexpected := printFailures(trials, known)
 	printTable(trials)
-	if unexpected > 0 {
-		return fmt.Errorf("%d failures are not in known.txt", unexpected)
+	if unexpected.Load() > 0 {
+		return fmt.Errorf("%d failures are not in known.txt", unexpected.Load())
 	}
 	return nil
 }

@@ -51,17 +51,15 @@ func printTable(trials []*trial) {
 	}
 }
 
-// printFailures prints every failure, and returns how many of them are not known.
-func printFailures(trials []*trial, known []string) (unexpected int) {
-	for _, t := range trials {
-		for _, f := range t.failures {
-			label := "KNOWN"
-			if !slices.Contains(known, f.id()) {
-				label = "FAIL"
-				unexpected++
-			}
-			fmt.Printf("%s %s: %s\n", label, f.id(), f.Detail)
+// printFailures prints the failures of a trial, and returns how many of them are not known.
+func printFailures(t *trial, known []string) (unexpected int) {
+	for _, f := range t.failures {
+		label := "KNOWN"
+		if !slices.Contains(known, f.id()) {
+			label = "FAIL"
+			unexpected++
 		}
+		fmt.Printf("%s %s: %s\n", label, f.id(), f.Detail)
 	}
 	return unexpected
 }

@@ -21,8 +21,8 @@ type trial struct {
 	failures []failure
 }
 
-// sweep plays and checks the trials on o.jobs workers.
-func sweep(trials []*trial, o options) error {
+// sweep plays and checks the trials on o.jobs workers. Each calls done after a trial.
+func sweep(trials []*trial, o options, done func(*trial)) error {
 	queue := make(chan *trial, len(trials))
 	for _, t := range trials {
 		queue <- t
@@ -31,13 +31,13 @@ func sweep(trials []*trial, o options) error {
 	errs := make([]error, min(o.jobs, len(trials)))
 	var group sync.WaitGroup
 	for i := range errs {
-		group.Go(func() { errs[i] = work(queue, o) })
+		group.Go(func() { errs[i] = work(queue, o, done) })
 	}
 	group.Wait()
 	return errors.Join(errs...)
 }
 
-func work(queue <-chan *trial, o options) error {
+func work(queue <-chan *trial, o options, done func(*trial)) error {
 	w, err := newWorker(o.program)
 	if err != nil {
 		return err
@@ -51,6 +51,7 @@ func work(queue <-chan *trial, o options) error {
 		if o.out != "" && h != nil {
 			err = errors.Join(err, save(h, o.out, t.name))
 		}
+		done(t)
 	}
 	return errors.Join(err, w.close())
 }

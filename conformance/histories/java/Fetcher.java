@@ -40,7 +40,9 @@ final class Fetcher {
             return true;
         }
         if (from < theirs.logEndOffset()) {
-            append(replica, leader, Logs.inMemory(theirs.read(from, maxBytes, FetchIsolation.LOG_END, true).records));
+            // Kafka refuses to append more than a segment at once, and real segments are larger than a fetch.
+            int size = Math.min(maxBytes, ours.config().segmentSize());
+            append(replica, leader, Logs.inMemory(theirs.read(from, size, FetchIsolation.LOG_END, true).records));
         }
         ours.maybeUpdateHighWatermark(theirs.highWatermark());
         if (theirs.logStartOffset() > ours.logStartOffset() && theirs.logStartOffset() <= ours.highWatermark()) {

@@ -67,6 +67,11 @@ func (l loss) covers(r Record) bool {
 	return ofEpoch && *l.From <= r.Offset && r.Offset < *l.To
 }
 
+type ruling struct {
+	Partition string
+	Judged    bool
+}
+
 type finding struct{ Code, Severity string }
 
 type count struct {
@@ -86,6 +91,8 @@ type answer struct {
 	code     int
 	losses   []loss
 	findings []finding
+	// unjudged is set if the answer says that losses cannot be determined, as without the disk of the leader.
+	unjudged bool
 }
 
 func ask(kafsck Kafsck, args []string) (*answer, error) {
@@ -102,6 +109,11 @@ func ask(kafsck Kafsck, args []string) (*answer, error) {
 	}
 	a := &verdicts[0]
 	a.code = out.Code
+	rulings, err := Lines[ruling](out, "ruling")
+	if err != nil {
+		return nil, err
+	}
+	a.unjudged = slices.Contains(rulings, ruling{Partition, false})
 	a.findings, err = Lines[finding](out, "finding")
 	if err != nil {
 		return nil, err
@@ -128,7 +140,8 @@ func (a *answer) allowsMore() bool {
 	}
 	isUncounted := a.Class == "every-leader-loses" || slices.ContainsFunc(a.findings, isTruncation)
 	isLowerBound := a.Lost.isLowerBound() || a.AtRisk.isLowerBound()
-	return a.code&incomplete != 0 || isLowerBound || isUncounted
+	isUndetermined := a.code&incomplete != 0 || a.unjudged
+	return isUndetermined || isLowerBound || isUncounted
 }
 
 // reports is true if some records are called lost, with that value of "committed".

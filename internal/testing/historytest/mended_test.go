@@ -1,0 +1,49 @@
+package historytest
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/cli"
+	"kafsck/internal/testing/fixture"
+)
+
+// Each of these histories once broke a law. conformance/histories/pack.sh writes the archive from their scripts.
+func TestMendedHistories(t *testing.T) {
+	t.Setenv("KAFSCK_QUICK_PROBE_BYTES", "1")
+	recorded := fixture.UnpackFile(t, "testdata/mended.tar.zst")
+	scripts, err := os.ReadDir(filepath.Join(fixture.Root(t), "conformance/histories/testdata/mended"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, script := range scripts {
+		name := strings.TrimSuffix(script.Name(), ".txt")
+		t.Run(name, func(t *testing.T) {
+			h := load(t, filepath.Join(recorded, name))
+			shapes, withoutBroker := h.Shapes()
+			for _, shape := range slices.Concat([]Shape{Complete}, shapes, withoutBroker) {
+				result, err := h.Check(shape)
+				if err != nil || len(result.Violations) > 0 {
+					t.Errorf("%s: want no broken law, got %v, error %v, after:\n%s", shape, result.Violations, err, strings.Join(h.Story, "\n"))
+				}
+			}
+		})
+	}
+}
+
+func load(t *testing.T, dir string) *History {
+	h := &History{Disks: filepath.Join(dir, "disks"), Scratch: dir}
+	h.Kafsck = func(args ...string) (Output, error) { return Capture(cli.Main, args), nil }
+	truth, err := os.ReadFile(filepath.Join(dir, "truth.json"))
+	if err == nil {
+		err = json.Unmarshal(truth, &h.Truth)
+	}
+	if err != nil {
+		t.Fatalf("want the history in the archive; run pack.sh: %v", err)
+	}
+	return h
+}
