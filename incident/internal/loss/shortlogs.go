@@ -111,16 +111,36 @@ func (s *shortLog) forkIn(p *model.Partition, log *model.Copy) (offset int64, is
 // beyondKeptEnds is beyondEnds for the high watermarks in the files of kafsck prestart. It leaves out the offsets that
 // were fetched again, and those of the losses in held.
 func beyondKeptEnds(p *model.Partition, leader *model.Copy, held []model.Loss) (out []model.Loss, err error) {
+	var sources []*shortLog // of each loss in out
 	for _, c := range p.ReadableLive() {
 		for _, s := range shortBefore(p, c) {
 			more, err := s.traces(p, leader, held)
 			if err != nil {
 				return nil, err
 			}
-			out = append(out, more...)
+			counted := s.countedIn(out, sources)
+			for _, t := range more {
+				for _, rest := range spans.Gaps(counted, *t.From, *t.To) {
+					out = append(out, pieceOf(t, rest.From, rest.To)...)
+					sources = append(sources, s)
+				}
+			}
 		}
 	}
 	return out, nil
+}
+
+// countedIn returns the offsets at which the losses of other short logs may be the same records under another epoch. In a
+// shutdown, a follower takes over and enters its epoch in its checkpoint, and then both lose the same records in a power cut.
+func (s *shortLog) countedIn(losses []model.Loss, sources []*shortLog) (list []replica.Span) {
+	for i, other := range sources {
+		sharesEpoch := max(s.lastEpoch, other.lastEpoch) <= min(s.latestEpoch, other.latestEpoch)
+		mayBeSame := sharesEpoch && other.own != s.own && other.latestEpoch != s.latestEpoch
+		if mayBeSame && losses[i].Committed == commitment.Yes {
+			list = append(list, replica.Span{From: *losses[i].From, To: *losses[i].To})
+		}
+	}
+	return spans.Merge(list)
 }
 
 func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.Loss) (out []model.Loss, err error) {
