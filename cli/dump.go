@@ -25,6 +25,7 @@ func newDumpCommand(a *console.App) *cobra.Command {
 producer snapshot, and text files as tables. A FILE is shown on its own; - is
 standard input. Of a partition or log directory, the .log files and text files are
 shown, and with --indexes also the index files and producer snapshots.
+--format value copies a value to a file; in kafsck tui, y v copies it to the clipboard.
 
 Bytes outside the batches of a log are labelled: zeros, a partly written batch, junk,
 or an intact batch that is not part of the log. The unused part of a preallocated index

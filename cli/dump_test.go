@@ -376,3 +376,18 @@ func TestDumpQuiet(t *testing.T) {
 		}
 	}
 }
+
+func TestValuesOfKafkasOwnLogsHaveToBeAskedFor(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "unclean-election/stage-b")
+	const dump = "kafsck dump --format value --offsets 141 "
+	for _, args := range []string{"in", "--partition 0 in", "--where 'offset > 0' in"} {
+		if got := d.expect(dump+args, 0, "__cluster_metadata are left out"); got != "onlyleader-42" {
+			t.Errorf("%s: got %q, want only the user's value", args, got)
+		}
+	}
+	for _, args := range []string{"in/broker-2/__cluster_metadata-0", "--topic __cluster_metadata in", "--partition __cluster_metadata-0 in"} {
+		d.expect(dump+args, 0, "\x01\x14", "!left out")
+	}
+	d.expect("kafsck dump --help", 0, "> value.bin", "y v")
+}

@@ -18,7 +18,7 @@ var everydayFlags = map[string]string{
 	"kafsck check":           "level topic partition fail-on full json",
 	"kafsck collect":         "out quick since rate tails",
 	"kafsck diff":            "topic partition leader records quick full json",
-	"kafsck dump":            "records topic partition offsets times where first last value-format indexes json",
+	"kafsck dump":            "records topic partition offsets times where first last format value-format indexes json",
 	"kafsck epochs":          "topic partition leader all json",
 	"kafsck export":          "out lost deleted committed topic partition offsets times format",
 	"kafsck grep":            "fixed-strings ignore-case word-regexp invert-match regexp file count max-count topic partition offsets times value-format json",

@@ -168,7 +168,7 @@ func (in *Inputs) Logs(args []string, schemas *Schemas) (logs []LogFile, notes [
 // logsOf returns the selected files of record batches in all partition directories, in the order of dump.
 func (o *Options) logsOf(c *logdir.Case) (logs []*target) {
 	for _, p := range input.AllPartitions(c) {
-		if !o.Input.Selects(p.Topic, p.Partition) {
+		if !o.Input.Selects(p.Topic, p.Partition) || o.omitsValuesOf(p) {
 			continue
 		}
 		targets, _ := o.targetsOf(p)

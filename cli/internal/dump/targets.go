@@ -251,6 +251,7 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 			d.reader.Plan(d.searchFile(t, d.schemas))
 		}
 	}
+	var omitted []string
 	unanswered := map[*logdir.Partition]*coverage{}
 	for _, b := range c.Brokers {
 		for _, ld := range b.Dirs {
@@ -264,11 +265,18 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 				}
 			}
 			for _, p := range input.PartitionsOf(ld) {
-				if d.Input.Selects(p.Topic, p.Partition) {
+				switch {
+				case !d.Input.Selects(p.Topic, p.Partition):
+				case d.omitsValuesOf(p):
+					omitted = lists.AppendNew(omitted, p.Topic)
+				default:
 					d.partition(ctx, p, unanswered)
 				}
 			}
 		}
+	}
+	if len(omitted) > 0 {
+		d.out.Note("note: the values of %s are left out; select Kafka's own logs with --topic, or name their directories", words.List(omitted))
 	}
 	if !d.OnlyValues {
 		d.zooKeeperDirs(ctx, c)

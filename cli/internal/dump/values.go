@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"io"
 	"path"
+	"strings"
+	"unicode"
 
 	"kafsck/cli/internal/console"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -13,6 +16,15 @@ import (
 	"kafsck/report"
 	"kafsck/segment"
 )
+
+// omitsValuesOf reports whether --format value leaves out a log of Kafka's own that nobody asked for. Nothing in that
+// format would set its values apart from the user's.
+func (o *Options) omitsValuesOf(p *logdir.Partition) bool {
+	isOwn := p == p.LogDir.Metadata || verdict.IsInternal(p.Topic)
+	selectsByName := len(o.Input.Topics) > 0 || strings.ContainsFunc(o.Input.Partitions.String(), unicode.IsLetter)
+	isAskedFor := p.LogDir.Partial || selectsByName
+	return o.OnlyValues && isOwn && !isAskedFor
+}
 
 // valueOutput is the output of --format value. It writes the stored values with a line feed between them. What the text would
 // show beside them goes to standard error.
