@@ -81,3 +81,30 @@ func TestAnAcceptedLossOfTheFirstReleaseDoesNotGrow(t *testing.T) {
 	d.expect("kafsck --close f", exit.Findings, "NOT CLOSED 20 records", "100 accepted")
 	d.expect("kafsck --close f; ls f", 0, "NOT CLOSED 20 records", "stated-10", "!stated-11")
 }
+
+func TestAChangedSourceDoesNotHideKeptRecords(t *testing.T) {
+	t.Parallel()
+	const log = "src/broker-1/unclean-demo-0"
+	const usesKept = "the kept bundles are used"
+	d := deskWith(t, "unclean-election")
+	for change, want := range map[string]string{
+		"rm -r " + log: usesKept,
+		"rm -r " + log + "; cp -a src/broker-2/unclean-demo-0 " + log: usesKept,
+		"kafsck repair plan --out f/plan.json src; rm -r " + log:      usesKept,
+		"truncate -s 2000 " + log + "/*.log":                          usesKept,
+		"truncate -s +100 " + log + "/*.log":                          "!" + usesKept,
+	} {
+		d.expect("rm -rf src f x.jsonl; cp -a in/stage-b src; kafsck -q --keep f --running 2 src; "+change, 0)
+		d.expect("kafsck export --lost --out x.jsonl f", 0, "SAVED 100 ", want)
+		d.expect("rm -r src; cp -a in/stage-c src; kafsck f", exit.Findings, "!"+usesKept)
+	}
+}
+
+func TestARepairInPlaceMayRemoveKeptRecordsFromTheSource(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "unclean-election/stage-b")
+	d.expect("cp -a in/. src; printf XXXX | dd of=src/broker-2/unclean-demo-0/"+firstSegment+" bs=1 seek=200 conv=notrunc", 0)
+	d.expect("kafsck -q --keep f --stopped src; kafsck repair plan --out f/plan.json f; kafsck repair apply f/plan.json --in-place --confirm truncate", 0)
+	d.expect("kafsck f; true", 0, "Checked:", "!the kept bundles are used")
+	d.expect("mv f/plan.json .; kafsck f; true", 0, "the kept bundles are used")
+}

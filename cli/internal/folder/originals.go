@@ -62,6 +62,11 @@ func (r *Run) openNewest() (*incident.Incident, error) {
 		r.note("%s now has older files than were kept from it, so the kept bundles are used", strings.Join(round.Outside, ", "))
 		round.usesKept = true
 		r.Inputs = round.Paths()
+	case r.lacksKeptRecords(inc):
+		r.note("%s no longer has records that were kept from it, so the kept bundles are used. If you changed it on purpose, "+
+			"save them first with kafsck export --lost, and then put new bundles or copies of all nodes into %s", strings.Join(round.Outside, ", "), r.NextRound())
+		round.usesKept = true
+		r.Inputs = round.Paths()
 	default:
 		return inc, nil
 	}
@@ -73,8 +78,11 @@ func (r *Run) openNewest() (*incident.Incident, error) {
 // can explain older metadata too.
 func (r *Run) isOutdated(inc *incident.Incident) bool {
 	round := r.Latest()
-	hasAllNodes := len(inc.Case.Brokers)+len(inc.Case.ZooKeeper) >= len(round.keptBundles())
-	return MomentOf(inc).isBefore(round.Moment) && hasAllNodes && len(incidentdir.Plans(r.Path)) == 0
+	return MomentOf(inc).isBefore(round.Moment) && round.hasAllNodes(inc) && len(incidentdir.Plans(r.Path)) == 0
+}
+
+func (r *Round) hasAllNodes(inc *incident.Incident) bool {
+	return len(inc.Case.Brokers)+len(inc.Case.ZooKeeper) >= len(r.keptBundles())
 }
 
 // goneNodes returns the nodes that have kept bundles, and that the inputs lack.
