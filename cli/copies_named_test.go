@@ -138,3 +138,15 @@ func TestRenamedCopiesOfABusyCluster(t *testing.T) {
 		}
 	})
 }
+
+func TestAnUncomparedLeftoverGetsItsCommand(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "unclean-election/stage-b")
+	const stray = "s/broker-1/unclean-demo-0.0123456789abcdef0123456789abcdef-stray"
+	d.expect("cp -a in/. s; mv s/broker-1/unclean-demo-0 "+stray, 0)
+	for _, verb := range []string{"kafsck diff", "kafsck epochs"} {
+		command := verb + " s/broker-2/unclean-demo-0 " + stray
+		d.expect(verb+" s", 0, "name both folders", command)
+		d.expect(command, exit.Findings, "at offset 100", "!name both folders")
+	}
+}

@@ -409,6 +409,7 @@ func (t *Diff) others(limit int) []string {
 	}
 	add(t.agree, "The replicas agree in "+words.Partitions(len(t.agree))+".")
 	add(t.alone, words.Partitions(len(t.alone))+oneReplica)
+	out.Add(page.LeftoverHint(t.Scope, "diff", t.Paths.Typed)...)
 	return out
 }
 

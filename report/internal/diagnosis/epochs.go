@@ -400,6 +400,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	if t.mayNotLag && t.parted == 0 {
 		say("", "%s", lagPremise+leaderHint)
 	}
+	out.Add(page.LeftoverHint(t.Scope, "epochs", t.Paths.Typed)...)
 	for _, hint := range page.LayoutHint(t.Scope) {
 		say("", "%s", hint)
 	}

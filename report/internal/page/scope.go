@@ -66,6 +66,9 @@ type Scope struct {
 	Assumptions []string
 	OnlyCopies  bool
 
+	// Uncompared are the directories of the first single replica that has a leftover directory, and of that leftover.
+	Uncompared []string `json:"-"`
+
 	// NodeFindings are the findings about whole nodes that the runbook needs, whether the verb reports them or not.
 	NodeFindings []finding.Finding
 	// History is set if the inputs hold cluster metadata, but no partition.
@@ -105,6 +108,9 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 			s.Bytes += c.Log.Bytes
 			s.BytesVerified += c.Log.BytesVerified
 		}
+	}
+	if s.Uncompared == nil {
+		s.Uncompared = uncomparedDirs(p)
 	}
 	s.Compared = s.all.Seen.Paired
 	s.Removed = s.all.Seen.Removed
