@@ -230,3 +230,10 @@ func FuzzLoneCheckpointEndToEnd(f *testing.F) {
 		}
 	})
 }
+
+func TestAnAssumedPairingPromisesNoRepair(t *testing.T) {
+	t.Parallel()
+	d := deskWith(t, "unclean-election/stage-b")
+	d.expect("cp -a in/broker-1/unclean-demo-0 a; cp -a a b; printf XXXX | dd of=b/"+firstSegment+" bs=1 seek=200 conv=notrunc", 0)
+	d.expect("kafsck loss --leader b a b", 1, "assumed to be copies", "still on a", "!repair plan restores")
+}

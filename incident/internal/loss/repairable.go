@@ -74,6 +74,9 @@ func likelySources(c *model.Copy, l *model.Loss) (out []model.BrokerRef) {
 // repairSources names the brokers from which a repair fills all holes in [from, to) of c. It returns nil
 // if there is no hole, or if one cannot be filled or was not examined.
 func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []model.BrokerRef, err error) {
+	if p.Assumed { // an assumed pairing supplies no repair
+		return nil, nil
+	}
 	log := c.Log
 	if log.Sparse || log.Swapped || to > log.LogEndOffset {
 		return nil, nil
