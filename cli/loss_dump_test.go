@@ -44,6 +44,17 @@ func TestPrintedDumpShowsEveryLostRecord(t *testing.T) {
 	}
 }
 
+func TestNoPrintedCommandReadsAPipeAgain(t *testing.T) {
+	stage := fixture.Unpack(t, "unclean-election/stage-b")
+	pipe := func(broker string) string {
+		return pipeWith(t, contentOf(filepath.Join(stage, broker, "unclean-demo-0", firstSegment)))
+	}
+	_, out, _ := kafsck("loss", pipe("broker-1"), pipe("broker-2"))
+	if !strings.Contains(out, "100 records") || strings.Contains(out, "kafsck dump") {
+		t.Errorf("want the loss, and no command with a pipe:\n%s", out)
+	}
+}
+
 func TestExplainKnowsTheKindsOfDifference(t *testing.T) {
 	for _, word := range strings.Fields("behind leader-behind epoch-fork content-fork same-epoch-conflict missing-range damaged record-loss compaction unclean-election not-replicated damage crash") {
 		if code, text := prose("explain", word); code != 0 || !strings.Contains(text, word) {

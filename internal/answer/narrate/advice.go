@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/files/archive"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -68,6 +69,9 @@ func dumpLosses(typed func(path string) string, x *incident.Partition, losses []
 			files[c] = []string{path.Dir(files[c][0])}
 		}
 		for _, file := range files[c] {
+			if archive.IsPipe(typed(file)) { // it cannot be read again
+				return ""
+			}
 			parts = append(parts, typed(file))
 		}
 	}
