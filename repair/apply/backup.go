@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"kafsck/logdir"
 )
@@ -183,6 +184,15 @@ func (b backup) exists() bool {
 	}
 	_, err := os.Lstat(string(b))
 	return err == nil
+}
+
+// written returns the time of the journal, or the zero time if there is none.
+func (b backup) written() time.Time {
+	info, err := os.Stat(b.file(journalName))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
 }
 
 // state returns what the state file says, or "" if there is none.

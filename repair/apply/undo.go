@@ -311,5 +311,6 @@ func onlyBackup(path string, found []backup) (backup, error) {
 	case 1:
 		return found[0], nil
 	}
-	return "", refused("%s was repaired in place more than once. Name the repair to undo, starting with the latest: %s", path, strings.Join(words.Each(found), ", "))
+	slices.SortStableFunc(found, func(a, b backup) int { return b.written().Compare(a.written()) })
+	return "", refused("%s was repaired in place more than once. Name the repair to undo, starting with the latest, which is listed first: %s", path, strings.Join(words.Each(found), ", "))
 }
