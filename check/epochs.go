@@ -93,7 +93,7 @@ func contradiction(l *replica.Log, d epoch.Difference) bool {
 func explainedElsewhere(l *replica.Log, d epoch.Difference) bool {
 	switch d.Kind {
 	case epoch.BeyondEnd:
-		isMovedByLogStart := d.StartOffset == l.LogStartOffset && !slices.Contains(l.Checkpoint, epoch.Entry{Epoch: d.Epoch, StartOffset: d.StartOffset})
+		isMovedByLogStart := l.LogStartOffset > l.LogEndOffset && d.StartOffset < l.LogEndOffset
 		return lacks(l) != "" || isMovedByLogStart
 	case epoch.BatchesMissing:
 		for _, a := range l.Anomalies.Kept {

@@ -150,3 +150,15 @@ func TestNewLogStartOfTieredLogIsNoDamage(t *testing.T) {
 		runWith(t, succeeds, "epochs", "broker-3")
 	}
 }
+
+func TestPlanSaysThatAnUnknownLogStartMayBeTooLow(t *testing.T) {
+	t.Chdir(fixture.Unpack(t, "tiered/stage1-killed"))
+	put(tieredStarts, "junk")
+	put(tieredEpochs, "junk")
+	plan := runWith(t, []int{1}, "repair", "--json", "broker-3")
+	for _, want := range []string{"consumers get them again: tier-keep-0", "tier-keep 0 0"} {
+		if !strings.Contains(plan, want) {
+			t.Errorf("the plan lacks %q:\n%s", want, plan)
+		}
+	}
+}

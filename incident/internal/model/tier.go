@@ -100,23 +100,26 @@ func (p *Partition) tieredStart(c *Copy, localStart int64) int64 {
 	if file := fittingEpochs(c); len(file) > 0 {
 		firstEntry = file[0].StartOffset
 	}
+	var proved []int64
+	for _, other := range p.ReadableLive() {
+		if line, ok := checkpointedStart(other); ok {
+			proved = append(proved, line)
+		}
+	}
 	r := &p.Remote
 	if len(r.Held) > 0 {
 		oldest := lists.MinBy(r.Held, func(s check.RemoteSegment) int64 { return s.From })
 		if firstEntry < min(oldest.To, localStart) {
 			return firstEntry
 		}
+		if len(proved) > 0 && slices.Min(proved) < min(oldest.To, localStart) { // it gives up no segment
+			return slices.Min(proved)
+		}
 		if !r.MayLackOldest {
 			return min(oldest.From, localStart)
 		}
 	} else if firstEntry < localStart {
 		return firstEntry
-	}
-	var proved []int64
-	for _, other := range p.ReadableLive() {
-		if line, ok := checkpointedStart(other); ok {
-			proved = append(proved, line)
-		}
 	}
 	if len(r.Held) == 0 && len(r.Deleted) > 0 && !r.MayLackOldest {
 		proved = append(proved, lists.MaxBy(r.Deleted, func(s check.RemoteSegment) int64 { return s.To }).To)

@@ -172,6 +172,9 @@ type dirFacts struct {
 	repairedEnd      int64  // the log end after the repair
 	epoch            int32  // newest epoch of its batches, -1 none
 	remoteStart      *int64 // the log start, if it lies in remote storage
+	isTiered         bool   // the metadata or a remote segment prove it
+	// startUnknown is set if nothing but log-start-offset-checkpoint shows whether records were deleted from the first segment.
+	startUnknown bool
 	// returning has the offsets that may have been deleted, and that a lost log start serves again.
 	returning replica.Span
 	// For a broker's second live directory of a partition, compared is set, and losses says which other replicas have

@@ -141,13 +141,16 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 			continue
 		}
 		var lines []checkpoint.OffsetEntry
-		var kept, returning words.Phrases
+		var kept, returning, unknown words.Phrases
 		for _, f := range b.dirs[t] {
 			offset, known := f.plausibleLine(file)
+			if name == plan.LogStarts && f.startUnknown && !known {
+				unknown.Add(f.dir.Name())
+			}
 			switch {
 			case name == plan.LogStarts && f.remoteStart != nil:
 				offset = *f.remoteStart
-				known = offset > 0 // which is what Kafka assumes without a line
+				known = offset > 0 || f.isTiered // Kafka lists every tiered log, and assumes 0 without a line
 			case known:
 			case name == plan.RecoveryPoints:
 				offset, known = f.last, true
@@ -168,6 +171,7 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		subject := name + " with lines for " + words.Comma(len(lines)) + " of " + words.Partitions(len(t.Live))
 		subject = words.If(len(lines) == 0, "an empty "+name, subject) + words.Prefixed(": ", words.Some(kept, namedLogStarts))
 		subject += words.Prefixed("; consumers get these records again, although they may have been deleted: ", words.Some(returning, namedLogStarts))
+		subject += words.Prefixed("; if records were deleted from the first segment of these logs, consumers get them again: ", words.Some(unknown, namedLogStarts))
 		b.addTo(t, nil, a, list, subject, "a partition without a usable line "+c.without)
 	}
 }

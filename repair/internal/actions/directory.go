@@ -125,6 +125,8 @@ func (w *dirPlanner) recordFacts() *dirFacts {
 	if tier := w.p.TierOf(w.copy); tier.HasRemotePart() {
 		f.remoteStart = &tier.Start
 	}
+	f.isTiered = w.p.Tiered() || len(w.p.Remote.Held) > 0
+	f.startUnknown = len(w.epochs.Old.Loaded) == 0 && len(w.lineage) > 0 && len(w.others()) == 0
 	lists.AppendAt(w.dirs, w.t, f)
 	w.compareWithSurvivor(f)
 	return f
