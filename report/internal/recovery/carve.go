@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"kafsck/internal/answer/runbook"
@@ -45,8 +46,18 @@ func (t *Carving) Print(w io.Writer) error {
 	if len(t.Logs) > 0 {
 		out = append(append(out, ""), t.table()...)
 		out = append(out, t.details()...)
+		out = append(out, t.epochWarning()...)
 	}
 	return page.Write(w, page.Paragraphs(out, t.rest(), append(t.next(), t.searched()...)))
+}
+
+// epochWarning warns of written logs that may have had earlier segments, or a remote part.
+func (t *Carving) epochWarning() []string {
+	beginsLate := slices.ContainsFunc(t.Logs, func(l repair.CarvedLog) bool { return l.From > 0 })
+	if t.Done == nil || !beginsLate {
+		return nil
+	}
+	return page.Wrap("WARNING  ", "Do not install a log that begins above offset 0. It lacks the earlier leader epochs, so with tiered storage Kafka would delete its remote segments.")
 }
 
 func (t *Carving) verdict() []string {
