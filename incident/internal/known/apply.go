@@ -111,7 +111,7 @@ func Rest(list *knownfile.List, p *model.Partition) {
 
 // isFork reports whether one side of d has intact records that the other one lacks.
 func isFork(d model.Divergence) bool {
-	return slices.Contains([]diff.Kind{diff.EpochFork, diff.ContentFork, diff.LeaderBehind, diff.MissingRange, diff.RecordLoss}, d.Kind)
+	return d.Fork != nil || slices.Contains([]diff.Kind{diff.EpochFork, diff.ContentFork, diff.LeaderBehind, diff.MissingRange, diff.RecordLoss}, d.Kind)
 }
 
 // holdsKnownRecords reports whether two replicas differ because one still has records that are
