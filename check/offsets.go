@@ -106,12 +106,13 @@ func cleanerPosition(l *replica.Log, s Subject) []finding.Finding {
 	}
 	// If the leader epochs begin earlier, the older segments were not copied, or oldestRemoved reports them.
 	hadOffset := len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset <= v
+	isCopiedInPart := hadOffset && !s.OthersBeginEarlier
 	first, active := l.Segments[0].BaseOffset, lists.Last(l.Segments).BaseOffset
 	where := ""
 	switch {
 	case v > l.LogEndOffset:
 		where = fmt.Sprintf("above the log end, %d", l.LogEndOffset)
-	case v < first && l.Partition.OmittedSegments() == 0 && !hadOffset:
+	case v < first && l.Partition.OmittedSegments() == 0 && !isCopiedInPart:
 		where = fmt.Sprintf("below the first segment, %d", first)
 	case v > active:
 		where = fmt.Sprintf("inside the active segment, which begins at %d", active)
@@ -120,5 +121,6 @@ func cleanerPosition(l *replica.Log, s Subject) []finding.Finding {
 	}
 	f := raise(finding.CleanerPositionOutOfRange, warning, s.At(d.CleanerOffsets.File.Path), fmt.Sprintf("the log cleaner's checkpoint is at offset %d, %s", v, where),
 		mismatch(d.CleanerOffsets.File.Path, fmt.Sprintf("%d to %d", first, active), fmt.Sprint(v)))
+	f.Unrepairable = hadOffset && v < first // the broker may have those segments, so no start waits for a plan
 	return only(f)
 }

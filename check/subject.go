@@ -24,6 +24,8 @@ type Subject struct {
 	RetentionMs int64
 	// AlsoDeletes is set if retention applies to a compacted topic: its cleanup.policy is compact,delete.
 	AlsoDeletes bool
+	// OthersBeginEarlier is set if another replica among the inputs has offsets below the first segment.
+	OthersBeginEarlier bool
 	// RemoteOffsets is how many offsets below the first segment may be in remote storage.
 	RemoteOffsets int64
 }

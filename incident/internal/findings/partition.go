@@ -29,6 +29,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		}
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
+		s.OthersBeginEarlier = slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return isComplete(o) && o.Log.LogStartOffset < c.Log.LogStartOffset })
 		if tier := p.TierOf(c); tier.HasRemotePart() {
 			s.RemoteOffsets = tier.LocalStart - tier.Start
 		}
@@ -59,6 +60,11 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	}
 	markSalvageGaps(inc, p)
 	blameOlderZooKeeper(p)
+}
+
+// isComplete reports whether a copy's segments reach back to its first leader epoch.
+func isComplete(c *model.Copy) bool {
+	return len(c.Log.Checkpoint) > 0 && c.Log.Checkpoint[0].StartOffset >= c.Log.LogStartOffset
 }
 
 // epochDifferences compares leader-epoch-checkpoint with the batches of each copy. If the batches were not read, it
