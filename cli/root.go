@@ -34,7 +34,7 @@ func newRootCommand(a *console.App) *cobra.Command {
 		Use:   "kafsck PATH...",
 		Short: "Find out what happened to the data in Kafka log directories, and repair them",
 		Long: `A PATH is a bundle from kafsck collect, a log or partition directory, a segment, or a folder
-or archive of those. No cluster is needed. Only recover, repair and prestart write to log directories.` + verdictExitHelp,
+or archive of those. No cluster is needed. Only recover, repair and prestart change the inputs.` + verdictExitHelp,
 		Example: `  What happened? "kafsck demo --extract incident" writes these three brokers' directories.
   kafsck incident
       LOST   at least 100 committed records of unclean-demo-0: offsets 100–199 are not in …
@@ -182,6 +182,7 @@ func wrapArgErrors(cmd *cobra.Command) {
 			continue
 		}
 		sub.Args = func(cmd *cobra.Command, args []string) error {
+			dropFalseSwitches(cmd.Flags()) // a rule may look at the flags, and runs before any hook
 			err := rule(cmd, args)
 			if _, ok := errors.AsType[*exit.UsageError](err); ok || err == nil {
 				return err
