@@ -108,10 +108,10 @@ func WaitOf(p *incident.Partition) (w Wait) {
 }
 
 func isOnlyController(cl *incident.Cluster, b incident.BrokerRef) bool {
-	m := cl.Metadata
-	if m == nil {
+	if cl == nil || cl.Metadata == nil {
 		return false
 	}
+	m := cl.Metadata
 	// A snapshot does not list the voters of a static quorum.
 	isOnlyNode := len(m.Voters) == 0 && len(m.Brokers) == 1 && len(cl.Brokers) == 1
 	return isOnlyNode || (len(m.Voters) == 1 && b.Is(m.Voters[0].ID))
