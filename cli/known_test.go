@@ -175,7 +175,7 @@ func TestReceiptClosesTheIncident(t *testing.T) {
 	if code, _, errs := kafsck("report", "--known", done, "--out", out+"/report.md", stage); code != 0 || !strings.Contains(contentOf(out+"/report.md"), "90 records of topic unclean-demo were restored") {
 		t.Errorf("report: exit code %d, %s", code, errs)
 	}
-	if _, restored, _ := strings.Cut(contentOf(out+"/report.md"), "## Restored records"); !strings.Contains(restored, "| unclean-demo | 100 | 90 | 1 |") {
+	if _, restored, _ := strings.Cut(contentOf(out+"/report.md"), "## Restored records"); !strings.Contains(restored, "| unclean-demo | 100+ | 90 | 1 |") {
 		t.Errorf("the report lacks the table of restored records: %s", restored)
 	}
 	kafsck("--known", done, "--metrics", out+"/m.prom", stage)

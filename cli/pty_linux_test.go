@@ -219,7 +219,7 @@ func browserGivesTheTerminalBack(t *testing.T, program string) {
 			r.sees("press enter to begin")
 			r.typed("\r")
 		}
-		r.sees("LOST: 100 committed records")
+		r.sees("LOST: at least 100 committed records")
 		r.typed("q")
 		if code := r.ends(); code != 0 {
 			t.Errorf("%q: exit code %d: %q", args, code, r.output())
@@ -263,13 +263,13 @@ func browserOnALoneFileWithoutAShell(t *testing.T, program string) {
 func browserOnAClosedTerminal(t *testing.T, program string) {
 	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	r := runOnTerminal(t, program, "tui", dir)
-	r.sees("LOST: 100")
+	r.sees("LOST: at least 100")
 	r.other.Close()
 	r.ends()
 
 	for signal, want := range map[syscall.Signal]int{syscall.SIGHUP: exit.HungUp, syscall.SIGTERM: exit.Terminated} {
 		r = runOnTerminal(t, program, "tui", dir)
-		r.sees("LOST: 100")
+		r.sees("LOST: at least 100")
 		if err := r.cmd.Process.Signal(signal); err != nil {
 			t.Fatal(err)
 		}

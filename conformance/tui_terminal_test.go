@@ -305,7 +305,7 @@ func (lab *browserLab) testQuit(t *testing.T) {
 		t.Run(strings.Join(append(keys, "q"), " "), func(t *testing.T) {
 			t.Parallel()
 			x := lab.start(t, 80, 24, "sh", "-c", `"$@"; echo "exit code $?"; stty -a; exec sleep 600`, "sh", lab.kafsck, "tui", "unclean-election/stage-b")
-			x.judged("LOST: 100 committed records")
+			x.judged("LOST: at least 100 committed records")
 			for _, k := range keys {
 				before := x.screen()
 				x.press(k).until("another screen", func(s string) bool { return s != before })

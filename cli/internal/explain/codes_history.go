@@ -92,6 +92,7 @@ var historyGroups = []group{
 		{"batches-missing", "The batches that the entry refers to are missing, and compaction does not explain it."},
 		{"epoch-missing", "The batches have an epoch that the file does not list."},
 		{"epoch-falls-back", "A batch has an older epoch than an earlier batch."},
+		{"remote-missing", "The file lacks epochs of the segments in remote storage."},
 		{"sibling-file", "The file was copied from another replica."},
 		{"later-start", "The epoch starts later than on another replica, because this replica fetched from a compacted log."},
 		{"leader-epoch-missing", "The metadata makes this broker the leader in an epoch that the broker's leader-epoch-checkpoint lacks."},

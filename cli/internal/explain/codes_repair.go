@@ -76,6 +76,7 @@ var repairGroups = []group{
 	{"source of an entry in a rebuilt leader-epoch-checkpoint", "epochfile.Source", []entry{
 		{"headers", "The batches of this log."},
 		{"file", "The existing leader-epoch-checkpoint."},
+		{"remote", "The metadata or the leader epoch index of a remote segment."},
 		{"sibling", "Another replica."},
 		{"metadata", "The cluster metadata."},
 	}},
