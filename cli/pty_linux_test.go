@@ -215,11 +215,13 @@ func browserGivesTheTerminalBack(t *testing.T, program string) {
 	for _, args := range [][]string{{"tui", dir}, {"demo", "--tui"}} {
 		r := runOnTerminal(t, program, args...)
 		r.sees("READ-ONLY")
+		headline := "LOST: at least 100 committed records"
 		if args[0] == "demo" {
 			r.sees("press enter to begin")
 			r.typed("\r")
+			headline = "LOST: 100 committed records" // its acknowledgements make the count exact
 		}
-		r.sees("LOST: at least 100 committed records")
+		r.sees(headline)
 		r.typed("q")
 		if code := r.ends(); code != 0 {
 			t.Errorf("%q: exit code %d: %q", args, code, r.output())

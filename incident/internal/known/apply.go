@@ -12,6 +12,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/knownfile"
+	"kafsck/internal/formats/receipt"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -19,6 +20,11 @@ import (
 // Losses settles the listed crashes of p and moves its listed losses.
 func Losses(list *knownfile.List, p *model.Partition) {
 	m := matcherOf(list, p)
+	for c := range lists.Pointers(p.Crashes) {
+		if c.Open() && m.coversTakeover(list, c) {
+			c.SettledBy = model.SettledByKnown
+		}
+	}
 	if len(m.files) == 0 {
 		return
 	}
@@ -59,6 +65,20 @@ func Losses(list *knownfile.List, p *model.Partition) {
 	for candidate := range lists.Pointers(p.Candidates) {
 		candidate.Losses = m.without(candidate.Losses)
 	}
+}
+
+// coversTakeover reports whether an unclean election followed a crash at once, and the files are from after it. Releases
+// up to fcb7c1c9 did not list such crashes, and the incidents that they closed must stay closed.
+func (m matcher) coversTakeover(list *knownfile.List, c *model.Crash) bool {
+	i := slices.IndexFunc(m.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == c.LeaderEpoch && x.Unclean })
+	if list == nil || c.Pending || i < 1 {
+		return false
+	}
+	election := &m.Changes[i]
+	isLater := func(r *receipt.Receipt) bool { return r.ClusterID == m.Cluster.ID && r.WrittenMs > election.TimeMs }
+	wasClosed := list.PastUntilMs() > 0 && election.TimeMs <= list.PastUntilMs()
+	isCovered := wasClosed || m.examinedAfter(election) || slices.ContainsFunc(list.Receipts(), isLater)
+	return m.Changes[i-1].Leader >= 0 && isCovered
 }
 
 func (m matcher) without(losses []model.Loss) []model.Loss {
