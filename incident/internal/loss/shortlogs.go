@@ -164,7 +164,7 @@ func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.L
 	default:
 		return nil, nil
 	}
-	for _, gone := range spans.Gaps(s.inCopies(p, reused, held), max(s.end, leader.Log.LogStartOffset), s.watermark) {
+	for _, gone := range spans.Gaps(s.inCopies(p, reused, held), max(s.end, recordedStart(leader)), s.watermark) {
 		t := trace(gone.From, gone.To, model.CauseUnknown, proof)
 		if s.latestEpoch >= 0 {
 			t.Epochs = []int32{s.latestEpoch}
@@ -188,7 +188,7 @@ func isFinalEnd(p *model.Partition, log *model.Copy) bool {
 // does not show that.
 func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss) (list []replica.Span) {
 	for c := range p.ReadableCopies {
-		from := c.Log.LogStartOffset
+		from := recordedStart(c)
 		if s.lastEpoch >= 0 {
 			from = max(from, model.StartOrLogEnd(c, s.lastEpoch))
 		}
