@@ -11,8 +11,9 @@ import tempfile
 import time
 from pathlib import Path
 
-from incident import BATCH_RECORDS, FOLDER, TIMEOUT, Incident
 from measure import Run, spawn
+
+from incident import BATCH_RECORDS, FOLDER, TIMEOUT, Incident
 
 KEEP, TAILS, COPIES = "--keep", "collect --tails", "export from the copies"
 FIRST, SECOND, EXPORT = "first verdict", "second verdict", "export from the folder"
