@@ -47,8 +47,16 @@ type PrestartLog struct {
 	// Dir is the node's directory of that partition, and End the entry of Dir.Prestart. Both are nil if there is no such
 	// directory on a disk.
 	Dir, End *Partition
-	// Kept are the segments in the file, even without such a directory. It is nil if only a bundle describes the file.
-	Kept []*Segment
+
+	kept *[]*Segment // a pointer, because released code may compare these values
+}
+
+// Kept returns the segments in the file, even if Dir is nil. It returns nil if only a bundle describes the file.
+func (l *PrestartLog) Kept() []*Segment {
+	if l.kept == nil {
+		return nil
+	}
+	return *l.kept
 }
 
 // attachPrestartFiles fills in Partition.Prestart, once the brokers are known.
@@ -154,7 +162,7 @@ func (d *discovery) attach(f prestartFile) {
 			return l.TopicID == "" || !p.HasTopicID || p.TopicID.String() == l.TopicID
 		})
 		if len(dirs) == 0 {
-			kept.Kept = d.segmentsOf(origin, f.in.fsys)
+			kept.kept = new(d.segmentsOf(origin, f.in.fsys))
 			if len(l.Segments) > 0 {
 				gone = append(gone, l.Partition)
 			}
@@ -165,7 +173,7 @@ func (d *discovery) attach(f prestartFile) {
 		if p.Collected == nil {
 			kept.Dir = p
 			kept.End = end
-			kept.Kept = end.Segments
+			kept.kept = new(end.Segments)
 		} else {
 			file.Logs = file.Logs[:len(file.Logs)-1] // a bundle has no batches to compare it with
 		}

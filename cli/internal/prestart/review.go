@@ -177,7 +177,7 @@ func (v *review) isHeldLongEnough(e *reviewedEnd) bool {
 func (e *reviewedEnd) keepFromFork(ctx context.Context, shared *keptend.Batch) (err error) {
 	first := shared
 	if !e.isHarmless {
-		first, err = keptend.Segments(e.kept.Kept).StartOfTransactions(ctx, shared)
+		first, err = keptend.Segments(e.kept.Kept()).StartOfTransactions(ctx, shared)
 	}
 	if err == nil {
 		e.keepFrom(first)
@@ -187,7 +187,7 @@ func (e *reviewedEnd) keepFromFork(ctx context.Context, shared *keptend.Batch) (
 
 // keepGraded keeps what a start may have truncated of an end that can no longer be compared with its log.
 func (e *reviewedEnd) keepGraded(ctx context.Context) error {
-	before, err := keptend.Segments(e.kept.Kept).LastBelow(ctx, e.next.Grade.From)
+	before, err := keptend.Segments(e.kept.Kept()).LastBelow(ctx, e.next.Grade.From)
 	if before != nil && err == nil {
 		e.keepFrom(before)
 	}
