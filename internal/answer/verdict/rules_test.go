@@ -85,7 +85,7 @@ func TestWhatAHeadlineCounts(t *testing.T) {
 	const leader = "replica 2 e0:0..5 e1:5..7\n"
 	scenario.Rules[verdict.Count]{
 		{"Committed records and those without proof are both missing", unclean + "hw 8",
-			verdict.Count{Ranges: 2, Records: 5}},
+			verdict.Count{Ranges: 2, Records: 5, AtLeast: true}},
 		{"Markers and aborted records are counted apart", leader + "replica 1 e0:0..6 ; batch records=3 pid=7 txn ; marker abort pid=7",
 			verdict.Count{Ranges: 1, Records: 1, Aborted: 3, Markers: 1}},
 		{"The count is a lower bound while a replica that may have more is missing", "create 1,2,3 ; change isr=1\nleader 2 isr=2\n" + leader + "replica 1 e0:0..10",
