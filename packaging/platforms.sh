@@ -18,7 +18,7 @@ arm64() { qemu-aarch64 linux/arm64/kafsck "$@"; }
 ./native demo >native.txt
 arm64 demo >arm64.txt
 diff native.txt arm64.txt
-grep -E '^LOST +100 ' arm64.txt
+grep -E '^LOST +at least 100 ' arm64.txt
 
 arm64 demo --extract healthy >/dev/null
 checkpoint=healthy/broker-2/orders-0/leader-epoch-checkpoint

@@ -19,7 +19,7 @@ try() {
 	rm -rf incident
 	"$kafsck" demo --extract incident >/dev/null
 	verdict=$("$kafsck" incident) || code=$?
-	if ((code != 1)) || ! grep -E '^LOST +100 ' <<<"$verdict"; then
+	if ((code != 1)) || ! grep -E '^LOST +at least 100 ' <<<"$verdict"; then
 		printf 'exit code %d:\n%s\n' "$code" "$verdict" >&2
 		exit 1
 	fi
