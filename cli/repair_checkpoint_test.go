@@ -18,7 +18,7 @@ func regenerated(file string, args ...string) string {
 }
 
 func TestEveryRouteWritesTheSameCheckpoint(t *testing.T) {
-	for _, name := range []string{"epoch-history/stage-a/broker-1", "epoch-history/stage-b/broker-2", "reassigned-dirs/stage-a/broker-1/d1"} {
+	for _, name := range []string{"epoch-history/stage-a/broker-1", "epoch-history/stage-b/broker-2", "reassigned-dirs/stage-a/broker-1/d1", "cleaner-swap/stage-b/broker-1"} {
 		dir := fixture.Unpack(t, name)
 		for _, file := range glob(t, dir, "[a-z]*-0", "leader-epoch-checkpoint") {
 			partition := filepath.Dir(file)

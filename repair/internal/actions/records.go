@@ -56,6 +56,9 @@ func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 // countRecords counts the data records of the planned log by its headers. It returns nil if damaged bytes stay,
 // or if a batch with fewer records than offsets straddles an end of the log.
 func (w *dirPlanner) countRecords(p *plan.Promise) *int64 {
+	if w.log.Swapped && !w.swapPlanned {
+		return nil // the start will finish the interrupted compaction, and so load other segments than these
+	}
 	planned := w.plannedLog()
 	if !w.changesLogs() && !w.swapPlanned && w.log.Bytes > readEntirely {
 		return nil // no record changes, so a count is not worth reading a large log again
