@@ -100,8 +100,6 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 
 var errLeftToOperator = errors.New("log-start-offset-checkpoint is damaged, and deleted records could reappear. Run kafsck repair on the node's log directories, and decide")
 
-var errNoRemoteEpochs = errors.New("leader-epoch-checkpoint is damaged, and this node does not have the epochs of the log's remote part. Do not delete the file. kafsck repair on this partition says what it needs")
-
 func (r *Result) addRepaired(plan *repair.Plan) {
 	for a := range plan.Carried() {
 		for _, e := range a.Edits {
@@ -155,18 +153,18 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 		wanted[string(f.Code)] = true
 	}
 	var needChoice []string // log directories, which no other repair would let the broker use
-	var unsafe []string     // log directories in which another repair could allow a start that deletes remote segments
+	var unsafe []string     // log directories in which a repair could allow a start that deletes remote segments
 	plan, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, Seen: func(p *incident.Partition) {
 		needChoice = lists.AppendNew(needChoice, dirsLosingLogStart(p)...)
 		p.Findings = neededIn(ctx, p)
 		p.Crashes = nil
 		for _, f := range p.Findings {
-			if f.Unrepairable && check.Has(f.Code, check.EpochFile) {
-				dir := p.ReadableLive()[0].Log.Partition
-				plans = append(plans, outcome[string, *repair.Plan]{item: dir.HostPath, err: errNoRemoteEpochs})
-				unsafe = append(unsafe, dir.LogDir.HostPath)
-			}
 			wanted[string(f.Code)] = true
+		}
+		if err := checkRemoteEpochs(p); err != nil {
+			dir := p.ReadableLive()[0].Log.Partition
+			plans = append(plans, outcome[string, *repair.Plan]{item: dir.HostPath, err: err})
+			unsafe = lists.AppendNew(unsafe, dirsNeededToServe(dir, c)...)
 		}
 	}})
 	if err != nil {
