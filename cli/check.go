@@ -93,7 +93,7 @@ func checkCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdi
 	opt.Records = level == report.LevelRecords
 	opt.Transactions = level != report.LevelFiles
 	opt.NowMs = time.Now().UnixMilli()
-	opt.RetentionAtMs = retentionClock().UnixMilli()
+	opt.RetentionAtMs = presentMs(c)
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -10,29 +11,46 @@ import (
 	"kafsck/internal/testing/fixture"
 )
 
-// This test changes a global variable, so it must not be parallel.
-func TestTheExamplesDoNotExpire(t *testing.T) {
-	const beforeAnyRetention, tenYearsLater = "2026-01-01", "2037-01-01"
-	keptForAMonth := fixture.Unpack(t, "way-back/separate/stopped")
-	t.Chdir(t.TempDir())
+const beforeAnyRetention, tenYearsLater = "2026-01-01", "2037-01-01"
+
+// runOn runs kafsck on a date. It changes a global variable, so its callers must not be parallel.
+func runOn(date string, args ...string) (code int, text string) {
 	usual := retentionDate
-	t.Cleanup(func() { retentionDate = usual })
-	verdictOn := func(date, dir string) (code int, text string) {
-		retentionDate = date
-		code, text, _ = kafsck(dir)
-		return code, text
-	}
+	defer func() { retentionDate = usual }()
+	retentionDate = date
+	code, stdout, stderr := kafsck(args...)
+	return code, stdout + stderr
+}
+
+func TestTheExamplesDoNotExpire(t *testing.T) {
+	t.Chdir(t.TempDir())
+	commands := []string{"demo"}
 	for _, name := range append([]string{demoName}, demodata.Examples...) {
 		runWith(t, succeeds, "demo", "--extract", name)
-		_, want := verdictOn(beforeAnyRetention, name)
-		_, got := verdictOn(tenYearsLater, name)
-		if difference := cmp.Diff(want, got); difference != "" {
-			t.Errorf("the verdict on %s changes with the date (-early +late):\n%s", name, difference)
+		for _, verb := range []string{"verdict", "predict start --all", "usage --at +1h"} {
+			commands = append(commands, verb+" "+name)
 		}
 	}
-	for date, want := range map[string]int{beforeAnyRetention: 0, tenYearsLater: exit.Findings} {
-		if code, text := verdictOn(date, keptForAMonth); code != want {
-			t.Errorf("on %s, a copy with a month of retention has the exit code %d, want %d:\n%s", date, code, want, text)
+	for _, command := range commands {
+		wantCode, want := runOn(beforeAnyRetention, strings.Fields(command)...)
+		code, got := runOn(tenYearsLater, strings.Fields(command)...)
+		if wantCode > exit.Findings|exit.Incomplete {
+			t.Errorf("kafsck %s exits with %d, want a result:\n%s", command, wantCode, want)
+		}
+		if difference := cmp.Diff(want, got); difference != "" || code != wantCode {
+			t.Errorf("kafsck %s changes with the date: exit code %d, want %d (-early +late):\n%s", command, code, wantCode, difference)
+		}
+	}
+}
+
+func TestOtherCopiesExpire(t *testing.T) {
+	keptForAMonth := fixture.Unpack(t, "way-back/separate/stopped")
+	for _, verb := range []string{"verdict", "predict start"} {
+		for date, want := range map[string]int{beforeAnyRetention: 0, tenYearsLater: exit.Findings} {
+			code, text := runOn(date, append(strings.Fields(verb), keptForAMonth)...)
+			if code != want || (want != 0 && !strings.Contains(text, "retention")) {
+				t.Errorf("%s on %s exits with %d, want %d, and with 1 a warning about retention:\n%s", verb, date, code, want, text)
+			}
 		}
 	}
 }

@@ -125,7 +125,7 @@ func predictLeaderCase(ctx context.Context, a *console.App, cmd *cobra.Command, 
 		},
 		later: func() {
 			if t.HasSteps() { // a fault in any other partition can keep a broker from starting
-				how := broker.StartOptions{Version: opt.Leadership.Version, NowMs: time.Now().UnixMilli()}
+				how := broker.StartOptions{Version: opt.Leadership.Version, NowMs: presentMs(s.c)}
 				t.Starts, failed = s.predictStarts(ctx, incident.StartOptions{AnyRelease: true, StartOptions: how, VersionGiven: opt.Leadership.VersionGiven})
 				a.Fail(verdict.StatusOf(len(verdict.FailingStarts(t.Starts)) > 0, false))
 			}

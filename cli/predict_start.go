@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -103,7 +102,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		return err
 	}
 	defer s.close()
-	how := incident.StartOptions{StartOptions: broker.StartOptions{Version: broker.Version(o.kafka), NowMs: time.Now().UnixMilli()}, VersionGiven: cmd.Flags().Changed("kafka"), OneBroker: o.oneBroker, ByServerLogs: true}
+	how := incident.StartOptions{StartOptions: broker.StartOptions{Version: broker.Version(o.kafka), NowMs: presentMs(c)}, VersionGiven: cmd.Flags().Changed("kafka"), OneBroker: o.oneBroker, ByServerLogs: true}
 	if o.clean || o.unclean {
 		how.Clean = &o.clean
 	}
@@ -111,7 +110,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	if err != nil {
 		return finishError(ctx, err)
 	}
-	starts.RetentionAtMs = retentionClock().UnixMilli()
+	starts.RetentionAtMs = presentMs(c)
 	s.inc.ExpectStarts(starts)
 	s.findNodeFaults()
 	var tally verdict.StartTally

@@ -83,7 +83,7 @@ func (s *session) showPreliminary(cmd *cobra.Command) {
 func (s *session) quickVerdict(ctx context.Context, cmd *cobra.Command) (string, error) {
 	bar := s.app.NewBar("quick read", 0)
 	defer bar.Finish()
-	opt := withTriageChecks(s.opt)
+	opt := withTriageChecks(s.c, s.opt)
 	opt.Quick = true
 	opt.Tell, opt.DivergencesOnly, opt.KeepAtRisk, opt.Leadership, opt.Starts = false, false, false, nil, nil
 	opt.Progress, opt.ExtraProgress = nil, nil

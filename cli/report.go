@@ -116,7 +116,7 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 	}
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
 	opt.CountsPartial = true
-	opt.RetentionAtMs = retentionClock().UnixMilli()
+	opt.RetentionAtMs = presentMs(c)
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return nil, err

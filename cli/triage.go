@@ -89,7 +89,7 @@ func giveVerdict(a *console.App, cmd *cobra.Command, checkArgs cobra.PositionalA
 
 // triageCase runs the verb on discovered inputs.
 func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *triageOptions, opt incident.Options) error {
-	s, err := openCase(a, cmd, c, args, &o.input, withTriageChecks(opt))
+	s, err := openCase(a, cmd, c, args, &o.input, withTriageChecks(c, opt))
 	if err != nil {
 		return err
 	}
@@ -115,10 +115,10 @@ func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 const scriptFlag = "script"
 
 // withTriageChecks turns on everything that the verdict is based on.
-func withTriageChecks(opt incident.Options) incident.Options {
+func withTriageChecks(c *logdir.Case, opt incident.Options) incident.Options {
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
 	opt.CountsPartial = true
-	opt.RetentionAtMs = retentionClock().UnixMilli()
+	opt.RetentionAtMs = presentMs(c)
 	return opt
 }
 

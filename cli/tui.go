@@ -179,7 +179,7 @@ func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 	quiet := &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true, Opener: a.Opener}
 	opt := b.judge
 	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true
-	opt.RetentionAtMs = retentionClock().UnixMilli()
+	opt.RetentionAtMs = presentMs(c)
 	s, err := openCase(quiet, b.cmd, c, b.args, b.input, opt)
 	if err != nil {
 		return nil, err

@@ -9,7 +9,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -25,18 +24,6 @@ import (
 	"kafsck/internal/files/archive"
 	"kafsck/report"
 )
-
-// retentionDate is empty except in tests, which fix the date so that their recordings do not grow older. It is a
-// string so that they can set it through the linker too.
-var retentionDate string
-
-// retentionClock returns the time against which the age of records is measured.
-func retentionClock() time.Time {
-	if date, err := time.Parse(time.DateOnly, retentionDate); err == nil {
-		return date
-	}
-	return time.Now()
-}
 
 type usageOptions struct {
 	input  input.Options
@@ -170,17 +157,12 @@ segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
 }
 
 func runUsage(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *usageOptions) error {
-	now := retentionClock().UnixMilli()
-	opt := usage.Options{CommandConfig: commandConfigOf(cmd), NowMs: now, AtMs: o.at.from(now), Set: o.set, Named: o.input.Topics, NamedPartitions: o.input.Partitions,
+	opt := usage.Options{CommandConfig: commandConfigOf(cmd), Set: o.set, Named: o.input.Topics, NamedPartitions: o.input.Partitions,
 		Records: report.Level(o.level) == report.LevelRecords, Selects: o.input.Selects,
 		Release: func(cl *incident.Cluster) broker.Version {
 			v, _ := cl.ReleaseFor(broker.Version(o.kafka), cmd.Flags().Changed("kafka"))
 			return v
 		}}
-	target, err := moveTarget(a, cmd, o.moveTo, &opt)
-	if err != nil {
-		return err
-	}
 	c, how, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
@@ -190,6 +172,12 @@ func runUsage(ctx context.Context, a *console.App, cmd *cobra.Command, args []st
 		return err
 	}
 	defer s.close()
+	opt.NowMs = presentMs(c)
+	opt.AtMs = o.at.from(opt.NowMs)
+	target, err := moveTarget(a, cmd, o.moveTo, &opt)
+	if err != nil {
+		return err
+	}
 	for _, cl := range s.inc.Clusters {
 		if err := o.set.check(cl, opt.Release(cl), cmd.Flags().Changed("kafka")); err != nil {
 			return err

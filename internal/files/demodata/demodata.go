@@ -19,6 +19,8 @@ import (
 	"bytes"
 	_ "embed"
 	"io/fs"
+	"slices"
+	"time"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -63,3 +65,19 @@ func Example(name string) (fs.FS, error) {
 	}
 	return fs.Sub(all, name)
 }
+
+// Date is the day on which the recordings are judged, whatever the clock says. It follows the newest of them.
+var Date = time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// clusterIDs are the random ids of the recorded clusters. They identify a recording in a copy or a bundle too.
+var clusterIDs = []string{
+	"6q11gSFhR9al9J2v3qrh5w", // Recording
+	"l2tW0R4DSAGucoT95IStHA", // healthy
+	"Yje0mOBURPmqHuzuFT37Pg", // power-cut
+	"PNzIcnvhRx2JlUczSVMKrQ", // deleted-topic and recreated-topic
+	"wqDTETnBQa2lKrRfM2Ck3Q", // stranded-groups
+	"EQT7KUv0TUypw1l7I95ZhA", // restored
+}
+
+// HasCluster reports whether Recording or an example is from the cluster with this id.
+func HasCluster(id string) bool { return slices.Contains(clusterIDs, id) }

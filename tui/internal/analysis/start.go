@@ -102,7 +102,8 @@ func (s *startScreen) Start() ui.Task {
 	inc, total := s.w.Source.Incident, s.w.Source.Bytes
 	return ui.Then(func(ctx context.Context) (*predictedStarts, error) {
 		opt := broker.StartOptions{Version: release, NowMs: time.Now().UnixMilli(), Progress: ui.Progress(ctx, "predicting starts", total, true)}
-		starts, err := inc.With(func(*incident.Options) {}).Start(ctx, incident.StartOptions{StartOptions: opt, VersionGiven: given})
+		takeDate := func(o *incident.Options) { opt.NowMs = cmp.Or(o.RetentionAtMs, opt.NowMs) } // as in the verdict
+		starts, err := inc.With(takeDate).Start(ctx, incident.StartOptions{StartOptions: opt, VersionGiven: given})
 		if err != nil {
 			return nil, err
 		}
