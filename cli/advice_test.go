@@ -20,40 +20,6 @@ import (
 	"kafsck/internal/testing/logtest"
 )
 
-// prose runs kafsck and returns its exit code and its text without line breaks.
-func prose(args ...string) (int, string) {
-	code, out, errs := kafsck(args...)
-	return code, strings.Join(strings.Fields(out+errs), " ")
-}
-
-// expectProse runs a command on dir. Its text must match every pattern, except those that begin
-// with "!", which it must not match.
-func expectProse(t *testing.T, command, dir string, code int, patterns ...string) {
-	t.Helper()
-	got, text := prose(append(strings.Fields(command), dir)...)
-	var wrong []string
-	for _, p := range patterns {
-		if bare, negated := strings.CutPrefix(p, "!"); regexp.MustCompile(bare).MatchString(text) == negated {
-			wrong = append(wrong, p)
-		}
-	}
-	if got != code || wrong != nil {
-		t.Errorf("kafsck %s: exit code %d, want %d; failed patterns %q\n%s", command, got, code, wrong, text)
-	}
-}
-
-// rewrite replaces the content of a file.
-func rewrite(t *testing.T, name string, change func([]byte) []byte) {
-	t.Helper()
-	data, err := os.ReadFile(name)
-	if err == nil {
-		err = errors.Join(os.Remove(name), os.WriteFile(name, change(data), 0o644))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // corruptBatch flips a bit near the end of the nth batch of a segment.
 func corruptBatch(n int) func([]byte) []byte {
 	return func(data []byte) []byte {

@@ -14,19 +14,6 @@ import (
 	"kafsck/internal/testing/fixture"
 )
 
-// requirePhrases runs a command line, and fails unless its output has some phrases and lacks those that begin with an
-// exclamation mark.
-func requirePhrases(t *testing.T, dir, line string, phrases ...string) {
-	t.Helper()
-	_, out, errs := shellIn(t, dir, line)
-	text := strings.Join(strings.Fields(out+errs), " ")
-	for _, phrase := range phrases {
-		if bare, isAbsent := strings.CutPrefix(phrase, "!"); strings.Contains(text, bare) == isAbsent {
-			t.Errorf("the output of %s does not fit %q:\n%.4000s%s", line, phrase, out, errs)
-		}
-	}
-}
-
 func TestBlockedProducerKeepsTheIncidentOpen(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "arrival/self-start")

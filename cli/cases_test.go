@@ -46,11 +46,6 @@ func damagedCases(t *testing.T, dir string) []damagedCase {
 // the epochs 7 from 15 and 9 from 100 beside batches of the epochs 0, 2, 3 and 5.
 var beside = map[string]string{"BR-81": "epoch-start-wrong"}
 
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
-}
-
 // TestDamagedCases checks every damaged directory: each code and severity that
 // was written down for it is raised, the sound ones raise nothing above a note,
 // and nothing is worse than the worst that was expected.
@@ -73,7 +68,7 @@ func TestDamagedCases(t *testing.T) {
 		// A file that only root may read is an error to everybody else, and told as both.
 		unread := strings.HasPrefix(c.ID, "BR-76") && os.Geteuid() != 0
 		if errs != "" && !unread {
-			t.Errorf("%s: %s", c.ID, errs)
+			t.Errorf("%s: got errors, want none: %s", c.ID, errs)
 		}
 		got := map[string][]string{}
 		worst := "note"
@@ -81,7 +76,7 @@ func TestDamagedCases(t *testing.T) {
 			switch l["type"] {
 			case "finding":
 				if why := illSaid(l); why != "" {
-					t.Errorf("%s: %s", c.ID, why)
+					t.Errorf("%s: a finding is badly worded: %s", c.ID, why)
 				}
 				name, s := l["code"].(string), l["severity"].(string)
 				got[name] = append(got[name], s)
@@ -93,7 +88,7 @@ func TestDamagedCases(t *testing.T) {
 				}
 			case "error":
 				if !unread {
-					t.Errorf("%s: %v", c.ID, l)
+					t.Errorf("%s: got the line %v, want all to be read", c.ID, l)
 				}
 			}
 		}
@@ -175,7 +170,7 @@ func TestRecordingsAreSound(t *testing.T) {
 				for _, level := range []string{"files", "batches", "records"} {
 					code, out, errs := kafsck("check", "--json", "--level", level, stage)
 					if errs != "" {
-						t.Errorf("%s: %s", stage, errs)
+						t.Errorf("%s: got errors, want none: %s", stage, errs)
 					}
 					differ := false
 					for _, l := range lines(t, out) {

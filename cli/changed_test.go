@@ -67,7 +67,7 @@ func TestChangedWhileRead(t *testing.T) {
 					t.Fatal(err)
 				}
 				if err := run(a, c); err != nil || errs.Len() > 0 || a.Bits&exit.Incomplete != 0 {
-					t.Errorf("%s, %s: %v, %s", verb, what.says, err, errs.String())
+					t.Errorf("%s, %s: got the error %v and %q on stderr, want a complete answer", verb, what.says, err, errs.String())
 				}
 				got := strings.Join(strings.Fields(out.String()), " ")
 				want := "00000000000000000000.log " + what.says + " while it was read. A process is writing here"

@@ -1,33 +1,13 @@
 package cli
 
 import (
-	"fmt"
-	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
 )
-
-// pipeWith returns the name of a pipe that has some content, as a shell's <(…) does.
-func pipeWith(t *testing.T, content string) string {
-	if runtime.GOOS == "windows" {
-		t.Skip("Windows has no /dev/fd")
-	}
-	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { r.Close() })
-	go func() {
-		defer w.Close()
-		w.WriteString(content)
-	}()
-	return fmt.Sprint("/dev/fd/", r.Fd())
-}
 
 func wantFirstLine(t *testing.T, want string, args ...string) {
 	t.Helper()

@@ -16,7 +16,7 @@ import (
 // directories, and the last line of the demo is how to get these.
 func TestDemoIsReal(t *testing.T) {
 	t.Chdir(t.TempDir())
-	story, errs, code := typed(t, "demo")
+	code, story, errs := kafsck("demo")
 	if code != 0 || errs != "" {
 		t.Fatalf("exit code %d, stderr: %s", code, errs)
 	}
@@ -33,11 +33,11 @@ func TestDemoIsReal(t *testing.T) {
 	if last != 2 || commands[last] != "demo --extract unclean-election" {
 		t.Fatalf("commands %q", commands)
 	}
-	if _, errs, code := typed(t, strings.Fields(commands[last])...); code != 0 {
+	if code, _, errs := kafsck(strings.Fields(commands[last])...); code != 0 {
 		t.Fatalf("exit code %d, stderr: %s", code, errs)
 	}
 	for _, command := range commands[:last] {
-		out, errs, code := typed(t, strings.Fields(command)...)
+		code, out, errs := kafsck(strings.Fields(command)...)
 		if code != exit.Findings || errs != "" {
 			t.Errorf("%s: exit code %d, stderr: %s", command, code, errs)
 		}
@@ -51,7 +51,7 @@ func TestDemoIsReal(t *testing.T) {
 }
 
 func TestDemoJSON(t *testing.T) {
-	out, errs, code := typed(t, "demo", "--json")
+	code, out, errs := kafsck("demo", "--json")
 	if code != 0 || errs != "" {
 		t.Fatalf("exit code %d, stderr: %s", code, errs)
 	}
@@ -73,11 +73,11 @@ func TestDemoJSON(t *testing.T) {
 			}
 		case "loss":
 			if l.From != 100 || l.To != 200 || l.Records != 100 || l.Committed != "yes" || l.Acknowledged != "all" {
-				t.Errorf("%+v", l)
+				t.Errorf("got the loss %+v, want 100 committed and acknowledged records from offset 100", l)
 			}
 		case "summary":
 			if l.ExitCode != 0 {
-				t.Errorf("%+v", l)
+				t.Errorf("got the summary %+v, want exit code 0", l)
 			}
 		}
 	}
@@ -85,7 +85,7 @@ func TestDemoJSON(t *testing.T) {
 		t.Errorf("lines: %s", got)
 	}
 	for _, args := range [][]string{{"demo", "-q"}, {"demo", "-q", "--json"}} {
-		if out, errs, code := typed(t, args...); out+errs != "" || code != 0 {
+		if code, out, errs := kafsck(args...); out+errs != "" || code != 0 {
 			t.Errorf("%q: exit code %d\n%s%s", args, code, out, errs)
 		}
 	}
@@ -98,7 +98,7 @@ func TestDemoExtract(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, target := range []string{filepath.Join(dir, "new"), empty} {
-		if _, errs, code := typed(t, "demo", "--extract", target); code != 0 {
+		if code, _, errs := kafsck("demo", "--extract", target); code != 0 {
 			t.Fatalf("exit code %d, stderr: %s", code, errs)
 		}
 		recording := demodata.Recording()
@@ -131,7 +131,7 @@ func TestDemoExtract(t *testing.T) {
 			t.Fatal(err)
 		}
 		// Nothing is written over what is there.
-		out, errs, code := typed(t, "demo", "--extract", target)
+		code, out, errs := kafsck("demo", "--extract", target)
 		if code != exit.Refused || out != "" || !strings.Contains(errs, "exists and is not empty; nothing was written") {
 			t.Errorf("exit code %d\n%s%s", code, out, errs)
 		}
@@ -143,11 +143,11 @@ func TestDemoExtract(t *testing.T) {
 		exit.Incomplete: {"demo", "--extract", filepath.Join(dir, "no", "such")},
 		exit.Usage:      {"demo", "--extract", "", "--json"},
 	} {
-		if _, errs, got := typed(t, args...); got != code || errs == "" {
+		if got, _, errs := kafsck(args...); got != code || errs == "" {
 			t.Errorf("%q: exit code %d, want %d; stderr: %s", args, got, code, errs)
 		}
 	}
-	if _, _, code := typed(t, "demo", "--extract", ""); code != exit.Usage {
+	if code, _, _ := kafsck("demo", "--extract", ""); code != exit.Usage {
 		t.Errorf("an empty name: exit code %d", code)
 	}
 }

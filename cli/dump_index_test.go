@@ -81,7 +81,7 @@ func TestDumpIndexesAgreeWithKafka(t *testing.T) {
 			want[file] = append(want[file], line)
 		}
 	}
-	out, errs, code := typed(t, "dump", "--json", "--indexes", filepath.Join(fixture.Unpack(t, "transactions"), stage))
+	code, out, errs := kafsck("dump", "--json", "--indexes", filepath.Join(fixture.Unpack(t, "transactions"), stage))
 	if code != 0 || errs != "" {
 		t.Fatalf("exit code %d: %s", code, errs)
 	}
@@ -100,7 +100,7 @@ func TestDumpIndexFieldsAreDocumented(t *testing.T) {
 	if err := os.WriteFile(bad, []byte("\x00\x01abcd\x00\x00\x00\x00left"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	out, _, _ := typed(t, "dump", "--json", "--indexes", dir, bad)
+	_, out, _ := kafsck("dump", "--json", "--indexes", dir, bad)
 	requireDocumented(t, out, "index-file", "producer-snapshot")
 }
 
@@ -197,14 +197,14 @@ func TestDumpIndexExitCodes(t *testing.T) {
 		base, kind, _ := strings.Cut(c.name, ".")
 		name := strings.Repeat("0", 20-len(base)) + base + "." + kind
 		dir := logtest.Dir(t, "topic t-0 ; segment 0\nbatch\nfile "+name+" hex="+c.hex)
-		out, errs, code := typed(t, "dump", filepath.Join(dir, "t-0", name))
+		code, out, errs := kafsck("dump", filepath.Join(dir, "t-0", name))
 		if code != c.code || !strings.Contains(out, c.says) || errs != "" {
 			t.Errorf("%s %s: exit code %d, want %d, and %q in\n%s%s", c.name, c.hex, code, c.code, c.says, out, errs)
 		}
-		if _, _, code := typed(t, "dump", "--json", "--indexes", dir); code != c.code {
+		if code, _, _ := kafsck("dump", "--json", "--indexes", dir); code != c.code {
 			t.Errorf("%s %s in JSON: exit code %d, want %d", c.name, c.hex, code, c.code)
 		}
-		if out, _, code := typed(t, "dump", dir); code != 0 || strings.Contains(out, name) {
+		if code, out, _ := kafsck("dump", dir); code != 0 || strings.Contains(out, name) {
 			t.Errorf("%s is shown without --indexes: exit code %d\n%s", name, code, out)
 		}
 	}

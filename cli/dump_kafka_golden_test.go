@@ -24,7 +24,7 @@ func TestDumpKafkaFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 		args := append([]string{"dump", "--format", "kafka", "--files", filepath.Join(dir, file)}, options...)
-		out, errs, code := typed(t, args...)
+		code, out, errs := kafsck(args...)
 		if code != 0 {
 			t.Errorf("%s: exit code %d: %s", file, code, errs)
 		}
@@ -51,7 +51,7 @@ func TestDumpKafkaUsage(t *testing.T) {
 		{"dump --format avro x.log", "want text, json, value, kafka"},
 		{"dump --format kafka --key-decoder-class kafka.serializer.StringDecoder x.log", "org.apache.kafka.tools.api.LongDecoder"},
 	} {
-		_, errs, code := typed(t, strings.Fields(c.args)...)
+		code, _, errs := kafsck(strings.Fields(c.args)...)
 		if code != 64 || !strings.Contains(errs, c.says) {
 			t.Errorf("%s: exit code %d, %s", c.args, code, errs)
 		}
@@ -71,7 +71,7 @@ func TestDumpKafkaGoesOn(t *testing.T) {
 		"length-neg-0": {2, 21, "20 batches and messages after position 369 are printed"},
 		"length-big-0": {0, 1, "among these bytes are 20 batches that kafka-dump-log does not find"},
 	} {
-		out, errs, code := typed(t, "dump", "--format", "kafka", dir+name+"/00000000000000000100.log")
+		code, out, errs := kafsck("dump", "--format", "kafka", dir+name+"/00000000000000000100.log")
 		if n := strings.Count(out, "\nbaseOffset: "); n != want.batches || code != want.code || !strings.Contains(errs, want.says) {
 			t.Errorf("%s: %d batches, exit code %d, want %+v\n%s", name, n, code, want, errs)
 		}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -14,14 +13,6 @@ import (
 
 	"kafsck/internal/testing/fixture"
 )
-
-// typed runs a command line in this process.
-func typed(t *testing.T, args ...string) (stdout, stderr string, code int) {
-	t.Helper()
-	var out, errs bytes.Buffer
-	code = Main(args, strings.NewReader(""), &out, &errs)
-	return out.String(), errs.String(), code
-}
 
 // dumped is any line of dump --json.
 type dumped struct {
@@ -68,7 +59,7 @@ type dumped struct {
 // dumpLines runs dump --json and decodes its lines.
 func dumpLines(t *testing.T, wantCode int, args ...string) []dumped {
 	t.Helper()
-	out, errs, code := typed(t, append([]string{"dump", "--json"}, args...)...)
+	code, out, errs := kafsck(append([]string{"dump", "--json"}, args...)...)
 	if code != wantCode {
 		t.Fatalf("exit code %d, want %d; stderr: %s", code, wantCode, errs)
 	}

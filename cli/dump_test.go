@@ -83,7 +83,7 @@ func TestDumpRange(t *testing.T) {
 			t.Errorf("--offsets %s (-want +got):\n%s", c.offsets, d)
 		}
 	}
-	out, _, _ := typed(t, "dump", "--offsets", "3", dir)
+	_, out, _ := kafsck("dump", "--offsets", "3", dir)
 	if !strings.Contains(out, "t-0: skipped 2 .log files outside --offsets") || strings.Contains(out, "epoch-checkpoint") {
 		t.Errorf("segments that cannot hold the offsets:\n%s", out)
 	}
@@ -128,7 +128,7 @@ func TestDumpDamage(t *testing.T) {
 		if d := cmp.Diff(c.want, shown(dumpLines(t, c.code, "--records", file))); d != "" {
 			t.Errorf("%s (-want +got):\n%s", c.spec, d)
 		}
-		out, _, _ := typed(t, "dump", "--records", file)
+		_, out, _ := kafsck("dump", "--records", file)
 		if !strings.Contains(out, c.text) {
 			t.Errorf("%s: no %q in\n%s", c.spec, c.text, out)
 		}
@@ -296,14 +296,14 @@ func TestDumpIsSafeToRead(t *testing.T) {
 		}
 	}
 	for _, args := range [][]string{{}, {"--json"}, {"--full"}, {"--value-format", "text"}, {"--value-format", "hex"}, {"--value-format", "base64"}, {"--value-format", "redacted"}, {"--value-format", "redacted", "--json"}, {"--value-format", "text", "--json"}} {
-		out, errs, _ := typed(t, append(append([]string{"dump", "--records"}, args...), dir)...)
+		_, out, errs := kafsck(append(append([]string{"dump", "--records"}, args...), dir)...)
 		for i, r := range out + errs {
 			if r != '\n' && (r < 0x20 || r >= 0x7f && r < 0xa0 || r == '\u202e' || r == '\u200b' || r == '\ufffd') {
 				t.Fatalf("%q: %q reaches the terminal at byte %d", args, r, i)
 			}
 		}
 	}
-	out, _, _ := typed(t, "dump", "--records", "--value-format", "redacted", "--json", dir)
+	_, out, _ := kafsck("dump", "--records", "--value-format", "redacted", "--json", dir)
 	for line := range strings.Lines(out) { // the names of headers stay, as field names would
 		if strings.Contains(line, `"type":"record"`) && (strings.Contains(line, `"value":"`) || strings.Contains(line, `"key":"`) && !strings.Contains(line, `"headers":[{"key":"`)) {
 			t.Errorf("redacted values are in the output: %.300s", line)
@@ -319,7 +319,7 @@ func TestDumpIsSafeToRead(t *testing.T) {
 func TestDumpUnknownFiles(t *testing.T) {
 	dir := logtest.Dir(t, "topic t-0 ; segment 0\nbatch\nfile 00000000000000000000.index zeros=8\nfile tail.bin text=x\nfile 7.log text=\nfile leader-epoch-checkpoint.bak text=\"0\\n1\\n0 0\\n\"")
 	at := func(name string) string { return filepath.Join(dir, "t-0", name) }
-	_, errs, code := typed(t, "dump", at("tail.bin"), at("leader-epoch-checkpoint.bak"), at(logtest.LogName(0)))
+	code, _, errs := kafsck("dump", at("tail.bin"), at("leader-epoch-checkpoint.bak"), at(logtest.LogName(0)))
 	if code != exit.Incomplete || strings.Count(errs, "dump does not know this kind of file") != 2 || !strings.Contains(errs, "leader-epoch-checkpoint, the four *-offset-checkpoint files") {
 		t.Errorf("exit code %d, stderr:\n%s", code, errs)
 	}
@@ -334,13 +334,13 @@ func TestDumpUnknownFiles(t *testing.T) {
 	if d := cmp.Diff([]string{"epoch-checkpoint"}, shown(dumpLines(t, 0, "--as", "leader-epoch-checkpoint", at("leader-epoch-checkpoint.bak")))); d != "" {
 		t.Error(d)
 	}
-	if _, errs, code := typed(t, "dump", "--as", "parquet", at("tail.bin")); code != exit.Usage || !strings.Contains(errs, "want one of log, metadata-log") {
+	if code, _, errs := kafsck("dump", "--as", "parquet", at("tail.bin")); code != exit.Usage || !strings.Contains(errs, "want one of log, metadata-log") {
 		t.Errorf("exit code %d, stderr: %s", code, errs)
 	}
-	if _, errs, code := typed(t, "dump", filepath.Join(dir, "nothing-here")); code != exit.Incomplete || !strings.Contains(errs, "no such file") {
+	if code, _, errs := kafsck("dump", filepath.Join(dir, "nothing-here")); code != exit.Incomplete || !strings.Contains(errs, "no such file") {
 		t.Errorf("exit code %d, stderr: %s", code, errs)
 	}
-	if _, errs, code := typed(t, "dump", t.TempDir()); code != exit.Incomplete || !strings.Contains(errs, "found no file to dump") {
+	if code, _, errs := kafsck("dump", t.TempDir()); code != exit.Incomplete || !strings.Contains(errs, "found no file to dump") {
 		t.Errorf("an empty directory: exit code %d, stderr: %s", code, errs)
 	}
 }
@@ -351,7 +351,7 @@ func TestDumpOwner(t *testing.T) {
 	for _, name := range []string{"t-0/" + logtest.LogName(0), "t-0/00000000000000000000.index", "t-0/00000000000000000000.timeindex", "t-0/00000000000000000000.txnindex", "t-0/00000000000000000004.snapshot", "t-0/leader-epoch-checkpoint", "t-0/partition.metadata", "meta.properties", "replication-offset-checkpoint", ".kafka_cleanshutdown", "__cluster_metadata-0/quorum-state"} {
 		lines := dumpLines(t, 0, filepath.Join(dir, "broker-3", name))
 		if len(lines) == 0 || lines[0].Broker != float64(3) {
-			t.Errorf("%s: %+v", name, lines)
+			t.Errorf("%s: got %+v, want lines of broker 3", name, lines)
 			continue
 		}
 		want, got := "", ""
@@ -370,7 +370,7 @@ func TestDumpOwner(t *testing.T) {
 func TestDumpQuiet(t *testing.T) {
 	dir := logtest.Dir(t, "topic t-0 ; segment 0\nbatch ; damage batch=0 field=crc flip=0")
 	for _, more := range [][]string{{}, {"--json"}} {
-		out, errs, code := typed(t, append([]string{"dump", "-q", dir}, more...)...)
+		code, out, errs := kafsck(append([]string{"dump", "-q", dir}, more...)...)
 		if out != "" || errs != "" || code != exit.Findings {
 			t.Errorf("%q %q, exit code %d", out, errs, code)
 		}

@@ -18,16 +18,6 @@ import (
 	"kafsck/repair"
 )
 
-// runWith runs kafsck and fails unless the exit code is one of those given.
-func runWith(t *testing.T, codes []int, args ...string) string {
-	t.Helper()
-	code, out, errs := kafsck(args...)
-	if !slices.Contains(codes, code) {
-		t.Fatalf("kafsck %s: exit code %d, want one of %v\n%s%s", strings.Join(args, " "), code, codes, errs, out)
-	}
-	return out
-}
-
 var succeeds, anyVerdict = []int{0}, []int{0, 1, 2, 3}
 
 // planAndApply plans on the paths, and applies the plan if it has actions.
@@ -47,15 +37,6 @@ func planAndApply(t *testing.T, paths []string, applyFlags ...string) (*repair.P
 		return plan, ""
 	}
 	return plan, runWith(t, succeeds, append([]string{"repair", "apply", file}, applyFlags...)...)
-}
-
-func glob(t *testing.T, parts ...string) []string {
-	t.Helper()
-	list, err := filepath.Glob(filepath.Join(parts...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return list
 }
 
 func snapshotOf(t *testing.T, dir string) map[string]string {
@@ -214,7 +195,7 @@ func TestExtendIsNotPlanned(t *testing.T) {
 	for _, stage := range []string{"healthy-frozen", "healthy-hot", "incident"} {
 		out := runWith(t, anyVerdict, "repair", "plan", "--json", "--topic", "safe", filepath.Join(busy, stage))
 		if strings.Contains(out, `"kind":"extend"`) || !strings.Contains(out, `"repair-plan"`) {
-			t.Errorf("%s: %.300s", stage, out)
+			t.Errorf("%s: want a plan that extends no replica, got %.300s", stage, out)
 		}
 	}
 }

@@ -3,8 +3,6 @@ package cli
 import (
 	"bytes"
 	"context"
-	"io/fs"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -137,29 +135,4 @@ func (o *operations) record(op, name string, _, _ int64) error {
 func (o *operations) has(op, name string) bool {
 	_, made := o.made.Load([2]string{op, name})
 	return made
-}
-
-// sampled is every nth of a list: for the race detector, which sees the same goroutines in all.
-func sampled[T any](list []T, nth int) []T {
-	var out []T
-	for i := 0; i < len(list); i += nth {
-		out = append(out, list[i])
-	}
-	return out
-}
-
-// namesBelow lists everything below dir, with slashes.
-func namesBelow(t *testing.T, dir string) []string {
-	t.Helper()
-	var names []string
-	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if rel, _ := filepath.Rel(dir, path); err == nil && rel != "." {
-			names = append(names, filepath.ToSlash(rel))
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return names
 }

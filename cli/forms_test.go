@@ -1,24 +1,12 @@
 package cli
 
 import (
-	"archive/tar"
-	"archive/zip"
-	"bytes"
-	"compress/gzip"
-	"encoding/binary"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"unicode/utf16"
-
-	"github.com/klauspost/compress/zstd"
 
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
@@ -71,9 +59,8 @@ type formResult struct {
 func runForm(t *testing.T, args ...string) formResult { return pipeForm(t, "", args...) }
 
 func pipeForm(t *testing.T, stdin string, args ...string) formResult {
-	var out, errs bytes.Buffer
-	code := Main(append(args, "--json"), strings.NewReader(stdin), &out, &errs)
-	return formResult{t, code, errs.String() + out.String(), lines(t, out.String())}
+	code, out, errs := kafsckReading(stdin, append(args, "--json")...)
+	return formResult{t, code, errs + out, lines(t, out)}
 }
 
 func (r formResult) of(kind string) []map[string]any {
@@ -156,71 +143,4 @@ func (r formResult) loses(want int) formResult {
 	return r
 }
 
-// sure ends the test binary if preparing an input fails.
-func sure[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
-func contentOf(name string) string { return string(sure(os.ReadFile(name))) }
-
-func put(name, content string) string {
-	sure(0, os.MkdirAll(filepath.Dir(name), 0o755))
-	return sure(name, os.WriteFile(name, []byte(content), 0o644))
-}
-
-func filesBelow(dir string) (names []string) {
-	sure(0, fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() {
-			names = append(names, name)
-		}
-		return err
-	}))
-	return names
-}
-
-// linkTree copies a tree by hard links; remove a file before changing it.
-func linkTree(from, to string) string {
-	for _, name := range filesBelow(from) {
-		sure(0, os.MkdirAll(filepath.Dir(filepath.Join(to, name)), 0o755))
-		sure(0, os.Link(filepath.Join(from, name), filepath.Join(to, name)))
-	}
-	return to
-}
-
-// take removes a file and returns its content.
-func take(name string) string { return sure(contentOf(name), os.Remove(name)) }
-
-func gzipped(s string) string {
-	var b strings.Builder
-	z := sure(gzip.NewWriterLevel(&b, gzip.BestSpeed))
-	sure(io.WriteString(z, s))
-	sure(0, z.Close())
-	return b.String()
-}
-
-func inUTF16(s string, order binary.ByteOrder) string {
-	return string(sure(binary.Append(nil, order, utf16.Encode([]rune(strings.ReplaceAll(s, "\n", "\r\n"))))))
-}
-
 var archiveKinds = []string{".tar", ".tgz", ".tar.zst", ".zip"}
-
-// pack archives the contents of dir, in the format that name ends in.
-func pack(dir, name string) string {
-	f := sure(os.Create(put(name, "")))
-	defer f.Close()
-	var w io.WriteCloser = f
-	switch filepath.Ext(name) {
-	case ".zip":
-		z := zip.NewWriter(f)
-		return sure(name, errors.Join(z.AddFS(os.DirFS(dir)), z.Close()))
-	case ".tgz":
-		w = sure(gzip.NewWriterLevel(f, gzip.BestSpeed))
-	case ".zst":
-		w = sure(zstd.NewWriter(f))
-	}
-	tw := tar.NewWriter(w)
-	return sure(name, errors.Join(tw.AddFS(os.DirFS(dir)), tw.Close(), w.Close()))
-}

@@ -1,16 +1,12 @@
 package cli
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -44,24 +40,6 @@ var (
 	}
 	verbsWithSteps = [][]string{{}, {"loss"}, {"predict", "leader"}, {"predict", "start"}, {"repair", "plan"}}
 )
-
-// seedsOf returns the seeds from 1 to count, or those of KAFSCK_SEED, such as 7 or 41-540.
-func seedsOf(t *testing.T, count uint64) (seeds []uint64) {
-	first, last := uint64(1), count
-	if given := os.Getenv("KAFSCK_SEED"); given != "" {
-		ends := strings.Split(given, "-")
-		var errFirst, errLast error
-		first, errFirst = strconv.ParseUint(ends[0], 10, 63)
-		last, errLast = strconv.ParseUint(ends[len(ends)-1], 10, 63)
-		if err := errors.Join(errFirst, errLast); err != nil {
-			t.Fatalf("KAFSCK_SEED: %v", err)
-		}
-	}
-	for seed := first; seed <= last; seed++ {
-		seeds = append(seeds, seed)
-	}
-	return seeds
-}
 
 // TestLaws checks each law on one stage and one set of its nodes, which the seed chooses. With KAFSCK_EVERY it checks all.
 func TestLaws(t *testing.T) {
@@ -124,18 +102,6 @@ func (s lawStage) subsets() [][]string {
 	return list
 }
 
-// shellIn runs a command line in a directory, with kafsck on the PATH.
-func shellIn(t *testing.T, dir, line string) (code int, stdout, stderr string) {
-	t.Helper()
-	var out, errs strings.Builder
-	cmd := exec.Command("sh", "-c", line)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append(os.Environ(), "PATH="+SearchPath(t)), &out, &errs
-	if err := cmd.Run(); cmd.ProcessState == nil {
-		t.Fatal(err)
-	}
-	return cmd.ProcessState.ExitCode(), out.String(), errs.String()
-}
-
 // run runs kafsck inside the stage.
 func (s lawStage) run(verb []string, args ...string) (int, string) {
 	s.Helper()
@@ -145,27 +111,6 @@ func (s lawStage) run(verb []string, args ...string) (int, string) {
 		s.Errorf("%s: exit code %d\n%s", line, code, errs)
 	}
 	return code, out
-}
-
-type printedStep struct {
-	Kind, Command       string
-	Brokers             []int
-	OnBroker, Continues bool
-	Instead             []struct{ Command string }
-}
-
-func printedSteps(t *testing.T, output string) (list []printedStep) {
-	t.Helper()
-	for line := range strings.Lines(output) {
-		if strings.HasPrefix(line, `{"type":"step",`) {
-			var step printedStep
-			if err := json.Unmarshal([]byte(line), &step); err != nil {
-				t.Fatal(err)
-			}
-			list = append(list, step)
-		}
-	}
-	return list
 }
 
 func (s lawStage) noVerbPanics() {

@@ -15,10 +15,9 @@ func TestPrintedDumpShowsEveryLostRecord(t *testing.T) {
 	fixture.UnpackTo(t, "busy", root)
 	dir := filepath.Join(root, "busy", "incident")
 	offsets := func(args ...string) map[int64]bool {
-		var out, errs strings.Builder
-		Main(args, nil, &out, &errs)
+		_, out, _ := kafsck(args...)
 		found := map[int64]bool{}
-		for text := range strings.Lines(out.String()) {
+		for text := range strings.Lines(out) {
 			var line struct {
 				Type   string
 				Offset int64
@@ -29,9 +28,8 @@ func TestPrintedDumpShowsEveryLostRecord(t *testing.T) {
 		}
 		return found
 	}
-	var text strings.Builder
-	Main([]string{"loss", "--partition", "state-0", dir}, nil, &text, &text)
-	_, command, _ := strings.Cut(text.String(), "To see the records: kafsck ")
+	_, text, _ := kafsck("loss", "--partition", "state-0", dir)
+	_, command, _ := strings.Cut(text, "To see the records: kafsck ")
 	command, _, _ = strings.Cut(command, "\n")
 	shown, lost := offsets(append(strings.Fields(command), "--json")...), offsets("export", "--lost", "--partition", "state-0", dir)
 	if len(lost) != 471 {

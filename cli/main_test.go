@@ -20,50 +20,6 @@ import (
 // sampleRecordings have several replicas, every codec, transactions, and a comparison that is sorted in files.
 var sampleRecordings = []string{"unclean-election", "divergence", "codecs", "transactions"}
 
-// leftToTheFullRun reports whether a recording is only for the exhaustive run.
-func leftToTheFullRun(recording string) bool {
-	return !fixture.Exhaustive() && !slices.Contains(sampleRecordings, recording)
-}
-
-// exhaustiveInParallel is for the tests that run the program many times.
-func exhaustiveInParallel(t *testing.T) {
-	fixture.SkipUnlessExhaustive(t, "some seconds")
-	t.Parallel()
-}
-
-// kafsck runs the program in this process.
-func kafsck(args ...string) (code int, stdout, stderr string) {
-	var out, errs bytes.Buffer
-	code = Main(args, strings.NewReader(""), &out, &errs)
-	return code, out.String(), errs.String()
-}
-
-// lines decodes JSON Lines.
-// inFolder keeps some inputs in the folder of a new incident, and returns that folder.
-func inFolder(t *testing.T, args ...string) string {
-	t.Helper()
-	folder := filepath.Join(t.TempDir(), "incident-1")
-	if code, _, errs := kafsck(append([]string{"--keep", folder}, args...)...); code > exit.Findings|exit.Incomplete {
-		t.Fatalf("--keep %v: exit code %d: %s", args, code, errs)
-	}
-	return folder
-}
-
-func lines(t *testing.T, text string) []map[string]any {
-	t.Helper()
-	var out []map[string]any
-	for line := range strings.Lines(text) {
-		d := json.NewDecoder(strings.NewReader(line))
-		d.UseNumber()
-		var v map[string]any
-		if err := d.Decode(&v); err != nil {
-			t.Fatalf("%v: %s", err, line)
-		}
-		out = append(out, v)
-	}
-	return out
-}
-
 // TestRecordedAnswers compares the JSON of every recording with the answers that
 // were checked against it: who rules, and each divergence with its sides.
 func TestRecordedAnswers(t *testing.T) {
@@ -93,7 +49,7 @@ func TestRecordedAnswers(t *testing.T) {
 			for stage, s := range want.Stages {
 				code, out, errs := kafsck("diff", "--json", filepath.Join(dir, stage))
 				if errs != "" {
-					t.Errorf("%s: %s", stage, errs)
+					t.Errorf("%s: got errors, want none: %s", stage, errs)
 				}
 				got := map[string][]string{}
 				for _, l := range lines(t, out) {
@@ -163,7 +119,7 @@ func TestHostileNames(t *testing.T) {
 			run := slices.Concat(args, extra, []string{dir, filepath.Join(dir, "missing\x1b[31m")})
 			code, stdout, stderr := kafsck(run...)
 			if code == exit.Bug {
-				t.Fatalf("%q: %s", run, stderr)
+				t.Fatalf("%q ends with an internal error: %s", run, stderr)
 			}
 			for _, text := range []string{stdout, stderr} {
 				for _, r := range text {
@@ -177,16 +133,6 @@ func TestHostileNames(t *testing.T) {
 				lines(t, stdout)
 			}
 		}
-	}
-}
-
-func write(t *testing.T, path, content string) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
-		t.Fatal(err)
 	}
 }
 

@@ -3,7 +3,6 @@ package cli
 import (
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -133,13 +132,14 @@ func replayConsole(t *testing.T, dir, block string) string {
 // runShown runs a command in a shell. If it is kafsck, it may end with an exit code up to worst.
 func runShown(t *testing.T, dir, command string, worst int) string {
 	t.Helper()
-	cmd := exec.Command("sh", "-c", command)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "COLUMNS=", "LC_ALL=C.UTF-8", "PATH="+SearchPath(t))
-	out, err := cmd.CombinedOutput()
-	if code := cmd.ProcessState.ExitCode(); err != nil && (!strings.HasPrefix(command, "kafsck ") || code < 0 || code > worst) {
-		t.Errorf("%s: %v\n%s", command, err, out)
+	if !strings.HasPrefix(command, "kafsck ") {
+		worst = 0
 	}
-	return string(out)
+	code, out, errs := shellIn(t, dir, "export COLUMNS= LC_ALL=C.UTF-8; exec 2>&1; "+command)
+	if code < 0 || code > worst {
+		t.Errorf("%s: exit code %d, want at most %d\n%s%s", command, code, worst, out, errs)
+	}
+	return out
 }
 
 // Commands that need a terminal or the reader's own files are not run, but their flags must exist.

@@ -181,16 +181,6 @@ func restoreTimes(t *testing.T, dir string) {
 	}
 }
 
-// answers runs the program and returns its lines.
-func answers(t *testing.T, args ...string) []map[string]any {
-	t.Helper()
-	code, out, errs := kafsck(args...)
-	if code > 1 || errs != "" {
-		t.Errorf("%q: exit code %d: %s", args, code, errs)
-	}
-	return lines(t, out)
-}
-
 // of are the lines of a type that are about a partition, as short text.
 func of(all []map[string]any, partition, kind string, text func(map[string]any) string) []string {
 	var out []string
@@ -254,11 +244,6 @@ func candidateText(l map[string]any) string {
 		out = append(out, lossText(x.(map[string]any)))
 	}
 	return fmt.Sprint(l["leader"], ": ", strings.Join(out, "; "))
-}
-
-func list(v any) []any {
-	l, _ := v.([]any)
-	return l
 }
 
 // TestOldFormatsAreSound: nothing is lost in the log directory that went from broker 0.9.0.1 to

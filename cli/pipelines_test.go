@@ -14,20 +14,6 @@ import (
 	"kafsck/repair"
 )
 
-// typedLines decodes the JSON lines of one type.
-func typedLines[T any](t *testing.T, text, kind string) (list []T) {
-	t.Helper()
-	for line := range strings.Lines(text) {
-		if strings.HasPrefix(line, `{"type":"`+kind+`"`) {
-			list = append(list, *new(T))
-			if err := json.Unmarshal([]byte(line), &list[len(list)-1]); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	return list
-}
-
 // The clients of these recordings saw the duplicates, the uncopied records and the partial transactions that are listed here.
 func TestPowerCutsAgainstWhatTheClientsSaw(t *testing.T) {
 	t.Parallel()
@@ -55,7 +41,7 @@ func TestPowerCutsAgainstWhatTheClientsSaw(t *testing.T) {
 			again += r.Position - r.To
 		}
 		if p.Duplicates < saw.twice || again < saw.uncopied || (again > 0) != (saw.uncopied > 0) || again+p.Duplicates > 4*(saw.twice+saw.uncopied) || fmt.Sprint(p.Inputs, p.Outputs) != "[orders] [mirror]" {
-			t.Errorf("%s: %+v", name, p)
+			t.Errorf("%s: got %+v, want a pipeline from orders to mirror that covers %d duplicates and %d uncopied records", name, p, saw.twice, saw.uncopied)
 		}
 		_, out, _ = kafsck("txns", "--json", "--topic", "ledger", filepath.Join(root, name))
 		requireDocumented(t, out)
@@ -99,7 +85,7 @@ func TestThePlanAndTheReportKnowOfPipelines(t *testing.T) {
 	}
 	// The copier's position in orders-1 is inside the log. Only its lost output takes it back.
 	if want := (repair.GroupReset{Group: "copier", Topic: "orders", Partition: 1, Offset: 401}); !slices.Contains(plan.AfterCrash.Resets, want) {
-		t.Errorf("%+v", plan.AfterCrash.Resets)
+		t.Errorf("got the resets %+v, want %+v among them", plan.AfterCrash.Resets, want)
 	}
 	if text, _ = os.ReadFile(out + "/report.md"); !strings.Contains(string(text), "213–214") {
 		t.Error("the report lacks the records of a partial transaction")
@@ -129,7 +115,7 @@ func TestAnExportSaysWhatAPipelineMadeOfWhichInput(t *testing.T) {
 			written += w.To - w.From
 		}
 		if read != written || read == 0 {
-			t.Errorf("%+v", x)
+			t.Errorf("%+v has %d records read and %d written, want the same number above 0", x, read, written)
 		}
 	}
 	if len(list) == 0 {

@@ -17,11 +17,6 @@ import (
 // tinyProbes makes a quick read skip parts of the recorded logs. A test that calls it cannot be parallel.
 func tinyProbes(t *testing.T) { t.Setenv("KAFSCK_QUICK_PROBE_BYTES", "1") }
 
-// ofType returns the JSON lines of some types.
-func ofType(t *testing.T, out string, types ...string) []map[string]any {
-	return slices.DeleteFunc(lines(t, out), func(l map[string]any) bool { return !slices.Contains(types, l["type"].(string)) })
-}
-
 func integer(v any) int64 {
 	n, _ := v.(json.Number).Int64()
 	return n
@@ -129,7 +124,7 @@ func TestQuickBundles(t *testing.T) {
 		}
 		totals := func(out string) any { return ofType(t, out, "verdict")[0]["lost"] }
 		if diff := cmp.Diff(totals(want), totals(got)); diff != "" {
-			t.Errorf("%s: %s", name, diff)
+			t.Errorf("%s: the totals differ (-want +got):\n%s", name, diff)
 		}
 		_, merged, _ := kafsck("merge", "--json", saveShards(t, runShards(2, "loss", bundles)...))
 		if skipped := skippedBytes(t, got); (skipped > 0) != c.skips || skippedBytes(t, merged) != skipped {

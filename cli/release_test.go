@@ -117,13 +117,6 @@ func requireCompatible(t *testing.T, path string, old, now *fieldSchema) {
 	}
 }
 
-func decodeFile(t *testing.T, path string, into any) {
-	t.Helper()
-	if err := json.Unmarshal([]byte(fileText(t, path)), into); err != nil {
-		t.Fatalf("%s: %v", path, err)
-	}
-}
-
 // enterReleasedFiles changes to a fresh copy of the files that the release wrote.
 func enterReleasedFiles(t *testing.T, r release) {
 	t.Helper()
@@ -145,19 +138,10 @@ func unpackReleased(t *testing.T, name string) string {
 	return dir
 }
 
-func requireExit(t *testing.T, want int, command string) string {
-	t.Helper()
-	code, out, errs := kafsck(strings.Fields(command)...)
-	if code != want {
-		t.Fatalf("kafsck %s: exit code %d, want %d\n%s%s", command, code, want, out, errs)
-	}
-	return out
-}
-
 func requireSameFiles(t *testing.T, want, got string) {
 	t.Helper()
 	if diff := cmp.Diff(requireExit(t, 0, "manifest "+want), requireExit(t, 0, "manifest "+got)); diff != "" {
-		t.Errorf("-%s +%s:\n%s", want, got, diff)
+		t.Errorf("the files differ (-%s +%s):\n%s", want, got, diff)
 	}
 }
 
@@ -190,7 +174,7 @@ func requireNoFieldLost(t *testing.T, path string, document any) {
 		err = json.Unmarshal(again, &now)
 	}
 	if diff := cmp.Diff(old, ignoreAddedFields(old, now)); err != nil || diff != "" {
-		t.Errorf("%s: %v\n%s", path, err, diff)
+		t.Errorf("%s: got the error %v, want none and no changed field (-old +now):\n%s", path, err, diff)
 	}
 }
 
@@ -342,10 +326,10 @@ func TestReleasedShardsMerge(t *testing.T) {
 			dir, old := strings.TrimSuffix(result, ".merged"), fileText(t, result)
 			code, now, errs := kafsck("merge", "--json", dir)
 			if diff := cmp.Diff(lostRanges(t, old), lostRanges(t, now)); diff != "" {
-				t.Errorf("%s: %s\n%s", dir, errs, diff)
+				t.Errorf("%s: the lost ranges differ (-released +now): %s\n%s", dir, errs, diff)
 			}
 			if diff := cmp.Diff(mergedCounts(t, old), mergedCounts(t, now)); diff != "" {
-				t.Errorf("%s: %s\n%s\n%.1000s", dir, errs, diff, now)
+				t.Errorf("%s: the counts differ (-released +now): %s\n%s\n%.1000s", dir, errs, diff, now)
 			}
 			if textCode, _, errs := kafsck("merge", "--full", dir); textCode != code {
 				t.Errorf("%s: exit code %d as text, %d as JSON\n%s", dir, textCode, code, errs)

@@ -39,13 +39,6 @@ func TestPatchSumsUpClosedSegments(t *testing.T) {
 	}
 }
 
-func rename(t *testing.T, from, to string) {
-	t.Helper()
-	if err := os.Rename(from, to); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestPatchMovesAnEmptyForeignFolder(t *testing.T) {
 	t.Parallel()
 	cluster := threeReplicas(t)

@@ -1,12 +1,8 @@
 package cli
 
 import (
-	"crypto/sha256"
 	"fmt"
-	"io/fs"
-	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,47 +13,6 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/repair"
 )
-
-// copyOf returns a copy of a folder, with the times and holes of its files.
-func copyOf(t *testing.T, dir string) string {
-	t.Helper()
-	to := filepath.Join(t.TempDir(), filepath.Base(dir))
-	if out, err := exec.Command("cp", "-a", dir, to).CombinedOutput(); err != nil {
-		t.Fatal(err, string(out))
-	}
-	return to
-}
-
-// contentsOf returns a hash of each file below a folder, except for those of backups. Indexes count up to their
-// preallocated part.
-func contentsOf(t *testing.T, dir string) map[string]string {
-	t.Helper()
-	files := map[string]string{}
-	head := make([]byte, 1<<20)
-	err := filepath.WalkDir(dir, func(name string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() || strings.Contains(name[len(dir):], ".kafsck-") {
-			return err
-		}
-		f := sure(os.Open(name))
-		defer f.Close()
-		n, _ := f.Read(head)
-		files[name[len(dir):]] = fmt.Sprintf("%d %x", sure(f.Stat()).Size(), sha256.Sum256(head[:n]))
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
-}
-
-func requireSameContents(t *testing.T, what string, got, want map[string]string) {
-	t.Helper()
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Keys(got)), slices.Collect(maps.Keys(want)))))) {
-		if got[name] != want[name] {
-			t.Errorf("%s: %s is %.30q, want %.30q", what, name, got[name], want[name])
-		}
-	}
-}
 
 // nodesOf returns the log directories below a folder, by node id.
 func nodesOf(t *testing.T, cluster string) map[string][]string {

@@ -28,13 +28,6 @@ func onTieredLogs(t *testing.T, name string, test func(t *testing.T, original st
 	}
 }
 
-func requireContent(t *testing.T, file, want string) {
-	t.Helper()
-	if got := contentOf(file); got != want {
-		t.Fatalf("%s has %q, want %q", file, got, want)
-	}
-}
-
 var tieredRepairs = map[string][]string{
 	"file":      {"repair", "--yes", tieredEpochs},
 	"partition": {"repair", "--yes", "broker-3/tier-keep-0"},

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"runtime"
 	"strings"
 	"testing"
@@ -16,13 +15,12 @@ func TestResourceFlags(t *testing.T) {
 	defer budget.Set(budget.Set(budget.Limits{}))
 	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	diff := func(flags ...string) (int, string) {
-		var out bytes.Buffer
-		code := Main(append([]string{"diff", dir}, flags...), nil, &out, &out)
-		return code, out.String()
+		code, out, errs := kafsck(append([]string{"diff", dir}, flags...)...)
+		return code, out + errs
 	}
 	for _, bad := range [][]string{{"--memory", "512"}, {"--memory", "much"}, {"--memory", "9EiB"}, {"--jobs", "0"}, {"--jobs", "100000"}} {
 		if code, text := diff(bad...); code != int(exit.Usage) || !strings.Contains(text, bad[0]) {
-			t.Errorf("%v: exit code %d, %s", bad, code, text)
+			t.Errorf("%v: exit code %d, want a usage error that names the flag: %s", bad, code, text)
 		}
 	}
 	const repeated = " --memory 1GiB --jobs 1"

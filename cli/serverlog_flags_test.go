@@ -46,14 +46,13 @@ func TestServerLogCutGzip(t *testing.T) {
 		if err := os.WriteFile(log, tc.data, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		var out, errs bytes.Buffer
-		code := Main([]string{"loss", "--json", "--server-log", "1=" + log, stage}, strings.NewReader(""), &out, &errs)
+		code, out, _ := kafsck("loss", "--json", "--server-log", "1="+log, stage)
 		if code != 3 {
-			t.Errorf("%s: exit %d", tc.name, code)
+			t.Errorf("%s: exit code %d, want 3", tc.name, code)
 		}
 		for _, want := range append(tc.wants, `{"type":"error","path":"`+log+`"`, `"errors":1`, `{"type":"summary"`) {
-			if !strings.Contains(out.String(), want) {
-				t.Errorf("%s: no %s in\n%s", tc.name, want, out.String())
+			if !strings.Contains(out, want) {
+				t.Errorf("%s: no %s in\n%s", tc.name, want, out)
 			}
 		}
 	}

@@ -166,7 +166,7 @@ func TestUsageSaysWhyDueSegmentsStay(t *testing.T) {
 	for spec, want := range map[string]bool{log + " ; hw 3": true, log + fmt.Sprint(" ts=", retentionClock().UnixMilli()): false} {
 		_, stdout, _ := kafsck("usage", "--set", "cleanup.policy=delete,retention.ms=1", logtest.Dir(t, spec))
 		if text := strings.Join(strings.Fields(stdout), " "); !strings.Contains(text, "of due segments") || strings.Contains(text, "less than is due") != want {
-			t.Errorf("%s:\n%s", spec, stdout)
+			t.Errorf("%s: want due segments, and \"less than is due\" to be said: %v; got\n%s", spec, want, stdout)
 		}
 	}
 }
@@ -176,7 +176,7 @@ func TestUsageMoveScriptWarns(t *testing.T) {
 	_, script, _ := kafsck("usage", "--move-to", t.TempDir(), dir)
 	out, err := exec.Command("sh", "-c", script).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "Do not delete") || !strings.Contains(string(out), "frees no space") {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("the script ends with %v, want success and warnings that the move frees no space and must not be deleted:\n%s", err, out)
 	}
 }
 

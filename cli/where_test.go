@@ -142,7 +142,7 @@ func TestWhereNamesAreThoseOfJSON(t *testing.T) {
 		if _, err := os.Stat(path); err != nil {
 			t.Fatal(err)
 		}
-		out, _, _ := typed(t, "dump", "--json", "--records", "--indexes", path)
+		_, out, _ := kafsck("dump", "--json", "--records", "--indexes", path)
 		for line := range strings.Lines(out) {
 			var f map[string]json.RawMessage
 			if err := json.Unmarshal([]byte(line), &f); err != nil {
@@ -185,7 +185,7 @@ func TestWhereNamesAreThoseOfJSON(t *testing.T) {
 			if strings.HasPrefix(typ, "record") {
 				args = append(args, "--records")
 			}
-			found, errs, code := typed(t, append([]string{"dump", "--json"}, args...)...)
+			code, found, errs := kafsck(append([]string{"dump", "--json"}, args...)...)
 			if code&^3 != 0 || !strings.Contains(found, line) {
 				t.Errorf("%s: exit code %d, stderr %q: --where '%s' does not find\n%s", typ, code, errs, args[1], line)
 			}
