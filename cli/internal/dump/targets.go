@@ -261,6 +261,9 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 						d.indexCache(ctx, f, fileOwner{broker: brokerRef(b)})
 						continue
 					}
+					if d.OnlyValues && f.Kind == logdir.KindBootstrap { // its records would pass for the user's
+						continue
+					}
 					d.dumpIfSelected(ctx, f, fileOwner{broker: brokerRef(b)})
 				}
 			}
