@@ -31,6 +31,14 @@ const (
 	AcceptLoss       Flag = "accept-loss"
 	KeepLimit        Flag = "keep-limit"
 	Quick            Flag = "quick"
+	AcksComplete     Flag = "acks-complete"
+	ServerLogZone    Flag = "server-log-zone"
+	MaxTimeout       Flag = "max-transaction-timeout"
+	Kafka            Flag = "kafka"
+	CommandConfig    Flag = "command-config"
+	RemoteSegments   Flag = "remote-segments"
+	Manifest         Flag = "manifest"
+	Before           Flag = "before"
 )
 
 // Form is the kind of value that a flag takes.
@@ -87,21 +95,21 @@ var Table = []Row{
 	{Flag: ServerProperties, Form: Files, Lifetime: UntilClosed},
 	{Flag: Acks, Form: Files, Lifetime: UntilAnyBrokerStarts},
 	{Flag: Known, Form: Files, Lifetime: UntilClosed},
-	{Flag: "server-log-zone", Lifetime: UntilAnyBrokerStarts},
-	{Flag: "max-transaction-timeout", Lifetime: UntilClosed},
-	{Flag: "kafka", Lifetime: UntilClosed, OnlyFromVerdict: true, Portable: true},
-	{Flag: "command-config", Lifetime: UntilClosed},
+	{Flag: ServerLogZone, Lifetime: UntilAnyBrokerStarts},
+	{Flag: MaxTimeout, Lifetime: UntilClosed},
+	{Flag: Kafka, Lifetime: UntilClosed, OnlyFromVerdict: true, Portable: true},
+	{Flag: CommandConfig, Lifetime: UntilClosed},
 	{Flag: "prefer"},
-	{Flag: "remote-segments", Form: Several},
-	{Flag: "manifest"},
+	{Flag: RemoteSegments, Form: Several},
+	{Flag: Manifest},
 	{Flag: Saved, Form: Files, Lifetime: UntilClosed},
 	{Flag: Applied, Form: Files, Lifetime: UntilClosed},
 	{Flag: Running, Form: BrokerIDs, Lifetime: ThisEvidence, Option: func(o *incident.Options, s Statement) { s.addBrokerTo(&o.Running) }},
-	{Flag: "before", Form: Files},
+	{Flag: Before, Form: Files},
 	{Flag: AcceptLoss, Form: Several, Lifetime: UntilClosed},
 	{Flag: "retired-id", Form: Several, Lifetime: UntilClosed, Option: func(o *incident.Options, s Statement) { o.RetiredIDs = append(o.RetiredIDs, s.Value) }},
 	{Flag: KeepLimit, Lifetime: UntilClosed},
-	{Flag: "acks-complete", Form: Switch, Lifetime: UntilAnyBrokerStarts},
+	{Flag: AcksComplete, Form: Switch, Lifetime: UntilAnyBrokerStarts},
 	{Flag: "no-outage", Form: Switch, Lifetime: UntilAnyBrokerStarts, Option: func(o *incident.Options, s Statement) { o.NoOutage = s.Value == On }},
 	{Flag: Stopped, Form: Switch, Lifetime: UntilAnyBrokerStarts, Option: func(o *incident.Options, s Statement) { o.Stopped = s.Value == On }},
 	{Flag: Quick, Form: Switch, Lifetime: UntilClosed, OnlyFromVerdict: true},
