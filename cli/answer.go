@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -40,30 +39,29 @@ type verbOutput struct {
 	text func() (add func(*incident.Partition), print func() error)
 }
 
-// loadInputs reads the files that the flags name, and discovers the PATHs.
-func loadInputs(a *console.App, cmd *cobra.Command, args []string, in *input.Options, judge *judgeOptions) (*logdir.Case, incident.Options, error) {
-	opt, err := judge.options(cmd)
+// loadInputs reads the files that the request names, and discovers the PATHs.
+func loadInputs(ctx context.Context, a *console.App, r *request.Request) (*logdir.Case, incident.Options, error) {
+	opt, err := r.Options(ctx, a)
 	if err != nil {
 		return nil, opt, err
 	}
-	// The other verbs judge entire nodes, and folders and shards identify their inputs by all files.
-	isView := cmd.Name() == "loss" || cmd.Name() == "diff"
-	if !isView || incidentOf(cmd) != nil || shardOf(cmd).Count > 0 {
+	// Only a view can do without the other partitions. Folders and shards identify their inputs by all files.
+	in := &r.Input
+	if !r.IsView || r.Folder != nil || r.Shard.Count > 0 {
 		in = &input.Options{Brokers: in.Brokers}
 	}
-	c, err := input.DiscoverSelected(a, args, in)
+	c, err := input.DiscoverSelected(a, r.Paths, in)
 	return c, opt, err
 }
 
-// judging returns the RunE of a verb that has nothing to do before its inputs are loaded.
-func judging[O any](a *console.App, in *input.Options, judge *judgeOptions, o O,
-	run func(context.Context, *console.App, *cobra.Command, *logdir.Case, []string, O, incident.Options) error) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, args []string) error {
-		c, opt, err := loadInputs(a, cmd, args, in, judge)
+// judging returns the work of a verb that has nothing to do before its inputs are loaded.
+func judging[O any](run func(context.Context, *console.App, *request.Request, *logdir.Case, O, incident.Options) error) verbFunc[O] {
+	return func(ctx context.Context, a *console.App, r *request.Request, o O) error {
+		c, opt, err := loadInputs(ctx, a, r)
 		if err != nil {
 			return err
 		}
-		return run(cmd.Context(), a, cmd, c, args, o, opt)
+		return run(ctx, a, r, c, o, opt)
 	}
 }
 

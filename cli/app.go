@@ -17,6 +17,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -172,7 +173,7 @@ func pathFirst(err error) string {
 }
 
 // needPaths is the argument rule of commands that take PATH...
-var needPaths = needArgs(math.MaxInt, "a PATH: a log directory, a partition directory, or a folder of several")
+var needPaths = needArgs(math.MaxInt, request.AnyPath)
 
 // needArgs accepts from one to most arguments, and otherwise says what the command needs.
 func needArgs(most int, what string) cobra.PositionalArgs {
@@ -182,19 +183,6 @@ func needArgs(most int, what string) cobra.PositionalArgs {
 		}
 		return nil
 	}
-}
-
-// appKey finds the app in a command's context.
-type appKey struct{}
-
-// appOf returns the app that runs cmd.
-func appOf(cmd *cobra.Command) *console.App {
-	if ctx := cmd.Context(); ctx != nil {
-		if a, ok := ctx.Value(appKey{}).(*console.App); ok {
-			return a
-		}
-	}
-	return &console.App{}
 }
 
 // addOpener gives every command the resource flags and an opener of archives.

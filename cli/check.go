@@ -61,20 +61,20 @@ a crash that the next start repairs are only notes.
   kafsck check --level records --topic orders copies/
   kafsck explain batch-crc-mismatch`,
 		Args: needPaths,
-		RunE: judging(a, &o.input, &o.judge, o, checkCase),
+		RunE: oldJudging(a, &o.input, &o.judge, o, checkCase),
 	}
-	addInputFlags(&o.input, cmd.Flags())
-	addManifestFlag(&o.input, cmd.Flags())
+	bindInputFlags(&o.input, cmd.Flags())
+	bindManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addKnownFlag(cmd.Flags())
 	o.judge.addFailOnFlag(cmd.Flags())
 	o.judge.addReleaseFlag(cmd.Flags())
-	addMaxTimeoutFlag(cmd, &o.judge)
-	addRemoteSegmentsFlag(cmd, &o.remote)
+	bindMaxTimeoutFlag(cmd, &o.judge)
+	bindRemoteSegmentsFlag(cmd, &o.remote)
 	cmd.Flags().Var(&o.level, "level", "how deeply to check: files, batches or records")
-	addFullFlag(cmd)
-	addShardFlag(cmd)
-	addMetricsFlag(cmd)
+	addFullFlag(cmd.Flags())
+	addShardFlag(cmd.Flags())
+	addMetricsFlag(cmd.Flags())
 	return cmd
 }
 
@@ -94,12 +94,12 @@ func checkCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdi
 	opt.Transactions = level != report.LevelFiles
 	opt.NowMs = time.Now().UnixMilli()
 	opt.RetentionAtMs = presentMs(c)
-	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	return s.answer(ctx, cmd, args, shard.Question{Verb: "check", FailOn: finding.Severity(o.judge.failOn), Level: level})
+	return s.answer(ctx, shard.Question{Verb: "check", FailOn: finding.Severity(o.judge.failOn), Level: level})
 }
 
 func checkOutput(s *session, q shard.Question) verbOutput {
@@ -131,9 +131,4 @@ func checkOutput(s *session, q shard.Question) verbOutput {
 			}
 		},
 	}
-}
-
-func addRemoteSegmentsFlag(cmd *cobra.Command, value *input.RemoteListFlag) {
-	cmd.Flags().Var(value, "remote-segments", "a partition's remote segments, if __remote_log_metadata is not among the inputs: "+
-		"the leader epoch index of the newest one, or a JSON list with startOffset, endOffset and epochs (repeatable)")
 }

@@ -7,8 +7,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/statement"
@@ -22,26 +20,26 @@ import (
 
 // checkClosing runs the closing check, if the flags or the folder call for it. The losses of the first evidence count as
 // known afterwards. Unless the check has passed, that holds only for those of which no copy is left.
-func (s *session) checkClosing(cmd *cobra.Command, in *input.Options) error {
-	if !s.opt.Compare || cmd.Flags().Lookup(savedFlag) == nil {
+func (s *session) checkClosing(ctx context.Context) error {
+	if !s.opt.Compare || !s.req.Takes(statement.Saved) {
 		return nil
 	}
-	x := &verdict.Closing{Partial: selectsPartitions(cmd)}
+	x := &verdict.Closing{Partial: s.req.IsPartial()}
 	if s.run != nil {
 		x.Closed = s.run.Closed()
 		x.Outdated = s.paths.Progress.Folder.Started
 		s.scope.Closing = x
 	}
 	var err error
-	if s.paths.Before, err = s.earlierEvidence(cmd); len(s.paths.Before) == 0 || err != nil {
+	if s.paths.Before, err = s.earlierEvidence(); len(s.paths.Before) == 0 || err != nil {
 		return err
 	}
 	s.scope.Closing = x
-	if err := s.compareEarlier(cmd, in); err != nil {
+	if err := s.compareEarlier(ctx); err != nil {
 		return err
 	}
 	s.app.ComplainAll(x.Check.Errors)
-	s.dropFinishedResets(cmd.Context())
+	s.dropFinishedResets(ctx)
 	if len(s.firstLosses) == 0 {
 		return nil
 	}
@@ -49,13 +47,13 @@ func (s *session) checkClosing(cmd *cobra.Command, in *input.Options) error {
 }
 
 // compareEarlier judges each earlier evidence in the light of those before it, and compares it with the inputs.
-func (s *session) compareEarlier(cmd *cobra.Command, in *input.Options) (err error) {
+func (s *session) compareEarlier(ctx context.Context) (err error) {
 	x := s.scope.Closing
 	x.Permanent.Known = s.opt.Known
 	known := s.opt.Known.Past()
 	var earlier []*incident.Incident
 	for _, paths := range s.paths.Before {
-		inc, err := s.openEarlier(cmd, paths, in, known)
+		inc, err := s.openEarlier(ctx, paths, known)
 		if err != nil {
 			return err
 		}
@@ -68,7 +66,7 @@ func (s *session) compareEarlier(cmd *cobra.Command, in *input.Options) (err err
 	}
 	keepsSome := false // some topic has a loss that was not given up
 	var exposure verdict.Exposure
-	x.Check = closing.Check(cmd.Context(), earlier, s.inc, closing.Options{
+	x.Check = closing.Check(ctx, earlier, s.inc, closing.Options{
 		Receipts:    s.opt.Known,
 		Accepts:     accepts,
 		IsNewerThan: s.run.IsNewerThan,
@@ -94,10 +92,10 @@ func (s *session) compareEarlier(cmd *cobra.Command, in *input.Options) (err err
 	})
 	x.Permanent.Onset = x.Check.Onset
 	// The steps check the applications even then, but an operator who gives up every loss and closes at once does without.
-	if cmd.Flags().Changed(closeFlag) && x.Check.Fates[closing.Accepted] > 0 && !keepsSome {
+	if s.req.Close && x.Check.Fates[closing.Accepted] > 0 && !keepsSome {
 		x.Exposures = nil
 	}
-	if cmd.Context().Err() != nil {
+	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
 	return err
@@ -141,8 +139,8 @@ func (s *session) dropFinishedResets(ctx context.Context) {
 }
 
 // checkAcceptedTopics refuses an --accept-loss that matches no topic of any evidence.
-func (s *session) checkAcceptedTopics(cmd *cobra.Command) error {
-	for _, x := range flagStatements(cmd) {
+func (s *session) checkAcceptedTopics() error {
+	for _, x := range s.req.Stated {
 		isStored := s.run != nil && slices.Contains(s.run.Supplied, x)
 		if x.Flag == statement.AcceptLoss && !isStored && !s.hasTopic(x.Value) {
 			return exit.Usagef("--accept-loss %q matches no topic of the evidence", x.Value).Hint("without this flag, the verdict names the topics that lack records")

@@ -10,6 +10,7 @@ import (
 	"kafsck/cli/internal/collect"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/files/bundle"
@@ -22,7 +23,7 @@ func newCollectCommand(a *console.App) *cobra.Command {
 	var o collect.Options
 	var out, missing, tails string
 	var withRecords bool
-	var leaders leaderFlag
+	var leaders request.LeaderIDs
 	cmd := &cobra.Command{
 		Use:   "collect LOGDIR... --out FILE",
 		Short: "Verify a broker's disks in place and write a small bundle",

@@ -7,11 +7,11 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/supplement"
 	"kafsck/internal/base/exit"
-	"kafsck/serverlog"
 )
 
 // readTails compares the bundles in a folder, and asks for what other replicas need from this broker.
@@ -34,7 +34,7 @@ func readTails(ctx context.Context, a *console.App, dir string, leaders map[stri
 	if a.ComplainAll(c.Errors); len(c.Brokers) == 0 || len(input.ArchivesOf(c)) == 0 {
 		return exit.Usagef("--tails %s: the folder has no bundle", dir).Hint("give the folder with the first bundles of all brokers and a controller")
 	}
-	logs, err := statedServerLogs(ctx, a, stated, serverlog.Options{}) // the verdict asks for the ranges that they name
+	logs, err := request.StatedServerLogs(ctx, a, stated, nil) // the verdict asks for the ranges that they name
 	if err != nil {
 		return err
 	}

@@ -203,7 +203,7 @@ func demoSession(ctx context.Context, sub *console.App, acks *commitment.AckLog)
 	}
 	cmd := newLossCommand(sub)
 	cmd.SetContext(ctx)
-	return openCase(sub, cmd, c, []string{demoName}, &input.Options{}, incident.Options{Compare: true, Acks: acks})
+	return oldOpenCase(sub, cmd, c, []string{demoName}, &input.Options{}, incident.Options{Compare: true, Acks: acks})
 }
 
 // runExtract writes the recorded directories to dir. It takes those of the demo unless an example has the given name.

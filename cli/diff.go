@@ -50,17 +50,17 @@ partition, unless their topic ids differ or their names show different partition
 			if o.records > 0 && a.JSON {
 				return exit.Usagef("--records cannot be combined with --json").Hint("kafsck dump --records --json --offsets A..B prints the records of a range")
 			}
-			return judging(a, &o.input, &o.judge, o, diffCase)(cmd, args)
+			return oldJudging(a, &o.input, &o.judge, o, diffCase)(cmd, args)
 		},
 	}
 	cmd.Flags().Var(&o.records, "records", "show the first `N` differing records of each side")
-	addInputFlags(&o.input, cmd.Flags())
-	addManifestFlag(&o.input, cmd.Flags())
+	bindInputFlags(&o.input, cmd.Flags())
+	bindManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addKnownFlag(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
-	addFullFlag(cmd)
-	addShardFlag(cmd)
+	addFullFlag(cmd.Flags())
+	addShardFlag(cmd.Flags())
 	return cmd
 }
 
@@ -69,7 +69,7 @@ func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 	opt.Compare = true
 	opt.CountDifferences = true
 	opt.DivergencesOnly = opt.Known == nil && !a.JSON && a.Quiet // the steps need the losses
-	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		schemas := browserSchemas{}.orFound(ctx, a, c)
 		s.diffRecords = &report.DiffRecords{Paths: s.paths, Limit: int64(o.records), Schemas: schemas.registry, Normal: s.paths.Proof || len(s.inc.Refs()) == 1}
 	}
-	return s.answer(ctx, cmd, args, shard.Question{Verb: "diff"})
+	return s.answer(ctx, shard.Question{Verb: "diff"})
 }
 
 func diffOutput(s *session, _ shard.Question) verbOutput {

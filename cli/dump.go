@@ -66,10 +66,10 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
   kafsck dump --indexes --times 2026-11-30T01:52:00Z..2026-11-30T01:53:00Z broker-1/orders-0`,
 		Args: needArgs(math.MaxInt, "a FILE or PATH"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			run := incidentOf(cmd)
+			run := requestOf(cmd).Folder
 			opt.SkipsEarlierEvidence = run != nil && len(run.Rounds) > 1
 			var err error
-			if opt.ServerLogs, err = judge.readServerLogs(cmd); err != nil {
+			if opt.ServerLogs, err = requestOf(cmd).ReadServerLogs(cmd.Context(), a); err != nil {
 				return err
 			}
 			if len(opt.ServerLogs) > 0 && !opt.Offsets.Given && run == nil {
@@ -79,7 +79,7 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 		},
 	}
 	flags := cmd.Flags()
-	addInputFlags(&opt.Input, flags)
+	bindInputFlags(&opt.Input, flags)
 	flags.BoolVar(&opt.Records, "records", false, "show the records of each batch")
 	flags.BoolVar(&opt.Indexes, "indexes", false, "for a PATH, also show .index, .timeindex, .txnindex and .snapshot files")
 	flags.Var(&opt.Offsets, "offsets", "only batches, records and entries with offsets `A..B` (inclusive); also A.., ..B or N")

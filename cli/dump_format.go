@@ -76,7 +76,7 @@ func addDumpFormat(a *console.App, cmd *cobra.Command, opt *dump.Options) {
 			opt.OnlyValues = true
 		case "kafka":
 			k.DecoderGiven = flags.Changed("key-decoder-class") || flags.Changed("value-decoder-class")
-			for _, text := range newerKafka(newerReleaseNote(cmd)) {
+			for _, text := range newerKafka(newerReleaseNote(requestOf(cmd).Kafka)) {
 				a.Complain("%s", text)
 			}
 			return dumpcompat.Run(cmd.Context(), a, list, &k)

@@ -5,50 +5,50 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/statement"
 	"kafsck/incident"
 )
 
 // findIncidents looks for the folders of this cluster's incidents in the directory that the steps write to, or beside
 // the folder that the inputs lie in. A closed one accounts for its losses, as with --known, and the steps go on in an
 // open one.
-func (s *session) findIncidents(cmd *cobra.Command, args []string, opt *incident.Options) (name string, open bool, err error) {
-	if len(s.c.Brokers) == 0 || cmd.Flags().Lookup("known") == nil {
+func (s *session) findIncidents(opt *incident.Options) (name string, open bool, err error) {
+	r := s.req
+	if len(s.c.Brokers) == 0 || !r.Takes(statement.Known) {
 		return "", false, nil
 	}
 	if s.run != nil {
 		return "", false, s.addPastOf(s.run.Folder, opt.Known)
 	}
-	if before := filesOf(cmd, beforeFlag); len(before) == 1 {
-		opt.Known.Folder = filepath.Clean(before[0])
+	if len(r.Before) == 1 {
+		opt.Known.Folder = filepath.Clean(r.Before[0])
 	}
-	dir := console.OutsideOf(args)
-	if parent := filepath.Dir(filepath.Clean(args[0])); folder.Is(parent) {
+	dir := console.OutsideOf(r.Paths)
+	if parent := filepath.Dir(filepath.Clean(r.Paths[0])); folder.Is(parent) {
 		dir = filepath.Dir(parent)
 	}
 	list, name := folder.Beside(dir, s.c.Brokers[0].ClusterID)
 	// A report on an incident's own copies is about that incident.
 	usesKnown := func(f *folder.Folder) bool {
-		if cmd.Flags().Changed(beforeFlag) {
+		if len(r.Before) > 0 {
 			return false
 		}
-		return cmd.Name() != "report" || s.endedBefore(f, folder.MomentOf(incident.Open(s.c, incident.Options{Quick: true})))
+		return r.Verb != "report" || s.endedBefore(f, folder.MomentOf(incident.Open(s.c, incident.Options{Quick: true})))
 	}
 	for _, f := range list {
 		switch {
 		case !f.Closed():
 			name = f.Path
 			open = true
-		case f.ClusterID != "" && !slices.Contains(filesOf(cmd, "known"), f.Path) && usesKnown(f):
+		case f.ClusterID != "" && !slices.Contains(r.Known, f.Path) && usesKnown(f):
 			if !s.app.Quiet {
 				s.app.Complain("note: the losses of the closed incident %s count as known", f.Path)
 			}
 			opt.Known = cmp.Or(opt.Known, new(incident.KnownList))
-			err = cmp.Or(err, cmd.Flags().Set("known", f.Path), input.AddKnown(s.app, opt.Known, f.Path))
+			err = cmp.Or(err, r.State(statement.Known, f.Path), input.AddKnown(s.app, opt.Known, f.Path))
 		}
 	}
 	return name, open, err

@@ -19,10 +19,9 @@ import (
 )
 
 type epochsOptions struct {
-	input   input.Options
-	leaders leadersFlag
-	all     bool
-	ascii   bool
+	input input.Options
+	all   bool
+	ascii bool
 }
 
 func newEpochsCommand(a *console.App) *cobra.Command {
@@ -48,12 +47,12 @@ A PATH may also be a leader-epoch-checkpoint without its log, under any name.` +
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runEpochs(cmd.Context(), a, cmd, args, o) },
 	}
-	addInputFlags(&o.input, cmd.Flags())
-	addManifestFlag(&o.input, cmd.Flags())
-	o.leaders.addTo(cmd.Flags())
+	bindInputFlags(&o.input, cmd.Flags())
+	bindManifestFlag(&o.input, cmd.Flags())
+	addLeaderFlag(cmd.Flags())
 	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition and every epoch")
 	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "draw bars with ASCII characters (the default if the locale is not UTF-8)")
-	addFullFlag(cmd)
+	addFullFlag(cmd.Flags())
 	return cmd
 }
 
@@ -67,7 +66,7 @@ func runEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 
 // epochsCase runs the verb on discovered inputs.
 func epochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *epochsOptions) error {
-	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{Leaders: o.leaders.ids})
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, incident.Options{Leaders: requestOf(cmd).Leaders.IDs})
 	if err != nil {
 		return err
 	}

@@ -5,18 +5,15 @@ import (
 	"context"
 	"slices"
 
-	"github.com/spf13/cobra"
-
-	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/report"
-	"kafsck/serverlog"
 )
 
 // evidenceLog takes the losses of each evidence of an incident in turn.
@@ -52,7 +49,7 @@ func (e *evidenceLog) finish() []byte {
 }
 
 // openEarlier opens one evidence with all that its verdict used. It stays open as long as the session.
-func (s *session) openEarlier(cmd *cobra.Command, paths []string, in *input.Options, known *incident.KnownList) (*incident.Incident, error) {
+func (s *session) openEarlier(ctx context.Context, paths []string, known *incident.KnownList) (*incident.Incident, error) {
 	c, err := logdir.Discover(paths, logdir.Options{Opener: s.app.Opener})
 	s.earlier = append(s.earlier, c)
 	if err != nil || len(c.Brokers) == 0 {
@@ -60,17 +57,17 @@ func (s *session) openEarlier(cmd *cobra.Command, paths []string, in *input.Opti
 	}
 	allowForCases(append(slices.Clip(s.earlier), s.c))
 	opt := incident.Options{
-		Compare: true, Transactions: true, CountsPartial: true, Quick: s.opt.Quick, QuickProbeBytes: s.opt.QuickProbeBytes, Match: in.Selects, Known: known,
+		Compare: true, Transactions: true, CountsPartial: true, Quick: s.opt.Quick, QuickProbeBytes: s.opt.QuickProbeBytes, Match: s.in.Selects, Known: known,
 		MinISR: s.opt.MinISR, MinISRSource: s.opt.MinISRSource, ServerProperties: s.opt.ServerProperties, PropertyFiles: s.opt.PropertyFiles,
 		Release: s.opt.Release, MaxTransactionTimeout: s.opt.MaxTransactionTimeout,
 	}
 	inc := incident.Open(c, opt)
 	if s.run != nil {
-		if err := applyEvidence(cmd, s.run.StatedOn(inc), &opt); err != nil {
+		if err := s.applyEvidence(ctx, s.run.StatedOn(inc), &opt); err != nil {
 			return nil, err
 		}
 		inc = incident.Open(c, opt)
-		inc.VerifyAcks(cmd.Context())
+		inc.VerifyAcks(ctx)
 	}
 	for _, cl := range inc.Clusters {
 		if !slices.ContainsFunc(s.inc.Clusters, func(now *incident.Cluster) bool { return now.ID == cl.ID || now.ID == "" || cl.ID == "" }) {
@@ -84,25 +81,12 @@ func (s *session) openEarlier(cmd *cobra.Command, paths []string, in *input.Opti
 }
 
 // applyEvidence puts statements into the options, and reads the acknowledgements and server logs that they name.
-func applyEvidence(cmd *cobra.Command, stated statement.List, opt *incident.Options) (err error) {
+func (s *session) applyEvidence(ctx context.Context, stated statement.List, opt *incident.Options) (err error) {
 	stated.Apply(opt)
-	opt.Acks, err = input.ReadAcks(appOf(cmd), stated.Values(statement.Acks), stated.Last("acks-complete") == statement.On)
+	opt.Acks, err = input.ReadAcks(s.app, stated.Values(statement.Acks), stated.Last(statement.AcksComplete) == statement.On)
 	if err != nil {
 		return err
 	}
-	opt.ServerLogs, err = statedServerLogs(cmd.Context(), appOf(cmd), stated, serverlog.Options{Match: selectionOf(cmd)})
+	opt.ServerLogs, err = request.StatedServerLogs(ctx, s.app, stated, s.req.Selection())
 	return err
-}
-
-func statedServerLogs(ctx context.Context, a *console.App, stated statement.List, opt serverlog.Options) (_ []*serverlog.File, err error) {
-	var files input.ServerLogFlag
-	for _, value := range stated.Values(statement.ServerLog) {
-		if err := files.Set(value); err != nil {
-			return nil, err
-		}
-	}
-	if opt.Zone, err = serverLogZone(stated.Last("server-log-zone")); err != nil {
-		return nil, err
-	}
-	return input.ReadServerLogs(ctx, a, files, opt)
 }

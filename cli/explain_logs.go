@@ -7,6 +7,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/explain"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/statement"
 	"kafsck/finding"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
@@ -24,14 +25,14 @@ func takingServerLogs(a *console.App, judge *judgeOptions, run func(*cobra.Comma
 	return func(cmd *cobra.Command, args []string) error {
 		names, paths := input.SplitServerLogs(cmd.Context(), a, args)
 		for _, name := range names {
-			if err := cmd.Flags().Set("server-log", name); err != nil {
+			if err := requestOf(cmd).State(statement.ServerLog, name); err != nil {
 				return err
 			}
 		}
 		if len(paths) > 0 {
 			return run(cmd, paths)
 		}
-		logs, err := judge.readServerLogs(cmd)
+		logs, err := requestOf(cmd).ReadServerLogs(cmd.Context(), a)
 		if err != nil {
 			return err
 		}
@@ -85,7 +86,7 @@ func explainLogs(a *console.App, cmd *cobra.Command, logs []*serverlog.File) err
 			explain.Advice(&text, x.Message)
 		}
 	}
-	next := runbook.AfterMessage(followUpCommand(cmd, []string{"LOGDIR..."})(""), starts...)
+	next := runbook.AfterMessage(requestOf(cmd).On("LOGDIR...").Command(""), starts...)
 	if a.Quiet {
 		return nil
 	}

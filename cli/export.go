@@ -93,7 +93,7 @@ an error or an interrupt leaves no file.
 	f.StringVar(&o.Out, "out", "", "write to the new `FILE`, or one file for each partition into the new DIR/")
 	f.Var(&o.Format, "format", "jsonl, parquet or csv (default: parquet or csv if FILE ends so, else jsonl)")
 	f.StringVar(&o.From, "from", "", "export the replica of this `BROKER` (id or folder) instead of the leader's")
-	addInputFlags(&o.Input, f)
+	bindInputFlags(&o.Input, f)
 	f.Var(&o.Offsets, "offsets", "only records with offsets `A..B` (inclusive); also A.., ..B or N")
 	f.Var(&o.Times, "times", "only records with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
 	f.Var(&o.Epochs, "epochs", "only records with leader epochs `A..B` (inclusive); also A.., ..B or N")
@@ -114,7 +114,7 @@ an error or an interrupt leaves no file.
 	addSchemasFlag(f, &o.Schemas)
 	judge.addFlags(f)
 	judge.addGradeFlags(f)
-	addFullFlag(cmd)
+	addFullFlag(cmd.Flags())
 	return cmd
 }
 
@@ -122,10 +122,10 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 	if err := o.Check(); err != nil {
 		return err
 	}
-	if isQuick(cmd) && !o.Lost {
+	if requestOf(cmd).Quick && !o.Lost {
 		return exit.Usagef("--quick needs --lost, because any other export has to read all records")
 	}
-	if o.Missing && incidentOf(cmd) == nil && !cmd.Flags().Changed(beforeFlag) {
+	if o.Missing && requestOf(cmd).Folder == nil && len(requestOf(cmd).Before) == 0 {
 		return exit.Usagef("--missing needs --before FIRST, or the folder of an incident as the PATH")
 	}
 	opt, err := judge.options(cmd)
@@ -188,24 +188,23 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		c.Close()
 		return err
 	}
-	s, err := openCase(a, cmd, c, args, &o.Input, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &o.Input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	from, err := s.brokerOf("--from", o.From, &o.Input)
+	from, err := s.brokerOf("--from", o.From)
 	if err != nil {
 		return err
 	}
 	if o.Lost && !o.Missing && o.Against == "" {
-		if err := s.turnToKept(cmd, &o.Input); err != nil {
+		if err := s.turnToKept(ctx); err != nil {
 			return err
 		}
 	}
 	s.scope.HotCopies = s.inc.HotCopies
 	// The steps of the applied plans are done by the time of that check, and must not be listed again.
-	stated := toRepeat(cmd).Where(func(s statement.Statement) bool { return s.Flag != statement.Saved && s.Flag != statement.Applied })
-	flags := carried(stated, cmd.Root(), nil).Words()
+	flags := s.req.Without(statement.Saved, statement.Applied).Flags("")
 	confirmWith := slices.Concat(flags, s.paths.Inputs)
 	if o.Against != "" && !slices.ContainsFunc(args, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
 		confirmWith = append(confirmWith, input.NotFlag(o.Against))
@@ -224,13 +223,13 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 
 // turnToKept makes the session one on the folder's earlier evidence, if the brokers have started and only that evidence
 // has the lost records.
-func (s *session) turnToKept(cmd *cobra.Command, in *input.Options) error {
+func (s *session) turnToKept(ctx context.Context) error {
 	at, found := runbook.EvidenceToExport(s.scope.Closing, s.paths.Progress)
-	if !found || cmd.Flags().Changed(beforeFlag) {
+	if !found || len(s.req.Before) > 0 {
 		return nil
 	}
 	paths := s.paths.Before[at]
-	inc, err := s.openEarlier(cmd, paths, in, s.opt.Known.Past())
+	inc, err := s.openEarlier(ctx, paths, s.opt.Known.Past())
 	if err != nil {
 		return err
 	}

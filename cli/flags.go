@@ -4,51 +4,29 @@ import (
 	"fmt"
 	"iter"
 	"strconv"
-	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"kafsck/broker"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
+	"kafsck/cli/internal/shard"
+	"kafsck/cli/internal/statement"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
-	"kafsck/serverlog"
 )
 
-// leaderFlag is --leader TOPIC-PARTITION=ID, repeatable.
-type leaderFlag map[string]int32
-
-func (f *leaderFlag) String() string { return "" }
-func (f *leaderFlag) Type() string   { return "PARTITION=ID" }
-
-func (f *leaderFlag) Set(s string) error { return eachItem(s, f.add) }
-
-func (f *leaderFlag) add(s string) error {
-	i := strings.LastIndexByte(s, '=')
-	name := s[:max(i, 0)]
-	id, err := strconv.ParseInt(s[i+1:], 10, 32)
-	if err != nil || id < 0 || !input.IsPartitionName(name) {
-		return fmt.Errorf("want PARTITION=ID, such as orders-0=2")
-	}
-	if *f == nil {
-		*f = leaderFlag{}
-	}
-	(*f)[name] = int32(id)
-	return nil
-}
-
-func (f leaderFlag) values() (values []string) {
-	for name, id := range sorted(f) {
-		values = append(values, fmt.Sprintf("%s=%d", name, id))
-	}
-	return values
-}
+// The flags that several verbs share, and that are no statements.
+const (
+	keepFlag  = "keep"
+	closeFlag = "close"
+	fullFlag  = "full"
+	shardFlag = "shard"
+)
 
 // brokerIDsFlag is a repeatable list of broker ids.
 type brokerIDsFlag []int32
@@ -104,94 +82,16 @@ func (f *severityFlag) Set(s string) error {
 	return nil
 }
 
-func addInputFlags(o *input.Options, f *pflag.FlagSet) {
-	f.Var(&o.Brokers, "broker", "broker id of a directory without meta.properties (repeatable)")
-	f.Var(&o.Topics, "topic", "only topics that match, such as 'orders*' (repeatable)")
-	f.Var(&o.Partitions, "partition", "only partitions that match by number or name, such as 3 or 'orders-*' (repeatable)")
-}
-
-// addManifestFlag is for verbs whose answer is kept as evidence.
-func addManifestFlag(o *input.Options, f *pflag.FlagSet) {
-	f.StringVar(&o.Manifest, "manifest", "", "first verify the PATHs against this `FILE` from kafsck manifest, and cite it in the output; exit code 4 if they differ")
-}
-
-// judgeOptions steer the judgement.
-type judgeOptions struct {
-	leaders          leadersFlag
-	minISR           int
-	serverProperties input.FileList
-	acks             input.FileList
-	acksComplete     bool
-	known            input.FileList
-	serverLogs       input.ServerLogFlag
-	serverLogZone    string
-	unfilteredLogs   bool // --topic and --partition do not select the lines of server logs
-	all              bool
-	failOn           severityFlag
-	release          versionFlag
-}
-
-func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
-	o.leaders.addTo(f)
-	f.Var(new(brokerIDsFlag), "dead", "this broker's or controller's disks are gone for good, so the steps go on without them (repeatable)")
-	addCommandConfigFlag(f)
-}
-
-const commandConfigFlag = "command-config"
-
 func addCommandConfigFlag(f *pflag.FlagSet) {
-	f.String(commandConfigFlag, "", "`FILE` with client properties for TLS or SASL, for the printed commands; kafsck does not read it")
-}
-
-// commandConfigOf returns the value of --command-config, or "" if the verb lacks it.
-func commandConfigOf(cmd *cobra.Command) string {
-	file, _ := cmd.Flags().GetString(commandConfigFlag)
-	return file
+	f.String(string(statement.CommandConfig), "", "`FILE` with client properties for TLS or SASL, for the printed commands; kafsck does not read it")
 }
 
 const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, directories, roles, voters and topic defaults (repeatable)"
 
-func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
-	f.IntVar(&o.minISR, "min-isr", 0, "`N` is min.insync.replicas in the brokers' server.properties, which the metadata does not show")
-	f.Var(&o.serverProperties, "server-properties", serverPropertiesHelp)
-	f.Var(&o.acks, "acks", "`FILE` or folder of acknowledged records: JSON Lines with topic, partition, offset, and timestamp or value (repeatable)")
-	f.BoolVar(&o.acksComplete, "acks-complete", false, "the --acks file is complete, so records that it does not list were not acknowledged")
-	o.addStoppedFlag(f)
-	o.addServerLogFlags(f)
-	o.addKnownFlag(f)
-}
-
-const (
-	savedFlag   = "saved"
-	appliedFlag = "applied"
-)
-
-func (o *judgeOptions) addStoppedFlag(f *pflag.FlagSet) {
-	f.Bool("stopped", false, "all brokers were down when they were copied; treat those without a clean shutdown as crashed")
-	f.Var(new(brokerIDsFlag), "down", "this broker was down when it was copied, whatever the metadata say, and needs a start (repeatable)")
-	f.Var(new(brokerIDsFlag), "running", "this broker was running when it was copied, although the files do not show that (repeatable)")
-	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, which a full disk had stopped (repeatable)")
-	f.Var(new(brokerIDsFlag), "new-disk", "the empty log directory of this broker is on a new disk, and the old one is gone for good (repeatable)")
-	f.StringArray("gone", nil, "no disk has a directory of this `PARTITION` any more, so its records count as lost (a list or a pattern; repeatable)")
-	f.StringArray("retired-id", nil, "no producer uses this transactional `ID` any more, so it does not matter that its markers are rejected (repeatable)")
-	f.Bool("no-outage", false, "do not stop a running broker to extend replicas; their records are exported and restored instead")
-	f.Var(new(input.FileList), savedFlag, "an export `FILE` that has lost records; the steps then restore it, and ask only for the records that it lacks (repeatable)")
-	f.Var(new(input.FileList), appliedFlag, "a plan `FILE` that has been applied, while its brokers are still down; the steps then include those that it left (repeatable)")
-}
-
-func (o *judgeOptions) addKnownFlag(f *pflag.FlagSet) {
-	f.Var(&o.known, "known", "`FILE` of known losses, which then do not affect the exit code: a kafsck-restore receipt, earlier loss --json output, or the folder of an incident (repeatable)")
-}
-
-func (o *judgeOptions) addServerLogFlags(f *pflag.FlagSet) {
-	f.Var(&o.serverLogs, "server-log", "a broker's server.log, or a folder of such logs; use ID=FILE if the log does not show the broker id (repeatable)")
-	f.StringVar(&o.serverLogZone, "server-log-zone", "UTC", "time `ZONE` for --server-log timestamps that have none, such as +02:00 or Europe/Berlin")
-}
-
 // addClosingFlags adds the flags of the closing check.
 func addClosingFlags(f *pflag.FlagSet) {
-	f.Var(new(input.FileList), beforeFlag, "the closing check: account for every record of the first evidence in this `PATH` (repeatable)")
-	f.Var(new(input.Patterns), acceptFlag, "give up the records that the closing check misses in the topics that match (repeatable)")
+	f.Var(new(input.FileList), string(statement.Before), "the closing check: account for every record of the first evidence in this `PATH` (repeatable)")
+	f.Var(new(input.Patterns), string(statement.AcceptLoss), "give up the records that the closing check misses in the topics that match (repeatable)")
 }
 
 // sizeFlag is a size that is kept as it was typed.
@@ -206,61 +106,6 @@ func (f *sizeFlag) Set(s string) error {
 	return err
 }
 
-func (o *judgeOptions) addAllFlag(f *pflag.FlagSet) {
-	f.BoolVar(&o.all, "all", false, "also show differences that are only due to compaction")
-}
-
-func (o *judgeOptions) addFailOnFlag(f *pflag.FlagSet) {
-	o.failOn = severityFlag(finding.Warning)
-	f.Var(&o.failOn, "fail-on", "lowest severity that gives exit code 1: note, warning, damage or loss")
-}
-
-func (o *judgeOptions) addReleaseFlag(f *pflag.FlagSet) {
-	f.Var(&o.release, "kafka", "the `RELEASE` of Kafka that will start, such as 4.4 before an upgrade (default: what the inputs show)")
-	f.Lookup("kafka").DefValue = ""
-}
-
-// options reads the files that the flags name. A named file that cannot be used is a usage error, because the answer
-// would ignore evidence that the user supplied.
-func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
-	opt := incident.Options{Leaders: o.leaders.ids, All: o.all, Release: broker.Version(o.release), CommandConfig: commandConfigOf(cmd)}
-	statedOf(cmd).Apply(&opt)
-	if cmd.Flags().Changed("min-isr") {
-		if o.minISR < 1 {
-			return opt, exit.Usagef("--min-isr %d: want a number above 0", o.minISR)
-		}
-		opt.MinISR, opt.MinISRSource = o.minISR, "--min-isr"
-	}
-	if len(o.serverProperties) > 0 {
-		if opt.MinISR > 0 {
-			return opt, exit.Usagef("--min-isr and --server-properties both set min.insync.replicas; give one of them")
-		}
-		if err := input.ReadServerProperties(appOf(cmd), o.serverProperties, &opt); err != nil {
-			return opt, err
-		}
-	}
-	if o.acksComplete && len(o.acks) == 0 {
-		return opt, exit.Usagef("--acks-complete needs --acks FILE")
-	}
-	var err error
-	if opt.Acks, err = input.ReadAcks(appOf(cmd), o.acks, o.acksComplete); err != nil {
-		return opt, err
-	}
-	if opt.Known, err = input.ReadKnown(appOf(cmd), o.known); err != nil {
-		return opt, err
-	}
-	if opt.MaxTransactionTimeout, err = maxTransactionTimeout(cmd, opt.ServerProperties); err != nil {
-		return opt, err
-	}
-	opt.ServerLogs, err = o.readServerLogs(cmd)
-	return opt, err
-}
-
-// addFullFlag gives --full to a verb whose text is summarised when many partitions are affected.
-func addFullFlag(cmd *cobra.Command) {
-	cmd.Flags().Bool("full", false, "show every affected partition instead of a summary")
-}
-
 // sorted iterates over a map in the order of its keys.
 func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
@@ -272,40 +117,119 @@ func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 	}
 }
 
-// readServerLogs reads the logs of --server-log in the zone of --server-log-zone.
-func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, error) {
-	zone, err := serverLogZone(o.serverLogZone)
-	if err != nil {
-		return nil, err
+// versionFlag is --kafka.
+type versionFlag broker.Version
+
+func (f *versionFlag) String() string { return broker.Version(*f).String() }
+
+func (f *versionFlag) Type() string { return "VERSION" }
+
+func (f *versionFlag) Set(s string) error {
+	v, err := broker.ParseVersion(s)
+	if err == nil {
+		*f = versionFlag(v)
 	}
-	if cmd.Flags().Changed("server-log-zone") && len(o.serverLogs) == 0 {
-		return nil, exit.Usagef("--server-log-zone needs --server-log FILE")
-	}
-	opt := serverlog.Options{Zone: zone}
-	if !o.unfilteredLogs {
-		opt.Match = selectionOf(cmd)
-	}
-	return input.ReadServerLogs(cmd.Context(), appOf(cmd), o.serverLogs, opt)
+	return err
 }
 
-func serverLogZone(name string) (*time.Location, error) {
-	if name == "" {
-		return time.UTC, nil
-	}
-	zone, err := serverlog.ParseZone(name)
-	if err != nil {
-		return nil, exit.Usagef("--server-log-zone %s: want UTC, an offset such as +02:00, or a name that this machine knows, such as Europe/Berlin", name)
-	}
-	return zone, nil
+func addBrokerFlag(f *pflag.FlagSet) {
+	f.Var(new(input.BrokerFlag), "broker", "broker id of a directory without meta.properties (repeatable)")
 }
 
-// selectionOf is what --topic and --partition of a command select.
-func selectionOf(cmd *cobra.Command) func(topic string, partition int32) bool {
-	patterns := func(flag string) input.Patterns {
-		if f := cmd.Flags().Lookup(flag); f != nil {
-			return *f.Value.(*input.Patterns)
-		}
-		return nil
+func addInputFlags(f *pflag.FlagSet) {
+	addBrokerFlag(f)
+	f.Var(new(input.Patterns), "topic", "only topics that match, such as 'orders*' (repeatable)")
+	f.Var(new(input.Patterns), "partition", "only partitions that match by number or name, such as 3 or 'orders-*' (repeatable)")
+}
+
+// addManifestFlag is for verbs whose answer is kept as evidence.
+func addManifestFlag(f *pflag.FlagSet) {
+	f.String("manifest", "", "first verify the PATHs against this `FILE` from kafsck manifest, and cite it in the output; exit code 4 if they differ")
+}
+
+func addLeaderFlag(f *pflag.FlagSet) {
+	f.Var(new(request.Leaders), "leader", "the leader, regardless of the metadata: the path of its copy, or PARTITION=ID such as orders-0=2 (repeatable)")
+}
+
+// addJudgeFlags is for verbs that compare replicas and print steps.
+func addJudgeFlags(f *pflag.FlagSet) {
+	addLeaderFlag(f)
+	f.Var(new(brokerIDsFlag), "dead", "this broker's or controller's disks are gone for good, so the steps go on without them (repeatable)")
+	addCommandConfigFlag(f)
+}
+
+// addGradeFlags is for verbs that say whether lost records were committed.
+func addGradeFlags(f *pflag.FlagSet) {
+	f.Int("min-isr", 0, "`N` is min.insync.replicas in the brokers' server.properties, which the metadata does not show")
+	f.Var(new(input.FileList), "server-properties", serverPropertiesHelp)
+	f.Var(new(input.FileList), "acks", "`FILE` or folder of acknowledged records: JSON Lines with topic, partition, offset, and timestamp or value (repeatable)")
+	f.Bool("acks-complete", false, "the --acks file is complete, so records that it does not list were not acknowledged")
+	addStateFlags(f)
+	addServerLogFlags(f)
+	addKnownFlag(f)
+}
+
+// addStateFlags adds the flags that say in which state the brokers and the recovery are.
+func addStateFlags(f *pflag.FlagSet) {
+	f.Bool("stopped", false, "all brokers were down when they were copied; treat those without a clean shutdown as crashed")
+	f.Var(new(brokerIDsFlag), "down", "this broker was down when it was copied, whatever the metadata say, and needs a start (repeatable)")
+	f.Var(new(brokerIDsFlag), "running", "this broker was running when it was copied, although the files do not show that (repeatable)")
+	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, which a full disk had stopped (repeatable)")
+	f.Var(new(brokerIDsFlag), "new-disk", "the empty log directory of this broker is on a new disk, and the old one is gone for good (repeatable)")
+	f.StringArray("gone", nil, "no disk has a directory of this `PARTITION` any more, so its records count as lost (a list or a pattern; repeatable)")
+	f.StringArray("retired-id", nil, "no producer uses this transactional `ID` any more, so it does not matter that its markers are rejected (repeatable)")
+	f.Bool("no-outage", false, "do not stop a running broker to extend replicas; their records are exported and restored instead")
+	f.Var(new(input.FileList), "saved", "an export `FILE` that has lost records; the steps then restore it, and ask only for the records that it lacks (repeatable)")
+	f.Var(new(input.FileList), "applied", "a plan `FILE` that has been applied, while its brokers are still down; the steps then include those that it left (repeatable)")
+}
+
+func addKnownFlag(f *pflag.FlagSet) {
+	f.Var(new(input.FileList), "known", "`FILE` of known losses, which then do not affect the exit code: a kafsck-restore receipt, earlier loss --json output, or the folder of an incident (repeatable)")
+}
+
+func addServerLogFlags(f *pflag.FlagSet) {
+	f.Var(new(input.ServerLogFlag), "server-log", "a broker's server.log, or a folder of such logs; use ID=FILE if the log does not show the broker id (repeatable)")
+	f.String("server-log-zone", "UTC", "time `ZONE` for --server-log timestamps that have none, such as +02:00 or Europe/Berlin")
+}
+
+func addAllFlag(f *pflag.FlagSet, all *bool) {
+	f.BoolVar(all, "all", false, "also show differences that are only due to compaction")
+}
+
+func addFailOnFlag(f *pflag.FlagSet, failOn *finding.Severity) {
+	*failOn = finding.Warning
+	f.Var((*severityFlag)(failOn), "fail-on", "lowest severity that gives exit code 1: note, warning, damage or loss")
+}
+
+// addKafkaFlag is for verbs that assume the newest release unless they learn of another.
+func addKafkaFlag(f *pflag.FlagSet, help string) {
+	f.Var(new(versionFlag(broker.Latest)), "kafka", help)
+}
+
+// addReleaseFlag is --kafka for verbs that go by the inputs.
+func addReleaseFlag(f *pflag.FlagSet) {
+	f.Var(new(versionFlag), "kafka", "the `RELEASE` of Kafka that will start, such as 4.4 before an upgrade (default: what the inputs show)")
+	f.Lookup("kafka").DefValue = ""
+}
+
+// addMaxTimeoutFlag is for the verbs that report hanging transactions.
+func addMaxTimeoutFlag(f *pflag.FlagSet) {
+	if f.Lookup("server-properties") == nil {
+		f.Var(new(input.FileList), "server-properties", serverPropertiesHelp)
 	}
-	return (&input.Options{Topics: patterns("topic"), Partitions: patterns("partition")}).Selects
+	f.Var(new(durationFlag(incident.MaxTransactionTimeout)), string(statement.MaxTimeout), "the brokers' transaction.max.timeout.ms, as a `DURATION`")
+}
+
+func addRemoteSegmentsFlag(f *pflag.FlagSet) {
+	f.Var(new(input.RemoteListFlag), "remote-segments", "a partition's remote segments, if __remote_log_metadata is not among the inputs: "+
+		"the leader epoch index of the newest one, or a JSON list with startOffset, endOffset and epochs (repeatable)")
+}
+
+// addFullFlag gives --full to a verb whose text is summarised when many partitions are affected.
+func addFullFlag(f *pflag.FlagSet) {
+	f.Bool(fullFlag, false, "show every affected partition instead of a summary")
+}
+
+func addShardFlag(f *pflag.FlagSet) {
+	f.Var(new(shard.Spec), shardFlag, "check only part K of N of the partitions, counting from 1; kafsck merge combines the shards' --json output")
 }

@@ -66,7 +66,7 @@ are searched too. Different records at one offset get a line each. -c and -m cou
 			cmd.RunE = func(cmd *cobra.Command, args []string) error { return run(cmd, args[1:]) }
 		},
 		RunE: func(cmd *cobra.Command, paths []string) error {
-			if run := incidentOf(cmd); run != nil {
+			if run := requestOf(cmd).Folder; run != nil {
 				opt.InFolder = true
 				opt.Earlier = run.Earlier()
 			}
@@ -86,7 +86,7 @@ are searched too. Different records at one offset get a line each. -c and -m cou
 	flags.BoolVarP(&opt.Count, "count", "c", false, "print only the number of matching records")
 	flags.Int64VarP(&opt.MaxCount, "max-count", "m", -1, "stop after `N` matching records")
 	flags.Lookup("max-count").DefValue = "0" // This keeps the default out of the help.
-	addInputFlags(&opt.Input, flags)
+	bindInputFlags(&opt.Input, flags)
 	flags.Var(&opt.Offsets, "offsets", "only records with offsets `A..B` (inclusive); also A.., ..B or N")
 	flags.Var(&opt.Times, "times", "only records with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
 	flags.Var(&opt.Epochs, "epochs", "only records with leader epochs `A..B` (inclusive); also A.., ..B or N")

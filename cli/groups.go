@@ -101,10 +101,10 @@ partitions. Only a running coordinator knows whether a member is still alive.` +
   kafsck groups --topic orders --members copies/broker-1 copies/broker-2
   kafsck groups --group billing --as-of 2026-11-30T01:52:00Z copies/`,
 		Args: needPaths,
-		RunE: judging(a, &o.input, &o.judge, o, groupsCase),
+		RunE: oldJudging(a, &o.input, &o.judge, o, groupsCase),
 	}
 	f := cmd.Flags()
-	addInputFlags(&o.input, f)
+	bindInputFlags(&o.input, f)
 	f.Var(&o.groups, "group", "only groups that match, such as 'billing*' (repeatable)")
 	f.Var(&o.asOf, "as-of", "positions as of a time, or as of an offset in __consumer_offsets")
 	f.BoolVar(&o.members, "members", false, "show each member and its assignment")
@@ -112,7 +112,7 @@ partitions. Only a running coordinator knows whether a member is still alive.` +
 	f.StringVar(&o.out, "out", "", "write a script with all resets, and its input files, to the new `DIR`")
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
-	addFullFlag(cmd)
+	addFullFlag(cmd.Flags())
 	return cmd
 }
 
@@ -121,7 +121,7 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	// --topic and --partition choose positions: the directories of other topics do not matter,
 	// and __consumer_offsets always does.
 	in := input.Options{Brokers: o.input.Brokers}
-	s, err := openCase(a, cmd, c, args, &in, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &in, opt)
 	if err != nil {
 		return err
 	}

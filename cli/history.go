@@ -64,7 +64,7 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
 		RunE: func(cmd *cobra.Command, args []string) error { return runHistory(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
-	addInputFlags(&o.input, f)
+	bindInputFlags(&o.input, f)
 	f.BoolVar(&o.all, "all", false, "show one timeline of everything that has a timestamp")
 	f.BoolVar(&o.csv, "csv", false, "print the --all timeline as CSV; the column \"to\" is exclusive, as in --json")
 	f.BoolVar(&o.churn, "churn", false, "show change counts for every partition and broker, not only the busiest")
@@ -74,7 +74,7 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
 	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative if it was slow), such as 2=-1.5s; corrects its times in --all (repeatable)")
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
-	addFullFlag(cmd)
+	addFullFlag(cmd.Flags())
 	return cmd
 }
 
@@ -88,7 +88,7 @@ func runHistory(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	case len(o.skew) > 0 && !o.all:
 		return exit.Usagef("--skew needs --all, because it only corrects the timeline")
 	}
-	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -236,14 +236,14 @@ func (r *historyRun) reads(topic string, partition int32) bool {
 
 // open reads the metadata. It does not require partition directories, since a controller has none.
 func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt incident.Options) (*session, error) {
-	s := &session{app: r.app, c: c, metadataFirst: true}
+	s := &session{app: r.app, req: requestOn(cmd, args), in: &r.o.input, c: c, metadataFirst: true}
 	if !s.anyLogDir() {
 		s.explainErrors()
 		c.Close()
-		return nil, s.nothingFound(args)
+		return nil, s.nothingFound()
 	}
 	opt.Compare, opt.Match = true, r.reads
-	return s, s.open(cmd, args, &r.o.input, opt, 0) // historyCase adds the bytes of the logs that it needs
+	return s, s.open(contextOf(cmd), opt, 0) // historyCase adds the bytes of the logs that it needs
 }
 
 // checkSelection makes sure that --topic and --partition name something.

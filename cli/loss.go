@@ -49,28 +49,28 @@ for all chosen partitions, and the summary to standard error.` + pathHelp + exit
 			if o.csv && (a.JSON || cmd.Flags().Changed("shard")) {
 				return exit.Usagef("--csv cannot be combined with --json or --shard")
 			}
-			return judging(a, &o.input, &o.judge, o, lossCase)(cmd, args)
+			return oldJudging(a, &o.input, &o.judge, o, lossCase)(cmd, args)
 		},
 	}
 	cmd.Flags().BoolVar(&o.csv, "csv", false, "print the lost offsets of each partition as CSV; ranges include both ends")
-	addInputFlags(&o.input, cmd.Flags())
-	addManifestFlag(&o.input, cmd.Flags())
+	bindInputFlags(&o.input, cmd.Flags())
+	bindManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
-	addFullFlag(cmd)
-	addShardFlag(cmd)
+	addFullFlag(cmd.Flags())
+	addShardFlag(cmd.Flags())
 	return cmd
 }
 
 // lossCase runs the verb on discovered inputs.
 func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *lossOptions, opt incident.Options) error {
 	opt.Compare, opt.Hanging = true, true
-	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	return s.answer(ctx, cmd, args, shard.Question{Verb: "loss", CSV: o.csv})
+	return s.answer(ctx, shard.Question{Verb: "loss", CSV: o.csv})
 }
 
 func lossOutput(s *session, q shard.Question) verbOutput {

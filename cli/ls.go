@@ -30,8 +30,8 @@ The logs are read, because only the last batch shows where a log ends.` + pathHe
 		Args:    needPaths,
 		RunE:    func(cmd *cobra.Command, args []string) error { return runLs(cmd.Context(), a, cmd, args, o) },
 	}
-	addInputFlags(&o.input, cmd.Flags())
-	addFullFlag(cmd)
+	bindInputFlags(&o.input, cmd.Flags())
+	addFullFlag(cmd.Flags())
 	return cmd
 }
 
@@ -45,7 +45,7 @@ func runLs(ctx context.Context, a *console.App, cmd *cobra.Command, args []strin
 
 // lsCase runs the verb on discovered inputs.
 func lsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *lsOptions) error {
-	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{})
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, incident.Options{})
 	if err != nil {
 		return err
 	}

@@ -32,8 +32,8 @@ a folder of such files; - is standard input.` + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error { return runMerge(a, cmd, args, judge.known) },
 	}
 	judge.addKnownFlag(cmd.Flags())
-	addFullFlag(cmd)
-	addMetricsFlag(cmd)
+	addFullFlag(cmd.Flags())
+	addMetricsFlag(cmd.Flags())
 	return cmd
 }
 
@@ -57,13 +57,13 @@ func runMerge(a *console.App, cmd *cobra.Command, files, knownFiles []string) er
 	if err := original.ParseFlags(append(m.Flags, "--tmp-dir", m.TmpDir)); err != nil {
 		return fmt.Errorf("the shards' flags: %w", err)
 	}
-	m.Paths.Again = followUpOnDisk(original, m.Args, m.Unpacked, m.Scope.Bundles != "")
+	m.Paths.Again = requestOn(original, m.Args).CommandsOnDisk(m.Unpacked, m.Scope.Bundles != "")
 	m.Paths.Unused = console.UnusedPaths(m.Paths.OutDir)
 	if cmd.Flags().Changed("full") {
 		m.Paths.Full, _ = cmd.Flags().GetBool("full")
 	}
 	a.Fail(m.Status)
-	s := &session{app: a, c: m.Incident.Case, inc: m.Incident, scope: m.Scope, paths: &m.Paths, progress: a.NewProgress(0), findings: m.Findings, merged: m}
+	s := &session{app: a, req: requestOf(cmd), c: m.Incident.Case, inc: m.Incident, scope: m.Scope, paths: &m.Paths, progress: a.NewProgress(0), findings: m.Findings, merged: m}
 	if !a.JSON { // text states this in its scope line
 		s.c.Notes = slices.DeleteFunc(s.c.Notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteBundles })
 	}

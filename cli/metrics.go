@@ -11,8 +11,8 @@ import (
 	"kafsck/internal/base/exit"
 )
 
-func addMetricsFlag(cmd *cobra.Command) {
-	cmd.Flags().String("metrics", "", "also write Prometheus metrics to `FILE`, replacing it atomically")
+func addMetricsFlag(f *pflag.FlagSet) {
+	f.String("metrics", "", "also write Prometheus metrics to `FILE`, replacing it atomically")
 }
 
 // beginMetrics finds --metrics before the command line is validated, so that a mistake in another

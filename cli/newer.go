@@ -3,20 +3,16 @@ package cli
 import (
 	"fmt"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/broker"
 	"kafsck/logdir"
 )
 
 // newerReleaseNote says which model stands in for a --kafka that is newer than kafsck.
-func newerReleaseNote(cmd *cobra.Command) []logdir.Note {
-	if f := cmd.Flags().Lookup("kafka"); f != nil {
-		if v, ok := f.Value.(*versionFlag); ok && broker.Version(*v).Newer() {
-			return []logdir.Note{{Kind: logdir.NoteNewerKafka, Text: fmt.Sprintf("Kafka %s is newer than this kafsck, so kafsck assumed Kafka %s%s", v, broker.Latest, confluentHint(broker.Version(*v)))}}
-		}
+func newerReleaseNote(v broker.Version) []logdir.Note {
+	if !v.Newer() {
+		return nil
 	}
-	return nil
+	return []logdir.Note{{Kind: logdir.NoteNewerKafka, Text: fmt.Sprintf("Kafka %s is newer than this kafsck, so kafsck assumed Kafka %s%s", v, broker.Latest, confluentHint(v))}}
 }
 
 // confluentHint names the Kafka in the release of Confluent Platform that has this number, or returns "".

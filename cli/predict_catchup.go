@@ -72,8 +72,8 @@ first, with whether they were committed. Nothing is changed.` + pathHelp + exitH
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runCatchup(cmd.Context(), a, cmd, args, o) },
 	}
-	addInputFlags(&o.input, cmd.Flags())
-	addFullFlag(cmd)
+	bindInputFlags(&o.input, cmd.Flags())
+	addFullFlag(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addKnownFlag(cmd.Flags())
 	f := cmd.Flags()
@@ -106,7 +106,7 @@ func runCatchup(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		}
 		how.Follower = &o.follower
 	}
-	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func runCatchup(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 
 // catchupCase runs the verb on discovered inputs.
 func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *catchupOptions, opt incident.Options, how incident.CatchupOptions) error {
-	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}

@@ -29,20 +29,6 @@ type predictLeaderOptions struct {
 	all        bool
 }
 
-// versionFlag is --kafka.
-type versionFlag broker.Version
-
-func (f *versionFlag) String() string { return broker.Version(*f).String() }
-func (f *versionFlag) Type() string   { return "VERSION" }
-
-func (f *versionFlag) Set(s string) error {
-	v, err := broker.ParseVersion(s)
-	if err == nil {
-		*f = versionFlag(v)
-	}
-	return err
-}
-
 func newPredictLeaderCommand(a *console.App) *cobra.Command {
 	o := &predictLeaderOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
@@ -72,15 +58,15 @@ leader can stay and whose followers drop nothing.` + pathHelp + exitHelp(
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runPredictLeader(cmd.Context(), a, cmd, args, o) },
 	}
-	addInputFlags(&o.input, cmd.Flags())
-	addManifestFlag(&o.input, cmd.Flags())
+	bindInputFlags(&o.input, cmd.Flags())
+	bindManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	cmd.Flags().Var(&o.kafka, "kafka", "release of the brokers, such as 3.9: it decides how followers truncate")
 	cmd.Flags().StringVar(&o.withRepair, "with-repair", "", "predict as if the leader-epoch-checkpoint files had been repaired first; the only value is \"`epochs`\"")
 	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition, including those where nothing is at stake")
 	cmd.Flags().StringVar(&o.out, "out", "", "write the steps and the election files for all partitions to the new `DIR`")
-	addFullFlag(cmd)
+	addFullFlag(cmd.Flags())
 	return cmd
 }
 
@@ -88,7 +74,7 @@ func runPredictLeader(ctx context.Context, a *console.App, cmd *cobra.Command, a
 	if o.withRepair != "" && o.withRepair != "epochs" {
 		return exit.Usagef("--with-repair %s: want epochs", o.withRepair)
 	}
-	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -102,7 +88,7 @@ func predictLeaderCase(ctx context.Context, a *console.App, cmd *cobra.Command, 
 		Version: broker.Version(o.kafka), VersionGiven: cmd.Flags().Changed("kafka"), Repaired: o.withRepair != "",
 		Regenerate: repair.RegeneratedEpochs,
 	}
-	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}

@@ -72,8 +72,8 @@ already (KAFKA-16082).` + pathHelp + exitHelp(
 		RunE: takingServerLogs(a, &o.judge, func(cmd *cobra.Command, args []string) error { return runPredictStart(cmd.Context(), a, cmd, args, o) }),
 	}
 	f := cmd.Flags()
-	addInputFlags(&o.input, f)
-	addManifestFlag(&o.input, f)
+	bindInputFlags(&o.input, f)
+	bindManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that will start, such as 3.9 or 2.8")
@@ -81,7 +81,7 @@ already (KAFKA-16082).` + pathHelp + exitHelp(
 	f.BoolVar(&o.unclean, "unclean", false, "assume a crash, even with .kafka_cleanshutdown")
 	f.BoolVar(&o.oneBroker, "one-broker", false, "treat all log directories as disks of one broker, regardless of their meta.properties")
 	f.BoolVar(&o.all, "all", false, "show every partition and every action, including harmless ones")
-	addFullFlag(cmd)
+	addFullFlag(cmd.Flags())
 	return cmd
 }
 
@@ -89,7 +89,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	if o.clean && o.unclean {
 		return exit.Usagef("--clean and --unclean contradict each other")
 	}
-	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		return triageCase(ctx, a, cmd, c, args, &triageOptions{o.input, judgeOptions{failOn: severityFlag(finding.Warning)}}, opt)
 	}
 	opt.Hanging = true
-	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
@@ -19,17 +17,17 @@ import (
 )
 
 // readProgress reads the exports and plans that the flags name or the folder has.
-func (s *session) readProgress(cmd *cobra.Command) (err error) {
-	if cmd.Flags().Lookup(savedFlag) == nil {
+func (s *session) readProgress() (err error) {
+	if !s.req.Takes(statement.Saved) {
 		return nil
 	}
 	if err := folder.RefusePlainRead(s.c); err != nil {
 		return err
 	}
-	s.done, err = folder.ReadProgress(&s.paths.Progress, s.app, s.inc, s.run, filesOf(cmd, savedFlag), filesOf(cmd, appliedFlag))
+	s.done, err = folder.ReadProgress(&s.paths.Progress, s.app, s.inc, s.run, s.req.Saved, s.req.Applied)
 	s.paths.Saved = s.done.NewestExport()
 	s.paths.Applied = s.done.Applied
-	s.paths.Progress.Lasting = flagStatements(cmd).Where(func(x statement.Statement) bool {
+	s.paths.Progress.Lasting = s.req.Stated.Where(func(x statement.Statement) bool {
 		return x.Flag.Row().Lifetime == statement.UntilClosed && x.Flag != statement.Saved && x.Flag != statement.Applied
 	}).Words()
 	return err
@@ -45,17 +43,8 @@ func (s *session) readExport(name string, read func() (*input.SavedFile, error))
 	return err
 }
 
-// acceptedTopics returns a function that reports whether the operator has given up the missing records of a topic.
-func acceptedTopics(cmd *cobra.Command) func(topic string) bool {
-	if run := incidentOf(cmd); run != nil {
-		return run.AcceptsDeletion
-	}
-	patterns := input.Patterns(flagStatements(cmd).Values(statement.AcceptLoss))
-	return func(topic string) bool { return len(patterns) > 0 && patterns.Match(topic) }
-}
-
 // notePlan stores in a new plan how the incident goes on after it. out is the plan's file.
-func (s *session) notePlan(cmd *cobra.Command, plan *repair.Plan, out string) {
+func (s *session) notePlan(plan *repair.Plan, out string) {
 	p := s.paths.Progress
 	p.Applied = append(slices.Clip(p.Applied), runbook.Planned{File: out})
 	if s.run != nil && plan.Saved == "" && report.HasRecordsToSave(s.paths, &s.scope) {
@@ -65,8 +54,8 @@ func (s *session) notePlan(cmd *cobra.Command, plan *repair.Plan, out string) {
 	plan.Continuation = p.Continuation()
 	if s.run == nil {
 		c := plan.Continuation
-		lasting := flagStatements(cmd).Where(func(x statement.Statement) bool { return x.Flag.Row().Lifetime != statement.ThisCommand })
-		c.Flags = append(c.Flags, carried(lasting, cmd.Root(), c.Flags).Words()...)
+		lasting := s.req.Stated.Where(func(x statement.Statement) bool { return x.Flag.Row().Lifetime != statement.ThisCommand })
+		c.Flags = append(c.Flags, s.req.Verbs.Carried(lasting, "", c.Flags).Words()...)
 	}
 	plan.Continuation.CommandConfig = s.paths.CommandConfig
 	plan.Continuation.EvidenceMs = folder.MomentOf(s.inc).TimeMs
@@ -77,8 +66,8 @@ func (s *session) notePlan(cmd *cobra.Command, plan *repair.Plan, out string) {
 }
 
 // earlierEvidence returns the paths of each evidence that this run has to account for.
-func (s *session) earlierEvidence(cmd *cobra.Command) ([][]string, error) {
-	before := filesOf(cmd, beforeFlag)
+func (s *session) earlierEvidence() ([][]string, error) {
+	before := s.req.Before
 	switch {
 	case len(before) == 1 && folder.Is(before[0]):
 		f, err := folder.Open(before[0])
@@ -98,7 +87,7 @@ func (s *session) earlierEvidence(cmd *cobra.Command) ([][]string, error) {
 			return nil, exit.Usagef("--before and the PATHs both have %s, so it would be compared with itself", paths[at]).Hint("give the first evidence to --before, and new copies as PATH")
 		}
 		return [][]string{before}, nil
-	case s.run != nil && (s.run.IsRecovered() || cmd.Flags().Changed("missing")):
+	case s.run != nil && (s.run.IsRecovered() || s.req.Missing):
 		return s.run.Earlier(), nil
 	}
 	return nil, nil
@@ -118,7 +107,7 @@ func (s *session) settleIncident(ctx context.Context, v *verdict.Case) error {
 	}
 	x.Open = s.run != nil && runbook.IsOpen(report.Steps(s.paths, &s.scope, ""))
 	s.app.Fail(v.Status())
-	if !s.closes || s.app.Bits != 0 || s.paths.Unfiltered != "" {
+	if !s.req.Close || s.app.Bits != 0 || s.paths.Unfiltered != "" {
 		x.Closed = x.Closed && s.app.Bits == 0
 		return nil
 	}

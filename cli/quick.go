@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,13 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
+	"kafsck/cli/internal/statement"
 	"kafsck/finding"
 	"kafsck/internal/base/threshold"
-	"kafsck/internal/base/visible"
 )
 
-const quickFlag = "quick"
+const quickFlag = string(statement.Quick)
 
 // quickVerbs are the commands that take --quick; the first is kafsck PATH.
 var quickVerbs = []string{"", verdictVerb, "ls", "loss", "diff", "epochs", "history", "predict start", "predict leader", "predict catchup", "export", "repair", "repair plan", "report"}
@@ -30,12 +29,6 @@ func addQuickFlags(root *cobra.Command) {
 		verbOf(root, strings.Fields(verb)).Flags().Bool(quickFlag, false,
 			"read only the ends of each log, its leader changes and the ranges where replicas differ; damage elsewhere goes unseen")
 	}
-}
-
-// isQuick returns the value of --quick, or false for a verb without the flag.
-func isQuick(cmd *cobra.Command) bool {
-	quick, _ := cmd.Flags().GetBool(quickFlag)
-	return quick
 }
 
 // quickProbeBytes lets tests make the probes so small that a quick read skips parts of tiny recorded logs.
@@ -53,8 +46,8 @@ const preliminaryMinBytes, preliminaryMinBytesPerLog = 64 << 20, 1 << 20
 const preliminaryDelay = 2 * time.Second
 
 // wantsPreliminary reports whether somebody at a terminal waits for a full read that a quick one can precede.
-func (s *session) wantsPreliminary(cmd *cobra.Command, logBytes int64) bool {
-	fullRead := cmd.Flags().Lookup(quickFlag) != nil && !isQuick(cmd) && !s.opt.FilesOnly
+func (s *session) wantsPreliminary(logBytes int64) bool {
+	fullRead := s.req.Takes(statement.Quick) && !s.req.Quick && !s.opt.FilesOnly
 	if !fullRead || !s.progress.Shown() || s.scope.Bundles != "" || s.shard.Count > 0 {
 		return false
 	}
@@ -69,9 +62,9 @@ func (s *session) wantsPreliminary(cmd *cobra.Command, logBytes int64) bool {
 
 // showPreliminary prepares the quick verdict, and shows it on standard error unless the full read ends first. The size
 // of the inputs cannot predict that, because disks vary too much in speed.
-func (s *session) showPreliminary(cmd *cobra.Command) {
+func (s *session) showPreliminary(ctx context.Context) {
 	began := time.Now()
-	text, err := s.quickVerdict(cmd.Context(), cmd)
+	text, err := s.quickVerdict(ctx)
 	if err != nil {
 		return // the full run meets the same error, and reports it
 	}
@@ -80,7 +73,7 @@ func (s *session) showPreliminary(cmd *cobra.Command) {
 }
 
 // quickVerdict returns the text of "kafsck --quick" for the inputs of the session, which it leaves unchanged.
-func (s *session) quickVerdict(ctx context.Context, cmd *cobra.Command) (string, error) {
+func (s *session) quickVerdict(ctx context.Context) (string, error) {
 	bar := s.app.NewBar("quick read", 0)
 	defer bar.Finish()
 	opt := withTriageChecks(s.c, s.opt)
@@ -91,8 +84,8 @@ func (s *session) quickVerdict(ctx context.Context, cmd *cobra.Command) (string,
 	var out bytes.Buffer
 	app := &console.App{Stdout: &out, Stderr: &out, Version: s.app.Version, Bits: s.app.Bits}
 	paths := *s.paths
-	paths.Full, paths.Again = false, withQuick(cmd.Root(), s.paths.Again)
-	quick := &session{app: app, c: s.c, paths: &paths, progress: new(console.Progress), read: s.read}
+	paths.Full, paths.Again = false, withQuick(s.req.Verbs, s.paths.Again)
+	quick := &session{app: app, req: s.req, in: s.in, c: s.c, paths: &paths, progress: new(console.Progress), read: s.read}
 	if err := quick.readCluster(ctx, opt); err != nil {
 		return "", err
 	}
@@ -102,9 +95,9 @@ func (s *session) quickVerdict(ctx context.Context, cmd *cobra.Command) (string,
 }
 
 // withQuick wraps again, so that the commands it returns have --quick wherever their verb accepts it.
-func withQuick(root *cobra.Command, again func(verb string, extra ...string) string) func(string, ...string) string {
+func withQuick(verbs request.Verbs, again func(verb string, extra ...string) string) func(string, ...string) string {
 	return func(verb string, extra ...string) string {
-		if verbOf(root, append([]string{verb}, extra...)).Flags().Lookup(quickFlag) != nil {
+		if verbs[verbs.Named(append([]string{verb}, extra...)...)][statement.Quick] {
 			extra = append(extra[:len(extra):len(extra)], "--"+quickFlag)
 		}
 		return again(verb, extra...)
@@ -112,13 +105,11 @@ func withQuick(root *cobra.Command, again func(verb string, extra ...string) str
 }
 
 // fullRunCommand returns the command for the full verdict after a run with --quick, else "".
-func fullRunCommand(cmd *cobra.Command, args []string) string {
-	if !isQuick(cmd) {
+func fullRunCommand(r *request.Request) string {
+	if !r.Quick {
 		return ""
 	}
-	words := slices.DeleteFunc(followUpWords(cmd, "", nil), func(w string) bool { return w == "--"+quickFlag })
-	for _, a := range args {
-		words = append(words, input.NotFlag(a))
-	}
-	return visible.Command(words...)
+	full := r.Without(statement.Quick)
+	full.Folder = nil // the folder may have stored --quick, so the command names its evidence
+	return full.Command("")
 }

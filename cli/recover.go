@@ -13,6 +13,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/recovery"
 	"kafsck/cli/internal/remote"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
@@ -52,7 +53,7 @@ neither --via nor --bootstrap-server.` + exitHelp(
 			if len(args) != 1 || args[0] == "" {
 				return exit.Usagef("kafsck recover needs one FOLDER for the incident, which may be new").Hint("kafsck recover incident-1 --nodes FILE")
 			}
-			if err := refuseConflicts(cmd); err != nil {
+			if err := requestOf(cmd).RefuseConflicts(); err != nil {
 				return err
 			}
 			if o.Via, err = remote.ParseVia(via); err != nil {
@@ -64,7 +65,7 @@ neither --via nor --bootstrap-server.` + exitHelp(
 				}
 			}
 			o.Folder = input.NotFlag(filepath.Clean(args[0]))
-			o.Stated = flagStatements(cmd).Where(func(s statement.Statement) bool { return s.Flag != statement.Quick })
+			o.Stated = requestOf(cmd).Stated.Where(func(s statement.Statement) bool { return s.Flag != statement.Quick })
 			o.QuickProbeBytes = quickProbeBytes()
 			o.Verbs = nestedVerbs{resources: typedFlags(cmd, resourceFlags...)}
 			own := typedFlags(cmd, slices.Concat([]string{"nodes", "via", "node-binary", "bootstrap-server", "yes", quickFlag}, resourceFlags)...)
@@ -87,7 +88,7 @@ neither --via nor --bootstrap-server.` + exitHelp(
 			f.AddFlag(flag)
 		}
 	}
-	f.Lookup(commandConfigFlag).Usage = "`FILE` with client properties for TLS or SASL"
+	f.Lookup(string(statement.CommandConfig)).Usage = "`FILE` with client properties for TLS or SASL"
 	return cmd
 }
 
@@ -115,9 +116,9 @@ func (v nestedVerbs) Execute(ctx context.Context, a *console.App, args []string)
 }
 
 func (nestedVerbs) Tails(ctx context.Context, a *console.App, folder string, leaders []string) ([]collect.Request, error) {
-	var named leaderFlag
+	var named request.LeaderIDs
 	for _, value := range leaders {
-		if err := named.add(value); err != nil {
+		if err := named.Set(value); err != nil {
 			return nil, err
 		}
 	}

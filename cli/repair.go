@@ -60,8 +60,8 @@ the log directory is read as with --quick.` + exitHelp(
 	f.Var(&x.plan.kafka, "kafka", "the `RELEASE` of Kafka that will run on the result (default: inferred from the files)")
 	f.Var(&x.plan.input.Brokers, "broker", "broker id of a directory without meta.properties (repeatable)")
 	x.plan.judge.addFlags(f)
-	addRemoteSegmentsFlag(cmd, &x.plan.remote)
-	addFullFlag(cmd)
+	bindRemoteSegmentsFlag(cmd, &x.plan.remote)
+	addFullFlag(cmd.Flags())
 	cmd.AddCommand(newRepairEpochsCommand(a))
 	cmd.AddCommand(newRepairPlanCommand(a))
 	cmd.AddCommand(newRepairApplyCommand(a))
@@ -118,8 +118,8 @@ Inputs are opened read-only and never changed.` + exitHelp(
 	f.StringVar(&o.source, "source", "merge", "\"`headers`\" takes entries only from the batches; \"merge\" also uses the old file and other replicas")
 	f.BoolVar(&o.keepTail, "keep-empty-tail", false, "keep the entry of a leader that has written nothing (it starts at the log end)")
 	f.BoolVar(&o.changed, "changed", false, "write only the files whose epochs differ from those that Kafka loads now")
-	addRemoteSegmentsFlag(cmd, &o.remote)
-	addInputFlags(&o.input, f)
+	bindRemoteSegmentsFlag(cmd, &o.remote)
+	bindInputFlags(&o.input, f)
 	return cmd
 }
 
@@ -189,7 +189,7 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 		c.Close()
 		return err
 	}
-	s, err := openCase(a, cmd, c, args, &in, incident.Options{RemoteSegments: remote})
+	s, err := oldOpenCase(a, cmd, c, args, &in, incident.Options{RemoteSegments: remote})
 	if err != nil {
 		return err
 	}

@@ -114,7 +114,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	opt := apply.Options{Out: o.out, KeepOut: repairrun.ExistingPaths(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace, Command: o.command(args)}
 	if a.Aftermath = console.NothingWritten; o.patches != "" {
 		opt.Out = o.patches
-		return writePatches(ctx, a, plan, opt, commandConfigOf(cmd))
+		return writePatches(ctx, a, plan, opt, requestOf(cmd).CommandConfig)
 	}
 	if o.inPlace {
 		a.Aftermath = console.NothingChanged
@@ -136,7 +136,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	if err != nil {
 		return err
 	}
-	return printApplied(ctx, a, done, time.Since(began), append(o.command(args), "--patches", "patches"), commandConfigOf(cmd))
+	return printApplied(ctx, a, done, time.Since(began), append(o.command(args), "--patches", "patches"), requestOf(cmd).CommandConfig)
 }
 
 // refuseUnwritable refuses a repair in place of a directory that this user cannot change. planCommand writes planFile, or

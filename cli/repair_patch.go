@@ -91,5 +91,5 @@ func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *
 	if !done.Complete() {
 		a.Fail(exit.Findings)
 	}
-	return printApplied(ctx, a, done, time.Since(began), nil, commandConfigOf(cmd))
+	return printApplied(ctx, a, done, time.Since(began), nil, requestOf(cmd).CommandConfig)
 }

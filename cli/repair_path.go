@@ -62,7 +62,7 @@ func (x *pathRepair) run(cmd *cobra.Command, args []string) (err error) {
 	case x.target.Partitions != nil:
 		return x.repair(cmd.Context(), x.target.Dirs, true)
 	case x.target.NodeFiles && !cmd.Flags().Changed(quickFlag):
-		err = cmd.Flags().Set(quickFlag, "true")
+		err = requestOf(cmd).State(statement.Quick, statement.On)
 	}
 	if err != nil {
 		return err
@@ -82,7 +82,7 @@ func (x *pathRepair) command(flags ...string) []string {
 
 // typedFlags leaves out a --quick that the PATHs imply.
 func (x *pathRepair) typedFlags() []string {
-	return flagStatements(x.cmd).Where(func(s statement.Statement) bool { return s.Flag != statement.Quick || !x.target.NodeFiles }).Words()
+	return requestOf(x.cmd).Stated.Where(func(s statement.Statement) bool { return s.Flag != statement.Quick || !x.target.NodeFiles }).Words()
 }
 
 // repeatWithLogDirs names the log directories in place of a foreign folder such as lost+found, which is gone once it has

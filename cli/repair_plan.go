@@ -105,8 +105,8 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
 		RunE: func(cmd *cobra.Command, args []string) error { return runRepairPlan(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
-	addInputFlags(&o.input, f)
-	addManifestFlag(&o.input, f)
+	bindInputFlags(&o.input, f)
+	bindManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
 	o.judge.addStoppedFlag(f)
 	o.judge.addKnownFlag(f)
@@ -122,9 +122,9 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
 	f.BoolVar(&o.all, "all", false, "also plan what a broker would fix at its next start, and remove harmless leftovers")
 	o.reinstate.addFlags(f)
-	addRemoteSegmentsFlag(cmd, &o.remote)
-	addFullFlag(cmd)
-	addMaxTimeoutFlag(cmd, &o.judge)
+	bindRemoteSegmentsFlag(cmd, &o.remote)
+	addFullFlag(cmd.Flags())
+	bindMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
 }
 
@@ -179,7 +179,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		return err
 	}
 	plan.Paths, plan.Manifest, plan.Saved = args, s.scope.Manifest, s.paths.Saved
-	s.notePlan(cmd, plan, o.out)
+	s.notePlan(plan, o.out)
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
 	}
@@ -222,7 +222,7 @@ func (o *repairPlanOptions) open(a *console.App, cmd *cobra.Command, args []stri
 	opt.Files, opt.Tell, opt.Compare, opt.Transactions = true, true, true, true
 	opt.Records = report.Level(o.level) == report.LevelRecords
 	opt.NowMs = time.Now().UnixMilli()
-	return openCase(a, cmd, c, args, &o.input, opt)
+	return oldOpenCase(a, cmd, c, args, &o.input, opt)
 }
 
 // build judges the inputs and plans their repair. Pass the error to work.end.

@@ -111,7 +111,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		return err
 	}
 	defer file.Close()
-	c, judging, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	c, judging, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		return err
 	}
 	judging.Files, judging.Compare, judging.DivergencesOnly, judging.Transactions = r.rebuild, r.rebuild, true, true
-	s, err := openCase(a, cmd, c, args, &o.input, judging)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, judging)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 			return err
 		}
 		defer earlier.Close()
-		opt.Earlier, opt.EarlierTyped = incident.Open(earlier, incident.Options{Transactions: true, Quick: isQuick(cmd)}), input.Locate(earlier)
+		opt.Earlier, opt.EarlierTyped = incident.Open(earlier, incident.Options{Transactions: true, Quick: requestOf(cmd).Quick}), input.Locate(earlier)
 	}
 	var plan *repair.Plan
 	if r.rebuild {
@@ -164,7 +164,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		return err
 	}
 	plan.Paths, plan.Manifest = slices.Concat(args, r.with), s.scope.Manifest
-	s.notePlan(cmd, plan, o.out)
+	s.notePlan(plan, o.out)
 	if err := repairrun.CheckFits(plan); err != nil {
 		return err
 	}

@@ -63,12 +63,12 @@ when, what was lost for good, and what each application has to know.` + pathHelp
 	f.IntVar(&o.records, "records", 0, "show the keys and values of the first `N` lost records of each partition")
 	f.Var(&o.values, "value-format", "how --records shows them: "+words.Join(report.ValueFormats, ", "))
 	addSchemasFlag(f, &o.schemas)
-	addInputFlags(&o.input, f)
-	addManifestFlag(&o.input, f)
+	bindInputFlags(&o.input, f)
+	bindManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
 	o.judge.addFailOnFlag(f)
-	addMaxTimeoutFlag(cmd, &o.judge)
+	bindMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
 }
 
@@ -78,7 +78,7 @@ func runReport(a *console.App, cmd *cobra.Command, args []string, o *reportOptio
 	case write == nil:
 		return exit.Usagef("report needs --out with a name that ends in .html or .md")
 	case a.JSON:
-		return exit.Usagef("report has no --json").Hint("%s", followUpCommand(cmd, args)("", "--json"))
+		return exit.Usagef("report has no --json").Hint("%s", requestOn(cmd, args).Command("", "--json"))
 	case o.records < 0 || o.records == 0 && cmd.Flags().Changed("value-format"):
 		return exit.Usagef("to show keys and values, give --records a number above 0")
 	}
@@ -110,14 +110,14 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 	if err != nil {
 		return nil, err
 	}
-	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return nil, err
 	}
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
 	opt.CountsPartial = true
 	opt.RetentionAtMs = presentMs(c)
-	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return nil, err
 	}

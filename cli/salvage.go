@@ -22,7 +22,6 @@ import (
 
 type salvageOptions struct {
 	input        input.Options
-	leaders      leadersFlag
 	prefer       string
 	kafka        versionFlag
 	out          string
@@ -81,10 +80,10 @@ for kafsck repair apply. Cluster metadata are not salvaged.
 		},
 	}
 	f := cmd.Flags()
-	addInputFlags(&o.input, f)
-	addFullFlag(cmd)
-	addManifestFlag(&o.input, f)
-	o.leaders.addTo(f)
+	bindInputFlags(&o.input, f)
+	addFullFlag(cmd.Flags())
+	bindManifestFlag(&o.input, f)
+	addLeaderFlag(f)
 	addCommandConfigFlag(f)
 	f.StringVar(&o.prefer, "prefer", "", "if replicas diverge, follow this `BROKER` (id or folder) in every partition that it has")
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that will run on the result, such as 3.9")
@@ -106,7 +105,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	if err != nil {
 		return err
 	}
-	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{Leaders: o.leaders.ids, Compare: true})
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, incident.Options{Leaders: requestOf(cmd).Leaders.IDs, Compare: true})
 	if err != nil {
 		return err
 	}
@@ -115,7 +114,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	if !cmd.Flags().Changed("kafka") && len(s.inc.Clusters) == 1 {
 		release, _ = s.inc.Clusters[0].ReleaseFor(release, false)
 	}
-	prefer, err := s.brokerOf("--prefer", o.prefer, &o.input)
+	prefer, err := s.brokerOf("--prefer", o.prefer)
 	if err != nil {
 		return err
 	}
@@ -138,7 +137,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	if len(plan.Salvaged.Partitions) == 0 {
 		a.ComplainAll(work.unread)
 		s.explainErrors()
-		return s.nothingFound(args)
+		return s.nothingFound()
 	}
 	a.Fail(planverdict.SalvageStatus(plan.Salvaged))
 	plan.Paths, plan.Manifest = args, s.scope.Manifest

@@ -27,7 +27,7 @@ import (
 // runSalvageScan looks for batches in a file.
 func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *salvageOptions) error {
 	switch {
-	case o.prefer != "" || len(o.leaders.values()) > 0:
+	case o.prefer != "" || len(requestOf(cmd).Leaders.Values()) > 0:
 		return exit.Usagef("--prefer and --leader cannot be used with --scan, where the PATHs only identify which partition a batch belongs to")
 	case o.input.Manifest != "":
 		return exit.Usagef("--manifest cannot be used with --scan; the plan of a scan records the file's SHA-256 itself")
@@ -85,7 +85,7 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	}
 	t := &report.Carving{Carving: found, PlanFile: o.plan, Typed: args, WithOut: scanAgain(cmd, o, args)}
 	t.Join = func(partition string, dirs []string) string {
-		return followUpCommand(cmd, append(slices.Clone(args), dirs...))("salvage", "--partition", partition, "--out", "joined")
+		return requestOf(cmd).On(slices.Concat(args, dirs)...).Command("salvage", "--partition", partition, "--out", "joined")
 	}
 	if why := file.Changed(o.scan); why != "" {
 		found.KnownErrors = append(found.KnownErrors, logdir.PathError{Path: o.scan, Err: errors.New(why)})
@@ -147,7 +147,7 @@ func carvedBytes(t *repair.Carving) int64 {
 
 // scanAgain returns the command that writes what the scan found, with those flags of this run that affect it.
 func scanAgain(cmd *cobra.Command, o *salvageOptions, args []string) string {
-	words := append([]string{"kafsck", "salvage", "--scan", o.scan}, statedOf(cmd).Words()...)
+	words := append([]string{"kafsck", "salvage", "--scan", o.scan}, requestOf(cmd).InForce().Words()...)
 	for _, p := range args {
 		words = append(words, input.NotFlag(p))
 	}

@@ -12,13 +12,12 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/manifestrun"
 	"kafsck/cli/internal/metrics"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
 	"kafsck/cli/internal/statement"
 	"kafsck/finding"
@@ -38,6 +37,8 @@ import (
 // printers need.
 type session struct {
 	app      *console.App
+	req      *request.Request
+	in       *input.Options // the partitions that are judged
 	c        *logdir.Case
 	inc      *incident.Incident
 	opt      incident.Options // with which inc was opened
@@ -65,7 +66,6 @@ type session struct {
 	earlier     []*logdir.Case
 	evidence    *evidenceLog // nil without a closing check
 	firstLosses []byte       // as kafsck loss --json writes them
-	closes      bool
 
 	shard       shard.Spec
 	shardWriter *shard.Writer    // nil unless a shard writes JSON
@@ -74,18 +74,14 @@ type session struct {
 }
 
 // openCase opens a session for a verb that judges the selected partitions.
-func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.Options, opt incident.Options) (*session, error) {
-	s := &session{app: a, c: c, shard: shardOf(cmd)}
-	unmatched, err := s.selectPartitions(args, in, &opt)
+func openCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, in *input.Options, opt incident.Options) (*session, error) {
+	s := &session{app: a, req: r, in: in, c: c, shard: r.Shard}
+	unmatched, err := s.selectPartitions(&opt)
 	if err != nil {
 		c.Close()
 		return nil, err
 	}
-	if in.Manifest == "" && cmd.Flags().Changed("manifest") {
-		c.Close()
-		return nil, exit.Usagef("--manifest needs the name of a checksum file")
-	}
-	if s.scope.Manifest, err = manifestrun.Cite(cmd.Context(), a, in.Manifest, args); err != nil {
+	if s.scope.Manifest, err = manifestrun.Cite(ctx, a, in.Manifest, r.Paths); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -101,32 +97,32 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 		c.Notes = append(c.Notes, input.RepairNotes(c, in)...)
 	}
 	logBytes := input.LogBytes(c, in.Selects)
-	if err := s.open(cmd, args, in, opt, logBytes/int64(max(s.shard.Count, 1))); err != nil {
+	if err := s.open(ctx, opt, logBytes/int64(max(s.shard.Count, 1))); err != nil {
 		return nil, err
 	}
 	if s.scope.Bundles != "" && a.JSON {
-		c.Notes = append(c.Notes, logdir.Note{Kind: logdir.NoteBundles, Paths: args, Text: s.scope.Bundles})
+		c.Notes = append(c.Notes, logdir.Note{Kind: logdir.NoteBundles, Paths: r.Paths, Text: s.scope.Bundles})
 	}
 	s.scope.MetadataLogs = s.metadataLogs()
-	if s.wantsPreliminary(cmd, logBytes) {
-		s.showPreliminary(cmd)
+	if s.wantsPreliminary(logBytes) {
+		s.showPreliminary(ctx)
 	}
 	return s, nil
 }
 
 // open applies the flags that all verbs share, and reads the cluster's state. logBytes is how much the progress bar
 // expects. After an error the session is closed.
-func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt incident.Options, logBytes int64) error {
-	opt.Quick, opt.QuickProbeBytes = opt.Quick || isQuick(cmd), quickProbeBytes()
-	s.run = incidentOf(cmd)
+func (s *session) open(ctx context.Context, opt incident.Options, logBytes int64) error {
+	opt.Quick, opt.QuickProbeBytes = opt.Quick || s.req.Quick, quickProbeBytes()
+	s.run = s.req.Folder
 	opt.StoppedUnlessProved = input.RepairedAfterCrash(s.c) || s.run.PlannedAfterCrash()
-	if opt.Known == nil && (s.run != nil || cmd.Flags().Changed(beforeFlag)) {
+	if opt.Known == nil && (s.run != nil || len(s.req.Before) > 0) {
 		opt.Known = new(incident.KnownList) // the closing check adds to it
 	}
 	s.progress = s.app.NewProgress(logBytes)
 	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
 	allowForReplicas(s.c, 0)
-	if err := s.openIncident(cmd, args, in, opt); err != nil {
+	if err := s.openIncident(ctx, opt); err != nil {
 		s.close()
 		return err
 	}
@@ -134,29 +130,29 @@ func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt
 }
 
 // openIncident reads the cluster's state, and how far the operator has come.
-func (s *session) openIncident(cmd *cobra.Command, args []string, in *input.Options, opt incident.Options) error {
-	if err := leadersOf(cmd).resolve(s.c, in, &opt); err != nil {
+func (s *session) openIncident(ctx context.Context, opt incident.Options) error {
+	if err := s.req.ResolveLeaders(s.c, s.in, &opt); err != nil {
 		return err
 	}
-	opt.Recovering = incidentOf(cmd) != nil || len(filesOf(cmd, beforeFlag)) > 0
-	name, open, err := s.findIncidents(cmd, args, &opt)
+	opt.Recovering = s.run != nil || len(s.req.Before) > 0
+	name, open, err := s.findIncidents(&opt)
 	if err == nil {
-		err = s.readCluster(cmd.Context(), opt)
+		err = s.readCluster(ctx, opt)
 	}
 	if err != nil {
 		return err
 	}
-	s.c.Notes = slices.Concat(s.c.Notes, s.inc.Notes, newerReleaseNote(cmd))
-	s.paths = s.newPaths(cmd, args, in, &opt)
-	s.scope.Evidence, s.scope.FirstEvidence = s.shownEvidence(cmd)
-	if folder.CanKeep(s.inc, statedOf(cmd)) {
+	s.c.Notes = slices.Concat(s.c.Notes, s.inc.Notes, newerReleaseNote(s.req.Kafka))
+	s.paths = s.newPaths(&opt)
+	s.scope.Evidence, s.scope.FirstEvidence = s.shownEvidence()
+	if folder.CanKeep(s.inc, s.req.InForce()) {
 		s.paths.NewFolder = name
 		s.paths.FolderExists = open
 	}
-	if err := cmp.Or(s.readProgress(cmd), s.checkClosing(cmd, in), s.checkAcceptedTopics(cmd)); err != nil || s.run == nil {
+	if err := cmp.Or(s.readProgress(), s.checkClosing(ctx), s.checkAcceptedTopics()); err != nil || s.run == nil {
 		return err
 	}
-	return s.run.RecordStatements(cmd.Context(), s.inc) // only now are they known to fit the inputs
+	return s.run.RecordStatements(ctx, s.inc) // only now are they known to fit the inputs
 }
 
 // readCluster reads the cluster's state, checks the brokers that flags name against it, and counts the inputs.
@@ -208,7 +204,8 @@ func (s *session) close() {
 
 // selectPartitions checks that some partition is selected, and that --leader names only selected ones. It returns the
 // filters that match nothing.
-func (s *session) selectPartitions(args []string, in *input.Options, opt *incident.Options) (unmatched []logdir.PathError, err error) {
+func (s *session) selectPartitions(opt *incident.Options) (unmatched []logdir.PathError, err error) {
+	in := s.in
 	all := 0
 	names := map[string]bool{}
 	for p := range s.c.AllPartitions() {
@@ -235,7 +232,7 @@ func (s *session) selectPartitions(args []string, in *input.Options, opt *incide
 	}
 	if all == 0 && !s.answersWithoutPartitions(opt) {
 		s.explainErrors()
-		return nil, s.nothingFound(args)
+		return nil, s.nothingFound()
 	}
 	if all > 0 && len(names) == 0 {
 		s.explainErrors()
@@ -367,7 +364,7 @@ const maxBrokerNames = 12
 
 // brokerOf finds the copies of the broker that a flag names by id or folder, or nil for an empty name. It is
 // bad usage if there is none, or it has no selected partition.
-func (s *session) brokerOf(flag, name string, in *input.Options) ([]*logdir.Broker, error) {
+func (s *session) brokerOf(flag, name string) ([]*logdir.Broker, error) {
 	if name == "" {
 		return nil, nil
 	}
@@ -391,7 +388,7 @@ func (s *session) brokerOf(flag, name string, in *input.Options) ([]*logdir.Brok
 		return nil, exit.Usagef("%s %s: that folder has brokers %s; give a broker id", flag, name, strings.Join(list, ", "))
 	}
 	for p := range s.c.AllPartitions() {
-		if in.Selects(p.Topic, p.Partition) && slices.Contains(named, p.LogDir.Broker) {
+		if s.in.Selects(p.Topic, p.Partition) && slices.Contains(named, p.LogDir.Broker) {
 			return named, nil
 		}
 	}
@@ -418,7 +415,8 @@ func (s *session) metadataLogs() int {
 }
 
 // nothingFound is the answer to inputs without any partition.
-func (s *session) nothingFound(args []string) error {
+func (s *session) nothingFound() error {
+	args := s.req.Paths
 	what := "no partition directory (NAME-NUMBER with .log files or a leader-epoch-checkpoint)"
 	switch {
 	case s.metadataLogs() > 0:
@@ -528,22 +526,22 @@ func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) 
 }
 
 // newPaths returns the settings with which the printers name things and decide how much to show.
-func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, opt *incident.Options) *report.Paths {
-	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
-	stopped := statedOf(cmd).Last(statement.Stopped) == statement.On
+func (s *session) newPaths(opt *incident.Options) *report.Paths {
+	r := s.req
+	stopped := r.InForce().Last(statement.Stopped) == statement.On
 	table := nodes.Of(s.inc)
 	withoutDirectory, unread := splitErrors(s.errors())
 	return &report.Paths{
 		WithoutDirectory: withoutDirectory, UnreadPaths: unread, HasEmptyFolder: slices.ContainsFunc(s.c.Errors, logdir.PathError.HasNoLogDir),
-		Unused: console.UnusedPaths(outDir(cmd, args)), Unfiltered: unfilteredCommand(cmd, args, in), Down: opt.Down, Freed: opt.Freed,
-		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
-		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
-		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: commandConfigOf(cmd), ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: outDir(cmd, args),
-		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: typedPaths(cmd, args),
-		Accepts: acceptedTopics(cmd), Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
-		ByPartition:     len(in.Topics) > 0,
+		Unused: console.UnusedPaths(r.OutDir()), Unfiltered: s.unfilteredCommand(), Down: opt.Down, Freed: opt.Freed,
+		Typed: input.Locate(s.c), Again: r.CommandsOnDisk(s.unpacked(), s.scope.Bundles != ""),
+		Ambiguous: input.AmbiguousNames(s.c, s.in), Mixed: report.MixedClusters(s.c.Brokers),
+		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: r.CommandConfig, ReleaseNamed: r.NamesKafka(), Full: r.Full, Proof: len(s.in.Partitions) > 0, OutDir: r.OutDir(),
+		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: r.TypedPaths(),
+		Accepts: r.Accepts, Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
+		ByPartition:     len(s.in.Topics) > 0,
 		TakeSteps:       s.app.TakeSteps,
-		InFull:          fullRunCommand(cmd, args),
+		InFull:          fullRunCommand(r),
 		LacksPartitions: s.lacksPartitions, Nodes: table, WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}
 }

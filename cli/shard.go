@@ -4,27 +4,13 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/spf13/cobra"
-
-	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/metrics"
 	"kafsck/cli/internal/shard"
+	"kafsck/finding"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 	"kafsck/report"
 )
-
-func addShardFlag(cmd *cobra.Command) {
-	cmd.Flags().Var(&shard.Spec{}, "shard", "check only part K of N of the partitions, counting from 1; kafsck merge combines the shards' --json output")
-}
-
-// shardOf returns the value of --shard, or the zero value.
-func shardOf(cmd *cobra.Command) shard.Spec {
-	if f := cmd.Flags().Lookup("shard"); f != nil {
-		return *f.Value.(*shard.Spec)
-	}
-	return shard.Spec{}
-}
 
 // shardedOutputs are the outputs of the verbs that can be split. A run and a merge share them.
 var shardedOutputs = map[string]func(*session, shard.Question) verbOutput{
@@ -32,7 +18,7 @@ var shardedOutputs = map[string]func(*session, shard.Question) verbOutput{
 }
 
 // answer runs a verb that takes --shard.
-func (s *session) answer(ctx context.Context, cmd *cobra.Command, args []string, q shard.Question) error {
+func (s *session) answer(ctx context.Context, q shard.Question) error {
 	var inputs metrics.Inputs
 	if s.app.Metrics != nil || s.shard.Count > 0 {
 		inputs = metrics.Inputs{History: metrics.HistoryOf(s.inc), SkippedSegments: verdict.SkippedSegments(s.c)}
@@ -40,10 +26,9 @@ func (s *session) answer(ctx context.Context, cmd *cobra.Command, args []string,
 	switch {
 	case s.shard.Count == 0:
 	case s.app.JSON:
-		tmpDir, _ := cmd.Flags().GetString("tmp-dir")
 		s.app.JSONBegun = true
 		s.shardWriter = shard.NewWriter(s.app.Stdout, s.app.Version, s.shard, shard.Run{
-			Question: q, Flags: resultFlags(cmd), Args: args, TmpDir: tmpDir, Unpacked: input.UnpackedInputs(s.c, args, brokersOf(cmd)),
+			Question: q, Flags: s.resultFlags(q), Args: s.req.Paths, TmpDir: s.req.Resources.TmpDir, Unpacked: s.unpacked(),
 			Paths: *s.paths, Scope: s.scope, Status: verdict.Status(s.app.Bits), Findings: s.findings, Metrics: inputs,
 		}, s.inc)
 	case !s.app.Quiet:
@@ -70,19 +55,20 @@ func (s *session) writeAnswer(ctx context.Context, q shard.Question, inputs metr
 }
 
 // resultFlags are the flags on which all shards of a run must agree.
-func resultFlags(cmd *cobra.Command) []string {
-	flags := statedOf(cmd).Words()
-	for _, name := range []string{"fail-on", "level", "all"} {
-		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && f.Value.String() != f.DefValue {
-			flags = append(flags, "--"+name+"="+f.Value.String())
-		}
+func (s *session) resultFlags(q shard.Question) []string {
+	flags := s.req.InForce().Words()
+	checksFiles := q.Verb == "triage" || q.Verb == "check"
+	if checksFiles && q.FailOn != finding.Warning {
+		flags = append(flags, "--fail-on="+q.FailOn.String())
 	}
-	if f := cmd.Flags().Lookup("remote-segments"); f != nil {
-		for partition, files := range sorted(*f.Value.(*input.RemoteListFlag)) {
-			for _, file := range files {
-				flags = append(flags, "--remote-segments", partition+"="+file)
-			}
-		}
+	if q.Verb == "check" && q.Level != report.LevelBatches {
+		flags = append(flags, "--level="+string(q.Level))
+	}
+	if s.opt.All {
+		flags = append(flags, "--all=true")
+	}
+	for _, value := range s.req.Remote.Values() {
+		flags = append(flags, "--remote-segments", value)
 	}
 	return flags
 }

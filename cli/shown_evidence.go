@@ -2,20 +2,19 @@ package cli
 
 import (
 	"slices"
-
-	"github.com/spf13/cobra"
+	"strings"
 
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/visible"
 )
 
 // views are the verbs that only show one evidence of an incident's folder.
-var views = []string{"history", "epochs", "diff", "loss", "groups", "txns", "check", "ls"}
+var views = []string{"history", "epochs", "diff", "loss", "groups", "txns", "check", "ls", "repair epochs"}
 
 // shownEvidence says which evidence of a folder a view shows, and how to see the first. It returns "" for the command if
 // that is the one that is shown.
-func (s *session) shownEvidence(cmd *cobra.Command) (text, command string) {
-	if s.run == nil || !slices.Contains(views, cmd.Name()) {
+func (s *session) shownEvidence() (text, command string) {
+	if s.run == nil || !slices.Contains(views, s.req.Verb) {
 		return "", ""
 	}
 	text = "This shows " + visible.Word(s.run.Latest().Dir)
@@ -26,5 +25,5 @@ func (s *session) shownEvidence(cmd *cobra.Command) (text, command string) {
 	if !s.run.Closed() {
 		text += "; the incident is still open"
 	}
-	return text + ". For the first:", runbook.OnPaths(s.run.Earlier()[0]...)(cmd.Name())
+	return text + ". For the first:", runbook.OnPaths(s.run.Earlier()[0]...)(strings.TrimPrefix(s.req.Verb, "repair "))
 }

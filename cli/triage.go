@@ -10,7 +10,9 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
+	"kafsck/cli/internal/statement"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -25,7 +27,7 @@ type triageOptions struct {
 	judge judgeOptions
 }
 
-const verdictVerb = "verdict"
+const verdictVerb = request.Verdict
 
 var verdictExitHelp = exitHelp(
 	"0  nothing is wrong",
@@ -67,29 +69,29 @@ func giveVerdict(a *console.App, cmd *cobra.Command, checkArgs cobra.PositionalA
 		if err := checkArgs(cmd, args); err != nil {
 			return err
 		}
-		return takingServerLogs(a, &o.judge, judging(a, &o.input, &o.judge, o, triageCase))(cmd, args)
+		return takingServerLogs(a, &o.judge, oldJudging(a, &o.input, &o.judge, o, triageCase))(cmd, args)
 	}
-	addInputFlags(&o.input, cmd.Flags())
-	addManifestFlag(&o.input, cmd.Flags())
+	bindInputFlags(&o.input, cmd.Flags())
+	bindManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
 	o.judge.addFailOnFlag(cmd.Flags())
 	o.judge.addReleaseFlag(cmd.Flags())
-	addMaxTimeoutFlag(cmd, &o.judge)
+	bindMaxTimeoutFlag(cmd, &o.judge)
 	addClosingFlags(cmd.Flags())
 	cmd.Flags().String(keepFlag, "", "keep the evidence, and the records that some replica lacks, in the incident's folder `DIR`; then go on there")
-	cmd.Flags().Var(new(sizeFlag), keepLimitFlag, "keep only ranges of records up to this size (default: ask if all together exceed 1GiB)")
+	cmd.Flags().Var(new(sizeFlag), string(statement.KeepLimit), "keep only ranges of records up to this size (default: ask if all together exceed 1GiB)")
 	cmd.Flags().Bool(closeFlag, false, "run the closing check on the folder of an incident, and record there that it has passed")
 	cmd.Flags().Bool(scriptFlag, false, "print only a shell script with Kafka's own commands for the aborts and the planned resets")
-	addFullFlag(cmd)
-	addShardFlag(cmd)
-	addMetricsFlag(cmd)
+	addFullFlag(cmd.Flags())
+	addShardFlag(cmd.Flags())
+	addMetricsFlag(cmd.Flags())
 }
 
 // triageCase runs the verb on discovered inputs.
 func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *triageOptions, opt incident.Options) error {
-	s, err := openCase(a, cmd, c, args, &o.input, withTriageChecks(c, opt))
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, withTriageChecks(c, opt))
 	if err != nil {
 		return err
 	}
@@ -97,13 +99,12 @@ func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	if cmd.Flags().Changed(keepFlag) {
 		s.keeper = s.run.NewKeeper()
 	}
-	s.closes = cmd.Flags().Changed(closeFlag)
 	script, _ := cmd.Flags().GetBool(scriptFlag)
 	if script && a.JSON {
 		return exit.Usagef("--script prints a shell script, so it cannot be used with --json")
 	}
 	a.Quiet = a.Quiet || script
-	if err := s.answer(ctx, cmd, args, triageQuestion(s, finding.Severity(o.judge.failOn))); err != nil || !script {
+	if err := s.answer(ctx, triageQuestion(s, finding.Severity(o.judge.failOn))); err != nil || !script {
 		return err
 	}
 	// The script is about the incident, so what the verdict says of that is no failure.

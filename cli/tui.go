@@ -51,7 +51,7 @@ A single file that is no segment is shown as dump prints it.
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runTUI(cmd.Context(), a, cmd, args, o) },
 	}
-	addInputFlags(&o.input, cmd.Flags())
+	bindInputFlags(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	cmd.Flags().Var(&o.kafka, "kafka", "the `RELEASE` of Kafka to assume for predictions, such as 3.9 or 2.8")
@@ -123,7 +123,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 		return exit.Usagef("--theme %s: want dark, light or plain", b.theme)
 	}
 	input.OpenArchivesEarly(a, b.args)
-	again := followUpCommand(b.cmd, b.args)
+	again := requestOn(b.cmd, b.args).Command
 	a.Aftermath = "the browser was closed"
 	// Unlike other verbs, the browser is of no use without its terminal, even under nohup.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
@@ -162,7 +162,7 @@ func textVerbs(b browse) string {
 	if b.tour != nil {
 		return "kafsck demo shows the same as text"
 	}
-	return fmt.Sprintf("for text or --json output, use %s, or the commands ls, check, diff, loss, epochs, dump and history (see kafsck --help)", followUpCommand(b.cmd, b.args)(""))
+	return fmt.Sprintf("for text or --json output, use %s, or the commands ls, check, diff, loss, epochs, dump and history (see kafsck --help)", requestOn(b.cmd, b.args).Command(""))
 }
 
 // open finds the inputs and reads their metadata; nothing is judged yet.
@@ -180,7 +180,7 @@ func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 	opt := b.judge
 	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true
 	opt.RetentionAtMs = presentMs(c)
-	s, err := openCase(quiet, b.cmd, c, b.args, b.input, opt)
+	s, err := oldOpenCase(quiet, b.cmd, c, b.args, b.input, opt)
 	if err != nil {
 		return nil, err
 	}

@@ -86,17 +86,17 @@ open for longer than transaction.max.timeout.ms.` + pathHelp + exitHelp(
   kafsck txns --state hanging --json copies/
   kafsck txns --transactional-id 'billing-*' copies/`,
 		Args: needPaths,
-		RunE: judging(a, &o.input, &o.judge, o, txnsCase),
+		RunE: oldJudging(a, &o.input, &o.judge, o, txnsCase),
 	}
 	f := cmd.Flags()
-	addInputFlags(&o.input, f)
-	addFullFlag(cmd)
+	bindInputFlags(&o.input, f)
+	addFullFlag(cmd.Flags())
 	o.judge.addFlags(f)
 	f.BoolVar(&o.all, "all", false, "also show finished transactions, and partitions that have only finished ones")
 	f.Var(&o.producers, "producer-id", "only transactions of this producer id (repeatable)")
 	f.Var(&o.ids, "transactional-id", "only transactions of transactional ids that match, such as 'billing-*' (repeatable)")
 	f.Var(&o.states, "state", "only transactions that are open, hanging, committed or aborted (repeatable)")
-	addMaxTimeoutFlag(cmd, &o.judge)
+	bindMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
 }
 
@@ -120,7 +120,7 @@ func (o *txnsOptions) keeps(state string, x *replica.Transaction, id string) boo
 // txnsCase runs the verb on discovered inputs.
 func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *txnsOptions, opt incident.Options) error {
 	opt.Transactions = true
-	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}

@@ -144,7 +144,7 @@ segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error { return runUsage(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
-	addInputFlags(&o.input, f)
+	bindInputFlags(&o.input, f)
 	f.Var(&o.judge.serverProperties, "server-properties", "read the brokers' settings for retention and compaction from this `FILE` (repeatable)")
 	f.Var(&o.at, "at", "evaluate retention at this `TIME`, such as 2026-11-30T10:00Z or +3d (default: now)")
 	f.Var(&o.set, "set", "show what this topic setting would delete, such as retention.ms=86400000 (repeatable)")
@@ -157,17 +157,17 @@ segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
 }
 
 func runUsage(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *usageOptions) error {
-	opt := usage.Options{CommandConfig: commandConfigOf(cmd), Set: o.set, Named: o.input.Topics, NamedPartitions: o.input.Partitions,
+	opt := usage.Options{CommandConfig: requestOf(cmd).CommandConfig, Set: o.set, Named: o.input.Topics, NamedPartitions: o.input.Partitions,
 		Records: report.Level(o.level) == report.LevelRecords, Selects: o.input.Selects,
 		Release: func(cl *incident.Cluster) broker.Version {
 			v, _ := cl.ReleaseFor(broker.Version(o.kafka), cmd.Flags().Changed("kafka"))
 			return v
 		}}
-	c, how, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	c, how, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
-	s, err := openCase(a, cmd, c, args, &o.input, how)
+	s, err := oldOpenCase(a, cmd, c, args, &o.input, how)
 	if err != nil {
 		return err
 	}

@@ -31,6 +31,8 @@ type Request struct {
 	Folder *folder.Run
 
 	Purpose
+	// IsView is set by loss and diff, which answer only for the selected partitions. The other verbs judge entire nodes.
+	IsView bool
 	// Keep is the folder that --keep names.
 	Keep      string
 	Close     bool

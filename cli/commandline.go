@@ -1,0 +1,157 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
+	"kafsck/cli/internal/shard"
+	"kafsck/cli/internal/statement"
+	"kafsck/internal/base/exit"
+)
+
+// This file turns a parsed command line into a request. The flags that several verbs share are read only here. A verb's
+// own flags are bound to its options, which its RunE completes.
+
+// verbFunc does the work of a verb whose own flags are in an O.
+type verbFunc[O any] func(context.Context, *console.App, *request.Request, O) error
+
+// runVerb reads the command line, and runs a verb on it.
+func runVerb[O any](a *console.App, cmd *cobra.Command, args []string, o O, run verbFunc[O]) error {
+	r, err := openRequest(a, cmd, args)
+	if err != nil {
+		return err
+	}
+	return run(cmd.Context(), a, r, o)
+}
+
+// openRequest reads the command line. Every verb that reads log directories takes the folder of an incident as its PATH.
+func openRequest(a *console.App, cmd *cobra.Command, args []string) (*request.Request, error) {
+	r, err := readRequest(cmd, args)
+	if err != nil || !r.Takes(statement.Broker) {
+		return r, err
+	}
+	return r, r.Open(a)
+}
+
+// readRequest returns what the flags of a command and its PATHs ask for.
+func readRequest(cmd *cobra.Command, args []string) (*request.Request, error) {
+	flags := cmd.Flags()
+	r := &request.Request{
+		Verb: verbName(cmd), Verbs: request.Verbs{}, Usage: cmd.UseLine(), Paths: args,
+		Purpose: request.PurposeOf(givenIn(flags)),
+		Keep:    textOf(flags, keepFlag), Close: isOn(flags, closeFlag), Full: isOn(flags, fullFlag),
+		Resources: request.Resources{TmpDir: textOf(flags, "tmp-dir"), Memory: textOf(flags, "memory")},
+	}
+	listVerbs(cmd.Root(), r.Verbs)
+	r.Resources.Jobs, _ = flags.GetInt("jobs")
+	if flags.Changed(shardFlag) {
+		r.Shard = *flags.Lookup(shardFlag).Value.(*shard.Spec)
+	}
+	for _, row := range statement.Table {
+		// A switch that is set to false is a statement too, because it takes back the one in a folder.
+		if !flags.Changed(string(row.Flag)) {
+			continue
+		}
+		for _, value := range valuesOf(flags.Lookup(string(row.Flag))) {
+			if err := r.State(row.Flag, value); err != nil {
+				return nil, exit.Usagef("%v", err)
+			}
+		}
+	}
+	if flags.Changed(string(statement.Manifest)) && r.Input.Manifest == "" {
+		return nil, exit.Usagef("--manifest needs the name of a checksum file")
+	}
+	return r, nil
+}
+
+// verbName returns the words of a command after "kafsck".
+func verbName(cmd *cobra.Command) string {
+	return strings.Join(strings.Fields(cmd.CommandPath())[1:], " ")
+}
+
+// listVerbs enters a command and all below it.
+func listVerbs(cmd *cobra.Command, verbs request.Verbs) {
+	takes := map[statement.Flag]bool{}
+	for _, row := range statement.Table {
+		if cmd.Flags().Lookup(string(row.Flag)) != nil {
+			takes[row.Flag] = true
+		}
+	}
+	verbs[verbName(cmd)] = takes
+	for _, sub := range cmd.Commands() {
+		listVerbs(sub, verbs)
+	}
+}
+
+// verbOf returns the command that the words name, or root if they name none.
+func verbOf(root *cobra.Command, words []string) *cobra.Command {
+	verb := root
+	for _, w := range words {
+		i := slices.IndexFunc(verb.Commands(), func(c *cobra.Command) bool { return c.Name() == w })
+		if i < 0 {
+			break
+		}
+		verb = verb.Commands()[i]
+	}
+	return verb
+}
+
+// givenIn returns a function that reports whether a flag was typed. A switch counts only if it is true.
+func givenIn(flags *pflag.FlagSet) func(name string) bool {
+	return func(name string) bool {
+		if !flags.Changed(name) {
+			return false
+		}
+		return flags.Lookup(name).Value.Type() != "bool" || isOn(flags, name)
+	}
+}
+
+// textOf returns the value of a flag, or "" if the verb lacks it.
+func textOf(flags *pflag.FlagSet, name string) string {
+	if f := flags.Lookup(name); f != nil {
+		return f.Value.String()
+	}
+	return ""
+}
+
+// valuesOf returns each value of a flag in the form that the flag accepts.
+func valuesOf(f *pflag.Flag) (values []string) {
+	switch v := f.Value.(type) {
+	case *input.FileList:
+		return *v
+	case *input.RemoteListFlag:
+		return v.Values()
+	case *input.Patterns:
+		return *v
+	case pflag.SliceValue:
+		return v.GetSlice()
+	case *brokerIDsFlag:
+		for _, id := range *v {
+			values = append(values, fmt.Sprint(id))
+		}
+	case *input.BrokerFlag:
+		for _, b := range *v {
+			values = append(values, fmt.Sprintf("%d=%s", b.ID, b.Path))
+		}
+	case *request.Leaders:
+		return v.Values()
+	case *input.ServerLogFlag:
+		for _, l := range *v {
+			if l.Broker >= 0 {
+				l.Path = fmt.Sprintf("%d=%s", l.Broker, l.Path)
+			}
+			values = append(values, l.Path)
+		}
+	default:
+		return []string{v.String()}
+	}
+	return values
+}
