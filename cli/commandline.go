@@ -23,6 +23,9 @@ import (
 // verbFunc does the work of a verb whose own flags are in an O.
 type verbFunc[O any] func(context.Context, *console.App, *request.Request, O) error
 
+// noOptions are those of a verb that has only shared flags.
+type noOptions struct{}
+
 // runVerb reads the command line, and runs a verb on it.
 func runVerb[O any](a *console.App, cmd *cobra.Command, args []string, o O, run verbFunc[O]) error {
 	r, err := openRequest(a, cmd, args)

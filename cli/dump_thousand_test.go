@@ -16,6 +16,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
+	"kafsck/cli/internal/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
@@ -59,7 +60,7 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 			return triageCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &triageOptions{judge: judge}, incident.Options{})
 		},
 		"ls": func(a *console.App, c *logdir.Case) error {
-			return lsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &lsOptions{})
+			return lsCase(context.Background(), a, &request.Request{Verb: "ls", Paths: []string{"x"}}, c)
 		},
 		"dump": func(a *console.App, c *logdir.Case) error {
 			defer c.Close()

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
@@ -62,7 +63,7 @@ func TestFailedReads(t *testing.T) {
 			return epochsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &epochsOptions{})
 		},
 		"ls": func(a *console.App, c *logdir.Case) error {
-			return lsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &lsOptions{})
+			return lsCase(context.Background(), a, &request.Request{Verb: "ls", Paths: []string{"x"}}, c)
 		},
 	}
 	for verb, command := range commands {

@@ -21,7 +21,7 @@ import (
 // This file serves the verbs that do not take a request yet.
 
 // convertedVerbs take a request.
-var convertedVerbs = []string{}
+var convertedVerbs = []string{"ls"}
 
 type requestKey struct{}
 

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -14,10 +15,7 @@ import (
 	"kafsck/report"
 )
 
-type lsOptions struct{ input input.Options }
-
 func newLsCommand(a *console.App) *cobra.Command {
-	o := &lsOptions{}
 	cmd := &cobra.Command{
 		Use:   "ls PATH...",
 		Short: "List brokers, log directories and partitions: offsets, epochs, sizes, state",
@@ -28,24 +26,24 @@ The logs are read, because only the last batch shows where a log ends.` + pathHe
 			"2  something could not be read"),
 		Example: `  kafsck ls copies/`,
 		Args:    needPaths,
-		RunE:    func(cmd *cobra.Command, args []string) error { return runLs(cmd.Context(), a, cmd, args, o) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, noOptions{}, runLs) },
 	}
-	bindInputFlags(&o.input, cmd.Flags())
+	addInputFlags(cmd.Flags())
 	addFullFlag(cmd.Flags())
 	return cmd
 }
 
-func runLs(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *lsOptions) error {
-	c, err := input.Discover(a, args, o.input.Brokers)
+func runLs(ctx context.Context, a *console.App, r *request.Request, _ noOptions) error {
+	c, err := input.Discover(a, r.Paths, r.Input.Brokers)
 	if err != nil {
 		return err
 	}
-	return lsCase(ctx, a, cmd, c, args, o)
+	return lsCase(ctx, a, r, c)
 }
 
 // lsCase runs the verb on discovered inputs.
-func lsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *lsOptions) error {
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, incident.Options{})
+func lsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case) error {
+	s, err := openCase(ctx, a, r, c, &r.Input, incident.Options{})
 	if err != nil {
 		return err
 	}
