@@ -12,6 +12,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
@@ -19,7 +20,6 @@ import (
 )
 
 type epochsOptions struct {
-	input input.Options
 	all   bool
 	ascii bool
 }
@@ -45,10 +45,10 @@ A PATH may also be a leader-epoch-checkpoint without its log, under any name.` +
 		Example: `  kafsck epochs copies/
   kafsck epochs --all --partition orders-3 broker-1/ broker-2/`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runEpochs(cmd.Context(), a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runEpochs) },
 	}
-	bindInputFlags(&o.input, cmd.Flags())
-	bindManifestFlag(&o.input, cmd.Flags())
+	addInputFlags(cmd.Flags())
+	addManifestFlag(cmd.Flags())
 	addLeaderFlag(cmd.Flags())
 	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition and every epoch")
 	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "draw bars with ASCII characters (the default if the locale is not UTF-8)")
@@ -56,17 +56,17 @@ A PATH may also be a leader-epoch-checkpoint without its log, under any name.` +
 	return cmd
 }
 
-func runEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *epochsOptions) error {
-	c, err := input.DiscoverSelected(a, args, &o.input)
+func runEpochs(ctx context.Context, a *console.App, r *request.Request, o *epochsOptions) error {
+	c, err := input.DiscoverSelected(a, r.Paths, &r.Input)
 	if err != nil {
 		return err
 	}
-	return epochsCase(ctx, a, cmd, c, args, o)
+	return epochsCase(ctx, a, r, c, o)
 }
 
 // epochsCase runs the verb on discovered inputs.
-func epochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *epochsOptions) error {
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, incident.Options{Leaders: requestOf(cmd).Leaders.IDs})
+func epochsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *epochsOptions) error {
+	s, err := openCase(ctx, a, r, c, &r.Input, incident.Options{Leaders: r.Leaders.IDs})
 	if err != nil {
 		return err
 	}

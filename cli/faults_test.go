@@ -60,7 +60,7 @@ func TestFailedReads(t *testing.T) {
 			return historyCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &historyOptions{all: true}, incident.Options{})
 		},
 		"epochs": func(a *console.App, c *logdir.Case) error {
-			return epochsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &epochsOptions{})
+			return epochsCase(context.Background(), a, &request.Request{Verb: "epochs", Paths: []string{"x"}}, c, &epochsOptions{})
 		},
 		"ls": func(a *console.App, c *logdir.Case) error {
 			return lsCase(context.Background(), a, &request.Request{Verb: "ls", Paths: []string{"x"}}, c)
