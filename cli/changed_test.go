@@ -13,6 +13,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
@@ -33,7 +34,7 @@ func TestChangedWhileRead(t *testing.T) {
 	}
 	verbs := map[string]func(a *console.App, c *logdir.Case) error{
 		"check": func(a *console.App, c *logdir.Case) error {
-			return checkCase(t.Context(), a, newCheckCommand(a), c, []string{dir}, &checkOptions{level: "batches"}, incident.Options{})
+			return checkCase(t.Context(), a, &request.Request{Verb: "check", Paths: []string{dir}}, c, &checkOptions{level: "batches"}, incident.Options{})
 		},
 		"triage": func(a *console.App, c *logdir.Case) error {
 			return triageCase(t.Context(), a, &cobra.Command{Use: "kafsck"}, c, []string{dir}, &triageOptions{}, incident.Options{})

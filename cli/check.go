@@ -9,6 +9,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
 	"kafsck/finding"
 	"kafsck/incident"
@@ -20,11 +21,8 @@ import (
 
 // checkOptions are the flags of kafsck check.
 type checkOptions struct {
-	input input.Options
-	judge judgeOptions
-	level levelFlag
-	// remote lists the remote segments of partitions.
-	remote input.RemoteListFlag
+	level  levelFlag
+	failOn finding.Severity
 }
 
 // levelFlag is --level.
@@ -61,16 +59,16 @@ a crash that the next start repairs are only notes.
   kafsck check --level records --topic orders copies/
   kafsck explain batch-crc-mismatch`,
 		Args: needPaths,
-		RunE: oldJudging(a, &o.input, &o.judge, o, checkCase),
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, judging(checkCase)) },
 	}
-	bindInputFlags(&o.input, cmd.Flags())
-	bindManifestFlag(&o.input, cmd.Flags())
-	o.judge.addFlags(cmd.Flags())
-	o.judge.addKnownFlag(cmd.Flags())
-	o.judge.addFailOnFlag(cmd.Flags())
-	o.judge.addReleaseFlag(cmd.Flags())
-	bindMaxTimeoutFlag(cmd, &o.judge)
-	bindRemoteSegmentsFlag(cmd, &o.remote)
+	addInputFlags(cmd.Flags())
+	addManifestFlag(cmd.Flags())
+	addJudgeFlags(cmd.Flags())
+	addKnownFlag(cmd.Flags())
+	addFailOnFlag(cmd.Flags(), &o.failOn)
+	addReleaseFlag(cmd.Flags())
+	addMaxTimeoutFlag(cmd.Flags())
+	addRemoteSegmentsFlag(cmd.Flags())
 	cmd.Flags().Var(&o.level, "level", "how deeply to check: files, batches or records")
 	addFullFlag(cmd.Flags())
 	addShardFlag(cmd.Flags())
@@ -79,27 +77,28 @@ a crash that the next start repairs are only notes.
 }
 
 // checkCase runs the verb on discovered inputs.
-func checkCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *checkOptions, opt incident.Options) error {
+func checkCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *checkOptions, opt incident.Options) error {
 	var err error
-	if opt.RemoteSegments, err = o.remote.Read(a, c); err != nil {
+	if opt.RemoteSegments, err = r.Remote.Read(a, c); err != nil {
 		return err
 	}
 	level := report.Level(o.level)
 	if err := input.RefuseBundles(c, "--level records"); err != nil && level == report.LevelRecords {
 		return err
 	}
+	opt.Release = r.Kafka
 	opt.Files, opt.Tell = true, true
 	opt.Compare, opt.FilesOnly = level != report.LevelFiles, level == report.LevelFiles
 	opt.Records = level == report.LevelRecords
 	opt.Transactions = level != report.LevelFiles
 	opt.NowMs = time.Now().UnixMilli()
 	opt.RetentionAtMs = presentMs(c)
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
+	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	return s.answer(ctx, shard.Question{Verb: "check", FailOn: finding.Severity(o.judge.failOn), Level: level})
+	return s.answer(ctx, shard.Question{Verb: "check", FailOn: o.failOn, Level: level})
 }
 
 func checkOutput(s *session, q shard.Question) verbOutput {

@@ -54,7 +54,7 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 	judge := judgeOptions{failOn: severityFlag(finding.Warning)}
 	verbs := map[string]func(a *console.App, c *logdir.Case) error{
 		"check": func(a *console.App, c *logdir.Case) error {
-			return checkCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &checkOptions{level: levelFlag(report.LevelBatches), judge: judge}, incident.Options{})
+			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, &checkOptions{level: levelFlag(report.LevelBatches), failOn: finding.Warning}, incident.Options{})
 		},
 		"triage": func(a *console.App, c *logdir.Case) error {
 			return triageCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &triageOptions{judge: judge}, incident.Options{})

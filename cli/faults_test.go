@@ -46,12 +46,12 @@ func TestFailedReads(t *testing.T) {
 			return lossCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &lossOptions{}, incident.Options{})
 		},
 		"check": func(a *console.App, c *logdir.Case) error {
-			o := &checkOptions{level: levelFlag(report.LevelRecords), judge: judgeOptions{failOn: severityFlag(finding.Warning)}}
-			return checkCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{})
+			o := &checkOptions{level: levelFlag(report.LevelRecords), failOn: finding.Warning}
+			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, o, incident.Options{})
 		},
 		"check files": func(a *console.App, c *logdir.Case) error {
-			o := &checkOptions{level: levelFlag(report.LevelFiles), judge: judgeOptions{failOn: severityFlag(finding.Warning)}}
-			return checkCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{})
+			o := &checkOptions{level: levelFlag(report.LevelFiles), failOn: finding.Warning}
+			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, o, incident.Options{})
 		},
 		"history": func(a *console.App, c *logdir.Case) error {
 			return historyCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &historyOptions{}, incident.Options{})
