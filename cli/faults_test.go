@@ -43,7 +43,7 @@ func TestFailedReads(t *testing.T) {
 			return diffCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &diffOptions{}, incident.Options{})
 		},
 		"loss": func(a *console.App, c *logdir.Case) error {
-			return lossCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &lossOptions{}, incident.Options{})
+			return lossCase(context.Background(), a, &request.Request{Verb: "loss", Paths: []string{"x"}}, c, &lossOptions{}, incident.Options{})
 		},
 		"check": func(a *console.App, c *logdir.Case) error {
 			o := &checkOptions{level: levelFlag(report.LevelRecords), failOn: finding.Warning}

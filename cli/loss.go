@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
 	"kafsck/finding"
 	"kafsck/incident"
@@ -19,9 +19,7 @@ import (
 )
 
 type lossOptions struct {
-	input input.Options
-	judge judgeOptions
-	csv   bool
+	csv bool
 }
 
 func newLossCommand(a *console.App) *cobra.Command {
@@ -45,27 +43,30 @@ for all chosen partitions, and the summary to standard error.` + pathHelp + exit
   kafsck loss --server-log logs/broker-1.log --server-log logs/broker-2.log.gz copies/
   kafsck loss --topic 'orders*' --acks acks.jsonl copies/broker-1 copies/broker-2`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if o.csv && (a.JSON || cmd.Flags().Changed("shard")) {
-				return exit.Usagef("--csv cannot be combined with --json or --shard")
-			}
-			return oldJudging(a, &o.input, &o.judge, o, lossCase)(cmd, args)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runLoss) },
 	}
 	cmd.Flags().BoolVar(&o.csv, "csv", false, "print the lost offsets of each partition as CSV; ranges include both ends")
-	bindInputFlags(&o.input, cmd.Flags())
-	bindManifestFlag(&o.input, cmd.Flags())
-	o.judge.addFlags(cmd.Flags())
-	o.judge.addGradeFlags(cmd.Flags())
+	addInputFlags(cmd.Flags())
+	addManifestFlag(cmd.Flags())
+	addJudgeFlags(cmd.Flags())
+	addGradeFlags(cmd.Flags())
 	addFullFlag(cmd.Flags())
 	addShardFlag(cmd.Flags())
 	return cmd
 }
 
+func runLoss(ctx context.Context, a *console.App, r *request.Request, o *lossOptions) error {
+	if o.csv && (a.JSON || r.Shard.Count > 0) {
+		return exit.Usagef("--csv cannot be combined with --json or --shard")
+	}
+	r.IsView = true
+	return judging(lossCase)(ctx, a, r, o)
+}
+
 // lossCase runs the verb on discovered inputs.
-func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *lossOptions, opt incident.Options) error {
+func lossCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *lossOptions, opt incident.Options) error {
 	opt.Compare, opt.Hanging = true, true
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
+	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
 	}
