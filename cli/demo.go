@@ -154,7 +154,7 @@ func demoSteps() []demoStep {
 			return triageCase(ctx, sub, newRootCommand(sub), c, in, o, incident.Options{})
 		}},
 		{demoSaysDiff, visible.Command("kafsck", "diff", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
-			return diffCase(ctx, sub, newDiffCommand(sub), c, in, &diffOptions{}, incident.Options{})
+			return diffCase(ctx, sub, requestOn(newDiffCommand(sub), in), c, &diffOptions{}, incident.Options{})
 		}},
 	}
 }

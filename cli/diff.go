@@ -8,6 +8,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -17,9 +18,8 @@ import (
 )
 
 type diffOptions struct {
-	input   input.Options
-	judge   judgeOptions
 	records dump.RecordCount
+	all     bool
 }
 
 func newDiffCommand(a *console.App) *cobra.Command {
@@ -46,35 +46,39 @@ partition, unless their topic ids differ or their names show different partition
   kafsck diff --records 5 --partition orders-3 copies/
   kafsck diff --partition orders-3 broker-1/ broker-2/`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if o.records > 0 && a.JSON {
-				return exit.Usagef("--records cannot be combined with --json").Hint("kafsck dump --records --json --offsets A..B prints the records of a range")
-			}
-			return oldJudging(a, &o.input, &o.judge, o, diffCase)(cmd, args)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runDiff) },
 	}
 	cmd.Flags().Var(&o.records, "records", "show the first `N` differing records of each side")
-	bindInputFlags(&o.input, cmd.Flags())
-	bindManifestFlag(&o.input, cmd.Flags())
-	o.judge.addFlags(cmd.Flags())
-	o.judge.addKnownFlag(cmd.Flags())
-	o.judge.addAllFlag(cmd.Flags())
+	addInputFlags(cmd.Flags())
+	addManifestFlag(cmd.Flags())
+	addJudgeFlags(cmd.Flags())
+	addKnownFlag(cmd.Flags())
+	addAllFlag(cmd.Flags(), &o.all)
 	addFullFlag(cmd.Flags())
 	addShardFlag(cmd.Flags())
 	return cmd
 }
 
+func runDiff(ctx context.Context, a *console.App, r *request.Request, o *diffOptions) error {
+	if o.records > 0 && a.JSON {
+		return exit.Usagef("--records cannot be combined with --json").Hint("kafsck dump --records --json --offsets A..B prints the records of a range")
+	}
+	r.IsView = true
+	return judging(diffCase)(ctx, a, r, o)
+}
+
 // diffCase runs the verb on discovered inputs.
-func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *diffOptions, opt incident.Options) error {
+func diffCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *diffOptions, opt incident.Options) error {
+	opt.All = o.all
 	opt.Compare = true
 	opt.CountDifferences = true
 	opt.DivergencesOnly = opt.Known == nil && !a.JSON && a.Quiet // the steps need the losses
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
+	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	if err := input.Unpaired(c, &o.input); err != nil {
+	if err := input.Unpaired(c, &r.Input); err != nil {
 		s.explainErrors()
 		return err
 	}

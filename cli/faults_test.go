@@ -40,7 +40,7 @@ func TestFailedReads(t *testing.T) {
 			return triageCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{})
 		},
 		"diff": func(a *console.App, c *logdir.Case) error {
-			return diffCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &diffOptions{}, incident.Options{})
+			return diffCase(context.Background(), a, &request.Request{Verb: "diff", Paths: []string{"x"}}, c, &diffOptions{}, incident.Options{})
 		},
 		"loss": func(a *console.App, c *logdir.Case) error {
 			return lossCase(context.Background(), a, &request.Request{Verb: "loss", Paths: []string{"x"}}, c, &lossOptions{}, incident.Options{})
