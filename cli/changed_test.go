@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/input"
@@ -37,7 +35,7 @@ func TestChangedWhileRead(t *testing.T) {
 			return checkCase(t.Context(), a, &request.Request{Verb: "check", Paths: []string{dir}}, c, &checkOptions{level: "batches"}, incident.Options{})
 		},
 		"triage": func(a *console.App, c *logdir.Case) error {
-			return triageCase(t.Context(), a, &cobra.Command{Use: "kafsck"}, c, []string{dir}, &triageOptions{}, incident.Options{})
+			return triageCase(t.Context(), a, &request.Request{Paths: []string{dir}}, c, &triageOptions{}, incident.Options{})
 		},
 		"dump": func(a *console.App, c *logdir.Case) error {
 			d := dump.New(a, &dump.Options{Values: "auto"})

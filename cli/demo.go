@@ -150,8 +150,8 @@ func demoSteps() []demoStep {
 	in := []string{demoName}
 	return []demoStep{
 		{demoSaysTriage, visible.Command("kafsck", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
-			o := &triageOptions{judge: judgeOptions{failOn: severityFlag(finding.Warning)}}
-			return triageCase(ctx, sub, newRootCommand(sub), c, in, o, incident.Options{})
+			o := &triageOptions{failOn: finding.Warning}
+			return triageCase(ctx, sub, requestOn(newRootCommand(sub), in), c, o, incident.Options{})
 		}},
 		{demoSaysDiff, visible.Command("kafsck", "diff", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
 			return diffCase(ctx, sub, requestOn(newDiffCommand(sub), in), c, &diffOptions{}, incident.Options{})

@@ -12,8 +12,6 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/request"
@@ -51,13 +49,12 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 		}
 		return nil
 	}
-	judge := judgeOptions{failOn: severityFlag(finding.Warning)}
 	verbs := map[string]func(a *console.App, c *logdir.Case) error{
 		"check": func(a *console.App, c *logdir.Case) error {
 			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, &checkOptions{level: levelFlag(report.LevelBatches), failOn: finding.Warning}, incident.Options{})
 		},
 		"triage": func(a *console.App, c *logdir.Case) error {
-			return triageCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &triageOptions{judge: judge}, incident.Options{})
+			return triageCase(context.Background(), a, &request.Request{Paths: []string{"x"}}, c, &triageOptions{failOn: finding.Warning}, incident.Options{})
 		},
 		"ls": func(a *console.App, c *logdir.Case) error {
 			return lsCase(context.Background(), a, &request.Request{Verb: "ls", Paths: []string{"x"}}, c)

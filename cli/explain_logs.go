@@ -1,13 +1,13 @@
 package cli
 
 import (
-	"github.com/spf13/cobra"
+	"context"
 
 	"kafsck/check"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/explain"
 	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/internal/request"
 	"kafsck/finding"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
@@ -19,34 +19,26 @@ import (
 	"kafsck/serverlog"
 )
 
-// takingServerLogs lets a verb take server logs among its PATHs, as if --server-log named them. Without any other PATH,
-// it says how the last starts ended.
-func takingServerLogs(a *console.App, judge *judgeOptions, run func(*cobra.Command, []string) error) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, args []string) error {
-		names, paths := input.SplitServerLogs(cmd.Context(), a, args)
-		for _, name := range names {
-			if err := requestOf(cmd).State(statement.ServerLog, name); err != nil {
-				return err
-			}
-		}
-		if len(paths) > 0 {
-			return run(cmd, paths)
-		}
-		logs, err := requestOf(cmd).ReadServerLogs(cmd.Context(), a)
-		if err != nil {
-			return err
-		}
-		for _, log := range logs {
-			if err := input.CheckPiped(log); err != nil {
-				return err
-			}
-		}
-		return finishError(cmd.Context(), explainLogs(a, cmd, logs))
+// answerFromServerLogs lets a verb take server logs among its PATHs, as if --server-log named them. Without any other
+// PATH, it says how the last starts ended, and the verb has nothing left to do.
+func answerFromServerLogs(ctx context.Context, a *console.App, r *request.Request) (isAnswered bool, err error) {
+	if err := r.TakeServerLogs(ctx, a); err != nil || len(r.Paths) > 0 {
+		return false, err
 	}
+	logs, err := r.ReadServerLogs(ctx, a)
+	if err != nil {
+		return false, err
+	}
+	for _, log := range logs {
+		if err := input.CheckPiped(log); err != nil {
+			return false, err
+		}
+	}
+	return true, finishError(ctx, explainLogs(a, r, logs))
 }
 
 // explainLogs answers from server logs alone. The answer is always incomplete, because no record was checked.
-func explainLogs(a *console.App, cmd *cobra.Command, logs []*serverlog.File) error {
+func explainLogs(a *console.App, r *request.Request, logs []*serverlog.File) error {
 	a.Fail(exit.Incomplete)
 	for _, f := range logs {
 		if f.Err != nil {
@@ -86,7 +78,7 @@ func explainLogs(a *console.App, cmd *cobra.Command, logs []*serverlog.File) err
 			explain.Advice(&text, x.Message)
 		}
 	}
-	next := runbook.AfterMessage(requestOf(cmd).On("LOGDIR...").Command(""), starts...)
+	next := runbook.AfterMessage(r.On("LOGDIR...").Command(""), starts...)
 	if a.Quiet {
 		return nil
 	}

@@ -36,8 +36,8 @@ func TestFailedReads(t *testing.T) {
 	}
 	commands := map[string]func(a *console.App, c *logdir.Case) error{
 		"triage": func(a *console.App, c *logdir.Case) error {
-			o := &triageOptions{judge: judgeOptions{failOn: severityFlag(finding.Warning)}}
-			return triageCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{})
+			o := &triageOptions{failOn: finding.Warning}
+			return triageCase(context.Background(), a, &request.Request{Paths: []string{"x"}}, c, o, incident.Options{})
 		},
 		"diff": func(a *console.App, c *logdir.Case) error {
 			return diffCase(context.Background(), a, &request.Request{Verb: "diff", Paths: []string{"x"}}, c, &diffOptions{}, incident.Options{})

@@ -94,7 +94,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		return err
 	}
 	if onlyZooKeeper(c) { // the verdict says whether its servers start
-		return triageCase(ctx, a, cmd, c, args, &triageOptions{o.input, judgeOptions{failOn: severityFlag(finding.Warning)}}, opt)
+		return triageCase(ctx, a, requestOf(cmd), c, &triageOptions{failOn: finding.Warning}, opt)
 	}
 	opt.Hanging = true
 	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)

@@ -24,7 +24,8 @@ import (
 )
 
 type reportOptions struct {
-	triageOptions
+	input   input.Options
+	judge   judgeOptions
 	out     string
 	records int
 	values  dump.ValueFormat

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
 	"kafsck/cli/internal/statement"
@@ -23,8 +23,9 @@ import (
 
 // triageOptions are the flags of kafsck PATH...
 type triageOptions struct {
-	input input.Options
-	judge judgeOptions
+	failOn finding.Severity
+	all    bool
+	script bool
 }
 
 const verdictVerb = request.Verdict
@@ -52,59 +53,76 @@ The JSON output calls this command "triage".` + pathHelp + verdictExitHelp,
   kafsck verdict --close incident-1`,
 	}
 	giveVerdict(a, cmd, needPaths)
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if _, err := os.Stat(verdictVerb); err == nil && len(args) == 0 {
-			args = []string{verdictVerb} // a script may have a folder of this name
-		}
-		return run(cmd, args)
-	}
 	return cmd
 }
 
-// giveVerdict adds the flags and the work that "kafsck PATH" and "kafsck verdict PATH" share.
-func giveVerdict(a *console.App, cmd *cobra.Command, checkArgs cobra.PositionalArgs) {
+// giveVerdict adds the flags and the work that "kafsck PATH" and "kafsck verdict PATH" share. checkPaths runs once the
+// folder is open, because --keep may name it in place of a PATH.
+func giveVerdict(a *console.App, cmd *cobra.Command, checkPaths cobra.PositionalArgs) {
 	o := &triageOptions{}
+	o.addFlags(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := checkArgs(cmd, args); err != nil {
+		r, err := openRequest(a, cmd, args)
+		if err != nil {
 			return err
 		}
-		return takingServerLogs(a, &o.judge, oldJudging(a, &o.input, &o.judge, o, triageCase))(cmd, args)
+		if _, err := os.Stat(verdictVerb); err == nil && len(r.Paths) == 0 && r.Verb == verdictVerb {
+			r.Paths = []string{verdictVerb} // a script may have a folder of this name
+		}
+		if err := checkPaths(cmd, r.Paths); err != nil {
+			return err
+		}
+		return runVerdict(cmd.Context(), a, r, o)
 	}
-	bindInputFlags(&o.input, cmd.Flags())
-	bindManifestFlag(&o.input, cmd.Flags())
-	o.judge.addFlags(cmd.Flags())
-	o.judge.addGradeFlags(cmd.Flags())
-	o.judge.addAllFlag(cmd.Flags())
-	o.judge.addFailOnFlag(cmd.Flags())
-	o.judge.addReleaseFlag(cmd.Flags())
-	bindMaxTimeoutFlag(cmd, &o.judge)
-	addClosingFlags(cmd.Flags())
-	cmd.Flags().String(keepFlag, "", "keep the evidence, and the records that some replica lacks, in the incident's folder `DIR`; then go on there")
-	cmd.Flags().Var(new(sizeFlag), string(statement.KeepLimit), "keep only ranges of records up to this size (default: ask if all together exceed 1GiB)")
-	cmd.Flags().Bool(closeFlag, false, "run the closing check on the folder of an incident, and record there that it has passed")
-	cmd.Flags().Bool(scriptFlag, false, "print only a shell script with Kafka's own commands for the aborts and the planned resets")
-	addFullFlag(cmd.Flags())
-	addShardFlag(cmd.Flags())
-	addMetricsFlag(cmd.Flags())
+}
+
+func (o *triageOptions) addFlags(f *pflag.FlagSet) {
+	addInputFlags(f)
+	addManifestFlag(f)
+	addJudgeFlags(f)
+	addGradeFlags(f)
+	addAllFlag(f, &o.all)
+	addFailOnFlag(f, &o.failOn)
+	addReleaseFlag(f)
+	addMaxTimeoutFlag(f)
+	addClosingFlags(f)
+	f.String(keepFlag, "", "keep the evidence, and the records that some replica lacks, in the incident's folder `DIR`; then go on there")
+	f.Var(new(sizeFlag), string(statement.KeepLimit), "keep only ranges of records up to this size (default: ask if all together exceed 1GiB)")
+	f.Bool(closeFlag, false, "run the closing check on the folder of an incident, and record there that it has passed")
+	f.BoolVar(&o.script, "script", false, "print only a shell script with Kafka's own commands for the aborts and the planned resets")
+	addFullFlag(f)
+	addShardFlag(f)
+	addMetricsFlag(f)
+}
+
+// runVerdict is kafsck PATH.
+func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *triageOptions) error {
+	if isAnswered, err := answerFromServerLogs(ctx, a, r); isAnswered || err != nil {
+		return err
+	}
+	c, opt, err := loadInputs(ctx, a, r)
+	if err != nil {
+		return err
+	}
+	opt.All, opt.Release = o.all, r.Kafka
+	return triageCase(ctx, a, r, c, o, opt)
 }
 
 // triageCase runs the verb on discovered inputs.
-func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *triageOptions, opt incident.Options) error {
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, withTriageChecks(c, opt))
+func triageCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *triageOptions, opt incident.Options) error {
+	s, err := openCase(ctx, a, r, c, &r.Input, withTriageChecks(c, opt))
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	if cmd.Flags().Changed(keepFlag) {
+	if r.Keep != "" {
 		s.keeper = s.run.NewKeeper()
 	}
-	script, _ := cmd.Flags().GetBool(scriptFlag)
-	if script && a.JSON {
+	if o.script && a.JSON {
 		return exit.Usagef("--script prints a shell script, so it cannot be used with --json")
 	}
-	a.Quiet = a.Quiet || script
-	if err := s.answer(ctx, triageQuestion(s, finding.Severity(o.judge.failOn))); err != nil || !script {
+	a.Quiet = a.Quiet || o.script
+	if err := s.answer(ctx, triageQuestion(s, o.failOn)); err != nil || !o.script {
 		return err
 	}
 	// The script is about the incident, so what the verdict says of that is no failure.
@@ -112,8 +130,6 @@ func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	_, err = fmt.Fprint(a.Stdout, report.Script(s.paths, &s.scope))
 	return err
 }
-
-const scriptFlag = "script"
 
 // withTriageChecks turns on everything that the verdict is based on.
 func withTriageChecks(c *logdir.Case, opt incident.Options) incident.Options {
