@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"kafsck/cli/internal/exportrun"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -24,12 +26,13 @@ import (
 )
 
 type reportOptions struct {
-	input   input.Options
-	judge   judgeOptions
-	out     string
-	records int
-	values  dump.ValueFormat
-	schemas input.FileList
+	out    string
+	failOn finding.Severity
+	// valuesGiven is set if --value-format was typed.
+	valuesGiven bool
+	records     int
+	values      dump.ValueFormat
+	schemas     input.FileList
 }
 
 var reportFormats = map[string]func(*report.Document, io.Writer) error{
@@ -57,43 +60,46 @@ when, what was lost for good, and what each application has to know.` + pathHelp
   kafsck report incident-1 --out postmortem.html
   kafsck report copies/ --topic orders --records 20 --value-format schema --out orders.html`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runReport(a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.valuesGiven = cmd.Flags().Changed("value-format")
+			return runVerb(a, cmd, args, o, runReport)
+		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "write the new `FILE`, whose name ends in .html or .md")
 	f.IntVar(&o.records, "records", 0, "show the keys and values of the first `N` lost records of each partition")
 	f.Var(&o.values, "value-format", "how --records shows them: "+words.Join(report.ValueFormats, ", "))
 	addSchemasFlag(f, &o.schemas)
-	bindInputFlags(&o.input, f)
-	bindManifestFlag(&o.input, f)
-	o.judge.addFlags(f)
-	o.judge.addGradeFlags(f)
-	o.judge.addFailOnFlag(f)
-	bindMaxTimeoutFlag(cmd, &o.judge)
+	addInputFlags(f)
+	addManifestFlag(f)
+	addJudgeFlags(f)
+	addGradeFlags(f)
+	addFailOnFlag(f, &o.failOn)
+	addMaxTimeoutFlag(f)
 	return cmd
 }
 
-func runReport(a *console.App, cmd *cobra.Command, args []string, o *reportOptions) error {
+func runReport(ctx context.Context, a *console.App, r *request.Request, o *reportOptions) error {
 	write := reportFormats[strings.ToLower(filepath.Ext(o.out))]
 	switch {
 	case write == nil:
 		return exit.Usagef("report needs --out with a name that ends in .html or .md")
 	case a.JSON:
-		return exit.Usagef("report has no --json").Hint("%s", requestOn(cmd, args).Command("", "--json"))
-	case o.records < 0 || o.records == 0 && cmd.Flags().Changed("value-format"):
+		return exit.Usagef("report has no --json").Hint("%s", r.Command("", "--json"))
+	case o.records < 0 || (o.records == 0 && o.valuesGiven):
 		return exit.Usagef("to show keys and values, give --records a number above 0")
 	}
 	a.Aftermath = console.NothingWritten
-	file, err := console.CreateFile(o.out, args)
+	file, err := console.CreateFile(o.out, r.Paths)
 	if err != nil {
 		return err
 	}
 	defer file.Discard()
-	doc, err := collectReport(a, cmd, args, o)
+	doc, err := collectReport(ctx, a, r, o)
 	if err != nil {
 		return err
 	}
-	if err := finishError(cmd.Context(), write(doc, file)); err != nil {
+	if err := finishError(ctx, write(doc, file)); err != nil {
 		return err
 	}
 	if err := file.Commit(); err != nil {
@@ -105,20 +111,20 @@ func runReport(a *console.App, cmd *cobra.Command, args []string, o *reportOptio
 	return nil
 }
 
-func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportOptions) (*report.Document, error) {
-	ctx, format := cmd.Context(), report.ValueFormat(o.values)
-	schemas, err := dump.LoadSchemas(ctx, a, o.schemas, args, dump.SchemaUse{Shows: format == report.ValueSchema})
+func collectReport(ctx context.Context, a *console.App, r *request.Request, o *reportOptions) (*report.Document, error) {
+	format := report.ValueFormat(o.values)
+	schemas, err := dump.LoadSchemas(ctx, a, o.schemas, r.Paths, dump.SchemaUse{Shows: format == report.ValueSchema})
 	if err != nil {
 		return nil, err
 	}
-	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(ctx, a, r)
 	if err != nil {
 		return nil, err
 	}
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
 	opt.CountsPartial = true
 	opt.RetentionAtMs = presentMs(c)
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
+	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return nil, err
 	}
@@ -127,10 +133,10 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 		s.opt.Known.BeganMs = folder.MomentOf(s.inc).TimeMs
 	}
 	s.scope.HotCopies = s.inc.HotCopies
-	v := verdict.CoverageOf(s.inc).Begin(s.findings, finding.Severity(o.judge.failOn))
+	v := verdict.CoverageOf(s.inc).Begin(s.findings, o.failOn)
 	newDocument := func(inc *incident.Incident) *report.Document {
 		t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
-		doc := &report.Document{Triage: t, Version: a.Version, Topics: o.input.Topics, Partitions: o.input.Partitions, Acks: opt.Acks != nil, SinceMs: s.opt.Known.PastUntilMs()}
+		doc := &report.Document{Triage: t, Version: a.Version, Topics: r.Input.Topics, Partitions: r.Input.Partitions, Acks: opt.Acks != nil, SinceMs: s.opt.Known.PastUntilMs()}
 		doc.Begin(inc)
 		return doc
 	}
