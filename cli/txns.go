@@ -9,6 +9,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -21,8 +22,6 @@ import (
 )
 
 type txnsOptions struct {
-	input     input.Options
-	judge     judgeOptions
 	all       bool
 	producers producerFlag
 	ids       input.Patterns
@@ -86,17 +85,17 @@ open for longer than transaction.max.timeout.ms.` + pathHelp + exitHelp(
   kafsck txns --state hanging --json copies/
   kafsck txns --transactional-id 'billing-*' copies/`,
 		Args: needPaths,
-		RunE: oldJudging(a, &o.input, &o.judge, o, txnsCase),
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, judging(txnsCase)) },
 	}
 	f := cmd.Flags()
-	bindInputFlags(&o.input, f)
-	addFullFlag(cmd.Flags())
-	o.judge.addFlags(f)
+	addInputFlags(f)
+	addFullFlag(f)
+	addJudgeFlags(f)
 	f.BoolVar(&o.all, "all", false, "also show finished transactions, and partitions that have only finished ones")
 	f.Var(&o.producers, "producer-id", "only transactions of this producer id (repeatable)")
 	f.Var(&o.ids, "transactional-id", "only transactions of transactional ids that match, such as 'billing-*' (repeatable)")
 	f.Var(&o.states, "state", "only transactions that are open, hanging, committed or aborted (repeatable)")
-	bindMaxTimeoutFlag(cmd, &o.judge)
+	addMaxTimeoutFlag(f)
 	return cmd
 }
 
@@ -118,9 +117,9 @@ func (o *txnsOptions) keeps(state string, x *replica.Transaction, id string) boo
 }
 
 // txnsCase runs the verb on discovered inputs.
-func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *txnsOptions, opt incident.Options) error {
+func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *txnsOptions, opt incident.Options) error {
 	opt.Transactions = true
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
+	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
 	}
