@@ -12,6 +12,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -23,8 +24,6 @@ import (
 )
 
 type groupsOptions struct {
-	input   input.Options
-	judge   judgeOptions
 	out     string
 	groups  input.Patterns
 	asOf    asOfFlag
@@ -68,7 +67,7 @@ func (f *asOfFlag) Set(s string) error {
 }
 
 func newGroupsCommand(a *console.App) *cobra.Command {
-	o := &groupsOptions{asOf: asOfFlag{partition: -1}, judge: judgeOptions{unfilteredLogs: true}}
+	o := &groupsOptions{asOf: asOfFlag{partition: -1}}
 	cmd := &cobra.Command{
 		Use:   "groups PATH...",
 		Short: "Show consumer groups and whether their positions still fit the logs",
@@ -101,35 +100,40 @@ partitions. Only a running coordinator knows whether a member is still alive.` +
   kafsck groups --topic orders --members copies/broker-1 copies/broker-2
   kafsck groups --group billing --as-of 2026-11-30T01:52:00Z copies/`,
 		Args: needPaths,
-		RunE: oldJudging(a, &o.input, &o.judge, o, groupsCase),
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runGroups) },
 	}
 	f := cmd.Flags()
-	bindInputFlags(&o.input, f)
+	addInputFlags(f)
 	f.Var(&o.groups, "group", "only groups that match, such as 'billing*' (repeatable)")
 	f.Var(&o.asOf, "as-of", "positions as of a time, or as of an offset in __consumer_offsets")
 	f.BoolVar(&o.members, "members", false, "show each member and its assignment")
 	f.BoolVar(&o.all, "all", false, "show every group and position, including deleted positions")
 	f.StringVar(&o.out, "out", "", "write a script with all resets, and its input files, to the new `DIR`")
-	o.judge.addFlags(f)
-	o.judge.addGradeFlags(f)
-	addFullFlag(cmd.Flags())
+	addJudgeFlags(f)
+	addGradeFlags(f)
+	addFullFlag(f)
 	return cmd
 }
 
+func runGroups(ctx context.Context, a *console.App, r *request.Request, o *groupsOptions) error {
+	r.ReadsAllLogLines = true
+	return judging(groupsCase)(ctx, a, r, o)
+}
+
 // groupsCase runs the verb on discovered inputs.
-func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *groupsOptions, opt incident.Options) error {
+func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *groupsOptions, opt incident.Options) error {
 	// --topic and --partition choose positions: the directories of other topics do not matter,
 	// and __consumer_offsets always does.
-	in := input.Options{Brokers: o.input.Brokers}
-	s, err := oldOpenCase(a, cmd, c, args, &in, opt)
+	in := input.Options{Brokers: r.Input.Brokers}
+	s, err := openCase(ctx, a, r, c, &in, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	s.scope.HotCopies, s.paths.Proof = s.inc.HotCopies, len(o.input.Partitions) > 0
+	s.scope.HotCopies, s.paths.Proof = s.inc.HotCopies, len(r.Input.Partitions) > 0
 	var dir *outfile.Dir
 	if o.out != "" {
-		if dir, err = console.CreateDir(o.out, args); err != nil {
+		if dir, err = console.CreateDir(o.out, r.Paths); err != nil {
 			return err
 		}
 		defer dir.Discard()
@@ -142,7 +146,7 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
-	filter, committed := o.filter(), map[input.PartitionID]bool{}
+	filter, committed := o.filter(r), map[input.PartitionID]bool{}
 	if selects := filter.Partition; selects != nil {
 		filter.Partition = func(topic string, partition int32) bool {
 			committed[input.PartitionID{Topic: topic, Number: partition}] = true
@@ -150,8 +154,8 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		}
 	}
 	views := g.Views(filter)
-	s.scope.Omitted.Filtered = len(o.input.Topics)+len(o.input.Partitions) > 0
-	s.notUsed(o.input.Unmatched(c, slices.Collect(maps.Keys(committed))...))
+	s.scope.Omitted.Filtered = r.IsFiltered()
+	s.notUsed(r.Input.Unmatched(c, slices.Collect(maps.Keys(committed))...))
 	if err := o.onePartition(views); err != nil {
 		return err
 	}
@@ -214,7 +218,7 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 // read returns the groups at the requested moment, and the incident in which to judge them. If every named group is in
 // the partition of __consumer_offsets where it belongs, only those partitions are read, and homes lists them.
 func (o *groupsOptions) read(ctx context.Context, opened *incident.Incident) (inc *incident.Incident, g *incident.Groups, homes []int32) {
-	query := incident.GroupQuery{AsOf: o.asOf.moment, Counts: true, Follows: o.filter().Group}
+	query := incident.GroupQuery{AsOf: o.asOf.moment, Counts: true, Follows: o.groupFilter()}
 	read := func() {
 		inc = opened.With(func(opt *incident.Options) {
 			opt.Compare = true
@@ -243,13 +247,18 @@ func (o *groupsOptions) concerns(gap incident.CommitGap, g *incident.Groups, vie
 
 func isPattern(name string) bool { return strings.ContainsAny(name, `*?[\,`) }
 
-func (o *groupsOptions) filter() incident.GroupFilter {
-	f := incident.GroupFilter{OffsetsPartition: o.asOf.partition}
-	if len(o.groups) > 0 {
-		f.Group = func(group string) bool { return o.groups.Match(group) }
+// groupFilter returns what --group selects, or nil for all.
+func (o *groupsOptions) groupFilter() func(group string) bool {
+	if len(o.groups) == 0 {
+		return nil
 	}
-	if len(o.input.Topics)+len(o.input.Partitions) > 0 {
-		f.Partition = o.input.Selects
+	return o.groups.Match
+}
+
+func (o *groupsOptions) filter(r *request.Request) incident.GroupFilter {
+	f := incident.GroupFilter{OffsetsPartition: o.asOf.partition, Group: o.groupFilter()}
+	if r.IsFiltered() {
+		f.Partition = r.Input.Selects
 	}
 	return f
 }

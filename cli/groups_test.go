@@ -12,9 +12,8 @@ import (
 	"testing/fstest"
 	"unicode/utf8"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/rofs"
@@ -37,7 +36,7 @@ func groupsOf(t *testing.T, fsys rofs.FS, json bool, o *groupsOptions) (code int
 		o = &groupsOptions{asOf: asOfFlag{partition: -1}}
 	}
 	code = guard(a, func() int {
-		if err := groupsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{}); err != nil {
+		if err := groupsCase(context.Background(), a, &request.Request{Verb: "groups", Paths: []string{"x"}}, c, o, incident.Options{}); err != nil {
 			return reportError(a, err)
 		}
 		return a.Bits

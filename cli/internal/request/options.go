@@ -103,6 +103,9 @@ func (r *Request) ReadServerLogs(ctx context.Context, a *console.App) ([]*server
 	if err != nil {
 		return nil, err
 	}
+	if r.ReadsAllLogLines {
+		opt.Match = nil
+	}
 	if r.side.serverLogZone != nil && len(r.side.serverLogs) == 0 {
 		return nil, exit.Usagef("--server-log-zone needs --server-log FILE")
 	}

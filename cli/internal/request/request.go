@@ -33,6 +33,8 @@ type Request struct {
 	Purpose
 	// IsView is set by loss and diff, which answer only for the selected partitions. The other verbs judge entire nodes.
 	IsView bool
+	// ReadsAllLogLines is set by groups, whose --topic and --partition do not select the lines of server logs.
+	ReadsAllLogLines bool
 	// Keep is the folder that --keep names.
 	Keep      string
 	Close     bool
