@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/request"
 	"kafsck/finding"
@@ -54,10 +52,10 @@ func TestFailedReads(t *testing.T) {
 			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, o, incident.Options{})
 		},
 		"history": func(a *console.App, c *logdir.Case) error {
-			return historyCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &historyOptions{}, incident.Options{})
+			return historyCase(context.Background(), a, &request.Request{Verb: "history", Paths: []string{"x"}}, c, &historyOptions{}, incident.Options{})
 		},
 		"history all": func(a *console.App, c *logdir.Case) error {
-			return historyCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &historyOptions{all: true}, incident.Options{})
+			return historyCase(context.Background(), a, &request.Request{Verb: "history", Paths: []string{"x"}}, c, &historyOptions{all: true}, incident.Options{})
 		},
 		"epochs": func(a *console.App, c *logdir.Case) error {
 			return epochsCase(context.Background(), a, &request.Request{Verb: "epochs", Paths: []string{"x"}}, c, &epochsOptions{})

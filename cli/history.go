@@ -10,6 +10,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -20,14 +21,13 @@ import (
 )
 
 type historyOptions struct {
-	input    input.Options
-	judge    judgeOptions
-	all      bool
-	csv      bool
-	churn    bool
-	limit    int
-	from, to timeFlag
-	skew     skewFlag
+	all        bool
+	csv        bool
+	churn      bool
+	limit      int
+	limitGiven bool
+	from, to   timeFlag
+	skew       skewFlag
 }
 
 func newHistoryCommand(a *console.App) *cobra.Command {
@@ -61,10 +61,13 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
   kafsck history --all --server-log logs/broker-1.log --skew 2=-1.5s copies/
   kafsck history --all --csv copies/ > timeline.csv`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runHistory(cmd.Context(), a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.limitGiven = cmd.Flags().Changed("limit")
+			return runVerb(a, cmd, args, o, runHistory)
+		},
 	}
 	f := cmd.Flags()
-	bindInputFlags(&o.input, f)
+	addInputFlags(f)
 	f.BoolVar(&o.all, "all", false, "show one timeline of everything that has a timestamp")
 	f.BoolVar(&o.csv, "csv", false, "print the --all timeline as CSV; the column \"to\" is exclusive, as in --json")
 	f.BoolVar(&o.churn, "churn", false, "show change counts for every partition and broker, not only the busiest")
@@ -72,13 +75,13 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
 	f.Var(&o.from, "from", "only what happened at this time or later, such as 2026-11-30T03:20:00Z or '2026-11-30 03:20' (UTC)")
 	f.Var(&o.to, "to", "only what happened before this time")
 	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative if it was slow), such as 2=-1.5s; corrects its times in --all (repeatable)")
-	o.judge.addFlags(f)
-	o.judge.addGradeFlags(f)
-	addFullFlag(cmd.Flags())
+	addJudgeFlags(f)
+	addGradeFlags(f)
+	addFullFlag(f)
 	return cmd
 }
 
-func runHistory(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *historyOptions) error {
+func runHistory(ctx context.Context, a *console.App, r *request.Request, o *historyOptions) error {
 	o.all = o.all || o.csv
 	switch {
 	case o.csv && a.JSON:
@@ -88,17 +91,17 @@ func runHistory(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	case len(o.skew) > 0 && !o.all:
 		return exit.Usagef("--skew needs --all, because it only corrects the timeline")
 	}
-	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(ctx, a, r)
 	if err != nil {
 		return err
 	}
-	return historyCase(ctx, a, cmd, c, args, o, opt)
+	return historyCase(ctx, a, r, c, o, opt)
 }
 
 // historyCase runs the verb on discovered inputs.
-func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *historyOptions, opt incident.Options) error {
-	r := &historyRun{app: a, o: o}
-	s, err := r.open(cmd, c, args, opt)
+func historyCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *historyOptions, opt incident.Options) error {
+	run := &historyRun{app: a, req: r, o: o}
+	s, err := run.open(ctx, c, opt)
 	if err != nil {
 		return err
 	}
@@ -107,28 +110,28 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 	if err != nil {
 		return err
 	}
-	r.histories = s.inc.Histories(window)
-	s.scope.Period = verdict.PeriodOf(r.histories, window)
-	r.elections = verdict.NewElections(r.histories)
+	run.histories = s.inc.Histories(window)
+	s.scope.Period = verdict.PeriodOf(run.histories, window)
+	run.elections = verdict.NewElections(run.histories)
 	if !o.all && len(opt.ServerLogs) > 0 {
-		r.elections.NeedTruncated(s.inc, o.input.Selects)
+		run.elections.NeedTruncated(s.inc, r.Input.Selects)
 	}
-	if err := r.checkSelection(); err != nil {
+	if err := run.checkSelection(); err != nil {
 		return err
 	}
-	s.notUsed(o.input.Unmatched(c, input.MetadataPartitions(s.inc)...))
-	s.progress.Adjust(0, input.LogBytes(c, r.reads))
+	s.notUsed(r.Input.Unmatched(c, input.MetadataPartitions(s.inc)...))
+	s.progress.Adjust(0, input.LogBytes(c, run.reads))
 	skew := incident.TimelineOptions{Skew: o.skew, FromMs: window.FromMs, ToMs: window.ToMs}
 	var line *incident.Timeline
 	if o.all {
-		line = s.inc.NewTimeline(r.histories, skew)
+		line = s.inc.NewTimeline(run.histories, skew)
 	}
 	if s.paths.Full {
 		o.limit, o.churn = 0, true
 	}
-	s.paths.Proof = s.paths.Proof || cmd.Flags().Changed("limit")
+	s.paths.Proof = s.paths.Proof || o.limitGiven
 	s.scope.HotCopies = s.inc.HotCopies
-	t := &report.History{Paths: s.paths, Scope: &s.scope, Histories: r.histories, Limit: o.limit, Churn: o.churn}
+	t := &report.History{Paths: s.paths, Scope: &s.scope, Histories: run.histories, Limit: o.limit, Churn: o.churn}
 	for _, f := range opt.ServerLogs {
 		if i := slices.IndexFunc(f.Events, func(e serverlog.Event) bool { return e.Kind == serverlog.TruncatedFully }); i >= 0 && !o.all {
 			e := f.Events[i]
@@ -137,8 +140,8 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		}
 	}
 	var failed []logdir.PathError
-	if o.all || len(r.elections.Needed) > 0 {
-		add := func(p *incident.Partition) verdict.Status { return r.elections.Add(s.scope.Closing.Reopen(p)) }
+	if o.all || len(run.elections.Needed) > 0 {
+		add := func(p *incident.Partition) verdict.Status { return run.elections.Add(s.scope.Closing.Reopen(p)) }
 		for p := range s.partitions(ctx, add) {
 			read := len(p.Errors)
 			t.Add(p)
@@ -156,14 +159,14 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
-	for _, h := range r.histories {
+	for _, h := range run.histories {
 		if len(h.Errors) > 0 {
 			a.Fail(exit.Incomplete)
 			s.scope.Errors += len(h.Errors)
 		}
 		a.Fail(verdict.MetadataStatus(h))
 	}
-	a.Fail(verdict.StatusOf(false, verdict.CrashesOf(r.histories).Open()))
+	a.Fail(verdict.StatusOf(false, verdict.CrashesOf(run.histories).Open()))
 	var rows *report.Timeline
 	if line != nil {
 		line.ServerLogs(ctx)
@@ -179,12 +182,12 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		j := a.JSONWriter("history")
 		j.Notes(c.Notes)
 		j.Errors(s.errors())
-		r.lines(j, rows)
+		run.lines(j, rows)
 		j.Errors(failed)
 		return s.endJSON(ctx, j, false)
 	}
 	a.ComplainAll(failed)
-	for _, h := range r.histories {
+	for _, h := range run.histories {
 		a.ComplainAll(h.Errors)
 	}
 	s.explainErrors()
@@ -197,7 +200,7 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		}
 		return finishError(ctx, rows.CSV(a.Stdout))
 	}
-	t.Timeline, t.Others = rows, r.elections.Others
+	t.Timeline, t.Others = rows, run.elections.Others
 	t.Notes(c.Notes)
 	return finishError(ctx, t.Print(a.Stdout))
 }
@@ -224,6 +227,7 @@ func (o *historyOptions) window(inc *incident.Incident) (w incident.HistoryOptio
 // historyRun is the working state of one run.
 type historyRun struct {
 	app       *console.App
+	req       *request.Request
 	o         *historyOptions
 	histories []*incident.History
 	elections *verdict.Elections // nil until the metadata are read
@@ -231,24 +235,24 @@ type historyRun struct {
 
 // reads reports whether the logs of a partition have to be read.
 func (r *historyRun) reads(topic string, partition int32) bool {
-	return r.o.input.Selects(topic, partition) && (r.o.all || r.elections == nil || r.elections.Needed[fmt.Sprintf("%s-%d", topic, partition)])
+	return r.req.Input.Selects(topic, partition) && (r.o.all || r.elections == nil || r.elections.Needed[fmt.Sprintf("%s-%d", topic, partition)])
 }
 
 // open reads the metadata. It does not require partition directories, since a controller has none.
-func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt incident.Options) (*session, error) {
-	s := &session{app: r.app, req: requestOn(cmd, args), in: &r.o.input, c: c, metadataFirst: true}
+func (r *historyRun) open(ctx context.Context, c *logdir.Case, opt incident.Options) (*session, error) {
+	s := &session{app: r.app, req: r.req, in: &r.req.Input, c: c, metadataFirst: true}
 	if !s.anyLogDir() {
 		s.explainErrors()
 		c.Close()
 		return nil, s.nothingFound()
 	}
 	opt.Compare, opt.Match = true, r.reads
-	return s, s.open(contextOf(cmd), opt, 0) // historyCase adds the bytes of the logs that it needs
+	return s, s.open(ctx, opt, 0) // historyCase adds the bytes of the logs that it needs
 }
 
 // checkSelection makes sure that --topic and --partition name something.
 func (r *historyRun) checkSelection() error {
-	if len(r.o.input.Topics)+len(r.o.input.Partitions) == 0 {
+	if !r.req.IsFiltered() {
 		return nil
 	}
 	metadata := false
@@ -258,7 +262,7 @@ func (r *historyRun) checkSelection() error {
 		}
 		metadata = metadata || h.State != nil
 		for p := range h.Cluster.AllPartitions() {
-			if r.o.input.Selects(p.Topic, p.Partition) {
+			if r.req.Input.Selects(p.Topic, p.Partition) {
 				return nil
 			}
 		}

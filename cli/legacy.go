@@ -21,7 +21,7 @@ import (
 // This file serves the verbs that do not take a request yet.
 
 // convertedVerbs take a request.
-var convertedVerbs = []string{"ls", "epochs", "check", "loss", "diff", "", "verdict", "report", "txns", "groups"}
+var convertedVerbs = []string{"ls", "epochs", "check", "loss", "diff", "", "verdict", "report", "txns", "groups", "history"}
 
 type requestKey struct{}
 
