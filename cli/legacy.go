@@ -21,7 +21,7 @@ import (
 // This file serves the verbs that do not take a request yet.
 
 // convertedVerbs take a request.
-var convertedVerbs = []string{"ls", "epochs", "check", "loss", "diff", "", "verdict", "report", "txns", "groups", "history"}
+var convertedVerbs = []string{"ls", "epochs", "check", "loss", "diff", "", "verdict", "report", "txns", "groups", "history", "predict start"}
 
 type requestKey struct{}
 
@@ -215,31 +215,5 @@ func oldJudging[O any](a *console.App, in *input.Options, judge *judgeOptions, o
 			return err
 		}
 		return run(cmd.Context(), a, cmd, c, args, o, opt)
-	}
-}
-
-// takingServerLogs lets a verb take server logs among its PATHs, as if --server-log named them. Without any other PATH,
-// it says how the last starts ended.
-func takingServerLogs(a *console.App, judge *judgeOptions, run func(*cobra.Command, []string) error) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, args []string) error {
-		names, paths := input.SplitServerLogs(cmd.Context(), a, args)
-		for _, name := range names {
-			if err := requestOf(cmd).State(statement.ServerLog, name); err != nil {
-				return err
-			}
-		}
-		if len(paths) > 0 {
-			return run(cmd, paths)
-		}
-		logs, err := requestOf(cmd).ReadServerLogs(cmd.Context(), a)
-		if err != nil {
-			return err
-		}
-		for _, log := range logs {
-			if err := input.CheckPiped(log); err != nil {
-				return err
-			}
-		}
-		return finishError(cmd.Context(), explainLogs(a, requestOf(cmd), logs))
 	}
 }

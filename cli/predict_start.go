@@ -8,7 +8,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
@@ -20,9 +20,6 @@ import (
 )
 
 type predictStartOptions struct {
-	input     input.Options
-	judge     judgeOptions
-	kafka     versionFlag
 	clean     bool
 	unclean   bool
 	oneBroker bool
@@ -30,7 +27,7 @@ type predictStartOptions struct {
 }
 
 func newPredictStartCommand(a *console.App) *cobra.Command {
-	o := &predictStartOptions{kafka: versionFlag(broker.Latest)}
+	o := &predictStartOptions{}
 	cmd := &cobra.Command{
 		Use:   "start PATH...",
 		Short: "Predict what a broker deletes, truncates or fails on at its next start",
@@ -69,40 +66,43 @@ already (KAFKA-16082).` + pathHelp + exitHelp(
   kafsck predict start --unclean --kafka 3.9 /var/lib/kafka/data
   kafsck predict start --one-broker disks/d0 disks/d1`,
 		Args: needPaths,
-		RunE: takingServerLogs(a, &o.judge, func(cmd *cobra.Command, args []string) error { return runPredictStart(cmd.Context(), a, cmd, args, o) }),
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runPredictStart) },
 	}
 	f := cmd.Flags()
-	bindInputFlags(&o.input, f)
-	bindManifestFlag(&o.input, f)
-	o.judge.addFlags(f)
-	o.judge.addGradeFlags(f)
-	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that will start, such as 3.9 or 2.8")
+	addInputFlags(f)
+	addManifestFlag(f)
+	addJudgeFlags(f)
+	addGradeFlags(f)
+	addKafkaFlag(f, "the `RELEASE` of Kafka that will start, such as 3.9 or 2.8")
 	f.BoolVar(&o.clean, "clean", false, "assume a clean shutdown, even without .kafka_cleanshutdown")
 	f.BoolVar(&o.unclean, "unclean", false, "assume a crash, even with .kafka_cleanshutdown")
 	f.BoolVar(&o.oneBroker, "one-broker", false, "treat all log directories as disks of one broker, regardless of their meta.properties")
 	f.BoolVar(&o.all, "all", false, "show every partition and every action, including harmless ones")
-	addFullFlag(cmd.Flags())
+	addFullFlag(f)
 	return cmd
 }
 
-func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *predictStartOptions) error {
+func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o *predictStartOptions) error {
+	if isAnswered, err := answerFromServerLogs(ctx, a, r); isAnswered || err != nil {
+		return err
+	}
 	if o.clean && o.unclean {
 		return exit.Usagef("--clean and --unclean contradict each other")
 	}
-	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(ctx, a, r)
 	if err != nil {
 		return err
 	}
 	if onlyZooKeeper(c) { // the verdict says whether its servers start
-		return triageCase(ctx, a, requestOf(cmd), c, &triageOptions{failOn: finding.Warning}, opt)
+		return triageCase(ctx, a, r, c, &triageOptions{failOn: finding.Warning}, opt)
 	}
 	opt.Hanging = true
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
+	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	how := incident.StartOptions{StartOptions: broker.StartOptions{Version: broker.Version(o.kafka), NowMs: presentMs(c)}, VersionGiven: cmd.Flags().Changed("kafka"), OneBroker: o.oneBroker, ByServerLogs: true}
+	how := incident.StartOptions{StartOptions: broker.StartOptions{Version: r.KafkaOrLatest(), NowMs: presentMs(c)}, VersionGiven: r.NamesKafka(), OneBroker: o.oneBroker, ByServerLogs: true}
 	if o.clean || o.unclean {
 		how.Clean = &o.clean
 	}
@@ -140,7 +140,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		},
 		lines: func(j *report.JSON, p *incident.Partition) { j.Start(p) },
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Starts{Paths: s.paths, Scope: &s.scope, Brokers: starts.Brokers, Clusters: s.inc.Clusters, Errors: s.errors(), Assumed: !cmd.Flags().Changed("kafka"), All: o.all}
+			t := &report.Starts{Paths: s.paths, Scope: &s.scope, Brokers: starts.Brokers, Clusters: s.inc.Clusters, Errors: s.errors(), Assumed: !r.NamesKafka(), All: o.all}
 			return t.Add, func() error { s.explainErrors(); return t.Print(a.Stdout) }
 		},
 	})
