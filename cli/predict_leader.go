@@ -10,7 +10,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -21,16 +21,13 @@ import (
 )
 
 type predictLeaderOptions struct {
-	input      input.Options
-	judge      judgeOptions
-	kafka      versionFlag
 	withRepair string
 	out        string
 	all        bool
 }
 
 func newPredictLeaderCommand(a *console.App) *cobra.Command {
-	o := &predictLeaderOptions{kafka: versionFlag(broker.Latest)}
+	o := &predictLeaderOptions{}
 	cmd := &cobra.Command{
 		Use:   "leader PATH...",
 		Short: "Compare what electing each replica would lose",
@@ -56,13 +53,13 @@ leader can stay and whose followers drop nothing.` + pathHelp + exitHelp(
   kafsck predict leader --with-repair epochs --partition orders-3 copies/
   kafsck predict leader --kafka 1.1 copies/`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runPredictLeader(cmd.Context(), a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runPredictLeader) },
 	}
-	bindInputFlags(&o.input, cmd.Flags())
-	bindManifestFlag(&o.input, cmd.Flags())
-	o.judge.addFlags(cmd.Flags())
-	o.judge.addGradeFlags(cmd.Flags())
-	cmd.Flags().Var(&o.kafka, "kafka", "release of the brokers, such as 3.9: it decides how followers truncate")
+	addInputFlags(cmd.Flags())
+	addManifestFlag(cmd.Flags())
+	addJudgeFlags(cmd.Flags())
+	addGradeFlags(cmd.Flags())
+	addKafkaFlag(cmd.Flags(), "release of the brokers, such as 3.9: it decides how followers truncate")
 	cmd.Flags().StringVar(&o.withRepair, "with-repair", "", "predict as if the leader-epoch-checkpoint files had been repaired first; the only value is \"`epochs`\"")
 	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition, including those where nothing is at stake")
 	cmd.Flags().StringVar(&o.out, "out", "", "write the steps and the election files for all partitions to the new `DIR`")
@@ -70,25 +67,25 @@ leader can stay and whose followers drop nothing.` + pathHelp + exitHelp(
 	return cmd
 }
 
-func runPredictLeader(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *predictLeaderOptions) error {
+func runPredictLeader(ctx context.Context, a *console.App, r *request.Request, o *predictLeaderOptions) error {
 	if o.withRepair != "" && o.withRepair != "epochs" {
 		return exit.Usagef("--with-repair %s: want epochs", o.withRepair)
 	}
-	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(ctx, a, r)
 	if err != nil {
 		return err
 	}
-	return predictLeaderCase(ctx, a, cmd, c, args, o, opt)
+	return predictLeaderCase(ctx, a, r, c, o, opt)
 }
 
 // predictLeaderCase runs the verb on discovered inputs.
-func predictLeaderCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *predictLeaderOptions, opt incident.Options) error {
+func predictLeaderCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *predictLeaderOptions, opt incident.Options) error {
 	opt.Compare, opt.Hanging = true, true
 	opt.Leadership = &incident.LeaderOptions{
-		Version: broker.Version(o.kafka), VersionGiven: cmd.Flags().Changed("kafka"), Repaired: o.withRepair != "",
+		Version: r.KafkaOrLatest(), VersionGiven: r.NamesKafka(), Repaired: o.withRepair != "",
 		Regenerate: repair.RegeneratedEpochs,
 	}
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
+	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
 	}
@@ -96,12 +93,12 @@ func predictLeaderCase(ctx context.Context, a *console.App, cmd *cobra.Command, 
 	var plans incident.Plans
 	var dir *outfile.Dir
 	if o.out != "" {
-		if dir, err = console.CreateDir(o.out, args); err != nil {
+		if dir, err = console.CreateDir(o.out, r.Paths); err != nil {
 			return err
 		}
 		defer dir.Discard()
 	}
-	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: len(o.input.Partitions)+len(o.input.Topics) > 0}
+	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: r.IsFiltered()}
 	var failed error
 	err = s.writeOutput(ctx, verbOutput{
 		verb: "predict leader", judged: true, steps: t.Steps,
