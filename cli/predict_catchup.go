@@ -12,7 +12,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -24,20 +24,18 @@ import (
 )
 
 type catchupOptions struct {
-	input          input.Options
-	judge          judgeOptions
 	follower       int32
+	followerGiven  bool
 	throttle       rateFlag
 	leaderThrottle rateFlag
 	moveThrottle   rateFlag
 	write          writeRateFlag
 	deleteDelay    time.Duration
-	kafka          versionFlag
 	all            bool
 }
 
 func newPredictCatchupCommand(a *console.App) *cobra.Command {
-	o := &catchupOptions{kafka: versionFlag(broker.Latest)}
+	o := &catchupOptions{}
 	cmd := &cobra.Command{
 		Use:   "catchup PATH...",
 		Short: "Estimate the time and disk space that a returning broker needs",
@@ -70,12 +68,15 @@ first, with whether they were committed. Nothing is changed.` + pathHelp + exitH
   producers write 25 MiB/s to the same partitions, it takes ` + words.Duration(tebibyteSeconds(50-25)) + ` at
   50 MiB/s, and never ends at 25 MiB/s.`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runCatchup(cmd.Context(), a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.followerGiven = cmd.Flags().Changed("follower")
+			return runVerb(a, cmd, args, o, runCatchup)
+		},
 	}
-	bindInputFlags(&o.input, cmd.Flags())
+	addInputFlags(cmd.Flags())
 	addFullFlag(cmd.Flags())
-	o.judge.addFlags(cmd.Flags())
-	o.judge.addKnownFlag(cmd.Flags())
+	addJudgeFlags(cmd.Flags())
+	addKnownFlag(cmd.Flags())
 	f := cmd.Flags()
 	f.Int32Var(&o.follower, "follower", -1, "only the replicas of this broker `ID`; if the broker's disks are not among the inputs, they count as empty")
 	f.Lookup("follower").DefValue = ""
@@ -85,7 +86,7 @@ first, with whether they were committed. Nothing is changed.` + pathHelp + exitH
 	f.Var(&o.write, "write-rate", "how fast producers write meanwhile: RATE is spread evenly over a broker's lagging partitions; PARTITION=RATE sets the rate of one partition (repeatable)")
 	o.deleteDelay = time.Minute
 	f.Var((*durationFlag)(&o.deleteDelay), "delete-delay", "file.delete.delay.ms of the topics, a `TIME` such as 60s")
-	f.Var(&o.kafka, "kafka", "the `RELEASE` of the brokers, such as 3.9: it decides how followers truncate, and which commands set a throttle")
+	addKafkaFlag(f, "the `RELEASE` of the brokers, such as 3.9: it decides how followers truncate, and which commands set a throttle")
 	f.BoolVar(&o.all, "all", false, "show every partition and every command")
 	return cmd
 }
@@ -95,28 +96,28 @@ func tebibyteSeconds(mib float64) float64 {
 	return broker.CatchUpTimes([]broker.Flow{{Bytes: 1 << 40, Through: []int{0}}}, []float64{mib * (1 << 20)}, 0)[0].Seconds
 }
 
-func runCatchup(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *catchupOptions) error {
+func runCatchup(ctx context.Context, a *console.App, r *request.Request, o *catchupOptions) error {
 	if o.deleteDelay < 0 {
 		return exit.Usagef("--delete-delay %s: want 0 or more", o.deleteDelay)
 	}
-	how := incident.CatchupOptions{Version: broker.Version(o.kafka), VersionGiven: cmd.Flags().Changed("kafka")}
-	if cmd.Flags().Changed("follower") {
+	how := incident.CatchupOptions{Version: r.KafkaOrLatest(), VersionGiven: r.NamesKafka()}
+	if o.followerGiven {
 		if o.follower < 0 {
 			return exit.Usagef("--follower %d: want a broker id", o.follower)
 		}
 		how.Follower = &o.follower
 	}
-	c, opt, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(ctx, a, r)
 	if err != nil {
 		return err
 	}
 	opt.Compare = true // which records a follower throws away
-	return catchupCase(ctx, a, cmd, c, args, o, opt, how)
+	return catchupCase(ctx, a, r, c, o, opt, how)
 }
 
 // catchupCase runs the verb on discovered inputs.
-func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *catchupOptions, opt incident.Options, how incident.CatchupOptions) error {
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, opt)
+func catchupCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *catchupOptions, opt incident.Options, how incident.CatchupOptions) error {
+	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
 	}
@@ -179,7 +180,7 @@ func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		return finishError(ctx, nil)
 	}
 	s.explainErrors()
-	t := &report.Catchups{Paths: s.paths, Scope: &s.scope, Plan: plan, InForce: s.inc.ThrottlesInForce(plan), Follower: how.Follower, Version: how.Version, Assumed: !cmd.Flags().Changed("kafka"), Clusters: s.inc.Clusters, All: o.all, Reported: reported}
+	t := &report.Catchups{Paths: s.paths, Scope: &s.scope, Plan: plan, InForce: s.inc.ThrottlesInForce(plan), Follower: how.Follower, Version: how.Version, Assumed: !r.NamesKafka(), Clusters: s.inc.Clusters, All: o.all, Reported: reported}
 	return finishError(ctx, t.Print(a.Stdout))
 }
 
