@@ -15,6 +15,7 @@ import (
 	"kafsck/broker"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/usage"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
@@ -26,13 +27,11 @@ import (
 )
 
 type usageOptions struct {
-	input  input.Options
-	judge  judgeOptions
-	kafka  versionFlag
 	level  levelFlag
 	at     momentFlag
 	set    settingsFlag
 	moveTo string
+	moves  bool // --move-to was typed, even if empty
 }
 
 // momentFlag is --at: a time, or a distance from the present.
@@ -116,7 +115,7 @@ func (f settingsFlag) check(cl *incident.Cluster, v broker.Version, named bool) 
 }
 
 func newUsageCommand(a *console.App) *cobra.Command {
-	o := &usageOptions{kafka: versionFlag(broker.Latest), level: levelFlag(report.LevelFiles)}
+	o := &usageOptions{level: levelFlag(report.LevelFiles)}
 	cmd := &cobra.Command{
 		Use:   "usage PATH...",
 		Short: "Show what fills the disks, what retention will delete, and how to free space",
@@ -141,83 +140,87 @@ segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
   kafsck usage --level records --topic customers copies/
   kafsck usage --move-to /mnt/spare /var/lib/kafka/data | sh`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runUsage(cmd.Context(), a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.moves = cmd.Flags().Changed("move-to")
+			return runVerb(a, cmd, args, o, runUsage)
+		},
 	}
 	f := cmd.Flags()
-	bindInputFlags(&o.input, f)
-	f.Var(&o.judge.serverProperties, "server-properties", "read the brokers' settings for retention and compaction from this `FILE` (repeatable)")
+	addInputFlags(f)
+	f.Var(new(input.FileList), "server-properties", "read the brokers' settings for retention and compaction from this `FILE` (repeatable)")
 	f.Var(&o.at, "at", "evaluate retention at this `TIME`, such as 2026-11-30T10:00Z or +3d (default: now)")
 	f.Var(&o.set, "set", "show what this topic setting would delete, such as retention.ms=86400000 (repeatable)")
 	f.Var(&o.level, "level", "how deeply to read: \"files\" or \"records\"; \"records\" reads compacted logs to show what compaction would free")
-	f.Var(&o.kafka, "kafka", "write commands for this `RELEASE` of Kafka, such as 2.8 (default: what the inputs show, else "+broker.Latest.String()+")")
+	addKafkaFlag(f, "write commands for this `RELEASE` of Kafka, such as 2.8 (default: what the inputs show, else "+broker.Latest.String()+")")
 	f.StringVar(&o.moveTo, "move-to", "", "print a script that moves a stopped broker's unneeded files to `DIR`")
 	addCommandConfigFlag(f)
-	f.Bool("full", false, "show every disk, topic, replica and way to free space")
+	f.Bool(fullFlag, false, "show every disk, topic, replica and way to free space")
 	return cmd
 }
 
-func runUsage(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *usageOptions) error {
-	opt := usage.Options{CommandConfig: requestOf(cmd).CommandConfig, Set: o.set, Named: o.input.Topics, NamedPartitions: o.input.Partitions,
-		Records: report.Level(o.level) == report.LevelRecords, Selects: o.input.Selects,
+func runUsage(ctx context.Context, a *console.App, r *request.Request, o *usageOptions) error {
+	opt := usage.Options{CommandConfig: r.CommandConfig, Set: o.set, Named: r.Input.Topics, NamedPartitions: r.Input.Partitions,
+		Records: report.Level(o.level) == report.LevelRecords, Selects: r.Input.Selects,
 		Release: func(cl *incident.Cluster) broker.Version {
-			v, _ := cl.ReleaseFor(broker.Version(o.kafka), cmd.Flags().Changed("kafka"))
+			v, _ := cl.ReleaseFor(r.KafkaOrLatest(), r.NamesKafka())
 			return v
 		}}
-	c, how, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
+	c, how, err := loadInputs(ctx, a, r)
 	if err != nil {
 		return err
 	}
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, how)
+	s, err := openCase(ctx, a, r, c, &r.Input, how)
 	if err != nil {
 		return err
 	}
 	defer s.close()
 	opt.NowMs = presentMs(c)
 	opt.AtMs = o.at.from(opt.NowMs)
-	target, err := moveTarget(a, cmd, o.moveTo, &opt)
+	target, err := o.moveTarget(a, &opt)
 	if err != nil {
 		return err
 	}
 	for _, cl := range s.inc.Clusters {
-		if err := o.set.check(cl, opt.Release(cl), cmd.Flags().Changed("kafka")); err != nil {
+		if err := o.set.check(cl, opt.Release(cl), r.NamesKafka()); err != nil {
 			return err
 		}
 	}
 	opt.Again, opt.Progress = s.paths.Again, s.progress.Add
-	r, err := usage.Survey(ctx, s.inc, opt)
+	survey, err := usage.Survey(ctx, s.inc, opt)
 	if s.progress.Finish(); err != nil {
 		return finishError(ctx, err)
 	}
-	s.notUsed(r.Errors)
+	s.notUsed(survey.Errors)
 	if target != "" {
-		script, err := r.MoveScript(target)
+		script, err := survey.MoveScript(target)
 		if s.explainErrors(); err != nil {
 			return err
 		}
 		_, err = io.WriteString(a.Stdout, script)
 		return finishError(ctx, err)
 	}
-	a.Fail(verdict.StatusOf(r.NeedsAttention(), false))
+	a.Fail(verdict.StatusOf(survey.NeedsAttention(), false))
 	if a.JSON {
 		j := a.JSONWriter("usage")
 		j.Notes(s.c.Notes)
 		j.Errors(s.errors())
-		r.WriteJSON(j)
-		r.Count(&s.scope)
+		survey.WriteJSON(j)
+		survey.Count(&s.scope)
 		return s.endJSON(ctx, j, false)
 	}
 	if s.explainErrors(); a.Quiet {
 		return nil
 	}
-	lines := r.Text(usage.View{Full: s.paths.Full, ByReplica: s.paths.Proof, Typed: s.paths.Typed, Notes: s.paths.Newer, Unread: len(s.errors())})
+	lines := survey.Text(usage.View{Full: s.paths.Full, ByReplica: s.paths.Proof, Typed: s.paths.Typed, Notes: s.paths.Newer, Unread: len(s.errors())})
 	_, err = io.WriteString(a.Stdout, strings.Join(lines, "\n")+"\n")
 	return finishError(ctx, err)
 }
 
 // moveTarget checks --move-to and returns its real path, or "" without the flag.
-func moveTarget(a *console.App, cmd *cobra.Command, dir string, opt *usage.Options) (string, error) {
+func (o *usageOptions) moveTarget(a *console.App, opt *usage.Options) (string, error) {
+	dir := o.moveTo
 	switch info, err := os.Stat(dir); {
-	case !cmd.Flags().Changed("move-to"):
+	case !o.moves:
 		return "", nil
 	case a.JSON || a.Quiet:
 		return "", exit.Usagef("--move-to prints a script, and cannot be combined with --json or --quiet")
