@@ -117,6 +117,14 @@ func givenIn(flags *pflag.FlagSet) func(name string) bool {
 	}
 }
 
+// firstGiven returns the first of some flags that was typed, or "".
+func firstGiven(flags *pflag.FlagSet, names ...string) string {
+	if at := slices.IndexFunc(names, givenIn(flags)); at >= 0 {
+		return names[at]
+	}
+	return ""
+}
+
 // textOf returns the value of a flag, or "" if the verb lacks it.
 func textOf(flags *pflag.FlagSet, name string) string {
 	if f := flags.Lookup(name); f != nil {

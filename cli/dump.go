@@ -1,12 +1,16 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"math"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
+	"kafsck/cli/internal/dumpcompat"
+	"kafsck/cli/internal/request"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
 	"kafsck/report"
@@ -14,9 +18,16 @@ import (
 
 var valueFormatHelp = "how keys and values are shown: " + words.Join(report.ValueFormats, ", ") + "; in JSON, text adds keyText and valueText"
 
+type dumpOptions struct {
+	dump.Options
+	format string
+	// kafka has the options of kafka-dump-log, and ownFlags names all others.
+	kafka    dumpcompat.Options
+	ownFlags []string
+}
+
 func newDumpCommand(a *console.App) *cobra.Command {
-	opt := dump.Options{Values: dump.ValueFormat(report.ValueAuto)}
-	var judge judgeOptions
+	o := &dumpOptions{Options: dump.Options{Values: dump.ValueFormat(report.ValueAuto)}}
 	cmd := &cobra.Command{
 		Use:   "dump FILE|PATH...",
 		Short: "Show what is in log segments, index files and checkpoint files",
@@ -64,37 +75,59 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
   kafsck dump --epochs 7.. --where 'codec == "zstd" && producerId == 4000' broker-1/orders-0
   kafsck dump --where 'header("trace") == "a17" || value == nil' broker-1/orders-0
   kafsck dump --indexes --times 2026-11-30T01:52:00Z..2026-11-30T01:53:00Z broker-1/orders-0`,
-		Args: needArgs(math.MaxInt, "a FILE or PATH"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			run := requestOf(cmd).Folder
-			opt.SkipsEarlierEvidence = run != nil && len(run.Rounds) > 1
-			var err error
-			if opt.ServerLogs, err = requestOf(cmd).ReadServerLogs(cmd.Context(), a); err != nil {
+		Args: func(cmd *cobra.Command, args []string) error {
+			if err := o.checkFormat(a, cmd.Flags()); err != nil || o.format == "kafka" {
 				return err
 			}
-			if len(opt.ServerLogs) > 0 && !opt.Offsets.Given && run == nil {
-				return exit.Usagef("--server-log needs --offsets, because dump uses it only to say why those have no record")
-			}
-			return dump.Run(cmd.Context(), a, args, &opt)
+			return needArgs(math.MaxInt, "a FILE or PATH")(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.kafka.DecoderGiven = cmd.Flags().Changed("key-decoder-class") || cmd.Flags().Changed("value-decoder-class")
+			return runVerb(a, cmd, args, o, runDump)
 		},
 	}
 	flags := cmd.Flags()
-	bindInputFlags(&opt.Input, flags)
-	flags.BoolVar(&opt.Records, "records", false, "show the records of each batch")
-	flags.BoolVar(&opt.Indexes, "indexes", false, "for a PATH, also show .index, .timeindex, .txnindex and .snapshot files")
-	flags.Var(&opt.Offsets, "offsets", "only batches, records and entries with offsets `A..B` (inclusive); also A.., ..B or N")
-	flags.Var(&opt.Positions, "positions", "only batches and .index entries that overlap the byte range `A..B` of the .log")
-	flags.Var(&opt.Times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
-	flags.Var(&opt.Epochs, "epochs", "only batches and records with leader epochs `A..B` (inclusive); also A.., ..B or N")
-	flags.Var(&opt.Where, "where", "only lines that match `EXPR`: 'codec == \"zstd\" && offset >= 1000'")
-	flags.Var(&opt.First, "first", "only the first `N` records of each log")
-	flags.Var(&opt.Last, "last", "only the last `N` records of each log")
-	flags.Var(&opt.Values, "value-format", valueFormatHelp)
-	addSchemasFlag(flags, &opt.Schemas)
-	flags.BoolVar(&opt.Full, "full", false, "do not shorten long keys, values and lists on a terminal")
-	flags.BoolVar(&opt.Strict, "strict", false, "list records of an unknown type or version, and exit with 1 if there are any")
-	flags.Var(&opt.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.Kinds, ", "))
-	judge.addServerLogFlags(flags)
-	addDumpFormat(a, cmd, &opt)
+	addInputFlags(flags)
+	flags.BoolVar(&o.Records, "records", false, "show the records of each batch")
+	flags.BoolVar(&o.Indexes, "indexes", false, "for a PATH, also show .index, .timeindex, .txnindex and .snapshot files")
+	flags.Var(&o.Offsets, "offsets", "only batches, records and entries with offsets `A..B` (inclusive); also A.., ..B or N")
+	flags.Var(&o.Positions, "positions", "only batches and .index entries that overlap the byte range `A..B` of the .log")
+	flags.Var(&o.Times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
+	flags.Var(&o.Epochs, "epochs", "only batches and records with leader epochs `A..B` (inclusive); also A.., ..B or N")
+	flags.Var(&o.Where, "where", "only lines that match `EXPR`: 'codec == \"zstd\" && offset >= 1000'")
+	flags.Var(&o.First, "first", "only the first `N` records of each log")
+	flags.Var(&o.Last, "last", "only the last `N` records of each log")
+	flags.Var(&o.Values, "value-format", valueFormatHelp)
+	addSchemasFlag(flags, &o.Schemas)
+	flags.BoolVar(&o.Full, "full", false, "do not shorten long keys, values and lists on a terminal")
+	flags.BoolVar(&o.Strict, "strict", false, "list records of an unknown type or version, and exit with 1 if there are any")
+	flags.Var(&o.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.Kinds, ", "))
+	addServerLogFlags(flags)
+	addDumpFormat(cmd, o)
 	return cmd
+}
+
+func runDump(ctx context.Context, a *console.App, r *request.Request, o *dumpOptions) (err error) {
+	opt := &o.Options
+	switch o.format {
+	case "json":
+		a.JSON = true
+	case "value":
+		opt.OnlyValues = true
+	case "kafka":
+		for _, text := range newerKafka(newerReleaseNote(r.Kafka)) {
+			a.Complain("%s", text)
+		}
+		o.kafka.Release = cmp.Or(r.Kafka, dumpcompat.DefaultRelease)
+		return dumpcompat.Run(ctx, a, r.Paths, &o.kafka)
+	}
+	opt.Input = r.Input
+	opt.SkipsEarlierEvidence = r.Folder != nil && len(r.Folder.Rounds) > 1
+	if opt.ServerLogs, err = r.ReadServerLogs(ctx, a); err != nil {
+		return err
+	}
+	if len(opt.ServerLogs) > 0 && !opt.Offsets.Given && r.Folder == nil {
+		return exit.Usagef("--server-log needs --offsets, because dump uses it only to say why those have no record")
+	}
+	return dump.Run(ctx, a, r.Paths, opt)
 }

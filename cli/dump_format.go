@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/dumpcompat"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
@@ -34,55 +33,39 @@ something could not be read, otherwise 0.
 `
 
 // addDumpFormat adds --format, and the options of kafka-dump-log, to dump.
-func addDumpFormat(a *console.App, cmd *cobra.Command, opt *dump.Options) {
-	var format string
-	var k dumpcompat.Options
+func addDumpFormat(cmd *cobra.Command, o *dumpOptions) {
 	flags := cmd.Flags()
-	own := ownFlags(flags)
-	flags.StringVar(&format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (like kafka-dump-log); \"json\" is the same as --json")
-	addKafkaFlags(&k, flags)
+	o.ownFlags = ownFlags(flags)
+	flags.StringVar(&o.format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (like kafka-dump-log); \"json\" is the same as --json")
+	addDumpLogFlags(&o.kafka, flags)
 	cmd.Long = strings.Replace(cmd.Long, "\nExit codes:", formatHelp+"\nExit codes:", 1)
 	cmd.Example += "\n  kafsck dump --format kafka --print-data-log --files orders-0/00000000000000000000.log"
-	args, run := cmd.Args, cmd.RunE
-	cmd.Args = func(cmd *cobra.Command, list []string) error {
-		switch format = parse.Word(format); {
-		case !slices.Contains(dumpFormats, format):
-			return exit.Usagef("--format %s: want %s", format, strings.Join(dumpFormats, ", "))
-		case format == "kafka":
-			if name := firstChanged(flags, own); name != "" {
-				return exit.Usagef("--%s cannot be used with --format kafka, which takes only the options of kafka-dump-log", name)
-			}
-			if a.JSON {
-				return exit.Usagef("--json and --format kafka cannot be combined")
-			}
-			return nil
-		case flags.Changed("format") && format != "json" && a.JSON:
-			return exit.Usagef("--json and --format %s cannot be combined", format)
-		case format == "value":
-			if name := firstChanged(flags, []string{"value-format", "indexes"}); name != "" {
-				return exit.Usagef("--%s cannot be used with --format value, which writes only the stored values", name)
-			}
+}
+
+// checkFormat refuses the flags that do not go with --format.
+func (o *dumpOptions) checkFormat(a *console.App, flags *pflag.FlagSet) error {
+	switch o.format = parse.Word(o.format); {
+	case !slices.Contains(dumpFormats, o.format):
+		return exit.Usagef("--format %s: want %s", o.format, strings.Join(dumpFormats, ", "))
+	case o.format == "kafka":
+		if name := firstGiven(flags, o.ownFlags...); name != "" {
+			return exit.Usagef("--%s cannot be used with --format kafka, which takes only the options of kafka-dump-log", name)
 		}
-		if name := firstChanged(flags, kafkaFlagNames); name != "" {
-			return exit.Usagef("--%s is an option of kafka-dump-log: it needs --format kafka", name)
+		if a.JSON {
+			return exit.Usagef("--json and --format kafka cannot be combined")
 		}
-		return args(cmd, list)
+		return nil
+	case flags.Changed("format") && o.format != "json" && a.JSON:
+		return exit.Usagef("--json and --format %s cannot be combined", o.format)
+	case o.format == "value":
+		if name := firstGiven(flags, "value-format", "indexes"); name != "" {
+			return exit.Usagef("--%s cannot be used with --format value, which writes only the stored values", name)
+		}
 	}
-	cmd.RunE = func(cmd *cobra.Command, list []string) error {
-		switch format {
-		case "json":
-			a.JSON = true
-		case "value":
-			opt.OnlyValues = true
-		case "kafka":
-			k.DecoderGiven = flags.Changed("key-decoder-class") || flags.Changed("value-decoder-class")
-			for _, text := range newerKafka(newerReleaseNote(requestOf(cmd).Kafka)) {
-				a.Complain("%s", text)
-			}
-			return dumpcompat.Run(cmd.Context(), a, list, &k)
-		}
-		return run(cmd, list)
+	if name := firstGiven(flags, kafkaFlagNames...); name != "" {
+		return exit.Usagef("--%s is an option of kafka-dump-log: it needs --format kafka", name)
 	}
+	return nil
 }
 
 // ownFlags lists the flags that were defined before this point.
@@ -92,15 +75,6 @@ func ownFlags(flags *pflag.FlagSet) []string {
 	return names
 }
 
-func firstChanged(flags *pflag.FlagSet, names []string) string {
-	for _, name := range names {
-		if flags.Changed(name) {
-			return name
-		}
-	}
-	return ""
-}
-
 // kafkaFlagNames are the flags that mean something with --format kafka only.
 var kafkaFlagNames = []string{
 	"files", "deep-iteration", "print-data-log", "skip-record-metadata", "verify-index-only", "index-sanity-check", "max-message-size", "max-bytes",
@@ -108,10 +82,9 @@ var kafkaFlagNames = []string{
 	"key-decoder-class", "value-decoder-class", "kafka",
 }
 
-func addKafkaFlags(k *dumpcompat.Options, flags *pflag.FlagSet) {
+func addDumpLogFlags(k *dumpcompat.Options, flags *pflag.FlagSet) {
 	const only = "with --format kafka: "
-	k.Release = dumpcompat.DefaultRelease
-	flags.Var((*versionFlag)(&k.Release), "kafka", only+"match the output of kafka-dump-log from this `RELEASE`, 4.3 or later")
+	flags.Var(new(versionFlag(dumpcompat.DefaultRelease)), "kafka", only+"match the output of kafka-dump-log from this `RELEASE`, 4.3 or later")
 	flags.StringArrayVar(&k.Files, "files", nil, only+"the `FILES` to dump, separated by commas; the same as FILE...")
 	flags.BoolVar(&k.Deep, "deep-iteration", false, only+"also print a line for each record")
 	flags.BoolVar(&k.Print, "print-data-log", false, only+"also print the keys and values of the records")
