@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -8,6 +9,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/grep"
+	"kafsck/cli/internal/request"
 	"kafsck/internal/base/exit"
 	"kafsck/report"
 )
@@ -56,21 +58,11 @@ are searched too. Different records at one offset get a line each. -c and -m cou
 			}
 			return nil
 		},
-		// What other code wraps around RunE, such as the opening of an incident's folder, takes every argument for a PATH.
-		PreRun: func(cmd *cobra.Command, args []string) {
-			if hasPatternFlag() {
-				return
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !hasPatternFlag() {
+				opt.Patterns, args = args[:1], args[1:]
 			}
-			opt.Patterns = args[:1]
-			run := cmd.RunE
-			cmd.RunE = func(cmd *cobra.Command, args []string) error { return run(cmd, args[1:]) }
-		},
-		RunE: func(cmd *cobra.Command, paths []string) error {
-			if run := requestOf(cmd).Folder; run != nil {
-				opt.InFolder = true
-				opt.Earlier = run.Earlier()
-			}
-			return grep.Run(cmd.Context(), a, paths, &opt)
+			return runVerb(a, cmd, args, &opt, runGrep)
 		},
 	}
 	flags := cmd.Flags()
@@ -86,7 +78,7 @@ are searched too. Different records at one offset get a line each. -c and -m cou
 	flags.BoolVarP(&opt.Count, "count", "c", false, "print only the number of matching records")
 	flags.Int64VarP(&opt.MaxCount, "max-count", "m", -1, "stop after `N` matching records")
 	flags.Lookup("max-count").DefValue = "0" // This keeps the default out of the help.
-	bindInputFlags(&opt.Input, flags)
+	addInputFlags(flags)
 	flags.Var(&opt.Offsets, "offsets", "only records with offsets `A..B` (inclusive); also A.., ..B or N")
 	flags.Var(&opt.Times, "times", "only records with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
 	flags.Var(&opt.Epochs, "epochs", "only records with leader epochs `A..B` (inclusive); also A.., ..B or N")
@@ -95,6 +87,15 @@ are searched too. Different records at one offset get a line each. -c and -m cou
 	addSchemasFlag(flags, &opt.Schemas)
 	flags.BoolVar(&opt.Full, "full", false, "do not shorten long keys and values on a terminal")
 	return cmd
+}
+
+func runGrep(ctx context.Context, a *console.App, r *request.Request, opt *grep.Options) error {
+	opt.Input = r.Input
+	if r.Folder != nil {
+		opt.InFolder = true
+		opt.Earlier = r.Folder.Earlier()
+	}
+	return grep.Run(ctx, a, r.Paths, opt)
 }
 
 // isSearchFlag reports whether an unknown flag is an attempt to search with a command that has --where for that.
