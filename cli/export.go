@@ -14,6 +14,7 @@ import (
 	"kafsck/cli/internal/exportrun"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
@@ -23,8 +24,14 @@ import (
 	"kafsck/segment"
 )
 
+type exportOptions struct {
+	exportrun.Options
+	// valuesGiven is set if --value-format was typed.
+	valuesGiven bool
+}
+
 func newExportCommand(a *console.App) *cobra.Command {
-	o, judge := &exportrun.Options{}, &judgeOptions{}
+	o := &exportOptions{}
 	cmd := &cobra.Command{
 		Use:   "export PATH... [--out FILE|DIR]",
 		Short: "Export records, or only the lost ones, as JSON Lines, Parquet or CSV",
@@ -86,14 +93,15 @@ an error or an interrupt leaves no file.
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.FromSet = cmd.Flags().Changed("from")
-			return runExport(cmd.Context(), a, cmd, args, o, judge)
+			o.valuesGiven = cmd.Flags().Changed("value-format")
+			return runVerb(a, cmd, args, o, runExport)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.Out, "out", "", "write to the new `FILE`, or one file for each partition into the new DIR/")
 	f.Var(&o.Format, "format", "jsonl, parquet or csv (default: parquet or csv if FILE ends so, else jsonl)")
 	f.StringVar(&o.From, "from", "", "export the replica of this `BROKER` (id or folder) instead of the leader's")
-	bindInputFlags(&o.Input, f)
+	addInputFlags(f)
 	f.Var(&o.Offsets, "offsets", "only records with offsets `A..B` (inclusive); also A.., ..B or N")
 	f.Var(&o.Times, "times", "only records with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
 	f.Var(&o.Epochs, "epochs", "only records with leader epochs `A..B` (inclusive); also A.., ..B or N")
@@ -112,32 +120,34 @@ an error or an interrupt leaves no file.
 	f.BoolVar(&o.Redact, "redact", false, "replace keys, values and header values with their sizes and SHA-256")
 	f.Var(&o.Values, "value-format", "\"base64\" writes keys and values as bytes; \"text\" also adds their text, and \"schema\" their decoded form")
 	addSchemasFlag(f, &o.Schemas)
-	judge.addFlags(f)
-	judge.addGradeFlags(f)
-	addFullFlag(cmd.Flags())
+	addJudgeFlags(f)
+	addGradeFlags(f)
+	addFullFlag(f)
 	return cmd
 }
 
-func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *exportrun.Options, judge *judgeOptions) error {
+func runExport(ctx context.Context, a *console.App, r *request.Request, own *exportOptions) error {
+	o := &own.Options
+	o.Input = r.Input
 	if err := o.Check(); err != nil {
 		return err
 	}
-	if requestOf(cmd).Quick && !o.Lost {
+	if r.Quick && !o.Lost {
 		return exit.Usagef("--quick needs --lost, because any other export has to read all records")
 	}
-	if o.Missing && requestOf(cmd).Folder == nil && len(requestOf(cmd).Before) == 0 {
+	if o.Missing && r.Folder == nil && len(r.Before) == 0 {
 		return exit.Usagef("--missing needs --before FIRST, or the folder of an incident as the PATH")
 	}
-	opt, err := judge.options(cmd)
+	opt, err := r.Options(ctx, a)
 	if err != nil {
 		return err
 	}
-	inputs := slices.Clone(args)
+	inputs := slices.Clone(r.Paths)
 	if o.Against != "" {
 		if _, err := a.Opener.Stat(o.Against); err != nil {
 			return fmt.Errorf("--against %s: %w", o.Against, segment.PlainCause(err))
 		}
-		if !slices.ContainsFunc(args, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
+		if !slices.ContainsFunc(r.Paths, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
 			inputs = append(inputs, o.Against)
 		}
 	}
@@ -153,10 +163,10 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 	if err != nil {
 		return err
 	}
-	if !cmd.Flags().Changed("value-format") && decodesByDefault(o, c) {
+	if !own.valuesGiven && decodesByDefault(o, c) {
 		o.Decode = true
 	}
-	return exportCase(ctx, a, cmd, c, args, o, opt, t)
+	return exportCase(ctx, a, r, c, o, opt, t)
 }
 
 // decodesByDefault reports whether an export without --value-format decodes records. CSV is for people, so it does.
@@ -175,7 +185,7 @@ func hasSchemaTopic(c *logdir.Case) bool {
 }
 
 // exportCase runs the verb on discovered inputs.
-func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *exportrun.Options, opt incident.Options, t *exportrun.Target) error {
+func exportCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *exportrun.Options, opt incident.Options, t *exportrun.Target) error {
 	opt.KeepAtRisk = true
 	isAssumed := func(p *logdir.Partition) bool { return p.Assumed && o.Input.Selects(p.Topic, p.Partition) }
 	if (o.Lost || o.Picked == nil) && slices.ContainsFunc(input.AllPartitions(c), isAssumed) {
@@ -188,7 +198,7 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		c.Close()
 		return err
 	}
-	s, err := oldOpenCase(a, cmd, c, args, &o.Input, opt)
+	s, err := openCase(ctx, a, r, c, &o.Input, opt)
 	if err != nil {
 		return err
 	}
@@ -204,9 +214,9 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	}
 	s.scope.HotCopies = s.inc.HotCopies
 	// The steps of the applied plans are done by the time of that check, and must not be listed again.
-	flags := s.req.Without(statement.Saved, statement.Applied).Flags("")
+	flags := r.Without(statement.Saved, statement.Applied).Flags("")
 	confirmWith := slices.Concat(flags, s.paths.Inputs)
-	if o.Against != "" && !slices.ContainsFunc(args, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
+	if o.Against != "" && !slices.ContainsFunc(r.Paths, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
 		confirmWith = append(confirmWith, input.NotFlag(o.Against))
 	}
 	source := exportrun.Source{Inc: s.inc, From: from, Paths: s.paths, Scope: s.scope, Progress: s.progress, Errors: s.errors, ConfirmWith: confirmWith}

@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/exportrun"
+	"kafsck/cli/internal/request"
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
@@ -323,7 +323,7 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 						if err := target.Open(file, nil); err != nil {
 							return reportError(a, err)
 						}
-						if err := exportCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{}, target); err != nil {
+						if err := exportCase(context.Background(), a, &request.Request{Verb: "export", Paths: []string{"x"}}, c, o, incident.Options{}, target); err != nil {
 							return reportError(a, err)
 						}
 						return a.Bits

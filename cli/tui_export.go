@@ -57,7 +57,7 @@ func (b browse) export(ctx context.Context, a *console.App, name string, chosen 
 			opt.Leaders[p.Name()] = id
 		}
 	}
-	if err = exportCase(ctx, run, b.cmd, c, b.args, o, opt, t); err != nil && ctx.Err() != nil {
+	if err = exportCase(ctx, run, requestOn(b.cmd, b.args), c, o, opt, t); err != nil && ctx.Err() != nil {
 		err = ctx.Err()
 	}
 	return printed.String(), err
