@@ -75,6 +75,15 @@ func readRequest(cmd *cobra.Command, args []string) (*request.Request, error) {
 	return r, nil
 }
 
+// parseRequest reads flags that were stored as words. The request has no PATHs.
+func parseRequest(verb string, flags []string) (*request.Request, error) {
+	cmd := verbOf(newRootCommand(&console.App{}), strings.Fields(verb))
+	if err := cmd.ParseFlags(flags); err != nil {
+		return nil, err
+	}
+	return readRequest(cmd, nil)
+}
+
 // verbName returns the words of a command after "kafsck".
 func verbName(cmd *cobra.Command) string {
 	return strings.Join(strings.Fields(cmd.CommandPath())[1:], " ")

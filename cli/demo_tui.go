@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/logdir"
 )
@@ -38,7 +37,7 @@ func demoBrowse(ctx context.Context, a *console.App) error {
 	cmd := newTUICommand(a)
 	cmd.SetContext(ctx)
 	return runBrowser(ctx, a, browse{
-		cmd: cmd, args: []string{demoName}, input: &input.Options{}, judge: incident.Options{Acks: acks}, tour: demoTour,
+		req: requestOn(cmd, []string{demoName}), judge: incident.Options{Acks: acks}, tour: demoTour,
 		discover: func() (*logdir.Case, error) { return demoCase() },
 	})
 }

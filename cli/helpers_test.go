@@ -26,6 +26,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"kafsck/cli/internal/request"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
 )
@@ -422,4 +423,9 @@ func pack(dir, name string) string {
 	}
 	tw := tar.NewWriter(w)
 	return sure(name, errors.Join(tw.AddFS(os.DirFS(dir)), tw.Close(), w.Close()))
+}
+
+// plainRequest returns the request of a verb without any flag.
+func plainRequest(verb string, paths ...string) *request.Request {
+	return sure(parseRequest(verb, nil)).On(paths...)
 }

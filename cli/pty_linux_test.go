@@ -16,7 +16,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -317,7 +316,7 @@ func TestBrowserAfterACrash(t *testing.T) {
 		}
 		a := &console.App{Stdin: terminal, Stdout: terminal, RawOut: terminal, Stderr: &errs, RawErr: terminal}
 		err = runBrowser(t.Context(), a, browse{
-			cmd: newTUICommand(a), args: []string{"x"}, input: &input.Options{},
+			req:      plainRequest("tui", "x"),
 			discover: func() (*logdir.Case, error) { panic("broken invariant") },
 		})
 		code = reportError(a, err)

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/broker"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
@@ -26,15 +26,12 @@ import (
 
 // tuiOptions are the flags of kafsck tui.
 type tuiOptions struct {
-	input   input.Options
-	judge   judgeOptions
-	kafka   versionFlag
 	theme   string
 	schemas browserSchemas
 }
 
 func newTUICommand(a *console.App) *cobra.Command {
-	o := &tuiOptions{kafka: versionFlag(broker.Latest)}
+	o := &tuiOptions{}
 	cmd := &cobra.Command{
 		Use:   "tui PATH...",
 		Short: "Browse an incident on the terminal",
@@ -49,50 +46,43 @@ A single file that is no segment is shown as dump prints it.
   kafsck tui --topic 'orders*' copies/
   kafsck demo --tui                   the embedded incident`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runTUI(cmd.Context(), a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runTUI) },
 	}
-	bindInputFlags(&o.input, cmd.Flags())
-	o.judge.addFlags(cmd.Flags())
-	o.judge.addGradeFlags(cmd.Flags())
-	cmd.Flags().Var(&o.kafka, "kafka", "the `RELEASE` of Kafka to assume for predictions, such as 3.9 or 2.8")
+	addInputFlags(cmd.Flags())
+	addJudgeFlags(cmd.Flags())
+	addGradeFlags(cmd.Flags())
+	addKafkaFlag(cmd.Flags(), "the `RELEASE` of Kafka to assume for predictions, such as 3.9 or 2.8")
 	o.schemas.addFlags(cmd.Flags())
 	cmd.Flags().StringVar(&o.theme, "theme", "", "colours for a `BACKGROUND`: dark, light, or plain for none (default: by NO_COLOR and COLORFGBG, else dark)")
 	return cmd
 }
 
-func runTUI(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *tuiOptions) error {
-	opt, err := o.judge.options(cmd)
+func runTUI(ctx context.Context, a *console.App, r *request.Request, o *tuiOptions) error {
+	opt, err := r.Options(ctx, a)
 	if err != nil {
 		return err
 	}
-	for _, path := range args {
+	for _, path := range r.Paths {
 		if _, err := os.Lstat(path); os.IsNotExist(err) && path != input.StdinName {
 			return exit.Usagef("%s: there is no such file or directory", path)
 		}
 	}
-	if err := o.schemas.load(ctx, a, args); err != nil {
+	if err := o.schemas.load(ctx, a, r.Paths); err != nil {
 		return err
 	}
-	release := broker.Version{}
-	if cmd.Flags().Changed("kafka") {
-		release = broker.Version(o.kafka)
-	}
 	return runBrowser(ctx, a, browse{
-		cmd: cmd, args: args, input: &o.input, judge: opt, theme: parse.Word(o.theme), kafka: release, schemas: o.schemas,
+		req: r, judge: opt, theme: parse.Word(o.theme), schemas: o.schemas,
 		discover: func() (*logdir.Case, error) {
-			return logdir.Discover(args, input.DiscoveryOptions(a, o.input.Brokers))
+			return logdir.Discover(r.Paths, input.DiscoveryOptions(a, r.Input.Brokers))
 		},
 	})
 }
 
 // browse holds the inputs and options of the browser.
 type browse struct {
-	cmd      *cobra.Command
-	args     []string
-	input    *input.Options
-	judge    incident.Options
+	req      *request.Request
+	judge    incident.Options // of the analysis
 	theme    string
-	kafka    broker.Version
 	tour     []string
 	schemas  browserSchemas
 	discover func() (*logdir.Case, error)
@@ -100,12 +90,12 @@ type browse struct {
 
 // runBrowser opens the browser and waits for its end.
 func runBrowser(ctx context.Context, a *console.App, b browse) error {
-	name := b.cmd.CommandPath()
+	name := b.req.Name()
 	if b.tour != nil {
 		name = "kafsck demo --tui"
 	}
 	in, inOK := a.Stdin.(*os.File)
-	if slices.Contains(b.args, input.StdinName) || slices.Contains(b.args, "/dev/stdin") {
+	if slices.Contains(b.req.Paths, input.StdinName) || slices.Contains(b.req.Paths, "/dev/stdin") {
 		keyboard, err := os.Open("/dev/tty") // standard input has the segment
 		if err == nil {
 			defer keyboard.Close()
@@ -122,8 +112,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	if b.theme != "" && b.theme != "dark" && b.theme != "light" && b.theme != "plain" {
 		return exit.Usagef("--theme %s: want dark, light or plain", b.theme)
 	}
-	input.OpenArchivesEarly(a, b.args)
-	again := requestOn(b.cmd, b.args).Command
+	input.OpenArchivesEarly(a, b.req.Paths)
 	a.Aftermath = "the browser was closed"
 	// Unlike other verbs, the browser is of no use without its terminal, even under nohup.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
@@ -131,13 +120,13 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	err := tui.Run(ctx, tui.Options{
 		Open:    func(ctx context.Context) (*tui.Source, error) { return b.open(ctx, a) },
 		Files:   b.loneFiles(a),
-		Command: again,
-		Save:    func(name string, write func(io.Writer) error) error { return saveBeside(name, b.args, write) },
+		Command: b.req.Command,
+		Save:    func(name string, write func(io.Writer) error) error { return saveBeside(name, b.req.Paths, write) },
 		Export: func(ctx context.Context, name string, chosen tui.Selection) (string, error) {
 			return b.export(ctx, a, name, chosen)
 		},
 		Theme: b.theme,
-		Kafka: b.kafka,
+		Kafka: b.req.Kafka,
 		Tour:  b.tour,
 		In:    in,
 		Out:   out,
@@ -162,7 +151,7 @@ func textVerbs(b browse) string {
 	if b.tour != nil {
 		return "kafsck demo shows the same as text"
 	}
-	return fmt.Sprintf("for text or --json output, use %s, or the commands ls, check, diff, loss, epochs, dump and history (see kafsck --help)", requestOn(b.cmd, b.args).Command(""))
+	return fmt.Sprintf("for text or --json output, use %s, or the commands ls, check, diff, loss, epochs, dump and history (see kafsck --help)", b.req.Command(""))
 }
 
 // open finds the inputs and reads their metadata; nothing is judged yet.
@@ -180,14 +169,14 @@ func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 	opt := b.judge
 	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true
 	opt.RetentionAtMs = presentMs(c)
-	s, err := oldOpenCase(quiet, b.cmd, c, b.args, b.input, opt)
+	s, err := openCase(ctx, quiet, b.req, c, &b.req.Input, opt)
 	if err != nil {
 		return nil, err
 	}
 	schemas := b.schemas.orFound(ctx, quiet, c)
 	return &tui.Source{
-		Quick: true, Selects: b.input.Selects, Commands: report.Commands(s.paths), Closing: s.scope.Closing,
-		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.input.Selects),
+		Quick: true, Selects: b.req.Input.Selects, Commands: report.Commands(s.paths), Closing: s.scope.Closing,
+		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.req.Input.Selects),
 		Typed: s.paths.Typed, Close: s.close, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
 	}, nil
 }

@@ -14,7 +14,7 @@ import (
 // export runs kafsck export for the records that the user chose in the browser, and returns
 // what that prints.
 func (b browse) export(ctx context.Context, a *console.App, name string, chosen tui.Selection) (string, error) {
-	o := &exportrun.Options{Input: *b.input, Out: name, Lost: chosen.Lost}
+	o := &exportrun.Options{Input: b.req.Input, Out: name, Lost: chosen.Lost}
 	if strings.EqualFold(filepath.Ext(name), ".csv") {
 		o.Format = exportrun.FormatCSV // the browser has no --format
 	}
@@ -41,7 +41,7 @@ func (b browse) export(ctx context.Context, a *console.App, name string, chosen 
 	run := &console.App{Stdout: &printed, Stderr: &printed, RawOut: &printed, RawErr: &printed, Opener: a.Opener, Version: a.Version}
 	t := &exportrun.Target{App: run, Format: o.Format}
 	defer t.Discard()
-	if err := t.Open(name, b.args); err != nil {
+	if err := t.Open(name, b.req.Paths); err != nil {
 		return "", err
 	}
 	c, err := b.discover()
@@ -57,7 +57,7 @@ func (b browse) export(ctx context.Context, a *console.App, name string, chosen 
 			opt.Leaders[p.Name()] = id
 		}
 	}
-	if err = exportCase(ctx, run, requestOn(b.cmd, b.args), c, o, opt, t); err != nil && ctx.Err() != nil {
+	if err = exportCase(ctx, run, b.req, c, o, opt, t); err != nil && ctx.Err() != nil {
 		err = ctx.Err()
 	}
 	return printed.String(), err

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
 	"kafsck/export"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -21,8 +20,7 @@ func TestBrowserSavesThroughTheExport(t *testing.T) {
 	const partition = "unclean-demo-0"
 	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	a := &console.App{}
-	b := browse{cmd: newTUICommand(a), args: []string{dir}, input: &input.Options{}, discover: func() (*logdir.Case, error) { return logdir.Discover([]string{dir}, logdir.Options{}) }}
-	b.cmd.SetContext(t.Context())
+	b := browse{req: plainRequest("tui", dir), discover: func() (*logdir.Case, error) { return logdir.Discover([]string{dir}, logdir.Options{}) }}
 	pick := func(broker int, from, to int64) tui.RecordRange {
 		return tui.RecordRange{Partition: partition, Log: fmt.Sprintf("broker-%d/%s/00000000000000000000.log", broker, partition), From: from, To: to}
 	}
@@ -82,8 +80,7 @@ func TestBrowserSavesThroughTheExport(t *testing.T) {
 func TestBrowserSavesDecodedValues(t *testing.T) {
 	dir := fixture.Unpack(t, "schemas/broker-1")
 	a := &console.App{}
-	b := browse{cmd: newTUICommand(a), args: []string{dir}, input: &input.Options{}, discover: func() (*logdir.Case, error) { return logdir.Discover([]string{dir}, logdir.Options{}) }}
-	b.cmd.SetContext(t.Context())
+	b := browse{req: plainRequest("tui", dir), discover: func() (*logdir.Case, error) { return logdir.Discover([]string{dir}, logdir.Options{}) }}
 	table := filepath.Join(t.TempDir(), "saved.csv")
 	if _, err := b.export(t.Context(), a, table, tui.Selection{Topic: "avro"}); err != nil {
 		t.Fatal(err)
