@@ -14,6 +14,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
@@ -30,9 +31,14 @@ import (
 // demoName is what the embedded directories are called in the demo's commands.
 const demoName = "unclean-election"
 
+type demoOptions struct {
+	extract  string
+	extracts bool // --extract was typed, even if empty
+	browse   bool
+}
+
 func newDemoCommand(a *console.App) *cobra.Command {
-	var extract string
-	var browse bool
+	o := &demoOptions{}
 	cmd := &cobra.Command{
 		Use:   "demo [[EXAMPLE] --extract DIR | --tui]",
 		Short: "Walk through a recorded incident",
@@ -55,22 +61,27 @@ Their records do not age: kafsck always judges them as on 2027-01-01.
 		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: demodata.Examples,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			switch extracted := cmd.Flags().Changed("extract"); {
-			case extracted && browse:
-				return exit.Usagef("--extract and --tui cannot be combined")
-			case extracted:
-				return runExtract(a, extract, append(args, extract)[0])
-			case len(args) > 0:
-				return exit.Usagef("demo %s needs --extract DIR", args[0])
-			case browse:
-				return demoBrowse(cmd.Context(), a)
-			}
-			return runDemo(cmd.Context(), a)
+			o.extracts = cmd.Flags().Changed("extract")
+			return runVerb(a, cmd, args, o, runDemo)
 		},
 	}
-	cmd.Flags().BoolVar(&browse, "tui", false, "browse it on the terminal, with a tour")
-	cmd.Flags().StringVar(&extract, "extract", "", "write the recorded directories to `DIR`")
+	cmd.Flags().BoolVar(&o.browse, "tui", false, "browse it on the terminal, with a tour")
+	cmd.Flags().StringVar(&o.extract, "extract", "", "write the recorded directories to `DIR`")
 	return cmd
+}
+
+func runDemo(ctx context.Context, a *console.App, r *request.Request, o *demoOptions) error {
+	switch {
+	case o.extracts && o.browse:
+		return exit.Usagef("--extract and --tui cannot be combined")
+	case o.extracts:
+		return runExtract(a, o.extract, append(r.Paths, o.extract)[0])
+	case len(r.Paths) > 0:
+		return exit.Usagef("demo %s needs --extract DIR", r.Paths[0])
+	case o.browse:
+		return demoBrowse(ctx, a, r.For("tui", demoName))
+	}
+	return printDemo(ctx, a, r)
 }
 
 const demoStory = `
@@ -95,18 +106,18 @@ type demoStep struct {
 	run  func(ctx context.Context, sub *console.App, c *logdir.Case) error
 }
 
-// runDemo prints the demo. It exits with 0, although the story is about lost records.
-func runDemo(ctx context.Context, a *console.App) error {
+// printDemo prints the demo. It exits with 0, although the story is about lost records.
+func printDemo(ctx context.Context, a *console.App, r *request.Request) error {
 	acks, err := demoAcks()
 	if err != nil {
 		return err
 	}
 	if a.JSON {
-		return demoJSON(ctx, a, acks)
+		return demoJSON(ctx, a, r, acks)
 	}
 	d := &report.Demo{}
 	d.Story(demoStory)
-	for _, step := range demoSteps() {
+	for _, step := range demoSteps(r) {
 		c, err := demoCase()
 		if err != nil {
 			return err
@@ -119,7 +130,7 @@ func runDemo(ctx context.Context, a *console.App) error {
 		}
 		d.Command(step.says, step.line, out.Bytes())
 	}
-	acked, err := demoAcked(ctx, acks)
+	acked, err := demoAcked(ctx, r, acks)
 	if err != nil {
 		return err
 	}
@@ -146,22 +157,21 @@ func demoCase() (*logdir.Case, error) {
 }
 
 // demoSteps are the commands of the demo. They run the same code as the verbs do on directories on disk.
-func demoSteps() []demoStep {
-	in := []string{demoName}
+func demoSteps(r *request.Request) []demoStep {
 	return []demoStep{
 		{demoSaysTriage, visible.Command("kafsck", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
 			o := &triageOptions{failOn: finding.Warning}
-			return triageCase(ctx, sub, requestOn(newRootCommand(sub), in), c, o, incident.Options{})
+			return triageCase(ctx, sub, r.For("", demoName), c, o, incident.Options{})
 		}},
 		{demoSaysDiff, visible.Command("kafsck", "diff", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
-			return diffCase(ctx, sub, requestOn(newDiffCommand(sub), in), c, &diffOptions{}, incident.Options{})
+			return diffCase(ctx, sub, r.For("diff", demoName), c, &diffOptions{}, incident.Options{})
 		}},
 	}
 }
 
 // demoAcked counts the lost records that were acknowledged to a producer.
-func demoAcked(ctx context.Context, acks *commitment.AckLog) (int64, error) {
-	s, err := demoSession(ctx, &console.App{Stdout: io.Discard, Stderr: io.Discard, RawErr: io.Discard, Quiet: true}, acks)
+func demoAcked(ctx context.Context, r *request.Request, acks *commitment.AckLog) (int64, error) {
+	s, err := demoSession(ctx, &console.App{Stdout: io.Discard, Stderr: io.Discard, RawErr: io.Discard, Quiet: true}, r, acks)
 	if err != nil {
 		return 0, err
 	}
@@ -178,8 +188,8 @@ func demoAcked(ctx context.Context, acks *commitment.AckLog) (int64, error) {
 }
 
 // demoJSON is loss --json on the embedded directories, with exit code 0.
-func demoJSON(ctx context.Context, a *console.App, acks *commitment.AckLog) error {
-	s, err := demoSession(ctx, a, acks)
+func demoJSON(ctx context.Context, a *console.App, r *request.Request, acks *commitment.AckLog) error {
+	s, err := demoSession(ctx, a, r, acks)
 	if err != nil {
 		return err
 	}
@@ -196,14 +206,12 @@ func demoJSON(ctx context.Context, a *console.App, acks *commitment.AckLog) erro
 	return s.endJSON(ctx, j, true)
 }
 
-func demoSession(ctx context.Context, sub *console.App, acks *commitment.AckLog) (*session, error) {
+func demoSession(ctx context.Context, sub *console.App, r *request.Request, acks *commitment.AckLog) (*session, error) {
 	c, err := demoCase()
 	if err != nil {
 		return nil, err
 	}
-	cmd := newLossCommand(sub)
-	cmd.SetContext(ctx)
-	return oldOpenCase(sub, cmd, c, []string{demoName}, &input.Options{}, incident.Options{Compare: true, Acks: acks})
+	return openCase(ctx, sub, r.For("loss", demoName), c, &input.Options{}, incident.Options{Compare: true, Acks: acks})
 }
 
 // runExtract writes the recorded directories to dir. It takes those of the demo unless an example has the given name.

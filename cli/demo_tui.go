@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/logdir"
 )
@@ -29,15 +30,13 @@ var demoTour = []string{
 }
 
 // demoBrowse opens the browser on the embedded incident.
-func demoBrowse(ctx context.Context, a *console.App) error {
+func demoBrowse(ctx context.Context, a *console.App, r *request.Request) error {
 	acks, err := demoAcks()
 	if err != nil {
 		return err
 	}
-	cmd := newTUICommand(a)
-	cmd.SetContext(ctx)
 	return runBrowser(ctx, a, browse{
-		req: requestOn(cmd, []string{demoName}), judge: incident.Options{Acks: acks}, tour: demoTour,
+		req: r, judge: incident.Options{Acks: acks}, tour: demoTour,
 		discover: func() (*logdir.Case, error) { return demoCase() },
 	})
 }
