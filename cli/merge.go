@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -10,12 +11,18 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
 	"kafsck/logdir"
 )
 
+type mergeOptions struct {
+	// fullGiven is set if --full replaces that of the shards, which --full=false does too.
+	fullGiven bool
+}
+
 func newMergeCommand(a *console.App) *cobra.Command {
-	var judge judgeOptions
+	o := &mergeOptions{}
 	cmd := &cobra.Command{
 		Use:   "merge FILE...",
 		Short: "Combine the results of --shard runs",
@@ -29,43 +36,46 @@ a folder of such files; - is standard input.` + exitHelp(
   kafsck --shard 2/2 --json copies/ > 2.jsonl
   kafsck merge 1.jsonl 2.jsonl`,
 		Args: needArgs(math.MaxInt, "a FILE: the output of a run with --shard K/N --json"),
-		RunE: func(cmd *cobra.Command, args []string) error { return runMerge(a, cmd, args, judge.known) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.fullGiven = cmd.Flags().Changed(fullFlag)
+			return runVerb(a, cmd, args, o, runMerge)
+		},
 	}
-	judge.addKnownFlag(cmd.Flags())
+	addKnownFlag(cmd.Flags())
 	addFullFlag(cmd.Flags())
 	addMetricsFlag(cmd.Flags())
 	return cmd
 }
 
-func runMerge(a *console.App, cmd *cobra.Command, files, knownFiles []string) error {
-	known, err := input.ReadKnown(a, knownFiles)
+func runMerge(ctx context.Context, a *console.App, r *request.Request, o *mergeOptions) error {
+	known, err := input.ReadKnown(a, r.Known)
 	if err != nil {
 		return err
 	}
-	m, unusable := shard.Merge(shard.ReadFiles(cmd.Context(), a, files))
+	m, unusable := shard.Merge(shard.ReadFiles(ctx, a, r.Paths))
 	if m == nil {
 		a.Unread = unusable
 		a.ComplainAll(unusable)
 		return errors.New("no usable shard, so there is no result")
 	}
 	m.AddKnown(known)
-	for _, name := range knownFiles {
+	for _, name := range r.Known {
 		m.Flags = append(m.Flags, "--known", name)
 	}
 	// Suggested commands repeat the flags and PATHs of the shards.
-	original := verbOf(newRootCommand(&console.App{}), []string{m.Question.Verb})
-	if err := original.ParseFlags(append(m.Flags, "--tmp-dir", m.TmpDir)); err != nil {
+	original, err := parseRequest(m.Question.Verb, append(m.Flags, "--tmp-dir", m.TmpDir))
+	if err != nil {
 		return fmt.Errorf("the shards' flags: %w", err)
 	}
-	m.Paths.Again = requestOn(original, m.Args).CommandsOnDisk(m.Unpacked, m.Scope.Bundles != "")
+	m.Paths.Again = original.On(m.Args...).CommandsOnDisk(m.Unpacked, m.Scope.Bundles != "")
 	m.Paths.Unused = console.UnusedPaths(m.Paths.OutDir)
-	if cmd.Flags().Changed("full") {
-		m.Paths.Full, _ = cmd.Flags().GetBool("full")
+	if o.fullGiven {
+		m.Paths.Full = r.Full
 	}
 	a.Fail(m.Status)
-	s := &session{app: a, req: requestOf(cmd), c: m.Incident.Case, inc: m.Incident, scope: m.Scope, paths: &m.Paths, progress: a.NewProgress(0), findings: m.Findings, merged: m}
+	s := &session{app: a, req: r, c: m.Incident.Case, inc: m.Incident, scope: m.Scope, paths: &m.Paths, progress: a.NewProgress(0), findings: m.Findings, merged: m}
 	if !a.JSON { // text states this in its scope line
 		s.c.Notes = slices.DeleteFunc(s.c.Notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteBundles })
 	}
-	return s.writeAnswer(cmd.Context(), m.Question, m.Metrics)
+	return s.writeAnswer(ctx, m.Question, m.Metrics)
 }
