@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/broker"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/verdict"
@@ -21,9 +21,7 @@ import (
 )
 
 type salvageOptions struct {
-	input        input.Options
 	prefer       string
-	kafka        versionFlag
 	out          string
 	plan         string
 	link, resume bool
@@ -31,7 +29,7 @@ type salvageOptions struct {
 }
 
 func newSalvageCommand(a *console.App) *cobra.Command {
-	o := &salvageOptions{kafka: versionFlag(broker.Latest)}
+	o := &salvageOptions{}
 	cmd := &cobra.Command{
 		Use:   "salvage PATH... [--out DIR]",
 		Short: "Assemble the longest intact log from damaged replicas or a disk image",
@@ -67,26 +65,16 @@ for kafsck repair apply. Cluster metadata are not salvaged.
 			}
 			return needPaths(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			switch {
-			case o.out != "" && o.plan != "":
-				return exit.Usagef("--plan and --out cannot be combined; apply the plan with kafsck repair apply")
-			case o.out == "" && (o.link || o.resume):
-				return exit.Usagef("--link and --resume need --out DIR")
-			case o.scan != "":
-				return runSalvageScan(cmd.Context(), a, cmd, args, o)
-			}
-			return runSalvage(cmd.Context(), a, cmd, args, o)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runSalvage) },
 	}
 	f := cmd.Flags()
-	bindInputFlags(&o.input, f)
-	addFullFlag(cmd.Flags())
-	bindManifestFlag(&o.input, f)
+	addInputFlags(f)
+	addFullFlag(f)
+	addManifestFlag(f)
 	addLeaderFlag(f)
 	addCommandConfigFlag(f)
 	f.StringVar(&o.prefer, "prefer", "", "if replicas diverge, follow this `BROKER` (id or folder) in every partition that it has")
-	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that will run on the result, such as 3.9")
+	addKafkaFlag(f, "the `RELEASE` of Kafka that will run on the result, such as 3.9")
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
 	f.StringVar(&o.plan, "plan", "", "only write the plan, to the new `FILE`")
 	f.BoolVar(&o.link, "link", false, "hard-link closed .log files that are used unchanged; a change to the result then also changes the input")
@@ -95,23 +83,35 @@ for kafsck repair apply. Cluster metadata are not salvaged.
 	return cmd
 }
 
-func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *salvageOptions) error {
-	file, err := o.beginOutput(ctx, a, args)
+func runSalvage(ctx context.Context, a *console.App, r *request.Request, o *salvageOptions) error {
+	switch {
+	case o.out != "" && o.plan != "":
+		return exit.Usagef("--plan and --out cannot be combined; apply the plan with kafsck repair apply")
+	case o.out == "" && (o.link || o.resume):
+		return exit.Usagef("--link and --resume need --out DIR")
+	case o.scan != "":
+		return runSalvageScan(ctx, a, r, o)
+	}
+	return salvageReplicas(ctx, a, r, o)
+}
+
+func salvageReplicas(ctx context.Context, a *console.App, r *request.Request, o *salvageOptions) error {
+	file, err := o.beginOutput(ctx, a, r.Paths)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	c, err := input.Discover(a, args, o.input.Brokers)
+	c, err := input.Discover(a, r.Paths, r.Input.Brokers)
 	if err != nil {
 		return err
 	}
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, incident.Options{Leaders: requestOf(cmd).Leaders.IDs, Compare: true})
+	s, err := openCase(ctx, a, r, c, &r.Input, incident.Options{Leaders: r.Leaders.IDs, Compare: true})
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	release := broker.Version(o.kafka)
-	if !cmd.Flags().Changed("kafka") && len(s.inc.Clusters) == 1 {
+	release := r.KafkaOrLatest()
+	if !r.NamesKafka() && len(s.inc.Clusters) == 1 {
 		release, _ = s.inc.Clusters[0].ReleaseFor(release, false)
 	}
 	prefer, err := s.brokerOf("--prefer", o.prefer)
@@ -140,7 +140,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		return s.nothingFound()
 	}
 	a.Fail(planverdict.SalvageStatus(plan.Salvaged))
-	plan.Paths, plan.Manifest = args, s.scope.Manifest
+	plan.Paths, plan.Manifest = r.Paths, s.scope.Manifest
 	plan.Salvaged.AbsentBrokers = lists.Distinct(absent)
 	if err := file.Write(plan); err != nil {
 		return err
@@ -149,9 +149,9 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		ctx = a.Committed(ctx)
 	}
 	s.scope.HotCopies = s.inc.HotCopies
-	t := &report.Salvage{Plan: plan, Paths: s.paths, Scope: &s.scope, File: o.plan, Args: args, Lost: lost}
+	t := &report.Salvage{Plan: plan, Paths: s.paths, Scope: &s.scope, File: o.plan, Args: r.Paths, Lost: lost}
 	if o.out != "" {
-		if t.Done, err = applyPlan(ctx, a, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: args}); err != nil {
+		if t.Done, err = applyPlan(ctx, a, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: r.Paths}); err != nil {
 			return err
 		}
 		ctx = a.Committed(ctx)

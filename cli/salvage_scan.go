@@ -7,12 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
-
-	"kafsck/broker"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/internal/request"
+	"kafsck/cli/internal/statement"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
@@ -25,11 +24,11 @@ import (
 )
 
 // runSalvageScan looks for batches in a file.
-func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *salvageOptions) error {
+func runSalvageScan(ctx context.Context, a *console.App, r *request.Request, o *salvageOptions) error {
 	switch {
-	case o.prefer != "" || len(requestOf(cmd).Leaders.Values()) > 0:
+	case o.prefer != "" || r.Stated.Last(statement.Leader) != "":
 		return exit.Usagef("--prefer and --leader cannot be used with --scan, where the PATHs only identify which partition a batch belongs to")
-	case o.input.Manifest != "":
+	case r.Input.Manifest != "":
 		return exit.Usagef("--manifest cannot be used with --scan; the plan of a scan records the file's SHA-256 itself")
 	}
 	file, err := input.OpenImage(o.scan)
@@ -41,7 +40,7 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 		return exit.Refusedf("%s is a device. Copy it to a file first (with dd, or ddrescue if it has bad sectors), and scan that file; nothing was written", o.scan)
 	}
 	var keepOut []string
-	for _, p := range append([]string{file.Dir}, args...) {
+	for _, p := range append([]string{file.Dir}, r.Paths...) {
 		if host, err := archive.RealPath(p); p != "" && err == nil {
 			keepOut = append(keepOut, host)
 		}
@@ -51,9 +50,9 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 		return err
 	}
 	defer plan.Close()
-	opt := repair.CarveOptions{File: o.scan, Size: file.Size, Within: file.Within, WithinID: file.TopicID, Hash: o.out+o.plan != "", Hole: file.Hole, Match: o.input.Selects}
-	if len(args) > 0 {
-		c, err := input.Discover(a, args, o.input.Brokers)
+	opt := repair.CarveOptions{File: o.scan, Size: file.Size, Within: file.Within, WithinID: file.TopicID, Hash: o.out+o.plan != "", Hole: file.Hole, Match: r.Input.Selects}
+	if len(r.Paths) > 0 {
+		c, err := input.Discover(a, r.Paths, r.Input.Brokers)
 		if err != nil {
 			return err
 		}
@@ -83,16 +82,16 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	if opt.Known != nil && !a.JSON {
 		a.ComplainAll(opt.Known.Errors)
 	}
-	t := &report.Carving{Carving: found, PlanFile: o.plan, Typed: args, WithOut: scanAgain(cmd, o, args)}
+	t := &report.Carving{Carving: found, PlanFile: o.plan, Typed: r.Paths, WithOut: scanAgain(r, o)}
 	t.Join = func(partition string, dirs []string) string {
-		return requestOf(cmd).On(slices.Concat(args, dirs)...).Command("salvage", "--partition", partition, "--out", "joined")
+		return r.On(slices.Concat(r.Paths, dirs)...).Command("salvage", "--partition", partition, "--out", "joined")
 	}
 	if why := file.Changed(o.scan); why != "" {
 		found.KnownErrors = append(found.KnownErrors, logdir.PathError{Path: o.scan, Err: errors.New(why)})
 		a.Fail(exit.Incomplete)
 	}
 	if opt.Hash && len(found.Logs) > 0 {
-		if err := writeCarved(ctx, a, t, plan, o, keepOut); err != nil {
+		if err := writeCarved(ctx, a, r, t, plan, o, keepOut); err != nil {
 			return err
 		}
 		if t.NotWritten == "" {
@@ -119,13 +118,13 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 }
 
 // writeCarved plans the logs, and writes the plan or carries it out.
-func writeCarved(ctx context.Context, a *console.App, t *report.Carving, file *repairrun.PlanFile, o *salvageOptions, keepOut []string) error {
+func writeCarved(ctx context.Context, a *console.App, r *request.Request, t *report.Carving, file *repairrun.PlanFile, o *salvageOptions, keepOut []string) error {
 	if t.Stats.Unread > 0 || t.SHA256 == "" {
 		t.NotWritten = fmt.Sprintf("%d bytes of %s could not be read, and a plan needs the SHA-256 of the entire file. Copy it with GNU ddrescue, which fills unreadable bytes with zeros, and scan the copy.", t.Stats.Unread, o.scan)
 		t.PlanFile = ""
 		return nil
 	}
-	plan, err := t.Carving.Plan(repair.CarvePlanOptions{Kafsck: version(), Kafka: broker.Version(o.kafka), Now: time.Now()})
+	plan, err := t.Carving.Plan(repair.CarvePlanOptions{Kafsck: version(), Kafka: r.KafkaOrLatest(), Now: time.Now()})
 	if err != nil {
 		return &exit.Failure{Bits: exit.Incomplete, Err: err}
 	}
@@ -146,9 +145,9 @@ func carvedBytes(t *repair.Carving) int64 {
 }
 
 // scanAgain returns the command that writes what the scan found, with those flags of this run that affect it.
-func scanAgain(cmd *cobra.Command, o *salvageOptions, args []string) string {
-	words := append([]string{"kafsck", "salvage", "--scan", o.scan}, requestOf(cmd).InForce().Words()...)
-	for _, p := range args {
+func scanAgain(r *request.Request, o *salvageOptions) string {
+	words := append([]string{"kafsck", "salvage", "--scan", o.scan}, r.InForce().Words()...)
+	for _, p := range r.Paths {
 		words = append(words, input.NotFlag(p))
 	}
 	return visible.Command(append(words, "--out", "carved")...)
