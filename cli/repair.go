@@ -15,6 +15,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -71,13 +72,11 @@ the log directory is read as with --quick.` + exitHelp(
 }
 
 type repairEpochsOptions struct {
-	input    input.Options
 	out      string
 	with     []string
 	source   string
 	keepTail bool
 	changed  bool
-	remote   input.RemoteListFlag
 }
 
 func newRepairEpochsCommand(a *console.App) *cobra.Command {
@@ -110,7 +109,7 @@ Inputs are opened read-only and never changed.` + exitHelp(
   kafsck repair epochs copies/ --out repaired --partition 'orders-*'
   kafsck repair epochs copies/broker-1/orders-0 --out repaired --source headers`,
 		Args: needArgs(1, "one PATH: a partition directory, a log directory, or a folder of brokers"),
-		RunE: func(cmd *cobra.Command, args []string) error { return runRepairEpochs(cmd.Context(), a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runRepairEpochs) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist. - prints a single file")
@@ -118,32 +117,32 @@ Inputs are opened read-only and never changed.` + exitHelp(
 	f.StringVar(&o.source, "source", "merge", "\"`headers`\" takes entries only from the batches; \"merge\" also uses the old file and other replicas")
 	f.BoolVar(&o.keepTail, "keep-empty-tail", false, "keep the entry of a leader that has written nothing (it starts at the log end)")
 	f.BoolVar(&o.changed, "changed", false, "write only the files whose epochs differ from those that Kafka loads now")
-	bindRemoteSegmentsFlag(cmd, &o.remote)
-	bindInputFlags(&o.input, f)
+	addRemoteSegmentsFlag(f)
+	addInputFlags(f)
 	return cmd
 }
 
-func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairEpochsOptions) error {
+func runRepairEpochs(ctx context.Context, a *console.App, r *request.Request, o *repairEpochsOptions) error {
 	switch {
 	case o.out == "":
-		return exit.Usagef("repair epochs needs --out DIR, a directory that does not exist").Hint("%s", cmd.UseLine())
+		return exit.Usagef("repair epochs needs --out DIR, a directory that does not exist").Hint("%s", r.Usage)
 	case o.source != "merge" && o.source != "headers":
 		return exit.Usagef("--source %s: want headers or merge", o.source)
 	case o.source == "headers" && len(o.with) > 0:
 		return exit.Usagef("--with cannot be used with --source headers, which ignores other replicas")
-	case o.source == "headers" && len(o.remote) > 0:
+	case o.source == "headers" && len(r.Remote) > 0:
 		return exit.Usagef("--remote-segments cannot be used with --source headers, which reads only the local batches")
 	case o.out == standardOutput && a.JSON:
 		return exit.Usagef("--out - and --json both write to standard output; give one of them")
 	}
-	if err := input.RefuseArchives(slices.Concat(args, o.with)); err != nil {
+	if err := input.RefuseArchives(slices.Concat(r.Paths, o.with)); err != nil {
 		return err
 	}
-	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
-		return exit.Usagef("%s is a file; give its partition directory", args[0])
+	if info, err := os.Stat(r.Paths[0]); err == nil && !info.IsDir() {
+		return exit.Usagef("%s is a file; give its partition directory", r.Paths[0])
 	}
 	a.Aftermath = console.NothingWritten
-	inputs := slices.Concat(args, o.with)
+	inputs := slices.Concat(r.Paths, o.with)
 	var keepOut []string
 	for _, in := range inputs {
 		if host, err := archive.RealPath(in); err == nil {
@@ -153,11 +152,11 @@ func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	if err := apply.MayCreate(o.out, keepOut); err != nil && o.out != standardOutput {
 		return refusalOrFailure(err)
 	}
-	c, err := input.DiscoverForRepair(a, inputs, &o.input)
+	c, err := input.DiscoverForRepair(a, inputs, &r.Input)
 	if err != nil {
 		return err
 	}
-	return repairEpochsCase(ctx, a, cmd, c, args, o, keepOut)
+	return repairEpochsCase(ctx, a, r, c, o, keepOut)
 }
 
 // refusalOrFailure gives a refusal its exit code.
@@ -168,28 +167,27 @@ func refusalOrFailure(err error) error {
 	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }
 
-// repairEpochsCase runs the verb on discovered inputs. args is the PATH, and the first entry of keepOut is its
-// location.
-func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *repairEpochsOptions, keepOut []string) error {
+// repairEpochsCase runs the verb on discovered inputs. The first entry of keepOut is the location of the PATH.
+func repairEpochsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *repairEpochsOptions, keepOut []string) error {
 	t := &repairrun.EpochTargets{Root: keepOut[0]}
-	in := o.input
-	in.Partitions = t.Selected(c, &o.input)
+	in := r.Input
+	in.Partitions = t.Selected(c, &r.Input)
 	if len(in.Partitions) == 0 {
 		c.Close()
 		if len(c.Errors) > 0 {
 			return &exit.Failure{Bits: exit.Incomplete, Err: c.Errors[0]}
 		}
-		if len(o.input.Topics)+len(o.input.Partitions) == 0 {
-			return fmt.Errorf("no partition directory to repair in %s", args[0])
+		if !r.IsFiltered() {
+			return fmt.Errorf("no partition directory to repair in %s", r.Paths[0])
 		}
-		return exit.Usagef("no partition directory of %s matches --topic and --partition", args[0])
+		return exit.Usagef("no partition directory of %s matches --topic and --partition", r.Paths[0])
 	}
-	remote, err := o.remote.Read(a, c)
+	remote, err := r.Remote.Read(a, c)
 	if err != nil {
 		c.Close()
 		return err
 	}
-	s, err := oldOpenCase(a, cmd, c, args, &in, incident.Options{RemoteSegments: remote})
+	s, err := openCase(ctx, a, r, c, &in, incident.Options{RemoteSegments: remote})
 	if err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ func TestRepairFailedReads(t *testing.T) {
 				a := &console.App{Stdout: &stdout, Stderr: &stderr, RawErr: &stderr, JSON: json}
 				o := &repairEpochsOptions{out: out, source: "merge"}
 				code := 0
-				if err := repairEpochsCase(context.Background(), a, newRepairEpochsCommand(a), c, []string{"x"}, o, []string{""}); err != nil {
+				if err := repairEpochsCase(context.Background(), a, plainRequest("repair epochs", "x"), c, o, []string{""}); err != nil {
 					reportError(a, err)
 				}
 				code = a.Bits
@@ -163,7 +163,7 @@ func TestRepairWhileWritten(t *testing.T) {
 		out := filepath.Join(t.TempDir(), "out")
 		var stdout, stderr bytes.Buffer
 		a := &console.App{Stdout: &stdout, Stderr: &stderr, RawErr: &stderr}
-		err = repairEpochsCase(context.Background(), a, newRepairEpochsCommand(a), found, []string{"x"}, &repairEpochsOptions{out: out, source: "merge"}, []string{""})
+		err = repairEpochsCase(context.Background(), a, plainRequest("repair epochs", "x"), found, &repairEpochsOptions{out: out, source: "merge"}, []string{""})
 		if err != nil {
 			reportError(a, err)
 		}
@@ -193,7 +193,7 @@ func TestRepairLiveWitness(t *testing.T) {
 	var stdout, stderr bytes.Buffer
 	a := &console.App{Stdout: &stdout, Stderr: &stderr, RawErr: &stderr}
 	o := &repairEpochsOptions{out: filepath.Join(t.TempDir(), "out"), source: "merge"}
-	if err := repairEpochsCase(context.Background(), a, newRepairEpochsCommand(a), c, []string{own}, o, []string{root}); err != nil {
+	if err := repairEpochsCase(context.Background(), a, plainRequest("repair epochs", own), c, o, []string{root}); err != nil {
 		t.Error(err)
 	}
 	if text := strings.Join(strings.Fields(stdout.String()), " "); !strings.Contains(text, "note a running broker has locked broker-2") {
