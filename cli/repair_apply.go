@@ -11,6 +11,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/internal/request"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
@@ -25,6 +26,8 @@ type repairApplyOptions struct {
 	link, resume        bool
 	inPlace             bool
 	only, skip, confirm []string
+	// hasPlanFlags is set if a flag was typed that only a plan takes, and no patch.
+	hasPlanFlags bool
 }
 
 func newRepairApplyCommand(a *console.App) *cobra.Command {
@@ -63,7 +66,10 @@ the command or undo it; until then, Kafka refuses to use that directory.` + exit
 		Args: func(cmd *cobra.Command, args []string) error {
 			return needArgs(max(len(args), 1), "a PLAN, which kafsck repair plan --out writes, or a PATCH and its log directories")(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return runRepairApply(cmd.Context(), a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.hasPlanFlags = firstGiven(cmd.Flags(), "out", "patches", "link", "resume", "only", "skip", "confirm") != ""
+			return runVerb(a, cmd, args, o, runRepairApply)
+		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
@@ -78,30 +84,30 @@ the command or undo it; until then, Kafka refuses to use that directory.` + exit
 	return cmd
 }
 
-func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairApplyOptions) error {
+func runRepairApply(ctx context.Context, a *console.App, r *request.Request, o *repairApplyOptions) error {
 	switch {
 	case o.inPlace && (o.out != "" || o.link || o.resume):
 		return exit.Usagef("--in-place cannot be combined with --out, --link or --resume (an interrupted run resumes automatically)")
 	case o.patches != "" && (o.inPlace || o.out != "" || o.link || o.resume):
 		return exit.Usagef("--patches cannot be combined with --in-place, --out, --link or --resume")
 	}
-	patch, err := apply.OpenPatch(args[0])
+	patch, err := apply.OpenPatch(r.Paths[0])
 	if _, damaged := errors.AsType[*apply.Refused](err); damaged {
 		return applyFailure(ctx, err)
 	}
 	if patch != nil {
 		defer patch.Close()
-		return applyPatch(ctx, a, cmd, patch, args, o)
+		return applyPatch(ctx, a, r, patch, o)
 	}
-	if len(args) == 1 && !o.inPlace && o.out == "" && o.patches == "" {
-		return exit.Usagef("repair apply needs --in-place, --patches DIR or --out DIR").Hint("%s", cmd.UseLine())
+	if len(r.Paths) == 1 && !o.inPlace && o.out == "" && o.patches == "" {
+		return exit.Usagef("repair apply needs --in-place, --patches DIR or --out DIR").Hint("%s", r.Usage)
 	}
-	plan, err := repairrun.ReadPlan(args[0])
+	plan, err := repairrun.ReadPlan(r.Paths[0])
 	if err != nil {
 		return err
 	}
-	if len(args) > 1 {
-		return exit.Usagef("%s is no patch, and a plan names its own directories", args[0]).Hint("%s", visible.Command("kafsck", "repair", "apply", args[0], "--patches", "patches"))
+	if len(r.Paths) > 1 {
+		return exit.Usagef("%s is no patch, and a plan names its own directories", r.Paths[0]).Hint("%s", visible.Command("kafsck", "repair", "apply", r.Paths[0], "--patches", "patches"))
 	}
 	if err := plan.Confirm(o.confirm...); err != nil {
 		return exit.Usagef("--confirm: %v", err)
@@ -111,14 +117,14 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 			return exit.Usagef("%v", err)
 		}
 	}
-	opt := apply.Options{Out: o.out, KeepOut: repairrun.ExistingPaths(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace, Command: o.command(args)}
+	opt := apply.Options{Out: o.out, KeepOut: repairrun.ExistingPaths(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace, Command: o.command(r.Paths)}
 	if a.Aftermath = console.NothingWritten; o.patches != "" {
 		opt.Out = o.patches
-		return writePatches(ctx, a, plan, opt, requestOf(cmd).CommandConfig)
+		return writePatches(ctx, a, plan, opt, r.CommandConfig)
 	}
 	if o.inPlace {
 		a.Aftermath = console.NothingChanged
-		if err := refuseUnwritable(plan, "", args[0]); err != nil {
+		if err := refuseUnwritable(plan, "", r.Paths[0]); err != nil {
 			return err
 		}
 	}
@@ -127,7 +133,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil && plan.Inseparable() == nil {
 		err = fmt.Errorf("%w. The inputs are unchanged. If you did not edit the plan, --skip this partition's actions and use kafsck salvage for it", err)
 		if o.inPlace {
-			return &exit.Failure{Bits: exit.Findings, Err: err, Steps: runbook.AfterFailedRepair(plan, o.command(args))}
+			return &exit.Failure{Bits: exit.Findings, Err: err, Steps: runbook.AfterFailedRepair(plan, o.command(r.Paths))}
 		}
 	}
 	if locked, isLocked := errors.AsType[apply.Locked](err); isLocked && o.inPlace {
@@ -136,7 +142,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	if err != nil {
 		return err
 	}
-	return printApplied(ctx, a, done, time.Since(began), append(o.command(args), "--patches", "patches"), requestOf(cmd).CommandConfig)
+	return printApplied(ctx, a, done, time.Since(began), append(o.command(r.Paths), "--patches", "patches"), r.CommandConfig)
 }
 
 // refuseUnwritable refuses a repair in place of a directory that this user cannot change. planCommand writes planFile, or

@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/request"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
@@ -65,25 +63,25 @@ func writePatches(ctx context.Context, a *console.App, plan *repair.Plan, opt ap
 }
 
 // applyPatch is repair apply PATCH LOGDIR...
-func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *apply.Patch, args []string, o *repairApplyOptions) error {
+func applyPatch(ctx context.Context, a *console.App, r *request.Request, patch *apply.Patch, o *repairApplyOptions) error {
 	switch dirs := patch.Plan.Patch.Dirs; {
-	case slices.ContainsFunc([]string{"out", "patches", "link", "resume", "only", "skip", "confirm"}, cmd.Flags().Changed):
-		return exit.Usagef("%s is a patch, which is applied in place and as it is. Choose and confirm actions when you write it with --patches", args[0])
-	case len(args) == 1:
+	case o.hasPlanFlags:
+		return exit.Usagef("%s is a patch, which is applied in place and as it is. Choose and confirm actions when you write it with --patches", r.Paths[0])
+	case len(r.Paths) == 1:
 		if len(dirs) == 0 {
 			dirs = []string{"LOGDIR..."}
 		}
-		return exit.Usagef("%s is a patch; give the log directories of its node too", args[0]).Hint("%s", visible.Command(append(o.command(args), dirs...)...))
+		return exit.Usagef("%s is a patch; give the log directories of its node too", r.Paths[0]).Hint("%s", visible.Command(append(o.command(r.Paths), dirs...)...))
 	}
 	a.Aftermath = console.NothingChanged
 	began, bar := time.Now(), &console.ApplyProgress{App: a}
-	done, err := patch.Apply(ctx, args[1:], apply.Options{Kafsck: version(), Progress: bar.Update, Command: o.command(args)})
+	done, err := patch.Apply(ctx, r.Paths[1:], apply.Options{Kafsck: version(), Progress: bar.Update, Command: o.command(r.Paths)})
 	bar.Finish()
 	if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
 		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedPatch(patch.Plan, failed.Where)}
 	}
 	if _, running := errors.AsType[apply.Locked](err); running {
-		return &exit.Failure{Bits: exit.Refused, Err: err, Steps: runbook.BeforePatch(patch.Plan.Patch, o.command(args))}
+		return &exit.Failure{Bits: exit.Refused, Err: err, Steps: runbook.BeforePatch(patch.Plan.Patch, o.command(r.Paths))}
 	}
 	if err != nil {
 		return applyFailure(ctx, err)
@@ -91,5 +89,5 @@ func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *
 	if !done.Complete() {
 		a.Fail(exit.Findings)
 	}
-	return printApplied(ctx, a, done, time.Since(began), nil, requestOf(cmd).CommandConfig)
+	return printApplied(ctx, a, done, time.Since(began), nil, r.CommandConfig)
 }
