@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/broker"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
@@ -29,7 +28,7 @@ import (
 )
 
 func newRepairCommand(a *console.App) *cobra.Command {
-	x := &pathRepair{app: a, plan: repairPlanOptions{kafka: versionFlag(broker.Latest), level: levelFlag(report.LevelBatches), inPlace: true}}
+	x := &pathRepair{app: a, plan: repairPlanOptions{level: levelFlag(report.LevelBatches), inPlace: true}}
 	cmd := &cobra.Command{
 		Use:   "repair PATH...",
 		Short: "Regenerate checkpoints and indexes, and repair segments",
@@ -58,11 +57,11 @@ the log directory is read as with --quick.` + exitHelp(
 	f.BoolVarP(&x.yes, "yes", "y", false, "apply the actions that need no confirmation, without asking")
 	f.BoolVarP(&x.dryRun, "dry-run", "n", false, "show the plan with every entry of each new checkpoint, and change nothing")
 	f.StringSliceVar(&x.confirm, "confirm", nil, "confirm these actions, by `KIND` or id")
-	f.Var(&x.plan.kafka, "kafka", "the `RELEASE` of Kafka that will run on the result (default: inferred from the files)")
-	f.Var(&x.plan.input.Brokers, "broker", "broker id of a directory without meta.properties (repeatable)")
-	x.plan.judge.addFlags(f)
-	bindRemoteSegmentsFlag(cmd, &x.plan.remote)
-	addFullFlag(cmd.Flags())
+	addKafkaFlag(f, "the `RELEASE` of Kafka that will run on the result (default: inferred from the files)")
+	addBrokerFlag(f)
+	addJudgeFlags(f)
+	addRemoteSegmentsFlag(f)
+	addFullFlag(f)
 	cmd.AddCommand(newRepairEpochsCommand(a))
 	cmd.AddCommand(newRepairPlanCommand(a))
 	cmd.AddCommand(newRepairApplyCommand(a))

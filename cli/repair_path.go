@@ -104,7 +104,7 @@ func (x *pathRepair) repeat(flags ...string) string { return visible.Command(x.c
 // the repair changes the lines of the offset checkpoints.
 func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) error {
 	x.plan.epochsFirst = x.target.EpochFiles && len(x.confirm) == 0
-	s, err := x.plan.open(x.app, x.cmd, dirs)
+	s, err := x.plan.open(ctx, x.app, requestOn(x.cmd, dirs))
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	if len(s.paths.Unfinished) > 0 {
 		return x.finish(ctx, work)
 	}
-	t, err := x.plan.build(ctx, x.cmd, work, nil, nil)
+	t, err := x.plan.build(ctx, work, nil, nil)
 	if need, ok := errors.AsType[*repair.NeedDetail](err); ok {
 		x.app.Fail(exit.Refused)
 		return x.print(ctx, work, nil, nil, "NOT YET  the bundles lack batches that this repair needs", runbook.BeforePlan(need, repairrun.WithNewBundles(x.repeat(), x.args, need)))
@@ -143,7 +143,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		return err
 	}
 	guide := &runbook.InPlace{State: t.State(), Repeat: x.repeat, AllRead: len(s.c.Errors)+len(work.unread) == 0}
-	if alone || len(x.plan.input.Partitions) > 0 {
+	if alone || len(requestOf(x.cmd).Input.Partitions) > 0 {
 		guide.Rest = runbook.OnPaths(x.target.LogDirs...)("repair", "--"+quickFlag)
 		guide.Unfiltered = runbook.OnPaths(x.target.LogDirs...)("")
 	}
@@ -155,7 +155,7 @@ func (x *pathRepair) repairInLogDir(ctx context.Context, alone *session) error {
 	alone.progress.Finish()
 	x.app.Bits = 0
 	if len(alone.scope.NodeFindings) == 0 { // a new offset checkpoint needs all partitions
-		x.plan.input.Partitions = x.target.Partitions
+		requestOf(x.cmd).Input.Partitions = x.target.Partitions
 	}
 	return x.repair(ctx, x.target.LogDirs, false)
 }

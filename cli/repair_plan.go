@@ -15,6 +15,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/internal/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/planverdict"
@@ -28,20 +29,16 @@ import (
 )
 
 type repairPlanOptions struct {
-	input      input.Options
-	judge      judgeOptions
-	kafka      versionFlag
-	only, skip []string
-	confirm    []string
-	truncate   []string
-	cutEpoch   []string
-	rescan     []string
-	out        string
-	all        bool
-	level      levelFlag
-	reinstate  reinstateOptions
-	voters     []repair.Controller
-	remote     input.RemoteListFlag
+	only, skip   []string
+	confirmGiven bool
+	truncate     []string
+	cutEpoch     []string
+	rescan       []string
+	out          string
+	all          bool
+	level        levelFlag
+	reinstate    reinstateOptions
+	voters       []repair.Controller
 	// epochsFirst is repair.BuildOptions.EpochsFirst.
 	epochsFirst bool
 	// inPlace is set if a node will start on these very files, so that no fault can be blamed on copying them.
@@ -49,7 +46,7 @@ type repairPlanOptions struct {
 }
 
 func newRepairPlanCommand(a *console.App) *cobra.Command {
-	o := &repairPlanOptions{kafka: versionFlag(broker.Latest), level: levelFlag(report.LevelBatches)}
+	o := &repairPlanOptions{level: levelFlag(report.LevelBatches)}
 	cmd := &cobra.Command{
 		Use:   "plan PATH... [--out PLAN.json]",
 		Short: "Plan a repair and show what it would drop, without changing anything",
@@ -102,39 +99,43 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
   kafsck repair plan --dead 1,2 --controller 3@kafka-3:9093 --out plan.json copies/
   kafsck repair plan --rebuild-metadata --controller 1,2,3 --out plan.json copies/`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runRepairPlan(cmd.Context(), a, cmd, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.confirmGiven = cmd.Flags().Changed("confirm")
+			o.reinstate.noteGiven(cmd.Flags())
+			return runVerb(a, cmd, args, o, runRepairPlan)
+		},
 	}
 	f := cmd.Flags()
-	bindInputFlags(&o.input, f)
-	bindManifestFlag(&o.input, f)
-	o.judge.addFlags(f)
-	o.judge.addStoppedFlag(f)
-	o.judge.addKnownFlag(f)
-	f.Var(&o.kafka, "kafka", fmt.Sprintf("the `RELEASE` of Kafka that will run on the result, such as 3.9 (default: inferred from the inputs, else %s)", broker.Latest))
+	addInputFlags(f)
+	addManifestFlag(f)
+	addJudgeFlags(f)
+	addStateFlags(f)
+	addKnownFlag(f)
+	addKafkaFlag(f, fmt.Sprintf("the `RELEASE` of Kafka that will run on the result, such as 3.9 (default: inferred from the inputs, else %s)", broker.Latest))
 	f.StringSliceVar(&o.only, "only", nil, "plan only these actions, by `KIND` or id; this also confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `KIND` or id")
 	f.StringArrayVar(&o.truncate, "truncate", nil, "truncate a log at an offset: `[BROKER:]TOPIC-PARTITION@OFFSET` (repeatable)")
 	f.StringArrayVar(&o.cutEpoch, "truncate-epoch", nil, "truncate a log where a leader epoch ends: `[BROKER:]TOPIC-PARTITION@EPOCH` (repeatable)")
 	f.StringArrayVar(&o.rescan, "rescan", nil, "make the next start scan an entire log: `[BROKER:]TOPIC-PARTITION` (repeatable)")
-	f.StringSliceVar(&o.confirm, "confirm", nil, "belongs to repair apply")
+	f.StringSlice("confirm", nil, "belongs to repair apply")
 	_ = f.MarkHidden("confirm") // it exists only to explain that the flag belongs to repair apply
 	f.Var(&o.level, "level", "how deeply to check: batches or records")
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
 	f.BoolVar(&o.all, "all", false, "also plan what a broker would fix at its next start, and remove harmless leftovers")
 	o.reinstate.addFlags(f)
-	bindRemoteSegmentsFlag(cmd, &o.remote)
-	addFullFlag(cmd.Flags())
-	bindMaxTimeoutFlag(cmd, &o.judge)
+	addRemoteSegmentsFlag(f)
+	addFullFlag(f)
+	addMaxTimeoutFlag(f)
 	return cmd
 }
 
-func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairPlanOptions) error {
-	if cmd.Flags().Changed("confirm") {
+func runRepairPlan(ctx context.Context, a *console.App, r *request.Request, o *repairPlanOptions) error {
+	if o.confirmGiven {
 		return exit.Usagef("--confirm is an option of kafsck repair apply. To confirm an action that drops records, use --confirm ID there, use --only ID here, or set \"confirmed\": true in the plan").
 			Hint("kafsck repair apply PLAN --patches DIR --confirm ID")
 	}
-	if o.reinstate.used(cmd) {
-		return runReinstatePlan(ctx, a, cmd, args, o)
+	if o.reinstate.used {
+		return runReinstatePlan(ctx, a, r, o)
 	}
 	if report.Level(o.level) == report.LevelFiles {
 		return exit.Usagef("--level files is not enough for a plan; use batches or records")
@@ -147,18 +148,18 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	if err != nil {
 		return err
 	}
-	if o.voters, err = o.reinstate.voters(cmd); err != nil {
+	if o.voters, err = o.reinstate.voters(); err != nil {
 		return err
 	}
 	if o.out != "" {
 		a.Aftermath = console.NothingWritten
 	}
-	file, err := repairrun.NewPlanFile(o.out, args)
+	file, err := repairrun.NewPlanFile(o.out, r.Paths)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	s, err := o.open(a, cmd, args)
+	s, err := o.open(ctx, a, r)
 	if err != nil {
 		return err
 	}
@@ -167,7 +168,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		return s.planning().printSteps(ctx, "NO PLAN  a directory is half changed", runbook.AfterInterruption(runbook.Commands{Again: s.paths.Again, Unfinished: s.paths.Unfinished}))
 	}
 	work := s.planning()
-	t, err := o.build(ctx, cmd, work, cuts, scans)
+	t, err := o.build(ctx, work, cuts, scans)
 	plan := t.Plan
 	if need, ok := errors.AsType[*repair.NeedDetail](err); ok && !a.Quiet {
 		return work.askFor(ctx, need, o.out, o.asked())
@@ -178,7 +179,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		}
 		return err
 	}
-	plan.Paths, plan.Manifest, plan.Saved = args, s.scope.Manifest, s.paths.Saved
+	plan.Paths, plan.Manifest, plan.Saved = r.Paths, s.scope.Manifest, s.paths.Saved
 	s.notePlan(plan, o.out)
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
@@ -200,16 +201,16 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 }
 
 // open opens the inputs with the checks that a plan needs.
-func (o *repairPlanOptions) open(a *console.App, cmd *cobra.Command, args []string) (*session, error) {
-	opt, err := o.judge.options(cmd)
+func (o *repairPlanOptions) open(ctx context.Context, a *console.App, r *request.Request) (*session, error) {
+	opt, err := r.Options(ctx, a)
 	if err != nil {
 		return nil, err
 	}
-	c, err := input.DiscoverForRepair(a, args, &o.input)
+	c, err := input.DiscoverForRepair(a, r.Paths, &r.Input)
 	if err != nil {
 		return nil, err
 	}
-	opt.RemoteSegments, err = o.remote.Read(a, c)
+	opt.RemoteSegments, err = r.Remote.Read(a, c)
 	if err != nil {
 		c.Close()
 		return nil, err
@@ -222,18 +223,18 @@ func (o *repairPlanOptions) open(a *console.App, cmd *cobra.Command, args []stri
 	opt.Files, opt.Tell, opt.Compare, opt.Transactions = true, true, true, true
 	opt.Records = report.Level(o.level) == report.LevelRecords
 	opt.NowMs = time.Now().UnixMilli()
-	return oldOpenCase(a, cmd, c, args, &o.input, opt)
+	return openCase(ctx, a, r, c, &r.Input, opt)
 }
 
 // build judges the inputs and plans their repair. Pass the error to work.end.
-func (o *repairPlanOptions) build(ctx context.Context, cmd *cobra.Command, work *planning, cuts, scans []repair.Truncation) (*report.RepairPlan, error) {
+func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, scans []repair.Truncation) (*report.RepairPlan, error) {
 	s := work.s
 	a := s.app
 	notes := len(slices.DeleteFunc(slices.Clone(s.findings), func(f finding.Finding) bool { return f.Severity > finding.Note }))
 	t := &report.RepairPlan{Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
 	s.scope.HotCopies = s.inc.HotCopies
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
-		Kafsck: version(), Kafka: broker.Version(o.kafka), KafkaNamed: cmd.Flags().Changed("kafka"), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Truncate: cuts, Rescan: scans, Findings: s.findings,
+		Kafsck: version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Truncate: cuts, Rescan: scans, Findings: s.findings,
 		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: s.run.IsRecovered(),
 		Seen: func(p *incident.Partition) {
 			work.seen(p)

@@ -7,13 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"kafsck/broker"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
@@ -27,6 +26,12 @@ type reinstateOptions struct {
 	rebuild     bool
 	controllers []string
 	with        []string
+
+	// used is set if the flags ask for an adoption or a rebuild.
+	used            bool
+	controllerGiven bool
+	// selectionFlag is the first typed flag that chooses among ordinary repairs, or "".
+	selectionFlag string
 }
 
 func (o *reinstateOptions) addFlags(f *pflag.FlagSet) {
@@ -36,13 +41,15 @@ func (o *reinstateOptions) addFlags(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.with, "with", nil, "an earlier copy in this `PATH`: the old directories for --adopt, or older metadata for --rebuild-metadata (repeatable)")
 }
 
-// used reports whether the flags ask for an adoption or a rebuild.
-func (o *reinstateOptions) used(cmd *cobra.Command) bool {
-	return slices.ContainsFunc([]string{"adopt", "rebuild-metadata", "with"}, cmd.Flags().Changed)
+// noteGiven notes which flags were typed, even with an empty value.
+func (o *reinstateOptions) noteGiven(f *pflag.FlagSet) {
+	o.used = firstGiven(f, "adopt", "rebuild-metadata", "with") != ""
+	o.controllerGiven = f.Changed("controller")
+	o.selectionFlag = firstGiven(f, "only", "skip", "truncate", "truncate-epoch", "rescan", "all", "level", "topic", "partition")
 }
 
 // check refuses flags that do not go together.
-func (o *reinstateOptions) check(cmd *cobra.Command) error {
+func (o *reinstateOptions) check() error {
 	switch {
 	case len(o.adopt) > 0 && (o.rebuild || len(o.controllers) > 0):
 		return exit.Usagef("--adopt cannot be combined with --rebuild-metadata or --controller. A rebuild gives -stray directories their names back by itself")
@@ -52,31 +59,29 @@ func (o *reinstateOptions) check(cmd *cobra.Command) error {
 		return exit.Usagef("--rebuild-metadata needs --controller with the node.id of each controller. A broker that is a controller too has one id for both").
 			Hint("kafsck repair plan --rebuild-metadata --controller 1,2,3 --out plan.json PATH...")
 	}
-	return refuseSelection(cmd)
+	return o.refuseSelection()
 }
 
 // voters returns the value of --controller for a plan that keeps the metadata.
-func (o *reinstateOptions) voters(cmd *cobra.Command) ([]repair.Controller, error) {
-	if !cmd.Flags().Changed("controller") {
+func (o *reinstateOptions) voters() ([]repair.Controller, error) {
+	if !o.controllerGiven {
 		return nil, nil
 	}
 	if len(o.controllers) == 0 {
 		return nil, exit.Usagef("--controller is empty: want ID@HOST:PORT")
 	}
-	if err := refuseSelection(cmd); err != nil {
+	if err := o.refuseSelection(); err != nil {
 		return nil, err
 	}
 	return repairrun.ParseVoters(o.controllers)
 }
 
 // refuseSelection refuses the flags that choose among ordinary repairs.
-func refuseSelection(cmd *cobra.Command) error {
-	for _, name := range []string{"only", "skip", "truncate", "truncate-epoch", "rescan", "all", "level", "topic", "partition"} {
-		if cmd.Flags().Changed(name) {
-			return exit.Usagef("--%s cannot be combined with --adopt, --controller or --rebuild-metadata, which read and plan all that they need, and nothing else", name)
-		}
+func (o *reinstateOptions) refuseSelection() error {
+	if o.selectionFlag == "" {
+		return nil
 	}
-	return nil
+	return exit.Usagef("--%s cannot be combined with --adopt, --controller or --rebuild-metadata, which read and plan all that they need, and nothing else", o.selectionFlag)
 }
 
 // asked returns these flags for a command that repeats this run.
@@ -96,32 +101,32 @@ func (o *reinstateOptions) asked() (out []string) {
 }
 
 // runReinstatePlan is repair plan with --adopt or --rebuild-metadata.
-func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairPlanOptions) error {
-	r := &o.reinstate
-	topics, topicsErr := repairrun.ParseAdoptions(r.adopt)
-	controllers, controllersErr := repairrun.ParseControllers(r.controllers)
-	if err := cmp.Or(r.check(cmd), topicsErr, controllersErr, input.RefuseArchives(r.with)); err != nil {
+func runReinstatePlan(ctx context.Context, a *console.App, r *request.Request, o *repairPlanOptions) error {
+	own := &o.reinstate
+	topics, topicsErr := repairrun.ParseAdoptions(own.adopt)
+	controllers, controllersErr := repairrun.ParseControllers(own.controllers)
+	if err := cmp.Or(own.check(), topicsErr, controllersErr, input.RefuseArchives(own.with)); err != nil {
 		return err
 	}
 	if o.out != "" {
 		a.Aftermath = console.NothingWritten
 	}
-	file, err := repairrun.NewPlanFile(o.out, slices.Concat(args, r.with))
+	file, err := repairrun.NewPlanFile(o.out, slices.Concat(r.Paths, own.with))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	c, judging, err := oldLoadInputs(a, cmd, args, &o.input, &o.judge)
+	c, judging, err := loadInputs(ctx, a, r)
 	if err != nil {
 		return err
 	}
-	judging.RemoteSegments, err = o.remote.Read(a, c)
+	judging.RemoteSegments, err = r.Remote.Read(a, c)
 	if err != nil {
 		c.Close()
 		return err
 	}
-	judging.Files, judging.Compare, judging.DivergencesOnly, judging.Transactions = r.rebuild, r.rebuild, true, true
-	s, err := oldOpenCase(a, cmd, c, args, &o.input, judging)
+	judging.Files, judging.Compare, judging.DivergencesOnly, judging.Transactions = own.rebuild, own.rebuild, true, true
+	s, err := openCase(ctx, a, r, c, &r.Input, judging)
 	if err != nil {
 		return err
 	}
@@ -131,23 +136,23 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 	}
 	s.scope.HotCopies = s.inc.HotCopies
 	work := s.planning()
-	opt := repair.ReinstateOptions{Kafsck: version(), Kafka: broker.Version(o.kafka), KafkaNamed: cmd.Flags().Changed("kafka"), Now: time.Now(),
+	opt := repair.ReinstateOptions{Kafsck: version(), Kafka: r.KafkaOrLatest(), KafkaNamed: r.NamesKafka(), Now: time.Now(),
 		Typed: s.paths.Typed, Seen: work.seen, Hash: work.hash, Progress: work.hashed}
-	if len(r.with) > 0 {
-		earlier, err := input.Discover(a, r.with, o.input.Brokers)
+	if len(own.with) > 0 {
+		earlier, err := input.Discover(a, own.with, r.Input.Brokers)
 		if err != nil {
 			return err
 		}
 		defer earlier.Close()
-		opt.Earlier, opt.EarlierTyped = incident.Open(earlier, incident.Options{Transactions: true, Quick: requestOf(cmd).Quick}), input.Locate(earlier)
+		opt.Earlier, opt.EarlierTyped = incident.Open(earlier, incident.Options{Transactions: true, Quick: r.Quick}), input.Locate(earlier)
 	}
 	var plan *repair.Plan
-	if r.rebuild {
+	if own.rebuild {
 		plan, err = repair.PlanMetadata(ctx, s.inc, controllers, opt)
 	} else {
 		plan, err = repair.PlanAdoption(ctx, s.inc, topics, opt)
 	}
-	replan := report.Replan{Adopt: r.adopt, With: slices.Concat(r.with, args), Bundles: s.scope.Bundles != ""}
+	replan := report.Replan{Adopt: own.adopt, With: slices.Concat(own.with, r.Paths), Bundles: s.scope.Bundles != ""}
 	if waiting, ok := errors.AsType[*repair.NotReady](err); ok && !a.Quiet {
 		s.progress.Finish()
 		t := &report.AdoptionSteps{NotReady: waiting, Replan: replan, Paths: s.paths}
@@ -158,12 +163,12 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		a.JSONWriter("repair plan").Steps(t.Steps())
 	}
 	if need, ok := errors.AsType[*repair.NeedDetail](err); ok && !a.Quiet {
-		return work.askFor(ctx, need, o.out, r.asked())
+		return work.askFor(ctx, need, o.out, own.asked())
 	}
 	if err := work.end(ctx, err); err != nil {
 		return err
 	}
-	plan.Paths, plan.Manifest = slices.Concat(args, r.with), s.scope.Manifest
+	plan.Paths, plan.Manifest = slices.Concat(r.Paths, own.with), s.scope.Manifest
 	s.notePlan(plan, o.out)
 	if err := repairrun.CheckFits(plan); err != nil {
 		return err
@@ -175,6 +180,6 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		ctx = a.Committed(ctx)
 		s.run.Record(a, o.out)
 	}
-	t := &report.RepairPlan{Plan: plan, Paths: s.paths, Scope: &s.scope, Out: o.out, Asked: r.asked(), Replan: replan}
+	t := &report.RepairPlan{Plan: plan, Paths: s.paths, Scope: &s.scope, Out: o.out, Asked: own.asked(), Replan: replan}
 	return work.printPlan(ctx, t)
 }
