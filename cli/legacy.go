@@ -21,7 +21,7 @@ import (
 // This file serves the verbs that do not take a request yet.
 
 // convertedVerbs take a request.
-var convertedVerbs = []string{"ls", "epochs", "check", "loss", "diff", "", "verdict", "report", "txns", "groups", "history", "predict start", "predict leader", "predict catchup", "usage", "dump", "grep", "export", "tui", "salvage", "repair epochs", "repair plan"}
+var convertedVerbs = []string{"ls", "epochs", "check", "loss", "diff", "", "verdict", "report", "txns", "groups", "history", "predict start", "predict leader", "predict catchup", "usage", "dump", "grep", "export", "tui", "salvage", "repair epochs", "repair plan", "repair"}
 
 type requestKey struct{}
 

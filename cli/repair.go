@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -51,7 +52,16 @@ the log directory is read as with --quick.` + exitHelp(
 		SuggestionsMinimumDistance: 2,
 		SuggestFor:                 []string{"checkpoint", "fix", "rebuild", "recover", "regenerate"},
 		Args:                       needArgs(math.MaxInt, "a PATH: a log directory, a partition, or the file that Kafka's error names"),
-		RunE:                       x.run,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if filepath.Base(args[0]) == args[0] && len(cmd.SuggestionsFor(args[0])) > 0 {
+				x.mistyped = noCommand(cmd, args)
+			}
+			r, err := openRequest(a, cmd, args)
+			if err != nil {
+				return err
+			}
+			return x.run(cmd.Context(), r)
+		},
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&x.yes, "yes", "y", false, "apply the actions that need no confirmation, without asking")

@@ -12,11 +12,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
@@ -38,19 +37,24 @@ type pathRepair struct {
 	dryRun  bool
 	confirm []string
 
-	cmd    *cobra.Command
+	// mistyped is the answer if the first argument is no path and resembles a command, and otherwise nil.
+	mistyped error
+
+	// req has the directories that are read as its PATHs, and args are those to print.
+	req    *request.Request
 	args   []string
 	target *repairrun.Target
 }
 
-func (x *pathRepair) run(cmd *cobra.Command, args []string) (err error) {
-	x.cmd = cmd
+func (x *pathRepair) run(ctx context.Context, r *request.Request) (err error) {
+	args := r.Paths
+	x.req = r
 	x.args = args
 	x.app.Aftermath = console.NothingChanged
 	x.target, err = repairrun.FindTarget(args)
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && filepath.Base(args[0]) == args[0] && len(cmd.SuggestionsFor(args[0])) > 0:
-		return noCommand(cmd, args)
+	case errors.Is(err, fs.ErrNotExist) && x.mistyped != nil:
+		return x.mistyped
 	case errors.Is(err, fs.ErrNotExist):
 		return exit.Usagef("%s", pathFirst(err)).Hint("give the path as it is on this machine, which may differ from that in a container")
 	case err != nil:
@@ -60,15 +64,15 @@ func (x *pathRepair) run(cmd *cobra.Command, args []string) (err error) {
 	case !runbook.RepairsInPlace:
 		return &exit.Failure{Bits: exit.Refused, Err: errors.New("a repair in place cannot lock a log directory on Windows; nothing was changed. Run this command in WSL")}
 	case x.target.Partitions != nil:
-		return x.repair(cmd.Context(), x.target.Dirs, true)
-	case x.target.NodeFiles && !cmd.Flags().Changed(quickFlag):
-		err = requestOf(cmd).State(statement.Quick, statement.On)
+		return x.repair(ctx, x.target.Dirs, true)
+	case x.target.NodeFiles && r.Stated.Last(statement.Quick) == "":
+		err = r.State(statement.Quick, statement.On)
 	}
 	if err != nil {
 		return err
 	}
 	x.repeatWithLogDirs()
-	return x.repair(cmd.Context(), x.target.LogDirs, false)
+	return x.repair(ctx, x.target.LogDirs, false)
 }
 
 // command returns the words that repeat this run with further flags.
@@ -82,7 +86,7 @@ func (x *pathRepair) command(flags ...string) []string {
 
 // typedFlags leaves out a --quick that the PATHs imply.
 func (x *pathRepair) typedFlags() []string {
-	return requestOf(x.cmd).Stated.Where(func(s statement.Statement) bool { return s.Flag != statement.Quick || !x.target.NodeFiles }).Words()
+	return x.req.Stated.Where(func(s statement.Statement) bool { return s.Flag != statement.Quick || !x.target.NodeFiles }).Words()
 }
 
 // repeatWithLogDirs names the log directories in place of a foreign folder such as lost+found, which is gone once it has
@@ -104,7 +108,8 @@ func (x *pathRepair) repeat(flags ...string) string { return visible.Command(x.c
 // the repair changes the lines of the offset checkpoints.
 func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) error {
 	x.plan.epochsFirst = x.target.EpochFiles && len(x.confirm) == 0
-	s, err := x.plan.open(ctx, x.app, requestOn(x.cmd, dirs))
+	x.req.Paths = dirs
+	s, err := x.plan.open(ctx, x.app, x.req)
 	if err != nil {
 		return err
 	}
@@ -143,7 +148,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		return err
 	}
 	guide := &runbook.InPlace{State: t.State(), Repeat: x.repeat, AllRead: len(s.c.Errors)+len(work.unread) == 0}
-	if alone || len(requestOf(x.cmd).Input.Partitions) > 0 {
+	if alone || len(x.req.Input.Partitions) > 0 {
 		guide.Rest = runbook.OnPaths(x.target.LogDirs...)("repair", "--"+quickFlag)
 		guide.Unfiltered = runbook.OnPaths(x.target.LogDirs...)("")
 	}
@@ -155,7 +160,7 @@ func (x *pathRepair) repairInLogDir(ctx context.Context, alone *session) error {
 	alone.progress.Finish()
 	x.app.Bits = 0
 	if len(alone.scope.NodeFindings) == 0 { // a new offset checkpoint needs all partitions
-		requestOf(x.cmd).Input.Partitions = x.target.Partitions
+		x.req.Input.Partitions = x.target.Partitions // no statement, because the PATHs imply it
 	}
 	return x.repair(ctx, x.target.LogDirs, false)
 }
