@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"kafsck/cli/internal/agent"
 	"kafsck/cli/internal/collect"
@@ -19,9 +20,15 @@ import (
 	"kafsck/internal/base/visible"
 )
 
+type recoverOptions struct {
+	recovery.Options
+	via, operation, nodeBinary string
+	// typed are the words of the flags that are no statements, for the command that goes on.
+	typed []string
+}
+
 func newRecoverCommand(a *console.App) *cobra.Command {
-	var o recovery.Options
-	var via, operation, nodeBinary string
+	o := &recoverOptions{}
 	cmd := &cobra.Command{
 		Use:   "recover FOLDER --nodes FILE",
 		Short: "Take all steps of a recovery over ssh, and ask before each change",
@@ -46,43 +53,22 @@ neither --via nor --bootstrap-server.` + exitHelp(
 		Example: `  kafsck recover incident-1 --nodes nodes.txt --bootstrap-server kafka-1:9092
   kafsck recover incident-1 --nodes nodes.txt --via 'ssh {} sudo -n -u kafka'
   kafsck recover incident-1 --nodes pods.txt --via 'kubectl exec -i {} -- sh -c'`,
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if operation != "" {
-				return agent.Serve(cmd.Context(), a, operation)
-			}
-			if len(args) != 1 || args[0] == "" {
-				return exit.Usagef("kafsck recover needs one FOLDER for the incident, which may be new").Hint("kafsck recover incident-1 --nodes FILE")
-			}
-			if err := requestOf(cmd).RefuseConflicts(); err != nil {
-				return err
-			}
-			if o.Via, err = remote.ParseVia(via); err != nil {
-				return exit.Usagef("--via: %v", err).Hint("give the command that reaches a host, such as --via 'ssh -l kafka {}'")
-			}
-			if nodeBinary != "" {
-				if o.NodeBinary, err = remote.ReadBinary(nodeBinary); err != nil {
-					return exit.Usagef("--node-binary: %v", err).Hint("give the file of this same kafsck for the nodes' platform")
-				}
-			}
-			o.Folder = input.NotFlag(filepath.Clean(args[0]))
-			o.Stated = requestOf(cmd).Stated.Where(func(s statement.Statement) bool { return s.Flag != statement.Quick })
-			o.QuickProbeBytes = quickProbeBytes()
-			o.Verbs = nestedVerbs{resources: typedFlags(cmd, resourceFlags...)}
-			own := typedFlags(cmd, slices.Concat([]string{"nodes", "via", "node-binary", "bootstrap-server", "yes", quickFlag}, resourceFlags)...)
-			o.Again = visible.Command(slices.Concat([]string{"kafsck", "recover", o.Folder}, own, o.Stated.Words())...)
-			return recovery.Run(cmd.Context(), a, o)
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.typed = typedFlags(cmd.Flags(), "nodes", "via", "node-binary", "bootstrap-server", "yes", quickFlag)
+			return runVerb(a, cmd, args, o, runRecover)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.NodesFile, "nodes", "", "`FILE` with a line for each node: HOST LOGDIR...")
-	f.StringVar(&via, "via", remote.DefaultVia, "the `COMMAND` that reaches the host {}")
-	f.StringVar(&nodeBinary, "node-binary", "", "the `FILE` of kafsck to copy to nodes of another platform")
+	f.StringVar(&o.via, "via", remote.DefaultVia, "the `COMMAND` that reaches the host {}")
+	f.StringVar(&o.nodeBinary, "node-binary", "", "the `FILE` of kafsck to copy to nodes of another platform")
 	f.StringVar(&o.Bootstrap, "bootstrap-server", "", "`HOST:PORT` of one or more brokers, for watching the start and for the restore")
 	f.BoolVar(&o.Yes, "yes", false, "confirm the changes that drop no record and involve no choice")
 	f.BoolVar(&o.Quick, quickFlag, true, "read only the end of each log and its leader changes; --quick=false finds damage elsewhere too")
-	f.StringVar(&operation, remote.ServeFlag, "", "answer a request of kafsck recover on standard input")
+	f.StringVar(&o.operation, remote.ServeFlag, "", "answer a request of kafsck recover on standard input")
 	f.Lookup(remote.ServeFlag).Hidden = true
-	verdictFlags := newVerdictCommand(a).Flags()
+	verdictFlags := pflag.NewFlagSet(verdictVerb, pflag.ContinueOnError)
+	new(triageOptions).addFlags(verdictFlags)
 	for _, row := range statement.Table {
 		if flag := verdictFlags.Lookup(string(row.Flag)); flag != nil && row.Lifetime != statement.ThisCommand {
 			f.AddFlag(flag)
@@ -92,11 +78,38 @@ neither --via nor --bootstrap-server.` + exitHelp(
 	return cmd
 }
 
+func runRecover(ctx context.Context, a *console.App, r *request.Request, o *recoverOptions) (err error) {
+	if o.operation != "" {
+		return agent.Serve(ctx, a, o.operation)
+	}
+	if len(r.Paths) != 1 || r.Paths[0] == "" {
+		return exit.Usagef("kafsck recover needs one FOLDER for the incident, which may be new").Hint("kafsck recover incident-1 --nodes FILE")
+	}
+	if err := r.RefuseConflicts(); err != nil {
+		return err
+	}
+	if o.Via, err = remote.ParseVia(o.via); err != nil {
+		return exit.Usagef("--via: %v", err).Hint("give the command that reaches a host, such as --via 'ssh -l kafka {}'")
+	}
+	if o.nodeBinary != "" {
+		if o.NodeBinary, err = remote.ReadBinary(o.nodeBinary); err != nil {
+			return exit.Usagef("--node-binary: %v", err).Hint("give the file of this same kafsck for the nodes' platform")
+		}
+	}
+	o.Folder = input.NotFlag(filepath.Clean(r.Paths[0]))
+	o.Stated = r.Stated.Where(func(s statement.Statement) bool { return s.Flag != statement.Quick })
+	o.QuickProbeBytes = quickProbeBytes()
+	o.Verbs = nestedVerbs{resources: r.Resources.Words()}
+	o.Again = visible.Command(slices.Concat([]string{"kafsck", "recover", o.Folder}, o.typed, r.Resources.Words(), o.Stated.Words())...)
+	return recovery.Run(ctx, a, o.Options)
+}
+
 // typedFlags returns the words of those flags that were given.
-func typedFlags(cmd *cobra.Command, names ...string) (words []string) {
+func typedFlags(flags *pflag.FlagSet, names ...string) (words []string) {
 	for _, name := range names {
-		switch f := cmd.Flag(name); {
+		switch f := flags.Lookup(name); {
 		case !f.Changed:
+		case f.DefValue == "false" && !isOn(flags, name):
 		case f.NoOptDefVal == "":
 			words = append(words, "--"+name, f.Value.String())
 		case f.NoOptDefVal == f.Value.String():

@@ -20,9 +20,6 @@ const (
 	maxJobs   = 1024
 )
 
-// resourceFlags are the flags that say what a run may use. Suggested commands repeat them.
-var resourceFlags = []string{"tmp-dir", "memory", "jobs"}
-
 type resourceOptions struct {
 	tmpDir string
 	memory memoryFlag

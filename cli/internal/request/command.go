@@ -20,7 +20,7 @@ func (r *Request) Command(verb string, extra ...string) string {
 	}
 	words = append(words, extra...)
 	words = append(words, r.Flags(r.Verbs.Named(words[1:]...), extra...)...)
-	words = append(words, r.Resources.words()...)
+	words = append(words, r.Resources.Words()...)
 	if r.Folder != nil && slices.Contains(extra, "--keep") {
 		return visible.Command(words...) // that flag names the folder already
 	}

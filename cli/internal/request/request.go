@@ -69,7 +69,8 @@ type Resources struct {
 	Jobs   int
 }
 
-func (r Resources) words() (words []string) {
+// Words returns the flags that differ from their defaults.
+func (r Resources) Words() (words []string) {
 	if r.TmpDir != "" {
 		words = append(words, "--tmp-dir", r.TmpDir)
 	}
