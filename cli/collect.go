@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"time"
@@ -19,11 +20,16 @@ import (
 // defaultTail is how much of each log --with-records saves.
 const defaultTail = 16 << 20
 
+type collectOptions struct {
+	collect.Options
+	out, missing, tails      string
+	missingGiven, tailsGiven bool // even if empty
+	withRecords              bool
+	leaders                  request.LeaderIDs
+}
+
 func newCollectCommand(a *console.App) *cobra.Command {
-	var o collect.Options
-	var out, missing, tails string
-	var withRecords bool
-	var leaders request.LeaderIDs
+	o := &collectOptions{}
 	cmd := &cobra.Command{
 		Use:   "collect LOGDIR... --out FILE",
 		Short: "Verify a broker's disks in place and write a small bundle",
@@ -49,47 +55,19 @@ plan need. Put that second bundle next to the first.` + exitHelp(
   kafsck broker-*.kafsck`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.Supplement = len(o.Ranges) > 0 || cmd.Flags().Changed("missing") || cmd.Flags().Changed("tails")
-			switch {
-			case out == "":
-				return exit.Usagef("collect needs --out FILE, or \"--out -\" for standard output")
-			case out == collect.Stdout && a.JSON:
-				return exit.Usagef("\"--out -\" and --json both write to standard output; give one of them")
-			case out == collect.Stdout && console.IsTerminal(a.RawOut):
-				return exit.Usagef("\"--out -\" would write a bundle to a terminal").Hint("redirect it to a file; run ssh or kubectl exec without -t")
-			case len(leaders) > 0 && !cmd.Flags().Changed("tails"):
-				return exit.Usagef("--leader needs --tails; other collections do not depend on the leader")
-			case o.TailBytes > 0 && !withRecords:
-				return exit.Usagef("--tail needs --with-records")
-			case o.Supplement && (withRecords || o.SinceMs != 0 || o.Detail > 0 || len(o.Whole) > 0):
-				return exit.Usagef("--batches, --hashes, --records, --missing and --tails fetch only ranges; leave out --with-records, --since, --detail and --whole")
-			case withRecords && o.TailBytes == 0:
-				o.TailBytes = defaultTail
-			}
-			if cmd.Flags().Changed("missing") {
-				if err := readMissing(a, missing, &o); err != nil {
-					return exit.Usagef("--missing %s: %v", missing, err)
-				}
-			}
-			if cmd.Flags().Changed("tails") {
-				if err := readTails(cmd.Context(), a, tails, leaders, &o); err != nil {
-					return err
-				}
-			}
-			// A supplement reads only its ranges anyway, so a script may pass --quick to every collection.
-			o.Quick, o.QuickProbeBytes = o.Quick && !o.Supplement, quickProbeBytes()
-			return collect.Run(cmd.Context(), a, args, out, o)
+			o.missingGiven, o.tailsGiven = cmd.Flags().Changed("missing"), cmd.Flags().Changed("tails")
+			return runCollect(cmd.Context(), a, args, o)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&out, "out", "", "write the bundle to the new `FILE`; \"-\" means standard output")
+	f.StringVar(&o.out, "out", "", "write the bundle to the new `FILE`; \"-\" means standard output")
 	f.BoolVar(&o.Quick, quickFlag, false, "read only the end of each log and its leader changes; damage elsewhere goes unseen")
 	f.Func("since", "read only segments written since `TIME`: a date, or a duration such as 2h", func(s string) (err error) {
 		o.SinceMs, err = parseSince(s, time.Now())
 		return err
 	})
 	f.Func("rate", "read at most `SIZE` per second, such as 100MiB", func(s string) error { return setBytes(&o.Rate)(strings.TrimSuffix(s, "/s")) })
-	f.BoolVar(&withRecords, "with-records", false, "also save the last records of each log and those of .deleted files, for export --lost")
+	f.BoolVar(&o.withRecords, "with-records", false, "also save the last records of each log and those of .deleted files, for export --lost")
 	f.Func("tail", "with --with-records: save this `SIZE` from the end of each log (default 16MiB)", setBytes(&o.TailBytes))
 	f.Func("detail", "use about `SIZE` for the details of each log (default 16KiB to 256KiB, depending on the number of logs)", setBytes(&o.Detail))
 	f.Var(&o.Whole, "whole", "hash every record of these topics or partitions (repeatable)")
@@ -100,10 +78,43 @@ plan need. Put that second bundle next to the first.` + exitHelp(
 			return err
 		})
 	}
-	f.StringVar(&missing, "missing", "", "fetch only the details that an earlier run needs from this broker; `FILE` is the --json output of that run")
-	f.StringVar(&tails, "tails", "", "fetch only what a recovery needs from this broker, according to the bundles or the incident in `DIR`")
-	f.Var(&leaders, "leader", "with --tails: treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
+	f.StringVar(&o.missing, "missing", "", "fetch only the details that an earlier run needs from this broker; `FILE` is the --json output of that run")
+	f.StringVar(&o.tails, "tails", "", "fetch only what a recovery needs from this broker, according to the bundles or the incident in `DIR`")
+	f.Var(&o.leaders, "leader", "with --tails: treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
 	return cmd
+}
+
+func runCollect(ctx context.Context, a *console.App, paths []string, o *collectOptions) error {
+	o.Supplement = len(o.Ranges) > 0 || o.missingGiven || o.tailsGiven
+	switch {
+	case o.out == "":
+		return exit.Usagef("collect needs --out FILE, or \"--out -\" for standard output")
+	case o.out == collect.Stdout && a.JSON:
+		return exit.Usagef("\"--out -\" and --json both write to standard output; give one of them")
+	case o.out == collect.Stdout && console.IsTerminal(a.RawOut):
+		return exit.Usagef("\"--out -\" would write a bundle to a terminal").Hint("redirect it to a file; run ssh or kubectl exec without -t")
+	case len(o.leaders) > 0 && !o.tailsGiven:
+		return exit.Usagef("--leader needs --tails; other collections do not depend on the leader")
+	case o.TailBytes > 0 && !o.withRecords:
+		return exit.Usagef("--tail needs --with-records")
+	case o.Supplement && (o.withRecords || o.SinceMs != 0 || o.Detail > 0 || len(o.Whole) > 0):
+		return exit.Usagef("--batches, --hashes, --records, --missing and --tails fetch only ranges; leave out --with-records, --since, --detail and --whole")
+	case o.withRecords && o.TailBytes == 0:
+		o.TailBytes = defaultTail
+	}
+	if o.missingGiven {
+		if err := readMissing(a, o.missing, &o.Options); err != nil {
+			return exit.Usagef("--missing %s: %v", o.missing, err)
+		}
+	}
+	if o.tailsGiven {
+		if err := readTails(ctx, a, o.tails, o.leaders, &o.Options); err != nil {
+			return err
+		}
+	}
+	// A supplement reads only its ranges anyway, so a script may pass --quick to every collection.
+	o.Quick, o.QuickProbeBytes = o.Quick && !o.Supplement, quickProbeBytes()
+	return collect.Run(ctx, a, paths, o.out, o.Options)
 }
 
 func readMissing(a *console.App, name string, o *collect.Options) error {
