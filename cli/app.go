@@ -190,14 +190,12 @@ func addOpener(a *console.App, root *cobra.Command) {
 	var resources resourceOptions
 	resources.addFlags(root.PersistentFlags())
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		dropFalseSwitches(cmd.Flags())
 		if err := resources.apply(cmd.Flags()); err != nil {
 			return err
 		}
-		cmd.SetContext(context.WithValue(cmd.Context(), appKey{}, a))
 		a.Verb = strings.Fields(cmd.CommandPath())[1:]
-		a.NeedsDisk = input.NeedsDisk(a.Verb, cmd.Flags().Changed)
-		a.Compares = input.Compares(a.Verb, cmd.Flags().Changed)
+		a.NeedsDisk = input.NeedsDisk(a.Verb, givenIn(cmd.Flags()))
+		a.Compares = input.Compares(a.Verb, givenIn(cmd.Flags()))
 		a.Opener = &archive.Opener{Context: cmd.Context(), TmpDir: resources.tmpDir, Progress: func(name string, size int64) (func(int64), func()) {
 			bar := a.NewBar("decompressing "+visible.Escape(name), size)
 			return bar.Add, bar.Finish

@@ -68,7 +68,6 @@ or archive of those. No cluster is needed. Only recover, repair and prestart cha
 
 	sections := addVerbs(a, cmd)
 	addQuickFlags(cmd)
-	acceptFolders(a, cmd)
 	addHelpAllFlags(cmd)
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		e := exit.Usagef("%s", describeFlagError(err))
@@ -182,7 +181,6 @@ func wrapArgErrors(cmd *cobra.Command) {
 			continue
 		}
 		sub.Args = func(cmd *cobra.Command, args []string) error {
-			dropFalseSwitches(cmd.Flags()) // a rule may look at the flags, and runs before any hook
 			err := rule(cmd, args)
 			if _, ok := errors.AsType[*exit.UsageError](err); ok || err == nil {
 				return err

@@ -4,21 +4,7 @@ import (
 	"strconv"
 
 	"github.com/spf13/pflag"
-
-	"kafsck/cli/internal/statement"
 )
-
-// dropFalseSwitches makes --NAME=false the same as leaving the flag out, so that no code takes its presence for a yes. The
-// exceptions are the switches that an incident's folder or a shard may have stored, because false takes those back.
-func dropFalseSwitches(flags *pflag.FlagSet) {
-	flags.Visit(func(f *pflag.Flag) {
-		isOff := f.Value.Type() == "bool" && f.DefValue == "false" && !isOn(flags, f.Name)
-		mayBeStored := statement.Flag(f.Name).Row().Form == statement.Switch || f.Name == "full"
-		if isOff && !mayBeStored {
-			f.Changed = false
-		}
-	})
-}
 
 // isOn reports whether a switch exists and is true.
 func isOn(flags *pflag.FlagSet, name string) bool {
