@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
+	"kafsck/incident"
 )
 
 func newPredictCommand(a *console.App) *cobra.Command {
@@ -21,4 +24,17 @@ to catch up. Nothing is changed.`,
 	}
 	cmd.AddCommand(newPredictStartCommand(a), newPredictLeaderCommand(a), newPredictCatchupCommand(a))
 	return cmd
+}
+
+// predictStarts predicts the start of every broker, as a phase of its own.
+func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) (*incident.Starts, error) {
+	bar := s.app.NewBar("predicting starts", 0)
+	defer bar.Finish()
+	for p := range s.c.AllPartitions() {
+		if opt.Only == nil || opt.Only(p) {
+			bar.Adjust(0, p.LogBytes())
+		}
+	}
+	opt.Progress = bar.Add
+	return s.inc.Start(ctx, opt)
 }

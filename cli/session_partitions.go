@@ -1,0 +1,99 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"kafsck/cli/internal/input"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
+	"kafsck/logdir"
+)
+
+// This file goes through the partitions, and keeps count of what could not be read.
+
+// partitions judges and counts all partitions, and collects their exit bits. It ends early if the user interrupts,
+// which the caller learns from the context.
+func (s *session) partitions(ctx context.Context, bits func(*incident.Partition) verdict.Status) iter.Seq[*incident.Partition] {
+	return func(yield func(*incident.Partition) bool) {
+		source := s.inc.SomePartitions(ctx, s.shard.Has)
+		if s.merged != nil {
+			source = s.merged.Partitions(ctx)
+		}
+		if s.evidence != nil {
+			source = s.noteNewest(source)
+		}
+		for p := range source {
+			if p.Facts = verdict.FactsOf(p); s.shardWriter != nil {
+				s.shardWriter.Add(p)
+			}
+			if s.results != nil {
+				s.results.Add(p)
+			}
+			s.scope.Add(p, verdict.AbsentBrokers(p))
+			s.app.Fail(bits(p))
+			if len(p.Errors) > 0 {
+				s.app.Fail(exit.Incomplete)
+			}
+			if !yield(p) {
+				return
+			}
+		}
+	}
+}
+
+// errors are the failed reads that belong to no partition.
+func (s *session) errors() []logdir.PathError { return slices.Concat(s.c.Errors, s.inc.Errors, s.late) }
+
+// explainErrors reports failed reads on stderr.
+func (s *session) explainErrors() {
+	list := s.c.Errors
+	if s.inc != nil {
+		list = s.errors()
+	}
+	s.app.ComplainAll(list)
+}
+
+// finishError turns the end of a loop over partitions into the command's error.
+func finishError(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return exit.ErrInterrupted
+	}
+	if err != nil {
+		return &exit.Failure{Bits: exit.Incomplete, Err: errors.Join(errors.New("writing the result"), err)}
+	}
+	return nil
+}
+
+// notUsed reports inputs or filters that a verb found no use for after the case was opened.
+func (s *session) notUsed(errs []logdir.PathError) {
+	if len(errs) > 0 {
+		s.c.Errors = append(s.c.Errors, errs...)
+		s.scope.Errors += len(errs)
+		s.app.Fail(exit.Incomplete)
+	}
+}
+
+// changes returns notes about files that changed while the partitions were read. Files that cannot be checked
+// become errors in s.late.
+func (s *session) changes() (notes []logdir.Note) {
+	if s.merged != nil {
+		notes, s.late = s.merged.Late()
+		s.app.Fail(verdict.StatusOf(false, len(s.late) > 0))
+		return notes
+	}
+	if s.read == nil {
+		return nil
+	}
+	var x input.Changes
+	x.CheckPartitions(slices.DeleteFunc(input.AllPartitions(s.c), func(p *logdir.Partition) bool {
+		return p != p.LogDir.Metadata && !s.read(p.Topic, p.Partition)
+	}))
+	if s.late = x.Failed; len(s.late) > 0 {
+		s.app.Fail(exit.Incomplete)
+	}
+	return x.Notes()
+}

@@ -1,0 +1,64 @@
+package cli
+
+import (
+	"errors"
+	"slices"
+
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/statement"
+	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
+	"kafsck/logdir"
+	"kafsck/report"
+)
+
+// newPaths returns the settings with which the printers name things and decide how much to show.
+func (s *session) newPaths(opt *incident.Options) *report.Paths {
+	r := s.req
+	stopped := r.InForce().Last(statement.Stopped) == statement.On
+	table := nodes.Of(s.inc)
+	withoutDirectory, unread := splitErrors(s.errors())
+	return &report.Paths{
+		WithoutDirectory: withoutDirectory, UnreadPaths: unread, HasEmptyFolder: slices.ContainsFunc(s.c.Errors, logdir.PathError.HasNoLogDir),
+		Unused: console.UnusedPaths(r.OutDir()), Unfiltered: s.unfilteredCommand(), Down: opt.Down, Freed: opt.Freed,
+		Typed: input.Locate(s.c), Again: r.CommandsOnDisk(s.unpacked(), s.scope.Bundles != ""),
+		Ambiguous: input.AmbiguousNames(s.c, s.in), Mixed: report.MixedClusters(s.c.Brokers),
+		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: r.CommandConfig, ReleaseNamed: r.NamesKafka(), Full: r.Full, Proof: len(s.in.Partitions) > 0, OutDir: r.OutDir(),
+		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: r.TypedPaths(),
+		Accepts: r.Accepts, Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
+		ByPartition:     len(s.in.Topics) > 0,
+		TakeSteps:       s.app.TakeSteps,
+		InFull:          fullRunCommand(r),
+		LacksPartitions: s.lacksPartitions, Nodes: table, WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
+	}
+}
+
+// splitErrors returns the partitions that have no directory, and the paths of the other errors.
+func splitErrors(list []logdir.PathError) (partitions, paths []string) {
+	for _, e := range list {
+		if missing, ok := errors.AsType[*incident.NoDirectoryError](e.Err); ok {
+			partitions = append(partitions, missing.Partitions...)
+		} else {
+			paths = append(paths, e.Path)
+		}
+	}
+	return partitions, lists.Distinct(paths)
+}
+
+// unpacked returns how to unpack the inputs, or nil if none is an archive.
+func (s *session) unpacked() *input.Unpacked {
+	return input.UnpackedInputs(s.c, s.req.Paths, s.req.Input.Brokers)
+}
+
+// unfilteredCommand returns the verdict on all partitions if this run judges only some of them, and otherwise "".
+func (s *session) unfilteredCommand() string {
+	isFiltered := len(s.in.Topics)+len(s.in.Partitions) > 0
+	// The JSON of a shard is for a merge, which answers for all partitions.
+	if !isFiltered && (s.shard.Count == 0 || s.app.JSON) {
+		return ""
+	}
+	return s.req.Without(statement.Topic, statement.Partition).Command("")
+}
