@@ -239,7 +239,7 @@ func (s *session) turnToKept(ctx context.Context) error {
 		return nil
 	}
 	paths := s.paths.Before[at]
-	inc, err := s.openEarlier(ctx, paths, s.opt.Known.Past())
+	inc, err := s.earlier.Open(ctx, paths, s.opt.Known.Past())
 	if err != nil {
 		return err
 	}

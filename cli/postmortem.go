@@ -10,7 +10,7 @@ import (
 // no such check.
 func (s *session) recovery(gone *verdict.Permanent) *report.Recovery {
 	x := s.scope.Closing
-	if s.evidence == nil {
+	if !s.hasClosingCheck() {
 		x = &verdict.Closing{Permanent: *gone}
 	}
 	r := &report.Recovery{Aftermath: verdict.NewAftermath(&x.Permanent, x.Check), Closed: x.Closed}
@@ -27,11 +27,11 @@ func (s *session) recovery(gone *verdict.Permanent) *report.Recovery {
 }
 
 // isClosed reports whether the inputs are the folder of a closed incident.
-func (s *session) isClosed() bool { return s.run != nil && s.run.Closed() && s.evidence != nil }
+func (s *session) isClosed() bool { return s.run != nil && s.run.Closed() && s.hasClosingCheck() }
 
 // firstEvidence returns the inputs that show how the incident began, to be judged as the first verdict did.
 func (s *session) firstEvidence() *incident.Incident {
-	return s.evidence.first.With(func(o *incident.Options) {
+	return s.earlier.First().With(func(o *incident.Options) {
 		o.Files = true
 		o.Known = s.opt.Known.Past()
 	})
@@ -39,7 +39,7 @@ func (s *session) firstEvidence() *incident.Incident {
 
 // isRestored reports whether receipts account for all that is wrong.
 func (s *session) isRestored(v *verdict.Case) bool {
-	if s.evidence != nil && s.scope.Closing.Check.Fails() && !s.scope.Closing.Check.Outdated {
+	if s.hasClosingCheck() && s.scope.Closing.Check.Fails() && !s.scope.Closing.Check.Outdated {
 		return false
 	}
 	return len(s.opt.Known.Receipts()) > 0 && v.Class() <= verdict.Warning && v.Known.AtRisk.Partitions == 0

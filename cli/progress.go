@@ -4,14 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
 	"kafsck/repair"
 	"kafsck/report"
 )
@@ -65,34 +63,6 @@ func (s *session) notePlan(plan *repair.Plan, out string) {
 	}
 }
 
-// earlierEvidence returns the paths of each evidence that this run has to account for.
-func (s *session) earlierEvidence() ([][]string, error) {
-	before := s.req.Before
-	switch {
-	case len(before) == 1 && folder.Is(before[0]):
-		f, err := folder.Open(before[0])
-		if err == nil {
-			err = f.Verify(folder.Command{App: s.app, Closes: true})
-		}
-		if err != nil {
-			return nil, err
-		}
-		return f.Earlier(), input.AddKnown(s.app, s.opt.Known, f.Receipts()...)
-	case len(before) > 0:
-		isEarlier := func(path string) bool {
-			return slices.ContainsFunc(before, func(first string) bool { return console.Within(path, first) || console.Within(first, path) })
-		}
-		paths := s.c.Inputs
-		if at := slices.IndexFunc(paths, isEarlier); at >= 0 {
-			return nil, exit.Usagef("--before and the PATHs both have %s, so it would be compared with itself", paths[at]).Hint("give the first evidence to --before, and new copies as PATH")
-		}
-		return [][]string{before}, nil
-	case s.run != nil && (s.run.IsRecovered() || s.req.Missing):
-		return s.run.Earlier(), nil
-	}
-	return nil, nil
-}
-
 // settleIncident runs after the last partition. It keeps the records, and closes the incident if nothing is left to do.
 func (s *session) settleIncident(ctx context.Context, v *verdict.Case) error {
 	if s.keeper != nil {
@@ -112,5 +82,5 @@ func (s *session) settleIncident(ctx context.Context, v *verdict.Case) error {
 		return nil
 	}
 	x.Closed = true
-	return s.run.Close(s.firstLosses)
+	return s.run.Close(s.earlier.Losses())
 }

@@ -150,7 +150,7 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	// whole is the report on the entire incident, if the inputs no longer report all of it.
 	var whole *report.Document
 	began := s.inc
-	if s.evidence != nil {
+	if s.hasClosingCheck() {
 		began = s.firstEvidence()
 		whole = newDocument(began)
 		whole.Onset = s.scope.Closing.Check.Onset
@@ -167,7 +167,7 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	tracer := s.inc.Tracer(false)
 	for p := range s.partitions(ctx, func(p *incident.Partition) verdict.Status { return v.Add(p).Status }) {
 		add(doc, p)
-		if s.evidence != nil {
+		if s.hasClosingCheck() {
 			whole.AddLater(verdict.Since(whole.Onset, verdict.BeforeKnown(p)))
 		} else if whole != nil {
 			before := verdict.BeforeKnown(p)

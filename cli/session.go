@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/earlier"
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/manifestrun"
@@ -47,11 +48,9 @@ type session struct {
 	// done is how far the operator has come. It is nil for a verb that does not ask.
 	done *folder.Progress
 	// run is the incident's folder, or nil. The fields below it belong to --keep and to the closing check.
-	run         *folder.Run
-	keeper      *folder.Keeper
-	earlier     []*logdir.Case
-	evidence    *evidenceLog // nil without a closing check
-	firstLosses []byte       // as kafsck loss --json writes them
+	run     *folder.Run
+	keeper  *folder.Keeper
+	earlier *earlier.Evidence // nil until the inputs are open
 
 	shard       shard.Spec
 	shardWriter *shard.Writer    // nil unless a shard writes JSON
@@ -130,12 +129,13 @@ func (s *session) openIncident(ctx context.Context, opt incident.Options) error 
 	}
 	s.c.Notes = slices.Concat(s.c.Notes, s.inc.Notes, newerReleaseNote(s.req.Kafka))
 	s.paths = s.newPaths(&opt)
+	s.earlier = &earlier.Evidence{App: s.app, Request: s.req, Newest: s.inc, Options: s.opt, Selects: s.in.Selects, Listed: allowForCases}
 	s.scope.Evidence, s.scope.FirstEvidence = s.shownEvidence()
 	if folder.CanKeep(s.inc, s.req.InForce()) {
 		s.paths.NewFolder = name
 		s.paths.FolderExists = open
 	}
-	if err := cmp.Or(s.readProgress(), s.checkClosing(ctx), s.checkAcceptedTopics()); err != nil || s.run == nil {
+	if err := cmp.Or(s.readProgress(), s.checkClosing(ctx), s.earlier.CheckAcceptedTopics()); err != nil || s.run == nil {
 		return err
 	}
 	return s.run.RecordStatements(ctx, s.inc) // only now are they known to fit the inputs
@@ -183,9 +183,7 @@ func (s *session) checkDirectories() {
 func (s *session) close() {
 	s.progress.Finish()
 	s.c.Close()
-	for _, c := range s.earlier {
-		c.Close()
-	}
+	s.earlier.Close()
 }
 
 // findNodeFaults gives the runbook the findings about whole nodes. They decide whether a broker may start, so it needs

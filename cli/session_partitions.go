@@ -23,8 +23,8 @@ func (s *session) partitions(ctx context.Context, bits func(*incident.Partition)
 		if s.merged != nil {
 			source = s.merged.Partitions(ctx)
 		}
-		if s.evidence != nil {
-			source = s.noteNewest(source)
+		if s.hasClosingCheck() {
+			source = s.earlier.NoteNewest(source)
 		}
 		for p := range source {
 			if p.Facts = verdict.FactsOf(p); s.shardWriter != nil {
