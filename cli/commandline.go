@@ -35,7 +35,7 @@ func runVerb[O any](a *console.App, cmd *cobra.Command, args []string, o O, run 
 	return run(cmd.Context(), a, r, o)
 }
 
-// openRequest reads the command line. Every verb that reads log directories takes the folder of an incident as its PATH.
+// openRequest reads the command line. A verb that reads log directories takes the folder of an incident as its PATH.
 func openRequest(a *console.App, cmd *cobra.Command, args []string) (*request.Request, error) {
 	r, err := readRequest(cmd, args)
 	if err != nil || !r.Takes(statement.Broker) {

@@ -56,7 +56,7 @@ the log directory is read as with --quick.` + exitHelp(
 			if filepath.Base(args[0]) == args[0] && len(cmd.SuggestionsFor(args[0])) > 0 {
 				x.mistyped = noCommand(cmd, args)
 			}
-			r, err := openRequest(a, cmd, args)
+			r, err := readRequest(cmd, args) // not opened, or a folder's evidence would take the place of the PATH
 			if err != nil {
 				return err
 			}

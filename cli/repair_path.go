@@ -51,6 +51,9 @@ func (x *pathRepair) run(ctx context.Context, r *request.Request) (err error) {
 	x.req = r
 	x.args = args
 	x.app.Aftermath = console.NothingChanged
+	if slices.ContainsFunc(args, incidentdir.Is) {
+		return exit.Usagef("the folder of an incident holds evidence, which is not repaired in place").Hint("%s gives the next step", runbook.OnPaths(args...)(""))
+	}
 	x.target, err = repairrun.FindTarget(args)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && x.mistyped != nil:
@@ -59,8 +62,6 @@ func (x *pathRepair) run(ctx context.Context, r *request.Request) (err error) {
 		return exit.Usagef("%s", pathFirst(err)).Hint("give the path as it is on this machine, which may differ from that in a container")
 	case err != nil:
 		return err
-	case slices.ContainsFunc(args, incidentdir.Is):
-		return exit.Usagef("the folder of an incident holds evidence, which is not repaired in place").Hint("%s gives the next step", runbook.OnPaths(args...)(""))
 	case !runbook.RepairsInPlace:
 		return &exit.Failure{Bits: exit.Refused, Err: errors.New("a repair in place cannot lock a log directory on Windows; nothing was changed. Run this command in WSL")}
 	case x.target.Partitions != nil:

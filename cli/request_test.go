@@ -55,3 +55,12 @@ func TestVerdictOnAFolderWithoutACommandLine(t *testing.T) {
 		t.Errorf("got the command %s, want %s, which repeats nothing that the folder has", got, want)
 	}
 }
+
+func TestRepairLeavesTheEvidenceOfAFolderAlone(t *testing.T) {
+	broker := filepath.Join(fixture.Unpack(t, "unclean-election/stage-a"), "broker-1")
+	rewrite(t, filepath.Join(broker, "unclean-demo-0", "leader-epoch-checkpoint"), func([]byte) []byte { return []byte("junk") })
+	dir := inFolder(t, filepath.Dir(broker))
+	want := contentsOf(t, broker)
+	expectProse(t, "repair --yes", dir, exit.Usage, "holds evidence, which is not repaired in place")
+	requireSameContents(t, "the evidence", contentsOf(t, broker), want)
+}
