@@ -72,6 +72,9 @@ func readRequest(cmd *cobra.Command, args []string) (*request.Request, error) {
 	if flags.Changed(string(statement.Manifest)) && r.Input.Manifest == "" {
 		return nil, exit.Usagef("--manifest needs the name of a checksum file")
 	}
+	if flags.Changed(keepFlag) && r.Keep == "" {
+		return nil, exit.Usagef("--keep needs the name of a folder, such as incident-1")
+	}
 	return r, nil
 }
 

@@ -64,3 +64,10 @@ func TestRepairLeavesTheEvidenceOfAFolderAlone(t *testing.T) {
 	expectProse(t, "repair --yes", dir, exit.Usage, "holds evidence, which is not repaired in place")
 	requireSameContents(t, "the evidence", contentsOf(t, broker), want)
 }
+
+// A script passes a variable that is not set.
+func TestEmptyNamesAreRefused(t *testing.T) {
+	for _, flag := range []string{"--keep", "--manifest"} {
+		expectProse(t, "verdict "+flag+"=", t.TempDir(), exit.Usage, flag+" needs the name")
+	}
+}
