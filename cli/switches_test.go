@@ -96,8 +96,9 @@ func TestFalseSwitchIsLikeNone(t *testing.T) {
 }
 
 func TestFalseSwitchTakesBackAStoredOne(t *testing.T) {
+	tinyProbes(t)
 	dir := inFolder(t, "--quick", "--stopped", "--no-outage", fixture.Unpack(t, "unclean-election/stage-b"))
-	expectProse(t, "verdict", dir, exit.Findings|exit.Incomplete, "in force: --no-outage --stopped --quick")
+	expectProse(t, "verdict", dir, exit.Findings|exit.Incomplete, `in force: --no-outage --stopped --quick \(--quick=false takes that back\)`)
 	expectProse(t, "verdict --quick=false --stopped=false", dir, exit.Findings, "in force: --no-outage Checked")
 	expectProse(t, "verdict --no-outage=false", dir, exit.Findings, "!in force")
 }

@@ -192,6 +192,10 @@ func (t *Triage) footer() (out []string, namesDetails bool) {
 	onFolder := words.When(t.KeptIn != "", "Kept the evidence in "+visible.Word(t.KeptIn)+". ")
 	if f := page.Commands(t.Paths).Folder; f != nil && len(f.Stated) > 0 {
 		onFolder += "Your answers in force: " + visible.Command(f.Stated...)
+		// Leaving the flag out does not give a full run, because the folder has stored it.
+		if t.Scope.Quick.SkippedLogs > 0 && slices.Contains(f.Stated, "--quick") {
+			onFolder += " (--quick=false takes that back)"
+		}
 	}
 	sentences = append(sentences, strings.TrimSpace(onFolder))
 	for _, sentence := range slices.DeleteFunc(sentences, func(s string) bool { return s == "" }) {
