@@ -39,6 +39,9 @@ func AfterSalvage(p *repair.Plan, out, commandConfig string) (list steps.List) {
 				addTo(&list, steps.AddInput, "add the other replicas", absent, "The inputs lack the replicas on %s, and the next steps would drop any record that only those have. "+
 					"Salvage again with them, and go on here only if their disks are gone for good.", narrate.Brokers(absent))
 			}
+			// If the result ends below a group's position, new records would take the offsets in between. Once they have, the
+			// files may no longer show that the group skips them.
+			addTo(&list, steps.Manual, "stop the clients", nil, "Stop the producers and consumers of %s. Start them again only when the verdict after the brokers' start asks for no reset of a group.", namesOf(partitions))
 			addTo(&list, steps.Stop, "stop the brokers", nil, "Stop all brokers that have a replica of %s. This also affects their other partitions.", namesOf(partitions))
 			addTo(&list, steps.Manual, "check the inputs", nil, "The result has only the records of %s. If one of those brokers is not among these inputs, or has run since, "+
 				"do not go on: the next step would drop its records. Salvage new copies of all that still have their disks.", words.Few(p.Paths, examples))
