@@ -89,7 +89,8 @@ func withStatements(w copywindow.Window, cl *model.Cluster, b *logdir.Broker, o 
 		w.Confirmed = true
 	case named(o.Running):
 		newest := w.Times.Newest.UnixMilli()
-		return copywindow.Window{State: copywindow.Running, FromMs: cmp.Or(w.FromMs, newest), ToMs: cmp.Or(w.ToMs, newest), Why: "--running says so", Confirmed: true, Times: w.Times}
+		return copywindow.Window{State: copywindow.Running, FromMs: cmp.Or(w.FromMs, newest), ToMs: cmp.Or(w.ToMs, newest), Why: "--running says so",
+			Confirmed: true, IsDisputed: w.State == copywindow.Stopped, Times: w.Times}
 	case o.Stopped, named(o.Down):
 		return copywindow.Window{LostPower: o.Stopped || w.LostPower, Confirmed: true, Times: w.Times}
 	case o.StoppedUnlessProved && !proved:

@@ -88,7 +88,7 @@ func TrustedLeader(p *incident.Partition) *incident.Copy {
 }
 
 // survivorsOf returns the logs of which any may be the only one that is left. A leader that still runs is not a
-// prediction, and then only its log counts.
+// prediction, and then only its log counts. The operator's word is not enough for that if the inputs contradict it.
 func survivorsOf(p *incident.Partition) (list []Holding, leader *incident.Copy) {
 	live := p.ReadableLive()
 	if len(live) == 0 || p.Removal != "" || p.Metadata.Foreign {
@@ -98,7 +98,7 @@ func survivorsOf(p *incident.Partition) (list []Holding, leader *incident.Copy) 
 	serves := last != nil && !p.Stale && p.PendingCrash() == nil
 	for _, c := range live {
 		h := afterStart(p, c)
-		runs := c.Disk != nil && c.Disk.Window.State != copywindow.Stopped
+		runs := c.Disk != nil && c.Disk.Window.State != copywindow.Stopped && !c.Disk.Window.IsDisputed
 		if serves && runs && c.Broker.ID == last.Leader {
 			h.Add(last.LeaderEpoch, 0, math.MaxInt64) // a follower may have been copied later
 			// The leader may have fetched more of its last epoch since the copy, unless it was elected from outside the ISR.

@@ -58,6 +58,7 @@ func TestUnkeptWhileBroker2Runs(t *testing.T) {
 	scenario.Rules[answer]{
 		{"Equal replicas need no trust", "create 2,1 ; replica 2 e0:0..10 ; replica 1 e0:0..10", answer{}},
 		{"A running leader keeps its own tail", "create 2,1 ; replica 2 e0:0..10 ; replica 1 e0:0..6", answer{"", true}},
+		{"A leader that has shut down is not trusted, whatever the operator says", "create 2,1 ; replica 2 e0:0..10 ; clean ; replica 1 e0:0..6", answer{"2 e0:6..10", false}},
 		{"A follower may have been copied later", "create 2,1 ; replica 2 e0:0..10 ; replica 1 e0:0..12", answer{}},
 		{"Only the follower's side of a fork is kept", elected + "replica 2 e0:0..5 e1:5..7 ; replica 1 e0:0..10", answer{"1 e0:5..10", true}},
 		{"The old tail is kept although the new leader has written nothing", elected + "replica 2 e0:0..5 ; epochs 0:0 1:5 ; replica 1 e0:0..10", answer{"1 e0:5..10", false}},

@@ -52,7 +52,9 @@ type Window struct {
 	MayBeSnapshot bool
 	// Confirmed marks a state that was not inferred: the operator has stated it, or the broker held its lock.
 	Confirmed bool
-	Times     FileTimes
+	// IsDisputed marks a broker that the operator has stated to be running, although the inputs show it as stopped.
+	IsDisputed bool
+	Times      FileTimes
 
 	fileTimes bool // the copy kept modification times
 	busy      bool // many logs were still being written at the end of the window
