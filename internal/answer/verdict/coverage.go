@@ -79,8 +79,6 @@ type Seen struct {
 	Unclean int
 	// Uncopied counts the partitions whose later segments may not have been copied.
 	Uncopied int
-	// LossUncopied is set if lost records are in earlier segments that were not copied.
-	LossUncopied bool
 	// UnknownIdentity counts the partitions whose logs do not have Kafka's names.
 	UnknownIdentity int
 	// KeysUncompared are the compacted partitions that were compared only by their leader epochs.
@@ -95,7 +93,6 @@ func (s *Seen) add(p *incident.Partition) {
 	if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Uncopied }) {
 		s.Uncopied++
 	}
-	s.LossUncopied = s.LossUncopied || slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Uncopied && l.Counts() })
 	if p.KeysUncompared {
 		s.KeysUncompared = append(s.KeysUncompared, p.Name)
 	}

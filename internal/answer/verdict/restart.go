@@ -25,6 +25,8 @@ type Restart struct {
 	ToSave, Unkept []incident.RecordRange
 	// Exportable are those of ToSave that need no keeping: a bundle has them, or they stay in a log that is at hand.
 	Exportable []incident.RecordRange
+	// Uncopied are the lost records in earlier segments than those among the inputs.
+	Uncopied []incident.RecordRange
 	// Trusted are the leaders with records that need no keeping only because they run.
 	Trusted []incident.BrokerRef
 	// Leads counts the partitions that each broker leads.
@@ -209,6 +211,9 @@ func (r *Restart) addReader(group string) {
 }
 
 func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.Loss) {
+	if l.Uncopied && l.Counts() {
+		r.Uncopied = append(r.Uncopied, rangeOf(p, *l.From, *l.To, l.Epochs...))
+	}
 	extended := f.Extend && len(f.Running) == 0 && p.AwaitsStart(l) && !endsAfterLiveLogs(p, l) &&
 		slices.ContainsFunc(l.Copies, func(c incident.CopyRef) bool {
 			return c.State == replica.Live && !slices.Contains(f.Unextended, c.Broker)
