@@ -10,6 +10,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/logdir"
@@ -163,10 +164,8 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 	// If all who may lead are running, the controller has not elected them by itself, and may prefer a new, empty disk.
 	isOverdue := slices.ContainsFunc(last.replicas, dead) && !slices.ContainsFunc(f.MayLead, func(id int32) bool { return !incident.IsRunning(p.Cluster, id) })
 	staysLeaderless := len(f.MayLead) == 0 || (waitsForDead && crash != nil) || (isOverdue && !ledByDead)
-	first := slices.IndexFunc(last.replicas, func(id int32) bool { return !dead(id) })
-	if first >= 0 && staysLeaderless {
-		// An unclean election chooses the first running replica of the assignment.
-		f.NeedsElection, f.Awaited, f.MayLead = true, nil, sortedIDs(f.MayLead, last.replicas[first])
+	if alive := lists.Without(last.replicas, dead); len(alive) > 0 && staysLeaderless {
+		f.NeedsElection, f.Awaited, f.MayLead = true, nil, sortedIDs(f.MayLead, uncleanChoices(p, alive)...)
 	}
 	for _, c := range p.Live() {
 		if isHarmful(p, f, c) {
@@ -178,6 +177,16 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 			f.Harmful, f.NoDirectory = append(f.Harmful, id), append(f.NoDirectory, id)
 		}
 	}
+}
+
+// uncleanChoices returns the replicas that an unclean election may choose, which takes the first running one of the
+// assignment. A reassignment can have put a broker first that has no directory yet. It has to start last, so the choice
+// then falls on the next one.
+func uncleanChoices(p *incident.Partition, assigned []int32) []int32 {
+	if at := slices.IndexFunc(assigned, func(id int32) bool { return !lacksDirectory(p, id) }); at >= 0 {
+		return assigned[:at+1]
+	}
+	return assigned
 }
 
 // lacksDirectory reports whether a broker among the inputs has no replica of a partition that has records. Its start
