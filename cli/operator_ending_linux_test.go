@@ -89,6 +89,6 @@ var pinnedEndings = map[uint64]string{
 	1815: "closed [keep-stopped keep add-input inspect elect setting save format start undo-setting copy restore close manual]",
 	// These end with a decision.
 	5109: "decision: The committed transaction in [keep-stopped keep add-input plan repair inspect save start restore restart-clients copy close manual]",
-	5114: "decision: Two stops have not [keep-stopped keep save format start copy inspect restore close stop plan add-input repair manual]",
+	5114: "decision: A stop and a [keep-stopped keep save format start copy inspect restore close stop plan add-input repair manual]",
 	5115: "decision: Add a controller's __cluster_metadata-0, [keep-stopped keep add-input]",
 }

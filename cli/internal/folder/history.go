@@ -110,6 +110,9 @@ func (p *Progress) listAttempts() {
 		}
 		for _, s := range r.stops() {
 			events = append(events, event{place{s.Round, numberOfStop}, attempts.Stop(s.BrokerID())})
+			if slices.Contains(p.refusedIn, s.Round) {
+				events = append(events, event{place{s.Round, numberOfStop}, attempts.RefusedRepair(s.BrokerID())})
+			}
 		}
 	}
 	slices.SortStableFunc(events, func(a, b event) int { return a.compare(b.place) })

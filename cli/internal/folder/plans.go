@@ -7,8 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"kafsck/check"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/finding"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
@@ -36,6 +38,11 @@ func (p *Progress) readPlans(named []string) error {
 		plans = append(plans, runbook.Planned{Plan: plan, File: name, IsStatedApplied: i < len(named), Restored: receipt.Restored, Reset: receipt.Reset})
 	}
 	if p.run != nil {
+		for _, x := range plans[len(named):] {
+			if refusesDamage(x.Plan) {
+				p.refusedIn = append(p.refusedIn, p.run.placeOfPlan(x).round)
+			}
+		}
 		plans = p.run.current(plans, len(named))
 	}
 	if n := len(plans); n > 0 && p.isPending(&plans[n-1]) {
@@ -70,6 +77,14 @@ func (r *Run) current(plans []runbook.Planned, named int) []runbook.Planned {
 
 func hasWork(p *repair.Plan) bool {
 	return len(p.Actions) > 0 && (p.Continuation == nil || !p.Continuation.Needless)
+}
+
+// refusesDamage reports whether a plan has no action, although it has met a finding for which a verdict asks for one.
+func refusesDamage(p *repair.Plan) bool {
+	isDamage := func(l repair.Left) bool {
+		return check.Planned(&finding.Finding{Code: finding.Code(l.Code), Severity: finding.Damage})
+	}
+	return len(p.Actions) == 0 && slices.ContainsFunc(p.Left, isDamage)
 }
 
 // isPending reports whether a plan was made from inputs like the present ones. In a folder, a plan without work counts

@@ -18,6 +18,8 @@ type Progress struct {
 	app *console.App
 	inc *incident.Incident
 	run *Run // nil if the flags alone name the files
+	// refusedIn are the rounds of evidence for whose damage a plan has found no repair.
+	refusedIn []int
 }
 
 // ReadProgress fills into from the files of --saved and --applied, and from those of the folder. r may be nil.

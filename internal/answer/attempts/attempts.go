@@ -25,6 +25,11 @@ var (
 // Stop is the stop of a broker.
 func Stop(broker int32) Attempt { return Attempt{steps.Stop, fmt.Sprint(broker)} }
 
+// RefusedRepair is a plan that has left damage without any action, although the broker had been stopped for it.
+func RefusedRepair(broker int32) Attempt {
+	return Attempt{steps.Repair, fmt.Sprint("none of ", broker)}
+}
+
 // The things that a step can change. Each can alter the result of a step that changes only those before it.
 const (
 	changesAnswer = iota

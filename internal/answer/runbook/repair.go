@@ -108,7 +108,7 @@ func (r *runbook) repairRunning() (ends bool) {
 	if r.endOnFutileStops(brokers) {
 		return true
 	}
-	brokers = r.worthStopping(brokers)
+	brokers = r.worthRepairing(brokers)
 	r.add(steps.Stop, "repair "+narrate.Brokers(brokers), brokers[:1], "A repair needs the files of a stopped broker. Stop %s%s.", narrate.Brokers(brokers[:1]),
 		words.If(len(brokers) > 1, ", and leave "+narrate.Brokers(brokers[1:])+" for later", ""))
 	return r.copyAndRunAgain(Progress{Down: ids(brokers[:1])}.Flags()...) // its files do not always show that it has stopped

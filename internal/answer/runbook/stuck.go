@@ -117,14 +117,25 @@ func (r *runbook) worthStopping(brokers []incident.BrokerRef) []incident.BrokerR
 	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Attempts.HadNoEffect(stopOf(b)) })
 }
 
-// endOnFutileStops ends the list if each of the running brokers that need a repair has been stopped twice already. A third
+// wasRefused reports whether a broker has been stopped for a plan that then had no repair for it.
+func (r *runbook) wasRefused(b incident.BrokerRef) bool {
+	return r.Attempts.HadNoEffect(attempts.RefusedRepair(b.ID))
+}
+
+// worthRepairing is worthStopping for the brokers with damaged files.
+func (r *runbook) worthRepairing(brokers []incident.BrokerRef) []incident.BrokerRef {
+	return lists.Without(r.worthStopping(brokers), r.wasRefused)
+}
+
+// endOnFutileStops ends the list if each of the running brokers that need a repair has been stopped in vain. A further
 // stop would have the same result.
 func (r *runbook) endOnFutileStops(brokers []incident.BrokerRef) (ends bool) {
-	if len(r.worthStopping(brokers)) > 0 {
+	if len(r.worthRepairing(brokers)) > 0 {
 		return false
 	}
+	cause := words.If(slices.ContainsFunc(brokers, r.wasRefused), "A stop and a plan have", "Two stops have")
 	s := r.add(steps.Manual, "decide on the remaining damage", brokers,
-		"Two stops have not repaired the files of %s. Until that is done, the incident stays open, and an election can expose the damage to consumers.", narrate.Brokers(brokers))
+		"%s not repaired the files of %s. Until that is done, the incident stays open, and an election can expose the damage to consumers.", cause, narrate.Brokers(brokers))
 	s.Instead = []steps.Alternative{
 		r.replaceReplica(),
 		{Text: "Or stop " + narrate.Brokers(brokers[:1]) + " once more, if you have removed the cause. " + r.newInputs() + " Then run:", Command: r.goOn("", Progress{Down: ids(brokers[:1])}.Flags()...)},

@@ -69,3 +69,25 @@ func TestNoCopyIsAskedForAfterTheStart(t *testing.T) {
 		}
 	}
 }
+
+func TestABrokerIsNotStoppedAgainForARepairThatAPlanHasRefused(t *testing.T) {
+	stop := attempts.Stop(2)
+	for name, c := range map[string]struct {
+		earlier attempts.List
+		want    steps.Kind
+	}{
+		"it started again before any plan":  {attempts.List{stop}, steps.Stop},
+		"the plan had no repair for it":     {attempts.List{stop, attempts.RefusedRepair(2), attempts.NewEvidence}, steps.Manual},
+		"a plan had no repair for another":  {attempts.List{stop, attempts.Stop(1), attempts.RefusedRepair(1)}, steps.Stop},
+		"it has already been stopped twice": {attempts.List{stop, stop}, steps.Manual},
+	} {
+		r := emptyRunbook()
+		r.restart.Damaged = verdict.BrokerRefs(2)
+		r.restart.Forked = r.restart.Damaged
+		r.Attempts = c.earlier
+		r.repairRunning()
+		if got := r.list[0].Kind; got != c.want {
+			t.Errorf("%s: the first step is %s, want %s", name, got, c.want)
+		}
+	}
+}
