@@ -6,6 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/check"
+	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -15,12 +16,19 @@ import (
 // maxLimited is the maximum number of topics whose retention is lowered to get a broker started.
 const maxLimited = 5
 
-// findSteps works out how to restart the first broker that stopped because of a full disk. It proposes nothing if the
-// user has chosen topics or settings.
+// findSteps works out how to restart the brokers that stopped because of a full disk. It proposes nothing if the user has
+// chosen topics or settings.
 func (r *Report) findSteps() steps.List {
 	first := slices.IndexFunc(r.FullDisks, check.FullDisk.Stops)
 	if first < 0 || len(r.Set)+len(r.Named)+len(r.NamedPartitions) > 0 {
 		return nil
+	}
+	var stopped []incident.BrokerRef
+	for _, x := range lists.Filter(r.FullDisks, check.FullDisk.Stops) {
+		stopped = lists.AppendNew(stopped, r.diskOf(x.Dir).Node.Ref)
+	}
+	if len(stopped) > 1 {
+		return runbook.ForFullBrokers(stopped, r.Again(""))
 	}
 	node := r.diskOf(r.FullDisks[first].Dir).Node
 	room := runbook.Room{Broker: node.Ref, Release: r.Release(node.Cluster)}

@@ -9,6 +9,7 @@ import (
 	"kafsck/check"
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -82,7 +83,8 @@ func (r *runbook) freeSpace() (ends bool) {
 	if r.Metadata.Rebuildable && r.addMetadata() { // the topics' settings decide what may be moved away
 		return true
 	}
-	for _, b := range brokers[:min(len(brokers), maxBrokerSteps)] {
+	brokers = lists.Head(brokers, maxBrokerSteps) // the next list has the others, which must not count as freed
+	for _, b := range brokers {
 		command := []string{"kafsck", "usage", "--server-properties", "server.properties"}
 		for _, d := range b.Dirs {
 			command = append(command, words.If(d.Space.Full(), d.Origin(), "LOGDIR"))
@@ -133,6 +135,13 @@ type Limit struct {
 	Topic        string
 	Bytes, Frees int64
 	Move         string
+}
+
+// ForFullBrokers returns the steps if full disks have stopped several brokers. Each needs its own settings to free space, and
+// their starts depend on each other, so the steps lead to the verdict, whose command is given.
+func ForFullBrokers(brokers []incident.BrokerRef, command string) (list steps.List) {
+	addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped: a start fails again, and retention frees nothing while they are down.", narrate.Brokers(brokers))
+	return append(list, Repeat("Get the steps that free space on each of them, and then start them.", command))
 }
 
 // ForFullDisk returns the steps that free space on a full disk and end with the verdict on the result.
