@@ -154,6 +154,7 @@ const (
 	Present     Outcome = "present"     // it was there already
 	Replaced    Outcome = "replaced"    // compacted topic: a later lost record has its key
 	Superseded  Outcome = "superseded"  // compacted topic: someone else has written its key since
+	Resent      Outcome = "resent"      // it is a retry of another lost record, and becomes Present once that is sent
 	Internal    Outcome = "internal"    // it belongs to one of Kafka's own topics
 	Marker      Outcome = "marker"      // it is a transaction marker
 	Aborted     Outcome = "aborted"     // its transaction was aborted

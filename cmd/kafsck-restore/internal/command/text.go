@@ -216,6 +216,7 @@ var notSent = []struct {
 	{receipt.Declined, "left out by choice", "left out by choice"},
 	{receipt.Superseded, "key overwritten since", "keys overwritten since"},
 	{receipt.Replaced, "older value", "older values"},
+	{receipt.Resent, "duplicate", "duplicates"},
 	{receipt.Uncommitted, "with no commit found", "with no commit found"},
 	{receipt.Aborted, "aborted", "aborted"},
 	{receipt.Marker, "marker", "markers"},

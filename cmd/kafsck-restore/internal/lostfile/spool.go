@@ -37,6 +37,7 @@ type Head struct {
 	ProducerEpoch int16
 	Codec         batch.Codec
 	Control       bool
+	AppendTime    bool // the broker set the timestamp
 }
 
 // spooled precedes each body in the spool. State and Mark are indexes into states and marks.
@@ -122,7 +123,8 @@ func (s *spool) add(p *Partition, r *export.Record) error {
 		return fmt.Errorf("the record has the offset %d and the transactionState %.40q, which kafsck does not write", r.Offset, r.State)
 	}
 	s.buf = AppendBody(s.buf[:0], r.Key, r.Value, r.Headers)
-	head := spooled{Head{r.Offset, r.Timestamp, r.ProducerID, mark.Offset, r.LeaderEpoch, r.Sequence, r.ProducerEpoch, r.Codec, r.Control},
+	appendTime := r.TimestampType == batch.LogAppendTime
+	head := spooled{Head{r.Offset, r.Timestamp, r.ProducerID, mark.Offset, r.LeaderEpoch, r.Sequence, r.ProducerEpoch, r.Codec, r.Control, appendTime},
 		uint32(len(s.buf)), uint8(state), uint8(max(slices.Index(marks, mark.Kind), 0))}
 	if n := len(p.extents); n == 0 || p.extents[n-1].to != s.size {
 		p.extents = append(p.extents, extent{spool: s, from: s.size})

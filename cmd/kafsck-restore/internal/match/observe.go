@@ -135,7 +135,7 @@ func (p *Partition) observeOther(s *seen, transactional bool) {
 func (p *Partition) copyOf(s *seen) int32 {
 	if !p.Redirected && !s.position().after(p.last) {
 		if same := p.byPosition.equal(&s.entry); len(same) > 0 {
-			return same[0] // a replica that has it leads again
+			return p.originalOf(same[0]) // a replica that has it leads again
 		}
 	}
 	if !p.Redirected && s.producerID >= 0 {
@@ -150,7 +150,7 @@ func (p *Partition) copyOf(s *seen) int32 {
 	if len(group) == 0 {
 		return none
 	}
-	i := p.byContent.pick(group)
+	i := p.originalOf(p.byContent.pick(group))
 	e := &p.entries[i]
 	sameSession := s.producerID == e.producerID && s.producerEpoch == e.producerEpoch && (s.producerID >= 0 || s.epoch == e.epoch)
 	if !p.Redirected && (sameSession || !s.position().after(e.position())) {

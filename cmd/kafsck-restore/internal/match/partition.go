@@ -40,6 +40,7 @@ type Partition struct {
 	first, last position
 	lowest      int64 // offset among them
 	untimed     bool  // some have no timestamp
+	appendTime  bool  // the brokers have set the timestamps of some
 
 	byBody, byContent, bySequence, byPosition *index
 	next                                      int // the first entry that the Writer may not have sent yet
@@ -48,6 +49,7 @@ type Partition struct {
 	rewritten map[int32]rewrite   // by key
 	elsewhere map[int32]elsewhere // by key; see Topic
 	repeated  map[int32]bool      // by entry; see Repeated
+	originals map[int32]int32     // by resent entry
 	written   []written
 	marks     []mark // only if not Redirected
 	// pending has the records of each producer's open transaction that matter for a lost record if it commits.
@@ -114,6 +116,7 @@ const (
 	reproduced       // this and the next two are set by LeaveOut
 	declined
 	held
+	resent // another entry is the same record; see findResent
 	aborted
 	unknown // the export could not read its marker
 	marker
@@ -140,7 +143,7 @@ type mark struct {
 func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Partition, error) {
 	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64,
 		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, repeated: map[int32]bool{}, ownSequence: none,
-		pending: map[int64][]seen{}, producers: map[int64]*producer{}}
+		pending: map[int64][]seen{}, producers: map[int64]*producer{}, originals: map[int32]int32{}}
 	if o.Compacted {
 		p.keys = make([]key, 0, count)
 	}
@@ -152,6 +155,7 @@ func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Pa
 	}
 	p.mergeKeys()
 	p.buildIndexes()
+	p.findResent()
 	return p, p.refuseRepeats()
 }
 
@@ -194,6 +198,7 @@ func (p *Partition) add(r *lostfile.Record) {
 		p.first = at
 	}
 	p.lowest, p.untimed = min(p.lowest, e.offset), p.untimed || e.timestamp < 0
+	p.appendTime = p.appendTime || r.AppendTime
 	if k := lostfile.KeyOf(r.Body); p.Compacted && k != nil {
 		p.keys = append(p.keys, key{sum: xxh3.Hash128(k), last: i, copy: none, other: none, markedSuperseded: r.Mark == export.Superseded && !p.Redirected})
 	}
@@ -216,7 +221,7 @@ func (p *Partition) Acknowledged(i int, offset int64) {
 // earlier returns where a receipt says that a record was written, or -1.
 func (p *Partition) Deleted(logStart int64, earlier func(offset int64, epoch int32) int64) {
 	for _, m := range p.marks {
-		if e := &p.entries[m.entry]; e.found == notFound && m.offset < logStart {
+		if e := &p.entries[p.originalOf(m.entry)]; e.found == notFound && m.offset < logStart {
 			e.found, e.now = present, m.offset
 		}
 	}
@@ -280,6 +285,8 @@ func (p *Partition) Outcome(i int) (receipt.Outcome, int64) {
 		return receipt.Present, e.now
 	case e.found == restored || e.found == acknowledged:
 		return receipt.Restored, e.now
+	case e.kind == resent:
+		return p.resentOutcome(int32(i))
 	case e.kind == reproduced:
 		return receipt.Reproduced, none
 	case e.kind == declined:

@@ -45,7 +45,7 @@ func (p *Partition) ReadUnder(epoch int32, from, to int64) iter.Seq[int] {
 // Unsent reports whether record i is not in the log, and is to be sent now or once a transaction has ended.
 func (p *Partition) Unsent(i int) bool {
 	outcome, _ := p.Outcome(i)
-	return outcome == receipt.Missing || p.Waits(i)
+	return outcome == receipt.Missing || outcome == receipt.Resent || p.Waits(i)
 }
 
 // Repeated reports whether a transaction has written the content of record i again since it was lost.
@@ -62,7 +62,7 @@ func (p *Partition) sameOutput(s *seen) []int32 {
 // LeaveOut keeps record i from being sent, unless it is in the log. outcome is Reproduced, Declined or Held.
 // Call Decide afterwards.
 func (p *Partition) LeaveOut(i int, outcome receipt.Outcome) {
-	if e := &p.entries[i]; e.kind == sendable && e.found <= inOpen {
+	if e := &p.entries[p.originalOf(int32(i))]; e.kind == sendable && e.found <= inOpen {
 		e.kind = map[receipt.Outcome]kind{receipt.Reproduced: reproduced, receipt.Declined: declined, receipt.Held: held}[outcome]
 	}
 }
