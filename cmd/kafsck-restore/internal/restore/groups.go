@@ -318,13 +318,13 @@ func (p *Partition) narrowed(ctx context.Context, x groupreset.Reader, log *clus
 func (p *Partition) liveFork(ctx context.Context, log *cluster.Log, fork int64) (int64, error) {
 	reached := fork
 	limit := int64(math.MaxInt64)
-	for _, l := range p.Lost.Ranges() {
+	for l := range lists.Pointers(p.Lost.Ranges()) {
 		hasEpoch := len(l.Epochs) > 0 && slices.Max(l.Epochs) >= 0
 		endsBefore := l.To != nil && *l.To <= fork
 		if l.From == nil || endsBefore || !hasEpoch {
 			continue
 		}
-		end, err := endOfEpochs(ctx, log, l.Epochs)
+		end, err := p.inPlaceUpTo(ctx, log, l)
 		if err != nil {
 			return fork, err
 		}
@@ -338,7 +338,7 @@ func (p *Partition) liveFork(ctx context.Context, log *cluster.Log, fork int64) 
 	return max(fork, min(reached, limit)), nil
 }
 
-// endOfEpochs returns the offset up to which a log has the records of some epochs, or -1. An epoch has only one writer.
+// endOfEpochs returns the offset up to which a log has records of some epochs, or -1.
 func endOfEpochs(ctx context.Context, log *cluster.Log, epochs []int32) (int64, error) {
 	end, epoch, err := log.EndOfEpoch(ctx, slices.Max(epochs))
 	if err != nil || !slices.Contains(epochs, epoch) {

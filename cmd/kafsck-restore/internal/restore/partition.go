@@ -34,6 +34,8 @@ type Partition struct {
 	reader  reader
 	fork    int64 // the offset from which the live log was read
 	planned planned
+	// compared has the results of compareRange.
+	compared map[*receipt.Loss]comparison
 }
 
 // All yields the partitions of all topics.

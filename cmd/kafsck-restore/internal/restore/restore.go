@@ -213,7 +213,8 @@ func (r *Restore) describe(ctx context.Context) error {
 			byID[id] = t
 			r.Topics = append(r.Topics, t)
 		}
-		t.Partitions = append(t.Partitions, &Partition{Lost: lost, topic: t, run: r, resets: map[int][]groupreset.Done{}})
+		p := &Partition{Lost: lost, topic: t, run: r, resets: map[int][]groupreset.Done{}, compared: map[*receipt.Loss]comparison{}}
+		t.Partitions = append(t.Partitions, p)
 		if lost.Count > 0 && !t.Internal && targets[t] == "" {
 			if targets[t] = t.Name; r.ToTopic != "" {
 				targets[t] = r.ToTopic
