@@ -131,3 +131,26 @@ func TestPositionsFromTheDeletedTopicAreResetBeforeTheRestore(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// The producers have written more to the new topic than the group had read of the old one.
+func TestAPositionFromTheDeletedTopicIsResetWithinTheNewLog(t *testing.T) {
+	m := newMock(t)
+	reader := func(group string) string {
+		return fmt.Sprintf(`{"group":%q,"kind":"consumer","fork":9007199254740992,"epoch":-1,"position":3,"risk":"safe","readTo":3}`, group)
+	}
+	removed := strings.TrimSuffix(removedLine("orders", earlierTopicID, clusterID, true), "}")
+	m.save(m.ofDeletedTopic("orders", "a=1"), removed+`,"groups":[`+reader("outdated")+","+reader("current")+"]}")
+	m.topic("orders")
+	m.write("orders", "new=1", "new=2")
+	m.commit("outdated", 3)
+	m.commit("current", 4)
+	requireText(t, m.run(0), "to be moved from 3 to 0")
+	m.run(0, "--execute", "--reset-groups")
+	m.requirePosition("outdated", 0)
+	m.requirePosition("current", 4)
+
+	// It reaches the same offset again by reading the new log.
+	m.commit("outdated", 3)
+	m.run(0, "--execute", "--reset-groups")
+	m.requirePosition("outdated", 3)
+}

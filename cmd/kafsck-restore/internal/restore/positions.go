@@ -10,19 +10,26 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/receipt"
 )
 
 // checkPositions finds the groups whose positions are from an earlier topic with the same name. Kafka removes such
-// positions when it deletes a topic, but a crash can undo that. They are recognised by being beyond the log end, which
-// is no longer possible once the records have been sent, or the client has jumped to the end.
+// positions when it deletes a topic, but a crash can undo that. They are recognised by being beyond the log end, or by
+// being those that the export has. Neither is possible once the records have been sent, or the client has moved on.
 func (r *Restore) checkPositions(ctx context.Context) error {
 	var places []cluster.Place
+	former := map[groupreset.Reset]bool{}
 	for p := range r.All() {
 		if p.log != nil && p.redirected() {
 			places = append(places, cluster.Place{Topic: p.topic.Live, Number: p.Lost.Number})
+			p.addFormerPositions(former)
 		}
 	}
-	outdated, _, err := r.groupsBeyond(ctx, places, true)
+	isOutdated := func(group string, at cluster.Place, position int64) bool {
+		isFormer := former[groupreset.Reset{Group: group, Topic: at.Topic.Name, Partition: at.Number, Offset: position}]
+		return isFormer || r.wasBeyond(group, at, position)
+	}
+	outdated, _, err := r.groupsBeyond(ctx, places, isOutdated)
 	if err != nil {
 		return err
 	}
@@ -34,9 +41,27 @@ func (r *Restore) checkPositions(ctx context.Context) error {
 	return ctx.Err()
 }
 
+// addFormerPositions adds the last positions of the groups in a deleted topic. It adds none once the new log has some of
+// the old records, because a group that reads those is likely to stop at the same offset again.
+func (p *Partition) addFormerPositions(former map[groupreset.Reset]bool) {
+	outcomes := p.Outcomes()
+	hasOldRecords := p.run.Export.Adopts || outcomes[receipt.Restored]+outcomes[receipt.Present] > 0
+	if !p.Lost.TopicGone() || hasOldRecords {
+		return
+	}
+	for _, x := range p.Lost.Readers {
+		if x.Kind == groupreset.Consumer && x.Position > 0 {
+			former[groupreset.Reset{Group: x.ID(), Topic: x.Topic, Partition: x.Partition, Offset: x.Position}] = true
+		}
+	}
+}
+
+// positionTest reports whether something holds for the position of a group.
+type positionTest func(group string, at cluster.Place, position int64) bool
+
 // groupsBeyond returns the groups with a position after the end of one of the logs, each with the moves to the log
-// start. orInDryRun adds those that a dry run saw there. unread names the groups whose positions could not be read.
-func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place, orInDryRun bool) (beyond []*Group, unread []string, err error) {
+// start. isOutdated, if not nil, adds others. unread names the groups whose positions could not be read.
+func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place, isOutdated positionTest) (beyond []*Group, unread []string, err error) {
 	if len(places) == 0 {
 		return nil, nil, nil
 	}
@@ -50,8 +75,8 @@ func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place, orIn
 			continue
 		}
 		for _, at := range places {
-			wasBeyond := orInDryRun && r.wasBeyond(id, at, live[at].Offset)
-			if live[at].Offset <= ends[at] && !wasBeyond {
+			outdated := isOutdated != nil && isOutdated(id, at, live[at].Offset)
+			if live[at].Offset <= ends[at] && !outdated {
 				continue
 			}
 			// The end is read after the position, because a running group follows a growing log.
@@ -60,7 +85,7 @@ func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place, orIn
 				return nil, nil, err
 			}
 			ends[at] = end
-			if live[at].Offset > end || wasBeyond {
+			if live[at].Offset > end || (outdated && live[at].Offset > start) {
 				g.outdated[at] = start
 				g.Moves = append(g.Moves, groupreset.Done{Group: id, Kind: g.Kind, Topic: at.Topic.Name, Partition: at.Number, From: live[at].Offset, To: start})
 			}

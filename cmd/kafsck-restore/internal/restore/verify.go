@@ -68,7 +68,7 @@ func (r *Restore) Verify(ctx context.Context) (*State, error) {
 	}
 	s.lacks(len(unread) > 0, "Describe and Read on "+words.Some(slices.Compact(unread), 3))
 	s.lacks(r.client.TransactionsHidden.Load(), "Describe on all transactional ids")
-	if s.Beyond, unread, err = r.groupsBeyond(ctx, places, false); err != nil {
+	if s.Beyond, unread, err = r.groupsBeyond(ctx, places, nil); err != nil {
 		return nil, err
 	}
 	denied := len(unread) > 0 && r.client.Outages.OfGroups() == nil
