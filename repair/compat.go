@@ -59,6 +59,7 @@ type (
 	Kind              = plan.Kind
 	Left              = plan.Left
 	Malformed         = plan.Malformed
+	LogEnd            = plan.LogEnd
 	MissingTail       = plan.MissingTail
 	Collection        = assemble.Collection
 	NeedDetail        = assemble.NeedDetail

@@ -183,6 +183,16 @@ func comparePlan(t *testing.T, copies string) {
 		t.Fatal(err)
 	}
 	defer e.Close()
+	for _, x := range plan.AfterCrash.Unextended {
+		for _, end := range plan.AfterCrash.Ends {
+			if end.Partition == x.Partition {
+				t.Errorf("got %+v, want no end while broker %d may lead with less", end, x.Broker)
+			}
+		}
+	}
+	if len(plan.AfterCrash.Unextended) == 0 && len(e.CrashEnds) != plan.AfterCrash.Partitions {
+		t.Errorf("got the ends of %d partitions, want %d", len(e.CrashEnds), plan.AfterCrash.Partitions)
+	}
 	for _, r := range e.Readers {
 		got = append(got, fmt.Sprint(r.Topic, r.Partition, r.Group, r.Fork))
 	}

@@ -51,7 +51,7 @@ type Reader struct {
 	// Transactional is set for a reader of a deleted topic that commits inside transactions, and so has processed
 	// nothing after ReadTo.
 	Transactional bool `json:"transactional,omitempty"`
-	// AdoptedMs is when an adoption was planned, if Fork is the group's position in the deleted topic. Otherwise it is 0.
+	// AdoptedMs is when the inputs of an adoption end, if Fork is the group's position in the deleted topic. Otherwise it is 0.
 	AdoptedMs int64 `json:"-"`
 	// Rewind is set by Work.AddRewinds.
 	Rewind *Rewind `json:"-"`

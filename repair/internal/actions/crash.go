@@ -52,6 +52,7 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 	if x.HighWatermark > x.End {
 		after.Missing = append(after.Missing, plan.MissingTail{Partition: p.Name, From: x.End, To: x.HighWatermark})
 	}
+	unextended := len(after.Unextended)
 	for _, id := range x.Absent {
 		b.noteUnextended(p, id, plan.ReasonAbsent)
 	}
@@ -64,6 +65,9 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 				c.lacking[request.Source.Broker.Name] = true
 			}
 		}
+	}
+	if len(after.Unextended) == unextended {
+		after.Ends = append(after.Ends, plan.LogEnd{Partition: p.Name, LogEndOffset: x.End})
 	}
 	b.noteSkippingGroups(p, x.End)
 	if wait {

@@ -13,6 +13,8 @@ type AfterCrash struct {
 	// OtherBrokers are those that were given as bundles. Each of them makes and applies its own plan.
 	OtherBrokers []int32 `json:"otherBrokers,omitempty"`
 	BundleFolder string  `json:"bundleFolder,omitempty"` // the name of the folder with those bundles
+	// Ends has the log end offset of each partition that keeps its longest log, whichever replica Kafka elects.
+	Ends []LogEnd `json:"ends,omitempty"`
 	// Missing are the offsets that a high watermark shows as committed and that no copy has.
 	Missing []MissingTail `json:"missing,omitempty"`
 	// Unextended are the replicas that stay as they are although they may differ from the others.
@@ -29,6 +31,12 @@ type AfterCrash struct {
 
 // GroupReset is the new position of a group in one partition.
 type GroupReset = groupreset.Reset
+
+// LogEnd is the offset at which a partition continues after the start.
+type LogEnd struct {
+	Partition    string `json:"partition"`
+	LogEndOffset int64  `json:"logEndOffset"`
+}
 
 // MissingTail is the offsets [From, To) at the end of a partition.
 type MissingTail struct {

@@ -321,3 +321,39 @@ func TestReadersOfADeletedTopicCanBeSpared(t *testing.T) {
 		m.requirePosition("copier", 2)
 	}
 }
+
+// The plan changes no replica of orders-0, so it has no promise for that log.
+func TestAResetAfterACrashDoesNotDependOnTheOperatorsClock(t *testing.T) {
+	for _, skew := range []time.Duration{-time.Hour, time.Hour} {
+		t.Run(skew.String(), func(t *testing.T) {
+			m := newMock(t)
+			m.topic("orders")
+			m.write("orders", "new=1")
+			m.commit("billing", fork+5)
+			m.usePlan(fmt.Sprintf(`"made":%q,"afterCrash":{"partitions":1,"ends":[{"partition":"orders-0","logEndOffset":2}]}`, time.Now().Add(skew).Format(time.RFC3339)))
+			m.run(0, "--execute")
+			m.requirePosition("billing", fork)
+		})
+	}
+}
+
+func TestAnAdoptionIsDatedByTheClustersClock(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		made, evidence time.Duration // after the records
+		position       int64
+	}{
+		{"the log has the old records", -time.Hour, time.Minute, fork},
+		{"the plan was not applied", time.Hour, -time.Minute, 0},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			m := newMock(t)
+			m.topic("orders")
+			m.commit("billing", 0)
+			m.usePlan(fmt.Sprintf(`"made":%q,"continuation":{"evidenceMs":%d},"adopted":{"topics":[{"name":"orders","positions":[{"group":"billing","partition":0,"offset":2}]}]}`,
+				time.Now().Add(c.made).Format(time.RFC3339), time.Now().Add(c.evidence).UnixMilli()))
+			m.run(0, "--execute")
+			m.requirePosition("billing", c.position)
+		})
+	}
+}

@@ -17,15 +17,14 @@ import (
 
 // planFile is the part of a repair plan that concerns the running cluster.
 type planFile struct {
-	Type     string
-	Roots    []struct{ ClusterID string }
-	Made     time.Time
-	Promises []struct {
-		Partition    string
-		LogEndOffset int64
-	}
+	Type                         string
+	Roots                        []struct{ ClusterID string }
+	Made                         time.Time
+	Continuation                 struct{ EvidenceMs int64 }
+	Promises                     []logEnd
 	AfterCrash, Rebuilt, Adopted struct {
 		Partitions int
+		Ends       []logEnd
 		Pipelines  []groupreset.Pipeline
 		Missing    []struct {
 			Partition string
@@ -46,11 +45,16 @@ type planFile struct {
 	}
 }
 
+type logEnd struct {
+	Partition    string
+	LogEndOffset int64
+}
+
 // Crash identifies the plan for a crash.
 type Crash struct {
-	// File is the number of the plan among the merged files, and PlannedMs is when it was made.
-	File      int
-	PlannedMs int64
+	// File is the number of the plan among the merged files, and EvidenceMs is when its inputs end.
+	File       int
+	EvidenceMs int64
 }
 
 // OpenPlan reads the work of a repair plan. Committed transactions are not among its aborts,
@@ -71,8 +75,8 @@ func OpenPlan(path string) (*Export, error) {
 		e.ClusterID = cmp.Or(e.ClusterID, root.ClusterID)
 	}
 	if plan.AfterCrash.Partitions > 0 {
-		e.Crash = &Crash{PlannedMs: plan.Made.UnixMilli()}
-		for _, x := range plan.Promises {
+		e.Crash = &Crash{EvidenceMs: plan.evidenceMs()}
+		for _, x := range slices.Concat(plan.AfterCrash.Ends, plan.Promises) {
 			e.CrashEnds[x.Partition] = max(e.CrashEnds[x.Partition], x.LogEndOffset)
 		}
 		for _, x := range plan.AfterCrash.Missing {
@@ -80,6 +84,15 @@ func OpenPlan(path string) (*Export, error) {
 		}
 	}
 	return e, nil
+}
+
+// evidenceMs returns a time that lies between the records that the plan has seen and those after the start. Only the
+// plans of earlier releases lack one by the cluster's clock.
+func (plan *planFile) evidenceMs() int64 {
+	if ms := plan.Continuation.EvidenceMs; ms > 0 {
+		return ms
+	}
+	return plan.Made.UnixMilli()
 }
 
 func (plan *planFile) work() (w groupreset.Work) {
@@ -95,7 +108,7 @@ func (plan *planFile) work() (w groupreset.Work) {
 		for _, at := range t.Positions {
 			x := groupreset.ReaderOf(groupreset.Reset{Group: at.Group, Topic: t.Name, Partition: at.Partition, Offset: at.Offset})
 			x.GroupBytes = at.GroupBytes
-			x.AdoptedMs = plan.Made.UnixMilli()
+			x.AdoptedMs = plan.evidenceMs()
 			w.Readers = append(w.Readers, x)
 		}
 	}

@@ -161,13 +161,14 @@ func (r *Restore) addLateCommits(ctx context.Context) error {
 	return r.describe(ctx)
 }
 
-// crashEnd returns the end of a log after a crash. If no file has it, it is where the records since the plan begin.
+// crashEnd returns the end of a log after a crash. If no file has it, it is where the records after the plan's
+// inputs begin.
 func (r *Restore) crashEnd(ctx context.Context, at cluster.Place) (end int64, crashed bool, err error) {
 	end, crashed = r.Export.CrashEnds[fmt.Sprint(at.Topic.Name, "-", at.Number)]
 	if crashed || r.Export.Crash == nil {
 		return end, crashed, nil
 	}
-	end, err = r.client.Log(at.Topic, at.Number).FirstSince(ctx, r.Export.Crash.PlannedMs)
+	end, err = r.client.Log(at.Topic, at.Number).FirstSince(ctx, r.Export.Crash.EvidenceMs)
 	return max(end, 0), true, err
 }
 
