@@ -69,6 +69,7 @@ func (e *Evidence) compare(ctx context.Context, before [][]string, x *verdict.Cl
 		},
 	})
 	x.Permanent.Onset = x.Check.Onset
+	x.Permanent.Skipping = x.Check.Skipping
 	// The steps check the applications even then, but an operator who gives up every loss and closes at once does without.
 	if e.Request.Close && x.Check.Fates[closing.Accepted] > 0 && !keepsSome {
 		x.Exposures = nil

@@ -78,6 +78,7 @@ func (a *account) run() {
 	if a.leader != nil {
 		a.addHidden(sources)
 		a.findOpen(sources)
+		a.findSkips()
 		a.cursor = cursor{check: a.check, log: a.leader.Log, decompressor: a.decompressors.found}
 		defer a.cursor.close()
 	}

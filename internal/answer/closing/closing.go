@@ -64,6 +64,10 @@ type check struct {
 	hidden map[string][]replica.Span
 	// grades has the records that the verdict on the current evidence gave each grade.
 	grades map[gradeKey]keep.Holding
+	// losses are those that the verdict on the current evidence reports, by the same key as seen.
+	losses map[[2]string][]incident.Loss
+	// groups returns the commits of the newest inputs.
+	groups func(context.Context) *incident.Groups
 	// firstMs is where the metadata of the first evidence end, or 0.
 	firstMs int64
 	// lostForks has the forks in which a verdict reports a loss, and judged the partitions whose verdict is complete.
@@ -81,6 +85,7 @@ type gradeKey struct {
 // Check compares each of the earlier inputs with the newest. They must be opened for a verdict.
 func Check(ctx context.Context, first []*incident.Incident, now *incident.Incident, o Options) *Result {
 	x := &check{Options: o, ctx: ctx, now: now.With(onlyLogs), seen: map[[2]string]keep.Holding{}, hidden: map[string][]replica.Span{}}
+	x.groups = now.Groups
 	x.cleaned = map[[2]string]keep.Holding{}
 	x.lostForks = map[forkKey]bool{}
 	x.judged = map[[2]string]bool{}
@@ -138,6 +143,7 @@ func (x *check) judge(inc *incident.Incident) {
 		}
 	}
 	x.grades = map[gradeKey]keep.Holding{}
+	x.losses = map[[2]string][]incident.Loss{}
 	tracer := inc.Tracer(true)
 	judge := inc.TransactionJudge(incident.TransactionOptions{})
 	var found []incident.UnmarkedPart
@@ -145,6 +151,7 @@ func (x *check) judge(inc *incident.Incident) {
 		x.Judged(p)
 		x.noteGrades(p)
 		x.noteFaults(p)
+		x.losses[[2]string{p.Name, p.TopicID}] = p.Losses
 		tracer.Add(x.ctx, p)
 		found = append(found, judge.Judge(x.ctx, p).Committed(p)...)
 		release(p)

@@ -273,3 +273,42 @@ func TestTheStateOfAnApplicationIsNotVerified(t *testing.T) {
 		}
 	}
 }
+
+// The group had read the lost offsets 5 to 7. In the newest inputs, no replica has those records any more.
+func TestGroupsThatHaveSkippedRecordsAreNamed(t *testing.T) {
+	const (
+		before = "create 1,2\ncommit g 8 -1" + election
+		first  = before + oldLeader + abc + "hw 8"
+		grown  = "replica 2 e0:0..5 e1:5..12\nreplica 1 e0:0..5 e1:5..12"
+	)
+	for _, x := range []struct{ rule, commits, receipt, want string }{
+		{"It has read on from its old position", "commit g 12 -1\n", "", "g: offsets 5–7"},
+		{"It was reset first", "commit g 5 -1\ncommit g 12 -1\n", "", ""},
+		{"A restore has said what it knows", "commit g 12 -1\n", `"ranges":[]}` + "\n" + `{"type":"group","group":"g"`, ""},
+	} {
+		o := options(t, x.receipt)
+		o.Accepts = func(int, *incident.Partition, *closing.Gap) bool { return true }
+		evidence := slices.Repeat([]*incident.Incident{open(t, first)}, 2)
+		var got []string
+		for _, g := range closing.Check(t.Context(), evidence, open(t, before+x.commits+grown), o).Skipping {
+			for _, p := range g.Positions {
+				got = append(got, g.ID+": "+p.SkippedText())
+			}
+		}
+		if strings.Join(got, "; ") != x.want {
+			t.Errorf("%s: got %q, want %q", x.rule, got, x.want)
+		}
+	}
+}
+
+// The crash took the COMMIT marker from t-0 but not from u-0, and the producer's next marker in t-0 is an ABORT.
+func TestACommitInAnotherPartitionShowsRecordsThatWereAbortedAfterACrash(t *testing.T) {
+	const (
+		write = "batch key=a value=1 pid=7 pepoch=0 seq=0 txn\n"
+		crash = "create 1,2\nfence 1 ; fence 2 ; leader none\nstart 1 ; start 2\nleader 1\n"
+		logs  = " e0:0..5\n" + write + "marker abort pid=7 pepoch=2 epoch=2 ; epochs 0:0 2:6\n" +
+			"topic u-0 ; segment 0\n" + write + "marker commit pid=7 pepoch=1\n"
+		restarted = crash + "replica 1" + logs + "replica 2" + logs
+	)
+	checkRows(t, []row{{"The first evidence is from after the restart", restarted, restarted, "", "1 missing, gap 5..6 yes, hidden"}})
+}

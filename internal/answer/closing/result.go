@@ -67,6 +67,9 @@ type Result struct {
 	Unchecked []string
 	// Open are the transactions that began before the first evidence was taken, and have not ended.
 	Open []OpenTransaction
+	// Skipping are the groups that have skipped records after a loss, or may have. It is empty once a restore has judged
+	// the groups, and keeps no incident open.
+	Skipping []receipt.Group
 	// Outdated is set if a receipt lists offsets that the new logs do not reach, and those may be older than the restore.
 	Outdated bool
 	// Errors are the failed reads of the first evidence.

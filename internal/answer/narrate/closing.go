@@ -145,7 +145,7 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	}
 	add("undetermined", StayedUndetermined(x.Permanent.Undetermined()))
 	add("transactions", PartlyVisible(x.Permanent.Partial()))
-	for _, text := range NotKnown(x.Permanent.Unseen, x.Permanent.SkippingGroups()) {
+	for _, text := range NotKnown(x.Permanent.Unseen, x.Permanent.SkippingGroups(), len(r.Skipping) == 0) {
 		add("not known", text)
 	}
 	add("not known", words.When(x.Permanent.HidesElections, HiddenElection))

@@ -29,8 +29,8 @@ func unseenFiles(u verdict.Unseen) string {
 }
 
 // NotKnown lists what a closed incident leaves open because of files that are gone, and of groups that may have skipped
-// records. Each text follows "not known", and is not escaped.
-func NotKnown(u verdict.Unseen, skipping []receipt.Group) (list []string) {
+// records. hasReceipt means that a restore has named those. Each text follows "not known", and is not escaped.
+func NotKnown(u verdict.Unseen, skipping []receipt.Group, hasReceipt bool) (list []string) {
 	if u.Any() {
 		list = append(list, "whether more is lost, because no evidence shows what was only on "+unseenFiles(u))
 	}
@@ -40,7 +40,7 @@ func NotKnown(u verdict.Unseen, skipping []receipt.Group) (list []string) {
 		groups = append(groups, fmt.Sprintf("%s (%s-%d, %s%s)", g.ID, p.Topic, p.Partition, p.SkippedText(), words.When(len(g.Positions) > 1, ", and other partitions")))
 	}
 	if len(groups) > 0 {
-		list = append(list, "whether records were skipped by "+words.Some(groups, shownTopics)+"; the receipt lists all offsets")
+		list = append(list, "whether records were skipped by "+words.Some(groups, shownTopics)+words.When(hasReceipt, "; the receipt lists all offsets"))
 	}
 	return list
 }

@@ -30,6 +30,8 @@ type Permanent struct {
 	Unseen     Unseen
 	partial    incident.PartialCount
 	partitions map[[2]string]*permanentLosses
+	// Skipping is that of the closing check.
+	Skipping []receipt.Group
 	// PrestartFiles are the names of the files of kafsck prestart that some evidence has.
 	PrestartFiles []string
 	// Conflicts do not keep the incident open, because later values have replaced their records on both replicas.

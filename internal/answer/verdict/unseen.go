@@ -44,8 +44,9 @@ func (u *Unseen) Add(p *incident.Partition) {
 }
 
 // SkippingGroups returns what the restores of this incident last stated about each group that may have skipped records.
-// Each has only the positions concerned.
-func (x *Permanent) SkippingGroups() (list []receipt.Group) {
+// Without such a restore, it is what the closing check has found. Each has only the positions concerned.
+func (x *Permanent) SkippingGroups() []receipt.Group {
+	list := slices.Clone(x.Skipping)
 	for _, r := range x.Known.Receipts() {
 		for _, g := range r.Groups {
 			list = slices.DeleteFunc(list, func(old receipt.Group) bool { return old.ID == g.ID && old.Kind == g.Kind })

@@ -90,7 +90,7 @@ func (r *Recovery) unverified() (list []narrate.Headline) {
 	for _, d := range r.Doubts {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: narrate.Doubt(d)})
 	}
-	for _, text := range narrate.NotKnown(r.Unseen, r.Skipping) {
+	for _, text := range narrate.NotKnown(r.Unseen, r.Skipping, len(r.Restores) > 0) {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: text})
 	}
 	if r.HidesElections {

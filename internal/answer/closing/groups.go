@@ -1,0 +1,56 @@
+package closing
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/formats/receipt"
+)
+
+// hasRestoreSeenGroups reports whether a run of kafsck-restore has judged the groups. Its receipt then says what they
+// may have skipped, and it knows of resets whose commits compaction has removed since.
+func (x *check) hasRestoreSeenGroups() bool {
+	return slices.ContainsFunc(x.Receipts.Receipts(), func(r *receipt.Receipt) bool { return len(r.Groups) > 0 || r.OpenGroups != nil })
+}
+
+// findSkips notes the groups that have read on past new records at the offsets that the first evidence shows as lost.
+// The newest inputs alone do not show that, because the followers have truncated the lost records by then.
+func (a *account) findSkips() {
+	losses := a.losses[a.key]
+	hasLost := len(losses) > 0 || a.from < math.MaxInt64 // the evidence of one replica shows no loss by itself
+	if !hasLost || a.recreated() || a.hasRestoreSeenGroups() {
+		return
+	}
+	groups := a.groups(a.ctx)
+	readers := groups.ReadersOf(a.now, a.leader, losses)
+	for _, c := range groups.PositionsIn(a.now) {
+		if m := readers.Meet(&c); m.Skip == incident.HasSkipped || m.Skip == incident.MayHaveSkipped {
+			a.addSkip(&c, receipt.Span{From: m.SkipFrom, To: m.SkipTo})
+		}
+	}
+}
+
+func (a *account) addSkip(c *incident.Commit, skipped receipt.Span) {
+	wanted := receipt.Group{ID: c.Group, Kind: groupreset.Consumer}
+	if c.Share {
+		wanted.Kind = groupreset.Share
+	}
+	i, found := slices.BinarySearchFunc(a.Skipping, wanted, func(x, y receipt.Group) int {
+		return cmp.Or(cmp.Compare(x.ID, y.ID), cmp.Compare(x.Kind, y.Kind))
+	})
+	if !found {
+		a.Skipping = slices.Insert(a.Skipping, i, wanted)
+	}
+	g := &a.Skipping[i]
+	at := slices.IndexFunc(g.Positions, func(p receipt.Position) bool { return p.Topic == a.now.Topic && p.Partition == a.now.Number })
+	if at < 0 { // each evidence can add to it
+		at = len(g.Positions)
+		g.Positions = append(g.Positions, receipt.Position{Topic: a.now.Topic, Partition: a.now.Number, Before: c.Offset, After: c.Offset})
+	}
+	p := &g.Positions[at]
+	p.MayHaveSkipped = spans.Merge(append(p.MayHaveSkipped, skipped))
+}
