@@ -1,11 +1,13 @@
 package runbook
 
 import (
+	"math"
 	"slices"
 
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -89,7 +91,31 @@ func (r *runbook) startClients() {
 			}
 		}
 	}
-	r.add(steps.Clients, "start the clients", nil, "Start the clients. Restart any that kept running: the brokers may have lost a producer's sequence numbers, and a consumer may be beyond the log end.%s", staleIDAdvice(stale))
+	r.add(steps.Clients, "start the clients", nil, "Start the clients. Restart any that kept running: the brokers may have lost a producer's sequence numbers, and a consumer may be beyond the log end.%s%s",
+		staleIDAdvice(stale), r.pipelineAdvice())
+}
+
+// pipelineAdvice names the pipelines that a crash has affected, unless kafsck-restore finds their plan and does that.
+// A pipeline whose commits are lost writes duplicates without any reset, so no other step may mention it.
+func (r *runbook) pipelineAdvice() string {
+	var groups []string
+	var hasGaps bool
+	fromMs := int64(math.MaxInt64)
+	for _, p := range r.plans() {
+		if p.Plan.AfterCrash == nil || r.isInFolder(p.File) {
+			continue
+		}
+		for _, x := range p.Plan.AfterCrash.Pipelines {
+			groups = lists.AppendNew(groups, x.Group)
+			hasGaps = hasGaps || x.Doubt != nil
+			fromMs = min(fromMs, x.FromMs)
+		}
+	}
+	if len(groups) == 0 {
+		return ""
+	}
+	return " The output of " + words.Few(groups, examples) + " can have " + words.If(hasGaps, "gaps or duplicates", "duplicates") +
+		words.When(fromMs > 0, " for what was read since "+words.Time(fromMs)) + ", so have it checked."
 }
 
 func staleIDAdvice(ids []string) string {
