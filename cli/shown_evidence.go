@@ -2,7 +2,6 @@ package cli
 
 import (
 	"slices"
-	"strings"
 
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/visible"
@@ -25,5 +24,9 @@ func (s *session) shownEvidence() (text, command string) {
 	if !s.run.Closed() {
 		text += "; the incident is still open"
 	}
-	return text + ". For the first:", runbook.OnPaths(s.run.Earlier()[0]...)(strings.TrimPrefix(s.req.Verb, "repair "))
+	verb := s.req.Verb
+	if verb == "repair epochs" { // which would write files
+		verb = "epochs"
+	}
+	return text + ". For the first:", runbook.OnPaths(s.run.Earlier()[0]...)(verb)
 }
