@@ -137,6 +137,17 @@ func unclean(prev, c *Change) bool {
 	return c.Recovering || !completed
 }
 
+// HasCaughtUp reports whether a broker joins the ISR with this change because it has reached the end of the leader's log.
+// A new leader joins without that, unless its catching up completes a reassignment that removes the old leader.
+func (c *Change) HasCaughtUp(broker int32, prev *Change) bool {
+	if !slices.Contains(c.ISR, broker) || slices.Contains(prev.ISR, broker) {
+		return false
+	}
+	isRecorded := !c.Uncertain && !c.FromSnapshot
+	tookOver := prev.Leader >= 0 && !slices.Contains(prev.ELR, broker) && !unclean(prev, c)
+	return broker != c.Leader || (isRecorded && tookOver)
+}
+
 // partitionChange replays a PartitionChangeRecord (PartitionRegistration.merge): the
 // partition epoch grows by one always, the leader epoch whenever a leader is written,
 // even if it is the same one or none.

@@ -285,11 +285,11 @@ func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
 			break
 		}
 	}
-	inSync := true
-	for _, c := range p.Changes {
-		was := inSync
-		inSync = slices.Contains(c.ISR, next.Leader)
-		if inSync && !was && c.Offset < next.Offset {
+	for i := 1; i < len(p.Changes) && p.Changes[i].Offset <= next.Offset; i++ {
+		c := &p.Changes[i]
+		before := &p.Changes[i-1]
+		hasJoined := slices.Contains(c.ISR, next.Leader) && !slices.Contains(before.ISR, next.Leader)
+		if (hasJoined && c.Offset < next.Offset) || c.HasCaughtUp(next.Leader, before) {
 			from = max(from, c.Offset)
 		}
 	}

@@ -112,8 +112,7 @@ func (p partitionHistory) takeovers() (list []takeover) {
 	stops := map[int32]stop{}
 	for i, c := range p.changes {
 		for _, id := range c.ISR {
-			hasCaughtUp := i > 0 && id != c.Leader && !slices.Contains(p.changes[i-1].ISR, id)
-			if hasCaughtUp {
+			if i > 0 && c.HasCaughtUp(id, &p.changes[i-1]) {
 				delete(stops, id)
 			}
 		}
