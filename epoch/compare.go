@@ -414,8 +414,11 @@ func (c *comparer) missing() {
 	var list []int // positions in rebuilt
 	older := Agrees(c.out)
 	for i, r := range c.rebuilt {
-		// If all records were deleted, the last epoch has no offsets left, and the next leader's entry replaces it.
-		if _, ok := search(c.visible, r.Epoch); !ok && r.StartOffset < in.LogEnd {
+		// Records were deleted up to the log end, or up to offsets that the cleaner then emptied. The epoch below the
+		// log start has no batches left, so Kafka has dropped its entry.
+		hasBatches := slices.ContainsFunc(in.Batches, func(b Range) bool { return b.Epoch == r.Epoch && b.To > in.LogStart })
+		_, isListed := search(c.visible, r.Epoch)
+		if !isListed && hasBatches && r.StartOffset < in.LogEnd {
 			list = append(list, i)
 			older = older && r.Epoch > c.visible.Latest()
 		}
