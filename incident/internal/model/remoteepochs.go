@@ -7,6 +7,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/remoteepochs"
 	"kafsck/kraft"
@@ -126,8 +127,8 @@ func (p *Partition) sharesHistory(c, other *Copy) bool {
 func (p *Partition) lackingEpochs(c *Copy, r *RemoteEpochs) replica.Span {
 	file := fileEpochs(c)
 	start := r.Start
-	if len(file) > 0 && file[0].StartOffset > start && p.mayStartAt(c, file[0].StartOffset, r) {
-		start = file[0].StartOffset
+	if first := firstListedOffset(c); first > start && p.mayStartAt(c, first, r) {
+		start = first
 	}
 	lacking := replica.Span{From: r.LocalStart}
 	add := func(from, to int64) {
@@ -158,6 +159,20 @@ func (p *Partition) lackingEpochs(c *Copy, r *RemoteEpochs) replica.Span {
 		}
 	}
 	return lacking
+}
+
+// firstListedOffset returns where the first entry of a copy's file begins, or -1. After all records were deleted, that is
+// the log end. Only the epoch of the last batch shows such a deletion, because a new leader writes the same into an
+// emptied file.
+func firstListedOffset(c *Copy) int64 {
+	if file := fileEpochs(c); len(file) > 0 {
+		return file[0].StartOffset
+	}
+	end := c.Log.LogEndOffset
+	if slices.Equal(c.Log.Checkpoint, []epoch.Entry{{Epoch: c.Log.Lineage.Latest(), StartOffset: end}}) {
+		return end
+	}
+	return -1
 }
 
 // provesRemotePart reports whether a copy has a remote part, although no input lists its segments. A log start below the
@@ -196,10 +211,24 @@ func (p *Partition) mayStartAt(c *Copy, offset int64, r *RemoteEpochs) bool {
 	if len(p.Remote.Held) == 0 { // the records may have been deleted before any segment was uploaded
 		return p.Remote.Searched || offset != r.LocalStart
 	}
+	if offset > r.LocalStart {
+		return p.mayAllStartAt(c, offset)
+	}
 	beginsThere := func(s check.RemoteSegment) bool {
 		return slices.ContainsFunc(s.Cache(), func(e epoch.Entry) bool { return e.StartOffset == offset })
 	}
 	return offset < r.LocalStart && !slices.ContainsFunc(p.Remote.Held, beginsThere)
+}
+
+// mayAllStartAt reports whether records were deleted up to an offset among a copy's local batches. A broker that appends
+// after its file was emptied leaves the same entry, but only a deletion reaches the other in-sync replicas too.
+func (p *Partition) mayAllStartAt(c *Copy, offset int64) bool {
+	last := p.Metadata.Last()
+	if last == nil || p.Stale || !c.Broker.In(last.ISR) {
+		return false
+	}
+	agreeing := lists.Filter(p.ReadableLive(), func(other *Copy) bool { return other.Broker.In(last.ISR) && firstListedOffset(other) == offset })
+	return len(agreeing) == len(last.ISR)
 }
 
 // withRemoteDifference adds the lack of remote epochs to the differences between a copy's file and its log.
