@@ -3,6 +3,7 @@ package diff
 import (
 	"encoding/binary"
 	"math"
+	"sort"
 
 	"kafsck/batch"
 	"kafsck/internal/base/spans"
@@ -19,6 +20,16 @@ func (a Aborted) Holds(b *replica.Block) bool {
 
 func (a Aborted) covers(producer, offset int64) bool {
 	return spans.OverlapsSorted(a[producer], offset, offset+1)
+}
+
+// markerOf returns the offset of the marker that aborts a batch, or -1.
+func (a Aborted) markerOf(b *replica.Block) int64 {
+	list := a[b.ProducerID]
+	i := sort.Search(len(list), func(i int) bool { return list[i].To > b.Last })
+	if i == len(list) || list[i].From > b.Last {
+		return -1
+	}
+	return list[i].To
 }
 
 // FindAborted reads the transaction markers from an offset on. An abort marker covers what its

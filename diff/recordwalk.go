@@ -156,6 +156,16 @@ func (w *recordWalk) isAborted(side int, e *entry) bool {
 	return s.aborted.Holds(e.Block)
 }
 
+// isAbortedLater reports whether only the other side has the marker that aborts a record. A replica that stopped before
+// that marker still has the record after the other's cleaner has removed it, and so does a .deleted file of that cleaner.
+func (w *recordWalk) isAbortedLater(side int, e *entry) bool {
+	if w.inFork() || !w.isAborted(1-side, e) {
+		return false
+	}
+	_, end := w.sides[side].Bounds()
+	return w.sides[1-side].aborted.markerOf(e.Block) >= end
+}
+
 // compare walks the records of both sides in step.
 func (w *recordWalk) compare(s replica.Span) {
 	var c [2]*recordCursor
@@ -228,7 +238,7 @@ func (w *recordWalk) alone(side int, e *entry, forked bool) {
 	switch {
 	case forked || explained(e):
 		w.supersede(side, e)
-	case !w.isAborted(side, e):
+	case !w.isAborted(side, e) && !w.isAbortedLater(side, e):
 		w.keys.add(e.key, candidate{e.offset, e.Epoch, uint8(side), inFork})
 	}
 }
