@@ -97,7 +97,18 @@ func (a *account) covered(t *model.Loss) []replica.Span {
 func (a *account) holdsFork(t *model.Loss) bool {
 	return slices.ContainsFunc(a.held, func(l model.Loss) bool {
 		isOfFork := l.Counts() && l.Cause != model.CauseRecordLoss && !isInLeadingHistory(&l)
-		return isOfFork && a.sameHistory(&l, t)
+		return isOfFork && a.sameHistory(&l, t) && !a.holdsOnlyEnd(&l, t)
+	})
+}
+
+// holdsOnlyEnd reports whether all copies of a loss are ends of a log that begin after a trace. A broker truncated a long
+// tail, and only its last segments are left as .deleted files, or were kept by kafsck prestart.
+func (a *account) holdsOnlyEnd(l, t *model.Loss) bool {
+	return !slices.ContainsFunc(a.p.Copies, func(c *model.Copy) bool {
+		if !c.Readable() || !slices.Contains(l.Copies, c.Ref()) {
+			return false
+		}
+		return !c.State.IsSetAside() || c.Log.Segments[0].BaseOffset < *t.To
 	})
 }
 

@@ -47,14 +47,16 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 			isKept := other.State == replica.Prestart && other.Broker == c.Broker && other.Readable()
 			return isKept && other.Log.Lineage.At(first.From-1) == first.Epoch && first.Epoch >= 0
 		}
-		if !found || from >= first.From || slices.ContainsFunc(p.Copies, keepsMore) {
+		// The cleaner may have emptied the offsets between the base of the first segment and its first batch.
+		to := max(c.Log.Segments[0].BaseOffset, 0)
+		if !found || from >= to || slices.ContainsFunc(p.Copies, keepsMore) {
 			continue
 		}
-		claim := fmt.Sprintf("broker %s had these offsets before a start, but kafsck prestart kept its log only from offset %d on", c.Broker.Name, first.From)
+		claim := fmt.Sprintf("broker %s had these offsets before a start, but kafsck prestart kept its log only from offset %d on", c.Broker.Name, to)
 		if c.State == replica.Deleted {
-			claim = fmt.Sprintf("broker %s had these offsets before a truncation, but its .deleted files begin only at offset %d", c.Broker.Name, first.From)
+			claim = fmt.Sprintf("broker %s had these offsets before a truncation, but its .deleted files begin only at offset %d", c.Broker.Name, to)
 		}
-		t := trace(from, first.From, l.Cause, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: l.Committed, Source: c.Ref().File, Claim: claim})
+		t := trace(from, to, l.Cause, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: l.Committed, Source: c.Ref().File, Claim: claim})
 		t.Committed = l.Committed
 		t.Election = l.Election
 		traces = append(traces, t)
