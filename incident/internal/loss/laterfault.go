@@ -58,9 +58,17 @@ func (a *account) isOfLaterFault(t, open *model.Loss) bool {
 	epoch := open.Election.Epoch
 	followsCut := *t.From >= a.firstCutAfter(epoch)
 	if slices.ContainsFunc(t.Evidence, isCheckpoint) {
-		return followsCut || a.leader.Log.MaxTimestamp > open.Election.TimeMs+checkpointAgeMs
+		return followsCut || a.leader.Log.MaxTimestamp > open.Election.TimeMs+checkpointAgeMs || a.isShortSince(epoch)
 	}
 	return followsCut && (open.From == nil || *t.From > *open.From)
+}
+
+// isShortSince reports whether a log that ends below its own checkpoints has reached an epoch. After an
+// election, the new leader wrote, and then a power cut took those records from every replica, unseen by the controller.
+func (a *account) isShortSince(epoch int32) bool {
+	return slices.ContainsFunc(a.p.ReadableLive(), func(c *model.Copy) bool {
+		return highestMark(c) > c.Log.LogEndOffset && c.Log.LatestEpoch() >= epoch
+	})
 }
 
 func isCheckpoint(e commitment.Evidence) bool {
