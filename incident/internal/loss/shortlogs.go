@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/kraft"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -20,6 +21,7 @@ type shortLog struct {
 	own            *model.Copy // the broker's replica as it is now
 	isKept         bool
 	end, watermark int64
+	mayBeOutdated  bool // the high watermark may be from before a truncation
 	// The missing records are from the epochs between that of the last batch and the latest one in leader-epoch-checkpoint.
 	lastEpoch, latestEpoch int32
 	hasEpochFile           bool
@@ -54,10 +56,21 @@ func shortBefore(p *model.Partition, c *model.Copy) (list []*shortLog) {
 		}
 		s := &shortLog{own: c, isKept: true, end: kept.Last.End, watermark: *kept.HighWatermark, source: kept.Path,
 			FileTime: commitment.FileTime{WrittenMs: writtenMs, Dated: true, Began: epochsBegan(p, c)}}
+		s.mayBeOutdated = isOfEarlierHistory(c, s.watermark, kept.Last.Epoch)
 		s.setEpochs(kept.Last.Epoch, kept.LatestEpoch)
 		list = append(list, s)
 	}
 	return list
+}
+
+// isOfEarlierHistory reports whether kafsck prestart saw the same high watermark when a log still reached it, in an epoch
+// before e. The broker started, truncated its log, fetched other records, and crashed before it rewrote that checkpoint.
+func isOfEarlierHistory(c *model.Copy, watermark int64, e int32) bool {
+	return slices.ContainsFunc(c.Log.Partition.Prestart, func(end *logdir.Partition) bool {
+		kept := end.Origin
+		isSame := kept.HighWatermark != nil && *kept.HighWatermark == watermark
+		return isSame && kept.Last.End >= watermark && kept.Last.Epoch < e
+	})
 }
 
 func isCreation(c *kraft.Change) bool { return c.LeaderEpoch == 0 && !c.FromSnapshot && !c.Uncertain }
@@ -75,7 +88,7 @@ func (s *shortLog) setEpochs(ofLastBatch int32, inFile *int32) {
 func shortLogWitnesses(p *model.Partition, holders []*model.Copy) (witnesses commitment.Court) {
 	for _, c := range p.ReadableLive() {
 		for _, s := range append(shortBefore(p, c), shortNow(p, c)) {
-			if s == nil || !s.hasEpochFile || slices.ContainsFunc(holders, s.isRedundantTo) {
+			if s == nil || !s.provesRecords() || slices.ContainsFunc(holders, s.isRedundantTo) {
 				continue
 			}
 			gap := commitment.EpochSpan{Span: commitment.Span{From: s.end, To: s.watermark}, Epoch: s.latestEpoch}
@@ -85,6 +98,9 @@ func shortLogWitnesses(p *model.Partition, holders []*model.Copy) (witnesses com
 	}
 	return witnesses
 }
+
+// provesRecords reports whether the high watermark says in which epoch its offsets were committed.
+func (s *shortLog) provesRecords() bool { return s.hasEpochFile && !s.mayBeOutdated }
 
 // isRedundantTo reports whether a copy proves all the missing records by its own high watermark.
 func (s *shortLog) isRedundantTo(c *model.Copy) bool {
@@ -153,6 +169,9 @@ func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.L
 	proof := commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: s.source,
 		Claim: fmt.Sprintf("before a start, the log of broker %s ended at %d, below its high watermark %d", s.own.Broker.Name, s.end, s.watermark)}
 	switch {
+	case isSettled && s.mayBeOutdated:
+		proof.Says = commitment.Unknown
+		proof.Claim += ", which may be from before its last truncation"
 	case reused < fork && !s.ledOn(p):
 		proof.Says = commitment.Unknown
 		proof.Claim += "; by their timestamps, the records that now have these offsets are newer"
