@@ -68,6 +68,10 @@ func (j judge) afterOutage(outage int, elected *kraft.Change) {
 	began := &j.Changes[outage]
 	members := j.inSync(outage)
 	resumed := slices.Contains(members, elected.Leader)
+	if began.FromSnapshot && resumed && elected.Unclean {
+		j.afterExpiredCrash(outage, elected)
+		return
+	}
 	if resumed {
 		if !j.restartedBefore(elected, began.Offset) {
 			return // the same process came back
@@ -79,6 +83,19 @@ func (j judge) afterOutage(outage int, elected *kraft.Change) {
 		c.Resumed = resumed
 		j.addPast(c, elected)
 	}
+}
+
+// afterExpiredCrash records the crash of a last known leader that only its election shows. It crashed and registered
+// again, so that the controller removed it from the ELR. A snapshot then replaced those records during the outage.
+func (j judge) afterExpiredCrash(outage int, elected *kraft.Change) {
+	began := &j.Changes[outage]
+	c := j.describe(outage, began.Offset, began.TimeMs)
+	c.Resumed = true
+	if !slices.ContainsFunc(c.Processes, func(p model.Process) bool { return p.Broker == elected.Leader }) {
+		c.Processes = append(c.Processes, model.Process{Broker: elected.Leader, BrokerEpoch: -1})
+		lists.SortBy(c.Processes, func(p model.Process) int32 { return p.Broker })
+	}
+	j.addPast(c, elected)
 }
 
 // afterTakeover judges an unclean election without an outage. If such elections are enabled, the controller replaces the
