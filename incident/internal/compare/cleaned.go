@@ -3,8 +3,10 @@ package compare
 import (
 	"slices"
 
+	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -19,6 +21,27 @@ func endOfCompaction(p *model.Partition) *kraft.ConfigChange {
 		next = &c
 	}
 	return nil
+}
+
+// mayHaveRemovedBatches reports whether the cleaner can explain a gap inside a segment, and nothing could show that it ran.
+// It removed entire batches and left the others as they were, and then the partition was copied without its log directory.
+func mayHaveRemovedBatches(p *model.Partition) bool {
+	live := p.ReadableLive()
+	if p.Metadata.Topic != nil || slices.ContainsFunc(live, func(c *model.Copy) bool { return !c.Log.Partition.IsLoose() }) {
+		return false
+	}
+	return slices.ContainsFunc(live, func(c *model.Copy) bool {
+		gap, found := lists.Find(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool { return a.Kind == replica.Gap })
+		return found && !model.HasUnreadableBytes(c) && hasKeyFrom(c, gap.To)
+	})
+}
+
+// hasKeyFrom reports whether the first record from an offset on has a key. A compacted topic accepts no others.
+func hasKeyFrom(c *model.Copy, offset int64) bool {
+	for r, err := range diff.Records(c.Content(), []replica.Span{{From: offset, To: c.Log.LogEndOffset}}) {
+		return err == nil && r.Key != nil
+	}
+	return false
 }
 
 // findEarlierCompaction finds how far the cleaner came on a topic that is no longer compacted. A follower inherits the

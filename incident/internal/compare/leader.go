@@ -47,13 +47,18 @@ func findPolicy(p *model.Partition) {
 	}
 	for c := range p.ReadableCopies {
 		// Once the settings are gone with the topic, a gap inside a segment is the cleaner's work too.
-		if c.Log.Sparse || p.Removal != "" && p.Metadata.Topic == nil && c.Log.Anomalies.Counts[replica.Gap] > 0 {
+		isDeleted := p.Removal != "" && p.Metadata.Topic == nil
+		if c.Log.Sparse || (isDeleted && c.Log.Anomalies.Counts[replica.Gap] > 0) {
 			r.Policy, r.PolicySource = model.CompactPolicy, "batches"
 			return
 		}
 	}
-	if slices.Contains(model.InternalTopics, p.Topic) {
+	switch {
+	case slices.Contains(model.InternalTopics, p.Topic):
 		r.Policy, r.PolicySource = model.CompactPolicy, "internal-topic"
+	case mayHaveRemovedBatches(p):
+		r.Policy, r.PolicySource = model.CompactPolicy, "batches"
+		r.PolicyDoubted = true
 	}
 }
 
@@ -227,8 +232,9 @@ func WhyStale(p *model.Partition) string {
 	return "the cluster metadata is older than these logs"
 }
 
-// guessLeader chooses the replica with the newest epoch, then the longest log, then the lowest id. It chooses none if
-// replicas with the newest epoch, or without epochs, have diverged, because a wrong guess could hide a loss.
+// guessLeader chooses the replica with the newest epoch, then the longest log, then one that lacks no key, and then the
+// lowest id. It chooses none if replicas with the newest epoch, or without epochs, have diverged, because a wrong guess
+// could hide a loss.
 func guessLeader(p *model.Partition) error {
 	r := &p.Ruling
 	live := p.ReadableLive()
@@ -246,6 +252,7 @@ func guessLeader(p *model.Partition) error {
 	}
 	newest := p.LatestEpoch()
 	tied := lists.Filter(live, func(c *model.Copy) bool { return c.Log.LatestEpoch() == newest })
+	likely := tied
 	for i, a := range tied {
 		for _, b := range tied[i+1:] {
 			ds, err := diff.Pair(a.Content(), b.Content(), p.DiffOptions())
@@ -259,10 +266,18 @@ func guessLeader(p *model.Partition) error {
 					leaderByLogs(p, because)
 					return nil
 				}
+				// One follower compacted a key against a record that an election then removed. The other may well lead.
+				if d.Kind == diff.RecordLoss && a.Log.LogEndOffset == b.Log.LogEndOffset {
+					lacking := []*model.Copy{a, b}[d.Bad]
+					likely = lists.Without(likely, func(c *model.Copy) bool { return c == lacking })
+				}
 			}
 		}
 	}
 	best := model.MostRecent(tied)
+	if other := model.MostRecent(likely); other != nil && other.Log.LogEndOffset == best.Log.LogEndOffset {
+		best = other
+	}
 	r.Leader, r.LeaderCopy, r.Guess = new(best.Broker), best, true
 	r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): it has the highest leader epoch (%d)", because, newest)
 	if newest < 0 {

@@ -58,6 +58,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		askForRemoteEpochs(p, c, own)
 		p.Findings = append(p.Findings, own...)
 	}
+	reportDoubtedGaps(p)
 	markSalvageGaps(inc, p)
 	blameOlderZooKeeper(p)
 }

@@ -40,6 +40,8 @@ type Ruling struct {
 	// PolicySource says how Policy is known: "metadata", "server-properties", "cleaner-checkpoint", "batches",
 	// "internal-topic" or "default".
 	PolicySource string
+	// PolicyDoubted is set if the only sign of compaction is a gap, which can also be damage.
+	PolicyDoubted bool
 	// CompactedBelow is how far the cleaner came on a topic that is no longer compacted. It is 0 for other topics.
 	CompactedBelow int64
 	// Removed is set if the topic has been deleted.
