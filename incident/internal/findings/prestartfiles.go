@@ -71,6 +71,11 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, fi
 		now := keptend.Compare(context.Background(), l)
 		state := history.WhyItStays(file.Ends, l.LogEnd, now)
 		gone := keptend.LossOf(l.LogEnd, now)
+		if now == nil && state > keptend.Truncated && gone == nil {
+			if gone = history.LossToLeader(file.Ends, l.LogEnd, cl.Broker); gone != nil {
+				state = keptend.Lost
+			}
+		}
 		switch {
 		case state <= keptend.Truncated:
 		case state >= keptend.Suspect && isKnown(inc.Options.Known.Of(cl.ID, l.TopicID, l.Partition), l.LogEnd):
