@@ -25,6 +25,8 @@ final class Broker {
     boolean up, stopping, lagging, isolated;
     /** The metadata offset at which it last went down without asking, or got a new disk; -1 if it has caught up since. */
     long failedAt = -1;
+    /** Whether it was the partition's only replica when it last went down. */
+    boolean wasOnlyReplica;
     /** The records that a power cut took from below the checkpointed high watermark, until the next start. */
     final List<Written> belowWatermark = new ArrayList<>();
     /** Such records at any time when prestart ran on this disk. */
@@ -43,6 +45,7 @@ final class Broker {
     void format() throws IOException {
         disk = new Disk(cluster.root.resolve("broker-" + id), id, cluster.newId(), cluster.clock);
         replica = null;
+        wasOnlyReplica = false;
         belowWatermark.clear();
         shownToPrestart.clear();
     }
@@ -116,6 +119,7 @@ final class Broker {
         if (!stopping) {
             failedAt = cluster.metadata.endOffset();
         }
+        wasOnlyReplica = applied != null && applied.replicas.length == 1;
         up = false;
         stopping = false;
         isolated = false;

@@ -66,8 +66,9 @@ final class Truth {
 
     /** Notes for the records that a new leader lacks where the metadata show the cause. */
     void elected(Broker broker, PartitionRegistration state) {
-        // With one replica, the metadata are the same after every harmless kill.
-        long cause = state.replicas.length == 1 ? -1 : Math.max(uncleanAt, broker.failedAt);
+        // With one replica, the metadata are the same after every harmless kill, even if a replica is added before the start.
+        boolean isAlone = state.replicas.length == 1 || (broker.wasOnlyReplica && broker == lastLeader && broker.replica == lastLog);
+        long cause = isAlone ? -1 : Math.max(uncleanAt, broker.failedAt);
         for (Written record : records) {
             boolean lacks = !continues(broker.replica, record);
             if (lacks != record.dropped) {

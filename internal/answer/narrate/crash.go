@@ -80,7 +80,7 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	if single > 0 {
 		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown%s. "+
 			"If the machine went down too, its unflushed records are gone, and applications can skip or repeat records.",
-			words.List(names)+words.Plural(single, " has", " have"), brokerIDs(lists.Distinct(brokers)), words.If(restarted, " before an earlier start", doubt)))
+			words.List(names)+words.If(restarted, " had", words.Plural(single, " has", " have")), brokerIDs(lists.Distinct(brokers)), words.If(restarted, " before an earlier start", doubt)))
 	}
 	for _, by := range lists.SortedKeys(settled) {
 		if text := settledBy[by]; text != "" {
