@@ -129,6 +129,11 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		if err != nil {
 			return nil, nil, err
 		}
+		notUploaded, err := heldBeforeUpload(p, leader, h)
+		if err != nil {
+			return nil, nil, err
+		}
+		list = append(notUploaded, list...)
 		for g := range lists.Pointers(list) {
 			if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
 				g.Reason = diff.Rotten

@@ -6,7 +6,6 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/base/words"
@@ -32,7 +31,7 @@ func startOnBroker(p *model.Partition, c *model.Copy) int64 {
 	isDeleting := c.Disk.Window.Hot() && (c.Log.Partition.Collected != nil || slices.ContainsFunc(p.Copies, func(o *model.Copy) bool {
 		return o.Broker == c.Broker && o.State == replica.Deleted
 	}))
-	if isDeleting || p.Config().Get(clusterstate.RemoteStorageEnable).Value == "true" {
+	if isDeleting || p.Tiered() {
 		return c.Log.LogStartOffset
 	}
 	return recordedStart(c)
