@@ -82,7 +82,7 @@ func ReadSaved(path string) (*SavedFile, error) {
 }
 
 func newSavedFile(path string) *SavedFile {
-	return &SavedFile{Export: verdict.Export{File: path, Records: verdict.Saved{}, Tried: verdict.Saved{}}, partitions: map[[2]string]*savedPartition{}}
+	return &SavedFile{Export: verdict.Export{File: path, Records: verdict.Saved{}, Tried: verdict.Saved{}, NoCopy: verdict.Saved{}}, partitions: map[[2]string]*savedPartition{}}
 }
 
 // finish applies the descriptions, once all records have been counted.
@@ -239,9 +239,13 @@ func (x *SavedFile) addDescription(line *exportLine) {
 		}
 		dense := r.Records != nil && *r.Records == *r.To-*r.From && *cmp.Or(line.CleanupPolicy, new("")) != "compact"
 		for _, epoch := range epochs {
-			if r.Saved == receipt.NoCopy || r.Saved == receipt.SavedAll && r.Cause == CauseMissing {
+			switch {
+			case r.Saved == receipt.NoCopy:
+				x.NoCopy.Of(line.Partition, id).Add(epoch, *r.From, *r.To)
+			case r.Saved != receipt.SavedAll:
+			case r.Cause == CauseMissing:
 				tried.Add(epoch, *r.From, *r.To)
-			} else if r.Saved == receipt.SavedAll && !dense && r.Records != nil {
+			case !dense && r.Records != nil:
 				x.Records.Of(line.Partition, id).Add(epoch, *r.From, *r.To)
 			}
 		}

@@ -154,7 +154,7 @@ func (r *runbook) acceptLoss(text string, topics []string) steps.Alternative {
 
 // wereNeverCollected reports whether no bundle and no export has any of the gaps, so that an export could only fail.
 func (r *runbook) wereNeverCollected(gaps []closing.Gap) bool {
-	saved := r.exported()
+	saved := r.described()
 	return !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return g.HasRecords() || isIn(saved, &g) })
 }
 
@@ -163,6 +163,7 @@ func (r *runbook) isSaved(gaps []closing.Gap) bool {
 	saved := verdict.Saved{}
 	for _, x := range r.Exports {
 		saved.Merge(x.Tried)
+		saved.Merge(x.NoCopy)
 	}
 	return !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return !isIn(saved, &g) })
 }

@@ -49,12 +49,12 @@ func (r *runbook) addUncopied() bool {
 // removed from the broker look like those that were not copied, so an export without them ends the request.
 func (r *runbook) addEarlierSegments() bool {
 	const title = "add the earlier segments"
-	exported := r.exported()
+	described := r.described()
 	var partitions []string
 	isExported := true
 	for _, x := range r.restart.Uncopied {
 		partitions = append(partitions, x.Partition)
-		isExported = isExported && exported.Lacks(&x) == 0
+		isExported = isExported && described.Lacks(&x) == 0
 	}
 	named := words.Few(lists.Distinct(partitions), examples)
 	export := func(text string) []steps.Alternative {

@@ -40,12 +40,21 @@ func (r *runbook) unsavedRanges() (list []incident.RecordRange) {
 	return slices.DeleteFunc(append(list, r.unsavedCommits(saved)...), r.isGivenUp)
 }
 
-// exported returns the records that a further export would not add.
+// exported returns the records that a further export would not add, even from other inputs.
 func (p Progress) exported() verdict.Saved {
 	saved := verdict.Saved{}
 	for _, x := range p.Exports {
 		saved.Merge(x.Records)
 		saved.Merge(x.Tried)
+	}
+	return saved
+}
+
+// described returns the records that the exports have, or name as damaged or in no copy.
+func (p Progress) described() verdict.Saved {
+	saved := p.exported()
+	for _, x := range p.Exports {
+		saved.Merge(x.NoCopy)
 	}
 	return saved
 }

@@ -54,7 +54,7 @@ func ExportAttempt(exports []verdict.Export) attempts.Attempt {
 	saved := verdict.Saved{}
 	useful := 0
 	for i := range exports {
-		own := Progress{Exports: exports[i : i+1]}.exported()
+		own := Progress{Exports: exports[i : i+1]}.described()
 		if !saved.Has(own) {
 			useful++
 		}

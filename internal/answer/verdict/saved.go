@@ -60,8 +60,10 @@ func (s Saved) Lacks(x *incident.RecordRange) (offsets int64) {
 type Export struct {
 	File    string
 	Records Saved
-	// Tried are the ranges that it describes as damaged or in no copy. Another export would not have them either.
+	// Tried are the ranges that it describes as damaged. Another export would not have them either.
 	Tried Saved
+	// NoCopy are those that its inputs lacked. Another export can have them once a disk or a segment has been added.
+	NoCopy Saved
 	// Removed is set if it is an export of deleted topics or -stray directories. Topics are their names and ids, and
 	// Create the steps that create them.
 	Removed bool
