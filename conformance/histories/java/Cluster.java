@@ -80,6 +80,10 @@ final class Cluster {
         Map<String, String> settings = controller.settings(topic);
         // As log.index.size.max.bytes would. By default, every active segment has 20 MiB of indexes.
         settings.putIfAbsent("segment.index.bytes", "2048");
+        // Shrinking can leave out the size of a preallocated segment, and the default of 1 GiB does not fit into memory.
+        if ("true".equals(settings.get("preallocate"))) {
+            settings.putIfAbsent("segment.bytes", "1048576");
+        }
         configs.put(topic, new LogConfig(settings));
     }
 
