@@ -89,6 +89,7 @@ var clientsGroups = []group{
 		{"present", "The log already had it."},
 		{"replaced", "It was not sent, because a later lost record has the same key in a compacted topic."},
 		{"superseded", "It was not sent, because another producer has written its key since."},
+		{"resent", "It is not sent, because it is a retry of another lost record. It counts as present once that one is sent."},
 		{"internal", "It was not sent, because it belongs to one of Kafka's own topics."},
 		{"marker", "It was not sent, because it is a transaction marker."},
 		{"aborted", "It was not sent, because its transaction was aborted."},
