@@ -10,7 +10,8 @@ import (
 // describe starts the description of a partition that the export includes for kafsck-restore.
 func describe(p *incident.Partition) *receipt.ExportedPartition {
 	d := &receipt.ExportedPartition{Partition: p.Name, TopicID: nullable(p.TopicID), ClusterID: nullable(p.Cluster.ID)}
-	if p.Ruling.PolicySource != "default" || p.Metadata.Topic != nil {
+	isShown := p.Ruling.PolicySource != "default" && !p.Ruling.PolicyDoubted
+	if isShown || p.Metadata.Topic != nil {
 		d.CleanupPolicy = nullable(p.Ruling.Policy)
 	}
 	for _, u := range p.Undetermined {

@@ -232,9 +232,8 @@ func WhyStale(p *model.Partition) string {
 	return "the cluster metadata is older than these logs"
 }
 
-// guessLeader chooses the replica with the newest epoch, then the longest log, then one that lacks no key, and then the
-// lowest id. It chooses none if replicas with the newest epoch, or without epochs, have diverged, because a wrong guess
-// could hide a loss.
+// guessLeader chooses the replica with the newest epoch, then the longest log, then the lowest id. It chooses none if
+// replicas with the newest epoch, or without epochs, have diverged, because a wrong guess could hide a loss.
 func guessLeader(p *model.Partition) error {
 	r := &p.Ruling
 	live := p.ReadableLive()
@@ -252,7 +251,6 @@ func guessLeader(p *model.Partition) error {
 	}
 	newest := p.LatestEpoch()
 	tied := lists.Filter(live, func(c *model.Copy) bool { return c.Log.LatestEpoch() == newest })
-	likely := tied
 	for i, a := range tied {
 		for _, b := range tied[i+1:] {
 			ds, err := diff.Pair(a.Content(), b.Content(), p.DiffOptions())
@@ -266,18 +264,10 @@ func guessLeader(p *model.Partition) error {
 					leaderByLogs(p, because)
 					return nil
 				}
-				// One follower compacted a key against a record that an election then removed. The other may well lead.
-				if d.Kind == diff.RecordLoss && a.Log.LogEndOffset == b.Log.LogEndOffset {
-					lacking := []*model.Copy{a, b}[d.Bad]
-					likely = lists.Without(likely, func(c *model.Copy) bool { return c == lacking })
-				}
 			}
 		}
 	}
 	best := model.MostRecent(tied)
-	if other := model.MostRecent(likely); other != nil && other.Log.LogEndOffset == best.Log.LogEndOffset {
-		best = other
-	}
 	r.Leader, r.LeaderCopy, r.Guess = new(best.Broker), best, true
 	r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): it has the highest leader epoch (%d)", because, newest)
 	if newest < 0 {
