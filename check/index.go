@@ -63,9 +63,16 @@ func absent(code finding.Code) func(*view, replica.Anomaly) verdict {
 	}
 }
 
-// txnIndexMismatch is only a note if the .txnindex may not have been copied.
+// txnIndexMismatch is only a note if the .txnindex may not have been copied, or no consumer can read the transaction.
 func txnIndexMismatch(v *view, a replica.Anomaly) verdict {
-	if a.File == nil && v.Partition.IsLoose() {
+	// Records were deleted up to the middle of a segment. The cleaner then kept an aborted transaction below that offset,
+	// but dropped its entry. leader-epoch-checkpoint shows the new log start before its own checkpoint does.
+	start := v.LogStartOffset
+	if len(v.Checkpoint) > 0 {
+		start = max(start, v.Checkpoint[0].StartOffset)
+	}
+	isDeleted := (v.s.Compacted || v.Sparse) && a.From >= 0 && a.To <= start
+	if isDeleted || (a.File == nil && v.Partition.IsLoose()) {
 		return verdict{finding.TxnIndexMismatch, note}
 	}
 	return verdict{finding.TxnIndexMismatch, damage}

@@ -69,12 +69,13 @@ func tornTail(v *view, a replica.Anomaly) verdict {
 // So if the log was flushed to its end and the size is not round, a write was lost.
 func zeroTail(v *view, a replica.Anomaly) verdict {
 	size, flushed := a.Position+a.Length, v.RecoveryPoint
+	mayBePreallocated := size%100 == 0 || size%1024 == 0 || size == v.s.SegmentBytes
 	switch {
 	case v.cutsOff(a):
 		return verdict{finding.ZeroTail, damage}
 	case v.marker(), v.lacks != "", v.State == replica.Live && !v.last(a.Segment):
 		return verdict{finding.ZeroTail, warning}
-	case flushed != nil && *flushed >= v.end && size%100 != 0 && size%1024 != 0:
+	case flushed != nil && *flushed >= v.end && !mayBePreallocated:
 		return verdict{finding.ZeroTail, warning}
 	}
 	return verdict{finding.ZeroTail, note}

@@ -107,12 +107,16 @@ func cleanerPosition(l *replica.Log, s Subject) []finding.Finding {
 	// If the leader epochs begin earlier, the older segments were not copied, or oldestRemoved reports them.
 	hadOffset := len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset <= v
 	isCopiedInPart := hadOffset && !s.OthersBeginEarlier
+	// Retention has passed the line, which the cleaner moves up in its next round.
+	isExpired := s.AlsoDeletes && !hadOffset
 	first, active := l.Segments[0].BaseOffset, lists.Last(l.Segments).BaseOffset
 	where := ""
 	switch {
 	case v > l.LogEndOffset:
 		where = fmt.Sprintf("above the log end, %d", l.LogEndOffset)
-	case v < first && l.Partition.OmittedSegments() == 0 && !isCopiedInPart:
+	case v < first && (isExpired || isCopiedInPart || l.Partition.OmittedSegments() > 0):
+		return nil
+	case v < first:
 		where = fmt.Sprintf("below the first segment, %d", first)
 	case v > active:
 		where = fmt.Sprintf("inside the active segment, which begins at %d", active)

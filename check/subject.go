@@ -28,6 +28,8 @@ type Subject struct {
 	OthersBeginEarlier bool
 	// RemoteOffsets is how many offsets below the first segment may be in remote storage.
 	RemoteOffsets int64
+	// SegmentBytes is the size to which a segment may be preallocated, or 0 if it is not known.
+	SegmentBytes int64
 }
 
 // At returns a location that has only the names filled in, without positions or offsets.

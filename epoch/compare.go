@@ -169,6 +169,9 @@ func (c *comparer) wholeFile() bool {
 		return true
 	case len(in.File) == 0 && len(c.rebuilt) == 0:
 		return true
+	case len(in.File) == 0 && in.LogStart == in.LogEnd:
+		// All records were deleted, and then a start dropped the entry that this had left at the log end.
+		return true
 	case len(in.File) == 0 && !in.Live:
 		c.fine(FileEmpty, -1, -1, "", "Kafka empties the file of a directory that it is about to delete")
 		return true

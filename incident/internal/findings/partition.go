@@ -29,6 +29,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		}
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
+		s.SegmentBytes = p.SegmentBytes()
 		s.OthersBeginEarlier = slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return isComplete(o) && o.Log.LogStartOffset < c.Log.LogStartOffset })
 		if tier := p.TierOf(c); tier.HasRemotePart() {
 			s.RemoteOffsets = tier.LocalStart - tier.Start

@@ -7,7 +7,6 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/replica"
@@ -52,8 +51,7 @@ func (j *Finder) unflushedEnd(c *model.Copy) []model.Loss {
 // isSegmentSize reports whether a file may be preallocated, which the metadata do not show if server.properties asks for it.
 func (j *Finder) isSegmentSize(bytes int64) bool {
 	isRound := bytes%(1<<20) == 0 || bytes%1_000_000 == 0
-	isConfigured := func(setting string) bool { return j.p.Config().Get(setting).Value == fmt.Sprint(bytes) }
-	return isRound || isConfigured(clusterstate.SegmentBytes) || isConfigured(clusterstate.InternalSegmentBytes)
+	return isRound || bytes == j.p.SegmentBytes()
 }
 
 func openTrace(from int64, evidence ...commitment.Evidence) model.Loss {

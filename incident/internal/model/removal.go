@@ -120,6 +120,14 @@ func (p *Partition) Earliest(c *Copy, before int64) Earlier {
 // Tiered reports whether the topic keeps old segments in remote storage, so that a local deletion removes no records.
 func (p *Partition) Tiered() bool { return p.Config().Get(clusterstate.RemoteStorageEnable).Bool() }
 
+// SegmentBytes returns the configured size of the topic's segments.
+func (p *Partition) SegmentBytes() int64 {
+	if bytes := p.Config().Get(clusterstate.InternalSegmentBytes).Int(); bytes > 0 {
+		return bytes
+	}
+	return p.Config().Get(clusterstate.SegmentBytes).Int()
+}
+
 // Namesakes returns the directories of other topics that have or had the name of this partition.
 func (p *Partition) Namesakes() (out []*logdir.Partition) {
 	for dir := range p.Cluster.AllPartitions() {
