@@ -133,6 +133,11 @@ func (c *Corrector) lastBatchHasWrongBase(b *block.Block, prevEnd, expectedEnd i
 	if b.Position == 0 && b.WrittenBase == c.Segments[b.Segment].BaseOffset {
 		return false // the segment's file name confirms the offset
 	}
+	// A follower truncated inside a batch, which removed all of it, and then fetched from the offset that it had asked for.
+	endsAtCheckpoint := b.WrittenBase > prevEnd && c.checkpointAt(b.Next()) && !c.checkpointAt(expectedEnd)
+	if endsAtCheckpoint || InCheckpoint(c.Checkpoint, b.WrittenEpoch, b.WrittenBase) {
+		return false
+	}
 	checkpointExpectsNoGap := b.WrittenBase > prevEnd && c.checkpointAt(expectedEnd) && !c.checkpointAt(b.Next())
 	gapIsImplausible := c.Dense || checkpointExpectsNoGap
 	looksLikeDamage := b.WrittenBase < prevEnd || bits.OnesCount64(uint64(b.WrittenBase^prevEnd)) == 1
