@@ -72,7 +72,9 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, fi
 		state := history.WhyItStays(file.Ends, l.LogEnd, now)
 		gone := keptend.LossOf(l.LogEnd, now)
 		if now == nil && state > keptend.Truncated && gone == nil {
-			if gone = history.LossToLeader(file.Ends, l.LogEnd, cl.Broker); gone != nil {
+			gone = history.LossToLeader(file.Ends, l.LogEnd, cl.Broker)
+			// After clean elections, a tail above the high watermark was never committed.
+			if gone != nil && (gone.Committed || state != keptend.Unflushed) {
 				state = keptend.Lost
 			}
 		}

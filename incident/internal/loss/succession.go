@@ -20,7 +20,7 @@ const unflushedMs = 15 * 60_000
 // those leaders lacked was never committed. It returns the last of their elections, or nil without such proof.
 // See also withdrawRefuted.
 func cleanSuccession(p *model.Partition, e, until int32) (last *kraft.Change) {
-	first := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == e })
+	first := firstChangeOf(p, e)
 	if first < 0 || p.Stale || crashedInPlace(p, e, math.MaxInt64) {
 		return nil
 	}
@@ -41,6 +41,28 @@ func cleanSuccession(p *model.Partition, e, until int32) (last *kraft.Change) {
 		}
 	}
 	return last
+}
+
+// firstChangeOf returns the index of the change from which on the metadata show what followed epoch e, or -1.
+func firstChangeOf(p *model.Partition, e int32) int {
+	if e >= 0 && e == epochBeforeSnapshot(p) {
+		return 0
+	}
+	return slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == e })
+}
+
+// epochBeforeSnapshot returns the last epoch of which the metadata have expired, if they still show who had its committed
+// records, and else -1. The partition went offline, and a snapshot with its ELR then replaced the earlier records.
+func epochBeforeSnapshot(p *model.Partition) int32 {
+	if len(p.Changes) == 0 {
+		return -1
+	}
+	first := &p.Changes[0]
+	isOffline := first.Leader < 0 && len(first.ELR) > 0
+	if !isOffline || !first.FromSnapshot || first.Uncertain {
+		return -1
+	}
+	return first.LeaderEpoch - 1
 }
 
 // mayHideElection reports whether the metadata do not show how a partition got from one state to the next.
@@ -179,19 +201,16 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 		return nil
 	}
 	w := &commitment.CleanElection{Source: p.Cluster.State.Source.Name, Numbering: p.Cluster.Numbering(), Files: p.Cluster.State.Source.Files, After: map[int32]commitment.CleanSuccession{}}
-	for _, c := range p.Changes {
-		if _, done := w.After[c.LeaderEpoch]; done || c.Leader < 0 {
-			continue
-		}
-		next, clean := nextElection(p, c.LeaderEpoch)
+	for _, e := range epochsWithLeader(p) {
+		next, clean := nextElection(p, e)
 		if next == nil || (!clean && !stillFollows(p, leader, next)) {
 			continue
 		}
 		until := next.LeaderEpoch
 		if leader == p.Ruling.LeaderCopy {
-			until = max(until, lastToShorten(leader, c.LeaderEpoch))
+			until = max(until, lastToShorten(leader, e))
 		}
-		if cleanSuccession(p, c.LeaderEpoch, until) == nil {
+		if cleanSuccession(p, e, until) == nil {
 			continue
 		}
 		start, ok := successorStart(p, leader, next.Leader, next.LeaderEpoch)
@@ -199,21 +218,34 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 			continue
 		}
 		// A candidate may have been elected later, with less than the leaders in between had.
-		own, ownStart := firstElectionIn(p, leader, c.LeaderEpoch)
+		own, ownStart := firstElectionIn(p, leader, e)
 		hadLess := clean && own != nil && ownStart < start
-		if hadLess && cleanSuccession(p, c.LeaderEpoch, own.LeaderEpoch) != nil {
+		if hadLess && cleanSuccession(p, e, own.LeaderEpoch) != nil {
 			next, start = own, ownStart
 		}
-		if inheritsEpoch(p, c.LeaderEpoch, max(until, next.LeaderEpoch)) {
+		if inheritsEpoch(p, e, max(until, next.LeaderEpoch)) {
 			continue
 		}
-		w.After[c.LeaderEpoch] = commitment.CleanSuccession{Leader: next.Leader, Epoch: next.LeaderEpoch, Start: start, MetadataOffset: next.Offset,
-			OlderTail: olderTail(leader, c.LeaderEpoch, start)}
+		w.After[e] = commitment.CleanSuccession{Leader: next.Leader, Epoch: next.LeaderEpoch, Start: start, MetadataOffset: next.Offset,
+			OlderTail: olderTail(leader, e, start)}
 	}
 	if len(w.After) == 0 {
 		return nil
 	}
 	return w
+}
+
+// epochsWithLeader returns the epochs in which the metadata show that some broker led, in ascending order.
+func epochsWithLeader(p *model.Partition) (epochs []int32) {
+	if e := epochBeforeSnapshot(p); e >= 0 {
+		epochs = append(epochs, e)
+	}
+	for _, c := range p.Changes {
+		if c.Leader >= 0 {
+			epochs = append(epochs, c.LeaderEpoch)
+		}
+	}
+	return lists.Distinct(epochs)
 }
 
 // olderTail counts the offsets below start if a log has only epochs before e there. A replica that stops with unreplicated
@@ -257,7 +289,8 @@ func stillFollows(p *model.Partition, log *model.Copy, elected *kraft.Change) bo
 // nextElection returns the first election of a leader after epoch e, and whether it and all later ones were clean. It
 // returns nil if there was none, or if the metadata do not go back to e.
 func nextElection(p *model.Partition, e int32) (next *kraft.Change, clean bool) {
-	clean, reached := true, false
+	clean = true
+	reached := firstChangeOf(p, e) == 0
 	for c := range lists.Pointers(p.Changes) {
 		reached = reached || c.LeaderEpoch == e
 		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {

@@ -118,12 +118,14 @@ func (p partitionHistory) takeovers() (list []takeover) {
 		}
 		isUnclean := c.Unclean || (c.Recovering && c.LeaderWritten)
 		t := takeover{offset: c.Offset, leader: c.Leader, epoch: c.LeaderEpoch}
+		// The controller removes a broker from the ELR unless it registers with the marker of a clean shutdown. Nothing else
+		// shows that shutdown if the broker led no partition then.
+		isFromELR := i > 0 && slices.Contains(p.changes[i-1].ELR, c.Leader) && !c.FromSnapshot && !c.Uncertain
 		switch {
-		case isUnclean || stops[c.Leader] == crash:
+		case isUnclean:
 			list = append(list, t)
-		// The controller removes a broker from the ELR unless it registers with the marker of a clean shutdown.
-		case stops[c.Leader] == shutdown && !slices.Contains(p.changes[i-1].ELR, c.Leader):
-			t.afterShutdown = true
+		case stops[c.Leader] != noStop && !isFromELR:
+			t.afterShutdown = stops[c.Leader] == shutdown
 			list = append(list, t)
 		}
 		delete(stops, c.Leader)
