@@ -6,10 +6,14 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
+	"kafsck/replica"
 	"kafsck/serverlog"
 )
 
-const mayEndLater = "the former leader had crashed, so later records may be gone if its machine went down too"
+const (
+	mayEndLater      = "the former leader had crashed, so later records may be gone if its machine went down too"
+	strayMayEndLater = "the former leader has restarted, so nothing shows whether a power cut had taken later records"
+)
 
 // markLowerBounds marks the losses whose end is that of a log which a power cut may have shortened. crashes are all those
 // of the partition.
@@ -19,10 +23,33 @@ func (j judge) markLowerBounds(crashes []model.Crash) {
 		if !l.Counts() || !hasOffsets || l.Uncounted != "" {
 			continue
 		}
-		if j.endsAtCrash(l, crashes) && !j.acksCover(l.To) {
+		switch {
+		case j.acksCover(l.To):
+		case j.endsAtCrash(l, crashes):
 			l.Uncounted = mayEndLater
+		case j.endsInStray(l):
+			l.Uncounted = strayMayEndLater
 		}
 	}
+}
+
+// endsInStray reports whether a loss ends with the log of a former leader that may not have completed its shutdown. After a
+// reassignment, its start has renamed that log to -stray, and has overwritten the high watermark that would show a power cut.
+func (j judge) endsInStray(l *model.Loss) bool {
+	if l.Election == nil || !l.Election.Unclean {
+		return false
+	}
+	run := j.FormerLeader(l.Election.Epoch)
+	if run == nil || !run.Replaced.Recorded() {
+		return false
+	}
+	if crashed, known := j.byELR(run); known && !crashed {
+		return false
+	}
+	return slices.ContainsFunc(j.Copies, func(c *model.Copy) bool {
+		isStray := c.Readable() && c.State == replica.Stray && c.Broker.Is(run.Broker)
+		return isStray && c.Log.LogEndOffset == *l.To
+	})
 }
 
 func (j judge) endsAtCrash(l *model.Loss, crashes []model.Crash) bool {

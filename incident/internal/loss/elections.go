@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
+	"kafsck/replica"
 )
 
 // uncleanElectionTraces finds unclean elections that abandoned a fork of which no copy is left.
@@ -66,7 +67,10 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	for _, x := range changes[i:] {
 		returned = returned || slices.Contains(x.ISR, loser)
 	}
-	if !returned {
+	// A reassignment removed its replica, and its start then set that aside and overwrote the high watermark. Nothing shows
+	// any more whether a power cut had shortened that log.
+	isStray := slices.ContainsFunc(p.Copies, func(x *model.Copy) bool { return x.Broker.Is(loser) && x.State == replica.Stray })
+	if !returned && !isStray {
 		for x := range p.ReadableCopies {
 			if x.Broker.Is(loser) {
 				return model.Loss{}, false
