@@ -134,6 +134,23 @@ func epochStart(p *model.Partition, e int32) (start int64, known bool) {
 // leader's log, where an offset stands for one record.
 func sameElection(a, b *model.Election) bool { return a != nil && b != nil && *a == *b }
 
+// wereInOneLog is sameElection for a loss and the one that is to prove it committed. The election of the first can be too
+// late: a failover dropped an unreplicated tail, and a crash then took all that the next leader had written in its place.
+func wereInOneLog(p *model.Partition, l, proof *model.Loss) bool {
+	if !sameElection(l.Election, proof.Election) {
+		return false
+	}
+	// The epochs of a trace are only candidates.
+	if l.Basis == "trace" || len(l.Epochs) == 0 || len(proof.Epochs) == 0 {
+		return true
+	}
+	e := slices.Max(l.Epochs)
+	later := slices.Min(proof.Epochs)
+	return later <= e || inheritsEpoch(p, e, later) || slices.ContainsFunc(p.Copies, func(c *model.Copy) bool {
+		return c.Readable() && c.EpochAt(*l.To-1) == e && hasEpoch(c, later)
+	})
+}
+
 // sameCause reports whether two losses have the same cause and the same election, or none.
 func sameCause(a, b *model.Loss) bool {
 	return a.Cause == b.Cause && (a.Election == b.Election || sameElection(a.Election, b.Election))

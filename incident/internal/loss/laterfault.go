@@ -58,16 +58,21 @@ func (a *account) isOfLaterFault(t, open *model.Loss) bool {
 	epoch := open.Election.Epoch
 	followsCut := *t.From >= a.firstCutAfter(epoch)
 	if slices.ContainsFunc(t.Evidence, isCheckpoint) {
-		return followsCut || a.leader.Log.MaxTimestamp > open.Election.TimeMs+checkpointAgeMs || a.isShortSince(epoch)
+		return followsCut || a.leader.Log.MaxTimestamp > open.Election.TimeMs+checkpointAgeMs || a.isShortSince(open.Election)
 	}
 	return followsCut && (open.From == nil || *t.From > *open.From)
 }
 
-// isShortSince reports whether a log that ends below its own checkpoints has reached an epoch. After an
-// election, the new leader wrote, and then a power cut took those records from every replica, unseen by the controller.
-func (a *account) isShortSince(epoch int32) bool {
+// isShortSince reports whether a log ends below a high watermark that is from after an election. The new leader wrote, and
+// then a power cut took those records from every replica, unseen by the controller.
+func (a *account) isShortSince(elected *model.Election) bool {
 	return slices.ContainsFunc(a.p.ReadableLive(), func(c *model.Copy) bool {
-		return highestMark(c) > c.Log.LogEndOffset && c.Log.LatestEpoch() >= epoch
+		s := shortNow(a.p, c)
+		if s == nil || s.latestEpoch < elected.Epoch {
+			return false
+		}
+		wasInSync := s.Dated && s.WrittenMs > elected.TimeMs && !s.precedesReturn(a.p)
+		return c.Broker.Is(elected.Leader) || wasInSync
 	})
 }
 

@@ -100,7 +100,7 @@ func sourceOf(l *model.Loss) string {
 // precedes reports whether the records of a stood before those of b in one log.
 func precedes(p *model.Partition, a, b *model.Loss) bool {
 	if a.Basis == "trace" || b.Basis == "trace" {
-		return *a.To <= *b.From && sameElection(a.Election, b.Election) // the epochs of a trace are only candidates
+		return *a.To <= *b.From && wereInOneLog(p, a, b)
 	}
 	e := slices.Max(a.Epochs)
 	if *a.To > *b.From || e > b.Epochs[0] || !sameCause(a, b) {

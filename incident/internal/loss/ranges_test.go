@@ -209,8 +209,16 @@ func TestWhichElectionIsBlamedWhereNoCopyIsLeft(t *testing.T) {
 			[]blamed{{5, notKnown, []int32{0}, 1}, {8, notKnown, []int32{1}, 2}}},
 		{"A commit in the old epoch belongs to the election that ended it", truncated + "commit g 9 0",
 			[]blamed{{5, 9, []int32{0}, 1}}},
-		{"A high watermark beyond every log shows how far the discarded records reached", truncated + "hw 9",
+		{"The old leader's high watermark beyond every log shows how far the discarded records reached", `
+			create 1,2
+			change isr=1
+			leader 2 isr=2
+			change isr=1,2
+			replica 1 e0:0..5 e1:5..7 ; hw 9
+			replica 2 e0:0..5 e1:5..7`,
 			[]blamed{{5, 7, []int32{0}, 1}, {7, 9, []int32{0}, 1}}},
+		{"That of the elected broker shows a later loss, because it never had the discarded records", truncated + "hw 9",
+			[]blamed{{5, notKnown, []int32{0}, 1}, {7, 9, []int32{}, -1}}},
 		{"Acknowledged records are lost to the election whose epoch took their offsets", `
 			create 1,2
 			change isr=1

@@ -56,21 +56,34 @@ func shortBefore(p *model.Partition, c *model.Copy) (list []*shortLog) {
 		}
 		s := &shortLog{own: c, isKept: true, end: kept.Last.End, watermark: *kept.HighWatermark, source: kept.Path,
 			FileTime: commitment.FileTime{WrittenMs: writtenMs, Dated: true, Began: epochsBegan(p, c)}}
-		s.mayBeOutdated = isOfEarlierHistory(c, s.watermark, kept.Last.Epoch)
 		s.setEpochs(kept.Last.Epoch, kept.LatestEpoch)
+		s.mayBeOutdated = s.wasKeptBefore() || s.precedesReturn(p)
 		list = append(list, s)
 	}
 	return list
 }
 
-// isOfEarlierHistory reports whether kafsck prestart saw the same high watermark when a log still reached it, in an epoch
-// before e. The broker started, truncated its log, fetched other records, and crashed before it rewrote that checkpoint.
-func isOfEarlierHistory(c *model.Copy, watermark int64, e int32) bool {
-	return slices.ContainsFunc(c.Log.Partition.Prestart, func(end *logdir.Partition) bool {
+// wasKeptBefore reports whether kafsck prestart saw the same high watermark when the log still reached it, in an earlier
+// epoch. The broker started, truncated its log, fetched other records, and crashed before it rewrote that checkpoint.
+func (s *shortLog) wasKeptBefore() bool {
+	return slices.ContainsFunc(s.own.Log.Partition.Prestart, func(end *logdir.Partition) bool {
 		kept := end.Origin
-		isSame := kept.HighWatermark != nil && *kept.HighWatermark == watermark
-		return isSame && kept.Last.End >= watermark && kept.Last.Epoch < e
+		isSame := kept.HighWatermark != nil && *kept.HighWatermark == s.watermark
+		return isSame && kept.Last.End >= s.watermark && kept.Last.Epoch < s.lastEpoch
 	})
+}
+
+// precedesReturn reports whether the metadata allow for those events: the high watermark is from after an unclean election
+// whose epoch the log has reached, and from before the broker was in sync again.
+func (s *shortLog) precedesReturn(p *model.Partition) (isOutOfSync bool) {
+	for c := range lists.Pointers(p.Changes) {
+		if c.TimeMs >= s.WrittenMs {
+			break
+		}
+		isOutOfSync = isOutOfSync || (c.Unclean && c.LeaderEpoch <= s.latestEpoch)
+		isOutOfSync = isOutOfSync && !s.own.Broker.In(c.ISR)
+	}
+	return isOutOfSync
 }
 
 func isCreation(c *kraft.Change) bool { return c.LeaderEpoch == 0 && !c.FromSnapshot && !c.Uncertain }
