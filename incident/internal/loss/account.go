@@ -101,14 +101,14 @@ func (a *account) holdsFork(t *model.Loss) bool {
 	})
 }
 
-// holdsOnlyEnd reports whether all copies of a loss are ends of a log that begin after a trace. A broker truncated a long
+// holdsOnlyEnd reports whether all copies of a loss are ends of a log without the offsets of a trace. A broker truncated a long
 // tail, and only its last segments are left as .deleted files, or were kept by kafsck prestart.
 func (a *account) holdsOnlyEnd(l, t *model.Loss) bool {
 	return !slices.ContainsFunc(a.p.Copies, func(c *model.Copy) bool {
 		if !c.Readable() || !slices.Contains(l.Copies, c.Ref()) {
 			return false
 		}
-		return !c.State.IsSetAside() || c.Log.Segments[0].BaseOffset < *t.To
+		return !c.State.IsSetAside() || len(l.Epochs) == 0 || hasHistoryIn(c, l.Epochs[0], *t.From, *t.To)
 	})
 }
 
@@ -149,7 +149,7 @@ func (a *account) gradeHeld(t *model.Loss) {
 	}
 	for i := 0; i < len(a.held); i++ {
 		l := &a.held[i]
-		if l.Committed != commitment.Unknown || !sameElection(l.Election, t.Election) {
+		if l.Committed != commitment.Unknown || !wereInOneLog(a.p, l, t) {
 			continue
 		}
 		if *l.From < *t.From || *l.From >= *t.To {

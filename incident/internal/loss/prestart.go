@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/replica"
@@ -34,45 +35,68 @@ func mayBeFailover(p *model.Partition, losses []model.Loss) bool {
 // lack their beginning too, because Kafka cuts the first segment in place.
 func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (traces []model.Loss) {
 	for c := range p.ReadableCopies {
-		isEnd := c.State == replica.Prestart || isLeftByTruncation(p, c)
-		if !isEnd || len(c.Log.Lineage) == 0 {
+		l, found := lists.Find(held, func(l model.Loss) bool { return l.Counts() && slices.Contains(l.Copies, c.Ref()) })
+		if !found {
 			continue
 		}
-		first := c.Log.Lineage[0]
-		l, found := lists.Find(held, func(l model.Loss) bool {
-			return l.Counts() && *l.From == first.From && slices.Contains(l.Copies, c.Ref())
-		})
-		from := max(model.StartOrLogEnd(log, first.Epoch+1), log.Log.LogStartOffset)
+		start := *l.From
+		e := c.Log.Lineage.At(start)
+		isEnd := c.State == replica.Prestart || isLeftByTruncation(p, c, start, e)
+		beginsInOtherCopy := len(l.Epochs) > 0 && l.Epochs[0] != e
+		if !isEnd || beginsInOtherCopy {
+			continue
+		}
+		from := max(model.StartOrLogEnd(log, e+1), startOnBroker(p, log))
+		// The cleaner may have emptied the offsets between the base of a segment and its first batch.
+		to := max(segmentBase(c, start), 0)
 		keepsMore := func(other *model.Copy) bool {
 			isKept := other.State == replica.Prestart && other.Broker == c.Broker && other.Readable()
-			return isKept && other.Log.Lineage.At(first.From-1) == first.Epoch && first.Epoch >= 0
-		}
-		// The cleaner may have emptied the offsets between the base of the first segment and its first batch.
-		to := max(c.Log.Segments[0].BaseOffset, 0)
-		if !found || from >= to || slices.ContainsFunc(p.Copies, keepsMore) {
-			continue
+			return isKept && hasHistoryIn(other, e, to-1, to)
 		}
 		claim := fmt.Sprintf("broker %s had these offsets before a start, but kafsck prestart kept its log only from offset %d on", c.Broker.Name, to)
 		if c.State == replica.Deleted {
 			claim = fmt.Sprintf("broker %s had these offsets before a truncation, but its .deleted files begin only at offset %d", c.Broker.Name, to)
 		}
+		isUncompared := start == log.Log.LogStartOffset && from < start
+		if isUncompared {
+			to = start
+			claim = fmt.Sprintf("broker %s had these offsets in an earlier epoch, but the leader's segments for them were not copied", c.Broker.Name)
+		} else if from >= to || hasHistoryIn(c, e, from, to) || slices.ContainsFunc(p.Copies, keepsMore) {
+			continue
+		}
 		t := trace(from, to, l.Cause, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: l.Committed, Source: c.Ref().File, Claim: claim})
 		t.Committed = l.Committed
 		t.Election = l.Election
+		if isUncompared { // producers may have sent some of them again
+			t.Records = nil
+		}
 		traces = append(traces, t)
 	}
 	return traces
 }
 
-// isLeftByTruncation reports whether a copy consists of .deleted files that are not from retention or the cleaner.
-func isLeftByTruncation(p *model.Partition, c *model.Copy) bool {
-	if c.State != replica.Deleted || len(c.Log.Lineage) == 0 {
-		return false
+// segmentBase returns the base offset of the segment in which a copy has an offset.
+func segmentBase(c *model.Copy, offset int64) (base int64) {
+	for _, s := range c.Log.Segments {
+		if s.BaseOffset <= offset {
+			base = s.BaseOffset
+		}
 	}
-	first := c.Log.Lineage[0]
-	return slices.ContainsFunc(p.ReadableLive(), func(own *model.Copy) bool {
-		isReplaced := own.Log.LogEndOffset <= first.From || own.EpochAt(first.From) > first.Epoch
-		return own.Broker == c.Broker && own.Log.LogStartOffset < first.From && isReplaced
+	return base
+}
+
+// hasHistoryIn reports whether a copy has batches of epoch e or an earlier one in [from, to). The .deleted files of a
+// truncation can follow those that the cleaner has since left of the next epoch.
+func hasHistoryIn(c *model.Copy, e int32, from, to int64) bool {
+	return slices.ContainsFunc(c.Log.Lineage, func(r epoch.Range) bool { return r.Epoch <= e && r.From < to && from < r.To })
+}
+
+// isLeftByTruncation reports whether a copy has an offset of epoch e in a .deleted file that is not from retention or the
+// cleaner.
+func isLeftByTruncation(p *model.Partition, c *model.Copy, offset int64, e int32) bool {
+	return c.State == replica.Deleted && slices.ContainsFunc(p.ReadableLive(), func(own *model.Copy) bool {
+		isReplaced := own.Log.LogEndOffset <= offset || own.EpochAt(offset) > e
+		return own.Broker == c.Broker && recordedStart(own) < offset && isReplaced
 	})
 }
 
