@@ -1,6 +1,7 @@
 package incident_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -20,7 +21,12 @@ func TestASegmentThatIsGoneBeforeItsUploadIsALoss(t *testing.T) {
 				files["broker-2/lagging-0/"+inPartition] = file
 			}
 		}
-		losses := plantest.Partition(t, (&plantest.Disks{Files: files}).Open(t), "lagging-0").Losses
+		if hasFollower {
+			files["broker-2/meta.properties"] = &fstest.MapFile{Data: []byte("version=1\nnode.id=2\ncluster.id=Gq68Z77VQOWjH1Zf1F4zXA\n")}
+		}
+		// The broker is stopped, so the partition has no leader.
+		p := plantest.Partition(t, (&plantest.Disks{Files: files}).Open(t), "lagging-0")
+		losses := slices.Concat(p.Losses, p.Candidates[0].Losses)
 		if len(losses) != 1 {
 			t.Fatalf("%s: got the losses %+v, want one", basis, losses)
 		}

@@ -277,8 +277,11 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	// A diverged replica comes last. An export leaves out the records of the baseline, and the steps prefer the newest
 	// history, which would truncate them.
 	diverged := func(c *model.Copy) int { return model.BoolToInt(c.Log.DivergesFrom(newest.Log)) }
+	// Of equal logs, one that Kafka elects comes first, so that a gap in another one is no loss.
+	unlikely := func(c *model.Copy) int { return model.BoolToInt(!c.Broker.In(crash.MayLead)) }
 	byLength := func(a, b *model.Copy) int {
-		return cmp.Or(diverged(a)-diverged(b), cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(intactEnd(a), intactEnd(b)), cmp.Compare(a.Broker.ID, b.Broker.ID))
+		byEnd := cmp.Or(cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(intactEnd(a), intactEnd(b)))
+		return cmp.Or(diverged(a)-diverged(b), byEnd, unlikely(a)-unlikely(b), cmp.Compare(a.Broker.ID, b.Broker.ID))
 	}
 	// A member of the ISR or ELR once had every offset below any replica's high watermark. Any other replica had at
 	// least the offsets below its own.

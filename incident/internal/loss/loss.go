@@ -125,7 +125,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
-		list, err := diff.MissingWith(leader.Content(), h.Content(), leader.Log.LogStartOffset, p.DiffOptions())
+		list, err := diff.MissingWith(leader.Content(), h.Content(), sharedLogStart(leader, h), p.DiffOptions())
 		if err != nil {
 			return nil, nil, err
 		}
