@@ -73,8 +73,12 @@ final class Replica {
         changed |= log.maybeIncrementLogStartOffset(offset, reason);
     }
 
-    void truncate(long offset) {
+    void truncate(long offset) throws IOException {
+        Set<Long> gone = Logs.offsets(log);
         log.truncateTo(offset);
+        // Inside a batch, Kafka removes the records below the offset too.
+        gone.removeAll(Logs.offsets(log));
+        gone.forEach(lineage::remove);
         afterTruncation();
     }
 

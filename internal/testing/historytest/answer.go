@@ -62,8 +62,10 @@ func (l loss) covers(r Record) bool {
 	if l.From == nil || l.To == nil {
 		return false
 	}
-	// Without a copy, the files show offsets, and not always the epoch in which they were written.
-	ofEpoch := slices.Contains(l.Epochs, r.Epoch) || l.Basis == "trace"
+	// Without a copy, the files show offsets, and not always the epoch in which they were written. But only the epoch can
+	// prove that offsets were never committed.
+	isOfAnyEpoch := l.Basis == "trace" && (l.Committed != no || len(l.Epochs) == 0)
+	ofEpoch := isOfAnyEpoch || slices.Contains(l.Epochs, r.Epoch)
 	return ofEpoch && *l.From <= r.Offset && r.Offset < *l.To
 }
 
