@@ -38,17 +38,25 @@ func (s *session) findIncidents(opt *incident.Options) (name string, open bool, 
 		}
 		return r.Verb != "report" || s.endedBefore(f, folder.MomentOf(incident.Open(s.c, incident.Options{Quick: true})))
 	}
+	// When the browser loads its inputs again, the request names the folders of its first load, but the options lack them.
+	var read []string
+	if opt.Known != nil {
+		read = slices.Clone(r.Known)
+	}
 	for _, f := range list {
 		switch {
 		case !f.Closed():
 			name = f.Path
 			open = true
-		case f.ClusterID != "" && !slices.Contains(r.Known, f.Path) && usesKnown(f):
+		case f.ClusterID != "" && !slices.Contains(read, f.Path) && usesKnown(f):
 			if !s.app.Quiet {
 				s.app.Complain("note: the losses of the closed incident %s count as known", f.Path)
 			}
 			opt.Known = cmp.Or(opt.Known, new(incident.KnownList))
-			err = cmp.Or(err, r.State(statement.Known, f.Path), input.AddKnown(s.app, opt.Known, f.Path))
+			if !slices.Contains(r.Known, f.Path) {
+				err = cmp.Or(err, r.State(statement.Known, f.Path))
+			}
+			err = cmp.Or(err, input.AddKnown(s.app, opt.Known, f.Path))
 		}
 	}
 	return name, open, err

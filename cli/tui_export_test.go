@@ -90,3 +90,20 @@ func TestBrowserSavesDecodedValues(t *testing.T) {
 		t.Errorf("got %.600s\nwant %.600s", got, want)
 	}
 }
+
+func TestBrowserKeepsKnownLossesWhenItLoadsAgain(t *testing.T) {
+	d := deskWith(t, "unclean-election")
+	d.closeWith("stage-b", "stage-c", "--accept-loss '*'")
+	t.Chdir(d.dir)
+	paths := []string{"in/stage-b"}
+	b := browse{req: plainRequest("tui", paths...), discover: func() (*logdir.Case, error) { return logdir.Discover(paths, logdir.Options{}) }}
+	for load := range 2 {
+		source := sure(b.open(t.Context(), &console.App{}))
+		for p := range source.Incident.Partitions(t.Context()) {
+			if len(p.Losses) > 0 {
+				t.Errorf("load %d: %s has the losses %v, want them known from the closed incident", load+1, p.Name, p.Losses)
+			}
+		}
+		source.Close()
+	}
+}
