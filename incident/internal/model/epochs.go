@@ -180,7 +180,7 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 			break
 		}
 	}
-	out.Differences = compareEpochs(c, in)
+	out.Differences = p.compareEpochs(c, in)
 	ExcuseEpochSkew(p, c, out.Differences)
 	out.Differences = excuseUncopied(c, p.withRemoteDifference(c, out.Differences))
 	if m := out.Malformed; m != nil {
