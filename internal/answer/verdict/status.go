@@ -32,9 +32,10 @@ func (q Question) CheckStatus(p *incident.Partition) Status {
 	return q.FindingStatus(p.Findings) | DecodeStatus(p) | HotCopyStatus(p)
 }
 
-// DiffStatus is the status of a partition in kafsck diff.
+// DiffStatus is the status of a partition in kafsck diff. Replicas that a crash has left uneven differ too.
 func DiffStatus(p *incident.Partition) Status {
-	return StatusOf(Diverges(p), Unjudged(p)) | HotCopyStatus(p) | PairingStatus(p)
+	differs := slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) })
+	return StatusOf(differs, Unjudged(p)) | HotCopyStatus(p) | PairingStatus(p)
 }
 
 // PairingStatus is Incomplete if a log is assumed to be a copy of others, but has no batch in common with any.

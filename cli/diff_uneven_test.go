@@ -1,0 +1,15 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"kafsck/internal/testing/fixture"
+)
+
+func TestDiffExitsWithOneIfACrashHasLeftReplicasUneven(t *testing.T) {
+	dir := fixture.Unpack(t, "recovery-power-loss/power")
+	if text := runWith(t, []int{1}, "diff", "--topic", "orders", dir); !strings.HasPrefix(text, "UNEVEN") {
+		t.Errorf("want the headline UNEVEN:\n%s", text)
+	}
+}
