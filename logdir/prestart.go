@@ -39,6 +39,13 @@ type PrestartFile struct {
 	Ends   *bundle.Ends
 	// Logs is empty for a file of another cluster.
 	Logs []*PrestartLog
+
+	hostPath string // on its broker, if only a bundle describes the file
+}
+
+// PathOf returns the PATH under which kafsck reads the kept end of a partition as a directory of its own.
+func (f *PrestartFile) PathOf(partition string) string {
+	return f.hostPath + "/" + partition
 }
 
 // PrestartLog is one log of such a file.
@@ -89,7 +96,7 @@ func (d *LogDir) addCollectedPrestartFiles() {
 		return
 	}
 	for described := range lists.Pointers(d.Collected.PrestartFiles) {
-		f := &PrestartFile{Path: joinShown(d.Path, described.Name), Ends: &described.Ends}
+		f := &PrestartFile{Path: joinShown(d.Path, described.Name), Ends: &described.Ends, hostPath: path.Join(d.Origin(), described.Name)}
 		for _, l := range described.Logs {
 			f.Logs = append(f.Logs, &PrestartLog{LogEnd: l})
 		}
@@ -137,7 +144,7 @@ func (d *discovery) attach(f prestartFile) {
 		d.fail(f.shown, errors.New("it only has the ends of logs from before a start; give the log directories or the bundle of the same broker too"))
 		return
 	}
-	file := &PrestartFile{Path: f.shown, Owner: f.owner, Bundle: f.Bundle, Ends: f.Ends}
+	file := &PrestartFile{Path: f.shown, Owner: f.owner, Bundle: f.Bundle, Ends: f.Ends, hostPath: cmp.Or(f.Bundle.Path, f.shown)}
 	home.PrestartFiles = append(home.PrestartFiles, file)
 	b := home.Broker
 	if cluster, _, _ := strings.Cut(f.Ends.Node, "/"); !sameCluster(identity{clusterID: cluster}, identity{clusterID: b.ClusterID}) {
@@ -180,7 +187,7 @@ func (d *discovery) attach(f prestartFile) {
 	}
 	if len(gone) > 0 {
 		d.note(NotePrestart, []string{f.shown}, "the records of %s in %q were not read, because the inputs have no such directory of broker %s; to read them, give a PATH such as %q",
-			words.Few(gone, 3), f.shown, b, f.shown+"/"+gone[0])
+			words.Few(gone, 3), f.shown, b, file.PathOf(gone[0]))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/knownfile"
@@ -71,7 +72,8 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, fi
 		now := keptend.Compare(context.Background(), l)
 		state := history.WhyItStays(file.Ends, l.LogEnd, now)
 		gone := keptend.LossOf(l.LogEnd, now)
-		if now == nil && state > keptend.Truncated && gone == nil {
+		lacksLog := now == nil && gone == nil
+		if lacksLog && state > keptend.Truncated {
 			gone = history.LossToLeader(file.Ends, l.LogEnd, cl.Broker)
 			// After clean elections, a tail above the high watermark was never committed.
 			if gone != nil && (gone.Committed || state != keptend.Unflushed) {
@@ -85,7 +87,7 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, fi
 			f := finding.Finding{Code: finding.TruncatedAtStart, Severity: finding.Warning, Count: 1,
 				At:      check.Subject{Partition: l.Partition, TopicID: l.TopicID, Broker: broker}.At(file.Path),
 				Summary: "broker " + broker + " has truncated " + words.Offsets(gone.From, gone.To) + ", which kafsck prestart kept before its start",
-				Next:    "The log no longer has these offsets, so kafsck export --lost does not find them. Give kafsck export the PATH FILE/" + l.Partition + " before you delete the file."}
+				Next:    howToSave(file.PathOf(l.Partition), lacksLog)}
 			if gone.Committed {
 				f.Severity = finding.Loss
 			} else if cl.State == nil && l.HighWatermark != nil { // as in ReportTruncated
@@ -97,6 +99,14 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, fi
 		}
 	}
 	return waiting, lost
+}
+
+// howToSave advises on lost records that the search for losses does not reach. Either the broker lacks the log, or all
+// logs now start after those offsets.
+func howToSave(keptEnd string, lacksLog bool) string {
+	how := words.If(lacksLog, "Run it with the further PATH ", "Run kafsck export without --lost on the PATH ")
+	return "Only this file has those records, and kafsck export --lost does not find them by itself. " + how + visible.Command(keptEnd) +
+		". Once that export has them, move the file out of the log directory."
 }
 
 func describeWaiting(f *finding.Finding, waiting map[keptend.State][]string) {
