@@ -147,7 +147,7 @@ func (a *account) markExpired(losses []model.Loss) {
 		next := slices.IndexFunc(losses, func(l model.Loss) bool { return l.Counts() && l.From != nil && *l.From >= gap.To })
 		if next >= 0 {
 			losses[next].UncountedFrom = new(gap.From)
-			losses[next].Uncounted = fmt.Sprintf("%s: retention has removed those segments, or they were not copied", words.Offsets(gap.From, gap.To))
+			losses[next].Uncounted = fmt.Sprintf("%s: retention or a request has deleted them, or their segments were not copied", words.Offsets(gap.From, gap.To))
 		}
 	}
 }

@@ -200,6 +200,8 @@ func (c *Case) allClear() string {
 	case c.LossOnly || c.Known.Any() || s.By[Compared] == 0:
 		text += c.exceptions()
 	case len(c.Stalls) > 0: // the lag is not normal
+	case s.Lagging && s.UnknownIdentity > 0: // nothing shows which copy is the leader's
+		text += "; one copy is shorter, which is normal only for a follower. Name the leader's copy with --leader"
 	default:
 		text += ", and the replicas agree" + cmp.Or(c.exceptions(), words.When(s.Lagging, ", apart from normal follower lag"))
 	}

@@ -143,7 +143,7 @@ func describeUndetermined(p *epochfile.EpochPlan) string {
 	if len(ranges) == 0 {
 		return ""
 	}
-	return "it may be incomplete: no batch is left at " + words.Few(ranges, 4) + ", so the epochs there are unknown without another replica's checkpoint"
+	return "it may be incomplete: no batch is left at " + words.Few(ranges, 4) + ", so the epochs there are unknown without another replica's checkpoint; kafsck repair plan on all brokers uses those"
 }
 
 // formatEpochs lists epochs with their start offsets, leaving out the middle of a long list.
