@@ -79,7 +79,7 @@ func TestViewsOfABusyClusterAddUp(t *testing.T) {
 	}
 	for _, partition := range []string{"orders-0", "ledger-0", "state-0"} { // plain, transactional and compacted
 		loss := ask("loss", "--partition", partition)
-		if sumOf(t, loss, `\d, ([\d,]+) records`) != sumOf(t, loss, `LOST ([\d,]+) committed`) {
+		if sumOf(t, loss, `\d, ([\d,]+) records`) != sumOf(t, loss, `LOST (?:at least )?([\d,]+) committed`) {
 			t.Errorf("the holders' records do not add up:\n%s", loss)
 		}
 		for _, text := range []string{loss, ask("diff", "--partition", partition)} {

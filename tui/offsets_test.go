@@ -48,6 +48,7 @@ func offsetsInJSON(t *testing.T, dir string) map[string]*lostOffsets {
 		var l struct {
 			Partition, Committed string
 			From, To             *int64
+			UncountedFrom        *int64
 			Records              int64
 		}
 		if err := json.Unmarshal([]byte(line), &l); err != nil {
@@ -56,6 +57,7 @@ func offsetsInJSON(t *testing.T, dir string) map[string]*lostOffsets {
 		if l.Committed == "no" {
 			continue
 		}
+		l.From = cmp.Or(l.UncountedFrom, l.From) // the views begin at the fork
 		x := cmp.Or(all[l.Partition], new(lostOffsets))
 		all[l.Partition] = x
 		x.records += l.Records
