@@ -74,12 +74,12 @@ var pinnedEndings = map[uint64]string{
 	129: "closed [keep-stopped keep elect format start copy inspect close]",
 	142: "limit: it creates no topic [keep-stopped keep add-input inspect copy stop plan repair save start restore restart-clients close create-topic]",
 	148: "closed [keep-stopped keep add-input plan repair inspect start copy save restore restart-clients close]",
-	// These stop all brokers for a blocked producer, meet a later fault, or end with warnings or a patch that fails.
+	// These stop all brokers for a blocked producer, meet a later fault, end with warnings, or leave a gap before a last batch.
 	20:  "closed [keep-stopped keep add-input inspect start copy save restore stop plan repair elect restart-clients close]",
 	264: "closed [keep-stopped keep stop copy inspect plan repair elect save start restore restart-clients close manual]",
 	283: "closed [keep-stopped keep plan start copy inspect stop repair save restore close manual]",
 	375: "closed [setting keep save inspect close]",
-	545: "decision: The result would not [keep-stopped keep add-input inspect stop copy plan repair]",
+	545: "closed [keep-stopped keep add-input inspect stop copy plan repair elect manual save start restore restart-clients close]",
 	// These start a broker unasked although it was stated to be stopped, or need records before a plan on incomplete inputs.
 	218: "closed [keep-stopped keep add-input plan repair inspect save start format copy restore close stop]",
 	504: "closed [keep-stopped keep add-input inspect stop copy plan repair save start restore restart-clients close]",
