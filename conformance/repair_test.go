@@ -488,12 +488,4 @@ var knownDifferences = map[string]string{
 	"old-formats/stage4-2.4.1-format-2 broker-4 siblings life_compact-0": "[[3 720]] → [[3 900]]",
 	"old-formats/stage5-2.8.2 broker-4 alone life_compact-0":             "[[3 720]] → [[3 900]]",
 	"old-formats/stage5-2.8.2 broker-4 siblings life_compact-0":          "[[3 720]] → [[3 900]]",
-	"tiered/stage1-killed broker-3 alone tier-expire-0":                  "[[0 34] [2 51] [4 90]] → [[4 120]]",
-	"tiered/stage1-killed broker-3 alone tier-keep-0":                    "[[0 0] [2 61] [4 105]] → [[4 140]]",
-	"tiered/stage1-killed broker-3 siblings tier-expire-0":               "[[0 34] [2 51] [4 90]] → [[4 120]]",
-	"tiered/stage1-killed broker-3 siblings tier-keep-0":                 "[[0 0] [2 61] [4 105]] → [[4 140]]",
-	"tiered/stage2-clean broker-3 alone tier-expire-0":                   "[[2 65] [4 90] [6 122]] → []",
-	"tiered/stage2-clean broker-3 alone tier-keep-0":                     "[[0 0] [2 61] [4 105] [6 145]] → []",
-	"tiered/stage2-clean broker-3 siblings tier-expire-0":                "[[2 65] [4 90] [6 122]] → []",
-	"tiered/stage2-clean broker-3 siblings tier-keep-0":                  "[[0 0] [2 61] [4 105] [6 145]] → []",
 }
