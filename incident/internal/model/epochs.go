@@ -151,7 +151,7 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 	in := epoch.Comparison{
 		Batches: l.Lineage, HasLegacy: l.HasLegacy, File: l.Checkpoint, FileAbsent: l.Partition.EpochsFile == nil, Loaded: l.Loaded,
 		LogStart: p.LatestLogStart(c), LogEnd: l.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1,
-		Compacted: p.Compacted() || l.Sparse, Rebuilt: check.RebuildsEpochs(l),
+		Compacted: p.CompactedAt(l.LogStartOffset) || l.Sparse, Rebuilt: check.RebuildsEpochs(l),
 		Live: c.State == replica.Live || c.State == replica.Future,
 	}
 	switch f, parsed := l.Partition.EpochsFile, l.Partition.Epochs; {
