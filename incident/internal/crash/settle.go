@@ -81,14 +81,19 @@ func (j judge) blame(l *model.Loss) {
 	}
 }
 
-// absentMembers returns the crashed brokers whose disks are not among the inputs.
-func (j judge) absentMembers(c *model.Crash) (ids []int32) {
+// absentMembers returns the brokers that were in sync until a crash, and whose disks are not among the inputs. A leader
+// that shuts down can hand over to a follower which is dead already, so it need not be among the crashed ones.
+func (j judge) absentMembers(c *model.Crash) []int32 {
+	var ids []int32
 	for _, p := range c.Processes {
-		if j.cluster.Broker(p.Broker) == nil && !slices.Contains(j.cluster.Dead, p.Broker) {
-			ids = append(ids, p.Broker)
+		ids = append(ids, p.Broker)
+	}
+	for i := len(j.Changes) - 1; i > 0 && c.Recorded && j.Changes[i].TimeMs >= c.TimeMs-noticedMs; i-- {
+		if former := j.Changes[i-1].Leader; slices.Contains(j.Changes[i].Replicas, former) {
+			ids = append(ids, former)
 		}
 	}
-	return ids
+	return lists.Without(lists.Distinct(ids), func(id int32) bool { return j.cluster.Broker(id) != nil || slices.Contains(j.cluster.Dead, id) })
 }
 
 // replacedByElection reports whether a replica that was out of sync took over after the crash, and

@@ -3,6 +3,7 @@ package loss
 import (
 	"slices"
 
+	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 )
@@ -44,4 +45,21 @@ func nameAbsentReplicas(p *model.Partition, leader *model.Copy, losses []model.L
 			l.MayHaveMore = absent
 		}
 	}
+}
+
+// withoutEndsOnAbsent turns the traces after the end of the longest log into undetermined offsets, if a replica that Kafka may
+// elect is not among the inputs. A follower lost its end in a power cut and left the ISR, and the leader stopped later.
+func withoutEndsOnAbsent(p *model.Partition, longest *model.Copy, traces []model.Loss) []model.Loss {
+	isAbsent := func(id int32) bool { return p.Cluster.Broker(id) == nil && !slices.Contains(p.Cluster.Dead, id) }
+	// After a crash, such a trace names the disks to ask for.
+	if p.PendingCrash() != nil || !slices.ContainsFunc(p.Ruling.Eligible, isAbsent) {
+		return traces
+	}
+	return slices.DeleteFunc(traces, func(l model.Loss) bool {
+		if *l.From < longest.Log.LogEndOffset {
+			return false
+		}
+		compare.AddUndetermined(p, longest, *l.From, *l.To, "an in-sync replica that is not among the inputs may have these offsets")
+		return true
+	})
 }

@@ -88,7 +88,7 @@ func (j *Finder) find() error {
 		if err != nil {
 			return err
 		}
-		a.addUnheld(append(gone, beforeStarts...)...)
+		a.addUnheld(withoutEndsOnAbsent(p, model.Longest(live), append(gone, beforeStarts...))...)
 		a.addReported(j.unflushedEnd(live[0])...)
 		a.addReported(earlierElectionTraces(p)...)
 	}
