@@ -93,7 +93,7 @@ func (j judge) absentMembers(c *model.Crash) []int32 {
 			ids = append(ids, former)
 		}
 	}
-	return lists.Without(lists.Distinct(ids), func(id int32) bool { return j.cluster.Broker(id) != nil || slices.Contains(j.cluster.Dead, id) })
+	return lists.Without(lists.Distinct(ids), func(id int32) bool { return !j.cluster.IsAbsent(id) })
 }
 
 // replacedByElection reports whether a replica that was out of sync took over after the crash, and

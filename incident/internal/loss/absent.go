@@ -50,9 +50,8 @@ func nameAbsentReplicas(p *model.Partition, leader *model.Copy, losses []model.L
 // withoutEndsOnAbsent turns the traces after the end of the longest log into undetermined offsets, if a replica that Kafka may
 // elect is not among the inputs. A follower lost its end in a power cut and left the ISR, and the leader stopped later.
 func withoutEndsOnAbsent(p *model.Partition, longest *model.Copy, traces []model.Loss) []model.Loss {
-	isAbsent := func(id int32) bool { return p.Cluster.Broker(id) == nil && !slices.Contains(p.Cluster.Dead, id) }
 	// After a crash, such a trace names the disks to ask for.
-	if p.PendingCrash() != nil || !slices.ContainsFunc(p.Ruling.Eligible, isAbsent) {
+	if p.PendingCrash() != nil || !slices.ContainsFunc(p.Ruling.Eligible, p.Cluster.IsAbsent) {
 		return traces
 	}
 	return slices.DeleteFunc(traces, func(l model.Loss) bool {

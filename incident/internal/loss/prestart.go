@@ -48,7 +48,7 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 		}
 		from := max(model.StartOrLogEnd(log, e+1), startOnBroker(p, log))
 		// The cleaner may have emptied the offsets between the base of a segment and its first batch.
-		to := max(segmentBase(c, start), 0)
+		to := max(model.SegmentBase(c.Log, start), 0)
 		keepsMore := func(other *model.Copy) bool {
 			isKept := other.State == replica.Prestart && other.Broker == c.Broker && other.Readable()
 			return isKept && hasHistoryIn(other, e, to-1, to)
@@ -73,16 +73,6 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 		traces = append(traces, t)
 	}
 	return traces
-}
-
-// segmentBase returns the base offset of the segment in which a copy has an offset.
-func segmentBase(c *model.Copy, offset int64) (base int64) {
-	for _, s := range c.Log.Segments {
-		if s.BaseOffset <= offset {
-			base = s.BaseOffset
-		}
-	}
-	return base
 }
 
 // hasHistoryIn reports whether a copy has batches of epoch e or an earlier one in [from, to). The .deleted files of a

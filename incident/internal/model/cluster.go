@@ -139,6 +139,11 @@ func (cl *Cluster) Broker(id int32) *logdir.Broker {
 	return nil
 }
 
+// IsAbsent reports whether a node's disks are not among the inputs, and have not been declared dead.
+func (cl *Cluster) IsAbsent(id int32) bool {
+	return cl.Broker(id) == nil && !slices.Contains(cl.Dead, id)
+}
+
 // LacksAnyOf reports whether one of the nodes is not among the inputs.
 func LacksAnyOf(cl *Cluster, ids []int32) bool {
 	return slices.ContainsFunc(ids, func(id int32) bool { return cl.Broker(id) == nil })

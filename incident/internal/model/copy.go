@@ -158,6 +158,16 @@ func StartOrLogEnd(c *Copy, e int32) int64 {
 	return c.Log.LogEndOffset
 }
 
+// SegmentBase returns the base offset of the last segment that begins at or below an offset, or 0.
+func SegmentBase(l *replica.Log, offset int64) (base int64) {
+	for _, s := range l.Segments {
+		if s.BaseOffset <= offset {
+			base = s.BaseOffset
+		}
+	}
+	return base
+}
+
 // UnreadableKinds are the anomalies that make bytes of a log unreadable, so that any records in them are lost.
 var UnreadableKinds = []replica.AnomalyKind{replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole}
 

@@ -177,13 +177,11 @@ func (p *Partition) AwaitsStart(l *Loss) bool {
 }
 
 // unflushedFrom returns the base offset of the first segment that a broker rereads when it starts after a crash.
-func unflushedFrom(l *replica.Log) (base int64) {
-	for _, s := range l.Segments {
-		if l.RecoveryPoint != nil && s.BaseOffset <= *l.RecoveryPoint {
-			base = s.BaseOffset
-		}
+func unflushedFrom(l *replica.Log) int64 {
+	if l.RecoveryPoint == nil {
+		return 0
 	}
-	return base
+	return SegmentBase(l, *l.RecoveryPoint)
 }
 
 // LostSoFar returns the losses that have already happened. It leaves out those that will happen

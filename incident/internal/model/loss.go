@@ -216,9 +216,8 @@ func AbsentHolders(p *Partition, elected *kraft.Change) (out []int32) {
 		return nil
 	}
 	ask := func(id int32) {
-		here := p.Cluster.Broker(id) != nil || slices.Contains(p.Cluster.Dead, id)
 		followed := slices.ContainsFunc(p.Changes[i:], func(c kraft.Change) bool { return slices.Contains(c.ISR, id) })
-		if id >= 0 && !here && !followed {
+		if id >= 0 && p.Cluster.IsAbsent(id) && !followed {
 			out = lists.AppendNew(out, id)
 		}
 	}

@@ -82,8 +82,7 @@ func (cl *Cluster) AddGonePartitions(patterns []string) {
 		name := fmt.Sprintf("%s-%d", t.Name, id.Partition)
 		last := lists.Last(p.Changes)
 		// A broker that is not among the inputs may still have the directory, unless its disks are dead.
-		isUnseen := func(b int32) bool { return cl.Broker(b) == nil && !slices.Contains(cl.Dead, b) }
-		if present[name] || !matchesAny(patterns, name) || slices.ContainsFunc(last.Replicas, isUnseen) {
+		if present[name] || !matchesAny(patterns, name) || slices.ContainsFunc(last.Replicas, cl.IsAbsent) {
 			continue
 		}
 		loss := &DiskLoss{Last: &p.Changes[0], NextEpoch: -1, AllDead: true}

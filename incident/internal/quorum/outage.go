@@ -62,7 +62,7 @@ func unseenNodes(cl *model.Cluster) []int32 {
 			}
 		}
 	}
-	return lists.Without(lists.Distinct(nodes), func(id int32) bool { return cl.Broker(id) != nil || slices.Contains(cl.Dead, id) })
+	return lists.Without(lists.Distinct(nodes), func(id int32) bool { return !cl.IsAbsent(id) })
 }
 
 // findOutage returns nil if the quorum may be able to start with its metadata, or if one node's own files are all that is

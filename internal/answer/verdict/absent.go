@@ -81,6 +81,6 @@ func AbsentBrokers(p *incident.Partition) []int32 {
 	}
 	return slices.DeleteFunc(slices.Clone(p.Changes[len(p.Changes)-1].Replicas), func(id int32) bool {
 		_, relabelled := p.Cluster.Relabelled[id]
-		return relabelled || p.Cluster.Broker(id) != nil || slices.Contains(p.Cluster.Dead, id)
+		return relabelled || !p.Cluster.IsAbsent(id)
 	})
 }
