@@ -62,7 +62,8 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	restarted := true
 	doubt := ""
 	for _, e := range events {
-		if single += e.Single; e.Single > 0 {
+		single += e.FirstSingle
+		if e.Single > 0 {
 			if e.MayBeSnapshot() {
 				doubt = ", unless this is a snapshot of a volume in use"
 			}
@@ -70,10 +71,12 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 			brokers = append(brokers, e.Brokers()...)
 			names = append(names, e.SingleNames...)
 		}
-		for by, n := range e.Settled {
+		for by, n := range e.FirstSettled {
 			settled[by] += n
 		}
 	}
+	slices.Sort(names)
+	names = slices.Compact(names)
 	if names = names[:min(len(names), 3)]; single > len(names) {
 		names = append(names, words.Count(single-len(names), "more partition", "more partitions"))
 	}

@@ -24,6 +24,9 @@ type CrashEvent struct {
 	// Settled counts the partitions for which evidence shows what the crash lost. The key is the
 	// kind of evidence; see incident.Crash.SettledBy.
 	Settled map[string]int
+	// FirstSingle and FirstSettled count a partition only at its first such crash, so they can be added up over events.
+	FirstSingle  int
+	FirstSettled map[string]int
 }
 
 // MayBeSnapshot reports whether the crash is inferred from a free lock, which a snapshot of a volume has too.
@@ -51,15 +54,24 @@ func (cs *Crashes) Add(cluster *incident.Cluster, topic, partition string, crash
 	for i := range crashes {
 		c := &crashes[i]
 		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored,
-			AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete, NoticedLate: c.NoticedLate, Topics: map[string]int{}, Settled: map[string]int{}}
+			AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete, NoticedLate: c.NoticedLate, Topics: map[string]int{}, Settled: map[string]int{}, FirstSettled: map[string]int{}}
+		isFirst := !slices.ContainsFunc(crashes[:i], func(earlier incident.Crash) bool {
+			return !earlier.Open() && earlier.SettledBy == c.SettledBy
+		})
 		switch {
 		case c.Open():
 			e.Open, e.Topics[topic] = 1, 1
 		case c.SettledBy != "":
 			e.Settled[c.SettledBy] = 1
+			if isFirst {
+				e.FirstSettled[c.SettledBy] = 1
+			}
 		default:
 			e.Single = 1
 			e.SingleNames = []string{partition}
+			if isFirst {
+				e.FirstSingle = 1
+			}
 		}
 		// Build a new list rather than change the old one, which a Snapshot may be reading.
 		var rest []CrashEvent
@@ -83,13 +95,17 @@ func (e *CrashEvent) merge(o *CrashEvent) {
 	e.AcksComplete, e.MaybeRestored = e.AcksComplete || o.AcksComplete, e.MaybeRestored || o.MaybeRestored
 	e.NoticedLate = e.NoticedLate || o.NoticedLate
 	e.Open, e.Single = e.Open+o.Open, e.Single+o.Single
-	names := slices.Sorted(slices.Values(slices.Concat(e.SingleNames, o.SingleNames)))
+	e.FirstSingle += o.FirstSingle
+	names := slices.Compact(slices.Sorted(slices.Values(slices.Concat(e.SingleNames, o.SingleNames))))
 	e.SingleNames = names[:min(len(names), 3)]
 	for topic, n := range o.Topics {
 		e.Topics[topic] += n
 	}
 	for by, n := range o.Settled {
 		e.Settled[by] += n
+	}
+	for by, n := range o.FirstSettled {
+		e.FirstSettled[by] += n
 	}
 }
 
