@@ -50,6 +50,11 @@ func (c *Condition) Lacks(k *Kind) string { return c.lacks[k] }
 // OfBatch reports whether the condition has the same result for all records of a batch.
 func (c *Condition) OfBatch() bool { return c.batch }
 
+// NeedsTransactions reports whether the condition uses transactionState, which only the rest of the log can give.
+func (c *Condition) NeedsTransactions() bool {
+	return slices.ContainsFunc(c.slots, func(s slot) bool { return s.field[Record] != nil && s.field[Record].Name == transactionState })
+}
+
 // ComparesTime reports whether the condition compares a timestamp, which a line of that kind may lack.
 func (c *Condition) ComparesTime(k *Kind) bool {
 	return slices.ContainsFunc(c.slots, func(s slot) bool { return s.field[k] != nil && s.field[k].Type == Time && c.usesValue(s) })

@@ -147,6 +147,8 @@ var damageField = strMaybe("damage", "a description of the damage; nil if there 
 
 var recordTime = when("timestamp", "", func(l *Line) int64 { return l.Record.Timestamp })
 
+const transactionState = "transactionState"
+
 var recordFields = slices.Concat(decodedFields, []Field{
 	num("offset", "", func(l *Line) int64 { return l.Record.Offset }),
 	sizeOf("keySize", recordKey),
@@ -169,6 +171,8 @@ var recordFields = slices.Concat(decodedFields, []Field{
 		}
 		return int64(l.Control.CoordinatorEpoch), true
 	}),
+	renamed("(grep, export, or a condition that uses it)", str(transactionState, "none, committed, aborted, open, hanging or unknown; a marker has the outcome that it gives",
+		func(l *Line) string { return l.Transaction })),
 	document("metadata", "for __cluster_metadata: metadata.type, metadata.version, metadata.data.…", func(l *Line) json.Marshaler { return l.Metadata }),
 	document("decoded", "for internal topics: decoded.…", func(l *Line) json.Marshaler { return l.Decoded }),
 	strMaybe("undecoded", "why the field \"metadata\", \"decoded\" or \"controlType\" is missing", func(l *Line) string { return l.Why }),

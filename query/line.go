@@ -31,6 +31,8 @@ type Line struct {
 	Readable         readable.Record // the text that they have without a schema
 	// ShowsDecoded makes key and value stand for Schema instead of the stored bytes.
 	ShowsDecoded bool
+	// Transaction is the value of transactionState. It need only be set if Condition.NeedsTransactions.
+	Transaction string
 
 	IndexKind  string // IndexFile: index, timeindex, txnindex
 	Index      segment.IndexShape

@@ -20,8 +20,9 @@ type Result struct {
 	// Err says why the rest of the batch cannot be decoded.
 	Err error
 
-	badMessage bool   // a message inside a compressed one has a wrong CRC
-	payload    []byte // the decompressed records; nil if they were not kept
+	badMessage  bool   // a message inside a compressed one has a wrong CRC
+	needsLookup bool   // a worker has met a record whose transaction the condition asks about
+	payload     []byte // the decompressed records; nil if they were not kept
 }
 
 // Part is a frame with its result. It is valid until the next one is requested. The frame may lack its Raw if the
@@ -82,6 +83,8 @@ type Matcher struct {
 	searchesKey, searchesValue bool
 	whereSearches              bool // the condition is among the reasons for those
 	comparesTime               bool // the condition does
+	needsTransactions          bool
+	isWorker                   bool // it runs beside the goroutine that reads the results
 
 	// These are reused, to avoid allocations for each record.
 	part    Part
@@ -99,6 +102,7 @@ func (s *Search) newMatcher(limit int64) *Matcher {
 	if where := s.query.Where; where != nil {
 		m.where = where.Matcher()
 		m.needsSchemas = where.NeedsSchemas()
+		m.needsTransactions = where.NeedsTransactions()
 		m.readsShown = where.ReadsKeyOrValue()
 		m.comparesTime = where.ComparesTime(query.Record) || where.ComparesTime(query.LegacyRecord)
 		key, value := where.SearchesText()
@@ -194,6 +198,9 @@ func (m *Matcher) eachRecord(log *Log, p *Part, hasLiterals, mayDecode bool) {
 		mayMatch := hasLiterals && (p.payload == nil || m.filter.accepts(p.payload[r.Pos:r.Pos+r.Len]))
 		if (mayMatch || mayDecode) && m.test(log, r, mayMatch, &p.Doubts) {
 			p.Hits = append(p.Hits, index)
+		}
+		if p.needsLookup {
+			return
 		}
 	}
 }

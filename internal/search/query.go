@@ -7,6 +7,7 @@ import (
 	"kafsck/internal/base/pattern"
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/records"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internaltopic"
 	"kafsck/query"
 )
@@ -88,6 +89,9 @@ type Log struct {
 	// Describes, if set, lets one of Kafka's own records satisfy Query.Pattern or Query.Keys by the way in which the caller
 	// shows it. It is called from several goroutines.
 	Describes func(*records.Record) bool
+	// TransactionOf, if set, gives the state of a transactional record to a condition that uses it. It is called only from the
+	// goroutine that reads the results.
+	TransactionOf func(*records.Record) visibility.TransactionState
 
 	Offsets, Times, Epochs Range
 }

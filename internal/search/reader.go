@@ -37,7 +37,9 @@ func New(q Query) *Search {
 	s := &Search{query: q, filter: q.filter(), chunkBytes: chunkBytes}
 	s.workers = make(chan *worker, min(budget.Jobs(), budget.Scale(maxWorkers)))
 	for range cap(s.workers) {
-		s.workers <- &worker{matcher: s.newMatcher(maxDecompressed)}
+		m := s.newMatcher(maxDecompressed)
+		m.isWorker = true
+		s.workers <- &worker{matcher: m}
 	}
 	return s
 }

@@ -78,7 +78,14 @@ func (m *Matcher) test(log *Log, r *records.Record, hasLiterals bool, doubts *Do
 		m.describe(log)
 		cause = cmp.Or(cause, registry.Cause(m.query.Where.UndecodableCause(&m.line)))
 		failedBefore := m.where.Failed
+		asksTransaction := matches && m.needsTransactions
+		if asksTransaction {
+			m.line.Transaction = string(m.transactionOf(log, r))
+		}
 		matches = matches && m.where.Match(&m.line)
+		if asksTransaction && !matches && m.dependsOnOutcome() {
+			cause = causeNoOutcome
+		}
 		lacksText = lacksText || (m.whereSearches && !matches)
 		if m.where.Failed > failedBefore {
 			cause = causeFailed

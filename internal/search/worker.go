@@ -120,7 +120,7 @@ func (w *worker) test(c *chunk) (isQuiet bool) {
 	f.Claimed = f.Len
 	f.Raw = f.Batch.Raw
 	p := w.matcher.Frame(&c.source.file.Log, f)
-	if errors.Is(p.Err, batch.ErrTooLarge) {
+	if p.needsLookup || errors.Is(p.Err, batch.ErrTooLarge) {
 		return false
 	}
 	c.add(p)

@@ -25,9 +25,8 @@ func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64
 	}
 	defer d.changed.Check(t.file)
 	defer l.flush(math.MaxInt64, false)
-	file := d.searchFile(t, d.schemas)
-	l.file = &LogFile{File: file, Dir: t.owner.dir, listing: d.listing}
-	d.openMarker(l.file)
+	l.file = d.markedFile(ctx, t)
+	file := l.file.File
 	gaps := search.NewGaps(file, l.addGap)
 	defer gaps.End()
 	start, seeks := d.startOf(ctx, t, size)

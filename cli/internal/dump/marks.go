@@ -19,6 +19,8 @@ type Marker struct {
 	inputs      *Inputs
 	incidents   map[*logdir.Case]*incident.Incident
 	directories map[*logdir.Case]map[input.PartitionID][]*logdir.Partition
+	// judges tell hanging transactions from open ones. It is nil unless a condition can ask for that, because they read more.
+	judges map[*logdir.Case]*incident.TransactionJudge
 
 	// These belong to the log of the last record.
 	log        input.PartitionID
@@ -34,11 +36,19 @@ type holder struct {
 	isLeader bool
 }
 
-// NewMarker returns a Marker for the files of in.
-func NewMarker(in *Inputs) *Marker {
+// NewMarker returns a Marker for the files of in. where may be nil.
+func NewMarker(in *Inputs, where *RecordFilter) *Marker {
 	m := &Marker{inputs: in, incidents: map[*logdir.Case]*incident.Incident{}, directories: map[*logdir.Case]map[input.PartitionID][]*logdir.Partition{}}
+	if where.needsTransactions() {
+		m.judges = map[*logdir.Case]*incident.TransactionJudge{}
+	}
 	m.begin(input.PartitionID{})
 	return m
+}
+
+// Serve lets a search of a file ask what became of a transaction there.
+func (m *Marker) Serve(ctx context.Context, file *LogFile) {
+	file.TransactionOf = func(r *records.Record) visibility.TransactionState { return m.FactsOf(ctx, r, file).Transaction }
 }
 
 // Close closes the files that the last lookups have opened.
@@ -135,7 +145,7 @@ func (m *Marker) holderOf(ctx context.Context, file *LogFile) *holder {
 			if file.BelongsTo(c.Log) {
 				served := m.servedFor(ctx, p, file)
 				if m.lookups[c.Log] == nil {
-					m.lookups[c.Log] = visibility.NewLookup(c.Log, served, nil, p.Compacted() || c.Log.Sparse)
+					m.lookups[c.Log] = visibility.NewLookup(c.Log, served, m.hangingIn(ctx, file, p, c), p.Compacted() || c.Log.Sparse)
 				}
 				found = &holder{lookup: m.lookups[c.Log], isLeader: c.Log == served.Leader}
 			}
@@ -143,6 +153,17 @@ func (m *Marker) holderOf(ctx context.Context, file *LogFile) *holder {
 	}
 	m.holders[file] = found
 	return found
+}
+
+func (m *Marker) hangingIn(ctx context.Context, file *LogFile, p *incident.Partition, c *incident.Copy) func(producer, first int64) bool {
+	if m.judges == nil {
+		return nil
+	}
+	inputs := m.inputs.CaseOf(file)
+	if m.judges[inputs] == nil {
+		m.judges[inputs] = m.incidents[inputs].TransactionJudge(incident.TransactionOptions{})
+	}
+	return m.judges[inputs].HangingIn(ctx, p, c)
 }
 
 // servedFor returns the logs that consumers read now. For earlier evidence of an incident, those are in the newest.
@@ -165,7 +186,8 @@ func (m *Marker) partitionsIn(ctx context.Context, c *logdir.Case) []*incident.P
 		return partitions
 	}
 	if m.incidents[c] == nil {
-		m.incidents[c] = incident.Open(c, incident.Options{Quick: true, QuickIgnoresOpenTransactions: true, QuickSkipsCompacted: true})
+		judges := m.judges != nil
+		m.incidents[c] = incident.Open(c, incident.Options{Quick: true, Transactions: judges, QuickIgnoresOpenTransactions: !judges, QuickSkipsCompacted: true})
 	}
 	isCurrent := func(topic string, partition int32) bool { return topic == m.log.Topic && partition == m.log.Number }
 	m.partitions[c] = slices.Collect(m.incidents[c].Logs(ctx, isCurrent))

@@ -7,6 +7,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/logs/records"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internal/search"
 	"kafsck/query"
 	"kafsck/replica"
@@ -20,6 +21,9 @@ type exportedRecords struct {
 	matcher *search.Matcher
 	log     search.Log
 	record  records.Record
+	state   visibility.TransactionState
+	// transactionOf returns state.
+	transactionOf func(*records.Record) visibility.TransactionState
 }
 
 // NewRecordFilter compiles the expression, or returns nil if it is empty. values is how keys and values are printed.
@@ -32,6 +36,7 @@ func NewRecordFilter(expr Expression, values ValueFormat) (*RecordFilter, error)
 		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.Lacks(query.Record)).Hint("kafsck export --help-all lists all fields, with examples")
 	}
 	f.exported.matcher = f.search.Matcher()
+	f.exported.transactionOf = func(*records.Record) visibility.TransactionState { return f.exported.state }
 	return f, nil
 }
 
@@ -42,13 +47,16 @@ func (w *RecordFilter) Keeps(r *export.Record) bool {
 	}
 	x := &w.exported
 	x.log = w.logOfExport(r.Place, r.File)
+	x.state = r.State
 	x.record = records.Record{Record: *r.Origin.Record, Frame: r.Origin.Frame, Legacy: r.Origin.Legacy}
 	return x.matcher.Record(&x.log, &x.record, &w.doubts)
 }
 
 func (w *RecordFilter) logOfExport(p export.Place, file string) search.Log {
 	at := query.Place{Partition: p.Partition, TopicID: p.TopicID, Broker: p.Broker, BrokerKnown: p.Broker >= 0, File: file}
-	return w.schemas.logAt(at, decoderOf(parse.Topic(p.Partition)))
+	log := w.schemas.logAt(at, decoderOf(parse.Topic(p.Partition)))
+	log.TransactionOf = w.exported.transactionOf
+	return log
 }
 
 // SearchAhead lets the sources leave out the records that a search on all cores has ruled out, and adds their number to
@@ -79,3 +87,6 @@ func (w *RecordFilter) SearchAhead(ctx context.Context, sources []*export.Source
 	}
 	return reader.Close
 }
+
+// needsTransactions reports whether the condition uses transactionState.
+func (w *RecordFilter) needsTransactions() bool { return w != nil && w.NeedsTransactions() }

@@ -84,8 +84,10 @@ func (l *logDump) countUnjudged(f *segment.Frame) {
 func (l *logDump) record(ctx context.Context, r *records.Record) {
 	rec := &l.decoded
 	*rec = l.file.Decode(r, false, l.IsForPeople(l.App))
-	if !l.App.JSON { // each field of dump's JSON is a name in --where, which does not know these facts
+	if !l.App.JSON { // each field of dump's JSON is a name in --where, which does not know all these facts
 		rec.Mark(l.marker.FactsOf(ctx, r, l.file))
+	} else if l.where.needsTransactions() {
+		rec.Visibility.Transaction = l.file.TransactionState(rec, r)
 	}
 	l.printDeferredBatch()
 	s := &l.sum
@@ -109,16 +111,20 @@ func (l *logDump) record(ctx context.Context, r *records.Record) {
 	l.out.Record(rec)
 }
 
-// openMarker prepares the marks of a file's records. The files of one listing or one directory share what it reads.
-func (d *Dumper) openMarker(f *LogFile) {
+// markedFile describes a file, and prepares the marks of its records. The files of one listing or one directory share what
+// those read.
+func (d *Dumper) markedFile(ctx context.Context, t *target) *LogFile {
+	f := &LogFile{File: d.searchFile(t, d.schemas), Dir: t.owner.dir, listing: d.listing}
 	var dirs []string
 	if f.listing == nil && f.Dir != nil {
 		dirs = []string{f.Dir.HostPath}
 	}
 	if d.marker == nil || !slices.Equal(d.marker.inputs.fileDirs, dirs) {
 		d.closeMarker()
-		d.marker = NewMarker(&Inputs{App: d.App, Options: d.Options, Failed: d.failed, fileDirs: dirs})
+		d.marker = NewMarker(&Inputs{App: d.App, Options: d.Options, Failed: d.failed, fileDirs: dirs}, d.where)
 	}
+	d.marker.Serve(ctx, f)
+	return f
 }
 
 func (d *Dumper) closeMarker() {

@@ -65,7 +65,7 @@ func (d *Dumper) dumpFiles(ctx context.Context, targets []*target) {
 		return
 	}
 	if d.Last > 0 {
-		targets, d.window.skip = d.lastFiles(targets)
+		targets, d.window.skip = d.lastFiles(ctx, targets)
 	}
 	for _, t := range targets {
 		if d.stopped(ctx) || d.hasEnough() {
@@ -77,10 +77,10 @@ func (d *Dumper) dumpFiles(ctx context.Context, targets []*target) {
 
 // lastFiles returns the files that have the records of --last, and how many matching records precede those. A log can
 // only be read forwards, so these files are read twice.
-func (d *Dumper) lastFiles(targets []*target) (needed []*target, skip int64) {
+func (d *Dumper) lastFiles(ctx context.Context, targets []*target) (needed []*target, skip int64) {
 	var count int64
 	for i, t := range slices.Backward(targets) {
-		for p, err := range d.reader.Parts(d.searchFile(t, d.schemas)) {
+		for p, err := range d.reader.Parts(d.markedFile(ctx, t).File) {
 			if err != nil {
 				break // The second reading reports it.
 			}

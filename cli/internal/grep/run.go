@@ -92,9 +92,12 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 	}
 	in := dump.Inputs{App: a, Options: &opt.Options, Failed: g.failed}
 	defer in.Close()
-	g.marker = dump.NewMarker(&in)
+	g.marker = dump.NewMarker(&in, where)
 	defer g.marker.Close()
 	files, notes := g.findLogs(ctx, &in, paths, schemas)
+	for i := range files {
+		g.marker.Serve(ctx, &files[i])
+	}
 	logs := groupLogs(files)
 	if err := g.printMatches(ctx, search.New(q), logs); err != nil {
 		return err

@@ -2,7 +2,6 @@ package recordlist
 
 import (
 	"context"
-	"slices"
 
 	"kafsck/incident"
 	"kafsck/internal/logs/records"
@@ -76,25 +75,8 @@ func (s *source) lookUp(ctx context.Context, r *records.Record) (visibility.Fact
 		if err != nil {
 			return visibility.WithoutLog(r), err
 		}
-		s.lookup = visibility.NewLookup(c.Log, p.Served(), hangingIn(ctx, s.partition.inc, p, c), p.Compacted() || c.Log.Sparse)
+		hanging := s.partition.inc.TransactionJudge(incident.TransactionOptions{}).HangingIn(ctx, p, c)
+		s.lookup = visibility.NewLookup(c.Log, p.Served(), hanging, p.Compacted() || c.Log.Sparse)
 	}
 	return s.lookup.Of(ctx, r)
-}
-
-// hangingIn returns a test of whether an open transaction of a copy hangs.
-func hangingIn(ctx context.Context, inc *incident.Incident, p *incident.Partition, c *incident.Copy) func(producer, first int64) bool {
-	if c.Log.Txns == nil || len(c.Log.Txns.Open) == 0 {
-		return nil
-	}
-	var open []incident.OpenTransaction
-	for _, judged := range inc.TransactionJudge(incident.TransactionOptions{}).Judge(ctx, p).Copies {
-		if judged.Copy == c {
-			open = judged.Open
-		}
-	}
-	return func(producer, first int64) bool {
-		return slices.ContainsFunc(open, func(t incident.OpenTransaction) bool {
-			return t.Hanging && t.ProducerID == producer && t.First == first
-		})
-	}
 }

@@ -79,7 +79,7 @@ func searchTask(q Query, logs sources, partitions []*partition) ui.Task {
 		for _, log := range logs {
 			s.search(ctx, sources{log})
 		}
-		for _, copies := range s.plan(partitions, dirs) {
+		for _, copies := range s.plan(ctx, partitions, dirs) {
 			s.search(ctx, copies)
 		}
 		if ctx.Err() != nil {

@@ -6,13 +6,15 @@ import (
 	"slices"
 
 	"kafsck/internal/answer/record"
+	"kafsck/internal/logs/records"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internal/search"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
 
 // plan returns the copies of each partition, and announces their files to the reader.
-func (s *scan) plan(partitions []*partition, dirs map[*partition][]*logdir.Partition) (all []sources) {
+func (s *scan) plan(ctx context.Context, partitions []*partition, dirs map[*partition][]*logdir.Partition) (all []sources) {
 	index := 0
 	for _, p := range partitions {
 		copies, err := p.sources(dirs[p])
@@ -21,7 +23,7 @@ func (s *scan) plan(partitions []*partition, dirs map[*partition][]*logdir.Parti
 			c.index = index
 			index++
 			if !c.inBundle() {
-				s.reader.Plan(s.filesOf(c)...)
+				s.reader.Plan(s.filesOf(ctx, c)...)
 			}
 		}
 		all = append(all, copies)
@@ -30,8 +32,12 @@ func (s *scan) plan(partitions []*partition, dirs map[*partition][]*logdir.Parti
 }
 
 // filesOf describes each segment of a source.
-func (s *scan) filesOf(c *source) (files []*search.File) {
+func (s *scan) filesOf(ctx context.Context, c *source) (files []*search.File) {
 	log := searchLog(c, s.prepared, s.query.text)
+	log.TransactionOf = func(r *records.Record) visibility.TransactionState {
+		facts, _ := c.lookUp(ctx, r) // After a failure the outcome is unknown, which the search reports.
+		return facts.Transaction
+	}
 	for i, seg := range c.log.Segments {
 		log.At.File = seg.Log.Path
 		files = append(files, &search.File{Log: log, Content: seg.Log, BaseOffset: seg.BaseOffset, NextBaseOffset: -1})
@@ -44,7 +50,7 @@ func (s *scan) filesOf(c *source) (files []*search.File) {
 
 // read searches one source.
 func (s *scan) read(ctx context.Context, c *source) error {
-	files := s.filesOf(c)
+	files := s.filesOf(ctx, c)
 	w := &walker{source: c}
 	if c.inBundle() {
 		return s.readBundle(ctx, w, files)
