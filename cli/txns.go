@@ -71,7 +71,8 @@ func newTxnsCommand(a *console.App) *cobra.Command {
 markers that one replica has and another lacks. A transaction hangs if nothing will
 ever end it; read_committed consumers then stop at its first offset.
 Finished transactions are counted; --all lists them. After a loss, committed transactions
-that are visible only in part are listed with their records.
+that are visible only in part are listed with their records. So are those that ran into
+their timeout, as far as __transaction_state still has them.
 
 Include the brokers that hold __transaction_state among the PATHs: the coordinator's
 state distinguishes a hanging transaction from an open one, and gives its
@@ -133,7 +134,8 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 	var blocked []incident.BlockedProducer
 	judge := s.inc.TransactionJudge(incident.TransactionOptions{})
 	var tx *incident.Transactions // of the current partition
-	told := 0                     // failed reads of __transaction_state
+	var timedOut []incident.TimedOutTransaction
+	told := 0 // failed reads of __transaction_state
 	fail := func(p *incident.Partition, list ...logdir.PathError) {
 		for _, e := range list {
 			if !slices.ContainsFunc(p.Errors, func(x logdir.PathError) bool { return x.Error() == e.Error() }) {
@@ -145,6 +147,12 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 	bits := func(p *incident.Partition) verdict.Status {
 		tx = judge.Judge(ctx, p)
 		fail(p, tx.Errors...)
+		var failed []logdir.PathError
+		timedOut, failed = judge.TimedOut(ctx, p)
+		timedOut = lists.Filter(timedOut, func(x incident.TimedOutTransaction) bool {
+			return o.keeps(string(x.State), &x.Transaction, x.TransactionalID)
+		})
+		fail(p, failed...)
 		fail(p, judge.Errors()[told:]...)
 		told = len(judge.Errors())
 		if o.filtered() {
@@ -203,6 +211,7 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 					})
 				}
 			}
+			j.TimedOutTransactions(p, timedOut)
 			j.Transactions(p, tx)
 		},
 		text: func() (func(*incident.Partition), func() error) {
@@ -212,6 +221,7 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 				if o.finished() {
 					finished = finishedOf(tx, func(c *incident.Copy, f func(x *replica.Transaction, id string) bool) { each(p, c, f) })
 				}
+				t.AddTimedOut(p, timedOut)
 				t.Add(p, tx, finished)
 			}
 			return add, func() error {

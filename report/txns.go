@@ -41,6 +41,21 @@ type markerMissingLine struct {
 	EndedAt       *int64   `json:"endedAt"`
 }
 
+type timeoutLine struct {
+	subject
+	TransactionalID string  `json:"transactionalId"`
+	ProducerID      int64   `json:"producerId"`
+	ProducerEpoch   int16   `json:"producerEpoch"`
+	From            int64   `json:"from"`
+	To              int64   `json:"to"`
+	Records         int64   `json:"records"`
+	TimeoutMs       int32   `json:"timeoutMs"`
+	Since           *string `json:"since"`
+	SinceMs         *int64  `json:"sinceMs"`
+	MarkerTimestamp *string `json:"markerTimestamp"`
+	MarkerMs        *int64  `json:"markerTimestampMs"`
+}
+
 type markerConflictLine struct {
 	subject
 	Marker int64        `json:"marker"`
@@ -87,4 +102,15 @@ func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 // FinishedTransaction writes a transaction that a marker has ended.
 func (j *JSON) FinishedTransaction(p *incident.Partition, c *incident.Copy, x *replica.Transaction, transactionalID string) {
 	j.Line(jsonline.TransactionOf(p, c, x, transactionalID))
+}
+
+// TimedOutTransactions writes the transactions of a partition that ran into their timeout.
+func (j *JSON) TimedOutTransactions(p *incident.Partition, list []incident.TimedOutTransaction) {
+	for _, x := range list {
+		l := timeoutLine{subject: jsonline.AboutPartition("transaction-timeout", p), TransactionalID: x.TransactionalID, ProducerID: x.ProducerID,
+			ProducerEpoch: x.ProducerEpoch, From: x.First, To: x.Marker + 1, Records: x.Records, TimeoutMs: x.TimeoutMs}
+		l.Since, l.SinceMs = jsonline.Timestamp(x.StartMs)
+		l.MarkerTimestamp, l.MarkerMs = jsonline.Timestamp(x.MarkerMs)
+		j.Line(l)
+	}
 }

@@ -2,6 +2,7 @@ package topics
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -26,6 +27,7 @@ type Coordinator struct {
 	Rewound   bool
 	NewestMs  int64 // the time of the newest state, by the coordinators' clocks; -1 if there is none
 	producers map[int64]*producerStates
+	timeouts  map[abortKey]Timeout
 }
 
 // producerStates are the transactional states of one producer id.
@@ -104,7 +106,7 @@ func (c *Coordinators) read(ctx context.Context, t *Source) {
 
 // joinStates groups the states of the transactional ids by producer id.
 func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Cluster) *Coordinator {
-	w := &Coordinator{NewestMs: -1, producers: map[int64]*producerStates{}}
+	w := &Coordinator{NewestMs: -1, producers: map[int64]*producerStates{}, timeouts: map[abortKey]Timeout{}}
 	read, total := topic.Readable(cl), topic.Total(cl)
 	if len(read) == 0 {
 		w.unknown = "no partition of __transaction_state could be read"
@@ -119,6 +121,7 @@ func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Clus
 	w.Whole = len(read) == int(total) && !damaged && len(topic.Undecoded) == 0
 	for _, s := range ids {
 		w.NewestMs = max(w.NewestMs, s.latest.UpdateMs)
+		maps.Copy(w.timeouts, s.timeouts)
 		for _, id := range s.producers {
 			p := w.producers[id]
 			if p == nil {
@@ -157,6 +160,7 @@ type statesOfID struct {
 	latest    internaltopic.Transaction
 	producers []int64 // ids that it had, the newest last
 	decisions []internaltopic.Transaction
+	timeouts  map[abortKey]Timeout
 }
 
 // stateCollector receives the records of one copy.
@@ -190,6 +194,7 @@ func (c *stateCollector) record(r *internalRecord) {
 			s.producers = append(s.producers, id)
 		}
 	}
+	s.noteAbort(&t)
 	if t.Status == internaltopic.TransactionPrepareCommit || t.Status == internaltopic.TransactionPrepareAbort {
 		for d := range lists.Pointers(s.decisions) {
 			if d.UpdateMs == t.UpdateMs && d.Status == t.Status && d.ProducerEpoch == t.ProducerEpoch {

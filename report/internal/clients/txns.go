@@ -58,6 +58,7 @@ type Txns struct {
 	none     int   // partitions without any transaction
 	doubtful int64 // finished transactions whose marker may have been lost
 	blind    bool  // __transaction_state is not among the inputs
+	timeouts timeouts
 }
 
 // Add adds one partition. Only its text is kept.
@@ -393,7 +394,7 @@ func (t *Txns) Print(w io.Writer) error {
 			words.If(t.behind == 1, "it has", "they have"))
 	}
 	details, hint := t.details()
-	out = slices.Concat(out, t.partialLines(), details)
+	out = slices.Concat(out, t.partialLines(), t.timeouts.lines(), details)
 	if len(t.quiet) > 0 {
 		out.Add("")
 		if n := len(t.quiet); n > page.MaxListed {

@@ -19,10 +19,11 @@ import (
 // hanging. Finished ones follow.
 type txnsScreen struct {
 	state.PartitionList
-	want string // the directory of the copy to show first; "" means the leader's
-	all  *incident.Transactions
-	copy int // index into all.Copies
-	list []txn
+	want  string // the directory of the copy to show first; "" means the leader's
+	all   *incident.Transactions
+	judge *incident.TransactionJudge
+	copy  int // index into all.Copies
+	list  []txn
 	// caveat says why the list lacks finished transactions of this copy. It is "" once all are there.
 	caveat string
 }
@@ -33,6 +34,7 @@ type txn struct {
 	epoch                                           int16
 	state                                           replica.TransactionState
 	open                                            *incident.OpenTransaction // nil if it has ended
+	timeoutMs                                       int32                     // 0 unless it ran into its timeout
 }
 
 // maxTxns bounds the finished transactions in memory. The headline says when it is reached.
@@ -68,8 +70,9 @@ func (s *txnsScreen) Bindings() []ui.Binding {
 func (s *txnsScreen) Start() ui.Task {
 	inc := s.Session.Source.Incident
 	return s.Load(func(p *incident.Partition) ui.Task {
+		judge := inc.TransactionJudge(incident.TransactionOptions{})
+		s.judge = judge
 		return ui.Then(func(ctx context.Context) (*incident.Transactions, error) {
-			judge := inc.TransactionJudge(incident.TransactionOptions{})
 			all := judge.Judge(ctx, p)
 			all.Errors = append(all.Errors, judge.Errors()...)
 			return all, nil
@@ -135,7 +138,7 @@ func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *ui.Rows {
 	ended := &incident.OpenTransaction{}
 	id := func(i int) string { return cmp.Or(list[i].open, ended).TransactionalID }
 	return &ui.Rows{Count: len(list), Columns: []ui.Column{
-		ui.TextColumn("state", 0, stateOf),
+		ui.TextColumn("state", 0, func(i int) string { return words.If(list[i].timeoutMs > 0, "timed out", stateOf(i)) }),
 		ui.IntColumn("producer", func(i int) int64 { return list[i].producer }),
 		ui.IntColumn("epoch", func(i int) int16 { return list[i].epoch }),
 		ui.OptionalColumn("first", ui.Itoa, "", func(i int) int64 { return list[i].first }),
@@ -170,6 +173,8 @@ func (s *txnsScreen) read() ui.Task {
 	s.MoveTo(0)
 	s.Wait("Reading the transactions")
 	log := c.Copy.Log
+	judge := s.judge
+	p := s.Result
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
 		add := ui.Progress(ctx, "transactions", log.LogEndOffset-log.LogStartOffset, false)
 		emit(txnChunk{nil, reading})
@@ -186,7 +191,11 @@ func (s *txnsScreen) read() ui.Task {
 				return txnChunk{list, "Only the first " + words.Comma(maxTxns) + " finished transactions are listed. kafsck txns --all lists every one."}
 			}
 			n++
-			list = append(list, txnOf(&t))
+			row := txnOf(&t)
+			if x, timedOut := judge.TimeoutOf(ctx, p, &t); timedOut {
+				row.timeoutMs = x.TimeoutMs
+			}
+			list = append(list, row)
 			if due() && emit(txnChunk{list, reading}) {
 				add(max(t.Marker-at, 0))
 				list, at = nil, max(at, t.Marker)
@@ -228,7 +237,11 @@ func (s *txnsScreen) details(t *txn) narrate.Lines {
 	if t.open != nil {
 		return narrate.OpenTransaction(s.Result, s.all, t.open)
 	}
-	return narrate.EndedTransaction(&replica.Transaction{
+	lines := narrate.EndedTransaction(&replica.Transaction{
 		ProducerID: t.producer, ProducerEpoch: t.epoch, State: t.state, First: t.first, Last: t.last, Marker: t.marker, Records: t.records,
 	})
+	if t.timeoutMs > 0 {
+		lines.Add("timed out", fmt.Sprintf("it was open for longer than its transaction.timeout.ms of %d", t.timeoutMs))
+	}
+	return lines
 }
