@@ -48,6 +48,9 @@ type Plan struct {
 	// Closed summarizes further inputs. A patch lists them in full on its broker.
 	Closed  []ClosedSegments `json:"closed,omitempty"`
 	Actions []Action         `json:"actions"`
+	// StatesEffects is set if the actions list all their Effects, so that any other one fails the verification. Plans
+	// of earlier releases lack it.
+	StatesEffects bool `json:"statesEffects,omitempty"`
 	// Left are the findings at or above warning that no action repairs.
 	Left []Left `json:"left"`
 	// Promises describe what a broker of the release in the Kafka field finds when it starts on the result. There is
@@ -168,6 +171,8 @@ type Action struct {
 	Transactions []PlanTxn `json:"transactions,omitempty"`
 	// Committed is set if the log then ends below its high watermark.
 	Committed *PlanCommitted `json:"committed,omitempty"`
+	// Effects are what else it changes for the broker and its clients.
+	Effects []Effect `json:"effects,omitempty"`
 	// Extended is what an extend action adds.
 	Extended *Extended `json:"extended,omitempty"`
 	// Undo says how to go back.

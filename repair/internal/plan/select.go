@@ -73,16 +73,18 @@ func (u *Unnamed) Error() string {
 
 // Select keeps and confirms the actions named in only, by ID or kind, with those that they depend on; an empty
 // list keeps all. It then removes those named in skip, with their dependants. A name that matches no action is
-// an error. Promises and Left are unchanged.
+// an error. skip may also name a log, as [BROKER:]TOPIC-PARTITION, which is then added to Left. Promises are unchanged.
 func (p *Plan) Select(only, skip []string) error {
 	selected, err := p.named(only)
 	if err != nil {
 		return err
 	}
+	skip, logs := p.expandLogs(skip)
 	skipped, err := p.named(skip)
 	if err != nil {
 		return err
 	}
+	p.Left = append(p.Left, logs...)
 	keep := maps.Clone(selected)
 	p.untilStable(func(a *Action, need string) bool { return keep[a.ID] && mark(keep, need) })
 	p.untilStable(func(a *Action, need string) bool { return skipped[need] && mark(skipped, a.ID) })

@@ -199,6 +199,13 @@ func (v *validator) checkActions() error {
 			return malformed(at, "it is marked as confirmed, but needs no confirmation")
 		case len(a.Loses) > 0 && !a.Confirm:
 			return malformed(at, "it loses records, so \"confirm\" must be true")
+		case a.HasEffect(KeysReturn) && !a.Confirm:
+			return malformed(at, "it brings deleted keys back, so \"confirm\" must be true")
+		}
+		for j, e := range a.Effects {
+			if !slices.Contains(effectKinds, e.Kind) {
+				return malformed(fmt.Sprintf("%s, effect %d", at, j), "unknown kind %q", abbreviate(string(e.Kind)))
+			}
 		}
 		for j, l := range a.Loses {
 			if l.From < 0 || l.To <= l.From || l.Records != nil && (*l.Records < 0 || *l.Records > l.To-l.From) {

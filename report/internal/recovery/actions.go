@@ -42,6 +42,7 @@ func groupSimilar(p *repair.Plan) (out []*actionGroup) {
 		if a.Committed != nil {
 			key[3] += a.Committed.Said()
 		}
+		key[3] += strings.Join(a.EffectsSaid(), "")
 		if a.Reads != nil {
 			key[4] = readsProse(a)
 		}
@@ -109,6 +110,9 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 	}
 	say("why", why)
 	say("loses", losesProse(a))
+	for _, effect := range a.EffectsSaid() {
+		say("also", effect)
+	}
 	if a.Committed != nil {
 		say("ends", a.Committed.Said())
 	}

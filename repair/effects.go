@@ -1,0 +1,18 @@
+package repair
+
+import "kafsck/repair/internal/plan"
+
+// Effect is what an action changes for the broker or its clients, apart from lost records. It is defined as
+// [kafsck/repair/internal/plan.Effect].
+type Effect = plan.Effect
+
+// EffectKind says which effect that is.
+type EffectKind = plan.EffectKind
+
+// The kinds of effects.
+const (
+	RecordsReturn = plan.RecordsReturn
+	KeysReturn    = plan.KeysReturn
+	OffsetsReused = plan.OffsetsReused
+	UncleanStop   = plan.UncleanStop
+)
