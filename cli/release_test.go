@@ -32,6 +32,7 @@ var releases = []release{
 	pinned("25c74538", "release-25c74538"),
 	pinned("999952d0", "release-999952d0"),
 	pinned("fcb7c1c9", "release-fcb7c1c9"),
+	pinned("f40b57f3", "release-f40b57f3"),
 }
 
 func pinned(commit, fixture string) release {
