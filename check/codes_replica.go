@@ -62,7 +62,7 @@ var replicaCodes = inScope(ScopeReplica, []Code{
 		How:     "The file was not restored, or was deleted or emptied by hand, as some guides advise.",
 		Kafka:   "Accepts it silently. As a follower, this replica truncates to its high watermark. As a leader, it gives wrong answers about older epochs, so other replicas keep records they should drop. A clean start does not rebuild it.",
 		Do:      "kafsck repair plan rebuilds it from the batches."},
-	{Code: finding.LogStartBeyondEnd, Traits: FileAhead, Plan: warning, Severities: severities(loss), Meaning: "log-start-offset-checkpoint says that the log starts above its end.",
+	{Code: finding.LogStartBeyondEnd, Traits: FileAhead, Plan: warning, Severities: severities(loss), Meaning: "log-start-offset-checkpoint says that the log starts above its end, and no other file confirms such a deletion.",
 		How:      "Segment files removed or not restored outside the broker, or a checkpoint file from a different time (KAFKA-10101).",
 		Kafka:    "Deletes every segment at the next start and continues with an empty log at that offset.",
 		Do:       "Do not start the broker yet. First use kafsck repair plan to lower the offset in log-start-offset-checkpoint to the base offset of the first segment, local or remote.",

@@ -66,11 +66,10 @@ func absent(code finding.Code) func(*view, replica.Anomaly) verdict {
 // txnIndexMismatch is only a note if the .txnindex may not have been copied, or no consumer can read the transaction.
 func txnIndexMismatch(v *view, a replica.Anomaly) verdict {
 	// Records were deleted up to a transaction's marker or beyond. A restart then forgot the transaction before its marker
-	// came, or the cleaner kept its records but dropped its entry. For the cleaner, the new log start need not have been
-	// checkpointed, but leader-epoch-checkpoint shows it.
+	// came, or the cleaner kept its records but dropped its entry. For the cleaner, the deletion need not have been checkpointed.
 	start := v.LogStartOffset
-	if len(v.Checkpoint) > 0 && (v.s.Compacted || v.Sparse) {
-		start = max(start, v.Checkpoint[0].StartOffset)
+	if v.s.Compacted || v.Sparse {
+		start = max(start, v.s.Extent.DeletedBelow())
 	}
 	isDeleted := 0 <= a.From && a.From < start && a.To-1 <= start
 	if isDeleted || (a.File == nil && v.Partition.IsLoose()) {

@@ -273,7 +273,9 @@ func newView(l *replica.Log, s Subject) *view {
 		}
 	}
 	v.end = keptEnd(l)
-	v.lacks = lacks(l)
+	if pastEnd(l) > s.Extent.ResumesAt() || s.Extent.ResumesAt() <= l.LogEndOffset { // otherwise all that it lacks was deleted
+		v.lacks = lacks(l)
+	}
 	// The gap of a segment whose other files remain needs no finding of its own.
 	if l.State.Served() {
 		for h := range halves(l) {

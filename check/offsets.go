@@ -22,7 +22,8 @@ func Offsets(l *replica.Log, s Subject) []finding.Finding {
 	return append(out, cleanerPosition(l, s)...)
 }
 
-// logStart reports a log start offset above the log end, for which LogLoader.load deletes all segments.
+// logStart reports a log start offset above the log end, for which LogLoader.load deletes all segments. That is right
+// if another file confirms the deletion.
 func logStart(l *replica.Log, s Subject) []finding.Finding {
 	d := l.Partition.LogDir
 	v, ok := d.LogStarts.Line(l.Partition)
@@ -34,7 +35,7 @@ func logStart(l *replica.Log, s Subject) []finding.Finding {
 	switch first := l.Segments[0].BaseOffset - s.RemoteOffsets; {
 	case v < 0:
 		f = raisef(finding.LogStartNegative, warning, at, "log-start-offset-checkpoint has the negative offset %d", v)
-	case v > l.LogEndOffset && l.LogEndOffset > first:
+	case v > l.LogEndOffset && l.LogEndOffset > first && !s.Extent.Line.IsProved():
 		at.From, at.To = first, l.LogEndOffset
 		f = raise(finding.LogStartBeyondEnd, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, but the log has only %s, so the next start deletes every record", v, span(first, l.LogEndOffset)),
 			mismatch(d.LogStarts.File.Path, fmt.Sprintf("at most %d", l.LogEndOffset), fmt.Sprint(v)))
@@ -51,13 +52,14 @@ func shortOfOwnPast(l *replica.Log, s Subject) []finding.Finding {
 		return nil
 	}
 	hw, end := l.HighWatermark, l.LogEndOffset
+	from := max(end, s.Extent.ResumesAt()) // the offsets between were deleted
 	var f finding.Finding
 	flushed := l.RecoveryPoint
 	switch {
-	case hw != nil && *hw > end:
+	case hw != nil && *hw > from:
 		at := s.At(l.HighWatermarkFile.Path)
-		at.From, at.To = end, *hw
-		code, summary := finding.ReplicaFarBehindOwnHW, fmt.Sprintf("this replica's high watermark is %d, but its log ends at %d, so it has lost %s", *hw, end, span(end, *hw))
+		at.From, at.To = from, *hw
+		code, summary := finding.ReplicaFarBehindOwnHW, fmt.Sprintf("this replica's high watermark is %d, but its log ends at %d, so it has lost %s", *hw, end, span(from, *hw))
 		var evidence []finding.Evidence
 		if left := leftovers(l); len(left) > 0 {
 			code = finding.ActiveSegmentRemoved
@@ -69,10 +71,10 @@ func shortOfOwnPast(l *replica.Log, s Subject) []finding.Finding {
 			evidence = append(evidence, says("the recovery point shows that the log had been flushed up to offset %d", *flushed))
 		}
 		f = raise(code, loss, at, summary, evidence...)
-	case flushed != nil && *flushed > end && len(l.Segments) > 0:
+	case flushed != nil && *flushed > from && len(l.Segments) > 0:
 		file := l.Partition.LogDir.RecoveryPoints.File.Path
 		at := s.At(file)
-		at.From, at.To = end, *flushed
+		at.From, at.To = from, *flushed
 		f = raise(finding.RecoveryPointBeyondEnd, warning, at, fmt.Sprintf("this replica had flushed up to offset %d, but its log ends at %d", *flushed, end),
 			mismatch(file, fmt.Sprintf("at most the log end, %d", end), fmt.Sprint(*flushed)))
 	default:

@@ -8,6 +8,7 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/extent"
 	"kafsck/logdir"
 )
 
@@ -30,6 +31,8 @@ type Subject struct {
 	RemoteOffsets int64
 	// SegmentBytes is the size to which a segment may be preallocated, or 0 if it is not known.
 	SegmentBytes int64
+	// Extent says what Kafka has removed from the log. With the zero value, only the log start excuses anything.
+	Extent extent.Extent
 }
 
 // At returns a location that has only the names filled in, without positions or offsets.

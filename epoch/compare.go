@@ -66,6 +66,9 @@ type Comparison struct {
 	Loaded        Cache // as Kafka holds it after loading
 
 	LogStart, LogEnd int64
+	// LatestStart is the offset below which records were deleted, although LogStart does not show that yet. If it is nil,
+	// a first entry inside its epoch counts as such a deletion, unless a segment begins there.
+	LatestStart *int64
 	// FirstBatch and FirstBatchLast are base and last offset of the first batch, -1
 	// without one.
 	FirstBatch, FirstBatchLast int64
@@ -95,6 +98,7 @@ func Compare(in Comparison) []Difference {
 	c.batches = indexOf(in.Batches)
 	kept := c.replay()
 	c.head(kept)
+	c.findDeletion()
 	for i := range c.visible {
 		c.entry(i)
 	}
@@ -120,6 +124,7 @@ type comparer struct {
 	// the log start moves; firstWritten is where its first entry starts in the file.
 	visible      Cache
 	firstWritten int64
+	deletedBelow int64 // the log start, or the first entry if a deletion has put it there
 	out          []Difference
 }
 
@@ -273,6 +278,27 @@ func (c *comparer) head(kept Cache) {
 	}
 }
 
+// findDeletion sets deletedBelow.
+func (c *comparer) findDeletion() {
+	in := &c.in
+	c.deletedBelow = in.LogStart
+	if len(c.visible) == 0 {
+		return
+	}
+	e := c.visible[0]
+	if in.LatestStart != nil {
+		c.deletedBelow = max(in.LogStart, min(*in.LatestStart, e.StartOffset))
+		return
+	}
+	first, has := c.startOf(e.Epoch)
+	_, atSegment := slices.BinarySearch(in.SegmentStarts, e.StartOffset)
+	_, _, isInOther := c.batches.other(e.Epoch, e.StartOffset, e.StartOffset+1)
+	isInsideEpoch := has && first < e.StartOffset && e.StartOffset <= in.LogEnd
+	if isInsideEpoch && !atSegment && !isInOther {
+		c.deletedBelow = e.StartOffset
+	}
+}
+
 // entry judges one entry of the file against the batches.
 func (c *comparer) entry(i int) {
 	in, e := &c.in, c.visible[i]
@@ -325,8 +351,7 @@ func (c *comparer) startsLate(i int, start, first int64, want string) {
 	}
 	_, atSegment := slices.BinarySearch(in.SegmentStarts, e.StartOffset)
 	switch {
-	case i == 0 && !atSegment: // Kafka Streams deletes the records of a repartition topic up to the log end
-		c.rebuilt = c.rebuilt.TruncateFromStart(e.StartOffset) // the earlier epochs were deleted when the log start moved
+	case i == 0 && e.StartOffset <= c.deletedBelow:
 		c.fine(InsideFirstEpoch, e.Epoch, start, want, "the batches of the first epoch start at %d, but the log start has moved to %d; log-start-offset-checkpoint is written once a minute and does not show that yet", first, e.StartOffset)
 	case atSegment:
 		c.bad(WrongStart, e.Epoch, start, want, "the batches have epoch %d from offset %d on, but the entry starts at a segment boundary, %d; Kafka rebuilt the file from that segment and skipped the earlier ones", e.Epoch, first, e.StartOffset)
@@ -416,10 +441,11 @@ func (c *comparer) missing() {
 	in := &c.in
 	var list []int // positions in rebuilt
 	older := Agrees(c.out)
+	c.rebuilt = c.rebuilt.TruncateFromStart(c.deletedBelow)
 	for i, r := range c.rebuilt {
 		// Records were deleted up to the log end, or up to offsets that the cleaner then emptied. The epoch below the
 		// log start has no batches left, so Kafka has dropped its entry.
-		hasBatches := slices.ContainsFunc(in.Batches, func(b Range) bool { return b.Epoch == r.Epoch && b.To > in.LogStart })
+		hasBatches := slices.ContainsFunc(in.Batches, func(b Range) bool { return b.Epoch == r.Epoch && b.To > c.deletedBelow })
 		_, isListed := search(c.visible, r.Epoch)
 		if !isListed && hasBatches && r.StartOffset < in.LogEnd {
 			list = append(list, i)

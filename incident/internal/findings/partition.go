@@ -31,8 +31,9 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
 		s.SegmentBytes = p.SegmentBytes()
 		s.OthersBeginEarlier = slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return isComplete(o) && o.Log.LogStartOffset < c.Log.LogStartOffset })
-		if tier := p.TierOf(c); tier.HasRemotePart() {
-			s.RemoteOffsets = tier.LocalStart - tier.Start
+		s.Extent = p.ExtentOf(c)
+		if s.Extent.HasRemotePart() {
+			s.RemoteOffsets = s.Extent.Local - s.Extent.Remote.Offset
 		}
 		if err := check.ExplainChecksums(ctx, c.Log); err != nil {
 			if ctx.Err() == nil {
@@ -47,6 +48,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			check.Directory(c.Log, s, kraftBroker(c.Log.Partition.LogDir)),
 			interruptedSwap(ctx, inc, p, c, s),
 			check.Offsets(c.Log, s),
+			lostLogStart(inc, c, s),
 			check.Epochs(c.Log, s, differences[c]),
 		))
 		if !inc.Options.FilesOnly {
@@ -85,12 +87,12 @@ func epochDifferences(inc *model.Inputs, p *model.Partition) map[*model.Copy][]e
 		if c.Log.Partition.EpochsFile == nil || c.Log.Partition.Epochs == nil || c.Log.Partition.Epochs.Malformed != nil {
 			continue
 		}
-		for _, d := range epoch.Compare(epoch.Comparison{File: c.Log.Checkpoint, Loaded: c.Log.Loaded, LogStart: c.Log.LogStartOffset, LogEnd: c.Log.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1, Live: true}) {
+		for _, d := range epoch.Compare(epoch.Comparison{File: c.Log.Checkpoint, Loaded: c.Log.Loaded, LogStart: c.Log.LogStartOffset, LogEnd: p.ExtentOf(c).ResumesAt(), FirstBatch: -1, FirstBatchLast: -1, Live: true}) {
 			if d.Kind == epoch.NotMonotonic || d.Kind == epoch.BeyondEnd || d.Kind == epoch.AtEnd {
 				lists.AppendAt(out, c, d)
 			}
 		}
-		model.ExcuseEpochSkew(p, c, out[c])
+		model.ExcuseEpochSkew(c, out[c])
 	}
 	return out
 }

@@ -13,7 +13,6 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
-	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -137,8 +136,8 @@ func CheckRemoteLineage(inc *model.Inputs, p *model.Partition) {
 		return
 	}
 	if !p.Remote.Listed {
-		if why := whyTiered(p, judges); why != "" {
-			p.Findings = append(p.Findings, check.RemoteNotChecked(subjectOf(p, ""), judges[0].Dir, why)...)
+		if c, found := lists.Find(judges, func(c *model.Copy) bool { return p.ExtentOf(c).Remote.IsProved() }); found {
+			p.Findings = append(p.Findings, check.RemoteNotChecked(subjectOf(p, ""), c.Dir, p.ExtentOf(c).Remote.Why)...)
 		}
 		return
 	}
@@ -193,23 +192,4 @@ func askForRemoteEpochs(p *model.Partition, c *model.Copy, list []finding.Findin
 			f.AddClaim("%s", why)
 		}
 	}
-}
-
-// whyTiered returns the evidence that a partition has segments in tiered storage, or "" if there is none. The evidence
-// is the topic's configuration, or else a log start offset below the first local segment. The latter counts only after
-// a clean shutdown, because an outdated checkpoint looks the same.
-func whyTiered(p *model.Partition, copies []*model.Copy) string {
-	if p.Metadata.Topic != nil {
-		if s := p.Config().Get(clusterstate.RemoteStorageEnable); s.Bool() {
-			return "remote.storage.enable=true in the cluster metadata (" + s.From() + ")"
-		}
-		return ""
-	}
-	for _, c := range copies {
-		d := c.Log.Partition.LogDir
-		if v, ok := d.LogStarts.Line(c.Log.Partition); ok && d.CleanShutdown && len(c.Log.Segments) > 0 && v >= 0 && v < c.Log.Segments[0].BaseOffset {
-			return fmt.Sprintf("%s: the log starts at %d, its first local segment at %d", d.LogStarts.File.Path, v, c.Log.Segments[0].BaseOffset)
-		}
-	}
-	return ""
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"kafsck/check"
 	"kafsck/checkpoint"
@@ -136,22 +135,14 @@ func (p *Partition) Epochs() *Epochs {
 	return out
 }
 
-// LatestLogStart returns the log start that a copy's broker had in memory. Kafka Streams moves that of a repartition
-// topic twice a minute. leader-epoch-checkpoint shows that at once, and log-start-offset-checkpoint up to a minute later.
-func (p *Partition) LatestLogStart(c *Copy) int64 {
-	if l := c.Log; strings.HasSuffix(p.Topic, "-repartition") && len(l.Checkpoint) > 0 {
-		return max(l.LogStartOffset, min(l.Checkpoint[0].StartOffset, l.LogEndOffset))
-	}
-	return c.Log.LogStartOffset
-}
-
 func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 	l := c.Log
+	x := p.ExtentOf(c)
 	out := CopyEpochs{Copy: c, Written: l.Checkpoint, Loaded: l.Loaded, Rebuilt: l.Lineage.Rebuild().TruncateFromEnd(l.LogEndOffset).TruncateFromStart(l.LogStartOffset)}
 	in := epoch.Comparison{
 		Batches: l.Lineage, HasLegacy: l.HasLegacy, File: l.Checkpoint, FileAbsent: l.Partition.EpochsFile == nil, Loaded: l.Loaded,
-		LogStart: p.LatestLogStart(c), LogEnd: l.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1,
-		Compacted: p.CompactedAt(l.LogStartOffset) || l.Sparse, Rebuilt: check.RebuildsEpochs(l),
+		LogStart: l.LogStartOffset, LatestStart: new(x.DeletedBelow()), LogEnd: x.ResumesAt(), FirstBatch: -1, FirstBatchLast: -1,
+		Compacted: x.CleanerExplains(l.LogStartOffset+1) || l.Sparse, Rebuilt: check.RebuildsEpochs(l),
 		Live: c.State == replica.Live || c.State == replica.Future,
 	}
 	switch f, parsed := l.Partition.EpochsFile, l.Partition.Epochs; {
@@ -180,8 +171,8 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 			break
 		}
 	}
-	out.Differences = p.compareEpochs(c, in)
-	ExcuseEpochSkew(p, c, out.Differences)
+	out.Differences = epoch.Compare(in)
+	ExcuseEpochSkew(c, out.Differences)
 	out.Differences = excuseUncopied(c, p.withRemoteDifference(c, out.Differences))
 	if m := out.Malformed; m != nil {
 		does := "on start, Kafka takes the entire log directory offline (3.2.0 and earlier fail to start)"

@@ -111,27 +111,15 @@ const (
 
 // ExcuseEpochSkew marks as legitimate those differences between leader-epoch-checkpoint and the log that arise
 // because a running broker updates the two files at different moments.
-func ExcuseEpochSkew(p *Partition, c *Copy, differences []epoch.Difference) {
+func ExcuseEpochSkew(c *Copy, differences []epoch.Difference) {
 	l := c.Log
 	for i := range differences {
 		d := &differences[i]
 		switch {
 		case d.Legitimate || len(l.Checkpoint) == 0:
-		case (d.Kind == epoch.WrongStart || d.Kind == epoch.EpochMissing) && d.Epoch <= l.Checkpoint[0].Epoch && p.logStartMoved(c):
-			d.Legitimate, d.Reason = true, "the log start offset has advanced, and the older segments are not deleted yet"
 		case c.Hot() && c.End != EndFinal && (d.Kind == epoch.BeyondEnd ||
 			d.Kind == epoch.EpochMissing && d.Epoch > epoch.Cache(l.Checkpoint).Latest() && l.EpochStarted[d.Epoch] >= c.Disk.Window.SettledBeforeMs()):
 			d.Legitimate, d.Reason = true, "the file and the log were copied at different moments"
 		}
 	}
-}
-
-// logStartMoved reports whether a replica's real log start offset is the first entry of its
-// leader-epoch-checkpoint. A follower adopts the leader's log start offset at once, but writes it to
-// log-start-offset-checkpoint up to a minute later.
-func (p *Partition) logStartMoved(c *Copy) bool {
-	start := c.Log.Checkpoint[0].StartOffset
-	return !c.Log.Partition.LogDir.CleanShutdown && start > c.Log.LogStartOffset && slices.ContainsFunc(p.Live(), func(other *Copy) bool {
-		return other.Readable() && (other.Log.LogStartOffset >= start || (p.SeemsHot(c) && other.Log.LogStartOffset > 0))
-	})
 }

@@ -3,11 +3,8 @@ package model
 import (
 	"fmt"
 	"slices"
-	"time"
 
-	"kafsck/check"
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/remoteepochs"
 	"kafsck/kraft"
@@ -127,8 +124,9 @@ func (p *Partition) sharesHistory(c, other *Copy) bool {
 func (p *Partition) lackingEpochs(c *Copy, r *RemoteEpochs) replica.Span {
 	file := fileEpochs(c)
 	start := r.Start
-	if first := firstListedOffset(c); first > start && p.mayStartAt(c, first, r) {
-		start = first
+	x := p.ExtentOf(c)
+	if x.Latest.IsPossible() {
+		start = x.Latest.Offset
 	}
 	lacking := replica.Span{From: r.LocalStart}
 	add := func(from, to int64) {
@@ -152,83 +150,15 @@ func (p *Partition) lackingEpochs(c *Copy, r *RemoteEpochs) replica.Span {
 			add(from, to)
 		}
 	}
-	if !p.Remote.Listed && p.provesRemotePart(c) && file.EpochFor(start) < 0 {
+	// Without a line, the start is a guess, which only an empty file is sure to miss.
+	isStartKnown := x.Remote.IsProved() && (x.Line.IsProved() || len(file) == 0)
+	if !p.Remote.Listed && isStartKnown && file.EpochFor(start) < 0 {
 		add(start, r.LocalStart)
 		if len(file) > 0 {
 			lacking.To = min(lacking.To, file[0].StartOffset)
 		}
 	}
 	return lacking
-}
-
-// firstListedOffset returns where the first entry of a copy's file begins, or -1. After all records were deleted, that is
-// the log end. Only the epoch of the last batch shows such a deletion, because a new leader writes the same into an
-// emptied file.
-func firstListedOffset(c *Copy) int64 {
-	if file := fileEpochs(c); len(file) > 0 {
-		return file[0].StartOffset
-	}
-	end := c.Log.LogEndOffset
-	if slices.Equal(c.Log.Checkpoint, []epoch.Entry{{Epoch: c.Log.Lineage.Latest(), StartOffset: end}}) {
-		return end
-	}
-	return -1
-}
-
-// provesRemotePart reports whether a copy has a remote part, although no input lists its segments. A log start below the
-// first segment does not suffice, because retention leaves an outdated line for up to a minute.
-func (p *Partition) provesRemotePart(c *Copy) bool {
-	_, hasLine := checkpointedStart(c)
-	if !hasLine {
-		return p.Tiered() && len(fileEpochs(c)) == 0
-	}
-	isLineCurrent := c.Log.Partition.LogDir.CleanShutdown && !p.Compacted()
-	return p.Tiered() || usesRemoteStorage(c) || isLineCurrent
-}
-
-// logStartInterval is the default of log.flush.start.offset.checkpoint.interval.ms.
-const logStartInterval = time.Minute
-
-// mayStartAt reports whether the first entry of a copy's file may be a new log start. Retention and kafka-delete-records
-// cut that file at once, and log-start-offset-checkpoint follows later. A file that was rebuilt from the local batches
-// looks similar, but begins where a segment or an epoch does.
-func (p *Partition) mayStartAt(c *Copy, offset int64, r *RemoteEpochs) bool {
-	dir := c.Log.Partition
-	_, hasLine := checkpointedStart(c)
-	if hasLine {
-		age := dir.LogDir.LogStarts.File.ModTime.Sub(dir.EpochsFile.ModTime)
-		if dir.LogDir.CleanShutdown || age > logStartInterval {
-			return false
-		}
-	}
-	startsThere := func(other *Copy) bool {
-		line, ok := checkpointedStart(other)
-		return ok && line >= offset
-	}
-	if c.Hot() || slices.ContainsFunc(p.ReadableLive(), startsThere) {
-		return true
-	}
-	if len(p.Remote.Held) == 0 { // the records may have been deleted before any segment was uploaded
-		return p.Remote.Searched || offset != r.LocalStart
-	}
-	if offset > r.LocalStart {
-		return p.mayAllStartAt(c, offset)
-	}
-	beginsThere := func(s check.RemoteSegment) bool {
-		return slices.ContainsFunc(s.Cache(), func(e epoch.Entry) bool { return e.StartOffset == offset })
-	}
-	return offset < r.LocalStart && !slices.ContainsFunc(p.Remote.Held, beginsThere)
-}
-
-// mayAllStartAt reports whether records were deleted up to an offset among a copy's local batches. A broker that appends
-// after its file was emptied leaves the same entry, but only a deletion reaches the other in-sync replicas too.
-func (p *Partition) mayAllStartAt(c *Copy, offset int64) bool {
-	last := p.Metadata.Last()
-	if last == nil || p.Stale || !c.Broker.In(last.ISR) {
-		return false
-	}
-	agreeing := lists.Filter(p.ReadableLive(), func(other *Copy) bool { return other.Broker.In(last.ISR) && firstListedOffset(other) == offset })
-	return len(agreeing) == len(last.ISR)
 }
 
 // withRemoteDifference adds the lack of remote epochs to the differences between a copy's file and its log.

@@ -7,6 +7,7 @@ import (
 	"kafsck/check"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/extent"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
@@ -35,42 +36,55 @@ type Tier struct {
 // HasRemotePart reports whether the log may start below its first local segment. The receiver may be nil.
 func (t *Tier) HasRemotePart() bool { return t != nil && t.Start < t.LocalStart }
 
-// TierOf returns nil unless a copy counts as tiered, and its first local segment begins above 0.
+// TierOf returns nil unless a copy counts as tiered, and its first local segment begins above 0. It shows Extent.Remote.
 func (p *Partition) TierOf(c *Copy) *Tier {
-	_, isInternal := internaltopic.TopicOf(p.Topic)
-	if isInternal || !c.Readable() || len(c.Log.Segments) == 0 {
+	if !c.Readable() || localStart(c) == 0 {
 		return nil
 	}
-	t := &Tier{LocalStart: c.Log.Segments[0].BaseOffset}
-	if t.LocalStart == 0 {
+	remote := p.remotePart(c)
+	if !remote.IsPossible() {
 		return nil
 	}
-	t.Why = p.whyTiered(c, t.LocalStart)
-	if t.Why == "" {
-		return nil
+	return &Tier{Start: remote.Offset, LocalStart: localStart(c), Why: remote.Why}
+}
+
+// remotePart returns Extent.Remote.
+func (p *Partition) remotePart(c *Copy) extent.Claim {
+	claim := extent.Claim{Offset: localStart(c)}
+	claim.Strength, claim.Why = p.isTiered(c)
+	if claim.IsPossible() && claim.Offset > 0 {
+		claim.Offset = p.tieredStart(c, claim.Offset)
 	}
-	t.Start = p.tieredStart(c, t.LocalStart)
-	return t
+	return claim
 }
 
 // MayBeTiered is false only if current cluster metadata show that the topic has no remote storage.
 func (p *Partition) MayBeTiered() bool { return p.Metadata.Topic == nil || p.Stale || p.Tiered() }
 
-func (p *Partition) whyTiered(c *Copy, localStart int64) string {
+func (p *Partition) isTiered(c *Copy) (extent.Strength, string) {
+	if _, isInternal := internaltopic.TopicOf(p.Topic); isInternal {
+		return extent.Refuted, ""
+	}
 	line, hasLine := checkpointedStart(c)
 	switch {
-	case !p.MayBeTiered():
-		return ""
 	case p.Metadata.Topic != nil && p.Tiered():
-		return "the topic has " + clusterstate.RemoteStorageEnable + "=true"
+		return extent.Proved, "the topic has " + clusterstate.RemoteStorageEnable + "=true"
+	case p.Metadata.Topic != nil && !p.Stale:
+		return extent.Refuted, ""
 	case len(p.Remote.Held) > 0:
-		return "it has segments in remote storage"
-	case hasLine && line < localStart:
-		return fmt.Sprintf("it starts at offset %d, and its first local segment at %d", line, localStart)
+		return extent.Proved, "it has segments in remote storage"
+	case hasLine && line < localStart(c):
+		why := fmt.Sprintf("it starts at offset %d, and its first local segment at %d", line, localStart(c))
+		// Retention leaves an outdated line for up to a minute.
+		isCurrent := c.Log.Partition.LogDir.CleanShutdown && !p.Compacted()
+		if isCurrent || usesRemoteStorage(c) {
+			return extent.Proved, why
+		}
+		return extent.Possible, why
 	case usesRemoteStorage(c):
-		return "its broker uses remote storage, and no cluster metadata show for which topics"
+		return extent.Possible, "its broker uses remote storage, and no cluster metadata show for which topics"
 	}
-	return ""
+	return extent.Refuted, ""
 }
 
 func usesRemoteStorage(c *Copy) bool {
@@ -83,17 +97,16 @@ func usesRemoteStorage(c *Copy) bool {
 
 // checkpointedStart returns a copy's line in log-start-offset-checkpoint, unless that is impossible.
 func checkpointedStart(c *Copy) (offset int64, ok bool) {
-	dir := c.Log.Partition
-	offset, ok = dir.LogDir.LogStarts.Line(dir)
+	offset, ok = lineOf(c)
 	isPossible := offset >= 0 && offset <= c.Log.LogEndOffset
-	return offset, ok && isPossible && c.State.Served()
+	return offset, ok && isPossible
 }
 
 // tieredStart returns the start of the entire log. Kafka deletes the remote segments below that offset, whereas a leader
 // raises one that is too low to its first remote segment (RemoteLogManager.findLogStartOffset).
 func (p *Partition) tieredStart(c *Copy, localStart int64) int64 {
-	if line, ok := checkpointedStart(c); ok {
-		return line
+	if line := p.judgeLine(c); line.IsProved() {
+		return line.Offset
 	}
 	// Kafka cuts leader-epoch-checkpoint at the log start. But a file that was rebuilt from the local batches begins later.
 	firstEntry := localStart

@@ -12,6 +12,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/extent"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -64,8 +65,9 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 	if len(l.Segments) > 0 {
 		f.start = l.Segments[0].BaseOffset
 	}
+	x := p.ExtentOf(c)
 	if v, ok := LogStart(l.Partition); ok {
-		f.applyLogStart(v)
+		f.applyLogStart(v, x.Line.IsProved())
 	}
 	f.useFile = useFile && file != nil && file.Malformed == nil
 	if f.useFile {
@@ -75,19 +77,19 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 		}
 	}
 	findUnconfirmedEpochs(p, f)
-	f.startInsideBatch()
+	f.applyDeletion(x)
 	return f
 }
 
 // applyLogStart sets the log start from log-start-offset-checkpoint, unless the value is impossible.
-func (f *facts) applyLogStart(v int64) {
+func (f *facts) applyLogStart(v int64, isProved bool) {
 	switch {
 	case len(f.log.Segments) == 0 && v >= 0:
 		f.end = v // LogLoader makes an empty segment there
 	case v < 0:
 		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint has the invalid offset %d; like Kafka, the new file uses the first segment's offset, %d", v, f.start)
 		return
-	case v > f.end:
+	case !isProved:
 		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint says %d, but the log ends at offset %d. Correct that line before the broker starts. "+
 			"Otherwise Kafka deletes every segment, empties the epoch file and begins an empty log at %d. "+
 			"The entries and the verdict shown here assume that the log starts at its first segment, offset %d", v, f.end, v, f.start)
@@ -126,21 +128,32 @@ func LogStart(p *logdir.Partition) (int64, bool) {
 	return p.LogDir.LogStarts.Line(p)
 }
 
-// startInsideBatch recognizes a log start that no checkpoint records yet. Only moving the log start can put the first
-// entry of the file inside a batch.
-func (f *facts) startInsideBatch() {
-	if len(f.fromFile) == 0 || f.fromFile[0].StartOffset <= f.start {
+// applyDeletion moves the start to a deletion that only the old file records, if that is proved.
+func (f *facts) applyDeletion(x extent.Extent) {
+	if len(f.fromFile) == 0 || x.Effect == extent.Readable {
 		return
 	}
 	first := f.fromFile[0]
+	if first.StartOffset <= f.start || first.StartOffset > x.DeletedBelow() {
+		return
+	}
 	if cut := f.lineage.Rebuild().TruncateFromStart(first.StartOffset); len(cut) == 0 || cut[0] != first {
 		return
 	}
-	for b := range f.Blocks(f.log, first.StartOffset, first.StartOffset+1) {
-		if b.Whole() && b.Base < first.StartOffset && first.StartOffset <= b.Last {
-			f.start, f.startSource = first.StartOffset, "the old file; its first entry starts inside a batch, which happens only at the log start"
+	if x.Latest.IsProved() || f.isInsideBatch(first.StartOffset) {
+		f.start = first.StartOffset
+		f.startSource = "the old file, which a deletion of records has cut there"
+	}
+}
+
+// isInsideBatch reports whether an offset follows the first one of an intact batch. Only a deletion puts an entry there.
+func (f *facts) isInsideBatch(offset int64) bool {
+	for b := range f.Blocks(f.log, offset, offset+1) {
+		if b.Whole() && b.Base < offset && offset <= b.Last {
+			return true
 		}
 	}
+	return false
 }
 
 // load returns the epoch cache that Kafka holds after loading these entries with this log. LogLoader.load truncates it

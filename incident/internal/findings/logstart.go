@@ -1,0 +1,37 @@
+package findings
+
+import (
+	"fmt"
+	"path"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/words"
+	"kafsck/replica"
+)
+
+// lostLogStart reports an empty or missing log-start-offset-checkpoint if it costs a replica its log start. Kafka accepts
+// such a file, and a malformed one has a finding of its own.
+func lostLogStart(inc *model.Inputs, c *model.Copy, s check.Subject) []finding.Finding {
+	x := s.Extent
+	dir := c.Log.Partition.LogDir
+	isMalformed := dir.LogStarts != nil && dir.LogStarts.Malformed != nil
+	losesStart := x.IsLineLost && x.Latest.IsPossible() && !x.HasRemotePart()
+	isJudged := c.State == replica.Live && !inc.Options.FilesOnly
+	if !losesStart || isMalformed || !isJudged {
+		return nil
+	}
+	at := s.At(path.Join(dir.Path, "log-start-offset-checkpoint"))
+	if dir.LogStarts != nil {
+		at.File = dir.LogStarts.File.Path
+	}
+	at.From = x.Loaded
+	at.To = x.Latest.Offset
+	f := finding.Finding{Code: finding.LogStartFileMalformed, Severity: finding.Warning, Count: 1, At: at, Next: check.Next(finding.LogStartFileMalformed)}
+	f.Summary = fmt.Sprintf("log-start-offset-checkpoint is %s, so a start serves %s, which %s deleted", words.If(dir.LogStarts == nil, "missing", "empty"),
+		words.Offsets(at.From, at.To), words.If(x.Latest.IsProved(), "had been", "may have been"))
+	f.Kafka = "Accepts that silently, and starts every log at its first segment."
+	f.AddClaim("the log starts at offset %d: %s", at.To, x.Latest.Why)
+	return []finding.Finding{f}
+}

@@ -1,0 +1,140 @@
+package model
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/internal/logs/extent"
+	"kafsck/logdir"
+)
+
+// ExtentOf says what Kafka has removed from a copy. It reads no file. The answer is final once the remote segments are
+// listed, and is zero for a copy that could not be read.
+func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
+	if !c.Readable() {
+		return x
+	}
+	l := c.Log
+	x = extent.Extent{Local: localStart(c), End: l.LogEndOffset, Loaded: l.LogStartOffset, Cleaned: p.cleanedPart(c)}
+	if l.Partition == nil || l.Partition.LogDir == nil { // a shard keeps only the outline of a log
+		return x
+	}
+	x.Line = p.judgeLine(c)
+	x.IsLineLost = isLineLost(c)
+	x.Remote = p.remotePart(c)
+	line, _ := lineOf(c)
+	x.Loaded = max(x.Local, line)
+	if x.HasRemotePart() && line <= x.End {
+		x.Loaded = x.Remote.Offset
+	}
+	x.Latest, x.Effect = p.latestDeletion(c, &x)
+	return x
+}
+
+// LatestLogStart returns the local log start that a copy's broker may have had in memory.
+func (p *Partition) LatestLogStart(c *Copy) int64 {
+	return max(c.Log.LogStartOffset, p.ExtentOf(c).DeletedBelow())
+}
+
+func localStart(c *Copy) int64 {
+	if len(c.Log.Segments) == 0 {
+		return 0
+	}
+	return c.Log.Segments[0].BaseOffset
+}
+
+// lineOf returns a copy's line in log-start-offset-checkpoint, whatever it says.
+func lineOf(c *Copy) (offset int64, ok bool) {
+	if !c.State.Served() {
+		return 0, false
+	}
+	dir := c.Log.Partition
+	return dir.LogDir.LogStarts.Line(dir)
+}
+
+// firstEntry returns the first entry that Kafka loads from a copy's leader-epoch-checkpoint. A file whose first line is
+// out of order has none, because it is damaged.
+func firstEntry(c *Copy) (first epoch.Entry, ok bool) {
+	file := c.Log.Partition.Epochs
+	if len(c.Log.Checkpoint) == 0 || (file != nil && file.Malformed != nil) {
+		return first, false
+	}
+	loaded := epoch.Load(c.Log.Checkpoint)
+	if len(loaded) == 0 {
+		return first, false
+	}
+	return loaded[0], loaded[0].StartOffset == c.Log.Checkpoint[0].StartOffset
+}
+
+// witnesses returns the other copies whose files can confirm or contradict a deletion.
+func (p *Partition) witnesses(c *Copy) (others []*Copy) {
+	if p.Assumed {
+		return nil
+	}
+	for other := range p.ReadableCopies {
+		if other != c && other.State.Served() {
+			others = append(others, other)
+		}
+	}
+	return others
+}
+
+// judgeLine decides whether a copy's line is a log start. A deletion does not flush the log, so a line above the log end
+// can be true.
+func (p *Partition) judgeLine(c *Copy) extent.Claim {
+	line, ok := lineOf(c)
+	proved := func(why string) extent.Claim { return extent.Claim{Offset: line, Strength: extent.Proved, Why: why} }
+	switch {
+	case !ok || line < 0:
+		return extent.Claim{Offset: line}
+	case line <= c.Log.LogEndOffset:
+		return proved("log-start-offset-checkpoint says so")
+	}
+	if first, ok := firstEntry(c); ok && first.StartOffset >= line {
+		return proved("leader-epoch-checkpoint confirms the deletion")
+	}
+	for _, other := range p.witnesses(c) {
+		theirs, hasLine := checkpointedStart(other)
+		first, hasEntry := firstEntry(other)
+		if (hasLine && theirs >= line) || (hasEntry && first.StartOffset == line) {
+			return proved(other.Broker.Label() + " confirms the deletion")
+		}
+	}
+	return extent.Claim{Offset: line}
+}
+
+// isLineLost reports whether log-start-offset-checkpoint is malformed, empty or missing. A new broker creates it empty,
+// and writes it half a minute later.
+func isLineLost(c *Copy) bool {
+	dir := c.Log.Partition.LogDir
+	file := dir.LogStarts
+	switch {
+	case !c.State.Served() || dir.Bare:
+		return false
+	case file == nil:
+		return !dir.Incomplete && !hasUnreadLogStarts(dir)
+	case file.Malformed != nil:
+		return true
+	}
+	return file.File.Size == 0 && !(c.mayBeRunning() && isLineLagging(c))
+}
+
+func hasUnreadLogStarts(dir *logdir.LogDir) bool {
+	return slices.ContainsFunc(dir.Unknown, func(f *logdir.File) bool { return f.Kind == logdir.KindLogStarts })
+}
+
+// cleanedPart says below which offset the cleaner explains a gap.
+func (p *Partition) cleanedPart(c *Copy) extent.Claim {
+	switch {
+	case p.Compacted() && !p.Ruling.PolicyDoubted:
+		return extent.Claim{Offset: math.MaxInt64, Strength: extent.Proved, Why: "the topic is compacted"}
+	case p.Compacted():
+		return extent.Claim{Offset: math.MaxInt64, Strength: extent.Possible, Why: "the topic may be compacted"}
+	case p.Ruling.CompactedBelow > 0:
+		return extent.Claim{Offset: p.Ruling.CompactedBelow, Strength: extent.Possible, Why: "the topic was compacted earlier"}
+	case c.Log.Sparse:
+		return extent.Claim{Offset: math.MaxInt64, Strength: extent.Possible, Why: "some batches lack records, and nothing shows how far the cleaner came"}
+	}
+	return extent.Claim{}
+}

@@ -1,0 +1,322 @@
+package model
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"kafsck/epoch"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/copywindow"
+	"kafsck/internal/logs/extent"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// Two events make leader-epoch-checkpoint begin above the log start. A deletion of records cuts the file at once, and
+// log-start-offset-checkpoint follows up to a minute later. Or the file was lost, and Kafka has begun a new one: at the
+// first segment that it recovered, at a follower's next batch, or at a leader's new epoch. This file tells them apart.
+
+// logStartInterval is the default of log.flush.start.offset.checkpoint.interval.ms.
+const logStartInterval = time.Minute
+
+// lateEntry is a first entry of leader-epoch-checkpoint that lies above Extent.Loaded.
+type lateEntry struct {
+	epoch.Entry
+	p      *Partition
+	c      *Copy
+	x      *extent.Extent
+	others []*Copy
+}
+
+// latestDeletion returns Extent.Latest and Extent.Effect. The other fields of x are set.
+func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, extent.Effect) {
+	l := c.Log
+	if l.LogStartSource == "epoch-file" {
+		return extent.Claim{Offset: l.LogStartOffset, Strength: extent.Proved, Why: "only a deletion cuts leader-epoch-checkpoint there"}, extent.Hidden
+	}
+	if !c.State.Served() {
+		return extent.Claim{}, extent.Readable
+	}
+	if len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset <= max(x.Loaded, firstEpochOffset(c, x)) {
+		return extent.Claim{}, extent.Readable
+	}
+	var claim extent.Claim
+	if first, ok := firstEntry(c); ok {
+		e := lateEntry{Entry: first, p: p, c: c, x: x, others: p.witnesses(c)}
+		claim.Offset = first.StartOffset
+		claim.Strength, claim.Why = e.judge()
+	} else if x.IsLineLost {
+		claim = p.deletionOnOthers(c, x)
+	}
+	switch {
+	case !claim.IsPossible() || isLineCurrent(c, x):
+		return claim, extent.Readable
+	case claim.IsProved() && c.isRunning() && !x.IsLineLost:
+		return claim, extent.Hidden
+	}
+	return claim, extent.InDoubt
+}
+
+// firstEpochOffset returns where an intact file of a local log may begin. That is above its start if the first messages
+// have no epochs, if a follower has fetched a compacted log, or if there is no batch yet.
+func firstEpochOffset(c *Copy, x *extent.Extent) int64 {
+	if x.HasRemotePart() {
+		return x.Loaded
+	}
+	first, found := lists.Find(c.Log.Lineage, func(r epoch.Range) bool { return r.Epoch >= 0 })
+	if !found {
+		return x.End
+	}
+	return first.From
+}
+
+// deletionOnOthers returns the deletion of a copy that has lost both of its checkpoints.
+func (p *Partition) deletionOnOthers(c *Copy, x *extent.Extent) (claim extent.Claim) {
+	for _, other := range p.witnesses(c) {
+		line := p.judgeLine(other)
+		isHigher := line.Offset > max(x.Loaded, claim.Offset) && line.Offset <= x.End
+		if line.IsProved() && isHigher && !other.Log.DivergesFrom(c.Log) {
+			claim = extent.Claim{Offset: line.Offset, Strength: extent.Proved, Why: "the log of " + other.Broker.Label() + " starts there"}
+		}
+	}
+	return claim
+}
+
+func (e *lateEntry) judge() (extent.Strength, string) {
+	isCurrent := isLineCurrent(e.c, e.x)
+	if e.x.HasRemotePart() && (isCurrent || !e.fitsRemotePart()) {
+		return extent.Refuted, "the file lacks epochs of the remote part"
+	}
+	if other, found := lists.Find(e.others, e.hasLineAbove); found {
+		return extent.Proved, other.Broker.Label() + " has checkpointed the deletion"
+	}
+	if why := e.refutation(); why != "" {
+		return extent.Refuted, why
+	}
+	switch {
+	case isCurrent && e.mayBeUndone():
+		return extent.Possible, "a crash may have undone a deletion of records"
+	case isCurrent:
+		return extent.Refuted, "log-start-offset-checkpoint was written later, and shows no such deletion"
+	case e.isProved():
+		return extent.Proved, "only a deletion cuts leader-epoch-checkpoint there"
+	case e.x.IsLineLost || e.x.HasRemotePart() || e.mayBePending():
+		return extent.Possible, "leader-epoch-checkpoint begins there"
+	}
+	return extent.Refuted, "Kafka begins a new file there, and nothing shows a deletion"
+}
+
+func (e *lateEntry) hasLineAbove(other *Copy) bool {
+	line := e.p.judgeLine(other)
+	return line.IsProved() && line.Offset >= e.StartOffset
+}
+
+// refutation says why no deletion can have cut the file, or is "". Kafka deletes no records of a topic that is only
+// compacted, and a deletion reaches every in-sync replica that runs.
+func (e *lateEntry) refutation() string {
+	last := e.p.Metadata.Last()
+	if last == nil || e.p.Stale {
+		return ""
+	}
+	dir := e.c.Log.Partition
+	if !e.x.IsLineLost && e.p.isOnlyCompacted() {
+		changed := lists.LastOrNil(e.p.PolicyChanges())
+		if changed != nil && changed.TimeMs < e.c.timeOfCheckpoint(dir.LogDir.LogStarts).UnixMilli() {
+			return "Kafka deletes no records of a topic that is only compacted"
+		}
+	}
+	written := e.c.timeOf(dir.EpochsFile)
+	for _, other := range e.others {
+		ranLater := !written.IsZero() && other.timeOf(other.Log.HighWatermarkFile).After(written.Add(CheckpointInterval))
+		first, ok := firstEntry(other)
+		isInSync := other.State == e.c.State && other.Broker.In(last.ISR)
+		if isInSync && ranLater && (ok && first.StartOffset < e.StartOffset) {
+			return other.Broker.Label() + " is in sync and ran later, but has no such deletion"
+		}
+	}
+	return ""
+}
+
+// isOnlyCompacted reports whether Kafka refuses to delete records of the topic. It accepts that with an empty policy.
+func (p *Partition) isOnlyCompacted() bool {
+	policy := p.Config().Get(clusterstate.CleanupPolicy)
+	return policy.Has(CompactPolicy) && !policy.Has(DeletePolicy)
+}
+
+// isProved reports whether no lost file would have been begun again at the entry.
+func (e *lateEntry) isProved() bool {
+	if !e.cutsEpoch() {
+		return false
+	}
+	if !e.x.IsLineLost {
+		return e.hasLed() || (e.isShared() && !e.isContradicted())
+	}
+	// The segments below a real log start are soon deleted, whereas a follower appends to the last one.
+	segments := e.c.Log.Segments
+	isInFirstSegment := len(segments) == 1 || e.StartOffset < segments[1].BaseOffset
+	isSupported := e.hasLed() || e.isShared() || isInFirstSegment
+	return isSupported && !e.isContradicted() && !e.p.isOnlyCompacted()
+}
+
+// mayBePending reports whether the entry may be a deletion that the next checkpoint would have shown.
+func (e *lateEntry) mayBePending() bool {
+	if e.cutsEpoch() || e.isShared() || isLineLagging(e.c) || e.p.isRepartition() {
+		return true
+	}
+	isHot := e.c.Disk != nil && e.p.SeemsHot(e.c)
+	return slices.ContainsFunc(e.p.ReadableLive(), func(other *Copy) bool {
+		return other.Log.LogStartOffset >= e.StartOffset || (isHot && other.Log.LogStartOffset > 0)
+	})
+}
+
+// mayBeUndone reports whether the brokers may have crashed before they checkpointed a deletion. Their start then made the
+// records readable again, and began a new epoch.
+func (e *lateEntry) mayBeUndone() bool {
+	isSupported := e.hasLed() || e.isShared() || e.p.isRepartition()
+	hasRestarted := e.p.LatestEpoch() > e.Epoch
+	return isSupported && hasRestarted && (e.cutsEpoch() && !e.isContradicted())
+}
+
+// isRepartition reports whether Kafka Streams deletes the records of the topic twice a minute.
+func (p *Partition) isRepartition() bool { return strings.HasSuffix(p.Topic, "-repartition") }
+
+// cutsEpoch reports whether the entry lies inside its epoch, and not at the start of a segment.
+func (e *lateEntry) cutsEpoch() bool { return cutsEpochOf(e.c, e.Entry) }
+
+func cutsEpochOf(c *Copy, e epoch.Entry) bool {
+	l := c.Log
+	beginsSegment := slices.ContainsFunc(l.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == e.StartOffset })
+	return !beginsSegment && len(l.Segments) > 0 && l.Lineage.At(min(e.StartOffset, l.LogEndOffset)-1) == e.Epoch
+}
+
+// hasLed reports whether the copy's broker was the leader in the entry's epoch, and so fetched none of its batches.
+func (e *lateEntry) hasLed() bool {
+	return slices.ContainsFunc(e.p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == e.Epoch && e.c.Broker.Is(x.Leader) })
+}
+
+// isShared reports whether the file of another broker begins at the same offset, and that is inside an epoch on one of them.
+func (e *lateEntry) isShared() bool {
+	return slices.ContainsFunc(e.others, func(other *Copy) bool {
+		first, ok := firstEntry(other)
+		isSame := ok && first.StartOffset == e.StartOffset && other.Broker != e.c.Broker
+		return isSame && (e.cutsEpoch() || cutsEpochOf(other, first))
+	})
+}
+
+// isContradicted reports whether another replica has the entry's offset, and lists earlier ones.
+func (e *lateEntry) isContradicted() bool {
+	return slices.ContainsFunc(e.others, func(other *Copy) bool {
+		start, known := checkpointedStart(other)
+		if first, ok := firstEntry(other); ok {
+			start = max(start, first.StartOffset)
+			known = true
+		}
+		return known && start < e.StartOffset && e.StartOffset <= other.Log.LogEndOffset
+	})
+}
+
+// fitsRemotePart reports whether the entry of a tiered log may be a new log start. A file that was rebuilt from the local
+// batches looks similar, but begins where a segment or an epoch does.
+func (e *lateEntry) fitsRemotePart() bool {
+	remote := &e.p.Remote
+	switch {
+	case firstListedOffset(e.c) != e.StartOffset:
+		return false
+	case e.c.Hot() || slices.ContainsFunc(e.others, e.hasLineAbove):
+		return true
+	case len(remote.Held) == 0: // the records may have been deleted before any segment was uploaded
+		return remote.Searched || e.StartOffset != e.x.Local
+	case e.StartOffset > e.x.Local:
+		return e.isOnAllInSync()
+	}
+	for _, s := range remote.Held {
+		if slices.ContainsFunc(s.Cache(), func(x epoch.Entry) bool { return x.StartOffset == e.StartOffset }) {
+			return false
+		}
+	}
+	return e.StartOffset < e.x.Local
+}
+
+// isOnAllInSync reports whether the files of all in-sync replicas begin at the entry, as only a deletion makes them do.
+func (e *lateEntry) isOnAllInSync() bool {
+	last := e.p.Metadata.Last()
+	if last == nil || e.p.Stale || !e.c.Broker.In(last.ISR) {
+		return false
+	}
+	agrees := func(other *Copy) bool { return other.Broker.In(last.ISR) && firstListedOffset(other) == e.StartOffset }
+	return len(lists.Filter(e.p.ReadableLive(), agrees)) == len(last.ISR)
+}
+
+// firstListedOffset returns where the first entry of a copy's file begins, or -1. After all records were deleted, that is
+// the log end. Only the epoch of the last batch shows such a deletion, because a new leader writes the same into an
+// emptied file.
+func firstListedOffset(c *Copy) int64 {
+	if file := fileEpochs(c); len(file) > 0 {
+		return file[0].StartOffset
+	}
+	end := c.Log.LogEndOffset
+	if slices.Equal(c.Log.Checkpoint, []epoch.Entry{{Epoch: c.Log.Lineage.Latest(), StartOffset: end}}) {
+		return end
+	}
+	return -1
+}
+
+// isLineCurrent reports whether the broker wrote its log starts after a copy's leader-epoch-checkpoint, so that no deletion
+// is pending. A clean shutdown does that too (LogManager.shutdown).
+func isLineCurrent(c *Copy, x *extent.Extent) bool {
+	dir := c.Log.Partition.LogDir
+	if x.IsLineLost || dir.LogStarts == nil {
+		return false
+	}
+	if dir.CleanShutdown {
+		return true
+	}
+	epochs := c.timeOf(c.Log.Partition.EpochsFile)
+	starts := c.timeOfCheckpoint(dir.LogStarts)
+	if epochs.IsZero() || !starts.After(epochs.Add(CopySlack)) {
+		return false
+	}
+	// A repair may have written the file while the broker was down.
+	ranUntil := c.timeOfCheckpoint(dir.HighWatermarks)
+	if m := c.Disk.Metadata; m != nil && m.EndTimeMs > 0 && m.EndTimeMs < ranUntil.UnixMilli() {
+		ranUntil = time.UnixMilli(m.EndTimeMs)
+	}
+	return !starts.After(ranUntil.Add(logStartInterval))
+}
+
+// isLineLagging reports whether file times show that a running broker wrote leader-epoch-checkpoint, and has not written
+// its log starts since.
+func isLineLagging(c *Copy) bool {
+	dir := c.Log.Partition.LogDir
+	starts := c.timeOfCheckpoint(dir.LogStarts)
+	if dir.CleanShutdown || starts.IsZero() {
+		return false
+	}
+	epochs := c.timeOf(c.Log.Partition.EpochsFile)
+	ranUntil := c.timeOfCheckpoint(dir.HighWatermarks).Add(CheckpointInterval)
+	return epochs.After(starts) && !epochs.After(ranUntil)
+}
+
+// timeOf returns when a file of the copy's broker was written, or the zero time.
+func (c *Copy) timeOf(f *logdir.File) time.Time {
+	if c.Disk == nil {
+		return time.Time{}
+	}
+	return c.Disk.Window.Times.Of(f)
+}
+
+func (c *Copy) timeOfCheckpoint(f *logdir.CheckpointFile) time.Time {
+	if f == nil {
+		return time.Time{}
+	}
+	return c.timeOf(f.File)
+}
+
+// isRunning reports whether the operator, the lock or the metadata say that the copy's broker was running.
+func (c *Copy) isRunning() bool {
+	return c.mayBeRunning() && (c.Disk.Window.State == copywindow.Running || c.Disk.Window.Confirmed)
+}
+
+func (c *Copy) mayBeRunning() bool { return c.Disk != nil && c.Disk.Window.State != copywindow.Stopped }

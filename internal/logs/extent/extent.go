@@ -1,0 +1,91 @@
+// Package extent describes what Kafka has removed from one copy of a partition, and how certain that is.
+// Partition.ExtentOf in package incident fills it in, and every verb reads it.
+//
+// A claim that is Possible excuses a finding, and forbids a repair that could harm the remote part. A repair that gives up
+// records needs one that is Proved.
+package extent
+
+// Strength says how well the inputs support a claim.
+type Strength uint8
+
+// The strengths, in ascending order.
+const (
+	Refuted Strength = iota // the inputs contradict it, or give no reason to believe it
+	Possible
+	Proved
+)
+
+// Claim is a statement about an offset.
+type Claim struct {
+	Offset   int64
+	Strength Strength
+	Why      string // a clause for people; it may be empty if the claim is Refuted
+}
+
+// IsPossible reports whether the claim is Possible or Proved.
+func (c Claim) IsPossible() bool { return c.Strength >= Possible }
+
+// IsProved reports whether the claim is Proved.
+func (c Claim) IsProved() bool { return c.Strength == Proved }
+
+// Extent says what Kafka has removed from a copy.
+type Extent struct {
+	// Local is the base offset of the first local segment, and End the log end offset.
+	Local, End int64
+	// Loaded is where the log begins after a start of its broker. With a remote part, it is below Local.
+	Loaded int64
+
+	// Line is the copy's line in log-start-offset-checkpoint. It is Refuted if there is none, if it is negative, or if it
+	// lies above End and no other file confirms the deletion.
+	Line Claim
+	// IsLineLost is set if that file is malformed, empty or missing, so that a start forgets every deletion within a segment.
+	IsLineLost bool
+
+	// Latest is a deletion of records that Loaded does not include. Kafka cuts leader-epoch-checkpoint at once, and writes
+	// the line up to a minute later. Its offset is 0 if no file suggests one, and may be above End after a power cut.
+	Latest Claim
+	// Effect says whether consumers get the records between Loaded and Latest.
+	Effect Effect
+
+	// Remote says whether the log is tiered. Its offset is the start of the entire log, which may be too low if there is no
+	// Line. The offsets from there to Local may be only in remote storage.
+	Remote Claim
+	// Cleaned is the offset above which the cleaner explains no gap. It is the largest int64 if the topic is compacted now.
+	Cleaned Claim
+}
+
+// Effect is what the latest deletion means for consumers.
+type Effect uint8
+
+// The values of Effect.
+const (
+	Readable Effect = iota // there was no deletion, or a start after a crash has undone it
+	InDoubt                // the deletion is not proved, or the next start undoes it
+	Hidden                 // the deletion is proved, and the broker was still running
+)
+
+// HasRemotePart reports whether the log may start below its first local segment.
+func (x Extent) HasRemotePart() bool { return x.Remote.IsPossible() && x.Remote.Offset < x.Local }
+
+// DeletedBelow returns the offset below which a deletion excuses a finding. If the line is lost, that takes a proof: no
+// repair keeps an unproved log start, so the broker will serve those records and needs their epochs.
+func (x Extent) DeletedBelow() int64 {
+	if x.Latest.IsProved() || (x.Latest.IsPossible() && !x.IsLineLost) {
+		return max(x.Loaded, min(x.Latest.Offset, x.End))
+	}
+	return x.Loaded
+}
+
+// ResumesAt returns the offset of the next record after a start. A deletion does not flush the log, so a power cut can
+// leave a log that ends below its start, and Kafka then goes on at that start.
+func (x Extent) ResumesAt() int64 {
+	if x.Line.IsProved() {
+		return max(x.End, x.Line.Offset)
+	}
+	return x.End
+}
+
+// CleanerExplains reports whether the cleaner can have made a gap that ends at an offset.
+func (x Extent) CleanerExplains(to int64) bool {
+	return x.Cleaned.IsPossible() && to <= x.Cleaned.Offset
+}
