@@ -95,6 +95,11 @@ var indexCodes = inScope(ScopeSegment, []Code{
 		Do: "Give the producer a new transactional.id, and name the old one with --retired-id. " +
 			"Or stop the brokers of that partition of __transaction_state, and let a plan expire the id.",
 		WhyNotRepaired: "a plan can expire the id only while all replicas of that partition are stopped and among the inputs"},
+	{Code: finding.TransactionPartlyVisible, Severities: severities(loss), Meaning: "A transaction was committed, but read_committed consumers do not get its records in this partition.",
+		How:            "A crash removed the end of the log with the COMMIT marker, while another partition kept its own. The restarted coordinator may then have aborted what was left.",
+		Kafka:          "Serves the transaction's records in the other partitions, and reports no error.",
+		Do:             "Take the steps of the verdict, which save the records that the log still has and send them again. kafsck txns lists the transactions.",
+		WhyNotRepaired: "consumers have passed those offsets, so the records have to be sent again"},
 	{Code: finding.TxnIndexMalformed, Plan: warning, Severities: severities(damage), Meaning: "A .txnindex has an unknown version or impossible offsets.",
 		How:   "Damaged bytes, or a partial write.",
 		Kafka: "If an entry's last offset is below the segment, the next start recovers the segment, even after a clean shutdown. An unknown version aborts the start.",

@@ -41,7 +41,7 @@ func readTails(ctx context.Context, a *console.App, dir string, leaders map[stri
 	// The verdict may have known of a crash only from --stopped, and each assumption finds other losses.
 	// Its checks of the files can lack detail too.
 	for _, stopped := range []bool{true, false} {
-		opt := incident.Options{Compare: true, Files: true, Transactions: true, StoppedUnlessProved: stopped, Leaders: leaders, ServerLogs: logs}
+		opt := incident.Options{Compare: true, Files: true, Transactions: true, CountsPartial: true, StoppedUnlessProved: stopped, Leaders: leaders, ServerLogs: logs}
 		stated.Apply(&opt)
 		var markers supplement.Markers
 		for p := range incident.Open(c, opt).Partitions(ctx) {

@@ -18,6 +18,7 @@ import (
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
@@ -234,8 +235,15 @@ func exportCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 // turnToKept makes the session one on the folder's earlier evidence, if the brokers have started and only that evidence
 // has the lost records.
 func (s *session) turnToKept(ctx context.Context) error {
+	if len(s.req.Before) > 0 {
+		return nil
+	}
 	at, found := runbook.EvidenceToExport(s.scope.Closing, s.paths.Progress)
-	if !found || len(s.req.Before) > 0 {
+	if !found { // the steps need no further export, but the operator may want one in another place or format
+		at, found = s.scope.Closing.WithLostRecords()
+		found = found && !s.showsLaterLoss(ctx)
+	}
+	if !found {
 		return nil
 	}
 	paths := s.paths.Before[at]
@@ -247,4 +255,19 @@ func (s *session) turnToKept(ctx context.Context) error {
 	s.paths.Progress.Folder.FromEarlier = true
 	s.paths.Progress.Folder.AppliedThen = s.run.AppliedBefore(s.paths.Applied, paths)
 	return nil
+}
+
+// showsLaterLoss reports whether the newest evidence has a loss that the earlier evidence does not account for.
+func (s *session) showsLaterLoss(ctx context.Context) bool {
+	newest := s.inc.With(func(o *incident.Options) {
+		o.CountsPartial = true
+		o.Progress = nil
+		o.ExtraProgress = nil
+	})
+	for p := range newest.Partitions(ctx) {
+		if verdict.HasWorkForExport(p) {
+			return true
+		}
+	}
+	return false
 }

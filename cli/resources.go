@@ -5,6 +5,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 
 	"github.com/spf13/pflag"
 
@@ -73,6 +74,15 @@ func allowForReplicas(c *logdir.Case, least int64) {
 	debug.SetMemoryLimit(min(max(need, debug.SetMemoryLimit(-1)), budget.MaxHeap()))
 }
 
+// allowForEvidence raises that limit to twice the memory in use. Each round of an incident's evidence stays in memory
+// with its listings and its metadata, so that many rounds would fill any fixed limit.
+func allowForEvidence() {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	need := 2 * int64(live[0].Value.Uint64())
+	debug.SetMemoryLimit(min(max(need, debug.SetMemoryLimit(-1)), budget.MaxHeap()))
+}
+
 // allowForCases is allowForReplicas for several inputs that are open at once.
 func allowForCases(cases []*logdir.Case) {
 	var need int64
@@ -82,6 +92,7 @@ func allowForCases(cases []*logdir.Case) {
 		}
 	}
 	debug.SetMemoryLimit(min(max(need, debug.SetMemoryLimit(-1)), budget.MaxHeap()))
+	allowForEvidence()
 }
 
 // memoryFlag is --memory.

@@ -129,7 +129,7 @@ func (s *session) openIncident(ctx context.Context, opt incident.Options) error 
 	}
 	s.c.Notes = slices.Concat(s.c.Notes, s.inc.Notes, newerReleaseNote(s.req.Kafka))
 	s.paths = s.newPaths(&opt)
-	s.earlier = &earlier.Evidence{App: s.app, Request: s.req, Newest: s.inc, Options: s.opt, Selects: s.in.Selects, Listed: allowForCases}
+	s.earlier = &earlier.Evidence{App: s.app, Request: s.req, Newest: s.inc, Options: s.opt, Selects: s.in.Selects, Listed: allowForCases, Compared: allowForEvidence}
 	s.scope.Evidence, s.scope.FirstEvidence = s.shownEvidence()
 	if folder.CanKeep(s.inc, s.req.InForce()) {
 		s.paths.NewFolder = name

@@ -126,6 +126,7 @@ const (
 	TmpFileLeftover                      Code = "tmp-file-leftover"
 	TopicsSetAside                       Code = "topics-set-aside"
 	TopicIDMismatch                      Code = "topic-id-mismatch"
+	TransactionPartlyVisible             Code = "transaction-partly-visible"
 	TornTail                             Code = "torn-tail"
 	TransactionMarkerInvalid             Code = "transaction-marker-invalid"
 	PrestartFileStays                    Code = "prestart-file-stays"

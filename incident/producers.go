@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"kafsck/incident/internal/known"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/txns"
 )
@@ -18,7 +19,11 @@ type BlockedProducer = txns.BlockedProducer
 // partialCounts is the result of one trace, which the first partition that needs it makes for all others.
 type partialCounts struct {
 	once  sync.Once
+	trace *Trace
 	count PartialCount
+
+	topicsOnce sync.Once
+	topics     map[string]bool
 }
 
 // judgeProducers finds what a loss means for the transactional producers.
@@ -29,23 +34,49 @@ func (inc *Incident) judgeProducers(ctx context.Context, p *Partition) {
 		inc.txns.BlockedFindings(ctx, p)
 	}
 	baseline := p.LossBaseline()
-	hasTransactions := baseline.Readable() && baseline.Log.HasTransactions() && !slices.Contains(model.InternalTopics, p.Topic)
+	hasUserRecords := baseline.Readable() && !slices.Contains(model.InternalTopics, p.Topic)
 	// Before the start after a crash, a repair can still complete the transactions.
-	mayHaveLost := p.PendingCrash() == nil && (model.AnyCounts(p.Losses) || p.OpenCrash() != nil)
-	if inc.opt.CountsPartial && hasTransactions && mayHaveLost {
-		inc.partial.once.Do(func() { inc.partial.count = inc.countPartial(ctx) })
-		p.Partial = inc.partial.count
+	if !inc.opt.CountsPartial || !hasUserRecords || p.PendingCrash() != nil {
+		return
+	}
+	hasTransactions := baseline.Log.HasTransactions()
+	switch {
+	case model.AnyCounts(p.Losses) || p.OpenCrash() != nil:
+		if hasTransactions {
+			p.Partial = inc.tracePartial(ctx).count
+		}
+	case known.HasNewCrash(inc.opt.Known, p) && (hasTransactions || inc.transactionalTopics(ctx)[p.Topic]):
+		// Nothing else would report this loss, as after the crash of a partition's only replica.
+		partial := inc.tracePartial(ctx)
+		isKnown := func(offset int64) bool { return known.ListsHidden(inc.opt.Known, p, offset) }
+		if list := partial.trace.PartlyVisible(p, isKnown); len(list) > 0 {
+			p.Findings = append(p.Findings, list...)
+			p.Partial = partial.count
+		}
 	}
 }
 
-// countPartial judges the topics of all transactions once more, whichever partitions this run has selected.
-func (inc *Incident) countPartial(ctx context.Context) (count PartialCount) {
-	names := map[string]bool{}
-	for _, t := range inc.TransactionLog(ctx).Transactions {
-		for _, x := range t.Partitions {
-			names[x.Topic] = true
+// transactionalTopics returns the topics that __transaction_state names.
+func (inc *Incident) transactionalTopics(ctx context.Context) map[string]bool {
+	inc.partial.topicsOnce.Do(func() {
+		inc.partial.topics = map[string]bool{}
+		for _, t := range inc.TransactionLog(ctx).Transactions {
+			for _, x := range t.Partitions {
+				inc.partial.topics[x.Topic] = true
+			}
 		}
-	}
+	})
+	return inc.partial.topics
+}
+
+func (inc *Incident) tracePartial(ctx context.Context) *partialCounts {
+	inc.partial.once.Do(func() { inc.partial.trace, inc.partial.count = inc.countPartial(ctx) })
+	return &inc.partial
+}
+
+// countPartial judges the topics of all transactions once more, whichever partitions this run has selected.
+func (inc *Incident) countPartial(ctx context.Context) (trace *Trace, count PartialCount) {
+	names := inc.transactionalTopics(ctx)
 	other := inc.With(func(o *Options) {
 		o.Match = func(topic string, _ int32) bool { return names[topic] || slices.Contains(model.InternalTopics, topic) }
 		o.CountsPartial = false
@@ -62,7 +93,7 @@ func (inc *Incident) countPartial(ctx context.Context) (count PartialCount) {
 	for p := range other.Partitions(ctx) {
 		tracer.Add(ctx, p)
 	}
-	trace := tracer.Finish(ctx)
+	trace = tracer.Finish(ctx)
 	count.Untraced = trace.Untraced || len(names) == 0
 	for _, t := range trace.Partial {
 		if !t.Proven {
@@ -74,5 +105,5 @@ func (inc *Incident) countPartial(ctx context.Context) (count PartialCount) {
 			count.Restorable++
 		}
 	}
-	return count
+	return trace, count
 }

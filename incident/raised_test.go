@@ -54,6 +54,7 @@ var raisedElsewhere = map[finding.Code]string{
 	"remote-segments-not-checked":  "incident.TestDirectoriesAndNodes",
 	"replicas-missing":             "incident.TestMissingReplicas",
 	"producer-blocked":             "incident.TestProducerBlocked",
+	"transaction-partly-visible":   "cli.TestScripts",
 	"quorum-lost":                  "incident.TestQuorumLost",
 	"zookeeper-damaged":            "incident.TestStartOfZooKeeper",
 	"zookeeper-epoch":              "incident.TestStartOfZooKeeper",

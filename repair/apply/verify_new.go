@@ -61,6 +61,9 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 		if f.Code == finding.HangingTransaction && mayLeaveTransaction {
 			return true
 		}
+		if f.Code == finding.ReplicaFarBehindOwnHW && a.Committed != nil { // the plan may leave the high watermark as evidence
+			return true
+		}
 		hasNoRange := f.At.From < 0 || f.At.To <= f.At.From
 		if len(a.Loses) > 0 && (hasNoRange || covers(x.l.loses(r, a.Dir), f.At.From, f.At.To)) {
 			return true

@@ -63,6 +63,9 @@ func (e *Evidence) compare(ctx context.Context, before [][]string, x *verdict.Cl
 		Finished: func() {
 			x.Exposures = append(x.Exposures, exposure)
 			exposure = verdict.Exposure{}
+			if e.Compared != nil {
+				e.Compared()
+			}
 			if lines := e.losses.finish(); lines != nil {
 				err = cmp.Or(err, known.ReadEvidence(bytes.NewReader(lines), true))
 			}

@@ -27,6 +27,8 @@ type Evidence struct {
 	Selects func(topic string, partition int32) bool
 	// Listed gets all inputs that are open, after each has been listed. It may be nil.
 	Listed func([]*logdir.Case)
+	// Compared is called after each evidence has been compared with the newest. It may be nil.
+	Compared func()
 
 	cases []*logdir.Case
 	// first and losses are nil until Check has run.

@@ -58,6 +58,8 @@ type exportLine struct {
 	Type, Command string
 	Redacted      bool
 	From, To      int64
+	// Limit is set if a batch was left out because of its size, and not because of damage.
+	Limit bool
 }
 
 // ReadSaved reads an export to its end. ReadReceipt adds what has been restored.
@@ -82,7 +84,8 @@ func ReadSaved(path string) (*SavedFile, error) {
 }
 
 func newSavedFile(path string) *SavedFile {
-	return &SavedFile{Export: verdict.Export{File: path, Records: verdict.Saved{}, Tried: verdict.Saved{}, NoCopy: verdict.Saved{}}, partitions: map[[2]string]*savedPartition{}}
+	empty := verdict.Export{File: path, Records: verdict.Saved{}, Tried: verdict.Saved{}, Damaged: verdict.Saved{}, NoCopy: verdict.Saved{}}
+	return &SavedFile{Export: empty, partitions: map[[2]string]*savedPartition{}}
 }
 
 // finish applies the descriptions, once all records have been counted.
@@ -219,7 +222,11 @@ func (x *SavedFile) addDescription(line *exportLine) {
 	tried := x.Tried.Of(line.Partition, id)
 	switch line.Type {
 	case "not-exported":
-		tried.Add(keep.AnyEpoch, line.From, line.To)
+		if line.Limit {
+			tried.Add(keep.AnyEpoch, line.From, line.To)
+		} else {
+			x.Damaged.Of(line.Partition, id).Add(keep.AnyEpoch, line.From, line.To)
+		}
 	case receipt.RemovedPartitionType:
 		tried.Add(keep.AnyEpoch, 0, math.MaxInt64)
 		x.Removed = true

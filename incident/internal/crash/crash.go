@@ -202,6 +202,7 @@ func (j judge) pending(outage int) {
 			outlook := Outlook(j.Partition, unclean)
 			j.Ruling.MayLead = outlook.MayLead
 			j.Ruling.Awaited = outlook.Awaited
+			j.Ruling.NeedsUnclean = len(outlook.MayLead) == 0
 		}
 		return
 	}
@@ -209,6 +210,7 @@ func (j judge) pending(outage int) {
 	c.Pending, c.Recorded, c.Leader, c.LeaderEpoch = true, outage >= 0, -1, -1
 	outlook := Outlook(j.Partition, unclean)
 	c.MayLead, c.Awaited = outlook.MayLead, outlook.Awaited
+	j.Ruling.NeedsUnclean = outage >= 0 && len(outlook.MayLead) == 0
 	j.Ruling.MayLead = c.MayLead
 	if _, named := j.inputs.Options.Leaders[j.Name]; !named && !c.Single {
 		c.Shortest = j.shortest(&c, j.inSync(at))

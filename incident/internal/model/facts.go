@@ -39,6 +39,8 @@ type Facts struct {
 	// ShortISR is the ISR of a partition that has a leader, if an ISR member lacks committed records. Kafka can elect
 	// that member once the entire ISR has been stopped.
 	ShortISR []int32
+	// MayHaveCrashed is the result of Partition.MayHaveCrashed.
+	MayHaveCrashed []BrokerRef
 	// Unchecked are the brokers that are not among the inputs, and whose logs decide what a start truncates.
 	Unchecked []int32
 	// Forked are the followers that keep their diverged records, or lack the latest values of keys, although they follow
@@ -100,6 +102,8 @@ type RecordRange struct {
 	Records, Bytes int64
 	// InBundle is set if the holder was given as a bundle. Internal is set for Kafka's own topics.
 	InBundle, Internal bool
+	// Intact is set for lost records if some holder has no damaged bytes in the partition.
+	Intact bool
 }
 
 // Takeover is an unclean election. Down are the brokers whose absence led to it.

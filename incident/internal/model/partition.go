@@ -36,7 +36,9 @@ type Ruling struct {
 	MayLead []int32
 	// Awaited is that of controller.Outlook, unless a pending crash has it.
 	Awaited []int32
-	Policy  string // "delete" or "compact"
+	// NeedsUnclean is set if the partition has no leader, and gets none by any order of starts.
+	NeedsUnclean bool
+	Policy       string // "delete" or "compact"
 	// PolicySource says how Policy is known: "metadata", "server-properties", "cleaner-checkpoint", "batches",
 	// "internal-topic" or "default".
 	PolicySource string
@@ -148,6 +150,8 @@ type Partition struct {
 	FailedOver bool
 	// Hanging lists the transactions that are proved to hang, and whose marker no replica has.
 	Hanging []Hanging
+	// Hidden are the offsets of committed transactions that a later abort hides, after a crash that shows no other loss.
+	Hidden []replica.Span
 	// Blocked are the transactional ids of this partition of __transaction_state whose markers other partitions reject.
 	Blocked []string
 	// Partial is set if the partition has transactions and may have lost records. It counts those of the whole cluster.

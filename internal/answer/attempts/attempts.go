@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
 )
 
 // Attempt is a step that has been taken. Two with the same kind and subject are the same step.
@@ -81,6 +82,9 @@ func OfSteps(list steps.List) (a Attempt) {
 	for _, s := range list {
 		a.Subject += fmt.Sprintln(s.Kind, s.Title, s.Brokers)
 		scope = max(scope, scopeOf(s.Kind))
+		if _, collects := s.Task.(*task.Collect); collects { // its own round of evidence is no progress
+			scope = max(scope, changesEvidence)
+		}
 		if s.Continues {
 			break
 		}

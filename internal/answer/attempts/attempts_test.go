@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
 )
 
 func TestAStepCountsUntilSomethingCouldChangeItsResult(t *testing.T) {
 	ends := OfSteps(steps.List{{Kind: steps.AddInput}, {Kind: steps.Inspect, Continues: true}, {Kind: steps.Repair}})
 	closing := OfSteps(steps.List{{Kind: steps.Copy}, {Kind: steps.Close, Continues: true}})
 	restore := OfSteps(steps.List{{Kind: steps.Restore}, {Kind: steps.Copy}})
+	torn := OfSteps(steps.List{{Kind: steps.AddInput, Task: &task.Collect{Continues: true}}})
 	export := Attempt{steps.Save, "1"}
 	plan := Attempt{steps.Repair, "t-0"}
 	for name, c := range map[string]struct {
@@ -21,6 +23,7 @@ func TestAStepCountsUntilSomethingCouldChangeItsResult(t *testing.T) {
 		"the ends of the logs, once for each evidence":  {slices.Repeat(List{ends, NewEvidence}, 9), ends, false},
 		"the ends of the logs on the same evidence":     {List{NewEvidence, ends, ends, ends}, ends, true},
 		"new evidence that changes nothing":             {slices.Repeat(List{closing, NewEvidence}, 3), closing, true},
+		"a request for inputs that collects again":      {slices.Repeat(List{torn, NewEvidence}, 3), torn, true},
 		"new evidence after each restore":               {slices.Repeat(List{closing, NewEvidence, restore}, 3), closing, false},
 		"restores without an end":                       {slices.Repeat(List{restore, NewEvidence}, 5), restore, true},
 		"the same repair on newer evidence":             {List{plan, NewEvidence}, plan, true},

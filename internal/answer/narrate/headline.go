@@ -51,7 +51,7 @@ func classHeadline(p *incident.Partition) (Level, string) {
 	case class == verdict.Undetermined:
 		text += UndeterminedProse(p.Undetermined[0])
 	case class == verdict.NoLeader || class == verdict.LosesAnyway:
-		text += "nothing is lost yet"
+		text += "nothing is lost yet" + words.When(verdict.NeedsUncleanElection(p), ", but only an unclean election gives it a leader")
 		for _, c := range p.Candidates {
 			text += fmt.Sprintf("; if %s leads: %s", c.Leader.Label(), CandidateLoses(p.Topic, c.Losses))
 		}

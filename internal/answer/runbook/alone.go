@@ -25,7 +25,8 @@ func (r *runbook) rejoinsAlone() bool {
 	c := r.Case
 	oneOfSeveral := c.LacksReplicas() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known && !r.Nodes.IsProvedRunning(c.Seen.Brokers[0])
 	inPart := c.Unread > 0 || r.Unfiltered != "" || r.LacksPartitions
-	dropsRecords := r.Planned != nil && len(r.Planned.Plan.Unconfirmed()) > 0
+	needsConfirmation := r.Planned != nil && len(r.Planned.Plan.Unconfirmed()) > 0
+	dropsRecords := needsConfirmation || len(r.mayHaveDropped()) > 0
 	needsNewRound := r.Metadata.Absent && r.Folder.isOnDisk() // a folder takes no further PATH
 	widerIncident := r.Stopped || r.predatesRepair() || needsNewRound
 	needsOthers := r.showsDanger() || inPart || dropsRecords
@@ -65,6 +66,9 @@ func (r *runbook) hasPlainDirectories() bool {
 func (r *runbook) repairByOneCommand(more ...incident.BrokerRef) {
 	brokers := verdict.Union(r.repaired(), more...)
 	s := r.add(steps.Plan, "plan the repair", brokers, "Repair the files in place. This shows the plan, and asks before it changes anything.")
+	if r.Case.Seen.WithoutMetadata && r.restart.Plan.Damaged && !r.Metadata.Journal {
+		s.Text = "If other brokers have replicas, add their directories first, because they may have the damaged records. Otherwise repair the files in place. This asks before it changes anything."
+	}
 	s.Command = r.Again("repair")
 	s.Continues = true
 	plan := r.Again("repair", "plan", "--out", r.Out(planFile))

@@ -21,7 +21,7 @@ import (
 const closeTitle = "close the incident"
 
 // closePhase ends when the closing check has accounted for every record of all earlier evidence.
-var closePhase = phase{(*runbook).unblockProducers, always((*runbook).close), (*runbook).repairRunning}
+var closePhase = phase{(*runbook).unblockProducers, (*runbook).settleTornLast, always((*runbook).close), (*runbook).repairRunning}
 
 // check returns the result of the closing check, or nil if this run has not made one.
 func (r *runbook) check() *closing.Result {
@@ -163,6 +163,7 @@ func (r *runbook) isSaved(gaps []closing.Gap) bool {
 	saved := verdict.Saved{}
 	for _, x := range r.Exports {
 		saved.Merge(x.Tried)
+		saved.Merge(x.Damaged)
 		saved.Merge(x.NoCopy)
 	}
 	return !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return !isIn(saved, &g) })
@@ -175,7 +176,7 @@ func (r *runbook) close() {
 	hasEarlierEvidence := r.Case.Closing != nil
 	isOpen := r.Folder.isOnDisk() && hasEarlierEvidence && !r.Case.Closing.Closed
 	hasNothingToClose := !hasEarlierEvidence && !r.needsClosing() && len(r.exports()) == 0
-	changesCluster := r.list.Has(steps.Start, steps.Restore) || r.Folder.FromEarlier
+	changesCluster := r.list.Has(steps.Start, steps.Restore) || r.Folder.FromEarlier || r.forcesElections()
 	switch {
 	case r.Unfiltered != "" || hasNothingToClose:
 		// This run has judged only some partitions, or no record was ever in danger.
@@ -239,7 +240,7 @@ func (r *runbook) recordsLosses() bool {
 // hasPermanentLoss reports whether something is lost or undetermined that no restore brings back.
 func (r *runbook) hasPermanentLoss() bool {
 	c := r.Case
-	return c.Gone.Recoverable.Ranges < c.Gone.Lost().Ranges || c.Crashes.Open()
+	return c.Gone.Recoverable.Ranges < c.Gone.Lost().Ranges || c.Crashes.Open() || r.restart.IsPartlyVisible
 }
 
 // needsClosing reports whether the incident ends with the closing check, even without an export of lost records.

@@ -42,7 +42,7 @@ func (r *runbook) addEvidence() (ends bool) {
 		return true
 	}
 	// An export or a plan that is made from incomplete inputs leaves partitions out, and would have to be repeated.
-	disks := r.decisiveDisks()
+	disks := verdict.Union(r.decisiveDisks(), r.mayHaveDropped()...)
 	startIsUnchecked := len(r.restart.Unchecked) > 0 && r.isIncident()
 	if len(disks) > 0 || startIsUnchecked {
 		r.addDisks(verdict.Union(disks, verdict.BrokerRefs(r.restart.Unchecked...)...), "may change what is lost")
@@ -51,7 +51,9 @@ func (r *runbook) addEvidence() (ends bool) {
 		r.addUnread()
 	}
 	r.addUncopied()
-	r.addNewerCopies()
+	if r.addNewerCopies() {
+		return true
+	}
 	if r.restart.Guessed && !r.waitsForEvidence() {
 		r.addMetadata()
 	}
@@ -126,45 +128,6 @@ func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
 const moreTitle = "collect more"
 
 const kraft, zooKeeper = "a controller's __cluster_metadata-0", "ZooKeeper's version-2 directory"
-
-// addNewerCopies asks for the inputs that show whether a broker crashed or was copied while running.
-func (r *runbook) addNewerCopies() {
-	var s *steps.Step
-	torn := r.Case.TornCopies - r.Case.NeedDetail
-	if len(r.restart.Unsaved) > 0 { // a running follower has already truncated its log, so a new copy of it would save no more
-		torn -= r.Case.TornFollowers
-	}
-	if _, due := EvidenceToExport(r.Case.Closing, r.Progress); due && len(r.toStart) == 0 {
-		torn = 0 // that export reads earlier evidence, and new copies follow the restore anyway
-	}
-	switch w := &r.Wait; {
-	case len(w.MayBeDown) > 0 && w.IsOwnController:
-		s = r.add(steps.AddInput, "say whether it was down", w.MayBeDown, "The logs of %s were either cut by a crash or copied while running. If it was running, run this again on a snapshot of its volume.", narrate.Brokers(w.MayBeDown))
-	case len(w.MayBeDown) > 0:
-		what := words.If(w.HasZooKeeper, "new copies of the stopped brokers", words.If(w.ZooKeeper, zooKeeper, kraft)+", copied a minute after the logs,")
-		s = r.add(steps.AddInput, "add newer metadata", w.MayBeDown, "Add %s and run this again. The logs of %s were either cut by a crash or copied while running.", what, narrate.Brokers(w.MayBeDown))
-	case torn > 0:
-		s = r.add(steps.AddInput, "copy again", nil, "A copy of a running broker can lack records that were never lost. Take new copies, from stopped brokers or from snapshots of their volumes, and run this again.")
-		s.Task = &task.Collect{Continues: true}
-	}
-	if s == nil || r.Stopped {
-		return
-	}
-	var outage string
-	switch {
-	case len(r.Wait.MayBeDown) > 0 && r.Wait.IsOwnController:
-		outage = "If it was down, keep it stopped, and run:"
-	case len(r.Wait.MayBeDown) > 0 || len(r.HotCopies) == 0:
-		// A node that a service manager has restarted waits for the quorum, and newer metadata never come.
-		outage = "Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:"
-	case r.Folder.isOnDisk():
-		outage = "If new copies keep showing this, it takes an outage. Stop all brokers, take new copies, and run:"
-	default:
-		return
-	}
-	s.Instead = []steps.Alternative{r.alternative(outage, task.Verdict, "--stopped")}
-	s.Instead[0].Task.(*task.Run).Anew = true
-}
 
 // lacksMetadata reports whether several stopped KRaft brokers are among the inputs, and none has a metadata log.
 func (r *runbook) lacksMetadata() bool { return r.Metadata.Absent && r.Metadata.Rebuildable }
@@ -262,36 +225,6 @@ func (r *runbook) inputsPlace() string {
 		return ""
 	}
 	return " The inputs are in " + r.Folder.Evidence + ", and newer ones of all nodes go into " + r.Folder.NextEvidence + "."
-}
-
-const whoRunsTitle = "say which brokers were running"
-
-func (r *runbook) mustAskWhoRuns() bool {
-	return len(r.Unsure) > 0 && len(r.Down) == 0 && len(r.toStart)+len(r.restart.Dead) > 0
-}
-
-// askWhoRuns ends the list with a question if the steps depend on brokers that may be running or not. The folder keeps
-// the answer.
-func (r *runbook) askWhoRuns() (ends bool) {
-	if !r.Folder.isOnDisk() || !r.mustAskWhoRuns() {
-		return false
-	}
-	n := len(r.Unsure)
-	named := words.Join(ids(r.Unsure), ",")
-	s := r.add(steps.AddInput, whoRunsTitle, r.Unsure, "Say whether %s running when %s copied. The files do not show it.",
-		narrate.Brokers(r.Unsure)+words.Plural(n, " was", " were"), words.Plural(n, "it was", "they were"))
-	s.Question = true
-	s.Instead = append([]steps.Alternative{r.alternative("If so:", task.Verdict, "--running", named)}, r.ifDown(r.Unsure)...)
-	return true
-}
-
-// ifDown returns the commands with which the operator says that brokers of an unknown state were down.
-func (r *runbook) ifDown(unsure []incident.BrokerRef) []steps.Alternative {
-	some := steps.Alternative{Text: "If only some were down, give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")}
-	if len(unsure) == 1 {
-		some = r.alternative("If it was down while another broker ran:", task.Verdict, "--down", unsure[0].Name)
-	}
-	return []steps.Alternative{r.alternative("If all brokers were down:", task.Verdict, "--stopped"), some}
 }
 
 // predatesRepair reports whether --applied names a plan that the inputs do not show.

@@ -58,9 +58,9 @@ func (r *runbook) saveAfterStart() {
 }
 
 // EvidenceToExport returns the index of the earlier evidence that kafsck export --lost reads after the start: the first
-// whose verdict names committed records that are still missing. Only evidence from before the truncation shows who had
-// read them. So that the steps end, there is at most one such export for each evidence. If no record is missing, the
-// applications still need one.
+// whose verdict names committed records that are still missing, and that no export has. Only evidence from before the
+// truncation shows who had read them. So that the steps end, an export that adds nothing is not asked for again. If no
+// record is missing, the applications still need one.
 func EvidenceToExport(x *verdict.Closing, p Progress) (index int, found bool) {
 	isChecked := x != nil && x.Check != nil
 	hasFolder := p.Folder != nil && p.Folder.isOnDisk()
@@ -73,9 +73,11 @@ func EvidenceToExport(x *verdict.Closing, p Progress) (index int, found bool) {
 			exports++
 		}
 	}
-	saved := p.exported()
+	saved := p.written()
+	futile := p.futileExports()
 	for _, g := range x.Check.Gaps {
-		isNew := g.Evidence >= exports && !isIn(saved, &g)
+		wasTried := g.Evidence < exports && futile.haveTried(g.Partition.Name)
+		isNew := !wasTried && !isIn(saved, &g)
 		isLoss := g.Committed > 0 && !g.Gone && g.Producer == nil
 		if isNew && isLoss && g.HasRecords() {
 			return x.WithReaders(g.Evidence), true
@@ -86,6 +88,14 @@ func EvidenceToExport(x *verdict.Closing, p Progress) (index int, found bool) {
 	}
 	index = slices.IndexFunc(x.Exposures, verdict.Exposure.Exists)
 	return index, index >= 0
+}
+
+// leavesNoRestore reports whether this export from earlier evidence must not lead to a restore. Either it has nothing that
+// the cluster lacks, or other records have to be exported first.
+func (r *runbook) leavesNoRestore() bool {
+	_, isDue := EvidenceToExport(r.Case.Closing, r.Progress)
+	isPartial := isDue || r.Unfiltered != ""
+	return !r.restores() || isPartial || r.Folder.ClosedOn != nil
 }
 
 func isIn(saved verdict.Saved, g *closing.Gap) bool {

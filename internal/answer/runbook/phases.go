@@ -38,7 +38,7 @@ func Steps(s State) steps.List {
 		r.Planned = nil
 	}
 	switch {
-	case r.Folder.FromEarlier && !r.restores():
+	case r.Folder.FromEarlier && r.leavesNoRestore():
 		return ToVerdict(r.Commands)
 	case r.Folder.FromEarlier || r.Folder.Started: // newer evidence or a receipt has shown that the brokers run
 		r.run(restorePhase, closePhase)
@@ -130,7 +130,7 @@ func (r *runbook) current() steps.List {
 }
 
 // offerToGoOn gives a request for files a way on for the operator who cannot get them. That way never leads to a start,
-// because the gate asks for the files too. end is the index of the first later step.
+// because the gate asks for the files too, or to a repair that gives up what they may have. end is the index of the first later step.
 func (r *runbook) offerToGoOn(end int) {
 	at := slices.IndexFunc(r.list[:end], asksForFiles)
 	next := slices.IndexFunc(r.list[end:], func(s steps.Step) bool { return s.Continues })
@@ -138,6 +138,9 @@ func (r *runbook) offerToGoOn(end int) {
 		return
 	}
 	s := r.list[end+next]
+	if (s.Kind == steps.Plan || s.Kind == steps.Repair) && r.repairMayDrop() {
+		return
+	}
 	// The steps in between write the files that the closing check reads, or save the records that it would give up.
 	if s.Kind == steps.Close && (r.Case.Truncated > 0 || r.list[end:end+next].Has(steps.Save, steps.Close)) {
 		return

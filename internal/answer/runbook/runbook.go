@@ -104,6 +104,8 @@ type runbook struct {
 	list    steps.List
 	// lacksEvidence is set if the first phase has asked for inputs without ending the list.
 	lacksEvidence bool
+	// staysTorn is set if the request for better copies has been put off until the other work is done.
+	staysTorn bool
 	// isPredicted is set once checkStart has passed.
 	isPredicted bool
 	// newExport is the file that a step of the list exports to, or "".

@@ -29,34 +29,21 @@ func (r *runbook) unsaved() (holders []incident.BrokerRef, records int64) {
 // unsavedRanges returns those records. Each range counts only the ones that no export has.
 func (r *runbook) unsavedRanges() (list []incident.RecordRange) {
 	saved := r.exported()
+	written := r.written()
+	futile := r.futileExports()
 	for _, x := range r.restart.ToSave {
+		lacking := saved.Lacks(&x)
+		if x.Intact && !futile.haveTried(x.Partition) { // an earlier export may have had damaged copies
+			lacking = written.Lacks(&x)
+		}
 		// The records of Kafka's own topics are never sent again, so they are no reason for a second export.
 		isWanted := !x.Internal || len(r.Exports) == 0
-		if lacking := saved.Lacks(&x); lacking > 0 && isWanted {
+		if lacking > 0 && isWanted {
 			x.Records = min(lacking, x.Records)
 			list = append(list, x)
 		}
 	}
 	return slices.DeleteFunc(append(list, r.unsavedCommits(saved)...), r.isGivenUp)
-}
-
-// exported returns the records that a further export would not add, even from other inputs.
-func (p Progress) exported() verdict.Saved {
-	saved := verdict.Saved{}
-	for _, x := range p.Exports {
-		saved.Merge(x.Records)
-		saved.Merge(x.Tried)
-	}
-	return saved
-}
-
-// described returns the records that the exports have, or name as damaged or in no copy.
-func (p Progress) described() verdict.Saved {
-	saved := p.exported()
-	for _, x := range p.Exports {
-		saved.Merge(x.NoCopy)
-	}
-	return saved
 }
 
 // unsavedCommits returns the first offsets of the transactions that a plan has proved to be committed, but has left open.

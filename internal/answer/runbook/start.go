@@ -37,7 +37,7 @@ func (r *runbook) checkStart() (ends bool) {
 		r.byHand(&x.Blocking[0])
 		return r.runAgain()
 	}
-	if len(r.toStart)+len(x.Dead) == 0 && !r.electsBest() {
+	if len(r.toStart)+len(x.Dead) == 0 && !r.electsBest() && !r.forcesElections() {
 		// Without a start, missing evidence only matters to the restore, which needs the leaders to be certain.
 		needsLeaders := r.restores() || r.Wait.Forbids() || len(r.decisiveDisks()) > 0
 		if r.waitsForEvidence() && needsLeaders {
@@ -170,7 +170,7 @@ func (r *runbook) start() (ends bool) {
 // observeStart ends the steps of a start with the verdict on new evidence. Without a folder on disk, that is left out
 // if no later phase has work.
 func (r *runbook) observeStart() {
-	if !r.list.Has(steps.Start) {
+	if !r.list.Has(steps.Start) && !r.forcesElections() {
 		return
 	}
 	r.list = append(r.list, r.undo...)
@@ -232,7 +232,7 @@ func (r *runbook) startInOrder() {
 		// The short command covers all partitions, including any that were not checked or that must wait for a later
 		// broker.
 		all := len(later)+len(r.Case.Seen.Absent) == 0
-		elect := forceElections(x.Elections, x.Release, all, inlineFileAt(r.Out), "Elect leaders for the partitions that still have none. Repeat this until every partition has one.")
+		elect := forceElections(x.Elections, x.Release, all, inlineFileAt(r.Out), r.forcedElectionText())
 		elect[0].Task = &task.AwaitStart{Until: task.Leaders}
 		r.list = append(r.list, elect...)
 	}
@@ -244,6 +244,14 @@ func (r *runbook) startInOrder() {
 		followsOthers := len(first)+len(x.Elections) > 0 || len(r.withNewDisk(later)) == 0
 		r.startOnDisks(later, goal, "%s %s%s.", words.If(followsOthers, "Only then start", "Start"), narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
 	}
+}
+
+// forcesElections reports whether some partition gets a leader only by an unclean election, whoever starts.
+func (r *runbook) forcesElections() bool { return r.restart.NeedsUnclean }
+
+func (r *runbook) forcedElectionText() string {
+	return "Force an unclean election for " + namesOf(r.restart.Elections) + ", and repeat it until every partition has a leader. " +
+		"Kafka takes the first running replica. The others truncate what that one lacks, and records that are on none of these disks are lost for good."
 }
 
 // endsPlannedStop reports whether the brokers were stopped for a repair after a restore. Their logs are then no shorter,

@@ -46,6 +46,7 @@ func Of(p *incident.Partition) []Request {
 	r.addDetail(p.Undetermined, math.MaxInt64)
 	r.addDetail(p.Refinements, maxBytesToRead)
 	r.addLost()
+	r.addHidden()
 	r.addReplaced()
 	r.addTransactions()
 	x := tails.Of(p)
@@ -97,6 +98,15 @@ func (r *requests) addDetail(ranges []incident.Undetermined, limit int64) {
 			if c.Broker == u.Broker && c.Log.EstimateBytes(u.From, u.To) <= limit {
 				r.add(c, u.From, u.To, detail)
 			}
+		}
+	}
+}
+
+// addHidden asks for the committed records that an abort hides in the leader's log.
+func (r *requests) addHidden() {
+	for _, span := range r.p.Hidden {
+		if request := r.add(r.p.LossBaseline(), span.From, span.To, bundle.Records); request != nil {
+			request.Lost = true
 		}
 	}
 }

@@ -220,6 +220,7 @@ func (c *Case) Snapshot() Case {
 	s.Times.byTopic = nil
 	s.Remains.topics = maps.Clone(c.Remains.topics)
 	s.Restart.Leads = maps.Clone(c.Restart.Leads)
+	s.Restart.AbsentReplicas = maps.Clone(c.Restart.AbsentReplicas)
 	return s
 }
 

@@ -1,6 +1,8 @@
 package verdict
 
 import (
+	"slices"
+
 	"kafsck/incident"
 	"kafsck/internaltopic"
 )
@@ -43,4 +45,22 @@ func (x *Closing) WithReaders(first int) int {
 		}
 	}
 	return best
+}
+
+// WithLostRecords returns the index of the first earlier evidence that has lost records. x may be nil.
+func (x *Closing) WithLostRecords() (index int, found bool) {
+	if x == nil || x.Check == nil {
+		return 0, false
+	}
+	first := slices.IndexFunc(x.Exposures, func(e Exposure) bool { return e.held })
+	if first < 0 {
+		return 0, false
+	}
+	return x.WithReaders(first), true
+}
+
+// HasWorkForExport reports whether an export of lost records may have to save or describe something of a partition.
+func HasWorkForExport(p *incident.Partition) bool {
+	hasLoss := len(Parts(p)) > 0 || slices.ContainsFunc(p.Candidates, Loses)
+	return hasLoss || p.OpenCrash() != nil || len(p.Hanging)+len(p.Hidden) > 0
 }

@@ -36,6 +36,7 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 	}
 	f.HasRecords = hasRecords(p)
 	findExtension(p, f)
+	f.MayHaveCrashed = p.MayHaveCrashed()
 	findStopped(p, f)
 	findLeaders(p, f)
 	findUnchecked(p, f)

@@ -17,6 +17,8 @@ type headings struct {
 	// planned counts the node-level findings that a plan repairs.
 	planned   [classes]int
 	extending bool
+	// forced counts the partitions under NoLeader that need an unclean election.
+	forced int
 }
 
 // Heading returns the class under which a partition is counted. Findings and failed reads are counted separately.
@@ -45,6 +47,9 @@ func (h *headings) add(q Question, p *incident.Partition, v Partition) {
 		k = MaybeLost // they share a headline
 	}
 	h.counts[k]++
+	if k == NoLeader && NeedsUncleanElection(p) {
+		h.forced++
+	}
 	if q.KeysDifferBesideLoss(p) {
 		h.counts[Differs]++
 	}
@@ -130,6 +135,9 @@ func (c *Case) Headline(k Class) string {
 	case Undetermined:
 		return c.undetermined(n)
 	case NoLeader:
+		if forced := c.headings.forced; forced > 0 {
+			return have + " no leader, and " + words.If(forced < n, words.Comma(forced)+" of them ", "") + words.Plural(forced, "gets", "get") + " none without an unclean election"
+		}
 		return have + " no leader; electing the wrong replica would lose records"
 	}
 	return c.allClear()

@@ -53,6 +53,10 @@ func (q Question) Of(p *incident.Partition) Partition {
 		v.Leader = Undetermined
 		v.Status |= Incomplete
 	}
+	if !q.LossOnly && NeedsUncleanElection(p) {
+		v.Leader = max(v.Leader, NoLeader)
+		v.Status |= Problem
+	}
 	raise(v.Leader, 0)
 	if len(p.Undetermined) > 0 || p.OpenCrash() != nil {
 		raise(Undetermined, Incomplete)
@@ -131,6 +135,11 @@ func Loses(c incident.Candidate) bool {
 func AllLose(p *incident.Partition) bool {
 	return p.Ruling.Judged && p.Ruling.Leader == nil && len(p.Candidates) > 0 &&
 		!slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool { return !Loses(c) })
+}
+
+// NeedsUncleanElection reports whether a partition stays without a leader until an operator forces an election.
+func NeedsUncleanElection(p *incident.Partition) bool {
+	return p.Ruling.NeedsUnclean && p.Ruling.Leader == nil && len(p.Live()) > 0
 }
 
 // EligibleElsewhere returns the brokers that can be elected cleanly and whose replica is not

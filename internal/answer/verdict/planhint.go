@@ -13,6 +13,7 @@ import (
 type PlanHint struct {
 	Planned bool                // a plan may have an action
 	Logs    bool                // an action may change or move a segment
+	Damaged bool                // a segment has damaged bytes, which an action drops unless another replica has them
 	Records bool                // an action needs --level records
 	Salvage bool                // several replicas of a partition are damaged, which calls for a salvage
 	Listed  bool                // a finding is a gap that an earlier salvage listed
@@ -35,6 +36,7 @@ func (h *PlanHint) Add(f *finding.Finding) {
 	}
 	h.Planned = true
 	h.Logs = h.Logs || concernsSegments(f)
+	h.Damaged = h.Damaged || check.Has(f.Code, check.DamagedBytes)
 	h.Records = h.Records || f.Code == finding.InnerRecordInvalid
 	if f.Severity < finding.Damage || f.At.Partition == "" || !check.Has(f.Code, check.LocalDamage) {
 		return

@@ -3,6 +3,7 @@ package verdict
 import (
 	"slices"
 
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
 )
@@ -16,6 +17,17 @@ func (r *Restart) addBlocked(p *incident.Partition) {
 	isAbsent := slices.ContainsFunc(AbsentBrokers(p), func(id int32) bool { return !slices.Contains(p.Cluster.Dead, id) })
 	differs := slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) })
 	r.CannotExpire = r.CannotExpire || isAbsent || differs || len(p.Errors) > 0
+}
+
+// addHidden adds the records of committed transactions that an abort hides to those that have to be sent again.
+func (r *Restart) addHidden(p *incident.Partition) {
+	isPartlyVisible := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.TransactionPartlyVisible })
+	r.IsPartlyVisible = r.IsPartlyVisible || isPartlyVisible
+	for _, span := range p.Hidden {
+		first := rangeOf(p, span.From, span.From+1) // other producers' records lie between those of a transaction
+		first.Records = 1
+		r.addUnsaved(p, first, p.LossBaseline().Broker)
+	}
 }
 
 // larger combines two counts that may be of the same transactions.

@@ -55,8 +55,18 @@ type Restart struct {
 	Failed []finding.Finding
 	// Unchecked are the brokers whose missing disks are needed to check the start.
 	Unchecked []int32
-	// Elections are the partitions that may stay without a leader because they wait for a dead broker.
+	// MayHaveCrashed are the brokers that may have gone down with one whose log ends below its high watermark.
+	MayHaveCrashed []incident.BrokerRef
+	// Unmended are the partitions whose damaged records only a replica that is not among the inputs may have.
+	Unmended []string
+	// AbsentReplicas has the brokers that have a replica of each partition, and are neither among the inputs nor dead.
+	AbsentReplicas map[string][]int32
+	// IsPartlyVisible is set if a crash has left a committed transaction visible only in part.
+	IsPartlyVisible bool
+	// Elections are the partitions that may stay without a leader unless an unclean election is forced.
 	Elections []incident.ElectedPartition
+	// NeedsUnclean is set if one of them is certain to.
+	NeedsUnclean bool
 	// NoDirectory are the replicas that Kafka may elect although they would start empty.
 	NoDirectory []Replica
 	// Readers are the consumer groups that had read lost records. After a known loss, only those count that will skip records.
@@ -122,6 +132,9 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	r.Guessed = r.Guessed || p.Ruling.Guess && len(Parts(p)) > 0
 	r.Exposure.Add(p)
 	r.addBlocked(p)
+	r.addAbsentReplicas(p)
+	r.addHidden(p)
+	r.MayHaveCrashed = Union(r.MayHaveCrashed, f.MayHaveCrashed...)
 	r.Unkept = append(r.Unkept, f.Unkept...)
 	r.Trusted = Union(r.Trusted, f.Trusted...)
 	if p.Ruling.Leader != nil {
@@ -131,6 +144,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 		r.Leads[p.Ruling.Leader.ID]++
 	}
 	if f.NeedsElection {
+		r.NeedsUnclean = r.NeedsUnclean || NeedsUncleanElection(p)
 		r.Elections = append(r.Elections, incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
 	}
 	x := contest{f.MayLead, f.Awaited, f.Harmful}
@@ -172,17 +186,15 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	}
 	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
 		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })
-		return aborted || x.Code == finding.ProducerBlocked || (Repeats(p, &x) && !check.Planned(&x))
+		hasOwnSteps := x.Code == finding.ProducerBlocked || x.Code == finding.TransactionPartlyVisible
+		return aborted || hasOwnSteps || (Repeats(p, &x) && !check.Planned(&x))
 	}))
 }
 
 func damagedLeaders(p *incident.Partition, f *incident.Facts) (list []DamagedLeader) {
 	for _, b := range f.Stopped {
 		leads := p.Ruling.Leader != nil && p.Ruling.Leader.Name == b.Name
-		isDamaged := slices.ContainsFunc(p.Findings, func(x finding.Finding) bool {
-			return x.At.Broker == b.Name && check.Has(x.Code, check.DamagedBytes)
-		})
-		if isDamaged && (leads || slices.Contains(f.MayLead, b.ID)) {
+		if hasDamagedBytes(p, b) && (leads || slices.Contains(f.MayLead, b.ID)) {
 			list = append(list, DamagedLeader{p.Name, b})
 		}
 	}
@@ -244,6 +256,7 @@ func (r *Restart) addUnsaved(p *incident.Partition, x incident.RecordRange, hold
 	}
 	x.Holders = holders
 	x.Internal = IsInternal(p.Topic)
+	x.Intact = slices.ContainsFunc(holders, func(b incident.BrokerRef) bool { return !hasDamagedBytes(p, b) })
 	r.ToSave = append(r.ToSave, x)
 	isExportable := slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool {
 		if !c.Readable() || !slices.Contains(holders, c.Broker) {

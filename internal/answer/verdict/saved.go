@@ -60,8 +60,10 @@ func (s Saved) Lacks(x *incident.RecordRange) (offsets int64) {
 type Export struct {
 	File    string
 	Records Saved
-	// Tried are the ranges that it describes as damaged. Another export would not have them either.
+	// Tried are the ranges of which it has all that any export could have.
 	Tried Saved
+	// Damaged are those that its inputs had only as damaged bytes. Another export needs an intact copy of them.
+	Damaged Saved
 	// NoCopy are those that its inputs lacked. Another export can have them once a disk or a segment has been added.
 	NoCopy Saved
 	// Removed is set if it is an export of deleted topics or -stray directories. Topics are their names and ids, and

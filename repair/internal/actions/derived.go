@@ -160,7 +160,10 @@ func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, lastBase int64) {
 	}
 	unchanged := max(min(changed, w.end), 0)
 	lower(plan.RecoveryPoints, unchanged, unchanged)
-	lower(plan.HighWatermarks, w.end, w.end)
+	// Kafka lowers the high watermark at its start. Until then, that line may be the only sign that all brokers crashed.
+	if len(w.p.MayHaveCrashed()) == 0 {
+		lower(plan.HighWatermarks, w.end, w.end)
+	}
 	if !w.p.TierOf(w.copy).HasRemotePart() { // otherwise the line is either low enough, or left to fixCheckpointLines
 		lower(plan.LogStarts, w.end, w.end)
 	}

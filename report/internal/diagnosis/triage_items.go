@@ -171,7 +171,7 @@ func (t *Triage) heading(name string, x *incident.Partition, v verdict.Partition
 			it.short = name // the section describes the crash
 		}
 	default:
-		it.prose, it.short = noLeader(name, x), name+": nothing is lost if the right replica leads"
+		it.prose, it.short = noLeader(name, x), name+words.If(verdict.NeedsUncleanElection(x), ": needs an unclean election", ": nothing is lost if the right replica leads")
 	}
 	if it.class == verdict.LosesAnyway {
 		best := leastLoss(x)
@@ -245,6 +245,8 @@ func noLeader(name string, x *incident.Partition) string {
 		return text + "; every replica here would lose records, and " + page.BrokerIDs(absent) + ", which Kafka can elect cleanly, is not among the inputs"
 	case verdict.AllLose(x):
 		return text + ", and every replica would lose records as leader"
+	case verdict.NeedsUncleanElection(x):
+		return name + " has no leader, and gets none without an unclean election"
 	}
 	return text + "; nothing is lost yet, but a wrong election would lose records"
 }
@@ -267,7 +269,7 @@ func (t *Triage) leadership(it *item, x *incident.Partition, class verdict.Class
 		c, role := &x.Candidates[i], ""
 		switch {
 		case len(x.Ruling.Eligible) == 0:
-		case !c.Eligible:
+		case !c.Eligible, verdict.NeedsUncleanElection(x):
 			role = " (needs an unclean election)"
 		case x.Ruling.MayLead != nil && !slices.Contains(x.Ruling.MayLead, c.Leader.ID):
 			role = " (crashed, so it leaves the ELR when it starts)"

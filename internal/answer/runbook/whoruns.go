@@ -1,0 +1,49 @@
+package runbook
+
+import (
+	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
+	"kafsck/internal/base/words"
+)
+
+const whoRunsTitle = "say which brokers were running"
+
+func (r *runbook) mustAskWhoRuns() bool {
+	return len(r.Unsure) > 0 && len(r.Down) == 0 && len(r.toStart)+len(r.restart.Dead) > 0
+}
+
+// askWhoRuns ends the list with a question if the steps depend on brokers that may be running or not. Without a folder,
+// which keeps the answer, it asks only if a log shows that its broker has lost power.
+func (r *runbook) askWhoRuns() (ends bool) {
+	var unsure []incident.BrokerRef
+	if r.Folder.isOnDisk() && r.mustAskWhoRuns() {
+		unsure = r.Unsure
+	}
+	why := "The files do not show it."
+	if suspects := r.restart.MayHaveCrashed; len(suspects) > 0 && r.isIncident() {
+		unsure = verdict.Union(unsure, suspects...)
+		r.Wait.MayBeDown = verdict.Union(r.Wait.MayBeDown, suspects...)
+		why = "A log ends below its own high watermark, as after a power cut. If all brokers went down, Kafka can elect that log, and the others then truncate theirs."
+	}
+	n := len(unsure)
+	if n == 0 {
+		return false
+	}
+	s := r.add(steps.AddInput, whoRunsTitle, unsure, "Say whether %s running when %s copied. %s",
+		narrate.Brokers(unsure)+words.Plural(n, " was", " were"), words.Plural(n, "it was", "they were"), why)
+	s.Question = true
+	s.Instead = append([]steps.Alternative{r.alternative("If so:", task.Verdict, "--running", words.Join(ids(unsure), ","))}, r.ifDown(unsure)...)
+	return true
+}
+
+// ifDown returns the commands with which the operator says that brokers of an unknown state were down.
+func (r *runbook) ifDown(unsure []incident.BrokerRef) []steps.Alternative {
+	some := steps.Alternative{Text: "If only some were down, give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")}
+	if len(unsure) == 1 {
+		some = r.alternative("If it was down while another broker ran:", task.Verdict, "--down", unsure[0].Name)
+	}
+	return []steps.Alternative{r.alternative("If all brokers were down:", task.Verdict, "--stopped"), some}
+}
