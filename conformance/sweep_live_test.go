@@ -19,6 +19,9 @@ func TestLiveRepairOfEachTopic(t *testing.T) { runSweep(t, "sweep.twins", "lab-t
 // TestLiveRepairOfAFollower reads every record after a repaired follower has become the leader.
 func TestLiveRepairOfAFollower(t *testing.T) { runSweep(t, "sweep.follower", "lab-tiered", "21870") }
 
+// TestLiveRepairOfAPowerCut compares a repaired checkpoint with a deleted one, after a roll and after a deletion of records.
+func TestLiveRepairOfAPowerCut(t *testing.T) { runSweep(t, "sweep.powercut", "lab", "21880") }
+
 func runSweep(t *testing.T, module, libs, port string) {
 	t.Helper()
 	sweep := exec.Command("python3", "-B", "-m", module, buildKafsck(t), "../target/"+libs, t.TempDir(), port)
