@@ -20,8 +20,9 @@ import (
 )
 
 // answerFromServerLogs lets a verb take server logs among its PATHs, as if --server-log named them. Without any other
-// PATH, it says how the last starts ended, and the verb has nothing left to do.
-func answerFromServerLogs(ctx context.Context, a *console.App, r *request.Request) (isAnswered bool, err error) {
+// PATH, it says what was truncated and how the last starts ended, and the verb has nothing left to do. command names
+// the verb in JSON.
+func answerFromServerLogs(ctx context.Context, a *console.App, r *request.Request, command string) (isAnswered bool, err error) {
 	if err := r.TakeServerLogs(ctx, a); err != nil || len(r.Paths) > 0 {
 		return false, err
 	}
@@ -34,11 +35,20 @@ func answerFromServerLogs(ctx context.Context, a *console.App, r *request.Reques
 			return false, err
 		}
 	}
-	return true, finishError(ctx, explainLogs(a, r, logs))
+	return true, finishError(ctx, explainLogs(a, r, command, logs))
+}
+
+// refuseServerLogsAlone is answerFromServerLogs for a verb whose flags need Kafka's files.
+func refuseServerLogsAlone(ctx context.Context, a *console.App, r *request.Request, flags string) error {
+	typed := r.Paths
+	if err := r.TakeServerLogs(ctx, a); err != nil || len(r.Paths) > 0 {
+		return err
+	}
+	return exit.Usagef("these inputs are only server logs, but %s needs log directories or bundles", flags).Hint("%s says what the logs show", runbook.OnPaths(typed...)(""))
 }
 
 // explainLogs answers from server logs alone. The answer is always incomplete, because no record was checked.
-func explainLogs(a *console.App, r *request.Request, logs []*serverlog.File) error {
+func explainLogs(a *console.App, r *request.Request, command string, logs []*serverlog.File) error {
 	a.Fail(exit.Incomplete)
 	for _, f := range logs {
 		if f.Err != nil {
@@ -46,7 +56,6 @@ func explainLogs(a *console.App, r *request.Request, logs []*serverlog.File) err
 		}
 	}
 	starts := check.LastStarts(logs, func(*serverlog.File) string { return "" })
-	var text narrate.Blocks
 	var failures []finding.Finding
 	var notes []logdir.Note
 	var explained []check.FailedStart
@@ -55,9 +64,6 @@ func explainLogs(a *console.App, r *request.Request, logs []*serverlog.File) err
 		if loss := x.Loss; loss != nil {
 			notes = append(notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{}, Text: who + loss.Summary()})
 			explained = append(explained, loss.Last)
-			text.Headline("LOST?", "%s", who+loss.Summary())
-			text.Row(2, "where", "%s", loss.Last.Source())
-			explain.Advice(&text, loss.Last.Message)
 			if x.Failure == nil && x.Message.Says == loss.Last.Message.Says {
 				continue
 			}
@@ -65,31 +71,29 @@ func explainLogs(a *console.App, r *request.Request, logs []*serverlog.File) err
 		if x.Failure != nil {
 			a.Fail(exit.Findings)
 			failures = append(failures, x.Finding())
-			text.Headline("FAILED", "%s", who+x.Summary())
 		} else {
 			notes = append(notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{}, Text: who + x.Summary()})
-			text.Headline("UNDETERMINED", "%s", who+x.Summary())
-		}
-		if x.Source() != "" {
-			text.Row(2, "where", "%s", x.Source())
 		}
 		if x.Quote != "" {
 			explained = append(explained, x)
-			explain.Advice(&text, x.Message)
 		}
 	}
+	answer := explain.ServerLogs{Incidents: check.IncidentsIn(logs, r.Selection()), Starts: starts, Full: r.Full, ByPartition: r.IsFiltered()}
 	next := runbook.AfterMessage(r.On("LOGDIR...").Command(""), starts...)
 	if a.Quiet {
 		return nil
 	}
 	if !a.JSON {
-		return writeAdvice(a, text, next)
+		return writeAdvice(a, answer.Text(), next)
 	}
-	j := a.JSONWriter("triage")
+	j := a.JSONWriter(command)
 	j.Notes(notes)
 	j.CaseFindings(&logdir.Case{}, failures)
 	for _, x := range explained {
 		j.Line(explain.MessageOf(x))
+	}
+	for _, t := range answer.Incidents.Truncations {
+		j.Line(explain.TruncationOf(t))
 	}
 	j.Steps(next)
 	j.Summary(&report.Scope{}, a.Bits, false)

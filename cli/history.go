@@ -35,8 +35,9 @@ func newHistoryCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history PATH...",
 		Short: "Show leaders, ISR changes and unclean elections over time",
-		Long: `Show each partition's leaders, in-sync replicas (ISR), eligible leader replicas
-(ELR) and leader epochs over time, from the cluster metadata (__cluster_metadata-0)
+		Long: `Show a timeline of crashes, restarts and elections. For single partitions, show the
+leaders, in-sync replicas (ISR), eligible leader replicas (ELR) and leader epochs
+over time. All this comes from the cluster metadata (__cluster_metadata-0)
 of any broker or controller. All copies are merged, because an older one may hold
 records that newer ones have replaced with a snapshot; a copy that diverges is
 reported. Unclean elections are shown with their evidence, and with what they lost
@@ -44,7 +45,8 @@ if the partition's directories are among the inputs. The output states how far
 back the metadata reach.
 
 With --server-log, the brokers' text logs show how much was lost even if no copy
-holds the records any more.
+holds the records any more. Without other inputs, they show what was truncated, and
+after which election.
 
 --all merges everything with a timestamp into one timeline: metadata, the first
 and last batch of each epoch in each replica, files, --server-log lines and evidence
@@ -70,8 +72,8 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
 	addInputFlags(f)
 	f.BoolVar(&o.all, "all", false, "show one timeline of everything that has a timestamp")
 	f.BoolVar(&o.csv, "csv", false, "print the --all timeline as CSV; the column \"to\" is exclusive, as in --json")
-	f.BoolVar(&o.churn, "churn", false, "show change counts for every partition and broker, not only the busiest")
-	f.IntVar(&o.limit, "limit", 24, "maximum rows per table, keeping the oldest and the newest; 0 shows all")
+	f.BoolVar(&o.churn, "churn", false, "show change counts for every partition and broker")
+	f.IntVar(&o.limit, "limit", 24, "maximum rows per table, apart from crashes and unclean elections; 0 shows all")
 	f.Var(&o.from, "from", "only what happened at this time or later, such as 2026-11-30T03:20:00Z or '2026-11-30 03:20' (UTC)")
 	f.Var(&o.to, "to", "only what happened before this time")
 	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative if it was slow), such as 2=-1.5s; corrects its times in --all (repeatable)")
@@ -90,6 +92,13 @@ func runHistory(ctx context.Context, a *console.App, r *request.Request, o *hist
 		return exit.Usagef("--limit %d: want a number of rows, 0 for all", o.limit)
 	case len(o.skew) > 0 && !o.all:
 		return exit.Usagef("--skew needs --all, because it only corrects the timeline")
+	}
+	if o.all || o.from != "" || o.to != "" {
+		if err := refuseServerLogsAlone(ctx, a, r, "a timeline with --all, --csv, --from or --to"); err != nil {
+			return err
+		}
+	} else if isAnswered, err := answerFromServerLogs(ctx, a, r, "history"); isAnswered || err != nil {
+		return err
 	}
 	c, opt, err := loadInputs(ctx, a, r)
 	if err != nil {

@@ -34,7 +34,8 @@ without a leader, show what electing each replica would lose. For one partition,
 it also draws the leader epochs of each replica. --full shows every proof.
 
 With --topic, a table has the lost offsets of each partition. --csv writes such rows
-for all chosen partitions, and the summary to standard error.` + pathHelp + exitHelp(
+for all chosen partitions, and the summary to standard error. Server logs alone show
+which partitions were truncated, by how many offsets, and after which election.` + pathHelp + exitHelp(
 			"0  nothing lost",
 			"1  records are lost, may be lost or are only in -stray directories; or there is no leader and every election loses some",
 			"2  something could not be read, or the disk of a leader, or of an eligible replica, is not among the inputs (3: both)"),
@@ -58,6 +59,13 @@ for all chosen partitions, and the summary to standard error.` + pathHelp + exit
 func runLoss(ctx context.Context, a *console.App, r *request.Request, o *lossOptions) error {
 	if o.csv && (a.JSON || r.Shard.Count > 0) {
 		return exit.Usagef("--csv cannot be combined with --json or --shard")
+	}
+	if o.csv {
+		if err := refuseServerLogsAlone(ctx, a, r, "--csv"); err != nil {
+			return err
+		}
+	} else if isAnswered, err := answerFromServerLogs(ctx, a, r, "loss"); isAnswered || err != nil {
+		return err
 	}
 	r.IsView = true
 	return judging(lossCase)(ctx, a, r, o)

@@ -83,7 +83,7 @@ already (KAFKA-16082).` + pathHelp + exitHelp(
 }
 
 func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o *predictStartOptions) error {
-	if isAnswered, err := answerFromServerLogs(ctx, a, r); isAnswered || err != nil {
+	if isAnswered, err := answerFromServerLogs(ctx, a, r, "triage"); isAnswered || err != nil {
 		return err
 	}
 	if o.clean && o.unclean {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
 	"kafsck/logdir"
 )
 
@@ -103,6 +105,9 @@ func (s *session) nothingFound() error {
 		return fmt.Errorf("%s has only ZooKeeper's data; add the log directory of at least one broker. kafsck check says whether ZooKeeper starts, and kafsck dump shows its files", strings.Join(args, ", "))
 	case s.anyLogDir():
 		return fmt.Errorf("no replica in %s: %s; kafsck check can still check the log directories themselves", strings.Join(args, ", "), what)
+	}
+	if logs, others := input.SplitServerLogs(context.Background(), s.app, args); len(logs) > 0 && len(others) == 0 {
+		return fmt.Errorf("%s has only server logs, and no Kafka data; %s reads them", strings.Join(args, ", "), visible.Command(append([]string{"kafsck"}, args...)...))
 	}
 	return fmt.Errorf("no Kafka data in %s: %s, no log directory (meta.properties, replication-offset-checkpoint), and no folder that contains one", strings.Join(args, ", "), what)
 }

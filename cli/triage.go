@@ -97,7 +97,7 @@ func (o *triageOptions) addFlags(f *pflag.FlagSet) {
 
 // runVerdict is kafsck PATH.
 func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *triageOptions) error {
-	if isAnswered, err := answerFromServerLogs(ctx, a, r); isAnswered || err != nil {
+	if isAnswered, err := answerFromServerLogs(ctx, a, r, "triage"); isAnswered || err != nil {
 		return err
 	}
 	c, opt, err := loadInputs(ctx, a, r)

@@ -1,6 +1,8 @@
 package runbook
 
 import (
+	"slices"
+
 	"kafsck/check"
 	"kafsck/internal/base/steps"
 )
@@ -18,6 +20,9 @@ func AfterMessage(command string, starts ...check.FailedStart) (list steps.List)
 		return list
 	}
 	s := addTo(&list, steps.AddInput, "check the files", nil, "Check the files, which changes nothing. LOGDIR is each directory in the broker's log.dirs, or a folder with copies or bundles of all nodes.")
+	if slices.ContainsFunc(starts, func(x check.FailedStart) bool { return x.Loss != nil }) {
+		s.Text = "Keep stopped brokers stopped, because they may have the last copy, and check the disks at once: truncated segments are deleted after a minute. LOGDIR is a folder with copies or bundles of all nodes."
+	}
 	s.Command = command
 	s.Continues = true
 	return list
