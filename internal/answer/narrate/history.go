@@ -184,7 +184,22 @@ func (n *Elections) Outcome() string {
 	default:
 		add(n.None, "lost nothing", "lost nothing")
 	}
-	return words.List(parts) + words.When(n.onNewDisks > 0, "; in "+words.Partitions(n.onNewDisks)+", every replica had come back on a new disk")
+	return words.List(parts) + n.newDisks()
+}
+
+// Loss adds up what the elections lost, or returns "" if no loss of committed records was counted.
+func (n *Elections) Loss() string {
+	if n.records.Partitions == 0 {
+		return ""
+	}
+	total := n.records
+	total.Add(n.unproven)
+	total.Committed.AtLeast = total.Committed.AtLeast || n.Unknown > 0
+	return total.Phrase() + n.newDisks()
+}
+
+func (n *Elections) newDisks() string {
+	return words.When(n.onNewDisks > 0, "; in "+words.Partitions(n.onNewDisks)+", every replica had come back on a new disk")
 }
 
 // Reach says which period the metadata of the histories covers.

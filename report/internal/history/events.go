@@ -7,6 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
@@ -15,24 +16,28 @@ import (
 type uncleanElection struct {
 	verdict.Event
 	offset int64
+	// isSameLeader is set if the partitions went back to their last leader.
+	isSameLeader bool
 }
 
-// uncleanElections returns the unclean elections of a cluster, the largest first.
+// uncleanElections returns the unclean elections of a cluster.
 func uncleanElections(h *incident.History) (list []uncleanElection) {
-	var events verdict.Events
-	offsets := map[incident.Election]int64{}
-	for _, p := range h.Partitions {
-		for i := range p.Unclean {
-			c := &p.Changes[p.Unclean[i].Index]
-			election := incident.Election{Leader: c.Leader, TimeMs: c.TimeMs}
-			events.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, &election)
-			if first, seen := offsets[election]; !seen || c.Offset < first {
-				offsets[election] = c.Offset
+	for _, isSameLeader := range []bool{false, true} {
+		var events verdict.Events
+		offsets := map[incident.Election]int64{}
+		for _, p := range h.Partitions {
+			for _, u := range lists.Filter(p.Unclean, func(u incident.UncleanElection) bool { return u.SameLeader == isSameLeader }) {
+				c := &p.Changes[u.Index]
+				election := incident.Election{Leader: c.Leader, TimeMs: c.TimeMs}
+				events.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, &election)
+				if first, seen := offsets[election]; !seen || c.Offset < first {
+					offsets[election] = c.Offset
+				}
 			}
 		}
-	}
-	for _, e := range events.List() {
-		list = append(list, uncleanElection{e, offsets[incident.Election{Leader: e.Leader, TimeMs: e.FromMs}]})
+		for _, e := range events.List() {
+			list = append(list, uncleanElection{e, offsets[incident.Election{Leader: e.Leader, TimeMs: e.FromMs}], isSameLeader})
+		}
 	}
 	return list
 }
@@ -58,18 +63,20 @@ func clusterChanges(h *incident.History) (list []incident.MetadataEvent) {
 type eventRow struct {
 	offset, timeMs int64
 	position, text string
-	unclean        bool
 }
 
-// events lists the changes to the cluster and its unclean elections. A shortened list keeps the elections.
+// events lists the changes to the cluster and its unclean elections. Only without a limit does it show every record.
 func (t *History) events(h *incident.History) []string {
+	if t.Limit > 0 {
+		return t.story(h)
+	}
 	var list []eventRow
 	for _, e := range clusterChanges(h) {
 		list = append(list, eventRow{offset: e.Offset, position: e.Numbering.Number(e.Offset), timeMs: e.TimeMs, text: e.Says()})
 	}
 	for _, e := range uncleanElections(h) {
 		text := narrate.BrokerIDs([]int32{e.Leader}) + " elected UNCLEANLY in " + words.Partitions(e.Partitions)
-		list = append(list, eventRow{offset: e.offset, position: h.State.Source.Numbering.Number(e.offset), timeMs: e.FromMs, text: text, unclean: true})
+		list = append(list, eventRow{offset: e.offset, position: h.State.Source.Numbering.Number(e.offset), timeMs: e.FromMs, text: text})
 	}
 	if len(list) == 0 {
 		return nil
@@ -81,12 +88,8 @@ func (t *History) events(h *incident.History) []string {
 	}
 	title, cell := page.ClockColumn(times)
 	tab := page.Table{Header: []string{title, offsetHeader(h), "EVENT"}, Wrap: true}
-	rows, skipped := t.shownRows(len(list), func(i int) bool { return list[i].unclean })
-	for k, i := range rows {
-		tab.Add(cell(list[i].timeMs), list[i].position, list[i].text)
-		if n := skipped[k]; n > 0 {
-			tab.Note("… " + words.Quantity(n, "more event") + " (--full shows all)")
-		}
+	for _, e := range list {
+		tab.Add(cell(e.timeMs), e.position, e.text)
 	}
 	return append([]string{""}, tab.Lines("")...)
 }

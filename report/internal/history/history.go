@@ -53,7 +53,7 @@ const (
 	fullOthers  = 2 // all partitions are shown if there are at most this many
 )
 
-// Print writes the verdict, what the metadata covers, the partitions and the totals.
+// Print writes the verdict, the timeline, the partitions, and what the metadata covers.
 func (t *History) Print(w io.Writer) error {
 	out := t.lines(false)
 	if t.Timeline == nil && !t.Churn && t.Limit > 0 && page.ShouldFold(t.Paths, narrate.CountElections(t.Histories).Partitions, out) {
@@ -68,44 +68,57 @@ func (t *History) lines(folded bool) []string {
 	var example string
 	say := out.Add
 	say(page.MixedHeadline(t.Paths)...)
-	say(t.verdict()...)
-	say(page.FirstSentences(t.Paths, "note ", t.notes)...)
-	for _, h := range t.Histories {
-		if h.State == nil {
-			continue
-		}
-		say("")
-		if len(t.Histories) > 1 {
-			say("Cluster " + visible.Escape(cmp.Or(h.Cluster.ID, "without an id")))
-		}
-		if folded {
-			topics := uncleanByTopic(h)
-			example = cmp.Or(example, topics.Example())
-			say(t.summary(h, topics)...)
-			continue
-		}
-		if t.isQuiet(h) {
-			say(t.sources(h, true)...)
-			say("No leader or ISR has changed. --full shows the partitions, brokers and settings.")
-			say(t.newestDeletions(h.Partitions)...)
-			continue
-		}
-		say(t.sources(h, false)...)
-		if t.Timeline != nil {
-			continue
-		}
-		say(t.partitions(h)...)
-		say(t.totals(h)...)
-		say(t.events(h)...)
-	}
+	answer, context := t.verdict()
+	say(answer...)
 	if t.Timeline != nil {
+		say(context...)
+		context = nil
 		say(t.Timeline.lines()...)
+	}
+	overview := func(h *incident.History) []string {
+		if !folded {
+			return t.events(h)
+		}
+		topics := uncleanByTopic(h)
+		example = cmp.Or(example, topics.Example())
+		return append(t.events(h), topics.Lines("UNCLEAN ELECTIONS")...)
+	}
+	known := lists.Filter(t.Histories, func(h *incident.History) bool { return h.State != nil })
+	if len(known) == 1 && t.Timeline == nil && !t.isQuiet(known[0]) {
+		say(overview(known[0])...)
+		say("")
+	}
+	say(context...)
+	say(page.FirstSentences(t.Paths, "note ", t.notes)...)
+	for _, h := range known {
+		if len(t.Histories) > 1 {
+			say("", "Cluster "+visible.Escape(cmp.Or(h.Cluster.ID, "without an id")))
+		}
+		if len(known) > 1 && t.Timeline == nil && !t.isQuiet(h) {
+			say(overview(h)...)
+		}
+		switch {
+		case t.Timeline != nil, folded:
+		case t.isQuiet(h):
+			out.Wrap("", "No leader or ISR has changed. --full shows the partitions, brokers and settings.")
+			say(t.newestDeletions(h.Partitions)...)
+		default:
+			say(t.partitions(h)...)
+			say(t.totals(h)...)
+		}
+		if sources := t.sources(h); len(sources) > 0 {
+			say("")
+			say(sources...)
+		}
 	}
 	say("")
 	for _, h := range t.Histories {
 		for _, e := range h.Errors {
 			out.Row(0, "not read", e.Error())
 		}
+	}
+	if n := narrate.CountElections(t.Histories); n.Elections+n.RecoveringBefore > 0 { // an OK says it in its headline
+		out.Wrapf("", "The metadata covers the time %s.", narrate.Reach(t.Histories))
 	}
 	if n := t.Scope.Partitions; n > 0 {
 		if all := narrate.CountElections(t.Histories).Selected; n < all && t.Timeline == nil {
@@ -116,7 +129,11 @@ func (t *History) lines(folded bool) []string {
 	if folded {
 		say(page.UnfoldHint(t.Paths, example, "history")...)
 	}
-	return append(out, t.referral()...)
+	out.Add(t.referral()...)
+	for len(out) > 0 && lists.Last(out) == "" {
+		out = out[:len(out)-1]
+	}
+	return out
 }
 
 // isQuiet reports whether nothing has happened to any partition of a cluster, and the user has not asked for details.
@@ -130,15 +147,19 @@ func (t *History) isQuiet(h *incident.History) bool {
 	})
 }
 
-// verdict returns the headlines: the unclean elections, other losses, and what is not known.
-func (t *History) verdict() []string {
+// verdict returns the headlines: the unclean elections, other losses, and what is not known. The timeline stands between
+// the answer and its context.
+func (t *History) verdict() (answer, context []string) {
 	crashes := verdict.CrashesOf(t.Histories)
 	elections, none := t.elections(len(t.lossHeadlines()) > 0 || crashes.Open())
-	context := append(t.lossHeadlines(), page.CrashSummary(t.Paths, crashes)...)
-	if none { // the other problems are the answer, so they come first
-		return slices.Concat(context, elections, page.CrashRemarks(crashes))
+	doubts := page.CrashSummary(t.Paths, crashes)
+	if none && len(t.lossHeadlines()) == 0 { // the crash is the answer, so it comes first
+		return slices.Concat(doubts, elections), page.CrashRemarks(crashes)
 	}
-	return slices.Concat(elections, context, page.CrashRemarks(crashes))
+	if none {
+		return slices.Concat(t.lossHeadlines(), elections), slices.Concat(doubts, page.CrashRemarks(crashes))
+	}
+	return elections, slices.Concat(t.lossHeadlines(), doubts, page.CrashRemarks(crashes))
 }
 
 // elections returns the headlines about unclean elections and about what the metadata does not show. none is
@@ -191,7 +212,11 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 		if n.Partitions == 1 {
 			where = t.name(n.Single) + ": " + words.Quantity(n.Elections, "unclean election")
 		}
-		say(word, "%s; %s", where, n.Outcome())
+		if loss := n.Loss(); loss != "" && n.Partitions > 1 && !page.ShowsAll(t.Paths) {
+			say(word, "%s lost %s", cmp.Or(t.soleElection(), where), loss)
+		} else {
+			say(word, "%s; %s", where, n.Outcome())
+		}
 	case n.Selected == 0:
 		say("NOTHING ", "no partition to show: the metadata has no topic, or none that is selected")
 	case n.RecoveringBefore == 0:
@@ -214,13 +239,29 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 	if n.Leaderless > 0 {
 		say("NO LEADER ", "%s no leader at the end of the metadata", words.Count(n.Leaderless, "partition has", "partitions have"))
 	}
-	if n.Elections+n.RecoveringBefore > 0 {
-		say("        ", "The metadata covers the time %s.", narrate.Reach(histories))
-		if scope.Period != nil {
-			say("        ", "The selected period is %s.", scope.Period)
-		}
+	if n.Elections+n.RecoveringBefore > 0 && scope.Period != nil {
+		say("        ", "The selected period is %s.", scope.Period)
 	}
 	return out, n.Elections == n.Same && n.RecoveringBefore == 0
+}
+
+// soleElection names the election that has lost records, or returns "" if several may have.
+func (t *History) soleElection() string {
+	var all []uncleanElection
+	for _, h := range t.Histories {
+		all = append(all, uncleanElections(h)...)
+		for _, p := range h.Partitions {
+			if slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return u.SameLeader && len(u.Losses) > 0 }) {
+				return ""
+			}
+		}
+	}
+	all = lists.Without(all, func(e uncleanElection) bool { return e.isSameLeader })
+	if len(all) != 1 {
+		return ""
+	}
+	e := all[0]
+	return fmt.Sprintf("the election of broker %d in %s%s", e.Leader, words.Partitions(e.Partitions), words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)))
 }
 
 // others formats the count of further partitions that follows a named one.
@@ -237,8 +278,9 @@ func (t *History) name(p *incident.PartitionHistory) string {
 	return name
 }
 
-// sources says which copies the metadata comes from, and what is missing from it.
-func (t *History) sources(h *incident.History, folded bool) []string {
+// sources says which copies the metadata comes from, and what is missing from it. If nothing is, only a text
+// without a limit has that.
+func (t *History) sources(h *incident.History) []string {
 	var out page.Lines
 	say := func(prose string) { out.Wrap("  ", prose) }
 	r, source := &h.Reach, h.State.Source
@@ -251,7 +293,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		head += ", joined from " + words.Count(len(h.Copies), "copy", "copies")
 	}
 	out.Add(head)
-	if len(h.Copies) > 1 && !folded {
+	if len(h.Copies) > 1 && t.Limit == 0 {
 		out.Add(copiesTable(h).Lines("  ")...)
 	}
 	switch {
@@ -310,6 +352,9 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		}
 		say(fmt.Sprintf("The clock goes backwards %s, by up to %s (at %s%s). Events are shown in the order of the %s.",
 			words.Quantity(b.Count, "time"), words.Millis(b.ByMs), source.Position(b.At), who, source.Units()))
+	}
+	if len(out) == 1 && t.Limit > 0 {
+		return nil
 	}
 	return out
 }

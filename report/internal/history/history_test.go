@@ -25,7 +25,8 @@ func TestRecoveringHasOneVerdict(t *testing.T) {
 		p := &incident.PartitionHistory{Topic: &kraft.Topic{}, Changes: make([]kraft.Change, 1), RecoveringBefore: true, Ahead: -1}
 		p.Changes[0].Members = &kraft.Members{Replicas: replicas}
 		h := &History{Paths: &page.Paths{}, Scope: &page.Scope{}, Histories: []*incident.History{{Cluster: &incident.Cluster{}, State: &clusterstate.State{}, Partitions: []*incident.PartitionHistory{p}}}}
-		got := strings.Join(h.verdict(), "\n")
+		answer, context := h.verdict()
+		got := strings.Join(append(answer, context...), "\n")
 		if !strings.HasPrefix(got, word) || strings.Contains(got, "OK") == strings.Contains(got, "UNCLEAN") {
 			t.Errorf("replicas %v:\n%s", replicas, got)
 		}

@@ -65,13 +65,3 @@ func uncleanByTopic(h *incident.History) *page.TopicTable {
 	}
 	return &topics
 }
-
-// summary shows a cluster's unclean elections by topic, its brokers, and the latest events.
-func (t *History) summary(h *incident.History, topics *page.TopicTable) []string {
-	var elections words.Phrases
-	for _, e := range uncleanElections(h) {
-		elections.Add(words.Capital(narrate.EventProse(&e.Event)))
-	}
-	brief := History{Limit: page.FoldedRows}
-	return slices.Concat(t.sources(h, true), page.FirstSentences(t.Paths, "", elections), topics.Lines("UNCLEAN ELECTIONS"), brief.brokers(h), brief.events(h))
-}

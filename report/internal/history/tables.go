@@ -109,28 +109,6 @@ func deleted(p *incident.PartitionHistory) string {
 	return ", deleted at " + p.Numbering.Position(p.Topic.RemovedAt) + words.Prefixed(", ", words.TimeOr(p.Topic.RemovedMs, ""))
 }
 
-// firstRows is how many of the oldest rows a long table shows. Its other rows are the newest.
-const firstRows = 4
-
-// shownRows picks which of n rows to show: the oldest, the newest, and the first marked ones. It also returns where
-// rows were skipped, and how many.
-func (t *History) shownRows(n int, marked func(int) bool) (rows []int, skipped map[int]int) {
-	skipped = map[int]int{}
-	gap := 0
-	for i := range n {
-		if t.Limit > 0 && n > t.Limit && i >= firstRows && i < n-max(t.Limit-firstRows, 1) && (!marked(i) || len(rows) >= max(t.Limit, page.MaxListed)) {
-			gap++
-			continue
-		}
-		if gap > 0 {
-			skipped[len(rows)-1] = gap
-			gap = 0
-		}
-		rows = append(rows, i)
-	}
-	return rows, skipped
-}
-
 // changes returns the table of a partition's changes.
 func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []string {
 	var inside []int
@@ -154,8 +132,16 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 		tab.Header = append(tab.Header, "ELR")
 	}
 	tab.Header = append(tab.Header, "WHAT HAPPENED")
-	rows, skipped := t.shownRows(len(inside), func(k int) bool { return p.UncleanAt(inside[k]) != nil })
-	for k, at := range rows {
+	rows := shownRows(len(inside), t.Limit, func(k int) importance {
+		switch i := inside[k]; {
+		case p.UncleanAt(i) != nil:
+			return essential
+		case i == 0 || changes[i].Leader != changes[i-1].Leader || k == len(inside)-1:
+			return important
+		}
+		return routine
+	})
+	for _, at := range rows {
 		i := inside[at]
 		c := &changes[i]
 		leader := words.NumberOr(c.Leader, "none")
@@ -164,9 +150,9 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 			line = append(line, elrCell(c))
 		}
 		tab.Add(append(line, h.Happened(p, i))...)
-		if n := skipped[k]; n > 0 {
-			tab.Note("… " + words.Quantity(n, "more change") + " (--full shows all)")
-		}
+	}
+	if n := len(inside) - len(rows); n > 0 {
+		tab.Note("… " + words.Quantity(n, "more change") + " (--full shows all)")
 	}
 	return tab.Lines("  ")
 }
@@ -252,7 +238,10 @@ func (t *History) totals(h *incident.History) []string {
 			out.Wrap("", "?: min.insync.replicas is not in the metadata; give it with --min-isr N or --server-properties FILE.")
 		}
 	}
-	return append(out, t.brokers(h)...)
+	if t.Churn {
+		out.Add(brokers(h)...)
+	}
+	return out
 }
 
 // shortRows returns the row limit for the tables of totals; 0 means no limit.
@@ -266,17 +255,13 @@ func (t *History) shortRows() int {
 	return page.MaxListed
 }
 
-func (t *History) brokers(h *incident.History) []string {
+func brokers(h *incident.History) []string {
 	if len(h.Brokers) == 0 {
 		return nil
 	}
 	down := words.If(h.Cluster.StateFromZooKeeper(), "offline", "fenced")
 	tab := page.Table{Header: []string{">BROKER", ">STARTS", ">" + strings.ToUpper(down), strings.ToUpper(down) + " FOR", ">LEADERSHIPS", "", ">UNCLEAN", ">ISR", "", "AT THE END"}}
-	shown := h.Brokers
-	if n := t.shortRows(); n > 0 {
-		shown = lists.Head(shown, n)
-	}
-	for _, b := range shown {
+	for _, b := range h.Brokers {
 		state := "not in the metadata"
 		if b.Known {
 			state = "serving"
@@ -299,11 +284,7 @@ func (t *History) brokers(h *incident.History) []string {
 		}
 		tab.Add(fmt.Sprint(b.ID), words.Comma(b.Registered), words.Comma(b.Fenced), fenced, "+"+words.Comma(b.LeaderGained), "-"+words.Comma(b.LeaderLost), words.Comma(b.UncleanlyElected), "+"+words.Comma(b.JoinedISR), "-"+words.Comma(b.LeftISR), state)
 	}
-	out := append([]string{""}, tab.Lines("")...)
-	if n := len(h.Brokers) - len(shown); n > 0 {
-		out = append(out, "… "+words.Quantity(n, "more broker")+", all with --churn")
-	}
-	return out
+	return append([]string{""}, tab.Lines("")...)
 }
 
 // BrokerState describes the final state of a broker's registration in one word.

@@ -45,12 +45,9 @@ func (t *Timeline) lines() []string {
 	}
 	title, cell := page.ClockColumn(times)
 	tab := page.Table{Header: []string{title, "CLOCK", "PARTITION", ">METADATA", "WHAT HAPPENED"}, Wrap: true}
-	h := &History{Limit: t.Limit}
-	rows, skipped := h.shownRows(len(events), func(i int) bool {
-		k := events[i].Kind
-		return slices.Contains([]string{incident.TimeUnclean, incident.TimeTrace, incident.TimeSetAside, incident.TimeDeletion}, k)
-	})
-	for k, i := range rows {
+	ranks := ranksOf(events)
+	rows := shownRows(len(events), t.Limit, func(i int) importance { return ranks[i] })
+	for _, i := range rows {
 		e := &events[i]
 		at := ""
 		if e.MetadataOffset >= 0 {
@@ -61,9 +58,9 @@ func (t *Timeline) lines() []string {
 			says += " (its time is earlier than the previous row's; shown in log order)"
 		}
 		tab.Add(cell(e.TimeMs), clockOf(e), e.Partition, at, says)
-		if n := skipped[k]; n > 0 {
-			tab.Note("… " + words.Quantity(n, "more row") + ", all with --limit 0, --csv or --json")
-		}
+	}
+	if n := len(events) - len(rows); n > 0 {
+		tab.Note("… " + words.Quantity(n, "more row") + ", all with --limit 0, --csv or --json")
 	}
 	out := page.Lines{""}
 	if len(rows) == 0 {
@@ -85,6 +82,33 @@ func (t *Timeline) lines() []string {
 		remark("Note: " + visible.Escape(n) + ".")
 	}
 	return out
+}
+
+// ranksOf weighs the rows. An election has a row for each of its partitions, of which only the first is essential.
+func ranksOf(events []incident.TimelineEvent) (ranks []importance) {
+	elections := map[string]bool{}
+	for e := range lists.Pointers(events) {
+		rank := routine
+		switch e.Kind {
+		case incident.TimeUnclean:
+			election := fmt.Sprint(e.Brokers, e.TimeMs/1000)
+			rank = important
+			if !elections[election] {
+				rank = essential
+			}
+			elections[election] = true
+		case incident.BrokerFenced, incident.MetadataGap:
+			rank = essential
+		case incident.TimeTrace, incident.TimeSetAside, incident.TimeDeletion, incident.TopicDeleted:
+			rank = important
+		case incident.TimeLeadership, incident.BrokerRegistered:
+			rank = notable
+		case incident.FeatureSet, incident.TopicCreated:
+			rank = setup
+		}
+		ranks = append(ranks, rank)
+	}
+	return ranks
 }
 
 // onlyBatches merges the rows for the first and last batch of an epoch if they are the same batch.
