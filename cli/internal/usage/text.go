@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -43,7 +44,7 @@ func (r *Report) Text(v View) []string {
 	if r.Steps != nil {
 		closing = append([]string{""}, r.Steps.Lines(true)...)
 	}
-	tries := []limits{{6, 10, 6, 5}, {4, 6, 4, 4}, {3, 5, 3, 3}, {3, 3, 3, 2}, {2, 3, 2, 2}, {1, 2, 2, 1}, {1, 1, 1, 1}}
+	tries := []limits{{6, 10, 6, 5}, {4, 7, 4, 4}, {4, 7, 3, 2}, {4, 7, 2, 1}, {3, 3, 2, 1}, {1, 2, 2, 1}, {1, 1, 1, 1}}
 	if v.Full {
 		tries = []limits{{}}
 	}
@@ -194,7 +195,8 @@ func (p *printer) disks(b *narrate.Blocks, limit int) {
 		unmeasured = append(unmeasured, d.Unmeasured...)
 	}
 	b.Gap()
-	b.Table(0, withoutEmptyColumns(t))
+	t = withoutEmptyColumns(t)
+	b.Table(0, p.narrowed(t))
 	if foreign != nil {
 		b.Text(0, "%s (%s) does not belong to Kafka.", p.Typed(foreign.foreign), words.Bytes(foreign.foreignBytes))
 	}
@@ -203,16 +205,34 @@ func (p *printer) disks(b *narrate.Blocks, limit int) {
 	}
 }
 
+// narrowed leaves out the columns that matter least while the table of disks is wider than the terminal.
+func (p *printer) narrowed(t narrate.Table) narrate.Table {
+	for _, column := range []string{">OTHER", ">METADATA", ">INDEXES", ">PREALLOCATED"} {
+		var b narrate.Blocks
+		b.Table(0, t)
+		isWide := slices.ContainsFunc(terminal.Render(b), func(line string) bool { return visible.Width(line) > words.Width() })
+		if i := slices.Index(t.Header, column); i >= 0 && isWide && !p.Full && words.Width() < words.DefaultWidth {
+			t = withoutColumn(t, i)
+		}
+	}
+	return t
+}
+
+func withoutColumn(t narrate.Table, i int) narrate.Table {
+	t.Header = slices.Delete(t.Header, i, i+1)
+	for row := range lists.Pointers(t.Rows) {
+		row.Cells = slices.Delete(row.Cells, i, i+1)
+	}
+	return t
+}
+
 // withoutEmptyColumns keeps the table of disks narrow enough for long paths.
 func withoutEmptyColumns(t narrate.Table) narrate.Table {
 	for i := len(t.Header) - 1; i > 2; i-- {
 		if slices.ContainsFunc(t.Rows, func(row narrate.TableRow) bool { return row.Cells[i] != size(0) }) {
 			continue
 		}
-		t.Header = slices.Delete(t.Header, i, i+1)
-		for row := range lists.Pointers(t.Rows) {
-			row.Cells = slices.Delete(row.Cells, i, i+1)
-		}
+		t = withoutColumn(t, i)
 	}
 	return t
 }
@@ -326,6 +346,10 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 	b.Gap()
 	if len(parts) > 0 {
 		b.Text(0, "Leftovers: %s.", strings.Join(parts, "; "))
+	}
+	if len(p.Nodes) > 1 && len(p.FullDisks) == 0 && !p.Full { // files are moved on one broker at a time
+		b.Text(0, "If a broker is too full to start, remove no file by hand: --full shows what can be moved to another disk.")
+		return b
 	}
 	keep := "Never remove other segments, index files, checkpoint files, meta.properties or __cluster_metadata-0 by hand."
 	if !slices.ContainsFunc(p.Nodes, func(n *Node) bool { return n.Cluster == nil || !n.Cluster.UsesZooKeeper() }) &&

@@ -31,20 +31,41 @@ func CrashOfPartition(c *incident.Crash) string {
 	return "no in-sync replica stayed up (" + CrashHappened(&e) + "), so unflushed records may be gone"
 }
 
-// CrashEvidence says which further inputs would show whether the crashes lost records.
+// CrashCondition says what settles the doubt that some crashes leave, and what follows from that. If they are not the only
+// reason for doubt, the conclusion covers only them.
+func CrashCondition(events []verdict.CrashEvent, isOnlyDoubt bool) string {
+	var ids []int32
+	for _, e := range events {
+		if e.Open > 0 {
+			ids = lists.AppendNew(ids, e.Brokers()...)
+		}
+	}
+	machines := words.Plural(len(ids), "machine that ran %s stayed up, and its", "machines that ran %s stayed up, and their")
+	conclusion := words.If(isOnlyDoubt, "nothing is lost", "the crash itself lost nothing")
+	return fmt.Sprintf("If the "+machines+" disks did not fail, %s. Check with `uptime`.", words.Named("broker", words.Each(lists.Distinct(ids)), 5), conclusion)
+}
+
+// CrashEvidence says what may be gone if CrashCondition does not hold, and which further inputs can show it.
 func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
-	var list []string
-	if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksComplete }) {
-		return "Acknowledgements never cover internal topics, and compaction or retention may have removed a record."
-	} else if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksGiven }) {
-		list = append(list, "--acks-complete (if the --acks files list every acknowledged record)")
-	} else {
-		list = append(list, "--acks FILE")
+	var inputs []string
+	some := func(is func(verdict.CrashEvent) bool) bool {
+		return slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.Open > 0 && is(e) })
 	}
-	if !serverLogs && slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending }) {
-		list = append(list, "--server-log FILE")
+	// No producer sees the writes to Kafka's own topics.
+	hasProducers := some(func(e verdict.CrashEvent) bool {
+		return slices.ContainsFunc(lists.SortedKeys(e.Topics), func(topic string) bool { return !verdict.IsInternal(topic) })
+	})
+	switch {
+	case !hasProducers || some(func(e verdict.CrashEvent) bool { return e.AcksComplete }):
+	case some(func(e verdict.CrashEvent) bool { return e.AcksGiven }):
+		inputs = append(inputs, "--acks-complete (if your files list every acknowledged record)")
+	default:
+		inputs = append(inputs, "--acks FILE")
 	}
-	return words.Join(list, " or ") + " can decide it, and so can the machines' uptime."
+	if !serverLogs && some(func(e verdict.CrashEvent) bool { return !e.Pending }) {
+		inputs = append(inputs, "--server-log FILE")
+	}
+	return "Otherwise unflushed records may be gone" + words.If(len(inputs) == 0, ", which no input shows.", "; "+words.Join(inputs, " or ")+" can show that.")
 }
 
 var settledBy = map[string]string{
@@ -82,7 +103,7 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	}
 	if single > 0 {
 		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown%s. "+
-			"If the machine went down too, its unflushed records are gone, and applications can skip or repeat records.",
+			"That lost nothing if the machine stayed up (check with `uptime`); otherwise unflushed records are gone, and applications can skip or repeat records.",
 			words.List(names)+words.If(restarted, " had", words.Plural(single, " has", " have")), brokerIDs(lists.Distinct(brokers)), words.If(restarted, " before an earlier start", doubt)))
 	}
 	for _, by := range lists.SortedKeys(settled) {

@@ -149,8 +149,9 @@ func (t *GroupResult) doubts() (out []GroupHeadline) {
 			words.If(repeats > 0, "the groups under REPEATS go back to older offsets", "no checked group reads a record twice because of that")})
 	}
 	if names := t.gapNames(false); names != "" {
-		out = append(out, GroupHeadline{"UNDETERMINED", "commits may be gone from " + names + ". Groups may have read further than shown, and may then read records twice. " +
-			"A group that lost all its commits is not listed; auto.offset.reset decides where it starts"})
+		hasCrashed := slices.ContainsFunc(t.Gaps, func(g incident.CommitGap) bool { return !g.Held && g.Cause == incident.GapCrash })
+		out = append(out, GroupHeadline{"UNDETERMINED", "commits may be gone from " + names + ", so groups may read records twice, or start at auto.offset.reset if they lost all" +
+			words.When(hasCrashed, ". If the machines stayed up, and their disks did not fail, the crash lost none. Check with `uptime`")})
 	}
 	if groups, n := t.Where(func(m *incident.Meeting) bool { return m.HistoryGone }); n > 0 {
 		out = append(out, GroupHeadline{"UNDETERMINED", fmt.Sprintf("%s may have read lost records in %s, but compaction has removed the commits that would show it",

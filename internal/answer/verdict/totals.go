@@ -81,10 +81,22 @@ func Sum(counts ...int64) (total int64) {
 	return total
 }
 
+// shownRecords is Records, with a large estimate rounded down to three digits.
+func (c Count) shownRecords() int64 {
+	if !c.About || c.Records < 10_000 {
+		return c.Records
+	}
+	unit := int64(1)
+	for c.Records/unit >= 1000 {
+		unit *= 10
+	}
+	return c.Records / unit * unit
+}
+
 // Phrase formats the count for a headline, such as "at least 80 committed records" for the adjective "committed ".
 // It counts user records, and names the other kinds only if there are no user records.
 func (c Count) Phrase(adjective string) string {
-	phrase := words.Count(c.Records, adjective+"record", adjective+"records")
+	phrase := words.Count(c.shownRecords(), adjective+"record", adjective+"records")
 	switch {
 	case c.All() == 0 && c.AtLeast:
 		return "an unknown number of " + adjective + "records"
@@ -111,7 +123,7 @@ func (c Count) Cell() string {
 	case c.Records == 0 && (c.Internal > 0 || c.Unclassified > 0):
 		return about + words.Comma(Sum(c.Internal, c.Unclassified)) + more + words.If(c.Unclassified > 0, " offsets", " internal")
 	}
-	return about + words.Comma(c.Records) + more
+	return about + words.Comma(c.shownRecords()) + more
 }
 
 // Apart lists what Phrase leaves out, such as "3 aborted records and 9 transaction markers". It may return "".
@@ -236,6 +248,8 @@ func (t Totals) Phrase() string {
 		return unproven
 	case t.Unproven.All() == 0, t.Unproven.Records == 0 && t.Committed.Records > 0:
 		return t.Lost().Phrase("committed ") // no further user records can be counted, so one phrase is enough
+	case t.Committed.About && t.Unproven.Records < t.Committed.Records/100:
+		return committed // the estimate is not that precise
 	case t.Unproven.Records == 0:
 		return committed + " and " + unproven
 	}

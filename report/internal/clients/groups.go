@@ -146,9 +146,16 @@ func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 	if !t.All && len(shown) > shownPositions {
 		shown = shown[:max(shownPositions, min(v.Harmed(), 2*shownPositions))]
 	}
-	lines.Add(positionTable(v, shown, allAbsent)...)
-	if n := len(positions) - len(shown); n > 0 {
-		lines.Add("  … and " + words.Quantity(n, "more partition") + " (--full shows all)")
+	_, pending := v.Len()
+	needsOffsets := t.Chosen || allAbsent || v.Harmed()+pending > 0 || t.AsOf != ""
+	if len(shown) < len(positions) && !needsOffsets {
+		lines.Add(topicTable(positions)...)
+		lines.Add("  --full shows each partition")
+	} else {
+		lines.Add(positionTable(v, shown, allAbsent)...)
+		if n := len(positions) - len(shown); n > 0 {
+			lines.Add("  … and " + words.Quantity(n, "more partition") + " (--full shows all)")
+		}
 	}
 	lines.Add(explanations(v, positions)...)
 	if ms := v.CompleteSinceMs(); t.Chosen && ms > 0 {

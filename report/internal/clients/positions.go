@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -44,6 +45,27 @@ func positionTable(v *incident.GroupView, shown []*incident.GroupPosition, allAb
 		}
 	}
 	return tab.Lines("  ")
+}
+
+// topicTable adds up the positions of a group by topic, in the order of their first positions.
+func topicTable(positions []*incident.GroupPosition) []string {
+	var topics lists.Groups[string, *incident.GroupPosition]
+	for _, p := range positions {
+		topics.Add(p.Topic, p)
+	}
+	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">AFFECTED", ">LAG", "LAST COMMIT"}}
+	for topic, list := range topics.All {
+		var lag int64
+		for _, p := range list {
+			lag = verdict.Sum(lag, max(p.Meeting.Lag, 0))
+		}
+		unknown := len(lists.Filter(list, func(p *incident.GroupPosition) bool { return p.Meeting.Lag < 0 }))
+		affected := lists.Filter(list, func(p *incident.GroupPosition) bool { return trouble(p) <= 1 })
+		last := lists.MaxBy(list, func(p *incident.GroupPosition) int64 { return p.CommitMs })
+		lagCell := words.If(unknown == len(list), "?", words.Comma(lag)+words.When(unknown > 0, "+"))
+		tab.Add(topic, words.Comma(len(list)), words.Comma(len(affected)), lagCell, words.TimeOr(last.CommitMs, ""))
+	}
+	return tab.Top("  ", "topic", "topics")
 }
 
 // chosen returns the positions to show, the affected ones first.

@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -44,6 +45,8 @@ type Txns struct {
 
 	blocks   []txnBlock      // the partitions that are shown in detail
 	topics   page.TopicTable // the partitions in t.blocks that are not urgent
+	unusual  []string        // the lines of quiet that mention an anomaly
+	normal   page.Table      // a row for each open transaction of the partitions in topics
 	quiet    []string        // a line for each partition whose transactions have all ended
 	open     int             // open transactions that are not hanging, counted once across replicas
 	opens    int             // partitions with such open transactions
@@ -109,11 +112,22 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 		urgent := sure+likely+tx.MissingCount+len(tx.Contrary)+len(x.Errors) > 0 || doubtful > 0 || listed
 		if !urgent {
 			t.topics.Add(x.Topic, x.Name, words.If(open > 0, "open", "open on a lagging follower"))
+			for _, r := range rows {
+				t.normal.Add(page.PartitionLabel(t.Paths, x), fmt.Sprint(r.First), words.TimeOr(r.SinceMs, "-"), holders(r.copies),
+					cmp.Or(r.TransactionalID, fmt.Sprint("producer ", r.ProducerID))+words.When(r.behind, " (ended on the leader)"))
+			}
 		}
 		t.blocks = append(t.blocks, txnBlock{t.block(x, tx, rows, finished), urgent})
 	case any:
 		t.quiet = append(t.quiet, page.PartitionLabel(t.Paths, x)+": "+endedText(tx))
+		if hasAnomalies(tx) {
+			t.unusual = append(t.unusual, lists.Last(t.quiet))
+		}
 	}
+}
+
+func hasAnomalies(tx *incident.Transactions) bool {
+	return slices.ContainsFunc(tx.Copies, func(c incident.CopyTransactions) bool { return narrate.TransactionAnomalies(&c) != "" })
 }
 
 // txnBlock is the text of one partition. An urgent one is shown even if the others are folded into a table.
@@ -122,7 +136,7 @@ type txnBlock struct {
 	urgent bool
 }
 
-// details shows the partitions with open transactions, or counts them by topic if that gets too long.
+// details shows the partitions with open transactions, or a table of them if that gets too long.
 func (t *Txns) details() (lines, hint []string) {
 	var all, urgent words.Phrases
 	for _, b := range t.blocks {
@@ -131,10 +145,17 @@ func (t *Txns) details() (lines, hint []string) {
 			urgent.Add(all[len(all)-2:]...)
 		}
 	}
-	if t.All || t.Filtered || len(urgent) == len(all) || !page.ShouldFold(t.Paths, len(t.blocks), all) {
+	fits := len(t.blocks) == 1 || page.LineCount(all) <= openListed
+	if t.All || t.Filtered || len(urgent) == len(all) || page.ShowsDetail(t.Paths) || fits {
 		return all, nil
 	}
-	return append(urgent, t.topics.Lines("TRANSACTIONS")...), page.UnfoldHint(t.Paths, t.topics.Example(), "txns")
+	hint = page.UnfoldHint(t.Paths, t.topics.Example(), "txns")
+	if len(t.normal.Rows) > page.FoldedRows {
+		return append(urgent, t.topics.Lines("TRANSACTIONS")...), hint
+	}
+	t.normal.Header = []string{"PARTITION", ">FIRST", "OPEN SINCE", "BROKER", "TRANSACTIONAL ID"}
+	t.normal.Wrap = true
+	return slices.Concat(urgent, []string{""}, t.normal.Lines("")), hint
 }
 
 // These limit the open transactions, explanations and commands that are shown for one partition without --full.
@@ -395,21 +416,18 @@ func (t *Txns) Print(w io.Writer) error {
 	}
 	details, hint := t.details()
 	out = slices.Concat(out, t.partialLines(), t.timeouts.lines(), details)
-	if len(t.quiet) > 0 {
+	if n := len(t.quiet); n > page.FewPartitions && !page.ShowsDetail(t.Paths) {
 		out.Add("")
-		if n := len(t.quiet); n > page.MaxListed {
-			say("", "All transactions have ended in %s (--all shows them).", words.Partitions(n))
-		} else {
-			out.Add(t.quiet...)
+		out.Add(page.FirstSentences(t.Paths, "", t.unusual)...)
+		say("", "All transactions have ended in %s (--all shows them).", words.Partitions(n))
+	} else {
+		out.Add("")
+		out.Add(t.quiet...)
+		if t.none > 0 && t.none < scope.Partitions {
+			out.Add(words.Count(t.none, "partition holds no transactions", "partitions hold no transactions"))
 		}
+		out.Add("")
 	}
-	if t.none > 0 && t.none < n {
-		if len(t.quiet) == 0 {
-			out.Add("")
-		}
-		out.Add(words.Count(t.none, "partition holds no transactions", "partitions hold no transactions"))
-	}
-	out.Add("")
 	if t.blind {
 		say("", "To see whether the coordinator still knows these transactions, add the log directories with __transaction_state.")
 	}

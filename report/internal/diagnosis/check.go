@@ -106,19 +106,18 @@ func (t *Check) Print(w io.Writer) error {
 		top: slices.Concat(t.verdict(), page.TornHeadline(&t.losses), page.FirstSentences(t.Paths, "NOT READ ", t.unread))}
 	// A remedy considers only its own finding. After a crash of all replicas, following it would skip extending them.
 	remedies := !t.losses.Extension.Needed
-	var notes []string
 	for _, g := range t.sorted() {
 		switch {
 		case g.severity > finding.Note || page.ShowsAll(t.Paths):
-			s.sections = append(s.sections, g.section(remedies))
-		case t.foldsNotes():
-			notes = append(notes, string(g.code))
-		default:
+			// The steps say what to do about lost records.
+			leavesToSteps := g.severity == finding.Loss && len(g.items) > page.FewPartitions && !page.ShowsDetail(t.Paths)
+			s.sections = append(s.sections, g.section(remedies && !leavesToSteps))
+		case !t.foldsNotes():
 			s.sections = append(s.sections, section{word: "note", headline: g.note()})
 		}
 	}
-	if len(notes) > 0 {
-		s.sections = append(s.sections, section{word: "note", headline: "--full shows " + words.Comma(t.counts[finding.Note]) + " notes: " + strings.Join(notes, ", ")})
+	if t.foldsNotes() {
+		s.sections = append(s.sections, section{word: "note", headline: "--full shows " + words.Comma(t.counts[finding.Note]) + " notes on harmless details"})
 	}
 	s.sections = append(s.sections, grouped(t.notes)...)
 	s.details = append(page.LossPointer(&t.losses), page.UnfoldHint(t.Paths, append(t.affected, "")[0], "check")...)
@@ -289,7 +288,7 @@ func (g *checkGroup) note() string {
 // footer states the limits and scope of the check.
 func (t *Check) footer() []string {
 	var out []string
-	if len(t.groups) > 0 {
+	if len(t.groups) > 0 && (t.sorted()[0].severity > finding.Note || !t.foldsNotes()) {
 		out = append(out, fmt.Sprintf("For details on a code, run: kafsck explain %s", t.sorted()[0].code))
 	}
 	if t.Level != page.LevelFiles && t.Scope.Guessed > 0 && t.Scope.Compared > 0 {

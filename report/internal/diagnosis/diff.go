@@ -407,7 +407,9 @@ func (t *Diff) others(limit int) []string {
 	if len(t.normal) > limit {
 		limit = 0 // partitions listed by name would stand out next to others that are only counted
 	}
-	add(t.agree, "The replicas agree in "+words.Partitions(len(t.agree))+".")
+	if len(t.agree) < t.Scope.Partitions || len(t.agree) <= limit { // otherwise the headline says it
+		add(t.agree, "The replicas agree in "+words.Partitions(len(t.agree))+".")
+	}
 	add(t.alone, words.Partitions(len(t.alone))+oneReplica)
 	out.Add(page.LeftoverHint(t.Scope, "diff", t.Paths.Typed)...)
 	return out

@@ -51,7 +51,7 @@ func DigestOf(t *Triage, bits int) Digest {
 	}
 	d.Limits = append(append(d.Limits, t.limits()...), verdict.HotCopy(t.Scope.HotCopies))
 	if v.Crashes.Open() {
-		d.Limits = append(d.Limits, narrate.CrashRisk+" "+narrate.CrashEvidence(v.Crashes.List(), t.Paths.ServerLogs))
+		d.Limits = append(d.Limits, narrate.CrashCondition(v.Crashes.List(), false)+" "+narrate.CrashEvidence(v.Crashes.List(), t.Paths.ServerLogs))
 	}
 	back := narrate.WayBack{Remains: &v.Remains}
 	if s := back.DeletedSentence(); s != "" {

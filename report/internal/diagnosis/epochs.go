@@ -25,21 +25,22 @@ type Epochs struct {
 	Width int  // width of the bars, in columns
 	ASCII bool // bars without line-drawing characters
 
-	blocks    []string // the text of each partition with a problem, or of every partition if All is set
-	first     string   // the first partition that is fine
-	fine      []string // one line for each partition that is fine
-	defects   int      // partitions with a file that does not fit its log
-	files     int      // files that do not fit their log
-	parted    int      // partitions whose replicas diverged
-	unproved  int      // those of parted in which that is not proved
-	suspect   int      // batches with a suspect epoch
-	repair    bool     // "repair epochs" would help, because the fault is in a file and not in a log that is too short
-	legacy    int      // partitions with messages that carry no epochs
-	checked   int      // checkpoints that were compared with their logs
-	truncated []string // partitions of which kafsck prestart has kept offsets that the log no longer has
-	topics    page.TopicTable
-	forks     []forkRow
-	events    verdict.Events // unclean elections after which replicas diverged
+	blocks     []string // the text of each partition with a problem, or of every partition if All is set
+	first      string   // the first partition that is fine
+	fine       []string // one line for each partition that is fine
+	defects    int      // partitions with a file that does not fit its log
+	files      int      // files that do not fit their log
+	parted     int      // partitions whose replicas diverged
+	unproved   int      // those of parted in which that is not proved
+	suspect    int      // batches with a suspect epoch
+	repair     bool     // "repair epochs" would help, because the fault is in a file and not in a log that is too short
+	legacy     int      // partitions with messages that carry no epochs
+	withEpochs int      // partitions in which some batch has a leader epoch
+	checked    int      // checkpoints that were compared with their logs
+	truncated  []string // partitions of which kafsck prestart has kept offsets that the log no longer has
+	topics     page.TopicTable
+	forks      []forkRow
+	events     verdict.Events // unclean elections after which replicas diverged
 	// fork and doubt describe the last proved and unproved divergence, and replica the last partition with a single log.
 	fork, doubt, replica string
 	mayNotLag            bool // a shorter log may be the leader's
@@ -88,6 +89,9 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	if slices.ContainsFunc(e.Copies, func(c incident.CopyEpochs) bool { return c.Copy.Log.HasLegacy }) {
 		t.legacy++
 	}
+	if slices.ContainsFunc(e.Copies, hasBatchEpochs) {
+		t.withEpochs++
+	}
 	var problems []string
 	for problem, is := range map[string]bool{"wrong epoch file": defects > 0, "replicas diverged": parted, "suspect batches": suspect > 0, "not read": unread} {
 		if is {
@@ -114,6 +118,11 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 		t.first = t.block(x, e)
 	}
 	t.fine = append(t.fine, name+": "+summary(e))
+}
+
+func hasBatchEpochs(c incident.CopyEpochs) bool {
+	l := c.Copy.Log
+	return len(l.Lineage.In(l.LogStartOffset, l.LogEndOffset)) > 0
 }
 
 // summary describes a partition in a few words.
@@ -387,16 +396,16 @@ func (t *Epochs) Print(w io.Writer) error {
 	for _, b := range t.blocks {
 		out.Add("", strings.TrimRight(b, "\n"))
 	}
-	if len(t.fine) > 0 {
+	if n := len(t.fine); n > page.MaxListed {
+		say("", "--all shows the %s whose leader epochs agree.", words.Partitions(n))
+	} else if n > 0 {
 		out.Add("")
-		if n := len(t.fine); n > page.MaxListed {
-			say("", "--all shows the %s whose leader epochs agree.", words.Partitions(n))
-		} else {
-			out.Add(t.fine...)
-		}
+		out.Add(t.fine...)
 	}
 	bottom := len(out)
-	out.Add("")
+	if len(t.blocks) > 0 || len(t.fine) <= page.MaxListed {
+		out.Add("")
+	}
 	if t.mayNotLag && t.parted == 0 {
 		say("", "%s", lagPremise+leaderHint)
 	}
@@ -407,7 +416,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	if t.Scope.WithoutMetadata > 0 {
 		say("", "%s, so elections cannot be shown.", t.Scope.Metadata.Lack())
 	}
-	if t.legacy > 0 {
+	if t.legacy > 0 && t.withEpochs > 0 {
 		say("", "%s messages of format 0 or 1. Those have no leader epoch, so they cannot be checked.", words.Count(t.legacy, "partition holds", "partitions hold"))
 	}
 	out.Add(page.CheckedLine(t.Scope))
@@ -440,8 +449,12 @@ func (t *Epochs) allClear() (word, text string) {
 		return verdict.NotComparedWord, "these inputs have no .log files" + words.When(covered.Seen.Paired > 0, "; the checkpoints alone show no divergence")
 	case covered.NotCompared():
 		return verdict.NotComparedWord, covered.WhyNotCompared() + words.When(t.Scope.Segments > 0, "; "+files)
+	case t.legacy > 0 && t.withEpochs == 0:
+		return verdict.NotComparedWord, "these messages have no leader epoch, so only kafsck diff can compare them"
 	case t.legacy > 0:
-		return covered.Claim(files + ", but only kafsck diff can compare the messages without a leader epoch")
+		return covered.Claim(files + "; only kafsck diff can compare the messages without a leader epoch")
+	case covered.Seen.Paired == 0 && t.checked == 0:
+		return verdict.NotComparedWord, files + ", and each partition has only one replica"
 	case covered.Seen.Paired == 0:
 		return covered.Claim(files)
 	}

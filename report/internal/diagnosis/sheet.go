@@ -62,6 +62,8 @@ const plain = "-"
 // headline.
 type section struct {
 	word, headline string
+	// condition says what would settle a doubt. It follows the headline, however little room there is.
+	condition []string
 	// summary holds the rows that apply to all items, the most important first.
 	summary [][]string
 	items   []item
@@ -84,9 +86,9 @@ func (s *section) head() []string {
 		return []string{s.status() + " " + visible.Escape(s.items[0].prose)}
 	}
 	if s.headline == "" {
-		return headline(s.status(), s.items[0].prose)
+		return append(headline(s.status(), s.items[0].prose), s.condition...)
 	}
-	return headline(s.status(), s.headline)
+	return append(headline(s.status(), s.headline), s.condition...)
 }
 
 // inFull shows every item with its details.
@@ -182,12 +184,20 @@ func (s *sheet) lines() []string {
 		rest := len(s.sections) - i
 		if s.mayFold(i) && len(head)+min(rest-1, 1) > left {
 			var names []string
+			var lines []string
 			for _, x := range s.sections[i:] {
-				names = append(names, x.status())
+				if x.condition != nil {
+					lines = append(lines, x.head()...)
+				} else {
+					names = append(names, x.status())
+				}
 			}
-			shown = append(shown, []string{"… and " + words.Count(rest, "more kind of result", "more kinds of results") + ": " + words.List(slices.Compact(names))})
+			if len(names) > 0 {
+				lines = append(lines, "… and "+words.Count(len(names), "more kind of result", "more kinds of results")+": "+words.List(slices.Compact(names)))
+			}
+			shown = append(shown, lines)
 			rows = append(rows, nil)
-			left--
+			left -= len(lines)
 			break
 		}
 		tables = append(tables, s.sections[i].table)

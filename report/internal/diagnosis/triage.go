@@ -78,9 +78,10 @@ func (t *Triage) sheet(room, bits int) *sheet {
 				s.sections = append(s.sections, group)
 			}
 		case len(items) == 1 && !items[0].crashOnly:
-			s.sections = append(s.sections, section{items: items})
+			s.sections = append(s.sections, section{items: items, condition: t.crashCondition(k, items)})
 		default:
 			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: t.summary(k, items, told, s.top != nil), items: items, namesTopics: len(v.TopicsOf(k)) > 0})
+			s.sections[len(s.sections)-1].condition = t.crashCondition(k, items)
 			if k >= verdict.Repairable && t.listsPartitions() {
 				s.sections[len(s.sections)-1].table = lossTable(items)
 			}
@@ -143,30 +144,45 @@ func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, op
 		}
 	}
 	crashes := slices.DeleteFunc(v.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open == 0 })
-	if i := slices.IndexFunc(items, func(it item) bool { return it.class == verdict.Undetermined && !it.crashOnly }); i >= 0 && len(items) > page.FewPartitions {
-		add("for example", items[i].short)
-	}
+	listsTopics := k >= verdict.MaybeLost && (v.LossOnly || page.ShowsDetail(t.Paths)) && !t.listsPartitions()
 	switch {
 	case k == verdict.Undetermined && len(crashes) > 0:
+		add(plain, narrate.CrashEvidence(crashes, t.Paths.ServerLogs))
 		if !opened || !crashes[0].Pending {
 			add("crash", narrate.CrashHappened(&crashes[0])+words.If(len(crashes) > 1, "; "+words.Count(len(crashes)-1, "earlier crash", "earlier crashes")+" too", ""))
 		}
-		add("why", narrate.CrashRisk+" "+narrate.CrashEvidence(crashes, t.Paths.ServerLogs))
 	case k >= verdict.Repairable:
 		causes := page.FewPartitions
 		if page.ShowsAll(t.Paths) {
 			causes = math.MaxInt
 		}
-		for _, l := range narrate.LossSummary(v, k, told, causes) {
+		lines := narrate.LossSummary(v, k, told, causes)
+		if listsTopics && len(v.TopicsOf(k)) > 0 { // the table replaces the row of topics
+			lines = lines[1:]
+		}
+		for _, l := range lines {
 			add(l.Label, l.Text)
 		}
 		add("plus", words.If(k < verdict.MaybeLost && (page.ShowsDetail(t.Paths) || v.LossOnly), v.Totals(k).Apart(), ""))
 	}
-	listsTopics := (v.LossOnly || page.ShowsDetail(t.Paths)) && !t.listsPartitions()
-	if k >= verdict.MaybeLost && listsTopics {
+	if i := slices.IndexFunc(items, hasOtherDoubt); i >= 0 && len(items) > page.FewPartitions {
+		add("for example", items[i].short)
+	}
+	if listsTopics {
 		rows = append(rows, page.LossTable(t.Paths, v))
 	}
 	return rows
+}
+
+func hasOtherDoubt(it item) bool { return it.class == verdict.Undetermined && !it.crashOnly }
+
+// crashCondition says what settles the doubt about some items, if a crash has left it.
+func (t *Triage) crashCondition(k verdict.Class, items []item) []string {
+	if k != verdict.Undetermined || !t.verdict.Crashes.Open() {
+		return nil
+	}
+	isOnlyDoubt := t.verdict.Class() == verdict.Undetermined && !slices.ContainsFunc(items, hasOtherDoubt)
+	return labelRow(plain, narrate.CrashCondition(t.verdict.Crashes.List(), isOnlyDoubt))
 }
 
 func (t *Triage) conditionLines() (out []string) {

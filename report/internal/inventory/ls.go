@@ -31,7 +31,6 @@ type listed struct {
 	cells []string
 	aside bool
 	// The values that the summary by topic adds up.
-	segments        int
 	bytes, newestMs int64
 	line            string
 }
@@ -52,7 +51,7 @@ func (t *Listing) Add(x *incident.Partition) {
 		}
 		row := listed{cells: rowOf(x, c), newestMs: -1}
 		if c.Log != nil {
-			row.segments, row.bytes = len(c.Log.Segments), jsonline.LogBytes(c.Log)
+			row.bytes = jsonline.LogBytes(c.Log)
 			if c.Err == nil {
 				row.newestMs = c.Log.MaxTimestamp
 			}
@@ -106,15 +105,19 @@ func (t *Listing) Print(w io.Writer) error {
 	return page.Write(w, out)
 }
 
-// lines lists each partition directory or, if folded, each topic of a log directory.
+// lines lists each partition directory or, if folded, each log directory and each topic.
 func (t *Listing) lines(folded bool) []string {
 	var out page.Lines
-	for _, b := range t.Case.Brokers {
-		out.Add(brokerHead(b))
-		for _, d := range b.Dirs {
-			out.Add(t.logDir(d, folded)...)
+	if folded {
+		out = t.summary()
+	} else {
+		for _, b := range t.Case.Brokers {
+			out.Add(brokerHead(b))
+			for _, d := range b.Dirs {
+				out.Add(t.logDir(d)...)
+			}
+			out.Add("")
 		}
-		out.Add("")
 	}
 	for _, f := range t.Case.Unknown {
 		out.Add(unknownProse("", f))
@@ -141,8 +144,8 @@ func brokerHead(b *logdir.Broker) string {
 	return head + words.Prefixed(", cluster ", visible.Escape(b.ClusterID))
 }
 
-func (t *Listing) logDir(d *logdir.LogDir, folded bool) []string {
-	facts := []string{words.Count(len(d.Partitions), "partition directory", "partition directories")}
+// stateOf says how a log directory was left, and what limits its listing.
+func stateOf(d *logdir.LogDir) (facts []string) {
 	switch {
 	case d.Bare:
 		facts = append(facts, "without the files of a log directory")
@@ -160,13 +163,15 @@ func (t *Listing) logDir(d *logdir.LogDir, folded bool) []string {
 	if d.Incomplete {
 		facts = append(facts, "not everything could be listed")
 	}
+	return facts
+}
+
+func (t *Listing) logDir(d *logdir.LogDir) []string {
+	facts := append([]string{words.Count(len(d.Partitions), "partition directory", "partition directories")}, stateOf(d)...)
 	if !d.NewestModTime.IsZero() {
 		facts = append(facts, "newest file "+words.Time(d.NewestModTime.UnixMilli()))
 	}
 	out := page.Wrap("  "+visible.Escape(d.Path)+"  ", strings.Join(facts, ", "))
-	if folded {
-		return append(out, t.byTopic(d)...)
-	}
 	rows := page.Table{Header: listHeader}
 	for _, p := range d.Partitions {
 		list := t.rows[p.Dir]

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -17,59 +20,98 @@ func stateCell(state replica.State) string {
 	return words.If(state == replica.Live, "current", string(state))
 }
 
-// listedTopic adds up the directories of one topic in a log directory.
+// listedTopic adds up the directories of one topic.
 type listedTopic struct {
-	name                  string
-	directories, segments int
-	bytes, newestMs       int64
-	remarks               page.Tallies
+	name            string
+	partitions      map[int32]bool
+	replicas        int
+	bytes, newestMs int64
 }
 
-// topicsOf adds up the partition directories of a log directory by topic, the largest first.
-func (t *Listing) topicsOf(d *logdir.LogDir) []*listedTopic {
-	topics := map[string]*listedTopic{}
+// listedCluster adds up the log directories of one cluster.
+type listedCluster struct {
+	dirs    page.Table
+	topics  map[string]*listedTopic
+	remarks page.Tallies // by partition directory
+	unknown []string
+}
+
+// summary returns the short listing: for each cluster a row for each log directory, and one for each topic.
+func (t *Listing) summary() (out page.Lines) {
+	var clusters lists.Groups[string, *logdir.Broker]
+	for _, b := range t.Case.Brokers {
+		clusters.Add(b.ClusterID, b)
+	}
+	for id, brokers := range clusters.All {
+		c := listedCluster{topics: map[string]*listedTopic{}}
+		c.dirs = page.Table{Header: []string{"NODE", "DIRECTORY", ">REPLICAS", ">SIZE", "NEWEST FILE", "STATE"}, Wrap: true}
+		for _, b := range brokers {
+			for _, d := range b.Dirs {
+				t.addUp(&c, b, d)
+			}
+		}
+		if id != "" {
+			out.Add("Cluster " + visible.Escape(id))
+		}
+		out.Add(c.dirs.Lines("")...)
+		out.Add("")
+		out.Add(c.topicTable()...)
+		if len(c.remarks) > 0 {
+			out.Wrap("", "Also found: "+c.remarks.Of("directory", "directories")+".")
+		}
+		out.Add(page.FirstSentences(t.Paths, "", c.unknown)...)
+		out.Add("")
+	}
+	return out
+}
+
+// addUp adds a log directory to its cluster.
+func (t *Listing) addUp(c *listedCluster, b *logdir.Broker, d *logdir.LogDir) {
+	var bytes int64
 	for _, p := range d.Partitions {
-		for _, row := range t.rows[p.Dir] {
-			if topics[p.Topic] == nil {
-				topics[p.Topic] = &listedTopic{name: p.Topic, newestMs: -1}
+		rows := t.rows[p.Dir]
+		if slices.ContainsFunc(rows, func(row listed) bool { return row.aside }) {
+			c.remarks.Add("files set aside")
+		}
+		for _, row := range lists.Filter(rows, func(row listed) bool { return !row.aside }) {
+			if c.topics[p.Topic] == nil {
+				c.topics[p.Topic] = &listedTopic{name: p.Topic, partitions: map[int32]bool{}, newestMs: -1}
 			}
-			topic := topics[p.Topic]
-			if row.aside {
-				topic.remarks.Add("files set aside")
-				continue
-			}
-			topic.directories++
-			topic.segments += row.segments
+			topic := c.topics[p.Topic]
+			topic.partitions[p.Partition] = true
+			topic.replicas++
 			topic.bytes += row.bytes
 			topic.newestMs = max(topic.newestMs, row.newestMs)
+			bytes += row.bytes
 			if p.State != logdir.Live {
-				topic.remarks.Add("-" + p.State.String())
+				c.remarks.Add("names that end in -" + p.State.String())
 			}
 			if len(p.Unknown) > 0 {
-				topic.remarks.Add("unknown files")
+				c.remarks.Add("unknown files")
 			}
 		}
 	}
-	return slices.SortedFunc(maps.Values(topics), func(a, b *listedTopic) int {
-		return cmp.Or(cmp.Compare(b.bytes, a.bytes), cmp.Compare(a.name, b.name))
-	})
-}
-
-// byTopic returns the short listing of a log directory.
-func (t *Listing) byTopic(d *logdir.LogDir) (out []string) {
-	table := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">SEGMENTS", ">BYTES", "NEWEST RECORD", ""}, Wrap: true}
-	for _, topic := range t.topicsOf(d) {
-		newest := words.TimeOr(topic.newestMs, "-")
-		table.Add(topic.name, words.Comma(topic.directories), words.Comma(topic.segments), words.Comma(topic.bytes), newest, topic.remarks.Of("directory", "directories"))
-	}
-	if len(table.Rows) > 0 {
-		out = table.Top("    ", "topic", "topics")
-	}
-	if m := d.Metadata; m != nil {
-		out = append(out, "    __cluster_metadata-0: "+words.ExactBytes(m.LogBytes())+", "+words.Quantity(len(m.Snapshots), "snapshot"))
+	if d.Metadata != nil {
+		bytes += d.Metadata.LogBytes()
+		c.remarks.Add("the metadata log")
 	}
 	for _, f := range d.Unknown {
-		out = append(out, unknownProse("    ", f))
+		c.unknown = append(c.unknown, unknownProse(d.Path+": ", f))
 	}
-	return out
+	newest := words.If(d.NewestModTime.IsZero(), "-", words.Time(d.NewestModTime.UnixMilli()))
+	c.dirs.Add(words.If(b.IDKnown, b.String(), "?"), d.Path, words.Comma(len(d.Partitions)), words.Bytes(bytes), newest, strings.Join(stateOf(d), ", "))
+}
+
+// topicTable lists the topics, the largest first.
+func (c *listedCluster) topicTable() []string {
+	if len(c.topics) == 0 {
+		return nil
+	}
+	table := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">REPLICAS", ">SIZE", "NEWEST RECORD"}}
+	for _, topic := range slices.SortedFunc(maps.Values(c.topics), func(a, b *listedTopic) int {
+		return cmp.Or(cmp.Compare(b.bytes, a.bytes), cmp.Compare(a.name, b.name))
+	}) {
+		table.Add(topic.name, words.Comma(len(topic.partitions)), words.Comma(topic.replicas), words.Bytes(topic.bytes), words.TimeOr(topic.newestMs, "-"))
+	}
+	return table.Top("", "topic", "topics")
 }

@@ -32,11 +32,12 @@ func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
 			out.Row(BodyIndent, "crash", "… and "+words.Count(len(events)-i, "earlier one", "earlier ones")+" (--full shows all)")
 		}
 	}
-	if !ShowsDetail(p) {
-		return append(out, LabelRow(BodyIndent, "to find out", "see kafsck loss")...)
+	out.Wrap(BodyPad, narrate.CrashCondition(events, false))
+	if ShowsDetail(p) {
+		out.Wrap(BodyPad, narrate.CrashEvidence(events, p.ServerLogs))
+		out.Row(BodyIndent, "topics", topics.String())
 	}
-	return slices.Concat(out, LabelRow(BodyIndent, "topics", topics.String()), LabelRow(BodyIndent, "why", narrate.CrashRisk),
-		LabelRow(BodyIndent, "to find out", narrate.CrashEvidence(events, p.ServerLogs)))
+	return out
 }
 
 // CrashHeadline is the sentence that follows the word UNDETERMINED. A partition that crashed

@@ -58,6 +58,15 @@ func LossTable(p *Paths, c *verdict.Case) []string {
 	if len(tab.Rows) == 0 {
 		return nil
 	}
+	const from = 4
+	hasSameHolders := !slices.ContainsFunc(tab.Rows, func(row []string) bool { return row[from] != tab.Rows[0][from] })
+	if hasSameHolders && len(tab.Rows) > 1 { // the row on what is recoverable names them
+		tab.Header = tab.Header[:from]
+		tab.Wrap = false
+		for i := range tab.Rows {
+			tab.Rows[i] = tab.Rows[i][:from]
+		}
+	}
 	rows := tab.Top(BodyPad, "topic", "topics")
 	if ShowsAll(p) {
 		rows = tab.Lines(BodyPad)

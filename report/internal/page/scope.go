@@ -302,7 +302,11 @@ func (s *Scope) counted() string {
 		return fmt.Sprintf("%s, %s, %s, %s of %s", Nodes(s), words.Count(s.Partitions, "partition", "partitions"),
 			words.Count(s.Replicas, "replica", "replicas"), words.Bytes(s.BytesVerified), words.Bytes(s.Bytes))
 	case rest == 0:
-		return line + " (every CRC checked)"
+		const verified = " (every CRC checked)"
+		if visible.Width("Checked: "+line+verified) > words.Width() { // the number of batches is not worth a second line
+			line = fmt.Sprintf("%s, %s, %s, %s", Nodes(s), words.Partitions(s.Partitions), words.Quantity(s.Replicas, "replica"), words.Bytes(s.Bytes))
+		}
+		return line + verified
 	default:
 		return line + fmt.Sprintf(" (every CRC checked; %s not part of any batch)", words.Count(rest, "byte is", "bytes are"))
 	}
