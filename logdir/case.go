@@ -217,6 +217,9 @@ type LogDir struct {
 	Metadata   *Partition   // __cluster_metadata-0, nil absent; not in Partitions
 	// PrestartFiles are those in this directory. A broker's first directory also has those that lie elsewhere.
 	PrestartFiles []*PrestartFile
+	// FormerReplicas stand for the partitions of which only those files have records on this broker, as after a
+	// reassignment. Each has Prestart, but no files of its own. They are not in Partitions.
+	FormerReplicas []*Partition
 	// Unknown holds everything else: files that no broker looks at, and directories whose names do
 	// not parse (a broker refuses to start with those), by name.
 	Unknown []*File

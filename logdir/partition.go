@@ -76,6 +76,7 @@ type Partition struct {
 
 	files    []*File
 	deferred *deferred
+	isFormer bool
 
 	// OnlyEvidence is set if no PATH has this directory, and Options.WithEvidence has added it.
 	OnlyEvidence bool

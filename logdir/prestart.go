@@ -71,13 +71,18 @@ func (d *discovery) attachPrestartFiles() {
 	if d.IgnorePrestart {
 		return
 	}
+	for _, ld := range d.LogDirs() {
+		ld.addCollectedFormerReplicas()
+	}
 	for _, f := range d.prestart {
 		d.attach(f)
 	}
+	withEnds := slices.Collect(d.AllPartitions())
 	for _, ld := range d.LogDirs() {
 		ld.addCollectedPrestartFiles()
+		withEnds = append(withEnds, ld.FormerReplicas...)
 	}
-	for p := range d.AllPartitions() {
+	for _, p := range withEnds {
 		if p.Collected != nil {
 			for _, l := range p.Collected.Ends {
 				d.addEnd(p, &PrestartOrigin{LogEnd: l, Path: joinShown(p.LogDir.Path, l.File)}, archive.Empty)
@@ -89,6 +94,7 @@ func (d *discovery) attachPrestartFiles() {
 		})
 	}
 	d.noteShortEnds()
+	d.noteUnreadEnds()
 }
 
 func (d *LogDir) addCollectedPrestartFiles() {
@@ -160,7 +166,6 @@ func (d *discovery) attach(f prestartFile) {
 			lists.AppendAt(byName, p.Name(), p)
 		}
 	}
-	var gone []string
 	for _, l := range f.Ends.Logs {
 		kept := &PrestartLog{LogEnd: l}
 		file.Logs = append(file.Logs, kept)
@@ -171,7 +176,7 @@ func (d *discovery) attach(f prestartFile) {
 		if len(dirs) == 0 {
 			kept.kept = new(d.segmentsOf(origin, f.in.fsys))
 			if len(l.Segments) > 0 {
-				gone = append(gone, l.Partition)
+				d.addFormerEnd(home, origin, f.in.fsys)
 			}
 			continue
 		}
@@ -184,10 +189,6 @@ func (d *discovery) attach(f prestartFile) {
 		} else {
 			file.Logs = file.Logs[:len(file.Logs)-1] // a bundle has no batches to compare it with
 		}
-	}
-	if len(gone) > 0 {
-		d.note(NotePrestart, []string{f.shown}, "the records of %s in %q were not read, because the inputs have no such directory of broker %s; to read them, give a PATH such as %q",
-			words.Few(gone, 3), f.shown, b, file.PathOf(gone[0]))
 	}
 }
 

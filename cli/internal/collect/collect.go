@@ -109,7 +109,7 @@ func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 		requests[r.Partition] = append(requests[r.Partition], r)
 	}
 	for _, d := range x.dirs {
-		for _, p := range input.PartitionsOf(d.LogDir) {
+		for _, p := range slices.Concat(input.PartitionsOf(d.LogDir), d.FormerReplicas) {
 			if j := x.newJob(d, p, requests[p.Name()]); ctx.Err() == nil && (!x.Supplement || len(j.ranges) > 0) {
 				j.snapshot = x.list(p)
 				x.jobs = append(x.jobs, j)
@@ -156,7 +156,11 @@ func (x *collection) write() (*bundle.Index, error) {
 	x.each(func(j *job) bool { return !j.isMetadata() })
 	x.each((*job).isMetadata)
 	for _, j := range x.jobs {
-		if e := entries[j.dir]; j.result.Ref != 0 {
+		switch e := entries[j.dir]; {
+		case j.result.Ref == 0:
+		case j.IsFormerReplica() && !x.Supplement:
+			e.Former = append(e.Former, j.result.Ref)
+		default:
 			e.Listings = append(e.Listings, j.result.Ref)
 		}
 	}

@@ -181,7 +181,7 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 		failures = append(failures, d.listing.Errors...)
 	}
 	for _, j := range x.jobs {
-		if failures = append(failures, j.result.Errors...); j.result.Ref != 0 && !j.isMetadata() {
+		if failures = append(failures, j.result.Errors...); j.result.Ref != 0 && !j.isMetadata() && !j.IsFormerReplica() {
 			replicas++
 		}
 	}

@@ -29,6 +29,9 @@ func (s snapshot) isMetadata() bool {
 
 func (x *collection) list(p *logdir.Partition) snapshot {
 	s := snapshot{Partition: p, listing: bundle.Listing{Path: p.Dir, ReadFromMs: now()}}
+	if p.IsFormerReplica() { // it has no directory to list
+		return s
+	}
 	tree := &gentleFS{FS: p.LogDir.FS, pace: &x.pace, quick: x.Quick, hideCleaned: p.LogDir.Live}
 	if !p.LogDir.Live && !p.LogDir.CleanShutdown && !s.isMetadata() {
 		s.cache = new(pageCache)

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"fmt"
+	"slices"
 
 	"kafsck/logdir"
 )
@@ -10,7 +11,7 @@ import (
 func (in *Inputs) PrestartLogs(schemas *Schemas) (logs []LogFile) {
 	for _, c := range in.open {
 		in.reportDamagedPrestartFiles(c)
-		for p := range c.AllPartitions() {
+		for _, p := range slices.AppendSeq(slices.Collect(c.AllPartitions()), c.ComparedFormerReplicas()) {
 			for _, end := range p.Prestart {
 				if end.Collected != nil || !in.Input.Selects(p.Topic, p.Partition) {
 					continue

@@ -87,7 +87,7 @@ func BundleFiles(c *logdir.Case) (bundles, dirs []string) {
 		} else {
 			add(d.Collected.LogDir.Bundle, "")
 		}
-		for _, p := range PartitionsOf(d) {
+		for _, p := range slices.Concat(PartitionsOf(d), d.FormerReplicas) {
 			for _, end := range p.Prestart {
 				if b := end.Origin.Bundle; b != nil && filepath.Dir(b.Path) != d.HostPath {
 					add(b, "")

@@ -47,7 +47,7 @@ func prestartFiles(inc *model.Inputs, cl *model.Cluster, d *logdir.LogDir) (out 
 		case file.Ends.Node != d.Broker.PrestartName():
 			f.Summary = name + " is from another cluster or node (" + file.Ends.Node + ")"
 		default:
-			waiting, lost := judgeEnds(inc, cl, history, file, broker)
+			waiting, lost := judgeEnds(inc, cl, history, d, file, broker)
 			out = append(out, lost...)
 			if len(waiting) == 0 {
 				continue
@@ -63,7 +63,7 @@ func prestartFiles(inc *model.Inputs, cl *model.Cluster, d *logdir.LogDir) (out 
 }
 
 // judgeEnds returns the names of the logs that cannot be judged, and a finding for each that has lost records.
-func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, file *logdir.PrestartFile, broker string) (waiting map[keptend.State][]string, lost []finding.Finding) {
+func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, d *logdir.LogDir, file *logdir.PrestartFile, broker string) (waiting map[keptend.State][]string, lost []finding.Finding) {
 	waiting = map[keptend.State][]string{}
 	for _, l := range file.Logs {
 		if name, _ := logdir.ParseDirName(l.Partition); !inc.Selects(name.Topic, name.Partition) {
@@ -72,11 +72,16 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, fi
 		now := keptend.Compare(context.Background(), l)
 		state := history.WhyItStays(file.Ends, l.LogEnd, now)
 		gone := keptend.LossOf(l.LogEnd, now)
-		lacksLog := now == nil && gone == nil
-		if lacksLog && state > keptend.Truncated {
-			gone = history.LossToLeader(file.Ends, l.LogEnd, cl.Broker)
-			// After clean elections, a tail above the high watermark was never committed.
-			if gone != nil && (gone.Committed || state != keptend.Unflushed) {
+		if now == nil && state > keptend.Truncated {
+			toLeader := history.LossToLeader(file.Ends, l.LogEnd, cl.Broker)
+			switch {
+			case toLeader == nil:
+			case isFormerReplica(d, l.LogEnd):
+				state = keptend.Truncated
+			// A bundle of an earlier release lacks the batches of such an end. After clean elections, a tail above the high
+			// watermark was never committed.
+			case gone == nil && (toLeader.Committed || state != keptend.Unflushed):
+				gone = toLeader
 				state = keptend.Lost
 			}
 		}
@@ -87,7 +92,7 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, fi
 			f := finding.Finding{Code: finding.TruncatedAtStart, Severity: finding.Warning, Count: 1,
 				At:      check.Subject{Partition: l.Partition, TopicID: l.TopicID, Broker: broker}.At(file.Path),
 				Summary: "broker " + broker + " has truncated " + words.Offsets(gone.From, gone.To) + ", which kafsck prestart kept before its start",
-				Next:    howToSave(file.PathOf(l.Partition), lacksLog)}
+				Next:    howToSave(file.PathOf(l.Partition))}
 			if gone.Committed {
 				f.Severity = finding.Loss
 			} else if cl.State == nil && l.HighWatermark != nil { // as in ReportTruncated
@@ -101,11 +106,15 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, fi
 	return waiting, lost
 }
 
-// howToSave advises on lost records that the search for losses does not reach. Either the broker lacks the log, or all
-// logs now start after those offsets.
-func howToSave(keptEnd string, lacksLog bool) string {
-	how := words.If(lacksLog, "Run it with the further PATH ", "Run kafsck export without --lost on the PATH ")
-	return "Only this file has those records, and kafsck export --lost does not find them by itself. " + how + visible.Command(keptEnd) +
+// isFormerReplica reports whether the search for losses reads an end whose log the broker no longer has.
+func isFormerReplica(d *logdir.LogDir, l *bundle.LogEnd) bool {
+	return slices.ContainsFunc(d.FormerReplicas, func(p *logdir.Partition) bool { return p.Name() == l.Partition })
+}
+
+// howToSave advises on lost records that the search for losses does not reach. Either the inputs lack the leader's log, or
+// all logs now start after those offsets.
+func howToSave(keptEnd string) string {
+	return "Only this file has those records, and kafsck export --lost does not find them by itself. Run kafsck export without --lost on the PATH " + visible.Command(keptEnd) +
 		". Once that export has them, move the file out of the log directory."
 }
 

@@ -53,6 +53,7 @@ type PartitionDirs struct {
 	Number   int32
 	id       wire.UUID // zero when unknown
 	dirs     []model.ReplicaDir
+	former   []model.ReplicaDir  // see logdir.LogDir.FormerReplicas
 	liveDirs []*logdir.Partition // all current directories with the name of its topic
 	inFull   bool                // see InFull
 }
@@ -127,8 +128,18 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 			}
 		}
 		for _, g := range onDeadDisks(inc, cl) {
-			if byKey[key{g.id, g.topic, g.Number}] == nil {
+			if k := (key{g.id, g.topic, g.Number}); byKey[k] == nil {
+				byKey[k] = g
 				out = append(out, g)
+			}
+		}
+		for _, m := range formerReplicas(cl) {
+			id := m.Dir.TopicID
+			if ids := idsOf[m.Dir.Topic]; id.IsZero() && len(ids) == 1 {
+				id = ids[0]
+			}
+			if g := byKey[key{id, m.Dir.Topic, m.Dir.Partition}]; g != nil {
+				g.former = append(g.former, m)
 			}
 		}
 	}
@@ -139,6 +150,18 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.Number, b.Number), strings.Compare(a.id.String(), b.id.String()))
 	})
 	return out
+}
+
+// formerReplicas returns the partitions of which a broker has only what kafsck prestart has kept.
+func formerReplicas(cl *model.Cluster) (list []model.ReplicaDir) {
+	for _, b := range cl.Brokers {
+		for _, ld := range b.Dirs {
+			for _, p := range ld.FormerReplicas {
+				list = append(list, model.ReplicaDir{Broker: b, Dir: p})
+			}
+		}
+	}
+	return list
 }
 
 // onDeadDisks returns the selected partitions whose replicas are all declared dead. They have no directories.

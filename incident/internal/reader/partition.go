@@ -23,7 +23,7 @@ var errIncomplete = errors.New("the directory could not be listed completely")
 
 // listCopies returns the copies of a partition. Their logs have only their Source set.
 func listCopies(g *PartitionDirs) (copies []*model.Copy) {
-	for _, m := range g.dirs {
+	for _, m := range slices.Concat(g.dirs, g.former) {
 		ref, d := g.Cluster.BrokerRefs[m.Broker], g.Cluster.Disks[m.Broker]
 		dir := m.Dir
 		sources, err := replica.View(dir)
@@ -32,8 +32,13 @@ func listCopies(g *PartitionDirs) (copies []*model.Copy) {
 		} else if err == nil && dir.Incomplete {
 			err = errIncomplete
 		}
+		state := replica.State(dir.State.String())
+		if dir.IsFormerReplica() {
+			state = replica.Prestart
+			sources = slices.DeleteFunc(sources, func(s replica.Source) bool { return s.State != state })
+		}
 		if err != nil {
-			copies = append(copies, &model.Copy{Broker: ref, State: replica.State(dir.State.String()), Dir: dir.Dir, Err: err, Disk: d})
+			copies = append(copies, &model.Copy{Broker: ref, State: state, Dir: dir.Dir, Err: err, Disk: d})
 			continue
 		}
 		for _, s := range sources {

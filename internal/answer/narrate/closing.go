@@ -173,11 +173,13 @@ func conflicts(list []verdict.Conflict) string {
 // prestartFiles says when the files of kafsck prestart are no longer needed. It names each, because a later start adds
 // one that this incident has not seen.
 func prestartFiles(x *verdict.Closing) string {
-	names := slices.Sorted(slices.Values(x.Permanent.PrestartFiles))
+	names, unread := x.Permanent.PrestartFiles()
 	isComplete := !x.Check.Fails() && !x.Check.Incomplete() && !x.Partial
 	switch {
-	case len(names) == 0:
+	case len(names)+len(unread) == 0:
 		return ""
+	case len(names) == 0:
+		return "keep " + words.List(unread) + " on the brokers, because this check has not read all records there"
 	case isComplete && (x.Closed || !x.Open):
 		return "it is now safe to delete " + words.List(names) + " on the brokers; keep any other such file"
 	}

@@ -32,8 +32,7 @@ type Permanent struct {
 	partitions map[[2]string]*permanentLosses
 	// Skipping is that of the closing check.
 	Skipping []receipt.Group
-	// PrestartFiles are the names of the files of kafsck prestart that some evidence has.
-	PrestartFiles []string
+	prestart prestartFiles
 	// Conflicts do not keep the incident open, because later values have replaced their records on both replicas.
 	Conflicts []Conflict
 }
@@ -63,7 +62,7 @@ func (x *Permanent) Add(p *incident.Partition) {
 	x.HidesElections = x.HidesElections || p.Cluster.State == nil && len(p.Live()) > 1
 	x.Unseen.Add(p)
 	x.addNewDisks(p.Cluster)
-	x.addPrestartFiles(p)
+	x.prestart.add(p)
 	x.setConflicts(p)
 	own := x.of(p)
 	x.partial = larger(x.partial, p.Partial)

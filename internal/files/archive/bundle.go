@@ -35,6 +35,22 @@ func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
 				}
 			}
 		}
+		if err := o.readFormerListings(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readFormerListings reads the listings that describe no directory, and so are not in the tree.
+func (o *Opener) readFormerListings(d *bundle.LogDir) error {
+	for _, ref := range d.Former {
+		l, err := d.ReadListing(ref)
+		if err = errors.Join(err, o.interrupted()); err != nil {
+			return err
+		}
+		d.Bundle.Errors = append(d.Bundle.Errors, l.Errors...)
+		d.FormerListings = append(d.FormerListings, l)
 	}
 	return nil
 }

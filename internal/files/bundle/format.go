@@ -84,8 +84,13 @@ type LogDir struct {
 	// Listings refers to the listing of the log directory itself, followed by those of its
 	// partition directories.
 	Listings []Ref `json:"listings"`
+	// Former refers to a listing for each partition that has no directory, but an end in a file of kafsck prestart. Earlier
+	// releases ignore it. A supplement has these among its Listings.
+	Former []Ref `json:"former,omitempty"`
 
 	Bundle *Bundle `json:"-"`
+	// FormerListings are those of Former, once the bundle has been opened as an archive.
+	FormerListings []*Listing `json:"-"`
 }
 
 // Listing describes one directory.

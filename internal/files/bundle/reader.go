@@ -101,7 +101,7 @@ func OpenWith(file *io.SectionReader, name string, memo Memo) (*Bundle, error) {
 		if d == nil {
 			return nil, Malformed(errors.New("an empty entry in its index"))
 		}
-		for _, ref := range d.Listings {
+		for _, ref := range slices.Concat(d.Listings, d.Former) {
 			if listed[ref] {
 				return nil, Malformed(errors.New("a directory is listed twice"))
 			}
