@@ -271,7 +271,11 @@ func (s *walkSide) forkedAway(e *entry, passed int32, next *entry) bool {
 	if next != nil {
 		ahead = next.Epoch
 	}
-	if cached := s.cache.EpochFor(e.offset); cached <= ahead {
+	cached := s.cache.EpochFor(e.offset)
+	if cached < 0 { // a deletion has cut the cache, but a cleaned batch keeps its offsets
+		cached = s.lineage.At(e.offset)
+	}
+	if cached <= ahead {
 		passed = max(passed, cached)
 	}
 	if last := lists.LastOrNil(s.lineage); last != nil && e.offset < last.To {
