@@ -53,7 +53,7 @@ func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFil
 		own := p.Ruling.LeaderCopy
 		isJudged := own != nil && p.Ruling.Judged && len(p.Errors)+len(p.Undetermined) == 0
 		// The search ignores the logs of a deleted topic, and offsets that retention has passed meanwhile.
-		isSearched := isJudged && !p.Metadata.Foreign && own.Log.LogStartOffset <= forks[p.Name].offset
+		isSearched := isJudged && !p.Metadata.Foreign && p.StartOf(own) <= forks[p.Name].offset
 		kept, hasFile := lists.Find(p.Copies, func(c *incident.Copy) bool { return c.Readable() && isInFile(c.Ref()) })
 		if !isSearched || !hasFile || ctx.Err() != nil {
 			continue
@@ -90,7 +90,8 @@ func foundAgain(own, kept *incident.Copy, f fork) ([]replica.Span, error) {
 	if err != nil {
 		return nil, err
 	}
-	found := []replica.Span{{From: f.offset, To: f.end}}
+	// The batches of a tiered log's remote part were not compared.
+	found := spans.Clip([]replica.Span{{From: f.offset, To: f.end}}, own.Log.LogStartOffset, f.end)
 	for _, g := range gone {
 		found = spans.Remove(found, g.From, g.To)
 	}

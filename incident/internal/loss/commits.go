@@ -201,7 +201,7 @@ func (j *Finder) readAfterFork(leader *model.Copy, c *placed) []model.Loss {
 	if !ok {
 		return nil
 	}
-	s := replica.Span{From: max(left, leader.Log.LogStartOffset), To: c.Offset}
+	s := replica.Span{From: max(left, j.p.StartOf(leader)), To: c.Offset}
 	if s.From >= s.To {
 		return nil
 	}

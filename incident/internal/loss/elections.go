@@ -72,7 +72,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	isStray := slices.ContainsFunc(p.Copies, func(x *model.Copy) bool { return x.Broker.Is(loser) && x.State == replica.Stray })
 	if !returned && !isStray {
 		for x := range p.ReadableCopies {
-			if x.Broker.Is(loser) {
+			if x.Broker.Is(loser) && x.State != replica.Prestart { // a kept end can be from an earlier start
 				return model.Loss{}, false
 			}
 		}
@@ -140,7 +140,7 @@ func hadNothingAbove(p *model.Partition, leader *model.Copy, elected *kraft.Chan
 		return false
 	}
 	end, known := p.EndLeftBy(run)
-	mayHaveMoved := offset > 0 && offset <= leader.Log.LogStartOffset // retention moves the start of an epoch
+	mayHaveMoved := offset > 0 && offset <= p.StartOf(leader) // retention moves the start of an epoch
 	return known && end == offset && !mayHaveMoved
 }
 

@@ -54,6 +54,7 @@ func (j *Finder) find() error {
 		p.Losses = a.losses()
 		blameElections(p, leader, p.Losses)
 		a.markExpired(p.Losses)
+		markUnseenForks(p, leader, p.Losses)
 		excuseElections(p, leader, p.Losses)
 		nameAbsentReplicas(p, leader, p.Losses)
 		if err := markUnclassified(leader, p.Losses); err != nil {
@@ -133,7 +134,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		if err != nil {
 			return nil, nil, err
 		}
-		list = append(notUploaded, list...)
+		list = append(inRemotePart(p, leader, h, notUploaded), list...)
 		for g := range lists.Pointers(list) {
 			if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
 				g.Reason = diff.Rotten

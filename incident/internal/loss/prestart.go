@@ -57,7 +57,7 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 		if c.State == replica.Deleted {
 			claim = fmt.Sprintf("broker %s had these offsets before a truncation, but its .deleted files begin only at offset %d", c.Broker.Name, to)
 		}
-		isUncompared := start == log.Log.LogStartOffset && from < start
+		isUncompared := start == p.StartOf(log) && from < start
 		if isUncompared {
 			to = start
 			claim = fmt.Sprintf("broker %s had these offsets in an earlier epoch, but the leader's segments for them were not copied", c.Broker.Name)

@@ -29,7 +29,7 @@ func (j *Finder) truncationTraces(a *account) (out []model.Loss, err error) {
 		boundEpochs(leader, &t)
 		inferFollowedEpoch(p, leader, &t)
 		epochs := epochsCut(p, leader, &t)
-		lost, err := lostOf(leader, &t, epochs, p.Compacted())
+		lost, err := lostOf(p, leader, &t, epochs)
 		if err != nil {
 			return nil, err
 		}
@@ -159,9 +159,14 @@ func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 // lostOf returns the truncated offsets whose records the leader cannot have, because its log ends below them or has
 // another epoch there. Without epochs, the offsets count only if the line shows a fork, or if the leader is the broker
 // that truncated them or the one that it followed.
-func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) ([]replica.Span, error) {
+func lostOf(p *model.Partition, leader *model.Copy, t *truncation, epochs []int32) ([]replica.Span, error) {
 	log := leader.Log
+	compacted := p.Compacted()
 	from, to := max(t.to, log.LogStartOffset), t.end
+	remote := p.RemotePartOf(leader).Epochs
+	if len(remote) > 0 && t.epoch >= 0 {
+		from = max(t.to, remote[0].From)
+	}
 	switch {
 	case to < 0 && t.split:
 		to = t.watermark // nothing shows that records lay above it
@@ -188,7 +193,7 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) (
 		return nil, nil
 	}
 	wasCut := func(e int32) bool { return e < t.epoch && (len(epochs) == 0 || slices.Contains(epochs, e)) }
-	for _, r := range log.Lineage {
+	for _, r := range slices.Concat(remote, log.Lineage) {
 		if wasCut(r.Epoch) {
 			whole = spans.Remove(whole, r.From, r.To)
 		}

@@ -5,10 +5,24 @@ import (
 	"slices"
 
 	"kafsck/commitment"
+	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 	"kafsck/replica"
 )
+
+// inRemotePart returns the records of a holder that the leader lacks below its first local segment, in ascending order.
+// notUploaded are those of them that the leader once had.
+func inRemotePart(p *model.Partition, leader, holder *model.Copy, notUploaded []diff.Gone) []diff.Gone {
+	var replaced []diff.Gone
+	for _, s := range p.ReplacedInRemotePart(leader, holder) {
+		replaced = append(replaced, diff.Gone{From: s.From, To: s.To, Reason: diff.Other})
+	}
+	gone := append(subtract(notUploaded, SpansOf(replaced)), replaced...)
+	lists.SortStableBy(gone, func(g diff.Gone) int64 { return g.From })
+	return gone
+}
 
 // tieredRun is a run of offsets of one epoch in a remote segment.
 type tieredRun struct {
@@ -79,12 +93,13 @@ func (j *Finder) onlyRemote(leader *model.Copy) (out []model.Loss) {
 	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.Skips(internaltopic.RemoteLogMetadata, j.p) {
 		return nil
 	}
+	start := j.p.StartOf(leader)
 	for _, r := range j.remoteRuns() {
 		left, ok := epochEnd(leader, r.Epoch)
 		if !ok {
 			continue
 		}
-		s := replica.Span{From: max(r.From, left, leader.Log.LogStartOffset), To: r.To}
+		s := replica.Span{From: max(r.From, left, start), To: r.To}
 		if s.From >= s.To {
 			continue
 		}

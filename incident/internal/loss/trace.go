@@ -48,12 +48,13 @@ func (j *Finder) addTraces(a *account) error {
 		return err
 	}
 	unheld := slices.Concat(gone, forks)
-	reported := slices.Concat(uncleanElectionTraces(p, leader), cut, j.consumedTraces(leader), j.readBeyondEveryEnd(leader), j.onlyRemote(leader),
+	remote := j.onlyRemote(leader)
+	reported := slices.Concat(uncleanElectionTraces(p, leader), cut, j.consumedTraces(leader), j.readBeyondEveryEnd(leader), remote,
 		emptyLeaderTraces(p, leader), readEarly, beforeKeptEnds(p, leader, a.held))
 	forked := forkReachesEnd(p, leader, slices.Concat(unheld, reported, acked))
 	a.addUnheld(withoutSkewedTraces(p, leader, forked, unheld)...)
 	a.addUnheld(beforeStarts...)
-	a.addUnheld(a.uncopiedTraces()...)
+	a.addUnheld(a.uncopiedTraces(remote)...)
 	a.addReported(withoutSkewedTraces(p, leader, forked, reported)...)
 	a.addReported(append(recovered, j.unflushedEnd(leader)...)...)
 	a.addAcknowledged(withoutSkewedTraces(p, leader, forked, acked)...)

@@ -40,14 +40,14 @@ func sharedLogStart(leader, holder *model.Copy) int64 {
 	return start
 }
 
-// startOnBroker returns where a log begins on its broker's disk, of which the inputs may have only the newest segments.
+// startOnBroker returns where a log begins for its broker. The inputs may have only the newest segments.
 func startOnBroker(p *model.Partition, c *model.Copy) int64 {
 	// Retention can remove segments of a running broker after its checkpoint was copied.
 	isDeleting := c.Disk.Window.Hot() && (c.Log.Partition.Collected != nil || slices.ContainsFunc(p.Copies, func(o *model.Copy) bool {
 		return o.Broker == c.Broker && o.State == replica.Deleted
 	}))
-	if isDeleting || p.Tiered() {
-		return c.Log.LogStartOffset
+	if start := p.StartOf(c); isDeleting || p.Tiered() || start < c.Log.LogStartOffset {
+		return start
 	}
 	return recordedStart(c)
 }
@@ -56,7 +56,8 @@ func startOnBroker(p *model.Partition, c *model.Copy) int64 {
 func (a *account) unseenOf(holder *model.Copy) []replica.Span {
 	p := a.p
 	leader := a.leader
-	to := min(max(holder.Log.LogStartOffset, leader.Log.LogStartOffset), holder.Log.LogEndOffset)
+	comparedFrom := p.StartOf(leader)
+	to := min(max(holder.Log.LogStartOffset, comparedFrom), holder.Log.LogEndOffset)
 	if holder == leader || to <= recordedStart(leader) {
 		return nil
 	}
@@ -66,7 +67,7 @@ func (a *account) unseenOf(holder *model.Copy) []replica.Span {
 	}
 	seen := slices.Clone(a.retried)
 	for c := range p.ReadableCopies {
-		from := max(c.Log.LogStartOffset, leader.Log.LogStartOffset)
+		from := max(c.Log.LogStartOffset, comparedFrom)
 		if from < c.Log.LogEndOffset && a.hasLossOf(c) && !p.ForkOf(c, holder).Parted {
 			seen = append(seen, replica.Span{From: from, To: c.Log.LogEndOffset})
 		}
@@ -78,11 +79,18 @@ func (a *account) hasLossOf(c *model.Copy) bool {
 	return slices.ContainsFunc(a.held, func(l model.Loss) bool { return slices.Contains(l.Copies, c.Ref()) })
 }
 
-// uncopiedTraces returns the lost offsets whose segments a broker still has, although they are not among the inputs.
-func (a *account) uncopiedTraces() (out []model.Loss) {
+// uncopiedTraces returns the lost offsets whose segments a broker or the remote tier still has, although they are not among
+// the inputs. It leaves out those of listed, which the list of remote segments shows.
+func (a *account) uncopiedTraces(listed []model.Loss) (out []model.Loss) {
 	for _, h := range a.p.ReadableLive() {
 		from := max(startOnBroker(a.p, h), startOnBroker(a.p, a.leader))
-		for _, s := range spans.Clip(a.unseenOf(h), from, h.Log.LogEndOffset) {
+		unseen := spans.Clip(a.unseenOf(h), from, h.Log.LogEndOffset)
+		for _, l := range listed {
+			if slices.Contains(l.Epochs, h.EpochAt(*l.From)) {
+				unseen = spans.Remove(unseen, *l.From, *l.To)
+			}
+		}
+		for _, s := range unseen {
 			out = append(out, a.gradeUncopied(h, s)...)
 		}
 	}
@@ -114,8 +122,8 @@ func (a *account) gradeUncopied(h *model.Copy, s replica.Span) (out []model.Loss
 		t.Epochs = []int32{e}
 		t.Records = nil
 		t.ToExact = true
-		t.Uncopied = true
-		t.Uncounted = "the logs diverge in earlier segments, which were not copied"
+		t.Uncopied = s.From >= h.Log.LogStartOffset || p.StartOf(h) == h.Log.LogStartOffset
+		t.Uncounted = "the logs diverge in earlier segments, which " + words.If(t.Uncopied, "were not copied", "only the remote tier may still have")
 		out = append(out, t)
 		s.From = to
 	}
@@ -148,6 +156,28 @@ func (a *account) markExpired(losses []model.Loss) {
 		if next >= 0 {
 			losses[next].UncountedFrom = new(gap.From)
 			losses[next].Uncounted = fmt.Sprintf("%s: retention or a request has deleted them, or their segments were not copied", words.Offsets(gap.From, gap.To))
+		}
+	}
+}
+
+// markUnseenForks makes a lower bound of a loss whose only copies are files that begin with it, if the leader has an older
+// epoch directly below. That leader never had the epoch of the loss, so its log does not show where that began.
+func markUnseenForks(p *model.Partition, leader *model.Copy, losses []model.Loss) {
+	for l := range lists.Pointers(losses) {
+		isExact := l.Basis == "copy" && l.Counts() && l.Uncounted == ""
+		if !isExact || len(l.Epochs) == 0 {
+			continue
+		}
+		below := *l.From - 1
+		own := leader.EpochAt(below)
+		showsMore := func(c *model.Copy) bool {
+			isHolder := c.Readable() && slices.Contains(l.Copies, c.Ref())
+			return isHolder && (!c.State.IsSetAside() || c.Log.LogStartOffset <= below)
+		}
+		precedes := func(other model.Loss) bool { return other.Overlaps(below, *l.From) && sameCause(&other, l) }
+		isKnown := slices.ContainsFunc(p.Copies, showsMore) || slices.ContainsFunc(losses, precedes)
+		if 0 <= own && own < l.Epochs[0] && !isKnown {
+			l.Uncounted = fmt.Sprintf("the files that have them begin at offset %d, and epoch %d may have begun earlier", *l.From, l.Epochs[0])
 		}
 	}
 }

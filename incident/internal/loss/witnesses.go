@@ -206,10 +206,38 @@ func logStartWitnesses(leader *model.Copy, holders []*model.Copy, gone map[int][
 			}
 		}
 		if len(w.Sharing) > 0 {
-			witnesses = append(witnesses, w)
+			witnesses = append(witnesses, logStartOf{w, r})
 		}
 	}
 	return witnesses, nil
+}
+
+// logStartOf limits the log start of a replica to the epochs that it had below that offset. A follower that rejoins at its
+// leader's log start truncates nothing, so two logs can share all later batches and still differ there.
+type logStartOf struct {
+	*commitment.LogStart
+	replica *model.Copy
+}
+
+func (w logStartOf) Cuts(from, to int64) []int64 {
+	cuts := w.LogStart.Cuts(from, to)
+	for _, r := range w.replica.Log.Lineage {
+		if from < r.To && r.To < min(to, w.Value) {
+			cuts = append(cuts, r.To)
+		}
+	}
+	return cuts
+}
+
+func (w logStartOf) Testify(piece *commitment.Piece) (commitment.Evidence, bool) {
+	had := w.replica.EpochAt(piece.From)
+	if had < 0 { // an epoch that reaches the log start has no gap below it
+		had = w.replica.EpochAt(w.Value)
+	}
+	if piece.Epoch >= 0 && piece.Epoch != had {
+		return commitment.Evidence{}, false
+	}
+	return w.LogStart.Testify(piece)
 }
 
 // isrWitness prepares the periods in which each ISR was in force. It also uses stale metadata, because later changes

@@ -20,7 +20,7 @@ type account struct {
 	key      [2]string
 	// leader is the new leader's log. It is nil if the topic is not back.
 	leader *incident.Copy
-	// intact are the leader's records. held are those of the first evidence that it has at their old offsets.
+	// intact are the leader's records, also in the remote tier. held are those of the first evidence that it has at their old offsets.
 	intact, held keep.Holding
 	// expiredBelow is where retention has cut the new log. removed are the offsets that it lost with entire segments.
 	expiredBelow int64
@@ -171,7 +171,7 @@ func (a *account) findLacks(sources []*incident.Copy) {
 func (a *account) logStart() int64 {
 	var starts []int64
 	for _, c := range a.old.Directories() {
-		starts = append(starts, c.Log.LogStartOffset)
+		starts = append(starts, a.old.StartOf(c))
 	}
 	switch {
 	case len(starts) == 0:
@@ -189,7 +189,7 @@ func (a *account) findHeld(sources []*incident.Copy) {
 	if a.leader == nil {
 		return
 	}
-	a.intact = keep.Intact(a.now, a.leader)
+	a.intact = keep.Served(a.now, a.leader)
 	if !a.recreated() {
 		a.held = a.intact
 		return

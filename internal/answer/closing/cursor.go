@@ -28,7 +28,13 @@ type cursor struct {
 
 // at returns the record at an offset, or nil if there is none. known is false if the inputs do not show it.
 func (c *cursor) at(offset int64) (r *record, known bool) {
-	if offset < c.span.From || offset >= c.span.To {
+	if offset < c.log.LogStartOffset { // the remote tier may have it
+		c.close()
+		c.next = nil
+		c.records = c.records[:0]
+		c.span = replica.Span{From: offset, To: c.log.LogStartOffset}
+		c.known = false
+	} else if offset < c.span.From || offset >= c.span.To {
 		c.moveTo(offset)
 	}
 	i, found := slices.BinarySearchFunc(c.records, offset, func(r record, offset int64) int { return cmp.Compare(r.offset, offset) })

@@ -93,7 +93,9 @@ func (a *account) zonesOf(p *knownfile.Partition) (zones []zone) {
 	for _, s := range a.removed {
 		add(s.From, s.To, refuted)
 	}
-	add(0, l.LogStartOffset, expiredSince)
+	remote := a.now.RemotePartOf(a.leader)
+	add(0, remote.From, expiredSince)
+	add(remote.Unknown.From, remote.Unknown.To, unseen)
 	add(l.LogEndOffset, math.MaxInt64, absent)
 	for _, e := range p.Restore.Read {
 		// A leader that crashes and keeps its epoch writes other records under the same epoch and offsets.

@@ -19,7 +19,7 @@ func (a *account) findRemoved() {
 		return
 	}
 	l := a.leader.Log
-	a.expiredBelow = l.LogStartOffset
+	a.expiredBelow = a.now.StartOf(a.leader)
 	if in := l.Partition.Collected; in != nil && in.OlderSegments > 0 {
 		return // the bundle leaves out the first segments
 	}

@@ -124,7 +124,7 @@ func flushed(l *replica.Log) int64 {
 }
 
 // afterStart returns the records that a live replica is sure to have once its broker has loaded it. It includes the
-// offsets below the log start, which no replica has to keep.
+// offsets that retention or a request has deleted, which no replica has to keep.
 func afterStart(p *incident.Partition, c *incident.Copy) Holding {
 	l := c.Log
 	h := Intact(p, c)
@@ -139,6 +139,6 @@ func afterStart(p *incident.Partition, c *incident.Copy) Holding {
 			h.Remove(max(a.From, segment.BaseOffset), math.MaxInt64)
 		}
 	}
-	h.Add(AnyEpoch, math.MinInt64, l.LogStartOffset)
+	h.Merge(belowSegments(p, c))
 	return h
 }

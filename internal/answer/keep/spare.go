@@ -77,6 +77,21 @@ func Unkept(p *incident.Partition) (list []Piece) {
 	})
 }
 
+// IsAbandoned reports whether a replica truncates a piece as soon as it follows a leader, which takes no step if its broker
+// runs. An unclean election has left those records behind, so nothing proves that they were never committed.
+func IsAbandoned(p *incident.Partition, x Piece) bool {
+	isListed := func(k incident.KnownLoss) bool { return k.Loss.Overlaps(x.From, x.To) }
+	isLaterUnclean := func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > x.Epoch }
+	followsUnclean := !p.Stale && x.Epoch >= 0 && slices.ContainsFunc(p.Changes, isLaterUnclean)
+	if x.Copy.State != replica.Live || !followsUnclean || slices.ContainsFunc(p.Known.Losses, isListed) {
+		return false
+	}
+	return slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool {
+		mayLead := c == p.Ruling.LeaderCopy || (p.Ruling.Leader == nil && c.Broker.In(p.Ruling.Eligible))
+		return mayLead && c != x.Copy && len(afterStart(p, c).Lacks(x.From, x.To, x.Epoch)) > 0
+	})
+}
+
 // TrustedLeader returns the running leader whose records Unkept leaves out although another replica lacks some, or nil.
 func TrustedLeader(p *incident.Partition) *incident.Copy {
 	_, leader := survivorsOf(p)

@@ -17,8 +17,10 @@ type ownLog struct {
 	Segments
 	dir    *logdir.Partition
 	epochs epoch.Cache
-	// start is the log start offset, and cleanedTo the offset below which the cleaner may have changed batches.
+	// start is the first offset on the disk, and cleanedTo the offset below which the cleaner may have changed batches.
 	start, cleanedTo int64
+	// deletedBelow is lower than start if the offsets in between are in remote storage, where their epochs are still known.
+	deletedBelow int64
 }
 
 func ownLogOf(p *logdir.Partition) *ownLog {
@@ -26,8 +28,13 @@ func ownLogOf(p *logdir.Partition) *ownLog {
 	if len(l.Segments) > 0 {
 		l.start = l.Segments[0].BaseOffset
 	}
+	l.deletedBelow = l.start
 	if offset, ok := p.LogDir.LogStarts.Line(p); ok {
 		l.start = max(l.start, offset)
+		l.deletedBelow = l.start
+		if len(l.epochs) > 0 { // retention cuts this file together with the log, unless the log is tiered
+			l.deletedBelow = min(l.start, max(offset, l.epochs[0].StartOffset))
+		}
 	}
 	if offset, ok := p.LogDir.CleanerOffsets.Line(p); ok {
 		l.cleanedTo = offset
@@ -180,7 +187,7 @@ func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.Lo
 		}
 		now.Fork = &first.Base
 		// Unless the batch before it can be compared too, the truncation may have begun earlier.
-		now.Expired = first.Base <= l.start && k.Segments[0].Base < l.start
+		now.Expired = first.Base <= l.deletedBelow && k.Segments[0].Base < l.deletedBelow
 	}
 	return now, err
 }

@@ -1,0 +1,76 @@
+package keep
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/base/spans"
+	"kafsck/replica"
+)
+
+// Served returns the records that a replica has in intact batches or in remote storage.
+func Served(p *incident.Partition, c *incident.Copy) Holding {
+	h := Holding{}
+	for _, r := range p.RemotePartOf(c).Epochs {
+		h.Add(r.Epoch, r.From, r.To)
+	}
+	if lost, isLost := p.LostBeforeUpload(c); isLost {
+		h.Remove(lost.From, lost.To)
+	}
+	h.Merge(Intact(p, c))
+	return h
+}
+
+// belowSegments returns what a live replica accounts for below the offsets that its segments serve. An offset there has
+// been deleted only if the log is shown to begin after it. Otherwise the replica has only the record of its own epoch.
+func belowSegments(p *incident.Partition, c *incident.Copy) Holding {
+	l := c.Log
+	h := Holding{}
+	remote := p.RemotePartOf(c)
+	start := remote.From
+	switch {
+	case remote.From < remote.To:
+		stored := []replica.Span{remote.Span}
+		if p.Remote.Listed && !p.Remote.MayLackOldest {
+			stored = p.Uploaded(c)
+		}
+		for _, r := range remote.Epochs {
+			for _, s := range spans.Clip(stored, r.From, r.To) {
+				h.Add(r.Epoch, s.From, s.To)
+			}
+		}
+	case len(l.Loaded) > 0: // the older segments may not have been copied
+		start = min(start, l.Loaded[0].StartOffset)
+		for _, r := range incident.EpochRanges(l.Loaded, replica.Span{From: start, To: remote.To}) {
+			h.Add(r.Epoch, r.From, r.To)
+		}
+	default:
+		start = unknownPart(p, c).From
+	}
+	h.Add(AnyEpoch, math.MinInt64, start)
+	return h
+}
+
+// unknownPart returns the offsets below its segments at which a log may have records whose leader epochs no input shows.
+// If there are none, both ends are the start of those segments.
+func unknownPart(p *incident.Partition, c *incident.Copy) replica.Span {
+	l := c.Log
+	if unknown := p.RemotePartOf(c).Unknown; unknown.From < unknown.To {
+		return unknown
+	}
+	part := replica.Span{From: l.LogStartOffset, To: l.LogStartOffset}
+	lacksEpochs := len(l.Loaded) == 0 && l.Lineage.Latest() >= 0
+	if lacksEpochs && l.Partition.IsLoose() && p.MayBeTiered() {
+		part.From = 0
+	}
+	return part
+}
+
+// IsUncompared reports whether a piece is in danger only for want of the leader epochs of some replica's oldest offsets.
+func IsUncompared(p *incident.Partition, x Piece) bool {
+	return slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool {
+		unknown := unknownPart(p, c)
+		return max(unknown.From, x.From) < min(unknown.To, x.To)
+	})
+}
