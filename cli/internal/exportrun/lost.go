@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -67,6 +68,9 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 	}
 	if crash := p.PendingCrash(); crash != nil && crash.Shortest != nil && p.LossBaseline() != nil {
 		return p.LossBaseline(), "the shortest log that Kafka may elect after the crash"
+	}
+	if c, _ := verdict.AwaitedLeader(p); c != nil {
+		return c, "the log that Kafka elects next"
 	}
 	ruling := &p.Ruling
 	if !ruling.Judged || ruling.Leader == nil {
@@ -157,7 +161,8 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
 		}
 	}
-	for l := range incident.Pieces(slices.Concat(p.Losses, p.Unreadable)) {
+	_, awaited := verdict.AwaitedLeader(p)
+	for l := range incident.Pieces(slices.Concat(p.Losses, p.Unreadable, awaited)) {
 		if len(o.Grades) > 0 && !slices.Contains(o.Grades, l.Committed) {
 			text.OtherGrades.Add(l)
 			if l.Counts() {
@@ -223,7 +228,23 @@ func (x *Exporter) writeLost(ctx context.Context, p *incident.Partition, out *re
 			}
 		}
 	}
-	return x.write(p, out, compare(ctx, sources, x.withOwnMarkers(ctx, p, sources), against), sources...)
+	records := compare(ctx, sources, x.withOwnMarkers(ctx, p, sources), against)
+	return x.write(p, out, notComparedIn(p.RemotePartOf(log).Span, records), sources...)
+}
+
+// notComparedIn withdraws the mark Absent at the offsets of a log's remote part, where the record's retry would be.
+func notComparedIn(remote replica.Span, records iter.Seq2[*export.Record, error]) iter.Seq2[*export.Record, error] {
+	return func(yield func(*export.Record, error) bool) {
+		for r, err := range records {
+			isRemote := err == nil && remote.From <= r.Offset && r.Offset < remote.To
+			if isRemote && r.Lost.Mark.Kind == export.Absent {
+				r.Lost.Mark.Kind = export.NotCompared
+			}
+			if !yield(r, err) {
+				return
+			}
+		}
+	}
 }
 
 // pastDamage extends a lost range over any damage directly after it, so that the export reports those bytes as skipped.

@@ -64,7 +64,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		}
 	}
 	if o.BelowStart {
-		if out.To = min(out.To, c.Log.LogStartOffset); !offsets.Given {
+		if out.To = min(out.To, p.StartOf(c)); !offsets.Given {
 			out.From = 0
 		}
 	}
@@ -85,23 +85,18 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		}
 	}
 	src.From, src.To, src.Overlaps = min(max(out.From, firstOffset(c)), out.To), out.To, true
-	sources := []*export.Source{src}
-	earlier, err := x.earlierSource(ctx, p, c, out.From, out.To)
-	switch {
-	case err != nil:
+	earlier, err := x.earlierSources(ctx, p, c, out.From, out.To)
+	for _, s := range earlier {
+		defer s.Log.Release()
+	}
+	isEmpty := len(earlier) == 0 && src.From >= src.To
+	if err != nil || (o.BelowStart && isEmpty) {
 		return err
-	case earlier != nil:
-		defer earlier.Log.Release()
-		sources, out.Earlier = []*export.Source{earlier, src}, earlier.Log.Partition.Dir
-		out.EarlierTo = earlier.To
-	case o.BelowStart && src.From >= src.To:
-		return nil
 	}
-	if sources = x.collectedPart(p, sources); len(sources) == 0 {
+	x.describeEarlier(p, c, earlier, out)
+	sources := x.collectedPart(p, append(earlier, src))
+	if len(sources) == 0 {
 		return nil
-	}
-	if out.From < sources[0].From && offsets.Given && c.Log.Partition.Collected == nil {
-		out.Gone = replica.Span{From: out.From, To: sources[0].From}
 	}
 	out.From = sources[0].From
 	x.noteRemoved(ctx, p, c, out)

@@ -6,25 +6,43 @@ import (
 
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
 	"kafsck/report"
 )
 
-// earlierSource returns the source of the records below the first segment of c, which .deleted segments or
-// other replicas still have. It returns nil if there are none from the offset from on.
-func (x *Exporter) earlierSource(ctx context.Context, p *incident.Partition, c *incident.Copy, from, to int64) (*export.Source, error) {
+// earlierSources returns the sources of the records in [from, to) that lie below the first segment of c, and that .deleted
+// segments or other replicas still have.
+func (x *Exporter) earlierSources(ctx context.Context, p *incident.Partition, c *incident.Copy, from, to int64) (sources []*export.Source, err error) {
 	first := firstOffset(c)
-	e := p.Earliest(c, first)
-	if x.o.FromSet {
-		e = p.EarlierOf(c, first)
-	}
-	from, to = max(from, e.From), min(to, first)
+	to = min(to, first)
 	if from >= to {
 		return nil, nil
 	}
+	own := incident.EarlierPart{Earlier: p.EarlierOf(c, first), To: to}
+	own.From = max(own.From, from)
+	parts := []incident.EarlierPart{own}
+	if !x.o.FromSet {
+		parts = p.EarlierParts(c, from, to)
+	}
+	for _, e := range parts {
+		if e.From >= e.To {
+			continue
+		}
+		s, err := x.earlierSource(ctx, p, e)
+		if err != nil {
+			return sources, err
+		}
+		sources = append(sources, s)
+	}
+	return sources, nil
+}
+
+func (x *Exporter) earlierSource(ctx context.Context, p *incident.Partition, e incident.EarlierPart) (*export.Source, error) {
+	to := e.To
 	s := x.source(p, e.Dir, x.hanging(ctx, p))
-	s.From, s.To, s.Overlaps = from, to, true
+	s.From, s.To, s.Overlaps = e.From, to, true
 	switch {
 	case e.Deleted == nil:
 	case e.Deleted.Log.Partition.Collected != nil || !e.Deleted.Log.Txns.Any() && len(e.Dir.Log.Segments) > 0 && firstOffset(e.Dir) >= to:
@@ -46,6 +64,35 @@ func (x *Exporter) earlierSource(ctx context.Context, p *incident.Partition, c *
 		}
 	}
 	return s, nil
+}
+
+// describeEarlier names the directories that supply the offsets below the first segment of c, and the offsets that none has.
+func (x *Exporter) describeEarlier(p *incident.Partition, c *incident.Copy, earlier []*export.Source, out *report.ExportedPartition) {
+	var found []replica.Span
+	for _, s := range earlier {
+		found = append(found, replica.Span{From: s.From, To: s.To})
+		out.EarlierParts = append(out.EarlierParts, report.ExportedPart{Span: replica.Span{From: s.From, To: s.To}, Dir: s.Log.Partition.Dir})
+	}
+	if len(earlier) > 0 {
+		out.Earlier = out.EarlierParts[0].Dir
+		out.EarlierTo = earlier[0].To
+	}
+	if c.Log.Partition.Collected != nil { // --since may have left segments out
+		return
+	}
+	from := out.From
+	if !x.o.Offsets.Given && len(earlier) > 0 {
+		from = earlier[0].From
+	} else if !x.o.Offsets.Given {
+		return
+	}
+	start := p.StartOf(c)
+	gaps := spans.Gaps(found, from, min(out.To, firstOffset(c)))
+	out.GoneParts = spans.Clip(gaps, from, start)
+	out.Remote = spans.Clip(gaps, start, out.To)
+	if len(out.GoneParts) > 0 {
+		out.Gone = out.GoneParts[0]
+	}
 }
 
 // hasRemovedRecords reports whether any directory has records below its log start offset.
@@ -74,7 +121,7 @@ func removalOf(p *incident.Partition, c *incident.Copy, out *report.ExportedPart
 		return p.Removal
 	case sharesOnlyName(p, c):
 		return incident.RemovedAsStray
-	case c.State == replica.Live && out.From < c.Log.LogStartOffset:
+	case c.State == replica.Live && out.From < p.StartOf(c):
 		return incident.RemovedByRetention
 	}
 	return ""

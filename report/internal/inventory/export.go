@@ -46,8 +46,13 @@ type ExportedPartition struct {
 	// Earlier, if not "", is the directory whose removed segments supplied the offsets below EarlierTo.
 	Earlier   string
 	EarlierTo int64
-	// Gone is the range of requested offsets that lie below all segments.
-	Gone replica.Span
+	// EarlierParts are all such ranges, of which Earlier names the first.
+	EarlierParts []ExportedPart
+	// GoneParts are the requested offsets below the log start that no directory has. Gone is the first of those ranges.
+	Gone      replica.Span
+	GoneParts []replica.Span
+	// Remote are the requested offsets that only the remote tier has.
+	Remote []replica.Span
 	// StoppedAt, if not "", says why --committed stopped before LogEnd.
 	StoppedAt string
 	LogEnd    int64
@@ -333,11 +338,14 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 	} else {
 		row("taken from", "%s, %s", visible.Escape(p.Dir), p.Why)
 	}
-	if p.Earlier != "" {
-		row("removed", "%s taken from what retention left in %s", words.Offsets(p.From, p.EarlierTo), visible.Escape(p.Earlier))
+	for _, part := range p.EarlierParts {
+		row("removed", "%s taken from what retention left in %s", words.Offsets(part.From, part.To), visible.Escape(part.Dir))
 	}
-	if g := p.Gone; g.From < g.To {
+	for _, g := range p.GoneParts {
 		row("not on disk", "%s: below the log start offset, and the files are gone", words.Offsets(g.From, g.To))
+	}
+	for _, r := range p.Remote {
+		row("not on disk", "%s: in the remote tier, where a consumer can read them", words.Offsets(r.From, r.To))
 	}
 	if p.Records > 0 || p.Filtered > 0 {
 		if p.Against == nil {
@@ -407,4 +415,10 @@ func writeLines(b *strings.Builder, lines []string) {
 	for _, line := range lines {
 		fmt.Fprintln(b, line)
 	}
+}
+
+// ExportedPart is a range of offsets that was taken from a directory.
+type ExportedPart struct {
+	replica.Span
+	Dir string
 }

@@ -1,0 +1,31 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/copywindow"
+)
+
+// AwaitedLeader returns a replica of a partition without a leader, and the records that its election loses, if only the
+// controller's next decision stands in the way: every eligible broker runs, and each of them lacks records. No start then
+// comes first, so no later verdict would see the records before their truncation. It is the shortest such replica, or nil.
+func AwaitedLeader(p *incident.Partition) (shortest *incident.Copy, losses []incident.Loss) {
+	if p.Ruling.Leader != nil || !p.Ruling.Judged || p.PendingCrash() != nil {
+		return nil, nil
+	}
+	for _, id := range p.Ruling.Eligible {
+		c, found := lists.Find(p.ReadableLive(), func(c *incident.Copy) bool { return c.Broker.Is(id) })
+		at := slices.IndexFunc(p.Candidates, func(c incident.Candidate) bool { return c.Leader.Is(id) })
+		runs := found && c.Disk != nil && c.Disk.Window.State == copywindow.Running
+		if !runs || at < 0 || !Loses(p.Candidates[at]) {
+			return nil, nil
+		}
+		if shortest == nil || c.Log.LogEndOffset < shortest.Log.LogEndOffset {
+			shortest = c
+			losses = p.Candidates[at].Losses
+		}
+	}
+	return shortest, lists.Filter(losses, func(l incident.Loss) bool { return len(l.MendedBy) == 0 })
+}
