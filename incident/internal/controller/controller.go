@@ -106,7 +106,8 @@ func (p Partition) change(isr []int32, crashed int32) Partition {
 	next := p
 	next.ELR = nil
 	if p.Rules.ELR && len(isr) < min(p.MinISR, len(p.Replicas)) {
-		for _, b := range p.Replicas {
+		// A broker that a reassignment has removed stays in the ELR, although it cannot be elected.
+		for _, b := range lists.AppendNew(slices.Clip(p.Replicas), p.ELR...) {
 			if (slices.Contains(p.ELR, b) || slices.Contains(p.ISR, b)) && !slices.Contains(isr, b) && b != crashed {
 				next.ELR = append(next.ELR, b)
 			}

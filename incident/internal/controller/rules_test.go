@@ -15,6 +15,7 @@ func TestElections(t *testing.T) {
 	}
 	plain, unclean, elr := healthy(Rules{}), healthy(Rules{Unclean: true}), healthy(Rules{ELR: true, MinISR: 2})
 	allDown := func(p Partition) Partition { return p.Fence(1).Fence(2).Fence(3) }
+	reassigned := Partition{Rules: elr.Rules, Replicas: ids(1), ELR: ids(1, 3), Leader: -1, LastKnown: 1, Active: ids(3)}
 	const clean, crashed = true, false
 	type state struct {
 		Leader   int32
@@ -37,6 +38,7 @@ func TestElections(t *testing.T) {
 		{"A member of the ELR leaves it when it registers after a crash", allDown(elr).Start(2, crashed), state{-1, nil, ids(3)}},
 		{"The last known leader waits while the ELR has a member", allDown(elr).Start(3, crashed), state{-1, nil, ids(2)}},
 		{"The last known leader is elected once the ELR is empty", allDown(elr).Start(3, crashed).Register(2, crashed), state{3, ids(3), nil}},
+		{"A former replica in the ELR keeps the last known leader waiting", reassigned.Start(1, crashed), state{-1, nil, ids(3)}},
 		{"Kafka 4 removes a broker from the ISR when it registers again", plain.Register(3, crashed), state{1, ids(1, 2), nil}},
 		{"Kafka 3 leaves it its place", healthy(Rules{Before4: true}).Register(3, crashed), state{3, ids(1, 2, 3), nil}},
 	} {

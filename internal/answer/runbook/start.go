@@ -218,9 +218,9 @@ func (r *runbook) startInOrder() {
 			goal = &task.AwaitStart{Until: task.Leaders, Leaderless: leaderless}
 		}
 		switch {
-		case len(later)+len(x.Dead) == 0:
 		case goal.Until == task.Up:
 			wait = "wait until " + words.Plural(len(first), "it has", "they have") + " started"
+		case len(later)+len(x.Dead) == 0:
 		case goal.Leaderless > 0:
 			wait = "wait until all but " + words.Partitions(goal.Leaderless) + " have a leader. The rest need " + narrate.Brokers(later)
 		default:

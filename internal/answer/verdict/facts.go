@@ -97,6 +97,9 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 	}
 	for _, c := range p.Live() {
 		down := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped || crashed(c.Broker.ID)
+		// An idle broker's files do not show that it is down, and only a running replica can be elected.
+		isFenced := !incident.IsRunning(p.Cluster, c.Broker.ID) && !c.Hot()
+		down = down || (isFenced && NeedsUncleanElection(p))
 		for i := range p.Divergences {
 			d := &p.Divergences[i]
 			if d.Ruled && d.B == c && Matters(d) && (d.Kind == diff.EpochFork || d.Kind == diff.ContentFork) && p.PendingCrash() == nil {
