@@ -28,7 +28,7 @@ from .faults import Faults
 from .judge import HARMED, NEEDLESS, UNKEPT, Judge, json_lines
 from .life import Life
 from .load import Load
-from .operator import Operator, Refusal
+from .operator import Endless, Operator, Refusal
 
 TARGET = Path(HERE).parent / "target"
 TINY = "KAFSCK_TINY_THRESHOLDS"
@@ -40,17 +40,28 @@ class OutOfTime(BaseException):
     """The run has reached its limit. No wait of the lab catches this."""
 
 
+def check_recoverable(operator: Operator, judge: Judge) -> None:
+    """An export that does not end is the failure of kafsck."""
+    try:
+        judge.check_recoverable(operator)
+    except Endless as error:
+        judge.objections.append(str(error))
+
+
 def recover(operator: Operator, judge: Judge, arguments: str) -> tuple[str, list[str]]:
     """Take the steps and judge them. Return the result, and why the steps did not reach their end."""
     try:
         operator.follow(arguments)
     except Refusal as refusal:
-        judge.check_recoverable(operator)
+        check_recoverable(operator, judge)
         return "LOUD" if judge.objections else "REFUSED", [str(refusal)]
     except Exception as error:  # noqa: BLE001 (a cluster that does not serve is the fault of the steps)
         traceback.print_exc()
         result = "SILENT" if operator.has_closed() else "LOUD"
-        judge.check_recoverable(operator)
+        try:
+            check_recoverable(operator, judge)
+        except OutOfTime:  # the steps have failed all the same
+            judge.objections.append("no time was left to look for the records")
         return result, [str(error)]
     try:
         judge.check_service(operator)
@@ -128,6 +139,8 @@ def run_seed(seed: int, args: argparse.Namespace) -> str:
         signal.alarm(args.limit)
         try:
             result, details = (run_with_streams if drawn.streams else run_with_own_load)(drawn, out, args)
+        except Endless as error:  # the first verdict
+            result, details = "LOUD", str(error)
         except (Exception, OutOfTime) as error:  # noqa: BLE001 (whatever it is, the result line must say that the lab failed)
             traceback.print_exc()
             result, details = "LAB FAILED", repr(error)

@@ -56,6 +56,10 @@ class Wrong(Exception):
     """A step cannot be carried out, or it fails."""
 
 
+class Endless(Wrong):
+    """A command of kafsck does not end."""
+
+
 class Refusal(Exception):
     """kafsck declines to go on, and says why."""
 
@@ -159,6 +163,11 @@ class Operator:
                 return running
             if not self.lab.running():
                 return step.offer("--stopped") or step
+        if step.kind == "manual" and (outage := step.offer("--stopped")):  # copies of running brokers have not settled it
+            self.load.stop_all()
+            self.lab.shut_down([n for n in self.lab.brokers if self.lab.alive(n)])
+            self.evidence.gather(self.evidence.folder)
+            return outage
         if step.kind == "keep-stopped" and not self.lab.running() and (stopped := step.offer("--stopped")):
             return stopped
         down = [f"--down {n}" for n in step.brokers if not self.lab.alive(n)]
@@ -396,6 +405,11 @@ class Operator:
                                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)  # fmt: skip
         try:
             output = "".join(process.communicate(timeout=2 * PATIENCE))
+        except subprocess.TimeoutExpired as error:
+            if not text.startswith("kafsck"):
+                raise
+            self.note(f"\n[{folder.name}] $ {text}\n[no end]\n")
+            raise Endless(f"no end within {2 * PATIENCE} s: {text}") from error
         finally:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)
