@@ -435,3 +435,35 @@ func TestRecoverOnRecordedDrills(t *testing.T) {
 		})
 	}
 }
+
+// Every new bundle shows the same short log of a running broker, as it can show a compacted one for good.
+func TestRecoverEndsIfNewCopiesDoNotHelp(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "unseen-faults", "cluster")
+	rewrite(t, filepath.Join(f.cluster, "broker-3/replication-offset-checkpoint"), func(text []byte) []byte {
+		return []byte(strings.Replace(string(text), "idem 2 100", "idem 2 200", 1))
+	})
+	f.run("1", "2", "3", "9")
+	f.requires(f.recover(exit.Findings, "--yes"), "More of them are unlikely to help", "--stopped")
+	if rounds := len(glob(t, f.desk, "incident-1", "evidence-*")); rounds > 5 {
+		t.Errorf("it has collected %d rounds", rounds)
+	}
+}
+
+func TestAPlanLeavesOutTheDamageOfARunningBroker(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "unseen-faults", "cluster")
+	for _, broker := range []string{"broker-1", "broker-2"} {
+		write(t, filepath.Join(f.cluster, broker, "idem-0/leader-epoch-checkpoint"), "junk")
+	}
+	f.run("2", "3")
+	for flags, want := range map[string]int{"": exit.Findings, "--rescan 2:idem-0": exit.Refused} {
+		if code, _, _ := f.kafsck(slices.Concat([]string{"repair", "plan", f.cluster}, strings.Fields(flags))...); code != want {
+			t.Errorf("with the flags %q, the exit code is %d, want %d", flags, code, want)
+		}
+	}
+	f.run("1")
+	if code, _, _ := f.kafsck("repair", "plan", f.cluster); code != exit.Refused {
+		t.Errorf("with only running brokers to repair, the exit code is %d", code)
+	}
+}

@@ -54,7 +54,7 @@ var raisedElsewhere = map[finding.Code]string{
 	"remote-segments-not-checked":  "incident.TestDirectoriesAndNodes",
 	"replicas-missing":             "incident.TestMissingReplicas",
 	"producer-blocked":             "incident.TestProducerBlocked",
-	"transaction-partly-visible":   "cli.TestScripts",
+	"transaction-partly-visible":   "cli/testdata/script/unseen-faults.txtar",
 	"quorum-lost":                  "incident.TestQuorumLost",
 	"zookeeper-damaged":            "incident.TestStartOfZooKeeper",
 	"zookeeper-epoch":              "incident.TestStartOfZooKeeper",

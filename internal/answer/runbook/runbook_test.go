@@ -89,6 +89,17 @@ func TestWhichStepsFollow(t *testing.T) {
 			replica 1 e0:0..6
 			replica 2 e0:0..10 ; hw 10 ; --stopped`,
 			[]string{"keep-stopped [1 2]", "elect"}},
+		{"A log below its own high watermark leads to a question before any start", `
+			create 1,2
+			replica 1 e0:0..10 ; hw 10
+			replica 2 e0:0..6 ; hw 10`,
+			[]string{"add-input"}},
+		{"A partition that waits for a former replica gets an unclean election", `
+			create 1,2 elr min.insync.replicas=2
+			change replicas=1 isr=1 elr=2
+			fence 1 ; leader none isr= elr=1,2 last=1
+			replica 1 e0:0..10`,
+			[]string{"start [1]", "elect"}},
 		{"A broker with a new disk starts last", leaderless + "replica 1 e0:0..10 ; clean ; --dead 2",
 			[]string{"start [1]", "format", "start [2]"}},
 	}.CheckIncident(t, incident.Options{}, stepsOf)
