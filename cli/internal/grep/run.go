@@ -143,26 +143,26 @@ func (g *run) print(ctx context.Context, l *log, same []*hit) error {
 	rec := g.decode(first)
 	var files []*dump.LogFile
 	for _, h := range same {
-		files = append(files, h.file)
+		files = append(files, h.In.file)
 	}
 	rec.Visibility = g.marker.FactsOf(ctx, first.Record, files...)
 	var brokers []incident.BrokerRef
 	var names []string
 	for _, h := range same {
-		if b := h.copy.broker; b != nil && !slices.Contains(brokers, *b) {
+		if b := h.In.copy.broker; b != nil && !slices.Contains(brokers, *b) {
 			brokers = append(brokers, *b)
-			names = append(names, b.Name+words.When(h.copy.aside != "", " ("+h.copy.aside+")"))
+			names = append(names, b.Name+words.When(h.In.copy.aside != "", " ("+h.In.copy.aside+")"))
 		}
 	}
 	if g.json != nil {
-		g.json.Record(first.file.Heading, &rec, g.text.Values, brokers)
+		g.json.Record(first.In.file.Heading, &rec, g.text.Values, brokers)
 		return g.json.Err()
 	}
 	noun := words.Plural(len(names), "broker ", "brokers ")
 	if !slices.ContainsFunc(brokers, func(b incident.BrokerRef) bool { return b.Known }) {
 		noun = "in " // A copy without a broker id has only its folder's name.
 	}
-	g.line = g.text.Append(g.line[:0], l.name, words.Prefixed(noun, strings.Join(names, ",")), &rec, first.fault)
+	g.line = g.text.Append(g.line[:0], l.name, words.Prefixed(noun, strings.Join(names, ",")), &rec, first.Fault)
 	if _, err := g.app.Stdout.Write(g.line); err != nil || !g.onTerminal {
 		return err
 	}
@@ -173,7 +173,7 @@ func (g *run) print(ctx context.Context, l *log, same []*hit) error {
 // except where that would hide the match.
 func (g *run) decode(h *hit) report.DumpRecord {
 	isAuto := g.text.Values == report.ValueAuto
-	rec := h.file.Decode(h.Record, isAuto || h.file.ShowsDecoded, g.opt.IsForPeople(g.app))
+	rec := h.In.file.Decode(h.Record, isAuto || h.In.file.ShowsDecoded, g.opt.IsForPeople(g.app))
 	if !isAuto {
 		return rec
 	}

@@ -12,6 +12,14 @@ import (
 	"kafsck/segment"
 )
 
+// hit is a matching record in one copy.
+type hit = search.Hit[place]
+
+type place struct {
+	copy *logCopy
+	file *dump.LogFile
+}
+
 // records yields the distinct matching records of all logs. The n-th reader takes the n-th copy of every log, so each can
 // work ahead across small partitions.
 func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.Seq2[*log, []*hit] {
@@ -33,7 +41,7 @@ func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.S
 			for i, c := range l.copies {
 				copies = append(copies, g.hitsOf(ctx, readers[i], c))
 			}
-			for same := range merge(copies) {
+			for same := range search.Merge(copies) {
 				if ctx.Err() != nil || !yield(l, same) {
 					return
 				}
@@ -58,16 +66,16 @@ func plan(readers []*search.Reader, logs []*log) (bytes int64) {
 func (g *run) hitsOf(ctx context.Context, reader *search.Reader, c *logCopy) iter.Seq[*hit] {
 	return func(yield func(*hit) bool) {
 		for i := range c.files {
-			if ctx.Err() != nil || !g.searchFile(ctx, reader, &hit{copy: c, file: &c.files[i]}, yield) {
+			if ctx.Err() != nil || !g.searchFile(ctx, reader, &hit{In: place{c, &c.files[i]}}, yield) {
 				return
 			}
 		}
 	}
 }
 
-// searchFile yields h for each matching record of h.file, and reports whether the caller wants more.
+// searchFile yields h for each matching record of its file, and reports whether the caller wants more.
 func (g *run) searchFile(ctx context.Context, reader *search.Reader, h *hit, yield func(*hit) bool) bool {
-	file := h.file
+	file := h.In.file
 	defer g.checkAfterReading(file)
 	gaps := search.NewGaps(file.File, func(gap search.Gap) { g.unsearched.Add(file.Heading, gap) })
 	defer gaps.End()
@@ -86,15 +94,15 @@ func (g *run) searchFile(ctx context.Context, reader *search.Reader, h *hit, yie
 		}
 		g.totals.Searched += p.Searched
 		g.untested.Merge(p.Untested)
-		h.copy.caveats.Add(p.Caveats)
+		h.In.copy.caveats.Add(p.Caveats)
 		if len(p.Hits) == 0 {
 			continue
 		}
-		h.fault = p.Fault()
+		h.Fault = p.Fault()
 		highest := highestOrder(reader, p, expected)
 		for _, r := range p.Matches() {
 			h.Record = r
-			h.order = min(r.Offset, highest)
+			h.Order = min(r.Offset, highest)
 			if !yield(h) {
 				return false
 			}
