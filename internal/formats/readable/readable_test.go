@@ -5,7 +5,9 @@ import (
 	"compress/zlib"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"kafsck/batch"
@@ -41,7 +43,7 @@ func TestACompressedValueIsUnpackedOrHasACause(t *testing.T) {
 			t.Errorf("%s: both quick tests rule it out, want one to accept it", label)
 		}
 		cut := Of("t", nil, value[:len(value)-6]).Value
-		if cut.Content() != nil || (cut.Cause() == "" && label != "zlib") {
+		if cut.Content() != nil || cut.Cause() == "" {
 			t.Errorf("%s, cut off: got %+v, want only a cause", label, cut)
 		}
 	}
@@ -87,5 +89,72 @@ func TestRandomBytesStayBinary(t *testing.T) {
 		if got := Of("", b, b); got != (Record{}) || visible.IsText(b) {
 			t.Fatalf("%x: got %+v or text, want binary data", b, got)
 		}
+	}
+}
+
+func TestLZ4WithLinkedBlocksOrSeveralFrames(t *testing.T) {
+	const linked = "\x04\x22\x4d\x18\x40\x40\xc0" + "\x11\x00\x00\x80" + `{"a":"needle-42",` +
+		"\x16\x00\x00\x00" + "\x57" + `"id":` + "\x11\x00\xd0" + `,"z":"01234"}` + "\x00\x00\x00\x00"
+	const text = `{"a":"needle-42","id":"needle-42","z":"01234"}`
+	const skippable = "\x50\x2a\x4d\x18\x01\x00\x00\x00x"
+	for value, want := range map[string]string{
+		linked:                          text,
+		linked + linked:                 text + text,
+		linked + "\x00\x00\x00\x00\x00": text,
+		skippable + linked:              text,
+	} {
+		if got := Of("t", nil, []byte(value)).Value; string(got.Content()) != want {
+			t.Errorf("%q: got %+v, want %s", value, got, want)
+		}
+	}
+	for _, value := range []string{linked + linked[:20], linked[:len(linked)-4], linked + "junk after it", "LZ4Block\x26\x30"} {
+		if got := Of("t", nil, []byte(value)).Value; got.Cause() == "" {
+			t.Errorf("%q: got %+v, want a cause", value, got)
+		}
+	}
+}
+
+func TestEveryZlibHeader(t *testing.T) {
+	text := []byte(`{"id":"needle-42","more":["a","b"],"end":true}`)
+	stream := compressed(t, text)["zlib"][2:]
+	headers := 0
+	for n := range 1 << 16 {
+		header := binary.BigEndian.AppendUint16(nil, uint16(n))
+		if _, err := zlib.NewReader(bytes.NewReader(header)); err != nil {
+			continue
+		}
+		headers++
+		value := slices.Concat(header, stream)
+		if got := Of("t", nil, slices.Concat(value, value)).Value; !bytes.Equal(got.Content(), slices.Concat(text, text)) {
+			t.Errorf("%x, two streams: got %+v, want the text twice", header, got)
+		}
+		if got := Of("t", nil, value[:len(value)-12]).Value; got.Cause() == "" {
+			t.Errorf("%x, cut off: got %+v, want a cause", header, got)
+		}
+		for i := range 200 {
+			plain := fmt.Appendf(slices.Clone(header), "%c%d is the price of the order", ' '+i%90, i)
+			if got := Of("t", nil, plain).Value; got != nil && isPlainText(plain) {
+				t.Errorf("%q: got %+v, want plain text", plain, got)
+			}
+		}
+	}
+	if headers < 32 {
+		t.Errorf("tried %d headers, want at least 32", headers)
+	}
+}
+
+func TestRandomBytesAfterAZlibHeaderAreRarelyNamed(t *testing.T) {
+	random := rand.NewChaCha8([32]byte{})
+	named := 0
+	for i := range 20_000 {
+		b := make([]byte, 16+i%200)
+		_, _ = random.Read(b) // It never fails.
+		copy(b, "\x08\x1d")   // as Protobuf begins if its first field is 29
+		if Of("t", nil, b).Value != nil {
+			named++
+		}
+	}
+	if named > 4 {
+		t.Errorf("%d values count as zlib, want at most 4", named)
 	}
 }

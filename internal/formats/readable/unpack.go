@@ -2,11 +2,13 @@ package readable
 
 import (
 	"bytes"
-	"compress/zlib"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"sync"
+
+	"github.com/pierrec/lz4/v4"
 
 	"kafsck/batch"
 	"kafsck/internal/formats/jsonpath"
@@ -28,30 +30,65 @@ type format struct {
 var formats = []format{
 	{"gzip", "\x1f\x8b\x08", asBatch(batch.Gzip)},
 	{"zstd", "\x28\xb5\x2f\xfd", asBatch(batch.Zstd)},
-	{"lz4", "\x04\x22\x4d\x18", asBatch(batch.LZ4)},
+	{"lz4", "\x04\x22\x4d\x18", (*unpacker).unpackLZ4},
+	{"lz4", "\x02\x21\x4c\x18", (*unpacker).unpackLZ4}, // the legacy frame
 	{"snappy", "\x82SNAPPY\x00", asBatch(batch.Snappy)},
-	{"zlib", "\x78\x01", (*unpacker).inflate},
-	{"zlib", "\x78\x5e", (*unpacker).inflate},
-	{"zlib", "\x78\x9c", (*unpacker).inflate},
-	{"zlib", "\x78\xda", (*unpacker).inflate},
+	{"lz4-java's block stream", "LZ4Block", nil},
 	{"framed snappy", "\xff\x06\x00\x00sNaPpY", nil},
 	{"xz", "\xfd7zXZ\x00", nil},
 	{"bzip2", "BZh91AY&SY", nil},
 	{"zip", "PK\x03\x04", nil},
 }
 
-var formatStarts = func() (starts [256]bool) {
+// zlibFormat has no magic: see beginsLikeZlib.
+var zlibFormat = format{name: "zlib", unpack: (*unpacker).inflate}
+
+// skippableMagic follows one of the bytes 0x50 to 0x5f in a frame of zstd or LZ4 that has no content.
+const skippableMagic = "\x2a\x4d\x18"
+
+// formatStarts has a bit for the first two bytes of each format.
+var formatStarts = func() (starts [256][4]uint64) {
+	add := func(first, second byte) { starts[first][second/64] |= 1 << (second % 64) }
 	for _, f := range formats {
-		starts[f.magic[0]] = true
+		add(f.magic[0], f.magic[1])
+	}
+	for first := byte(0x50); first <= 0x5f; first++ {
+		add(first, skippableMagic[0])
+	}
+	for method := byte(8); method <= usualZlibMethod; method += 0x10 {
+		for flags := range 256 {
+			if isZlibHeader(method, byte(flags)) {
+				add(method, byte(flags))
+			}
+		}
 	}
 	return starts
 }()
 
 // MayBeCompressed is a quick test of a value. If it is false, and registry.MayBeFramed is false for the key and the value, a
 // record has no content that its stored bytes lack.
-func MayBeCompressed(b []byte) bool { return len(b) > 0 && formatStarts[b[0]] && formatOf(b) != nil }
+func MayBeCompressed(b []byte) bool {
+	return len(b) > 1 && formatStarts[b[0]][b[1]/64]>>(b[1]%64)&1 != 0 && formatOf(b) != nil
+}
+
+// afterSkippable returns what follows the skippable frames at the start of b.
+func afterSkippable(b []byte) []byte {
+	const header = 8
+	for len(b) > header && b[0]>>4 == 5 && string(b[1:4]) == skippableMagic {
+		size := header + int64(binary.LittleEndian.Uint32(b[4:]))
+		if size >= int64(len(b)) {
+			break
+		}
+		b = b[size:]
+	}
+	return b
+}
 
 func formatOf(b []byte) *format {
+	if beginsLikeZlib(b) {
+		return &zlibFormat
+	}
+	b = afterSkippable(b)
 	const bzip2Bytes = len("BZh91AY&SY")
 	if len(b) >= bzip2Bytes && string(b[:3]) == "BZh" {
 		b = append([]byte("BZh9"), b[4:bzip2Bytes]...) // The digit is the level of compression.
@@ -85,23 +122,24 @@ func (f *format) form(b []byte, framing string) *Form {
 	}
 	u := unpackers.Get().(*unpacker)
 	defer unpackers.Put(u)
-	content, err := f.unpack(u, b)
+	content, err := f.unpack(u, afterSkippable(b))
 	switch {
 	case err == nil:
 		return &Form{Label: label, content: append([]byte{}, content...)}
 	case errors.Is(err, batch.ErrTooLarge):
 		return &Form{Label: fmt.Sprintf("%s, above the limit of %d MiB unpacked", label, MaxUnpacked>>20), cause: causeTooLarge}
-	case len(f.magic) == 2 && framing == "":
-		return nil // Other data begin with those two bytes by chance.
+	case errors.Is(err, errNotZlib) && framing == "":
+		return nil
 	}
 	return &Form{Label: label + ", cannot be unpacked", cause: registry.Cause("a value compressed with " + f.name + " that cannot be unpacked")}
 }
 
 // unpacker keeps the memory of the decoders from one value to the next.
 type unpacker struct {
-	codecs   *batch.Decompressor
-	zlib     io.Reader // nil before the first use
-	inflated bytes.Buffer
+	codecs  *batch.Decompressor
+	zlib    io.Reader   // nil before the first use
+	lz4     *lz4.Reader // likewise
+	content bytes.Buffer
 }
 
 var unpackers = sync.Pool{New: func() any { return &unpacker{codecs: batch.NewDecompressor(MaxUnpacked)} }}
@@ -110,19 +148,27 @@ func asBatch(codec batch.Codec) func(*unpacker, []byte) ([]byte, error) {
 	return func(u *unpacker, b []byte) ([]byte, error) { return u.codecs.Decompress(codec, b) }
 }
 
-func (u *unpacker) inflate(b []byte) (content []byte, err error) {
-	if used, ok := u.zlib.(zlib.Resetter); ok {
-		err = used.Reset(bytes.NewReader(b), nil)
-	} else {
-		u.zlib, err = zlib.NewReader(bytes.NewReader(b))
+// unpackLZ4 reads any number of frames, also with linked blocks. A broker accepts neither in a batch.
+func (u *unpacker) unpackLZ4(b []byte) ([]byte, error) {
+	const magicBytes = 4
+	u.content.Reset()
+	rest := bytes.NewReader(b)
+	if u.lz4 == nil {
+		u.lz4 = lz4.NewReader(nil)
 	}
-	if err != nil {
-		return nil, err
+	u.lz4.Reset(rest)
+	err := u.readAll(u.lz4)
+	if errors.Is(err, lz4.ErrInvalidFrame) && len(bytes.TrimRight(b, "\x00")) <= len(b)-rest.Len()-magicBytes {
+		err = nil // Only padding follows the last frame.
 	}
-	u.inflated.Reset()
-	size, err := u.inflated.ReadFrom(io.LimitReader(u.zlib, MaxUnpacked+1))
-	if size > MaxUnpacked {
-		return nil, batch.ErrTooLarge
+	return u.content.Bytes(), err
+}
+
+// readAll appends to the content, up to the limit.
+func (u *unpacker) readAll(r io.Reader) error {
+	_, err := u.content.ReadFrom(io.LimitReader(r, int64(MaxUnpacked+1-u.content.Len())))
+	if u.content.Len() > MaxUnpacked {
+		return batch.ErrTooLarge
 	}
-	return u.inflated.Bytes(), err
+	return err
 }
