@@ -185,7 +185,7 @@ func (m *Matcher) read(s *slot, in *input, l *Line) value {
 	}
 	if in.doc.line != m.lines {
 		in.doc.line = m.lines
-		in.doc.root.Read(f.inside(l))
+		in.doc.root.ReadLeniently(f.inside(l))
 	}
 	switch {
 	case s.in:

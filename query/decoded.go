@@ -74,7 +74,9 @@ func payloadFields(name, decodedName, doc string, part func(*Line) payload) []Fi
 	other.payload = true
 	unescaped := bytesMaybe(name, "", func(l *Line) []byte { return jsonescape.Text(part(l).content()) })
 	unescaped.payload = true
-	stored.otherForms = map[textForm]*Field{otherForm: &other, unescapedForm: &unescaped}
+	innermost := bytesMaybe(name, "", func(l *Line) []byte { return jsonescape.Innermost(part(l).content()) })
+	innermost.payload = true
+	stored.otherForms = map[textForm]*Field{otherForm: &other, unescapedForm: &unescaped, innermostForm: &innermost}
 	decoded := Field{Name: decodedName, Type: Open, Maybe: true, Doc: "decoded with its schema, or as plain JSON", inside: content, payload: true}
 	schema := document(name+"Schema", "the id, format and name of its schema, or an error", func(l *Line) json.Marshaler {
 		v := part(l).schema

@@ -157,6 +157,8 @@ const (
 	otherForm
 	// unescapedForm has characters in place of the escapes of JSON.
 	unescapedForm
+	// innermostForm also has them in place of the escapes of JSON inside a JSON string.
+	innermostForm
 )
 
 // inAllForms rewrites a comparison. One of the key or the value with a string applies to each of its texts.
@@ -176,8 +178,10 @@ func (w *rewriter) inAllForms(n *ast.BinaryNode, rewrite func(*ast.BinaryNode) t
 	other := rewrite(n)
 	w.form = unescapedForm
 	unescaped := rewrite(n)
+	w.form = innermostForm
+	innermost := rewrite(n)
 	w.form = shownForm
-	return boolTerm(anyOf(n, shown.node, other.node, unescaped.node), n)
+	return boolTerm(anyOf(n, shown.node, other.node, unescaped.node, innermost.node), n)
 }
 
 func isLiteralText(node ast.Node) bool {

@@ -100,9 +100,11 @@ func TestATextIsFoundHoweverJSONEscapesIt(t *testing.T) {
 		text := g.anyText()
 		value := fmt.Sprintf(g.oneOf("%s", `{"a":%s}`, "{%s:1}"), g.escaped(g.anyText()+"<"+text+">"))
 		queries := queriesFor(t, text)
-		if value[0] == '{' && g.IntN(4) == 0 {
-			delete(queries, "--where") // A condition decodes only once.
-			value = `{"event":` + g.escaped(value) + "}"
+		if g.IntN(4) == 0 {
+			if strings.Contains(text, `\`) || strings.Count(value, `\\`)+strings.Count(strings.ToLower(value), `\u005c`) > 0 {
+				delete(queries, "--where") // A condition sees the outermost and the innermost level, and a backslash may add one.
+			}
+			value = fmt.Sprintf(g.oneOf("%s", `{"event":%s}`), g.escaped(value))
 		}
 		if !json.Valid([]byte(value)) {
 			t.Fatalf("seed %d: made %s, want valid JSON", seed, value)
@@ -121,7 +123,9 @@ func TestAMatchCoversItsEscapes(t *testing.T) {
 		{"Zürich", `{"\t":"\ud83d\ude00 Z\u00FCrich"}`, `Z\u00FCrich`},
 		{`Z\u00fcrich`, `"Z\u00fcrich"`, `Z\u00fcrich`},
 		{"ü", `{"event":"{\"city\":\"Z\\u00fcrich\"}"}`, `\\u00fc`},
-		{"ü", `{"note":"write \\u00fc"}`, ""},
+		{"ü", `{"note":"write \\u00fc"}`, `\\u00fc`},
+		{"ü", `{"list":"[1,\"\\u00fc\"]"}`, `\\u00fc`},
+		{"\n", `{"path":"C:\\new"}`, ""},
 		{"\n", `C:\new`, ""},
 		{"ü", `"\ud83d\u00fc\u00f`, `\u00fc`},
 	} {
@@ -141,6 +145,33 @@ func TestACompressedValueIsSearchedOrCounted(t *testing.T) {
 		got := searchValues(t, q, "", value, "", value[:8], "\xfd7zXZ\x00", "x^2")
 		if len(got.Hits) != 1 || got.Untested != 2 {
 			t.Errorf("%s: %d matches and %d not searched, want 1 and 2", name, len(got.Hits), got.Untested)
+		}
+	}
+}
+
+func TestRevealDecodesOnlyTheMatches(t *testing.T) {
+	for _, c := range []struct{ text, value, want string }{
+		{"Müller", `{"name":"M\u00fcller","city":"K\u00f6ln"}`, `{"name":"Müller","city":"K\u00f6ln"}`},
+		{"😀", `"\"\\ud83d\\ude00\""`, `"\"😀\""`},
+		{"a/b", `["a\/b","a/b"]`, `["a/b","a/b"]`},
+		{`M\u00fcller`, `"M\u00fcller"`, `"M\u00fcller"`},
+		{"name", `{"name":"\n"}`, `{"name":"\n"}`},
+	} {
+		if got := queriesFor(t, c.text)["-F"].Pattern.Reveal([]byte(c.value)); string(got) != c.want {
+			t.Errorf("%q in %s: shown as %s, want %s", c.text, c.value, got, c.want)
+		}
+	}
+}
+
+func TestAPathFindsJSONAfterAByteOrderMarkOrInAString(t *testing.T) {
+	where, err := query.Compile(`value.body.city == "Zürich"`, []*query.Kind{query.Record})
+	if err != nil {
+		t.Fatalf("%v, want a condition", err)
+	}
+	const plain = `{"body":{"city":"Z\u00fcrich"}}`
+	for _, value := range []string{plain, "\ufeff" + plain, strconv.Quote(plain), `{"body":"{\"city\":\"Z\\u00fcrich\"}"}`} {
+		if got := searchValues(t, Query{Where: where}, `{"body":"Zürich"}`, value, `"{"`).Hits; len(got) != 1 {
+			t.Errorf("%s: found %q, want only that value", value, got)
 		}
 	}
 }

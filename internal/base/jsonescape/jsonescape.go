@@ -11,7 +11,7 @@ import (
 )
 
 // MaxDepth is how often a text is decoded if its strings hold JSON themselves.
-const MaxDepth = 3
+const MaxDepth = 8
 
 // shortEscapes has the character for each letter that may follow a backslash.
 var shortEscapes = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
@@ -54,8 +54,8 @@ func MayHave(b []byte) bool {
 	return bytes.IndexByte(b, '\\') >= 0 && (bytes.IndexByte(b, '"') >= 0 || bytes.Contains(b, []byte(`\u`)))
 }
 
-// Append appends b with a character in place of each escape. It reports whether a string holds JSON itself, as in the
-// envelope of an event. The result may then have escapes again.
+// Append appends b with a character in place of each escape. It reports whether the result may be escaped text again: a
+// string that holds JSON has escaped quotes, and a text that was escaped twice still has \u.
 func Append(dst, b []byte) (text []byte, isNested bool) {
 	for {
 		i := bytes.IndexByte(b, '\\')
@@ -64,19 +64,15 @@ func Append(dst, b []byte) (text []byte, isNested bool) {
 		}
 		dst = append(dst, b[:i]...)
 		character, size := characterAt(b[i:])
+		b = b[i+max(size, 1):]
 		if size == 0 {
-			character = '\\'
-			size = 1
+			dst = append(dst, '\\')
+			continue
 		}
-		isNested = isNested || (character == '"' && endsInBracket(dst))
+		leavesEscape := character == '\\' && bytes.HasPrefix(b, []byte("u"))
+		isNested = isNested || character == '"' || leavesEscape
 		dst = utf8.AppendRune(dst, character)
-		b = b[i+size:]
 	}
-}
-
-func endsInBracket(b []byte) bool {
-	b = bytes.TrimRight(b, " \t\r\n")
-	return bytes.HasSuffix(b, []byte("{")) || bytes.HasSuffix(b, []byte("["))
 }
 
 // Text returns b with a character in place of each escape, or nil if it has none.
@@ -85,6 +81,21 @@ func Text(b []byte) []byte {
 		return nil
 	}
 	text, _ := Append(make([]byte, 0, len(b)), b)
+	return text
+}
+
+// Innermost returns b after its nested escapes have been decoded too, or nil if it has none.
+func Innermost(b []byte) (text []byte) {
+	for depth := 0; depth < MaxDepth && MayHave(b); depth++ {
+		var isNested bool
+		b, isNested = Append(make([]byte, 0, len(b)), b)
+		if depth > 0 {
+			text = b
+		}
+		if !isNested {
+			break
+		}
+	}
 	return text
 }
 

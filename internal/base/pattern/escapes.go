@@ -49,3 +49,22 @@ func (p *Pattern) findUnescaped(b []byte, n, depth int) [][]int {
 	jsonescape.MapBack(b, matches)
 	return matches
 }
+
+// Reveal returns b with the characters in place of the escapes that hide a match. It leaves all other bytes as they are.
+func (p *Pattern) Reveal(b []byte) []byte {
+	matches := p.findUnescaped(b, -1, jsonescape.MaxDepth)
+	if len(matches) == 0 {
+		return b
+	}
+	var text []byte
+	at := 0
+	for _, m := range matches {
+		part := b[m[0]:m[1]]
+		for depth := 0; depth < jsonescape.MaxDepth && !p.matchAsStored(part); depth++ {
+			part, _ = jsonescape.Append(nil, part)
+		}
+		text = append(append(text, b[at:m[0]]...), part...)
+		at = m[1]
+	}
+	return append(text, b[at:]...)
+}

@@ -43,6 +43,24 @@ func (n *Node) Read(document []byte) {
 	}
 }
 
+// ReadLeniently is Read, but skips a byte order mark, and follows a path into a string that holds JSON itself.
+func (n *Node) ReadLeniently(document []byte) {
+	n.Read(bytes.TrimPrefix(document, []byte("\ufeff")))
+	n.readStrings()
+}
+
+// readStrings reads the nodes below those that are strings.
+func (n *Node) readStrings() {
+	if raw := n.Raw; len(n.children) > 0 && len(raw) > 0 && raw[0] == '"' {
+		n.ReadLeniently([]byte(Unquote(raw)))
+		n.Raw = raw
+		return
+	}
+	for _, child := range n.children {
+		child.readStrings()
+	}
+}
+
 func (n *Node) clear() {
 	n.Raw = nil
 	for _, child := range n.children {

@@ -132,10 +132,14 @@ func (t *MatchText) appendText(b, text []byte) []byte {
 }
 
 // appendExcerpt is appendText with quotes and a way to escape. If it shortens the text, it adds the size.
-func (t *MatchText) appendExcerpt(b, text []byte, quote string, escape func(dst, b []byte) []byte) []byte {
+func (t *MatchText) appendExcerpt(b, stored []byte, quote string, escape func(dst, b []byte) []byte) []byte {
+	text := stored
+	if finder, ok := t.Finder.(interface{ Reveal([]byte) []byte }); ok {
+		text = finder.Reveal(stored) // The line has to show the text that was searched for.
+	}
 	b = append(b, quote...)
 	if !t.Colour && !t.Shorten {
-		return appendSizeIfLarge(append(escape(b, text), quote...), text)
+		return appendSizeIfLarge(append(escape(b, text), quote...), stored)
 	}
 	const maxMarks = 1000
 	matches := t.find(text, maxMarks)
@@ -158,9 +162,9 @@ func (t *MatchText) appendExcerpt(b, text []byte, quote string, escape func(dst,
 	}
 	b = append(b, quote...)
 	if end-start < len(text) {
-		return appendSize(append(b, ' '), text)
+		return appendSize(append(b, ' '), stored)
 	}
-	return appendSizeIfLarge(b, text)
+	return appendSizeIfLarge(b, stored)
 }
 
 // largeText is the length from which a reader cannot judge the size of a text that is shown in full.
