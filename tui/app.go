@@ -22,6 +22,8 @@ type app struct {
 	session *state.Session
 	styles  *ui.Theme
 	w, h    int
+	// multiplexer is nil unless the browser runs in tmux or screen.
+	multiplexer *multiplexer
 
 	stack []*entry // open screens; the user has gone back from those above index at
 	at    int
@@ -208,7 +210,7 @@ func (a *app) dispatch(b ui.Binding) {
 		a.showCommand(e)
 	case openCopy:
 		a.copying = true
-		a.inform("copy what? v value, c cell, r row, p path, j JSON")
+		a.inform("copy what? v value, c cell, r row, p path, j JSON; w saves the value")
 	case openSave:
 		a.openSave(e)
 	case ui.FindKey:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"strings"
 
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/ansi"
@@ -46,7 +47,61 @@ func (a *app) copyValue(e *entry) {
 		a.warn(err.Error())
 		return
 	}
+	if len(text) > maxCopy {
+		a.saveValue(e, "The value is too large for the clipboard. ")
+		return
+	}
 	a.setClipboard(text, "value")
+	if text != "" && a.multiplexer != nil {
+		a.notice.detail += " Press y w to save the value as a file, or use kafsck dump --format value."
+	}
+}
+
+// saveValue asks for a name, and saves the value of the selected record as it is stored. why precedes the question.
+func (a *app) saveValue(e *entry, why string) {
+	c, ok := e.screen.(ui.ValueCopier)
+	if !ok || a.opt.Save == nil {
+		a.inform(why + "y w saves a value in a list of records")
+		return
+	}
+	content, suggested, err := c.StoredValue()
+	if err != nil {
+		a.warn(err.Error())
+		return
+	}
+	size := words.ExactBytes(len(content))
+	e.Ask(ui.Question{
+		Title:  why + "Save it as stored (" + size + ")" + words.If(why == "", ", to a new file.", "."),
+		Prompt: "save the value as: ", Text: suggested, Hint: "enter saves, esc cancels",
+		Answer: func(name string) error {
+			if name = strings.TrimSpace(name); name == "" {
+				return errors.New("type the name of a new file")
+			}
+			a.saveInBackground(e, name, func(w io.Writer) error {
+				_, err := w.Write(content)
+				return err
+			})
+			return nil
+		},
+	})
+}
+
+// multiplexer is a program between the browser and the terminal, which may keep text from the clipboard.
+type multiplexer struct{ name, limit string }
+
+// multiplexerOf returns nil if the environment shows none. Through ssh, only the type of the terminal does.
+func multiplexerOf(getenv func(string) string, term string) *multiplexer {
+	const tmuxLimit = "tmux passes it on to the clipboard only with set-clipboard on."
+	const screenLimit = "GNU screen does not pass it on to the clipboard."
+	switch {
+	case getenv("TMUX") != "" || strings.HasPrefix(term, "tmux"):
+		return &multiplexer{"tmux", tmuxLimit}
+	case getenv("STY") != "":
+		return &multiplexer{"screen", screenLimit}
+	case strings.HasPrefix(term, "screen"):
+		return &multiplexer{"tmux or screen", tmuxLimit + " " + screenLimit}
+	}
+	return nil
 }
 
 // setClipboard sends text to the terminal's clipboard (OSC 52). There is no way to know whether the terminal accepts
@@ -57,10 +112,15 @@ func (a *app) setClipboard(text, what string) {
 		return
 	}
 	if len(text) > maxCopy {
-		a.warn(fmt.Sprintf("%s is too much for the clipboard; press w to save it", ui.HumanBytes(int64(len(text)))))
+		_, hasRecords := a.top().screen.(ui.ValueCopier)
+		remedy := words.If(hasRecords, "mark the records, and w saves them", "press w to save it")
+		a.warn(fmt.Sprintf("%s is too much for the clipboard; %s", ui.HumanBytes(int64(len(text))), remedy))
 		return
 	}
 	a.inform(fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, words.ExactBytes(len(text))))
+	if m := a.multiplexer; m != nil {
+		a.top().Explain(fmt.Sprintf("%s sent to %s, which may have dropped it", what, m.name), m.limit)
+	}
 	out := a.opt.Out
 	if out == nil {
 		return
@@ -95,14 +155,18 @@ func (a *app) openSave(e *entry) {
 			e.Warn("nothing was saved: %v", err)
 			return nil
 		}
-		a.runInBackground(e.ctx, func(context.Context) any {
-			if err := a.opt.Save(name, write); err != nil {
-				return notice{level: narrate.LevelWarning, text: "nothing was saved: " + err.Error()}
-			}
-			return notice{level: narrate.LevelOK, text: "saved " + name}
-		})
+		a.saveInBackground(e, name, write)
 		return nil
 	}})
+}
+
+func (a *app) saveInBackground(e *entry, name string, write func(io.Writer) error) {
+	a.runInBackground(e.ctx, func(context.Context) any {
+		if err := a.opt.Save(name, write); err != nil {
+			return notice{level: narrate.LevelWarning, text: "nothing was saved: " + err.Error()}
+		}
+		return notice{level: narrate.LevelOK, text: "saved " + name}
+	})
 }
 
 var errTableFormat = errors.New("the name must end with .csv or .json")

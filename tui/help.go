@@ -23,7 +23,7 @@ var filterHelp = [][2]string{
 var mainIntents = []ui.Intent{
 	ui.Open, goBack, ui.NextPane, openCase, openFilter, ui.SortBy, ui.Next, ui.Faults,
 	ui.Mark, openFindings, openCopy, openSave, showCommand, reload, openCommand, quit,
-	state.VerdictBinding.Intent, state.MetadataBinding.Intent,
+	state.VerdictBinding.Intent, state.MetadataBinding.Intent, state.TxnsBinding.Intent,
 }
 
 // openHelp shows the keys of the current screen and the main global ones. It fits a window of 80×24.

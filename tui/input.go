@@ -62,8 +62,12 @@ func (a *app) key(m tea.KeyMsg) {
 	a.notice = notice{}
 	if a.copying {
 		a.copying = false
-		if key == "v" {
+		switch key {
+		case "v":
 			a.copyValue(a.top())
+			return
+		case "w":
+			a.saveValue(a.top(), "")
 			return
 		}
 		kinds := map[string]ui.CopyKind{"c": ui.CopyCell, "y": ui.CopyCell, "r": ui.CopyRow, "p": ui.CopyPath, "j": ui.CopyJSON}
@@ -145,6 +149,9 @@ func (a *app) openFilter(e *entry) {
 // edit handles a key while a line is being typed.
 func (a *app) edit(key string, runes []rune) {
 	l := a.line
+	if a.useCount(l, key) {
+		return
+	}
 	switch key {
 	case "esc", "ctrl+c", "ctrl+g":
 		a.line = nil

@@ -41,7 +41,7 @@ var globalKeys = []ui.Binding{
 	{Keys: []string{"ctrl+d"}, Intent: ui.HalfDown, Help: "half a page down"},
 	{Keys: []string{"home", "g"}, Intent: ui.Top, Help: "to the first row"},
 	{Keys: []string{"end", "G"}, Intent: ui.Bottom, Help: "to the last row"},
-	{Keys: strings.Split("123456789", ""), Intent: typeOffset, Help: "go to an offset: 500G, or :500"},
+	{Keys: strings.Split("123456789", ""), Intent: typeOffset, Help: "go to an offset: 500G, or :500; 50% goes to the middle, and 10j or 10k moves by ten rows"},
 	{Keys: []string{"enter"}, Intent: ui.Open, Help: "open what is selected"},
 	{Keys: []string{"tab"}, Intent: ui.NextPane, Help: "next part of the screen"},
 	{Keys: []string{"shift+tab"}, Intent: ui.PrevPane, Help: "previous part of the screen"},
@@ -62,8 +62,9 @@ var globalKeys = []ui.Binding{
 	state.VerdictBinding,
 	state.GroupsBinding,
 	state.MetadataBinding,
+	state.TxnsBinding,
 	{Keys: []string{"x"}, Intent: showCommand, Help: "the command for this view", Hint: "as a command"},
-	{Keys: []string{"y"}, Intent: openCopy, Help: "copy to the clipboard; then press v for the value, c the cell, r the row, p the path, j JSON"},
+	{Keys: []string{"y"}, Intent: openCopy, Help: "copy to the clipboard; then v value, c cell, r row, p path or j JSON; y w saves the value"},
 	{Keys: []string{"w"}, Intent: openSave, Help: "save the table, as NAME.csv or NAME.json"},
 	{Keys: []string{"R"}, Intent: reload, Help: "read this view again"},
 	{Keys: []string{"ctrl+c"}, Intent: stopTasks, Help: "stop reading; quit if nothing is being read"},
@@ -74,6 +75,7 @@ var globalKeys = []ui.Binding{
 // needLogs are the intents that mean nothing for a file without its directory.
 var needLogs = []ui.Intent{
 	typeOffset, ui.Faults, openCase, openFindings, state.VerdictBinding.Intent, state.GroupsBinding.Intent, state.MetadataBinding.Intent,
+	state.TxnsBinding.Intent,
 }
 
 // whyUnavailable says why a global key does nothing on a screen, or returns "" if the key works. A screen without a

@@ -75,6 +75,7 @@ func Run(ctx context.Context, opt Options) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	a := newApp(ctx, &opt, st)
+	a.multiplexer = multiplexerOf(os.Getenv, quietterm.Term())
 	if w, h, err := term.GetSize(int(opt.Out.Fd())); err == nil {
 		a.w, a.h = w, h // so that the first frame fills the screen
 	}

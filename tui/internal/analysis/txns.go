@@ -40,8 +40,11 @@ type txn struct {
 // maxTxns bounds the finished transactions in memory. The headline says when it is reached.
 const maxTxns = 500_000
 
-// NewTxns lists the transactions of the route's copy, else of the leader's.
+// NewTxns lists the transactions of the route's copy, else of the leader's. Without a partition, it counts those of each.
 func NewTxns(w *state.Session, r state.ScreenRoute) ui.Screen {
+	if r.Partition < 0 {
+		return &allTxnsScreen{List: ui.NewList(1), w: w}
+	}
 	s := &txnsScreen{PartitionList: state.NewPartitionList(w, r.Partition)}
 	s.Options = func(o *incident.Options) { o.Transactions, o.Quick = true, false }
 	if r.Copy != nil {

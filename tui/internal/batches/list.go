@@ -264,3 +264,11 @@ func (s *batchesScreen) Commands() []ui.Command {
 	}
 	return append(LogCommands(s.log, cmp.Or(s.frames.Current(), &logseek.Frame{}).MaxTimestamp(), s.goTo), segment)
 }
+
+// GoToPercent goes to that part of the segment, or of the frames that a filter has found.
+func (s *batchesScreen) GoToPercent(percent int64, ctl ui.Control) ui.Task {
+	if s.scan != nil {
+		return s.Table.GoToPercent(percent, ctl)
+	}
+	return s.goTo(s.log, logseek.Position.At(ui.Share(max(s.log.File().Size, 0), percent)), ctl)
+}

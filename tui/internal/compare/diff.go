@@ -216,6 +216,14 @@ func (s *diffScreen) Commands() []ui.Command {
 	})}
 }
 
+// GoToPercent goes to that part of the offsets.
+func (s *diffScreen) GoToPercent(percent int64, ctl ui.Control) ui.Task {
+	if s.src == nil {
+		return nil
+	}
+	return s.goTo(s.src.From+ui.Share(s.src.To-s.src.From, percent), ctl)
+}
+
 var errNotCompared = errors.New("the replicas are not compared yet")
 
 func (s *diffScreen) Position() string {

@@ -177,24 +177,37 @@ func partitionRows(w *state.Session, indexes []int) *ui.Rows {
 	if slices.ContainsFunc(parts, func(s *state.Summary) bool { return s != nil && s.Offsets != "" }) {
 		columns = append(columns, ui.TextColumn("offsets", 0, func(i int) string { return parts[i].Offsets }).Unless(pending, ""))
 	}
+	var replicas []ui.Column
 	for _, b := range w.Brokers {
 		if present[b] {
-			columns = append(columns, replicaColumn(b, parts, len(present) <= fewBrokers).
+			replicas = append(replicas, replicaColumn(b, parts, len(present) <= fewBrokers).
 				Unless(func(i int) bool { return pending(i) && slices.Contains(ref(i).Brokers, b) }, "…"))
 		}
 	}
-	columns = append(columns, ui.AllUnless(pending, "…",
+	extent := ui.AllUnless(pending, "…",
 		ui.TextColumn("leader", 0, func(i int) string { return parts[i].Leader }).ShownAs(func(i int) string { return leaderCell(parts[i]) }),
 		ui.OptionalColumn("log end", ui.Itoa, "?", func(i int) int64 { return parts[i].To }),
 		ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return parts[i].Bytes }),
-		ui.NumberColumn("findings", ui.BlankIfZero(words.Comma), func(i int) int { return parts[i].Findings }),
-	)...)
+	)
+	// A narrow window has room for only one of the two, and the replicas matter only if something is wrong.
+	if slices.ContainsFunc(parts, needsAttention) {
+		columns = slices.Concat(columns, replicas, extent)
+	} else {
+		columns = slices.Concat(columns, extent, replicas)
+	}
+	columns = append(columns, ui.NumberColumn("findings", ui.BlankIfZero(words.Comma), func(i int) int { return parts[i].Findings }).Unless(pending, "…"))
 	columns = append(columns, ui.TextColumn("topic id", 22, func(i int) string { return ref(i).TopicID }))
 	return &ui.Rows{
 		Count: len(indexes), Columns: columns, Severity: severity,
 		JSON: func(i int) any { return summaryJSON(ref(i), parts[i]) },
 		Path: func(i int) string { return directoriesOf(w, indexes[i]) },
 	}
+}
+
+// needsAttention reports whether a partition, or one of its replicas, has more than notes.
+func needsAttention(s *state.Summary) bool {
+	isUnusual := func(c state.BrokerCell) bool { return c.Level > narrate.LevelNote || c.State != replica.Live }
+	return s != nil && (s.Worst > narrate.LevelNote || slices.ContainsFunc(s.Cells, isUnusual))
 }
 
 // replicaColumn shows the state of each partition on one broker.

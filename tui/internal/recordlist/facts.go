@@ -4,15 +4,24 @@ import (
 	"context"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/absence"
+	"kafsck/internal/answer/record"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/logs/visibility"
 	"kafsck/tui/internal/ui"
 )
 
-// facts returns why consumers may not get the record of a row. They are zero until they are looked up.
-func (r *row) facts() visibility.Facts {
+// rowFacts are the reasons why consumers may not get the record of a row.
+type rowFacts struct {
+	visibility.Facts
+	// compacted takes the place of NotOnLeader if the leader's cleaner has removed the record.
+	compacted bool
+}
+
+// facts returns the facts of a row. They are zero until they are looked up.
+func (r *row) facts() rowFacts {
 	found, _ := r.source.facts.Load(r.factsKey())
-	facts, _ := found.(visibility.Facts)
+	facts, _ := found.(rowFacts)
 	return facts
 }
 
@@ -51,7 +60,12 @@ func lookUpOutcomes(rows []*row) ui.Task {
 			if err != nil && err != errNotAnalysed {
 				failed = err
 			}
-			r.source.facts.Store(r.factsKey(), facts)
+			found := rowFacts{Facts: facts}
+			if facts.NotOnLeader && !r.lost && r.source.isCompactedOnLeader(ctx, r.record) {
+				found.NotOnLeader = false
+				found.compacted = true
+			}
+			r.source.facts.Store(r.factsKey(), found)
 		}
 		return outcomesFound{failed}
 	}
@@ -79,4 +93,24 @@ func (s *source) lookUp(ctx context.Context, r *records.Record) (visibility.Fact
 		s.lookup = visibility.NewLookup(c.Log, p.Served(), hanging, p.Compacted() || c.Log.Sparse)
 	}
 	return s.lookup.Of(ctx, r)
+}
+
+// isCompactedOnLeader reports whether the leader had a record of this log, and its cleaner has removed it.
+func (s *source) isCompactedOnLeader(ctx context.Context, r *record.Record) bool {
+	s.lookupLock.Lock()
+	defer s.lookupLock.Unlock()
+	p, _, err := s.analysed(ctx)
+	if err != nil || !p.Ruling.LeaderCopy.Readable() {
+		return false
+	}
+	leader := p.Ruling.LeaderCopy
+	epoch := r.Header().PartitionLeaderEpoch
+	if ofLeader := leader.Log.Lineage.At(r.Offset); min(epoch, ofLeader) >= 0 && epoch != ofLeader {
+		return false
+	}
+	subject := &absence.Subject{Partition: p, Compared: true}
+	for absent, err := range subject.Copy(leader).Between(ctx, r.Offset, r.Offset+1) {
+		return err == nil && absent.Reason == absence.Compacted
+	}
+	return false
 }

@@ -24,11 +24,12 @@ const windowRows = 1500
 // listScreen scrolls through a replica or through lost ranges.
 type listScreen struct {
 	table
-	lost    bool // it lists the lost records of its scope
-	find    func() (sources, error)
-	sources sources // nil until they are found
-	first   target
-	round   int // of the analysis that has found the lost records
+	lost     bool // it lists the lost records of its scope
+	find     func() (sources, error)
+	sources  sources // nil until they are found
+	first    target
+	siblings []int // the partitions of its topic, if it lists one replica
+	round    int   // of the analysis that has found the lost records
 
 	window ui.Window[*row]
 	opened bool
@@ -49,6 +50,9 @@ func newReplica(w *state.Session, r batches.RecordsRoute) *listScreen {
 	}
 	s := newList(w, scope, columns{})
 	s.sources, s.first = sources{newSource(p, log, log.State(), w.Decoders)}, target{r.Target, log.At, r.Offset}
+	if p != nil {
+		s.siblings = w.Indexes(state.Scope{Topic: scope.Topic, Partition: -1})
+	}
 	s.narrow(s.isMetadata())
 	return s
 }
@@ -102,7 +106,8 @@ func (s *listScreen) Bindings() []ui.Binding {
 			s.complete(ctl)
 		}
 	}
-	return append(s.recordKeys(s.area()), ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "previous batch", "to the previous batch", toBatch(false)))
+	batchKeys := []ui.Binding{ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "previous batch", "to the previous batch", toBatch(false))}
+	return slices.Concat(s.recordKeys(s.area()), batchKeys, s.partitionKeys())
 }
 
 func (s *listScreen) Start() ui.Task {
@@ -422,7 +427,7 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 			text += " The inputs have only some of them."
 		}
 	} else {
-		text += s.sources[0].log.OffsetsText()
+		text += s.sources[0].log.OffsetsText() + s.partitionText()
 	}
 	if s.first == listStart && s.session.Source != nil && s.session.SingleDirectory() != nil && s.session.NeedsAttention() { // the verdict was skipped
 		top := s.session.Statements()[0]

@@ -72,7 +72,7 @@ func eachLog(t *testing.T, w *state.Session, test func(*source, []export.Record)
 			if err != nil {
 				t.Fatal(err)
 			}
-			all := export.Source{Log: c.Log, To: math.MaxInt64, Compacted: result.Compacted() || c.Log.Sparse, Hanging: hangingIn(t.Context(), p.inc, result, c)}
+			all := export.Source{Log: c.Log, To: math.MaxInt64, Compacted: result.Compacted() || c.Log.Sparse, Hanging: p.inc.TransactionJudge(incident.TransactionOptions{}).HangingIn(t.Context(), result, c)}
 			var records []export.Record
 			for r, err := range all.Records(t.Context()) {
 				if err != nil {

@@ -2,6 +2,7 @@ package recordlist
 
 import (
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/ui"
 )
 
@@ -69,4 +70,35 @@ func (s *listScreen) StandsFor(opened ui.Screen) bool {
 		return other.scope == s.scope && other.round == s.round
 	}
 	return other.sources[0].id() == s.sources[0].id()
+}
+
+// GoToPercent goes to the place for which Position shows that figure.
+func (s *listScreen) GoToPercent(percent int64, ctl ui.Control) ui.Task {
+	if s.selected() == nil {
+		return nil
+	}
+	defer s.complete(ctl)
+	if s.window.AtStart && s.window.AtEnd {
+		return s.Table.GoToPercent(percent, ctl)
+	}
+	if s.lost {
+		_, total := s.sources.offsetsBefore(nil, 0)
+		rest := ui.Share(total, percent)
+		for i, x := range s.sources {
+			if rest < x.to-x.from {
+				return s.jump(i, offsetTarget(x.from+rest), ctl)
+			}
+			rest -= x.to - x.from
+		}
+		return nil
+	}
+	_, total := s.selected().bytesBefore()
+	rest := ui.Share(total, percent)
+	for i, seg := range s.sources[0].log.Segments {
+		if rest < seg.Log.Size {
+			return s.jump(0, target{logseek.Position.At(rest), i, -1}, ctl)
+		}
+		rest -= max(seg.Log.Size, 0)
+	}
+	return nil
 }

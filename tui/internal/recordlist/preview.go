@@ -141,9 +141,14 @@ func (t *table) remarks(r *row, w int, st *ui.Theme) (lines []string) {
 	case r.level == narrate.LevelDamage:
 		say(r.level, "This record is in a damaged batch, so its content may be wrong.")
 	}
-	if facts := r.facts(); r.lost || facts.NotOnLeader {
+	switch facts := r.facts(); {
+	case r.lost:
 		say(narrate.LevelLoss, "The leader lacks this record.")
-	} else if facts.BelowLogStart {
+	case facts.compacted:
+		lines = append(lines, st.Dim.Render(ui.Cut("On the leader, this record was removed by compaction.", w)))
+	case facts.NotOnLeader: // It may never have been committed, and the verdict has no such loss so far.
+		say(narrate.LevelWarning, "The leader lacks this record.")
+	case facts.BelowLogStart:
 		say(narrate.LevelWarning, "This record is below the log start, so no consumer gets it.")
 	}
 	if outcome := r.outcome(); r.inTransaction() && outcome != "" {

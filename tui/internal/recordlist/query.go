@@ -163,14 +163,17 @@ func (q Query) excerpt(d *record.Decoder, r *record.Record) string {
 	if value == nil {
 		value = r.Value
 	}
+	size := len(value)
+	value = q.pattern.Reveal(value)
 	match := q.pattern.FindIndex(value)
-	if match == nil || match[0] <= lead || !visible.IsText(value) {
+	isInCell := match == nil || (match[0] <= lead && len(value) == size)
+	if isInCell || !visible.IsText(value) {
 		return ""
 	}
-	at := match[0] - lead
+	at := max(match[0]-lead, 0)
 	for at > 0 && !utf8.RuneStart(value[at]) {
 		at--
 	}
 	end := min(at+160, len(value))
-	return "…" + string(visible.WholeRunes(value[at:end])) + words.When(end < len(value), "…") + " (" + words.ExactBytes(len(value)) + ")"
+	return words.When(at > 0, "…") + string(visible.WholeRunes(value[at:end])) + words.When(end < len(value), "…") + " (" + words.ExactBytes(size) + ")"
 }

@@ -142,7 +142,11 @@ func (r *row) valueCell() string {
 	facts := r.facts()
 	facts.Transaction = ""
 	facts.NotOnLeader = facts.NotOnLeader && !r.lost
-	if marks := facts.Marks(); len(marks) > 0 && len(r.holders) > 0 {
+	marks := facts.Marks()
+	if facts.compacted {
+		marks = append(marks, "removed by compaction")
+	}
+	if len(marks) > 0 && len(r.holders) > 0 {
 		return "(" + strings.Join(marks, ", ") + ") " + r.value
 	}
 	return r.value

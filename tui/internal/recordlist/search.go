@@ -201,6 +201,13 @@ func (s *searchScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	return s.handle(in, ctl)
 }
 
+// GoToPercent goes to that part of the matches.
+func (s *searchScreen) GoToPercent(percent int64, ctl ui.Control) ui.Task {
+	s.seeking = false
+	defer s.complete(ctl)
+	return s.Table.GoToPercent(percent, ctl)
+}
+
 func (s *searchScreen) where() string {
 	if s.area != nil {
 		return s.area.name

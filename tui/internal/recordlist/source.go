@@ -40,7 +40,7 @@ type source struct {
 
 	lookupLock sync.Mutex
 	lookup     *visibility.Lookup
-	facts      sync.Map // from a row's place to its visibility.Facts
+	facts      sync.Map // from a row's place to its rowFacts
 }
 
 // partition holds what a task needs to know about one entry of Session.Refs.

@@ -61,6 +61,7 @@ var (
 var (
 	VerdictBinding  = ui.Binding{Keys: []string{"v"}, Intent: "verdict", Help: "the verdict and its steps"}
 	GroupsBinding   = ui.Binding{Keys: []string{"U"}, Intent: ui.Intent(ToGroups), Help: "consumer groups, with their positions", Route: ScreenRoute{Screen: ToGroups, Partition: -1}}
+	TxnsBinding     = ui.Binding{Keys: []string{"T"}, Intent: ui.Intent(ToTxns), Help: "transactions, in all partitions", Route: ScreenRoute{Screen: ToTxns, Partition: -1}}
 	MetadataBinding = ui.Binding{Keys: []string{"M"}, Intent: ui.Intent(ToMetadata), Help: "who led each partition, from the metadata", Route: ScreenRoute{Screen: ToMetadata, Partition: -1}}
 )
 

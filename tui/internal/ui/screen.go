@@ -39,8 +39,16 @@ type (
 	Copier interface {
 		CopyText(what CopyKind) (string, error)
 	}
-	// ValueCopier provides the value of the selected record for the clipboard.
-	ValueCopier interface{ CopyValue() (string, error) }
+	// ValueCopier provides the value of the selected record: as it is shown for the clipboard, and as it is stored for a
+	// file, with a name for that.
+	ValueCopier interface {
+		CopyValue() (string, error)
+		StoredValue() (content []byte, fileName string, err error)
+	}
+	// Proportional can go to a percentage of its length, from 1 to 99.
+	Proportional interface {
+		GoToPercent(percent int64, ctl Control) Task
+	}
 	// Saver returns a function that writes the current rows in the background; format is "csv" or
 	// "json".
 	Saver interface {

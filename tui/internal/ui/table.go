@@ -169,6 +169,16 @@ func (t *Table) Handle(in Intent, ctl Control) Task {
 	return nil
 }
 
+// GoToPercent implements Proportional for a table that has all its rows.
+func (t *Table) GoToPercent(percent int64, _ Control) Task {
+	t.stickToTop = false
+	t.MoveTo(int(Share(int64(t.Len()), percent)))
+	return nil
+}
+
+// Share returns a percentage of any total, rounded down.
+func Share(total, percent int64) int64 { return total/100*percent + total%100*percent/100 }
+
 // NoFurtherMatch answers n and N at the ends of a search.
 const NoFurtherMatch = "no further match in this direction"
 
