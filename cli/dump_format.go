@@ -19,9 +19,10 @@ import (
 var dumpFormats = []string{"text", "json", "value", "kafka"}
 
 const formatHelp = `
---format value writes only the values, as they are stored, with a newline between them.
-On a terminal, control characters are escaped. Kafka's own logs are left out unless you
-name or select them.
+--format value writes only the values, as they are stored. If there are several, each
+ends with a newline. A record is written once, however many replicas have it. On a
+terminal, control characters are escaped. Kafka's own logs are left out unless you name
+or select them.
 
 --format kafka matches kafka-dump-log of Kafka 4.3.1 byte for byte and takes the same
 options (listed below), so a script only has to change the program name. With

@@ -42,6 +42,9 @@ func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64
 		if d.stopped(ctx) || d.Positions.Given && p.Frame.Pos > d.Positions.Last {
 			break
 		}
+		if d.copy != nil {
+			d.copy.beginFrame(f, p.Frame, l.nextOffset)
+		}
 		l.addFrame(ctx, p)
 		if d.hasEnough() {
 			break

@@ -79,10 +79,11 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 
 // New returns a Dumper that prints text or JSON, depending on the global flags in a.
 func New(a *console.App, opt *Options) *Dumper {
-	d := &Dumper{App: a, Options: opt}
+	d := &Dumper{App: a, Options: opt, totals: new(totals)}
 	switch {
 	case opt.OnlyValues:
-		d.out = newValueOutput(a)
+		d.values = newValueOutput(a)
+		d.out = d.values
 	case a.JSON && !a.Quiet:
 		d.unsearched.JSON = a.JSONWriter("dump")
 		d.out = report.NewDumpJSONWithValues(d.unsearched.JSON, report.ValueFormat(opt.Values))

@@ -26,23 +26,33 @@ import (
 type Dumper struct {
 	*console.App
 	*Options
+	*totals
 	out report.Dump
-	sum report.DumpSummary
 
-	schemas        *Schemas
-	where          *whereFilter // nil without --where
-	printedAnyFile bool         // the heading of at least one file has been printed
+	schemas *Schemas
+	where   *whereFilter // nil without --where
 
-	search     *search.Search // nil unless records are tested by --where, or counted for --first or --last
-	reader     *search.Reader
-	window     window // of the current log
-	searched   int64  // records
-	unsearched Unsearched
-	caveats    search.Caveats
-	notShown   damageCount // frames that were read, less those that were printed
+	search *search.Search // nil unless records are tested by --where, or counted for --first or --last
+	reader *search.Reader
+	window window // of the current log
 
 	marker  *Marker      // of the current listing or directory
 	listing *logdir.Case // nil for a file that was named by itself
+
+	// With --format value, the run's Dumper has values and only gathers the logs. Those that read them have copy.
+	values    *valueOutput
+	valueLogs valueLogs
+	copy      *copyOutput
+}
+
+// totals is what a run has found so far.
+type totals struct {
+	sum            report.DumpSummary
+	printedAnyFile bool  // the heading of at least one file has been printed
+	searched       int64 // records
+	unsearched     Unsearched
+	caveats        search.Caveats
+	notShown       damageCount // frames that were read, less those that were printed
 
 	changed input.Changes // detects .log files that change while they are read
 
@@ -128,14 +138,21 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 				aroundFiles = lists.AppendNew(aroundFiles, t.owner.dir.HostPath)
 			}
 		}
-		in.Close()
+		if !d.OnlyValues {
+			in.Close()
+		}
 	}
-	d.explainFiles(ctx, aroundFiles)
-	if len(dirs) == 0 || d.stopped(ctx) {
-		return
+	if !d.OnlyValues {
+		d.explainFiles(ctx, aroundFiles)
 	}
-	if c := in.directories(dirs); c != nil {
-		d.DumpCase(ctx, c)
+	if len(dirs) > 0 && !d.stopped(ctx) {
+		if c := in.directories(dirs); c != nil {
+			d.DumpCase(ctx, c)
+		}
+	}
+	if d.OnlyValues {
+		d.writeValues(ctx)
+		d.explainFiles(ctx, aroundFiles)
 	}
 }
 
@@ -246,22 +263,21 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	for _, e := range c.Errors {
 		d.failed(e.Path, e.Err)
 	}
-	if d.reader != nil && d.limit() == 0 {
+	if d.reader != nil && d.limit() == 0 && !d.OnlyValues {
 		for _, t := range d.logsOf(c) {
 			d.reader.Plan(d.searchFile(t, d.schemas))
 		}
 	}
 	var omitted []string
 	unanswered := map[*logdir.Partition]*coverage{}
+	var afterValues []func()
 	for _, b := range c.Brokers {
 		for _, ld := range b.Dirs {
-			if !ld.Partial && !d.selective() { // Skip the log directory's own files if only partitions were requested.
+			// Skip the log directory's own files if only partitions were requested. Their values would pass for the user's.
+			if !ld.Partial && !d.selective() && !d.OnlyValues {
 				for f := range ld.AllFiles() {
 					if f.Kind == logdir.KindRemoteIndexCache {
 						d.indexCache(ctx, f, fileOwner{broker: brokerRef(b)})
-						continue
-					}
-					if d.OnlyValues && f.Kind == logdir.KindBootstrap { // its records would pass for the user's
 						continue
 					}
 					d.dumpIfSelected(ctx, f, fileOwner{broker: brokerRef(b)})
@@ -272,11 +288,17 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 				case !d.Input.Selects(p.Topic, p.Partition):
 				case d.omitsValuesOf(p):
 					omitted = lists.AppendNew(omitted, p.Topic)
+				case d.OnlyValues:
+					afterValues = append(afterValues, d.partition(ctx, p, unanswered))
 				default:
-					d.partition(ctx, p, unanswered)
+					d.partition(ctx, p, unanswered)()
 				}
 			}
 		}
+	}
+	d.writeValues(ctx)
+	for _, conclude := range afterValues {
+		conclude()
 	}
 	if len(omitted) > 0 {
 		d.out.Note("note: the values of %s are left out; select Kafka's own logs with --topic, or name their directories", words.List(omitted))
@@ -309,9 +331,9 @@ func nextBaseOffsets(p *logdir.Partition) map[segmentName]int64 {
 	return next
 }
 
-// partition decodes the files of a partition directory. It adds the directory to unanswered if --offsets asks for more
-// than its records.
-func (d *Dumper) partition(ctx context.Context, p *logdir.Partition, unanswered map[*logdir.Partition]*coverage) {
+// partition passes the files of a partition directory to dumpFiles. Once they are read, conclude adds the directory to
+// unanswered if --offsets asks for more than its records.
+func (d *Dumper) partition(ctx context.Context, p *logdir.Partition, unanswered map[*logdir.Partition]*coverage) (conclude func()) {
 	targets, skipped := d.targetsOf(p)
 	found := new(coverage)
 	for _, t := range targets {
@@ -319,13 +341,15 @@ func (d *Dumper) partition(ctx context.Context, p *logdir.Partition, unanswered 
 	}
 	d.dumpFiles(ctx, targets)
 	d.skippedFiles = d.skippedFiles || skipped > 0
-	isAsked := d.asksOnlyOffsets() || (d.Offsets.Given && len(targets) == 0)
-	if isAsked && p != p.LogDir.Metadata && (d.needsAnswer(p, found) || found.afterElection) {
-		unanswered[p] = found
-	}
-	mentionsSkipped := !d.OnlyValues && (found.batches > 0 || unanswered[p] == nil)
-	if skipped > 0 && !d.stopped(ctx) && mentionsSkipped {
-		d.out.Note("%s: skipped %s outside --offsets", p.Dir, words.Quantity(skipped, ".log file"))
+	return func() {
+		isAsked := d.asksOnlyOffsets() || (d.Offsets.Given && len(targets) == 0)
+		if isAsked && p != p.LogDir.Metadata && (d.needsAnswer(p, found) || found.afterElection) {
+			unanswered[p] = found
+		}
+		mentionsSkipped := !d.OnlyValues && (found.batches > 0 || unanswered[p] == nil)
+		if skipped > 0 && !d.stopped(ctx) && mentionsSkipped {
+			d.out.Note("%s: skipped %s outside --offsets", p.Dir, words.Quantity(skipped, ".log file"))
+		}
 	}
 }
 

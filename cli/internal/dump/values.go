@@ -3,7 +3,7 @@ package dump
 import (
 	"cmp"
 	"io"
-	"path"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -26,8 +26,8 @@ func (o *Options) omitsValuesOf(p *logdir.Partition) bool {
 	return o.OnlyValues && isOwn && !isAskedFor
 }
 
-// valueOutput is the output of --format value. It writes the stored values with a line feed between them. What the text would
-// show beside them goes to standard error.
+// valueOutput is the output of --format value. It writes one value as it is stored, and several with a line feed after each.
+// What the text would show beside them goes to standard error.
 type valueOutput struct {
 	report.Dump // discards everything
 	app         *console.App
@@ -35,15 +35,11 @@ type valueOutput struct {
 	terminal    *visible.Writer // nil unless out is a terminal
 	err         error
 
-	file *report.DumpFile
-	// dirs has the first directory from which each partition had a value.
-	dirs map[string]string
-
-	written, null, secret, withheld, ofOtherCopies int64
+	written, null, secret, withheld, differing int64
 }
 
 func newValueOutput(a *console.App) *valueOutput {
-	v := &valueOutput{Dump: report.NewDumpText(io.Discard, report.DumpTextOptions{}), app: a, out: a.Stdout, dirs: map[string]string{}}
+	v := &valueOutput{Dump: report.NewDumpText(io.Discard, report.DumpTextOptions{}), app: a, out: a.Stdout}
 	if console.IsTerminal(a.RawOut) {
 		v.terminal = &visible.Writer{Out: a.Stdout}
 		v.out = v.terminal
@@ -51,11 +47,11 @@ func newValueOutput(a *console.App) *valueOutput {
 	return v
 }
 
-func (v *valueOutput) File(f *report.DumpFile) { v.file = f }
-
 func (v *valueOutput) Frame(*segment.Frame) {}
 
-func (v *valueOutput) Record(r *report.DumpRecord) {
+// add writes the value of a record, given its hits in all copies. isRepeated means that the last record had its offset.
+func (v *valueOutput) add(same []*valueHit, isRepeated bool) {
+	r := same[0].In
 	switch {
 	case r.Legacy == nil && r.Frame.Batch.Attributes.Control():
 		return
@@ -65,13 +61,12 @@ func (v *valueOutput) Record(r *report.DumpRecord) {
 	case r.Value == nil:
 		v.null++
 	}
-	if len(r.Visibility.Marks()) > 0 {
+	// A follower may lack the marker that another copy has.
+	if !slices.ContainsFunc(same, func(h *valueHit) bool { return len(h.In.Visibility.Marks()) == 0 }) {
 		v.withheld++
 	}
-	dir := path.Dir(v.file.Path)
-	v.dirs[v.file.Partition] = cmp.Or(v.dirs[v.file.Partition], dir)
-	if v.file.Partition != "" && v.dirs[v.file.Partition] != dir {
-		v.ofOtherCopies++
+	if isRepeated {
+		v.differing++
 	}
 	if v.written > 0 {
 		v.write([]byte("\n"))
@@ -84,10 +79,6 @@ func (v *valueOutput) write(b []byte) {
 	if v.err == nil {
 		_, v.err = v.out.Write(b)
 	}
-}
-
-func (v *valueOutput) Undecoded(why string, _ bool) {
-	v.app.Complain("%s: the values of a batch are missing: %s", v.file.Path, why)
 }
 
 func (v *valueOutput) Notes(notes []logdir.Note) {
@@ -103,7 +94,7 @@ func (v *valueOutput) Note(format string, args ...any) {
 }
 
 func (v *valueOutput) Summary(s *report.DumpSummary) {
-	if v.terminal != nil && v.written > 0 {
+	if v.written > 1 || (v.terminal != nil && v.written > 0) {
 		v.write([]byte("\n"))
 	}
 	if buffered, ok := v.app.Stdout.(interface{ Flush() error }); ok {
@@ -117,7 +108,7 @@ func (v *valueOutput) Summary(s *report.DumpSummary) {
 	note(v.null, "null, which is written as no bytes")
 	note(v.secret, "left out, because secrets of the metadata are never shown")
 	note(v.withheld, "among those that consumers may not get; the text format says why")
-	note(v.ofOtherCopies, "from another copy of the same partition; give one partition directory to get each value once")
+	note(v.differing, "written beside another of the same offset, because the copies differ; give one partition directory to get only its values")
 	if s.ExitCode&exit.Findings != 0 {
 		v.app.Complain("warning: the log is damaged, so values may be wrong or missing; the text format says where")
 	}

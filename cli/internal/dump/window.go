@@ -31,6 +31,7 @@ func (o *Options) limit() int64 { return int64(max(o.First, o.Last)) }
 // window selects consecutive matching records of a log. The zero value selects all.
 type window struct {
 	skip, limit, taken int64
+	isFilled           bool // the log has as many matching records as --last asks for
 }
 
 func (w *window) isFull() bool { return w.limit > 0 && w.taken == w.limit }
@@ -57,15 +58,20 @@ func (w *window) takes() bool {
 // later records.
 func (d *Dumper) hasEnough() bool { return d.First > 0 && d.window.isFull() }
 
-// dumpFiles decodes the files of one log, as far as --first or --last need them.
+// dumpFiles decodes the files of one log, as far as --first or --last need them. With --format value they wait for
+// writeValues.
 func (d *Dumper) dumpFiles(ctx context.Context, targets []*target) {
+	if d.values != nil {
+		d.valueLogs.add(targets, d.listing)
+		return
+	}
 	d.window = window{limit: d.limit()}
 	if d.limit() > 0 && len(targets) == 1 && !targets[0].kind.isLog() {
 		d.failed(targets[0].path, errors.New("--first and --last count records, and this file is not a log segment"))
 		return
 	}
 	if d.Last > 0 {
-		targets, d.window.skip = d.lastFiles(ctx, targets)
+		targets = d.lastFiles(ctx, targets)
 	}
 	for _, t := range targets {
 		if d.stopped(ctx) || d.hasEnough() {
@@ -75,9 +81,9 @@ func (d *Dumper) dumpFiles(ctx context.Context, targets []*target) {
 	}
 }
 
-// lastFiles returns the files that have the records of --last, and how many matching records precede those. A log can
+// lastFiles returns the files that have the records of --last, and moves the window to those records. A log can
 // only be read forwards, so these files are read twice.
-func (d *Dumper) lastFiles(ctx context.Context, targets []*target) (needed []*target, skip int64) {
+func (d *Dumper) lastFiles(ctx context.Context, targets []*target) []*target {
 	var count int64
 	for i, t := range slices.Backward(targets) {
 		for p, err := range d.reader.Parts(d.markedFile(ctx, t).File) {
@@ -89,8 +95,10 @@ func (d *Dumper) lastFiles(ctx context.Context, targets []*target) (needed []*ta
 			}
 		}
 		if count >= d.limit() {
-			return targets[i:], count - d.limit()
+			d.window.skip = count - d.limit()
+			d.window.isFilled = true
+			return targets[i:]
 		}
 	}
-	return targets, 0
+	return targets
 }
