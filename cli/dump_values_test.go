@@ -53,7 +53,7 @@ func TestValuesOfCopiesThatDiffer(t *testing.T) {
 		"--offsets 99 in/*/unclean-demo-0/*.log in/broker-1": "base-100",
 		"--offsets 99..100 in":                               "base-100\nonlyleader-1\nafter-1\n",
 		"--first 2 in":                                       "base-1\nbase-2\n",
-		"--last 1 in":                                        "after-50\nonlyleader-100\n",
+		"--last 1 in":                                        "after-20\nonlyleader-100\n",
 	} {
 		if got := d.expect("kafsck dump --format value "+args, 0); got != want {
 			t.Errorf("%s: got %q, want %q", args, got, want)
