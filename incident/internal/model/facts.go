@@ -102,6 +102,8 @@ type RecordRange struct {
 	Records, Bytes int64
 	// InBundle is set if the holder was given as a bundle. Internal is set for Kafka's own topics.
 	InBundle, Internal bool
+	// Abandoned and Uncompared are the answers of package keep, for a range of Facts.Unkept.
+	Abandoned, Uncompared bool
 	// Intact is set for lost records if some holder has no damaged bytes in the partition.
 	Intact bool
 }

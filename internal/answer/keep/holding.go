@@ -1,5 +1,5 @@
-// Package keep finds the records that a start, a truncation or a move could destroy: those that some replica lacks. It
-// does not ask who will lead or whether a record was committed, so that a wrong answer to either costs no record.
+// Package keep decides which records a start, a truncation or a move could destroy: those that some replica is not shown to
+// have, or to have deleted. It does not ask who will lead or what is lost, so that a wrong answer to either costs no record.
 package keep
 
 import (

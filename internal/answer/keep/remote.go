@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/spans"
+	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -73,4 +74,33 @@ func IsUncompared(p *incident.Partition, x Piece) bool {
 		unknown := unknownPart(p, c)
 		return max(unknown.From, x.From) < min(unknown.To, x.To)
 	})
+}
+
+// leftByFailover returns the records of a copy that are proved never committed, at offsets which a tiered replica has
+// since moved to the remote tier. They lie above the copy's high watermark, and the metadata show every leader since they
+// were written, none of which was elected uncleanly or after a crash of all in-sync replicas.
+func leftByFailover(p *incident.Partition, c *incident.Copy) Holding {
+	h := Holding{}
+	if c.Log.HighWatermark == nil || p.Stale || len(p.Crashes) > 0 {
+		return h
+	}
+	for _, r := range c.Log.Lineage {
+		first := slices.IndexFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == r.Epoch })
+		if r.To <= *c.Log.HighWatermark || first < 0 || slices.ContainsFunc(p.Changes[first+1:], mayLoseRecords) {
+			continue
+		}
+		for _, log := range p.ReadableLive() {
+			for _, later := range p.RemotePartOf(log).Epochs {
+				if later.Epoch > r.Epoch {
+					h.Add(r.Epoch, max(r.From, later.From, *c.Log.HighWatermark), min(r.To, later.To))
+				}
+			}
+		}
+	}
+	return h
+}
+
+func mayLoseRecords(c kraft.Change) bool {
+	isUnclean := c.Unclean || c.Recovering
+	return isUnclean || c.Uncertain || c.FromSnapshot
 }

@@ -56,6 +56,7 @@ func Unkept(p *incident.Partition) (list []Piece) {
 		for _, h := range survivors {
 			lacked.Merge(own.Without(h))
 		}
+		lacked = lacked.Without(leftByFailover(p, c))
 		for epoch, s := range lacked.Without(taken).All() {
 			list = append(list, Piece{s, epoch, c})
 		}

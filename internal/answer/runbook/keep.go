@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
@@ -64,9 +65,10 @@ func (r *runbook) keepFirst() (ends bool) {
 }
 
 // leaderLacksUnkept reports whether a leader lacks records that only a disk, a .deleted file or a bundle's node still has.
+// A reported loss can only bring the keeping forward. What has to be kept does not depend on it.
 func (r *runbook) leaderLacksUnkept() bool {
 	return slices.ContainsFunc(r.unkept(), func(x incident.RecordRange) bool {
-		return slices.ContainsFunc(r.restart.ToSave, func(lost incident.RecordRange) bool {
+		return x.Abandoned || slices.ContainsFunc(r.restart.ToSave, func(lost incident.RecordRange) bool {
 			return lost.Partition == x.Partition && lost.From < x.To && x.From < lost.To
 		})
 	})
@@ -126,19 +128,28 @@ func (r *runbook) keepInFolder(later steps.List) (ends bool) {
 		return false
 	}
 	var total, small, largest int64
+	var uncompared []string
 	for _, x := range unkept {
 		total += x.Bytes
+		if x.Uncompared {
+			uncompared = lists.AppendNew(uncompared, x.Partition)
+		}
 		largest = max(largest, x.Bytes)
 		if x.Bytes <= smallLimit {
 			small += x.Bytes
 		}
 	}
 	bundled := slices.DeleteFunc(slices.Clone(unkept), func(x incident.RecordRange) bool { return !x.InBundle })
+	isTooLarge := total > keep.DefaultLimit && r.Folder.KeepLimit < 0
+	limit := func(text string, bytes int64) steps.Alternative {
+		return r.alternative(text, task.Verdict, "--keep-limit", fmt.Sprint(bytes>>20, "MiB"))
+	}
 	switch {
-	case total > keep.DefaultLimit && r.Folder.KeepLimit < 0:
-		limit := func(text string, bytes int64) steps.Alternative {
-			return r.alternative(text, task.Verdict, "--keep-limit", fmt.Sprint(bytes>>20, "MiB"))
-		}
+	case isTooLarge && len(uncompared) > 0:
+		s := r.add(steps.AddInput, "add the leader epochs", holdersOf(unkept), "Add the leader-epoch-checkpoint of each replica of %s, or __remote_log_metadata and the cluster metadata, and run this again. "+
+			"Without them, the oldest records cannot be compared, and keeping all that is in doubt takes about %s.", words.Few(uncompared, examples), words.Bytes(total))
+		s.Instead = []steps.Alternative{limit("Or, to keep all of it:", 2*largest+smallLimit)}
+	case isTooLarge:
 		r.add(steps.Keep, "choose what to keep", holdersOf(unkept), "Choose what to keep. The records that some replica lacks take about %s.", words.Bytes(total)).Instead = []steps.Alternative{
 			limit("To keep all of them:", 2*largest+smallLimit),
 			limit("To keep only "+words.Bytes(small)+" in small ranges, and lose the others if kafsck predicts the start wrongly:", smallLimit),

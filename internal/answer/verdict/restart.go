@@ -174,6 +174,10 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	for i := range p.Losses {
 		r.addLoss(p, f, &p.Losses[i])
 	}
+	_, awaited := AwaitedLeader(p)
+	for i := range awaited {
+		r.addLoss(p, f, &awaited[i])
+	}
 	if AwaitsExtension(p) {
 		return
 	}

@@ -89,6 +89,8 @@ func findUnkept(p *incident.Partition, f *incident.Facts) {
 		r.Holders = []incident.BrokerRef{x.Copy.Broker}
 		r.Bytes = x.Bytes()
 		r.InBundle = x.Copy.Log.FromBundle()
+		r.Abandoned = keep.IsAbandoned(p, x)
+		r.Uncompared = keep.IsUncompared(p, x)
 		f.Unkept = append(f.Unkept, r)
 	}
 	if c := keep.TrustedLeader(p); c != nil {
