@@ -40,7 +40,7 @@ func findPolicy(p *model.Partition) {
 		}
 		if f := c.Log.Partition.LogDir.CleanerOffsets; f != nil && f.OffsetFile != nil {
 			if _, ok := f.Lookup(p.Topic, p.Number); ok {
-				r.Policy, r.PolicySource = model.CompactPolicy, "cleaner-checkpoint"
+				inferPolicyFromLine(p)
 				return
 			}
 		}

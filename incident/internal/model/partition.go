@@ -42,7 +42,7 @@ type Ruling struct {
 	// PolicySource says how Policy is known: "metadata", "server-properties", "cleaner-checkpoint", "batches",
 	// "internal-topic" or "default".
 	PolicySource string
-	// PolicyDoubted is set if the only sign of compaction is a gap, which can also be damage.
+	// PolicyDoubted is set if a gap can be damage, because compaction is only inferred, and no cleaner's line explains that gap.
 	PolicyDoubted bool
 	// CompactedBelow is how far the cleaner came on a topic that is no longer compacted. It is 0 for other topics.
 	CompactedBelow int64
