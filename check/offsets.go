@@ -109,8 +109,8 @@ func cleanerPosition(l *replica.Log, s Subject) []finding.Finding {
 	// If the leader epochs begin earlier, the older segments were not copied, or oldestRemoved reports them.
 	hadOffset := len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset <= v
 	isCopiedInPart := hadOffset && !s.OthersBeginEarlier
-	// Retention has passed the line, which the cleaner moves up in its next round.
-	isExpired := s.AlsoDeletes && !hadOffset
+	// Retention has passed the line, perhaps under an earlier policy. The cleaner moves it up in its next round.
+	isExpired := !hadOffset && (s.AlsoDeletes || (v >= 0 && len(l.Checkpoint) > 0))
 	first, active := l.Segments[0].BaseOffset, lists.Last(l.Segments).BaseOffset
 	where := ""
 	switch {

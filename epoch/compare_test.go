@@ -84,6 +84,9 @@ func TestCompare(t *testing.T) {
 		{"rebuilt from the leader's log start, inside the first batch", change(p1(0, 5, 2, 80, 3, 150, 5, 240), func(c *Comparison) { c.LogStart = 5 }), []string{"at-log-start 0 5"}},
 		{"log start moved, no checkpoint says so yet", p1(0, 61, 2, 80, 3, 150, 5, 240), []string{"inside-first-epoch 0 61"}},
 		{"log start moved to the log end, no checkpoint says so yet", p1(5, 300), []string{"inside-first-epoch 5 300"}},
+		{"the caller knows of no deletion", change(p1(5, 250), func(c *Comparison) { c.LatestStart = new(int64(0)) }),
+			[]string{"! wrong-start 5 250", "! epoch-missing 0 0", "! epoch-missing 2 80", "! epoch-missing 3 150"}},
+		{"the caller knows of a deletion up to an epoch", change(p1(5, 240), func(c *Comparison) { c.LatestStart = new(int64(240)) }), nil},
 		{"log start moved, the file not written since", change(p1(whole...), func(c *Comparison) { c.LogStart = 61 }), []string{"below-log-start 0 0"}},
 		{"all expired, fixtures/tiered", change(p1(whole...), func(c *Comparison) {
 			c.LogStart, c.FirstBatch, c.FirstBatchLast, c.Batches = 300, -1, -1, nil

@@ -54,6 +54,9 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 		return p, true
 	}
 	ready = succeeded(p, compare.Identify(in, p))
+	for c := range p.ReadableCopies {
+		c.Log.SetDenseFrom(p.ExtentOf(c).DenseFrom())
+	}
 	crash.Find(in, p)
 	return p, ready
 }

@@ -12,13 +12,17 @@ func (l *Log) SetCompactedBelow(offset int64) {
 	l.Sparse = l.Sparse || l.Anomalies.Any(func(a Anomaly) bool { return IsGap(a) && a.From < offset })
 }
 
-// DenseFrom returns the offset from which a gap means missing records, unless the topic is compacted now. Below it,
-// earlier compaction explains a gap, or the log start hides it from every consumer.
+// SetDenseFrom states that no gap below an offset means missing records. Package incident does so for each log, from what
+// all inputs say about compaction and deletions.
+func (l *Log) SetDenseFrom(offset int64) { l.denseFrom = offset }
+
+// DenseFrom returns the offset from which a gap means missing records. Below it, compaction explains a gap, or the log
+// start hides it from every consumer.
 func (l *Log) DenseFrom() int64 {
 	if l.Sparse && l.compactedBelow == 0 {
 		return math.MaxInt64 // nothing shows how far the cleaner came
 	}
-	return max(l.compactedBelow, l.LogStartOffset)
+	return max(l.compactedBelow, l.denseFrom, l.LogStartOffset)
 }
 
 // IsUnexplainedGap reports whether an anomaly is a gap that reaches above DenseFrom.

@@ -84,6 +84,7 @@ type Log struct {
 
 	dense          bool    // no gap and no compacted batch was found
 	compactedBelow int64   // see SetCompactedBelow
+	denseFrom      int64   // see SetDenseFrom
 	segmentTimes   []int64 // largest timestamp of each segment in ms, or -1
 	doubts         []Doubt
 	stepBack       uint64           // the furthest that any block starts below the end of the earlier blocks, in offsets
@@ -188,6 +189,7 @@ func (l *Log) readPlanned(ctx context.Context) error {
 		return err
 	}
 	l.findLogStart()
+	l.forgetDeletedTransactions()
 	return nil
 }
 

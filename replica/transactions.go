@@ -21,6 +21,18 @@ func (l *Log) FirstUnstableOffset() int64 {
 	return max(l.Txns.Open[0].First, l.LogStartOffset)
 }
 
+// forgetDeletedTransactions removes those open transactions of which only emptied batches below the log start remain. The
+// cleaner empties none that is open, and Kafka never reads a batch below the log start again.
+func (l *Log) forgetDeletedTransactions() {
+	if l.Txns == nil {
+		return
+	}
+	l.Txns.Open = slices.DeleteFunc(l.Txns.Open, func(t Transaction) bool {
+		isEmptied := t.Batches > 0 && t.Records == 0
+		return isEmptied && !t.FromSnapshot && t.Last < l.LogStartOffset
+	})
+}
+
 // LastStableOffset returns the offset at which a read_committed consumer stops. That is the first unstable offset
 // or the high watermark, whichever is lower (UnifiedLog.fetchLastStableOffsetMetadata). A finished transaction
 // stays unstable until the high watermark passes its marker (ProducerStateManager.unreplicatedTxns).

@@ -8,27 +8,28 @@ import (
 
 type exportedLine struct {
 	subject
-	Broker     brokerID         `json:"broker"`
-	State      string           `json:"state"`
-	Dir        string           `json:"dir"`
-	Why        string           `json:"why"`
-	Output     *string          `json:"output"`
-	From       *int64           `json:"from"`
-	To         *int64           `json:"to"`
-	Records    int64            `json:"records"`
-	Redacted   bool             `json:"redacted,omitempty"`
-	Control    int64            `json:"controlRecords"`
-	States     map[string]int64 `json:"transactionStates"`
-	Filtered   int64            `json:"recordsFiltered"`
-	Skipped    int64            `json:"stretchesSkipped"`
-	SkippedOf  int64            `json:"offsetsSkipped"`
-	Missing    int64            `json:"stretchesMissing"`
-	MissingOf  int64            `json:"offsetsMissing"`
-	Undecided  int64            `json:"recordsUndecided"`
-	Overlaps   int64            `json:"recordsOverlapping"`
-	Tail       int64            `json:"bytesInTornTail"`
-	BelowStart bool             `json:"belowLogStart"`
-	Against    *againstLine     `json:"against,omitempty"`
+	Broker       brokerID         `json:"broker"`
+	State        string           `json:"state"`
+	Dir          string           `json:"dir"`
+	Why          string           `json:"why"`
+	Output       *string          `json:"output"`
+	From         *int64           `json:"from"`
+	To           *int64           `json:"to"`
+	Records      int64            `json:"records"`
+	Redacted     bool             `json:"redacted,omitempty"`
+	Control      int64            `json:"controlRecords"`
+	States       map[string]int64 `json:"transactionStates"`
+	Filtered     int64            `json:"recordsFiltered"`
+	Skipped      int64            `json:"stretchesSkipped"`
+	SkippedOf    int64            `json:"offsetsSkipped"`
+	Missing      int64            `json:"stretchesMissing"`
+	MissingOf    int64            `json:"offsetsMissing"`
+	Undecided    int64            `json:"recordsUndecided"`
+	Overlaps     int64            `json:"recordsOverlapping"`
+	Tail         int64            `json:"bytesInTornTail"`
+	BelowStart   bool             `json:"belowLogStart"`
+	MayBeDeleted int64            `json:"mayBeDeletedBelow,omitempty"`
+	Against      *againstLine     `json:"against,omitempty"`
 }
 
 type againstLine struct {
@@ -74,6 +75,7 @@ func (j *JSON) Exported(p *ExportedPartition) {
 	l := exportedLine{subject: jsonline.About("exported", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), State: string(p.State), Dir: p.Dir, Why: p.Why,
 		Output: text(p.File), Records: p.Records, Redacted: p.Redacted, Control: p.Control, States: p.States, Filtered: p.Filtered, Skipped: p.SkippedN, SkippedOf: p.SkippedOf, Tail: p.Tail, BelowStart: p.BelowStart,
 		Missing: p.MissingN, MissingOf: p.MissingOf, Undecided: p.Undecided.Records, Overlaps: p.Overlaps.Records}
+	l.MayBeDeleted = p.MayBeDeleted.To
 	if l.States == nil {
 		l.States = map[string]int64{}
 	}

@@ -41,6 +41,7 @@ func (j *JSON) Record(f *DumpFile, r *DumpRecord, values ValueFormat, brokers []
 // isOrdinaryRecord reports whether a record has only the fields of a recordjson.Line, and its line fits in a buffer.
 func isOrdinaryRecord(r *DumpRecord) bool {
 	isOwn := r.Decoded != nil || r.Why != "" || r.Secret
+	isOwn = isOwn || r.Visibility.MayBeBelowLogStart
 	isIntact := r.Legacy == nil && r.Frame.Damage == nil
 	return !isOwn && isIntact && max(r.Len, int64(len(r.Key)+len(r.Value))) < longValue
 }

@@ -52,7 +52,9 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		src.At.TopicID, out.TopicID = "", ""
 	}
 	out.Broker, out.State, out.Dir, out.Why = c.Broker, c.State, c.Dir, why
-	out.From, out.To, out.LogEnd = c.Log.LogStartOffset, c.Log.LogEndOffset, c.Log.LogEndOffset
+	extent := p.ExtentOf(c)
+	start := max(c.Log.LogStartOffset, extent.HiddenBelow())
+	out.From, out.To, out.LogEnd = start, c.Log.LogEndOffset, c.Log.LogEndOffset
 	offsets := &o.Offsets
 	if !offsets.Given && !o.BelowStart {
 		out.BelowStart = p.EarlierOf(c, out.From).From < out.From
@@ -64,12 +66,12 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		}
 	}
 	if o.BelowStart {
-		if out.To = min(out.To, p.StartOf(c)); !offsets.Given {
+		if out.To = min(out.To, deletedBelow(p, c)); !offsets.Given {
 			out.From = 0
 		}
 	}
 	if o.Committed {
-		out.From = max(out.From, c.Log.LogStartOffset)
+		out.From = max(out.From, start)
 		if stable, cut := c.Log.LastStableOffset(); stable < out.To {
 			out.To = stable
 			out.StoppedAt = fmt.Sprintf("at the last stable offset, %d, where a transaction is open; the log ends at %d", stable, out.LogEnd)
@@ -79,6 +81,10 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		}
 	}
 	out.To = max(out.To, out.From)
+	if below := extent.InDoubtBelow(); below > max(start, out.From) {
+		out.MayBeDeleted = replica.Span{From: max(start, out.From), To: below}
+		out.IsDeletionProved = extent.Latest.IsProved()
+	}
 	for _, an := range c.Log.Anomalies.Kept {
 		if an.Kind == replica.TornTail && an.Segment == len(c.Log.Segments)-1 && !o.BelowStart {
 			out.Tail += an.Length

@@ -97,7 +97,15 @@ func (x *Exporter) describeEarlier(p *incident.Partition, c *incident.Copy, earl
 
 // hasRemovedRecords reports whether any directory has records below its log start offset.
 func hasRemovedRecords(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Directories(), func(c *incident.Copy) bool { return p.EarlierOf(c, c.Log.LogStartOffset).From < c.Log.LogStartOffset })
+	return slices.ContainsFunc(p.Directories(), func(c *incident.Copy) bool {
+		start := max(c.Log.LogStartOffset, deletedBelow(p, c))
+		return p.EarlierOf(c, start).From < start
+	})
+}
+
+// deletedBelow returns the start of a copy's entire log, with a deletion that may not be checkpointed yet.
+func deletedBelow(p *incident.Partition, c *incident.Copy) int64 {
+	return max(p.StartOf(c), p.ExtentOf(c).InDoubtBelow())
 }
 
 // firstOffset is the base offset of a copy's first segment.
@@ -121,7 +129,7 @@ func removalOf(p *incident.Partition, c *incident.Copy, out *report.ExportedPart
 		return p.Removal
 	case sharesOnlyName(p, c):
 		return incident.RemovedAsStray
-	case c.State == replica.Live && out.From < p.StartOf(c):
+	case c.State == replica.Live && out.From < max(p.StartOf(c), p.ExtentOf(c).HiddenBelow()):
 		return incident.RemovedByRetention
 	}
 	return ""

@@ -76,6 +76,9 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 		if d.Kind == diff.Compaction && !opt.All {
 			continue
 		}
+		if d.Kind == diff.MissingRange && d.To <= p.DeletedOnBoth(a, b) {
+			continue
+		}
 		superseded := d.Kind == diff.SameEpochConflict && p.CompactedAt(d.To-1) && diff.Superseded(a.Content(), b.Content(), d.From, d.To)
 		p.Divergences = append(p.Divergences, model.Divergence{Divergence: d, A: a, B: b, Ruled: leader == a, Key: missingKey(&d, a, b), Superseded: superseded})
 	}

@@ -126,7 +126,8 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
-		list, err := diff.MissingWith(leader.Content(), h.Content(), sharedLogStart(leader, h), p.DiffOptions())
+		from := max(leader.Log.LogStartOffset, p.DeletedOnBoth(leader, h))
+		list, err := diff.MissingWith(leader.Content(), h.Content(), from, p.DiffOptions())
 		if err != nil {
 			return nil, nil, err
 		}

@@ -25,21 +25,6 @@ func recordedStart(c *model.Copy) int64 {
 	return min(l.Loaded[0].StartOffset, l.LogStartOffset)
 }
 
-// sharedLogStart returns the offset from which a holder's records are missing if the leader lacks them. Records were deleted
-// seconds before the copy, and a follower began again after them and then took over. Both leader-epoch-checkpoint files show
-// that deletion already: they begin at one offset, which lies inside an epoch of the holder's batches.
-func sharedLogStart(leader, holder *model.Copy) int64 {
-	start := leader.Log.LogStartOffset
-	if len(leader.Log.Checkpoint) == 0 || len(holder.Log.Checkpoint) == 0 {
-		return start
-	}
-	first := holder.Log.Checkpoint[0]
-	if first.StartOffset == leader.Log.Checkpoint[0].StartOffset && holder.Log.Lineage.At(first.StartOffset-1) == first.Epoch {
-		return max(start, first.StartOffset)
-	}
-	return start
-}
-
 // startOnBroker returns where a log begins for its broker. The inputs may have only the newest segments.
 func startOnBroker(p *model.Partition, c *model.Copy) int64 {
 	// Retention can remove segments of a running broker after its checkpoint was copied.

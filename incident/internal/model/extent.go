@@ -28,13 +28,32 @@ func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
 	if x.HasRemotePart() && line <= x.End {
 		x.Loaded = x.Remote.Offset
 	}
-	x.Latest, x.Effect = p.latestDeletion(c, &x)
+	assumed := x
+	if x.IsLineWrong() && !x.HasRemotePart() {
+		assumed.Loaded = x.Local
+		assumed.IsLineLost = true
+	}
+	x.Latest, x.Effect = p.latestDeletion(c, &assumed)
 	return x
 }
 
 // LatestLogStart returns the local log start that a copy's broker may have had in memory.
 func (p *Partition) LatestLogStart(c *Copy) int64 {
 	return max(c.Log.LogStartOffset, p.ExtentOf(c).DeletedBelow())
+}
+
+// DeletedOnBoth returns the offset below which two copies need not agree, because both show a deletion that their log starts
+// lack. A follower may have begun again after the deleted records. It is 0 if lost epoch files would look the same.
+func (p *Partition) DeletedOnBoth(a, b *Copy) int64 {
+	x := p.ExtentOf(a)
+	y := p.ExtentOf(b)
+	hasHappened := func(x extent.Extent) bool {
+		return x.Latest.IsProved() || (x.Latest.IsPossible() && x.Effect == extent.Readable)
+	}
+	if !hasHappened(x) && !hasHappened(y) {
+		return 0
+	}
+	return min(x.DeletedBelow(), y.DeletedBelow())
 }
 
 func localStart(c *Copy) int64 {

@@ -39,16 +39,21 @@ func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, ext
 	if !c.State.Served() {
 		return extent.Claim{}, extent.Readable
 	}
-	if len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset <= max(x.Loaded, firstEpochOffset(c, x)) {
+	if len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset <= x.Loaded {
 		return extent.Claim{}, extent.Readable
 	}
 	var claim extent.Claim
 	if first, ok := firstEntry(c); ok {
 		e := lateEntry{Entry: first, p: p, c: c, x: x, others: p.witnesses(c)}
+		if first.StartOffset <= firstEpochOffset(c, x) && !e.isShared() {
+			return extent.Claim{}, extent.Readable
+		}
 		claim.Offset = first.StartOffset
 		claim.Strength, claim.Why = e.judge()
 	} else if x.IsLineLost {
 		claim = p.deletionOnOthers(c, x)
+	} else if x.HasRemotePart() && x.Local == x.End {
+		claim = p.deletionBeforeFetch(c, x)
 	}
 	switch {
 	case !claim.IsPossible() || isLineCurrent(c, x):
@@ -82,6 +87,21 @@ func (p *Partition) deletionOnOthers(c *Copy, x *extent.Extent) (claim extent.Cl
 		}
 	}
 	return claim
+}
+
+// deletionBeforeFetch returns the deletion of a tiered follower that has just begun again at its leader's log start. That
+// empties leader-epoch-checkpoint (UnifiedLog.truncateFullyAndStartAt).
+func (p *Partition) deletionBeforeFetch(c *Copy, x *extent.Extent) extent.Claim {
+	for _, other := range p.witnesses(c) {
+		first, ok := firstEntry(other)
+		if !ok || first.StartOffset != x.Local || !isLineLagging(c) {
+			continue
+		}
+		if theirs := p.ExtentOf(other); theirs.Latest.IsPossible() || theirs.Line.Offset == x.Local {
+			return extent.Claim{Offset: x.Local, Strength: extent.Possible, Why: "the log of " + other.Broker.Label() + " starts there"}
+		}
+	}
+	return extent.Claim{}
 }
 
 func (e *lateEntry) judge() (extent.Strength, string) {
@@ -287,7 +307,7 @@ func isLineCurrent(c *Copy, x *extent.Extent) bool {
 }
 
 // isLineLagging reports whether file times show that a running broker wrote leader-epoch-checkpoint, and has not written
-// its log starts since.
+// its log starts since. Archives round those times, so they may be equal.
 func isLineLagging(c *Copy) bool {
 	dir := c.Log.Partition.LogDir
 	starts := c.timeOfCheckpoint(dir.LogStarts)
@@ -296,7 +316,7 @@ func isLineLagging(c *Copy) bool {
 	}
 	epochs := c.timeOf(c.Log.Partition.EpochsFile)
 	ranUntil := c.timeOfCheckpoint(dir.HighWatermarks).Add(CheckpointInterval)
-	return epochs.After(starts) && !epochs.After(ranUntil)
+	return !epochs.Before(starts) && !epochs.After(ranUntil)
 }
 
 // timeOf returns when a file of the copy's broker was written, or the zero time.

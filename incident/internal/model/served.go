@@ -5,9 +5,16 @@ import "kafsck/internal/logs/visibility"
 // Served returns the logs from which the partition's consumers read.
 func (p *Partition) Served() visibility.Served {
 	s := visibility.Served{Replicas: Logs(p.ReadableLive())}
+	deciding := p.ReadableLive()
 	if leader := p.Ruling.LeaderCopy; p.Ruling.Judged && leader.Readable() {
 		s.Leader = leader.Log
 		s.LeaderMayGrow = leader.End != EndFinal
+		deciding = []*Copy{leader}
+	}
+	for _, c := range deciding {
+		x := p.ExtentOf(c)
+		s.HiddenBelow = max(s.HiddenBelow, x.HiddenBelow())
+		s.InDoubtBelow = max(s.InDoubtBelow, x.InDoubtBelow())
 	}
 	return s
 }

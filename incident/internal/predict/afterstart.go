@@ -142,12 +142,13 @@ func belowWatermark(inc *model.Inputs, p *model.Partition, me *model.Copy, ps *m
 
 // intactOver reports whether a copy has no damage in a range of offsets, and no gap unless the topic is compacted.
 func intactOver(p *model.Partition, c *model.Copy, s replica.Span) (bool, error) {
+	extent := p.ExtentOf(c)
 	next := s.From
 	for b, err := range c.Blocks(s.From, s.To) {
 		switch {
 		case err != nil:
 			return false, err
-		case !b.Whole(), b.Base > next && !p.Compacted() && (!c.Log.Sparse || b.Base > c.Log.DenseFrom()):
+		case !b.Whole(), b.Base > next && !extent.CleanerExplains(b.Base):
 			return false, nil
 		}
 		next = max(next, b.Next())

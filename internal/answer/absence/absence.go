@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/extent"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -71,6 +72,7 @@ type Copy struct {
 	Decodes bool
 
 	own           *incident.Copy
+	extent        extent.Extent
 	deletions     []incident.Deletion
 	losses        []incident.Loss
 	awaitingStart []incident.Loss // only the files that the cleaner's output replaces have these
@@ -81,7 +83,7 @@ type Copy struct {
 
 // Copy prepares the answers for a readable copy.
 func (s *Subject) Copy(c *incident.Copy) *Copy {
-	x := &Copy{Subject: s, Log: c.Log, own: c, deletions: s.Deletions(), cleanedTo: -1}
+	x := &Copy{Subject: s, Log: c.Log, own: c, extent: s.ExtentOf(c), deletions: s.Deletions(), cleanedTo: -1}
 	x.losses = lists.Filter(s.AllLosses(), func(l incident.Loss) bool { return verdict.LossClass(s.Partition, &l) >= verdict.MaybeLost })
 	x.awaitingStart = lists.Filter(s.AllLosses(), func(l incident.Loss) bool { return c == s.Ruling.LeaderCopy && s.Pending(&l) })
 	x.LogStart = x.findLogStart()
@@ -122,7 +124,7 @@ func (x *Copy) findLogStart() int64 {
 	}
 	served := x.Served()
 	start := served.LogStart(x.Log)
-	if x.mayBeTiered() {
+	if x.mayBeginElsewhere() {
 		if _, known := x.Log.Partition.LogDir.LogStarts.Line(x.Log.Partition); !known && len(x.Log.Checkpoint) > 0 {
 			return min(start, x.Log.Checkpoint[0].StartOffset)
 		}
@@ -134,11 +136,11 @@ func (x *Copy) findLogStart() int64 {
 	return max(start, x.Log.LogStartOffset)
 }
 
-// mayBeTiered uses the epoch file if the metadata are missing. It keeps the epochs of remote segments, but not those of
-// deleted ones.
-func (x *Copy) mayBeTiered() bool {
-	keepsEarlierEpochs := len(x.Log.Checkpoint) > 0 && len(x.Log.Segments) > 0 && x.Log.Checkpoint[0].StartOffset < x.Log.Segments[0].BaseOffset
-	return x.Tiered() || (x.Metadata.Topic == nil && keepsEarlierEpochs)
+// mayBeginElsewhere reports whether earlier segments may be in remote storage, or may not have been copied. The epoch file
+// keeps the epochs of those, but not of deleted ones.
+func (x *Copy) mayBeginElsewhere() bool {
+	keepsEarlierEpochs := len(x.Log.Checkpoint) > 0 && x.Log.Checkpoint[0].StartOffset < x.extent.Local
+	return x.extent.Remote.IsProved() || (x.Metadata.Topic == nil && keepsEarlierEpochs)
 }
 
 // bounds returns the offsets that a loss may include.
@@ -232,8 +234,7 @@ func (x *Copy) lacksValueAt(offset int64) bool {
 func (x *Copy) IsAlone() bool { return len(x.Copies) == 1 && x.Metadata.Topic == nil }
 
 func (x *Copy) beforeFirstSegment(offset int64) Cause {
-	_, hasLine := x.Log.Partition.LogDir.LogStarts.Line(x.Log.Partition)
-	if x.Tiered() || (x.mayBeTiered() && hasLine) {
+	if x.extent.Remote.IsProved() || (x.mayBeginElsewhere() && x.extent.Line.IsProved()) {
 		return Cause{Reason: Remote}
 	}
 	return x.inOtherCopyOr(offset, Cause{Reason: Unknown, Doubt: MaybeRemote})
@@ -312,7 +313,7 @@ func (x *Copy) deletionAt(offset int64) *incident.Deletion {
 
 // wasCompacted reports whether the topic is compacted, or was so at some time.
 func (x *Copy) wasCompacted() bool {
-	return x.CompactedAt(0) || x.Log.Sparse || x.CompactedSince() != nil
+	return x.extent.Cleaned.IsPossible() || x.CompactedSince() != nil
 }
 
 // CompactedSince returns the first change of the metadata that made the topic compacted, or nil.

@@ -56,6 +56,7 @@ type Record struct {
 	Brokers       []BrokerID          `json:"brokers,omitempty"`
 	Transaction   string              `json:"transactionState,omitempty"`
 	BelowLogStart bool                `json:"belowLogStart,omitempty"`
+	MayBeBelow    bool                `json:"mayBeBelowLogStart,omitempty"`
 	NotOnLeader   bool                `json:"notOnLeader,omitempty"`
 	CRCOk         *bool               `json:"crcOk,omitempty"` // present only if false
 	ControlType   string              `json:"controlType,omitempty"`
@@ -108,6 +109,7 @@ func RecordOf(at Place, r *dumprecord.Record, redact bool, stored func(*[]byte) 
 	l.Timestamp, _ = Timestamp(r.Timestamp)
 	l.Transaction = string(r.Visibility.Transaction)
 	l.BelowLogStart = r.Visibility.BelowLogStart
+	l.MayBeBelow = r.Visibility.MayBeBelowLogStart
 	l.NotOnLeader = r.Visibility.NotOnLeader
 	if !redact {
 		l.KeySchema = r.Schema.Key

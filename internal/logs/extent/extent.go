@@ -67,13 +67,32 @@ const (
 // HasRemotePart reports whether the log may start below its first local segment.
 func (x Extent) HasRemotePart() bool { return x.Remote.IsPossible() && x.Remote.Offset < x.Local }
 
-// DeletedBelow returns the offset below which a deletion excuses a finding. If the line is lost, that takes a proof: no
-// repair keeps an unproved log start, so the broker will serve those records and needs their epochs.
+// IsLineWrong reports whether the copy has a line that cannot be its log start. Latest then says what the other files show.
+func (x Extent) IsLineWrong() bool { return !x.Line.IsProved() && x.Line.Offset != 0 }
+
+// DeletedBelow returns the offset below which a deletion excuses a finding. If the line is lost or wrong, that takes a
+// proof: no repair keeps an unproved log start, so the broker will serve those records and needs their epochs.
 func (x Extent) DeletedBelow() int64 {
-	if x.Latest.IsProved() || (x.Latest.IsPossible() && !x.IsLineLost) {
+	if x.Latest.IsProved() || (x.Latest.IsPossible() && !x.IsLineLost && !x.IsLineWrong()) {
 		return max(x.Loaded, min(x.Latest.Offset, x.End))
 	}
 	return x.Loaded
+}
+
+// HiddenBelow returns the offset below which Latest keeps records from consumers, or 0.
+func (x Extent) HiddenBelow() int64 {
+	if x.Effect != Hidden {
+		return 0
+	}
+	return x.InDoubtBelow()
+}
+
+// InDoubtBelow returns the offset below which Latest may keep records from consumers, or 0.
+func (x Extent) InDoubtBelow() int64 {
+	if x.Effect == Readable {
+		return 0
+	}
+	return min(x.Latest.Offset, x.End)
 }
 
 // ResumesAt returns the offset of the next record after a start. A deletion does not flush the log, so a power cut can
@@ -89,3 +108,7 @@ func (x Extent) ResumesAt() int64 {
 func (x Extent) CleanerExplains(to int64) bool {
 	return x.Cleaned.IsPossible() && to <= x.Cleaned.Offset
 }
+
+// DenseFrom returns the offset from which a gap means missing records. Below it, the cleaner explains a gap, or a deletion
+// hides it from every consumer.
+func (x Extent) DenseFrom() int64 { return max(x.Cleaned.Offset, x.DeletedBelow()) }

@@ -12,7 +12,9 @@ type Facts struct {
 	// Transaction is "" if it was not looked up.
 	Transaction   TransactionState
 	BelowLogStart bool
-	NotOnLeader   bool
+	// MayBeBelowLogStart is set if a deletion is not proved, or the next start undoes it.
+	MayBeBelowLogStart bool
+	NotOnLeader        bool
 }
 
 // Marks returns the facts in words. It is empty if nothing is known to hide the record from consumers.
@@ -27,6 +29,9 @@ func (f Facts) Marks() (marks []string) {
 	}
 	if f.BelowLogStart {
 		marks = append(marks, "below the log start")
+	}
+	if f.MayBeBelowLogStart {
+		marks = append(marks, "may be below the log start")
 	}
 	if f.NotOnLeader {
 		marks = append(marks, "not on the leader")
@@ -60,6 +65,7 @@ func (l *Lookup) Of(ctx context.Context, r *records.Record) (Facts, error) {
 	}
 	f := WithoutLog(r)
 	f.BelowLogStart, f.NotOnLeader = l.placement.Of(record)
+	f.MayBeBelowLogStart = !f.BelowLogStart && r.Offset < l.placement.inDoubtBelow
 	if f.Transaction == None {
 		return f, nil
 	}

@@ -24,6 +24,8 @@ type Served struct {
 	LeaderMayGrow bool
 	// Replicas are all current replicas among the inputs.
 	Replicas []*replica.Log
+	// HiddenBelow and InDoubtBelow describe a deletion that is not checkpointed yet, as those of extent.Extent do.
+	HiddenBelow, InDoubtBelow int64
 }
 
 // Record identifies a record across the copies of a partition.
@@ -38,6 +40,7 @@ type Placement struct {
 	leader        *replica.Log // nil if there is none to compare with
 	leaderMayGrow bool
 	logStart      int64
+	inDoubtBelow  int64
 
 	// window has the leader's blocks with the offsets [from, to).
 	window   []replica.Block
@@ -50,7 +53,7 @@ type Placement struct {
 
 // NewPlacement begins the comparisons for a copy.
 func NewPlacement(log *replica.Log, served Served) *Placement {
-	p := &Placement{leaderMayGrow: served.LeaderMayGrow, logStart: served.LogStart(log)}
+	p := &Placement{leaderMayGrow: served.LeaderMayGrow, logStart: served.LogStart(log), inDoubtBelow: served.InDoubtBelow}
 	if served.Leader != log {
 		p.leader = served.Leader
 	}
@@ -59,8 +62,9 @@ func NewPlacement(log *replica.Log, served Served) *Placement {
 
 // LogStart returns the first offset that consumers can fetch. It is that of log if no replica is among the inputs.
 func (s Served) LogStart(log *replica.Log) (start int64) {
+	start = s.HiddenBelow
 	if s.Leader != nil || len(s.Replicas) == 0 {
-		return logStartOf(cmp.Or(s.Leader, log))
+		return max(start, logStartOf(cmp.Or(s.Leader, log)))
 	}
 	for _, l := range s.Replicas { // A follower learns the log start from its leader, so the highest one is the newest.
 		start = max(start, logStartOf(l))
@@ -87,6 +91,9 @@ func ServedFrom(dir *logdir.Partition) int64 {
 		return math.MaxInt64
 	}
 	start, _ := dir.LogDir.LogStarts.Line(dir)
+	if f := dir.Epochs; f != nil && len(f.Entries) > 0 { // a deletion cuts this file first
+		start = max(start, f.Entries[0].StartOffset)
+	}
 	return max(start, dir.Segments[first].BaseOffset)
 }
 
@@ -102,8 +109,9 @@ func (p *Placement) Of(r Record) (belowLogStart, notOnLeader bool) {
 func (p *Placement) leaderLacks(r Record) bool {
 	l := p.leader
 	switch epoch := l.Lineage.At(r.Offset); {
-	case r.Offset < l.LogStartOffset: // It may be in the remote tier.
-		return false
+	case r.Offset < l.LogStartOffset: // It may be in the remote tier, of which only the epochs are known.
+		own := l.Loaded.EpochFor(r.Offset)
+		return min(own, r.Epoch) >= 0 && own != r.Epoch
 	case r.Offset >= l.LogEndOffset:
 		return !p.leaderMayGrow || (r.Epoch >= 0 && r.Epoch < l.LatestEpoch())
 	case min(epoch, r.Epoch) >= 0 && epoch != r.Epoch:

@@ -43,6 +43,10 @@ type ExportedPartition struct {
 	Filtered int64            // records that a filter left out
 	// BelowStart is set if From is the log start offset and a batch below it was not examined.
 	BelowStart bool
+	// MayBeDeleted are the offsets of a deletion that the log start does not include. They are exported, because a start after
+	// a crash makes them readable again.
+	MayBeDeleted     replica.Span
+	IsDeletionProved bool
 	// Earlier, if not "", is the directory whose removed segments supplied the offsets below EarlierTo.
 	Earlier   string
 	EarlierTo int64
@@ -369,6 +373,10 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 	}
 	if p.BelowStart {
 		row("below", "offsets below the log start offset %d are not exported; \"--offsets 0..\" includes those that are still on disk", p.From)
+	}
+	if s := p.MayBeDeleted; s.From < s.To {
+		row("deleted", "%s %s, but log-start-offset-checkpoint does not show that. Consumers get those records again if the broker has crashed, "+
+			"so they are not left out", words.Offsets(s.From, s.To), words.If(p.IsDeletionProved, "had been deleted", "may have been deleted"))
 	}
 	if p.StoppedAt != "" {
 		row("ends", "%s", p.StoppedAt)
