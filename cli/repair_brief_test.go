@@ -17,9 +17,8 @@ func TestSmallRepairHasSmallAnswer(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, out, errs := kafsck("repair", "--yes", filepath.Join(dir, path))
-		_, answer, _ := strings.Cut(out, "\nREPAIRED  ")
-		isComplete := strings.Contains(answer, "kafsck repair undo") && strings.Contains(answer, check)
-		if code != 0 || !isComplete || strings.Count(answer, "\n") >= 14 {
+		isComplete := strings.HasPrefix(out, "REPAIRED ") && strings.Contains(out, "\nUndo: kafsck repair undo") && strings.Contains(out, check)
+		if code != 0 || !isComplete || strings.Count(out, "\n") >= 14 {
 			t.Errorf("exit code %d:\n%s%s", code, out, errs)
 		}
 	}

@@ -49,7 +49,7 @@ or archive of those. No cluster is needed. Only recover, repair and prestart cha
 
   Repair a damaged checkpoint, or recover a cluster over ssh:
   kafsck repair disks/broker-2/orders-0/leader-epoch-checkpoint --yes
-      REPAIRED  1 action carried out in place and verified against the plan
+      REPAIRED disks/broker-2/orders-0/leader-epoch-checkpoint; no record is lost
   kafsck recover incident-1 --nodes nodes.txt
       Collected evidence from kafka-1, kafka-2 and kafka-3.`,
 		Version:       thisBuild().String(),

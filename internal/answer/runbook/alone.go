@@ -127,7 +127,7 @@ func (r *runbook) rejoin() {
 	when := words.If(r.Case.Seen.WithoutMetadata, "If there are other brokers", "Before the start")
 	s := r.add(steps.Inspect, "check that the other brokers serve", nil, "%s, check that %s.", when, othersServe)
 	s.Command = unavailablePartitions
-	s.Instead = []steps.Alternative{{Text: "Otherwise the start may truncate the last copy of records. Keep the broker stopped, put bundles of all nodes into a folder, and run:", Command: OnPaths(newCopies)("")}}
+	s.Instead = []steps.Alternative{{Text: "Otherwise a start may truncate the last copy. Run this on bundles of all nodes:", Command: OnPaths(newCopies)("")}}
 	r.addStart(r.toStart, "Start %s only if that check allows it, and %s.", narrate.Brokers(r.toStart), inSync)
 }
 

@@ -38,8 +38,8 @@ func (w *dirPlanner) rewriteEpochs() {
 		refuse(list, "ZooKeeper's data is older than the logs, so the broker would drop the later epochs again; correct that first (zookeeper-older)")
 		return
 	}
-	a := plan.Action{Kind: plan.RewriteEpochs, Warning: w.epochs.Warning, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
-	w.add(a, list, describeEpochs(w.lineage), describeSources(w.epochs), describeUndetermined(w.epochs))
+	a := plan.Action{Kind: plan.RewriteEpochs, Warning: w.epochs.Warning, Caution: describeUndetermined(w.epochs), Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
+	w.add(a, list, describeEpochs(w.lineage), describeSources(w.epochs), a.Caution)
 	w.dismissStaleMetadata()
 }
 
@@ -74,8 +74,8 @@ func (w *dirPlanner) writeAbsentEpochs(isRepaired bool) {
 			w.reportAbsentEpochs()
 			return
 		}
-		a := plan.Action{Kind: plan.RewriteEpochs, Warning: w.epochs.Warning, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
-		w.add(a, nil, describeEpochs(w.lineage), "leader-epoch-checkpoint is absent", describeSources(w.epochs), describeUndetermined(w.epochs))
+		a := plan.Action{Kind: plan.RewriteEpochs, Warning: w.epochs.Warning, Caution: describeUndetermined(w.epochs), Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
+		w.add(a, nil, describeEpochs(w.lineage), "leader-epoch-checkpoint is absent", describeSources(w.epochs), a.Caution)
 	}
 }
 
@@ -143,7 +143,7 @@ func describeUndetermined(p *epochfile.EpochPlan) string {
 	if len(ranges) == 0 {
 		return ""
 	}
-	return "it may be incomplete: no batch is left at " + words.Few(ranges, 4) + ", so the epochs there are unknown without another replica's checkpoint; kafsck repair plan on all brokers uses those"
+	return "the new file may be incomplete: no batch is left at " + words.Few(ranges, 4) + ", so the epochs there are unknown without another replica's checkpoint; kafsck repair plan on all brokers uses those"
 }
 
 // formatEpochs lists epochs with their start offsets, leaving out the middle of a long list.

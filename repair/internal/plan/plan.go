@@ -165,6 +165,8 @@ type Action struct {
 	Why  string `json:"why"`
 	// Warning says why its result may not be installed on a broker.
 	Warning string `json:"warning,omitempty"`
+	// Caution repeats the part of Why that a text without reasons has to show too.
+	Caution string `json:"caution,omitempty"`
 	// Loses are the offsets that it drops. Their bytes are kept in the backup, or with --out in lost+found.
 	Loses []PlanLoss `json:"loses"`
 	// Transactions are those whose outcome it changes.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -29,6 +30,8 @@ type Applied struct {
 	Remaining *steps.List
 	// Brief leaves out the files and bytes, and only names the steps that the next command prints again.
 	Brief bool
+	// Unshown is the plan, if the command has applied it without printing it.
+	Unshown *RepairPlan
 }
 
 // maxApplied is how many partitions and ranges of dropped bytes are printed.
@@ -102,6 +105,9 @@ func logRange(start, end int64) string {
 
 func (t *Applied) verdict() []string {
 	d := t.Done
+	if t.Unshown != nil {
+		return t.Unshown.result(words.If(d.Complete() && d.Plan.Findings() == 0, "REPAIRED", "REPAIRED IN PART"))
+	}
 	head := words.Quantity(len(d.Carried), "action") + " carried out"
 	switch {
 	case !d.Complete():
@@ -148,22 +154,28 @@ const maxCautions = 8
 // cautions lists the consequences that the result itself no longer shows: dropped committed offsets, and
 // transactions with a changed outcome.
 func (t *Applied) cautions() []string {
+	carried := map[string]bool{}
+	for _, id := range t.Done.Carried {
+		carried[id] = true
+	}
+	return cautionsOf(t.Done.Plan, lists.Filter(t.Done.Plan.Actions, func(a repair.Action) bool { return carried[a.ID] }), "repair.json")
+}
+
+// cautionsOf is cautions for some actions of a plan. rest says where to find those that do not fit.
+func cautionsOf(p *repair.Plan, actions []repair.Action, rest string) []string {
 	var said words.Phrases
-	for _, a := range t.Done.Plan.Actions {
-		if !slices.Contains(t.Done.Carried, a.ID) {
-			continue
-		}
-		if a.Committed != nil && (t.Done.Plan.AfterCrash == nil || len(a.Loses) > 0) {
+	for _, a := range actions {
+		if a.Committed != nil && (p.AfterCrash == nil || len(a.Loses) > 0) {
 			said.Addf("%s: %s (%s)", a.Partition, a.Committed.Said(), a.ID)
 		}
-		if dropped := droppedOffsets(t.Done.Plan, &a); len(dropped) > 0 && a.Committed == nil {
+		if dropped := droppedOffsets(p, &a); len(dropped) > 0 && a.Committed == nil {
 			said.Addf("%s: this replica has lost records at %s (%s)", a.Partition, words.Few(dropped, 3), a.ID)
 		}
 		for j := range a.Transactions {
 			said.Addf("%s: %s (%s)", a.Partition, a.Transactions[j].Said(), a.ID)
 		}
 	}
-	return page.LabelRows("caution", said, maxCautions, "repair.json")
+	return append(page.LabelRows("caution", said, maxCautions, rest), sideEffects(actions)...)
 }
 
 // dropped says which bytes are not in the result, and where they are now. It lists at most limit pieces.
@@ -219,7 +231,9 @@ func (t *Applied) Steps() steps.List {
 
 // next says how to revert the repair, and gives the steps.
 func (t *Applied) next() (out []string) {
-	if backups := t.Done.Backups; len(backups) > 0 { // keep the command inside a sentence, so that it is not mistaken for a step
+	if backups := t.Done.Backups; len(backups) > 0 && t.Brief {
+		out = []string{undoLine(backups[0])}
+	} else if len(backups) > 0 { // keep the command inside a sentence, so that it is not mistaken for a step
 		out = []string{"Until a broker starts, this can be reverted with " + visible.Command("kafsck", "repair", "undo", backups[0])}
 	}
 	if t.Brief {

@@ -72,13 +72,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	cost := t.cost.Weigh(p)
 	scope := t.Scope
 	paths := t.Paths
-	out := page.Lines(slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(paths), page.UnreadHeadline(scope, "plan"), t.provisional(), t.verdict(&cost), page.QuorumLines(scope)))
-	if len(p.Actions) == 0 && p.AfterCrash == nil || t.repairsHotCopy() {
-		out.Add(page.HotCopyLines(scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
-	}
-	if t.undetermined > 0 {
-		out.Wrap("UNDETERMINED ", "in "+words.Partitions(t.undetermined)+words.Plural(t.undetermined, ", ", ", such as ")+t.undeterminedWhy)
-	}
+	out := page.Lines(slices.Concat(t.inputDoubts(), t.verdict(&cost), t.laterDoubts()))
 	body, next := t.actions(), t.next()
 	detailed := paths.Full || paths.Proof
 	body = append(body, notRepaired(p, detailed)...)
@@ -86,7 +80,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	case !detailed && t.needless():
 		body = nil
 	case !detailed && p.Extends():
-		body = t.crashSummary()
+		body = append(t.crashSummary(), sideEffects(p.Actions)...)
 	case page.ShouldFold(paths, t.affected(), slices.Concat(out, body, next, make([]string, page.ScopeHeight))):
 		body = t.summary()
 	}
@@ -113,6 +107,24 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	}
 	out.Add(next...)
 	return page.Write(w, out)
+}
+
+// inputDoubts says which inputs are missing or doubtful, and may change the plan.
+func (t *RepairPlan) inputDoubts() []string {
+	return slices.Concat(page.ReleaseDoubts(t.Plan.Kafka, t.Plan.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.provisional())
+}
+
+// laterDoubts returns the warnings that follow the headline.
+func (t *RepairPlan) laterDoubts() page.Lines {
+	p := t.Plan
+	out := page.Lines(page.QuorumLines(t.Scope))
+	if (len(p.Actions) == 0 && p.AfterCrash == nil) || t.repairsHotCopy() {
+		out.Add(page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
+	}
+	if t.undetermined > 0 {
+		out.Wrap("UNDETERMINED ", "in "+words.Partitions(t.undetermined)+words.Plural(t.undetermined, ", ", ", such as ")+t.undeterminedWhy)
+	}
+	return out
 }
 
 // printInseparable writes a plan that adopts topics or replaces the metadata. Its actions are listed only on request,
@@ -213,23 +225,39 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 	if p.Extends() && len(p.Unconfirmed()) == 0 {
 		return t.crashVerdict(cost)
 	}
-	head := words.Quantity(len(p.Actions), "action")
+	out := page.Lines(page.Wrap("PLAN  ", words.Quantity(len(p.Actions), "action")+t.costClause(cost, ", ")))
+	out.Add(t.costLines(cost)...)
+	if list := p.Unconfirmed(); len(list) > 0 && t.InPlace {
+		out.Wrapf("  ", "%s %s confirmation, which --yes does not give.", actionIDs(list), words.Plural(len(list), "needs", "need"))
+	} else if len(list) > 0 && t.Paths.TakeSteps == nil {
+		out.Wrapf("  ", "%s %s confirmation: run kafsck repair apply with --confirm and an id or a kind, or set \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need"))
+	}
+	return out
+}
+
+// costClause ends a headline with what the plan does to the records.
+func (t *RepairPlan) costClause(cost *planverdict.RepairCost, separator string) (head string) {
+	p := t.Plan
 	switch {
 	case cost.Drops:
-		head += ", deleting " + droppedPhrase(cost)
+		head += separator + "deleting " + droppedPhrase(cost)
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.RestoreMetadata }):
 		head += "; the cluster metadata is restored, but its latest changes may be missing"
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
-		head += ", no complete record is lost" // the records of a partly written batch are already lost
+		head += separator + "no complete record is lost" // the records of a partly written batch are already lost
 	case len(cost.GoneAt) > 0, t.Paths.LacksPartitions, slices.ContainsFunc(p.Left, leavesRecordsMissing):
-		head += ", deleting no record; the missing records stay missing"
+		head += separator + "deleting no record; the missing records stay missing"
 	default:
-		head += ", no record is lost"
+		head += separator + "no record is lost"
 	}
 	if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && a.Kind != repair.Truncate }) {
 		head += "; a repaired log ends below its high watermark, so that replica lacks committed records"
 	}
-	out := page.Lines(page.Wrap("PLAN  ", head))
+	return head
+}
+
+// costLines names the lost records that the headline does not count.
+func (t *RepairPlan) costLines(cost *planverdict.RepairCost) (out page.Lines) {
 	if !cost.Drops {
 		out.Add(alreadyLost(cost)...)
 	}
@@ -238,11 +266,6 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 	}
 	if cost.Drops && cost.Reported.Phrase() != cost.Dropped.Phrase() {
 		out.Wrap("  ", "kafsck loss counts "+cost.Reported.Phrase()+" as lost. The plan counts only the records that it deletes itself.")
-	}
-	if list := p.Unconfirmed(); len(list) > 0 && t.InPlace {
-		out.Wrapf("  ", "%s %s confirmation, which --yes does not give.", actionIDs(list), words.Plural(len(list), "needs", "need"))
-	} else if len(list) > 0 && t.Paths.TakeSteps == nil {
-		out.Wrapf("  ", "%s %s confirmation: run kafsck repair apply with --confirm and an id or a kind, or set \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need"))
 	}
 	return out
 }

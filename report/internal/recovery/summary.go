@@ -54,6 +54,10 @@ func (t *RepairPlan) summary() (out page.Lines) {
 		out.Add("")
 		out.Add(tab.Top("", "topic", "topics")...)
 	}
+	if cautions := cautionsOf(t.Plan, t.Plan.Actions, "--full"); len(cautions) > 0 {
+		out.Add("")
+		out.Add(cautions...)
+	}
 	out.Add(notRepaired(t.Plan, false)...)
 	if len(t.Asked) > 0 {
 		example = "" // action ids and cuts are valid only for the full selection
