@@ -20,7 +20,7 @@ type LoggedIncidents struct {
 // LoggedElection is the unclean election of one broker in any number of partitions.
 type LoggedElection struct {
 	Leader          int32 // -1 unknown
-	FirstMs, LastMs int64 // -1 unknown
+	FirstMs, LastMs int64 // when it was logged, which a standby controller does later; -1 unknown
 	Partitions      int
 	// IsSameLeader is set if the partitions went back to their last leader, which had stopped uncleanly.
 	IsSameLeader bool
@@ -67,7 +67,9 @@ func (l logLine) source() string {
 // partitionElection is an election in one partition, which up to three lines report.
 type partitionElection struct {
 	LoggedElection
-	event *LoggedElection
+	event   *LoggedElection
+	epoch   int32 // -1 unknown
+	topicID string
 	// followedMs says when each broker first truncated afterwards. A much later truncation has another cause.
 	followedMs map[int32]int64
 }
@@ -147,12 +149,19 @@ func (found *LoggedIncidents) addElections(lines []logLine) map[partitionKey][]*
 			continue
 		}
 		x, isKnown := lists.Find(byPartition[l.partition], func(x *partitionElection) bool {
+			if x.epoch >= 0 && l.Epoch >= 0 { // a controller logs it again whenever it replays the metadata
+				return x.epoch == l.Epoch && x.topicID == l.TopicID
+			}
 			return (x.Leader == leader || leader < 0) && l.TimeMs-x.FirstMs <= oneEventMs
 		})
 		if !isKnown {
-			x = &partitionElection{LoggedElection: LoggedElection{Leader: leader, FirstMs: l.TimeMs, Source: l.source()}, followedMs: map[int32]int64{}}
+			x = &partitionElection{LoggedElection: LoggedElection{Leader: leader, FirstMs: l.TimeMs, Source: l.source()}, epoch: -1, followedMs: map[int32]int64{}}
 			lists.AppendAt(byPartition, l.partition, x)
 			all = append(all, x)
+		}
+		if l.Epoch >= 0 {
+			x.epoch = l.Epoch
+			x.topicID = l.TopicID
 		}
 		x.ByController = x.ByController || l.Kind == serverlog.UncleanElection
 		x.IsSameLeader = x.IsSameLeader || serverlog.ElectsLastLeader(l.Detail)

@@ -77,7 +77,7 @@ func (x *ServerLogs) truncations(b *narrate.Blocks, list []*check.LoggedTruncati
 	var causes narrate.Blocks
 	for _, e := range slices.Backward(x.Incidents.Elections) {
 		if slices.ContainsFunc(list, func(t *check.LoggedTruncation) bool { return t.Election == e }) {
-			causes.Row(2, "after", "the unclean election of %s in %s%s (%s)", leaderOf(e), words.Partitions(e.Partitions), words.Prefixed(", ", words.Period(e.FirstMs, e.LastMs)), e.Source)
+			causes.Row(2, "after", "the unclean election of %s in %s%s (%s)", leaderOf(e), words.Partitions(e.Partitions), words.Prefixed(", logged at ", words.Period(e.FirstMs, e.LastMs)), e.Source)
 		}
 	}
 	b.List(causes, x.limit(shownCauses), moreRows)
@@ -123,14 +123,14 @@ func (x *ServerLogs) otherElections(b *narrate.Blocks, below []*check.LoggedTrun
 	for _, e := range slices.Backward(x.Incidents.Elections) {
 		above := lists.Filter(x.Incidents.Truncations, func(t *check.LoggedTruncation) bool { return t.Election == e && t.Offsets == 0 })
 		isCause := slices.ContainsFunc(below, func(t *check.LoggedTruncation) bool { return t.Election == e })
-		where := words.Partitions(e.Partitions) + words.Prefixed(" at ", words.Period(e.FirstMs, e.LastMs))
+		where := words.Partitions(e.Partitions) + words.Prefixed(", logged at ", words.Period(e.FirstMs, e.LastMs))
 		switch {
 		case len(above) > 0:
 			unclean.Headline("LOST?", "%s truncated %s after the unclean election of %s in %s; the logs do not show whether those records were committed (%s)",
 				brokersOf(above...), words.Some(partitionsOf(above), 3), leaderOf(e), where, above[0].Source)
 		case isCause || !e.ByController:
 		case e.IsSameLeader:
-			again.Headline("UNDETERMINED", "%s stopped uncleanly, and was elected again in %s. If its machine stayed up, and its disks did not fail, that lost nothing. Check with `uptime`.", leaderOf(e), where)
+			again.Headline("UNDETERMINED", "the last leader was elected again after an unclean stop: %s in %s. If its machine stayed up, and its disks did not fail, that lost nothing. Check with `uptime`.", leaderOf(e), where)
 		default:
 			unclean.Headline("LOST?", "%s was elected uncleanly in %s; these logs show no truncation after that (%s)", leaderOf(e), where, e.Source)
 		}
@@ -149,6 +149,10 @@ func (x *ServerLogs) starts(b *narrate.Blocks, showsLoss bool) {
 	starts := slices.Clone(x.Starts)
 	lists.SortStableBy(starts, func(s check.FailedStart) int { return map[bool]int{true: 1}[s.Failure == nil] })
 	for _, s := range starts {
+		showsNoStart := !s.Begun && !s.Up && s.Source() == ""
+		if showsLoss && s.Loss != nil && showsNoStart {
+			continue
+		}
 		if showsLoss && s.Failure == nil && s.Quote != "" {
 			if s.Loss != nil && s.Message.Says == s.Loss.Last.Message.Says {
 				continue
