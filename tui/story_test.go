@@ -20,7 +20,7 @@ var quantities = map[string]*regexp.Regexp{
 	"story":             regexp.MustCompile(`(Brokers? [\d, and]+ went down (?:at|one after the other, from) \S+ \S+ Broker \d+ was elected uncleanly [^.]+)\.`),
 	"crash":             regexp.MustCompile(`(?:crashed|without a clean shutdown) ((?:at|one after the other, from) \S+ \S+Z)`),
 	"elections":         regexp.MustCompile(`(\d+ unclean elections in \d+ of \d+ partitions; \d+ lost [^.;]*?committed records)`),
-	"elected":           regexp.MustCompile(`(?:was elected uncleanly|Unclean election of broker \d+) in (\d+) partitions`),
+	"elected":           regexp.MustCompile(`(?:was elected uncleanly|(?:Unclean|UNCLEAN the) election of broker \d+) in (\d+) partitions`),
 	"partitions lost":   regexp.MustCompile(`(?:LOST\W+(?:at least )?[\d,]+ committed records (?:\([^)]*\) )?in|SAVED [\d,]+ lost records of) (\d+) partitions`),
 	"without a leader":  regexp.MustCompile(`(\d+) partitions (?:of topics [^.]*)?have no leader(?: at the end|, since)`),
 	"awaiting a leader": regexp.MustCompile(`(?:other partitions;|left out) (\d+) (?:partitions )?have no leader`),
@@ -34,6 +34,8 @@ func viewsOf(t *testing.T, dir string) map[string]string {
 	views["browser"], views["browser's metadata"] = tui.Story(t, dir)
 	_, views["verdict"] = run(dir)
 	_, views["history"] = run("history", dir)
+	_, full := run("history", "--full", dir)
+	views["history in full"] = quantities["elections"].FindString(strings.Join(strings.Fields(full), " "))
 	file := filepath.Join(t.TempDir(), "report.md")
 	run("report", "--out", file, dir)
 	page, err := os.ReadFile(file)
@@ -110,7 +112,7 @@ func TestEveryViewHasTheSameQuantities(t *testing.T) {
 // events. It returns the number of comparisons.
 func compareViews(t *testing.T, quantity string, pattern *regexp.Regexp, views map[string]string) (compared int) {
 	var want string
-	for _, name := range []string{"verdict", "JSON", "browser", "history", "browser's metadata", "report", "export"} {
+	for _, name := range []string{"verdict", "JSON", "browser", "history", "history in full", "browser's metadata", "report", "export"} {
 		var values []string
 		for _, m := range pattern.FindAllStringSubmatch(views[name], -1) {
 			values = append(values, m[1])

@@ -80,7 +80,7 @@ func TestMetadataScreenHasTheLineOfHistory(t *testing.T) {
 	}
 	for stage, outcome := range stages {
 		dir := fixture.Unpack(t, stage)
-		_, history := run("history", dir)
+		_, history := run("history", "--full", dir)
 		if screen := tui.Typed(t, dir, "M"); !strings.Contains(history, outcome) || !strings.Contains(screen, outcome) {
 			t.Errorf("%s: want %q in\n%s\n%s", stage, outcome, history, screen)
 		}
