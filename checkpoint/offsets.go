@@ -18,6 +18,9 @@ type OffsetFile struct {
 	Version   int           // 0 if there is no version line or it is no number
 	Entries   []OffsetEntry // those that parse, as written; a partition may occur more than once
 	Malformed *Malformed    // nil if Kafka accepts the file
+	// IsCut is set if the file ends in the line of its last entry, and the count does not show that line to be the last.
+	// Its offset may then have lost digits.
+	IsCut bool
 
 	index map[topicPartition]int // position in Entries of the last line of each partition
 }
@@ -49,7 +52,19 @@ func ParseOffsets(b []byte) *OffsetFile {
 		f.Entries = append(f.Entries, e)
 		return nil
 	})
+	if m := f.Malformed; m != nil && len(f.Entries) > 0 && m.Line == len(f.Entries)+2 {
+		last := b[len(b)-1]
+		f.IsCut = last >= '0' && last <= '9'
+	}
 	return f
+}
+
+// CompleteEntries returns the entries that a malformed file still has in full, whatever follows them.
+func (f *OffsetFile) CompleteEntries() []OffsetEntry {
+	if f.IsCut {
+		return f.Entries[:len(f.Entries)-1]
+	}
+	return f.Entries
 }
 
 // Lookup returns the offset of a partition; of several lines the last one wins,
