@@ -16,3 +16,6 @@ const (
 	OffsetsReused = plan.OffsetsReused
 	UncleanStop   = plan.UncleanStop
 )
+
+// SkippedLog is the code in Plan.Left of a log whose actions were all left out.
+const SkippedLog = plan.SkippedLog

@@ -62,6 +62,10 @@ func (x *run) sameIdentity(r *root) error {
 			}
 			if isWritten {
 				now := checkpoint.ParseMetaProperties([]byte(*t.edit.Text))
+				keepsCluster := was.ClusterID == "" || now.ClusterID == was.ClusterID
+				if !was.HasNodeID && keepsCluster { // an empty or zeroed file parses, but no broker starts on it
+					continue
+				}
 				sameNode := now.Malformed == nil && now.NodeID == was.NodeID && now.HasNodeID == was.HasNodeID
 				forNewQuorum := t.action.Confirm && (t.action.Kind == repair.RestoreMetadata || t.action.Kind == repair.RebuildMetadata)
 				sameCluster := now.ClusterID == was.ClusterID || (forNewQuorum && was.ClusterID == "")
@@ -143,9 +147,11 @@ func (x *run) offsetsBeforeAndAfter(t *target) (before, after *checkpoint.Offset
 }
 
 // offsetFiles are the checkpoints that have one line per partition.
-var offsetFiles = []string{watermarkFile, "recovery-point-offset-checkpoint", logStartFile, cleanerFile}
+var offsetFiles = []string{watermarkFile, recoveryFile, logStartFile, cleanerFile}
 
 const watermarkFile, cleanerFile = "replication-offset-checkpoint", "cleaner-offset-checkpoint"
+
+const recoveryFile = "recovery-point-offset-checkpoint"
 
 // small reads a text file among the inputs.
 func (x *run) small(r *root, in *repair.PlanInput) ([]byte, error) {

@@ -142,6 +142,9 @@ func (x *run) verifyLosses(ctx context.Context) error {
 		if err := x.verifyWatermarks(r); err != nil {
 			return err
 		}
+		if err := x.verifyMarker(r); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -43,6 +43,9 @@ func (x *run) prepare(ctx context.Context, written []*root) (list []*journal, er
 		return nil, err
 	}
 	for i, r := range written {
+		if err := x.flushPassedSegments(r); err != nil {
+			return nil, err
+		}
 		if err := x.listChanges(r, list[i]); err != nil {
 			return nil, err
 		}

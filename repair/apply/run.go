@@ -17,6 +17,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"kafsck/checkpoint"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/manifest"
@@ -69,6 +70,8 @@ type Failed struct {
 	Where string // file or partition of the result
 	What  string
 	Kept  string // where the result is kept for inspection; "" if it is not kept
+	// Partition is set if the actions of one log have failed. Log is then the name by which Plan.Select leaves them out.
+	Partition, Log string
 }
 
 func (f *Failed) Error() string {
@@ -111,8 +114,10 @@ type run struct {
 	skipped atomic.Int64 // bytes of logs whose index entries were kept
 
 	mu      sync.Mutex
-	unread  map[at][]logdir.UnreadRange // the ranges that verification did not read
-	asNewIn map[string]fs.FileInfo      // caches asNew by folder
+	unread  map[at][]logdir.UnreadRange      // the ranges that verification did not read
+	asNewIn map[string]fs.FileInfo           // caches asNew by folder
+	starts  map[*root]*checkpoint.OffsetFile // caches logStartsBefore
+	effects map[at][]repair.Effect           // caches stated
 	read    int64
 	total   int64
 }

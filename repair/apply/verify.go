@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"kafsck/finding"
 	"kafsck/logdir"
@@ -30,7 +32,26 @@ func (x *run) verify(ctx context.Context) error {
 }
 
 func (x *run) fail(where, format string, args ...any) error {
-	return &Failed{Where: where, What: fmt.Sprintf(format, args...)}
+	failed := &Failed{Where: where, What: fmt.Sprintf(format, args...)}
+	for _, a := range x.l.todo {
+		dir := path.Join(x.l.roots[a.Root].Name, a.Dir)
+		if a.Partition != "" && strings.HasPrefix(where+"/", dir+"/") {
+			failed.Partition = a.Partition
+			failed.Log = x.l.plan.LogName(a.Root, a.Partition)
+		}
+	}
+	return failed
+}
+
+// placeOf names what a finding of a root's result is about. That is its log, even if a file of the log directory shows it.
+func placeOf(r *root, f *finding.Finding) string {
+	if f.At.Partition == "" {
+		return cmp.Or(f.At.File, r.Name)
+	}
+	if dir := path.Base(path.Dir(f.At.File)); strings.HasPrefix(dir, f.At.Partition) {
+		return path.Join(r.Name, dir, path.Base(f.At.File))
+	}
+	return path.Join(r.Name, f.At.Partition)
 }
 
 // isCut reports whether an action that a promise depends on was removed from the plan.

@@ -49,10 +49,10 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 		all = append(all, p.Findings...)
 		for _, f := range p.Findings {
 			if f.Code == finding.EpochFileLacksRemote && x.writesEpochs(r, p.Name) { // as a plan of an earlier release may
-				return x.fail(f.At.File, "the new %s, so Kafka would delete them. Make a new plan", f.Summary)
+				return x.fail(placeOf(r, &f), "the new %s, so Kafka would delete them. Make a new plan", f.Summary)
 			}
 			if id := codes[string(f.Code)]; id != "" && !x.leftTo(r, p.Name, f.At.File) && !x.ofGap(r, &f) {
-				return x.fail(cmp.Or(f.At.File, p.Name), "%s remains after action %s: %s", f.Code, id, f.Summary)
+				return x.fail(placeOf(r, &f), "%s remains after action %s: %s", f.Code, id, f.Summary)
 			}
 		}
 		for _, c := range p.Copies {

@@ -31,11 +31,9 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		}
 		from, _ := baseOf(g.out[0].file)
 		to, ok := after.Lookup(d.Topic, d.Partition)
-		if old, ok := before.Lookup(d.Topic, d.Partition); ok && before.Malformed == nil {
-			from = max(from, old)
-		}
-		if before.Malformed != nil {
-			from = max(from, firstEpochStart(r, g.dir))
+		from = max(from, entryIn(before, d.Topic, d.Partition))
+		if line, hasLine := before.Lookup(d.Topic, d.Partition); to > from && (isLost(r, before) || (hasLine && line < 0)) {
+			from = max(from, x.provedStart(r, g.dir))
 		}
 		loses := x.l.loses(r, g.dir)
 		raisesLogStart := ok && after.Malformed == nil && to > from
@@ -60,6 +58,21 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		}
 	}
 	return nil
+}
+
+// isLost reports whether a root's log-start-offset-checkpoint is malformed, empty or missing.
+func isLost(r *root, starts *checkpoint.OffsetFile) bool {
+	return starts.Malformed != nil || r.inputs[logStartFile] == nil || r.inputs[logStartFile].Size == 0
+}
+
+// provedStart returns how high a new log start may be if the old one is lost. If the epoch file is lost too, only other
+// replicas show the start, and the promise for the new epoch file has to name it.
+func (x *run) provedStart(r *root, dir string) int64 {
+	start := firstEpochStart(r, dir)
+	if p := x.l.promiseOf(r, dir); p != nil && start == 0 && x.writesEpochs(r, p.Partition) {
+		return p.LogStartOffset
+	}
+	return start
 }
 
 // comesFromElsewhere reports whether the log is that of a -delete or -stray directory that is put back. A broker has

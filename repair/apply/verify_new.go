@@ -29,18 +29,24 @@ func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Find
 	if len(list) == 0 || r.New {
 		return nil
 	}
-	had, err := x.findingsBefore(ctx, r, partitions)
-	if err != nil {
-		return err
-	}
-	for _, f := range list {
-		key := newFinding{f.Code, f.At.Partition}
-		had[key] -= max(f.Count, 1)
-		if had[key] < 0 {
-			return x.fail(f.At.File, "new finding %s, which the input did not have: %s", f.Code, f.Summary)
+	// An input with short logs can look like the copy of a running broker, which excuses some of its findings.
+	for _, asStopped := range []bool{false, true} {
+		had, err := x.findingsBefore(ctx, r, partitions, asStopped)
+		if err != nil {
+			return err
+		}
+		isNew := map[newFinding]bool{}
+		for _, f := range list {
+			key := newFinding{f.Code, f.At.Partition}
+			had[key] -= max(f.Count, 1)
+			isNew[key] = had[key] < 0
+		}
+		list = slices.DeleteFunc(list, func(f finding.Finding) bool { return !isNew[newFinding{f.Code, f.At.Partition}] })
+		if len(list) == 0 {
+			return nil
 		}
 	}
-	return nil
+	return x.fail(placeOf(r, &list[0]), "new finding %s, which the input did not have: %s", list[0].Code, list[0].Summary)
 }
 
 // toldOf reports whether the plan accounts for a finding, either in Plan.Left or through the offsets that it declares
@@ -86,7 +92,7 @@ func (x *run) ofGap(r *root, f *finding.Finding) bool {
 }
 
 // findingsBefore counts the findings of damage and loss on the input of a root.
-func (x *run) findingsBefore(ctx context.Context, r *root, partitions map[string]bool) (map[newFinding]int, error) {
+func (x *run) findingsBefore(ctx context.Context, r *root, partitions map[string]bool, asStopped bool) (map[newFinding]int, error) {
 	c, err := openInput(r)
 	if c != nil {
 		defer c.Close()
@@ -97,7 +103,9 @@ func (x *run) findingsBefore(ctx context.Context, r *root, partitions map[string
 	if err != nil {
 		return nil, err
 	}
-	inc := incident.Open(c, x.judging(r, partitions))
+	opt := x.judging(r, partitions)
+	opt.Stopped = asStopped
+	inc := incident.Open(c, opt)
 	if err := firstObstacle(inc.Errors); err != nil {
 		return nil, err
 	}

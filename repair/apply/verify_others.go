@@ -33,7 +33,7 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 			if !wasLoaded || !r.written || r.New {
 				continue
 			}
-			if len(repair.StartCuts(p.Loaded)) > 0 || p.Loaded.Outcome != broker.OK {
+			if len(x.startCuts(r, p)) > 0 || p.Loaded.Outcome != broker.OK {
 				worse[at{r, dirOf(r, p.Partition)}] = p
 			}
 		}
@@ -59,7 +59,7 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 			}
 		}
 		loses := x.l.loses(where.root, where.dir)
-		for _, c := range repair.Beyond(repair.StartCuts(p.Loaded), cuts) {
+		for _, c := range repair.Beyond(x.startCuts(where.root, p), cuts) {
 			if c.From < c.To && covers(loses, c.From, c.To) {
 				continue
 			}
@@ -70,6 +70,26 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 		}
 	}
 	return nil
+}
+
+// startCuts returns what a start on the result removes from a log. That leaves out the segments of a log that ends below
+// its start, if the plan expects it to go on there. Their records were deleted before.
+func (x *run) startCuts(r *root, p *broker.StartedPartition) []repair.StartCut {
+	l := p.Loaded
+	cuts := repair.StartCuts(l)
+	if r.New || len(cuts) == 0 || l.LogStartOffset != l.LogEndOffset {
+		return cuts
+	}
+	line, _ := p.Partition.LogDir.LogStarts.Line(p.Partition)
+	dir := dirOf(r, p.Partition)
+	expected := firstEpochStart(r, dir)
+	if promise := x.l.promiseOf(r, dir); promise != nil {
+		expected = promise.LogStartOffset
+	}
+	if line == 0 || line != l.LogStartOffset || line != expected {
+		return cuts
+	}
+	return slices.DeleteFunc(cuts, func(c repair.StartCut) bool { return c.To <= line })
 }
 
 // cutSaid formats a cut, such as "truncate of 0.log at position 2301, 700 bytes, offsets 210–299".

@@ -92,6 +92,9 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 			if err := x.verifyPartition(of[d.LogDir], p, &told); err != nil {
 				return err
 			}
+			if err := x.verifyEffects(ctx, of[d.LogDir], p); err != nil {
+				return err
+			}
 		}
 	}
 	loaded := map[string]bool{}
@@ -159,7 +162,7 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	}
 	l := p.Loaded
 	cut := ""
-	if cuts := repair.StartCuts(l); len(cuts) > 0 {
+	if cuts := x.startCuts(r, p); len(cuts) > 0 {
 		cut = cutSaid(&cuts[0]) + ": " + cuts[0].Why
 	}
 	if promise == nil || x.waits(promise) || x.mayNotLoad(promise) {

@@ -86,9 +86,7 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 	for _, plan := range plans {
 		if plan.err == nil && len(plan.value.Actions) > 0 {
 			plan.value.Paths = []string{plan.item}
-			_, plan.err = await(context.WithoutCancel(ctx), func() (*repair.Done, error) {
-				return apply.Run(ctx, plan.value, apply.Options{InPlace: true, LeaveTails: true, Kafsck: opt.Version, Command: opt.Command})
-			})
+			plan.err = r.apply(ctx, plan.value, opt)
 		}
 		if plan.err != nil {
 			r.fail(plan.item, fmt.Errorf("not repaired: %w", plan.err))
@@ -96,6 +94,28 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 			r.addRepaired(plan.value)
 		}
 	}
+}
+
+// apply carries out the plan of one log directory. If the actions of a log fail their verification, it reports that log
+// and repairs the rest, unless a start would then delete records of it.
+func (r *Result) apply(ctx context.Context, plan *repair.Plan, opt Options) error {
+	for len(plan.Actions) > 0 {
+		_, err := await(context.WithoutCancel(ctx), func() (*repair.Done, error) {
+			return apply.Run(ctx, plan, apply.Options{InPlace: true, LeaveTails: true, Kafsck: opt.Version, Command: opt.Command})
+		})
+		failed, isFailed := errors.AsType[*apply.Failed](err)
+		if !isFailed || failed.Log == "" {
+			return err
+		}
+		protectsRecords := slices.ContainsFunc(plan.Actions, func(a repair.Action) bool {
+			return a.Partition == failed.Partition && slices.ContainsFunc(a.Findings, deletesAtStart)
+		})
+		if protectsRecords || plan.Select(nil, []string{failed.Log}) != nil {
+			return err
+		}
+		r.fail(filepath.Join(plan.Paths[0], failed.Partition), fmt.Errorf("not repaired: %w", err))
+	}
+	return nil
 }
 
 var errLeftToOperator = errors.New("log-start-offset-checkpoint is damaged, and deleted records could reappear. Run kafsck repair on the node's log directories, and decide")
@@ -137,6 +157,13 @@ func concernsFatalCheckpoint(f *finding.Finding, c *logdir.Case) bool {
 	return false
 }
 
+// concernsLostLogStarts finds a malformed log-start-offset-checkpoint with which Kafka starts, and serves deleted records.
+func concernsLostLogStarts(f *finding.Finding, c *logdir.Case) bool {
+	return f.Code == finding.LogStartFileMalformed && slices.ContainsFunc(c.LogDirs(), func(d *logdir.LogDir) bool {
+		return d.LogStarts != nil && d.LogStarts.Malformed != nil && f.Concerns(d.LogStarts.File.Path)
+	})
+}
+
 // planRepair shows the planner only the findings that are to be repaired. Otherwise it would make the repair of a checkpoint
 // part of a change to the log, as when it cuts a torn batch.
 func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []outcome[string, *repair.Plan], err error) {
@@ -144,7 +171,7 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 	inc := incident.Open(c, opt)
 	ofNode := []finding.Finding{} // with nil, the planner would look for them again
 	for _, f := range inc.Findings() {
-		if isFatal(f) || concernsFatalCheckpoint(&f, c) {
+		if isFatal(f) || concernsFatalCheckpoint(&f, c) || concernsLostLogStarts(&f, c) {
 			ofNode = append(ofNode, f)
 		}
 	}
@@ -152,10 +179,8 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 	for _, f := range ofNode {
 		wanted[string(f.Code)] = true
 	}
-	var needChoice []string // log directories, which no other repair would let the broker use
-	var unsafe []string     // log directories in which a repair could allow a start that deletes remote segments
-	plan, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, Seen: func(p *incident.Partition) {
-		needChoice = lists.AppendNew(needChoice, dirsLosingLogStart(p)...)
+	var unsafe []string // log directories in which a repair could allow a start that deletes remote segments
+	plan, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, SomeFindings: true, Seen: func(p *incident.Partition) {
 		p.Findings = neededIn(ctx, p)
 		p.Crashes = nil
 		for _, f := range p.Findings {
@@ -170,6 +195,7 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 	if err != nil {
 		return nil, err
 	}
+	needChoice := dirsLosingLogStart(plan, c) // no other repair would let the broker use them
 	for _, path := range needChoice {
 		plans = append(plans, outcome[string, *repair.Plan]{item: path, err: errLeftToOperator})
 	}
@@ -209,56 +235,58 @@ func neededIn(ctx context.Context, p *incident.Partition) []finding.Finding {
 		return nil
 	}
 	l := live[0].Log
-	isOfIndex := func(f finding.Finding) bool {
-		return f.Severity > finding.Note && slices.Contains([]string{".index", ".timeindex", ".txnindex"}, filepath.Ext(f.At.File))
-	}
+	isOfIndex := func(f finding.Finding) bool { return f.Severity > finding.Note && isIndex(f.At.File) }
 	indexMatters := mayUploadIndexes(p, live[0])
 	if !indexMatters && slices.ContainsFunc(p.Findings, isOfIndex) {
 		loaded, err := broker.LoadReplicaWithout(ctx, l.Partition, broker.Latest, l.Unread)
 		indexMatters = err == nil && (loaded.Outcome != broker.OK || loaded.LogEndOffset < l.LogEndOffset)
 	}
-	startNeedsChoice := mayHaveDeleted(l.Partition) && !p.TierOf(live[0]).HasRemotePart()
-	return lists.Filter(p.Findings, func(f finding.Finding) bool {
-		if slices.Contains(check.CodesWith(check.LogEdit), f.Code) || (f.Code == finding.LogStartBeyondEnd && startNeedsChoice) {
-			return false
+	extent := p.ExtentOf(live[0])
+	var needed []finding.Finding
+	for _, f := range p.Findings {
+		switch {
+		case check.Has(f.Code, check.LogEdit):
+		case f.Code == finding.LogStartBeyondEnd && !extent.HasRemotePart() && repair.MayUndoDeletion(p, live[0]):
+		case isFatal(f), indexMatters && isOfIndex(f):
+			needed = append(needed, f)
+		case f.Code == finding.LogStartFileMalformed && extent.Latest.IsProved():
+			needed = append(needed, f)
+		case isIndex(f.At.File) && takesDirOffline(l.Partition.LogDir.RecoveryPoints) && !hasDamagedBatches(p):
+			// Without the recovery points, Kafka would rebuild this index. The planner does so if its new line passes it.
+			f.Severity = finding.Note
+			needed = append(needed, f)
 		}
-		return isFatal(f) || (indexMatters && isOfIndex(f))
+	}
+	return needed
+}
+
+func isIndex(file string) bool {
+	return slices.Contains([]string{".index", ".timeindex", ".txnindex"}, filepath.Ext(file))
+}
+
+func hasDamagedBatches(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
+		return f.Severity > finding.Note && (check.Has(f.Code, check.LogEdit) || check.Has(f.Code, check.Tail))
 	})
 }
 
 // mayUploadIndexes reports whether a log is tiered, and its indexes can be rebuilt. Kafka uploads a damaged index unchecked
 // and deletes the local segment. RemoteIndexCache then refuses that index, so no consumer gets past the segment.
 func mayUploadIndexes(p *incident.Partition, c *incident.Copy) bool {
-	isOfBatches := func(f finding.Finding) bool {
-		return f.Severity > finding.Note && (check.Has(f.Code, check.LogEdit) || check.Has(f.Code, check.Tail))
-	}
-	return (p.Tiered() || p.TierOf(c) != nil) && !slices.ContainsFunc(p.Findings, isOfBatches)
+	return p.ExtentOf(c).Remote.IsPossible() && !hasDamagedBatches(p)
 }
 
-// dirsLosingLogStart returns the log directories in which a new log-start-offset-checkpoint may bring back deleted
-// records of a partition.
-func dirsLosingLogStart(p *incident.Partition) (paths []string) {
-	for _, d := range p.Dirs {
-		if !takesDirOffline(d.Dir.LogDir.LogStarts) || !mayHaveDeleted(d.Dir) {
+// dirsLosingLogStart returns the log directories that Kafka refuses, and in which a new log-start-offset-checkpoint may
+// undo a deletion of records.
+func dirsLosingLogStart(plan *repair.Plan, c *logdir.Case) (paths []string) {
+	for _, a := range plan.Actions {
+		if a.Kind != repair.RewriteOffsets || len(a.Effects) == 0 {
 			continue
 		}
-		isProved := func(c *incident.Copy) bool { return c.Log.Partition == d.Dir && repair.ProvesLogStart(p, c) }
-		if !slices.ContainsFunc(p.ReadableLive(), isProved) {
-			paths = append(paths, d.Dir.LogDir.HostPath)
+		host, _ := archive.RealPath(plan.Roots[a.Root].Path) // after an error the repair fails too
+		if slices.ContainsFunc(c.LogDirs(), func(d *logdir.LogDir) bool { return d.HostPath == host && takesDirOffline(d.LogStarts) }) {
+			paths = lists.AppendNew(paths, host)
 		}
 	}
 	return paths
-}
-
-// mayHaveDeleted reports whether records may have been deleted from the first segment of a log. The first entry of
-// leader-epoch-checkpoint shows that, because it follows the log start.
-func mayHaveDeleted(p *logdir.Partition) bool {
-	first, found := lists.Find(p.Segments, (*logdir.Segment).HasCurrentLog)
-	if !found || p.State != logdir.Live || p.LogBytes() == 0 {
-		return false
-	}
-	if p.Epochs == nil || p.Epochs.Malformed != nil || len(p.Epochs.Entries) == 0 {
-		return true
-	}
-	return p.Epochs.Entries[0].StartOffset > first.BaseOffset
 }

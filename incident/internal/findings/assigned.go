@@ -70,6 +70,12 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 	if len(present) == 0 {
 		return nil // only the metadata were copied
 	}
+	elsewhere := map[*logdir.Broker][]string{}
+	if inc.Options.GivenDisksOnly {
+		for _, b := range cl.Brokers {
+			elsewhere[b] = OtherDisks(cl, b)
+		}
+	}
 	out := map[*logdir.Broker][]absentReplica{}
 	for id, p := range cl.State.Partitions {
 		t, last := cl.State.Topics[id.Topic], lists.LastOrNil(p.Changes)
@@ -86,6 +92,10 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 			r := absentReplica{name: name, assigned: last.Replicas}
 			if i < len(last.Directories) && !last.Directories[i].IsReservedDirectory() && h.disks != nil && !h.disks[last.Directories[i].String()] {
 				r.disk = last.Directories[i].String()
+			}
+			hasNoDisk := i >= len(last.Directories) || last.Directories[i].IsReservedDirectory()
+			if slices.Contains(elsewhere[b], r.disk) || (hasNoDisk && len(elsewhere[b]) > 0) {
+				continue
 			}
 			// If the disk is among the inputs, the directory may have been created after the copy, or the entire topic
 			// may have been left out of the copy.
@@ -108,6 +118,26 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 		lists.SortBy(list, func(a absentReplica) string { return a.name })
 	}
 	return out
+}
+
+// OtherDisks returns the directory ids in a broker's last registration that are not among the inputs. It returns nil if
+// a given directory is not registered, because that one may have replaced a lost disk.
+func OtherDisks(cl *model.Cluster, b *logdir.Broker) []string {
+	if cl.Metadata == nil || !b.IDKnown || cl.Metadata.Brokers[b.ID] == nil {
+		return nil
+	}
+	registered := words.Each(lists.Last(cl.Metadata.Brokers[b.ID].Events).LogDirs)
+	others := slices.Clone(registered)
+	for _, d := range b.Dirs {
+		if d.Metadata != nil && len(d.Partitions) == 0 && d.HighWatermarks == nil {
+			continue // a separate metadata.log.dir is not registered
+		}
+		if d.Meta == nil || !slices.Contains(registered, d.Meta.DirectoryID) {
+			return nil
+		}
+		others = slices.DeleteFunc(others, func(id string) bool { return id == d.Meta.DirectoryID })
+	}
+	return others
 }
 
 // knowsAssignment reports whether a broker can have created its replica. It cannot if its own copy of the

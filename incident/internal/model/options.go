@@ -70,6 +70,8 @@ type Options struct {
 	ServerLogs []*serverlog.File
 	// Match selects the partitions to read. If it is nil, all are read.
 	Match func(topic string, partition int32) bool
+	// GivenDisksOnly does not count a replica as missing if it may be on a disk of its broker that was not given.
+	GivenDisksOnly bool
 	// All also reports differences between replicas that normal compaction explains.
 	All bool
 	// Compare turns on the comparison of replicas. Without it, the copies are only read and described.

@@ -15,7 +15,6 @@ import (
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/repair/internal/plan"
-	"kafsck/replica"
 )
 
 // BuildOptions configures Build.
@@ -47,6 +46,8 @@ type BuildOptions struct {
 	Controllers []plan.Controller
 	// Findings is the result of inc.Findings, if the caller already has it.
 	Findings []finding.Finding
+	// SomeFindings is set if the caller leaves findings out, here or in Seen. Their absence then proves nothing.
+	SomeFindings bool
 	// Typed converts a displayed path to the form that the user would type. If it is nil, the absolute path is used.
 	Typed func(shown string) string
 	// Seen, unless nil, is called for each partition once it is judged.
@@ -70,7 +71,8 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	}
 	b := &builder{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed), inc: inc, BuildOptions: opt,
 		cuts: map[int]bool{}, scans: map[int]bool{}, findingsByDir: map[*logdir.Partition][]*locatedFinding{}, findingsByName: map[string][]*locatedFinding{},
-		dirs: map[*assemble.Target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{}}
+		dirs: map[*assemble.Target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{},
+		entries: map[*logdir.CheckpointFile]map[lineKey]int64{}, appended: map[*assemble.Target]time.Time{}}
 	bundled, _ := b.bundledBrokers()
 	b.resolver.FromBundles = len(bundled) > 0
 	if err := b.chooseRelease(); err != nil {
@@ -110,6 +112,8 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if err := b.protectOtherLogs(); err != nil {
 		return nil, err
 	}
+	b.noteUncleanStops()
+	b.Plan.StatesEffects = true
 	b.estimateStartReads()
 	b.listUnrepaired()
 	if err := b.checkStrayRisk(); err != nil {
@@ -122,10 +126,14 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 // complete selects the actions that the user has asked for, and lists their inputs.
 func (b *builder) complete() (*plan.Plan, error) {
 	opt := b.BuildOptions
+	for _, t := range b.Roots { // a name in Skip may have a broker's id
+		b.Plan.Roots = append(b.Plan.Roots, t.Spec)
+	}
 	if err := b.Plan.Select(opt.Only, slices.Concat(opt.Skip, b.spared())); err != nil {
 		return nil, err
 	}
-	planner := b.Planner // the rest of b can be freed now
+	b.Plan.Roots = []plan.Root{} // Finish lists those that are used
+	planner := b.Planner         // the rest of b can be freed now
 	if err := planner.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
@@ -159,30 +167,29 @@ type builder struct {
 	findingsByName map[string][]*locatedFinding            // by partition name
 	cuts, scans    map[int]bool                            // indexes of BuildOptions.Truncate and Rescan that were planned
 	dirs           map[*assemble.Target][]*dirFacts
-	lines          map[lineKey]bool                    // checkpoint lines that an action edits
-	sizes          map[*logdir.Partition][]segmentSize // segments of the changed logs in the result
+	lines          map[lineKey]bool                             // checkpoint lines that an action edits
+	sizes          map[*logdir.Partition][]segmentSize          // segments of the changed logs in the result
+	entries        map[*logdir.CheckpointFile]map[lineKey]int64 // caches entryOf
+	appended       map[*assemble.Target]time.Time               // caches lastAppend
 	crashState
 }
 
 // dirFacts has the offsets of a log that its checkpoint lines are checked against.
 type dirFacts struct {
-	dir              *logdir.Partition
-	first            int64  // base offset of the first segment
-	start, end, last int64  // log start, log end, base offset of the last segment
-	repairedEnd      int64  // the log end after the repair
-	epoch            int32  // newest epoch of its batches, -1 none
-	remoteStart      *int64 // the log start, if it lies in remote storage
-	isTiered         bool   // the metadata or a remote segment prove it
-	// startUnknown is set if nothing but log-start-offset-checkpoint shows whether records were deleted from the first segment.
-	startUnknown bool
-	// returning has the offsets that may have been deleted, and that a lost log start serves again.
-	returning replica.Span
+	dir           *logdir.Partition
+	first, end    int64 // base offset of the first segment, log end
+	repairedEnd   int64 // the log end after the repair
+	epoch         int32 // newest epoch of its batches, -1 none
+	hasRemotePart bool
+	isTiered      bool // that is proved
+	isIntact      bool // see dirPlanner.isIntact
+	// These are for checkpoints that are written again. newStart is nil unless the old line is lost.
+	newStart                    *assemble.NewLogStart
+	recoveryPoint, cleanedBelow int64
 	// For a broker's second live directory of a partition, compared is set, and losses says which other replicas have
 	// each of its offsets.
 	losses   []plan.PlanLoss
 	compared bool
-	// partlyRead means that a quick read skipped parts of the log, which may be damaged.
-	partlyRead bool
 }
 
 // locatedFinding is a finding with the directory that it concerns.

@@ -16,7 +16,7 @@ import (
 // high watermark.
 func (w *dirPlanner) noteCommittedLoss(before int) {
 	hw, ok := w.line(plan.HighWatermarks)
-	if !ok || hw <= w.end {
+	if !ok || hw <= w.resumesAt() {
 		return
 	}
 	a := w.firstWith(before, func(e plan.Edit) bool {
@@ -25,14 +25,14 @@ func (w *dirPlanner) noteCommittedLoss(before int) {
 	if a == nil {
 		return
 	}
-	c := &plan.PlanCommitted{From: w.end, To: hw, HeldBy: []int32{}}
+	c := &plan.PlanCommitted{From: w.resumesAt(), To: hw, HeldBy: []int32{}}
 	if n := len(w.log.Segments); n > 0 {
 		// readNextOffset of a last segment without a batch is its base offset.
 		if last := w.log.Segments[n-1]; last.Log.Size == 0 && last.BaseOffset > w.end {
 			c.WasEnd = &last.BaseOffset
 		}
 	}
-	own := w.intactOffsets(w.end, hw)
+	own := w.intactOffsets(c.From, hw)
 	for _, o := range w.holders(hw) {
 		w.compareCommitted(c, own, o)
 	}

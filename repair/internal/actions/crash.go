@@ -49,8 +49,9 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 	after := b.afterCrash()
 	after.Partitions++
 	c.extensions[p], c.cutShort = x, c.cutShort || x.CutShort()
-	if x.HighWatermark > x.End {
-		after.Missing = append(after.Missing, plan.MissingTail{Partition: p.Name, From: x.End, To: x.HighWatermark})
+	end := endAfterStart(p, x)
+	if x.HighWatermark > end {
+		after.Missing = append(after.Missing, plan.MissingTail{Partition: p.Name, From: end, To: x.HighWatermark})
 	}
 	unextended := len(after.Unextended)
 	for _, id := range x.Absent {
@@ -67,14 +68,26 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 		}
 	}
 	if len(after.Unextended) == unextended {
-		after.Ends = append(after.Ends, plan.LogEnd{Partition: p.Name, LogEndOffset: x.End})
+		after.Ends = append(after.Ends, plan.LogEnd{Partition: p.Name, LogEndOffset: end})
 	}
-	b.noteSkippingGroups(p, x.End)
+	b.noteSkippingGroups(p, end)
 	if wait {
 		c.waiting = append(c.waiting, p)
 		shrinkWaiting(p)
 	}
 	return wait || len(c.lacking) > 0
+}
+
+// endAfterStart returns where the extended logs end once Kafka has loaded them. That is their log start if all end below it.
+func endAfterStart(p *incident.Partition, x *tails.Extension) int64 {
+	var ends []int64
+	for _, r := range x.Replicas {
+		ends = append(ends, p.ExtentOf(r.Copy).ResumesAt())
+	}
+	if len(ends) == 0 {
+		return x.End
+	}
+	return max(x.End, slices.Min(ends))
 }
 
 // shrinkWaiting frees what no action depends on, since thousands of partitions may wait. It leaves the internal topics

@@ -51,6 +51,13 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	if w.end = max(edit.End, lastBase); edit.Changed >= 0 {
 		w.deriveSnapshots(a, kept, edit.Changed)
 	}
+	// A follower that truncates below its log start lowers that too (UnifiedLog.truncateTo). After any other cut, the start
+	// stays, so that no offset is used twice.
+	if edit.Truncated && w.resumesAt() > w.end {
+		w.start = w.end
+		w.newStartLine = min(w.newStartLine, w.end)
+		w.lowersStart = true
+	}
 	w.deriveEpochs(edit)
 	cleanFrom := max(firstChanged, w.start)
 	if lost, isLost := w.p.LostBeforeUpload(w.copy); isLost { // the edit puts a segment before the first one
@@ -63,17 +70,29 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	}
 	// The cleaner assumes that keys are unique below its checkpoint, so an old value from a less compacted replica
 	// would outlive its tombstone.
-	if at, ok := w.line(plan.CleanerOffsets); ok && at > max(cleanFrom, edit.Reclean) && w.copy.State == replica.Live {
-		w.setLine(a, plan.CleanerOffsets, cleanFrom)
-	}
+	w.cleanAgain(a, max(cleanFrom, edit.Reclean), cleanFrom)
 	if active := lists.Last(w.log.Segments).BaseOffset; w.skipIntactStart(edit, active) {
 		firstChanged = min(firstChanged, active)
 	}
 	w.lowerCheckpoints(a, firstChanged, lastBase)
 }
 
+// cleanAgain moves the cleaner's line back to an offset, if it is above a limit.
+func (w *dirPlanner) cleanAgain(a *plan.Action, limit, to int64) {
+	if w.copy.State != replica.Live || w.entryOf(w.t, plan.CleanerOffsets, w.dir) <= limit {
+		return
+	}
+	w.facts.cleanedBelow = min(w.facts.cleanedBelow, to)
+	if _, isEditable := w.line(plan.CleanerOffsets); isEditable {
+		w.setLine(a, plan.CleanerOffsets, to)
+	}
+}
+
 // deriveEpochs updates leader-epoch-checkpoint for the edited log.
 func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
+	if w.resumesAt() > w.end { // the start empties the file, which until then is the proof of the log start
+		return
+	}
 	a, placed, end := &edit.Action, edit.Placed, w.end
 	lineage := w.lineage.TruncateFromEnd(end)
 	if end == w.log.LogEndOffset && len(placed) == 0 { // the file is the same as without the edit
@@ -162,9 +181,9 @@ func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, lastBase int64) {
 	lower(plan.RecoveryPoints, unchanged, unchanged)
 	// Kafka lowers the high watermark at its start. Until then, that line may be the only sign that all brokers crashed.
 	if len(w.p.MayHaveCrashed()) == 0 {
-		lower(plan.HighWatermarks, w.end, w.end)
+		lower(plan.HighWatermarks, w.resumesAt(), w.resumesAt())
 	}
-	if !w.p.TierOf(w.copy).HasRemotePart() { // otherwise the line is either low enough, or left to fixCheckpointLines
+	if w.lowersStart {
 		lower(plan.LogStarts, w.end, w.end)
 	}
 	if !w.setsLine(plan.CleanerOffsets) {

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"math"
 	"path"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/extent"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -27,6 +29,10 @@ type dirPlanner struct {
 	dir  *logdir.Partition
 	// firstAction indexes the first action of this partition in the plan.
 	firstAction int
+	// isUnchecked is set if the log was read only for its offsets.
+	isUnchecked bool
+	extent      extent.Extent
+	facts       *dirFacts
 
 	epochs        *epochfile.EpochPlan      // regenerated for the unrepaired log
 	epochsRefused *epochfile.NoRemoteEpochs // if set, no action may write those epochs
@@ -34,6 +40,9 @@ type dirPlanner struct {
 	rebuilt       map[int64]bool            // base offsets of segments whose derived files an action rebuilds
 	end           int64                     // the log end after the repair
 	start         int64
+	isStartProved bool  // start is right even if it is above end
+	lowersStart   bool  // a truncation goes below the log start, and takes it along
+	newStartLine  int64 // the line that replaces a lost or impossible one, or 0
 	// restored has the offsets that the repair brings back, and lacking those that it drops or leaves missing.
 	restored, lacking []replica.Span
 	lineage           epoch.Cache // the epochs after the repair
@@ -41,12 +50,25 @@ type dirPlanner struct {
 	takesMarkers      bool        // an extension adds transaction markers
 }
 
-func (w *dirPlanner) planActions() {
+// begin sets the offsets of the unrepaired log, and records what the checkpoints of its log directory need.
+func (w *dirPlanner) begin() {
 	log := w.log
 	w.rebuilt, w.end, w.start = map[int64]bool{}, log.LogEndOffset, log.LogStartOffset
 	if log.LogStartSource == "epoch-file" { // a start does not take the log start from that file
 		w.start = log.Segments[0].BaseOffset
 	}
+	w.extent = w.p.ExtentOf(w.copy)
+	w.isStartProved = w.extent.Line.IsProved() || w.start <= w.end || log.Empty()
+	w.facts = &dirFacts{dir: w.dir, first: w.extent.Local, end: w.end, epoch: log.Lineage.Latest(), cleanedBelow: math.MaxInt64,
+		hasRemotePart: w.extent.HasRemotePart(), isTiered: w.extent.Remote.IsProved(), isIntact: w.isIntact()}
+	if w.rewritesRecoveryPoints() {
+		w.facts.recoveryPoint = w.chooseRecoveryPoint()
+	}
+	w.chooseLogStart()
+	lists.AppendAt(w.dirs, w.t, w.facts)
+}
+
+func (w *dirPlanner) planActions() {
 	before := len(w.Plan.Actions)
 	var err error
 	w.epochs, w.epochsRefused, err = epochfile.ForRepair(w.Ctx, w.p, w.copy)
@@ -54,16 +76,16 @@ func (w *dirPlanner) planActions() {
 		return
 	}
 	w.lineage = w.epochs.Cache()
-	facts := w.recordFacts()
-	if start, known := assemble.RecoverLogStart(w.p, w.copy); known && w.t.Partition == nil {
-		w.start, facts.start = start, start
-	}
-	facts.returning = assemble.ReturningOffsets(w.p, w.copy, facts.start)
+	w.begin()
+	w.compareWithSurvivor(w.facts)
 	for _, step := range w.steps() {
 		step()
 	}
 	w.writeAbsentEpochs(len(w.Plan.Actions) > before)
-	facts.repairedEnd = w.end
+	w.facts.repairedEnd = w.end
+	if w.end != w.log.LogEndOffset {
+		w.chooseLogStart()
+	}
 	if len(w.Plan.Actions) > before {
 		if w.changesLogs() {
 			w.sizes[w.dir] = sizesOf(w.plannedLog())
@@ -71,6 +93,7 @@ func (w *dirPlanner) planActions() {
 		w.setRebuildSources(before)
 		w.noteChangedTxns(before)
 		w.noteCommittedLoss(before)
+		w.noteReusedOffsets(before)
 		p := w.promise()
 		if w.readInFull() { // counting reads the entire log
 			p.Records = w.countRecords(&p)
@@ -115,22 +138,6 @@ func (w *dirPlanner) addEdits(kind plan.Kind, edits []plan.Edit, repairs []*loca
 // readInFull reports whether the log's batches can be read again at no great cost. They cannot after a quick run, or
 // in a bundle.
 func (w *dirPlanner) readInFull() bool { return len(w.log.Unread) == 0 && !w.log.FromBundle() }
-
-func (w *dirPlanner) recordFacts() *dirFacts {
-	log := w.log
-	f := &dirFacts{dir: w.dir, start: log.LogStartOffset, end: log.LogEndOffset, epoch: log.Lineage.Latest(), partlyRead: len(log.Unread) > 0}
-	if n := len(log.Segments); n > 0 {
-		f.first, f.last = log.Segments[0].BaseOffset, log.Segments[n-1].BaseOffset
-	}
-	if tier := w.p.TierOf(w.copy); tier.HasRemotePart() {
-		f.remoteStart = &tier.Start
-	}
-	f.isTiered = w.p.Tiered() || len(w.p.Remote.Held) > 0
-	f.startUnknown = len(w.epochs.Old.Loaded) == 0 && len(w.lineage) > 0 && len(w.others()) == 0
-	lists.AppendAt(w.dirs, w.t, f)
-	w.compareWithSurvivor(f)
-	return f
-}
 
 // edited reports whether an action of this directory edits a file already.
 func (w *dirPlanner) edited(name string) bool { return w.actionEditing(name) != nil }

@@ -29,6 +29,9 @@ func (w *dirPlanner) extendOrRepairLog() {
 
 // extend gives a replica what the others have, and reports whether there was anything to do.
 func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
+	if w.resumesAt() > x.End { // all that any replica has was deleted, and the start discards it
+		return false
+	}
 	added := w.batches[w.p]
 	// In a log that was cut short, whatever follows the last intact batch is a torn write, however it looks.
 	wrongEnd := len(r.Gaps) == 0 && (w.log.LogEndOffset != x.End || r.Torn && x.CutShort())

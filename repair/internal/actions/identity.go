@@ -161,10 +161,52 @@ func (b *builder) writeMetaProperties(t *assemble.Target) {
 			from = d
 		}
 	}
-	if from != nil {
-		a := plan.Action{Kind: plan.WriteMetaProperties, Confirm: true, Edits: []plan.Edit{assemble.WriteMeta(from)}}
-		b.addTo(t, nil, a, list, fmt.Sprintf("node %d and cluster %s", from.Meta.NodeID, from.Meta.ClusterID), from.Path+" is another disk of this broker")
+	if from == nil {
+		return
 	}
+	edit := assemble.WriteMeta(from)
+	subject := fmt.Sprintf("node %d and cluster %s", from.Meta.NodeID, from.Meta.ClusterID)
+	why := "the broker assigns a new directory.id, and the controller then treats its replicas as moved"
+	if id := b.formerDirectoryID(t, from); id != "" {
+		edit = assemble.Write(edit.File, *edit.Text+"directory.id="+id+"\n")
+		subject += ", and the directory.id " + id
+		why = "the controller knows this disk's replicas by that directory.id"
+	} else {
+		subject += ", without a directory.id"
+	}
+	a := plan.Action{Kind: plan.WriteMetaProperties, Confirm: true, Edits: []plan.Edit{edit}}
+	b.addTo(t, nil, a, list, subject, from.Path+" is another disk of this broker", why)
+}
+
+// formerDirectoryID returns the directory.id to which the metadata assign the replicas of a root, or "" unless there is
+// exactly one that no other directory has. other is another disk of its broker.
+func (b *builder) formerDirectoryID(t *assemble.Target, other *logdir.LogDir) string {
+	var ids []string
+	for _, cl := range b.inc.Clusters {
+		if cl.State == nil {
+			continue
+		}
+		for _, dir := range t.Live {
+			p := cl.State.Partitions[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
+			if p == nil || !dir.HasTopicID {
+				continue
+			}
+			last := lists.Last(p.Changes)
+			at := slices.Index(last.Replicas, other.Meta.NodeID)
+			if at >= 0 && at < len(last.Directories) && !last.Directories[at].IsReservedDirectory() {
+				ids = lists.AppendNew(ids, last.Directories[at].String())
+			}
+		}
+	}
+	for _, d := range b.inc.Case.LogDirs() {
+		if d != t.Dir && d.Meta != nil {
+			ids = lists.Without(ids, func(id string) bool { return id == d.Meta.DirectoryID })
+		}
+	}
+	if len(ids) != 1 {
+		return ""
+	}
+	return ids[0]
 }
 
 // sameBroker reports whether two log directories belong to one broker or are disks in one folder.

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"path"
 	"slices"
 
@@ -70,7 +71,7 @@ func (w *dirPlanner) rebuildIndexes() {
 		if len(edits) == 0 {
 			continue
 		}
-		harm := words.When(slices.ContainsFunc(repairs, w.survivesStart), "a start would create an empty one and never fill it, so retention and lookups by time would use the modification time of the .log")
+		harm := words.When(slices.ContainsFunc(repairs, func(x *locatedFinding) bool { return lacksTimes(x) && w.survivesStart(x) }), "a start would create an empty one and never fill it, so retention and lookups by time would use the modification time of the .log")
 		dismiss(stayMissing) // the indexes of empty segments stay missing in the result
 		w.addEdits(indexKinds[ext], edits, lists.Filter(repairs, func(x *locatedFinding) bool { return !slices.Contains(stayMissing, x) }), worstSummary(stayMissing), harm)
 	}
@@ -129,13 +130,22 @@ func (w *dirPlanner) emptySegment(base int64) bool {
 	return slices.ContainsFunc(w.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == base && s.Log.Size == 0 })
 }
 
-// survivesStart reports whether a finding is about a missing or empty time index of a segment that the next start
-// does not read. Kafka creates an empty one and never fills it (LogSegment.sanityCheck), so even a note needs a repair.
+// survivesStart reports whether even a note needs a repair, because it is about a segment that the next start does not
+// read. Kafka creates an empty time index in place of a missing one, and never fills it (LogSegment.sanityCheck). Other
+// faults count as notes if the recovery points are lost, but the start mends them only above the new one.
 func (w *dirPlanner) survivesStart(x *locatedFinding) bool {
-	if x.Code != finding.TimeIndexMissing && x.Code != finding.TimeIndexEmpty || w.copy.State != replica.Live {
+	if w.copy.State != replica.Live {
 		return false
 	}
-	return slices.ContainsFunc(w.anomalies(x), func(a replica.Anomaly) bool { return !w.startReads(a.Segment) && w.log.SegmentTime(a.Segment) >= 0 })
+	if lacksTimes(x) {
+		return slices.ContainsFunc(w.anomalies(x), func(a replica.Anomaly) bool { return !w.startReads(a.Segment) && w.log.SegmentTime(a.Segment) >= 0 })
+	}
+	reliesOnScan := x.Code != finding.IndexStaleEntries && !w.t.Dir.CleanShutdown && w.rewritesRecoveryPoints()
+	return reliesOnScan && slices.ContainsFunc(w.anomalies(x), func(a replica.Anomaly) bool { return !w.startReads(a.Segment) })
+}
+
+func lacksTimes(x *locatedFinding) bool {
+	return x.Code == finding.TimeIndexMissing || x.Code == finding.TimeIndexEmpty
 }
 
 // startReads reports whether the next start rebuilds the indexes of a segment. Kafka does that if the .index is
@@ -148,7 +158,8 @@ func (w *dirPlanner) startReads(segment int) bool {
 	if w.t.Partition != nil || w.t.Dir.CleanShutdown {
 		return false
 	}
-	return segment+1 == len(log.Segments) || log.RecoveryPoint == nil || *log.RecoveryPoint < log.Segments[segment+1].BaseOffset
+	point := cmp.Or(log.RecoveryPoint, &w.facts.recoveryPoint)
+	return segment+1 == len(log.Segments) || *point < log.Segments[segment+1].BaseOffset
 }
 
 // removeOrphans removes indexes without a .log. If they show that records are lost, they stay as the only evidence.

@@ -99,6 +99,11 @@ func (w *dirPlanner) countRecords(p *plan.Promise) *int64 {
 // promise returns the state that a broker will find when it starts, without the record count.
 func (w *dirPlanner) promise() plan.Promise {
 	pr := plan.Promise{Root: w.t.Index, Dir: assemble.DirName(w.dir), Partition: w.p.Name, LogStartOffset: w.start, LogEndOffset: w.end}
+	if next := w.resumesAt(); next > w.end {
+		pr.LogEndOffset = next
+		pr.Epochs = assemble.EpochPairs(nil)
+		return pr
+	}
 	cut := w.epochs.Old.Loaded
 	if w.edited("leader-epoch-checkpoint") {
 		cut = w.lineage
@@ -107,6 +112,9 @@ func (w *dirPlanner) promise() plan.Promise {
 		}
 	}
 	cut = cut.TruncateFromEnd(w.end)
+	if w.newStartLine > 0 {
+		cut = cut.TruncateFromStart(w.newStartLine)
+	}
 	pr.Epochs = assemble.EpochPairs(cut)
 	return pr
 }

@@ -127,6 +127,7 @@ func (w *dirPlanner) rescan() {
 	}
 	w.scans[i] = true
 	a, first := plan.Action{Kind: plan.LowerRecovery}, w.log.Segments[0].BaseOffset
+	w.facts.recoveryPoint = first
 	if at, ok := w.line(plan.RecoveryPoints); ok && at > first && !w.setsLine(plan.RecoveryPoints) {
 		w.setLine(&a, plan.RecoveryPoints, first)
 	}

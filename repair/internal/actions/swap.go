@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -40,7 +42,7 @@ func (w *dirPlanner) resolveCleaning() {
 	}
 	switch {
 	case len(cleaned) > 0 || x.Severity >= finding.Loss:
-		w.undoCleaning(list, append(cleaned, swaps...), deleted)
+		w.undoCleaning(list, cleaned, swaps, deleted)
 	case len(swaps) > 0 && w.lacksHashes(swaps[0].BaseOffset): // only the hashes show whether the cleaner's output is complete
 	case len(swaps) > 0:
 		w.finishCleaning(list, swaps, deleted)
@@ -53,20 +55,27 @@ func segmentKind(k logdir.Kind) bool {
 	return k == logdir.KindLog || k == logdir.KindIndex || k == logdir.KindTimeIndex || k == logdir.KindTxnIndex
 }
 
-// undoCleaning removes the cleaner's output. The originals must exist, possibly as .deleted.
-func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*logdir.File) {
-	edits := w.remove(output...)
-	originals := w.originals()
-	for _, f := range deleted {
-		if originals[f.BaseOffset] || !slices.ContainsFunc(output, func(o *logdir.File) bool { return o.BaseOffset <= f.BaseOffset }) {
-			// An earlier cleaning has replaced this file, as shown by its name being in use or its offset being below
-			// the output.
-			edits = append(edits, w.remove(f)...)
-			continue
-		}
-		edits = append(edits, w.dropSuffix(f))
+// undoCleaning removes the cleaner's output, and renames the originals back that it has renamed to .deleted. The other
+// .deleted files are from earlier cleanings. Their values may have outlived their tombstones, so they must not return.
+func (w *dirPlanner) undoCleaning(list []*locatedFinding, cleaned, swaps, deleted []*logdir.File) {
+	output := slices.Concat(cleaned, swaps)
+	a := plan.Action{Kind: plan.UndoCleaning, Edits: w.remove(output...)}
+	var renamed []int64
+	if len(cleaned) == 0 { // Kafka renames no original until all of its output has the suffix .swap
+		renamed = w.renamedForSwap(&a, swaps, deleted)
 	}
-	w.addEdits(plan.UndoCleaning, edits, list)
+	for _, f := range deleted {
+		switch {
+		case slices.Contains(renamed, f.BaseOffset):
+			a.AddEdits(w.dropSuffix(f))
+		case !w.isOnlyCopy(f.BaseOffset):
+			a.AddEdits(w.remove(f)...)
+		}
+	}
+	if len(renamed) > 0 {
+		w.cleanAgain(&a, renamed[0], renamed[0])
+	}
+	w.add(a, list, "")
 	if w.swapPlanned = w.log.Swapped; w.swapPlanned {
 		w.beforeSwap()
 	}
@@ -83,15 +92,53 @@ func (w *dirPlanner) dropSuffix(f *logdir.File) plan.Edit {
 	return plan.Edit{Op: plan.Rename, File: name, To: strings.TrimSuffix(name, path.Ext(name))}
 }
 
-// originals returns the base offsets that have a .log without a suffix.
-func (w *dirPlanner) originals() map[int64]bool {
-	out := map[int64]bool{}
-	for _, seg := range w.dir.Segments {
-		if seg.HasCurrentLog() {
-			out[seg.BaseOffset] = true
+// renamedForSwap returns the base offsets of the segments that were renamed to .deleted for some .swap files, ascending.
+// LocalLog.replaceSegments renames the originals in that order, and their producer snapshots are renamed only after the
+// swap. If a segment has no snapshot to show its age, the action says that deleted keys may come back.
+func (w *dirPlanner) renamedForSwap(a *plan.Action, swaps, deleted []*logdir.File) (bases []int64) {
+	if len(swaps) == 0 {
+		return nil
+	}
+	from := swaps[0].BaseOffset
+	to := int64(math.MaxInt64)
+	snapshots := map[int64]logdir.Suffix{}
+	for f := range w.dir.AllFiles() {
+		switch {
+		case f.Kind == logdir.KindLog && f.Suffix == logdir.NoSuffix && f.BaseOffset >= from:
+			to = min(to, f.BaseOffset)
+		case f.Kind == logdir.KindProducerSnapshot:
+			if _, isSeen := snapshots[f.BaseOffset]; !isSeen || f.Suffix == logdir.NoSuffix {
+				snapshots[f.BaseOffset] = f.Suffix
+			}
 		}
 	}
-	return out
+	var unsure []int64
+	for _, f := range deleted {
+		base := f.BaseOffset
+		suffix, hasSnapshot := snapshots[base]
+		isOlder := base > from && hasSnapshot && suffix == logdir.Deleted
+		isInRange := base >= from && base < to
+		if f.Kind != logdir.KindLog || !isInRange || isOlder {
+			continue
+		}
+		bases = append(bases, base)
+		if base > from && !hasSnapshot {
+			unsure = append(unsure, base)
+		}
+	}
+	if len(unsure) > 0 {
+		a.Confirm = true
+		a.Effects = append(a.Effects, plan.Effect{Kind: plan.KeysReturn, Dir: assemble.DirName(w.dir), From: slices.Min(unsure), To: min(to, max(w.end, slices.Max(unsure)+1))})
+	}
+	slices.Sort(bases)
+	return bases
+}
+
+// isOnlyCopy reports whether resolveRenames renames a segment back, because no other file has its records.
+func (w *dirPlanner) isOnlyCopy(base int64) bool {
+	return slices.ContainsFunc(w.findingsIn(w.dir, finding.PartialRename), func(x *locatedFinding) bool {
+		return x.At.From == base && x.Severity >= finding.Loss
+	})
 }
 
 // beforeSwap restores the log end of the original segments, because the log was read as if the swap were complete.
@@ -161,7 +208,11 @@ func (w *dirPlanner) resolveRenames() {
 		case twin != nil:
 			finish("removes "+seg.Log.Name+" and keeps "+twin.Log.Name, "every batch of the remaining file is intact", w.remove(seg.Log)...)
 		case x.Severity >= finding.Loss:
-			finish(seg.Log.Name+" is renamed back", "", w.dropSuffix(seg.Log))
+			back := plan.Action{Edits: []plan.Edit{w.dropSuffix(seg.Log)}}
+			if !w.setsLine(plan.CleanerOffsets) {
+				w.cleanAgain(&back, seg.BaseOffset, seg.BaseOffset)
+			}
+			finish(seg.Log.Name+" is renamed back", "", back.Edits...)
 			w.swapPlanned, w.end = true, max(w.end, w.asideEnd(seg))
 		default:
 			finish("removes "+seg.Log.Name+" and its indexes", "", append(w.remove(seg.Log), w.dropIndexes(seg.BaseOffset)...)...)

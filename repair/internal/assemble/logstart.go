@@ -4,95 +4,70 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
-	"kafsck/logdir"
-	"kafsck/replica"
+	"kafsck/repair/internal/plan"
 )
 
-// RecoverLogStart determines the log start if log-start-offset-checkpoint is malformed. A value that is too low serves
-// deleted records again, and one that is too high deletes valid records, so two sources must agree. One is the first
-// entry of the epoch file, which a broker cuts at the log start (LeaderEpochFileCache.truncateFromStart). The other is
-// another replica's line, which must not be lower, or the log itself.
+// RecoverLogStart returns the log start of a copy whose log-start-offset-checkpoint is malformed, empty or missing, if
+// other files prove it. A value that is too low serves deleted records again, and one that is too high deletes valid ones.
 func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, known bool) {
+	x := p.ExtentOf(c)
+	isProved := x.Latest.IsProved() && !x.HasRemotePart() // a wrong value would delete all remote segments
+	return x.Latest.Offset, x.IsLineLost && isProved
+}
+
+// NewLogStart is the start that a plan gives a log whose line is lost or impossible.
+type NewLogStart struct {
+	Offset int64
+	// Effects say what that costs if records were deleted above it. A start without the file does the same.
+	Effects []plan.Effect
+}
+
+// ChooseLogStart returns the highest start that is proved for such a log. entry is what a malformed file still has for
+// it, or -1, and end is the log end after the repair.
+func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) NewLogStart {
+	x := p.ExtentOf(c)
+	deleted := int64(-1) // no record below it was readable, as far as any file suggests
+	if x.Latest.IsPossible() {
+		deleted = x.Latest.Offset
+	}
+	entryFits := entry >= 0 && entry <= max(end, deleted)
+	if entryFits {
+		deleted = max(deleted, entry)
+	}
+
+	start := NewLogStart{Offset: x.Local}
+	switch {
+	case x.HasRemotePart(): // a wrong value would delete remote segments
+		start.Offset = x.Remote.Offset
+	case x.Latest.IsProved():
+		start.Offset = max(x.Local, x.Latest.Offset)
+	}
+	if entryFits && !x.HasRemotePart() {
+		start.Offset = max(start.Offset, entry)
+	}
+
 	l := c.Log
-	offset, known = firstEpochStart(l)
-	if !lostLogStarts(l) || !known || offset <= l.LogStartOffset || offset > l.LogEndOffset {
-		return 0, false
+	first := start.Offset // of the records that consumers get
+	if !x.HasRemotePart() && len(l.Lineage) > 0 {
+		first = max(first, l.Lineage[0].From)
 	}
-	if p.TierOf(c).HasRemotePart() { // a wrong value would delete all remote segments
-		return 0, false
+	dir := DirName(l.Partition)
+	if to := min(deleted, end); first < to {
+		start.Effects = append(start.Effects, plan.Effect{Kind: plan.RecordsReturn, Dir: dir, From: first, To: to})
 	}
-	others := lists.Without(p.ReadableLive(), func(o *incident.Copy) bool { return o == c })
-	if highestLine(others) >= offset {
-		return offset, true
+	if deleted > max(end, start.Offset) {
+		start.Effects = append(start.Effects, plan.Effect{Kind: plan.OffsetsReused, Dir: dir, From: max(end, start.Offset), To: deleted})
 	}
-	isContradicted := slices.ContainsFunc(others, func(o *incident.Copy) bool {
-		start, known := firstEpochStart(o.Log)
-		if o.Log.LogStartSource == "checkpoint" && !lostLogStarts(o.Log) {
-			start = o.Log.LogStartOffset
-			known = true
-		}
-		return known && start < offset && offset <= o.Log.LogEndOffset
+	if deleted < 0 && l.Bytes > 0 && !showsLogStart(p, c) {
+		start.Effects = append(start.Effects, plan.Effect{Kind: plan.RecordsReturn, Dir: dir, Unsure: true})
+	}
+	return start
+}
+
+// showsLogStart reports whether a deletion would have left a trace in the copy's epoch file, or in another replica.
+func showsLogStart(p *incident.Partition, c *incident.Copy) bool {
+	return slices.ContainsFunc(p.ReadableLive(), func(o *incident.Copy) bool {
+		_, hasEpochs := firstEpochStart(o.Log)
+		return hasEpochs || (o != c && !p.ExtentOf(o).IsLineLost)
 	})
-	return offset, !isContradicted && followsOwnEpoch(l) && !mayHaveBegunLate(p, c)
-}
-
-// ReturningOffsets returns the offsets that may have been deleted, and that a log serves again if it starts at start.
-func ReturningOffsets(p *incident.Partition, c *incident.Copy, start int64) replica.Span {
-	l := c.Log
-	if !lostLogStarts(l) || len(l.Lineage) == 0 {
-		return replica.Span{}
-	}
-	own, _ := firstEpochStart(l)
-	if l.HasLegacy { // The epoch file has no entries for those messages.
-		own = 0
-	}
-	return replica.Span{From: max(start, l.Lineage[0].From), To: min(max(own, highestLine(p.ReadableLive())), l.LogEndOffset)}
-}
-
-func lostLogStarts(l *replica.Log) bool {
-	f := l.Partition.LogDir.LogStarts
-	return f != nil && f.Malformed != nil
-}
-
-func firstEpochStart(l *replica.Log) (offset int64, known bool) {
-	if len(l.Checkpoint) == 0 || l.Partition.Epochs.Malformed != nil {
-		return 0, false
-	}
-	return l.Checkpoint[0].StartOffset, true
-}
-
-// highestLine returns the highest log start that a checkpoint has for some copies, or 0.
-func highestLine(copies []*incident.Copy) (offset int64) {
-	for _, c := range copies {
-		if c.Log.LogStartSource == "checkpoint" && !lostLogStarts(c.Log) {
-			offset = max(offset, c.Log.LogStartOffset)
-		}
-	}
-	return offset
-}
-
-// followsOwnEpoch reports whether the first entry of the epoch file begins after an intact batch of the same epoch.
-func followsOwnEpoch(l *replica.Log) bool {
-	defer l.Release()
-	first := l.Checkpoint[0]
-	for b, err := range l.Blocks(first.StartOffset-1, first.StartOffset) {
-		return err == nil && b.Flaws == 0 && b.Epoch == first.Epoch
-	}
-	return false
-}
-
-// mayHaveBegunLate reports whether the first entry is where Kafka begins a new epoch file after the old one was lost. That
-// is the first segment that it recovers, or a follower's next batch. A leader gets a new epoch when it starts. The
-// segments below a real log start are soon deleted, so an entry inside the first segment counts on a follower too.
-func mayHaveBegunLate(p *incident.Partition, c *incident.Copy) bool {
-	l := c.Log
-	first := l.Checkpoint[0]
-	if slices.ContainsFunc(l.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == first.StartOffset }) {
-		return true
-	}
-	hasLed := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == first.Epoch && c.Broker.Is(x.Leader) })
-	inFirstSegment := len(l.Segments) == 1 || first.StartOffset < l.Segments[1].BaseOffset
-	return !hasLed && !inFirstSegment
 }

@@ -6,6 +6,7 @@ import (
 	"kafsck/incident"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
+	"kafsck/replica"
 	"kafsck/segment"
 )
 
@@ -16,10 +17,10 @@ func RemoteStart(p *incident.Partition, c *incident.Copy) (start int64, hasRemot
 	if len(c.Log.Segments) == 0 {
 		return 0, false
 	}
-	localStart := c.Log.Segments[0].BaseOffset
+	x := p.ExtentOf(c)
+	localStart := x.Local
 	isListed := len(p.Remote.Held) > 0
-	tier := p.TierOf(c)
-	if tier == nil { // the metadata may be from before the topic became tiered
+	if !x.Remote.IsPossible() { // the metadata may be from before the topic became tiered
 		return 0, isListed && localStart > 0
 	}
 	firstEntry, hasEntry := firstEpochStart(c.Log)
@@ -29,7 +30,14 @@ func RemoteStart(p *incident.Partition, c *incident.Copy) (start int64, hasRemot
 		hasEntry = c.Log.Bytes == 0
 	}
 	looksPlain := hasEntry && firstEntry >= localStart && !p.Tiered()
-	return tier.Start, tier.HasRemotePart() && (isListed || !looksPlain)
+	return x.Remote.Offset, x.HasRemotePart() && (isListed || !looksPlain)
+}
+
+func firstEpochStart(l *replica.Log) (offset int64, known bool) {
+	if len(l.Checkpoint) == 0 || l.Partition.Epochs.Malformed != nil {
+		return 0, false
+	}
+	return l.Checkpoint[0].StartOffset, true
 }
 
 // KeepFirstSnapshot makes the producer state of a new log begin with a copy's snapshot at its first segment. Only that

@@ -43,7 +43,7 @@ var wordings = map[plan.Kind]wording{
 	plan.RewriteOffsets:      {"writes %s", "only lines that fit their logs are kept"},
 	plan.LowerRecovery:       {"makes the next start scan all of %s", "without the clean shutdown marker, the start also scans the last segment of every other log in the directory"},
 	plan.WritePartitionMeta:  {"partition.metadata with topic id %s", ""},
-	plan.WriteMetaProperties: {"meta.properties with %s, without a directory.id", "the broker assigns a new directory.id, and the controller then treats its replicas as moved"},
+	plan.WriteMetaProperties: {"meta.properties with %s", ""},
 	plan.WriteQuorumState:    {"quorum-state with raft epoch %s and no vote", "no other node votes, so a forgotten vote cannot elect a second leader"},
 	plan.MoveAside:           {"moves %s out of the log directory", ""},
 	plan.RestoreMetadata:     {"%s", "no intact copy among the inputs is newer"},

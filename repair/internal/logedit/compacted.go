@@ -91,6 +91,11 @@ func (s *editor) checkCleaning() {
 		if !s.Check(err) {
 			return
 		}
+		if r.Keys > 0 || r.Unsure || donorOnly {
+			if all := spans.Merge(taken); len(all) > 0 {
+				s.Action.Effects = append(s.Action.Effects, plan.Effect{Kind: plan.KeysReturn, Dir: assemble.DirName(s.Copy.Log.Partition), From: all[0].From, To: lists.Last(all).To})
+			}
+		}
 		name := "broker " + o.Broker.Name
 		switch risk := assemble.DescribeRevival(r, name); {
 		case risk != "":

@@ -44,7 +44,7 @@ const namedLogs = 20
 
 // EffectsSaid describes the action's effects, in one clause for each kind.
 func (a *Action) EffectsSaid() []string {
-	var said, returning, unsure words.Phrases
+	var said, returning, unsure, reused words.Phrases
 	for _, e := range a.Effects {
 		offsets := words.Offsets(e.From, e.To)
 		switch {
@@ -55,10 +55,13 @@ func (a *Action) EffectsSaid() []string {
 		case e.Kind == KeysReturn:
 			said.Addf("deleted keys may come back, from %s", offsets)
 		case e.Kind == OffsetsReused && a.Committed == nil: // Committed says so too
-			said.Addf("if this replica leads next, new records get %s again", offsets)
+			reused.Addf("%s of %s", offsets, e.Dir)
 		case e.Kind == UncleanStop:
 			said.Add("the broker's last stop then counts as unclean")
 		}
+	}
+	if len(reused) > 0 {
+		said.Add("if this broker leads next, it uses these offsets again: " + words.Some(reused, namedLogs))
 	}
 	if len(returning) > 0 {
 		said.Add("consumers get these records again, although they may have been deleted: " + words.Some(returning, namedLogs))

@@ -1,0 +1,55 @@
+package actions
+
+import (
+	"slices"
+
+	"kafsck/internal/base/lists"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+)
+
+// resumesAt returns the offset of the next record after a start on the result. A deletion does not flush the log, so a
+// log can end below a start that is right. Kafka then deletes its segments, and goes on at that start.
+func (w *dirPlanner) resumesAt() int64 {
+	if w.isStartProved {
+		return max(w.start, w.end)
+	}
+	return w.end
+}
+
+// noteReusedOffsets states which offsets the log had passed, and reaches no more after the actions from the index before.
+func (w *dirPlanner) noteReusedOffsets(before int) {
+	actions := w.Plan.Actions[before:]
+	changer := slices.IndexFunc(actions, func(a plan.Action) bool { return a.ChangesLogs() })
+	if changer < 0 || len(w.log.Segments) == 0 {
+		return
+	}
+	reached := assemble.ActiveBase(w.log)
+	if w.extent.Line.IsProved() {
+		reached = max(reached, w.extent.Line.Offset)
+	}
+	for i, a := range actions {
+		for _, l := range a.Loses {
+			if l.To > reached {
+				reached = l.To
+				changer = i
+			}
+		}
+		if a.Committed != nil {
+			reached = max(reached, a.Committed.To)
+		}
+	}
+	if from := w.resumesAt(); from < reached {
+		a := &actions[changer]
+		a.Effects = append(a.Effects, plan.Effect{Kind: plan.OffsetsReused, Dir: a.Dir, From: from, To: reached})
+	}
+}
+
+// noteUncleanStops states which actions remove or empty a clean shutdown marker.
+func (b *builder) noteUncleanStops() {
+	for a := range lists.Pointers(b.Plan.Actions) {
+		if slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == plan.CleanMarker }) {
+			a.Effects = append(a.Effects, plan.Effect{Kind: plan.UncleanStop})
+		}
+	}
+}
