@@ -67,6 +67,7 @@ the log directory is read as with --quick.` + exitHelp(
 	f.BoolVarP(&x.yes, "yes", "y", false, "apply the actions that need no confirmation, without asking")
 	f.BoolVarP(&x.dryRun, "dry-run", "n", false, "show the plan with every entry of each new checkpoint, and change nothing")
 	f.StringSliceVar(&x.confirm, "confirm", nil, "confirm these actions, by `KIND` or id")
+	f.StringSliceVar(&x.plan.skip, "skip", nil, "leave these actions out, by `KIND`, id or [BROKER:]TOPIC-PARTITION")
 	addKafkaFlag(f, "the `RELEASE` of Kafka that will run on the result (default: inferred from the files)")
 	addBrokerFlag(f)
 	addJudgeFlags(f)

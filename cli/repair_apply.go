@@ -78,7 +78,7 @@ the command or undo it; until then, Kafka refuses to use that directory.` + exit
 	f.BoolVar(&o.resume, "resume", false, "continue an interrupted run")
 	f.BoolVar(&o.inPlace, "in-place", false, "change the input directories themselves, keeping the originals and a journal")
 	f.StringSliceVar(&o.only, "only", nil, "apply only these actions, by `ID` or kind; this also confirms them")
-	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `ID` or kind")
+	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `ID`, kind or [BROKER:]TOPIC-PARTITION")
 	addCommandConfigFlag(f)
 	f.StringSliceVar(&o.confirm, "confirm", nil, "confirm these actions, by `ID` or kind")
 	return cmd
@@ -130,11 +130,12 @@ func runRepairApply(ctx context.Context, a *console.App, r *request.Request, o *
 	}
 	began := time.Now()
 	done, err := applyPlan(ctx, a, plan, opt)
-	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil && plan.Inseparable() == nil {
-		err = fmt.Errorf("%w. The inputs are unchanged. If you did not edit the plan, --skip this partition's actions and use kafsck salvage for it", err)
-		if o.inPlace {
-			return &exit.Failure{Bits: exit.Findings, Err: err, Steps: runbook.AfterFailedRepair(plan, o.command(r.Paths))}
+	if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed && plan.Salvaged == nil && plan.Inseparable() == nil {
+		again := o.command(r.Paths)
+		if !o.inPlace {
+			again = append(again, "--out", o.out)
 		}
+		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. The inputs are unchanged", err), Steps: runbook.AfterFailedRepair(plan, failureOf(failed), again)}
 	}
 	if locked, isLocked := errors.AsType[apply.Locked](err); isLocked && o.inPlace {
 		return &exit.Failure{Bits: exit.Refused, Err: locked, Steps: runbook.AfterLockedRepair(plan)}
@@ -143,6 +144,10 @@ func runRepairApply(ctx context.Context, a *console.App, r *request.Request, o *
 		return err
 	}
 	return printApplied(ctx, a, done, time.Since(began), append(o.command(r.Paths), "--patches", "patches"), r.CommandConfig)
+}
+
+func failureOf(f *apply.Failed) runbook.Failure {
+	return runbook.Failure{Partition: f.Partition, Log: f.Log}
 }
 
 // refuseUnwritable refuses a repair in place of a directory that this user cannot change. planCommand writes planFile, or

@@ -78,7 +78,7 @@ func applyPatch(ctx context.Context, a *console.App, r *request.Request, patch *
 	done, err := patch.Apply(ctx, r.Paths[1:], apply.Options{Kafsck: version(), Progress: bar.Update, Command: o.command(r.Paths)})
 	bar.Finish()
 	if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
-		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedPatch(patch.Plan, failed.Where)}
+		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedPatch(patch.Plan, failureOf(failed), true)}
 	}
 	if _, running := errors.AsType[apply.Locked](err); running {
 		return &exit.Failure{Bits: exit.Refused, Err: err, Steps: runbook.BeforePatch(patch.Plan.Patch, o.command(r.Paths))}

@@ -82,7 +82,7 @@ func (x *pathRepair) command(flags ...string) []string {
 	for _, arg := range x.args {
 		line = append(line, input.NotFlag(arg))
 	}
-	return slices.Concat(line, x.typedFlags(), flags)
+	return slices.Concat(line, x.typedFlags(), x.plan.asked(), flags)
 }
 
 // typedFlags leaves out a --quick that the PATHs imply.
@@ -153,6 +153,8 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		guide.Rest = runbook.OnPaths(x.target.LogDirs...)("repair", "--"+quickFlag)
 		guide.Unfiltered = runbook.OnPaths(x.target.LogDirs...)("")
 	}
+	guide.OtherDisks = s.inc.OtherDisks()
+	guide.WithOtherDisks = runbook.OnPaths(append(slices.Clone(x.target.LogDirs), "LOGDIR...")...)("repair", "--"+quickFlag)
 	return x.carryOut(ctx, work, t, guide)
 }
 
@@ -190,8 +192,12 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 			return err
 		}
 		guide.Done, err = applyPlan(ctx, a, plan, apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst, Command: x.command("--yes")})
-		if _, failed := errors.AsType[*apply.Failed](err); failed {
-			return fmt.Errorf("%w. Nothing was changed. Repair the other partitions by their paths, and use kafsck salvage for this one", err)
+		if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
+			again := x.command("--yes")
+			if len(x.confirm) > 0 {
+				again = append(again, "--confirm", strings.Join(x.confirm, ","))
+			}
+			return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedRepair(plan, failureOf(failed), again)}
 		}
 		if err != nil {
 			return err

@@ -113,7 +113,7 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
 	addKnownFlag(f)
 	addKafkaFlag(f, fmt.Sprintf("the `RELEASE` of Kafka that will run on the result, such as 3.9 (default: inferred from the inputs, else %s)", broker.Latest))
 	f.StringSliceVar(&o.only, "only", nil, "plan only these actions, by `KIND` or id; this also confirms them")
-	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `KIND` or id")
+	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `KIND`, id or [BROKER:]TOPIC-PARTITION")
 	f.StringArrayVar(&o.truncate, "truncate", nil, "truncate a log at an offset: `[BROKER:]TOPIC-PARTITION@OFFSET` (repeatable)")
 	f.StringArrayVar(&o.cutEpoch, "truncate-epoch", nil, "truncate a log where a leader epoch ends: `[BROKER:]TOPIC-PARTITION@EPOCH` (repeatable)")
 	f.StringArrayVar(&o.rescan, "rescan", nil, "make the next start scan an entire log: `[BROKER:]TOPIC-PARTITION` (repeatable)")
@@ -221,6 +221,7 @@ func (o *repairPlanOptions) open(ctx context.Context, a *console.App, r *request
 	}
 	allowForReplicas(c, planBytesPerReplica)
 	opt.Files, opt.Tell, opt.Compare, opt.Transactions = true, true, true, true
+	opt.GivenDisksOnly = o.inPlace
 	opt.Records = report.Level(o.level) == report.LevelRecords
 	opt.NowMs = time.Now().UnixMilli()
 	return openCase(ctx, a, r, c, &r.Input, opt)

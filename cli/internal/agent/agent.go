@@ -21,6 +21,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/repair/apply"
 )
 
 // The operations. Only Apply changes anything.
@@ -63,6 +64,8 @@ type Reply struct {
 	// Error is why the request has failed. Refused is set if a patch does not fit the node's present state.
 	Error   string
 	Refused bool
+	// Failed is set if the result of a patch has failed its verification.
+	Failed *apply.Failed
 	// Program is the path of kafsck, in the reply to a ping.
 	Program string
 	// Warnings are the first lines that the node had for standard error.

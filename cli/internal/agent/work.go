@@ -119,11 +119,11 @@ func (w *work) applyPatch(ctx context.Context, in io.Reader) error {
 	bar := &console.ApplyProgress{App: w.app}
 	byHand := append([]string{"kafsck", "repair", "apply", w.request.PatchName}, w.request.Dirs...)
 	done, err := patch.Apply(ctx, w.request.Dirs, apply.Options{Kafsck: w.app.Version, Progress: bar.Update, Command: byHand})
-	failed := errors.As(err, new(*apply.Failed))
+	failed := errors.As(err, &w.reply.Failed)
 	w.reply.Refused = failed || errors.As(err, new(*apply.Refused))
 	switch {
 	case failed:
-		return fmt.Errorf("%w. Nothing was changed. With --quick=false, the plan is made from all of the logs", err)
+		return fmt.Errorf("%w. Nothing was changed", err)
 	case err != nil:
 		return err
 	case !done.Complete():

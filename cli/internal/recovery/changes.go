@@ -84,7 +84,7 @@ func (l changes) lines() []string {
 	for _, kind := range l.byKind().All {
 		example := kind[max(slices.IndexFunc(kind, func(c change) bool { return c.isChoice }), 0)]
 		label := fmt.Sprintf("  %-13s ", words.Comma(len(kind))+" "+string(example.Kind))
-		lines = append(lines, steps.Wrap(visible.Escape(label), words.Plural(len(kind), "in ", "for example, in ")+example.place()+", it "+example.Does)...)
+		lines = append(lines, steps.Wrap(visible.Escape(label), words.Plural(len(kind), "in ", "for example, in ")+example.place()+": "+example.Does)...)
 	}
 	return lines
 }

@@ -11,6 +11,7 @@ import (
 	"kafsck/cli/internal/agent"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
@@ -154,7 +155,24 @@ func (r *recovery) applyPatches(ctx context.Context, t *task.ApplyPatches, group
 			return err
 		}
 	}
-	return r.failure(visits, "did not confirm the patch")
+	return r.failedPatches(visits, patches)
+}
+
+// failedPatches is failure for the visits that applied patches. Running a failed verification again would not help, so
+// it gets the choices of its patch instead.
+func (r *recovery) failedPatches(visits []*visit, patches map[int32]patch) error {
+	err := r.failure(visits, "did not confirm the patch")
+	h, isHalt := errors.AsType[*halt](err)
+	var choices steps.List
+	for _, v := range visits {
+		if f := v.reply.Failed; f != nil {
+			choices = append(choices, runbook.AfterFailedPatch(patches[*v.ID].plan, runbook.Failure{Partition: f.Partition, Log: f.Log}, r.Quick)...)
+		}
+	}
+	if isHalt && len(choices) > 0 {
+		h.steps = append(choices, runbook.Repeat("Then run this again.", r.Again))
+	}
+	return err
 }
 
 // patchByHand leaves the patches to a person. No node confirms them, so only newer evidence can allow a start.

@@ -106,19 +106,6 @@ func AfterLockedRepair(p *repair.Plan) steps.List {
 	return steps.List{Repeat("A broker has started since the plan was made, perhaps through its service manager. Get the steps for the disks as they are now.", OnPaths(paths...)(""))}
 }
 
-// AfterFailedRepair returns the choices for a plan whose result has failed its verification. again repeats the repair.
-func AfterFailedRepair(p *repair.Plan, again []string) (list steps.List) {
-	s := addTo(&list, steps.Manual, "decide on the failed repair", changedBy(p), "The result would not have been what the plan says, so nothing was changed.")
-	if kinds := unconfirmedKinds(p); kinds != "" {
-		s.Instead = append(s.Instead, steps.Alternative{Text: "An action that was skipped may be needed. To include those, which can drop records, read the plan and run:",
-			Command: visible.Command(append(slices.Clip(again), "--confirm", kinds)...)})
-	}
-	s.Instead = append(s.Instead,
-		steps.Alternative{Text: "To repair the other partitions and leave this one as it is, put the ids of its actions in place of ID:", Command: visible.Command(append(slices.Clip(again), "--skip", "ID")...)},
-		steps.Alternative{Text: "To combine the intact batches of its copies, which needs space for the result:", Command: OnPaths(p.Paths...)("salvage")})
-	return list
-}
-
 // unconfirmedKinds returns the value of --confirm that includes all actions of a plan, or "".
 func unconfirmedKinds(p *repair.Plan) string {
 	var kinds []string
@@ -157,7 +144,11 @@ func BeforePlanOn(running *repair.Running, again string, p Progress) (list steps
 // afterRepair returns the steps that lead to the verdict on the result. It ignores those that the plan has stored,
 // because earlier releases have put a start there. patched is set if the inputs do not show the result.
 func afterRepair(d *repair.Done, patched bool) steps.List {
-	return append(beforeFirstStart(d, patched), checkResult(d, patched)...)
+	paths := resultPaths(d)
+	if patched {
+		paths = []string{newCopies}
+	}
+	return slices.Concat(forSkippedLogs(d.Plan, paths), beforeFirstStart(d, patched), checkResult(d, patched))
 }
 
 const checkTitle = "check the result"

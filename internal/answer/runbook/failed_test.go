@@ -9,7 +9,7 @@ import (
 
 func TestEachChoiceAfterAFailedPatchHasItsCommand(t *testing.T) {
 	const (
-		skip    = "kafsck repair apply plan.json --patches broker-1-without-t-1 --only a2 --skip a1,a3"
+		skip    = "kafsck repair apply plan.json --patches broker-1-without-t-1 --only a2 --skip t-1"
 		salvage = "kafsck salvage --partition t-1 NEW-COPIES"
 	)
 	for name, c := range map[string]struct {
@@ -30,7 +30,7 @@ func TestEachChoiceAfterAFailedPatchHasItsCommand(t *testing.T) {
 		}
 		c.change(p)
 		var got []string
-		for _, choice := range AfterFailedPatch(p, "broker-1/t-1/00000000000000000000.log")[0].Instead {
+		for _, choice := range AfterFailedPatch(p, Failure{Partition: "t-1", Log: "t-1"}, true)[0].Instead {
 			got = append(got, choice.Command)
 		}
 		if !slices.Equal(got, c.want) {

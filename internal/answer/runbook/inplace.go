@@ -20,6 +20,10 @@ type InPlace struct {
 	Repeat func(flags ...string) string
 	// Rest is the command that checks the entire log directory, if this run has seen only some partitions.
 	Rest string
+	// OtherDisks counts the log directories of the broker that the metadata know, and that were not given. WithOtherDisks
+	// is the command that checks them too.
+	OtherDisks     int
+	WithOtherDisks string
 	// AllRead is set if no read has failed. Some partitions may have no directory all the same.
 	AllRead bool
 	// Done is nil unless actions were applied.
@@ -67,6 +71,8 @@ func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 		x.askToApply(r, waiting)
 	case x.Done != nil && x.Done.Plan.Quorum != nil:
 		r.checkRestoredQuorum(x.Done.Plan.Quorum)
+	case len(r.Planned.Plan.SkippedLogs()) > 0:
+		r.list = forSkippedLogs(r.Planned.Plan, r.Paths)
 	case x.rebuildFirst(r), x.correctFirst(r):
 	case withheld || !x.startAlone(r):
 		if x.Done == nil && x.Rest == "" {
@@ -204,7 +210,12 @@ func lacksRecords(l repair.Left) bool {
 }
 
 func (x *InPlace) checkRest(r *runbook) {
-	if x.Rest != "" {
+	if x.OtherDisks > 0 {
+		disks := words.If(x.OtherDisks == 1, "another disk, which was", words.Comma(x.OtherDisks)+" other disks, which were")
+		s := r.add(steps.Inspect, "check the other disks", r.toStart, "%s has %s not checked. Check all its log directories before any start.", words.Capital(r.nodes(r.toStart)), disks)
+		s.Command = x.WithOtherDisks
+		s.Continues = true
+	} else if x.Rest != "" {
 		s := r.add(steps.Inspect, "check the other partitions", r.toStart, "Check the other partitions too before any start, because one fault often damages several files.")
 		s.Command = x.Rest
 		s.Continues = true
