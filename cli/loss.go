@@ -98,6 +98,7 @@ func lossOutput(s *session, q shard.Question) verbOutput {
 		lines: func(j *report.JSON, p *incident.Partition) {
 			j.Ruling(p)
 			j.Losses(p)
+			j.Missed(p, (*incident.Missed).MayBeLeadersLoss)
 		},
 		text: func() (func(*incident.Partition), func() error) {
 			t := &report.Losses{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale()}

@@ -213,6 +213,7 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 			}
 			j.TimedOutTransactions(p, timedOut)
 			j.Transactions(p, tx)
+			j.Missed(p, func(m *incident.Missed) bool { return slices.Contains(tx.Missed, m) })
 		},
 		text: func() (func(*incident.Partition), func() error) {
 			t := &report.Txns{Paths: s.paths, Scope: &s.scope, All: o.all, Filtered: o.filtered()}

@@ -78,6 +78,17 @@ const (
 	CauseMarkerLost   = "commit-marker-lost"      // no marker has ended the transaction in the new log yet
 )
 
+// The values of Lost.Cause for records that only a replica has which never got their tombstone or transaction marker.
+const (
+	CauseMissedTombstone = "missed-tombstone"
+	CauseMissedMarker    = "missed-marker"
+)
+
+// MayBeDeleted reports whether the record was probably deleted or aborted rather than lost. l may be nil.
+func (l *Lost) MayBeDeleted() bool {
+	return l != nil && (l.Cause == CauseMissedTombstone || l.Cause == CauseMissedMarker)
+}
+
 // MarkKind says how a lost record relates to the new log.
 type MarkKind string
 

@@ -44,6 +44,8 @@ const (
 	ForeignDirectory                     Code = "foreign-directory"
 	ForeignFiles                         Code = "foreign-files"
 	FutureTimestamp                      Code = "future-timestamp"
+	MissedMarker                         Code = "missed-marker"
+	MissedTombstone                      Code = "missed-tombstone"
 	HangingTransaction                   Code = "hanging-transaction"
 	IndexFullOfZeros                     Code = "index-full-of-zeros"
 	IndexMisaligned                      Code = "index-misaligned"

@@ -11,6 +11,7 @@ import (
 	"kafsck/incident/internal/findings"
 	"kafsck/incident/internal/known"
 	"kafsck/incident/internal/loss"
+	"kafsck/incident/internal/missed"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/predict"
 	"kafsck/incident/internal/reader"
@@ -91,17 +92,22 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	inc.compareCopies(ctx, p, losses)
 	compare.LimitToCopied(p)
 	p.Stall = model.StallOf(opt, p)
+	if last := p.Metadata.Last(); last != nil {
+		p.MinISR, _ = model.MinISR(p.Config().OnBroker(last.Leader), opt.MinISR, opt.MinISRSource)
+	}
 	p.FailedOver = model.HasFailedOver(opt, p)
 	findings.CheckRefusedSequences(in, p)
 	findings.CheckJournal(p)
 	compare.MissingDetail(in, p, &losses.Estimates)
 	known.Rest(opt.Known, p)
+	missed.Report(p)
 	if opt.CountDifferences {
 		succeeded(p, compare.CountDifferences(p))
 	}
 	inc.judgeProducers(ctx, p)
 	if opt.Tell {
 		findings.ReportComparison(p)
+		findings.ReportMissed(p)
 	}
 }
 
@@ -109,7 +115,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 func (inc *Incident) compareCopies(ctx context.Context, p *Partition, losses *loss.Finder) {
 	defer losses.Estimates.Begin(p)()
 	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
-	if !succeeded(p, compare.Replicas(in, p)) {
+	if !succeeded(p, missed.Find(p)) || !succeeded(p, compare.Replicas(in, p)) {
 		return
 	}
 	// In a hot copy, the search for losses also finds ranges that are undetermined.
@@ -165,6 +171,7 @@ func succeeded(p *Partition, err error) bool {
 		p.Losses, p.Unreadable, p.Candidates = nil, nil, nil
 		if !bundle.IsMissing(err) {
 			p.Divergences = nil
+			p.Missed = nil
 		}
 	}
 	return err == nil

@@ -42,6 +42,7 @@ type divergenceLine struct {
 	Side        brokerID    `json:"side,omitempty"`
 	CopiedLater bool        `json:"copiedLater,omitempty"`
 	Sides       [2]sideLine `json:"sides"`
+	Missed      *missedLine `json:"missed,omitempty"`
 }
 
 type candidateLine struct {
@@ -75,18 +76,21 @@ func (j *JSON) Ruling(p *incident.Partition) {
 // Divergences writes how the live replicas of a partition differ.
 func (j *JSON) Divergences(p *incident.Partition) {
 	for i := range p.Divergences {
-		d := &p.Divergences[i]
-		l := divergenceLine{subject: jsonline.AboutPartition("divergence", p), Kind: d.Kind, From: d.Start(), To: d.To, CommonEnd: min(d.CommonEnd, d.Start()),
-			EqualFrom: d.EqualFrom, CopiedLater: d.CopiedLater}
-		copies, sides := diagnosis.OrderSides(d)
-		for i, c := range copies {
-			l.Sides[i] = sideLine{Broker: brokerOf(c.Broker), From: sides[i].From, To: sides[i].To, Epochs: orEmpty(sides[i].Epochs)}
-		}
-		if d.Bad >= 0 {
-			l.Side = brokerOf([2]*incident.Copy{d.A, d.B}[d.Bad].Broker)
-		}
-		j.Line(l)
+		j.Line(divergenceLineOf(p, &p.Divergences[i]))
 	}
+}
+
+func divergenceLineOf(p *incident.Partition, d *incident.Divergence) divergenceLine {
+	l := divergenceLine{subject: jsonline.AboutPartition("divergence", p), Kind: d.Kind, From: d.Start(), To: d.To, CommonEnd: min(d.CommonEnd, d.Start()),
+		EqualFrom: d.EqualFrom, CopiedLater: d.CopiedLater, Missed: missedLineOf(d.Missed)}
+	copies, sides := diagnosis.OrderSides(d)
+	for i, c := range copies {
+		l.Sides[i] = sideLine{Broker: brokerOf(c.Broker), From: sides[i].From, To: sides[i].To, Epochs: orEmpty(sides[i].Epochs)}
+	}
+	if d.Bad >= 0 {
+		l.Side = brokerOf([2]*incident.Copy{d.A, d.B}[d.Bad].Broker)
+	}
+	return l
 }
 
 // Losses writes the losses of a partition. If it has no leader, it writes the losses for each candidate.

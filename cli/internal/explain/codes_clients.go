@@ -58,9 +58,16 @@ var clientsGroups = []group{
 		{"hanging", "The transaction is open, and nothing will end it. kafsck txns prints the command that aborts it."},
 		{"unknown", "The marker may be in damaged or missing bytes, or too many transactions were open to track this one."},
 	}},
+	{"what consumers meet after a missed tombstone or marker", "model.MissedEffect", []entry{
+		{"keys-return", "Deleted keys come back."},
+		{"aborted-readable", "The producer's next commit covers records that may have been aborted."},
+		{"consumers-stop", "The transaction never ends, so read_committed consumers stop at its first offset."},
+		{"records-hidden", "The producer's next abort covers records that may have been committed."},
+	}},
 	{"evidence that a transaction hangs", "txns.HangingBasis", []entry{
 		{"coordinator", "__transaction_state shows that the transaction is over, or does not know it."},
 		{"lost-marker", "Another copy has its marker, which an election removed from this log."},
+		{"missed-marker", "It has ended on another replica, whose cleaner removed the marker before this one had fetched it."},
 		{"producer-epoch", "The producer has continued with a newer epoch."},
 		{"broker-clocks", "According to the brokers' clocks, it has been open for longer than any timeout."},
 		{"file-times", "According to the file times, it has been open for more than a week."},
@@ -68,6 +75,10 @@ var clientsGroups = []group{
 	{"why consumers do not see a committed record", "export.Cause", []entry{
 		{"aborted-by-later-marker", "Its COMMIT marker was lost, and the producer's next marker in the new log is an ABORT."},
 		{"commit-marker-lost", "Its COMMIT marker was lost, and no marker has ended the transaction in the new log yet."},
+	}},
+	{"why kafsck-restore holds a record back", "export.Cause", []entry{
+		{"missed-tombstone", "Only a replica has it that probably never got its tombstone."},
+		{"missed-marker", "Only a replica has it that never got the marker of its transaction, so it may have been aborted."},
 	}},
 	{"why a record is exported after the recovery", "input.Cause", []entry{
 		{"missing-after-recovery", "The first evidence has it, and the closing check does not find it in the new log."},

@@ -191,6 +191,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		s.Lost = &export.Lost{Committed: string(l.Committed), Acknowledged: string(l.Acknowledged), Cause: l.Cause}
 		sources = append(sources, s)
 	}
+	sources = append(sources, x.missedSources(p, log, described, a)...)
 	return x.writeLost(ctx, p, out, log, x.withUnpredicted(ctx, p, log, described, sources))
 }
 

@@ -290,6 +290,8 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 		if l := r.Lost; l != nil {
 			if l.Cause == export.CauseMarkerLost || l.Cause == export.CauseAbortedLater {
 				x.text.BeforeFork++
+			} else if l.MayBeDeleted() {
+				x.text.MayBeDeleted++
 			} else {
 				x.text.AddLostRecord(p.Topic, commitment.Grade(l.Committed), r.Control, r.State == export.Aborted)
 			}

@@ -43,6 +43,8 @@ type SavedFile struct {
 	partitions map[[2]string]*savedPartition // by name and topic id
 	last       *savedPartition               // most records belong to the same one as the record before
 	described  []exportLine
+	// mayBeDeleted is set if some record was probably deleted or aborted, and hasLost if there is any other.
+	mayBeDeleted, hasLost bool
 }
 
 // savedPartition has the records of one partition in an export.
@@ -93,6 +95,7 @@ func (x *SavedFile) finish() {
 	for i := range x.described {
 		x.addDescription(&x.described[i])
 	}
+	x.NeedsNoRestore = x.mayBeDeleted && !x.hasLost && !x.HasReaders && len(x.NoCopy)+len(x.Tried) == 0
 	x.Partitions = slices.SortedFunc(maps.Keys(x.partitions), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) })
 }
 
@@ -178,6 +181,11 @@ func (x *SavedFile) addRecord(r *export.Record) {
 	}
 	x.last.offsets.Add(r.LeaderEpoch, r.Offset, r.Offset+1)
 	x.last.count++
+	if r.Lost.MayBeDeleted() {
+		x.mayBeDeleted = true
+	} else {
+		x.hasLost = true
+	}
 }
 
 func (x *SavedFile) countOf(partition, topicID string) int64 {

@@ -69,7 +69,7 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 		return err
 	}
 	markFork(p, a, b, ds)
-	for _, d := range ds {
+	for _, d := range withoutMissed(p, ds) {
 		if err := markCopySkew(p, &d, [2]*model.Copy{a, b}); err != nil {
 			return err
 		}

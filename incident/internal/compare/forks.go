@@ -31,7 +31,7 @@ func markFork(p *model.Partition, a, b *model.Copy, found []diff.Divergence) {
 // CountDifferences counts the records that each side of a divergence has, and the other lacks. The error is a failed read.
 func CountDifferences(p *model.Partition) error {
 	for d := range lists.Pointers(p.Divergences) {
-		if d.Kind == diff.Damaged || d.Kind == diff.Compaction {
+		if d.Kind == diff.Damaged || d.Kind == diff.Compaction || d.Missed != nil {
 			continue
 		}
 		count := new(diff.Count)

@@ -141,6 +141,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 				g.Reason = diff.Rotten
 			}
 		}
+		list = withoutMissed(list, p.MissedRanges())
 		if compacted && h.State == replica.Prestart {
 			list = withoutCleaned(leader, h, list)
 		}

@@ -61,6 +61,8 @@ type Copy struct {
 	Extra bool
 	// Requested is set for the log of a directory with logdir.Partition.Requested.
 	Requested bool
+	// HasMissed is set if the copy never got a tombstone or a transaction marker; see Partition.Missed.
+	HasMissed bool
 	// Fragments counts the segments, batches and bytes that could still be read from a log that had a read
 	// error. It is zero if the log was read without an error.
 	Fragments Extent

@@ -83,6 +83,8 @@ type Divergence struct {
 	Key string
 	// Superseded is set for a conflict within one epoch of a compacted log, if both replicas have later values for its keys.
 	Superseded bool
+	// Missed is set for the kinds missed-tombstone and missed-marker. Bad is then the side that has the records.
+	Missed *Missed
 }
 
 // MaxKeyBytes is how much of a key a Divergence keeps.
@@ -112,6 +114,10 @@ type Partition struct {
 	Divergences []Divergence
 	Losses      []Loss
 	Candidates  []Candidate
+	// Missed lists the copies that never got a tombstone or a transaction marker. Each entry has a divergence too.
+	Missed []*Missed
+	// MinISR is the leader's min.insync.replicas, or 0 if the inputs do not show it.
+	MinISR int
 	// Unreadable lists records that another copy has, at offsets where the leader's disk has bad sectors. They can be
 	// exported like Losses, but do not count, because the leader may have them too.
 	Unreadable []Loss

@@ -30,7 +30,7 @@ func compareCandidates(a, b *model.Candidacy) int {
 	return cmp.Or(cmp.Compare(model.BoolToInt(!a.CanLead()), model.BoolToInt(!b.CanLead())),
 		cmp.Compare(a.Lost[commitment.Yes], b.Lost[commitment.Yes]), cmp.Compare(len(a.CutShort), len(b.CutShort)), cmp.Compare(model.BoolToInt(b.Eligible), model.BoolToInt(a.Eligible)),
 		cmp.Compare(a.Lost[commitment.Unknown], b.Lost[commitment.Unknown]), cmp.Compare(model.BoolToInt(a.RepairFirst), model.BoolToInt(b.RepairFirst)),
-		cmp.Compare(a.BrokenCount, b.BrokenCount),
+		cmp.Compare(a.BrokenCount, b.BrokenCount), cmp.Compare(model.BoolToInt(a.Copy.HasMissed), model.BoolToInt(b.Copy.HasMissed)),
 		cmp.Compare(a.Forks(), b.Forks()), cmp.Compare(a.Lost[commitment.No], b.Lost[commitment.No]))
 }
 

@@ -43,6 +43,7 @@ func (j *TransactionJudge) Judge(ctx context.Context, p *model.Partition) *Trans
 	if out.Any() {
 		out.compareMarkers(ctx)
 		j.judgeOpen(ctx, p, out, false)
+		out.addMissed(p, func(producer int64) string { return j.TransactionalID(ctx, p, producer) })
 	}
 	return out
 }

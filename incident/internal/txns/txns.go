@@ -40,6 +40,10 @@ type Transactions struct {
 	// and extends past the marker's offset, but lacks the marker. It holds at most 256; MissingCount counts all.
 	Missing      []MissingMarker
 	MissingCount int
+	// Missed lists the markers that a replica never got, and that the cleaner has removed from the others. It needs
+	// Options.Compare.
+	Missed    []*model.Missed
+	missedIDs map[int64]string // the transactional ids of their producers
 	// Contrary are offsets where two live replicas hold different markers.
 	Contrary []ContraryMarker
 	// CoordinatorUnknown says why the coordinator's state is unknown; "" if it is known.
@@ -76,6 +80,8 @@ type OpenTransaction struct {
 	ByLaterMarker bool
 	// MarkerOnReplica is set if the transaction hangs, and another live replica has its marker.
 	MarkerOnReplica bool
+	// MarkerMissed is set if that is so because the transaction is in Transactions.Missed.
+	MarkerMissed bool
 	// MarkerTruncated is set instead if an election has removed the marker. To make its holder the leader would discard
 	// all that has been written since.
 	MarkerTruncated bool
@@ -98,11 +104,12 @@ type HangingBasis string
 
 // The values of HangingBasis, strongest first.
 const (
-	ByCoordinator HangingBasis = "coordinator"    // __transaction_state shows the transaction as finished, or does not know it
-	ByLostMarker  HangingBasis = "lost-marker"    // another copy has its marker, which an election removed from this log
-	ByEpoch       HangingBasis = "producer-epoch" // its producer continued with a newer producer epoch
-	ByClocks      HangingBasis = "broker-clocks"  // open for longer than any timeout, by the brokers' clocks
-	ByFileTimes   HangingBasis = "file-times"     // open for more than a week, by the times of the files
+	ByCoordinator  HangingBasis = "coordinator"    // __transaction_state shows the transaction as finished, or does not know it
+	ByLostMarker   HangingBasis = "lost-marker"    // another copy has its marker, which an election removed from this log
+	ByMissedMarker HangingBasis = "missed-marker"  // it has ended on another replica, whose cleaner removed the marker before this one fetched it
+	ByEpoch        HangingBasis = "producer-epoch" // its producer continued with a newer producer epoch
+	ByClocks       HangingBasis = "broker-clocks"  // open for longer than any timeout, by the brokers' clocks
+	ByFileTimes    HangingBasis = "file-times"     // open for more than a week, by the times of the files
 )
 
 // MissingMarker is a marker that one live replica has and another lacks.
@@ -129,7 +136,7 @@ const maxMissing = 256
 // Counts reports whether something is wrong: a hanging transaction on a live replica, or
 // markers that replicas do not share.
 func (t *Transactions) Counts() bool {
-	return t.MissingCount > 0 || len(t.Contrary) > 0 || slices.ContainsFunc(t.Copies, func(c CopyTransactions) bool {
+	return t.MissingCount+len(t.Missed)+len(t.Contrary) > 0 || slices.ContainsFunc(t.Copies, func(c CopyTransactions) bool {
 		return c.Copy.State == replica.Live && slices.ContainsFunc(c.Open, func(x OpenTransaction) bool { return x.Hanging })
 	})
 }
@@ -175,6 +182,7 @@ func (t *Transactions) Keep(keep func(state string, x *replica.Transaction, tran
 	for c := range lists.Pointers(t.Copies) {
 		c.Open = slices.DeleteFunc(c.Open, func(x OpenTransaction) bool { return !keep(x.StateText(), &x.Transaction, x.TransactionalID) })
 	}
+	t.Missed = lists.Filter(t.Missed, func(m *model.Missed) bool { return t.keepsMissed(m, keep) })
 	missing := slices.DeleteFunc(t.Missing, func(m MissingMarker) bool { return !keep(string(m.State), &m.Transaction, "") })
 	if len(missing) < len(t.Missing) {
 		t.Missing, t.MissingCount = missing, len(missing)

@@ -62,6 +62,7 @@ func Unkept(p *incident.Partition) (list []Piece) {
 		}
 		taken.Merge(lacked)
 	}
+	list = append(list, missedPieces(p)...)
 	// Here the leader epochs agree although the records differ.
 	for i := range p.Divergences {
 		d := &p.Divergences[i]

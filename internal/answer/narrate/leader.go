@@ -61,6 +61,8 @@ func LeaderHeadline(x *incident.Partition) (Level, string) {
 		text = "EXTEND FIRST: " + ShortestMayLead
 	case v.Holes:
 		text = "FAILOVER: " + Holes(x)
+	case v.Missed:
+		text = "MISSED: " + MissedReplica
 	case v.RepairFirst:
 		text = "REPAIR FIRST: " + RepairFirst
 	case v.Forked:

@@ -21,7 +21,7 @@ import (
 const closeTitle = "close the incident"
 
 // closePhase ends when the closing check has accounted for every record of all earlier evidence.
-var closePhase = phase{(*runbook).unblockProducers, (*runbook).settleTornLast, always((*runbook).close), (*runbook).repairRunning}
+var closePhase = phase{(*runbook).unblockProducers, (*runbook).refetchRunning, (*runbook).settleTornLast, always((*runbook).close), (*runbook).repairRunning}
 
 // check returns the result of the closing check, or nil if this run has not made one.
 func (r *runbook) check() *closing.Result {

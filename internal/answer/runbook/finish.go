@@ -91,7 +91,7 @@ func (r *runbook) correctByHand() {
 	case x.UnrepairedCount > len(r.withNewDisk(r.toStart)): // the start corrects the finding about a new disk
 		r.inspect("check", fmt.Sprintf("See what to do about the %s that no plan repairs.", words.Count(x.UnrepairedCount, "finding", "findings")))
 	}
-	if len(r.list)+len(r.damagedAndRunning()) == 0 && slices.Contains(r.Case.Headlines(), verdict.Differs) {
+	if len(r.list)+len(r.damagedAndRunning())+len(x.Refetches.List) == 0 && slices.Contains(r.Case.Headlines(), verdict.Differs) {
 		r.inspect("diff", "See how the replicas differ.")
 	}
 }

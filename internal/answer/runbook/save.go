@@ -148,7 +148,7 @@ func exportFiles(list []verdict.Export) (files []string) {
 func (r *runbook) exports() (list []verdict.Export) {
 	newer := verdict.Saved{}
 	for _, x := range slices.Backward(r.progress().Exports) {
-		if wanted, isReduced := r.wantedTopics(x); isReduced && len(wanted) == 0 {
+		if wanted, isReduced := r.wantedTopics(x); x.NeedsNoRestore || (isReduced && len(wanted) == 0) {
 			continue
 		}
 		addsWork := !newer.Has(x.Records) || r.isOnlyDescription(x)

@@ -194,6 +194,11 @@ func (r *requests) addBeginnings(c *incident.Copy, cuts []int64) {
 
 // addDivergence asks for what a plan needs to truncate a stopped follower, or to give it the latest values of its keys.
 func (r *requests) addDivergence(d *incident.Divergence) {
+	if m := d.Missed; m != nil { // only the records show the keys
+		for _, s := range m.Values {
+			r.add(r.p.HolderOf(m), s.From, s.To, bundle.Records)
+		}
+	}
 	truncates := d.Kind == diff.EpochFork && !d.B.Hot()
 	if !truncates && d.Kind != diff.RecordLoss {
 		return

@@ -144,6 +144,9 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.Remains.Add(p)
 	c.FailedOver = c.FailedOver || p.FailedOver
 	if c.LossOnly {
+		if MayHaveLost(p) {
+			c.counts[Differs]++
+		}
 		return v
 	}
 	if p.Stall != nil {

@@ -28,7 +28,7 @@ func (q Question) Heading(p *incident.Partition, v Partition) Class {
 		return parts[0].Class
 	case v.Leader == LosesAnyway:
 		return LosesAnyway
-	case !q.LossOnly && !AwaitsExtension(p) && len(Differences(p)) > 0:
+	case (!q.LossOnly || MayHaveLost(p)) && !AwaitsExtension(p) && len(Differences(p)) > 0:
 		return Differs
 	case len(p.Undetermined) > 0 || p.OpenCrash() != nil:
 		return Undetermined

@@ -50,6 +50,8 @@ type LeaderChoice struct {
 	EpochsMatter bool // with different epoch files, a follower would truncate at a different offset
 	// Holes means that a follower in the ISR lacks committed records, so that a failover loses them.
 	Holes bool
+	// Missed means that some replica must not lead, because it has missed a tombstone or a transaction marker.
+	Missed bool
 	// Findings and Incomplete determine the exit code. Findings is set if no replica can lead, or
 	// if the recommended choice needs attention. Incomplete is set if the inputs leave the
 	// prediction uncertain.
@@ -64,9 +66,10 @@ func ChooseLeader(p *incident.Partition) LeaderChoice {
 		return slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool { return f.Otherwise != nil })
 	})
 	v.Holes = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool { return c.Holes > 0 })
+	v.Missed = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool { return c.Copy.HasMissed })
 	if best := l.Recommended(); best != nil {
 		v.Lost, v.RepairFirst, v.Forked = LostUnder(p, best), best.RepairFirst, best.Forks() > 0
-		v.Findings = !best.Harmless() || v.RepairFirst || v.Forked || v.EpochsMatter || v.Holes || l.Extend
+		v.Findings = !best.Harmless() || v.RepairFirst || v.Forked || v.EpochsMatter || v.Holes || v.Missed || l.Extend
 	}
 	return v
 }

@@ -66,6 +66,9 @@ func (q Question) Of(p *incident.Partition) Partition {
 	}
 	v.Status |= PairingStatus(p)
 	if q.LossOnly {
+		if MayHaveLost(p) {
+			raise(Differs, Problem)
+		}
 		return v
 	}
 	if Diverges(p) {
@@ -178,7 +181,7 @@ func Differences(p *incident.Partition) []*incident.Divergence {
 		overlaps := func(l incident.Loss) bool {
 			return l.Counts() && l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
 		}
-		isOwnFault := d.Kind == diff.SameEpochConflict || followerLacksKeys(d)
+		isOwnFault := d.Kind == diff.SameEpochConflict || followerLacksKeys(d) || d.Missed != nil
 		if Matters(d) && !shortenedByCrash(p, d) && (isOwnFault || !slices.ContainsFunc(p.Losses, overlaps)) {
 			out = append(out, d)
 		}
@@ -193,7 +196,7 @@ func followerLacksKeys(d *incident.Divergence) bool {
 
 // KeysDifferBesideLoss reports whether a partition with a loss is also counted among those whose replicas differ.
 func (q Question) KeysDifferBesideLoss(p *incident.Partition) bool {
-	return !q.LossOnly && len(Parts(p)) > 0 && slices.ContainsFunc(Differences(p), followerLacksKeys)
+	return !q.LossOnly && len(Parts(p)) > 0 && (len(p.Missed) > 0 || slices.ContainsFunc(Differences(p), followerLacksKeys))
 }
 
 // FindingClass returns Damaged, Warning or OK.

@@ -43,6 +43,8 @@ type Restart struct {
 	UnrepairedCount int
 	// Hanging are the transactions that have to be aborted after the start.
 	Hanging []Hanging
+	// Refetches has the replicas that have missed a tombstone or a marker.
+	Refetches Refetches
 	// Blocked are the transactional ids whose markers the partitions reject, and Coordinators the brokers that have
 	// their partitions of __transaction_state.
 	Blocked      []string
@@ -132,6 +134,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	r.Guessed = r.Guessed || p.Ruling.Guess && len(Parts(p)) > 0
 	r.Exposure.Add(p)
 	r.addBlocked(p)
+	r.Refetches.add(p)
 	r.addAbsentReplicas(p)
 	r.addHidden(p)
 	r.MayHaveCrashed = Union(r.MayHaveCrashed, f.MayHaveCrashed...)

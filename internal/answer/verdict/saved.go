@@ -71,6 +71,8 @@ type Export struct {
 	Removed bool
 	Topics  [][2]string
 	Create  steps.List
+	// NeedsNoRestore is set if it has only records that were probably deleted or aborted; see incident.Missed.
+	NeedsNoRestore bool
 	// HasReaders is set if a consumer group has to be moved back after the restore.
 	HasReaders bool
 	// Restored is set if its receipt shows that nothing is left to send, and Reset if it shows that groups were moved.

@@ -7,6 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/splice"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -100,12 +101,26 @@ func (s *editor) checkCleaning() {
 		switch risk := assemble.DescribeRevival(r, name); {
 		case risk != "":
 			s.warn(risk + ". It is safer to let the broker fetch this replica again")
+		case incident.MayHaveMissed(s.Partition, o, s.Copy):
+			s.warn("this may bring back deleted keys and aborted records, because " + name + " was out of sync for longer than delete.retention.ms")
 		case fewer:
 			s.warn(name + " has less data at these offsets than this log had, so records may still be missing, including tombstones and markers")
 		case donorOnly:
 			s.warn("this may bring back deleted keys, because the fault may instead be that " + name + " lost their tombstones")
 		}
 	}
+}
+
+// bringsBackMissed reports whether a patch has records that their replica keeps only because it has missed a tombstone or
+// a marker.
+func (s *editor) bringsBackMissed(p splice.Patch) bool {
+	missed := s.Partition.MissedRanges()
+	for _, run := range p.Runs {
+		if spans.OverlapsSorted(missed, run.Base, run.Next()) {
+			return true
+		}
+	}
+	return false
 }
 
 // warn makes the action require confirmation, and adds why to its evidence.

@@ -66,6 +66,9 @@ func (s *editor) patchCompacted(h *hole) {
 			continue // the unreadable bytes of a damaged donor may hold tombstones for these values
 		}
 		p := s.target.Within(&h.Hole, o.Log, accepted)
+		if s.bringsBackMissed(p) {
+			continue
+		}
 		if h.same = h.Described() && p.CRCSum == h.sum && p.Bytes == h.Bytes; h.same || p.Bytes > h.patch.Bytes {
 			// A donor that lacks an earlier value has applied a tombstone, which may have been in this hole.
 			h.patch, h.fewer = p, !h.same && (p.Bytes < h.Bytes || spans.Overlaps(LostValues(s.Partition, o), math.MinInt64, h.From))

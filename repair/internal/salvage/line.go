@@ -245,6 +245,7 @@ func (w *partitionBuilder) startFromReference() {
 // compareValues finds the latest values of keys that the reference or another live copy lacks. The cleaner never
 // removes such a value, so the gap there is a loss.
 func (w *partitionBuilder) compareValues() {
+	missed := w.p.MissedRanges()
 	for _, o := range w.sources {
 		if o == w.ref || o.rank > 0 {
 			continue
@@ -255,7 +256,7 @@ func (w *partitionBuilder) compareValues() {
 			switch n := len(w.holes); {
 			case d.Kind != diff.RecordLoss:
 			case d.Bad == 0:
-				w.losses = append(w.losses, replica.Span{From: d.From, To: d.To})
+				w.losses = append(w.losses, spans.Gaps(missed, d.From, d.To)...)
 			case d.Bad == 1 && n > 0 && d.From < w.holes[n-1].From && !epochfile.IsDamaged(o.Copy.Log):
 				o.cleanedFurther = true // the tombstone that this copy has applied may be in the reference's damaged bytes
 			}

@@ -36,7 +36,7 @@ func leaderCopy(p *incident.Partition, tx *incident.Transactions) *incident.Copy
 // ended reports whether a transaction that is open on followers has ended on the leader. That is so if the
 // leader's log covers the transaction, is longer than the followers' logs, and does not list it as open.
 func (r *openRow) ended(leader *incident.CopyTransactions) bool {
-	if leader == nil || slices.Contains(r.copies, leader) || r.Hanging {
+	if leader == nil || slices.Contains(r.copies, leader) || r.Hanging || r.MarkerMissed {
 		return false
 	}
 	log := leader.Copy.Log

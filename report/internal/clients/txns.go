@@ -56,6 +56,7 @@ type Txns struct {
 	likely   int             // transactions that seem to hang, judging only by file times
 	hangs    int             // partitions with transactions that hang or seem to hang
 	missing  int
+	missed   int // markers that the cleaner removed before a replica fetched them
 	contrary int
 	ended    int64 // finished transactions that are listed, or would be
 	none     int   // partitions without any transaction
@@ -70,6 +71,7 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 	var open, sure, likely int
 	for _, r := range rows {
 		switch {
+		case r.MarkerMissed && !r.Hanging:
 		case r.behind:
 			t.behind++
 		case !r.live || !r.Hanging:
@@ -91,6 +93,9 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 		t.hangs++
 	}
 	t.missing += tx.MissingCount
+	for _, m := range tx.Missed {
+		t.missed += len(m.Transactions)
+	}
 	t.contrary += len(tx.Contrary)
 	t.blind = t.blind || tx.CoordinatorUnknown != ""
 	var doubtful int64
@@ -108,8 +113,8 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 		t.ended += int64(len(f.List)) + f.More
 	}
 	switch {
-	case len(rows) > 0 || tx.MissingCount > 0 || len(tx.Contrary) > 0 || len(x.Errors) > 0 || listed, t.All && any:
-		urgent := sure+likely+tx.MissingCount+len(tx.Contrary)+len(x.Errors) > 0 || doubtful > 0 || listed
+	case len(rows) > 0 || tx.MissingCount+len(tx.Missed) > 0 || len(tx.Contrary) > 0 || len(x.Errors) > 0 || listed, t.All && any:
+		urgent := sure+likely+tx.MissingCount+len(tx.Missed)+len(tx.Contrary)+len(x.Errors) > 0 || doubtful > 0 || listed
 		if !urgent {
 			t.topics.Add(x.Topic, x.Name, words.If(open > 0, "open", "open on a lagging follower"))
 			for _, r := range rows {
@@ -260,6 +265,12 @@ func markerLines(tx *incident.Transactions) []string {
 		}
 		lines.WideRow(2, "marker missing", narrate.MissingMarker(tx, i))
 	}
+	for _, m := range tx.Missed {
+		lines.WideRow(2, "marker missed", words.Offsets(m.Ranges[0].From, lists.Last(m.Ranges).To)+": "+m.Summary())
+		for _, row := range narrate.MissedRows(m) {
+			lines.WideRow(2, row.Label, row.Text)
+		}
+	}
 	for i, c := range tx.Contrary {
 		if i == whysListed {
 			lines.Add("  … " + words.Comma(len(tx.Contrary)-whysListed) + " more, in --json")
@@ -299,7 +310,7 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 	for _, r := range rows {
 		committed := r.Decision == "commit"
 		switch {
-		case !r.live || !r.Hanging:
+		case !r.live || !r.Hanging || r.MarkerMissed:
 		case committed:
 			lines.WideRow(2, "do not abort", narrate.DoNotAbort(r.OpenTransaction))
 			if !r.MarkerOnReplica {
@@ -363,6 +374,9 @@ func (t *Txns) Print(w io.Writer) error {
 	if len(t.Blocked) > 0 {
 		say("BLOCKED ", "%s cannot commit, because the partitions reject the markers", visible.Escape(words.Named("transactional id", t.Blocked, 3)))
 	}
+	if t.missed > 0 {
+		say("MISSED  ", "%s that the cleaner removed before a replica had fetched %s", words.Quantity(t.missed, "transaction marker"), words.Plural(t.missed, "it", "them"))
+	}
 	if t.sure > 0 {
 		say("HANGING ", "%s in %s: "+narrate.Hanging, words.Transactions(t.sure), of(t.hangs))
 	}
@@ -396,7 +410,7 @@ func (t *Txns) Print(w io.Writer) error {
 	}
 	switch {
 	case len(t.Blocked) > 0:
-	case t.sure+t.likely+t.missing+t.contrary+t.open+len(t.Partial)+scope.Errors > 0 || t.doubtful > 0 || t.Untraced:
+	case t.sure+t.likely+t.missing+t.missed+t.contrary+t.open+len(t.Partial)+scope.Errors > 0 || t.doubtful > 0 || t.Untraced:
 	case t.behind > 0:
 		claim("in the leaders' logs every transaction has ended")
 	case t.Filtered && t.ended > 0:
@@ -433,7 +447,7 @@ func (t *Txns) Print(w io.Writer) error {
 	}
 	out.Add(page.CheckedLine(scope))
 	out.Add(hint...)
-	if t.missing+t.contrary+len(t.Blocked) > 0 {
+	if t.missing+t.missed+t.contrary+len(t.Blocked) > 0 {
 		out.Add(runbook.ToVerdict(page.Commands(t.Paths)).Lines(false)...)
 	}
 	return page.Write(w, out)

@@ -56,6 +56,8 @@ func meaning(d *incident.Divergence) string {
 		s = "damaged on " + fault
 	case diff.RecordLoss:
 		s = missingKeys(d) + " missing on " + fault + ", and " + words.Plural(d.To-d.From, "disappears", "disappear") + " if that broker leads"
+	case diff.MissedTombstone, diff.MissedMarker:
+		s = d.Missed.Summary()
 	case diff.Compaction:
 		s = a + " and " + b + " were compacted at different times, which is normal"
 	}
@@ -224,6 +226,10 @@ func (t *Diff) compare(it *item, x *incident.Partition) {
 			it.row("compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d)+counts[[2]*incident.Copy{d.A, d.B}])
 		}
 		it.row(string(d.Kind), words.Offsets(d.Start(), d.To)+": "+meaning(d))
+		if d.Missed != nil {
+			it.rows(narrate.MissedRows(d.Missed))
+			continue
+		}
 		if d.Kind == diff.RecordLoss && !page.ShowsDetail(t.Paths) {
 			continue // the row above says it all
 		}
@@ -240,6 +246,7 @@ func (t *Diff) compare(it *item, x *incident.Partition) {
 var differenceNames = map[diff.Kind]string{
 	diff.EpochFork: "diverged", diff.ContentFork: "different records", diff.SameEpochConflict: "diverged within an epoch",
 	diff.Behind: "diverged", diff.LeaderBehind: "leader is shorter", diff.MissingRange: "records missing", diff.RecordLoss: "keys missing",
+	diff.MissedTombstone: "tombstone missed", diff.MissedMarker: "marker missed",
 }
 
 // normalReason says why a difference is harmless.

@@ -86,7 +86,7 @@ func differenceHeadline(x *incident.Partition, name string) string {
 	verb := words.If(isFork(d), "fork", "differ")
 	subject := words.If(x.Number < 0, "the copies "+verb, name+" "+verb+"s")
 	where := fmt.Sprintf("%s at offset %d%s: ", subject, d.Start(), words.When(mayForkEarlier(d), " or earlier"))
-	if t.sum() == 0 || d.Kind == diff.Damaged {
+	if t.sum() == 0 || d.Kind == diff.Damaged || d.Missed != nil {
 		return where + meaning(d)
 	}
 	isOnlyPair := len(lists.Filter(x.Copies, (*incident.Copy).IsCompared)) == 2

@@ -151,6 +151,8 @@ func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, op
 		if !opened || !crashes[0].Pending {
 			add("crash", narrate.CrashHappened(&crashes[0])+words.If(len(crashes) > 1, "; "+words.Count(len(crashes)-1, "earlier crash", "earlier crashes")+" too", ""))
 		}
+	case k == verdict.Differs && len(v.Restart.Refetches.List) > 0:
+		add("cause", narrate.MissedCause)
 	case k >= verdict.Repairable:
 		causes := page.FewPartitions
 		if page.ShowsAll(t.Paths) {

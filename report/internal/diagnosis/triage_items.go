@@ -210,9 +210,15 @@ func differences(it *item, x *incident.Partition) {
 		if d.Kind == diff.RecordLoss {
 			said = missingKeys(d) + " missing on " + narrate.Brokers(brokersLacking(x, d))
 		}
+		if d.Missed != nil {
+			said = visible.Escape(d.Missed.Summary())
+		}
 		short = lists.AppendNew(short, said)
 		details = append(details, words.Offsets(d.From, d.To)+": "+meaning(d))
 		it.row(string(d.Kind), details[len(details)-1])
+		if d.Missed != nil {
+			it.rows(narrate.MissedRows(d.Missed))
+		}
 	}
 	if it.class == verdict.Differs {
 		it.gist, it.short = strings.Join(words.First(details, 2), "; "), strings.Join(words.First(short, 3), ", ")

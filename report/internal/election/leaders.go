@@ -55,7 +55,8 @@ type Leaders struct {
 	// extend covers the partitions whose replicas are to be extended before any start.
 	extend verdict.Case
 	// holes describes the partitions in which a failover would lose committed records.
-	holes []string
+	holes  []string
+	missed int // partitions with a replica that has missed a tombstone or a marker
 }
 
 // ledPartition is the text and the sort keys of one partition.
@@ -124,6 +125,9 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 	if choice.Holes {
 		t.holes = append(t.holes, part.name+": "+visible.Escape(narrate.Holes(x)))
 	}
+	if choice.Missed {
+		t.missed++
+	}
 	v := choice.Class
 	lost := t.lost[v]
 	lost.Add(choice.Lost)
@@ -161,7 +165,7 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 // loses nothing, and no follower truncates or stays different.
 func unremarkable(l *incident.Leadership, choice verdict.LeaderChoice) bool {
 	best := l.Recommended()
-	if best == nil || !l.Safe() || choice.EpochsMatter || l.EraMatters || choice.Holes {
+	if best == nil || !l.Safe() || choice.EpochsMatter || l.EraMatters || choice.Holes || choice.Missed {
 		return false
 	}
 	if best.Leads {
@@ -233,6 +237,9 @@ func (t *Leaders) verdict() (out page.Lines) {
 	}
 	if n := len(t.holes); n > 0 {
 		say("FAILOVER ", "in %s, an in-sync follower lacks committed records. %s%s", partitions(n), words.When(n > 1, "For example "), t.holes[0])
+	}
+	if t.missed > 0 {
+		say("MISSED ", "in %s, %s", partitions(t.missed), narrate.MissedReplica)
 	}
 	if t.repairable > 0 {
 		say("REPAIRABLE ", "in %s, the best leader's log is only damaged. kafsck repair plan restores its records from other replicas", partitions(t.repairable))

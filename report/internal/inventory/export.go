@@ -173,6 +173,8 @@ type Export struct {
 	PendingDeletes []string
 	// BeforeFork counts the records before a fork that were exported because their transaction's COMMIT marker is lost.
 	BeforeFork int64
+	// MayBeDeleted counts the records that only a replica has which never got their tombstone or marker.
+	MayBeDeleted int64
 
 	totals  exportTotals
 	exposed []string // see AddExposed

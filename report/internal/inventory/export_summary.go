@@ -101,6 +101,9 @@ func (e *Export) lostRows(records int64) (out []string) {
 		if n := written.Uncommitted.All(); n > 0 {
 			kinds.Add(words.Comma(n) + " never committed")
 		}
+		if e.MayBeDeleted > 0 {
+			kinds.Add(words.Comma(e.MayBeDeleted) + " that may have been deleted or aborted, because their replica has missed a tombstone or a marker. kafsck-restore holds those back")
+		}
 		if e.BeforeFork > 0 {
 			kinds.Add(words.Comma(e.BeforeFork) + " earlier records of transactions whose COMMIT marker is lost")
 		}

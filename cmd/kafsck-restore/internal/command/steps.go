@@ -205,6 +205,6 @@ func (s *session) choiceOn(suspects []*restore.Topic) steps.Step {
 		}
 		return steps.Alternative{Text: text, Command: s.again(flags...), Task: &task.Restore{Flags: flags}}
 	}
-	return steps.Step{Kind: steps.Manual, Title: "choose", Text: "Ask the owners of each topic under HELD what it is. The two flags can be mixed.",
+	return steps.Step{Kind: steps.Manual, Title: "choose", Text: "Ask the owners of each topic under HELD what those records are. The two flags can be mixed.",
 		Instead: []steps.Alternative{with("If the guess is right, leave those records in the export:", "--give-up"), with("If they are ordinary records, send them:", "--send")}}
 }

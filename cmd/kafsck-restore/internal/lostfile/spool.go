@@ -38,6 +38,7 @@ type Head struct {
 	Codec         batch.Codec
 	Control       bool
 	AppendTime    bool // the broker set the timestamp
+	MayBeDeleted  bool // it was probably deleted or aborted; see export.Lost
 }
 
 // spooled precedes each body in the spool. State and Mark are indexes into states and marks.
@@ -124,7 +125,7 @@ func (s *spool) add(p *Partition, r *export.Record) error {
 	}
 	s.buf = AppendBody(s.buf[:0], r.Key, r.Value, r.Headers)
 	appendTime := r.TimestampType == batch.LogAppendTime
-	head := spooled{Head{r.Offset, r.Timestamp, r.ProducerID, mark.Offset, r.LeaderEpoch, r.Sequence, r.ProducerEpoch, r.Codec, r.Control, appendTime},
+	head := spooled{Head{r.Offset, r.Timestamp, r.ProducerID, mark.Offset, r.LeaderEpoch, r.Sequence, r.ProducerEpoch, r.Codec, r.Control, appendTime, r.Lost.MayBeDeleted()},
 		uint32(len(s.buf)), uint8(state), uint8(max(slices.Index(marks, mark.Kind), 0))}
 	if n := len(p.extents); n == 0 || p.extents[n-1].to != s.size {
 		p.extents = append(p.extents, extent{spool: s, from: s.size})
@@ -153,6 +154,9 @@ func (p *Partition) Records() iter.Seq2[*Record, error] {
 				return
 			}
 			if (r.State == export.Open || r.State == export.Hanging) && slices.ContainsFunc(p.committed, r.isIn) {
+				r.State = export.Committed
+			}
+			if r.MayBeDeleted && r.State != export.None { // its log lacks the marker, so the operator decides instead
 				r.State = export.Committed
 			}
 			if !yield(&r, nil) {

@@ -11,10 +11,11 @@ import (
 // suspect describes records that may do harm if they arrive after newer ones. It is only a guess, so they are held
 // back until the operator sends them or gives them up.
 type suspect struct {
-	topic     *regexp.Regexp
-	key       *regexp.Regexp // nil for all records
-	compacted bool           // only a compacted topic matches
-	why       string
+	topic       *regexp.Regexp
+	key         *regexp.Regexp // nil for all records
+	compacted   bool           // only a compacted topic matches
+	onlyDeleted bool           // only the records that the export marks as probably deleted or aborted
+	why         string
 }
 
 // suspects are tried in this order.
@@ -29,6 +30,10 @@ var suspects = []suspect{
 		why: "The name suggests a program's own log, as of Schema Registry, ksqlDB or Debezium. It would apply old commands or schemas after newer ones."},
 }
 
+// deleted are the records that only a replica had which never got their tombstone or transaction marker.
+var deleted = suspect{onlyDeleted: true,
+	why: "They were probably deleted or aborted: only a replica had them that has missed a tombstone or a transaction marker. Consumers would get them again."}
+
 // isWanted reports whether the operator has asked for a topic's records, whatever its name suggests.
 func (r *Restore) isWanted(topic string) bool {
 	return r.ToTopic != "" || slices.Contains(r.Send, topic)
@@ -38,7 +43,13 @@ func (r *Restore) isWanted(topic string) bool {
 func (r *Restore) holdSuspects() error {
 	for p := range r.All() {
 		t := p.topic
-		if p.log == nil || r.isWanted(t.Name) {
+		if p.log == nil || slices.Contains(r.Send, t.Name) {
+			continue
+		}
+		if err := p.hold(deleted); err != nil {
+			return err
+		}
+		if r.isWanted(t.Name) {
 			continue
 		}
 		i := slices.IndexFunc(suspects, func(s suspect) bool { return s.topic.MatchString(t.Name) && (t.Compacted || !s.compacted) })
@@ -58,7 +69,8 @@ func (p *Partition) hold(s suspect) error {
 		if err != nil {
 			return err
 		}
-		if s.key == nil || s.key.Match(lostfile.KeyOf(lost.Body)) {
+		hasKey := s.key == nil || s.key.Match(lostfile.KeyOf(lost.Body))
+		if hasKey && (lost.MayBeDeleted || !s.onlyDeleted) {
 			list = append(list, record{p, lost.Index})
 		}
 	}

@@ -1,0 +1,46 @@
+package exportrun
+
+import (
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/formats/receipt"
+	"kafsck/replica"
+	"kafsck/report"
+)
+
+// missedSources returns the values that other copies than the leader's log keep because they have missed a tombstone or a
+// marker. Their cause makes kafsck-restore hold them back.
+func (x *Exporter) missedSources(p *incident.Partition, log *incident.Copy, d *receipt.ExportedPartition, a *report.ExportedAgainst) (sources []*export.Source) {
+	if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, commitment.Unknown) {
+		return nil
+	}
+	var taken []replica.Span
+	for _, m := range p.Missed {
+		if m.Index == log.Index {
+			taken = spans.Merge(append(taken, m.Values...))
+		}
+	}
+	for _, m := range p.Missed {
+		c := p.HolderOf(m)
+		lost := &export.Lost{Committed: string(commitment.Unknown), Acknowledged: string(commitment.AckedUnknown), Cause: string(m.Kind())}
+		for _, values := range m.Values {
+			for _, part := range spans.Gaps(taken, values.From, values.To) {
+				s := x.source(p, c, hangingIn(new(incident.Transactions)))
+				s.From = part.From
+				s.To = part.To
+				s.Lost = lost
+				sources = append(sources, s)
+				a.Copies = lists.AppendNew(a.Copies, c.Dir)
+				d.Ranges = append(d.Ranges, receipt.Loss{From: &part.From, To: &part.To, Epochs: c.Log.Lineage.In(part.From, part.To),
+					Cause: lost.Cause, Committed: lost.Committed, Records: new(part.To - part.From), Saved: receipt.SavedAll})
+			}
+		}
+		taken = spans.Merge(append(taken, m.Values...))
+	}
+	return sources
+}

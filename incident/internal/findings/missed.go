@@ -1,0 +1,24 @@
+package findings
+
+import (
+	"fmt"
+
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
+)
+
+// ReportMissed reports the replicas that have missed a tombstone or a transaction marker.
+func ReportMissed(p *model.Partition) {
+	for _, m := range p.Missed {
+		code := finding.MissedMarker
+		if m.Effect == model.KeysReturn {
+			code = finding.MissedTombstone
+		}
+		from := m.Ranges[0].From
+		to := lists.Last(m.Ranges).To
+		f := addRangeFinding(p, code, finding.Damage, p.HolderOf(m), from, to, fmt.Sprintf("%s: %s", words.Offsets(from, to), m.Summary()), model.Evidencef("%s", m.Evidence()))
+		f.Records = m.Records
+	}
+}

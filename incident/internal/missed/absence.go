@@ -1,0 +1,186 @@
+package missed
+
+import (
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// maxLagMs is how long a follower stays in the ISR after its last fetch, by the default of replica.lag.time.max.ms.
+const maxLagMs = 30_000
+
+var marginMs = model.ClockMargin.Milliseconds()
+
+// absence is a time in which a replica was out of sync while another one led, or of which the cluster state says nothing.
+type absence struct {
+	model.Period
+	// isKnown is set if the cluster state shows it, and isOngoing if it has not ended.
+	isKnown, isOngoing bool
+	// beganEmpty is set if the replica may have fetched the entire log in that time.
+	beganEmpty bool
+	// retentionMs is the lowest delete.retention.ms of that time. If isAssumed is set, it is only Kafka's default.
+	retentionMs int64
+	isAssumed   bool
+}
+
+// absencesOf returns the times in which the holder can have missed what the witness's cleaner removed.
+func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence) {
+	add := func(a absence, from, to int64) {
+		a.retentionMs, a.isAssumed = retentionIn(p, witness, from, to)
+		list = append(list, a)
+	}
+	newest := newestMs(p, witness)
+	if len(p.Changes) == 0 || !holder.Broker.Known {
+		add(absence{Period: model.Period{ToMs: newest}, isOngoing: true}, clusterstate.Now, clusterstate.Now)
+		return list
+	}
+	var left *kraft.Change
+	var beganEmpty, lostRecords bool
+	for i := range p.Changes {
+		c := &p.Changes[i]
+		switch {
+		case i == 0 && c.FromSnapshot && c.PartitionEpoch > 0:
+			add(absence{Period: model.Period{ToMs: c.TimeMs}}, c.Offset, c.Offset)
+		case i > 0 && c.Uncertain && !p.Changes[i-1].Uncertain:
+			add(absence{Period: model.Period{FromMs: p.Changes[i-1].TimeMs, ToMs: c.TimeMs}}, c.Offset, c.Offset)
+		}
+		isInSync := holder.Broker.In(c.ISR)
+		if left == nil && !isInSync && c.Leader >= 0 {
+			left = c
+			beganEmpty = i == 0
+			lostRecords = false
+		}
+		beganEmpty = beganEmpty || !holder.Broker.In(c.Replicas)
+		// The witness may have compacted its log against records that this election then lost.
+		lostRecords = lostRecords || (c.Unclean && !witness.Broker.Is(c.Leader))
+		if left != nil && isInSync {
+			if !lostRecords {
+				add(absence{Period: model.Period{FromMs: left.TimeMs, ToMs: c.TimeMs}, isKnown: true, beganEmpty: beganEmpty}, left.Offset, c.Offset)
+			}
+			left = nil
+		}
+	}
+	stateEndMs := max(p.Cluster.State.EndTimeMs, lists.Last(p.Changes).TimeMs)
+	switch {
+	case left != nil && !lostRecords:
+		period := model.Period{FromMs: left.TimeMs, ToMs: max(stateEndMs, newest)}
+		add(absence{Period: period, isKnown: true, isOngoing: true, beganEmpty: beganEmpty}, left.Offset, clusterstate.Now)
+	case left == nil && !holder.Hot() && witness.Log.MaxTimestamp > stateEndMs+marginMs:
+		// The only metadata may be those of the holder's own disk, which end when it stopped.
+		add(absence{Period: model.Period{FromMs: stateEndMs, ToMs: newest}, isOngoing: true}, clusterstate.Now, clusterstate.Now)
+	}
+	return list
+}
+
+// newestMs returns the latest time at which a replica is known to have been written.
+func newestMs(p *model.Partition, c *model.Copy) int64 {
+	ms := c.Log.MaxTimestamp
+	if p.Cluster.State != nil {
+		ms = max(ms, p.Cluster.State.EndTimeMs)
+	}
+	return ms
+}
+
+// retentionIn returns the lowest delete.retention.ms on a broker between two offsets of the cluster state.
+func retentionIn(p *model.Partition, c *model.Copy, from, to int64) (ms int64, isAssumed bool) {
+	config := p.Config()
+	if c.Broker.Known {
+		config = config.OnBroker(c.Broker.ID)
+	}
+	offsets := []int64{from, to}
+	for _, change := range model.SettingChanges(p.Cluster.State, p.Metadata.Topic, clusterstate.DeleteRetentionMs) {
+		if from < change.Offset && change.Offset < to {
+			offsets = append(offsets, change.Offset)
+		}
+	}
+	at := func(offset int64) clusterstate.Setting { return config.At(offset).Get(clusterstate.DeleteRetentionMs) }
+	lowest := at(lists.MinBy(offsets, func(offset int64) int64 { return at(offset).Int() }))
+	return lowest.Int(), lowest.Origin == clusterstate.KafkaDefault && lowest.Assumed
+}
+
+// gap is a range in which neither log has a record at every offset.
+type gap struct {
+	replica.Span
+	// previousMs and nextMs are the timestamps of the batches around it, or -1.
+	previousMs, nextMs int64
+	// fetchedByMs is a time at which the holder had the batch after it, or 0.
+	fetchedByMs int64
+	// absence is the one in which the holder can have missed it.
+	absence absence
+}
+
+// allows reports whether the holder can have fetched a gap at the end of an absence, whatever the length of that.
+func (x *pair) allows(a absence, g *gap) bool {
+	if g.From >= x.end {
+		_, isUncopied := x.holder.UncopiedUpTo()
+		mayHaveFetched := x.p.SeemsHot(x.holder) && !(a.isKnown && a.isOngoing)
+		if isUncopied || mayHaveFetched {
+			return false
+		}
+	}
+	hadItBefore := g.fetchedByMs > 0 && g.fetchedByMs <= a.FromMs
+	wasWrittenLater := !a.isOngoing && g.previousMs > a.ToMs+marginMs
+	return !hadItBefore && !wasWrittenLater
+}
+
+// outlasts reports whether an absence can have been longer than the tombstones and markers of a gap were kept.
+func (a absence) outlasts(g *gap) bool {
+	from := a.FromMs
+	if !a.isKnown {
+		from = max(from, g.previousMs)
+	}
+	return a.ToMs-from > a.retentionMs
+}
+
+// fitsCleanedBatch reports whether an absence explains why the witness's cleaner has taken a record out of a batch. It had
+// seen a later record of that key, so no default of delete.retention.ms counts against it, unless records were lost.
+func (x *pair) fitsCleanedBatch(a absence, g *gap) bool {
+	hasOtherCause := len(x.p.Crashes) > 0 || slices.ContainsFunc(x.p.Changes, func(c kraft.Change) bool { return c.Unclean })
+	wasAway := a.isKnown || x.neverHad(g)
+	return x.allows(a, g) && (a.outlasts(g) || (a.isAssumed && wasAway && !hasOtherCause))
+}
+
+// fitsMissingBatch reports whether an absence explains why the witness lacks an entire batch. That needs more evidence,
+// because the alternative is a loss.
+func (x *pair) fitsMissingBatch(a absence, g *gap) bool {
+	if !x.allows(a, g) || g.From >= x.cleanedByOthers() {
+		return false
+	}
+	if x.neverHad(g) {
+		isSettingUnknown := a.isAssumed && x.p.Metadata.Topic == nil
+		return a.outlasts(g) || isSettingUnknown
+	}
+	// Producers can choose their timestamps, and one from before the topic existed is not the time of the write.
+	isDated := len(x.p.Changes) > 0 && g.nextMs >= x.p.Changes[0].TimeMs-marginMs
+	wasWrittenEarlier := isDated && !a.beganEmpty && g.nextMs < a.FromMs-maxLagMs-marginMs
+	return a.outlasts(g) && !wasWrittenEarlier
+}
+
+// neverHad reports whether the holder's own cleaner cannot have made a gap.
+func (x *pair) neverHad(g *gap) bool {
+	l := x.holder.Log
+	if g.From >= min(x.end, lists.Last(l.Segments).BaseOffset) {
+		return true
+	}
+	line, _ := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
+	return !l.Partition.IsLoose() && g.From >= line
+}
+
+// cleanedByOthers returns the offset below which the cleaner of another replica than the holder can have worked. The
+// witness can have fetched its gaps from any of them.
+func (x *pair) cleanedByOthers() (offset int64) {
+	for _, c := range x.p.ReadableLive() {
+		line, hasLine := c.Log.Partition.LogDir.CleanerOffsets.Line(c.Log.Partition)
+		if !hasLine && (c.Log.Sparse || c.Log.Partition.IsLoose()) && len(c.Log.Segments) > 0 {
+			line = lists.Last(c.Log.Segments).BaseOffset
+		}
+		if c != x.holder {
+			offset = max(offset, line)
+		}
+	}
+	return offset
+}

@@ -1,0 +1,261 @@
+// Package missed finds the replicas that never got a tombstone or a transaction marker. Each broker compacts by itself,
+// and removes both after delete.retention.ms. A follower that is away for longer fetches a gap in their place, and keeps
+// the records that they had ended:
+//
+//	witness | a=1 |     |              | b=2 |
+//	holder  | a=1 | k=1 |              | b=2 |
+//	                      ^ k=null was here
+//
+// Three things must hold. The witness lacks a record that nothing replaces, or an entire transaction. Both logs lack
+// later offsets, which the cleaner has passed. And the holder can have been out of sync for long enough when those were
+// written, because a leader cleans only what the whole ISR has. Otherwise the record stays a loss.
+package missed
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/bundle"
+	"kafsck/internaltopic"
+	"kafsck/replica"
+)
+
+// Find sets p.Missed. It runs before the replicas are compared, so that the comparison and the search for losses can
+// leave those records out. The error is a failed read.
+func Find(p *model.Partition) error {
+	if !p.CompactedAt(0) || p.Ruling.Removed || p.Metadata.Foreign {
+		return nil
+	}
+	leader := p.Ruling.LeaderCopy
+	withLeader := func(holder, witness *model.Copy) bool { return leader == nil || holder == leader || witness == leader }
+	if err := findInPairs(p, withLeader); err != nil {
+		return err
+	}
+	// Followers that agree with the leader have missed what it has missed, and must not be elected in its place.
+	if !slices.ContainsFunc(p.Missed, func(m *model.Missed) bool { return m.Leads }) {
+		return nil
+	}
+	return findInPairs(p, func(holder, witness *model.Copy) bool { return !withLeader(holder, witness) })
+}
+
+func findInPairs(p *model.Partition, selects func(holder, witness *model.Copy) bool) error {
+	for _, holder := range p.Directories() {
+		for _, witness := range p.ReadableLive() {
+			isPair := holder.Broker != witness.Broker && !holder.Extra && witness.IsRelatedTo(holder)
+			if !isPair || !selects(holder, witness) {
+				continue
+			}
+			// The comparison that follows asks for what a bundle lacks.
+			if err := findInPair(p, holder, witness); err != nil && !bundle.IsMissing(err) {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// pair compares a replica that may have missed something with one that may have seen it.
+type pair struct {
+	p               *model.Partition
+	holder, witness *model.Copy
+	// from is the first offset at which they differ. The holder has the witness's history up to end.
+	from, end int64
+	absences  []absence
+	// values are the records that only the holder has, and that no later record replaces.
+	values []replica.Span
+}
+
+func findInPair(p *model.Partition, holder, witness *model.Copy) error {
+	x := &pair{p: p, holder: holder, witness: witness, end: min(holder.Log.LogEndOffset, witness.Log.LogEndOffset)}
+	x.absences = absencesOf(p, holder, witness)
+	if holder.Log.DivergesFrom(witness.Log) {
+		x.end = min(x.end, holder.Log.SharedEnd(witness.Log))
+	}
+	// Without the history of the ISR, a fork suggests that a replica was compacted against records that were then lost.
+	if slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.DivergesFrom(holder.Log) }) {
+		x.absences = lists.Filter(x.absences, func(a absence) bool { return a.isKnown })
+	}
+	if len(x.absences) == 0 || !holder.Log.Ascending || !witness.Log.Ascending {
+		return nil
+	}
+	start := max(holder.Log.LogStartOffset, witness.Log.LogStartOffset)
+	differing := witness.Content().Differing(holder.Content())
+	if len(differing) == 0 || max(start, differing[0].From) >= x.end {
+		return nil
+	}
+	x.from = max(start, differing[0].From)
+	if err := x.findValues(start); err != nil {
+		return err
+	}
+	w, err := x.walk()
+	if err != nil {
+		return err
+	}
+	for _, t := range w.unmarked {
+		x.addTransaction(t)
+	}
+	if err := x.addKeys(w); err != nil {
+		return err
+	}
+	for _, m := range p.Missed {
+		if m.Index == holder.Index {
+			m.Keys = keysOf(p, holder, m.Values)
+		}
+	}
+	return nil
+}
+
+func (x *pair) findValues(start int64) error {
+	gone, err := diff.MissingWith(x.witness.Content(), x.holder.Content(), start, x.p.DiffOptions())
+	for _, g := range gone {
+		if g.Reason == diff.Latest && g.From < x.end && !model.DamagedAt(x.witness, g.From, g.To) {
+			x.values = spans.Append(x.values, replica.Span{From: g.From, To: min(g.To, x.end)})
+		}
+	}
+	return err
+}
+
+// addTransaction reports a transaction that may lack its marker. Without proof of that, only its values are reported,
+// because a healthy replica that was cleaned less looks the same.
+func (x *pair) addTransaction(t *transaction) {
+	values := spans.Intersect(x.values, t.ranges)
+	ranges := t.ranges
+	records := t.records
+	if !t.isProved {
+		ranges = values
+		records = offsetsIn(values)
+	}
+	if len(ranges) == 0 || spans.Overlaps(x.reported(), ranges[0].From, ranges[0].To) {
+		return
+	}
+	m := x.entry(t.effect, !t.isProved, t.gap)
+	m.Ranges = spans.Merge(append(m.Ranges, ranges...))
+	m.Values = spans.Merge(append(m.Values, values...))
+	m.Records += records
+	m.Transactions = append(m.Transactions, model.MissedTransaction{ProducerID: t.producer, First: t.ranges[0].From})
+	lists.SortBy(m.Transactions, func(t model.MissedTransaction) int64 { return t.First })
+}
+
+// addKeys reports the other values that a missed tombstone can explain.
+func (x *pair) addKeys(w *walk) error {
+	reported := x.reported()
+	for _, value := range x.values {
+		for _, rest := range spans.Gaps(reported, value.From, value.To) {
+			cleaned, err := x.cleanedFromBatches(rest)
+			if err != nil {
+				return err
+			}
+			for _, s := range cleaned {
+				x.addValues(s, w.anyGaps, false)
+			}
+			for _, s := range spans.Gaps(cleaned, rest.From, rest.To) {
+				x.addValues(s, w.timelyGaps, true)
+			}
+		}
+	}
+	for _, m := range x.p.Missed {
+		m.Ranges = spans.Merge(m.Ranges)
+		m.Values = spans.Merge(m.Values)
+	}
+	return nil
+}
+
+func (x *pair) addValues(s replica.Span, gaps gapSummary, lacksBatch bool) {
+	if gaps.last == nil || gaps.last.From <= s.From {
+		return
+	}
+	s.To = min(s.To, gaps.last.From)
+	// A hot copy can lack the segments that the cleaner was replacing.
+	if lacksBatch && !gaps.last.absence.isKnown && x.p.SeemsHot(x.witness) {
+		return
+	}
+	g := gaps.widest
+	if g.From < s.To {
+		g = gaps.last
+	}
+	m := x.entry(model.KeysReturn, lacksBatch || !g.absence.isKnown, g)
+	m.Ranges = append(m.Ranges, s)
+	m.Values = append(m.Values, s)
+	m.Records += s.To - s.From
+}
+
+// cleanedFromBatches returns the offsets of a span at which the witness has an intact batch without the record. Only the
+// cleaner leaves that, whereas anything can remove an entire batch.
+func (x *pair) cleanedFromBatches(s replica.Span) (list []replica.Span, err error) {
+	for b, err := range x.witness.Blocks(s.From, s.To) {
+		if err != nil {
+			return nil, err
+		}
+		if b.Whole() && !b.Summary {
+			list = spans.Append(list, replica.Span{From: max(b.Base, s.From), To: min(b.Next(), s.To)})
+		}
+	}
+	return list, nil
+}
+
+// reported returns the offsets of the holder that are reported already, perhaps because of another witness.
+func (x *pair) reported() (list []replica.Span) {
+	for _, m := range x.p.Missed {
+		if m.Index == x.holder.Index {
+			list = append(list, m.Ranges...)
+		}
+	}
+	return spans.Merge(list)
+}
+
+// entry returns the holder's entry for an effect, and adds one if there is none.
+func (x *pair) entry(effect model.MissedEffect, mayBeLoss bool, g *gap) *model.Missed {
+	for _, m := range x.p.Missed {
+		if m.Index == x.holder.Index && m.Effect == effect && m.MayBeLoss == mayBeLoss {
+			return m
+		}
+	}
+	m := &model.Missed{
+		Effect: effect, Holder: x.holder.Ref(), Index: x.holder.Index, LogDir: x.holder.Log.Partition.LogDir.Path,
+		Leads: x.holder == x.p.Ruling.LeaderCopy && !x.p.Ruling.Guess, Witness: x.witness.Broker,
+		Gap: g.Span, Pending: g.From >= x.end, MayBeLoss: mayBeLoss, RetentionMs: -1,
+	}
+	if a := g.absence; a.isKnown {
+		m.Away = a.Period
+		if a.ToMs-a.FromMs > a.retentionMs {
+			m.RetentionMs = a.retentionMs
+		}
+	}
+	x.holder.HasMissed = true
+	x.p.Missed = append(x.p.Missed, m)
+	return m
+}
+
+func offsetsIn(list []replica.Span) (n int64) {
+	for _, s := range list {
+		n += s.To - s.From
+	}
+	return n
+}
+
+// maxKeys is how many keys an entry names. An export has all of them.
+const maxKeys = 20
+
+// keysOf returns the first keys at some offsets. They only add to a message, so it leaves out those that cannot be read.
+func keysOf(p *model.Partition, c *model.Copy, offsets []replica.Span) (keys []string) {
+	if c.Log.RecordsHashed() {
+		return nil
+	}
+	topic, isInternal := internaltopic.TopicOf(p.Topic)
+	for r, err := range diff.Records(c.Content(), offsets) {
+		if err != nil || len(keys) == maxKeys {
+			break
+		}
+		key := lists.Head(r.Key, model.MaxKeyBytes)
+		if isInternal {
+			if record := topic.Decode(r.Key, nil); record.KeyDecoded {
+				key = record.AppendKeyData(nil)
+			}
+		}
+		keys = append(keys, string(key))
+	}
+	return keys
+}

@@ -1,0 +1,91 @@
+package missed
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/copywindow"
+)
+
+// Report adds a divergence for each entry of p.Missed, and finds the replica from which the holders can fetch the
+// partition again. It runs after the losses are known.
+func Report(p *model.Partition) {
+	if len(p.Missed) == 0 {
+		return
+	}
+	source := sourceOf(p)
+	for _, m := range p.Missed {
+		if source != nil {
+			m.Source = &source.Broker
+			m.SourceLeads = source == p.Ruling.LeaderCopy
+		}
+		p.Divergences = append(p.Divergences, divergenceOf(p, m))
+		withdrawHanging(p, m)
+	}
+}
+
+func divergenceOf(p *model.Partition, m *model.Missed) model.Divergence {
+	holder := p.HolderOf(m)
+	witness, _ := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker == m.Witness })
+	from := m.Ranges[0].From
+	to := lists.Last(m.Ranges).To
+	d := model.Divergence{A: witness, B: holder, Missed: m}
+	d.Divergence = diff.Divergence{Kind: m.Kind(), From: from, To: to, CommonEnd: from, Bad: 1}
+	if holder == p.Ruling.LeaderCopy {
+		d.A, d.B = holder, witness
+		d.Bad = 0
+	}
+	d.Ruled = p.Ruling.Judged && d.A == p.Ruling.LeaderCopy
+	d.Sides[d.Bad] = diff.Side{Index: d.Bad, From: from, To: to, Epochs: holder.Log.Lineage.In(from, to)}
+	d.Sides[1-d.Bad] = diff.Side{Index: 1 - d.Bad, From: from, To: from, Epochs: []int32{}}
+	return d
+}
+
+// withdrawHanging takes back the advice for a transaction that hangs because of a missed marker. An abort, or sending its
+// records again, would change the replicas on which it has ended as well.
+func withdrawHanging(p *model.Partition, m *model.Missed) {
+	lacksMarker := func(first int64) bool {
+		return slices.ContainsFunc(m.Transactions, func(t model.MissedTransaction) bool { return t.First == first })
+	}
+	p.Hanging = slices.DeleteFunc(p.Hanging, func(h model.Hanging) bool { return lacksMarker(h.First) })
+	p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool {
+		return f.Code == finding.HangingTransaction && f.At.Broker == m.Holder.Broker.Name && lacksMarker(f.At.From)
+	})
+}
+
+// sourceOf returns a running, intact in-sync replica that has missed nothing, or nil. It prefers the leader, and then
+// follows the assignment.
+func sourceOf(p *model.Partition) *model.Copy {
+	state := p.Metadata.Last()
+	isCurrent := state != nil && !p.Stale && p.PendingCrash() == nil
+	if !isCurrent || state.Leader < 0 || !p.Ruling.Judged || model.AnyCounts(p.Losses) {
+		return nil
+	}
+	for _, id := range slices.Concat([]int32{state.Leader}, state.Replicas) {
+		c, found := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker.Is(id) })
+		if found && c.Broker.In(state.ISR) && isFit(p, c) {
+			return c
+		}
+	}
+	return nil
+}
+
+func isFit(p *model.Partition, c *model.Copy) bool {
+	lacksRecords := slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool {
+		return d.Bad >= 0 && [2]*model.Copy{d.A, d.B}[d.Bad] == c && !d.CopiedLater
+	})
+	isDamaged := lacksRecords || (len(c.Log.Damage(true)) > 0 && !c.Hot())
+	isStopped := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped
+	return !c.HasMissed && !isDamaged && !isStopped
+}
+
+// MayHaveMissed reports whether the cluster state shows that a replica was out of sync for longer than another one keeps
+// tombstones. Its batches may then have records that were deleted, even where damage hides that.
+func MayHaveMissed(p *model.Partition, holder, witness *model.Copy) bool {
+	return p.Compacted() && slices.ContainsFunc(absencesOf(p, holder, witness), func(a absence) bool {
+		return a.isKnown && a.ToMs-a.FromMs > a.retentionMs
+	})
+}

@@ -1,0 +1,26 @@
+package incident
+
+import (
+	"kafsck/incident/internal/missed"
+	"kafsck/incident/internal/model"
+)
+
+// Missed describes what a replica keeps because it never got a tombstone or a transaction marker. It is defined as
+// [kafsck/incident/internal/model.Missed].
+type Missed = model.Missed
+
+// MissedEffect says what consumers meet if such a replica leads.
+type MissedEffect = model.MissedEffect
+
+// The values of MissedEffect.
+const (
+	KeysReturn      = model.KeysReturn
+	AbortedReadable = model.AbortedReadable
+	ConsumersStop   = model.ConsumersStop
+	RecordsHidden   = model.RecordsHidden
+)
+
+// MayHaveMissed reports whether a replica was out of sync for longer than the witness keeps tombstones and markers.
+func MayHaveMissed(p *Partition, holder, witness *Copy) bool {
+	return missed.MayHaveMissed(p, holder, witness)
+}

@@ -1,0 +1,80 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
+)
+
+// Refetch is a replica that has missed a tombstone or a marker, and has to fetch its partition again.
+type Refetch struct {
+	incident.ElectedPartition
+	Broker incident.BrokerRef
+	// LogDir is the log directory that has the replica, as the inputs name it.
+	LogDir string
+	// Source is an intact in-sync replica that has missed nothing, or nil.
+	Source      *incident.BrokerRef
+	SourceLeads bool
+	// Replicas is the assignment.
+	Replicas []int32
+	// RefusesAcks is set if the ISR is below min.insync.replicas without this replica. MayRefuseAcks is set if that
+	// depends on a server.properties which is not among the inputs.
+	RefusesAcks, MayRefuseAcks bool
+}
+
+// StopCost counts the partitions that a broker's stop would leave without a leader, or else with too few in-sync
+// replicas for acks=all.
+type StopCost struct{ Offline, RefusesAcks int }
+
+// Refetches gathers the replicas that have to fetch a partition again, and what it costs to stop their brokers for that.
+type Refetches struct {
+	List []Refetch
+	// tight has the ISR of each partition that cannot spare a replica.
+	tight [][]int32
+}
+
+func (r *Refetches) add(p *incident.Partition) {
+	var isr, replicas []int32
+	if state := lists.LastOrNil(p.Changes); state != nil && !p.Ruling.Removed {
+		isr = state.ISR
+		replicas = state.Replicas
+	}
+	needed := min(p.MinISR, len(replicas))
+	if len(isr) > 0 && len(isr) <= max(needed, 1) {
+		r.tight = append(r.tight, isr)
+	}
+	var listed []incident.BrokerRef
+	for _, m := range p.Missed {
+		b := m.Holder.Broker
+		if !m.IsReplica() || slices.Contains(listed, b) {
+			continue
+		}
+		listed = append(listed, b)
+		others := len(lists.Without(isr, b.Is))
+		r.List = append(r.List, Refetch{
+			ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number},
+			Broker:           b, LogDir: m.LogDir, Source: m.Source, SourceLeads: m.SourceLeads, Replicas: replicas,
+			RefusesAcks: others < needed, MayRefuseAcks: p.MinISR == 0 && others == 1,
+		})
+	}
+}
+
+// StopCost returns what it costs to stop a broker.
+func (r *Refetches) StopCost(b incident.BrokerRef) (cost StopCost) {
+	for _, isr := range r.tight {
+		switch {
+		case !b.In(isr):
+		case len(isr) == 1:
+			cost.Offline++
+		default:
+			cost.RefusesAcks++
+		}
+	}
+	return cost
+}
+
+// MayHaveLost reports whether a partition has records that were either lost, or rightly removed.
+func MayHaveLost(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.Missed, (*incident.Missed).MayBeLeadersLoss)
+}
