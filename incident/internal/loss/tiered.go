@@ -2,12 +2,14 @@ package loss
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
 	"kafsck/internaltopic"
 	"kafsck/replica"
 )
@@ -114,4 +116,46 @@ func (j *Finder) onlyRemote(leader *model.Copy) (out []model.Loss) {
 		out = append(out, l)
 	}
 	return out
+}
+
+// WithRemoteParts adds to the losses under a possible leader the records that other replicas have only in the remote tier.
+// A leader serves a remote segment only if that has its own leader epochs. The given list stays as it is.
+func WithRemoteParts(p *model.Partition, candidate *model.Copy, losses []model.Loss) []model.Loss {
+	remote := p.RemotePartOf(candidate)
+	own := slices.Concat(remote.Epochs, candidate.Log.Lineage)
+	losses = slices.Clip(losses)
+	for _, h := range p.ReadableLive() {
+		if h.Index == candidate.Index {
+			continue
+		}
+		for _, r := range p.RemotePartOf(h).Epochs {
+			rest := spans.Remove([]replica.Span{{From: r.From, To: r.To}}, math.MinInt64, max(remote.From, remote.Unknown.To))
+			for _, x := range own {
+				if x.Epoch == r.Epoch {
+					rest = spans.Remove(rest, x.From, x.To)
+				}
+			}
+			for l := range lists.Pointers(losses) {
+				if l.Overlaps(r.From, r.To) && l.To != nil && slices.Contains(l.Epochs, r.Epoch) {
+					rest = spans.Remove(rest, *l.From, *l.To)
+				}
+			}
+			for _, s := range rest {
+				losses = append(losses, remoteLoss(p, candidate, h, s, r.Epoch))
+			}
+		}
+	}
+	return losses
+}
+
+func remoteLoss(p *model.Partition, candidate, holder *model.Copy, s replica.Span, e int32) model.Loss {
+	l := trace(s.From, s.To, model.CauseUnknown, commitment.Evidence{Kind: commitment.TieredKind, Says: commitment.Yes, Source: holder.Dir,
+		Claim: fmt.Sprintf("broker %s has moved them to the remote tier, which takes only committed records", holder.Broker.Name)})
+	l.Cause, l.Election = traceCause(p, candidate, s.From, e)
+	l.Epochs = []int32{e}
+	l.ToExact = true
+	l.DataRecords = l.Records
+	l.HeldBy = []model.BrokerRef{model.RemoteTier}
+	l.Copies = []model.CopyRef{{Broker: model.RemoteTier, State: model.RemoteState, File: holder.Dir}}
+	return l
 }

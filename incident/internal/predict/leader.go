@@ -213,6 +213,10 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 	if out.Losses, out.CopiedLater, err = w.lossesIf(measured, end); err != nil {
 		return out, err
 	}
+	if all := loss.WithRemoteParts(w.Partition, measured, out.Losses); len(all) > len(out.Losses) {
+		loss.Sort(all)
+		out.Losses = all
+	}
 	out.Lost = map[commitment.Grade]int64{commitment.Yes: 0, commitment.Unknown: 0, commitment.No: 0}
 	for loss := range lists.Pointers(out.Losses) {
 		if n := loss.Records; n != nil {
