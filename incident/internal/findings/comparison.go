@@ -23,6 +23,7 @@ func ReportComparison(p *model.Partition) {
 	stuck := reportStuckFollowers(p)
 	reportForks(p)
 	reportCommittedLoss(p)
+	markNeededLeftovers(p)
 	if !stuck {
 		reportLeaderBehind(p)
 	}
