@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/base/spans"
 	"kafsck/kraft"
@@ -81,19 +82,28 @@ func IsUncompared(p *incident.Partition, x Piece) bool {
 // were written, none of which was elected uncleanly or after a crash of all in-sync replicas.
 func leftByFailover(p *incident.Partition, c *incident.Copy) Holding {
 	h := Holding{}
-	if c.Log.HighWatermark == nil || p.Stale || len(p.Crashes) > 0 {
+	if p.Stale || len(p.Crashes) > 0 {
+		return h
+	}
+	var committedEnd int64
+	if c.Log.HighWatermark != nil {
+		committedEnd = *c.Log.HighWatermark
+	}
+	var remote epoch.Lineage
+	for _, log := range p.ReadableLive() {
+		remote = append(remote, p.RemotePartOf(log).Epochs...)
+	}
+	if len(remote) == 0 {
 		return h
 	}
 	for _, r := range c.Log.Lineage {
 		first := slices.IndexFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == r.Epoch })
-		if r.To <= *c.Log.HighWatermark || first < 0 || slices.ContainsFunc(p.Changes[first+1:], mayLoseRecords) {
+		if r.To <= committedEnd || first < 0 || slices.ContainsFunc(p.Changes[first+1:], mayLoseRecords) {
 			continue
 		}
-		for _, log := range p.ReadableLive() {
-			for _, later := range p.RemotePartOf(log).Epochs {
-				if later.Epoch > r.Epoch {
-					h.Add(r.Epoch, max(r.From, later.From, *c.Log.HighWatermark), min(r.To, later.To))
-				}
+		for _, later := range remote {
+			if later.Epoch > r.Epoch {
+				h.Add(r.Epoch, max(r.From, later.From, committedEnd), min(r.To, later.To))
 			}
 		}
 	}

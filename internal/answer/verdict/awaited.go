@@ -5,7 +5,6 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/copywindow"
 )
 
 // AwaitedLeader returns a replica of a partition without a leader, and the records that its election loses, if only the
@@ -18,7 +17,7 @@ func AwaitedLeader(p *incident.Partition) (shortest *incident.Copy, losses []inc
 	for _, id := range p.Ruling.Eligible {
 		c, found := lists.Find(p.ReadableLive(), func(c *incident.Copy) bool { return c.Broker.Is(id) })
 		at := slices.IndexFunc(p.Candidates, func(c incident.Candidate) bool { return c.Leader.Is(id) })
-		runs := found && c.Disk != nil && c.Disk.Window.State == copywindow.Running
+		runs := found && c.Log.Partition.LogDir.InUse()
 		if !runs || at < 0 || !Loses(p.Candidates[at]) {
 			return nil, nil
 		}
