@@ -70,6 +70,7 @@ func (j *Finder) find() error {
 		if err != nil {
 			return err
 		}
+		losses = WithRemoteParts(p, c, losses)
 		Sort(losses)
 		j.addReaders(losses, c)
 		p.Candidates = append(p.Candidates, model.Candidate{Leader: c.Broker, Eligible: slices.Contains(p.Ruling.Eligible, c.Broker.ID), Losses: losses})
