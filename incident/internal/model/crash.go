@@ -1,44 +1,22 @@
 package model
 
 import (
-	"fmt"
 	"slices"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/processes"
 	"kafsck/replica"
 )
 
-// Process identifies one broker process, from its registration with the controller until it ends.
-type Process struct {
-	Broker      int32
-	BrokerEpoch int64
-}
-
-// String returns the broker id and broker epoch as they appear in JSON, such as "3@247".
-func (p Process) String() string { return fmt.Sprintf("%d@%d", p.Broker, p.BrokerEpoch) }
-
-// Moment is the offset and time of an event in the cluster state. Offset is -1 if the event has not happened.
-type Moment struct{ Offset, TimeMs int64 }
+// These types describe the life of a broker process.
+type (
+	Process = processes.Process
+	Moment  = processes.Moment
+	Run     = processes.Run
+)
 
 // Never is the Moment of an event that the cluster state does not record.
-var Never = Moment{-1, -1}
-
-// Recorded reports whether the cluster state records the event.
-func (m Moment) Recorded() bool { return m.Offset >= 0 }
-
-// Run is the life of one broker process, as the cluster state records it.
-type Run struct {
-	Process
-	Registered Moment
-	// Stopping is when the process began a controlled shutdown. Down is when it was last fenced or, if it never
-	// was, when it was replaced. Replaced is when the broker's next process registered.
-	Stopping, Down, Replaced Moment
-	// Interrupted is set if the next start found that the process had not completed a shutdown.
-	Interrupted bool
-}
-
-// ShutDown reports whether the process began a controlled shutdown, and nothing shows that it ended before the flush.
-func (r *Run) ShutDown() bool { return r.Stopping.Recorded() && !r.Interrupted }
+var Never = processes.Never
 
 // The kinds of evidence that can show what a crash lost. They are the values of Crash.SettledBy, and appear in JSON
 // output.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/serverlog"
 )
@@ -27,15 +26,6 @@ func (p *Partition) FormerLeader(epoch int32) *Run {
 		break
 	}
 	return nil
-}
-
-// Left reports whether kafsck prestart kept an end between this process and the next one.
-func (r *Run) Left(end *bundle.LogEnd) bool {
-	writtenUs := end.CheckpointUs
-	if last := lists.LastOrNil(end.Segments); last != nil && writtenUs == 0 {
-		writtenUs = last.ModifiedUs
-	}
-	return r.Registered.TimeMs < writtenUs/1000 && writtenUs/1000 < r.Replaced.TimeMs
 }
 
 // KeptAfter returns what kafsck prestart has kept of the log that a process left, or nil.
