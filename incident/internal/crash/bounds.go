@@ -6,6 +6,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/processes"
 	"kafsck/replica"
 	"kafsck/serverlog"
 )
@@ -43,7 +44,7 @@ func (j judge) endsInStray(l *model.Loss) bool {
 	if run == nil || !run.Replaced.Recorded() {
 		return false
 	}
-	if crashed, known := j.byELR(run); known && !crashed {
+	if j.Processes().Ending(run) == processes.Flushed {
 		return false
 	}
 	return slices.ContainsFunc(j.Copies, func(c *model.Copy) bool {

@@ -1,82 +1,14 @@
 package crash
 
 import (
-	"slices"
-
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
-	"kafsck/logdir"
-	"kafsck/serverlog"
 )
 
-// A broker asks for its controlled shutdown first, and flushes its logs much later. This file has the evidence that a
-// process did not get that far, which the metadata show only with ELR.
-
-// markInterrupted sets Run.Interrupted for the processes of one broker.
-func markInterrupted(runs []model.Run, disk *logdir.Broker, lines []model.LogLine) {
-	for i := range runs {
-		run := &runs[i]
-		run.Interrupted = run.Replaced.Recorded() && (keptUnflushed(run, disk) || loggedRecovery(runs, i, lines))
-	}
-}
-
-// keptUnflushed reports whether kafsck prestart found that a process had not flushed its logs.
-func keptUnflushed(run *model.Run, disk *logdir.Broker) bool {
-	if disk == nil {
-		return false
-	}
-	isUnflushed := func(l *logdir.PrestartLog) bool {
-		wasUnclean := l.Stop == bundle.UncleanStop || (l.Stop == "" && l.EndsBelowWatermark())
-		return wasUnclean && run.Left(l.LogEnd)
-	}
-	for _, d := range disk.Dirs {
-		for _, f := range d.PrestartFiles {
-			if f.Ends.Node == disk.PrestartName() && slices.ContainsFunc(f.Logs, isUnflushed) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// loggedRecovery reports whether the server log shows that the start after runs[i] found no clean shutdown.
-func loggedRecovery(runs []model.Run, i int, lines []model.LogLine) bool {
-	// A repair or a failed start removes the marker of a shutdown that had completed.
-	isFlushed := false
-	for line := range lists.Pointers(lines) {
-		if line.Broker != runs[i].Broker {
-			continue
-		}
-		switch line.Kind {
-		case serverlog.Stopped, serverlog.CleanStart:
-			isFlushed = true
-		case serverlog.Started:
-			isFlushed = false
-		case serverlog.UncleanStart:
-			if !isFlushed && startNearest(runs, line.TimeMs) == i+1 {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// startNearest returns the index of the process that loaded its logs at a time, or -1.
-func startNearest(runs []model.Run, ms int64) int {
-	nearest := -1
-	least := int64(model.LongestLoadMs)
-	for i, run := range runs {
-		if distance := max(run.Registered.TimeMs-ms, ms-run.Registered.TimeMs); distance < least {
-			nearest = i
-			least = distance
-		}
-	}
-	return nearest
-}
+// This file has the evidence in one partition that a process did not complete its shutdown.
 
 // lostOwnRecords reports whether the last leader before an outage has less of its own epoch than a follower has, or than
 // its high watermark shows. It had followed nobody, so no truncation explains that.

@@ -8,6 +8,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/processes"
 	"kafsck/kraft"
 )
 
@@ -34,7 +35,7 @@ func cleanSuccession(p *model.Partition, e, until int32) (last *kraft.Change) {
 		case c.Unclean || mayHideElection(before, c):
 			return nil
 		case c.Leader < 0:
-		case mayHaveLostData(p, e, before, c), returnedWithNewDisk(p, c):
+		case mayHaveLostData(p, e, c), returnedWithNewDisk(p, c):
 			return nil
 		default:
 			last = c
@@ -72,10 +73,9 @@ func mayHideElection(before, c *kraft.Change) bool {
 }
 
 // mayHaveLostData reports whether a cleanly elected leader may have lost records of epoch e or later in a crash.
-func mayHaveLostData(p *model.Partition, e int32, before, elected *kraft.Change) bool {
+func mayHaveLostData(p *model.Partition, e int32, elected *kraft.Change) bool {
 	crashed := crashedInPlace(p, elected.LeaderEpoch, max(elected.TimeMs+unflushedMs, firstWriteMs(p, elected.LeaderEpoch)))
-	// The controller removes a broker from the ELR unless it registers after a clean shutdown.
-	return crashed || (!slices.Contains(before.ELR, elected.Leader) && uncleanRestart(p, e, elected))
+	return crashed || uncleanRestart(p, e, elected)
 }
 
 // firstWriteMs returns the time of the first batch of an epoch, or 0. A crash that this batch has survived removed nothing
@@ -137,7 +137,7 @@ func crashedInPlace(p *model.Partition, e int32, beforeMs int64) bool {
 		}
 		for _, run := range p.Cluster.Runs[c.Leader] {
 			isReplaced := c.Offset < run.Replaced.Offset && run.Replaced.Offset < until
-			if !isReplaced || run.ShutDown() {
+			if !isReplaced || p.Processes().Ending(&run) <= processes.BeganShutdown {
 				continue
 			}
 			if seenMs, _ := p.Cluster.State.LastSeenMs(run.Registered.Offset, run.Down.Offset, run.Down.TimeMs); seenMs < beforeMs {
@@ -326,25 +326,5 @@ func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
 			from = max(from, c.Offset)
 		}
 	}
-	b := p.Cluster.State.Brokers[next.Leader]
-	if b == nil {
-		return false
-	}
-	controlled := false
-	for _, ev := range b.Events {
-		switch {
-		case ev.Offset >= next.Offset:
-			return false
-		case ev.Kind == kraft.ControlledShutdown:
-			controlled = true
-		case ev.Kind == kraft.Registered:
-			wasInterrupted := slices.ContainsFunc(p.Cluster.Runs[next.Leader], func(r model.Run) bool { return r.Interrupted && r.Replaced.Offset == ev.Offset })
-			isUnclean := !controlled || wasInterrupted
-			if ev.Offset > from && !ev.FromSnapshot && isUnclean {
-				return true
-			}
-			controlled = false
-		}
-	}
-	return false
+	return p.Processes().Worst(next.Leader, from, next.Offset) > processes.BeganShutdown
 }

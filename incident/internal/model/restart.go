@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/processes"
 	"kafsck/logdir"
 	"kafsck/serverlog"
 )
@@ -11,6 +12,11 @@ import (
 // LongestLoadMs bounds the time from loading the logs to the registration. It is less than the
 // smallest difference between time zones, so that a log read in the wrong zone proves nothing.
 const LongestLoadMs = 14 * 60_000
+
+// Processes says how the processes of the partition's brokers have ended. It needs the cluster state.
+func (p *Partition) Processes() processes.Replicas {
+	return processes.Replicas{Timeline: p.Cluster.Runs, State: p.Cluster.State, Changes: p.Changes}
+}
 
 // FormerLeader returns the process that last led the partition before a leader epoch, or nil.
 func (p *Partition) FormerLeader(epoch int32) *Run {

@@ -4,8 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/processes"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -16,9 +18,11 @@ const settlingTime = time.Minute
 
 // History is what the KRaft metadata show about the logs of one node. The zero value shows nothing.
 type History struct {
-	log    *kraft.Log
-	node   int32
-	topics map[string]*kraft.Topic // by id
+	log      *kraft.Log
+	state    *clusterstate.State
+	timeline processes.Timeline
+	node     int32
+	topics   map[string]*kraft.Topic // by id
 }
 
 // NewHistory returns the history of a node. metadata may be nil.
@@ -27,6 +31,8 @@ func NewHistory(metadata *kraft.Log, node int32) History {
 		return History{}
 	}
 	h := History{log: metadata, node: node, topics: map[string]*kraft.Topic{}}
+	h.state = clusterstate.FromKRaft(metadata, "")
+	h.timeline = processes.Read(h.state, metadata)
 	for id, t := range metadata.Topics {
 		h.topics[id.String()] = t
 	}
@@ -109,7 +115,8 @@ type takeover struct {
 
 // takeovers lists the unclean elections, and the leaders that had not caught up since a stop that is not proved clean.
 func (p partitionHistory) takeovers() (list []takeover) {
-	stops := map[int32]stop{}
+	replicas := processes.Replicas{Timeline: p.timeline, State: p.state, Changes: p.changes}
+	stops := map[int32]processes.Ending{}
 	for i, c := range p.changes {
 		for _, id := range c.ISR {
 			if i > 0 && c.HasCaughtUp(id, &p.changes[i-1]) {
@@ -118,14 +125,11 @@ func (p partitionHistory) takeovers() (list []takeover) {
 		}
 		isUnclean := c.Unclean || (c.Recovering && c.LeaderWritten)
 		t := takeover{offset: c.Offset, leader: c.Leader, epoch: c.LeaderEpoch}
-		// The controller removes a broker from the ELR unless it registers with the marker of a clean shutdown. Nothing else
-		// shows that shutdown if the broker led no partition then.
-		isFromELR := i > 0 && slices.Contains(p.changes[i-1].ELR, c.Leader) && !c.FromSnapshot && !c.Uncertain
 		switch {
 		case isUnclean:
 			list = append(list, t)
-		case stops[c.Leader] != noStop && !isFromELR:
-			t.afterShutdown = stops[c.Leader] == shutdown
+		case stops[c.Leader] > processes.Flushed:
+			t.afterShutdown = stops[c.Leader] == processes.BeganShutdown
 			list = append(list, t)
 		}
 		delete(stops, c.Leader)
@@ -134,42 +138,16 @@ func (p partitionHistory) takeovers() (list []takeover) {
 			until = p.changes[i+1].Offset
 		}
 		for _, id := range c.Replicas {
-			offset, how := p.restart(id, c.Offset, until)
-			if how != noStop && id == c.Leader {
-				list = append(list, takeover{offset: offset, leader: id, epoch: c.LeaderEpoch, sameEpoch: true, afterShutdown: how == shutdown})
+			how := replicas.Worst(id, c.Offset, until)
+			if how > processes.Flushed && id == c.Leader {
+				offset := p.timeline.At(id, until-1).Registered.Offset
+				list = append(list, takeover{offset: offset, leader: id, epoch: c.LeaderEpoch, sameEpoch: true, afterShutdown: how == processes.BeganShutdown})
 			} else {
 				stops[id] = max(stops[id], how)
 			}
 		}
 	}
 	return list
-}
-
-// stop is how a broker's process ended, as far as the metadata show.
-type stop int
-
-const (
-	noStop   stop = iota
-	shutdown      // it began one
-	crash
-)
-
-// restart returns the last registration of a broker between two offsets, and the worst stop that preceded one there.
-func (h History) restart(broker int32, from, to int64) (offset int64, worst stop) {
-	how := crash
-	for _, e := range h.events(broker) {
-		if e.Kind == kraft.Registered {
-			if from < e.Offset && e.Offset < to {
-				offset = e.Offset
-				worst = max(worst, how)
-			}
-			how = crash
-		}
-		if e.InControlledShutdown {
-			how = shutdown
-		}
-	}
-	return offset, worst
 }
 
 // takeoversSince returns the takeovers that the kept end may not reflect. complete is false if the metadata do not go

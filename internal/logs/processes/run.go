@@ -27,6 +27,19 @@ var Never = Moment{-1, -1}
 // Recorded reports whether the cluster state records the event.
 func (m Moment) Recorded() bool { return m.Offset >= 0 }
 
+// Ending says how a process has ended. Only Flushed proves that its records are on its disk, and only Crashed proves that it
+// did not flush them.
+type Ending int
+
+// The endings, from the best to the worst.
+const (
+	Running       Ending = iota // nothing shows that it has ended
+	Flushed                     // it completed a clean shutdown
+	BeganShutdown               // it began one, and the power may have failed before the flush
+	Unknown                     // no controller could have recorded a shutdown
+	Crashed
+)
+
 // Run is the life of one broker process, as the cluster state records it.
 type Run struct {
 	Process
@@ -36,6 +49,8 @@ type Run struct {
 	Stopping, Down, Replaced Moment
 	// Interrupted is set if the next start found that the process had not completed a shutdown.
 	Interrupted bool
+	// Ending is what is known without the history of a partition; see Replicas.Ending.
+	Ending Ending
 }
 
 // ShutDown reports whether the process began a controlled shutdown, and nothing shows that it ended before the flush.
