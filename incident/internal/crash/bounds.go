@@ -1,6 +1,7 @@
 package crash
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/incident/internal/model"
@@ -21,16 +22,17 @@ const (
 func (j judge) markLowerBounds(crashes []model.Crash) {
 	for l := range lists.Pointers(j.Losses) {
 		hasOffsets := l.From != nil && l.To != nil
-		if !l.Counts() || !hasOffsets || l.Uncounted != "" {
+		if !l.Counts() || !hasOffsets {
 			continue
 		}
 		switch {
 		case j.acksCover(l.To):
 		case j.endsAtCrash(l, crashes):
-			l.Uncounted = mayEndLater
+			l.UncountedAfter = mayEndLater
 		case j.endsInStray(l):
-			l.Uncounted = strayMayEndLater
+			l.UncountedAfter = strayMayEndLater
 		}
+		l.Uncounted = cmp.Or(l.Uncounted, l.UncountedAfter)
 	}
 }
 
@@ -55,7 +57,7 @@ func (j judge) endsInStray(l *model.Loss) bool {
 
 func (j judge) endsAtCrash(l *model.Loss, crashes []model.Crash) bool {
 	switch {
-	case l.Basis == "trace" && !l.ToExact:
+	case l.IsOpenEnded():
 		return false // it is a lower bound already
 	case l.Election != nil:
 		return slices.ContainsFunc(crashes, func(c model.Crash) bool {

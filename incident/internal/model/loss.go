@@ -40,9 +40,9 @@ type Loss struct {
 	// MayHaveMore lists the brokers whose replica is not among the inputs, and may hold lost records that no given
 	// copy has. The range itself is exact, but a total that includes it is a lower bound.
 	MayHaveMore []int32
-	// Uncounted says which further records the same fault may have taken, although no input shows them. If it is not
-	// empty, a total that includes the loss is a lower bound.
-	Uncounted string
+	// Uncounted says which further records the same fault may have taken, although no input shows them. UncountedAfter
+	// says that of the records after To, and Uncounted repeats it if there are no others. Read both through More.
+	Uncounted, UncountedAfter string
 	// UncountedFrom is set if those records lie directly below From. It is their first offset, usually the fork.
 	UncountedFrom *int64
 	// Uncopied is set if the records are in earlier segments than those among the inputs.
@@ -80,6 +80,7 @@ func (l *Loss) Counts() bool { return l.Committed != commitment.No }
 // AsHeld returns the loss as a prediction counts it. A start or an election affects only records that still exist.
 func (l Loss) AsHeld() Loss {
 	l.Uncounted = ""
+	l.UncountedAfter = ""
 	l.UncountedFrom = nil
 	return l
 }

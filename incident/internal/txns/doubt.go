@@ -16,7 +16,7 @@ func (l *tracedLog) findGone(p *model.Partition) {
 		if len(x.HeldBy) > 0 && x.To != nil {
 			l.heldTo = max(l.heldTo, *x.To)
 		}
-		l.mayBeGone = l.mayBeGone || len(x.MayHaveMore) > 0
+		l.mayBeGone = l.mayBeGone || (x.Counts() && x.IsLowerBound())
 		if x.Counts() && len(x.HeldBy) == 0 {
 			l.gone = true
 			l.undated = l.undated || !l.isAtCut(&x)

@@ -51,8 +51,16 @@ type Loss struct {
 	MayHaveMore      []int32          `json:"mayHaveMore,omitempty"`
 	Uncounted        string           `json:"uncounted,omitempty"`
 	UncountedFrom    *int64           `json:"uncountedFrom,omitempty"`
+	More             []moreLine       `json:"more,omitempty"`
 	AtRisk           bool             `json:"atRisk,omitempty"`
 	About            bool             `json:"about,omitempty"`
+}
+
+// moreLine is one reason why a loss may be larger.
+type moreLine struct {
+	Side string  `json:"side"`
+	Why  string  `json:"why"`
+	Ask  []int32 `json:"ask,omitempty"`
 }
 
 // causeLine is the election that caused a loss.
@@ -82,7 +90,7 @@ type groupLossLine struct {
 // LossOf returns the line of a loss. leader is the broker that lacks the records, or nil.
 func LossOf(p *incident.Partition, x *incident.Loss, leader BrokerID) Loss {
 	l := Loss{Subject: AboutPartition("loss", p), From: x.From, To: x.To, Records: x.Records, Epochs: OrEmpty(x.Epochs), Basis: x.Basis,
-		ToExact: x.ToExact, About: x.Estimated, Committed: x.Committed, Acknowledged: x.Acknowledged, Evidence: []proofLine{}, HeldBy: BrokersOf(x.HeldBy), Copies: []copyLine{}, Leader: leader, Cause: x.Cause}
+		ToExact: x.ToExact && !x.MayEndLater(), About: x.Estimated, Committed: x.Committed, Acknowledged: x.Acknowledged, Evidence: []proofLine{}, HeldBy: BrokersOf(x.HeldBy), Copies: []copyLine{}, Leader: leader, Cause: x.Cause}
 	for _, e := range x.Evidence {
 		proof := proofLine{e.Kind, e.Says, e.Claim, e.Source, x.From, x.To}
 		if e.From < e.To {
@@ -102,6 +110,9 @@ func LossOf(p *incident.Partition, x *incident.Loss, leader BrokerID) Loss {
 	l.AskFor, l.MayHaveMore, l.AtRisk = OrEmpty(x.AskFor), x.MayHaveMore, p.AwaitsStart(x)
 	l.Uncounted = x.Uncounted
 	l.UncountedFrom = x.UncountedFrom
+	for _, m := range x.More() {
+		l.More = append(l.More, moreLine{string(m.Side), m.Why, m.Ask})
+	}
 	l.Groups, l.GroupsUnknown = []groupLossLine{}, Text(x.GroupsUnknown)
 	for _, g := range x.Groups {
 		y := groupLossLine{Group: g.Group, ReadTo: g.Read, Position: AtLeast0(g.Position), LeaderEpoch: AtLeast0(g.LeaderEpoch), Meets: g.Meets, PartsAt: AtLeast0(g.GapFrom), Why: g.Why}

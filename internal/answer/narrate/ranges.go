@@ -109,5 +109,5 @@ func LossRange(l *incident.Loss) string {
 	if l.From == nil && l.To != nil {
 		return fmt.Sprint("up to ", *l.To-1)
 	}
-	return rangeOf(l).String() + words.If(l.To != nil && !l.ToExact && l.Basis == "trace", " at least", "")
+	return rangeOf(l).String() + words.If(l.To != nil && l.IsOpenEnded(), " at least", "")
 }

@@ -141,7 +141,7 @@ func ownLosses(p *incident.Partition) (held, traces []incident.Loss) {
 		l.Groups = nil
 		switch {
 		case len(l.HeldBy) > 0:
-			held = append(held, incident.Loss{From: l.From, To: l.To, ToExact: len(l.MayHaveMore) == 0, Epochs: l.Epochs, Election: l.Election})
+			held = append(held, incident.Loss{From: l.From, To: l.To, ToExact: !l.IsLowerBound(), Epochs: l.Epochs, Election: l.Election})
 		case l.Counts():
 			l.Epochs = possibleEpochs(p, &l)
 			traces = append(traces, l)

@@ -40,7 +40,7 @@ func IsInternal(topic string) bool {
 
 // CountOf counts one loss of a topic.
 func CountOf(topic string, l *incident.Loss) Count {
-	c := Count{Ranges: 1, About: l.Estimated, AtLeast: l.Records == nil || l.Basis == "trace" && !l.ToExact}
+	c := Count{Ranges: 1, About: l.Estimated, AtLeast: l.Records == nil || l.IsOpenEnded()}
 	switch {
 	case l.Records == nil:
 	case IsInternal(topic):
@@ -178,10 +178,10 @@ func Total(topic string, losses []incident.Loss) Totals {
 			continue
 		}
 		t.Partitions = 1
-		if len(l.MayHaveMore) > 0 || l.Uncounted != "" {
+		if l.IsLowerBound() {
 			t.OfGrade(l.Committed).AtLeast = true
-			t.MayHaveMore = true
 		}
+		t.MayHaveMore = t.MayHaveMore || l.HasUncounted()
 		if len(l.HeldBy) > 0 {
 			t.Recoverable.Add(c)
 			t.Holders = Union(t.Holders, l.HeldBy...)

@@ -39,6 +39,7 @@ type rangeFields struct {
 	From     *int64 `json:"from"`
 	To       *int64 `json:"to"`
 	ToExact  bool
+	Basis    string
 	AtRisk   bool
 	Epochs   []int32 `json:"epochs"`
 	Election *struct {
@@ -51,7 +52,9 @@ type rangeFields struct {
 func (x *rangeFields) asRange() (Range, error) {
 	from := x.From
 	to := x.To
-	r := Range{From: from, To: to, Epochs: x.Epochs, Open: !x.ToExact, AtRisk: x.AtRisk, Restored: max(x.RestoredRecords, 0)}
+	// A range that a copy has shown accepts no further records, even if a crash may have taken some.
+	isOpen := !x.ToExact && x.Basis != "copy"
+	r := Range{From: from, To: to, Epochs: x.Epochs, Open: isOpen, AtRisk: x.AtRisk, Restored: max(x.RestoredRecords, 0)}
 	if e := x.Election; e != nil {
 		r.Election = &Election{e.LeaderEpoch, e.Leader, e.MetadataOffset, e.TimeMs}
 	}

@@ -112,7 +112,7 @@ func (d *Document) Add(p *incident.Partition) {
 			d.view.GroupsUnknown = cmp.Or(d.view.GroupsUnknown, l.GroupsUnknown)
 			d.unknown(name, words.If(len(groups) > 0, "Whether more", "Which")+" consumer groups had read the records: "+l.GroupsUnknown)
 		}
-		if verdict.CountOf(p.Topic, l).AtLeast {
+		if verdict.CountOf(p.Topic, l).AtLeast || l.IsLowerBound() {
 			d.unknown(name, "The exact number of lost records")
 		}
 		if verdict.LossClass(p, l) == verdict.MaybeLost {
