@@ -32,6 +32,7 @@ const (
 	TieredKind          Kind = "tiered"
 	ServerLogKind       Kind = "server-log"
 	LaterRecordKind     Kind = "later-record"
+	MinISRKind          Kind = "min-isr"
 	DamagedBatchKind    Kind = "damaged-batch"
 )
 

@@ -65,6 +65,7 @@ var verdictGroups = []group{
 		{"log-start", "A replica had already deleted the records from the start of its log, so they were committed."},
 		{"isr-history", "All in-sync replicas of that time had the records, and they met min.insync.replicas."},
 		{"clean-election", "A leader was elected cleanly without the records, so they were never committed."},
+		{"min-isr", "The records were written while the ISR was below min.insync.replicas, so they were never committed."},
 		{"unclean-election", "An unclean election took place at this offset, and may have discarded records."},
 		{"acks", "The file given with --acks lists the records as acknowledged, or is complete and does not list them."},
 		{"recovery-point", "A recovery point shows that the records were flushed, but not that they were replicated."},
@@ -85,7 +86,14 @@ var verdictGroups = []group{
 		{"acks", "The file given with --acks covers the time of the crash."},
 		{"server-log", "A server log shows what was truncated after the crash."},
 		{"clean-start", "A server log shows that the leader had shut down cleanly after all."},
+		{"min-isr", "The ISR was below min.insync.replicas, so nothing was committed after the end that the crash has left."},
+		{"flush", "flush.messages=1 was in force, so each replica had flushed every committed record."},
 		{"known", "A file given with --known lists the crash."},
+	}},
+	{"side on which a loss may be larger", "model.Side", []entry{
+		{"below", "Further lost records may lie before the range."},
+		{"above", "Further lost records may lie after the range."},
+		{"elsewhere", "A replica that is not among the inputs may have further lost records."},
 	}},
 	{"state of a loss that --known lists", "model.KnownState", []entry{
 		{"restored", "kafsck-restore has written the lost records to the cluster again."},

@@ -18,12 +18,8 @@ import (
 	"kafsck/kraft"
 )
 
-const (
-	// togetherMs is how far apart the controller fences brokers that died together.
-	togetherMs = 5_000
-	// noticedMs is how long it can take to fence a dead broker: two sessions of the default length.
-	noticedMs = 18_000
-)
+// togetherMs is how far apart the controller fences brokers that died together.
+const togetherMs = 5_000
 
 type judge struct {
 	inputs  *model.Inputs
@@ -158,7 +154,7 @@ func (j judge) syncedRun(broker int32, offset int64) *model.Run {
 	if previous == nil || !keptItsPlace {
 		return run
 	}
-	soon := run.Registered.TimeMs + noticedMs
+	soon := run.Registered.TimeMs + model.NoticedMs
 	leader := runAt(j.cluster, changes[i].Leader, changes[i].Offset)
 	// The leader was dead already if the controller noticed that soon after this broker had registered.
 	leaderWasDown := leader != nil && leader.Down.Recorded() && leader.Down.TimeMs <= soon

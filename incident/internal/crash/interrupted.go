@@ -1,10 +1,13 @@
 package crash
 
 import (
+	"slices"
+
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
+	"kafsck/internal/logs/processes"
 	"kafsck/kraft"
 )
 
@@ -36,6 +39,16 @@ func (j judge) lostOwnRecords(run *model.Run) bool {
 		}
 	}
 	return false
+}
+
+// leftSignOfPowerCut reports whether the newest process of a broker has left a log that ends as after a power cut.
+func (j judge) leftSignOfPowerCut(run *model.Run) bool {
+	if run.Replaced.Recorded() || run.Ending == processes.Flushed {
+		return false
+	}
+	return slices.ContainsFunc(j.ReadableLive(), func(c *model.Copy) bool {
+		return c.Broker.Is(run.Broker) && !c.Hot() && j.inputs.PowerCutSign(j.Partition, c) != nil
+	})
 }
 
 // hasRecordsFrom reports whether a copy has batches of an epoch at or above an offset.

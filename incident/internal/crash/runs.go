@@ -20,7 +20,7 @@ func (j judge) crashed(run *model.Run) bool {
 	if run == nil {
 		return false
 	}
-	return j.lostOwnRecords(run) || j.Processes().Ending(run) == processes.Crashed
+	return j.lostOwnRecords(run) || j.leftSignOfPowerCut(run) || j.Processes().Ending(run) == processes.Crashed
 }
 
 func shutDownCleanly(b *logdir.Broker) bool {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
+	"kafsck/incident/internal/guarantee"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/serverlog"
@@ -13,6 +14,7 @@ import (
 // Settle marks the crashes of p whose loss other evidence shows. The losses must have been found.
 func Settle(in *model.Inputs, p *model.Partition) {
 	j := judge{in, p.Cluster, p}
+	guarantee.GradeUncleanElection(p)
 	replaced := lists.Filter(p.Crashes, j.replacedByElection)
 	for _, c := range replaced {
 		if len(c.Processes) > 1 {
@@ -30,12 +32,16 @@ func Settle(in *model.Inputs, p *model.Partition) {
 		switch {
 		case j.startedClean(c):
 			c.SettledBy = model.SettledByCleanStart
+		case guarantee.FlushedBefore(in, p, c):
+			c.SettledBy = model.SettledByFlush
 		case !p.Ruling.Judged, j.expired(c):
 		case j.acksCover(c.End):
 			c.SettledBy = model.SettledByAcks
 		case c.Single: // it has no follower that could have truncated
 		case known && !c.Pending && j.lossShownBy(commitment.ServerLogKind, c.End):
 			c.SettledBy = model.SettledByTruncation
+		case guarantee.CommittedNothingAfter(p, c):
+			c.SettledBy = model.SettledByMinISR
 		}
 	}
 	for i := range p.Losses {
@@ -88,7 +94,7 @@ func (j judge) absentMembers(c *model.Crash) []int32 {
 	for _, p := range c.Processes {
 		ids = append(ids, p.Broker)
 	}
-	for i := len(j.Changes) - 1; i > 0 && c.Recorded && j.Changes[i].TimeMs >= c.TimeMs-noticedMs; i-- {
+	for i := len(j.Changes) - 1; i > 0 && c.Recorded && j.Changes[i].TimeMs >= c.TimeMs-model.NoticedMs; i-- {
 		if former := j.Changes[i-1].Leader; slices.Contains(j.Changes[i].Replicas, former) {
 			ids = append(ids, former)
 		}

@@ -1,7 +1,6 @@
 package loss
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,7 +8,6 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
-	"kafsck/replica"
 	"kafsck/serverlog"
 )
 
@@ -22,36 +20,15 @@ func isOnlyReplica(p *model.Partition, broker int32) bool {
 	return len(p.Changes) > 0 && !slices.ContainsFunc(p.Changes, hasOther)
 }
 
-// unflushedEnd finds those signs before the start. A batch that was written in part is not one of them, because a kill or
-// a full disk leaves that too.
+// unflushedEnd finds those signs before the start.
 func (j *Finder) unflushedEnd(c *model.Copy) []model.Loss {
-	l := c.Log
-	if l.Partition.LogDir.CleanShutdown || highestMark(c) > l.LogEndOffset || !isOnlyReplica(j.p, c.Broker.ID) {
+	end := c.Log.LogEndOffset
+	sign := j.inc.PowerCutSign(j.p, c)
+	if sign == nil || highestMark(c) > end || !isOnlyReplica(j.p, c.Broker.ID) {
 		return nil
 	}
-	for _, a := range l.Anomalies.Kept {
-		if a.Segment != len(l.Segments)-1 || a.Segment < 0 {
-			continue
-		}
-		file := cmp.Or(a.File, l.Segments[a.Segment].Log)
-		sign := commitment.Evidence{Kind: commitment.DamagedBatchKind, Says: commitment.Unknown, Source: file.Path}
-		switch {
-		case a.Kind == replica.ZeroTail && !j.preallocates() && !j.isSegmentSize(file.Size):
-			sign.Claim = "the only replica ends in zeros, as a power cut leaves them in place of records that were not flushed"
-		case a.Kind == replica.IndexStale && c.End == model.EndFinal:
-			sign.Claim = "an index of the only replica has entries beyond the end of its log, and Kafka writes those after their records"
-		default:
-			continue
-		}
-		return []model.Loss{openTrace(l.LogEndOffset, sign)}
-	}
-	return nil
-}
-
-// isSegmentSize reports whether a file may be preallocated, which the metadata do not show if server.properties asks for it.
-func (j *Finder) isSegmentSize(bytes int64) bool {
-	isRound := bytes%(1<<20) == 0 || bytes%1_000_000 == 0
-	return isRound || bytes == j.p.SegmentBytes()
+	proof := commitment.Evidence{Kind: commitment.DamagedBatchKind, Says: commitment.Unknown, Source: sign.Path, Claim: "the only replica " + sign.What}
+	return []model.Loss{openTrace(end, proof)}
 }
 
 func openTrace(from int64, evidence ...commitment.Evidence) model.Loss {
@@ -129,7 +106,7 @@ func (j *Finder) recoveryTraces(leader *model.Copy) (out []model.Loss, err error
 		if err != nil {
 			return nil, err
 		}
-		if r.damaged != nil && !j.preallocates() && !j.followsFullDisk(r.damaged) {
+		if r.damaged != nil && !j.inc.Preallocates(j.p) && !j.followsFullDisk(r.damaged) {
 			evidence = append(evidence, commitment.Evidence{Kind: commitment.ServerLogKind, Says: commitment.Unknown, Source: r.damaged.Source(),
 				Claim: fmt.Sprintf("broker %d found the end of its log damaged, and truncated it to offset %d%s; a power cut does that, but a kill rarely does",
 					r.loaded.Broker, end, clockOf(r.damaged))})
@@ -152,12 +129,6 @@ func (j *Finder) followsFullDisk(line *model.LogLine) (isFull bool) {
 		}
 	}
 	return isFull
-}
-
-// preallocates reports whether a segment ends in zeros after every kill.
-func (j *Finder) preallocates() bool {
-	return j.p.Config().Get("preallocate").Value == "true" ||
-		slices.ContainsFunc(j.inc.Options.ServerLogs, func(f *serverlog.File) bool { return f.Preallocates })
 }
 
 // skippedSequences counts the records that running producers had sent before the crash, and did not send again.

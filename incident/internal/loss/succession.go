@@ -12,10 +12,6 @@ import (
 	"kafsck/kraft"
 )
 
-// unflushedMs is how long before the controller notices a crash a record can have been written and not yet flushed. It
-// is far more than the 35 s of Linux, because tuning can raise that, and a proof must not depend on a default.
-const unflushedMs = 15 * 60_000
-
 // cleanSuccession is the rule for every truncation, whether a copy, a file of kafsck prestart or a server log shows it.
 // If the metadata prove that each leader from epoch e up to epoch until had every committed record, then what
 // those leaders lacked was never committed. It returns the last of their elections, or nil without such proof.
@@ -74,7 +70,7 @@ func mayHideElection(before, c *kraft.Change) bool {
 
 // mayHaveLostData reports whether a cleanly elected leader may have lost records of epoch e or later in a crash.
 func mayHaveLostData(p *model.Partition, e int32, elected *kraft.Change) bool {
-	crashed := crashedInPlace(p, elected.LeaderEpoch, max(elected.TimeMs+unflushedMs, firstWriteMs(p, elected.LeaderEpoch)))
+	crashed := crashedInPlace(p, elected.LeaderEpoch, max(elected.TimeMs+model.UnflushedMs, firstWriteMs(p, elected.LeaderEpoch)))
 	return crashed || uncleanRestart(p, e, elected)
 }
 

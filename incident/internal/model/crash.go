@@ -24,6 +24,8 @@ const (
 	SettledByAcks       = "acks"        // the producers' acknowledgement log covers the time of the crash
 	SettledByTruncation = "server-log"  // a server log shows what was truncated after the crash
 	SettledByCleanStart = "clean-start" // a server log shows that the leader had shut down cleanly
+	SettledByMinISR     = "min-isr"     // the ISR was below min.insync.replicas, so nothing was committed after the surviving end
+	SettledByFlush      = "flush"       // flush.messages=1 was in force
 )
 
 // Crash records that all in-sync replicas of a partition went down without a clean shutdown. If only the processes

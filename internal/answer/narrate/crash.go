@@ -72,10 +72,12 @@ var settledBy = map[string]string{
 	incident.SettledByAcks:       "The acknowledgements show that this lost nothing, apart from any loss that is reported here",
 	incident.SettledByTruncation: "The server logs show what was truncated",
 	incident.SettledByCleanStart: "The server logs show that the shutdown was clean",
+	incident.SettledByMinISR:     "The ISR had been below min.insync.replicas, so no committed record is lost, but records of acks=1 producers may be",
+	incident.SettledByFlush:      "With flush.messages=1, they had flushed every committed record",
 }
 
 // CrashRemarks describes the crashes that need no further evidence: those of single replicas, and those that
-// acknowledgements or server logs have resolved.
+// acknowledgements, server logs or settings have resolved.
 func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	single, settled := 0, map[string]int{}
 	var brokers []int32
