@@ -41,7 +41,7 @@ func registersClean(cl *model.Cluster, broker int32) bool {
 	case b == nil:
 		return last.Stopping.Recorded()
 	}
-	isUnclean := func(d *logdir.LogDir) bool { return !d.CleanShutdown && len(d.Partitions) > 0 }
+	isUnclean := func(d *logdir.LogDir) bool { return !d.CleanShutdown && needsMarker(d) }
 	return last.Stopping.Recorded() || copywindow.SeenRunning(b) || !slices.ContainsFunc(b.Dirs, isUnclean)
 }
 
@@ -54,6 +54,10 @@ func lacksMarker(cl *model.Cluster, broker int32) bool {
 	}
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
 		hasEpoch := d.CleanShutdownAs != nil && d.CleanShutdownAs.HasBrokerEpoch
-		return !hasEpoch && len(d.Partitions) > 0
+		return !hasEpoch && needsMarker(d)
 	})
 }
+
+// needsMarker reports whether a directory is one of log.dirs, which all need the file even if they are empty
+// (LogManager.readBrokerEpochFromCleanShutdownFiles). One that has only the metadata log may be metadata.log.dir.
+func needsMarker(d *logdir.LogDir) bool { return len(d.Partitions) > 0 || d.Metadata == nil }
