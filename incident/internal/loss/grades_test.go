@@ -76,11 +76,17 @@ func TestWasItCommitted(t *testing.T) {
 			change isr=1 ; write e0:5..10
 			leader 2 isr=2` + forked,
 			[]graded{{5, 10, yes, by("isr-history")}}},
-		{"An ISR below min.insync.replicas proves nothing", `
+		{"An ISR below min.insync.replicas proves no commit", `
+			create 1,2 min.insync.replicas=2
+			change isr=1 ; write e0:5..10
+			start 2
+			leader 2 isr=2` + forked,
+			[]graded{{5, 10, unknown, nil}}},
+		{"It proves the opposite if the follower has stayed up", `
 			create 1,2 min.insync.replicas=2
 			change isr=1 ; write e0:5..10
 			leader 2 isr=2` + forked,
-			[]graded{{5, 10, unknown, nil}}},
+			[]graded{{5, 10, no, by("min-isr")}}},
 		{"An ISR proves nothing about records that one of its members lacks", `
 			create 1,2,3 min.insync.replicas=2
 			change isr=1,3 ; write e0:5..10
