@@ -63,6 +63,8 @@ type Options struct {
 	Known *knownfile.List
 	// KeepAtRisk keeps reporting records that the next start of the brokers would lose, even if Known lists them.
 	KeepAtRisk bool
+	// UndatedLosses saves decoding the lost records for their oldest timestamp. Loss.FirstMs is then only an earlier bound.
+	UndatedLosses bool
 	// Recovering says that the run is a step of a recovery, which a file of kafsck prestart that cannot be judged must
 	// not hold up.
 	Recovering bool
