@@ -150,7 +150,7 @@ func (t *table) remarks(r *row, w int, st *ui.Theme) (lines []string) {
 		say(narrate.LevelWarning, "The leader lacks this record.")
 	case facts.BelowLogStart:
 		say(narrate.LevelWarning, "This record is below the log start, so no consumer gets it.")
-	} else if facts.MayBeBelowLogStart {
+	case facts.MayBeBelowLogStart:
 		say(narrate.LevelWarning, "This record may be below the log start: only leader-epoch-checkpoint shows its deletion.")
 	}
 	if outcome := r.outcome(); r.inTransaction() && outcome != "" {
