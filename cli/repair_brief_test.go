@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"kafsck/internal/testing/fixture"
 )
 
 func TestSmallRepairHasSmallAnswer(t *testing.T) {
@@ -20,6 +22,23 @@ func TestSmallRepairHasSmallAnswer(t *testing.T) {
 		isComplete := strings.HasPrefix(out, "REPAIRED ") && strings.Contains(out, "\nUndo: kafsck repair undo") && strings.Contains(out, check)
 		if code != 0 || !isComplete || strings.Count(out, "\n") >= 14 {
 			t.Errorf("exit code %d:\n%s%s", code, out, errs)
+		}
+	}
+}
+
+func TestDoubtsOfManyActionsStayVisible(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
+	dir := filepath.Join(fixture.Unpack(t, "busy/incident"), "broker-5")
+	files, _ := filepath.Glob(filepath.Join(dir, "[a-z]*", "leader-epoch-checkpoint"))
+	for _, file := range files {
+		if err := os.WriteFile(file, nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, args := range [][]string{{"repair", "plan", dir}, {"repair", "--yes", dir}} {
+		_, out, errs := kafsck(args...)
+		if !strings.Contains(out, "state-0: the new file may be incomplete") || strings.Count(out, "\n") > 40 {
+			t.Errorf("%q:\n%s%s", args, out, errs)
 		}
 	}
 }

@@ -44,6 +44,9 @@ type pathRepair struct {
 	req    *request.Request
 	args   []string
 	target *repairrun.Target
+
+	// unshown is the plan if the text of the result stands for it.
+	unshown *report.RepairPlan
 }
 
 func (x *pathRepair) run(ctx context.Context, r *request.Request) (err error) {
@@ -168,7 +171,7 @@ func (x *pathRepair) repairInLogDir(ctx context.Context, alone *session) error {
 	return x.repair(ctx, x.target.LogDirs, false)
 }
 
-// carryOut shows a plan, applies what the operator allows, and prints the steps.
+// carryOut shows a plan unless --yes allows all of it, applies what the operator allows, and prints the steps.
 func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.RepairPlan, guide *runbook.InPlace) (err error) {
 	a := x.app
 	plan := t.Plan
@@ -176,7 +179,11 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 	if err := plan.Confirm(x.confirm...); err != nil && len(plan.Actions) > 0 {
 		return exit.Usagef("--confirm: %v", err)
 	}
-	if !a.JSON {
+	// Offer changes which actions count as confirmed, so it has to follow the text of the plan.
+	mustWait := !mayChangeLogs && slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
+	if x.yes && !mustWait && t.NeedsNoReview() {
+		x.unshown = t
+	} else if !a.JSON {
 		if err := cmp.Or(t.Print(a.Output()), a.Flush()); err != nil {
 			return err
 		}
@@ -264,8 +271,10 @@ func (x *pathRepair) print(ctx context.Context, work *planning, plan *repair.Pla
 		j.Steps(list)
 	}, func(w io.Writer) error {
 		if done != nil {
-			fmt.Fprintln(w)
-			return (&report.Applied{Done: done, Remaining: &list, Brief: !work.s.paths.Full}).Print(w)
+			if x.unshown == nil {
+				fmt.Fprintln(w)
+			}
+			return (&report.Applied{Done: done, Remaining: &list, Brief: !work.s.paths.Full, Unshown: x.unshown}).Print(w)
 		}
 		_, err := fmt.Fprintln(w, strings.Join(list.After([]string{remark}, true), "\n"))
 		return err
