@@ -2,7 +2,6 @@ package history
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -65,9 +64,19 @@ func (t *History) story(h *incident.History) (out page.Lines) {
 
 // momentsOf returns the events of a cluster in the order of the metadata.
 func momentsOf(h *incident.History) (list []moment) {
-	createdMs := map[string]int64{} // by topic; "" is the cluster
+	changes := clusterChanges(h)
+	crashes := verdict.CrashesOf([]*incident.History{h}).List()
+	// A topic's settings are written with its creation, and removed with its deletion. The topic "" is the cluster.
+	createdOrDeletedMs := map[string][]int64{}
+	for _, e := range changes {
+		isFirstFeature := e.Kind == incident.FeatureSet && createdOrDeletedMs[""] == nil && h.Reach.Whole() && !h.Windowed()
+		if isFirstFeature || e.Kind == incident.TopicCreated || e.Kind == incident.TopicDeleted {
+			lists.AppendAt(createdOrDeletedMs, e.Topic, e.TimeMs)
+		}
+	}
 	deleted := map[string]bool{}
-	for _, e := range clusterChanges(h) {
+	hadController := !h.Reach.Whole() || h.Windowed()
+	for _, e := range changes {
 		m := moment{offset: e.Offset, timeMs: e.TimeMs, text: e.Says(), rank: notable}
 		switch e.Kind {
 		case incident.MetadataGap:
@@ -76,24 +85,21 @@ func momentsOf(h *incident.History) (list []moment) {
 			deleted[e.Topic] = true
 			m.rank = important
 		case incident.TopicCreated:
-			createdMs[e.Topic] = e.TimeMs
 			if !deleted[e.Topic] {
 				m.rank = setup
 			}
-		case incident.ControllerElected, incident.FeatureSet:
-			if _, isCreated := createdMs[""]; e.Kind == incident.FeatureSet && !isCreated && h.Reach.Whole() && !h.Windowed() {
-				createdMs[""] = e.TimeMs
+		case incident.ControllerElected:
+			m.rank = setup
+			if hadController {
+				m.rank = routine
 			}
-			m.rank = routine
-			if e.Offset == 0 || e.TimeMs == createdMs[""] {
-				m.rank = setup
-			}
-		case incident.ConfigSet:
-			if ms, isCreated := createdMs[e.Topic]; isCreated && e.TimeMs-ms <= sameStartMs {
+			hadController = true
+		case incident.ConfigSet, incident.FeatureSet:
+			if slices.ContainsFunc(createdOrDeletedMs[e.Topic], func(ms int64) bool { return max(e.TimeMs-ms, ms-e.TimeMs) <= sameStartMs }) {
 				m.rank = setup
 			}
 		default:
-			if !describeBroker(&m, &e, h) {
+			if isNoticedLate(&e, h, crashes) || !describeBroker(&m, &e, h) {
 				continue
 			}
 		}
@@ -106,13 +112,30 @@ func momentsOf(h *incident.History) (list []moment) {
 		}
 		list = append(list, moment{offset: e.offset, timeMs: e.FromMs, brokers: []int32{e.Leader}, text: text, rank: essential, isElection: true})
 	}
-	for _, e := range verdict.CrashesOf([]*incident.History{h}).List() {
-		if e.Pending && !e.Recorded { // no controller was left to write an event
-			list = append(list, moment{offset: math.MaxInt64, timeMs: e.ToMs, text: narrate.CrashHappened(&e), rank: essential})
+	lists.SortStableBy(list, func(m moment) int64 { return m.offset })
+	for _, e := range crashes {
+		m := moment{timeMs: e.FromMs, text: narrate.CrashHappened(&e), rank: essential}
+		next := slices.IndexFunc(list, func(m moment) bool { return m.timeMs > e.FromMs })
+		switch { // no controller was left to write an event at that time
+		case e.NoticedLate && next >= 0:
+			list = slices.Insert(list, next, m)
+		case e.NoticedLate || (e.Pending && !e.Recorded):
+			list = append(list, m)
 		}
 	}
-	lists.SortStableBy(list, func(m moment) int64 { return m.offset })
 	return list
+}
+
+// isNoticedLate reports whether an event fences a broker that had crashed earlier, together with the controllers.
+func isNoticedLate(e *incident.MetadataEvent, h *incident.History, crashes []verdict.CrashEvent) bool {
+	if e.Kind != incident.BrokerFenced {
+		return false
+	}
+	fenced, _ := lists.Find(h.State.Brokers[e.Broker].Events, func(x kraft.BrokerEvent) bool { return x.Offset == e.Offset })
+	isFenced := func(p incident.Process) bool { return p.Broker == e.Broker && p.BrokerEpoch == fenced.BrokerEpoch }
+	return slices.ContainsFunc(crashes, func(c verdict.CrashEvent) bool {
+		return c.NoticedLate && e.TimeMs >= c.FromMs && slices.ContainsFunc(c.Processes, isFenced)
+	})
 }
 
 // describeBroker says what a change of a registration means. It returns false if the next change says it all.
@@ -170,7 +193,7 @@ func describeBroker(m *moment, e *incident.MetadataEvent, h *incident.History) b
 			m.text += " without a restart"
 		}
 	default:
-		say(important, "was unregistered")
+		say(important, "left the cluster (unregistered)")
 	}
 	return true
 }

@@ -229,6 +229,10 @@ func (t *History) totals(h *incident.History) []string {
 			}
 			tab.Add(t.name(p), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR), words.Comma(n.LeaderChanges), words.Comma(n.Unclean), words.Comma(n.Shrinks), words.Comma(n.Expands), leaderless, under)
 		}
+		if words.Width() < words.DefaultWidth && !t.Churn {
+			leaveOut(&tab, ">EPOCH", ">SHRINKS", ">EXPANDS", ">UNDER MIN ISR")
+			unknown = false
+		}
 		out.Add("")
 		out.Add(tab.Lines("")...)
 		if n := len(parts) - len(shown); n > 0 {
@@ -242,6 +246,17 @@ func (t *History) totals(h *incident.History) []string {
 		out.Add(brokers(h)...)
 	}
 	return out
+}
+
+// leaveOut removes the columns for which a narrow terminal has no room.
+func leaveOut(tab *page.Table, columns ...string) {
+	for _, column := range columns {
+		at := slices.Index(tab.Header, column)
+		tab.Header = slices.Delete(tab.Header, at, at+1)
+		for i, row := range tab.Rows {
+			tab.Rows[i] = slices.Delete(row, at, at+1)
+		}
+	}
 }
 
 // shortRows returns the row limit for the tables of totals; 0 means no limit.

@@ -84,20 +84,13 @@ func (t *Timeline) lines() []string {
 	return out
 }
 
-// ranksOf weighs the rows. An election has a row for each of its partitions, of which only the first is essential.
+// ranksOf weighs the rows. An election has a row for each of its partitions, and a few of those stand for the others.
 func ranksOf(events []incident.TimelineEvent) (ranks []importance) {
-	elections := map[string]bool{}
+	seen := map[string]int{}
 	for e := range lists.Pointers(events) {
 		rank := routine
 		switch e.Kind {
-		case incident.TimeUnclean:
-			election := fmt.Sprint(e.Brokers, e.TimeMs/1000)
-			rank = important
-			if !elections[election] {
-				rank = essential
-			}
-			elections[election] = true
-		case incident.BrokerFenced, incident.MetadataGap:
+		case incident.TimeUnclean, incident.BrokerFenced, incident.MetadataGap:
 			rank = essential
 		case incident.TimeTrace, incident.TimeSetAside, incident.TimeDeletion, incident.TopicDeleted:
 			rank = important
@@ -105,6 +98,11 @@ func ranksOf(events []incident.TimelineEvent) (ranks []importance) {
 			rank = notable
 		case incident.FeatureSet, incident.TopicCreated:
 			rank = setup
+		}
+		alike := fmt.Sprint(e.Kind, e.Brokers, e.TimeMs/1000)
+		seen[alike]++
+		if e.Partition != "" && seen[alike] > page.FewPartitions {
+			rank = routine
 		}
 		ranks = append(ranks, rank)
 	}
