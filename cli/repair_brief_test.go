@@ -19,7 +19,7 @@ func TestSmallRepairHasSmallAnswer(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, out, errs := kafsck("repair", "--yes", filepath.Join(dir, path))
-		isComplete := strings.HasPrefix(out, "REPAIRED ") && strings.Contains(out, "\nUndo: kafsck repair undo") && strings.Contains(out, check)
+		isComplete := strings.HasPrefix(strings.Join(strings.Fields(out), " "), "REPAIRED "+filepath.Join(dir, checkpoint)+";") && strings.Contains(out, "\nUndo: kafsck repair undo") && strings.Contains(out, check)
 		if code != 0 || !isComplete || strings.Count(out, "\n") >= 14 {
 			t.Errorf("exit code %d:\n%s%s", code, out, errs)
 		}
@@ -35,7 +35,7 @@ func TestDoubtsOfManyActionsStayVisible(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, args := range [][]string{{"repair", "plan", dir}, {"repair", "--yes", dir}} {
+	for _, args := range [][]string{{"repair", dir}, {"repair", "--yes", dir}} {
 		_, out, errs := kafsck(args...)
 		if !strings.Contains(out, "state-0: the new file may be incomplete") || strings.Count(out, "\n") > 40 {
 			t.Errorf("%q:\n%s%s", args, out, errs)

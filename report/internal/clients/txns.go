@@ -431,9 +431,11 @@ func (t *Txns) Print(w io.Writer) error {
 	details, hint := t.details()
 	out = slices.Concat(out, t.partialLines(), t.timeouts.lines(), details)
 	if n := len(t.quiet); n > page.FewPartitions && !page.ShowsDetail(t.Paths) {
-		out.Add("")
+		if len(details) > 0 {
+			out.Add("")
+		}
 		out.Add(page.FirstSentences(t.Paths, "", t.unusual)...)
-		say("", "All transactions have ended in %s (--all shows them).", words.Partitions(n))
+		say("", "--all shows the %s whose transactions have all ended.", words.Partitions(n))
 	} else {
 		out.Add("")
 		out.Add(t.quiet...)

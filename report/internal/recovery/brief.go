@@ -3,6 +3,7 @@ package recovery
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
@@ -41,11 +42,17 @@ func (t *RepairPlan) subject() string {
 	p := t.Plan
 	var files, dirs, roots []string
 	for a := range lists.Pointers(p.Actions) {
-		root := p.Roots[a.Root].Path
-		roots = append(roots, root)
-		dirs = append(dirs, path.Join(root, a.Dir))
+		root := p.Roots[a.Root]
+		typed := func(name string) string {
+			if root.Partition { // the name begins with that directory
+				_, name, _ = strings.Cut(name, "/")
+			}
+			return path.Join(root.Path, name)
+		}
+		roots = append(roots, root.Path)
+		dirs = append(dirs, typed(a.Dir))
 		for _, e := range a.Edits {
-			files = append(files, path.Join(root, e.File))
+			files = append(files, typed(e.File))
 		}
 	}
 	for _, names := range [][]string{files, dirs} {
