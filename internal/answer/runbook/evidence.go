@@ -196,7 +196,11 @@ func GoOn(command string) steps.Step {
 // copyAndRunAgain is like runAgain, but first asks for new copies. It is used when an earlier step changes the brokers'
 // own disks.
 func (r *runbook) copyAndRunAgain(flags ...string) (ends bool) {
-	r.add(steps.Copy, "copy again", nil, "%s", r.newInputs()).Task = new(task.Collect)
+	wait := ""
+	if last := lists.LastOrNil(r.list); last != nil && last.Kind == steps.Stop && len(last.Brokers) > 0 { // a shutdown still changes the files
+		wait = "Wait until " + narrate.BrokerIDs(last.Brokers) + words.Plural(len(last.Brokers), " is", " are") + " down. "
+	}
+	r.add(steps.Copy, "copy again", nil, "%s%s", wait, r.newInputs()).Task = new(task.Collect)
 	return r.runAgain(flags...)
 }
 
