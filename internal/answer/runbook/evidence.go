@@ -293,7 +293,7 @@ func (r *runbook) addLateEvidence() (ends bool) {
 		s := r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
 		s.Instead = r.rebuildOnlyNode()
 	case r.lacksServerLogs():
-		s := r.add(steps.AddInput, serverLogsTitle, nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more. "+
+		s := r.add(steps.AddInput, serverLogsTitle, nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. "+
 			"If they are gone, skip this step, and expect a count that is too low.")
 		s.Command = r.Again("", "--server-log", "LOGS")
 		s.Task = new(task.ServerLogs)
