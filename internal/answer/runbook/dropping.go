@@ -30,7 +30,7 @@ func (r *runbook) mayHaveDropped() (brokers []incident.BrokerRef) {
 // repairMayDrop reports whether the repair may drop records, or the evidence that a log has lost some.
 func (r *runbook) repairMayDrop() bool {
 	if r.Planned == nil {
-		return r.restart.Plan.Logs || len(r.restart.Forked) > 0
+		return r.restart.Plan.Damaged || len(r.restart.Forked) > 0
 	}
 	return slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return len(a.Loses) > 0 || a.Committed != nil })
 }
