@@ -40,6 +40,13 @@ func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence
 	}
 	var left *kraft.Change
 	var beganEmpty, lostRecords bool
+	addKnown := func(toMs, to int64) {
+		isOngoing := to == clusterstate.Now
+		if left == &p.Changes[0] && left.FromSnapshot { // it began earlier
+			add(absence{Period: model.Period{ToMs: toMs}, isOngoing: isOngoing}, left.Offset, to)
+		}
+		add(absence{Period: model.Period{FromMs: left.TimeMs, ToMs: toMs}, isKnown: true, isOngoing: isOngoing, beganEmpty: beganEmpty}, left.Offset, to)
+	}
 	for i := range p.Changes {
 		c := &p.Changes[i]
 		switch {
@@ -56,10 +63,13 @@ func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence
 		}
 		beganEmpty = beganEmpty || !holder.Broker.In(c.Replicas)
 		// The witness may have compacted its log against records that this election then lost.
-		lostRecords = lostRecords || (c.Unclean && !witness.Broker.Is(c.Leader))
+		if c.Unclean && !witness.Broker.Is(c.Leader) {
+			lostRecords = true
+			list = nil
+		}
 		if left != nil && isInSync {
 			if !lostRecords {
-				add(absence{Period: model.Period{FromMs: left.TimeMs, ToMs: c.TimeMs}, isKnown: true, beganEmpty: beganEmpty}, left.Offset, c.Offset)
+				addKnown(c.TimeMs, c.Offset)
 			}
 			left = nil
 		}
@@ -67,8 +77,7 @@ func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence
 	stateEndMs := max(p.Cluster.State.EndTimeMs, lists.Last(p.Changes).TimeMs)
 	switch {
 	case left != nil && !lostRecords:
-		period := model.Period{FromMs: left.TimeMs, ToMs: max(stateEndMs, newest)}
-		add(absence{Period: period, isKnown: true, isOngoing: true, beganEmpty: beganEmpty}, left.Offset, clusterstate.Now)
+		addKnown(max(stateEndMs, newest), clusterstate.Now)
 	case left == nil && !holder.Hot() && witness.Log.MaxTimestamp > stateEndMs+marginMs:
 		// The only metadata may be those of the holder's own disk, which end when it stopped.
 		add(absence{Period: model.Period{FromMs: stateEndMs, ToMs: newest}, isOngoing: true}, clusterstate.Now, clusterstate.Now)
@@ -100,6 +109,12 @@ func retentionIn(p *model.Partition, c *model.Copy, from, to int64) (ms int64, i
 	at := func(offset int64) clusterstate.Setting { return config.At(offset).Get(clusterstate.DeleteRetentionMs) }
 	lowest := at(lists.MinBy(offsets, func(offset int64) int64 { return at(offset).Int() }))
 	return lowest.Int(), lowest.Origin == clusterstate.KafkaDefault && lowest.Assumed
+}
+
+// mayHaveLostRecords reports whether the cluster state shows an event in which a partition can have lost records.
+func mayHaveLostRecords(p *model.Partition) bool {
+	isRebuilt := len(p.Changes) > 0 && p.Cluster.IsFromRebuild(&p.Changes[0])
+	return isRebuilt || len(p.Crashes) > 0 || slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean })
 }
 
 // gap is a range in which neither log has a record at every offset.
@@ -139,9 +154,8 @@ func (a absence) outlasts(g *gap) bool {
 // fitsCleanedBatch reports whether an absence explains why the witness's cleaner has taken a record out of a batch. It had
 // seen a later record of that key, so no default of delete.retention.ms counts against it, unless records were lost.
 func (x *pair) fitsCleanedBatch(a absence, g *gap) bool {
-	hasOtherCause := len(x.p.Crashes) > 0 || slices.ContainsFunc(x.p.Changes, func(c kraft.Change) bool { return c.Unclean })
 	wasAway := a.isKnown || x.neverHad(g)
-	return x.allows(a, g) && (a.outlasts(g) || (a.isAssumed && wasAway && !hasOtherCause))
+	return x.allows(a, g) && (a.outlasts(g) || (a.isAssumed && wasAway && !x.hasOtherCause))
 }
 
 // fitsMissingBatch reports whether an absence explains why the witness lacks an entire batch. That needs more evidence,

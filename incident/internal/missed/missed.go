@@ -20,6 +20,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/internaltopic"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -64,6 +65,8 @@ type pair struct {
 	// from is the first offset at which they differ. The holder has the witness's history up to end.
 	from, end int64
 	absences  []absence
+	// hasOtherCause is set if the partition may have lost records. Only an absence that is known counts then.
+	hasOtherCause bool
 	// values are the records that only the holder has, and that no later record replaces.
 	values []replica.Span
 }
@@ -74,8 +77,9 @@ func findInPair(p *model.Partition, holder, witness *model.Copy) error {
 	if holder.Log.DivergesFrom(witness.Log) {
 		x.end = min(x.end, holder.Log.SharedEnd(witness.Log))
 	}
-	// Without the history of the ISR, a fork suggests that a replica was compacted against records that were then lost.
-	if slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.DivergesFrom(holder.Log) }) {
+	isForked := slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.DivergesFrom(holder.Log) })
+	x.hasOtherCause = mayHaveLostRecords(p) || (isForked && len(p.Changes) == 0)
+	if x.hasOtherCause {
 		x.absences = lists.Filter(x.absences, func(a absence) bool { return a.isKnown })
 	}
 	if len(x.absences) == 0 || !holder.Log.Ascending || !witness.Log.Ascending {
@@ -111,11 +115,27 @@ func findInPair(p *model.Partition, holder, witness *model.Copy) error {
 func (x *pair) findValues(start int64) error {
 	gone, err := diff.MissingWith(x.witness.Content(), x.holder.Content(), start, x.p.DiffOptions())
 	for _, g := range gone {
-		if g.Reason == diff.Latest && g.From < x.end && !model.DamagedAt(x.witness, g.From, g.To) {
+		if g.Reason == diff.Latest && g.From < x.end && !showsLoss(x.witness, g.From, g.To) {
 			x.values = spans.Append(x.values, replica.Span{From: g.From, To: min(g.To, x.end)})
 		}
 	}
 	return err
+}
+
+// showsLoss reports whether a copy's own files show that it has lost some offsets. The cleaner replaces a segment together
+// with its indexes.
+func showsLoss(c *model.Copy, from, to int64) bool {
+	segments := c.Log.Partition.Segments
+	for i, s := range segments {
+		overlaps := s.BaseOffset < to && (i+1 == len(segments) || from < segments[i+1].BaseOffset)
+		hasOnlyIndex := s.Log == nil && s.Index != nil && s.Index.Suffix == logdir.NoSuffix
+		if overlaps && hasOnlyIndex {
+			return true
+		}
+	}
+	return model.DamagedAt(c, from, to) || c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
+		return a.Kind == replica.IndexPointsNowhere && from <= a.From && a.From < to
+	})
 }
 
 // addTransaction reports a transaction that may lack its marker. Without proof of that, only its values are reported,

@@ -22,6 +22,9 @@ func Report(p *model.Partition) {
 			m.Source = &source.Broker
 			m.SourceLeads = source == p.Ruling.LeaderCopy
 		}
+		if state := p.Metadata.Last(); state != nil {
+			m.RefusesAcks = len(lists.Without(state.ISR, m.Holder.Broker.Is)) < min(p.MinISR, len(state.Replicas))
+		}
 		p.Divergences = append(p.Divergences, divergenceOf(p, m))
 		withdrawHanging(p, m)
 	}

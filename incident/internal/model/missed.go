@@ -39,6 +39,8 @@ type Missed struct {
 	// Source is an intact in-sync replica that has missed nothing, or nil. It is the leader if that is one.
 	Source      *BrokerRef
 	SourceLeads bool
+	// RefusesAcks is set if the ISR is below min.insync.replicas without the holder.
+	RefusesAcks bool
 }
 
 // MissedEffect says what consumers meet if the holder leads. The values appear in JSON.

@@ -1,7 +1,11 @@
 package narrate
 
 import (
+	"slices"
+
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
 )
 
 // MissedCause says once why replicas can lack a tombstone or a marker.
@@ -14,9 +18,27 @@ const MissedReplica = "a replica has missed a tombstone or a transaction marker,
 func MissedRows(m *incident.Missed) (rows Lines) {
 	rows.Add("why", m.Evidence())
 	if m.IsReplica() {
-		rows.Add("remedy", missedRemedy(m))
+		rows.Add("remedy", missedRemedy(m)+words.When(m.RefusesAcks, acksRefused))
 	}
 	return rows
+}
+
+const acksRefused = ". Meanwhile acks=all is refused, because of min.insync.replicas"
+
+// RefetchSummary is the remedy for all replicas that have missed something.
+func RefetchSummary(list []verdict.Refetch) string {
+	var holders, toElect []incident.BrokerRef
+	for _, x := range list {
+		holders = verdict.Union(holders, x.Broker)
+		if x.Source != nil && !x.SourceLeads {
+			toElect = verdict.Union(toElect, *x.Source)
+		}
+	}
+	text := Brokers(holders) + words.Plural(len(holders), " has", " have") + " to fetch the affected partitions again"
+	if len(toElect) > 0 {
+		text = "elect " + Brokers(toElect) + " first. Then " + text
+	}
+	return text + words.When(slices.ContainsFunc(list, func(x verdict.Refetch) bool { return x.RefusesAcks }), acksRefused)
 }
 
 func missedRemedy(m *incident.Missed) string {

@@ -63,8 +63,18 @@ func (r *runbook) refetchRunning() (ends bool) {
 	b := curable[0].Broker
 	own := lists.Filter(curable, func(x verdict.Refetch) bool { return x.Broker == b })
 	r.add(steps.Stop, refetchTitle(b), []incident.BrokerRef{b}, "Stop %s. The next steps move its directories of %s aside, so that it fetches them again.%s",
-		b.Label(), refetchedNames(own), r.stopCost(b, own))
+		b.Label(), refetchedNames(own), r.stopCost(b, own)).Instead = r.ifLost(own)
 	return r.copyAndRunAgain(Progress{Down: []int32{b.ID}}.Flags()...) // its files do not always show that it has stopped
+}
+
+// ifLost returns the choice to get back the records that may have been lost rather than deleted.
+func (r *runbook) ifLost(list []verdict.Refetch) []steps.Alternative {
+	doubtful := lists.Filter(list, func(x verdict.Refetch) bool { return x.MayBeLoss })
+	if len(doubtful) == 0 {
+		return nil
+	}
+	text := "If the owners of " + refetchedNames(doubtful) + " say that those records were neither deleted nor aborted, export them first. kafsck-restore --send TOPIC then sends them:"
+	return []steps.Alternative{{Text: text, Command: r.Again("export", "--lost", "--out", r.Out(lostFile))}}
 }
 
 // electSources adds the clean election of the replicas that have missed nothing.
@@ -143,6 +153,7 @@ func (r *runbook) moveAside() {
 			at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list))
 		s.Command = "(cd LOGDIR && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"cleaner-offset-checkpoint", "ASIDE/"})...) + ")"
 		s.OnBroker = true
+		s.Instead = r.ifLost(list)
 	}
 	if len(uncured) > 0 && len(r.toStart) > 0 {
 		s := r.add(steps.Manual, "cure the replicas after the start", nil, "After the start, get the verdict on new copies. Only then can it give the cure for %s, "+

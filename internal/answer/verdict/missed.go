@@ -21,6 +21,8 @@ type Refetch struct {
 	// RefusesAcks is set if the ISR is below min.insync.replicas without this replica. MayRefuseAcks is set if that
 	// depends on a server.properties which is not among the inputs.
 	RefusesAcks, MayRefuseAcks bool
+	// MayBeLoss is set if the leader may instead have lost some of the records.
+	MayBeLoss bool
 }
 
 // StopCost counts the partitions that a broker's stop would leave without a leader, or else with too few in-sync
@@ -55,7 +57,7 @@ func (r *Refetches) add(p *incident.Partition) {
 		r.List = append(r.List, Refetch{
 			ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number},
 			Broker:           b, LogDir: m.LogDir, Source: m.Source, SourceLeads: m.SourceLeads, Replicas: replicas,
-			RefusesAcks: others < needed, MayRefuseAcks: p.MinISR == 0 && others == 1,
+			RefusesAcks: m.RefusesAcks, MayRefuseAcks: p.MinISR == 0 && others == 1, MayBeLoss: MayHaveLost(p),
 		})
 	}
 }

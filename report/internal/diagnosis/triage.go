@@ -153,6 +153,7 @@ func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, op
 		}
 	case k == verdict.Differs && len(v.Restart.Refetches.List) > 0:
 		add("cause", narrate.MissedCause)
+		add("remedy", narrate.RefetchSummary(v.Restart.Refetches.List))
 	case k >= verdict.Repairable:
 		causes := page.FewPartitions
 		if page.ShowsAll(t.Paths) {
