@@ -19,6 +19,8 @@ import (
 // either the path of a script, or DIRECTORY.FUNCTION. That test must raise the finding itself and fail without it; an
 // anomaly of package replica, or a sentence in the output, is not enough.
 var raisedElsewhere = map[finding.Code]string{
+	"missed-tombstone":             "cli/testdata/script/missed.txtar",
+	"missed-marker":                "cli/testdata/script/missed.txtar",
 	"embedded-batch":               "check.TestEmbeddedBatch",
 	"epoch-file-lacks-remote":      "cli.TestShortCheckpointOfTieredLog",
 	"index-span-missing":           "check.TestIndexesThatLackEntries",
