@@ -95,7 +95,9 @@ func (x *SavedFile) finish() {
 	for i := range x.described {
 		x.addDescription(&x.described[i])
 	}
-	x.NeedsNoRestore = x.mayBeDeleted && !x.hasLost && !x.HasReaders && len(x.NoCopy)+len(x.Tried) == 0
+	var none verdict.Saved
+	describesLoss := x.HasReaders || !none.Has(x.NoCopy) || !none.Has(x.Tried)
+	x.NeedsNoRestore = x.mayBeDeleted && !x.hasLost && !describesLoss
 	x.Partitions = slices.SortedFunc(maps.Keys(x.partitions), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) })
 }
 

@@ -156,8 +156,8 @@ func (r *runbook) moveAside() {
 		s.Instead = r.ifLost(list)
 	}
 	if len(uncured) > 0 && len(r.toStart) > 0 {
-		s := r.add(steps.Manual, "cure the replicas after the start", nil, "After the start, get the verdict on new copies. Only then can it give the cure for %s, "+
-			"which needs a running, intact leader that has missed no tombstone or marker.", refetchedNames(uncured))
+		s := r.add(steps.Manual, "cure the replicas after the start", nil, "The start does not cure %s. That needs a running, intact leader that has missed no tombstone or marker, "+
+			"so get the verdict on new copies afterwards.", refetchedNames(uncured))
 		s.Optional = true
 		s.Task = new(task.Notice)
 	}
