@@ -21,6 +21,10 @@ import (
 // logStartInterval is the default of log.flush.start.offset.checkpoint.interval.ms.
 const logStartInterval = time.Minute
 
+// maxFollowerStall is how long a follower that fetches nothing can stay in sync: one and a half times the default of
+// replica.lag.time.max.ms.
+const maxFollowerStall = 45 * time.Second
+
 // lateEntry is a first entry of leader-epoch-checkpoint that lies above Extent.Loaded.
 type lateEntry struct {
 	epoch.Entry
@@ -43,6 +47,7 @@ func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, ext
 		return extent.Claim{}, extent.Readable
 	}
 	var claim extent.Claim
+	isUndone := isLineCurrent(c, x)
 	if first, ok := firstEntry(c); ok {
 		e := lateEntry{Entry: first, p: p, c: c, x: x, others: p.witnesses(c)}
 		if first.StartOffset <= firstEpochOffset(c, x) && !e.isShared() {
@@ -50,13 +55,18 @@ func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, ext
 		}
 		claim.Offset = first.StartOffset
 		claim.Strength, claim.Why = e.judge()
+		if !claim.IsPossible() && e.mayBeUndone() {
+			claim.Strength = extent.Possible
+			claim.Why = "a crash may have undone a deletion of records"
+			isUndone = true
+		}
 	} else if x.IsLineLost {
 		claim = p.deletionOnOthers(c, x)
 	} else if x.HasRemotePart() && x.Local == x.End {
 		claim = p.deletionBeforeFetch(c, x)
 	}
 	switch {
-	case !claim.IsPossible() || isLineCurrent(c, x):
+	case !claim.IsPossible() || isUndone:
 		return claim, extent.Readable
 	case claim.IsProved() && c.isRunning() && !x.IsLineLost:
 		return claim, extent.Hidden
@@ -116,8 +126,6 @@ func (e *lateEntry) judge() (extent.Strength, string) {
 		return extent.Refuted, why
 	}
 	switch {
-	case isCurrent && e.mayBeUndone():
-		return extent.Possible, "a crash may have undone a deletion of records"
 	case isCurrent:
 		return extent.Refuted, "log-start-offset-checkpoint was written later, and shows no such deletion"
 	case e.isProved():
@@ -148,8 +156,18 @@ func (e *lateEntry) refutation() string {
 		}
 	}
 	written := e.c.timeOf(dir.EpochsFile)
+	if written.IsZero() {
+		return ""
+	}
+	reached := written.Add(CheckpointInterval)
+	if e.mayComeFromLeader() { // that leader may have died at once, or its followers may have stalled
+		reached = written.Add(maxFollowerStall)
+		if !e.c.timeOf(e.c.Log.HighWatermarkFile).After(reached) {
+			return ""
+		}
+	}
 	for _, other := range e.others {
-		ranLater := !written.IsZero() && other.timeOf(other.Log.HighWatermarkFile).After(written.Add(CheckpointInterval))
+		ranLater := other.timeOf(other.Log.HighWatermarkFile).After(reached)
 		first, ok := firstEntry(other)
 		isInSync := other.State == e.c.State && other.Broker.In(last.ISR)
 		if isInSync && ranLater && (ok && first.StartOffset < e.StartOffset) {
@@ -191,12 +209,39 @@ func (e *lateEntry) mayBePending() bool {
 	})
 }
 
-// mayBeUndone reports whether the brokers may have crashed before they checkpointed a deletion. Their start then made the
-// records readable again, and began a new epoch.
+// mayBeUndone reports whether the broker may have crashed before it checkpointed a deletion. Its start then made the records
+// readable again, and a new epoch began. The other replicas need not have learnt of that deletion.
 func (e *lateEntry) mayBeUndone() bool {
-	isSupported := e.hasLed() || e.isShared() || e.p.isRepartition()
-	hasRestarted := e.p.LatestEpoch() > e.Epoch
-	return isSupported && hasRestarted && (e.cutsEpoch() && !e.isContradicted())
+	if e.x.IsLineLost || e.x.HasRemotePart() {
+		return false
+	}
+	if !e.cutsEpoch() || e.p.LatestEpoch() <= e.Epoch {
+		return false
+	}
+	runs := e.p.Cluster.Runs[e.c.Broker.ID]
+	if len(runs) == 0 || len(e.p.Changes) == 0 {
+		return (e.hasLed() || e.isShared() || e.p.isRepartition()) && !e.isContradicted()
+	}
+	hasCrashed := slices.ContainsFunc(runs, func(r Run) bool { return r.Replaced.Recorded() && !r.ShutDown() })
+	return (hasCrashed || e.precedesMetadata()) && (e.mayComeFromLeader() || e.isShared())
+}
+
+// precedesMetadata reports whether the metadata no longer reach back to the entry's epoch.
+func (e *lateEntry) precedesMetadata() bool {
+	return len(e.p.Changes) > 0 && e.p.Changes[0].FromSnapshot && e.p.Changes[0].LeaderEpoch > e.Epoch
+}
+
+// mayComeFromLeader reports whether the entry lies inside its epoch, on a broker that may have taken the request as the leader.
+func (e *lateEntry) mayComeFromLeader() bool {
+	mayHaveLed := func(c *Copy) bool {
+		written := c.timeOf(c.Log.Partition.EpochsFile)
+		return slices.ContainsFunc(e.p.Changes, func(x kraft.Change) bool {
+			isEarlier := written.IsZero() || x.FromSnapshot || x.TimeMs <= written.Add(CopySlack).UnixMilli()
+			return x.LeaderEpoch >= e.Epoch && c.Broker.Is(x.Leader) && isEarlier
+		})
+	}
+	isOnLeader := func(other *Copy) bool { return e.isSharedBy(other) && mayHaveLed(other) }
+	return e.cutsEpoch() && (e.precedesMetadata() || mayHaveLed(e.c) || slices.ContainsFunc(e.others, isOnLeader))
 }
 
 // isRepartition reports whether Kafka Streams deletes the records of the topic twice a minute.
@@ -216,13 +261,13 @@ func (e *lateEntry) hasLed() bool {
 	return slices.ContainsFunc(e.p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == e.Epoch && e.c.Broker.Is(x.Leader) })
 }
 
-// isShared reports whether the file of another broker begins at the same offset, and that is inside an epoch on one of them.
-func (e *lateEntry) isShared() bool {
-	return slices.ContainsFunc(e.others, func(other *Copy) bool {
-		first, ok := firstEntry(other)
-		isSame := ok && first.StartOffset == e.StartOffset && other.Broker != e.c.Broker
-		return isSame && (e.cutsEpoch() || cutsEpochOf(other, first))
-	})
+func (e *lateEntry) isShared() bool { return slices.ContainsFunc(e.others, e.isSharedBy) }
+
+// isSharedBy reports whether the file of another broker begins at the same offset, and that is inside an epoch on one of them.
+func (e *lateEntry) isSharedBy(other *Copy) bool {
+	first, ok := firstEntry(other)
+	isSame := ok && first.StartOffset == e.StartOffset && other.Broker != e.c.Broker
+	return isSame && (e.cutsEpoch() || cutsEpochOf(other, first))
 }
 
 // isContradicted reports whether another replica has the entry's offset, and lists earlier ones.
