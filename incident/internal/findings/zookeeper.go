@@ -45,12 +45,18 @@ func blameOlderZooKeeper(p *model.Partition) {
 	if !model.HasCode(p.Findings, finding.ZooKeeperOlder) {
 		return
 	}
+	shortened := map[string]bool{}
 	for f := range lists.Pointers(p.Findings) {
 		if last != nil && f.Code == finding.EpochRangeMissing && f.At.Epoch > last.LeaderEpoch {
+			shortened[f.At.File] = true
 			f.Evidence = []finding.Evidence{model.Evidencef("the broker dropped the entry of epoch %d when ZooKeeper gave it the lower epoch %d", f.At.Epoch, last.LeaderEpoch)}
 			f.Next, f.Unrepairable = "Correct the leader epoch in ZooKeeper first, or the broker drops the entry again.", true
 		}
 	}
+	// The broker has entered that lower epoch at its log end, which is the same fault.
+	p.Findings = lists.Without(p.Findings, func(f finding.Finding) bool {
+		return f.Code == finding.EpochStartWrong && f.Severity == finding.Warning && shortened[f.At.File]
+	})
 }
 
 // describeDisagreement also returns the zxid of the transaction that shows ZooKeeper's side.
