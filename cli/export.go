@@ -51,8 +51,9 @@ rest is exported.
 
 A deleted topic is exported from its -delete or -stray directories. If its name has
 been used again, choose it with --topic-id or --deleted. Records that retention removed
-are exported from .deleted segments: alone with --below-log-start, or with the rest of
-the log with "--offsets 0..". kafsck-restore can send all of these to the cluster.
+are exported from .deleted segments, and from any replica that still has them: alone with
+--below-log-start, or with the rest of the log with "--offsets 0..". kafsck-restore can
+send all of these to the cluster.
 
 --lost exports the lost records that "kafsck loss" finds in a copy. Each record says
 whether it was committed, and whether it is absent from the new log, superseded there

@@ -260,6 +260,9 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	for p := range c.AllPartitions() {
 		d.skipsPrestart = d.skipsPrestart || len(p.Prestart) > 0
 	}
+	for range c.ComparedFormerReplicas() {
+		d.skipsPrestart = true
+	}
 	for _, e := range c.Errors {
 		d.failed(e.Path, e.Err)
 	}
