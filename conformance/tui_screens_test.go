@@ -56,6 +56,7 @@ var browserScreens = []browserScreen{
 	{"batch", "unclean-election/stage-b", [][2]string{toPartition, {"b", "valueLength"}}, `^offsets (\d+)–(\d+)  epoch (\d+) `},
 	{"records", "unclean-election/stage-b", [][2]string{toPartition, {"Enter", "value: onlyleader-1"}}, `^›L +(\d+) `},
 	{"transactions", "transactions/stage1-killed", [][2]string{{"p", "1/5"}, {"G", "5/5"}, {"Enter", "high watermark"}, {"T", "transactional id"}}, `^›[n·] +(aborted|committed) +(\d+) +(\d+) +(\d+) +(\d+) `},
+	{"all-transactions", "transactions/stage1-killed", [][2]string{{"T", "last stable"}}, `^›n (\S+) +\d+ +(\d+) `},
 	{"epochs", "divergence/stage-b", [][2]string{toPartition, toSegments, {"E", "as written"}}, `^›. +(\d+) `},
 	{"index", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}}, `^› +(\d+) +(\d+)`},
 	{"bytes", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}, {"b", "byte 0 of"}}, ""},
