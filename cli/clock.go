@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/cli/internal/console"
 	"kafsck/internal/files/demodata"
 	"kafsck/logdir"
 )
@@ -23,8 +24,25 @@ func retentionClock() time.Time {
 // presentMs returns the time against which the age of the inputs' records and producers is measured. The demo's
 // clusters keep their age, so that the manual's examples stay true.
 func presentMs(c *logdir.Case) int64 {
-	if slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool { return demodata.HasCluster(b.ClusterID) }) {
+	if isDemo(c) {
 		return demodata.Date.UnixMilli()
 	}
 	return retentionClock().UnixMilli()
+}
+
+// isDemo reports whether every broker is from the demo.
+func isDemo(c *logdir.Case) bool {
+	isOther := func(b *logdir.Broker) bool { return !demodata.HasCluster(b.ClusterID) }
+	return len(c.Brokers) > 0 && !slices.ContainsFunc(c.Brokers, isOther)
+}
+
+// noteDemoDate follows a prediction about retention, which a broker on the demo's disks would not bear out today.
+func noteDemoDate(a *console.App, c *logdir.Case) {
+	if !isDemo(c) || a.Quiet || a.JSON {
+		return
+	}
+	if buffered, ok := a.Stdout.(interface{ Flush() error }); ok {
+		_ = buffered.Flush() // The last flush reports the same error.
+	}
+	a.Complain("note: these are the demo's disks, so their retention is judged as on %s, and not today", demodata.Date.Format(time.DateOnly))
 }

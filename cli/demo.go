@@ -49,7 +49,7 @@ embedded in this program, and every answer is computed from them as it runs.
 --extract writes the directories to DIR, so that you can try the commands. It writes
 another of the manual's examples if EXAMPLE, or else DIR itself, names one:
   ` + strings.Join(demodata.Examples, ", ") + `
-Their records do not age: kafsck always judges them as on 2027-01-01.
+Their records do not age: without other brokers, kafsck judges them as on 2027-01-01.
 --tui opens them in the browser, with a one-screen tour.
 --json prints the JSON Lines of "kafsck loss" for them.` + exitHelp(
 			"0  done",

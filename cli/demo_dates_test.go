@@ -54,3 +54,20 @@ func TestOtherCopiesExpire(t *testing.T) {
 		}
 	}
 }
+
+func TestTheDemosDateIsNamedAndOnlyForTheDemo(t *testing.T) {
+	other := fixture.Unpack(t, "way-back/separate/stopped")
+	t.Chdir(t.TempDir())
+	runWith(t, succeeds, "demo", "--extract", "healthy")
+	const note = "judged as on 2027-01-01"
+	for _, verb := range []string{"predict start", "usage"} {
+		if _, text := runOn(tenYearsLater, append(strings.Fields(verb), "healthy")...); !strings.Contains(text, note) {
+			t.Errorf("%s does not name the demo's date:\n%s", verb, text)
+		}
+		_, early := runOn(beforeAnyRetention, append(strings.Fields(verb), "healthy", other)...)
+		_, late := runOn(tenYearsLater, append(strings.Fields(verb), "healthy", other)...)
+		if early == late || strings.Contains(late, note) {
+			t.Errorf("%s stops the clock for another cluster beside the demo:\n%s", verb, late)
+		}
+	}
+}

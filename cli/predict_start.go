@@ -111,6 +111,7 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 		return finishError(ctx, err)
 	}
 	starts.RetentionAtMs = presentMs(c)
+	defer noteDemoDate(a, c)
 	s.inc.ExpectStarts(starts)
 	s.findNodeFaults()
 	var tally verdict.StartTally

@@ -180,6 +180,7 @@ func runUsage(ctx context.Context, a *console.App, r *request.Request, o *usageO
 	if err != nil {
 		return err
 	}
+	defer noteDemoDate(a, c)
 	for _, cl := range s.inc.Clusters {
 		if err := o.set.check(cl, opt.Release(cl), r.NamesKafka()); err != nil {
 			return err
