@@ -189,6 +189,7 @@ func hasSchemaTopic(c *logdir.Case) bool {
 // exportCase runs the verb on discovered inputs.
 func exportCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *exportrun.Options, opt incident.Options, t *exportrun.Target) error {
 	opt.KeepAtRisk = true
+	opt.UndatedLosses = true // Each exported record has its own time.
 	isAssumed := func(p *logdir.Partition) bool { return p.Assumed && o.Input.Selects(p.Topic, p.Partition) }
 	if (o.Lost || o.Picked == nil) && slices.ContainsFunc(input.AllPartitions(c), isAssumed) {
 		c.Close()
@@ -252,7 +253,10 @@ func (s *session) turnToKept(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.inc = inc.With(func(o *incident.Options) { o.KeepAtRisk = true })
+	s.inc = inc.With(func(o *incident.Options) {
+		o.KeepAtRisk = true
+		o.UndatedLosses = true
+	})
 	s.paths.Progress.Folder.FromEarlier = true
 	s.paths.Progress.Folder.AppliedThen = s.run.AppliedBefore(s.paths.Applied, paths)
 	return nil

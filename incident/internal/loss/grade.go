@@ -44,7 +44,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 	var causeEpoch int32
 	var last commitment.Piece // the last one that the witnesses were asked about
 	cuts := g.witnesses.Cuts(x.From, x.To)
-	times := recordTimes{p: g.p, holder: holder, decompressor: g.decompressor}
+	times := recordTimes{p: g.p, holder: holder, decompressor: g.decompressor, onlyBounds: g.inc.Options.UndatedLosses}
 	for b, err := range holder.Blocks(x.From, x.To) {
 		if err != nil {
 			return nil, err

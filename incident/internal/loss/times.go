@@ -29,6 +29,8 @@ type recordTimes struct {
 	p            *model.Partition
 	holder       *model.Copy
 	decompressor *batch.Decompressor
+	// onlyBounds is set if no batch is to be decoded.
+	onlyBounds bool
 	// err is a failed read.
 	err error
 
@@ -81,6 +83,10 @@ func (t *recordTimes) read() {
 		return
 	}
 	if b.Records == 1 || b.Attributes.TimestampType() == batch.LogAppendTime {
+		return
+	}
+	if t.onlyBounds {
+		t.boundMs = t.bound()
 		return
 	}
 	t.decoded += int(b.Next() - b.Base)
