@@ -46,9 +46,13 @@ var zlibFormat = format{name: "zlib", unpack: (*unpacker).inflate}
 // skippableMagic follows one of the bytes 0x50 to 0x5f in a frame of zstd or LZ4 that has no content.
 const skippableMagic = "\x2a\x4d\x18"
 
-// formatStarts has a bit for the first two bytes of each format.
-var formatStarts = func() (starts [256][4]uint64) {
-	add := func(first, second byte) { starts[first][second/64] |= 1 << (second % 64) }
+// formatStarts has the first byte of each format, and formatPairs a bit for its first two. With the former, the usual case of
+// MayBeCompressed is small enough to be inlined.
+var formatStarts, formatPairs = func() (starts [256]bool, pairs [256][4]uint64) {
+	add := func(first, second byte) {
+		starts[first] = true
+		pairs[first][second/64] |= 1 << (second % 64)
+	}
 	for _, f := range formats {
 		add(f.magic[0], f.magic[1])
 	}
@@ -62,13 +66,15 @@ var formatStarts = func() (starts [256][4]uint64) {
 			}
 		}
 	}
-	return starts
+	return starts, pairs
 }()
 
 // MayBeCompressed is a quick test of a value. If it is false, and registry.MayBeFramed is false for the key and the value, a
 // record has no content that its stored bytes lack.
-func MayBeCompressed(b []byte) bool {
-	return len(b) > 1 && formatStarts[b[0]][b[1]/64]>>(b[1]%64)&1 != 0 && formatOf(b) != nil
+func MayBeCompressed(b []byte) bool { return len(b) > 0 && formatStarts[b[0]] && hasFormat(b) }
+
+func hasFormat(b []byte) bool {
+	return len(b) > 1 && formatPairs[b[0]][b[1]/64]>>(b[1]%64)&1 != 0 && formatOf(b) != nil
 }
 
 // afterSkippable returns what follows the skippable frames at the start of b.
