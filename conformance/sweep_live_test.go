@@ -13,6 +13,11 @@ func TestLiveRepairOfEachFile(t *testing.T) {
 	runSweep(t, "sweep", "lab-3.9.1", "21850")
 }
 
+// TestLiveRepairOfEachFileBeforeTheStart is that sweep with prestart --repair in place of the operator.
+func TestLiveRepairOfEachFileBeforeTheStart(t *testing.T) {
+	runSweep(t, "sweep.prestart", "lab", "21890")
+}
+
 // TestLiveRepairOfEachTopic compares repaired topics with undamaged ones, after the broker's background tasks have run.
 func TestLiveRepairOfEachTopic(t *testing.T) { runSweep(t, "sweep.twins", "lab-tiered", "21860") }
 

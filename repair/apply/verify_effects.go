@@ -204,7 +204,11 @@ func (x *run) logStartsBefore(r *root) (*checkpoint.OffsetFile, error) {
 
 // entryIn returns the line of a partition, or the first complete one if the file is malformed. It returns -1 if there is none.
 func entryIn(f *checkpoint.OffsetFile, topic string, partition int32) int64 {
-	if offset, ok := f.Lookup(topic, partition); ok && f.Malformed == nil {
+	offset, ok := f.Lookup(topic, partition)
+	if !ok {
+		return -1
+	}
+	if f.Malformed == nil {
 		return offset
 	}
 	for _, e := range f.CompleteEntries() {

@@ -89,7 +89,9 @@ func (l changes) lines() []string {
 	return lines
 }
 
-// costs names the first offsets that are dropped, and the first transactions whose outcome changes.
+var effectLabels = map[repair.EffectKind]string{repair.RecordsReturn: "Deleted records may return in", repair.KeysReturn: "Deleted keys may return in"}
+
+// costs names the first offsets that are dropped, the first logs to which deleted data return, and the first transactions whose outcome changes.
 func (l changes) costs() (lines []string) {
 	places := map[string][]string{}
 	for _, c := range l {
@@ -101,6 +103,11 @@ func (l changes) costs() (lines []string) {
 				label = "Dropped, with the lost records kept in " + c.saved
 			}
 			places[label] = append(places[label], words.Offsets(x.From, x.To)+" of "+c.place())
+		}
+		for _, e := range c.Effects {
+			if label := effectLabels[e.Kind]; label != "" {
+				places[label] = append(places[label], e.Dir+c.onNode())
+			}
 		}
 		for _, t := range c.Transactions {
 			label := "Transactions that were " + t.Was + " and will be " + t.Now
@@ -114,9 +121,12 @@ func (l changes) costs() (lines []string) {
 }
 
 func (c change) place() string {
-	place := words.If(c.Partition == "", "a log directory", c.Partition)
-	if c.node != nil {
-		place += fmt.Sprint(" on node ", *c.node)
+	return words.If(c.Partition == "", "a log directory", c.Partition) + c.onNode()
+}
+
+func (c change) onNode() string {
+	if c.node == nil {
+		return ""
 	}
-	return place
+	return fmt.Sprint(" on node ", *c.node)
 }

@@ -183,6 +183,9 @@ func (x *InPlace) startAlone(r *runbook) bool {
 	case r.rejoinsAlone():
 		x.checkRest(r)
 		r.rejoin()
+		if r.Metadata.Absent { // nothing shows how many disks the broker has
+			lists.LastOrNil(r.list).Text += " If the broker has other disks, they were not checked."
+		}
 	default:
 		return false
 	}

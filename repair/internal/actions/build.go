@@ -112,7 +112,6 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if err := b.protectOtherLogs(); err != nil {
 		return nil, err
 	}
-	b.noteUncleanStops()
 	b.Plan.StatesEffects = true
 	b.estimateStartReads()
 	b.listUnrepaired()

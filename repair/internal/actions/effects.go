@@ -3,7 +3,6 @@ package actions
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 )
@@ -42,14 +41,5 @@ func (w *dirPlanner) noteReusedOffsets(before int) {
 	if from := w.resumesAt(); from < reached {
 		a := &actions[changer]
 		a.Effects = append(a.Effects, plan.Effect{Kind: plan.OffsetsReused, Dir: a.Dir, From: from, To: reached})
-	}
-}
-
-// noteUncleanStops states which actions remove or empty a clean shutdown marker.
-func (b *builder) noteUncleanStops() {
-	for a := range lists.Pointers(b.Plan.Actions) {
-		if slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == plan.CleanMarker }) {
-			a.Effects = append(a.Effects, plan.Effect{Kind: plan.UncleanStop})
-		}
 	}
 }

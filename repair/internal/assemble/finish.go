@@ -18,6 +18,7 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	p := b.Plan
 	for a := range lists.Pointers(p.Actions) {
 		b.Roots[a.Root].repaired = true
+		b.completeEffects(a)
 		for _, e := range a.Edits {
 			for _, x := range e.Pieces {
 				b.Roots[x.Root].Inputs[x.File] = true
@@ -61,6 +62,19 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 		}
 	}
 	return b.listInputs(begin, progress)
+}
+
+// completeEffects states that an action removes or empties the clean shutdown marker, and describes each of its effects.
+func (b *Planner) completeEffects(a *plan.Action) {
+	dir := b.Roots[a.Root].Dir
+	wasClean := !b.Roots[a.Root].Spec.New && dir != nil && dir.CleanShutdown
+	if wasClean && slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == plan.CleanMarker }) {
+		a.Effects = append(a.Effects, plan.Effect{Kind: plan.UncleanStop})
+	}
+	for e := range lists.Pointers(a.Effects) {
+		alone := plan.Action{Effects: []plan.Effect{*e}}
+		e.Says = alone.EffectsSaid()[0]
+	}
 }
 
 // prunePromises keeps one promise for each directory whose files or checkpoint lines an action

@@ -42,7 +42,9 @@ func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) N
 	case x.Latest.IsProved():
 		start.Offset = max(x.Local, x.Latest.Offset)
 	}
-	if entryFits && !x.HasRemotePart() {
+	firstEpoch, hasEpochs := firstEpochStart(c.Log)
+	endangersRemotePart := x.HasRemotePart() && hasEpochs && firstEpoch < entry
+	if entryFits && !endangersRemotePart {
 		start.Offset = max(start.Offset, entry)
 	}
 

@@ -32,6 +32,8 @@ type Effect struct {
 	To   int64  `json:"to,omitempty"`
 	// Unsure is set if no file shows whether anything was deleted.
 	Unsure bool `json:"unsure,omitempty"`
+	// Says describes it for a reader of the plan's file.
+	Says string `json:"says,omitempty"`
 }
 
 // HasEffect reports whether the action states an effect of that kind.
