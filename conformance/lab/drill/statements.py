@@ -76,7 +76,7 @@ def reported_ranges(printed: list[Row]) -> Ranges:
 
     for row in printed:
         if row["type"] in ("loss", "undetermined"):
-            add(row["partition"], row["from"], row["to"] if row.get("toExact", True) else None)
+            add(row["partition"], row["from"], row["to"] if row.get("toExact", True) or "uncounted" in row else None)
         elif row["type"] == "crash":
             add(row["partition"], row["end"], None)
         elif row["type"] == "ruling" and not row["judged"]:

@@ -36,13 +36,14 @@ type outputLine struct {
 }
 
 type rangeFields struct {
-	From     *int64 `json:"from"`
-	To       *int64 `json:"to"`
-	ToExact  bool
-	Basis    string
-	AtRisk   bool
-	Epochs   []int32 `json:"epochs"`
-	Election *struct {
+	From      *int64 `json:"from"`
+	To        *int64 `json:"to"`
+	ToExact   bool
+	Uncounted string
+	More      []struct{}
+	AtRisk    bool
+	Epochs    []int32 `json:"epochs"`
+	Election  *struct {
 		Leader, LeaderEpoch    int32
 		MetadataOffset, TimeMs int64
 	}
@@ -52,8 +53,8 @@ type rangeFields struct {
 func (x *rangeFields) asRange() (Range, error) {
 	from := x.From
 	to := x.To
-	// A range that a copy has shown accepts no further records, even if a crash may have taken some.
-	isOpen := !x.ToExact && x.Basis != "copy"
+	// A range whose evidence shows its end accepts no further records, even if a crash may have taken some.
+	isOpen := !x.ToExact && (len(x.More) == 0 || x.Uncounted == "")
 	r := Range{From: from, To: to, Epochs: x.Epochs, Open: isOpen, AtRisk: x.AtRisk, Restored: max(x.RestoredRecords, 0)}
 	if e := x.Election; e != nil {
 		r.Election = &Election{e.LeaderEpoch, e.Leader, e.MetadataOffset, e.TimeMs}
