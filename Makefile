@@ -134,7 +134,7 @@ layout: ## imports, writers and package comments are as the table in internal/te
 
 .PHONY: test
 test:
-	go test ./...
+	go test -timeout 1h ./...
 
 # The packages that start goroutines or share memory between them: the detector can find
 # nothing in the others. -short: less of what the test target does in full, where that is

@@ -15,7 +15,6 @@ import (
 	"kafsck/logdir"
 )
 
-// The types and constants below are defined, and documented, in the stage that produces them.
 // Options says what to read and judge. It is defined as [kafsck/incident/internal/model.Options].
 type Options = model.Options
 
