@@ -106,7 +106,9 @@ func (t *Check) Print(w io.Writer) error {
 		top: slices.Concat(t.verdict(), page.TornHeadline(&t.losses), page.FirstSentences(t.Paths, "NOT READ ", t.unread))}
 	// A remedy considers only its own finding. After a crash of all replicas, following it would skip extending them.
 	remedies := !t.losses.Extension.Needed
+	var unusual []string // the codes of folded notes that a healthy cluster does not have, or that limit the check
 	for _, g := range t.sorted() {
+		code, _ := check.Lookup(g.code)
 		switch {
 		case g.severity > finding.Note || page.ShowsAll(t.Paths):
 			// The steps say what to do about lost records.
@@ -114,10 +116,12 @@ func (t *Check) Print(w io.Writer) error {
 			s.sections = append(s.sections, g.section(remedies && !leavesToSteps))
 		case !t.foldsNotes():
 			s.sections = append(s.sections, section{word: "note", headline: g.note()})
+		case !code.Normal || g.code == finding.RemoteSegmentsNotChecked:
+			unusual = append(unusual, string(g.code))
 		}
 	}
 	if t.foldsNotes() {
-		s.sections = append(s.sections, section{word: "note", headline: "--full shows " + words.Comma(t.counts[finding.Note]) + " notes on harmless details"})
+		s.sections = append(s.sections, section{word: "note", headline: "--full shows " + words.Comma(t.counts[finding.Note]) + " notes" + words.Prefixed(", among them ", words.List(unusual))})
 	}
 	s.sections = append(s.sections, grouped(t.notes)...)
 	s.details = append(page.LossPointer(&t.losses), page.UnfoldHint(t.Paths, append(t.affected, "")[0], "check")...)

@@ -234,7 +234,9 @@ func (s *sheet) lines() []string {
 func (s *sheet) mayFold(i int) bool {
 	items := s.sections[i].items
 	countsLosses := i <= 2 && len(items) > 0 && items[0].class >= verdict.AtRisk
-	return i > 0 && !countsLosses
+	// A doubt with a condition is always shown, and must not take the place of something worse.
+	precedesDoubt := i <= 2 && slices.ContainsFunc(s.sections[i+1:], func(x section) bool { return x.condition != nil })
+	return i > 0 && !countsLosses && !precedesDoubt
 }
 
 // grouped returns a section for each group of findings or notes, in the order of their first items.
