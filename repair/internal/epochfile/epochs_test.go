@@ -401,12 +401,11 @@ func TestBogusLogStart(t *testing.T) {
 		more, refused, note string
 		changed             bool
 	}{
-		"beyond the end":         {"epochs 0:0 2:80 3:150 5:240 ; logstart 450", "", "Kafka deletes every segment", false},
-		"one beyond the end":     {"epochs 0:0 2:80 3:150 5:240 ; logstart 301", "", "Kafka deletes every segment", false},
-		"beyond, file cut there": {"epochs 5:450 ; logstart 450", "5 450 file", "Kafka deletes every segment", true},
-		"beyond, file lost":      {"logstart 450", "", "its first segment, offset 0", true},
-		"negative":               {"epochs 0:0 2:80 3:150 5:240 ; logstart -5", "", "has the invalid offset", false},
-		"negative, file lost":    {"logstart -5", "", "has the invalid offset", true},
+		"beyond the end":      {"epochs 0:0 2:80 3:150 5:240 ; logstart 450", "", "Kafka deletes every segment", false},
+		"one beyond the end":  {"epochs 0:0 2:80 3:150 5:240 ; logstart 301", "", "Kafka deletes every segment", false},
+		"beyond, file lost":   {"logstart 450", "", "its first segment, offset 0", true},
+		"negative":            {"epochs 0:0 2:80 3:150 5:240 ; logstart -5", "", "has the invalid offset", false},
+		"negative, file lost": {"logstart -5", "", "has the invalid offset", true},
 	} {
 		p := made(t, p1+c.more, "broker-1/t-0", epochfile.EpochOptions{})
 		same(t, name+": new", right, lines(p))
@@ -417,6 +416,14 @@ func TestBogusLogStart(t *testing.T) {
 		if len(p.Notes) != 1 || !strings.Contains(p.Notes[0], c.note) {
 			t.Errorf("%s: notes %q", name, p.Notes)
 		}
+	}
+}
+
+// A deletion does not flush the log, so a power cut can leave both files above its end.
+func TestLogStartAboveTheEndThatTheFileConfirms(t *testing.T) {
+	p := made(t, p1+"epochs 5:450 ; logstart 450", "broker-1/t-0", epochfile.EpochOptions{})
+	if p.LogStart != 450 || len(p.Notes) > 0 {
+		t.Errorf("got the log start %d and the notes %q, want 450 and no advice to lower it", p.LogStart, p.Notes)
 	}
 }
 
