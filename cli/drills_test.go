@@ -24,7 +24,7 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		want            []string
 	}{
 		{rule: "a deleted topic is kept before a repair and a start", recording: "deleted-and-damaged",
-			want: []string{"setting", "keep", "plan", "repair", "inspect"}},
+			want: []string{"setting", "keep", "add-input"}},
 		{rule: "bundles are renewed after space was freed", recording: "full-disk", flags: []string{"--topic", "*"},
 			want: []string{"inspect", "copy", "inspect"}},
 		{rule: "copies are renewed after a broker was stopped", recording: "restarted",

@@ -87,7 +87,7 @@ func TestEmptiedCombinedNodesNeverLead(t *testing.T) {
 	runScene(t, "formatted", "quorum/combined", func(s scene) {
 		s.remove("node-[12]/*-*")
 		flags := s.restoreByTheSteps("") + " --full --dead 1,2 --keep " + filepath.Join(s.TempDir(), "incident-1")
-		s.expect(flags, exit.Findings|exit.Incomplete, "brokers 1 and 2 without the broker role.*Start broker 4.*Elect leaders.*Start brokers 1 and 2 last", "!kafka-storage.sh")
+		s.expect(flags, exit.Findings|exit.Incomplete, "brokers 1 and 2 without the broker role.*Start broker 4.*Force an unclean election.*Start brokers 1 and 2 last", "!kafka-storage.sh")
 	})
 }
 

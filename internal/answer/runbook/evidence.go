@@ -198,7 +198,7 @@ func GoOn(command string) steps.Step {
 func (r *runbook) copyAndRunAgain(flags ...string) (ends bool) {
 	wait := ""
 	if last := lists.LastOrNil(r.list); last != nil && last.Kind == steps.Stop && len(last.Brokers) > 0 { // a shutdown still changes the files
-		wait = "Wait until " + narrate.BrokerIDs(last.Brokers) + words.Plural(len(last.Brokers), " is", " are") + " down. "
+		wait = "Wait until " + narrate.Brokers(verdict.BrokerRefs(last.Brokers...)) + words.Plural(len(last.Brokers), " is", " are") + " down. "
 	}
 	r.add(steps.Copy, "copy again", nil, "%s%s", wait, r.newInputs()).Task = new(task.Collect)
 	return r.runAgain(flags...)

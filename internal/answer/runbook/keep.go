@@ -45,6 +45,9 @@ func (r *runbook) keepFirst() (ends bool) {
 	if r.FolderExists || r.leaderLacksUnkept() {
 		at = 0
 	}
+	if at < 0 && len(r.deletedByUsers()) > 0 { // Kafka removes those files while a question waits for its answer
+		at = slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Question })
+	}
 	if at < 0 {
 		return false
 	}
