@@ -12,6 +12,9 @@ type author struct {
 	*rand.Rand
 	brokers int
 	tiered  bool
+	second  bool // there is the topic payments
+	damaged bool
+	suited  string // a habit that the last episode puts to a particular test, or ""
 	script  []string
 }
 
@@ -24,7 +27,7 @@ func draw(seed uint64) []string {
 	episodes := 1 + a.IntN(4)
 	for i := range episodes {
 		if hasFaults && a.chance(75) {
-			pick(a, a.failover, a.failover, a.leaderAlone, a.leaderAlone, a.leaderAlone, a.powerFailure, a.powerFailure, a.newDisk, a.partition, a.disorder)()
+			a.fault()
 		} else {
 			pick(a, a.rollingRestart, a.fullStop, a.maintenance, a.reassign)()
 		}
@@ -36,7 +39,45 @@ func draw(seed uint64) []string {
 		a.add("start", a.some(a.brokers))
 		a.traffic(0, 6)
 	}
+	if hasFaults && a.chance(45) {
+		a.lastFault()
+	}
+	a.chooseOperator()
 	return a.script
+}
+
+func (a *author) fault() {
+	if a.tiered && a.chance(35) {
+		a.uploadWithoutOldLeader()
+		return
+	}
+	pick(a, a.failover, a.failover, a.leaderAlone, a.leaderAlone, a.leaderAlone, a.powerFailure, a.powerFailure, a.newDisk, a.partition, a.disorder, a.longAbsence)()
+}
+
+// lastFault leaves damaged files. It comes last, because a broker may not start with them.
+func (a *author) lastFault() {
+	a.damaged = true
+	pick(a, a.damage, a.damage, a.damage, a.cutAfterRoll, a.cutAfterRoll, a.cutAfterDeletion, a.lostLogStarts, a.oneShortLog, a.missingBatch)()
+}
+
+// chooseOperator leaves the habits that only repair files to the histories that have damaged some.
+func (a *author) chooseOperator() {
+	choices := []string{"directories", "directories", "copies", "copies", "bundles", "bundles", "one-broker", "topic " + a.topic()}
+	if a.damaged {
+		choices = append(choices, "one-broker", "topic "+a.topic(), "file", "file", "prestart", "prestart", "prestart")
+	}
+	if a.suited != "" && a.chance(40) {
+		choices = []string{a.suited}
+	}
+	a.add("operator", pick(a, choices...))
+}
+
+// topic returns the word by which an event names a topic, which is none for orders.
+func (a *author) topic() string {
+	if a.second {
+		return a.maybe(35, "payments")
+	}
+	return ""
 }
 
 func pick[T any](a *author, choices ...T) T { return choices[a.IntN(len(choices))] }
@@ -78,7 +119,7 @@ func (a *author) create() {
 	} else if a.brokers == 1 {
 		layout = a.maybe(70, "combined")
 	}
-	a.add("cluster", a.brokers, layout, a.maybe(55, "elr"), a.maybe(45, "prestart"))
+	a.add("cluster", a.brokers, layout, a.maybe(55, "elr"), a.maybe(45, "prestart"), a.maybe(25, "disks=2"))
 
 	event := []any{"create", a.some(replicas)}
 	if a.tiered {
@@ -90,6 +131,14 @@ func (a *author) create() {
 		}
 	}
 	a.add(event...)
+
+	a.second = a.chance(40)
+	if a.second {
+		a.add("create", a.some(pick(a, replicas, a.brokers)), "payments internal.segment.bytes=1024", a.maybe(30, "cleanup.policy=compact"), a.maybe(30, "min.insync.replicas=2"))
+	}
+	if a.chance(45) {
+		a.add("create", a.some(min(a.brokers, 3)), "__transaction_state cleanup.policy=compact", a.maybe(50, "min.insync.replicas=2"))
+	}
 }
 
 // suits reports whether a setting is drawn in this cluster. Kafka tiers no compacted topic.
@@ -114,7 +163,7 @@ func (a *author) traffic(least, most int) {
 		case n < 84:
 			a.add("clean", pick(a, "all", "leader", a.some(1)))
 		case n < 87:
-			a.add("delete-records", pick(a, 20, 50, 90, 100))
+			a.add("delete-records", pick(a, 20, 50, 90, 100), a.topic())
 		case n < 95:
 			a.changeSetting()
 		case n < 99:
@@ -129,7 +178,14 @@ func (a *author) traffic(least, most int) {
 func (a *author) produce() {
 	producer := pick(a, "", "", "", "acks=1", "acks=1", "idempotent", "idempotent", "commit", "abort")
 	codec := a.maybe(30, "codec="+pick(a, "gzip", "snappy", "lz4", "zstd"))
-	a.add("produce", 1+a.IntN(5), pick(a, "", "batches=2", "batches=3", "batches=5"), producer, codec, a.maybe(10, "tombstone"))
+	topic := a.topic()
+	if producer == "commit" || producer == "abort" {
+		producer += a.maybe(40, " id=worker")
+		if a.second {
+			topic = pick(a, topic, "both")
+		}
+	}
+	a.add("produce", 1+a.IntN(5), pick(a, "", "batches=2", "batches=3", "batches=5"), producer, topic, codec, a.maybe(10, "tombstone"))
 }
 
 func (a *author) changeSetting() {
@@ -142,9 +198,21 @@ func (a *author) changeSetting() {
 		}
 		return
 	}
+	if a.chance(20) {
+		a.removeSetting()
+		return
+	}
 	s := pick(a, settings...)
 	for !a.suits(s) {
 		s = pick(a, settings...)
 	}
 	a.add("set", s.name+"="+pick(a, s.values...))
+}
+
+// removeSetting takes back one of the settings that orders was created with.
+func (a *author) removeSetting() {
+	name, _, _ := strings.Cut(pick(a, strings.Fields(a.script[1])[fixedWords:]...), "=")
+	if name != "remote.storage.enable" { // The controller accepts that, but the brokers refuse it.
+		a.add("unset", name)
+	}
 }

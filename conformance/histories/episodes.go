@@ -83,6 +83,39 @@ func (a *author) newDisk() {
 	a.traffic(0, 3)
 }
 
+// uploadWithoutOldLeader elects a follower uncleanly, which then moves the disputed offsets to the remote tier.
+func (a *author) uploadWithoutOldLeader() {
+	a.add("set remote.storage.enable=true min.insync.replicas=1 local.retention.bytes=1 internal.segment.bytes=1024")
+	a.add("stop followers")
+	a.produce()
+	a.takeDown("leader")
+	a.add("start followers")
+	a.add("wait 10")
+	a.add("elect unclean")
+	a.fillSegments("k")
+	a.add("clean leader")
+	a.add(a.maybe(70, "wait 70"))
+}
+
+// longAbsence keeps a follower away until the leader has removed the tombstones and markers of that time.
+func (a *author) longAbsence() {
+	a.add("set cleanup.policy=compact delete.retention.ms=20000 min.insync.replicas=1 internal.segment.bytes=1024")
+	a.add("produce 5 batches=3", pick(a, "", "", "commit id=worker", "abort id=worker"))
+	a.add(pick(a, "stop", "kill"), pick(a, "followers", a.some(1)))
+	a.add("wait 10")
+	a.add("produce 4 tombstones")
+	for range 2 {
+		a.fillSegments("other")
+		a.add("clean leader")
+		a.add("wait", pick(a, 40, 70))
+	}
+}
+
+// fillSegments writes enough to roll a few times, with keys that begin with a prefix.
+func (a *author) fillSegments(prefix string) {
+	a.add("produce 5", fmt.Sprint("batches=", 8+a.IntN(12)), "keys="+prefix)
+}
+
 // partition cuts a running leader off from the other nodes.
 func (a *author) partition() {
 	a.add(a.maybe(40, "stop followers"))
@@ -120,5 +153,10 @@ func (a *author) takeDown(who string) {
 }
 
 func (a *author) cut(who, moment string) {
-	a.add("cut", who, moment, fmt.Sprint("batches=", pick(a, 0, 1, 1, 2, 4, 99)), pick(a, "", "", "", "torn", "zeros"))
+	a.add("cut", who, moment, fmt.Sprint("batches=", pick(a, 0, 1, 1, 2, 4, 99)), pick(a, "", "", "", "torn", "zeros"), a.unflushedRoll(20))
+}
+
+// unflushedRoll returns the words for what a power cut takes if a segment has just rolled.
+func (a *author) unflushedRoll(percent int) string {
+	return strings.Join([]string{a.maybe(percent, pick(a, "rolled=torn", "rolled=zeros")), a.maybe(percent, "indexes"), a.maybe(percent, "snapshots")}, " ")
 }

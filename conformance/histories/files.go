@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,7 +24,35 @@ func readLines(file string) ([]string, error) {
 	return lines, err
 }
 
-// save copies a history and its shapes to the new folder out/name.
+func writeLines(file string, lines []string) error {
+	return os.WriteFile(file, []byte(strings.Join(lines, "\n")+"\n"), 0o644)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// copyTree copies a folder with the times of its files, as cp -a does.
+func copyTree(from, to string) error {
+	return filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
+		target := to + strings.TrimPrefix(path, from)
+		if err != nil {
+			return err
+		}
+		if entry.IsDir() {
+			return os.MkdirAll(target, 0o755)
+		}
+		info, errInfo := entry.Info()
+		content, errContent := os.ReadFile(path)
+		if err := errors.Join(errInfo, errContent); err != nil {
+			return err
+		}
+		return errors.Join(os.WriteFile(target, content, info.Mode()), os.Chtimes(target, info.ModTime(), info.ModTime()))
+	})
+}
+
+// save copies a history, its shapes and its loop to the new folder out/name.
 func save(h *historytest.History, out, name string) error {
 	truth, err := json.Marshal(h.Truth)
 	if err != nil {
@@ -34,8 +63,8 @@ func save(h *historytest.History, out, name string) error {
 		return err
 	}
 	return errors.Join(
-		runTool(".", "cp", "-pR", h.Scratch+"/.", dir),
+		copyTree(h.Scratch, dir),
 		os.WriteFile(filepath.Join(dir, "truth.json"), truth, 0o644),
-		os.WriteFile(filepath.Join(dir, "script.txt"), []byte(strings.Join(h.Script, "\n")+"\n"), 0o644),
-		os.WriteFile(filepath.Join(dir, "story.txt"), []byte(strings.Join(h.Story, "\n")+"\n"), 0o644))
+		writeLines(filepath.Join(dir, "script.txt"), h.Script),
+		writeLines(filepath.Join(dir, "story.txt"), h.Story))
 }

@@ -63,6 +63,8 @@ type request struct {
 	Verb     string      `json:"verb"`
 	Dir      string      `json:"dir,omitempty"`
 	Script   []string    `json:"script,omitempty"`
+	Topic    string      `json:"topic,omitempty"`
+	Records  []resent    `json:"records,omitempty"`
 	Leader   *stoppedLog `json:"leader,omitempty"`
 	Follower *stoppedLog `json:"follower,omitempty"`
 }
@@ -72,8 +74,9 @@ func (w *worker) askKafka(r request, result any) error {
 	var failed error
 	for {
 		var reply struct {
-			Result          json.RawMessage
-			Error, Prestart string
+			Result   json.RawMessage
+			Error    string
+			Prestart []string // the log directories of a broker
 		}
 		err := w.kafka.call(r, &reply)
 		switch {
@@ -81,10 +84,10 @@ func (w *worker) askKafka(r request, result any) error {
 			return err
 		case reply.Error != "":
 			return errors.New(reply.Error)
-		case reply.Prestart == "":
+		case reply.Prestart == nil:
 			return errors.Join(failed, json.Unmarshal(reply.Result, result))
 		}
-		out, err := w.kafsck("prestart", reply.Prestart)
+		out, err := w.kafsck(append([]string{"prestart"}, reply.Prestart...)...)
 		if out.Code != 0 {
 			err = fmt.Errorf("prestart exits with %d, want 0: %s", out.Code, out.Stderr)
 		}

@@ -33,18 +33,21 @@ func startResident() (*process, error) {
 	return startProcess(cmd)
 }
 
-// kafsck runs a command of the program under test.
-func (w *worker) kafsck(args ...string) (out historytest.Output, err error) {
-	if w.resident != nil {
-		err = w.resident.call(args, &out)
-		return out, err
+func (w *worker) runResident(c historytest.Command) (out historytest.Output, err error) {
+	err = w.resident.call(c, &out)
+	return out, err
+}
+
+func runProgram(program string) func(historytest.Command) (historytest.Output, error) {
+	return func(c historytest.Command) (historytest.Output, error) {
+		var stdout, stderr strings.Builder
+		cmd := exec.Command(program, c.Args...)
+		cmd.Dir, cmd.Env = c.Dir, kafsckEnv
+		cmd.Stdout, cmd.Stderr = &stdout, &stderr
+		err := cmd.Run()
+		if _, exited := errors.AsType[*exec.ExitError](err); exited {
+			err = nil
+		}
+		return historytest.Output{Stdout: stdout.String(), Stderr: stderr.String(), Code: cmd.ProcessState.ExitCode()}, err
 	}
-	var stdout, stderr strings.Builder
-	cmd := exec.Command(w.program, args...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = kafsckEnv, &stdout, &stderr
-	err = cmd.Run()
-	if _, exited := errors.AsType[*exec.ExitError](err); exited {
-		err = nil
-	}
-	return historytest.Output{Stdout: stdout.String(), Stderr: stderr.String(), Code: cmd.ProcessState.ExitCode()}, err
 }

@@ -1,5 +1,5 @@
-// Command histories has Kafka's own classes write random histories of a partition, and checks kafsck's answers against
-// the truth about each record. README.md describes it, and run.sh runs it.
+// Command histories has Kafka's own classes write random histories of a cluster, checks kafsck's answers against the
+// truth about each record, and takes its steps. README.md describes it, and run.sh runs it.
 package main
 
 import (
@@ -18,26 +18,36 @@ import (
 type options struct {
 	program, shapes, out string
 	jobs                 int
-	shrink               bool
+	shrink, store        bool
 }
+
+// fixed names the histories of .ci/run, whose outcomes are stored: these seeds, and the scripts in these folders.
+const (
+	fixed        = "fixed"
+	fixedSeeds   = "1-100"
+	fixedScripts = "testdata/[km]*/*.txt"
+)
 
 var (
 	seedRange  = regexp.MustCompile(`^(\d+)(?:-(\d+))?$`)
-	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated)$`)
+	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|loop)$`)
 )
 
 func main() {
 	var o options
 	flag.StringVar(&o.program, "kafsck", "", "test this `program` instead of the work tree")
-	flag.StringVar(&o.shapes, "shapes", "all", "all, one (the complete history and one other shape), or the name of a shape")
+	flag.StringVar(&o.shapes, "shapes", "one", "all, one (the complete history, one other shape and the loop), or the name of a shape")
 	flag.StringVar(&o.out, "out", "", "keep each history in this `folder`")
 	flag.IntVar(&o.jobs, "jobs", 2, "how many histories to play at a time")
 	flag.BoolVar(&o.shrink, "shrink", false, "reduce each history to the events that its first failure needs; see them with -out")
+	flag.BoolVar(&o.store, "store", false, "write the outcomes of the fixed histories to "+outcomesFile)
 	flag.Parse()
 	log.SetFlags(0)
-	if flag.NArg() == 0 || o.jobs < 1 || !shapeNames.MatchString(o.shapes) {
+	storesOthers := o.store && (strings.Join(flag.Args(), " ") != fixed || o.shrink)
+	hasBadFlag := o.jobs < 1 || !shapeNames.MatchString(o.shapes) || storesOthers
+	if flag.NArg() == 0 || hasBadFlag {
 		flag.PrintDefaults()
-		log.Fatal("usage: run.sh [FLAG...] SEED|FIRST-LAST|SCRIPT...")
+		log.Fatal("usage: run.sh [FLAG...] fixed|SEED|FIRST-LAST|SCRIPT...")
 	}
 	if err := run(flag.Args(), o); err != nil {
 		log.Fatal(err)
@@ -49,28 +59,57 @@ func run(args []string, o options) error {
 	if err != nil {
 		return err
 	}
-	var trials []*trial
-	for _, arg := range args {
-		more, err := trialsOf(arg)
-		if err != nil {
-			return err
-		}
-		trials = append(trials, more...)
-	}
-	var unexpected atomic.Int64
-	err = sweep(trials, o, func(t *trial) { unexpected.Add(int64(printFailures(t, known))) })
+	trials, err := allTrials(args)
 	if err != nil {
 		return err
 	}
-	printTable(trials)
+	stored := outcomes{}
+	if !o.store && !o.shrink {
+		if stored, err = readOutcomes(); err != nil {
+			return err
+		}
+	}
+	var unexpected, better atomic.Int64
+	err = sweep(trials, o, func(t *trial) {
+		better.Add(int64(stored.compare(t)))
+		unexpected.Add(int64(printFailures(t, known)))
+	})
+	if err == nil && o.store {
+		err = writeOutcomes(trials)
+	}
+	if err != nil {
+		return err
+	}
+	printTables(trials)
+	if better.Load() > 0 {
+		fmt.Printf("\n%d outcomes are better than the stored ones. Keep them with: run.sh -store fixed\n", better.Load())
+	}
 	if unexpected.Load() > 0 {
 		return fmt.Errorf("%d failures are not in known.txt", unexpected.Load())
 	}
 	return nil
 }
 
-// trialsOf resolves a seed, a range of seeds or the path of a script.
+func allTrials(args []string) (trials []*trial, err error) {
+	for _, arg := range args {
+		more, err := trialsOf(arg)
+		if err != nil {
+			return nil, err
+		}
+		trials = append(trials, more...)
+	}
+	return trials, nil
+}
+
+// trialsOf resolves a seed, a range of seeds, the path of a script, or the fixed histories.
 func trialsOf(arg string) ([]*trial, error) {
+	if arg == fixed {
+		scripts, err := filepath.Glob(fixedScripts)
+		if err != nil {
+			return nil, err
+		}
+		return allTrials(append(scripts, fixedSeeds))
+	}
 	bounds := seedRange.FindStringSubmatch(arg)
 	if bounds == nil {
 		script, err := readLines(arg)

@@ -6,7 +6,7 @@ archive=$PWD/../../internal/testing/historytest/testdata/mended.tar.zst
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-./run.sh -jobs 1 -out "$work" testdata/mended/*.txt
+./run.sh -jobs 1 -shapes complete -out "$work" testdata/mended/*.txt
 cd "$work"
 # The format pax keeps the fractions of a second in the file times.
 tar --format=pax --pax-option=delete=atime,delete=ctime --sort=name --owner=0 --group=0 --numeric-owner -cf - -- */disks */truth.json |

@@ -33,19 +33,19 @@ func TestGeneratorAgreesWithLiveRecordings(t *testing.T) {
 			truncation := regexp.MustCompile(`partition=` + live.topic + `-0,.* Truncating to offset (\d+)`)
 
 			want, got := elections(t, disks, live.topic), elections(t, h.Disks, "orders")
-			for _, b := range h.Brokers {
-				want = append(want, string(read(t, b.Dir(disks), live.topic+"-0", "leader-epoch-checkpoint")))
-				got = append(got, string(read(t, b.Dir(h.Disks), checkpointPath)))
-				for _, match := range truncation.FindAllSubmatch(read(t, b.Dir(logs)+".log"), -1) {
+			for _, b := range h.Orders().Brokers {
+				want = append(want, string(read(t, b.Root(disks), live.topic+"-0", "leader-epoch-checkpoint")))
+				got = append(got, string(read(t, h.Disks, b.Dir, epochsFile)))
+				for _, match := range truncation.FindAllSubmatch(read(t, b.Root(logs)+".log"), -1) {
 					want = append(want, fmt.Sprintf("broker %d truncates to %s", b.ID, match[1]))
 				}
-				for _, made := range h.Truncations {
+				for _, made := range h.Orders().Truncations {
 					if made.Broker == b.ID {
 						got = append(got, fmt.Sprintf("broker %d truncates to %d", b.ID, made.To))
 					}
 				}
 			}
-			if diff := cmp.Diff(want, got); diff != "" || len(h.Truncations) == 0 {
+			if diff := cmp.Diff(want, got); diff != "" || len(h.Orders().Truncations) == 0 {
 				t.Errorf("want the elections, epoch checkpoints and truncations of the recording (-), got (+):\n%s", diff)
 			}
 		})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"kafsck/internal/testing/historytest"
 )
@@ -14,8 +15,8 @@ import (
 const regenerated historytest.Shape = "regenerated"
 
 const (
-	checkpointPath = historytest.Partition + "/leader-epoch-checkpoint"
-	exitRefused    = 4
+	epochsFile  = "leader-epoch-checkpoint"
+	exitRefused = 4
 )
 
 // stoppedLog is Divergence.Stopped.
@@ -30,11 +31,12 @@ type stoppedLog struct {
 func (w *worker) checkRegenerated(h *historytest.History) (historytest.Result, error) {
 	var logs []stoppedLog
 	result := historytest.Result{Intact: true}
-	for _, b := range h.Brokers {
-		if !b.HasLog {
+	for _, b := range h.Orders().Brokers {
+		// A damaged checkpoint is no standard for the regenerated one.
+		if !b.HasLog() || (b.Damaged && strings.Contains(strings.Join(h.Script, " "), " epochs=")) {
 			continue
 		}
-		text, err := os.ReadFile(filepath.Join(b.Dir(h.Disks), checkpointPath))
+		text, err := os.ReadFile(filepath.Join(h.Disks, b.Dir, epochsFile))
 		if err != nil {
 			return result, err
 		}
@@ -65,9 +67,10 @@ func (w *worker) checkRegenerated(h *historytest.History) (historytest.Result, e
 // regenerate damages the checkpoint in a copy of a log directory, and has kafsck write it from that directory alone.
 // After a refusal, it returns the log unchanged.
 func (w *worker) regenerate(h *historytest.History, log stoppedLog) (repaired stoppedLog, doubted bool, err error) {
-	dir := log.broker.Dir(filepath.Join(h.Scratch, string(regenerated)))
-	file := filepath.Join(dir, checkpointPath)
-	err = errors.Join(historytest.Link(log.broker.Dir(h.Disks), dir, nil), os.Remove(file), os.WriteFile(file, []byte("junk"), 0o644))
+	disks := filepath.Join(h.Scratch, string(regenerated))
+	dir := log.broker.Root(disks)
+	file := filepath.Join(disks, log.broker.Dir, epochsFile)
+	err = errors.Join(historytest.Link(log.broker.Root(h.Disks), dir, nil), os.Remove(file), os.WriteFile(file, []byte("junk"), 0o644))
 	if err != nil {
 		return log, false, err
 	}

@@ -8,10 +8,10 @@ import (
 	"kafsck/internal/testing/historytest"
 )
 
-// row counts the answers on one kind of shape.
+// row counts the answers on one kind of shape, or the loops of one operator.
 type row struct {
 	answers, otherLaws int
-	outcomes           [historytest.FalseLoss + 1]int
+	outcomes           [historytest.Harmed + 1]int
 	intact, needless   int
 }
 
@@ -29,25 +29,45 @@ func (r *row) add(result historytest.Result) {
 	}
 }
 
-// printTable prints the table of docs/reference/measurements.md.
-func printTable(trials []*trial) {
-	rows := map[string]row{}
+func (r *row) print(name string, first, last historytest.Outcome) {
+	fmt.Printf("| %s | %d |", name, r.answers)
+	for _, n := range r.outcomes[first : last+1] {
+		fmt.Printf(" %d |", n)
+	}
+}
+
+// printTables prints the tables of docs/reference/measurements.md.
+func printTables(trials []*trial) {
+	shapes, loops := map[string]row{}, map[string]row{}
 	for _, t := range trials {
 		for shape, result := range t.results {
-			r := rows[shape.Kind()]
+			rows, name := shapes, shape.Kind()
+			if shape == closedLoop {
+				rows = loops
+				name, _ = habitOf(t.script)
+			}
+			r := rows[name]
 			r.add(result)
-			rows[shape.Kind()] = r
+			rows[name] = r
 		}
 	}
-	fmt.Println("\n| Shape | Answers | Exact | True bound or doubt | No trace | Silent | False loss | Break another law | Needless doubts |")
-	fmt.Println("|---|--:|--:|--:|--:|--:|--:|--:|--:|")
-	for _, kind := range slices.Sorted(maps.Keys(rows)) {
-		r := rows[kind]
-		fmt.Printf("| %s | %d |", kind, r.answers)
-		for _, n := range r.outcomes {
-			fmt.Printf(" %d |", n)
-		}
+	if len(shapes) > 0 {
+		fmt.Println("\n| Shape | Answers | Exact | True bound or doubt | No trace | Silent | False loss | Break another law | Needless doubts |")
+		fmt.Println("|---|--:|--:|--:|--:|--:|--:|--:|--:|")
+	}
+	for _, kind := range slices.Sorted(maps.Keys(shapes)) {
+		r := shapes[kind]
+		r.print(kind, historytest.Exact, historytest.FalseLoss)
 		fmt.Printf(" %d | %d of %d (%.0f %%) |\n", r.otherLaws, r.needless, r.intact, 100*float64(r.needless)/float64(max(r.intact, 1)))
+	}
+	if len(loops) > 0 {
+		fmt.Println("\n| Operator | Loops | Recovered | Exported | Undecided | Break a law |")
+		fmt.Println("|---|--:|--:|--:|--:|--:|")
+	}
+	for _, name := range slices.Sorted(maps.Keys(loops)) {
+		r := loops[name]
+		r.print(name, historytest.Recovered, historytest.Harmed)
+		fmt.Println()
 	}
 }
 

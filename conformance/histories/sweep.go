@@ -45,8 +45,9 @@ func work(queue <-chan *trial, o options, done func(*trial)) error {
 	for t := range queue {
 		h := w.try(t, o)
 		if o.shrink && len(t.failures) > 0 {
-			t.script = shrink(t.script, func(script []string) bool { return w.breaks(script, t.failures[0]) })
-			h = w.try(t, o)
+			first := t.failures[0]
+			t.script = shrink(t.script, func(script []string) bool { return w.breaks(script, first) })
+			h = w.try(t, options{shapes: string(first.shape)})
 		}
 		if o.out != "" && h != nil {
 			err = errors.Join(err, save(h, o.out, t.name))
@@ -89,9 +90,9 @@ func chooseShapes(h *historytest.History, name, wanted string) []historytest.Sha
 	}
 	switch {
 	case wanted == "one" && len(others) > 0:
-		return []historytest.Shape{historytest.Complete, others[chance%len(others)]}
+		return []historytest.Shape{historytest.Complete, others[chance%len(others)], closedLoop}
 	case wanted == "one", wanted == "all":
-		return slices.Insert(others, 0, historytest.Complete)
+		return slices.Concat([]historytest.Shape{historytest.Complete}, others, []historytest.Shape{closedLoop})
 	}
 	return []historytest.Shape{historytest.Shape(wanted)}
 }

@@ -2,18 +2,44 @@ package main
 
 import (
 	"os"
+	"slices"
+	"strings"
 	"testing"
 
 	"kafsck/internal/testing/historytest"
 )
 
+func TestProgramThatAlwaysDoubtsBreaksTheLaws(t *testing.T) {
+	w := startWorker(t, "unused")
+	w.run = func(historytest.Command) (historytest.Output, error) {
+		return historytest.Output{Stdout: `{"type":"verdict","class":"ok"}` + "\n" + `{"type":"ruling","partition":"orders-0","judged":false}`}, nil
+	}
+	var laws []string
+	for seed := range uint64(15) {
+		drawn := &trial{script: draw(seed)}
+		w.try(drawn, options{shapes: string(historytest.Complete)})
+		for _, f := range drawn.failures {
+			laws = append(laws, f.Kind)
+		}
+	}
+	if !slices.ContainsFunc(laws, func(kind string) bool { return strings.HasPrefix(kind, "unnamed/") }) {
+		t.Errorf("want a record that it should have named, got only %q", laws)
+	}
+}
+
+// earlierRelease returns the program of a commit.
+func earlierRelease(t *testing.T, commit string) string {
+	variable := "KAFSCK_" + strings.ToUpper(commit)
+	program := os.Getenv(variable)
+	if program == "" {
+		t.Skipf("%s must name the program of that commit; .ci/full histories-teeth builds it", variable)
+	}
+	return program
+}
+
 // Live clusters have shown these three faults in the release fcb7c1c9.
 func TestLawsFindTheFaultsOfAnEarlierRelease(t *testing.T) {
-	program := os.Getenv("KAFSCK_FCB7C1C9")
-	if program == "" {
-		t.Skip("KAFSCK_FCB7C1C9 must name the program of that commit; .ci/full histories-teeth builds it")
-	}
-	w := startWorker(t, program)
+	w := startWorker(t, earlierRelease(t, "fcb7c1c9"))
 	for name, kind := range map[string]string{
 		"shutdown-is-no-flush":          "silent/never-committed",
 		"watermark-seen-by-prestart":    "silent/prestart-watermark",
@@ -23,6 +49,26 @@ func TestLawsFindTheFaultsOfAnEarlierRelease(t *testing.T) {
 		must(t, err)
 		if !w.breaks(script, failure{Violation: historytest.Violation{Kind: kind}, shape: historytest.Complete}) {
 			t.Errorf("%s: want the failure %s", name, kind)
+		}
+	}
+}
+
+// The steps of the release f40b57f3 have done these harms on running brokers. A change of the episodes needs other seeds.
+func TestDrawnLoopsFindTheHarmsOfAnEarlierRelease(t *testing.T) {
+	w := startWorker(t, earlierRelease(t, "f40b57f3"))
+	for _, harm := range []struct {
+		seed       uint64
+		kind, what string
+	}{
+		{394, "worse/missing", "prestart --repair keeps Kafka from healing a rolled segment"},
+		{517, "worse/deleted-record", "a log start above the end is taken for damage"},
+		{1, "unstated/deleted-record", "a plan for one topic erases the log starts of the others"},
+		{247, "dropped/everywhere", "on copies, a power cut with one short log ends in a start"},
+		{248, "dropped/everywhere", "an unclean election on a tiered topic is missed"},
+		{6, "worse/deleted-key", "the restore brings back a key whose tombstone a follower has missed"},
+	} {
+		if !w.breaks(draw(harm.seed), failure{Violation: historytest.Violation{Kind: harm.kind}, shape: closedLoop}) {
+			t.Errorf("seed %d: want the failure %s, because %s", harm.seed, harm.kind, harm.what)
 		}
 	}
 }

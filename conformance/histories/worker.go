@@ -13,8 +13,11 @@ import (
 type worker struct {
 	dir      string
 	kafka    *process
-	program  string   // the kafsck to test
-	resident *process // takes its place if it is ""
+	resident *process // nil unless the work tree is tested
+	// run runs a command of the program under test.
+	run func(historytest.Command) (historytest.Output, error)
+	// cluster is that of the newest history.
+	cluster *cluster
 }
 
 func newWorker(program string) (*worker, error) {
@@ -26,10 +29,11 @@ func newWorker(program string) (*worker, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &worker{dir: dir, program: program}
+	w := &worker{dir: dir, run: runProgram(program)}
 	w.kafka, err = startKafka()
 	if err == nil && program == "" {
 		w.resident, err = startResident()
+		w.run = w.runResident
 	}
 	if err != nil {
 		return nil, errors.Join(err, w.close())
@@ -46,20 +50,35 @@ func (w *worker) close() (err error) {
 	return errors.Join(err, os.RemoveAll(w.dir))
 }
 
-// play writes a history in place of the previous one.
+// play writes a history in place of the previous one. Its cluster lives on, on the operator's desk, and the history gets a copy of the disks.
 func (w *worker) play(script []string) (*historytest.History, error) {
 	dir := filepath.Join(w.dir, "history")
 	if err := os.RemoveAll(dir); err != nil {
 		return nil, err
 	}
 	h := &historytest.History{Disks: filepath.Join(dir, "disks"), Scratch: dir, Kafsck: w.kafsck}
+	var err error
+	w.cluster, err = w.open(script, filepath.Join(dir, "desk", "disks"))
+	if err == nil {
+		err = w.cluster.writeFiles()
+	}
+	if err == nil {
+		h.Truth, err = w.cluster.truth()
+	}
 	h.Script = script
-	return h, w.askKafka(request{Verb: "play", Dir: h.Disks, Script: script}, &h.Truth)
+	return h, errors.Join(err, copyTree(filepath.Join(dir, "desk", "disks"), h.Disks))
+}
+
+func (w *worker) kafsck(args ...string) (historytest.Output, error) {
+	return w.run(historytest.Command{Dir: w.dir, Args: args})
 }
 
 func (w *worker) check(h *historytest.History, shape historytest.Shape) (historytest.Result, error) {
-	if shape == regenerated {
+	switch shape {
+	case regenerated:
 		return w.checkRegenerated(h)
+	case closedLoop:
+		return w.checkLoop(h)
 	}
 	return h.Check(shape)
 }

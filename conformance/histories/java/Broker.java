@@ -1,205 +1,263 @@
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
-import org.apache.kafka.storage.internals.log.LogConfig;
+import org.apache.kafka.server.common.KRaftVersion;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.*;
 
-/** The life of a broker that has at most one partition: its starts and stops, its timers, and how it follows the metadata. */
+/** The life of a broker: its starts and stops, its timers, and how it follows the metadata. It stands for BrokerServer and ReplicaManager. */
 final class Broker {
     private static final int HEARTBEAT_TICKS = 2_000 / Cluster.TICK_MS;
     private static final int WATERMARK_TICKS = 5_000 / Cluster.TICK_MS;
-    private static final int OFFSETS_TICKS = 60_000 / Cluster.TICK_MS;
 
     private final Cluster cluster;
+    private final int diskCount;
     final int id;
-    final String topic;
-    Disk disk;
-    /** Null if the disk has no log of the partition. */
-    Replica replica;
-    /** Null unless this broker believes that it leads. */
-    Leader leader;
-    boolean up, stopping, lagging, isolated;
-    /** The metadata offset at which it last went down without asking, or got a new disk; -1 if it has caught up since. */
-    long failedAt = -1;
-    /** Whether it was the partition's only replica when it last went down. */
-    boolean wasOnlyReplica;
-    /** The records that a power cut took from below the checkpointed high watermark, until the next start. */
-    final List<Written> belowWatermark = new ArrayList<>();
-    /** Such records at any time when prestart ran on this disk. */
-    final List<Written> shownToPrestart = new ArrayList<>();
-    private PartitionRegistration applied;
-    private long epoch;
+    final Path root;
+    private final List<Disk> disks = new ArrayList<>();
+    /** The logs on its disks, by topic. */
+    final Map<String, Replica> replicas = new TreeMap<>();
+    /** Null while the broker is down. */
+    Storage storage;
+    KRaftMetadataCache metadata;
+    IsrRequests isrRequests;
+    long epoch;
+    boolean stopping, lagging, isolated;
+    /** Why it last went down by itself, or null. */
+    private Storage.Failure failure;
+    /** What it has fetched of the metadata log, and what its disk has of that. Both are null until its first start. */
+    private MetadataLog.Extent fetched, written;
+    private MetadataImage applied;
+    private boolean hasNewFiles;
     private int ticks;
 
-    Broker(Cluster cluster, int id, String topic) throws IOException {
+    Broker(Cluster cluster, int id, int diskCount) throws IOException {
         this.cluster = cluster;
         this.id = id;
-        this.topic = topic;
+        this.diskCount = diskCount;
+        root = cluster.root.resolve("broker-" + id);
         format();
     }
 
     void format() throws IOException {
-        disk = new Disk(cluster.root.resolve("broker-" + id), id, cluster.newId(), cluster.clock);
-        replica = null;
-        wasOnlyReplica = false;
-        belowWatermark.clear();
-        shownToPrestart.clear();
+        Utils.delete(root.toFile());
+        disks.clear();
+        for (int i = 1; i <= diskCount; i++) {
+            disks.add(Disk.format(diskCount == 1 ? root : root.resolve("d" + i), id, cluster.newId(), cluster.clock));
+        }
+        replicas.clear();
+        fetched = null;
+        written = null;
+    }
+
+    List<Path> logDirs() {
+        return disks.stream().map(Disk::root).toList();
+    }
+
+    boolean isUp() {
+        return storage != null;
     }
 
     boolean isReachable() {
-        return up && !isolated;
-    }
-
-    boolean hasOpenLog() {
-        return up && replica != null;
-    }
-
-    /** Returns once the broker is unfenced. */
-    void start() throws Exception {
-        register();
-        boolean clean = disk.cleanShutdown.exists();
-        disk.cleanShutdown.delete();
-        belowWatermark.clear();
-        if (replica != null) {
-            load(clean);
-        }
-        up = true;
-        ticks = 0;
-        applied = null;
-        cluster.publish();
-        checkpointWatermark();
-        while (!cluster.controller.isActive(id)) {
-            cluster.tick();
-        }
-    }
-
-    private void register() throws Exception {
-        Uuid incarnation = cluster.newId();
-        long cleanEpoch = disk.cleanShutdown.exists() ? disk.cleanShutdown.read().orElseThrow() : -1;
-        OptionalLong granted = OptionalLong.empty();
-        while (granted.isEmpty()) {
-            cluster.tick();
-            granted = cluster.controller.register(id, incarnation, disk.id, cleanEpoch);
-        }
-        epoch = granted.getAsLong();
-    }
-
-    private void load(boolean clean) throws IOException {
-        replica.load(cluster.configs.get(topic), cluster.controller.topicId(topic), clean);
-        if (!Replicas.contains(cluster.controller.partition(topic).replicas, id)) {
-            replica.close(false);
-            Files.move(replica.dir, disk.root.resolve(String.format("%s-0.%032x-stray", topic, epoch)));
-            replica = null;
-        }
-    }
-
-    /** Does the part of a controlled shutdown that comes before the logs are flushed. */
-    void handOver() throws Exception {
-        isolated = false;
-        stopping = true;
-        while (cluster.controllerUp && !cluster.controller.heartbeat(id, true).shouldShutDown()) {
-            cluster.tick();
-        }
-        cluster.publish();
-        checkpointWatermark();
-    }
-
-    void exit(boolean clean) throws Exception {
-        if (replica != null) {
-            replica.close(clean);
-        }
-        if (clean) {
-            disk.cleanShutdown.write(epoch);
-            Clock.stamp(disk.root, cluster.clock.now);
-        }
-        if (!stopping) {
-            failedAt = cluster.metadata.endOffset();
-        }
-        wasOnlyReplica = applied != null && applied.replicas.length == 1;
-        up = false;
-        stopping = false;
-        isolated = false;
-        leader = null;
-        if (id == cluster.controllerId) {
-            cluster.controllerUp = false;
-        }
-    }
-
-    void tick() {
-        ticks++;
-        if (reachesController() && !stopping && ticks % HEARTBEAT_TICKS == 1) {
-            cluster.controller.heartbeat(id, false);
-        }
-        if (ticks % WATERMARK_TICKS == 0) {
-            checkpointWatermark();
-        }
-        if (replica == null) {
-            return;
-        }
-        replica.tasks.runDue();
-        if (ticks % OFFSETS_TICKS == OFFSETS_TICKS / 2) {
-            replica.checkpointOffsets();
-        }
+        return isUp() && !isolated;
     }
 
     boolean reachesController() {
         return isReachable() && cluster.controllerUp;
     }
 
-    /** Kafka does not rewrite the checkpoint of a directory without partitions. */
-    private void checkpointWatermark() {
-        if (replica != null) {
-            disk.watermark.set(replica.log.highWatermark());
+    /** Returns the replicas that it serves. */
+    List<Replica> online() {
+        List<Replica> online = new ArrayList<>(replicas.values());
+        online.removeIf(replica -> replica.partition == null);
+        return online;
+    }
+
+    Cluster.BrokerStatus status() {
+        List<String> dirs = logDirs().stream().map(Path::toString).toList();
+        return new Cluster.BrokerStatus(id, isUp(), dirs, failure == null ? "" : failure.message(), failure == null ? "" : failure.file());
+    }
+
+    /** Returns once the broker is unfenced, or has failed. */
+    void start() throws Exception {
+        metadata = new KRaftMetadataCache(id, () -> KRaftVersion.KRAFT_VERSION_0);
+        Storage starting = new Storage(this, cluster);
+        touch();
+        register(starting.cleanShutdownEpoch());
+        storage = starting;
+        isrRequests = new IsrRequests(cluster, this);
+        failure = null;
+        applied = null;
+        ticks = 0;
+        fetched = cluster.metadata.extent;
+        metadata.setImage(cluster.metadata.image());
+        storage.load();
+        touch();
+        adoptLogs();
+        if (haltOnFailure()) {
+            return;
+        }
+        cluster.publish();
+        storage.checkpointWatermarks();
+        while (isUp() && !cluster.controller.isActive(id)) {
+            cluster.tick();
+        }
+    }
+
+    private void register(long cleanShutdownEpoch) throws IOException {
+        Uuid incarnation = cluster.newId();
+        OptionalLong granted = OptionalLong.empty();
+        while (granted.isEmpty()) {
+            cluster.tick();
+            granted = cluster.controller.register(id, incarnation, disks.stream().map(Disk::id).sorted().toList(), cleanShutdownEpoch);
+        }
+        epoch = granted.getAsLong();
+    }
+
+    /** Takes the logs as they are now, because a repair or a person may have changed them while the broker was down. */
+    private void adoptLogs() throws IOException {
+        replicas.values().removeIf(replica -> !replica.dir.toFile().exists());
+        for (UnifiedLog log : storage.manager.allLogs()) {
+            replica(log.topicPartition().topic()).loaded(log);
+        }
+    }
+
+    private Replica replica(String topic) {
+        return replicas.computeIfAbsent(topic, name -> new Replica(this, cluster.truth.of(name), cluster));
+    }
+
+    /** Kafka would go on with its other disk, but whoever sees the error restarts it. */
+    private boolean haltOnFailure() throws IOException {
+        if (storage.failure() == null) {
+            return false;
+        }
+        failure = storage.failure();
+        cluster.truth.note("broker " + id + " fails: " + failure.message().replace(cluster.root + "/", ""));
+        exit(false);
+        return true;
+    }
+
+    /** Does the part of a controlled shutdown that comes before the logs are flushed. */
+    void handOver() throws IOException {
+        isolated = false;
+        stopping = true;
+        while (cluster.controllerUp && !cluster.controller.heartbeat(id, true).shouldShutDown()) {
+            cluster.tick();
+        }
+        cluster.publish();
+        storage.checkpointWatermarks();
+    }
+
+    void exit(boolean clean) throws IOException {
+        online().forEach(Replica::acknowledge);
+        if (clean) {
+            storage.shutDown(epoch);
+        } else {
+            storage.kill();
+        }
+        cluster.truth.all().forEach(partition -> partition.wentDown(this, !stopping));
+        replicas.values().forEach(Replica::goOffline);
+        storage = null;
+        stopping = false;
+        isolated = false;
+        touch();
+        stampFiles();
+        if (id == cluster.controllerId) {
+            cluster.controllerUp = false;
+        }
+    }
+
+    void release() throws IOException {
+        if (isUp()) {
+            storage.release();
+        }
+    }
+
+    void tick() throws IOException {
+        ticks++;
+        if (reachesController() && !stopping && ticks % HEARTBEAT_TICKS == 1) {
+            cluster.controller.heartbeat(id, false);
+        }
+        if (ticks % WATERMARK_TICKS == 0) {
+            storage.checkpointWatermarks();
+        }
+        hasNewFiles |= storage.tasks.runDue();
+        if (!stopping) {
+            haltOnFailure();
+        }
+    }
+
+    void shrinkIsrs() throws IOException {
+        if (!isUp()) {
+            return;
+        }
+        for (Replica replica : online()) {
+            if (replica.leads()) {
+                replica.partition.maybeShrinkIsr();
+            }
+        }
+        isrRequests.send();
+    }
+
+    void compact() throws Exception {
+        storage.compact();
+        touch();
+        for (Replica replica : online()) {
+            replica.truth.note("broker " + id + " has segments from " + replica.firstBase() + ", compacted to " + storage.cleanedTo(replica.log));
         }
     }
 
     void applyMetadata() throws IOException {
-        disk.metadata = cluster.metadata.extent;
-        LogConfig config = cluster.configs.get(topic);
-        if (replica != null && replica.log.config() != config) {
-            replica.log.updateConfig(config);
-        }
-        PartitionRegistration state = cluster.controller.partition(topic);
-        if (state == applied) {
+        fetched = cluster.metadata.extent;
+        MetadataImage image = cluster.metadata.image();
+        if (image == applied) {
             return;
         }
-        applied = state;
-        if (!Replicas.contains(state.replicas, id)) {
-            deleteReplica();
-            return;
-        }
-        if (replica == null) {
-            replica = new Replica(disk, topic, cluster.clock);
-            forgetOffsets();
-            replica.load(config, cluster.controller.topicId(topic), true);
-        }
-        if (state.leader != id) {
-            leader = null;
-        } else if (leader == null || leader.state.leaderEpoch != state.leaderEpoch) {
-            leader = new Leader(cluster, this, state);
-        } else {
-            leader.state = state;
-        }
-        if (!state.directory(id).equals(disk.id)) {
-            cluster.controller.assignDirectory(topic, id, disk.id);
+        applied = image;
+        metadata.setImage(image);
+        for (PartitionTruth partition : cluster.truth.all()) {
+            apply(partition.topic, image.topics().getTopic(partition.topic).partitions().get(0));
         }
     }
 
-    private void deleteReplica() throws IOException {
-        leader = null;
-        if (replica != null) {
-            replica.log.close();
-            Utils.delete(replica.dir.toFile());
-            replica = null;
+    private void apply(String topic, PartitionRegistration state) throws IOException {
+        if (Replicas.contains(state.replicas, id)) {
+            Replica replica = replica(topic);
+            if (!replica.apply(state)) {
+                return;
+            }
+            Uuid directory = replica.partition.logDirectoryId().get();
+            if (!state.directory(id).equals(directory)) {
+                cluster.controller.assignDirectory(topic, id, directory);
+            }
+        } else if (replicas.containsKey(topic)) {
+            replicas.remove(topic).delete();
         }
-        forgetOffsets();
     }
 
-    private void forgetOffsets() {
-        List.of(disk.recoveryPoint, disk.logStart, disk.cleaned).forEach(checkpoint -> checkpoint.set(null));
+    /** Says that Kafka has written files, which have the machine's time until stampFiles. */
+    void touch() {
+        hasNewFiles = true;
+    }
+
+    /** Must be called before the clock advances. */
+    void stampFiles() {
+        if (hasNewFiles) {
+            Clock.stampTree(root, cluster.clock.now);
+            hasNewFiles = false;
+        }
+    }
+
+    void writeMetadata() throws IOException {
+        if (fetched != null && !fetched.equals(written)) {
+            cluster.metadata.write(disks.get(0).root(), fetched);
+            written = fetched;
+        }
     }
 }

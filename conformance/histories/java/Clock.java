@@ -33,4 +33,16 @@ final class Clock implements Time {
             }
         }
     }
+
+    /** Stamps the folders below too, apart from the metadata log, which has its own times. */
+    static void stampTree(Path folder, long ms) {
+        for (File file : folder.toFile().listFiles()) {
+            if (file.lastModified() > ms) {
+                file.setLastModified(ms);
+            }
+            if (file.isDirectory() && !file.getName().equals(MetadataLog.DIRECTORY)) {
+                stampTree(file.toPath(), ms);
+            }
+        }
+    }
 }

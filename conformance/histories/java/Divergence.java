@@ -23,7 +23,7 @@ final class Divergence {
     }
 
     /** Returns where one fetch makes the follower truncate. */
-    static OptionalLong next(LeaderEpochFileCache leader, long leaderEnd, LeaderEpochFileCache follower, long followerEnd) {
+    private static OptionalLong next(LeaderEpochFileCache leader, long leaderEnd, LeaderEpochFileCache follower, long followerEnd) {
         int lastEpoch = follower.latestEpoch().orElse(-1);
         var theirs = leader.endOffsetFor(lastEpoch, leaderEnd);
         if (theirs.getValue() < 0) {
@@ -32,12 +32,17 @@ final class Divergence {
         if (theirs.getKey() >= lastEpoch && theirs.getValue() >= followerEnd) {
             return OptionalLong.empty();
         }
-        var ours = follower.endOffsetFor(theirs.getKey(), followerEnd);
+        return OptionalLong.of(truncation(theirs.getKey(), theirs.getValue(), follower, followerEnd));
+    }
+
+    /** Returns where a follower truncates if the leader answers with a diverging epoch and its end. */
+    static long truncation(int epoch, long epochEnd, LeaderEpochFileCache follower, long followerEnd) {
+        var ours = follower.endOffsetFor(epoch, followerEnd);
         if (ours.getValue() < 0) {
-            return OptionalLong.of(Math.min(theirs.getValue(), followerEnd));
+            return Math.min(epochEnd, followerEnd);
         }
         long offset = Math.min(ours.getValue(), followerEnd);
-        return OptionalLong.of(ours.getKey().equals(theirs.getKey()) ? Math.min(offset, theirs.getValue()) : offset);
+        return ours.getKey() == epoch ? Math.min(offset, epochEnd) : offset;
     }
 
     /** Returns the offset below which the follower keeps its records, if both start and the leader gets a new epoch. */

@@ -26,6 +26,7 @@ import java.util.*;
 
 /** The records of the controller. They stay in memory until something reads a node's __cluster_metadata-0. */
 final class MetadataLog implements OfflineController.Log {
+    static final String DIRECTORY = "__cluster_metadata-0";
     private static final LogConfig CONFIG = new LogConfig(Map.of("segment.index.bytes", 4096, "file.delete.delay.ms", 0L));
     private static final List<ApiMessageAndVersion> NO_OP = List.of(new ApiMessageAndVersion(new NoOpRecord(), (short) 0));
 
@@ -36,7 +37,9 @@ final class MetadataLog implements OfflineController.Log {
     private final int voter;
     private final TreeMap<Long, MemoryRecords> batches = new TreeMap<>();
     private final TreeMap<Long, MetadataImage> snapshots = new TreeMap<>();
-    private MetadataDelta sinceSnapshot = new MetadataDelta.Builder().build();
+    private MetadataImage image = MetadataImage.EMPTY;
+    /** What has changed since image was made, or null. */
+    private MetadataDelta changes;
     /** Most nodes have the same records, and copying their files is faster than writing them again. */
     private Extent written;
     private Path writtenTo;
@@ -58,11 +61,31 @@ final class MetadataLog implements OfflineController.Log {
         for (var record : records) {
             batch.appendRecord(record, new ObjectSerializationCache());
             boolean delimitsTransaction = record.message() instanceof BeginTransactionRecord || record.message() instanceof EndTransactionRecord;
-            if (!delimitsTransaction) {
-                sinceSnapshot.replay(record.message());
+            if (!delimitsTransaction && records != NO_OP) {
+                changes().replay(record.message());
             }
         }
         add(batch.build(), records.size(), extent.epoch);
+    }
+
+    private MetadataDelta changes() {
+        if (changes == null) {
+            changes = new MetadataDelta.Builder().setImage(image).build();
+        }
+        return changes;
+    }
+
+    /** Returns the same object until something changes. */
+    MetadataImage image() {
+        if (changes != null) {
+            image = changes.apply(provenance());
+            changes = null;
+        }
+        return image;
+    }
+
+    private MetadataProvenance provenance() {
+        return new MetadataProvenance(extent.end - 1, extent.epoch, extent.timeMs, true);
     }
 
     void appendNoOp() {
@@ -83,9 +106,7 @@ final class MetadataLog implements OfflineController.Log {
 
     /** Takes a snapshot, and begins a segment after it. */
     void snapshot() {
-        MetadataImage image = sinceSnapshot.apply(new MetadataProvenance(extent.end - 1, extent.epoch, extent.timeMs, true));
-        snapshots.put(extent.end, image);
-        sinceSnapshot = new MetadataDelta.Builder().setImage(image).build();
+        snapshots.put(extent.end, new MetadataDelta.Builder().setImage(image()).build().apply(provenance()));
         appendNoOp();
     }
 
@@ -97,7 +118,7 @@ final class MetadataLog implements OfflineController.Log {
     }
 
     void write(Path logDir, Extent part) throws IOException {
-        Path dir = logDir.resolve("__cluster_metadata-0");
+        Path dir = logDir.resolve(DIRECTORY);
         Utils.delete(dir.toFile());
         if (part.equals(written) && Files.exists(writtenTo)) {
             Files.createDirectory(dir);
@@ -108,7 +129,7 @@ final class MetadataLog implements OfflineController.Log {
         }
         written = part;
         writtenTo = dir;
-        try (UnifiedLog log = Logs.open(dir, CONFIG, Uuid.METADATA_TOPIC_ID, part.start, 0, true, new Tasks(clock), clock)) {
+        try (UnifiedLog log = Logs.create(dir, CONFIG, Uuid.METADATA_TOPIC_ID, part.start, clock)) {
             long from = part.start;
             for (var snapshot : snapshots.subMap(part.start, part.end).entrySet()) {
                 if (snapshot.getKey() > from) {

@@ -70,9 +70,9 @@ public final class OfflineController {
     }
 
     /** Returns the broker epoch, or nothing while the session of the broker's previous process lasts. */
-    public OptionalLong register(int broker, Uuid incarnation, Uuid directory, long cleanShutdownEpoch) {
+    public OptionalLong register(int broker, Uuid incarnation, List<Uuid> directories, long cleanShutdownEpoch) {
         var request = new BrokerRegistrationRequestData().setBrokerId(broker).setClusterId(cluster.clusterId()).setRack(null)
-            .setIncarnationId(incarnation).setLogDirs(List.of(directory)).setPreviousBrokerEpoch(cleanShutdownEpoch);
+            .setIncarnationId(incarnation).setLogDirs(directories).setPreviousBrokerEpoch(cleanShutdownEpoch);
         request.listeners().add(new BrokerRegistrationRequestData.Listener().setName("PLAINTEXT").setHost("broker-" + broker).setPort(9092));
         new TreeMap<>(SUPPORTED).forEach((name, range) -> request.features().add(
             new BrokerRegistrationRequestData.Feature().setName(name).setMinSupportedVersion(range.min()).setMaxSupportedVersion(range.max())));
@@ -123,22 +123,20 @@ public final class OfflineController {
         commit(result);
     }
 
+    /** A value of null removes its setting. */
     public void configure(String topic, Map<String, String> settings) {
         Map<String, Map.Entry<OpType, String>> changes = new TreeMap<>();
-        settings.forEach((key, value) -> changes.put(key, Map.entry(OpType.SET, value)));
+        settings.forEach((key, value) -> changes.put(key, new AbstractMap.SimpleEntry<>(value == null ? OpType.DELETE : OpType.SET, value)));
         commit(configs.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), changes), false, false));
     }
 
-    /** Asks for another ISR in the name of the leader. The controller may refuse it. */
-    public void proposeIsr(String topic, List<Integer> isr) {
-        PartitionRegistration now = partition(topic);
-        var change = new AlterPartitionRequestData.PartitionData().setLeaderEpoch(now.leaderEpoch).setPartitionEpoch(now.partitionEpoch);
-        for (int id : isr) {
-            change.newIsrWithEpochs().add(new AlterPartitionRequestData.BrokerState().setBrokerId(id).setBrokerEpoch(cluster.registration(id).epoch()));
-        }
-        var request = new AlterPartitionRequestData().setBrokerId(now.leader).setBrokerEpoch(cluster.registration(now.leader).epoch());
-        request.topics().add(new AlterPartitionRequestData.TopicData().setTopicId(topicId(topic)).setPartitions(List.of(change)));
-        commit(replication.alterPartition(context(ApiKeys.ALTER_PARTITION), request));
+    /** Passes on a leader's request for another ISR. The controller may refuse it. */
+    public AlterPartitionResponseData.PartitionData alterPartition(int broker, long brokerEpoch, Uuid topicId, LeaderAndIsr wanted) {
+        var change = new AlterPartitionRequestData.PartitionData().setLeaderEpoch(wanted.leaderEpoch()).setPartitionEpoch(wanted.partitionEpoch())
+            .setNewIsrWithEpochs(wanted.isrWithBrokerEpoch()).setLeaderRecoveryState(wanted.leaderRecoveryState().value());
+        var request = new AlterPartitionRequestData().setBrokerId(broker).setBrokerEpoch(brokerEpoch);
+        request.topics().add(new AlterPartitionRequestData.TopicData().setTopicId(topicId).setPartitions(List.of(change)));
+        return commit(replication.alterPartition(context(ApiKeys.ALTER_PARTITION), request)).topics().get(0).partitions().get(0);
     }
 
     public void elect(String topic, ElectionType type) {

@@ -4,7 +4,6 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.storage.internals.log.LogConfig;
-import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,9 +11,9 @@ import java.util.*;
 
 /** Plays the events of a script, which the README lists. An event that is impossible at its moment does nothing, so any can be left out. */
 final class Player {
-    /** Runs kafsck prestart on a log directory. */
+    /** Runs kafsck prestart on the log directories of a broker. */
     interface Prestart {
-        void run(Path logDir) throws IOException;
+        void run(List<Path> logDirs) throws IOException;
     }
 
     private static final long BOOT_MS = 4_000;
@@ -24,38 +23,36 @@ final class Player {
     /** Null if the brokers start without it. */
     private final Prestart prestart;
 
-    private Player(Cluster cluster, Prestart prestart) {
+    Player(Cluster cluster, Prestart prestart) {
         this.cluster = cluster;
         this.prestart = prestart;
     }
 
-    /** Writes the disks below root, and returns the truth about them. */
-    static Object play(Path root, List<String> script, Prestart prestart) throws Exception {
-        Event layout = Event.parse(script.get(0));
-        Cluster cluster = new Cluster(root, layout);
-        Player player = new Player(cluster, layout.has("prestart") ? prestart : null);
-        for (String line : script.subList(1, script.size())) {
+    Cluster.Status play(List<String> script) throws Exception {
+        for (String line : script) {
             cluster.truth.event(line);
-            player.play(Event.parse(line));
+            Event event = Event.parse(line);
+            if (event.verb().equals("create") || cluster.truth.has(event.topic())) {
+                play(event);
+            }
             cluster.replicate();
         }
-        // Nobody copies the disks before the controller has noticed a dead broker.
-        cluster.pass(12_000);
-        cluster.freeze();
-        return cluster.truth.report();
+        return cluster.status();
     }
 
     private void play(Event event) throws Exception {
         switch (event.verb()) {
-            case "create" -> cluster.createTopic(Cluster.TOPIC, event.ids(), isValid(event.options()) ? event.options() : Map.of());
+            case "create" -> create(event);
             case "wait" -> cluster.pass(event.count() * 1000L);
             case "produce" -> {
                 cluster.tick();
                 cluster.producers.produce(event);
             }
-            case "delete-records" -> deleteRecords(event.count());
-            case "kill-controller" -> cluster.controllerUp &= cluster.controllerId == 1;
-            case "set", "elect", "reassign", "snapshot", "expire" -> askController(event);
+            case "abort" -> cluster.coordinator.abortByHand(event.topic(), event.count());
+            case "delete-records" -> deleteRecords(event);
+            case "kill-controller" -> cluster.killController();
+            case "start-controller" -> cluster.startController();
+            case "set", "unset", "elect", "reassign", "snapshot", "expire" -> askController(event);
             default -> {
                 for (Broker broker : select(event)) {
                     playOn(broker, event);
@@ -64,29 +61,49 @@ final class Player {
         }
     }
 
+    private void create(Event event) {
+        boolean areAllActive = event.ids().stream().allMatch(cluster.controller::isActive);
+        if (cluster.controllerUp && areAllActive && !cluster.truth.has(event.topic())) {
+            cluster.createTopic(event.topic(), event.ids(), isValid(event.topic(), event.options()) ? event.options() : Map.of());
+        }
+    }
+
     private void askController(Event event) {
         if (!cluster.controllerUp) {
             return;
         }
         switch (event.verb()) {
-            case "elect" -> cluster.controller.elect(Cluster.TOPIC, ElectionType.valueOf(event.subject().toUpperCase(Locale.ROOT)));
-            case "reassign" -> cluster.controller.reassign(Cluster.TOPIC, event.ids());
+            case "elect" -> elect(event);
+            case "reassign" -> cluster.controller.reassign(event.topic(), event.ids());
             case "snapshot" -> cluster.metadata.snapshot();
             case "expire" -> cluster.metadata.expire();
-            default -> {
-                if (isValid(event.options())) {
-                    cluster.controller.configure(Cluster.TOPIC, event.options());
-                    cluster.readSettings(Cluster.TOPIC);
-                }
+            case "unset" -> configure(event.topic(), Collections.singletonMap(event.subject(), null));
+            default -> configure(event.topic(), event.options());
+        }
+    }
+
+    private void elect(Event event) {
+        ElectionType type = ElectionType.valueOf(event.subject().toUpperCase(Locale.ROOT));
+        for (String topic : cluster.truth.topics()) {
+            if (event.concerns(topic)) {
+                cluster.controller.elect(topic, type);
             }
         }
     }
 
-    private boolean isValid(Map<String, String> changes) {
-        LogConfig.validateNames(changes);
-        Map<String, String> before = cluster.controller.settings(Cluster.TOPIC);
+    /** A value of null removes its setting. */
+    private void configure(String topic, Map<String, String> changes) {
+        if (isValid(topic, changes)) {
+            cluster.controller.configure(topic, changes);
+        }
+    }
+
+    private boolean isValid(String topic, Map<String, String> changes) {
+        Map<String, String> before = cluster.controller.settings(topic);
         Map<String, String> after = new TreeMap<>(before);
         after.putAll(changes);
+        after.values().removeIf(Objects::isNull);
+        LogConfig.validateNames(after);
         try {
             LogConfig.validate(before, after, Map.of(), cluster.tier != null);
             return true;
@@ -97,7 +114,7 @@ final class Player {
     }
 
     private List<Broker> select(Event event) {
-        Broker leader = cluster.truth.lastLeader;
+        Broker leader = cluster.truth.of(Cluster.TOPIC).lastLeader;
         PartitionRegistration state = cluster.controller.partition(Cluster.TOPIC);
         return switch (event.subject()) {
             case "all" -> cluster.brokers;
@@ -112,78 +129,86 @@ final class Player {
             case "start" -> start(broker);
             case "stop", "kill", "cut" -> takeDown(broker, event);
             case "wipe" -> wipe(broker);
+            case "damage" -> Damage.apply(cluster, broker, event);
+            case "drop-batch" -> Damage.dropBatch(cluster, broker, event);
             case "lag" -> broker.lagging = true;
-            case "isolate" -> broker.isolated = broker.up && broker.id != cluster.controllerId;
+            case "isolate" -> broker.isolated = broker.isUp() && broker.id != cluster.controllerId;
             case "heal" -> {
                 broker.lagging = false;
                 broker.isolated = false;
             }
-            case "fetch" -> Fetcher.fetch(cluster, broker, SMALL_FETCH_BYTES);
+            case "fetch" -> {
+                for (Replica replica : broker.online()) {
+                    Fetcher.fetch(cluster, replica, SMALL_FETCH_BYTES);
+                }
+            }
             case "clean" -> cleanUp(broker);
             default -> throw new IllegalArgumentException("there is no event " + event.verb());
         }
     }
 
     private void start(Broker broker) throws Exception {
-        if (broker.up) {
+        if (broker.isUp()) {
             return;
         }
+        // A repair leaves files with the machine's time, also beside the log directories. They must be older than this start.
+        Clock.stampTree(cluster.root, cluster.clock.now);
         cluster.pass(BOOT_MS);
         if (prestart != null) {
-            broker.disk.write(broker.topic, cluster.metadata);
-            prestart.run(broker.disk.root);
-            Clock.stamp(broker.disk.root, cluster.clock.now);
-            broker.shownToPrestart.addAll(broker.belowWatermark);
+            broker.writeMetadata();
+            prestart.run(broker.logDirs());
+            Clock.stampTree(broker.root, cluster.clock.now);
+            cluster.truth.all().forEach(partition -> partition.of(broker).showToPrestart());
         }
         cluster.startController();
         broker.start();
     }
 
     private void takeDown(Broker broker, Event event) throws Exception {
-        if (!broker.up) {
+        if (!broker.isUp()) {
             return;
         }
         boolean clean = event.verb().equals("stop");
         if (clean || event.has("in-shutdown")) {
             broker.handOver();
         }
+        List<Replica> open = broker.online();
         broker.exit(clean);
-        if (event.verb().equals("cut") && broker.replica != null) {
-            long watermark = broker.disk.watermark.get();
-            List<Written> lost = PowerCut.apply(broker.replica, event, cluster.clock.now);
-            lost.stream().filter(record -> record.offset < watermark).forEach(broker.belowWatermark::add);
-            cluster.truth.note("broker " + broker.id + " loses " + lost.size() + " and ends at " + broker.replica.end + ", high watermark " + watermark);
+        for (Replica replica : open) {
+            if (event.verb().equals("cut") && event.concerns(replica.topic)) {
+                new PowerCut(cluster, replica, event).apply();
+            }
         }
     }
 
     /** The disk of the only controller is spared, because a new one would begin another cluster. */
     private void wipe(Broker broker) throws IOException {
-        if (!broker.up && broker.id != cluster.controllerId) {
+        if (!broker.isUp() && broker.id != cluster.controllerId) {
             broker.format();
-            broker.failedAt = cluster.metadata.endOffset();
+            cluster.truth.all().forEach(partition -> partition.wiped(broker));
         }
     }
 
     private void cleanUp(Broker broker) throws Exception {
-        if (!broker.hasOpenLog()) {
+        if (!broker.isUp()) {
             return;
         }
-        if (cluster.tier != null) {
-            cluster.tier.run(broker);
+        broker.stampFiles();
+        for (Replica replica : broker.online()) {
+            if (cluster.tier != null) {
+                cluster.tier.run(replica);
+            }
+            replica.applyRetention();
         }
-        broker.replica.cleanUp();
-        cluster.truth.note("broker " + broker.id + " has segments from " + broker.replica.firstBase() + ", compacted to " + broker.disk.cleaned.get());
+        broker.compact();
     }
 
-    private void deleteRecords(int percent) {
-        Leader leader = cluster.leader();
-        if (leader == null || !leader.replica.log.config().delete) {
+    private void deleteRecords(Event event) {
+        Replica leader = cluster.leader(event.topic());
+        if (leader == null || !leader.log.config().delete) {
             return;
         }
-        long start = leader.replica.log.logStartOffset();
-        long offset = start + (leader.replica.log.highWatermark() - start) * percent / 100;
-        leader.replica.raiseStart(offset, LogStartOffsetIncrementReason.ClientRecordDeletion);
-        leader.replica.markDeleted();
-        cluster.truth.note("the log starts at " + offset);
+        long start = leader.log.logStartOffset();
+        leader.deleteRecords(start + (leader.log.highWatermark() - start) * event.count() / 100);
     }
 }

@@ -1,64 +1,110 @@
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.RecordBatch;
-
-import java.io.File;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.*;
 
-/** Removes unflushed bytes from the active segment of a killed broker. Indexes and checkpoints stay as they are. */
+/** Removes unflushed bytes from a log of a killed broker. The checkpoints stay as they are, because Kafka flushes each one that it writes. */
 final class PowerCut {
     /** Linux writes a dirty page after 30 seconds, at its next round of 5. */
     private static final long WRITEBACK_MS = 35_000;
 
-    private record Unflushed(int size, int position, long writtenMs) {}
+    private final Cluster cluster;
+    private final Replica replica;
+    private final Event event;
+    private final List<Written> lost = new ArrayList<>();
 
-    /** Returns the records that the replica has lost. */
-    static List<Written> apply(Replica replica, Event event, long nowMs) throws IOException {
-        File file = replica.log.activeSegment().log().file();
-        byte[] bytes = Files.readAllBytes(file.toPath());
-        List<Unflushed> unflushed = unflushed(replica, bytes, nowMs);
+    PowerCut(Cluster cluster, Replica replica, Event event) {
+        this.cluster = cluster;
+        this.replica = replica;
+        this.event = event;
+    }
+
+    void apply() throws IOException {
+        List<Path> segments = Segments.of(replica.dir, ".log");
+        Path active = segments.get(segments.size() - 1);
+        cutActive(active);
+        // The flush after a roll raises the recovery point to the next segment.
+        List<Path> rolled = new ArrayList<>();
+        for (int i = 0; i + 1 < segments.size(); i++) {
+            if (Segments.baseOffset(segments.get(i + 1)) > replica.flushedTo() && !unflushed(segments.get(i)).isEmpty()) {
+                rolled.add(segments.get(i));
+            }
+        }
+        if (event.options().containsKey("rolled") && !rolled.isEmpty()) {
+            cutRolled(rolled.get(rolled.size() - 1));
+        }
+        if (!rolled.isEmpty()) {
+            emptyFilesBeside(rolled, active);
+        }
+        lost.stream().filter(record -> record.offset < replica.checkpointedWatermark).forEach(replica.truth.of(replica.broker).belowWatermark::add);
+        replica.truth.note("broker " + replica.broker.id + " loses " + lost.size() + " and ends at " + Segments.end(replica.dir)
+            + ", high watermark " + replica.checkpointedWatermark);
+    }
+
+    private void cutActive(Path file) throws IOException {
+        List<Segments.Batch> unflushed = unflushed(file);
         int count = Math.min(unflushed.size(), event.number("batches", Integer.MAX_VALUE));
         if (count == 0) {
-            return List.of();
+            return;
         }
-        Unflushed first = unflushed.get(unflushed.size() - count);
-        int kept = first.position + (event.has("torn") ? first.size / 2 : 0);
-        boolean keepsSize = event.has("zeros") || bytes.length > replica.log.activeSegment().size();
+        boolean isPreallocated = Files.size(file) > unflushed.get(unflushed.size() - 1).end();
+        cutAt(unflushed.get(unflushed.size() - count), event.has("torn"), event.has("zeros") || isPreallocated);
+        long end = Segments.end(replica.dir);
+        lost.addAll(replica.lineage.tailMap(end).values());
+        replica.forgetFrom(end);
+    }
+
+    private void cutRolled(Path file) throws IOException {
+        List<Segments.Batch> unflushed = unflushed(file);
+        Segments.Batch last = unflushed.get(unflushed.size() - 1);
+        cutAt(last, true, event.options().get("rolled").equals("zeros"));
+        Map<Long, Written> gone = replica.lineage.subMap(last.content().baseOffset(), last.content().nextOffset());
+        lost.addAll(gone.values());
+        gone.clear();
+    }
+
+    private void cutAt(Segments.Batch first, boolean torn, boolean keepsSize) throws IOException {
+        byte[] bytes = Files.readAllBytes(first.file());
+        int kept = first.position() + (torn ? first.content().sizeInBytes() / 2 : 0);
         Arrays.fill(bytes, kept, bytes.length, (byte) 0);
-        Files.write(file.toPath(), keepsSize ? bytes : Arrays.copyOf(bytes, kept));
-        file.setLastModified(first.writtenMs);
-
-        replica.end = endBefore(replica, bytes, first.position);
-        List<Written> lost = List.copyOf(replica.lineage.tailMap(replica.end).values());
-        replica.stored.tailSet(replica.end).clear();
-        replica.forgetFrom(replica.end);
-        return lost;
+        Files.write(first.file(), keepsSize ? bytes : Arrays.copyOf(bytes, kept));
+        first.file().toFile().setLastModified(writtenMs(first));
+        replica.truth.of(replica.broker).damaged = true;
     }
 
-    private static List<Unflushed> unflushed(Replica replica, byte[] bytes, long nowMs) {
-        List<Unflushed> found = new ArrayList<>();
-        int position = 0;
-        for (RecordBatch batch : batches(bytes, replica.log.activeSegment().size())) {
-            long writtenMs = replica.appendedMs.floorEntry(batch.baseOffset()).getValue();
-            if (batch.baseOffset() >= replica.log.recoveryPoint() && writtenMs > nowMs - WRITEBACK_MS) {
-                found.add(new Unflushed(batch.sizeInBytes(), position, writtenMs));
+    /** Empties the indexes of the unflushed segments, or the snapshots that their rolls have written. */
+    private void emptyFilesBeside(List<Path> rolled, Path active) throws IOException {
+        long first = Segments.baseOffset(rolled.get(0));
+        for (String suffix : event.has("indexes") ? List.of(".index", ".timeindex", ".txnindex") : List.<String>of()) {
+            emptyBetween(suffix, first, Segments.baseOffset(active));
+        }
+        if (event.has("snapshots")) {
+            emptyBetween(".snapshot", first + 1, Segments.baseOffset(active) + 1);
+        }
+    }
+
+    private void emptyBetween(String suffix, long from, long to) throws IOException {
+        for (Path file : Segments.of(replica.dir, suffix)) {
+            if (from <= Segments.baseOffset(file) && Segments.baseOffset(file) < to && isRecent(file.toFile().lastModified())) {
+                Damage.rewrite(file, new byte[0]);
+                replica.truth.of(replica.broker).damaged = true;
             }
-            position += batch.sizeInBytes();
         }
-        return found;
     }
 
-    private static long endBefore(Replica replica, byte[] bytes, int position) {
-        long end = replica.log.activeSegment().baseOffset();
-        for (RecordBatch batch : batches(bytes, position)) {
-            end = batch.nextOffset();
-        }
-        return end;
+    private List<Segments.Batch> unflushed(Path file) throws IOException {
+        List<Segments.Batch> batches = Segments.batches(List.of(file));
+        batches.removeIf(batch -> batch.content().baseOffset() < replica.flushedTo() || !isRecent(writtenMs(batch)));
+        return batches;
     }
 
-    private static Iterable<? extends RecordBatch> batches(byte[] bytes, int size) {
-        return MemoryRecords.readableRecords(ByteBuffer.wrap(bytes, 0, size)).batches();
+    private boolean isRecent(long writtenMs) {
+        return writtenMs > cluster.clock.now - WRITEBACK_MS;
+    }
+
+    /** A batch that the broker has not appended comes from a repair, which flushes it. */
+    private long writtenMs(Segments.Batch batch) {
+        var append = replica.appendedMs.floorEntry(batch.content().baseOffset());
+        return append == null ? 0 : append.getValue();
     }
 }

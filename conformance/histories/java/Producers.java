@@ -1,10 +1,8 @@
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.*;
-import org.apache.kafka.server.common.RequestLocal;
-import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.storage.internals.log.AppendOrigin;
-import org.apache.kafka.storage.internals.log.VerificationGuard;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -12,97 +10,116 @@ import java.util.*;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/** The clients that write, and their transaction coordinator. None sends a record twice. */
+/** The clients that write. None retries. */
 final class Producers {
+    /** A record of an export, with the offset and the epoch that it had. */
+    record Resent(long offset, int epoch, long timestampMs, byte[] key, byte[] value) {}
+
+    private record Sender(long id, short epoch, Coordinator.Transaction transaction) {}
+
     private static final int KEYS = 25;
-    /** The base offset, length, leader epoch, magic and CRC, which identify a batch in any file. */
-    private static final int HEADER_BYTES = 21;
+    private static final Sender PLAIN = new Sender(RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, null);
+    /** The first of the producer ids that kafsck-restore uses. */
+    private static final Sender RESTORE = new Sender(1L << 52, (short) 0, null);
 
     private final Cluster cluster;
     private final Random random = new Random(1);
-    private final Map<Long, Written.Transaction> transactions = new HashMap<>();
-    private long nextProducer = 1000;
+    private long nextId = 1000;
 
     Producers(Cluster cluster) {
         this.cluster = cluster;
     }
 
-    void produce(Event event) throws IOException {
-        Leader leader = cluster.leader();
-        boolean waitsForAll = event.number("acks", -1) == -1;
-        if (leader == null || (waitsForAll && !leader.hasMinIsr())) {
-            return;
-        }
-        boolean transactional = event.has("commit") || event.has("abort");
-        long producer = transactional || event.has("idempotent") ? nextProducer++ : RecordBatch.NO_PRODUCER_ID;
-        if (transactional) {
-            transactions.put(producer, new Written.Transaction());
-            transactions.get(producer).commits = event.has("commit");
-        }
-        long from = leader.replica.log.logEndOffset();
-        for (int batch = 0; batch < event.number("batches", 1); batch++) {
-            List<Written> records = sendBatch(leader, event, producer, batch * event.count());
-            if (waitsForAll) {
-                leader.awaited.addAll(records);
-            }
-        }
-        cluster.truth.note("broker " + leader.broker.id + " writes " + from + ".." + leader.replica.log.logEndOffset());
+    long newId() {
+        return nextId++;
     }
 
-    private List<Written> sendBatch(Leader leader, Event event, long producer, int sequence) throws IOException {
-        Written.Transaction transaction = transactions.get(producer);
-        boolean plain = producer == RecordBatch.NO_PRODUCER_ID;
-        var builder = MemoryRecords.builder(ByteBuffer.allocate(256), RecordBatch.MAGIC_VALUE_V2,
-            Compression.of(event.options().getOrDefault("codec", "none")).build(), TimestampType.CREATE_TIME, 0L, RecordBatch.NO_TIMESTAMP,
-            producer, (short) (plain ? -1 : 0), plain ? -1 : sequence, transaction != null, RecordBatch.NO_PARTITION_LEADER_EPOCH);
+    void produce(Event event) throws IOException {
+        List<String> topics = event.has("both") && cluster.truth.has(Cluster.SECOND_TOPIC) ? List.of(Cluster.TOPIC, Cluster.SECOND_TOPIC) : List.of(event.topic());
+        int acks = event.number("acks", -1);
+        if (topics.stream().anyMatch(topic -> !accepts(topic, acks))) {
+            return;
+        }
+        Sender sender = event.has("idempotent") ? new Sender(newId(), (short) 0, null) : PLAIN;
+        if (event.has("commit") || event.has("abort")) {
+            Coordinator.Transaction transaction = cluster.coordinator.begin(event.options().get("id"), topics, event.has("commit"));
+            if (transaction == null) {
+                return;
+            }
+            sender = new Sender(transaction.producerId, transaction.producerEpoch, transaction);
+        }
+        for (String topic : topics) {
+            send(cluster.leader(topic), event, sender, acks);
+        }
+    }
+
+    private boolean accepts(String topic, int acks) {
+        Replica leader = cluster.leader(topic);
+        return leader != null && (acks != -1 || !leader.partition.isUnderMinIsr());
+    }
+
+    private void send(Replica leader, Event event, Sender sender, int acks) throws IOException {
+        if (leader == null) {
+            return;
+        }
+        long from = leader.log.logEndOffset();
+        try {
+            for (int batch = 0; batch < event.number("batches", 1); batch++) {
+                sendBatch(leader, event, sender, acks, batch * event.count());
+            }
+            leader.truth.note("broker " + leader.broker.id + " writes " + from + ".." + leader.log.logEndOffset());
+        } catch (ApiException e) {
+            leader.truth.note("broker " + leader.broker.id + " refuses a batch: " + e.getClass().getSimpleName());
+        }
+    }
+
+    private void sendBatch(Replica leader, Event event, Sender sender, int acks, int sequence) throws IOException {
+        MemoryRecordsBuilder builder = builder(event.options().getOrDefault("codec", "none"), sender, sequence);
         List<Written> records = new ArrayList<>();
         for (int i = 0; i < event.count(); i++) {
             Written record = new Written();
-            record.key = "k" + random.nextInt(KEYS);
-            record.tombstone = i == 0 && event.has("tombstone");
-            record.transaction = transaction;
-            byte[] value = ("v" + (cluster.truth.records.size() + i)).getBytes(UTF_8);
+            record.key = event.options().getOrDefault("keys", "k") + random.nextInt(KEYS);
+            record.tombstone = event.has("tombstones") || (i == 0 && event.has("tombstone"));
+            record.of = sender.transaction;
+            byte[] value = ("v" + (leader.truth.records.size() + i)).getBytes(UTF_8);
             builder.append(cluster.clock.now - event.count() + i, record.key.getBytes(UTF_8), record.tombstone ? null : value);
             records.add(record);
-            if (transaction != null) {
-                transaction.last = record;
-            }
         }
-        append(leader, builder.build(), AppendOrigin.CLIENT, records);
-        return records;
+        if (sender.transaction != null) {
+            sender.transaction.records.addAll(records);
+        }
+        leader.append(builder.build(), AppendOrigin.CLIENT, acks, records);
     }
 
-    /** Ends the open transactions whose producer has its answer. One that got no acknowledgement aborts. */
-    void endTransactions(Leader leader) throws IOException {
-        if (leader.replica.log.firstUnstableOffset().isEmpty() || !leader.hasMinIsr()) {
-            return;
-        }
-        for (var producer : leader.replica.log.activeProducers()) {
-            Written.Transaction transaction = transactions.get(producer.producerId());
-            if (producer.currentTxnStartOffset() < 0 || leader.awaited.contains(transaction.last)) {
-                continue;
+    /** Appends records as kafsck-restore does, and returns their new offsets. It stops at the first one that is not acknowledged. */
+    List<Long> resend(String topic, List<Resent> records) throws IOException {
+        List<Long> offsets = new ArrayList<>();
+        for (Resent sent : records) {
+            if (!accepts(topic, -1)) {
+                break;
             }
-            transaction.commits &= transaction.last.acknowledged;
-            transaction.decided = true;
-            var marker = new EndTransactionMarker(transaction.commits ? ControlRecordType.COMMIT : ControlRecordType.ABORT, 0);
-            var batch = MemoryRecords.withEndTransactionMarker(cluster.clock.now, producer.producerId(), (short) 0, marker);
-            append(leader, batch, AppendOrigin.COORDINATOR, List.of(new Written()));
+            Replica leader = cluster.leader(topic);
+            Written copy = new Written();
+            copy.key = new String(sent.key, UTF_8);
+            copy.tombstone = sent.value == null;
+            Written original = leader.truth.find(sent.offset, sent.epoch);
+            copy.copyOf = original.copyOf < 0 ? original.index : original.copyOf;
+            MemoryRecordsBuilder builder = builder("none", RESTORE, leader.log.activeProducersWithLastSequence().getOrDefault(RESTORE.id, -1) + 1);
+            builder.append(sent.timestampMs, sent.key, sent.value);
+            leader.append(builder.build(), AppendOrigin.CLIENT, -1, List.of(copy));
+            cluster.replicate();
+            if (!copy.acknowledged) {
+                break;
+            }
+            offsets.add(copy.offset);
         }
+        cluster.truth.of(topic).note("the restore writes " + offsets);
+        return offsets;
     }
 
-    private void append(Leader leader, MemoryRecords batch, AppendOrigin origin, List<Written> records) throws IOException {
-        Replica replica = leader.replica;
-        int epoch = leader.state.leaderEpoch;
-        long offset = replica.log.appendAsLeader(batch, epoch, origin, RequestLocal.noCaching(), VerificationGuard.SENTINEL, (short) 1).firstOffset();
-        replica.appended(offset);
-        byte[] header = new byte[HEADER_BYTES];
-        Logs.inMemory(replica.log.read(offset, 1, FetchIsolation.LOG_END, true).records).buffer().get(header);
-        for (Written record : records) {
-            record.offset = offset++;
-            record.epoch = epoch;
-            record.batchHeader = header;
-            replica.lineage.put(record.offset, record);
-            cluster.truth.records.add(record);
-        }
+    private static MemoryRecordsBuilder builder(String codec, Sender sender, int sequence) {
+        return MemoryRecords.builder(ByteBuffer.allocate(256), RecordBatch.MAGIC_VALUE_V2, Compression.of(codec).build(), TimestampType.CREATE_TIME, 0L,
+            RecordBatch.NO_TIMESTAMP, sender.id, sender.epoch, sender == PLAIN ? RecordBatch.NO_SEQUENCE : sequence, sender.transaction != null,
+            RecordBatch.NO_PARTITION_LEADER_EPOCH);
     }
 }

@@ -1,58 +1,184 @@
+import kafka.cluster.DelayedOperations;
+import kafka.cluster.Partition;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.server.common.RequestLocal;
 import org.apache.kafka.storage.internals.log.*;
-import org.apache.kafka.storage.internals.utils.Throttler;
+import scala.Option;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.*;
 
-/** A broker's log of the partition, and which records it stands for. */
+/** A broker's log of a partition, and which records it stands for. Kafka's Partition decides the high watermark, the ISR and the acknowledgements. */
 final class Replica {
-    private final Clock clock;
-    private final Disk disk;
-    final Path dir;
+    /** The default of replica.lag.time.max.ms. */
+    private static final long MAX_LAG_MS = 30_000;
+    private static final short TRANSACTION_VERSION = 1;
+
+    private final Cluster cluster;
+    final Broker broker;
+    final PartitionTruth truth;
+    final String topic;
     /** The record of each offset, even if compaction or retention has removed it. */
     final TreeMap<Long, Written> lineage = new TreeMap<>();
     /** When each append happened, by its first offset. */
     final TreeMap<Long, Long> appendedMs = new TreeMap<>();
+    /** The batches whose acks=all producer is waiting, by the offset after each. */
+    private final TreeMap<Long, List<Written>> awaited = new TreeMap<>();
+    Path dir;
+    /** It stays after the broker has gone down, closed. */
     UnifiedLog log;
-    Tasks tasks;
-    /** The offsets with a record, and the log end, as the last process left them. */
-    TreeSet<Long> stored;
-    long end;
-    private boolean changed;
+    /** Null unless the broker serves the replica. */
+    Partition partition;
+    long checkpointedWatermark;
+    /** Whether it has yet to fetch in this epoch, and whether a fetch has failed in it. */
+    boolean isNewFollower, hasFailed;
+    private PartitionRegistration state;
+    private Properties settings;
+    private long committedTo;
+    /** What was flushed when the log start last rose. */
+    private long flushedBeforeStart = Long.MAX_VALUE;
 
-    Replica(Disk disk, String topic, Clock clock) {
-        this.clock = clock;
-        this.disk = disk;
-        dir = disk.root.resolve(topic + "-0");
+    Replica(Broker broker, PartitionTruth truth, Cluster cluster) {
+        this.broker = broker;
+        this.truth = truth;
+        this.cluster = cluster;
+        topic = truth.topic;
     }
 
-    void load(LogConfig config, Uuid topicId, boolean clean) throws IOException {
-        tasks = new Tasks(clock);
-        log = Logs.open(dir, config, topicId, disk.logStart.get(), disk.recoveryPoint.get(), clean, tasks, clock);
-        log.updateHighWatermark(disk.watermark.get());
+    void loaded(UnifiedLog loaded) throws IOException {
+        log = loaded;
+        flushedBeforeStart = Long.MAX_VALUE;
+        dir = log.dir().toPath();
+        TreeMap<Long, Written> stored = stored();
         forgetFrom(log.logEndOffset());
+        lineage.tailMap(firstBase()).values().removeIf(record -> !record.removed && stored.get(record.offset) != record);
+        lineage.putAll(stored);
+        truth.of(broker).belowWatermark.clear();
     }
 
-    void close(boolean clean) throws IOException {
-        stored = Logs.offsets(log);
-        end = log.logEndOffset();
-        if (clean) {
-            log.prepareActiveSegmentForClose();
-            log.flush(true);
-            log.close();
-            checkpointOffsets();
-        } else {
-            Logs.abandon(log);
+    /** Reads which records the segments have. */
+    TreeMap<Long, Written> stored() throws IOException {
+        return truth.recordsIn(Segments.of(dir, ".log"));
+    }
+
+    /** Takes the newest metadata, and reports whether the partition's state has changed. */
+    boolean apply(PartitionRegistration next) throws IOException {
+        Properties nextSettings = broker.metadata.topicConfig(topic);
+        if (partition != null && !nextSettings.equals(settings)) {
+            broker.storage.manager.updateTopicConfig(topic, nextSettings, cluster.tier != null, log.remoteLogEnabled());
         }
-        Clock.stamp(dir, clock.now);
+        settings = nextSettings;
+        if (next == state) {
+            return false;
+        }
+        Option<Uuid> topicId = Option.apply(broker.metadata.getTopicId(topic));
+        if (partition == null) {
+            partition = newPartition(topicId);
+        }
+        boolean isNewEpoch = state == null || state.leaderEpoch != next.leaderEpoch;
+        state = next;
+        if (next.leader == broker.id) {
+            partition.makeLeader(next, false, broker.storage.watermarks(), topicId, Option.apply(next.directory(broker.id)));
+        } else {
+            partition.makeFollower(next, false, broker.storage.watermarks(), topicId, Option.apply(next.directory(broker.id)));
+        }
+        log = partition.localLogOrException();
+        dir = log.dir().toPath();
+        if (isNewEpoch) {
+            beginEpoch();
+        }
+        acknowledge();
+        return true;
     }
 
-    void checkpointOffsets() {
-        disk.recoveryPoint.set(log.recoveryPoint());
-        boolean listed = log.remoteLogEnabled() || log.logStartOffset() > firstBase();
-        disk.logStart.set(listed ? log.logStartOffset() : null);
+    private Partition newPartition(Option<Uuid> topicId) {
+        TopicPartition name = new TopicPartition(topic, 0);
+        DelayedOperations none = new DelayedOperations(topicId, name, null, null, null, null) {
+            @Override
+            public void checkAndCompleteAll() {}
+
+            @Override
+            public int numDelayedDelete() {
+                return 0;
+            }
+        };
+        return new Partition(name, MAX_LAG_MS, broker.id, () -> broker.epoch, cluster.clock, broker.isrRequests, none, broker.metadata,
+            broker.storage.manager, broker.isrRequests, topicId);
+    }
+
+    private void beginEpoch() {
+        broker.touch();
+        isNewFollower = true;
+        hasFailed = false;
+        committedTo = 0;
+        if (leads()) {
+            truth.elected(this, state);
+        }
+    }
+
+    boolean leads() {
+        return partition != null && partition.isLeader();
+    }
+
+    void goOffline() {
+        partition = null;
+        state = null;
+        answerAll();
+    }
+
+    void delete() {
+        partition.delete();
+        broker.storage.delete(log.topicPartition());
+        broker.touch();
+        goOffline();
+    }
+
+    /** Appends a batch as the leader. Kafka refuses it with an ApiException. */
+    void append(MemoryRecords batch, AppendOrigin origin, int acks, List<Written> records) throws IOException {
+        LogAppendInfo info = partition.appendRecordsToLeader(batch, origin, acks, RequestLocal.noCaching(), VerificationGuard.SENTINEL, TRANSACTION_VERSION);
+        long offset = info.firstOffset();
+        appended(offset);
+        byte[] header = Segments.headerOfLastBatch(log.activeSegment());
+        for (Written record : records) {
+            record.offset = offset++;
+            record.epoch = partition.getLeaderEpoch();
+            record.batchHeader = header;
+            record.awaited = acks == -1;
+            lineage.put(record.offset, record);
+            truth.add(record);
+        }
+        if (acks == -1) {
+            awaited.put(offset, records);
+        }
+    }
+
+    /** Notes what the high watermark has passed, and answers the producers as DelayedProduce does. */
+    void acknowledge() {
+        if (!leads()) {
+            answerAll();
+            return;
+        }
+        if (log.highWatermark() > committedTo) {
+            lineage.subMap(committedTo, log.highWatermark()).values().forEach(record -> record.committed = true);
+            committedTo = log.highWatermark();
+        }
+        while (!awaited.isEmpty()) {
+            var answer = partition.checkEnoughReplicasReachOffset(awaited.firstKey());
+            if (!(Boolean) answer._1() && answer._2() == Errors.NONE) {
+                return;
+            }
+            awaited.pollFirstEntry().getValue().forEach(record -> record.answer(answer._2() == Errors.NONE));
+        }
+    }
+
+    private void answerAll() {
+        awaited.values().forEach(batch -> batch.forEach(record -> record.answer(false)));
+        awaited.clear();
     }
 
     long firstBase() {
@@ -60,89 +186,75 @@ final class Replica {
     }
 
     void appended(long from) {
-        appendedMs.put(from, clock.now);
-        changed = true;
-    }
-
-    void beginEpoch(int epoch) {
-        log.assignEpochStartOffset(epoch, log.logEndOffset());
-        changed = true;
-    }
-
-    void raiseStart(long offset, LogStartOffsetIncrementReason reason) {
-        changed |= log.maybeIncrementLogStartOffset(offset, reason);
+        appendedMs.put(from, cluster.clock.now);
+        broker.touch();
     }
 
     void truncate(long offset) throws IOException {
-        Set<Long> gone = Logs.offsets(log);
-        log.truncateTo(offset);
+        long end = log.logEndOffset();
+        Set<Long> gone = stored().keySet();
+        partition.truncateTo(offset, false);
         // Inside a batch, Kafka removes the records below the offset too.
-        gone.removeAll(Logs.offsets(log));
+        gone.removeAll(stored().keySet());
         gone.forEach(lineage::remove);
-        afterTruncation();
+        forgetFrom(log.logEndOffset());
+        truth.truncated(broker, end, log.logEndOffset());
     }
 
     /** Empties the log, which then continues the leader's at an offset. */
     void restartAt(long offset, Optional<Long> logStart, Replica leader) {
-        log.truncateFullyAndStartAt(offset, logStart);
+        partition.truncateFullyAndStartAt(offset, false, logStart);
         forgetFrom(0);
         lineage.putAll(leader.lineage.headMap(offset));
-        afterTruncation();
-    }
-
-    /** Writes the checkpoints that Kafka's LogManager writes. The high watermark waits for its own interval. */
-    private void afterTruncation() {
-        forgetFrom(log.logEndOffset());
-        disk.recoveryPoint.set(log.recoveryPoint());
-        if (disk.cleaned.get() > log.activeSegment().baseOffset()) {
-            disk.cleaned.set(log.activeSegment().baseOffset());
-        }
     }
 
     void forgetFrom(long offset) {
         lineage.tailMap(offset).clear();
         appendedMs.tailMap(offset).clear();
-        changed = true;
+        broker.touch();
     }
 
-    /** Runs retention and the cleaner, as far as the policy allows them. */
-    void cleanUp() throws Exception {
-        stampFiles();
-        changed = true;
+    /** Kafka raises the recovery point to a new log start without flushing, so up to there it proves nothing. */
+    long flushedTo() {
+        return log.recoveryPoint() > log.logStartOffset() ? log.recoveryPoint() : Math.min(log.recoveryPoint(), flushedBeforeStart);
+    }
+
+    void followStart(long offset) {
+        flushedBeforeStart = flushedTo();
+        log.maybeIncrementLogStartOffset(offset, LogStartOffsetIncrementReason.LeaderOffsetIncremented);
+        broker.touch();
+    }
+
+    void applyRetention() throws IOException {
+        long start = log.logStartOffset();
         log.deleteOldSegments();
-        markDeleted();
-        if (log.config().compact) {
-            compact();
-        }
+        markRemoved(start);
     }
 
-    void markDeleted() {
+    void deleteRecords(long offset) {
+        long start = log.logStartOffset();
+        flushedBeforeStart = flushedTo();
+        partition.deleteRecordsOnLeader(offset);
+        lineage.subMap(start, offset).values().forEach(record -> record.deleted = true);
+        markRemoved(start);
+        truth.note("the log starts at " + offset);
+    }
+
+    private void markRemoved(long earlierStart) {
         lineage.headMap(log.logStartOffset()).values().forEach(record -> record.removed = true);
+        if (log.logStartOffset() > earlierStart) {
+            truth.expireBelow(log.logStartOffset());
+        }
+        broker.touch();
     }
 
-    private void compact() throws Exception {
-        long from = Math.max(disk.cleaned.get(), log.logStartOffset());
-        long to = Math.min(log.lastStableOffset(), log.activeSegment().baseOffset());
-        if (to <= from) {
-            return;
-        }
-        LogToClean work = new LogToClean(log, from, to, false);
-        if (work.cleanableBytes() == 0) {
-            return;
-        }
-        Set<Long> gone = Logs.offsets(log);
-        Throttler unlimited = new Throttler(Double.MAX_VALUE, Long.MAX_VALUE, "cleaner", "bytes", clock);
-        Cleaner cleaner = new Cleaner(0, new SkimpyOffsetMap(1 << 14), 1 << 15, 1 << 20, 0.75, unlimited, clock, partition -> {});
-        disk.cleaned.set(cleaner.clean(work).getKey());
-        gone.removeAll(Logs.offsets(log));
-        gone.forEach(offset -> lineage.get(offset).removed = true);
-    }
-
-    /** Must be called before the clock advances. */
-    void stampFiles() {
-        if (changed) {
-            Clock.stamp(dir, clock.now);
-            changed = false;
+    void markCompacted(Collection<Written> before) throws IOException {
+        Map<Long, Written> after = stored();
+        for (Written record : before) {
+            if (!after.containsKey(record.offset)) {
+                record.removed = true;
+                record.compacted = true;
+            }
         }
     }
 }

@@ -9,10 +9,15 @@ import java.util.Map;
 
 /** Answers the requests of kafka.go, with one line of JSON each way on the standard streams. One process plays many histories. */
 public final class Server {
-    private record Request(String verb, String dir, List<String> script, Divergence.Stopped leader, Divergence.Stopped follower) {}
+    private record Request(String verb, String dir, List<String> script, String topic, List<Producers.Resent> records,
+                           Divergence.Stopped leader, Divergence.Stopped follower) {}
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final BufferedReader IN = new BufferedReader(new InputStreamReader(System.in));
+
+    /** The cluster of the newest history, which lives on until the next one is opened. */
+    private static Cluster cluster;
+    private static Player player;
 
     public static void main(String[] args) throws IOException {
         // Registering each log's metrics with JMX would take longer than loading it.
@@ -30,15 +35,37 @@ public final class Server {
 
     private static Object answer(Request request) throws Exception {
         return switch (request.verb) {
-            case "play" -> Player.play(Path.of(request.dir), request.script, Server::prestart);
+            case "open" -> open(Path.of(request.dir), request.script);
+            case "close" -> close();
+            case "play" -> player.play(request.script);
+            case "write" -> cluster.writeFiles();
+            case "truth" -> cluster.truth.report();
+            case "read" -> Consumer.read(cluster, cluster.leader(request.topic));
+            case "resend" -> cluster.producers.resend(request.topic, request.records);
             case "truncation" -> Divergence.afterStart(Path.of(request.dir), request.leader, request.follower);
             case "settings" -> LogConfig.configNames();
             default -> throw new IllegalArgumentException("there is no request " + request.verb);
         };
     }
 
-    private static void prestart(Path logDir) throws IOException {
-        send("prestart", logDir.toString());
+    private static Cluster.Status open(Path root, List<String> script) throws Exception {
+        Event layout = Event.parse(script.get(0));
+        cluster = new Cluster(root, layout);
+        player = new Player(cluster, layout.has("prestart") ? Server::prestart : null);
+        cluster.boot();
+        return player.play(script.subList(1, script.size()));
+    }
+
+    private static boolean close() throws IOException {
+        if (cluster != null) {
+            cluster.release();
+        }
+        cluster = null;
+        return true;
+    }
+
+    private static void prestart(List<Path> logDirs) throws IOException {
+        send("prestart", logDirs.stream().map(Path::toString).toList());
         IN.readLine();
     }
 

@@ -17,7 +17,13 @@ final class Tier {
     static final int BROKER = 8;
     private static final RemoteLogMetadataSerde SERDE = new RemoteLogMetadataSerde();
 
-    private record Segment(RemoteLogSegmentMetadata metadata, List<EpochEntry> epochs, byte[] producers) {
+    /** aborted has the segment's index of aborted transactions, by the offset of each marker. */
+    private record Segment(RemoteLogSegmentMetadata metadata, List<EpochEntry> epochs, byte[] producers, MemoryRecords records, Map<Long, Consumer.Aborted> aborted) {
+        /** Reports whether the segment has an offset in the epoch that a log knows for it. */
+        boolean has(long offset, UnifiedLog log) {
+            return metadata.startOffset() <= offset && offset <= lastOffsetOf(log.leaderEpochCache().epochForOffset(offset).orElse(-1));
+        }
+
         /** Returns the last offset that the segment has of an epoch, or -1. */
         long lastOffsetOf(int epoch) {
             if (!metadata.segmentLeaderEpochs().containsKey(epoch)) {
@@ -29,21 +35,20 @@ final class Tier {
     }
 
     private final Cluster cluster;
-    private final Broker host;
     private final List<Segment> segments = new ArrayList<>();
 
-    Tier(Cluster cluster, Broker host) {
+    Tier(Cluster cluster) {
         this.cluster = cluster;
-        this.host = host;
     }
 
     /** Runs a broker's tasks: a leader uploads and deletes, and every replica learns what is uploaded. */
-    void run(Broker broker) throws IOException {
-        UnifiedLog log = broker.replica.log;
-        if (!log.remoteLogEnabled() || !broker.isReachable() || host.leader == null) {
+    void run(Replica replica) throws IOException {
+        Broker broker = replica.broker;
+        UnifiedLog log = replica.log;
+        if (!log.remoteLogEnabled() || !broker.isReachable() || cluster.leader(TOPIC) == null) {
             return;
         }
-        if (broker.leader != null) {
+        if (replica.leads()) {
             upload(broker, log);
             deleteBelowStart(broker, log);
         }
@@ -79,7 +84,10 @@ final class Tier {
                 segment.largestTimestamp(), broker.id, cluster.clock.now, segment.size(), epochs, segment.txnIndex().isEmpty());
             publish(metadata);
             update(broker, metadata, RemoteLogSegmentState.COPY_SEGMENT_FINISHED);
-            segments.add(new Segment(metadata, log.leaderEpochCache().epochEntriesInRange(-1, next), Files.readAllBytes(producers.get().toPath())));
+            Map<Long, Consumer.Aborted> aborted = new TreeMap<>();
+            segment.txnIndex().allAbortedTxns().forEach(t -> aborted.put(t.lastOffset(), new Consumer.Aborted(t.producerId(), t.firstOffset())));
+            segments.add(new Segment(metadata, log.leaderEpochCache().epochEntriesInRange(-1, next), Files.readAllBytes(producers.get().toPath()),
+                Logs.inMemory(segment.log()), aborted));
             cluster.truth.note("broker " + broker.id + " uploads " + segment.baseOffset() + ".." + next);
         }
     }
@@ -97,9 +105,8 @@ final class Tier {
     /** Lets a follower continue after the remote segment that precedes the leader's local log. Reports whether there is one. */
     boolean rebuild(Replica follower, Replica leader) throws IOException {
         long last = leader.firstBase() - 1;
-        int epoch = leader.log.leaderEpochCache().epochForOffset(last).orElse(-1);
         for (Segment segment : segments) {
-            if (segment.metadata.startOffset() > last || segment.lastOffsetOf(epoch) < last) {
+            if (!segment.has(last, leader.log)) {
                 continue;
             }
             long next = segment.metadata.endOffset() + 1;
@@ -115,13 +122,36 @@ final class Tier {
         return false;
     }
 
+    /** Answers a consumer's fetch below the leader's first segment. The answer is empty if the leader's epochs lead to no remote segment. */
+    Consumer.Fetched fetch(Replica leader, long offset) {
+        Consumer.Fetched fetched = new Consumer.Fetched(new ArrayList<>(), new ArrayList<>());
+        Segment found = segments.stream().filter(segment -> segment.has(offset, leader.log)).findFirst().orElse(null);
+        if (found == null) {
+            return fetched;
+        }
+        for (var batch : found.records.batches()) {
+            if (batch.lastOffset() >= offset && found.has(batch.lastOffset(), leader.log)) {
+                fetched.batches().add(batch);
+            }
+        }
+        for (Segment segment : segments) {
+            segment.aborted.forEach((marker, aborted) -> {
+                if (marker >= offset && segment.has(marker, leader.log)) {
+                    fetched.aborted().add(aborted);
+                }
+            });
+        }
+        leader.log.collectAbortedTransactions(leader.firstBase(), leader.log.logEndOffset())
+            .forEach(t -> fetched.aborted().add(new Consumer.Aborted(t.producerId(), t.firstOffset())));
+        return fetched;
+    }
+
     private void update(Broker broker, RemoteLogSegmentMetadata segment, RemoteLogSegmentState state) throws IOException {
         publish(new RemoteLogSegmentMetadataUpdate(segment.remoteLogSegmentId(), cluster.clock.now, Optional.empty(), state, broker.id));
     }
 
     private void publish(RemoteLogMetadata metadata) throws IOException {
         var batch = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(cluster.clock.now, SERDE.serialize(metadata)));
-        host.replica.appended(host.replica.log.appendAsLeader(batch, host.leader.state.leaderEpoch).firstOffset());
-        host.leader.advanceWatermark();
+        cluster.leader(TOPIC).append(batch, AppendOrigin.CLIENT, -1, List.of(new Written()));
     }
 }

@@ -1,24 +1,27 @@
 /** A record that a leader appended, and what became of it. The public fields go to truth.json; historytest.Record describes them. */
 final class Written {
-    /** The outcome of a transaction is decided once, and a later leader gets the same marker. */
-    static final class Transaction {
-        boolean commits, decided;
-        Written last;
-    }
-
     public long offset;
     public int epoch;
     public byte[] batchHeader;
-    public boolean committed, acknowledged, visible, removed, onLeader, missing;
+    public String key;
+    public boolean tombstone, committed, acknowledged, visible, aborted, removed, deleted, expired, compacted, onLeader, missing, marker, provesCommit;
     public long droppedAt = -1;
+    public int transaction, copyOf = -1;
 
-    /** The key, or null for a marker. */
-    String key;
-    boolean tombstone, dropped;
-    Transaction transaction;
+    /** Its position among the records of its partition. */
+    int index;
+    boolean awaited, dropped;
+    /** Null outside a transaction. A marker and a record of __transaction_state have one too. */
+    Coordinator.Transaction of;
+    /** Only for a record of __transaction_state. */
+    Coordinator.Entry entry;
+
+    void answer(boolean success) {
+        awaited = false;
+        acknowledged = success;
+    }
 
     boolean isVisible() {
-        boolean isUndone = transaction != null && !(transaction.decided && transaction.commits);
-        return key != null && !isUndone;
+        return key != null && (of == null || of.committed);
     }
 }

@@ -11,6 +11,12 @@ import (
 // Kafsck runs a command of the program under test. An exit code is no error.
 type Kafsck func(args ...string) (Output, error)
 
+// Command is a request to the resident program.
+type Command struct {
+	Dir  string // the working directory
+	Args []string
+}
+
 // Output is what a command left.
 type Output struct {
 	Stdout, Stderr string
@@ -51,6 +57,7 @@ const (
 const incomplete = 2
 
 type loss struct {
+	Partition               string
 	From, To                *int64
 	Epochs                  []int32
 	Basis, Committed, Cause string
@@ -74,7 +81,10 @@ type ruling struct {
 	Judged    bool
 }
 
-type finding struct{ Code, Severity string }
+type finding struct {
+	Code, Severity, Partition, Summary string
+	Broker                             any // its id, its name, or nil
+}
 
 type count struct {
 	UserRecords    int
@@ -93,8 +103,7 @@ type answer struct {
 	code     int
 	losses   []loss
 	findings []finding
-	// unjudged is set if the answer says that losses cannot be determined, as without the disk of the leader.
-	unjudged bool
+	rulings  []ruling
 }
 
 func ask(kafsck Kafsck, args []string) (*answer, error) {
@@ -111,11 +120,10 @@ func ask(kafsck Kafsck, args []string) (*answer, error) {
 	}
 	a := &verdicts[0]
 	a.code = out.Code
-	rulings, err := Lines[ruling](out, "ruling")
+	a.rulings, err = Lines[ruling](out, "ruling")
 	if err != nil {
 		return nil, err
 	}
-	a.unjudged = slices.Contains(rulings, ruling{Partition, false})
 	a.findings, err = Lines[finding](out, "finding")
 	if err != nil {
 		return nil, err
@@ -124,10 +132,24 @@ func ask(kafsck Kafsck, args []string) (*answer, error) {
 	return a, err
 }
 
+// assignTo takes all lines for those of one partition, whose folders had other names.
+func (a *answer) assignTo(p *Partition) {
+	for i := range a.losses {
+		a.losses[i].Partition = p.Name
+	}
+	for i := range a.rulings {
+		a.rulings[i].Partition = p.Name
+	}
+}
+
+func (a *answer) lossesOf(p *Partition) []loss {
+	return slices.DeleteFunc(slices.Clone(a.losses), func(l loss) bool { return l.Partition != p.Name })
+}
+
 // grade returns the strongest "committed" of the losses that name a record, or "" if none does.
-func (a *answer) grade(r Record) string {
+func (a *answer) grade(p *Partition, r Record) string {
 	for _, grade := range []string{yes, unknown, no} {
-		if slices.ContainsFunc(a.losses, func(l loss) bool { return l.Committed == grade && l.covers(r) }) {
+		if slices.ContainsFunc(a.losses, func(l loss) bool { return l.Partition == p.Name && l.Committed == grade && l.covers(r) }) {
 			return grade
 		}
 	}
@@ -135,14 +157,14 @@ func (a *answer) grade(r Record) string {
 }
 
 // allowsMore reports whether the answer says that records may be lost which it does not name.
-func (a *answer) allowsMore() bool {
+func (a *answer) allowsMore(p *Partition) bool {
 	// These report a loss, or the doubt about one, without a range or a total.
 	isTruncation := func(f finding) bool {
 		return f.Severity != "note" && (f.Code == "truncated-at-start" || f.Code == "prestart-file-stays")
 	}
 	isUncounted := a.Class == "every-leader-loses" || slices.ContainsFunc(a.findings, isTruncation)
 	isLowerBound := a.Lost.isLowerBound() || a.AtRisk.isLowerBound()
-	isUndetermined := a.code&incomplete != 0 || a.unjudged
+	isUndetermined := a.code&incomplete != 0 || slices.Contains(a.rulings, ruling{p.Name, false})
 	return isUndetermined || isLowerBound || isUncounted
 }
 
@@ -154,9 +176,14 @@ func (a *answer) reports(grade string) bool {
 // onlyWarnsOfAge reports whether the only complaint is that retention would empty the log if its broker started today.
 // That is true, because every history lies in the past.
 func (a *answer) onlyWarnsOfAge() bool {
-	warnings := slices.DeleteFunc(slices.Clone(a.findings), func(f finding) bool { return f.Severity == "note" })
+	var warnings []string
+	for _, f := range a.findings {
+		if f.Severity != "note" {
+			warnings = append(warnings, f.Code)
+		}
+	}
 	isMild := a.code == 1 && (a.Class == "warning" || a.Class == "no-leader")
-	return isMild && slices.Equal(slices.Compact(warnings), []finding{{"retention-empties-log", "warning"}})
+	return isMild && slices.Equal(slices.Compact(warnings), []string{"retention-empties-log"})
 }
 
 func (a *answer) String() string {
@@ -164,9 +191,9 @@ func (a *answer) String() string {
 }
 
 // gradeOfCopy is grade for the losses that a copy has, which name records and not only offsets.
-func (a *answer) gradeOfCopy(r Record) string {
+func (a *answer) gradeOfCopy(p *Partition, r Record) string {
 	for _, l := range a.losses {
-		if l.Basis == "copy" && l.covers(r) {
+		if l.Partition == p.Name && l.Basis == "copy" && l.covers(r) {
 			return l.Committed
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -17,7 +18,7 @@ const (
 	NoMetadata Shape = "no-metadata"
 	Bundles    Shape = "bundles"
 	Quick      Shape = "quick"
-	Renamed    Shape = "renamed" // only the partition's folders, under other names
+	Renamed    Shape = "renamed" // only the folders of orders-0, under other names
 	Newest     Shape = "newest"  // only the newest segment of each replica
 )
 
@@ -37,10 +38,24 @@ func (s Shape) hasMetadata() bool { return s != NoMetadata && s != Renamed }
 // hasAllFiles reports whether the shape comes from the complete disks.
 func (s Shape) hasAllFiles() bool { return s == Complete || s == Bundles || s == Quick }
 
-// Shapes returns the shapes other than Complete that have any log of the partition.
+// showsLeader reports whether the shape shows which broker leads a partition, and has that broker's segment for an offset.
+func (s Shape) showsLeader(p *Partition, offset int64) bool {
+	isLeftOut := func(b Broker) bool { return b.ID == p.Leader && offset < b.ActiveBase }
+	lacksSegment := s == Newest && slices.ContainsFunc(p.Brokers, isLeftOut)
+	return s.hasMetadata() && s != Without(p.Leader) && !lacksSegment
+}
+
+func (t *Truth) partitionsIn(shape Shape) []*Partition {
+	if shape == Renamed {
+		return []*Partition{t.Orders()}
+	}
+	return t.Partitions
+}
+
+// Shapes returns the shapes other than Complete that have any log of orders-0.
 func (t *Truth) Shapes() (shapes, withoutBroker []Shape) {
-	for _, b := range t.Brokers {
-		if b.HasLog {
+	for _, b := range t.Orders().Brokers {
+		if b.HasLog() {
 			withoutBroker = append(withoutBroker, Without(b.ID))
 		}
 	}
@@ -61,7 +76,7 @@ func (h *History) arrange(shape Shape, dir string) ([]string, error) {
 	case Quick:
 		return []string{"--quick", h.Disks}, nil
 	case Bundles:
-		return []string{dir}, h.collect(dir)
+		return []string{dir}, Collect(h.Kafsck, h.Disks, dir)
 	case Renamed:
 		return h.rename(dir)
 	}
@@ -73,19 +88,22 @@ func (h *History) leavesOut(shape Shape, path string) bool {
 	if shape == NoMetadata {
 		return name == "__cluster_metadata-0" || strings.HasPrefix(name, "controller-")
 	}
-	for _, b := range h.Brokers {
-		switch {
-		case shape == Without(b.ID):
-			return path == b.Dir(h.Disks)
-		case shape == Newest && filepath.Dir(path) == filepath.Join(b.Dir(h.Disks), Partition):
-			return name < fmt.Sprintf("%020d", b.ActiveBase)
+	for _, p := range h.Partitions {
+		for _, b := range p.Brokers {
+			switch {
+			case shape == Without(b.ID):
+				return path == b.Root(h.Disks)
+			case shape == Newest && b.HasLog() && filepath.Dir(path) == filepath.Join(h.Disks, b.Dir):
+				return name < fmt.Sprintf("%020d", b.ActiveBase)
+			}
 		}
 	}
 	return false
 }
 
-func (h *History) collect(dir string) error {
-	nodes, err := os.ReadDir(h.Disks)
+// Collect puts a bundle of each node among some disks into a folder.
+func Collect(kafsck Kafsck, disks, dir string) error {
+	nodes, err := os.ReadDir(disks)
 	if err != nil {
 		return err
 	}
@@ -93,7 +111,10 @@ func (h *History) collect(dir string) error {
 		return err
 	}
 	for _, node := range nodes {
-		out, err := h.Kafsck("collect", filepath.Join(h.Disks, node.Name()), "--out", filepath.Join(dir, node.Name()+".kafsck"))
+		if filepath.Ext(node.Name()) != "" {
+			continue // the backup of a repair
+		}
+		out, err := kafsck("collect", filepath.Join(disks, node.Name()), "--out", filepath.Join(dir, node.Name()+".kafsck"))
 		if err != nil {
 			return err
 		}
@@ -106,12 +127,12 @@ func (h *History) collect(dir string) error {
 
 func (h *History) rename(dir string) ([]string, error) {
 	var folders []string
-	for i, b := range h.Brokers {
-		if !b.HasLog {
+	for i, b := range h.Orders().Brokers {
+		if !b.HasLog() {
 			continue
 		}
 		folder := filepath.Join(dir, string(rune('a'+i)))
-		if err := Link(filepath.Join(b.Dir(h.Disks), Partition), folder, nil); err != nil {
+		if err := Link(filepath.Join(h.Disks, b.Dir), folder, nil); err != nil {
 			return nil, err
 		}
 		folders = append(folders, folder)

@@ -1,5 +1,5 @@
 // Command resident runs many kafsck commands in one process, because on a small history the start of a process costs more
-// than the command. It reads each list of arguments as JSON, and answers with a historytest.Output.
+// than the command. It reads each historytest.Command as JSON, and answers with a historytest.Output.
 package main
 
 import (
@@ -16,13 +16,16 @@ import (
 func main() {
 	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
-		var args []string
-		err := in.Decode(&args)
+		var command historytest.Command
+		err := in.Decode(&command)
 		if errors.Is(err, io.EOF) {
 			return
 		}
 		if err == nil {
-			err = out.Encode(historytest.Capture(cli.Main, args))
+			err = os.Chdir(command.Dir)
+		}
+		if err == nil {
+			err = out.Encode(historytest.Capture(cli.Main, command.Args))
 		}
 		if err != nil {
 			log.Fatal(err)

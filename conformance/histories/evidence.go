@@ -1,0 +1,81 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"kafsck/internal/testing/historytest"
+)
+
+// newFolder matches the folder for new evidence that a step or the command after it names.
+var newFolder = regexp.MustCompile(`\bNEW(ER)?-COPIES\b`)
+
+// copyAsAsked takes new evidence of all nodes, some seconds after the last.
+func (o *operator) copyAsAsked(s step, rest []step) error {
+	wait := "wait 6"
+	if strings.HasPrefix(s.Text, "Wait until") {
+		wait = "wait 65" // for Kafka to remove a deleted file
+	}
+	if err := o.play(wait); err != nil {
+		return err
+	}
+	named := s.Text
+	if len(rest) > 0 {
+		named += " " + rest[0].Command
+	}
+	rounds, err := filepath.Glob(filepath.Join(o.desk, "incident-1", "evidence-*[0-9]"))
+	switch {
+	case err != nil:
+		return err
+	case newFolder.MatchString(named):
+		return o.takeEvidence(newFolder.FindString(named))
+	case o.gather == nil && !strings.Contains(s.Text, "Put new "):
+		return nil // kafsck reads the brokers' own directories again.
+	case len(rounds) > 0:
+		return o.takeEvidence(fmt.Sprint("incident-1/evidence-", countRounds(rounds)+1))
+	}
+	return o.takeEvidence(o.inputs)
+}
+
+// countRounds leaves out folders such as evidence-1.kept-2.
+func countRounds(folders []string) (rounds int) {
+	for _, folder := range folders {
+		if filepath.Ext(folder) == "" {
+			rounds++
+		}
+	}
+	return rounds
+}
+
+// takeEvidence fills a folder on the desk anew.
+func (o *operator) takeEvidence(folder string) error {
+	if folder == "" || o.seesOneBroker() {
+		return errUndecided
+	}
+	o.note("(takes new evidence into %s)", folder)
+	dir := filepath.Join(o.desk, folder)
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	if err := o.writeFiles(); err != nil {
+		return err
+	}
+	if o.gather == nil {
+		return o.copyDisks(dir)
+	}
+	return o.gather(dir)
+}
+
+func (o *operator) seesOneBroker() bool {
+	name, _ := habitOf(o.history.Script)
+	return name == "one-broker" && len(o.Brokers) > 1
+}
+
+func (o *operator) copyDisks(dir string) error { return copyTree(o.disks, dir) }
+
+func (o *operator) collectBundles(dir string) error {
+	return historytest.Collect(o.history.Kafsck, o.disks, dir)
+}

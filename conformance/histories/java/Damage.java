@@ -1,0 +1,83 @@
+import org.apache.kafka.storage.internals.log.LogCleanerManager;
+import org.apache.kafka.storage.internals.log.LogManager;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+
+/** Damages the files of a broker that is down, as a failing disk, a file system or a person does. */
+final class Damage {
+    private static final int EXTENSION_BYTES = 40;
+
+    /** Each option of the event names a kind of file and what becomes of it. */
+    static void apply(Cluster cluster, Broker broker, Event event) throws IOException {
+        Replica replica = broker.replicas.get(event.topic());
+        if (broker.isUp() || replica == null) {
+            return;
+        }
+        for (var option : event.options().entrySet()) {
+            Path file = option.getKey().equals("older") ? null : find(replica.dir, option.getKey(), event.number("older", 0));
+            if (file != null && Files.exists(file)) {
+                change(file, option.getValue());
+                cluster.truth.all().forEach(partition -> partition.of(broker).damaged = true);
+                cluster.truth.note(option.getValue() + " " + cluster.root.relativize(file));
+            }
+        }
+    }
+
+    private static Path find(Path dir, String kind, int older) {
+        return switch (kind) {
+            case "recovery-points" -> dir.resolveSibling(LogManager.RECOVERY_POINT_CHECKPOINT_FILE);
+            case "log-starts" -> dir.resolveSibling(LogManager.LOG_START_OFFSET_CHECKPOINT_FILE);
+            case "watermarks" -> dir.resolveSibling(Storage.WATERMARKS);
+            case "cleaner" -> dir.resolveSibling(LogCleanerManager.OFFSET_CHECKPOINT_FILE);
+            case "epochs" -> dir.resolve("leader-epoch-checkpoint");
+            case "index", "timeindex", "txnindex", "snapshot" -> {
+                List<Path> files = Segments.of(dir, "." + kind);
+                yield files.isEmpty() ? null : files.get(Math.max(0, files.size() - 1 - older));
+            }
+            default -> throw new IllegalArgumentException("there is no kind of file " + kind);
+        };
+    }
+
+    private static void change(Path file, String how) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        switch (how) {
+            case "zero" -> rewrite(file, new byte[bytes.length]);
+            case "empty" -> rewrite(file, new byte[0]);
+            case "remove" -> Files.delete(file);
+            case "shorten" -> rewrite(file, Arrays.copyOf(bytes, bytes.length * 2 / 3));
+            case "extend" -> rewrite(file, Arrays.copyOf(bytes, bytes.length + EXTENSION_BYTES));
+            default -> throw new IllegalArgumentException("there is no damage " + how);
+        }
+    }
+
+    /** Takes a batch out of the middle of a log. The index of its segment is emptied, so that it points to no wrong position. */
+    static void dropBatch(Cluster cluster, Broker broker, Event event) throws IOException {
+        Replica replica = broker.replicas.get(event.topic());
+        List<Segments.Batch> batches = broker.isUp() || replica == null ? List.of() : Segments.batches(Segments.of(replica.dir, ".log"));
+        if (batches.size() < 3) {
+            return;
+        }
+        Segments.Batch batch = batches.get(1 + (batches.size() - 3) * event.number("percent", 50) / 100);
+        byte[] bytes = Files.readAllBytes(batch.file());
+        System.arraycopy(bytes, batch.end(), bytes, batch.position(), bytes.length - batch.end());
+        rewrite(batch.file(), Arrays.copyOf(bytes, bytes.length - batch.content().sizeInBytes()));
+        Path index = Path.of(batch.file().toString().replaceAll("\\.log$", ".index"));
+        if (Files.exists(index)) {
+            rewrite(index, new byte[0]);
+        }
+        replica.lineage.subMap(batch.content().baseOffset(), batch.content().nextOffset()).clear();
+        replica.truth.of(broker).damaged = true;
+        replica.truth.note("broker " + broker.id + " lacks " + batch.content().baseOffset() + ".." + batch.content().nextOffset());
+    }
+
+    /** Replaces the content of a file, and keeps its time. */
+    static void rewrite(Path file, byte[] bytes) throws IOException {
+        long timeMs = file.toFile().lastModified();
+        Files.write(file, bytes);
+        file.toFile().setLastModified(timeMs);
+    }
+}

@@ -1,0 +1,185 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/internal/testing/historytest"
+)
+
+// habit is a way in which people use kafsck. The line "operator NAME [SUBJECT]" of a script chooses one.
+type habit struct {
+	// isPartial is set if kafsck sees only some inputs, or is asked only for a part of the work.
+	isPartial bool
+	act       func(o *operator) error
+}
+
+const defaultHabit = "directories"
+
+var habits = map[string]habit{
+	defaultHabit: {act: func(o *operator) error { return o.follow("kafsck disks") }},
+	"copies":     {act: func(o *operator) error { return o.followOn("copies", o.copyDisks) }},
+	"bundles":    {act: func(o *operator) error { return o.followOn("bundles", o.collectBundles) }},
+	"one-broker": {isPartial: true, act: (*operator).followOnOneBroker},
+	"topic":      {isPartial: true, act: func(o *operator) error { return o.follow("kafsck --topic " + o.subjectOr("orders") + " disks") }},
+	"file":       {isPartial: true, act: (*operator).repairNamedFiles},
+	"prestart":   {isPartial: true, act: (*operator).repairBeforeStart},
+}
+
+func isOperatorLine(line string) bool { return strings.HasPrefix(line, "operator ") }
+
+// habitOf returns the name of a script's habit, and its subject or "".
+func habitOf(script []string) (name, subject string) {
+	at := slices.IndexFunc(script, isOperatorLine)
+	if at < 0 {
+		return defaultHabit, ""
+	}
+	name, subject, _ = strings.Cut(strings.TrimPrefix(script[at], "operator "), " ")
+	return name, subject
+}
+
+// operator does what kafsck prints. It knows which nodes run, and nothing about the records.
+type operator struct {
+	*cluster
+	history *historytest.History
+	habit   habit
+	subject string
+	desk    string // the working directory, which has the brokers' own directories in "disks"
+
+	// gather puts new evidence into a folder. It is nil for an operator who gives the brokers' own directories.
+	gather func(dir string) error
+	inputs string // the folder that the first command was given, if gather has filled it
+	resume string // the command that prints the steps again
+	// deferred are the events that have to wait until the cluster is up.
+	deferred []string
+
+	starts       [][]int // the brokers of each start
+	stated       []historytest.Statement
+	newLogStarts []int
+	result       historytest.Result
+	transcript   []string
+}
+
+func newOperator(c *cluster, h *historytest.History) (*operator, error) {
+	name, subject := habitOf(h.Script)
+	habit, found := habits[name]
+	if !found {
+		return nil, fmt.Errorf("there is no operator %q", name)
+	}
+	o := &operator{cluster: c, history: h, habit: habit, subject: subject, desk: filepath.Dir(c.disks)}
+	o.result.Outcome = historytest.Recovered
+	return o, nil
+}
+
+// errUndecided ends the steps at one that this operator cannot take.
+var errUndecided = errors.New("the steps stop at a decision")
+
+func (o *operator) act() error {
+	err := o.habit.act(o)
+	if errors.Is(err, errUndecided) {
+		o.note("(stops here)")
+		o.result.Worsen(historytest.Undecided)
+		return nil
+	}
+	return err
+}
+
+// fail ends the steps with a broken law.
+func (o *operator) fail(kind, format string, args ...any) error {
+	o.result.Violate(kind, format, args...)
+	return errUndecided
+}
+
+func (o *operator) note(format string, args ...any) {
+	o.transcript = append(o.transcript, strings.ReplaceAll(fmt.Sprintf(format, args...), o.desk+"/", ""))
+}
+
+func (o *operator) subjectOr(otherwise string) string {
+	if _, exists := o.partition(o.subject); exists {
+		return o.subject
+	}
+	return otherwise
+}
+
+func (o *operator) followOn(folder string, gather func(dir string) error) error {
+	o.inputs, o.gather = folder, gather
+	if err := o.takeEvidence(folder); err != nil {
+		return err
+	}
+	return o.follow("kafsck " + folder)
+}
+
+// followOnOneBroker takes the broker that the script names, or else the first one that is down.
+func (o *operator) followOnOneBroker() error {
+	id, err := strconv.Atoi(o.subject)
+	if err != nil || !o.isBroker(id) {
+		id = append(o.down(), 1)[0]
+	}
+	return o.follow(fmt.Sprint("kafsck disks/broker-", id))
+}
+
+// repairNamedFiles starts the brokers, and gives kafsck the file that an error names. If that does not help, it deletes the file.
+func (o *operator) repairNamedFiles() error {
+	var repaired []string
+	return o.startWith(o.down(), func(b brokerStatus) error {
+		if slices.Contains(repaired, b.BrokenFile) {
+			o.note("$ rm %s", b.BrokenFile)
+			return deleteFile(b)
+		}
+		repaired = append(repaired, b.BrokenFile)
+		o.note("$ kafsck repair %s --yes", b.BrokenFile)
+		out, err := o.kafsck("repair", b.BrokenFile, "--yes", "--json")
+		o.wantVerified(out)
+		return err
+	})
+}
+
+// repairBeforeStart has only "prestart --repair" in the brokers' service, and looks at no output.
+func (o *operator) repairBeforeStart() error {
+	for _, id := range o.down() {
+		o.note("$ kafsck prestart --repair %s", strings.Join(o.broker(id).LogDirs, " "))
+		out, err := o.kafsck(slices.Concat([]string{"prestart", "--repair", "--json"}, o.broker(id).LogDirs)...)
+		if err != nil {
+			return err
+		}
+		if out.Code != 0 {
+			return o.fail("step/prestart", "prestart --repair exits with %d, want 0: %s", out.Code, out.Stderr)
+		}
+	}
+	return nil
+}
+
+// startBrokers is a start that kafsck has asked for, or has not warned of.
+func (o *operator) startBrokers(ids []int) error {
+	return o.startWith(ids, func(b brokerStatus) error {
+		if !o.habit.isPartial {
+			o.result.Violate("step/start", "broker %d does not start: %s", b.ID, strings.ReplaceAll(b.Failure, o.desk+"/", ""))
+		}
+		o.note("$ rm %s", b.BrokenFile)
+		return deleteFile(b)
+	})
+}
+
+func (o *operator) startWith(ids []int, cure cure) error {
+	o.note("(starts %v)", ids)
+	o.starts = append(o.starts, ids)
+	if err := o.startAll(ids, cure); err != nil {
+		return err
+	}
+	deferred := o.deferred
+	o.deferred = nil
+	return o.ask(deferred...)
+}
+
+// ask sends requests to the cluster, or keeps them until it is up.
+func (o *operator) ask(events ...string) error {
+	if o.areAllDown() || !o.ControllerUp {
+		o.deferred = append(o.deferred, events...)
+		return nil
+	}
+	return o.play(events...)
+}

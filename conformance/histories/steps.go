@@ -1,0 +1,253 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"kafsck/internal/testing/historytest"
+)
+
+// step is a line of the type "step".
+type step struct {
+	Kind, Command, Text, File            string
+	Brokers                              []int
+	OnBroker, Continues, Later, Optional bool
+	Instead                              []alternative
+}
+
+type alternative struct{ Command string }
+
+// offers returns the alternative whose command has a flag, or "".
+func (s step) offers(flag string) string {
+	for _, a := range s.Instead {
+		if slices.Contains(strings.Fields(a.Command), flag) {
+			return a.Command
+		}
+	}
+	return ""
+}
+
+const (
+	mostSteps   = 80
+	mostRepeats = 6 // of one command
+	// mostAnswers is how often new evidence is offered for the same request, before that counts as a decision.
+	mostAnswers = 2
+)
+
+// follow runs a command, and takes all steps that it leads to.
+func (o *operator) follow(first string) error {
+	o.resume = first
+	todo := []step{o.again()}
+	taken := map[string]int{}
+	for count := 0; len(todo) > 0; count++ {
+		s := todo[0]
+		if s.Later {
+			s = o.again()
+		}
+		o.note("[%s %v] %s", s.Kind, s.Brokers, s.Text)
+		s = o.choose(s)
+		name := s.Command + s.Text
+		taken[name]++
+		isRepeated := s.Command != "" && s.Command != o.resume && taken[name] > mostRepeats
+		if count > mostSteps || isRepeated {
+			return o.fail("step/endless", "the steps do not end: %s %s", s.Text, s.Command)
+		}
+		if s.Command == "" && s.Kind == "add-input" && taken[name] > mostAnswers {
+			return errUndecided
+		}
+		var err error
+		if todo, err = o.take(s, todo[1:]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// again is the step that gets a new list.
+func (o *operator) again() step { return step{Kind: "inspect", Command: o.resume, Continues: true} }
+
+// choose returns an alternative whose condition holds, or else the step itself.
+func (o *operator) choose(s step) step {
+	down := slices.DeleteFunc(o.down(), func(id int) bool { return len(s.Brokers) > 0 && !slices.Contains(s.Brokers, id) })
+	isQuestion := s.Command == ""
+	for _, choice := range []struct {
+		flag  string
+		holds bool
+	}{
+		{"--keep-limit", true},
+		{"--new-disk", true},
+		{"--retired-id", true},
+		{"--in-place", o.gather == nil},
+		{"--stopped", isQuestion && o.areAllDown()},
+		{"--running", isQuestion && len(down) == 0},
+		{"--down", isQuestion && len(down) > 0},
+	} {
+		if command := s.offers(choice.flag); command != "" && choice.holds {
+			return step{Kind: s.Kind, Command: downFlag.ReplaceAllString(command, "--down "+joinIDs(down)), Continues: true}
+		}
+	}
+	if plan := s.offers("plan"); plan != "" && s.Kind == "repair" && o.gather != nil {
+		return step{Kind: "plan", Command: plan, Continues: true} // A repair of the copies would not reach the brokers.
+	}
+	return s
+}
+
+var downFlag = regexp.MustCompile(`--down ID\b`)
+
+// take takes a step, and returns those that are then left.
+func (o *operator) take(s step, rest []step) ([]step, error) {
+	if s.Command == "" {
+		return o.takeByHand(s, rest)
+	}
+	if running := slices.DeleteFunc(slices.Clone(s.Brokers), o.isDown); s.File != "" && len(running) > 0 {
+		return o.patchAfterStop(s, running)
+	}
+	lines := []string{s.Command}
+	if s.OnBroker {
+		var err error
+		if lines, err = o.onEachBroker(s); err != nil {
+			return nil, err
+		}
+	}
+	var printed []step
+	for _, line := range lines {
+		if unfilled.MatchString(line) && s.Optional {
+			return rest, nil
+		}
+		if unfilled.MatchString(line) {
+			return nil, errUndecided
+		}
+		var err error
+		if printed, err = o.runLine(s, line); err != nil {
+			return nil, err
+		}
+	}
+	if s.Continues && len(lines) == 1 {
+		return printed, nil
+	}
+	// A command that only shows something can add steps to the list.
+	isAdded := func(p step) bool { return p.Command != s.Command && s.Kind == "abort" && p.Kind == "abort" }
+	return append(slices.DeleteFunc(printed, func(p step) bool { return !isAdded(p) }), rest...), nil
+}
+
+// patchAfterStop meets the condition of a patch whose broker runs, which copies do not always show. The stop changes the files
+// that the patch was made from, so the operator starts again from new evidence.
+func (o *operator) patchAfterStop(s step, running []int) ([]step, error) {
+	o.note("(stops %v, which the patch requires)", running)
+	if err := o.play("stop "+joinIDs(running), "wait 12"); err != nil {
+		return nil, err
+	}
+	return []step{o.again()}, o.copyAsAsked(s, nil)
+}
+
+var (
+	// unfilled matches the inputs that a history does not have, such as server logs.
+	unfilled = regexp.MustCompile(`\b(LOGS|METADATA|LOGDIR|DEVICE|OTHER_DISK|ID)\b`)
+	logDirs  = regexp.MustCompile(`LOGDIR(\.\.\.)?`)
+	movesLog = regexp.MustCompile(`\bmv -- (\S+)`)
+)
+
+// onEachBroker fills in a command for each broker that has to run it. All brokers share the operator's working directory.
+func (o *operator) onEachBroker(s step) (lines []string, err error) {
+	for _, b := range o.Brokers {
+		if len(s.Brokers) > 0 && !slices.Contains(s.Brokers, b.ID) {
+			continue
+		}
+		dirs := slices.Clone(b.LogDirs)
+		if moved := movesLog.FindStringSubmatch(s.Command); moved != nil {
+			dirs = slices.DeleteFunc(dirs, func(dir string) bool { return !exists(filepath.Join(dir, moved[1])) })
+		}
+		dirs = slices.DeleteFunc(dirs, func(dir string) bool { return strings.Contains(s.Command, dir) })
+		line := logDirs.ReplaceAllString(s.Command, strings.Join(dirs, " "))
+		line = strings.ReplaceAll(line, "broker-N", fmt.Sprint("broker-", b.ID))
+		if s.File != "" {
+			file := strings.ReplaceAll(s.File, "broker-N", fmt.Sprint("broker-", b.ID))
+			line = strings.ReplaceAll(line, " "+filepath.Base(file), " "+file)
+		}
+		if strings.Contains(line, "ASIDE") {
+			aside, err := os.MkdirTemp(o.desk, "aside")
+			if err != nil {
+				return nil, err
+			}
+			line = strings.ReplaceAll(line, "ASIDE", aside)
+		}
+		lines = append(lines, line)
+	}
+	if len(lines) == 0 { // It concerns a node outside the script, which has one log directory.
+		for _, id := range s.Brokers {
+			dirs, err := filepath.Glob(filepath.Join(o.disks, fmt.Sprint("*-", id)))
+			if err != nil {
+				return nil, err
+			}
+			lines = append(lines, logDirs.ReplaceAllString(s.Command, strings.Join(dirs, " ")))
+		}
+	}
+	return lines, nil
+}
+
+// onlyAdvises matches the steps on findings whose advice asks nothing of an operator who has given all disks.
+var onlyAdvises = regexp.MustCompile(`^For (retention-empties-log|prestart-file-stays|replicas-missing)\b`)
+
+func (o *operator) takeByHand(s step, rest []step) ([]step, error) {
+	brokers := slices.DeleteFunc(slices.Clone(s.Brokers), func(id int) bool { return !o.isBroker(id) })
+	switch s.Kind {
+	case "keep-stopped", "restart-clients", "reset-groups", "setting", "undo-setting", "inspect":
+		return rest, nil // These concern the clients and server.properties, or only say what to look at.
+	case "start-controller":
+		return rest, o.play("start-controller", "wait 2")
+	case "start":
+		if len(s.Brokers) == 0 {
+			brokers = o.down()
+		}
+		return rest, o.startBrokers(brokers)
+	case "stop":
+		if len(s.Brokers) == 0 {
+			return rest, o.play("stop all", "wait 12")
+		}
+		if len(brokers) > 0 {
+			return rest, o.play("stop "+joinIDs(brokers), "wait 12")
+		}
+	case "copy":
+		return rest, o.copyAsAsked(s, rest)
+	case "add-input":
+		if !o.habit.isPartial && !s.Optional {
+			return []step{o.again()}, o.copyAsAsked(s, nil)
+		}
+	case "manual":
+		if strings.Contains(s.Text, "from the longest replica") {
+			return rest, o.copyLongestReplicas(brokers)
+		}
+		if onlyAdvises.MatchString(s.Text) {
+			return rest, nil
+		}
+	}
+	if s.Optional {
+		return rest, nil
+	}
+	return nil, errUndecided
+}
+
+// copyLongestReplicas gives brokers the directories that they lack, and takes new evidence.
+func (o *operator) copyLongestReplicas(brokers []int) error {
+	truth, err := o.truth()
+	if err != nil {
+		return err
+	}
+	for _, p := range truth.Partitions {
+		longest := slices.MaxFunc(p.Brokers, func(a, b historytest.Broker) int { return int(a.End - b.End) })
+		assigned, _ := o.partition(p.Topic())
+		for _, id := range brokers {
+			if p.Brokers[id-1].HasLog() || !longest.HasLog() || !slices.Contains(assigned.Replicas, id) {
+				continue
+			}
+			if err := copyTree(filepath.Join(o.disks, longest.Dir), filepath.Join(o.broker(id).LogDirs[0], p.Name)); err != nil {
+				return err
+			}
+		}
+	}
+	return o.copyAsAsked(step{}, nil)
+}

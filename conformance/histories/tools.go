@@ -1,0 +1,123 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// call is the words of a command.
+type call []string
+
+// value returns the word after a flag, or "".
+func (c call) value(flag string) string {
+	if at := slices.Index(c, flag); at >= 0 && at+1 < len(c) {
+		return c[at+1]
+	}
+	return ""
+}
+
+// imitate does to the simulated cluster what kafsck-restore or one of Kafka's tools would do.
+func (o *operator) imitate(c call) error {
+	switch c[0] {
+	case "kafsck-restore":
+		if slices.Contains(c, "--execute") {
+			return o.restore(filepath.Join(o.desk, c[1]))
+		}
+	case "kafka-configs.sh":
+		return o.ask(settingEvents(c)...)
+	case "kafka-leader-election.sh":
+		return o.elect(c)
+	case "kafka-reassign-partitions.sh":
+		partitions, err := o.readPartitions(c.value("--reassignment-json-file"))
+		for _, p := range partitions {
+			if err := o.ask(fmt.Sprint("reassign ", joinIDs(p.Replicas), " ", p.Topic)); err != nil {
+				return err
+			}
+		}
+		return err
+	case "kafka-transactions.sh":
+		if slices.Contains(c, "abort") {
+			return o.ask(fmt.Sprint("abort ", c.value("--start-offset"), " ", c.value("--topic")), "wait 1")
+		}
+		return o.abortHanging(c.value("--topic"), func(int64) bool { return true }) // as the step with find-hanging says
+	}
+	return nil // The other commands only show something, or concern consumer groups.
+}
+
+// abortHanging aborts the chosen transactions, by their first offsets, if they still block consumers after the coordinator
+// has ended all that it knows.
+func (o *operator) abortHanging(topic string, isChosen func(first int64) bool) error {
+	tried := int64(-1)
+	for waited := false; ; waited = true {
+		if p, _ := o.partition(topic); p.Leader <= 0 {
+			return nil
+		}
+		reading, err := o.read(topic)
+		isDone := reading.Reached >= reading.End || reading.Reached == tried
+		if err != nil || isDone || !isChosen(reading.Reached) {
+			return err
+		}
+		events := []string{"wait 65"}
+		if waited {
+			tried = reading.Reached
+			events = []string{fmt.Sprint("abort ", tried, " ", topic), "wait 1"}
+		}
+		if err := o.play(events...); err != nil {
+			return err
+		}
+	}
+}
+
+var assignment = regexp.MustCompile(`([\w.]+)=(\[[^\]]*\]|[^,]*)`)
+
+// settingEvents leaves out the settings of brokers, which no event changes.
+func settingEvents(c call) (events []string) {
+	topic := c.value("--entity-name")
+	if c.value("--entity-type") != "topics" {
+		return nil
+	}
+	for _, setting := range assignment.FindAllStringSubmatch(c.value("--add-config"), -1) {
+		events = append(events, fmt.Sprintf("set %s %s=%s", topic, setting[1], strings.Trim(setting[2], "[]")))
+	}
+	for name := range strings.FieldsFuncSeq(c.value("--delete-config"), func(r rune) bool { return r == ',' }) {
+		events = append(events, fmt.Sprint("unset ", name, " ", topic))
+	}
+	return events
+}
+
+func (o *operator) elect(c call) error {
+	topics := []string{c.value("--topic")} // "" stands for all
+	if file := c.value("--path-to-json-file"); file != "" {
+		partitions, err := o.readPartitions(file)
+		if err != nil {
+			return err
+		}
+		topics = nil
+		for _, p := range partitions {
+			topics = append(topics, p.Topic)
+		}
+	}
+	var events []string
+	for _, topic := range topics {
+		events = append(events, fmt.Sprint("elect ", strings.ToLower(c.value("--election-type")), " ", topic))
+	}
+	return o.ask(append(events, "wait 15")...)
+}
+
+// readPartitions reads an input file of Kafka's tools.
+func (o *operator) readPartitions(file string) ([]partitionStatus, error) {
+	var content struct{ Partitions []partitionStatus }
+	text, err := os.ReadFile(filepath.Join(o.desk, file))
+	if err == nil {
+		err = json.Unmarshal(text, &content)
+	}
+	if err != nil {
+		return nil, o.fail("step/elect", "Kafka's tool cannot read its input: %v", err)
+	}
+	return content.Partitions, nil
+}

@@ -1,0 +1,202 @@
+package historytest
+
+import (
+	"slices"
+)
+
+// Loop is a history whose steps an operator has taken.
+type Loop struct {
+	*History
+	Ending Ending
+	// Partial is set if the operator had only some inputs, or has stopped at a decision. Only the twin counts then.
+	Partial bool
+	// Exported has the indexes of the records in the exports, by partition.
+	Exported map[string][]int
+	Stated   []Statement
+	// NewLogStarts are the brokers whose log-start-offset-checkpoint a plan has written.
+	NewLogStarts []int
+	// Twin starts the same disks without kafsck. It is called only if the ending has a flaw.
+	Twin func() (Ending, error)
+}
+
+// Effect is something that a plan can announce.
+type Effect string
+
+// The effects. The last three have the names that a plan uses.
+const (
+	RecordsLost   Effect = "records-lost"
+	OutcomeChange Effect = "transaction-changes"
+	RecordsReturn Effect = "deleted-records-return"
+	KeysReturn    Effect = "deleted-keys-return"
+	OffsetsReused Effect = "offsets-reused"
+)
+
+// Statement says that a plan has announced an effect on the offsets [From, To) of a partition.
+type Statement struct {
+	Effect    Effect
+	Partition string
+	From, To  int64
+}
+
+// statedBy has the effects that announce each kind of flaw.
+var statedBy = map[flawKind][]Effect{
+	missing:        {RecordsLost, OutcomeChange},
+	abortedReturns: {OutcomeChange},
+	deletedReturns: {RecordsReturn},
+	keyReturns:     {KeysReturn, RecordsLost},
+	offsetReused:   {OffsetsReused, RecordsLost},
+	blocked:        {OutcomeChange},
+}
+
+// Judge applies the laws of the final read.
+func (l *Loop) Judge(result *Result) error {
+	var twin *Ending
+	for _, before := range l.Partitions {
+		views := l.Ending.views(before)
+		if !l.Partial {
+			if err := l.dropsNoRecord(result, before, views); err != nil {
+				return err
+			}
+		}
+		l.statesReturns(result, before, views)
+		if l.isFlawless(before, views) {
+			continue
+		}
+		if twin == nil {
+			ending, err := l.Twin()
+			if err != nil {
+				return err
+			}
+			twin = &ending
+		}
+		l.isNoWorse(result, views, twin.views(before))
+	}
+	return nil
+}
+
+func (e *Ending) views(before *Partition) (views []*view) {
+	for _, reading := range e.Readings[before.Name] {
+		views = append(views, newView(before, e.Partition(before.Name), reading))
+	}
+	return views
+}
+
+// isFlawless reports whether every replica could lead, and has nothing that the twin could do better.
+func (l *Loop) isFlawless(before *Partition, views []*view) bool {
+	replicas := slices.DeleteFunc(slices.Clone(l.Ending.Partition(before.Name).Brokers), func(b Broker) bool { return !b.HasLog() })
+	hasFlaw := func(v *view) bool { return len(v.flaws()) > 0 }
+	return len(views) > 0 && len(views) >= len(replicas) && !slices.ContainsFunc(views, hasFlaw)
+}
+
+// dropsNoRecord is the law that every acknowledged record that some disk had is accounted for, whichever replica leads.
+func (l *Loop) dropsNoRecord(result *Result, before *Partition, views []*view) error {
+	if len(views) == 0 {
+		result.Violate("dropped/no-leader", "no replica of %s can lead", before.Name)
+	}
+	for _, v := range views {
+		for _, f := range v.flaws() {
+			if f.kind != missing || l.isStated(v, f) {
+				continue
+			}
+			isOwed, err := l.isOwed(before, f.record)
+			isOnAnother := slices.ContainsFunc(views, func(other *view) bool { return !other.isMissing(f.record) })
+			switch {
+			case err != nil:
+				return err
+			case !isOwed:
+			case slices.Contains(l.Exported[before.Name], f.record):
+				result.Worsen(Exported)
+			case v.Reached < v.End && v.Reached <= before.Records[f.record].Offset:
+				result.Violate("dropped/blocked", "%s", v.describe(flaw{kind: blocked}))
+			case isOnAnother:
+				result.Violate("dropped/on-one-replica", "%s", v.describe(f))
+			default:
+				result.Violate("dropped/everywhere", "%s", v.describe(f))
+			}
+		}
+	}
+	return nil
+}
+
+// isOwed reports whether some disk had a record when the history ended, and the commit of its transaction if that was made by then.
+func (l *Loop) isOwed(p *Partition, record int) (bool, error) {
+	r := p.Records[record]
+	had, err := l.isOnDisk(p, record)
+	if !had || !r.Acknowledged || err != nil {
+		return false, err
+	}
+	if r.Transaction == 0 || !r.Visible {
+		return true, nil
+	}
+	for _, q := range l.Partitions {
+		for i, proof := range q.Records {
+			if proof.Transaction != r.Transaction || !proof.ProvesCommit {
+				continue
+			}
+			if had, err := l.isOnDisk(q, i); had || err != nil {
+				return had, err
+			}
+		}
+	}
+	return false, nil
+}
+
+func (h *History) isOnDisk(p *Partition, record int) (bool, error) {
+	for _, b := range p.Brokers {
+		if slices.Contains(b.Stored, record) || slices.Contains(b.SetAside, record) {
+			return true, nil
+		}
+		if kept, err := isKept(b.Root(h.Disks), p.Records[record]); kept || err != nil {
+			return kept, err
+		}
+	}
+	return false, nil
+}
+
+// statesReturns is the law that a plan which writes the log starts says which deleted records return. The twin is no
+// standard for this, because they return there too, but without the word that the broker is repaired.
+func (l *Loop) statesReturns(result *Result, before *Partition, views []*view) {
+	for _, v := range views {
+		if !slices.Contains(l.NewLogStarts, v.Broker) {
+			continue
+		}
+		for _, f := range v.flaws() {
+			if f.kind == deletedReturns && before.Records[f.record].Offset < before.Brokers[v.Broker-1].Start && !l.isStated(v, f) {
+				result.Violate("unstated/"+string(f.kind), "%s; a plan has written its log start, and has not said so", v.describe(f))
+			}
+		}
+	}
+}
+
+// isNoWorse is the law that no replica has a flaw which it does not have in the twin.
+func (l *Loop) isNoWorse(result *Result, views, twins []*view) {
+	for _, twin := range twins {
+		at := slices.IndexFunc(views, func(v *view) bool { return v.Broker == twin.Broker })
+		if at < 0 {
+			result.Violate("worse/cannot-lead", "broker %d cannot lead %s, but in the twin it can", twin.Broker, twin.Name)
+			continue
+		}
+		v, theirs := views[at], twin.flaws()
+		for _, f := range v.flaws() {
+			// A transaction that was still open can rightly have ended in another way.
+			isComparable := f.kind != missing || twin.Partition.Records[f.record].Visible
+			isKept := l.Partial && f.kind == missing && slices.Contains(l.Exported[v.Name], f.record)
+			isExcused := isKept || l.isStated(v, f)
+			if isComparable && !isExcused && !slices.Contains(theirs, f) {
+				result.Violate("worse/"+string(f.kind), "%s; the twin has no such flaw", v.describe(f))
+			}
+		}
+	}
+}
+
+func (l *Loop) isStated(v *view, f flaw) bool {
+	offset := v.Reached
+	if f.kind != blocked {
+		offset = v.Partition.Records[f.record].Offset
+	}
+	return slices.ContainsFunc(l.Stated, func(s Statement) bool {
+		// A plan names the values that come back, and not their tombstones.
+		covers := s.Effect == KeysReturn || (s.From <= offset && offset < s.To)
+		return s.Partition == v.Name && covers && slices.Contains(statedBy[f.kind], s.Effect)
+	})
+}
