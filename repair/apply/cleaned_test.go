@@ -98,9 +98,9 @@ func TestOverwritten(t *testing.T) {
 
 // TestLostLogStart: deleted records stay deleted where the epoch file and another replica agree on the log start.
 func TestLostLogStart(t *testing.T) {
-	const log = aTopic + "batch records=10 ; batch records=10 ; epochs 0:15\n"
-	for other, want := range map[string]int64{"logstart 15": 15, "logstart 3": 0} {
-		dir := logtest.Dir(t, "broker 1"+log+"broker 2"+log+other)
+	const log = aTopic + "batch records=10 ; batch records=10\n"
+	for other, want := range map[string]int64{"epochs 0:15 ; logstart 15": 15, "epochs 0:15 ; logstart 3": 15, "epochs 0:3 ; logstart 3": 0} {
+		dir := logtest.Dir(t, "broker 1"+log+"epochs 0:15\nbroker 2"+log+other)
 		must(t, os.WriteFile(filepath.Join(dir, "broker-1", logStartFile), make([]byte, 17), 0o644))
 		b, err := os.ReadFile(filepath.Join(confirmedInto(t, plannedFor(t, dir, false)), "broker-1", logStartFile))
 		must(t, err)

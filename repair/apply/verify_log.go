@@ -33,7 +33,7 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		to, ok := after.Lookup(d.Topic, d.Partition)
 		from = max(from, entryIn(before, d.Topic, d.Partition))
 		if line, hasLine := before.Lookup(d.Topic, d.Partition); to > from && (isLost(r, before) || (hasLine && line < 0)) {
-			from = max(from, x.provedStart(r, g.dir))
+			from = max(from, x.provedStart(r, g.dir, file))
 		}
 		loses := x.l.loses(r, g.dir)
 		raisesLogStart := ok && after.Malformed == nil && to > from
@@ -67,9 +67,12 @@ func isLost(r *root, starts *checkpoint.OffsetFile) bool {
 
 // provedStart returns how high a new log start may be if the old one is lost. If the epoch file is lost too, only other
 // replicas show the start, and the promise for the new epoch file has to name it.
-func (x *run) provedStart(r *root, dir string) int64 {
+func (x *run) provedStart(r *root, dir string, starts *target) int64 {
 	start := firstEpochStart(r, dir)
-	if p := x.l.promiseOf(r, dir); p != nil && start == 0 && x.writesEpochs(r, p.Partition) {
+	if start > 0 || starts.action == nil || starts.action.Kind != repair.RewriteOffsets {
+		return start
+	}
+	if p := x.l.promiseOf(r, dir); p != nil && x.writesEpochs(r, p.Partition) {
 		return p.LogStartOffset
 	}
 	return start

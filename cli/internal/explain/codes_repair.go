@@ -46,6 +46,15 @@ var repairGroups = []group{
 	{"why a plan leaves a file out", "", []entry{
 		{"not-copied", "It is not a regular file, so a repair does not copy it. Check it by hand."},
 	}},
+	{"why a plan leaves a log out", "plan.Skipped", []entry{
+		{"skipped-log", "All actions of this log were left out with --skip. Salvage it, or let the broker fetch it again from an intact leader."},
+	}},
+	{"effect of a repair action", "plan.EffectKind", []entry{
+		{"deleted-records-return", "The log starts earlier than before, so consumers get records that may have been deleted."},
+		{"deleted-keys-return", "A compacted log gets values whose tombstones may be gone."},
+		{"offsets-reused", "The log ends earlier than before. If this replica leads next, new records get those offsets."},
+		{"unclean-stop", "The clean shutdown marker is removed or emptied, so the broker's last stop counts as a crash."},
+	}},
 	{"what rebuilt metadata lack", "plan.Unrebuilt", []entry{
 		{"acls", "The ACLs."},
 		{"credentials", "SCRAM users, delegation tokens, and passwords in dynamic settings."},

@@ -80,14 +80,18 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 
 // endAfterStart returns where the extended logs end once Kafka has loaded them. That is their log start if all end below it.
 func endAfterStart(p *incident.Partition, x *tails.Extension) int64 {
-	var ends []int64
+	var starts []int64
 	for _, r := range x.Replicas {
-		ends = append(ends, p.ExtentOf(r.Copy).ResumesAt())
+		line := p.ExtentOf(r.Copy).Line
+		if !line.IsProved() {
+			return x.End
+		}
+		starts = append(starts, line.Offset)
 	}
-	if len(ends) == 0 {
+	if len(starts) == 0 {
 		return x.End
 	}
-	return max(x.End, slices.Min(ends))
+	return max(x.End, slices.Min(starts))
 }
 
 // shrinkWaiting frees what no action depends on, since thousands of partitions may wait. It leaves the internal topics

@@ -29,7 +29,7 @@ func (w *dirPlanner) extendOrRepairLog() {
 
 // extend gives a replica what the others have, and reports whether there was anything to do.
 func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
-	if w.resumesAt() > x.End { // all that any replica has was deleted, and the start discards it
+	if w.isStartProved && w.start > x.End { // all that any replica has was deleted, and the start discards it
 		return false
 	}
 	added := w.batches[w.p]
