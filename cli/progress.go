@@ -10,6 +10,8 @@ import (
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/report"
 )
@@ -29,6 +31,23 @@ func (s *session) readProgress() (err error) {
 		return x.Flag.Row().Lifetime == statement.UntilClosed && x.Flag != statement.Saved && x.Flag != statement.Applied
 	}).Words()
 	return err
+}
+
+// noteRepairedLosses names the committed records that an applied plan has found on no replica. The repair has lowered the
+// high watermarks that showed them, and only the closing check reads the earlier evidence.
+func (s *session) noteRepairedLosses() {
+	var ranges []string
+	for _, p := range s.paths.Applied {
+		if after := p.Plan.AfterCrash; after != nil && !s.hasClosingCheck() {
+			for _, m := range after.Missing {
+				ranges = append(ranges, words.Offsets(m.From, m.To)+" of "+m.Partition)
+			}
+		}
+	}
+	if len(ranges) > 0 {
+		text := "the evidence from before the repair shows that committed records are lost: " + words.Some(ranges, 3)
+		s.c.Notes = append(s.c.Notes, logdir.Note{Kind: logdir.NoteRepaired, Paths: runbook.PlanFiles(s.paths.Applied), Text: text})
+	}
 }
 
 // readExport adds the export that this command has written to the progress.

@@ -135,8 +135,12 @@ func (s *session) openIncident(ctx context.Context, opt incident.Options) error 
 		s.paths.NewFolder = name
 		s.paths.FolderExists = open
 	}
-	if err := cmp.Or(s.readProgress(), s.checkClosing(ctx), s.earlier.CheckAcceptedTopics()); err != nil || s.run == nil {
+	if err := cmp.Or(s.readProgress(), s.checkClosing(ctx), s.earlier.CheckAcceptedTopics()); err != nil {
 		return err
+	}
+	s.noteRepairedLosses()
+	if s.run == nil {
+		return nil
 	}
 	return s.run.RecordStatements(ctx, s.inc) // only now are they known to fit the inputs
 }

@@ -50,7 +50,7 @@ func DigestOf(t *Triage, bits int) Digest {
 		d.Limits = append(d.Limits, "This holds only if "+text)
 	}
 	d.Limits = append(append(d.Limits, t.limits()...), verdict.HotCopy(t.Scope.HotCopies))
-	if v.Crashes.Open() {
+	if v.Crashes.Open() && !page.RepairHidesLoss(t.Paths) {
 		d.Limits = append(d.Limits, narrate.CrashCondition(v.Crashes.List(), false)+" "+narrate.CrashEvidence(v.Crashes.List(), t.Paths.ServerLogs))
 	}
 	back := narrate.WayBack{Remains: &v.Remains}

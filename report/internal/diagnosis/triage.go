@@ -147,7 +147,9 @@ func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, op
 	listsTopics := k >= verdict.MaybeLost && (v.LossOnly || page.ShowsDetail(t.Paths)) && !t.listsPartitions()
 	switch {
 	case k == verdict.Undetermined && len(crashes) > 0:
-		add(plain, narrate.CrashEvidence(crashes, t.Paths.ServerLogs))
+		if !page.RepairHidesLoss(t.Paths) {
+			add(plain, narrate.CrashEvidence(crashes, t.Paths.ServerLogs))
+		}
 		if !opened || !crashes[0].Pending {
 			add("crash", narrate.CrashHappened(&crashes[0])+words.If(len(crashes) > 1, "; "+words.Count(len(crashes)-1, "earlier crash", "earlier crashes")+" too", ""))
 		}
@@ -181,7 +183,7 @@ func hasOtherDoubt(it item) bool { return it.class == verdict.Undetermined && !i
 
 // crashCondition says what settles the doubt about some items, if a crash has left it.
 func (t *Triage) crashCondition(k verdict.Class, items []item) []string {
-	if k != verdict.Undetermined || !t.verdict.Crashes.Open() {
+	if k != verdict.Undetermined || !t.verdict.Crashes.Open() || page.RepairHidesLoss(t.Paths) {
 		return nil
 	}
 	isOnlyDoubt := t.verdict.Class() == verdict.Undetermined && !slices.ContainsFunc(items, hasOtherDoubt)

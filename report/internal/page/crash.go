@@ -32,9 +32,13 @@ func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
 			out.Row(BodyIndent, "crash", "… and "+words.Count(len(events)-i, "earlier one", "earlier ones")+" (--full shows all)")
 		}
 	}
-	out.Wrap(BodyPad, narrate.CrashCondition(events, false))
+	if !RepairHidesLoss(p) {
+		out.Wrap(BodyPad, narrate.CrashCondition(events, false))
+		if ShowsDetail(p) {
+			out.Wrap(BodyPad, narrate.CrashEvidence(events, p.ServerLogs))
+		}
+	}
 	if ShowsDetail(p) {
-		out.Wrap(BodyPad, narrate.CrashEvidence(events, p.ServerLogs))
 		out.Row(BodyIndent, "topics", topics.String())
 	}
 	return out
