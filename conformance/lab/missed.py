@@ -24,19 +24,19 @@ Line = dict[str, Any]
 OFFSETS = "__consumer_offsets"
 TOPICS = ("users", "payments", "stock")
 MAX_STEPS = 30
+START_SECONDS = 180
 EAGER_CLEANING = {"cleanup.policy": "compact", "delete.retention.ms": "2000", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0.01"}
 SERVER = {
     "log.cleaner.backoff.ms": 300,
     "log.segment.delete.delay.ms": 500,
     "auto.leader.rebalance.enable": "false",
     "offsets.topic.replication.factor": 2,
-    # The cleaner keeps the last batch of a producer that has not expired, and with it the marker.
-    "producer.id.expiration.ms": 3000,
-    "producer.id.expiration.check.interval.ms": 500,
     "transaction.state.log.num.partitions": 1,
     "transaction.state.log.replication.factor": 2,
     "transaction.state.log.min.isr": 1,
 }
+# With the old protocol, the cleaner keeps the last batch of a producer that has not expired, and with it the marker.
+EARLY_EXPIRY = {"producer.id.expiration.ms": 3000, "producer.id.expiration.check.interval.ms": 500}
 TOOLS = {
     "kafka-leader-election.sh": "org.apache.kafka.tools.LeaderElectionCommand",
     "kafka-reassign-partitions.sh": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
@@ -181,7 +181,7 @@ class Operator:
         elif step["kind"] == "start":
             for broker in step["brokers"]:
                 lab.start(broker)
-            lab.ready()
+            lab.ready(timeout=START_SECONDS)
             lab.wait_in_sync()
         elif step["kind"] == "copy":
             lab.snapshot(str(self.desk / re.findall(r"\S*evidence-\d+", step["text"])[-1]))
@@ -199,18 +199,18 @@ def check_restore(lab: Lab, operator: Operator, restore: str) -> None:
 
 
 def main(kafsck: str, restore: str, libs: str, work: str, port: int, old_transactions: bool) -> None:
-    lab = Lab(work, libs, nodes=[1, 2], controller=9, port=port, config=SERVER)
+    lab = Lab(work, libs, nodes=[1, 2], controller=9, port=port, config={**SERVER, **(EARLY_EXPIRY if old_transactions else {})})
     operator = Operator(lab, kafsck)
     affected = {topic + "-0" for topic in (*TOPICS, OFFSETS)}
     try:
         lab.format(*(["--feature", "transaction.version=1"] if old_transactions else []))
         for node in lab.all_ids():
             lab.start(node)
-        lab.ready()
+        lab.ready(timeout=START_SECONDS)
         miss(lab)
         assert operator.missed("away") == affected
         lab.start(2)
-        lab.ready()
+        lab.ready(timeout=START_SECONDS)
         lab.wait_in_sync()
         assert operator.missed("back") == affected
         check_restore(lab, operator, restore)
