@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
+	"kafsck/replica"
 )
 
 // Report adds a divergence for each entry of p.Missed, and finds the replica from which the holders can fetch the
@@ -64,7 +65,8 @@ func withdrawHanging(p *model.Partition, m *model.Missed) {
 func sourceOf(p *model.Partition) *model.Copy {
 	state := p.Metadata.Last()
 	isCurrent := state != nil && !p.Stale && p.PendingCrash() == nil
-	if !isCurrent || state.Leader < 0 || !p.Ruling.Judged || model.AnyCounts(p.Losses) {
+	hasLeader := isCurrent && state.Leader >= 0 && p.Ruling.Judged
+	if !hasLeader || slices.ContainsFunc(p.Losses, isStillOnReplica) {
 		return nil
 	}
 	for _, id := range slices.Concat([]int32{state.Leader}, state.Replicas) {
@@ -74,6 +76,11 @@ func sourceOf(p *model.Partition) *model.Copy {
 		}
 	}
 	return nil
+}
+
+// isStillOnReplica reports whether a replica has lost records that it would drop by fetching the partition again.
+func isStillOnReplica(l model.Loss) bool {
+	return l.Counts() && slices.ContainsFunc(l.Copies, func(c model.CopyRef) bool { return c.State == replica.Live })
 }
 
 func isFit(p *model.Partition, c *model.Copy) bool {

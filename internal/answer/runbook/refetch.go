@@ -60,7 +60,13 @@ func (r *runbook) refetchRunning() (ends bool) {
 		r.electSources(misled)
 		return r.copyAndRunAgain()
 	}
-	b := curable[0].Broker
+	at := slices.IndexFunc(curable, func(x verdict.Refetch) bool { return !r.Attempts.HadNoEffect(stopOf(x.Broker)) })
+	if at < 0 {
+		r.add(steps.Manual, "decide on the missed records", nil, "Two stops have not cured %s. Until that is done, the incident stays open.", refetchedNames(curable)).
+			Instead = []steps.Alternative{r.replaceReplica()}
+		return true
+	}
+	b := curable[at].Broker
 	own := lists.Filter(curable, func(x verdict.Refetch) bool { return x.Broker == b })
 	r.add(steps.Stop, refetchTitle(b), []incident.BrokerRef{b}, "Stop %s. The next steps move its directories of %s aside, so that it fetches them again.%s",
 		b.Label(), refetchedNames(own), r.stopCost(b, own)).Instead = r.ifLost(own)
