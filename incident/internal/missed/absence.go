@@ -27,6 +27,9 @@ type absence struct {
 	isAssumed   bool
 }
 
+// isTooLong reports whether the absence is known to have been longer than tombstones and markers are kept.
+func (a absence) isTooLong() bool { return a.isKnown && a.ToMs-a.FromMs > a.retentionMs }
+
 // absencesOf returns the times in which the holder can have missed what the witness's cleaner removed.
 func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence) {
 	add := func(a absence, from, to int64) {

@@ -94,6 +94,9 @@ func findInPair(p *model.Partition, holder, witness *model.Copy) error {
 	if err := x.findValues(start); err != nil {
 		return err
 	}
+	if len(x.values) == 0 && !x.mayLackMarker() {
+		return nil
+	}
 	w, err := x.walk()
 	if err != nil {
 		return err
@@ -110,6 +113,16 @@ func findInPair(p *model.Partition, holder, witness *model.Copy) error {
 		}
 	}
 	return nil
+}
+
+// mayLackMarker reports whether the headers are worth reading again although the holder has no value of its own.
+func (x *pair) mayLackMarker() bool {
+	if slices.ContainsFunc(x.absences, absence.isTooLong) {
+		return true
+	}
+	tally := x.holder.Log.Txns
+	showsSign := tally != nil && (len(tally.Open) > 0 || tally.Spanned > 0)
+	return showsSign && slices.ContainsFunc(x.absences, func(a absence) bool { return !a.isKnown })
 }
 
 func (x *pair) findValues(start int64) error {
@@ -240,7 +253,7 @@ func (x *pair) entry(effect model.MissedEffect, mayBeLoss bool, g *gap) *model.M
 	}
 	if a := g.absence; a.isKnown {
 		m.Away = a.Period
-		if a.ToMs-a.FromMs > a.retentionMs {
+		if a.isTooLong() {
 			m.RetentionMs = a.retentionMs
 		}
 	}

@@ -95,7 +95,5 @@ func isFit(p *model.Partition, c *model.Copy) bool {
 // MayHaveMissed reports whether the cluster state shows that a replica was out of sync for longer than another one keeps
 // tombstones. Its batches may then have records that were deleted, even where damage hides that.
 func MayHaveMissed(p *model.Partition, holder, witness *model.Copy) bool {
-	return p.Compacted() && slices.ContainsFunc(absencesOf(p, holder, witness), func(a absence) bool {
-		return a.isKnown && a.ToMs-a.FromMs > a.retentionMs
-	})
+	return p.Compacted() && slices.ContainsFunc(absencesOf(p, holder, witness), absence.isTooLong)
 }
