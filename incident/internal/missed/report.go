@@ -14,6 +14,10 @@ import (
 // Report adds a divergence for each entry of p.Missed, and finds the replica from which the holders can fetch the
 // partition again. It runs after the losses are known.
 func Report(p *model.Partition) {
+	p.Missed = slices.DeleteFunc(p.Missed, func(m *model.Missed) bool { return isRepairable(p, m) })
+	for _, c := range p.Copies {
+		c.HasMissed = slices.ContainsFunc(p.Missed, func(m *model.Missed) bool { return m.Index == c.Index })
+	}
 	if len(p.Missed) == 0 {
 		return
 	}
@@ -29,6 +33,23 @@ func Report(p *model.Partition) {
 		p.Divergences = append(p.Divergences, divergenceOf(p, m))
 		withdrawHanging(p, m)
 	}
+}
+
+// isRepairable reports whether the holder has lost the gap through damage, and another replica still has its records.
+// The values are then no loss either, but the damage is reported instead, and its repair brings the tombstones back.
+func isRepairable(p *model.Partition, m *model.Missed) bool {
+	if !showsLoss(p.HolderOf(m), m.Gap.From, m.Gap.To) {
+		return false
+	}
+	return slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool {
+		for b, err := range c.Log.Blocks(m.Gap.From, m.Gap.To) {
+			hasRecords := err == nil && b.Whole() && b.Records > 0
+			if hasRecords && c.Index != m.Index {
+				return true
+			}
+		}
+		return false
+	})
 }
 
 func divergenceOf(p *model.Partition, m *model.Missed) model.Divergence {
