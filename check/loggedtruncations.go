@@ -35,14 +35,17 @@ type LoggedTruncation struct {
 	Partition int32
 	Brokers   []int32 // ascending; without those that no log names
 	// From is the lowest offset to which a replica has truncated. Offsets counts those that were below the high
-	// watermark of some replica, each once. It is 0 if only the election makes the truncation suspicious.
+	// watermark of some replica, each once. It is 0 if only an election or a restart makes the truncation suspicious.
 	From, Offsets   int64
 	FirstMs, LastMs int64
+	// AfterRestart counts the offsets that a release without leader epochs has cut off after loading them. Such a broker
+	// truncates to its own high watermark, which may be out of date.
+	AfterRestart int64
 	// Election is the last unclean one before it, or nil.
 	Election *LoggedElection
 	Source   string
 
-	below []struct{ From, To int64 }
+	below, loaded []struct{ From, To int64 }
 }
 
 // oneEventMs is the time within which the lines about one election or one truncation are written.
@@ -83,12 +86,26 @@ func IncidentsIn(files []*serverlog.File, selects func(topic string, partition i
 		election *partitionElection
 	}
 	byKey := map[key]*LoggedTruncation{}
+	type replica struct {
+		partitionKey
+		broker int32
+	}
+	loadedEnds := map[replica]int64{}
 	for _, l := range lines {
+		own := replica{l.partition, l.Broker}
+		if l.Kind == serverlog.LogLoaded {
+			loadedEnds[own] = 0
+			if l.From < 0 && l.HighWatermark < 0 { // the wording before 0.11
+				loadedEnds[own] = l.End
+			}
+		}
 		if l.Kind != serverlog.Truncated && l.Kind != serverlog.TruncatedBelow {
 			continue
 		}
 		election := electionBefore(l, elections[l.partition])
-		if l.Kind == serverlog.Truncated && election == nil {
+		loadedEnd := loadedEnds[own]
+		delete(loadedEnds, own)
+		if l.Kind == serverlog.Truncated && election == nil && loadedEnd <= l.Offset {
 			continue // every change of the leader can cause one
 		}
 		k := key{l.partition, election}
@@ -99,6 +116,9 @@ func IncidentsIn(files []*serverlog.File, selects func(topic string, partition i
 			}
 		}
 		byKey[k].add(l)
+		if l.Offset < loadedEnd {
+			byKey[k].loaded = append(byKey[k].loaded, struct{ From, To int64 }{l.Offset, loadedEnd})
+		}
 	}
 	found.Truncations = slices.SortedFunc(maps.Values(byKey), func(a, b *LoggedTruncation) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.FirstMs, b.FirstMs), cmp.Compare(a.From, b.From))
@@ -106,6 +126,9 @@ func IncidentsIn(files []*serverlog.File, selects func(topic string, partition i
 	for _, t := range found.Truncations {
 		for _, r := range spans.Merge(t.below) {
 			t.Offsets += r.To - r.From
+		}
+		for _, r := range spans.Merge(t.loaded) {
+			t.AfterRestart += r.To - r.From
 		}
 	}
 	return found
@@ -121,7 +144,7 @@ func linesAboutLoss(files []*serverlog.File, selects func(string, int32) bool) (
 			}
 		}
 	}
-	kinds := []serverlog.Kind{serverlog.UncleanElection, serverlog.LeaderRecovering, serverlog.Truncated, serverlog.TruncatedBelow}
+	kinds := []serverlog.Kind{serverlog.UncleanElection, serverlog.LeaderRecovering, serverlog.Truncated, serverlog.TruncatedBelow, serverlog.LogLoaded}
 	for _, f := range files {
 		for e := range lists.Pointers(f.Events) {
 			if !slices.Contains(kinds, e.Kind) {

@@ -98,8 +98,28 @@ func LastRun(files ...*File) (run Run) {
 		run.IDInUse = lastingRefusal(entries[:failedAt+1])
 		return run
 	}
+	if run.Up {
+		entries = entries[earlierStart(entries)+1:]
+	}
 	run.Errors = errorsUpTo(entries, false)
 	return run
+}
+
+// earlierStart returns the index of the last successful start but one, or -1. It bounds the last run in a log that does
+// not show where a start begins.
+func earlierStart(entries []Entry) int {
+	const sameStartMs = 5000
+	var last *Entry
+	for i := range slices.Backward(entries) {
+		switch e := &entries[i]; {
+		case e.mark != markStarted:
+		case last == nil:
+			last = e
+		case last.TimeMs-e.TimeMs > sameStartMs:
+			return i
+		}
+	}
+	return -1
 }
 
 // startFails matches the messages with which only a process that has not finished its start gives up.

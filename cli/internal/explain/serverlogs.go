@@ -36,6 +36,7 @@ func (x *ServerLogs) Text() (b narrate.Blocks) {
 		x.truncations(&b, below)
 	}
 	x.otherElections(&b, below)
+	x.afterRestart(&b)
 	x.starts(&b, len(b) > 0)
 	return b
 }
@@ -137,6 +138,23 @@ func (x *ServerLogs) otherElections(b *narrate.Blocks, below []*check.LoggedTrun
 	}
 	b.List(unclean, x.limit(shownCauses), "… and %s earlier elections (--full shows all)")
 	b.List(again, x.limit(1), "… and %s earlier ones (--full shows all)")
+}
+
+// afterRestart reports the truncations of releases that log no high watermark.
+func (x *ServerLogs) afterRestart(b *narrate.Blocks) {
+	list := lists.Filter(x.Incidents.Truncations, func(t *check.LoggedTruncation) bool { return t.AfterRestart > 0 && t.Election == nil })
+	if len(list) == 0 {
+		return
+	}
+	var offsets int64
+	for _, t := range list {
+		offsets = verdict.Sum(offsets, t.AfterRestart)
+	}
+	first := lists.MinBy(list, func(t *check.LoggedTruncation) int64 { return t.FirstMs })
+	last := lists.MaxBy(list, func(t *check.LoggedTruncation) int64 { return t.LastMs })
+	b.Headline("UNDETERMINED", "%s truncated %s by %s after a restart%s (%s)", brokersOf(list...), words.Some(partitionsOf(list), 3), words.Quantity(offsets, "offset"),
+		words.Prefixed(", at ", words.Period(first.FirstMs, last.LastMs)), first.Source)
+	b.Text(2, "Before Kafka 0.11 that is normal, but committed records are lost if such a broker leads before it has fetched them again. The disks show that.")
 }
 
 // starts says how the last starts ended, the failures first. Nodes with the same cause share its explanation.
