@@ -259,6 +259,9 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 	t.LacksWatermarks = slices.ContainsFunc(work.s.findings, func(f finding.Finding) bool {
 		return f.Code == finding.WatermarkFileMalformed && f.Severity == finding.Note
 	})
+	t.LacksWatermarks = t.LacksWatermarks || slices.ContainsFunc(work.s.c.LogDirs(), func(d *logdir.LogDir) bool {
+		return d.HighWatermarks != nil && d.HighWatermarks.File != nil && d.HighWatermarks.File.Size == 0
+	})
 	return t, err
 }
 

@@ -15,6 +15,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -75,6 +76,9 @@ or archive of those. No cluster is needed. Only recover, repair and prestart cha
 		if name, others := flagOfOthers(sections, err); isSearchFlag(cmd, name) {
 			e.Hint(`find a key with --where 'key == "KEY"', or any text with kafsck grep PATTERN PATH`)
 		} else if len(others) > 0 {
+			if below := lists.Filter(others, func(path string) bool { return strings.HasPrefix(path, cmd.CommandPath()+" ") }); len(below) > 0 {
+				others = below
+			}
 			e.Hint("--%s is a flag of %s", name, words.Some(others, 4))
 		} else if near := nearFlag(cmd, err); near != "" {
 			e.Hint("did you mean --%s?", near)

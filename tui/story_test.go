@@ -20,7 +20,7 @@ var quantities = map[string]*regexp.Regexp{
 	"story":             regexp.MustCompile(`(Brokers? [\d, and]+ went down (?:at|one after the other, from) \S+ \S+ Broker \d+ was elected uncleanly [^.]+)\.`),
 	"crash":             regexp.MustCompile(`(?:crashed|without a clean shutdown) ((?:at|one after the other, from) \S+ \S+Z)`),
 	"elections":         regexp.MustCompile(`(\d+ unclean elections in \d+ of \d+ partitions; \d+ lost [^.;]*?committed records)`),
-	"elected":           regexp.MustCompile(`(?:was elected uncleanly|(?:Unclean|UNCLEAN the) election of broker \d+) in (\d+) partitions`),
+	"elected":           regexp.MustCompile(`(?:was elected uncleanly|Unclean election of broker \d+|UNCLEAN broker \d+'s election) in (\d+) partitions`),
 	"partitions lost":   regexp.MustCompile(`(?:LOST\W+(?:at least )?[\d,]+ committed records (?:\([^)]*\) )?in|SAVED [\d,]+ lost records of) (\d+) partitions`),
 	"without a leader":  regexp.MustCompile(`(\d+) partitions (?:of topics [^.]*)?have no leader(?: at the end|, since)`),
 	"awaiting a leader": regexp.MustCompile(`(?:other partitions;|left out) (\d+) (?:partitions )?have no leader`),

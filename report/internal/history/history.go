@@ -261,7 +261,7 @@ func (t *History) soleElection() string {
 		return ""
 	}
 	e := all[0]
-	return fmt.Sprintf("the election of broker %d in %s%s", e.Leader, words.Partitions(e.Partitions), words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)))
+	return fmt.Sprintf("broker %d's election in %s%s", e.Leader, words.Partitions(e.Partitions), words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)))
 }
 
 // others formats the count of further partitions that follows a named one.

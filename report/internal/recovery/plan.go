@@ -28,7 +28,7 @@ type RepairPlan struct {
 	Paths *page.Paths
 	// Notes counts the findings that are notes. A plan has actions for them only if All is set.
 	Notes int
-	// LacksWatermarks is set if a log directory has no replication-offset-checkpoint.
+	// LacksWatermarks is set if a log directory has no replication-offset-checkpoint, or one of 0 bytes.
 	LacksWatermarks bool
 	All             bool
 	Level           page.Level // batches or records
@@ -211,7 +211,7 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 		out := page.Lines(page.Wrap(label, head))
 		out.Add(alreadyLost(cost)...)
 		if t.LacksWatermarks {
-			out.Wrap("  ", "A missing replication-offset-checkpoint is left to Kafka, which writes it again once the in-sync replicas have fetched. "+
+			out.Wrap("  ", "An empty or missing replication-offset-checkpoint needs no repair. It is left to Kafka, which writes it again once the in-sync replicas have fetched. "+
 				"A high watermark from a log or another replica could be too high, and show uncommitted records to consumers.")
 		}
 		if t.Notes > 0 && !t.All && !t.InPlace {
