@@ -442,10 +442,14 @@ func (c *comparer) missing() {
 	var list []int // positions in rebuilt
 	older := Agrees(c.out)
 	c.rebuilt = c.rebuilt.TruncateFromStart(c.deletedBelow)
+	start := in.LogStart
+	if in.LatestStart != nil {
+		start = c.deletedBelow
+	}
 	for i, r := range c.rebuilt {
 		// Records were deleted up to the log end, or up to offsets that the cleaner then emptied. The epoch below the
 		// log start has no batches left, so Kafka has dropped its entry.
-		hasBatches := slices.ContainsFunc(in.Batches, func(b Range) bool { return b.Epoch == r.Epoch && b.To > c.deletedBelow })
+		hasBatches := slices.ContainsFunc(in.Batches, func(b Range) bool { return b.Epoch == r.Epoch && b.To > start })
 		_, isListed := search(c.visible, r.Epoch)
 		if !isListed && hasBatches && r.StartOffset < in.LogEnd {
 			list = append(list, i)

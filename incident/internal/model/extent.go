@@ -53,7 +53,13 @@ func (p *Partition) DeletedOnBoth(a, b *Copy) int64 {
 	if !hasHappened(x) && !hasHappened(y) {
 		return 0
 	}
-	return min(x.DeletedBelow(), y.DeletedBelow())
+	start := func(x extent.Extent) int64 { // a follower's may be above its end
+		if x.Latest.IsPossible() {
+			return max(x.Loaded, x.Latest.Offset)
+		}
+		return x.Loaded
+	}
+	return min(start(x), start(y))
 }
 
 func localStart(c *Copy) int64 {

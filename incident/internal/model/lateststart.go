@@ -115,6 +115,9 @@ func (p *Partition) deletionBeforeFetch(c *Copy, x *extent.Extent) extent.Claim 
 }
 
 func (e *lateEntry) judge() (extent.Strength, string) {
+	if e.c.Log.Lineage.At(e.StartOffset-1) > e.Epoch {
+		return extent.Refuted, "the batches before the entry have a later epoch"
+	}
 	isCurrent := isLineCurrent(e.c, e.x)
 	if e.x.HasRemotePart() && (isCurrent || !e.fitsRemotePart()) {
 		return extent.Refuted, "the file lacks epochs of the remote part"
@@ -185,11 +188,11 @@ func (p *Partition) isOnlyCompacted() bool {
 
 // isProved reports whether no lost file would have been begun again at the entry.
 func (e *lateEntry) isProved() bool {
+	if !e.x.IsLineLost {
+		return (e.cutsEpoch() && e.hasLed()) || (e.isShared() && !e.isContradicted())
+	}
 	if !e.cutsEpoch() {
 		return false
-	}
-	if !e.x.IsLineLost {
-		return e.hasLed() || (e.isShared() && !e.isContradicted())
 	}
 	// The segments below a real log start are soon deleted, whereas a follower appends to the last one.
 	segments := e.c.Log.Segments

@@ -109,6 +109,11 @@ func (x Extent) CleanerExplains(to int64) bool {
 	return x.Cleaned.IsPossible() && to <= x.Cleaned.Offset
 }
 
-// DenseFrom returns the offset from which a gap means missing records. Below it, the cleaner explains a gap, or a deletion
-// hides it from every consumer.
-func (x Extent) DenseFrom() int64 { return max(x.Cleaned.Offset, x.DeletedBelow()) }
+// DenseFrom returns the offset from which a gap means missing records. Below it, the cleaner explains a gap, or the records
+// were deleted. That takes a proof, because a start can serve the offsets around the gap again.
+func (x Extent) DenseFrom() int64 {
+	if x.Latest.IsProved() {
+		return max(x.Cleaned.Offset, x.DeletedBelow())
+	}
+	return max(x.Cleaned.Offset, x.Loaded)
+}
