@@ -42,8 +42,8 @@ func judgeByNextStart(runs []model.Run, i int, disk *logdir.Broker, lines []mode
 	run := &runs[i]
 	ending := max(keptEnding(run, disk), loggedEnding(runs, i, lines))
 	run.Interrupted = ending == processes.Crashed
-	// A clean start without a recorded shutdown is reported as a crash that the server log settles; see startedClean.
-	if run.Interrupted || (ending == processes.Flushed && run.Ending == processes.BeganShutdown) {
+	run.SeemedCrashed = ending == processes.Flushed && run.Ending == processes.Crashed
+	if ending != processes.Running {
 		run.Ending = ending
 	}
 }

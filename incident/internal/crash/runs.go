@@ -20,7 +20,12 @@ func (j judge) crashed(run *model.Run) bool {
 	if run == nil {
 		return false
 	}
-	return j.lostOwnRecords(run) || j.leftSignOfPowerCut(run) || j.Processes().Ending(run) == processes.Crashed
+	// The metadata show such a process as crashed, so the crash is listed, and startedClean then settles it.
+	recorded := *run
+	if run.SeemedCrashed {
+		recorded.Ending = processes.Crashed
+	}
+	return j.lostOwnRecords(run) || j.leftSignOfPowerCut(run) || j.Processes().Ending(&recorded) == processes.Crashed
 }
 
 func shutDownCleanly(b *logdir.Broker) bool {

@@ -47,6 +47,7 @@ func TestAnUncleanElectionWhileTheISRWasTooSmall(t *testing.T) {
 		{"So can one that has crashed since", shrunk + "start 2\n" + restarted, doubt},
 		{"A shutdown that has only begun is no proof", shrunk + "stop 2\nstart 2\n" + restarted, doubt},
 		{"The server log can show that it completed", shrunk + "stop 2\nstart 2 ; " + startsWell + restarted, never},
+		{"It also shows the shutdown of a follower, which the metadata lack", shrunk + "fence 2\nstart 2 ; " + startsWell + restarted, never},
 		{"A high watermark overrules the setting", secondLeads + "replica 1 e0:0..8 ; hw 6\nreplica 2 e0:0..5 e2:5..9",
 			[]commitment.Grade{commitment.Yes, commitment.Unknown}},
 		{"A later crash can have shortened the new leader's log", secondLeads + "start 2\n" + tailOnFirst, doubt},

@@ -152,8 +152,12 @@ func UncommittedProse(name string, x *incident.Partition) string {
 	if s.Losses == 0 {
 		return ""
 	}
+	count := verdict.Total(x.Topic, x.Losses).Uncommitted
+	if count.All() == 0 && count.AtLeast { // nothing shows that there were any
+		return fmt.Sprintf("an election may have dropped records of %s (%s), but they were never committed: %s", name, s.Where(), NeverCommitted)
+	}
 	return fmt.Sprintf("%s of %s (%s) are not in the log of %s, but they were never committed: %s",
-		verdict.Total(x.Topic, x.Losses).Uncommitted.Phrase(""), name, s.Where(), LeaderOf(x), NeverCommitted)
+		count.Phrase(""), name, s.Where(), LeaderOf(x), NeverCommitted)
 }
 
 // UndeterminedProse describes a range of offsets that a hot copy lacks.

@@ -49,6 +49,8 @@ type Run struct {
 	Stopping, Down, Replaced Moment
 	// Interrupted is set if the next start found that the process had not completed a shutdown.
 	Interrupted bool
+	// SeemedCrashed is set if the next start found a clean shutdown that the metadata lack, as for a broker that led nothing.
+	SeemedCrashed bool
 	// Ending is what is known without the history of a partition; see Replicas.Ending.
 	Ending Ending
 }
