@@ -21,6 +21,8 @@ type OffsetFile struct {
 	// IsCut is set if the file ends in the line of its last entry, and the count does not show that line to be the last.
 	// Its offset may then have lost digits.
 	IsCut bool
+	// EndsInDigit is set if no line end follows the last offset. Kafka accepts such a file, but never writes one.
+	EndsInDigit bool
 
 	index map[topicPartition]int // position in Entries of the last line of each partition
 }
@@ -52,10 +54,11 @@ func ParseOffsets(b []byte) *OffsetFile {
 		f.Entries = append(f.Entries, e)
 		return nil
 	})
-	if m := f.Malformed; m != nil && len(f.Entries) > 0 && m.Line == len(f.Entries)+2 {
+	if len(f.Entries) > 0 {
 		last := b[len(b)-1]
-		f.IsCut = last >= '0' && last <= '9'
+		f.EndsInDigit = last >= '0' && last <= '9'
 	}
+	f.IsCut = f.EndsInDigit && f.Malformed != nil && f.Malformed.Line == len(f.Entries)+2
 	return f
 }
 

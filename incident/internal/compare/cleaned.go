@@ -81,13 +81,23 @@ func cleanedBelow(p *model.Partition) (below int64) {
 // policy changes. Like Kafka, it ignores one above the log end. One at the log start says that nothing was cleaned.
 func highestCleanerLine(p *model.Partition) (offset int64, hasLine bool) {
 	for _, c := range p.ReadableLive() {
-		line, ok := c.Log.Partition.LogDir.CleanerOffsets.Line(c.Log.Partition)
+		line, ok := cleanerLine(c)
 		hasLine = hasLine || ok
 		if line <= c.Log.LogEndOffset && line != c.Log.LogStartOffset {
 			offset = max(offset, line)
 		}
 	}
 	return offset, hasLine
+}
+
+// cleanerLine returns a copy's line in cleaner-offset-checkpoint. Even in a malformed file, it shows how far the cleaner came.
+func cleanerLine(c *model.Copy) (offset int64, ok bool) {
+	dir := c.Log.Partition
+	file := dir.LogDir.CleanerOffsets
+	if file == nil || file.OffsetFile == nil {
+		return 0, false
+	}
+	return file.Lookup(dir.Topic, dir.Partition)
 }
 
 // cleanableBeforeChange returns the end of the segments that existed while the topic was compacted, or 0 if the metadata do

@@ -52,13 +52,17 @@ func GapAboveCleaner(p *model.Partition) (*model.Copy, replica.Anomaly) {
 }
 
 // gapsAbove returns the gaps of a copy that end above an offset and its log start. A cleaner writes its line last, so
-// there are none while the files of a cleaning remain.
+// there are none while the files of a cleaning remain, or if the line may be lost.
 func gapsAbove(c *model.Copy, offset int64) []replica.Anomaly {
 	l := c.Log
 	_, isCleaning := lists.Find(l.Partition.Segments, func(s *logdir.Segment) bool {
 		return s.Suffix != logdir.NoSuffix && s.BaseOffset >= l.LogStartOffset
 	})
-	if isCleaning {
+	_, hasLine := cleanerLine(c)
+	file := l.Partition.LogDir.CleanerOffsets
+	isFileDamaged := file == nil || file.OffsetFile == nil || file.Malformed != nil
+	mayHaveLostLine := !hasLine && (isFileDamaged || l.Sparse)
+	if isCleaning || mayHaveLostLine {
 		return nil
 	}
 	gaps, _ := gapsIn(l, max(offset, l.LogStartOffset), l.LogEndOffset)

@@ -11,7 +11,7 @@ import (
 	"kafsck/replica"
 )
 
-// lostLogStart reports an empty or missing log-start-offset-checkpoint if it costs a replica its log start. Kafka accepts
+// lostLogStart reports a cut, empty or missing log-start-offset-checkpoint if it costs a replica its log start. Kafka accepts
 // such a file, and a malformed one has a finding of its own.
 func lostLogStart(inc *model.Inputs, c *model.Copy, s check.Subject) []finding.Finding {
 	x := s.Extent
@@ -23,15 +23,17 @@ func lostLogStart(inc *model.Inputs, c *model.Copy, s check.Subject) []finding.F
 		return nil
 	}
 	at := s.At(path.Join(dir.Path, "log-start-offset-checkpoint"))
+	fault := "missing"
 	if dir.LogStarts != nil {
+		fault = words.If(dir.LogStarts.File.Size == 0, "empty", "cut off")
 		at.File = dir.LogStarts.File.Path
 	}
 	at.From = x.Loaded
 	at.To = x.Latest.Offset
 	f := finding.Finding{Code: finding.LogStartFileMalformed, Severity: finding.Warning, Count: 1, At: at, Next: check.Next(finding.LogStartFileMalformed)}
-	f.Summary = fmt.Sprintf("log-start-offset-checkpoint is %s, so a start serves %s, which %s deleted", words.If(dir.LogStarts == nil, "missing", "empty"),
+	f.Summary = fmt.Sprintf("log-start-offset-checkpoint is %s, so a start serves %s, which %s deleted", fault,
 		words.Offsets(at.From, at.To), words.If(x.Latest.IsProved(), "had been", "may have been"))
-	f.Kafka = "Accepts that silently, and starts every log at its first segment."
+	f.Kafka = "Accepts that silently, and starts the log too early."
 	f.AddClaim("the log starts at offset %d: %s", at.To, x.Latest.Why)
 	return []finding.Finding{f}
 }

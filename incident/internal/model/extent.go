@@ -129,7 +129,7 @@ func (p *Partition) judgeLine(c *Copy) extent.Claim {
 	return extent.Claim{Offset: line}
 }
 
-// isLineLost reports whether log-start-offset-checkpoint is malformed, empty or missing. A new broker creates it empty,
+// isLineLost reports whether log-start-offset-checkpoint is malformed, cut off, empty or missing. A new broker creates it empty,
 // and writes it half a minute later.
 func isLineLost(c *Copy) bool {
 	dir := c.Log.Partition.LogDir
@@ -139,10 +139,23 @@ func isLineLost(c *Copy) bool {
 		return false
 	case file == nil:
 		return !dir.Incomplete && !hasUnreadLogStarts(dir)
-	case file.Malformed != nil:
+	case file.Malformed != nil || hasLostDigits(c):
 		return true
 	}
 	return file.File.Size == 0 && !(c.mayBeRunning() && isLineLagging(c))
+}
+
+// hasLostDigits reports whether log-start-offset-checkpoint ends within a copy's line, and the epoch file begins later.
+func hasLostDigits(c *Copy) bool {
+	dir := c.Log.Partition
+	file := dir.LogDir.LogStarts
+	if file.OffsetFile == nil || !file.EndsInDigit {
+		return false
+	}
+	last := file.Entries[len(file.Entries)-1]
+	first, ok := firstEntry(c)
+	isOwn := last.Topic == dir.Topic && last.Partition == dir.Partition
+	return isOwn && ok && first.StartOffset > last.Offset
 }
 
 func hasUnreadLogStarts(dir *logdir.LogDir) bool {

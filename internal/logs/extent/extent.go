@@ -38,7 +38,7 @@ type Extent struct {
 	// Line is the copy's line in log-start-offset-checkpoint. It is Refuted if there is none, if it is negative, or if it
 	// lies above End and no other file confirms the deletion.
 	Line Claim
-	// IsLineLost is set if that file is malformed, empty or missing, so that a start forgets every deletion within a segment.
+	// IsLineLost is set if that file is malformed, cut off, empty or missing, so that a start forgets a deletion within a segment.
 	IsLineLost bool
 
 	// Latest is a deletion of records that Loaded does not include. Kafka cuts leader-epoch-checkpoint at once, and writes
