@@ -32,7 +32,9 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		from, _ := baseOf(g.out[0].file)
 		to, ok := after.Lookup(d.Topic, d.Partition)
 		from = max(from, entryIn(before, d.Topic, d.Partition))
-		if line, hasLine := before.Lookup(d.Topic, d.Partition); to > from && (isLost(r, before) || (hasLine && line < 0)) {
+		line, hasLine := before.Lookup(d.Topic, d.Partition)
+		isInDoubt := isLost(r, before) || before.EndsInDigit || (hasLine && line < 0)
+		if to > from && isInDoubt {
 			from = max(from, x.provedStart(r, g.dir, file))
 		}
 		loses := x.l.loses(r, g.dir)
