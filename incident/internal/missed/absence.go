@@ -22,6 +22,8 @@ type absence struct {
 	isKnown, isOngoing bool
 	// beganEmpty is set if the replica may have fetched the entire log in that time.
 	beganEmpty bool
+	// precedesLoss is set if an unclean election has followed, which can explain the same missing records.
+	precedesLoss bool
 	// retentionMs is the lowest delete.retention.ms of that time. If isAssumed is set, it is only Kafka's default.
 	retentionMs int64
 	isAssumed   bool
@@ -68,7 +70,10 @@ func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence
 		// The witness may have compacted its log against records that this election then lost.
 		if c.Unclean && !witness.Broker.Is(c.Leader) {
 			lostRecords = true
-			list = nil
+			list = lists.Filter(list, func(a absence) bool { return a.isKnown && a.ToMs-a.FromMs > a.retentionMs })
+			for earlier := range lists.Pointers(list) {
+				earlier.precedesLoss = true
+			}
 		}
 		if left != nil && isInSync {
 			if !lostRecords {

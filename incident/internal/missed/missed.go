@@ -164,7 +164,7 @@ func (x *pair) addTransaction(t *transaction) {
 	if len(ranges) == 0 || spans.Overlaps(x.reported(), ranges[0].From, ranges[0].To) {
 		return
 	}
-	m := x.entry(t.effect, !t.isProved, t.gap)
+	m := x.entry(t.effect, !t.isProved || t.gap.absence.precedesLoss, t.gap)
 	m.Ranges = spans.Merge(append(m.Ranges, ranges...))
 	m.Values = spans.Merge(append(m.Values, values...))
 	m.Records += records
@@ -209,7 +209,7 @@ func (x *pair) addValues(s replica.Span, gaps gapSummary, lacksBatch bool) {
 	if g.From < s.To {
 		g = gaps.last
 	}
-	m := x.entry(model.KeysReturn, lacksBatch || !g.absence.isKnown, g)
+	m := x.entry(model.KeysReturn, lacksBatch || !g.absence.isKnown || g.absence.precedesLoss, g)
 	m.Ranges = append(m.Ranges, s)
 	m.Values = append(m.Values, s)
 	m.Records += s.To - s.From
