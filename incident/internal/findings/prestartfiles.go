@@ -108,7 +108,9 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, d 
 
 // isFormerReplica reports whether the search for losses reads an end whose log the broker no longer has.
 func isFormerReplica(d *logdir.LogDir, l *bundle.LogEnd) bool {
-	return slices.ContainsFunc(d.FormerReplicas, func(p *logdir.Partition) bool { return p.Name() == l.Partition })
+	hasEnd := func(p *logdir.Partition) bool { return p.Name() == l.Partition && len(p.Prestart) > 0 }
+	// The end belongs to a -delete or -stray directory for as long as that exists.
+	return slices.ContainsFunc(d.FormerReplicas, hasEnd) || slices.ContainsFunc(d.Partitions, hasEnd)
 }
 
 // howToSave advises on lost records that the search for losses does not reach. Either the inputs lack the leader's log, or
