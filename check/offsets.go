@@ -23,7 +23,7 @@ func Offsets(l *replica.Log, s Subject) []finding.Finding {
 }
 
 // logStart reports a log start offset above the log end, for which LogLoader.load deletes all segments. That is right
-// if another file confirms the deletion.
+// if another file confirms the deletion. It also reports one that is negative or outdated.
 func logStart(l *replica.Log, s Subject) []finding.Finding {
 	d := l.Partition.LogDir
 	v, ok := d.LogStarts.Line(l.Partition)
@@ -39,6 +39,11 @@ func logStart(l *replica.Log, s Subject) []finding.Finding {
 		at.From, at.To = first, l.LogEndOffset
 		f = raise(finding.LogStartBeyondEnd, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, but the log has only %s, so the next start deletes every record", v, span(first, l.LogEndOffset)),
 			mismatch(d.LogStarts.File.Path, fmt.Sprintf("at most %d", l.LogEndOffset), fmt.Sprint(v)))
+	case v <= l.LogEndOffset && s.Extent.IsLineWrong():
+		at.From = max(first, s.Extent.ProvedDeletion())
+		at.To = v
+		f = raise(finding.LogStartOutdated, loss, at, fmt.Sprintf("log-start-offset-checkpoint still says %d from before a truncation, so the next start hides %s", v, span(at.From, v)),
+			says("%s", s.Extent.Line.Why))
 	default:
 		return nil
 	}
@@ -48,7 +53,7 @@ func logStart(l *replica.Log, s Subject) []finding.Finding {
 // shortOfOwnPast reports a high watermark or recovery point above the log end. If the log ends in a torn batch or in
 // zeros, the finding about that tail reports it instead.
 func shortOfOwnPast(l *replica.Log, s Subject) []finding.Finding {
-	if newView(l, s).torn {
+	if newView(l, s).torn || endsInCleanedGap(l) {
 		return nil
 	}
 	hw, end := l.HighWatermark, l.LogEndOffset
@@ -81,6 +86,24 @@ func shortOfOwnPast(l *replica.Log, s Subject) []finding.Finding {
 		return nil
 	}
 	return only(f)
+}
+
+// endsInCleanedGap reports whether a follower has truncated its log to an offset that its cleaner had emptied. That leaves a
+// cleaned segment as the active one, a producer snapshot at the offset, and a cleaner's line that has gone back to the segment
+// (LogManager.truncateTo). After the removal of a segment, that line would be higher.
+func endsInCleanedGap(l *replica.Log) bool {
+	line, hasLine := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
+	last := len(l.Segments) - 1
+	if !hasLine || last < 0 || line != l.Segments[last].BaseOffset {
+		return false
+	}
+	left := leftovers(l)
+	if len(left) != 1 || left[0].Kind != logdir.KindProducerSnapshot {
+		return false
+	}
+	hasGap := l.Anomalies.Any(func(a replica.Anomaly) bool { return a.Kind == replica.Gap && a.Segment == last })
+	isCleaned := hasGap || (l.Sparse && last == 0)
+	return isCleaned && l.HighWatermark != nil && *l.HighWatermark == left[0].BaseOffset
 }
 
 // leftovers returns the producer snapshots and indexes that remain of segments above the log end.
@@ -120,7 +143,7 @@ func cleanerPosition(l *replica.Log, s Subject) []finding.Finding {
 		return nil
 	case v < first:
 		where = fmt.Sprintf("below the first segment, %d", first)
-	case v > active:
+	case v > max(active, s.Extent.DeletedBelow()): // after a deletion of records, the cleaner moves its line to the log start
 		where = fmt.Sprintf("inside the active segment, which begins at %d", active)
 	default:
 		return nil

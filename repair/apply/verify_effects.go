@@ -84,7 +84,9 @@ func (x *run) verifyDeletions(ctx context.Context, r *root, p *broker.StartedPar
 	}
 	l := p.Loaded
 	deleted := entryIn(before, p.Partition.Topic, p.Partition.Partition)
-	if deleted > l.LogEndOffset || (deleted < 0 && isLost(r, before)) {
+	isOutdated := x.repairs(r, p.Partition, func(code string) bool { return code == string(finding.LogStartOutdated) })
+	isWrong := deleted > l.LogEndOffset || isOutdated
+	if isWrong || (deleted < 0 && isLost(r, before)) {
 		deleted = x.trustedEpochStart(r, p.Partition)
 	}
 	if deleted <= l.LogStartOffset {
@@ -116,16 +118,20 @@ func (x *run) verifyDeletions(ctx context.Context, r *root, p *broker.StartedPar
 	return x.unstated(r, dir, "consumers would get the deleted "+words.Offsets(returning, to)+" again")
 }
 
+// repairs reports whether an action on a log answers a finding whose code matches.
+func (x *run) repairs(r *root, p *logdir.Partition, matches func(code string) bool) bool {
+	return slices.ContainsFunc(x.l.plan.Actions, func(a repair.Action) bool {
+		return a.Root == r.index && slices.ContainsFunc(a.Findings, matches) && a.Partition == p.Name()
+	})
+}
+
 // trustedEpochStart is firstEpochStart, or 0 if the plan has found that file damaged.
 func (x *run) trustedEpochStart(r *root, p *logdir.Partition) int64 {
 	isOfFile := func(code string) bool { return check.Has(finding.Code(code), check.EpochFile) }
-	isRepaired := slices.ContainsFunc(x.l.plan.Actions, func(a repair.Action) bool {
-		return a.Root == r.index && a.Partition == p.Name() && slices.ContainsFunc(a.Findings, isOfFile)
-	})
 	isLeft := slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
 		return l.Partition == p.Name() && (isOfFile(l.Code) || l.Code == repair.SkippedLog)
 	})
-	if isRepaired || isLeft {
+	if x.repairs(r, p, isOfFile) || isLeft {
 		return 0
 	}
 	return firstEpochStart(r, dirOf(r, p))

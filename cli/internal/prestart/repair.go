@@ -24,7 +24,7 @@ import (
 var fatalCodes = []finding.Code{
 	finding.EpochFileMalformed, finding.PartitionMetadataMalformed, finding.PartitionMetadataMissing, finding.QuorumState, finding.BootstrapCheckpointDamaged,
 	finding.WatermarkFileMalformed, finding.RecoveryPointFileMalformed, finding.CleanerFileMalformed, finding.LogStartFileMalformed, finding.LogStartBeyondEnd,
-	finding.EpochFileLacksRemote, finding.TimeIndexFullOfZeros, finding.IndexNotTrimmed,
+	finding.LogStartOutdated, finding.EpochFileLacksRemote, finding.TimeIndexFullOfZeros, finding.IndexNotTrimmed,
 }
 
 // finishRepairs completes the repairs that an earlier run began, or else undoes them. Until then Kafka refuses the
@@ -221,7 +221,7 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 
 // deletesAtStart reports whether a finding lets the broker start, and then costs records.
 func deletesAtStart(code string) bool {
-	return slices.Contains([]finding.Code{finding.EpochFileLacksRemote, finding.LogStartBeyondEnd, finding.TimeIndexFullOfZeros, finding.IndexNotTrimmed}, finding.Code(code))
+	return slices.Contains([]finding.Code{finding.EpochFileLacksRemote, finding.LogStartBeyondEnd, finding.LogStartOutdated, finding.TimeIndexFullOfZeros, finding.IndexNotTrimmed}, finding.Code(code))
 }
 
 func isFatal(f finding.Finding) bool {
@@ -244,9 +244,10 @@ func neededIn(ctx context.Context, p *incident.Partition) []finding.Finding {
 	extent := p.ExtentOf(live[0])
 	var needed []finding.Finding
 	for _, f := range p.Findings {
+		lowersStart := f.Code == finding.LogStartBeyondEnd || f.Code == finding.LogStartOutdated
 		switch {
 		case check.Has(f.Code, check.LogEdit):
-		case f.Code == finding.LogStartBeyondEnd && !extent.HasRemotePart() && repair.MayUndoDeletion(p, live[0]):
+		case lowersStart && !extent.HasRemotePart() && repair.MayUndoDeletion(p, live[0]):
 		case isFatal(f), indexMatters && isOfIndex(f):
 			needed = append(needed, f)
 		case f.Code == finding.LogStartFileMalformed && extent.Latest.IsProved():

@@ -35,8 +35,8 @@ type Extent struct {
 	// Loaded is where the log begins after a start of its broker. With a remote part, it is below Local.
 	Loaded int64
 
-	// Line is the copy's line in log-start-offset-checkpoint. It is Refuted if there is none, if it is negative, or if it
-	// lies above End and no other file confirms the deletion.
+	// Line is the copy's line in log-start-offset-checkpoint. It is Refuted if there is none, if it is negative, if it
+	// lies above End and no other file confirms the deletion, or if it is older than the records below it.
 	Line Claim
 	// IsLineLost is set if that file is malformed, cut off, empty or missing, so that a start forgets a deletion within a segment.
 	IsLineLost bool
@@ -77,6 +77,16 @@ func (x Extent) DeletedBelow() int64 {
 		return max(x.Loaded, min(x.Latest.Offset, x.End))
 	}
 	return x.Loaded
+}
+
+// ProvedDeletion returns the offset below which the copy's records are proved to be deleted, or 0. Nothing may send them again.
+func (x Extent) ProvedDeletion() (offset int64) {
+	for _, c := range []Claim{x.Line, x.Latest} {
+		if c.IsProved() {
+			offset = max(offset, c.Offset)
+		}
+	}
+	return offset
 }
 
 // HiddenBelow returns the offset below which Latest keeps records from consumers, or 0.

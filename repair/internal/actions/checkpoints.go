@@ -41,9 +41,9 @@ func (w *dirPlanner) fixCheckpointLines() {
 // fixLogStart replaces an impossible line of log-start-offset-checkpoint. The line is judged against the repaired log,
 // because an extension can reach it.
 func (w *dirPlanner) fixLogStart() {
-	list := w.findingsIn(w.dir, finding.LogStartBeyondEnd, finding.LogStartNegative)
+	list := w.findingsIn(w.dir, finding.LogStartBeyondEnd, finding.LogStartNegative, finding.LogStartOutdated)
 	line, _ := w.line(plan.LogStarts)
-	isReached := line >= 0 && line <= w.end
+	isReached := w.log.LogEndOffset < line && line <= w.end
 	if len(list) == 0 || isReached || w.setsLine(plan.LogStarts) {
 		dismiss(list)
 		return
