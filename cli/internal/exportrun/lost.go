@@ -105,7 +105,8 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		return nil
 	}
 	text.AddLosses(p)
-	x.hasHeldLoss = x.hasHeldLoss || slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() && len(l.HeldBy) > 0 })
+	hasHeldLoss := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() && len(l.HeldBy) > 0 })
+	x.hasHeldLoss = x.hasHeldLoss || hasHeldLoss
 	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
 		return nil // deleted on purpose, which kafsck loss does not count as a loss either
 	}
@@ -115,7 +116,8 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		return nil
 	}
 	log, why := x.leaderLog(p)
-	if live := p.ReadableLive(); log == nil && len(live) > 0 && x.hasCommittedHanging(p) {
+	isLostWhoeverLeads := (hasHeldLoss && len(p.Candidates) > 0) || x.hasCommittedHanging(p)
+	if live := p.ReadableLive(); log == nil && len(live) > 0 && isLostWhoeverLeads {
 		log, why = incident.Fullest(live), "the longest log, since there is no leader"
 	}
 	if log == nil {

@@ -103,12 +103,13 @@ func (j judge) absentMembers(c *model.Crash) []int32 {
 }
 
 // replacedByElection reports whether a replica that was out of sync took over after the crash, and
-// the partition has lost records or cannot be judged. That election is then the cause to report.
+// the partition has lost records since, or cannot be judged. That election is then the cause to report.
 func (j judge) replacedByElection(c model.Crash) bool {
 	if c.Pending || c.Resumed {
 		return false
 	}
-	return !j.Ruling.Judged || model.AnyCounts(j.Losses)
+	mayShowCrash := func(l model.Loss) bool { return l.Counts() && (l.Election == nil || l.Election.Epoch >= c.LeaderEpoch) }
+	return !j.Ruling.Judged || slices.ContainsFunc(j.Losses, mayShowCrash)
 }
 
 // expired reports whether retention may have removed the part of the log in which the crash lay.

@@ -37,8 +37,12 @@ func uncleanElectionTraces(p *model.Partition, leader *model.Copy) (out []model.
 func earlierElectionTraces(p *model.Partition) []model.Loss {
 	id, e := lastLeaderIn(p.Changes)
 	last, found := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker.Is(id) && hasEpoch(c, e) })
-	// After a crash the partition is undetermined anyway, and its plan decides which log goes on.
-	if !found || p.PendingCrash() != nil {
+	if !found && p.PendingCrash() != nil {
+		// The controller may have elected brokers that were dead already.
+		found = true
+		last = model.MostRecent(p.ReadableLive())
+	}
+	if !found {
 		return nil
 	}
 	candidate, _ := lists.Find(p.Candidates, func(c model.Candidate) bool { return c.Leader == last.Broker })

@@ -4,6 +4,9 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
+	"kafsck/replica"
 )
 
 // findWithoutLeader finds what each replica would lack if it led, and what is lost whoever leads.
@@ -41,7 +44,42 @@ func (j *Finder) findWithoutLeader() error {
 		a.addReported(earlierElectionTraces(p)...)
 	}
 	a.addAcknowledged(acked...)
-	p.Losses = a.losses()
-	j.addReaders(p.Losses, nil)
+	traces := a.losses()
+	j.addReaders(traces, nil)
+	p.Losses = append(takeSetAside(p), traces...)
+	Sort(p.Losses)
 	return nil
+}
+
+// takeSetAside removes from the candidates the records that no election can keep, and returns them. Every replica has dropped
+// those already, and only .deleted files, a -stray directory or a file of prestart have them.
+func takeSetAside(p *model.Partition) []model.Loss {
+	last := p.Metadata.Last()
+	hasAllReplicas := last != nil && !slices.ContainsFunc(last.Replicas, p.Cluster.IsAbsent) && len(p.Candidates) == len(p.Live())
+	if !hasAllReplicas || len(p.Candidates) == 0 {
+		return nil
+	}
+	newest := model.MostRecent(p.ReadableLive())
+	reference, _ := lists.Find(p.Candidates, func(c model.Candidate) bool { return c.Leader == newest.Broker })
+	gone := lists.Filter(reference.Losses, func(l model.Loss) bool { return l.Counts() && isOnlySetAside(&l) })
+	for c := range lists.Pointers(p.Candidates) {
+		c.Losses = lists.Without(c.Losses, func(l model.Loss) bool { return isOnlySetAside(&l) && isAmong(gone, &l) })
+	}
+	return gone
+}
+
+func isOnlySetAside(l *model.Loss) bool {
+	isServed := func(c model.CopyRef) bool { return c.State.Served() }
+	return len(l.Copies) > 0 && len(l.MendedBy) == 0 && !slices.ContainsFunc(l.Copies, isServed)
+}
+
+// isAmong reports whether some losses include all records of another one.
+func isAmong(list []model.Loss, l *model.Loss) bool {
+	var covered []replica.Span
+	for _, other := range list {
+		if lists.ContainsAny(other.Epochs, l.Epochs) || slices.Equal(other.Copies, l.Copies) {
+			covered = append(covered, replica.Span{From: *other.From, To: *other.To})
+		}
+	}
+	return len(spans.Gaps(spans.Merge(covered), *l.From, *l.To)) == 0
 }

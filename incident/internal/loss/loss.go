@@ -93,7 +93,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
-		from := max(leader.Log.LogStartOffset, p.DeletedOnBoth(leader, h))
+		from := max(leader.Log.LogStartOffset, p.DeletedOnBoth(leader, h), p.ExtentOf(h).ProvedDeletion())
 		list, err := diff.MissingWith(leader.Content(), h.Content(), from, p.DiffOptions())
 		if err != nil {
 			return nil, nil, err
@@ -109,8 +109,8 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 			}
 		}
 		list = withoutMissed(list, p.MissedRanges())
-		if compacted && h.State == replica.Prestart {
-			list = withoutCleaned(leader, h, list)
+		if h.State == replica.Prestart {
+			list = withoutCleaned(p, leader, h, list)
 		}
 		if list, err = separateForks(leader, h, list); err != nil {
 			return nil, nil, err

@@ -14,10 +14,10 @@ import (
 
 // withoutCleaned leaves out what the cleaner has removed from a log since kafsck prestart kept the holder. Such a file
 // can be older than the tombstones and markers that would explain the difference.
-func withoutCleaned(log, holder *model.Copy, list []diff.Gone) []diff.Gone {
+func withoutCleaned(p *model.Partition, log, holder *model.Copy, list []diff.Gone) []diff.Gone {
 	return slices.DeleteFunc(list, func(g diff.Gone) bool {
 		isHole := (g.Reason == diff.Absent || g.Reason == diff.Latest) && g.To <= log.Log.LogEndOffset
-		return isHole && log.EpochAt(g.To-1) == holder.EpochAt(g.To-1)
+		return isHole && p.CompactedAt(g.To-1) && log.EpochAt(g.To-1) == holder.EpochAt(g.To-1)
 	})
 }
 

@@ -205,6 +205,8 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 		until := next.LeaderEpoch
 		if leader == p.Ruling.LeaderCopy {
 			until = max(until, lastToShorten(leader, e))
+		} else if live := p.ReadableLive(); p.Ruling.Leader == nil && len(live) > 0 {
+			until = max(until, lastToShorten(model.MostRecent(live), e))
 		}
 		if cleanSuccession(p, e, until) == nil {
 			continue

@@ -35,7 +35,7 @@ func beyondEnds(p *model.Partition, leader *model.Copy) (out []model.Loss, err e
 					l.Epochs = []int32{e}
 					l.Cause, l.Election = traceCause(p, leader, end, e)
 				}
-				out = append(out, pieceOf(l, max(end, leader.Log.LogStartOffset), *l.To)...)
+				out = append(out, pieceOf(l, max(end, p.StartOf(leader)), *l.To)...)
 				continue
 			}
 			out = append(out, l)

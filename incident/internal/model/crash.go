@@ -147,7 +147,9 @@ func (p *Partition) AwaitsStart(l *Loss) bool {
 		return false
 	}
 	// A power cut can keep the length of a file and lose its last pages. The batches there are damaged, not absent.
-	torn := l.Cause == CauseDamage && *l.From >= unflushedFrom(short.Log)
+	// It can also take the end of a segment that was just rolled, which leaves a gap.
+	isGap := (l.Cause == CauseMissingRange || l.Cause == CauseUnknown) && *l.From < SegmentBase(short.Log, short.Log.LogEndOffset)
+	torn := (l.Cause == CauseDamage || isGap) && *l.From >= unflushedFrom(short.Log)
 	if !torn && (crash.Shortest == nil || *l.From < short.Log.LogEndOffset) {
 		return false
 	}
