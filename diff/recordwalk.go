@@ -138,7 +138,8 @@ func (w *recordWalk) scanKeys(from, to int64, sides ...int) {
 
 // supersede passes a record to the keys if it replaces older ones, and reports whether it did.
 func (w *recordWalk) supersede(side int, e *entry) bool {
-	if !w.keys.waiting() || e.control || !e.hasKey || w.isAborted(side, e) {
+	mayReplace := w.keys.waiting() && !e.control && e.hasKey
+	if !mayReplace || w.isAborted(side, e) || w.isAbortedLater(side, e) {
 		return false
 	}
 	w.keys.supersede(e.key, e.offset)
