@@ -150,6 +150,7 @@ const (
 	ByClocks              = txns.ByClocks
 	ByCoordinator         = txns.ByCoordinator
 	ByEpoch               = txns.ByEpoch
+	ByFault               = txns.ByFault
 	ByFileTimes           = txns.ByFileTimes
 	CauseCrash            = model.CauseCrash
 	SettledByAcks         = model.SettledByAcks

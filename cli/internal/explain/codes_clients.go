@@ -70,6 +70,7 @@ var clientsGroups = []group{
 		{"missed-marker", "It has ended on another replica, whose cleaner removed the marker before this one had fetched it."},
 		{"producer-epoch", "The producer has continued with a newer epoch."},
 		{"broker-clocks", "According to the brokers' clocks, it has been open for longer than any timeout."},
+		{"fault", "It has been open since before a crash or an unclean election, and no input shows that its coordinator still knows it. It may be hanging."},
 		{"file-times", "According to the file times, it has been open for more than a week."},
 	}},
 	{"why consumers do not see a committed record", "export.Cause", []entry{

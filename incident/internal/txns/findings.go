@@ -46,7 +46,10 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) (ou
 			listed := slices.ContainsFunc(p.Hanging, func(h model.Hanging) bool { return h.First == x.First })
 			// The export saves the committed first part of a transaction that the producer has continued in a later epoch.
 			decided := x.LostIn == "" && (!x.SpansEpochs() || x.MarkerTruncated && x.Decision == "commit")
-			if !listed && f.Severity == finding.Damage && !x.MarkerOnReplica && decided {
+			// kafsck-restore asks the running coordinator before it aborts a committed one.
+			hangs := f.Severity == finding.Damage || (x.Basis == ByFault && x.IsProvedCommitted())
+			needsAbort := hangs && !x.MarkerOnReplica && decided
+			if !listed && needsAbort {
 				p.Hanging = append(p.Hanging, model.Hanging{ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, CoordinatorEpoch: x.CoordinatorEpoch, First: x.First, Records: x.Records, Committed: x.Decision == "commit", Holder: c.Copy.Broker})
 			}
 		}
@@ -66,8 +69,11 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 	f := finding.Finding{Code: HangingTransaction, Severity: finding.Damage, Count: 1, At: at,
 		Summary: fmt.Sprintf("the transaction of producer %d (epoch %d) that starts at offset %d is hanging, so read_committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable),
 		Next:    "On the running cluster: " + visible.Command(AbortCommand(p, x)...) + " (check it first with describe-producers; kafsck txns prints the command for brokers before 3.0)."}
-	if x.Basis == ByFileTimes || x.Basis == ByClocks && j.opt.assumed {
+	isUnproved := x.Basis == ByFault || x.Basis == ByFileTimes
+	if isUnproved || (x.Basis == ByClocks && j.opt.assumed) {
 		switch {
+		case x.Basis == ByFault:
+			f.Severity = finding.Warning
 		case x.Basis == ByClocks && x.OpenMs <= fileTimes.Milliseconds():
 			f.Severity = finding.Warning // brokers may allow far more than the default
 		case x.Basis == ByFileTimes && (!closedCleanly(c.Copy.Log) || x.Uncertain != ""):

@@ -1,6 +1,7 @@
 package txns
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -174,12 +175,31 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 			return
 		}
 	}
+	if _, known := j.coordinator.Latest(x.ProducerID); !known && j.precedesFault(c, x) {
+		x.Hanging = true
+		x.Basis = ByFault
+		x.Why = "it has been open since before a crash or an unclean election, which may have removed its marker or its coordinator's state; " +
+			cmp.Or(j.coordinator.Why(), "__transaction_state does not have its producer")
+		return
+	}
 	if x.Why == "" {
 		x.Why = "nothing shows that it hangs"
 		if j.coordinator.Why() != "" {
 			x.Why += ", but the coordinator's state is unknown: " + j.coordinator.Why()
 		}
 	}
+}
+
+// precedesFault reports whether the log has gone on after a fault that followed the last record of x. Before the start after a
+// crash, the plan and the closing check deal with the open transactions.
+func (j *hanging) precedesFault(c *model.Copy, x *OpenTransaction) bool {
+	written := c.EpochAt(max(x.Last, x.First)) // -1 if retention has passed it
+	isCleaned := x.Batches > 0 && x.Records == 0
+	if c.Log.LatestEpoch() <= written || isCleaned {
+		return false
+	}
+	hasCrashed := slices.ContainsFunc(j.p.Crashes, func(crash model.Crash) bool { return crash.LeaderEpoch > written })
+	return hasCrashed || uncleanElection(j.p, written) != nil || j.coordinator.Rewound
 }
 
 // unchangedSince reports whether neither x nor the coordinator's state of its producer was written from the time ms on.

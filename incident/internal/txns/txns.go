@@ -109,6 +109,7 @@ const (
 	ByMissedMarker HangingBasis = "missed-marker"  // it has ended on another replica, whose cleaner removed the marker before this one fetched it
 	ByEpoch        HangingBasis = "producer-epoch" // its producer continued with a newer producer epoch
 	ByClocks       HangingBasis = "broker-clocks"  // open for longer than any timeout, by the brokers' clocks
+	ByFault        HangingBasis = "fault"          // open since before a crash or an unclean election, and no input shows its coordinator's state
 	ByFileTimes    HangingBasis = "file-times"     // open for more than a week, by the times of the files
 )
 

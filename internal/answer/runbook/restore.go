@@ -23,6 +23,7 @@ const (
 // restorePhase ends when no missing record is left to send, no transaction to abort and no group to reset.
 var restorePhase = phase{
 	always((*runbook).unblockConsumers),
+	always((*runbook).askWhetherHanging),
 	always((*runbook).correctByHand),
 	always((*runbook).resetGroups), // before the restore, which decides by the groups' positions what a pipeline writes again
 	always((*runbook).saveAfterStart),
@@ -154,9 +155,19 @@ func (r *runbook) restore() {
 		if r.leftToRestore {
 			list[0].Instead = []steps.Alternative{{Text: "Without kafsck-restore, stop the consumers, and run Kafka's own commands for the aborts and resets:", Command: r.scriptCommand()}}
 		}
+		if r.mayAllBeDown() {
+			list[0].Instead = append(list[0].Instead, r.alternative("If all brokers are down, start none, and get the steps for that:", task.Verdict, "--stopped"))
+		}
 		r.list = append(r.list, list...)
 	}
 	r.list = append(r.list, outside...)
+}
+
+// mayAllBeDown reports whether nothing has shown a running broker. If the controllers went down with the brokers, copies look like
+// those of an idle cluster.
+func (r *runbook) mayAllBeDown() bool {
+	isFirstEvidence := r.check() == nil && !r.Folder.FromEarlier && !r.Folder.Started
+	return isFirstEvidence && len(r.toStart) == 0 && !slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.SeemsToServe)
 }
 
 // hasTopicsOf reports whether the inputs show that the topics of an export exist again.

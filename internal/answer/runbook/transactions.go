@@ -103,3 +103,20 @@ func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list ste
 	}
 	return list
 }
+
+// askWhetherHanging adds the step for the transactions of which the files show only that they may hang. A restore asks the
+// cluster by itself, and the closing check has a step for those that it finds open.
+func (r *runbook) askWhetherHanging() {
+	partitions := r.restart.MayHang
+	isLeftToCheck := r.check() != nil && len(r.check().Open) > 0
+	if len(partitions) == 0 || isLeftToCheck || r.restores() {
+		return
+	}
+	for _, p := range partitions[:min(len(partitions), examples)] {
+		r.add(steps.Abort, "end hanging transactions", nil, "A transaction in %s may hang. If so, this lists it 15 minutes after its last record. "+
+			"Only then abort it, with the commands that kafsck txns prints.", p.Name).Command = visible.Command(kafkacmd.Transactions("find-hanging", p.Topic, p.Number)...)
+	}
+	if more := len(partitions) - examples; more > 0 {
+		r.add(steps.Abort, "end hanging transactions", nil, "Do the same in the other %s, which this lists.", words.Partitions(more)).Command = r.Again("check", "--full")
+	}
+}

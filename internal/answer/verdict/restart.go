@@ -43,6 +43,8 @@ type Restart struct {
 	UnrepairedCount int
 	// Hanging are the transactions that have to be aborted after the start.
 	Hanging []Hanging
+	// MayHang are the partitions with a transaction that may hang. Only the running cluster can show that.
+	MayHang []incident.ElectedPartition
 	// Refetches has the replicas that have missed a tombstone or a marker.
 	Refetches Refetches
 	// Blocked are the transactional ids whose markers the partitions reject, and Coordinators the brokers that have
@@ -193,9 +195,17 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	}
 	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
 		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })
-		hasOwnSteps := x.Code == finding.ProducerBlocked || x.Code == finding.TransactionPartlyVisible
-		return aborted || hasOwnSteps || (Repeats(p, &x) && !check.Planned(&x))
+		hasOwnSteps := x.Code == finding.ProducerBlocked || x.Code == finding.TransactionPartlyVisible || mayHang(x)
+		isCovered := aborted || hasOwnSteps
+		return isCovered || (Repeats(p, &x) && !check.Planned(&x))
 	}))
+	if slices.ContainsFunc(p.Findings, mayHang) {
+		r.MayHang = append(slices.Clip(r.MayHang), incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
+	}
+}
+
+func mayHang(f finding.Finding) bool {
+	return f.Code == finding.HangingTransaction && f.Severity == finding.Warning
 }
 
 func damagedLeaders(p *incident.Partition, f *incident.Facts) (list []DamagedLeader) {

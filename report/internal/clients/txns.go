@@ -76,7 +76,7 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 			t.behind++
 		case !r.live || !r.Hanging:
 			open++
-		case r.Basis == incident.ByFileTimes:
+		case r.Basis == incident.ByFileTimes, r.Basis == incident.ByFault:
 			likely++
 		default:
 			sure++
@@ -307,6 +307,10 @@ func copyLines(tx *incident.Transactions) []string {
 func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 	var lines, aborts page.Lines
 	var n, left int
+	if slices.ContainsFunc(rows, func(r openRow) bool { return r.live && r.Basis == incident.ByFault }) {
+		lines.Add("", "  Its coordinator may still end it. Go on only if this lists it, which takes 15 minutes from its last record:",
+			"    "+visible.Command(x.Cluster.Secured(kafkacmd.Transactions("find-hanging", x.Topic, x.Number))...))
+	}
 	for _, r := range rows {
 		committed := r.Decision == "commit"
 		switch {
@@ -381,7 +385,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("HANGING ", "%s in %s: "+narrate.Hanging, words.Transactions(t.sure), of(t.hangs))
 	}
 	if t.likely > 0 {
-		say("MAY HANG ", "%s in %s: open for over a week, judging only by file times", words.Transactions(t.likely), of(t.hangs))
+		say("MAY HANG ", "%s in %s: open since before a fault, or for over a week by the file times", words.Transactions(t.likely), of(t.hangs))
 	}
 	if t.missing > 0 {
 		say("MISSING ", "%s missing from one replica but present in another", words.Quantity(t.missing, "marker"))
