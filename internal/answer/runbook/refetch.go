@@ -138,9 +138,11 @@ func (r *runbook) moveAside() {
 	var places lists.Groups[place, verdict.Refetch]
 	var uncured []verdict.Refetch
 	for _, x := range r.restart.Refetches.List {
+		// If no controller has seen this broker stop, the source may be down too. Kafka could then elect the empty replica.
+		staysFollower := x.SourceLeads && !x.IsInSync
 		switch {
 		case r.staysUp(x.Broker):
-		case r.hasSource(x) && x.SourceLeads && !r.electsBest():
+		case r.hasSource(x) && staysFollower && !r.electsBest():
 			places.Add(place{x.Broker, x.LogDir}, x)
 		default:
 			uncured = append(uncured, x)

@@ -16,6 +16,8 @@ type Refetch struct {
 	// Source is an intact in-sync replica that has missed nothing, or nil.
 	Source      *incident.BrokerRef
 	SourceLeads bool
+	// IsInSync is set if the metadata have the replica in the ISR.
+	IsInSync bool
 	// Replicas is the assignment.
 	Replicas []int32
 	// RefusesAcks is set if the ISR is below min.insync.replicas without this replica. MayRefuseAcks is set if that
@@ -56,7 +58,7 @@ func (r *Refetches) add(p *incident.Partition) {
 		others := len(lists.Without(isr, b.Is))
 		r.List = append(r.List, Refetch{
 			ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number},
-			Broker:           b, LogDir: m.LogDir, Source: m.Source, SourceLeads: m.SourceLeads, Replicas: replicas,
+			Broker:           b, LogDir: m.LogDir, Source: m.Source, SourceLeads: m.SourceLeads, Replicas: replicas, IsInSync: b.In(isr),
 			RefusesAcks: m.RefusesAcks, MayRefuseAcks: p.MinISR == 0 && others == 1, MayBeLoss: MayHaveLost(p),
 		})
 	}
