@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"kafsck/internal/testing/fixture"
@@ -71,8 +72,12 @@ func TestTheLastCopyCountsWhereverItLies(t *testing.T) {
 				}
 			}
 			steps := printedSteps(t, runWith(t, anyVerdict, "--json", disks))
-			if len(steps) < 2 || steps[1].Kind != "keep" {
-				t.Errorf("got the steps %+v, want the keeping to follow the warning", steps)
+			first := 0
+			if strings.HasPrefix(history, "tiered-") { // in the others, every broker is running
+				first = 1
+			}
+			if len(steps) <= first || steps[first].Kind != "keep" {
+				t.Errorf("got the steps %+v, want only the warning about stopped brokers before the keeping", steps)
 			}
 			closing := runWith(t, anyVerdict, "--json", "--before", disks, lastCopies(t, history))
 			got := typedLines[struct{ Missing, Aborted, Expired int }](t, closing, "closing")

@@ -46,6 +46,9 @@ func (r *runbook) onlyCorrection() *finding.Finding {
 	if f.Severity <= finding.Warning && (r.isPredicted || len(r.list)+len(r.damagedAndRunning()) > 0) {
 		return nil
 	}
+	if f.Severity <= finding.Warning && r.Folder.Closes && !isMarkedForDeletion(f) { // its advice came before --close, and has not removed it
+		return nil
+	}
 	return f
 }
 

@@ -91,7 +91,7 @@ func (r *runbook) planIsOptional() bool {
 // than its leader has had no reason to stop, unless the operator has come as far as a plan.
 func (r *runbook) mayServe(b incident.BrokerRef) bool {
 	hasOnlyForked := r.Planned == nil && slices.Contains(r.restart.Forked, b) && !r.Nodes.IsStopped(b)
-	return r.Nodes.SeemsToServe(b) || hasOnlyForked
+	return r.Nodes.SeemsToServe(b) || r.Nodes.HasProcess(b) || hasOnlyForked
 }
 
 func (r *runbook) damagedAndRunning() []incident.BrokerRef {

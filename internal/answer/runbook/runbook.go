@@ -133,7 +133,9 @@ func newRunbook(s State) *runbook {
 // downOrRepaired returns the brokers that are down, or have to be for a repair. A dead one is left to replaceDead, even if
 // an earlier plan names it.
 func (r *runbook) downOrRepaired() []incident.BrokerRef {
-	brokers := verdict.Union(r.Nodes.Stopped(), slices.Concat(r.repaired(), r.repairedBefore())...)
+	// No partition waits for a broker whose replicas have all moved, but the statement on it holds until it has started.
+	statedDown := r.Nodes.Where(func(n nodes.Node) bool { return n.HasReplicas && n.State == nodes.Down && n.Broker.In(r.Down) })
+	brokers := verdict.Union(r.Nodes.Stopped(), slices.Concat(r.repaired(), r.repairedBefore(), statedDown)...)
 	return lists.Without(r.withoutRunning(brokers), func(b incident.BrokerRef) bool { return r.isDead(b.ID) })
 }
 

@@ -118,11 +118,24 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 			f.Stopped = Union(f.Stopped, c.Broker)
 		}
 	}
-	for _, id := range AbsentBrokers(p) {
+	for _, id := range append(AbsentBrokers(p), emptyBrokers(p)...) {
 		if !incident.IsRunning(p.Cluster, id) || crashed(id) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}
 	}
+}
+
+// emptyBrokers returns the assigned brokers whose disks are formatted, and have not been used since.
+func emptyBrokers(p *incident.Partition) []int32 {
+	last := p.Metadata.Last()
+	if last == nil || p.Stale {
+		return nil
+	}
+	return lists.Filter(last.Replicas, func(id int32) bool {
+		b := p.Cluster.Broker(id)
+		isUnused := b != nil && !b.HasPartitions() && !b.HasMetadataLog()
+		return isUnused && !slices.Contains(p.Cluster.Dead, id)
+	})
 }
 
 // splitsBatch reports whether an offset is inside one of a copy's batches. A follower that truncates there drops the
@@ -180,6 +193,9 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 		if lacksDirectory(p, id) {
 			f.Harmful, f.NoDirectory = append(f.Harmful, id), append(f.NoDirectory, id)
 		}
+	}
+	if hasRecords(p) {
+		f.Harmful = lists.AppendNew(f.Harmful, emptyBrokers(p)...)
 	}
 }
 

@@ -168,7 +168,7 @@ func (s sample) byOtherReplicas() (replaced, copiedEarlier bool) {
 // window estimates the copy window from the node's own files alone.
 func (s sample) window() Window {
 	if len(s.tails) == 0 {
-		return Window{}
+		return s.windowWithoutRecords()
 	}
 	w := Window{State: Consistent, Times: s.Times, fileTimes: s.keptFileTimes()}
 	metadataMs := s.metadataEndMs()
@@ -226,6 +226,26 @@ func (s sample) window() Window {
 		w.include(short[len(short)/2])
 	}
 	return w
+}
+
+// windowWithoutRecords dates a broker whose active segments are all empty by its metadata log. It counts as stopped if it
+// has shut down, or if a high watermark shows that such a segment had records.
+func (s sample) windowWithoutRecords() Window {
+	ms := s.metadataEndMs()
+	if ms == 0 || !s.Broker.HasPartitions() {
+		return Window{}
+	}
+	for _, d := range s.Broker.Dirs {
+		hadRecords := func(p *logdir.Partition) bool {
+			watermark, _ := d.HighWatermarks.Line(p)
+			active := p.ActiveLog()
+			return p.State == logdir.Live && (active == nil || watermark > active.BaseOffset)
+		}
+		if d.CleanShutdown || slices.ContainsFunc(d.Partitions, hadRecords) {
+			return Window{}
+		}
+	}
+	return Window{State: Consistent, FromMs: ms, ToMs: ms, Times: s.Times, fileTimes: s.keptFileTimes()}
 }
 
 // keptFileTimes reports whether the copy preserved modification times. It did if the metadata log,
