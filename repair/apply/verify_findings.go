@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/repair"
@@ -50,6 +52,9 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 		for _, f := range p.Findings {
 			if f.Code == finding.EpochFileLacksRemote && x.writesEpochs(r, p.Name) { // as a plan of an earlier release may
 				return x.fail(placeOf(r, &f), "the new %s, so Kafka would delete them. Make a new plan", f.Summary)
+			}
+			if check.Has(f.Code, check.Tail) && isMarkedForDeletion(f.At.File) { // no action repairs what Kafka is going to remove
+				continue
 			}
 			if id := codes[string(f.Code)]; id != "" && !x.leftTo(r, p.Name, f.At.File) && !x.ofGap(r, &f) {
 				return x.fail(placeOf(r, &f), "%s remains after action %s: %s", f.Code, id, f.Summary)
@@ -138,4 +143,8 @@ func (x *run) leftTo(r *root, partition, file string) bool {
 		return x.l.roots[a.Root] == r && a.Partition == partition &&
 			slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return path.Base(e.File) == path.Base(file) })
 	})
+}
+
+func isMarkedForDeletion(file string) bool {
+	return path.Ext(file) == ".deleted" || strings.HasSuffix(path.Dir(file), "-delete")
 }

@@ -215,7 +215,7 @@ func (e *lateEntry) mayBePending() bool {
 // mayBeUndone reports whether the broker may have crashed before it checkpointed a deletion. Its start then made the records
 // readable again, and a new epoch began. The other replicas need not have learnt of that deletion.
 func (e *lateEntry) mayBeUndone() bool {
-	if e.x.IsLineLost || e.x.HasRemotePart() {
+	if e.x.IsLineLost || e.x.HasRemotePart() || e.x.Remote.IsProved() { // without their epochs, consumers stop at uploaded records
 		return false
 	}
 	if !e.cutsEpoch() || e.p.LatestEpoch() <= e.Epoch {

@@ -83,6 +83,12 @@ func (w *dirPlanner) planDirectory() {
 		return
 	}
 	plan.Actions, plan.Promises = plan.Actions[:actions], plan.Promises[:promises]
+	if w.facts != nil { // the checkpoints of the log directory must fit the log as it stays
+		w.end = w.log.LogEndOffset
+		w.lowersStart = false
+		w.facts.repairedEnd = w.end
+		w.chooseLogStart()
+	}
 	for _, x := range w.findingsByDir[w.dir] {
 		x.answered, x.refusal = false, needsFiles
 	}

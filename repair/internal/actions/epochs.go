@@ -27,6 +27,7 @@ func (w *dirPlanner) rewriteEpochs() {
 	}
 	if a := w.actionEditing("leader-epoch-checkpoint"); a != nil && !w.repairsEpochsApart(a) {
 		a.Warning = w.epochs.Warning
+		a.Effects = append(a.Effects, w.returnsFromRemote()...)
 		a.Why += "; it also repairs this: " + worstSummary(list)
 		answer(a, list...)
 		return
@@ -38,9 +39,29 @@ func (w *dirPlanner) rewriteEpochs() {
 		refuse(list, "ZooKeeper's data is older than the logs, so the broker would drop the later epochs again; correct that first (zookeeper-older)")
 		return
 	}
-	a := plan.Action{Kind: plan.RewriteEpochs, Warning: w.epochs.Warning, Caution: describeUndetermined(w.epochs), Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
-	w.add(a, list, describeEpochs(w.lineage), describeSources(w.epochs), a.Caution)
+	w.addEpochFile(list)
 	w.dismissStaleMetadata()
+}
+
+// addEpochFile adds the action that writes the regenerated file.
+func (w *dirPlanner) addEpochFile(repairs []*locatedFinding, reasons ...string) {
+	a := plan.Action{Kind: plan.RewriteEpochs, Warning: w.epochs.Warning, Caution: describeUndetermined(w.epochs), Effects: w.returnsFromRemote(),
+		Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
+	w.add(a, repairs, describeEpochs(w.lineage), append(reasons, describeSources(w.epochs), a.Caution)...)
+}
+
+// returnsFromRemote states what the new file does to a tiered log whose old one a deletion may have cut. Kafka serves a
+// remote record only if it knows its epoch, so the old file was the last thing that hid those records.
+func (w *dirPlanner) returnsFromRemote() []plan.Effect {
+	if !w.extent.Remote.IsPossible() || len(w.log.Checkpoint) == 0 || len(w.lineage) == 0 {
+		return nil
+	}
+	from := w.lineage[0].StartOffset
+	to := w.log.Checkpoint[0].StartOffset
+	if to <= from || to == w.extent.Local { // a file that was rebuilt from the local batches begins there
+		return nil
+	}
+	return []plan.Effect{{Kind: plan.RecordsReturn, Dir: assemble.DirName(w.dir), From: from, To: min(to, w.end)}}
 }
 
 // repairsEpochsApart reports whether the file gets an action of its own, although an action on the log writes it too.
@@ -64,6 +85,14 @@ func (w *dirPlanner) leaveSegments() {
 // writeAbsentEpochs writes a missing leader-epoch-checkpoint that no finding reports, because it may just not have been
 // copied. isRepaired is set if the directory has other actions, whose result must be complete.
 func (w *dirPlanner) writeAbsentEpochs(isRepaired bool) {
+	// An empty file is only a note if the start rebuilds it, but the other actions can change what that start reads.
+	notes := lists.Filter(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
+		return x.Code == finding.EpochFileMissing && x.Severity == finding.Note && !x.answered
+	})
+	isWritable := w.epochsRefused == nil && !w.edited("leader-epoch-checkpoint")
+	if isRepaired && isWritable && len(notes) > 0 {
+		w.addEpochFile(notes)
+	}
 	isAbsent := w.dir.EpochsFile == nil && !w.edited("leader-epoch-checkpoint") && len(w.lineage) > 0
 	isReported := slices.ContainsFunc(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
 		return x.Code == finding.EpochFileMissing || x.Code == finding.EpochFileLacksRemote
@@ -74,8 +103,7 @@ func (w *dirPlanner) writeAbsentEpochs(isRepaired bool) {
 			w.reportAbsentEpochs()
 			return
 		}
-		a := plan.Action{Kind: plan.RewriteEpochs, Warning: w.epochs.Warning, Caution: describeUndetermined(w.epochs), Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
-		w.add(a, nil, describeEpochs(w.lineage), "leader-epoch-checkpoint is absent", describeSources(w.epochs), a.Caution)
+		w.addEpochFile(nil, "leader-epoch-checkpoint is absent")
 	}
 }
 

@@ -150,8 +150,10 @@ func (w *dirPlanner) chooseLogStart() {
 		return
 	}
 	start := assemble.ChooseLogStart(w.p, w.copy, w.entryOf(w.t, plan.LogStarts, w.dir), w.end)
-	if w.lowersStart {
-		start.Offset = min(start.Offset, w.end)
+	if w.lowersStart && start.Offset > w.end {
+		start.Offset = w.end
+		// The truncation that removes the deleted records above the new line is another action, which can be left out.
+		start.Effects = append(start.Effects, plan.Effect{Kind: plan.RecordsReturn, Dir: assemble.DirName(w.dir), Unsure: true})
 	}
 	w.facts.newStart = &start
 	if start.Offset > w.extent.Local {
