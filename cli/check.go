@@ -98,6 +98,7 @@ func checkCase(ctx context.Context, a *console.App, r *request.Request, c *logdi
 		return err
 	}
 	defer s.close()
+	defer s.noteDemoRetention()
 	return s.answer(ctx, shard.Question{Verb: "check", FailOn: o.failOn, Level: level})
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"kafsck/cli/internal/console"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/files/demodata"
 	"kafsck/logdir"
 )
@@ -34,6 +35,21 @@ func presentMs(c *logdir.Case) int64 {
 func isDemo(c *logdir.Case) bool {
 	isOther := func(b *logdir.Broker) bool { return !demodata.HasCluster(b.ClusterID) }
 	return len(c.Brokers) > 0 && !slices.ContainsFunc(c.Brokers, isOther)
+}
+
+// noteDemoRetention is noteDemoDate for a verdict. That warns only of a topic's own retention.ms, so the date decides nothing else.
+func (s *session) noteDemoRetention() {
+	if !isDemo(s.c) {
+		return
+	}
+	for _, cl := range s.inc.Clusters {
+		for _, p := range s.inc.Refs() {
+			if limit := cl.TopicConfig(p.Topic).Get(clusterstate.RetentionMs); limit.Dynamic() && limit.Value != "-1" {
+				noteDemoDate(s.app, s.c)
+				return
+			}
+		}
+	}
 }
 
 // noteDemoDate follows a prediction about retention, which a broker on the demo's disks would not bear out today.

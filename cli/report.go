@@ -129,6 +129,7 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 		return nil, err
 	}
 	defer s.close()
+	defer s.noteDemoRetention()
 	if s.run == nil && s.opt.Known != nil {
 		s.opt.Known.BeganMs = folder.MomentOf(s.inc).TimeMs
 	}

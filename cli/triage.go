@@ -115,6 +115,7 @@ func triageCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		return err
 	}
 	defer s.close()
+	defer s.noteDemoRetention()
 	if r.Keep != "" {
 		s.keeper = s.run.NewKeeper()
 	}
