@@ -70,7 +70,7 @@ func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence
 		// The witness may have compacted its log against records that this election then lost.
 		if c.Unclean && !witness.Broker.Is(c.Leader) {
 			lostRecords = true
-			list = lists.Filter(list, func(a absence) bool { return a.isKnown && a.ToMs-a.FromMs > a.retentionMs })
+			list = lists.Filter(list, absence.isTooLong)
 			for earlier := range lists.Pointers(list) {
 				earlier.precedesLoss = true
 			}
