@@ -56,6 +56,7 @@ func (o *operator) takeEvidence(folder string) error {
 		return errUndecided
 	}
 	o.note("(takes new evidence into %s)", folder)
+	o.hasCopied = true
 	dir := filepath.Join(o.desk, folder)
 	if err := os.RemoveAll(dir); err != nil {
 		return err

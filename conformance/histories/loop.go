@@ -40,7 +40,7 @@ func (o *operator) judge() error {
 	if !o.habit.isPartial && !isUndecided {
 		o.wantLeaders()
 	}
-	loop := historytest.Loop{History: o.history, Partial: o.habit.isPartial || isUndecided, Stated: o.stated, NewLogStarts: o.newLogStarts, Twin: o.twin}
+	loop := historytest.Loop{History: o.history, Partial: o.habit.isPartial || isUndecided, Stated: o.stated, NewLogStarts: o.newLogStarts}
 	var err error
 	if loop.Ending, err = o.finalRead(); err != nil {
 		return err
@@ -49,6 +49,9 @@ func (o *operator) judge() error {
 		return err
 	}
 	if loop.Exported, err = o.exported(&loop.Ending.Truth); err != nil {
+		return err
+	}
+	if loop.Twin, err = o.twin(); err != nil {
 		return err
 	}
 	return loop.Judge(&o.result)

@@ -54,6 +54,8 @@ type operator struct {
 	gather func(dir string) error
 	inputs string // the folder that the first command was given, if gather has filled it
 	resume string // the command that prints the steps again
+	// hasCopied is set once the steps go on with copies or bundles, which a repair in place must not change.
+	hasCopied bool
 	// deferred are the events that have to wait until the cluster is up.
 	deferred []string
 

@@ -69,6 +69,61 @@ func printTables(trials []*trial) {
 		r.print(name, historytest.Recovered, historytest.Harmed)
 		fmt.Println()
 	}
+	printNamed(trials)
+	printHarm(trials)
+}
+
+// printNamed prints how much of its loss the verdict on the complete disks names, for the histories that have one.
+func printNamed(trials []*trial) {
+	var all, some, none int
+	for _, t := range trials {
+		switch r := t.results[historytest.Complete]; {
+		case r.Lost == 0:
+		case r.Named == r.Lost:
+			all++
+		case r.Named > 0:
+			some++
+		default:
+			none++
+		}
+	}
+	if total := all + some + none; total > 0 {
+		fmt.Println("\n| Histories that lose an acknowledged record | All lost records are named | Some | None |")
+		fmt.Println("|--:|--:|--:|--:|")
+		fmt.Printf("| %d | %d | %d | %d |\n", total, all, some, none)
+	}
+}
+
+// printHarm prints the final reads beside those of their twins.
+func printHarm(trials []*trial) {
+	reads := map[string][]*historytest.Harm{}
+	for _, t := range trials {
+		r := t.results[closedLoop]
+		if r.Loop == nil {
+			continue
+		}
+		inputs := "all inputs"
+		if name, _ := habitOf(t.script); habits[name].isPartial {
+			inputs = "some inputs"
+		}
+		reads[inputs+", with kafsck"] = append(reads[inputs+", with kafsck"], r.Loop)
+		reads[inputs+", without"] = append(reads[inputs+", without"], r.Twin)
+	}
+	if len(reads) > 0 {
+		fmt.Println("\n| Operators | Final reads | A record is missing | Aborted or deleted data are readable | A consumer is blocked |")
+		fmt.Println("|---|--:|--:|--:|--:|")
+	}
+	for _, name := range slices.Sorted(maps.Keys(reads)) {
+		var counts [3]int
+		for _, harm := range reads[name] {
+			for column, has := range []bool{harm.Drops, harm.Returns, harm.Blocks} {
+				if has {
+					counts[column]++
+				}
+			}
+		}
+		fmt.Printf("| %s | %d | %d | %d | %d |\n", name, len(reads[name]), counts[0], counts[1], counts[2])
+	}
 }
 
 // printFailures prints the failures of a trial, and returns how many of them are not known.

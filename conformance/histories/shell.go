@@ -79,10 +79,14 @@ func (o *operator) runKafsck(s step, line string, args []string) ([]step, error)
 	}
 	// Findings and doubts are no failure, but a repair must be able to read what it needs.
 	applies := slices.Contains(args, "apply")
-	if out.Code >= exitRefused || (applies && out.Code > 1) {
+	printed, err := historytest.Lines[step](out, "step")
+	// A plan on bundles is refused until the batches that it asks for have been collected.
+	asksForBatches := out.Code == exitRefused && len(printed) > 0 && strings.HasPrefix(printed[0].Command, "kafsck collect ")
+	isRefused := out.Code >= exitRefused && !asksForBatches
+	if isRefused || (applies && out.Code > 1) {
 		return nil, o.fail("step/"+s.Kind, "%s exits with %d: %s", line, out.Code, out.Stderr)
 	}
-	return historytest.Lines[step](out, "step")
+	return printed, err
 }
 
 // kafsck runs a command on the desk, and takes note of what it says.

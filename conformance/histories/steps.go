@@ -81,8 +81,8 @@ func (o *operator) choose(s step) step {
 		{"--keep-limit", true},
 		{"--new-disk", true},
 		{"--retired-id", true},
-		{"--in-place", o.gather == nil},
-		{"--stopped", isQuestion && o.areAllDown()},
+		{"--in-place", !o.hasCopied},
+		{"--stopped", (isQuestion || s.Kind == "restore") && o.areAllDown()},
 		{"--running", isQuestion && len(down) == 0},
 		{"--down", isQuestion && len(down) > 0},
 	} {
@@ -90,7 +90,8 @@ func (o *operator) choose(s step) step {
 			return step{Kind: s.Kind, Command: downFlag.ReplaceAllString(command, "--down "+joinIDs(down)), Continues: true}
 		}
 	}
-	if plan := s.offers("plan"); plan != "" && s.Kind == "repair" && o.gather != nil {
+	isRepair := s.Kind == "repair" || s.Kind == "plan"
+	if plan := s.offers("plan"); plan != "" && isRepair && o.hasCopied {
 		return step{Kind: "plan", Command: plan, Continues: true} // A repair of the copies would not reach the brokers.
 	}
 	return s
@@ -129,9 +130,34 @@ func (o *operator) take(s step, rest []step) ([]step, error) {
 	if s.Continues && len(lines) == 1 {
 		return printed, nil
 	}
-	// A command that only shows something can add steps to the list.
-	isAdded := func(p step) bool { return p.Command != s.Command && s.Kind == "abort" && p.Kind == "abort" }
-	return append(slices.DeleteFunc(printed, func(p step) bool { return !isAdded(p) }), rest...), nil
+	if s.Kind == "abort" && strings.HasPrefix(s.Command, "kafsck txns ") {
+		return rest, o.runShownCommands(s)
+	}
+	return rest, nil
+}
+
+// shownCommand matches what the text of kafsck txns prints for a hanging transaction, without the checks and the form for old brokers.
+var shownCommand = regexp.MustCompile(`(?m)^    (kafsck export .*|kafsck-restore .*|kafka-transactions.sh .* --start-offset \d+)$`)
+
+// runShownCommands takes a step whose command prints further commands in its text.
+func (o *operator) runShownCommands(s step) error {
+	out, err := o.kafsck(strings.Fields(s.Command)[1:]...)
+	if err != nil {
+		return err
+	}
+	// In place of the checks, the coordinator gets the time to end the transactions that it knows.
+	if err := o.play("wait 65"); err != nil {
+		return err
+	}
+	for _, shown := range shownCommand.FindAllStringSubmatch(out.Stdout, -1) {
+		if slices.Contains(o.transcript, "$ "+shown[1]) {
+			continue // Copies from before the abort still show the transaction.
+		}
+		if _, err := o.runLine(s, shown[1]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // patchAfterStop meets the condition of a patch whose broker runs, which copies do not always show. The stop changes the files

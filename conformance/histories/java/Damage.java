@@ -23,6 +23,20 @@ final class Damage {
                 change(file, option.getValue());
                 cluster.truth.all().forEach(partition -> partition.of(broker).damaged = true);
                 cluster.truth.note(option.getValue() + " " + cluster.root.relativize(file));
+                if (file.endsWith(Storage.WATERMARKS)) {
+                    forgetWatermarks(broker, file);
+                }
+            }
+        }
+    }
+
+    /** A high watermark whose line is gone no longer shows what a power cut has taken. */
+    private static void forgetWatermarks(Broker broker, Path file) throws IOException {
+        String text = Files.exists(file) ? Files.readString(file) : "";
+        for (Replica replica : broker.replicas.values()) {
+            boolean hasLine = text.matches("(?s).*\n" + replica.topic + " 0 \\d+\n.*");
+            if (!hasLine && replica.dir.startsWith(file.getParent())) {
+                replica.truth.of(broker).belowWatermark.clear();
             }
         }
     }

@@ -105,7 +105,8 @@ final class Player {
         after.values().removeIf(Objects::isNull);
         LogConfig.validateNames(after);
         try {
-            LogConfig.validate(before, after, Map.of(), cluster.tier != null);
+            // Without any setting of the broker, LogConfig would skip its rules for tiered topics.
+            LogConfig.validate(before, after, Map.of("cleanup.policy", "delete"), cluster.tier != null);
             return true;
         } catch (ConfigException | InvalidConfigurationException e) {
             cluster.truth.note("refused: " + e.getMessage());

@@ -134,6 +134,9 @@ final class Tier {
                 fetched.batches().add(batch);
             }
         }
+        if (fetched.batches().isEmpty()) { // RemoteLogManager.read then goes on with the next segment.
+            return fetch(leader, found.metadata.endOffset() + 1);
+        }
         for (Segment segment : segments) {
             segment.aborted.forEach((marker, aborted) -> {
                 if (marker >= offset && segment.has(marker, leader.log)) {

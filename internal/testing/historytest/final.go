@@ -1,6 +1,7 @@
 package historytest
 
 import (
+	"errors"
 	"slices"
 )
 
@@ -15,8 +16,8 @@ type Loop struct {
 	Stated   []Statement
 	// NewLogStarts are the brokers whose log-start-offset-checkpoint a plan has written.
 	NewLogStarts []int
-	// Twin starts the same disks without kafsck. It is called only if the ending has a flaw.
-	Twin func() (Ending, error)
+	// Twin is the ending of the same disks without kafsck.
+	Twin Ending
 }
 
 // Effect is something that a plan can announce.
@@ -50,7 +51,8 @@ var statedBy = map[flawKind][]Effect{
 
 // Judge applies the laws of the final read.
 func (l *Loop) Judge(result *Result) error {
-	var twin *Ending
+	result.Loop = new(Harm)
+	result.Twin = new(Harm)
 	for _, before := range l.Partitions {
 		views := l.Ending.views(before)
 		if !l.Partial {
@@ -59,17 +61,33 @@ func (l *Loop) Judge(result *Result) error {
 			}
 		}
 		l.statesReturns(result, before, views)
-		if l.isFlawless(before, views) {
-			continue
+		twins := l.Twin.views(before)
+		err := errors.Join(l.isNoWorse(result, before, views, twins),
+			l.addHarm(result.Loop, before, views, l.Exported[before.Name]), l.addHarm(result.Twin, before, twins, nil))
+		if err != nil {
+			return err
 		}
-		if twin == nil {
-			ending, err := l.Twin()
-			if err != nil {
-				return err
+	}
+	return nil
+}
+
+// addHarm notes the flaws of the readings of one partition.
+func (l *Loop) addHarm(harm *Harm, before *Partition, views []*view, exported []int) error {
+	for _, v := range views {
+		for _, f := range v.flaws() {
+			switch f.kind {
+			case blocked:
+				harm.Blocks = true
+			case abortedReturns, deletedReturns, keyReturns:
+				harm.Returns = true
+			case missing:
+				isOwed, err := l.isOwed(before, f.record)
+				if err != nil {
+					return err
+				}
+				harm.Drops = harm.Drops || (isOwed && !slices.Contains(exported, f.record))
 			}
-			twin = &ending
 		}
-		l.isNoWorse(result, views, twin.views(before))
 	}
 	return nil
 }
@@ -79,13 +97,6 @@ func (e *Ending) views(before *Partition) (views []*view) {
 		views = append(views, newView(before, e.Partition(before.Name), reading))
 	}
 	return views
-}
-
-// isFlawless reports whether every replica could lead, and has nothing that the twin could do better.
-func (l *Loop) isFlawless(before *Partition, views []*view) bool {
-	replicas := slices.DeleteFunc(slices.Clone(l.Ending.Partition(before.Name).Brokers), func(b Broker) bool { return !b.HasLog() })
-	hasFlaw := func(v *view) bool { return len(v.flaws()) > 0 }
-	return len(views) > 0 && len(views) >= len(replicas) && !slices.ContainsFunc(views, hasFlaw)
 }
 
 // dropsNoRecord is the law that every acknowledged record that some disk had is accounted for, whichever replica leads.
@@ -169,7 +180,7 @@ func (l *Loop) statesReturns(result *Result, before *Partition, views []*view) {
 }
 
 // isNoWorse is the law that no replica has a flaw which it does not have in the twin.
-func (l *Loop) isNoWorse(result *Result, views, twins []*view) {
+func (l *Loop) isNoWorse(result *Result, before *Partition, views, twins []*view) error {
 	for _, twin := range twins {
 		at := slices.IndexFunc(views, func(v *view) bool { return v.Broker == twin.Broker })
 		if at < 0 {
@@ -182,14 +193,37 @@ func (l *Loop) isNoWorse(result *Result, views, twins []*view) {
 			isComparable := f.kind != missing || twin.Partition.Records[f.record].Visible
 			isKept := l.Partial && f.kind == missing && slices.Contains(l.Exported[v.Name], f.record)
 			isExcused := isKept || l.isStated(v, f)
-			if isComparable && !isExcused && !slices.Contains(theirs, f) {
+			if !isComparable || isExcused || slices.Contains(theirs, f) {
+				continue
+			}
+			isHidden, err := l.isTombstoneOnNoDisk(before, v, v.causeOf(f))
+			if err != nil {
+				return err
+			}
+			if !isHidden {
 				result.Violate("worse/"+string(f.kind), "%s; the twin has no such flaw", v.describe(f))
 			}
 		}
 	}
+	return nil
+}
+
+// isTombstoneOnNoDisk reports whether a key has returned because a fault took every copy of its tombstone. The disks are then
+// those of a history without it, in which dropsNoRecord asks for the earlier value.
+func (l *Loop) isTombstoneOnNoDisk(before *Partition, v *view, f flaw) (bool, error) {
+	if f.kind != keyReturns || before.Records[f.record].Removed {
+		return false, nil
+	}
+	if had, err := l.isOnDisk(before, f.record); had || err != nil {
+		return false, err
+	}
+	return l.isOnDisk(before, v.latest[before.Records[f.record].Key])
 }
 
 func (l *Loop) isStated(v *view, f flaw) bool {
+	if cause := v.causeOf(f); cause != f && l.isStated(v, cause) {
+		return true
+	}
 	offset := v.Reached
 	if f.kind != blocked {
 		offset = v.Partition.Records[f.record].Offset

@@ -45,6 +45,7 @@ func TestLawsOfTheFinalRead(t *testing.T) {
 		ours, twin Reading
 		loop       Loop
 		onNoDisk   bool
+		onDisk     []int
 		outcome    Outcome
 		kinds      []string
 	}{
@@ -62,17 +63,19 @@ func TestLawsOfTheFinalRead(t *testing.T) {
 		"a deleted record, as in the twin": {ours: reads(value, deleted, last), twin: reads(value, deleted, last)},
 		"the same after a plan":            {ours: reads(value, deleted, last), twin: reads(value, deleted, last), loop: Loop{NewLogStarts: []int{1}}, kinds: []string{"unstated/deleted-record"}},
 		"a deleted key":                    {ours: reads(value, oldValue, last), twin: intact, onNoDisk: true, kinds: []string{"worse/missing", "worse/deleted-key"}},
+		"only its value was on a disk":     {ours: reads(value, oldValue, last), twin: intact, onDisk: []int{oldValue}},
+		"its tombstone was too":            {ours: reads(value, oldValue, last), twin: intact, kinds: []string{"dropped/everywhere", "worse/missing", "worse/deleted-key"}},
 		"blocked":                          {ours: stuck, twin: reads(value), kinds: []string{"dropped/blocked", "worse/blocked"}},
 		"an offset is used again":          {ours: short, twin: reads(value), onNoDisk: true, kinds: []string{"worse/offset-reused"}},
 		"no leader":                        {ours: Reading{Broker: 2, Reached: 7, End: 7, Records: []int{value}}, twin: intact, onNoDisk: true, kinds: []string{"worse/cannot-lead"}},
 	} {
 		onDisk := []int{value, oldValue, tombstone, aborted, deleted, last}
-		if c.onNoDisk {
-			onDisk = nil
+		if c.onNoDisk || c.onDisk != nil {
+			onDisk = c.onDisk
 		}
 		c.loop.History = &History{Truth: truth(records[:restored], onDisk...), Disks: t.TempDir()}
 		c.loop.Ending = ending(c.ours)
-		c.loop.Twin = func() (Ending, error) { return ending(c.twin), nil }
+		c.loop.Twin = ending(c.twin)
 		var result Result
 		err := c.loop.Judge(&result)
 		if kinds := kindsOf(result); err != nil || result.Outcome != c.outcome || !slices.Equal(kinds, c.kinds) {

@@ -27,6 +27,7 @@ var causes = map[string]cause{
 	"epoch-range-missing":        onSomeReplica(hasUndoneDeletion),
 	"log-start-file-malformed":   onSomeReplica(hasDeletedRecords), // the file is empty until a broker has run for half a minute
 	"log-start-beyond-end":       onSomeReplica(truncatedBelowStart),
+	"log-start-outdated":         onSomeReplica(truncatedBelowStart),
 	"offset-gap":                 onSomeReplica(hasHole),
 	"segment-gap":                onSomeReplica(hasHole),
 	"hanging-transaction":        onSomeReplica(lacksMarker),
@@ -112,12 +113,14 @@ func hasHole(p *Partition, b Broker) bool {
 	return false
 }
 
-// lacksMarker reports whether a replica has a record of a transaction above the log start, and no marker of it afterwards.
+// lacksMarker reports whether a replica has a record of a transaction, and no marker of it afterwards. A deletion does not
+// end it: UnifiedLog then holds consumers at the log start.
 func lacksMarker(p *Partition, b Broker) bool {
 	open := map[int]bool{}
-	for _, i := range b.Stored {
-		if r := p.Records[i]; r.Transaction != 0 {
-			open[r.Transaction] = !r.Marker && r.Offset >= p.LogStart
+	for i, r := range p.Records {
+		hasExpired := r.OnLeader && r.Offset < b.Start
+		if r.Transaction != 0 && (hasExpired || slices.Contains(b.Stored, i)) {
+			open[r.Transaction] = !r.Marker
 		}
 	}
 	return slices.Contains(slices.Collect(maps.Values(open)), true)

@@ -110,6 +110,20 @@ func (v *view) isUndone(i int) bool {
 	return isDeletion && hasEarlierValue && !slices.ContainsFunc(records[i+1:], writesKey)
 }
 
+// causeOf returns the flaw of a key that has returned, if that is why a record counts as missing. Otherwise it returns f.
+func (v *view) causeOf(f flaw) flaw {
+	if f.kind != missing {
+		return f
+	}
+	records := v.Partition.Records
+	for i := f.record; i < v.history; i++ {
+		if records[i].Key == records[f.record].Key && v.isUndone(i) {
+			return flaw{keyReturns, i}
+		}
+	}
+	return f
+}
+
 // isReused reports whether a leader has given an offset to a new record after the history, or is going to.
 func (v *view) isReused(offset int64) bool {
 	return offset >= v.End || slices.ContainsFunc(v.Partition.Records[v.history:], func(r Record) bool { return r.Offset == offset })

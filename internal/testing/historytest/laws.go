@@ -84,13 +84,17 @@ func (p *Partition) countLost() (lost int) {
 // the records that no file shows, or any if the shape does not show what the leader has.
 func (h *History) deniesNoLoss(result *Result, shape Shape, p *Partition, a *answer) error {
 	for i, r := range p.Records {
-		if !p.isLost(r) {
+		if !p.isLost(r) || p.isReplaced(i) {
 			continue
 		}
 		grade := a.grade(p, r)
 		if grade == no {
 			result.Worsen(Silent)
 			result.Violate("silent/never-committed", "%v of %s was acknowledged, but is called never committed: %v", r, p.Name, a)
+		}
+		result.Lost++
+		if grade == yes || grade == unknown {
+			result.Named++
 		}
 		if grade != "" {
 			continue

@@ -47,8 +47,19 @@ type Violation struct {
 type Result struct {
 	Outcome Outcome
 	// Intact says that the leaders have every committed record, so that any doubt is needless.
-	Intact     bool
+	Intact bool
+	// Lost counts the acknowledged records that the leaders lack, and Named those of them whose offsets the answer gives.
+	Lost, Named int
+	// Loop and Twin describe the final reads with kafsck and without. They are nil unless the brokers were started.
+	Loop, Twin *Harm
 	Violations []Violation
+}
+
+// Harm says what a consumer meets on some replica, whether or not any output had announced it.
+type Harm struct {
+	Drops   bool // an acknowledged record that a disk had is neither readable nor in an export
+	Returns bool // an aborted or deleted record, or a deleted key, is readable
+	Blocks  bool // the consumer does not reach the log end
 }
 
 // Worsen lowers the outcome, unless it is worse already.

@@ -128,6 +128,16 @@ func (p *Partition) isLost(r Record) bool {
 	return expected && r.Missing
 }
 
+// isReplaced reports whether the leader of a compacted topic has a later value of a record's key, so that its cleaner may
+// remove the record at any time. A value from after an election that has dropped the record does not count.
+func (p *Partition) isReplaced(record int) bool {
+	r := p.Records[record]
+	return p.Compacted && slices.ContainsFunc(p.Records[record+1:], func(later Record) bool {
+		isServed := later.Visible && later.OnLeader && !later.Missing
+		return isServed && later.Key == r.Key && (later.Epoch == r.Epoch || r.DroppedAt < 0)
+	})
+}
+
 // hasFault reports whether anything happened that is not part of a cluster's planned operation.
 func (t *Truth) hasFault() bool {
 	faults := []string{"kill", "kill-controller", "cut", "wipe", "lag", "isolate", "damage", "drop-batch"}
