@@ -30,6 +30,7 @@ func (j *Finder) findWithoutLeader() error {
 		return err
 	}
 	a := newAccount(p, nil, nil, nil)
+	var setAside []model.Loss
 	if live := p.ReadableLive(); len(live) > 0 {
 		gone, err := intactNowhere(p, model.Longest(live))
 		if err != nil {
@@ -42,24 +43,27 @@ func (j *Finder) findWithoutLeader() error {
 		a.addUnheld(withoutEndsOnAbsent(p, model.Longest(live), append(gone, beforeStarts...))...)
 		a.addReported(j.unflushedEnd(live[0])...)
 		a.addReported(earlierElectionTraces(p)...)
+		newest := model.MostRecent(live)
+		setAside = takeSetAside(p, newest)
+		a.addReported(beforeKeptEnds(p, newest, setAside)...)
+		markUnseenForks(p, newest, setAside)
 	}
 	a.addAcknowledged(acked...)
 	traces := a.losses()
 	j.addReaders(traces, nil)
-	p.Losses = append(takeSetAside(p), traces...)
+	p.Losses = append(setAside, traces...)
 	Sort(p.Losses)
 	return nil
 }
 
 // takeSetAside removes from the candidates the records that no election can keep, and returns them. Every replica has dropped
 // those already, and only .deleted files, a -stray directory or a file of prestart have them.
-func takeSetAside(p *model.Partition) []model.Loss {
+func takeSetAside(p *model.Partition, newest *model.Copy) []model.Loss {
 	last := p.Metadata.Last()
 	hasAllReplicas := last != nil && !slices.ContainsFunc(last.Replicas, p.Cluster.IsAbsent) && len(p.Candidates) == len(p.Live())
-	if !hasAllReplicas || len(p.Candidates) == 0 {
+	if !hasAllReplicas {
 		return nil
 	}
-	newest := model.MostRecent(p.ReadableLive())
 	reference, _ := lists.Find(p.Candidates, func(c model.Candidate) bool { return c.Leader == newest.Broker })
 	gone := lists.Filter(reference.Losses, func(l model.Loss) bool { return l.Counts() && isOnlySetAside(&l) })
 	for c := range lists.Pointers(p.Candidates) {
