@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 
 	"kafsck/finding"
 	"kafsck/internal/base/lists"
@@ -15,11 +16,7 @@ func Offsets(l *replica.Log, s Subject) []finding.Finding {
 	if !l.State.Served() {
 		return nil
 	}
-	out := logStart(l, s)
-	if out == nil {
-		out = shortOfOwnPast(l, s)
-	}
-	return append(out, cleanerPosition(l, s)...)
+	return slices.Concat(logStart(l, s), shortOfOwnPast(l, s), cleanerPosition(l, s))
 }
 
 // logStart reports a log start offset above the log end, for which LogLoader.load deletes all segments. That is right
