@@ -1,6 +1,7 @@
 package txns
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -67,7 +68,7 @@ func (o *lostMarkers) settle(c *model.Copy, x *OpenTransaction) {
 	found, held := o.outcome(c, &x.Transaction)
 	if found == nil {
 		if x.Hanging {
-			x.LostIn = removingElection(o.p, c, &x.Transaction)
+			x.LostIn = cmp.Or(removingElection(o.p, c, &x.Transaction), words.When(x.Basis == ByFault, "a crash"))
 		}
 		return
 	}

@@ -85,7 +85,7 @@ type OpenTransaction struct {
 	// MarkerTruncated is set instead if an election has removed the marker. To make its holder the leader would discard
 	// all that has been written since.
 	MarkerTruncated bool
-	// LostIn names an election that may have removed the marker of a hanging transaction. It is set only if nothing
+	// LostIn names the fault that may have removed the marker of a hanging transaction. It is set only if nothing
 	// shows the Decision, so the transaction may have been committed.
 	LostIn string
 	// SinceMs is when the transaction began, or -1 if unknown. If SinceCoordinator is set, the time is from the

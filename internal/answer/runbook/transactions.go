@@ -113,8 +113,8 @@ func (r *runbook) askWhetherHanging() {
 		return
 	}
 	for _, p := range partitions[:min(len(partitions), examples)] {
-		r.add(steps.Abort, "end hanging transactions", nil, "A transaction in %s may hang. If so, this lists it 15 minutes after its last record. "+
-			"Only then abort it, with the commands that kafsck txns prints.", p.Name).Command = visible.Command(kafkacmd.Transactions("find-hanging", p.Topic, p.Number)...)
+		r.add(steps.Abort, "end hanging transactions", nil, "A transaction in %s may hang. If so, the running cluster lists it 15 minutes after its last record. "+
+			"Only then end it, with the commands that kafsck txns prints.", p.Name).Command = visible.Command(kafkacmd.Transactions("find-hanging", p.Topic, p.Number)...)
 	}
 	if more := len(partitions) - examples; more > 0 {
 		r.add(steps.Abort, "end hanging transactions", nil, "Do the same in the other %s, which this lists.", words.Partitions(more)).Command = r.Again("check", "--full")
