@@ -32,10 +32,14 @@ func TestExportNeedsNoLeaderForRecordsThatEveryReplicaHasDropped(t *testing.T) {
 	}
 }
 
+func TestLossWithoutLeaderBeginsAtTheFork(t *testing.T) {
+	expectProse(t, "loss", mendedHistory(t, "deleted-files-without-leader"), 1, "at least 30 committed records of orders-0: offsets 20–49")
+}
+
 func TestTransactionFromBeforeACrashMayHang(t *testing.T) {
 	disks := mendedHistory(t, "marker-lost-in-crash")
 	expectProse(t, "verdict", disks, 1, "may be hanging", "find-hanging --topic orders --partition 0", "!abort --topic")
-	expectProse(t, "txns", disks, 1, "MAY HANG", "Go on only if this lists it")
+	expectProse(t, "txns", disks, 1, "MAY HANG", "Go on only if this lists it", "export the records before you abort")
 }
 
 // The controller went down with both brokers, so the metadata still have the replica in the ISR.

@@ -28,6 +28,7 @@ var causes = map[string]cause{
 	"log-start-file-malformed":   onSomeReplica(hasDeletedRecords), // the file is empty until a broker has run for half a minute
 	"log-start-beyond-end":       onSomeReplica(truncatedBelowStart),
 	"log-start-outdated":         onSomeReplica(truncatedBelowStart),
+	"replica-far-behind-own-hw":  onSomeReplica(truncatedBelowStart), // its high watermark is from before that too
 	"offset-gap":                 onSomeReplica(hasHole),
 	"segment-gap":                onSomeReplica(hasHole),
 	"hanging-transaction":        onSomeReplica(lacksMarker),
