@@ -124,7 +124,9 @@ func (p *Partition) judgeLine(c *Copy) extent.Claim {
 	for _, other := range p.witnesses(c) {
 		theirs, hasLine := checkpointedStart(other)
 		first, hasEntry := firstEntry(other)
-		if (hasLine && theirs >= line) || (hasEntry && first.StartOffset == line) {
+		// A power cut can leave every replica below the same line.
+		isByLine := (hasLine && theirs >= line) || (theirs == line && other.Broker != c.Broker)
+		if isByLine || (hasEntry && first.StartOffset == line) {
 			return proved(other.Broker.Label() + " confirms the deletion")
 		}
 	}
