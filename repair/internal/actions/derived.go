@@ -114,11 +114,24 @@ func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 		lineage = w.epochs.Old.Loaded.TruncateFromEnd(end)
 		dismiss(w.findingsIn(w.dir, epochCodes...)) // the log was wrong, not the file
 	}
+	lineage = w.withReadableEpochs(lineage)
 	w.lineage = lineage
 	if w.epochs.Changed && !fits || !slices.Equal(w.epochs.Old.Loaded.TruncateFromEnd(end), lineage.TruncateFromEnd(end)) ||
 		slices.ContainsFunc(w.epochs.Old.Written, func(e epoch.Entry) bool { return e.StartOffset > end }) {
 		a.AddEdits(assemble.WriteEpochs(assemble.DirName(w.dir), lineage))
 	}
+}
+
+// withReadableEpochs returns the epochs of the batches if c has none left for the edited log. A deletion had cut the file to the
+// end, and the start undoes that deletion, because the broker went down before it had checkpointed it.
+func (w *dirPlanner) withReadableEpochs(c epoch.Cache) epoch.Cache {
+	if len(c.TruncateFromEnd(w.end)) > 0 || w.start >= w.end || w.extent.HasRemotePart() {
+		return c
+	}
+	if own := w.log.Lineage.Rebuild().TruncateFromEnd(w.end); len(own) > 0 {
+		return own.TruncateFromStart(w.start)
+	}
+	return c
 }
 
 // insertEpoch adds an entry, in place of any other for the same epoch. It returns c unchanged if epochs and offsets

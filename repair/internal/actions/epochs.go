@@ -69,8 +69,14 @@ func (w *dirPlanner) returnsFromRemote() []plan.Effect {
 func (w *dirPlanner) repairsEpochsApart(onLog *plan.Action) bool {
 	end := w.log.LogEndOffset
 	isSame := slices.Equal(w.lineage, w.epochs.Cache()) || slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(end))
-	mayWait := onLog.Confirm || w.MissingFiles
+	mayWait := w.MissingFiles || (onLog.Confirm && !w.enablesTruncation(onLog))
 	return w.epochs.Changed && isSame && mayWait
+}
+
+// enablesTruncation reports whether a new file alone would let the broker start, and cut the log at the damage that an action repairs.
+func (w *dirPlanner) enablesTruncation(onLog *plan.Action) bool {
+	isRecovered := func(l plan.PlanLoss) bool { return w.log.RecoveryPoint == nil || l.To > *w.log.RecoveryPoint }
+	return w.epochs.Old.Malformed != nil && !w.dir.LogDir.CleanShutdown && slices.ContainsFunc(onLog.Loses, isRecovered)
 }
 
 // leaveSegments says why the faults of the segments are not repaired along with leader-epoch-checkpoint.

@@ -52,7 +52,7 @@ func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
 	w.addNewBatches(edit, added)
 	w.closeSegments(edit)
 	w.addDerivedEdits(&edit.Result)
-	w.lineage = edit.Epochs(w.epochs.Cache())
+	w.lineage = w.withReadableEpochs(edit.Epochs(w.epochs.Cache()))
 	a.Edits = firstEditOfEachFile(slices.Insert(a.Edits, 0, assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)))
 	w.raiseHighWatermark(a, min(x.HighWatermark, x.End))
 	answer(a, w.repairedByExtension(edit, r)...) // they are effects of the crash, so none is named as the cause
