@@ -60,7 +60,7 @@ func TestTheDemosDateIsNamedAndOnlyForTheDemo(t *testing.T) {
 	t.Chdir(t.TempDir())
 	runWith(t, succeeds, "demo", "--extract", "healthy")
 	const note = "judged as on 2027-01-01"
-	for _, verb := range []string{"predict start", "usage"} {
+	for _, verb := range []string{"verdict", "check", "predict start", "usage"} {
 		if _, text := runOn(tenYearsLater, append(strings.Fields(verb), "healthy")...); !strings.Contains(text, note) {
 			t.Errorf("%s does not name the demo's date:\n%s", verb, text)
 		}

@@ -32,7 +32,7 @@ func (o *operator) copyAsAsked(s step, rest []step) error {
 		return err
 	case newFolder.MatchString(named):
 		return o.takeEvidence(newFolder.FindString(named))
-	case o.gather == nil && !strings.Contains(s.Text, "Put new "):
+	case !o.hasCopied && !strings.Contains(s.Text, "Put new "):
 		return nil // kafsck reads the brokers' own directories again.
 	case len(rounds) > 0:
 		return o.takeEvidence(fmt.Sprint("incident-1/evidence-", countRounds(rounds)+1))
