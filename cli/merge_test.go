@@ -75,9 +75,9 @@ func bundleEachBroker(t *testing.T, stage string, flags ...string) string {
 }
 
 func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
-	names := []string{"unclean-election"}
+	names := []string{"unclean-election", "static-unclean"}
 	if fixture.Exhaustive() {
-		names = append(names, "zk-unclean-election", "cleaner-swap", "static-unclean")
+		names = append(names, "zk-unclean-election", "cleaner-swap")
 	}
 	if os.Getenv("KAFSCK_EVERY") != "" {
 		names = append(slices.Clone(fixture.Names), "hw-truncation-loss", "hw-truncation-oldformat", "static-unclean", "hard-crash", "tiered",

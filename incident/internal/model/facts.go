@@ -9,6 +9,8 @@ type Facts struct {
 	HasRecords bool
 	// Stopped are the replicas whose brokers have to be started, whether their disks are among the inputs or not.
 	Stopped []BrokerRef
+	// Locked are the replicas whose brokers held the locks of their log directories.
+	Locked []BrokerRef `cbor:",omitempty"`
 	// Extend is set if a crash has left replicas of different lengths. Running lists the replicas whose brokers have
 	// started since the crash, which prevents an extension. Unextended lists the replicas that a plan must leave
 	// unchanged.

@@ -17,7 +17,7 @@ func AwaitedLeader(p *incident.Partition) (shortest *incident.Copy, losses []inc
 	for _, id := range p.Ruling.Eligible {
 		c, found := lists.Find(p.ReadableLive(), func(c *incident.Copy) bool { return c.Broker.Is(id) })
 		at := slices.IndexFunc(p.Candidates, func(c incident.Candidate) bool { return c.Leader.Is(id) })
-		runs := found && c.Log.Partition.LogDir.InUse()
+		runs := found && slices.Contains(lockedReplicas(p), c.Broker)
 		if !runs || at < 0 || !Loses(p.Candidates[at]) {
 			return nil, nil
 		}
@@ -27,4 +27,17 @@ func AwaitedLeader(p *incident.Partition) (shortest *incident.Copy, losses []inc
 		}
 	}
 	return shortest, lists.Filter(losses, func(l incident.Loss) bool { return len(l.MendedBy) == 0 })
+}
+
+// lockedReplicas returns Facts.Locked without the cost of the other facts.
+func lockedReplicas(p *incident.Partition) (list []incident.BrokerRef) {
+	if p.Facts != nil { // a shard has no log directories
+		return p.Facts.Locked
+	}
+	for _, c := range p.ReadableLive() {
+		if c.Log.Partition.LogDir.InUse() {
+			list = Union(list, c.Broker)
+		}
+	}
+	return list
 }

@@ -35,6 +35,7 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 		return f
 	}
 	f.HasRecords = hasRecords(p)
+	f.Locked = lockedReplicas(p)
 	findExtension(p, f)
 	f.MayHaveCrashed = p.MayHaveCrashed()
 	findStopped(p, f)
