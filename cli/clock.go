@@ -37,14 +37,19 @@ func isDemo(c *logdir.Case) bool {
 	return len(c.Brokers) > 0 && !slices.ContainsFunc(c.Brokers, isOther)
 }
 
-// noteDemoRetention is noteDemoDate for a verdict. That warns only of a topic's own retention.ms, so the date decides nothing else.
+// noteDemoRetention is noteDemoDate for a verdict. That does not warn of Kafka's default retention, so the date matters only
+// where a time limit has been set.
 func (s *session) noteDemoRetention() {
 	if !isDemo(s.c) {
 		return
 	}
 	for _, cl := range s.inc.Clusters {
 		for _, p := range s.inc.Refs() {
-			if limit := cl.TopicConfig(p.Topic).Get(clusterstate.RetentionMs); limit.Dynamic() && limit.Value != "-1" {
+			hasLimit := func(b *logdir.Broker) bool {
+				limit := cl.TopicConfig(p.Topic).OnBroker(b.ID).LogSettings(false).TimeLimit
+				return limit.Origin != clusterstate.KafkaDefault && limit.Value != "-1"
+			}
+			if slices.ContainsFunc(s.c.Brokers, hasLimit) {
 				noteDemoDate(s.app, s.c)
 				return
 			}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -60,7 +61,7 @@ func TestTheDemosDateIsNamedAndOnlyForTheDemo(t *testing.T) {
 	t.Chdir(t.TempDir())
 	runWith(t, succeeds, "demo", "--extract", "healthy")
 	const note = "judged as on 2027-01-01"
-	for _, verb := range []string{"verdict", "check", "predict start", "usage"} {
+	for _, verb := range []string{"predict start", "usage"} {
 		if _, text := runOn(tenYearsLater, append(strings.Fields(verb), "healthy")...); !strings.Contains(text, note) {
 			t.Errorf("%s does not name the demo's date:\n%s", verb, text)
 		}
@@ -68,6 +69,22 @@ func TestTheDemosDateIsNamedAndOnlyForTheDemo(t *testing.T) {
 		_, late := runOn(tenYearsLater, append(strings.Fields(verb), "healthy", other)...)
 		if early == late || strings.Contains(late, note) {
 			t.Errorf("%s stops the clock for another cluster beside the demo:\n%s", verb, late)
+		}
+	}
+}
+
+func TestAVerdictNamesTheDemosDateOnlyWhereItMatters(t *testing.T) {
+	t.Chdir(t.TempDir())
+	runWith(t, succeeds, "demo", "--extract", "power-cut")
+	if err := os.WriteFile("server.properties", []byte("log.retention.hours=720\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, verb := range []string{"verdict", "check"} {
+		for flags, want := range map[string]bool{"": false, "--server-properties server.properties": true} {
+			_, text := runOn(tenYearsLater, strings.Fields(verb+" power-cut "+flags)...)
+			if got := strings.Contains(text, "judged as on 2027-01-01"); got != want {
+				t.Errorf("%s %s names the date: %v, want %v:\n%s", verb, flags, got, want, text)
+			}
 		}
 	}
 }
