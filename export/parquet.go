@@ -67,7 +67,10 @@ type lostRow struct {
 // redactedKey is the key in a file's metadata that says that it is redacted.
 const redactedKey = "kafsck.redacted"
 
-const incidentKey = "kafsck.incident"
+const (
+	incidentKey = "kafsck.incident"
+	leftOutKey  = "kafsck.leftOut"
+)
 
 // pandasTypes names the nullable numbers after the headers. Without it, fastparquet takes their counts of nulls from the wrong
 // columns, and fails at the first null.
@@ -206,7 +209,7 @@ func (p *Parquet) Write(r *Record) error {
 func (p *Parquet) Close() error { return p.w.Close() }
 
 // SetLeftOut stores, as the metadata key kafsck.leftOut, what is missing from the file.
-func (p *Parquet) SetLeftOut(lines string) { p.w.SetKeyValueMetadata("kafsck.leftOut", lines) }
+func (p *Parquet) SetLeftOut(lines string) { p.w.SetKeyValueMetadata(leftOutKey, lines) }
 
 // SetIncident stores, as the metadata key kafsck.incident, the JSON lines that describe the lost ranges.
 func (p *Parquet) SetIncident(lines string) { p.w.SetKeyValueMetadata(incidentKey, lines) }

@@ -46,6 +46,12 @@ func (p *ParquetFile) Incident() string {
 	return lines
 }
 
+// LeftOut returns the JSON lines that SetLeftOut stored, if any.
+func (p *ParquetFile) LeftOut() string {
+	lines, _ := p.f.Lookup(leftOutKey)
+	return lines
+}
+
 // Records yields the records one by one. An error comes last. Origin is not set.
 func (p *ParquetFile) Records() iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {

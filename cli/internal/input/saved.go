@@ -126,10 +126,11 @@ func (x *SavedFile) readFile(name string) error {
 		}
 		x.addRecord(r)
 	}
-	if file.Incident() == "" {
+	description := file.Incident() + file.LeftOut()
+	if description == "" {
 		return nil
 	}
-	return x.readLines(strings.NewReader(file.Incident()), false)
+	return x.readLines(strings.NewReader(description), false)
 }
 
 func (x *SavedFile) readLines(in io.Reader, needsSummary bool) error {
