@@ -247,7 +247,8 @@ func TestAnEntireISRIsJudgedAsStopped(t *testing.T) {
 	rewrite(t, dir+"/broker-1"+segment, corruptBatch(3))
 	rewrite(t, dir+"/broker-3"+segment, corruptBatch(9))
 	rewrite(t, dir+"/broker-5"+segment, func(b []byte) []byte { return b[:9000] })
-	expectProse(t, "--json", dir, 1, `"kind":"stop","brokers":\[1,3,5\]`, "![Ss]tart brokers")
+	expectProse(t, "--json", dir, 1, "Say whether brokers 1 and 3 were running", "![Ss]tart brokers")
+	expectProse(t, "--json --running 1,3,5", dir, 1, `"kind":"stop","brokers":\[1\]`, "![Ss]tart brokers")
 	expectProse(t, "--json --down 5 --keep "+filepath.Join(t.TempDir(), "incident-1"), dir, 1, "Stop any of brokers 1, 3 and 5 .*kafsck --stopped", "![Ss]tart brokers")
 	expectProse(t, "--stopped --json --keep "+filepath.Join(t.TempDir(), "incident-1"), dir, 3, "extends every replica")
 }

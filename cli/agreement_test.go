@@ -67,7 +67,7 @@ func TestGroupsThatResumedAfterALoss(t *testing.T) {
 	root := fixture.Unpack(t, "busy")
 	// Commits may be gone in both stages: all replicas of an offsets partition crashed.
 	for _, stage := range []string{"incident", "healed"} {
-		expectProse(t, "groups", root+"/"+stage, 3, "^READ LOST billing", "read lost offsets", `Get the verdict.* Next: kafsck \S+/`+stage+"$")
+		expectProse(t, "groups --full", root+"/"+stage, 3, "^READ LOST billing", "read lost offsets", `Get the verdict.* Next: kafsck \S+/`+stage+"$")
 	}
 	for _, stage := range []string{"healthy-frozen", "healthy-hot"} {
 		expectProse(t, "groups", root+"/"+stage, 0, "^OK")

@@ -58,7 +58,7 @@ func (o *operator) leave(s steps.Step) ending {
 // pinnedEndings has the ending of some seeds, and the kinds of their steps in the order in which each is first taken.
 var pinnedEndings = map[uint64]string{
 	// These take a recording as it is. With ZooKeeper, in 16, only the locks show that idle brokers run.
-	5:  "closed [keep-stopped keep plan repair inspect elect save start copy restore restart-clients close]",
+	5:  "closed [keep-stopped keep plan repair inspect start copy restore restart-clients close save manual]",
 	8:  "closed [keep-stopped keep plan repair inspect start elect format copy restore restart-clients close]",
 	10: "closed [keep-stopped setting keep add-input plan repair inspect save start copy restore restart-clients close]",
 	16: "closed [keep-stopped keep plan repair inspect save start copy restore restart-clients close manual stop add-input]",
@@ -66,11 +66,11 @@ var pinnedEndings = map[uint64]string{
 	// These stop a broker for a repair after the restore, or export in vain, or start a broker unasked before an election.
 	42: "closed [keep-stopped keep plan repair inspect start copy save restore restart-clients close manual stop add-input]",
 	61: "limit: it ends no transaction [keep-stopped keep plan repair inspect elect setting save start format undo-setting copy abort restore restart-clients close]",
-	63: "closed [keep-stopped keep add-input inspect save start copy restore restart-clients close]",
+	63: "closed [keep-stopped keep add-input save inspect start copy restore close]",
 	72: "closed [keep-stopped keep plan repair inspect save restore restart-clients copy close stop start]",
 	// These start a broker unasked while it is asked for records, or replace a disk before an election.
-	112: "limit: it ends no transaction [keep-stopped keep save format start copy inspect restore close abort manual]",
-	119: "limit: it ends no transaction [keep-stopped keep add-input plan stop repair inspect start copy save restore restart-clients close manual abort]",
+	112: "limit: it ends no transaction [keep-stopped keep save format start copy inspect restore restart-clients close abort]",
+	119: "limit: it ends no transaction [keep-stopped keep add-input plan repair inspect start copy save restore restart-clients close manual stop abort]",
 	129: "closed [keep-stopped keep elect format start copy inspect close]",
 	142: "limit: it creates no topic [keep-stopped keep add-input inspect copy stop plan repair save start restore restart-clients close create-topic]",
 	148: "closed [keep-stopped keep add-input plan repair inspect start copy save restore restart-clients close]",
@@ -81,7 +81,7 @@ var pinnedEndings = map[uint64]string{
 	375: "closed [setting keep save inspect close]",
 	545: "closed [keep-stopped keep add-input inspect stop copy plan repair elect manual save start restore restart-clients close]",
 	// These start a broker unasked although it was stated to be stopped, or need records before a plan on incomplete inputs.
-	218: "closed [keep-stopped keep add-input plan repair inspect save start format copy restore close stop]",
+	218: "closed [keep-stopped keep plan repair inspect save start format restore copy close stop]",
 	504: "closed [keep-stopped keep add-input inspect stop copy plan repair save start restore restart-clients close]",
 	750: "limit: it ends no transaction [keep-stopped add-input keep inspect plan repair stop copy start format restore restart-clients save close manual abort]",
 	925: "limit: it ends no transaction [keep-stopped keep add-input inspect stop copy save format start restore close manual plan repair abort]",

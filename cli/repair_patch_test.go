@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -120,8 +121,31 @@ func requirePatchesEqualInPlace(t *testing.T, cluster string, collect func(clust
 	if len(other.Actions) != len(plan.Actions) {
 		return false
 	}
-	requireSameContents(t, "from bundles", contentsOf(t, cluster), want)
+	got := contentsOf(t, cluster)
+	const points = "/recovery-point-offset-checkpoint"
+	if want[points] != before[points] { // only a plan that has checked the segments itself may call recent ones flushed
+		requireNoHigherOffsets(t, cluster+points, copied+points)
+		got[points] = want[points]
+	}
+	requireSameContents(t, "from bundles", got, want)
 	return true
+}
+
+// requireNoHigherOffsets requires that two offset checkpoints are equal, except for lower offsets in the first one.
+func requireNoHigherOffsets(t *testing.T, file, limits string) {
+	t.Helper()
+	got := strings.Split(fileText(t, file), "\n")
+	want := strings.Split(fileText(t, limits), "\n")
+	isWithin := func(line, limit string) bool {
+		at := strings.LastIndex(limit, " ") + 1
+		if at == 0 || !strings.HasPrefix(line, limit[:at]) {
+			return line == limit
+		}
+		return sure(strconv.Atoi(line[at:])) <= sure(strconv.Atoi(limit[at:]))
+	}
+	if !slices.EqualFunc(got, want, isWithin) {
+		t.Errorf("%s has the lines %q, want at most %q", file, got, want)
+	}
 }
 
 func TestPatchesOfDamagedCases(t *testing.T) {

@@ -20,6 +20,7 @@ func TestTheRestoreIsRepeatedUntilTheGroupsAreReset(t *testing.T) {
 		{verdict.Export{Restored: true, HasReaders: true, Reset: true}, false},
 	} {
 		r := &runbook{State: State{Case: new(verdict.Case)}}
+		r.Again = func(verb string, _ ...string) string { return verb }
 		c.export.File = "f/lost.jsonl"
 		r.Progress = Progress{Folder: &Folder{Path: "f"}, Exports: []verdict.Export{c.export}}
 		r.restore()
@@ -36,6 +37,7 @@ func TestATopicIsCreatedUntilTheEvidenceHasIt(t *testing.T) {
 		{"No metadata show it", "replica 1 e0:0..5", true},
 	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) bool {
 		r := &runbook{State: State{Case: new(verdict.Case), Metadata: verdict.MetadataOf(inc.Clusters)}}
+		r.Again = func(verb string, _ ...string) string { return verb }
 		export := verdict.Export{File: "f/deleted", Removed: true, Topics: [][2]string{{inc.Refs()[0].Topic, "id"}}, Create: CreateSteps([]string{"create"})}
 		r.Progress = Progress{Folder: &Folder{Path: "f"}, Exports: []verdict.Export{export}}
 		r.restore()
