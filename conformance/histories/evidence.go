@@ -13,6 +13,9 @@ import (
 // newFolder matches the folder for new evidence that a step or the command after it names.
 var newFolder = regexp.MustCompile(`\bNEW(ER)?-COPIES\b`)
 
+// beforeFlag matches the earlier evidence in a command, which must not be replaced.
+var beforeFlag = regexp.MustCompile(`--before \S+`)
+
 // copyAsAsked takes new evidence of all nodes, some seconds after the last.
 func (o *operator) copyAsAsked(s step, rest []step) error {
 	wait := "wait 6"
@@ -22,16 +25,16 @@ func (o *operator) copyAsAsked(s step, rest []step) error {
 	if err := o.play(wait); err != nil {
 		return err
 	}
-	named := s.Text
-	if len(rest) > 0 {
-		named += " " + rest[0].Command
+	named := newFolder.FindString(s.Text)
+	if named == "" && len(rest) > 0 {
+		named = newFolder.FindString(beforeFlag.ReplaceAllString(rest[0].Command, ""))
 	}
 	rounds, err := filepath.Glob(filepath.Join(o.desk, "incident-1", "evidence-*[0-9]"))
 	switch {
 	case err != nil:
 		return err
-	case newFolder.MatchString(named):
-		return o.takeEvidence(newFolder.FindString(named))
+	case named != "":
+		return o.takeEvidence(named)
 	case !o.hasCopied && !strings.Contains(s.Text, "Put new "):
 		return nil // kafsck reads the brokers' own directories again.
 	case len(rounds) > 0:

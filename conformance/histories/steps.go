@@ -104,8 +104,9 @@ func (o *operator) take(s step, rest []step) ([]step, error) {
 	if s.Command == "" {
 		return o.takeByHand(s, rest)
 	}
-	if running := slices.DeleteFunc(slices.Clone(s.Brokers), o.isDown); s.File != "" && len(running) > 0 {
-		return o.patchAfterStop(s, running)
+	needsStop := s.File != "" || (s.Kind == "keep" && strings.Contains(s.Command, " --down "))
+	if running := slices.DeleteFunc(slices.Clone(s.Brokers), o.isDown); needsStop && len(running) > 0 {
+		return o.stopFirst(s, running)
 	}
 	lines := []string{s.Command}
 	if s.OnBroker {
@@ -160,10 +161,10 @@ func (o *operator) runShownCommands(s step) error {
 	return nil
 }
 
-// patchAfterStop meets the condition of a patch whose broker runs, which copies do not always show. The stop changes the files
-// that the patch was made from, so the operator starts again from new evidence.
-func (o *operator) patchAfterStop(s step, running []int) ([]step, error) {
-	o.note("(stops %v, which the patch requires)", running)
+// stopFirst meets the condition of a step whose brokers must be down, which copies do not always show. The stop changes the
+// files that the step was made from, so the operator starts again from new evidence.
+func (o *operator) stopFirst(s step, running []int) ([]step, error) {
+	o.note("(stops %v, which the step requires)", running)
 	if err := o.play("stop "+joinIDs(running), "wait 12"); err != nil {
 		return nil, err
 	}

@@ -44,6 +44,11 @@ func (o *operator) imitate(c call) error {
 		if slices.Contains(c, "abort") {
 			return o.ask(fmt.Sprint("abort ", c.value("--start-offset"), " ", c.value("--topic")), "wait 1")
 		}
+		if p, _ := o.partition(c.value("--topic")); p.Leader <= 0 { // The step asks for the running cluster.
+			if err := o.startBrokers(o.down()); err != nil {
+				return err
+			}
+		}
 		return o.abortHanging(c.value("--topic"), func(int64) bool { return true }) // as the step with find-hanging says
 	}
 	return nil // The other commands only show something, or concern consumer groups.
