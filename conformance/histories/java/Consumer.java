@@ -72,6 +72,9 @@ final class Consumer {
                 if (batch.isControlBatch() && ControlRecordType.parse(record.key()) == ControlRecordType.ABORT) {
                     aborting.remove(batch.producerId());
                 } else if (!batch.isControlBatch() && !isAborted && record.offset() >= position) {
+                    if (leader.truth.topic.equals(Coordinator.TOPIC) && !record.hasValue()) {
+                        continue; // A repair has added this tombstone, to expire a transactional id.
+                    }
                     records.add(leader.truth.find(record.offset(), batch.partitionLeaderEpoch()).index);
                 }
             }

@@ -19,6 +19,10 @@ final class Written {
     void answer(boolean success) {
         awaited = false;
         acknowledged = success;
+        // Kafka answers the producer as soon as PrepareCommit is replicated, and sends the markers afterwards.
+        if (success && provesCommit) {
+            of.committed = true;
+        }
     }
 
     boolean isVisible() {

@@ -22,13 +22,14 @@ var causes = map[string]cause{
 	"remote-segment-not-in-lineage": hasDroppedRecords,
 	"unclean-election-estimate":     hadUncleanElection,
 	"replicas-missing":              onSomeReplica(lacksLog),
+	"leader-not-among-inputs":       onSomeReplica(lacksLog),
 
 	"epoch-start-wrong":          onSomeReplica(hasUndoneDeletion),
 	"epoch-range-missing":        onSomeReplica(hasUndoneDeletion),
 	"log-start-file-malformed":   onSomeReplica(hasDeletedRecords), // the file is empty until a broker has run for half a minute
 	"log-start-beyond-end":       onSomeReplica(truncatedBelowStart),
 	"log-start-outdated":         onSomeReplica(truncatedBelowStart),
-	"replica-far-behind-own-hw":  onSomeReplica(truncatedBelowStart), // its high watermark is from before that too
+	"replica-far-behind-own-hw":  onSomeReplica(truncatedCommitted),
 	"offset-gap":                 onSomeReplica(hasHole),
 	"segment-gap":                onSomeReplica(hasHole),
 	"hanging-transaction":        onSomeReplica(lacksMarker),
@@ -100,6 +101,14 @@ func truncatedBelowStart(p *Partition, b Broker) bool {
 	return slices.ContainsFunc(p.Truncations, func(t Truncation) bool {
 		return t.Broker == b.ID && slices.ContainsFunc(p.Records, func(r Record) bool { return r.Deleted && r.Offset >= t.To })
 	})
+}
+
+// truncatedCommitted reports whether a replica has truncated its log, and ends below committed records that the leader lacks
+// or has deleted. Its checkpoint keeps the old high watermark for up to five seconds.
+func truncatedCommitted(p *Partition, b Broker) bool {
+	hasTruncated := slices.ContainsFunc(p.Truncations, func(t Truncation) bool { return t.Broker == b.ID })
+	isDropped := func(r Record) bool { return r.Committed && !r.OnLeader && r.Offset >= b.End }
+	return truncatedBelowStart(p, b) || (hasTruncated && slices.ContainsFunc(p.Records, isDropped))
 }
 
 // hasHole reports whether a replica lacks an offset between two of its records that nothing has rightly removed.
