@@ -156,6 +156,10 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		}
 	}
 	for split := range lists.Pointers(splits) {
+		split.from = max(split.from, p.DeletedIn(split.holder), p.DeletedIn(log))
+		if split.from >= split.to {
+			continue
+		}
 		if split.aborted {
 			text.AddExposed(p.Name, split.producer, split.from, split.to)
 		} else if len(o.Grades) == 0 || slices.Contains(o.Grades, commitment.Yes) {

@@ -59,6 +59,10 @@ func newLogEnd(p *logdir.Partition, e exposure, metadataMs int64) *logEnd {
 	}
 	if epochs := keptend.EpochsOf(p); len(epochs) > 0 {
 		l.LatestEpoch = new(epochs.Latest())
+		if len(l.source) > 0 && epochs[0].StartOffset > l.source[0].BaseOffset {
+			line, _ := p.LogDir.LogStarts.Line(p)
+			l.Start = &bundle.LogStart{Epoch: epochs[0].Epoch, Offset: epochs[0].StartOffset, Line: line}
+		}
 	}
 	for _, s := range lists.Filter(l.source, func(s *logdir.Segment) bool { return s.Log.Size > 0 }) {
 		l.writtenMs = s.Log.ModTime.UnixMilli()

@@ -93,7 +93,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
-		from := max(leader.Log.LogStartOffset, p.DeletedOnBoth(leader, h), p.ExtentOf(h).ProvedDeletion())
+		from := max(leader.Log.LogStartOffset, p.DeletedOnBoth(leader, h), p.DeletedIn(h))
 		list, err := diff.MissingWith(leader.Content(), h.Content(), from, p.DiffOptions())
 		if err != nil {
 			return nil, nil, err

@@ -46,7 +46,7 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 		if !isEnd || beginsInOtherCopy {
 			continue
 		}
-		from := max(model.StartOrLogEnd(log, e+1), startOnBroker(p, log))
+		from := max(model.StartOrLogEnd(log, e+1), startOnBroker(p, log), p.DeletedIn(c))
 		// The cleaner may have emptied the offsets between the base of a segment and its first batch.
 		to := max(model.SegmentBase(c.Log, start), 0)
 		keepsMore := func(other *model.Copy) bool {

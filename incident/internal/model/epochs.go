@@ -357,3 +357,15 @@ func (e *Epochs) unwritten() (out []int32) {
 	}
 	return out
 }
+
+// LacksElectionAfter reports whether only a snapshot shows that a leader epoch has been followed by others. That snapshot
+// begins the metadata, or ends the gap after those of a broker that has been down for long.
+func (p *Partition) LacksElectionAfter(leaderEpoch int32) bool {
+	for c := range lists.Pointers(p.Changes) {
+		if c.FromSnapshot && c.LeaderEpoch > leaderEpoch {
+			return true
+		}
+		leaderEpoch = max(leaderEpoch, c.LeaderEpoch)
+	}
+	return false
+}

@@ -226,12 +226,7 @@ func (e *lateEntry) mayBeUndone() bool {
 		return (e.hasLed() || e.isShared() || e.p.isRepartition()) && !e.isContradicted()
 	}
 	hasCrashed := slices.ContainsFunc(runs, func(r Run) bool { return r.Replaced.Recorded() && !r.ShutDown() })
-	return (hasCrashed || e.precedesMetadata()) && (e.mayComeFromLeader() || e.isShared())
-}
-
-// precedesMetadata reports whether the metadata no longer reach back to the entry's epoch.
-func (e *lateEntry) precedesMetadata() bool {
-	return len(e.p.Changes) > 0 && e.p.Changes[0].FromSnapshot && e.p.Changes[0].LeaderEpoch > e.Epoch
+	return (hasCrashed || e.p.LacksElectionAfter(e.Epoch)) && (e.mayComeFromLeader() || e.isShared())
 }
 
 // mayComeFromLeader reports whether the entry lies inside its epoch, on a broker that may have taken the request as the leader.
@@ -244,7 +239,7 @@ func (e *lateEntry) mayComeFromLeader() bool {
 		})
 	}
 	isOnLeader := func(other *Copy) bool { return e.isSharedBy(other) && mayHaveLed(other) }
-	return e.cutsEpoch() && (e.precedesMetadata() || mayHaveLed(e.c) || slices.ContainsFunc(e.others, isOnLeader))
+	return e.cutsEpoch() && (e.p.LacksElectionAfter(e.Epoch) || mayHaveLed(e.c) || slices.ContainsFunc(e.others, isOnLeader))
 }
 
 // isRepartition reports whether Kafka Streams deletes the records of the topic twice a minute.
@@ -259,10 +254,7 @@ func cutsEpochOf(c *Copy, e epoch.Entry) bool {
 	return !beginsSegment && len(l.Segments) > 0 && l.Lineage.At(min(e.StartOffset, l.LogEndOffset)-1) == e.Epoch
 }
 
-// hasLed reports whether the copy's broker was the leader in the entry's epoch, and so fetched none of its batches.
-func (e *lateEntry) hasLed() bool {
-	return slices.ContainsFunc(e.p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == e.Epoch && e.c.Broker.Is(x.Leader) })
-}
+func (e *lateEntry) hasLed() bool { return e.p.hasLed(e.c, e.Epoch) }
 
 func (e *lateEntry) isShared() bool { return slices.ContainsFunc(e.others, e.isSharedBy) }
 

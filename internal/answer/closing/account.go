@@ -147,7 +147,7 @@ func (a *account) findLacks(sources []*incident.Copy) {
 	seen := a.seen[a.key]
 	for _, c := range sources {
 		own := keep.Intact(a.old, c)
-		own.Remove(math.MinInt64, max(a.logStart(), a.old.ExtentOf(c).ProvedDeletion()))
+		own.Remove(math.MinInt64, max(a.logStart(), a.old.DeletedIn(c)))
 		for epoch, s := range own.Without(seen).All() {
 			for _, part := range spans.Clip(a.removed, s.From, s.To) {
 				a.addLack(keep.Piece{Span: part, Epoch: epoch, Copy: c}, nil).removed = true

@@ -37,6 +37,8 @@ type LogEnd struct {
 	LastBytes int64     `json:"lastBytes,omitempty"`
 	// LatestEpoch is from leader-epoch-checkpoint. It is nil if that file was not usable.
 	LatestEpoch *int32 `json:"latestEpoch,omitempty"`
+	// Start is nil unless that file began after the base of the first segment, as it does after a deletion of records.
+	Start *LogStart `json:"start,omitempty"`
 	// HighWatermark is from the checkpoint file that was written at CheckpointUs.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`
 	CheckpointUs  int64  `json:"checkpointUs,omitempty"`
@@ -61,6 +63,13 @@ type LogEnd struct {
 	Lost *LostRange `json:"lost,omitempty"`
 	// Now is set in a Listing.PrestartFiles, unless the node had no such log.
 	Now *LogNow `json:"now,omitempty"`
+}
+
+// LogStart is the first entry of a log's leader-epoch-checkpoint, and its Line in log-start-offset-checkpoint or 0.
+type LogStart struct {
+	Epoch  int32 `json:"epoch"`
+	Offset int64 `json:"offset"`
+	Line   int64 `json:"line,omitempty"`
 }
 
 // SizeLimit is a limit on the size of a file of kafsck prestart.

@@ -1,0 +1,51 @@
+package model
+
+import (
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/kraft"
+)
+
+// DeletedIn returns the offset below which the records of a copy are proved to be deleted, or 0. They are no loss, and
+// nothing may send them again. A copy that no broker serves has no checkpoints, so those of the replicas count for it.
+func (p *Partition) DeletedIn(c *Copy) int64 {
+	below := max(p.ExtentOf(c).ProvedDeletion(), p.deletedBeforeKept(c))
+	if c.State.Served() {
+		return below
+	}
+	for _, other := range p.witnesses(c) {
+		first, ok := firstEntry(other)
+		if !ok || first.StartOffset <= max(below, localStart(c)) {
+			continue
+		}
+		to := min(first.StartOffset, p.ExtentOf(other).ProvedDeletion(), c.Log.LogEndOffset)
+		own := c.Log.Lineage.At(to - 1)
+		isSameHistory := own == first.Epoch || own == other.Log.Lineage.At(to-1)
+		if own >= 0 && isSameHistory {
+			below = max(below, to)
+		}
+	}
+	return below
+}
+
+// deletedBeforeKept returns the deletion that the checkpoints showed when kafsck prestart kept a copy, or 0. A follower
+// begins a lost epoch file within an epoch too, so that file alone counts only on the leader.
+func (p *Partition) deletedBeforeKept(c *Copy) int64 {
+	if c.Log.Partition == nil || c.Log.Partition.Origin == nil {
+		return 0
+	}
+	start := c.Log.Partition.Origin.Start
+	if start == nil {
+		return 0
+	}
+	if cutsEpochOf(c, epoch.Entry{Epoch: start.Epoch, StartOffset: start.Offset}) && p.hasLed(c, start.Epoch) {
+		return start.Offset
+	}
+	return min(start.Offset, start.Line)
+}
+
+// hasLed reports whether a copy's broker was the leader in an epoch, and so fetched none of its batches.
+func (p *Partition) hasLed(c *Copy, leaderEpoch int32) bool {
+	return slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == leaderEpoch && c.Broker.Is(x.Leader) })
+}
