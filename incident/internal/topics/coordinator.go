@@ -34,6 +34,7 @@ type Coordinator struct {
 type producerStates struct {
 	latest    internaltopic.Transaction   // the state of the transactional id that last had this producer id
 	decisions []internaltopic.Transaction // PrepareCommit and PrepareAbort, by UpdateMs
+	isLost    bool                        // see Coordinator.HasLost
 }
 
 // Latest is the newest state of the transactional id that had a producer id last.
@@ -42,6 +43,12 @@ func (w *Coordinator) Latest(producer int64) (internaltopic.Transaction, bool) {
 		return p.latest, true
 	}
 	return internaltopic.Transaction{}, false
+}
+
+// HasLost reports whether the coordinator's log has gone on without the state that Latest returns.
+func (w *Coordinator) HasLost(producer int64) bool {
+	p := w.producers[producer]
+	return p != nil && p.isLost
 }
 
 // TransactionalID returns the transactional id that last had a producer id, or "" if that is unknown.
@@ -93,7 +100,7 @@ func (c *Coordinators) read(ctx context.Context, t *Source) {
 		if ids[read.p.Cluster] == nil {
 			ids[read.p.Cluster] = map[string]*statesOfID{}
 		}
-		return &stateCollector{mu: &mu, ids: ids[read.p.Cluster]}
+		return &stateCollector{read: read, mu: &mu, ids: ids[read.p.Cluster]}
 	}}
 	topic := r.read(ctx)
 	c.Errors = topic.Errors
@@ -130,6 +137,7 @@ func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Clus
 			}
 			if s.latest.UpdateMs >= p.latest.UpdateMs {
 				p.latest = s.latest
+				p.isLost = s.isLost()
 			}
 		}
 		for _, d := range s.decisions {
@@ -161,12 +169,25 @@ type statesOfID struct {
 	producers []int64 // ids that it had, the newest last
 	decisions []internaltopic.Transaction
 	timeouts  map[abortKey]Timeout
+	// holders are the copies of the partition home in which latest was read.
+	home        *InternalPartition
+	holders     []*InternalCopy
+	leaderEpoch int32 // of the record with latest
+}
+
+func (s *statesOfID) isLost() bool {
+	if s.home.From == nil || slices.Contains(s.holders, s.home.From) {
+		return false
+	}
+	leader := s.home.Ruling.LeaderCopy // in the same epoch, it may only have been copied earlier
+	return leader != nil && leader.Readable() && leader.Log.LatestEpoch() > s.leaderEpoch
 }
 
 // stateCollector receives the records of one copy.
 type stateCollector struct {
-	mu  *sync.Mutex
-	ids map[string]*statesOfID
+	read copyToRead
+	mu   *sync.Mutex
+	ids  map[string]*statesOfID
 }
 
 func (c *stateCollector) record(r *internalRecord) {
@@ -183,8 +204,14 @@ func (c *stateCollector) record(r *internalRecord) {
 		c.ids[t.TransactionalID] = s
 	}
 	t.TransactionalID = s.latest.TransactionalID
+	if t.UpdateMs > s.latest.UpdateMs {
+		s.holders = s.holders[:0]
+	}
 	if t.UpdateMs >= s.latest.UpdateMs {
 		s.latest = t
+		s.home = c.read.p
+		s.leaderEpoch = r.epoch
+		s.holders = lists.AppendNew(s.holders, c.read.ic)
 	}
 	for _, id := range []int64{t.PreviousProducerID, t.ProducerID} {
 		if id >= 0 && !slices.Contains(s.producers, id) {

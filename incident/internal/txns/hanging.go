@@ -124,6 +124,10 @@ func copiedMs(c *model.Copy) int64 {
 // then brokers' clocks, then producers' clocks.
 func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	x.Uncertain = j.uncertain(c, x)
+	if j.isCleanedBelowStart(c, x) {
+		x.Why = "it lies below the log start, and the log cleaner has passed it, so it has ended"
+		return
+	}
 	limit := (j.opt.MaxTimeout + abortGrace).Milliseconds()
 	truncated := j.lost.truncated(c, &x.Transaction)
 	if !truncated && j.byBlockedID(x) {
@@ -175,12 +179,14 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 			return
 		}
 	}
-	if _, known := j.coordinator.Latest(x.ProducerID); !known && j.precedesFault(c, x) {
-		x.Hanging = true
-		x.Basis = ByFault
-		x.Why = "it has been open since before a crash or an unclean election, which may have removed its marker or its coordinator's state; " +
-			cmp.Or(j.coordinator.Why(), "__transaction_state does not have its producer")
-		return
+	if _, known := j.coordinator.Latest(x.ProducerID); !known {
+		if fault := j.laterFault(c, x); fault != "" {
+			x.Hanging = true
+			x.Basis = ByFault
+			x.Why = "it has been open since before " + fault + ", which may have removed its marker or its coordinator's state; " +
+				cmp.Or(j.coordinator.Why(), "__transaction_state does not have its producer")
+			return
+		}
 	}
 	if x.Why == "" {
 		x.Why = "nothing shows that it hangs"
@@ -190,16 +196,34 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	}
 }
 
-// precedesFault reports whether the log has gone on after a fault that followed the last record of x. Before the start after a
-// crash, the plan and the closing check deal with the open transactions.
-func (j *hanging) precedesFault(c *model.Copy, x *OpenTransaction) bool {
+// laterFault names a fault that followed the last record of x, and after which the log has gone on, or returns "". Before the
+// start after a crash, the plan and the closing check deal with the open transactions.
+func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 	written := c.EpochAt(max(x.Last, x.First)) // -1 if retention has passed it
 	isCleaned := x.Batches > 0 && x.Records == 0
 	if c.Log.LatestEpoch() <= written || isCleaned {
-		return false
+		return ""
 	}
 	hasCrashed := slices.ContainsFunc(j.p.Crashes, func(crash model.Crash) bool { return crash.LeaderEpoch > written })
-	return hasCrashed || uncleanElection(j.p, written) != nil || j.coordinator.Rewound
+	switch {
+	case hasCrashed || uncleanElection(j.p, written) != nil || j.coordinator.Rewound:
+		return "a crash or an unclean election"
+	case j.p.LacksElectionAfter(max(written, 0)):
+		return "an election that the cluster metadata no longer describe"
+	}
+	return ""
+}
+
+// isCleanedBelowStart reports whether x is what the cleaner has left of a transaction below the log start. It would not have
+// gone beyond that start if the broker had x open.
+func (j *hanging) isCleanedBelowStart(c *model.Copy, x *OpenTransaction) bool {
+	dir := c.Log.Partition
+	if !x.Gap || x.FromSnapshot {
+		return false
+	}
+	cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir)
+	start := j.p.LatestLogStart(c)
+	return x.Last < start && start < cleaned
 }
 
 // unchangedSince reports whether neither x nor the coordinator's state of its producer was written from the time ms on.
@@ -294,6 +318,13 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 		x.OpenMs = max(newest-s.StartMs, 0)
 		if over := newest - s.StartMs - int64(s.TimeoutMs); s.StartMs >= 0 && over > abortGrace.Milliseconds() {
 			return hangs("it has been open since %s, and the coordinator has not aborted it, although its timeout of %s expired %s before the latest transaction activity", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)), durationText(over))
+		}
+		mayLead := j.p.Ruling.LeaderCopy == nil || j.p.Ruling.LeaderCopy == c // a follower truncates what its leader lacks
+		if mayLead && w.HasLost(x.ProducerID) {
+			x.Hanging = true
+			x.Basis = ByFault
+			x.Why = "the leader of __transaction_state has lost its newest state (" + state + "), so the coordinator may never end it"
+			return true
 		}
 		x.Why = "according to __transaction_state, it has been open since " + words.Time(s.StartMs) + "; unless the producer ends it, the coordinator aborts it after its timeout of " + durationText(int64(s.TimeoutMs))
 		return true

@@ -137,7 +137,7 @@ func removingElection(p *model.Partition, c *model.Copy, x *replica.Transaction)
 	if change := uncleanElection(p, written); change != nil {
 		return fmt.Sprintf("the unclean election of broker %d (leader epoch %d)", change.Leader, change.LeaderEpoch)
 	}
-	recorded := len(p.Changes) > 0 && p.Changes[0].LeaderEpoch <= written
+	recorded := hasElectionsAfter(p, written)
 	if next := nextEpoch(c, x); next >= 0 && !recorded {
 		return fmt.Sprintf("the election of leader epoch %d, if that was unclean", next)
 	}
@@ -210,4 +210,9 @@ func (o *lostMarkers) endedIn(c *model.Copy) []replica.Transaction {
 	}
 	o.ended[c] = list
 	return list
+}
+
+// hasElectionsAfter reports whether the metadata describe every election that followed a leader epoch.
+func hasElectionsAfter(p *model.Partition, leaderEpoch int32) bool {
+	return len(p.Changes) > 0 && p.Changes[0].LeaderEpoch <= leaderEpoch && !p.LacksElectionAfter(leaderEpoch)
 }

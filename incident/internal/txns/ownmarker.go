@@ -29,7 +29,7 @@ func mayBeCutBetween(p *model.Partition, c *model.Copy, first, last int64) bool 
 	if crashed || written == ended {
 		return crashed
 	}
-	isRecorded := len(p.Changes) > 0 && p.Changes[0].LeaderEpoch <= written
+	isRecorded := hasElectionsAfter(p, written)
 	unclean := uncleanElection(p, written)
 	return !isRecorded || (unclean != nil && unclean.LeaderEpoch <= ended)
 }

@@ -161,7 +161,7 @@ func (r *requests) addTransactions() {
 			}
 		}
 		isExported := c == r.p.LossBaseline() || slices.Contains(r.holders, c)
-		if isExported && len(cuts)+len(r.p.Crashes) > 0 {
+		if isExported && len(cuts)+len(r.p.Crashes)+len(r.p.Hanging) > 0 {
 			r.addBeginnings(c, cuts)
 		}
 	}
@@ -183,7 +183,8 @@ func (r *requests) addBeginnings(c *incident.Copy, cuts []int64) {
 		if err != nil {
 			return // the export reports it
 		}
-		mayHang := t.State == replica.TransactionOpen && !c.Hot()
+		hangs := slices.ContainsFunc(r.p.Hanging, func(h incident.Hanging) bool { return h.First == t.First })
+		mayHang := t.State == replica.TransactionOpen && (hangs || !c.Hot())
 		staysVisible := t.State == replica.TransactionCommitted && c == r.p.LossBaseline()
 		hidden := !staysVisible && slices.ContainsFunc(cuts, t.Across)
 		if mayHang || hidden {
