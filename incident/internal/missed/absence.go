@@ -20,6 +20,8 @@ type absence struct {
 	model.Period
 	// isKnown is set if the cluster state shows it, and isOngoing if it has not ended.
 	isKnown, isOngoing bool
+	// isStillAway is set if the cluster state shows that it has not ended, even if it does not show its beginning.
+	isStillAway bool
 	// beganEmpty is set if the replica may have fetched the entire log in that time.
 	beganEmpty bool
 	// precedesLoss is set if an unclean election has followed, which can explain the same missing records.
@@ -44,20 +46,21 @@ func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence
 		return list
 	}
 	var left *kraft.Change
+	var inSyncMs int64 // the time of the last change that has the holder in the ISR
 	var beganEmpty, lostRecords bool
 	addKnown := func(toMs, to int64) {
 		isOngoing := to == clusterstate.Now
-		if left == &p.Changes[0] && left.FromSnapshot { // it began earlier
-			add(absence{Period: model.Period{ToMs: toMs}, isOngoing: isOngoing}, left.Offset, to)
+		if left.FromSnapshot { // it began earlier
+			add(absence{Period: model.Period{FromMs: inSyncMs, ToMs: toMs}, isOngoing: isOngoing, isStillAway: isOngoing}, left.Offset, to)
 		}
-		add(absence{Period: model.Period{FromMs: left.TimeMs, ToMs: toMs}, isKnown: true, isOngoing: isOngoing, beganEmpty: beganEmpty}, left.Offset, to)
+		add(absence{Period: model.Period{FromMs: left.TimeMs, ToMs: toMs}, isKnown: true, isOngoing: isOngoing, isStillAway: isOngoing, beganEmpty: beganEmpty}, left.Offset, to)
 	}
 	for i := range p.Changes {
 		c := &p.Changes[i]
 		switch {
 		case i == 0 && c.FromSnapshot && c.PartitionEpoch > 0:
 			add(absence{Period: model.Period{ToMs: c.TimeMs}}, c.Offset, c.Offset)
-		case i > 0 && c.Uncertain && !p.Changes[i-1].Uncertain:
+		case i > 0 && followsGap(&p.Changes[i-1], c):
 			add(absence{Period: model.Period{FromMs: p.Changes[i-1].TimeMs, ToMs: c.TimeMs}}, c.Offset, c.Offset)
 		}
 		isInSync := holder.Broker.In(c.ISR)
@@ -81,6 +84,9 @@ func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence
 			}
 			left = nil
 		}
+		if isInSync {
+			inSyncMs = c.TimeMs
+		}
 	}
 	stateEndMs := max(p.Cluster.State.EndTimeMs, lists.Last(p.Changes).TimeMs)
 	switch {
@@ -91,6 +97,11 @@ func absencesOf(p *model.Partition, holder, witness *model.Copy) (list []absence
 		add(absence{Period: model.Period{FromMs: stateEndMs, ToMs: newest}, isOngoing: true}, clusterstate.Now, clusterstate.Now)
 	}
 	return list
+}
+
+// followsGap reports whether the metadata may lack changes between two neighbours.
+func followsGap(before, c *kraft.Change) bool {
+	return (c.Uncertain && !before.Uncertain) || (c.FromSnapshot && c.PartitionEpoch > before.PartitionEpoch)
 }
 
 // newestMs returns the latest time at which a replica is known to have been written.
@@ -140,7 +151,7 @@ type gap struct {
 func (x *pair) allows(a absence, g *gap) bool {
 	if g.From >= x.end {
 		_, isUncopied := x.holder.UncopiedUpTo()
-		mayHaveFetched := x.p.SeemsHot(x.holder) && !(a.isKnown && a.isOngoing)
+		mayHaveFetched := x.p.SeemsHot(x.holder) && !a.isStillAway
 		if isUncopied || mayHaveFetched {
 			return false
 		}

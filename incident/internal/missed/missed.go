@@ -107,6 +107,9 @@ func findInPair(p *model.Partition, holder, witness *model.Copy) error {
 	if err := x.addKeys(w); err != nil {
 		return err
 	}
+	if err := x.addUndeleted(); err != nil {
+		return err
+	}
 	for _, m := range p.Missed {
 		if m.Index == holder.Index {
 			m.Keys = keysOf(p, holder, m.Values)
@@ -194,6 +197,33 @@ func (x *pair) addKeys(w *walk) error {
 		m.Values = spans.Merge(m.Values)
 	}
 	return nil
+}
+
+// addUndeleted reports the values whose tombstones the witness still has. The holder has fetched those offsets from an
+// earlier leader, whose cleaner was further.
+func (x *pair) addUndeleted() error {
+	away, wasAway := lists.Find(x.absences, absence.isTooLong)
+	if !wasAway {
+		return nil
+	}
+	found, err := diff.Undeleted(x.holder.Content(), x.witness.Content(), replica.Span{From: x.from, To: x.end})
+	reported := x.reported()
+	var values []replica.Span
+	tombstone := gap{absence: away}
+	for _, u := range found {
+		if !spans.OverlapsSorted(reported, u.Value, u.Value+1) && !showsLoss(x.holder, u.Tombstone, u.Tombstone+1) {
+			values = spans.Append(values, replica.Span{From: u.Value, To: u.Value + 1})
+			tombstone.Span = replica.Span{From: u.Tombstone, To: u.Tombstone + 1}
+		}
+	}
+	if len(values) > 0 {
+		m := x.entry(model.KeysReturn, false, &tombstone)
+		m.WitnessHasTombstone = m.WitnessHasTombstone || m.Records == 0
+		m.Ranges = spans.Merge(append(m.Ranges, values...))
+		m.Values = spans.Merge(append(m.Values, values...))
+		m.Records += offsetsIn(values)
+	}
+	return err
 }
 
 func (x *pair) addValues(s replica.Span, gaps gapSummary, lacksBatch bool) {

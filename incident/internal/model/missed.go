@@ -28,6 +28,8 @@ type Missed struct {
 	Transactions []MissedTransaction
 	// Gap is a range that both logs lack, and in which a tombstone or a marker can have been.
 	Gap replica.Span
+	// WitnessHasTombstone is set if only the holder lacks Gap, because the witness's cleaner has not come that far.
+	WitnessHasTombstone bool
 	// Pending is set if the holder has not fetched past the gap yet.
 	Pending bool
 	// MayBeLoss is set if the files would look the same if the witness had lost the records.

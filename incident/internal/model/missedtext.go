@@ -91,6 +91,9 @@ func (m *Missed) namedKeys() string {
 func (m *Missed) Evidence() string {
 	holder := m.Holder.Broker.Label()
 	text := fmt.Sprintf("the cleaner has removed records at %s from %s, and %s lacks them too", words.Offsets(m.Gap.From, m.Gap.To), m.Witness.Label(), holder)
+	if m.WitnessHasTombstone {
+		text = fmt.Sprintf("%s has a tombstone at offset %d, and %s has only an earlier value of its key", m.Witness.Label(), m.Gap.From, holder)
+	}
 	if m.Away == (Period{}) {
 		return text + ". The inputs do not show whether it was out of sync for longer than delete.retention.ms"
 	}
