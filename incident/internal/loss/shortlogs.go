@@ -225,8 +225,9 @@ func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss)
 			from = max(from, model.StartOrLogEnd(c, s.lastEpoch))
 		}
 		to, _ := s.forkIn(p, c)
-		if from < min(to, reused) {
-			list = append(list, replica.Span{From: from, To: min(to, reused)})
+		to = min(to, max(reused, s.continuesUpTo(c)))
+		if from < to {
+			list = append(list, replica.Span{From: from, To: to})
 		}
 	}
 	for l := range lists.Pointers(held) {
@@ -237,8 +238,28 @@ func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss)
 	return spans.Merge(list)
 }
 
+// continuesUpTo returns the offset up to which the short log had the records of a copy that kafsck prestart kept at an earlier
+// start of the same broker. It returns 0 for any other copy.
+func (s *shortLog) continuesUpTo(c *model.Copy) int64 {
+	earlier := c.Log.Partition.Origin
+	if earlier == nil || c.Broker != s.own.Broker || earlier.CheckpointUs/1000 >= s.WrittenMs {
+		return 0
+	}
+	to := earlier.Last.End
+	for _, end := range s.own.Log.Partition.Prestart {
+		kept := end.Origin
+		if earlier.CheckpointUs <= kept.CheckpointUs && kept.CheckpointUs/1000 < s.WrittenMs {
+			to = min(to, kept.Last.End)
+		}
+	}
+	return to
+}
+
 // wasOnlyReplica reports whether the broker had nobody to fetch the records from.
 func (s *shortLog) wasOnlyReplica(p *model.Partition) bool {
+	if p.LacksElectionAfter(s.latestEpoch) && len(p.Cluster.State.Brokers) > 1 { // a reassignment may have followed
+		return false
+	}
 	for _, c := range slices.Backward(p.Changes) {
 		if c.LeaderEpoch <= s.latestEpoch || c.Offset == p.Changes[0].Offset {
 			return len(c.Replicas) == 1 && s.own.Broker.In(c.Replicas)
