@@ -109,8 +109,9 @@ func (r *runbook) repairRunning() (ends bool) {
 		return true
 	}
 	brokers = r.worthRepairing(brokers)
-	r.add(steps.Stop, "repair "+narrate.Brokers(brokers), brokers[:1], "A repair needs the files of a stopped broker. Stop %s%s.", narrate.Brokers(brokers[:1]),
+	s := r.add(steps.Stop, "repair "+narrate.Brokers(brokers), brokers[:1], "A repair needs the files of a stopped broker. Stop %s%s.", narrate.Brokers(brokers[:1]),
 		words.If(len(brokers) > 1, ", and leave "+narrate.Brokers(brokers[1:])+" for later", ""))
+	r.offerStopped(s)
 	return r.copyAndRunAgain(Progress{Down: ids(brokers[:1])}.Flags()...) // its files do not always show that it has stopped
 }
 

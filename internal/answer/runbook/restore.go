@@ -155,12 +155,19 @@ func (r *runbook) restore() {
 		if r.leftToRestore {
 			list[0].Instead = []steps.Alternative{{Text: "Without kafsck-restore, stop the consumers, and run Kafka's own commands for the aborts and resets:", Command: r.scriptCommand()}}
 		}
-		if r.mayAllBeDown() {
-			list[0].Instead = append(list[0].Instead, r.alternative("If all brokers are down, start none, and get the steps for that:", task.Verdict, "--stopped"))
-		}
+		r.offerStopped(&list[0])
 		r.list = append(r.list, list...)
+	} else if len(outside) > 0 {
+		r.offerStopped(&outside[0])
 	}
 	r.list = append(r.list, outside...)
+}
+
+// offerStopped gives another way to a step that relies on running brokers, unless the inputs show one.
+func (r *runbook) offerStopped(s *steps.Step) {
+	if r.mayAllBeDown() {
+		s.Instead = append(s.Instead, r.alternative("If all brokers are down, start none, and get the steps for that:", task.Verdict, "--stopped"))
+	}
 }
 
 // mayAllBeDown reports whether nothing has shown a running broker. If the controllers went down with the brokers, copies look like

@@ -168,7 +168,7 @@ func (r *runbook) start() (ends bool) {
 }
 
 // observeStart ends the steps of a start with the verdict on new evidence. Without a folder on disk, that is left out
-// if no later phase has work.
+// if the start leaves nothing to do.
 func (r *runbook) observeStart() {
 	if !r.list.Has(steps.Start) && !r.forcesElections() {
 		return
@@ -178,7 +178,7 @@ func (r *runbook) observeStart() {
 	later := *r
 	later.list = slices.Clone(r.list)
 	later.run(restorePhase, closePhase)
-	if len(later.list) == len(r.list) {
+	if len(later.list) == len(r.list) && !r.restart.LacksKeys {
 		return
 	}
 	const title = "check the start"

@@ -172,12 +172,13 @@ func Diverges(p *incident.Partition) bool {
 // Differences returns the divergences that need attention (see Matters), except those that are
 // already reported as an actual or predicted loss.
 func Differences(p *incident.Partition) []*incident.Divergence {
-	if slices.ContainsFunc(p.Candidates, Loses) {
-		return nil
-	}
+	isPredicted := slices.ContainsFunc(p.Candidates, Loses)
 	var out []*incident.Divergence
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
+		if isPredicted && d.Kind != diff.RecordLoss { // no election brings back a key that is missing within a log
+			continue
+		}
 		overlaps := func(l incident.Loss) bool {
 			return l.Counts() && l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/check"
+	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
@@ -65,6 +66,8 @@ type Restart struct {
 	Unmended []string
 	// AbsentReplicas has the brokers that have a replica of each partition, and are neither among the inputs nor dead.
 	AbsentReplicas map[string][]int32
+	// LacksKeys is set if a replica lacks the latest value of a key, which a start does not bring back.
+	LacksKeys bool
 	// IsPartlyVisible is set if a crash has left a committed transaction visible only in part.
 	IsPartlyVisible bool
 	// Elections are the partitions that may stay without a leader unless an unclean election is forced.
@@ -165,6 +168,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	if len(f.ShortISR) > 0 && !slices.ContainsFunc(r.shortISRs, func(isr []int32) bool { return slices.Equal(isr, f.ShortISR) }) {
 		r.shortISRs = append(slices.Clip(r.shortISRs), f.ShortISR)
 	}
+	r.LacksKeys = r.LacksKeys || slices.ContainsFunc(Differences(p), func(d *incident.Divergence) bool { return d.Kind == diff.RecordLoss })
 	if len(f.Forked) > 0 {
 		r.Plan.Planned, r.Damaged, r.Forked = true, Union(r.Damaged, f.Forked...), Union(r.Forked, f.Forked...)
 	}
