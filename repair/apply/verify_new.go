@@ -67,7 +67,8 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 		if f.Code == finding.HangingTransaction && mayLeaveTransaction {
 			return true
 		}
-		if f.Code == finding.ReplicaFarBehindOwnHW && a.Committed != nil { // the plan may leave the high watermark as evidence
+		// The plan may leave the high watermark as evidence. In the input, the finding about the tail stood for this one.
+		if f.Code == finding.ReplicaFarBehindOwnHW && (a.Committed != nil || a.Kind == repair.CutTail) {
 			return true
 		}
 		hasNoRange := f.At.From < 0 || f.At.To <= f.At.From

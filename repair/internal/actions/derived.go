@@ -164,11 +164,13 @@ func (w *dirPlanner) rebuiltIndexes(base int64, empty bool) []plan.Edit {
 }
 
 func (w *dirPlanner) transactional(base int64) bool {
-	if w.takesMarkers || w.log.Txns != nil && w.log.Txns.Aborted > 0 {
+	if w.takesMarkers || hasAborts(w.log) {
 		return true
 	}
 	return slices.ContainsFunc(w.indexFiles(base), func(f *logdir.File) bool { return f.Kind == logdir.KindTxnIndex })
 }
+
+func hasAborts(l *replica.Log) bool { return l.Txns != nil && l.Txns.Aborted > 0 }
 
 // rebuild returns the edit that rebuilds one index file of a segment.
 func (w *dirPlanner) rebuild(base int64, ext string) plan.Edit {

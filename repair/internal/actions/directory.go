@@ -47,7 +47,7 @@ type dirPlanner struct {
 	restored, lacking []replica.Span
 	lineage           epoch.Cache // the epochs after the repair
 	extended          bool        // the log is made equal to the other replicas after a crash
-	takesMarkers      bool        // an extension adds transaction markers
+	takesMarkers      bool        // the added batches may include transaction markers
 }
 
 // begin sets the offsets of the unrepaired log, and records what the checkpoints of its log directory need.

@@ -12,6 +12,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -72,6 +73,10 @@ func (w *dirPlanner) repairLog() {
 		return
 	}
 	w.restored, w.lacking = r.Restored, r.Lacking
+	w.takesMarkers = slices.ContainsFunc(w.others(), func(o *incident.Copy) bool { return len(r.Placed) > 0 && hasAborts(o.Log) })
+	if cut != nil && r.Truncated {
+		w.stateFetchedKeys(&r.Action, spans.Clip(spans.Merge(slices.Clone(values)), cut.from, math.MaxInt64))
+	}
 	w.addDerivedEdits(r)
 	r.Unresolved[finding.IndexOrphan] = slices.ContainsFunc(logedit.Orphans(dir), func(base int64) bool { return !w.rebuilt[base] })
 	resolved := lists.Filter(list, func(x *locatedFinding) bool { return !r.Unresolved[x.Code] })
@@ -82,6 +87,15 @@ func (w *dirPlanner) repairLog() {
 		cause = cut.why
 	}
 	w.add(r.Action, nil, r.Subject, slices.Insert(r.Evidence, 0, cause)...)
+}
+
+// stateFetchedKeys states that a truncated replica will fetch values which its cleaner had removed. Tombstones that the
+// leader lacks may have been the reason.
+func (w *dirPlanner) stateFetchedKeys(a *plan.Action, values []replica.Span) {
+	if len(values) > 0 {
+		a.Confirm = true
+		a.Effects = append(a.Effects, plan.Effect{Kind: plan.KeysReturn, Dir: assemble.DirName(w.dir), From: values[0].From, To: lists.Last(values).To})
+	}
 }
 
 // resolvedDivergences returns the findings about differences between replicas, if the only differences
