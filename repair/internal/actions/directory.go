@@ -109,18 +109,22 @@ func (w *dirPlanner) planActions() {
 // steps returns the planners that apply to the directory, in their order.
 func (w *dirPlanner) steps() []func() {
 	ofSegments := []func(){w.resolveCleaning, w.resolveRenames, w.extendOrRepairLog, w.splitSegments}
-	ofOtherFiles := []func(){w.rebuildIndexes, w.repairSnapshots, w.removeTempFiles, w.writePartitionMeta, w.correctTopicID, w.fixCheckpointLines, w.rescan}
+	fromBatches := []func(){w.rebuildIndexes, w.repairSnapshots}
+	ofOtherFiles := []func(){w.removeTempFiles, w.writePartitionMeta, w.correctTopicID, w.fixCheckpointLines, w.rescan}
 	switch {
 	case w.copy.State == replica.Stray:
 		return nil
 	case w.epochsRefused != nil && w.epochs.Old.Malformed != nil: // Kafka loads no result, so none can be verified
 		return []func(){w.refuseEpochs}
 	case w.epochsRefused != nil: // a change of the segments writes leader-epoch-checkpoint too
-		return append(ofOtherFiles, w.refuseEpochs)
+		return slices.Concat(fromBatches, ofOtherFiles, []func(){w.refuseEpochs})
 	case w.EpochsFirst && w.epochs.Changed:
 		ofSegments = []func(){w.leaveSegments}
+		if w.hasDamagedSegments() { // nothing can be rebuilt from them
+			fromBatches = nil
+		}
 	}
-	return slices.Concat(ofSegments, []func(){w.rewriteEpochs}, ofOtherFiles)
+	return slices.Concat(ofSegments, []func(){w.rewriteEpochs}, fromBatches, ofOtherFiles)
 }
 
 // add is addTo for this directory.

@@ -14,6 +14,7 @@ import (
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/repair/internal/plan"
+	"kafsck/replica"
 )
 
 // epochCodes are the findings that a new leader-epoch-checkpoint repairs.
@@ -77,6 +78,14 @@ func (w *dirPlanner) repairsEpochsApart(onLog *plan.Action) bool {
 func (w *dirPlanner) enablesTruncation(onLog *plan.Action) bool {
 	isRecovered := func(l plan.PlanLoss) bool { return w.log.RecoveryPoint == nil || l.To > *w.log.RecoveryPoint }
 	return w.epochs.Old.Malformed != nil && !w.dir.LogDir.CleanShutdown && slices.ContainsFunc(onLog.Loses, isRecovered)
+}
+
+// hasDamagedSegments reports whether a segment has bytes that are no intact batch, other than at the end of the log.
+func (w *dirPlanner) hasDamagedSegments() bool {
+	return slices.ContainsFunc(w.damage(), func(a replica.Anomaly) bool {
+		isTail := a.Kind == replica.TornTail || a.Kind == replica.ZeroTail
+		return !replica.IsGap(a) && (!isTail || a.Segment+1 < len(w.log.Segments))
+	})
 }
 
 // leaveSegments says why the faults of the segments are not repaired along with leader-epoch-checkpoint.
