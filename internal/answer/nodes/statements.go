@@ -47,6 +47,11 @@ func (t Table) CountDown() (down, all int) {
 	return len(t.Where(Node.isOutOfService)), all
 }
 
+// OutOfService returns the brokers with replicas that CountDown counts.
+func (t Table) OutOfService() []incident.BrokerRef {
+	return t.Where(func(n Node) bool { return n.HasReplicas && n.isOutOfService() })
+}
+
 // isOutOfService reports whether the operator, or else both the files and the metadata, show a node as not serving.
 func (n Node) isOutOfService() bool {
 	if n.Source == Operator {

@@ -136,6 +136,9 @@ func (r *runbook) downOrRepaired() []incident.BrokerRef {
 	// No partition waits for a broker whose replicas have all moved, but the statement on it holds until it has started.
 	statedDown := r.Nodes.Where(func(n nodes.Node) bool { return n.HasReplicas && n.State == nodes.Down && n.Broker.In(r.Down) })
 	brokers := verdict.Union(r.Nodes.Stopped(), slices.Concat(r.repaired(), r.repairedBefore(), statedDown)...)
+	if r.Folder.IsStillDown && len(r.Nodes.Stopped()) == 0 { // the folder waits for such a broker too
+		brokers = verdict.Union(brokers, r.Nodes.OutOfService()...)
+	}
 	return lists.Without(r.withoutRunning(brokers), func(b incident.BrokerRef) bool { return r.isDead(b.ID) })
 }
 

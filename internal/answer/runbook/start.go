@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -11,6 +12,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
+	"kafsck/repair"
 )
 
 // startPhase ends when evidence shows that every broker runs.
@@ -37,6 +39,10 @@ func (r *runbook) checkStart() (ends bool) {
 		r.byHand(&x.Blocking[0])
 		return r.runAgain()
 	}
+	if left, found := r.unrepairedEpochFile(); found {
+		r.add(steps.Manual, "correct "+left.Code, nil, "A broker cannot start with its %s, and the plan leaves that file: %s.", left.File, left.Why)
+		return r.copyAndRunAgain()
+	}
 	if len(r.toStart)+len(x.Dead) == 0 && !r.electsBest() && !r.forcesElections() {
 		// Without a start, missing evidence only matters to the restore, which needs the leaders to be certain.
 		needsLeaders := r.restores() || r.Wait.Forbids() || len(r.decisiveDisks()) > 0
@@ -50,6 +56,14 @@ func (r *runbook) checkStart() (ends bool) {
 	}
 	r.isPredicted = true
 	return false
+}
+
+// unrepairedEpochFile returns a malformed leader-epoch-checkpoint that the verdict has left to a plan, and the plan has refused.
+func (r *runbook) unrepairedEpochFile() (repair.Left, bool) {
+	if r.Planned == nil || len(r.toStart) == 0 {
+		return repair.Left{}, false
+	}
+	return lists.Find(r.Planned.Plan.Left, func(l repair.Left) bool { return l.Code == string(finding.EpochFileMalformed) })
 }
 
 // forbidsStart adds the step that removes the first obstacle to a start, and reports whether there is one.
