@@ -5,6 +5,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/kraft"
+	"kafsck/replica"
 )
 
 // DeletedIn returns the offset below which the records of a copy are proved to be deleted, or 0. They are no loss, and
@@ -48,4 +49,16 @@ func (p *Partition) deletedBeforeKept(c *Copy) int64 {
 // hasLed reports whether a copy's broker was the leader in an epoch, and so fetched none of its batches.
 func (p *Partition) hasLed(c *Copy, leaderEpoch int32) bool {
 	return slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == leaderEpoch && c.Broker.Is(x.Leader) })
+}
+
+// IsCleanedBelowStart reports whether a transaction without a marker is only what the cleaner has left below the log start.
+// The cleaner would not have gone beyond that start if the broker had the transaction open.
+func (p *Partition) IsCleanedBelowStart(c *Copy, t *replica.Transaction) bool {
+	if !t.Gap || t.FromSnapshot {
+		return false
+	}
+	dir := c.Log.Partition
+	cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir)
+	start := p.LatestLogStart(c)
+	return t.Last < start && start < cleaned
 }

@@ -124,7 +124,7 @@ func copiedMs(c *model.Copy) int64 {
 // then brokers' clocks, then producers' clocks.
 func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	x.Uncertain = j.uncertain(c, x)
-	if j.isCleanedBelowStart(c, x) {
+	if j.p.IsCleanedBelowStart(c, &x.Transaction) {
 		x.Why = "it lies below the log start, and the log cleaner has passed it, so it has ended"
 		return
 	}
@@ -212,18 +212,6 @@ func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 		return "an election that the cluster metadata no longer describe"
 	}
 	return ""
-}
-
-// isCleanedBelowStart reports whether x is what the cleaner has left of a transaction below the log start. It would not have
-// gone beyond that start if the broker had x open.
-func (j *hanging) isCleanedBelowStart(c *model.Copy, x *OpenTransaction) bool {
-	dir := c.Log.Partition
-	if !x.Gap || x.FromSnapshot {
-		return false
-	}
-	cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir)
-	start := j.p.LatestLogStart(c)
-	return x.Last < start && start < cleaned
 }
 
 // unchangedSince reports whether neither x nor the coordinator's state of its producer was written from the time ms on.

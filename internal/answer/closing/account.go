@@ -156,6 +156,9 @@ func (a *account) findLacks(sources []*incident.Copy) {
 		}
 		lacked := own.Without(a.held)
 		lacked.Merge(a.otherBatches(c, own.Without(lacked)))
+		if cleaned := a.cleanedStart(c); cleaned.From < cleaned.To {
+			lacked.Remove(cleaned.From, cleaned.To)
+		}
 		for epoch, s := range lacked.Without(seen).All() {
 			a.addLack(keep.Piece{Span: s, Epoch: epoch, Copy: c}, nil)
 			if s.To > a.expiredBelow {

@@ -2,8 +2,10 @@ package closing
 
 import (
 	"math"
+	"slices"
 
 	"kafsck/commitment"
+	"kafsck/incident"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
@@ -24,6 +26,27 @@ func (a *account) newlyReported() keep.Holding {
 	reported.Merge(a.cleaned[a.key])
 	a.cleaned[a.key] = reported
 	return fresh
+}
+
+// cleanedStart returns the offsets before the first batch of the new log, if a copy has the same history and the first verdict
+// has missed no value there. A replica that has fetched a compacted log has no epochs for what the cleaner had removed.
+func (a *account) cleanedStart(c *incident.Copy) (cleaned replica.Span) {
+	if a.leader == nil || a.recreated() || !a.old.Compacted() {
+		return cleaned
+	}
+	runs := a.leader.Log.Lineage
+	if len(runs) == 0 || c.Log.Lineage.At(runs[0].From) != runs[0].Epoch {
+		return cleaned
+	}
+	first := runs[0].From
+	beganThere := func(old *incident.Copy) bool {
+		return old.Broker == a.leader.Broker && len(old.Log.Lineage) > 0 && old.Log.Lineage[0].From == first
+	}
+	isBefore := func(l incident.Loss) bool { return l.From != nil && *l.From < first }
+	if !slices.ContainsFunc(a.old.ReadableLive(), beganThere) || slices.ContainsFunc(a.old.Losses, isBefore) {
+		return cleaned
+	}
+	return replica.Span{From: a.leader.Log.LogStartOffset, To: first}
 }
 
 // countCleaned accounts for the lost records that the cleaner had already removed from the copy that is compared. The

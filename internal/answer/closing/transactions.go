@@ -69,6 +69,9 @@ func (a *account) findOpen(sources []*incident.Copy) {
 		return
 	}
 	for _, t := range a.leader.Log.Txns.Open {
+		if a.now.IsCleanedBelowStart(a.leader, &t) {
+			continue
+		}
 		if slices.ContainsFunc(sources, func(c *incident.Copy) bool { return a.holds(c, t.First) }) {
 			a.Open = append(a.Open, OpenTransaction{a.now.Topic, a.now.Number, t.First})
 		}
