@@ -73,7 +73,7 @@ func (w *dirPlanner) repairLog() {
 		return
 	}
 	w.restored, w.lacking = r.Restored, r.Lacking
-	w.takesMarkers = slices.ContainsFunc(w.others(), func(o *incident.Copy) bool { return len(r.Placed) > 0 && hasAborts(o.Log) })
+	w.takesMarkers = len(r.Placed) > 0 && slices.ContainsFunc(in.Others, func(o *incident.Copy) bool { return hasAborts(o.Log) })
 	if cut != nil && r.Truncated {
 		w.stateFetchedKeys(&r.Action, spans.Clip(spans.Merge(slices.Clone(values)), cut.from, math.MaxInt64))
 	}
