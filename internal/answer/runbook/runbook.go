@@ -154,13 +154,15 @@ func asksForFiles(s steps.Step) bool {
 	return s.Kind == steps.AddInput && s.Command == "" && !s.Question
 }
 
-// isIncident reports whether anything is wrong. Brokers that are merely stopped need no steps.
+// isIncident reports whether anything is wrong. Brokers that are merely stopped need no steps, unless Kafka may elect one
+// that would start empty.
 func (r *runbook) isIncident() bool {
 	c := r.Case
 	hasFault := c.Class() > verdict.Warning || c.Extension.Needed || r.lacksMetadata()
 	hasBegun := len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.restores() || r.waitsForStart()
 	hasWork := r.needsPlan() || r.electsBest() || r.deletedWhileDown()
-	hasFault = hasFault || r.Metadata.Quorum.Outage != nil || len(r.Metadata.EmptyDisks) > 0
+	startsEmpty := len(r.Metadata.EmptyDisks)+len(r.restart.NoDirectory) > 0
+	hasFault = hasFault || r.Metadata.Quorum.Outage != nil || startsEmpty
 	return hasFault || hasBegun || hasWork
 }
 
