@@ -53,7 +53,7 @@ func (w *dirPlanner) rebuildIndexes() {
 	for _, ext := range lists.SortedKeys(indexKinds) {
 		repairs := lists.Filter(list, func(x *locatedFinding) bool { return w.concerns(x, ext) })
 		var edits []plan.Edit
-		var stayMissing []*locatedFinding
+		lacksFile := w.emptiesSegment()
 		for _, name := range faulty {
 			switch base := offsetOf(name); {
 			case path.Ext(name) != ext || w.rebuilt[base] || w.edited(name):
@@ -63,14 +63,15 @@ func (w *dirPlanner) rebuildIndexes() {
 				// Kafka creates the indexes of an empty segment when it needs them, but cannot fill one of 0 bytes.
 				useless = append(useless, assemble.Remove(w.path(name)))
 			default:
-				stayMissing = lists.Filter(repairs, func(x *locatedFinding) bool {
-					return x.Code == finding.IndexMissing || x.Code == finding.TimeIndexMissing
-				})
+				lacksFile = true
 			}
 		}
 		if len(edits) == 0 {
 			continue
 		}
+		stayMissing := lists.Filter(repairs, func(x *locatedFinding) bool {
+			return lacksFile && (x.Code == finding.IndexMissing || x.Code == finding.TimeIndexMissing)
+		})
 		harm := words.When(slices.ContainsFunc(repairs, func(x *locatedFinding) bool { return lacksTimes(x) && w.survivesStart(x) }), "a start would create an empty one and never fill it, so retention and lookups by time would use the modification time of the .log")
 		dismiss(stayMissing) // the indexes of empty segments stay missing in the result
 		w.addEdits(indexKinds[ext], edits, lists.Filter(repairs, func(x *locatedFinding) bool { return !slices.Contains(stayMissing, x) }), worstSummary(stayMissing), harm)
@@ -128,6 +129,13 @@ func indexName(a *replica.Anomaly, seg *logdir.Segment) string {
 
 func (w *dirPlanner) emptySegment(base int64) bool {
 	return slices.ContainsFunc(w.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == base && s.Log.Size == 0 })
+}
+
+// emptiesSegment reports whether an earlier action leaves a segment without batches, and so without indexes.
+func (w *dirPlanner) emptiesSegment() bool {
+	return w.firstWith(w.firstAction, func(e plan.Edit) bool {
+		return e.Op == plan.Compose && e.File == w.path(path.Base(e.File)) && len(e.Pieces) == 0
+	}) != nil
 }
 
 // survivesStart reports whether even a note needs a repair, because it is about a segment that the next start does not

@@ -47,6 +47,10 @@ func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) N
 	if entryFits && !endangersRemotePart {
 		start.Offset = max(start.Offset, entry)
 	}
+	// A file that was rebuilt from the local batches would begin with them.
+	if x.HasRemotePart() && x.IsLineLost && firstEpoch > x.Local {
+		deleted = max(deleted, min(firstEpoch, end))
+	}
 
 	l := c.Log
 	first := start.Offset // of the records that consumers get

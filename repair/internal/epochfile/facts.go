@@ -128,8 +128,14 @@ func LogStart(p *logdir.Partition) (int64, bool) {
 	return p.LogDir.LogStarts.Line(p)
 }
 
-// applyDeletion moves the start to a deletion that only the old file records, if that is proved.
+// applyDeletion moves the start to a deletion that only the old file or another replica records, if that is proved.
 func (f *facts) applyDeletion(x extent.Extent) {
+	// The repaired log-start-offset-checkpoint gets this start. Beside an earlier first entry, it would look outdated.
+	hasLostBoth := x.IsLineLost && len(f.log.Checkpoint) == 0
+	if hasLostBoth && x.Latest.IsProved() && !x.HasRemotePart() {
+		f.start = max(f.start, x.Latest.Offset)
+		f.startSource = "the log start of another replica"
+	}
 	if len(f.fromFile) == 0 || x.Effect == extent.Readable {
 		return
 	}
