@@ -24,10 +24,12 @@ func Forks(p *incident.Partition) (forks []Fork) {
 			d.B.State != replica.Live || d.B.Extra || !d.B.Broker.Known || d.B.Broker.ID < 0 {
 			continue
 		}
+		// A tiered leader may have its own records at the fork only in remote storage.
+		offset := min(d.From, max(d.Start(), d.B.Log.LogStartOffset))
 		if k := slices.IndexFunc(forks, func(f Fork) bool { return f.Follower == d.B.Broker.ID }); k >= 0 {
-			forks[k].Offset = min(forks[k].Offset, d.From)
+			forks[k].Offset = min(forks[k].Offset, offset)
 		} else {
-			forks = append(forks, Fork{p.Name, p.Ruling.Leader.Name, p.Ruling.Guess, d.B.Broker.ID, d.From})
+			forks = append(forks, Fork{p.Name, p.Ruling.Leader.Name, p.Ruling.Guess, d.B.Broker.ID, offset})
 		}
 	}
 	return forks
