@@ -130,10 +130,12 @@ func retentionIn(p *model.Partition, c *model.Copy, from, to int64) (ms int64, i
 	return lowest.Int(), lowest.Origin == clusterstate.KafkaDefault && lowest.Assumed
 }
 
-// mayHaveLostRecords reports whether the cluster state shows an event in which a partition can have lost records.
-func mayHaveLostRecords(p *model.Partition) bool {
+// mayHaveTruncated reports whether the cluster state shows an event in which a replica can have dropped the records that
+// its log was compacted against. After a crash, only the followers do that.
+func mayHaveTruncated(p *model.Partition, witness *model.Copy) bool {
 	isRebuilt := len(p.Changes) > 0 && p.Cluster.IsFromRebuild(&p.Changes[0])
-	return isRebuilt || len(p.Crashes) > 0 || slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean })
+	hasFollowed := slices.ContainsFunc(p.Crashes, func(c model.Crash) bool { return !c.Pending && !witness.Broker.Is(c.Leader) })
+	return isRebuilt || hasFollowed || slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean })
 }
 
 // gap is a range in which neither log has a record at every offset.
@@ -180,7 +182,8 @@ func (x *pair) fitsCleanedBatch(a absence, g *gap) bool {
 // fitsMissingBatch reports whether an absence explains why the witness lacks an entire batch. That needs more evidence,
 // because the alternative is a loss.
 func (x *pair) fitsMissingBatch(a absence, g *gap) bool {
-	if !x.allows(a, g) || g.From >= x.cleanedByOthers() {
+	isCredible := a.isKnown || !x.hasOtherCause
+	if !isCredible || !x.allows(a, g) || g.From >= x.cleanedByOthers() {
 		return false
 	}
 	if x.neverHad(g) {

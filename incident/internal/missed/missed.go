@@ -65,7 +65,7 @@ type pair struct {
 	// from is the first offset at which they differ. The holder has the witness's history up to end.
 	from, end int64
 	absences  []absence
-	// hasOtherCause is set if the partition may have lost records. Only an absence that is known counts then.
+	// hasOtherCause is set if the partition may have lost records. Only a known absence explains a missing batch then.
 	hasOtherCause bool
 	// values are the records that only the holder has, and that no later record replaces.
 	values []replica.Span
@@ -78,8 +78,9 @@ func findInPair(p *model.Partition, holder, witness *model.Copy) error {
 		x.end = min(x.end, holder.Log.SharedEnd(witness.Log))
 	}
 	isForked := slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.DivergesFrom(holder.Log) })
-	x.hasOtherCause = mayHaveLostRecords(p) || (isForked && len(p.Changes) == 0)
-	if x.hasOtherCause {
+	needsKnownAbsence := mayHaveTruncated(p, witness) || (isForked && len(p.Changes) == 0)
+	x.hasOtherCause = needsKnownAbsence || len(p.Crashes) > 0
+	if needsKnownAbsence {
 		x.absences = lists.Filter(x.absences, func(a absence) bool { return a.isKnown })
 	}
 	if len(x.absences) == 0 || !holder.Log.Ascending || !witness.Log.Ascending {
@@ -125,7 +126,7 @@ func (x *pair) mayLackMarker() bool {
 	}
 	tally := x.holder.Log.Txns
 	showsSign := tally != nil && (len(tally.Open) > 0 || tally.Spanned > 0)
-	return showsSign && slices.ContainsFunc(x.absences, func(a absence) bool { return !a.isKnown })
+	return showsSign && !x.hasOtherCause && slices.ContainsFunc(x.absences, func(a absence) bool { return !a.isKnown })
 }
 
 func (x *pair) findValues(start int64) error {
