@@ -337,6 +337,17 @@ func TestTransactionWhoseMarkerAnElectionRemovedIsSaved(t *testing.T) {
 	if n := strings.Count(out, `"cause":"commit-marker-lost"`); n != 3 {
 		t.Errorf("the export names the cause %d times, want once for the range and for each of two records", n)
 	}
+	// Without its epoch, the receipt would count the earlier election's records in this range.
+	if !regexp.MustCompile(`"from":55,"to":57,"epochs":\[\d+\],[^}]*"commit-marker-lost"`).MatchString(out) {
+		t.Errorf("the range of the transaction lacks its epoch:\n%s", out)
+	}
+}
+
+// The bundle is from the drill's seed 784119. A single node of Kafka 3.9 lost the COMMIT at offset 102 of mirror-0 in a
+// power cut, and had just restarted with prestart.
+func TestTransactionThatLostItsMarkerBeforeARestartIsSaved(t *testing.T) {
+	t.Parallel()
+	expectProse(t, "verdict", "testdata/single-node-restarted.kafsck", 1, "starts at offset 94 is hanging", "the coordinator decided to commit it")
 }
 
 // Broker 4 lost power during a transaction. Its second unclean election replaced no other leader, so it removed no marker.

@@ -126,6 +126,11 @@ func (c *splitTransaction) source(s *export.Source) (*export.Source, receipt.Los
 	s.From, s.To, s.Producer, s.Committed = c.from, c.to, &c.producer, c.committedElsewhere
 	s.Lost = &export.Lost{Committed: string(commitment.Yes), Acknowledged: string(c.loss.Acknowledged), Cause: c.cause}
 	r := rangeOf(c.loss, receipt.SavedAll)
-	r.From, r.To, r.Epochs, r.Records, r.Cause, r.Committed = &c.from, &c.to, nil, nil, c.cause, s.Lost.Committed
+	r.From = &c.from
+	r.To = &c.to
+	r.Epochs = c.holder.Log.Lineage.In(c.from, c.to) // another history can have lost other records at these offsets
+	r.Records = nil
+	r.Cause = c.cause
+	r.Committed = s.Lost.Committed
 	return s, r
 }

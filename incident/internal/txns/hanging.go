@@ -133,9 +133,12 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	if !truncated && j.byBlockedID(x) {
 		return
 	}
-	if settled, hot := model.SettledBeforeMs(j.p.Cluster); !truncated && hot && x.LastMs >= settled-limit && !j.unchangedSince(c, x, settled) {
+	settled, hot := model.SettledBeforeMs(j.p.Cluster)
+	mayGetMarker := !truncated && !j.precedesLostEnd(c, x, settled)
+	isRecent := hot && x.LastMs >= settled-limit
+	if mayGetMarker && isRecent && !j.unchangedSince(c, x, settled) {
 		x.Why = "it was open while running brokers were copied, so its marker may have come later"
-	} else if !truncated && c.Disk != nil && c.Disk.Window.MayBeLater(x.LastMs) {
+	} else if mayGetMarker && c.Disk != nil && c.Disk.Window.MayBeLater(x.LastMs) {
 		x.Why = "it began just before the directory was copied, and the broker may have been running, so its marker may have come later"
 	} else if j.byCoordinator(c, x) {
 		return
@@ -194,6 +197,21 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 			x.Why += ", but the coordinator's state is unknown: " + j.coordinator.Why()
 		}
 	}
+}
+
+// precedesLostEnd reports whether x was decided before the time ms, and kafsck prestart has seen its log lack committed
+// offsets after it. A single node has no election that would show this.
+func (j *hanging) precedesLostEnd(c *model.Copy, x *OpenTransaction, ms int64) bool {
+	if d, decided := j.coordinator.Decided(&x.Transaction, j.p); !decided || d.UpdateMs >= ms {
+		return false
+	}
+	last := max(x.Last, x.First)
+	for _, end := range c.Log.Partition.Prestart {
+		if kept := end.Origin; kept.EndsBelowWatermark() && last < kept.Last.End && c.EpochAt(last) <= kept.Last.Epoch {
+			return c == j.p.Ruling.LeaderCopy // a follower fetches the marker again
+		}
+	}
+	return false
 }
 
 // laterFault names a fault that followed the last record of x, and after which the log has gone on, or returns "". Before the
