@@ -47,3 +47,7 @@ func TestReplicaThatKafkaCanElectIsNotMovedAside(t *testing.T) {
 	folder := inFolder(t, mendedHistory(t, "missed-tombstone-all-down"))
 	expectProse(t, "verdict --down 1", folder, 1, "The start does not cure orders-0", "!mv -- ")
 }
+
+func TestEmptyBrokerThatKafkaWouldElectIsNotStarted(t *testing.T) {
+	expectProse(t, "verdict", mendedHistory(t, "empty-last-known-leader"), 1, "DO NOT START", "If Kafka elects it, the other replicas are emptied")
+}

@@ -63,7 +63,7 @@ func (o *operator) abortHanging(topic string, isChosen func(first int64) bool) e
 			return nil
 		}
 		reading, err := o.read(topic)
-		isDone := reading.Reached >= reading.End || reading.Reached == tried
+		isDone := (reading.Reached >= reading.End && !reading.Open) || reading.Reached == tried
 		if err != nil || isDone || !isChosen(reading.Reached) {
 			return err
 		}

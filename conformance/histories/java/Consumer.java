@@ -11,7 +11,7 @@ import java.util.*;
 /** A read_committed consumer that reads a partition from its start. It filters as Kafka's CompletedFetch does, by the leader's index of aborted transactions. */
 final class Consumer {
     /** historytest.Reading describes it. */
-    record Reading(int broker, long reached, long end, List<Integer> records) {}
+    record Reading(int broker, long reached, long end, List<Integer> records, boolean open) {}
 
     record Aborted(long producerId, long firstOffset) {}
 
@@ -41,7 +41,8 @@ final class Consumer {
         } catch (KafkaException | IllegalArgumentException | IllegalStateException e) {
             leader.truth.note("a consumer fails at " + consumer.position + ": " + e.getClass().getSimpleName());
         }
-        return new Reading(leader.broker.id, consumer.position, leader.log.logEndOffset(), consumer.records);
+        boolean open = leader.log.firstUnstableOffset().isPresent();
+        return new Reading(leader.broker.id, consumer.position, leader.log.logEndOffset(), consumer.records, open);
     }
 
     private Fetched fetch(long nowMs) throws IOException {

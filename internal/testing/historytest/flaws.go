@@ -10,6 +10,7 @@ type Reading struct {
 	Broker       int
 	Reached, End int64 // where the consumer stopped, and the log end
 	Records      []int // indexes into Partition.Records, in the order of the log
+	Open         bool  // a transaction is open; if all its records are deleted, it blocks only those that are still to come
 }
 
 // Ending is a cluster after its final read.
