@@ -338,7 +338,7 @@ func TestTransactionWhoseMarkerAnElectionRemovedIsSaved(t *testing.T) {
 		t.Errorf("the export names the cause %d times, want once for the range and for each of two records", n)
 	}
 	// Without its epoch, the receipt would count the earlier election's records in this range.
-	if !regexp.MustCompile(`"from":55,"to":57,"epochs":\[\d+\],[^}]*"commit-marker-lost"`).MatchString(out) {
+	if !strings.Contains(out, `"from":55,"to":57,"epochs":[2],`) {
 		t.Errorf("the range of the transaction lacks its epoch:\n%s", out)
 	}
 }
