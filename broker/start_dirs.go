@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
 
@@ -245,10 +246,10 @@ func (s *starter) refusals(d *StartedDir) {
 	if !d.Reached || s.BeforeLogs {
 		return
 	}
-	var reported *StartedPartition
+	var reporting []*StartedPartition
 	for _, sp := range d.Partitions {
 		if sp.Loaded != nil && sp.Loaded.Outcome == DirOffline && reportsAtOnce(sp.Partition) {
-			reported = sp
+			reporting = append(reporting, sp)
 		}
 	}
 	for _, sp := range d.Partitions {
@@ -258,15 +259,17 @@ func (s *starter) refusals(d *StartedDir) {
 			continue
 		case sp.Loaded.Outcome == BecomesStray && sp.Partition.State != logdir.Stray:
 			why = "it would be renamed to -stray"
-		case sp.readsUnstable && (sp.Loaded.Outcome == OK || sp.Loaded.Outcome == BecomesStray):
+		// Kafka looks that up before it reads partition.metadata, on which the load may fail too.
+		case sp.readsUnstable && slices.Contains([]Outcome{OK, BecomesStray, DirOffline}, sp.Loaded.Outcome):
 			why = "Kafka has to look up the first record of an unfinished transaction in it"
 		default:
 			continue
 		}
+		reported, isReported := lists.Find(reporting, func(other *StartedPartition) bool { return other != sp })
 		switch {
 		case d.failed:
 			s.abort(sp.Partition.Dir, "%s, but a bad checkpoint file has already taken its log directory offline (KafkaStorageException: The log dir is already offline)", why)
-		case reported != nil:
+		case isReported:
 			s.Order = fmt.Sprintf("the broker aborts if it loads %s after %s: %s, but the log directory is offline by then (KafkaStorageException: The log dir is already offline)", sp.Partition.Dir, reported.Partition.Dir, why)
 		}
 	}
