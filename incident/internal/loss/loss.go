@@ -102,7 +102,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		if err != nil {
 			return nil, nil, err
 		}
-		list = append(inRemotePart(p, leader, h, notUploaded), list...)
+		list = append(belowSegments(p, leader, h, notUploaded), list...)
 		for g := range lists.Pointers(list) {
 			if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
 				g.Reason = diff.Rotten

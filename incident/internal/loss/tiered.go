@@ -14,11 +14,11 @@ import (
 	"kafsck/replica"
 )
 
-// inRemotePart returns the records of a holder that the leader lacks below its first local segment, in ascending order.
+// belowSegments returns the records of a holder that the leader lacks below its first local segment, in ascending order.
 // notUploaded are those of them that the leader once had.
-func inRemotePart(p *model.Partition, leader, holder *model.Copy, notUploaded []diff.Gone) []diff.Gone {
+func belowSegments(p *model.Partition, leader, holder *model.Copy, notUploaded []diff.Gone) []diff.Gone {
 	var replaced []diff.Gone
-	for _, s := range p.ReplacedInRemotePart(leader, holder) {
+	for _, s := range p.ReplacedBelowSegments(leader, holder) {
 		replaced = append(replaced, diff.Gone{From: s.From, To: s.To, Reason: diff.Other})
 	}
 	gone := append(subtract(notUploaded, SpansOf(replaced)), replaced...)

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -61,4 +63,31 @@ func (p *Partition) IsCleanedBelowStart(c *Copy, t *replica.Transaction) bool {
 	cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir)
 	start := p.LatestLogStart(c)
 	return t.Last < start && start < cleaned
+}
+
+// NewerBelowStart returns the offsets below the start of a log at which a holder has a later leader epoch than the log begins
+// with. The log never had those records, so it has not deleted them: a replica that was far behind wrote them after an election.
+func (p *Partition) NewerBelowStart(log, holder *Copy) (offsets []replica.Span) {
+	local := log.Log.LogStartOffset
+	if holder.Log.LogStartOffset >= local || log.Log.Partition == nil {
+		return nil
+	}
+	begins := int32(-1)
+	if r, found := lists.Find(log.Log.Lineage, func(r epoch.Range) bool { return r.To > local }); found {
+		begins = r.Epoch
+	}
+	if first, found := firstEntry(log); found {
+		begins = max(begins, first.Epoch, epoch.Load(log.Log.Checkpoint).EpochFor(local))
+	}
+	if begins < 0 {
+		return nil
+	}
+	// A later epoch that an earlier one follows is damage, and no other history.
+	for _, r := range slices.Backward(holder.Log.Lineage) {
+		if r.Epoch <= begins {
+			break
+		}
+		offsets = append(offsets, replica.Span{From: r.From, To: r.To})
+	}
+	return spans.Clip(spans.Merge(offsets), holder.Log.LogStartOffset, p.StartOf(log))
 }

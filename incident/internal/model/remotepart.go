@@ -1,6 +1,8 @@
 package model
 
 import (
+	"math"
+
 	"kafsck/epoch"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
@@ -71,4 +73,13 @@ func (p *Partition) ReplacedInRemotePart(log, holder *Copy) (offsets []replica.S
 		}
 	}
 	return spans.Merge(offsets)
+}
+
+// ReplacedBelowSegments returns the offsets of a holder's records that a log lacks below those that its segments serve.
+func (p *Partition) ReplacedBelowSegments(log, holder *Copy) []replica.Span {
+	newer := p.NewerBelowStart(log, holder)
+	if len(newer) > 0 {
+		newer = spans.Remove(newer, math.MinInt64, p.DeletedIn(holder))
+	}
+	return spans.Merge(append(newer, p.ReplacedInRemotePart(log, holder)...))
 }

@@ -160,8 +160,8 @@ func (a *account) findLacks(sources []*incident.Copy) {
 			lacked.Remove(cleaned.From, cleaned.To)
 		}
 		for epoch, s := range lacked.Without(seen).All() {
-			a.addLack(keep.Piece{Span: s, Epoch: epoch, Copy: c}, nil)
-			if s.To > a.expiredBelow {
+			x := a.addLack(keep.Piece{Span: s, Epoch: epoch, Copy: c}, nil)
+			if s.To > x.expiredBelow {
 				a.from = min(a.from, s.From)
 			}
 		}

@@ -28,9 +28,9 @@ func (a *account) maySettleByTime(x *lack) bool {
 
 // predatesNewLog reports whether the timestamps show that the new log has no copy of any record of a batch. A copy keeps
 // its timestamp, unless a broker or a pipeline has set that.
-func (a *account) predatesNewLog(b *replica.Block) bool {
+func (a *account) predatesNewLog(x *lack, b *replica.Block) bool {
 	keepsTimes := !b.Legacy && !b.Attributes.Transactional() && b.Attributes.TimestampType() != batch.LogAppendTime
-	if !keepsTimes || b.MaxTimestamp < 0 || b.Base < a.expiredBelow {
+	if !keepsTimes || b.MaxTimestamp < 0 || b.Base < x.expiredBelow {
 		return false
 	}
 	if a.newTimes == nil {

@@ -17,10 +17,13 @@ type lack struct {
 	receipts []*receiptRange
 	// removed is set if the new log had these records, in segments that are gone.
 	removed bool
+	// expiredBelow is the offset below which the start of the new log accounts for these records.
+	expiredBelow int64
 }
 
 func (a *account) addLack(piece keep.Piece, producer *int64) *lack {
 	x := &lack{Piece: piece, gap: Gap{Piece: piece, Partition: a.old, Evidence: a.evidence, Producer: producer, Gone: a.recreated()}}
+	x.expiredBelow = a.expiredIn(piece)
 	x.receipts = a.receiptsOf(&x.gap)
 	for _, r := range x.receipts {
 		for outcome, records := range r.Outcomes {
@@ -54,7 +57,7 @@ func (a *account) settle(x *lack) {
 		case !x.concerns(&b):
 		case b.Summary:
 			a.settleOffsets(x, from, to, false)
-		case isUnclaimed && isEntire && to <= a.expiredBelow:
+		case isUnclaimed && isEntire && to <= x.expiredBelow:
 			a.count(Expired, int64(b.Records))
 		case isUnclaimed && a.isAborted(&b):
 			a.count(Aborted, int64(b.Records))
@@ -63,7 +66,7 @@ func (a *account) settle(x *lack) {
 			}
 		case isDense && isRestored && a.showsNoneOf(x, from, to):
 			a.countRestored(proof, to-from)
-		case isDense && byTime && a.predatesNewLog(&b):
+		case isDense && byTime && a.predatesNewLog(x, &b):
 			a.addMissing(x, from, to, unclaimed, a.newTimes.searched)
 		default:
 			a.settleBatch(x, &b, from, to)
@@ -96,7 +99,7 @@ func (a *account) settleRecord(x *lack, r record) {
 	case wanted.proof >= inOtherTopic:
 		a.countRestored(wanted.proof, 1)
 		return
-	case r.offset < a.expiredBelow:
+	case r.offset < x.expiredBelow:
 		a.count(Expired, 1)
 		return
 	case r.tombstone && x.removed && r.offset < a.leader.Log.LogStartOffset: // no older value of its key is left
@@ -120,8 +123,8 @@ func (a *account) settleOffsets(x *lack, from, to int64, committed bool) {
 		switch {
 		case proof >= inOtherTopic:
 			a.countRestored(proof, end-from)
-		case from < a.expiredBelow:
-			end = min(end, a.expiredBelow)
+		case from < x.expiredBelow:
+			end = min(end, x.expiredBelow)
 			a.count(Expired, end-from)
 		case proof != unclaimed:
 			a.addMissing(x, from, end, proof, false)

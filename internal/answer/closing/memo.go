@@ -114,7 +114,7 @@ func (a *account) memoKey(lacks []*lack) string {
 		inputs = append(inputs, checksumsOf(c))
 	}
 	for _, x := range a.lacks {
-		inputs = append(inputs, x.Span, x.Epoch, x.Copy.Index, x.gap.Producer, x.removed, slices.Contains(lacks, x))
+		inputs = append(inputs, x.Span, x.Epoch, x.Copy.Index, x.gap.Producer, x.removed, x.expiredBelow, slices.Contains(lacks, x))
 	}
 	for _, r := range a.receipts {
 		inputs = append(inputs, r.Range, r.leftOut)

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
@@ -38,6 +39,18 @@ func (a *account) findRemoved() {
 			a.removed = spans.Merge(append(a.removed, a.vanishedSegments(c.Log)...))
 		}
 	}
+}
+
+// expiredIn returns the offset below which the records of a piece have expired. Those that are newer than the first ones of the
+// new log have not.
+func (a *account) expiredIn(x keep.Piece) int64 {
+	if x.From >= a.expiredBelow {
+		return a.expiredBelow
+	}
+	if newer := a.now.NewerBelowStart(a.leader, x.Copy); len(newer) > 0 {
+		return min(a.expiredBelow, newer[0].From)
+	}
+	return a.expiredBelow
 }
 
 func onlyCompacts(p *incident.Partition) bool {

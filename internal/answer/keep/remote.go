@@ -51,6 +51,11 @@ func belowSegments(p *incident.Partition, c *incident.Copy) Holding {
 		start = unknownPart(p, c).From
 	}
 	h.Add(AnyEpoch, math.MinInt64, start)
+	for other := range p.ReadableCopies {
+		for _, s := range p.NewerBelowStart(c, other) {
+			h.Remove(s.From, s.To)
+		}
+	}
 	return h
 }
 
