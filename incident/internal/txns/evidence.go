@@ -91,21 +91,35 @@ func homeOf(log *topics.TransactionLog, t *topics.LoggedTransaction) *model.Part
 	return home.Story
 }
 
-// wasReplicated reports whether every replica that was in sync at the time has the newest record of a transaction.
+// wasReplicated reports whether every replica that was in sync at the time has had the newest record of a transaction.
 func wasReplicated(log *topics.TransactionLog, t *topics.LoggedTransaction) bool {
 	home := homeOf(log, t)
 	if home == nil {
 		return false
 	}
 	at := &t.Last
+	holders := lists.Filter(home.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.Lineage.At(at.Offset) == at.Epoch })
+	if slices.ContainsFunc(holders, func(c *model.Copy) bool { return isBelowWatermark(c, at) }) {
+		return true
+	}
 	state := lists.LastOrNil(lists.Filter(home.Changes, func(c kraft.Change) bool { return c.TimeMs <= at.TimeMs }))
 	if state == nil || state.Uncertain || state.LeaderEpoch != at.Epoch {
 		return false
 	}
-	holders := lists.Filter(home.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.Lineage.At(at.Offset) == at.Epoch })
 	return !slices.ContainsFunc(state.ISR, func(id int32) bool {
 		return !slices.ContainsFunc(holders, func(c *model.Copy) bool { return c.Broker.Is(id) })
 	})
+}
+
+// isBelowWatermark reports whether a holder's high watermark covers a record. A file that is older than the record describes
+// what a truncation has removed.
+func isBelowWatermark(c *model.Copy, at *topics.RecordRef) bool {
+	l := c.Log
+	if l.HighWatermark == nil || l.HighWatermarkFile == nil || c.Disk == nil {
+		return false
+	}
+	written := c.Disk.Window.Times.Of(l.HighWatermarkFile)
+	return at.Offset < *l.HighWatermark && (written.IsZero() || at.TimeMs <= written.UnixMilli())
 }
 
 // AddLogged adds a transaction of __transaction_state. If copies disagree on one, the earlier decision holds: a

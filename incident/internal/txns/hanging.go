@@ -307,6 +307,9 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	d, decided := w.Decided(&x.Transaction, j.p)
 	switch {
 	case decided && s.UpdateMs <= d.UpdateMs && s.Status == d.Status:
+		if j.byLostState(c, x, state) {
+			return true
+		}
 		x.Why = "according to __transaction_state, the coordinator was still writing markers (" + state + "); the coordinator will write this marker when it runs again"
 		return true
 	case decided:
@@ -325,11 +328,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 		if over := newest - s.StartMs - int64(s.TimeoutMs); s.StartMs >= 0 && over > abortGrace.Milliseconds() {
 			return hangs("it has been open since %s, and the coordinator has not aborted it, although its timeout of %s expired %s before the latest transaction activity", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)), durationText(over))
 		}
-		mayLead := j.p.Ruling.LeaderCopy == nil || j.p.Ruling.LeaderCopy == c // a follower truncates what its leader lacks
-		if mayLead && w.HasLost(x.ProducerID) {
-			x.Hanging = true
-			x.Basis = ByFault
-			x.Why = "the leader of __transaction_state has lost its newest state (" + state + "), so the coordinator may never end it"
+		if j.byLostState(c, x, state) {
 			return true
 		}
 		x.Why = "according to __transaction_state, it has been open since " + words.Time(s.StartMs) + "; unless the producer ends it, the coordinator aborts it after its timeout of " + durationText(int64(s.TimeoutMs))
@@ -340,4 +339,16 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 		return hangs("the producer has a newer epoch (%s), so nothing will end its transaction of epoch %d", state, x.ProducerEpoch)
 	}
 	return hangs("the coordinator knows of no ongoing transaction (%s)", state)
+}
+
+// byLostState marks x as hanging if the coordinator has lost the state from which it would end x, and reports whether it did so.
+func (j *hanging) byLostState(c *model.Copy, x *OpenTransaction, state string) bool {
+	mayLead := j.p.Ruling.LeaderCopy == nil || j.p.Ruling.LeaderCopy == c // a follower truncates what its leader lacks
+	if !mayLead || !j.coordinator.HasLost(x.ProducerID) {
+		return false
+	}
+	x.Hanging = true
+	x.Basis = ByFault
+	x.Why = "the leader of __transaction_state has lost its newest state (" + state + "), so the coordinator may never end it"
+	return true
 }
