@@ -94,7 +94,7 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, e
 	}
 	l.EraMatters = w.eraMatters
 	w.cutShort(l)
-	rankCandidates(l)
+	rankCandidates(p, l)
 	if best := l.Recommended(); best != nil {
 		for f := range lists.Pointers(best.Followers) {
 			if err := loss.FindKeptRepairSources(p, best.Copy, f.Copy, f.Kept); err != nil {
