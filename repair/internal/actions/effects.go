@@ -3,6 +3,7 @@ package actions
 import (
 	"slices"
 
+	"kafsck/internal/answer/tails"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 )
@@ -42,4 +43,16 @@ func (w *dirPlanner) noteReusedOffsets(before int) {
 		a := &actions[changer]
 		a.Effects = append(a.Effects, plan.Effect{Kind: plan.OffsetsReused, Dir: a.Dir, From: from, To: reached})
 	}
+}
+
+// returnsWith states which of the taken records their source has deleted. This replica has missed that deletion, so it serves
+// them if it leads.
+func (w *dirPlanner) returnsWith(takes []tails.Take) (list []plan.Effect) {
+	for _, t := range takes {
+		from := max(t.From, w.start, w.extent.ProvedDeletion())
+		if to := min(t.To, w.p.ExtentOf(t.Source).ProvedDeletion()); from < to {
+			list = append(list, plan.Effect{Kind: plan.RecordsReturn, Dir: assemble.DirName(w.dir), From: from, To: to})
+		}
+	}
+	return list
 }

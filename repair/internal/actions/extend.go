@@ -55,6 +55,7 @@ func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
 	w.lineage = w.withReadableEpochs(edit.Epochs(w.epochs.Cache()))
 	a.Edits = firstEditOfEachFile(slices.Insert(a.Edits, 0, assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)))
 	w.raiseHighWatermark(a, min(x.HighWatermark, x.End))
+	a.Effects = append(a.Effects, w.returnsWith(r.Takes)...)
 	answer(a, w.repairedByExtension(edit, r)...) // they are effects of the crash, so none is named as the cause
 	subject := describeExtension(a.Extended, added)
 	if subject == "" {
