@@ -186,6 +186,8 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	for _, e := range l.Epochs {
 		got.Epochs = append(got.Epochs, [2]int64{int64(e.Epoch), e.StartOffset})
 	}
+	// Log recovery reads the batches below the log start too, and keeps their last epoch even if no record is left.
+	keepsDeletedEpoch := l.LogStartOffset == l.LogEndOffset && len(got.Epochs) == 1 && len(promise.Epochs) == 0
 	switch {
 	case l.Outcome != broker.OK:
 		return x.fail(name, "a broker would fail to load it: %s", cmp.Or(l.Why, string(l.Outcome)))
@@ -194,7 +196,7 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	case x.waits(promise): // the promise does not apply yet, so only report the outcome
 	case l.LogStartOffset != promise.LogStartOffset || l.LogEndOffset != promise.LogEndOffset:
 		return x.fail(name, "a broker would load offsets %d to %d (exclusive), but the plan expects %d to %d", l.LogStartOffset, l.LogEndOffset, promise.LogStartOffset, promise.LogEndOffset)
-	case !slices.Equal(got.Epochs, promise.Epochs) && len(got.Epochs)+len(promise.Epochs) > 0:
+	case !slices.Equal(got.Epochs, promise.Epochs) && !keepsDeletedEpoch:
 		return x.fail(name, "a broker would load the epochs %v, but the plan expects %v", got.Epochs, promise.Epochs)
 	}
 	told.Partitions = append(told.Partitions, got)
