@@ -50,10 +50,11 @@ func (w *dirPlanner) rebuildIndexes() {
 	lists.SortStableBy(list, func(a *locatedFinding) finding.Code { return a.Code })
 	faulty := w.faultyIndexes(list)
 	var useless []plan.Edit
+	emptiesSegment := w.emptiesSegment()
 	for _, ext := range lists.SortedKeys(indexKinds) {
 		repairs := lists.Filter(list, func(x *locatedFinding) bool { return w.concerns(x, ext) })
 		var edits []plan.Edit
-		lacksFile := w.emptiesSegment()
+		lacksFile := emptiesSegment
 		for _, name := range faulty {
 			switch base := offsetOf(name); {
 			case path.Ext(name) != ext || w.rebuilt[base] || w.edited(name):
