@@ -345,7 +345,7 @@ func TestTransactionWhoseMarkerAnElectionRemovedIsSaved(t *testing.T) {
 
 // The bundle is from the drill's seed 784119. A single node of Kafka 3.9 lost the COMMIT at offset 102 of mirror-0 in a
 // power cut, and had just restarted with prestart.
-func TestTransactionThatLostItsMarkerBeforeARestartIsSaved(t *testing.T) {
+func TestTransactionThatLostItsMarkerBeforeARestartHangs(t *testing.T) {
 	t.Parallel()
 	expectProse(t, "verdict", "testdata/single-node-restarted.kafsck", 1, "starts at offset 94 is hanging", "the coordinator decided to commit it")
 }
