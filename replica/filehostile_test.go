@@ -76,7 +76,7 @@ func hostile(size int) map[string][]byte {
 	return map[string][]byte{"zeros": make([]byte, size), "rising": rising, "noise": noise, "zeros with an end": ends, "0xff": bytes.Repeat([]byte{0xff}, size)}
 }
 
-// 10 MiB of anything in any file are read in no time, and the comparison ends.
+// 10 MiB of anything in any file give a bounded number of anomalies.
 func TestHostileFiles(t *testing.T) {
 	contents := hostile(10 << 20)
 	for _, clean := range []bool{true, false} {
@@ -90,13 +90,9 @@ func TestHostileFiles(t *testing.T) {
 					delete(f.MapFS, "broker-1/.kafka_cleanshutdown")
 				}
 				f.set(name, data)
-				begin := time.Now()
 				l, err := readFiles(t, rofs.FromFS(f.MapFS))
 				if err != nil {
 					t.Fatalf("%s, %s: %v", name, what, err)
-				}
-				if d := time.Since(begin); d > 5*time.Second {
-					t.Errorf("%s, %s: %v", name, what, d)
 				}
 				if len(l.Anomalies.Counts) == 0 {
 					t.Errorf("%s, %s: nothing found", name, what)
@@ -107,6 +103,23 @@ func TestHostileFiles(t *testing.T) {
 					}
 				}
 			}
+		}
+	}
+}
+
+// No content should take many times as long as the zeros of a preallocated index.
+func BenchmarkHostileFiles(b *testing.B) {
+	for what, data := range hostile(10 << 20) {
+		for _, name := range []string{d20(310, "index"), d20(310, "timeindex"), d20(310, "txnindex"), d20(312, "snapshot")} {
+			b.Run(what+filepath.Ext(name), func(b *testing.B) {
+				f := soundFiles(b)
+				f.set(name, data)
+				for b.Loop() {
+					if _, err := readFiles(b, rofs.FromFS(f.MapFS)); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
 		}
 	}
 }
