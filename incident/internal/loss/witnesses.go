@@ -131,15 +131,8 @@ func datedWatermark(p *model.Partition, c *model.Copy) *commitment.HighWatermark
 	w := &commitment.HighWatermark{Copy: c.Index, Broker: c.Broker.ID, Value: *c.Log.HighWatermark, FileTime: commitment.FileTime{Began: epochsBegan(p, c)}}
 	if f := c.Log.HighWatermarkFile; f != nil {
 		w.Source = f.Path
-		if written := c.Disk.Window.Times.Of(f); !written.IsZero() {
-			w.WrittenMs, w.Dated = written.UnixMilli(), true
-		}
 	}
-	m := c.Disk.Metadata
-	hasDatedMetadata := m != nil && m.EndTimeMs > 0
-	if hasDatedMetadata && (!w.Dated || w.WrittenMs > m.EndTimeMs) {
-		w.WrittenMs, w.Dated = m.EndTimeMs-model.CheckpointInterval.Milliseconds(), true
-	}
+	w.WrittenMs, w.Dated = model.WatermarkWrittenMs(c)
 	return w
 }
 

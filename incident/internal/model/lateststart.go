@@ -367,6 +367,21 @@ func (c *Copy) timeOf(f *logdir.File) time.Time {
 	return c.Disk.Window.Times.Of(f)
 }
 
+// WatermarkWrittenMs returns when the high watermark of a copy was checkpointed. A file time after the end of the broker's
+// metadata is that of the copying.
+func WatermarkWrittenMs(c *Copy) (ms int64, isDated bool) {
+	if written := c.timeOf(c.Log.HighWatermarkFile); !written.IsZero() {
+		ms = written.UnixMilli()
+		isDated = true
+	}
+	m := c.Disk.Metadata
+	hasDatedMetadata := m != nil && m.EndTimeMs > 0
+	if hasDatedMetadata && (!isDated || ms > m.EndTimeMs) {
+		return m.EndTimeMs - CheckpointInterval.Milliseconds(), true
+	}
+	return ms, isDated
+}
+
 func (c *Copy) timeOfCheckpoint(f *logdir.CheckpointFile) time.Time {
 	if f == nil {
 		return time.Time{}

@@ -118,8 +118,8 @@ func isBelowWatermark(c *model.Copy, at *topics.RecordRef) bool {
 	if l.HighWatermark == nil || l.HighWatermarkFile == nil || c.Disk == nil {
 		return false
 	}
-	written := c.Disk.Window.Times.Of(l.HighWatermarkFile)
-	return at.Offset < *l.HighWatermark && (written.IsZero() || at.TimeMs <= written.UnixMilli())
+	writtenMs, isDated := model.WatermarkWrittenMs(c)
+	return at.Offset < *l.HighWatermark && (!isDated || at.TimeMs <= writtenMs)
 }
 
 // AddLogged adds a transaction of __transaction_state. If copies disagree on one, the earlier decision holds: a
