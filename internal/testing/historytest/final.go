@@ -197,6 +197,9 @@ func (l *Loop) isNoWorse(result *Result, before *Partition, views, twins []*view
 				continue
 			}
 			isHidden, err := l.isTombstoneOnNoDisk(before, v, v.causeOf(f))
+			if !isHidden && err == nil {
+				isHidden, err = l.isLostInBoth(before, twin, v.causeOf(f))
+			}
 			if err != nil {
 				return err
 			}
@@ -206,6 +209,21 @@ func (l *Loop) isNoWorse(result *Result, before *Partition, views, twins []*view
 		}
 	}
 	return nil
+}
+
+// isLostInBoth reports whether a fault took every copy of a missing record, and the twin's consumer gets neither it nor a later
+// value that it should get. The twin then lacks that flaw only because it has lost the entire key, or has undone a deletion.
+func (l *Loop) isLostInBoth(before *Partition, twin *view, f flaw) (bool, error) {
+	if f.kind != missing || twin.readable[f.record] {
+		return false, nil
+	}
+	r := before.Records[f.record]
+	latest := twin.latest[r.Key]
+	if r.Removed || (latest > f.record && !twin.Partition.Records[latest].Deleted) {
+		return false, nil
+	}
+	had, err := l.isOnDisk(before, f.record)
+	return !had, err
 }
 
 // isTombstoneOnNoDisk reports whether a key has returned because a fault took every copy of its tombstone. The disks are then

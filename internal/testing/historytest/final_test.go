@@ -64,6 +64,7 @@ func TestLawsOfTheFinalRead(t *testing.T) {
 		"the same after a plan":            {ours: reads(value, deleted, last), twin: reads(value, deleted, last), loop: Loop{NewLogStarts: []int{1}}, kinds: []string{"unstated/deleted-record"}},
 		"a deleted key":                    {ours: reads(value, oldValue, last), twin: intact, onNoDisk: true, kinds: []string{"worse/missing", "worse/deleted-key"}},
 		"only its value was on a disk":     {ours: reads(value, oldValue, last), twin: intact, onDisk: []int{oldValue}},
+		"on no disk, but the twin has it":  {ours: reads(value), twin: intact, onNoDisk: true, kinds: []string{"worse/missing"}},
 		"its tombstone was too":            {ours: reads(value, oldValue, last), twin: intact, kinds: []string{"dropped/everywhere", "worse/missing", "worse/deleted-key"}},
 		"blocked":                          {ours: stuck, twin: reads(value), kinds: []string{"dropped/blocked", "worse/blocked"}},
 		"an offset is used again":          {ours: short, twin: reads(value), onNoDisk: true, kinds: []string{"worse/offset-reused"}},

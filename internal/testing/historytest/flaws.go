@@ -53,7 +53,10 @@ func newView(before, after *Partition, reading Reading) *view {
 	v := &view{after, reading, len(before.Records), map[int]bool{}, map[string]int{}}
 	for _, i := range reading.Records {
 		v.readable[after.Original(i)] = true
-		v.latest[after.Records[i].Key] = after.Original(i)
+		// Unless the topic is still compacted, a restored value does not replace the newer ones before it.
+		if key := after.Records[i].Key; after.Compacted || after.Original(i) >= v.latest[key] {
+			v.latest[key] = after.Original(i)
+		}
 	}
 	return v
 }
@@ -92,7 +95,8 @@ func (v *view) isMissing(i int) bool {
 		return true
 	}
 	latest, hasKey := v.latest[r.Key]
-	if hasKey {
+	// An earlier tombstone that was sent again leaves the key as deleted as a later one does.
+	if hasKey && (latest > i || !v.Partition.Records[latest].Tombstone) {
 		return latest < i
 	}
 	return !slices.ContainsFunc(v.Partition.Records[i:], func(later Record) bool { return later.Key == r.Key && deletes(later) })
