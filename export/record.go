@@ -84,6 +84,10 @@ const (
 	CauseMissedMarker    = "missed-marker"
 )
 
+// CauseMaybeDeleted is the Lost.Cause of a record that counts as lost, although a deletion of records or a tombstone that has
+// expired would explain it too. The description of its range has the cause of the loss.
+const CauseMaybeDeleted = "maybe-deleted"
+
 // MayBeDeleted reports whether the record was probably deleted or aborted rather than lost. l may be nil.
 func (l *Lost) MayBeDeleted() bool {
 	return l != nil && (l.Cause == CauseMissedTombstone || l.Cause == CauseMissedMarker)

@@ -212,7 +212,7 @@ func (r *restoration) whyLeftOut(e exportedRecord) receipt.Outcome {
 		return receipt.Marker
 	case r.truth.Find(e.Offset, e.LeaderEpoch) < 0:
 		return receipt.Undecided // operator.exported reports it.
-	case e.Cause == "missed-tombstone", e.Cause == "missed-marker":
+	case e.Cause == "missed-tombstone", e.Cause == "missed-marker", e.Cause == "maybe-deleted":
 		return receipt.Declined // The restore holds it back and asks, and the operator believes that it was deleted.
 	case e.TransactionState == "none", e.TransactionState == "committed", r.export.provesCommit(e):
 		return ""

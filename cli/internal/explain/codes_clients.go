@@ -80,6 +80,7 @@ var clientsGroups = []group{
 	{"why kafsck-restore holds a record back", "export.Cause", []entry{
 		{"missed-tombstone", "Only a replica has it that probably never got its tombstone."},
 		{"missed-marker", "Only a replica has it that never got the marker of its transaction, so it may have been aborted."},
+		{"maybe-deleted", "It counts as lost, but a client may have deleted it, with a deletion of records or with a tombstone that has expired."},
 	}},
 	{"why a record is exported after the recovery", "input.Cause", []entry{
 		{"missing-after-recovery", "The first evidence has it, and the closing check does not find it in the new log."},

@@ -7,6 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
 )
@@ -41,4 +42,17 @@ func (x *Exporter) missingSources(ctx context.Context, p *incident.Partition, lo
 		x.addCommitted(x.Scope.Closing.Check.Commits(g.Partition))
 	}
 	return sources
+}
+
+// holdersOf returns a partition, and the same one in each earlier evidence whose records the closing check has missed.
+func (x *Exporter) holdersOf(p *incident.Partition) []*incident.Partition {
+	holders := []*incident.Partition{p}
+	if c := x.Scope.Closing; c != nil && c.Check != nil {
+		for _, g := range c.Check.Gaps {
+			if g.Partition.Name == p.Name {
+				holders = lists.AppendNew(holders, g.Partition)
+			}
+		}
+	}
+	return holders
 }

@@ -30,16 +30,8 @@ type session struct {
 // withOwnMarkers returns keepsLost for sources whose states it corrects first. A lost record without a marker of its
 // own is open, so that only a committed-transaction line lets kafsck-restore send it.
 func (x *Exporter) withOwnMarkers(ctx context.Context, p *incident.Partition, sources []*export.Source) filter {
-	holders := []*incident.Partition{p}
-	if c := x.Scope.Closing; c != nil && c.Check != nil {
-		for _, g := range c.Check.Gaps {
-			if g.Partition.Name == p.Name {
-				holders = append(holders, g.Partition)
-			}
-		}
-	}
 	byLog := map[*replica.Log]*ownMarkers{}
-	for _, holder := range holders {
+	for _, holder := range x.holdersOf(p) {
 		for _, c := range holder.Copies {
 			if byLog[c.Log] == nil {
 				byLog[c.Log] = readOwnMarkers(ctx, holder, c, sources)

@@ -260,6 +260,7 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			}
 		}
 	}
+	signs := x.deletionSigns(p)
 	for r, err := range records {
 		if err != nil {
 			return err
@@ -276,7 +277,12 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			r.Lost.Mark = export.Mark{Kind: export.NotCompared, Offset: -1} // only the log of the running cluster can decide this
 		}
 		x.schemas.Attach(r)
-		if err := w.Write(r); err != nil {
+		written := r
+		if signs.cover(r) {
+			written = heldBack(r)
+			x.text.HeldBack++
+		}
+		if err := w.Write(written); err != nil {
 			return fmt.Errorf("writing the result: %w", err)
 		}
 		out.Records++

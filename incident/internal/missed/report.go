@@ -6,6 +6,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/replica"
@@ -117,4 +118,13 @@ func isFit(p *model.Partition, c *model.Copy) bool {
 // tombstones. Its batches may then have records that were deleted, even where damage hides that.
 func MayHaveMissed(p *model.Partition, holder, witness *model.Copy) bool {
 	return p.Compacted() && slices.ContainsFunc(absencesOf(p, holder, witness), absence.isTooLong)
+}
+
+// ExpiredBeforeMs returns the time before which a tombstone may have expired on some replica.
+func ExpiredBeforeMs(p *model.Partition) (ms int64) {
+	for _, c := range p.ReadableLive() {
+		retention, _ := retentionIn(p, c, clusterstate.Now, clusterstate.Now)
+		ms = max(ms, newestMs(p, c)-retention)
+	}
+	return ms
 }

@@ -241,7 +241,7 @@ func (d *Document) goneForGood() []string {
 	return text
 }
 
-const declinedWhy = " as outdated or to avoid duplicates. The export still has them."
+const declinedWhy = " as outdated or deleted, or to avoid duplicates. The export still has them."
 
 func mayHaveLostMore(v *verdict.Case) bool { return v.Crashes.Open() && !v.LostByUncleanElection() }
 

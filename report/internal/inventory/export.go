@@ -175,6 +175,8 @@ type Export struct {
 	BeforeFork int64
 	// MayBeDeleted counts the records that only a replica has which never got their tombstone or marker.
 	MayBeDeleted int64
+	// HeldBack counts the lost records with the cause maybe-deleted.
+	HeldBack int64
 
 	totals  exportTotals
 	exposed []string // see AddExposed

@@ -109,6 +109,9 @@ func (e *Export) lostRows(records int64) (out []string) {
 		}
 		row("written", words.Records(records)+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
 	}
+	if e.HeldBack > 0 {
+		row("held back", words.Records(e.HeldBack)+" that a client may have deleted, with the cause maybe-deleted. kafsck-restore asks before it sends any of those")
+	}
 	if written.Committed.All() > 0 && written.Unproven.All() > 0 && written.Phrase() != totals.found.AtRisk.Phrase() {
 		row("of these", written.Phrase())
 	}

@@ -39,6 +39,7 @@ type Head struct {
 	Control       bool
 	AppendTime    bool // the broker set the timestamp
 	MayBeDeleted  bool // it was probably deleted or aborted; see export.Lost
+	LostOrDeleted bool // it has export.CauseMaybeDeleted
 }
 
 // spooled precedes each body in the spool. State and Mark are indexes into states and marks.
@@ -125,7 +126,8 @@ func (s *spool) add(p *Partition, r *export.Record) error {
 	}
 	s.buf = AppendBody(s.buf[:0], r.Key, r.Value, r.Headers)
 	appendTime := r.TimestampType == batch.LogAppendTime
-	head := spooled{Head{r.Offset, r.Timestamp, r.ProducerID, mark.Offset, r.LeaderEpoch, r.Sequence, r.ProducerEpoch, r.Codec, r.Control, appendTime, r.Lost.MayBeDeleted()},
+	lostOrDeleted := r.Lost != nil && r.Lost.Cause == export.CauseMaybeDeleted
+	head := spooled{Head{r.Offset, r.Timestamp, r.ProducerID, mark.Offset, r.LeaderEpoch, r.Sequence, r.ProducerEpoch, r.Codec, r.Control, appendTime, r.Lost.MayBeDeleted(), lostOrDeleted},
 		uint32(len(s.buf)), uint8(state), uint8(max(slices.Index(marks, mark.Kind), 0))}
 	if n := len(p.extents); n == 0 || p.extents[n-1].to != s.size {
 		p.extents = append(p.extents, extent{spool: s, from: s.size})

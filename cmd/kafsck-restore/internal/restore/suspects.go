@@ -11,11 +11,11 @@ import (
 // suspect describes records that may do harm if they arrive after newer ones. It is only a guess, so they are held
 // back until the operator sends them or gives them up.
 type suspect struct {
-	topic       *regexp.Regexp
-	key         *regexp.Regexp // nil for all records
-	compacted   bool           // only a compacted topic matches
-	onlyDeleted bool           // only the records that the export marks as probably deleted or aborted
-	why         string
+	topic     *regexp.Regexp
+	key       *regexp.Regexp              // nil for all records
+	compacted bool                        // only a compacted topic matches
+	isMarked  func(*lostfile.Record) bool // nil if the cause in the export does not matter
+	why       string
 }
 
 // suspects are tried in this order.
@@ -30,9 +30,13 @@ var suspects = []suspect{
 		why: "The name suggests a program's own log, as of Schema Registry, ksqlDB or Debezium. It would apply old commands or schemas after newer ones."},
 }
 
-// deleted are the records that only a replica had which never got their tombstone or transaction marker.
-var deleted = suspect{onlyDeleted: true,
-	why: "They were probably deleted or aborted: only a replica had them that has missed a tombstone or a transaction marker. Consumers would get them again."}
+// deleted are the records whose cause in the export says that they may have been deleted.
+var deleted = []suspect{
+	{isMarked: func(r *lostfile.Record) bool { return r.MayBeDeleted },
+		why: "They were probably deleted or aborted: only a replica had them that has missed a tombstone or a transaction marker. Consumers would get them again."},
+	{isMarked: func(r *lostfile.Record) bool { return r.LostOrDeleted },
+		why: "A client may have deleted them, as with kafka-delete-records.sh or with a tombstone that has expired. Consumers would get them again. The export gives them the cause maybe-deleted."},
+}
 
 // isWanted reports whether the operator has asked for a topic's records, whatever its name suggests.
 func (r *Restore) isWanted(topic string) bool {
@@ -46,8 +50,10 @@ func (r *Restore) holdSuspects() error {
 		if p.log == nil || slices.Contains(r.Send, t.Name) {
 			continue
 		}
-		if err := p.hold(deleted); err != nil {
-			return err
+		for _, s := range deleted {
+			if err := p.hold(s); err != nil {
+				return err
+			}
 		}
 		if r.isWanted(t.Name) {
 			continue
@@ -70,7 +76,7 @@ func (p *Partition) hold(s suspect) error {
 			return err
 		}
 		hasKey := s.key == nil || s.key.Match(lostfile.KeyOf(lost.Body))
-		if hasKey && (lost.MayBeDeleted || !s.onlyDeleted) {
+		if hasKey && (s.isMarked == nil || s.isMarked(lost)) {
 			list = append(list, record{p, lost.Index})
 		}
 	}

@@ -1,0 +1,65 @@
+package model
+
+import (
+	"kafsck/epoch"
+	"kafsck/internal/logs/extent"
+	"kafsck/replica"
+)
+
+// PossibleDeletion is a first entry of leader-epoch-checkpoint that lies above the first records of its copy. A deletion of
+// records leaves that, and after a crash it can be the only sign of one. A file that was lost and begun again looks the same,
+// so it is no reason to give up a record, but only to ask before consumers get that record again.
+type PossibleDeletion struct {
+	epoch.Entry
+	lineage epoch.Lineage
+}
+
+// Covers reports whether the deletion would have included a record, which may be from any copy.
+func (d PossibleDeletion) Covers(offset int64, leaderEpoch int32) bool {
+	if offset >= d.StartOffset || leaderEpoch > d.Epoch {
+		return false
+	}
+	own := d.lineage.At(offset)
+	return own < 0 || own == leaderEpoch
+}
+
+// PossibleDeletions returns those of all copies. It reads no file.
+func (p *Partition) PossibleDeletions() (list []PossibleDeletion) {
+	for c := range p.ReadableCopies {
+		if first, found := p.lateFirstEntry(c); found {
+			list = append(list, PossibleDeletion{first, c.Log.Lineage})
+		}
+	}
+	return list
+}
+
+func (p *Partition) lateFirstEntry(c *Copy) (first epoch.Entry, found bool) {
+	dir := c.Log.Partition
+	switch {
+	case dir == nil, c.State == replica.Deleted, c.State == replica.Cleaned: // these have no epoch file of their own
+		return first, false
+	case dir.Origin != nil && dir.Origin.Start != nil:
+		return epoch.Entry{Epoch: dir.Origin.Start.Epoch, StartOffset: dir.Origin.Start.Offset}, true
+	case c.State == replica.Prestart:
+		return first, false
+	}
+	first, found = firstEntry(c)
+	return first, found && first.StartOffset > p.expectedFirstEntry(c)
+}
+
+// expectedFirstEntry returns the highest offset at which the epoch file of a copy begins if no records were deleted.
+func (p *Partition) expectedFirstEntry(c *Copy) int64 {
+	l := c.Log
+	offset := localStart(c) // even if a power cut has emptied that segment
+	beginsWithoutEpoch := len(l.Lineage) > 0 && l.Lineage[0].Epoch < 0
+	if beginsWithoutEpoch || p.CompactedAt(offset) {
+		return firstEpochOffset(c, &extent.Extent{End: l.LogEndOffset})
+	}
+	// Kafka soon renames the segments below a new log start.
+	for other := range p.ReadableCopies {
+		if other.State == replica.Deleted && other.Dir == c.Dir {
+			offset = min(offset, localStart(other))
+		}
+	}
+	return offset
+}

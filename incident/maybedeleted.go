@@ -1,0 +1,50 @@
+package incident
+
+import (
+	"slices"
+
+	"kafsck/incident/internal/missed"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/spans"
+	"kafsck/replica"
+)
+
+// DeletionSigns says which lost records of a partition a client may have deleted, although no file proves that.
+type DeletionSigns struct {
+	deletions []model.PossibleDeletion
+	// expiredMs is the time before which a tombstone may have expired.
+	expiredMs int64
+	// holes are the latest values that are missing within the leader's own history.
+	holes []replica.Span
+	// cleanedEpoch is the leader epoch that the leader's cleaner has reached, or -1.
+	cleanedEpoch int32
+}
+
+// DeletionSignsOf returns those of a partition. It reads no file.
+func DeletionSignsOf(p *Partition) *DeletionSigns {
+	s := &DeletionSigns{deletions: p.PossibleDeletions(), expiredMs: missed.ExpiredBeforeMs(p), cleanedEpoch: -1}
+	for l := range Pieces(p.Losses) {
+		if l.Cause == CauseRecordLoss && l.From != nil && l.To != nil {
+			s.holes = append(s.holes, replica.Span{From: *l.From, To: *l.To})
+		}
+	}
+	s.holes = spans.Merge(s.holes)
+	if leader := p.Ruling.LeaderCopy; leader.Readable() && p.Compacted() {
+		dir := leader.Log.Partition
+		if cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir); cleaned > 0 {
+			s.cleanedEpoch = leader.EpochAt(cleaned - 1)
+		}
+	}
+	return s
+}
+
+// ByRequest reports whether a deletion of records may have included a record.
+func (s *DeletionSigns) ByRequest(offset int64, leaderEpoch int32) bool {
+	return slices.ContainsFunc(s.deletions, func(d model.PossibleDeletion) bool { return d.Covers(offset, leaderEpoch) })
+}
+
+// ByTombstone reports whether a value may have had a tombstone that the cleaner has since removed.
+func (s *DeletionSigns) ByTombstone(offset int64, leaderEpoch int32, timestampMs int64) bool {
+	isCleanedSince := leaderEpoch < s.cleanedEpoch || spans.OverlapsSorted(s.holes, offset, offset+1)
+	return isCleanedSince && timestampMs < s.expiredMs
+}
