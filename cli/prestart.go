@@ -16,6 +16,7 @@ import (
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/repair"
 	"kafsck/report"
 )
 
@@ -89,6 +90,7 @@ type prestartLine struct {
 	Earlier   []string           `json:"earlier"`
 	Shrunk    []string           `json:"shrunk"`
 	Repaired  []string           `json:"repaired"`
+	Effects   []repair.Effect    `json:"effects,omitempty"`
 	Short     []prestartShortLog `json:"short"`
 }
 
@@ -119,7 +121,7 @@ func printPrestart(a *console.App, r *prestart.Result, out string) {
 	if a.JSON {
 		line := prestartLine{Type: prestartVerb, Running: r.Running, Kept: []prestartFile{}, Short: []prestartShortLog{}, Unchanged: r.Unchanged,
 			Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...),
-			Shrunk: append([]string{}, r.Shrunk...), Repaired: append([]string{}, r.Repaired...)}
+			Shrunk: append([]string{}, r.Shrunk...), Repaired: append([]string{}, r.Repaired...), Effects: r.Returning}
 		for _, k := range r.Kept {
 			line.Kept = append(line.Kept, prestartFile(k))
 		}
@@ -168,5 +170,8 @@ func printPrestart(a *console.App, r *prestart.Result, out string) {
 	}
 	if len(r.Repaired) > 0 {
 		fmt.Fprintln(a.Output(), "kafsck prestart: repaired", visible.Escape(words.Few(r.Repaired, 3)))
+	}
+	for _, effect := range (&repair.Action{Effects: r.Returning}).EffectsSaid() {
+		fmt.Fprintln(a.Output(), "kafsck prestart:", visible.Escape(effect))
 	}
 }

@@ -140,7 +140,7 @@ func (o *operator) repairNamedFiles() error {
 	})
 }
 
-// repairBeforeStart has only "prestart --repair" in the brokers' service, and looks at no output.
+// repairBeforeStart has only "prestart --repair" in the brokers' service, and acts on no output.
 func (o *operator) repairBeforeStart() error {
 	for _, id := range o.down() {
 		o.note("$ kafsck prestart --repair %s", strings.Join(o.broker(id).LogDirs, " "))
@@ -150,6 +150,13 @@ func (o *operator) repairBeforeStart() error {
 		}
 		if out.Code != 0 {
 			return o.fail("step/prestart", "prestart --repair exits with %d, want 0: %s", out.Code, out.Stderr)
+		}
+		repairs, err := historytest.Lines[action](out, "prestart")
+		if err != nil {
+			return err
+		}
+		for _, a := range repairs {
+			o.stated = append(o.stated, a.statements()...)
 		}
 	}
 	return nil

@@ -125,6 +125,7 @@ func (r *Result) addRepaired(plan *repair.Plan) {
 		for _, e := range a.Edits {
 			r.Repaired = lists.AppendNew(r.Repaired, plan.Roots[a.Root].On(e.File))
 		}
+		r.Returning = append(r.Returning, lists.Filter(a.Effects, func(e repair.Effect) bool { return e.Kind == repair.RecordsReturn })...)
 	}
 }
 

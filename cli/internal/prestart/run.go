@@ -10,6 +10,7 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
+	"kafsck/repair"
 )
 
 // Options are the flags of kafsck prestart.
@@ -41,7 +42,9 @@ type Result struct {
 	Short []ShortLog
 	// Repaired are the files that a repair has changed.
 	Repaired []string
-	Errors   []logdir.PathError
+	// Returning are the records that those repairs make readable, although they may have been deleted.
+	Returning []repair.Effect
+	Errors    []logdir.PathError
 }
 
 // Kept describes a new file.

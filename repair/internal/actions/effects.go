@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/spans"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
+	"kafsck/replica"
 )
 
 // resumesAt returns the offset of the next record after a start on the result. A deletion does not flush the log, so a
@@ -45,14 +47,27 @@ func (w *dirPlanner) noteReusedOffsets(before int) {
 	}
 }
 
-// returnsWith states which of the taken records their source has deleted. This replica has missed that deletion, so it serves
-// them if it leads.
+// returnsWith states which records an extension makes readable, although a client may have deleted them. Those are the
+// taken ones, and with a marker also the earlier ones, at which an open transaction has stopped the consumers.
 func (w *dirPlanner) returnsWith(takes []tails.Take) (list []plan.Effect) {
+	start := w.start
+	if w.extent.IsLineLost { // the plan writes the line then
+		start = max(start, w.extent.ProvedDeletion())
+	}
+	var deleted int64
+	for _, d := range w.p.PossibleDeletions() {
+		deleted = max(deleted, d.StartOffset)
+	}
+	var readable []replica.Span
+	if w.takesMarkers {
+		readable = append(readable, replica.Span{To: w.end})
+	}
 	for _, t := range takes {
-		from := max(t.From, w.start, w.extent.ProvedDeletion())
-		if to := min(t.To, w.p.ExtentOf(t.Source).ProvedDeletion()); from < to {
-			list = append(list, plan.Effect{Kind: plan.RecordsReturn, Dir: assemble.DirName(w.dir), From: from, To: to})
-		}
+		deleted = max(deleted, w.p.ExtentOf(t.Source).ProvedDeletion())
+		readable = append(readable, replica.Span{From: t.From, To: t.To})
+	}
+	for _, s := range spans.Clip(spans.Merge(readable), start, deleted) {
+		list = append(list, plan.Effect{Kind: plan.RecordsReturn, Dir: assemble.DirName(w.dir), From: s.From, To: s.To})
 	}
 	return list
 }
