@@ -95,7 +95,7 @@ func findInPair(p *model.Partition, holder, witness *model.Copy) error {
 	if err := x.findValues(start); err != nil {
 		return err
 	}
-	if len(x.values) == 0 && !x.mayLackMarker() {
+	if _, wasAway := x.absenceOfUndeleted(); len(x.values) == 0 && !wasAway && !x.mayLackMarker() {
 		return nil
 	}
 	w, err := x.walk()
@@ -121,9 +121,6 @@ func findInPair(p *model.Partition, holder, witness *model.Copy) error {
 
 // mayLackMarker reports whether the headers are worth reading again although the holder has no value of its own.
 func (x *pair) mayLackMarker() bool {
-	if slices.ContainsFunc(x.absences, absence.isTooLong) {
-		return true
-	}
 	tally := x.holder.Log.Txns
 	showsSign := tally != nil && (len(tally.Open) > 0 || tally.Spanned > 0)
 	return showsSign && !x.hasOtherCause && slices.ContainsFunc(x.absences, func(a absence) bool { return !a.isKnown })
@@ -200,10 +197,22 @@ func (x *pair) addKeys(w *walk) error {
 	return nil
 }
 
+// absenceOfUndeleted returns an absence that justifies reading the keys of both logs again. Every old cluster has a time that
+// its metadata do not cover, so that counts only if the holder has a gap which its own cleaner has not made.
+func (x *pair) absenceOfUndeleted() (absence, bool) {
+	if away, found := lists.Find(x.absences, absence.isTooLong); found {
+		return away, true
+	}
+	away, found := lists.Find(x.absences, func(a absence) bool { return !a.isKnown })
+	return away, found && x.holder.Log.Anomalies.Any(func(a replica.Anomaly) bool {
+		return a.Kind == replica.Gap && x.neverHad(&gap{Span: replica.Span{From: a.From, To: a.To}})
+	})
+}
+
 // addUndeleted reports the values whose tombstones the witness still has. The holder has fetched those offsets from an
 // earlier leader, whose cleaner was further.
 func (x *pair) addUndeleted() error {
-	away, wasAway := lists.Find(x.absences, absence.isTooLong)
+	away, wasAway := x.absenceOfUndeleted()
 	if !wasAway {
 		return nil
 	}
