@@ -41,14 +41,16 @@ type account struct {
 func (a *account) count(fate Fate, n int64) { a.fates[fate] += n }
 
 // doubt notes records that are accounted for, although the new log does not show it.
-func (a *account) doubt(why Doubt, n int64) {
+func (a *account) doubt(why Doubt, n int64) { a.doubtIn(a.old.Topic, why, n) }
+
+func (x *check) doubtIn(topic string, why Doubt, n int64) {
 	if n == 0 {
 		return
 	}
-	if a.Unverified[why] == nil {
-		a.Unverified[why] = map[string]int64{}
+	if x.Unverified[why] == nil {
+		x.Unverified[why] = map[string]int64{}
 	}
-	a.Unverified[why][a.old.Topic] += n
+	x.Unverified[why][topic] += n
 }
 
 // recreated reports whether the new log belongs to another topic of the same name.

@@ -18,6 +18,7 @@ import (
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
 	"kafsck/internal/base/threshold"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/knownfile"
@@ -58,6 +59,8 @@ type check struct {
 	evidence int
 	// seen has the records that are accounted for already, by the name and topic id of their partition.
 	seen map[[2]string]keep.Holding
+	// missed has the offsets that count as an UnprovedDeletion already, by the same key.
+	missed map[[2]string][]replica.Span
 	// cleaned has the offsets that countCleaned has looked at, by the same key.
 	cleaned map[[2]string]keep.Holding
 	// hidden has the offsets that addHidden has accounted for, by partition and producer.
@@ -85,6 +88,7 @@ type gradeKey struct {
 // Check compares each of the earlier inputs with the newest. They must be opened for a verdict.
 func Check(ctx context.Context, first []*incident.Incident, now *incident.Incident, o Options) *Result {
 	x := &check{Options: o, ctx: ctx, now: now.With(onlyLogs), seen: map[[2]string]keep.Holding{}, hidden: map[string][]replica.Span{}}
+	x.missed = map[[2]string][]replica.Span{}
 	x.groups = now.Groups
 	x.cleaned = map[[2]string]keep.Holding{}
 	x.lostForks = map[forkKey]bool{}
@@ -151,6 +155,7 @@ func (x *check) judge(inc *incident.Incident) {
 		x.Judged(p)
 		x.noteGrades(p)
 		x.noteFaults(p)
+		x.doubtMissed(p)
 		x.losses[[2]string{p.Name, p.TopicID}] = p.Losses
 		tracer.Add(x.ctx, p)
 		found = append(found, judge.Judge(x.ctx, p).Committed(p)...)
@@ -159,6 +164,22 @@ func (x *check) judge(inc *incident.Incident) {
 	for _, u := range append(found, tracer.Finish(x.ctx).Unmarked...) {
 		key := [2]string{u.Partition, u.TopicID}
 		x.commits[key] = lists.AppendNew(x.commits[key], u)
+	}
+}
+
+// doubtMissed notes the values that a replica gives up when it fetches the partition again, if they may be lost instead.
+func (x *check) doubtMissed(p *incident.Partition) {
+	key := [2]string{p.Name, p.TopicID}
+	for _, m := range p.Missed {
+		if !m.MayBeLoss || x.Skips(p.Topic) {
+			continue
+		}
+		for _, values := range m.Values {
+			for _, s := range spans.Gaps(x.missed[key], values.From, values.To) {
+				x.doubtIn(p.Topic, UnprovedDeletion, s.To-s.From)
+			}
+		}
+		x.missed[key] = spans.Merge(append(x.missed[key], m.Values...))
 	}
 }
 
