@@ -40,15 +40,20 @@ func (inc *Incident) judgeProducers(ctx context.Context, p *Partition) {
 		return
 	}
 	hasTransactions := baseline.Log.HasTransactions()
+	isKnown := func(offset int64) bool { return known.ListsHidden(inc.opt.Known, p, offset) }
 	switch {
 	case model.AnyCounts(p.Losses) || p.OpenCrash() != nil:
 		if hasTransactions {
-			p.Partial = inc.tracePartial(ctx).count
+			partial := inc.tracePartial(ctx)
+			p.Partial = partial.count
+			// The export of any other record includes these.
+			if !slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() && len(l.HeldBy) > 0 }) {
+				p.Hidden = partial.trace.HiddenIn(p, isKnown)
+			}
 		}
 	case known.HasNewCrash(inc.opt.Known, p) && (hasTransactions || inc.transactionalTopics(ctx)[p.Topic]):
 		// Nothing else would report this loss, as after the crash of a partition's only replica.
 		partial := inc.tracePartial(ctx)
-		isKnown := func(offset int64) bool { return known.ListsHidden(inc.opt.Known, p, offset) }
 		if list := partial.trace.PartlyVisible(p, isKnown); len(list) > 0 {
 			p.Findings = append(p.Findings, list...)
 			p.Partial = partial.count

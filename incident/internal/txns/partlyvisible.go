@@ -26,14 +26,22 @@ func (t *Trace) PartlyVisible(p *model.Partition, isKnown func(offset int64) boo
 			}
 		}
 	}
+	if len(out) > 0 {
+		p.Hidden = t.HiddenIn(p, isKnown)
+	}
+	return out
+}
+
+// HiddenIn returns the committed records that a later abort hides in the leader's log of p, except the known ones.
+func (t *Trace) HiddenIn(p *model.Partition, isKnown func(offset int64) bool) (hidden []replica.Span) {
 	for _, u := range t.Unmarked {
 		isOfPartition := u.Partition == p.Name && u.TopicID == p.TopicID
 		isHidden := u.Aborted && u.From < u.HiddenTo && !isKnown(u.From)
-		if len(out) > 0 && isOfPartition && isHidden {
-			p.Hidden = append(p.Hidden, replica.Span{From: u.From, To: u.HiddenTo})
+		if isOfPartition && isHidden {
+			hidden = append(hidden, replica.Span{From: u.From, To: u.HiddenTo})
 		}
 	}
-	return out
+	return hidden
 }
 
 func partlyVisibleFinding(p *model.Partition, leader *model.Copy, t *PartialTransaction, part TransactionPart) finding.Finding {
