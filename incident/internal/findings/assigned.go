@@ -63,7 +63,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 		holdings[b] = holdingsOf(b)
 		for _, d := range b.Dirs {
 			for _, p := range d.Partitions {
-				present[p.Name()] = true
+				present[p.Name()] = present[p.Name()] || p.State != logdir.Delete
 			}
 		}
 	}
@@ -99,7 +99,8 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 			}
 			// If the disk is among the inputs, the directory may have been created after the copy, or the entire topic
 			// may have been left out of the copy.
-			leftOut := !present[name] && len(h.partitions) > 0
+			_, hasAnyDirectory := present[name]
+			leftOut := !hasAnyDirectory && len(h.partitions) > 0
 			if r.disk == "" && (leftOut || inc.CopiedRunning(cl.BrokerRefs[b]) || !knowsAssignment(cl, b, p.Changes)) {
 				continue
 			}
@@ -193,7 +194,9 @@ func replicasMissing(broker string, list []absentReplica) finding.Finding {
 func uncoveredPartitions(inc *model.Inputs, cl *model.Cluster) (names []string) {
 	read := map[string]bool{} // also on a disk whose meta.properties names another cluster
 	for p := range inc.Case.AllPartitions() {
-		read[p.Name()] = read[p.Name()] || p.HasTopicID && cl.State.Topics[p.TopicID] != nil
+		if p.State != logdir.Delete && p.HasTopicID && cl.State.Topics[p.TopicID] != nil {
+			read[p.Name()] = true
+		}
 	}
 	for _, list := range absentReplicas(inc, cl) {
 		for _, r := range list {

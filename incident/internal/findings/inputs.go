@@ -105,8 +105,8 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 		}
 		if names := slices.DeleteFunc(uncoveredPartitions(inc, cl), func(name string) bool { return watermarks[name] > 0 }); len(names) > 0 {
 			out = append(out, model.NoDirectory(names, fmt.Errorf("no replica of this partition is among the inputs%s. Add the missing disk. "+
-				"If the disk is gone, the records are lost, and the broker creates an empty partition when it starts",
-				words.Prefixed("; likewise ", words.Some(names[1:], 3)))))
+				"If the disk is gone, the records are lost, and the broker creates an empty partition when it starts%s",
+				words.Prefixed("; likewise ", words.Some(names[1:], 3)), formerReplicas(cl, names))))
 		}
 		if len(watermarks) == 0 {
 			continue
@@ -117,4 +117,15 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 			"If the directory was removed, the broker creates an empty one when it starts. If you left it out of the copy, select the copied topics with --topic", watermarks[names[0]], more)))
 	}
 	return out
+}
+
+// formerReplicas names the directories that a reassignment has left of some partitions, as a further sentence.
+func formerReplicas(cl *model.Cluster, partitions []string) string {
+	var dirs []string
+	for p := range cl.AllPartitions() {
+		if p.State == logdir.Delete && slices.Contains(partitions, p.Name()) {
+			dirs = append(dirs, p.Dir)
+		}
+	}
+	return words.Prefixed(". Former replicas may have the last copies. Copy those at once, because a running broker soon removes them: ", words.Some(dirs, 3))
 }

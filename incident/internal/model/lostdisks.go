@@ -72,7 +72,7 @@ func (cl *Cluster) AddGonePartitions(patterns []string) {
 	}
 	present := map[string]bool{}
 	for p := range cl.AllPartitions() {
-		present[p.Name()] = true
+		present[p.Name()] = present[p.Name()] || p.State != logdir.Delete
 	}
 	for id, p := range cl.State.Partitions {
 		t := cl.State.Topics[id.Topic]
