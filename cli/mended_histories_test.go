@@ -51,3 +51,44 @@ func TestReplicaThatKafkaCanElectIsNotMovedAside(t *testing.T) {
 func TestEmptyBrokerThatKafkaWouldElectIsNotStarted(t *testing.T) {
 	expectProse(t, "verdict", mendedHistory(t, "empty-last-known-leader"), 1, "DO NOT START", "If Kafka elects it, the other replicas are emptied")
 }
+
+func TestExportMarksTheRecordsThatMayBeDeleted(t *testing.T) {
+	type record struct {
+		Offset int64
+		Cause  string
+	}
+	for name, want := range map[string][]int64{
+		"deletion-kept-by-follower":    offsetRange(0, 2),
+		"deletion-in-former-replica":   offsetRange(0, 4),
+		"extension-below-own-deletion": offsetRange(0, 3), // of four lost records
+		"tombstone-expired-after-loss": {12, 18},          // the others are tombstones, or have newer values
+		"deleted-files-without-leader": nil,
+	} {
+		var got []int64
+		for _, r := range typedLines[record](t, runWith(t, anyVerdict, "export", "--lost", mendedHistory(t, name)), "record") {
+			if r.Cause == "maybe-deleted" {
+				got = append(got, r.Offset)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: the export marks the offsets %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestEmptiedSegmentsDoNotHideADeletion(t *testing.T) {
+	disks := mendedHistory(t, "extension-below-own-deletion")
+	if err := os.WriteFile(filepath.Join(disks, "broker-2/orders-0/00000000000000000004.log"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	expectProse(t, "export --lost --leader orders-0=2 --out "+filepath.Join(t.TempDir(), "lost.jsonl"), disks, 0, "3 records that a client may have deleted")
+}
+
+func TestClosingCheckDoubtsAValueThatWasDeletedOrLost(t *testing.T) {
+	const name = "missed-tombstone-or-lost-batch"
+	expectProse(t, "verdict --before "+mendedHistory(t, name), mendedHistory(t, name), 1, "1 record of orders that only some replicas had")
+}
+
+func TestFormerReplicasAreNamedIfNoOtherIsLeft(t *testing.T) {
+	expectProse(t, "verdict", mendedHistory(t, "only-former-replicas-left"), 3, "DO NOT START broker 2", `broker-1/orders-0\.\w+-delete`)
+}
