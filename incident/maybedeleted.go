@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident/internal/missed"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
@@ -14,8 +15,8 @@ type DeletionSigns struct {
 	deletions []model.PossibleDeletion
 	// expiredMs is the time before which a tombstone may have expired.
 	expiredMs int64
-	// holes are the latest values that are missing within the leader's own history.
-	holes []replica.Span
+	// unsure are the lost offsets whose tombstones a cleaner can have removed before the loss.
+	unsure []replica.Span
 	// cleanedEpoch is the leader epoch that the leader's cleaner has reached, or -1.
 	cleanedEpoch int32
 }
@@ -23,12 +24,19 @@ type DeletionSigns struct {
 // DeletionSignsOf returns those of a partition. It reads no file.
 func DeletionSignsOf(p *Partition) *DeletionSigns {
 	s := &DeletionSigns{deletions: p.PossibleDeletions(), expiredMs: missed.ExpiredBeforeMs(p), cleanedEpoch: -1}
-	for l := range Pieces(p.Losses) {
-		if l.Cause == CauseRecordLoss && l.From != nil && l.To != nil {
-			s.holes = append(s.holes, replica.Span{From: *l.From, To: *l.To})
+	var outdated []CopyRef
+	for c := range p.ReadableCopies {
+		if c.Log.Anomalies.Counts[replica.Gap] > 0 && missed.MayHaveMissed(p, c, c) {
+			outdated = append(outdated, c.Ref())
 		}
 	}
-	s.holes = spans.Merge(s.holes)
+	for l := range Pieces(p.Losses) {
+		isUnsure := l.Cause == CauseRecordLoss || lists.ContainsAny(l.Copies, outdated)
+		if isUnsure && l.From != nil && l.To != nil {
+			s.unsure = append(s.unsure, replica.Span{From: *l.From, To: *l.To})
+		}
+	}
+	s.unsure = spans.Merge(s.unsure)
 	if leader := p.Ruling.LeaderCopy; leader.Readable() && p.Compacted() {
 		dir := leader.Log.Partition
 		if cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir); cleaned > 0 {
@@ -45,6 +53,6 @@ func (s *DeletionSigns) ByRequest(offset int64, leaderEpoch int32) bool {
 
 // ByTombstone reports whether a value may have had a tombstone that the cleaner has since removed.
 func (s *DeletionSigns) ByTombstone(offset int64, leaderEpoch int32, timestampMs int64) bool {
-	isCleanedSince := leaderEpoch < s.cleanedEpoch || spans.OverlapsSorted(s.holes, offset, offset+1)
+	isCleanedSince := leaderEpoch < s.cleanedEpoch || spans.OverlapsSorted(s.unsure, offset, offset+1)
 	return isCleanedSince && timestampMs < s.expiredMs
 }
