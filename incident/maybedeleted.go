@@ -26,7 +26,7 @@ func DeletionSignsOf(p *Partition) *DeletionSigns {
 	s := &DeletionSigns{deletions: p.PossibleDeletions(), expiredMs: missed.ExpiredBeforeMs(p), cleanedEpoch: -1}
 	var outdated []CopyRef
 	for c := range p.ReadableCopies {
-		if c.Log.Anomalies.Counts[replica.Gap] > 0 && missed.MayHaveMissed(p, c, c) {
+		if missed.MayHaveFetchedGap(p, c) {
 			outdated = append(outdated, c.Ref())
 		}
 	}

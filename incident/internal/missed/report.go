@@ -120,6 +120,14 @@ func MayHaveMissed(p *model.Partition, holder, witness *model.Copy) bool {
 	return p.Compacted() && slices.ContainsFunc(absencesOf(p, holder, witness), absence.isTooLong)
 }
 
+// MayHaveFetchedGap reports whether a copy has gaps, and has caught up from old records after tombstones could expire.
+func MayHaveFetchedGap(p *model.Partition, c *model.Copy) bool {
+	if !p.Compacted() || c.Log.Anomalies.Counts[replica.Gap] == 0 {
+		return false
+	}
+	return slices.ContainsFunc(absencesOf(p, c, c), func(a absence) bool { return a.isTooLong() && !a.isOngoing && !a.beganEmpty })
+}
+
 // ExpiredBeforeMs returns the time before which a tombstone may have expired on some replica.
 func ExpiredBeforeMs(p *model.Partition) (ms int64) {
 	for _, c := range p.ReadableLive() {
