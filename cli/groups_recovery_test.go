@@ -148,3 +148,17 @@ func TestResetScriptPassesGroupIDsAsText(t *testing.T) {
 		t.Errorf("%v\n%s", err, got)
 	}
 }
+
+func TestGroupIsResetAfterOffsetsWereReusedInOneEpoch(t *testing.T) {
+	t.Parallel()
+	_, by := askGroups(t, fixture.Unpack(t, "same-epoch/restarted"))
+	// These are the log ends that prestart had reported.
+	for partition, end := range map[string]int64{"orders-0": 56, "orders-1": 48, "orders-2": 36} {
+		if l := by["legacy "+partition]; l.ResetTo == nil || *l.ResetTo != end {
+			t.Errorf("%s: got %+v, want a reset to %d", partition, l, end)
+		}
+	}
+	if l := by["legacy ledger-0"]; l.Offset == 0 || l.ResetTo != nil {
+		t.Errorf("ledger-0 has lost nothing, but got %+v", l)
+	}
+}

@@ -41,11 +41,12 @@ type Readers struct {
 	// Forks are in the order of their offsets.
 	Forks []Fork
 
-	returns []leaderReturn
-	g       *Groups
-	p       *model.Partition
-	leader  *model.Copy
-	history map[string][]Commit // by group, oldest first
+	returns  []leaderReturn
+	restarts []shortRestart
+	g        *Groups
+	p        *model.Partition
+	leader   *model.Copy
+	history  map[string][]Commit // by group, oldest first
 }
 
 // ReadersOf prepares to judge positions in p if leader leads and lacks losses. A nil leader means the
@@ -55,8 +56,9 @@ func (g *Groups) ReadersOf(p *model.Partition, leader *model.Copy, losses []mode
 	if l := cmp.Or(leader, SurvivingLog(p)); l != nil {
 		r.Forks = forksOf(p, l, losses)
 		r.returns = returnsOf(p, l, losses)
+		r.restarts = shortRestartsOf(p, l, losses)
 	}
-	if p.LatestEpoch() <= 0 && len(r.Forks) == 0 && !g.hasLostCommits() {
+	if p.LatestEpoch() <= 0 && len(r.Forks)+len(r.restarts) == 0 && !g.hasLostCommits() {
 		return r
 	}
 	for _, c := range slices.Concat(g.store.commits(p.Topic, p.Number), g.shares[nameAndNumber{p.Topic, p.Number}]) {
@@ -187,11 +189,15 @@ func (r *Readers) Meet(now *Commit) Meeting {
 	if read > now.Offset {
 		m.AgainTo = read
 	}
+	commits := func() []Commit { return append(slices.Clip(earlier), *now) }
 	for _, f := range r.Forks {
-		r.addDoubts(&m, f, append(slices.Clip(earlier), *now))
+		r.addDoubts(&m, f, commits())
 	}
 	for _, x := range r.returns {
-		r.addDoubtOfReturn(&m, x, append(slices.Clip(earlier), *now))
+		r.addDoubtOfReturn(&m, x, commits())
+	}
+	for _, x := range r.restarts {
+		x.addSkip(&m, commits())
 	}
 	return m
 }

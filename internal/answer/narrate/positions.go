@@ -168,7 +168,7 @@ func skipOutcome(p *incident.GroupPosition) string {
 		return "New records took the offsets of lost ones, and the commits do not show that the group went back to read them."
 	case p.Share:
 		return "New records take the offsets of lost ones. A share group never goes back by itself, so it does not get them."
-	case m.Kind == incident.BeyondEnd:
+	case m.Kind == incident.BeyondEnd && !p.Checked():
 		return "The group's commit has no leader epoch. If the group resumes now, auto.offset.reset decides where. If the log first grows past the committed offset, the group skips the new records."
 	}
 	return "The consumer does not notice, and continues without the records that the log has at these offsets."
