@@ -133,6 +133,22 @@ func (x *pair) findValues(start int64) error {
 			x.values = spans.Append(x.values, replica.Span{From: g.From, To: min(g.To, x.end)})
 		}
 	}
+	if err != nil {
+		return err
+	}
+	return x.dropReplacedByAborted()
+}
+
+// dropReplacedByAborted leaves out the values whose absence needs no tombstone. The cleaner removes the aborted records that it
+// passes. If some are left, it had taken them for committed, because their marker or .txnindex was different then.
+func (x *pair) dropReplacedByAborted() error {
+	dir := x.witness.Log.Partition
+	cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir)
+	if len(x.values) == 0 || cleaned <= x.values[0].From {
+		return nil
+	}
+	lost, err := diff.ReplacedByAborted(x.witness.Content(), x.holder.Content(), replica.Span{From: x.values[0].From, To: cleaned})
+	x.values = spans.Intersect(x.values, spans.Gaps(lost, 0, x.end))
 	return err
 }
 
