@@ -356,7 +356,8 @@ func (c *comparer) startsLate(i int, start, first int64, want string) {
 	case atSegment:
 		c.bad(WrongStart, e.Epoch, start, want, "the batches have epoch %d from offset %d on, but the entry starts at a segment boundary, %d; Kafka rebuilt the file from that segment and skipped the earlier ones", e.Epoch, first, e.StartOffset)
 	default:
-		c.bad(WrongStart, e.Epoch, start, want, "the batches have epoch %d from offset %d on, so the file was edited or rebuilt from only part of the log", e.Epoch, first)
+		c.bad(WrongStart, e.Epoch, start, want, "the batches have epoch %d from offset %d on, so the file was edited or rebuilt from only part of the log%s", e.Epoch, first,
+			words.When(i == 0, ", or a crash has undone a deletion of records"))
 	}
 }
 

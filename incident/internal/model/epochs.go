@@ -141,7 +141,7 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 	out := CopyEpochs{Copy: c, Written: l.Checkpoint, Loaded: l.Loaded, Rebuilt: l.Lineage.Rebuild().TruncateFromEnd(l.LogEndOffset).TruncateFromStart(l.LogStartOffset)}
 	in := epoch.Comparison{
 		Batches: l.Lineage, HasLegacy: l.HasLegacy, File: l.Checkpoint, FileAbsent: l.Partition.EpochsFile == nil, Loaded: l.Loaded,
-		LogStart: l.LogStartOffset, LatestStart: new(x.DeletedBelow()), LogEnd: x.ResumesAt(), FirstBatch: -1, FirstBatchLast: -1,
+		LogStart: l.LogStartOffset, LatestStart: new(x.EpochsFrom()), LogEnd: x.ResumesAt(), FirstBatch: -1, FirstBatchLast: -1,
 		Compacted: x.CleanerExplains(l.LogStartOffset+1) || l.Sparse, Rebuilt: check.RebuildsEpochs(l),
 		Live: c.State == replica.Live || c.State == replica.Future,
 	}

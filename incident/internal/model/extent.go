@@ -34,6 +34,9 @@ func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
 		assumed.IsLineLost = true
 	}
 	x.Latest, x.Effect = p.latestDeletion(c, &assumed)
+	// A running broker still has the new log start, and passes it on if it leads.
+	isUndoneByStart := x.Effect == extent.InDoubt && !assumed.IsLineLost && !slices.ContainsFunc(p.ReadableLive(), (*Copy).mayBeRunning)
+	x.NeedsDeletedEpochs = isUndoneByStart && x.Remote.IsProved() && !x.HasRemotePart()
 	return x
 }
 

@@ -46,6 +46,9 @@ type Extent struct {
 	Latest Claim
 	// Effect says whether consumers get the records between Loaded and Latest.
 	Effect Effect
+	// NeedsDeletedEpochs is set for a tiered log whose next start undoes Latest. Consumers stop at an uploaded record whose
+	// epoch the broker does not know.
+	NeedsDeletedEpochs bool
 
 	// Remote says whether the log is tiered. Its offset is the start of the entire log, which may be too low if there is no
 	// Line. The offsets from there to Local may be only in remote storage.
@@ -77,6 +80,14 @@ func (x Extent) DeletedBelow() int64 {
 		return max(x.Loaded, min(x.Latest.Offset, x.End))
 	}
 	return x.Loaded
+}
+
+// EpochsFrom returns the offset from which leader-epoch-checkpoint has to cover the log.
+func (x Extent) EpochsFrom() int64 {
+	if x.NeedsDeletedEpochs {
+		return x.Loaded
+	}
+	return x.DeletedBelow()
 }
 
 // ProvedDeletion returns the offset below which the copy's records are proved to be deleted, or 0. Nothing may send them again.

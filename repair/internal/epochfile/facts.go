@@ -140,7 +140,7 @@ func (f *facts) applyDeletion(x extent.Extent) {
 		return
 	}
 	first := f.fromFile[0]
-	if first.StartOffset <= f.start || first.StartOffset > x.DeletedBelow() {
+	if first.StartOffset <= f.start || first.StartOffset > x.EpochsFrom() {
 		return
 	}
 	if cut := f.lineage.Rebuild().TruncateFromStart(first.StartOffset); len(cut) == 0 || cut[0] != first {
