@@ -44,6 +44,10 @@ func (p *Partition) lateFirstEntry(c *Copy) (first epoch.Entry, found bool) {
 		return first, false
 	}
 	first, found = firstEntry(c)
+	// A truncation below the log start empties the epoch file, and leaves the old line for up to a minute.
+	if line, _ := lineOf(c); !found && line > c.Log.LogEndOffset {
+		return epoch.Entry{Epoch: p.LatestEpoch(), StartOffset: line}, true
+	}
 	return first, found && first.StartOffset > p.expectedFirstEntry(c)
 }
 

@@ -64,7 +64,10 @@ func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) N
 	if deleted > max(end, start.Offset) {
 		start.Effects = append(start.Effects, plan.Effect{Kind: plan.OffsetsReused, Dir: dir, From: max(end, start.Offset), To: deleted})
 	}
-	if deleted < 0 && l.Bytes > 0 && !showsLogStart(p, c) {
+	// The other replicas can have missed a deletion, so only the copy's own epoch file refutes its line.
+	isLineUnrefuted := x.Line.Offset > x.End && !hasEpochs
+	mayHideDeletion := isLineUnrefuted || !showsLogStart(p, c)
+	if deleted < 0 && l.Bytes > 0 && mayHideDeletion {
 		start.Effects = append(start.Effects, plan.Effect{Kind: plan.RecordsReturn, Dir: dir, Unsure: true})
 	}
 	return start
