@@ -55,6 +55,8 @@ type Partition struct {
 	Number  int32
 	TopicID string // "" if unknown
 	Count   int    // of its records
+	// MayHaveDeleted is set if some record is MayBeDeleted or LostOrDeleted.
+	MayHaveDeleted bool
 	// Described is nil in exports of earlier releases, and in those made without --lost.
 	Described *receipt.ExportedPartition
 	// Removed is set if Kafka had removed the records, with their topic or by retention.

@@ -102,6 +102,7 @@ func (p *Partition) mergeParts() error {
 	for _, file := range p.Files() {
 		part := p.Parts[file]
 		p.Count += part.Count
+		p.MayHaveDeleted = p.MayHaveDeleted || part.MayHaveDeleted
 		p.Removed = cmp.Or(p.Removed, part.Removed)
 		p.extents = append(p.extents, part.extents...)
 		p.committed = append(p.committed, part.committed...)

@@ -135,6 +135,7 @@ func (s *spool) add(p *Partition, r *export.Record) error {
 	s.size += int64(headSize + len(s.buf))
 	p.extents[len(p.extents)-1].to = s.size
 	p.Count++
+	p.MayHaveDeleted = p.MayHaveDeleted || head.MayBeDeleted || head.LostOrDeleted
 	_ = binary.Write(s.out, binary.LittleEndian, &head) // the next write returns its error too
 	_, err := s.out.Write(s.buf)
 	return spoolError(err)

@@ -70,6 +70,9 @@ func (r *Restore) holdSuspects() error {
 }
 
 func (p *Partition) hold(s suspect) error {
+	if s.isMarked != nil && !p.Lost.MayHaveDeleted { // this saves reading all records
+		return nil
+	}
 	var list []record
 	for lost, err := range p.Lost.Records() {
 		if err != nil {
