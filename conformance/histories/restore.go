@@ -179,7 +179,9 @@ func (r *restoration) outcome(i int) (receipt.Outcome, int64) {
 	isSuperseded := e.Mark == "superseded"
 	// The restore also reads beyond a transaction that is still open.
 	unstable := slices.DeleteFunc(slices.Clone(r.truth.Brokers[r.live.Broker-1].Stored), func(at int) bool {
-		return r.truth.Records[at].Offset < r.live.Reached || r.truth.Records[at].Transaction != 0
+		stored := r.truth.Records[at]
+		isCommitted := stored.Transaction == 0 || r.endsInCommit(at)
+		return stored.Offset < r.live.Reached || !isCommitted
 	})
 	for _, at := range slices.Concat(r.live.Records, unstable) {
 		now := r.truth.Records[at]
@@ -201,6 +203,14 @@ func (r *restoration) outcome(i int) (receipt.Outcome, int64) {
 		return receipt.Superseded, -1
 	}
 	return receipt.Missing, -1
+}
+
+// endsInCommit reports whether the leader has the commit marker of a record's transaction.
+func (r *restoration) endsInCommit(record int) bool {
+	return slices.ContainsFunc(r.truth.Brokers[r.live.Broker-1].Stored, func(at int) bool {
+		marker := r.truth.Records[at]
+		return marker.ProvesCommit && marker.Transaction == r.truth.Records[record].Transaction
+	})
 }
 
 // whyLeftOut returns "" for a record that may be sent.

@@ -115,7 +115,7 @@ func (l *Loop) dropsNoRecord(result *Result, before *Partition, views []*view) e
 			case err != nil:
 				return err
 			case !isOwed:
-			case slices.Contains(l.Exported[before.Name], f.record):
+			case l.isExported(before, f.record):
 				result.Worsen(Exported)
 			case v.Reached < v.End && v.Reached <= before.Records[f.record].Offset:
 				result.Violate("dropped/blocked", "%s", v.describe(flaw{kind: blocked}))
@@ -127,6 +127,16 @@ func (l *Loop) dropsNoRecord(result *Result, before *Partition, views []*view) e
 		}
 	}
 	return nil
+}
+
+// isExported reports whether an export has a record, or the later one for which a cleaner has removed it.
+func (l *Loop) isExported(p *Partition, record int) bool {
+	r := p.Records[record]
+	return slices.ContainsFunc(l.Exported[p.Name], func(i int) bool {
+		isLater := record < i && i < len(p.Records)
+		replaces := isLater && p.Records[i].Key == r.Key && p.Records[i].Visible
+		return i == record || (r.Compacted && replaces)
+	})
 }
 
 // isOwed reports whether some disk had a record when the history ended, and the commit of its transaction if that was made by then.
