@@ -47,6 +47,10 @@ func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) N
 	if entryFits && !endangersRemotePart {
 		start.Offset = max(start.Offset, entry)
 	}
+	// The other replicas can have missed a deletion, so only the copy's own epoch file refutes a line above its end.
+	if x.Line.Offset > x.End && !hasEpochs {
+		deleted = max(deleted, x.Line.Offset)
+	}
 	// A file that was rebuilt from the local batches would begin with them.
 	if x.HasRemotePart() && x.IsLineLost && firstEpoch > x.Local {
 		deleted = max(deleted, min(firstEpoch, end))
@@ -64,10 +68,7 @@ func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) N
 	if deleted > max(end, start.Offset) {
 		start.Effects = append(start.Effects, plan.Effect{Kind: plan.OffsetsReused, Dir: dir, From: max(end, start.Offset), To: deleted})
 	}
-	// The other replicas can have missed a deletion, so only the copy's own epoch file refutes its line.
-	isLineUnrefuted := x.Line.Offset > x.End && !hasEpochs
-	mayHideDeletion := isLineUnrefuted || !showsLogStart(p, c)
-	if deleted < 0 && l.Bytes > 0 && mayHideDeletion {
+	if deleted < 0 && l.Bytes > 0 && !showsLogStart(p, c) {
 		start.Effects = append(start.Effects, plan.Effect{Kind: plan.RecordsReturn, Dir: dir, Unsure: true})
 	}
 	return start
