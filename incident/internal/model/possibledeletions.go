@@ -8,7 +8,8 @@ import (
 
 // PossibleDeletion is a first entry of leader-epoch-checkpoint that lies above the first records of its copy. A deletion of
 // records leaves that, and after a crash it can be the only sign of one. A file that was lost and begun again looks the same,
-// so it is no reason to give up a record, but only to ask before consumers get that record again.
+// so it is no reason to give up a record, but only to ask before consumers get that record again. If the file has no entry, a
+// log start above the log end stands for one.
 type PossibleDeletion struct {
 	epoch.Entry
 	lineage epoch.Lineage

@@ -13,15 +13,16 @@ type shortRestart struct{ offset, timeMs int64 }
 
 func shortRestartsOf(p *model.Partition, leader *model.Copy, losses []model.Loss) (out []shortRestart) {
 	for l := range lists.Pointers(losses) {
-		if !l.Counts() || l.From == nil || !slices.Contains(l.Epochs, leader.Log.Lineage.At(*l.From)) {
+		isHole := l.Cause == model.CauseRecordLoss || l.Cause == model.CauseMissingRange || l.Cause == model.CauseDamage
+		isLostEnd := l.Counts() && l.From != nil && !isHole
+		if !isLostEnd || !slices.Contains(l.Epochs, leader.Log.Lineage.At(*l.From)) {
 			continue
 		}
 		previousMs, isReused := batchBefore(leader, *l.From)
 		crashed, found := lists.Find(p.Cluster.Runs[leader.Broker.ID], func(r model.Run) bool {
 			return !r.ShutDown() && r.Replaced.TimeMs > previousMs
 		})
-		isHole := l.Cause == model.CauseRecordLoss || l.Cause == model.CauseMissingRange || l.Cause == model.CauseDamage
-		if isReused && found && !isHole {
+		if isReused && found {
 			out = append(out, shortRestart{*l.From, crashed.Replaced.TimeMs})
 		}
 	}
