@@ -454,3 +454,15 @@ func TestOneShortLogOfRunningZooKeeperBrokerIsNotLost(t *testing.T) {
 		t.Errorf("want the loss of the election alone:\n%s", out)
 	}
 }
+
+// All three nodes lost power, and broker 1 has come back by itself. A start of the others had truncated its committed records.
+func TestRestartedNodeIsStoppedBeforeTheOthersStart(t *testing.T) {
+	t.Parallel()
+	bundles := fixture.Unpack(t, "awaiting-quorum/bundles")
+	for _, flags := range [][]string{nil, {"--down", "2,3"}} {
+		kinds := stepKinds(t, append(flags, bundles)...)
+		if want := []string{"keep", "stop", "copy", "inspect"}; !slices.Equal(kinds, want) {
+			t.Errorf("with %v, the steps are %v, want %v", flags, kinds, want)
+		}
+	}
+}

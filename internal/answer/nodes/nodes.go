@@ -56,6 +56,8 @@ type Node struct {
 	IsRegistered bool
 	// IsFenced is set if the newest metadata know it, and show it as not serving. It may have gone down after it was copied.
 	IsFenced bool
+	// AwaitsQuorum is set if it has crashed and was started again, and no controller could record either.
+	AwaitsQuorum bool
 
 	isStopped bool
 	// wasSeenRunning is set if it held its lock when its files were read, whatever the operator has stated.
@@ -86,6 +88,7 @@ func rowOf(cl *incident.Cluster, b *logdir.Broker) Node {
 	isInMetadata := b.IDKnown && cl.State != nil && cl.State.Brokers[b.ID] != nil
 	n.IsFenced = isInMetadata && !n.IsRegistered
 	n.wasSeenRunning = copywindow.SeenRunning(b)
+	n.AwaitsQuorum = copywindow.HasUnrecordedRestart(copywindow.Node{Broker: b, Metadata: cl.Disks[b].Metadata}, cl.State)
 	n.LooksStopped = w.State == copywindow.Stopped
 	// Rebuilt metadata have no broker that a controller could fence.
 	canBeFenced := (cl.State == nil || len(cl.State.Brokers) > 0) && slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController)

@@ -25,6 +25,7 @@ var evidencePhase = phase{
 	(*runbook).repairAlone,
 	always((*runbook).keepDeleted),
 	(*runbook).settleEmptyDisks,
+	(*runbook).stopRestarted,
 	(*runbook).askWhoRuns,
 	(*runbook).awaitRepairedInputs,
 	always((*runbook).addZooKeeperLogs),

@@ -6,6 +6,7 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
+	"kafsck/logdir"
 )
 
 // startedMs returns the time of a start that the copy is known to follow, or 0. A broker that has fetched only older
@@ -45,4 +46,24 @@ func (t *tail) electedAt(history *clusterstate.State) int64 {
 		return -1
 	}
 	return p.Changes[at].Offset
+}
+
+// HasUnrecordedRestart reports whether a node has crashed and runs again, although the metadata still show its earlier process
+// as serving. The new one then waits for a quorum. Loading the metadata log leaves a producer snapshot at its end. A roll
+// or a shutdown does so too, but just after the last record.
+func HasUnrecordedRestart(n Node, history *clusterstate.State) bool {
+	isFlushed := slices.ContainsFunc(n.Broker.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdown })
+	if n.Metadata == nil || isFlushed || !SeenRunning(n.Broker) {
+		return false
+	}
+	if down, known := wentDown(n, Window{}, history); !known || down != nil {
+		return false
+	}
+	isFromLoading := func(s *logdir.Segment) bool {
+		isAtEnd := s.BaseOffset == n.Metadata.EndOffset && s.Snapshot != nil && s.Log == nil
+		return isAtEnd && s.Snapshot.ModTime.UnixMilli() > n.Metadata.EndTimeMs+slack
+	}
+	return slices.ContainsFunc(n.Broker.Dirs, func(d *logdir.LogDir) bool {
+		return d.Metadata != nil && slices.ContainsFunc(d.Metadata.Segments, isFromLoading)
+	})
 }
