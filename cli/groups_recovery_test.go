@@ -162,3 +162,13 @@ func TestGroupIsResetAfterOffsetsWereReusedInOneEpoch(t *testing.T) {
 		t.Errorf("ledger-0 has lost nothing, but got %+v", l)
 	}
 }
+
+// The high watermark of orders-1 was not above its end. The group has skipped the new records from offset 48 on.
+func TestGroupIsResetAfterALossThatOnlyTheServerLogShows(t *testing.T) {
+	t.Parallel()
+	root := fixture.Unpack(t, "same-epoch")
+	_, by := askGroups(t, "--server-log", filepath.Join(root, "logged-server-2.log"), filepath.Join(root, "logged"))
+	if l := by["legacy orders-1"]; l.ResetTo == nil || *l.ResetTo != 48 {
+		t.Errorf("got %+v, want a reset to 48", l)
+	}
+}
