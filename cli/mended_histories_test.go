@@ -42,6 +42,18 @@ func TestTransactionFromBeforeACrashMayHang(t *testing.T) {
 	expectProse(t, "txns", disks, 1, "MAY HANG", "Go on only if this lists it", "export the records before you abort")
 }
 
+func TestUnprovedAbortComesAfterAnExport(t *testing.T) {
+	const exportFirst = "If they include an export, run that first"
+	disks := mendedHistory(t, "marker-lost-in-crash")
+	expectProse(t, "verdict", disks, 1, "may hang", exportFirst)
+
+	folder := inFolder(t, disks)
+	if err := os.Rename(mendedHistory(t, "marker-lost-in-crash"), filepath.Join(folder, "evidence-2")); err != nil {
+		t.Fatal(err)
+	}
+	expectProse(t, "verdict --close", folder, 3, "is still open", exportFirst)
+}
+
 // The controller went down with both brokers, so the metadata still have the replica in the ISR.
 func TestReplicaThatKafkaCanElectIsNotMovedAside(t *testing.T) {
 	folder := inFolder(t, mendedHistory(t, "missed-tombstone-all-down"))

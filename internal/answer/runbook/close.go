@@ -198,7 +198,8 @@ func (r *runbook) close() {
 	case x != nil && len(x.Open) > 0:
 		// A transaction of the earlier evidence has no marker in the new copies, so the fate of its records is still open.
 		t := x.Open[0]
-		r.add(steps.Abort, "end hanging transactions", nil, "The transaction at offset %d of %s-%d is still open. Abort it if this lists it, or else wait until its coordinator ends it.", t.First, t.Topic, t.Partition).
+		r.add(steps.Abort, "end hanging transactions", nil, "The transaction at offset %d of %s-%d is still open. If this does not list it, wait until its coordinator ends it. "+
+			"Otherwise "+endWithTxns, t.First, t.Topic, t.Partition).
 			Command = visible.Command(kafkacmd.Transactions("find-hanging", t.Topic, t.Partition)...)
 		r.closeOnNewInputs("")
 	case x != nil && len(x.Unchecked) > 0:

@@ -104,6 +104,10 @@ func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list ste
 	return list
 }
 
+// endWithTxns completes a step for a transaction of unknown outcome. find-hanging also lists a committed transaction that has
+// lost its marker, so being listed does not make an abort safe.
+const endWithTxns = "end it with the commands that kafsck txns prints. If they include an export, run that first, because the abort may hide committed records."
+
 // askWhetherHanging adds the step for the transactions of which the files show only that they may hang. A restore asks the
 // cluster by itself, and the closing check has a step for those that it finds open.
 func (r *runbook) askWhetherHanging() {
@@ -114,7 +118,7 @@ func (r *runbook) askWhetherHanging() {
 	}
 	for _, p := range partitions[:min(len(partitions), examples)] {
 		r.add(steps.Abort, "end hanging transactions", nil, "A transaction in %s may hang. If so, the running cluster lists it 15 minutes after its last record. "+
-			"Only then end it, with the commands that kafsck txns prints.", p.Name).Command = visible.Command(kafkacmd.Transactions("find-hanging", p.Topic, p.Number)...)
+			"Only then "+endWithTxns, p.Name).Command = visible.Command(kafkacmd.Transactions("find-hanging", p.Topic, p.Number)...)
 	}
 	if more := len(partitions) - examples; more > 0 {
 		r.add(steps.Abort, "end hanging transactions", nil, "Do the same in the other %s, which this lists.", words.Partitions(more)).Command = r.Again("check", "--full")
