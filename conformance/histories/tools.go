@@ -49,9 +49,32 @@ func (o *operator) imitate(c call) error {
 				return err
 			}
 		}
+		if err := o.exportHanging(c.value("--topic")); err != nil {
+			return err
+		}
 		return o.abortHanging(c.value("--topic"), func(int64) bool { return true }) // as the step with find-hanging says
 	}
 	return nil // The other commands only show something, or concern consumer groups.
+}
+
+// exportHanging runs the exports that kafsck txns asks for before an abort. That command needs the real files, so it gets the
+// brokers' own directories, whatever the habit.
+func (o *operator) exportHanging(topic string) error {
+	o.note("$ kafsck txns --topic %s disks", topic)
+	out, err := o.kafsck("txns", "--topic", topic, "disks")
+	if err != nil {
+		return err
+	}
+	for _, shown := range shownCommand.FindAllStringSubmatch(out.Stdout, -1) {
+		line := shown[1]
+		if !strings.HasPrefix(line, "kafsck export ") || slices.Contains(o.transcript, "$ "+line) {
+			continue
+		}
+		if _, err := o.runLine(step{Kind: "save"}, line); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // abortHanging aborts the chosen transactions, by their first offsets, if they still block consumers after the coordinator
