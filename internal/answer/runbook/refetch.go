@@ -157,7 +157,8 @@ func (r *runbook) moveAside() {
 		}
 		s := r.add(steps.Manual, refetchTitle(at.broker), []incident.BrokerRef{at.broker},
 			"On %s, while it is stopped, move the directories of %s aside, so that it fetches them again. LOGDIR is its log directory that the inputs have as %s. "+
-				"ASIDE is the full path of a new, empty folder outside all log directories. Keep %s running until it has caught up.%s",
+				"ASIDE is the full path of a new, empty folder outside all log directories. Do not delete it, because it may have the only copy of some records. "+
+				"Keep %s running until it has caught up.%s",
 			at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list))
 		s.Command = "(cd LOGDIR && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"cleaner-offset-checkpoint", "ASIDE/"})...) + ")"
 		s.OnBroker = true
