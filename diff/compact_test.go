@@ -86,3 +86,27 @@ func TestCompactedWithSwappedBatches(t *testing.T) {
 		t.Errorf("missing %v, %v", gone, err)
 	}
 }
+
+func TestAbortedRecordReplacesNoValue(t *testing.T) {
+	write := func(offset int64, key string, producer *logtest.Producer) []byte {
+		records := []logtest.Record{{Key: []byte(key), Value: []byte("v")}}
+		return logtest.Batch{BaseOffset: offset, Records: records, Producer: producer, Transactional: producer != nil}.Encode()
+	}
+	batches := [][]byte{
+		write(0, "a", nil),
+		write(1, "lost", nil),
+		write(2, "b", nil),
+		write(3, "lost", &logtest.Producer{ID: 7}),
+		logtest.Marker{Offset: 4, ProducerID: 7}.Batch().Encode(),
+		write(5, "c", &logtest.Producer{ID: 8}),
+	}
+	holder := content(t, 0, batches...)
+	log := content(t, 0, slices.Concat(batches[:1], batches[2:])...)
+	want := []diff.Gone{{From: 1, To: 2, Reason: diff.Latest}}
+	for below := int64(2); below <= 6; below++ {
+		got, err := diff.MissingWith(log, holder, 0, diff.Options{CompactedBelow: below})
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("compacted below %d: missing %v (%v), want %v", below, got, err, want)
+		}
+	}
+}

@@ -63,6 +63,7 @@ type walkSide struct {
 	lineage     epoch.Lineage
 	latestEpoch int32
 	aborted     Aborted // nil until a transaction is met
+	abortedFrom int64   // the offset from which aborted was read
 }
 
 func (w *recordWalk) run() error {
@@ -151,8 +152,11 @@ func (w *recordWalk) isAborted(side int, e *entry) bool {
 		return false
 	}
 	s := &w.sides[side]
-	if s.aborted == nil && w.err == nil {
+	// After the span, the sides are scanned one after the other, so the offsets can go back.
+	isRead := s.aborted != nil && s.abortedFrom <= e.Base
+	if !isRead && w.err == nil {
 		s.aborted, w.err = FindAborted(s.Content, e.Base)
+		s.abortedFrom = e.Base
 	}
 	return s.aborted.Holds(e.Block)
 }
