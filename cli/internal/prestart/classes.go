@@ -8,8 +8,6 @@ import (
 )
 
 const (
-	// recentTime covers what another replica may lack although it is in the ISR: its lag, and its unflushed writes.
-	recentTime = 2 * time.Minute
 	// minBytes are kept of each log, because producers choose the timestamps.
 	minBytes = 1 << 20
 )
@@ -49,10 +47,15 @@ var passes = []pass{
 	{risk: aboveWatermark, concerns: func(l *logEnd) bool { return l.atRisk && l.HighWatermark != nil }, withCoordinators: true, batches: (*logEnd).aboveWatermark},
 	{risk: recent, concerns: func(l *logEnd) bool { return l.atRisk || l.isEvidence }, batches: (*logEnd).recent},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.outOfSyncMs != never }, withCoordinators: true,
-		batches: func(l *logEnd) wants { return l.since(l.outOfSyncMs - recentTime.Milliseconds()) }},
+		batches: func(l *logEnd) wants { return l.since(l.outOfSyncMs - l.recentMs()) }},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.atRisk && l.Bytes() < minBytes }, bytes: minBytes},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.LastMinute }, lastMinute: true, batches: (*logEnd).lastMinute},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.unknown }, asMuchAsFits: true, bytes: unlimited},
+}
+
+// recentMs covers what another replica may lack although it is in the ISR: its lag, and its unflushed writes.
+func (l *logEnd) recentMs() int64 {
+	return 2*l.timing.FollowerLag().UsualMs + l.timing.Unflushed().UsualMs
 }
 
 func (l *logEnd) wasAlone() bool { return l.aloneMs != never }
@@ -85,12 +88,12 @@ func (l *logEnd) aboveWatermark() wants {
 	return func(b keptend.Batch) bool { return b.End > *l.HighWatermark }
 }
 
-func (l *logEnd) recent() wants { return l.since(l.writtenMs - recentTime.Milliseconds()) }
+func (l *logEnd) recent() wants { return l.since(l.writtenMs - l.recentMs()) }
 
 // lastMinute wants what the other replicas may not have flushed when this broker stopped cleanly. If they lose power
 // then, and one of them leads again, this start truncates the only copy.
 func (l *logEnd) lastMinute() wants {
-	return either(l.since(l.writtenMs-time.Minute.Milliseconds()), func(b keptend.Batch) bool { return b.LastBatch == l.Last })
+	return either(l.since(l.writtenMs-l.timing.Unflushed().UsualMs), func(b keptend.Batch) bool { return b.LastBatch == l.Last })
 }
 
 func either(a, b wants) wants {

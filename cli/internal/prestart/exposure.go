@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
@@ -13,11 +14,9 @@ import (
 const never = math.MaxInt64
 
 // A follower stops fetching before it leaves the ISR, and the records that wait for it meanwhile keep their timestamps.
-// These bound that time with Kafka's default settings.
 const (
 	shutdownDelay = 5 * time.Second
-	fencingDelay  = 15 * time.Second // broker.session.timeout.ms, and some slack
-	laggingDelay  = 45 * time.Second // one and a half times replica.lag.time.max.ms
+	fencingSlack  = 6 * time.Second
 )
 
 // exposure is what the metadata show about the records of a log that other replicas lack.
@@ -33,6 +32,7 @@ type exposure struct {
 	unknown bool
 	// replicated is set if the metadata show another replica.
 	replicated bool
+	timing     clusterstate.Timing
 }
 
 // mayTruncate reports whether the start can remove records from a log that no other replica has, as far as this node
@@ -40,7 +40,7 @@ type exposure struct {
 func (e exposure) mayTruncate(d *logDir) bool { return !d.clean || e.unknown || e.outOfSyncMs != never }
 
 func (n *node) exposureOf(d *logDir, topic string, partition int32) exposure {
-	e := exposure{aloneMs: never, aloneEpoch: math.MaxInt32, outOfSyncMs: never}
+	e := exposure{aloneMs: never, aloneEpoch: math.MaxInt32, outOfSyncMs: never, timing: n.timing}
 	changes := beforeUncleanElection(n.changesOf(topic, partition), d.id)
 	if len(changes) == 0 || lists.Last(changes).Uncertain {
 		e.unknown = true
@@ -93,9 +93,9 @@ func (n *node) delayOf(broker int32, leftMs int64) time.Duration {
 	case state.InControlledShutdown:
 		return shutdownDelay
 	case state.Fenced:
-		return fencingDelay
+		return n.timing.Fencing().Usual() + fencingSlack
 	}
-	return laggingDelay
+	return n.timing.FollowerLag().Longest()
 }
 
 // beforeUncleanElection leaves out such an election and all that follows it, unless the node has been in the ISR since.

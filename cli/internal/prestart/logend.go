@@ -67,7 +67,7 @@ func newLogEnd(p *logdir.Partition, e exposure, metadataMs int64) *logEnd {
 	for _, s := range lists.Filter(l.source, func(s *logdir.Segment) bool { return s.Log.Size > 0 }) {
 		l.writtenMs = s.Log.ModTime.UnixMilli()
 	}
-	l.hasFileTimes = l.writtenMs <= metadataMs+recentTime.Milliseconds()
+	l.hasFileTimes = l.writtenMs <= metadataMs+l.recentMs()
 	if !l.hasFileTimes && metadataMs > 0 {
 		l.writtenMs = metadataMs
 	}

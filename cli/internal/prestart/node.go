@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/kraft"
@@ -25,6 +26,7 @@ type node struct {
 	// metadata is nil if they cannot tell which replicas are in sync, as with ZooKeeper.
 	metadata *kraft.Log
 	topics   map[string]*kraft.Topic // those that exist, by name
+	timing   clusterstate.Timing
 }
 
 type logDir struct {

@@ -154,7 +154,7 @@ func (j judge) syncedRun(broker int32, offset int64) *model.Run {
 	if previous == nil || !keptItsPlace {
 		return run
 	}
-	soon := run.Registered.TimeMs + model.NoticedMs
+	soon := run.Registered.TimeMs + j.cluster.Timing.Fencing().LongestMs
 	leader := runAt(j.cluster, changes[i].Leader, changes[i].Offset)
 	// The leader was dead already if the controller noticed that soon after this broker had registered.
 	leaderWasDown := leader != nil && leader.Down.Recorded() && leader.Down.TimeMs <= soon
@@ -347,7 +347,7 @@ func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 			if !slices.ContainsFunc(c.Processes, func(p model.Process) bool { return p.Broker == b }) && j.crashed(run) {
 				c.Processes = append(c.Processes, run.Process)
 				if run.Down.Recorded() && run.Down.TimeMs > 0 {
-					seenMs, isLate := j.cluster.State.LastSeenMs(run.Registered.Offset, run.Down.Offset, run.Down.TimeMs)
+					seenMs, isLate := clusterstate.LastSeenMs(j.cluster.State, j.cluster.Timing, run.Registered.Offset, run.Down.Offset, run.Down.TimeMs)
 					c.LeadMs = max(c.LeadMs, ms-seenMs)
 					c.NoticedLate = c.NoticedLate || isLate
 				}

@@ -94,7 +94,7 @@ func (j judge) absentMembers(c *model.Crash) []int32 {
 	for _, p := range c.Processes {
 		ids = append(ids, p.Broker)
 	}
-	for i := len(j.Changes) - 1; i > 0 && c.Recorded && j.Changes[i].TimeMs >= c.TimeMs-model.NoticedMs; i-- {
+	for i := len(j.Changes) - 1; i > 0 && c.Recorded && j.Changes[i].TimeMs >= c.TimeMs-j.cluster.Timing.Fencing().LongestMs; i-- {
 		if former := j.Changes[i-1].Leader; slices.Contains(j.Changes[i].Replicas, former) {
 			ids = append(ids, former)
 		}

@@ -25,7 +25,7 @@ func FlushedBefore(in *model.Inputs, p *model.Partition, c *model.Crash) bool {
 			until = run.Down.Offset
 		}
 		// The setting flushes nothing until the next append, so records from before it need their usual time.
-		values := valuesOf(p, process.Broker, "flush.messages", c.FirstMs()-model.UnflushedMs, until)
+		values := valuesOf(p, process.Broker, "flush.messages", c.FirstMs()-p.Cluster.Timing.Unflushed().LongestMs, until)
 		if values == nil || slices.Max(values) > 1 {
 			return false
 		}

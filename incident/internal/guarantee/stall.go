@@ -129,7 +129,7 @@ func (s stall) endOf(broker int32) (end int64, ending processes.Ending, known bo
 	}
 	afterMs := int64(0)
 	if run.Ending != processes.Running {
-		afterMs = -model.NoticedMs // it may have left the ISR because it was down
+		afterMs = -s.Cluster.Timing.Fencing().LongestMs // it may have left the ISR because it was down
 	}
 	if model.HasUnreadableBytes(c) || !showsTimeAfter(c, run, &s.Changes[s.first], afterMs) {
 		return 0, ending, false
@@ -194,7 +194,7 @@ func showsTimeAfter(c *model.Copy, run *model.Run, change *kraft.Change, ms int6
 }
 
 // watermark returns the high watermark that the leader has checkpointed during the stall. isFinal is set if its shutdown
-// wrote that checkpoint. Otherwise it only ran for twice the default interval of checkpoints.
+// wrote that checkpoint. Otherwise it only ran for twice the interval of checkpoints.
 func (s stall) watermark() (offset int64, found, isFinal bool) {
 	before := s.before()
 	c, run := s.untouchedCopy(before.Leader)
@@ -205,7 +205,7 @@ func (s stall) watermark() (offset int64, found, isFinal bool) {
 	// A new leader's high watermark can be below that of the leader before it, until it reaches its own epoch.
 	start, hasEpoch := model.StartAtOrAfter(c, before.LeaderEpoch)
 	isOwn := hasEpoch && offset >= start && run.Registered.Offset <= before.Offset
-	if !isOwn || !showsTimeAfter(c, run, &s.Changes[s.first], 2*model.CheckpointInterval.Milliseconds()) {
+	if !isOwn || !showsTimeAfter(c, run, &s.Changes[s.first], s.Cluster.Timing.Watermarks().LongestMs) {
 		return 0, false, false
 	}
 	return offset, true, run.Ending == processes.Flushed

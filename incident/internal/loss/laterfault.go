@@ -9,10 +9,6 @@ import (
 	"kafsck/internal/base/lists"
 )
 
-// checkpointAgeMs is how long a checkpoint can describe records that its log no longer has. A broker rewrites its high
-// watermarks every 5 seconds, and its recovery points every minute.
-const checkpointAgeMs = 60_000
-
 // tracesOf returns the traces that give offsets of the same fault as one without an end. A trace that begins further on
 // needs evidence for that, because all offsets up to it are then counted as lost.
 func (a *account) tracesOf(open *model.Loss) (same []*model.Loss) {
@@ -58,7 +54,7 @@ func (a *account) isOfLaterFault(t, open *model.Loss) bool {
 	epoch := open.Election.Epoch
 	followsCut := *t.From >= a.firstCutAfter(epoch)
 	if slices.ContainsFunc(t.Evidence, isCheckpoint) {
-		return followsCut || a.leader.Log.MaxTimestamp > open.Election.TimeMs+checkpointAgeMs || a.isShortSince(open.Election)
+		return followsCut || a.leader.Log.MaxTimestamp > open.Election.TimeMs+a.p.Cluster.Timing.CheckpointAgeMs() || a.isShortSince(open.Election)
 	}
 	return followsCut && (open.From == nil || *t.From > *open.From)
 }

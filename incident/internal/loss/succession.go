@@ -7,6 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/processes"
 	"kafsck/kraft"
@@ -70,7 +71,7 @@ func mayHideElection(before, c *kraft.Change) bool {
 
 // mayHaveLostData reports whether a cleanly elected leader may have lost records of epoch e or later in a crash.
 func mayHaveLostData(p *model.Partition, e int32, elected *kraft.Change) bool {
-	crashed := crashedInPlace(p, elected.LeaderEpoch, max(elected.TimeMs+model.UnflushedMs, firstWriteMs(p, elected.LeaderEpoch)))
+	crashed := crashedInPlace(p, elected.LeaderEpoch, max(elected.TimeMs+p.Cluster.Timing.Unflushed().LongestMs, firstWriteMs(p, elected.LeaderEpoch)))
 	return crashed || uncleanRestart(p, e, elected)
 }
 
@@ -136,7 +137,7 @@ func crashedInPlace(p *model.Partition, e int32, beforeMs int64) bool {
 			if !isReplaced || p.Processes().Ending(&run) <= processes.BeganShutdown {
 				continue
 			}
-			if seenMs, _ := p.Cluster.State.LastSeenMs(run.Registered.Offset, run.Down.Offset, run.Down.TimeMs); seenMs < beforeMs {
+			if seenMs, _ := clusterstate.LastSeenMs(p.Cluster.State, p.Cluster.Timing, run.Registered.Offset, run.Down.Offset, run.Down.TimeMs); seenMs < beforeMs {
 				return true
 			}
 		}

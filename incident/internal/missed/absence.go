@@ -10,9 +10,6 @@ import (
 	"kafsck/replica"
 )
 
-// maxLagMs is how long a follower stays in the ISR after its last fetch, by the default of replica.lag.time.max.ms.
-const maxLagMs = 30_000
-
 var marginMs = model.ClockMargin.Milliseconds()
 
 // absence is a time in which a replica was out of sync while another one led, or of which the cluster state says nothing.
@@ -192,7 +189,7 @@ func (x *pair) fitsMissingBatch(a absence, g *gap) bool {
 	}
 	// Producers can choose their timestamps, and one from before the topic existed is not the time of the write.
 	isDated := len(x.p.Changes) > 0 && g.nextMs >= x.p.Changes[0].TimeMs-marginMs
-	wasWrittenEarlier := isDated && !a.beganEmpty && g.nextMs < a.FromMs-maxLagMs-marginMs
+	wasWrittenEarlier := isDated && !a.beganEmpty && g.nextMs < a.FromMs-x.p.Cluster.Timing.FollowerLag().UsualMs-marginMs
 	return a.outlasts(g) && !wasWrittenEarlier
 }
 

@@ -22,6 +22,8 @@ type Cluster struct {
 	State *clusterstate.State
 	// Properties are the server.properties files that the user gave.
 	Properties []clusterstate.Properties
+	// Timing says how long the cluster takes to notice and to record events.
+	Timing clusterstate.Timing
 	// NamedRelease is the Kafka release that the user named for the whole run, or zero.
 	NamedRelease broker.Version
 	// OwnProperties maps a node to its own server.properties, if that file was given and could be identified.

@@ -64,10 +64,6 @@ type Disk struct {
 	Window   copywindow.Window
 }
 
-// CheckpointInterval is how far replication-offset-checkpoint may lag after the real high watermark. It is the default
-// of replica.high.watermark.checkpoint.interval.ms.
-const CheckpointInterval = 5 * time.Second
-
 // SettledBeforeMs returns a time before the first file of any running broker was copied. All copies should contain
 // everything written before that time. hot is false if no broker was running.
 func SettledBeforeMs(cl *Cluster) (ms int64, hot bool) {

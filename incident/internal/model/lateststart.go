@@ -18,13 +18,6 @@ import (
 // log-start-offset-checkpoint follows up to a minute later. Or the file was lost, and Kafka has begun a new one: at the
 // first segment that it recovered, at a follower's next batch, or at a leader's new epoch. This file tells them apart.
 
-// logStartInterval is the default of log.flush.start.offset.checkpoint.interval.ms.
-const logStartInterval = time.Minute
-
-// maxFollowerStall is how long a follower that fetches nothing can stay in sync: one and a half times the default of
-// replica.lag.time.max.ms.
-const maxFollowerStall = 45 * time.Second
-
 // lateEntry is a first entry of leader-epoch-checkpoint that lies above Extent.Loaded.
 type lateEntry struct {
 	epoch.Entry
@@ -162,9 +155,9 @@ func (e *lateEntry) refutation() string {
 	if written.IsZero() {
 		return ""
 	}
-	reached := written.Add(CheckpointInterval)
+	reached := written.Add(e.c.timing().Watermarks().Usual())
 	if e.mayComeFromLeader() { // that leader may have died at once, or its followers may have stalled
-		reached = written.Add(maxFollowerStall)
+		reached = written.Add(e.c.timing().FollowerLag().Longest())
 		if !e.c.timeOf(e.c.Log.HighWatermarkFile).After(reached) {
 			return ""
 		}
@@ -343,7 +336,7 @@ func isLineCurrent(c *Copy, x *extent.Extent) bool {
 	if m := c.Disk.Metadata; m != nil && m.EndTimeMs > 0 && m.EndTimeMs < ranUntil.UnixMilli() {
 		ranUntil = time.UnixMilli(m.EndTimeMs)
 	}
-	return !starts.After(ranUntil.Add(logStartInterval))
+	return !starts.After(ranUntil.Add(c.timing().LogStarts().Usual()))
 }
 
 // isLineLagging reports whether file times show that a running broker wrote leader-epoch-checkpoint, and has not written
@@ -355,8 +348,15 @@ func isLineLagging(c *Copy) bool {
 		return false
 	}
 	epochs := c.timeOf(c.Log.Partition.EpochsFile)
-	ranUntil := c.timeOfCheckpoint(dir.HighWatermarks).Add(CheckpointInterval)
+	ranUntil := c.timeOfCheckpoint(dir.HighWatermarks).Add(c.timing().Watermarks().Usual())
 	return !epochs.Before(starts) && !epochs.After(ranUntil)
+}
+
+func (c *Copy) timing() clusterstate.Timing {
+	if c.Disk == nil {
+		return clusterstate.Timing{}
+	}
+	return c.Disk.Window.Timing
 }
 
 // timeOf returns when a file of the copy's broker was written, or the zero time.
@@ -377,7 +377,7 @@ func WatermarkWrittenMs(c *Copy) (ms int64, isDated bool) {
 	m := c.Disk.Metadata
 	hasDatedMetadata := m != nil && m.EndTimeMs > 0
 	if hasDatedMetadata && (!isDated || ms > m.EndTimeMs) {
-		return m.EndTimeMs - CheckpointInterval.Milliseconds(), true
+		return m.EndTimeMs - c.timing().Watermarks().UsualMs, true
 	}
 	return ms, isDated
 }

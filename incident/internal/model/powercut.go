@@ -9,13 +9,6 @@ import (
 	"kafsck/serverlog"
 )
 
-// UnflushedMs is how long before the controller notices a crash a record can have been written and not yet flushed. It
-// is far more than the 35 s of Linux, because tuning can raise that, and a proof must not depend on a default.
-const UnflushedMs = 15 * 60_000
-
-// NoticedMs is how long it can take to fence a dead broker: two sessions of the default length.
-const NoticedMs = 18_000
-
 // PowerCutSign is a state of a log's end that a power cut leaves, and a kill rarely or never.
 type PowerCutSign struct {
 	Path string

@@ -57,7 +57,7 @@ func Open(inc *model.Inputs) {
 func findWindows(inc *model.Inputs, cl *model.Cluster) {
 	var nodes []copywindow.Node
 	for _, b := range cl.Brokers {
-		n := copywindow.Node{Broker: b, Metadata: cl.Disks[b].Metadata}
+		n := copywindow.Node{Broker: b, Metadata: cl.Disks[b].Metadata, Timing: cl.Timing}
 		n.Times = copywindow.JudgeFileTimes(n, time.Now())
 		nodes = append(nodes, n)
 	}
@@ -65,6 +65,7 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 		b := cl.Brokers[i]
 		w.Times = nodes[i].Times
 		w = withStatements(w, cl, b, inc.Options)
+		w.Timing = cl.Timing
 		cl.Disks[b].Window, cl.Disks[b].Newest = w, w.Times.Newest
 		if w.Hot() {
 			inc.HotCopies = append(inc.HotCopies, model.HotCopy{Broker: cl.BrokerRefs[b], FromMs: w.FromMs, ToMs: w.ToMs, Why: w.Why, Proved: w.State == copywindow.Running})

@@ -129,7 +129,7 @@ func compareEpochs(ctx context.Context, p *model.Partition, ids map[producerOf]*
 		}
 	}
 	ahead := map[*coordinated]int16{} // the epochs with which the partition rejects markers
-	for t, err := range leader.Log.TransactionsSince(ctx, leader.Log.TransactionsBefore(since.FromMs-unflushedMs)) {
+	for t, err := range leader.Log.TransactionsSince(ctx, leader.Log.TransactionsBefore(since.FromMs-p.Cluster.Timing.Unflushed().LongestMs)) {
 		if err != nil {
 			break // the partition's own verdict reports the failed read
 		}

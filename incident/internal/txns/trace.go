@@ -160,14 +160,10 @@ func (c *clusterTrace) trace(ctx context.Context) {
 	}
 }
 
-// unflushedMs is how long before a crash a record can have been written and still not be on the disk. Linux writes
-// a page back after about 35 s, and tuning for Kafka rarely raises that beyond two minutes.
-const unflushedMs = 15 * 60_000
-
 // narrow moves the start time of a cut closer to the crash, unless __transaction_state shows an earlier transaction
 // that the log lacks. Without this, one idle partition would make every transaction since its last marker suspect.
 func (c *clusterTrace) narrow(ctx context.Context, l *tracedLog, x *cut) {
-	if earliest := x.crashMs - unflushedMs; x.crashMs > 0 && x.beforeMs < earliest {
+	if earliest := x.crashMs - c.cluster.Timing.Unflushed().LongestMs; x.crashMs > 0 && x.beforeMs < earliest {
 		x.beforeMs = min(earliest, c.firstLogged(ctx, l, x.beforeMs))
 	}
 }

@@ -147,12 +147,12 @@ func TestSinceWhenACutCanHaveLostRecords(t *testing.T) {
 		want                int64
 	}{
 		"a busy partition":                {lastMarker: crash - 1000, crashMs: crash, want: crash - 1000},
-		"an idle partition":               {lastMarker: hour, crashMs: crash, logged: []int64{hour - 5}, want: crash - unflushedMs},
+		"an idle partition":               {lastMarker: hour, crashMs: crash, logged: []int64{hour - 5}, want: crash - hour/4},
 		"it lacks an earlier transaction": {lastMarker: hour, crashMs: crash, logged: []int64{3 * hour, 2 * hour}, want: 2 * hour},
 		"an election":                     {lastMarker: hour, want: hour},
 	} {
 		x := cut{beforeMs: c.lastMarker, crashMs: c.crashMs}
-		trace := clusterTrace{starts: map[place][]int64{{"out", 0}: c.logged}}
+		trace := clusterTrace{cluster: new(model.Cluster), starts: map[place][]int64{{"out", 0}: c.logged}}
 		if trace.narrow(t.Context(), &tracedLog{topic: "out"}, &x); x.beforeMs != c.want {
 			t.Errorf("%s: got %d, want %d", name, x.beforeMs, c.want)
 		}

@@ -22,18 +22,19 @@ func FromKRaft(log *kraft.Log, name string) *State {
 	return s
 }
 
-const (
-	// longestSessionMs bounds how long a new controller takes to fence a broker that is gone.
-	longestSessionMs = 60_000
-	// briefMs is too short for a controller to fence anybody, with the default session timeout.
-	briefMs = 9_000
-)
-
 // LastSeenMs returns when a broker process last counted as running, if it may have ended while no controller could notice
 // that. The process registered at one offset, and was fenced or replaced at another one, at downMs.
 func (s *State) LastSeenMs(registered, down, downMs int64) (ms int64, found bool) {
+	return LastSeenMs(s, Timing{}, registered, down, downMs)
+}
+
+// takeoverMs bounds how long a new controller needs before it begins the brokers' sessions.
+const takeoverMs = 51_000
+
+// LastSeenMs is State.LastSeenMs for a cluster with its own timing.
+func LastSeenMs(s *State, t Timing, registered, down, downMs int64) (ms int64, found bool) {
 	ms = downMs
-	patienceMs := int64(longestSessionMs)
+	patienceMs := takeoverMs + t.Fencing().UsualMs
 	for _, p := range slices.Backward(s.Pauses) {
 		if p.Offset > down {
 			continue
@@ -43,7 +44,7 @@ func (s *State) LastSeenMs(registered, down, downMs int64) (ms int64, found bool
 		}
 		ms = p.FromMs
 		found = true
-		patienceMs = briefMs
+		patienceMs = t.Fencing().UsualMs // a controller that ran for less has fenced nobody
 	}
 	return ms, found
 }

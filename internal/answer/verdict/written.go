@@ -7,9 +7,6 @@ import (
 )
 
 const (
-	// unflushedMs is how long before the controller notices a crash a record can have been written, and still leave no
-	// trace. It covers the 30 seconds for which Linux delays a write, and the session timeout of a broker.
-	unflushedMs = 60_000
 	// idleMs is metadata.max.idle.interval.ms. Metadata that end with a crash may end that much before it.
 	idleMs = 500
 )
@@ -66,13 +63,13 @@ func unflushed(p *incident.Partition, crash *incident.Crash) (period incident.Pe
 	default:
 		return period
 	}
-	period.FromMs = max(period.FromMs, crash.FirstMs()-unflushedMs)
+	period.FromMs = max(period.FromMs, crash.FirstMs()-p.Cluster.Timing.Unflushed().UsualMs)
 	return period
 }
 
 func crashedSince(p *incident.Partition, e *incident.Election) bool {
 	crash := p.OpenCrash()
-	return e != nil && crash != nil && crash.FirstMs()-unflushedMs > e.TimeMs
+	return e != nil && crash != nil && crash.FirstMs()-p.Cluster.Timing.Unflushed().UsualMs > e.TimeMs
 }
 
 // latestTime returns a time by which a crash had happened.
@@ -134,7 +131,7 @@ func (t *Times) add(topic string, f *incident.Facts) {
 }
 
 func isNear(a, b incident.Period) bool {
-	return a.FromMs <= b.ToMs+unflushedMs && b.FromMs <= a.ToMs+unflushedMs
+	return a.FromMs <= b.ToMs+eventGapMs && b.FromMs <= a.ToMs+eventGapMs
 }
 
 // Replay returns the span to replay from upstream. It covers the lost records that no copy has, and those that the same

@@ -51,7 +51,7 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 			continue // this node had gone down earlier
 		case end < moment-slack, w.ToMs > end+slack, SeenRunning(s.Broker):
 			return lost
-		case known && down == nil && history.EndTimeMs > end+sessionTimeout+slack:
+		case known && down == nil && history.EndTimeMs > end+s.Timing.Fencing().UsualMs+slack:
 			return lost // the controller kept running and never fenced this broker
 		}
 		together = append(together, i)
@@ -62,7 +62,7 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 			// High watermarks are checkpointed only every few seconds, so a small loss may show
 			// only in comparison with the other replicas.
 			below, cut := ok && watermark > t.End, t.shortLeader || t.Torn && t.longest.End > t.End
-			if !below && !cut || !stayedInSync(history, dir, s.Broker.ID, moment) {
+			if (!below && !cut) || !s.stayedInSync(history, dir, moment) {
 				continue
 			}
 			short++
@@ -93,7 +93,7 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 // stayedInSync reports whether a replica stayed in the ISR, under one leader, during the two
 // checkpoint intervals before the time ms. Any other replica may have just truncated its log to
 // follow a new leader, and then rightly ends below its high watermark until the next checkpoint.
-func stayedInSync(history *clusterstate.State, dir *logdir.Partition, broker int32, ms int64) bool {
+func (s sample) stayedInSync(history *clusterstate.State, dir *logdir.Partition, ms int64) bool {
 	p := history.Partitions[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
 	if p == nil {
 		return false
@@ -101,9 +101,9 @@ func stayedInSync(history *clusterstate.State, dir *logdir.Partition, broker int
 	for _, c := range slices.Backward(p.Changes) {
 		switch {
 		case c.TimeMs > ms+slack: // the controller has noticed the crash
-		case !slices.Contains(c.ISR, broker):
+		case !slices.Contains(c.ISR, s.Broker.ID):
 			return false
-		case c.TimeMs <= ms-2*checkpointInterval:
+		case c.TimeMs <= ms-s.Timing.Watermarks().LongestMs:
 			return true
 		case c.LeaderWritten && c.LeaderEpoch > 0 && !c.FromSnapshot:
 			return false

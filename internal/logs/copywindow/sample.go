@@ -207,13 +207,13 @@ func (s sample) window() Window {
 	if checkpointMs > w.ToMs {
 		w.include(checkpointMs)
 	}
-	w.busy = len(written) >= manyLogs && written[len(written)-manyLogs] >= w.ToMs-2*checkpointInterval
+	w.busy = len(written) >= manyLogs && written[len(written)-manyLogs] >= w.ToMs-s.Timing.Watermarks().LongestMs
 	switch {
 	case metadataMs > 0 && w.ToMs > metadataMs+slack:
 		w.Why = "its files were still being written after its own metadata log ended"
 	case len(short) > 1:
 		w.Why = "several of its logs end below their own checkpoint or their followers' logs"
-	case len(short) > 0 && checkpointMs > 0 && w.ToMs > checkpointMs+checkpointInterval+slack:
+	case len(short) > 0 && checkpointMs > 0 && w.ToMs > checkpointMs+s.Timing.Watermarks().UsualMs+slack:
 		w.Why = "its logs were still being written long after its last checkpoint"
 	default:
 		return w

@@ -15,12 +15,6 @@ const (
 	// slack is the tolerance when times are compared. It covers the lag of a metadata follower, and
 	// archives that round file times.
 	slack = 2_000
-	// checkpointInterval is the default of replica.high.watermark.checkpoint.interval.ms.
-	checkpointInterval = 5_000
-	// sessionTimeout is the default of broker.session.timeout.ms: a dead broker is fenced by then.
-	sessionTimeout = 9_000
-	// unflushed is the longest period of writes that a power failure removes from the end of a log.
-	unflushed = 60_000
 	// sameOperation is the longest pause between the copies of two brokers that were taken together.
 	sameOperation = 3_600_000
 	// longestCopy is the longest that a window can be. A time further away comes from a wrong clock
@@ -55,6 +49,7 @@ type Window struct {
 	// IsDisputed marks a broker that the operator has stated to be running, although the inputs show it as stopped.
 	IsDisputed bool
 	Times      FileTimes
+	Timing     clusterstate.Timing
 
 	fileTimes bool // the copy kept modification times
 	busy      bool // many logs were still being written at the end of the window
@@ -69,14 +64,14 @@ func (w Window) SettledBeforeMs() int64 {
 	if !w.Hot() {
 		return w.FromMs - slack
 	}
-	return w.FromMs - (w.ToMs - w.FromMs) - checkpointInterval
+	return w.FromMs - (w.ToMs - w.FromMs) - w.Timing.Watermarks().UsualMs
 }
 
 // MayBeLater reports whether a busy broker may have written more after the time ms without the copy
 // showing it. A copy that takes less than a checkpoint interval may show no sign that the broker
 // was running.
 func (w Window) MayBeLater(ms int64) bool {
-	return w.busy && ms >= w.ToMs-2*checkpointInterval
+	return w.busy && ms >= w.ToMs-w.Timing.Watermarks().LongestMs
 }
 
 // WrittenAfter reports whether file times prove that a was modified after b.
@@ -99,6 +94,7 @@ type Node struct {
 	Broker   *logdir.Broker
 	Metadata *kraft.Log // its own copy of the metadata log, nil without one
 	Times    FileTimes
+	Timing   clusterstate.Timing
 }
 
 // Find returns the window of each node of a cluster. history is the newest cluster metadata, or nil.
@@ -138,9 +134,9 @@ func Find(nodes []Node, history *clusterstate.State) []Window {
 			if copiedEarlier && !w.Hot() {
 				w.State, w.Why = MaybeRunning, "for many of its partitions, other replicas have later records, although there was no election"
 			}
-		case down != nil && down.TimeMs < w.ToMs+unflushed:
+		case down != nil && down.TimeMs < w.ToMs+s.Timing.Unflushed().UsualMs:
 			w = Window{}
-		case stayedUp[i] && w.ToMs > 0 && history.EndTimeMs > w.ToMs+cmp.Or(history.SessionTimeoutMs, sessionTimeout):
+		case stayedUp[i] && w.ToMs > 0 && history.EndTimeMs > w.ToMs+cmp.Or(history.SessionTimeoutMs, s.Timing.Fencing().UsualMs):
 			w.State, w.Why = Running, "metadata copied later show that it never went down"
 		}
 		windows[i] = w
@@ -171,7 +167,7 @@ func (w *Window) observed(n Node, history *clusterstate.State) bool {
 		w.State, w.FromMs, w.ToMs, w.Why = Running, b.StartedMs, b.EndedMs, "it was running while its bundle was collected"
 		// A metadata log grows twice a second. If it has stopped, the node waits for a quorum, and the others may be down.
 		end := sample{Node: n}.metadataEndMs()
-		if down, _ := wentDown(n, *w, history); down != nil || end > 0 && end+sessionTimeout < b.StartedMs {
+		if down, _ := wentDown(n, *w, history); down != nil || (end > 0 && end+n.Timing.Fencing().UsualMs < b.StartedMs) {
 			w.State = MaybeRunning // it was not serving, or has gone down since
 		}
 		return true
@@ -182,7 +178,7 @@ func (w *Window) observed(n Node, history *clusterstate.State) bool {
 // seenDown reports whether nothing held the lock on a broker's own directories, although the metadata do not show yet
 // that it went down.
 func seenDown(n Node, w Window, history *clusterstate.State) bool {
-	if history.EndTimeMs > w.ToMs+unflushed {
+	if history.EndTimeMs > w.ToMs+n.Timing.Unflushed().UsualMs {
 		return false // the controller would have fenced it by now, so this is a snapshot of its volume
 	}
 	var registeredMs int64

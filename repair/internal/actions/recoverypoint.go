@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kafsck/finding"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/logdir"
@@ -20,7 +21,7 @@ import (
 
 // flushedWithin is how long a closed segment may stay in the page cache. Kafka flushes it just after the roll, and Linux
 // after 30 seconds, but both lag on a busy disk.
-const flushedWithin = 5 * time.Minute
+func flushedWithin(t clusterstate.Timing) time.Duration { return t.Unflushed().Longest() / 3 }
 
 // rewritesRecoveryPoints reports whether the log gets a line in a new recovery-point-offset-checkpoint.
 func (w *dirPlanner) rewritesRecoveryPoints() bool {
@@ -43,7 +44,7 @@ func (w *dirPlanner) chooseRecoveryPoint() int64 {
 	}
 	wasFlushed := w.flushedByRecordTimes
 	if crash := w.lastSignOfLife(); !crash.IsZero() {
-		wasFlushed = func(i int) bool { return flushedBefore(crash, segments[i], w.copy.Disk.Window.Times) }
+		wasFlushed = func(i int) bool { return flushedBefore(crash, segments[i], &w.copy.Disk.Window) }
 	}
 	for first > 0 && !wasFlushed(first-1) {
 		first--
@@ -68,16 +69,16 @@ func (w *dirPlanner) isIntact() bool {
 
 // flushedBefore reports whether all files of a closed segment were written long before a crash. The .log alone does not
 // show that, because the roll writes the indexes.
-func flushedBefore(crash time.Time, s *logdir.Segment, times copywindow.FileTimes) bool {
+func flushedBefore(crash time.Time, s *logdir.Segment, window *copywindow.Window) bool {
 	var written time.Time
 	for _, f := range current(s.Log, s.Index, s.TimeIndex, s.TxnIndex) {
-		at := times.Of(f)
-		isFromCrashedRun := at.Before(crash.Add(flushedWithin))
+		at := window.Times.Of(f)
+		isFromCrashedRun := at.Before(crash.Add(flushedWithin(window.Timing)))
 		if isFromCrashedRun && at.After(written) {
 			written = at
 		}
 	}
-	return !written.IsZero() && written.Before(crash.Add(-flushedWithin))
+	return !written.IsZero() && written.Before(crash.Add(-flushedWithin(window.Timing)))
 }
 
 // flushedByRecordTimes is flushedBefore for copies without file times. A segment was closed before the last record of
@@ -85,7 +86,7 @@ func flushedBefore(crash time.Time, s *logdir.Segment, times copywindow.FileTime
 func (w *dirPlanner) flushedByRecordTimes(segment int) bool {
 	closed := w.log.SegmentTime(segment + 1)
 	isBeforeActive := segment+2 == len(w.log.Segments)
-	return !isBeforeActive && closed >= 0 && closed < w.log.MaxTimestamp-flushedWithin.Milliseconds()
+	return !isBeforeActive && closed >= 0 && closed < w.log.MaxTimestamp-flushedWithin(w.copy.Disk.Window.Timing).Milliseconds()
 }
 
 // lastSignOfLife returns a time at which the broker still ran, or the zero time. A time that is too late would pass
