@@ -55,7 +55,8 @@ interrupts a repair, and kafsck repair undo reverts it until the broker starts.`
 			if cmd.Flags().Changed("out") && o.Out == "" {
 				return exit.Usagef("--out needs the name of a folder")
 			}
-			dirs, failed := input.LogDirsOf(a, args)
+			dirs, files, failed := input.LogDirsOf(a, args)
+			o.Properties = files
 			o.Version = version()
 			o.Command = slices.Concat([]string{"kafsck", prestartVerb, "--repair"}, dirs)
 			r := prestart.Run(cmd.Context(), dirs, o)

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"kafsck/cli/internal/console"
+	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/properties"
 	"kafsck/internal/formats/serverprops"
@@ -13,7 +14,7 @@ import (
 
 // LogDirsOf returns the directories among the arguments, and those that the properties files among them name. It does
 // not check the other settings, which are Kafka's to refuse.
-func LogDirsOf(a *console.App, args []string) (dirs []string, failed []logdir.PathError) {
+func LogDirsOf(a *console.App, args []string) (dirs []string, files []incident.PropertiesFile, failed []logdir.PathError) {
 	for _, arg := range args {
 		if info, err := os.Stat(arg); err != nil || info.IsDir() {
 			dirs = lists.AppendNew(dirs, filepath.Clean(arg))
@@ -33,6 +34,7 @@ func LogDirsOf(a *console.App, args []string) (dirs []string, failed []logdir.Pa
 			continue
 		}
 		dirs = lists.AppendNew(dirs, named...)
+		files = append(files, incident.PropertiesFile{File: arg, Values: settings})
 	}
-	return dirs, failed
+	return dirs, files, failed
 }

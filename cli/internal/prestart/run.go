@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair"
@@ -21,6 +22,8 @@ type Options struct {
 	MaxBytes *int64
 	Timeout  time.Duration
 	Repair   bool
+	// Properties are the files that have named the log directories.
+	Properties []clusterstate.Properties
 	// Version is that of kafsck, and Command is this run's command line, which the journal of a repair stores.
 	Version string
 	Command []string
@@ -85,6 +88,7 @@ func Run(ctx context.Context, paths []string, opt Options) *Result {
 	defer cancel()
 
 	n := r.inspect(preparing, paths)
+	n.timing = clusterstate.TimingOf(nil, opt.Properties)
 	if r.Running {
 		preparing = ctx // no start is waiting
 	}

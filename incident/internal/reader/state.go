@@ -23,4 +23,5 @@ func readState(inc *model.Inputs, cl *model.Cluster) {
 			cl.State = state
 		}
 	}
+	cl.Timing = clusterstate.TimingOf(cl.State, cl.Properties)
 }

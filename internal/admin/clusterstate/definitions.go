@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/lazy"
+	"kafsck/internal/formats/serverprops"
 )
 
 // Names of the settings that kafsck's rules use. TopicConfig.Get also accepts the other names in definitions.
@@ -126,6 +127,14 @@ var definitions = map[string]definition{
 	"flush.messages":             topicSetting(integer, maxLong, "log.flush.interval.messages").atLeast(0).raised(3, 3, 1).raisedForBrokers(0, 8),
 	"flush.ms":                   topicSetting(integer, maxLong, "log.flush.interval.ms", "log.flush.scheduler.interval.ms").atLeast(0),
 	"transaction.max.timeout.ms": brokerSetting(integer, "900000").intAtLeast(1),
+
+	// Timing has the defaults of these.
+	serverprops.Session:               brokerSetting(integer, ""),
+	serverprops.ZooKeeperSession:      brokerSetting(integer, ""),
+	serverprops.FollowerLag:           brokerSetting(integer, ""),
+	serverprops.WatermarkInterval:     brokerSetting(integer, ""),
+	serverprops.LogStartInterval:      brokerSetting(integer, ""),
+	serverprops.RecoveryPointInterval: brokerSetting(integer, ""),
 
 	// These are only validated, so they need neither a default nor their broker keys.
 	"compression.gzip.level":                  topicSetting(integer, "").between(-1, 9).butNotZero().added(3, 8),

@@ -1,6 +1,12 @@
 package clusterstate
 
-import "time"
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"kafsck/internal/formats/serverprops"
+)
 
 // Timing says how long the cluster takes to notice and to record events. The zero value has Kafka's defaults.
 //
@@ -29,6 +35,33 @@ const (
 	defaultLogStartsMs      = 60_000 // log.flush.start.offset.checkpoint.interval.ms
 	defaultRecoveryPointsMs = 60_000 // log.flush.offset.checkpoint.interval.ms
 )
+
+// maxSettingMs keeps sums of times from overflowing. Some clusters turn a timer off with the largest number.
+const maxSettingMs = 365 * 24 * 3_600_000
+
+// TimingOf returns the longest value of each setting in the files. Kafka cannot change these while it runs, so the metadata
+// have none. Only ZooKeeper records the length of its sessions. state may be nil.
+func TimingOf(state *State, files []Properties) Timing {
+	longest := func(key string) (ms int64) {
+		for _, f := range files {
+			if n, err := strconv.ParseInt(strings.TrimSpace(f.Values[key]), 10, 64); err == nil {
+				ms = max(ms, min(n, maxSettingMs))
+			}
+		}
+		return ms
+	}
+	t := Timing{
+		SessionMs:        max(longest(serverprops.Session), longest(serverprops.ZooKeeperSession)),
+		LagMs:            longest(serverprops.FollowerLag),
+		WatermarksMs:     longest(serverprops.WatermarkInterval),
+		LogStartsMs:      longest(serverprops.LogStartInterval),
+		RecoveryPointsMs: longest(serverprops.RecoveryPointInterval),
+	}
+	if state != nil {
+		t.SessionMs = max(t.SessionMs, state.SessionTimeoutMs)
+	}
+	return t
+}
 
 // Fencing is the time until the controller fences a dead broker. A new controller begins the session again.
 func (t Timing) Fencing() Delay {

@@ -21,6 +21,16 @@ const (
 	ZooKeeper        = "zookeeper.connect"
 )
 
+// The keys that say how long the cluster takes to notice and to record events.
+const (
+	Session               = "broker.session.timeout.ms"
+	ZooKeeperSession      = "zookeeper.session.timeout.ms"
+	FollowerLag           = "replica.lag.time.max.ms"
+	WatermarkInterval     = "replica.high.watermark.checkpoint.interval.ms"
+	LogStartInterval      = "log.flush.start.offset.checkpoint.interval.ms"
+	RecoveryPointInterval = "log.flush.offset.checkpoint.interval.ms"
+)
+
 // The values of process.roles.
 const (
 	Broker     = "broker"
@@ -41,6 +51,7 @@ var defaults = []string{
 	"log.local.retention.ms", "log.local.retention.bytes", "log.roll.ms", "log.roll.hours",
 	"log.cleaner.enable", "log.cleaner.delete.retention.ms", "log.cleaner.min.cleanable.ratio",
 	"log.cleaner.min.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms",
+	Session, ZooKeeperSession, FollowerLag, WatermarkInterval, LogStartInterval, RecoveryPointInterval,
 }
 
 // DescribesNode reports whether a key matters only to the start of the node.
