@@ -75,6 +75,7 @@ func loggedEnding(runs []model.Run, i int, lines []model.LogLine) processes.Endi
 	ending := processes.Running
 	// A repair or a failed start removes the marker of a shutdown that had completed.
 	isFlushed := false
+	cleanDirs := map[string]bool{} // Kafka flushes and marks each log directory by itself
 	for line := range lists.Pointers(lines) {
 		if line.Broker != runs[i].Broker {
 			continue
@@ -83,14 +84,15 @@ func loggedEnding(runs []model.Run, i int, lines []model.LogLine) processes.Endi
 		case serverlog.Stopped:
 			isFlushed = true
 		case serverlog.CleanStart:
-			isFlushed = true
+			cleanDirs[line.Dir] = true
 			if startNearest(runs, line.TimeMs) == i+1 {
 				ending = processes.Flushed
 			}
 		case serverlog.Started:
 			isFlushed = false
+			clear(cleanDirs)
 		case serverlog.UncleanStart:
-			if !isFlushed && startNearest(runs, line.TimeMs) == i+1 {
+			if !isFlushed && !cleanDirs[line.Dir] && startNearest(runs, line.TimeMs) == i+1 {
 				return processes.Crashed
 			}
 		}
