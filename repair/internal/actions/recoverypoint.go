@@ -42,14 +42,41 @@ func (w *dirPlanner) chooseRecoveryPoint() int64 {
 	if w.t.Dir.CleanShutdown || w.facts.isIntact { // apply flushes an intact log
 		return segments[first].BaseOffset
 	}
-	wasFlushed := w.flushedByRecordTimes
-	if crash := w.lastSignOfLife(); !crash.IsZero() {
-		wasFlushed = func(i int) bool { return flushedBefore(crash, segments[i], &w.copy.Disk.Window) }
+	crash := w.lastSignOfLife()
+	if crash.IsZero() {
+		return segments[w.firstUnflushedWithoutFileTimes()].BaseOffset
 	}
-	for first > 0 && !wasFlushed(first-1) {
+	for first > 0 && !flushedBefore(crash, segments[first-1], &w.copy.Disk.Window) {
 		first--
 	}
 	return segments[first].BaseOffset
+}
+
+// firstUnflushedWithoutFileTimes returns the index of the first segment that a start has to recover. A follower that catches
+// up writes old records within seconds, so their timestamps prove nothing for a segment whose end is torn.
+func (w *dirPlanner) firstUnflushedWithoutFileTimes() int {
+	first := len(w.log.Segments) - 1
+	for first > 0 && !w.flushedByRecordTimes(first-1) {
+		first--
+	}
+	for i := range first {
+		if w.hasTornEnd(i) {
+			return i
+		}
+	}
+	return first
+}
+
+// hasTornEnd also reads the end of the segment, which a quick run may have skipped.
+func (w *dirPlanner) hasTornEnd(segment int) bool {
+	isSeen := w.log.Anomalies.Any(func(a replica.Anomaly) bool {
+		return a.Segment == segment && (a.Kind == replica.TornTail || a.Kind == replica.ZeroTail)
+	})
+	if isSeen || w.log.FromBundle() {
+		return isSeen
+	}
+	tail, found, err := replica.ReadTail(w.log.Segments[segment], copywindow.MaxTailBytes)
+	return err == nil && found && tail.Torn
 }
 
 // isIntact reports whether this run has checked every batch, index and snapshot of the log, and found its closed
