@@ -25,7 +25,7 @@ var logDirCodes = inScope(ScopeLogDir, []Code{
 			"Duplicate lines are harmless; the last one applies.",
 		Do: "kafsck repair plan rebuilds the file from the partitions, so that the next start scans only what it must."},
 	{Code: finding.LogStartFileMalformed, Plan: warning, Severities: severities(warning, damage), When: "damage if it takes the log directory offline", Meaning: "log-start-offset-checkpoint cannot be parsed, lists a partition twice, or is empty or missing although records were deleted.",
-		How: "A power cut, a full disk, or a manual edit.",
+		How: "A power cut, a full disk, or a manual edit. A broker that finds no controller for a minute gives up its start, and empties this file and its recovery points.",
 		Kafka: "Logs a warning and starts every log at its first segment, so records deleted by DeleteRecords reappear. " +
 			"A malformed line also takes the log directory offline later in the startup. Duplicate lines are harmless; the last one applies.",
 		Do: "kafsck repair plan rebuilds it from the readable lines and the partitions."},

@@ -28,6 +28,9 @@ func lostLogStart(inc *model.Inputs, c *model.Copy, s check.Subject) []finding.F
 		fault = words.If(dir.LogStarts.File.Size == 0, "empty", "cut off")
 		at.File = dir.LogStarts.File.Path
 	}
+	if x.IsEmptiedByStart {
+		fault = "empty since a start that failed early, as without a controller"
+	}
 	at.From = x.Loaded
 	at.To = x.Latest.Offset
 	f := finding.Finding{Code: finding.LogStartFileMalformed, Severity: finding.Warning, Count: 1, At: at, Next: check.Next(finding.LogStartFileMalformed)}

@@ -21,7 +21,8 @@ func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
 		return x
 	}
 	x.Line = p.judgeLine(c)
-	x.IsLineLost = isLineLost(c)
+	x.IsEmptiedByStart = c.State.Served() && isEmptiedByStart(c)
+	x.IsLineLost = x.IsEmptiedByStart || isLineLost(c)
 	x.Remote = p.remotePart(c)
 	line, _ := lineOf(c)
 	x.Loaded = max(x.Local, line)

@@ -190,7 +190,10 @@ func (e *lateEntry) isProved() bool {
 	// The segments below a real log start are soon deleted, whereas a follower appends to the last one.
 	segments := e.c.Log.Segments
 	isInFirstSegment := len(segments) == 1 || e.StartOffset < segments[1].BaseOffset
-	isSupported := e.hasLed() || e.isShared() || isInFirstSegment
+	// With ZooKeeper, a leader can keep its epoch across a restart, and so begin a new file inside it.
+	isProvedByLeader := e.hasLed() && !e.p.Cluster.UsesZooKeeper()
+	isSuggested := e.hasLed() || isInFirstSegment
+	isSupported := isProvedByLeader || e.isShared() || (isSuggested && !e.mayFollowStop())
 	return isSupported && !e.isContradicted() && !e.p.isOnlyCompacted()
 }
 

@@ -40,6 +40,8 @@ type Extent struct {
 	Line Claim
 	// IsLineLost is set if that file is malformed, cut off, empty or missing, so that a start forgets a deletion within a segment.
 	IsLineLost bool
+	// IsEmptiedByStart is set if the cause is a start that ended before it had loaded the logs. The recovery points are lost too.
+	IsEmptiedByStart bool
 
 	// Latest is a deletion of records that Loaded does not include. Kafka cuts leader-epoch-checkpoint at once, and writes
 	// the line up to a minute later. Its offset is 0 if no file suggests one, and may be above End after a power cut.

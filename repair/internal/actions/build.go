@@ -175,13 +175,14 @@ type builder struct {
 
 // dirFacts has the offsets of a log that its checkpoint lines are checked against.
 type dirFacts struct {
-	dir           *logdir.Partition
-	first, end    int64 // base offset of the first segment, log end
-	repairedEnd   int64 // the log end after the repair
-	epoch         int32 // newest epoch of its batches, -1 none
-	hasRemotePart bool
-	isTiered      bool // that is proved
-	isIntact      bool // see dirPlanner.isIntact
+	dir              *logdir.Partition
+	first, end       int64 // base offset of the first segment, log end
+	repairedEnd      int64 // the log end after the repair
+	epoch            int32 // newest epoch of its batches, -1 none
+	hasRemotePart    bool
+	isTiered         bool // that is proved
+	isIntact         bool // see dirPlanner.isIntact
+	isEmptiedByStart bool // see extent.Extent
 	// These are for checkpoints that are written again. newStart is nil unless the old line is lost.
 	newStart                    *assemble.NewLogStart
 	recoveryPoint, cleanedBelow int64

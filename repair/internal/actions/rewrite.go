@@ -80,13 +80,18 @@ func (b *builder) readUnselectedLogs() {
 // rewriteCheckpoints replaces damaged offset checkpoints, from their complete entries and from the logs.
 func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 	facts := map[string]*dirFacts{}
+	isEmptiedByStart := slices.ContainsFunc(b.dirs[t], func(f *dirFacts) bool { return f.isEmptiedByStart })
 	for _, f := range b.dirs[t] {
 		if f.dir.State == logdir.Live {
 			facts[f.dir.Name()] = f
 		}
 	}
+	emptied := b.findingsOfRoot(t, finding.LogStartFileMalformed)
 	for _, c := range offsetFiles {
 		list := b.findingsOfRoot(t, c.code)
+		if c.name == plan.RecoveryPoints && isEmptiedByStart {
+			list = emptied
+		}
 		isLeftToKafka := t.Checkpoint(c.name) == nil && c.name != plan.LogStarts
 		if len(list) == 0 || isLeftToKafka {
 			continue
@@ -156,6 +161,7 @@ func (w *dirPlanner) chooseLogStart() {
 		start.Effects = append(start.Effects, plan.Effect{Kind: plan.RecordsReturn, Dir: assemble.DirName(w.dir), Unsure: true})
 	}
 	w.facts.newStart = &start
+	w.facts.isEmptiedByStart = w.extent.IsEmptiedByStart
 	if start.Offset > w.extent.Local {
 		w.startAt(start.Offset)
 	}
