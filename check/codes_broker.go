@@ -84,14 +84,14 @@ var logDirCodes = inScope(ScopeLogDir, []Code{
 // comparisonCodes are about differences between replicas. kafsck loss gives the details of what is lost, and whether it
 // was committed.
 var comparisonCodes = inScope(ScopeCase, []Code{
-	{Code: finding.MissedTombstone, Traits: Restates, Severities: severities(damage),
+	{Code: finding.MissedTombstone, Traits: Restates, Severities: severities(note, damage), When: "a note in a directory that no broker serves",
 		Meaning: "A replica of a compacted topic still has a key that was probably deleted, because it never got the tombstone.",
 		How: "The replica was out of sync for longer than delete.retention.ms, and the leader's cleaner removed the tombstone meanwhile. " +
 			"If the other replica lacks the entire batch, it may instead have lost it.",
 		Kafka:          "Kafka does not notice. The replica rejoins the ISR, and the deleted key comes back whenever it leads.",
 		Do:             refetchReplica,
 		WhyNotRepaired: onlyRefetch},
-	{Code: finding.MissedMarker, Traits: Restates, Severities: severities(damage),
+	{Code: finding.MissedMarker, Traits: Restates, Severities: severities(note, damage), When: "a note in a directory that no broker serves",
 		Meaning:        "A replica of a compacted topic has the records of a transaction, but never got its marker.",
 		How:            "The replica was out of sync for longer than delete.retention.ms, and the leader's cleaner removed the marker meanwhile.",
 		Kafka:          "Kafka does not notice. When that replica leads, the producer's next marker decides about the records, so aborted ones can become readable. Without one, read_committed consumers stop there.",

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/earlier"
@@ -158,7 +159,7 @@ func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 	if err := cmp.Or(s.checkDead(opt.Dead), s.checkGone(opt.Gone)); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.checkGiven("--down", opt.Down), s.checkGiven("--running", opt.Running), s.checkGiven("--new-disk", opt.NewDisks)); err != nil {
+	if err := cmp.Or(s.checkGiven("--down", opt.Down), s.checkGiven("--running", opt.Running), s.checkGiven("--new-disk", opt.NewDisks), s.checkDisputed(opt.Disputed)); err != nil {
 		return err
 	}
 	if !s.metadataFirst {
@@ -202,4 +203,25 @@ func (s *session) findNodeFaults() {
 
 func (s *session) addNodeFaults(list []finding.Finding) {
 	s.scope.NodeFindings = append(s.scope.NodeFindings, slices.DeleteFunc(slices.Clone(list), func(f finding.Finding) bool { return f.Severity == finding.Note })...)
+}
+
+// checkDisputed refuses an answer that would apply to no partition. An answer in a folder may outlive its topic.
+func (s *session) checkDisputed(answers []string) error {
+	if len(answers) == 0 || s.run != nil {
+		return nil
+	}
+	known := map[string]bool{}
+	for p := range s.c.AllPartitions() {
+		known[p.Name()] = true
+		known[p.Topic] = true
+	}
+	for _, answer := range answers {
+		names, _, _ := strings.Cut(answer, "=")
+		for name := range strings.SplitSeq(names, ",") {
+			if !known[name] {
+				return exit.Usagef("--disputed %s: the inputs have no partition or topic %q", answer, name).Hint("kafsck ls lists them")
+			}
+		}
+	}
+	return nil
 }

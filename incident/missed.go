@@ -20,6 +20,9 @@ const (
 	RecordsHidden   = model.RecordsHidden
 )
 
+// IsDisputed reports whether neither the files nor the operator have decided which of two replicas is wrong.
+func IsDisputed(m *Missed) bool { return model.IsDisputed(m) }
+
 // MayHaveMissed reports whether a replica was out of sync for longer than the witness keeps tombstones and markers.
 func MayHaveMissed(p *Partition, holder, witness *Copy) bool {
 	return missed.MayHaveMissed(p, holder, witness)

@@ -115,7 +115,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 func (inc *Incident) compareCopies(ctx context.Context, p *Partition, losses *loss.Finder) {
 	defer losses.Estimates.Begin(p)()
 	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
-	if !succeeded(p, missed.Find(p)) || !succeeded(p, compare.Replicas(in, p)) {
+	if !succeeded(p, missed.Find(opt, p)) || !succeeded(p, compare.Replicas(in, p)) {
 		return
 	}
 	// In a hot copy, the search for losses also finds ranges that are undetermined.

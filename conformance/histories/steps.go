@@ -90,11 +90,22 @@ func (o *operator) choose(s step) step {
 			return step{Kind: s.Kind, Command: downFlag.ReplaceAllString(command, "--down "+joinIDs(down)), Continues: true}
 		}
 	}
+	if s.offers("--disputed") != "" {
+		return step{Kind: s.Kind, Command: o.answerAsOwner(s), Continues: true}
+	}
 	isRepair := s.Kind == "repair" || s.Kind == "plan"
 	if plan := s.offers("plan"); plan != "" && isRepair && o.hasCopied {
 		return step{Kind: "plan", Command: plan, Continues: true} // A repair of the copies would not reach the brokers.
 	}
 	return s
+}
+
+// answerAsOwner returns the command for what the owners of the data know: whether a tombstone or a marker was missed.
+func (o *operator) answerAsOwner(s step) string {
+	if o.history.Truth.HasMissedRemoval() {
+		return s.Instead[0].Command
+	}
+	return s.Instead[1].Command
 }
 
 var downFlag = regexp.MustCompile(`--down ID\b`)

@@ -14,14 +14,14 @@ import (
 )
 
 // missedSources returns the values that other copies than the leader's log keep because they have missed a tombstone or a
-// marker. Their cause makes kafsck-restore hold them back.
+// marker, and the leader's disputed ones. Their cause makes kafsck-restore hold them back.
 func (x *Exporter) missedSources(p *incident.Partition, log *incident.Copy, d *receipt.ExportedPartition, a *report.ExportedAgainst) (sources []*export.Source) {
 	if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, commitment.Unknown) {
 		return nil
 	}
 	var taken []replica.Span
 	for _, m := range p.Missed {
-		if m.Index == log.Index {
+		if m.Index == log.Index && !incident.IsDisputed(m) {
 			taken = spans.Merge(append(taken, m.Values...))
 		}
 	}

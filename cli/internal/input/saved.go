@@ -86,7 +86,7 @@ func ReadSaved(path string) (*SavedFile, error) {
 }
 
 func newSavedFile(path string) *SavedFile {
-	empty := verdict.Export{File: path, Records: verdict.Saved{}, Tried: verdict.Saved{}, Damaged: verdict.Saved{}, NoCopy: verdict.Saved{}}
+	empty := verdict.Export{File: path, Records: verdict.Saved{}, HeldBack: verdict.Saved{}, Tried: verdict.Saved{}, Damaged: verdict.Saved{}, NoCopy: verdict.Saved{}}
 	return &SavedFile{Export: empty, partitions: map[[2]string]*savedPartition{}}
 }
 
@@ -182,11 +182,12 @@ func (x *SavedFile) addRecord(r *export.Record) {
 		}
 		x.last = x.partitions[key]
 	}
-	x.last.offsets.Add(r.LeaderEpoch, r.Offset, r.Offset+1)
 	x.last.count++
 	if r.Lost.MayBeDeleted() {
+		x.HeldBack.Of(r.Partition, r.TopicID).Add(r.LeaderEpoch, r.Offset, r.Offset+1)
 		x.mayBeDeleted = true
 	} else {
+		x.last.offsets.Add(r.LeaderEpoch, r.Offset, r.Offset+1)
 		x.hasLost = true
 	}
 }
@@ -261,6 +262,8 @@ func (x *SavedFile) addDescription(line *exportLine) {
 			case r.Saved == receipt.NoCopy:
 				x.NoCopy.Of(line.Partition, id).Add(epoch, *r.From, *r.To)
 			case r.Saved != receipt.SavedAll:
+			case (&export.Lost{Cause: r.Cause}).MayBeDeleted():
+				x.HeldBack.Of(line.Partition, id).Add(epoch, *r.From, *r.To)
 			case r.Cause == CauseMissing:
 				tried.Add(epoch, *r.From, *r.To)
 			case !dense && r.Records != nil:

@@ -4,6 +4,7 @@ package request
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -141,6 +142,10 @@ func (r *Request) set(flag statement.Flag, value string) (err error) {
 		err = r.Before.Set(value)
 	case statement.AcceptLoss:
 		err = r.AcceptLoss.Set(value)
+	case statement.Disputed:
+		if _, answer, _ := strings.Cut(value, "="); answer != "deleted" && answer != "lost" {
+			err = errors.New("want PARTITION=deleted or PARTITION=lost")
+		}
 	case statement.KeepLimit:
 		_, err = parse.Size(value) // the folder reads it from the statements
 	default:

@@ -29,6 +29,7 @@ const (
 	Saved            Flag = "saved"
 	Applied          Flag = "applied"
 	AcceptLoss       Flag = "accept-loss"
+	Disputed         Flag = "disputed"
 	KeepLimit        Flag = "keep-limit"
 	Quick            Flag = "quick"
 	AcksComplete     Flag = "acks-complete"
@@ -108,6 +109,7 @@ var Table = []Row{
 	{Flag: Before, Form: Files},
 	{Flag: AcceptLoss, Form: Several, Lifetime: UntilClosed},
 	{Flag: "retired-id", Form: Several, Lifetime: UntilClosed, Option: func(o *incident.Options, s Statement) { o.RetiredIDs = append(o.RetiredIDs, s.Value) }},
+	{Flag: Disputed, Form: Several, Lifetime: UntilClosed, Portable: true, Option: func(o *incident.Options, s Statement) { o.Disputed = append(o.Disputed, s.Value) }},
 	{Flag: KeepLimit, Lifetime: UntilClosed},
 	{Flag: AcksComplete, Form: Switch, Lifetime: UntilAnyBrokerStarts},
 	{Flag: "no-outage", Form: Switch, Lifetime: UntilAnyBrokerStarts, Option: func(o *incident.Options, s Statement) { o.NoOutage = s.Value == On }},

@@ -18,7 +18,11 @@ func ReportMissed(p *model.Partition) {
 		}
 		from := m.Ranges[0].From
 		to := lists.Last(m.Ranges).To
-		f := addRangeFinding(p, code, finding.Damage, p.HolderOf(m), from, to, fmt.Sprintf("%s: %s", words.Offsets(from, to), m.Summary()), model.Evidencef("%s", m.Evidence()))
+		severity := finding.Damage
+		if !m.IsReplica() { // no broker serves it
+			severity = finding.Note
+		}
+		f := addRangeFinding(p, code, severity, p.HolderOf(m), from, to, fmt.Sprintf("%s: %s", words.Offsets(from, to), m.Summary()), model.Evidencef("%s", m.Evidence()))
 		f.Records = m.Records
 	}
 }

@@ -142,6 +142,8 @@ type gap struct {
 	previousMs, nextMs int64
 	// fetchedByMs is a time at which the holder had the batch after it, or 0.
 	fetchedByMs int64
+	// isOwn is set if the holder was the leader when it was written.
+	isOwn bool
 	// absence is the one in which the holder can have missed it.
 	absence absence
 }
@@ -157,7 +159,7 @@ func (x *pair) allows(a absence, g *gap) bool {
 	}
 	hadItBefore := g.fetchedByMs > 0 && g.fetchedByMs <= a.FromMs
 	wasWrittenLater := !a.isOngoing && g.previousMs > a.ToMs+marginMs
-	return !hadItBefore && !wasWrittenLater
+	return !g.isOwn && !hadItBefore && !wasWrittenLater
 }
 
 // outlasts reports whether an absence can have been longer than the tombstones and markers of a gap were kept.
@@ -166,7 +168,11 @@ func (a absence) outlasts(g *gap) bool {
 	if !a.isKnown {
 		from = max(from, g.previousMs)
 	}
-	return a.ToMs-from > a.retentionMs
+	to := a.ToMs
+	if !a.isKnown && g.fetchedByMs > 0 {
+		to = min(to, g.fetchedByMs)
+	}
+	return to-from > a.retentionMs
 }
 
 // fitsCleanedBatch reports whether an absence explains why the witness's cleaner has taken a record out of a batch. It had

@@ -8,7 +8,8 @@
 //
 // Three things must hold. The witness lacks a record that nothing replaces, or an entire transaction. Both logs lack
 // later offsets, which the cleaner has passed. And the holder can have been out of sync for long enough when those were
-// written, because a leader cleans only what the whole ISR has. Otherwise the record stays a loss.
+// written, because a leader cleans only what the whole ISR has. Otherwise the record stays a loss. If the files fit both
+// causes, it is disputed, and only the operator decides.
 package missed
 
 import (
@@ -26,7 +27,7 @@ import (
 
 // Find sets p.Missed. It runs before the replicas are compared, so that the comparison and the search for losses can
 // leave those records out. The error is a failed read.
-func Find(p *model.Partition) error {
+func Find(opt *model.Options, p *model.Partition) error {
 	if !p.CompactedAt(0) || p.Ruling.Removed || p.Metadata.Foreign {
 		return nil
 	}
@@ -36,10 +37,12 @@ func Find(p *model.Partition) error {
 		return err
 	}
 	// Followers that agree with the leader have missed what it has missed, and must not be elected in its place.
-	if !slices.ContainsFunc(p.Missed, func(m *model.Missed) bool { return m.Leads }) {
-		return nil
+	if slices.ContainsFunc(p.Missed, func(m *model.Missed) bool { return m.Leads }) {
+		if err := findInPairs(p, func(holder, witness *model.Copy) bool { return !withLeader(holder, witness) }); err != nil {
+			return err
+		}
 	}
-	return findInPairs(p, func(holder, witness *model.Copy) bool { return !withLeader(holder, witness) })
+	return settleDisputes(p, model.AnswerOn(opt, p))
 }
 
 func findInPairs(p *model.Partition, selects func(holder, witness *model.Copy) bool) error {

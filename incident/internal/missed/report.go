@@ -12,18 +12,16 @@ import (
 	"kafsck/replica"
 )
 
-// Report adds a divergence for each entry of p.Missed, and finds the replica from which the holders can fetch the
+// Report adds a divergence for each replica in p.Missed, and finds the replica from which the holders can fetch the
 // partition again. It runs after the losses are known.
 func Report(p *model.Partition) {
 	p.Missed = slices.DeleteFunc(p.Missed, func(m *model.Missed) bool { return isRepairable(p, m) })
-	for _, c := range p.Copies {
-		c.HasMissed = slices.ContainsFunc(p.Missed, func(m *model.Missed) bool { return m.Index == c.Index })
-	}
+	markHolders(p)
 	if len(p.Missed) == 0 {
 		return
 	}
 	source := sourceOf(p)
-	for _, m := range p.Missed {
+	for _, m := range lists.Filter(p.Missed, (*model.Missed).IsReplica) {
 		if source != nil {
 			m.Source = &source.Broker
 			m.SourceLeads = source == p.Ruling.LeaderCopy
@@ -88,7 +86,7 @@ func sourceOf(p *model.Partition) *model.Copy {
 	state := p.Metadata.Last()
 	isCurrent := state != nil && !p.Stale && p.PendingCrash() == nil
 	hasLeader := isCurrent && state.Leader >= 0 && p.Ruling.Judged
-	if !hasLeader || slices.ContainsFunc(p.Losses, isStillOnReplica) {
+	if !hasLeader || slices.ContainsFunc(p.Missed, model.IsDisputed) || slices.ContainsFunc(p.Losses, isStillOnReplica) {
 		return nil
 	}
 	for _, id := range slices.Concat([]int32{state.Leader}, state.Replicas) {

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
+	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -20,6 +21,7 @@ type walk struct {
 	witnessed *replica.Cursor
 	// at is the offset after the last batch, and previousMs the timestamp of that batch.
 	at, previousMs int64
+	previousEpoch  int32
 	// anyGaps can explain a record that the witness's cleaner took out of a batch, and timelyGaps any record.
 	anyGaps, timelyGaps gapSummary
 	open                map[int64]*transaction // by producer id
@@ -53,7 +55,7 @@ type transaction struct {
 
 func (x *pair) walk() (*walk, error) {
 	witnessEnd := x.witness.Log.LogEndOffset
-	w := &walk{pair: x, at: x.from, previousMs: -1, open: map[int64]*transaction{}}
+	w := &walk{pair: x, at: x.from, previousMs: -1, previousEpoch: -1, open: map[int64]*transaction{}}
 	w.witnessed = replica.NewCursor(headers(x.witness, x.from, witnessEnd))
 	defer w.witnessed.Stop()
 	if err := w.follow(x.holder, x.from, x.end); err != nil {
@@ -85,15 +87,25 @@ func (w *walk) follow(c *model.Copy, from, to int64) error {
 		around := gap{previousMs: w.previousMs, nextMs: b.MaxTimestamp}
 		if c == w.holder {
 			around.fetchedByMs = writtenByMs(c, &b)
+			around.isOwn = b.Epoch == w.previousEpoch && w.holderLed(b.Epoch)
 		}
 		w.skipTo(b.Base, &around)
+		around.isOwn = c == w.holder && w.holderLed(b.Epoch) // for the gaps inside the batch
 		if err := w.batch(c, &b, &around); err != nil {
 			return err
 		}
 		w.at = max(w.at, b.Next())
 		w.previousMs = b.MaxTimestamp
+		w.previousEpoch = b.Epoch
 	}
 	return nil
+}
+
+// holderLed reports whether the cluster state has the holder as the leader of an epoch. Rebuilt metadata do not show that.
+func (x *pair) holderLed(epoch int32) bool {
+	return slices.ContainsFunc(x.p.Changes, func(c kraft.Change) bool {
+		return c.LeaderEpoch == epoch && x.holder.Broker.Is(c.Leader) && !x.p.Cluster.IsFromRebuild(&c)
+	})
 }
 
 // writtenByMs returns when the segment of a batch was last appended to, or 0 if its file time is not credible. The cleaner

@@ -34,6 +34,8 @@ type Missed struct {
 	Pending bool
 	// MayBeLoss is set if the files would look the same if the witness had lost the records.
 	MayBeLoss bool
+	// IsStatedDeleted is set if the operator has ruled that out.
+	IsStatedDeleted bool `cbor:",omitempty"`
 	// Away is when the holder was out of sync, or zero if the cluster state does not show that. RetentionMs is the
 	// delete.retention.ms of that time, or -1 if it is not known to be shorter.
 	Away        Period
@@ -71,7 +73,7 @@ func (m *Missed) Kind() diff.Kind {
 func (m *Missed) IsReplica() bool { return m.Holder.State == replica.Live }
 
 // MayBeLeadersLoss reports whether the other explanation is that the leader's log has lost the records.
-func (m *Missed) MayBeLeadersLoss() bool { return m.MayBeLoss && !m.Leads }
+func (m *Missed) MayBeLeadersLoss() bool { return IsDisputed(m) && !m.Leads }
 
 // MissedRanges returns the offsets of the records that some copy keeps because it has missed a tombstone or a marker.
 // That another copy lacks them is no loss, and no repair may copy them.

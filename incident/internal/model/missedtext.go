@@ -11,6 +11,9 @@ import (
 // Summary says what the holder has missed, and what consumers meet because of that. It is not escaped.
 func (m *Missed) Summary() string {
 	text := m.cause() + ". " + words.Capital(m.consequence())
+	if m.IsStatedDeleted {
+		return text + ". --disputed rules out a loss"
+	}
 	if m.MayBeLoss {
 		text += fmt.Sprintf(". Or %s has lost %s; the files cannot tell which", m.Witness.Label(), words.Plural(m.Records, "this record", "these records"))
 	}
@@ -46,7 +49,7 @@ func (m *Missed) consequence() string {
 	if !m.IsReplica() {
 		return "it has " + records + " that may have been deleted or aborted"
 	}
-	when := words.If(m.Leads, "it leads, so ", "if it leads, ")
+	when := words.If(m.Leads, words.If(IsDisputed(m), "it leads, so in that case ", "it leads, so "), "if it leads, ")
 	switch m.Effect {
 	case KeysReturn:
 		verb := words.Plural(m.Records, " comes back", " come back")

@@ -58,6 +58,9 @@ type Options struct {
 	NewDisks []int32
 	// RetiredIDs are the transactional ids that no producer uses any more.
 	RetiredIDs []string
+	// Disputed says what became of the records that were either deleted or lost, as NAME,NAME=deleted or NAME=lost. A name is
+	// that of a partition or a topic.
+	Disputed []string
 	// Known lists losses and undetermined partitions that the user has already dealt with. They are not reported
 	// again. It may be nil.
 	Known *knownfile.List

@@ -171,7 +171,7 @@ func (x *check) judge(inc *incident.Incident) {
 func (x *check) doubtMissed(p *incident.Partition) {
 	key := [2]string{p.Name, p.TopicID}
 	for _, m := range p.Missed {
-		if !m.MayBeLoss || x.Skips(p.Topic) {
+		if !m.MayBeLoss || !m.IsReplica() || x.Skips(p.Topic) {
 			continue
 		}
 		for _, values := range m.Values {

@@ -5,36 +5,50 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
 // MissedCause says once why replicas can lack a tombstone or a marker.
-const MissedCause = "a replica that is away for longer than delete.retention.ms never gets the tombstones and transaction markers of that time"
+func MissedCause(list []verdict.Refetch) string {
+	isDisputed := slices.ContainsFunc(list, func(x verdict.Refetch) bool { return x.IsDisputed })
+	return "a replica that is away for longer than delete.retention.ms never gets the tombstones and transaction markers of that time" +
+		words.When(isDisputed, ". Or the other replica has lost records")
+}
 
 // MissedReplica says why a replica must not be elected.
-const MissedReplica = "a replica has missed a tombstone or a transaction marker, and should not lead until it has fetched the partition again"
+const MissedReplica = "a replica may have missed a tombstone or a transaction marker. The verdict says whether it has to fetch the partition again before it leads"
 
 // MissedRows returns the evidence that a replica has missed something, and the remedy.
 func MissedRows(m *incident.Missed) (rows Lines) {
 	rows.Add("why", m.Evidence())
-	if m.IsReplica() {
+	if incident.IsDisputed(m) {
+		rows.Add("remedy", undecided)
+	} else if m.IsReplica() {
 		rows.Add("remedy", missedRemedy(m)+words.When(m.RefusesAcks, acksRefused))
 	}
 	return rows
 }
+
+const undecided = "none until the owners of the data say whether those records were deleted or lost"
 
 const acksRefused = ". Meanwhile acks=all is refused, because of min.insync.replicas"
 
 // RefetchSummary is the remedy for all replicas that have missed something.
 func RefetchSummary(list []verdict.Refetch) string {
 	var holders, toElect []incident.BrokerRef
-	for _, x := range list {
+	decided := lists.Without(list, func(x verdict.Refetch) bool { return x.IsDisputed })
+	if len(decided) == 0 {
+		return undecided
+	}
+	for _, x := range decided {
 		holders = verdict.Union(holders, x.Broker)
 		if x.Source != nil && !x.SourceLeads {
 			toElect = verdict.Union(toElect, *x.Source)
 		}
 	}
 	text := Brokers(holders) + words.Plural(len(holders), " has", " have") + " to fetch the affected partitions again"
+	text += words.When(len(decided) < len(list), ", apart from those in which the records may be lost instead")
 	if len(toElect) > 0 {
 		text = "elect " + Brokers(toElect) + " first. Then " + text
 	}

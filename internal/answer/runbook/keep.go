@@ -82,6 +82,7 @@ func (r *runbook) unkept() (list []incident.RecordRange) {
 	safe := verdict.Saved{}
 	for _, x := range r.Exports {
 		safe.Merge(x.Records)
+		safe.Merge(x.HeldBack)
 	}
 	safe.Merge(r.Folder.Kept)
 	for _, x := range r.restart.Unkept {

@@ -44,20 +44,25 @@ func (r *runbook) refetchRunning() (ends bool) {
 		return false
 	}
 	curable := lists.Filter(all, r.hasSource)
+	misled := lists.Filter(curable, func(x verdict.Refetch) bool { return !x.SourceLeads })
+	disputed := lists.Filter(all, isDisputed)
 	switch {
 	case r.Unfiltered != "":
 		s := r.add(steps.Inspect, "check all partitions", nil, "Get the steps for the cure from the verdict on all partitions.")
 		s.Command = r.Unfiltered
 		s.Continues = true
 		return true
+	case len(misled) > 0:
+		r.electSources(misled)
+		return r.copyAndRunAgain()
+	case len(disputed) > 0:
+		r.saveDisputed(disputed)
+		r.askAboutDisputed(disputed)
+		return true
 	case len(curable) == 0:
 		r.add(steps.Manual, "decide on the missed records", nil, "No intact in-sync replica of %s is known to have missed nothing, so no replica may fetch it again yet. "+
 			"Add the missing replicas and metadata, or wait until such a replica is in sync. Do not elect one uncleanly. "+
 			"If every replica has missed something, have the application delete or write those keys again.", refetchedNames(all))
-		return r.copyAndRunAgain()
-	}
-	if misled := lists.Filter(curable, func(x verdict.Refetch) bool { return !x.SourceLeads }); len(misled) > 0 {
-		r.electSources(misled)
 		return r.copyAndRunAgain()
 	}
 	at := slices.IndexFunc(curable, func(x verdict.Refetch) bool { return !r.Attempts.HadNoEffect(stopOf(x.Broker)) })
@@ -69,18 +74,8 @@ func (r *runbook) refetchRunning() (ends bool) {
 	b := curable[at].Broker
 	own := lists.Filter(curable, func(x verdict.Refetch) bool { return x.Broker == b })
 	r.add(steps.Stop, refetchTitle(b), []incident.BrokerRef{b}, "Stop %s. The next steps move its directories of %s aside, so that it fetches them again.%s",
-		b.Label(), refetchedNames(own), r.stopCost(b, own)).Instead = r.ifLost(own)
+		b.Label(), refetchedNames(own), r.stopCost(b, own))
 	return r.copyAndRunAgain(Progress{Down: []int32{b.ID}}.Flags()...) // its files do not always show that it has stopped
-}
-
-// ifLost returns the choice to get back the records that may have been lost rather than deleted.
-func (r *runbook) ifLost(list []verdict.Refetch) []steps.Alternative {
-	doubtful := lists.Filter(list, func(x verdict.Refetch) bool { return x.MayBeLoss })
-	if len(doubtful) == 0 {
-		return nil
-	}
-	text := "If the owners of " + refetchedNames(doubtful) + " say that those records were neither deleted nor aborted, export them first. kafsck-restore --send TOPIC then sends them:"
-	return []steps.Alternative{{Text: text, Command: r.Again("export", "--lost", "--out", r.Out(lostFile))}}
 }
 
 // electSources adds the clean election of the replicas that have missed nothing.
@@ -162,7 +157,6 @@ func (r *runbook) moveAside() {
 			at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list))
 		s.Command = "(cd LOGDIR && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"cleaner-offset-checkpoint", "ASIDE/"})...) + ")"
 		s.OnBroker = true
-		s.Instead = r.ifLost(list)
 	}
 	if len(uncured) > 0 && len(r.toStart) > 0 {
 		s := r.add(steps.Manual, "cure the replicas after the start", nil, "The start does not cure %s. That needs a running, intact leader that has missed no tombstone or marker, "+

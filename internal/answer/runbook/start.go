@@ -16,7 +16,7 @@ import (
 )
 
 // startPhase ends when evidence shows that every broker runs.
-var startPhase = phase{(*runbook).askAboutFenced, (*runbook).checkStart, always((*runbook).correctBeforeStart), always((*runbook).moveAside), (*runbook).start, always((*runbook).observeStart)}
+var startPhase = phase{(*runbook).askAboutFenced, (*runbook).checkStart, always((*runbook).correctBeforeStart), always((*runbook).offerChoiceBeforeStart), always((*runbook).moveAside), (*runbook).start, always((*runbook).observeStart)}
 
 // askAboutFenced ends the list if nothing is to be started, although the newest metadata show a broker as down.
 func (r *runbook) askAboutFenced() (ends bool) {

@@ -66,7 +66,7 @@ func ChooseLeader(p *incident.Partition) LeaderChoice {
 		return slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool { return f.Otherwise != nil })
 	})
 	v.Holes = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool { return c.Holes > 0 })
-	v.Missed = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool { return c.Copy.HasMissed })
+	v.Missed = slices.ContainsFunc(p.Missed, (*incident.Missed).IsReplica)
 	if best := l.Recommended(); best != nil {
 		v.Lost, v.RepairFirst, v.Forked = LostUnder(p, best), best.RepairFirst, best.Forks() > 0
 		v.Findings = !best.Harmless() || v.RepairFirst || v.Forked || v.EpochsMatter || v.Holes || v.Missed || l.Extend

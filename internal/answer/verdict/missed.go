@@ -25,6 +25,10 @@ type Refetch struct {
 	RefusesAcks, MayRefuseAcks bool
 	// MayBeLoss is set if the leader may instead have lost some of the records.
 	MayBeLoss bool
+	// IsDisputed is set if the operator has to say which replica of the partition is wrong. Disputed are the values in question
+	// that this one has.
+	IsDisputed bool
+	Disputed   []incident.RecordRange
 }
 
 // StopCost counts the partitions that a broker's stop would leave without a leader, or else with too few in-sync
@@ -60,8 +64,21 @@ func (r *Refetches) add(p *incident.Partition) {
 			ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number},
 			Broker:           b, LogDir: m.LogDir, Source: m.Source, SourceLeads: m.SourceLeads, Replicas: replicas, IsInSync: b.In(isr),
 			RefusesAcks: m.RefusesAcks, MayRefuseAcks: p.MinISR == 0 && others == 1, MayBeLoss: MayHaveLost(p),
+			IsDisputed: slices.ContainsFunc(p.Missed, incident.IsDisputed), Disputed: disputedOn(p, b),
 		})
 	}
+}
+
+func disputedOn(p *incident.Partition, b incident.BrokerRef) (list []incident.RecordRange) {
+	for _, m := range p.Missed {
+		if m.Holder.Broker != b || !incident.IsDisputed(m) {
+			continue
+		}
+		for _, s := range m.Values {
+			list = append(list, rangeOf(p, s.From, s.To))
+		}
+	}
+	return list
 }
 
 // StopCost returns what it costs to stop a broker.

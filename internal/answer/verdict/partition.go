@@ -197,7 +197,7 @@ func followerLacksKeys(d *incident.Divergence) bool {
 
 // KeysDifferBesideLoss reports whether a partition with a loss is also counted among those whose replicas differ.
 func (q Question) KeysDifferBesideLoss(p *incident.Partition) bool {
-	return !q.LossOnly && len(Parts(p)) > 0 && (len(p.Missed) > 0 || slices.ContainsFunc(Differences(p), followerLacksKeys))
+	return !q.LossOnly && len(Parts(p)) > 0 && (slices.ContainsFunc(p.Missed, (*incident.Missed).IsReplica) || slices.ContainsFunc(Differences(p), followerLacksKeys))
 }
 
 // FindingClass returns Damaged, Warning or OK.

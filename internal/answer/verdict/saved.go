@@ -60,6 +60,9 @@ func (s Saved) Lacks(x *incident.RecordRange) (offsets int64) {
 type Export struct {
 	File    string
 	Records Saved
+	// HeldBack are further records, which no restore sends because they may have been deleted. If they turn out to be lost,
+	// they need another export.
+	HeldBack Saved
 	// Tried are the ranges of which it has all that any export could have.
 	Tried Saved
 	// Damaged are those that its inputs had only as damaged bytes. Another export needs an intact copy of them.

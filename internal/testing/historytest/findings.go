@@ -152,3 +152,6 @@ func missedRemoval(p *Partition, b Broker) bool {
 	}
 	return false
 }
+
+// HasMissedRemoval reports whether some replica never got a tombstone or a marker.
+func (t *Truth) HasMissedRemoval() bool { return onSomeReplica(missedRemoval)(t, nil, finding{}) }

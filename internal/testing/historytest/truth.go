@@ -141,7 +141,7 @@ func (p *Partition) isReplaced(record int) bool {
 // hasFault reports whether anything happened that is not part of a cluster's planned operation.
 func (t *Truth) hasFault() bool {
 	faults := []string{"kill", "kill-controller", "cut", "wipe", "lag", "isolate", "damage", "drop-batch"}
-	return t.UncleanElections > 0 || onSomeReplica(missedRemoval)(t, nil, finding{}) || slices.ContainsFunc(t.Script, func(event string) bool {
+	return t.UncleanElections > 0 || t.HasMissedRemoval() || slices.ContainsFunc(t.Script, func(event string) bool {
 		return slices.Contains(faults, strings.Fields(event)[0])
 	})
 }

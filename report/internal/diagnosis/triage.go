@@ -154,7 +154,7 @@ func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, op
 			add("crash", narrate.CrashHappened(&crashes[0])+words.If(len(crashes) > 1, "; "+words.Count(len(crashes)-1, "earlier crash", "earlier crashes")+" too", ""))
 		}
 	case k == verdict.Differs && len(v.Restart.Refetches.List) > 0:
-		add("cause", narrate.MissedCause)
+		add("cause", narrate.MissedCause(v.Restart.Refetches.List))
 		add("remedy", narrate.RefetchSummary(v.Restart.Refetches.List))
 	case k >= verdict.Repairable:
 		causes := page.FewPartitions
