@@ -122,6 +122,10 @@ func acksCost(list []verdict.Refetch) string {
 	return words.When(mayRefuse, " If server.properties sets min.insync.replicas above 1, acks=all is refused until it is in sync again.")
 }
 
+// forgetBrokerEpoch empties the marker of a clean shutdown, if there is one. The broker then registers as unclean, which takes
+// it out of the eligible leader replicas. The file itself stays, so Kafka recovers no log.
+const forgetBrokerEpoch = "truncate -c -s 0 .kafka_cleanshutdown"
+
 // moveAside adds the steps that make the brokers which are about to start fetch some partitions again. The cleaner's
 // checkpoint goes too. With its old offset, the cleaner would skip the fetched records, and remove their tombstones
 // without the values that those delete (LogCleanerManager.cleanableOffsets).
@@ -155,7 +159,7 @@ func (r *runbook) moveAside() {
 				"ASIDE is the full path of a new, empty folder outside all log directories. Do not delete it, because it may have the only copy of some records. "+
 				"Keep %s running until it has caught up.%s",
 			at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list))
-		s.Command = "(cd LOGDIR && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"cleaner-offset-checkpoint", "ASIDE/"})...) + ")"
+		s.Command = "(cd LOGDIR && " + forgetBrokerEpoch + " && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"cleaner-offset-checkpoint", "ASIDE/"})...) + ")"
 		s.OnBroker = true
 	}
 	if len(uncured) > 0 && len(r.toStart) > 0 {
