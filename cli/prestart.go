@@ -41,7 +41,7 @@ records; it clones where it can, as on XFS.
 
 It removes an earlier file once it has proof that the start has truncated nothing
 of it, and otherwise shrinks it to the truncated batches. Those stay for 30 days if
-they were never committed or were sent again, and else until you delete the file.
+no producer is known to have lost them, and otherwise until you delete the file.
 On a running broker it only removes and shrinks.
 
 --repair also repairs checkpoints and indexes on which Kafka would fail or delete

@@ -30,11 +30,12 @@ type verdictLine struct {
 }
 
 type totalsLine struct {
-	Partitions  int           `json:"partitions"`
-	Committed   verdict.Count `json:"committed"`
-	Unproven    verdict.Count `json:"unproven"`
-	Recoverable verdict.Count `json:"recoverable"`
-	HeldBy      []brokerID    `json:"heldBy"`
+	Partitions   int           `json:"partitions"`
+	Committed    verdict.Count `json:"committed"`
+	Unproven     verdict.Count `json:"unproven"`
+	Acknowledged verdict.Count `json:"acknowledged,omitzero"`
+	Recoverable  verdict.Count `json:"recoverable"`
+	HeldBy       []brokerID    `json:"heldBy"`
 }
 
 type lossEventLine struct {
@@ -121,7 +122,7 @@ func (j *JSON) hotCopies(list []incident.HotCopy) {
 }
 
 func totalsLineOf(t verdict.Totals) totalsLine {
-	return totalsLine{t.Partitions, t.Committed, t.Unproven, t.Recoverable, brokerIDsOf(t.Holders)}
+	return totalsLine{t.Partitions, t.Committed, t.Unproven, t.Acknowledged, t.Recoverable, brokerIDsOf(t.Holders)}
 }
 
 func periodOf(from, to int64) (p periodFields) {

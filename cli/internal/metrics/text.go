@@ -49,6 +49,9 @@ func (t *text) results(r *Results) {
 			lost := t.family("lost_records", "committed", "User records that are gone from the leaders' logs; a lower bound.")
 			lost("yes", v.Gone.Committed.Records)
 			lost("unknown", v.Gone.Unproven.Records)
+			if n := v.Gone.Acknowledged.Records; n > 0 {
+				lost("no", n)
+			}
 		}
 		t.gauge("at_risk_records", v.AtRisk.Lost().Records, "User records that a leader's next start deletes.")
 		t.gauge("repairable_records", v.Repairable.Lost().Records, "User records that a repair restores from other replicas.")

@@ -23,6 +23,8 @@ type fork struct {
 	afterTakeover bool
 	// isClean is set if the metadata show, or once showed, that no leader since lacked committed records.
 	isClean bool
+	// minISR is the min.insync.replicas in the node's server.properties, or 0.
+	minISR int
 }
 
 // grading has one of its fields set, or neither for a log that could not be judged.
@@ -38,7 +40,8 @@ type grader func(ctx context.Context, c *logdir.Case, f *logdir.PrestartFile, fo
 func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFile, forks map[string]fork) map[string]grading {
 	// With the node as their leader, the losses are what its own logs lack.
 	opt := incident.Options{Leaders: map[string]int32{}, Compare: true, Quick: true, QuickIgnoresOpenTransactions: true}
-	for partition := range forks {
+	for partition, at := range forks {
+		opt.MinISR = at.minISR
 		opt.Leaders[partition] = c.Brokers[0].ID
 	}
 	opt.Match = func(topic string, partition int32) bool {
@@ -68,7 +71,7 @@ func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFil
 	return graded
 }
 
-// lostRange returns nil if none of the records may have been committed.
+// lostRange returns nil if none of the records may have been committed or were acknowledged.
 func lostRange(f fork, losses []incident.Loss) (gone *bundle.LostRange) {
 	for _, l := range losses {
 		if !l.Counts() && !f.afterTakeover {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/bundle"
@@ -105,6 +106,9 @@ func (n *node) reviewFile(ctx context.Context, c *logdir.Case, path string, opt 
 		return stays, nil
 	}
 	v := &review{file: f, history: keptend.NewHistory(n.metadata, c.Brokers[0].ID)}
+	if s := clusterstate.NewTopicConfig(nil, opt.Properties, "").Get(clusterstate.MinISR); s.Origin == clusterstate.ServerProperties {
+		v.history.MinISR = int(s.Int())
+	}
 	v.earliestMs, v.latestMs = n.boundsOfTime(c, opt.now)
 	v.compare(ctx)
 	v.grade(ctx, c, opt.grade)

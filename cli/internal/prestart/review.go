@@ -75,7 +75,7 @@ func (v *review) grade(ctx context.Context, c *logdir.Case, search grader) {
 	forks := map[string]fork{}
 	for _, e := range truncated {
 		l := e.kept.LogEnd
-		f := fork{offset: *e.next.Fork, end: l.Last.End, isClean: true}
+		f := fork{offset: *e.next.Fork, end: l.Last.End, isClean: true, minISR: v.history.MinISR}
 		if !keptend.IsGraded(l, e.now) {
 			f.afterTakeover = v.history.HadTakeover(v.file.Ends, l)
 			f.isClean = !f.afterTakeover && v.history.ShowsEveryLeader(v.file.Ends, l)

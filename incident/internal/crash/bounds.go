@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
@@ -22,7 +23,7 @@ const (
 func (j judge) markLowerBounds(crashes []model.Crash) {
 	for l := range lists.Pointers(j.Losses) {
 		hasOffsets := l.From != nil && l.To != nil
-		if !l.Counts() || !hasOffsets {
+		if l.Committed == commitment.No || !hasOffsets {
 			continue
 		}
 		switch {

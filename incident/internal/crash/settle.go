@@ -108,7 +108,9 @@ func (j judge) replacedByElection(c model.Crash) bool {
 	if c.Pending || c.Resumed {
 		return false
 	}
-	mayShowCrash := func(l model.Loss) bool { return l.Counts() && (l.Election == nil || l.Election.Epoch >= c.LeaderEpoch) }
+	mayShowCrash := func(l model.Loss) bool {
+		return l.Committed != commitment.No && (l.Election == nil || l.Election.Epoch >= c.LeaderEpoch)
+	}
 	return !j.Ruling.Judged || slices.ContainsFunc(j.Losses, mayShowCrash)
 }
 
@@ -178,7 +180,7 @@ func (j judge) acksCover(end *int64) bool {
 func (j judge) lossShownBy(kind commitment.Kind, from *int64) bool {
 	return slices.ContainsFunc(j.Losses, func(l model.Loss) bool {
 		beginsThere := from == nil || (l.From != nil && *l.From == *from)
-		return l.Counts() && beginsThere && slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == kind })
+		return l.Committed != commitment.No && beginsThere && slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == kind })
 	})
 }
 

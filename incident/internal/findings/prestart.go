@@ -23,10 +23,10 @@ func ReportTruncated(p *model.Partition, c *model.Copy, losses []model.Loss) {
 	var kept int64
 	var evidence []finding.Evidence
 	for l := range lists.Pointers(losses) {
-		if l.Committed == commitment.Yes {
+		if l.Committed == commitment.Yes || model.IsOnlyAcknowledged(l) {
 			severity = finding.Loss
 		}
-		offsets := words.Offsets(*l.From, *l.To) + words.If(l.Committed == commitment.Yes, " (committed)", " (not proved committed)")
+		offsets := words.Offsets(*l.From, *l.To) + words.If(l.Committed == commitment.Yes, " (committed)", words.If(model.IsOnlyAcknowledged(l), " (acknowledged, but not committed)", " (not proved committed)"))
 		if len(l.Copies) == 0 {
 			evidence = append(evidence, model.Evidencef("%s: not kept", offsets))
 			continue

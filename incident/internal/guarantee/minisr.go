@@ -15,7 +15,7 @@ import (
 // written while the ISR was below min.insync.replicas.
 func GradeUncleanElection(p *model.Partition) {
 	fault := lastUncleanElection(p)
-	if fault < 0 || !model.AnyCounts(p.Losses) {
+	if fault < 0 || !slices.ContainsFunc(p.Losses, model.MayBeCommitted) {
 		return
 	}
 	s, end, proved := provedEnd(p, fault)
@@ -25,7 +25,7 @@ func GradeUncleanElection(p *model.Partition) {
 	var dropped []*model.Loss
 	for l := range lists.Pointers(p.Losses) {
 		switch {
-		case !l.Counts(), l.To != nil && *l.To <= end:
+		case l.Committed == commitment.No, l.To != nil && *l.To <= end:
 		case s.explains(l) && *l.From >= end:
 			dropped = append(dropped, l)
 		default:
@@ -46,7 +46,7 @@ func GradeUncleanElection(p *model.Partition) {
 // CommittedNothingAfter reports whether the log that a crash has left has every committed record, because the ISR had been
 // below min.insync.replicas since before its end.
 func CommittedNothingAfter(p *model.Partition, c *model.Crash) bool {
-	if c.End == nil || c.InPlace || model.AnyCounts(p.Losses) {
+	if c.End == nil || c.InPlace || slices.ContainsFunc(p.Losses, model.MayBeCommitted) {
 		return false
 	}
 	fault := len(p.Changes)

@@ -7,6 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
@@ -24,6 +25,7 @@ type grader struct {
 	aborted map[*model.Copy]diff.Aborted
 
 	decompressor *batch.Decompressor
+	shortfalls   clusterstate.Shortfalls
 }
 
 // grade walks the batches of one part in one of its holders and gives each stretch its grade.
@@ -32,6 +34,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 	holder := x.mostDetailed()
 	if g.decompressor == nil {
 		g.decompressor = batch.NewDecompressor(batch.DefaultLimit)
+		g.shortfalls = clusterstate.ShortfallsOf(g.p.Config(), g.p.Changes, g.inc.Options.MinISR)
 	}
 	estimatesBefore := g.Estimates.Count
 	var indexes []int
@@ -43,6 +46,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 	brokers := brokersOf(x.copies)
 	var causeEpoch int32
 	var last commitment.Piece // the last one that the witnesses were asked about
+	var wasAcknowledged bool
 	cuts := g.witnesses.Cuts(x.From, x.To)
 	times := recordTimes{p: g.p, holder: holder, decompressor: g.decompressor, onlyBounds: g.inc.Options.UndatedLosses}
 	for b, err := range holder.Blocks(x.From, x.To) {
@@ -68,6 +72,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 			return nil, err
 		}
 		times.moveTo(&b)
+		isAcknowledged := g.wasTakenBelowMinISR(&b)
 		for _, run := range runs {
 			for from, to := run.From, run.To; from < run.To; from, to = to, run.To {
 				next, atCut := slices.BinarySearch(cuts, from)
@@ -90,7 +95,8 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 				}
 				// Most batches of a long tail get the answer of the one before.
 				continuesLast := len(out) > 0 && *out[len(out)-1].To == from && !atCut
-				if continuesLast && b.Epoch == last.Epoch && g.sameISR(&last, b.MaxTimestamp) {
+				isAlike := b.Epoch == last.Epoch && isAcknowledged == wasAcknowledged
+				if continuesLast && isAlike && g.sameISR(&last, b.MaxTimestamp) {
 					l := &out[len(out)-1]
 					for e := range lists.Pointers(l.Evidence) {
 						if e.To == from {
@@ -106,6 +112,10 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 				}
 				last = commitment.Piece{From: from, To: to, Epoch: b.Epoch, MaxTimestamp: b.MaxTimestamp, Copies: indexes, Brokers: brokers}
 				l := g.gradePiece(common, &last, x.Unsure)
+				wasAcknowledged = isAcknowledged
+				if isAcknowledged && l.Committed != commitment.Yes && l.Acknowledged == commitment.AckedUnknown {
+					l.Acknowledged = commitment.AckedLeader
+				}
 				*l.Records = records
 				*l.DataRecords = data
 				l.AbortedRecords = abortedRecords
@@ -121,6 +131,13 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 		out[i].Estimated = g.estimated || g.Estimates.Count > estimatesBefore
 	}
 	return out, nil
+}
+
+// wasTakenBelowMinISR reports whether a batch must be that of an acks=1 or acks=0 producer. Idempotent producers and the
+// coordinators always use acks=all, so a timestamp of theirs in such a time comes from a wrong clock.
+func (g *grader) wasTakenBelowMinISR(b *replica.Block) bool {
+	isIdempotent := !b.Legacy && !b.Summary && b.ProducerID >= 0
+	return !isIdempotent && !g.isInternalTopic() && g.shortfalls.Has(b.Epoch, b.MaxTimestamp)
 }
 
 // mostDetailed returns the first holder of a part that lacks no detail of it, or else the first one.

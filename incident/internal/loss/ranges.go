@@ -23,7 +23,7 @@ func joinCompactedForks(leader *model.Copy, list []model.Loss) (out []model.Loss
 		case at < 0:
 			open = append(open, len(out))
 			out = append(out, l)
-		case out[open[at]].Committed != l.Committed:
+		case out[open[at]].Committed != l.Committed, l.Committed != commitment.Yes && out[open[at]].Acknowledged != l.Acknowledged:
 			open[at] = len(out)
 			out = append(out, l)
 		default:

@@ -160,7 +160,7 @@ func withdrawRefuted(losses []model.Loss) {
 		return e.Kind == commitment.CleanElectionKind && slices.Contains(refuted, e.Source)
 	}
 	for l := range lists.Pointers(losses) {
-		if !l.Counts() && slices.ContainsFunc(l.Evidence, isRefuted) {
+		if l.Committed == commitment.No && slices.ContainsFunc(l.Evidence, isRefuted) {
 			l.Evidence = lists.Without(l.Evidence, isRefuted)
 			l.Committed = commitment.Weigh(l.Evidence)
 		}

@@ -74,8 +74,16 @@ type Loss struct {
 }
 
 // Counts reports whether the loss counts towards the verdict and the exit code. It does if the records may
-// have been committed.
-func (l *Loss) Counts() bool { return l.Committed != commitment.No }
+// have been committed, or were acknowledged all the same.
+func (l *Loss) Counts() bool { return MayBeCommitted(*l) || IsOnlyAcknowledged(l) }
+
+// MayBeCommitted reports whether consumers can have seen the records of a loss.
+func MayBeCommitted(l Loss) bool { return l.Committed != commitment.No }
+
+// IsOnlyAcknowledged reports whether the records were never committed, although their producer saw them acknowledged.
+func IsOnlyAcknowledged(l *Loss) bool {
+	return l.Committed == commitment.No && (l.Acknowledged == commitment.AckedLeader || l.Acknowledged == commitment.AckedUnstated)
+}
 
 // AsHeld returns the loss as a prediction counts it. A start or an election affects only records that still exist.
 func (l Loss) AsHeld() Loss {

@@ -3,6 +3,7 @@ package topics
 import (
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
@@ -39,7 +40,7 @@ func GapIn(p *model.Partition) (gap CommitGap, ok bool) {
 	topic, _ := internaltopic.TopicOf(p.Topic)
 	gap = CommitGap{Cluster: p.Cluster, Topic: topic, Partition: p.Number, Cause: GapLoss, Held: true}
 	for l := range lists.Pointers(p.Losses) {
-		if l.Counts() && !p.AwaitsStart(l) {
+		if l.Committed != commitment.No && !p.AwaitsStart(l) {
 			ok, gap.Held = true, gap.Held && len(l.Copies) > 0
 			if p.CrashBefore(l) != nil {
 				gap.Cause = GapCrash

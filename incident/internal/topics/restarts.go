@@ -3,6 +3,7 @@ package topics
 import (
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 )
@@ -14,7 +15,7 @@ type shortRestart struct{ offset, timeMs int64 }
 func shortRestartsOf(p *model.Partition, leader *model.Copy, losses []model.Loss) (out []shortRestart) {
 	for l := range lists.Pointers(losses) {
 		isHole := l.Cause == model.CauseRecordLoss || l.Cause == model.CauseMissingRange || l.Cause == model.CauseDamage
-		isLostEnd := l.Counts() && l.From != nil && !isHole
+		isLostEnd := l.Committed != commitment.No && l.From != nil && !isHole
 		if !isLostEnd || !continuesEpoch(p, leader, l) {
 			continue
 		}

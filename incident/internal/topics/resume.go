@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
@@ -84,7 +85,7 @@ func byAge(a, b Commit) int {
 // forksOf picks the losses at which the leader's log was cut, as opposed to holes in it.
 func forksOf(p *model.Partition, leader *model.Copy, losses []model.Loss) (out []Fork) {
 	for l := range lists.Pointers(losses) {
-		if !l.Counts() || l.From == nil || len(l.Epochs) == 0 || l.Cause == model.CauseDamage {
+		if l.Committed == commitment.No || l.From == nil || len(l.Epochs) == 0 || l.Cause == model.CauseDamage {
 			continue
 		}
 		last := slices.Max(l.Epochs)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"kafsck/commitment"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
@@ -46,9 +47,9 @@ func (g *Groups) Resumed(p *model.Partition) map[string]int64 {
 // is not known.
 func resumptions(p *model.Partition) (times []int64) {
 	for l := range lists.Pointers(p.Losses) {
-		if l.Election != nil && l.Counts() {
+		if l.Election != nil && l.Committed != commitment.No {
 			times = append(times, l.Election.TimeMs)
-		} else if l.Counts() && p.CrashBefore(l) == nil {
+		} else if l.Committed != commitment.No && p.CrashBefore(l) == nil {
 			return nil
 		}
 	}

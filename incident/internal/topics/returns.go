@@ -3,6 +3,7 @@ package topics
 import (
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 )
@@ -17,7 +18,7 @@ type leaderReturn struct {
 func returnsOf(p *model.Partition, leader *model.Copy, losses []model.Loss) (out []leaderReturn) {
 	for l := range lists.Pointers(losses) {
 		isPlaced := l.From != nil && len(l.Epochs) > 0
-		if !isPlaced || !l.Counts() || l.Election == nil {
+		if !isPlaced || l.Committed == commitment.No || l.Election == nil {
 			continue
 		}
 		last := slices.Max(l.Epochs)

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/admin/groupreset"
@@ -16,8 +17,8 @@ func (l *tracedLog) findGone(p *model.Partition) {
 		if len(x.HeldBy) > 0 && x.To != nil {
 			l.heldTo = max(l.heldTo, *x.To)
 		}
-		l.mayBeGone = l.mayBeGone || (x.Counts() && x.IsLowerBound())
-		if x.Counts() && len(x.HeldBy) == 0 {
+		l.mayBeGone = l.mayBeGone || (x.Committed != commitment.No && x.IsLowerBound())
+		if x.Committed != commitment.No && len(x.HeldBy) == 0 {
 			l.gone = true
 			l.undated = l.undated || !l.isAtCut(&x)
 		}

@@ -3,6 +3,7 @@ package absence
 import (
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
 )
@@ -17,7 +18,7 @@ type Reuse struct {
 func (c *Copy) Reused(from, to int64) (list []Reuse) {
 	for l := range lists.Pointers(c.Losses) {
 		isPlaced := l.From != nil && l.To != nil && len(l.Epochs) > 0
-		if !isPlaced || !l.Counts() {
+		if !isPlaced || l.Committed == commitment.No {
 			continue
 		}
 		r := Reuse{From: max(from, *l.From, c.Log.LogStartOffset), To: min(to, *l.To, c.Log.LogEndOffset), Loss: l}

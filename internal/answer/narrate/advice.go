@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/files/archive"
@@ -15,7 +16,7 @@ import (
 // DumpCommand returns the command that prints a partition's first lost records that still exist in some copy, along
 // with the other records lost in the same event. It returns "" if no copy has any lost records.
 func DumpCommand(typed func(path string) string, x *incident.Partition) string {
-	for _, grade := range LossGrades {
+	for _, grade := range []commitment.Grade{commitment.Yes, commitment.Unknown} {
 		for i := range x.Losses {
 			first := &x.Losses[i]
 			if first.Committed != grade || first.Basis != "copy" {

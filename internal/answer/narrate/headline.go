@@ -38,7 +38,7 @@ func classHeadline(p *incident.Partition) (Level, string) {
 	case class >= verdict.Repairable:
 		var parts []string
 		for _, part := range verdict.Parts(p) {
-			ranges := RangesOf(part.Losses, LossGrades...)
+			ranges := CountedRanges(part.Losses)
 			parts = append(parts, part.Class.Word()+": "+part.Totals.Phrase()+": "+ranges.Where()+heldAndApart(part.Totals))
 		}
 		text = strings.Join(parts, ". ")

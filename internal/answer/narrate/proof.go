@@ -99,7 +99,7 @@ func acknowledgement(l *incident.Loss) string {
 	case commitment.AckedAll:
 		return "yes, to an acks=all producer"
 	case commitment.AckedLeader:
-		return "yes, but only to an acks=1 producer"
+		return "yes, but only to an acks=1 producer, which will not send them again"
 	case commitment.AckedUnstated:
 		return `yes, but the file does not give the producer's acks; if that was all, add "acks":"all" to its lines`
 	case commitment.AckedNo:

@@ -70,7 +70,7 @@ func LostRanges(losses []incident.Loss) lossRanges {
 	for l := range lists.Pointers(losses) {
 		l.From = cmp.Or(l.UncountedFrom, l.From)
 	}
-	return RangesOf(losses, LossGrades...)
+	return CountedRanges(losses)
 }
 
 // isLaterLoss reports whether l is a proved loss at higher offsets than another one.
@@ -101,8 +101,10 @@ func (s *lossRanges) single() bool {
 	return len(s.ranges) == 1 && s.ranges[0].from >= 0 && s.ranges[0].to == s.ranges[0].from+1
 }
 
-// LossGrades are the grades of records that count as lost: committed, or possibly committed.
-var LossGrades = []commitment.Grade{commitment.Yes, commitment.Unknown}
+// CountedRanges returns the offset ranges of the losses that count.
+func CountedRanges(losses []incident.Loss) lossRanges {
+	return RangesOf(lists.Filter(losses, func(l incident.Loss) bool { return l.Counts() }), allGrades...)
+}
 
 // LossRange returns the offsets of one loss as a table cell.
 func LossRange(l *incident.Loss) string {

@@ -3,6 +3,7 @@ package verdict
 import (
 	"slices"
 
+	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internaltopic"
 )
@@ -25,7 +26,7 @@ func (x *Exposure) Add(p *incident.Partition) {
 	}
 	for i := range p.Losses {
 		l := &p.Losses[i]
-		if l.Counts() && LossClass(p, l) != Repairable {
+		if l.Committed != commitment.No && LossClass(p, l) != Repairable {
 			x.lost = true
 			x.held = x.held || len(l.HeldBy) > 0
 		}

@@ -86,8 +86,8 @@ func (q Question) Of(p *incident.Partition) Partition {
 	return v
 }
 
-// LossClass returns Lost, MaybeLost, AtRisk, Repairable, or OK for records that were never
-// committed.
+// LossClass returns Lost, MaybeLost, AtRisk, Repairable, or OK for records that were neither
+// committed nor acknowledged.
 func LossClass(p *incident.Partition, l *incident.Loss) Class {
 	switch {
 	case !l.Counts():
@@ -96,7 +96,7 @@ func LossClass(p *incident.Partition, l *incident.Loss) Class {
 		return AtRisk
 	case len(l.MendedBy) > 0:
 		return Repairable
-	case l.Committed == commitment.Yes:
+	case l.Committed != commitment.Unknown:
 		return Lost
 	}
 	return MaybeLost

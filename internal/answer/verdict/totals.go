@@ -156,6 +156,8 @@ type Totals struct {
 	Committed   Count
 	Unproven    Count // may have been committed
 	Uncommitted Count // never committed, so no loss to an acks=all producer
+	// Acknowledged is the part of Uncommitted that an acks=1 producer saw acknowledged.
+	Acknowledged Count
 	// Recoverable is the part of Lost that some copy still has. Holders are the brokers with those copies.
 	Recoverable Count
 	Holders     []incident.BrokerRef
@@ -178,6 +180,9 @@ func Total(topic string, losses []incident.Loss) Totals {
 			continue
 		}
 		t.Partitions = 1
+		if l.Committed == commitment.No {
+			t.Acknowledged.Add(c)
+		}
 		if l.IsLowerBound() {
 			t.OfGrade(l.Committed).AtLeast = true
 		}
@@ -220,6 +225,7 @@ func (t *Totals) Add(o Totals) {
 	t.Committed.Add(o.Committed)
 	t.Unproven.Add(o.Unproven)
 	t.Uncommitted.Add(o.Uncommitted)
+	t.Acknowledged.Add(o.Acknowledged)
 	t.Recoverable.Add(o.Recoverable)
 	t.Holders = Union(t.Holders, o.Holders...)
 	t.Partitions += o.Partitions
@@ -232,14 +238,20 @@ func (t Totals) HoldsAll() bool {
 	return t.Recoverable.Ranges == t.Lost().Ranges || (t.Recoverable.Records > 0 && t.Recoverable.Ranges+t.InternalOnly == t.Lost().Ranges)
 }
 
-// Lost returns Committed plus Unproven.
+// Lost returns Committed plus Unproven and Acknowledged.
 func (t Totals) Lost() Count {
 	t.Committed.Add(t.Unproven)
+	t.Committed.Add(t.Acknowledged)
 	return t.Committed
 }
 
 // Phrase formats Lost, such as "80 committed records (plus 5 records that may have been committed)".
 func (t Totals) Phrase() string {
+	if t.Acknowledged.Ranges > 0 {
+		acknowledged := t.Acknowledged.Phrase("acknowledged but not committed ")
+		t.Acknowledged = Count{}
+		return words.When(t.Lost().Ranges > 0, t.Phrase()+" and ") + acknowledged
+	}
 	committed, unproven := t.Committed.Phrase("committed "), t.Unproven.Phrase("")+" that may have been committed"
 	switch {
 	case t.Unproven.Ranges == 0:

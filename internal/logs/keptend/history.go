@@ -18,6 +18,9 @@ const settlingTime = time.Minute
 
 // History is what the KRaft metadata show about the logs of one node. The zero value shows nothing.
 type History struct {
+	// MinISR is the min.insync.replicas in the node's server.properties, or 0.
+	MinISR int
+
 	log      *kraft.Log
 	state    *clusterstate.State
 	timeline processes.Timeline

@@ -3,6 +3,8 @@ package keptend
 import (
 	"slices"
 
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 )
 
@@ -106,12 +108,25 @@ func areAfterShutdowns(takeovers []takeover) bool {
 	return !slices.ContainsFunc(takeovers, func(t takeover) bool { return !t.afterShutdown })
 }
 
+// endsBelowMinISR reports whether the last batch of an end was written while only acks=1 producers could write. A clean
+// election then loses acknowledged records too.
+func (p partitionHistory) endsBelowMinISR(l *bundle.LogEnd) bool {
+	topic := p.topics[l.TopicID]
+	if topic == nil || committedEnd(l) >= l.Last.End {
+		return false
+	}
+	config := clusterstate.NewTopicConfig(p.state, nil, topic.Name)
+	return clusterstate.ShortfallsOf(config, p.changes, p.MinISR).Has(l.Last.Epoch, lists.Last(l.Segments).ModifiedUs/1000)
+}
+
 // judgeByElections decides on an end that can no longer be compared, if the metadata show no crash of a later leader and
 // no unclean election.
 func (p partitionHistory) judgeByElections(l *bundle.LogEnd, now *bundle.LogNow) State {
 	fork := ForkOf(l, now)
 	switch {
 	case fork != nil && *fork < committedEnd(l):
+		return Suspect
+	case (fork != nil || p.mayHaveNewLeader()) && p.endsBelowMinISR(l):
 		return Suspect
 	case p.AssumesFlush(p.file, l):
 		return Unflushed

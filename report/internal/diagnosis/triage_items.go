@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"kafsck/check"
-	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
@@ -128,7 +127,7 @@ func (t *Triage) losses(name string, x *incident.Partition) {
 	}
 	it := &t.items[len(t.items)-1]
 	for i := range x.Losses {
-		if l := &x.Losses[i]; l.Committed == commitment.No {
+		if l := &x.Losses[i]; !l.Counts() {
 			it.row("no loss", narrate.LossLine(x.Topic, l)+", never committed: "+narrate.NeverCommitted)
 		}
 	}
@@ -283,7 +282,7 @@ func (t *Triage) leadership(it *item, x *incident.Partition, class verdict.Class
 			role = " (eligible)"
 		}
 		loss := "nothing is lost"
-		if s := narrate.RangesOf(c.Losses, narrate.LossGrades...); s.Losses > 0 {
+		if s := narrate.CountedRanges(c.Losses); s.Losses > 0 {
 			loss = narrate.CandidateLoses(x.Topic, c.Losses) + ": " + s.Where()
 		}
 		it.row("if "+visible.Escape(c.Leader.Name)+" leads", loss+role)

@@ -68,7 +68,7 @@ func groupRows(name string, p *incident.Partition) (rows [][]cell) {
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(read)) {
-		ranges := narrate.RangesOf(read[group], narrate.LossGrades...)
+		ranges := narrate.CountedRanges(read[group])
 		rows = append(rows, texts(group, name, ranges.Where(), effects[group]))
 	}
 	return rows

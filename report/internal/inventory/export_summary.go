@@ -123,7 +123,8 @@ func (e *Export) lostRows(records int64) (out []string) {
 	if found.Recoverable.Ranges < found.Lost().Ranges {
 		row("lost in all", found.Phrase()+words.When(found.Recoverable.Ranges > 0, ", of which these inputs have "+found.Recoverable.Phrase("")))
 	}
-	if n := found.Recoverable.All() - lost.All(); n > 0 {
+	acknowledged := min(found.Acknowledged.All(), written.Uncommitted.All())
+	if n := found.Recoverable.All() - lost.All() - acknowledged; n > 0 {
 		row("not written", words.Quantity(n, "recoverable record")+": not selected, unreadable, only in the remote tier, or in a partition that was left out")
 	}
 	if n := totals.waiting.Sum(); n > 0 && totals.leaderless > 0 {

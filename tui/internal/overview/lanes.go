@@ -53,7 +53,7 @@ func lanesOf(p *incident.Partition) []lane {
 func replicaSentence(p *incident.Partition, c *incident.Copy, status *state.Status) string {
 	name := words.Capital(state.CopyLabel(p, c))
 	lost, held := verdict.Total(p.Topic, p.Losses).Lost(), verdict.Total(p.Topic, status.Held).Lost()
-	ranges := narrate.RangesOf(status.Held, narrate.LossGrades...)
+	ranges := narrate.CountedRanges(status.Held)
 	count := func(c verdict.Count) string { return strings.Fields(c.Cell())[0] }
 	switch {
 	case !c.Readable():
