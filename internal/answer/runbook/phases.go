@@ -67,7 +67,7 @@ func Steps(s State) steps.List {
 	if r.explainsOutage() {
 		warnings = Hold(warnings, r.list)
 	}
-	r.list = append(warnings, r.list...)
+	r.list = slices.Concat(warnings, r.premise(), r.list)
 	return r.current()
 }
 

@@ -85,9 +85,8 @@ func (r *runbook) settleTorn() (ends bool) {
 	}
 	s := r.add(steps.AddInput, "copy again", nil, "A copy of a running broker can lack records that were never lost. Take new copies, from stopped brokers or from snapshots of their volumes, and run this again.")
 	s.Task = &task.Collect{Continues: true}
-	if len(r.HotCopies) == 0 {
-		s.Instead = r.offerOutage(ifClusterIsDown)
-	} else if r.Folder.isOnDisk() {
+	s.Instead = r.offerOutage(ifClusterIsDown)
+	if r.Folder.isOnDisk() && slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning) {
 		s.Instead = r.offerOutage("If new copies keep showing this, it takes an outage. Stop all brokers, take new copies, and run:")
 	}
 	return false

@@ -1,8 +1,11 @@
 package runbook
 
 import (
+	"slices"
+
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -46,4 +49,29 @@ func (r *runbook) ifDown(unsure []incident.BrokerRef) []steps.Alternative {
 		some = r.alternative("If it was down while another broker ran:", task.Verdict, "--down", unsure[0].Name)
 	}
 	return []steps.Alternative{r.alternative("If all brokers were down:", task.Verdict, "--stopped"), some}
+}
+
+// premise returns the assumption on which an all-clear rests, unless the inputs or the flags show who ran. If the controllers
+// lose power with the brokers, the files look like those of a running cluster whose followers lag.
+func (r *runbook) premise() (list steps.List) {
+	isAllClear := r.Case.Class() <= verdict.Warning && !r.Case.NotCompared() && r.Case.Closing == nil
+	claimsHealth := r.Verb == "" || r.Verb == "loss"
+	isShown := r.Stopped || len(r.toStart) > 0 || slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning)
+	if !isAllClear || !claimsHealth || isShown {
+		return nil
+	}
+	assumed := r.Nodes.Where(func(n nodes.Node) bool {
+		isInferred := n.Source == nodes.Files || n.Source == nodes.NoFencing
+		isBroker := n.HasReplicas && n.Broker.Known
+		return isBroker && isInferred && !n.LooksStopped
+	})
+	if len(assumed) == 0 {
+		return nil
+	}
+	s := addTo(&list, steps.Inspect, whoRunsTitle, assumed, "This assumes that the brokers ran.")
+	s.Instead = []steps.Alternative{r.alternative("If all were down:", task.Verdict, "--stopped")}
+	s.Task = new(task.Notice)
+	s.Optional = true
+	s.IsPremise = true
+	return list
 }

@@ -61,6 +61,8 @@ type Step struct {
 	Instead   []Alternative `json:"instead,omitempty"`
 	// Optional means that the list goes on even if the step cannot be taken. Text says what that costs.
 	Optional bool `json:"-"`
+	// IsPremise means that the step only names an assumption. It takes one line, with the command of its alternative.
+	IsPremise bool `json:"-"`
 	// IsLater means that the step is only named. A later list has its details, if newer evidence still calls for it.
 	IsLater bool `json:"-"`
 	// IsEpilogue means that no later list repeats the step, so it is given in full even after one that Continues.
@@ -111,7 +113,7 @@ func (l List) Brokers(kind Kind) (ids []int32) {
 
 // Next returns the index of the first step that asks for an action, or -1.
 func (l List) Next() int {
-	return slices.IndexFunc(l, func(s Step) bool { return s.Kind != KeepStopped })
+	return slices.IndexFunc(l, func(s Step) bool { return s.Kind != KeepStopped && !s.IsPremise })
 }
 
 // The prefixes have the same width, so that sentences and commands line up.
@@ -129,6 +131,10 @@ const (
 func (l List) Lines(all bool) (out []string) {
 	next := l.Next()
 	for i, s := range l {
+		if s.IsPremise {
+			out = append(out, visible.Escape(s.Text+" "+s.Instead[0].Text+" "+s.Instead[0].Command))
+			continue
+		}
 		out = append(out, Wrap(l.Label(i), s.Text)...)
 		if s.Command != "" {
 			out = append(out, words.If(i == next, nextPrefix, commandPrefix)+visible.Escape(s.Command))

@@ -15,8 +15,9 @@ func Referral(p *Paths, s *Scope, verb string) []string {
 	if warning == "" && !list.Has(steps.Elect) {
 		warning = words.Prefixed("DO NOT ", forcedElection(s))
 	}
-	if len(list) == 0 && warning == "" {
-		return nil
+	hasOnlyPremise := len(list) == 1 && list[0].IsPremise
+	if (len(list) == 0 || hasOnlyPremise) && warning == "" {
+		return list.Lines(false)
 	}
 	return runbook.Referral(state.Commands, warning)
 }
