@@ -232,6 +232,8 @@ func (r *runbook) applyPlanned() {
 	switch p := r.Planned; {
 	case len(p.forksToChoose()) > 0 && slices.Contains(p.Flags, "--truncate"):
 		r.add(steps.Manual, "truncate the followers", nil, "This plan cannot truncate the diverged followers. Do what it says about them above.")
+	case slices.ContainsFunc(p.forksToChoose(), isGuessed):
+		r.askForLeader()
 	case len(p.forksToChoose()) > 0:
 		var flags []string
 		for _, f := range p.Forks {
@@ -277,13 +279,25 @@ func (p *Planned) forksToChoose() []verdict.Fork {
 	return p.Forks
 }
 
+func isGuessed(f verdict.Fork) bool { return f.Guess }
+
+// askForLeader adds the choice between two histories, because a guessed leader is no reason to truncate the other replica.
+func (r *runbook) askForLeader() {
+	f, _ := lists.Find(r.Planned.Forks, isGuessed)
+	s := r.add(steps.AddInput, "name the leader", nil, "The replicas of %s have diverged, and the files do not show which one leads. "+
+		"kafka-topics.sh --describe does. The other one is then saved and truncated.", f.Partition)
+	s.Question = true
+	for _, leader := range []string{f.Leader, fmt.Sprint(f.Follower)} {
+		s.Instead = append(s.Instead, r.alternative("If broker "+leader+" leads:", task.Verdict, "--leader", f.Partition+"="+leader))
+	}
+}
+
 // historyChoice words the step that plans the truncation of diverged followers, and returns those followers.
 func historyChoice(forks []verdict.Fork) (text string, followers []incident.BrokerRef) {
 	for _, f := range forks {
 		followers = verdict.Union(followers, verdict.BrokerRefs(f.Follower)...)
 	}
-	guess := slices.ContainsFunc(forks, func(f verdict.Fork) bool { return f.Guess })
-	return fmt.Sprintf("The replicas have diverged. To keep the records of the %sleader, broker %s in %s%s, plan the truncation of %s.", words.If(guess, "guessed ", ""),
+	return fmt.Sprintf("The replicas have diverged. To keep the records of the leader, broker %s in %s%s, plan the truncation of %s.",
 		forks[0].Leader, forks[0].Partition, words.If(len(forks) > 1, " for example", ""), narrate.Brokers(followers)), followers
 }
 
