@@ -19,3 +19,12 @@ func TestLiveOneBrokerAlone(t *testing.T) {
 		}
 	}
 }
+
+// TestLiveLogStarts runs lab/logstarts.py.
+func TestLiveLogStarts(t *testing.T) {
+	out, err := exec.Command("python3", "-B", "lab/logstarts.py", buildKafsck(t), "target/lab", t.TempDir(), "20930").CombinedOutput()
+	t.Logf("%s", out)
+	if err != nil {
+		t.Fatal(err)
+	}
+}

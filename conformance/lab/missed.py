@@ -157,7 +157,7 @@ class Operator:
             words = shlex.split(step["command"] or self.answer(step))
             if words[:1] == ["kafsck"]:
                 code, lines = self.run(*words[1:])
-                steps = [line for line in lines if line["type"] == "step"]
+                steps = [line for line in lines if line["type"] == "step" and not (line.get("optional") and line["kind"] == "inspect")]
                 if "--close" in words:
                     steps = []
             else:
@@ -165,7 +165,10 @@ class Operator:
         raise AssertionError("the steps do not end")
 
     def answer(self, step: Line) -> str:
-        """Return the command that says who was running, if the step asks that."""
+        """Return the command that says who was running, or that the records were deleted, if the step asks that."""
+        for choice in step["instead"]:
+            if "=deleted" in choice["command"]:
+                return str(choice["command"])
         runs = step["kind"] == "add-input" and all(self.lab.alive(broker) for broker in step["brokers"])
         return next((str(choice["command"]) for choice in step["instead"] if runs and "--running" in choice["command"]), "")
 
