@@ -1,8 +1,10 @@
 package kraft
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 
 	"kafsck/batch"
 	"kafsck/segment"
@@ -117,6 +119,10 @@ func (rd *reader) segment(f *segmentFile, last bool) error {
 			if last && frame.End() == f.Size && (frame.Kind == segment.Torn || frame.Kind == segment.Zeros) {
 				l.TornTail = true
 				continue
+			}
+			if last && endsInZeros(f.R, f.Size, frame) {
+				l.TornTail = true
+				return nil
 			}
 			if d, bad := frameDamage(f.Name, frame); bad {
 				l.damage(d)
@@ -341,4 +347,22 @@ func (rd *reader) end(segments []segmentFile) error {
 func newReader() *reader {
 	l := &Log{StartOffset: -1, EndOffset: -1, RaftEpoch: -1, EndTimeMs: -1, SnapshotEnd: -1, OpenTransaction: -1}
 	return &reader{Log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit), next: -1, epoch: -1, suspect: -1}
+}
+
+// endsInZeros reports whether zeros begin inside a damaged frame and reach the end of the file, as a power cut leaves them.
+// Every start recovers the metadata log, and cuts them off.
+func endsInZeros(r io.ReaderAt, size int64, frame *segment.Frame) bool {
+	const minZeros = 8 // an intact record ends in a few zeros too
+	isIntact := frame.Kind == segment.Batch && frame.Damage == nil
+	if isIntact || frame.Len < minZeros {
+		return false
+	}
+	buffer := make([]byte, 4096)
+	for at := frame.End() - minZeros; at < size; at += int64(len(buffer)) {
+		buffer = buffer[:min(int64(len(buffer)), size-at)]
+		if n, _ := r.ReadAt(buffer, at); n < len(buffer) || len(bytes.TrimLeft(buffer, "\x00")) > 0 {
+			return false
+		}
+	}
+	return true
 }
