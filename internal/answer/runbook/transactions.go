@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
+	"kafsck/replica"
 )
 
 // OpenTransactions returns the transactions that the given plans have found open. A plan knows more of their outcome
@@ -73,16 +74,15 @@ func (r *runbook) aborts() (list steps.List, unplanned bool) {
 	if r.restores() {
 		open = slices.DeleteFunc(open, repair.CrashTxn.Committed)
 	}
-	txns := OnPaths("FIRST-COPIES")("txns")
+	first := []string{"FIRST-COPIES"}
 	if len(r.Before) > 0 {
-		txns = OnPaths(r.Before[0]...)("txns")
+		first = r.Before[0]
 	}
-	return abortSteps(open, r.restart.Release, txns), unplanned
+	return abortSteps(open, r.restart.Release, first), unplanned
 }
 
-// abortSteps returns the steps that end the transactions that would hang. txns is the command that shows them in
-// the first evidence.
-func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list steps.List) {
+// abortSteps returns the steps that end the transactions that would hang. first is the first evidence.
+func abortSteps(open []repair.CrashTxn, v broker.Version, first []string) (list steps.List) {
 	for _, t := range open {
 		if t.EndedBy != repair.ByOperator {
 			continue
@@ -92,14 +92,22 @@ func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list ste
 		if t.Committed() { // an abort would hide committed records
 			s := addTo(&list, steps.Manual, "end hanging transactions", nil, "The committed transaction in %s hangs, and no Kafka tool can commit it. read_committed consumers stop there until it is aborted.", place)
 			s.Instead = []steps.Alternative{
-				{Text: "To keep its records, get the commands that save them, abort it, and send them again. This needs the copies from before the repair:", Command: txns},
+				{Text: "To keep its records, get the commands that save them, abort it, and send them again. This needs the copies from before the repair:", Command: OnPaths(first...)("txns")},
 				{Text: "Or, if they have been sent again or given up, abort it, which hides them for good:", Command: abort},
 			}
 			continue
 		}
-		addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.%s",
-			place, words.Count(t.Records, "record", "records"), words.If(kafkacmd.TransactionsTool.In(v), "", " Take the tool from Kafka 3.0 or later.")).
-			Command = abort
+		s := addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.%s",
+			place, words.Count(t.Records, "record", "records"), words.If(kafkacmd.TransactionsTool.In(v), "", " Take the tool from Kafka 3.0 or later."))
+		s.Command = abort
+		if t.Outcome != "" && t.Outcome != string(replica.TransactionAborted) { // the plan has called it unknown
+			name := fmt.Sprint(t.Topic, "-", t.Partition)
+			s.Instead = []steps.Alternative{{
+				Text: "Either it never committed, or its commit was lost. Unless its application rules out the second, export its records before the abort:",
+				Command: OnPaths("NEW-COPIES")("export", "--partition", name, "--offsets", fmt.Sprint(t.First, ".."), "--where", fmt.Sprint("producerId == ", t.ProducerID),
+					"--out", fmt.Sprintf("open-%s-%d.jsonl", name, t.First)),
+			}}
+		}
 	}
 	return list
 }
