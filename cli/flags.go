@@ -178,7 +178,7 @@ func addStateFlags(f *pflag.FlagSet) {
 	f.Var(new(brokerIDsFlag), "new-disk", "the empty log directory of this broker is on a new disk, and the old one is gone for good (repeatable)")
 	f.StringArray("gone", nil, "no disk has a directory of this `PARTITION` any more, so its records count as lost (a list or a pattern; repeatable)")
 	f.StringArray("retired-id", nil, "no producer uses this transactional `ID` any more, so it does not matter that its markers are rejected (repeatable)")
-	f.StringArray("disputed", nil, "`PARTITION=deleted|lost` says what became of records that only some replicas have, if the files cannot tell (or a topic; repeatable)")
+	f.StringArray("disputed", nil, "`NAME=deleted` or NAME=lost says what became of the disputed records of a partition or topic (repeatable)")
 	f.Bool("no-outage", false, "do not stop a running broker to extend replicas; their records are exported and restored instead")
 	f.Var(new(input.FileList), "saved", "an export `FILE` that has lost records; the steps then restore it, and ask only for the records that it lacks (repeatable)")
 	f.Var(new(input.FileList), "applied", "a plan `FILE` that has been applied, while its brokers are still down; the steps then include those that it left (repeatable)")

@@ -12,6 +12,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/prestart"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
@@ -93,6 +94,7 @@ type prestartLine struct {
 	Repaired  []string           `json:"repaired"`
 	Effects   []repair.Effect    `json:"effects,omitempty"`
 	Short     []prestartShortLog `json:"short"`
+	Complete  bool               `json:"complete"`
 }
 
 type prestartShortLog struct {
@@ -119,8 +121,9 @@ func describeShortLogs(logs []prestart.ShortLog) string {
 
 // printPrestart ignores a failed write, which must not fail the start.
 func printPrestart(a *console.App, r *prestart.Result, out string) {
+	isComplete := !r.Running && !r.IsIncomplete && len(r.Errors) == 0
 	if a.JSON {
-		line := prestartLine{Type: prestartVerb, Running: r.Running, Kept: []prestartFile{}, Short: []prestartShortLog{}, Unchanged: r.Unchanged,
+		line := prestartLine{Type: prestartVerb, Complete: isComplete, Running: r.Running, Kept: []prestartFile{}, Short: []prestartShortLog{}, Unchanged: r.Unchanged,
 			Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...),
 			Shrunk: append([]string{}, r.Shrunk...), Repaired: append([]string{}, r.Repaired...), Effects: r.Returning}
 		for _, k := range r.Kept {
@@ -164,6 +167,11 @@ func printPrestart(a *console.App, r *prestart.Result, out string) {
 	}
 	if len(r.Earlier) > 0 {
 		said = append(said, words.Count(len(r.Earlier), "earlier file stays", "earlier files stay"))
+	}
+	if isComplete {
+		said = append(said, runbook.AllKept)
+	} else if r.IsIncomplete {
+		said = append(said, runbook.IfNotAllKept)
 	}
 	fmt.Fprintln(a.Output(), "kafsck prestart:", visible.Escape(strings.Join(said, "; ")))
 	if len(r.Short) > 0 {

@@ -20,7 +20,7 @@ func TestSmallRepairHasSmallAnswer(t *testing.T) {
 		}
 		code, out, errs := kafsck("repair", "--yes", filepath.Join(dir, path))
 		isComplete := strings.HasPrefix(strings.Join(strings.Fields(out), " "), "REPAIRED "+filepath.Join(dir, checkpoint)+";") && strings.Contains(out, "\nUndo: kafsck repair undo") && strings.Contains(out, check)
-		if code != 0 || !isComplete || strings.Count(out, "\n") >= 14 {
+		if code != 0 || !isComplete || strings.Count(out, "\n") >= 14+5 { // with the steps that keep the ends and check the start
 			t.Errorf("exit code %d:\n%s%s", code, out, errs)
 		}
 	}

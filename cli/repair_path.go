@@ -175,12 +175,18 @@ func (x *pathRepair) repairInLogDir(ctx context.Context, alone *session) error {
 func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.RepairPlan, guide *runbook.InPlace) (err error) {
 	a := x.app
 	plan := t.Plan
-	mayChangeLogs := guide.MayChangeLogs()
+	mayChange := guide.MayChange()
 	if err := plan.Confirm(x.confirm...); err != nil && len(plan.Actions) > 0 {
 		return exit.Usagef("--confirm: %v", err)
 	}
+	if needless := guide.Needless(); len(needless) > 0 {
+		a.Fail(exit.Findings)
+		if err := plan.Select(nil, needless); err != nil {
+			return err
+		}
+	}
 	// Offer changes which actions count as confirmed, so it has to follow the text of the plan.
-	mustWait := !mayChangeLogs && slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
+	mustWait := slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() && !mayChange(a.Partition) })
 	if x.yes && !mustWait && t.NeedsNoReview() {
 		x.unshown = t
 	} else if !a.JSON {
@@ -188,7 +194,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 			return err
 		}
 	}
-	offered := repairrun.Offer(plan, mayChangeLogs)
+	offered := repairrun.Offer(plan, mayChange)
 	withheld := len(plan.Actions) - len(offered)
 	if withheld > 0 && !a.JSON {
 		why := words.Quantity(withheld, "action") + " must wait, because segments are changed only after the replicas have been compared and their records kept"

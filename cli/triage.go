@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -15,6 +16,7 @@ import (
 	"kafsck/cli/internal/statement"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
@@ -104,8 +106,24 @@ func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *tria
 	if err != nil {
 		return err
 	}
+	if len(c.Brokers) == 0 && !slices.ContainsFunc(r.Paths, hasFiles) {
+		c.Close()
+		return answerOnEmptyDisk(r)
+	}
 	opt.All, opt.Release = o.all, r.Kafka
 	return triageCase(ctx, a, r, c, o, opt)
+}
+
+// hasFiles reports whether a path is anything but an empty folder or a new file system.
+func hasFiles(path string) bool {
+	entries, err := os.ReadDir(path)
+	return err != nil || slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != "lost+found" && e.Name() != ".lock" })
+}
+
+// answerOnEmptyDisk ends with the error of inputs without data, and with the way back for a broker that has lost its disk.
+func answerOnEmptyDisk(r *request.Request) error {
+	err := fmt.Errorf("no Kafka data in %s: the folder is empty", strings.Join(r.Paths, ", "))
+	return &exit.Failure{Bits: exit.Incomplete, Err: err, Steps: runbook.ForEmptyDisk(false, r.CommandConfig)}
 }
 
 // triageCase runs the verb on discovered inputs.

@@ -15,6 +15,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/predict"
 	"kafsck/incident/internal/reader"
+	"kafsck/incident/internal/rejoin"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/base/overlap"
 	"kafsck/internal/files/bundle"
@@ -66,6 +67,7 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
 	defer inc.finish(p)
+	defer rejoin.Judge(opt, p)
 	if !ready {
 		return
 	}
@@ -90,6 +92,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	}
 	losses := loss.NewFinder(ctx, source, &inc.ignored, p)
 	inc.compareCopies(ctx, p, losses)
+	rejoin.DeferToUnread(opt, p)
 	compare.LimitToCopied(p)
 	p.Stall = model.StallOf(opt, p)
 	if last := p.Metadata.Last(); last != nil {

@@ -19,10 +19,10 @@ func TestTransactionOnALaggingFollowerDoesNotHang(t *testing.T) {
 		t.Errorf("out of sync: %+v", x)
 	}
 	for _, change := range p.Changes {
-		change.ISR[0] = 2
+		change.ISR = []int32{2}
 	}
 	if x := judge.Judge(t.Context(), p).Copies[0].Open[0]; !x.Hanging {
-		t.Errorf("in sync: %+v", x)
+		t.Errorf("the only one in sync: %+v", x)
 	}
 }
 

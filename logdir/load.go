@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 )
@@ -277,7 +278,7 @@ func (d *discovery) probeLock(ld *LogDir, file *File) {
 		if pid > 0 {
 			by = fmt.Sprintf("process %d", pid)
 		}
-		d.note(NoteLive, []string{ld.Path}, "%q is in use: %s holds the lock on %q, so files may change while they are read", ld.Path, by, file.Path)
+		d.note(NoteLive, []string{ld.Path}, "%q is in use: %s holds its lock, so files may change", words.If(ld.Path == ".", ld.HostPath, ld.Path), by)
 	}
 }
 

@@ -173,7 +173,10 @@ func (n *node) findEarlierEnds(logs []*logEnd, folders []*folder, hasMaxSize boo
 				case bundle.DefaultLimit:
 					e.mayGrow = hasMaxSize && isClearlyMore(l.out.ends.Room, defaultBytes/2)
 				case bundle.MinuteLimit:
-					e.mayGrow = false
+					e.mayGrow = hasMaxSize && isClearlyMore(l.out.ends.Room, minuteBytes)
+					if e.mayGrow { // the operator repeats the run to get the rest
+						l.out.room.forMinutes = unlimited
+					}
 				}
 				e.mayGrow = e.mayGrow || (end.LastMinute && l.atRisk)
 				l.earlier = append(l.earlier, e)
@@ -194,6 +197,13 @@ func (l *logEnd) addsRecords() bool {
 	return isCompleted || isClearlyMore(l.Bytes(), l.shorter.Bytes())
 }
 
+// lacksRecordsAtRisk reports whether an end of this log is too short. Without metadata, the last pass takes old records until
+// it is stopped, which is no shortfall.
+func (l *logEnd) lacksRecordsAtRisk(end *bundle.LogEnd) bool {
+	isExtra := l.unknown && end.Risk == lackedByReplica
+	return end.LeftOut != "" && !isExtra
+}
+
 func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*logEnd) {
 	listed := map[*output][]*bundle.LogEnd{}
 	isWorthIt := map[*output]bool{}
@@ -206,6 +216,11 @@ func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*log
 		}
 		hasEntry := len(l.Segments) > 0 || l.LeftOut != "" || l.addsRecords()
 		isListed := hasEntry && (isWorthIt[l.out] || l.shorter == nil)
+		kept := &l.LogEnd
+		if !isListed && l.shorter != nil {
+			kept = l.shorter
+		}
+		r.IsIncomplete = r.IsIncomplete || l.lacksRecordsAtRisk(kept)
 		if isListed {
 			lists.AppendAt(listed, l.out, &l.LogEnd)
 		} else if l.shorter != nil && len(l.shorter.Segments) > 0 {

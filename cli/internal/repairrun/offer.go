@@ -27,10 +27,10 @@ func LeavesDamagedSegments(plan *repair.Plan) bool {
 // Offer returns the actions that the operator may allow, and marks the others as unconfirmed. Unless segments may be
 // changed, those are all actions on a partition that needs such a change, because they are planned for its result.
 // A new leader-epoch-checkpoint has an action of its own only if it is right either way.
-func Offer(plan *repair.Plan, mayChangeLogs bool) (offered []*repair.Action) {
+func Offer(plan *repair.Plan, mayChange func(partition string) bool) (offered []*repair.Action) {
 	withheld := map[string]bool{}
 	for _, a := range plan.Actions {
-		if !mayChangeLogs && a.ChangesLogs() {
+		if !mayChange(a.Partition) && a.ChangesLogs() {
 			withheld[a.Dir] = true
 		}
 	}

@@ -24,7 +24,7 @@ func TestOnlyItsOwnAnswerDropsRecords(t *testing.T) {
 			{ID: "a2", Kind: repair.Quarantine, Dir: "t-1", Confirm: true, Loses: []repair.PlanLoss{{From: 1, To: 2}}},
 		}}
 		asked := 0
-		agreed := repairrun.Interview(repairrun.Offer(plan, c.mayChangeLogs), func(string) bool {
+		agreed := repairrun.Interview(repairrun.Offer(plan, func(string) bool { return c.mayChangeLogs }), func(string) bool {
 			asked++
 			return c.answers[asked-1]
 		})

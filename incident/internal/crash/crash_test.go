@@ -344,7 +344,7 @@ func TestWhatSettlesACrash(t *testing.T) {
 		{"A start that recovered one of its log directories was not clean", bothDown + cleanStart +
 			" ; log 1 INFO Recovering 1 logs from /e since no clean shutdown file was found ; start 1 ; leader 1" + grown,
 			settled{}},
-		{"Damage below the surviving end is not blamed on the crash", bothRestarted + "replica 1 e0:0..10 e2:10..12 ; damage batch=4 field=crc",
+		{"Damage below the surviving end is not blamed on the crash", bothRestarted + "replica 1 e0:0..10 e2:10..12 ; damage batch=4 field=crc\nreplica 2 e0:0..10 e2:10..12 ; damage batch=4 field=crc",
 			settled{Causes: []string{model.CauseDamage}}},
 	}.Check(t, incident.Options{}, func(p *incident.Partition) settled {
 		s := settled{By: p.Crashes[0].SettledBy}

@@ -63,6 +63,8 @@ type Copy struct {
 	Requested bool
 	// HasMissed is set if the copy never got a tombstone or a transaction marker; see Partition.Missed.
 	HasMissed bool
+	// AtStart says what a plain start does to a live replica.
+	AtStart AtStart
 	// Fragments counts the segments, batches and bytes that could still be read from a log that had a read
 	// error. It is zero if the log was read without an error.
 	Fragments Extent

@@ -49,6 +49,10 @@ type Facts struct {
 	// the leader.
 	Forked []BrokerRef
 
+	// OwnLogs are those of the partition. HasOwnLogs is false in the shards of earlier releases.
+	OwnLogs    []OwnLog `cbor:",omitempty"`
+	HasOwnLogs bool
+
 	// Unkept are the records that some replica lacks, and that no bundle has.
 	Unkept []RecordRange
 	// Trusted is the leader, if some of its records need no keeping only because it runs.

@@ -154,6 +154,10 @@ type Partition struct {
 	Stall *Stall
 	// FailedOver is set if a leader was fenced lately, and has followed its successor since.
 	FailedOver bool
+	// OwnLogs are the replicas that are damaged, or have no in-sync peer.
+	OwnLogs []OwnLog `cbor:"-"`
+	// HandedOver are the former leaders that have shut down cleanly with a few batches under way.
+	HandedOver []BrokerRef `cbor:",omitempty"`
 	// Hanging lists the transactions that are proved to hang, and whose marker no replica has.
 	Hanging []Hanging
 	// Hidden are the offsets of committed transactions that a later abort hides, after a crash that shows no other loss.

@@ -65,6 +65,8 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 			if !j.onlyHanging && c.Copy.Log.DivergesFrom(ref.Copy.Log) { // the reference may never have had these records
 				j.lost.settle(c.Copy, &x)
 			}
+		case j.mayFetchMarker(c.Copy, &t):
+			x.Why = "it was open at the end of this log, and an in-sync replica that was not read may have its marker"
 		default:
 			j.judge(c.Copy, &x)
 			if x.Hanging || !j.onlyHanging && j.mayBeDecided(c.Copy, &t) {
@@ -73,6 +75,17 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 		}
 		c.Open = append(c.Open, x)
 	}
+}
+
+// mayFetchMarker reports whether the marker can have been in an end that this replica has lost or not fetched yet. A
+// transaction that was overdue before the log ended hangs on the other replicas too.
+func (j *hanging) mayFetchMarker(c *model.Copy, t *replica.Transaction) bool {
+	isShort := c.Log.HighWatermark != nil && *c.Log.HighWatermark > c.Log.LogEndOffset
+	mayHaveLostEnd := !c.Log.Partition.LogDir.CleanShutdown && !c.Log.Partition.LogDir.InUse()
+	isRecent := t.LastMs >= c.Log.MaxTimestamp-j.opt.MaxTimeout.Milliseconds() && c.EpochAt(t.Last) == c.Log.Lineage.Latest()
+	hasPeer := len(j.p.Live()) == 1 && model.HasUnreadPeer(j.p)
+	mayLackEnd := isShort || (mayHaveLostEnd && copiedMs(c)-t.LastMs <= j.p.Cluster.Timing.Unflushed().LongestMs)
+	return hasPeer && isRecent && mayLackEnd
 }
 
 // mayBeDecided reports whether a transaction that does not hang can have an outcome already.

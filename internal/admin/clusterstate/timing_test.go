@@ -20,7 +20,7 @@ func TestTimingTakesTheLongestSetting(t *testing.T) {
 
 func TestShortfalls(t *testing.T) {
 	at := func(second int64, epoch int32, isr ...int32) kraft.Change {
-		var c kraft.Change
+		c := kraft.Change{Members: new(kraft.Members)}
 		c.Offset = second
 		c.TimeMs = second * 1000
 		c.LeaderEpoch = epoch

@@ -65,9 +65,7 @@ func (p Premises) OnlyIf(v *verdict.Case) (out []string) {
 
 // Reservations returns the lines that follow an all-clear, each with its status word as the label.
 func (p Premises) Reservations(v *verdict.Case) (out Lines) {
-	if n := v.Seen.Unclean; n > 0 {
-		out.At(LevelWarning, "CAUTION", words.Partitions(n)+" had an unclean election and may have lost records.")
-	}
+	out = UnjudgedElections(v)
 	for _, text := range p.OnlyIf(v) {
 		out.At(LevelWarning, "ONLY IF", text)
 	}

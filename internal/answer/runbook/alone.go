@@ -4,33 +4,35 @@ import (
 	"slices"
 
 	"kafsck/check"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
-
-// othersServe is the result of unavailablePartitions that an operator can rely on in place of the other brokers' files.
-const othersServe = "this lists no replicated partition, and the controller's log has no unclean election since the broker stopped"
 
 // unavailablePartitions lists the partitions without a leader.
 const unavailablePartitions = "kafka-topics.sh --bootstrap-server " + kafkacmd.Broker + " --describe --unavailable-partitions"
 
-// rejoinsAlone reports whether the inputs are one stopped broker of a cluster, and show no record in danger. Such a
-// broker can follow the leaders without a comparison, provided that they serve and were elected cleanly.
+// rejoinsAlone reports whether the inputs are one broker of a cluster, and no log needs the files of the others before a start.
 func (r *runbook) rejoinsAlone() bool {
 	c := r.Case
-	oneOfSeveral := c.LacksReplicas() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known && !r.Nodes.IsProvedRunning(c.Seen.Brokers[0])
-	inPart := c.Unread > 0 || r.Unfiltered != "" || r.LacksPartitions
-	needsConfirmation := r.Planned != nil && len(r.Planned.Plan.Unconfirmed()) > 0
-	dropsRecords := needsConfirmation || len(r.mayHaveDropped()) > 0
+	oneOfSeveral := c.LacksReplicas() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known
 	needsNewRound := r.Metadata.Absent && r.Folder.isOnDisk() // a folder takes no further PATH
 	widerIncident := r.Stopped || r.predatesRepair() || needsNewRound
-	needsOthers := r.showsDanger() || inPart || dropsRecords
-	return oneOfSeveral && !needsOthers && !widerIncident
+	return oneOfSeveral && !widerIncident && r.isJudgedByItself()
+}
+
+// isJudgedByItself reports whether every log of the one broker among the inputs was checked, and needs at most a repair or a
+// refetch.
+func (r *runbook) isJudgedByItself() bool {
+	lacksOnlyDirectories := len(r.Metadata.OneDisk.Missing) > 0 && len(r.UnreadPaths)+r.restart.FailedReads == 0
+	inPart := (r.Case.Unread > 0 || r.LacksPartitions) && !lacksOnlyDirectories
+	isChecked := !inPart && r.Unfiltered == "" && !r.restart.Unexamined
+	return isChecked && len(r.ownLogs(verdict.NeedsOthers))+len(r.restart.Blocking)+len(r.Dead) == 0
 }
 
 // showsDanger reports whether the inputs show more than files that a plan repairs.
@@ -46,11 +48,12 @@ func (r *runbook) standsAlone() bool {
 	return r.rejoinsAlone() || r.hasNoBroker() || unreplicated
 }
 
-// needsNoFolder reports whether the steps only repair such a node without changing a segment, and start it.
+// needsNoFolder reports whether the steps change no segment of such a node, or keep what they change on its machine.
 func (r *runbook) needsNoFolder() bool {
 	planChangesLogs := r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
 	changesLogs := r.restart.Plan.Logs || planChangesLogs
-	return r.standsAlone() && !changesLogs && !r.list.Has(steps.Save, steps.Restore, steps.Close)
+	isHarmless := r.standsAlone() && !changesLogs && !r.list.Has(steps.Save, steps.Restore, steps.Close)
+	return isHarmless || r.isOnOneMachine
 }
 
 // takesOneCommand reports whether kafsck repair PATH can take the place of a plan file. It knows nothing of an
@@ -81,22 +84,99 @@ func (r *runbook) repairByOneCommand(more ...incident.BrokerRef) {
 	r.add(steps.Repair, "apply the plan", brokers, "Apply the plan as that command says.")
 }
 
-// repairAlone ends the list with the repair and the start of such a broker, if it needs them.
+// repairAlone ends the list with the steps that one broker can take on its own machine.
 func (r *runbook) repairAlone() (ends bool) {
-	if r.repairOwnMetadata() {
+	switch {
+	case r.repairOwnMetadata():
 		return true
+	case r.hasPlainDirectories() && r.holdForMissing():
+		return true
+	case r.Metadata.OnlyNode:
+		return r.repairOnlyNode()
+	case !r.rejoinsAlone() || r.planNeedsOthers() || r.Case.Disks.StopsBroker():
+		return false
 	}
-	needsStart := len(r.repaired())+len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0
-	if !needsStart || !r.rejoinsAlone() {
+	b := r.Case.Seen.Brokers[0]
+	needsRefetch := len(r.ownLogs(verdict.NeedsRefetch)) > 0 && !r.Metadata.Absent
+	isSick := r.needsOwnRepair() || needsRefetch || r.Planned.hasWork()
+	awaitsStart := len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0
+	wasDown := r.Nodes.IsStopped(b) || awaitsStart
+	isRunning := r.Nodes.IsProvedRunning(b) || r.Nodes.HasProcess(b)
+	// Whoever looks at a loss, or at a part of a broker, needs more inputs and not a start.
+	showsLoss := r.Case.Truncated > 0 || r.Case.Seen.Unclean+len(r.restart.ToSave) > 0 || len(r.Case.Events()) > 0
+	isPartial := r.Metadata.OneDisk.IsPartial || r.Metadata.Absent
+	needsInputs := (showsLoss && !wasDown) || (isPartial && !awaitsStart)
+	isAnalysis := isRunning || needsInputs
+	if isAnalysis && !isSick {
 		return false
 	}
 	r.toStart = r.Case.Seen.Brokers
 	r.Wait = verdict.Wait{}
-	if r.repairInPlace() {
-		return true
+	r.isOnOneMachine = true
+	if isRunning {
+		r.stopForOwnDamage(b)
 	}
-	r.correctByHand()
-	r.rejoin()
+	switch {
+	case r.Planned == nil && r.needsOwnRepair() && r.hasOnlyStatesOf(b):
+		r.repairByOneCommand(b)
+	case (r.Planned != nil || r.needsOwnRepair()) && r.repairInPlace():
+	case needsRefetch && isPartial:
+		r.add(steps.AddInput, "add the other log directories", r.toStart, "Run this again on all log directories of %s, because one fault often damages several logs.", b.Label())
+	default:
+		r.adviseOnRest()
+		r.rejoin()
+	}
+	return true
+}
+
+// hasOnlyStatesOf is hasPlainDirectories, but allows the statement that this broker is down.
+func (r *runbook) hasOnlyStatesOf(b incident.BrokerRef) bool {
+	other := *r
+	other.Down = lists.Without(r.Down, b.Is)
+	return other.hasPlainDirectories()
+}
+
+// planNeedsOthers reports whether the plan of this run drops records, or rests on a choice.
+func (r *runbook) planNeedsOthers() bool {
+	return r.Planned != nil && len(r.Planned.Plan.Unconfirmed())+len(r.mayHaveDropped()) > 0
+}
+
+// adviseOnRest adds the advice for the findings that neither a repair, a refetch nor the start corrects.
+func (r *runbook) adviseOnRest() {
+	rest := lists.Without(r.restart.Unrepaired, func(f finding.Finding) bool {
+		isMissing := f.Code == finding.OldestSegmentRemoved || f.Code == finding.IndexOrphan
+		isOfEarlierStart := f.Code == finding.TruncatedAtStart || f.Code == finding.PrestartFileStays
+		return isMissing || isOfEarlierStart || check.Has(f.Code, check.ShortLog|check.Gap|check.Undecoded)
+	})
+	switch {
+	case len(rest) == 1 && r.Verb != "check":
+		r.byHand(&rest[0])
+	case len(rest) > 0:
+		r.inspect("check", "See what to do about the findings that no plan repairs.")
+	}
+}
+
+// repairOnlyNode ends the list with the repair or the start of a cluster's only node, if its logs are damaged. The backup of
+// the repair keeps every byte, and no other copy exists.
+func (r *runbook) repairOnlyNode() (ends bool) {
+	brokers := r.Case.Seen.Brokers
+	isDamaged := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart != incident.FindsIntact })
+	if !isDamaged || len(brokers) != 1 || r.Planned != nil {
+		return false
+	}
+	isPlain := r.hasOnlyStatesOf(brokers[0]) && !r.FolderExists && r.Case.Closing == nil
+	isHeldUp := r.Nodes.IsProvedRunning(brokers[0]) || r.Case.Disks.StopsBroker()
+	if !isPlain || isHeldUp || !r.isJudgedByItself() {
+		return false
+	}
+	r.toStart = brokers
+	r.Wait = verdict.Wait{}
+	r.isOnOneMachine = true
+	if r.needsOwnRepair() {
+		r.repairByOneCommand(brokers...)
+	} else {
+		r.startOnlyNode()
+	}
 	return true
 }
 
@@ -114,23 +194,6 @@ func (r *runbook) repairOwnMetadata() (ends bool) {
 	return true
 }
 
-// rejoin adds the check that the leaders serve, and the start of the broker that follows them.
-func (r *runbook) rejoin() {
-	if r.Metadata.Absent { // the start would make strays of all partitions if this is the only node
-		s := r.add(steps.AddInput, "add the metadata", r.toStart, "No input has __cluster_metadata-0, so the start cannot be checked. Add it: METADATA is this node's metadata.log.dir, or a controller's bundle.")
-		s.Command = OnPaths(append(slices.Clone(r.Paths), "METADATA")...)("", Progress{Down: ids(r.toStart)}.Flags()...)
-		s.Continues = true
-		s.Instead = r.rebuild("If no node has the metadata any more", "rebuild them from all brokers. ID is each controller's node.id")
-		return
-	}
-	// Without the metadata, nothing shows whether there is another broker.
-	when := words.If(r.Case.Seen.WithoutMetadata, "If there are other brokers", "Before the start")
-	s := r.add(steps.Inspect, "check that the other brokers serve", nil, "%s, check that %s.", when, othersServe)
-	s.Command = unavailablePartitions
-	s.Instead = []steps.Alternative{{Text: "Otherwise a start may truncate the last copy. Run this on bundles of all nodes:", Command: OnPaths(newCopies)("")}}
-	r.addStart(r.toStart, "Start %s only if that check allows it, and %s.", narrate.Brokers(r.toStart), inSync)
-}
-
 // repairInPlace is the stage repair for an operator who is on the machine that has the files.
 func (r *runbook) repairInPlace() (ends bool) {
 	ends = r.repair()
@@ -143,14 +206,6 @@ func (r *runbook) repairInPlace() (ends bool) {
 		}
 	}
 	return ends
-}
-
-// offerOwnCheck adds the operator's check to a request for the other brokers, so that a verdict after the repair agrees
-// with the steps before it.
-func (r *runbook) offerOwnCheck(s *steps.Step) {
-	if r.rejoinsAlone() && !r.needsPlan() && !r.Nodes.SeemsToServe(r.Case.Seen.Brokers[0]) {
-		s.Instead = append(s.Instead, steps.Alternative{Text: "Or, if only this broker is down, check that " + othersServe + ". If both hold, start it:", Command: unavailablePartitions})
-	}
 }
 
 // hasNoBroker reports whether the inputs need steps that name no broker.

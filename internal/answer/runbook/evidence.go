@@ -26,6 +26,7 @@ var evidencePhase = phase{
 	always((*runbook).keepDeleted),
 	(*runbook).settleEmptyDisks,
 	(*runbook).stopRestarted,
+	(*runbook).startBesideLeaders,
 	(*runbook).askWhoRuns,
 	(*runbook).awaitRepairedInputs,
 	always((*runbook).addZooKeeperLogs),

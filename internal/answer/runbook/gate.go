@@ -7,6 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
+	"kafsck/internal/base/words"
 )
 
 // mayStart is the gate of every start. It reports whether the disks, as they are, show that the start destroys no
@@ -16,7 +17,8 @@ func (r *runbook) mayStart() bool {
 		return false
 	}
 	onlyControllers := len(r.toStart) > 0 && slices.Equal(r.toStart, r.Metadata.Controllers)
-	truncatesNoReplica := r.Metadata.Journal || r.Metadata.OnlyNode || onlyControllers
+	hasNoReplica := r.Metadata.Journal || onlyControllers || r.isEmptyDisk
+	truncatesNoReplica := hasNoReplica || r.Metadata.OnlyNode
 	return r.isPredicted || truncatesNoReplica || r.rejoinsAlone()
 }
 
@@ -25,7 +27,7 @@ func (r *runbook) addStart(brokers []incident.BrokerRef, format string, args ...
 	if !r.mayStart() {
 		panic("runbook: a start that nothing has checked")
 	}
-	title := "start " + r.nodes(brokers)
+	title := "start " + words.If(len(brokers) == 0, "the broker", r.nodes(brokers))
 	if r.Metadata.Journal {
 		title = "start Graylog"
 	}

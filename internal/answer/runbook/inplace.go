@@ -6,6 +6,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -30,9 +31,55 @@ type InPlace struct {
 	Done *repair.Done
 }
 
-// MayChangeLogs reports whether segments may be changed now. They may not if records have to be saved first, or if
-// another replica may have those that the plan would give up.
-func (x *InPlace) MayChangeLogs() bool {
+// MayChange returns whether the segments of a partition may be changed now. They may not if records have to be saved first,
+// or if another replica may have those that the plan would give up.
+func (x *InPlace) MayChange() func(partition string) bool {
+	r := newRunbook(x.State)
+	r.Unfiltered = ""
+	isAllowed := x.mayChangeLogs()
+	withheld := map[string]bool{}
+	if r.rejoinsAlone() && !r.Case.Seen.WithoutMetadata {
+		for _, l := range r.ownLogs(verdict.NeedsRefetch) {
+			withheld[l.Name] = true
+		}
+		for _, a := range r.Planned.Plan.Actions {
+			if len(r.restart.AbsentReplicas[a.Partition]) > 0 && (len(a.Loses) > 0 || a.Confirm) {
+				withheld[a.Partition] = true
+			}
+		}
+	}
+	return func(partition string) bool { return isAllowed && !withheld[partition] }
+}
+
+// Needless returns the actions on the logs that the steps move aside, unless the plan has no others.
+func (x *InPlace) Needless() (ids []string) {
+	r := newRunbook(x.State)
+	r.Unfiltered = ""
+	if !r.rejoinsAlone() || r.Case.Seen.WithoutMetadata {
+		return nil
+	}
+	refetched := logNames(r.ownLogs(verdict.NeedsRefetch))
+	for _, a := range r.Planned.Plan.Actions {
+		if slices.Contains(refetched, a.Partition) {
+			ids = append(ids, a.ID)
+		}
+	}
+	if len(ids) == len(r.Planned.Plan.Actions) {
+		return nil
+	}
+	return ids
+}
+
+// leavesRepair reports whether an action was withheld that neither the start nor a refetch makes needless.
+func (r *runbook) leavesRepair() bool {
+	needed := logNames(r.ownLogs(verdict.NeedsRepair))
+	return slices.ContainsFunc(r.Planned.Plan.Unconfirmed(), func(a *repair.Action) bool {
+		isListed := slices.ContainsFunc(r.restart.OwnLogs, func(l verdict.OwnLog) bool { return l.Name == a.Partition })
+		return !isListed || slices.Contains(needed, a.Partition)
+	})
+}
+
+func (x *InPlace) mayChangeLogs() bool {
 	r := newRunbook(x.State)
 	if r.Planned.Plan.Quorum != nil {
 		return true // it changes no partition
@@ -57,7 +104,7 @@ func lowersWatermark(p *repair.Plan) bool {
 }
 
 // Steps returns what remains to be done. waiting are the actions that the operator may still allow, and withheld is set
-// if others were left out because of MayChangeLogs.
+// if others were left out because of MayChange.
 func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 	r := newRunbook(x.State)
 	r.toStart = verdict.Union(changedBy(r.Planned.Plan), r.Nodes.Stopped()...)
@@ -74,7 +121,8 @@ func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 	case len(r.Planned.Plan.SkippedLogs()) > 0:
 		r.list = forSkippedLogs(r.Planned.Plan, r.Paths)
 	case x.rebuildFirst(r), x.correctFirst(r):
-	case withheld || !x.startAlone(r):
+	case r.holdForMissing():
+	case (withheld && (!r.rejoinsAlone() || r.leavesRepair())) || !x.startAlone(r):
 		if x.Done == nil && x.Rest == "" {
 			return Steps(x.State)
 		}
@@ -162,19 +210,19 @@ func (x *InPlace) correctFirst(r *runbook) bool {
 
 // startAlone adds the start of a node that needs nothing else, and reports whether the inputs are such a node.
 func (x *InPlace) startAlone(r *runbook) bool {
-	afterLoss := len(r.restart.ToSave) + len(r.restart.Readers) + len(r.restart.Hanging)
 	startFails := x.Done != nil && !x.Done.OK()
-	onlyLacksPartitions := r.Metadata.OnlyNode && r.LacksPartitions && x.AllRead
+	onlyLacksPartitions := r.LacksPartitions && x.AllRead
 	unread := r.Case.Unread > 0 && !onlyLacksPartitions
 	r.Unfiltered = ""
 	switch {
 	case r.Metadata.LoneCopy:
-	case afterLoss > 0 || unread || startFails:
+	case len(r.ownLogs(verdict.NeedsOthers)) > 0 || unread || startFails:
 		return false
 	case r.Metadata.Journal:
 		r.addStart(nil, "Start Graylog.")
 	case len(r.toStart) == 0:
-		return len(r.Planned.Plan.Left) == 0
+		afterLoss := len(r.restart.ToSave) + len(r.restart.Readers) + len(r.restart.Hanging)
+		return len(r.Planned.Plan.Left)+afterLoss+r.Case.Unread == 0
 	case r.Metadata.OnlyNode:
 		x.checkRest(r)
 		r.startOnlyNode()
@@ -196,15 +244,25 @@ func (x *InPlace) startAlone(r *runbook) bool {
 func (r *runbook) startOnlyNode() {
 	lostRecords := r.Case.Missing().Partitions > 0 || r.LacksPartitions
 	start := "Start"
-	if lostRecords || slices.ContainsFunc(r.Planned.Plan.Left, lacksRecords) {
+	hasHole := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart == incident.KeepsHole })
+	isLeftShort := r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Left, lacksRecords)
+	if lostRecords || hasHole || isLeftShort {
 		start = "If a backup has what is missing, put it back and run this again. Otherwise start"
 	}
 	if r.LacksPartitions {
 		start = "If the node has more log directories, run this again on all of them. " + start
 	}
 	r.addStart(r.toStart, "%s %s.", start, r.nodes(r.toStart))
+	r.adviseAfterLoss(lostRecords, r.Paths)
+}
+
+// adviseAfterLoss adds what follows the start of a log that no replica completes.
+func (r *runbook) adviseAfterLoss(lostRecords bool, dirs []string) {
 	if lostRecords {
-		r.list = append(r.list, Inspect("Before the producers write again, see whether a consumer group is now beyond the end of its log.", OnPaths(r.Paths...)("groups")))
+		r.list = append(r.list, Inspect("Before the producers write again, see whether a consumer group is now beyond the end of its log.", OnPaths(dirs...)("groups")))
+	}
+	if len(r.restart.Hanging)+len(r.restart.MayHang) > 0 {
+		r.add(steps.Abort, "end hanging transactions", nil, "If a transaction still hangs, end it with the commands that this prints.").Command = OnPaths(dirs...)("txns")
 	}
 }
 

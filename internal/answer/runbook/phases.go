@@ -45,6 +45,8 @@ func Steps(s State) steps.List {
 		return r.current()
 	case r.hasOnlyRenamedLogs():
 		return r.nameCopies()
+	case r.Metadata.OneDisk.IsEmpty && r.Verb == "" && r.Case.Unread+len(r.restart.Blocking) == 0:
+		return ForEmptyDisk(true, r.CommandConfig)
 	case r.hasNoBroker():
 		return r.repairWithoutBroker()
 	case r.isIncident():
@@ -60,7 +62,6 @@ func Steps(s State) steps.List {
 	ended = r.keepFirst() || ended
 	if at := slices.IndexFunc(r.list, asksForFiles); at >= 0 {
 		r.list[at].Text += r.inputsPlace()
-		r.offerOwnCheck(&r.list[at])
 	}
 	r.addWayOn()
 	warnings := r.keepStopped(ended)

@@ -14,7 +14,7 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// The steps of this file cure a replica that has missed a tombstone or a marker. A replica that has missed nothing is
+// The steps of this file cure a replica that has missed a tombstone or a marker, or lacks its oldest segments. One that has missed nothing is
 // elected, the broker is stopped, and its directory is moved aside, so that it fetches the partition again. New evidence
 // follows the election and the stop, because the move is safe only while that other replica leads.
 
@@ -95,7 +95,7 @@ func (r *runbook) electSources(list []verdict.Refetch) {
 		elections = append(elections, e)
 		sources = verdict.Union(sources, *x.Source)
 	}
-	s := r.add(steps.Elect, "elect "+narrate.Brokers(sources), sources, "In %s, elect %s, which %s in sync and %s missed no tombstone or marker.%s",
+	s := r.add(steps.Elect, "elect "+narrate.Brokers(sources), sources, "In %s, elect %s, which %s in sync and %s missed nothing.%s",
 		refetchedNames(list), narrate.Brokers(sources), words.Plural(len(sources), "is", "are"), words.Plural(len(sources), "has", "have"),
 		words.When(reorders, " This changes the preferred leader, which you can change back after the last step."))
 	s.Command = inOrder(preferredCommands(elections, r.restart.Release, inlineFileAt(r.Out)))
@@ -125,6 +125,14 @@ func acksCost(list []verdict.Refetch) string {
 // forgetBrokerEpoch empties the marker of a clean shutdown, if there is one. The broker then registers as unclean, which takes
 // it out of the eligible leader replicas. The file itself stays, so Kafka recovers no log.
 const forgetBrokerEpoch = "truncate -c -s 0 .kafka_cleanshutdown"
+
+const cleanerOffsets = "cleaner-offset-checkpoint"
+
+// moveCommand returns the command that moves some entries out of a log directory.
+func moveCommand(dir string, names []string) string {
+	move := " && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"ASIDE/"})...)
+	return "(cd " + visible.Word(dir) + " && " + forgetBrokerEpoch + words.When(len(names) > 0, move) + ")"
+}
 
 // moveAside adds the steps that make the brokers which are about to start fetch some partitions again. The cleaner's
 // checkpoint goes too. With its old offset, the cleaner would skip the fetched records, and remove their tombstones
@@ -159,7 +167,7 @@ func (r *runbook) moveAside() {
 				"ASIDE is the full path of a new, empty folder outside all log directories. Do not delete it, because it may have the only copy of some records. "+
 				"Keep %s running until it has caught up.%s",
 			at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list))
-		s.Command = "(cd LOGDIR && " + forgetBrokerEpoch + " && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"cleaner-offset-checkpoint", "ASIDE/"})...) + ")"
+		s.Command = moveCommand(anyLogDir, append(names, cleanerOffsets))
 		s.OnBroker = true
 	}
 	if len(uncured) > 0 && len(r.toStart) > 0 {

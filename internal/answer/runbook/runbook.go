@@ -108,6 +108,9 @@ type runbook struct {
 	staysTorn bool
 	// isPredicted is set once checkStart has passed.
 	isPredicted bool
+	// isOnOneMachine is set if the steps concern one broker, and keep what is in danger on its machine. isEmptyDisk is set if
+	// that broker has no log.
+	isOnOneMachine, isEmptyDisk bool
 	// newExport is the file that a step of the list exports to, or "".
 	newExport string
 	// exportsLater is set if the export follows the start, and exportsKept if it is now due.
@@ -175,6 +178,10 @@ func (r *runbook) waitsForStart() bool {
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
 func (r *runbook) keepStopped(ended bool) (list steps.List) {
+	isStartTheCure := r.list.Has(steps.Start) && !r.list.Has(steps.Manual) && len(r.logsOf(incident.LastInSync)) == 0
+	if r.isOnOneMachine && (isStartTheCure || r.isPredicted || r.list.Has(steps.Stop)) {
+		return nil
+	}
 	isRunning := func(b incident.BrokerRef) bool { return r.Nodes.HasProcess(b) || slices.Contains(r.Running, b.ID) }
 	brokers := lists.Without(verdict.Union(r.toStart, slices.Concat(r.Wait.KeepStopped, r.Wait.Holders)...), isRunning)
 	firstStart := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start })

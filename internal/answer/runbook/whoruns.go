@@ -55,7 +55,7 @@ func (r *runbook) ifDown(unsure []incident.BrokerRef) []steps.Alternative {
 // lose power with the brokers, the files look like those of a running cluster whose followers lag.
 func (r *runbook) premise() (list steps.List) {
 	isAllClear := r.Case.Class() <= verdict.Warning && !r.Case.NotCompared() && r.Case.Closing == nil
-	claimsHealth := r.Verb == "" || r.Verb == "loss"
+	claimsHealth := (r.Verb == "" || r.Verb == "loss") && !r.list.Has(steps.Keep) // a folder asks by itself
 	isShown := r.Stopped || len(r.toStart) > 0 || slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning)
 	if !isAllClear || !claimsHealth || isShown {
 		return nil

@@ -282,6 +282,9 @@ func (c *Case) Missing() Totals {
 // Events returns the causes of the losses, the greatest loss first.
 func (c *Case) Events() []Event { return c.completed(c.events.List()) }
 
+// UncleanElections returns all unclean elections, with or without a loss.
+func UncleanElections(c *Case) []Event { return c.takeovers.List() }
+
 // Unjudged returns the events of PassedOver.
 func (c *Case) Unjudged() []Event { return c.completed(c.PassedOver.List()) }
 

@@ -77,6 +77,8 @@ type Seen struct {
 	WithoutMetadata, Lagging bool
 	// Unclean counts the partitions that had an unclean election, and whose leader's log is missing.
 	Unclean int
+	// Unjudged counts all partitions whose leader's log is missing.
+	Unjudged int
 	// Uncopied counts the partitions whose later segments may not have been copied.
 	Uncopied int
 	// UnknownIdentity counts the partitions whose logs do not have Kafka's names.
@@ -105,6 +107,9 @@ func (s *Seen) add(p *incident.Partition) {
 		s.Removed++
 	} else {
 		s.addReplicas(p, read)
+	}
+	if !p.Ruling.Judged {
+		s.Unjudged++
 	}
 	if !p.Ruling.Judged && HadUncleanElection(p) {
 		s.Unclean++

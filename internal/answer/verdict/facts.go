@@ -26,6 +26,8 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 	if p.Cluster == nil {
 		return f
 	}
+	f.OwnLogs = p.OwnLogs
+	f.HasOwnLogs = true
 	findUnkept(p, f)
 	findVisits(p, f)
 	if !p.Metadata.Foreign {

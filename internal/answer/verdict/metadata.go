@@ -38,6 +38,8 @@ type Metadata struct {
 	Controllers []incident.BrokerRef
 	// AbsentControllers are such nodes whose metadata log is not among the inputs.
 	AbsentControllers []incident.BrokerRef
+	// OneDisk is that of the only cluster.
+	OneDisk OneDisk
 	// Quorum is that of the only cluster.
 	Quorum incident.Quorum
 	// EmptyDisks are those of the only cluster.
@@ -81,6 +83,7 @@ func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
 	}
 	m.ZooKeeper = m.ZooKeeper && !kraft
 	if len(clusters) == 1 {
+		m.OneDisk = oneDiskOf(clusters[0])
 		m.Quorum = clusters[0].Quorum
 		m.EmptyDisks = clusters[0].EmptyDisks
 		m.AbsentControllers = absentControllers(clusters[0])

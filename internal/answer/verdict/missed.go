@@ -1,10 +1,13 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
+	"kafsck/kraft"
 )
 
 // Refetch is a replica that has missed a tombstone or a marker, and has to fetch its partition again.
@@ -98,4 +101,38 @@ func (r *Refetches) StopCost(b incident.BrokerRef) (cost StopCost) {
 // MayHaveLost reports whether a partition has records that were either lost, or rightly removed.
 func MayHaveLost(p *incident.Partition) bool {
 	return slices.ContainsFunc(p.Missed, (*incident.Missed).MayBeLeadersLoss)
+}
+
+// addLateStarts adds the cure for the replicas that lack their oldest segments, if another one has those, and reports whether
+// it has. Such a replica must never lead, because the followers take over its log start.
+func (r *Restart) addLateStarts(p *incident.Partition, f *incident.Facts) (found bool) {
+	state := cmp.Or(lists.LastOrNil(p.Changes), new(kraft.Change))
+	for _, x := range p.Findings {
+		if x.Code != finding.OldestSegmentRemoved || x.Severity < finding.Damage {
+			continue
+		}
+		own, _ := lists.Find(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker.Name == x.At.Broker })
+		holders := lists.Filter(p.ReadableLive(), func(c *incident.Copy) bool { return c.Log.LogStartOffset < x.At.To })
+		if len(holders) == 0 {
+			continue
+		}
+		found = true
+		cure := Refetch{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, Broker: own.Broker, LogDir: own.LogDir,
+			Replicas: state.Replicas, IsInSync: own.Broker.In(state.ISR), RefusesAcks: own.RefusesAcks, MayRefuseAcks: own.MayRefuseAcks}
+		for _, c := range holders {
+			isDamaged := slices.ContainsFunc(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker == c.Broker && l.AtStart != incident.FindsIntact })
+			isFit := c.Broker.In(state.ISR) && !isDamaged && !slices.Contains(f.Stopped, c.Broker)
+			if isFit && !cure.SourceLeads {
+				cure.Source = &c.Broker
+				cure.SourceLeads = c.Broker.Is(state.Leader)
+			}
+		}
+		mayBeElected := slices.Contains(f.Stopped, own.Broker) && (cure.IsInSync || !cure.SourceLeads)
+		if cure.Source == nil || mayBeElected || hasCounted(p) {
+			r.Blocking = append(slices.Clip(r.Blocking), x)
+		} else {
+			r.Refetches.List = append(r.Refetches.List, cure)
+		}
+	}
+	return found
 }

@@ -71,7 +71,10 @@ func (q Question) Of(p *incident.Partition) Partition {
 		}
 		return v
 	}
-	if Diverges(p) {
+	isFault := func(d incident.Divergence) bool {
+		return Matters(&d) && !shortenedByCrash(p, &d) && !isHandoverTail(p, &d)
+	}
+	if slices.ContainsFunc(p.Divergences, isFault) {
 		v.Status |= Problem
 	}
 	if len(Differences(p)) > 0 {
@@ -177,6 +180,9 @@ func Differences(p *incident.Partition) []*incident.Divergence {
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
 		if isPredicted && d.Kind != diff.RecordLoss { // no election brings back a key that is missing within a log
+			continue
+		}
+		if isHandoverTail(p, d) {
 			continue
 		}
 		overlaps := func(l incident.Loss) bool {

@@ -36,6 +36,15 @@ type Restart struct {
 	// have other records than their leader.
 	Damaged, Forked []incident.BrokerRef
 	Plan            PlanHint
+	// OwnLogs are the replicas that are damaged, or have no in-sync peer. Unexamined is set if a shard of an earlier release
+	// lacks them, and FailedReads counts the errors of the partitions.
+	OwnLogs     []OwnLog
+	Unexamined  bool
+	FailedReads int
+	// NeedsRepair is set if a plan has an action apart from those logs.
+	NeedsRepair bool
+	// NeedsMoreThanStart is set if a stopped replica follows no running leader, or replicas differ by more than a lost end.
+	NeedsMoreThanStart bool
 	// DamagedLeaders are the replicas that lead or may be elected, and have damaged bytes inside their logs.
 	DamagedLeaders []DamagedLeader
 	// Unrepaired lists the findings that no plan repairs, keeping only the first for each code. UnrepairedCount counts
@@ -140,6 +149,8 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	r.Exposure.Add(p)
 	r.addBlocked(p)
 	r.Refetches.add(p)
+	r.addOwnLogs(p, f)
+	isRefetched := r.addLateStarts(p, f)
 	r.addAbsentReplicas(p)
 	r.addHidden(p)
 	r.MayHaveCrashed = Union(r.MayHaveCrashed, f.MayHaveCrashed...)
@@ -200,7 +211,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
 		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })
 		hasOwnSteps := x.Code == finding.ProducerBlocked || x.Code == finding.TransactionPartlyVisible || mayHang(x)
-		isCovered := aborted || hasOwnSteps
+		isCovered := aborted || hasOwnSteps || (isRefetched && x.Code == finding.OldestSegmentRemoved)
 		return isCovered || (Repeats(p, &x) && !check.Planned(&x))
 	}))
 	if slices.ContainsFunc(p.Findings, mayHang) {
@@ -325,6 +336,7 @@ func (r *Restart) addNodeFindings(list []finding.Finding) {
 		} else if f.Severity >= finding.Damage && !check.Planned(f) && f.Code != finding.TopicsSetAside {
 			r.Blocking = append(slices.Clip(r.Blocking), *f)
 		} else if f.Code != finding.TopicsSetAside {
+			r.NeedsRepair = r.NeedsRepair || check.Planned(f)
 			r.addFindings(list[i : i+1])
 		}
 	}

@@ -84,6 +84,7 @@ type ruling struct {
 type finding struct {
 	Code, Severity, Partition, Summary string
 	Broker                             any // its id, its name, or nil
+	From, To                           int64
 }
 
 type count struct {
@@ -154,6 +155,15 @@ func (a *answer) grade(p *Partition, r Record) string {
 		}
 	}
 	return ""
+}
+
+// namesAsDamage reports whether a finding says that some replica lacks the offset of a record.
+func (a *answer) namesAsDamage(p *Partition, r Record) bool {
+	return slices.ContainsFunc(a.findings, func(f finding) bool {
+		isDamage := f.Severity == "damage" || f.Severity == "loss"
+		covers := f.From <= r.Offset && r.Offset < f.To
+		return isDamage && f.Partition == p.Name && covers
+	})
 }
 
 // allowsMore reports whether the answer says that records may be lost which it does not name.

@@ -104,6 +104,8 @@ func (h *History) deniesNoLoss(result *Result, shape Shape, p *Partition, a *ans
 		switch {
 		case err != nil:
 			return err
+		case shape.Kind() == Without(0).Kind() && trace != traceCopy && a.namesAsDamage(p, r): // the broker that was left out may have it
+			result.Worsen(Doubt)
 		case a.allowsMore(p) && isShown:
 			result.Worsen(Silent)
 			result.Violate("unnamed/"+trace, "%v of %s is lost, and a file shows it, but the answer only has a doubt: %v", r, p.Name, a)

@@ -274,7 +274,11 @@ func unreadItems(list []logdir.PathError) (items []item) {
 
 // noteItems returns an item for each note about the inputs.
 func noteItems(notes []logdir.Note) (items []item) {
+	isLive := slices.ContainsFunc(notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteLive })
 	for _, n := range notes {
+		if isLive && n.Kind == logdir.NoteChanged {
+			continue // the files of a running broker always grow
+		}
 		if n.Kind == logdir.NoteAssumed {
 			continue // every verb prints it with what was checked
 		}

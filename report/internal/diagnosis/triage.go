@@ -51,6 +51,11 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		s.steps = page.Steps(t.Paths, t.Scope, "")
 		s.top, told = t.warnings(s.steps)
 	}
+	if v.Class() > verdict.Warning && len(told) == 0 { // an all-clear has it among its reservations
+		for _, l := range narrate.UnjudgedElections(v) {
+			s.top = append(s.top, headline(l.Label, l.Text)...)
+		}
+	}
 	back := narrate.WayBack{Remains: &v.Remains, All: page.ShowsAll(t.Paths)}
 	for _, h := range t.headlines(bits) {
 		switch k, items := h.Class, t.itemsOf(h.Class); {
@@ -74,6 +79,9 @@ func (t *Triage) sheet(room, bits int) *sheet {
 			for _, group := range grouped(items) {
 				if len(group.items) > 1 && group.items[0].group == string(finding.TruncatedAtStart) {
 					group.headline += v.TruncatedClause()
+				}
+				if len(group.items) > 1 && group.items[0].group == lostEnds {
+					group.headline = narrate.LostEnds(v)
 				}
 				s.sections = append(s.sections, group)
 			}
@@ -186,7 +194,7 @@ func (t *Triage) crashCondition(k verdict.Class, items []item) []string {
 	if k != verdict.Undetermined || !t.verdict.Crashes.Open() || page.RepairHidesLoss(t.Paths) {
 		return nil
 	}
-	isOnlyDoubt := t.verdict.Class() == verdict.Undetermined && !slices.ContainsFunc(items, hasOtherDoubt)
+	isOnlyDoubt := t.verdict.Class() == verdict.Undetermined && !slices.ContainsFunc(items, hasOtherDoubt) && t.verdict.Seen.Unjudged == 0
 	return labelRow(plain, narrate.CrashCondition(t.verdict.Crashes.List(), isOnlyDoubt))
 }
 
@@ -246,6 +254,7 @@ func (t *Triage) limits() []string {
 func (t *Triage) remarks(all bool) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	out = narrate.CrashRemarks(t.verdict.Crashes.List())
+	out = append(out, narrate.UnreadPeers(&t.verdict), narrate.HarmlessElections(&t.verdict), narrate.LastStart(t.Scope.Metadata.OneDisk.LastStart))
 	if x := t.verdict.Closing; x == nil || x.Check == nil { // the closing check says it for all evidence
 		out = append(out, visible.Escape(narrate.Unseen(t.verdict.Unseen)))
 		if text := narrate.PartlyVisible(t.verdict.Partial); text != "" {

@@ -313,6 +313,9 @@ func (t *Triage) Findings(list []finding.Finding) {
 func (t *Triage) finding(label string, f *finding.Finding) {
 	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), prose: findingPlace(t.Scope, label, f)}
 	it.prose += words.If(it.prose == "", "", ": ") + visible.Escape(f.Summary)
+	if t.OneBroker && it.class == verdict.Damaged && t.hasLostEnd(f) {
+		it.group = lostEnds
+	}
 	mayAffectConsumers := f.Code == incident.HangingTransaction || f.Code == finding.OldestSegmentRemoved
 	if f.Severity == finding.Note && !mayAffectConsumers {
 		t.harmless(f)
@@ -327,6 +330,16 @@ func (t *Triage) finding(label string, f *finding.Finding) {
 		}
 	}
 	t.items = append(t.items, it)
+}
+
+// lostEnds is the group of the findings that one power cut leaves in many logs.
+const lostEnds = "lost ends"
+
+// hasLostEnd reports whether a finding of the newest partition says only that its log is too short.
+func (t *Triage) hasLostEnd(f *finding.Finding) bool {
+	l := lists.LastOrNil(t.verdict.Restart.OwnLogs)
+	isShort := l != nil && l.Name == f.At.Partition && l.AtStart == incident.FindsShort
+	return isShort && check.Has(f.Code, check.ShortLog)
 }
 
 // harmless counts a note, unless every healthy cluster has such notes.

@@ -1,0 +1,94 @@
+package model
+
+import (
+	"slices"
+
+	"kafsck/internal/base/lists"
+	"kafsck/kraft"
+)
+
+// AtStart says what a plain start does to a log. A higher value needs more from the operator.
+type AtStart uint8
+
+// The effects of a start.
+const (
+	FindsIntact AtStart = iota
+	FindsShort          // the log has lost its end, or the start cuts it at its damage; a follower fetches the rest
+	Misreads            // the start fails, or misreads a checkpoint or an index
+	KeepsHole           // the log lacks earlier records, and Kafka does not notice
+	KeepsDamage         // damaged batches stay in service
+)
+
+// Standing says which other replicas have the committed records of a log, by the last known state of its partition.
+type Standing uint8
+
+// The standings.
+const (
+	UnknownStanding Standing = iota
+	HasInSyncPeer
+	LastInSync
+	OnlyReplica
+)
+
+// StandingOf returns the standing of a broker's replica. changes is the history of the partition.
+func StandingOf(changes []kraft.Change, broker BrokerRef) Standing {
+	last := lists.LastOrNil(changes)
+	switch {
+	case last == nil || !broker.Known:
+		return UnknownStanding
+	case len(lists.Without(last.Replicas, broker.Is)) == 0:
+		return OnlyReplica
+	case len(lists.Without(LastISR(changes), broker.Is)) == 0:
+		return LastInSync
+	}
+	return HasInSyncPeer
+}
+
+// LastISR returns the last ISR that had a member.
+func LastISR(changes []kraft.Change) []int32 {
+	for _, c := range slices.Backward(changes) {
+		if len(c.ISR) > 0 {
+			return c.ISR
+		}
+	}
+	return nil
+}
+
+// UnreadISR returns the members of the last known ISR that are neither among the inputs nor dead.
+func UnreadISR(p *Partition) []int32 { return lists.Filter(LastISR(p.Changes), p.Cluster.IsAbsent) }
+
+// OwnLog says what one replica needs before its broker starts. It is plain data, so that it can be stored in a shard.
+type OwnLog struct {
+	Broker BrokerRef
+	// LogDir is the log directory that has it, as the inputs name it.
+	LogDir  string
+	AtStart AtStart
+	// IsMisread is set if a checkpoint or an index needs a repair, whatever else is wrong.
+	IsMisread bool
+	Standing  Standing
+	Bytes     int64
+	// IsCleaned is set if cleaner-offset-checkpoint has a line for it, and HasCleanMarker if its broker has shut down cleanly.
+	IsCleaned, HasCleanMarker bool
+	// RefusesAcks is set if the ISR is below min.insync.replicas without it, and MayRefuseAcks if that setting is not known.
+	RefusesAcks, MayRefuseAcks bool
+	// MayLackOldest is set if its oldest segments were either deleted by hand or not copied.
+	MayLackOldest bool
+	// NeedsComparison is set if this disk shows that only the other replicas can make its start safe.
+	NeedsComparison bool
+	// UnreadISR are the other in-sync replicas, if it lacks records that they should have.
+	UnreadISR []int32
+}
+
+// KeptEnds counts the ends of logs that kafsck prestart has kept, by what the start has done to them.
+type KeptEnds struct{ Intact, Truncated, Open int }
+
+// HasUnreadPeer reports whether UnreadISR has a member. It also holds for a single broker of a cluster with ZooKeeper,
+// whose disk does not show the other replicas.
+func HasUnreadPeer(p *Partition) bool {
+	cl := p.Cluster
+	if cl.State != nil {
+		return len(UnreadISR(p)) > 0
+	}
+	isOneBroker := len(cl.Brokers) == 1 && cl.Brokers[0].IDKnown && len(cl.Dead) == 0
+	return isOneBroker && cl.UsesZooKeeper() && p.Ruling.Guess
+}

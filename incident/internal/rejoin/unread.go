@@ -1,0 +1,53 @@
+package rejoin
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/replica"
+)
+
+// DeferToUnread turns what a short or damaged log lacks from a loss into damage, while an in-sync replica is neither read nor
+// dead. The metadata of a broker that is down still name it as the leader, so its log seems to be the partition's.
+func DeferToUnread(opt *model.Options, p *model.Partition) {
+	if !model.HasUnreadPeer(p) || p.PendingCrash() != nil {
+		return
+	}
+	for f := range lists.Pointers(p.Findings) {
+		lacksCommitted := check.Has(f.Code, check.Tail) && f.At.From >= 0 && f.At.From < f.At.To
+		if lacksCommitted && f.Severity == finding.Warning {
+			f.Severity = finding.Damage
+		}
+	}
+	leader := p.Ruling.LeaderCopy
+	if !leader.Readable() {
+		return
+	}
+	isReported := opt.Files && leader.AtStart != model.FindsIntact && len(p.Live()) == 1
+	p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool {
+		if !isOwnFault(leader, &l) {
+			return false
+		}
+		if !isReported {
+			p.Undetermined = append(p.Undetermined, model.Undetermined{Broker: leader.Broker, From: *l.From, To: max(*l.From+1, *cmp.Or(l.To, l.From)), Unreadable: true,
+				Why: "a replica that was not read may have them"})
+		}
+		return true
+	})
+}
+
+// isOwnFault reports whether a loss is only that a log ends too early, or is damaged.
+func isOwnFault(c *model.Copy, l *model.Loss) bool {
+	isInReplica := slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool { return x.State != replica.Prestart })
+	if isInReplica || l.From == nil || l.Cause == model.CauseUnclean {
+		return false
+	}
+	// If the log looks intact, an earlier start has made its end the partition's.
+	isShort := *l.From >= c.Log.LogEndOffset && l.Election == nil && c.AtStart != model.FindsIntact
+	isInHole := slices.ContainsFunc(c.Log.Damage(false), func(a replica.Anomaly) bool { return a.From <= *l.From && l.To != nil && *l.To <= a.To })
+	return isShort || l.Cause == model.CauseDamage || (isInHole && l.Election == nil)
+}

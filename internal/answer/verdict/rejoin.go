@@ -1,0 +1,187 @@
+package verdict
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/diff"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// Need is what has to be done about one log before its broker starts without the files of the others.
+type Need uint8
+
+// The needs.
+const (
+	NeedsNothing Need = iota
+	NeedsRepair
+	NeedsRefetch
+	NeedsOthers
+)
+
+// OwnLog is a replica and its partition.
+type OwnLog struct {
+	incident.ElectedPartition
+	incident.OwnLog
+	// IsMissing is set if its directory is gone.
+	IsMissing bool
+}
+
+// Need chooses the step for a log by what the start does to it.
+func (x OwnLog) Need() Need {
+	hasNoPeer := x.Standing == incident.OnlyReplica || x.Standing == incident.LastInSync
+	switch {
+	case x.NeedsComparison, x.IsMissing && hasNoPeer:
+		return NeedsOthers
+	case x.IsMissing:
+		return NeedsRefetch
+	case x.AtStart == incident.FindsIntact:
+		return NeedsNothing
+	case x.AtStart == incident.KeepsHole && x.Standing == incident.OnlyReplica && !x.IsMisread:
+		return NeedsNothing // nothing can fill it
+	case x.AtStart == incident.Misreads, x.Standing == incident.OnlyReplica:
+		return NeedsRepair
+	case x.AtStart == incident.FindsShort && (hasNoPeer || !x.HasCleanMarker): // with that marker, Kafka takes it for complete
+		return NeedsNothing
+	}
+	return NeedsRefetch
+}
+
+// OneDisk describes inputs that have the logs of only one broker. It is zero for any others.
+type OneDisk struct {
+	// Missing are the logs that had records, and whose directories are gone.
+	Missing []OwnLog
+	// Own maps each log directory to its path, if the lock shows that these are the broker's own and not copies.
+	Own map[string]string
+	// Dirs counts the log directories. IsPartial is set if the broker has further ones, or only parts were given.
+	Dirs      int
+	IsPartial bool
+	// IsEmpty is set if the directories are formatted, and have nothing else.
+	IsEmpty   bool
+	LastStart incident.KeptEnds
+}
+
+func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
+	brokers := lists.Without(cl.Brokers, cl.IsDedicatedController)
+	if len(brokers) != 1 || !brokers[0].IDKnown {
+		return x
+	}
+	b := brokers[0]
+	x.Dirs = len(b.Dirs)
+	x.IsPartial = incident.HasOtherDisks(cl, b) || slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
+	if x.IsPartial {
+		return x
+	}
+	x.Missing = missingLogs(cl, b)
+	wasUsed := func(d *logdir.LogDir) bool {
+		hasMetadata := d.Metadata != nil && d.Metadata.ActiveLog() != nil
+		return hasMetadata || d.HighWatermarks != nil || len(d.Partitions) > 0
+	}
+	hasSnapshot := len(cl.MetadataCopies) > 0 && cl.MetadataCopies[0].Log.EndOffset > 0
+	x.IsEmpty = cl.State == nil && !hasSnapshot && !slices.ContainsFunc(b.Dirs, wasUsed)
+	x.LastStart = incident.LastStart(context.Background(), cl, b)
+	x.Own = map[string]string{}
+	for _, d := range b.Dirs {
+		// A lock file that was copied without its time is newer than what the broker wrote after it.
+		created := d.UnlockedSinceMs()
+		hasRunSince := d.HighWatermarks != nil && cl.Disks[b].Window.Times.Of(d.HighWatermarks.File).UnixMilli() > created
+		isOwn := d.Live || (created > 0 && hasRunSince)
+		if isOwn && d.Collected == nil {
+			x.Own[d.Path] = d.HostPath
+		}
+	}
+	return x
+}
+
+// missingLogs finds the partitions that have a line in a checkpoint, and no directory on any disk of the broker.
+func missingLogs(cl *incident.Cluster, b *logdir.Broker) (list []OwnLog) {
+	seen := map[string]bool{}
+	for _, d := range b.Dirs {
+		for _, p := range d.Partitions {
+			seen[p.Name()] = true
+		}
+	}
+	for _, d := range b.Dirs {
+		for _, file := range []*logdir.CheckpointFile{d.HighWatermarks, d.RecoveryPoints} {
+			if file == nil || file.Malformed != nil {
+				continue
+			}
+			for _, e := range file.Entries {
+				name := fmt.Sprint(e.Topic, "-", e.Partition)
+				if seen[name] || e.Offset <= 0 {
+					continue
+				}
+				seen[name] = true
+				x := OwnLog{ElectedPartition: incident.ElectedPartition{Name: name, Topic: e.Topic, Number: e.Partition}, IsMissing: true}
+				x.OwnLog = incident.OwnLog{Broker: cl.BrokerRefs[b], LogDir: d.Path, HasCleanMarker: d.CleanShutdown}
+				if d.CleanerOffsets != nil {
+					_, x.IsCleaned = d.CleanerOffsets.Lookup(e.Topic, e.Partition)
+				}
+				changes := changesOf(cl, e.Topic, e.Partition)
+				x.Standing = incident.StandingOf(changes, x.Broker)
+				if cl.State == nil || (len(changes) > 0 && x.Broker.In(lists.Last(changes).Replicas)) {
+					list = append(list, x)
+				}
+			}
+		}
+	}
+	lists.SortBy(list, func(x OwnLog) string { return x.Name })
+	return list
+}
+
+// changesOf returns the history of a partition that exists, and that the operator has not given up.
+func changesOf(cl *incident.Cluster, topic string, partition int32) []kraft.Change {
+	if cl.State == nil {
+		return nil
+	}
+	for _, t := range cl.State.TopicByName(topic) {
+		id := kraft.PartitionID{Topic: t.ID, Partition: partition}
+		isGone := t.RemovedAt >= 0 || (cl.DiskLosses[id] != nil && cl.DiskLosses[id].AllDead)
+		if p := cl.State.Partitions[id]; p != nil && !isGone {
+			return p.Changes
+		}
+	}
+	return nil
+}
+
+// addOwnLogs adds the replicas of a partition, and notes whether a start alone would cure all that is wrong with it.
+func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts) {
+	for _, x := range f.OwnLogs {
+		r.OwnLogs = append(r.OwnLogs, OwnLog{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, OwnLog: x})
+	}
+	r.FailedReads += len(p.Errors)
+	r.Unexamined = r.Unexamined || (!f.HasOwnLogs && len(p.Live()) > 0)
+	for i := range p.Findings {
+		if x := &p.Findings[i]; x.Code == finding.TopicIDMismatch || x.Code == finding.EpochFileOfSibling {
+			r.NeedsRepair = r.NeedsRepair || check.Planned(x)
+		}
+	}
+	leader := p.Ruling.Leader
+	isServed := p.Ruling.Judged && !p.Ruling.Guess && leader != nil
+	for _, b := range f.Stopped {
+		isFollower := isServed && *leader != b && !b.In(p.Ruling.Eligible)
+		isOnly := len(p.Changes) > 0 && incident.StandingOf(p.Changes, b) == incident.OnlyReplica
+		r.NeedsMoreThanStart = r.NeedsMoreThanStart || (!isFollower && !isOnly)
+	}
+	for _, d := range Differences(p) {
+		isLostEnd := d.Ruled && d.Bad == 1 && d.From >= d.B.Log.LogEndOffset
+		r.NeedsMoreThanStart = r.NeedsMoreThanStart || !isLostEnd || !slices.Contains(f.Stopped, d.B.Broker)
+	}
+}
+
+// isHandoverTail reports whether a former leader has only kept the batches that were under way when it shut down. Its start
+// truncates them, as in every rolling restart.
+func isHandoverTail(p *incident.Partition, d *incident.Divergence) bool {
+	return d.Ruled && slices.Contains(p.HandedOver, d.B.Broker) && (d.Kind == diff.EpochFork || d.Kind == diff.LeaderBehind)
+}
+
+// StopsBroker reports whether a full disk has to be dealt with before any other step.
+func (d *Disks) StopsBroker() bool {
+	return slices.ContainsFunc(d.Full, func(x check.FullDisk) bool { return x.Stops() })
+}
