@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""prestart.py KAFSCK [restart|keeping|cloning]...: what kafsck prestart adds to a start (Linux; needs go). See bench/README.md."""
+"""prestart.py KAFSCK [restart|sick|keeping|cloning]...: what kafsck prestart adds to a start (Linux; needs go). See bench/README.md."""
 import fcntl
 import os
 import shutil
@@ -16,6 +16,7 @@ MAX_CPU_SHARE, MAX_COPY_RATIO, MAX_RSS_MIB = 0.1, 2, 128
 MAX_CLONE_RATIO = 0.1
 MAX_READ_SHARE = 0.1
 MAX_MINUTE_BYTES = 256 << 20
+MAX_WAY_BACK_RATIO = 3
 ROUNDS = 5
 RESTART_ROUNDS = 3
 
@@ -25,9 +26,9 @@ def generate(work: Path, shape: str, size: int) -> Path:
     return next((work / shape).glob("**/meta.properties")).parent
 
 
-def run(work: Path, *argv: str | Path) -> Run:
+def run(work: Path, *argv: str | Path, code: int = 0) -> Run:
     done = spawn([str(word) for word in argv], work / "output.txt", 1, 600)
-    assert done.code == 0, (work / "output.txt").read_text()
+    assert done.code == code, (work / "output.txt").read_text()
     return done
 
 
@@ -67,6 +68,23 @@ def rolling_restart(kafsck: Path, work: Path) -> bool:
         os.utime(segment, (3600, 3600))  # every batch is then newer than a minute before the last write
     _, size = start_anew(kafsck, work, data, "with more than fits")
     return remove_later(kafsck, work, data) and quiet <= MAX_CPU_SHARE * collect and size <= MAX_MINUTE_BYTES
+
+
+def sick_broker(kafsck: Path, work: Path) -> bool:
+    """The three commands before the start of a killed broker with one zeroed checkpoint."""
+    data = generate(work, "a", 4000)
+    (data / ".kafka_cleanshutdown").unlink(missing_ok=True)
+    max(data.glob("*/leader-epoch-checkpoint")).write_bytes(bytes(20))
+    runs = {
+        "verdict": run(work, kafsck, "--quick", data, code=1),
+        "repair": run(work, kafsck, "repair", "--quick", "--yes", data),
+        "prestart": run(work, kafsck, "prestart", "--timeout", "5m", data),
+    }
+    for name, done in runs.items():
+        print(f"{name}: {done.cpu:.2f} CPU s, reads {done.read / 1e6:.0f} MB, {done.rss:.0f} MiB")
+    ratio = sum(done.cpu for done in runs.values()) / runs["verdict"].cpu
+    print(f"one sick broker with 4,000 replicas: {ratio:.1f} times the CPU of its verdict")
+    return ratio <= MAX_WAY_BACK_RATIO
 
 
 def keeps_in_time(kafsck: Path, work: Path, data: Path, max_ratio: float) -> bool:
@@ -118,7 +136,7 @@ def cloning(kafsck: Path, work: Path) -> bool:
     return all([keeps_in_time(kafsck, work, data, MAX_CLONE_RATIO), costs_little_later(kafsck, work, data)])
 
 
-PARTS = {"restart": rolling_restart, "keeping": keeping, "cloning": cloning}
+PARTS = {"restart": rolling_restart, "sick": sick_broker, "keeping": keeping, "cloning": cloning}
 
 if __name__ == "__main__":
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(PARTS):
