@@ -7,13 +7,16 @@ import (
 	"testing"
 )
 
-// TestLiveOneBrokerAlone runs lab/onebroker.py with KRaft and with ZooKeeper.
+// TestLiveOneBrokerAlone runs lab/onebroker with KRaft, on a single node and with ZooKeeper.
 func TestLiveOneBrokerAlone(t *testing.T) {
 	for _, args := range [][]string{
 		{"target/lab", t.TempDir(), "20940"},
+		{"target/lab", t.TempDir(), "20920", "--single"},
 		{"target/lab-3.9.1", t.TempDir(), "20950", "--zookeeper"},
 	} {
-		out, err := exec.Command("python3", append([]string{"-B", "lab/onebroker.py", buildKafsck(t)}, args...)...).CombinedOutput()
+		cmd := exec.Command("python3", append([]string{"-B", "-m", "onebroker", buildKafsck(t)}, args...)...)
+		cmd.Env = append(cmd.Environ(), "PYTHONPATH=lab")
+		out, err := cmd.CombinedOutput()
 		if t.Logf("%s", out); err != nil {
 			t.Fatal(err)
 		}

@@ -1,0 +1,1 @@
+"""Incidents of one broker, which is brought back by the printed steps on its own machine."""

@@ -1,0 +1,71 @@
+"""python3 -m onebroker KAFSCK LIBS WORK PORT [--zookeeper | --single] [INCIDENT...]
+
+Plays the incidents one after another on a cluster under traffic. After each, the broker leads, and must serve every
+acknowledged record that an intact batch held."""
+
+import sys
+import time
+from pathlib import Path
+
+from kafkalab import Cluster
+from onebroker import incidents
+from onebroker.operator import Operator
+from onebroker.scene import SICK, Scene
+from zookeeper import ZooKeeperCluster
+
+MAX_COMMANDS = 3
+
+
+def play(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
+    """Return the incident's row of the table."""
+    print("===", incident.__name__, flush=True)
+    incident(scene)
+    if isinstance(scene.lab, ZooKeeperCluster):  # a start fails until the old session has expired
+        time.sleep(ZooKeeperCluster.session_ms / 1000 + 2)
+    operator = Operator(kafsck, scene, Path(scene.lab.root, incident.__name__))
+    lines = operator.recover()
+    print(operator.after_start, flush=True)
+    assert operator.commands <= MAX_COMMANDS, operator.commands
+    unread = scene.unread()
+    if incident in incidents.TRAPS:
+        assert unread, "the trap has truncated nothing"
+        assert unread <= operator.kept(), unread
+        assert "truncated" in operator.after_start
+        assert "truncated none" not in operator.after_start
+        scene.destroyed += " ".join(unread).encode()
+    else:
+        assert not unread, unread
+    return f"| {incident.__name__} | {operator.commands} | {lines} | {len(unread)} |"
+
+
+def main(kafsck: str, libs: str, work: str, port: str, *words: str) -> None:
+    nodes = [SICK] if "--single" in words else [1, 2, 3]
+    config = {
+        "auto.leader.rebalance.enable": "false",
+        "transaction.state.log.num.partitions": 1,
+        "transaction.state.log.replication.factor": len(nodes),
+        "transaction.state.log.min.isr": 1,
+    }
+    lab: Cluster
+    if "--zookeeper" in words:
+        lab = ZooKeeperCluster(work, libs, port=int(port), controller=9, config=config, quiet=True)
+        chosen = incidents.WITH_ZOOKEEPER
+    else:
+        lab = Cluster(work, libs, nodes=nodes, port=int(port), config=config, quiet=True)
+        chosen = incidents.ON_SINGLE_NODE if "--single" in words else incidents.WITH_KRAFT
+    chosen = [incident for incident in chosen if incident.__name__ in words] or chosen
+    try:
+        lab.up()
+        scene = Scene(lab, {"segment.bytes" if "--zookeeper" in words else "internal.segment.bytes": 8192})
+        assert not scene.unread()
+        rows = [play(str(Path(kafsck).resolve()), scene, incident) for incident in chosen]
+        scene.ended.set()
+        scene.traffic.join()
+        print("| Incident | Commands | Lines | Records only in a kept file |", *rows, "PASSED", sep="\n")
+    finally:
+        lab.down()
+
+
+if len(sys.argv) < 5:
+    sys.exit(__doc__)
+main(*sys.argv[1:])
