@@ -46,7 +46,8 @@ func effectOfStart(c *model.Copy, load check.Loader, list []finding.Finding) (ef
 func isCutOff(c *model.Copy, load check.Loader) bool {
 	dir := c.Log.Partition.LogDir
 	loaded := load()
-	if loaded == nil || loaded.Outcome != broker.OK || dir.CleanShutdown {
+	skipsRecovery := dir.CleanShutdown || dir.InUse() // the steps stop a running broker cleanly
+	if loaded == nil || loaded.Outcome != broker.OK || skipsRecovery {
 		return false
 	}
 	// A repair of the recovery points comes first, and the start then passes over the older segments.

@@ -108,7 +108,7 @@ func (r *runbook) repairAlone() (ends bool) {
 	needsInputs := (showsLoss && !wasDown) || (isPartial && !awaitsStart)
 	isAnalysis := isRunning || needsInputs
 	if isAnalysis && !isSick {
-		return false
+		return isRunning && !showsLoss && r.hasRejoined()
 	}
 	r.toStart = r.Case.Seen.Brokers
 	r.Wait = verdict.Wait{}
@@ -127,6 +127,13 @@ func (r *runbook) repairAlone() (ends bool) {
 		r.rejoin()
 	}
 	return true
+}
+
+// hasRejoined reports whether this is the verdict after a start that has truncated nothing, so that no step is left.
+func (r *runbook) hasRejoined() bool {
+	last := r.Metadata.OneDisk.LastStart
+	isIntact := last.Intact > 0 && last.Truncated == 0
+	return isIntact && r.Verb == "" && r.Case.Status() == 0
 }
 
 // hasOnlyStatesOf is hasPlainDirectories, but allows the statement that this broker is down.
