@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -45,12 +44,7 @@ func loadInputs(ctx context.Context, a *console.App, r *request.Request) (*logdi
 	if err != nil {
 		return nil, opt, err
 	}
-	// Only a view can do without the other partitions. Folders and shards identify their inputs by all files.
-	in := &r.Input
-	if !r.IsView || r.Folder != nil || r.Shard.Count > 0 {
-		in = &input.Options{Brokers: in.Brokers}
-	}
-	c, err := input.DiscoverSelected(a, r.Paths, in)
+	c, err := r.Discover(a)
 	return c, opt, err
 }
 

@@ -102,6 +102,9 @@ func execute(ctx context.Context, a *console.App, args []string) error {
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	cmd, err := root.ExecuteContextC(ctx)
+	if err == nil && isOn(cmd.Flags(), "version") && cmd.Flags().NArg() > 0 {
+		return exit.Usagef("-v prints the version, and nothing was read").Hint("for all details, run %s", visible.Command(append([]string{"kafsck", "--full"}, cmd.Flags().Args()...)...))
+	}
 	if cause := context.Cause(ctx); cause == errFailingDisk || cause == errOpenFiles {
 		failedJSON(a, cmd, cause)
 	} else if err != nil && ctx.Err() == nil {

@@ -11,6 +11,7 @@ import (
 	"kafsck/cli/internal/collect"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/place"
 	"kafsck/cli/internal/request"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
@@ -85,6 +86,11 @@ plan need. Put that second bundle next to the first.` + exitHelp(
 }
 
 func runCollect(ctx context.Context, a *console.App, paths []string, o *collectOptions) error {
+	paths, err := input.FromProperties(a, paths)
+	if err != nil {
+		return err
+	}
+	paths, _ = new(place.Finder).Directories(paths, place.AllEntries)
 	o.Supplement = len(o.Ranges) > 0 || o.missingGiven || o.tailsGiven
 	switch {
 	case o.out == "":

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -57,7 +56,8 @@ A PATH may also be a leader-epoch-checkpoint without its log, under any name.` +
 }
 
 func runEpochs(ctx context.Context, a *console.App, r *request.Request, o *epochsOptions) error {
-	c, err := input.DiscoverSelected(a, r.Paths, &r.Input)
+	r.IsView = true
+	c, err := r.Discover(a)
 	if err != nil {
 		return err
 	}

@@ -130,7 +130,6 @@ an error or an interrupt leaves no file.
 
 func runExport(ctx context.Context, a *console.App, r *request.Request, own *exportOptions) error {
 	o := &own.Options
-	o.Input = r.Input
 	if err := o.Check(); err != nil {
 		return err
 	}
@@ -161,10 +160,11 @@ func runExport(ctx context.Context, a *console.App, r *request.Request, own *exp
 	if err := t.Open(o.Out, inputs); err != nil {
 		return err
 	}
-	c, err := input.Discover(a, inputs, o.Input.Brokers)
+	c, err := r.Discover(a, inputs[len(r.Paths):]...)
 	if err != nil {
 		return err
 	}
+	o.Input = r.Input
 	if !own.valuesGiven && decodesByDefault(o, c) {
 		o.Decode = true
 	}

@@ -130,7 +130,7 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		return err
 	}
 	defer s.close()
-	s.scope.HotCopies, s.paths.Proof = s.inc.HotCopies, len(r.Input.Partitions) > 0
+	s.scope.HotCopies, s.paths.Proof = s.inc.HotCopies, r.Input.NamesPartitions()
 	var dir *outfile.Dir
 	if o.out != "" {
 		if dir, err = console.CreateDir(o.out, r.Paths); err != nil {

@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -34,7 +33,7 @@ The logs are read, because only the last batch shows where a log ends.` + pathHe
 }
 
 func runLs(ctx context.Context, a *console.App, r *request.Request, _ noOptions) error {
-	c, err := input.Discover(a, r.Paths, r.Input.Brokers)
+	c, err := r.Discover(a)
 	if err != nil {
 		return err
 	}

@@ -162,7 +162,7 @@ func runRepairEpochs(ctx context.Context, a *console.App, r *request.Request, o 
 	if err := apply.MayCreate(o.out, keepOut); err != nil && o.out != standardOutput {
 		return refusalOrFailure(err)
 	}
-	c, err := input.DiscoverForRepair(a, inputs, &r.Input)
+	c, err := input.DiscoverWithMetadata(a, inputs, &r.Input)
 	if err != nil {
 		return err
 	}

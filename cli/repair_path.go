@@ -57,6 +57,15 @@ func (x *pathRepair) run(ctx context.Context, r *request.Request) (err error) {
 	if slices.ContainsFunc(args, incidentdir.Is) {
 		return exit.Usagef("the folder of an incident holds evidence, which is not repaired in place").Hint("%s gives the next step", runbook.OnPaths(args...)(""))
 	}
+	dirs, err := input.FromProperties(x.app, args)
+	if err != nil {
+		return err
+	}
+	if !slices.Equal(dirs, args) { // a copied configuration names the directories of another machine, or the originals
+		x.args = dirs
+		x.target = new(repairrun.Target)
+		return fmt.Errorf("a repair takes only directories that you name; nothing was changed. If those are right, run: %s", x.repeat(strings.Fields(words.When(x.dryRun, "--dry-run"))...))
+	}
 	x.target, err = repairrun.FindTarget(args)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && x.mistyped != nil:

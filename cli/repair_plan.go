@@ -206,7 +206,7 @@ func (o *repairPlanOptions) open(ctx context.Context, a *console.App, r *request
 	if err != nil {
 		return nil, err
 	}
-	c, err := input.DiscoverForRepair(a, r.Paths, &r.Input)
+	c, err := input.DiscoverWithMetadata(a, r.Paths, &r.Input)
 	if err != nil {
 		return nil, err
 	}

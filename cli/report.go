@@ -137,7 +137,7 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	v := verdict.CoverageOf(s.inc).Begin(s.findings, o.failOn)
 	newDocument := func(inc *incident.Incident) *report.Document {
 		t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
-		doc := &report.Document{Triage: t, Version: a.Version, Topics: r.Input.Topics, Partitions: r.Input.Partitions, Acks: opt.Acks != nil, SinceMs: s.opt.Known.PastUntilMs()}
+		doc := &report.Document{Triage: t, Version: a.Version, Topics: r.Input.Topics, Partitions: r.Input.PartitionPatterns(), Acks: opt.Acks != nil, SinceMs: s.opt.Known.PastUntilMs()}
 		doc.Begin(inc)
 		return doc
 	}

@@ -132,7 +132,7 @@ func (s *session) openIncident(ctx context.Context, opt incident.Options) error 
 	s.paths = s.newPaths(&opt)
 	s.earlier = &earlier.Evidence{App: s.app, Request: s.req, Newest: s.inc, Options: s.opt, Selects: s.in.Selects, Listed: allowForCases, Compared: allowForEvidence}
 	s.scope.Evidence, s.scope.FirstEvidence = s.shownEvidence()
-	if folder.CanKeep(s.inc, s.req.InForce()) {
+	if folder.CanKeep(s.inc, s.req.InForce()) && !s.req.IsFiltered() {
 		s.paths.NewFolder = name
 		s.paths.FolderExists = open
 	}

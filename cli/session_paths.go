@@ -26,7 +26,7 @@ func (s *session) newPaths(opt *incident.Options) *report.Paths {
 		Unused: console.UnusedPaths(r.OutDir()), Unfiltered: s.unfilteredCommand(), Down: opt.Down, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: r.CommandsOnDisk(s.unpacked(), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, s.in), Mixed: report.MixedClusters(s.c.Brokers),
-		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: r.CommandConfig, ReleaseNamed: r.NamesKafka(), Full: r.Full, Proof: len(s.in.Partitions) > 0, OutDir: r.OutDir(),
+		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: r.CommandConfig, ReleaseNamed: r.NamesKafka(), Full: r.Full, Proof: s.in.NamesPartitions(), OutDir: r.OutDir(),
 		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: r.TypedPaths(),
 		Accepts: r.Accepts, Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
 		ByPartition:     len(s.in.Topics) > 0,
@@ -55,10 +55,9 @@ func (s *session) unpacked() *input.Unpacked {
 
 // unfilteredCommand returns the verdict on all partitions if this run judges only some of them, and otherwise "".
 func (s *session) unfilteredCommand() string {
-	isFiltered := len(s.in.Topics)+len(s.in.Partitions) > 0
 	// The JSON of a shard is for a merge, which answers for all partitions.
-	if !isFiltered && (s.shard.Count == 0 || s.app.JSON) {
+	if !s.in.IsFiltered() && (s.shard.Count == 0 || s.app.JSON) {
 		return ""
 	}
-	return s.req.Without(statement.Topic, statement.Partition).Command("")
+	return s.req.Unfiltered().Command("")
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,7 +72,7 @@ func runTUI(ctx context.Context, a *console.App, r *request.Request, o *tuiOptio
 	return runBrowser(ctx, a, browse{
 		req: r, judge: opt, theme: parse.Word(o.theme), schemas: o.schemas,
 		discover: func() (*logdir.Case, error) {
-			return logdir.Discover(r.Paths, input.DiscoveryOptions(a, r.Input.Brokers))
+			return r.Discover(silenced(a))
 		},
 	})
 }
@@ -154,18 +153,22 @@ func textVerbs(b browse) string {
 	return fmt.Sprintf("for text or --json output, use %s, or the commands ls, check, diff, loss, epochs, dump and history (see kafsck --help)", b.req.Command(""))
 }
 
+// silenced returns the console for the browser, which shows progress and errors itself, and has no exit bits.
+func silenced(a *console.App) *console.App {
+	return &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true, Opener: a.Opener, Verb: a.Verb, Compares: a.Compares}
+}
+
 // open finds the inputs and reads their metadata; nothing is judged yet.
 func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 	c, err := b.discover()
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(ctx.Err(), input.RefuseLoneFiles(c)); err != nil {
+	if err := ctx.Err(); err != nil {
 		c.Close()
 		return nil, err
 	}
-	// The browser shows progress and errors itself, and has no exit bits.
-	quiet := &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true, Opener: a.Opener}
+	quiet := silenced(a)
 	opt := b.judge
 	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true
 	opt.RetentionAtMs = presentMs(c)

@@ -159,7 +159,7 @@ segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
 }
 
 func runUsage(ctx context.Context, a *console.App, r *request.Request, o *usageOptions) error {
-	opt := usage.Options{CommandConfig: r.CommandConfig, Set: o.set, Named: r.Input.Topics, NamedPartitions: r.Input.Partitions,
+	opt := usage.Options{CommandConfig: r.CommandConfig, Set: o.set, Named: r.Input.Topics,
 		Records: report.Level(o.level) == report.LevelRecords, Selects: r.Input.Selects,
 		Release: func(cl *incident.Cluster) broker.Version {
 			v, _ := cl.ReleaseFor(r.KafkaOrLatest(), r.NamesKafka())
@@ -169,6 +169,7 @@ func runUsage(ctx context.Context, a *console.App, r *request.Request, o *usageO
 	if err != nil {
 		return err
 	}
+	opt.NamedPartitions = r.Input.PartitionPatterns()
 	s, err := openCase(ctx, a, r, c, &r.Input, how)
 	if err != nil {
 		return err

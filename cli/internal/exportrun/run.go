@@ -95,7 +95,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
 	text := &x.text
 	text.Paths, text.CSV = s.Paths, o.Format == FormatCSV
-	text.Selected = len(o.Input.Topics)+len(o.Input.Partitions)+len(o.TopicIDs) > 0
+	text.Selected = o.Input.IsFiltered() || len(o.TopicIDs) > 0
 	text.Scope = s.Scope
 	text.Folder = s.Folder
 	text.PendingDeletes = pendingDeletes(s.Inc)

@@ -48,7 +48,7 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 func (o *Options) SelectedDiscovery(a *console.App) logdir.Options {
 	opt := DiscoveryOptions(a, o.Brokers)
 	opt.WithEvidence = o.withEvidence
-	if len(o.Topics)+len(o.Partitions) > 0 {
+	if o.IsFiltered() && !o.ListsAll {
 		opt.Wanted = o.Selects
 	}
 	return opt
@@ -96,6 +96,7 @@ func DiscoverSelected(a *console.App, paths []string, in *Options) (*logdir.Case
 		return nil, unpackFirst(packed, TypedPaths(c.Inputs))
 	}
 	WarnOfUnfinishedRepairs(a, c)
+	in.excuseEvidence(c)
 	if a.Unread = c.Errors; len(a.Unread) > 0 {
 		a.Fail(exit.Incomplete)
 	}

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/check"
+	"kafsck/cli/internal/place"
 	"kafsck/incident"
 	"kafsck/internal/base/parse"
 	"kafsck/logdir"
@@ -141,7 +142,9 @@ func (o *Options) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.Path
 		return nil
 	}
 	for _, p := range AllPartitions(c) {
-		others = append(others, PartitionID{p.Topic, p.Partition})
+		if id := (PartitionID{p.Topic, p.Partition}); o.parts == nil || o.named[id] {
+			others = append(others, id)
+		}
 	}
 	var topics, partitions []Matcher
 	var names []string
@@ -160,8 +163,11 @@ type Options struct {
 	Topics     Patterns
 	Partitions Patterns
 	Manifest   string
+	// ListsAll makes a discovery list the files of the other partitions too.
+	ListsAll bool
 
-	withEvidence bool                 // see DiscoverForRepair
+	parts        []place.Place        // see SelectParts
+	withEvidence bool                 // see DiscoverWithMetadata
 	named        map[PartitionID]bool // unless nil, no other partition is selected
 }
 

@@ -3,10 +3,12 @@ package input
 import (
 	"os"
 	"path/filepath"
+	"strings"
 
 	"kafsck/cli/internal/console"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
 	"kafsck/internal/formats/properties"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/logdir"
@@ -37,4 +39,22 @@ func LogDirsOf(a *console.App, args []string) (dirs []string, files []incident.P
 		files = append(files, incident.PropertiesFile{File: arg, Values: settings})
 	}
 	return dirs, files, failed
+}
+
+// FromProperties returns the directories of a broker if the sole PATH is its configuration, and otherwise the PATHs.
+func FromProperties(a *console.App, paths []string) ([]string, error) {
+	if len(paths) != 1 || filepath.Ext(paths[0]) != ".properties" || strings.Contains(filepath.Base(paths[0]), "meta.") {
+		return paths, nil
+	}
+	dirs, files, failed := LogDirsOf(a, paths)
+	if len(failed) > 0 {
+		return nil, failed[0]
+	}
+	if len(files) == 0 {
+		return paths, nil
+	}
+	if !a.Quiet {
+		a.Complain("note: %s stands for %s", paths[0], words.List(dirs))
+	}
+	return dirs, nil
 }

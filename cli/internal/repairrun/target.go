@@ -2,12 +2,13 @@ package repairrun
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
+	"kafsck/cli/internal/place"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -29,12 +30,18 @@ type Target struct {
 // FindTarget resolves the PATHs. A file of Kafka need not exist, because its absence may be the fault.
 func FindTarget(paths []string) (*Target, error) {
 	t := &Target{NodeFiles: true, EpochFiles: true}
+	var finder place.Finder
+	paths, _ = finder.Directories(paths, place.AllEntries)
 	for _, p := range paths {
-		dir, err := directoryOf(p)
+		dir, err := directoryOf(finder.Find(p))
 		if err != nil {
 			return nil, err
 		}
-		logDir, partition := logDirAround(dir)
+		logDir, partition := dir, ""
+		if around := finder.Find(dir); around.Kind == place.Partition {
+			logDir = around.LogDir
+			partition = fmt.Sprint(around.Name.Topic, "-", around.Name.Partition)
+		}
 		isMetadata := partition == repair.MetadataDir
 		t.NodeFiles = t.NodeFiles && (isMetadata || dir != p && logdir.IsLogDir(os.DirFS(dir)))
 		t.EpochFiles = t.EpochFiles && filepath.Base(p) == "leader-epoch-checkpoint"
@@ -55,48 +62,20 @@ func FindTarget(paths []string) (*Target, error) {
 }
 
 // directoryOf returns the directory of a file in a log directory or a partition, and any other path as it is.
-func directoryOf(path string) (string, error) {
-	parent := filepath.Dir(filepath.Clean(path))
-	isKafkas := logdir.IsKafkaFile(filepath.Base(path))
-	info, err := os.Stat(path)
-	if isKafkas && errors.Is(err, fs.ErrNotExist) {
+func directoryOf(p place.Place) (string, error) {
+	parent := filepath.Dir(filepath.Clean(p.Path))
+	isKafkas := logdir.IsKafkaFile(filepath.Base(p.Path))
+	info, err := os.Stat(p.Path)
+	switch {
+	case isKafkas && errors.Is(err, fs.ErrNotExist):
 		_, err = os.Stat(parent)
 		return parent, err
-	}
-	if err != nil {
+	case err != nil:
 		return "", err
-	}
-	if info.IsDir() {
-		_, partition := logDirAround(path)
-		isForeign := partition == "" && logdir.IsLogDir(os.DirFS(parentOf(path))) && !logdir.IsLogDir(os.DirFS(path))
-		if isForeign { // such as lost+found, which Kafka's error names
-			return parentOf(path), nil
-		}
-		return path, nil
-	}
-	if _, partition := logDirAround(parent); isKafkas || partition != "" {
+	case info.IsDir() && p.Kind == place.Foreign: // such as lost+found, which Kafka's error names
+		return p.LogDir, nil
+	case !info.IsDir() && (isKafkas || p.Dir != ""):
 		return parent, nil
 	}
-	return path, nil
-}
-
-// logDirAround returns the log directory and the name of a partition directory. For any other, it returns dir and "".
-func logDirAround(dir string) (logDir, partition string) {
-	real, err := filepath.Abs(dir)
-	if err != nil {
-		return dir, ""
-	}
-	name, err := logdir.ParseDirName(filepath.Base(real))
-	if err != nil || logdir.IsLogDir(os.DirFS(dir)) || !logdir.IsLogDir(os.DirFS(parentOf(dir))) {
-		return dir, ""
-	}
-	return parentOf(dir), (&logdir.Partition{Topic: name.Topic, Partition: name.Partition}).Name()
-}
-
-func parentOf(dir string) string {
-	parent := filepath.Join(dir, "..")
-	if strings.HasPrefix(parent, "-") { // it would be read as a flag
-		return "." + string(filepath.Separator) + parent
-	}
-	return parent
+	return p.Path, nil
 }

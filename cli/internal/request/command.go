@@ -52,7 +52,7 @@ func (r *Request) OutDir() string {
 	if r.Folder != nil {
 		return r.Folder.Path
 	}
-	return console.OutsideOf(r.Paths)
+	return console.OutsideOf(slices.Concat(r.Paths, r.logDirs))
 }
 
 // Without returns a copy whose commands do not repeat some flags.

@@ -18,6 +18,9 @@ func (r *Request) Open(a *console.App) error {
 	if err := r.RefuseConflicts(); err != nil {
 		return err
 	}
+	if err := r.resolveFiles(a); err != nil {
+		return err
+	}
 	run, err := r.enterFolder(a)
 	if err != nil || run == nil {
 		return err

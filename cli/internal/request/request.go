@@ -32,7 +32,7 @@ type Request struct {
 	Folder *folder.Run
 
 	Purpose
-	// IsView is set by loss and diff, which answer only for the selected partitions. The other verbs judge entire nodes.
+	// IsView is set by loss, diff and epochs, which answer only for the selected partitions. The other verbs judge entire nodes.
 	IsView bool
 	// ReadsAllLogLines is set by groups, whose --topic and --partition do not select the lines of server logs.
 	ReadsAllLogLines bool
@@ -57,6 +57,8 @@ type Request struct {
 	AcceptLoss                    input.Patterns
 
 	side sideInputs
+	// logDirs are the PATHs with the log directory in place of each partition. Discover sets it if those act as a filter.
+	logDirs []string
 	// repeated are the statements that a further command on the same PATHs needs, because no folder has them.
 	repeated statement.List
 	// hasResolvedLeaders keeps an export from the browser, which selects fewer partitions, from restating the leaders.
@@ -180,8 +182,8 @@ func (r *Request) NamesKafka() bool { return r.Kafka != broker.Version{} }
 // KafkaOrLatest returns the named release, or else the newest one.
 func (r *Request) KafkaOrLatest() broker.Version { return cmp.Or(r.Kafka, broker.Latest) }
 
-// IsFiltered reports whether --topic or --partition is given.
-func (r *Request) IsFiltered() bool { return len(r.Input.Topics)+len(r.Input.Partitions) > 0 }
+// IsFiltered reports whether --topic, --partition or the PATHs select partitions.
+func (r *Request) IsFiltered() bool { return r.Input.IsFiltered() }
 
 // IsPartial reports whether the command judges only some of the partitions.
 func (r *Request) IsPartial() bool { return r.IsFiltered() || r.Shard.Count > 1 }

@@ -188,8 +188,9 @@ func (b *Planner) rootName(c *logdir.Case, shown, host string, only *logdir.Part
 
 // UniqueName adds a number to name if a root already has that name.
 func (b *Planner) UniqueName(name string) string {
+	base := name
 	for i := 2; slices.ContainsFunc(b.Roots, func(o *Target) bool { return o.Spec.Name == name }); i++ {
-		name = fmt.Sprintf("%s-%d", strings.TrimRight(name, "-0123456789"), i)
+		name = fmt.Sprintf("%s~%d", base, i) // broker-3 must not turn into broker-4
 	}
 	return name
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -328,7 +329,14 @@ func planRoot(p *repair.Plan, i *int) string {
 	if i == nil || *i < 0 || *i >= len(p.Roots) || p.Roots[*i].Name == "." {
 		return ""
 	}
-	return p.Roots[*i].Name
+	root := &p.Roots[*i]
+	if name, _, isNumbered := strings.Cut(root.Name, "~"); isNumbered && root.Partition {
+		isSibling := func(r repair.Root) bool { return r.Name == name && filepath.Dir(r.Path) == filepath.Dir(root.Path) }
+		if slices.ContainsFunc(p.Roots, isSibling) {
+			return name
+		}
+	}
+	return root.Name
 }
 
 // State returns what the runbook needs to know of the inputs and the plan.
