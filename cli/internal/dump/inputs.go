@@ -34,6 +34,9 @@ type Inputs struct {
 	// fileDirs are the partition directories of the files that were named by themselves, and aroundFiles is their listing.
 	fileDirs    []string
 	aroundFiles *logdir.Case
+	// selected and leftOut count those files, and noted has the kinds of notes about them.
+	selected, leftOut int
+	noted             []string
 }
 
 // Close releases the inputs that were found so far.
@@ -142,13 +145,15 @@ func (in *Inputs) Logs(args []string, schemas *Schemas) (logs []LogFile, notes [
 		case t.kind == kindNone || t.kind.isZooKeeper():
 			in.Failed(t.path, errors.New("this is not a log segment; if it is one that was renamed, pass it on standard input as -"))
 		case !t.kind.isLog(): // A shell pattern also names the indexes and checkpoints, which have no records.
+		case !in.selectsFile(t):
 		case t.owner.dir == nil:
 			logs = append(logs, in.logFile(t, nil, schemas))
-		case in.Input.Selects(t.owner.dir.Topic, t.owner.dir.Partition):
+		default:
 			logs = append(logs, in.logFile(t, nil, schemas))
 			in.fileDirs = lists.AppendNew(in.fileDirs, t.owner.dir.HostPath)
 		}
 	}
+	in.noteLeftOut()
 	if len(dirs) > 0 {
 		if c := in.directories(dirs); c != nil {
 			for _, e := range c.Errors {

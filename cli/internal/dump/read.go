@@ -62,7 +62,8 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 	case kindWatermarks, kindRecovery, kindLogStarts, kindCleaner:
 		f := checkpoint.ParseOffsets(b)
 		line, bad = query.Line{Kind: query.OffsetFile, Offsets: f, Name: string(kind)}, f.Malformed
-		show = func() { d.out.Offsets(string(t.kind), f) }
+		selected := d.selectEntries(line)
+		show = func() { d.out.Offsets(string(t.kind), selected) }
 	case kindPartition:
 		f := checkpoint.ParsePartitionMetadata(b)
 		line, bad = query.Line{Kind: query.PartitionFile, Partition: f}, f.Malformed

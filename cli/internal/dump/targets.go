@@ -59,7 +59,7 @@ type totals struct {
 	readAnyIndex      bool // at least one index file or snapshot was read
 	printedKnownFiles bool // KnownFiles has been printed
 
-	skippedFiles           bool // some segment lies outside --offsets
+	skippedFiles           bool // some segment lies outside --offsets, or a filter has left out a named file
 	skipsPrestart          bool // some log directory has files of kafsck prestart
 	explained              bool // the output says why some offsets have no record
 	mayBeInEarlierEvidence bool // such a record may have existed once
@@ -132,7 +132,7 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 		}
 		if t := in.file(arg); t != nil && t.kind == kindNone {
 			d.unknownKind(t)
-		} else if t != nil {
+		} else if t != nil && in.selectsFile(t) {
 			d.dumpFiles(ctx, []*target{t})
 			if t.owner.dir != nil && isLiveSegment(t.file) {
 				aroundFiles = lists.AppendNew(aroundFiles, t.owner.dir.HostPath)
@@ -142,6 +142,8 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 			in.Close()
 		}
 	}
+	in.noteLeftOut()
+	d.skippedFiles = d.skippedFiles || in.leftOut > 0
 	if !d.OnlyValues {
 		d.explainFiles(ctx, aroundFiles)
 	}
