@@ -4,10 +4,11 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"slices"
 
 	"kafsck/diff"
+	"kafsck/incident"
 	"kafsck/logdir"
-	"kafsck/replica"
 )
 
 // Compare the two replicas of a partition after an unclean election.
@@ -18,28 +19,19 @@ func ExamplePair() {
 	}
 	defer copies.Close()
 
-	var replicas []diff.Content
-	for dir := range copies.AllPartitions() {
-		if dir.Topic != "unclean-demo" {
-			continue
-		}
-		sources, err := replica.View(dir)
+	// The incident knows the topic's policy, without which compaction looks like a conflict.
+	inc := incident.Open(copies, incident.Options{Match: func(topic string, _ int32) bool { return topic == "unclean-demo" }})
+	for p := range inc.Partitions(context.Background()) {
+		replicas := p.ReadableLive()
+		opt := p.DiffOptions()
+		opt.Ruler = slices.Index(replicas, p.Ruling.LeaderCopy)
+		divergences, err := diff.Pair(replicas[0].Content(), replicas[1].Content(), opt)
 		if err != nil {
 			log.Fatal(err)
 		}
-		read, err := replica.Read(context.Background(), sources[0], replica.Options{KeepBlocks: true})
-		if err != nil {
-			log.Fatal(err)
+		for _, d := range divergences {
+			fmt.Printf("%s at offsets %d to %d\n", d.Kind, d.From, d.To-1)
 		}
-		replicas = append(replicas, diff.LogContent{Log: read})
-	}
-
-	divergences, err := diff.Pair(replicas[0], replicas[1], diff.Options{Ruler: 1}) // the second replica leads
-	if err != nil {
-		log.Fatal(err)
-	}
-	for _, d := range divergences {
-		fmt.Printf("%s at offsets %d to %d\n", d.Kind, d.From, d.To-1)
 	}
 	// Output: epoch-fork at offsets 100 to 199
 }

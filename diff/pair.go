@@ -21,6 +21,9 @@ type Options struct {
 
 // Pair compares two live replicas a (side 0) and b (side 1) and returns their
 // divergences in offset order. An error is a failed read.
+//
+// Pair does not know the topic's policy, and takes the cleaner's work for a conflict unless opt says otherwise. Take opt from
+// incident.Partition.DiffOptions, or let incident.Open with Options.Compare do the comparison, as kafsck diff does.
 func Pair(a, b Content, opt Options) ([]Divergence, error) {
 	startA, endA := a.Bounds()
 	startB, endB := b.Bounds()

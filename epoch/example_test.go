@@ -45,7 +45,7 @@ func ExampleRelate() {
 	// Output: the logs agree below offset 100
 }
 
-// Derive the entries of a leader-epoch-checkpoint from the epochs and offsets of three batches.
+// See which epochs Kafka recovers from three batches. To regenerate a leader-epoch-checkpoint, use repair.PlanEpochs.
 func ExampleLineage_Rebuild() {
 	var batches epoch.Lineage
 	batches = batches.Add(0, 0, 60)

@@ -70,6 +70,9 @@ func (l Lineage) In(from, to int64) []int32 {
 
 // Rebuild returns the cache that Kafka would have after recovering every segment with an empty checkpoint. Like
 // LogSegment.recover, it records an epoch at its first batch, and only if it is higher than all earlier ones.
+//
+// Do not write the result to a leader-epoch-checkpoint: it lacks the epochs of remote segments, which a leader then deletes.
+// repair.PlanEpochs includes those, or refuses.
 func (l Lineage) Rebuild() Cache {
 	var c Cache
 	for _, r := range l {

@@ -55,7 +55,7 @@ const (
 )
 
 // PlanAdoption plans how the directories of deleted or -stray topics become the replicas of new topics of the same
-// names. The incidents must have been opened with Options.Transactions. See [adopt.Plan].
+// names. See [adopt.Plan].
 func PlanAdoption(ctx context.Context, inc *incident.Incident, topics []AdoptRequest, opt ReinstateOptions) (*Plan, error) {
 	return adopt.Plan(ctx, inc, topics, opt)
 }

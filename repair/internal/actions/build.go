@@ -69,6 +69,9 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if opt.Kafka == (broker.Version{}) {
 		opt.Kafka = broker.Latest
 	}
+	if !opt.SomeFindings {
+		inc = assemble.WithStages(inc, func(o *incident.Options) []*bool { return []*bool{&o.Files, &o.Tell, &o.Compare, &o.Transactions} })
+	}
 	b := &builder{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed), inc: inc, BuildOptions: opt,
 		cuts: map[int]bool{}, scans: map[int]bool{}, findingsByDir: map[*logdir.Partition][]*locatedFinding{}, findingsByName: map[string][]*locatedFinding{},
 		dirs: map[*assemble.Target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{},

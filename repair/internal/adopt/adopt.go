@@ -48,6 +48,11 @@ type topic struct {
 // Plan plans the adoption of the requested topics. The error is a *NotReady, a *reinstate.Refused, or one of the errors
 // common to all planners.
 func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt reinstate.Options) (*plan.Plan, error) {
+	transactions := func(o *incident.Options) []*bool { return []*bool{&o.Transactions} }
+	inc = assemble.WithStages(inc, transactions)
+	if opt.Earlier != nil {
+		opt.Earlier = assemble.WithStages(opt.Earlier, transactions)
+	}
 	cl, err := reinstate.Cluster(inc, opt.Earlier)
 	if err != nil {
 		return nil, err

@@ -40,10 +40,11 @@ type planner struct {
 	replaced       map[*logdir.Partition]bool   // live directories whose files an action replaces
 }
 
-// Plan plans new metadata for the given controllers. The incident must have been opened with Options.Files,
-// Options.Compare and Options.Transactions. The error is a *reinstate.Refused, or one of the errors common to all
+// Plan plans new metadata for the given controllers. The incident must have been opened with Options.Files.
+// The error is a *reinstate.Refused, or one of the errors common to all
 // planners.
 func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Controller, opt reinstate.Options) (*plan.Plan, error) {
+	inc = assemble.WithStages(inc, func(o *incident.Options) []*bool { return []*bool{&o.Files, &o.Compare, &o.Transactions} })
 	cl, err := reinstate.Cluster(inc, opt.Earlier)
 	if err != nil {
 		return nil, err
