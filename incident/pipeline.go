@@ -114,11 +114,19 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	}
 }
 
+// CompareReplicas sets the Divergences of a partition that was judged without Options.Compare. The error is a failed read.
+func CompareReplicas(inc *Incident, p *Partition) error {
+	if err := missed.Find(&inc.opt, p); err != nil {
+		return err
+	}
+	return compare.Replicas(inc.inputs(), p)
+}
+
 // compareCopies finds divergences and losses, and makes the predictions.
 func (inc *Incident) compareCopies(ctx context.Context, p *Partition, losses *loss.Finder) {
 	defer losses.Estimates.Begin(p)()
 	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
-	if !succeeded(p, missed.Find(opt, p)) || !succeeded(p, compare.Replicas(in, p)) {
+	if !succeeded(p, CompareReplicas(inc, p)) {
 		return
 	}
 	// In a hot copy, the search for losses also finds ranges that are undetermined.

@@ -11,8 +11,10 @@ import (
 	"kafsck/commitment"
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report"
@@ -186,6 +188,13 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 	}
 	if !slices.ContainsFunc(readable, func(c *incident.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
 		return first, "no leader is known, and all replicas among the inputs are identical", nil
+	}
+	err = incident.CompareReplicas(x.Inc, p)
+	if err != nil && !bundle.IsMissing(err) {
+		return nil, "", err
+	}
+	if err == nil && !verdict.Differ(p) {
+		return incident.Fullest(readable), "no leader is known, and this is the longest of replicas that agree", nil
 	}
 	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas differ; choose one with --from BROKER", nil
 }

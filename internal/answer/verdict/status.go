@@ -32,10 +32,14 @@ func (q Question) CheckStatus(p *incident.Partition) Status {
 	return q.FindingStatus(p.Findings) | DecodeStatus(p) | HotCopyStatus(p)
 }
 
+// Differ reports whether compared replicas differ by more than lag and compaction.
+func Differ(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) })
+}
+
 // DiffStatus is the status of a partition in kafsck diff. Replicas that a crash has left uneven differ too.
 func DiffStatus(p *incident.Partition) Status {
-	differs := slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) })
-	return StatusOf(differs, Unjudged(p)) | HotCopyStatus(p) | PairingStatus(p)
+	return StatusOf(Differ(p), Unjudged(p)) | HotCopyStatus(p) | PairingStatus(p)
 }
 
 // PairingStatus is Incomplete if a log is assumed to be a copy of others, but has no batch in common with any.
