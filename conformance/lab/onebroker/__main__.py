@@ -32,6 +32,8 @@ def play(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
         assert unread <= operator.kept(), unread
         assert "truncated" in operator.after_start
         assert "truncated none" not in operator.after_start
+        for file in scene.data.glob("prestart-*.kafsck"):  # this incident is over
+            file.rename(operator.desk / file.name)
         scene.destroyed += " ".join(unread).encode()
     else:
         assert not unread, unread

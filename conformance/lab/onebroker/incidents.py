@@ -12,6 +12,7 @@ from onebroker.scene import REPLICATED, SICK, SOLO, Scene
 
 OTHERS = (1, 3)
 CHECKPOINT_SECONDS = 6
+ALONE_SECONDS = 25  # two faults in quick succession look like one power cut
 
 
 def segments(partition: Path) -> list[Path]:
@@ -155,7 +156,9 @@ def unclean_election(s: Scene) -> None:
         s.write(lab.client(), "pair", 10)
         lab.stop(3)
         lab.wait_isr("pair", [SICK])
-        s.write(lab.client(), "pair", 30)
+        for _ in range(ALONE_SECONDS):
+            s.write(lab.client(), "pair", 2)
+            time.sleep(1)
         lab.kill(SICK)
         s.start(3)
         force_leaders(s)
@@ -178,6 +181,7 @@ WITH_KRAFT: list[Incident] = [
     middle_segment,
     metadata_tail,
     emptied_disk,
+    unclean_election,
     stop_after_crash_of_all,
-    *TRAPS,
+    shorter_ones_first,
 ]
