@@ -218,7 +218,7 @@ func (a *account) otherBatches(c *incident.Copy, shared keep.Holding) keep.Holdi
 			if err != nil || b.Summary {
 				continue // the bundle does not have these headers
 			}
-			if same, known := sameBatch(c.Log, a.leader.Log, b.Last); known && !same {
+			if same, known := sameBatch(c.Log, a.leader.Log, min(b.Last, s.To-1)); known && !same {
 				other.Add(epoch, b.Base, b.Next())
 			}
 		}

@@ -132,7 +132,7 @@ func (s *session) closing() steps.Step {
 	}
 	if len(s.lost.Inputs) > 0 {
 		command := []string{"kafsck", "--known", notFlag(s.receipts[0])}
-		for _, path := range s.lost.Inputs {
+		for _, path := range s.lost.FirstEvidence() {
 			command = append(command, "--before", path)
 		}
 		closing.Text = "Put new copies or bundles of all nodes into a folder, NEW-COPIES, and check that no record is missing."

@@ -276,3 +276,16 @@ func (e *Export) add(r *export.Record) error {
 	e.onRead()
 	return e.spool.add(p, r)
 }
+
+// FirstEvidence returns the paths that the closing check has to account for: those of --before, or else Inputs.
+func (e *Export) FirstEvidence() (paths []string) {
+	for i := 1; i < len(e.ConfirmWith)-len(e.Inputs); i++ {
+		if e.ConfirmWith[i-1] == "--before" {
+			paths = append(paths, e.ConfirmWith[i])
+		}
+	}
+	if len(paths) == 0 {
+		return e.Inputs
+	}
+	return paths
+}
