@@ -160,6 +160,8 @@ type Broker struct {
 	Name      string
 	ClusterID string // "" if not known
 	Dirs      []*LogDir
+	// IsEarlier marks directories that the broker no longer uses, or an older copy. incident.Open decides that.
+	IsEarlier bool
 }
 
 // String is the id, else the name.

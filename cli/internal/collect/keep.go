@@ -2,6 +2,7 @@ package collect
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"runtime/debug"
 
@@ -44,6 +45,7 @@ func Keep(ctx context.Context, a *console.App, c *logdir.Case, isWanted func(hos
 		}
 		return file.Close()
 	}
+	copies := map[string]int{}
 	for _, b := range c.Brokers {
 		var paths []string
 		for _, d := range b.Dirs {
@@ -54,13 +56,17 @@ func Keep(ctx context.Context, a *console.App, c *logdir.Case, isWanted func(hos
 		outline := Options{Quick: true, QuickProbeBytes: opt.QuickProbeBytes}
 		records := Options{Supplement: true}
 		for _, r := range opt.Ranges {
-			if r.isFor(b) {
+			if r.holder == b {
 				records.Ranges = append(records.Ranges, r)
 				r.Detail = bundle.Batches // the second bundle is checked against these
 				outline.Ranges = append(outline.Ranges, r)
 			}
 		}
 		name := "broker-" + b.String()
+		copies[name]++
+		if copies[name] > 1 {
+			name += fmt.Sprint(".copy-", copies[name])
+		}
 		if err := write(name, paths, outline); err != nil {
 			return err
 		}

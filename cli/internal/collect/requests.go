@@ -33,6 +33,9 @@ type Request struct {
 	Cut    bool
 	// Markers asks for the transactions from From on, without their records.
 	Markers bool
+
+	// holder tells the copies of one broker apart. It is nil unless the request was made from a log.
+	holder *logdir.Broker
 }
 
 // String identifies the request in every run, so that an interrupted collection can be resumed.

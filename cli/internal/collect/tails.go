@@ -34,7 +34,7 @@ func MarkerRequests(m *supplement.Markers) (list []Request) {
 }
 
 func requestOf(c *incident.Copy, r bundle.Range, cut bool) Request {
-	request := Request{Range: r, Broker: c.Broker.Name, Dir: path.Base(c.Dir), State: c.State, First: c.Log.Described(), Cut: cut}
+	request := Request{Range: r, Broker: c.Broker.Name, Dir: path.Base(c.Dir), State: c.State, First: c.Log.Described(), Cut: cut, holder: c.Log.Partition.LogDir.Broker}
 	if first := c.Log.Partition.Collected; first != nil {
 		request.LogDir = first.LogDir.Source
 	}

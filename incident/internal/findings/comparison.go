@@ -293,7 +293,8 @@ func reportLeaderBehind(p *model.Partition) {
 	var longest *model.Divergence
 	var evidence []finding.Evidence
 	for d := range lists.Pointers(p.Divergences) {
-		if d.Kind != diff.LeaderBehind || !d.Ruled || d.CopiedLater {
+		isOfFollower := d.Ruled && !d.B.IsEarlier
+		if d.Kind != diff.LeaderBehind || !isOfFollower || d.CopiedLater {
 			continue
 		}
 		if longest == nil || d.To > longest.To {

@@ -59,6 +59,9 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		}
 		reportLostBeforeUpload(p, c, own) // after addHolders, because it needs a repair even if no replica has the records
 		askForRemoteEpochs(p, c, own)
+		if c.IsEarlier {
+			own = asRemarks(own)
+		}
 		p.Findings = append(p.Findings, own...)
 	}
 	reportDoubtedGaps(p)
@@ -106,6 +109,17 @@ func kraftBroker(d *logdir.LogDir) bool {
 	return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.LogDir) bool {
 		return o.Metadata != nil || o.HasMeta() && o.Meta.Version >= 1
 	})
+}
+
+// asRemarks keeps what is wrong with the records of an earlier copy, as notes: no broker loads it, so it needs no repair.
+func asRemarks(list []finding.Finding) []finding.Finding {
+	list = lists.Filter(list, isDamage)
+	for f := range lists.Pointers(list) {
+		f.Severity = finding.Note
+		f.Summary = "in an earlier copy, " + f.Summary
+		f.Unrepairable = true
+	}
+	return list
 }
 
 // checkDirectories adds findings about the partition as a whole.

@@ -57,7 +57,7 @@ func (j *Finder) findWithoutLeader() error {
 }
 
 // takeSetAside removes from the candidates the records that no election can keep, and returns them. Every replica has dropped
-// those already, and only .deleted files, a -stray directory or a file of prestart have them.
+// those already, and only .deleted files, a -stray directory, an earlier copy or a file of prestart have them.
 func takeSetAside(p *model.Partition, newest *model.Copy) []model.Loss {
 	last := p.Metadata.Last()
 	hasAllReplicas := last != nil && !slices.ContainsFunc(last.Replicas, p.Cluster.IsAbsent) && len(p.Candidates) == len(p.Live())
@@ -65,15 +65,15 @@ func takeSetAside(p *model.Partition, newest *model.Copy) []model.Loss {
 		return nil
 	}
 	reference, _ := lists.Find(p.Candidates, func(c model.Candidate) bool { return c.Leader == newest.Broker })
-	gone := lists.Filter(reference.Losses, func(l model.Loss) bool { return l.Counts() && isOnlySetAside(&l) })
+	gone := lists.Filter(reference.Losses, func(l model.Loss) bool { return l.Counts() && isOnlySetAside(p, &l) })
 	for c := range lists.Pointers(p.Candidates) {
-		c.Losses = lists.Without(c.Losses, func(l model.Loss) bool { return isOnlySetAside(&l) && isAmong(gone, &l) })
+		c.Losses = lists.Without(c.Losses, func(l model.Loss) bool { return isOnlySetAside(p, &l) && isAmong(gone, &l) })
 	}
 	return gone
 }
 
-func isOnlySetAside(l *model.Loss) bool {
-	isServed := func(c model.CopyRef) bool { return c.State.Served() }
+func isOnlySetAside(p *model.Partition, l *model.Loss) bool {
+	isServed := func(c model.CopyRef) bool { return c.State.Served() && earlierCopy(p, c) == nil }
 	return len(l.Copies) > 0 && len(l.MendedBy) == 0 && !slices.ContainsFunc(l.Copies, isServed)
 }
 

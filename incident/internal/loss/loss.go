@@ -24,6 +24,7 @@ func (j *Finder) Find() error {
 		return err
 	}
 	j.addLostDisks()
+	blameNewFolders(j.p)
 	return withdrawUnreadable(j.p)
 }
 
@@ -109,7 +110,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 			}
 		}
 		list = withoutMissed(list, p.MissedRanges())
-		if h.State == replica.Prestart {
+		if h.State == replica.Prestart || h.IsEarlier {
 			list = withoutCleaned(p, leader, h, list)
 		}
 		if list, err = separateForks(leader, h, list); err != nil {

@@ -12,7 +12,7 @@ import (
 	"kafsck/replica"
 )
 
-// withoutCleaned leaves out what the cleaner has removed from a log since kafsck prestart kept the holder. Such a file
+// withoutCleaned leaves out what the cleaner has removed from a log since kafsck prestart, or a backup, kept the holder. That
 // can be older than the tombstones and markers that would explain the difference.
 func withoutCleaned(p *model.Partition, log, holder *model.Copy, list []diff.Gone) []diff.Gone {
 	return slices.DeleteFunc(list, func(g diff.Gone) bool {

@@ -18,6 +18,8 @@ import (
 type Cluster struct {
 	ID      string // cluster.id; empty if unknown
 	Brokers []*logdir.Broker
+	// Earlier are the earlier copies of some Brokers. They only hold records, and are no replicas.
+	Earlier []*logdir.Broker
 	// State is what the controller knew about topics, partitions and brokers; nil if no input has it.
 	State *clusterstate.State
 	// Properties are the server.properties files that the user gave.

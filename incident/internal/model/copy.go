@@ -59,6 +59,8 @@ type Copy struct {
 	// Extra is set if the broker has two live directories of this partition and this is the one with the older
 	// epoch or the shorter log. A broker refuses to start with both.
 	Extra bool
+	// IsEarlier is set if the copy is in a directory that its broker no longer uses, or in a backup.
+	IsEarlier bool
 	// Requested is set for the log of a directory with logdir.Partition.Requested.
 	Requested bool
 	// HasMissed is set if the copy never got a tombstone or a transaction marker; see Partition.Missed.

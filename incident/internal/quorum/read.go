@@ -176,6 +176,15 @@ func compareMetadata(a, b *kraft.Log) int {
 	return cmp.Or(cmp.Compare(a.RaftEpoch, b.RaftEpoch), cmp.Compare(a.EndOffset, b.EndOffset), cmp.Compare(len(b.Damaged), len(a.Damaged)))
 }
 
+// ReadBrokers replays a copy of the metadata log without its partitions. It returns nil if that fails, or has no record.
+func ReadBrokers(p *logdir.Partition) *kraft.Log {
+	log, err := readMetadataLog(p, kraft.Input{SkipPartitions: true}, nil)
+	if err != nil || log.EndOffset <= 0 {
+		return nil
+	}
+	return log
+}
+
 // readMetadataLog replays the segments and snapshots of a __cluster_metadata
 // directory, with the options of how.
 func readMetadataLog(p *logdir.Partition, how kraft.Input, work *model.Work) (*kraft.Log, error) {

@@ -38,7 +38,7 @@ func (g *PartitionDirs) Ref() Ref {
 	for _, m := range g.dirs {
 		r.States = lists.AppendNew(r.States, m.Dir.State)
 		b := g.Cluster.BrokerRefs[m.Broker]
-		if n := len(r.Brokers); n == 0 || r.Brokers[n-1] != b {
+		if !slices.Contains(r.Brokers, b) {
 			r.Brokers = append(r.Brokers, b)
 		}
 	}
@@ -86,7 +86,7 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 			}
 			g.dirs = append(g.dirs, m)
 		}
-		for _, b := range cl.Brokers {
+		for _, b := range slices.Concat(cl.Brokers, cl.Earlier) {
 			for _, ld := range b.Dirs {
 				for _, p := range ld.Partitions {
 					if !inc.Selects(p.Topic, p.Partition) {
@@ -99,7 +99,7 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 					case p.TopicCut:
 						cut = append(cut, m)
 					default:
-						put(p.TopicID, p.Topic, m)
+						put(currentTopicID(cl, p), p.Topic, m)
 					}
 				}
 			}
@@ -150,6 +150,32 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.Number, b.Number), strings.Compare(a.id.String(), b.id.String()))
 	})
 	return out
+}
+
+// isOfForgottenTopic reports whether a directory of an earlier copy has a topic that the cluster state does not know.
+func isOfForgottenTopic(cl *model.Cluster, p *logdir.Partition) bool {
+	isEarlier := p.LogDir.Broker.IsEarlier && p.State == logdir.Live && p.HasTopicID
+	return isEarlier && cl.Metadata != nil && cl.Metadata.Topics[p.TopicID] == nil
+}
+
+// currentTopicID lets the logs from before a new formatting join the topic that has their name now. Only a complete history
+// shows that nobody has deleted them.
+func currentTopicID(cl *model.Cluster, p *logdir.Partition) wire.UUID {
+	m := cl.Metadata
+	if !isOfForgottenTopic(cl, p) || m.StartOffset > 0 || len(m.Gaps) > 0 {
+		return p.TopicID
+	}
+	for _, t := range m.TopicByName(p.Topic) {
+		if t.RemovedAt < 0 && m.Partitions[kraft.PartitionID{Topic: t.ID, Partition: p.Partition}] != nil {
+			return t.ID
+		}
+	}
+	return p.TopicID
+}
+
+// isStray reports whether a directory counts as -stray, whatever its name.
+func (g *PartitionDirs) isStray(m model.ReplicaDir) bool {
+	return m.Dir.TopicID == g.id && isOfForgottenTopic(g.Cluster, m.Dir)
 }
 
 // formerReplicas returns the partitions of which a broker has only what kafsck prestart has kept.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kafsck/incident/internal/agreement"
+	"kafsck/incident/internal/current"
 	"kafsck/incident/internal/ensemble"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
@@ -21,12 +22,14 @@ func joinUnknown(inc *model.Inputs) {
 	}
 	known := inc.Clusters[1-unknown]
 	known.Brokers = append(known.Brokers, inc.Clusters[unknown].Brokers...)
+	known.Earlier = append(known.Earlier, inc.Clusters[unknown].Earlier...)
 	inc.Clusters = []*model.Cluster{known}
 }
 
 // Open sorts the brokers into clusters and reads their metadata and server logs.
 func Open(inc *model.Inputs) {
 	takeLoggedID(inc)
+	current.Decide(inc)
 	byID := map[string]*model.Cluster{}
 	for _, b := range inc.Case.Brokers {
 		cl := byID[b.ClusterID]
@@ -35,7 +38,11 @@ func Open(inc *model.Inputs) {
 			byID[b.ClusterID] = cl
 			inc.Clusters = append(inc.Clusters, cl)
 		}
-		cl.Brokers = append(cl.Brokers, b)
+		if b.IsEarlier {
+			cl.Earlier = append(cl.Earlier, b)
+		} else {
+			cl.Brokers = append(cl.Brokers, b)
+		}
 	}
 	joinUnknown(inc)
 	ensemble.Open(inc)
@@ -45,6 +52,10 @@ func Open(inc *model.Inputs) {
 		quorum.FindRelabelled(cl)
 		agreement.FindFormerIDs(cl)
 		findWindows(inc, cl)
+		for _, b := range cl.Earlier {
+			cl.Disks[b] = &model.Disk{Window: copywindow.Window{Timing: cl.Timing}}
+			cl.BrokerRefs[b] = cl.BrokerRefs[cl.Broker(b.ID)]
+		}
 		quorum.FindRefetching(inc, cl)
 		quorum.Assess(inc, cl)
 		cl.AbsentQuorum = quorum.DescribeAbsence(inc, cl)

@@ -38,12 +38,17 @@ func listCopies(g *PartitionDirs) (copies []*model.Copy) {
 			sources = slices.DeleteFunc(sources, func(s replica.Source) bool { return s.State != state })
 		}
 		if err != nil {
-			copies = append(copies, &model.Copy{Broker: ref, State: state, Dir: dir.Dir, Err: err, Disk: d})
+			copies = append(copies, &model.Copy{Broker: ref, State: state, Dir: dir.Dir, Err: err, Disk: d, IsEarlier: m.Broker.IsEarlier})
 			continue
 		}
 		for _, s := range sources {
 			isRequested := dir.Requested && !s.State.IsSetAside()
-			copies = append(copies, &model.Copy{Broker: ref, State: s.State, Dir: dir.Dir, Log: &replica.Log{Source: s}, Disk: d, Requested: isRequested})
+			c := &model.Copy{Broker: ref, State: s.State, Dir: dir.Dir, Log: &replica.Log{Source: s}, Disk: d, Requested: isRequested, IsEarlier: m.Broker.IsEarlier}
+			if c.State == replica.Live && g.isStray(m) {
+				c.State = replica.Stray
+			}
+			c.Extra = c.IsEarlier && c.State == replica.Live
+			copies = append(copies, c)
 		}
 	}
 	return copies
@@ -103,7 +108,8 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 	p.Errors = append(p.Errors, slices.Concat(unread...)...)
 	order := map[replica.State]int{replica.Live: 0, replica.Deleted: 1, replica.Swap: 2, replica.Replaced: 3, replica.Stray: 4, replica.Delete: 5, replica.Future: 6, replica.Cleaned: 7, replica.Prestart: 8}
 	slices.SortStableFunc(p.Copies, func(a, b *model.Copy) int {
-		return cmp.Or(cmp.Compare(order[a.State], order[b.State]), cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name), cmp.Compare(liveEpoch(b), liveEpoch(a)), cmp.Compare(logEndOf(b), logEndOf(a)), cmp.Compare(a.Dir, b.Dir))
+		return cmp.Or(cmp.Compare(order[a.State], order[b.State]), model.BoolToInt(a.IsEarlier)-model.BoolToInt(b.IsEarlier),
+			cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name), cmp.Compare(liveEpoch(b), liveEpoch(a)), cmp.Compare(logEndOf(b), logEndOf(a)), cmp.Compare(a.Dir, b.Dir))
 	})
 	seen := map[model.BrokerRef]bool{}
 	for i, c := range p.Copies {
@@ -112,7 +118,7 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 			p.ReadFailed(c.Dir, c.Err)
 		}
 		if c.State == replica.Live {
-			c.Extra = seen[c.Broker]
+			c.Extra = seen[c.Broker] || c.IsEarlier
 			seen[c.Broker] = true
 		}
 	}

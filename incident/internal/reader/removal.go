@@ -46,7 +46,7 @@ func (g *PartitionDirs) removal() (why model.Removal, nameTaken bool) {
 		return model.RemovedWithTopic, nameTaken
 	case has(logdir.Delete):
 		return model.RemovedOrMoved, false
-	case has(logdir.Stray):
+	case has(logdir.Stray), slices.ContainsFunc(g.dirs, g.isStray):
 		return model.RemovedAsStray, nameTaken
 	}
 	return "", false

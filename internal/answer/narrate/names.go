@@ -59,7 +59,7 @@ func LeaderOf(x *incident.Partition) string {
 	case r.Leader == nil, crash != nil && crash.Shortest != nil:
 		return "whoever is elected"
 	case kept != nil:
-		return r.Leader.Label() + " in " + kept.Dir + " (the newer of its two directories for this partition)"
+		return r.Leader.Label() + " in " + kept.Dir + " (the current one of its directories for this partition)"
 	case r.Guess:
 		return r.Leader.Label() + " (guessed to be the leader)"
 	}

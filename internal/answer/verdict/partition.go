@@ -182,7 +182,7 @@ func Differences(p *incident.Partition) []*incident.Divergence {
 		if isPredicted && d.Kind != diff.RecordLoss { // no election brings back a key that is missing within a log
 			continue
 		}
-		if isHandoverTail(p, d) {
+		if isHandoverTail(p, d) || d.B.IsEarlier { // of an earlier copy, only lost records matter
 			continue
 		}
 		overlaps := func(l incident.Loss) bool {

@@ -259,19 +259,25 @@ func (l *Listing) ReadFacts() (*Facts, error) {
 type Set struct {
 	mu          sync.Mutex
 	supplements map[[2]string][]*Listing
+	// hasFirst has the node and the source of each directory in a first bundle. A node may have an earlier copy too.
+	hasFirst map[[2]string]bool
 }
 
 func (l *Listing) key() [2]string { return [2]string{l.LogDir.Node, path.Base(l.Path)} }
+
+func (l *Listing) origin() [2]string { return [2]string{l.LogDir.Node, l.LogDir.Source} }
 
 // Add makes a listing part of the set.
 func (s *Set) Add(l *Listing) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if l.LogDir.Bundle.set = s; !l.LogDir.Bundle.Supplement {
-		return
-	}
 	if s.supplements == nil {
 		s.supplements = map[[2]string][]*Listing{}
+		s.hasFirst = map[[2]string]bool{}
+	}
+	if l.LogDir.Bundle.set = s; !l.LogDir.Bundle.Supplement {
+		s.hasFirst[l.origin()] = true
+		return
 	}
 	lists.AppendAt(s.supplements, l.key(), l)
 }
@@ -282,5 +288,5 @@ func (l *Listing) Supplements() []*Listing {
 	s := l.LogDir.Bundle.set
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.supplements[l.key()]
+	return lists.Without(s.supplements[l.key()], func(x *Listing) bool { return x.origin() != l.origin() && s.hasFirst[x.origin()] })
 }

@@ -269,7 +269,7 @@ func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Quick, s.History = verdict.QuickScopeOf(inc), verdict.HistoryOf(inc)
 	s.Metadata, s.ExtraCopies, s.all.Disks = verdict.MetadataOf(inc.Clusters), 0, verdict.DisksOf(inc)
 	for _, cl := range inc.Clusters {
-		s.ExtraCopies += len(cl.Brokers) - len(slices.Compact(cl.Refs()))
+		s.ExtraCopies += len(cl.Brokers) + len(cl.Earlier) - len(slices.Compact(cl.Refs()))
 		s.Quorum = cmp.Or(s.Quorum, cl.AbsentQuorum)
 		for _, b := range cl.Brokers {
 			if cl.IsDedicatedController(b) {
