@@ -160,6 +160,8 @@ func valuesOf(f *pflag.Flag) (values []string) {
 		for _, id := range *v {
 			values = append(values, fmt.Sprint(id))
 		}
+	case *brokerSelector:
+		return valuesOf(&pflag.Flag{Value: &v.BrokerFlag})
 	case *input.BrokerFlag:
 		for _, b := range *v {
 			values = append(values, fmt.Sprintf("%d=%s", b.ID, b.Path))

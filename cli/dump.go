@@ -67,6 +67,7 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 		Example: `  kafsck dump broker-1/orders-0
   kafsck dump --records --offsets 100..199 broker-1/orders-0/00000000000000000000.log
   kafsck dump --last 10 broker-1/orders-0
+  kafsck dump --lost --topic orders --key order-17 copies/
   kafsck dump --format value --offsets 4711 broker-1/orders-0 > value.bin
   kafsck dump --records --json --value-format text orders-0 | jq -r '.valueText // empty'
   kafsck dump --value-format schema --topic orders --where 'value.total > 100' copies/
@@ -87,16 +88,10 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 		},
 	}
 	flags := cmd.Flags()
-	addInputFlags(flags)
+	addSelectorFlags(flags, &o.Selectors)
 	flags.BoolVar(&o.Records, "records", false, "show the records of each batch")
 	flags.BoolVar(&o.Indexes, "indexes", false, "for a PATH, also show .index, .timeindex, .txnindex and .snapshot files")
-	flags.Var(&o.Offsets, "offsets", "only batches, records and entries with offsets `A..B` (inclusive); also A.., ..B or N")
 	flags.Var(&o.Positions, "positions", "only batches and .index entries that overlap the byte range `A..B` of the .log")
-	flags.Var(&o.Times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
-	flags.Var(&o.Epochs, "epochs", "only batches and records with leader epochs `A..B` (inclusive); also A.., ..B or N")
-	flags.Var(&o.Where, "where", "only lines that match `EXPR`: 'codec == \"zstd\" && offset >= 1000'")
-	flags.Var(&o.First, "first", "only the first `N` records of each log")
-	flags.Var(&o.Last, "last", "only the last `N` records of each log")
 	flags.Var(&o.Values, "value-format", valueFormatHelp)
 	addSchemasFlag(flags, &o.Schemas)
 	flags.BoolVar(&o.Full, "full", false, "do not shorten long keys, values and lists on a terminal")
@@ -121,13 +116,16 @@ func runDump(ctx context.Context, a *console.App, r *request.Request, o *dumpOpt
 		o.kafka.Release = cmp.Or(r.Kafka, dumpcompat.DefaultRelease)
 		return dumpcompat.Run(ctx, a, r.Paths, &o.kafka)
 	}
-	opt.Input = r.Input
-	opt.SkipsEarlierEvidence = r.Folder != nil && len(r.Folder.Rounds) > 1
+	paths, err := prepareSearch(ctx, a, r, opt)
+	if err != nil {
+		return err
+	}
+	opt.SkipsEarlierEvidence = r.Folder != nil && len(r.Folder.Rounds) > 1 && !opt.Lost
 	if opt.ServerLogs, err = r.ReadServerLogs(ctx, a); err != nil {
 		return err
 	}
 	if len(opt.ServerLogs) > 0 && !opt.Offsets.Given && r.Folder == nil {
 		return exit.Usagef("--server-log needs --offsets, because dump uses it only to say why those have no record")
 	}
-	return dump.Run(ctx, a, r.Paths, opt)
+	return dump.Run(ctx, a, paths, opt)
 }

@@ -91,7 +91,7 @@ an error or an interrupt leaves no file.
   kafsck export --lost --value-format schema --out lost.jsonl copies/
   kafsck export --lost --topic orders --format csv --out orders.csv copies/
   kafsck export --lost --redact --out lost-redacted.jsonl copies/
-  kafsck export --times 2026-11-30T01:00:00Z.. --where 'key == "order-17"' copies/`,
+  kafsck export --times 2026-11-30T01:00:00Z.. --key order-17 copies/`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.FromSet = cmd.Flags().Changed("from")
@@ -103,13 +103,7 @@ an error or an interrupt leaves no file.
 	f.StringVar(&o.Out, "out", "", "write to the new `FILE`, or one file for each partition into the new DIR/")
 	f.Var(&o.Format, "format", "jsonl, parquet or csv (default: parquet or csv if FILE ends so, else jsonl)")
 	f.StringVar(&o.From, "from", "", "export the replica of this `BROKER` (id or folder) instead of the leader's")
-	addInputFlags(f)
-	f.Var(&o.Offsets, "offsets", "only records with offsets `A..B` (inclusive); also A.., ..B or N")
-	f.Var(&o.Times, "times", "only records with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
-	f.Var(&o.Epochs, "epochs", "only records with leader epochs `A..B` (inclusive); also A.., ..B or N")
-	f.Var(&o.Where, "where", "only records that match `EXPR`")
-	f.BoolVar(&o.Committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
-	f.BoolVar(&o.Lost, "lost", false, "only records that are missing from the leader's log but survive in a copy")
+	addSelectorFlags(f, &o.Selectors)
 	f.BoolVar(&o.Missing, "missing", false, "only records that the closing check misses; needs --before or the folder of an incident")
 	addClosingFlags(f)
 	f.BoolVar(&o.Stray, "stray", false, "export the -stray directories instead of the current replicas")
@@ -131,6 +125,9 @@ an error or an interrupt leaves no file.
 func runExport(ctx context.Context, a *console.App, r *request.Request, own *exportOptions) error {
 	o := &own.Options
 	if err := o.Check(); err != nil {
+		return err
+	}
+	if err := completeSelectors(ctx, a, r, &o.Selectors); err != nil {
 		return err
 	}
 	if r.Quick && !o.Lost {

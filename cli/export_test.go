@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/exportrun"
 	"kafsck/cli/internal/request"
 	"kafsck/export"
@@ -317,7 +318,7 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 					var stdout, errs bytes.Buffer
 					a := &console.App{Stdout: &stdout, Stderr: &errs}
 					code := guard(a, func() int {
-						o := &exportrun.Options{Lost: lost, Out: file, Format: exportrun.FormatJSONL}
+						o := &exportrun.Options{Selectors: dump.Selectors{Lost: lost}, Out: file, Format: exportrun.FormatJSONL}
 						target := &exportrun.Target{App: a, Format: o.Format}
 						defer target.Discard()
 						if err := target.Open(file, nil); err != nil {

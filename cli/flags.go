@@ -138,6 +138,10 @@ func addBrokerFlag(f *pflag.FlagSet) {
 
 func addInputFlags(f *pflag.FlagSet) {
 	addBrokerFlag(f)
+	addFilterFlags(f)
+}
+
+func addFilterFlags(f *pflag.FlagSet) {
 	f.Var(new(input.Patterns), "topic", "only topics that match, such as 'orders*' (repeatable)")
 	f.Var(new(input.Patterns), "partition", "only partitions that match by number or name, such as 3 or 'orders-*' (repeatable)")
 }

@@ -78,11 +78,7 @@ are searched too. Different records at one offset get a line each. -c and -m cou
 	flags.BoolVarP(&opt.Count, "count", "c", false, "print only the number of matching records")
 	flags.Int64VarP(&opt.MaxCount, "max-count", "m", -1, "stop after `N` matching records")
 	flags.Lookup("max-count").DefValue = "0" // This keeps the default out of the help.
-	addInputFlags(flags)
-	flags.Var(&opt.Offsets, "offsets", "only records with offsets `A..B` (inclusive); also A.., ..B or N")
-	flags.Var(&opt.Times, "times", "only records with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
-	flags.Var(&opt.Epochs, "epochs", "only records with leader epochs `A..B` (inclusive); also A.., ..B or N")
-	flags.Var(&opt.Where, "where", "only records that also match `EXPR`, as in kafsck dump")
+	addSelectorFlags(flags, &opt.Selectors)
 	flags.Var(&opt.Values, "value-format", valueFormatHelp)
 	addSchemasFlag(flags, &opt.Schemas)
 	flags.BoolVar(&opt.Full, "full", false, "do not shorten long keys and values on a terminal")
@@ -90,12 +86,11 @@ are searched too. Different records at one offset get a line each. -c and -m cou
 }
 
 func runGrep(ctx context.Context, a *console.App, r *request.Request, opt *grep.Options) error {
-	opt.Input = r.Input
-	if r.Folder != nil {
-		opt.InFolder = true
-		opt.Earlier = r.Folder.Earlier()
+	paths, err := prepareSearch(ctx, a, r, &opt.Options)
+	if err != nil {
+		return err
 	}
-	return grep.Run(ctx, a, r.Paths, opt)
+	return grep.Run(ctx, a, paths, opt)
 }
 
 // isSearchFlag reports whether an unknown flag is an attempt to search with a command that has --where for that.

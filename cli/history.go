@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -27,6 +28,7 @@ type historyOptions struct {
 	limit      int
 	limitGiven bool
 	from, to   timeFlag
+	times      string
 	skew       skewFlag
 }
 
@@ -58,7 +60,7 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
 			"   previous leader's disk is not among the inputs (3: both)"),
 		Example: `  kafsck history copies/
   kafsck history --partition orders-3 --limit 0 copies/
-  kafsck history --from '2026-11-30 03:20' --to '2026-11-30 03:40' controller-1/
+  kafsck history --times '2026-11-30 03:20..03:40' controller-1/
   kafsck history --server-log logs/broker-1.log --server-log logs/broker-2.log copies/
   kafsck history --all --server-log logs/broker-1.log --skew 2=-1.5s copies/
   kafsck history --all --csv copies/ > timeline.csv`,
@@ -74,6 +76,7 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
 	f.BoolVar(&o.csv, "csv", false, "print the --all timeline as CSV; the column \"to\" is exclusive, as in --json")
 	f.BoolVar(&o.churn, "churn", false, "show change counts for every partition and broker")
 	f.IntVar(&o.limit, "limit", 24, "maximum rows per table, apart from crashes and unclean elections; 0 shows all")
+	f.StringVar(&o.times, "times", "", "only what happened in the period `A..B` (inclusive), such as '2026-11-30 03:20..03:40' (UTC)")
 	f.Var(&o.from, "from", "only what happened at this time or later, such as 2026-11-30T03:20:00Z or '2026-11-30 03:20' (UTC)")
 	f.Var(&o.to, "to", "only what happened before this time")
 	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative if it was slow), such as 2=-1.5s; corrects its times in --all (repeatable)")
@@ -88,13 +91,15 @@ func runHistory(ctx context.Context, a *console.App, r *request.Request, o *hist
 	switch {
 	case o.csv && a.JSON:
 		return exit.Usagef("--csv and --json cannot be combined")
+	case o.times != "" && o.from+o.to != "":
+		return exit.Usagef("--times cannot be combined with --from or --to")
 	case o.limit < 0:
 		return exit.Usagef("--limit %d: want a number of rows, 0 for all", o.limit)
 	case len(o.skew) > 0 && !o.all:
 		return exit.Usagef("--skew needs --all, because it only corrects the timeline")
 	}
-	if o.all || o.from != "" || o.to != "" {
-		if err := refuseServerLogsAlone(ctx, a, r, "a timeline with --all, --csv, --from or --to"); err != nil {
+	if o.all || o.from+o.to != "" || o.times != "" {
+		if err := refuseServerLogsAlone(ctx, a, r, "a timeline with --all, --csv, --times, --from or --to"); err != nil {
 			return err
 		}
 	} else if isAnswered, err := answerFromServerLogs(ctx, a, r, "history"); isAnswered || err != nil {
@@ -221,6 +226,17 @@ func (o *historyOptions) window(inc *incident.Incident) (w incident.HistoryOptio
 		if cl.State != nil && cl.State.EndTimeMs > 0 {
 			near = time.UnixMilli(cl.State.EndTimeMs)
 		}
+	}
+	if o.times != "" {
+		span, err := parse.TimesOn(o.times, near)
+		if err != nil {
+			return w, exit.Usagef("--times %s: %v", o.times, err)
+		}
+		w.FromMs = max(span.First, 0)
+		if span.Last < math.MaxInt64 {
+			w.ToMs = span.Last + 1
+		}
+		return w, nil
 	}
 	w.FromMs = o.from.near(near).First
 	w.ToMs = o.to.near(near).First

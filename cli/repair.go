@@ -69,7 +69,7 @@ the log directory is read as with --quick.` + exitHelp(
 	f.StringSliceVar(&x.confirm, "confirm", nil, "confirm these actions, by `KIND` or id")
 	f.StringSliceVar(&x.plan.skip, "skip", nil, "leave these actions out, by `KIND`, id or [BROKER:]TOPIC-PARTITION")
 	addKafkaFlag(f, "the `RELEASE` of Kafka that will run on the result (default: inferred from the files)")
-	addBrokerFlag(f)
+	addInputFlags(f)
 	addJudgeFlags(f)
 	addRemoteSegmentsFlag(f)
 	addFullFlag(f)

@@ -161,7 +161,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		return err
 	}
 	guide := &runbook.InPlace{State: t.State(), Repeat: x.repeat, AllRead: len(s.c.Errors)+len(work.unread) == 0}
-	if alone || len(x.req.Input.Partitions) > 0 {
+	if alone || x.req.IsFiltered() {
 		guide.Rest = runbook.OnPaths(x.target.LogDirs...)("repair", "--"+quickFlag)
 		guide.Unfiltered = runbook.OnPaths(x.target.LogDirs...)("")
 	}
@@ -175,7 +175,11 @@ func (x *pathRepair) repairInLogDir(ctx context.Context, alone *session) error {
 	alone.progress.Finish()
 	x.app.Bits = 0
 	if len(alone.scope.NodeFindings) == 0 { // a new offset checkpoint needs all partitions
-		x.req.Input.Partitions = x.target.Partitions // no statement, because the PATHs imply it
+		var named []string
+		for _, ref := range alone.inc.Refs() {
+			named = append(named, ref.Name)
+		}
+		x.req.Input.Partitions = named // no statement, because the PATHs and the filters imply it
 	}
 	return x.repair(ctx, x.target.LogDirs, false)
 }

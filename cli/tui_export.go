@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/exportrun"
 	"kafsck/cli/internal/input"
 	"kafsck/tui"
@@ -14,7 +15,7 @@ import (
 // export runs kafsck export for the records that the user chose in the browser, and returns
 // what that prints.
 func (b browse) export(ctx context.Context, a *console.App, name string, chosen tui.Selection) (string, error) {
-	o := &exportrun.Options{Input: b.req.Input, Out: name, Lost: chosen.Lost}
+	o := &exportrun.Options{Input: b.req.Input, Out: name, Selectors: dump.Selectors{Lost: chosen.Lost}}
 	if strings.EqualFold(filepath.Ext(name), ".csv") {
 		o.Format = exportrun.FormatCSV // the browser has no --format
 	}

@@ -54,6 +54,16 @@ func (p *Part) Matches() iter.Seq2[int, *records.Record] {
 	}
 }
 
+func (p *Part) keepHits(accepts func(*records.Record) bool) {
+	var kept []int32
+	for index, r := range p.Matches() {
+		if accepts(r) {
+			kept = append(kept, int32(index))
+		}
+	}
+	p.Hits = kept
+}
+
 // recordsOf is records.Of, but uses the decompressed payload unless that is nil.
 func recordsOf(f *segment.Frame, payload []byte, d *batch.Decompressor) iter.Seq2[*records.Record, error] {
 	if payload == nil {

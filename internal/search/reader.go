@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/overlap"
 	"kafsck/internal/logs/logseek"
+	"kafsck/internal/logs/records"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -48,6 +49,8 @@ func New(q Query) *Search {
 type File struct {
 	Log
 	Content *logdir.File
+	// Accepts, if set, is a further test of each match. It is called only from the goroutine that reads the results.
+	Accepts func(*records.Record) bool
 	// From is the position of the first frame to search.
 	From int64
 	// BaseOffset is that of the segment, and NextBaseOffset that of the one after it. Each is -1 if there is none.
@@ -120,6 +123,9 @@ func (r *Reader) Parts(file *File) iter.Seq2[*Part, error] {
 				p.Result = r.chunks[0].result(b)
 			} else {
 				p = r.matcher.Frame(&file.Log, f)
+			}
+			if file.Accepts != nil {
+				p.keepHits(file.Accepts)
 			}
 			if !yield(p, nil) {
 				return

@@ -55,7 +55,7 @@ func (l *logDump) cover(f *segment.Frame) {
 // asksOnlyOffsets reports whether a batch that is not printed lies outside --offsets.
 func (o *Options) asksOnlyOffsets() bool {
 	hasOtherRange := o.Positions.Given || o.Times.Given || o.Epochs.Given
-	return o.Offsets.Given && !hasOtherRange && o.Where == "" && o.limit() == 0
+	return o.Offsets.Given && !hasOtherRange && o.Where == "" && !o.picksRecords()
 }
 
 // needsAnswer reports whether consumers may find no record at some of the offsets.

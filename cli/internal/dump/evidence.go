@@ -32,7 +32,7 @@ func (in *Inputs) EvidenceLogs(ctx context.Context, paths []string, schemas *Sch
 	for _, t := range targets {
 		logs = append(logs, in.logFile(t, c, schemas))
 	}
-	return logs, hasBundles, in.Input.Unmatched(c)
+	return logs, hasBundles, append(in.Input.Unmatched(c), in.AbsentBrokers(c)...)
 }
 
 func (in *Inputs) collectedLogs(ctx context.Context, c *logdir.Case) (targets []*target) {

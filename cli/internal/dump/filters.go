@@ -16,10 +16,10 @@ func (k Kind) isOffsetCheckpoint() bool {
 	return slices.Contains([]Kind{kindWatermarks, kindRecovery, kindLogStarts, kindCleaner}, k)
 }
 
-// selectsFile applies --topic and --partition, and notes a filter that cannot apply to the file.
+// selectsFile applies --topic, --partition and --broker, and notes a filter that cannot apply to the file.
 func (in *Inputs) selectsFile(t *target) bool {
 	dir := t.owner.dir
-	if dir != nil && !in.Input.Selects(dir.Topic, dir.Partition) {
+	if (dir != nil && !in.selects(dir)) || !in.SelectsBroker(t.owner.broker) {
 		in.leftOut++
 		return false
 	}

@@ -30,7 +30,8 @@ type Inputs struct {
 	// NewestEvidence is what the first call of EvidenceLogs has listed.
 	NewestEvidence *logdir.Case
 
-	open []*logdir.Case
+	open   []*logdir.Case
+	around []*logdir.Case // the directories of named files, which are no inputs
 	// fileDirs are the partition directories of the files that were named by themselves, and aroundFiles is their listing.
 	fileDirs    []string
 	aroundFiles *logdir.Case
@@ -41,9 +42,10 @@ type Inputs struct {
 
 // Close releases the inputs that were found so far.
 func (in *Inputs) Close() {
-	for _, c := range in.open {
+	for _, c := range slices.Concat(in.open, in.around) {
 		c.Close()
 	}
+	in.around = nil
 	in.open = nil
 }
 
@@ -68,7 +70,7 @@ func (in *Inputs) directories(dirs []string) *logdir.Case {
 		return nil
 	}
 	input.WarnOfUnfinishedRepairs(in.App, c)
-	c.Errors = append(c.Errors, in.Input.Unmatched(c)...)
+	c.Errors = slices.Concat(c.Errors, in.Input.Unmatched(c), in.AbsentBrokers(c))
 	return c
 }
 
@@ -173,7 +175,7 @@ func (in *Inputs) Logs(args []string, schemas *Schemas) (logs []LogFile, notes [
 // logsOf returns the selected files of record batches in all partition directories, in the order of dump.
 func (o *Options) logsOf(c *logdir.Case) (logs []*target) {
 	for _, p := range input.AllPartitions(c) {
-		if !o.Input.Selects(p.Topic, p.Partition) || o.omitsValuesOf(p) {
+		if !o.selects(p) || o.omitsValuesOf(p) {
 			continue
 		}
 		targets, _ := o.targetsOf(p)
@@ -189,7 +191,7 @@ func (o *Options) logsOf(c *logdir.Case) (logs []*target) {
 // searchFile describes a file of record batches for a search within the ranges.
 func (o *Options) searchFile(t *target, schemas *Schemas) *search.File {
 	recognised := o.recognise(t)
-	f := &search.File{Log: schemas.logAt(t.place(), cmp.Or(recognised, t.decoder())), Content: t.file, BaseOffset: t.baseOffset, NextBaseOffset: cmp.Or(t.nextBaseOffset, -1)}
+	f := &search.File{Log: schemas.logAt(t.place(), cmp.Or(recognised, t.decoder())), Content: t.file, From: t.from, BaseOffset: t.baseOffset, NextBaseOffset: cmp.Or(t.nextBaseOffset, -1)}
 	f.Recognised = recognised != kindNone
 	f.Offsets = o.Offsets.Range
 	f.Times = o.Times.Range
@@ -202,7 +204,7 @@ func (o *Options) searchFile(t *target, schemas *Schemas) *search.File {
 
 // ReportAbsent reports the selected partitions that had records according to the inputs, but have no directory in them.
 func (in *Inputs) ReportAbsent() {
-	if len(in.Input.Partitions) > 0 { // a pattern that matches no directory has been reported
+	if in.Input.NamesPartitions() { // a pattern that matches no directory has been reported
 		return
 	}
 	for _, c := range in.open {

@@ -33,6 +33,7 @@ func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64
 	parts := plainParts(f, size, t.baseOffset, start)
 	if d.search != nil {
 		parts = d.reader.Parts(file)
+		start = file.From
 	}
 	for p, err := range parts {
 		if err != nil {
@@ -99,7 +100,7 @@ func plainParts(f rofs.File, size, baseOffset, start int64) iter.Seq2[*search.Pa
 
 // addGap reports a part of the file in which --where, --first or --last may have missed something.
 func (l *logDump) addGap(g search.Gap) {
-	isSearch := l.where.asksRecords() || l.where.asksBatches() || l.limit() > 0
+	isSearch := l.where.asksRecords() || l.where.asksBatches() || l.picksRecords()
 	if !isSearch || !l.Positions.Overlaps(g.Position, g.Position+g.Length-1) {
 		return
 	}
@@ -159,7 +160,7 @@ func (l *logDump) addFrame(ctx context.Context, p *search.Part) {
 			first = l.nextOffset // A compressed wrapper stores only its last offset.
 		}
 	default:
-		if !l.Positions.Overlaps(f.Pos, f.End()-1) || !l.where.frame(f) || l.limit() > 0 {
+		if !l.Positions.Overlaps(f.Pos, f.End()-1) || !l.where.frame(f) || l.picksRecords() {
 			return
 		}
 		w := *f

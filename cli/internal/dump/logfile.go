@@ -19,11 +19,11 @@ type LogFile struct {
 	Evidence string
 
 	listing *logdir.Case // nil for a file that was named by itself
-	keptOf  *replica.Log // see target
+	target  *target
 }
 
 func (in *Inputs) logFile(t *target, listing *logdir.Case, schemas *Schemas) LogFile {
-	return LogFile{File: in.searchFile(t, schemas), Heading: t.heading(t.file.Size), Dir: t.owner.dir, listing: listing, keptOf: t.keptOf}
+	return LogFile{File: in.searchFile(t, schemas), Heading: t.heading(t.file.Size), Dir: t.owner.dir, listing: listing, target: t}
 }
 
 // CaseOf returns the inputs that have the log of a file, or nil if there are none. For the files that were named by
@@ -42,7 +42,7 @@ func (in *Inputs) CaseOf(f *LogFile) *logdir.Case {
 
 // BelongsTo reports whether the file has records of a log from CaseOf.
 func (f *LogFile) BelongsTo(l *replica.Log) bool {
-	if kept := f.keptOf; kept != nil {
+	if kept := f.target.keptOf; kept != nil {
 		return kept.Partition == l.Partition && kept.State == l.State && kept.LogStartOffset == l.LogStartOffset
 	}
 	isFile := func(s *logdir.Segment) bool { return s.Log.Name == f.Content.Name }

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
+	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/logs/visibility"
@@ -34,12 +35,14 @@ type Marker struct {
 type holder struct {
 	lookup   *visibility.Lookup
 	isLeader bool
+	// stable are the offsets that a read_committed consumer can reach. It is set only with --committed.
+	stable replica.Span
 }
 
 // NewMarker returns a Marker for the files of in. where may be nil.
 func NewMarker(in *Inputs, where *RecordFilter) *Marker {
 	m := &Marker{inputs: in, incidents: map[*logdir.Case]*incident.Incident{}, directories: map[*logdir.Case]map[input.PartitionID][]*logdir.Partition{}}
-	if where.needsTransactions() {
+	if where.needsTransactions() || in.Options.Committed {
 		m.judges = map[*logdir.Case]*incident.TransactionJudge{}
 	}
 	m.begin(input.PartitionID{})
@@ -49,6 +52,37 @@ func NewMarker(in *Inputs, where *RecordFilter) *Marker {
 // Serve lets a search of a file ask what became of a transaction there.
 func (m *Marker) Serve(ctx context.Context, file *LogFile) {
 	file.TransactionOf = func(r *records.Record) visibility.TransactionState { return m.FactsOf(ctx, r, file).Transaction }
+	switch o := m.inputs.Options; {
+	case o.Lost: // the export has applied --committed
+		file.Accepts = func(r *records.Record) bool { return o.LostRecords.has(file.At.Partition, r) }
+	case o.Committed:
+		file.Accepts = func(r *records.Record) bool { return m.isCommitted(ctx, r, file) }
+	}
+}
+
+// isCommitted reports whether a read_committed consumer would get a record from the replica that has a file.
+func (m *Marker) isCommitted(ctx context.Context, r *records.Record, file *LogFile) bool {
+	if r.Legacy == nil && r.Frame.Batch.Attributes.Control() {
+		return false
+	}
+	state := m.FactsOf(ctx, r, file).Transaction
+	if file.Dir != nil && file.Dir != file.Dir.LogDir.Metadata {
+		x := m.holderOf(ctx, file)
+		if x == nil || r.Offset < x.stable.From || r.Offset >= x.stable.To {
+			return false
+		}
+	}
+	if state == visibility.Unknown {
+		m.inputs.noteOnce("--committed leaves out transactions whose outcome is not known, as at offset %d of %s", r.Offset, file.At.File)
+		m.inputs.Fail(exit.Incomplete)
+	}
+	return state == visibility.None || state == visibility.Committed
+}
+
+// FirstServed returns the lowest offset that a consumer can get from a copy.
+func FirstServed(p *incident.Partition, c *incident.Copy) int64 {
+	extent := p.ExtentOf(c)
+	return max(c.Log.LogStartOffset, extent.HiddenBelow())
 }
 
 // Close closes the files that the last lookups have opened.
@@ -148,6 +182,10 @@ func (m *Marker) holderOf(ctx context.Context, file *LogFile) *holder {
 					m.lookups[c.Log] = visibility.NewLookup(c.Log, served, m.hangingIn(ctx, file, p, c), p.Compacted() || c.Log.Sparse)
 				}
 				found = &holder{lookup: m.lookups[c.Log], isLeader: c.Log == served.Leader}
+				if m.inputs.Options.Committed && !c.State.IsSetAside() {
+					found.stable.From = FirstServed(p, c)
+					found.stable.To, _ = c.Log.LastStableOffset()
+				}
 			}
 		}
 	}

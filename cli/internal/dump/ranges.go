@@ -25,14 +25,21 @@ func between(first, last int64) bounds {
 type (
 	OffsetRange struct{ bounds }
 	ByteRange   struct{ bounds } // positions in a .log file
-	TimeRange   struct{ bounds } // milliseconds since 1970
-	EpochRange  struct{ bounds }
+	// TimeRange has milliseconds since 1970. undated is its text if FindDay has to complete it.
+	TimeRange struct {
+		bounds
+		undated string
+	}
+	EpochRange struct{ bounds }
 )
 
 func (r *ByteRange) Set(s string) error {
 	return r.setSpan(parse.Numbers(s, "position", math.MaxInt64))
 }
-func (r *TimeRange) Set(s string) error { return r.setSpan(parse.Times(s)) }
+func (r *TimeRange) Set(s string) error {
+	r.undated = words.When(parse.IsUndated(s), s)
+	return r.setSpan(parse.TimesOn(s, time.Now()))
+}
 
 func (r *OffsetRange) Set(s string) error {
 	err := r.setSpan(parse.Numbers(s, "offset", math.MaxInt64))
@@ -101,14 +108,14 @@ func (o *Options) hasRange() bool {
 	return o.Offsets.Given || o.Positions.Given || o.Times.Given || o.Epochs.Given
 }
 
-// hasFilter reports whether a range, --where, --first or --last was given.
-func (o *Options) hasFilter() bool { return o.hasRange() || o.Where != "" || o.limit() > 0 }
+// hasFilter reports whether any selector of records was given.
+func (o *Options) hasFilter() bool { return o.hasRange() || o.Where != "" || o.picksRecords() }
 
 // filterFlags returns the ranges and --where as they would appear on a command line.
 func (o *Options) filterFlags() string {
 	return strings.TrimSpace(words.Prefixed(" --offsets ", o.Offsets.String()) + words.Prefixed(" --positions ", o.Positions.String()) +
 		words.Prefixed(" --times ", o.Times.String()) + words.Prefixed(" --epochs ", o.Epochs.String()) +
-		words.If(o.Where == "", "", " --where "+visible.Word(string(o.Where))))
+		words.When(o.Lost, " --lost") + words.When(o.Committed, " --committed") + words.If(o.Where == "", "", " --where "+visible.Word(string(o.Where))))
 }
 
 // canMatch reports whether files of kind k have every value that the given ranges test: offset,

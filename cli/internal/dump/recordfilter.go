@@ -28,7 +28,7 @@ type exportedRecords struct {
 
 // NewRecordFilter compiles the expression, or returns nil if it is empty. values is how keys and values are printed.
 func NewRecordFilter(expr Expression, values ValueFormat) (*RecordFilter, error) {
-	f, err := newWhereFilter(&Options{Where: expr, Values: values, Records: true})
+	f, err := newWhereFilter(&Options{Selectors: Selectors{Where: expr}, Values: values, Records: true})
 	if f == nil || err != nil {
 		return nil, err
 	}

@@ -114,7 +114,7 @@ func (l *logDump) record(ctx context.Context, r *records.Record) {
 // markedFile describes a file, and prepares the marks of its records. The files of one listing or one directory share what
 // those read.
 func (d *Dumper) markedFile(ctx context.Context, t *target) *LogFile {
-	f := &LogFile{File: d.searchFile(t, d.schemas), Dir: t.owner.dir, listing: d.listing}
+	f := &LogFile{File: d.searchFile(t, d.schemas), Dir: t.owner.dir, listing: d.listing, target: t}
 	var dirs []string
 	if f.listing == nil && f.Dir != nil {
 		dirs = []string{f.Dir.HostPath}

@@ -19,40 +19,38 @@ import (
 
 // Options are the flags of kafsck dump.
 type Options struct {
-	Input       input.Options
-	Records     bool
-	Indexes     bool
-	Offsets     OffsetRange
-	Positions   ByteRange
-	Times       TimeRange
-	Epochs      EpochRange
-	Where       Expression
-	First, Last RecordCount
-	Values      ValueFormat
-	Schemas     input.FileList
-	Full        bool
-	Strict      bool
-	As          Kind
+	Selectors
+	Input     input.Options
+	Records   bool
+	Indexes   bool
+	Positions ByteRange
+	Values    ValueFormat
+	Schemas   input.FileList
+	Full      bool
+	Strict    bool
+	As        Kind
 	// OnlyValues is --format value.
 	OnlyValues bool
 	// ServerLogs give the reason and the time of a deletion.
 	ServerLogs []*serverlog.File
 	// SkipsEarlierEvidence means that the paths are the newest of several in an incident's folder.
 	SkipsEarlierEvidence bool
+	// InFolder is set if the paths are the newest evidence of an incident's folder. Earlier has the paths of each other.
+	InFolder bool
+	Earlier  [][]string
+	// LostRecords are those that Lost selects.
+	LostRecords LostRecords
 }
 
 // selective reports whether a partition filter or a range was given.
 func (o *Options) selective() bool {
-	return len(o.Input.Topics) > 0 || len(o.Input.Partitions) > 0 || o.hasRange() || o.limit() > 0
+	return o.Input.IsFiltered() || o.hasRange() || o.picksRecords()
 }
 
 // Run prints the files and directories in args.
 func Run(ctx context.Context, a *console.App, args []string, opt *Options) error {
 	decode := opt.Values == ValueFormat(report.ValueSchema)
-	if opt.First > 0 && opt.Last > 0 {
-		return exit.Usagef("--first and --last cannot be combined")
-	}
-	needsRecords := decode || opt.OnlyValues || opt.limit() > 0
+	needsRecords := decode || opt.OnlyValues || opt.picksRecords()
 	opt.Records = opt.Records || needsRecords
 	where, err := newWhereFilter(opt)
 	if err != nil {
@@ -70,7 +68,7 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 	d.schemas = schemas
 	if where.filtersRecords() {
 		d.search = where.search
-	} else if opt.limit() > 0 {
+	} else if opt.picksRecords() {
 		d.search = search.New(search.Query{})
 	}
 	d.args(ctx, args)
@@ -106,10 +104,12 @@ func (d *Dumper) Finish(ctx context.Context) error {
 		a.Complain("%s", KnownFiles())
 		a.Fail(exit.Incomplete)
 	}
-	whereMatchedNothing := d.where != nil && !d.printedAnyFile
+	hasCondition := d.where != nil || d.Lost || d.Options.Committed
+	whereMatchedNothing := hasCondition && !d.printedAnyFile
 	rangesMatchedNothing := d.where == nil && d.hasRange() && sum.Batches == 0 && sum.Entries == 0
 	if foundFiles && !d.explained && (whereMatchedNothing || rangesMatchedNothing) {
-		if d.readAnyIndex || d.Positions.Given || d.Times.Given || d.Epochs.Given || d.where != nil {
+		hasOtherRange := d.Positions.Given || d.Times.Given || d.Epochs.Given
+		if d.readAnyIndex || hasOtherRange || hasCondition {
 			d.out.Note("Nothing %smatches %s", words.When(d.unsearched.Bytes > 0, "that could be searched "), d.filterFlags())
 		} else {
 			d.out.Note("No batch holds any of the offsets %s.", d.Offsets.String())

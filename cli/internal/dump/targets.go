@@ -73,6 +73,7 @@ type target struct {
 	owner          fileOwner
 	baseOffset     int64 // from the file's name; -1 if the name has none
 	nextBaseOffset int64 // that of the log's next segment; 0 if it is unknown
+	from           int64 // the position at which a search begins
 	// keptOf is set if the file is no segment, but joins the records that a bundle has of this log.
 	keptOf *replica.Log
 	// coverage is shared by the files of a directory. It is nil for a file that was named by itself.
@@ -123,8 +124,12 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 		d.reader = d.search.Reader(ctx, 1)
 		defer d.reader.Close()
 	}
-	files, dirs := in.split(args)
 	defer d.closeMarker()
+	if d.Lost {
+		d.dumpLost(ctx, &in, args)
+		return
+	}
+	files, dirs := in.split(args)
 	var aroundFiles []string
 	for _, arg := range files {
 		if d.stopped(ctx) {
@@ -196,7 +201,11 @@ func (in *Inputs) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) fil
 	dir := filepath.Dir(abs)
 	if _, err := logdir.ParseDirName(filepath.Base(dir)); err == nil && isPartitionFile(f.Kind) {
 		c, _ := logdir.Discover([]string{dir}, logdir.Options{BrokerIDs: ids, Opener: in.Opener, AsBroker: true})
-		defer c.Close()
+		if in.Last > 0 { // it reads the index
+			in.around = append(in.around, c)
+		} else {
+			defer c.Close()
+		}
 		for _, p := range input.AllPartitions(c) {
 			return ownerOfPartition(p)
 		}
@@ -268,7 +277,7 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	for _, e := range c.Errors {
 		d.failed(e.Path, e.Err)
 	}
-	if d.reader != nil && d.limit() == 0 && !d.OnlyValues {
+	if d.reader != nil && d.Limit() == 0 && !d.OnlyValues {
 		for _, t := range d.logsOf(c) {
 			d.reader.Plan(d.searchFile(t, d.schemas))
 		}
@@ -277,6 +286,9 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	unanswered := map[*logdir.Partition]*coverage{}
 	var afterValues []func()
 	for _, b := range c.Brokers {
+		if !d.SelectsBroker(brokerRef(b)) {
+			continue
+		}
 		for _, ld := range b.Dirs {
 			// Skip the log directory's own files if only partitions were requested. Their values would pass for the user's.
 			if !ld.Partial && !d.selective() && !d.OnlyValues {
@@ -308,7 +320,7 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	if len(omitted) > 0 {
 		d.out.Note("note: the values of %s are left out; select Kafka's own logs with --topic, or name their directories", words.List(omitted))
 	}
-	if !d.OnlyValues {
+	if !d.OnlyValues && len(d.Brokers) == 0 {
 		d.zooKeeperDirs(ctx, c)
 	}
 	d.explainAbsent(ctx, c, unanswered)
@@ -405,7 +417,7 @@ func (o *Options) targetOf(f *logdir.File, owner fileOwner) *target {
 		return nil
 	case !f.Mode.IsRegular() || f.Err != nil:
 		return nil
-	case o.limit() > 0 && !isLiveSegment(f):
+	case o.picksRecords() && !o.Lost && !isLiveSegment(f):
 		return nil // Other files have no place in the order of the log.
 	case o.OnlyValues && !kind.isLog():
 		return nil

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"kafsck/segment"
 )
 
 // RecordCount is the value of --first or --last. It is 0 without the flag.
@@ -24,9 +22,6 @@ func (n *RecordCount) Set(s string) error {
 	*n = RecordCount(count)
 	return nil
 }
-
-// limit returns how many records of each log are shown, or 0 for all.
-func (o *Options) limit() int64 { return int64(max(o.First, o.Last)) }
 
 // window selects consecutive matching records of a log. The zero value selects all.
 type window struct {
@@ -65,9 +60,9 @@ func (d *Dumper) dumpFiles(ctx context.Context, targets []*target) {
 		d.valueLogs.add(targets, d.listing)
 		return
 	}
-	d.window = window{limit: d.limit()}
-	if d.limit() > 0 && len(targets) == 1 && !targets[0].kind.isLog() {
-		d.failed(targets[0].path, errors.New("--first and --last count records, and this file is not a log segment"))
+	d.window = window{limit: d.Limit()}
+	if d.picksRecords() && len(targets) == 1 && !targets[0].kind.isLog() {
+		d.failed(targets[0].path, errors.New("--first, --last and --committed select records, and this file is not a log segment"))
 		return
 	}
 	if d.Last > 0 {
@@ -86,16 +81,12 @@ func (d *Dumper) dumpFiles(ctx context.Context, targets []*target) {
 func (d *Dumper) lastFiles(ctx context.Context, targets []*target) []*target {
 	var count int64
 	for i, t := range slices.Backward(targets) {
-		for p, err := range d.reader.Parts(d.markedFile(ctx, t).File) {
-			if err != nil {
-				break // The second reading reports it.
-			}
-			if f := p.Frame; f.Kind != segment.Embedded && d.Positions.Overlaps(f.Pos, f.End()-1) {
-				count += int64(len(p.Hits))
-			}
-		}
-		if count >= d.limit() {
-			d.window.skip = count - d.limit()
+		file := d.markedFile(ctx, t)
+		_, hits := d.LastHits(ctx, d.reader, file, d.Limit()-count)
+		t.from = file.From
+		count += hits
+		if count >= d.Limit() {
+			d.window.skip = count - d.Limit()
 			d.window.isFilled = true
 			return targets[i:]
 		}

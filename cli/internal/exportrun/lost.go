@@ -176,7 +176,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 			}
 			continue
 		}
-		c, remote := copyWithRecords(p, l)
+		c, remote := copyWithRecords(p, l, o.Brokers...)
 		switch {
 		case c != nil:
 			described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedAll))
@@ -235,7 +235,9 @@ func (x *Exporter) writeLost(ctx context.Context, p *incident.Partition, out *re
 			}
 		}
 	}
-	records := compare(ctx, sources, x.withOwnMarkers(ctx, p, sources), against)
+	wanted := x.withOwnMarkers(ctx, p, sources)
+	x.setWindow(ctx, sources, wanted)
+	records := compare(ctx, sources, wanted, against)
 	return x.write(p, out, notComparedIn(p.RemotePartOf(log).Span, records), sources...)
 }
 
@@ -268,6 +270,11 @@ func pastDamage(p *incident.Partition, log *replica.Log, to int64) int64 {
 // keepsLost applies the filters to a lost record, and counts the restorable records that they drop.
 func (x *Exporter) keepsLost(_ *export.Source, r *export.Record) bool {
 	keeps := x.keeps(r)
+	isUndecided := x.o.Committed && r.State == export.Unknown
+	if x.o.Only != nil && keeps && !isUndecided {
+		x.o.Only(r)
+		return false
+	}
 	if !keeps && !r.Control && r.State != export.Aborted {
 		x.filtered++
 	}
@@ -276,7 +283,7 @@ func (x *Exporter) keepsLost(_ *export.Source, r *export.Record) bool {
 
 // copyWithRecords returns a copy among the inputs that has the records of a loss. If there is none, remote
 // reports whether tiered storage has them.
-func copyWithRecords(p *incident.Partition, l *incident.Loss) (c *incident.Copy, remote bool) {
+func copyWithRecords(p *incident.Partition, l *incident.Loss, preferred ...int32) (c *incident.Copy, remote bool) {
 	if l.Basis != "copy" || l.From == nil || l.To == nil {
 		return nil, false
 	}
@@ -297,6 +304,9 @@ func copyWithRecords(p *incident.Partition, l *incident.Loss) (c *incident.Copy,
 	}
 	if len(holders) == 0 {
 		return nil, remote
+	}
+	if some := lists.Filter(holders, func(c *incident.Copy) bool { return c.Broker.In(preferred) }); len(some) > 0 {
+		holders = some
 	}
 	// Only one of several bundles needs to have the records.
 	at := slices.IndexFunc(holders, func(c *incident.Copy) bool { return c.Log.Lacks(*l.From, *l.To, bundle.Records) == nil })

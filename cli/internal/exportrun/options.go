@@ -9,6 +9,7 @@ import (
 	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/input"
 	"kafsck/commitment"
+	"kafsck/export"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
@@ -31,18 +32,13 @@ func (f *batchSizeFlag) Set(s string) error {
 
 // Options are the flags of kafsck export.
 type Options struct {
+	dump.Selectors
 	MaxBatch   batchSizeFlag
 	Input      input.Options
 	Out        string
 	Format     Format
 	From       string
 	FromSet    bool
-	Offsets    dump.OffsetRange
-	Times      dump.TimeRange
-	Epochs     dump.EpochRange
-	Where      dump.Expression
-	Committed  bool
-	Lost       bool
 	Missing    bool // implies Lost
 	Stray      bool
 	Deleted    bool
@@ -55,6 +51,8 @@ type Options struct {
 	Schemas input.FileList
 	// Picked, if set, limits the export to the records that were chosen in the browser.
 	Picked Picks
+	// Only, if set, gets the lost records in place of the output, each at least once.
+	Only func(*export.Record)
 }
 
 // Values is --value-format.
@@ -138,6 +136,8 @@ func (o *Options) Check() error {
 		return exit.Usagef("--grade needs --lost")
 	case o.FromSet && o.From == "":
 		return exit.Usagef("--from needs a broker id or folder")
+	case o.FromSet && len(o.Brokers) > 0:
+		return exit.Usagef("--from and --broker ID both choose the replica; give one of them")
 	case o.Lost && o.Stray:
 		return exit.Usagef("--stray cannot be used with --lost")
 	case o.Lost && o.Deleted:

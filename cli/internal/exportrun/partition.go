@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/cli/internal/dump"
 	"kafsck/commitment"
 	"kafsck/export"
 	"kafsck/incident"
@@ -55,7 +56,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	}
 	out.Broker, out.State, out.Dir, out.Why = c.Broker, c.State, c.Dir, why
 	extent := p.ExtentOf(c)
-	start := max(c.Log.LogStartOffset, extent.HiddenBelow())
+	start := dump.FirstServed(p, c)
 	out.From, out.To, out.LogEnd = start, c.Log.LogEndOffset, c.Log.LogEndOffset
 	offsets := &o.Offsets
 	if !offsets.Given && !o.BelowStart {
@@ -109,7 +110,9 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	out.From = sources[0].From
 	x.noteRemoved(ctx, p, c, out)
 	branches := x.branchSources(p, c, hanging)
-	if len(branches) == 0 {
+	if len(branches) == 0 || o.Limit() > 0 {
+		sources = x.setWindowFromEnd(ctx, sources)
+		out.From = sources[0].From
 		defer x.where.SearchAhead(ctx, sources, &out.Filtered)()
 		return x.write(p, out, recordsOf(ctx, sources, nil), sources...)
 	}
@@ -139,6 +142,7 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 	} else if outOfService {
 		live = lists.Without(p.Copies, func(c *incident.Copy) bool { return c.Err == nil && !slices.Contains(p.Directories(), c) })
 	}
+	live = lists.Filter(live, func(c *incident.Copy) bool { return x.o.SelectsBroker(&c.Broker) })
 	var readable []*incident.Copy
 	for _, c := range live {
 		switch {
@@ -155,6 +159,9 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 			return nil, fmt.Sprintf("broker %s has no replica of it among the inputs", x.From[0]), nil
 		}
 		return incident.Fullest(readable), fmt.Sprintf("the replica of broker %s (--from)", x.From[0]), nil
+	}
+	if len(x.o.Brokers) > 0 && len(readable) == 1 {
+		return readable[0], "the replica that --broker selects", nil
 	}
 	if l := p.Ruling.Leader; l != nil && !outOfService {
 		for _, c := range live {
@@ -240,7 +247,11 @@ func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 func (x *Exporter) keeps(r *export.Record) bool {
 	o := x.o
 	isPicked := !o.Lost || o.Picked == nil || covers(o.Picked[r.Partition], r.Offset)
-	if !isPicked || (o.Lost && !o.Offsets.Contains(r.Offset)) {
+	isOfBroker := len(o.Brokers) == 0 || slices.Contains(o.Brokers, r.Broker)
+	if !isPicked || !isOfBroker {
+		return false
+	}
+	if o.Lost && !o.Offsets.Contains(r.Offset) {
 		return false
 	}
 	x.unjudged.CountUnjudged(o.Times.Range, o.Epochs.Range, r.Timestamp, r.LeaderEpoch)
@@ -280,6 +291,17 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 		}
 		if x.o.Committed && r.State == export.Unknown {
 			out.Undecided.Add(r.Offset)
+			continue
+		}
+		if x.window.isFull() {
+			x.filtered++
+			out.Filtered++
+			out.StoppedAt = fmt.Sprintf("before offset %d, because of --first", r.Offset)
+			break
+		}
+		if !x.window.takes() {
+			x.filtered++
+			out.Filtered++
 			continue
 		}
 		if r.Lost != nil && r.Lost.Cause == export.CauseMarkerLost {

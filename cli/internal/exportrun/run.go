@@ -38,6 +38,7 @@ type Exporter struct {
 	hasHeldLoss bool
 	// filtered counts the restorable records that a filter dropped from an export with --lost.
 	filtered      int64
+	window        window
 	unjudged      search.Caveats // the records that lack what --times or --epochs tests
 	lost          []*receipt.ExportedPartition
 	removed       []*receipt.RemovedPartition
@@ -77,6 +78,8 @@ func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Expor
 		return nil, exit.Usagef("--format csv and --json both write to standard output").Hint("give --out FILE for the CSV")
 	}
 	opt.Transactions, opt.Compare = true, o.Lost
+	opt.Quick = opt.Quick || (o.Limit() > 0 && !o.Lost)
+	c.Errors = append(c.Errors, o.AbsentBrokers(c)...)
 	if x.where, err = dump.NewRecordFilter(o.Where, ""); err == nil && o.Against != "" {
 		err = x.applyAgainst(c, opt)
 	}
@@ -95,7 +98,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
 	text := &x.text
 	text.Paths, text.CSV = s.Paths, o.Format == FormatCSV
-	text.Selected = o.Input.IsFiltered() || len(o.TopicIDs) > 0
+	text.Selected = o.Input.IsFiltered() || len(o.TopicIDs)+len(o.Brokers) > 0
 	text.Scope = s.Scope
 	text.Folder = s.Folder
 	text.PendingDeletes = pendingDeletes(s.Inc)

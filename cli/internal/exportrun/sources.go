@@ -26,15 +26,20 @@ func recordsOf(ctx context.Context, sources []*export.Source, wanted filter) ite
 	}
 }
 
-// compare yields the wanted records of the sources, each marked with what a log has in its place. The comparison reads
-// the sources twice. Its first pass uses copies without callbacks, so that skipped bytes are reported only once.
-func compare(ctx context.Context, sources []*export.Source, wanted filter, log *export.Source) iter.Seq2[*export.Record, error] {
-	var next []*export.Source
+// silenced returns copies of the sources that report nothing.
+func silenced(sources []*export.Source) (copies []*export.Source) {
 	for _, s := range sources {
 		silent := *s
 		silent.Skipped, silent.Missing = nil, nil
-		next = append(next, &silent)
+		copies = append(copies, &silent)
 	}
+	return copies
+}
+
+// compare yields the wanted records of the sources, each marked with what a log has in its place. The comparison reads
+// the sources twice. Its first pass uses copies without callbacks, so that skipped bytes are reported only once.
+func compare(ctx context.Context, sources []*export.Source, wanted filter, log *export.Source) iter.Seq2[*export.Record, error] {
+	next := silenced(sources)
 	return export.Compare(ctx, func() iter.Seq2[*export.Record, error] {
 		records := recordsOf(ctx, next, wanted)
 		next = sources

@@ -51,6 +51,11 @@ func (o *Options) selects(r *incident.Ref) bool {
 	return (len(o.TopicIDs) == 0 || slices.Contains(o.TopicIDs, r.TopicID)) && (!o.Deleted || isDeleted(r.Removal)) && (!o.Stray || slices.Contains(r.States, logdir.Stray))
 }
 
+// hasBroker applies --broker ID.
+func (o *Options) hasBroker(r *incident.Ref) bool {
+	return len(o.Brokers) == 0 || slices.ContainsFunc(r.Brokers, func(b incident.BrokerRef) bool { return b.In(o.Brokers) })
+}
+
 // selectPartitions returns, for each of the incident's Refs, whether it is exported. Of several topics with one
 // name it takes the current one, so that no file mixes them.
 func (x *Exporter) selectPartitions() ([]bool, error) {
@@ -63,7 +68,7 @@ func (x *Exporter) selectPartitions() ([]bool, error) {
 	var allIDs []string
 	for i := range refs {
 		r, n := &refs[i], name{refs[i].Cluster, refs[i].Topic}
-		if keep[i] = o.selects(r); keep[i] {
+		if keep[i] = o.selects(r) && (o.Lost || o.hasBroker(r)); keep[i] {
 			if current[n] == nil {
 				current[n] = map[string]bool{}
 			}

@@ -34,9 +34,6 @@ type Options struct {
 	Invert       bool
 	Count        bool
 	MaxCount     int64 // negative for no limit
-	// InFolder is set if the paths are the newest evidence of an incident's folder. Earlier has the paths of each other.
-	InFolder bool
-	Earlier  [][]string
 }
 
 // noMatch is the exit code of a complete search that has found nothing.
@@ -94,7 +91,7 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 	defer in.Close()
 	g.marker = dump.NewMarker(&in, where)
 	defer g.marker.Close()
-	files, notes := g.findLogs(ctx, &in, paths, schemas)
+	files, notes := in.SearchedLogs(ctx, paths, schemas)
 	for i := range files {
 		g.marker.Serve(ctx, &files[i])
 	}

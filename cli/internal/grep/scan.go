@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/cli/internal/dump"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/search"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -34,6 +35,11 @@ func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.S
 			readers[i].SkipQuietBatches()
 			defer readers[i].Close()
 		}
+		if g.opt.Last > 0 {
+			for _, l := range logs {
+				g.keepLast(ctx, readers[0], l)
+			}
+		}
 		g.progress = g.app.NewBar("searching", plan(readers, logs))
 		defer g.progress.Finish()
 		for _, l := range logs {
@@ -41,11 +47,43 @@ func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.S
 			for i, c := range l.copies {
 				copies = append(copies, g.hitsOf(ctx, readers[i], c))
 			}
+			var count dump.RecordCount
 			for same := range search.Merge(copies) {
 				if ctx.Err() != nil || !yield(l, same) {
 					return
 				}
+				if count++; count == g.opt.First {
+					break
+				}
 			}
+		}
+	}
+}
+
+// keepLast limits the copies of a log to the offsets of its last matches, so that a copy that lags adds no older ones.
+func (g *run) keepLast(ctx context.Context, reader *search.Reader, l *log) {
+	n := int64(g.opt.Last)
+	var offsets []int64
+	for _, c := range l.copies {
+		missing := n
+		at := len(c.files)
+		for at > 0 && missing > 0 {
+			at--
+			found, count := g.opt.LastHits(ctx, reader, &c.files[at], missing)
+			offsets = append(offsets, found...)
+			missing -= count
+		}
+		c.files = c.files[at:]
+	}
+	if offsets = lists.Distinct(offsets); int64(len(offsets)) < n {
+		return
+	}
+	for _, c := range l.copies {
+		for _, f := range c.files {
+			if !f.Offsets.Given {
+				f.Offsets = search.Range{Given: true, Last: math.MaxInt64}
+			}
+			f.Offsets.First = offsets[int64(len(offsets))-n]
 		}
 	}
 }
@@ -56,7 +94,7 @@ func plan(readers []*search.Reader, logs []*log) (bytes int64) {
 		for i, c := range l.copies {
 			for _, f := range c.files {
 				readers[i].Plan(f.File)
-				bytes += max(f.Content.Size, 0)
+				bytes += max(f.Content.Size-f.From, 0)
 			}
 		}
 	}

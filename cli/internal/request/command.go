@@ -32,6 +32,9 @@ func (r *Request) Flags(verb string, extra ...string) []string {
 	return r.Verbs.Carried(r.repeated, verb, extra).Words()
 }
 
+// Repeated returns the statements that a further command on the same PATHs needs.
+func (r *Request) Repeated() statement.List { return r.repeated }
+
 // TypedPaths returns the PATHs for a further command.
 func (r *Request) TypedPaths() (paths []string) {
 	given := r.Paths

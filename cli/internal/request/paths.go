@@ -18,7 +18,7 @@ import (
 func (r *Request) fileRule() (rule place.Rule, applies bool) {
 	switch r.Verb {
 	case "dump", "grep":
-		return place.AllSegments, r.Lost
+		return place.AllEntries, false
 	case "salvage", "repair plan", "repair epochs", "tui":
 		return place.AllEntries, true
 	case "export":

@@ -10,9 +10,9 @@ import (
 	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logends"
 	"kafsck/kraft"
 	"kafsck/logdir"
-	"kafsck/replica"
 )
 
 // evidence reads on demand. It ignores failed reads, which the run reports when it reads those files itself.
@@ -130,26 +130,10 @@ func (e *evidence) endOf(p *logdir.Partition) logEnd {
 	if isRead {
 		return end
 	}
-	if log := readEnd(p.Listed()); log != nil {
+	if log := logends.Read(context.Background(), p); log != nil {
 		end = logEnd{log.LatestEpoch(), log.LogEndOffset, log.MaxTimestamp}
 		log.Release()
 	}
 	e.ends[p] = end
 	return end
-}
-
-func readEnd(p *logdir.Partition) *replica.Log {
-	ctx := context.Background()
-	sources, err := replica.View(p)
-	if err != nil {
-		return nil
-	}
-	if logs := replica.ReadQuick(ctx, sources[:1], replica.Options{}, replica.Quick{SkipCompacted: true, IgnoreOpenTransactions: true}); logs != nil {
-		return logs[0]
-	}
-	log, err := replica.Read(ctx, sources[0], replica.Options{})
-	if err != nil {
-		return nil
-	}
-	return log
 }

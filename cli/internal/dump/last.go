@@ -1,0 +1,71 @@
+package dump
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"kafsck/internal/logs/logseek"
+	"kafsck/internal/search"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// LastHits moves the beginning of the search in a file so far towards its end that it still has the last n matches, and
+// returns the offsets of up to n of them and the number of all from there on. A log can only be read forwards, so it tries
+// ever longer ends.
+func (o *Options) LastHits(ctx context.Context, reader *search.Reader, f *LogFile, n int64) (offsets []int64, count int64) {
+	const growth = 16
+	startFor := seeker(ctx, f)
+	for back := n; ; back = min(back, math.MaxInt64/growth) * growth {
+		f.From = startFor(back)
+		offsets, count = nil, 0
+		for p, err := range reader.Parts(f.File) {
+			if err != nil {
+				break // The second reading reports it.
+			}
+			if frame := p.Frame; frame.Kind == segment.Embedded || !o.Positions.Overlaps(frame.Pos, frame.End()-1) {
+				continue
+			}
+			for _, r := range p.Matches() {
+				count++
+				offsets = append(offsets, r.Offset)
+			}
+			offsets = offsets[max(int64(len(offsets))-n, 0):]
+		}
+		if count >= n || f.From == 0 {
+			return offsets, count
+		}
+	}
+}
+
+// seeker returns a function that gives a position at least so many offsets before the end of a segment, or else 0.
+func seeker(ctx context.Context, f *LogFile) func(back int64) int64 {
+	fromStart := func(int64) int64 { return 0 }
+	if f.Dir == nil || f.Content.Size < seekFrom {
+		return fromStart
+	}
+	at := slices.IndexFunc(f.Dir.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Log.Name == f.Content.Name })
+	if at < 0 {
+		return fromStart
+	}
+	log := logseek.Log{Segments: f.Dir.Segments, At: at}
+	position, _ := log.StartFor(ctx, math.MaxInt64) // It is 0 after an error.
+	file, err := logseek.Open(ctx, f.Content)
+	if err != nil {
+		return fromStart
+	}
+	defer file.Close()
+	frame, err := file.FrameAt(position)
+	if err != nil {
+		return fromStart
+	}
+	end, _ := frame.Offsets()
+	return func(back int64) int64 {
+		if back >= end-f.BaseOffset {
+			return 0
+		}
+		position, _ := log.StartFor(ctx, end-back)
+		return position
+	}
+}

@@ -1,0 +1,76 @@
+package dump
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/base/exit"
+	"kafsck/logdir"
+)
+
+// Selectors choose records in the same way for dump, grep and export.
+type Selectors struct {
+	Offsets     OffsetRange
+	Times       TimeRange
+	Epochs      EpochRange
+	Where       Expression
+	Keys        []string
+	Brokers     []int32
+	First, Last RecordCount
+	Committed   bool
+	Lost        bool
+}
+
+// Complete refuses selectors that exclude each other, and adds the keys to Where.
+func (s *Selectors) Complete() error {
+	if s.First > 0 && s.Last > 0 {
+		return exit.Usagef("--first and --last cannot be combined")
+	}
+	if len(s.Keys) == 0 {
+		return nil
+	}
+	if _, err := NewRecordFilter(s.Where, ""); err != nil { // the error points into the text as it was typed
+		return err
+	}
+	var tests []string
+	for _, key := range s.Keys {
+		tests = append(tests, "key == "+strconv.Quote(key))
+	}
+	condition := strings.Join(tests, " || ")
+	if s.Where != "" {
+		condition = fmt.Sprintf("(%s) && (%s)", condition, s.Where)
+	}
+	s.Where = Expression(condition)
+	s.Keys = nil
+	return nil
+}
+
+// Limit returns how many records of each log are selected, or 0 for all.
+func (s *Selectors) Limit() int64 { return int64(max(s.First, s.Last)) }
+
+// picksRecords reports whether a selector other than --where has to look at each record.
+func (s *Selectors) picksRecords() bool { return s.Limit() > 0 || s.Committed || s.Lost }
+
+// SelectsBroker applies --broker ID. b is nil if nothing shows the broker.
+func (s *Selectors) SelectsBroker(b *incident.BrokerRef) bool {
+	return len(s.Brokers) == 0 || (b != nil && b.In(s.Brokers))
+}
+
+// AbsentBrokers returns an error for each selected broker that the inputs lack.
+func (s *Selectors) AbsentBrokers(c *logdir.Case) (errs []logdir.PathError) {
+	for _, id := range s.Brokers {
+		if !slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) {
+			err := fmt.Errorf("matches nothing among the inputs; a directory without meta.properties gets its id with --broker %d=PATH", id)
+			errs = append(errs, logdir.PathError{Path: fmt.Sprint("--broker ", id), Err: err})
+		}
+	}
+	return errs
+}
+
+// selects applies the filters to a partition directory.
+func (o *Options) selects(p *logdir.Partition) bool {
+	return o.Input.Selects(p.Topic, p.Partition) && o.SelectsBroker(brokerRef(p.LogDir.Broker))
+}
