@@ -25,7 +25,8 @@ terminal, control characters are escaped. Kafka's own logs are left out unless y
 or select them.
 
 --format kafka matches kafka-dump-log of Kafka 4.3.1 byte for byte and takes the same
-options (listed below), so a script only has to change the program name. With
+options (listed below), so a script only has to change the program name: each of them
+implies this format. With
 --kafka 4.4 it matches that release, which prints transactionStatus as a name. Where
 kafka-dump-log would stop with an exception, kafsck says so on stderr and continues.
 Where kafka-dump-log reports a false mismatch or gap, kafsck explains that on stderr.
@@ -45,6 +46,9 @@ func addDumpFormat(cmd *cobra.Command, o *dumpOptions) {
 
 // checkFormat refuses the flags that do not go with --format.
 func (o *dumpOptions) checkFormat(a *console.App, flags *pflag.FlagSet) error {
+	if name := firstGiven(flags, kafkaFlagNames...); name != "" && name != "kafka" && !flags.Changed("format") {
+		o.format = "kafka"
+	}
 	switch o.format = parse.Word(o.format); {
 	case !slices.Contains(dumpFormats, o.format):
 		return exit.Usagef("--format %s: want %s", o.format, strings.Join(dumpFormats, ", "))

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -91,9 +90,4 @@ func runGrep(ctx context.Context, a *console.App, r *request.Request, opt *grep.
 		return err
 	}
 	return grep.Run(ctx, a, paths, opt)
-}
-
-// isSearchFlag reports whether an unknown flag is an attempt to search with a command that has --where for that.
-func isSearchFlag(cmd *cobra.Command, name string) bool {
-	return cmd.Flags().Lookup("where") != nil && slices.Contains([]string{"key", "value", "header", "grep", "search", "filter"}, name)
 }

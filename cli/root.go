@@ -73,8 +73,9 @@ or archive of those. No cluster is needed. Only recover, repair and prestart cha
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		e := exit.Usagef("%s", describeFlagError(err))
 		// A similar flag means something else, as --quiet does for --quick, so it would be bad advice.
-		if name, others := flagOfOthers(sections, err); isSearchFlag(cmd, name) {
-			e.Hint(`find a key with --where 'key == "KEY"', or any text with kafsck grep PATTERN PATH`)
+		name, others := flagOfOthers(sections, err)
+		if hint := synonymHint(cmd, name); hint != "" {
+			e.Hint("%s", hint)
 		} else if len(others) > 0 {
 			if below := lists.Filter(others, func(path string) bool { return strings.HasPrefix(path, cmd.CommandPath()+" ") }); len(below) > 0 {
 				others = below

@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// A synonym leads from the flags of other tools and commands to what a command has for that purpose.
+type synonym struct {
+	typed string // without hyphens, and separated by spaces
+	// needs is a flag of the commands to which the row applies.
+	needs, hint string
+}
+
+// synonyms are tried in their order.
+var synonyms = []synonym{
+	{"l files-with-matches", "regexp", "each line names its partition, and -c counts the records"},
+	{"A B C context", "regexp", "kafsck dump --offsets A..B shows the records around a match"},
+	{"a text color colour o only-matching", "regexp", "leave it out: binary data are searched, and a terminal shows each match in colour"},
+	{"x line-regexp", "regexp", "use --key KEY, or put the pattern between ^ and $"},
+	{"t topics include whitelist", "topic", "use --topic"},
+	{"p partitions", "partition", "use --partition"},
+	{"o offset", "offsets", "use --offsets A..B, or --last N"},
+	{"c m n limit head count max-count max-messages", "first", "use --first N"},
+	{"tail", "last", "use --last N"},
+	{"since until from to time", "times", "use --times A..B"},
+	{"isolation-level", "committed", "use --committed for read_committed"},
+	{"from-beginning e C", "offsets", "leave it out: each log is read from its beginning to its end"},
+	{"k value header grep search filter", "where", `use --key KEY or --where 'value contains "TEXT"', or find any text with kafsck grep PATTERN PATH`},
+	{"f formatter property", "value-format", "use --value-format, or --json for all fields"},
+	{"J", "json", "use --json"},
+	{"r recursive", "topic", "leave it out: folders are always searched"},
+	{"u unified", "records", "use --records"},
+	{"repair fix y yes", "fail-on", "kafsck repair PATH repairs the files, and asks first"},
+	{"n dry-run", "fail-on", "leave it out: this command changes nothing. kafsck repair -n PATH shows the plan of a repair"},
+	{"v verbose", "full", "use --full"},
+}
+
+// synonymHint returns the hint for an unknown flag, or "".
+func synonymHint(cmd *cobra.Command, name string) string {
+	for _, s := range synonyms {
+		if slices.Contains(strings.Fields(s.typed), name) && cmd.Flag(s.needs) != nil {
+			return s.hint
+		}
+	}
+	return ""
+}
