@@ -188,7 +188,10 @@ func (x *pathRepair) repairInLogDir(ctx context.Context, alone *session) error {
 func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.RepairPlan, guide *runbook.InPlace) (err error) {
 	a := x.app
 	plan := t.Plan
-	mayChange := guide.MayChange()
+	isAllowed := guide.MayChange()
+	mayChange := func(partition string) bool { // a new offset checkpoint brings the other partitions into the plan
+		return isAllowed(partition) && (x.target.Partitions == nil || slices.Contains(x.target.Partitions, partition))
+	}
 	if err := plan.Confirm(x.confirm...); err != nil && len(plan.Actions) > 0 {
 		return exit.Usagef("--confirm: %v", err)
 	}
