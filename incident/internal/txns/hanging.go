@@ -84,6 +84,7 @@ func (j *hanging) mayFetchMarker(c *model.Copy, t *replica.Transaction) bool {
 	mayHaveLostEnd := !c.Log.Partition.LogDir.CleanShutdown && !c.Log.Partition.LogDir.InUse()
 	isRecent := t.LastMs >= c.Log.MaxTimestamp-j.opt.MaxTimeout.Milliseconds() && c.EpochAt(t.Last) == c.Log.Lineage.Latest()
 	hasPeer := len(j.p.Live()) == 1 && model.HasUnreadPeer(j.p)
+	mayHaveLostEnd = mayHaveLostEnd && j.p.Cluster.State != nil // otherwise the other replicas are a guess too
 	mayLackEnd := isShort || (mayHaveLostEnd && copiedMs(c)-t.LastMs <= j.p.Cluster.Timing.Unflushed().LongestMs)
 	return hasPeer && isRecent && mayLackEnd
 }

@@ -230,7 +230,7 @@ func (r *runbook) startBesideLeaders() (ends bool) {
 	hasBegun := r.Folder.isOnDisk() || c.Closing != nil || len(r.Exports)+len(r.plans()) > 0
 	isFirstVerdict := r.Verb == "" && r.Unfiltered == "" && !hasBegun
 	doubts := c.Unread + c.TornCopies + c.LeftOut + len(c.Seen.Absent) + len(x.Dead) + len(x.MayHaveCrashed)
-	faults := c.Missing().Partitions + len(x.Blocking) + len(x.Forked) + len(x.Hanging) + len(x.Blocked) + len(x.Failed) + len(r.deletedByUsers())
+	faults := c.Missing().Partitions + len(x.Blocking) + len(x.Forked) + len(x.Hanging) + len(x.MayHang) + len(x.Blocked) + len(x.Failed) + len(r.deletedByUsers())
 	if !isFirstVerdict || len(stopped) != 1 || doubts+faults > 0 {
 		return false
 	}
