@@ -92,7 +92,8 @@ func TestRenamedCopiesOfABusyCluster(t *testing.T) {
 		for _, verb := range []string{"diff", "epochs", "loss"} {
 			runForm(t, verb, "--leader", short, short, long).exits(exit.Findings).says(":936")
 			runForm(t, verb, "--leader", long, short, long).exits(0)
-			runForm(t, verb, "--leader", stage+"/broker-1", leader, follower).exits(0)
+			// The metadata beside these directories show a crash, which leaves the loss open.
+			runForm(t, verb, "--leader", stage+"/broker-1", leader, follower).exits(map[string]int{"loss": exit.Incomplete}[verb])
 			runForm(t, verb, "--leader", ".", short, long).exits(exit.Usage).says("only one can lead")
 			runForm(t, verb, "--leader", leader, short, long).exits(exit.Usage).says("no log among the inputs")
 		}

@@ -78,7 +78,7 @@ func TestCheckpointFileAsPathNamesItsDirectory(t *testing.T) {
 	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	for _, name := range []string{"replication-offset-checkpoint", "meta.properties", "unclean-demo-0/leader-epoch-checkpoint"} {
 		file := filepath.Join(stage, "broker-1", name)
-		for _, args := range [][]string{{file}, {"check", file}, {"repair", "plan", file}, {"--json", file, filepath.Join(stage, "broker-2")}} {
+		for _, args := range [][]string{{"export", file}, {"repair", "plan", file}, {"repair", "plan", "--json", file, filepath.Join(stage, "broker-2")}} {
 			code, out, errs := kafsck(args...)
 			if rest := strings.ReplaceAll(out+errs, file, ""); code&2 == 0 || !strings.Contains(rest, filepath.Dir(file)) {
 				t.Errorf("%q: exit code %d\n%s%s", args, code, out, errs)

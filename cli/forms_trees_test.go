@@ -63,7 +63,7 @@ func (h *handover) testFolders(t *testing.T) {
 	})
 	form(t, "broker twice", func(t *testing.T) {
 		linkTree(h.held+"/"+h.holder, linkTree(h.gone, "copies")+"/"+h.holder+"-before")
-		if r := runForm(t, "copies").loses(100).says("copies of one directory"); strings.Contains(r.output, "duplicate-partition-dirs") {
+		if r := runForm(t, "copies").loses(100).says("is an earlier copy"); strings.Contains(r.output, "duplicate-partition-dirs") {
 			t.Error("two copies are taken for two disks")
 		}
 		runForm(t, "predict", "start", "copies").exits(exit.Findings)

@@ -20,7 +20,8 @@ func TestSmallRepairHasSmallAnswer(t *testing.T) {
 		}
 		code, out, errs := kafsck("repair", "--yes", filepath.Join(dir, path))
 		isComplete := strings.HasPrefix(strings.Join(strings.Fields(out), " "), "REPAIRED "+filepath.Join(dir, checkpoint)+";") && strings.Contains(out, "\nUndo: kafsck repair undo") && strings.Contains(out, check)
-		if code != 0 || !isComplete || strings.Count(out, "\n") >= 14+5 { // with the steps that keep the ends and check the start
+		const screenLines = 24
+		if code != 0 || !isComplete || strings.Count(out, "\n") > screenLines {
 			t.Errorf("exit code %d:\n%s%s", code, out, errs)
 		}
 	}

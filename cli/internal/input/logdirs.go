@@ -43,7 +43,7 @@ func LogDirsOf(a *console.App, args []string) (dirs []string, files []incident.P
 
 // FromProperties returns the directories of a broker if the sole PATH is its configuration, and otherwise the PATHs.
 func FromProperties(a *console.App, paths []string) ([]string, error) {
-	if len(paths) != 1 || filepath.Ext(paths[0]) != ".properties" || strings.Contains(filepath.Base(paths[0]), "meta.") {
+	if len(paths) != 1 || !strings.EqualFold(filepath.Ext(paths[0]), ".properties") || strings.Contains(filepath.Base(paths[0]), "meta.") {
 		return paths, nil
 	}
 	dirs, files, failed := LogDirsOf(a, paths)

@@ -73,7 +73,7 @@ func (f *Finder) Find(path string) Place {
 		return outside
 	case !logdir.IsKafkaFile(name) || kindInPartition(name) == Segment:
 		return Place{Path: path, Kind: Foreign, LogDir: parent}
-	case logdir.IsLogDir(folder{opener: f.Opener, dir: parent, without: name}): // a copied file makes no log directory
+	case f.isLogDirWithout(parent, name):
 		return Place{Path: path, Kind: NodeFile, LogDir: parent}
 	}
 	return outside
@@ -109,6 +109,12 @@ func (f *Finder) isLogDir(dir string) bool {
 	}
 	f.logDirs[dir] = logdir.IsLogDir(folder{opener: f.Opener, dir: dir})
 	return f.logDirs[dir]
+}
+
+// isLogDirWithout reports whether more than one copied file makes a folder a log directory.
+func (f *Finder) isLogDirWithout(dir, name string) bool {
+	_, hasMetadata := f.partition(filepath.Join(dir, "__cluster_metadata-0"))
+	return hasMetadata || logdir.IsLogDir(folder{opener: f.Opener, dir: dir, without: name})
 }
 
 // names lists a folder without its hidden entries, as a shell pattern does.

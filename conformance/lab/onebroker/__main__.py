@@ -8,10 +8,11 @@ import time
 from pathlib import Path
 
 from kafkalab import Cluster
+from zookeeper import ZooKeeperCluster
+
 from onebroker import incidents
 from onebroker.operator import Operator
 from onebroker.scene import SICK, Scene
-from zookeeper import ZooKeeperCluster
 
 MAX_COMMANDS = 3
 

@@ -38,10 +38,17 @@ func (e *evidence) compare(a, b *logdir.LogDir, all []*logdir.LogDir) decision {
 		return e.compareCopies(a, b)
 	}
 	// They seem to be two disks, and stay that in doubt.
+	if a.Partial || b.Partial {
+		return decision{}
+	}
 	var x decision
 	if e.isRegistered(a) || e.isRegistered(b) {
 		x = by(a, b, e.isRegistered, "it has started on a new folder, and has registered only that")
-		if x.earlier != nil && e.wasAddedLater(x.earlier) {
+		if x.earlier == nil {
+			return x
+		}
+		wereFormattedTogether := formatting(a) == formatting(b) && !e.wasRegisteredBy(x.earlier, x.earlier)
+		if wereFormattedTogether || e.wasAddedLater(x.earlier) {
 			return decision{}
 		}
 	} else {
@@ -100,7 +107,7 @@ func (e *evidence) byFormatting(a, b *logdir.LogDir) decision {
 	if newest := e.newestBatches(a, b); newest[0] > max(newest[1], second.latestMs()) {
 		return decision{b, "its batches are older"}
 	}
-	return decision{a, "it has started on a new folder, as the dates in meta.properties show"}
+	return decision{a, "the dates in meta.properties show a later start, as on a new folder"}
 }
 
 // hasEndedBefore reports whether a directory got no batch once another was formatted, and that other is no copy by hand.

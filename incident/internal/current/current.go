@@ -18,7 +18,7 @@ func Decide(inc *model.Inputs) {
 	c := inc.Case
 	var byNode lists.Groups[string, *logdir.LogDir]
 	for _, d := range c.LogDirs() {
-		if b := d.Broker; b.IDKnown && !b.IsEarlier && !d.Partial {
+		if b := d.Broker; b.IDKnown && !b.IsEarlier {
 			byNode.Add(b.ClusterID+"/"+b.String(), d)
 		}
 	}

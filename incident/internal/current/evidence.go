@@ -61,12 +61,16 @@ func (e *evidence) wasAddedLater(d *logdir.LogDir) bool {
 
 // wentWith reports whether a directory is a further disk of an earlier copy.
 func (e *evidence) wentWith(d, old *logdir.LogDir) bool {
+	return e.wasRegisteredBy(d, old) && !e.isRegistered(d) && !e.isRegistered(old)
+}
+
+// wasRegisteredBy reports whether d is in the last registration that the metadata log in old has.
+func (e *evidence) wasRegisteredBy(d, old *logdir.LogDir) bool {
 	log := e.metadataOf(old)
 	if log == nil || log.Brokers[d.Broker.ID] == nil || !d.HasMeta() {
 		return false
 	}
-	wasRegistered := slices.Contains(words.Each(lists.Last(log.Brokers[d.Broker.ID].Events).LogDirs), d.Meta.DirectoryID)
-	return wasRegistered && !e.isRegistered(d) && !e.isRegistered(old)
+	return slices.Contains(words.Each(lists.Last(log.Brokers[d.Broker.ID].Events).LogDirs), d.Meta.DirectoryID)
 }
 
 // A date is that of a meta.properties. ms is 0 if it has none.

@@ -39,7 +39,7 @@ type StartOptions struct {
 func StartBrokers(inc *model.Inputs, ctx context.Context, opt StartOptions) (*model.Starts, error) {
 	out := &model.Starts{ByDir: map[*logdir.Partition]model.StartedDir{}}
 	for _, cl := range inc.Clusters {
-		for _, b := range cl.Brokers {
+		for _, b := range slices.Concat(cl.Brokers, cl.Earlier) { // somebody may be about to go back to an earlier copy
 			out.Brokers = append(out.Brokers, &model.BrokerStart{Broker: cl.BrokerRefs[b], Cluster: cl, Started: &broker.Started{Broker: b}})
 		}
 	}

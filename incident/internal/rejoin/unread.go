@@ -29,7 +29,7 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 	}
 	isReported := opt.Files && leader.AtStart != model.FindsIntact && len(p.Live()) == 1
 	p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool {
-		if !isOwnFault(leader, &l) {
+		if isHeldElsewhere(p, &l) || !isOwnFault(leader, &l) {
 			return false
 		}
 		if !isReported {
@@ -40,10 +40,17 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 	})
 }
 
+// isHeldElsewhere reports whether some copy has lost records. Beside one replica, its backup or its kept end changes nothing.
+func isHeldElsewhere(p *model.Partition, l *model.Loss) bool {
+	return slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool {
+		isBackup := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.IsEarlier && c.Ref() == x })
+		return len(p.Live()) > 1 || (x.State != replica.Prestart && !isBackup)
+	})
+}
+
 // isOwnFault reports whether a loss is only that a log ends too early, or is damaged.
 func isOwnFault(c *model.Copy, l *model.Loss) bool {
-	isInReplica := slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool { return x.State != replica.Prestart })
-	if isInReplica || l.From == nil || l.Cause == model.CauseUnclean {
+	if l.From == nil || l.Cause == model.CauseUnclean {
 		return false
 	}
 	// If the log looks intact, an earlier start has made its end the partition's.

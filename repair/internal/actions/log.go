@@ -56,7 +56,7 @@ func (w *dirPlanner) repairLog() {
 	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.swapping() || w.lacksDetail(cut != nil) {
 		return
 	}
-	in := logedit.Input{Planner: w.Planner, Partition: w.p, Copy: c, Others: w.others(), Holders: w.holders, CutAt: math.MaxInt64, LatestEpoch: w.lineage.Latest()}
+	in := logedit.Input{Planner: w.Planner, Partition: w.p, Copy: c, Others: append(w.others(), w.backups()...), Holders: w.holders, CutAt: math.MaxInt64, LatestEpoch: w.lineage.Latest()}
 	if cut != nil {
 		in.CutAt = cut.from
 	}
@@ -130,6 +130,15 @@ func (w *dirPlanner) others() []*incident.Copy {
 			return true
 		}
 		return w.ByDir[o.Dir] == nil && !o.Log.FromBundle()
+	})
+}
+
+// backups returns the earlier copies of the partition. They can supply batches, but say nothing about today's log.
+func (w *dirPlanner) backups() []*incident.Copy {
+	return lists.Filter(w.p.Copies, func(o *incident.Copy) bool {
+		isUsable := o.Readable() && !o.Log.Swapped && !o.Log.FromBundle()
+		isBackup := o.IsEarlier && o.Extra && o != w.copy
+		return isUsable && isBackup
 	})
 }
 

@@ -49,7 +49,7 @@ func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
 		return nil, assemble.Refusef("the inputs have partitions of %d clusters, such as %s and %s. Give those of one cluster", len(clusters), describe(clusters[0]), describe(clusters[1]))
 	}
 	seen := map[int32]*logdir.Broker{}
-	for _, b := range clusters[0].Brokers {
+	for _, b := range slices.Concat(clusters[0].Brokers, clusters[0].Earlier) {
 		for _, d := range b.Dirs {
 			switch {
 			case d.Collected != nil && d.Collected.LogDir.Bundle.SinceMs != 0:
