@@ -72,6 +72,7 @@ func diffCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 	opt.All = o.all
 	opt.Compare = true
 	opt.CountDifferences = true
+	opt.AmongNamed = r.Input.NamesReplicas()
 	opt.DivergencesOnly = opt.Known == nil && !a.JSON && a.Quiet // the steps need the losses
 	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {

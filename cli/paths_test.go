@@ -151,3 +151,8 @@ func TestBuildGivesTheActionsOfTheCommand(t *testing.T) {
 		t.Errorf("got %d actions, want the %d of the command", len(got.Actions), len(want.Actions))
 	}
 }
+
+func TestDiffOfTwoFollowersNeedsNoLeader(t *testing.T) {
+	disks := fixture.Unpack(t, "epoch-history/stage-b")
+	expectProse(t, "diff "+disks+"/broker-1/epochs-0", disks+"/broker-3/epochs-0", 0, "!UNDETERMINED")
+}

@@ -104,6 +104,9 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	compare.MissingDetail(in, p, &losses.Estimates)
 	known.Rest(opt.Known, p)
 	missed.Report(p)
+	if opt.AmongNamed {
+		compare.WithoutAbsentLeader(p)
+	}
 	if opt.CountDifferences {
 		succeeded(p, compare.CountDifferences(p))
 	}

@@ -52,6 +52,9 @@ func (o *Options) SelectParts(parts []place.Place) {
 	}
 }
 
+// NamesReplicas reports whether some PATHs are partition directories with evidence beside them.
+func (o *Options) NamesReplicas() bool { return o.named != nil }
+
 // NamesPartitions reports whether --partition or the PATHs select partitions.
 func (o *Options) NamesPartitions() bool { return len(o.Partitions)+len(o.parts) > 0 }
 

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"context"
+	"slices"
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
@@ -37,6 +38,19 @@ func Replicas(inc *model.Inputs, p *model.Partition) error {
 		}
 	}
 	return compareDuplicates(inc, p, nil)
+}
+
+// WithoutAbsentLeader takes the comparison of all pairs as complete, if only the leader's disk was missing.
+func WithoutAbsentLeader(p *model.Partition) {
+	r := &p.Ruling
+	isAbsent := r.Leader != nil && !slices.ContainsFunc(p.Live(), func(c *model.Copy) bool { return c.Broker == *r.Leader })
+	if !isAbsent || r.Judged || len(p.Errors) > 0 {
+		return
+	}
+	r.Why = r.Reason
+	r.Reason = ""
+	r.Leader = nil
+	r.Judged = true
 }
 
 // compareDuplicates compares each second live directory of a broker with the directory that the broker should keep.

@@ -93,6 +93,8 @@ type Options struct {
 	Transactions bool
 	// Hanging sets Partition.Hanging after a crash, which the steps need. Unlike Transactions, it adds no findings.
 	Hanging bool
+	// AmongNamed means that the user has chosen the replicas to compare, so that the answer needs no absent leader.
+	AmongNamed bool
 	// CountsPartial sets Partition.Partial. It needs Compare and Transactions.
 	CountsPartial bool
 	// FilesOnly checks only file names, sizes and small files, and compares nothing. Of the .log files it reads
