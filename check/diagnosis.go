@@ -51,9 +51,13 @@ func (x *FailedStart) explainFailure() {
 	for i := range slices.Backward(upToFailure) {
 		e := &upToFailure[i]
 		if _, isEffect := rowFor(effectMessages, e); !isEffect && !onlyGivesUp(e) {
-			x.blame(unknownFailure, e)
+			x.blame(failedPart(e), e)
 			return
 		}
+	}
+	if part := failedPart(x.Failure); onlyGivesUp(x.Failure) && x.ErrorsBefore == 0 && part.Cause != unknownFailure.Cause {
+		x.blame(part, x.Failure)
+		return
 	}
 	if x.IDInUse != nil {
 		x.blame(idInUse, x.IDInUse)
@@ -65,6 +69,24 @@ func (x *FailedStart) explainFailure() {
 		x.blame(gaveUp, x.Failure)
 	}
 	x.Quote = shortenBinary(lists.Last(x.entry.Lines)) // its innermost exception may say more than the row
+}
+
+// parts name what has failed, by the logger or the outer line, where no row knows why.
+var parts = []Message{
+	{Says: "Disk error", pattern: saying(`LogDirFailureChannel|Disk error wh`), Cause: "An operation on the file system of a log directory has failed, so look at its volume and mount."},
+	{Says: "Unable to start acceptor", pattern: saying(`Unable to start acceptor|waiting for (all of )?the SocketServer Acceptors`), Cause: "A listener could not be started, so look at its port, address and security settings."},
+	{Says: "Error starting LogManager", pattern: saying(`Error starting LogManager`), Cause: "The logs of a log directory could not be loaded."},
+	{Says: "KafkaConfig", pattern: saying(`KafkaConfig\$?\.(validateValues|fromProps|<init>)`), Cause: "The settings could not be read."},
+}
+
+// failedPart is unknownFailure, with the part that has failed if the entry shows that.
+func failedPart(e *serverlog.Entry) Message {
+	m := unknownFailure
+	if part, found := rowFor(parts, e); found {
+		m.Says = part.Says
+		m.Cause = part.Cause
+	}
+	return m
 }
 
 func onlyGivesUp(e *serverlog.Entry) bool {
@@ -96,6 +118,10 @@ func (x *FailedStart) explainWithoutFailure() {
 	}
 	for i, e := range slices.Backward(entries) {
 		isError := len(x.Errors) > 0 || len(e.Lines) > 1
+		if part := failedPart(&e); isError && !x.Up && part.Cause != unknownFailure.Cause {
+			x.blame(part, &entries[i])
+			return
+		}
 		if isError && !x.Up {
 			x.UnknownError = lists.Last(e.Lines)
 			x.entry = &entries[i]
@@ -130,6 +156,9 @@ func (x *FailedStart) blame(m Message, e *serverlog.Entry) {
 // rowFor returns the first row that matches an entry. An editor wraps lines between words, and a terminal anywhere.
 func rowFor(table []Message, e *serverlog.Entry) (Message, bool) {
 	forms := slices.Compact([]string{strings.ToLower(oneLine(e, " ")), strings.ToLower(oneLine(e, ""))})
+	for i := range forms {
+		forms[i] = withNames(forms[i])
+	}
 	return lists.Find(table, func(m Message) bool { return slices.ContainsFunc(forms, m.pattern.matches) })
 }
 

@@ -168,7 +168,7 @@ var causeMessages = []Message{
 	{"You have to delete all topics with the property remote.storage.enable=true", saying(`delete all topics with the property|before disabling tiered storage`).orIn(`Tiered Storage functionality is disabled`, `startup|LogManager`), codes(finding.StartUnsafe),
 		"A topic has remote.storage.enable, and the broker has remote storage off.", "Set remote.log.storage.system.enable=true again, with the settings of its plugin.", "Do not delete the topics, as the message advises, unless you no longer need their records."},
 
-	{"CorruptRecordException: Found record size 0 smaller than minimum record overhead", saying(`Record (batch )?is corrupt \(|minimum record overhead|invalid messages during fetch|Invalid magic found`).
+	{"CorruptRecordException: Found record size 0 smaller than minimum record overhead", saying(`Record (batch )?is corrupt \(|minimum record overhead|invalid messages during fetch|Invalid magic found|contents does not match its CRC`).
 		orIn(`CorruptRecordException|CORRUPT_MESSAGE|corrupt message`, `fetch|LogSegment|LogLoader|Cleaner|`+segmentFile).unless(fromProducer),
 		codes(finding.BatchCRCMismatch, finding.LogBytesUnreadable, finding.LogBytesZeroed, finding.ZeroTail, finding.LeaderBatchBadFollowersStuck, finding.InnerRecordInvalid),
 		"A segment has damaged or zeroed bytes, from a power cut, a full disk or a failing one. Consumers and followers stop there.", planWithReplicas, keepSegments},
@@ -212,6 +212,10 @@ var generalMessages = []Message{
 		"Do not format a directory of an existing cluster with a new cluster id or with --standalone."},
 	{"Permission denied", saying(accessDenied), failedOnly,
 		"The process has no permission for what the message names.", "Compare the owner and the mode of that path with the user that runs the process.", keepIntact},
+	{"Command [dub path /var/lib/kafka/data writable] FAILED", saying(`\bd?ub path \S+ writable\]? FAILED|file not writable`), failedOnly,
+		"The image's start script has found that its user has no permission to write a folder, so Kafka has not run.", "Make the container's user the owner of the volume. In Kubernetes, set fsGroup.", keepIntact},
+	{"exited with code 137", saying(`exited (\(|with (exit )?code )137\b|Exit Code: 137\b|OOMKilled`), failedOnly,
+		"The container was killed, usually at its memory limit, or because it did not stop in time.", "See whether docker inspect or kubectl describe says OOMKilled. If so, raise the limit, or lower the heap in KAFKA_HEAP_OPTS.", keepIntact},
 	{"No such file or directory", saying(noSuchFile), failedOnly,
 		"The path that the message names does not exist.", "Check that path, the setting that gives it, and the mounts.", keepAll},
 	{"java.net.UnknownHostException", saying(`UnknownHostException`), failedOnly,
@@ -252,6 +256,9 @@ var runningMessages = []Message{
 		"If this lasts, a transaction stays open, so read_committed consumers cannot go on.", "kafsck txns on the same inputs shows whether it hangs, and prints the command that ends it.", "Do not delete producer snapshots or .txnindex files."},
 	{"COORDINATOR_LOAD_IN_PROGRESS", saying(`COORDINATOR_?(LOAD_?IN_?PROGRESS|NOT_?AVAILABLE)|Error loading (offsets|transactions) from`), codes(finding.BatchCRCMismatch, finding.CleanerStuckBefore),
 		"If this lasts, a partition of __consumer_offsets or __transaction_state has no leader, is damaged, or is no longer compacted. A new cluster may have fewer brokers than the replication factor of those topics.", askAllNodes, "Do not delete those partitions: every group on them would lose its position."},
+	{"INVALID_REPLICATION_FACTOR", saying(`INVALID_?REPLICATION_?FACTOR|larger than available brokers|does not meet the required replication factor`), codes(),
+		"A topic cannot be created, because its replication factor is above the number of running brokers. Without __consumer_offsets, no group gets records.",
+		"Start the other brokers. In a smaller cluster, lower offsets.topic.replication.factor and transaction.state.log.replication.factor, or the factor of that topic.", keepIntact},
 	{"Marking its partition as uncleanable", saying(`as uncleanable|LogCleaningException|Resetting first dirty offset`), codes(finding.CleanerStuckBefore, finding.CleanerPositionOutOfRange),
 		"The log cleaner skips a partition after an error, or begins it again because its position is outside the log. Damage is one cause.", planIt, keepSegments},
 }
