@@ -100,6 +100,7 @@ func diffOutput(s *session, _ shard.Question) verbOutput {
 		},
 		text: func() (func(*incident.Partition), func() error) {
 			t := &report.Diff{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale(), Records: s.diffRecords}
+			t.OnTerminal = console.IsTerminal(s.app.RawOut)
 			return t.Add, func() error { s.explainErrors(); return t.Print(s.app.Stdout) }
 		},
 	}

@@ -94,7 +94,7 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 	flags.Var(&o.Positions, "positions", "only batches and .index entries that overlap the byte range `A..B` of the .log")
 	flags.Var(&o.Values, "value-format", valueFormatHelp)
 	addSchemasFlag(flags, &o.Schemas)
-	flags.BoolVar(&o.Full, "full", false, "do not shorten long keys, values and lists on a terminal")
+	flags.BoolVar(&o.Full, "full", false, "do not shorten long keys, values, lists and rows on a terminal")
 	flags.BoolVar(&o.Strict, "strict", false, "list records of an unknown type or version, and exit with 1 if there are any")
 	flags.Var(&o.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.Kinds, ", "))
 	addServerLogFlags(flags)

@@ -41,7 +41,10 @@ func helpText(cmd *cobra.Command, verbs []helpSection, all bool) string {
 	if !all {
 		examples, description, flags = everydayExamples(cmd), everydayDescription(cmd), everydayFlagSet(cmd)
 	}
-	section("Examples", examples)
+	if helpColumns() < helpWidth {
+		description = joinProse(description)
+	}
+	section("Examples", fitExamples(examples))
 	usage := wrapHelp(cmd.UseLine(), "  ", "      ")
 	if cmd.HasSubCommands() {
 		usage += "\n  " + cmd.CommandPath() + " COMMAND --help"
@@ -59,9 +62,9 @@ func helpText(cmd *cobra.Command, verbs []helpSection, all bool) string {
 	}
 	description, exitCodes, _ := strings.Cut(fitDescription(description), exitCodesTitle+"\n")
 	section("Description", description)
-	section("Flags", flags.FlagUsagesWrapped(helpWidth))
+	section("Flags", flags.FlagUsagesWrapped(helpColumns()))
 	if all {
-		section("Global flags", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
+		section("Global flags", cmd.InheritedFlags().FlagUsagesWrapped(helpColumns()))
 	}
 	section("Exit codes", exitCodes)
 	if !all {
@@ -94,7 +97,7 @@ func commandNames(commands []*cobra.Command) string {
 }
 
 func wrapHelp(text, first, indent string) string {
-	return strings.Join(visible.Wrap(first, indent, text, helpWidth), "\n")
+	return strings.Join(visible.Wrap(first, indent, text, helpColumns()), "\n")
 }
 
 // fitDescription wraps only the lines that are too long, so that tables keep their layout.
@@ -105,7 +108,7 @@ func fitDescription(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		switch {
-		case utf8.RuneCountInString(line) <= helpWidth:
+		case utf8.RuneCountInString(line) <= helpColumns():
 		case strings.HasPrefix(line, "  ") && line[4] == ' ': // an exit code and its meaning
 			lines[i] = wrapHelp(line[5:], line[:5], "     ")
 		default:

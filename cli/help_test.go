@@ -18,6 +18,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/internal/base/buildinfo"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/words"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -159,6 +160,22 @@ func TestMainHelpShowsRealOutput(t *testing.T) {
 		command := strings.Replace(m[1], "--nodes", "--via 'sh -c' --nodes", 1)
 		if out := runShown(t, dir, command, exit.Findings); !strings.Contains("\n"+out, "\n"+m[2]) {
 			t.Errorf("%s does not print %q:\n%s", command, m[2], out)
+		}
+	}
+}
+
+func TestHelpFitsANarrowTerminal(t *testing.T) {
+	const narrow = 80
+	words.SetWidth(narrow)
+	defer words.SetWidth(0)
+	for _, cmd := range allCommands(commandTree()) {
+		var out strings.Builder
+		cmd.SetOut(&out)
+		must(t, cmd.Help())
+		for line := range strings.SplitSeq(out.String(), "\n") {
+			if utf8.RuneCountInString(line) > narrow && !isExampleCommand(line) {
+				t.Errorf("%s: %s", cmd.CommandPath(), line)
+			}
 		}
 	}
 }

@@ -63,6 +63,9 @@ func lsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.C
 		return s.endQuiet(ctx, bits)
 	}
 	t := &report.Listing{Case: s.c, Scope: &s.scope, Paths: s.paths}
+	if !r.Full {
+		t.Width = console.TerminalWidth(a.RawOut)
+	}
 	t.Errors(s.errors())
 	for p := range s.partitions(ctx, bits) {
 		t.Add(p)

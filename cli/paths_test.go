@@ -156,3 +156,12 @@ func TestDiffOfTwoFollowersNeedsNoLeader(t *testing.T) {
 	disks := fixture.Unpack(t, "epoch-history/stage-b")
 	expectProse(t, "diff "+disks+"/broker-1/epochs-0", disks+"/broker-3/epochs-0", 0, "!UNDETERMINED")
 }
+
+func TestPlanShowsOldEntryBesideNew(t *testing.T) {
+	dir := fixture.Unpack(t, "epoch-history/stage-b/broker-1")
+	file := dir + "/epochs-0/leader-epoch-checkpoint"
+	write(t, file, strings.Replace(fileText(t, file), "4 110", "4 99", 1))
+	for _, path := range []string{file, dir} {
+		expectProse(t, "repair --dry-run", path, 1, "4@99 becomes 4@110")
+	}
+}

@@ -232,7 +232,7 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 	s := work.s
 	a := s.app
 	notes := len(slices.DeleteFunc(slices.Clone(s.findings), func(f finding.Finding) bool { return f.Severity > finding.Note }))
-	t := &report.RepairPlan{Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
+	t := &report.RepairPlan{Case: s.c, Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
 	s.scope.HotCopies = s.inc.HotCopies
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
 		Kafsck: version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Truncate: cuts, Rescan: scans, Findings: s.findings,

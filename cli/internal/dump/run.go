@@ -86,7 +86,9 @@ func New(a *console.App, opt *Options) *Dumper {
 		d.unsearched.JSON = a.JSONWriter("dump")
 		d.out = report.NewDumpJSONWithValues(d.unsearched.JSON, report.ValueFormat(opt.Values))
 	default:
-		d.out = report.NewDumpText(a.Output(), report.DumpTextOptions{Values: report.ValueFormat(opt.Values), Full: opt.Full})
+		const fullRow = 120
+		isNarrow := !opt.Full && console.IsTerminal(a.RawOut) && words.Width() < fullRow
+		d.out = report.NewDumpText(a.Output(), report.DumpTextOptions{Values: report.ValueFormat(opt.Values), Full: opt.Full, Narrow: isNarrow})
 	}
 	return d
 }

@@ -91,6 +91,21 @@ func (t *Table) Lines(indent string) []string {
 	return out
 }
 
+// Fit removes the optional columns, in their order, until the header and the rows are at most so wide.
+func Fit(t *Table, width int, optional ...string) {
+	for _, name := range optional {
+		bare := Table{Header: t.Header, Rows: t.Rows}
+		if !slices.ContainsFunc(bare.Lines(""), func(line string) bool { return visible.Width(line) > width }) {
+			return
+		}
+		at := slices.Index(t.Header, name)
+		t.Header = slices.Concat(t.Header[:at], t.Header[at+1:])
+		for i, row := range t.Rows {
+			t.Rows[i] = slices.Concat(row[:at], row[at+1:])
+		}
+	}
+}
+
 // Top renders the first FoldedRows rows and counts the others. one and many are the singular and plural of their
 // noun.
 func (t *Table) Top(indent, one, many string) []string {

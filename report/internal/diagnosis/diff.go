@@ -99,10 +99,12 @@ func held(s diff.Side) string {
 
 // Diff gathers the comparison of all partitions.
 type Diff struct {
-	Paths *page.Paths
-	Scope *page.Scope
-	Width int  // of the chart of epochs, in columns
-	ASCII bool // draw the chart without line-drawing characters
+	// OnTerminal wraps the headline, of which a pipe gets all in the first line.
+	OnTerminal bool
+	Paths      *page.Paths
+	Scope      *page.Scope
+	Width      int  // of the chart of epochs, in columns
+	ASCII      bool // draw the chart without line-drawing characters
 	// Records adds the records at which the replicas differ, unless it is nil.
 	Records *DiffRecords
 
@@ -147,7 +149,7 @@ func (t *Diff) classify(x *incident.Partition) {
 	switch {
 	case verdict.Diverges(x):
 		it.class, it.prose = verdict.Differs, differenceHeadline(x, name)
-		it.isOneLine = true
+		it.isOneLine = !t.OnTerminal
 		kinds := strings.Join(differenceKinds(x), " + ")
 		it.short = name + ": " + kinds
 		t.kinds.Add(kinds)

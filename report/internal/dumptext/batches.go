@@ -20,6 +20,8 @@ import (
 type DumpTextOptions struct {
 	Values ValueFormat
 	Full   bool // do not shorten long keys, values and lists
+	// Narrow leaves out the codec and the details of the producer, so that a batch takes one row of 80 columns.
+	Narrow bool
 }
 
 // Without Full, a line shows at most this many bytes of each value, and this many headers.
@@ -102,10 +104,13 @@ func (t *dumpText) File(f *DumpFile) {
 func (t *dumpText) row(cells [columns]string, rest string) {
 	if !t.header {
 		t.header = true
-		t.row(columnNames, "producer, flags")
+		t.row(columnNames, words.If(t.opt.Narrow, "flags", "producer, flags"))
 	}
 	b := t.buf[:0]
 	for i, c := range cells {
+		if t.opt.Narrow && i == colCodec {
+			continue
+		}
 		t.widths[i] = max(t.widths[i], visible.Width(c))
 		b = append(append(b, "  "...), visible.Pad(c, t.widths[i], columnRight[i])...)
 	}
@@ -165,10 +170,20 @@ func (t *dumpText) batch(f *segment.Frame) {
 	t.row([columns]string{
 		decimal(f.Pos), decimal(f.Len), words.Inclusive(h.BaseOffset, h.LastOffset()),
 		strconv.Itoa(int(h.PartitionLeaderEpoch)), strconv.Itoa(int(h.RecordCount)), h.Attributes.Codec().String(), recordtext.Time(h.MaxTimestamp), crc,
-	}, recordtext.Flags(h))
+	}, t.flags(h))
 	if remark != "" {
 		t.line("      " + remark)
 	}
+}
+
+func (t *dumpText) flags(h *batch.Header) string {
+	switch {
+	case !t.opt.Narrow:
+		return recordtext.Flags(h)
+	case h.Attributes.Control():
+		return "ctrl"
+	}
+	return words.When(h.Attributes.Transactional(), "txn")
 }
 
 func badCRC(f *segment.Frame) string {

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -17,6 +18,8 @@ import (
 
 // Listing prints brokers, log directories and partitions for kafsck ls.
 type Listing struct {
+	// Width, unless 0, is that of the terminal, for which columns may be left out.
+	Width int
 	Case  *logdir.Case
 	Scope *page.Scope
 	// Paths says how much to show. If it is nil, every partition directory is listed.
@@ -131,6 +134,9 @@ func (t *Listing) lines(folded bool) []string {
 	if n := len(out); n > 0 && out[n-1] != "" {
 		out.Add("")
 	}
+	if t.Width > 0 {
+		return append(out, page.Wrap("", page.ListedLine(t.Scope))...)
+	}
 	return append(out, page.ListedLine(t.Scope))
 }
 
@@ -207,6 +213,9 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 		for _, f := range m.Unknown {
 			rows.Note(unknownProse("", f))
 		}
+	}
+	if t.Width > 0 {
+		terminal.Fit(&rows, t.Width-len("    "), ">SEGMENTS", "NEWEST RECORD", ">BYTES")
 	}
 	if len(rows.Rows) > 0 {
 		out = append(out, rows.Lines("    ")...)

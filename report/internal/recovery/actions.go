@@ -1,14 +1,11 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
 
-	"kafsck/checkpoint"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -108,6 +105,9 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 			say("new", entries)
 		}
 	}
+	if changes := t.changedEntries(a); len(changes) > 0 && len(g.list) == 1 {
+		say("entry", words.If(t.Paths.Full, words.List(changes), words.Few(changes, maxDirs)))
+	}
 	say("why", why)
 	say("loses", losesProse(a))
 	for _, effect := range a.EffectsSaid() {
@@ -127,28 +127,6 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 		say("start", readsProse(a))
 	}
 	return out
-}
-
-// newCheckpoints returns each checkpoint that an action writes, with all its entries.
-func newCheckpoints(a *repair.Action) (files []string) {
-	for _, e := range a.Edits {
-		name := path.Base(e.File)
-		if e.Op != repair.Write || e.Text == nil || !strings.HasSuffix(name, "-checkpoint") {
-			continue
-		}
-		var entries words.Phrases
-		if name == "leader-epoch-checkpoint" {
-			for _, x := range checkpoint.ParseEpochs([]byte(*e.Text)).Entries {
-				entries.Addf("%d@%d", x.Epoch, x.StartOffset)
-			}
-		} else {
-			for _, x := range checkpoint.ParseOffsets([]byte(*e.Text)).Entries {
-				entries.Addf("%s-%d@%d", x.Topic, x.Partition, x.Offset)
-			}
-		}
-		files = append(files, name+": "+cmp.Or(strings.Join(entries, " "), "no entries"))
-	}
-	return files
 }
 
 // warnings returns the first warning of the actions, and names the other directories that have one.

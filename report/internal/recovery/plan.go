@@ -16,12 +16,15 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
 )
 
 // RepairPlan prints a plan.
 type RepairPlan struct {
+	// Case, if set, has the checkpoints that the plan replaces.
+	Case  *logdir.Case
 	Plan  *repair.Plan
 	Scope *page.Scope
 	// Out is the file that the plan was written to, or "".
