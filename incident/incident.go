@@ -124,7 +124,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	inc.search = &txns.Search{Partitions: inc.logEnds}
 	inc.txns = inc.TransactionJudge(TransactionOptions{})
 	if opt.Compare && opt.Files && !opt.Tell {
-		inc.Notes = append(inc.Notes, inc.vanishedNote()...)
+		inc.Notes = slices.Concat(inc.Notes, inc.vanishedNote(), inc.leaderlessNotes())
 	}
 	return inc
 }

@@ -115,6 +115,8 @@ const (
 	NoteAssumed
 	// NoteAcks says how much the acknowledgements prove.
 	NoteAcks
+	// NoteNoLeader says why clients get nothing although other brokers run.
+	NoteNoLeader
 )
 
 var noteNames = map[NoteKind]string{
@@ -136,6 +138,7 @@ var noteNames = map[NoteKind]string{
 	NoteChanged:      "changed",
 	NotePrestart:     "prestart",
 	NoteAssumed:      "assumed",
+	NoteNoLeader:     "no-leader",
 	NoteAcks:         "acks",
 }
 

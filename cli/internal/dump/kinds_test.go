@@ -32,7 +32,7 @@ func TestKindAndBaseOffsetOfFileNames(t *testing.T) {
 }
 
 func TestRowsInAnOffsetRange(t *testing.T) {
-	opt := Options{Offsets: OffsetRange{between(10, 19)}}
+	opt := Options{Selectors: Selectors{Offsets: OffsetRange{between(10, 19)}}}
 	producer := func(last int64, delta int32, openFrom int64) indexrows.Row {
 		return indexrows.Row{Kind: indexrows.Snapshot, Producer: &segment.ProducerEntry{LastOffset: last, OffsetDelta: delta, CurrentTxnFirstOffset: openFrom}}
 	}

@@ -33,6 +33,7 @@ var verdictGroups = []group{
 		{"changed", "A .log file changed while it was read."},
 		{"repaired", "A repair truncated this log below its high watermark."},
 		{"bundles", "The note says when the bundles were collected, and how far back they reach."},
+		{"no-leader", "Partitions had no leader, or groups no coordinator, while other brokers ran."},
 		{"deleted-topic", "A topic was deleted in the last 24 hours of the metadata, and its files are gone."},
 		{"newer-kafka", "The Kafka release or its metadata is newer than this kafsck."},
 		{"zookeeper", "A folder has ZooKeeper's data that was not used. The note says why."},

@@ -11,11 +11,14 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
+	"kafsck/logdir"
 	"kafsck/report/internal/page"
 )
 
 // Groups prints consumer groups and how their positions fit the logs.
 type Groups struct {
+	// Notes say why groups have no coordinator.
+	Notes  []logdir.Note
 	Paths  *page.Paths
 	Scope  *page.Scope
 	Groups *incident.Groups
@@ -50,6 +53,9 @@ func (t *Groups) Print(w io.Writer) error {
 	say(t.headlines()...)
 	for _, h := range t.Homeless {
 		out.Wrap("  ", h+".")
+	}
+	for _, n := range t.Notes {
+		out.Wrap("note    ", n.Text)
 	}
 	say(t.busiest()...)
 	headlines := len(out)

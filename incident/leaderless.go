@@ -1,0 +1,111 @@
+package incident
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/copywindow"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// This file says why clients get nothing although no file is at fault. None of it is a loss.
+
+const (
+	offsetsTopic = "__consumer_offsets"
+	namesInNote  = 3
+)
+
+// leaderless returns the partitions that had no leader while another broker among the inputs ran, each with the brokers that it
+// waits for. A cluster that was stopped as a whole has none.
+func leaderless(cl *Cluster, selects func(topic string, partition int32) bool) map[string][]int32 {
+	if cl.State == nil {
+		return nil
+	}
+	var lastStart int64
+	for _, b := range cl.Brokers {
+		if !b.IDKnown || cl.State.Brokers[b.ID] == nil {
+			continue
+		}
+		if model.IsRunning(cl, b.ID) && cl.Disks[b].Window.State != copywindow.Stopped {
+			lastStart = math.MaxInt64
+		}
+		for _, e := range cl.State.Brokers[b.ID].Events {
+			if e.Kind == kraft.Registered && !e.FromSnapshot {
+				lastStart = max(lastStart, e.TimeMs)
+			}
+		}
+	}
+	awaited := map[string][]int32{}
+	for id, p := range cl.State.Partitions {
+		t := cl.State.Topics[id.Topic]
+		if t == nil || t.RemovedAt >= 0 || !selects(t.Name, id.Partition) {
+			continue
+		}
+		if last := lists.Last(p.Changes); last.Leader < 0 && lastLedMs(cl, p.Changes) < lastStart {
+			awaited[fmt.Sprint(t.Name, "-", id.Partition)] = slices.Concat(last.ISR, last.ELR, last.LastKnownELR)
+		}
+	}
+	return awaited
+}
+
+// lastLedMs returns when a partition without a leader lost it. With ZooKeeper, only the next controller records that, so the
+// end of the leader's session counts too.
+func lastLedMs(cl *Cluster, changes []kraft.Change) (ms int64) {
+	for _, c := range slices.Backward(changes) {
+		if b := cl.State.Brokers[c.Leader]; b != nil {
+			return min(ms, lists.Last(b.Events).TimeMs)
+		}
+		ms = c.TimeMs
+	}
+	return ms
+}
+
+func (inc *Incident) noLeaderNote(format string, args ...any) logdir.Note {
+	return logdir.Note{Kind: logdir.NoteNoLeader, Paths: inc.Case.Inputs, Text: fmt.Sprintf(format, args...)}
+}
+
+func waitingFor(brokers []int32) string {
+	return words.When(len(brokers) > 0, ". The election waits for "+model.BrokerList(lists.Distinct(brokers)))
+}
+
+// leaderlessNotes names the selected partitions that nobody serves.
+func (inc *Incident) leaderlessNotes() (notes []logdir.Note) {
+	for _, cl := range inc.Clusters {
+		awaited := leaderless(cl, inc.inputs().Selects)
+		if len(awaited) == 0 {
+			continue
+		}
+		brokers := slices.Concat(slices.Collect(maps.Values(awaited))...)
+		notes = append(notes, inc.noLeaderNote("%s had no leader while other brokers ran, so clients got nothing%s", words.Few(lists.SortedKeys(awaited), namesInNote), waitingFor(brokers)))
+	}
+	return notes
+}
+
+// CoordinatorNotes names the groups whose partition of __consumer_offsets has no leader, or says that the topic does not exist.
+func CoordinatorNotes(inc *Incident, views GroupViews) (notes []logdir.Note) {
+	for _, cl := range inc.Clusters {
+		if cl.State != nil && len(cl.State.TopicByName(offsetsTopic))+len(views) == 0 {
+			notes = append(notes, inc.noLeaderNote("by these metadata, %s was never created. If consumers get nothing, check that offsets.topic.replication.factor is at most the number of brokers", offsetsTopic))
+		}
+		awaited := leaderless(cl, func(topic string, _ int32) bool { return topic == offsetsTopic })
+		var groups []string
+		var brokers []int32
+		for _, v := range views {
+			if ids, found := awaited[fmt.Sprint(offsetsTopic, "-", v.Partition)]; found && v.Cluster == cl {
+				groups = append(groups, strconv.Quote(v.Group))
+				brokers = append(brokers, ids...)
+			}
+		}
+		if len(groups) > 0 {
+			notes = append(notes, inc.noLeaderNote("%s had no coordinator, because a partition of %s had no leader%s", words.Named("group", groups, namesInNote), offsetsTopic, waitingFor(brokers)))
+		}
+	}
+	return notes
+}
