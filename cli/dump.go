@@ -67,8 +67,8 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 		Example: `  kafsck dump broker-1/orders-0
   kafsck dump --records --offsets 100..199 broker-1/orders-0/00000000000000000000.log
   kafsck dump --last 10 broker-1/orders-0
-  kafsck dump --lost --topic orders --key order-17 copies/
   kafsck dump --format value --offsets 4711 broker-1/orders-0 > value.bin
+  kafsck dump --lost --topic orders --key order-17 copies/
   kafsck dump --records --json --value-format text orders-0 | jq -r '.valueText // empty'
   kafsck dump --value-format schema --topic orders --where 'value.total > 100' copies/
   kafsck dump --records broker-1/__cluster_metadata-0

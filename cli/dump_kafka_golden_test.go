@@ -41,10 +41,10 @@ func TestDumpKafkaFormat(t *testing.T) {
 	}
 }
 
-// Options of kafka-dump-log need --format kafka, those of dump have no place there.
+// Options of kafka-dump-log go only with --format kafka, and those of dump have no place there.
 func TestDumpKafkaUsage(t *testing.T) {
 	for _, c := range []struct{ args, says string }{
-		{"dump --print-data-log x.log", "needs --format kafka"},
+		{"dump --format text --print-data-log x.log", "needs --format kafka"},
 		{"dump --format kafka --records x.log", "--records cannot be used with --format kafka"},
 		{"dump --format kafka --json x.log", "cannot be combined"},
 		{"dump --format kafka", "needs a FILE"},

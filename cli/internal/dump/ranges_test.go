@@ -68,7 +68,7 @@ func TestDumpRanges(t *testing.T) {
 		{"0..1", 0, 1},
 	} {
 		var r TimeRange
-		if err := r.Set(c.text); err != nil || r != (TimeRange{between(c.first, c.last)}) {
+		if err := r.Set(c.text); err != nil || r != (TimeRange{bounds: between(c.first, c.last)}) {
 			t.Errorf("%q: %+v, %v", c.text, r, err)
 		}
 		var again TimeRange
