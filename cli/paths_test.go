@@ -165,3 +165,13 @@ func TestPlanShowsOldEntryBesideNew(t *testing.T) {
 		expectProse(t, "repair --dry-run", path, 1, "4@99 becomes 4@110")
 	}
 }
+
+func TestBackupOfAFolderThatIsNoLongerRegistered(t *testing.T) {
+	disks := fixture.Unpack(t, "new-folder/newdisk")
+	must(t, os.RemoveAll(disks+"/broker-2/data"))
+	const old = "/broker-2/kraft-logs"
+	rename(t, fixture.Unpack(t, "new-folder/newdisk")+old, disks+old+".bak")
+	if _, text := prose(disks); !strings.Contains(text, `kraft-logs.bak" is an earlier copy`) {
+		t.Error(text)
+	}
+}

@@ -61,8 +61,10 @@ func (e *evidence) decide(inc *model.Inputs, dirs []*logdir.LogDir) {
 	if len(earlier) == 0 {
 		return
 	}
+	// Without a registered directory, even the newest copy would count as a further disk of its own backup.
+	hasRegistered := slices.ContainsFunc(lists.Without(dirs, isEarlier), e.isRegistered)
 	for _, d := range dirs {
-		if !isEarlier(d) && slices.ContainsFunc(earlier, func(old *logdir.LogDir) bool { return e.wentWith(d, old) }) {
+		if hasRegistered && !isEarlier(d) && slices.ContainsFunc(earlier, func(old *logdir.LogDir) bool { return e.wentWith(d, old) }) {
 			earlier = append(earlier, d)
 		}
 	}
