@@ -15,13 +15,6 @@ func doubtfulDisks(t *testing.T, name string) string {
 	return fixture.Unpack(t, "doubts/"+name+"/disks")
 }
 
-func expectContent(t *testing.T, dir, name, want string) {
-	t.Helper()
-	if got, err := os.ReadFile(filepath.Join(dir, name)); err != nil || string(got) != want {
-		t.Errorf("%s: got %q, error %v; want %q", name, got, err, want)
-	}
-}
-
 // changeFile edits a file, and moves its time by later.
 func changeFile(t *testing.T, path string, later time.Duration, change func([]byte) []byte) {
 	t.Helper()
@@ -38,8 +31,8 @@ func TestLogStartComesBackAfterAFailedStart(t *testing.T) {
 		broker := filepath.Join(doubtfulDisks(t, "failed-start"), "broker-1")
 		expectProse(t, "check", broker, 1, "without a controller", "offsets 0–69")
 		runWith(t, []int{0}, append(command, broker)...)
-		expectContent(t, broker, "log-start-offset-checkpoint", "0\n1\norders 0 70\n")
-		expectContent(t, broker, "orders-0/leader-epoch-checkpoint", "0\n1\n0 70\n")
+		requireContent(t, filepath.Join(broker, "log-start-offset-checkpoint"), "0\n1\norders 0 70\n")
+		requireContent(t, filepath.Join(broker, "orders-0/leader-epoch-checkpoint"), "0\n1\n0 70\n")
 		expectProse(t, "check", broker, 0)
 	}
 }
@@ -52,7 +45,7 @@ func TestEachReplicaAloneProvesItsLogStart(t *testing.T) {
 			changeFile(t, filepath.Join(broker, name), 2*time.Minute, func([]byte) []byte { return []byte("0\n0\n") })
 		}
 		runWith(t, []int{0}, "prestart", "--repair", broker)
-		expectContent(t, broker, "log-start-offset-checkpoint", "0\n1\norders 0 65\n")
+		requireContent(t, filepath.Join(broker, "log-start-offset-checkpoint"), "0\n1\norders 0 65\n")
 	}
 }
 
@@ -98,7 +91,7 @@ func TestRecoveryPointStaysBelowATornSegment(t *testing.T) {
 	copied := time.Now()
 	must(t, filepath.WalkDir(broker, func(path string, _ fs.DirEntry, _ error) error { return os.Chtimes(path, copied, copied) }))
 	runWith(t, []int{0}, "prestart", "--repair", broker)
-	expectContent(t, broker, "recovery-point-offset-checkpoint", "0\n1\norders 0 40\n")
+	requireContent(t, filepath.Join(broker, "recovery-point-offset-checkpoint"), "0\n1\norders 0 40\n")
 }
 
 func TestOKNamesItsAssumption(t *testing.T) {
@@ -114,4 +107,14 @@ func must(t *testing.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestTailOfAFailoverInABackupIsNoProblem(t *testing.T) {
+	disks := doubtfulDisks(t, "in-flight")
+	earlier := doubtfulDisks(t, "in-flight")
+	rename(t, earlier+"/broker-1", disks+"/broker-1.bak")
+	must(t, os.RemoveAll(disks+"/broker-1/orders-0"))
+	rename(t, earlier+"/broker-2/orders-0", disks+"/broker-1/orders-0")
+	expectProse(t, "verdict", disks, 0, "^OK", "offsets 20–24")
+	expectProse(t, "diff", disks, 1, "forks at offset 20")
 }

@@ -72,7 +72,7 @@ func (q Question) Of(p *incident.Partition) Partition {
 		return v
 	}
 	isFault := func(d incident.Divergence) bool {
-		return Matters(&d) && !shortenedByCrash(p, &d) && !isHandoverTail(p, &d)
+		return Matters(&d) && !shortenedByCrash(p, &d) && !isHarmless(p, &d)
 	}
 	if slices.ContainsFunc(p.Divergences, isFault) {
 		v.Status |= Problem
@@ -167,6 +167,11 @@ func Matters(d *incident.Divergence) bool {
 	return !isLag && d.Kind != diff.Compaction && !d.CopiedLater
 }
 
+// isHarmless reports whether a divergence is no problem by itself. Of an earlier copy, only lost records matter.
+func isHarmless(p *incident.Partition, d *incident.Divergence) bool {
+	return isHandoverTail(p, d) || d.B.IsEarlier
+}
+
 // Diverges reports whether any divergence of a partition matters.
 func Diverges(p *incident.Partition) bool {
 	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) && !shortenedByCrash(p, &d) })
@@ -182,7 +187,7 @@ func Differences(p *incident.Partition) []*incident.Divergence {
 		if isPredicted && d.Kind != diff.RecordLoss { // no election brings back a key that is missing within a log
 			continue
 		}
-		if isHandoverTail(p, d) || d.B.IsEarlier { // of an earlier copy, only lost records matter
+		if isHarmless(p, d) {
 			continue
 		}
 		overlaps := func(l incident.Loss) bool {
