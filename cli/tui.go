@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -69,9 +70,14 @@ func runTUI(ctx context.Context, a *console.App, r *request.Request, o *tuiOptio
 	if err := o.schemas.load(ctx, a, r.Paths); err != nil {
 		return err
 	}
+	// Discover stores the selection in its request. An export lists again while the analysis reads that, so it gets a copy.
+	var isListed atomic.Bool
 	return runBrowser(ctx, a, browse{
 		req: r, judge: opt, theme: parse.Word(o.theme), schemas: o.schemas,
 		discover: func() (*logdir.Case, error) {
+			if isListed.Swap(true) {
+				return new(*r).Discover(silenced(a))
+			}
 			return r.Discover(silenced(a))
 		},
 	})
@@ -153,7 +159,7 @@ func textVerbs(b browse) string {
 	return fmt.Sprintf("for text or --json output, use %s, or the commands ls, check, diff, loss, epochs, dump and history (see kafsck --help)", b.req.Command(""))
 }
 
-// silenced returns the console for the browser, which shows progress and errors itself, and has no exit bits.
+// silenced returns a console that prints nothing and has no exit bits, for a caller that reports errors itself.
 func silenced(a *console.App) *console.App {
 	return &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true, Opener: a.Opener, Verb: a.Verb, Compares: a.Compares}
 }
