@@ -45,9 +45,11 @@ func effectOfStart(c *model.Copy, load check.Loader, list []finding.Finding) (ef
 // isCutOff reports whether the start truncates a log at its first damage.
 func isCutOff(c *model.Copy, load check.Loader) bool {
 	dir := c.Log.Partition.LogDir
+	if dir.CleanShutdown || dir.InUse() { // the steps stop a running broker cleanly, so its start recovers no log either
+		return false
+	}
 	loaded := load()
-	skipsRecovery := dir.CleanShutdown || dir.InUse() // the steps stop a running broker cleanly
-	if loaded == nil || loaded.Outcome != broker.OK || skipsRecovery {
+	if loaded == nil || loaded.Outcome != broker.OK {
 		return false
 	}
 	// A repair of the recovery points comes first, and the start then passes over the older segments.

@@ -117,7 +117,7 @@ func (r *runbook) repairAlone() (ends bool) {
 		r.stopForOwnDamage(b)
 	}
 	switch {
-	case r.Planned == nil && r.needsOwnRepair() && r.hasOnlyStatesOf(b):
+	case r.Planned == nil && r.needsOwnRepair() && r.hasPlainDirectoriesOf(b):
 		r.repairByOneCommand(b)
 	case (r.Planned != nil || r.needsOwnRepair()) && r.repairInPlace():
 	case needsRefetch && isPartial:
@@ -131,13 +131,15 @@ func (r *runbook) repairAlone() (ends bool) {
 
 // hasRejoined reports whether this is the verdict after a start that has truncated nothing, so that no step is left.
 func (r *runbook) hasRejoined() bool {
-	last := r.Metadata.OneDisk.LastStart
-	isIntact := last.Intact > 0 && last.Truncated == 0
-	return isIntact && r.Verb == "" && r.Case.Status() == 0
+	if r.Verb != "" || r.Case.Status() != 0 {
+		return false
+	}
+	last := r.Metadata.OneDisk.LastStart()
+	return last.Intact > 0 && last.Truncated == 0
 }
 
-// hasOnlyStatesOf is hasPlainDirectories, but allows the statement that this broker is down.
-func (r *runbook) hasOnlyStatesOf(b incident.BrokerRef) bool {
+// hasPlainDirectoriesOf is hasPlainDirectories, but allows the statement that this broker is down.
+func (r *runbook) hasPlainDirectoriesOf(b incident.BrokerRef) bool {
 	other := *r
 	other.Down = lists.Without(r.Down, b.Is)
 	return other.hasPlainDirectories()
@@ -171,7 +173,7 @@ func (r *runbook) repairOnlyNode() (ends bool) {
 	if !isDamaged || len(brokers) != 1 || r.Planned != nil {
 		return false
 	}
-	isPlain := r.hasOnlyStatesOf(brokers[0]) && !r.FolderExists && r.Case.Closing == nil
+	isPlain := r.hasPlainDirectoriesOf(brokers[0]) && !r.FolderExists && r.Case.Closing == nil
 	isHeldUp := r.Nodes.IsProvedRunning(brokers[0]) || r.Case.Disks.StopsBroker()
 	if !isPlain || isHeldUp || !r.isJudgedByItself() {
 		return false

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"kafsck/check"
 	"kafsck/diff"
@@ -63,8 +64,17 @@ type OneDisk struct {
 	Dirs      int
 	IsPartial bool
 	// IsEmpty is set if the directories are formatted, and have nothing else.
-	IsEmpty   bool
-	LastStart incident.KeptEnds
+	IsEmpty bool
+
+	lastStart func() incident.KeptEnds
+}
+
+// LastStart says what the last start has done to the ends that kafsck prestart kept. Its first call reads those logs.
+func (x *OneDisk) LastStart() incident.KeptEnds {
+	if x.lastStart == nil {
+		return incident.KeptEnds{}
+	}
+	return x.lastStart()
 }
 
 func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
@@ -85,7 +95,7 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 	}
 	hasSnapshot := len(cl.MetadataCopies) > 0 && cl.MetadataCopies[0].Log.EndOffset > 0
 	x.IsEmpty = cl.State == nil && !hasSnapshot && !slices.ContainsFunc(b.Dirs, wasUsed)
-	x.LastStart = incident.LastStart(context.Background(), cl, b)
+	x.lastStart = sync.OnceValue(func() incident.KeptEnds { return incident.LastStart(context.Background(), cl, b) })
 	x.Own = map[string]string{}
 	for _, d := range b.Dirs {
 		// A lock file that was copied without its time is newer than what the broker wrote after it.

@@ -254,7 +254,7 @@ func (t *Triage) limits() []string {
 func (t *Triage) remarks(all bool) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	out = narrate.CrashRemarks(t.verdict.Crashes.List())
-	out = append(out, narrate.UnreadPeers(&t.verdict), narrate.HarmlessElections(&t.verdict), narrate.LastStart(t.Scope.Metadata.OneDisk.LastStart))
+	out = append(out, narrate.UnreadPeers(&t.verdict), narrate.HarmlessElections(&t.verdict), narrate.LastStart(t.Scope.Metadata.OneDisk.LastStart()))
 	if x := t.verdict.Closing; x == nil || x.Check == nil { // the closing check says it for all evidence
 		out = append(out, visible.Escape(narrate.Unseen(t.verdict.Unseen)))
 		if text := narrate.PartlyVisible(t.verdict.Partial); text != "" {
