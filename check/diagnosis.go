@@ -51,11 +51,12 @@ func (x *FailedStart) explainFailure() {
 	for i := range slices.Backward(upToFailure) {
 		e := &upToFailure[i]
 		if _, isEffect := rowFor(effectMessages, e); !isEffect && !onlyGivesUp(e) {
-			x.blame(failedPart(e), e)
+			part, _ := failedPart(e)
+			x.blame(part, e)
 			return
 		}
 	}
-	if part := failedPart(x.Failure); onlyGivesUp(x.Failure) && x.ErrorsBefore == 0 && part.Cause != unknownFailure.Cause {
+	if part, found := failedPart(x.Failure); found && onlyGivesUp(x.Failure) && x.ErrorsBefore == 0 {
 		x.blame(part, x.Failure)
 		return
 	}
@@ -80,13 +81,14 @@ var parts = []Message{
 }
 
 // failedPart is unknownFailure, with the part that has failed if the entry shows that.
-func failedPart(e *serverlog.Entry) Message {
-	m := unknownFailure
-	if part, found := rowFor(parts, e); found {
+func failedPart(e *serverlog.Entry) (m Message, found bool) {
+	m = unknownFailure
+	part, found := rowFor(parts, e)
+	if found {
 		m.Says = part.Says
 		m.Cause = part.Cause
 	}
-	return m
+	return m, found
 }
 
 func onlyGivesUp(e *serverlog.Entry) bool {
@@ -118,15 +120,16 @@ func (x *FailedStart) explainWithoutFailure() {
 	}
 	for i, e := range slices.Backward(entries) {
 		isError := len(x.Errors) > 0 || len(e.Lines) > 1
-		if part := failedPart(&e); isError && !x.Up && part.Cause != unknownFailure.Cause {
+		if !isError || x.Up {
+			continue
+		}
+		if part, found := failedPart(&e); found {
 			x.blame(part, &entries[i])
 			return
 		}
-		if isError && !x.Up {
-			x.UnknownError = lists.Last(e.Lines)
-			x.entry = &entries[i]
-			return
-		}
+		x.UnknownError = lists.Last(e.Lines)
+		x.entry = &entries[i]
+		return
 	}
 }
 

@@ -26,10 +26,10 @@ or select them.
 
 --format kafka matches kafka-dump-log of Kafka 4.3.1 byte for byte and takes the same
 options (listed below), so a script only has to change the program name: each of them
-implies this format. With
---kafka 4.4 it matches that release, which prints transactionStatus as a name. Where
-kafka-dump-log would stop with an exception, kafsck says so on stderr and continues.
-Where kafka-dump-log reports a false mismatch or gap, kafsck explains that on stderr.
+implies this format. With --kafka 4.4 it matches that release, which prints
+transactionStatus as a name. Where kafka-dump-log would stop with an exception, kafsck
+says so on stderr and continues. Where kafka-dump-log reports a false mismatch or gap,
+kafsck explains that on stderr.
 Secrets in metadata records are shown, as in kafka-dump-log. The exit code is 2 if
 something could not be read, otherwise 0.
 `

@@ -54,9 +54,11 @@ func (l *logDump) cover(f *segment.Frame) {
 
 // asksOnlyOffsets reports whether a batch that is not printed lies outside --offsets.
 func (o *Options) asksOnlyOffsets() bool {
-	hasOtherRange := o.Positions.Given || o.Times.Given || o.Epochs.Given
-	return o.Offsets.Given && !hasOtherRange && o.Where == "" && !o.picksRecords()
+	return o.Offsets.Given && !o.hasOtherRange() && o.Where == "" && !o.picksRecords()
 }
+
+// hasOtherRange reports whether any range but --offsets is given.
+func (o *Options) hasOtherRange() bool { return o.Positions.Given || o.Times.Given || o.Epochs.Given }
 
 // needsAnswer reports whether consumers may find no record at some of the offsets.
 func (o *Options) needsAnswer(dir *logdir.Partition, c *coverage) bool {

@@ -3,11 +3,9 @@ package dump
 import (
 	"context"
 	"math"
-	"slices"
 
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/search"
-	"kafsck/logdir"
 	"kafsck/segment"
 )
 
@@ -42,14 +40,10 @@ func (o *Options) LastHits(ctx context.Context, reader *search.Reader, f *LogFil
 // seeker returns a function that gives a position at least so many offsets before the end of a segment, or else 0.
 func seeker(ctx context.Context, f *LogFile) func(back int64) int64 {
 	fromStart := func(int64) int64 { return 0 }
-	if f.Dir == nil || f.Content.Size < seekFrom {
+	log, canSeek := seekableLog(f.Dir, f.Content.Name, f.Content.Size)
+	if !canSeek {
 		return fromStart
 	}
-	at := slices.IndexFunc(f.Dir.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Log.Name == f.Content.Name })
-	if at < 0 {
-		return fromStart
-	}
-	log := logseek.Log{Segments: f.Dir.Segments, At: at}
 	position, _ := log.StartFor(ctx, math.MaxInt64) // It is 0 after an error.
 	file, err := logseek.Open(ctx, f.Content)
 	if err != nil {

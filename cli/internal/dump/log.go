@@ -65,16 +65,24 @@ const seekFrom = 4 << 20
 
 // startOf returns the position at which to begin, and reports whether the file is read only around --offsets.
 func (d *Dumper) startOf(ctx context.Context, t *target, size int64) (position int64, seeks bool) {
-	if !d.asksOnlyOffsets() || size < seekFrom || t.owner.dir == nil {
+	if !d.asksOnlyOffsets() {
 		return 0, false
 	}
-	segments := t.owner.dir.Segments
-	at := slices.IndexFunc(segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Log.Name == t.file.Name })
-	if at < 0 {
+	log, canSeek := seekableLog(t.owner.dir, t.file.Name, size)
+	if !canSeek {
 		return 0, false
 	}
-	position, err := logseek.Log{Segments: segments, At: at}.StartFor(ctx, d.Offsets.First)
+	position, err := log.StartFor(ctx, d.Offsets.First)
 	return position, err == nil
+}
+
+// seekableLog finds a segment in its directory, if it is large enough to be worth a seek. dir may be nil.
+func seekableLog(dir *logdir.Partition, name string, size int64) (log logseek.Log, found bool) {
+	if dir == nil || size < seekFrom {
+		return log, false
+	}
+	at := slices.IndexFunc(dir.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Log.Name == name })
+	return logseek.Log{Segments: dir.Segments, At: at}, at >= 0
 }
 
 // isPastOffsets reports whether a frame is the second intact batch in a row after --offsets. One alone may have a damaged

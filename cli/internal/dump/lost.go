@@ -7,6 +7,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
+	"kafsck/logdir"
 	"kafsck/segment"
 )
 
@@ -70,9 +71,13 @@ func (d *Dumper) dumpLost(ctx context.Context, in *Inputs, args []string) {
 	files, notes := in.SearchedLogs(ctx, args, d.schemas)
 	d.out.Notes(notes)
 	d.skippedFiles = true
-	var copies lists.Groups[any, LogFile]
+	type logID struct {
+		dir    *logdir.Partition
+		suffix logdir.Suffix
+	}
+	var copies lists.Groups[logID, LogFile]
 	for _, f := range files {
-		copies.Add([2]any{f.Dir, f.Content.Suffix}, f)
+		copies.Add(logID{f.Dir, f.Content.Suffix}, f)
 	}
 	for _, list := range copies.All {
 		var targets []*target

@@ -47,10 +47,10 @@ func (l *logDump) matches(ctx context.Context, p *search.Part) {
 		return
 	}
 	for _, r := range p.Matches() {
-		if l.stopped(ctx) || l.window.isFull() {
+		if l.stopped(ctx) || l.window.IsFull() {
 			return
 		}
-		if l.window.takes() {
+		if l.window.Takes() {
 			l.record(ctx, r)
 		}
 	}

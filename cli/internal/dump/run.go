@@ -110,8 +110,7 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	whereMatchedNothing := hasCondition && !d.printedAnyFile
 	rangesMatchedNothing := d.where == nil && d.hasRange() && sum.Batches == 0 && sum.Entries == 0
 	if foundFiles && !d.explained && (whereMatchedNothing || rangesMatchedNothing) {
-		hasOtherRange := d.Positions.Given || d.Times.Given || d.Epochs.Given
-		if d.readAnyIndex || hasOtherRange || hasCondition {
+		if d.readAnyIndex || d.hasOtherRange() || hasCondition {
 			d.out.Note("Nothing %smatches %s", words.When(d.unsearched.Bytes > 0, "that could be searched "), d.filterFlags())
 		} else {
 			d.out.Note("No batch holds any of the offsets %s.", d.Offsets.String())

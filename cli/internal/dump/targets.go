@@ -34,7 +34,7 @@ type Dumper struct {
 
 	search *search.Search // nil unless records are tested by --where, or counted for --first or --last
 	reader *search.Reader
-	window window // of the current log
+	window Window // of the current log
 
 	marker  *Marker      // of the current listing or directory
 	listing *logdir.Case // nil for a file that was named by itself

@@ -23,25 +23,27 @@ func (n *RecordCount) Set(s string) error {
 	return nil
 }
 
-// window selects consecutive matching records of a log. The zero value selects all.
-type window struct {
-	skip, limit, taken int64
-	isFilled           bool // the log has as many matching records as --last asks for
+// Window selects consecutive matching records of a log. The zero value selects all.
+type Window struct {
+	Skip, Limit int64
+	taken       int64
+	isFilled    bool // the log has as many matching records as --last asks for
 }
 
-func (w *window) isFull() bool { return w.limit > 0 && w.taken == w.limit }
+// IsFull reports whether no further record is selected.
+func (w *Window) IsFull() bool { return w.Limit > 0 && w.taken == w.Limit }
 
 // skipsAll passes over the next n records if all of them lie before the window, and reports whether it did.
-func (w *window) skipsAll(n int) bool {
-	if w.skip == 0 || w.skip < int64(n) {
+func (w *Window) skipsAll(n int) bool {
+	if w.Skip == 0 || w.Skip < int64(n) {
 		return false
 	}
-	w.skip -= int64(n)
+	w.Skip -= int64(n)
 	return true
 }
 
-// takes counts the next record, and reports whether it is shown.
-func (w *window) takes() bool {
+// Takes counts the next record, and reports whether it is selected.
+func (w *Window) Takes() bool {
 	if w.skipsAll(1) {
 		return false
 	}
@@ -51,7 +53,7 @@ func (w *window) takes() bool {
 
 // hasEnough reports whether the rest of the log need not be read. With --last it is read, since damage there may hide
 // later records.
-func (d *Dumper) hasEnough() bool { return d.First > 0 && d.window.isFull() }
+func (d *Dumper) hasEnough() bool { return d.First > 0 && d.window.IsFull() }
 
 // dumpFiles decodes the files of one log, as far as --first or --last need them. With --format value they wait for
 // writeValues.
@@ -60,7 +62,7 @@ func (d *Dumper) dumpFiles(ctx context.Context, targets []*target) {
 		d.valueLogs.add(targets, d.listing)
 		return
 	}
-	d.window = window{limit: d.Limit()}
+	d.window = Window{Limit: d.Limit()}
 	if d.picksRecords() && len(targets) == 1 && !targets[0].kind.isLog() {
 		d.failed(targets[0].path, errors.New("--first, --last and --committed select records, and this file is not a log segment"))
 		return
@@ -86,7 +88,7 @@ func (d *Dumper) lastFiles(ctx context.Context, targets []*target) []*target {
 		t.from = file.From
 		count += hits
 		if count >= d.Limit() {
-			d.window.skip = count - d.Limit()
+			d.window.Skip = count - d.Limit()
 			d.window.isFilled = true
 			return targets[i:]
 		}

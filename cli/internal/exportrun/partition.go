@@ -293,13 +293,13 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			out.Undecided.Add(r.Offset)
 			continue
 		}
-		if x.window.isFull() {
+		if x.window.IsFull() {
 			x.filtered++
 			out.Filtered++
 			out.StoppedAt = fmt.Sprintf("before offset %d, because of --first", r.Offset)
 			break
 		}
-		if !x.window.takes() {
+		if !x.window.Takes() {
 			x.filtered++
 			out.Filtered++
 			continue

@@ -38,7 +38,7 @@ type Exporter struct {
 	hasHeldLoss bool
 	// filtered counts the restorable records that a filter dropped from an export with --lost.
 	filtered      int64
-	window        window
+	window        dump.Window
 	unjudged      search.Caveats // the records that lack what --times or --epochs tests
 	lost          []*receipt.ExportedPartition
 	removed       []*receipt.RemovedPartition

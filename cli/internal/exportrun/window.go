@@ -4,29 +4,13 @@ import (
 	"context"
 	"math"
 
+	"kafsck/cli/internal/dump"
 	"kafsck/export"
 )
 
-// window applies --first or --last to the selected records of one partition.
-type window struct {
-	skip, limit, taken int64
-}
-
-func (w *window) isFull() bool { return w.limit > 0 && w.taken == w.limit }
-
-// takes counts the next record, and reports whether it is exported.
-func (w *window) takes() bool {
-	if w.skip > 0 {
-		w.skip--
-		return false
-	}
-	w.taken++
-	return true
-}
-
 // setWindow prepares the next call of write. With --last, it counts the wanted records of the sources.
 func (x *Exporter) setWindow(ctx context.Context, sources []*export.Source, wanted filter) (count int64) {
-	x.window = window{limit: x.o.Limit()}
+	x.window = dump.Window{Limit: x.o.Limit()}
 	if x.o.Last == 0 {
 		return 0
 	}
@@ -37,7 +21,7 @@ func (x *Exporter) setWindow(ctx context.Context, sources []*export.Source, want
 		}
 	}
 	x.unjudged = unjudged
-	x.window.skip = max(count-x.window.limit, 0)
+	x.window.Skip = max(count-x.o.Limit(), 0)
 	return count
 }
 
@@ -48,7 +32,7 @@ func (x *Exporter) setWindowFromEnd(ctx context.Context, sources []*export.Sourc
 	for back := int64(x.o.Last); back > 0 && back < last.To-last.From; back = min(back, math.MaxInt64/growth) * growth {
 		end := *last
 		end.From = end.To - back
-		if only := []*export.Source{&end}; x.setWindow(ctx, only, x.keepsOf) >= x.window.limit {
+		if only := []*export.Source{&end}; x.setWindow(ctx, only, x.keepsOf) >= x.o.Limit() {
 			return only
 		}
 	}

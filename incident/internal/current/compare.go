@@ -27,7 +27,7 @@ func ordered(a, b *logdir.LogDir, order int, why string) decision {
 	return decision{}
 }
 
-// by takes the directory for which alone isCurrent is false for the earlier one.
+// by decides if isCurrent holds for exactly one of the directories. The other is then the earlier one.
 func by(a, b *logdir.LogDir, isCurrent func(*logdir.LogDir) bool, why string) decision {
 	return ordered(a, b, model.BoolToInt(isCurrent(a))-model.BoolToInt(isCurrent(b)), why)
 }

@@ -73,7 +73,7 @@ func takeSetAside(p *model.Partition, newest *model.Copy) []model.Loss {
 }
 
 func isOnlySetAside(p *model.Partition, l *model.Loss) bool {
-	isServed := func(c model.CopyRef) bool { return c.State.Served() && earlierCopy(p, c) == nil }
+	isServed := func(c model.CopyRef) bool { return c.State.Served() && model.EarlierCopy(p, c) == nil }
 	return len(l.Copies) > 0 && len(l.MendedBy) == 0 && !slices.ContainsFunc(l.Copies, isServed)
 }
 

@@ -8,6 +8,7 @@ import (
 	"kafsck/check"
 	"kafsck/diff"
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -192,4 +193,10 @@ func DamagedAt(c *Copy, from, to int64) bool {
 	return slices.ContainsFunc(anomalies, func(a replica.Anomaly) bool {
 		return slices.Contains(UnreadableKinds, a.Kind) && a.From >= 0 && a.From <= from && to <= a.To
 	})
+}
+
+// EarlierCopy returns the earlier copy of a broker that a reference names, or nil if it names another copy.
+func EarlierCopy(p *Partition, ref CopyRef) *Copy {
+	c, _ := lists.Find(p.Copies, func(c *Copy) bool { return c.IsEarlier && c.Ref() == ref })
+	return c
 }

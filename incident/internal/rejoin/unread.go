@@ -43,7 +43,7 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 // isHeldElsewhere reports whether some copy has lost records. Beside one replica, its backup or its kept end changes nothing.
 func isHeldElsewhere(p *model.Partition, l *model.Loss) bool {
 	return slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool {
-		isBackup := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.IsEarlier && c.Ref() == x })
+		isBackup := model.EarlierCopy(p, x) != nil
 		return len(p.Live()) > 1 || (x.State != replica.Prestart && !isBackup)
 	})
 }

@@ -16,7 +16,7 @@ import (
 func LossHeadline(name string, x *incident.Partition, part verdict.Part) string {
 	all := LostRanges(part.Losses)
 	records := part.Totals.Phrase() + " of " + name
-	if part.Totals.Committed.Ranges+part.Totals.Acknowledged.Ranges == 0 {
+	if !part.Totals.HasProvedLoss() {
 		records = part.Totals.Unproven.Phrase("") + " of " + name + " that may have been committed"
 	}
 	switch {

@@ -34,11 +34,9 @@ type InPlace struct {
 // MayChange returns whether the segments of a partition may be changed now. They may not if records have to be saved first,
 // or if another replica may have those that the plan would give up.
 func (x *InPlace) MayChange() func(partition string) bool {
-	r := newRunbook(x.State)
-	r.Unfiltered = ""
 	isAllowed := x.mayChangeLogs()
 	withheld := map[string]bool{}
-	if r.rejoinsAlone() && !r.Case.Seen.WithoutMetadata {
+	if r, found := x.loneBroker(); found {
 		for _, l := range r.ownLogs(verdict.NeedsRefetch) {
 			withheld[l.Name] = true
 		}
@@ -53,9 +51,8 @@ func (x *InPlace) MayChange() func(partition string) bool {
 
 // Needless returns the actions on the logs that the steps move aside, unless the plan has no others.
 func (x *InPlace) Needless() (ids []string) {
-	r := newRunbook(x.State)
-	r.Unfiltered = ""
-	if !r.rejoinsAlone() || r.Case.Seen.WithoutMetadata {
+	r, found := x.loneBroker()
+	if !found {
 		return nil
 	}
 	refetched := logNames(r.ownLogs(verdict.NeedsRefetch))
@@ -68,6 +65,13 @@ func (x *InPlace) Needless() (ids []string) {
 		return nil
 	}
 	return ids
+}
+
+// loneBroker returns the runbook as it is without a filter, and reports whether the metadata show a broker that rejoins alone.
+func (x *InPlace) loneBroker() (r *runbook, found bool) {
+	r = newRunbook(x.State)
+	r.Unfiltered = ""
+	return r, r.rejoinsAlone() && !r.Case.Seen.WithoutMetadata
 }
 
 // leavesRepair reports whether an action was withheld that neither the start nor a refetch makes needless.
@@ -253,16 +257,16 @@ func (r *runbook) startOnlyNode() {
 		start = "If the node has more log directories, run this again on all of them. " + start
 	}
 	r.addStart(r.toStart, "%s %s.", start, r.nodes(r.toStart))
-	r.adviseAfterLoss(lostRecords, r.Paths)
+	r.adviseAfterLoss(lostRecords)
 }
 
 // adviseAfterLoss adds what follows the start of a log that no replica completes.
-func (r *runbook) adviseAfterLoss(lostRecords bool, dirs []string) {
+func (r *runbook) adviseAfterLoss(lostRecords bool) {
 	if lostRecords {
-		r.list = append(r.list, Inspect("Before the producers write again, see whether a consumer group is now beyond the end of its log.", OnPaths(dirs...)("groups")))
+		r.list = append(r.list, Inspect("Before the producers write again, see whether a consumer group is now beyond the end of its log.", OnPaths(r.Paths...)("groups")))
 	}
 	if len(r.restart.Hanging)+len(r.restart.MayHang) > 0 {
-		r.add(steps.Abort, "end hanging transactions", nil, "If a transaction still hangs, end it with the commands that this prints.").Command = OnPaths(dirs...)("txns")
+		r.add(steps.Abort, "end hanging transactions", nil, "If a transaction still hangs, end it with the commands that this prints.").Command = OnPaths(r.Paths...)("txns")
 	}
 }
 

@@ -29,10 +29,10 @@ const AllKept = "no end is left out"
 // IfNotAllKept says what to do otherwise.
 const IfNotAllKept = "repeat it with a larger --max-size or --timeout, or with --out on another disk. If that fails too, give kafsck the other replicas before the start"
 
-// ownLogs returns the logs with one of some needs.
-func (r *runbook) ownLogs(needs ...verdict.Need) []verdict.OwnLog {
+// ownLogs returns the logs that have a need.
+func (r *runbook) ownLogs(need verdict.Need) []verdict.OwnLog {
 	all := slices.Concat(r.restart.OwnLogs, r.Metadata.OneDisk.Missing)
-	return lists.Filter(all, func(x verdict.OwnLog) bool { return slices.Contains(needs, x.Need()) })
+	return lists.Filter(all, func(x verdict.OwnLog) bool { return x.Need() == need })
 }
 
 func (r *runbook) logsOf(standing incident.Standing) []verdict.OwnLog {
@@ -81,7 +81,7 @@ func (r *runbook) rejoin() {
 	if doubtful := lists.Filter(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.MayLackOldest }); len(doubtful) > 0 {
 		s.Text += " If segments of " + fewLogs(doubtful) + " were deleted by hand, first move that directory aside, and run kafsck again."
 	}
-	r.adviseAfterLoss(false, r.Paths)
+	r.adviseAfterLoss(false)
 	s = r.add(steps.Inspect, "check the start", r.toStart, "See whether the start has truncated anything.")
 	s.Command = visible.Command(slices.Concat([]string{"kafsck", "--quick"}, r.ownDirs())...)
 	s.OnBroker = true

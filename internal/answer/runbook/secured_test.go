@@ -17,7 +17,7 @@ import (
 
 func TestEachToolGetsTheClientPropertiesWhereItTakesThem(t *testing.T) {
 	elect := inOrder(preferredCommands([]preferredElection{{ElectedPartition: incident.ElectedPartition{Topic: "t"}, order: []int32{2, 1}}}, broker.Latest, inlineFile))
-	abort := abortSteps([]repair.CrashTxn{{Topic: "t", EndedBy: repair.ByOperator}}, broker.Latest, nil)[0]
+	abort := abortSteps([]repair.CrashTxn{{Topic: "t", EndedBy: repair.ByOperator}}, broker.Latest, "")[0]
 	reset := resetSteps([]repair.GroupReset{{Group: "g", Topic: "t"}}, nil, inlineFile)[0]
 	build := func() steps.List {
 		return steps.List{{Command: "kafsck copies"}, {Command: elect}, abort, {Instead: []steps.Alternative{{Command: reset.Command}}}, {Command: restoreCommand("lost.jsonl")}}

@@ -74,15 +74,16 @@ func (r *runbook) aborts() (list steps.List, unplanned bool) {
 	if r.restores() {
 		open = slices.DeleteFunc(open, repair.CrashTxn.Committed)
 	}
-	first := []string{"FIRST-COPIES"}
+	txns := OnPaths("FIRST-COPIES")("txns")
 	if len(r.Before) > 0 {
-		first = r.Before[0]
+		txns = OnPaths(r.Before[0]...)("txns")
 	}
-	return abortSteps(open, r.restart.Release, first), unplanned
+	return abortSteps(open, r.restart.Release, txns), unplanned
 }
 
-// abortSteps returns the steps that end the transactions that would hang. first is the first evidence.
-func abortSteps(open []repair.CrashTxn, v broker.Version, first []string) (list steps.List) {
+// abortSteps returns the steps that end the transactions that would hang. txns is the command that shows them in
+// the first evidence.
+func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list steps.List) {
 	for _, t := range open {
 		if t.EndedBy != repair.ByOperator {
 			continue
@@ -92,7 +93,7 @@ func abortSteps(open []repair.CrashTxn, v broker.Version, first []string) (list 
 		if t.Committed() { // an abort would hide committed records
 			s := addTo(&list, steps.Manual, "end hanging transactions", nil, "The committed transaction in %s hangs, and no Kafka tool can commit it. read_committed consumers stop there until it is aborted.", place)
 			s.Instead = []steps.Alternative{
-				{Text: "To keep its records, get the commands that save them, abort it, and send them again. This needs the copies from before the repair:", Command: OnPaths(first...)("txns")},
+				{Text: "To keep its records, get the commands that save them, abort it, and send them again. This needs the copies from before the repair:", Command: txns},
 				{Text: "Or, if they have been sent again or given up, abort it, which hides them for good:", Command: abort},
 			}
 			continue
@@ -104,7 +105,7 @@ func abortSteps(open []repair.CrashTxn, v broker.Version, first []string) (list 
 			name := fmt.Sprint(t.Topic, "-", t.Partition)
 			s.Instead = []steps.Alternative{{
 				Text: "Either it never committed, or its commit was lost. Unless its application rules out the second, export its records before the abort:",
-				Command: OnPaths("NEW-COPIES")("export", "--partition", name, "--offsets", fmt.Sprint(t.First, ".."), "--where", fmt.Sprint("producerId == ", t.ProducerID),
+				Command: OnPaths(newCopies)("export", "--partition", name, "--offsets", fmt.Sprint(t.First, ".."), "--where", fmt.Sprint("producerId == ", t.ProducerID),
 					"--out", fmt.Sprintf("open-%s-%d.jsonl", name, t.First)),
 			}}
 		}

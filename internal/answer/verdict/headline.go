@@ -147,7 +147,7 @@ func (c *Case) Headline(k Class) string {
 // headline has counted is given as one "of those partitions".
 func (c *Case) records(k Class) string {
 	t := c.Totals(k)
-	text := t.Phrase() + words.When(t.Committed.Ranges+t.Acknowledged.Ranges == 0, ",") + " in "
+	text := t.Phrase() + words.When(!t.HasProvedLoss(), ",") + " in "
 	var shared int
 	switch riskFirst := c.Extension.Needed && c.AtRisk.Partitions > 0; {
 	case k >= MaybeLost && riskFirst:

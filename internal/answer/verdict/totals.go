@@ -245,6 +245,9 @@ func (t Totals) Lost() Count {
 	return t.Committed
 }
 
+// HasProvedLoss reports whether some lost records are known to have been committed or acknowledged.
+func (t Totals) HasProvedLoss() bool { return t.Committed.Ranges+t.Acknowledged.Ranges > 0 }
+
 // Phrase formats Lost, such as "80 committed records (plus 5 records that may have been committed)".
 func (t Totals) Phrase() string {
 	if t.Acknowledged.Ranges > 0 {

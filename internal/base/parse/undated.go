@@ -36,9 +36,6 @@ func TimesOn(s string, day time.Time) (Span, error) {
 
 // TimesWithin is TimesOn for the only day on which the range meets a period. It fails if the day is in doubt.
 func TimesWithin(s string, period Span) (Span, error) {
-	if !IsUndated(s) {
-		return Times(s)
-	}
 	if period.First > period.Last {
 		return Span{}, errors.New("the inputs do not show which day is meant; add the date, as in '2026-11-30 08:33'")
 	}

@@ -194,7 +194,7 @@ func lossesByTopic(topics []verdict.Topic, all verdict.Totals) (text []string) {
 			set = &counted
 		case verdict.IsInternal(t.Name) && all.Lost().Records > 0:
 			continue // the table of topics lists internal topics
-		case t.Committed.Ranges+t.Acknowledged.Ranges > 0:
+		case t.HasProvedLoss():
 			set = &certain
 		}
 		set.names = append(set.names, t.Name)

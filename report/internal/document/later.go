@@ -116,7 +116,7 @@ func (d *Document) Recall(whole *Document, r *Recovery) {
 		if x := v.Verdict.Closing; x == nil || x.Closed {
 			known.Word = "KNOWN"
 		}
-		known.Text = words.If(first.Gone.Committed.Ranges+first.Gone.Acknowledged.Ranges > 0, "the incident lost ", "the incident may have lost ") + first.Gone.Phrase() + " in " + words.Partitions(first.Gone.Partitions)
+		known.Text = words.If(first.Gone.HasProvedLoss(), "the incident lost ", "the incident may have lost ") + first.Gone.Phrase() + " in " + words.Partitions(first.Gone.Partitions)
 		if v.Headlines[0].Class <= verdict.Warning {
 			v.Headlines = slices.Insert(v.Headlines, 0, known)
 		} else {

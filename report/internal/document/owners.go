@@ -119,7 +119,7 @@ func lostPhrase(t verdict.Totals) string {
 }
 
 func lostOrMayHave(t verdict.Totals) string {
-	return words.If(t.Committed.Ranges+t.Acknowledged.Ranges > 0, "lost "+lostPhrase(t), "may have lost "+t.Lost().Phrase(""))
+	return words.If(t.HasProvedLoss(), "lost "+lostPhrase(t), "may have lost "+t.Lost().Phrase(""))
 }
 
 // lossSentences says when the lost records of a topic were written, why they are gone, whether they
