@@ -48,7 +48,7 @@ func (w *worker) open(script []string, disks string) (*cluster, error) {
 	}
 	c := &cluster{w: w, disks: disks}
 	// Nobody looks at the disks before the controller has noticed a dead broker.
-	events := append(slices.DeleteFunc(slices.Clone(script), isOperatorLine), "wait 12")
+	events := append(slices.DeleteFunc(slices.Clone(script), isForJudge), "wait 12")
 	return c, w.askKafka(request{Verb: "open", Dir: disks, Script: events}, &c.status)
 }
 

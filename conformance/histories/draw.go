@@ -14,6 +14,7 @@ type author struct {
 	tiered  bool
 	second  bool // there is the topic payments
 	damaged bool
+	faults  int
 	suited  string // a habit that the last episode puts to a particular test, or ""
 	script  []string
 }
@@ -42,11 +43,13 @@ func draw(seed uint64) []string {
 	if hasFaults && a.chance(45) {
 		a.lastFault()
 	}
+	a.add("faults", a.faults)
 	a.chooseOperator()
 	return a.script
 }
 
 func (a *author) fault() {
+	a.faults++
 	if a.tiered && a.chance(35) {
 		a.uploadWithoutOldLeader()
 		return
@@ -57,6 +60,7 @@ func (a *author) fault() {
 // lastFault leaves damaged files. It comes last, because a broker may not start with them.
 func (a *author) lastFault() {
 	a.damaged = true
+	a.faults++
 	pick(a, a.damage, a.damage, a.damage, a.cutAfterRoll, a.cutAfterRoll, a.cutAfterDeletion, a.lostLogStarts, a.oneShortLog, a.missingBatch)()
 }
 

@@ -129,6 +129,7 @@ func (a *author) partition() {
 
 // disorder adds events in an order that nobody has thought of.
 func (a *author) disorder() {
+	a.faults++ // It is never a single one.
 	for range 4 + a.IntN(12) {
 		switch n := a.IntN(10); {
 		case n < 3:

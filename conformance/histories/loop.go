@@ -31,16 +31,27 @@ func (w *worker) checkLoop(h *historytest.History) (historytest.Result, error) {
 
 func (o *operator) judge() error {
 	isUndecided := o.result.Outcome == historytest.Undecided
-	if isUndecided && !o.habit.isPartial && len(o.down()) > 0 {
-		return nil // The brokers stay down until somebody decides, so nothing is read and nothing destroyed.
+	loop := historytest.Loop{History: o.history, Partial: o.habit.isPartial || isUndecided, Given: o.given, Stated: o.stated, NewLogStarts: o.newLogStarts}
+	// Once the steps have ended, any start is one that kafsck has not warned of.
+	if !isUndecided && !o.habit.onlyRepairs {
+		loop.Outputs = o.outputs
+		if err := o.startBrokers(o.down()); err != nil {
+			return err
+		}
 	}
-	if err := o.startBrokers(o.down()); err != nil {
+	if err := o.judgeSteps(&loop); err != nil {
 		return err
 	}
-	if !o.habit.isPartial && !isUndecided {
+	switch {
+	case isUndecided && !o.habit.isPartial && len(o.down()) > 0:
+		return nil // The brokers stay down until somebody decides, so nothing is read.
+	case isUndecided || o.habit.onlyRepairs:
+		if err := o.startBrokers(o.down()); err != nil {
+			return err
+		}
+	case !o.habit.isPartial:
 		o.wantLeaders()
 	}
-	loop := historytest.Loop{History: o.history, Partial: o.habit.isPartial || isUndecided, Stated: o.stated, NewLogStarts: o.newLogStarts}
 	var err error
 	if loop.Ending, err = o.finalRead(); err != nil {
 		return err
@@ -48,13 +59,30 @@ func (o *operator) judge() error {
 	if err := writeLines(filepath.Join(o.history.Scratch, "story-of-loop.txt"), loop.Ending.Story[len(o.history.Story):]); err != nil {
 		return err
 	}
-	if loop.Exported, err = o.exported(&loop.Ending.Truth); err != nil {
-		return err
-	}
 	if loop.Twin, err = o.twin(); err != nil {
 		return err
 	}
 	return loop.Judge(&o.result)
+}
+
+// judgeSteps looks for the records while the cluster is as the steps have left it.
+func (o *operator) judgeSteps(loop *historytest.Loop) error {
+	after, err := o.truth()
+	if err != nil {
+		return err
+	}
+	if loop.Exported, err = o.exported(&after); err != nil {
+		return err
+	}
+	folders, err := filepath.Glob(filepath.Join(o.desk, "*"))
+	if err != nil {
+		return err
+	}
+	// Nothing tells the operator to keep the copies that are not in the incident's folder.
+	folders = slices.DeleteFunc(folders, func(path string) bool {
+		return filepath.Base(path) == o.inputs || newFolder.MatchString(filepath.Base(path))
+	})
+	return loop.JudgeSteps(&o.result, &after, folders)
 }
 
 func (o *operator) wantLeaders() {

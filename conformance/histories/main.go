@@ -10,6 +10,7 @@ import (
 	"log"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -18,6 +19,7 @@ import (
 type options struct {
 	program, shapes, out string
 	jobs                 int
+	numbers              uint64
 	shrink, store        bool
 }
 
@@ -30,6 +32,7 @@ const (
 
 var (
 	seedRange  = regexp.MustCompile(`^(\d+)(?:-(\d+))?$`)
+	familyPart = regexp.MustCompile(`^([a-z]+)(?:/(\d{1,6}))?$`)
 	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|loop)$`)
 )
 
@@ -39,60 +42,70 @@ func main() {
 	flag.StringVar(&o.shapes, "shapes", "one", "all, one (the complete history, one other shape and the loop), or the name of a shape")
 	flag.StringVar(&o.out, "out", "", "keep each history in this `folder`")
 	flag.IntVar(&o.jobs, "jobs", 2, "how many histories to play at a time")
+	flag.Uint64Var(&o.numbers, "numbers", 1, "the seed of the sizes, habits and samples of the families")
 	flag.BoolVar(&o.shrink, "shrink", false, "reduce each history to the events that its first failure needs; see them with -out")
-	flag.BoolVar(&o.store, "store", false, "write the outcomes of the fixed histories to "+outcomesFile)
+	flag.BoolVar(&o.store, "store", false, "write the outcomes of fixed to "+outcomesFile+", or the failures of many to "+failingFile)
 	flag.Parse()
 	log.SetFlags(0)
-	storesOthers := o.store && (strings.Join(flag.Args(), " ") != fixed || o.shrink)
+	isStorable := (isOnly(flag.Args(), fixed) || isOnly(flag.Args(), many)) && !o.shrink
+	storesOthers := o.store && !isStorable
 	hasBadFlag := o.jobs < 1 || !shapeNames.MatchString(o.shapes) || storesOthers
 	if flag.NArg() == 0 || hasBadFlag {
 		flag.PrintDefaults()
-		log.Fatal("usage: run.sh [FLAG...] fixed|SEED|FIRST-LAST|SCRIPT...")
+		log.Fatal("usage: run.sh [FLAG...] fixed|many|FAMILY[/SAMPLE]|NAME|SEED|FIRST-LAST|SCRIPT...")
 	}
 	if err := run(flag.Args(), o); err != nil {
 		log.Fatal(err)
 	}
 }
 
+func isOnly(args []string, name string) bool { return slices.Equal(args, []string{name}) }
+
 func run(args []string, o options) error {
-	known, err := readLines("known.txt")
-	if err != nil {
+	known, errKnown := readLines("known.txt")
+	failing, errFailing := readLines(failingFile)
+	trials, errTrials := allTrials(args, o.numbers)
+	stored, errStored := readOutcomes()
+	if err := errors.Join(errKnown, errFailing, errTrials, errStored); err != nil {
 		return err
 	}
-	trials, err := allTrials(args)
-	if err != nil {
-		return err
+	if o.store || o.shrink {
+		stored = outcomes{}
 	}
-	stored := outcomes{}
-	if !o.store && !o.shrink {
-		if stored, err = readOutcomes(); err != nil {
-			return err
-		}
+	if !slices.Contains(args, fixed) { // A fixed history needs its cause in known.txt.
+		known = append(known, failing...)
 	}
 	var unexpected, better atomic.Int64
-	err = sweep(trials, o, func(t *trial) {
+	err := sweep(trials, o, func(t *trial) {
 		better.Add(int64(stored.compare(t)))
 		unexpected.Add(int64(printFailures(t, known)))
 	})
-	if err == nil && o.store {
-		err = writeOutcomes(trials)
-	}
 	if err != nil {
 		return err
 	}
 	printTables(trials)
+	printTotal(trials)
 	if better.Load() > 0 {
 		fmt.Printf("\n%d outcomes are better than the stored ones. Keep them with: run.sh -store fixed\n", better.Load())
 	}
-	if unexpected.Load() > 0 {
-		return fmt.Errorf("%d failures are not in known.txt", unexpected.Load())
+	mended := passing(failing, trials)
+	switch {
+	case o.store && isOnly(args, many):
+		return writeFailing(trials)
+	case o.store:
+		err = writeOutcomes(trials)
+	case isOnly(args, many) && len(mended) > 0:
+		err = fmt.Errorf("these lines of %s pass now; remove them:\n%s", failingFile, strings.Join(mended, "\n"))
 	}
-	return nil
+	if unexpected.Load() > 0 {
+		err = errors.Join(err, fmt.Errorf("%d failures are new", unexpected.Load()))
+	}
+	return err
 }
 
-func allTrials(args []string) (trials []*trial, err error) {
+func allTrials(args []string, numbers uint64) (trials []*trial, err error) {
 	for _, arg := range args {
-		more, err := trialsOf(arg)
+		more, err := trialsOf(arg, numbers)
 		if err != nil {
 			return nil, err
 		}
@@ -101,24 +114,39 @@ func allTrials(args []string) (trials []*trial, err error) {
 	return trials, nil
 }
 
-// trialsOf resolves a seed, a range of seeds, the path of a script, or the fixed histories.
-func trialsOf(arg string) ([]*trial, error) {
-	if arg == fixed {
+// trialsOf resolves one argument.
+func trialsOf(arg string, numbers uint64) ([]*trial, error) {
+	part := familyPart.FindStringSubmatch(arg)
+	bounds := seedRange.FindStringSubmatch(arg)
+	switch {
+	case arg == fixed:
 		scripts, err := filepath.Glob(fixedScripts)
 		if err != nil {
 			return nil, err
 		}
-		return allTrials(append(scripts, fixedSeeds))
+		return allTrials(append(scripts, fixedSeeds), numbers)
+	case arg == many:
+		return allTrials([]string{manySeeds, manyPairs}, numbers)
+	case part != nil && families[part[1]] != nil:
+		sample, err := strconv.Atoi(cmp.Or(part[2], "0"))
+		return familyTrials(part[1], sample, numbers), err
+	case bounds != nil:
+		return seedTrials(bounds)
+	case !exists(arg):
+		if t := memberTrial(arg, numbers); t != nil {
+			return []*trial{t}, nil
+		}
 	}
-	bounds := seedRange.FindStringSubmatch(arg)
-	if bounds == nil {
-		script, err := readLines(arg)
-		return []*trial{{name: strings.TrimSuffix(filepath.Base(arg), ".txt"), script: script}}, err
-	}
+	script, err := readLines(arg)
+	return []*trial{{name: strings.TrimSuffix(filepath.Base(arg), ".txt"), script: script}}, err
+}
+
+// seedTrials takes a match of seedRange.
+func seedTrials(bounds []string) ([]*trial, error) {
 	first, errFirst := strconv.ParseUint(bounds[1], 10, 63)
 	last, errLast := strconv.ParseUint(cmp.Or(bounds[2], bounds[1]), 10, 63)
 	if errors.Join(errFirst, errLast) != nil || first > last {
-		return nil, fmt.Errorf("%s is no range of seeds", arg)
+		return nil, fmt.Errorf("%s is no range of seeds", bounds[0])
 	}
 	var trials []*trial
 	for seed := first; seed <= last; seed++ {

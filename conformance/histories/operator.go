@@ -15,7 +15,9 @@ import (
 type habit struct {
 	// isPartial is set if kafsck sees only some inputs, or is asked only for a part of the work.
 	isPartial bool
-	act       func(o *operator) error
+	// onlyRepairs is set if kafsck prints no steps, so that the starts are the operator's own decision.
+	onlyRepairs bool
+	act         func(o *operator) error
 }
 
 const defaultHabit = "directories"
@@ -25,9 +27,9 @@ var habits = map[string]habit{
 	"copies":     {act: func(o *operator) error { return o.followOn("copies", o.copyDisks) }},
 	"bundles":    {act: func(o *operator) error { return o.followOn("bundles", o.collectBundles) }},
 	"one-broker": {isPartial: true, act: (*operator).followOnOneBroker},
-	"topic":      {isPartial: true, act: func(o *operator) error { return o.follow("kafsck --topic " + o.subjectOr("orders") + " disks") }},
-	"file":       {isPartial: true, act: (*operator).repairNamedFiles},
-	"prestart":   {isPartial: true, act: (*operator).repairBeforeStart},
+	"topic":      {isPartial: true, act: (*operator).followOnOneTopic},
+	"file":       {isPartial: true, onlyRepairs: true, act: (*operator).repairNamedFiles},
+	"prestart":   {isPartial: true, onlyRepairs: true, act: (*operator).repairBeforeStart},
 }
 
 func isOperatorLine(line string) bool { return strings.HasPrefix(line, "operator ") }
@@ -59,6 +61,9 @@ type operator struct {
 	// deferred are the events that have to wait until the cluster is up.
 	deferred []string
 
+	given        historytest.Given
+	outputs      []historytest.Output
+	lastStep     step    // the one that is being taken
 	starts       [][]int // the brokers of each start
 	stated       []historytest.Statement
 	newLogStarts []int
@@ -85,6 +90,7 @@ func (o *operator) act() error {
 	if errors.Is(err, errUndecided) {
 		o.note("(stops here)")
 		o.result.Worsen(historytest.Undecided)
+		o.wantRealChoice()
 		return nil
 	}
 	return err
@@ -121,12 +127,19 @@ func (o *operator) followOnOneBroker() error {
 	if err != nil || !o.isBroker(id) {
 		id = append(o.down(), 1)[0]
 	}
+	o.given.Brokers = []int{id}
 	return o.follow(fmt.Sprint("kafsck disks/broker-", id))
+}
+
+func (o *operator) followOnOneTopic() error {
+	o.given.Topic = o.subjectOr("orders")
+	return o.follow("kafsck --topic " + o.given.Topic + " disks")
 }
 
 // repairNamedFiles starts the brokers, and gives kafsck the file that an error names. If that does not help, it deletes the file.
 func (o *operator) repairNamedFiles() error {
 	var repaired []string
+	o.given.Brokers = []int{} // Those files have no records.
 	return o.startWith(o.down(), func(b brokerStatus) error {
 		if slices.Contains(repaired, b.BrokenFile) {
 			o.note("$ rm %s", b.BrokenFile)

@@ -14,7 +14,7 @@ import (
 )
 
 // programs stand in a shell for kafsck and for the tools that need a socket. Each call only prints its words.
-const programs = `for name in kafsck kafsck-restore kafka-{configs,leader-election,reassign-partitions,transactions,topics,consumer-groups,get-offsets,storage}.sh; do
+const programs = `for name in kafsck kafsck-restore kafka-{configs,leader-election,reassign-partitions,transactions,topics,consumer-groups,get-offsets,storage,metadata-quorum}.sh; do
 	eval "$name() { printf '%s\\0' $name \"\$@\" >&3; echo >&3; }"
 done
 exec 3>&1 >/dev/null
@@ -102,6 +102,7 @@ func (o *operator) kafsck(args ...string) (historytest.Output, error) {
 	if err != nil {
 		return out, err
 	}
+	o.outputs = append(o.outputs, out)
 	o.note("  exit code %d %s", out.Code, strings.TrimSpace(out.Stderr))
 	for _, v := range verdicts {
 		o.note("  %s", v.Headline)

@@ -49,6 +49,7 @@ func (o *operator) follow(first string) error {
 			s = o.again()
 		}
 		o.note("[%s %v] %s", s.Kind, s.Brokers, s.Text)
+		o.lastStep = s
 		s = o.choose(s)
 		name := s.Command + s.Text
 		taken[name]++

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 
 /** Damages the files of a broker that is down, as a failing disk, a file system or a person does. */
 final class Damage {
@@ -69,13 +70,12 @@ final class Damage {
     }
 
     /** Takes a batch out of the middle of a log. The index of its segment is emptied, so that it points to no wrong position. */
-    static void dropBatch(Cluster cluster, Broker broker, Event event) throws IOException {
+    static void dropBatch(Broker broker, Event event) throws IOException {
         Replica replica = broker.replicas.get(event.topic());
-        List<Segments.Batch> batches = broker.isUp() || replica == null ? List.of() : Segments.batches(Segments.of(replica.dir, ".log"));
-        if (batches.size() < 3) {
+        Segments.Batch batch = middleBatch(replica, event);
+        if (batch == null) {
             return;
         }
-        Segments.Batch batch = batches.get(1 + (batches.size() - 3) * event.number("percent", 50) / 100);
         byte[] bytes = Files.readAllBytes(batch.file());
         System.arraycopy(bytes, batch.end(), bytes, batch.position(), bytes.length - batch.end());
         rewrite(batch.file(), Arrays.copyOf(bytes, bytes.length - batch.content().sizeInBytes()));
@@ -83,9 +83,51 @@ final class Damage {
         if (Files.exists(index)) {
             rewrite(index, new byte[0]);
         }
-        replica.lineage.subMap(batch.content().baseOffset(), batch.content().nextOffset()).clear();
-        replica.truth.of(broker).damaged = true;
-        replica.truth.note("broker " + broker.id + " lacks " + batch.content().baseOffset() + ".." + batch.content().nextOffset());
+        lose(replica, batch.content().baseOffset(), batch.content().nextOffset());
+    }
+
+    /** Flips a bit in the records of a batch in the middle of a log, so that its CRC fails. */
+    static void flipBit(Broker broker, Event event) throws IOException {
+        Replica replica = broker.replicas.get(event.topic());
+        Segments.Batch batch = middleBatch(replica, event);
+        if (batch == null) {
+            return;
+        }
+        byte[] bytes = Files.readAllBytes(batch.file());
+        bytes[batch.end() - 2] ^= 1;
+        rewrite(batch.file(), bytes);
+        replica.truth.of(broker).belowWatermark.addAll(lose(replica, batch.content().baseOffset(), batch.content().nextOffset()));
+    }
+
+    /** Removes the files of a segment, as a person does who needs space. It is never the active one. */
+    static void deleteSegment(Broker broker, Event event) throws IOException {
+        Replica replica = broker.replicas.get(event.topic());
+        List<Path> segments = broker.isUp() || replica == null ? List.of() : Segments.of(replica.dir, ".log");
+        if (segments.size() < 2) {
+            return;
+        }
+        int at = (segments.size() - 2) * event.number("percent", 50) / 100;
+        long from = Segments.baseOffset(segments.get(at));
+        for (String suffix : List.of(".log", ".index", ".timeindex", ".txnindex")) {
+            Files.deleteIfExists(replica.dir.resolve(String.format("%020d%s", from, suffix)));
+        }
+        lose(replica, from, Segments.baseOffset(segments.get(at + 1)));
+    }
+
+    /** Returns null unless the broker is down, and its log has a batch between two others. */
+    private static Segments.Batch middleBatch(Replica replica, Event event) throws IOException {
+        List<Segments.Batch> batches = replica == null || replica.broker.isUp() ? List.of() : Segments.batches(Segments.of(replica.dir, ".log"));
+        return batches.size() < 3 ? null : batches.get(1 + (batches.size() - 3) * event.number("percent", 50) / 100);
+    }
+
+    /** Returns the records that the replica had at some offsets. */
+    private static List<Written> lose(Replica replica, long from, long to) {
+        Map<Long, Written> gone = replica.lineage.subMap(from, to);
+        List<Written> lost = List.copyOf(gone.values());
+        gone.clear();
+        replica.truth.of(replica.broker).damaged = true;
+        replica.truth.note("broker " + replica.broker.id + " lacks " + from + ".." + to);
+        return lost;
     }
 
     /** Replaces the content of a file, and keeps its time. */

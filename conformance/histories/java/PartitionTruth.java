@@ -25,7 +25,7 @@ final class PartitionTruth {
         boolean wasOnlyReplica;
         /** Whether a power cut or damage has ever changed its files. */
         boolean damaged;
-        /** The records that a power cut took from below the checkpointed high watermark, until the next start. */
+        /** The records that a power cut or damage took from below the checkpointed high watermark, until the next start. */
         final List<Written> belowWatermark = new ArrayList<>();
         /** Such records at any time when prestart ran on this disk. */
         final List<Written> shownToPrestart = new ArrayList<>();

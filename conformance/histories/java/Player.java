@@ -17,6 +17,8 @@ final class Player {
     }
 
     private static final long BOOT_MS = 4_000;
+    /** The default of initial.broker.registration.timeout.ms. */
+    private static final long REGISTRATION_TIMEOUT_MS = 60_000;
     private static final int SMALL_FETCH_BYTES = 200;
 
     private final Cluster cluster;
@@ -131,7 +133,10 @@ final class Player {
             case "stop", "kill", "cut" -> takeDown(broker, event);
             case "wipe" -> wipe(broker);
             case "damage" -> Damage.apply(cluster, broker, event);
-            case "drop-batch" -> Damage.dropBatch(cluster, broker, event);
+            case "drop-batch" -> Damage.dropBatch(broker, event);
+            case "flip-bit" -> Damage.flipBit(broker, event);
+            case "delete-segment" -> Damage.deleteSegment(broker, event);
+            case "start-alone" -> startAlone(broker);
             case "lag" -> broker.lagging = true;
             case "isolate" -> broker.isolated = broker.isUp() && broker.id != cluster.controllerId;
             case "heal" -> {
@@ -163,6 +168,21 @@ final class Player {
         }
         cluster.startController();
         broker.start();
+    }
+
+    /** A broker that reaches no controller gives up before it has loaded its logs, and then shuts its LogManager down. */
+    private void startAlone(Broker broker) throws IOException {
+        if (broker.isUp() || broker.id == cluster.controllerId) {
+            return;
+        }
+        Clock.stampTree(cluster.root, cluster.clock.now);
+        Storage unloaded = new Storage(broker, cluster);
+        broker.touch();
+        cluster.pass(REGISTRATION_TIMEOUT_MS);
+        unloaded.shutDown(-1);
+        broker.touch();
+        broker.stampFiles();
+        cluster.truth.all().forEach(partition -> partition.of(broker).damaged = true);
     }
 
     private void takeDown(Broker broker, Event event) throws Exception {

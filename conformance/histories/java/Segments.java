@@ -44,15 +44,16 @@ final class Segments {
         return Long.parseLong(file.getFileName().toString().substring(0, 20));
     }
 
-    /** Returns the batches of each file up to its first damaged one. */
+    /** Returns the intact batches of each file, as far as their lengths lead. */
     static List<Batch> batches(List<Path> files) throws IOException {
         List<Batch> found = new ArrayList<>();
         for (Path file : files) {
             int position = 0;
             try {
                 for (RecordBatch batch : MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(file))).batches()) {
-                    batch.ensureValid();
-                    found.add(new Batch(file, position, batch));
+                    if (batch.isValid()) {
+                        found.add(new Batch(file, position, batch));
+                    }
                     position += batch.sizeInBytes();
                 }
             } catch (CorruptRecordException damagedOrPreallocated) {

@@ -105,22 +105,49 @@ type answer struct {
 	losses   []loss
 	findings []finding
 	rulings  []ruling
+	closings []closing
 }
+
+type closing struct{ Passed bool }
 
 func ask(kafsck Kafsck, args []string) (*answer, error) {
 	out, err := kafsck(append([]string{"verdict", "--json"}, args...)...)
 	if err != nil {
 		return nil, err
 	}
-	verdicts, err := Lines[answer](out, "verdict")
-	if err != nil {
-		return nil, err
-	}
-	if len(verdicts) != 1 || out.Code > 3 {
+	a, err := answerIn(out)
+	if err == nil && (a == nil || out.Code > 3) {
 		return nil, fmt.Errorf("exit code %d, want a verdict on %v: %s", out.Code, args, out.Stderr)
+	}
+	return a, err
+}
+
+// answersIn returns the verdicts among the outputs of some commands.
+func answersIn(outputs []Output) (answers []*answer, err error) {
+	for _, out := range outputs {
+		a, err := answerIn(out)
+		if err != nil {
+			return nil, err
+		}
+		if a != nil {
+			answers = append(answers, a)
+		}
+	}
+	return answers, nil
+}
+
+// answerIn returns nil unless an output has one verdict.
+func answerIn(out Output) (*answer, error) {
+	verdicts, err := Lines[answer](out, "verdict")
+	if err != nil || len(verdicts) != 1 {
+		return nil, err
 	}
 	a := &verdicts[0]
 	a.code = out.Code
+	a.closings, err = Lines[closing](out, "closing")
+	if err != nil {
+		return nil, err
+	}
 	a.rulings, err = Lines[ruling](out, "ruling")
 	if err != nil {
 		return nil, err
@@ -164,6 +191,30 @@ func (a *answer) namesAsDamage(p *Partition, r Record) bool {
 		covers := f.From <= r.Offset && r.Offset < f.To
 		return isDamage && f.Partition == p.Name && covers
 	})
+}
+
+// namesAsLost reports whether the answer says that a record may be gone although it was committed.
+func (a *answer) namesAsLost(p *Partition, r Record) bool {
+	grade := a.grade(p, r)
+	return grade == yes || grade == unknown || a.namesAsDamage(p, r)
+}
+
+// namesOffset reports whether a finding above a note concerns an offset, or a partition as a whole. The warning on the age
+// of the history does not count.
+func (a *answer) namesOffset(p *Partition, offset int64) bool {
+	return slices.ContainsFunc(a.findings, func(f finding) bool {
+		isFault := f.Severity != "note" && f.Code != "retention-empties-log"
+		covers := f.To == 0 || (f.From <= offset && offset < f.To)
+		return isFault && f.Partition == p.Name && covers
+	})
+}
+
+// isAllClear reports whether the reader of a verdict takes the incident to be over. A warning does not keep it open.
+func (a *answer) isAllClear() bool {
+	if len(a.closings) > 0 && !a.closings[0].Passed {
+		return false
+	}
+	return a.Class == "ok" || a.Class == "warning"
 }
 
 // allowsMore reports whether the answer says that records may be lost which it does not name.

@@ -9,8 +9,11 @@ import (
 type Loop struct {
 	*History
 	Ending Ending
-	// Partial is set if the operator had only some inputs, or has stopped at a decision. Only the twin counts then.
+	// Partial is set if the operator had only some inputs, or has stopped at a decision. The twin then stands in for dropsNoRecord.
 	Partial bool
+	Given   Given
+	// Outputs are those of the commands that the steps have led to. They are nil unless the steps have ended.
+	Outputs []Output
 	// Exported has the indexes of the records in the exports, by partition.
 	Exported map[string][]int
 	Stated   []Statement
@@ -39,6 +42,10 @@ type Statement struct {
 	From, To  int64
 }
 
+func (s Statement) covers(partition string, offset int64) bool {
+	return s.Partition == partition && s.From <= offset && offset < s.To
+}
+
 // statedBy has the effects that announce each kind of flaw.
 var statedBy = map[flawKind][]Effect{
 	missing:        {RecordsLost, OutcomeChange},
@@ -53,6 +60,10 @@ var statedBy = map[flawKind][]Effect{
 func (l *Loop) Judge(result *Result) error {
 	result.Loop = new(Harm)
 	result.Twin = new(Harm)
+	said, err := answersIn(l.Outputs)
+	if err != nil {
+		return err
+	}
 	for _, before := range l.Partitions {
 		views := l.Ending.views(before)
 		if !l.Partial {
@@ -62,7 +73,7 @@ func (l *Loop) Judge(result *Result) error {
 		}
 		l.statesReturns(result, before, views)
 		twins := l.Twin.views(before)
-		err := errors.Join(l.isNoWorse(result, before, views, twins),
+		err := errors.Join(l.isNoWorse(result, before, views, twins), l.allClearIsTrue(result, before, views, said),
 			l.addHarm(result.Loop, before, views, l.Exported[before.Name]), l.addHarm(result.Twin, before, twins, nil))
 		if err != nil {
 			return err
@@ -258,7 +269,7 @@ func (l *Loop) isStated(v *view, f flaw) bool {
 	}
 	return slices.ContainsFunc(l.Stated, func(s Statement) bool {
 		// A plan names the values that come back, and not their tombstones.
-		covers := s.Effect == KeysReturn || (s.From <= offset && offset < s.To)
-		return s.Partition == v.Name && covers && slices.Contains(statedBy[f.kind], s.Effect)
+		covers := s.covers(v.Name, offset) || (s.Effect == KeysReturn && s.Partition == v.Name)
+		return covers && slices.Contains(statedBy[f.kind], s.Effect)
 	})
 }

@@ -87,8 +87,7 @@ func (v *view) flaws() (found []flaw) {
 // isMissing reports whether an acknowledged record is neither readable, aborted, deleted, replaced nor expired.
 func (v *view) isMissing(i int) bool {
 	r := v.Partition.Records[i]
-	isPromised := r.Acknowledged && r.Visible && !r.Aborted
-	if !isPromised || r.Expired || v.readable[i] {
+	if !r.isPromised() || r.Expired || v.readable[i] {
 		return false
 	}
 	if !v.Compacted && !r.Compacted {

@@ -1,10 +1,7 @@
 package historytest
 
 import (
-	"bytes"
-	"encoding/binary"
-	"hash/crc32"
-	"os"
+	"errors"
 	"path/filepath"
 	"slices"
 )
@@ -34,13 +31,14 @@ func (h *History) trace(shape Shape, p *Partition, record int) (string, error) {
 		if shape == Renamed {
 			continue
 		}
-		kept, err := isKept(b.Root(h.Disks), r)
-		switch {
+		kept, errKept := isKept(b.Root(h.Disks), r)
+		isSetAside, errSetAside := h.isSetAside(shape, p, b, record)
+		switch err := errors.Join(errKept, errSetAside); {
 		case err != nil:
 			return "", err
 		case kept:
 			found = append(found, tracePrestartCopy)
-		case isCopied && slices.Contains(b.SetAside, record):
+		case isSetAside:
 			found = append(found, traceSetAside)
 		case slices.Contains(b.BelowWatermark, record):
 			found = append(found, traceWatermark)
@@ -57,27 +55,12 @@ func (h *History) trace(shape Shape, p *Partition, record int) (string, error) {
 	return "", nil
 }
 
-// isKept reports whether a file of prestart on a broker has the batch of a record. Those files have batches as Kafka wrote them.
-func isKept(root string, r Record) (bool, error) {
-	for _, pattern := range []string{"prestart-*", "d?/prestart-*"} {
-		files, err := filepath.Glob(filepath.Join(root, pattern))
-		if err != nil {
-			return false, err
-		}
-		for _, file := range files {
-			content, err := os.ReadFile(file)
-			if err != nil || hasBatch(content, r.BatchHeader) {
-				return err == nil, err
-			}
-		}
+// isSetAside reports whether a shape has a record in a .deleted file, or in a -stray or -delete directory. The shape Newest
+// leaves out files by their names, which do not say how far they reach.
+func (h *History) isSetAside(shape Shape, p *Partition, b Broker, record int) (bool, error) {
+	found := slices.Contains(b.SetAside, record)
+	if !found || shape != Newest {
+		return found, nil
 	}
-	return false, nil
-}
-
-// hasBatch reports whether a header is followed by the bytes that its length and its CRC ask for.
-func hasBatch(content, header []byte) bool {
-	const lengthAt, lengthEnd, crcAt = 8, 12, 17
-	size := lengthEnd + int(binary.BigEndian.Uint32(header[lengthAt:])) - len(header)
-	_, rest, found := bytes.Cut(content, header)
-	return found && len(rest) >= size && crc32.Checksum(rest[:size], crc32.MakeTable(crc32.Castagnoli)) == binary.BigEndian.Uint32(header[crcAt:])
+	return isInFolders([]string{b.Root(filepath.Join(h.Scratch, string(shape)))}, p.Name, p.Records[record])
 }

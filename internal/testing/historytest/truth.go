@@ -70,7 +70,7 @@ type Broker struct {
 
 	Stored          []int // the records in its segments
 	SetAside        []int // those in .deleted files, and in -stray and -delete directories
-	BelowWatermark  []int // those that a power cut took from below its checkpointed high watermark
+	BelowWatermark  []int // those that a power cut or damage took from below its checkpointed high watermark
 	ShownToPrestart []int // those that were BelowWatermark when prestart ran
 }
 
@@ -121,6 +121,9 @@ func (r Record) String() string {
 	return fmt.Sprintf("offset %d of epoch %d", r.Offset, r.Epoch)
 }
 
+// isPromised reports whether the producer of a record was told that consumers get it.
+func (r Record) isPromised() bool { return r.Acknowledged && r.Visible && !r.Aborted }
+
 // isLost reports whether a consumer should be able to read an acknowledged record, and cannot.
 func (p *Partition) isLost(r Record) bool {
 	retained := !r.Removed && r.Offset >= p.LogStart
@@ -140,7 +143,7 @@ func (p *Partition) isReplaced(record int) bool {
 
 // hasFault reports whether anything happened that is not part of a cluster's planned operation.
 func (t *Truth) hasFault() bool {
-	faults := []string{"kill", "kill-controller", "cut", "wipe", "lag", "isolate", "damage", "drop-batch"}
+	faults := []string{"kill", "kill-controller", "cut", "wipe", "lag", "isolate", "damage", "drop-batch", "flip-bit", "delete-segment", "start-alone"}
 	return t.UncleanElections > 0 || t.HasMissedRemoval() || slices.ContainsFunc(t.Script, func(event string) bool {
 		return slices.Contains(faults, strings.Fields(event)[0])
 	})

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// isForJudge reports whether a line of a script is no event.
+func isForJudge(line string) bool { return isOperatorLine(line) || strings.HasPrefix(line, "faults ") }
+
+// hasSingleFault reports whether a script says that it has no fault, or one.
+func hasSingleFault(script []string) bool {
+	return slices.Contains(script, "faults 0") || slices.Contains(script, "faults 1")
+}
+
+// choice is a decision that the files leave to a person, even after one fault.
+type choice struct {
+	reason string
+	isAt   func(o *operator) bool
+}
+
+// saying matches a step of a kind by its text.
+func saying(kind, pattern string) func(*operator) bool {
+	text := regexp.MustCompile(pattern)
+	return func(o *operator) bool { return o.lastStep.Kind == kind && text.MatchString(o.lastStep.Text) }
+}
+
+var realChoices = []choice{}
+
+// wantRealChoice is the law that the steps reach their end after one fault.
+func (o *operator) wantRealChoice() {
+	if !hasSingleFault(o.history.Script) || len(o.result.Violations) > 0 {
+		return
+	}
+	if at := slices.IndexFunc(realChoices, func(c choice) bool { return c.isAt(o) }); at >= 0 {
+		o.note("(a real choice: %s)", realChoices[at].reason)
+		return
+	}
+	o.result.Violate("step/undecided", "after one fault, the steps stop at: [%s] %s %s", o.lastStep.Kind, o.lastStep.Text, o.lastStep.Command)
+}
