@@ -39,7 +39,11 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 	if t := log.Txns; !w.readInFull() && dropsNoMarker && (t.AbortedByIndex+t.Doubtful == 0 || w.restoresAllDamage()) {
 		return // every transaction ends as it was written, so the rest of the log need not be read
 	}
-	after := assemble.FollowTxns(w.Reader, w.plannedLog(), w.end)
+	sources := []*replica.Log{log}
+	for _, other := range w.others() {
+		sources = append(sources, other.Log)
+	}
+	after := assemble.FollowTxns(w.Reader, w.plannedLog(), w.end, sources...)
 	if after == nil {
 		return
 	}

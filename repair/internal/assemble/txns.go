@@ -1,19 +1,14 @@
 package assemble
 
 import (
-	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
-	"kafsck/segment"
 )
 
 // ChangedTxn compares a transaction of the input with the result. It returns nil if the outcome is the same.
@@ -54,72 +49,6 @@ func MayAbort(r *logread.Reader, log PlannedLog) bool {
 		}
 	}
 	return false
-}
-
-// TxnOutcomes records how transactions end in a planned log.
-type TxnOutcomes struct {
-	read    *logread.Reader
-	log     PlannedLog
-	aborted map[int64][]replica.Span // by producer
-	open    map[int64]int64          // first offset, by producer
-	end     int64
-}
-
-// FollowTxns replays a planned log up to end. It returns nil if the log has bytes that are not part of a batch.
-func FollowTxns(r *logread.Reader, log PlannedLog, end int64) *TxnOutcomes {
-	e := &TxnOutcomes{r, log, map[int64][]replica.Span{}, map[int64]int64{}, end}
-	state, err := replica.NewRebuild(nil, 0)
-	if !r.Check(err) {
-		return nil
-	}
-	state.To = end
-	var entries bytes.Buffer
-	for _, s := range log.sections(r) {
-		err := state.Read(r.Ctx, s, s.Size(), &entries)
-		if _, unsound := errors.AsType[*segment.Unsound](err); unsound || !r.Check(err) {
-			return nil
-		}
-	}
-	for t := range logread.Each(r, segment.ScanTxnIndex(bytes.NewReader(entries.Bytes()), int64(entries.Len()))) {
-		lists.AppendAt(e.aborted, t.ProducerID, replica.Span{From: t.FirstOffset, To: t.LastOffset + 1})
-	}
-	for _, p := range state.Open() {
-		e.open[p.ProducerID] = p.CurrentTxnFirstOffset
-	}
-	return e
-}
-
-// Outcome returns the state of a producer's transactional records at offsets [from, to).
-func (e *TxnOutcomes) Outcome(producer, from, to int64) string {
-	if first, ok := e.open[producer]; ok && first < to {
-		return plan.TxnOpen
-	}
-	if spans.Overlaps(e.aborted[producer], from, to) {
-		return plan.TxnAborted
-	}
-	return plan.TxnCommitted
-}
-
-// CountRecords sets how many records of each transaction are in the planned log.
-func (e *TxnOutcomes) CountRecords(list []*plan.PlanTxn) {
-	byProducer, end := map[int64][]*plan.PlanTxn{}, int64(0)
-	for _, x := range list {
-		byProducer[x.ProducerID], end = append(byProducer[x.ProducerID], x), max(end, min(x.To, e.end))
-	}
-	for f := range e.log.Frames(e.read) {
-		h := &f.Batch.Header
-		if f.Kind != segment.Batch || f.Damage != nil || !h.Attributes.Transactional() || h.Attributes.Control() {
-			continue
-		}
-		if h.BaseOffset >= end {
-			break
-		}
-		for _, x := range byProducer[h.ProducerID] {
-			if h.BaseOffset >= x.From && h.BaseOffset < x.To {
-				x.Records += int64(max(h.RecordCount, 0))
-			}
-		}
-	}
 }
 
 // damagedMarker holds the fields that can still be read from a control batch with a wrong CRC.
@@ -172,11 +101,5 @@ func markerType(raw []byte) string {
 	if len(rest) < 4 || binary.BigEndian.Uint16(rest) != 0 {
 		return ""
 	}
-	switch batch.ControlType(binary.BigEndian.Uint16(rest[2:])) {
-	case batch.ControlAbort:
-		return plan.TxnAborted
-	case batch.ControlCommit:
-		return plan.TxnCommitted
-	}
-	return ""
+	return outcomeOf(batch.ControlType(binary.BigEndian.Uint16(rest[2:])))
 }
