@@ -35,6 +35,8 @@ func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.Log
 		return model.EndFinal
 	case short && len(l.Segments) > 0 && w.WrittenAfter(lists.Last(l.Segments).Log, l.HighWatermarkFile):
 		return model.EndFinal // the log is newer than the checkpoint, and still lacks the checkpointed offsets
+	case short && w.State != copywindow.Running && model.EndsInUnflushedZeros(inc, p, l):
+		return model.EndFinal
 	case w.State == copywindow.Running && (!short || nextWriteMs(inc, p, c) >= w.SettledBeforeMs()):
 		return model.EndGrowing
 	case w.Hot(), mayHaveRun(p, c):

@@ -28,7 +28,7 @@ func (in *Inputs) PowerCutSign(p *Partition, c *Copy) *PowerCutSign {
 		}
 		file := cmp.Or(a.File, l.Segments[a.Segment].Log)
 		switch {
-		case a.Kind == replica.ZeroTail && !in.Preallocates(p) && !p.isSegmentSize(file.Size):
+		case isUnflushed(in, p, l, a):
 			return &PowerCutSign{file.Path, "ends in zeros, as a power cut leaves them in place of records that were not flushed"}
 		case a.Kind == replica.IndexStale && c.End == EndFinal && !p.mayHaveTruncated(c):
 			return &PowerCutSign{file.Path, "has an index with entries beyond the end of its log, and Kafka writes those after their records"}
@@ -37,6 +37,17 @@ func (in *Inputs) PowerCutSign(p *Partition, c *Copy) *PowerCutSign {
 		}
 	}
 	return nil
+}
+
+// EndsInUnflushedZeros reports whether the last segment of a log has zeros in place of its newest records. The copy of a running
+// broker never has those.
+func EndsInUnflushedZeros(in *Inputs, p *Partition, l *replica.Log) bool {
+	return slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool { return isUnflushed(in, p, l, a) })
+}
+
+func isUnflushed(in *Inputs, p *Partition, l *replica.Log, a replica.Anomaly) bool {
+	isAtEnd := a.Kind == replica.ZeroTail && a.Segment >= 0 && a.Segment == len(l.Segments)-1
+	return isAtEnd && !in.Preallocates(p) && !p.isSegmentSize(cmp.Or(a.File, l.Segments[a.Segment].Log).Size)
 }
 
 // Preallocates reports whether a segment ends in zeros after every kill.
