@@ -14,7 +14,7 @@ var logCodes = inScope(ScopeReplica, []Code{
 		Do:             "kafsck predict start shows every deletion and rename; kafsck repair plan finishes or undoes the replacement, whichever keeps the records. Copy the originals (.log and .log.deleted) before the broker is started.",
 		WhyNotRepaired: "neither the cleaner's output nor the originals are complete",
 		DoByHand:       "kafsck predict start shows every deletion and rename. Copy the originals (.log and .log.deleted) before the broker is started."},
-	{Code: finding.OldestSegmentRemoved, Severities: severities(note, damage), When: "damage if their indexes remain", Meaning: "The oldest segments are missing, and the broker did not finish deleting them itself: leader-epoch-checkpoint still starts at an earlier offset.",
+	{Code: finding.OldestSegmentRemoved, Severities: severities(note, warning, damage), When: "warning if another replica was given with them, and damage if their indexes remain", Meaning: "The oldest segments are missing, and the broker did not finish deleting them itself: leader-epoch-checkpoint still starts at an earlier offset.",
 		How:   "The files were deleted by hand or left out of the copy, or the broker was killed before it updated the checkpoint.",
 		Kafka: "Starts at the first remaining segment. Once this replica leads, the others delete those records too.",
 		Do:    "No action is needed if the records had expired. Otherwise copy the segments back from another replica before starting this broker."},

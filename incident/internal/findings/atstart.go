@@ -81,6 +81,11 @@ func afterStart(p *model.Partition, c *model.Copy, s check.Subject, load check.L
 		list = slices.DeleteFunc(list, func(old finding.Finding) bool { return old.Code == finding.OldestSegmentRemoved })
 		list = append(list, f)
 	}
+	for f := range lists.Pointers(list) {
+		if f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Note {
+			compareOldest(p, c, f)
+		}
+	}
 	c.AtStart = effectOfStart(c, load, list)
 	hasDamagedBytes := slices.ContainsFunc(list, func(f finding.Finding) bool { return check.Has(f.Code, check.DamagedBytes) })
 	return slices.DeleteFunc(list, func(f finding.Finding) bool {
@@ -125,6 +130,27 @@ func deletedOldest(p *model.Partition, c *model.Copy, s check.Subject) (f findin
 	f.Summary = fmt.Sprintf("the oldest .log %s removed, but not by Kafka, so it lacks %s", words.Plural(len(orphans), "file was", "files were"), words.Offsets(f.At.From, first))
 	f.AddClaim("the indexes of segment %d remain, and no checkpoint shows a deletion", orphans[0].BaseOffset)
 	return f, true
+}
+
+// compareOldest makes a warning of oldest segments that are gone with their indexes, if another replica was given with its older
+// segments. Whoever copies only the newest segments does so on every broker.
+func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
+	dir := c.Log.Partition
+	isDeleting := slices.ContainsFunc(dir.Segments, func(x *logdir.Segment) bool { return x.Suffix != logdir.NoSuffix })
+	isExplained := dir.IsLoose() || isDeleting || p.ExtentOf(c).HasRemotePart()
+	if isExplained || mayBeDeleting(p, c) {
+		return
+	}
+	for _, other := range p.ReadableLive() {
+		l := other.Log
+		isComplete := len(l.Segments) > 1 && len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset >= l.Segments[0].BaseOffset
+		if isComplete && p.LatestLogStart(other) < f.At.To {
+			f.Severity = finding.Warning
+			f.Summary = fmt.Sprintf("it lacks %s, which %s has; its oldest segments were removed by hand, or were not copied",
+				words.Offsets(max(f.At.From, p.LatestLogStart(other)), f.At.To), other.Broker.Label())
+			return
+		}
+	}
 }
 
 // mayBeDeleting reports whether retention or the cleaner may have removed a segment while the files were copied.

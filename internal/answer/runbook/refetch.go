@@ -74,7 +74,7 @@ func (r *runbook) refetchRunning() (ends bool) {
 	b := curable[at].Broker
 	own := lists.Filter(curable, func(x verdict.Refetch) bool { return x.Broker == b })
 	r.add(steps.Stop, refetchTitle(b), []incident.BrokerRef{b}, "Stop %s. The next steps move its directories of %s aside, so that it fetches them again.%s",
-		b.Label(), refetchedNames(own), r.stopCost(b, own))
+		b.Label(), refetchedNames(own), r.stopCost(b, own)+ifUncopied(own))
 	return r.copyAndRunAgain(Progress{Down: []int32{b.ID}}.Flags()...) // its files do not always show that it has stopped
 }
 
@@ -111,6 +111,12 @@ func (r *runbook) stopCost(b incident.BrokerRef, list []verdict.Refetch) (text s
 		return text + acksCost(list)
 	}
 	return text + fmt.Sprintf(" Until it is in sync again, %s acks=all, because of min.insync.replicas.", words.Count(cost.RefusesAcks, "partition refuses", "partitions refuse"))
+}
+
+// ifUncopied states the condition that only the broker's own directories can show.
+func ifUncopied(list []verdict.Refetch) string {
+	unsure := lists.Filter(list, func(x verdict.Refetch) bool { return x.MayBeUncopied })
+	return words.When(len(unsure) > 0, " If you have left out the oldest segments of "+refetchedNames(unsure)+" when you copied it, do not take this step, and give kafsck a complete copy.")
 }
 
 // acksCost says whether some partitions refuse writes until one replica has fetched them again.
@@ -166,7 +172,7 @@ func (r *runbook) moveAside() {
 			"On %s, while it is stopped, move the directories of %s aside, so that it fetches them again. LOGDIR is its log directory that the inputs have as %s. "+
 				"ASIDE is the full path of a new, empty folder outside all log directories. Do not delete it, because it may have the only copy of some records. "+
 				"Keep %s running until it has caught up.%s",
-			at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list))
+			at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list)+ifUncopied(list))
 		s.Command = moveCommand(anyLogDir, append(names, cleanerOffsets))
 		s.OnBroker = true
 	}

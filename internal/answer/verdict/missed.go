@@ -26,6 +26,8 @@ type Refetch struct {
 	// RefusesAcks is set if the ISR is below min.insync.replicas without this replica. MayRefuseAcks is set if that
 	// depends on a server.properties which is not among the inputs.
 	RefusesAcks, MayRefuseAcks bool
+	// MayBeUncopied is set if the broker may have the oldest segments that these inputs lack.
+	MayBeUncopied bool
 	// MayBeLoss is set if the leader may instead have lost some of the records.
 	MayBeLoss bool
 	// IsDisputed is set if the operator has to say which replica of the partition is wrong. Disputed are the values in question
@@ -106,9 +108,9 @@ func MayHaveLost(p *incident.Partition) bool {
 // addLateStarts adds the cure for the replicas that lack their oldest segments, if another one has those, and reports whether
 // it has. Such a replica must never lead, because the followers take over its log start.
 func (r *Restart) addLateStarts(p *incident.Partition, f *incident.Facts) (found bool) {
-	state := cmp.Or(lists.LastOrNil(p.Changes), new(kraft.Change))
+	state := cmp.Or(lists.LastOrNil(p.Changes), &kraft.Change{Leader: -1, Members: new(kraft.Members)})
 	for _, x := range p.Findings {
-		if x.Code != finding.OldestSegmentRemoved || x.Severity < finding.Damage {
+		if x.Code != finding.OldestSegmentRemoved || x.Severity == finding.Note {
 			continue
 		}
 		own, _ := lists.Find(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker.Name == x.At.Broker })
@@ -119,6 +121,7 @@ func (r *Restart) addLateStarts(p *incident.Partition, f *incident.Facts) (found
 		found = true
 		cure := Refetch{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, Broker: own.Broker, LogDir: own.LogDir,
 			Replicas: state.Replicas, IsInSync: own.Broker.In(state.ISR), RefusesAcks: own.RefusesAcks, MayRefuseAcks: own.MayRefuseAcks}
+		cure.MayBeUncopied = x.Severity < finding.Damage
 		for _, c := range holders {
 			isDamaged := slices.ContainsFunc(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker == c.Broker && l.AtStart != incident.FindsIntact })
 			isFit := c.Broker.In(state.ISR) && !isDamaged && !slices.Contains(f.Stopped, c.Broker)
