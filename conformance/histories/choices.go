@@ -26,7 +26,19 @@ func saying(kind, pattern string) func(*operator) bool {
 	return func(o *operator) bool { return o.lastStep.Kind == kind && text.MatchString(o.lastStep.Text) }
 }
 
-var realChoices = []choice{}
+var realChoices = []choice{
+	{"One disk cannot show what is lost after an unclean election, or who may start while the others are down too.", needsOtherDisks},
+	{"A remote segment of a lost fork may be the last copy of its records, and kafsck cannot fetch it.", saying("manual", `^For remote-segment-not-in-lineage\b`)},
+	{"Only an outage tells a gap in a running broker's log from a segment that was deleted during the copy.", saying("manual", `rounds of copies from running brokers`)},
+}
+
+// needsOtherDisks holds for the operator with one disk, unless that broker is the only one that is down, and no leader lacks a record.
+func needsOtherDisks(o *operator) bool {
+	asks := o.lastStep.Kind == "add-input" || checksOthers(o.lastStep)
+	othersServe := o.ControllerUp && slices.Equal(o.down(), o.given.Brokers)
+	isCommonCase := othersServe && o.history.UncleanElections == 0 && !o.history.HasLoss()
+	return o.seesOneBroker() && asks && !isCommonCase
+}
 
 // wantRealChoice is the law that the steps reach their end after one fault.
 func (o *operator) wantRealChoice() {

@@ -36,6 +36,7 @@ const (
 	staysUp
 	// comesLast says that the broker may not start with its files, or that a start would spread the damage unseen.
 	comesLast
+	insideSegment
 )
 
 func (f fault) has(t trait) bool { return f.traits&t != 0 }
@@ -57,8 +58,8 @@ var faults = []fault{
 	{"zero_recovery_points", "WRITE; kill leader; damage leader recovery-points=zero", othersServe | comesLast},
 	{"zero_log_starts", "WRITE; kill leader; damage leader log-starts=zero", othersServe | comesLast},
 	{"deleted_segment", "FILL; FILL; WRITE; wait 6; stop FIRST; delete-segment FIRST percent=ANY", othersServe | comesLast},
-	{"flipped_bit", "WRITE; wait 6; stop FIRST; flip-bit FIRST percent=ANY", othersServe | comesLast},
-	{"lost_batch", "WRITE; wait 6; snapshot; expire; stop FIRST; drop-batch FIRST percent=ANY", othersServe | comesLast},
+	{"flipped_bit", "WRITE; wait 6; stop FIRST; flip-bit FIRST percent=ANY", othersServe | comesLast | insideSegment},
+	{"lost_batch", "WRITE; wait 6; snapshot; expire; stop FIRST; drop-batch FIRST percent=ANY", othersServe | comesLast | insideSegment},
 	{"no_controller", "WRITE; delete-records 50; wait 6; stop all; kill-controller; start-alone FIRST", needsReplicas | comesLast},
 }
 
@@ -83,6 +84,10 @@ func grid() (cuts []fault) {
 
 // course is no fault, one, or two with the gap between them.
 type course []fault
+
+func (c course) has(t trait) bool {
+	return slices.ContainsFunc(c, func(f fault) bool { return f.has(t) })
+}
 
 func alone(list []fault) (courses []course) {
 	for _, f := range list {
@@ -129,7 +134,7 @@ type shortHistory struct {
 func members(family string) (all []shortHistory) {
 	for _, l := range layouts {
 		for _, c := range families[family](l) {
-			if l.brokers == 1 && slices.ContainsFunc(c, func(f fault) bool { return f.has(needsReplicas) }) {
+			if l.brokers == 1 && c.has(needsReplicas) {
 				continue
 			}
 			for _, ending := range c.endings(l) {
@@ -159,6 +164,10 @@ func (h shortHistory) String() string {
 		parts = append(parts, f.name)
 	}
 	return strings.Join(append(parts, h.ending), "-")
+}
+
+func (h shortHistory) trial(numbers uint64) *trial {
+	return &trial{name: h.String(), script: h.script(numbers), isInsideSegment: h.course.has(insideSegment)}
 }
 
 // script draws the rest of a history from its name and a seed.
@@ -226,7 +235,7 @@ func familyTrials(family string, sample int, numbers uint64) (trials []*trial) {
 		all = all[:sample]
 	}
 	for _, h := range all {
-		trials = append(trials, &trial{name: h.String(), script: h.script(numbers)})
+		trials = append(trials, h.trial(numbers))
 	}
 	return trials
 }
@@ -236,7 +245,7 @@ func memberTrial(name string, numbers uint64) *trial {
 	for family := range families {
 		for _, h := range members(family) {
 			if h.String() == name {
-				return &trial{name: name, script: h.script(numbers)}
+				return h.trial(numbers)
 			}
 		}
 	}

@@ -116,6 +116,9 @@ func (o *operator) take(s step, rest []step) ([]step, error) {
 	if s.Command == "" {
 		return o.takeByHand(s, rest)
 	}
+	if checksOthers(s) && !o.doOthersServe(rest) {
+		return nil, errUndecided // The step says to start no broker then.
+	}
 	needsStop := s.File != "" || (s.Kind == "keep" && strings.Contains(s.Command, " --down "))
 	if running := slices.DeleteFunc(slices.Clone(s.Brokers), o.isDown); needsStop && len(running) > 0 {
 		return o.stopFirst(s, running)

@@ -16,6 +16,8 @@ const kindError = "error"
 type trial struct {
 	name   string
 	script []string
+	// isInsideSegment is set if the fault lies between the ends of a segment, which are all that --quick claims to read.
+	isInsideSegment bool
 
 	results  map[historytest.Shape]historytest.Result
 	failures []failure
@@ -67,7 +69,7 @@ func (w *worker) try(t *trial, o options) *historytest.History {
 		fail(historytest.Complete, historytest.Violation{Kind: kindError, Detail: err.Error()})
 		return h
 	}
-	for _, shape := range chooseShapes(h, t.name, o.shapes) {
+	for _, shape := range chooseShapes(h, t, o.shapes) {
 		result, err := w.check(h, shape)
 		if err != nil {
 			fail(shape, historytest.Violation{Kind: kindError, Detail: err.Error()})
@@ -82,9 +84,10 @@ func (w *worker) try(t *trial, o options) *historytest.History {
 }
 
 // chooseShapes resolves the flag -shapes. The name of the history decides what is left to chance.
-func chooseShapes(h *historytest.History, name, wanted string) []historytest.Shape {
-	chance := int(crc32.ChecksumIEEE([]byte(name)) >> 1)
+func chooseShapes(h *historytest.History, t *trial, wanted string) []historytest.Shape {
+	chance := int(crc32.ChecksumIEEE([]byte(t.name)) >> 1)
 	others, withoutBroker := h.Shapes()
+	others = slices.DeleteFunc(others, func(s historytest.Shape) bool { return s == historytest.Quick && t.isInsideSegment })
 	if len(withoutBroker) > 0 {
 		others = append(others, withoutBroker[chance%len(withoutBroker)], regenerated)
 	}

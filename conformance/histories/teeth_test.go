@@ -27,6 +27,20 @@ func TestProgramThatAlwaysDoubtsBreaksTheLaws(t *testing.T) {
 	}
 }
 
+func TestProgramThatNeverDecidesFailsEveryFamily(t *testing.T) {
+	w := startWorker(t, "unused")
+	w.run = func(historytest.Command) (historytest.Output, error) {
+		return historytest.Output{Stdout: `{"type":"step","kind":"manual","text":"Decide by hand."}`}, nil
+	}
+	for _, family := range []string{"healthy", "singles", "grid"} {
+		for _, short := range familyTrials(family, 3, 1) {
+			if !w.breaks(short.script, failure{Violation: historytest.Violation{Kind: "step/undecided"}, shape: closedLoop}) {
+				t.Errorf("%s: want the failure step/undecided", short.name)
+			}
+		}
+	}
+}
+
 // earlierRelease returns the program of a commit.
 func earlierRelease(t *testing.T, commit string) string {
 	variable := "KAFSCK_" + strings.ToUpper(commit)

@@ -88,6 +88,7 @@ final class Tier {
             segment.txnIndex().allAbortedTxns().forEach(t -> aborted.put(t.lastOffset(), new Consumer.Aborted(t.producerId(), t.firstOffset())));
             segments.add(new Segment(metadata, log.leaderEpochCache().epochEntriesInRange(-1, next), Files.readAllBytes(producers.get().toPath()),
                 Logs.inMemory(segment.log()), aborted));
+            cluster.truth.of(log.topicPartition().topic()).recordsIn(List.of(segment.log().file().toPath())).values().forEach(record -> record.uploaded = true);
             cluster.truth.note("broker " + broker.id + " uploads " + segment.baseOffset() + ".." + next);
         }
     }

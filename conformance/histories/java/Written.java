@@ -4,7 +4,7 @@ final class Written {
     public int epoch;
     public byte[] batchHeader;
     public String key;
-    public boolean tombstone, committed, acknowledged, visible, aborted, removed, deleted, expired, compacted, onLeader, missing, marker, provesCommit;
+    public boolean tombstone, committed, acknowledged, visible, aborted, removed, deleted, expired, compacted, onLeader, missing, marker, provesCommit, uploaded;
     public long droppedAt = -1;
     public int transaction, copyOf = -1;
 

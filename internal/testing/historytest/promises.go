@@ -65,11 +65,16 @@ func (l *Loop) JudgeSteps(result *Result, after *Truth, folders []string) error 
 	return nil
 }
 
-// held returns the records that some broker has, also as the copy that a restore has sent.
+// held returns the records that some broker or the remote tier has, also as the copy that a restore has sent.
 func (p *Partition) held() map[int]bool {
 	held := map[int]bool{}
 	for _, b := range p.Brokers {
 		for _, i := range slices.Concat(b.Stored, b.SetAside) {
+			held[p.Original(i)] = true
+		}
+	}
+	for i, r := range p.Records {
+		if r.Uploaded {
 			held[p.Original(i)] = true
 		}
 	}
@@ -136,6 +141,9 @@ func (l *Loop) isUnaccounted(said []*answer, given *Partition, v *view, f flaw) 
 	isAfterBlock := v.Reached < v.End && v.Reached <= r.Offset && slices.Contains(v.Brokers[v.Broker-1].Stored, f.record)
 	if isAfterBlock || l.isExported(given, f.record) || l.isGivenUp(v, f) {
 		return false, nil // The law on blocked consumers judges the first case.
+	}
+	if said[len(said)-1].namesOffset(given, r.Offset) {
+		return false, nil // The verdict is a warning about this very record.
 	}
 	trace, err := l.trace(Complete, given, f.record)
 	switch trace {

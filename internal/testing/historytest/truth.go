@@ -54,6 +54,7 @@ type Record struct {
 	Deleted      bool // a request did
 	Compacted    bool // a cleaner did
 	Expired      bool // retention or a request has moved a log start past its offset, perhaps in another fork
+	Uploaded     bool // a leader has copied it to the remote tier
 	OnLeader     bool // the last leader has it, or has rightly removed it
 	Missing      bool // the serving leader lacks it; without one, every replica does
 	// DroppedAt is the metadata offset of the unclean election, crash or new disk that made a leader lack it, or -1.
@@ -139,6 +140,11 @@ func (p *Partition) isReplaced(record int) bool {
 		isServed := later.Visible && later.OnLeader && !later.Missing
 		return isServed && later.Key == r.Key && (later.Epoch == r.Epoch || r.DroppedAt < 0)
 	})
+}
+
+// HasLoss reports whether a leader lacks a committed record.
+func (t *Truth) HasLoss() bool {
+	return slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.countLost() > 0 })
 }
 
 // hasFault reports whether anything happened that is not part of a cluster's planned operation.

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"slices"
+	"strings"
+)
+
+// checksOthers reports whether a step has the operator with one disk list the partitions without a leader.
+func checksOthers(s step) bool {
+	return s.Kind == "inspect" && strings.Contains(s.Command, "--unavailable-partitions")
+}
+
+// doOthersServe reports whether that command answers, and lists only what the steps allow: partitions without another replica,
+// and those that a later step expects to wait for this broker.
+func (o *operator) doOthersServe(rest []step) bool {
+	if !o.ControllerUp || o.areAllDown() {
+		return false
+	}
+	return !slices.ContainsFunc(o.Partitions, func(p partitionStatus) bool {
+		isExpected := slices.ContainsFunc(rest, func(s step) bool {
+			return strings.Contains(s.Text, "the last in-sync replica of") && strings.Contains(s.Text, p.Topic+"-0")
+		})
+		return p.Leader <= 0 && !isExpected && !slices.Equal(p.Replicas, o.given.Brokers)
+	})
+}
