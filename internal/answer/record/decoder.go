@@ -90,7 +90,9 @@ func (d *Decoder) DecodedValue(r *Record) []byte {
 		if decoded := d.withSchemas(r).Value.JSON(); decoded != nil {
 			return decoded
 		}
-		return readable.Of(d.topic, r.Key, r.Value).Value.Content()
+		if form := readable.Of(d.topic, r.Key, r.Value).Value; form.Cause() == "" { // without its label, a part would pass for the value
+			return form.Content()
+		}
 	case d.internal:
 		if own := d.own.Decode(r.Key, r.Value); own.Name != "" && own.Err == nil && !own.Tombstone {
 			return own.AppendValueJSON(nil)

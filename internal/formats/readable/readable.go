@@ -39,7 +39,7 @@ func Key(topic string, key, value []byte) *Form {
 	return cmp.Or(mirrorMakerRecord(topic, key, value).Key, windowedKey(key))
 }
 
-// Content returns the readable bytes, or nil.
+// Content returns the readable bytes, or nil. If there is a Cause, more may follow them.
 func (f *Form) Content() []byte {
 	if f == nil {
 		return nil
@@ -55,7 +55,7 @@ func (f *Form) Or(stored []byte) []byte {
 	return f.content
 }
 
-// Cause says why a compressed value was not unpacked, or returns "".
+// Cause says why a compressed value was not unpacked to its end, or returns "".
 func (f *Form) Cause() registry.Cause {
 	if f == nil {
 		return ""

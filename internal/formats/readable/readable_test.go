@@ -2,13 +2,17 @@ package readable
 
 import (
 	"bytes"
+	"compress/gzip"
 	"compress/zlib"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/pierrec/lz4/v4"
 
 	"kafsck/batch"
 	"kafsck/internal/base/visible"
@@ -43,13 +47,41 @@ func TestACompressedValueIsUnpackedOrHasACause(t *testing.T) {
 			t.Errorf("%s: both quick tests rule it out, want one to accept it", label)
 		}
 		cut := Of("t", nil, value[:len(value)-6]).Value
-		if cut.Content() != nil || cut.Cause() == "" {
-			t.Errorf("%s, cut off: got %+v, want only a cause", label, cut)
+		if !bytes.HasPrefix(text, cut.Content()) || cut.Cause() == "" {
+			t.Errorf("%s, cut off: got %+v, want a cause, and at most a part of the text", label, cut)
 		}
 	}
 	for label, value := range compressed(t, make([]byte, MaxUnpacked+1)) {
 		if got := Of("t", nil, value).Value.Cause(); got != causeTooLarge {
 			t.Errorf("%s above the limit: cause %q, want %q", label, got, causeTooLarge)
+		}
+	}
+}
+
+func TestAStreamWithoutItsExactEndGivesItsContent(t *testing.T) {
+	text := []byte(`{"id":"needle-42","more":["a","b"],"end":true}`)
+	var values [][]byte
+	for _, value := range compressed(t, text) {
+		values = append(values, append(value, '\n'))
+	}
+	var out bytes.Buffer
+	for _, w := range []interface {
+		io.Writer
+		Flush() error
+	}{zlib.NewWriter(&out), gzip.NewWriter(&out), lz4.NewWriter(&out)} {
+		out.Reset()
+		_, err := w.Write(text)
+		if err = errors.Join(err, w.Flush()); err != nil {
+			t.Fatalf("%T: %v, want no error", w, err)
+		}
+		values = append(values, bytes.Clone(out.Bytes()))
+		if got := Of("t", nil, out.Bytes()).Value; got.Cause() == "" {
+			t.Errorf("%T, not closed: got %+v, want a cause, because the rest may be missing", w, got)
+		}
+	}
+	for _, value := range values {
+		if got := Of("t", nil, value).Value; !bytes.Equal(got.Content(), text) {
+			t.Errorf("%q: got %+v, want the text", value, got)
 		}
 	}
 }

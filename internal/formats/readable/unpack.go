@@ -23,7 +23,8 @@ var causeTooLarge = registry.Cause(fmt.Sprintf("a compressed value above the lim
 // format is a way to compress a value.
 type format struct {
 	name, magic string
-	// unpack returns bytes that are valid until the unpacker's next use. It is nil if kafsck only recognises the format.
+	// unpack returns bytes that are valid until the unpacker's next use, and with an error those that came before it. It is
+	// nil if kafsck only recognises the format.
 	unpack func(*unpacker, []byte) ([]byte, error)
 }
 
@@ -137,7 +138,15 @@ func (f *format) form(b []byte, framing string) *Form {
 	case errors.Is(err, errNotZlib) && framing == "":
 		return nil
 	}
-	return &Form{Label: label + ", cannot be unpacked", cause: registry.Cause("a value compressed with " + f.name + " that cannot be unpacked")}
+	failed := &Form{}
+	problem := "cannot be unpacked"
+	if len(content) > 0 { // A stream that was flushed but never closed has all of its content.
+		failed.content = bytes.Clone(content)
+		problem += " to its end"
+	}
+	failed.Label = label + ", " + problem
+	failed.cause = registry.Cause("a value compressed with " + f.name + " that " + problem)
+	return failed
 }
 
 // unpacker keeps the memory of the decoders from one value to the next.

@@ -48,7 +48,7 @@ func (u *unpacker) inflate(b []byte) ([]byte, error) {
 		case isFirst && !inflatesInPart(b[:len(b)-rest.Len()], u.content.Bytes(), rest.Len() == 0):
 			return nil, errNotZlib
 		default:
-			return nil, err
+			return u.content.Bytes(), err
 		}
 	}
 	return u.content.Bytes(), nil
