@@ -32,8 +32,8 @@ func newDumpCommand(a *console.App) *cobra.Command {
 		Use:   "dump FILE|PATH...",
 		Short: "Show what is in log segments, index files and checkpoint files",
 		Long: `Show the contents of a broker's files: one line for each batch of a log segment
-(with --records, also for each record), one for each entry of an index or
-producer snapshot, and text files as tables. A FILE is shown on its own; - is
+(with --records or one offset, also for each record), one for each entry of an
+index or producer snapshot, and text files as tables. A FILE is shown on its own; - is
 standard input. Of a partition or log directory, the .log files and text files are
 shown, and with --indexes also the index files and producer snapshots.
 --format value copies a value to a file; in kafsck tui, y v copies it to the clipboard.

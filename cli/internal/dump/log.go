@@ -184,7 +184,7 @@ func (l *logDump) addFrame(ctx context.Context, p *search.Part) {
 	// A search has tested the records themselves, which a damaged header may contradict.
 	inRanges := (inHeaderRanges || len(p.Hits) > 0) && l.Positions.Overlaps(f.Pos, f.End()-1)
 	wanted := inRanges && l.where.batch(f)
-	if !wanted || !l.Records {
+	if !wanted || !l.showsRecords() {
 		l.countUnjudged(f)
 	}
 	l.flush(first, wanted)
@@ -201,9 +201,16 @@ func (l *logDump) addFrame(ctx context.Context, p *search.Part) {
 	} else {
 		l.printFrame(f)
 	}
-	if l.Records {
+	if l.showsRecords() {
 		l.records(ctx, p)
 	}
+}
+
+// showsRecords reports whether batches are printed with their records. Whoever asks for one offset wants its record, but the
+// lines of JSON depend only on --records.
+func (l *logDump) showsRecords() bool {
+	isOneOffset := l.asksOnlyOffsets() && l.Offsets.First == l.Offsets.Last
+	return l.Records || (isOneOffset && !l.App.JSON && !l.App.Quiet)
 }
 
 // printDeferredBatch prints the current batch before the first of its records that matches.
