@@ -1,13 +1,16 @@
 package cli
 
 import (
+	"fmt"
 	"os"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 )
 
 func TestCommandsSelectTheSameRecords(t *testing.T) {
@@ -19,9 +22,20 @@ func TestCommandsSelectTheSameRecords(t *testing.T) {
 	type record struct {
 		Offset     int64
 		Key, Value []byte
+		Control    any
 	}
+	markers := 0
 	selected := func(args ...string) []record {
-		return typedLines[record](t, runWith(t, []int{0}, args...), "record")
+		all := typedLines[record](t, runWith(t, []int{0}, args...), "record")
+		data := lists.Filter(all, func(r record) bool { return r.Control == nil || r.Control == false })
+		if args[0] == "grep" && len(data) < len(all) {
+			t.Errorf("%q prints markers", args)
+		}
+		markers += len(all) - len(data)
+		for i := range data {
+			data[i].Control = nil
+		}
+		return data
 	}
 	key := string(selected("export", "--first", "1", single+"/users-0")[0].Key)
 	for flags, path := range map[string]string{
@@ -32,6 +46,11 @@ func TestCommandsSelectTheSameRecords(t *testing.T) {
 		"--last 3 --offsets 5..20":            single + "/orders-0",
 		"--committed":                         single + "/payments-0",
 		"--committed --last 4":                single + "/payments-0",
+		"--first 20":                          single + "/payments-0",
+		"--last 9":                            single + "/payments-0",
+		"--last 9 --where !control":           single + "/payments-0",
+		"--last 9 --offsets ..20":             single + "/payments-0",
+		"--epochs 0..":                        single + "/payments-0",
 		"--lost":                              incident,
 		"--lost --last 5":                     incident,
 		"--lost --first 5 --broker 1":         incident,
@@ -46,6 +65,38 @@ func TestCommandsSelectTheSameRecords(t *testing.T) {
 				t.Errorf("%s %s: %d records, and export has %d", verb[0], flags, len(got), len(want))
 			}
 		}
+	}
+	if markers == 0 {
+		t.Error("no selection has a marker, so the test does not show how they count")
+	}
+}
+
+func TestGrepLastShowsTheEndOfANewerBranch(t *testing.T) {
+	const common = "topic t-0 ; segment 0 ; batch base=0 records=3 epoch=0 value=v%d ; "
+	const older = "broker 1 ; " + common + "batch base=3 records=2 epoch=0 value=v%d ; segment 5 ; batch base=5 records=4 epoch=0 value=v%d\n"
+	for other, want := range map[string]string{
+		"":                               "[{7 [1]} {8 [1]}]",
+		"batch base=3 records=1 epoch=1": "[{2 [1 2]} {3 [2]} {7 [1]} {8 [1]}]",
+		"batch base=3 records=9 epoch=1": "[{10 [2]} {11 [2]}]",
+	} {
+		type record struct {
+			Offset  int64
+			Brokers []int32
+		}
+		dir := logtest.Dir(t, older+"broker 2 ; "+common+other)
+		got := typedLines[record](t, runWith(t, []int{0}, "grep", "--json", "--last", "2", "", dir), "record")
+		if fmt.Sprint(got) != want {
+			t.Errorf("beside %q: got %v, want %s", other, got, want)
+		}
+	}
+}
+
+func TestDumpShowsTheRecordOfOneOffset(t *testing.T) {
+	dir := logtest.Dir(t, "topic t-0 ; segment 0 ; batch base=0 records=3 value=v%d")
+	expectProse(t, "dump --offsets 1", dir, 0, `"v1"`, `!"v[02]"`)
+	expectProse(t, "dump --offsets 1..2", dir, 0, `!"v\d"`)
+	if records := ofType(t, runWith(t, []int{0}, "dump", "--json", "--offsets", "1", dir), "record"); len(records) > 0 {
+		t.Errorf("JSON has %v without --records", records)
 	}
 }
 

@@ -9,15 +9,21 @@ import (
 	"kafsck/segment"
 )
 
-// LastHits moves the beginning of the search in a file so far towards its end that it still has the last n matches, and
-// returns the offsets of up to n of them and the number of all from there on. A log can only be read forwards, so it tries
-// ever longer ends.
-func (o *Options) LastHits(ctx context.Context, reader *search.Reader, f *LogFile, n int64) (offsets []int64, count int64) {
+// EndHits are the matches at the end of a file.
+type EndHits struct {
+	Offsets []int64 // of as many of the last matches as were asked for
+	Count   int64   // of all matches from LogFile.From on
+	Epoch   int32   // the leader epoch of the last match, or -1
+}
+
+// LastHits moves the beginning of the search in a file so far towards its end that it still has the last n matches. A log
+// can only be read forwards, so it tries ever longer ends.
+func (o *Options) LastHits(ctx context.Context, reader *search.Reader, f *LogFile, n int64) EndHits {
 	const growth = 16
 	startFor := seeker(ctx, f)
 	for back := n; ; back = min(back, math.MaxInt64/growth) * growth {
 		f.From = startFor(back)
-		offsets, count = nil, 0
+		hits := EndHits{Epoch: -1}
 		for p, err := range reader.Parts(f.File) {
 			if err != nil {
 				break // The second reading reports it.
@@ -26,14 +32,25 @@ func (o *Options) LastHits(ctx context.Context, reader *search.Reader, f *LogFil
 				continue
 			}
 			for _, r := range p.Matches() {
-				count++
-				offsets = append(offsets, r.Offset)
+				hits.Count++
+				hits.Offsets = append(hits.Offsets, r.Offset)
+				if r.Legacy == nil {
+					hits.Epoch = r.Frame.Batch.PartitionLeaderEpoch
+				}
 			}
-			offsets = offsets[max(int64(len(offsets))-n, 0):]
+			hits.Offsets = hits.Offsets[max(int64(len(hits.Offsets))-n, 0):]
 		}
-		if count >= n || f.From == 0 {
-			return offsets, count
+		if hits.Count >= n || f.From == 0 {
+			return hits
 		}
+	}
+}
+
+// BeginAt lets the search of a file begin at or before an offset.
+func (f *LogFile) BeginAt(ctx context.Context, offset int64) {
+	f.From = 0
+	if log, canSeek := seekableLog(f.Dir, f.Content.Name, f.Content.Size); canSeek && offset > f.BaseOffset {
+		f.From, _ = log.StartFor(ctx, offset) // It is 0 after an error.
 	}
 }
 

@@ -84,9 +84,8 @@ func (d *Dumper) lastFiles(ctx context.Context, targets []*target) []*target {
 	var count int64
 	for i, t := range slices.Backward(targets) {
 		file := d.markedFile(ctx, t)
-		_, hits := d.LastHits(ctx, d.reader, file, d.Limit()-count)
+		count += d.LastHits(ctx, d.reader, file, d.Limit()-count).Count
 		t.from = file.From
-		count += hits
 		if count >= d.Limit() {
 			d.window.Skip = count - d.Limit()
 			d.window.isFilled = true

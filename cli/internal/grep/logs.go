@@ -28,6 +28,8 @@ type logCopy struct {
 	files   []dump.LogFile
 	names   map[string]bool // of the files
 	caveats search.Caveats  // of the files that were searched so far
+	// lastFrom is the lowest offset that --last selects in this copy.
+	lastFrom int64
 }
 
 // caveats returns the counts of the copy that has most, so that replicas do not multiply them.

@@ -52,6 +52,7 @@ type run struct {
 	progress   *console.Progress
 
 	totals     report.GrepTotals
+	markers    int64 // that --first or --last has selected
 	unsearched dump.Unsearched
 	untested   search.Untested
 	caveats    search.Caveats
@@ -69,6 +70,9 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 		return err
 	}
 	q := search.Query{Pattern: p, Invert: opt.Invert}
+	if p.IsEmpty() && !opt.Invert && opt.Limit() > 0 {
+		q.Pattern = nil // The selectors alone choose, so markers count as they do for dump and export.
+	}
 	where, err := dump.NewRecordFilter(opt.Where, opt.Values)
 	if err != nil {
 		return err
@@ -118,6 +122,10 @@ func (g *run) printMatches(ctx context.Context, s *search.Search, logs []*log) e
 		return nil
 	}
 	for l, same := range g.records(ctx, s, logs) {
+		if first := same[0]; first.Legacy == nil && first.Frame.Batch.Attributes.Control() {
+			g.markers++
+			continue
+		}
 		g.totals.Matches++
 		if g.app.Quiet {
 			break
@@ -231,6 +239,9 @@ func (g *run) finish(schemas *dump.Schemas, notes []logdir.Note) error {
 	if !a.JSON && !a.Quiet {
 		for _, n := range notes {
 			a.Complain("note: %s", n.Text)
+		}
+		if g.markers > 0 {
+			a.Complain("note: %s counted but not shown; --where '!control' counts only data", words.Count(g.markers, "transaction marker is", "transaction markers are"))
 		}
 		hasEscapedBar := slices.ContainsFunc(g.opt.Patterns, func(p string) bool { return strings.Contains(p, `\|`) })
 		if totals.Matches == 0 && !g.opt.Fixed && hasEscapedBar {

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"kafsck/cli/internal/dump"
-	"kafsck/internal/base/lists"
 	"kafsck/internal/search"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -49,6 +48,9 @@ func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.S
 			}
 			var count dump.RecordCount
 			for same := range search.Merge(copies) {
+				if g.opt.Last > 0 && !slices.ContainsFunc(same, isAmongLast) {
+					continue
+				}
 				if ctx.Err() != nil || !yield(l, same) {
 					return
 				}
@@ -56,34 +58,6 @@ func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.S
 					break
 				}
 			}
-		}
-	}
-}
-
-// keepLast limits the copies of a log to the offsets of its last matches, so that a copy that lags adds no older ones.
-func (g *run) keepLast(ctx context.Context, reader *search.Reader, l *log) {
-	n := int64(g.opt.Last)
-	var offsets []int64
-	for _, c := range l.copies {
-		missing := n
-		at := len(c.files)
-		for at > 0 && missing > 0 {
-			at--
-			found, count := g.opt.LastHits(ctx, reader, &c.files[at], missing)
-			offsets = append(offsets, found...)
-			missing -= count
-		}
-		c.files = c.files[at:]
-	}
-	if offsets = lists.Distinct(offsets); int64(len(offsets)) < n {
-		return
-	}
-	for _, c := range l.copies {
-		for _, f := range c.files {
-			if !f.Offsets.Given {
-				f.Offsets = search.Range{Given: true, Last: math.MaxInt64}
-			}
-			f.Offsets.First = offsets[int64(len(offsets))-n]
 		}
 	}
 }

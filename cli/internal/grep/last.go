@@ -1,0 +1,92 @@
+package grep
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"kafsck/internal/base/lists"
+	"kafsck/internal/search"
+)
+
+// copyEnd is the last matches of one copy.
+type copyEnd struct {
+	*logCopy
+	offsets   []int64
+	epoch     int32 // of the last match
+	firstFile int   // the index of the file that has the first of them
+}
+
+// follows reports whether the matches of e with higher offsets are later than those of other. After a fork, the newer branch
+// may end lower, and so may the log that Kafka serves beside one that it has given up.
+func (e *copyEnd) follows(other *copyEnd) bool {
+	return e.epoch >= other.epoch && (e.aside == "" || other.aside != "")
+}
+
+func isAmongLast(h *hit) bool { return h.Offset >= h.In.copy.lastFrom }
+
+// keepLast limits the copies of a log to their last matches. A copy that only lags adds no older ones.
+func (g *run) keepLast(ctx context.Context, reader *search.Reader, l *log) {
+	var ends []*copyEnd
+	for _, c := range l.copies {
+		ends = append(ends, g.endOf(ctx, reader, c))
+	}
+	from := int64(math.MaxInt64)
+	for _, e := range ends {
+		e.lastFrom = g.firstOfLast(e, ends)
+		if len(e.offsets) > 0 {
+			from = min(from, e.lastFrom)
+		}
+	}
+	for _, e := range ends {
+		e.searchFrom(ctx, from)
+	}
+}
+
+func (g *run) endOf(ctx context.Context, reader *search.Reader, c *logCopy) *copyEnd {
+	e := &copyEnd{logCopy: c, epoch: -1, firstFile: len(c.files)}
+	for missing := int64(g.opt.Last); e.firstFile > 0 && missing > 0; {
+		e.firstFile--
+		found := g.opt.LastHits(ctx, reader, &c.files[e.firstFile], missing)
+		e.offsets = append(e.offsets, found.Offsets...)
+		e.epoch = max(e.epoch, found.Epoch)
+		missing -= found.Count
+	}
+	return e
+}
+
+// firstOfLast returns the lowest offset at which a match of e is selected.
+func (g *run) firstOfLast(e *copyEnd, ends []*copyEnd) int64 {
+	var offsets []int64
+	for _, other := range ends {
+		if other.follows(e) {
+			offsets = append(offsets, other.offsets...)
+		}
+	}
+	offsets = lists.Distinct(offsets)
+	if int64(len(offsets)) < int64(g.opt.Last) {
+		return math.MinInt64
+	}
+	return offsets[len(offsets)-int(g.opt.Last)]
+}
+
+// searchFrom limits a copy to the offsets that any copy shows, so that each line names all brokers that have its record.
+func (e *copyEnd) searchFrom(ctx context.Context, offset int64) {
+	if len(e.offsets) == 0 {
+		return // All of it is searched, since damage may hide a match.
+	}
+	if offset < slices.Min(e.offsets) {
+		e.files[e.firstFile].BeginAt(ctx, offset)
+		for e.firstFile > 0 && offset < e.files[e.firstFile].BaseOffset {
+			e.firstFile--
+			e.files[e.firstFile].BeginAt(ctx, offset)
+		}
+	}
+	e.files = e.files[e.firstFile:]
+	for _, f := range e.files {
+		if !f.Offsets.Given {
+			f.Offsets = search.Range{Given: true, First: math.MinInt64, Last: math.MaxInt64}
+		}
+		f.Offsets.First = max(f.Offsets.First, offset)
+	}
+}
