@@ -110,7 +110,8 @@ type Diff struct {
 
 	// items are the partitions that differ, have uneven replicas or cannot be compared.
 	items   []item
-	normal  []string // differences that healthy replicas have
+	normal  []normalRange
+	lags    lagSums // of normal
 	alone   []string
 	agree   []string
 	verdict verdict.Case
@@ -124,6 +125,12 @@ type Diff struct {
 	// lag counts the normal differences of the last such partition. mayNotLag is set if a shorter log may be the leader's.
 	lag       string
 	mayNotLag bool
+}
+
+// normalRange is a difference that healthy replicas have.
+type normalRange struct {
+	text string
+	lag  lag
 }
 
 // Add adds one partition. Only the text to print is kept.
@@ -179,16 +186,25 @@ func (t *Diff) classify(x *incident.Partition) {
 		return
 	default:
 		var reasons []string
+		var ranges []normalRange // without a leader, a replica may lag behind several others
 		for i := range x.Divergences {
 			d := &x.Divergences[i]
 			reasons = append(reasons, normalReason(d))
 			text := meaning(d)
+			if l := lagOf(d); t.OnTerminal && l.records > 0 && isPlainLag(d) {
+				text = l.name + " has not fetched these yet" // with its count, the line still fits
+			}
 			if d.Kind == diff.Behind && hasUnknownLeader(x) && !d.B.Requested {
 				t.mayNotLag = true
 				text = lagWithoutLeader(d)
 			}
-			t.normal = append(t.normal, fmt.Sprintf("%s, %s: %s", name, words.Offsets(d.From, d.To), text))
+			ranges = lists.AppendNew(ranges, normalRange{fmt.Sprintf("%s, %s: %s", name, words.Offsets(d.From, d.To), text), lagOf(d)})
 		}
+		t.normal = append(t.normal, ranges...)
+		if t.lags == nil {
+			t.lags = lagSums{}
+		}
+		t.lags.add(x)
 		t.lag = lagClause(x)
 		t.healthy.Add(strings.Join(lists.Distinct(reasons), " + "))
 		return
@@ -409,7 +425,16 @@ func (t *Diff) others(limit int) []string {
 			out.Wrap("", s)
 		}
 	}
-	add(t.normal, words.Count(t.healthy.Sum(), "partition has", "partitions have")+" only normal differences: "+t.healthy.String()+".")
+	isInHeadline := t.Scope.Partitions == 1 && len(t.normal) == 1
+	var normal []string
+	for _, r := range t.normal {
+		normal = append(normal, r.text+words.When(r.lag.records > 0 && !isInHeadline, " ("+r.lag.count()+")"))
+	}
+	add(normal, words.Count(t.healthy.Sum(), "partition has", "partitions have")+" only normal differences: "+t.healthy.String()+".")
+	needsSum := t.healthy.Sum() > 1 || len(normal) > limit
+	if needsSum && len(t.lags) > 0 {
+		out.Wrap("", t.lags.sentence())
+	}
 	if t.mayNotLag && len(t.items) == 0 {
 		out.Wrap("", words.When(len(t.normal) > limit, lagPremise)+leaderHint)
 	}
