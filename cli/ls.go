@@ -20,12 +20,14 @@ func newLsCommand(a *console.App) *cobra.Command {
 		Short: "List brokers, log directories and partitions: offsets, epochs, sizes, state",
 		Long: `List brokers, log directories and partitions: offsets, epochs, sizes, times and
 state, leftover files, and files that Kafka does not recognise.
-The logs are read, because only the last batch shows where a log ends.` + pathHelp + exitHelp(
+The logs are read, because only the last batch shows where a log ends.
+On a terminal, --partition gives each replica one row, with its recovery point.` + pathHelp + exitHelp(
 			"0  done",
 			"2  something could not be read"),
-		Example: `  kafsck ls copies/`,
-		Args:    needPaths,
-		RunE:    func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, noOptions{}, runLs) },
+		Example: `  kafsck ls copies/
+  kafsck ls --partition orders-3 copies/`,
+		Args: needPaths,
+		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, noOptions{}, runLs) },
 	}
 	addInputFlags(cmd.Flags())
 	addFullFlag(cmd.Flags())

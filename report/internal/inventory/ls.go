@@ -27,6 +27,8 @@ type Listing struct {
 
 	rows   map[string][]listed // keyed by the partition's directory as it is shown
 	errors []logdir.PathError
+	// replicas has the tables of the partitions, if comparesReplicas.
+	replicas []string
 }
 
 // listed is one row of a log directory's table, or a line below such a row.
@@ -47,6 +49,10 @@ func (t *Listing) Add(x *incident.Partition) {
 		t.rows = map[string][]listed{}
 	}
 	t.errors = append(t.errors, x.Errors...)
+	if t.comparesReplicas() {
+		t.replicas = append(t.replicas, t.replicaTable(x)...)
+		return
+	}
 	for _, c := range x.Copies {
 		if c.State.IsSetAside() {
 			lists.AppendAt(t.rows, c.Dir, listed{aside: true, line: asideProse(c)})
@@ -75,10 +81,7 @@ func rowOf(x *incident.Partition, c *incident.Copy) []string {
 		return cells
 	}
 	cells[2], cells[3] = fmt.Sprint(c.Log.LogStartOffset), fmt.Sprint(c.Log.LogEndOffset)
-	cells[4] = "-"
-	if hw := c.Log.HighWatermark; hw != nil {
-		cells[4] = fmt.Sprint(*hw)
-	}
+	cells[4] = offsetCell(c.Log.HighWatermark)
 	cells[5] = words.NumberOr(c.Log.LatestEpoch(), "-")
 	cells[8] = words.TimeOr(c.Log.MaxTimestamp, "-")
 	return cells
@@ -111,9 +114,12 @@ func (t *Listing) Print(w io.Writer) error {
 // lines lists each partition directory or, if folded, each log directory and each topic.
 func (t *Listing) lines(folded bool) []string {
 	var out page.Lines
-	if folded {
+	switch {
+	case t.comparesReplicas():
+		out = t.replicas
+	case folded:
 		out = t.summary()
-	} else {
+	default:
 		for _, b := range t.Case.Brokers {
 			out.Add(brokerHead(b))
 			for _, d := range b.Dirs {
@@ -150,6 +156,8 @@ func brokerHead(b *logdir.Broker) string {
 	return head + words.Prefixed(", cluster ", visible.Escape(b.ClusterID))
 }
 
+const holdsLock = "A RUNNING BROKER HOLDS ITS LOCK"
+
 // stateOf says how a log directory was left, and what limits its listing.
 func stateOf(d *logdir.LogDir) (facts []string) {
 	switch {
@@ -164,7 +172,7 @@ func stateOf(d *logdir.LogDir) (facts []string) {
 		facts = append(facts, "only the partitions given are listed")
 	}
 	if d.Live {
-		facts = append(facts, "A RUNNING BROKER HOLDS ITS LOCK")
+		facts = append(facts, holdsLock)
 	}
 	if d.Incomplete {
 		facts = append(facts, "not everything could be listed")
