@@ -127,7 +127,8 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		return err
 	}
 	defer s.close()
-	s.paths.Full = s.paths.Full || x.dryRun
+	isFullTyped := s.paths.Full
+	s.paths.Full = isFullTyped || x.dryRun
 	if !slices.ContainsFunc(s.c.LogDirs(), func(d *logdir.LogDir) bool { return d.Collected == nil }) && s.scope.Bundles != "" {
 		return exit.Usagef("a bundle cannot be repaired in place").Hint("plan a patch with %s", s.paths.Again("repair", "plan", "--out", "plan.json"))
 	}
@@ -159,6 +160,10 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	t.InPlace = true
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
+	}
+	if x.dryRun && repairrun.ChangesManyLogs(plan) {
+		s.paths.Full = isFullTyped
+		t.ShowsCheckpoints = true
 	}
 	guide := &runbook.InPlace{State: t.State(), Repeat: x.repeat, AllRead: len(s.c.Errors)+len(work.unread) == 0}
 	if alone || x.req.IsFiltered() {

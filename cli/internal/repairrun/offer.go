@@ -19,6 +19,18 @@ func NeedsLogDir(plan *repair.Plan, epochsFirst bool) bool {
 	return leavesFaults || slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
 }
 
+// ChangesManyLogs reports whether a plan changes the segments of too many partitions to show each action unasked.
+func ChangesManyLogs(plan *repair.Plan) bool {
+	const few = 3
+	changed := map[string]bool{}
+	for i := range plan.Actions {
+		if a := &plan.Actions[i]; a.ChangesLogs() {
+			changed[a.Partition] = true
+		}
+	}
+	return len(changed) > few
+}
+
 // LeavesDamagedSegments reports whether a plan leaves a fault that only a change of the segments repairs.
 func LeavesDamagedSegments(plan *repair.Plan) bool {
 	return slices.ContainsFunc(plan.Left, func(l repair.Left) bool { return check.NeedsSegmentChange(finding.Code(l.Code)) })

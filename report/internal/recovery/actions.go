@@ -72,6 +72,19 @@ func (t *RepairPlan) actions() (out []string) {
 	return out
 }
 
+// checkpointActions shows the actions that repair only checkpoints, if ShowsCheckpoints is set.
+func (t *RepairPlan) checkpointActions() (out []string) {
+	if !t.ShowsCheckpoints {
+		return nil
+	}
+	for _, g := range groupSimilar(t.Plan) {
+		if a := g.list[0]; !a.ChangesLogs() && len(checkpointEdits(a)) > 0 {
+			out = append(append(out, ""), t.block(g, a.Why)...)
+		}
+	}
+	return out
+}
+
 // maxTransactions is how many transactions of an action are printed.
 const maxTransactions = 4
 
@@ -100,13 +113,14 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 		say("in", words.If(t.Paths.Full, words.List(dirs), words.Few(dirs, maxDirs)))
 	}
 	say("does", g.does)
-	if t.Paths.Full {
+	showsEntries := t.Paths.Full || t.ShowsCheckpoints
+	if showsEntries {
 		for _, entries := range newCheckpoints(a) {
 			say("new", entries)
 		}
 	}
 	if changes := t.changedEntries(a); len(changes) > 0 && len(g.list) == 1 {
-		say("entry", words.If(t.Paths.Full, words.List(changes), words.Few(changes, maxDirs)))
+		say("entry", words.If(showsEntries, words.List(changes), words.Few(changes, maxDirs)))
 	}
 	say("why", why)
 	say("loses", losesProse(a))

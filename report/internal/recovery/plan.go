@@ -48,6 +48,8 @@ type RepairPlan struct {
 
 	// InPlace is set if the command that made the plan also applies it, and prints the steps afterwards.
 	InPlace bool
+	// ShowsCheckpoints is set for a dry run. It shows the entries of each repaired checkpoint, even beside a summary.
+	ShowsCheckpoints bool
 
 	cost         planverdict.RepairCost
 	followers    planverdict.SelfTruncating
@@ -84,9 +86,9 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	case !detailed && t.needless():
 		body = nil
 	case !detailed && p.Extends():
-		body = append(t.crashSummary(), sideEffects(p.Actions)...)
+		body = slices.Concat(t.crashSummary(), sideEffects(p.Actions), t.checkpointActions())
 	case page.ShouldFold(paths, t.affected(), slices.Concat(out, body, next, make([]string, page.ScopeHeight))):
-		body = t.summary()
+		body = append(t.checkpointActions(), t.summary()...)
 	}
 	if p.AfterCrash != nil {
 		body = slices.Concat([]string{""}, crashRows(p), body)

@@ -60,7 +60,7 @@ func (t *RepairPlan) summary() (out page.Lines) {
 	}
 	out.Add(notRepaired(t.Plan, false)...)
 	if t.InPlace { // repair plan may plan less, because it allows for files that were not copied
-		return append(out, "", "Details: add --dry-run")
+		return append(out, "", "Details: add "+words.When(!t.ShowsCheckpoints, "--dry-run ")+"--full")
 	}
 	if len(t.Asked) > 0 {
 		example = "" // action ids and cuts are valid only for the full selection
