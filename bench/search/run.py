@@ -123,6 +123,16 @@ class Benchmark:
             bare = [str(self.work / "decompress"), self.segment(codec)]
             self.compare(f"grep, {codec} / decompression", self.ours("grep", TEXT, codec=codec), bare, 1.3, texts)
 
+    def keys(self) -> None:
+        """Compare --key with the search for the same text. No longer key begins with it, since it has all seven digits."""
+        with open(self.segment("none"), "rb") as segment:
+            key = re.findall(ID_KINDS["order keys"], segment.read(1 << 20))[0].decode()
+        matches = self.count(key)
+        self.compare("grep --key / grep, text", self.ours("grep", "", "--key", key), self.ours("grep", key), 1.2, matches)
+        for verb in ["dump"], ["export", "--json"]:
+            text = self.ours(*verb, "--where", f'value contains "{TEXT}"')
+            self.compare(f"{verb[0]} --key / --where, text", self.ours(*verb, "--key", key), text, 1.2, matches)
+
     def against_ripgrep(self, name: str, log: str, args: list[str], elapsed: bool = False) -> None:
         """Both print their matches. With -o, ripgrep prints a line for each, as kafsck does for each record."""
         ours, theirs = self.best(self.ours("grep", *args, codec=log), ["rg", "-aoN", *args, self.segment(log)])
@@ -187,7 +197,7 @@ class Benchmark:
 
 
 def main() -> int:
-    parts = {"searches": Benchmark.searches, "ripgrep": Benchmark.ripgrep,
+    parts = {"searches": Benchmark.searches, "keys": Benchmark.keys, "ripgrep": Benchmark.ripgrep,
              "browser": Benchmark.browser, "cores": Benchmark.cores, "json": Benchmark.json}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary", metavar="KAFSCK_BINARY")
