@@ -9,6 +9,7 @@ import (
 // Errors.message, which sarama and franz-go share, and those of librdkafka's rd_kafka_err2str.
 var sentences = map[string][]string{
 	"OFFSET_OUT_OF_RANGE":           {"the range of offsets maintained by the server"},
+	"CORRUPT_MESSAGE":               {"broker: invalid message"},
 	"UNKNOWN_TOPIC_OR_PARTITION":    {"server does not host this topic", "broker: unknown topic"},
 	"LEADER_NOT_AVAILABLE":          {"middle of a leadership election", "broker: leader not available", "preferred leader was not available"},
 	"NOT_LEADER_OR_FOLLOWER":        {"the broker is not the current leader", "server is not the leader for that topic-partition", "broker: not leader for partition"},
@@ -30,8 +31,9 @@ var sentences = map[string][]string{
 
 // withNames adds to a text in lower case the names of the errors that it describes, so that the table needs only those.
 func withNames(text string) string {
+	described := strings.ReplaceAll(text, "broker: invalid message size", "") // another error, which only begins like one
 	for name, wordings := range sentences {
-		if slices.ContainsFunc(wordings, func(w string) bool { return strings.Contains(text, w) }) {
+		if slices.ContainsFunc(wordings, func(w string) bool { return strings.Contains(described, w) }) {
 			text += " " + strings.ToLower(name)
 		}
 	}

@@ -7,12 +7,15 @@ import (
 
 func TestSentenceGetsTheAnswerOfItsName(t *testing.T) {
 	for name, wordings := range sentences {
-		want, isKnown := LookupMessage(name)
+		want, isKnown := LookupMessage("fetch failed: " + name)
 		for _, wording := range wordings {
-			if got, _ := LookupMessage("request failed: " + wording); !isKnown || got.Cause != want.Cause {
+			if got, _ := LookupMessage("fetch failed: " + wording); !isKnown || got.Cause != want.Cause {
 				t.Errorf("%q: got %q, want the cause of %s", wording, got.Cause, name)
 			}
 		}
+	}
+	if got, isKnown := LookupMessage("fetch failed: Broker: Invalid message size"); isKnown {
+		t.Errorf("an invalid size: got %q, want no cause", got.Cause)
 	}
 }
 
