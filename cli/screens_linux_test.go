@@ -10,6 +10,7 @@ import (
 
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 )
 
@@ -23,7 +24,7 @@ func narrowScreen(t *testing.T, args ...string) string {
 	}))
 	text = strings.ReplaceAll(text, "\r", "")
 	for line := range strings.SplitSeq(text, "\n") {
-		if visible.Width(line) > 80 && !strings.Contains(line, "kafsck ") {
+		if canWrap := strings.Contains(line, " ") && !strings.Contains(line, "kafsck "); canWrap && visible.Width(line) > 80 {
 			t.Errorf("%q: too wide: %s", args, line)
 		}
 	}
@@ -51,6 +52,21 @@ func TestDiffAddsUpTheLagOfEachBroker(t *testing.T) {
 	expectProse(t, "diff", dir, 0, `t-0, [^(]*\(3 records\) t-1, [^(]*\(4 records\)`, sum)
 	got := narrowScreen(t, "diff", "--leader", "t-0=1", "--leader", "t-1=1", dir)
 	if !strings.Contains(got, "t-1, offsets 2–5: broker 3 has not fetched these yet (4 records)\n") || !strings.Contains(got, sum) {
+		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestTablesOfOldFormatsAndSnapshotsFitTheTerminal(t *testing.T) {
+	dir := fixture.Unpack(t, "one-broker/single")
+	snapshot := glob(t, dir, "payments-0", "*.snapshot")[0]
+	if got := narrowScreen(t, "dump", snapshot); !strings.Contains(got, "open transaction") {
+		t.Errorf("got\n%s", got)
+	}
+	old := logtest.Dir(t, "topic t-0 ; segment 0 ; message magic=1 codec=gzip")
+	if got := narrowScreen(t, "dump", old); !strings.Contains(got, " v1\n") {
+		t.Errorf("got\n%s", got)
+	}
+	if got := narrowScreen(t, "ls", "--quick", "--topic", "users", dir); !strings.Contains(got, "set aside") || strings.Contains(got, `\n`) {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -20,7 +20,7 @@ import (
 type DumpTextOptions struct {
 	Values ValueFormat
 	Full   bool // do not shorten long keys, values and lists
-	// Narrow leaves out the codec and the details of the producer, so that a batch takes one row of 80 columns.
+	// Narrow leaves out the codec and the details of a producer, so that each row fits 80 columns.
 	Narrow bool
 }
 
@@ -91,7 +91,10 @@ func (t *dumpText) File(f *DumpFile) {
 	if f.Broker != nil {
 		what += words.If(f.Broker.Known, "broker ", "in ") + visible.Escape(f.Broker.Name) + ", "
 	}
-	t.linef("%s (%s%s)", visible.Escape(f.Path), what, words.ExactBytes(f.Size))
+	name := visible.Escape(f.Path)
+	what = "(" + what + words.ExactBytes(f.Size) + ")"
+	isTooWide := t.opt.Narrow && visible.Width(name+" "+what) > words.Width()
+	t.line(name + words.If(isTooWide, "\n  ", " ") + what)
 	t.header, t.ignored = false, f.Ignored
 	for i, name := range columnNames {
 		t.widths[i] = len(name)
@@ -199,6 +202,9 @@ func (t *dumpText) legacy(f *segment.Frame) {
 	rest := fmt.Sprintf("message format %d", h.Magic)
 	if h.Codec() != batch.None {
 		rest += ", compressed wrapper (shown with its last offset)"
+	}
+	if t.opt.Narrow {
+		rest = fmt.Sprint("v", h.Magic)
 	}
 	t.row([columns]string{
 		decimal(f.Pos), decimal(f.Len), decimal(h.Offset), "-", "-", h.Codec().String(), recordtext.Time(h.Timestamp), crc,

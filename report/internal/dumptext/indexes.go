@@ -3,6 +3,7 @@ package dumptext
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -141,12 +142,17 @@ func (t *dumpText) AbortedTxn(e *segment.AbortedTxn) {
 	}
 }
 
+const producerTimeColumn = 4
+
 func (t *dumpText) Snapshot(s *DumpSnapshot) {
 	// These columns are declared here because some of them combine two fields.
 	t.rows = rowTable{columns: []rowColumn{
 		{heading: "producer"}, {heading: "epoch"}, {heading: "last batch", alignLeft: true}, {heading: "sequences", alignLeft: true},
 		timeColumn("last timestamp"), {heading: "coordinator epoch"}, {heading: "open transaction", alignLeft: true},
 	}}
+	if t.opt.Narrow {
+		t.rows.columns = slices.Delete(t.rows.columns, producerTimeColumn, producerTimeColumn+1)
+	}
 	as := ""
 	if s.Offset >= 0 {
 		as = fmt.Sprintf(", taken at offset %d", s.Offset)
@@ -178,5 +184,9 @@ func (t *dumpText) Producer(_ int, e *segment.ProducerEntry) {
 	if e.CurrentTxnFirstOffset != -1 {
 		open = "from offset " + decimal(e.CurrentTxnFirstOffset)
 	}
-	t.tableRow(decimal(e.ProducerID), strconv.Itoa(int(e.ProducerEpoch)), batch, sequences, recordtext.Time(e.Timestamp), idOr(e.CoordinatorEpoch, "-"), open)
+	cells := []string{decimal(e.ProducerID), strconv.Itoa(int(e.ProducerEpoch)), batch, sequences, recordtext.Time(e.Timestamp), idOr(e.CoordinatorEpoch, "-"), open}
+	if t.opt.Narrow {
+		cells = slices.Delete(cells, producerTimeColumn, producerTimeColumn+1)
+	}
+	t.tableRow(cells...)
 }

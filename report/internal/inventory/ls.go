@@ -140,9 +140,6 @@ func (t *Listing) lines(folded bool) []string {
 	if n := len(out); n > 0 && out[n-1] != "" {
 		out.Add("")
 	}
-	if t.Width > 0 {
-		return append(out, page.Wrap("", page.ListedLine(t.Scope))...)
-	}
 	return append(out, page.ListedLine(t.Scope))
 }
 
@@ -180,7 +177,24 @@ func stateOf(d *logdir.LogDir) (facts []string) {
 	return facts
 }
 
+// fitted indents a line, and wraps it only on a terminal.
+func (t *Listing) fitted(indent, line string) []string {
+	if t.Width == 0 {
+		return []string{indent + line}
+	}
+	return page.Wrap(indent, line)
+}
+
+// note puts a remark below the last row of a table that is printed with the given indent.
+func (t *Listing) note(table *page.Table, indent, text string) {
+	indent += "  " // as the table indents its notes
+	for _, line := range t.fitted(indent, text) {
+		table.Note(strings.TrimPrefix(line, indent))
+	}
+}
+
 func (t *Listing) logDir(d *logdir.LogDir) []string {
+	const tableIndent = "    "
 	facts := append([]string{words.Count(len(d.Partitions), "partition directory", "partition directories")}, stateOf(d)...)
 	if !d.NewestModTime.IsZero() {
 		facts = append(facts, "newest file "+words.Time(d.NewestModTime.UnixMilli()))
@@ -195,17 +209,17 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 			}
 			rows.Add(r.cells...)
 			if path.Base(p.Dir) != p.Name() {
-				rows.Note("in " + visible.Escape(p.Dir))
+				t.note(&rows, tableIndent, "in "+visible.Escape(p.Dir))
 			}
 		}
 		for _, r := range list {
 			if r.aside {
-				rows.Note(r.line)
+				t.note(&rows, tableIndent, r.line)
 			}
 		}
 		if len(list) > 0 {
 			for _, f := range p.Unknown {
-				rows.Note(unknownProse("", f))
+				t.note(&rows, tableIndent, unknownProse("", f))
 			}
 		}
 	}
@@ -219,17 +233,17 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 		}
 		rows.Add("__cluster_metadata-0", "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Quantity(len(m.Snapshots), "snapshot"))
 		for _, f := range m.Unknown {
-			rows.Note(unknownProse("", f))
+			t.note(&rows, tableIndent, unknownProse("", f))
 		}
 	}
 	if t.Width > 0 {
-		terminal.Fit(&rows, t.Width-len("    "), ">SEGMENTS", "NEWEST RECORD", ">BYTES")
+		terminal.Fit(&rows, t.Width-len(tableIndent), ">SEGMENTS", "NEWEST RECORD", ">BYTES")
 	}
 	if len(rows.Rows) > 0 {
-		out = append(out, rows.Lines("    ")...)
+		out = append(out, rows.Lines(tableIndent)...)
 	}
 	for _, f := range d.Unknown {
-		out = append(out, unknownProse("    ", f))
+		out = append(out, t.fitted(tableIndent, unknownProse("", f))...)
 	}
 	return out
 }

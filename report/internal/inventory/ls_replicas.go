@@ -22,11 +22,6 @@ var replicaHeader = []string{"BROKER", ">START", ">END", ">HIGH WATERMARK", ">RE
 func (t *Listing) replicaTable(x *incident.Partition) []string {
 	const indent = "  "
 	table := page.Table{Header: slices.Clone(replicaHeader)}
-	note := func(text string) {
-		for _, line := range page.Wrap(indent+"  ", text) {
-			table.Note(line[len(indent)+2:])
-		}
-	}
 	for _, c := range x.Copies {
 		if c.State.IsSetAside() {
 			continue
@@ -38,7 +33,7 @@ func (t *Listing) replicaTable(x *incident.Partition) []string {
 		}
 		table.Add(slices.Concat([]string{c.Broker.Name}, cells[2:5], []string{recovery}, cells[5:])...)
 		for _, text := range replicaNotes(x, c) {
-			note(text)
+			t.note(&table, indent, text)
 		}
 	}
 	if len(table.Rows) == 0 {
