@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/hex"
 	"fmt"
 	"os"
 	"reflect"
@@ -100,6 +101,16 @@ func TestDumpShowsTheRecordOfOneOffset(t *testing.T) {
 	}
 }
 
+func TestSearchesFindWhatAnUnclosedStreamHas(t *testing.T) {
+	whole := gzipped(`{"id":"needle-42","total":7}`)
+	unclosed := logtest.Batch{Records: logtest.Values(whole[:len(whole)-8])}
+	dir := logtest.Dir(t, "topic t-0 ; segment 0 ; raw hex="+hex.EncodeToString(unclosed.Encode()))
+	expectProse(t, "grep needle-42", dir, 0, "needle-42.*to its end")
+	expectProse(t, "dump --where value.total==7", dir, 0, "needle-42")
+	expectProse(t, "grep absent", dir, 2)
+	expectProse(t, "dump --where value.total==8", dir, 2)
+}
+
 func TestNarrowedExportDoesNotSaveTheRest(t *testing.T) {
 	disks := fixture.Unpack(t, "unclean-election/stage-b")
 	for _, flags := range []string{"--first 5", "--last 5", "--broker 2", "--key none"} {
@@ -112,7 +123,8 @@ func TestNarrowedExportDoesNotSaveTheRest(t *testing.T) {
 }
 
 func TestHabitsLeadToTheFlagThatWorks(t *testing.T) {
-	for typed, want := range map[string]string{"dump -t a": "--topic", "dump --limit 5": "--first", "grep x --from 1": "--times", "--repair": "kafsck repair PATH", "history --since 1": "--times"} {
+	for typed, want := range map[string]string{"dump -t a": "--topic", "dump --limit 5": "--first", "grep x --from 1": "--times", "--repair": "kafsck repair PATH", "history --since 1": "--times",
+		"history --last 5": "--limit", "dump --file": "--files", "dump --bootstrap-server x": "log directory"} {
 		if code, _, errs := kafsck(append(strings.Fields(typed), ".")...); code != 64 || !strings.Contains(errs, want) {
 			t.Errorf("%s: exit code %d: %s", typed, code, errs)
 		}

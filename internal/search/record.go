@@ -83,6 +83,9 @@ func (m *Matcher) test(log *Log, r *records.Record, hasLiterals bool, doubts *Do
 			m.line.Transaction = string(m.transactionOf(log, r))
 		}
 		matches = matches && m.where.Match(&m.line)
+		if matches && cause != "" && isWholeJSON(rec.Readable.Value, cause) {
+			cause = ""
+		}
 		if asksTransaction && !matches && m.dependsOnOutcome() {
 			cause = causeNoOutcome
 		}
@@ -104,6 +107,11 @@ func (m *Matcher) test(log *Log, r *records.Record, hasLiterals bool, doubts *Do
 		doubts.countUndecoded(m.undecodedText())
 	}
 	return matches
+}
+
+// isWholeJSON reports whether the cause is only the end of a compressed value, before which its JSON is complete.
+func isWholeJSON(value *readable.Form, cause registry.Cause) bool {
+	return value.Cause() == cause && jsonpath.Valid(value.Content())
 }
 
 // describe makes m.line stand for the decoded record. It sets the fields in place, because a Line is large.
