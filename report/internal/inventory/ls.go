@@ -27,6 +27,8 @@ type Listing struct {
 
 	rows   map[string][]listed // keyed by the partition's directory as it is shown
 	errors []logdir.PathError
+	// replicas has the tables of the partitions, if comparesReplicas.
+	replicas []string
 }
 
 // listed is one row of a log directory's table, or a line below such a row.
@@ -47,6 +49,10 @@ func (t *Listing) Add(x *incident.Partition) {
 		t.rows = map[string][]listed{}
 	}
 	t.errors = append(t.errors, x.Errors...)
+	if t.comparesReplicas() {
+		t.replicas = append(t.replicas, t.replicaTable(x)...)
+		return
+	}
 	for _, c := range x.Copies {
 		if c.State.IsSetAside() {
 			lists.AppendAt(t.rows, c.Dir, listed{aside: true, line: asideProse(c)})
@@ -75,10 +81,7 @@ func rowOf(x *incident.Partition, c *incident.Copy) []string {
 		return cells
 	}
 	cells[2], cells[3] = fmt.Sprint(c.Log.LogStartOffset), fmt.Sprint(c.Log.LogEndOffset)
-	cells[4] = "-"
-	if hw := c.Log.HighWatermark; hw != nil {
-		cells[4] = fmt.Sprint(*hw)
-	}
+	cells[4] = offsetCell(c.Log.HighWatermark)
 	cells[5] = words.NumberOr(c.Log.LatestEpoch(), "-")
 	cells[8] = words.TimeOr(c.Log.MaxTimestamp, "-")
 	return cells
@@ -111,9 +114,12 @@ func (t *Listing) Print(w io.Writer) error {
 // lines lists each partition directory or, if folded, each log directory and each topic.
 func (t *Listing) lines(folded bool) []string {
 	var out page.Lines
-	if folded {
+	switch {
+	case t.comparesReplicas():
+		out = t.replicas
+	case folded:
 		out = t.summary()
-	} else {
+	default:
 		for _, b := range t.Case.Brokers {
 			out.Add(brokerHead(b))
 			for _, d := range b.Dirs {
@@ -134,9 +140,6 @@ func (t *Listing) lines(folded bool) []string {
 	if n := len(out); n > 0 && out[n-1] != "" {
 		out.Add("")
 	}
-	if t.Width > 0 {
-		return append(out, page.Wrap("", page.ListedLine(t.Scope))...)
-	}
 	return append(out, page.ListedLine(t.Scope))
 }
 
@@ -149,6 +152,8 @@ func brokerHead(b *logdir.Broker) string {
 	}
 	return head + words.Prefixed(", cluster ", visible.Escape(b.ClusterID))
 }
+
+const holdsLock = "A RUNNING BROKER HOLDS ITS LOCK"
 
 // stateOf says how a log directory was left, and what limits its listing.
 func stateOf(d *logdir.LogDir) (facts []string) {
@@ -164,7 +169,7 @@ func stateOf(d *logdir.LogDir) (facts []string) {
 		facts = append(facts, "only the partitions given are listed")
 	}
 	if d.Live {
-		facts = append(facts, "A RUNNING BROKER HOLDS ITS LOCK")
+		facts = append(facts, holdsLock)
 	}
 	if d.Incomplete {
 		facts = append(facts, "not everything could be listed")
@@ -172,7 +177,24 @@ func stateOf(d *logdir.LogDir) (facts []string) {
 	return facts
 }
 
+// fitted indents a line, and wraps it only on a terminal.
+func (t *Listing) fitted(indent, line string) []string {
+	if t.Width == 0 {
+		return []string{indent + line}
+	}
+	return page.Wrap(indent, line)
+}
+
+// note puts a remark below the last row of a table that is printed with the given indent.
+func (t *Listing) note(table *page.Table, indent, text string) {
+	indent += "  " // as the table indents its notes
+	for _, line := range t.fitted(indent, text) {
+		table.Note(strings.TrimPrefix(line, indent))
+	}
+}
+
 func (t *Listing) logDir(d *logdir.LogDir) []string {
+	const tableIndent = "    "
 	facts := append([]string{words.Count(len(d.Partitions), "partition directory", "partition directories")}, stateOf(d)...)
 	if !d.NewestModTime.IsZero() {
 		facts = append(facts, "newest file "+words.Time(d.NewestModTime.UnixMilli()))
@@ -187,17 +209,17 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 			}
 			rows.Add(r.cells...)
 			if path.Base(p.Dir) != p.Name() {
-				rows.Note("in " + visible.Escape(p.Dir))
+				t.note(&rows, tableIndent, "in "+visible.Escape(p.Dir))
 			}
 		}
 		for _, r := range list {
 			if r.aside {
-				rows.Note(r.line)
+				t.note(&rows, tableIndent, r.line)
 			}
 		}
 		if len(list) > 0 {
 			for _, f := range p.Unknown {
-				rows.Note(unknownProse("", f))
+				t.note(&rows, tableIndent, unknownProse("", f))
 			}
 		}
 	}
@@ -211,17 +233,17 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 		}
 		rows.Add("__cluster_metadata-0", "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Quantity(len(m.Snapshots), "snapshot"))
 		for _, f := range m.Unknown {
-			rows.Note(unknownProse("", f))
+			t.note(&rows, tableIndent, unknownProse("", f))
 		}
 	}
 	if t.Width > 0 {
-		terminal.Fit(&rows, t.Width-len("    "), ">SEGMENTS", "NEWEST RECORD", ">BYTES")
+		terminal.Fit(&rows, t.Width-len(tableIndent), ">SEGMENTS", "NEWEST RECORD", ">BYTES")
 	}
 	if len(rows.Rows) > 0 {
-		out = append(out, rows.Lines("    ")...)
+		out = append(out, rows.Lines(tableIndent)...)
 	}
 	for _, f := range d.Unknown {
-		out = append(out, unknownProse("    ", f))
+		out = append(out, t.fitted(tableIndent, unknownProse("", f))...)
 	}
 	return out
 }
