@@ -28,8 +28,13 @@ func saying(kind, pattern string) func(*operator) bool {
 
 var realChoices = []choice{
 	{"One disk cannot show what is lost after an unclean election, or who may start while the others are down too.", needsOtherDisks},
+	{"The only disk is empty, which is either a dead disk or a missing mount.", asksForOnlyDisk},
 	{"A remote segment of a lost fork may be the last copy of its records, and kafsck cannot fetch it.", saying("manual", `^For remote-segment-not-in-lineage\b`)},
 	{"Only an outage tells a gap in a running broker's log from a segment that was deleted during the copy.", saying("manual", `rounds of copies from running brokers`)},
+}
+
+func asksForOnlyDisk(o *operator) bool {
+	return o.lastStep.Kind == "add-input" && len(o.Brokers) == 1 && !o.history.Orders().Brokers[0].HasLog()
 }
 
 // needsOtherDisks holds for the operator with one disk, unless that broker is the only one that is down, and no leader lacks a record.

@@ -116,7 +116,7 @@ var product = rules{
 	// packages that may use it, so that a library can be replaced in one
 	// place. Both paths cover everything below them.
 	Libraries: map[string][]string{
-		"github.com/klauspost/compress":              {"batch", "internal/files/archive", "internal/files/bundle", "internal/files/demodata", "internal/formats/zookeeper", "internal/testing/logtest", "internal/testing/fixture"},
+		"github.com/klauspost/compress":              {"batch", "internal/files/archive", "internal/files/bundle", "internal/files/demodata", "internal/formats/zookeeper", "internal/testing/logtest", "internal/testing/historytest", "internal/testing/fixture"},
 		"github.com/pierrec/lz4/v4":                  {"batch", "internal/formats/readable", "internal/testing/logtest"},
 		"github.com/fxamacker/cbor/v2":               {"cli/internal/shard"},
 		"github.com/twmb/franz-go":                   {"cmd/kafsck-restore/internal/restore", "cmd/kafsck-restore/internal/cluster", "cmd/kafsck-restore/internal/clientconfig"},
