@@ -101,7 +101,8 @@ func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, dou
 			look = st.Selected
 		}
 	}
-	head := look.Render(sign) + st.Level(l.level).Render(l.level.Symbol()) + " " + look.Render(ui.Fit(visible.Escape(l.label), labels)) + " "
+	letter := ui.LevelStyle(st, l.level, selected && !s.inTable).Render(l.level.Symbol())
+	head := look.Render(sign) + letter + look.Render(" "+ui.Fit(visible.Escape(l.label), labels)) + " "
 	if !selected || l.empty != "" {
 		column = -1
 	}

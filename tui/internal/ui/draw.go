@@ -195,9 +195,13 @@ func matchStyle(st *Theme, in Style) Style {
 	return st.match.Bold(in.bold)
 }
 
-// LevelStyle is the look of a level, in the selected row as well.
+// LevelStyle is the look of a level. The selected row has no colours, because reverse video would make each of them a
+// background of its own. The level's letter still shows there.
 func LevelStyle(st *Theme, l narrate.Level, selected bool) Style {
-	return st.Level(l).Reverse(selected)
+	if selected {
+		return st.Selected
+	}
+	return st.Level(l)
 }
 
 // align escapes a cell and fits it to w cells.

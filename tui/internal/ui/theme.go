@@ -75,7 +75,7 @@ func ThemeNamed(name string) (*Theme, bool) {
 		Bar:       accent,
 		Badge:     Style{reverse: true, bold: true},
 		Selected:  Style{reverse: true},
-		Cell:      Style{reverse: true, bold: true, underline: true},
+		Cell:      Style{reverse: true, underline: true}, // not bold, which many terminals show as a brighter background
 		marked:    at(p.mark).Bold(true),
 		Key:       accent,
 		highlight: at(p.mark).Reverse(true),
