@@ -139,7 +139,7 @@ func isrColumn(get func(row int) []int32) ui.Column {
 
 // clockColumn shows a time, but compares as milliseconds.
 func clockColumn(name string, get func(row int) int64) ui.Column {
-	return ui.TextColumn(name, 24, func(i int) string { return ui.Clock(get(i)) }).Valued(func(i int) any { return ui.OrNil(get(i)) })
+	return ui.TextColumn(name, 24, func(i int) string { return ui.Clock(get(i)) }).Valued(func(i int) any { return ui.OrNil(get(i)) }).OfTimes()
 }
 
 // historyRows lists the changes of a partition.

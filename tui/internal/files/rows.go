@@ -32,7 +32,7 @@ func (x *segmentRow) name() string { return words.If(x.inLogDir, "../", "") + x.
 func modifiedColumn(list []segmentRow) ui.Column {
 	c := ui.TextColumn("modified", 0, func(i int) string { return list[i].file.ModTime.UTC().Format(time.DateTime) })
 	c.Min = len(time.DateTime)
-	return c.Valued(func(i int) any { return list[i].file.ModTime }).Unless(func(i int) bool { return list[i].file.ModTime.IsZero() }, "")
+	return c.OfTimes().Valued(func(i int) any { return list[i].file.ModTime }).Unless(func(i int) bool { return list[i].file.ModTime.IsZero() }, "")
 }
 
 // fileRows returns the table with one row for each file.

@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"github.com/charmbracelet/x/ansi"
 
@@ -100,8 +101,10 @@ func (c *Column) minUsefulWidth() int {
 	switch {
 	case c.Right:
 		return 8
+	case c.isTime:
+		return len(time.TimeOnly)
 	case c.Min > 0:
-		return min(c.Min, 16) // enough for the date and the hour of a time
+		return min(c.Min, 16)
 	}
 	return 6
 }
@@ -207,6 +210,9 @@ func LevelStyle(st *Theme, l narrate.Level, selected bool) Style {
 // align escapes a cell and fits it to w cells.
 func (c *Column) align(raw string, w int) string {
 	text := visible.Escape(raw)
+	if c.isTime {
+		text = shortenTime(text, w)
+	}
 	if c.Right {
 		text = strings.Repeat(" ", max(w-Width(text), 0)) + text
 	}

@@ -71,6 +71,7 @@ type Column struct {
 	Min, max int    // limits of the width; a max of 0 means maxCell
 	Right    bool
 	grow     bool
+	isTime   bool
 	Quiet    bool // filters match this column only if they name it
 	text     func(row int) string
 	// FullText, if set, continues a cell that shows only the start of a text. It is called only while the column scrolls
@@ -111,7 +112,7 @@ func OptionalColumn(name string, format func(int64) string, unknown string, get 
 
 // TimeColumn returns a column of milliseconds since 1970.
 func TimeColumn(name string, format func(int64) string, get func(row int) int64) Column {
-	return Column{name: name, Min: 24, text: func(i int) string { return format(get(i)) }, value: func(i int) any {
+	return Column{name: name, Min: 24, isTime: true, text: func(i int) string { return format(get(i)) }, value: func(i int) any {
 		if ms := get(i); ms >= 0 {
 			return time.UnixMilli(ms)
 		}
@@ -150,6 +151,9 @@ func (c Column) Valued(value func(row int) any) Column { c.value = value; return
 
 // Coloured gives each cell the colour of a level.
 func (c Column) Coloured(l func(row int) narrate.Level) Column { c.level = l; return c }
+
+// OfTimes declares that the cells end with a time of day, which is kept if the column has to be cut.
+func (c Column) OfTimes() Column { c.isTime = true; return c }
 
 // Growing gives the column the room that the others leave.
 func (c Column) Growing() Column { c.grow = true; return c }

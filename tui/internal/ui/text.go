@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -86,6 +87,20 @@ func Clock(ms int64) string {
 		return ""
 	}
 	return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000Z")
+}
+
+var timeOfDay = regexp.MustCompile(`(\d\d:\d\d:\d\d)\S*$`)
+
+// shortenTime drops the date, and then the milliseconds, of a time that is wider than w cells. Other text stays as it is.
+func shortenTime(text string, w int) string {
+	if Width(text) <= w {
+		return text
+	}
+	match := timeOfDay.FindStringSubmatch(text)
+	if match == nil {
+		return text
+	}
+	return words.If(len(match[0]) <= w, match[0], match[1])
 }
 
 // Integer is any number that Itoa and the columns format.
