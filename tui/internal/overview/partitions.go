@@ -3,6 +3,7 @@ package overview
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
@@ -107,6 +108,12 @@ type standing struct {
 	deleted bool
 }
 
+// colour is that of the class, which notes do not change. Green is only for a topic that exists and was read in full.
+func (s standing) colour() narrate.Level {
+	hasReservation := s.class == verdict.OK && (s.deleted || s.unread > 0)
+	return narrate.ClassLevel(s.class).When(!hasReservation)
+}
+
 // worstColumn shows the name of the verdict class. It sorts by class, and then by the number of lost records.
 func worstColumn(of func(row int) standing, level func(row int) narrate.Level, pending func(row int) bool) ui.Column {
 	column := ui.TextColumn("worst", 0, func(i int) string {
@@ -115,7 +122,12 @@ func worstColumn(of func(row int) standing, level func(row int) narrate.Level, p
 			return "DELETED"
 		}
 		return words.If(s.class == verdict.OK && s.unread > 0, "QUICK ", "") + s.class.Word()
-	}).Valued(func(i int) any { return level(i) }).Coloured(level).Unless(pending, "…")
+	}).Valued(func(i int) any { return level(i) }).Unless(pending, "…").Coloured(func(i int) narrate.Level {
+		if pending(i) {
+			return narrate.LevelNone
+		}
+		return of(i).colour()
+	})
 	column.SortKey = func(i int) any {
 		if pending(i) {
 			return nil
@@ -172,10 +184,12 @@ func partitionRows(w *state.Session, indexes []int) *ui.Rows {
 		worstColumn(func(i int) standing {
 			return standing{parts[i].Class, parts[i].Missing(), parts[i].Unread, parts[i].Deleted}
 		}, severity, pending),
+	}
+	lost := []ui.Column{
 		lostColumn(func(i int) state.Part { return parts[i].Missing() }).Unless(func(i int) bool { return parts[i].Missing().Class == verdict.OK }, ""),
 	}
 	if slices.ContainsFunc(parts, func(s *state.Summary) bool { return s != nil && s.Offsets != "" }) {
-		columns = append(columns, ui.TextColumn("offsets", 0, func(i int) string { return parts[i].Offsets }).Unless(pending, ""))
+		lost = append(lost, ui.TextColumn("offsets", 0, func(i int) string { return parts[i].Offsets }).Unless(pending, ""))
 	}
 	var replicas []ui.Column
 	for _, b := range w.Brokers {
@@ -189,11 +203,11 @@ func partitionRows(w *state.Session, indexes []int) *ui.Rows {
 		ui.OptionalColumn("log end", ui.Itoa, "?", func(i int) int64 { return parts[i].To }),
 		ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return parts[i].Bytes }),
 	)
-	// A narrow window has room for only one of the two, and the replicas matter only if something is wrong.
+	// A narrow window has no room for all columns. Losses and replicas come first only if something is wrong.
 	if slices.ContainsFunc(parts, needsAttention) {
-		columns = slices.Concat(columns, replicas, extent)
+		columns = slices.Concat(columns, lost, replicas, extent)
 	} else {
-		columns = slices.Concat(columns, extent, replicas)
+		columns = slices.Concat(columns, extent, replicas, lost)
 	}
 	columns = append(columns, ui.NumberColumn("findings", ui.BlankIfZero(words.Comma), func(i int) int { return parts[i].Findings }).Unless(pending, "…"))
 	columns = append(columns, ui.TextColumn("topic id", 22, func(i int) string { return ref(i).TopicID }))
@@ -218,30 +232,64 @@ func replicaColumn(b incident.BrokerRef, parts []*state.Summary, wide bool) ui.C
 		}
 		return narrate.LevelNone
 	}
+	lagAt := func(i int) int64 {
+		lag, _ := parts[i].Lag(parts[i].Cell(b.Name))
+		return lag
+	}
+	colour := func(i int) narrate.Level {
+		if l := levelAt(i); l == narrate.LevelNone || l.Fault() {
+			return l
+		}
+		return narrate.LevelNote.When(lagAt(i) > 0)
+	}
 	col := ui.TextColumn(words.If(wide && b.Known, "broker ", "")+b.Name, 32, func(i int) string {
 		c := parts[i].Cell(b.Name)
-		return replicaCell(c, parts[i].Missing().Totals.Lost(), wide) + words.If(c.State == replica.Live, "", " ("+string(c.State)+")")
-	}).Valued(func(i int) any { return levelAt(i) }).Coloured(levelAt)
+		return strings.TrimSpace(replicaCell(parts[i], c, wide) + words.If(c.State == replica.Live, "", " ("+string(c.State)+")"))
+	}).Valued(func(i int) any { return levelAt(i) }).Coloured(colour)
+	col.SortKey = func(i int) any {
+		if levelAt(i) == narrate.LevelNone {
+			return nil
+		}
+		const lagBits = 56
+		return int64(levelAt(i))<<lagBits | min(lagAt(i), 1<<lagBits-1)
+	}
 	col.Quiet = true
 	return col.Unless(func(i int) bool { return levelAt(i) == narrate.LevelNone }, "")
 }
 
-// replicaCell says how many of the missing records a broker has, or else what state its replica is in. It avoids the
+// replicaCell says how many of the missing records a broker has, or else its replica's fault or position. It avoids the
 // letter of a loss, because L beside a broker reads as "leader".
-func replicaCell(c *state.BrokerCell, missing verdict.Count, wide bool) string {
+func replicaCell(s *state.Summary, c *state.BrokerCell, wide bool) string {
+	missing := s.Missing().Totals.Lost()
 	fault := words.If(c.Level == narrate.LevelDamage || c.Level == narrate.LevelUnread, c.Level.Symbol()+" ", "")
 	held := verdict.Count{Records: c.Held, About: missing.About && c.Held > 0}.Cell()
 	switch {
 	case c.Holding == state.NothingLost && c.Level == narrate.LevelLoss:
 		return c.Level.Word()
+	case c.Holding == state.NothingLost && c.Level.Fault():
+		return c.Level.Symbol() + words.When(wide, " "+c.Level.Word())
 	case c.Holding == state.NothingLost:
-		return c.Level.Symbol() + words.If(wide && c.Level > narrate.LevelOK, " "+c.Level.Word(), "")
+		return positionCell(s, c, wide)
 	case !wide:
 		return fault + held
 	case c.Holding == state.Lacks:
 		return fault + "has none"
 	}
 	return fault + "has " + held + " of " + missing.Cell()
+}
+
+// positionCell gives the lag of a replica or, if that is not known, its log end.
+func positionCell(s *state.Summary, c *state.BrokerCell, wide bool) string {
+	lag, isKnown := s.Lag(c)
+	switch {
+	case !c.HasLog:
+		return words.When(c.State == replica.Live, "no log")
+	case !isKnown:
+		return "end " + ui.Itoa(c.End)
+	case lag == 0 && !wide:
+		return narrate.LevelOK.Symbol()
+	}
+	return "lag " + words.Comma(lag)
 }
 
 func leaderCell(s *state.Summary) string {

@@ -168,6 +168,17 @@ func (s *Summary) Cell(broker string) *BrokerCell {
 	return nil
 }
 
+// Lag returns how many offsets a broker's log ends before the leader's. It is not known if the leader is a guess, if
+// either log was not read, or if the broker's log is the longer one.
+func (s *Summary) Lag(c *BrokerCell) (lag int64, isKnown bool) {
+	leader := s.Cell(s.Leader)
+	hasLeaderLog := leader != nil && leader.HasLog && !s.Guess
+	if !hasLeaderLog || !c.HasLog || c.End > leader.End {
+		return 0, false
+	}
+	return leader.End - c.End, true
+}
+
 // Topic adds up the partitions of a topic, as far as they are analysed.
 type Topic struct {
 	Name       string

@@ -112,6 +112,9 @@ func (t *Table) SetRows(r *Rows) Task {
 
 // ReplaceRows is SetRows without the sorting and filtering. The new rows may have fewer columns.
 func (t *Table) ReplaceRows(r *Rows) {
+	if !slices.Equal(t.Rows.names(), r.names()) {
+		t.widths = nil // they were those of other columns
+	}
 	t.Rows, t.Col = r, max(min(t.Col, len(r.Columns)-1), 0)
 	if t.sortCol >= len(r.Columns) {
 		t.sortCol = -1
