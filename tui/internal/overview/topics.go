@@ -136,12 +136,12 @@ func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
 	if s.w.Source == nil {
 		return ui.Stack(shortened(s.statements(w, st), h, w, st))
 	}
-	lines := s.verdictLines(w, h, st)
 	var notes []string
 	for _, l := range s.w.ScopeNote() {
 		notes = append(notes, st.Flagged(l.Level, l.Text, w)...)
 	}
 	notes = shortened(notes, max(h/4, 1), w, st)
+	lines := s.verdictLines(w, h, s.spareRows(h)-len(notes), st)
 	room := h - len(lines) - len(notes)
 	switch {
 	case len(s.topics) == 0:

@@ -15,28 +15,39 @@ import (
 )
 
 const (
-	// briefRows is the height of the verdict on a small screen. Only warnings not to start can make it higher.
+	// briefRows is the height of the verdict if the topics leave no more. Only warnings not to start can make it higher.
 	briefRows = 4
 	doNow     = "Do now: "
 	showsAll  = " … v shows all"
 )
 
-// verdictLines lays out the verdict and the advice above the topics.
-func (s *topicsScreen) verdictLines(w, h int, st *ui.Theme) []string {
+// verdictLines lays out the verdict and the advice above the topics. They may take the spare rows, which would else be empty.
+func (s *topicsScreen) verdictLines(w, h, spare int, st *ui.Theme) []string {
 	statements := s.statements(w, st)
 	advice := adviceLines(s.w.Advice(), w, st)
+	room := max(spare, briefRows)
 	switch {
-	case len(statements)+len(advice) <= briefRows:
+	case len(statements)+len(advice) <= room:
 	case h >= largeHeight:
-		statements = shortened(statements, h/4, w, st)
-		advice = shortened(advice, h/4, w, st)
+		advice = shortened(advice, max(h/4, room-len(statements)), w, st)
+		statements = shortened(statements, max(h/4, room-len(advice)), w, st)
 	default:
 		advice = shortened(adviceLines(s.briefAdvice(w), w, st), max(h/2, 2), w, st)
-		if rows := max(briefRows-len(advice), 1); len(statements) > rows {
+		if rows := max(room-len(advice), 1); len(statements) > rows {
 			statements = briefStatements(s.w.Statements(), rows, w, st)
 		}
 	}
 	return append(statements, advice...)
+}
+
+// spareRows returns how many of h rows the topics do not need. It ignores a filter, so that typing one moves nothing.
+func (s *topicsScreen) spareRows(h int) int {
+	const heading, blankAndExtent = 1, 2
+	spare := h - heading - len(s.topics) - blankAndExtent
+	if h >= largeHeight {
+		spare -= h / 3 // for the preview
+	}
+	return spare
 }
 
 func (s *topicsScreen) statements(w int, st *ui.Theme) (lines []string) {
@@ -83,9 +94,21 @@ func adviceLines(advice narrate.Lines, w int, st *ui.Theme) (lines []string) {
 }
 
 // briefStatements gives a row to each headline and condition, the worst first, before any of them gets a second one.
+// The other statements get the rows that are then left.
 func briefStatements(all narrate.Lines, rows, w int, st *ui.Theme) (lines []string) {
 	shown := slices.Concat(all[:1], lists.Filter(all[1:], func(l narrate.Line) bool { return l.Level != narrate.LevelNone }))
 	shown = lists.Head(shown, rows)
+	height := func(l narrate.Line) int { return len(ui.Wrap(visible.Escape(l.Text), w)) }
+	used := 0
+	for _, l := range shown {
+		used += height(l)
+	}
+	for _, l := range all[1:] {
+		if l.Level == narrate.LevelNone && used < rows {
+			shown = append(shown, l)
+			used += height(l)
+		}
+	}
 	for i, l := range shown {
 		later := len(shown) - 1 - i
 		room := rows - len(lines) - later
