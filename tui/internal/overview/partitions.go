@@ -78,7 +78,7 @@ func (s *partitionsScreen) selectedIsLost() bool {
 }
 
 func (s *partitionsScreen) Bindings() []ui.Binding {
-	return recordKeys(s.selectedIsLost(), s.missing.Recoverable.Ranges > 0, s.openRecords)
+	return recordKeys(s.Scope().Topic, s.selectedIsLost(), s.missing.Recoverable.Ranges > 0, s.openRecords)
 }
 
 func (s *partitionsScreen) openRecords(ctl ui.Control) {

@@ -61,29 +61,28 @@ func (s *topicsScreen) SaveOffer() (state.SaveOffer, error) { return s.w.OfferLo
 
 func (s *topicsScreen) Bindings() []ui.Binding {
 	if s.w.Source == nil {
-		return []ui.Binding{withHint(state.VerdictBinding, "verdict")}
+		return []ui.Binding{state.VerdictBinding.WithHint("verdict")}
 	}
 	keys := []ui.Binding{{Keys: []string{"enter"}, Hint: "open", Help: "the partitions in the metadata", Route: state.MetadataBinding.Route}, batches.MetadataKey(s.w)}
 	if t := s.selected(); len(s.topics) > 0 {
-		keys = append(recordKeys(t != nil && t.Recoverable, s.w.Recoverable(), s.openRecords),
+		keys = append(recordKeys(s.Scope().Topic, t != nil && t.Recoverable, s.w.Recoverable(), s.openRecords),
 			ui.Key("p", "all partitions", "the partitions of all topics", func(ctl ui.Control) { ctl.Push(NewPartitions(s.w, state.Everything)) }))
 	}
-	return append(keys, withHint(state.VerdictBinding, "verdict"), withHint(state.GroupsBinding, "groups"), withHint(state.MetadataBinding, "metadata"))
-}
-
-// withHint puts a key that works everywhere into the status line of this screen.
-func withHint(b ui.Binding, hint string) ui.Binding {
-	b.Hint = hint
-	return b
+	keys = append(keys, state.VerdictBinding.WithHint("verdict"))
+	if !slices.ContainsFunc(keys, func(b ui.Binding) bool { return b.Intent == state.GroupsBinding.Intent }) {
+		keys = append(keys, state.GroupsBinding.WithHint("groups"))
+	}
+	return append(keys, state.MetadataBinding.WithHint("metadata"))
 }
 
 // recordKeys returns the keys that lead from a topic or a partition to records.
-func recordKeys(selectedIsLost, anyIsLost bool, openRecords func(ui.Control)) []ui.Binding {
+func recordKeys(topic string, selectedIsLost, anyIsLost bool, openRecords func(ui.Control)) []ui.Binding {
 	keys := []ui.Binding{
 		ui.Enter("open", "open the selected row"),
 		ui.Key("r", words.If(selectedIsLost, "lost records", "records"), "the lost records; if there are none, all records", openRecords),
-		state.FindKeyBinding,
 	}
+	keys = append(keys, state.SummaryKeys(topic)...)
+	keys = append(keys, state.FindKeyBinding)
 	if anyIsLost {
 		keys = append(keys, state.SaveLostBinding)
 	}
@@ -128,7 +127,11 @@ func (s *topicsScreen) openRecords(ctl ui.Control) {
 		s.w.OpenLeader(t.Worst, -1, ctl)
 	default:
 		ctl.Push(NewPartitions(s.w, s.Scope()))
-		ctl.Notify("choose a partition, then press r again")
+		text := "choose a partition, then press r again"
+		for _, b := range state.SummaryKeys(t.Name) {
+			text += "; " + b.Keys[0] + " shows the " + b.Hint
+		}
+		ctl.Notify("%s", text)
 	}
 }
 

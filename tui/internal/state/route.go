@@ -2,6 +2,7 @@ package state
 
 import (
 	"kafsck/incident"
+	"kafsck/internaltopic"
 	"kafsck/tui/internal/ui"
 )
 
@@ -64,6 +65,17 @@ var (
 	TxnsBinding     = ui.Binding{Keys: []string{"T"}, Intent: ui.Intent(ToTxns), Help: "transactions, in all partitions", Route: ScreenRoute{Screen: ToTxns, Partition: -1}}
 	MetadataBinding = ui.Binding{Keys: []string{"M"}, Intent: ui.Intent(ToMetadata), Help: "who led each partition, from the metadata", Route: ScreenRoute{Screen: ToMetadata, Partition: -1}}
 )
+
+// SummaryKeys returns the key of the screen that sums up what one of Kafka's own topics is about. Other topics have none.
+func SummaryKeys(topic string) []ui.Binding {
+	switch topic {
+	case internaltopic.ConsumerOffsets.String():
+		return []ui.Binding{GroupsBinding.WithHint("groups")}
+	case internaltopic.TransactionState.String():
+		return []ui.Binding{TxnsBinding.WithHint("transactions")}
+	}
+	return nil
+}
 
 // linkKeys gives each screen of a partition the same key everywhere.
 var linkKeys = map[ScreenName]ui.Binding{

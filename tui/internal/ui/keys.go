@@ -44,6 +44,12 @@ type Binding struct {
 	Route Route
 }
 
+// WithHint returns the binding with a text for the status line, where a screen shows a key that works everywhere.
+func (b Binding) WithHint(hint string) Binding {
+	b.Hint = hint
+	return b
+}
+
 // Key binds a key to a function. hint is for the status line, and help for the list of keys.
 func Key(key, hint, help string, do func(Control)) Binding {
 	return Binding{Keys: []string{key}, Hint: hint, Help: help, Do: do}
