@@ -8,7 +8,7 @@ import (
 
 // Position says what n and z do at present, and where the cursor is. It counts the rows only if all of them are in memory.
 func (s *listScreen) Position() string {
-	text := ui.CountMarks(len(s.marked)) + words.If(s.lastSearch != nil, "n next match  ", "")
+	text := s.preview.position() + ui.CountMarks(len(s.marked)) + words.If(s.lastSearch != nil, "n next match  ", "")
 	if s.narrowed {
 		text += words.If(s.isMetadata(), "z shows NO_OP  ", "z faults only  ")
 	}

@@ -21,7 +21,9 @@ const besideFrom = 140
 type preview struct {
 	ui.Scroller
 	focused bool
-	loaded  loadedRecord
+	// wholeScreen hides the list. It is set only while the preview has the focus.
+	wholeScreen bool
+	loaded      loadedRecord
 
 	// detail is kept between frames, because laying out a large record takes milliseconds.
 	detail recordview.Detail
@@ -41,9 +43,14 @@ type previewKey struct {
 
 // view draws the head lines, the list and the preview. If there are no rows, it shows the message in empty.
 func (t *table) view(head []string, empty string, w, h int, st *ui.Theme) string {
-	head = append(head, st.Unread(t.unread, w)...)
-	room := h - len(head)
 	r := t.selected()
+	unread := st.Unread(t.unread, w)
+	if r != nil && t.preview.wholeScreen {
+		lines, _ := t.previewLines(r, w, st)
+		return ui.Stack(unread, t.viewPreview(lines, w, h-len(unread), st)...)
+	}
+	head = append(head, unread...)
+	room := h - len(head)
 	if r == nil {
 		t.Height = room / 2
 		return ui.Stack(head, st.Headline(narrate.LevelNone, empty, w, room)...)
@@ -114,7 +121,7 @@ func (t *table) viewPreview(lines []string, w, h int, st *ui.Theme) []string {
 	}
 	from, to := p.Window(len(lines), room)
 	hidden := len(lines) - (to - from)
-	hint := words.If(hidden > 0, "tab: "+words.Count(hidden, "more line", "more lines"), "")
+	hint := words.If(hidden > 0, "enter: "+words.Count(hidden, "more line", "more lines"), "")
 	title := st.TitledRule(previewTitle(t.selected()), words.If(p.focused, "esc: back to the list", hint), p.focused, w)
 	return slices.Concat([]string{title}, remarks, lines[from+len(remarks):to])
 }
@@ -170,5 +177,22 @@ func (t *table) remarks(r *row, w int, st *ui.Theme) (lines []string) {
 func (t *table) LeavePane() bool {
 	hadFocus := t.preview.focused
 	t.preview.focused = false
+	t.preview.wholeScreen = false
 	return hadFocus
 }
+
+// switchPane moves the focus for tab, and shows the selected record on the whole screen for enter. Either key also leads
+// back to the list.
+func (t *table) switchPane(in ui.Intent) {
+	p := &t.preview
+	switch {
+	case p.wholeScreen, p.focused && in != ui.Open:
+		t.LeavePane()
+	case t.selected() != nil:
+		p.focused = true
+		p.wholeScreen = in == ui.Open
+	}
+}
+
+// position says how far the preview has scrolled, while it has the focus.
+func (p *preview) position() string { return words.When(p.focused, p.Scroller.Position()) }

@@ -208,6 +208,9 @@ func (s *searchScreen) GoToPercent(percent int64, ctl ui.Control) ui.Task {
 	return s.Table.GoToPercent(percent, ctl)
 }
 
+// Position adds the line of the record that is being read to the number of the match.
+func (s *searchScreen) Position() string { return s.preview.position() + s.Table.Position() }
+
 func (s *searchScreen) where() string {
 	if s.area != nil {
 		return s.area.name

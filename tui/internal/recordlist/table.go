@@ -156,6 +156,7 @@ func (t *table) recordKeys(in *area) []ui.Binding {
 		{Keys: []string{"e", "w"}, Intent: ui.SaveRecords, Help: "save records: the marked ones, or else the list", Hint: "save"},
 		ui.Key("b", "batch", "the record's batch, with its fields and bytes", t.onRow(t.openBatch)),
 		ui.Key("K", "same key", "records with the same key, on every replica", t.onRow(t.openKeyHistory)),
+		ui.Enter(words.If(t.preview.wholeScreen, "list", "whole screen"), "the record on the whole screen, or the list again"),
 	}
 }
 
@@ -177,7 +178,7 @@ func (t *table) onRow(do func(*row, ui.Control)) func(ui.Control) {
 // handle handles the intents that all record lists share.
 func (t *table) handle(in ui.Intent, ctl ui.Control) ui.Task {
 	if in.SwitchesPane() || in == ui.Open {
-		t.preview.focused = !t.preview.focused
+		t.switchPane(in)
 		return nil
 	}
 	if t.preview.focused && t.preview.Scroll(in) {

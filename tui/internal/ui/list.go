@@ -92,10 +92,7 @@ func (l *List) Handle(in Intent, ctl Control) Task {
 
 // Position returns the position in the table, plus the position in the details if they have the focus.
 func (l *List) Position() string {
-	if l.textFocused && l.text.total > l.text.visible {
-		return fmt.Sprintf("line %d/%d  %s", l.text.Top+1, l.text.total, l.Table.Position())
-	}
-	return l.Table.Position()
+	return words.When(l.textFocused, l.text.Position()) + l.Table.Position()
 }
 
 // View draws the list. The details follow the rows directly; if both do not fit, they share the room.

@@ -1,5 +1,7 @@
 package ui
 
+import "fmt"
+
 // Step returns how many lines an intent moves in a list with page visible lines. ok is false if the intent does not
 // move by lines.
 func Step(in Intent, page int) (n int, ok bool) {
@@ -54,6 +56,14 @@ func (s *Scroller) Scroll(in Intent) bool {
 	s.Top = MoveCursor(in, s.Top, s.visible, s.total-s.visible+1)
 	_, ok := Step(in, 1)
 	return ok || in == Top || in == Bottom
+}
+
+// Position returns the first visible line as a prefix for the position text, or "" if all lines are visible.
+func (s *Scroller) Position() string {
+	if s.total <= s.visible {
+		return ""
+	}
+	return fmt.Sprintf("line %d/%d  ", s.Top+1, s.total)
 }
 
 // Window returns the half-open range of total lines to show in the given height.
