@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// Style is how text looks: one of the terminal's 16 colours and attributes. The zero
+// Style is how text looks: one of the terminal's colours and attributes. The zero
 // value is plain text.
 //
 // It replaces lipgloss, which renders underlined text cell by cell, each with its own escape sequence, and so makes a
@@ -25,7 +25,9 @@ func (k Style) Render(text string) string {
 			codes += ";" + Itoa(code)
 		}
 	}
-	if c := k.color - 1; c >= 0 {
+	if c := k.color - 1; c >= 16 {
+		codes += ";38;5;" + Itoa(c)
+	} else if c >= 0 {
 		codes += ";" + Itoa(30+c%8+c/8*60) // 30 to 37, and 90 to 97 for the bright colours
 	}
 	return "\x1b[" + codes[1:] + "m" + text + "\x1b[m"

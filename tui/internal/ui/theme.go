@@ -7,7 +7,7 @@ import (
 	"kafsck/internal/answer/narrate"
 )
 
-// Theme holds the styles that are passed to every view. It uses the terminal's own 16 colours, so that they suit its
+// Theme holds the styles that are passed to every view. It mostly uses the terminal's own 16 colours, so that they suit its
 // background. A selection is also marked by reverse video or a symbol, and a level by its letter.
 type Theme struct {
 	Text      Style
@@ -57,10 +57,12 @@ func ThemeNamed(name string) (*Theme, bool) {
 	var epochs []Style
 	switch name {
 	case "dark":
-		p = palette{accent: 14, mark: 11, ok: 10, note: 12, warning: 11, damage: 13, loss: 9}
-		epochs = []Style{at(10), at(14), at(13), at(11), at(12), at(15)}
+		// Most light terminals get this theme too, since they do not set COLORFGBG. So it has no bright yellow, green or cyan.
+		p = palette{accent: 6, mark: 3, ok: 2, note: 12, warning: 3, damage: 13, loss: 9}
+		epochs = []Style{at(2), at(6), at(13), at(3), at(12), {}}
 	case "light":
-		p = palette{accent: 4, mark: 5, ok: 2, note: 4, warning: 3, damage: 5, loss: 1}
+		const darkOrange = 130 // of the 256 colours, because yellow is faint on white
+		p = palette{accent: 4, mark: 5, ok: 2, note: 4, warning: darkOrange, damage: 5, loss: 1}
 		epochs = []Style{at(2), at(4), at(5), at(6), at(1), at(0)}
 	case "plain":
 		epochs = []Style{{}, {bold: true}}
