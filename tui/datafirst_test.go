@@ -12,11 +12,11 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-func TestVerdictTakesFourRows(t *testing.T) {
-	s := opened(t, 80, 24, fixture.Unpack(t, "divergence/stage-b"))
+func TestVerdictTakesFourRowsIfTheTopicsNeedTheRest(t *testing.T) {
+	s := opened(t, 80, 14, fixture.Unpack(t, "divergence/stage-b"))
 	rows := strings.Split(s.view(), "\n")
 	verdict := strings.Join(rows[1:5], "\n")
-	if !strings.HasPrefix(verdict, "LOST") || !strings.Contains(verdict, s.app.session.Steps()[0].Text) || !strings.Contains(rows[6], "topic") {
+	if !strings.HasPrefix(verdict, "LOST") || !strings.Contains(verdict, s.app.session.Steps()[0].Text) || !strings.Contains(rows[5], "topic") {
 		t.Errorf("got\n%s", s.view())
 	}
 }
