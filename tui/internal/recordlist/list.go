@@ -107,7 +107,7 @@ func (s *listScreen) Bindings() []ui.Binding {
 		}
 	}
 	batchKeys := []ui.Binding{ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "previous batch", "to the previous batch", toBatch(false))}
-	return slices.Concat(state.SummaryKeys(s.scope.Topic), s.recordKeys(s.area()), batchKeys, s.partitionKeys())
+	return slices.Concat(state.SummaryKeys(s.scope.Topic), s.recordKeys(s.area()), batchKeys, s.partitionKeys(), []ui.Binding{s.enterKey()})
 }
 
 func (s *listScreen) Start() ui.Task {

@@ -113,7 +113,7 @@ func (s *searchScreen) Bindings() (keys []ui.Binding) {
 		list.lastSearch = s
 		list.fromResults = true
 		ctl.Push(list)
-	})))
+	})), s.enterKey())
 }
 
 // wider returns the next larger scope: from a list to its partition, to the topic, to all topics.

@@ -156,8 +156,12 @@ func (t *table) recordKeys(in *area) []ui.Binding {
 		{Keys: []string{"e", "w"}, Intent: ui.SaveRecords, Help: "save records: the marked ones, or else the list", Hint: "save"},
 		ui.Key("b", "batch", "the record's batch, with its fields and bytes", t.onRow(t.openBatch)),
 		ui.Key("K", "same key", "records with the same key, on every replica", t.onRow(t.openKeyHistory)),
-		ui.Enter(words.If(t.preview.wholeScreen, "list", "whole screen"), "the record on the whole screen, or the list again"),
 	}
+}
+
+// enterKey is listed last, so that the status line has room for the keys that nobody would guess.
+func (t *table) enterKey() ui.Binding {
+	return ui.Enter(words.If(t.preview.wholeScreen, "list", "open"), "the record on the whole screen, or the list again")
 }
 
 // search returns the screen of a search that begins in this list.
