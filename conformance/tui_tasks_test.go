@@ -43,7 +43,7 @@ func (lab *browserLab) testTasks(t *testing.T) {
 			}
 		},
 		"save the lost range": func(t *testing.T, x *terminal) {
-			want := x.finds(x.follow("lost records").settled("The leader lacks this record"), `lack ([\d,]+) committed records`)[0]
+			want := x.finds(x.follow("lost records").settled("The leader lacks this record"), `lack at least ([\d,]+) committed records`)[0]
 			name := x.finds(x.follow("save").sees("enter saves"), `^save as: (\S+)`)[0]
 			x.press("Enter").sees("Saved " + name)
 			text, err := os.ReadFile(filepath.Join(lab.data, name))

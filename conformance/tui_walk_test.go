@@ -47,15 +47,15 @@ func (lab *browserLab) walkToLostBytes(t *testing.T, x *terminal) {
 	loss := append(answer, "losses", 0)
 
 	s := x.judged("LOST:")
-	x.wants(s, `^LOST: (\d+) committed records in 1 partition; still on broker (\d+)\.`,
+	x.wants(s, `^LOST: at least (\d+) committed records in 1 partition; still on broker (\d+)\.`,
 		lab.text(t, expected, append(answer, "committedLost")...), lab.text(t, expected, append(loss, "heldBy", 0)...))
 	records := lab.text(t, expected, append(loss, "records")...)
-	x.wants(s, `^›L unclean-demo +LOST +(\d+) +(\d+)  broker (\d+) +broker (\d+) `,
+	x.wants(s, `^›L unclean-demo +LOST +(\d+)\+ +(\d+)  broker (\d+) +broker (\d+) `,
 		records, records, lab.text(t, expected, append(loss, "heldBy", 0)...), lab.text(t, truth, append(client, "leader")...))
 
 	from, to := asInt(t, lab.fact(t, expected, append(loss, "from")...)), asInt(t, lab.fact(t, expected, append(loss, "to")...))
 	s = x.press("Enter").sees("d diff", "high watermark")
-	x.wants(s, `offsets (\d+)–(\d+); still on broker (\d+)\. Broker (\d+) leads: the cluster metadata names it as leader\sin epoch (\d+), with ISR (\[.*?\])`,
+	x.wants(s, `offsets (\d+)–(\d+); still on broker (\d+)\. Broker (\d+) leads: the cluster metadata names it\sas leader\sin epoch (\d+), with ISR (\[.*?\])`,
 		fmt.Sprint(from), fmt.Sprint(to-1), lab.text(t, expected, append(loss, "heldBy", 0)...), lab.text(t, truth, append(client, "leader")...),
 		lab.text(t, expected, append(answer, "divergences", 0, "sides", 0, "epochs", 0)...), lab.text(t, truth, append(client, "isr")...))
 	for _, broker := range []string{"1", "2"} {
@@ -177,7 +177,7 @@ func (lab *browserLab) walkToFork(t *testing.T, x *terminal) {
 		if n := asInt(t, p["committedLost"]); n > 0 {
 			lost = fmt.Sprint(n)
 		}
-		x.wants(s, `^.. `+name+` +[A-Z ]+? +(\d*) +(?:has|loss|[n!·]).*? (none|\d+) +(\d+) +[\d.]+ KiB`, lost, asText(p["leader"]), fmt.Sprint(end))
+		x.wants(s, `^.. `+name+` +[A-Z ]+? +(\d*)\+? +(?:[\d–, ]+ has|end \d+) .*? (none|\d+) +(\d+)$`, lost, asText(p["leader"]), fmt.Sprint(end))
 	}
 	x.press("Enter").sees("d diff", "high watermark")
 	s = x.press("d").sees("difference 1/1")
