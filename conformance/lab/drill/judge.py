@@ -3,6 +3,7 @@
 import json
 import math
 import re
+import shlex
 import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable
@@ -370,7 +371,8 @@ class Judge:
         gone = [row for row in self.promised() if row["topic"] != "state" and row["id"] not in readable]
         known = re.findall(r"--known \S+", next((command for command in operator.commands[::-1] if "--known" in command), ""))
         known += ["--known", operator.evidence.incident] * bool(operator.evidence.incident)
-        _, output = operator.execute(" ".join(["kafsck --json ../last", *known]))
+        retired = [f"--retired-id={shlex.quote(name)}" for name in operator.retired]
+        _, output = operator.execute(" ".join(["kafsck --json ../last", *known, *retired]))
         lines = json_lines(output)
         without_commit = {row["id"] for row in gone} & self.held - {row["id"] for row in self.due()}
         ranges = reported_ranges(operator.seen)

@@ -94,6 +94,7 @@ class Operator:
         self.habits = Habits(draw)
         self.restores: list[tuple[int, str]] = []  # how many exports there were, and the output, for each kafsck-restore
         self.rewound = False  # the operator has chosen to move back a pipeline that kept running
+        self.retired: list[str] = []  # the transactional ids that the operator has given up
         self.answered: list[tuple[Step, Step]] = []
         tools = Path(lab.root, "bin")
         tools.mkdir()
@@ -153,6 +154,7 @@ class Operator:
             for flag, value in itertools.pairwise(words):
                 if flag == "--retired-id":
                     self.load.retire_id(value)
+                    self.retired.append(value)
             return retired
         if "dead" in self.draw.faults and (new_disk := step.offer("--new-disk")):
             return new_disk
