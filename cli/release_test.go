@@ -33,6 +33,7 @@ var releases = []release{
 	pinned("999952d0", "release-999952d0"),
 	pinned("fcb7c1c9", "release-fcb7c1c9"),
 	pinned("f40b57f3", "release-f40b57f3"),
+	pinned("16d40c89", "release-16d40c89"),
 }
 
 func pinned(commit, fixture string) release {
