@@ -86,3 +86,18 @@ func TestDrawnLoopsFindTheHarmsOfAnEarlierRelease(t *testing.T) {
 		}
 	}
 }
+
+// The release 16d40c89 has ended wrong after a single fault.
+func TestShortHistoriesFindTheFaultsOfAnEarlierRelease(t *testing.T) {
+	w := startWorker(t, earlierRelease(t, "16d40c89"))
+	for name, kind := range map[string]string{
+		"rf3min1-elr-plain-cut-serving":                 "step/undecided",
+		"rf3min1-noelr-plain-deleted_segment-down":      "all-clear/missing",
+		"rf3min2-noelr-txn-grid_busy_1_0_intact-down":   "step/undecided",
+		"rf3min2-noelr-txn-grid_busy_1_1_torn-prestart": "all-clear/aborted-record",
+	} {
+		if !w.breaks(memberTrial(name, 1).script, failure{Violation: historytest.Violation{Kind: kind}, shape: closedLoop}) {
+			t.Errorf("%s: want the failure %s", name, kind)
+		}
+	}
+}
