@@ -3,6 +3,7 @@ package cli
 import (
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -61,6 +62,8 @@ func TestDocsExamples(t *testing.T) {
 				switch m := example.FindStringSubmatch(match); {
 				case m[1] != "":
 					unpackAs(t, m[1], filepath.Join(dir, m[2]))
+				case lacksJQ(m[4]):
+					t.Run("jq", func(t *testing.T) { t.Skip("this example needs jq, which .ci/run installs") })
 				case m[4] != "":
 					return "```console\n" + replayConsole(t, dir, m[4]) + "```"
 				default:
@@ -70,6 +73,15 @@ func TestDocsExamples(t *testing.T) {
 			}))
 		})
 	}
+}
+
+// lacksJQ reports whether a block needs jq on a machine without it. The README promises tests that need only Go.
+func lacksJQ(block string) bool {
+	if !strings.Contains(block, "| jq ") {
+		return false
+	}
+	_, err := exec.LookPath("jq")
+	return err != nil
 }
 
 // unpackAs unpacks one folder of a recording to path.
