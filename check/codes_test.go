@@ -48,8 +48,14 @@ func TestTable(t *testing.T) {
 // TestAdviceNamesThePlan: where a plan has an action the advice says so, and never to delete by hand.
 func TestAdviceNamesThePlan(t *testing.T) {
 	byHand := regexp.MustCompile(`(?i)(delete|remove) (the|\.[a-z]+|it) (file|and|in the copy)`)
+	// The guides repair a checkpoint in place, with one command.
+	inPlace := regexp.MustCompile(`kafsck repair (FILE|LOGDIR)`)
 	for _, c := range check.Codes() {
-		if c.Plan > finding.Note && (!strings.Contains(c.Do, "kafsck repair plan") || byHand.MatchString(c.Do)) {
+		namesRepair := strings.Contains(c.Do, "kafsck repair plan")
+		if strings.Contains(c.Meaning, "-checkpoint") {
+			namesRepair = inPlace.MatchString(c.Do)
+		}
+		if c.Plan > finding.Note && (!namesRepair || byHand.MatchString(c.Do)) {
 			t.Errorf("%s: do %q", c.Code, c.Do)
 		}
 		if c.Plan > c.Severities[len(c.Severities)-1] {

@@ -1,6 +1,7 @@
 package assemble_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,13 +14,14 @@ import (
 // What a plan leaves has a reason and advice. The advice is never to make the same plan again, and it keeps the
 // warnings that check gives for the same finding.
 func TestAdviceForUnrepairedFindings(t *testing.T) {
+	sameRepair := regexp.MustCompile(`kafsck repair (plan|FILE|LOGDIR)`)
 	for _, c := range check.Codes() {
 		if slices.Max(c.Severities) == finding.Note {
 			continue // a plan does not list notes
 		}
 		why, next := assemble.WhyLeft(&finding.Finding{Code: c.Code, Next: c.Do}, "")
 		otherPlans := strings.NewReplacer("repair plan --adopt", "", "repair plan --rebuild-metadata", "")
-		if why == "" || next == "" || strings.Contains(otherPlans.Replace(next), "kafsck repair plan") {
+		if why == "" || next == "" || sameRepair.MatchString(otherPlans.Replace(next)) {
 			t.Errorf("%s: %q, then %q", c.Code, why, next)
 		}
 		for _, warning := range []string{"do not start", "do not stop", "do not empty", "do not move", "do not let"} {
