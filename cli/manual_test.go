@@ -25,6 +25,8 @@ var (
 	codeBlock    = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```$")
 	// localCommand matches kafsck where a shell runs it on this machine, and not through ssh or in a container.
 	localCommand = regexp.MustCompile(`(?m)(?:^|[;&|(]|\bdo) *(?:\$ |sudo )?kafsck (\S*).*`)
+	// backupPath matches the backup of a repair, whose folder and id differ in every run.
+	backupPath = regexp.MustCompile(`/\S*/(\S+\.kafsck-)[0-9a-f]{16}`)
 )
 
 // sourceFiles lists the repository's files with these extensions, without build output and generator input.
@@ -130,7 +132,8 @@ func replayConsole(t *testing.T, dir, block string) string {
 		} else if strings.Contains(command, " > ") {
 			worst |= exit.Incomplete // a later command reads the result
 		}
-		out := slices.Collect(strings.Lines(runShown(t, dir, command, worst)))
+		printed := backupPath.ReplaceAllString(runShown(t, dir, command, worst), "…/${1}ID")
+		out := slices.Collect(strings.Lines(printed))
 		if n := strings.Count(shown, "\n"); shown == "" {
 			out = nil
 		} else if strings.HasSuffix(shown, "\n…") && n < len(out) {
