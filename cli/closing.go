@@ -7,6 +7,7 @@ import (
 	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 )
 
@@ -26,6 +27,7 @@ func (s *session) checkClosing(ctx context.Context) error {
 		return err
 	}
 	s.scope.Closing = x
+	s.earlier.Exported = runbook.InAnyExport(s.paths.Progress)
 	if err := s.earlier.Check(ctx, s.paths.Before, x); err != nil {
 		return err
 	}

@@ -88,9 +88,12 @@ const (
 // expired would explain it too. The description of its range has the cause of the loss.
 const CauseMaybeDeleted = "maybe-deleted"
 
+// CauseUnproved is the Lost.Cause of a record that consumers do not get, although no file proves that it was aborted or deleted.
+const CauseUnproved = "unproved"
+
 // MayBeDeleted reports whether the record was probably deleted or aborted rather than lost. l may be nil.
 func (l *Lost) MayBeDeleted() bool {
-	return l != nil && (l.Cause == CauseMissedTombstone || l.Cause == CauseMissedMarker)
+	return l != nil && (l.Cause == CauseMissedTombstone || l.Cause == CauseMissedMarker || l.Cause == CauseUnproved)
 }
 
 // MarkKind says how a lost record relates to the new log.

@@ -8,6 +8,9 @@ type Facts = model.Facts
 // Hanging is a transaction that only an operator can end.
 type Hanging = model.Hanging
 
+// Unproved is an open transaction whose records must be exported before an abort.
+type Unproved = model.Unproved
+
 // Branch is a range of offsets in one copy.
 type Branch = model.Branch
 

@@ -34,6 +34,8 @@ type closingLine struct {
 	Whereabouts      []verdict.Whereabouts `json:"whereabouts,omitempty"`
 	Conflicts        []verdict.Conflict    `json:"conflicts,omitempty"`
 	Earlier          *earlierLine          `json:"earlier,omitempty"`
+	Unproved         int64                 `json:"unprovedTransactions,omitempty"`
+	Unsaved          int64                 `json:"toExport,omitempty"`
 }
 
 type earlierLine struct {
@@ -85,10 +87,10 @@ func (j *JSON) closing(x *verdict.Closing) {
 		j.Line(unaccountedLine{"unaccounted", g.Partition.Name, text(g.Partition.TopicID), brokerOf(g.Copy.Broker), g.Epoch, g.From, g.To, g.Records, g.Producer != nil, !g.Unsearched, string(g.Grade())})
 	}
 	n := r.Fates
-	line := closingLine{"closing", !r.Fails() && !r.Incomplete() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
+	line := closingLine{"closing", r.Passes() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
 		0, totalsLineOf(x.Permanent.Totals()), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open),
 		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless(), x.Permanent.HidesElections, x.Permanent.Unseen, nil,
-		x.Permanent.Whereabouts(""), x.Permanent.Conflicts, earlierLineOf(x.Permanent.Prior(r))}
+		x.Permanent.Whereabouts(""), x.Permanent.Conflicts, earlierLineOf(x.Permanent.Prior(r)), verdict.Sum(slices.Collect(maps.Values(r.Unproved))...), closing.RecordsIn(r.Unsaved)}
 	line.TopicsDeleted = append(line.TopicsDeleted, r.PriorVanished...)
 	line.MayHaveLostMore = line.MayHaveLostMore || line.Unseen.Any() || len(line.TopicsDeleted) > 0
 	for _, g := range x.Permanent.SkippingGroups() {

@@ -48,6 +48,7 @@ func (e *Evidence) compare(ctx context.Context, before [][]string, x *verdict.Cl
 	x.Check = closing.Check(ctx, earlier, e.Newest, closing.Options{
 		Receipts:    e.Options.Known,
 		Accepts:     accepts,
+		Exported:    e.Exported,
 		IsNewerThan: e.Request.Folder.IsNewerThan,
 		Memo:        e.Request.Folder.Memo(),
 		Version:     e.App.Version,
@@ -71,6 +72,9 @@ func (e *Evidence) compare(ctx context.Context, before [][]string, x *verdict.Cl
 			}
 		},
 	})
+	if x.Closed { // an earlier release has closed incidents without that export
+		x.Check.Unsaved = nil
+	}
 	x.Permanent.Onset = x.Check.Onset
 	x.Permanent.Skipping = x.Check.Skipping
 	// The steps check the applications even then, but an operator who gives up every loss and closes at once does without.

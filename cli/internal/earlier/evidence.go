@@ -12,6 +12,7 @@ import (
 	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 )
@@ -23,6 +24,8 @@ type Evidence struct {
 	// Newest are the inputs of the run, and Options those with which they were opened.
 	Newest  *incident.Incident
 	Options incident.Options
+	// Exported has the records of all exports.
+	Exported verdict.Saved
 	// Selects reports whether the run judges a partition.
 	Selects func(topic string, partition int32) bool
 	// Listed gets all inputs that are open, after each has been listed. It may be nil.

@@ -80,6 +80,7 @@ var clientsGroups = []group{
 	{"why kafsck-restore holds a record back", "export.Cause", []entry{
 		{"missed-tombstone", "Only a replica has it that probably never got its tombstone."},
 		{"missed-marker", "Only a replica has it that never got the marker of its transaction, so it may have been aborted."},
+		{"unproved", "Consumers do not get it, but no file proves that it was aborted or deleted. Only its application can know."},
 		{"maybe-deleted", "It counts as lost, but a client may have deleted it, with a deletion of records or with a tombstone that has expired."},
 	}},
 	{"why a record is exported after the recovery", "input.Cause", []entry{

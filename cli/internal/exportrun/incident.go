@@ -82,7 +82,7 @@ func (x *Exporter) writeIncident(j *report.JSON) {
 	if x.Folder != "" {
 		j.Steps(x.text.CreateSteps())
 	}
-	if x.o.Lost {
+	if x.o.isForRestore() {
 		j.ConfirmationOf(x.ConfirmWith, x.ConfirmPaths)
 	}
 }

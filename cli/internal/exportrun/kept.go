@@ -51,7 +51,8 @@ func (x *Exporter) describeGivenUp(ctx context.Context, p *incident.Partition) {
 // isForApplications reports whether a folder needs the export even if it has no record.
 func (x *Exporter) isForApplications() bool {
 	hasNothingToFetch := x.isFromEarlier() || !x.hasHeldLoss
-	return x.o.Lost && x.Folder != "" && !x.o.Missing && hasNothingToFetch
+	describesLoss := x.o.isForRestore() && !x.o.Missing
+	return describesLoss && x.Folder != "" && hasNothingToFetch
 }
 
 // withUnpredicted adds to the lost records of a partition those that the new log lacks although no verdict has predicted

@@ -3,6 +3,7 @@ package exportrun
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -113,8 +114,8 @@ func (f *gradeFlag) String() string { return words.Join(*f, ",") }
 func (f *gradeFlag) Set(s string) error {
 	for _, word := range parse.List(s) {
 		g := commitment.Grade(parse.Word(word))
-		if g != commitment.Yes && g != commitment.Unknown && g != commitment.No {
-			return errors.New("want one or more of \"yes\", \"unknown\" and \"no\", such as yes,unknown")
+		if !slices.Contains([]commitment.Grade{commitment.Yes, commitment.Unknown, commitment.No, gradeUnproved}, g) {
+			return errors.New("want one or more of \"yes\", \"unknown\" and \"no\", such as yes,unknown; or \"unproved\"")
 		}
 		*f = append(*f, g)
 	}
@@ -134,6 +135,8 @@ func (o *Options) Check() error {
 		return exit.Usagef("--against needs --lost")
 	case !o.Lost && len(o.Grades) > 0:
 		return exit.Usagef("--grade needs --lost")
+	case o.IsUnproved() && len(o.Grades) > 1:
+		return exit.Usagef("--grade unproved takes no other grade, because those records are not for a restore").Hint("export them to a file of their own")
 	case o.FromSet && o.From == "":
 		return exit.Usagef("--from needs a broker id or folder")
 	case o.FromSet && len(o.Brokers) > 0:

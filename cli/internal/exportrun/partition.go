@@ -32,6 +32,9 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	o := x.o
 	out := &report.ExportedPartition{Partition: p.Name, TopicID: p.TopicID, Redacted: o.Redact, States: map[string]int64{}}
 	defer release(p)
+	if o.IsUnproved() {
+		return x.exportUnproved(ctx, p, out)
+	}
 	if o.Lost {
 		return x.exportLost(ctx, p, out)
 	}
@@ -324,7 +327,7 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 		if r.Control {
 			out.Control++
 		}
-		if l := r.Lost; l != nil {
+		if l := r.Lost; l != nil && out.Against != nil {
 			if l.Cause == export.CauseMarkerLost || l.Cause == export.CauseAbortedLater {
 				x.text.BeforeFork++
 			} else if l.MayBeDeleted() {

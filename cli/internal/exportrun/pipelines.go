@@ -13,7 +13,7 @@ func (x *Exporter) findPipelines(ctx context.Context) {
 	if x.o.Redact {
 		return
 	}
-	if x.o.Lost {
+	if x.o.isForRestore() {
 		x.app.ComplainAll(x.trace.Errors) // the pipelines are undecided then, which makes the restore ask
 		x.pipelines = x.trace.Pipelines
 		// A plan may have truncated output that an earlier export has. The steps restore that export too, with its own

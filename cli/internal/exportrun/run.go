@@ -94,7 +94,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		return x.abort(err)
 	}
 	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
-	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
+	x.text = report.Export{Out: o.Out, Lost: o.isForRestore(), Unproved: o.IsUnproved(), Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
 	text := &x.text
 	text.Paths, text.CSV = s.Paths, o.Format == FormatCSV
@@ -164,7 +164,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 // can depend on the markers in other partitions comes after that.
 func (x *Exporter) partitions(ctx context.Context, keep []bool) iter.Seq[*incident.Partition] {
 	all := x.Inc.SomePartitions(ctx, func(i int) bool { return keep[i] })
-	if !x.o.Lost {
+	if !x.o.isForRestore() {
 		return all
 	}
 	return func(yield func(*incident.Partition) bool) {

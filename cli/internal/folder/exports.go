@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"kafsck/cli/internal/console"
@@ -17,7 +18,7 @@ import (
 )
 
 func (p *Progress) readExports(named []string) error {
-	files := p.filesOf(named, incidentdir.Exports)
+	files := p.filesOf(p.filesOf(named, incidentdir.Exports), incidentdir.Unproved)
 	slices.SortStableFunc(files, func(a, b string) int { return p.run.placeOfExport(a).compare(p.run.placeOfExport(b)) })
 	for _, name := range files {
 		err := p.addExport(name, func() (*input.SavedFile, error) { return input.ReadSaved(name) })
@@ -50,6 +51,10 @@ func (p *Progress) addExport(name string, read func() (*input.SavedFile, error))
 	}
 	if x.ClusterID != "" && !slices.ContainsFunc(p.inc.Clusters, func(cl *incident.Cluster) bool { return cl.ID == "" || cl.ID == x.ClusterID }) {
 		return errors.New("it is from another cluster, " + x.ClusterID)
+	}
+	if x.IsUnproved || slices.Contains(incidentdir.Unproved(filepath.Dir(name)), filepath.Clean(name)) {
+		p.Unproved = append(p.Unproved, x.Export)
+		return nil
 	}
 	p.Exports = append(p.Exports, x.Export)
 	p.noteRestore(name, x)

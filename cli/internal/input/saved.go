@@ -35,6 +35,8 @@ const maxExportLine = 1 << 30
 type SavedFile struct {
 	verdict.Export
 	ClusterID string
+	// IsUnproved is set if its records have export.CauseUnproved. No export has both those and others.
+	IsUnproved bool
 	// RestoredMs is when its receipt was written, or 0.
 	RestoredMs int64
 	// Partitions are the names and topic ids of the partitions of which it has records.
@@ -186,6 +188,7 @@ func (x *SavedFile) addRecord(r *export.Record) {
 	if r.Lost.MayBeDeleted() {
 		x.HeldBack.Of(r.Partition, r.TopicID).Add(r.LeaderEpoch, r.Offset, r.Offset+1)
 		x.mayBeDeleted = true
+		x.IsUnproved = r.Lost.Cause == export.CauseUnproved
 	} else {
 		x.last.offsets.Add(r.LeaderEpoch, r.Offset, r.Offset+1)
 		x.hasLost = true

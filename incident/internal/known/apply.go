@@ -119,6 +119,7 @@ func Rest(list *knownfile.List, p *model.Partition) {
 		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.Restates) })
 	}
 	p.Hanging = slices.DeleteFunc(p.Hanging, func(h model.Hanging) bool { return endedBeforeRestore(p, h.First) })
+	p.Unproved = slices.DeleteFunc(p.Unproved, func(u model.Unproved) bool { return endedBeforeRestore(p, u.First) })
 	for f := range lists.Pointers(p.Findings) {
 		hasEnded := f.Code == finding.HangingTransaction && endedBeforeRestore(p, f.At.From)
 		lacksLeader := known.Unsettled && f.Code == finding.LeaderNotAmongInputs

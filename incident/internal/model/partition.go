@@ -160,6 +160,8 @@ type Partition struct {
 	HandedOver []BrokerRef `cbor:",omitempty"`
 	// Hanging lists the transactions that are proved to hang, and whose marker no replica has.
 	Hanging []Hanging
+	// Unproved lists the transactions that hang or may hang, and of which no file proves the outcome.
+	Unproved []Unproved `cbor:",omitempty"`
 	// Hidden are the offsets of committed transactions that a later abort hides, after a crash that shows no other loss.
 	Hidden []replica.Span
 	// Blocked are the transactional ids of this partition of __transaction_state whose markers other partitions reject.
@@ -178,6 +180,13 @@ type Partition struct {
 	Metadata PartitionMetadata
 	// ServerLines are the lines in the server logs that mention the partition, in order.
 	ServerLines []LogLine
+}
+
+// Unproved is an open transaction whose records must be exported before an abort.
+type Unproved struct {
+	ProducerID, First, Last int64
+	LastEpoch               int32 // the leader epoch of its last record
+	Holder                  BrokerRef
 }
 
 // Hanging is a transaction that only an operator can end.

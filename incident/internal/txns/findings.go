@@ -43,6 +43,7 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) (ou
 			}
 			f := j.finding(p, c, x)
 			out = append(out, f)
+			addUnproved(p, c.Copy, x)
 			listed := slices.ContainsFunc(p.Hanging, func(h model.Hanging) bool { return h.First == x.First })
 			// The export saves the committed first part of a transaction that the producer has continued in a later epoch.
 			decided := x.LostIn == "" && (!x.SpansEpochs() || x.MarkerTruncated && x.Decision == "commit")
@@ -55,6 +56,21 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) (ou
 		}
 	}
 	return out
+}
+
+// addUnproved lists a transaction of unknown outcome once. It takes the leader's, or else that of the longest replica.
+func addUnproved(p *model.Partition, c *model.Copy, x *OpenTransaction) {
+	isFollower := p.Ruling.LeaderCopy != nil && p.Ruling.LeaderCopy != c
+	hasRecords := x.Records > 0 && x.Last >= c.Log.LogStartOffset
+	if isFollower || !hasRecords || x.HasProvedOutcome() {
+		return
+	}
+	found := model.Unproved{ProducerID: x.ProducerID, First: x.First, Last: x.Last, LastEpoch: c.EpochAt(x.Last), Holder: c.Broker}
+	if at := slices.IndexFunc(p.Unproved, func(u model.Unproved) bool { return u.ProducerID == x.ProducerID }); at < 0 {
+		p.Unproved = append(p.Unproved, found)
+	} else if x.Last > p.Unproved[at].Last {
+		p.Unproved[at] = found
+	}
 }
 
 func (t *Transactions) anyOpen() bool {

@@ -34,7 +34,12 @@ func (u *UnmarkedPart) Line() receipt.CommittedTransaction {
 
 // IsProvedCommitted reports whether all records of the transaction were committed.
 func (x *OpenTransaction) IsProvedCommitted() bool {
-	return x.Decision == "commit" && !x.ByLaterMarker && !x.SpansEpochs()
+	return x.Decision == "commit" && x.HasProvedOutcome()
+}
+
+// HasProvedOutcome reports whether Decision holds for all records of the transaction.
+func (x *OpenTransaction) HasProvedOutcome() bool {
+	return x.Decision != "" && !x.ByLaterMarker && !x.SpansEpochs()
 }
 
 // Committed returns the transactions that are open in a copy of p, although they were committed.

@@ -87,6 +87,7 @@ func (a *account) run() {
 	own := a.settlePrior()
 	a.settleOrRecall(own)
 	a.addGaps(own)
+	a.findUnproved(sources, own)
 	if strings.HasSuffix(a.old.Topic, "-changelog") {
 		for _, fate := range []Fate{Restored, Superseded, Reproduced, Declined, Accepted} {
 			a.doubt(ApplicationState, a.fates[fate])

@@ -33,6 +33,8 @@ type Options struct {
 	// Accepts reports whether the operator has given up missing records of an evidence. lost is nil for all of the
 	// partition. It is asked only about what would keep the incident open.
 	Accepts func(evidence int, old *incident.Partition, lost *Gap) bool
+	// Exported has the records of all exports, by partition and topic id.
+	Exported map[string]map[string]keep.Holding
 	// IsNewerThan reports whether the newest inputs were taken after a receipt was written. Where that is not known, or
 	// if this is nil, the clocks decide.
 	IsNewerThan func(receipt string) (isNewer, isKnown bool)
@@ -67,6 +69,10 @@ type check struct {
 	hidden map[string][]replica.Span
 	// grades has the records that the verdict on the current evidence gave each grade.
 	grades map[gradeKey]keep.Holding
+	// undecided has what the verdict on the current evidence says about records without a proved outcome. unproved has the
+	// records that are noted as such, and asked those that are in Unsaved. All have the same key as seen.
+	undecided       map[[2]string]undecided
+	unproved, asked map[[2]string]keep.Holding
 	// losses are those that the verdict on the current evidence reports, by the same key as seen.
 	losses map[[2]string][]incident.Loss
 	// groups returns the commits of the newest inputs.
@@ -89,6 +95,9 @@ type gradeKey struct {
 func Check(ctx context.Context, first []*incident.Incident, now *incident.Incident, o Options) *Result {
 	x := &check{Options: o, ctx: ctx, now: now.With(onlyLogs), seen: map[[2]string]keep.Holding{}, hidden: map[string][]replica.Span{}}
 	x.missed = map[[2]string][]replica.Span{}
+	x.unproved = map[[2]string]keep.Holding{}
+	x.asked = map[[2]string]keep.Holding{}
+	x.Unproved = map[string]int64{}
 	x.groups = now.Groups
 	x.cleaned = map[[2]string]keep.Holding{}
 	x.lostForks = map[forkKey]bool{}
@@ -148,6 +157,7 @@ func (x *check) judge(inc *incident.Incident) {
 	}
 	x.grades = map[gradeKey]keep.Holding{}
 	x.losses = map[[2]string][]incident.Loss{}
+	x.undecided = map[[2]string]undecided{}
 	tracer := inc.Tracer(true)
 	judge := inc.TransactionJudge(incident.TransactionOptions{})
 	var found []incident.UnmarkedPart
@@ -158,7 +168,9 @@ func (x *check) judge(inc *incident.Incident) {
 		x.doubtMissed(p)
 		x.losses[[2]string{p.Name, p.TopicID}] = p.Losses
 		tracer.Add(x.ctx, p)
-		found = append(found, judge.Judge(x.ctx, p).Committed(p)...)
+		tx := judge.Judge(x.ctx, p)
+		found = append(found, tx.Committed(p)...)
+		x.undecided[[2]string{p.Name, p.TopicID}] = undecidedIn(p, tx)
 		release(p)
 	}
 	for _, u := range append(found, tracer.Finish(x.ctx).Unmarked...) {

@@ -61,7 +61,7 @@ func (a *account) settle(x *lack) {
 			a.count(Expired, int64(b.Records))
 		case isUnclaimed && a.isAborted(&b):
 			a.count(Aborted, int64(b.Records))
-			if _, isDoubtful := a.outcomeOf(&b); isDoubtful {
+			if a.outcomeOf(&b) == beforeOtherCommit {
 				a.doubt(UnprovedCommit, int64(b.Records))
 			}
 		case isDense && isRestored && a.showsNoneOf(x, from, to):

@@ -60,6 +60,11 @@ type Result struct {
 	Unverified map[Doubt]map[string]int64
 	// Gaps are the ranges with missing records.
 	Gaps []Gap
+	// Unproved counts by topic the transactions whose records consumers do not get, although no file proves their abort.
+	Unproved map[string]int64
+	// Unsaved are their records, and the values that a replica gives up without proof of their deletion. It leaves out those
+	// that an export has, that were given up, and that no evidence holds.
+	Unsaved []Gap
 	// NotBack are the topics of the first evidence that the cluster does not have.
 	NotBack []string
 	// Vanished are the topics that were deleted before any evidence had their records.
@@ -141,6 +146,9 @@ func (r *Result) IsPremature() bool { return r.Outdated && r.Fails() }
 // Incomplete reports whether the check leaves a question open.
 func (r *Result) Incomplete() bool { return len(r.Unchecked)+len(r.Open)+len(r.Errors) > 0 }
 
+// Passes reports whether nothing is missing, open or still to be exported.
+func (r *Result) Passes() bool { return !r.Fails() && !r.Incomplete() && len(r.Unsaved) == 0 }
+
 // Topics returns the topics with missing records and their number.
 func (r *Result) Topics() map[string]int64 {
 	topics := map[string]int64{}
@@ -151,4 +159,12 @@ func (r *Result) Topics() map[string]int64 {
 		topics[g.Partition.Topic] += g.Records
 	}
 	return topics
+}
+
+// RecordsIn adds up the records of some gaps.
+func RecordsIn(gaps []Gap) (n int64) {
+	for _, g := range gaps {
+		n += g.Records
+	}
+	return n
 }

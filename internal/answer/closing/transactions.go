@@ -145,22 +145,28 @@ func (a *account) transactionAt(l *replica.Log, producer, offset int64) transact
 
 // isAborted reports whether nothing proves that a batch of a transaction was committed: neither its own marker in a copy
 // of the first evidence, nor a coordinator or another partition.
-func (a *account) isAborted(b *replica.Block) bool {
-	isAborted, _ := a.outcomeOf(b)
-	return isAborted
-}
+func (a *account) isAborted(b *replica.Block) bool { return a.outcomeOf(b) != wasCommitted }
 
-// outcomeOf is isAborted. isDoubtful is set for such a batch if its producer's next marker is a COMMIT in some log,
-// where it may belong to a later transaction.
-func (a *account) outcomeOf(b *replica.Block) (isAborted, isDoubtful bool) {
+// outcome is what the first evidence shows about the transaction of a batch.
+type outcome int
+
+const (
+	wasCommitted      outcome = iota // or the batch is in no transaction
+	wasAborted                       // by its own marker
+	unmarked                         // no copy has its own marker
+	beforeOtherCommit                // the same, and in some log its producer's next marker is a COMMIT
+)
+
+func (a *account) outcomeOf(b *replica.Block) outcome {
 	if b.Legacy || !b.Attributes.Transactional() {
-		return false, false
+		return wasCommitted
 	}
 	if slices.ContainsFunc(a.commits[a.key], func(t incident.UnmarkedPart) bool {
 		return t.Line().Has(b.ProducerID, b.ProducerEpoch, b.Base, b.Epoch)
 	}) {
-		return false, false
+		return wasCommitted
 	}
+	without := unmarked
 	var aborting, unlisted []*replica.Log
 	for _, c := range keep.Sources(a.old) {
 		if c.Log.Lineage.At(b.Base) != b.Epoch {
@@ -172,9 +178,11 @@ func (a *account) outcomeOf(b *replica.Block) (isAborted, isDoubtful bool) {
 			unlisted = append(unlisted, c.Log)
 		case t.State == replica.TransactionOpen:
 		case !incident.IsOwnMarker(a.old, c, t.ended(), b.Base, b.ProducerEpoch):
-			isDoubtful = isDoubtful || t.State == replica.TransactionCommitted
+			if t.State == replica.TransactionCommitted {
+				without = beforeOtherCommit
+			}
 		case t.State == replica.TransactionCommitted:
-			return false, false
+			return wasCommitted
 		default:
 			aborting = append(aborting, c.Log)
 		}
@@ -183,14 +191,19 @@ func (a *account) outcomeOf(b *replica.Block) (isAborted, isDoubtful bool) {
 	mayCommit := slices.ContainsFunc(unlisted, func(l *replica.Log) bool {
 		return !slices.ContainsFunc(aborting, func(other *replica.Log) bool { return !l.DivergesFrom(other) })
 	})
-	if mayCommit || len(aborting) > 0 {
-		return !mayCommit, false
-	}
-	if a.leader == nil || a.recreated() {
-		return true, isDoubtful
+	switch {
+	case mayCommit:
+		return wasCommitted
+	case len(aborting) > 0:
+		return wasAborted
+	case a.leader == nil || a.recreated():
+		return without
 	}
 	// A marker has the epoch of its transaction, or the next one.
 	t := a.transactionAt(a.leader.Log, b.ProducerID, a.from)
 	isAnother := t.MarkerEpoch >= 0 && t.MarkerEpoch != b.ProducerEpoch && t.MarkerEpoch != b.ProducerEpoch+1
-	return true, isDoubtful || (t.State == replica.TransactionCommitted && !isAnother)
+	if t.State == replica.TransactionCommitted && !isAnother {
+		return beforeOtherCommit
+	}
+	return without
 }

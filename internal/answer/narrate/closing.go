@@ -47,6 +47,8 @@ func withClosing(v *verdict.Case, list []Headline) []Headline {
 		h.Text = words.Count(len(r.Open), "transaction", "transactions") + " from before the recovery still " + words.Plural(len(r.Open), "blocks", "block") + " read_committed consumers"
 	case r.Incomplete():
 		h.Text = "the first evidence could not be compared for " + words.Count(len(r.Unchecked)+len(r.Errors), "partition or file", "partitions or files")
+	case len(r.Unsaved) > 0:
+		h.Text = "no export has " + words.Records(closing.RecordsIn(r.Unsaved)) + " that consumers do not get, and whose abort or deletion no file proves"
 	case v.Gone.Partitions > 0 || v.Crashes.Open():
 		h.Text = accounted + ", but these inputs show a later fault"
 	case len(v.Restart.Blocked) > 0:
@@ -131,6 +133,7 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	for _, text := range Unverified(r.Unverified) {
 		add("not verified", text)
 	}
+	add("not known", UnprovedTransactions(r))
 	for _, d := range x.Permanent.Doubts() {
 		add("not known", Doubt(d))
 	}
@@ -159,6 +162,13 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	return out
 }
 
+// UnprovedTransactions says which commits are not known, or returns "".
+func UnprovedTransactions(r *closing.Result) string {
+	n := verdict.Sum(slices.Collect(maps.Values(r.Unproved))...)
+	return words.When(n > 0, "whether "+words.Transactions(n)+" of "+words.Some(slices.Sorted(maps.Keys(r.Unproved)), shownTopics)+
+		" had committed. Consumers do not get those records")
+}
+
 func conflicts(list []verdict.Conflict) string {
 	var places []string
 	for _, c := range list {
@@ -174,7 +184,7 @@ func conflicts(list []verdict.Conflict) string {
 // one that this incident has not seen.
 func prestartFiles(x *verdict.Closing) string {
 	names, unread := x.Permanent.PrestartFiles()
-	isComplete := !x.Check.Fails() && !x.Check.Incomplete() && !x.Partial
+	isComplete := x.Check.Passes() && !x.Partial
 	switch {
 	case len(names)+len(unread) == 0:
 		return ""

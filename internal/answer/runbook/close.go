@@ -217,7 +217,7 @@ func (r *runbook) close() {
 		s := r.add(steps.Close, closeTitle, nil, "If those warnings need no action, close the incident with them.")
 		r.runs(s, task.Verdict, "--close", "--fail-on", "damage").Ask = true
 		s.Continues = true
-	case isOpen, r.recordsLosses():
+	case isOpen, r.recordsLosses(), r.savesUnproved():
 		// These inputs are from after the recovery, and nothing is left but to close it.
 		r.addClosingCheck(r.onNewEvidence(r.Paths...))
 	}
@@ -257,6 +257,7 @@ func (r *runbook) addClosingCheck(again func(verb string, extra ...string) strin
 		for _, x := range r.exports() {
 			flags = append(flags, "--known", receipt.Beside(x.File))
 		}
+		flags = append(flags, repeated("--saved", r.unprovedFiles())...)
 	}
 	if r.recordsLosses() {
 		known := r.Out(knownFile)

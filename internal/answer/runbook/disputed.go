@@ -18,10 +18,7 @@ func isDisputed(x verdict.Refetch) bool { return x.IsDisputed }
 
 // saveDisputed adds the export of the disputed values, and reports whether one is due.
 func (r *runbook) saveDisputed(list []verdict.Refetch) bool {
-	saved := r.exported()
-	for _, x := range r.Exports {
-		saved.Merge(x.HeldBack)
-	}
+	saved := InAnyExport(r.Progress)
 	var holders []incident.BrokerRef
 	for _, x := range list {
 		if slices.ContainsFunc(x.Disputed, func(values incident.RecordRange) bool { return saved.Lacks(&values) > 0 }) {

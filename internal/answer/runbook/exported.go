@@ -30,6 +30,16 @@ func (p Progress) exported() verdict.Saved {
 	return saved
 }
 
+// InAnyExport returns the records that need no further export to be kept, also those that no restore sends.
+func InAnyExport(p Progress) verdict.Saved {
+	p.Exports = slices.Concat(p.Exports, p.Unproved)
+	saved := p.exported()
+	for _, x := range p.Exports {
+		saved.Merge(x.HeldBack)
+	}
+	return saved
+}
+
 // described returns the records that the exports have, or name as damaged or in no copy.
 func (p Progress) described() verdict.Saved {
 	saved := p.exported()

@@ -108,6 +108,7 @@ func (r *runbook) run(phases ...phase) (ended bool) {
 
 // current returns the list with only the names of the later steps, because newer evidence may change their commands.
 func (r *runbook) current() steps.List {
+	r.saveUnprovedFirst()
 	end := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.IsLater || s.Continues })
 	if end < 0 {
 		return Secured(r.list, r.CommandConfig)

@@ -26,6 +26,8 @@ type Progress struct {
 	NoOutage bool
 	// Exports are the exports so far, oldest first.
 	Exports []verdict.Export
+	// Unproved are the further exports, which only keep records whose outcome no file proves.
+	Unproved []verdict.Export
 	// Applied are the plans that have been applied since the brokers went down. The repaired logs no longer show what
 	// those plans found, such as the groups that had read lost records.
 	Applied []Planned
@@ -81,7 +83,7 @@ func folderInMemory(c *Commands) *Folder {
 
 // Flags returns the flags that describe the progress to a command on other paths.
 func (p Progress) Flags() (flags []string) {
-	flags = append(repeated("--saved", exportFiles(p.Exports)), repeated("--applied", PlanFiles(p.Applied))...)
+	flags = append(repeated("--saved", exportFiles(slices.Concat(p.Exports, p.Unproved))), repeated("--applied", PlanFiles(p.Applied))...)
 	for i, list := range [][]int32{p.Down, p.Running, p.Dead, p.Freed} {
 		for _, id := range list {
 			flags = append(flags, [...]string{"--down", "--running", "--dead", "--freed"}[i], fmt.Sprint(id))

@@ -102,12 +102,7 @@ func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list ste
 			place, words.Count(t.Records, "record", "records"), words.If(kafkacmd.TransactionsTool.In(v), "", " Take the tool from Kafka 3.0 or later."))
 		s.Command = abort
 		if t.Outcome != "" && t.Outcome != string(replica.TransactionAborted) { // the plan has called it unknown
-			name := fmt.Sprint(t.Topic, "-", t.Partition)
-			s.Instead = []steps.Alternative{{
-				Text: "Either it never committed, or its commit was lost. Unless its application rules out the second, export its records before the abort:",
-				Command: OnPaths(newCopies)("export", "--partition", name, "--offsets", fmt.Sprint(t.First, ".."), "--where", fmt.Sprint("producerId == ", t.ProducerID),
-					"--out", fmt.Sprintf("open-%s-%d.jsonl", name, t.First)),
-			}}
+			s.Text += " Either it never committed, or its commit was lost."
 		}
 	}
 	return list

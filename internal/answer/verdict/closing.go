@@ -30,7 +30,8 @@ func (x *Closing) addTo(s Status) Status {
 	if x.Check != nil {
 		s |= StatusOf(x.Check.Fails(), x.Check.Incomplete())
 	}
-	return s | StatusOf(false, s == 0 && x.Open)
+	hasSteps := x.Open || (x.Check != nil && !x.Check.Passes())
+	return s | StatusOf(false, s == 0 && hasSteps)
 }
 
 // LostNothing reports whether an incident is closed in which no record ever went missing, or may have.
@@ -40,6 +41,6 @@ func (x *Closing) LostNothing() bool {
 			return false
 		}
 	}
-	hasDoubt := x.Partial || len(x.Check.Vanished)+len(x.Check.Unverified) > 0
+	hasDoubt := x.Partial || len(x.Check.Vanished)+len(x.Check.Unverified)+len(x.Check.Unproved) > 0
 	return x.Closed && !hasDoubt && x.Permanent.IsLossless()
 }

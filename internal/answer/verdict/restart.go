@@ -53,6 +53,8 @@ type Restart struct {
 	UnrepairedCount int
 	// Hanging are the transactions that have to be aborted after the start.
 	Hanging []Hanging
+	// Unproved has the last record of each transaction that hangs or may hang, and whose outcome no file proves.
+	Unproved []incident.RecordRange
 	// MayHang are the partitions with a transaction that may hang. Only the running cluster can show that.
 	MayHang []incident.ElectedPartition
 	// Refetches has the replicas that have missed a tombstone or a marker.
@@ -208,6 +210,11 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 			r.addUnsaved(p, first, h.Holder)
 		}
 	}
+	for _, u := range UnprovedOf(p) {
+		last := rangeOf(p, u.Last, u.Last+1, u.LastEpoch)
+		last.Records = 1
+		r.Unproved = append(slices.Clip(r.Unproved), last)
+	}
 	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
 		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })
 		hasOwnSteps := x.Code == finding.ProducerBlocked || x.Code == finding.TransactionPartlyVisible || mayHang(x)
@@ -217,6 +224,14 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	if slices.ContainsFunc(p.Findings, mayHang) {
 		r.MayHang = append(slices.Clip(r.MayHang), incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
 	}
+}
+
+// UnprovedOf leaves out Kafka's own topics, whose records are never sent again.
+func UnprovedOf(p *incident.Partition) []incident.Unproved {
+	if IsInternal(p.Topic) {
+		return nil
+	}
+	return p.Unproved
 }
 
 func mayHang(f finding.Finding) bool {

@@ -27,6 +27,11 @@ func Exports(dir string) []string {
 	return slices.DeleteFunc(paths, func(path string) bool { return filepath.Ext(path) == ".receipt" })
 }
 
+// Unproved returns the exports that only keep records, because no file proves their outcome. kafsck txns names the second kind.
+func Unproved(dir string) []string {
+	return slices.DeleteFunc(Files(dir, "unproved*.jsonl", "*-transaction-[0-9]*.jsonl"), isLostExport)
+}
+
 // exportEndBytes is enough for the first line of an export, and for its last two.
 const exportEndBytes = 64 << 10
 

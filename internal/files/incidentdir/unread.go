@@ -13,7 +13,7 @@ var ownName = lazy.Regexp(`^(incident\.json|closed\.jsonl|checksums|evidence-(0|
 
 // Unread returns the entries of a folder that may hold evidence or records, but that no command reads.
 func Unread(dir string) []string {
-	exports := Exports(dir)
+	exports := append(Exports(dir), Unproved(dir)...)
 	return slices.DeleteFunc(Files(dir, "[^.]*"), func(path string) bool {
 		return ownName().MatchString(filepath.Base(path)) || slices.Contains(exports, path) || len(Files(path, "*.patch")) > 0
 	})

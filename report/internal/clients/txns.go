@@ -325,8 +325,8 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 			left++
 		default:
 			n++
-			if r.LostIn != "" {
-				lines.WideRow(2, "check first", narrate.MayBeCommitted(r.OpenTransaction))
+			if r.LostIn != "" || (!r.HasProvedOutcome() && r.Records > 0) {
+				lines.WideRow(2, "check first", cmp.Or(narrate.MayBeCommitted(r.OpenTransaction), "no file proves that this transaction was aborted, so export its records before you abort it"))
 				lines.Add("    " + t.exportCommand(x, r))
 			}
 			aborts.Add("    "+visible.Command(incident.AbortCommand(x, r.OpenTransaction)...), "    "+visible.Command(incident.AbortCommandBefore30(x, r.OpenTransaction)...))

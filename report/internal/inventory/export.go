@@ -175,6 +175,8 @@ type Export struct {
 	BeforeFork int64
 	// MayBeDeleted counts the records that only a replica has which never got their tombstone or marker.
 	MayBeDeleted int64
+	// Unproved is set if the export has only records whose abort or deletion no file proves.
+	Unproved bool
 	// HeldBack counts the lost records with the cause maybe-deleted.
 	HeldBack int64
 
@@ -249,6 +251,10 @@ func (e *Export) Print(w io.Writer) error {
 	}
 	if e.Lost {
 		writeLines(&b, append(e.lostRows(records), page.KnownLines(&e.Scope.Known)...))
+	}
+	if e.Unproved && records > 0 {
+		writeLines(&b, page.Wrap("       ", "Consumers do not get these records, but no file proves that they were aborted or deleted. If their owners want some back, "+
+			"remove the lines of the others from a copy of this file, and give that to kafsck-restore with --send TOPIC."))
 	}
 	if n := len(e.NotLeading); n > 0 {
 		warning := fmt.Sprintf("according to the metadata, the broker given with --against is not the leader of %s (%s). The real leader may have those records, and sending them would create duplicates. Export again without --against, or with the leader's copy and --partition.",

@@ -33,7 +33,7 @@ var suspects = []suspect{
 // deleted are the records whose cause in the export says that they may have been deleted.
 var deleted = []suspect{
 	{isMarked: func(r *lostfile.Record) bool { return r.MayBeDeleted },
-		why: "They were probably deleted or aborted: only a replica had them that has missed a tombstone or a transaction marker. Consumers would get them again."},
+		why: "They were probably deleted or aborted: no file shows their commit, or only a replica had them that has missed a tombstone or a transaction marker. Consumers would get them again."},
 	{isMarked: func(r *lostfile.Record) bool { return r.LostOrDeleted },
 		why: "A client may have deleted them, as with kafka-delete-records.sh or with a tombstone that has expired. Consumers would get them again. The export gives them the cause maybe-deleted."},
 }

@@ -1,0 +1,202 @@
+package closing
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"kafsck/batch"
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/answer/keep"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/formats/receipt"
+	"kafsck/replica"
+)
+
+// A fault can take the commit of a transaction from every disk. Its records then look like those of one that never
+// committed, so no restore may send them. They must be in an export, where their application can decide.
+
+// transactional is the attribute of a batch in a transaction.
+const transactional batch.Attributes = 0x10
+
+// undecided is what the verdict on one evidence says about a partition's records whose fate is not proved.
+type undecided struct {
+	// cuts are the offsets at which the log may have lost markers. A crash whose log end is unknown has the highest one.
+	cuts []int64
+	// hanging are the open transactions that may hang, and aborted those whose abort another file proves.
+	hanging, aborted []beginning
+	// disputed are the values that only some replicas have.
+	disputed []disputedValues
+}
+
+// beginning identifies a transaction.
+type beginning struct{ producer, first int64 }
+
+type disputedValues struct {
+	dir    string
+	values []replica.Span
+}
+
+func undecidedIn(p *incident.Partition, tx *incident.Transactions) (u undecided) {
+	for _, c := range p.Crashes {
+		switch {
+		case c.Past:
+		case c.End == nil || c.Pending:
+			u.cuts = append(u.cuts, math.MaxInt64)
+		default:
+			u.cuts = append(u.cuts, *c.End)
+		}
+	}
+	for _, l := range p.Losses {
+		if l.From != nil && l.Counts() {
+			u.cuts = append(u.cuts, *l.From)
+		}
+	}
+	for _, c := range tx.Copies {
+		for _, t := range c.Open {
+			if t.HasProvedOutcome() && !t.IsProvedCommitted() {
+				u.aborted = append(u.aborted, beginning{t.ProducerID, t.First})
+			} else if t.Hanging {
+				u.hanging = append(u.hanging, beginning{t.ProducerID, t.First})
+			}
+		}
+	}
+	for _, m := range p.Missed {
+		if incident.IsDisputed(m) {
+			u.disputed = append(u.disputed, disputedValues{p.HolderOf(m).Dir, m.Values})
+		}
+	}
+	return u
+}
+
+// mayHaveLostMarker reports whether a transaction hangs, or has records before a cut and no marker.
+func (u *undecided) mayHaveLostMarker(producer int64, t transaction) bool {
+	return slices.Contains(u.hanging, beginning{producer, t.First}) || slices.ContainsFunc(u.cuts, func(cut int64) bool {
+		return t.First < cut && (t.State == replica.TransactionOpen || cut <= t.Marker)
+	})
+}
+
+// findUnproved finds the records that consumers do not get, although no file proves that they were aborted or deleted. The
+// export of a deleted topic has those too.
+func (a *account) findUnproved(sources []*incident.Copy, lacks []*lack) {
+	u := a.undecided[a.key]
+	if a.recreated() || len(lacks)+len(u.cuts)+len(u.hanging)+len(u.disputed) == 0 {
+		return
+	}
+	if a.unproved[a.key] == nil {
+		a.unproved[a.key] = keep.Holding{}
+		a.asked[a.key] = keep.Holding{}
+	}
+	lacked := keep.Holding{}
+	for _, x := range lacks {
+		if x.gap.Producer == nil {
+			lacked.Add(x.Epoch, max(x.From, x.expiredBelow), x.To)
+		}
+	}
+	lacked = lacked.Without(a.grades[gradeKey{a.key, commitment.No}]) // a producer commits only what was acknowledged
+	for _, c := range sources {
+		a.addDisputed(c, u.disputed)
+		if !c.Log.HasTransactions() {
+			continue
+		}
+		byProducer := a.transactionsOf(c.Log, slices.Min(append([]int64{a.from, c.Log.LogEndOffset}, u.cuts...)))
+		for _, producer := range slices.Sorted(maps.Keys(byProducer)) {
+			for _, t := range byProducer[producer] {
+				if !a.hasOwnMarker(c, t) && !slices.Contains(u.aborted, beginning{producer, t.First}) {
+					a.addUnproved(c, producer, t, lacked)
+				}
+			}
+		}
+	}
+}
+
+func (a *account) hasOwnMarker(c *incident.Copy, t transaction) bool {
+	return t.First < 0 || (t.State != replica.TransactionOpen && incident.IsOwnMarker(a.old, c, t.ended(), t.First, t.ProducerEpoch))
+}
+
+// addUnproved notes those batches of a transaction without a marker of its own that the new log lacks or hides.
+func (a *account) addUnproved(c *incident.Copy, producer int64, t transaction, lacked keep.Holding) {
+	end := t.Marker
+	if t.State == replica.TransactionOpen {
+		end = c.Log.LogEndOffset
+	}
+	isNew := false
+	for b := range a.blocksOf(c.Log, t.First, end) {
+		if b.Summary && b.Base <= t.First { // the bundle shows only where the transaction began
+			b = replica.Block{Base: t.First, Last: t.First, Epoch: c.EpochAt(t.First), ProducerID: producer, ProducerEpoch: t.ProducerEpoch, Records: 1, Attributes: transactional}
+		}
+		hasRecords := b.Records > 0 && !b.Control() && b.Whole()
+		if b.Summary || b.ProducerID != producer || !hasRecords {
+			continue
+		}
+		isGone := hasAny(lacked, &b) || a.isHidden(t, &b)
+		if isGone && a.outcomeOf(&b) >= unmarked {
+			isNew = a.addUnsaved(c, &b) || isNew
+		}
+	}
+	if isNew {
+		a.Unproved[a.old.Topic]++
+	}
+}
+
+func hasAny(h keep.Holding, b *replica.Block) bool {
+	return !slices.Equal(h.Lacks(b.Base, b.Next(), b.Epoch), []replica.Span{{From: b.Base, To: b.Next()}})
+}
+
+// isHidden reports whether the new log has a batch of t without a commit, after a fault that may have taken its marker.
+func (a *account) isHidden(t transaction, b *replica.Block) bool {
+	if b.Next() <= a.expiredBelow || !hasAny(a.held, b) {
+		return false
+	}
+	now := a.transactionAt(a.leader.Log, b.ProducerID, b.Base)
+	if now.State == replica.TransactionCommitted && !now.unlisted {
+		return false
+	}
+	isAbortedAfterFault := now.State == replica.TransactionAborted && !incident.IsOwnMarker(a.now, a.leader, now.ended(), b.Base, b.ProducerEpoch)
+	u := a.undecided[a.key]
+	return isAbortedAfterFault || u.mayHaveLostMarker(b.ProducerID, t)
+}
+
+func (a *account) addDisputed(c *incident.Copy, list []disputedValues) {
+	for _, x := range lists.Filter(list, func(x disputedValues) bool { return x.dir == c.Dir }) {
+		for _, s := range x.values {
+			for _, run := range c.Log.Lineage {
+				if from, to := max(run.From, s.From), min(run.To, s.To); from < to {
+					a.addUnsaved(c, &replica.Block{Base: from, Last: to - 1, Epoch: run.Epoch, Records: int32(to - from)})
+				}
+			}
+		}
+	}
+}
+
+// addUnsaved asks for the export of a batch, unless that is done, given up or impossible. It reports whether no other copy
+// has shown that batch before.
+func (a *account) addUnsaved(c *incident.Copy, b *replica.Block) (isNew bool) {
+	isNew = !hasAny(a.unproved[a.key], b)
+	a.unproved[a.key].Add(b.Epoch, b.Base, b.Next())
+	g := Gap{Piece: keep.Piece{Span: replica.Span{From: b.Base, To: b.Next()}, Epoch: b.Epoch, Copy: c}, Partition: a.old, Evidence: a.evidence, Records: int64(b.Records)}
+	hasRecords := func() bool { return g.Copy.Log.Lacks(g.From, g.To, bundle.Records) == nil }
+	if !hasRecords() && hasAny(a.held, b) && batchAt(a.leader.Log, b.Base) != nil {
+		g.Copy = a.leader
+	}
+	isDone := hasAny(a.asked[a.key], b) || a.isExported(&g)
+	if !isDone && hasRecords() && !a.Accepts(a.evidence, a.old, &g) {
+		a.asked[a.key].Add(g.Epoch, g.From, g.To)
+		a.Unsaved = append(a.Unsaved, g)
+	}
+	return isNew
+}
+
+// isExported reports whether an export has the records of a batch, or a receipt shows that one had.
+func (a *account) isExported(g *Gap) bool {
+	exported := g.To - g.From
+	for _, s := range a.Exported[a.old.Name][a.old.TopicID].Lacks(g.From, g.To, g.Epoch) {
+		exported -= s.To - s.From
+	}
+	// A range without a count has only the records of one producer.
+	return exported >= g.Records || slices.ContainsFunc(a.receiptsOf(g), func(r *receiptRange) bool {
+		return r.Saved == receipt.SavedAll && r.Outcomes[receipt.Uncommitted]+r.Outcomes[receipt.Declined] > 0 && r.Records != nil
+	})
+}

@@ -1,0 +1,73 @@
+package runbook
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/task"
+	"kafsck/internal/base/words"
+)
+
+const unprovedFile = "unproved.jsonl"
+
+// unsavedUnproved returns the topics with records whose abort or deletion no file proves, and that no export has.
+func (r *runbook) unsavedUnproved() (topics []string) {
+	var ranges []incident.RecordRange
+	if x := r.check(); x != nil {
+		for _, g := range x.Unsaved {
+			ranges = append(ranges, incident.RecordRange{Partition: g.Partition.Name, TopicID: g.Partition.TopicID, Epochs: []int32{g.Epoch}, From: g.From, To: g.To, Records: g.Records})
+		}
+	}
+	// For a transaction that only may hang, kafsck txns prints the export.
+	aborts := r.list.Has(steps.Restore) || len(r.restart.Hanging) > 0
+	if aborts && !r.Folder.FromEarlier {
+		isAccepted := func(x incident.RecordRange) bool { return r.Accepts != nil && r.Accepts(parse.Topic(x.Partition)) }
+		ranges = append(ranges, lists.Without(r.restart.Unproved, isAccepted)...)
+	}
+	if len(ranges) == 0 {
+		return nil
+	}
+	saved := InAnyExport(r.Progress) // this command may have written an export after the check
+	for _, x := range ranges {
+		if x.To-x.From-saved.Lacks(&x) < x.Records {
+			topics = append(topics, parse.Topic(x.Partition))
+		}
+	}
+	return lists.Distinct(topics)
+}
+
+func (r *runbook) savesUnproved() bool { return len(r.unsavedUnproved()) > 0 }
+
+// unprovedFiles returns the exports of such records, with the one that saveUnprovedFirst adds.
+func (r *runbook) unprovedFiles() []string {
+	files := exportFiles(r.Unproved)
+	if r.savesUnproved() {
+		files = append(files, r.Out(unprovedFile))
+	}
+	return files
+}
+
+// saveUnprovedFirst puts their export before the first step that can abort them, or that closes the incident without them.
+func (r *runbook) saveUnprovedFirst() {
+	at := slices.IndexFunc(r.list, func(s steps.Step) bool {
+		return s.Kind == steps.Abort || s.Kind == steps.Restore || s.Title == closeTitle
+	})
+	if at < 0 || r.list[at].IsLater || slices.ContainsFunc(r.list[:at], func(s steps.Step) bool { return s.Continues }) {
+		return
+	}
+	topics := r.unsavedUnproved()
+	if len(topics) == 0 {
+		return
+	}
+	var list steps.List
+	s := addTo(&list, steps.Save, "save the unproved records", nil, "Save the records of %s that may or may not have been aborted or deleted, and go on with this list. No step sends them.",
+		words.Few(topics, examples))
+	r.runs(s, task.Export, "--lost", "--grade", "unproved", "--out", r.Out(unprovedFile))
+	if r.check() != nil {
+		s.Instead = []steps.Alternative{r.acceptLoss("Or, if their owners give up all missing records of those topics:", topics)}
+	}
+	r.list = slices.Insert(r.list, at, *s)
+}
