@@ -190,6 +190,9 @@ func exportCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	isAssumed := func(p *logdir.Partition) bool { return p.Assumed && o.Input.Selects(p.Topic, p.Partition) }
 	if (o.Lost || o.Picked == nil) && slices.ContainsFunc(input.AllPartitions(c), isAssumed) {
 		c.Close()
+		if o.Only != nil {
+			return fmt.Errorf("these logs are only assumed to be copies of one partition, so --lost cannot select records. Leave it out, or %s", logdir.CopyLayout)
+		}
 		return fmt.Errorf("these logs are only assumed to be copies of one partition, so nothing was exported. To save lost records for a restore, %s. "+
 			"Without --lost, kafsck export saves every record of each log", logdir.CopyLayout)
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -92,7 +93,13 @@ func findLost(ctx context.Context, a *console.App, r *request.Request, opt *dump
 		return err
 	}
 	o := &exportOptions{Options: exportrun.Options{Selectors: dump.Selectors{Lost: true, Committed: opt.Committed}, Only: opt.LostRecords.Add}}
+	var limits []string
+	o.Limits = func(lines []string) { limits = lines }
 	err := runExport(ctx, quiet, r, o)
+	if len(limits) > 0 && !a.Quiet {
+		fmt.Fprintln(a.Stderr, strings.Join(limits, "\n"))
+	}
+	opt.MayMissLost = len(limits) > 0 || quiet.Bits != 0
 	a.Bits |= quiet.Bits & exit.Incomplete
 	if quiet.Bits&exit.Findings != 0 && !a.Quiet {
 		a.Complain("note: some lost records are damaged or in no copy; %s lists them", r.Command("loss"))

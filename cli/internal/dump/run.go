@@ -40,6 +40,8 @@ type Options struct {
 	Earlier  [][]string
 	// LostRecords are those that Lost selects.
 	LostRecords LostRecords
+	// MayMissLost is set if the inputs cannot show that no other record is lost.
+	MayMissLost bool
 }
 
 // selective reports whether a partition filter or a range was given.
@@ -110,9 +112,12 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	whereMatchedNothing := hasCondition && !d.printedAnyFile
 	rangesMatchedNothing := d.where == nil && d.hasRange() && sum.Batches == 0 && sum.Entries == 0
 	if foundFiles && !d.explained && (whereMatchedNothing || rangesMatchedNothing) {
-		if d.readAnyIndex || d.hasOtherRange() || hasCondition {
+		switch {
+		case d.MayMissLost:
+			d.out.Note("No match for %s was found, but these inputs may not show every lost record.", d.filterFlags())
+		case d.readAnyIndex || d.hasOtherRange() || hasCondition:
 			d.out.Note("Nothing %smatches %s", words.When(d.unsearched.Bytes > 0, "that could be searched "), d.filterFlags())
-		} else {
+		default:
 			d.out.Note("No batch holds any of the offsets %s.", d.Offsets.String())
 		}
 	}

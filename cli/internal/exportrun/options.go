@@ -53,6 +53,8 @@ type Options struct {
 	Picked Picks
 	// Only, if set, gets the lost records in place of the output, each at least once.
 	Only func(*export.Record)
+	// Limits, if set, gets the lines that say why Only may not have got every lost record.
+	Limits func(lines []string)
 }
 
 // Values is --value-format.

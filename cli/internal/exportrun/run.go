@@ -139,6 +139,9 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		if o.Lost {
 			how = "name their leaders with --leader, or export again once each partition has a leader"
 		}
+		if o.Only != nil { // dump and grep have no --leader
+			how = "add the log directories of their leaders, or try again once each partition has a leader"
+		}
 		if text.Unread > 0 {
 			how = "make the files above readable" + words.If(o.Lost, "", ", or name a readable replica with --from BROKER")
 		}
@@ -236,6 +239,9 @@ func (x *Exporter) finish() error {
 	}
 	if err := x.target.commit(x); err != nil {
 		return x.abort(err)
+	}
+	if x.o.Limits != nil {
+		x.o.Limits(text.ComparisonLimits())
 	}
 	a.Finished = true
 	a.Warnings = text.TransactionWarnings()

@@ -285,6 +285,22 @@ func (e *Export) Print(w io.Writer) error {
 	return err
 }
 
+// ComparisonLimits returns the lines that say why more records may be lost than the comparison of replicas has found.
+func (e *Export) ComparisonLimits() (lines []string) {
+	covered := page.Covered(&e.Scope)
+	why := covered.WhyNotCompared()
+	if covered.NotCompared() {
+		_, why = covered.ClaimOfReplicas("")
+	}
+	if why != "" {
+		lines = page.AllClear(verdict.NotComparedWord, why+", so --lost can miss records. Give the log directories of all brokers.")
+	}
+	if !page.HasLoss(&e.Scope) {
+		lines = append(lines, page.LaterElectionLines(&e.Scope)...)
+	}
+	return lines
+}
+
 func (o *OtherGrades) text() string {
 	switch {
 	case o.Records == 0:
