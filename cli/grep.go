@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -10,6 +12,8 @@ import (
 	"kafsck/cli/internal/grep"
 	"kafsck/cli/internal/request"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report"
 )
 
@@ -53,12 +57,19 @@ are searched too. Different records at one offset get a line each. -c and -m cou
 				return exit.Usagef("kafsck grep needs a PATH").Hint("with -e or -f, every argument is a PATH")
 			}
 			if !hasPatternFlag() && len(args) < 2 {
-				return exit.Usagef("kafsck grep needs a PATTERN and a PATH").Hint("%s", cmd.UseLine())
+				e := exit.Usagef("kafsck grep needs a PATTERN and a PATH")
+				if selector := patternlessSelector(cmd, &opt.Selectors); selector != "" {
+					e.Hint(dumpNeedsNoPattern, selector)
+				}
+				return e.Hint("%s", cmd.UseLine())
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !hasPatternFlag() {
+				if err := checkPatternIsNoPath(a, args[0], patternlessSelector(cmd, &opt.Selectors)); err != nil {
+					return err
+				}
 				opt.Patterns, args = args[:1], args[1:]
 			}
 			return runVerb(a, cmd, args, &opt, runGrep)
@@ -82,6 +93,31 @@ are searched too. Different records at one offset get a line each. -c and -m cou
 	addSchemasFlag(flags, &opt.Schemas)
 	flags.BoolVar(&opt.Full, "full", false, "do not shorten long keys and values on a terminal")
 	return cmd
+}
+
+const dumpNeedsNoPattern = "kafsck dump --%s needs no PATTERN: write dump in place of grep"
+
+// patternlessSelector names a given selector beside which a user may think that no pattern is needed, or returns "".
+func patternlessSelector(cmd *cobra.Command, s *dump.Selectors) string {
+	return cmp.Or(firstGiven(cmd.Flags(), "key", "lost", "first", "last", "committed"), words.When(len(s.Brokers) > 0, "broker"))
+}
+
+// checkPatternIsNoPath keeps a forgotten pattern from hiding the first disk. Without a selector it only warns, because
+// released command lines keep their meaning.
+func checkPatternIsNoPath(a *console.App, pattern, selector string) error {
+	if strings.Trim(pattern, "./") == "" { // "." is a common pattern, and exists everywhere.
+		return nil
+	}
+	_, err := a.Opener.Stat(pattern)
+	isPath := err == nil
+	switch word := visible.Word(pattern); {
+	case isPath && selector != "":
+		return exit.Usagef("%s is a path, but stands in the place of the PATTERN", word).
+			Hint(dumpNeedsNoPattern, selector).Hint("to search for that text, put -e before it")
+	case isPath && !a.Quiet:
+		a.Complain("warning: %s is taken as the PATTERN, and not as a PATH; if it is a PATH, put the pattern '' before it", word)
+	}
+	return nil
 }
 
 func runGrep(ctx context.Context, a *console.App, r *request.Request, opt *grep.Options) error {
