@@ -47,6 +47,11 @@ func (f *brokerSelector) Set(s string) error {
 
 // completeSelectors resolves the selectors that depend on each other or on the inputs.
 func completeSelectors(ctx context.Context, a *console.App, r *request.Request, s *dump.Selectors) error {
+	for _, key := range s.Keys {
+		if key != strings.TrimSpace(key) && !a.Quiet { // It may be meant, so it is not removed.
+			a.Complain("warning: --key %q begins or ends with white space, which must match too", key)
+		}
+	}
 	if err := s.Complete(); err != nil {
 		return err
 	}

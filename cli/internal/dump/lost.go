@@ -1,7 +1,10 @@
 package dump
 
 import (
+	"cmp"
 	"context"
+	"math"
+	"slices"
 
 	"kafsck/export"
 	"kafsck/internal/base/lists"
@@ -71,21 +74,67 @@ func (d *Dumper) dumpLost(ctx context.Context, in *Inputs, args []string) {
 	files, notes := in.SearchedLogs(ctx, args, d.schemas)
 	d.out.Notes(notes)
 	d.skippedFiles = true
-	type logID struct {
-		dir    *logdir.Partition
-		suffix logdir.Suffix
-	}
-	var copies lists.Groups[logID, LogFile]
+	var dirs lists.Groups[*logdir.Partition, LogFile]
 	for _, f := range files {
-		copies.Add(logID{f.Dir, f.Content.Suffix}, f)
+		dirs.Add(f.Dir, f)
 	}
-	for _, list := range copies.All {
-		var targets []*target
-		for _, f := range list {
-			targets = append(targets, f.target)
-		}
-		d.listing = list[0].listing
-		d.dumpFiles(ctx, targets)
+	for _, list := range dirs.All {
+		d.dumpLostOfReplica(ctx, list)
 	}
 	d.writeValues(ctx)
+}
+
+// dumpLostOfReplica decodes the files of one directory. Those with different suffixes can overlap, so they are read apart,
+// but --first and --last count their records together.
+func (d *Dumper) dumpLostOfReplica(ctx context.Context, files []LogFile) {
+	d.listing = files[0].listing
+	var bySuffix lists.Groups[logdir.Suffix, *target]
+	for _, f := range files {
+		bySuffix.Add(f.Content.Suffix, f.target)
+	}
+	var runs [][]*target
+	for _, targets := range bySuffix.All {
+		runs = append(runs, targets)
+	}
+	if d.Limit() == 0 || len(runs) == 1 || d.values != nil { // writeValues merges the runs itself
+		for _, targets := range runs {
+			d.dumpFiles(ctx, targets)
+		}
+		return
+	}
+	for i, share := range d.sharesOfLimit(ctx, runs) {
+		if share > 0 {
+			d.dumpWindow(ctx, runs[i], share)
+		}
+	}
+}
+
+// sharesOfLimit counts for each run of files how many of the offsets that --first or --last select it has.
+func (d *Dumper) sharesOfLimit(ctx context.Context, runs [][]*target) []int64 {
+	selected := func(offsets []int64) []int64 {
+		offsets = lists.Distinct(offsets)
+		n := int(min(d.Limit(), int64(len(offsets))))
+		if d.First > 0 {
+			return offsets[:n]
+		}
+		return offsets[len(offsets)-n:]
+	}
+	perFile := cmp.Or(int64(d.Last), math.MaxInt64)
+	ofRun := make([][]int64, len(runs))
+	for i, targets := range runs {
+		for _, t := range targets {
+			hits := d.LastHits(ctx, d.reader, d.markedFile(ctx, t), perFile)
+			ofRun[i] = selected(append(ofRun[i], hits.Offsets...))
+		}
+	}
+	ofAll := selected(slices.Concat(ofRun...))
+	shares := make([]int64, len(runs))
+	for i, offsets := range ofRun {
+		for _, offset := range offsets {
+			if _, found := slices.BinarySearch(ofAll, offset); found {
+				shares[i]++
+			}
+		}
+	}
+	return shares
 }

@@ -83,6 +83,7 @@ func New(a *console.App, opt *Options) *Dumper {
 	switch {
 	case opt.OnlyValues:
 		d.values = newValueOutput(a)
+		d.values.countsMarkers = opt.Limit() > 0
 		d.out = d.values
 	case a.JSON && !a.Quiet:
 		d.unsearched.JSON = a.JSONWriter("dump")

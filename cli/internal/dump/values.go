@@ -35,7 +35,10 @@ type valueOutput struct {
 	terminal    *visible.Writer // nil unless out is a terminal
 	err         error
 
-	written, null, secret, withheld, differing int64
+	written, null, secret, withheld, differing, markers int64
+
+	// countsMarkers is set if a marker takes the place of a value, as with --first and --last.
+	countsMarkers bool
 }
 
 func newValueOutput(a *console.App) *valueOutput {
@@ -54,6 +57,7 @@ func (v *valueOutput) add(same []*valueHit, isRepeated bool) {
 	r := same[0].In
 	switch {
 	case r.Legacy == nil && r.Frame.Batch.Attributes.Control():
+		v.markers++
 		return
 	case r.Secret:
 		v.secret++
@@ -109,6 +113,9 @@ func (v *valueOutput) Summary(s *report.DumpSummary) {
 	note(v.secret, "left out, because secrets of the metadata are never shown")
 	note(v.withheld, "among those that consumers may not get; the text format says why")
 	note(v.differing, "written beside another of the same offset, because the copies differ; give one partition directory to get only its values")
+	if v.markers > 0 && (v.written == 0 || v.countsMarkers) {
+		v.Note("note: %s no value; --where '!control' selects only data", words.Count(v.markers, "selected record is a marker, which has", "selected records are markers, which have"))
+	}
 	if s.ExitCode&exit.Findings != 0 {
 		v.app.Complain("warning: the log is damaged, so values may be wrong or missing; the text format says where")
 	}

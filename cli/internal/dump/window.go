@@ -62,7 +62,12 @@ func (d *Dumper) dumpFiles(ctx context.Context, targets []*target) {
 		d.valueLogs.add(targets, d.listing)
 		return
 	}
-	d.window = Window{Limit: d.Limit()}
+	d.dumpWindow(ctx, targets, d.Limit())
+}
+
+// dumpWindow decodes the first or last records of some files, or all records if the limit is 0.
+func (d *Dumper) dumpWindow(ctx context.Context, targets []*target, limit int64) {
+	d.window = Window{Limit: limit}
 	if d.picksRecords() && len(targets) == 1 && !targets[0].kind.isLog() {
 		d.failed(targets[0].path, errors.New("--first, --last and --committed select records, and this file is not a log segment"))
 		return
@@ -84,10 +89,10 @@ func (d *Dumper) lastFiles(ctx context.Context, targets []*target) []*target {
 	var count int64
 	for i, t := range slices.Backward(targets) {
 		file := d.markedFile(ctx, t)
-		count += d.LastHits(ctx, d.reader, file, d.Limit()-count).Count
+		count += d.LastHits(ctx, d.reader, file, d.window.Limit-count).Count
 		t.from = file.From
-		if count >= d.Limit() {
-			d.window.Skip = count - d.Limit()
+		if count >= d.window.Limit {
+			d.window.Skip = count - d.window.Limit
 			d.window.isFilled = true
 			return targets[i:]
 		}

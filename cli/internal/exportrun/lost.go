@@ -163,6 +163,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		if split.aborted {
 			text.AddExposed(p.Name, split.producer, split.from, split.to)
 		} else if len(o.Grades) == 0 || slices.Contains(o.Grades, commitment.Yes) {
+			split.preferBrokers(p, o.Brokers)
 			s, r := split.source(x.source(p, split.holder, hanging))
 			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
 		}
@@ -217,6 +218,9 @@ func (x *Exporter) describeDestroyed(ctx context.Context, p *incident.Partition)
 func (x *Exporter) writeLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition, log *incident.Copy, sources []*export.Source) error {
 	a := out.Against
 	sources = x.collectedPart(p, sources)
+	if len(x.o.Brokers) > 0 {
+		a.Copies = x.selectedDirs(p, sources)
+	}
 	if len(sources) == 0 && a.NoCopy+a.Untold == 0 {
 		return nil
 	}
