@@ -191,7 +191,7 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	a.Fail(verdict.GroupsStatus(g, views, gaps))
 	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: missing, Gaps: gaps, Out: o.out,
 		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0, OnlyHomes: homes != nil}
-	x.Notes = incident.CoordinatorNotes(s.inc, views)
+	x.Notes = slices.Concat(incident.CoordinatorNotes(s.inc, views), incident.UnservedGroupNotes(s.inc, views))
 	if dir != nil {
 		if err := writeElectionFiles(dir, x.Files()); err != nil {
 			return err

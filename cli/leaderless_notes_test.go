@@ -14,3 +14,10 @@ func TestNotesSayWhyClientsGetNothing(t *testing.T) {
 	expectProse(t, "groups", root+"/stopped", 0, "!no coordinator")
 	expectProse(t, "verdict", root+"/before", 0, "!no leader")
 }
+
+func TestNotesOnLeadersStayBesideALoss(t *testing.T) {
+	disks := fixture.Unpack(t, "commits-lost/kafka-3.9/copies")
+	expectProse(t, "verdict", disks, 3, "safe-2 had no leader while other brokers ran")
+	expectProse(t, "groups", disks, 3, `group "billing" could not read safe-0, safe-1 and safe-2, which had no leader`)
+	expectProse(t, "groups --group legacy", disks, 1, "!could not read")
+}

@@ -109,3 +109,28 @@ func CoordinatorNotes(inc *Incident, views GroupViews) (notes []logdir.Note) {
 	}
 	return notes
 }
+
+// UnservedGroupNotes names the partitions without a leader in which groups have a position, and those groups.
+func UnservedGroupNotes(inc *Incident, views GroupViews) (notes []logdir.Note) {
+	for _, cl := range inc.Clusters {
+		awaited := leaderless(cl, func(string, int32) bool { return true })
+		var groups, partitions []string
+		for _, v := range views {
+			if v.Cluster != cl || len(awaited) == 0 {
+				continue
+			}
+			for p := range v.Positions() {
+				name := fmt.Sprint(p.Topic, "-", p.Partition)
+				if _, found := awaited[name]; found && !p.Deleted {
+					groups = append(groups, strconv.Quote(v.Group))
+					partitions = append(partitions, name)
+				}
+			}
+		}
+		if len(groups) > 0 {
+			notes = append(notes, inc.noLeaderNote("%s could not read %s, which had no leader while other brokers ran",
+				words.Named("group", lists.Distinct(groups), namesInNote), words.Few(lists.Distinct(partitions), namesInNote)))
+		}
+	}
+	return notes
+}

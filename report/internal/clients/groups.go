@@ -17,7 +17,7 @@ import (
 
 // Groups prints consumer groups and how their positions fit the logs.
 type Groups struct {
-	// Notes say why groups have no coordinator.
+	// Notes say why groups get nothing.
 	Notes  []logdir.Note
 	Paths  *page.Paths
 	Scope  *page.Scope

@@ -31,6 +31,7 @@ type item struct {
 	lost      narrate.LossRow
 	isOneLine bool // as the only headline, prose is not wrapped, so that the first line has all of it
 	crashOnly bool // the partition is undetermined only because of a crash
+	isOutage  bool // the note says why clients get nothing
 }
 
 func (it *item) word() string {
@@ -282,7 +283,7 @@ func noteItems(notes []logdir.Note) (items []item) {
 		if n.Kind == logdir.NoteAssumed {
 			continue // every verb prints it with what was checked
 		}
-		items = append(items, item{group: "input " + n.Kind.String(), prose: n.Text})
+		items = append(items, item{group: "input " + n.Kind.String(), prose: n.Text, isOutage: n.Kind == logdir.NoteNoLeader})
 	}
 	return items
 }

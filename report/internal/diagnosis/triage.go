@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -98,10 +99,14 @@ func (t *Triage) sheet(room, bits int) *sheet {
 	if v.Class() == verdict.Warning && bits != 0 && v.Closing == nil {
 		s.bottom = slices.Concat(headline(words.If(v.NotCompared(), v.Word(verdict.OK), ""), words.When(!v.NotCompared(), "Apart from that, ")+v.Headline(verdict.OK)), t.conditionLines(), s.bottom)
 	}
+	// The last notes are the first to be left out for lack of room.
+	notes := t.itemsOf(verdict.OK)
+	isOutage := func(it item) bool { return it.isOutage }
+	s.sections = append(s.sections, grouped(lists.Filter(notes, isOutage))...)
 	if text := back.StraySentence(); text != "" {
 		s.sections = append(s.sections, section{word: "note", headline: text})
 	}
-	s.sections = append(s.sections, grouped(t.itemsOf(verdict.OK))...)
+	s.sections = append(s.sections, grouped(lists.Without(notes, isOutage))...)
 	hasDetails := len(t.items) > 0 && t.Paths.Again != nil && t.Paths.TakeSteps == nil
 	if hasDetails && !namesDetails {
 		s.details = []string{"Details: add --full, or --partition " + cmp.Or(t.items[0].partition, "NAME")}

@@ -47,12 +47,7 @@ type noteCount struct {
 }
 
 // Notes adds the notes about the inputs.
-func (t *Triage) Notes(notes []logdir.Note) {
-	if t.verdict.Class() > verdict.Warning && !t.Paths.Full { // the steps for the fault decide when those brokers start
-		notes = lists.Without(notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteNoLeader })
-	}
-	t.items = append(t.items, noteItems(notes)...)
-}
+func (t *Triage) Notes(notes []logdir.Note) { t.items = append(t.items, noteItems(notes)...) }
 
 // Errors adds the paths that could not be read.
 func (t *Triage) Errors(list []logdir.PathError) {
