@@ -22,6 +22,9 @@ func IsUndated(s string) bool {
 
 // TimesOn is Times, but takes a range without a date to begin on some day. It may end after midnight.
 func TimesOn(s string, day time.Time) (Span, error) {
+	if err := refuseHyphen(s); err != nil {
+		return Span{}, err
+	}
 	if !IsUndated(s) {
 		return Times(s)
 	}
@@ -32,6 +35,30 @@ func TimesOn(s string, day time.Time) (Span, error) {
 		return Span{span.First, span.Last + dayMs}, nil
 	}
 	return span, err
+}
+
+var (
+	// The groups: the first time with its date, and what follows the hyphen.
+	hyphenatedTimes = lazy.Regexp(`^(.*\d:\d\d(?:[.,]\d+)?) *-(\d\d?(?::\d\d){0,2}Z?)$`)
+	westernZone     = lazy.Regexp(`^(0\d|1[0-2])(:[03]0)?$`)
+)
+
+// refuseHyphen fails for a text such as 04:25-04:26, whose second time would be read as a time zone. After a date, a zone that
+// exists is taken as one, as in RFC 3339.
+func refuseHyphen(s string) error {
+	text, _, isRange := cutRange(s)
+	m := hyphenatedTimes().FindStringSubmatch(text)
+	if isRange || m == nil {
+		return nil
+	}
+	if !IsUndated(text) && westernZone().MatchString(m[2]) {
+		return nil
+	}
+	example := "04:25..04:26"
+	if clock().MatchString(m[2]) {
+		example = m[1] + ".." + m[2]
+	}
+	return fmt.Errorf("the hyphen could begin a time zone; write a range as A..B, such as '%s', or a zone as in -0500", example)
 }
 
 // TimesWithin is TimesOn for the only day on which the range meets a period. It fails if the day is in doubt.
