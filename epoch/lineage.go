@@ -94,8 +94,24 @@ func StartAtOrAfter(l Lineage, c Cache, e int32) (start int64, ok bool) {
 	}
 	for _, entry := range c {
 		if entry.Epoch >= e && entry.StartOffset < start {
-			start, ok = entry.StartOffset, true
+			start = min(start, l.earliestStart(entry.Epoch, entry.StartOffset))
+			ok = true
 		}
 	}
 	return start, ok
+}
+
+// earliestStart moves the start that a checkpoint claims for epoch e past the batches of earlier epochs that are there. If the
+// log has no batch of e, the claim stands, because the checkpoint may have been copied after a truncation and the log before it.
+func (l Lineage) earliestStart(e int32, claimed int64) int64 {
+	if !l.Has(e) {
+		return claimed
+	}
+	for _, r := range l {
+		isEarlier := 0 <= r.Epoch && r.Epoch < e
+		if isEarlier && r.From <= claimed && claimed < r.To {
+			claimed = r.To
+		}
+	}
+	return claimed
 }
