@@ -22,7 +22,7 @@ type Message struct {
 
 // Messages returns the table. A text belongs to the first row that matches it.
 func Messages() []Message {
-	return slices.Concat(causeMessages, generalMessages, runningMessages, effectMessages, routineMessages, []Message{gaveUp})
+	return slices.Concat(causeMessages, generalMessages, runningMessages, effectMessages, routineMessages, []Message{gaveUp, corruptSomewhere})
 }
 
 // LookupMessage finds the row for a pasted message, stack trace or log, or for a part of a typical wording.
@@ -42,6 +42,9 @@ const minPart = 10
 func rowForPart(e *serverlog.Entry) (Message, bool) {
 	if len(e.Lines) == 1 && gaveUp.pattern.matches(oneLine(e, " ")) {
 		return gaveUp, true
+	}
+	if m, found := rowFor([]Message{corruptSomewhere}, e); found {
+		return m, true
 	}
 	part := strings.ToLower(oneLine(e, " "))
 	rows := slices.DeleteFunc(Messages(), func(m Message) bool { return !strings.Contains(strings.ToLower(m.Says), part) })

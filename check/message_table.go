@@ -299,3 +299,9 @@ var effectMessages = []Message{
 // gaveUp is of use only for a pasted line. In a log, the exception after it says more.
 var gaveUp = Message{"Exiting Kafka due to fatal exception", saying(`Exiting Kafka|Fatal error during \w+ startup|Encountered fatal fault|fatal error while waiting`), failedOnly,
 	"This line only says that the broker gives up. The exception after it, or the first ERROR of that start, has the cause.", readFirstError, keepAll}
+
+// corruptSomewhere is for an error without the context that shows whether a read or a write has failed.
+var corruptSomewhere = Message{"CORRUPT_MESSAGE", saying(`CorruptRecordException|CORRUPT_MESSAGE`),
+	codes(finding.BatchCRCMismatch, finding.LogBytesUnreadable, finding.LogBytesZeroed, finding.InnerRecordInvalid),
+	"If a consumer or a follower gets this, a segment probably has damaged bytes. If a producer gets it, the broker has refused its request and stored nothing, often because a record for a compacted topic has no key.",
+	"The leader's server.log has the exact reason. Unless a producer got the error, give kafsck the log directories of all replicas.", keepSegments}

@@ -7,10 +7,12 @@ import (
 
 func TestSentenceGetsTheAnswerOfItsName(t *testing.T) {
 	for name, wordings := range sentences {
-		want, isKnown := LookupMessage("fetch failed: " + name)
-		for _, wording := range wordings {
-			if got, _ := LookupMessage("fetch failed: " + wording); !isKnown || got.Cause != want.Cause {
-				t.Errorf("%q: got %q, want the cause of %s", wording, got.Cause, name)
+		for _, context := range []string{"", "fetch failed: "} {
+			want, isKnown := LookupMessage(context + name)
+			for _, wording := range wordings {
+				if got, _ := LookupMessage(context + wording); !isKnown || got.Cause != want.Cause {
+					t.Errorf("%q: got %q, want the cause of %s", wording, got.Cause, name)
+				}
 			}
 		}
 	}

@@ -49,7 +49,7 @@ func TestDumpKafkaUsage(t *testing.T) {
 		{"dump --format kafka --json x.log", "cannot be combined"},
 		{"dump --format kafka", "needs a FILE"},
 		{"dump --format avro x.log", "want text, json, value, kafka"},
-		{"dump --format kafka --key-decoder-class kafka.serializer.StringDecoder x.log", "org.apache.kafka.tools.api.LongDecoder"},
+		{"dump --format kafka --key-decoder-class com.example.StringDecoder x.log", "org.apache.kafka.tools.api.LongDecoder"},
 	} {
 		code, _, errs := kafsck(strings.Fields(c.args)...)
 		if code != 64 || !strings.Contains(errs, c.says) {

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report"
 )
@@ -62,11 +64,17 @@ next command. An entire log gets the same cause as from kafsck server.log.` + ex
 			if err == nil {
 				return finishError(cmd.Context(), explainCode(a, codes, terms))
 			}
+			isNoPath := func(arg string) bool {
+				_, err := os.Stat(arg)
+				return err != nil
+			}
 			switch x := check.LastStart(log); {
 			case x.Quote != "" || x.Begun || x.Up:
 				return finishError(cmd.Context(), explainMessage(a, x))
 			case x.UnknownError != "":
 				return exit.Usagef("kafsck does not know this error: %q", x.UnknownError).Hint(pasteMore)
+			case !slices.ContainsFunc(args, isNoPath):
+				return exit.Usagef("%s is a path, and explain takes a code or a text", visible.Word(args[0])).Hint("run kafsck %s", visible.Command(args...))
 			}
 			return err
 		},

@@ -41,6 +41,9 @@ var DefaultRelease = broker.Version{Major: 4, Minor: 3}
 
 const DecoderPackage = "org.apache.kafka.tools.api."
 
+// oldDecoderPackage had the same classes before Kafka 4.0.
+const oldDecoderPackage = "kafka.serializer."
+
 // printerOptions validates the flags and converts them for report.Kafka.
 func (k *Options) printerOptions() (report.KafkaOptions, error) {
 	opt := report.KafkaOptions{SkipMetadata: k.SkipMetadata}
@@ -48,8 +51,12 @@ func (k *Options) printerOptions() (report.KafkaOptions, error) {
 		class, flag string
 		to          *report.KafkaDecoder
 	}{{k.KeyDecoder, "key-decoder-class", &opt.Parser.Key}, {k.ValueDecoder, "value-decoder-class", &opt.Parser.Value}} {
-		d := report.KafkaDecoder(strings.TrimPrefix(c.class, DecoderPackage))
-		if !slices.Contains(report.KafkaDecoders, d) || string(d) == c.class {
+		name, isKafkas := strings.CutPrefix(c.class, DecoderPackage)
+		if !isKafkas {
+			name, isKafkas = strings.CutPrefix(c.class, oldDecoderPackage)
+		}
+		d := report.KafkaDecoder(name)
+		if !slices.Contains(report.KafkaDecoders, d) || !isKafkas {
 			return opt, exit.Usagef("--%s %s: kafsck does not have this class", c.flag, c.class).Hint("it has %s", DecoderPackage+words.Join(report.KafkaDecoders, ", "+DecoderPackage))
 		}
 		*c.to = d
