@@ -62,7 +62,7 @@ func helpText(cmd *cobra.Command, verbs []helpSection, all bool) string {
 	}
 	description, exitCodes, _ := strings.Cut(fitDescription(description), exitCodesTitle+"\n")
 	section("Description", description)
-	section("Flags", flags.FlagUsagesWrapped(helpColumns()))
+	section("Flags", flags.FlagUsagesWrapped(helpColumns())+otherSelectors(cmd, flags))
 	if all {
 		section("Global flags", cmd.InheritedFlags().FlagUsagesWrapped(helpColumns()))
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/cli/internal/dump"
 	"kafsck/internal/base/lazy"
 
 	"github.com/spf13/cobra"
@@ -60,6 +61,25 @@ func everydayFlagSet(cmd *cobra.Command) *pflag.FlagSet {
 		}
 	})
 	return shown
+}
+
+// otherSelectors names the shared selectors that are not shown. It returns "" for a command that does not take them all.
+func otherSelectors(cmd *cobra.Command, shown *pflag.FlagSet) string {
+	selectors := pflag.NewFlagSet("", pflag.ContinueOnError)
+	addSelectorFlags(selectors, new(dump.Selectors))
+	var others []string
+	for _, name := range ownFlags(selectors) {
+		if cmd.Flag(name) == nil {
+			return ""
+		}
+		if shown.Lookup(name) == nil {
+			others = append(others, "--"+name)
+		}
+	}
+	if len(others) == 0 {
+		return ""
+	}
+	return wrapHelp("More selectors: "+strings.Join(others, ", "), "  ", "    ")
 }
 
 // everydayExamples returns the first examples that need no flag that --help leaves out.

@@ -132,3 +132,9 @@ func TestHabitsLeadToTheFlagThatWorks(t *testing.T) {
 	segment := fixture.Unpack(t, "one-broker/single") + "/orders-0/" + firstSegment
 	expectProse(t, "dump --print-data-log --files", segment, 0, "^Dumping ", "payload: ")
 }
+
+func TestShortHelpNamesEverySelector(t *testing.T) {
+	for _, verb := range []string{"dump", "grep", "export"} {
+		expectProse(t, verb, "--help", 0, strings.Fields("--topic --partition --broker --offsets --times --epochs --key --where --first --last --committed --lost")...)
+	}
+}
