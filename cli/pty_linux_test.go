@@ -7,11 +7,13 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"golang.org/x/sys/unix"
 
@@ -116,11 +118,13 @@ func (r *terminalRun) output() string {
 	return r.got.String()
 }
 
-// sees waits until the output holds text.
+var colourChange = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+
+// sees waits until the output holds text, in any colours.
 func (r *terminalRun) sees(text string) {
 	r.t.Helper()
 	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
-		if strings.Contains(r.output(), text) {
+		if strings.Contains(colourChange.ReplaceAllString(r.output(), ""), text) {
 			return
 		}
 	}
@@ -345,5 +349,17 @@ func browserOnAnIncident(t *testing.T, program string) {
 		r.typed("q")
 		r.ends()
 		d.expect("kafsck --close --accept-loss '*' incident-1", 0, "CLOSED")
+	}
+}
+
+func TestTxnsFitsTheTerminal(t *testing.T) {
+	r := runOnTerminal(t, Program(t), "txns", fixture.Unpack(t, "commits-lost/kafka-3.9/copies"))
+	r.ends()
+	r.sees("ledger-writer-0")
+	for line := range strings.SplitSeq(r.output(), "\r\n") {
+		line = line[strings.LastIndexByte(line, '\r')+1:] // a line of progress is overwritten
+		if isCommand := strings.HasPrefix(line, "    kaf"); !isCommand && utf8.RuneCountInString(line) > 80 {
+			t.Errorf("wider than 80 columns: %q", line)
+		}
 	}
 }

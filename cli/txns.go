@@ -217,6 +217,9 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 		},
 		text: func() (func(*incident.Partition), func() error) {
 			t := &report.Txns{Paths: s.paths, Scope: &s.scope, All: o.all, Filtered: o.filtered()}
+			if !s.paths.Full {
+				t.Width = console.TerminalWidth(a.RawOut)
+			}
 			add := func(p *incident.Partition) {
 				var finished []report.Finished
 				if o.finished() {

@@ -126,7 +126,7 @@ func (t *Txns) openTable(rows []openRow) []string {
 		}
 		tab.Add(cells...)
 	}
-	lines := append([]string{""}, tab.Lines("  ")...)
+	lines := append([]string{""}, fitted(&tab, t.Width, ">EPOCH", ">LAST", ">RECORDS", "SINCE")...)
 	if slices.ContainsFunc(rows, func(r openRow) bool { return r.FromSnapshot }) {
 		lines = append(lines, "  *: below the log start; known from a producer snapshot")
 	}

@@ -46,7 +46,7 @@ func (t *Txns) AddTimedOut(p *incident.Partition, list []incident.TimedOutTransa
 }
 
 // lines returns the headline and the table, or nothing if no transaction has timed out.
-func (all *timeouts) lines() (out page.Lines) {
+func (all *timeouts) lines(width int) (out page.Lines) {
 	n := len(all.distinct)
 	if n == 0 {
 		return nil
@@ -62,6 +62,6 @@ func (all *timeouts) lines() (out page.Lines) {
 	if all.more > 0 {
 		table.Note("… " + words.Comma(all.more) + " more (--full shows all)")
 	}
-	out.Add(table.Lines("  ")...)
+	out.Add(fitted(&table, width, ">LAST", ">TIMEOUT", "ABORTED AT")...)
 	return out
 }

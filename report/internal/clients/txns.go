@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -42,6 +43,8 @@ type Txns struct {
 	Untraced bool // see incident.Trace
 	// Blocked are the transactional ids whose producers cannot commit.
 	Blocked []string
+	// Width is that of the terminal, or 0 if every column is shown.
+	Width int
 
 	blocks   []txnBlock      // the partitions that are shown in detail
 	topics   page.TopicTable // the partitions in t.blocks that are not urgent
@@ -177,7 +180,7 @@ func (t *Txns) block(x *incident.Partition, tx *incident.Transactions, rows []op
 	}
 	lines.Add(t.openTable(rows)...)
 	for _, f := range finished {
-		lines.Add(finishedTable(&f)...)
+		lines.Add(t.finishedTable(&f)...)
 	}
 	lines.Add(whys(rows, t.All || page.ShowsAll(t.Paths))...)
 	lines.Add(markerLines(tx)...)
@@ -236,7 +239,28 @@ func stopText(x *incident.Partition, tx *incident.Transactions, rows []openRow) 
 	return text
 }
 
-func finishedTable(f *Finished) []string {
+// fitted lays out an indented table, without as many of the optional columns as the terminal has no room for.
+func fitted(table *page.Table, width int, optional ...string) []string {
+	const indent = "  "
+	if width > 0 {
+		terminal.Fit(table, width-len(indent), optional...)
+	}
+	return table.Lines(indent)
+}
+
+// prose wraps escaped sentences on a terminal. Commands stay on one line, so that they can be copied.
+func (t *Txns) prose(indent string, sentences ...string) (lines []string) {
+	for _, s := range sentences {
+		if t.Width == 0 {
+			lines = append(lines, indent+s)
+		} else {
+			lines = append(lines, visible.Wrap(indent, "  ", s, t.Width)...)
+		}
+	}
+	return lines
+}
+
+func (t *Txns) finishedTable(f *Finished) []string {
 	if len(f.List) == 0 {
 		return nil
 	}
@@ -252,7 +276,7 @@ func finishedTable(f *Finished) []string {
 		tab.Note("… " + words.Count(f.More, "more", "more") + ", all with --json")
 	}
 	lines := []string{"", "  " + visible.Escape(f.Copy.Broker.Label())}
-	return append(append(lines, tab.Lines("  ")...), "")
+	return append(append(lines, fitted(&tab, t.Width, ">EPOCH", ">LAST", ">RECORDS", "AT")...), "")
 }
 
 // markerLines reports the markers that some replica lacks, or that differ between replicas.
@@ -308,8 +332,9 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 	var lines, aborts page.Lines
 	var n, left int
 	if slices.ContainsFunc(rows, func(r openRow) bool { return r.live && r.Basis == incident.ByFault }) {
-		lines.Add("", "  Its coordinator may still end it. Go on only if this lists it, which takes 15 minutes from its last record:",
-			"    "+visible.Command(x.Cluster.Secured(kafkacmd.Transactions("find-hanging", x.Topic, x.Number))...))
+		lines.Add("")
+		lines.Add(t.prose("  ", "Its coordinator may still end it. Go on only if this lists it, which takes 15 minutes from its last record:")...)
+		lines.Add("    " + visible.Command(x.Cluster.Secured(kafkacmd.Transactions("find-hanging", x.Topic, x.Number))...))
 	}
 	for _, r := range rows {
 		committed := r.Decision == "commit"
@@ -333,11 +358,12 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 		}
 	}
 	if n > 0 {
-		lines.Add("", "  On the running cluster, check the producer and then abort the transaction. Brokers before 3.0 need the second abort command.",
-			"    "+visible.Command(x.Cluster.Secured(kafkacmd.Transactions("describe-producers", x.Topic, x.Number))...))
+		lines.Add("")
+		lines.Add(t.prose("  ", "On the running cluster, check the producer and then abort the transaction. Brokers before 3.0 need the second abort command.")...)
+		lines.Add("    " + visible.Command(x.Cluster.Secured(kafkacmd.Transactions("describe-producers", x.Topic, x.Number))...))
 		lines.Add(aborts...)
 		if t.Paths.CommandConfig == "" {
-			lines.Add("  " + kafkacmd.Hint)
+			lines.Add(t.prose("  ", kafkacmd.Hint)...)
 		}
 	}
 	if left > 0 {
@@ -433,7 +459,7 @@ func (t *Txns) Print(w io.Writer) error {
 			words.If(t.behind == 1, "it has", "they have"))
 	}
 	details, hint := t.details()
-	out = slices.Concat(out, t.partialLines(), t.timeouts.lines(), details)
+	out = slices.Concat(out, t.partialLines(), t.timeouts.lines(t.Width), details)
 	if n := len(t.quiet); n > page.FewPartitions && !page.ShowsDetail(t.Paths) {
 		if len(details) > 0 {
 			out.Add("")
@@ -442,7 +468,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("", "--all shows the %s whose transactions have all ended.", words.Partitions(n))
 	} else {
 		out.Add("")
-		out.Add(t.quiet...)
+		out.Add(t.prose("", t.quiet...)...)
 		if t.none > 0 && t.none < scope.Partitions {
 			out.Add(words.Count(t.none, "partition holds no transactions", "partitions hold no transactions"))
 		}
