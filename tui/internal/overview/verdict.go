@@ -52,8 +52,20 @@ func (s *topicsScreen) spareRows(h int) int {
 
 func (s *topicsScreen) statements(w int, st *ui.Theme) (lines []string) {
 	for _, l := range s.w.Statements() {
-		lines = append(lines, st.Headline(l.Level, l.Text, w, math.MaxInt)...)
+		lines = append(lines, statementLines(l, w, math.MaxInt, st)...)
 	}
+	return lines
+}
+
+// statementLines wraps a statement to at most n lines. If it has a label, its text begins with that, and only the label is coloured.
+func statementLines(l narrate.Line, w, n int, st *ui.Theme) []string {
+	lines := ui.WrapTo(visible.Escape(l.Text), w, max(n, 1))
+	if l.Label == "" || len(lines) == 0 {
+		return st.Headline(l.Level, l.Text, w, n)
+	}
+	first := []rune(lines[0])
+	end := min(len(l.Label+":"), len(first))
+	lines[0] = st.Level(l.Level).Render(string(first[:end])) + string(first[end:])
 	return lines
 }
 
@@ -112,9 +124,10 @@ func briefStatements(all narrate.Lines, rows, w int, st *ui.Theme) (lines []stri
 	for i, l := range shown {
 		later := len(shown) - 1 - i
 		room := rows - len(lines) - later
-		drawn := st.Headline(l.Level, l.Text, w, math.MaxInt)
+		drawn := statementLines(l, w, math.MaxInt, st)
 		if later == 0 || len(drawn) > room {
-			drawn = st.Headline(l.Level, wordsThatFit(l.Text, words.If(later == 0, showsAll, " …"), w, room), w, room)
+			l.Text = wordsThatFit(l.Text, words.If(later == 0, showsAll, " …"), w, room)
+			drawn = statementLines(l, w, room, st)
 		}
 		lines = append(lines, drawn...)
 	}

@@ -56,7 +56,7 @@ func (w *Session) Statements() (lines narrate.Lines) {
 		clusters := w.Source.Incident.Clusters
 		_, controllers := w.Nodes()
 		for _, l := range (narrate.Premises{Metadata: verdict.MetadataOf(clusters), Absent: v.Seen.Absent, Controller: controllers > 0}).Reservations(&v) {
-			lines.At(l.Level, "", l.Label+": "+l.Text)
+			lines.At(l.Level, l.Label, l.Label+": "+l.Text)
 		}
 	}
 	for _, sentence := range v.Remarks() {
