@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -46,6 +47,11 @@ func (f *brokerSelector) Set(s string) error {
 
 // completeSelectors resolves the selectors that depend on each other or on the inputs.
 func completeSelectors(ctx context.Context, a *console.App, r *request.Request, s *dump.Selectors) error {
+	for _, key := range s.Keys {
+		if key != strings.TrimSpace(key) && !a.Quiet { // It may be meant, so it is not removed.
+			a.Complain("warning: --key %q begins or ends with white space, which must match too", key)
+		}
+	}
 	if err := s.Complete(); err != nil {
 		return err
 	}
@@ -92,7 +98,13 @@ func findLost(ctx context.Context, a *console.App, r *request.Request, opt *dump
 		return err
 	}
 	o := &exportOptions{Options: exportrun.Options{Selectors: dump.Selectors{Lost: true, Committed: opt.Committed}, Only: opt.LostRecords.Add}}
+	var limits []string
+	o.Limits = func(lines []string) { limits = lines }
 	err := runExport(ctx, quiet, r, o)
+	if len(limits) > 0 && !a.Quiet {
+		fmt.Fprintln(a.Stderr, strings.Join(limits, "\n"))
+	}
+	opt.MayMissLost = len(limits) > 0 || quiet.Bits != 0
 	a.Bits |= quiet.Bits & exit.Incomplete
 	if quiet.Bits&exit.Findings != 0 && !a.Quiet {
 		a.Complain("note: some lost records are damaged or in no copy; %s lists them", r.Command("loss"))
