@@ -10,8 +10,7 @@ import (
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
-	"kafsck/logdir"
+	"kafsck/internal/base/lists"
 	"kafsck/repair"
 	"kafsck/report"
 )
@@ -33,21 +32,17 @@ func (s *session) readProgress() (err error) {
 	return err
 }
 
-// noteRepairedLosses names the committed records that an applied plan has found on no replica. The repair has lowered the
+// lostBeforeRepair returns the committed records that an applied plan has found on no replica. The repair has lowered the
 // high watermarks that showed them, and only the closing check reads the earlier evidence.
-func (s *session) noteRepairedLosses() {
-	var ranges []string
+func (s *session) lostBeforeRepair() (list []verdict.LostTail) {
 	for _, p := range s.paths.Applied {
 		if after := p.Plan.AfterCrash; after != nil && !s.hasClosingCheck() {
 			for _, m := range after.Missing {
-				ranges = append(ranges, words.Offsets(m.From, m.To)+" of "+m.Partition)
+				list = lists.AppendNew(list, verdict.LostTail{Partition: m.Partition, From: m.From, To: m.To})
 			}
 		}
 	}
-	if len(ranges) > 0 {
-		text := "the evidence from before the repair shows that committed records are lost: " + words.Some(ranges, 3)
-		s.c.Notes = append(s.c.Notes, logdir.Note{Kind: logdir.NoteRepaired, Paths: runbook.PlanFiles(s.paths.Applied), Text: text})
-	}
+	return list
 }
 
 // readExport adds the export that this command has written to the progress.
@@ -89,6 +84,8 @@ func (s *session) settleIncident(ctx context.Context, v *verdict.Case) error {
 			return err
 		}
 	}
+	v.BeforeRepair = s.scope.BeforeRepair
+	s.app.Fail(verdict.StatusOf(len(v.BeforeRepair) > 0, false))
 	x := s.scope.Closing
 	v.Closing = x
 	if x == nil {

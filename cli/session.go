@@ -139,7 +139,7 @@ func (s *session) openIncident(ctx context.Context, opt incident.Options) error 
 	if err := cmp.Or(s.readProgress(), s.checkClosing(ctx), s.earlier.CheckAcceptedTopics()); err != nil {
 		return err
 	}
-	s.noteRepairedLosses()
+	s.scope.BeforeRepair = s.lostBeforeRepair()
 	if s.run == nil {
 		return nil
 	}

@@ -184,7 +184,7 @@ func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 	}
 	schemas := b.schemas.orFound(ctx, quiet, c)
 	return &tui.Source{
-		Quick: true, Selects: b.req.Input.Selects, Commands: report.Commands(s.paths), Closing: s.scope.Closing,
+		Quick: true, Selects: b.req.Input.Selects, Commands: report.Commands(s.paths), Closing: s.scope.Closing, BeforeRepair: s.scope.BeforeRepair,
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.req.Input.Selects),
 		Typed: s.paths.Typed, Close: s.close, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
 	}, nil

@@ -213,12 +213,25 @@ func (l *Log) readSmallFiles() {
 		return
 	}
 	d := p.LogDir
-	if v, ok := d.HighWatermarks.Line(p); ok {
+	if v, ok := withoutDamagedEnd(d.HighWatermarks).Line(p); ok {
 		l.HighWatermark, l.HighWatermarkFile = &v, d.HighWatermarks.File
 	}
 	if v, ok := d.RecoveryPoints.Line(p); ok {
 		l.RecoveryPoint = &v
 	}
+}
+
+// withoutDamagedEnd accepts a checkpoint whose first damage follows all of its entries, as zeros after a power cut do. Kafka
+// rejects that file, but its lines are still evidence. f may be nil.
+func withoutDamagedEnd(f *logdir.CheckpointFile) *logdir.CheckpointFile {
+	const headerLines = 2
+	isMalformed := f != nil && f.OffsetFile != nil && f.Malformed != nil
+	if !isMalformed || f.Malformed.Line <= headerLines+len(f.Entries) {
+		return f
+	}
+	lines := *f.OffsetFile
+	lines.Malformed = nil
+	return &logdir.CheckpointFile{OffsetFile: &lines, File: f.File}
 }
 
 // findLogStart sets the log start offset, and the epoch cache that depends on it.

@@ -93,7 +93,7 @@ func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *Paths) {
 func verdictLineOf(c *verdict.Case) verdictLine {
 	first := narrate.Headlines(c)[0]
 	class := c.Class()
-	if first.Closing {
+	if first.Closing || first.BeforeRepair {
 		class = max(class, first.Class)
 	}
 	l := verdictLine{"verdict", class.String(), first.Word + " " + first.Text, totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),

@@ -91,6 +91,8 @@ type Headline struct {
 	Deleted bool
 	// Closing marks the headline of the closing check.
 	Closing bool
+	// BeforeRepair marks the headline about the loss that only the evidence from before a repair shows.
+	BeforeRepair bool
 	// Stall marks the headline about consumers that wait. Its class is OK, because a rolling restart can cause it.
 	Stall bool
 }
@@ -121,7 +123,23 @@ func Headlines(v *verdict.Case) (list []Headline) {
 	if len(v.Stalls) > 0 && v.Class() <= verdict.Warning {
 		list = slices.Insert(list, 0, Headline{Level: LevelWarning, Word: blockedWord, Text: stallSentence(v.Stalls), Stall: true})
 	}
-	return withClosing(v, list)
+	return withClosing(v, withLossBeforeRepair(v, list))
+}
+
+// withLossBeforeRepair keeps a loss in the headlines after a repair has lowered the high watermark that showed it.
+func withLossBeforeRepair(v *verdict.Case, list []Headline) []Headline {
+	if len(v.BeforeRepair) == 0 {
+		return list
+	}
+	var ranges []string
+	for _, x := range v.BeforeRepair {
+		ranges = append(ranges, words.Offsets(x.From, x.To)+" of "+x.Partition)
+	}
+	h := Headline{Class: verdict.Lost, Level: ClassLevel(verdict.Lost), Word: v.Word(verdict.Lost), BeforeRepair: true,
+		Text: "the evidence from before the repair shows that committed records are lost: " + words.Some(ranges, 3)}
+	list = slices.DeleteFunc(list, func(h Headline) bool { return h.Class == verdict.OK && !h.Deleted && !h.Stall })
+	urgent := lists.Filter(list, func(h Headline) bool { return h.Class >= verdict.Damaged })
+	return slices.Insert(list, len(urgent), h)
 }
 
 const blockedWord = "BLOCKED"
@@ -140,7 +158,7 @@ func stallSentence(stalls []*incident.Stall) string {
 
 // Sentence returns the headline with its status word and the brokers that hold the records, without a full stop.
 func (h Headline) Sentence(v *verdict.Case) string {
-	if h.Class >= verdict.Repairable && !h.Closing {
+	if h.Class >= verdict.Repairable && !h.Closing && !h.BeforeRepair {
 		return h.Word + ": " + h.Text + heldAndApart(*v.Totals(h.Class))
 	}
 	return h.Word + ": " + h.Text

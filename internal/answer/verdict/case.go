@@ -10,6 +10,12 @@ import (
 	"kafsck/incident"
 )
 
+// LostTail is the offsets [From, To) between the end of a log and its high watermark.
+type LostTail struct {
+	Partition string
+	From, To  int64
+}
+
 // Case is the verdict on all inputs. The zero value is ready for Add.
 type Case struct {
 	Question
@@ -27,6 +33,9 @@ type Case struct {
 	Unseen                   Unseen
 	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
 	Closing *Closing
+	// BeforeRepair are the committed records that an applied plan has found on no replica. The totals lack them, because that
+	// repair has lowered the high watermarks. It is empty if a closing check has read the earlier evidence.
+	BeforeRepair []LostTail
 	// Times says when the records of Gone were written, as far as that is known.
 	Times Times
 	// Partial counts the committed transactions that are visible only in part.

@@ -72,6 +72,8 @@ func (t *Triage) sheet(room, bits int) *sheet {
 				rows = append(rows, terminal.Render(back.Table(page.BodyIndent)))
 			}
 			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: rows})
+		case h.BeforeRepair:
+			s.sections = append(s.sections, section{word: h.Word, headline: h.Text})
 		case h.Stall:
 			s.top = append(headline(h.Word, visible.Escape(h.Text)), s.top...)
 		case k == verdict.OK:
@@ -135,6 +137,7 @@ func (t *Triage) finish() {
 	v.History, v.Quick = t.Scope.History, t.Scope.Quick
 	v.Omitted = t.Scope.Omitted
 	v.Closing = t.Scope.Closing
+	v.BeforeRepair = t.Scope.BeforeRepair
 	slices.SortStableFunc(t.items, func(a, b item) int {
 		return cmp.Or(cmp.Compare(b.class, a.class), verdict.Compare(b.totals, a.totals))
 	})

@@ -81,6 +81,8 @@ type Scope struct {
 	Evidence, FirstEvidence string `json:"-"`
 	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
 	Closing *verdict.Closing `json:"-"`
+	// BeforeRepair is as in the verdict.
+	BeforeRepair []verdict.LostTail `json:"-"`
 
 	all verdict.Case // the state that the runbook is derived from
 }

@@ -249,6 +249,8 @@ type Source struct {
 	Commands runbook.Commands
 	// Closing is as in the verdict.
 	Closing *verdict.Closing
+	// BeforeRepair is as in the verdict.
+	BeforeRepair []verdict.LostTail
 	// Selects is the filter of --topic and --partition; nil selects all.
 	Selects func(topic string, partition int32) bool
 }

@@ -94,6 +94,7 @@ func (w *Session) verdict() verdict.Case {
 	v := w.results.verdict()
 	if w.Source != nil {
 		v.Closing = w.Source.Closing
+		v.BeforeRepair = w.Source.BeforeRepair
 	}
 	return v
 }
