@@ -36,7 +36,8 @@ func logStart(l *replica.Log, s Subject) []finding.Finding {
 		at.From, at.To = first, l.LogEndOffset
 		f = raise(finding.LogStartBeyondEnd, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, but the log has only %s, so the next start deletes every record", v, span(first, l.LogEndOffset)),
 			mismatch(d.LogStarts.File.Path, fmt.Sprintf("at most %d", l.LogEndOffset), fmt.Sprint(v)))
-	case v <= l.LogEndOffset && s.Extent.IsLineWrong():
+	// An empty log would begin again at that offset, and its followers would delete the leader's records below it.
+	case s.Extent.IsLineWrong() && (v <= l.LogEndOffset || len(l.Checkpoint) > 0):
 		at.From = max(first, s.Extent.ProvedDeletion())
 		at.To = v
 		f = raise(finding.LogStartOutdated, loss, at, fmt.Sprintf("log-start-offset-checkpoint still says %d from before a truncation, so the next start hides %s", v, span(at.From, v)),

@@ -117,7 +117,7 @@ func (p *Partition) judgeLine(c *Copy) extent.Claim {
 	switch {
 	case !ok || line < 0:
 		return extent.Claim{Offset: line}
-	case line <= c.Log.LogEndOffset && p.isLineOutdated(c, line):
+	case p.isLineOutdated(c, line):
 		return extent.Claim{Offset: line, Why: "leader-epoch-checkpoint begins below it, and a deletion would have cut that file first"}
 	case line <= c.Log.LogEndOffset:
 		return proved("log-start-offset-checkpoint says so")

@@ -17,7 +17,7 @@ func (p *Partition) isLineOutdated(c *Copy, line int64) bool {
 	}
 	first, ok := firstEntry(c)
 	hidden := fileEpochs(c).EpochFor(line - 1)
-	fitsBatches := line <= localStart(c) || c.Log.Lineage.At(line-1) == hidden
+	fitsBatches := line <= localStart(c) || line > c.Log.LogEndOffset || c.Log.Lineage.At(line-1) == hidden
 	if !ok || first.StartOffset >= line || !fitsBatches {
 		return false
 	}
