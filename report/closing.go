@@ -10,32 +10,33 @@ import (
 )
 
 type closingLine struct {
-	Type             string                `json:"type"`
-	Passed           bool                  `json:"passed"`
-	Closed           bool                  `json:"closed"`
-	Missing          int64                 `json:"missing"`
-	Restored         int64                 `json:"restored"`
-	Superseded       int64                 `json:"superseded"`
-	Aborted          int64                 `json:"aborted"`
-	Expired          int64                 `json:"expired"`
-	Accepted         int64                 `json:"accepted"`
-	LeftOut          int64                 `json:"leftOut"`
-	LostForGood      totalsLine            `json:"lostForGood"`
-	TopicsNotBack    []string              `json:"topicsNotBack"`
-	Unchecked        []string              `json:"unchecked"`
-	OpenTransactions int                   `json:"openTransactions"`
-	NotVerified      []notVerifiedLine     `json:"notVerified"`
-	TopicsDeleted    []string              `json:"topicsDeleted"`
-	Doubts           []receipt.Doubt       `json:"doubts,omitempty"`
-	MayHaveLostMore  bool                  `json:"mayHaveLostMore,omitempty"`
-	MayHaveRepeated  bool                  `json:"mayHaveRepeated,omitempty"`
-	Unseen           verdict.Unseen        `json:"unseen,omitzero"`
-	SkippingGroups   []string              `json:"mayHaveSkipped,omitempty"`
-	Whereabouts      []verdict.Whereabouts `json:"whereabouts,omitempty"`
-	Conflicts        []verdict.Conflict    `json:"conflicts,omitempty"`
-	Earlier          *earlierLine          `json:"earlier,omitempty"`
-	Unproved         int64                 `json:"unprovedTransactions,omitempty"`
-	Unsaved          int64                 `json:"toExport,omitempty"`
+	Type             string                   `json:"type"`
+	Passed           bool                     `json:"passed"`
+	Closed           bool                     `json:"closed"`
+	Missing          int64                    `json:"missing"`
+	Restored         int64                    `json:"restored"`
+	Superseded       int64                    `json:"superseded"`
+	Aborted          int64                    `json:"aborted"`
+	Expired          int64                    `json:"expired"`
+	Accepted         int64                    `json:"accepted"`
+	LeftOut          int64                    `json:"leftOut"`
+	LostForGood      totalsLine               `json:"lostForGood"`
+	TopicsNotBack    []string                 `json:"topicsNotBack"`
+	Unchecked        []string                 `json:"unchecked"`
+	OpenTransactions int                      `json:"openTransactions"`
+	NotVerified      []notVerifiedLine        `json:"notVerified"`
+	TopicsDeleted    []string                 `json:"topicsDeleted"`
+	Doubts           []receipt.Doubt          `json:"doubts,omitempty"`
+	MayHaveLostMore  bool                     `json:"mayHaveLostMore,omitempty"`
+	MayHaveRepeated  bool                     `json:"mayHaveRepeated,omitempty"`
+	Unseen           verdict.Unseen           `json:"unseen,omitzero"`
+	SkippingGroups   []string                 `json:"mayHaveSkipped,omitempty"`
+	Whereabouts      []verdict.Whereabouts    `json:"whereabouts,omitempty"`
+	Conflicts        []verdict.Conflict       `json:"conflicts,omitempty"`
+	Earlier          *earlierLine             `json:"earlier,omitempty"`
+	Unproved         int64                    `json:"unprovedTransactions,omitempty"`
+	Unsaved          int64                    `json:"toExport,omitempty"`
+	Undone           []closing.UndoneDeletion `json:"undoneDeletions,omitempty"`
 }
 
 type earlierLine struct {
@@ -90,7 +91,7 @@ func (j *JSON) closing(x *verdict.Closing) {
 	line := closingLine{"closing", r.Passes() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
 		0, totalsLineOf(x.Permanent.Totals()), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open),
 		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless(), x.Permanent.HidesElections, x.Permanent.Unseen, nil,
-		x.Permanent.Whereabouts(""), x.Permanent.Conflicts, earlierLineOf(x.Permanent.Prior(r)), verdict.Sum(slices.Collect(maps.Values(r.Unproved))...), closing.RecordsIn(r.Unsaved)}
+		x.Permanent.Whereabouts(""), x.Permanent.Conflicts, earlierLineOf(x.Permanent.Prior(r)), verdict.Sum(slices.Collect(maps.Values(r.Unproved))...), closing.RecordsIn(r.Unsaved), r.Undone}
 	line.TopicsDeleted = append(line.TopicsDeleted, r.PriorVanished...)
 	line.MayHaveLostMore = line.MayHaveLostMore || line.Unseen.Any() || len(line.TopicsDeleted) > 0
 	for _, g := range x.Permanent.SkippingGroups() {

@@ -17,6 +17,7 @@ import (
 const programs = `for name in kafsck kafsck-restore kafka-{configs,leader-election,reassign-partitions,transactions,topics,consumer-groups,get-offsets,storage,metadata-quorum}.sh; do
 	eval "$name() { printf '%s\\0' $name \"\$@\" >&3; echo >&3; }"
 done
+kafka-delete-records.sh() { printf '%s\0' kafka-delete-records.sh "$(cat)" >&3; echo >&3; }
 exec 3>&1 >/dev/null
 `
 

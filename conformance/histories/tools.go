@@ -2,12 +2,15 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"kafsck/internal/admin/kafkacmd"
 )
 
 // call is the words of a command.
@@ -30,6 +33,8 @@ func (o *operator) imitate(c call) error {
 		}
 	case "kafka-configs.sh":
 		return o.ask(settingEvents(c)...)
+	case "kafka-delete-records.sh":
+		return o.deleteRecords(c[1])
 	case "kafka-leader-election.sh":
 		return o.elect(c)
 	case "kafka-reassign-partitions.sh":
@@ -99,6 +104,28 @@ func (o *operator) abortHanging(topic string, isChosen func(first int64) bool) e
 			return err
 		}
 	}
+}
+
+// deleteRecords takes the input of kafka-delete-records.sh. The truth calls whatever is deleted rightly gone, so this is the
+// place to check that a step only repeats a client's deletion.
+func (o *operator) deleteRecords(input string) error {
+	var request struct{ Partitions []kafkacmd.LogStart }
+	truth, err := o.truth()
+	if err := errors.Join(err, json.Unmarshal([]byte(input), &request)); err != nil {
+		return err
+	}
+	for _, x := range request.Partitions {
+		for _, r := range truth.Partition(x.Topic + "-0").Records {
+			wasGone := r.Deleted || r.Removed
+			if r.OnLeader && r.Offset < x.Offset && !wasGone {
+				return o.fail("destroyed", "a step deletes %v of %s, which no client had deleted", r, x.Topic)
+			}
+		}
+		if err := o.ask(fmt.Sprint("delete-records 0 ", x.Topic, " below=", x.Offset), "wait 1"); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 var assignment = regexp.MustCompile(`([\w.]+)=(\[[^\]]*\]|[^,]*)`)

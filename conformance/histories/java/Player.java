@@ -230,6 +230,7 @@ final class Player {
             return;
         }
         long start = leader.log.logStartOffset();
-        leader.deleteRecords(start + (leader.log.highWatermark() - start) * event.count() / 100);
+        long offset = start + (leader.log.highWatermark() - start) * event.count() / 100;
+        leader.deleteRecords(Math.max(offset, event.number("below", 0)));
     }
 }

@@ -81,6 +81,7 @@ func (a *account) run() {
 		a.addHidden(sources)
 		a.findOpen(sources)
 		a.findSkips()
+		a.findUndone()
 		a.cursor = cursor{check: a.check, log: a.leader.Log, decompressor: a.decompressors.found}
 		defer a.cursor.close()
 	}

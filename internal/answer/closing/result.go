@@ -73,6 +73,9 @@ type Result struct {
 	Unchecked []string
 	// Open are the transactions that began before the first evidence was taken, and have not ended.
 	Open []OpenTransaction
+	// Undone are the deletions of records that the earlier evidence proves, and that a new leader has forgotten. They keep no
+	// incident open.
+	Undone []UndoneDeletion
 	// Skipping are the groups that have skipped records after a loss, or may have. It is empty once a restore has judged
 	// the groups, and keeps no incident open.
 	Skipping []receipt.Group

@@ -65,6 +65,9 @@ func withClosing(v *verdict.Case, list []Headline) []Headline {
 		if len(x.Permanent.Doubts())+len(x.Permanent.SkippingGroups()) > 0 {
 			h.Text = accounted + ", but the output of an application can have gaps or duplicates"
 		}
+		if len(r.Undone) > 0 {
+			h.Text = accounted + ", but deleted records are readable again"
+		}
 		h.Text += words.Prefixed(". It is not verified ", v.UnverifiedKeys())
 	}
 	if x.Partial && r != nil {
@@ -133,7 +136,8 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	for _, text := range Unverified(r.Unverified) {
 		add("not verified", text)
 	}
-	add("not known", UnprovedTransactions(r))
+	add("readable", Undone(r.Undone))
+	add("not known", UnprovedTransactions(r.Unproved))
 	for _, d := range x.Permanent.Doubts() {
 		add("not known", Doubt(d))
 	}
@@ -163,10 +167,19 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 }
 
 // UnprovedTransactions says which commits are not known, or returns "".
-func UnprovedTransactions(r *closing.Result) string {
-	n := verdict.Sum(slices.Collect(maps.Values(r.Unproved))...)
-	return words.When(n > 0, "whether "+words.Transactions(n)+" of "+words.Some(slices.Sorted(maps.Keys(r.Unproved)), shownTopics)+
+func UnprovedTransactions(byTopic map[string]int64) string {
+	n := verdict.Sum(slices.Collect(maps.Values(byTopic))...)
+	return words.When(n > 0, "whether "+words.Transactions(n)+" of "+words.Some(slices.Sorted(maps.Keys(byTopic)), shownTopics)+
 		" had committed. Consumers do not get those records")
+}
+
+// Undone names the deleted records that leaders serve again, or returns "".
+func Undone(list []closing.UndoneDeletion) string {
+	var places []string
+	for _, x := range list {
+		places = append(places, fmt.Sprintf("%s of %s-%d on broker %d", words.Offsets(x.From, x.To), x.Topic, x.Partition, x.Broker))
+	}
+	return words.When(len(places) > 0, words.Some(places, shownTopics)+", which a client had deleted")
 }
 
 func conflicts(list []verdict.Conflict) string {

@@ -21,7 +21,7 @@ import (
 const closeTitle = "close the incident"
 
 // closePhase ends when the closing check has accounted for every record of all earlier evidence.
-var closePhase = phase{(*runbook).unblockProducers, (*runbook).refetchRunning, (*runbook).settleTornLast, always((*runbook).close), (*runbook).repairRunning}
+var closePhase = phase{(*runbook).unblockProducers, (*runbook).refetchRunning, (*runbook).settleTornLast, always((*runbook).repeatDeletions), always((*runbook).close), (*runbook).repairRunning}
 
 // check returns the result of the closing check, or nil if this run has not made one.
 func (r *runbook) check() *closing.Result {
@@ -284,6 +284,6 @@ func IsOpen(list steps.List) bool {
 	return slices.ContainsFunc(list, func(s steps.Step) bool {
 		_, isNotice := s.Task.(*task.Notice)
 		onlyShows := s.IsEpilogue || (isNotice && s.Kind == steps.Inspect) // no later evidence could show it as taken
-		return !onlyShows && !slices.Contains([]steps.Kind{steps.KeepStopped, steps.Clients, steps.UndoSetting, steps.Close}, s.Kind)
+		return !onlyShows && s.Title != deletionTitle && !slices.Contains([]steps.Kind{steps.KeepStopped, steps.Clients, steps.UndoSetting, steps.Close}, s.Kind)
 	})
 }

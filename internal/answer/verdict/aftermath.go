@@ -53,6 +53,8 @@ type Aftermath struct {
 	SentByTopic map[string]int64
 	// Unverified counts by topic what no closing check has seen. Vanished are deleted topics without any evidence.
 	Unverified map[closing.Doubt]map[string]int64
+	Unproved   map[string]int64 // as in the closing check
+	Undone     []closing.UndoneDeletion
 	Vanished   []string
 	Doubts     []receipt.Doubt
 	// Twice counts by topic the records of which a restore has added a second copy.
@@ -111,6 +113,8 @@ func NewAftermath(gone *Permanent, check *closing.Result) *Aftermath {
 	}
 	if check != nil && !check.IsPremature() {
 		a.Unverified = check.Unverified
+		a.Unproved = check.Unproved
+		a.Undone = check.Undone
 		a.GivenUpUncommitted = check.AcceptedUncommitted
 		a.Vanished = check.Vanished
 		clear(a.Fates)

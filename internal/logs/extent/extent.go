@@ -48,7 +48,7 @@ type Extent struct {
 	Latest Claim
 	// Effect says whether consumers get the records between Loaded and Latest.
 	Effect Effect
-	// NeedsDeletedEpochs is set for a tiered log whose next start undoes Latest. Consumers stop at an uploaded record whose
+	// NeedsDeletedEpochs is set for a tiered log whose last or next start undoes Latest. Consumers stop at an uploaded record whose
 	// epoch the broker does not know.
 	NeedsDeletedEpochs bool
 

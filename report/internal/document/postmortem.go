@@ -96,6 +96,12 @@ func (r *Recovery) unverified() (list []narrate.Headline) {
 	if r.HidesElections {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: narrate.HiddenElection})
 	}
+	if len(r.Unproved) > 0 {
+		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT KNOWN", Text: narrate.UnprovedTransactions(r.Unproved)})
+	}
+	if len(r.Undone) > 0 {
+		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "READABLE", Text: narrate.Undone(r.Undone)})
+	}
 	if r.unverifiedKeys != "" {
 		list = append(list, narrate.Headline{Level: narrate.LevelWarning, Word: "NOT VERIFIED", Text: r.unverifiedKeys})
 	}
