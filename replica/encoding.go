@@ -35,6 +35,7 @@ func (l *Log) describe(w *bundle.Writer) *bundle.Log {
 			Spanned: t.Spanned, Regressed: t.Regressed, Unknown: t.Unknown, Gaps: t.Gaps, Overflow: t.Overflow,
 			FirstUnknown: t.FirstUnknown, Unreplicated: t.FirstUnreplicated, NewestMarkerMs: t.NewestMarkerMs, EndMs: t.EndMs,
 			Open: saveTransactions(w, t.Open), Recent: saveTransactions(w, l.recent), RecentFrom: l.recentFrom,
+			CarriedOver: saveTransactions(w, t.CarriedOver),
 		},
 	}
 	for _, r := range l.Lineage {
@@ -91,7 +92,11 @@ func (l *Log) takeFacts(x *bundle.Log) (err error) {
 	l.Txns = &TransactionTally{Committed: t.Committed, Aborted: t.Aborted, AbortedByIndex: t.AbortedByIndex, Doubtful: t.Doubtful, MarkerOnly: t.MarkerOnly,
 		Spanned: t.Spanned, Regressed: t.Regressed, Unknown: t.Unknown, Gaps: t.Gaps, Overflow: t.Overflow,
 		FirstUnknown: t.FirstUnknown, FirstUnreplicated: t.Unreplicated, NewestMarkerMs: t.NewestMarkerMs, EndMs: t.EndMs}
-	l.Txns.Open, err = l.loadTransactions(l.Partition.Collected.LogDir.Bundle, t.Open)
+	in := l.Partition.Collected.LogDir.Bundle
+	if l.Txns.Open, err = l.loadTransactions(in, t.Open); err != nil {
+		return err
+	}
+	l.Txns.CarriedOver, err = l.loadTransactions(in, t.CarriedOver)
 	return err
 }
 

@@ -30,6 +30,8 @@ type Watcher struct {
 	*Tally
 	each func(*Transaction) bool // receives each finished transaction; may be nil
 	open map[int64]*Transaction
+	// earlier holds, for an open transaction that spans producer epochs, its part before the last epoch.
+	earlier map[int64]*Transaction
 	// lastMarker holds the last marker of each producer that has no open transaction.
 	lastMarker map[int64]lastMarker
 	waiting    []*Transaction // transactions whose AfterMs the next marker will set
@@ -57,7 +59,7 @@ type lastMarker struct {
 // transaction, which is valid only during the call. Tracking stops when each returns false.
 func NewWatcher(l *watch.Log, sum *Tally, each func(*Transaction) bool) *Watcher {
 	*sum = Tally{NewestMarkerMs: -1, EndMs: -1, FirstUnknown: -1, FirstUnreplicated: -1}
-	return &Watcher{log: l, Tally: sum, each: each, open: map[int64]*Transaction{}, lastMarker: map[int64]lastMarker{}, next: -1}
+	return &Watcher{log: l, Tally: sum, each: each, open: map[int64]*Transaction{}, earlier: map[int64]*Transaction{}, lastMarker: map[int64]lastMarker{}, next: -1}
 }
 
 // Begin implements watch.Watcher.
@@ -206,6 +208,7 @@ func (w *Watcher) applyData(position int64, h *batch.Header) {
 		}
 		w.open[h.ProducerID] = t
 	}
+	w.noteEpoch(t, h.ProducerEpoch)
 	t.ProducerEpoch, t.Last, t.LastMs = h.ProducerEpoch, block.LastOffset(h), h.MaxTimestamp
 	t.AppendTime = h.Attributes.TimestampType() == batch.LogAppendTime
 	w.awaitMarker(t)
@@ -257,6 +260,7 @@ func (w *Watcher) applyMarker(position int64, h *batch.Header, c *batch.Control,
 // finish counts a transaction that has ended, and passes it to w.each.
 func (w *Watcher) finish(t *Transaction) {
 	w.noteInterruptions(t)
+	w.noteCarriedOver(t)
 	s := w.Tally
 	switch {
 	case t.First < 0:
@@ -337,6 +341,7 @@ func (w *Watcher) Bulk(x *watch.Bulk) {
 // Skip implements watch.Watcher. The skipped bytes may have ended any open transaction, so all are forgotten.
 func (w *Watcher) Skip(u *logdir.UnreadRange) error {
 	clear(w.open)
+	clear(w.earlier)
 	clear(w.lastMarker)
 	w.waiting, w.prevEnd, w.next = nil, u.End(), u.To
 	return nil
