@@ -40,7 +40,7 @@ const (
 	// FirstFile: the file is missing while the directory is created or removed.
 	FirstFile
 
-	// The last three concern repairs.
+	// The next three concern repairs.
 
 	// LogEdit: editing the .log files repairs it.
 	LogEdit
@@ -48,6 +48,9 @@ const (
 	EpochFile
 	// Secondary: a repair may leave it behind, because apply verifies its cause separately.
 	Secondary
+
+	// Irreversible: nothing can undo it, so it gets no step and does not keep an incident open.
+	Irreversible
 )
 
 // Has reports whether a code has at least one of the traits.

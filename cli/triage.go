@@ -164,6 +164,7 @@ func triageQuestion(s *session, failOn finding.Severity) shard.Question {
 
 func triageOutput(s *session, q shard.Question) verbOutput {
 	v := q.Coverage.Begin(s.findings, q.FailOn)
+	v.InRecovery = s.scope.Closing != nil
 	var later []finding.Finding
 	return verbOutput{
 		verb: "triage", judged: true, verdict: v, steps: s.stepsOf(""),

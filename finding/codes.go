@@ -130,6 +130,7 @@ const (
 	TopicsSetAside                       Code = "topics-set-aside"
 	TopicIDMismatch                      Code = "topic-id-mismatch"
 	TransactionPartlyVisible             Code = "transaction-partly-visible"
+	CommittedByLaterTransaction          Code = "committed-by-later-transaction"
 	TornTail                             Code = "torn-tail"
 	TransactionMarkerInvalid             Code = "transaction-marker-invalid"
 	PrestartFileStays                    Code = "prestart-file-stays"

@@ -30,6 +30,7 @@ type partialCounts struct {
 func (inc *Incident) judgeProducers(ctx context.Context, p *Partition) {
 	if inc.opt.Transactions {
 		p.Findings = append(p.Findings, inc.txns.BlockedFindings(ctx, p)...)
+		p.Findings = append(p.Findings, inc.txns.LaterCommits(ctx, p)...)
 	} else if inc.opt.Hanging {
 		inc.txns.BlockedFindings(ctx, p)
 	}

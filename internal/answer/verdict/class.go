@@ -61,4 +61,7 @@ type Question struct {
 	OneBroker bool
 	// FailOn is the lowest severity at which a finding sets the Problem bit of the exit code.
 	FailOn finding.Severity
+	// InRecovery is set if the exit code says whether an incident can be closed. A finding that nothing can undo is then still
+	// reported, but does not set the Problem bit.
+	InRecovery bool
 }

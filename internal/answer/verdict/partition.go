@@ -225,7 +225,8 @@ func (q Question) FindingClass(f *finding.Finding) Class {
 // FindingStatus returns Problem if a finding reaches FailOn.
 func (q Question) FindingStatus(list []finding.Finding) Status {
 	for i := range list {
-		if list[i].Severity >= q.FailOn {
+		isExempt := q.InRecovery && check.Has(list[i].Code, check.Irreversible)
+		if list[i].Severity >= q.FailOn && !isExempt {
 			return Problem
 		}
 	}

@@ -315,7 +315,7 @@ func (r *Restart) addFindings(list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
 		switch r.Plan.Add(f); {
-		case f.Listed:
+		case f.Listed, check.Has(f.Code, check.Irreversible):
 		case check.Planned(f):
 			r.Damaged = Union(r.Damaged, BrokerNamed(f.At.Broker)...)
 		case f.Code == finding.EpochFileMalformed, f.Code == finding.EpochFileLacksRemote:

@@ -37,6 +37,8 @@ var causes = map[string]cause{
 	"missed-marker":              onSomeReplica(missedRemoval),
 	"transaction-partly-visible": hasDroppedRecords,
 	"txn-data-without-marker":    onSomeReplica(lacksMarker),
+
+	"committed-by-later-transaction": commitsUnmarkedRecord,
 }
 
 // inventsNoFinding is the law that every finding above a note has a cause in the history. Files that a shape leaves
@@ -134,6 +136,26 @@ func lacksMarker(p *Partition, b Broker) bool {
 		}
 	}
 	return slices.Contains(slices.Collect(maps.Values(open)), true)
+}
+
+// commitsUnmarkedRecord reports whether a replica has, at the finding's offsets, a record whose transaction has no marker
+// there, and a COMMIT after it.
+func commitsUnmarkedRecord(t *Truth, p *Partition, f finding) bool {
+	return onSomeReplica(func(p *Partition, b Broker) bool {
+		unmarked := map[int]bool{} // by transaction: whether a COMMIT follows
+		for _, i := range b.Stored {
+			switch r := p.Records[i]; {
+			case r.Marker:
+				delete(unmarked, r.Transaction)
+				for number := range unmarked {
+					unmarked[number] = unmarked[number] || r.ProvesCommit
+				}
+			case r.Transaction != 0 && f.From <= r.Offset && r.Offset < f.To:
+				unmarked[r.Transaction] = false
+			}
+		}
+		return slices.Contains(slices.Collect(maps.Values(unmarked)), true)
+	})(t, p, f)
 }
 
 // missedRemoval reports whether a cleaner has removed a tombstone or a marker that a replica never got, although it has
