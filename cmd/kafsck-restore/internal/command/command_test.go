@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -165,7 +166,7 @@ func TestATransactionThatNobodyEnds(t *testing.T) {
 	m.topic("t")
 	lost := m.lose("t", "a=1", "b=1")
 	producer, ctx := m.connect(kgo.TransactionalID("x")), context.Background()
-	first := &kgo.Record{Topic: "t", Key: lost[0].Key, Value: lost[0].Value}
+	first := &kgo.Record{Topic: "t", Key: lost[0].Key, Value: lost[0].Value, Timestamp: time.UnixMilli(lost[0].Timestamp)}
 	m.must(producer.BeginTransaction())
 	m.must(producer.ProduceSync(ctx, first).FirstErr())
 	for _, r := range lost {
@@ -195,7 +196,7 @@ func TestAHangingTransactionWithLaterRecordsGetsAnAbortStep(t *testing.T) {
 	producer := m.connect(kgo.TransactionalID("x"))
 	m.must(producer.BeginTransaction())
 	for _, key := range []string{"a", "c", "d"} {
-		m.must(producer.ProduceSync(context.Background(), &kgo.Record{Topic: "t", Key: []byte(key), Value: []byte("1")}).FirstErr())
+		m.must(producer.ProduceSync(context.Background(), &kgo.Record{Topic: "t", Key: []byte(key), Value: []byte("1"), Timestamp: time.UnixMilli(lost[0].Timestamp)}).FirstErr())
 	}
 	for _, r := range lost {
 		r.State, r.LeaderEpoch = export.Committed, m.PartitionInfo("t", 0).Epoch
