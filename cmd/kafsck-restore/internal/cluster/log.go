@@ -38,6 +38,9 @@ func (l *Log) Bounds(ctx context.Context, unreplicated bool) (start, end int64, 
 	return start, end, err
 }
 
+// LeaderEpoch returns the epoch of the leader that has answered last, or -1 if it is not known.
+func (l *Log) LeaderEpoch() int32 { return l.state.leaderEpoch }
+
 // FirstSince returns the offset of the first record with a timestamp of at least ms, or the high watermark.
 func (l *Log) FirstSince(ctx context.Context, ms int64) (int64, error) {
 	start, end, err := l.Bounds(ctx, false)

@@ -9,13 +9,14 @@ import (
 	"kafsck/internal/formats/receipt"
 )
 
-// key is a key of a compacted topic that has lost records. A million of them take 48 MB.
+// key is a key of a compacted topic that has lost records. A million of them take 56 MB.
 type key struct {
 	sum sum
 	// other is the offset of someone else's latest value, or none. Copies of lost records, whoever
 	// sent them, are not someone else's.
 	other      int64
 	otherBody  uint64
+	otherMs    int64
 	otherEpoch int32
 	last       int32 // the entry with the last lost value that may be sent, or none
 	copy       int32 // the entry whose copy is the latest in the log, or none
@@ -73,10 +74,11 @@ func (p *Partition) keyOf(bytes []byte) int32 {
 }
 
 // noteOther records that someone else has written a key.
-func (p *Partition) noteOther(i int32, at position, body sum) {
+func (p *Partition) noteOther(i int32, at position, timestamp int64, body sum) {
 	if i != none && at.offset > p.keys[i].other {
 		k := &p.keys[i]
 		k.other, k.otherEpoch, k.otherBody = at.offset, at.epoch, body.Lo
+		k.otherMs = timestamp
 	}
 }
 
@@ -90,7 +92,7 @@ func (p *Partition) superseded(k *key) bool {
 	if k.otherEpoch < 0 && last.epoch < 0 {
 		last.offset = p.lowest - 1 // without epochs, all from the fork on is newer
 	}
-	return p.Redirected || position{k.other, k.otherEpoch}.after(last)
+	return p.Redirected || position{k.other, k.otherEpoch}.after(last) || p.isLaterByTime(k.other, k.otherMs, &p.entries[k.last])
 }
 
 // keyedOutcome is Outcome for a committed record of a compacted topic.

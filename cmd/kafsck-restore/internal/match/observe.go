@@ -39,14 +39,15 @@ type producer struct {
 }
 
 type replay struct {
-	offset       int64
-	epoch, entry int32
+	offset, timestamp int64
+	epoch, entry      int32
 }
 
 // Observe takes in the next data record of the live log.
 func (p *Partition) Observe(r *Live) {
 	s := seen{entry{body: xxh3.Hash128(r.Body), timestamp: r.Timestamp, offset: r.Offset, producerID: r.ProducerID,
 		epoch: r.Epoch, sequence: r.Sequence, key: p.keyOf(lostfile.KeyOf(r.Body)), producerEpoch: r.ProducerEpoch}, r.AppendTime}
+	p.noteReuse(&s)
 	switch {
 	case r.ProducerID == p.Writer:
 		p.observeOwn(&s)
@@ -73,7 +74,7 @@ func (p *Partition) observeOwn(s *seen) {
 	}
 	if i == none { // it was restored from another export
 		p.Unexpected++
-		p.noteOther(s.key, s.position(), s.body)
+		p.noteOther(s.key, s.position(), s.timestamp, s.body)
 		return
 	}
 	if p.isSecondCopy(i, s) {
@@ -125,7 +126,7 @@ func (p *Partition) observeOther(s *seen, transactional bool) {
 		}
 	}
 	if i == none {
-		p.noteOther(s.key, s.position(), s.body)
+		p.noteOther(s.key, s.position(), s.timestamp, s.body)
 		return
 	}
 	p.noteCopy(i, s.offset, present)
@@ -134,12 +135,12 @@ func (p *Partition) observeOther(s *seen, transactional bool) {
 // copyOf returns the entry of which s is certainly a copy, or none.
 func (p *Partition) copyOf(s *seen) int32 {
 	if !p.Redirected && !s.position().after(p.last) {
-		if same := p.byPosition.equal(&s.entry); len(same) > 0 {
-			return p.originalOf(same[0]) // a replica that has it leads again
+		if i := p.inPlace(s); i != none {
+			return p.originalOf(i) // a replica that has it leads again
 		}
 	}
 	if !p.Redirected && s.producerID >= 0 {
-		if same := p.bySequence.equal(&s.entry); len(same) > 0 {
+		if same := p.bySequence.equal(&s.entry); len(same) > 0 && !p.hasReusedSequence(s, &p.entries[same[0]]) {
 			return same[0] // its producer's retry
 		}
 	}
@@ -153,7 +154,8 @@ func (p *Partition) copyOf(s *seen) int32 {
 	i := p.originalOf(p.byContent.pick(group))
 	e := &p.entries[i]
 	sameSession := s.producerID == e.producerID && s.producerEpoch == e.producerEpoch && (s.producerID >= 0 || s.epoch == e.epoch)
-	if !p.Redirected && (sameSession || !s.position().after(e.position())) {
+	isLater := s.position().after(e.position()) || p.isLaterByTime(s.offset, s.timestamp, e)
+	if !p.Redirected && (sameSession || !isLater) {
 		return none // an equal record that was written in the same millisecond
 	}
 	return i
@@ -179,11 +181,11 @@ func (p *Partition) untimedCopyOf(s *seen, transactional bool) (i int32, replaye
 			previous = from.replayed[n-1].entry
 		}
 		if at, _ := slices.BinarySearch(group, previous+1); at < len(group) {
-			from.replayed = append(from.replayed, replay{s.offset, s.epoch, group[at]})
+			from.replayed = append(from.replayed, replay{s.offset, s.timestamp, s.epoch, group[at]})
 			return none, true
 		}
 		for _, r := range from.replayed {
-			p.noteOther(p.entries[r.entry].key, position{r.offset, r.epoch}, p.entries[r.entry].body)
+			p.noteOther(p.entries[r.entry].key, position{r.offset, r.epoch}, r.timestamp, p.entries[r.entry].body)
 		}
 		from.replaying, from.replayed = false, nil
 	}

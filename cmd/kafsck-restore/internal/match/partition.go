@@ -41,6 +41,8 @@ type Partition struct {
 	lowest      int64 // offset among them
 	untimed     bool  // some have no timestamp
 	appendTime  bool  // the brokers have set the timestamps of some
+	// reusedFrom is the lowest offset that the live log is known to use again without a higher leader epoch, or notReused.
+	reusedFrom int64
 
 	byBody, byContent, bySequence, byPosition *index
 	next                                      int // the first entry that the Writer may not have sent yet
@@ -141,7 +143,7 @@ type mark struct {
 
 // Load takes in the count lost records of a partition.
 func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Partition, error) {
-	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64,
+	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64, reusedFrom: notReused,
 		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, repeated: map[int32]bool{}, ownSequence: none,
 		pending: map[int64][]seen{}, producers: map[int64]*producer{}, originals: map[int32]int32{}}
 	if o.Compacted {

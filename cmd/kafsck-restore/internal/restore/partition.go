@@ -81,8 +81,7 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 		}
 		p.fork = max(min(offset, epochEnd, end), 0)
 	}
-	p.reader = newReader(p.log, p.records, max(p.fork, start), producers, p.run.Progress)
-	if err := p.reader.readTo(ctx, end, p.run.client.Patience); err != nil {
+	if err := p.readFromFork(ctx, max(p.fork, start), end, producers); err != nil {
 		return err
 	}
 	p.records.Decide()
@@ -91,6 +90,32 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 		p.records.Deleted(start, func(offset int64, epoch int32) int64 { return earlierOffset(earlier, offset, epoch) })
 	}
 	return nil
+}
+
+// readFromFork reads the live log between two offsets. If that shows that offsets were used again, the fork may be lower, so it
+// begins again at the time of the oldest lost value.
+func (p *Partition) readFromFork(ctx context.Context, from, end int64, producers []cluster.Producer) error {
+	leaderEpoch := p.log.LeaderEpoch()
+	read := func(from int64) error {
+		p.records.ObserveEnd(end, leaderEpoch)
+		p.reader = newReader(p.log, p.records, from, producers, p.run.Progress)
+		return p.reader.readTo(ctx, end, p.run.client.Patience)
+	}
+	if err := read(from); err != nil {
+		return err
+	}
+	ms, isReused := p.records.ReusedSince()
+	if !isReused {
+		return nil
+	}
+	earlier, err := p.log.FirstSince(ctx, ms)
+	if err != nil || earlier >= from {
+		return err
+	}
+	if p.records, err = match.Load(p.Lost.Records(), p.Lost.Count, p.records.Options); err != nil {
+		return err
+	}
+	return read(earlier)
 }
 
 // redirected reports whether the records are sent to a topic other than their original one.
