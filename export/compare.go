@@ -30,9 +30,10 @@ type sequenceKey struct {
 
 // newest is a key's last record in the new log, not counting copies of lost records.
 type newest struct {
-	seen   bool
-	epoch  int32
-	offset int64
+	seen      bool
+	epoch     int32
+	offset    int64
+	timestamp int64
 	// copied is the key's last lost record that has a copy in the new log, or nil. A copy supersedes only the lost
 	// records before its original. This matters after an interrupted restore, for example.
 	copied *entry
@@ -40,23 +41,24 @@ type newest struct {
 
 // entry is the state of a lost record while the new log is read.
 type entry struct {
-	offset  int64
-	epoch   int32
-	body    sum // key, value, headers
-	key     *newest
-	mark    Mark
-	content sum // body and timestamp
+	offset    int64
+	timestamp int64
+	epoch     int32
+	body      sum // key, value, headers
+	key       *newest
+	mark      Mark
+	content   sum // body and timestamp
 }
 
 // Compare yields the lost records of all sources in order, each with a Mark that says how it relates to the new log.
 // The error, if any, comes last.
 //
 // A record of the new log is newer than a lost record if its leader epoch is higher. If the epochs are equal, or either
-// is unknown, the higher offset decides. Records of aborted or still open transactions in the new log neither supersede
-// nor duplicate anything.
+// is unknown, the higher offset decides. If the offsets of an epoch were used twice, a later timestamp is enough too.
+// Records of aborted or still open transactions in the new log neither supersede nor duplicate anything.
 func Compare(ctx context.Context, lost func() iter.Seq2[*Record, error], log *Source) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
-		c := comparison{ctx: ctx, log: log, lowestOffset: math.MaxInt64}
+		c := comparison{ctx: ctx, log: log, lowestOffset: math.MaxInt64, reusedFrom: map[int32]int64{}}
 		c.lacksLog = log.Log.Lacks(log.From, log.To, bundle.Records) != nil
 		ahead, stop := iter.Pull2(c.candidates(lost()))
 		defer stop()
@@ -123,6 +125,9 @@ type comparison struct {
 	lacksLog bool
 	entries  []entry
 	lowest   int32 // the lowest leader epoch among the entries
+	highest  int32 // the highest one in all passes so far
+	// reusedFrom has, by leader epoch, the lowest offset that is known to have been used twice.
+	reusedFrom map[int32]int64
 	// lowestOffset is the lowest offset among the entries of all passes so far.
 	lowestOffset int64
 	repeated     bool // the lost records need more than one pass
@@ -133,6 +138,7 @@ type comparison struct {
 	bySequence map[sequenceKey]int
 	byContent  map[sum][]int32 // the entries that have not been matched yet, in order
 	byKey      map[sum]*newest
+	byPosition map[position]int // nil until it is needed
 	h          hasher
 }
 
@@ -140,6 +146,7 @@ type comparison struct {
 func (c *comparison) learn(next func() (*Record, error, bool)) (int, error) {
 	c.entries, c.lowest = c.entries[:0], math.MaxInt32
 	c.bySequence, c.byContent, c.byKey = map[sequenceKey]int{}, map[sum][]int32{}, map[sum]*newest{}
+	c.byPosition = nil
 	for len(c.entries) < maxCompared {
 		r, err, ok := next()
 		if err != nil {
@@ -148,9 +155,10 @@ func (c *comparison) learn(next func() (*Record, error, bool)) (int, error) {
 		if !ok {
 			break
 		}
-		e := entry{offset: r.Offset, epoch: r.LeaderEpoch, mark: Mark{Kind: Absent, Offset: -1}}
+		e := entry{offset: r.Offset, timestamp: r.Timestamp, epoch: r.LeaderEpoch, mark: Mark{Kind: Absent, Offset: -1}}
 		if !r.Control {
 			c.lowest = min(c.lowest, r.LeaderEpoch)
+			c.highest = max(c.highest, r.LeaderEpoch)
 			c.lowestOffset = min(c.lowestOffset, r.Offset)
 			i := len(c.entries)
 			e.body, e.content = c.h.of(r)
@@ -202,6 +210,7 @@ func (c *comparison) read() error {
 		if r.epoch >= 0 && r.epoch < c.lowest {
 			continue
 		}
+		c.noteReuse(r)
 		switch original := c.markDuplicate(r); {
 		case !r.hasKey:
 		case original == nil:
@@ -209,6 +218,7 @@ func (c *comparison) read() error {
 				k.seen = true
 				k.epoch = r.epoch
 				k.offset = r.offset
+				k.timestamp = r.timestamp
 			}
 		case original.key.copied == nil || newer(original.epoch, original.offset, original.key.copied):
 			original.key.copied = original
@@ -218,7 +228,7 @@ func (c *comparison) read() error {
 		if e.mark.Kind != Absent || e.key == nil {
 			continue
 		}
-		if e.key.seen && newer(e.key.epoch, e.key.offset, e) {
+		if e.key.seen && (newer(e.key.epoch, e.key.offset, e) || c.isNewerByTime(e.key, e)) {
 			e.mark = Mark{Superseded, e.key.offset, ""}
 		}
 		if later := e.key.copied; later != nil && newer(later.epoch, later.offset, e) {

@@ -7,9 +7,9 @@ import (
 	"kafsck/internal/base/threshold"
 )
 
-// digest is what a comparison needs of a record of the new log. It takes 80 bytes.
+// digest is what a comparison needs of a record of the new log. It takes 88 bytes.
 type digest struct {
-	offset             int64
+	offset, timestamp  int64
 	sequence           sequenceKey
 	key, body, content sum
 	epoch              int32
@@ -79,7 +79,7 @@ func (c *comparison) readDigests(log *Source, yield func(*digest, error) bool) {
 		if !isVisible || isOlder && !keeps { // a later pass may have a lower epoch
 			continue
 		}
-		d = digest{offset: r.Offset, epoch: r.LeaderEpoch, sequence: sequenceKey{r.ProducerID, r.ProducerEpoch, r.Sequence}, key: sumOf(r.Key), hasKey: r.Key != nil}
+		d = digest{offset: r.Offset, timestamp: r.Timestamp, epoch: r.LeaderEpoch, sequence: sequenceKey{r.ProducerID, r.ProducerEpoch, r.Sequence}, key: sumOf(r.Key), hasKey: r.Key != nil}
 		d.body, d.content = c.h.of(r)
 		keeps = keeps && len(kept) < limit
 		if keeps {
