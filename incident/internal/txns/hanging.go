@@ -242,6 +242,8 @@ func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 		return "a crash or an unclean election"
 	case j.p.LacksElectionAfter(max(written, 0)):
 		return "an election that the cluster metadata no longer describe"
+	case slices.ContainsFunc(j.p.Changes, func(e kraft.Change) bool { return e.Leader < 0 && e.LeaderEpoch > written }):
+		return "a restart of the last in-sync replica" // the metadata do not show a power cut during its shutdown
 	}
 	return ""
 }
