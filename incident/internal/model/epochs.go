@@ -145,6 +145,9 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 		Compacted: x.CleanerExplains(l.LogStartOffset+1) || l.Sparse, Rebuilt: check.RebuildsEpochs(l),
 		Live: c.State == replica.Live || c.State == replica.Future,
 	}
+	if x.NeedsDeletedEpochs {
+		in.LogStart = min(in.LogStart, x.Loaded)
+	}
 	switch f, parsed := l.Partition.EpochsFile, l.Partition.Epochs; {
 	case f != nil && parsed == nil:
 		if f.Err != nil {

@@ -31,7 +31,12 @@ type lateEntry struct {
 func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, extent.Effect) {
 	l := c.Log
 	if l.LogStartSource == "epoch-file" {
-		return extent.Claim{Offset: l.LogStartOffset, Strength: extent.Proved, Why: "only a deletion cuts leader-epoch-checkpoint there"}, extent.Hidden
+		claim := extent.Claim{Offset: l.LogStartOffset, Strength: extent.Proved, Why: "only a deletion cuts leader-epoch-checkpoint there"}
+		isTiered := c.State.Served() && x.Remote.IsProved()
+		if isTiered && (isLineCurrent(c, x) || p.hasRestartedSinceLine(c)) {
+			return claim, extent.Readable
+		}
+		return claim, extent.Hidden
 	}
 	if !c.State.Served() {
 		return extent.Claim{}, extent.Readable
