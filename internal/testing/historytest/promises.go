@@ -125,7 +125,8 @@ func (l *Loop) isHiddenBy(said []*answer, given *Partition, v *view, f flaw) (bo
 	switch f.kind {
 	case blocked:
 		// This can be cured, so it is not enough that some verdict has named it before the steps.
-		return !l.isStated(v, f) && !said[len(said)-1].namesOffset(given, v.Reached), nil
+		last := said[len(said)-1]
+		return !l.isStated(v, f) && !last.namesOffset(given, v.Reached) && !last.namesHangingBelow(v), nil
 	case abortedReturns:
 		offset := given.Records[f.record].Offset
 		isNamed := slices.ContainsFunc(said, func(a *answer) bool { return a.namesOffset(given, offset) })
@@ -134,6 +135,16 @@ func (l *Loop) isHiddenBy(said []*answer, given *Partition, v *view, f flaw) (bo
 		return l.isUnaccounted(said, given, v, f)
 	}
 	return false, nil
+}
+
+// namesHangingBelow reports whether a warning names a hanging transaction of a broker that began below its log start. Kafka
+// then stops consumers at that start.
+func (a *answer) namesHangingBelow(v *view) bool {
+	return v.Reached == v.Brokers[v.Broker-1].Start && slices.ContainsFunc(a.findings, func(f finding) bool {
+		hangs := f.Code == "hanging-transaction" && f.Severity != "note"
+		isOnReplica := f.Partition == v.Name && f.Broker == float64(v.Broker)
+		return hangs && isOnReplica && f.From < v.Reached
+	})
 }
 
 func (l *Loop) isUnaccounted(said []*answer, given *Partition, v *view, f flaw) (bool, error) {
