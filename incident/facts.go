@@ -8,7 +8,7 @@ type Facts = model.Facts
 // Hanging is a transaction that only an operator can end.
 type Hanging = model.Hanging
 
-// Unproved is an open transaction whose records must be exported before an abort.
+// Unproved is a transaction without a marker of its own, whose records must be exported because it may have been committed.
 type Unproved = model.Unproved
 
 // Branch is a range of offsets in one copy.

@@ -160,7 +160,7 @@ type Partition struct {
 	HandedOver []BrokerRef `cbor:",omitempty"`
 	// Hanging lists the transactions that are proved to hang, and whose marker no replica has.
 	Hanging []Hanging
-	// Unproved lists the transactions that hang or may hang, and of which no file proves the outcome.
+	// Unproved lists the transactions that hang, may hang or were ended by a later ABORT, and of which no file proves the outcome.
 	Unproved []Unproved `cbor:",omitempty"`
 	// Hidden are the offsets of committed transactions that a later abort hides, after a crash that shows no other loss.
 	Hidden []replica.Span
@@ -182,11 +182,12 @@ type Partition struct {
 	ServerLines []LogLine
 }
 
-// Unproved is an open transaction whose records must be exported before an abort.
+// Unproved is a transaction without a marker of its own, whose records must be exported because it may have been committed.
 type Unproved struct {
 	ProducerID, First, Last int64
 	LastEpoch               int32 // the leader epoch of its last record
 	Holder                  BrokerRef
+	IsHidden                bool // the ABORT of a later transaction has ended it already
 }
 
 // Hanging is a transaction that only an operator can end.

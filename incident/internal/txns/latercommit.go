@@ -13,7 +13,7 @@ import (
 )
 
 // LaterCommits returns a finding for each transaction that has no marker of its own, and whose records the COMMIT of a later
-// one has made readable. It needs p.Missed.
+// one has made readable. It adds those that a later ABORT hides to p.Unproved, and needs p.Missed.
 func (j *TransactionJudge) LaterCommits(ctx context.Context, p *model.Partition) (out []finding.Finding) {
 	type place struct{ producer, marker int64 }
 	seen := map[place]bool{}
@@ -28,7 +28,11 @@ func (j *TransactionJudge) LaterCommits(ctx context.Context, p *model.Partition)
 				continue
 			}
 			seen[at] = true
-			if outcome := j.ownOutcome(ctx, p, c, x); outcome == nil || !outcome.Committed {
+			switch outcome := j.ownOutcome(ctx, p, c, x); {
+			case x.State == replica.TransactionAborted && outcome == nil:
+				p.Unproved = append(p.Unproved, model.Unproved{ProducerID: x.ProducerID, First: x.First, Last: x.Last, LastEpoch: c.EpochAt(x.Last), Holder: c.Broker, IsHidden: true})
+			case x.State == replica.TransactionAborted:
+			case outcome == nil || !outcome.Committed:
 				out = append(out, j.laterCommitFinding(ctx, p, c, &x, outcome))
 			}
 		}

@@ -85,10 +85,10 @@ func (a *account) run() {
 		a.cursor = cursor{check: a.check, log: a.leader.Log, decompressor: a.decompressors.found}
 		defer a.cursor.close()
 	}
-	own := a.settlePrior()
+	own, prior := a.settlePrior()
 	a.settleOrRecall(own)
 	a.addGaps(own)
-	a.findUnproved(sources, own)
+	a.findUnproved(sources, slices.Concat(own, prior))
 	if strings.HasSuffix(a.old.Topic, "-changelog") {
 		for _, fate := range []Fate{Restored, Superseded, Reproduced, Declined, Accepted} {
 			a.doubt(ApplicationState, a.fates[fate])

@@ -48,10 +48,9 @@ func (a *account) isPrior(e int32, from int64) bool {
 	return onset.Follows(a.old.InSyncMs(next.Epoch, 0))
 }
 
-// settlePrior accounts for the lacks from before this incident, and returns the others. A file of kafsck prestart also has
+// settlePrior accounts for the lacks from before this incident, and returns them apart from the others. A file of kafsck prestart also has
 // what closed incidents have dealt with, and what clean changes of leader have truncated. Those need no account.
-func (a *account) settlePrior() (own []*lack) {
-	var prior []*lack
+func (a *account) settlePrior() (own, prior []*lack) {
 	for _, x := range a.lacks {
 		wasSent := slices.ContainsFunc(x.receipts, func(r *receiptRange) bool { return !r.isPast })
 		switch {
@@ -70,7 +69,7 @@ func (a *account) settlePrior() (own []*lack) {
 	delete(a.fates, Missing)
 	a.fates = fates
 	a.AcceptedUncommitted = uncommitted
-	return own
+	return own, prior
 }
 
 // splitVanished moves the topics that were deleted before the incident began to PriorVanished.

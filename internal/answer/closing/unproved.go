@@ -82,7 +82,11 @@ func (u *undecided) mayHaveLostMarker(producer int64, t transaction) bool {
 // export of a deleted topic has those too.
 func (a *account) findUnproved(sources []*incident.Copy, lacks []*lack) {
 	u := a.undecided[a.key]
-	if a.recreated() || len(lacks)+len(u.cuts)+len(u.hanging)+len(u.disputed) == 0 {
+	if a.recreated() {
+		return
+	}
+	staysOpen := slices.ContainsFunc(a.Open, func(t OpenTransaction) bool { return t.Topic == a.now.Topic && t.Partition == a.now.Number })
+	if !staysOpen && len(lacks)+len(u.cuts)+len(u.hanging)+len(u.disputed) == 0 {
 		return
 	}
 	if a.unproved[a.key] == nil {
@@ -156,7 +160,8 @@ func (a *account) isHidden(t transaction, b *replica.Block) bool {
 	}
 	isAbortedAfterFault := now.State == replica.TransactionAborted && !incident.IsOwnMarker(a.now, a.leader, now.ended(), b.Base, b.ProducerEpoch)
 	u := a.undecided[a.key]
-	return isAbortedAfterFault || u.mayHaveLostMarker(b.ProducerID, t)
+	awaitsAbort := slices.Contains(a.Open, OpenTransaction{a.now.Topic, a.now.Number, now.First})
+	return isAbortedAfterFault || awaitsAbort || u.mayHaveLostMarker(b.ProducerID, t)
 }
 
 func (a *account) addDisputed(c *incident.Copy, list []disputedValues) {

@@ -22,7 +22,7 @@ func (r *runbook) unsavedUnproved() (topics []string) {
 		}
 	}
 	// For a transaction that only may hang, kafsck txns prints the export.
-	aborts := r.list.Has(steps.Restore) || len(r.restart.Hanging) > 0
+	aborts := r.list.Has(steps.Restore) || len(r.restart.Hanging) > 0 || (r.restart.HidesUnproved && r.check() == nil)
 	if aborts && !r.Folder.FromEarlier {
 		isAccepted := func(x incident.RecordRange) bool { return r.Accepts != nil && r.Accepts(parse.Topic(x.Partition)) }
 		ranges = append(ranges, lists.Without(r.restart.Unproved, isAccepted)...)

@@ -53,8 +53,10 @@ type Restart struct {
 	UnrepairedCount int
 	// Hanging are the transactions that have to be aborted after the start.
 	Hanging []Hanging
-	// Unproved has the last record of each transaction that hangs or may hang, and whose outcome no file proves.
-	Unproved []incident.RecordRange
+	// Unproved has the last record of each transaction whose outcome no file proves. HidesUnproved is set if an abort
+	// has ended one of them already.
+	Unproved      []incident.RecordRange
+	HidesUnproved bool
 	// MayHang are the partitions with a transaction that may hang. Only the running cluster can show that.
 	MayHang []incident.ElectedPartition
 	// Refetches has the replicas that have missed a tombstone or a marker.
@@ -214,6 +216,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 		last := rangeOf(p, u.Last, u.Last+1, u.LastEpoch)
 		last.Records = 1
 		r.Unproved = append(slices.Clip(r.Unproved), last)
+		r.HidesUnproved = r.HidesUnproved || u.IsHidden
 	}
 	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
 		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })

@@ -322,6 +322,6 @@ type Transactions struct {
 	Open       Ref   `json:"open,omitempty"`
 	Recent     Ref   `json:"recent,omitempty"`
 	RecentFrom int64 `json:"recentFrom,omitempty"`
-	// CarriedOver refers to a table of those that the COMMIT of a later transaction has ended. Earlier releases wrote none.
+	// CarriedOver refers to a table of those that the marker of a later transaction has ended. Earlier releases wrote none.
 	CarriedOver Ref `json:"carriedOver,omitempty"`
 }

@@ -14,18 +14,18 @@ func (w *Watcher) noteEpoch(t *Transaction, epoch int16) {
 	w.earlier[t.ProducerID] = &part
 }
 
-// noteCarriedOver lists the batches of earlier transactions that the marker of t has committed.
+// noteCarriedOver lists the batches of earlier transactions that the marker of t has ended.
 func (w *Watcher) noteCarriedOver(t *Transaction) {
 	earlier := w.earlier[t.ProducerID]
 	delete(w.earlier, t.ProducerID)
 	if t.hasLaterMarker() {
 		earlier = t
 	}
-	if earlier == nil || t.State != Committed || earlier.Records == 0 {
+	if earlier == nil || t.State == Open || earlier.Records == 0 {
 		return
 	}
 	part := *earlier
-	part.State = Committed
+	part.State = t.State
 	part.Marker = t.Marker
 	part.MarkerEpoch = t.MarkerEpoch
 	part.MarkerMs = t.MarkerMs

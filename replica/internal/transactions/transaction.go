@@ -109,7 +109,7 @@ func (t *Transaction) WrittenWith(m *Transaction) bool {
 // which there can be millions. Log.Transactions yields those.
 type Tally struct {
 	Open []Transaction // ordered by first offset
-	// CarriedOver lists the transactions that have no marker of their own, and that the COMMIT of a later transaction has
+	// CarriedOver lists the transactions that have no marker of their own, and that the marker of a later transaction has
 	// ended. Each has only its own batches, and that later marker. Only the newest 1,024 are kept.
 	CarriedOver []Transaction
 
