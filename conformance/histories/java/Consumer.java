@@ -31,6 +31,9 @@ final class Consumer {
 
     static Reading read(Cluster cluster, Replica leader) throws IOException {
         Consumer consumer = new Consumer(leader);
+        if (leader.log.remoteLogEnabled()) {
+            consumer.position = Math.max(consumer.position, cluster.tier.findLogStart(leader));
+        }
         long before = -1;
         try {
             while (before < consumer.position && consumer.position < leader.log.logEndOffset()) {

@@ -123,6 +123,17 @@ final class Tier {
         return false;
     }
 
+    /** Returns the offset to which a new leader raises its log start (RemoteLogManager.findLogStartOffset). */
+    long findLogStart(Replica leader) {
+        for (int epoch : leader.log.leaderEpochCache().epochWithOffsets().keySet()) {
+            var first = segments.stream().filter(s -> s.lastOffsetOf(epoch) >= 0).mapToLong(s -> s.metadata.startOffset()).min();
+            if (first.isPresent()) {
+                return first.getAsLong();
+            }
+        }
+        return leader.firstBase();
+    }
+
     /** Answers a consumer's fetch below the leader's first segment. The answer is empty if the leader's epochs lead to no remote segment. */
     Consumer.Fetched fetch(Replica leader, long offset) {
         Consumer.Fetched fetched = new Consumer.Fetched(new ArrayList<>(), new ArrayList<>());
