@@ -401,11 +401,19 @@ func TestKnownUndeterminedLeaderClosesTheIncident(t *testing.T) {
 	}
 }
 
+func TestTruncatedTransactionsDoNotHang(t *testing.T) {
+	t.Parallel()
+	_, out, _ := shellIn(t, drillWithout(t, "best-replica-unassigned"), "kafsck repair plan --dead 1 .")
+	if !strings.Contains(out, "producer 3000 at offsets 60–63") || strings.Contains(out, "producer 3000 at offsets 65–68") {
+		t.Errorf("want only the transaction that begins below the truncation at offset 64:\n%s", out)
+	}
+}
+
 // Broker 7 has the most committed records of ledger-1, but a reassignment has removed its replica.
 func TestUnassignedReplicaIsNotElected(t *testing.T) {
 	t.Parallel()
 	dir := drillWithout(t, "best-replica-unassigned")
-	shellIn(t, filepath.Dir(dir), "kafsck --keep incident-1 --dead 1 "+filepath.Base(dir)+"; kafsck repair plan --out incident-1/plan.json incident-1")
+	shellIn(t, filepath.Dir(dir), "kafsck --keep incident-1 --dead 1 "+filepath.Base(dir)+"; kafsck repair plan --skip truncate --out incident-1/plan.json incident-1")
 	_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck predict leader --json --out elections incident-1")
 	if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool { return s.Kind == "start" }) {
 		t.Fatalf("no step starts a broker: %v", printedSteps(t, out))

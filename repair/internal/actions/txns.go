@@ -50,7 +50,8 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 	markers := assemble.DamagedMarkers(w.Reader, log)
 	var changed []*plan.PlanTxn
 	for t := range logread.Each(w.Reader, log.Transactions(w.Ctx)) {
-		if x := assemble.ChangedTxn(&t, after, markers); x != nil && t.First >= 0 && t.Last >= t.First && !w.restores(&t) {
+		beginsInResult := t.First >= 0 && t.Last >= t.First && t.First < w.end
+		if x := assemble.ChangedTxn(&t, after, markers); x != nil && beginsInResult && !w.restores(&t) {
 			changed = append(changed, x)
 		}
 	}

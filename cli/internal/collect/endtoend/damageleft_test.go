@@ -11,8 +11,8 @@ import (
 	"kafsck/repair"
 )
 
-// No replica is intact, and bundles are not enough to remove the damage from this transactional log.
-func TestNoStartOnDamageThatBundlesLeaveInEveryReplica(t *testing.T) {
+// No replica is intact, and the log is transactional. The batch headers of bundles are enough to remove that damage.
+func TestBundlesRepairDamageInEveryReplica(t *testing.T) {
 	t.Parallel()
 	stage := fixture.Unpack(t, "drills/two-elections")
 	for _, name := range must(filepath.Glob(stage + "/*/ledger-0/00000000000000000000.log")) {
@@ -22,11 +22,11 @@ func TestNoStartOnDamageThatBundlesLeaveInEveryReplica(t *testing.T) {
 		write(t, name, data)
 		must(0, os.Chtimes(name, modified, modified))
 	}
-	for _, fromBundles := range []bool{true, false} {
-		last := repairFully(t, stage, fromBundles)
-		if hasStep(last, "start") == fromBundles || hasStep(last, "manual") != fromBundles {
-			t.Errorf("from bundles: %v; the steps are %v", fromBundles, last.lines("step"))
-		}
+	if last := repairFully(t, stage); !hasStep(last, "start") || hasStep(last, "manual") {
+		t.Errorf("the steps are %v", last.lines("step"))
+	}
+	if left := kafsck(t, "repair", "plan", "--json", "--stopped", "--partition", "ledger-0", stage); strings.Contains(left.out, `"kind":"quarantine-segment"`) {
+		t.Errorf("the files are still damaged: %s", left.out)
 	}
 }
 
@@ -34,15 +34,12 @@ func hasStep(r result, kind string) bool {
 	return regexp.MustCompile(`"type":"step","number":\d+,"kind":"` + kind + `"`).MatchString(r.out)
 }
 
-// repairFully applies plans with all their actions, and returns the first plan that has none.
-func repairFully(t *testing.T, stage string, fromBundles bool) result {
+// repairFully applies plans from bundles with all their actions, and returns the first plan that has none.
+func repairFully(t *testing.T, stage string) result {
 	args := []string{"repair", "plan", "--json", "--stopped"}
 	for range 3 {
-		inputs := stage
-		if fromBundles {
-			inputs = collectAll(t, stage)
-			visit(t, stage, inputs, ".tails")
-		}
+		inputs := collectAll(t, stage)
+		visit(t, stage, inputs, ".tails")
 		file := filepath.Join(t.TempDir(), "plan.json")
 		planned := kafsck(t, append(args, "--out", file, inputs)...)
 		if strings.Contains(planned.out, `"kind":"take-from-sibling"`) { // these concern the keys of a compacted topic
