@@ -59,7 +59,7 @@ func TestAppliedIsHeldAgainstTheInputs(t *testing.T) {
 	d.expect("kafsck repair plan -q --out plan.json in", exit.Findings)
 	d.expect("kafsck --applied plan.json in", exit.Findings|exit.Incomplete, "from before plan.json was applied", "!plan-2.json", "!Start brokers")
 	d.expect("kafsck repair apply -q plan.json --in-place", 0)
-	d.expect("kafsck --json --applied plan.json in", exit.Incomplete, `"kind":"start"`, `"kind":"restart-clients"`)
+	d.expect("kafsck --json --applied plan.json in", exit.Findings|exit.Incomplete, `"class":"lost"`, `"kind":"start"`, `"kind":"restart-clients"`)
 }
 
 func TestFolderRemembers(t *testing.T) {

@@ -25,6 +25,7 @@ type shortLog struct {
 	// The missing records are from the epochs between that of the last batch and the latest one in leader-epoch-checkpoint.
 	lastEpoch, latestEpoch int32
 	hasEpochFile           bool
+	latestFrom             *int64 // where latestEpoch began; nil unless the high watermark is known to be from that epoch
 	source                 string
 	commitment.FileTime
 }
@@ -58,6 +59,9 @@ func shortBefore(p *model.Partition, c *model.Copy) (list []*shortLog) {
 			FileTime: commitment.FileTime{WrittenMs: writtenMs, Dated: true, Began: epochsBegan(p, c)}}
 		s.setEpochs(kept.Last.Epoch, kept.LatestEpoch)
 		s.mayBeOutdated = s.wasKeptBefore() || s.precedesReturn(p)
+		if beganMs, isDated := s.Began[s.latestEpoch]; isDated && beganMs < writtenMs && s.provesRecords() {
+			s.latestFrom = kept.LatestFrom
+		}
 		list = append(list, s)
 	}
 	return list
@@ -226,6 +230,9 @@ func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss)
 		}
 		to, _ := s.forkIn(p, c)
 		to = min(to, max(reused, s.continuesUpTo(c)))
+		if s.latestFrom != nil && c.Log.LatestEpoch() < s.latestEpoch { // from there on, this copy has another fork
+			to = min(to, *s.latestFrom)
+		}
 		if from < to {
 			list = append(list, replica.Span{From: from, To: to})
 		}

@@ -37,6 +37,8 @@ type LogEnd struct {
 	LastBytes int64     `json:"lastBytes,omitempty"`
 	// LatestEpoch is from leader-epoch-checkpoint. It is nil if that file was not usable.
 	LatestEpoch *int32 `json:"latestEpoch,omitempty"`
+	// LatestFrom is the start offset of that epoch. Files of earlier releases lack it.
+	LatestFrom *int64 `json:"latestFrom,omitempty"`
 	// Start is nil unless that file began after the base of the first segment, as it does after a deletion of records.
 	Start *LogStart `json:"start,omitempty"`
 	// HighWatermark is from the checkpoint file that was written at CheckpointUs.
