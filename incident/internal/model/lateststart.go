@@ -358,7 +358,12 @@ func (p *Partition) hasRestartedSinceLine(c *Copy) bool {
 		return false
 	}
 	ranUntilMs := c.timeOfCheckpoint(dir.HighWatermarks).Add(c.timing().Watermarks().Usual()).UnixMilli()
+	first, _ := firstEntry(c)
+	elected, isDated := lists.Find(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == first.Epoch && !x.FromSnapshot })
 	return slices.ContainsFunc(p.Cluster.Runs[c.Broker.ID], func(r Run) bool {
+		if isDated && elected.TimeMs >= r.Down.TimeMs { // this process cannot have cut an epoch that began after it
+			return false
+		}
 		// A completed shutdown writes the file.
 		wasWritten := r.Stopping.Recorded() && starts.Add(CopySlack).UnixMilli() >= r.Stopping.TimeMs && r.ShutDown()
 		isBetween := starts.UnixMilli() < r.Replaced.TimeMs && r.Replaced.TimeMs <= ranUntilMs
