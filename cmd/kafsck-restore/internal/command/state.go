@@ -23,7 +23,7 @@ func (s *session) stateLines() (out []string) {
 	if len(s.state.Hanging) > 0 {
 		say("BLOCKED  ", "read_committed consumers cannot pass %s.%s", hangingText(s.state.Hanging),
 			words.If(s.wholeIncident && !s.execute, " The restore aborts each, and sends its records again if the export shows that they were committed. "+
-				"If a commit has left no trace, the abort hides committed records, so keep the incident's folder.", ""))
+				"If a commit has left no trace, the abort hides committed records, so first run any export that kafsck prints for this folder.", ""))
 	}
 	if names := restore.IDs(s.state.Beyond); len(names) > 0 && s.execute {
 		say("BEYOND   ", "%s would skip records, because of a position after the log end.", words.Some(names, 5))
