@@ -193,6 +193,9 @@ func (d *Document) history(first *view) (text []string) {
 	if at := slices.IndexFunc(first.Statements, isDamage); at >= 0 {
 		text = append(text, "The first verdict reported damage, such as: "+first.Statements[at].Text+".")
 	}
+	if len(text) == 0 && v.Missing().Partitions > 0 {
+		return []string{"The first verdict reported the loss of " + v.Missing().Phrase() + "."}
+	}
 	if len(text) == 0 {
 		return []string{"The first evidence showed no loss and no damage."}
 	}
