@@ -136,6 +136,7 @@ func runExport(ctx context.Context, a *console.App, r *request.Request, own *exp
 	if o.Missing && r.Folder == nil && len(r.Before) == 0 {
 		return exit.Usagef("--missing needs --before FIRST, or the folder of an incident as the PATH")
 	}
+	r.Missing = r.Missing || (o.IsUnproved() && r.Folder != nil) // the closing check finds those records
 	opt, err := r.Options(ctx, a)
 	if err != nil {
 		return err

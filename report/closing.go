@@ -91,7 +91,7 @@ func (j *JSON) closing(x *verdict.Closing) {
 	line := closingLine{"closing", r.Passes() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
 		0, totalsLineOf(x.Permanent.Totals()), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open),
 		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless(), x.Permanent.HidesElections, x.Permanent.Unseen, nil,
-		x.Permanent.Whereabouts(""), x.Permanent.Conflicts, earlierLineOf(x.Permanent.Prior(r)), verdict.Sum(slices.Collect(maps.Values(r.Unproved))...), closing.RecordsIn(r.Unsaved), r.Undone}
+		x.Permanent.Whereabouts(""), x.Permanent.Conflicts, earlierLineOf(x.Permanent.Prior(r)), int64(len(r.Unproved)), closing.RecordsIn(r.Unsaved), r.Undone}
 	line.TopicsDeleted = append(line.TopicsDeleted, r.PriorVanished...)
 	line.MayHaveLostMore = line.MayHaveLostMore || line.Unseen.Any() || len(line.TopicsDeleted) > 0
 	for _, g := range x.Permanent.SkippingGroups() {

@@ -35,6 +35,11 @@ type OtherTopic = inventory.OtherTopic
 
 func (j *JSON) Confirmation(arguments []string) { j.ConfirmationOf(arguments, 0) }
 
+// ConfirmationOfUnproved is ConfirmationOf for an export of records whose outcome no file proves.
+func (j *JSON) ConfirmationOfUnproved(arguments []string, paths int) {
+	j.Line(confirmationLine{receipt.ConfirmationType, receipt.Confirmation{Arguments: arguments, Paths: paths, Unproved: true}})
+}
+
 // ConfirmationOf is Confirmation for arguments that end with the given number of paths.
 func (j *JSON) ConfirmationOf(arguments []string, paths int) {
 	j.Line(confirmationLine{receipt.ConfirmationType, receipt.Confirmation{Arguments: arguments, Paths: paths}})

@@ -74,6 +74,7 @@ func (e *Evidence) compare(ctx context.Context, before [][]string, x *verdict.Cl
 	})
 	if x.Closed { // an earlier release has closed incidents without that export
 		x.Check.Unsaved = nil
+		x.Check.Uncollected = nil
 	}
 	x.Permanent.Onset = x.Check.Onset
 	x.Permanent.Skipping = x.Check.Skipping

@@ -82,7 +82,9 @@ func (x *Exporter) writeIncident(j *report.JSON) {
 	if x.Folder != "" {
 		j.Steps(x.text.CreateSteps())
 	}
-	if x.o.isForRestore() {
+	if x.o.IsUnproved() {
+		j.ConfirmationOfUnproved(x.ConfirmWith, x.ConfirmPaths)
+	} else if x.o.Lost {
 		j.ConfirmationOf(x.ConfirmWith, x.ConfirmPaths)
 	}
 }

@@ -97,7 +97,6 @@ func Check(ctx context.Context, first []*incident.Incident, now *incident.Incide
 	x.missed = map[[2]string][]replica.Span{}
 	x.unproved = map[[2]string]keep.Holding{}
 	x.asked = map[[2]string]keep.Holding{}
-	x.Unproved = map[string]int64{}
 	x.groups = now.Groups
 	x.cleaned = map[[2]string]keep.Holding{}
 	x.lostForks = map[forkKey]bool{}

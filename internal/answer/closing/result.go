@@ -60,11 +60,13 @@ type Result struct {
 	Unverified map[Doubt]map[string]int64
 	// Gaps are the ranges with missing records.
 	Gaps []Gap
-	// Unproved counts by topic the transactions whose records consumers do not get, although no file proves their abort.
-	Unproved map[string]int64
+	// Unproved are the transactions whose records consumers do not get, although no file proves their abort.
+	Unproved []OpenTransaction
 	// Unsaved are their records, and the values that a replica gives up without proof of their deletion. It leaves out those
 	// that an export has, that were given up, and that no evidence holds.
 	Unsaved []Gap
+	// Uncollected are the leaders that have further such records, which their bundles lack.
+	Uncollected []incident.BrokerRef
 	// NotBack are the topics of the first evidence that the cluster does not have.
 	NotBack []string
 	// Vanished are the topics that were deleted before any evidence had their records.
@@ -133,7 +135,7 @@ func (g *Gap) HasRecords() bool {
 	})
 }
 
-// OpenTransaction is a transaction without a marker in the new log.
+// OpenTransaction is a transaction without a marker of its own in the new log.
 type OpenTransaction struct {
 	Topic     string
 	Partition int32

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
+	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -27,6 +28,7 @@ type undecided struct {
 	cuts []int64
 	// hanging are the open transactions that may hang, and aborted those whose abort another file proves.
 	hanging, aborted []beginning
+	hasOpen          bool
 	// disputed are the values that only some replicas have.
 	disputed []disputedValues
 }
@@ -56,6 +58,7 @@ func undecidedIn(p *incident.Partition, tx *incident.Transactions) (u undecided)
 	}
 	for _, c := range tx.Copies {
 		for _, t := range c.Open {
+			u.hasOpen = true
 			if t.HasProvedOutcome() && !t.IsProvedCommitted() {
 				u.aborted = append(u.aborted, beginning{t.ProducerID, t.First})
 			} else if t.Hanging {
@@ -85,8 +88,7 @@ func (a *account) findUnproved(sources []*incident.Copy, lacks []*lack) {
 	if a.recreated() {
 		return
 	}
-	staysOpen := slices.ContainsFunc(a.Open, func(t OpenTransaction) bool { return t.Topic == a.now.Topic && t.Partition == a.now.Number })
-	if !staysOpen && len(lacks)+len(u.cuts)+len(u.hanging)+len(u.disputed) == 0 {
+	if !u.hasOpen && len(lacks)+len(u.cuts)+len(u.disputed) == 0 {
 		return
 	}
 	if a.unproved[a.key] == nil {
@@ -126,8 +128,12 @@ func (a *account) addUnproved(c *incident.Copy, producer int64, t transaction, l
 	if t.State == replica.TransactionOpen {
 		end = c.Log.LogEndOffset
 	}
+	lister := c
+	if c.Log.Lacks(t.First, end, bundle.Batches) != nil && a.holds(c, end-1) {
+		lister = a.leader
+	}
 	isNew := false
-	for b := range a.blocksOf(c.Log, t.First, end) {
+	for b := range a.blocksOf(lister.Log, t.First, end) {
 		if b.Summary && b.Base <= t.First { // the bundle shows only where the transaction began
 			b = replica.Block{Base: t.First, Last: t.First, Epoch: c.EpochAt(t.First), ProducerID: producer, ProducerEpoch: t.ProducerEpoch, Records: 1, Attributes: transactional}
 		}
@@ -135,13 +141,13 @@ func (a *account) addUnproved(c *incident.Copy, producer int64, t transaction, l
 		if b.Summary || b.ProducerID != producer || !hasRecords {
 			continue
 		}
-		isGone := hasAny(lacked, &b) || a.isHidden(t, &b)
-		if isGone && a.outcomeOf(&b) >= unmarked {
+		isGone := hasAny(lacked, &b) || a.isHidden(c, t, &b)
+		if isGone && a.outcomeOf(&b) >= unmarked && !a.wasSent(&b) {
 			isNew = a.addUnsaved(c, &b) || isNew
 		}
 	}
 	if isNew {
-		a.Unproved[a.old.Topic]++
+		a.Unproved = lists.AppendNew(a.Unproved, OpenTransaction{a.old.Topic, a.old.Number, t.First})
 	}
 }
 
@@ -150,7 +156,7 @@ func hasAny(h keep.Holding, b *replica.Block) bool {
 }
 
 // isHidden reports whether the new log has a batch of t without a commit, after a fault that may have taken its marker.
-func (a *account) isHidden(t transaction, b *replica.Block) bool {
+func (a *account) isHidden(c *incident.Copy, t transaction, b *replica.Block) bool {
 	if b.Next() <= a.expiredBelow || !hasAny(a.held, b) {
 		return false
 	}
@@ -158,10 +164,30 @@ func (a *account) isHidden(t transaction, b *replica.Block) bool {
 	if now.State == replica.TransactionCommitted && !now.unlisted {
 		return false
 	}
-	isAbortedAfterFault := now.State == replica.TransactionAborted && !incident.IsOwnMarker(a.now, a.leader, now.ended(), b.Base, b.ProducerEpoch)
+	isAbortedAfterFault := now.State == replica.TransactionAborted &&
+		(!incident.IsOwnMarker(a.now, a.leader, now.ended(), b.Base, b.ProducerEpoch) || a.mayHaveCrashed(c, b.Epoch, now.Marker))
 	u := a.undecided[a.key]
 	awaitsAbort := slices.Contains(a.Open, OpenTransaction{a.now.Topic, a.now.Number, now.First})
 	return isAbortedAfterFault || awaitsAbort || u.mayHaveLostMarker(b.ProducerID, t)
+}
+
+// mayHaveCrashed reports whether a copy is without a clean shutdown, and its partition had no leader between an epoch and a marker
+// of the new log. The copy of a crashed node can look like that of a running one.
+func (a *account) mayHaveCrashed(c *incident.Copy, epoch int32, marker int64) bool {
+	return !c.Log.Partition.LogDir.CleanShutdown && slices.ContainsFunc(a.now.Changes, func(x kraft.Change) bool {
+		return x.Leader < 0 && epoch < x.LeaderEpoch && x.LeaderEpoch <= a.leader.EpochAt(marker)
+	})
+}
+
+// wasSent reports whether a receipt shows that the operator has had all records of a batch sent again.
+func (a *account) wasSent(b *replica.Block) bool {
+	x := lack{receipts: a.receiptsOf(&Gap{Piece: pieceOf(nil, b)})}
+	proof, end := x.proofOfOffsets(b.Base, b.Next())
+	return proof >= inOtherTopic && end == b.Next()
+}
+
+func pieceOf(c *incident.Copy, b *replica.Block) keep.Piece {
+	return keep.Piece{Span: replica.Span{From: b.Base, To: b.Next()}, Epoch: b.Epoch, Copy: c}
 }
 
 func (a *account) addDisputed(c *incident.Copy, list []disputedValues) {
@@ -181,13 +207,17 @@ func (a *account) addDisputed(c *incident.Copy, list []disputedValues) {
 func (a *account) addUnsaved(c *incident.Copy, b *replica.Block) (isNew bool) {
 	isNew = !hasAny(a.unproved[a.key], b)
 	a.unproved[a.key].Add(b.Epoch, b.Base, b.Next())
-	g := Gap{Piece: keep.Piece{Span: replica.Span{From: b.Base, To: b.Next()}, Epoch: b.Epoch, Copy: c}, Partition: a.old, Evidence: a.evidence, Records: int64(b.Records)}
+	g := Gap{Piece: pieceOf(c, b), Partition: a.old, Evidence: a.evidence, Records: int64(b.Records)}
 	hasRecords := func() bool { return g.Copy.Log.Lacks(g.From, g.To, bundle.Records) == nil }
-	if !hasRecords() && hasAny(a.held, b) && batchAt(a.leader.Log, b.Base) != nil {
+	if !hasRecords() && hasAny(a.held, b) {
 		g.Copy = a.leader
 	}
-	isDone := hasAny(a.asked[a.key], b) || a.isExported(&g)
-	if !isDone && hasRecords() && !a.Accepts(a.evidence, a.old, &g) {
+	switch {
+	case hasAny(a.asked[a.key], b) || a.isExported(&g) || a.Accepts(a.evidence, a.old, &g):
+	case g.Copy == a.leader && !hasRecords():
+		a.Uncollected = lists.AppendNew(a.Uncollected, a.leader.Broker)
+	case g.Copy == a.leader && batchAt(a.leader.Log, b.Base) == nil: // the cleaner has removed it
+	case hasRecords():
 		a.asked[a.key].Add(g.Epoch, g.From, g.To)
 		a.Unsaved = append(a.Unsaved, g)
 	}

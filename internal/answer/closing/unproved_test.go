@@ -26,6 +26,8 @@ func TestUnprovedRecordsNeedAnExport(t *testing.T) {
 		{"With its own commit, it is missing instead", lost + "marker commit pid=7 pepoch=0\nhw 7", healed, 0},
 		{"An open transaction is exported before its abort", shared, inLog, 1},
 		{"An abort after a loss proves nothing", shared + others + "hw 9", aborted, 1},
+		{"Nor does one after a restart that only the new metadata show", "create 2\nreplica 2 e0:0..5\n" + write,
+			"create 2\nleader none\nleader 2\nreplica 2 e0:0..5\n" + write + "marker abort pid=7 pepoch=1 epoch=2 ; epochs 0:0 2:6", 1},
 		{"The abort on the old leader does", shared + "marker abort pid=7 pepoch=0\nhw 7", aborted, 0},
 		{"Consumers get a transaction that has committed since", shared, inLog + "marker commit pid=7 pepoch=0 epoch=1 ; epochs 0:0 1:6", 0},
 	} {
@@ -45,7 +47,7 @@ func TestUnprovedRecordsNeedAnExport(t *testing.T) {
 			givenUp := options(t, "")
 			givenUp.Accepts = func(int, *incident.Partition, *closing.Gap) bool { return true }
 			for _, o := range []closing.Options{exported, givenUp} {
-				if r := check(o); len(r.Unsaved) > 0 || r.Unproved["t"] != x.unsaved {
+				if r := check(o); len(r.Unsaved) > 0 || int64(len(r.Unproved)) != x.unsaved {
 					t.Errorf("once they are exported or given up, got %v to export and %v unproved", r.Unsaved, r.Unproved)
 				}
 			}

@@ -136,8 +136,6 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	for _, text := range Unverified(r.Unverified) {
 		add("not verified", text)
 	}
-	add("readable", Undone(r.Undone))
-	add("not known", UnprovedTransactions(r.Unproved))
 	for _, d := range x.Permanent.Doubts() {
 		add("not known", Doubt(d))
 	}
@@ -150,6 +148,8 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	} else if gone.Partitions > 0 || x.Permanent.Traceless() {
 		add("not known", "whether records are lost that "+words.If(slices.Equal(where, []verdict.Whereabouts{verdict.OnNoDisk}), "no disk had", "no evidence has"))
 	}
+	add("readable", Undone(r.Undone))
+	add("not known", UnprovedTransactions(r.Unproved))
 	add("undetermined", StayedUndetermined(x.Permanent.Undetermined()))
 	add("transactions", PartlyVisible(x.Permanent.Partial()))
 	for _, text := range NotKnown(x.Permanent.Unseen, x.Permanent.SkippingGroups(), len(r.Skipping) == 0) {
@@ -167,10 +167,13 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 }
 
 // UnprovedTransactions says which commits are not known, or returns "".
-func UnprovedTransactions(byTopic map[string]int64) string {
-	n := verdict.Sum(slices.Collect(maps.Values(byTopic))...)
-	return words.When(n > 0, "whether "+words.Transactions(n)+" of "+words.Some(slices.Sorted(maps.Keys(byTopic)), shownTopics)+
-		" had committed. Consumers do not get those records")
+func UnprovedTransactions(list []closing.OpenTransaction) string {
+	var places []string
+	for _, t := range list {
+		places = append(places, fmt.Sprintf("offset %d of %s-%d", t.First, t.Topic, t.Partition))
+	}
+	return words.When(len(list) > 0, "whether the "+words.Plural(len(list), "transaction", "transactions")+" at "+words.Some(places, shownTopics)+
+		" had committed. Consumers do not get those records, unless you send them from an export")
 }
 
 // Undone names the deleted records that leaders serve again, or returns "".

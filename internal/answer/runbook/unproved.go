@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/attempts"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/steps"
@@ -13,9 +15,8 @@ import (
 
 const unprovedFile = "unproved.jsonl"
 
-// unsavedUnproved returns the topics with records whose abort or deletion no file proves, and that no export has.
-func (r *runbook) unsavedUnproved() (topics []string) {
-	var ranges []incident.RecordRange
+// unsavedUnproved returns the records whose abort or deletion no file proves, and that no export has.
+func (r *runbook) unsavedUnproved() (ranges []incident.RecordRange) {
 	if x := r.check(); x != nil {
 		for _, g := range x.Unsaved {
 			ranges = append(ranges, incident.RecordRange{Partition: g.Partition.Name, TopicID: g.Partition.TopicID, Epochs: []int32{g.Epoch}, From: g.From, To: g.To, Records: g.Records})
@@ -31,12 +32,24 @@ func (r *runbook) unsavedUnproved() (topics []string) {
 		return nil
 	}
 	saved := InAnyExport(r.Progress) // this command may have written an export after the check
-	for _, x := range ranges {
-		if x.To-x.From-saved.Lacks(&x) < x.Records {
-			topics = append(topics, parse.Topic(x.Partition))
+	return lists.Filter(ranges, func(x incident.RecordRange) bool { return x.To-x.From-saved.Lacks(&x) < x.Records })
+}
+
+// uncollectedUnproved returns the brokers on which collect --tails can still fetch such records.
+func (r *runbook) uncollectedUnproved() []incident.BrokerRef {
+	if r.Folder.FromEarlier || r.Attempts.HadNoEffect(attempts.Supplement) {
+		return nil
+	}
+	var holders []incident.BrokerRef
+	if x := r.check(); x != nil {
+		holders = x.Uncollected
+	}
+	for _, x := range r.unsavedUnproved() {
+		if x.InBundle {
+			holders = verdict.Union(holders, x.Holders...)
 		}
 	}
-	return lists.Distinct(topics)
+	return r.visits(func(v incident.Visit) bool { return v.Records && slices.Contains(holders, v.Broker) })
 }
 
 func (r *runbook) savesUnproved() bool { return len(r.unsavedUnproved()) > 0 }
@@ -58,7 +71,17 @@ func (r *runbook) saveUnprovedFirst() {
 	if at < 0 || r.list[at].IsLater || slices.ContainsFunc(r.list[:at], func(s steps.Step) bool { return s.Continues }) {
 		return
 	}
-	topics := r.unsavedUnproved()
+	if holders := r.uncollectedUnproved(); len(holders) > 0 {
+		later := slices.Clone(r.list[at:])
+		r.list = r.list[:at]
+		r.collectTails(holders)
+		r.list = append(r.list, later...)
+		return
+	}
+	var topics []string
+	for _, x := range r.unsavedUnproved() {
+		topics = lists.AppendNew(topics, parse.Topic(x.Partition))
+	}
 	if len(topics) == 0 {
 		return
 	}

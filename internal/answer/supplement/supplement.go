@@ -47,6 +47,7 @@ func Of(p *incident.Partition) []Request {
 	r.addDetail(p.Refinements, maxBytesToRead)
 	r.addLost()
 	r.addHidden()
+	r.addUnproved()
 	r.addReplaced()
 	r.addTransactions()
 	x := tails.Of(p)
@@ -107,6 +108,17 @@ func (r *requests) addHidden() {
 	for _, span := range r.p.Hidden {
 		if request := r.add(r.p.LossBaseline(), span.From, span.To, bundle.Records); request != nil {
 			request.Lost = true
+		}
+	}
+}
+
+// addUnproved asks for the records that must be exported because no file proves their outcome.
+func (r *requests) addUnproved() {
+	for _, t := range r.p.Unproved {
+		for _, c := range r.p.ReadableLive() {
+			if c.Broker == t.Holder {
+				r.add(c, t.First, t.Last+1, bundle.Records)
+			}
 		}
 	}
 }

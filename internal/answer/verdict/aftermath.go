@@ -53,7 +53,7 @@ type Aftermath struct {
 	SentByTopic map[string]int64
 	// Unverified counts by topic what no closing check has seen. Vanished are deleted topics without any evidence.
 	Unverified map[closing.Doubt]map[string]int64
-	Unproved   map[string]int64 // as in the closing check
+	Unproved   []closing.OpenTransaction // as in the closing check
 	Undone     []closing.UndoneDeletion
 	Vanished   []string
 	Doubts     []receipt.Doubt

@@ -215,6 +215,10 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	for _, u := range UnprovedOf(p) {
 		last := rangeOf(p, u.Last, u.Last+1, u.LastEpoch)
 		last.Records = 1
+		last.Holders = []incident.BrokerRef{u.Holder}
+		last.InBundle = slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool {
+			return c.Broker == u.Holder && c.Log.Lacks(u.First, u.Last+1, bundle.Records) != nil
+		})
 		r.Unproved = append(slices.Clip(r.Unproved), last)
 		r.HidesUnproved = r.HidesUnproved || u.IsHidden
 	}

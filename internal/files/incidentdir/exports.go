@@ -54,10 +54,10 @@ func isLostExport(path string) bool {
 		}
 		for text := range bytes.Lines(bytes.TrimPrefix(end, []byte("\ufeff"))) {
 			var line struct {
-				Type     string
-				Redacted bool
+				Type               string
+				Redacted, Unproved bool
 			}
-			if json.Unmarshal(text, &line) == nil && !line.Redacted {
+			if json.Unmarshal(text, &line) == nil && !line.Redacted && !line.Unproved {
 				types[line.Type] = true
 			}
 		}

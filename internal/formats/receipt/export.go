@@ -78,4 +78,6 @@ type Confirmation struct {
 	Arguments []string `json:"arguments"`
 	// Paths is how many of the last arguments are paths. It is 0 in the exports of earlier releases.
 	Paths int `json:"paths,omitempty"`
+	// Unproved is set if the records have no proved outcome, so that the restore of a folder leaves this export out.
+	Unproved bool `json:"unproved,omitempty"`
 }

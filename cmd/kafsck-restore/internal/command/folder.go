@@ -31,6 +31,9 @@ func (s *session) findFiles(o *restore.Options) (err error) {
 	}
 	s.files = append(incidentdir.Exports(s.export), incidentdir.Plans(s.export)...)
 	slices.Reverse(s.files)
+	if unproved := incidentdir.Unproved(s.export); len(unproved) > 0 {
+		s.note("this run leaves out %s, because no file proves that those records should exist. To send them, give such a file instead of the folder, with --send TOPIC", words.List(unproved))
+	}
 	if unread := incidentdir.Unread(s.export); len(unread) > 0 {
 		text := "not read: " + words.List(unread) + ". An export has to be complete and unpacked"
 		if len(s.files) == 0 {
