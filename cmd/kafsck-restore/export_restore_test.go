@@ -205,3 +205,25 @@ func comparePlan(t *testing.T, copies string) {
 		t.Errorf("got %q of cluster %q, want %q", got, e.ClusterID, want)
 	}
 }
+
+func TestUnprovedExportHasOnlyItsTransactionAndIsHeldBack(t *testing.T) {
+	// The producer has gone on in a new epoch, so its ABORT says nothing about the offsets 0, 1 and 3.
+	dir := logtest.Dir(t, `broker 1
+topic t-0 ; segment 0
+batch base=0 records=2 epoch=1 pid=7 pepoch=0 seq=0 txn
+batch base=2 records=1 epoch=1
+batch base=3 records=1 epoch=1 pid=7 pepoch=0 seq=2 txn
+batch base=4 records=1 epoch=2 pid=7 pepoch=2 seq=0 txn
+marker base=5 abort pid=7 pepoch=2 epoch=2`)
+	unproved, _ := exportLostTo(t, "unproved.jsonl", "--grade", "unproved", dir)
+	var got []int64
+	for _, r := range recordsByPartition(t, unproved)["t-0"] {
+		got = append(got, r.Offset)
+		if !r.MayBeDeleted {
+			t.Errorf("offset %d would be sent without --send", r.Offset)
+		}
+	}
+	if want := []int64{0, 1, 3}; !slices.Equal(got, want) {
+		t.Errorf("got the offsets %v, want %v", got, want)
+	}
+}

@@ -11,6 +11,8 @@ import (
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/bundle"
 	"kafsck/replica"
 	"kafsck/report"
 )
@@ -28,11 +30,17 @@ func (o *Options) isForRestore() bool { return o.Lost && !o.IsUnproved() }
 // exportUnproved writes the records of a partition's hanging transactions whose outcome is unknown, and those that the closing
 // check asks for.
 func (x *Exporter) exportUnproved(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
-	sources := x.unprovedSources(p, out)
-	if len(sources) == 0 {
+	pieces := x.unprovedPieces(p)
+	sources, offsets := x.sourcesOf(p, pieces)
+	if sources = x.collectedPart(p, sources); len(sources) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(sources, func(a, b *export.Source) int { return cmp.Compare(a.From, b.From) })
+	c := pieces[0].Copy
+	out.Broker = c.Broker
+	out.State = c.State
+	out.Dir = c.Dir
+	out.LogEnd = c.Log.LogEndOffset
+	out.Why = "a copy with records whose outcome no file proves"
 	out.From = sources[0].From
 	for _, s := range sources {
 		out.To = max(out.To, s.To)
@@ -41,43 +49,53 @@ func (x *Exporter) exportUnproved(ctx context.Context, p *incident.Partition, ou
 		if r.Transactional {
 			r.State = export.Open // any marker after it is that of another transaction
 		}
-		return !r.Control && x.keepsLost(s, r)
+		return !r.Control && spans.OverlapsMerged(offsets[s.Log], r.Offset, r.Offset+1) && x.keepsLost(s, r)
 	}
 	x.setWindow(ctx, sources, wanted)
 	return x.write(p, out, recordsOf(ctx, sources, wanted), sources...)
 }
 
-func (x *Exporter) unprovedSources(p *incident.Partition, out *report.ExportedPartition) (sources []*export.Source) {
-	taken := keep.Holding{}
-	add := func(piece keep.Piece) {
-		for _, span := range taken.Lacks(piece.From, piece.To, piece.Epoch) {
-			s := x.source(p, piece.Copy, hangingIn(new(incident.Transactions)))
-			s.From = span.From
-			s.To = span.To
-			s.Lost = &export.Lost{Committed: string(commitment.Unknown), Acknowledged: string(commitment.AckedUnknown), Cause: export.CauseUnproved,
-				Mark: export.Mark{Kind: export.NotCompared, Offset: -1}}
-			sources = append(sources, s)
-		}
-		taken.Add(piece.Epoch, piece.From, piece.To)
-		out.Broker = piece.Copy.Broker
-		out.State = piece.Copy.State
-		out.Dir = piece.Copy.Dir
-		out.LogEnd = piece.Copy.Log.LogEndOffset
-		out.Why = "it has records whose outcome no file proves"
-	}
+// unprovedPieces returns the batches by their offsets. Some may be listed twice.
+func (x *Exporter) unprovedPieces(p *incident.Partition) (list []keep.Piece) {
 	if c := x.Scope.Closing; c != nil && c.Check != nil {
 		for _, g := range c.Check.Unsaved {
 			if g.Partition.Name == p.Name && g.Partition.TopicID == p.TopicID {
-				add(g.Piece)
+				list = append(list, g.Piece)
 			}
 		}
 	}
 	for _, t := range verdict.UnprovedOf(p) {
-		for _, piece := range batchesOf(p, t) {
-			add(piece)
-		}
+		list = append(list, batchesOf(p, t)...)
 	}
-	return x.collectedPart(p, sources)
+	slices.SortStableFunc(list, func(a, b keep.Piece) int { return cmp.Compare(a.From, b.From) })
+	return list
+}
+
+// sourcesOf returns the sources that cover ascending pieces, and the offsets to take from each log. Each source has to look for
+// the markers after it, so one reads on across the batches of other producers.
+func (x *Exporter) sourcesOf(p *incident.Partition, pieces []keep.Piece) (sources []*export.Source, offsets map[*replica.Log][]replica.Span) {
+	const maxSkipped = 100_000
+	taken := keep.Holding{}
+	offsets = map[*replica.Log][]replica.Span{}
+	newest := map[*replica.Log]*export.Source{}
+	for _, piece := range pieces {
+		l := piece.Copy.Log
+		for _, span := range taken.Lacks(piece.From, piece.To, piece.Epoch) {
+			s := newest[l]
+			if s == nil || span.From-s.To > maxSkipped || l.Lacks(s.To, span.To, bundle.Records) != nil {
+				s = x.source(p, piece.Copy, hangingIn(new(incident.Transactions)))
+				s.From = span.From
+				s.Lost = &export.Lost{Committed: string(commitment.Unknown), Acknowledged: string(commitment.AckedUnknown), Cause: export.CauseUnproved,
+					Mark: export.Mark{Kind: export.NotCompared, Offset: -1}}
+				sources = append(sources, s)
+				newest[l] = s
+			}
+			s.To = max(s.To, span.To)
+			offsets[l] = spans.Append(offsets[l], span)
+		}
+		taken.Add(piece.Epoch, piece.From, piece.To)
+	}
+	return sources, offsets
 }
 
 // batchesOf returns the batches of an open transaction. If they cannot be listed, it returns all its offsets, so that reading

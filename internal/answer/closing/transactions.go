@@ -80,11 +80,11 @@ func (a *account) findOpen(sources []*incident.Copy) {
 
 // transaction is the part of a replica.Transaction that the check needs. A large loss can have a million of them.
 type transaction struct {
-	First, Marker int64
-	State         replica.TransactionState
-	ProducerEpoch int16
-	MarkerEpoch   int16
-	unlisted      bool // State is assumed, because the bundle lists only newer transactions
+	First, Last, Marker int64
+	State               replica.TransactionState
+	ProducerEpoch       int16
+	MarkerEpoch         int16
+	unlisted            bool // State is assumed, because the bundle lists only newer transactions
 }
 
 // ended returns what incident.IsOwnMarker needs.
@@ -112,7 +112,7 @@ func (a *account) transactionsOf(l *replica.Log, from int64) map[int64][]transac
 		if err != nil {
 			a.failed(l, err)
 		} else if t.State == replica.TransactionOpen || t.Marker >= found.from {
-			found.byProducer[t.ProducerID] = append(found.byProducer[t.ProducerID], transaction{t.First, t.Marker, t.State, t.ProducerEpoch, t.MarkerEpoch, false})
+			found.byProducer[t.ProducerID] = append(found.byProducer[t.ProducerID], transaction{t.First, t.Last, t.Marker, t.State, t.ProducerEpoch, t.MarkerEpoch, false})
 		}
 	}
 	a.transactions[l] = found

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
 	"kafsck/kraft"
@@ -85,10 +86,8 @@ func (u *undecided) mayHaveLostMarker(producer int64, t transaction) bool {
 // export of a deleted topic has those too.
 func (a *account) findUnproved(sources []*incident.Copy, lacks []*lack) {
 	u := a.undecided[a.key]
-	if a.recreated() {
-		return
-	}
-	if !u.hasOpen && len(lacks)+len(u.cuts)+len(u.disputed) == 0 {
+	mayHaveSome := u.hasOpen || len(lacks)+len(u.cuts)+len(u.disputed) > 0
+	if a.recreated() || !mayHaveSome {
 		return
 	}
 	if a.unproved[a.key] == nil {
@@ -124,10 +123,7 @@ func (a *account) hasOwnMarker(c *incident.Copy, t transaction) bool {
 
 // addUnproved notes those batches of a transaction without a marker of its own that the new log lacks or hides.
 func (a *account) addUnproved(c *incident.Copy, producer int64, t transaction, lacked keep.Holding) {
-	end := t.Marker
-	if t.State == replica.TransactionOpen {
-		end = c.Log.LogEndOffset
-	}
+	end := t.Last + 1
 	lister := c
 	if c.Log.Lacks(t.First, end, bundle.Batches) != nil && a.holds(c, end-1) {
 		lister = a.leader
@@ -152,7 +148,7 @@ func (a *account) addUnproved(c *incident.Copy, producer int64, t transaction, l
 }
 
 func hasAny(h keep.Holding, b *replica.Block) bool {
-	return !slices.Equal(h.Lacks(b.Base, b.Next(), b.Epoch), []replica.Span{{From: b.Base, To: b.Next()}})
+	return spans.OverlapsMerged(h[b.Epoch], b.Base, b.Next()) || spans.OverlapsMerged(h[keep.AnyEpoch], b.Base, b.Next())
 }
 
 // isHidden reports whether the new log has a batch of t without a commit, after a fault that may have taken its marker.

@@ -42,9 +42,9 @@ func (h Holding) Remove(from, to int64) {
 
 // Lacks returns the parts of [from, to) that h has in none of the given epochs.
 func (h Holding) Lacks(from, to int64, epochs ...int32) []replica.Span {
-	have := slices.Clone(h[AnyEpoch])
+	have := spans.Clip(h[AnyEpoch], from, to)
 	for _, epoch := range epochs {
-		have = append(have, h[epoch]...)
+		have = append(have, spans.Clip(h[epoch], from, to)...)
 	}
 	return spans.Gaps(spans.Merge(have), from, to)
 }

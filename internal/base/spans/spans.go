@@ -64,6 +64,12 @@ func Remove[S ~span](list []S, from, to int64) (out []S) {
 	return out
 }
 
+// OverlapsMerged is Overlaps for a merged list, which can be long.
+func OverlapsMerged[S ~span](list []S, from, to int64) bool {
+	at := sort.Search(len(list), func(i int) bool { return from < span(list[i]).To })
+	return at < len(list) && span(list[at]).From < to
+}
+
 // Overlaps reports whether some range shares an offset with [from, to).
 func Overlaps[S ~span](list []S, from, to int64) bool {
 	return slices.ContainsFunc(list, func(s S) bool { return span(s).From < to && from < span(s).To })
