@@ -20,6 +20,7 @@ const (
 	CleanerStuckBefore                   Code = "cleaner-stuck-before"
 	ClusterIDMismatch                    Code = "cluster-id-mismatch"
 	CoordinatorEpochRegression           Code = "coordinator-epoch-regression"
+	DeletionUndone                       Code = "deletion-undone"
 	DeletedFilesRemain                   Code = "deleted-files-remain"
 	DirectoryID                          Code = "directory-id"
 	Divergence                           Code = "divergence"

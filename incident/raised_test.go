@@ -21,6 +21,7 @@ import (
 var raisedElsewhere = map[finding.Code]string{
 	"missed-tombstone":               "cli/testdata/script/missed.txtar",
 	"missed-marker":                  "cli/testdata/script/missed.txtar",
+	"deletion-undone":                "internal/testing/historytest.TestUndoneDeletionOfATieredLogIsNamed",
 	"log-start-outdated":             "cli.TestOutdatedLogStartIsLowered",
 	"embedded-batch":                 "check.TestEmbeddedBatch",
 	"epoch-file-lacks-remote":        "cli.TestShortCheckpointOfTieredLog",

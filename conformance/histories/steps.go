@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -234,6 +235,8 @@ func (o *operator) onEachBroker(s step) (lines []string, err error) {
 // onlyAdvises matches the steps on findings whose advice asks nothing of an operator who has given all disks.
 var onlyAdvises = regexp.MustCompile(`^For (retention-empties-log|prestart-file-stays|replicas-missing)\b`)
 
+var repeatsDeletion = regexp.MustCompile(`^For deletion-undone of (\w+)-0 .* below offset (\d+),`)
+
 func (o *operator) takeByHand(s step, rest []step) ([]step, error) {
 	brokers := slices.DeleteFunc(slices.Clone(s.Brokers), func(id int) bool { return !o.isBroker(id) })
 	switch s.Kind {
@@ -262,6 +265,9 @@ func (o *operator) takeByHand(s step, rest []step) ([]step, error) {
 	case "manual":
 		if strings.Contains(s.Text, "from the longest replica") {
 			return rest, o.copyLongestReplicas(brokers)
+		}
+		if m := repeatsDeletion.FindStringSubmatch(s.Text); m != nil {
+			return rest, errors.Join(o.deleteRecords(fmt.Sprintf(`{"partitions":[{"topic":%q,"offset":%s}]}`, m[1], m[2])), o.play("wait 65"))
 		}
 		if onlyAdvises.MatchString(s.Text) {
 			return rest, nil

@@ -87,6 +87,7 @@ func afterStart(p *model.Partition, c *model.Copy, s check.Subject, load check.L
 		}
 	}
 	c.AtStart = effectOfStart(c, load, list)
+	list = append(list, undoneDeletion(p, c, s, list)...)
 	hasDamagedBytes := slices.ContainsFunc(list, func(f finding.Finding) bool { return check.Has(f.Code, check.DamagedBytes) })
 	return slices.DeleteFunc(list, func(f finding.Finding) bool {
 		return f.Code == finding.CleanerStuckBefore && !hasDamagedBytes && isCutOff(c, load)

@@ -37,8 +37,8 @@ func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
 	x.Latest, x.Effect = p.latestDeletion(c, &assumed)
 	// A running broker still has the new log start, and passes it on if it leads.
 	isUndoneByStart := x.Effect == extent.InDoubt && !assumed.IsLineLost && !slices.ContainsFunc(p.ReadableLive(), (*Copy).mayBeRunning)
-	mayBeUndone := x.Latest.IsPossible() && (x.Effect == extent.Readable || p.hasRestartedSinceLine(c))
-	x.NeedsDeletedEpochs = (isUndoneByStart || mayBeUndone) && x.Remote.IsProved() && !x.HasRemotePart()
+	isUndone := x.Latest.IsPossible() && x.Effect == extent.Readable
+	x.NeedsDeletedEpochs = (isUndoneByStart || isUndone) && x.Remote.IsProved() && !x.HasRemotePart()
 	return x
 }
 

@@ -33,7 +33,7 @@ func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, ext
 	if l.LogStartSource == "epoch-file" {
 		claim := extent.Claim{Offset: l.LogStartOffset, Strength: extent.Proved, Why: "only a deletion cuts leader-epoch-checkpoint there"}
 		isTiered := c.State.Served() && x.Remote.IsProved()
-		if isTiered && (isLineCurrent(c, x) || p.hasRestartedSinceLine(c)) {
+		if isTiered && isLineCurrent(c, x) {
 			return claim, extent.Readable
 		}
 		return claim, extent.Hidden
@@ -66,7 +66,7 @@ func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, ext
 	switch {
 	case !claim.IsPossible() || isUndone:
 		return claim, extent.Readable
-	case x.IsLineLost || p.hasRestartedSinceLine(c):
+	case x.IsLineLost || p.wasCutBeforeRestart(c):
 	case claim.IsProved() && c.isRunning():
 		return claim, extent.Hidden
 	}
@@ -118,8 +118,7 @@ func (e *lateEntry) judge() (extent.Strength, string) {
 		return extent.Refuted, "the batches before the entry have a later epoch"
 	}
 	isCurrent := isLineCurrent(e.c, e.x)
-	mayBeUndone := isCurrent || e.p.hasRestartedSinceLine(e.c)
-	if e.x.HasRemotePart() && (mayBeUndone || !e.fitsRemotePart()) {
+	if e.x.HasRemotePart() && (isCurrent || !e.fitsRemotePart()) {
 		return extent.Refuted, "the file lacks epochs of the remote part"
 	}
 	if other, found := lists.Find(e.others, e.hasLineAbove); found {
@@ -347,28 +346,6 @@ func isLineCurrent(c *Copy, x *extent.Extent) bool {
 		ranUntil = time.UnixMilli(m.EndTimeMs)
 	}
 	return !starts.After(ranUntil.Add(c.timing().LogStarts().Usual()))
-}
-
-// hasRestartedSinceLine reports whether a copy's broker has crashed and started again since it wrote its log starts. That start
-// has undone any deletion from before it, and the first checkpoint shows that only half a minute later.
-func (p *Partition) hasRestartedSinceLine(c *Copy) bool {
-	dir := c.Log.Partition.LogDir
-	starts := c.timeOfCheckpoint(dir.LogStarts)
-	if starts.IsZero() || dir.CleanShutdown {
-		return false
-	}
-	ranUntilMs := c.timeOfCheckpoint(dir.HighWatermarks).Add(c.timing().Watermarks().Usual()).UnixMilli()
-	first, _ := firstEntry(c)
-	elected, isDated := lists.Find(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == first.Epoch && !x.FromSnapshot })
-	return slices.ContainsFunc(p.Cluster.Runs[c.Broker.ID], func(r Run) bool {
-		if isDated && elected.TimeMs >= r.Down.TimeMs { // this process cannot have cut an epoch that began after it
-			return false
-		}
-		// A completed shutdown writes the file.
-		wasWritten := r.Stopping.Recorded() && starts.Add(CopySlack).UnixMilli() >= r.Stopping.TimeMs && r.ShutDown()
-		isBetween := starts.UnixMilli() < r.Replaced.TimeMs && r.Replaced.TimeMs <= ranUntilMs
-		return r.Replaced.Recorded() && isBetween && !wasWritten
-	})
 }
 
 // isLineLagging reports whether file times show that a running broker wrote leader-epoch-checkpoint, and has not written

@@ -24,6 +24,7 @@ var causes = map[string]cause{
 	"replicas-missing":              onSomeReplica(lacksLog),
 	"leader-not-among-inputs":       onSomeReplica(lacksLog),
 
+	"deletion-undone":            onSomeReplica(hasDeletedAboveStart),
 	"epoch-start-wrong":          onSomeReplica(hasUndoneDeletion),
 	"epoch-range-missing":        onSomeReplica(hasUndoneDeletion),
 	"log-start-file-malformed":   onSomeReplica(hasDeletedRecords), // the file is empty until a broker has run for half a minute
@@ -96,6 +97,11 @@ func hasDeletedRecords(p *Partition, b Broker) bool {
 // hasUndoneDeletion reports whether a start has brought deleted records back. Their epochs stay out of the replica's checkpoint.
 func hasUndoneDeletion(p *Partition, b Broker) bool {
 	return slices.ContainsFunc(b.Stored, func(i int) bool { return p.Records[i].Deleted && p.Records[i].Offset >= b.Start })
+}
+
+// hasDeletedAboveStart is hasUndoneDeletion for records that may be only in the remote tier.
+func hasDeletedAboveStart(p *Partition, b Broker) bool {
+	return slices.ContainsFunc(p.Records, func(r Record) bool { return r.Deleted && r.Offset >= b.Start })
 }
 
 // truncatedBelowStart reports whether a replica has truncated to below deleted records. Its checkpoint keeps the old start for a while.

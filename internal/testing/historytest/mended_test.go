@@ -43,6 +43,16 @@ func TestMendedHistories(t *testing.T) {
 	}
 }
 
+// Only the closed loop, which needs Java, shows the blocked consumer.
+func TestUndoneDeletionOfATieredLogIsNamed(t *testing.T) {
+	disks := filepath.Join(fixture.UnpackFile(t, "testdata/mended.tar.zst"), "tiered-deletion-undone", "disks")
+	findings, err := Lines[finding](Capture(cli.Main, []string{"--json", disks}), "finding")
+	namesRecords := func(f finding) bool { return f.Code == "deletion-undone" && f.From == 0 && f.To == 2 }
+	if err != nil || !slices.ContainsFunc(findings, namesRecords) {
+		t.Errorf("want a warning for the offsets 0 and 1, got %v, error %v", findings, err)
+	}
+}
+
 func load(t *testing.T, dir string) *History {
 	h := &History{Disks: filepath.Join(dir, "disks"), Scratch: dir}
 	h.Kafsck = func(args ...string) (Output, error) { return Capture(cli.Main, args), nil }
