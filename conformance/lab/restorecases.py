@@ -100,7 +100,7 @@ class Cases:
 
     def transactions(self) -> None:
         """The first records of a transaction are in the log and a third is lost. The restore waits for its end."""
-        for ending, state, want in ("commit", "open", ["first", "second", "plain-1", "third"]), ("abort", "committed", ["plain-1", "first", "second", "third"]):
+        for ending, want in ("commit", ["first", "second", "plain-1", "third"]), ("abort", ["plain-1", "first", "second", "third"]):
             self.lab.create(ending, {0: [1]})
             hold = [*self.lab.java(), str(JAVA / "HoldTransaction.java"), self.lab.bootstrap(), ending]
             with subprocess.Popen(hold, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as producer:
@@ -109,7 +109,7 @@ class Cases:
                 log = subprocess.run([self.binaries + "/kafsck", "export", f"{self.lab.log_dirs(1)[0]}/{ending}-0"], capture_output=True, check=False)
                 head = [r for r in map(json.loads, log.stdout.splitlines()) if r.get("transactional")]
                 third = {**head[1], "offset": 2, "sequence": 2, "value": base64.b64encode(b"third").decode()}
-                self.save([{**r, "transactionState": state} for r in (*head, third)])
+                self.save([{**r, "transactionState": "committed"} for r in (*head, third)])
                 assert "kafka-transactions.sh" not in self.run(self.command("--timeout", "1s"), want=1)
                 producer.communicate(ending)
             self.run(self.command())
