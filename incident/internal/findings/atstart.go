@@ -73,7 +73,7 @@ func isDamagedOnlyAtEnd(c *model.Copy) bool {
 }
 
 // afterStart judges the findings of a replica on the log as the start leaves it.
-func afterStart(p *model.Partition, c *model.Copy, s check.Subject, load check.Loader, list []finding.Finding) []finding.Finding {
+func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Subject, load check.Loader, list []finding.Finding) []finding.Finding {
 	if c.State != replica.Live {
 		return list
 	}
@@ -81,8 +81,9 @@ func afterStart(p *model.Partition, c *model.Copy, s check.Subject, load check.L
 		list = slices.DeleteFunc(list, func(old finding.Finding) bool { return old.Code == finding.OldestSegmentRemoved })
 		list = append(list, f)
 	}
+	wasFreed := c.Broker.In(inc.Options.Freed) // kafsck usage moves the oldest segments off a full disk
 	for f := range lists.Pointers(list) {
-		if f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Note {
+		if f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Note && !wasFreed {
 			compareOldest(p, c, f)
 		}
 	}

@@ -52,7 +52,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			check.Epochs(c.Log, s, differences[c]),
 		))
 		if !inc.Options.FilesOnly {
-			own = afterStart(p, c, s, load, gradeByLoad(p, c, load, own))
+			own = afterStart(inc, p, c, s, load, gradeByLoad(p, c, load, own))
 		}
 		for i := range own {
 			addHolders(p, c, &own[i])

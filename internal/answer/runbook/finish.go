@@ -33,7 +33,10 @@ func (r *runbook) byHand(f *finding.Finding) {
 		return
 	}
 	place := narrate.Place(f.At.Partition, f.At.Broker, r.Metadata.Controllers)
-	r.add(steps.Manual, "correct "+string(f.Code), verdict.BrokerNamed(f.At.Broker), "For %s%s: %s.", f.Code, words.Prefixed(" of ", place), strings.TrimSuffix(advice, "."))
+	s := r.add(steps.Manual, "correct "+string(f.Code), verdict.BrokerNamed(f.At.Broker), "For %s%s: %s.", f.Code, words.Prefixed(" of ", place), strings.TrimSuffix(advice, "."))
+	if f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Warning && len(s.Brokers) > 0 {
+		s.Instead = []steps.Alternative{r.alternative("If they were removed on purpose, and all replicas may delete those records:", task.Verdict, "--freed", f.At.Broker)}
+	}
 }
 
 // onlyCorrection returns the finding that no plan repairs, if there is exactly one. A warning may need no action, so it

@@ -116,7 +116,8 @@ func (r *runbook) stopCost(b incident.BrokerRef, list []verdict.Refetch) (text s
 // ifUncopied states the condition that only the broker's own directories can show.
 func ifUncopied(list []verdict.Refetch) string {
 	unsure := lists.Filter(list, func(x verdict.Refetch) bool { return x.MayBeUncopied })
-	return words.When(len(unsure) > 0, " If you have left out the oldest segments of "+refetchedNames(unsure)+" when you copied it, do not take this step, and give kafsck a complete copy.")
+	return words.When(len(unsure) > 0, " If you have left out the oldest segments of "+refetchedNames(unsure)+" when you copied it, do not take this step, and give kafsck a complete copy. "+
+		"If you have removed them to free space, give it --freed with that broker instead.")
 }
 
 // acksCost says whether some partitions refuse writes until one replica has fetched them again.
