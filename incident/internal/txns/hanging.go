@@ -236,13 +236,16 @@ func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 	if c.Log.LatestEpoch() <= written || isCleaned {
 		return ""
 	}
+	isEndedOutage := func(e kraft.Change) bool {
+		return e.Leader < 0 && written < e.LeaderEpoch && e.LeaderEpoch < c.Log.LatestEpoch()
+	}
 	hasCrashed := slices.ContainsFunc(j.p.Crashes, func(crash model.Crash) bool { return crash.LeaderEpoch > written })
 	switch {
 	case hasCrashed || uncleanElection(j.p, written) != nil || j.coordinator.Rewound:
 		return "a crash or an unclean election"
 	case j.p.LacksElectionAfter(max(written, 0)):
 		return "an election that the cluster metadata no longer describe"
-	case slices.ContainsFunc(j.p.Changes, func(e kraft.Change) bool { return e.Leader < 0 && e.LeaderEpoch > written }):
+	case slices.ContainsFunc(j.p.Changes, isEndedOutage):
 		return "a restart of the last in-sync replica" // the metadata do not show a power cut during its shutdown
 	}
 	return ""
