@@ -118,7 +118,9 @@ class Owner(Operator):
         for name in STREAMS:
             if "Delete its local state" in self.lines.get(name, ""):
                 self.applications.stop(name)
-                shutil.rmtree(self.applications.root / "state" / name)
+                state = self.applications.root / "state" / name
+                if state.exists():  # an earlier restore may have asked for the same
+                    shutil.rmtree(state)
         for further in RESTORE_COMMAND.findall(output):
             self.type(further)
 

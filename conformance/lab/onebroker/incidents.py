@@ -128,7 +128,7 @@ def stop_after_crash_of_all(s: Scene) -> None:
 
 def force_leaders(s: Scene) -> None:
     def has_leaders() -> bool:
-        topics = [topic for topic in (*REPLICATED, "__transaction_state") if s.lab.part(topic)["leader"] not in OTHERS]
+        topics = [topic for topic in (*s.topics, "__transaction_state") if topic != SOLO and s.lab.part(topic)["leader"] not in OTHERS]
         for topic in topics:
             s.lab.call("elect", topic=topic, type="unclean")
         return not topics
@@ -162,7 +162,6 @@ def unclean_election(s: Scene) -> None:
         lab.kill(SICK)
         s.start(3)
         force_leaders(s)
-        lab.call("elect", topic="pair", type="unclean")
         lab.wait_leader("pair", 3)
         s.write(lab.client(), "pair", 4)
 
