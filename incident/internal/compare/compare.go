@@ -84,7 +84,7 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 	}
 	markFork(p, a, b, ds)
 	for _, d := range withoutMissed(p, ds) {
-		if err := markCopySkew(p, &d, [2]*model.Copy{a, b}); err != nil {
+		if err := markCopySkew(inc.Options.Known, p, &d, [2]*model.Copy{a, b}); err != nil {
 			return err
 		}
 		if d.Kind == diff.Compaction && !opt.All {

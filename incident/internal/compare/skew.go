@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/replica"
 )
@@ -184,14 +185,21 @@ func WithoutCopySkew(p *model.Partition, log, holder *model.Copy, list []diff.Go
 	return out, nil
 }
 
+// mayHaveLostLater reports whether records after an offset of the leader's log may have been lost. A former leader may have
+// compacted its keys against those. Metadata that were rebuilt or have expired lack the election, so known losses count too.
+func mayHaveLostLater(known *knownfile.List, p *model.Partition, leader *model.Copy, offset int64) bool {
+	isLater := func(r knownfile.Range) bool { return !r.AtRisk && r.From != nil && *r.From > offset }
+	listsLater := func(f *knownfile.Partition) bool { return slices.ContainsFunc(f.Ranges, isLater) }
+	return model.UncleanAfter(p, leader.Log.Lineage.At(offset)) || slices.ContainsFunc(known.Of(p.Cluster.ID, p.TopicID, p.Name), listsLater)
+}
+
 // markCopySkew marks a divergence that comes from the moments at which its two logs were copied.
-func markCopySkew(p *model.Partition, d *diff.Divergence, sides [2]*model.Copy) (err error) {
+func markCopySkew(known *knownfile.List, p *model.Partition, d *diff.Divergence, sides [2]*model.Copy) (err error) {
 	switch d.Kind {
 	case diff.LeaderBehind:
 		d.CopiedLater, err = CopiedLater(p, sides[0], sides[1], d.From, d.To)
 	case diff.RecordLoss:
-		// A former leader may have compacted these keys against records that an election then lost.
-		deposed := d.Bad == 1 && model.UncleanAfter(p, sides[0].Log.Lineage.At(d.From))
+		deposed := d.Bad == 1 && mayHaveLostLater(known, p, sides[0], d.From)
 		if !deposed && CleanedMeanwhile(p, sides[d.Bad], d.From, d.To) {
 			d.Kind, d.Bad = diff.Compaction, -1
 		}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/testing/scenario"
@@ -92,5 +93,29 @@ func TestWhatAKnownFileSetsAside(t *testing.T) {
 				t.Errorf("still reported: %+v, want %+v", got, row.want)
 			}
 		})
+	}
+}
+
+// The running follower lacks the key of offset 1, and the metadata show no unclean election.
+func TestAKnownLossExplainsAMissingKey(t *testing.T) {
+	const compacted = `
+		create 2,1 cleanup.policy=compact
+		wait ; replica 1 ; segment 0 ; batch deltas=0,2 step=0 ; segment 3 ; batch ; hw 4 ; cleaner 3 ; epochs 0:0 ; metadata
+		wait
+		replica 2 ; segment 0 ; batch records=3 step=0 ; segment 3 ; batch ; hw 4 ; epochs 0:0`
+	for lost, want := range map[string]bool{
+		`"from":3,"to":9`: true,
+		`"from":0,"to":1`: false, // earlier records replace no key, so the cleaner may have run during the copy
+	} {
+		list := new(knownfile.List)
+		line := `{"type":"loss","partition":"t-0","toExact":true,"epochs":[0],` + lost + "}\n"
+		if err := list.Read("known.jsonl", strings.NewReader(line)); err != nil {
+			t.Fatal(err)
+		}
+		p := scenario.Partition(t, scenario.Open(t, compacted, incident.Options{Known: list}))
+		lacksKey := len(p.Divergences) == 1 && p.Divergences[0].Kind == diff.RecordLoss
+		if lacksKey != want || (len(p.Undetermined) > 0) == want {
+			t.Errorf("with the loss %s, the divergences are %+v and the doubts %+v", lost, p.Divergences, p.Undetermined)
+		}
 	}
 }
