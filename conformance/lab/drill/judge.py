@@ -169,9 +169,9 @@ class Judge:
         self.check_transactions_end(["mirror", "__consumer_offsets"])
         read = load.read()
         final = [row for row in read if row["topic"] != "mirror"]
+        self.check_replicas(operator)
         self.check_events(operator, final)
         self.check_keys(final)
-        self.check_replicas(operator)
         self.check_groups(operator, final, [row for row in read if row["topic"] == "mirror"])
         self.check_settings(operator)
         self.check_reports(operator, final)
@@ -198,10 +198,18 @@ class Judge:
         last = {partition_of(row): row for row in read}.values()
         self.lab.within(40, lambda: not any(self.skipped(group, last) for group in self.load.reads))
 
+    def retried(self) -> set[str]:
+        """Return the records that their own producer may have written twice, as it does without kafsck.
+
+        A log had them twice before anybody looked, or the producer still waited for their acknowledgement and no restore has sent them."""
+        copies = Counter((row["node"], row["partition"], row["id"]) for row in written(self.disks) if "id" in row)
+        in_flight = self.held & {row["id"] for row in self.load.acks.rows()[self.acks_before :]}
+        restored = {row.get("id") for row in read_rows(self.out / "last.jsonl") if row.get("producer", -1) in RESTORE_PRODUCERS}
+        return {name for (_, _, name), count in copies.items() if count > 1} | (in_flight - restored)
+
     def check_events(self, operator: Operator, final: list[Row]) -> None:
         times = Counter(row["id"] for row in final)
-        # A producer's retry after an election can leave a record twice in one log, before anybody has looked.
-        retried = {key[2] for key, n in Counter((r["node"], r["partition"], r.get("id")) for r in written(self.disks)).items() if n > 1}
+        retried = self.retried()
         due, found = [row for row in self.due() if row["topic"] != "state"], {row["id"]: row for row in final}
         unreadable = [row for row in due if not times[row["id"]]]
         for doubt in last_closing(operator.seen).get("notVerified", []):
