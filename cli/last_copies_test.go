@@ -12,7 +12,7 @@ import (
 
 // lastCopies unpacks disks that conformance/histories wrote with Kafka's own classes. Each has its script.txt beside it.
 func lastCopies(t *testing.T, history string) string {
-	return filepath.Join(fixture.UnpackFile(t, "testdata/last-copies.tar.zst"), history, "disks")
+	return filepath.Join(fixture.UnpackFile(t, "cli/testdata/last-copies.tar.zst", history), "disks")
 }
 
 // exportedOffsets returns the offsets of the records that kafsck export writes.

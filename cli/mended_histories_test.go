@@ -11,7 +11,7 @@ import (
 
 // mendedHistory unpacks the disks that Kafka's own classes wrote for a script of conformance/histories/testdata/mended.
 func mendedHistory(t *testing.T, name string) string {
-	return filepath.Join(fixture.UnpackFile(t, "../internal/testing/historytest/testdata/mended.tar.zst"), name, "disks")
+	return filepath.Join(fixture.UnpackFile(t, "internal/testing/historytest/testdata/mended.tar.zst", name), "disks")
 }
 
 func TestOutdatedLogStartIsLowered(t *testing.T) {

@@ -25,7 +25,7 @@ const (
 // purged-1 and purged-2 were deleted below 100, 90 and 100, and a cleaning of kv-1 had just begun.
 func afterCrash(t *testing.T, folder string) string {
 	t.Helper()
-	return filepath.Join(fixture.UnpackFile(t, filepath.Join(fixture.Root(t), "cli/testdata/after-crashes.tar.zst")), folder)
+	return fixture.UnpackFile(t, "cli/testdata/after-crashes.tar.zst", folder)
 }
 
 func fillWithZeros(file string) { put(file, string(make([]byte, len(contentOf(file))))) }

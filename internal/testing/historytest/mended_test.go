@@ -13,10 +13,12 @@ import (
 	"kafsck/internal/testing/fixture"
 )
 
+const mendedArchive = "internal/testing/historytest/testdata/mended.tar.zst"
+
 // Each of these histories once broke a law. conformance/histories/pack.sh writes the archive from their scripts.
 func TestMendedHistories(t *testing.T) {
 	t.Setenv("KAFSCK_QUICK_PROBE_BYTES", "1")
-	recorded := fixture.UnpackFile(t, "testdata/mended.tar.zst")
+	recorded := fixture.UnpackFile(t, mendedArchive, "")
 	scripts, err := os.ReadDir(filepath.Join(fixture.Root(t), "conformance/histories/testdata/mended"))
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +47,7 @@ func TestMendedHistories(t *testing.T) {
 
 // Only the closed loop, which needs Java, shows the blocked consumer.
 func TestUndoneDeletionOfATieredLogIsNamed(t *testing.T) {
-	disks := filepath.Join(fixture.UnpackFile(t, "testdata/mended.tar.zst"), "tiered-deletion-undone", "disks")
+	disks := filepath.Join(fixture.UnpackFile(t, mendedArchive, "tiered-deletion-undone"), "disks")
 	findings, err := Lines[finding](Capture(cli.Main, []string{"--json", disks}), "finding")
 	namesRecords := func(f finding) bool { return f.Code == "deletion-undone" && f.From == 0 && f.To == 2 }
 	if err != nil || !slices.ContainsFunc(findings, namesRecords) {
