@@ -79,7 +79,7 @@ var startWords = map[StartEffects][2]string{
 	StartIgnores:       {"NOT SERVED", "the broker keeps these directories but does not serve them, because ZooKeeper lacks their topic or has another topic id or broker id"},
 	StartElects:        {"WAIT", "there is no leader, and the order in which the brokers start can decide what is lost"},
 	StartUnread:        {"NOT READ", "some files could not be read, so the prediction is incomplete"},
-	StartUndetermined:  {"UNDETERMINED", "records are missing from the end of a log. They are either lost or newer than the copy"},
+	StartUndetermined:  {"UNDETERMINED", "a log lacks records. They may be lost, newer than the copy, or on a replica that was not read"},
 	StartPassedOver:    {"KEEP STOPPED", "another broker was elected uncleanly, so starting may truncate the last copy of some records. Add the leader's disk"},
 }
 
