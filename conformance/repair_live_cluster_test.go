@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"kafsck/conformance/internal/ports"
 )
 
 // liveNode is a broker that runs on given log directories.
@@ -72,23 +73,13 @@ func newLiveCluster(t *testing.T, dir string, release liveRelease) *liveCluster 
 			}
 		}
 	})
-	c.controller = freePort(t)
+	c.controller = ports.Free(t)
 	return c
-}
-
-func freePort(t *testing.T) int {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
 }
 
 // node adds a broker on log directories that are there.
 func (c *liveCluster) node(id int, dirs []string) {
-	c.nodes = append(c.nodes, &liveNode{id: id, dirs: dirs, port: freePort(c.t)})
+	c.nodes = append(c.nodes, &liveNode{id: id, dirs: dirs, port: ports.Free(c.t)})
 }
 
 func (c *liveCluster) metadataDir(id int) string {

@@ -274,7 +274,8 @@ func (r *liveRun) starts(x *liveCase) string {
 			return "no meta.properties"
 		}
 		code, text := run(r.kafsck, "predict", "start", "--kafka", r.kafka, d.runs)
-		if code > 1 || !strings.Contains(text, "broker "+fmt.Sprint(d.node)+" starts") {
+		// A gap in the log of one broker leaves a loss undetermined, which adds 2 to the exit code.
+		if code > 3 || !strings.Contains(text, "broker "+fmt.Sprint(d.node)+" starts") {
 			return text
 		}
 	}

@@ -6,12 +6,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"kafsck/conformance/internal/ports"
 )
 
 func must(t *testing.T, err error) {
@@ -103,14 +104,7 @@ func (k *kafka) errors(t *testing.T) string {
 }
 
 func freeAddresses(t *testing.T) (broker, controller string) {
-	var addresses [2]string
-	for i := range addresses {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		must(t, err)
-		defer l.Close()
-		addresses[i] = l.Addr().String()
-	}
-	return addresses[0], addresses[1]
+	return ports.FreeAddress(t), ports.FreeAddress(t)
 }
 
 // cluster is a copy of one shape of the recording kraft-nodes; see lab/nodes.py.

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"kafsck/conformance/internal/ports"
 )
 
 func must(t *testing.T, err error) {
@@ -66,7 +67,7 @@ type node struct {
 func newCluster(t *testing.T, disks int, more string) *node {
 	target, err := filepath.Abs("../target")
 	must(t, err)
-	bin, controller := t.TempDir(), freeAddress(t)
+	bin, controller := t.TempDir(), ports.FreeAddress(t)
 	for name, class := range tools {
 		logging := ""
 		if name == "kafka-server-start.sh" {
@@ -92,7 +93,7 @@ func (n *node) addBroker(id int) *node {
 }
 
 func (n *node) format(id int, roles, moreListeners string, disks int, more string) {
-	n.dir, n.address = n.TempDir(), freeAddress(n.T)
+	n.dir, n.address = n.TempDir(), ports.FreeAddress(n.T)
 	for i := range disks {
 		n.disks = append(n.disks, filepath.Join(n.dir, fmt.Sprint("d", i)))
 	}
@@ -105,13 +106,6 @@ func (n *node) format(id int, roles, moreListeners string, disks int, more strin
 			n.cmd.Wait() // its exit code says that it was halted
 		}
 	})
-}
-
-func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // configure appends to server.properties, where a later line wins.
