@@ -184,7 +184,8 @@ func (s lawStage) nextCommandsRunUnedited() {
 func (s lawStage) verbsAgreeOnSteps() {
 	whoStopsAndStarts := func(output string) (list []string) {
 		for _, step := range printedSteps(s.T, output) {
-			if slices.Contains([]string{"keep-stopped", "add-input", "start"}, step.Kind) {
+			// Only a plan finds out that it needs the leader. The other verbs have the step that makes the plan.
+			if slices.Contains([]string{"keep-stopped", "add-input", "start"}, step.Kind) && step.Text != "Name the leader." {
 				list = append(list, fmt.Sprint(step.Kind, slices.Sorted(slices.Values(step.Brokers))))
 			}
 		}
@@ -207,15 +208,22 @@ func (s lawStage) verbsAgreeOnSteps() {
 	}
 }
 
+// premiseLine is the one line that an OK adds if nothing shows who ran. Its length depends on the paths.
+var premiseLine = regexp.MustCompile(`\nThis assumes that the brokers ran\..*\n$`)
+
 func (s lawStage) verdictFitsAScreen() {
 	const columns, rows, allClearRows = 100, 24, 3
 	for _, paths := range some(s, s.subsets()) {
 		code, out := s.run(paths)
+		isAllClear := code == 0 && len(paths) == len(s.nodes())
+		if isAllClear {
+			out = premiseLine.ReplaceAllString(out, "")
+		}
 		height, most := 0, rows
 		for line := range strings.Lines(out) {
 			height += max(1, (utf8.RuneCountInString(line)-1+columns-1)/columns)
 		}
-		if code == 0 && len(paths) == len(s.nodes()) {
+		if isAllClear {
 			most = allClearRows
 		}
 		if height > most {
