@@ -202,7 +202,7 @@ func typedLines[T any](t *testing.T, text, kind string) (list []T) {
 }
 
 type printedStep struct {
-	Kind, Command       string
+	Kind, Command, Text string
 	Brokers             []int
 	OnBroker, Continues bool
 	Instead             []struct{ Command string }
