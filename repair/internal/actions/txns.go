@@ -43,14 +43,15 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 	for _, other := range w.others() {
 		sources = append(sources, other.Log)
 	}
-	after := assemble.FollowTxns(w.Reader, w.plannedLog(), w.end, sources...)
+	from := w.firstAffectedOffset()
+	after := assemble.FollowTxns(w.Reader, w.plannedLog(), from, w.end, sources...)
 	if after == nil {
 		return
 	}
 	markers := assemble.DamagedMarkers(w.Reader, log)
 	var changed []*plan.PlanTxn
 	for t := range logread.Each(w.Reader, log.Transactions(w.Ctx)) {
-		beginsInResult := t.First >= 0 && t.Last >= t.First && t.First < w.end
+		beginsInResult := t.First >= from && t.Last >= t.First && t.First < w.end
 		if x := assemble.ChangedTxn(&t, after, markers); x != nil && beginsInResult && !w.restores(&t) {
 			changed = append(changed, x)
 		}
@@ -62,6 +63,23 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 			a.Transactions = append(a.Transactions, *x)
 		}
 	}
+}
+
+// firstAffectedOffset returns the offset below which no transaction begins that the plan can change. A plan that only shortens
+// a log changes the transactions across the new end, so a bundle need not list the batches before those.
+func (w *dirPlanner) firstAffectedOffset() int64 {
+	hasGap := slices.ContainsFunc(w.lacking, func(s replica.Span) bool { return s.From < w.end })
+	onlyShortens := !hasGap && len(w.restored) == 0 && !w.log.HasFlaws()
+	if !onlyShortens || !w.log.FromBundle() {
+		return 0
+	}
+	from := w.end
+	for t := range logread.Each(w.Reader, w.log.Transactions(w.Ctx)) {
+		if t.Across(w.end) {
+			from = min(from, t.First)
+		}
+	}
+	return from
 }
 
 // restoresAllDamage reports whether every damaged or missing batch is restored, including any markers.

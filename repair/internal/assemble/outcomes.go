@@ -2,7 +2,6 @@ package assemble
 
 import (
 	"iter"
-	"math"
 	"slices"
 
 	"kafsck/batch"
@@ -35,10 +34,10 @@ type txnBatch struct {
 
 func (b *txnBatch) isData() bool { return b.attributes.Transactional() && !b.attributes.Control() }
 
-// FollowTxns replays a planned log up to end. It returns nil if the log has bytes that are not part of a batch. sources are the
-// logs that the plan takes bytes from; only those from bundles are needed.
-func FollowTxns(r *logread.Reader, log PlannedLog, end int64, sources ...*replica.Log) *TxnOutcomes {
-	e := &TxnOutcomes{log.txnBatches(r, sources), map[int64][]replica.Span{}, map[int64]int64{}, end}
+// FollowTxns replays a planned log up to end, for the transactions that begin at from or later. It returns nil if the log has
+// bytes that are not part of a batch. sources are the logs that the plan takes bytes from; only those from bundles are needed.
+func FollowTxns(r *logread.Reader, log PlannedLog, from, end int64, sources ...*replica.Log) *TxnOutcomes {
+	e := &TxnOutcomes{log.txnBatches(r, replica.Span{From: from, To: end}, sources), map[int64][]replica.Span{}, map[int64]int64{}, end}
 	for b := range e.batches {
 		first, isOpen := e.open[b.producer]
 		switch {
@@ -60,13 +59,13 @@ func FollowTxns(r *logread.Reader, log PlannedLog, end int64, sources ...*replic
 	return e
 }
 
-func (l PlannedLog) txnBatches(r *logread.Reader, sources []*replica.Log) iter.Seq[txnBatch] {
+func (l PlannedLog) txnBatches(r *logread.Reader, needed replica.Span, sources []*replica.Log) iter.Seq[txnBatch] {
 	return func(yield func(txnBatch) bool) {
 		for _, name := range lists.SortedKeys(l) {
 			for _, x := range l[name] {
 				batches := readBatches(r, x)
 				if source, at := bundledSegment(sources, x.File); source != nil {
-					batches = listedBatches(r, x, source, at)
+					batches = listedBatches(r, x, source, at, needed)
 				}
 				for b := range batches {
 					if !yield(b) {
@@ -109,13 +108,17 @@ func readBatches(r *logread.Reader, x FileRange) iter.Seq[txnBatch] {
 	}
 }
 
-func listedBatches(r *logread.Reader, x FileRange, l *replica.Log, at int) iter.Seq[txnBatch] {
-	end := int64(math.MaxInt64)
+func listedBatches(r *logread.Reader, x FileRange, l *replica.Log, at int, needed replica.Span) iter.Seq[txnBatch] {
+	from := max(needed.From, l.Segments[at].BaseOffset)
+	end := needed.To
 	if at+1 < len(l.Segments) {
-		end = l.Segments[at+1].BaseOffset
+		end = min(end, l.Segments[at+1].BaseOffset)
 	}
 	return func(yield func(txnBatch) bool) {
-		for block := range r.Blocks(l, l.Segments[at].BaseOffset, end) {
+		if from >= end {
+			return
+		}
+		for block := range r.Blocks(l, from, end) {
 			isInRange := block.Segment == at && x.From <= block.Position && block.Position < x.To
 			if !isInRange {
 				continue

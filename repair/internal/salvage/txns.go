@@ -43,7 +43,7 @@ func (w *partitionBuilder) listChangedTxns() {
 	for _, s := range w.result.segments {
 		log[assemble.LogName(s.Base)] = w.Ranges(s.Pieces)
 	}
-	after := assemble.FollowTxns(w.Reader, log, w.result.end)
+	after := assemble.FollowTxns(w.Reader, log, 0, w.result.end)
 	if after == nil {
 		return
 	}

@@ -157,10 +157,18 @@ func visit(t *testing.T, stage, bundles, suffix string) {
 	must(0, os.CopyFS(bundles, os.DirFS(added)))
 }
 
+// A quick run reads an end that prestart has kept from a later offset on, and names its segment after that offset.
+var keptSegment = regexp.MustCompile(`("state":"prestart","file":"[^"]*/)\d+\.log`)
+
+func (r result) losses() []line {
+	r.out = keptSegment.ReplaceAllString(r.out, "$1")
+	return r.lines("loss", "undetermined")
+}
+
 func oneVisitIsEnough(t *testing.T, stage, bundles string, before, copies result) {
 	visit(t, stage, bundles, ".tails")
 	after := kafsck(t, "loss", "--json", bundles)
-	sameLines(t, "after --tails", after.lines("loss", "undetermined"), copies.lines("loss", "undetermined"))
+	sameLines(t, "after --tails", after.losses(), copies.losses())
 	if len(unseenKeyLosses(before, copies)) > 0 { // only the hashes of the first visit show which records to fetch
 		visit(t, stage, bundles, ".keys")
 		after = kafsck(t, "loss", "--json", bundles)
@@ -200,6 +208,20 @@ func exported(t *testing.T, path string) (list []line) {
 		list = append(list, line{text: fmt.Sprint(fields)})
 	}
 	return list
+}
+
+var plannedTransactions = regexp.MustCompile(`"transactions":\[\{.*?\}\]`)
+
+func TestATruncationNeedsOnlyTheTransactionsAcrossIt(t *testing.T) {
+	t.Setenv("KAFSCK_QUICK_PROBE_BYTES", "1")
+	stage := fixture.Unpack(t, "drills/two-lost-markers")
+	bundles := collectAll(t, stage, leastDetail["quick"]...)
+	visit(t, stage, bundles, ".tails")
+	got := plannedTransactions.FindAllString(kafsck(t, "repair", "plan", "--json", bundles).out, -1)
+	want := plannedTransactions.FindAllString(kafsck(t, "repair", "plan", "--json", stage).out, -1)
+	if len(want) == 0 || !slices.Equal(got, want) {
+		t.Errorf("the plan changes these transactions on bundles:\n%s\nand these on copies:\n%s", got, want)
+	}
 }
 
 func TestTailsAfterTheTruncation(t *testing.T) {

@@ -34,6 +34,9 @@ func eachStageOf(t *testing.T, names []string, test func(t *testing.T, stage str
 		t.Run(name, func(t *testing.T) {
 			root := fixture.Unpack(t, name)
 			fs.WalkDir(os.DirFS(root), ".", func(path string, e fs.DirEntry, err error) error {
+				if filepath.Base(path) == "lost+found" { // the bytes that a salvage has dropped are in no log directory
+					return fs.SkipDir
+				}
 				entries, _ := os.ReadDir(filepath.Join(root, path))
 				if strings.Contains(path, "dump") || !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return brokerFolder.MatchString(e.Name()) }) {
 					return err
