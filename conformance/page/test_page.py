@@ -39,12 +39,13 @@ def rows(page: Any, table: str) -> list[list[str]]:
 
 
 def number(cell: str) -> int:
-    return int(cell.removesuffix(" internal").replace(",", ""))
+    return int(cell.removesuffix(" internal").removesuffix("+").replace(",", ""))
 
 
-def cell_of(name: str, records: int) -> str:
+def cell_of(name: str, records: int, at_least: bool = False) -> str:
     """Format a count as the tables do, which mark the records of Kafka's own topics."""
-    return f"{records:,} internal" if records and name.startswith("__") else f"{records:,}"
+    count = f"{records:,}+" if at_least else f"{records:,}"
+    return f"{count} internal" if records and name.startswith("__") else count
 
 
 class ReportPage(unittest.TestCase):
@@ -90,12 +91,16 @@ class ReportPage(unittest.TestCase):
         self.assertEqual([page.inner_text("h1")], [line["headline"] for line in lines if line["type"] == "verdict"])
         for table in ("partitions", "topics"):
             want: dict[str, list[int]] = collections.defaultdict(lambda: [0, 0])
+            may_be_more = set()
             for loss in losses:
-                counts = want[loss["partition"] if table == "partitions" else loss["partition"].rpartition("-")[0]]
+                name = loss["partition"] if table == "partitions" else loss["partition"].rpartition("-")[0]
+                if loss.get("more"):
+                    may_be_more.add(name)
+                counts = want[name]
                 records = loss["dataRecords"] - loss["abortedRecords"]
                 counts[0] += records
                 counts[1] += records if loss["heldBy"] else 0
-            cells = {name: [cell_of(name, n) for n in counts] for name, counts in want.items()}
+            cells = {name: [cell_of(name, lost, name in may_be_more), cell_of(name, held)] for name, (lost, held) in want.items()}
             self.assertEqual({r[0]: r[1:3] for r in rows(page, table) if r[1] not in ("0", "?")}, cells)
         crashed = {line["partition"] for line in lines if line["type"] == "crash" and line["undetermined"]}
         self.assertEqual({r[0] for r in rows(page, "partitions") if r[1] == "?"}, crashed)
