@@ -6,20 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
 )
-
-// isPrestartFile also matches an unfinished file, and a list of losses. None is listed with Kafka's files, because its
-// time says nothing about the broker, and a repair must not depend on it.
-func isPrestartFile(name string) bool {
-	_, isLostList := bundle.FileOfLostList(name)
-	return isLostList || bundle.IsPrestartName(strings.TrimSuffix(name, ".partial"))
-}
 
 // prestartFile is a file of kafsck prestart among the inputs.
 type prestartFile struct {

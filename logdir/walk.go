@@ -109,7 +109,7 @@ func readFolder(in *input, name, shown string, info fs.FileInfo, behindLink bool
 		if !de.IsDir() && IsRepairFile(de.Name()) {
 			continue
 		}
-		if de.Type().IsRegular() && isPrestartFile(de.Name()) {
+		if de.Type().IsRegular() && bundle.IsPrestartFile(de.Name()) {
 			if bundle.IsPrestartName(de.Name()) {
 				f.prestart = append(f.prestart, de.Name())
 			}

@@ -13,6 +13,13 @@ func IsPrestartName(name string) bool {
 	return strings.HasPrefix(name, PrestartPrefix) && strings.HasSuffix(name, Extension)
 }
 
+// IsPrestartFile also matches an unfinished file, and a list of losses. None is listed with Kafka's files, because its
+// time says nothing about the broker, and a repair must not depend on it.
+func IsPrestartFile(name string) bool {
+	_, isLostList := FileOfLostList(name)
+	return isLostList || IsPrestartName(strings.TrimSuffix(name, ".partial"))
+}
+
 // Ends is the content of a file of kafsck prestart.
 type Ends struct {
 	Node string `json:"node"` // cluster id and node id
