@@ -65,8 +65,8 @@ type Result struct {
 	// Unsaved are their records, and the values that a replica gives up without proof of their deletion. It leaves out those
 	// that an export has, that were given up, and that no evidence holds.
 	Unsaved []Gap
-	// Uncollected are the leaders that have further such records, which their bundles lack.
-	Uncollected []incident.BrokerRef
+	// Uncollected are further such records, which the leaders have and their bundles lack.
+	Uncollected []Uncollected
 	// NotBack are the topics of the first evidence that the cluster does not have.
 	NotBack []string
 	// Vanished are the topics that were deleted before any evidence had their records.

@@ -34,6 +34,12 @@ type undecided struct {
 	disputed []disputedValues
 }
 
+// Uncollected is a range whose records a broker's bundle lacks.
+type Uncollected struct {
+	Broker incident.BrokerRef
+	bundle.Missing
+}
+
 // beginning identifies a transaction.
 type beginning struct{ producer, first int64 }
 
@@ -58,6 +64,11 @@ func undecidedIn(p *incident.Partition, tx *incident.Transactions) (u undecided)
 		}
 	}
 	for _, c := range tx.Copies {
+		if runs := c.Copy.Log.Lineage; len(p.Changes) == 0 && len(runs) > 1 { // without the metadata, any election may have followed a crash
+			for _, run := range runs[1:] {
+				u.cuts = append(u.cuts, run.From)
+			}
+		}
 		for _, t := range c.Open {
 			u.hasOpen = true
 			if t.HasProvedOutcome() && !t.IsProvedCommitted() {
@@ -211,7 +222,7 @@ func (a *account) addUnsaved(c *incident.Copy, b *replica.Block) (isNew bool) {
 	switch {
 	case hasAny(a.asked[a.key], b) || a.isExported(&g) || a.Accepts(a.evidence, a.old, &g):
 	case g.Copy == a.leader && !hasRecords():
-		a.Uncollected = lists.AppendNew(a.Uncollected, a.leader.Broker)
+		a.Uncollected = lists.AppendNew(a.Uncollected, Uncollected{a.leader.Broker, *a.leader.Log.Lacks(g.From, g.To, bundle.Records)})
 	case g.Copy == a.leader && batchAt(a.leader.Log, b.Base) == nil: // the cleaner has removed it
 	case hasRecords():
 		a.asked[a.key].Add(g.Epoch, g.From, g.To)

@@ -16,6 +16,10 @@ func TestUnprovedRecordsNeedAnExport(t *testing.T) {
 		shared  = plain + "replica 2 e0:0..5\n" + write + "replica 1 e0:0..5\n" + write
 		inLog   = plain + "replica 2 e0:0..5\n" + write
 		aborted = inLog + "marker abort pid=7 pepoch=0 epoch=1 ; epochs 0:0 1:6"
+		// These inputs have no metadata.
+		bare        = "replica 2 e0:0..5\n" + write
+		abortedLate = bare + "marker abort pid=7 pepoch=1 epoch=1 ; epochs 0:0 1:6"
+		abortedSoon = bare + "marker abort pid=7 pepoch=0\nbatch key=b value=2 epoch=1 ; epochs 0:0 1:7"
 	)
 	for _, x := range []struct {
 		rule, first, now string
@@ -28,6 +32,8 @@ func TestUnprovedRecordsNeedAnExport(t *testing.T) {
 		{"An abort after a loss proves nothing", shared + others + "hw 9", aborted, 1},
 		{"Nor does one after a restart that only the new metadata show", "create 2\nreplica 2 e0:0..5\n" + write,
 			"create 2\nleader none\nleader 2\nreplica 2 e0:0..5\n" + write + "marker abort pid=7 pepoch=1 epoch=2 ; epochs 0:0 2:6", 1},
+		{"Nor does one after an election that no metadata describe", abortedLate, abortedLate, 1},
+		{"One before that election does", abortedSoon, abortedSoon, 0},
 		{"The abort on the old leader does", shared + "marker abort pid=7 pepoch=0\nhw 7", aborted, 0},
 		{"Consumers get a transaction that has committed since", shared, inLog + "marker commit pid=7 pepoch=0 epoch=1 ; epochs 0:0 1:6", 0},
 	} {

@@ -217,7 +217,7 @@ func (r *runbook) close() {
 		s := r.add(steps.Close, closeTitle, nil, "If those warnings need no action, close the incident with them.")
 		r.runs(s, task.Verdict, "--close", "--fail-on", "damage").Ask = true
 		s.Continues = true
-	case isOpen, r.recordsLosses(), r.savesUnproved(), len(r.uncollectedUnproved()) > 0:
+	case isOpen, r.recordsLosses(), r.savesUnproved(), r.collectsUnproved():
 		// These inputs are from after the recovery, and nothing is left but to close it.
 		r.addClosingCheck(r.onNewEvidence(r.Paths...))
 	}

@@ -8,6 +8,8 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -36,6 +38,22 @@ func TestTheDecisionOnMissingRecordsGivesItsReason(t *testing.T) {
 		r.Exports[0].Records.Of("t-0", "").Add(0, 0, exportedTo)
 		if got := r.whyNotRestored([]closing.Gap{gap}); !strings.Contains(got, want) {
 			t.Errorf("with an export up to offset %d: %s", exportedTo, got)
+		}
+	}
+}
+
+func TestTheClosingCheckWaitsForRecordsThatOnlyItAsksFor(t *testing.T) {
+	for isTooLate, want := range map[bool]string{false: "kafsck collect /data --records=t-0:5..6 --out bundles/broker-2.records.kafsck", true: ""} {
+		missing := bundle.Missing{Range: bundle.Range{Partition: "t-0", From: 5, To: 7, Detail: bundle.Records}, Anew: isTooLate}
+		r := emptyRunbook()
+		r.Again = OnPaths("bundles")
+		r.Bundles = []verdict.BundledBroker{{Name: "1"}, {Name: "2", Bundle: "broker-2", Dirs: []string{"/data"}}}
+		r.Case.BundleFolder = "bundles"
+		r.Case.Closing = &verdict.Closing{Check: &closing.Result{Uncollected: []closing.Uncollected{{Broker: verdict.BrokerRefs(2)[0], Missing: missing}}}}
+		r.add(steps.Close, closeTitle, nil, "Close the incident.")
+		r.saveUnprovedFirst()
+		if got := r.list[0].Command; got != want {
+			t.Errorf("got the first command %q, want %q", got, want)
 		}
 	}
 }

@@ -1,14 +1,18 @@
 package runbook
 
 import (
+	"fmt"
 	"path"
 	"slices"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/attempts"
+	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
+	"kafsck/internal/base/visible"
 )
 
 // maxSupplements is how often a node is asked for detail that no start depends on.
@@ -37,12 +41,8 @@ func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
 		}
 	}
 	folder := r.Case.BundleFolder
-	out := func(name string) string { return path.Join(folder, name) }
-	if f := r.Folder; f.isOnDisk() {
-		folder = path.Base(f.Path)
-		out = func(name string) string {
-			return path.Join(folder, path.Base(f.Evidence), path.Base(r.Out(path.Join(path.Base(f.Evidence), name))))
-		}
+	if r.Folder.isOnDisk() {
+		folder = path.Base(r.Folder.Path)
 	}
 	var leaders []string
 	for _, value := range r.Case.NamedLeaders {
@@ -51,9 +51,40 @@ func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
 	first := len(r.list)
 	r.onBrokers(steps.AddInput, "collect the ends of the logs", sources, "with a copy of the folder "+folder+": collect what the bundles lack, and copy the new bundle back",
 		func(b verdict.BundledBroker) []string {
-			return slices.Concat([]string{"kafsck", "collect"}, b.Dirs, leaders, []string{"--tails", folder, "--out", out(b.Bundle + ".tails.kafsck")})
+			return slices.Concat([]string{"kafsck", "collect"}, b.Dirs, leaders, []string{"--tails", folder, "--out", r.besideBundles(b.Bundle + ".tails.kafsck")})
 		})
 	share(r.list[first:], &task.Supplement{Leaders: r.Case.NamedLeaders})
+	return r.runOnDetail()
+}
+
+// besideBundles returns the path of a further bundle, as a broker writes it into its copy of the folder.
+func (r *runbook) besideBundles(name string) string {
+	if !r.Folder.isOnDisk() {
+		return path.Join(r.Case.BundleFolder, name)
+	}
+	round := path.Base(r.Folder.Evidence)
+	return path.Join(path.Base(r.Folder.Path), round, path.Base(r.Out(path.Join(round, name))))
+}
+
+// collectRanges ends the list with the visits that fetch records which only the closing check asks for.
+func (r *runbook) collectRanges(list []closing.Uncollected) (ends bool) {
+	fetch := &task.Supplement{Ranges: map[int32][]task.Range{}}
+	for _, b := range r.Bundles {
+		var flags []string
+		for _, x := range list {
+			if x.Broker.Name == b.Name {
+				flags = append(flags, fmt.Sprintf("--records=%s:%d..%d", x.Partition, x.From, x.To-1))
+				lists.AppendAt(fetch.Ranges, x.Broker.ID, task.Range{Partition: x.Partition, From: x.From, To: x.To, Detail: int64(x.Detail)})
+			}
+		}
+		if len(flags) == 0 {
+			continue
+		}
+		s := r.add(steps.AddInput, moreTitle, verdict.BrokerNamed(b.Name), "On broker %s, make the folder that --out names, and collect the records to save. Copy the new bundle back.", b.Name)
+		s.Command = visible.Command(slices.Concat([]string{"kafsck", "collect"}, b.Dirs, flags, []string{"--out", r.besideBundles(b.Bundle + ".records.kafsck")})...)
+		s.OnBroker = true
+		s.Task = fetch
+	}
 	return r.runOnDetail()
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/attempts"
+	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
@@ -42,7 +43,9 @@ func (r *runbook) uncollectedUnproved() []incident.BrokerRef {
 	}
 	var holders []incident.BrokerRef
 	if x := r.check(); x != nil {
-		holders = x.Uncollected
+		for _, u := range x.Uncollected {
+			holders = verdict.Union(holders, u.Broker)
+		}
 	}
 	for _, x := range r.unsavedUnproved() {
 		if x.InBundle {
@@ -50,6 +53,18 @@ func (r *runbook) uncollectedUnproved() []incident.BrokerRef {
 		}
 	}
 	return r.visits(func(v incident.Visit) bool { return v.Records && slices.Contains(holders, v.Broker) })
+}
+
+// uncollectedRanges returns those of the closing check that a visit can still fetch, also if collect --tails would not.
+func (r *runbook) uncollectedRanges() []closing.Uncollected {
+	if r.check() == nil || r.Folder.FromEarlier || r.Attempts.HadNoEffect(attempts.Supplement) {
+		return nil
+	}
+	return lists.Without(r.check().Uncollected, func(x closing.Uncollected) bool { return x.Anew })
+}
+
+func (r *runbook) collectsUnproved() bool {
+	return len(r.uncollectedUnproved())+len(r.uncollectedRanges()) > 0
 }
 
 func (r *runbook) savesUnproved() bool { return len(r.unsavedUnproved()) > 0 }
@@ -71,10 +86,14 @@ func (r *runbook) saveUnprovedFirst() {
 	if at < 0 || r.list[at].IsLater || slices.ContainsFunc(r.list[:at], func(s steps.Step) bool { return s.Continues }) {
 		return
 	}
-	if holders := r.uncollectedUnproved(); len(holders) > 0 {
+	if r.collectsUnproved() {
 		later := slices.Clone(r.list[at:])
 		r.list = r.list[:at]
-		r.collectTails(holders)
+		if holders := r.uncollectedUnproved(); len(holders) > 0 {
+			r.collectTails(holders)
+		} else {
+			r.collectRanges(r.uncollectedRanges())
+		}
 		r.list = append(r.list, later...)
 		return
 	}
