@@ -135,10 +135,14 @@ const forgetBrokerEpoch = "truncate -c -s 0 .kafka_cleanshutdown"
 
 const cleanerOffsets = "cleaner-offset-checkpoint"
 
-// moveCommand returns the command that moves some entries out of a log directory.
+// moveCommand returns the command that moves some entries out of a log directory. If ASIDE is a relative path, the final dot
+// makes mv fail. Without it, mv would give that name to a single partition.
 func moveCommand(dir string, names []string) string {
-	move := " && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"ASIDE/"})...)
-	return "(cd " + visible.Word(dir) + " && " + forgetBrokerEpoch + words.When(len(names) > 0, move) + ")"
+	command := "cd " + visible.Word(dir) + " && " + forgetBrokerEpoch
+	if len(names) > 0 {
+		command = "mkdir -p ASIDE && " + command + " && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"ASIDE/."})...)
+	}
+	return "(" + command + ")"
 }
 
 // moveAside adds the steps that make the brokers which are about to start fetch some partitions again. The cleaner's
