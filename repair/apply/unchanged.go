@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -237,6 +238,8 @@ func (d *differences) rest(ctx context.Context) error {
 		_, isFolder := folders[name]
 		outside := j.Partial && filepath.Dir(p) == j.Root && !isFolder && !checked[name] && stays[name] == nil
 		switch {
+		case !e.IsDir() && bundle.IsPrestartFile(name): // the steps run prestart between the repair and the start
+			return nil
 		case outside, logdir.IsRepairFile(name), name == repair.MetadataDir && !isFolder:
 			if e.IsDir() {
 				return fs.SkipDir
@@ -283,7 +286,7 @@ func (d *differences) rest(ctx context.Context) error {
 		}
 	}
 	for _, s := range j.Stays {
-		if !seen[s.File] && !gone[path.Dir(s.File)] {
+		if !seen[s.File] && !gone[path.Dir(s.File)] && !bundle.IsPrestartFile(s.File) {
 			d.since = append(d.since, s.File+" is gone")
 		}
 	}
