@@ -4,10 +4,11 @@ import "kafsck/finding"
 
 // rebuildNode says how a node fetches its metadata log from the quorum again. An observer never votes, so it can safely
 // lose the entire log (KIP-595). The entry for voter-lost-state covers voters.
-const rebuildNode = "If the node is only a broker, stop it and move its __cluster_metadata-0 away. Then start the node, unless kafsck predict start warns of -stray directories. " +
+const rebuildNode = "If the node is only a broker, stop it and move its __cluster_metadata-0 away. It fetches that log at its next start. " +
+	"Before that start, run kafsck again with a controller's directory or bundle, which shows whether partitions would become -stray. " +
 	"If the node is a voter, read kafsck explain voter-lost-state first, because a voter without that directory forgets its vote. Never do this on two voters at once."
 
-const forgetVote = "If the node is only a broker, it never votes and does not need the file. Move the file away in the copy that you will start. " +
+const forgetVote = "If the node is only a broker, which never votes, move the file away in the copy that you will start. " +
 	"A voter that loses this file forgets its vote and may vote twice in one epoch. kafsck explain voter-lost-state says when a voter can safely start without it."
 
 // logDirCodes are about the files of a log directory and of a whole broker.

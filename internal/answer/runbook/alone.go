@@ -123,7 +123,7 @@ func (r *runbook) repairAlone() (ends bool) {
 	case needsRefetch && isPartial:
 		r.add(steps.AddInput, "add the other log directories", r.toStart, "Run this again on all log directories of %s, because one fault often damages several logs.", b.Label())
 	default:
-		r.adviseOnRest()
+		r.adviseOnRest(r.restart.Unrepaired)
 		r.rejoin()
 	}
 	return true
@@ -151,8 +151,8 @@ func (r *runbook) planNeedsOthers() bool {
 }
 
 // adviseOnRest adds the advice for the findings that neither a repair, a refetch nor the start corrects.
-func (r *runbook) adviseOnRest() {
-	rest := lists.Without(r.restart.Unrepaired, func(f finding.Finding) bool {
+func (r *runbook) adviseOnRest(unrepaired []finding.Finding) {
+	rest := lists.Without(unrepaired, func(f finding.Finding) bool {
 		isMissing := f.Code == finding.OldestSegmentRemoved || f.Code == finding.IndexOrphan
 		isOfEarlierStart := f.Code == finding.TruncatedAtStart || f.Code == finding.PrestartFileStays
 		return isMissing || isOfEarlierStart || check.Has(f.Code, check.ShortLog|check.Gap|check.Undecoded)

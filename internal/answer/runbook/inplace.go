@@ -234,6 +234,7 @@ func (x *InPlace) startAlone(r *runbook) bool {
 		r.addStart(r.toStart, "Start %s.", r.nodes(r.toStart))
 	case r.rejoinsAlone():
 		x.checkRest(r)
+		r.adviseOnRest(lists.Filter(r.restart.Unrepaired, r.isLeftByPlan))
 		r.rejoin()
 		if r.Metadata.Absent { // nothing shows how many disks the broker has
 			lists.LastOrNil(r.list).Text += " If the broker has other disks, they were not checked."
@@ -242,6 +243,10 @@ func (x *InPlace) startAlone(r *runbook) bool {
 		return false
 	}
 	return true
+}
+
+func (r *runbook) isLeftByPlan(f finding.Finding) bool {
+	return slices.ContainsFunc(r.Planned.Plan.Left, func(l repair.Left) bool { return finding.Code(l.Code) == f.Code })
 }
 
 // startOnlyNode adds the start of a cluster's only node, which cannot fetch what it lacks.
