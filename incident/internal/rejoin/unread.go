@@ -23,17 +23,20 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 			f.Severity = finding.Damage
 		}
 	}
-	leader := p.Ruling.LeaderCopy
-	if !leader.Readable() {
+	own := p.Ruling.LeaderCopy
+	if live := p.Live(); own == nil && len(live) == 1 && live[0].AtStart == model.KeepsDamage {
+		own = live[0] // a partition without a leader has not lost what only this replica has damaged
+	}
+	if !own.Readable() {
 		return
 	}
-	isReported := opt.Files && leader.AtStart != model.FindsIntact && len(p.Live()) == 1
+	isReported := opt.Files && own.AtStart != model.FindsIntact && len(p.Live()) == 1
 	p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool {
-		if isHeldElsewhere(p, &l) || !isOwnFault(leader, &l) {
+		if isHeldElsewhere(p, &l) || !isOwnFault(own, &l) {
 			return false
 		}
 		if !isReported {
-			p.Undetermined = append(p.Undetermined, model.Undetermined{Broker: leader.Broker, From: *l.From, To: max(*l.From+1, *cmp.Or(l.To, l.From)), Unreadable: true,
+			p.Undetermined = append(p.Undetermined, model.Undetermined{Broker: own.Broker, From: *l.From, To: max(*l.From+1, *cmp.Or(l.To, l.From)), Unreadable: true,
 				Why: "a replica that was not read may have them"})
 		}
 		return true
