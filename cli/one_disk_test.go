@@ -86,9 +86,30 @@ func TestRepairOnOneDiskLeavesARefetchedLogAlone(t *testing.T) {
 	editing("orders-0/leader-epoch-checkpoint", 0, allZeros)(t, dir)
 	editing("orders-1/*.log", 1, withFlippedBit)(t, dir)
 	damaged := contentsOf(t, filepath.Join(dir, "orders-1"))
-	expectProse(t, "repair --yes", dir, 1, "^REPAIRED", "kafsck prestart .* Move orders-1 aside.* Start broker 2")
+	expectProse(t, "repair --yes", dir, 1, "^REPAIRED", "fetched again instead", "kafsck prestart .* Move orders-1 aside.* Start broker 2")
 	requireSameContents(t, "orders-1", contentsOf(t, filepath.Join(dir, "orders-1")), damaged)
 	expectProse(t, "prestart", dir, 0, "no end is left out")
+}
+
+func TestRepairOfAVoterWithoutItsVoteChecksTheQuorumFirst(t *testing.T) {
+	dir := fixture.Unpack(t, "one-broker/killed/broker-2")
+	removing("__cluster_metadata-0/quorum-state", 0)(t, dir)
+	editing("orders-0/leader-epoch-checkpoint", 0, allZeros)(t, dir)
+	for range 2 { // the second run has nothing to repair
+		expectProse(t, "repair --yes", dir, 1, "Now: For voter-lost-state .* Start broker 2")
+	}
+}
+
+func TestRepairCanBeUndoneAfterPrestart(t *testing.T) {
+	dir := fixture.Unpack(t, "one-broker/killed/broker-2")
+	editing("orders-0/leader-epoch-checkpoint", 0, allZeros)(t, dir)
+	damaged := contentsOf(t, filepath.Join(dir, "orders-0"))
+	expectProse(t, "prestart", dir, 0)
+	expectProse(t, "repair --yes", dir, 0, "^REPAIRED")
+	removing("prestart-*", 0)(t, dir)
+	expectProse(t, "prestart", dir, 0, "no end is left out")
+	expectProse(t, "repair undo", dir, 0)
+	requireSameContents(t, "orders-0", contentsOf(t, filepath.Join(dir, "orders-0")), damaged)
 }
 
 func TestPrestartDoesNotSayGoOnIfAnEndIsLeftOut(t *testing.T) {
@@ -108,4 +129,12 @@ func TestDamagedLogIsLostOnceItsPeersAreDead(t *testing.T) {
 	editing("orders-1/*.log", 1, withFlippedBit)(t, dir)
 	expectProse(t, "loss --partition orders-1 --dead 1", dir, 2, "!LOST")
 	expectProse(t, "loss --partition orders-1 --dead 1,3", dir, 1, "LOST")
+}
+
+func TestDamageOnOneReplicaIsNoLossWithoutALeader(t *testing.T) {
+	disks := filepath.Join(t.TempDir(), "disks")
+	expectProse(t, "demo healthy --extract", disks, 0)
+	dir := filepath.Join(disks, "broker-3")
+	editing("orders-0/*17.log", 0, withFlippedBit)(t, dir)
+	expectProse(t, "verdict", dir, 3, "!LOST", "DAMAGED orders-0", "Move orders-0 aside")
 }

@@ -200,7 +200,8 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 	if err := plan.Confirm(x.confirm...); err != nil && len(plan.Actions) > 0 {
 		return exit.Usagef("--confirm: %v", err)
 	}
-	if needless := guide.Needless(); len(needless) > 0 {
+	needless := guide.Needless()
+	if len(needless) > 0 {
 		a.Fail(exit.Findings)
 		if err := plan.Select(nil, needless); err != nil {
 			return err
@@ -237,6 +238,11 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 			return err
 		}
 		ctx = a.Committed(ctx)
+		for i, left := range guide.Done.NotDone {
+			if slices.Contains(needless, left.ID) {
+				guide.Done.NotDone[i].Why = "its partition is fetched again instead, as the steps say"
+			}
+		}
 		offered = slices.DeleteFunc(offered, (*repair.Action).Carried)
 	}
 	if len(offered)+withheld+plan.Findings() > 0 {
