@@ -81,7 +81,7 @@ class Ansible(Case):
         output = self.call(*playbook("extend"))
         self.assertNotEqual(logs(stage), before)
         self.assertEqual(logs(stage), logs(self.dir / "repaired"))
-        self.assertIn("--known known.jsonl", output)
+        self.assertRegex(output, r"kafsck --applied \S+/plan.json --stopped NEW-COPIES")
         self.assertEqual(list((self.dir / "work").iterdir()), [])
 
     def test_extend_on_bundles_of_long_logs(self) -> None:

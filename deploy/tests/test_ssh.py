@@ -109,7 +109,11 @@ class Ssh(Case):
         self.env["SSH_AUTH_SOCK"] = str(agent)
         self.write("askpass", "#!/bin/sh\necho open sesame\n").chmod(0o700)
         self.call("env", "SSH_ASKPASS_REQUIRE=force", "SSH_ASKPASS=./askpass", "ssh-add", "user")
-        self.assertIn("nothing to recover", self.recover().stdout)
+        # Since OpenSSH 9.8, sshd turns an address away for some seconds after failed logins (PerSourcePenalties).
+        login = ["ssh", "-q", "-F", "ssh_config", "jump", "true"]
+        self.wait_until(lambda: subprocess.run(login, cwd=self.dir, env=self.env, timeout=TIMEOUT, check=False).returncode == 0)
+        done = self.recover()
+        self.assertIn("nothing to recover", done.stdout, done.stderr)
 
     def test_desk_of_another_platform(self) -> None:
         desk = (program("qemu-aarch64"), program("kafsck-arm64"))
