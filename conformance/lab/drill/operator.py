@@ -49,6 +49,8 @@ ADDS = {
     "close": (),
 }
 RESTORE_COMMAND = re.compile(r"^(?:Next: | {4}\$ )((?:kafsck-restore|kafka-\w+\.sh) .*)", re.MULTILINE)
+# What kafsck txns prints for a hanging transaction, without the checks and the form for old brokers.
+TXNS_COMMAND = re.compile(r"^ {4}(kafsck export .*|kafsck-restore .*|kafka-transactions.sh .* --start-offset \d+)$", re.MULTILINE)
 UNFILLED = re.compile(r"\b(HOST|LOGDIR|DEVICE)\b")
 
 
@@ -275,6 +277,9 @@ class Operator:
         if step.kind == "copy" and step.host is not None and "LOGDIR/" in step.command:
             self.save_deleted(step, step.host)
             return
+        if step.kind == "abort" and step.command.startswith("kafsck txns "):
+            self.follow_txns(step)
+            return
         prints_steps = step.command.startswith("kafsck ") and (step.continues or step.kind in ADDS)
         prints_steps = prints_steps and not {"--json", "--quiet"} & set(step.command.split())
         code, output = self.execute(self.filled_in(step) + " --json" * prints_steps, step.host)
@@ -345,6 +350,14 @@ class Operator:
         self.todo[:0] = [Step(next(kinds[word] for word in kinds if word in command), command, host=host) for command in commands]
         return bool(commands)
 
+    def follow_txns(self, step: Step) -> None:
+        """kafsck txns prints its commands only as text. Take them next."""
+        code, output = self.execute(self.filled_in(step), step.host)
+        if code not in self.exit_codes(step):
+            raise Wrong(f"exit code {code} from {step.command}")
+        kinds = {"kafsck": "keep", "kafsck-restore": "restore", "kafka-transactions.sh": "abort"}
+        self.todo[:0] = [Step(kinds[command.split()[0]], command) for command in TXNS_COMMAND.findall(output) if command not in self.commands]
+
     def save_deleted(self, step: Step, host: int) -> None:
         """Run the command that saves the directories of deleted topics, once for each log directory that has some."""
         (self.desk / "OLD-COPIES").mkdir(exist_ok=True)
@@ -371,6 +384,8 @@ class Operator:
             others = [log_dir for log_dir in lab.log_dirs(step.host) if log_dir not in text]
             text = re.sub(r"LOGDIR(\.\.\.)?", " ".join(others), text).replace("broker-N", f"broker-{step.host}")
             text = text.replace(" server.properties", " " + lab.write_config(step.host))
+        elif text.startswith("kafsck txns "):  # it cannot read bundles
+            text = text.replace("LOGDIR...", " ".join(log_dir for n in lab.brokers if lab.has_disk(n) for log_dir in lab.log_dirs(n)))
         text = text.replace("--kafka RELEASE", f"--kafka {self.draw.release}")
         if " METADATA" in text:  # a combined node's directory would bring its partitions too
             node = Path(lab.node_dir(min(lab.voters())))
