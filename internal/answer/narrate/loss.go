@@ -1,6 +1,7 @@
 package narrate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -156,8 +157,9 @@ func UncommittedProse(name string, x *incident.Partition) string {
 	if count.All() == 0 && count.AtLeast { // nothing shows that there were any
 		return fmt.Sprintf("an election may have dropped records of %s (%s), but they were never committed: %s", name, s.Where(), NeverCommitted)
 	}
-	return fmt.Sprintf("%s of %s (%s) are not in the log of %s, but they were never committed: %s",
-		count.Phrase(""), name, s.Where(), LeaderOf(x), NeverCommitted)
+	named := cmp.Or(count.Records, count.All())
+	return fmt.Sprintf("%s of %s (%s) %s not in the log of %s, but %s never committed: %s",
+		count.Phrase(""), name, s.Where(), words.Plural(named, "is", "are"), LeaderOf(x), words.Plural(named, "it was", "they were"), NeverCommitted)
 }
 
 // UndeterminedProse describes a range of offsets that a hot copy lacks.

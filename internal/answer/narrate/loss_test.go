@@ -1,6 +1,7 @@
 package narrate_test
 
 import (
+	"strings"
 	"testing"
 
 	"kafsck/commitment"
@@ -36,6 +37,16 @@ func TestSums(t *testing.T) {
 		number := verdict.Total("t", c.losses).Committed.Phrase("")
 		if number != c.number || s.Where() != c.where {
 			t.Errorf("got %q, %q, want %q, %q", number, s.Where(), c.number, c.where)
+		}
+	}
+}
+
+func TestUncommittedProseAgreesWithItsCount(t *testing.T) {
+	for records, want := range map[int64]string{1: "1 record of t-0 (offset 0) is not", 2: "2 records of t-0 (offsets 0–1) are not"} {
+		loss := incident.Loss{From: new(int64), To: &records, Records: &records, Basis: "copy", ToExact: true, Committed: commitment.No}
+		partition := &incident.Partition{Losses: []incident.Loss{loss}}
+		if got := narrate.UncommittedProse("t-0", partition); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want it to begin with %q", got, want)
 		}
 	}
 }
