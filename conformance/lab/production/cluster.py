@@ -100,6 +100,8 @@ class Clients(Load):
             self.lab.call("create", topic=name, assignment=assignment, configs=topic.configs, timeoutMs=60000)
 
     def start_all(self) -> None:
+        if not self.starts:
+            self.wait_for_leaders()
         self.starts += 1
         for name in TOPICS.keys() - self.running:
             self.start_writer(name, {"transactional.id": name} if name == "ledger" else {})
@@ -108,6 +110,11 @@ class Clients(Load):
             props = {"isolation.level": "read_committed", "request.timeout.ms": "30000", "group.protocol": protocol}
             self.lab.call("reader", name=name, received=str(self.received.path), topics=GROUPS[name], bareOffsets=False, props=props)
         self.running = {*TOPICS, *GROUPS}
+
+    def wait_for_leaders(self) -> None:
+        """Ask every leader for its offsets. One that is not ready refuses a producer's first batch and can accept the second,
+        which kafsck rightly reports as sequence-start."""
+        self.lab.retry("states", offsets=True)
 
     def start_writer(self, topic: str, props: dict[str, str]) -> None:
         self.lab.call(
