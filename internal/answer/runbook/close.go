@@ -209,6 +209,9 @@ func (r *runbook) close() {
 		// A second fault has happened during the recovery. The check accounts for it once this evidence is an earlier round.
 		// That takes copies, because the brokers' own directories add no round.
 		r.closeAfter("The later fault is now part of this incident. Put " + r.nextRound())
+	case isOpen && r.hasFailedToClose() && r.restart.AwaitsTruncation:
+		// This cannot repeat for long, because a follower that does not truncate leaves the ISR.
+		r.closeOnNewInputs("A follower was copied just after a change of leader. It truncates its log by itself. ")
 	case isOpen && r.hasFailedToClose():
 		// The operator has run --close, and it has failed on damage for which there is no step. It would fail again.
 		r.add(steps.Manual, "decide on the remaining damage", nil, "No step of kafsck removes what the verdict names above, and the incident stays open until it is gone. Correct it by hand. %s", r.newEvidence())

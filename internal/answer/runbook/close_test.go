@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
@@ -54,6 +55,20 @@ func TestTheClosingCheckWaitsForRecordsThatOnlyItAsksFor(t *testing.T) {
 		r.saveUnprovedFirst()
 		if got := r.list[0].Command; got != want {
 			t.Errorf("got the first command %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAFailedClosingCheckWaitsForAFollowersTruncation(t *testing.T) {
+	for awaitsTruncation, want := range map[bool]steps.Kind{true: steps.Copy, false: steps.Manual} {
+		c := verdict.Coverage{}.Begin([]finding.Finding{{Code: finding.BatchCRCMismatch, Severity: finding.Damage}}, finding.Warning)
+		c.Closing = &verdict.Closing{Check: new(closing.Result)}
+		c.Restart.AwaitsTruncation = awaitsTruncation
+		r := newRunbook(State{Case: c, Commands: Commands{Again: OnPaths("f"), Out: filepath.Clean}})
+		r.Folder = &Folder{Path: "f", NextEvidence: "f/evidence-3", Closes: true}
+		r.close()
+		if got := r.list[0].Kind; got != want {
+			t.Errorf("if a truncation is awaited: %v, the first step is %s, want %s", awaitsTruncation, got, want)
 		}
 	}
 }

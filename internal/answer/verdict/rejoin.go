@@ -191,6 +191,17 @@ func isHandoverTail(p *incident.Partition, d *incident.Divergence) bool {
 	return d.Ruled && slices.Contains(p.HandedOver, d.B.Broker) && (d.Kind == diff.EpochFork || d.Kind == diff.LeaderBehind)
 }
 
+// awaitsTruncation reports whether a running follower still has the end of an earlier epoch, which its next fetch removes.
+// A copy shows that if the leader changes while it is taken.
+func awaitsTruncation(p *incident.Partition, f *incident.Facts) bool {
+	return slices.ContainsFunc(Differences(p), func(d *incident.Divergence) bool {
+		isForkedEnd := d.Ruled && d.Kind == diff.EpochFork && d.EqualFrom == nil
+		follower := d.B.Broker
+		follows := follower.In(p.Ruling.Eligible) && !slices.Contains(f.Stopped, follower)
+		return isForkedEnd && follows && !slices.Contains(f.Forked, follower)
+	})
+}
+
 // StopsBroker reports whether a full disk has to be dealt with before any other step.
 func (d *Disks) StopsBroker() bool {
 	return slices.ContainsFunc(d.Full, func(x check.FullDisk) bool { return x.Stops() })

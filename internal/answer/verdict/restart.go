@@ -81,6 +81,8 @@ type Restart struct {
 	AbsentReplicas map[string][]int32
 	// LacksKeys is set if a replica lacks the latest value of a key, which a start does not bring back.
 	LacksKeys bool
+	// AwaitsTruncation is set if a running member of the ISR was copied before it had truncated to its new leader.
+	AwaitsTruncation bool
 	// IsPartlyVisible is set if a crash has left a committed transaction visible only in part.
 	IsPartlyVisible bool
 	// Elections are the partitions that may stay without a leader unless an unclean election is forced.
@@ -184,6 +186,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 		r.shortISRs = append(slices.Clip(r.shortISRs), f.ShortISR)
 	}
 	r.LacksKeys = r.LacksKeys || slices.ContainsFunc(Differences(p), func(d *incident.Divergence) bool { return d.Kind == diff.RecordLoss })
+	r.AwaitsTruncation = r.AwaitsTruncation || awaitsTruncation(p, f)
 	if len(f.Forked) > 0 {
 		r.Plan.Planned, r.Damaged, r.Forked = true, Union(r.Damaged, f.Forked...), Union(r.Forked, f.Forked...)
 	}
