@@ -30,7 +30,7 @@ const maxSnapshotExamples = 4
 //	                  snapshot 611            compared with the state before offset 611
 //
 // What a snapshot says of topics, partitions, configurations, brokers and feature levels is compared;
-// other records are not. The error is a failed read and says nothing about the bytes.
+// other records are not, nor are configurations that Kafka has kept of a deleted topic. The error is a failed read and says nothing about the bytes.
 func CompareSnapshots(in Input) ([]SnapshotDifference, error) {
 	in.CompareSnapshots = true
 	l, err := Read(in)
@@ -127,10 +127,25 @@ func (p *replayer) differInConfigs(snapshot *replayer, tell func(format string, 
 	for _, k := range slices.SortedFunc(maps.Keys(keys), configKey.compare) {
 		a, inLog := p.current(k)
 		b, inSnapshot := snapshot.current(k)
-		if a != b || inLog != inSnapshot {
+		isLeftOver := inSnapshot && p.wasDeletedWithTopic(k, b)
+		if (a != b || inLog != inSnapshot) && !isLeftOver {
 			tell("configuration %s of %q differs", k.name, k.resourceName)
 		}
 	}
+}
+
+// wasDeletedWithTopic reports whether a configuration had this value until its topic was deleted, and has not been set since.
+// A node that replays both records at once, as at its start, keeps the value: ConfigurationsDelta.replay deletes only the
+// configurations of the previous image.
+func (p *replayer) wasDeletedWithTopic(k configKey, value string) bool {
+	changes := p.configs[k]
+	if k.resourceType != ResourceTopic || len(changes) < 2 {
+		return false
+	}
+	before := p.Configs[changes[len(changes)-2]]
+	last := p.Configs[lists.Last(changes)]
+	hadValue := before.Value != nil && *before.Value == value
+	return hadValue && slices.ContainsFunc(p.TopicByName(k.resourceName), func(t *Topic) bool { return t.RemovedAt == last.Offset })
 }
 
 // level is the current level of a feature, 0 without it.

@@ -14,7 +14,7 @@ import (
 // behind it.
 func TestCompareSnapshots(t *testing.T) {
 	copies, compared := 0, 0
-	for _, name := range []string{"metadata", "kraft39-unclean-election", "reassigned-dirs", "tiered", "cases"} {
+	for _, name := range []string{"metadata", "kraft39-unclean-election", "reassigned-dirs", "tiered", "cases", "deleted-config"} {
 		inputs := map[string]*Input{}
 		for file, f := range fixture.Tree(t, name) {
 			dir, base := path.Split(file)
