@@ -56,7 +56,10 @@ class Incidents:
 
     def replace_disk(self) -> Iterator[Result]:
         lab = self.lab
+        # A leader that shuts down can drop an acks=1 record, which kafsck would then restore.
+        self.clients.stop(["metrics"])
         lab.stop(2)
+        self.clients.start(["metrics"])
         disk = Path(lab.log_dirs(2)[1])  # the first has the metadata
         shutil.rmtree(disk)
         disk.mkdir()
