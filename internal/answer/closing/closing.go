@@ -75,6 +75,8 @@ type check struct {
 	unproved, asked map[[2]string]keep.Holding
 	// losses are those that the verdict on the current evidence reports, by the same key as seen.
 	losses map[[2]string][]incident.Loss
+	// uncleanLeaders has those of all evidence so far, by the same key as seen.
+	uncleanLeaders map[[2]string][]uncleanLeader
 	// groups returns the commits of the newest inputs.
 	groups func(context.Context) *incident.Groups
 	// firstMs is where the metadata of the first evidence end, or 0.
@@ -97,6 +99,7 @@ func Check(ctx context.Context, first []*incident.Incident, now *incident.Incide
 	x.missed = map[[2]string][]replica.Span{}
 	x.unproved = map[[2]string]keep.Holding{}
 	x.asked = map[[2]string]keep.Holding{}
+	x.uncleanLeaders = map[[2]string][]uncleanLeader{}
 	x.groups = now.Groups
 	x.cleaned = map[[2]string]keep.Holding{}
 	x.lostForks = map[forkKey]bool{}

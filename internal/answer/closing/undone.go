@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 )
 
 // UndoneDeletion is the offsets [From, To) that a client had deleted, and that a leader serves again. A broker forgets a deletion
@@ -22,11 +23,12 @@ func (a *account) findUndone() {
 	if a.recreated() || strings.HasSuffix(a.old.Topic, "-repartition") { // Kafka Streams repeats its deletions
 		return
 	}
+	a.addUncleanLeaders()
 	now := a.now.ExtentOf(a.leader)
 	found := UndoneDeletion{Topic: a.now.Topic, Partition: a.now.Number, Broker: a.leader.Broker.ID, From: max(now.Loaded, now.HiddenBelow())}
 	for _, c := range a.old.ReadableLive() {
 		deleted := a.old.ExtentOf(c).ProvedDeletion()
-		to := min(deleted, c.Log.LogEndOffset)
+		to := a.endOfSharedRecords(c, min(deleted, c.Log.LogEndOffset))
 		if to <= max(found.From, found.To) || a.mayBeByRetention(deleted) {
 			continue
 		}
@@ -44,6 +46,34 @@ func (a *account) findUndone() {
 	} else {
 		a.Undone[at].To = max(a.Undone[at].To, found.To)
 	}
+}
+
+// uncleanLeader is the epoch of an unclean election, and where its winner's log ended in some evidence.
+type uncleanLeader struct {
+	epoch int32
+	end   int64
+}
+
+func (a *account) addUncleanLeaders() {
+	for _, c := range a.old.ReadableLive() {
+		for _, x := range a.old.Changes {
+			if x.Unclean && c.Broker.Is(x.Leader) {
+				lists.AppendAt(a.uncleanLeaders, a.key, uncleanLeader{x.LeaderEpoch, c.Log.LogEndOffset})
+			}
+		}
+	}
+}
+
+// endOfSharedRecords lowers an offset of a copy to the log end of each later unclean leader, in this evidence or an earlier
+// one. Above that end, the client may have deleted other records than those that a repair has since taken from this copy.
+func (a *account) endOfSharedRecords(c *incident.Copy, to int64) int64 {
+	epoch := c.EpochAt(to - 1)
+	for _, elected := range a.uncleanLeaders[a.key] {
+		if elected.epoch > epoch {
+			to = min(to, elected.end)
+		}
+	}
+	return to
 }
 
 // mayBeByRetention reports whether a log start can be where a segment of some replica began. Retention runs at its own time on

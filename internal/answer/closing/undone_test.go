@@ -30,3 +30,16 @@ func TestUndoneDeletions(t *testing.T) {
 		}
 	}
 }
+
+func TestARepeatedDeletionSparesWhatAnUncleanLeaderLacked(t *testing.T) {
+	const (
+		elected   = "create 2,1\nchange isr=2\nleader 1 isr=1\n"
+		oldLeader = "replica 2 e0:0..4 e0:4..8 ; epochs 0:6 ; logstart 6\n"
+		extended  = elected + "replica 1 e0:0..4 e0:4..8\n"
+	)
+	evidence := []*incident.Incident{open(t, elected+"replica 1 e0:0..4\n"+oldLeader), open(t, extended+oldLeader)}
+	r := closing.Check(t.Context(), evidence, open(t, extended), options(t, ""))
+	if want := []closing.UndoneDeletion{{Topic: "t", Broker: 1, To: 4}}; !slices.Equal(r.Undone, want) {
+		t.Errorf("got %v, want %v", r.Undone, want)
+	}
+}
