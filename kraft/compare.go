@@ -30,7 +30,8 @@ const maxSnapshotExamples = 4
 //	                  snapshot 611            compared with the state before offset 611
 //
 // What a snapshot says of topics, partitions, configurations, brokers and feature levels is compared;
-// other records are not, nor are configurations that Kafka has kept of a deleted topic. The error is a failed read and says nothing about the bytes.
+// other records are not, nor are configurations that Kafka has kept of a deleted topic.
+// The error is a failed read and says nothing about the bytes.
 func CompareSnapshots(in Input) ([]SnapshotDifference, error) {
 	in.CompareSnapshots = true
 	l, err := Read(in)
@@ -127,8 +128,10 @@ func (p *replayer) differInConfigs(snapshot *replayer, tell func(format string, 
 	for _, k := range slices.SortedFunc(maps.Keys(keys), configKey.compare) {
 		a, inLog := p.current(k)
 		b, inSnapshot := snapshot.current(k)
-		isLeftOver := inSnapshot && p.wasDeletedWithTopic(k, b)
-		if (a != b || inLog != inSnapshot) && !isLeftOver {
+		if a == b && inLog == inSnapshot {
+			continue
+		}
+		if !inSnapshot || !p.wasDeletedWithTopic(k, b) {
 			tell("configuration %s of %q differs", k.name, k.resourceName)
 		}
 	}

@@ -161,7 +161,7 @@ func changesOf(cl *incident.Cluster, topic string, partition int32) []kraft.Chan
 }
 
 // addOwnLogs adds the replicas of a partition, and notes whether a start alone would cure all that is wrong with it.
-func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts) {
+func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts, differences []*incident.Divergence) {
 	for _, x := range f.OwnLogs {
 		r.OwnLogs = append(r.OwnLogs, OwnLog{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, OwnLog: x})
 	}
@@ -179,7 +179,7 @@ func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts) {
 		isOnly := len(p.Changes) > 0 && incident.StandingOf(p.Changes, b) == incident.OnlyReplica
 		r.NeedsMoreThanStart = r.NeedsMoreThanStart || (!isFollower && !isOnly)
 	}
-	for _, d := range Differences(p) {
+	for _, d := range differences {
 		isLostEnd := d.Ruled && d.Bad == 1 && d.From >= d.B.Log.LogEndOffset
 		r.NeedsMoreThanStart = r.NeedsMoreThanStart || !isLostEnd || !slices.Contains(f.Stopped, d.B.Broker)
 	}
@@ -193,8 +193,8 @@ func isHandoverTail(p *incident.Partition, d *incident.Divergence) bool {
 
 // awaitsTruncation reports whether a running follower still has the end of an earlier epoch, which its next fetch removes.
 // A copy shows that if the leader changes while it is taken.
-func awaitsTruncation(p *incident.Partition, f *incident.Facts) bool {
-	return slices.ContainsFunc(Differences(p), func(d *incident.Divergence) bool {
+func awaitsTruncation(p *incident.Partition, f *incident.Facts, differences []*incident.Divergence) bool {
+	return slices.ContainsFunc(differences, func(d *incident.Divergence) bool {
 		isForkedEnd := d.Ruled && d.Kind == diff.EpochFork && d.EqualFrom == nil
 		follower := d.B.Broker
 		follows := follower.In(p.Ruling.Eligible) && !slices.Contains(f.Stopped, follower)

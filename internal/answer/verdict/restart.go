@@ -155,7 +155,8 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	r.Exposure.Add(p)
 	r.addBlocked(p)
 	r.Refetches.add(p)
-	r.addOwnLogs(p, f)
+	differences := Differences(p)
+	r.addOwnLogs(p, f, differences)
 	isRefetched := r.addLateStarts(p, f)
 	r.addAbsentReplicas(p)
 	r.addHidden(p)
@@ -185,8 +186,8 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	if len(f.ShortISR) > 0 && !slices.ContainsFunc(r.shortISRs, func(isr []int32) bool { return slices.Equal(isr, f.ShortISR) }) {
 		r.shortISRs = append(slices.Clip(r.shortISRs), f.ShortISR)
 	}
-	r.LacksKeys = r.LacksKeys || slices.ContainsFunc(Differences(p), func(d *incident.Divergence) bool { return d.Kind == diff.RecordLoss })
-	r.AwaitsTruncation = r.AwaitsTruncation || awaitsTruncation(p, f)
+	r.LacksKeys = r.LacksKeys || slices.ContainsFunc(differences, func(d *incident.Divergence) bool { return d.Kind == diff.RecordLoss })
+	r.AwaitsTruncation = r.AwaitsTruncation || awaitsTruncation(p, f, differences)
 	if len(f.Forked) > 0 {
 		r.Plan.Planned, r.Damaged, r.Forked = true, Union(r.Damaged, f.Forked...), Union(r.Forked, f.Forked...)
 	}
