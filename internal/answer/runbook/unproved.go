@@ -87,9 +87,10 @@ func (r *runbook) saveUnprovedFirst() {
 		return
 	}
 	if r.collectsUnproved() {
+		holders := r.uncollectedUnproved() // it depends on the steps that are put off
 		later := slices.Clone(r.list[at:])
 		r.list = r.list[:at]
-		if holders := r.uncollectedUnproved(); len(holders) > 0 {
+		if len(holders) > 0 {
 			r.collectTails(holders)
 		} else {
 			r.collectRanges(r.uncollectedRanges())
