@@ -195,8 +195,17 @@ class Judge:
         return [row for row in records if row["topic"] in self.load.reads[group] and row["id"] not in got]
 
     def wait_for_groups(self, read: list[Row]) -> None:
-        last = {partition_of(row): row for row in read}.values()
-        self.lab.within(40, lambda: not any(self.skipped(group, last) for group in self.load.reads))
+        """Wait until each group has every record of a partition, or has got the last one at its present offset.
+
+        The last record may be a restored one, which the group had already read at its old offset."""
+        last = {partition_of(row): row for row in read}
+
+        def has_finished(group: str) -> bool:
+            got = {(row["id"], row["offset"]) for row in self.load.received.rows() if row["group"] == group}
+            ends = (last[partition_of(row)] for row in self.skipped(group, read))
+            return all((row["id"], row["offset"]) in got for row in ends)
+
+        self.lab.within(40, lambda: all(has_finished(group) for group in self.load.reads))
 
     def retried(self) -> set[str]:
         """Return the records that their own producer may have written twice, as it does without kafsck.
