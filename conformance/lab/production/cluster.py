@@ -114,7 +114,12 @@ class Clients(Load):
     def wait_for_leaders(self) -> None:
         """Ask every leader for its offsets. One that is not ready refuses a producer's first batch and can accept the second,
         which kafsck rightly reports as sequence-start."""
-        self.lab.retry("states", offsets=True)
+        partitions = sum(topic.partitions for topic in TOPICS.values())
+
+        def all_answer() -> bool:  # the broker that lists the topics may not know them all yet
+            return sum(state["topic"] in TOPICS for state in self.lab.states(offsets=True)) == partitions
+
+        self.lab.until("the leaders of the new topics", all_answer, PATIENCE)
 
     def start_writer(self, topic: str, props: dict[str, str]) -> None:
         self.lab.call(
