@@ -85,6 +85,9 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, d 
 				state = keptend.Lost
 			}
 		}
+		if state == keptend.Lost && isStillComparable(gone, now) {
+			state = keptend.Expired // only the records before the loss cannot be judged
+		}
 		switch {
 		case state <= keptend.Truncated:
 		case state >= keptend.Suspect && isKnown(inc.Options.Known.Of(cl.ID, l.TopicID, l.Partition), l.LogEnd):
@@ -104,6 +107,11 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, d 
 		}
 	}
 	return waiting, lost
+}
+
+// isStillComparable reports whether retention has left the log all offsets of a loss, so that the search for losses finds it.
+func isStillComparable(gone *bundle.LostRange, now *bundle.LogNow) bool {
+	return now != nil && now.Fork != nil && *now.Fork <= gone.From
 }
 
 // isFormerReplica reports whether the search for losses reads an end whose log the broker no longer has.
