@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -58,7 +59,7 @@ func TestBundlesGiveTheAnswersOfDirectories(t *testing.T) {
 			if got.code != want.code {
 				t.Errorf("%v: exit code %d, want %d: %.300s", args, got.code, want.code, got.err)
 			}
-			sameLines(t, strings.Join(args, " "), comparable(got), comparable(want))
+			sameLines(t, strings.Join(args, " "), comparable(got), withoutKeys(comparable(want)))
 		}
 		compare()
 		compare("predict", "leader")
@@ -92,10 +93,48 @@ func comparable(r result) (out []line) {
 	return out
 }
 
+var (
+	missedKeys = regexp.MustCompile(`"keys":\[("([^"\\]|\\.)*",?)*\],"gap"`)
+	firstTime  = regexp.MustCompile(`"firstTimestamp":"[^"]*","firstTimestampMs":(\d+)`)
+)
+
+// withoutKeys empties the lists of keys, because a bundle must not have any.
+func withoutKeys(lines []line) []line {
+	for i := range lines {
+		lines[i].text = missedKeys.ReplaceAllString(lines[i].text, `"keys":[],"gap"`)
+	}
+	return lines
+}
+
+// withExactTimes replaces each line by the wanted one if the only difference is that its time span begins earlier. Without
+// the batches of a loss, kafsck has to begin that span at an earlier batch. It must never begin too late.
+func withExactTimes(got, want []line) []line {
+	split := func(l line) (rest string, ms int64) {
+		if match := firstTime.FindStringSubmatch(l.text); match != nil {
+			ms = must(strconv.ParseInt(match[1], 10, 64))
+		}
+		return firstTime.ReplaceAllString(l.text, ""), ms
+	}
+	exact := map[string]line{}
+	for _, l := range want {
+		rest, _ := split(l)
+		exact[rest] = l
+	}
+	for i, l := range got {
+		rest, gotMs := split(l)
+		wanted, found := exact[rest]
+		if _, wantMs := split(wanted); found && gotMs <= wantMs {
+			got[i] = wanted
+		}
+	}
+	return got
+}
+
 // With next to no detail a partition is either judged right, estimated or undetermined, and at most two more rounds settle it.
 func TestLittleDetailIsNeverWrong(t *testing.T) {
 	eachStage(t, func(t *testing.T, stage string) {
-		bundles, want := collectAll(t, stage, "--detail", "1KiB"), kafsck(t, "--json", stage).lines(conclusions...)
+		bundles := collectAll(t, stage, "--detail", "1KiB")
+		want := withoutKeys(kafsck(t, "--json", stage).lines(conclusions...))
 		first := kafsck(t, "--json", bundles)
 		neverWrong(t, first, want)
 
@@ -114,7 +153,7 @@ func TestLittleDetailIsNeverWrong(t *testing.T) {
 			collectInto(t, stage, bundles, ".more", "--missing", write(t, filepath.Join(t.TempDir(), "verdict.jsonl"), []byte(last.out)))
 			last = kafsck(t, "--json", bundles)
 		}
-		sameLines(t, "last round", last.lines(conclusions...), want)
+		sameLines(t, "last round", withExactTimes(last.lines(conclusions...), want), want)
 	})
 }
 
@@ -132,8 +171,9 @@ func neverWrong(t *testing.T, got result, want []line) {
 		estimated[l.Partition] = true
 	}
 	isOpen := func(l line) bool { return open[l.Partition] || estimated[l.Partition] }
-	sameLines(t, "settled partitions", slices.DeleteFunc(got.lines(conclusions...), isOpen), slices.DeleteFunc(slices.Clone(want), isOpen))
-	for _, l := range got.lines("loss") {
+	lines := withExactTimes(withoutKeys(got.lines(conclusions...)), want) // an input that is a directory shows its keys
+	sameLines(t, "settled partitions", slices.DeleteFunc(lines, isOpen), slices.DeleteFunc(slices.Clone(want), isOpen))
+	for _, l := range withExactTimes(got.lines("loss"), want) {
 		if strings.Contains(l.text, `"about":true`) {
 			continue
 		}
