@@ -61,7 +61,8 @@ var recordedIncidents = []struct {
 //   - No offset is counted more often than records are gone from it. So nothing is counted twice, and no
 //     lower bound exceeds the truth.
 //   - Adding a disk or a side input takes no loss away, unless the added disk has that very record or shows
-//     that a producer sent it again.
+//     that a producer sent it again. What a damaged leader lacks may become undetermined, because an in-sync
+//     replica that was not given may have it.
 //
 // The seed chooses the partitions of large recordings and the damage. Without KAFSCK_EXHAUSTIVE it also
 // chooses one stage of each recording, and one set of side inputs.
@@ -229,6 +230,8 @@ type lawAnswer struct {
 	// that holds it or on which it is damaged, or "".
 	lacks   map[int64][]string
 	retried int64
+	// deferred are the undetermined ranges of a damaged leader.
+	deferred []incident.Undetermined
 }
 
 // check runs every subset of the disks with each set of side inputs: bit 1 stands for the acknowledgements,
@@ -301,7 +304,10 @@ func (l *lawCase) check(t *testing.T, title string, disks fstest.MapFS, sides []
 
 // withinTheTruth checks that the losses count no offset more often than records are gone from it.
 func (l *lawCase) withinTheTruth(t *testing.T, p *incident.Partition, leader *incident.Copy) (answer lawAnswer, err error) {
-	answer = lawAnswer{leader.Broker, map[int64][]string{}, p.Retried}
+	answer = lawAnswer{leader: leader.Broker, lacks: map[int64][]string{}, retried: p.Retried}
+	if len(leader.Log.Damage(false)) > 0 {
+		answer.deferred = p.Undetermined
+	}
 	kept, counted := recordsOf(t, leader), map[int64]int{}
 	for x := range incident.Pieces(p.Losses) {
 		if x.Records == nil {
@@ -346,7 +352,10 @@ func (l *lawCase) hiddenOffsets(partition string, before, after lawAnswer, added
 	for offset, nodes := range before.lacks {
 		theirs, has := disks[added][offset]
 		same := has && slices.ContainsFunc(nodes, func(node string) bool { return disks[node][offset] == theirs })
-		if len(after.lacks[offset]) < len(nodes) && !same {
+		isDeferred := slices.ContainsFunc(after.deferred, func(u incident.Undetermined) bool {
+			return u.Unreadable && u.From <= offset && offset < u.To
+		})
+		if len(after.lacks[offset]) < len(nodes) && !same && !isDeferred {
 			hidden = append(hidden, offset)
 		}
 	}
