@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -41,6 +42,12 @@ func buildKafsck(t *testing.T) string {
 // runJSON runs kafsck and returns its JSON lines.
 func runJSON(t *testing.T, kafsck string, wantCode int, args ...string) []map[string]any {
 	t.Helper()
+	return runJSONWithCodes(t, kafsck, []int{wantCode}, args...)
+}
+
+// runJSONWithCodes is runJSON for a command that may end with one of several exit codes.
+func runJSONWithCodes(t *testing.T, kafsck string, wantCodes []int, args ...string) []map[string]any {
+	t.Helper()
 	cmd := exec.Command(kafsck, args...)
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -48,8 +55,8 @@ func runJSON(t *testing.T, kafsck string, wantCode int, args ...string) []map[st
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
 	}
-	if code := cmd.ProcessState.ExitCode(); code != wantCode {
-		t.Errorf("kafsck %s: exit code %d, want %d\n%s%s", strings.Join(args, " "), code, wantCode, out, stderr.Bytes())
+	if code := cmd.ProcessState.ExitCode(); !slices.Contains(wantCodes, code) {
+		t.Errorf("kafsck %s: exit code %d, want one of %d\n%s%s", strings.Join(args, " "), code, wantCodes, out, stderr.Bytes())
 	}
 	var lines []map[string]any
 	for line := range bytes.Lines(out) {

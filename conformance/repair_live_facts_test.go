@@ -16,7 +16,11 @@ func (r *liveRun) facts() {
 	t.Helper()
 	for _, n := range r.cluster.nodes {
 		r.logs[n.id] = exported(t, r.kafsck, r.folder(n.id))
-		for _, m := range runJSON(t, r.kafsck, 0, "predict", "start", "--json", "--all", "--kafka", r.kafka, r.folder(n.id)) {
+		// A gap in the log of one broker leaves a loss undetermined, which gives the exit code 2.
+		for _, m := range runJSONWithCodes(t, r.kafsck, []int{0, 2}, "predict", "start", "--json", "--all", "--kafka", r.kafka, r.folder(n.id)) {
+			if m["type"] == "error" {
+				t.Errorf("broker %d: %v", n.id, m)
+			}
 			if m["type"] != "predicted-start" || m["loadOutcome"] != "ok" || m["logEndOffset"] == nil {
 				continue
 			}
