@@ -107,6 +107,14 @@ func TestTruncationsFromBeforeTheMetadataShareOneNote(t *testing.T) {
 	requirePhrases(t, dir, purge+"kafsck loss nodes"+serverLogsAlone, "truncations from before the metadata begin", "!LOST", "!replay")
 }
 
+func TestASequenceGapHidesNoLossThatOneBrokerProves(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "ordinary-zookeeper/elected")
+	for _, command := range []string{"kafsck", "kafsck loss"} {
+		requirePhrases(t, dir, command+" nodes/broker-1", "at least 44 committed records in 2 partitions", "!UNDETERMINED")
+	}
+}
+
 func TestTheAdviceFollowsFromWhatWasKept(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "ordinary-kraft/elected")

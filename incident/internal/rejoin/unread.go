@@ -51,6 +51,11 @@ func isHeldElsewhere(p *model.Partition, l *model.Loss) bool {
 	})
 }
 
+// producerBreaks are the anomalies of an intact batch that does not continue its producer's previous one. A truncation leaves
+// them exactly at the lost offsets.
+var producerBreaks = []replica.AnomalyKind{replica.FirstSequence, replica.SequenceGap, replica.SequenceRepeat,
+	replica.ProducerEpochBack, replica.CoordinatorEpochBack}
+
 // isOwnFault reports whether a loss is only that a log ends too early, or is damaged.
 func isOwnFault(c *model.Copy, l *model.Loss) bool {
 	if l.From == nil || l.Cause == model.CauseUnclean {
@@ -58,6 +63,9 @@ func isOwnFault(c *model.Copy, l *model.Loss) bool {
 	}
 	// If the log looks intact, an earlier start has made its end the partition's.
 	isShort := *l.From >= c.Log.LogEndOffset && l.Election == nil && c.AtStart != model.FindsIntact
-	isInHole := slices.ContainsFunc(c.Log.Damage(false), func(a replica.Anomaly) bool { return a.From <= *l.From && l.To != nil && *l.To <= a.To })
+	isInHole := slices.ContainsFunc(c.Log.Damage(false), func(a replica.Anomaly) bool {
+		coversLoss := a.From <= *l.From && l.To != nil && *l.To <= a.To
+		return coversLoss && !slices.Contains(producerBreaks, a.Kind)
+	})
 	return isShort || l.Cause == model.CauseDamage || (isInHole && l.Election == nil)
 }
