@@ -47,6 +47,7 @@ func offsetsInJSON(t *testing.T, dir string) map[string]*lostOffsets {
 		}
 		var l struct {
 			Partition, Committed string
+			Acknowledged         string
 			From, To             *int64
 			UncountedFrom        *int64
 			Records              int64
@@ -54,7 +55,7 @@ func offsetsInJSON(t *testing.T, dir string) map[string]*lostOffsets {
 		if err := json.Unmarshal([]byte(line), &l); err != nil {
 			t.Fatal(err)
 		}
-		if l.Committed == "no" {
+		if l.Committed == "no" && l.Acknowledged != "leader" {
 			continue
 		}
 		l.From = cmp.Or(l.UncountedFrom, l.From) // the views begin at the fork
