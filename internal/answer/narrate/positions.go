@@ -163,7 +163,7 @@ func skipOutcome(p *incident.GroupPosition) string {
 	case m.Skip == incident.NoSkip || m.Kind == incident.CommitLost || m.Kind == incident.LostEpoch:
 		return ""
 	case m.Skip == incident.ClientDecides:
-		return "A client since 2.3 notices the truncation and goes back, or fails with LogTruncationException if auto.offset.reset is none. Other clients skip the new records at these offsets."
+		return "A Java client since 2.3 notices the truncation and goes back, or fails with LogTruncationException if auto.offset.reset is none. Other clients can skip the new records at these offsets."
 	case m.Skip == incident.MayHaveSkipped:
 		return "New records took the offsets of lost ones, and the commits do not show that the group went back to read them."
 	case p.Share:

@@ -180,7 +180,7 @@ func GroupEffect(g *incident.GroupLoss) string {
 		}
 		return fmt.Sprintf("its offset %d is beyond the log end offset %d%s. If the log grows past %[1]d first, the group skips the new records without any error", g.Position, g.LogEnd, reset)
 	case incident.MeetsTruncation:
-		s := fmt.Sprintf("a client since 2.3 notices the truncation below its offset %d", g.Position)
+		s := fmt.Sprintf("a Java client since 2.3 notices the truncation below its offset %d", g.Position)
 		if g.GapFrom >= 0 {
 			s += fmt.Sprintf(" and goes back to %d", g.GapFrom)
 		}
