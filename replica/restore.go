@@ -188,21 +188,37 @@ func (l *Log) supplement(in *bundle.Listing) error {
 }
 
 // gapsOf returns the offsets that a page of a supplement spans without a batch of this log's history, and whether it
-// has batches of another. The cleaner may have removed some since, or the page may be from other files of the directory.
+// has batches of another. The cleaner may have removed or rewritten some since, or the page may be from other files of the
+// directory.
 func (l *Log) gapsOf(p *page) (gaps []Span, isMixed bool) {
 	d, err := l.loadPage(p)
 	if err != nil || !l.Ascending { // whoever needs the page gets the error
 		return nil, false
 	}
+	crcs := l.listedCRCs(p.From, p.To)
 	have := make([]Span, 0, len(d.blocks))
 	for _, b := range d.blocks {
+		crc, isListed := crcs[b.Base]
+		isRewritten := isListed && crc != b.CRC
 		if l.isOfOtherHistory(&b) {
 			isMixed = true
-		} else if b.Flaws&BadCRC == 0 {
+		} else if b.Flaws&BadCRC == 0 && !isRewritten {
 			have = append(have, Span{b.Base, b.Next()})
 		}
 	}
 	return spans.Gaps(merged(have), p.From, p.To), isMixed
+}
+
+// listedCRCs returns the checksums of the intact batches in a range whose headers the bundle has, by their base offsets.
+func (l *Log) listedCRCs(from, to int64) map[int64]uint32 {
+	crcs := map[int64]uint32{}
+	skipSummary := func(int, Span, func(*Block) bool) bool { return true }
+	for b, err := range l.collectedBlocks(from, to, skipSummary) {
+		if err == nil && b.Whole() {
+			crcs[b.Base] = b.CRC
+		}
+	}
+	return crcs
 }
 
 // isOfOtherHistory reports whether a truncation lies between the log's own batches and one of a supplement.

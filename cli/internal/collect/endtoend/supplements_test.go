@@ -63,6 +63,20 @@ func TestLostRecordsComeFromTheSupplementThatHasThem(t *testing.T) {
 	}
 }
 
+// The cleaner gives a batch another checksum when it removes some of its records.
+func TestRewrittenBatchOfASupplementDoesNotStandForTheOriginal(t *testing.T) {
+	holder := longLog{to: 15}
+	stage := writeCluster(t, holder, longLog{to: 20, forkAt: 10}, holder)
+	bundles := collectAll(t, stage)
+	holder.rewritten = 12
+	holder.write(t, stage, 1)
+	collectInto(t, stage, bundles, ".records", "--records", "t-0:0-39")
+	result := kafsck(t, "export", "--lost", "--leader", "t-0=2", bundles)
+	if saved := result.lines("record"); len(saved) != 10 {
+		t.Errorf("%d of the 10 lost records are exported: %s", len(saved), result.err)
+	}
+}
+
 func TestDamagedBatchOfAnOlderSupplementDoesNotStandForTheRepairedOne(t *testing.T) {
 	stage := writeCluster(t, longLog{to: 15}, longLog{to: 20, forkAt: 10})
 	bundles := collectAll(t, stage)
