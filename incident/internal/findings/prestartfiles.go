@@ -85,7 +85,7 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, d 
 				state = keptend.Lost
 			}
 		}
-		if state == keptend.Lost && isStillComparable(gone, now) {
+		if state == keptend.Lost && isStillComparable(d, l.Partition, gone, now) {
 			state = keptend.Expired // only the records before the loss cannot be judged
 		}
 		switch {
@@ -109,9 +109,17 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, d 
 	return waiting, lost
 }
 
-// isStillComparable reports whether retention has left the log all offsets of a loss, so that the search for losses finds it.
-func isStillComparable(gone *bundle.LostRange, now *bundle.LogNow) bool {
-	return now != nil && now.Fork != nil && *now.Fork <= gone.From
+// isStillComparable reports whether the log still shows where a loss begins, and has segments at its offsets. The search
+// for losses then finds it.
+func isStillComparable(d *logdir.LogDir, partition string, gone *bundle.LostRange, now *bundle.LogNow) bool {
+	showsFork := now != nil && now.Fork != nil && *now.Fork <= gone.From
+	return showsFork && slices.ContainsFunc(d.Partitions, func(p *logdir.Partition) bool {
+		if p.Name() != partition || p.State != logdir.Live {
+			return false
+		}
+		segments := keptend.SegmentsOf(p)
+		return len(segments) > 0 && segments[0].BaseOffset < gone.To
+	})
 }
 
 // isFormerReplica reports whether the search for losses reads an end whose log the broker no longer has.
