@@ -44,7 +44,11 @@ func TestQuestionsPrintNoSteps(t *testing.T) {
 				t.Errorf("%s %s prints a runbook:\n%s", verb, dir, text)
 			}
 			_, lines, _ := kafsck(verb, "--json", dir)
-			if strings.Contains(lines, `"type":"step"`) && !strings.HasSuffix(text, "\nVerdict and steps: kafsck "+dir+"\n") {
+			count := strings.Count(lines, `"type":"step"`)
+			if premiseLine.MatchString(text) { // that step is printed itself
+				count--
+			}
+			if count > 0 && !strings.HasSuffix(text, "\nVerdict and steps: kafsck "+dir+"\n") {
 				t.Errorf("%s %s has steps, but does not refer to the verdict:\n%s", verb, dir, text)
 			}
 			if dir == stages[0] && !strings.Contains(text, "\nDO NOT START ") {
