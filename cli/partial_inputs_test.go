@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -15,6 +16,10 @@ func TestPartOfABusyCluster(t *testing.T) {
 	dir := t.TempDir()
 	fixture.UnpackTo(t, "busy", dir)
 	fixture.UnpackTo(t, "hot-copies", dir)
+	// Inside its log directory, a partition is judged with that broker's metadata.
+	if err := os.CopyFS(dir+"/alone/orders-0", os.DirFS(dir+"/busy/healthy-frozen/broker-1/orders-0")); err != nil {
+		t.Fatal(err)
+	}
 	for _, c := range []struct {
 		command     string
 		code        int
@@ -42,7 +47,8 @@ func TestPartOfABusyCluster(t *testing.T) {
 		{"loss busy/incident", 3, "NO LEADER 8 partitions have no leader", "7 partitions have"},
 		{"--topic orders busy/incident/broker-5", 1, "bundles of brokers 1 and 3, which may change what is lost", "OK"},
 		{"--topic orders --acks busy/acks.jsonl busy/healthy-frozen", 2, "acknowledged after the copy", "LOST"},
-		{"loss --acks busy/acks.jsonl busy/healthy-frozen/broker-1/orders-0", 2, "acknowledged after the copy", "LOST"},
+		{"loss --acks busy/acks.jsonl alone/orders-0", 2, "acknowledged after the copy", "LOST"},
+		{"loss --acks busy/acks.jsonl busy/healthy-frozen/broker-1/orders-0", 2, "broker 3 is the leader", "LOST"},
 		{"--topic orders busy/incident/broker-1 busy/incident/broker-5", 1, "LOST at least 4,336 committed records", "all, from"},
 		{"--topic ledger hot-copies/reverse-order/broker-1", 0, "nothing is damaged", "hanging"},
 		{"loss --partition orders-0 busy/incident", 1, "high watermark, 992", "high watermark, 790"},
