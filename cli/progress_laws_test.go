@@ -135,6 +135,9 @@ func progressesFrom(stated runbook.Progress, v *verdict.Case, plan *repair.Plan)
 
 var flagOfProgress = regexp.MustCompile(`--(saved|applied|before) `)
 
+// savesUnproved reports whether a step exports the records that a later step of its list can abort. No restore sends them.
+func savesUnproved(s steps.Step) bool { return strings.Contains(s.Command, "--grade unproved") }
+
 // phasesWithCommands returns the phases of the steps that are to be taken now. Kinds that occur in several are left out.
 func phasesWithCommands(list steps.List) map[string]bool {
 	phases := map[steps.Kind]string{
@@ -145,7 +148,10 @@ func phasesWithCommands(list steps.List) map[string]bool {
 	found := map[string]bool{}
 	for _, s := range list {
 		isGiven := !s.IsLater || s.Command != "" || len(s.Instead) > 0
-		if isGiven && phases[s.Kind] != "" {
+		switch {
+		case isGiven && savesUnproved(s):
+			found["restore"] = true
+		case isGiven && phases[s.Kind] != "":
 			found[phases[s.Kind]] = true
 		}
 	}
@@ -171,11 +177,13 @@ func brokenLaw(s *runbook.State, list steps.List) string {
 		titles := []string{"save the lost records", "save the records whose commit marker is lost"}
 		return strings.HasPrefix(x.Command, "kafsck export --lost") || (x.IsLater && slices.Contains(titles, x.Title))
 	}
+	isForRestore := func(x steps.Step) bool { return isExport(x) && !savesUnproved(x) }
 	start := slices.IndexFunc(list, func(x steps.Step) bool { return x.Kind == steps.Start })
 	before := list[:max(start, 0)]
 	after := list[len(before):]
-	unrestored := slices.ContainsFunc(s.Exports, func(x verdict.Export) bool { return !x.Restored }) || slices.ContainsFunc(list, isExport)
+	unrestored := slices.ContainsFunc(s.Exports, func(x verdict.Export) bool { return !x.Restored }) || slices.ContainsFunc(list, isForRestore)
 	inFolder := s.Folder != nil || before.Has(steps.Keep)
+	needsNoExport := len(s.Applied) == 0 && len(s.Exports) > 0 && exported.Has(savedOf(s.Case.Restart.ToSave))
 	next := list.Next()
 	format := max(slices.IndexFunc(list, func(x steps.Step) bool { return x.Kind == steps.Format }), 0)
 	switch {
@@ -201,7 +209,7 @@ func brokenLaw(s *runbook.State, list steps.List) string {
 		return ""
 	case list[next].Continues && list[next].Command == s.Again("", s.Flags()...):
 		return "the first step repeats this command, although nothing has changed"
-	case isExport(list[next]) && len(s.Applied) == 0 && len(s.Exports) > 0 && exported.Has(savedOf(s.Case.Restart.ToSave)):
+	case isForRestore(list[next]) && needsNoExport:
 		return "the export is asked for again"
 	}
 	for _, id := range list[next : next+1].Brokers(steps.Stop) {
