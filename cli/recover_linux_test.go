@@ -51,7 +51,7 @@ func TestRecoverAfterAnElection(t *testing.T) {
 	before, after, _ := strings.Cut(f.recover(exit.Findings), "Kept the ends of the logs")
 	f.requires(before, "DO NOT START broker 1", "!LOST")
 	f.requires(after, "100 committed records", "Start broker 1")
-	f.requires(f.recover(exit.Findings), "Start broker 1", "!in sync")
+	f.requires(f.recover(exit.Findings), "100 committed records", "Start broker 1", "!DO NOT START", "!in sync")
 	f.advance("stage-c")
 	f.requires(f.recover(exit.Findings), "up and in sync", "--bootstrap-server HOST:9092", "!DO NOT START", "!CLOSED")
 	if got := strings.Count(contentOf(f.path("incident-1/lost.jsonl")), `{"type":"record"`); got != 100 {

@@ -138,6 +138,7 @@ func (r *recovery) collectAgain(ctx context.Context, t *task.Collect, brokers []
 }
 
 func (r *recovery) addRound(dir *outfile.Dir) error {
+	r.resumesFirstRound = false
 	if err := dir.Commit(); err != nil {
 		return err
 	}

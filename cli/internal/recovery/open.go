@@ -40,6 +40,7 @@ func (r *recovery) open(ctx context.Context) (isIncident bool, err error) {
 	if err := r.enter(ctx); err != nil {
 		return false, err
 	}
+	r.resumesFirstRound = len(f.Rounds) == 1
 	stated := statementsFor(f, r.Stated)
 	if err := r.leaveOutDead(ctx, stated); err != nil {
 		return false, err

@@ -69,6 +69,9 @@ type recovery struct {
 	// arrived since the newest verdict.
 	firstVerdict string
 	hasNewEnds   bool
+	// resumesFirstRound is set while the only evidence is that of an earlier run, which may have been killed before it
+	// showed the figures.
+	resumesFirstRound bool
 	// planText describes the plan that this run has made, and confirmed is the id of the one that may be applied.
 	planText, confirmed string
 }

@@ -54,11 +54,15 @@ func (r *recovery) awaitStart(ctx context.Context, goal task.AwaitStart, group s
 			return err
 		}
 	}
+	asksForStart := missing.text != "" && !missing.isCatchingUp
+	if asksForStart && r.resumesFirstRound {
+		r.showVerdict()
+	}
 	r.seenDown = false
 	r.held = nil
 	r.planText = ""
 	r.verdict = ""
-	if missing.text != "" && !missing.isCatchingUp {
+	if asksForStart {
 		if !r.app.CanAsk() {
 			r.sayDetail(missing)
 			return r.pause(group, goOn+" It checks the result.")
