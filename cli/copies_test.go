@@ -186,9 +186,9 @@ func addRecordedCheckpoints(f *testing.F, kind string, add func(text string)) {
 	})
 }
 
-// FuzzBareCheckpoints: no two files make epochs fail, or claim that their logs agree. Their order does not change the
-// exit code.
-func FuzzBareCheckpoints(f *testing.F) {
+// FuzzBareCheckpointsEndToEnd checks that no two files make epochs fail, or claim that their logs agree. Their order does
+// not change the exit code.
+func FuzzBareCheckpointsEndToEnd(f *testing.F) {
 	f.Add("0\n2\n0 0\n2 100\n", "0\n1\n0 0\n")
 	f.Add("0\n2\n5 9223372036854775807\n2 -7\n", "0\n0\n")
 	f.Add("", "\x00\x00")
