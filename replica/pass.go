@@ -35,7 +35,7 @@ func (l *Log) newWalker() *walk.Walker {
 
 func (l *Log) corrector() *headers.Corrector {
 	return &headers.Corrector{Segments: l.Segments, Checkpoint: l.Checkpoint, HighWatermark: l.HighWatermark, RecoveryPoint: l.RecoveryPoint,
-		Dense: l.dense, Doubts: l.doubts, Inflated: l.inflated}
+		Dense: l.dense, Doubts: l.doubts, Astray: l.astray}
 }
 
 // watchedLog describes the log to the watchers.
@@ -107,17 +107,17 @@ func (l *Log) resetResults() {
 	}
 }
 
-// findInflatedOffsets looks for batches whose base offset is too high, if the first pass found offsets out
+// findAstrayOffsets looks for batches whose base offset is too high, if the first pass found offsets out
 // of order. If there are any, it repeats the pass without trusting those offsets.
-func (l *Log) findInflatedOffsets(ctx context.Context) error {
-	if l.Ascending && !l.outsideSegment || l.Swapped { // the cleaner's output may overlap the segments that it replaces
+func (l *Log) findAstrayOffsets(ctx context.Context) error {
+	if l.Ascending && !l.mayBeAstray || l.Swapped { // the cleaner's output may overlap the segments that it replaces
 		return nil
 	}
-	found, err := l.corrector().FindInflated(ctx, l.Blocks(math.MinInt64, math.MaxInt64))
+	found, err := l.corrector().FindAstray(ctx, l.Blocks(math.MinInt64, math.MaxInt64))
 	if err != nil || len(found) == 0 {
 		return err
 	}
-	l.inflated, l.dense = found, true
+	l.astray, l.dense = found, true
 	again := l.opt
 	again.Progress = nil
 	return l.pass(ctx, again)

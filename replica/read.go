@@ -87,9 +87,9 @@ type Log struct {
 	denseFrom      int64   // see SetDenseFrom
 	segmentTimes   []int64 // largest timestamp of each segment in ms, or -1
 	doubts         []Doubt
-	stepBack       uint64           // the furthest that any block starts below the end of the earlier blocks, in offsets
-	outsideSegment bool             // some batch has offsets that do not belong in its segment
-	inflated       headers.Inflated // see findInflatedOffsets
+	stepBack       uint64         // the furthest that any block starts below the end of the earlier blocks, in offsets
+	mayBeAstray    bool           // some batch has offsets that do not belong in its segment
+	astray         headers.Astray // see findAstrayOffsets
 
 	// After a quick read, cleanedTo is the highest cleaner checkpoint of the partition, and comparedFrom is
 	// the offset below which the replicas are not compared because their compacted parts were skipped.
@@ -179,10 +179,10 @@ func (l *Log) readPlanned(ctx context.Context) error {
 	if err := l.pass(ctx, opt); err != nil {
 		return err
 	}
-	if len(l.Unread) > 0 && (!l.Ascending || l.outsideSegment) {
+	if len(l.Unread) > 0 && (!l.Ascending || l.mayBeAstray) {
 		return errNeedsFullRead
 	}
-	if err := l.findInflatedOffsets(ctx); err != nil {
+	if err := l.findAstrayOffsets(ctx); err != nil {
 		return err
 	}
 	if err := l.reportFutureTimestamps(opt.NowMs); err != nil {

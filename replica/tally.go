@@ -162,7 +162,7 @@ func (t *tally) checkOrder(b *Block) {
 	unconfirmed := b.Base > end || b.Flaws&Unreadable != 0
 	reachesNextSegment := b.Segment+1 < len(l.Segments) && b.Last >= l.Segments[b.Segment+1].BaseOffset
 	if unconfirmed && (reachesNextSegment || t.corrector.OverflowsIndex(b)) {
-		l.outsideSegment = true
+		l.mayBeAstray = true
 	}
 }
 

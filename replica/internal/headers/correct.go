@@ -17,9 +17,9 @@ type Corrector struct {
 	// HighWatermark and RecoveryPoint are nil if they are unknown.
 	HighWatermark, RecoveryPoint *int64
 	// Dense is true if no gap and no compacted batch has been found, so offsets should be consecutive.
-	Dense    bool
-	Doubts   []Doubt
-	Inflated Inflated
+	Dense  bool
+	Doubts []Doubt
+	Astray Astray
 }
 
 // Doubt overrides the leader epoch of the batches whose base offset is in [From, To) and whose header has
@@ -61,8 +61,8 @@ func (c *Corrector) Correct(b *block.Block, n Neighbours) {
 		if !c.fitsBetween(b, n) {
 			c.discardOffsets(b, n)
 		}
-	case c.IsInflated(b):
-		c.replaceInflatedOffsets(b, n)
+	case c.IsAstray(b):
+		c.replaceAstrayOffsets(b, n)
 	case !b.Legacy:
 		c.correctBase(b, n)
 		c.correctEpoch(b, n)
@@ -91,22 +91,22 @@ func (c *Corrector) discardOffsets(b *block.Block, n Neighbours) {
 	b.Flaws |= block.Unreadable
 	b.Base, b.Last, b.Epoch = n.PrevEnd, n.PrevEnd-1, -1
 	next := n.Next
-	if next != nil && next.WrittenBase > n.PrevEnd && !c.IsInflated(next) {
+	if next != nil && next.WrittenBase > n.PrevEnd && !c.IsAstray(next) {
 		b.Last = next.WrittenBase - 1
 	}
 }
 
-// replaceInflatedOffsets corrects a batch whose base offset is too high (see FindInflated). It replaces the
+// replaceAstrayOffsets corrects a batch whose base offset is too high (see FindAstray). It replaces the
 // batch's offsets with the range in which the true offsets must lie.
-func (c *Corrector) replaceInflatedOffsets(b *block.Block, n Neighbours) {
+func (c *Corrector) replaceAstrayOffsets(b *block.Block, n Neighbours) {
 	span := b.WrittenSpan()
 	if b.Legacy {
 		span = 1 // the span of a compressed message was derived from its wrong offset
 	}
 	b.Flaws |= block.SuspectBase | block.Unreadable
-	b.Base, b.Last, b.Epoch = n.PrevEnd, min(block.AddOffset(n.PrevEnd, span), c.Inflated[placeOf(b)])-1, -1
+	b.Base, b.Last, b.Epoch = n.PrevEnd, min(block.AddOffset(n.PrevEnd, span), c.Astray[placeOf(b)])-1, -1
 	next := n.Next
-	nextIsReliable := n.Adjacent && next.Flaws == 0 && !c.IsInflated(next)
+	nextIsReliable := n.Adjacent && next.Flaws == 0 && !c.IsAstray(next)
 	if nextIsReliable && next.WrittenBase > b.Base {
 		b.Last = next.WrittenBase - 1
 	}

@@ -45,7 +45,7 @@ func TestCorrect(t *testing.T) {
 	}
 }
 
-func TestFindInflated(t *testing.T) {
+func TestFindAstray(t *testing.T) {
 	for _, c := range []struct{ bases, want []int64 }{
 		{[]int64{0, 4116, 40, 50}, []int64{4116}},
 		{[]int64{0, 4116, 40}, nil}, // either of the last two may be wrong
@@ -54,14 +54,14 @@ func TestFindInflated(t *testing.T) {
 	} {
 		corrector := Corrector{Segments: []*logdir.Segment{{}}}
 		var err error
-		corrector.Inflated, err = corrector.FindInflated(t.Context(), func(yield func(block.Block, error) bool) {
+		corrector.Astray, err = corrector.FindAstray(t.Context(), func(yield func(block.Block, error) bool) {
 			for _, base := range c.bases {
 				if !yield(*tenOffsets(base, 0), nil) {
 					return
 				}
 			}
 		})
-		got := slices.DeleteFunc(slices.Clone(c.bases), func(base int64) bool { return !corrector.IsInflated(tenOffsets(base, 0)) })
+		got := slices.DeleteFunc(slices.Clone(c.bases), func(base int64) bool { return !corrector.IsAstray(tenOffsets(base, 0)) })
 		if err != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%v: got %v, %v", c.bases, got, err)
 		}

@@ -120,7 +120,7 @@ func (w *Walker) emitHoles(next *block.Block) bool {
 	holes, first := w.holes, w.holes[0]
 	w.holes = nil
 	from, to := int64(-1), int64(-1)
-	nextIsReliable := next != nil && next.Flaws == 0 && !w.Corrector.IsInflated(next)
+	nextIsReliable := next != nil && next.Flaws == 0 && !w.Corrector.IsAstray(next)
 	if nextIsReliable && w.prevEnd >= 0 && next.WrittenBase > w.prevEnd {
 		from, to = w.prevEnd, next.WrittenBase
 	}
@@ -192,7 +192,7 @@ func (w *Walker) fromLegacy(b *block.Block, f *segment.Frame) {
 		if next := w.expectedOffset(); next >= 0 && next <= h.Offset {
 			base = next
 		}
-		afterDamage := len(w.holes) > 0 || w.hasPending && (w.pending.Flaws != 0 || w.Corrector.IsInflated(&w.pending))
+		afterDamage := len(w.holes) > 0 || w.hasPending && (w.pending.Flaws != 0 || w.Corrector.IsAstray(&w.pending))
 		if f.Damage == nil && afterDamage {
 			base = min(firstInnerOffset(f.Raw, h.Offset), h.Offset)
 		}

@@ -11,8 +11,8 @@ import (
 	"kafsck/replica/internal/block"
 )
 
-// maxInflated limits how many batches of one log FindInflated returns.
-const maxInflated = 4096
+// maxAstray limits how many batches of one log FindAstray returns.
+const maxAstray = 4096
 
 // place identifies a batch by where it starts.
 type place struct {
@@ -22,32 +22,32 @@ type place struct {
 
 func placeOf(b *block.Block) place { return place{b.Segment, b.Position} }
 
-// Inflated is a set of batches whose base offset is too high. Each maps to an offset below which the batch
+// Astray is a set of batches whose base offset is too high. Each maps to an offset below which the batch
 // belongs, or to math.MaxInt64 if that is unknown.
-type Inflated map[place]int64
+type Astray map[place]int64
 
-// IsInflated reports whether a block is in c.Inflated.
-func (c *Corrector) IsInflated(b *block.Block) bool {
-	_, found := c.Inflated[placeOf(b)]
+// IsAstray reports whether a block is in c.Astray.
+func (c *Corrector) IsAstray(b *block.Block) bool {
+	_, found := c.Astray[placeOf(b)]
 	return found
 }
 
-// FindInflated finds batches whose base offset is too high but cannot be reconstructed, because the batch is
+// FindAstray finds batches whose base offset is too high but cannot be reconstructed, because the batch is
 // next to damage or to a gap in a compacted log. If such an offset were trusted, every later batch would seem
 // to go backwards:
 //
 //	| 0–9 | 4116–4125 | 40–49 | 50–59 |     the second batch belongs somewhere in 10–39
 //
 // blocks must yield the entire log. It returns an error only if a read fails or ctx ends.
-func (c *Corrector) FindInflated(ctx context.Context, blocks iter.Seq2[block.Block, error]) (Inflated, error) {
-	found := Inflated{}
+func (c *Corrector) FindAstray(ctx context.Context, blocks iter.Seq2[block.Block, error]) (Astray, error) {
+	found := Astray{}
 	floor := c.Segments[0].BaseOffset // end offset of the batches accepted so far
 	runs := inflatedRuns{floor: floor, found: found}
 	var window []block.Block // the batch to decide on, and up to two after it
 	decide := func() {
 		b := &window[0]
 		floor = max(floor, c.Segments[b.Segment].BaseOffset)
-		if len(found) < maxInflated && c.tooHigh(floor, b, window[1:]) {
+		if len(found) < maxAstray && c.tooHigh(floor, b, window[1:]) {
 			found[placeOf(b)] = math.MaxInt64
 		} else {
 			floor = max(floor, b.Next())
@@ -135,7 +135,7 @@ type inflatedRuns struct {
 	accepted []runBatch // the most recent batches that were in order
 	lower    []runBatch // the ascending batches since then that lie below the end of accepted
 	floor    int64      // end offset of the accepted batches that were dropped from the list
-	found    Inflated
+	found    Astray
 }
 
 type runBatch struct {
@@ -148,9 +148,9 @@ func (r *inflatedRuns) add(b *block.Block) {
 	c := runBatch{placeOf(b), b.Base, b.Next()}
 	n := len(r.accepted)
 	if n == 0 || c.base >= r.accepted[n-1].next {
-		if n >= 2*maxInflated {
-			r.floor = r.accepted[maxInflated-1].next
-			r.accepted = slices.Delete(r.accepted, 0, maxInflated)
+		if n >= 2*maxAstray {
+			r.floor = r.accepted[maxAstray-1].next
+			r.accepted = slices.Delete(r.accepted, 0, maxAstray)
 		}
 		r.accepted, r.lower = append(r.accepted, c), r.lower[:0]
 		return
@@ -158,7 +158,7 @@ func (r *inflatedRuns) add(b *block.Block) {
 	if last := lists.LastOrNil(r.lower); last != nil && c.base < last.next {
 		r.lower = r.lower[:0]
 	}
-	if len(r.lower) > maxInflated {
+	if len(r.lower) > maxAstray {
 		return
 	}
 	r.lower = append(r.lower, c)
@@ -172,7 +172,7 @@ func (r *inflatedRuns) add(b *block.Block) {
 	segmentsOverlap := r.lower[0].position == 0
 	goesBackIntoGap := len(suspects) > 0 && floor < backTo && backTo < suspects[0].base
 	outnumbered := len(r.lower) > len(suspects)
-	if segmentsOverlap || !goesBackIntoGap || !outnumbered || len(r.found)+len(suspects) > maxInflated {
+	if segmentsOverlap || !goesBackIntoGap || !outnumbered || len(r.found)+len(suspects) > maxAstray {
 		return
 	}
 	for _, x := range suspects {
