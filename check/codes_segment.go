@@ -50,7 +50,7 @@ var segmentCodes = inScope(ScopeSegment, []Code{
 			"If records below the high watermark were lost, elect another replica that has them (see kafsck diff)."},
 	{Code: finding.BaseOffsetOutOfLine, Traits: LogEdit, Plan: damage, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
 		Meaning: "The base offset of a batch does not fit between the batches before and after it. The CRC does not cover that field.",
-		How:     "A flipped bit in bytes 0 to 7 of the batch.",
+		How:     "A flipped bit in bytes 0 to 7 of the batch, or a zeroed sector that ends just after them.",
 		Kafka: "A clean start does not notice, and readers see wrong offsets. " +
 			"Every unclean start aborts if the batch is entirely below the segment's base offset, or at least 2³¹ above it.",
 		Do:       "kafsck repair plan restores the batch from a replica that has the correct offset, or lists the records that would be dropped.",

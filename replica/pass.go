@@ -107,10 +107,10 @@ func (l *Log) resetResults() {
 	}
 }
 
-// findAstrayOffsets looks for batches whose base offset is too high, if the first pass found offsets out
+// findAstrayOffsets looks for batches whose base offset is wrong, if the first pass found offsets out
 // of order. If there are any, it repeats the pass without trusting those offsets.
 func (l *Log) findAstrayOffsets(ctx context.Context) error {
-	if l.Ascending && !l.mayBeAstray || l.Swapped { // the cleaner's output may overlap the segments that it replaces
+	if (l.Ascending && !l.mayBeAstray) || l.Swapped { // the cleaner's output may overlap the segments that it replaces
 		return nil
 	}
 	found, err := l.corrector().FindAstray(ctx, l.Blocks(math.MinInt64, math.MaxInt64))

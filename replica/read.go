@@ -88,7 +88,7 @@ type Log struct {
 	segmentTimes   []int64 // largest timestamp of each segment in ms, or -1
 	doubts         []Doubt
 	stepBack       uint64         // the furthest that any block starts below the end of the earlier blocks, in offsets
-	mayBeAstray    bool           // some batch has offsets that do not belong in its segment
+	mayBeAstray    bool           // some base offset may be wrong, even if the offsets ascend
 	astray         headers.Astray // see findAstrayOffsets
 
 	// After a quick read, cleanedTo is the highest cleaner checkpoint of the partition, and comparedFrom is

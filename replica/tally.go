@@ -164,6 +164,11 @@ func (t *tally) checkOrder(b *Block) {
 	if unconfirmed && (reachesNextSegment || t.corrector.OverflowsIndex(b)) {
 		l.mayBeAstray = true
 	}
+	// Nor need one that is too low, if it was corrected, or if no intact batch precedes it.
+	mayBeTooLow := b.WrittenBase < b.Base || b.WrittenBase == 0
+	if mayBeTooLow && b.Position > 0 && b.Flaws&(BadCRC|Unreadable) == 0 {
+		l.mayBeAstray = true
+	}
 }
 
 // addIntact records the facts that may be taken only from an intact block.

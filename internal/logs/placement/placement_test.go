@@ -42,6 +42,12 @@ func TestWhetherABatchBelongsAtItsOffset(t *testing.T) {
 			both(usable, usable, damaged, usable, usable)},
 		{"A batch that is written twice is used once", "replica 1 e0:0..2 e0:1..3",
 			both(usable, usable, placement.Duplicate, usable)},
+		{"It is a duplicate after damage too, if no offset is missing", "replica 1 e0:0..2 ; raw zeros=100 ; records e0:1..4",
+			both(usable, usable, placement.Duplicate, usable, usable)},
+		{"It is a duplicate before a gap too, if nothing is damaged", "replica 1 e0:0..2 e0:1..2 e0:7..9",
+			verdicts{classes{usable, usable, placement.Duplicate, usable, usable}, classes{usable, usable, wrongOffset, usable, usable}}},
+		{"Between damage and a gap, too low an offset is part of the damage", "replica 1 e0:0..2 ; raw zeros=100 ; records e0:0..1 e0:7..9",
+			both(usable, usable, wrongOffset, usable, usable)},
 		{"Two neighbours that changed places are put back in order", "replica 1 e0:0..1 e0:2..3 e0:1..2 e0:3..4",
 			both(usable, usable, usable, usable)},
 	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) (got verdicts) {

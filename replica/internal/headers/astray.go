@@ -22,7 +22,14 @@ type place struct {
 
 func placeOf(b *block.Block) place { return place{b.Segment, b.Position} }
 
-// Astray is a set of batches whose base offset is too high. Each maps to an offset below which the batch
+func endOf(b *block.Block) place { return place{b.Segment, b.Position + b.Length} }
+
+// followsDamage reports whether the segment of b has other bytes between the previous intact batch and b.
+func followsDamage(previousEnd place, b *block.Block) bool {
+	return b.Position > 0 && placeOf(b) != previousEnd
+}
+
+// Astray is a set of batches whose base offset is wrong. Each maps to an offset below which the batch
 // belongs, or to math.MaxInt64 if that is unknown.
 type Astray map[place]int64
 
@@ -32,11 +39,12 @@ func (c *Corrector) IsAstray(b *block.Block) bool {
 	return found
 }
 
-// FindAstray finds batches whose base offset is too high but cannot be reconstructed, because the batch is
-// next to damage or to a gap in a compacted log. If such an offset were trusted, every later batch would seem
-// to go backwards:
+// FindAstray finds batches whose base offset is wrong but cannot be reconstructed, because the batch is
+// next to damage or to a gap in a compacted log. If too high an offset were trusted, every later batch would seem
+// to go backwards. With too low an offset, the batch would pass for a duplicate:
 //
 //	| 0–9 | 4116–4125 | 40–49 | 50–59 |     the second batch belongs somewhere in 10–39
+//	| 0–9 | zeros | 0–9 | 40–49 |           and so does this second batch
 //
 // blocks must yield the entire log. It returns an error only if a read fails or ctx ends.
 func (c *Corrector) FindAstray(ctx context.Context, blocks iter.Seq2[block.Block, error]) (Astray, error) {
@@ -44,10 +52,13 @@ func (c *Corrector) FindAstray(ctx context.Context, blocks iter.Seq2[block.Block
 	floor := c.Segments[0].BaseOffset // end offset of the batches accepted so far
 	runs := inflatedRuns{floor: floor, found: found}
 	var window []block.Block // the batch to decide on, and up to two after it
+	var previousEnd place
 	decide := func() {
 		b := &window[0]
 		floor = max(floor, c.Segments[b.Segment].BaseOffset)
-		if len(found) < maxAstray && c.tooHigh(floor, b, window[1:]) {
+		isWrong := c.tooHigh(floor, b, window[1:]) || (followsDamage(previousEnd, b) && tooLow(floor, b, window[1:]))
+		previousEnd = endOf(b)
+		if len(found) < maxAstray && isWrong {
 			found[placeOf(b)] = math.MaxInt64
 		} else {
 			floor = max(floor, b.Next())
@@ -117,6 +128,22 @@ func (c *Corrector) tooHigh(floor int64, b *block.Block, following []block.Block
 	onlyThisOverflows := c.OverflowsIndex(b) && !c.OverflowsIndex(&next)
 	secondContradicts := len(following) > 1 && contradicts(following[1].Base)
 	return contradicts(next.Base) && (onlyThisOverflows || secondContradicts)
+}
+
+// tooLow reports whether the damage before b has reached into its base offset, as a zeroed sector can. The arguments
+// are those of tooHigh.
+func tooLow(floor int64, b *block.Block, following []block.Block) bool {
+	goesBack := b.WrittenBase < floor || b.WrittenBase == 0
+	if b.Legacy || !goesBack {
+		return false
+	}
+	if len(following) == 0 {
+		return b.Flaws&block.SuspectBase != 0 // that correction left no offsets for the damaged bytes
+	}
+	// A repeated batch is followed by more old batches, by more damage, or by the offset that was due.
+	next := &following[0]
+	leavesRoom := next.Base > block.AddOffset(floor, b.WrittenSpan())
+	return leavesRoom && !followsDamage(endOf(b), next)
 }
 
 // OverflowsIndex reports whether a block is too far from its segment's base offset for a 32-bit index entry.

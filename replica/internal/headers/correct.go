@@ -81,7 +81,7 @@ func (c *Corrector) fitsBetween(b *block.Block, n Neighbours) bool {
 	case b.WrittenBase > math.MaxInt64-span:
 		return false
 	case n.Next != nil:
-		return n.Next.WrittenBase >= b.WrittenBase+span || n.Next.Flaws != 0
+		return n.Next.WrittenBase >= b.WrittenBase+span || n.Next.Flaws != 0 || c.IsAstray(n.Next)
 	}
 	return n.PrevEnd < 0 || b.WrittenBase == n.PrevEnd || !c.Dense
 }
@@ -96,7 +96,7 @@ func (c *Corrector) discardOffsets(b *block.Block, n Neighbours) {
 	}
 }
 
-// replaceAstrayOffsets corrects a batch whose base offset is too high (see FindAstray). It replaces the
+// replaceAstrayOffsets corrects a batch whose base offset is wrong (see FindAstray). It replaces the
 // batch's offsets with the range in which the true offsets must lie.
 func (c *Corrector) replaceAstrayOffsets(b *block.Block, n Neighbours) {
 	span := b.WrittenSpan()
