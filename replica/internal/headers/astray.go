@@ -34,8 +34,11 @@ func followsDamage(previousEnd place, b *block.Block) bool {
 type Astray map[place]int64
 
 // IsAstray reports whether a block is in c.Astray.
-func (c *Corrector) IsAstray(b *block.Block) bool {
-	_, found := c.Astray[placeOf(b)]
+func (c *Corrector) IsAstray(b *block.Block) bool { return c.IsAstrayAt(b.Segment, b.Position) }
+
+// IsAstrayAt reports whether the batch at a position of a segment is in c.Astray.
+func (c *Corrector) IsAstrayAt(segment int, position int64) bool {
+	_, found := c.Astray[place{segment, position}]
 	return found
 }
 

@@ -226,8 +226,12 @@ func (w *Walker) takeFrame(f *segment.Frame) (goOn bool, err error) {
 	return (w.Counter == nil || w.Counter.Frame(f)) && w.addFrame(f), nil
 }
 
-// notifyWatchers passes a frame to every watcher, if it is an intact batch or message.
+// notifyWatchers passes a frame to every watcher, if it is an intact batch or message. One whose offset is unknown
+// counts as damage, because a marker would otherwise end the wrong transaction.
 func (w *Walker) notifyWatchers(f *segment.Frame) (err error) {
+	if w.Corrector.IsAstrayAt(w.seg, f.Pos) {
+		return nil
+	}
 	for _, x := range w.Watchers {
 		switch {
 		case f.Damage != nil:
