@@ -141,7 +141,8 @@ func tooLow(floor int64, b *block.Block, following []block.Block) bool {
 		return false
 	}
 	if len(following) == 0 {
-		return b.Flaws&block.SuspectBase != 0 // that correction left no offsets for the damaged bytes
+		// Otherwise the batch before it may be too high. If correctBase has moved b, it left no offsets for the damaged bytes.
+		return b.WrittenBase == 0 || b.Flaws&block.SuspectBase != 0
 	}
 	// A repeated batch is followed by more old batches, by more damage, or by the offset that was due.
 	next := &following[0]
