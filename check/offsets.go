@@ -64,7 +64,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) []finding.Finding {
 		at.From, at.To = from, *hw
 		code, summary := finding.ReplicaFarBehindOwnHW, fmt.Sprintf("this replica's high watermark is %d, but its log ends at %d, so it has lost %s", *hw, end, span(from, *hw))
 		var evidence []finding.Evidence
-		if left := leftovers(l); len(left) > 0 {
+		if left := leftovers(l); showRemovedSegment(l, left) {
 			code = finding.ActiveSegmentRemoved
 			summary = fmt.Sprintf("the newest segment is missing: the log ends at %d, but the high watermark is %d, and index or snapshot files for later offsets remain", end, *hw)
 			evidence = fileList(left)
@@ -102,6 +102,18 @@ func endsInCleanedGap(l *replica.Log) bool {
 	hasGap := l.Anomalies.Any(func(a replica.Anomaly) bool { return a.Kind == replica.Gap && a.Segment == last })
 	isCleaned := hasGap || (l.Sparse && last == 0)
 	return isCleaned && l.HighWatermark != nil && *l.HighWatermark == left[0].BaseOffset
+}
+
+// showRemovedSegment reports whether the leftovers of a log are those of a segment. A clean shutdown writes a snapshot at
+// the log end too, so damage at that end leaves one above the last readable batch.
+func showRemovedSegment(l *replica.Log, left []*logdir.File) bool {
+	hasIndex := slices.ContainsFunc(left, func(f *logdir.File) bool { return f.Kind != logdir.KindProducerSnapshot })
+	last := len(l.Segments) - 1
+	endsInDamage := l.Anomalies.Any(func(a replica.Anomaly) bool {
+		isDamage := a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes
+		return isDamage && a.Segment == last && a.Position+a.Length == l.Segments[last].Log.Size
+	})
+	return hasIndex || (len(left) > 0 && !endsInDamage)
 }
 
 // leftovers returns the producer snapshots and indexes that remain of segments above the log end.
