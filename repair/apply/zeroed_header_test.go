@@ -31,6 +31,7 @@ func TestZerosThatEndInABatchHeader(t *testing.T) {
 		{"second batch of a segment", 200, 1, 8},
 		{"part of the offset", 200, 7, 7},
 		{"last batch of the log", 200, 9, 8},
+		{"length of the last batch", 200, 9, 12},
 	} {
 		batches, name := batchesOf(t, dir, "b1/orders-0/"+logtest.LogName(c.segment))
 		position := len(slices.Concat(batches[:c.batch]...))

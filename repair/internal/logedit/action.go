@@ -93,6 +93,7 @@ func (s *editor) changedAt(offset int64) {
 
 // describeHole chooses the remedy for a hole, apart from its duplicates.
 func (s *editor) describeHole(h *hole) {
+	s.extendToWatermark(h)
 	offsets, bytes := words.Offsets(h.From, h.To), words.ExactBytes(h.Bytes)
 	changesRecords := true
 	switch {
@@ -136,6 +137,20 @@ func (s *editor) describeHole(h *hole) {
 	}
 	if h.Next == nil && h.kind == damagedBytes && !s.Truncated {
 		s.clauses = append(s.clauses, fmt.Sprint("the log ends at offset ", h.From))
+	}
+}
+
+// extendToWatermark widens damage at the end of the log, if some of its bytes have no readable header. The high watermark
+// then shows which offsets they had.
+func (s *editor) extendToWatermark(h *hole) {
+	endsLog := h.kind == damagedBytes && h.Next == nil && !s.Truncated
+	isPartlyDescribed := h.lost && len(h.Headers) > 0 && !h.Described()
+	if !endsLog || !isPartlyDescribed {
+		return
+	}
+	if hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition); ok && hw > h.To {
+		h.To = hw
+		h.records = -1
 	}
 }
 

@@ -84,7 +84,7 @@ type PlanOther struct {
 
 // Said describes the consequences.
 func (c *PlanCommitted) Said() string {
-	s := fmt.Sprintf("the result lacks committed %s, and after the next start only the original input shows that loss. ", words.Offsets(c.From, c.To))
+	s := fmt.Sprintf("the result lacks committed %s, and a check of the repaired files may not show that loss. ", words.Offsets(c.From, c.To))
 	on := func(ids ...int32) string {
 		return words.Plural(len(ids), "broker ", "brokers ") + words.List(words.Each(ids))
 	}
