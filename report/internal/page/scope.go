@@ -112,7 +112,7 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 		}
 	}
 	if s.Uncompared == nil {
-		s.Uncompared = uncomparedDirs(p)
+		s.Uncompared = verdict.UncomparedDirs(p)
 	}
 	s.Compared = s.all.Seen.Paired
 	s.Removed = s.all.Seen.Removed

@@ -1,0 +1,22 @@
+package verdict
+
+import (
+	"kafsck/incident"
+	"kafsck/logdir"
+)
+
+// UncomparedDirs returns the directories of a partition's only replica and of a leftover with records, or nil.
+func UncomparedDirs(p *incident.Partition) []string {
+	live := p.ReadableLive()
+	if len(live) != 1 || live[0].Log.FromBundle() {
+		return nil
+	}
+	for _, c := range p.Copies {
+		hasRecords := c.Log != nil && c.Log.Batches > 0 && !c.Log.FromBundle()
+		isUncompared := !c.IsCompared() && !c.State.IsSetAside()
+		if hasRecords && isUncompared && c.Log.Partition.State != logdir.Live {
+			return []string{live[0].Dir, c.Dir}
+		}
+	}
+	return nil
+}
