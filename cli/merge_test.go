@@ -107,6 +107,13 @@ func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 	}
 }
 
+func TestMergeNamesAStrayDirectoryThatWasNotCompared(t *testing.T) {
+	t.Parallel()
+	if text := requireSameAsOneRun(t, 2, "diff", fixture.Unpack(t, "cases/BR-66b")); !strings.Contains(text, "-stray\n") {
+		t.Errorf("no command compares the stray directory:\n%s", text)
+	}
+}
+
 func TestMergeKeepsFlagsAndEvidence(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "unpacks three recordings")
 	h, fullDisk := newHandover(t, "unclean-election"), fixture.Unpack(t, "cases/BR-87")

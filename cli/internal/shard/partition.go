@@ -28,7 +28,7 @@ type savedCopy struct {
 	Copy     incident.Copy
 	Err      string
 	Segments []savedSegment
-	// Dir and TypedDir name the folder of the segments, for a command that would otherwise list many of them.
+	// Dir and TypedDir name the folder of the segments, if a suggested command may name it.
 	Dir, TypedDir string `cbor:",omitempty"`
 }
 
@@ -68,6 +68,9 @@ func savePartition(p *incident.Partition, clusters []*incident.Cluster, typed fu
 					x.Dir = path.Dir(seg.Path)
 				}
 				x.Segments = append(x.Segments, seg)
+			}
+			if slices.Contains(r.Facts.UncomparedDirs, c.Dir) {
+				x.Dir = c.Dir
 			}
 			if x.Dir != "" {
 				x.TypedDir = typed(x.Dir)

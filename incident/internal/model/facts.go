@@ -52,6 +52,8 @@ type Facts struct {
 	// OwnLogs are those of the partition. HasOwnLogs is false in the shards of earlier releases.
 	OwnLogs    []OwnLog `cbor:",omitempty"`
 	HasOwnLogs bool
+	// UncomparedDirs are the directory of the only replica, and one with records that Kafka does not serve.
+	UncomparedDirs []string `cbor:",omitempty"`
 
 	// Unkept are the records that some replica lacks, and that no bundle has.
 	Unkept []RecordRange

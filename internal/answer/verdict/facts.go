@@ -28,6 +28,7 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 	}
 	f.OwnLogs = p.OwnLogs
 	f.HasOwnLogs = true
+	f.UncomparedDirs = UncomparedDirs(p)
 	findUnkept(p, f)
 	findVisits(p, f)
 	if !p.Metadata.Foreign {

@@ -7,6 +7,9 @@ import (
 
 // UncomparedDirs returns the directories of a partition's only replica and of a leftover with records, or nil.
 func UncomparedDirs(p *incident.Partition) []string {
+	if p.Facts != nil { // the logs of a shard no longer show this
+		return p.Facts.UncomparedDirs
+	}
 	live := p.ReadableLive()
 	if len(live) != 1 || live[0].Log.FromBundle() {
 		return nil
