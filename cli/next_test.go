@@ -18,6 +18,8 @@ var (
 	placeholderWord = regexp.MustCompile(`^(FILE|ID|LOGS|NEW-COPIES|LOGDIR\.\.\.)$`)
 	printedUndo     = regexp.MustCompile(`repair undo /\S+`)
 	emptyAnswer     = regexp.MustCompile(`^(NOTHING|NO REPAIR|no replica)`)
+	// An export for the consumer groups and a plan that only checks a start may be empty, and their steps say so.
+	promisesNoResult = regexp.MustCompile(`what the loss means for the consumer groups|Let a plan check whether`)
 )
 
 // adviceFollower runs the commands that kafsck prints after "Next:", and those that they print.
@@ -68,9 +70,8 @@ func (f adviceFollower) follow(from, text string) {
 		if strings.HasPrefix(out, "NOT YET") { // an adoption waits for a step on the cluster
 			continue
 		}
-		// Such an export is for the consumer groups, and its step says so.
-		mayBeEmpty := args[0] == "export" && strings.Contains(strings.Join(strings.Fields(texts[step]), " "), "even with nothing to send")
-		isFutile := emptyPlan || emptyAnswer.MatchString(out) && !mayBeEmpty
+		mayBeEmpty := promisesNoResult.MatchString(strings.Join(strings.Fields(texts[step]), " "))
+		isFutile := (emptyPlan || emptyAnswer.MatchString(out)) && !mayBeEmpty
 		if code >= int(exit.Refused) || isFutile {
 			f.Errorf("%q advises %q, which ends with exit code %d:\n%.600s", from, command, code, errs+out)
 		} else if !strings.HasPrefix(command, "repair apply") && !strings.Contains(command, "--yes") {

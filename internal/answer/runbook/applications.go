@@ -6,8 +6,11 @@ import (
 	"kafsck/internal/answer/verdict"
 )
 
-// describeText is the step of an export that may have no record.
-const describeText = "Write down what the loss means for the consumer groups, so that kafsck-restore can check them even with nothing to send."
+// addDescription adds an export that may have no record, so its title must not promise any.
+func (r *runbook) addDescription() {
+	s := r.addExport(nil, "Write down what the loss means for the consumer groups, so that kafsck-restore can check them even with nothing to send.")
+	s.Title = "write down what the loss means for the consumer groups"
+}
 
 // describesLoss reports whether a file tells kafsck-restore about the applications of the incident.
 func (p Progress) describesLoss() bool {

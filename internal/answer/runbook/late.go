@@ -110,7 +110,7 @@ func (r *runbook) saveKept() bool {
 	x := r.check()
 	r.exportsKept = true
 	if !x.Fails() {
-		r.addExport(nil, describeText)
+		r.addDescription()
 		return true
 	}
 	s := r.addExport(nil, "Save the missing records, which the folder has kept."+gradeSentence(x.Gaps))

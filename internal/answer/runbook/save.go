@@ -84,7 +84,7 @@ func (r *runbook) save() (ends bool) {
 		return true
 	}
 	if len(holders) == 0 && r.needsDescription() {
-		r.addExport(nil, describeText)
+		r.addDescription()
 	}
 	// electBest has its own export, since its leaders lack different records. The ends of the logs are needed to know
 	// what remains to be saved after an extension.
