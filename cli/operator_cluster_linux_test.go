@@ -16,6 +16,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/nodes"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/formats/receipt"
@@ -79,6 +80,11 @@ func (o *operator) checkPlanAgrees(starting []int32) {
 	if planned.Has(steps.Repair) { // a plan also has the actions that the verdict does not call for
 		// A dead broker has no disk to hold back. It starts after its new one is formatted.
 		got = distinct(slices.Concat(planned.Brokers(steps.KeepStopped), o.todo.Brokers(steps.Format)))
+	}
+	// If such an action is on a leader that may be running, the list ends by asking to make sure that it is down too.
+	if last := lists.LastOrNil(planned); last != nil && last.Kind == steps.Keep && strings.Contains(last.Command, " --down ") {
+		isAdded := func(id int32) bool { return slices.Contains(last.Brokers, id) }
+		got = slices.DeleteFunc(planned.Brokers(steps.KeepStopped), isAdded)
 	}
 	if !slices.Equal(got, distinct(starting)) {
 		o.Errorf("the verdict starts %v, and the plan %v", starting, got)
