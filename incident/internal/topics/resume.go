@@ -158,7 +158,8 @@ func (r *Readers) Meet(now *Commit) Meeting {
 		m.Kind, m.From = InLog, -1 // the group did nothing on the other branch
 	}
 	t.follow(now, m)
-	if t.skipFrom < t.skipTo {
+	skippedNoRecord := t.skip == HasSkipped && r.hasOnlyMarkers(t.skipFrom, t.skipTo)
+	if t.skipFrom < t.skipTo && !skippedNoRecord {
 		m.Skip, m.SkipFrom, m.SkipTo = t.skip, t.skipFrom, t.skipTo
 	}
 	if m.Kind != LostEpoch {
@@ -254,6 +255,23 @@ func (r *Readers) mayBeCleaned(epoch int32, from, to int64) bool {
 func hasEveryOffset(c *model.Copy, from, to int64) bool {
 	for b, err := range c.Blocks(from, to) {
 		if err != nil || b.Base > from || int64(b.Records) != b.Next()-b.Base {
+			return false
+		}
+		from = b.Next()
+	}
+	return from >= to
+}
+
+// hasOnlyMarkers reports whether the leader has a transaction marker at each of the offsets [from, to). A broker that stops
+// can leave such a marker unreplicated, and no consumer gets it.
+func (r *Readers) hasOnlyMarkers(from, to int64) bool {
+	leader := cmp.Or(r.leader, SurvivingLog(r.p))
+	if !leader.Readable() {
+		return false
+	}
+	for b, err := range leader.Blocks(from, to) {
+		isMarker := err == nil && b.Whole() && b.Control()
+		if !isMarker || b.Base > from {
 			return false
 		}
 		from = b.Next()

@@ -52,7 +52,7 @@ func (r *Readers) addDoubtOfReturn(m *Meeting, x leaderReturn, commits []Commit)
 	}
 	to := min(x.to, now.Reach())
 	switch {
-	case readTo >= to:
+	case readTo >= to || r.hasOnlyMarkers(readTo, to):
 	case m.Skip == NoSkip:
 		m.Skip = MayHaveSkipped
 		m.SkipFrom = readTo
