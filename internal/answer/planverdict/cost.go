@@ -1,6 +1,7 @@
 package planverdict
 
 import (
+	"fmt"
 	"slices"
 
 	"kafsck/commitment"
@@ -19,7 +20,7 @@ type RepairCost struct {
 	Reported verdict.Totals
 	// AtRisk is the part of Reported that is saved by extending the shorter replicas.
 	AtRisk verdict.Totals
-	// Gone is the part of Reported that has known offsets and is in no copy. GoneAt names its partitions and offsets.
+	// Gone is the part of Reported that begins at a known offset and is in no copy. GoneAt names its partitions and offsets.
 	Gone   verdict.Totals
 	GoneAt []string
 	// Dropped is the part of Reported that the plan removes from a replica. A record that is removed
@@ -72,11 +73,15 @@ func (c *RepairCost) Add(p *incident.Partition) {
 func (c *RepairCost) addGone(p *incident.Partition) {
 	var gone []incident.Loss
 	for _, l := range p.Losses {
-		hasOffsets := l.From != nil && l.To != nil
-		if l.Counts() && hasOffsets && len(l.Copies) == 0 {
-			gone = append(gone, l)
-			c.GoneAt = append(c.GoneAt, words.Offsets(*l.From, *l.To)+" of "+p.Name)
+		if !l.Counts() || l.From == nil || len(l.Copies) > 0 {
+			continue
 		}
+		offsets := fmt.Sprintf("offsets %d and above", *l.From)
+		if l.To != nil {
+			offsets = words.Offsets(*l.From, *l.To)
+		}
+		gone = append(gone, l)
+		c.GoneAt = append(c.GoneAt, offsets+" of "+p.Name)
 	}
 	c.Gone.Add(verdict.Total(p.Topic, gone))
 }

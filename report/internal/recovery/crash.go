@@ -113,7 +113,7 @@ func (t *RepairPlan) crashVerdict(cost *planverdict.RepairCost) []string {
 	if cost.AtRisk.Partitions > 0 {
 		out = append(out, page.Wrap("      ", "It saves "+cost.AtRisk.Phrase()+" that are at risk.")...)
 	}
-	return out
+	return append(out, alreadyLost(cost)...)
 }
 
 // crashSummary replaces the list of actions, since nearly every replica has one after a crash.

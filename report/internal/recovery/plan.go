@@ -249,10 +249,10 @@ func (t *RepairPlan) costClause(cost *planverdict.RepairCost, separator string) 
 		head += separator + "deleting " + droppedPhrase(cost)
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.RestoreMetadata }):
 		head += "; the cluster metadata is restored, but its latest changes may be missing"
-	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
-		head += separator + "no complete record is lost" // the records of a partly written batch are already lost
 	case len(cost.GoneAt) > 0, t.Paths.LacksPartitions, slices.ContainsFunc(p.Left, leavesRecordsMissing):
-		head += separator + "deleting no record; the missing records stay missing"
+		head += separator + "deleting no record; any missing records stay missing"
+	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
+		head += separator + "deleting no complete record" // the records of a partly written batch are already lost
 	default:
 		head += separator + "no record is lost"
 	}
@@ -281,7 +281,8 @@ func alreadyLost(cost *planverdict.RepairCost) []string {
 	if len(cost.GoneAt) == 0 {
 		return nil
 	}
-	return page.Wrap("  ", "Lost, and in no copy among these inputs: "+cost.Gone.Phrase()+", at "+words.Few(cost.GoneAt, 3)+".")
+	label := words.If(cost.Gone.HasProvedLoss(), "Lost", "Possibly lost")
+	return page.Wrap("  ", label+", and in no copy among these inputs: "+cost.Gone.Phrase()+", at "+words.Few(cost.GoneAt, 3)+".")
 }
 
 // needless reports whether the plan only truncates followers that Kafka would truncate anyway, and the user did
