@@ -230,6 +230,15 @@ func TestWhatNoCopyHas(t *testing.T) {
 			create 1 cleanup.policy=compact
 			replica 1 e0:0..3 e0:7..10 ; hw 10`,
 			nil},
+		{"Unreadable bytes in the only copy of a compacted topic are a possible loss", `
+			create 1 cleanup.policy=compact
+			replica 1 e0:0..3 ; raw zeros=100 ; records e0:7..10 ; hw 10`,
+			[]graded{{3, 7, unknown, nil}}},
+		{"They are no loss if another copy shows that those offsets were empty", `
+			create 1,2 cleanup.policy=compact
+			replica 1 e0:0..3 ; raw zeros=100 ; records e0:7..10 ; hw 10
+			replica 2 e0:0..3 e0:7..10 ; hw 10`,
+			nil},
 		{"A damaged batch on the abandoned side of a divergence is lost too", forked + "damage batch=7 field=crc ; hw 10",
 			[]graded{{5, 7, yes, by("high-watermark")}, {7, 8, yes, by("high-watermark")}, {8, 10, yes, by("high-watermark")}}},
 

@@ -115,14 +115,17 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) (out []model.Loss
 	if !model.HasUnreadableBytes(leader) {
 		return nil, nil
 	}
+	isOnlyCopy := !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c != leader && c.Readable() })
 	for b, err := range diff.Outline(leader.Content(), leader.Log.LogStartOffset, math.MaxInt64) {
 		if err != nil {
 			return nil, err
 		}
 		compacted := p.CompactedAt(b.Last)
 		// In a compacted topic, unreadable bytes prove no loss: their offsets may have been empty, or their records may
-		// have been superseded.
-		if b.Whole() || (compacted && b.Flaws&replica.Unreadable != 0) {
+		// have been superseded. Another copy shows which records count. Without one, they are possibly lost.
+		hasNoHeader := b.Flaws&replica.Unreadable != 0
+		isLeftToOtherCopy := compacted && hasNoHeader && !isOnlyCopy
+		if b.Whole() || isLeftToOtherCopy {
 			continue
 		}
 		rest, err := heldNowhere(p, leader, replica.Span{From: max(b.Base, leader.Log.LogStartOffset), To: b.Next()})
