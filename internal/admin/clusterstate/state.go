@@ -131,6 +131,15 @@ func (s *State) Last(topic TopicID, partition int32) *Change {
 	return lists.LastOrNil(p.Changes)
 }
 
+// HasGapAfter reports whether changes are missing after the last known one of a broker, so that its state is unknown.
+func (s *State) HasGapAfter(broker int32) bool {
+	if s == nil || len(s.Gaps) == 0 {
+		return false
+	}
+	b := s.Brokers[broker]
+	return b == nil || lists.Last(b.Events).Offset < lists.Last(s.Gaps).From
+}
+
 // PartitionCount returns how many partitions a topic has or had. atLeast is a known lower bound.
 func (s *State) PartitionCount(topic TopicID, atLeast int32) int32 {
 	s.indexOnce.Do(s.buildIndexes)

@@ -143,6 +143,10 @@ func (r *runbook) offerToGoOn(end int) {
 	if (s.Kind == steps.Plan || s.Kind == steps.Repair) && r.repairMayDrop() {
 		return
 	}
+	// Until the correction is made, another run gives the same answer.
+	if s.Kind == steps.Inspect && r.list[end:end+next].Has(steps.Manual) {
+		return
+	}
 	// The steps in between write the files that the closing check reads, or save the records that it would give up.
 	if s.Kind == steps.Close && (r.Case.Truncated > 0 || r.list[end:end+next].Has(steps.Save, steps.Close)) {
 		return

@@ -123,7 +123,8 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 		}
 	}
 	for _, id := range append(AbsentBrokers(p), emptyBrokers(p)...) {
-		if !incident.IsRunning(p.Cluster, id) || crashed(id) {
+		mayHaveReturned := p.Cluster.IsAbsent(id) && p.Cluster.State.HasGapAfter(id)
+		if crashed(id) || (!incident.IsRunning(p.Cluster, id) && !mayHaveReturned) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}
 	}
