@@ -69,11 +69,15 @@ func (t *RepairPlan) didLines() (out page.Lines) {
 	for _, group := range t.groupActions(actionKind) {
 		first := group[0]
 		if len(group) > 1 && len(actions) > page.FewPartitions {
-			var dirs []string
+			var places []string
 			for _, a := range group {
-				dirs = append(dirs, t.where(a))
+				place := t.where(a)
+				if a.Dir == "" && len(a.Edits) == 1 { // a log directory has several checkpoints
+					place = path.Join(place, a.Edits[0].File)
+				}
+				places = append(places, place)
 			}
-			out.Wrapf("  ", "%s in %s", first.Kind, words.Some(slices.Compact(dirs), 3))
+			out.Wrapf("  ", "%s in %s", first.Kind, words.Some(slices.Compact(places), 3))
 		} else {
 			for _, a := range group {
 				out.Wrapf("  ", "%s%s: %s", a.Kind, words.When(len(actions) > 1, words.Prefixed(" in ", t.where(a))), a.Does)
