@@ -63,7 +63,7 @@ func PartialHeadline(list []incident.PartialTransaction) string {
 		}
 	}
 	const unless = " visible only in part, unless the lost records have been restored since"
-	const why = ": logs lost their end at that time, and no file shows what was there"
+	const why = ": logs may have lost their end at that time, and no file shows what was there"
 	if proven == 0 {
 		return words.Count(len(list), "committed transaction", "committed transactions") + " may be visible only in part" + why
 	}
@@ -93,7 +93,7 @@ func PartialTransaction(t *incident.PartialTransaction) string {
 	}
 	lacks := "lacks " + words.Some(gone, 5)
 	if !t.Proven {
-		lacks = "it may have had more in the lost end of " + words.Some(perhaps, 5)
+		lacks = "it may have had more at the end of " + words.Some(perhaps, 5)
 	}
 	return fmt.Sprintf("%sproducer %d, epoch %d, committed at %s: the log has %s, but %s",
 		words.If(t.TransactionalID == "", "", t.TransactionalID+", "), t.ProducerID, t.ProducerEpoch, words.Time(t.TimeMs), words.Some(there, 5), lacks)
