@@ -317,6 +317,8 @@ func (c *comparer) entry(i int) {
 	}
 	switch {
 	case has && first == e.StartOffset:
+	case has && first < e.StartOffset && i > 0: // only a deletion, which cuts the first entry, can do that above the end
+		c.startsLate(i, start, first, want)
 	case e.StartOffset > in.LogEnd:
 		c.bad(BeyondEnd, e.Epoch, start, want, "this replica once reached offset %d, but its log ends at %d. The end of the log was lost, or it was truncated just before the broker stopped. Kafka drops the entry when it loads the file", e.StartOffset, in.LogEnd)
 	case has && first < e.StartOffset:
