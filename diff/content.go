@@ -22,7 +22,7 @@ type Content interface {
 	// this content has only the headers.
 	Records(b *replica.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error]
 	// Lineage returns the epochs of the batches, Cache those of the checkpoint as
-	// loaded.
+	// loaded, without the entries that the batches contradict.
 	Lineage() epoch.Lineage
 	Cache() epoch.Cache
 	// HighWatermark returns the checkpointed high watermark; ok is false without one.
@@ -47,7 +47,7 @@ func (c LogContent) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
 func (c LogContent) Lineage() epoch.Lineage { return c.Log.Lineage }
 
 // Cache implements Content.
-func (c LogContent) Cache() epoch.Cache { return c.Log.Loaded }
+func (c LogContent) Cache() epoch.Cache { return c.Log.CredibleLoaded() }
 
 // HighWatermark implements Content.
 func (c LogContent) HighWatermark() (int64, bool) {

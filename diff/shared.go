@@ -49,7 +49,7 @@ func (s *Shared) class(l *replica.Log) int {
 		return i
 	}
 	i := slices.IndexFunc(s.distinct, func(o *replica.Log) bool {
-		return l.LogStartOffset == o.LogStartOffset && slices.Equal(l.Loaded, o.Loaded) && l.SameBlocks(o)
+		return l.LogStartOffset == o.LogStartOffset && slices.Equal(l.CredibleLoaded(), o.CredibleLoaded()) && l.SameBlocks(o)
 	})
 	if i < 0 {
 		i, s.distinct = len(s.distinct), append(s.distinct, l)

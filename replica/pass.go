@@ -42,10 +42,8 @@ func (l *Log) corrector() *headers.Corrector {
 func (l *Log) watchedLog() *watch.Log {
 	w := &watch.Log{Partition: l.Partition, Segments: l.Segments, OwnsDirectory: l.ownsDirectory(), Superseded: l.State == Deleted || l.State == Replaced,
 		HighWatermark: l.HighWatermark, Anomalies: &l.Anomalies, SkipCheck: l.skip, Quick: len(l.Unread) > 0, TrustPreallocation: l.opt.TrustPreallocation}
-	if l.State == Live || l.State == Future {
-		if start, ok := l.Partition.LogDir.LogStarts.Line(l.Partition); ok {
-			w.CheckpointedStart = start
-		}
+	if start, ok := l.checkpointedStart(); ok {
+		w.CheckpointedStart = start
 	}
 	return w
 }
@@ -99,6 +97,7 @@ func (l *Log) resetResults() {
 	l.Batches, l.Records, l.Bytes, l.BytesVerified, l.MaxTimestamp = 0, 0, 0, 0, -1
 	l.Lineage, l.Fingerprint, l.Anomalies = nil, Fingerprint{}, Anomalies{}
 	l.EpochStarted = map[int32]int64{}
+	l.Corrected = nil
 	l.ShortRuns, l.Skipped, l.stepBack = nil, nil, 0
 	l.newest, l.revisited = nil, nil
 	l.segmentTimes = slices.Repeat([]int64{-1}, len(l.Segments))

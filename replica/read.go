@@ -10,6 +10,7 @@ import (
 	"kafsck/batch"
 	"kafsck/epoch"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/logs/epochentries"
 	"kafsck/logdir"
 	"kafsck/replica/internal/blocktable"
 	"kafsck/replica/internal/headers"
@@ -44,6 +45,9 @@ type Log struct {
 	Lineage    epoch.Lineage // leader epochs according to the batches, after corrections
 	Checkpoint []epoch.Entry // leader-epoch-checkpoint as stored; nil if the file is missing
 	Loaded     epoch.Cache   // the epoch cache that Kafka would have after loading, before any recovery
+	// Corrected is the checkpoint with the epochs of the batches in place of the entries that intact batches contradict. It is
+	// nil if there are none. Whatever takes the checkpoint as evidence reads it through Credible.
+	Corrected epoch.Cache
 
 	Fingerprint Fingerprint
 	Anomalies   Anomalies
@@ -234,22 +238,16 @@ func withoutDamagedEnd(f *logdir.CheckpointFile) *logdir.CheckpointFile {
 	return &logdir.CheckpointFile{OffsetFile: &lines, File: f.File}
 }
 
-// findLogStart sets the log start offset, and the epoch cache that depends on it.
+// findLogStart sets the log start offset, and the epoch caches that depend on it and on the batches.
 func (l *Log) findLogStart() {
 	l.LogStartOffset, l.LogStartSource = 0, "segment"
 	if len(l.Segments) > 0 {
 		l.LogStartOffset = l.Segments[0].BaseOffset
 	}
-	l.Loaded = epoch.Load(l.Checkpoint).TruncateFromEnd(l.LogEndOffset)
-	if l.State == Live || l.State == Future {
-		if v, ok := l.Partition.LogDir.LogStarts.Line(l.Partition); ok {
-			// LogLoader truncates the cache at the checkpointed start offset even if that is below the first
-			// segment. With tiered storage, this keeps the epochs of the remote segments.
-			l.Loaded = l.Loaded.TruncateFromStart(v)
-			if v > l.LogStartOffset {
-				l.LogStartOffset, l.LogStartSource = v, "checkpoint"
-			}
-		}
+	l.Loaded = l.load(l.Checkpoint)
+	l.Corrected = epochentries.Correct(l.Checkpoint, l.Lineage)
+	if v, ok := l.checkpointedStart(); ok && v > l.LogStartOffset {
+		l.LogStartOffset, l.LogStartSource = v, "checkpoint"
 	}
 	if len(l.Checkpoint) > 0 && l.LogStartSource == "segment" && len(l.Lineage) > 0 {
 		first := l.Checkpoint[0].StartOffset
@@ -276,11 +274,11 @@ func (l *Log) wasCutAt(first epoch.Entry) bool {
 // Empty reports whether the log holds no batch.
 func (l *Log) Empty() bool { return l.Batches == 0 }
 
-// LatestEpoch returns the highest leader epoch in the batches or in leader-epoch-checkpoint, or -1. It includes an
+// LatestEpoch returns the highest leader epoch in the batches or in Credible, or -1. It includes an
 // epoch in which the leader has not written yet.
 func (l *Log) LatestEpoch() int32 {
 	latest := l.Lineage.Latest()
-	for _, e := range l.Checkpoint {
+	for _, e := range l.Credible() {
 		latest = max(latest, e.Epoch)
 	}
 	return latest

@@ -8,7 +8,7 @@ import (
 
 // LeaderEpochs returns what the log knows about its leader epochs, for [epoch.Relate].
 func (l *Log) LeaderEpochs() epoch.Log {
-	return epoch.Log{Batches: l.Lineage, Checkpoint: l.Checkpoint, End: l.LogEndOffset}
+	return epoch.Log{Batches: l.Lineage, Checkpoint: l.Credible(), End: l.LogEndOffset}
 }
 
 // DivergesFrom reports whether leader epochs prove that the log has records which are not in the history of other.

@@ -86,7 +86,7 @@ func outline(l *replica.Log) *replica.Log {
 	return &replica.Log{
 		LogStartOffset: l.LogStartOffset, LogStartSource: l.LogStartSource, LogEndOffset: l.LogEndOffset,
 		HighWatermark: l.HighWatermark, RecoveryPoint: l.RecoveryPoint,
-		Lineage: l.Lineage, Checkpoint: l.Checkpoint, Loaded: l.Loaded, HasLegacy: l.HasLegacy,
+		Lineage: l.Lineage, Checkpoint: l.Checkpoint, Loaded: l.Loaded, Corrected: l.Corrected, HasLegacy: l.HasLegacy,
 		Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, BytesVerified: l.BytesVerified, MaxTimestamp: l.MaxTimestamp, Unread: l.Unread,
 	}
 }

@@ -260,7 +260,7 @@ func (m *missingDetail) beforeSince(c, other *model.Copy) {
 		return
 	}
 	last := min(start, o.LogEndOffset) - 1
-	mine, theirs := c.Log.Loaded.EpochFor(last), other.EpochAt(last)
+	mine, theirs := c.Log.CredibleLoaded().EpochFor(last), other.EpochAt(last)
 	if other.State == replica.Live && o.LogEndOffset < start || min(mine, theirs) >= 0 && mine != theirs || m.touchesLoss(replica.Span{From: start - 1, To: start + 1}) {
 		m.withdraw, m.Divergences = true, nil
 		m.add(&bundle.Missing{Range: bundle.Range{Partition: m.Name, From: max(last, 0), To: start}, In: in, Anew: true})

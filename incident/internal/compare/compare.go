@@ -127,6 +127,7 @@ func Prepare(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	prepareForBundles(p)
 	if !inc.Options.FilesOnly {
 		correctEpochs(ctx, p)
+		weighLoneHeaders(p)
 	}
 	findEarlierCompaction(p)
 	shared := new(diff.Shared) // the logs no longer change

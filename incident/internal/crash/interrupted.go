@@ -3,7 +3,6 @@ package crash
 import (
 	"slices"
 
-	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
@@ -29,7 +28,7 @@ func (j judge) lostOwnRecords(run *model.Run) bool {
 		return false
 	}
 	for _, c := range j.ReadableLive() {
-		knowsNext := c.Log.Lineage.Has(next.LeaderEpoch) || epoch.Cache(c.Log.Checkpoint).Has(next.LeaderEpoch)
+		knowsNext := c.Log.Lineage.Has(next.LeaderEpoch) || c.Log.Credible().Has(next.LeaderEpoch)
 		if isElected && knowsNext {
 			return j.hasRecordsFrom(e, model.StartOrLogEnd(c, e+1))
 		}

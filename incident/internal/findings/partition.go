@@ -30,7 +30,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
 		s.SegmentBytes = p.SegmentBytes()
-		s.OthersBeginEarlier = slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return isComplete(o) && o.Log.LogStartOffset < c.Log.LogStartOffset })
+		s.OthersBeginEarlier = slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return isComplete(p, o) && o.Log.LogStartOffset < c.Log.LogStartOffset })
 		s.Extent = p.ExtentOf(c)
 		if s.Extent.HasRemotePart() {
 			s.RemoteOffsets = s.Extent.Local - s.Extent.Remote.Offset
@@ -70,8 +70,9 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 }
 
 // isComplete reports whether a copy's segments reach back to its first leader epoch.
-func isComplete(c *model.Copy) bool {
-	return len(c.Log.Checkpoint) > 0 && c.Log.Checkpoint[0].StartOffset >= c.Log.LogStartOffset
+func isComplete(p *model.Partition, c *model.Copy) bool {
+	first := p.ExtentOf(c).Listed
+	return first.IsPossible() && first.Offset >= c.Log.LogStartOffset
 }
 
 // epochDifferences compares leader-epoch-checkpoint with the batches of each copy. If the batches were not read, it

@@ -5,7 +5,6 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/diff"
-	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/replica"
@@ -122,7 +121,7 @@ func blameElections(p *model.Partition, leader *model.Copy, losses []model.Loss)
 		if l.Basis != "trace" || l.Cause != model.CauseUnknown || l.Acknowledged == commitment.AckedUnknown {
 			continue
 		}
-		replacing := epoch.Cache(leader.Log.Checkpoint).EpochFor(*l.From)
+		replacing := leader.Log.Credible().EpochFor(*l.From)
 		start, known := model.StartAtOrAfter(leader, replacing)
 		// The leader has written in that epoch, and the missing records lie after all of that, so they may be later ones.
 		mayBeLater := *l.From >= leader.Log.LogEndOffset && start != leader.Log.LogEndOffset

@@ -121,7 +121,7 @@ func removingElection(p *model.Partition, leader *model.Copy, offset int64, e in
 // compaction only ever move that offset up.
 func epochStart(p *model.Partition, e int32) (start int64, known bool) {
 	for _, c := range p.ReadableLive() {
-		for _, x := range slices.Concat(epoch.Cache(c.Log.Checkpoint), c.Log.Lineage.Rebuild()) {
+		for _, x := range slices.Concat(c.Log.Credible(), c.Log.Lineage.Rebuild()) {
 			if x.Epoch == e && (!known || x.StartOffset < start) {
 				start, known = x.StartOffset, true
 			}
@@ -163,7 +163,7 @@ func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64
 	crash := p.PendingCrash()
 	crashed := crash != nil && crash.Shortest != nil
 	if log == p.Ruling.LeaderCopy && !crashed {
-		if start, ok := epoch.StartAtOrAfter(log.Log.Lineage, log.Log.Loaded, e); ok {
+		if start, ok := epoch.StartAtOrAfter(log.Log.Lineage, log.Log.CredibleLoaded(), e); ok {
 			return start, true
 		}
 		return log.Log.LogEndOffset, true

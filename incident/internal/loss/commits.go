@@ -239,7 +239,7 @@ func newestKnownEpoch(p *model.Partition) int32 {
 	newest := int32(-1)
 	for c := range p.ReadableCopies {
 		newest = max(newest, c.Log.Lineage.Latest())
-		for _, e := range c.Log.Checkpoint {
+		for _, e := range c.Log.Credible() {
 			newest = max(newest, e.Epoch)
 		}
 	}

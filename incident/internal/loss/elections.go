@@ -87,7 +87,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 			highest = max(highest, r.Epoch)
 		}
 	}
-	for _, e := range leader.Log.Checkpoint {
+	for _, e := range leader.Log.Credible() {
 		if e.Epoch < c.LeaderEpoch {
 			highest = max(highest, e.Epoch)
 		}
@@ -149,7 +149,7 @@ func hadNothingAbove(p *model.Partition, leader *model.Copy, elected *kraft.Chan
 }
 
 func hasEpoch(c *model.Copy, e int32) bool {
-	return c.Log.Lineage.Has(e) || epoch.Cache(c.Log.Checkpoint).Has(e)
+	return c.Log.Lineage.Has(e) || c.Log.Credible().Has(e)
 }
 
 func hasEpochBetween(c *model.Copy, from, to int32) bool {
@@ -158,5 +158,5 @@ func hasEpochBetween(c *model.Copy, from, to int32) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(c.Log.Checkpoint, func(x epoch.Entry) bool { return x.Epoch >= from && x.Epoch < to })
+	return slices.ContainsFunc(c.Log.Credible(), func(x epoch.Entry) bool { return x.Epoch >= from && x.Epoch < to })
 }

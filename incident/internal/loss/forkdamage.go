@@ -24,7 +24,7 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 		}
 		start := max(leader.Log.LogStartOffset, c.Log.LogStartOffset)
 		check := func(b replica.Block, before, after int32) {
-			if e, ok := forkEpoch(j.p, leader, &b, b.WrittenEpoch, c.Log.Loaded.EpochFor(b.Last), before, after); ok {
+			if e, ok := forkEpoch(j.p, leader, &b, b.WrittenEpoch, c.Log.CredibleLoaded().EpochFor(b.Last), before, after); ok {
 				out = append(out, j.forkLosses(read, leader, c, &b, max(b.Base, start), e)...)
 			}
 		}
@@ -44,7 +44,7 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 		end, hw := c.Log.LogEndOffset, c.Log.HighWatermark
 		reachedFurther := hw != nil && *hw > end && c.End == model.EndFinal
 		isJunkAtEnd := func(a replica.Anomaly) bool { return a.Kind == replica.JunkBytes && a.From < 0 }
-		if reachedFurther && epoch.Load(c.Log.Checkpoint).EpochFor(*hw-1) == before && c.Log.Anomalies.Any(isJunkAtEnd) {
+		if reachedFurther && epoch.Load(c.Log.Credible()).EpochFor(*hw-1) == before && c.Log.Anomalies.Any(isJunkAtEnd) {
 			damaged = append(damaged, replica.Block{Base: end, Last: *hw - 1, WrittenEpoch: -1, Flaws: replica.Unreadable})
 		}
 		for _, d := range damaged {

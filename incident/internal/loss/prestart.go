@@ -86,7 +86,7 @@ func hasHistoryIn(c *model.Copy, e int32, from, to int64) bool {
 func isLeftByTruncation(p *model.Partition, c *model.Copy, offset int64, e int32) bool {
 	return c.State == replica.Deleted && slices.ContainsFunc(p.ReadableLive(), func(own *model.Copy) bool {
 		isReplaced := own.Log.LogEndOffset <= offset || own.EpochAt(offset) > e
-		return own.Broker == c.Broker && recordedStart(own) < offset && isReplaced
+		return own.Broker == c.Broker && p.ExtentOf(own).Recorded < offset && isReplaced
 	})
 }
 

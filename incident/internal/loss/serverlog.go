@@ -68,7 +68,7 @@ func (j *Finder) truncationTraces(a *account) (out []model.Loss, err error) {
 // because it may have been idle for a long time.
 func afterTheCopies(p *model.Partition, leader *model.Copy, t *truncation) bool {
 	newest := leader.Log.LatestEpoch()
-	for _, e := range leader.Log.Checkpoint {
+	for _, e := range leader.Log.Credible() {
 		newest = max(newest, e.Epoch)
 	}
 	if last := p.Metadata.Last(); last != nil {
@@ -200,10 +200,11 @@ func lostOf(p *model.Partition, leader *model.Copy, t *truncation, epochs []int3
 	}
 	if compacted {
 		// The cleaner may have removed all batches of an epoch, or those at its ends.
-		for i, e := range log.Loaded {
+		epochs := log.CredibleLoaded()
+		for i, e := range epochs {
 			to := log.LogEndOffset
-			if i+1 < len(log.Loaded) {
-				to = log.Loaded[i+1].StartOffset
+			if i+1 < len(epochs) {
+				to = epochs[i+1].StartOffset
 			}
 			if wasCut(e.Epoch) {
 				whole = spans.Remove(whole, e.StartOffset, to)

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
@@ -39,7 +38,7 @@ func shortNow(p *model.Partition, c *model.Copy) *shortLog {
 	}
 	w := datedWatermark(p, c)
 	s := &shortLog{own: c, end: l.LogEndOffset, watermark: w.Value, source: w.Source, FileTime: w.FileTime}
-	s.setEpochs(l.Lineage.Latest(), new(epoch.Cache(l.Checkpoint).Latest()))
+	s.setEpochs(l.Lineage.Latest(), new(l.Credible().Latest()))
 	return s
 }
 
@@ -200,7 +199,7 @@ func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.L
 	default:
 		return nil, nil
 	}
-	for _, gone := range spans.Gaps(s.inCopies(p, reused, held), max(s.end, recordedStart(leader)), s.watermark) {
+	for _, gone := range spans.Gaps(s.inCopies(p, reused, held), max(s.end, p.ExtentOf(leader).Recorded), s.watermark) {
 		t := trace(gone.From, gone.To, model.CauseUnknown, proof)
 		if s.latestEpoch >= 0 {
 			t.Epochs = []int32{s.latestEpoch}
@@ -224,7 +223,7 @@ func isFinalEnd(p *model.Partition, log *model.Copy) bool {
 // does not show that.
 func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss) (list []replica.Span) {
 	for c := range p.ReadableCopies {
-		from := recordedStart(c)
+		from := p.ExtentOf(c).Recorded
 		if s.lastEpoch >= 0 {
 			from = max(from, model.StartOrLogEnd(c, s.lastEpoch))
 		}

@@ -170,7 +170,7 @@ func withdrawRefuted(losses []model.Loss) {
 // epochAfter returns the first leader epoch above e that a log knows, or -1.
 func epochAfter(log *model.Copy, e int32) int32 {
 	next := int32(-1)
-	for _, x := range slices.Concat(log.Log.Loaded, log.Log.Lineage.Rebuild()) {
+	for _, x := range slices.Concat(log.Log.CredibleLoaded(), log.Log.Lineage.Rebuild()) {
 		if x.Epoch > e && (next < 0 || x.Epoch < next) {
 			next = x.Epoch
 		}
@@ -185,7 +185,7 @@ func lastToShorten(log *model.Copy, e int32) int32 {
 		return next
 	}
 	beginsAtEnd := func(x epoch.Entry) bool { return x.Epoch > e && x.StartOffset == log.Log.LogEndOffset }
-	if x, found := lists.Find(log.Log.Checkpoint, beginsAtEnd); found {
+	if x, found := lists.Find(log.Log.Credible(), beginsAtEnd); found {
 		return x.Epoch
 	}
 	return math.MaxInt32

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
@@ -31,7 +30,7 @@ func beyondEnds(p *model.Partition, leader *model.Copy) (out []model.Loss, err e
 		for _, l := range namedBeyond(byEnd[end], end) {
 			if end < highestLogEnd(p) {
 				// Another history has records at these offsets, so only the epoch distinguishes the two.
-				if e := epoch.Cache(byEnd[end][0].Log.Checkpoint).EpochFor(*l.To - 1); e >= 0 {
+				if e := byEnd[end][0].Log.Credible().EpochFor(*l.To - 1); e >= 0 {
 					l.Epochs = []int32{e}
 					l.Cause, l.Election = traceCause(p, leader, end, e)
 				}
@@ -78,7 +77,7 @@ func highestMark(c *model.Copy) (mark int64) {
 			mark = max(mark, *offset)
 		}
 	}
-	for _, e := range c.Log.Checkpoint {
+	for _, e := range c.Log.Credible() {
 		mark = max(mark, e.StartOffset)
 	}
 	return mark
@@ -112,7 +111,7 @@ func mayHaveLeft(p *model.Partition, c *model.Copy, other *replica.Log) bool {
 	if hasLostEpoch(c) {
 		return false
 	}
-	own := max(c.Log.LatestEpoch(), epoch.Cache(c.Log.Checkpoint).Latest())
+	own := c.Log.LatestEpoch()
 	isOlder := own < other.LatestEpoch()
 	wasElected := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == own && x.Leader == c.Broker.ID })
 	// A truncation cuts between batches, so junk at the end is what remains of a lost tail.
@@ -125,7 +124,7 @@ func mayHaveLeft(p *model.Partition, c *model.Copy, other *replica.Log) bool {
 // hasLostEpoch reports whether a log has lost all batches of its latest epoch, and its high watermark is from that epoch.
 func hasLostEpoch(c *model.Copy) bool {
 	l := c.Log
-	last := lists.LastOrNil(l.Checkpoint)
+	last := lists.LastOrNil(l.Credible())
 	if last == nil || last.StartOffset < l.LogEndOffset || l.HighWatermarkFile == nil {
 		return false
 	}
@@ -160,7 +159,7 @@ func namedBeyond(copies []*model.Copy, reached int64) (out []model.Loss) {
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.RecoveryPointKind, Says: commitment.Unknown, Source: c.Log.Partition.LogDir.RecoveryPoints.File.Path,
 				Claim: fmt.Sprintf("broker %s has recovery point %d, so records below it were flushed, but they may not have been replicated", c.Broker.Name, *rp)})
 		}
-		for _, e := range c.Log.Checkpoint {
+		for _, e := range c.Log.Credible() {
 			if e.StartOffset > below {
 				weak = max(weak, e.StartOffset)
 				proofs = append(proofs, commitment.Evidence{Kind: commitment.EpochStartKind, Says: commitment.Unknown, Source: c.Log.Partition.EpochsFile.Path,

@@ -15,16 +15,6 @@ import (
 // Records are compared only where both logs have segments, but the leader epochs can show a fork below that. This file
 // accounts for the offsets in between, so that a count is exact only if the entire range was seen.
 
-// recordedStart returns where a log begins according to its leader-epoch-checkpoint. Retention cuts that file together
-// with the log, so this is below the first segment only if earlier segments are elsewhere.
-func recordedStart(c *model.Copy) int64 {
-	l := c.Log
-	if len(l.Loaded) == 0 {
-		return l.LogStartOffset
-	}
-	return min(l.Loaded[0].StartOffset, l.LogStartOffset)
-}
-
 // startOnBroker returns where a log begins for its broker. The inputs may have only the newest segments.
 func startOnBroker(p *model.Partition, c *model.Copy) int64 {
 	// Retention can remove segments of a running broker after its checkpoint was copied.
@@ -34,7 +24,7 @@ func startOnBroker(p *model.Partition, c *model.Copy) int64 {
 	if start := p.StartOf(c); isDeleting || p.Tiered() || start < c.Log.LogStartOffset {
 		return start
 	}
-	return recordedStart(c)
+	return p.ExtentOf(c).Recorded
 }
 
 // unseenOf returns the offsets after a replica's fork from the leader that no copy of that history was compared at.
@@ -43,7 +33,7 @@ func (a *account) unseenOf(holder *model.Copy) []replica.Span {
 	leader := a.leader
 	comparedFrom := p.StartOf(leader)
 	to := min(max(holder.Log.LogStartOffset, comparedFrom), holder.Log.LogEndOffset)
-	if holder == leader || to <= recordedStart(leader) {
+	if holder == leader || to <= p.ExtentOf(leader).Recorded {
 		return nil
 	}
 	fork := p.ForkOf(leader, holder)
@@ -57,7 +47,7 @@ func (a *account) unseenOf(holder *model.Copy) []replica.Span {
 			seen = append(seen, replica.Span{From: from, To: c.Log.LogEndOffset})
 		}
 	}
-	return spans.Gaps(spans.Merge(seen), max(fork.Offset, recordedStart(leader)), to)
+	return spans.Gaps(spans.Merge(seen), max(fork.Offset, p.ExtentOf(leader).Recorded), to)
 }
 
 func (a *account) hasLossOf(c *model.Copy) bool {
@@ -94,7 +84,7 @@ func (a *account) gradeUncopied(h *model.Copy, s replica.Span) (out []model.Loss
 		witnesses = append(witnesses, w)
 	}
 	cuts := append(witnesses.Cuts(s.From, s.To), s.To)
-	for _, e := range h.Log.Loaded {
+	for _, e := range h.Log.CredibleLoaded() {
 		if s.From < e.StartOffset && e.StartOffset < s.To {
 			cuts = append(cuts, e.StartOffset)
 		}

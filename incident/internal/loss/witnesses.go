@@ -70,7 +70,8 @@ func anyGone(gone map[int][]diff.Gone) bool {
 // no such hole.
 func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.Copy, gone map[int][]diff.Gone) commitment.Witness {
 	l := leader.Log
-	hasCheckpoints := l.HighWatermark != nil && len(l.Checkpoint) > 0
+	epochs := l.Credible()
+	hasCheckpoints := l.HighWatermark != nil && len(epochs) > 0
 	if leader.State != replica.Live || leader.Clipped || !hasCheckpoints {
 		return nil
 	}
@@ -83,10 +84,10 @@ func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.
 			if !isHole || g.Unsure || isProved {
 				continue
 			}
-			for i, e := range l.Checkpoint {
+			for i, e := range epochs {
 				to := l.LogEndOffset
-				if i+1 < len(l.Checkpoint) {
-					to = min(to, l.Checkpoint[i+1].StartOffset)
+				if i+1 < len(epochs) {
+					to = min(to, epochs[i+1].StartOffset)
 				}
 				s := commitment.EpochSpan{Span: commitment.Span{From: max(g.From, e.StartOffset), To: min(g.To, to)}, Epoch: e.Epoch}
 				if s.From < s.To {

@@ -150,11 +150,11 @@ func (c *Copy) EpochAt(offset int64) int32 {
 	if at := c.Log.Lineage.At(offset); at >= 0 || offset >= c.Log.LogEndOffset {
 		return at
 	}
-	return c.Log.Loaded.EpochFor(offset)
+	return c.Log.CredibleLoaded().EpochFor(offset)
 }
 
 func StartAtOrAfter(c *Copy, e int32) (int64, bool) {
-	return epoch.StartAtOrAfter(c.Log.Lineage, c.Log.Checkpoint, e)
+	return epoch.StartAtOrAfter(c.Log.Lineage, c.Log.Credible(), e)
 }
 
 // StartOrLogEnd is StartAtOrAfter, or the log end offset if the copy has no such epoch.

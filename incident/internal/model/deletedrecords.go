@@ -77,7 +77,7 @@ func (p *Partition) NewerBelowStart(log, holder *Copy) (offsets []replica.Span) 
 		begins = r.Epoch
 	}
 	if first, found := firstEntry(log); found {
-		begins = max(begins, first.Epoch, epoch.Load(log.Log.Checkpoint).EpochFor(local))
+		begins = max(begins, first.Epoch, epoch.Load(log.Log.Credible()).EpochFor(local))
 	}
 	if begins < 0 {
 		return nil

@@ -17,9 +17,14 @@ func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
 	}
 	l := c.Log
 	x = extent.Extent{Local: localStart(c), End: l.LogEndOffset, Loaded: l.LogStartOffset, Cleaned: p.cleanedPart(c)}
+	x.Recorded = l.LogStartOffset
+	if loaded := l.CredibleLoaded(); len(loaded) > 0 {
+		x.Recorded = min(x.Recorded, loaded[0].StartOffset)
+	}
 	if l.Partition == nil || l.Partition.LogDir == nil { // a shard keeps only the outline of a log
 		return x
 	}
+	x.Listed = listedStart(c)
 	x.Line = p.judgeLine(c)
 	x.IsEmptiedByStart = c.State.Served() && isEmptiedByStart(c)
 	x.IsLineLost = x.IsEmptiedByStart || isLineLost(c)
@@ -95,6 +100,17 @@ func firstEntry(c *Copy) (first epoch.Entry, ok bool) {
 		return first, false
 	}
 	return loaded[0], loaded[0].StartOffset == c.Log.Checkpoint[0].StartOffset
+}
+
+// listedStart returns Extent.Listed.
+func listedStart(c *Copy) extent.Claim {
+	file := c.Log.Partition.Epochs
+	credible := c.Log.Credible()
+	isMalformed := file != nil && file.Malformed != nil
+	if isMalformed || len(credible) == 0 || credible[0] != c.Log.Checkpoint[0] {
+		return extent.Claim{}
+	}
+	return extent.Claim{Offset: credible[0].StartOffset, Strength: extent.Possible, Why: "leader-epoch-checkpoint begins there"}
 }
 
 // witnesses returns the other copies whose files can confirm or contradict a deletion.

@@ -34,7 +34,7 @@ func (c *Copy) UncopiedUpTo() (offset int64, lacks bool) {
 	if !l.Partition.IsLoose() || c.State != replica.Live {
 		return 0, false
 	}
-	for _, e := range l.Checkpoint {
+	for _, e := range l.Credible() {
 		offset = max(offset, e.StartOffset)
 	}
 	for _, s := range l.Partition.Segments {

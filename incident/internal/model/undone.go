@@ -3,7 +3,6 @@ package model
 import (
 	"slices"
 
-	"kafsck/epoch"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -32,7 +31,7 @@ func WithoutEpochs(p *Partition, c *Copy) (offsets replica.Span, found bool) {
 // checkpoint of the log starts shows that only half a minute later.
 func (p *Partition) wasCutBeforeRestart(c *Copy) bool {
 	written := c.timeOf(c.Log.Partition.EpochsFile)
-	latest := epoch.Cache(c.Log.Checkpoint).Latest()
+	latest := c.Log.Credible().Latest()
 	at := slices.IndexFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == latest })
 	if written.IsZero() || at < 1 || p.Changes[at-1].Leader >= 0 {
 		return false

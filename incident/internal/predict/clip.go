@@ -23,6 +23,9 @@ func clip(c *model.Copy, end int64) *model.Copy {
 	short := &replica.Log{Source: l.Source, LogStartOffset: min(l.LogStartOffset, end), LogStartSource: l.LogStartSource, LogEndOffset: end,
 		HighWatermark: l.HighWatermark, HighWatermarkFile: l.HighWatermarkFile, RecoveryPoint: l.RecoveryPoint,
 		Checkpoint: epoch.Cache(l.Checkpoint).TruncateFromEnd(end), Loaded: l.Loaded.TruncateFromEnd(end), HasLegacy: l.HasLegacy, EpochStarted: l.EpochStarted}
+	if l.Corrected != nil {
+		short.Corrected = l.Corrected.TruncateFromEnd(end)
+	}
 	content := &clipped{c.Content(), end}
 	short.Lineage = content.Lineage()
 	return &model.Copy{Index: c.Index, Broker: c.Broker, State: c.State, Dir: c.Dir, Log: short, Disk: c.Disk, Clipped: true, Override: content}

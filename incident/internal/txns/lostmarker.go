@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/base/lists"
@@ -111,7 +110,7 @@ func (c *CopyTransactions) lacksEnd(x *replica.Transaction) bool {
 func nextEpoch(c *model.Copy, x *replica.Transaction) int32 {
 	last := max(x.Last, x.First)
 	if start, ok := model.StartAtOrAfter(c, c.EpochAt(last)+1); ok && start > last {
-		return max(c.EpochAt(start), epoch.Cache(c.Log.Checkpoint).EpochFor(start))
+		return max(c.EpochAt(start), c.Log.Credible().EpochFor(start))
 	}
 	return -1
 }

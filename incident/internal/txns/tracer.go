@@ -362,7 +362,7 @@ func lastEpochFrom(l *replica.Log, x *replica.Transaction) int64 {
 			return b.Base
 		}
 	}
-	if start, ok := epoch.StartAtOrAfter(l.Lineage, l.Checkpoint, l.Lineage.At(x.Last)); ok && start > x.First {
+	if start, ok := epoch.StartAtOrAfter(l.Lineage, l.Credible(), l.Lineage.At(x.Last)); ok && start > x.First {
 		return start
 	}
 	return x.Last

@@ -125,8 +125,8 @@ func (x *Copy) findLogStart() int64 {
 	served := x.Served()
 	start := served.LogStart(x.Log)
 	if x.mayBeginElsewhere() {
-		if _, known := x.Log.Partition.LogDir.LogStarts.Line(x.Log.Partition); !known && len(x.Log.Checkpoint) > 0 {
-			return min(start, x.Log.Checkpoint[0].StartOffset)
+		if _, known := x.Log.Partition.LogDir.LogStarts.Line(x.Log.Partition); !known && x.extent.Listed.IsPossible() {
+			return min(start, x.extent.Listed.Offset)
 		}
 		return start
 	}
@@ -139,7 +139,7 @@ func (x *Copy) findLogStart() int64 {
 // mayBeginElsewhere reports whether earlier segments may be in remote storage, or may not have been copied. The epoch file
 // keeps the epochs of those, but not of deleted ones.
 func (x *Copy) mayBeginElsewhere() bool {
-	keepsEarlierEpochs := len(x.Log.Checkpoint) > 0 && x.Log.Checkpoint[0].StartOffset < x.extent.Local
+	keepsEarlierEpochs := x.extent.Listed.IsPossible() && x.extent.Listed.Offset < x.extent.Local
 	return x.extent.Remote.IsProved() || (x.Metadata.Topic == nil && keepsEarlierEpochs)
 }
 

@@ -38,7 +38,7 @@ func (a *account) isPrior(e int32, from int64) bool {
 	if a.leader == nil || a.recreated() || e < 0 {
 		return false
 	}
-	next, found := lists.Find(a.leader.Log.Loaded, func(x epoch.Entry) bool { return x.Epoch > e })
+	next, found := lists.Find(a.leader.Log.CredibleLoaded(), func(x epoch.Entry) bool { return x.Epoch > e })
 	now := a.leader.EpochAt(from)
 	hasOlderTail := 0 <= now && now < e
 	if !found || (next.StartOffset > from && !hasOlderTail) {

@@ -96,7 +96,7 @@ func Intact(p *incident.Partition, c *incident.Copy) Holding {
 	if compacted && len(l.Lineage) > 0 {
 		// The cleaner can remove every batch of an epoch, but never those at the end of the log.
 		end := max(l.Lineage[len(l.Lineage)-1].To, min(cleaned, l.LogEndOffset))
-		for _, e := range slices.Backward(l.Loaded) {
+		for _, e := range slices.Backward(l.CredibleLoaded()) {
 			for _, hole := range h.Lacks(e.StartOffset, end, slices.Collect(maps.Keys(h))...) {
 				h.Add(e.Epoch, hole.From, hole.To)
 			}

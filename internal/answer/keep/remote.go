@@ -42,9 +42,9 @@ func belowSegments(p *incident.Partition, c *incident.Copy) Holding {
 				h.Add(r.Epoch, s.From, s.To)
 			}
 		}
-	case len(l.Loaded) > 0: // the older segments may not have been copied
-		start = min(start, l.Loaded[0].StartOffset)
-		for _, r := range incident.EpochRanges(l.Loaded, replica.Span{From: start, To: remote.To}) {
+	case len(l.CredibleLoaded()) > 0: // the older segments may not have been copied
+		start = min(start, p.ExtentOf(c).Recorded)
+		for _, r := range incident.EpochRanges(l.CredibleLoaded(), replica.Span{From: start, To: remote.To}) {
 			h.Add(r.Epoch, r.From, r.To)
 		}
 	default:
@@ -67,7 +67,7 @@ func unknownPart(p *incident.Partition, c *incident.Copy) replica.Span {
 		return unknown
 	}
 	part := replica.Span{From: l.LogStartOffset, To: l.LogStartOffset}
-	lacksEpochs := len(l.Loaded) == 0 && l.Lineage.Latest() >= 0
+	lacksEpochs := len(l.CredibleLoaded()) == 0 && l.Lineage.Latest() >= 0
 	if lacksEpochs && l.Partition.IsLoose() && p.MayBeTiered() {
 		part.From = 0
 	}

@@ -35,6 +35,13 @@ type Extent struct {
 	// Loaded is where the log begins after a start of its broker. With a remote part, it is below Local.
 	Loaded int64
 
+	// Listed is the offset of the first entry of leader-epoch-checkpoint. It is Possible unless there is none, the file is
+	// malformed, or intact batches contradict that entry.
+	Listed Claim
+	// Recorded is where the log begins according to that file. Retention cuts it together with the log, so this is below Local
+	// only if earlier segments are elsewhere, or if something other than Kafka has removed them.
+	Recorded int64
+
 	// Line is the copy's line in log-start-offset-checkpoint. It is Refuted if there is none, if it is negative, if it
 	// lies above End and no other file confirms the deletion, or if it is older than the records below it.
 	Line Claim

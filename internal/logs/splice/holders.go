@@ -90,13 +90,13 @@ type history struct {
 	intact     []replica.Span
 	headers    []replica.Block // the batches that fail their CRC, in ascending order
 	prev, next *replica.Block  // the intact batches that adjoin the range, or nil
-	listed     epoch.Cache     // the epoch checkpoint as written, which also covers a lost tail
+	listed     epoch.Cache     // the credible epoch checkpoint, which also covers a lost tail
 }
 
 func readHistory(log *replica.Log, in replica.Span) (*history, error) {
 	h := &history{log: log, in: in}
 	if f := log.Partition.Epochs; f != nil && f.Malformed == nil {
-		h.listed = log.Checkpoint
+		h.listed = log.Credible()
 	}
 	for b, err := range log.Outline(in.From-1, min(in.To, math.MaxInt64-1)+1) {
 		switch {

@@ -110,7 +110,7 @@ func (p *Placement) leaderLacks(r Record) bool {
 	l := p.leader
 	switch epoch := l.Lineage.At(r.Offset); {
 	case r.Offset < l.LogStartOffset: // It may be in the remote tier, of which only the epochs are known.
-		own := l.Loaded.EpochFor(r.Offset)
+		own := l.CredibleLoaded().EpochFor(r.Offset)
 		return min(own, r.Epoch) >= 0 && own != r.Epoch
 	case r.Offset >= l.LogEndOffset:
 		return !p.leaderMayGrow || (r.Epoch >= 0 && r.Epoch < l.LatestEpoch())

@@ -27,6 +27,9 @@ func TestLayout(t *testing.T) {
 			for _, line := range referencesIn(tree, f) {
 				t.Error(line + ": an installed kafsck lacks this; give the fact in place")
 			}
+			for _, line := range storedEpochsIn(tree, p, f) {
+				t.Error(line)
+			}
 			for _, err := range invalidRegexpsIn(tree, p, f) {
 				t.Error(err)
 			}

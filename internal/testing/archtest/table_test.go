@@ -6,7 +6,7 @@ import "slices"
 var (
 	helpers  = []string{"internal/formats", "internal/files", "internal/base"}
 	decoders = with(helpers, "batch", "segment", "checkpoint", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest")
-	readers  = with(decoders, "replica", "internal/logs", "internal/logs/logseek", "internal/logs/indexrows", "internal/formats/registry", "internal/formats/readable", "internal/formats/recordjson", "internal/admin/clusterstate")
+	readers  = with(decoders, "replica", "internal/logs", "internal/logs/epochentries", "internal/logs/logseek", "internal/logs/indexrows", "internal/formats/registry", "internal/formats/readable", "internal/formats/recordjson", "internal/admin/clusterstate")
 	judges   = with(readers, "finding", "broker", "diff", "commitment", "check", "internal/logs/splice", "internal/logs/stored", "internal/admin", "internal/admin/zkstate", "internal/admin/groupreset")
 	answers  = with(judges, "incident", "repair", "internal/answer", "internal/answer/tails")
 )
@@ -54,7 +54,8 @@ var product = rules{
 		{"internal/admin/clusterstate", with(decoders, "broker")},
 		{"broker", with(decoders, "internal/logs/framing")},
 		{"internal/logs/indexrows", decoders},
-		{"replica", with(decoders, "internal/logs/logseek")},
+		{"replica", with(decoders, "internal/logs/logseek", "internal/logs/epochentries")},
+		{"internal/logs/epochentries", decoders},
 		{"internal/logs/logseek", decoders},
 		{"internal/formats/recordjson", with(decoders, "internal/formats/registry")},
 		{"internal/formats/readable", with(decoders, "internal/formats/registry")},

@@ -42,7 +42,8 @@ func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) N
 	case x.Latest.IsProved():
 		start.Offset = max(x.Local, x.Latest.Offset)
 	}
-	firstEpoch, hasEpochs := firstEpochStart(c.Log)
+	firstEpoch := x.Listed.Offset
+	hasEpochs := x.Listed.IsPossible()
 	endangersRemotePart := x.HasRemotePart() && hasEpochs && firstEpoch < entry
 	if entryFits && !endangersRemotePart {
 		start.Offset = max(start.Offset, entry)
@@ -77,7 +78,7 @@ func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) N
 // showsLogStart reports whether a deletion would have left a trace in the copy's epoch file, or in another replica.
 func showsLogStart(p *incident.Partition, c *incident.Copy) bool {
 	return slices.ContainsFunc(p.ReadableLive(), func(o *incident.Copy) bool {
-		_, hasEpochs := firstEpochStart(o.Log)
-		return hasEpochs || (o != c && !p.ExtentOf(o).IsLineLost)
+		x := p.ExtentOf(o)
+		return x.Listed.IsPossible() || (o != c && !x.IsLineLost)
 	})
 }

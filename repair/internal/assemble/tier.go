@@ -6,7 +6,6 @@ import (
 	"kafsck/incident"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
-	"kafsck/replica"
 	"kafsck/segment"
 )
 
@@ -23,7 +22,8 @@ func RemoteStart(p *incident.Partition, c *incident.Copy) (start int64, hasRemot
 	if !x.Remote.IsPossible() { // the metadata may be from before the topic became tiered
 		return 0, isListed && localStart > 0
 	}
-	firstEntry, hasEntry := firstEpochStart(c.Log)
+	firstEntry := x.Listed.Offset
+	hasEntry := x.Listed.IsPossible()
 	if file := c.Log.Partition.Epochs; !hasEntry && file != nil && file.Malformed == nil {
 		// A start empties the file of a log whose records have all expired.
 		firstEntry = localStart
@@ -31,13 +31,6 @@ func RemoteStart(p *incident.Partition, c *incident.Copy) (start int64, hasRemot
 	}
 	looksPlain := hasEntry && firstEntry >= localStart && !p.Tiered()
 	return x.Remote.Offset, x.HasRemotePart() && (isListed || !looksPlain)
-}
-
-func firstEpochStart(l *replica.Log) (offset int64, known bool) {
-	if len(l.Checkpoint) == 0 || l.Partition.Epochs.Malformed != nil {
-		return 0, false
-	}
-	return l.Checkpoint[0].StartOffset, true
 }
 
 // KeepFirstSnapshot makes the producer state of a new log begin with a copy's snapshot at its first segment. Only that

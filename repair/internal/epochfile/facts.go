@@ -249,6 +249,6 @@ func confirmed(p *incident.Partition, f *facts, r *replica.Run) bool {
 		return true
 	}
 	return slices.ContainsFunc(siblings(p, f.copy), func(o *incident.Copy) bool {
-		return o.Readable() && (o.Log.Lineage.Has(r.Epoch) || epoch.Cache(o.Log.Checkpoint).Has(r.Epoch))
+		return o.Readable() && (o.Log.Lineage.Has(r.Epoch) || o.Log.Credible().Has(r.Epoch))
 	})
 }

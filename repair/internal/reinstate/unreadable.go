@@ -96,5 +96,5 @@ func reachesEndOf(o, c *incident.Copy) bool {
 		return false
 	}
 	theirs, own := lists.Last(o.Log.Segments), lists.Last(c.Log.Segments)
-	return theirs.BaseOffset == own.BaseOffset && theirs.Log.Size >= own.Log.Size && o.Log.Loaded.Latest() >= c.Log.Loaded.Latest() && Covers(o, c)
+	return theirs.BaseOffset == own.BaseOffset && theirs.Log.Size >= own.Log.Size && o.Log.CredibleLoaded().Latest() >= c.Log.CredibleLoaded().Latest() && Covers(o, c)
 }

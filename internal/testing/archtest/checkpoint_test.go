@@ -1,0 +1,71 @@
+package archtest
+
+import (
+	"fmt"
+	"go/ast"
+	"go/types"
+	"slices"
+)
+
+// mayReadStoredEpochs lists the files and folders that may read leader-epoch-checkpoint as it is stored, by their reason. All
+// others take it as evidence, and so read replica.Log.Credible, or Extent.Listed for its first entry.
+var mayReadStoredEpochs = map[string][]string{
+	"they judge the file, or correct batch headers by it": {
+		"replica/credible.go", "replica/read.go", "replica/pass.go", "replica/quick.go", "replica/shortruns.go",
+		"incident/internal/compare/checkpoint.go", "incident/internal/compare/epochs.go", "internal/logs/placement/log.go",
+	},
+	"they judge its first entry for Partition.ExtentOf": {
+		"incident/internal/model/extent.go", "incident/internal/model/lateststart.go", "incident/internal/model/remoteepochs.go",
+	},
+	"they report what the file has": {
+		"check", "incident/internal/findings/atstart.go", "incident/internal/findings/partition.go", "incident/internal/findings/remote.go",
+		"incident/internal/model/epochs.go", "incident/internal/model/hotcopy.go", "incident/internal/history/logevents.go",
+	},
+	"they predict what Kafka does with the file": {
+		"broker", "incident/internal/predict", "incident/internal/model/brokerstate.go", "incident/internal/model/catchup.go",
+	},
+	"they repair the file, or must fit what Kafka loads from it": {
+		"repair/internal/epochfile", "repair/internal/actions/epochs.go", "repair/internal/rebuild", "repair/internal/salvage/line.go", "repair/apply/verify_rebuilt.go",
+		"internal/logs/splice/proof.go", "cli/internal/prestart/repair_tiered.go",
+	},
+	"they store the file": {"cli/internal/collect", "cli/internal/shard/partition.go"},
+	"they run without a pass over the batches": {
+		"incident/internal/history/partition.go", "incident/internal/model/lostdisks.go", "incident/internal/topics/logstarts.go",
+		"internal/logs/keptend/compare.go", "internal/logs/visibility/placement.go",
+	},
+	"they read that of the metadata log": {"incident/internal/quorum"},
+}
+
+// storedEpochsIn finds the places at which a file reads the stored checkpoint of a log without being listed.
+func storedEpochsIn(t *tree, p *pkg, f *file) (bad []string) {
+	if !f.compiled {
+		return nil
+	}
+	for _, paths := range mayReadStoredEpochs {
+		if slices.ContainsFunc(paths, func(path string) bool { return below(f.name, path) }) {
+			return nil
+		}
+	}
+	ast.Inspect(f.ast, func(n ast.Node) bool {
+		if s, ok := n.(*ast.SelectorExpr); ok && isStoredEpochs(p.info, s) {
+			bad = append(bad, fmt.Sprintf("%s:%d: reads the stored leader-epoch-checkpoint: use replica.Log.Credible", f.name, t.fset.Position(s.Pos()).Line))
+		}
+		return true
+	})
+	return bad
+}
+
+// isStoredEpochs recognises Log.Checkpoint and Log.Loaded of package replica, and Partition.Epochs.Entries of package logdir.
+func isStoredEpochs(info *types.Info, s *ast.SelectorExpr) bool {
+	if isField(info, s, "replica", "Checkpoint") || isField(info, s, "replica", "Loaded") {
+		return true
+	}
+	parent, ok := s.X.(*ast.SelectorExpr)
+	return ok && s.Sel.Name == "Entries" && isField(info, parent, "logdir", "Epochs")
+}
+
+func isField(info *types.Info, s *ast.SelectorExpr, packageName, name string) bool {
+	v, ok := info.Uses[s.Sel].(*types.Var)
+	isNamed := ok && v.IsField() && v.Name() == name
+	return isNamed && v.Pkg().Name() == packageName
+}
