@@ -117,6 +117,8 @@ const (
 	NoteAcks
 	// NoteNoLeader says why clients get nothing although other brokers run.
 	NoteNoLeader
+	// NoteSettings names settings of server.properties that could not be used.
+	NoteSettings
 )
 
 var noteNames = map[NoteKind]string{
@@ -140,6 +142,7 @@ var noteNames = map[NoteKind]string{
 	NoteAssumed:      "assumed",
 	NoteNoLeader:     "no-leader",
 	NoteAcks:         "acks",
+	NoteSettings:     "settings",
 }
 
 func (k NoteKind) String() string {

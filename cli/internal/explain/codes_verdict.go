@@ -24,6 +24,7 @@ var verdictGroups = []group{
 		{"duplicate", "An input was given twice, or two directories claim to be the same."},
 		{"broker", "A --broker flag was ignored."},
 		{"name", "A file or directory has a name that Kafka would not have given it."},
+		{"settings", "A timing setting of server.properties is a variable, so its default was assumed."},
 		{"limit", "Some folders were skipped, because they are too many or nested too deeply."},
 		{"server-log", "The note is about a file given with --server-log."},
 		{"assumed", "Logs that were named together are taken as copies of one partition, although their names do not show that."},

@@ -48,6 +48,17 @@ func UnusedDefaults(inc *model.Inputs) (out []logdir.PathError) {
 	return out
 }
 
+// UnusedTimings names the timing settings whose value is a variable. Kafka's defaults take their place.
+func UnusedTimings(inc *model.Inputs) (notes []logdir.Note) {
+	for _, f := range model.StaticProperties(inc.Options) {
+		if keys := lists.Filter(serverprops.Settings(f.Values).Variables(), serverprops.IsTiming); len(keys) > 0 {
+			notes = append(notes, logdir.Note{Kind: logdir.NoteSettings, Paths: []string{f.File},
+				Text: fmt.Sprintf("Kafka's default was assumed for %s in %q, because only the node can resolve a variable", words.List(keys), f.File)})
+		}
+	}
+	return notes
+}
+
 // UnusedSettings names the variables among the settings that decide whether a node starts.
 func UnusedSettings(cl *model.Cluster, b *logdir.Broker) []logdir.PathError {
 	f, file := settingsOf(cl, b)
@@ -56,7 +67,7 @@ func UnusedSettings(cl *model.Cluster, b *logdir.Broker) []logdir.PathError {
 
 func variables(f serverprops.Settings, file string, ofNode bool) (out []logdir.PathError) {
 	for _, key := range f.Variables() {
-		if serverprops.DescribesNode(key) == ofNode {
+		if serverprops.DescribesNode(key) == ofNode && !serverprops.IsTiming(key) {
 			out = append(out, logdir.PathError{Path: file, Err: fmt.Errorf("%s=%s was ignored, because only the node can resolve the variable; put its value into a copy of the file", key, f[key])})
 		}
 	}

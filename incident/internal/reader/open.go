@@ -61,6 +61,7 @@ func Open(inc *model.Inputs) {
 		cl.AbsentQuorum = quorum.DescribeAbsence(inc, cl)
 	}
 	inc.Errors = append(inc.Errors, quorum.UnusedDefaults(inc)...)
+	inc.Notes = append(inc.Notes, quorum.UnusedTimings(inc)...)
 	indexServerLogs(inc)
 }
 

@@ -51,13 +51,20 @@ var defaults = []string{
 	"log.local.retention.ms", "log.local.retention.bytes", "log.roll.ms", "log.roll.hours",
 	"log.cleaner.enable", "log.cleaner.delete.retention.ms", "log.cleaner.min.cleanable.ratio",
 	"log.cleaner.min.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms",
-	Session, ZooKeeperSession, FollowerLag, WatermarkInterval, LogStartInterval, RecoveryPointInterval,
 }
+
+// timings are the keys that only set the margins of kafsck's rules.
+var timings = []string{Session, ZooKeeperSession, FollowerLag, WatermarkInterval, LogStartInterval, RecoveryPointInterval}
+
+// IsTiming reports whether a key says how long the cluster takes to notice or to record an event.
+func IsTiming(key string) bool { return slices.Contains(timings, key) }
 
 // DescribesNode reports whether a key matters only to the start of the node.
 func DescribesNode(key string) bool { return ofNode[key] != nil }
 
-func isUsed(key string) bool { return DescribesNode(key) || slices.Contains(defaults, key) }
+func isUsed(key string) bool {
+	return DescribesNode(key) || IsTiming(key) || slices.Contains(defaults, key)
+}
 
 func unless(ok bool, want string) string {
 	if ok {
