@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
+	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -72,7 +73,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 			return nil, err
 		}
 		times.moveTo(&b)
-		isAcknowledged := g.wasTakenBelowMinISR(&b)
+		isAcknowledged := g.wasTakenBelowMinISR(holder, &b)
 		for _, run := range runs {
 			for from, to := run.From, run.To; from < run.To; from, to = to, run.To {
 				next, atCut := slices.BinarySearch(cuts, from)
@@ -135,9 +136,35 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 
 // wasTakenBelowMinISR reports whether a batch must be that of an acks=1 or acks=0 producer. Idempotent producers and the
 // coordinators always use acks=all, so a timestamp of theirs in such a time comes from a wrong clock.
-func (g *grader) wasTakenBelowMinISR(b *replica.Block) bool {
+func (g *grader) wasTakenBelowMinISR(holder *model.Copy, b *replica.Block) bool {
 	isIdempotent := !b.Legacy && !b.Summary && b.ProducerID >= 0
-	return !isIdempotent && !g.isInternalTopic() && g.shortfalls.Has(b.Epoch, b.MaxTimestamp)
+	if isIdempotent || g.isInternalTopic() || len(g.shortfalls) == 0 {
+		return false
+	}
+	return g.shortfalls.Has(b.Epoch, b.MaxTimestamp) || g.wasAppendedInShortfall(holder, b)
+}
+
+// wasAppendedInShortfall dates a batch by its segment's file, if its timestamp is not that of the append. Producers choose
+// timestamps, as in a replay of old events. Only the leader's file counts, because a follower may have fetched the batch later.
+func (g *grader) wasAppendedInShortfall(holder *model.Copy, b *replica.Block) bool {
+	l := holder.Log
+	if b.Summary || b.Segment < 0 || b.Segment >= len(l.Segments) {
+		return false
+	}
+	window := holder.Disk.Window
+	file := l.Segments[b.Segment].Log
+	written := window.Times.Of(file)
+	if holder.State == replica.Prestart { // its file stores the time that the segment had on the broker
+		written = file.ModTime
+	}
+	beganMs, isInShortfall := g.shortfalls.Began(b.Epoch, written.UnixMilli())
+	hasLed := func(c kraft.Change) bool { return c.LeaderEpoch == b.Epoch && holder.Broker.Is(c.Leader) }
+	if written.IsZero() || !isInShortfall || !slices.ContainsFunc(g.p.Changes, hasLed) {
+		return false
+	}
+	// If the timestamps fit the file, the batches from just before the ISR shrank may be those of acks=all.
+	isTooOld := b.MaxTimestamp < beganMs-window.Timing.FollowerLag().LongestMs
+	return isTooOld || !g.shortfalls.Has(b.Epoch, l.SegmentTime(b.Segment))
 }
 
 // mostDetailed returns the first holder of a part that lacks no detail of it, or else the first one.

@@ -23,7 +23,17 @@ type Shortfalls []shortfall
 
 // Has reports whether a batch with this epoch and timestamp was written well within such a time.
 func (list Shortfalls) Has(epoch int32, ms int64) bool {
-	return slices.ContainsFunc(list, func(s shortfall) bool { return s.epoch == epoch && s.fromMs <= ms && ms <= s.toMs })
+	_, found := list.Began(epoch, ms)
+	return found
+}
+
+// Began returns when the shortfall began that has an epoch and a time.
+func (list Shortfalls) Began(epoch int32, ms int64) (fromMs int64, found bool) {
+	i := slices.IndexFunc(list, func(s shortfall) bool { return s.epoch == epoch && s.fromMs <= ms && ms <= s.toMs })
+	if i < 0 {
+		return 0, false
+	}
+	return list[i].fromMs - shortfallMarginMs, true
 }
 
 // ShortfallsOf finds them in the history of a partition. static is the value from server.properties, or 0 if it is not known.
