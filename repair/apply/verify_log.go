@@ -34,7 +34,7 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		from = max(from, entryIn(before, d.Topic, d.Partition))
 		line, hasLine := before.Lookup(d.Topic, d.Partition)
 		isInDoubt := isLost(r, before) || before.EndsInDigit || (hasLine && line < 0)
-		isEmptied := len(before.Entries) == 0 && file.action != nil && file.action.Kind == repair.RewriteOffsets
+		isEmptied := !hasLine && file.action != nil && file.action.Kind == repair.RewriteOffsets
 		if to > from && (isInDoubt || isEmptied) {
 			from = max(from, x.provedStart(r, g.dir, file))
 		}

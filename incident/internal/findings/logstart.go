@@ -23,18 +23,22 @@ func lostLogStart(inc *model.Inputs, c *model.Copy, s check.Subject) []finding.F
 		return nil
 	}
 	at := s.At(path.Join(dir.Path, "log-start-offset-checkpoint"))
-	fault := "missing"
-	if dir.LogStarts != nil {
-		fault = words.If(dir.LogStarts.File.Size == 0, "empty", "cut off")
-		at.File = dir.LogStarts.File.Path
+	fault := "has no line for this log"
+	switch file := dir.LogStarts; {
+	case file == nil:
+		fault = "is missing"
+	case file.File.Size == 0:
+		fault = "is empty"
+	case file.EndsInDigit:
+		fault = "is cut off"
 	}
-	if x.IsEmptiedByStart {
-		fault = "empty since a start that failed early, as without a controller"
+	if dir.LogStarts != nil {
+		at.File = dir.LogStarts.File.Path
 	}
 	at.From = x.Loaded
 	at.To = x.Latest.Offset
 	f := finding.Finding{Code: finding.LogStartFileMalformed, Severity: finding.Warning, Count: 1, At: at, Next: check.Next(finding.LogStartFileMalformed)}
-	f.Summary = fmt.Sprintf("log-start-offset-checkpoint is %s, so a start serves %s, which %s deleted", fault,
+	f.Summary = fmt.Sprintf("log-start-offset-checkpoint %s, so a start serves %s, which %s deleted", fault,
 		words.Offsets(at.From, at.To), words.If(x.Latest.IsProved(), "had been", "may have been"))
 	f.Kafka = "Accepts that silently, and starts the log too early."
 	f.AddClaim("the log starts at offset %d: %s", at.To, x.Latest.Why)

@@ -26,8 +26,8 @@ func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
 	}
 	x.Listed = listedStart(c)
 	x.Line = p.judgeLine(c)
-	x.IsEmptiedByStart = c.State.Served() && isEmptiedByStart(c)
-	x.IsLineLost = x.IsEmptiedByStart || isLineLost(c)
+	x.IsEmptiedByStart = c.State.Served() && p.isEmptiedByStart(c)
+	x.IsLineLost = x.IsEmptiedByStart || isLineLost(c) || (c.State.Served() && wasLeftOutByStart(c))
 	x.Remote = p.remotePart(c)
 	line, _ := lineOf(c)
 	x.Loaded = max(x.Local, line)

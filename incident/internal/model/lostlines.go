@@ -9,22 +9,50 @@ import (
 // isEmptiedByStart reports whether a start has emptied the log starts and the recovery points of a copy's log directory.
 // A KRaft broker loads its logs only once it has registered. If it gives up earlier, LogManager.shutdown still writes both
 // files, and leaves the high watermarks alone.
-func isEmptiedByStart(c *Copy) bool {
+func (p *Partition) isEmptiedByStart(c *Copy) bool {
 	dir := c.Log.Partition.LogDir
 	hasWatermarks := dir.HighWatermarks != nil && len(dir.HighWatermarks.Entries) > 0
 	if !hasWatermarks || !listsNoLog(dir.RecoveryPoints) || !listsNoLog(dir.LogStarts) {
 		return false
 	}
-	// A broker that has just got its first logs has such files too, until it writes them again.
-	hasRunSince := c.timeOfCheckpoint(dir.HighWatermarks).After(c.timeOfCheckpoint(dir.RecoveryPoints))
-	isNew := hasRunSince && !c.timeOfCheckpoint(dir.RecoveryPoints).IsZero()
-	return dir.CleanShutdown || (!isNew && !c.isRunning())
+	return dir.CleanShutdown || (!p.hasJustGotFirstLogs(c) && !c.isRunning())
+}
+
+// hasJustGotFirstLogs reports whether the checkpoints of a copy's broker may be from before it had any log.
+func (p *Partition) hasJustGotFirstLogs(c *Copy) bool {
+	dir := c.Log.Partition.LogDir
+	if written := c.timeOfCheckpoint(dir.RecoveryPoints); !written.IsZero() {
+		return c.timeOfCheckpoint(dir.HighWatermarks).After(written)
+	}
+	hasCreation := len(p.Changes) > 0 && !p.Changes[0].FromSnapshot
+	if !hasCreation || c.Disk == nil || c.Disk.Metadata == nil {
+		return false
+	}
+	sinceCreationMs := c.Disk.Metadata.EndTimeMs - p.Changes[0].TimeMs
+	return sinceCreationMs >= 0 && sinceCreationMs < c.timing().LogStarts().UsualMs
+}
+
+// wasLeftOutByStart reports whether a start has failed before it had loaded a copy's log. A broker with ZooKeeper then shuts
+// down, and writes the clean marker and the lines of the other logs. A complete shutdown writes a recovery point for every log.
+func wasLeftOutByStart(c *Copy) bool {
+	dir := c.Log.Partition.LogDir
+	lacksLines := lacksLine(c, dir.RecoveryPoints) && lacksLine(c, dir.LogStarts)
+	return dir.CleanShutdown && c.Log.HighWatermark != nil && lacksLines
+}
+
+// lacksLine reports whether a checkpoint is well-formed, and has no line for a copy.
+func lacksLine(c *Copy, f *logdir.CheckpointFile) bool {
+	_, hasLine := f.Line(c.Log.Partition)
+	return isWellFormed(f) && !hasLine
+}
+
+func isWellFormed(f *logdir.CheckpointFile) bool {
+	return f != nil && f.File.Size > 0 && f.Malformed == nil
 }
 
 // listsNoLog reports whether a checkpoint is well-formed, and has no entry.
 func listsNoLog(f *logdir.CheckpointFile) bool {
-	isWritten := f != nil && f.File.Size > 0
-	return isWritten && f.Malformed == nil && len(f.Entries) == 0
+	return isWellFormed(f) && len(f.Entries) == 0
 }
 
 // mayFollowStop reports whether the broker may have been stopped when its log ended at the entry. If its epoch file was

@@ -45,7 +45,7 @@ type Extent struct {
 	// Line is the copy's line in log-start-offset-checkpoint. It is Refuted if there is none, if it is negative, if it
 	// lies above End and no other file confirms the deletion, or if it is older than the records below it.
 	Line Claim
-	// IsLineLost is set if that file is malformed, cut off, empty or missing, so that a start forgets a deletion within a segment.
+	// IsLineLost is set if that file is malformed, cut off, empty or missing, or if a failed start has left out this log, so that a start forgets a deletion within a segment.
 	IsLineLost bool
 	// IsEmptiedByStart is set if the cause is a start that ended before it had loaded the logs. The recovery points are lost too.
 	IsEmptiedByStart bool
