@@ -9,6 +9,7 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -89,7 +90,7 @@ func contradiction(l *replica.Log, d epoch.Difference) bool {
 }
 
 // explainedElsewhere reports whether another finding has the same cause. An entry above the log end belongs to a high
-// watermark above the log end, and an entry without batches belongs to the gap or the damage at its offsets.
+// watermark above the log end, and an entry without batches belongs to the gap, the damage or the empty segment at its offsets.
 func explainedElsewhere(l *replica.Log, d epoch.Difference) bool {
 	switch d.Kind {
 	case epoch.BeyondEnd:
@@ -104,8 +105,15 @@ func explainedElsewhere(l *replica.Log, d epoch.Difference) bool {
 				}
 			}
 		}
+		return isInEmptySegment(l, max(d.StartOffset, l.LogStartOffset))
 	}
 	return false
+}
+
+// isInEmptySegment reports whether an offset belongs to a closed segment without a byte.
+func isInEmptySegment(l *replica.Log, offset int64) bool {
+	next := slices.IndexFunc(l.Segments, func(s *logdir.Segment) bool { return s.BaseOffset > offset })
+	return next > 0 && l.Segments[next-1].Log.Size == 0
 }
 
 func epochFinding(l *replica.Log, s Subject, d difference, list []epoch.Difference) finding.Finding {

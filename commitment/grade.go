@@ -27,6 +27,7 @@ const (
 	AcksKind            Kind = "acks"
 	RecoveryPointKind   Kind = "recovery-point"
 	EpochStartKind      Kind = "epoch-start"
+	SegmentFileKind     Kind = "segment-file"
 	GroupCommitKind     Kind = "group-commit"
 	TransactionKind     Kind = "transaction"
 	TieredKind          Kind = "tiered"

@@ -14,6 +14,7 @@ const (
 	RecordsReturn = plan.RecordsReturn
 	KeysReturn    = plan.KeysReturn
 	OffsetsReused = plan.OffsetsReused
+	ProofRemoved  = plan.ProofRemoved
 	UncleanStop   = plan.UncleanStop
 )
 

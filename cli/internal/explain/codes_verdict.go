@@ -72,6 +72,7 @@ var verdictGroups = []group{
 		{"acks", "The file given with --acks lists the records as acknowledged, or is complete and does not list them."},
 		{"recovery-point", "A recovery point shows that the records were flushed, but not that they were replicated."},
 		{"epoch-start", "An entry of leader-epoch-checkpoint shows that the log once reached this offset."},
+		{"segment-file", "A producer snapshot or an index shows that the log once had these offsets."},
 		{"lost-disks", "Every replica lost its disk before any had caught up again. That does not show whether the partition had records."},
 		{"group-commit", "A consumer group had read the records, and consumers can read only committed records."},
 		{"transaction", "The records belong to a transaction that its coordinator completed with a commit."},

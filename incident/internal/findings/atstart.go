@@ -8,7 +8,6 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -77,9 +76,9 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 	if c.State != replica.Live {
 		return list
 	}
-	if f, found := deletedOldest(p, c, s); found {
+	if removed := p.PastOf(c).Removed; removed != nil && !s.Extent.HasRemotePart() {
 		list = slices.DeleteFunc(list, func(old finding.Finding) bool { return old.Code == finding.OldestSegmentRemoved })
-		list = append(list, f)
+		list = append(list, deletedOldest(p, c, s, removed))
 	}
 	wasFreed := c.Broker.In(inc.Options.Freed) // kafsck usage moves the oldest segments off a full disk
 	for f := range lists.Pointers(list) {
@@ -95,57 +94,18 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 	})
 }
 
-// deletedOldest reports oldest segments whose indexes remain. Kafka raises the log start and cuts the epoch file before it
-// deletes a segment, and renames all its files. Whoever copies only the newest segments takes no older index.
-func deletedOldest(p *model.Partition, c *model.Copy, s check.Subject) (f finding.Finding, found bool) {
-	dir := c.Log.Partition
-	first := s.Extent.Local
-	isPartial := dir.IsLoose() || dir.OmittedSegments() > 0 || len(c.Log.Segments) == 0
-	if isPartial || s.Extent.HasRemotePart() || mayBeDeleting(p, c) {
-		return f, false
-	}
-	start, _ := dir.LogDir.LogStarts.Line(dir)
-	if len(c.Log.Checkpoint) > 0 {
-		start = max(start, c.Log.Checkpoint[0].StartOffset)
-	}
-	var orphans []*logdir.Segment
-	for _, x := range dir.Segments {
-		hasIndex := x.Index != nil || x.TimeIndex != nil
-		isOrphan := hasIndex && x.Log == nil && x.Suffix == logdir.NoSuffix
-		if isOrphan && x.BaseOffset < first {
-			orphans = append(orphans, x)
-		}
-	}
-	if len(orphans) == 0 || start >= first {
-		return f, false
-	}
-	explains := func(x *logdir.Segment) bool {
-		isRenamed := x.Suffix == logdir.Deleted && x.BaseOffset == lists.Last(orphans).BaseOffset
-		return x.Log != nil && x.BaseOffset < first && (isRenamed || x.Suffix == logdir.Swap)
-	}
-	if slices.ContainsFunc(dir.Segments, explains) {
-		return f, false
-	}
-	f = finding.Finding{Code: finding.OldestSegmentRemoved, Severity: finding.Damage, Count: 1, At: s.At(c.Dir), Next: check.Next(finding.OldestSegmentRemoved)}
-	f.At.From = max(start, orphans[0].BaseOffset)
-	f.At.To = first
-	f.Summary = fmt.Sprintf("the oldest .log %s removed, but not by Kafka, so it lacks %s", words.Plural(len(orphans), "file was", "files were"), words.Offsets(f.At.From, first))
-	f.AddClaim("the indexes of segment %d remain, and no checkpoint shows a deletion", orphans[0].BaseOffset)
-	return f, true
-}
-
 // compareOldest makes a warning of oldest segments that are gone with their indexes, if another replica was given with its older
 // segments. Whoever copies only the newest segments does so on every broker.
 func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	dir := c.Log.Partition
 	isDeleting := slices.ContainsFunc(dir.Segments, func(x *logdir.Segment) bool { return x.Suffix != logdir.NoSuffix })
 	isExplained := dir.IsLoose() || isDeleting || p.ExtentOf(c).HasRemotePart()
-	if isExplained || mayBeDeleting(p, c) {
+	if isExplained || model.MayBeDeleting(p, c) {
 		return
 	}
 	for _, other := range p.ReadableLive() {
-		l := other.Log
-		isComplete := len(l.Segments) > 1 && len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset >= l.Segments[0].BaseOffset
+		x := p.ExtentOf(other)
+		isComplete := len(other.Log.Segments) > 1 && x.Listed.IsPossible() && x.Listed.Offset >= x.Local
 		if isComplete && p.LatestLogStart(other) < f.At.To {
 			f.Severity = finding.Warning
 			f.Summary = fmt.Sprintf("it lacks %s, which %s has; its oldest segments were removed by hand, or were not copied",
@@ -153,13 +113,4 @@ func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
 			return
 		}
 	}
-}
-
-// mayBeDeleting reports whether retention or the cleaner may have removed a segment while the files were copied.
-func mayBeDeleting(p *model.Partition, c *model.Copy) bool {
-	if !c.Hot() || c.Log.Partition.LogDir.Live {
-		return false
-	}
-	config := p.Config().OnBroker(c.Broker.ID)
-	return p.Compacted() || config.Get(clusterstate.RetentionMs).Int() >= 0 || config.Get(clusterstate.RetentionBytes).Int() >= 0
 }

@@ -71,6 +71,9 @@ func CheckInputs(inc *model.Inputs) (out []finding.Finding) {
 // them. It also names the partitions whose only disks are missing.
 func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 	for _, cl := range inc.Clusters {
+		if cl.State == nil || len(cl.State.Topics) == 0 {
+			out = append(out, onlyInCheckpoints(inc, cl)...)
+		}
 		if cl.State == nil {
 			continue
 		}
@@ -115,6 +118,42 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 		more := words.Prefixed("; likewise ", words.Some(names[1:], 3))
 		out = append(out, model.NoDirectory(names, fmt.Errorf("no broker among the inputs has its directory, but it is still assigned and has high watermark %d%s. "+
 			"If the directory was removed, the broker creates an empty one when it starts. If you left it out of the copy, select the copied topics with --topic", watermarks[names[0]], more)))
+	}
+	return out
+}
+
+// onlyInCheckpoints names the partitions that both checkpoints of a log directory list with records, although no input has
+// their directory, and no metadata can show that they were removed on purpose. A copy of some partitions without the metadata
+// looks the same, so the log directory must have no partition at all, or an empty metadata log.
+func onlyInCheckpoints(inc *model.Inputs, cl *model.Cluster) (out []logdir.PathError) {
+	isAccounted := map[string]bool{}
+	for p := range cl.AllPartitions() {
+		isAccounted[p.Name()] = true
+	}
+	for _, b := range cl.Brokers {
+		for _, d := range b.Dirs {
+			isEmptied := len(d.Partitions) == 0 || (d.Metadata != nil && cl.Disks[b].Metadata == nil)
+			isEntire := !d.Partial && !d.Incomplete
+			hasRecoveryPoints := d.RecoveryPoints != nil && d.RecoveryPoints.OffsetFile != nil
+			if !isEmptied || !isEntire || !hasRecoveryPoints {
+				continue
+			}
+			var names []string
+			for _, e := range d.RecoveryPoints.Entries {
+				name := fmt.Sprintf("%s-%d", e.Topic, e.Partition)
+				if isAccounted[name] || !inc.Selects(e.Topic, e.Partition) {
+					continue
+				}
+				if _, file := model.CheckpointedRange([]*logdir.LogDir{d}, e.Topic, e.Partition); file != nil {
+					isAccounted[name] = true
+					names = append(names, name)
+				}
+			}
+			if len(names) > 0 {
+				out = append(out, model.NoDirectory(names, fmt.Errorf("no broker among the inputs has its directory, but %s lists its records, and no metadata show that it was deleted%s. "+
+					"If you left it out of the copy, select the copied topics with --topic", d.HighWatermarks.File.Path, words.Prefixed("; likewise ", words.Some(names[1:], 3)))))
+			}
+		}
 	}
 	return out
 }

@@ -47,10 +47,12 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			check.LogWith(c.Log, s, load),
 			check.Directory(c.Log, s, kraftBroker(c.Log.Partition.LogDir)),
 			interruptedSwap(ctx, inc, p, c, s),
+			emptiedSegments(p, c, s),
 			check.Offsets(c.Log, s),
 			lostLogStart(inc, c, s),
 			check.Epochs(c.Log, s, differences[c]),
 		))
+		reportRemovedFromCompacted(p, c, own)
 		if !inc.Options.FilesOnly {
 			own = afterStart(inc, p, c, s, load, gradeByLoad(p, c, load, own))
 		}

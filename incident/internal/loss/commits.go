@@ -287,7 +287,7 @@ func highestLogEnd(p *model.Partition) int64 {
 func highestOffsetSeen(p *model.Partition) int64 {
 	end := highestLogEnd(p)
 	for c := range p.ReadableCopies {
-		end = max(end, highestMark(c))
+		end = max(end, p.PastOf(c).Reached())
 	}
 	for _, l := range p.ServerLines {
 		end = max(end, l.Offset, l.From, l.End, l.HighWatermark)

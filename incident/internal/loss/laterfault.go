@@ -73,7 +73,7 @@ func (a *account) isShortSince(elected *model.Election) bool {
 }
 
 func isCheckpoint(e commitment.Evidence) bool {
-	return e.Kind == commitment.HighWatermarkKind || e.Kind == commitment.RecoveryPointKind || e.Kind == commitment.EpochStartKind
+	return slices.Contains([]commitment.Kind{commitment.HighWatermarkKind, commitment.RecoveryPointKind, commitment.EpochStartKind, commitment.SegmentFileKind}, e.Kind)
 }
 
 // firstCutAfter returns the lowest offset at which a crash or an unclean election has ended the log since an epoch began.

@@ -99,11 +99,11 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		if err != nil {
 			return nil, nil, err
 		}
-		notUploaded, err := heldBeforeUpload(p, leader, h)
+		removed, err := heldBelowStart(p, leader, h)
 		if err != nil {
 			return nil, nil, err
 		}
-		list = append(belowSegments(p, leader, h, notUploaded), list...)
+		list = append(belowSegments(p, leader, h, removed), list...)
 		for g := range lists.Pointers(list) {
 			if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
 				g.Reason = diff.Rotten

@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -66,7 +67,7 @@ func restartOffset(p *model.Partition, d *model.DiskLoss) (offset int64, isShown
 	return offset, offset == 0 || (d.CouldFetch && offset > c.Log.LogStartOffset)
 }
 
-// tracesOfDisks returns what the groups had read, or else a loss without an end.
+// tracesOfDisks returns what the checkpoints of a removed directory list, or what the groups had read, or else a loss without an end.
 func (j *Finder) tracesOfDisks(d *model.DiskLoss, from int64) []model.Loss {
 	p := j.p
 	var epochs []int32
@@ -80,6 +81,14 @@ func (j *Finder) tracesOfDisks(d *model.DiskLoss, from int64) []model.Loss {
 		if c.Epoch <= d.Last.LeaderEpoch && c.Offset > furthest.Offset {
 			furthest = c
 		}
+	}
+	listed, file := model.CheckpointedRange(model.LogDirsOf(p.Cluster, d.Last.Replicas), p.Topic, p.Number)
+	isListed := d.AllDead && len(p.Live()) == 0 && file != nil
+	if isListed && listed.To >= furthest.Offset {
+		l := trace(max(from, listed.From), listed.To, model.CauseLostDisks, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: file.Path,
+			Claim: fmt.Sprintf("its checkpointed high watermark is %d, so these offsets existed and were committed", listed.To)})
+		l.Epochs = append(l.Epochs, epochs...)
+		return []model.Loss{l}
 	}
 	if furthest.Offset > from {
 		read := readTraces(p, &furthest, replica.Span{From: from, To: furthest.Offset})

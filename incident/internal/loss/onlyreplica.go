@@ -24,7 +24,7 @@ func isOnlyReplica(p *model.Partition, broker int32) bool {
 func (j *Finder) unflushedEnd(c *model.Copy) []model.Loss {
 	end := c.Log.LogEndOffset
 	sign := j.inc.PowerCutSign(j.p, c)
-	if sign == nil || highestMark(c) > end || !isOnlyReplica(j.p, c.Broker.ID) {
+	if sign == nil || j.p.PastOf(c).Reached() > end || !isOnlyReplica(j.p, c.Broker.ID) {
 		return nil
 	}
 	proof := commitment.Evidence{Kind: commitment.DamagedBatchKind, Says: commitment.Unknown, Source: sign.Path, Claim: "the only replica " + sign.What}

@@ -8,16 +8,19 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/extent"
 	"kafsck/internal/logs/splice"
 	"kafsck/kraft"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
-// beyondEnds finds the tails that checkpoint files name and that no copy of the same history reaches.
+// beyondEnds finds the tails that the files of a replica name and that no copy of the same history reaches.
 func beyondEnds(p *model.Partition, leader *model.Copy) (out []model.Loss, err error) {
 	byEnd := map[int64][]*model.Copy{}
 	for _, c := range p.ReadableLive() {
-		if c.End != model.EndFinal || c.Log.Partition.IsLoose() || highestMark(c) <= c.Log.LogEndOffset {
+		if c.End != model.EndFinal || c.Log.Partition.IsLoose() || len(p.PastOf(c).Marks) == 0 {
 			continue
 		}
 		end, err := historyEnd(p, c)
@@ -27,7 +30,7 @@ func beyondEnds(p *model.Partition, leader *model.Copy) (out []model.Loss, err e
 		lists.AppendAt(byEnd, end, c)
 	}
 	for _, end := range lists.SortedKeys(byEnd) {
-		for _, l := range namedBeyond(byEnd[end], end) {
+		for _, l := range namedBeyond(p, byEnd[end], end) {
 			if end < highestLogEnd(p) {
 				// Another history has records at these offsets, so only the epoch distinguishes the two.
 				if e := byEnd[end][0].Log.Credible().EpochFor(*l.To - 1); e >= 0 {
@@ -70,24 +73,11 @@ func damagedBeyondEnd(p *model.Partition, leader *model.Copy) (out []model.Loss,
 	return slices.DeleteFunc(out, func(l model.Loss) bool { return l.Committed != commitment.Yes }), nil
 }
 
-// highestMark is the highest offset that a copy's checkpoint files say its log had reached.
-func highestMark(c *model.Copy) (mark int64) {
-	for _, offset := range []*int64{c.Log.HighWatermark, c.Log.RecoveryPoint} {
-		if offset != nil {
-			mark = max(mark, *offset)
-		}
-	}
-	for _, e := range c.Log.Credible() {
-		mark = max(mark, e.StartOffset)
-	}
-	return mark
-}
-
 // historyEnd returns the highest log end among the copies that may continue c's history.
 func historyEnd(p *model.Partition, c *model.Copy) (int64, error) {
 	end := c.Log.LogEndOffset
 	longer := lists.Without(p.Copies, func(o *model.Copy) bool { return !o.Readable() || o.Log.LogEndOffset <= end })
-	holdings, err := splice.Holders(c.Log, replica.Span{From: end, To: highestMark(c)}, model.Logs(longer)...)
+	holdings, err := splice.Holders(c.Log, replica.Span{From: end, To: p.PastOf(c).Reached()}, model.Logs(longer)...)
 	short := shortNow(p, c)
 	for i, h := range holdings {
 		reach := h.Log.LogEndOffset
@@ -132,43 +122,52 @@ func hasLostEpoch(c *model.Copy) bool {
 	return !began.IsZero() && c.Disk.Window.Times.Of(l.HighWatermarkFile).After(began.Add(model.CopySlack))
 }
 
-// namedBeyond returns the offsets from reached on that the copies' high watermarks, recovery points and
-// epoch starts show to have existed.
-func namedBeyond(copies []*model.Copy, reached int64) (out []model.Loss) {
-	top := reached
-	var proofs []commitment.Evidence
-	for _, c := range copies {
-		if hw := c.Log.HighWatermark; hw != nil && *hw > reached {
-			top = max(top, *hw)
-			claim := fmt.Sprintf("broker %s checkpointed high watermark %d, but no copy goes past offset %d, so these offsets existed and were committed", c.Broker.Name, *hw, reached)
-			if c.Log.HasLegacy {
-				// LogSegment.truncateTo cuts at the start of the message that contains the offset.
-				claim += "; with old message formats, truncating inside a compressed message removes the entire message"
-			}
-			proofs = append(proofs, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: c.Log.HighWatermarkFile.Path, Claim: claim})
-		}
-	}
-	if top > reached {
-		out = append(out, trace(reached, top, model.CauseUnknown, proofs...))
-	}
-	weak, below := top, top
-	proofs = nil
-	for _, c := range copies {
-		if rp := c.Log.RecoveryPoint; rp != nil && *rp > below {
-			weak = max(weak, *rp)
-			proofs = append(proofs, commitment.Evidence{Kind: commitment.RecoveryPointKind, Says: commitment.Unknown, Source: c.Log.Partition.LogDir.RecoveryPoints.File.Path,
-				Claim: fmt.Sprintf("broker %s has recovery point %d, so records below it were flushed, but they may not have been replicated", c.Broker.Name, *rp)})
-		}
-		for _, e := range c.Log.Credible() {
-			if e.StartOffset > below {
-				weak = max(weak, e.StartOffset)
-				proofs = append(proofs, commitment.Evidence{Kind: commitment.EpochStartKind, Says: commitment.Unknown, Source: c.Log.Partition.EpochsFile.Path,
-					Claim: fmt.Sprintf("the leader-epoch-checkpoint of broker %s starts epoch %d at offset %d, so its log once reached that offset", c.Broker.Name, e.Epoch, e.StartOffset)})
+// namedBeyond returns the offsets from reached on that the files of some copies show to have existed. Those below a high
+// watermark come first, because only they are proved committed.
+func namedBeyond(p *model.Partition, copies []*model.Copy, reached int64) (out []model.Loss) {
+	from := reached
+	for _, areCommitted := range []bool{true, false} {
+		to := from
+		var proofs []commitment.Evidence
+		for _, c := range copies {
+			for _, m := range p.PastOf(c).Marks {
+				isRepeated := m.Kind == extent.SegmentFile && m.Offset <= to
+				if (m.Kind == extent.HighWatermark) == areCommitted && m.Offset > from && !isRepeated {
+					to = max(to, m.Offset)
+					proofs = append(proofs, evidenceOf(c, m, reached))
+				}
 			}
 		}
-	}
-	if weak > below {
-		out = append(out, trace(below, weak, model.CauseUnknown, proofs...))
+		if to > from {
+			out = append(out, trace(from, to, model.CauseUnknown, proofs...))
+		}
+		from = to
 	}
 	return out
+}
+
+// evidenceOf says what a mark of a copy proves, if no copy goes past the offset reached.
+func evidenceOf(c *model.Copy, m extent.Mark, reached int64) commitment.Evidence {
+	e := commitment.Evidence{Says: commitment.Unknown, Source: m.File.Path}
+	switch m.Kind {
+	case extent.HighWatermark:
+		e.Kind = commitment.HighWatermarkKind
+		e.Says = commitment.Yes
+		e.Claim = fmt.Sprintf("broker %s checkpointed high watermark %d, but no copy goes past offset %d, so these offsets existed and were committed", c.Broker.Name, m.Offset, reached)
+		if c.Log.HasLegacy {
+			// LogSegment.truncateTo cuts at the start of the message that contains the offset.
+			e.Claim += "; with old message formats, truncating inside a compressed message removes the entire message"
+		}
+	case extent.RecoveryPoint:
+		e.Kind = commitment.RecoveryPointKind
+		e.Claim = fmt.Sprintf("broker %s has recovery point %d, so records below it were flushed, but they may not have been replicated", c.Broker.Name, m.Offset)
+	case extent.EpochStart:
+		e.Kind = commitment.EpochStartKind
+		e.Claim = fmt.Sprintf("the leader-epoch-checkpoint of broker %s starts epoch %d at offset %d, so its log once reached that offset", c.Broker.Name, m.Epoch, m.Offset)
+	case extent.SegmentFile:
+		e.Kind = commitment.SegmentFileKind
+		e.Claim = fmt.Sprintf("broker %s has %s for offset %d, so its log once reached that offset", c.Broker.Name,
+			words.If(m.File.Kind == logdir.KindProducerSnapshot, "a producer snapshot", "an index"), m.Offset)
+	}
+	return e
 }

@@ -15,13 +15,13 @@ import (
 )
 
 // belowSegments returns the records of a holder that the leader lacks below its first local segment, in ascending order.
-// notUploaded are those of them that the leader once had.
-func belowSegments(p *model.Partition, leader, holder *model.Copy, notUploaded []diff.Gone) []diff.Gone {
+// removed are those of them that the leader once had.
+func belowSegments(p *model.Partition, leader, holder *model.Copy, removed []diff.Gone) []diff.Gone {
 	var replaced []diff.Gone
 	for _, s := range p.ReplacedBelowSegments(leader, holder) {
 		replaced = append(replaced, diff.Gone{From: s.From, To: s.To, Reason: diff.Other})
 	}
-	gone := append(subtract(notUploaded, SpansOf(replaced)), replaced...)
+	gone := append(subtract(removed, SpansOf(replaced)), replaced...)
 	lists.SortStableBy(gone, func(g diff.Gone) int64 { return g.From })
 	return gone
 }

@@ -94,7 +94,7 @@ func transactionsNear(c *model.Copy, offset int64) (bool, error) {
 
 // intactNowhere finds the offsets that a log or its checkpoints show to have existed, and that no copy has intact.
 func intactNowhere(p *model.Partition, c *model.Copy) (out []model.Loss, err error) {
-	for _, find := range []func(*model.Partition, *model.Copy) ([]model.Loss, error){beyondEnds, damagedBeyondEnd, damagedEverywhere, missingEverywhere, tornEverywhere, goneBeforeUpload} {
+	for _, find := range []func(*model.Partition, *model.Copy) ([]model.Loss, error){beyondEnds, damagedBeyondEnd, damagedEverywhere, missingEverywhere, tornEverywhere, goneWithSegments} {
 		more, err := find(p, c)
 		if err != nil {
 			return nil, err

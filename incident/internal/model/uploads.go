@@ -30,21 +30,11 @@ func (p *Partition) UploadedEnd(c *Copy) int64 {
 }
 
 // LostBeforeUpload returns the offsets of a copy's first local segments if their .log files were removed before they
-// reached remote storage. The list of remote segments may be older than the copy, so their indexes must still be there.
+// reached remote storage. It shows Past.Removed of a log with a remote part.
 func (p *Partition) LostBeforeUpload(c *Copy) (offsets replica.Span, isLost bool) {
-	tier := p.TierOf(c)
-	if !tier.HasRemotePart() || c.State != replica.Live || c.Hot() {
+	removed := p.PastOf(c).Removed
+	if removed == nil || !p.TierOf(c).HasRemotePart() {
 		return replica.Span{}, false
 	}
-	uploaded := p.UploadedEnd(c)
-	if uploaded == 0 || uploaded >= tier.LocalStart {
-		return replica.Span{}, false
-	}
-	for _, s := range c.Log.Partition.Segments {
-		hasIndex := s.Index != nil || s.TimeIndex != nil
-		if s.Log == nil && hasIndex && s.BaseOffset < tier.LocalStart {
-			return replica.Span{From: max(uploaded, tier.Start), To: tier.LocalStart}, true
-		}
-	}
-	return replica.Span{}, false
+	return replica.Span{From: removed.From, To: removed.To}, true
 }

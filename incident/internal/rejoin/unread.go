@@ -8,6 +8,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/extent"
 	"kafsck/replica"
 )
 
@@ -32,7 +33,7 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 	}
 	isReported := opt.Files && own.AtStart != model.FindsIntact && len(p.Live()) == 1
 	p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool {
-		if isHeldElsewhere(p, &l) || !isOwnFault(own, &l) {
+		if isHeldElsewhere(p, &l) || !isOwnFault(p, own, &l) {
 			return false
 		}
 		if !isReported {
@@ -57,7 +58,7 @@ var producerBreaks = []replica.AnomalyKind{replica.FirstSequence, replica.Sequen
 	replica.ProducerEpochBack, replica.CoordinatorEpochBack}
 
 // isOwnFault reports whether a loss is only that a log ends too early, or is damaged.
-func isOwnFault(c *model.Copy, l *model.Loss) bool {
+func isOwnFault(p *model.Partition, c *model.Copy, l *model.Loss) bool {
 	if l.From == nil || l.Cause == model.CauseUnclean {
 		return false
 	}
@@ -67,5 +68,6 @@ func isOwnFault(c *model.Copy, l *model.Loss) bool {
 		coversLoss := a.From <= *l.From && l.To != nil && *l.To <= a.To
 		return coversLoss && !slices.Contains(producerBreaks, a.Kind)
 	})
+	isInHole = isInHole || slices.ContainsFunc(p.PastOf(c).Holes(), func(m extent.Missing) bool { return l.To != nil && m.From <= *l.From && *l.To <= m.To })
 	return isShort || l.Cause == model.CauseDamage || (isInHole && l.Election == nil)
 }

@@ -16,7 +16,7 @@ var Causes = map[string]string{
 	incident.CauseUnclean:       "a broker that lacked these records was elected uncleanly",
 	incident.CauseNotReplicated: "the next leader was elected before it had fetched these records",
 	incident.CauseLeaderBehind:  "the leader's log is shorter than a follower's, and no election is known in between",
-	incident.CauseMissingRange:  "these offsets are missing from the middle of the leader's log",
+	incident.CauseMissingRange:  "these offsets are missing from the leader's log",
 	incident.CauseRecordLoss:    "the latest value of a key is missing from a compacted topic",
 	incident.CauseDamage:        "the leader's log is damaged at these offsets",
 	incident.CauseCrash:         "all in-sync replicas crashed before these records were flushed everywhere",

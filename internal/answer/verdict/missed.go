@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
@@ -110,7 +111,7 @@ func MayHaveLost(p *incident.Partition) bool {
 func (r *Restart) addLateStarts(p *incident.Partition, f *incident.Facts) (found bool) {
 	state := cmp.Or(lists.LastOrNil(p.Changes), &kraft.Change{Leader: -1, Members: new(kraft.Members)})
 	for _, x := range p.Findings {
-		if x.Code != finding.OldestSegmentRemoved || x.Severity == finding.Note {
+		if x.Code != finding.OldestSegmentRemoved || x.Severity == finding.Note || check.Planned(&x) {
 			continue
 		}
 		own, _ := lists.Find(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker.Name == x.At.Broker })

@@ -18,7 +18,7 @@ var mayReadStoredEpochs = map[string][]string{
 		"incident/internal/model/extent.go", "incident/internal/model/lateststart.go", "incident/internal/model/remoteepochs.go",
 	},
 	"they report what the file has": {
-		"check", "incident/internal/findings/atstart.go", "incident/internal/findings/partition.go", "incident/internal/findings/remote.go",
+		"check", "incident/internal/findings/partition.go", "incident/internal/findings/remote.go",
 		"incident/internal/model/epochs.go", "incident/internal/model/hotcopy.go", "incident/internal/history/logevents.go",
 	},
 	"they predict what Kafka does with the file": {

@@ -60,8 +60,8 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	}
 	w.deriveEpochs(edit)
 	cleanFrom := max(firstChanged, w.start)
-	if lost, isLost := w.p.LostBeforeUpload(w.copy); isLost { // the edit puts a segment before the first one
-		w.start = lost.From
+	if removed := w.p.PastOf(w.copy).Removed; removed != nil { // the edit may put a segment before the first one
+		w.start = removed.From
 	}
 	w.start = max(w.start, kept[0])
 	if w.t.Partition != nil {

@@ -94,6 +94,7 @@ func (w *dirPlanner) planActions() {
 		w.noteChangedTxns(before)
 		w.noteCommittedLoss(before)
 		w.noteReusedOffsets(before)
+		w.noteRemovedProofs(before)
 		p := w.promise()
 		if w.readInFull() { // counting reads the entire log
 			p.Records = w.countRecords(&p)

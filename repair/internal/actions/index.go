@@ -77,7 +77,12 @@ func (w *dirPlanner) rebuildIndexes() {
 		dismiss(stayMissing) // the indexes of empty segments stay missing in the result
 		w.addEdits(indexKinds[ext], edits, lists.Filter(repairs, func(x *locatedFinding) bool { return !slices.Contains(stayMissing, x) }), worstSummary(stayMissing), harm)
 	}
-	w.addEdits(plan.RemoveFile, useless, lists.Filter(list, func(x *locatedFinding) bool { return x.Code == finding.ZeroCapacityIndex }),
+	isOfUseless := func(x *locatedFinding) bool {
+		isOfEmptySegment := func(a replica.Anomaly) bool { return a.File != nil && w.log.Segments[a.Segment].Log.Size == 0 }
+		anomalies := w.anomalies(x)
+		return x.Code == finding.ZeroCapacityIndex || (len(anomalies) > 0 && len(lists.Without(anomalies, isOfEmptySegment)) == 0)
+	}
+	w.addEdits(plan.RemoveFile, useless, lists.Filter(list, isOfUseless),
 		"the broker creates the indexes of an empty segment itself, and may log a harmless ERROR when it does")
 	w.removeOrphans()
 }

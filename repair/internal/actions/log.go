@@ -33,6 +33,8 @@ func (w *dirPlanner) repairLog() {
 	})
 	list := append(tails, w.findingsIn(dir, logCodes...)...)
 	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == finding.IndexOrphan && x.Severity < finding.Loss })
+	oldest := lists.Filter(w.findingsIn(dir, finding.OldestSegmentRemoved), func(x *locatedFinding) bool { return check.Planned(x.Finding) })
+	list = append(list, oldest...)
 	cut, asked := w.divergenceCut(), w.requestedCut()
 	if cut == nil {
 		cut = w.refetchCut()
@@ -57,6 +59,7 @@ func (w *dirPlanner) repairLog() {
 		return
 	}
 	in := logedit.Input{Planner: w.Planner, Partition: w.p, Copy: c, Others: append(w.others(), w.backups()...), Holders: w.holders, CutAt: math.MaxInt64, LatestEpoch: w.lineage.Latest()}
+	in.RestoresOldest = len(oldest) > 0
 	if cut != nil {
 		in.CutAt = cut.from
 	}

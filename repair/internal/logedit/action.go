@@ -103,7 +103,7 @@ func (s *editor) describeHole(h *hole) {
 		changesRecords = h.kind != suspectEpoch
 	case h.kind == excessiveEpoch:
 		s.use(dropBadEpoch, fmt.Sprintf("%s, which claim leader epoch %d,", offsets, h.epoch), s.lostParts(h, h.loss("the records are intact, but their leader epoch is wrong"))...)
-	case h.kind == missingOffsets && h.From < s.log.Segments[0].BaseOffset: // see joinRemotePart
+	case h.kind == missingOffsets && h.From < s.log.Segments[0].BaseOffset && !s.RestoresOldest: // see joinRemotePart
 		s.use(coverGap, offsets, s.lostParts(h, h.loss("the segment was removed before its upload"))...)
 	case h.kind != damagedBytes: // without a donor nothing changes
 		return

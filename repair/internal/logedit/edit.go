@@ -27,9 +27,11 @@ type Input struct {
 	Others    []*incident.Copy // the readable live replicas on other brokers
 	// Holders returns the replicas in Others that have a broker id and that the plan does not cut below offset.
 	Holders     func(offset int64) []*incident.Copy
-	CutAt       int64            // batches from this offset on are dropped; MaxInt64 for none
-	LatestEpoch int32            // of the regenerated epoch checkpoint
-	TornTail    *finding.Finding // nil unless the offsets of a torn tail are known
+	CutAt       int64 // batches from this offset on are dropped; MaxInt64 for none
+	LatestEpoch int32 // of the regenerated epoch checkpoint
+	// RestoresOldest asks for the segments that were removed from the start of a local log.
+	RestoresOldest bool
+	TornTail       *finding.Finding // nil unless the offsets of a torn tail are known
 }
 
 // Result describes the log after the repair.
@@ -185,7 +187,7 @@ func (s *editor) summarize() {
 		s.Lacking = append(s.Lacking, replica.Span{From: l.From, To: l.To})
 	}
 	s.Unresolved = map[finding.Code]bool{
-		finding.EpochOutOfLine: epochs, finding.SegmentGap: gaps, finding.OffsetGap: gaps, finding.InnerRecordInvalid: s.undecodable == nil,
+		finding.EpochOutOfLine: epochs, finding.SegmentGap: gaps, finding.OffsetGap: gaps, finding.OldestSegmentRemoved: gaps, finding.InnerRecordInvalid: s.undecodable == nil,
 		finding.IndexPointsNowhere: true, finding.IndexWrongOffset: true, // left to the action on indexes
 		finding.TxnDataWithoutMarker: len(s.markers) == 0 || slices.ContainsFunc(s.markers, func(m int64) bool { return !spans.Contains(s.Restored, m, m+1) }),
 	}

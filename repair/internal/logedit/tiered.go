@@ -16,6 +16,9 @@ func (s *editor) localStart() int64 {
 	if lost, isLost := s.Partition.LostBeforeUpload(s.Copy); isLost {
 		return lost.From
 	}
+	if s.RestoresOldest {
+		return s.Partition.PastOf(s.Copy).Removed.From
+	}
 	return s.log.Segments[0].BaseOffset
 }
 

@@ -17,11 +17,13 @@ const (
 	KeysReturn EffectKind = "deleted-keys-return"
 	// OffsetsReused means that the log ends earlier, so that a leader gives those offsets to new records.
 	OffsetsReused EffectKind = "offsets-reused"
+	// ProofRemoved means that offsets stay missing from the log, and that a file which shows this is removed or replaced.
+	ProofRemoved EffectKind = "proof-removed"
 	// UncleanStop means that the clean shutdown marker is removed or emptied.
 	UncleanStop EffectKind = "unclean-stop"
 )
 
-var effectKinds = []EffectKind{RecordsReturn, KeysReturn, OffsetsReused, UncleanStop}
+var effectKinds = []EffectKind{RecordsReturn, KeysReturn, OffsetsReused, ProofRemoved, UncleanStop}
 
 // Effect is one effect of an action.
 type Effect struct {
@@ -46,7 +48,7 @@ const namedLogs = 20
 
 // EffectsSaid describes the action's effects, in one clause for each kind.
 func (a *Action) EffectsSaid() []string {
-	var said, returning, unsure, reused words.Phrases
+	var said, returning, unsure, reused, missing words.Phrases
 	for _, e := range a.Effects {
 		offsets := words.Offsets(e.From, e.To)
 		switch {
@@ -58,9 +60,14 @@ func (a *Action) EffectsSaid() []string {
 			said.Addf("deleted keys may come back, from %s", offsets)
 		case e.Kind == OffsetsReused && a.Committed == nil: // Committed says so too
 			reused.Addf("%s of %s", offsets, e.Dir)
+		case e.Kind == ProofRemoved:
+			missing.Addf("%s of %s", offsets, e.Dir)
 		case e.Kind == UncleanStop:
 			said.Add("the broker's last stop then counts as unclean")
 		}
+	}
+	if len(missing) > 0 {
+		said.Add("this replica still lacks these offsets, which a later check may no longer show: " + words.Some(missing, namedLogs))
 	}
 	if len(reused) > 0 {
 		said.Add("if this broker leads next, it uses these offsets again: " + words.Some(reused, namedLogs))

@@ -249,7 +249,7 @@ func (t *RepairPlan) costClause(cost *planverdict.RepairCost, separator string) 
 		head += separator + "deleting " + droppedPhrase(cost)
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.RestoreMetadata }):
 		head += "; the cluster metadata is restored, but its latest changes may be missing"
-	case len(cost.GoneAt) > 0, t.Paths.LacksPartitions, slices.ContainsFunc(p.Left, leavesRecordsMissing):
+	case len(cost.GoneAt) > 0, t.Paths.LacksPartitions, slices.ContainsFunc(p.Left, leavesRecordsMissing), slices.ContainsFunc(p.Actions, removesProof):
 		head += separator + "deleting no record; any missing records stay missing"
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
 		head += separator + "deleting no complete record" // the records of a partly written batch are already lost
@@ -405,5 +405,8 @@ func notRepaired(p *repair.Plan, all bool) []string {
 }
 
 func leavesRecordsMissing(l repair.Left) bool {
-	return check.Has(finding.Code(l.Code), check.Gap|check.ShortLog)
+	code := finding.Code(l.Code)
+	return check.Has(code, check.Gap|check.ShortLog) || code == finding.OldestSegmentRemoved
 }
+
+func removesProof(a repair.Action) bool { return a.HasEffect(repair.ProofRemoved) }
