@@ -2,7 +2,6 @@ package model
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"kafsck/epoch"
@@ -244,8 +243,7 @@ func (e *lateEntry) mayComeFromLeader() bool {
 	return e.cutsEpoch() && (e.p.LacksElectionAfter(e.Epoch) || mayHaveLed(e.c) || slices.ContainsFunc(e.others, isOnLeader))
 }
 
-// isRepartition reports whether Kafka Streams deletes the records of the topic twice a minute.
-func (p *Partition) isRepartition() bool { return strings.HasSuffix(p.Topic, "-repartition") }
+func (p *Partition) isRepartition() bool { return clusterstate.IsRepartition(p.Topic) }
 
 // cutsEpoch reports whether the entry lies inside its epoch, and not at the start of a segment.
 func (e *lateEntry) cutsEpoch() bool { return cutsEpochOf(e.c, e.Entry) }

@@ -2,9 +2,9 @@ package closing
 
 import (
 	"slices"
-	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 )
 
@@ -20,7 +20,7 @@ type UndoneDeletion struct {
 
 // findUndone finds the highest deletion of the first evidence that the new leader lacks.
 func (a *account) findUndone() {
-	if a.recreated() || strings.HasSuffix(a.old.Topic, "-repartition") { // Kafka Streams repeats its deletions
+	if a.recreated() || clusterstate.IsRepartition(a.old.Topic) { // Kafka Streams repeats its deletions
 		return
 	}
 	a.addUncleanLeaders()
