@@ -24,7 +24,8 @@ func (j *TransactionJudge) LaterCommits(ctx context.Context, p *model.Partition)
 		}
 		for _, x := range parts {
 			at := place{x.ProducerID, x.Marker}
-			if seen[at] || x.Last < c.Log.LogStartOffset || hasOtherFinding(p, c, &x) {
+			isExplained := hasOtherFinding(p, c, &x) || isOwnAbort(p, c, &x)
+			if seen[at] || x.Last < c.Log.LogStartOffset || isExplained {
 				continue
 			}
 			seen[at] = true
@@ -81,6 +82,19 @@ func hasOtherFinding(p *model.Partition, c *model.Copy, x *replica.Transaction) 
 	})
 	hasHole := x.Gap && !p.CompactedAt(x.First)
 	return x.Damaged || hasHole || wasMissed
+}
+
+// isOwnAbort reports whether an ABORT that is two producer epochs above the last batch belongs to that transaction. Kafka
+// 4.0.0 writes such a marker after a timeout, or for a new producer (KAFKA-19367). Only an election or a crash between
+// the two could have removed an earlier marker.
+func isOwnAbort(p *model.Partition, c *model.Copy, x *replica.Transaction) bool {
+	isTwoHigher := x.State == replica.TransactionAborted && int(x.MarkerEpoch) == int(x.ProducerEpoch)+2
+	if !isTwoHigher || p.Cluster.UsesZooKeeper() { // with ZooKeeper, a leader can keep its epoch after a crash
+		return false
+	}
+	epoch := c.EpochAt(x.Last)
+	crashedInEpoch := slices.ContainsFunc(p.Crashes, func(crash model.Crash) bool { return crash.InPlace && crash.LeaderEpoch == epoch })
+	return epoch == c.EpochAt(x.Marker) && !crashedInEpoch
 }
 
 // ownOutcome returns how the earlier transaction itself has ended, or nil if nothing proves that.

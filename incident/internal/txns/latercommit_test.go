@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/scenario"
 	"kafsck/logdir"
 )
 
@@ -48,4 +49,14 @@ func TestLaterCommits(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
+}
+
+func TestAbortsOfALaterTransaction(t *testing.T) {
+	const records = "create 1 ; replica 1 ; segment 0\nrecords e0:0..2 pid=7 pepoch=1 seq=0 txn\n"
+	scenario.Rules[bool]{
+		{"An ABORT under the next producer epoch is the transaction's own", records + "marker abort pid=7 pepoch=2", false},
+		{"So is one that Kafka 4.0.0 writes two epochs higher", records + "marker abort pid=7 pepoch=3", false},
+		{"An election before it may have removed another marker", records + "leader 1\nmarker abort pid=7 pepoch=3 epoch=1", true},
+		{"No release adds three", records + "marker abort pid=7 pepoch=4", true},
+	}.Check(t, incident.Options{Transactions: true}, func(p *incident.Partition) bool { return len(p.Unproved) > 0 })
 }
