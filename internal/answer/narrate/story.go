@@ -36,7 +36,8 @@ func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 		return text, told
 	}
 	told = append(told, lists.Without(events, func(e verdict.Event) bool { return e.Cause != incident.CauseCrash })...)
-	crashed := Crashed(crash) + words.If(c.Extension.Needed, ", and the replicas differ in length.", ".")
+	differ := c.Extension.Possible || len(c.Extension.Running) > 0
+	crashed := Crashed(crash) + words.If(differ, ", and the replicas differ in length.", ".")
 	switch {
 	case text == "":
 		return crashed, told

@@ -59,8 +59,7 @@ func findExtension(p *incident.Partition, f *incident.Facts) {
 	}
 	x := tails.Of(p)
 	if x == nil {
-		// The extension would need an outage, which is not worth it for records that were never committed.
-		f.Extend = crash.Shortest != nil && !p.Cluster.NoOutage && hasCounted(p)
+		f.Extend = crash.Shortest != nil && !p.Cluster.NoOutage && isWorthOutage(p)
 		for _, c := range tails.Running(p) {
 			f.Running = Union(f.Running, c.Broker)
 		}
@@ -89,6 +88,16 @@ func findExtension(p *incident.Partition, f *incident.Facts) {
 // hasCounted reports whether a partition lacks records that may have been committed, under any possible leader.
 func hasCounted(p *incident.Partition) bool {
 	return slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() }) || slices.ContainsFunc(p.Candidates, Loses)
+}
+
+// isWorthOutage reports whether some replica may have records that a possible leader lacks, and that may have been committed.
+func isWorthOutage(p *incident.Partition) bool {
+	hasUnread := len(p.ReadableLive()) < len(p.Live())
+	mayBeKept := func(l incident.Loss) bool {
+		return l.Counts() && (hasUnread || len(l.Copies)+len(l.AskFor)+len(l.MayHaveMore) > 0)
+	}
+	loses := func(c incident.Candidate) bool { return slices.ContainsFunc(c.Losses, mayBeKept) }
+	return slices.ContainsFunc(p.Losses, mayBeKept) || slices.ContainsFunc(p.Candidates, loses)
 }
 
 // findStopped finds the replicas that are down, and the followers that stay diverged after a start. The metadata may be

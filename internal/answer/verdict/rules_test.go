@@ -94,3 +94,15 @@ func TestWhatAHeadlineCounts(t *testing.T) {
 			verdict.Count{Ranges: 1, Unclassified: 4, AtLeast: true}},
 	}.Check(t, incident.Options{}, func(p *incident.Partition) verdict.Count { return verdict.Total(p.Topic, p.Losses).Lost() })
 }
+
+func TestWhenAnExtensionIsWorthAnOutage(t *testing.T) {
+	const crashed = "create 1,2 elr\nchange isr=1\nfence 1 ; leader none isr= elr=1\nreplica 1 e0:0..5 ; hw 10\n"
+	scenario.Rules[bool]{
+		{"A running replica has the records that the crashed one lacks", crashed + "replica 2 e0:0..10", true},
+		{"It has some of them", crashed + "replica 2 e0:0..7", true},
+		{"No replica has them", crashed + "replica 2 e0:0..5", false},
+	}.Check(t, incident.Options{}, func(p *incident.Partition) bool {
+		f := verdict.FactsOf(p)
+		return f.Extend && len(f.Running) > 0
+	})
+}
