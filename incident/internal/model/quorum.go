@@ -11,6 +11,8 @@ type Quorum struct {
 	ClusterID string
 	Dynamic   bool
 	Voters    []int32
+	// Addressed has the value of --controller for each voter of a dynamic quorum, with the name of its listener.
+	Addressed map[int32]string
 	// Unseen are the voters that are neither among the inputs nor dead. It is empty unless the others are no majority.
 	Unseen []int32
 	// Removed are the dead nodes that once were voters.

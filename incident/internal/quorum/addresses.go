@@ -155,3 +155,15 @@ func controllerFlag(cl *model.Cluster, id int32, a address) string {
 	}
 	return fmt.Sprint(id, "@", place)
 }
+
+// rebuildFlags returns the value of --controller for each voter whose address is known. New metadata take nothing from the
+// old ones, so it always names the listener.
+func rebuildFlags(cl *model.Cluster) map[int32]string {
+	flags := map[int32]string{}
+	for id, a := range addressesOf(cl) {
+		if a.wanted.Port != 0 && a.wanted.Host != "" && !serverprops.IsWildcard(a.wanted.Host) {
+			flags[id] = fmt.Sprint(id, "@", a.wanted.Name, "://", a.wanted.Address())
+		}
+	}
+	return flags
+}

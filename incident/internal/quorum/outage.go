@@ -21,6 +21,9 @@ func Assess(inc *model.Inputs, cl *model.Cluster) {
 	}
 	cl.Quorum = model.Quorum{ClusterID: cl.ID, Dynamic: isDynamic(cl), Voters: voters}
 	q := &cl.Quorum
+	if q.Dynamic {
+		q.Addressed = rebuildFlags(cl)
+	}
 	q.Removed = lists.Filter(cl.Dead, func(id int32) bool { return cl.WasVoter(id) && !slices.Contains(voters, id) })
 	q.Restored = lists.Filter(voters, func(id int32) bool {
 		own := ownCopy(cl, cl.Broker(id))

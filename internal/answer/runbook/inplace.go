@@ -173,14 +173,10 @@ func (x *InPlace) rebuildFirst(r *runbook) bool {
 	if !hasLastCopy || !slices.ContainsFunc(r.Planned.Plan.Left, isLost) {
 		return false
 	}
-	controller := words.Join(ids(r.toStart), ",")
+	command, placeholder := r.rebuildWith(ids(r.toStart))
 	text := "The metadata log has lost changes, and a start renames the partitions that it does not know to -stray. Unless a backup or another node has that log, plan new metadata from the partitions."
-	if r.restart.DynamicQuorum {
-		controller += "@HOST:9093"
-		text += " HOST:9093 is the address of the controller's listener."
-	}
-	s := r.add(steps.Plan, "rebuild the metadata", r.toStart, "%s", text)
-	s.Command = r.Again("repair", "plan", "--rebuild-metadata", "--controller", controller, "--out", r.Out(planFile))
+	s := r.add(steps.Plan, "rebuild the metadata", r.toStart, "%s", text+placeholder)
+	s.Command = command
 	s.Continues = true
 	return true
 }

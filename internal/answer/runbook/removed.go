@@ -109,8 +109,9 @@ func (r *runbook) saveStrays() {
 	}
 	s := r.saveRemoved(strays, "If they are needed, save", "stray", "--stray")
 	if len(remains.Controllers) > 0 {
-		s.Instead = append(s.Instead, steps.Alternative{Text: "Or, with all nodes stopped, get back all topics and the groups' offsets too:",
-			Command: r.Again("repair", "plan", "--rebuild-metadata", "--controller", words.Join(remains.Controllers, ","), "--out", r.Out(planFile))})
+		command, placeholder := r.rebuildWith(remains.Controllers)
+		text := "Or, with all nodes stopped, get back all topics and the groups' offsets too" + words.If(placeholder == "", ":", "."+placeholder)
+		s.Instead = append(s.Instead, steps.Alternative{Text: text, Command: command})
 	}
 	if r.isIncident() {
 		s.Instead = append(s.Instead, r.goOnWithout("If they are not needed", strays))
