@@ -78,7 +78,10 @@ var parts = []Message{
 	{Says: "Unable to start acceptor", pattern: saying(`Unable to start acceptor|waiting for (all of )?the SocketServer Acceptors`), Cause: "A listener could not be started, so look at its port, address and security settings."},
 	{Says: "Error starting LogManager", pattern: saying(`Error starting LogManager`), Cause: "The logs of a log directory could not be loaded."},
 	{Says: "KafkaConfig", pattern: saying(`KafkaConfig\$?\.(validateValues|fromProps|<init>)`), Cause: "The settings could not be read."},
+	anyPart,
 }
+
+var anyPart = Message{Says: "Error starting", pattern: saying(`Error starting \w|Encountered fatal fault: \w`).unless(`fatal fault: caught exception`), Cause: "The part of the node that the message names has failed, and kafsck does not know why."}
 
 // failedPart is unknownFailure, with the part that has failed if the entry shows that.
 func failedPart(e *serverlog.Entry) (m Message, found bool) {
@@ -119,7 +122,7 @@ func (x *FailedStart) explainWithoutFailure() {
 		}
 	}
 	for i, e := range slices.Backward(entries) {
-		isError := len(x.Errors) > 0 || len(e.Lines) > 1
+		isError := len(x.Errors) > 0 || len(e.Lines) > 1 || anyPart.pattern.matches(oneLine(&e, " "))
 		if !isError || x.Up {
 			continue
 		}

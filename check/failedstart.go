@@ -28,6 +28,8 @@ type FailedStart struct {
 	Loss *LoggedLoss
 
 	entry *serverlog.Entry
+	// discarded says what a node that is up has put out of service, or is empty.
+	discarded string
 }
 
 // LastStarts groups server logs by broker, and judges the last start of each. guess names the broker of a file that
@@ -53,6 +55,9 @@ func LastStarts(files []*serverlog.File, guess func(*serverlog.File) string) (li
 	for owner, own := range byBroker {
 		x := diagnose(owner[0], serverlog.LastRun(own...))
 		x.Loss = loggedLoss(own)
+		if x.Up && x.Failure == nil {
+			x.noteDiscarded(own)
+		}
 		list = append(list, x)
 	}
 	lists.SortBy(list, func(a FailedStart) string { return a.Broker + " " + a.Source() })
@@ -138,6 +143,8 @@ func (x FailedStart) summaryWithoutFailure() string {
 	switch {
 	case x.Interrupted > 0:
 		return x.interruptions() + ", and none has finished since"
+	case x.discarded != "":
+		return "the node has " + x.discarded + ", although its last start finished" + errors
 	case x.Up:
 		return "the last start succeeded, but a log does not show whether the files are intact" + errors
 	case x.Begun:

@@ -14,6 +14,7 @@ const (
 	keepCheckpoint = "Do not delete or empty the file, and do not copy another broker's."
 	keepSegments   = "Do not delete segments or .kafka_cleanshutdown: log recovery drops everything after the damage."
 	keepZooKeeper  = "Do not delete version-2 unless a majority of the ensemble is intact and running, and never start Kafka with an empty ZooKeeper."
+	keepStrays     = "Do not delete -stray or -delete directories, and do not create the topic again yet."
 	keepReplicas   = "Do not start a broker that is down, or delete its directories, before the verdict: it may hold the last copy."
 
 	planIt           = "If kafsck reports the damage, kafsck repair can repair it. If it reports none, the file has been repaired or replaced since."
@@ -47,7 +48,7 @@ var stoppedInRecovery = Message{Says: "Loading logs from log dirs", Codes: faile
 	Keep:  "Do not delete segments, and do not create .kafka_cleanshutdown to skip the recovery."}
 
 var idInUse = Message{"DUPLICATE_BROKER_REGISTRATION", saying(`DUPLICATE_?BROKER_?REGISTRATION|broker is already registered on|listeners are already registered by`).
-	orIn(`NodeExists|Error while creating ephemeral`, `/brokers/ids|registerBroker|CheckedEphemeral|Exiting Kafka|KafkaServer startup`).unless(`ephemeral at /controller`), failedOnly,
+	orIn(`NodeExists|Error while creating ephemeral`, `/brokers/ids|registerBroker|CheckedEphemeral|Exiting Kafka|KafkaServer startup`).unless(`ephemeral at /controller|DUPLICATE_BROKER_REGISTRATION.*Error starting \w`), failedOnly,
 	"The session of this broker's previous run has not ended, which is normal for some seconds after a kill. If it lasts, another process has its id or address.",
 	"Wait for the session timeout, and check that no other broker has the same id.", keepIdentity}
 
@@ -66,6 +67,9 @@ var causeMessages = []Message{
 		orIn(`AccessDeniedException: [^>]{0,400}\\[^>]{0,400} -> `, inLogDir+`|-(delete|stray|future)\b`).
 		orIn(`FileSystemException: [a-z]:\\`, `另一个程序正在使用此文件`), failedOnly,
 		"On Windows, Kafka cannot rename or delete a file that is open, or a folder with such a file.", "Run Kafka on Linux or in WSL 2, with the log directory on a Linux file system.", keepIntact},
+	{`AccessDeniedException: D:\data\__cluster_metadata-0\00000000000000000100-0000000001.checkpoint.deleted`, saying(`AccessDeniedException: [a-z]:\\.{0,400}\d{20}-\d{10}\.checkpoint`), failedOnly,
+		"On Windows, Kafka cannot delete an old snapshot of the metadata, probably because it has made that file read-only.",
+		"Clear the read-only attribute of the snapshots in __cluster_metadata-0 with attrib -R. Newer snapshots get it again, so run Kafka on Linux or in WSL 2.", keepMetadata},
 	{"AccessDeniedException: /data/t-0 -> /data/t-0.ID-delete", saying(`AccessDeniedException: \S+ -> \S+-(delete|stray)\b`), failedOnly,
 		"Kafka cannot rename a partition's directory. Either the volume is a folder of Windows, or Kafka's user may not write the log directory.",
 		"In a container or in WSL, move the log directory to a Linux file system. Otherwise check its owner.", keepIntact},
@@ -212,6 +216,9 @@ var generalMessages = []Message{
 		"Do not format a directory of an existing cluster with a new cluster id or with --standalone."},
 	{"Permission denied", saying(accessDenied), failedOnly,
 		"The process has no permission for what the message names.", "Compare the owner and the mode of that path with the user that runs the process.", keepIntact},
+	{"No available log directories to format.", saying(`No available log directories to format|I/O error trying to read log directory`), codes(finding.StartFailed, finding.FileUnreadable, finding.MetaPropertiesMalformed),
+		"kafka-storage.sh could not read meta.properties in a log directory, and gives up if that is so in all of them. The user has no permission, the path is not a directory, or the disk fails.",
+		"The line \"I/O error trying to read log directory\" names each one. Check its owner, its mount and dmesg.", keepIdentity},
 	{"Command [dub path /var/lib/kafka/data writable] FAILED", saying(`\bd?ub path \S+ writable\]? FAILED|file not writable`), failedOnly,
 		"The image's start script has found that its user has no permission to write a folder, so Kafka has not run.", "Make the container's user the owner of the volume. In Kubernetes, set fsGroup.", keepIntact},
 	{"exited with code 137", saying(`exited (\(|with (exit )?code )137\b|Exit Code: 137\b|OOMKilled`), failedOnly,
@@ -231,6 +238,14 @@ var lastLeaderAgain = Message{"UNCLEAN partition change: leader: -1 -> 1, leader
 	"The last leader was elected again after it had stopped uncleanly. A killed process loses nothing; if its machine went down, the unflushed records are gone.",
 	askAllNodes, keepReplicas}
 
+var metadataEmptied = Message{"[LogLoader partition=__cluster_metadata-0] Corruption found in segment 0, truncating to offset 0",
+	sayingIn(`Corruption found in segment 0\b.{0,400}truncating to offset 0\b|creating an empty one with starting offset 0\b`, `__cluster_metadata`), codes(finding.MetadataLogDamaged, finding.TopicsSetAside),
+	"The metadata log was damaged, and the start has emptied it. Unless a snapshot or another voter has the metadata, the cluster forgets its topics, and renames their directories to -stray.",
+	askAllNodes, keepStrays}
+
+var topicUnknown = Message{"UnknownTopicOrPartitionException", saying(`UNKNOWN_?TOPIC_?(OR_?PARTITION|ID)|marked stray|Found stray (log|partition)|\.[0-9a-f]{32}-stray\b`), codes(finding.TopicsSetAside, finding.LeftoverDirectory, finding.ZooKeeperTopicMissing),
+	"The cluster does not know the topic: it was deleted or never created, or the metadata were lost.", askAllNodes, keepStrays}
+
 // runningMessages are what clients and running brokers report because of a finding. None of them stops a start.
 var runningMessages = []Message{
 	{"OffsetOutOfRangeException: Fetch position is out of range", saying(`OFFSET_?OUT_?OF_?RANGE|Fetch (position|offset) .{0,400}is out of range|Offsets? out of range`).unless(`increment the log start|__cluster_metadata|ReplicaFetcher|DeleteRecords`), codes(finding.UncleanElectionEstimate, finding.ReplicaFarBehindOwnHW, finding.RetentionEmptiesLog, finding.TimestampInSeconds),
@@ -248,8 +263,8 @@ var runningMessages = []Message{
 		"The consumer cannot read a batch. The \"Caused by\" after this line says whether the batch is damaged.", askAllNodes, "Do not seek past the record before the other replicas are checked."},
 	{"LEADER_NOT_AVAILABLE", saying(`LEADER_?NOT_?AVAILABLE|NOT_?ENOUGH_?REPLICAS|fewer in-sync replicas|insufficient to satisfy the min\.isr|NOT_?LEADER_?(OR_?FOLLOWER|FOR_?PARTITION)`), codes(finding.ReplicasMissing, finding.LeaderNotAmongInputs),
 		"The partition has no leader or too few in-sync replicas, because brokers are down or unreachable, or min.insync.replicas is too high. For a few seconds after an election or for a new topic, this is normal.", askAllNodes, "Do not force an unclean election or delete a replica before the verdict shows what that loses."},
-	{"UnknownTopicOrPartitionException", saying(`UNKNOWN_?TOPIC_?(OR_?PARTITION|ID)|marked stray|Found stray (log|partition)|\.[0-9a-f]{32}-stray\b`), codes(finding.TopicsSetAside, finding.LeftoverDirectory, finding.ZooKeeperTopicMissing),
-		"The cluster does not know the topic: it was deleted or never created, or the metadata were lost.", askAllNodes, "Do not delete -stray or -delete directories, and do not create the topic again yet."},
+	metadataEmptied,
+	topicUnknown,
 	{"OutOfOrderSequenceException", saying(`OUT_?OF_?ORDER_?SEQUENCE|UNKNOWN_?PRODUCER_?ID|INVALID_?PRODUCER_?EPOCH|CorruptSnapshot|Snapshot is corrupt`), codes(finding.UncleanElectionEstimate, finding.ProducerSnapshotContent, finding.ProducerSnapshotCorrupt, finding.ProducerEpochRegression),
 		"The leader's state of a producer differs from the producer's own: records were lost or have expired, a snapshot is wrong, or a transaction timed out.", askAllNodes, keepReplicas},
 	{"UNSTABLE_OFFSET_COMMIT", saying(`UNSTABLE_?OFFSET|have unstable offsets|PartitionsWithLateTransactions`), codes(finding.HangingTransaction),
