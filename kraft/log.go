@@ -75,6 +75,9 @@ type Log struct {
 	Features   map[string][]FeatureChange // in metadata order
 	ACLs       map[wire.UUID]ACL          // those in force at EndOffset, by id; nil if there never was one
 
+	// NextProducerID is the first producer id that the controller has not handed out to a broker.
+	NextProducerID int64
+
 	// Pauses are the newest 1,000, in metadata order.
 	Pauses []Pause
 	// Leaders of the quorum itself, in metadata order, from LEADER_CHANGE records.

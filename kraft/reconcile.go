@@ -23,6 +23,7 @@ func (p *replayer) reconcile(at origin, snapshot *Log) {
 	p.reconcileTopics(at, snapshot)
 	p.reconcilePartitions(at, snapshot)
 	p.ACLs = snapshot.ACLs
+	p.NextProducerID = max(p.NextProducerID, snapshot.NextProducerID)
 
 	for c := range lists.Pointers(snapshot.Configs) {
 		k := configKey{c.ResourceType, c.ResourceName, c.Name}

@@ -183,6 +183,9 @@ func (p *replayer) apply(at origin, rec Record, value []byte) error {
 	case keyAccessControlEntry, keyRemoveAccessControlEntry:
 		p.acl(rec.APIKey, b)
 		p.other(at, rec, value)
+	case keyProducerIDs:
+		p.NextProducerID = max(p.NextProducerID, b.Int("nextProducerId"))
+		p.other(at, rec, value)
 	case keyNoOp:
 	default:
 		p.other(at, rec, value)

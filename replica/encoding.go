@@ -29,7 +29,7 @@ func (l *Log) describe(w *bundle.Writer) *bundle.Log {
 		State: string(l.State), Segments: l.segmentNames(), Swapped: l.Swapped,
 		End: l.LogEndOffset, FirstBatch: [2]int64{l.first.Base, l.first.Last}, StepBack: l.stepBack, Sparse: l.Sparse, Legacy: l.HasLegacy,
 		Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, BytesVerified: l.BytesVerified, SegmentTimes: l.segmentTimes,
-		AnomalyCounts: map[string]int{}, Unread: l.describeUnread(),
+		AnomalyCounts: map[string]int{}, Unread: l.describeUnread(), NextProducerID: l.NextProducerID,
 		Transactions: bundle.Transactions{
 			Committed: t.Committed, Aborted: t.Aborted, AbortedByIndex: t.AbortedByIndex, Doubtful: t.Doubtful, MarkerOnly: t.MarkerOnly,
 			Spanned: t.Spanned, Regressed: t.Regressed, Unknown: t.Unknown, Gaps: t.Gaps, Overflow: t.Overflow,
@@ -68,6 +68,7 @@ func (l *Log) takeFacts(x *bundle.Log) (err error) {
 	l.LogEndOffset, l.first, l.stepBack, l.Ascending = x.End, Block{Base: x.FirstBatch[0], Last: x.FirstBatch[1]}, x.StepBack, x.StepBack == 0
 	l.Sparse, l.HasLegacy, l.segmentTimes, l.MaxTimestamp = x.Sparse, x.Legacy, x.SegmentTimes, slices.Max(append([]int64{-1}, x.SegmentTimes...))
 	l.Batches, l.Records, l.Bytes, l.BytesVerified = x.Batches, x.Records, x.Bytes, x.BytesVerified
+	l.noteProducer(x.NextProducerID - 1)
 	l.EpochStarted = map[int32]int64{}
 	for _, r := range x.Epochs {
 		l.Lineage, l.EpochStarted[r.Epoch] = append(l.Lineage, epoch.Range{Epoch: r.Epoch, From: r.From, To: r.To}), r.StartedMs

@@ -98,6 +98,7 @@ func (l *Log) resetResults() {
 	l.Lineage, l.Fingerprint, l.Anomalies = nil, Fingerprint{}, Anomalies{}
 	l.EpochStarted = map[int32]int64{}
 	l.Corrected = nil
+	l.NextProducerID = 0
 	l.ShortRuns, l.Skipped, l.stepBack = nil, nil, 0
 	l.newest, l.revisited = nil, nil
 	l.segmentTimes = slices.Repeat([]int64{-1}, len(l.Segments))

@@ -63,6 +63,10 @@ type Log struct {
 	MaxTimestamp  int64           // in ms; -1 if there is none
 	EpochStarted  map[int32]int64 // largest timestamp of the first batch of each epoch, in ms
 
+	// NextProducerID is one above the highest producer id in the intact batches that were read, or 0 if they have none.
+	// It leaves out the ids that an adoption has given.
+	NextProducerID int64
+
 	// Unread lists what a quick read skipped, in file order. It is empty after a full read. Bytes includes
 	// these ranges, but Batches, Records and BytesVerified count only what was read.
 	Unread []UnreadRange

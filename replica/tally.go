@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/producerids"
 	"kafsck/replica/internal/block"
 	"kafsck/replica/internal/blocktable"
 	"kafsck/replica/internal/headers"
@@ -110,6 +111,7 @@ func (t *tally) Block(b *Block, prevEnd int64, prevEpoch int32) {
 	}
 	if b.Whole() {
 		t.addIntact(b)
+		l.noteProducer(b.ProducerID)
 	}
 	t.runs.see(b)
 	if t.lastSegment < 0 {
@@ -187,6 +189,12 @@ func (t *tally) addIntact(b *Block) {
 	}
 }
 
+func (l *Log) noteProducer(id int64) {
+	if id >= l.NextProducerID && id < producerids.Adopted {
+		l.NextProducerID = id + 1
+	}
+}
+
 func (t *tally) notDense() { t.log.dense, t.corrector.Dense = false, false }
 
 // Batches implements walk.Counter. It has the same effect as calling Frame and Block for each batch.
@@ -207,6 +215,7 @@ func (t *tally) Batches(seg int, list []segment.SoundBatch) {
 		window.maxTime = max(window.maxTime, h.MaxTimestamp)
 		maxTime = max(maxTime, h.MaxTimestamp)
 		bytes += size
+		l.noteProducer(h.ProducerID)
 		if !h.Attributes.Control() {
 			recordCount += int64(h.RecordCount)
 			if h.RecordCount <= h.LastOffsetDelta && h.RecordCount >= 0 {

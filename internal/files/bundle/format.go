@@ -250,6 +250,8 @@ type Log struct {
 	// ProducersFrom.
 	Producers     [][2]int64 `json:"producers,omitempty"`
 	ProducersFrom int64      `json:"producersFrom"`
+	// NextProducerID is one above the highest producer id that was read. Earlier releases wrote none.
+	NextProducerID int64 `json:"nextProducerId,omitempty"`
 
 	// Unread lists the ranges that a quick collection skipped. For each of them, Fingerprint has a
 	// Stretch without batches.

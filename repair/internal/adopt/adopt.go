@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/producerids"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -23,9 +24,6 @@ type Request struct{ Topic, ID string }
 
 // adoptedEpoch is the leader epoch of all adopted batches.
 const adoptedEpoch = 0
-
-// producerShift moves old producer ids beyond any that new metadata will hand out.
-const producerShift = 1 << 40
 
 // planner holds the state of one Plan call.
 type planner struct {
@@ -132,7 +130,7 @@ func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 	}
 	t.compacted, t.stamp = t.oldTopic.compacted(), plan.Stamp{LeaderEpoch: adoptedEpoch}
 	if t.mayPredate(b.cluster) {
-		t.stamp.AddToProducerID = producerShift
+		t.stamp.AddToProducerID = producerids.Adopted
 	}
 	return t, exists, nil
 }
