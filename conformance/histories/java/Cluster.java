@@ -65,6 +65,7 @@ final class Cluster {
         for (int id = 1; id <= layout.count(); id++) {
             brokers.add(addBroker(id, layout.number("disks", 1)));
         }
+        producers.allocateIds();
         if (tier != null) {
             addBroker(Tier.BROKER, 1);
             createTopic(Tier.TOPIC, List.of(Tier.BROKER), Map.of("retention.ms", "-1"));

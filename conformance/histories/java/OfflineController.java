@@ -16,6 +16,7 @@ import org.apache.kafka.metadata.*;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.MetadataVersion;
+import org.apache.kafka.server.common.ProducerIdsBlock;
 import org.apache.kafka.server.config.AbstractKafkaConfig;
 import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
 import org.apache.kafka.storage.internals.log.LogConfig;
@@ -45,6 +46,7 @@ public final class OfflineController {
     private final ConfigurationControlManager configs;
     private final ClusterControlManager cluster;
     private final ReplicationControlManager replication;
+    private final ProducerIdControlManager producerIds;
 
     public OfflineController(int id, String clusterId, Time time, Log log) {
         this.log = log;
@@ -55,6 +57,7 @@ public final class OfflineController {
             .setMetrics(new QuorumControllerMetrics(Optional.empty(), time, SESSION_MS)).build();
         replication = new ReplicationControlManager.Builder().setConfigurationControl(configs).setClusterControl(cluster)
             .setFeatureControl(features).build();
+        producerIds = new ProducerIdControlManager.Builder().setClusterControlManager(cluster).build();
     }
 
     private void handleShutdown(int broker, boolean clean, List<ApiMessageAndVersion> records) {
@@ -100,6 +103,11 @@ public final class OfflineController {
         while (more) {
             more = commit(replication.maybeFenceOneStaleBroker());
         }
+    }
+
+    /** Gives a broker the next block of producer ids. */
+    public ProducerIdsBlock allocateProducerIds(int broker) {
+        return commit(producerIds.generateNextProducerId(broker, cluster.registration(broker).epoch()));
     }
 
     public void createTopic(String name, Uuid id, List<Integer> replicas, Map<String, String> settings) {
@@ -203,6 +211,7 @@ public final class OfflineController {
             case PARTITION_RECORD -> replication.replay((PartitionRecord) message);
             case PARTITION_CHANGE_RECORD -> replication.replay((PartitionChangeRecord) message);
             case CLEAR_ELR_RECORD -> replication.replay((ClearElrRecord) message);
+            case PRODUCER_IDS_RECORD -> producerIds.replay((ProducerIdsRecord) message);
             case BEGIN_TRANSACTION_RECORD, END_TRANSACTION_RECORD -> {}
             default -> throw new IllegalStateException("the controller wrote an unexpected record: " + message);
         }

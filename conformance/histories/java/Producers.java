@@ -24,13 +24,24 @@ final class Producers {
 
     private final Cluster cluster;
     private final Random random = new Random(1);
-    private long nextId = 1000;
+    private long nextId, lastId;
 
     Producers(Cluster cluster) {
         this.cluster = cluster;
     }
 
+    /** Takes one block for the entire history, because the controller may be down later. It skips the first, whose ids look like offsets. */
+    void allocateIds() {
+        cluster.controller.allocateProducerIds(1);
+        var block = cluster.controller.allocateProducerIds(1);
+        nextId = block.firstProducerId();
+        lastId = block.lastProducerId();
+    }
+
     long newId() {
+        if (nextId > lastId) {
+            throw new IllegalStateException("the history has more producers than one block has ids");
+        }
         return nextId++;
     }
 
