@@ -148,6 +148,14 @@ var caseCodes = inScope(ScopeCase, []Code{
 		Do:             "Compare only directories with the same topic id. If the records prove that it is the same topic, kafsck repair plan writes the other replicas' id (needs --confirm).",
 		WhyNotRepaired: "the topic id decides whether the cluster deletes the directory, and the files do not show which id is right",
 		DoByHand:       "Compare only directories with the same topic id."},
+	{Code: finding.LogOfOtherCluster, Severities: severities(note, warning), When: "a note if the directory has no other topic id than the metadata, and those may be older than the log",
+		Meaning: "A log has producer ids that the KRaft metadata have not handed out, or leader epochs for which they have elected no leader.",
+		How:     "The directory or its segments were copied from another cluster, or the metadata are older than the log.",
+		Kafka: "Hands out the same producer ids again. It can then take a new producer's records for duplicates, and acknowledge them without storing them. " +
+			"Leader epochs can go backwards, so that followers and consumers stop.",
+		Do: "If the log was copied from another cluster, stop all brokers and run kafsck repair plan --adopt TOPIC, which keeps the offsets and gives the batches other producer ids and epochs. " +
+			"If instead the metadata were restored from a backup, use kafsck repair plan --rebuild-metadata.",
+		WhyNotRepaired: "another cluster's log needs an adoption, because with only the right topic id Kafka can acknowledge new records without storing them"},
 	{Code: finding.TopicsSetAside, Severities: severities(damage), Meaning: "A broker renamed directories to -stray although their topics were never deleted, and no current replica has their records.",
 		How:            "The volume of a ZooKeeper broker was formatted for KRaft, the cluster metadata was lost or reformatted, or partition.metadata was missing.",
 		Kafka:          "Keeps the directories and serves nothing from them. A client may create an empty topic of the same name.",

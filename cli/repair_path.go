@@ -121,6 +121,7 @@ func (x *pathRepair) repeat(flags ...string) string { return visible.Command(x.c
 // the repair changes the lines of the offset checkpoints.
 func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) error {
 	x.plan.epochsFirst = x.target.EpochFiles && len(x.confirm) == 0
+	x.plan.confirm = x.confirm
 	x.req.Paths = dirs
 	s, err := x.plan.open(ctx, x.app, x.req)
 	if err != nil {

@@ -31,14 +31,16 @@ import (
 type repairPlanOptions struct {
 	only, skip   []string
 	confirmGiven bool
-	truncate     []string
-	cutEpoch     []string
-	rescan       []string
-	out          string
-	all          bool
-	level        levelFlag
-	reinstate    reinstateOptions
-	voters       []repair.Controller
+	// confirm is that of kafsck repair PATH.
+	confirm   []string
+	truncate  []string
+	cutEpoch  []string
+	rescan    []string
+	out       string
+	all       bool
+	level     levelFlag
+	reinstate reinstateOptions
+	voters    []repair.Controller
 	// epochsFirst is repair.BuildOptions.EpochsFirst.
 	epochsFirst bool
 	// inPlace is set if a node will start on these very files, so that no fault can be blamed on copying them.
@@ -235,7 +237,7 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 	t := &report.RepairPlan{Case: s.c, Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
 	s.scope.HotCopies = s.inc.HotCopies
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
-		Kafsck: version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Truncate: cuts, Rescan: scans, Findings: s.findings,
+		Kafsck: version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Confirm: o.confirm, Truncate: cuts, Rescan: scans, Findings: s.findings,
 		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: len(o.only)+len(cuts)+len(scans) == 0,
 		Seen: func(p *incident.Partition) {
 			work.seen(p)

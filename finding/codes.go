@@ -81,6 +81,7 @@ const (
 	MetadataSnapshotConflict             Code = "metadata-snapshot-conflict"
 	MetadataSnapshotMissing              Code = "metadata-snapshot-missing"
 	MetadataSnapshotUnusable             Code = "metadata-snapshot-unusable"
+	LogOfOtherCluster                    Code = "log-of-other-cluster"
 	MetadataStale                        Code = "metadata-stale"
 	NodeIDMismatch                       Code = "node-id-mismatch"
 	NotCompared                          Code = "not-compared"

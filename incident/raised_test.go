@@ -20,6 +20,7 @@ import (
 // anomaly of package replica, or a sentence in the output, is not enough.
 var raisedElsewhere = map[finding.Code]string{
 	"missed-tombstone":               "cli/testdata/script/missed.txtar",
+	"log-of-other-cluster":           "cli/testdata/script/other-cluster.txtar",
 	"missed-marker":                  "cli/testdata/script/missed.txtar",
 	"deletion-undone":                "internal/testing/historytest.TestUndoneDeletionOfATieredLogIsNamed",
 	"log-start-outdated":             "cli.TestOutdatedLogStartIsLowered",

@@ -50,6 +50,9 @@ func (x *run) sameIdentity(r *root) error {
 			if isConfirmed && t.action.Kind == repair.WritePartitionMeta && slices.Contains(t.action.Findings, string(finding.TopicIDMismatch)) {
 				continue // a confirmed fix of an id that differs from its siblings'; verification compares them again
 			}
+			if isWritten && t.action.Kind == repair.Adopt && x.adopts(was.TopicID.String(), *t.edit.Text) {
+				continue
+			}
 			return nonsense("it changes the topic id of %s (now %s), which could make the cluster delete the directory", path.Join(r.Name, dir), was.TopicID)
 		case dir == "" && file == "meta.properties":
 			old, err := x.small(r, in)
@@ -156,4 +159,11 @@ const recoveryFile = "recovery-point-offset-checkpoint"
 // small reads a text file among the inputs.
 func (x *run) small(r *root, in *repair.PlanInput) ([]byte, error) {
 	return rofs.ReadFile(r.fsys, r.inside(in.File), maxText)
+}
+
+// adopts reports whether the plan says that the topic with an old id becomes the one in a new partition.metadata.
+func (x *run) adopts(oldID, text string) bool {
+	newID := checkpoint.ParsePartitionMetadata([]byte(text)).TopicID.String()
+	adopted := x.l.plan.Adopted
+	return adopted != nil && slices.ContainsFunc(adopted.Topics, func(t repair.AdoptedTopic) bool { return t.OldID == oldID && t.NewID == newID })
 }

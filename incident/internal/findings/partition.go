@@ -179,8 +179,9 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 	if leader := p.Ruling.LeaderCopy; leader != nil && leader.End == model.EndGrowing {
 		severity = finding.Note
 	}
+	isOfOtherCluster := checkOrigin(inc, p)
 	switch {
-	case explained || !p.Stale:
+	case explained || isOfOtherCluster || !p.Stale:
 	case p.Metadata.Topic == nil && p.TopicID != "" && quorum.KnowsAllTopics(inc, p.Cluster):
 		addFinding(p, finding.MetadataStale, finding.Warning, "", "", "no controller in the quorum knows this topic, so the next start renames its directories to -stray",
 			"If the topic was not deleted, the quorum has lost metadata. Start no node. If no newer copy of the metadata is left, use kafsck repair plan --rebuild-metadata.")

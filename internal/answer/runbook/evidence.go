@@ -22,6 +22,7 @@ var evidencePhase = phase{
 	(*runbook).finishRepairs,
 	(*runbook).removeCauses,
 	(*runbook).restoreQuorum,
+	(*runbook).adoptOtherCluster,
 	(*runbook).repairAlone,
 	always((*runbook).keepDeleted),
 	(*runbook).settleEmptyDisks,

@@ -124,7 +124,7 @@ func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 		r.checkRestoredQuorum(x.Done.Plan.Quorum)
 	case len(r.Planned.Plan.SkippedLogs()) > 0:
 		r.list = forSkippedLogs(r.Planned.Plan, r.Paths)
-	case x.rebuildFirst(r), x.correctFirst(r):
+	case r.adoptOtherCluster(), x.rebuildFirst(r), x.correctFirst(r):
 	case r.holdForMissing():
 	case (withheld && (!r.rejoinsAlone() || r.leavesRepair())) || !x.startAlone(r):
 		if x.Done == nil && x.Rest == "" {

@@ -99,6 +99,8 @@ type Restart struct {
 	Guessed bool
 	// Stale is set if the cluster metadata are older than some log.
 	Stale bool
+	// OtherCluster has the logs that need an adoption.
+	OtherCluster OtherCluster
 	// Unverified is set if a partition comes from a shard of an earlier release, which lacks the facts needed to check
 	// a start.
 	Unverified bool
@@ -149,7 +151,8 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 		r.Voters, r.DynamicQuorum = f.Voters, f.DynamicQuorum
 	}
 	r.Stopped = Union(r.Stopped, slices.Concat(f.Stopped, advice.KeepStopped)...)
-	r.Unverified, r.Stale = r.Unverified || f.Missing, r.Stale || p.Stale && len(p.Live()) > 0
+	r.Unverified, r.Stale = r.Unverified || f.Missing, r.Stale || showsOlderMetadata(p)
+	r.OtherCluster.add(p)
 	r.Unchecked = sortedIDs(r.Unchecked, f.Unchecked...)
 	r.Guessed = r.Guessed || p.Ruling.Guess && len(Parts(p)) > 0
 	r.Exposure.Add(p)

@@ -36,6 +36,7 @@ const (
 	StartUndetermined                           // a hot copy does not show where a log really ends
 	StartPassedOver                             // the leader was elected uncleanly and is not among the inputs, so this replica may be truncated
 	StartStale                                  // the metadata is too old to name the leader, so the truncation is a guess
+	StartMixesClusters                          // the broker serves a log that another cluster has written
 
 	// StartDisagrees are the effects of a difference between ZooKeeper and the disks.
 	StartDisagrees = StartOutdated | StartDeletesTopic | StartIgnores
@@ -80,6 +81,7 @@ var startWords = map[StartEffects][2]string{
 	StartElects:        {"WAIT", "there is no leader, and the order in which the brokers start can decide what is lost"},
 	StartUnread:        {"NOT READ", "some files could not be read, so the prediction is incomplete"},
 	StartUndetermined:  {"UNDETERMINED", "a log lacks records. They may be lost, newer than the copy, or on a replica that was not read"},
+	StartMixesClusters: {"DO NOT START", "a log has producer ids or leader epochs of another cluster, so Kafka can acknowledge new records without storing them"},
 	StartPassedOver:    {"KEEP STOPPED", "another broker was elected uncleanly, so starting may truncate the last copy of some records. Add the leader's disk"},
 }
 
@@ -239,7 +241,10 @@ func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 	stale := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.MetadataStale && f.Severity >= finding.Warning })
 	for _, ps := range p.Starts {
 		comesUp := ps.Outcome == broker.OK && ps.Start.Doubt == "" && ps.Start.MetadataLoss == ""
-		effects |= t.note(ps.Start.Broker, DirectoryEffects(ps)|StartStale.when(stale && comesUp))
+		mixesClusters := !p.Metadata.Foreign && slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
+			return warnsOfOtherCluster(f) && f.At.Broker == ps.Start.Broker.Name
+		})
+		effects |= t.note(ps.Start.Broker, DirectoryEffects(ps)|StartStale.when(stale && comesUp)|StartMixesClusters.when(mixesClusters))
 		gone := ps.Gone
 		if ps.Follows != nil {
 			gone = slices.Concat(gone, ps.Follows.Lost)

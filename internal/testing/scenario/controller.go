@@ -14,6 +14,7 @@ const (
 	configRecord    = 4
 	removeTopic     = 9
 	featureLevel    = 12
+	producerIDs     = 15
 )
 
 const (
@@ -52,6 +53,8 @@ func (b *builder) controllerFact(word string, args []string) bool {
 		b.start(b.number(args[0]))
 	case "delete":
 		b.record(removeTopic, 0, b.topicID, noTags)
+	case "producers":
+		b.record(producerIDs, 0, int32(1), b.brokerEpochs[1], int64(b.number(args[0])), noTags)
 	case "wait":
 		b.nowMs += 10 * minuteMs
 		b.write(logtest.NoOp())

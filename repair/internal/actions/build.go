@@ -34,6 +34,8 @@ type BuildOptions struct {
 	EpochsFirst bool
 	// Only and Skip are as in Plan.Select. A name that matches no action is an *Unnamed error.
 	Only, Skip []string
+	// Confirm has the names that the user is going to confirm. Some actions are planned only if Confirm or Only has their kind.
+	Confirm []string
 	// SpareRunning leaves out the actions on running brokers if a stopped one has any, so that brokers are repaired one
 	// at a time.
 	SpareRunning bool

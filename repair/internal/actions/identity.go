@@ -26,6 +26,10 @@ func (w *dirPlanner) writePartitionMeta() {
 	if len(list) == 0 {
 		return
 	}
+	risk, isAllowed := w.riskOfTopicID(w.dir, list)
+	if !isAllowed {
+		return
+	}
 	id := w.p.TopicID
 	current := w.currentTopic()
 	if current != nil && (id == "" || w.p.Metadata.Removed) {
@@ -46,9 +50,9 @@ func (w *dirPlanner) writePartitionMeta() {
 		from = append(from, "the cluster metadata")
 	}
 	if slices.Sort(from); len(from) > 0 {
-		a := plan.Action{Kind: plan.WritePartitionMeta, Confirm: doubt != "", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), id)}}
+		a := plan.Action{Kind: plan.WritePartitionMeta, Confirm: doubt+risk != "", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), id)}}
 		w.add(a, list, id, "this is the topic's id according to "+words.List(slices.Compact(from)),
-			words.Prefixed("the directory may belong to an earlier topic of this name, because ", doubt))
+			words.Prefixed("the directory may belong to an earlier topic of this name, because ", doubt), risk)
 	}
 }
 
@@ -64,10 +68,28 @@ func (w *dirPlanner) correctTopicID() {
 	if current == nil {
 		return
 	}
+	risk, isAllowed := w.riskOfTopicID(w.dir, list)
+	if !isAllowed {
+		return
+	}
 	id := current.ID.String()
 	a := plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), id)}}
 	w.add(a, list, id+", instead of "+w.dir.TopicID.String(), "with its present id, a start renames the directory to -stray",
-		"confirm this only if its records are to be served as those of the present topic")
+		"confirm this only if its records are to be served as those of the present topic", risk)
+}
+
+// riskOfTopicID says what it risks to give another cluster's log this cluster's topic id, or returns "" for any other log.
+// That is allowed only if the user has named the kind of action. Otherwise the plan lists only the warning, in place of the findings in list.
+func (b *builder) riskOfTopicID(dir *logdir.Partition, list []*locatedFinding) (risk string, isAllowed bool) {
+	isWarning := func(x *locatedFinding) bool { return x.Code == finding.LogOfOtherCluster && x.Severity > finding.Note }
+	if !slices.ContainsFunc(b.findingsByDir[dir], isWarning) {
+		return "", true
+	}
+	if !slices.Contains(slices.Concat(b.Only, b.Confirm), string(plan.WritePartitionMeta)) {
+		dismiss(list)
+		return "", false
+	}
+	return "the log keeps the producer ids and leader epochs of another cluster, so Kafka can acknowledge new records without storing them; --adopt avoids that", true
 }
 
 // currentTopic returns the topic that has this partition's name and number in the metadata, or nil.
@@ -135,11 +157,15 @@ func (b *builder) fixTopicIDs(t *assemble.Target) {
 		if !same {
 			continue
 		}
+		risk, isAllowed := b.riskOfTopicID(own, []*locatedFinding{x})
+		if !isAllowed {
+			continue
+		}
 		id := like[0].TopicID.String()
 		a := plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(own), id)}}
 		b.addTo(t, own, a, []*locatedFinding{x}, id+", instead of "+own.TopicID.String(),
 			"its records and epochs match those in the "+words.Count(len(like), "directory", "directories")+" with the new id, at all offsets that they share",
-			"check that the cluster has this id, because a wrong one makes the broker rename the directory to -stray")
+			"check that the cluster has this id, because a wrong one makes the broker rename the directory to -stray", risk)
 	}
 }
 

@@ -118,6 +118,8 @@ func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 			return nil, false, err
 		}
 		oldTopics(all, earlier, t.newID, true)
+	} else if copied := copiedIn(t.current); len(copied) > 0 && (r.ID == "" || copied[r.ID] != nil) {
+		all = copied
 	}
 	for _, o := range all {
 		o.remote = b.findRemotePart(o)
@@ -149,7 +151,7 @@ func (b *planner) read(inc *incident.Incident, name string, seen func(*incident.
 
 // planTopic adds the actions for all replicas of a topic.
 func (b *planner) planTopic(t *topic) error {
-	target, err := findNew(b.Reader, b.cluster, t.Topic, t.newID, t.current)
+	target, err := findNew(b.Reader, b.cluster, t)
 	if err != nil {
 		return err
 	}
@@ -165,6 +167,9 @@ func (b *planner) planTopic(t *topic) error {
 	config := b.cluster.TopicConfig(t.Topic)
 	for _, number := range target.numbers() {
 		copies := t.copies[number]
+		if t.leavesAlone(number) {
+			continue
+		}
 		if len(copies) == 0 {
 			result.Empty = append(result.Empty, number)
 			continue
@@ -215,11 +220,15 @@ func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, e
 		a, promise := log.Action(plan.Adopt, root)
 		a.Does = fmt.Sprintf("%s (%s) from %s replace the empty log, with the new topic id and leader epoch %d", words.Offsets(log.Start, log.End), words.Records(log.Records), source.Dir, adoptedEpoch)
 		a.Why = "the topic was created again, and this is the most complete intact copy of the old partition"
+		if t.isCopiedIn {
+			a.Does = fmt.Sprintf("%s (%s) from %s get this cluster's topic id, leader epoch %d and other producer ids", words.Offsets(log.Start, log.End), words.Records(log.Records), source.Dir, adoptedEpoch)
+			a.Why = "the log comes from another cluster"
+		}
 		if at.current != nil && at.current.Log.LogEndOffset > 0 {
 			a.Loses = []plan.PlanLoss{{To: at.current.Log.LogEndOffset, Records: new(int64(0)), HeldBy: []int32{}, Note: "transaction markers only"}}
 		}
 		for _, c := range t.copies[log.Partition] {
-			if c.Log.Partition.LogDir == at.dir {
+			if c.Log.Partition.LogDir == at.dir && !t.isCopiedIn { // otherwise the action replaces its files
 				a.AddEdits(reinstate.Remove(c.Log.Partition)...)
 			}
 		}

@@ -25,6 +25,8 @@ type oldTopic struct {
 	newestMs int64
 	bytes    int64
 	remote   *incident.Copy // see findRemotePart
+	// isCopiedIn is set if somebody has put these logs of another cluster in the place of the new topic's replicas.
+	isCopiedIn bool
 }
 
 // numbers returns the partitions that have a copy, in order.
@@ -40,19 +42,48 @@ func oldTopics(into map[string]*oldTopic, partitions []*incident.Partition, newI
 			if !c.Readable() || !setAside && !backup {
 				continue
 			}
-			o := into[p.TopicID]
-			if o == nil {
-				o = &oldTopic{id: p.TopicID, copies: map[int32][]*incident.Copy{}, found: map[*incident.Copy]*incident.Partition{}}
-				into[p.TopicID] = o
-			}
-			o.copies[p.Number], o.found[c] = append(o.copies[p.Number], c), p
-			o.newestMs, o.bytes = max(o.newestMs, c.Log.MaxTimestamp), o.bytes+c.Log.Bytes
-			if p.Metadata.Topic != nil {
-				o.known, o.state = p.Metadata.Topic, p.Cluster.State
-			}
+			addCopy(into, p, c)
 		}
 	}
 }
+
+// addCopy adds a log to the old topic of its id, and returns that topic.
+func addCopy(into map[string]*oldTopic, p *incident.Partition, c *incident.Copy) *oldTopic {
+	o := into[p.TopicID]
+	if o == nil {
+		o = &oldTopic{id: p.TopicID, copies: map[int32][]*incident.Copy{}, found: map[*incident.Copy]*incident.Partition{}}
+		into[p.TopicID] = o
+	}
+	o.copies[p.Number], o.found[c] = append(o.copies[p.Number], c), p
+	o.newestMs, o.bytes = max(o.newestMs, c.Log.MaxTimestamp), o.bytes+c.Log.Bytes
+	if p.Metadata.Topic != nil {
+		o.known, o.state = p.Metadata.Topic, p.Cluster.State
+	}
+	return o
+}
+
+// copiedIn groups the live directories that come from another cluster by topic id. If one with a foreign id shows that,
+// so do all with that id.
+func copiedIn(partitions []*incident.Partition) map[string]*oldTopic {
+	foreignIDs := map[string]bool{}
+	for _, p := range partitions {
+		if p.Metadata.Foreign && slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return assemble.IsOfOtherCluster(p, c) }) {
+			foreignIDs[p.TopicID] = true
+		}
+	}
+	topics := map[string]*oldTopic{}
+	for _, p := range partitions {
+		for _, c := range p.ReadableLive() {
+			if foreignIDs[p.TopicID] || assemble.IsOfOtherCluster(p, c) {
+				addCopy(topics, p, c).isCopiedIn = true
+			}
+		}
+	}
+	return topics
+}
+
+// leavesAlone reports whether the adoption does not concern a partition of the new topic, which may then have records.
+func (o *oldTopic) leavesAlone(number int32) bool { return o.isCopiedIn && len(o.copies[number]) == 0 }
 
 // chooseOld picks the old topic that a request means.
 func chooseOld(r Request, all map[string]*oldTopic, newID string) (*oldTopic, error) {

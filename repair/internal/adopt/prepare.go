@@ -57,6 +57,9 @@ func (o *oldTopic) partitionCount() int32 { return o.describe().PartitionCount()
 // ids will be handed out again. A -delete directory rules that out, because a broker makes one only for a topic that it
 // knew.
 func (o *oldTopic) mayPredate(cl *incident.Cluster) bool {
+	if o.isCopiedIn {
+		return true
+	}
 	for c, p := range o.found {
 		if p.Cluster.ID == cl.ID && c.State == replica.Delete || p.Cluster == cl && p.Metadata.Topic != nil {
 			return false
@@ -120,7 +123,7 @@ func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Clust
 // noteOld records whether the old directories among the PATHs of cl are about to be removed.
 func (n *NotReady) noteOld(o *oldTopic, cl *incident.Cluster) {
 	for c, p := range o.found {
-		if p.Cluster == cl && c.State != replica.Stray {
+		if p.Cluster == cl && c.State != replica.Stray && !o.isCopiedIn {
 			n.Perishable, n.InUse = true, n.InUse || c.Log.Partition.LogDir.InUse()
 		}
 	}

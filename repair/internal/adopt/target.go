@@ -54,10 +54,22 @@ func newID(cl *incident.Cluster, name string, partitions []*incident.Partition) 
 }
 
 // findNew locates every replica of the new topic, and refuses if one is missing or has records.
-func findNew(r *logread.Reader, cl *incident.Cluster, name, id string, partitions []*incident.Partition) (*newTopic, error) {
+func findNew(r *logread.Reader, cl *incident.Cluster, old *topic) (*newTopic, error) {
+	name := old.Topic
+	id := old.newID
+	t := currentTopic(cl, name)
 	n := &newTopic{id: id, replicas: map[int32][]place{}}
-	for _, p := range partitions {
+	for _, p := range old.current {
+		if old.leavesAlone(p.Number) {
+			continue
+		}
 		for _, c := range p.Live() {
+			if old.isCopiedIn && old.found[c] != nil {
+				if cl.State.Last(t.ID, p.Number) != nil {
+					lists.AppendAt(n.replicas, p.Number, place{dir: c.Log.Partition.LogDir})
+				}
+				continue
+			}
 			if p.TopicID != id && p.TopicID != "" {
 				return nil, assemble.Refusef("%s belongs to another topic called %s than the current one, so broker %s was down when the topic was created. "+
 					"Start it, wait until it has created its replicas, and stop all brokers again", c.Dir, name, c.Broker.Name)
@@ -69,13 +81,16 @@ func findNew(r *logread.Reader, cl *incident.Cluster, name, id string, partition
 			lists.AppendAt(n.replicas, p.Number, place{c.Log.Partition.LogDir, c})
 		}
 	}
-	t := currentTopic(cl, name)
 	for number := int32(0); t != nil; number++ {
 		last := cl.State.Last(t.ID, number)
 		if last == nil {
 			break
 		}
 		n.assigned = true
+		if old.leavesAlone(number) {
+			n.replicas[number] = nil
+			continue
+		}
 		if err := n.assign(cl, name, number, last.Members); err != nil {
 			return nil, err
 		}

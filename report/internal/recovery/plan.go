@@ -137,7 +137,7 @@ func (t *RepairPlan) laterDoubts() page.Lines {
 // because none can be left out.
 func (t *RepairPlan) printInseparable(w io.Writer) error {
 	// The scope counts the new topic, which is empty.
-	text, checked := t.adoption, "Checked: the old directories, and that the new topic has no records"+page.ManifestClause(t.Scope)
+	text, checked := t.adoption, "Checked: the old directories, and that no new record is replaced"+page.ManifestClause(t.Scope)
 	if t.Plan.Rebuilt != nil {
 		text, checked = t.rebuilding, page.ScopeProse(t.Scope)
 	}

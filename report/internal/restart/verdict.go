@@ -29,7 +29,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 		lines, ok := t.verdict(b)
 		out = append(out, lines...)
 		affects := func(e verdict.StartEffects) bool { return slices.Contains(t.tally.Brokers[e], b.Broker) }
-		if ok.prose == "" || b.Blocked || slices.ContainsFunc((verdict.StartStale|verdict.StartEmpties|verdict.StartUnserved|verdict.StartDisagrees).Each(), affects) {
+		if ok.prose == "" || b.Blocked || slices.ContainsFunc((verdict.StartStale|verdict.StartMixesClusters|verdict.StartEmpties|verdict.StartUnserved|verdict.StartDisagrees).Each(), affects) {
 			continue
 		}
 		fine.Add(ok, b.Broker)
@@ -42,7 +42,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 		out.Headline("WAIT", "%s no leader (%s). The order in which the brokers start may decide what is lost, so run kafsck predict leader first",
 			words.Count(n, "partition has", "partitions have"), words.List(names))
 	}
-	for _, e := range (t.tally.Effects & (verdict.StartBlocked | verdict.StartEmpties | verdict.StartUnserved | verdict.StartDisagrees | verdict.StartStale | verdict.StartUndetermined | verdict.StartPassedOver)).Each() {
+	for _, e := range (t.tally.Effects & (verdict.StartBlocked | verdict.StartMixesClusters | verdict.StartEmpties | verdict.StartUnserved | verdict.StartDisagrees | verdict.StartStale | verdict.StartUndetermined | verdict.StartPassedOver)).Each() {
 		t.effect(&out, e)
 	}
 	if t.tally.Effects&(verdict.StartForgets|verdict.StartOutdated|verdict.StartPassedOver) != 0 || t.Scope.Wait().Doubts() {

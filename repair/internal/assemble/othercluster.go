@@ -1,0 +1,15 @@
+package assemble
+
+import (
+	"slices"
+
+	"kafsck/finding"
+	"kafsck/incident"
+)
+
+// IsOfOtherCluster reports whether a finding warns that another cluster has written a copy.
+func IsOfOtherCluster(p *incident.Partition, c *incident.Copy) bool {
+	return slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
+		return f.Code == finding.LogOfOtherCluster && f.Severity > finding.Note && f.At.File == c.Dir
+	})
+}
