@@ -153,6 +153,10 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	if err := work.end(ctx, err); err != nil {
 		return err
 	}
+	if list := runbook.BeforeRepair(t.State()); len(list) > 0 {
+		x.app.Fail(exit.Findings)
+		return x.print(ctx, work, nil, nil, "NOT YET  lost+found has files that must be put back before a repair. Nothing was changed", list)
+	}
 	plan := t.Plan
 	if alone && repairrun.NeedsLogDir(plan, x.plan.epochsFirst) {
 		return x.repairInLogDir(ctx, s)

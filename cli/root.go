@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -14,10 +15,12 @@ import (
 	"kafsck/check"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/unnamed"
 )
 
 const pathHelp = `
@@ -231,6 +234,9 @@ func pathsOrHint(cmd *cobra.Command, args []string) error {
 	}
 	if dir := nearest(first); dir != "" {
 		e.Hint("the path exists only as far as %s", dir)
+		if slices.ContainsFunc(input.LostFoundAt([]string{dir}), func(f unnamed.Folder) bool { return len(f.Logs) > 0 }) {
+			e.Hint("a check of the file system has moved logs to lost+found; %s says how to put them back", runbook.OnPaths(dir)(""))
+		}
 	}
 	return e.Hint("kafsck --help lists the commands")
 }

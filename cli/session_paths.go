@@ -30,6 +30,7 @@ func (s *session) newPaths(opt *incident.Options) *report.Paths {
 		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: r.TypedPaths(),
 		Accepts: r.Accepts, Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
 		ByPartition:     len(s.in.Topics) > 0,
+		LostFound:       runbook.LostFound{Find: input.LostFound(s.c, s.inc.Clusters), ShowsAll: r.Full || s.app.JSON},
 		TakeSteps:       s.app.TakeSteps,
 		InFull:          fullRunCommand(r),
 		LacksPartitions: s.lacksPartitions, Nodes: table, WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),

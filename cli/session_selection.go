@@ -109,5 +109,10 @@ func (s *session) nothingFound() error {
 	if logs, others := input.SplitServerLogs(context.Background(), s.app, args); len(logs) > 0 && len(others) == 0 {
 		return fmt.Errorf("%s has only server logs, and no Kafka data; %s reads them", strings.Join(args, ", "), visible.Command(append([]string{"kafsck"}, args...)...))
 	}
+	for _, f := range input.LostFoundAt(args) {
+		if len(f.Logs) > 0 {
+			return fmt.Errorf("no Kafka data in %s: a check of the file system has moved the logs to %s; %s says how to put them back", strings.Join(args, ", "), f.Path, visible.Command(append([]string{"kafsck"}, args...)...))
+		}
+	}
 	return fmt.Errorf("no Kafka data in %s: %s, no log directory (meta.properties, replication-offset-checkpoint), and no folder that contains one", strings.Join(args, ", "), what)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
 	"kafsck/cli/internal/statement"
@@ -19,6 +20,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/logs/unnamed"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -106,24 +108,24 @@ func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *tria
 	if err != nil {
 		return err
 	}
-	if len(c.Brokers) == 0 && !slices.ContainsFunc(r.Paths, hasFiles) {
+	if len(c.Brokers) == 0 && !slices.ContainsFunc(r.Paths, input.HasFiles) {
 		c.Close()
-		return answerOnEmptyDisk(r)
+		return answerOnEmptyDisk(a, r)
 	}
 	opt.All, opt.Release = o.all, r.Kafka
 	return triageCase(ctx, a, r, c, o, opt)
 }
 
-// hasFiles reports whether a path is anything but an empty folder or a new file system.
-func hasFiles(path string) bool {
-	entries, err := os.ReadDir(path)
-	return err != nil || slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != "lost+found" && e.Name() != ".lock" })
-}
-
 // answerOnEmptyDisk ends with the error of inputs without data, and with the way back for a broker that has lost its disk.
-func answerOnEmptyDisk(r *request.Request) error {
-	err := fmt.Errorf("no Kafka data in %s: the folder is empty", strings.Join(r.Paths, ", "))
-	return &exit.Failure{Bits: exit.Incomplete, Err: err, Steps: runbook.ForEmptyDisk(false, r.CommandConfig)}
+func answerOnEmptyDisk(a *console.App, r *request.Request) error {
+	why := "the folder is empty"
+	folders := input.LostFoundAt(r.Paths)
+	if at := slices.IndexFunc(folders, func(f unnamed.Folder) bool { return len(f.Logs) > 0 }); at >= 0 {
+		why = "a check of the file system has moved the logs to " + folders[at].Path
+	}
+	commands := runbook.Commands{Again: runbook.OnPaths(r.Paths...), LostFound: runbook.LostFound{ShowsAll: r.Full || a.JSON}}
+	list := runbook.ForLostFound(folders, commands, runbook.ForEmptyDisk(false, r.CommandConfig))
+	return &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("no Kafka data in %s: %s", strings.Join(r.Paths, ", "), why), Steps: list}
 }
 
 // triageCase runs the verb on discovered inputs.

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/lostfound"
 )
 
 // This file decides which logs are copies of one partition, where their names do not say so.
@@ -114,7 +115,15 @@ func (a namedLog) mayBeCopyOf(b namedLog) bool {
 	if a.HasTopicID && b.HasTopicID && a.TopicID != b.TopicID {
 		return false
 	}
+	if a.Partition != b.Partition && areOfOneLostFound(a.HostPath, b.HostPath) {
+		return false
+	}
 	return len(a.readings) == 0 || len(b.readings) == 0 || lists.ContainsAny(a.readings, b.readings)
+}
+
+// areOfOneLostFound reports whether two logs come from the same disk, which has only one replica of a partition.
+func areOfOneLostFound(a, b string) bool {
+	return lostfound.IsEntry(a) && lostfound.IsEntry(b) && filepath.Dir(a) == filepath.Dir(b)
 }
 
 // pairCopies gives one partition name to the logs that may be copies of each other, and of no further log.

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"path"
 
+	"kafsck/internal/files/lostfound"
 	"kafsck/internal/formats/zookeeper"
 )
 
@@ -36,8 +37,8 @@ func HoldsData(file string) bool {
 	return kind == KindLog || kind == KindMetadataSnapshot || name == "meta.properties"
 }
 
-// DataBelow searches a folder of the log directory for a file that HoldsData, and returns the path of the least deep
-// one, or "". It fails if it finds none and cannot list every folder.
+// DataBelow searches a folder of the log directory for a file that HoldsData, or a segment in lost+found, and returns the
+// path of the least deep one, or "". It fails if it finds none and cannot list every folder.
 func (d *LogDir) DataBelow(folder string) (file string, err error) {
 	for queue := []string{folder}; len(queue) > 0; queue = queue[1:] {
 		entries, listErr := d.FS.ReadDir(path.Join(d.Root, queue[0]))
@@ -48,10 +49,14 @@ func (d *LogDir) DataBelow(folder string) (file string, err error) {
 			name := path.Join(queue[0], e.Name())
 			if e.IsDir() {
 				queue = append(queue, name)
-			} else if HoldsData(name) {
+			} else if HoldsData(name) || d.isUnnamedSegment(name, e) {
 				return name, nil
 			}
 		}
 	}
 	return "", err
+}
+
+func (d *LogDir) isUnnamedSegment(name string, e fs.DirEntry) bool {
+	return lostfound.IsEntry(name) && e.Type().IsRegular() && contentOf(d.FS, path.Join(d.Root, name), e.Name()).segment
 }

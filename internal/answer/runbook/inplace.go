@@ -137,7 +137,7 @@ func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 		addTo(&first, steps.KeepStopped, "keep stopped", r.toStart, "Keep %s stopped for now.", r.nodes(r.toStart))
 		r.list = append(first, r.list...)
 	}
-	return Secured(r.list, r.CommandConfig)
+	return Secured(afterLostFound(x.State, r.list), r.CommandConfig)
 }
 
 // askToApply adds the command that applies the waiting actions. It confirms some only if no others are left, and by

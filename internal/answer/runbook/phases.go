@@ -29,7 +29,9 @@ type phase []stage
 var phases = []phase{evidencePhase, keepPhase, repairPhase, startPhase, restorePhase, closePhase}
 
 // Steps returns the steps of the first phase whose exit condition does not hold, followed by the names of later ones.
-func Steps(s State) steps.List {
+func Steps(s State) steps.List { return afterLostFound(s, stepsOfPhase(s)) }
+
+func stepsOfPhase(s State) steps.List {
 	r := newRunbook(s)
 	if r.Planned == nil && !r.predatesRepair() {
 		r.Planned = r.Pending

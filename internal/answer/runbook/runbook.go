@@ -54,6 +54,7 @@ type Commands struct {
 	WithoutDirectory, UnreadPaths []string
 	// HasEmptyFolder is set if one of those inputs looks like an empty log directory.
 	HasEmptyFolder bool
+	LostFound      LostFound
 	// Nodes says who was running.
 	Nodes nodes.Table
 	// Unfinished are the interrupted repairs among the inputs.

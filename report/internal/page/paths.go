@@ -75,6 +75,8 @@ type Paths struct {
 	WithoutDirectory, UnreadPaths []string
 	// HasEmptyFolder is set if one of those inputs looks like an empty log directory.
 	HasEmptyFolder bool
+	// LostFound looks into the lost+found folders of the inputs.
+	LostFound runbook.LostFound `json:"-"`
 	// Nodes says who was running.
 	Nodes nodes.Table
 	// Locked takes the place of Nodes in the shards of earlier releases.
