@@ -20,6 +20,8 @@ func TestLiveSingleNode(t *testing.T) {
 		"keys after a power cut":           "keys_after_power_cut",
 		"keys after a rollback":            "keys_after_rollback",
 		"keys below the export":            "keys_below_export",
+		"another cluster's directory":      "copied_directory",
+		"another cluster's segments":       "copied_segments",
 	} {
 		t.Run(name, func(t *testing.T) {
 			script := []string{"-B", "lab/singlenode.py", "--bin", programs, "--libs", "target/lab", "--work", t.TempDir()}

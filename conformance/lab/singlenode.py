@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Takes the last writes away from a single combined node, lets the clients go on, and checks what kafsck makes of it."""
+"""Takes writes away from a single combined node, or gives it another's. Lets the clients go on, and checks what kafsck makes of it."""
 
 import argparse
 import json
+import shlex
 import shutil
 import subprocess
 import time
@@ -10,7 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from faults import BATCH_HEADER, LOG_OVERHEAD, cut_tail, recovery_point
-from kafkalab import Cluster, Reply
+from kafkalab import Cluster, Reply, random_id
 
 JAVA = Path(__file__).resolve().parent.parent / "java"
 NODE = 1
@@ -177,8 +178,66 @@ def restore(node: Node, want: list[str], *filters: str) -> list[Reply]:
     return [x for x in lines if x["type"] == "record"]
 
 
+def copied_directory(node: Node) -> None:
+    """A partition's directory is copied into a new cluster."""
+    copy_into_new_cluster(node, "*")
+
+
+def copied_segments(node: Node) -> None:
+    """Only its segments are, so the topic id is right."""
+    copy_into_new_cluster(node, "0*")
+
+
+def copy_into_new_cluster(node: Node, pattern: str) -> None:
+    """The new producers get the ids and the sequences of the old ones, so Kafka would take their records for duplicates."""
+    lab = node.lab
+    lab.create("orders", {0: [NODE]})
+    lab.stop(NODE)  # a restart raises the leader epoch
+    node.start()
+    old = produce_three(node, "old")
+    lab.stop(NODE)
+    source = node.disk.rename(Path(lab.root, "old"))
+    lab.down()  # the client has the id of the old cluster
+    lab.s["cluster"] = random_id()
+    lab.format()
+    node.start()
+    lab.create("orders", {0: [NODE]})
+    lab.stop(NODE)
+    for file in (source / "orders-0").glob(pattern):
+        shutil.copy2(file, node.disk / "orders-0")
+    lab.stop_correcting_owners()
+
+    take_steps_to_start(node)
+    new = produce_three(node, "new")
+    values = [r["value"] for r in node.read("orders")]
+    assert values == old + new, values
+    lab.stop(NODE)
+    assert node.run("kafsck", node.disk.name).returncode == 0
+
+
+def produce_three(node: Node, prefix: str) -> list[str]:
+    """Let three producers send one record each, and return the values."""
+    for producer in "abc":
+        node.produce("orders", f"{prefix}-{producer}", 1)
+    return [f"{prefix}-{producer}1" for producer in "abc"]
+
+
+def take_steps_to_start(node: Node) -> None:
+    """Run the printed commands on the node's own directory, until a step starts it."""
+    command = f"kafsck {node.disk.name}"
+    for _ in range(5):
+        lines = map(json.loads, node.run(*shlex.split(command), "--json").stdout.splitlines())
+        step = next(x for x in lines if x["type"] == "step" and x["kind"] != "keep-stopped")
+        if step["kind"] == "start":
+            node.start()
+            return
+        command = next((x["command"] for x in step["instead"] if x["command"].endswith("--in-place")), step["command"])
+    raise AssertionError("the steps do not lead to a start")
+
+
 CASES: dict[str, Callable[[Node], None]] = {
-    case.__name__: case for case in (half_transaction, keys_after_power_cut, keys_after_rollback, keys_below_export)
+    case.__name__: case
+    for case in (half_transaction, keys_after_power_cut, keys_after_rollback, keys_below_export, copied_directory, copied_segments)
 }
 
 
