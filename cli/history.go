@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -229,7 +230,7 @@ func (o *historyOptions) window(inc *incident.Incident) (w incident.HistoryOptio
 	}
 	if o.times != "" {
 		span, err := parse.TimesOn(o.times, near)
-		if err != nil {
+		if err = cmp.Or(err, parse.RefuseClockDigits(o.times)); err != nil {
 			return w, exit.Usagef("--times %s: %v", o.times, err)
 		}
 		w.FromMs = max(span.First, 0)

@@ -17,7 +17,7 @@ var (
 	// must not be read as ..5.
 	hyphenated = lazy.Regexp(`^([\d,_]+)-([\d,_]*)$`)
 	yearMonth  = lazy.Regexp(`^\d{4}-\d{0,2}$`)
-	timeOfDay  = lazy.Regexp(`^\d\d:\d\d`)
+	leadingDay = lazy.Regexp(`^\[?(\d{4}-\d\d-\d\d)`)
 )
 
 // Numbers reads a range written as A..B, A-B, A–B, A.., ..B or N. No number may exceed limit. what
@@ -33,17 +33,16 @@ func Numbers(s, what string, limit int64) (Span, error) {
 	})
 }
 
-// Times reads a range of [Time] values, written as for [Numbers]. The second may omit the date.
+// Times reads a range of [Time] values, written as for [Numbers]. The second may omit the date, and either may omit
+// the zone of the other.
 func Times(s string) (Span, error) {
 	if yearMonth().MatchString(s) {
 		return Time(s)
 	}
 	from, to, isRange := cutRange(s)
-	if m := dateTime().FindStringSubmatch(from); m != nil && timeOfDay().MatchString(to) {
+	from, to = shareZone(from, to)
+	if m := leadingDay().FindStringSubmatch(from); m != nil && clock().MatchString(to) {
 		to = m[1] + " " + to
-		if end := dateTime().FindStringSubmatch(to); end != nil && end[5] == "" {
-			to += m[5]
-		}
 	}
 	return between(from, to, isRange, Time)
 }

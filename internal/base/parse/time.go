@@ -87,14 +87,37 @@ func period(s string) (Span, bool) {
 // from 2001 on; as milliseconds it would be in early 1970.
 func LooksLikeSeconds(n int64) bool { return 1e9 <= n && n < 1e10 }
 
+// dateInDigits returns the usual form of a date in this century that lacks its separators, or "". No such date has 13 digits,
+// as the milliseconds of those years do.
+func dateInDigits(digits string) string {
+	const compact = "20060102150405"
+	if len(digits) == len(compact+"000") {
+		digits = digits[:len(compact)]
+	}
+	isOfThisCentury := strings.HasPrefix(digits, "20") && len(digits) >= len("20060102")
+	if !isOfThisCentury || len(digits) > len(compact) || len(digits)%2 != 0 {
+		return ""
+	}
+	t, err := time.Parse(compact[:len(digits)], digits)
+	switch {
+	case err != nil:
+		return ""
+	case len(digits) == len("20060102"):
+		return t.Format(time.DateOnly)
+	case len(digits) < len(compact):
+		return t.Format("2006-01-02T15:04")
+	}
+	return t.Format("2006-01-02T15:04:05")
+}
+
 func sinceEpoch(n int64, unit string) (Span, error) {
-	_, notDate := time.Parse("20060102", strconv.FormatInt(n, 10))
+	date := dateInDigits(strconv.FormatInt(n, 10))
 	switch {
 	case unit == "ms":
+	case unit == "" && date != "":
+		return Span{}, fmt.Errorf("%d looks like a date; write %s, or add the unit s or ms for a count since 1970", n, date)
 	case unit == "s" || LooksLikeSeconds(n):
 		return Span{n * 1000, n*1000 + 999}, nil
-	case notDate == nil && n/1e6 == 20:
-		return Span{}, fmt.Errorf("%d looks like a date; write %d-%02d-%02d, or %dms for milliseconds since 1970", n, n/10000, n/100%100, n%100, n)
 	case n/1e15 == 1 || n/1e18 == 1:
 		return Span{}, fmt.Errorf("%d looks like microseconds or nanoseconds; give milliseconds, or write %dms", n, n)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"kafsck/internal/base/lazy"
@@ -29,6 +30,7 @@ func TimesOn(s string, day time.Time) (Span, error) {
 		return Times(s)
 	}
 	from, to, isRange := cutRange(s)
+	from, to = shareZone(from, to)
 	span, err := between(from, to, isRange, func(text string) (Span, error) { return TimeNear(text, day) })
 	crossesMidnight := span.Last > 0 && span.First-span.Last > dayMs/2 && clock().MatchString(to)
 	if crossesMidnight {
@@ -39,19 +41,36 @@ func TimesOn(s string, day time.Time) (Span, error) {
 
 var (
 	// The groups: the first time with its date, and what follows the hyphen.
-	hyphenatedTimes = lazy.Regexp(`^(.*\d:\d\d(?:[.,]\d+)?) *-(\d\d?(?::\d\d){0,2}Z?)$`)
+	hyphenatedTimes = lazy.Regexp(`^(.*\d:\d\d(?:[.,]\d+)?) *-(\d\d?(?::\d\d){0,2}(?:Z| *UTC| *GMT)?)$`)
 	westernZone     = lazy.Regexp(`^(0\d|1[0-2])(:[03]0)?$`)
+	// The groups: the hour and the minute on each side of a hyphen.
+	hyphenatedMinutes = lazy.Regexp(`[ Tt](\d\d?:\d\d)-(\d\d:\d\d)$`)
 )
 
+// MayBePeriod reports whether a single time ends in two times of day without seconds, of which the second is up to half a
+// day later.
+func MayBePeriod(s string) bool {
+	text, _, isRange := cutRange(s)
+	m := hyphenatedMinutes().FindStringSubmatch(text)
+	if m == nil || isRange {
+		return false
+	}
+	first, _ := time.Parse("15:04", m[1]) // The caller refuses a time that does not exist.
+	last, _ := time.Parse("15:04", m[2])
+	length := (last.Sub(first).Milliseconds() + dayMs) % dayMs
+	return 0 < length && length <= dayMs/2
+}
+
 // refuseHyphen fails for a text such as 04:25-04:26, whose second time would be read as a time zone. After a date, a zone that
-// exists is taken as one, as in RFC 3339.
+// exists is taken as one, as in RFC 3339, unless it may as well end a period. With a T, that is still what date -Iminutes prints.
 func refuseHyphen(s string) error {
 	text, _, isRange := cutRange(s)
 	m := hyphenatedTimes().FindStringSubmatch(text)
 	if isRange || m == nil {
 		return nil
 	}
-	if !IsUndated(text) && westernZone().MatchString(m[2]) {
+	isInDoubt := MayBePeriod(text) && !strings.ContainsAny(text, "Tt")
+	if !IsUndated(text) && westernZone().MatchString(m[2]) && !isInDoubt {
 		return nil
 	}
 	example := "04:25..04:26"
@@ -96,4 +115,20 @@ func withoutOpenEnd(s Span) Span {
 		s.Last = s.First
 	}
 	return s
+}
+
+var (
+	clockDigits = lazy.Regexp(`^([01]?\d|2[0-4])[0-5]\d([0-5]\d)?$`)
+	hourDigits  = lazy.Regexp(`^([01]?\d|2[0-4])$`)
+)
+
+// RefuseClockDigits fails for a range such as 0900..1500 or 9..15, whose numbers are more likely times of day than the first
+// minutes of 1970.
+func RefuseClockDigits(s string) error {
+	from, to, _ := cutRange(s)
+	areHours := hourDigits().MatchString(from) && hourDigits().MatchString(to)
+	if !areHours && !clockDigits().MatchString(from) && !clockDigits().MatchString(to) {
+		return nil
+	}
+	return errors.New("that would be milliseconds in the first minutes of 1970; write times of day as in 09:00..15:00, or add the unit as in 900ms..1500ms")
 }
