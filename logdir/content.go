@@ -3,6 +3,7 @@ package logdir
 import (
 	"encoding/binary"
 	"io"
+	"path"
 	"strings"
 
 	"kafsck/batch"
@@ -79,10 +80,22 @@ func (d *discovery) inspect(f *folder, e *entry) content {
 	if d.Opener == nil || e.info == nil || !e.info.Mode().IsRegular() || KnownName(e.name) || archive.BundleOf(f.in.fsys) != nil {
 		return content{}
 	}
+	if d.readsOnlyKnownNames(f) {
+		return content{}
+	}
 	if e.content == nil {
 		e.content = new(contentOf(f.in.fsys, f.nameOf(e.name), e.name))
 	}
 	return *e.content
+}
+
+// readsOnlyKnownNames reports whether a folder is only evidence beside a named partition. See Options.Around.
+func (d *discovery) readsOnlyKnownNames(f *folder) bool {
+	if !f.in.isAround {
+		return false
+	}
+	name, err := ParseDirName(path.Base(f.name))
+	return err != nil || !d.needs(name)
 }
 
 // IsData reports whether a regular file in the top of fsys is one of a log directory, a segment

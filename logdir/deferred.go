@@ -1,6 +1,7 @@
 package logdir
 
 import (
+	"hash/crc32"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +16,10 @@ import (
 
 // deferFrom is the number of entries from which a log directory is worth listing only in part.
 var deferFrom = threshold.Of(256, 0)
+
+// mostSampled limits the deferred directories around a named partition whose active segments are looked for. Without it, a
+// loop over the partitions would open each directory once for each other one.
+const mostSampled = 128
 
 // deferred stands for the files of a partition directory that Options.Wanted has left out.
 type deferred struct {
@@ -35,7 +40,7 @@ func (p *Partition) Listed() *Partition {
 }
 
 // ActiveLog returns the .log file that a broker appends to, or nil. Of a deferred directory it may have only the name, the
-// size and the time, which cost a fraction of a listing.
+// size and the time, which cost a fraction of a listing. Within [Options.Around], only a sample of those has one.
 func (p *Partition) ActiveLog() *File {
 	if p.deferred != nil {
 		p.LogDir.findActiveLogs()
@@ -49,20 +54,25 @@ func (p *Partition) ActiveLog() *File {
 	return nil
 }
 
+// needs reports whether a partition is wanted, or belongs to an internal topic, which may describe a wanted one.
+func (d *discovery) needs(name DirName) bool {
+	return d.Wanted == nil || strings.HasPrefix(name.Topic, "_") || d.Wanted(name.Topic, name.Partition)
+}
+
 // deferUnwanted adds the deferred partitions to a log directory, and returns its other entries.
 func (d *discovery) deferUnwanted(ld *LogDir, f *folder) *folder {
 	isLarge := len(f.entries) >= deferFrom && !ld.Bare && !ld.Archived()
 	if d.Wanted == nil || !isLarge {
 		return f
 	}
-	ld.findActiveLogs = sync.OnceFunc(ld.statActiveLogs)
+	ld.findActiveLogs = sync.OnceFunc(func() { ld.statActiveLogs(f.in.isAround) })
 	rest := *f
 	rest.entries = nil
 	for _, e := range f.entries {
 		name, err := ParseDirName(e.name)
-		isOrdinary := err == nil && name.State == Live && !strings.HasPrefix(name.Topic, "_")
+		isOrdinary := err == nil && name.State == Live
 		isPlainDir := e.isDir() && !e.link
-		if !isOrdinary || !isPlainDir || d.Wanted(name.Topic, name.Partition) {
+		if !isOrdinary || !isPlainDir || d.needs(name) {
 			rest.entries = append(rest.entries, e)
 			continue
 		}
@@ -96,14 +106,18 @@ func (d *discovery) listAllDeferred() {
 		return
 	}
 	for _, fd := range d.dirs {
-		fd.eachDeferred(func(p *Partition) { *p = *p.Listed() })
+		forEach(fd.deferredPartitions(), func(p *Partition) { *p = *p.Listed() })
 	}
 }
 
-// eachDeferred works on several directories at once, because on network storage the time goes into waiting.
-func (d *LogDir) eachDeferred(work func(*Partition)) {
+func (d *LogDir) deferredPartitions() []*Partition {
+	return lists.Filter(d.Partitions, (*Partition).IsDeferred)
+}
+
+// forEach works on several directories at once, because on network storage the time goes into waiting.
+func forEach(partitions []*Partition, work func(*Partition)) {
 	const chunkSize = 64
-	chunks := slices.Collect(slices.Chunk(lists.Filter(d.Partitions, (*Partition).IsDeferred), chunkSize))
+	chunks := slices.Collect(slices.Chunk(partitions, chunkSize))
 	for range overlap.Map(len(chunks), budget.Requests(), func(i int) bool {
 		for _, p := range chunks[i] {
 			work(p)
@@ -113,8 +127,18 @@ func (d *LogDir) eachDeferred(work func(*Partition)) {
 	}
 }
 
-func (d *LogDir) statActiveLogs() {
-	d.eachDeferred(func(p *Partition) {
+// statActiveLogs chooses a sample by name, so that all brokers choose the same partitions.
+func (d *LogDir) statActiveLogs(onlySample bool) {
+	partitions := d.deferredPartitions()
+	if onlySample {
+		hashes := map[*Partition]uint32{}
+		for _, p := range partitions {
+			hashes[p] = crc32.ChecksumIEEE([]byte(p.Name()))
+		}
+		lists.SortStableBy(partitions, func(p *Partition) uint32 { return hashes[p] })
+		partitions = lists.Head(partitions, mostSampled)
+	}
+	forEach(partitions, func(p *Partition) {
 		info, err := rofs.StatOne(d.FS, p.Root, activeLogName)
 		if err != nil || !info.Mode().IsRegular() {
 			p.deferred.active = p.Listed().ActiveLog()

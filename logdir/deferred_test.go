@@ -1,6 +1,7 @@
 package logdir
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -44,5 +45,33 @@ func TestDeferredDirectoriesEqualListedOnes(t *testing.T) {
 		if p.IsDeferred() == isListed || describe(p) != describe(want[i]) {
 			t.Errorf("deferred: %v; got\n%swant\n%s", p.IsDeferred(), describe(p), describe(want[i]))
 		}
+	}
+}
+
+func TestOnlyASampleIsOpenedAroundANamedPartition(t *testing.T) {
+	dir := t.TempDir()
+	files := []string{"meta.properties"}
+	for i := range 256 + mostSampled {
+		files = append(files, fmt.Sprintf("t-%d/%020d.log", i, 0))
+	}
+	for _, name := range files {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, nil, 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c, err := Discover([]string{dir}, Options{Around: []string{dir}, Wanted: func(_ string, partition int32) bool { return partition == 0 }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	active := 0
+	for p := range c.AllPartitions() {
+		if p.ActiveLog() != nil {
+			active++
+		}
+	}
+	if active != 1+mostSampled {
+		t.Errorf("%d active segments are known, want %d", active, 1+mostSampled)
 	}
 }

@@ -26,6 +26,11 @@ type Options struct {
 	// Wanted, if not nil, allows large log directories to defer the listing of all other partitions, except those of
 	// internal topics. Such a Partition has only its names, and Partition.Listed gives its files.
 	Wanted func(topic string, partition int32) bool
+	// Around are the PATHs that nobody has named, but that are the log directories of named partitions. Outside the Wanted
+	// partitions and those of internal topics, only files with Kafka's names are opened there.
+	Around []string
+	// SegmentIndexes adds the indexes beside a segment that is itself a PATH, so that it can be read in part.
+	SegmentIndexes bool
 	// AsBroker uses only files under the names that a broker reads, for predicting or repairing
 	// its start. Compressed and renamed segments are then in Case.Errors.
 	AsBroker bool
@@ -68,6 +73,8 @@ type input struct {
 	info   fs.FileInfo
 	fsys   rofs.FS
 	top    *folder // of a partition directory
+
+	isAround bool // see Options.Around
 }
 
 // discovery is the state of one Discover.
@@ -140,6 +147,7 @@ func (d *discovery) walk(paths []string, labels map[string]string) {
 	// Whole directories come first, so that a partition PATH inside one of them is noticed.
 	var partitions, files []*input
 	for _, in := range inputs {
+		in.isAround = slices.Contains(d.Around, in.given)
 		in.label = filepath.ToSlash(filepath.Clean(cmp.Or(labels[in.given], in.given)))
 		if in.info.Mode().IsRegular() {
 			files = append(files, in)

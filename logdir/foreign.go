@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"path"
 
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/lostfound"
 	"kafsck/internal/formats/zookeeper"
 )
@@ -18,9 +19,27 @@ func IsLogDir(folder fs.FS) bool {
 	return false
 }
 
+// CountOwnFiles returns how many of the files that Kafka puts beside the partitions a folder has.
+func CountOwnFiles(folder fs.FS) (count int) {
+	for name := range logDirFiles {
+		if _, err := fs.Stat(folder, name); err == nil {
+			count++
+		}
+	}
+	return count
+}
+
 // IsKafkaFile reports whether Kafka gives this name to a file of a log directory or of a partition.
 func IsKafkaFile(name string) bool {
 	return parseLogDirFile(name).kind != KindOther || parseFileName(name).kind.marksPartition()
+}
+
+// MayBeInLogDir reports whether a name is that of an entry which a broker, a file system or kafsck puts into a log directory.
+func MayBeInLogDir(name string) bool {
+	_, err := ParseDirName(name)
+	isOfKafka := err == nil || IsKafkaFile(name) || name == indexCacheDir
+	isOfKafsck := IsRepairFile(name) || bundle.IsPrestartFile(name)
+	return isOfKafka || isOfKafsck || isSetAside(name)
 }
 
 // HoldsData reports whether a slash path names a file with records, metadata or a node's identity. Unlike an index or a

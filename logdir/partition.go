@@ -80,6 +80,8 @@ type Partition struct {
 
 	// OnlyEvidence is set if no PATH has this directory, and Options.WithEvidence has added it.
 	OnlyEvidence bool
+	// NamedFiles is set if the log has only files that are themselves PATHs. Their folder may have more of it.
+	NamedFiles bool
 }
 
 // Name is TOPIC-PART, or only the name of the log if that does not show a partition.

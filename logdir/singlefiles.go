@@ -270,14 +270,38 @@ func (d *discovery) addLog(files []namedFile, folderInfo fs.FileInfo, isOnly boo
 	}
 	p := &Partition{
 		Topic: dn.Topic, Partition: dn.Partition, State: dn.State, TopicCut: dn.TopicCut,
-		Dir: shown, HostPath: first.parent.in.host, Root: ".",
+		Dir: shown, HostPath: first.parent.in.host, Root: ".", NamedFiles: true,
 	}
 	for _, f := range files {
 		p.files = append(p.files, f.File)
+		p.files = append(p.files, d.indexesOf(f)...)
 	}
 	sortByName(p.files)
 	d.arrange(p, first.parent)
 	d.addPartition(fd.LogDir, p)
+}
+
+// indexesOf returns the indexes beside a segment, if they are asked for. The segment can be read without them, so a failure
+// only leaves them out.
+func (d *discovery) indexesOf(f namedFile) (indexes []*File) {
+	stem, isSegment := strings.CutSuffix(f.Name, ".log")
+	if !d.SegmentIndexes || !isSegment || !KnownName(f.Name) {
+		return nil
+	}
+	for _, name := range []string{stem + ".index", stem + ".timeindex"} {
+		info, err := f.parent.in.fsys.Lstat(name)
+		if err != nil || !info.Mode().IsRegular() {
+			return nil
+		}
+		index := d.newFile(f.parent, &entry{name: name, info: info}, parseFileName(name))
+		file, err := index.Open()
+		if err != nil {
+			return nil
+		}
+		file.Close()
+		indexes = append(indexes, index)
+	}
+	return indexes
 }
 
 // reportRepeated reports a file PATH whose partition directory is among the inputs too.

@@ -37,7 +37,8 @@ var remoteObject = lazy.Regexp(`^\d{20}-[-\w]{22}\.log$`)
 
 // checkUnused applies the rule to an entry that has no place in the case.
 func (d *discovery) checkUnused(f *folder, e *entry) {
-	if d.Opener == nil || e.standsFor != "" || remoteObject().MatchString(e.name) {
+	isSearched := d.Opener != nil && !d.readsOnlyKnownNames(f)
+	if !isSearched || e.standsFor != "" || remoteObject().MatchString(e.name) {
 		return
 	}
 	if c := d.inspect(f, e); c.segment {

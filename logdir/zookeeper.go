@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lazy"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/zookeeper"
@@ -94,9 +95,15 @@ func (d *discovery) zooKeeperInLogDir(f *folder) bool {
 	return true
 }
 
+// zooKeeperParent matches the names of the folders that are searched beside a named partition.
+var zooKeeperParent = lazy.Regexp(`(?i)zookeeper|^zk|^(data|datalog|version-2)$`)
+
 // zooKeeperBelow looks for version-2 in an entry that holds nothing of Kafka.
 func (d *discovery) zooKeeperBelow(parent *folder, e *entry, depth int) {
 	if depth == 0 || !e.isDir() || e.link || isSetAside(e.name) {
+		return
+	}
+	if parent.in.isAround && !zooKeeperParent().MatchString(e.name) {
 		return
 	}
 	f := parent.readChild(e.name, e.info)

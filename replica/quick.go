@@ -80,7 +80,8 @@ func planQuick(ctx context.Context, sources []Source, opt Options, plan probe.Op
 	logs, described := make([]*Log, len(sources)), make([]*probe.Log, len(sources))
 	for i, src := range sources {
 		l := newLog(src, opt)
-		d := &probe.Log{Segments: l.Segments, Live: l.State == Live, Epochs: epoch.Load(l.Checkpoint), NeedsEpochs: l.ownsDirectory(),
+		needsEpochs := l.ownsDirectory() && !l.Partition.NamedFiles
+		d := &probe.Log{Segments: l.Segments, Live: l.State == Live, Epochs: epoch.Load(l.Checkpoint), NeedsEpochs: needsEpochs,
 			LogStart: l.watchedLog().CheckpointedStart}
 		if l.RecoveryPoint != nil {
 			d.Flushed = *l.RecoveryPoint

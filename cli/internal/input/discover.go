@@ -48,8 +48,12 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 func (o *Options) SelectedDiscovery(a *console.App) logdir.Options {
 	opt := DiscoveryOptions(a, o.Brokers)
 	opt.WithEvidence = o.withEvidence
+	opt.SegmentIndexes = o.ReadsEnds
 	if o.IsFiltered() && !o.ListsAll {
 		opt.Wanted = o.Selects
+	}
+	for _, p := range o.parts {
+		opt.Around = append(opt.Around, p.LogDir)
 	}
 	return opt
 }

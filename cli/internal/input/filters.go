@@ -165,6 +165,8 @@ type Options struct {
 	Manifest   string
 	// ListsAll makes a discovery list the files of the other partitions too.
 	ListsAll bool
+	// ReadsEnds makes it add the indexes of named segments.
+	ReadsEnds bool
 
 	parts        []place.Place        // see SelectParts
 	withEvidence bool                 // see DiscoverWithMetadata

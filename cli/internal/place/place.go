@@ -6,12 +6,15 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 )
+
+const metadataDir = "__cluster_metadata-0"
 
 // Kind is what a path is to the log directory around it.
 type Kind uint8
@@ -107,24 +110,42 @@ func (f *Finder) isLogDir(dir string) bool {
 	if f.logDirs == nil {
 		f.logDirs = map[string]bool{}
 	}
-	f.logDirs[dir] = logdir.IsLogDir(folder{opener: f.Opener, dir: dir})
+	f.logDirs[dir] = logdir.IsLogDir(folder{opener: f.Opener, dir: dir}) && !f.hasOnlyCopiedFiles(dir)
 	return f.logDirs[dir]
+}
+
+// hasOnlyCopiedFiles reports whether a folder has unrelated entries, and too few of Kafka's own for a broker to have run in it.
+func (f *Finder) hasOnlyCopiedFiles(dir string) bool {
+	const leastOwnFiles = 3
+	_, err := f.Opener.Stat(filepath.Join(dir, metadataDir))
+	if err == nil || logdir.CountOwnFiles(folder{opener: f.Opener, dir: dir}) >= leastOwnFiles {
+		return false
+	}
+	entries, _ := f.entries(dir) // The discovery reports a folder that cannot be listed.
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		isHiddenFile := strings.HasPrefix(e.Name(), ".") && !e.IsDir()
+		return !isHiddenFile && !logdir.MayBeInLogDir(e.Name())
+	})
 }
 
 // isLogDirWithout reports whether more than one copied file makes a folder a log directory.
 func (f *Finder) isLogDirWithout(dir, name string) bool {
-	_, hasMetadata := f.partition(filepath.Join(dir, "__cluster_metadata-0"))
+	_, hasMetadata := f.partition(filepath.Join(dir, metadataDir))
 	return hasMetadata || logdir.IsLogDir(folder{opener: f.Opener, dir: dir, without: name})
 }
 
-// names lists a folder without its hidden entries, as a shell pattern does.
-func (f *Finder) names(dir string) (names []string, err error) {
+func (f *Finder) entries(dir string) ([]fs.DirEntry, error) {
 	fsys, err := f.Opener.Dir(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer rofs.Close(fsys)
-	entries, err := fsys.ReadDir(".")
+	return fsys.ReadDir(".")
+}
+
+// names lists a folder without its hidden entries, as a shell pattern does.
+func (f *Finder) names(dir string) (names []string, err error) {
+	entries, err := f.entries(dir)
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), ".") {
 			names = append(names, e.Name())

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/files/archive"
 	"kafsck/logdir"
 )
 
@@ -98,7 +99,28 @@ func (f *Finder) standForPartition(list []Place, rule Rule) bool {
 	case rule == AnySegment, rule == Checkpoints && hasKind(list, PartitionFile):
 		return true
 	}
-	return f.areAll(list, list[0].Dir, func(name string) bool { return kindInPartition(name) != Segment })
+	// A broker would load a .swap file in place of named segments, so such a file is not optional.
+	isOptional := func(name string) bool {
+		return kindInPartition(name) != Segment && (rule != AllSegments || logdir.SuffixOf(name) != logdir.Swap)
+	}
+	return f.areAll(list, list[0].Dir, isOptional)
+}
+
+// ReplacedSegments returns the real paths of the partition directories that Directories has put in place of segments.
+func (f *Finder) ReplacedSegments(typed, resolved []string) (dirs []string) {
+	stays := map[string]bool{}
+	for _, path := range resolved {
+		stays[path] = true
+	}
+	for _, p := range f.findAll(typed) {
+		if p.Kind != Segment || stays[p.Path] {
+			continue
+		}
+		if real, err := archive.RealPath(absolute(p.Dir)); err == nil {
+			dirs = append(dirs, real)
+		}
+	}
+	return lists.Distinct(dirs)
 }
 
 // areAll reports whether some paths are all entries of a folder, apart from the optional ones.

@@ -43,7 +43,11 @@ func (r *Request) resolveFiles(a *console.App) (err error) {
 	}
 	finder := place.Finder{Opener: a.Opener}
 	var onlyNodeFiles bool
+	typed := r.Paths
 	r.Paths, onlyNodeFiles = finder.Directories(r.Paths, rule)
+	if rule == place.AllSegments {
+		r.SegmentsOf = finder.ReplacedSegments(typed, r.Paths)
+	}
 	// The ends of the logs show whether an offset checkpoint is right.
 	canBeQuick := r.Takes(statement.Quick) && r.Stated.Last(statement.Quick) == ""
 	r.Quick = r.Quick || (onlyNodeFiles && canBeQuick)
@@ -77,8 +81,14 @@ func (r *Request) Discover(a *console.App, more ...string) (*logdir.Case, error)
 // identify their inputs by all files.
 func (r *Request) listed() *input.Options {
 	in := r.Input
-	in.ListsAll = !r.IsView || r.Folder != nil || r.Shard.Count > 0
+	isView := r.IsView || (r.logDirs != nil && r.readsOnlyParts())
+	in.ListsAll = !isView || r.Folder != nil || r.Shard.Count > 0
 	return &in
+}
+
+// readsOnlyParts reports whether the verb can answer for named partition directories without the files of the others.
+func (r *Request) readsOnlyParts() bool {
+	return r.Keep == "" && slices.Contains([]string{"", "verdict", "check", "export", "ls", "txns"}, r.Verb)
 }
 
 // takesAlone reports whether the verb gives a named directory another meaning than --partition has.

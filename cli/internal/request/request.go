@@ -28,6 +28,8 @@ type Request struct {
 	Usage string
 	// Paths are the inputs. After Open, the newest evidence stands in place of an incident's folder.
 	Paths []string
+	// SegmentsOf are the real paths of the partition directories that have replaced their files among the Paths.
+	SegmentsOf []string
 	// Folder is the folder of the incident, or nil. Open sets it.
 	Folder *folder.Run
 
