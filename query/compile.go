@@ -30,15 +30,30 @@ const (
 
 // Compile checks an expression against the fields of the given kinds and compiles it. Any error is an *Error.
 func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
-	return compile(expression, kinds, false)
+	return compile(expression, nil, kinds, false)
 }
 
 // CompileForBase64 is Compile for a user who sees keys and values in base64, so that a string may also be one of those.
 func CompileForBase64(expression string, kinds []*Kind) (*Condition, error) {
-	return compile(expression, kinds, true)
+	return compile(expression, nil, kinds, true)
 }
 
-func compile(typed string, kinds []*Kind, base64 bool) (c *Condition, err error) {
+// CompileWithKeys is Compile, or CompileForBase64, for the records that also have one of some keys. Each is compared as in
+// key == "…", but they do not count towards the size limits. The expression may be empty if there is a key.
+func CompileWithKeys(expression string, keys []string, kinds []*Kind, base64 bool) (*Condition, error) {
+	return compile(expression, keys, kinds, base64)
+}
+
+// hasKey returns the condition key in [keys…].
+func hasKey(keys []string) ast.Node {
+	list := new(ast.ArrayNode)
+	for _, key := range keys {
+		list.Nodes = append(list.Nodes, &ast.StringNode{Value: key})
+	}
+	return &ast.BinaryNode{Operator: "in", Left: &ast.IdentifierNode{Value: "key"}, Right: list}
+}
+
+func compile(typed string, keys []string, kinds []*Kind, base64 bool) (c *Condition, err error) {
 	expression := typed
 	defer func() {
 		switch r := recover().(type) {
@@ -49,6 +64,9 @@ func compile(typed string, kinds []*Kind, base64 bool) (c *Condition, err error)
 			c, err = nil, inWhole(expression, fmt.Sprintf("this expression cannot be compiled: %v", r))
 		}
 	}()
+	if expression == "" && len(keys) > 0 {
+		expression = "true"
+	}
 	if strings.TrimSpace(expression) == "" {
 		return nil, inWhole(expression, "the expression is empty")
 	}
@@ -64,6 +82,9 @@ func compile(typed string, kinds []*Kind, base64 bool) (c *Condition, err error)
 	tree, err := parser.ParseWithConfig(expression, config)
 	if err != nil {
 		return nil, parseError(expression, err)
+	}
+	if len(keys) > 0 {
+		tree.Node = &ast.BinaryNode{Operator: "&&", Left: hasKey(keys), Right: tree.Node}
 	}
 	w := rewriter{text: expression, kinds: kinds, firstUse: map[string]ast.Node{}, base64: base64, patterns: map[ast.Node]*pattern.Pattern{}, searched: map[string]bool{}}
 	tree.Node = w.condition(tree.Node)

@@ -16,6 +16,9 @@ import (
 // that has to be decoded, nor for the escapes of JSON in a key or value for which SearchesText is true.
 func (c *Condition) Literals() literal.Need { return c.literals }
 
+// maxListLiterals limits the elements of a list that are looked for in the stored bytes. Joining them takes quadratic time.
+const maxListLiterals = 1000
+
 // literalsOf returns the texts that a record contains if a rewritten condition is true for it.
 func (w *rewriter) literalsOf(node ast.Node) literal.Need {
 	n, ok := node.(*ast.BinaryNode)
@@ -37,6 +40,9 @@ func (w *rewriter) literalsOf(node ast.Node) literal.Need {
 		return w.stored(n.Left, w.patterns[n.Right].Literals(), anyEscape)
 	case "in":
 		list := n.Right.(*ast.ArrayNode).Nodes
+		if len(list) > maxListLiterals {
+			return literal.Need{}
+		}
 		need := w.containing(n.Left, list[0])
 		for _, element := range list[1:] {
 			need = need.Or(w.containing(n.Left, element))

@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/keyform"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
 	"kafsck/query"
@@ -46,20 +47,11 @@ func KeyQuery(text string) (Query, error) {
 		return Query{}, errEmptyQuery
 	}
 	q := Query{text: text, keys: [][]byte{[]byte(text)}}
-	add := func(keys ...string) {
-		for _, key := range keys {
-			q.keys = append(q.keys, []byte(key))
-		}
-	}
-	if strings.Contains(text, `\`) {
-		add(visible.Unescape(text)...)
-	}
 	if key, isHex := visible.ParseHex(text); isHex {
-		add(key)
+		q.keys = append(q.keys, []byte(key))
 	}
-	if len(text) >= 2 && text[0] == '"' && text[len(text)-1] == '"' {
-		add(text[1 : len(text)-1])
-		add(visible.Unquote(text)...)
+	for _, form := range keyform.Printed(text) {
+		q.keys = append(q.keys, []byte(form.Key))
 	}
 	return q, nil
 }
