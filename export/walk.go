@@ -49,6 +49,10 @@ type Source struct {
 func (s *Source) maxBatchBytes() int64 { return cmp.Or(s.MaxBatchBytes, batch.DefaultLimit) }
 
 func (s *Source) newStates() *visibility.States {
+	isReadInPart := s.Log.UnreadBytes() > 0 && !s.Log.FromBundle()
+	if isReadInPart && s.Lost == nil {
+		return visibility.NewStatesOnDemand(s.Log, s.Hanging, s.Compacted)
+	}
 	return visibility.NewStates(s.Log, s.Hanging, s.Compacted)
 }
 

@@ -30,6 +30,9 @@ type Result struct {
 type Part struct {
 	Frame *segment.Frame
 	Result
+	// IsSummary is set if the frame stands for intact ones without a selected match. Only its kind, position, length and
+	// offsets are meaningful.
+	IsSummary    bool
 	decompressor *batch.Decompressor
 }
 
@@ -201,7 +204,7 @@ func (m *Matcher) eachRecord(log *Log, p *Part, hasLiterals, mayDecode bool) {
 		index++
 		p.badMessage = p.badMessage || r.BadCRC
 		log.CountUnjudged(r, &p.Caveats)
-		if !log.selects(r) {
+		if !log.Selects(r.Offset, r.Timestamp, EpochOf(r)) {
 			continue
 		}
 		p.Searched++

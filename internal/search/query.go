@@ -118,10 +118,17 @@ func (l *Log) includes(h *batch.Header) bool {
 	return inOffsets && !l.Times.Given && !l.CannotJudge(h)
 }
 
-// selects reports whether a record is within the ranges. The old formats have no leader epoch.
-func (l *Log) selects(r *records.Record) bool {
-	inEpochs := !l.Epochs.Given || r.Legacy == nil && l.Epochs.Contains(int64(r.Frame.Batch.PartitionLeaderEpoch))
-	return inEpochs && l.Offsets.Contains(r.Offset) && l.Times.Contains(r.Timestamp)
+// Selects reports whether a record is within the ranges.
+func (l *Log) Selects(offset, timestamp int64, epoch int32) bool {
+	return l.Epochs.Contains(int64(epoch)) && l.Offsets.Contains(offset) && l.Times.Contains(timestamp)
+}
+
+// EpochOf returns the leader epoch of a record, or -1 in the old formats, which have none.
+func EpochOf(r *records.Record) int32 {
+	if r.Legacy != nil {
+		return -1
+	}
+	return r.Frame.Batch.PartitionLeaderEpoch
 }
 
 // CountUnjudged counts a data record within the offsets if it lacks what another range tests.
@@ -129,9 +136,5 @@ func (l *Log) CountUnjudged(r *records.Record, c *Caveats) {
 	if !l.Offsets.Contains(r.Offset) || isControl(r) {
 		return
 	}
-	epoch := r.Frame.Batch.PartitionLeaderEpoch
-	if r.Legacy != nil {
-		epoch = -1
-	}
-	c.CountUnjudged(l.Times, l.Epochs, r.Timestamp, epoch)
+	c.CountUnjudged(l.Times, l.Epochs, r.Timestamp, EpochOf(r))
 }

@@ -2,6 +2,7 @@ package search
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"iter"
@@ -55,6 +56,18 @@ type File struct {
 	From int64
 	// BaseOffset is that of the segment, and NextBaseOffset that of the one after it. Each is -1 if there is none.
 	BaseOffset, NextBaseOffset int64
+	// Found, if set, is what Reader.FindLast has kept of the file from the position From on. Reader.Parts then yields that.
+	Found *Found
+
+	to int64 // unless it is 0, no chunk begins from this position on
+}
+
+// end returns the position up to which the workers search the file.
+func (f *File) end() int64 {
+	if f.Found != nil {
+		return 0
+	}
+	return cmp.Or(f.to, f.Content.Size)
 }
 
 // source is a file that the workers and the scanner share, so that all see the same one even if it is replaced.
@@ -108,6 +121,10 @@ func (r *Reader) Parts(file *File) iter.Seq2[*Part, error] {
 		content, err := r.sources[0].open()
 		if err != nil {
 			yield(nil, err)
+			return
+		}
+		if file.Found != nil {
+			file.Found.each(r.matcher.decompressor, yield)
 			return
 		}
 		opt := segment.ScanOptions{From: file.From, NextOffset: file.BaseOffset, BufferSize: readBytes, Reuse: true}
@@ -253,7 +270,7 @@ func (r *Reader) tested(position int64) *testedBatch {
 func (r *Reader) startChunks() {
 	for len(r.chunks) < r.window {
 		switch last := r.sources[len(r.sources)-1]; {
-		case last.next < last.file.Content.Size:
+		case last.next < last.file.end():
 			r.startChunk(last)
 		case len(r.planned) > 0:
 			r.addSource(r.planned[0])
@@ -265,7 +282,7 @@ func (r *Reader) startChunks() {
 }
 
 func (r *Reader) startChunk(s *source) {
-	c := &chunk{source: s, from: s.next, to: s.next + r.search.chunkBytes, joins: r.skipsQuiet, done: make(chan struct{})}
+	c := &chunk{source: s, from: s.next, to: min(s.next+r.search.chunkBytes, s.file.end()), joins: r.skipsQuiet, done: make(chan struct{})}
 	if n := len(r.spare); n > 0 {
 		old := r.spare[n-1]
 		r.spare = r.spare[:n-1]

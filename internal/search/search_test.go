@@ -100,7 +100,7 @@ func plainSearch(file *File, content []byte, q Query, d *batch.Decompressor) (o 
 			if f.Raw != nil {
 				failure = err
 			}
-			if err != nil || !file.selects(r) {
+			if err != nil || !file.Selects(r.Offset, r.Timestamp, EpochOf(r)) {
 				continue
 			}
 			o.Searched++

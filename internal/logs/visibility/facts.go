@@ -49,10 +49,7 @@ type Lookup struct {
 // NewLookup begins the lookups in a log, which a quick read may have given. The other arguments are as for NewStates and
 // NewPlacement.
 func NewLookup(log *replica.Log, served Served, hanging func(producer, first int64) bool, compacted bool) *Lookup {
-	states := NewStates(log, hanging, compacted)
-	states.stopsEarly = true
-	states.none = states.none && log.UnreadBytes() == 0
-	return &Lookup{states: states, placement: NewPlacement(log, served)}
+	return &Lookup{states: NewStatesOnDemand(log, hanging, compacted), placement: NewPlacement(log, served)}
 }
 
 // Of returns the facts for a record. If a read fails, the outcome of its transaction is Unknown.

@@ -67,6 +67,15 @@ func NewStates(log *replica.Log, hanging func(producer, first int64) bool, compa
 	return s
 }
 
+// NewStatesOnDemand is NewStates for a few lookups, or for a log that a quick read has given. It reads only from a batch to
+// its marker.
+func NewStatesOnDemand(log *replica.Log, hanging func(producer, first int64) bool, compacted bool) *States {
+	s := NewStates(log, hanging, compacted)
+	s.stopsEarly = true
+	s.none = s.none && log.UnreadBytes() == 0
+	return s
+}
+
 // Of returns the state of a transactional batch. An error means that a read failed.
 func (s *States) Of(ctx context.Context, b *replica.Block) (TransactionState, error) {
 	if s.none {

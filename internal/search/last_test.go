@@ -1,0 +1,78 @@
+package search
+
+import (
+	"math/rand/v2"
+	"testing"
+	"testing/fstest"
+
+	"github.com/google/go-cmp/cmp"
+
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
+	"kafsck/segment"
+)
+
+// gapsOf returns the gaps from a position on. Those at the beginning of a search lack their first offset, so that is left out.
+func gapsOf(t *testing.T, reader *Reader, file *File, from int64) (ends []int64) {
+	gaps := NewGaps(file, func(g Gap) {
+		if end := g.Position + g.Length; end > from {
+			ends = append(ends, end)
+		}
+	})
+	for p, err := range reader.Parts(file) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		gaps.Add(p)
+	}
+	gaps.End()
+	return ends
+}
+
+func TestFindLastKeepsTheEndOfASearch(t *testing.T) {
+	kept := 0
+	for seed := range fixture.Size(300, 3_000, 30_000) {
+		g := generator{rand.New(rand.NewPCG(uint64(seed), 3))}
+		file := filesOf(t, fstest.MapFS{"t-0/" + logtest.LogName(0): {Data: g.segment(0)}})[0]
+		reader := New(Query{Pattern: compiled(t, g.expression(1))}).Reader(t.Context(), 1)
+		var batches []int64
+		for p, err := range reader.Parts(file) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if p.Frame.Kind == segment.Batch && p.Fault() == "" {
+				batches = append(batches, p.Frame.Pos)
+			}
+		}
+		all := fastSearch(t, reader, file).Hits
+		entire := *file
+		startFor := func(back int64) int64 {
+			if back >= int64(len(batches)) {
+				return 0
+			}
+			return batches[len(batches)-int(back)]
+		}
+		count := 1 + g.IntN(6)
+		room := []int64{0, 4 * partBytes, 1 << 20}[g.IntN(3)]
+		end := reader.FindLast(file, Last{Count: int64(count), StartFor: startFor, Wants: func(*segment.Frame) bool { return true }, Room: &room})
+		got := fastSearch(t, reader, file).Hits
+		if int64(len(got)) != end.Count || len(end.Offsets) != min(count, len(all)) || room < 0 {
+			t.Fatalf("seed %d: %d matches follow, but FindLast gave %+v, and left %d bytes", seed, len(got), end, room)
+		}
+		if len(got) > 0 {
+			if diff := cmp.Diff(all[len(all)-len(end.Offsets):], got[len(got)-len(end.Offsets):]); diff != "" {
+				t.Fatalf("seed %d: the last matches:\n%s", seed, diff)
+			}
+		}
+		if diff := cmp.Diff(gapsOf(t, reader, &entire, file.From), gapsOf(t, reader, file, 0)); diff != "" {
+			t.Fatalf("seed %d: the gaps from position %d:\n%s", seed, file.From, diff)
+		}
+		if file.Found != nil && len(got) > 0 {
+			kept++
+		}
+		reader.Close()
+	}
+	if kept == 0 {
+		t.Error("no search has kept a match")
+	}
+}
