@@ -158,6 +158,8 @@ func runExport(ctx context.Context, a *console.App, r *request.Request, own *exp
 	if err := t.Open(o.Out, inputs); err != nil {
 		return err
 	}
+	r.Input.ReadsEnds = o.Limit() > 0
+	o.SegmentsOf = r.SegmentsOf
 	c, err := r.Discover(a, inputs[len(r.Paths):]...)
 	if err != nil {
 		return err

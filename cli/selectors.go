@@ -24,7 +24,7 @@ func addSelectorFlags(f *pflag.FlagSet, s *dump.Selectors) {
 	f.Var(&s.Offsets, "offsets", "only offsets `A..B` (inclusive); also A.., ..B or N")
 	f.Var(&s.Times, "times", "only timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
 	f.Var(&s.Epochs, "epochs", "only leader epochs `A..B` (inclusive); also A.., ..B or N")
-	f.StringArrayVar(&s.Keys, "key", nil, "only records with this `KEY`, as it is printed (repeatable)")
+	f.StringArrayVar(&s.Keys, "key", nil, "only records with this `KEY`, as it is printed, or as a number or UUID (repeatable)")
 	f.Var(&s.Where, "where", "only what matches `EXPR`, such as 'value.total > 100'")
 	f.Var(&s.First, "first", "only the first `N` records of each log")
 	f.Var(&s.Last, "last", "only the last `N` records of each log")
@@ -52,7 +52,7 @@ func completeSelectors(ctx context.Context, a *console.App, r *request.Request, 
 			a.Complain("warning: --key %q begins or ends with white space, which must match too", key)
 		}
 	}
-	if err := s.Complete(); err != nil {
+	if err := s.Check(); err != nil {
 		return err
 	}
 	return s.Times.FindDay(ctx, a, r.Paths, &r.Input)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 )
 
@@ -30,18 +31,46 @@ func TestLastReadsFromTheEnd(t *testing.T) {
 	write(t, dir+"/t-0/"+firstSegment, string(log))
 	write(t, dir+"/t-0/00000000000000000000.index", string(index))
 	write(t, dir+"/t-0/00000000000000000000.timeindex", "") // export reads all of a log that lacks one of its files
-	run := func(command string) (records []struct{ Offset int64 }, read int) {
+	run := func(command, path string) (records []struct{ Offset int64 }, read int) {
 		before := bytesReadSoFar(t)
-		out := runWith(t, []int{0}, append(strings.Fields(command), "--json", dir)...)
+		out := runWith(t, []int{0, 1}, append(strings.Fields(command), "--json", path)...)
 		return typedLines[struct{ Offset int64 }](t, out, "record"), bytesReadSoFar(t) - before
 	}
-	if _, read := run("dump"); read < len(log) {
+	if _, read := run("dump", dir); read < len(log) {
 		t.Fatalf("a full dump reads %d of %d bytes, so the count misses some", read, len(log))
 	}
 	for _, verb := range []string{"dump", "grep v", "export"} {
-		records, read := run(verb + " --last 3")
-		if len(records) != 3 || records[0].Offset != batches-3 || read > len(log)/10 {
-			t.Errorf("%s: got %v from %d of %d bytes, want the last three from a tenth", verb, records, read, len(log))
+		for _, path := range []string{dir, dir + "/t-0/" + firstSegment} {
+			records, read := run(verb+" --last 3", path)
+			if len(records) != 3 || records[0].Offset != batches-3 || read > len(log)/10 {
+				t.Errorf("%s on %s: got %v from %d of %d bytes, want the last three from a tenth", verb, path, records, read, len(log))
+			}
+			if records, read = run(verb+" --last 3 --key absent", path); len(records) > 0 || read > len(log)*13/10 {
+				t.Errorf("%s on %s: got %v from %d of %d bytes, want nothing from one reading", verb, path, records, read, len(log))
+			}
+		}
+	}
+}
+
+func TestNamedPartitionIsReadWithoutItsNeighbours(t *testing.T) {
+	const neighbours, checkpointBytes = 300, 4096
+	disk := fixture.Unpack(t, "one-broker/single")
+	reading := func(verb string) int {
+		before := bytesReadSoFar(t)
+		runWith(t, anyVerdict, verb, disk+"/orders-0")
+		return bytesReadSoFar(t) - before
+	}
+	alone := map[string]int{}
+	for _, verb := range []string{"verdict", "check", "export", "ls", "txns", "epochs"} {
+		alone[verb] = reading(verb)
+	}
+	for i := range neighbours {
+		write(t, fmt.Sprint(disk, "/other-", i, "/leader-epoch-checkpoint"), strings.Repeat("0", checkpointBytes))
+		write(t, fmt.Sprint(disk, "/documents/", i, ".pdf"), strings.Repeat("x", checkpointBytes))
+	}
+	for verb, read := range alone {
+		if more := reading(verb) - read; more > neighbours*checkpointBytes/10 {
+			t.Errorf("%s reads %d more bytes beside the other partitions and files", verb, more)
 		}
 	}
 }

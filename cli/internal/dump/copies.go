@@ -41,6 +41,8 @@ type valueCopy struct {
 type valueLogs struct {
 	list   []*valueLog
 	byName map[string][]*valueLog // a topic that was created again has several
+	// keepsEarlierApart is for --last, since the end of a broker's earlier copy does not continue its current log.
+	keepsEarlierApart bool
 }
 
 // add adds the files of a directory, or one that was named by itself.
@@ -64,6 +66,9 @@ func (logs *valueLogs) logOf(t *target) *valueLog {
 		name = t.path
 	} else if t.file.Kind != logdir.KindLog { // such as a snapshot of the metadata
 		name += "/" + t.file.Name
+	}
+	if logs.keepsEarlierApart && t.owner.dir != nil && t.owner.dir.LogDir.Broker.IsEarlier {
+		name += "/earlier"
 	}
 	id := t.owner.topicID
 	l, found := lists.Find(logs.byName[name], func(l *valueLog) bool { return l.topicID == id || l.topicID == "" || id == "" })

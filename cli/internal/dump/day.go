@@ -13,9 +13,16 @@ import (
 	"kafsck/logdir"
 )
 
-// FindDay completes times without a date by the period that the selected logs cover.
+// maxCounterMs is the highest timestamp that counts as a small number, such as tests write, and not as a time.
+const maxCounterMs = 1e9
+
+// FindDay completes times without a date by the period that the selected logs cover. It refuses numbers that look like
+// times of day, unless the logs have such small timestamps.
 func (r *TimeRange) FindDay(ctx context.Context, a *console.App, paths []string, in *input.Options) error {
-	if r.undated == "" {
+	if r.mayBePeriod && !a.Quiet {
+		a.Complain("note: the hyphen in --times begins a time zone, so it selects %s; write a range as A..B", r.String())
+	}
+	if r.doubtful == "" {
 		return nil
 	}
 	c, _ := logdir.Discover(lists.Without(paths, input.IsPipe), in.SelectedDiscovery(a)) // The verb reports what it cannot read.
@@ -27,8 +34,14 @@ func (r *TimeRange) FindDay(ctx context.Context, a *console.App, paths []string,
 			period = parse.Span{First: min(period.First, first), Last: max(period.Last, last)}
 		}
 	}
-	if err := r.setSpan(parse.TimesWithin(r.undated, period)); err != nil {
-		return exit.Usagef("--times %s: %v", r.undated, err)
+	var err error
+	if parse.IsUndated(r.doubtful) {
+		err = r.setSpan(parse.TimesWithin(r.doubtful, period))
+	} else if period.First > maxCounterMs {
+		err = parse.RefuseClockDigits(r.doubtful)
+	}
+	if err != nil {
+		return exit.Usagef("--times %s: %v", r.doubtful, err)
 	}
 	return nil
 }

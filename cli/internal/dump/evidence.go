@@ -24,6 +24,7 @@ func (in *Inputs) EvidenceLogs(ctx context.Context, paths []string, schemas *Sch
 		in.Failed(e.Path, e.Err)
 	}
 	input.WarnOfUnfinishedRepairs(in.App, c)
+	in.findEarlierCopies(c)
 	targets := slices.DeleteFunc(in.logsOf(c), func(t *target) bool { return t.owner.dir.Collected != nil })
 	hasBundles = slices.ContainsFunc(input.AllPartitions(c), func(p *logdir.Partition) bool { return p.Collected != nil })
 	if hasBundles {

@@ -35,6 +35,7 @@ type Inputs struct {
 	// fileDirs are the partition directories of the files that were named by themselves, and aroundFiles is their listing.
 	fileDirs    []string
 	aroundFiles *logdir.Case
+	namedFiles  *logdir.Case // the listing of Options.Named
 	// selected and leftOut count those files, and noted has the kinds of notes about them.
 	selected, leftOut int
 	noted             []string
@@ -46,6 +47,7 @@ func (in *Inputs) Close() {
 		c.Close()
 	}
 	in.around = nil
+	in.namedFiles = nil
 	in.open = nil
 }
 
@@ -70,8 +72,29 @@ func (in *Inputs) directories(dirs []string) *logdir.Case {
 		return nil
 	}
 	input.WarnOfUnfinishedRepairs(in.App, c)
+	in.findEarlierCopies(c)
 	c.Errors = slices.Concat(c.Errors, in.Input.Unmatched(c), in.AbsentBrokers(c))
 	return c
+}
+
+// findEarlierCopies sets Broker.IsEarlier if two directories of one broker have a selected log. That takes the cluster's
+// metadata, which a search does not read otherwise.
+func (in *Inputs) findEarlierCopies(c *logdir.Case) {
+	type replicaID struct {
+		broker int32
+		log    input.PartitionID
+	}
+	seen := map[replicaID]bool{}
+	for p := range c.AllPartitions() {
+		if b := p.LogDir.Broker; b.IDKnown && p.State == logdir.Live && !p.IsLoose() && in.selects(p) {
+			id := replicaID{b.ID, idOf(p)}
+			if seen[id] {
+				incident.Open(c, incident.Options{Quick: true, Match: in.Input.Selects})
+				return
+			}
+			seen[id] = true
+		}
+	}
 }
 
 // file returns a file that was named on the command line, or nil if it cannot be read.
@@ -141,6 +164,7 @@ func (in *Inputs) stdin() *target {
 // Logs returns the selected files of record batches, and the remarks about the directories.
 func (in *Inputs) Logs(args []string, schemas *Schemas) (logs []LogFile, notes []logdir.Note) {
 	files, dirs := in.split(args)
+	in.Named = files
 	for _, arg := range files {
 		switch t := in.file(arg); {
 		case t == nil:
@@ -191,7 +215,7 @@ func (o *Options) logsOf(c *logdir.Case) (logs []*target) {
 // searchFile describes a file of record batches for a search within the ranges.
 func (o *Options) searchFile(t *target, schemas *Schemas) *search.File {
 	recognised := o.recognise(t)
-	f := &search.File{Log: schemas.logAt(t.place(), cmp.Or(recognised, t.decoder())), Content: t.file, From: t.from, BaseOffset: t.baseOffset, NextBaseOffset: cmp.Or(t.nextBaseOffset, -1)}
+	f := &search.File{Log: schemas.logAt(t.place(), cmp.Or(recognised, t.decoder())), Content: t.file, From: t.from, Found: t.found, BaseOffset: t.baseOffset, NextBaseOffset: cmp.Or(t.nextBaseOffset, -1)}
 	f.Recognised = recognised != kindNone
 	f.Offsets = o.Offsets.Range
 	f.Times = o.Times.Range

@@ -9,46 +9,17 @@ import (
 	"kafsck/segment"
 )
 
-// EndHits are the matches at the end of a file.
-type EndHits struct {
-	Offsets []int64 // of as many of the last matches as were asked for
-	Count   int64   // of all matches from LogFile.From on
-	Epoch   int32   // the leader epoch of the last match, or -1
-}
-
-// LastHits moves the beginning of the search in a file so far towards its end that it still has the last n matches. A log
-// can only be read forwards, so it tries ever longer ends.
-func (o *Options) LastHits(ctx context.Context, reader *search.Reader, f *LogFile, n int64) EndHits {
-	const growth = 16
-	startFor := seeker(ctx, f)
-	for back := n; ; back = min(back, math.MaxInt64/growth) * growth {
-		f.From = startFor(back)
-		hits := EndHits{Epoch: -1}
-		for p, err := range reader.Parts(f.File) {
-			if err != nil {
-				break // The second reading reports it.
-			}
-			if frame := p.Frame; frame.Kind == segment.Embedded || !o.Positions.Overlaps(frame.Pos, frame.End()-1) {
-				continue
-			}
-			for _, r := range p.Matches() {
-				hits.Count++
-				hits.Offsets = append(hits.Offsets, r.Offset)
-				if r.Legacy == nil {
-					hits.Epoch = r.Frame.Batch.PartitionLeaderEpoch
-				}
-			}
-			hits.Offsets = hits.Offsets[max(int64(len(hits.Offsets))-n, 0):]
-		}
-		if hits.Count >= n || f.From == 0 {
-			return hits
-		}
-	}
+// LastHits moves the beginning of the search in a file so far towards its end that it still has the last n matches. room is
+// the memory that is left for keeping the matches of this log.
+func (o *Options) LastHits(ctx context.Context, reader *search.Reader, f *LogFile, n int64, room *int64) search.EndHits {
+	inPositions := func(frame *segment.Frame) bool { return o.Positions.Overlaps(frame.Pos, frame.End()-1) }
+	return reader.FindLast(f.File, search.Last{Count: n, StartFor: seeker(ctx, f), Wants: inPositions, Room: room})
 }
 
 // BeginAt lets the search of a file begin at or before an offset.
 func (f *LogFile) BeginAt(ctx context.Context, offset int64) {
 	f.From = 0
+	f.Found = nil
 	if log, canSeek := seekableLog(f.Dir, f.Content.Name, f.Content.Size); canSeek && offset > f.BaseOffset {
 		f.From, _ = log.StartFor(ctx, offset) // It is 0 after an error.
 	}
@@ -79,4 +50,9 @@ func seeker(ctx context.Context, f *LogFile) func(back int64) int64 {
 		position, _ := log.StartFor(ctx, end-back)
 		return position
 	}
+}
+
+// HasFoundFrom reports whether LastHits has kept all matches of a file from an offset on.
+func (f *LogFile) HasFoundFrom(offset int64) bool {
+	return f.Found != nil && f.From == 0 && f.Found.CompleteFrom <= offset
 }

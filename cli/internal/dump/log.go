@@ -106,9 +106,12 @@ func plainParts(f rofs.File, size, baseOffset, start int64) iter.Seq2[*search.Pa
 	}
 }
 
-// addGap reports a part of the file in which --where, --first or --last may have missed something.
+// addGap reports a part of the file in which a selection may have missed something. The batches of --offsets need no such
+// report, since the output has every frame between them.
 func (l *logDump) addGap(g search.Gap) {
-	isSearch := l.where.asksRecords() || l.where.asksBatches() || l.picksRecords()
+	hasRange := l.Times.Given || l.Epochs.Given || (l.Offsets.Given && l.Records)
+	hasCondition := l.where.asksRecords() || l.where.asksBatches()
+	isSearch := hasRange || hasCondition || l.picksRecords()
 	if !isSearch || !l.Positions.Overlaps(g.Position, g.Position+g.Length-1) {
 		return
 	}
@@ -176,6 +179,12 @@ func (l *logDump) addFrame(ctx context.Context, p *search.Part) {
 		if l.pending = append(l.pending, w); !l.hasRange() || len(l.pending) > maxPending {
 			l.flush(math.MaxInt64, true)
 		}
+		return
+	}
+	if p.IsSummary {
+		l.where.batch(f) // It notes the kind of line if that lacks a field.
+		l.countSearched(p)
+		l.nextOffset = last + 1
 		return
 	}
 	// A damaged header can put the last offset below the first. The first offset then decides alone.

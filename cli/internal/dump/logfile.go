@@ -48,3 +48,5 @@ func (f *LogFile) BelongsTo(l *replica.Log) bool {
 	isFile := func(s *logdir.Segment) bool { return s.Log.Name == f.Content.Name }
 	return l.Partition.HostPath == f.Dir.HostPath && slices.ContainsFunc(l.Segments, isFile)
 }
+
+func (f *LogFile) isOfMetadata() bool { return f.Dir != nil && f.Dir == f.Dir.LogDir.Metadata }

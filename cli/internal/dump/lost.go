@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/export"
+	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
@@ -74,26 +75,65 @@ func (d *Dumper) dumpLost(ctx context.Context, in *Inputs, args []string) {
 	files, notes := in.SearchedLogs(ctx, args, d.schemas)
 	d.out.Notes(notes)
 	d.skippedFiles = true
-	var dirs lists.Groups[*logdir.Partition, LogFile]
-	for _, f := range files {
-		dirs.Add(f.Dir, f)
+	type replicaID struct {
+		broker             incident.BrokerRef
+		partition, topicID string
+		dir                *logdir.Partition // only if the broker is unknown
 	}
-	for _, list := range dirs.All {
+	var replicas lists.Groups[replicaID, LogFile]
+	for _, f := range files {
+		id := replicaID{partition: f.At.Partition, topicID: f.At.TopicID, dir: f.Dir}
+		if b := f.Heading.Broker; b != nil && b.Known {
+			id.broker = *b
+			id.dir = nil
+		}
+		replicas.Add(id, f)
+	}
+	for _, list := range replicas.All {
 		d.dumpLostOfReplica(ctx, list)
 	}
 	d.writeValues(ctx)
 }
 
-// dumpLostOfReplica decodes the files of one directory. Those with different suffixes can overlap, so they are read apart,
-// but --first and --last count their records together.
+// fileRun is the files of a directory that have one suffix, and so do not overlap.
+type fileRun struct {
+	dir    *logdir.Partition
+	suffix logdir.Suffix
+}
+
+// lostOwners says which files show each lost batch of a replica. Several may have it, such as a directory and its bundle.
+type lostOwners map[batchID]fileRun
+
+// restrict lets a file show only the batches that no other run of files has shown. owners may be nil.
+func (owners lostOwners) restrict(f *LogFile) {
+	if owners == nil {
+		return
+	}
+	isLost := f.Accepts
+	run := fileRun{f.Dir, f.Content.Suffix}
+	f.Accepts = func(r *records.Record) bool {
+		if !isLost(r) {
+			return false
+		}
+		id := idOfBatch(r.Frame)
+		if _, isTaken := owners[id]; !isTaken {
+			owners[id] = run
+		}
+		return owners[id] == run
+	}
+}
+
+// dumpLostOfReplica decodes the files that one broker has of a partition, in any evidence. Their runs can overlap, so they
+// are read apart, but --first and --last count their records together.
 func (d *Dumper) dumpLostOfReplica(ctx context.Context, files []LogFile) {
-	d.listing = files[0].listing
-	var bySuffix lists.Groups[logdir.Suffix, *target]
+	d.lostOwners = lostOwners{}
+	var byRun lists.Groups[fileRun, *target]
 	for _, f := range files {
-		bySuffix.Add(f.Content.Suffix, f.target)
+		f.target.listing = f.listing
+		byRun.Add(fileRun{f.Dir, f.Content.Suffix}, f.target)
 	}
 	var runs [][]*target
-	for _, targets := range bySuffix.All {
+	for _, targets := range byRun.All {
 		runs = append(runs, targets)
 	}
 	if d.Limit() == 0 || len(runs) == 1 || d.values != nil { // writeValues merges the runs itself
@@ -123,7 +163,7 @@ func (d *Dumper) sharesOfLimit(ctx context.Context, runs [][]*target) []int64 {
 	ofRun := make([][]int64, len(runs))
 	for i, targets := range runs {
 		for _, t := range targets {
-			hits := d.LastHits(ctx, d.reader, d.markedFile(ctx, t), perFile)
+			hits := d.LastHits(ctx, d.reader, d.markedFile(ctx, t), perFile, new(int64))
 			ofRun[i] = selected(append(ofRun[i], hits.Offsets...))
 		}
 	}

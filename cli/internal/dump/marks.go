@@ -29,14 +29,17 @@ type Marker struct {
 	holders    map[*LogFile]*holder
 	servedFrom map[*logdir.Partition]int64
 	lookups    map[*replica.Log]*visibility.Lookup
+	loose      map[*logdir.Partition]*holder // the logs that named files form by themselves
+	looseLogs  []*replica.Log
 }
 
 // holder is the copy that a file belongs to, as the analysis sees it.
 type holder struct {
-	lookup   *visibility.Lookup
-	isLeader bool
-	// stable are the offsets that a read_committed consumer can reach. It is set only with --committed.
-	stable replica.Span
+	name       string
+	lookup     *visibility.Lookup
+	isLeader   bool
+	isSetAside bool
+	stable     Stable // set only with --committed
 }
 
 // NewMarker returns a Marker for the files of in. where may be nil.
@@ -66,23 +69,23 @@ func (m *Marker) isCommitted(ctx context.Context, r *records.Record, file *LogFi
 		return false
 	}
 	state := m.FactsOf(ctx, r, file).Transaction
-	if file.Dir != nil && file.Dir != file.Dir.LogDir.Metadata {
+	name := file.At.File
+	if !file.isOfMetadata() {
 		x := m.holderOf(ctx, file)
-		if x == nil || r.Offset < x.stable.From || r.Offset >= x.stable.To {
+		switch {
+		case x == nil || x.isSetAside || r.Offset < x.stable.From:
+			return false
+		case r.Offset >= x.stable.To:
+			m.inputs.LeftOut.AddEnd(x.name, x.stable.End)
 			return false
 		}
+		name = x.name
 	}
 	if state == visibility.Unknown {
-		m.inputs.noteOnce("--committed leaves out transactions whose outcome is not known, as at offset %d of %s", r.Offset, file.At.File)
+		m.inputs.LeftOut.AddUnknown(name, r.Offset)
 		m.inputs.Fail(exit.Incomplete)
 	}
-	return state == visibility.None || state == visibility.Committed
-}
-
-// FirstServed returns the lowest offset that a consumer can get from a copy.
-func FirstServed(p *incident.Partition, c *incident.Copy) int64 {
-	extent := p.ExtentOf(c)
-	return max(c.Log.LogStartOffset, extent.HiddenBelow())
+	return IsCommitted(state)
 }
 
 // Close closes the files that the last lookups have opened.
@@ -92,14 +95,12 @@ func (m *Marker) Close() { m.begin(input.PartitionID{}) }
 // leader's copy counts if it is among them.
 func (m *Marker) FactsOf(ctx context.Context, r *records.Record, files ...*LogFile) visibility.Facts {
 	facts := visibility.WithoutLog(r)
-	dir := files[0].Dir
-	if dir == nil || dir == dir.LogDir.Metadata {
+	if files[0].isOfMetadata() {
 		return facts
 	}
-	if id := idOf(dir); id != m.log {
-		m.begin(id)
-	}
-	if facts.Transaction == visibility.None && r.Frame.Damage == nil && m.isInEveryReplica(r.Offset, files) {
+	m.enter(files[0])
+	isPlain := facts.Transaction == visibility.None && r.Frame.Damage == nil
+	if isPlain && (files[0].Dir == nil || m.isInEveryReplica(r.Offset, files)) {
 		return facts
 	}
 	var best *holder
@@ -113,9 +114,20 @@ func (m *Marker) FactsOf(ctx context.Context, r *records.Record, files ...*LogFi
 	}
 	facts, err := best.lookup.Of(ctx, r)
 	if err != nil && ctx.Err() == nil {
-		m.inputs.Failed(dir.Name(), err)
+		m.inputs.Failed(best.name, err)
 	}
 	return facts
+}
+
+// enter makes the log of a file the current one.
+func (m *Marker) enter(file *LogFile) {
+	var id input.PartitionID
+	if file.Dir != nil {
+		id = idOf(file.Dir)
+	}
+	if id != m.log {
+		m.begin(id)
+	}
 }
 
 func idOf(dir *logdir.Partition) input.PartitionID {
@@ -161,7 +173,12 @@ func (m *Marker) begin(l input.PartitionID) {
 			}
 		}
 	}
+	for _, log := range m.looseLogs {
+		log.Release()
+	}
 	m.log = l
+	m.looseLogs = nil
+	m.loose = map[*logdir.Partition]*holder{}
 	m.servedFrom = map[*logdir.Partition]int64{}
 	m.partitions = map[*logdir.Case][]*incident.Partition{}
 	m.holders = map[*LogFile]*holder{}
@@ -174,6 +191,21 @@ func (m *Marker) holderOf(ctx context.Context, file *LogFile) *holder {
 	if known {
 		return found
 	}
+	found = m.holderInDirectory(ctx, file)
+	// Reading a file as a log of its own costs a second pass, so it is only for a selection that needs the outcomes.
+	isNamedAlone := file.listing == nil && (found == nil || found.isSetAside)
+	if isNamedAlone && m.judges != nil {
+		found = m.looseHolder(ctx, file)
+	}
+	m.holders[file] = found
+	return found
+}
+
+// holderInDirectory returns nil for a file that is part of no log in its partition directory.
+func (m *Marker) holderInDirectory(ctx context.Context, file *LogFile) (found *holder) {
+	if file.Dir == nil {
+		return nil
+	}
 	for _, p := range m.partitionsIn(ctx, m.inputs.CaseOf(file)) {
 		for c := range p.ReadableCopies {
 			if file.BelongsTo(c.Log) {
@@ -181,15 +213,13 @@ func (m *Marker) holderOf(ctx context.Context, file *LogFile) *holder {
 				if m.lookups[c.Log] == nil {
 					m.lookups[c.Log] = visibility.NewLookup(c.Log, served, m.hangingIn(ctx, file, p, c), p.Compacted() || c.Log.Sparse)
 				}
-				found = &holder{lookup: m.lookups[c.Log], isLeader: c.Log == served.Leader}
-				if m.inputs.Options.Committed && !c.State.IsSetAside() {
-					found.stable.From = FirstServed(p, c)
-					found.stable.To, _ = c.Log.LastStableOffset()
+				found = &holder{name: c.Dir, lookup: m.lookups[c.Log], isLeader: c.Log == served.Leader, isSetAside: c.State.IsSetAside()}
+				if m.inputs.Options.Committed && !found.isSetAside {
+					found.stable = StableOf(p, c)
 				}
 			}
 		}
 	}
-	m.holders[file] = found
 	return found
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -25,10 +26,12 @@ func between(first, last int64) bounds {
 type (
 	OffsetRange struct{ bounds }
 	ByteRange   struct{ bounds } // positions in a .log file
-	// TimeRange has milliseconds since 1970. undated is its text if FindDay has to complete it.
+	// TimeRange has milliseconds since 1970. doubtful is its text if only the logs show what it means.
 	TimeRange struct {
 		bounds
-		undated string
+		doubtful string
+		// mayBePeriod is set if the zone of a single time looks like the end of a range.
+		mayBePeriod bool
 	}
 	EpochRange struct{ bounds }
 )
@@ -37,7 +40,8 @@ func (r *ByteRange) Set(s string) error {
 	return r.setSpan(parse.Numbers(s, "position", math.MaxInt64))
 }
 func (r *TimeRange) Set(s string) error {
-	r.undated = words.When(parse.IsUndated(s), s)
+	r.doubtful = words.When(parse.IsUndated(s) || parse.RefuseClockDigits(s) != nil, s)
+	r.mayBePeriod = parse.MayBePeriod(s)
 	return r.setSpan(parse.TimesOn(s, time.Now()))
 }
 
@@ -109,13 +113,20 @@ func (o *Options) hasRange() bool {
 }
 
 // hasFilter reports whether any selector of records was given.
-func (o *Options) hasFilter() bool { return o.hasRange() || o.Where != "" || o.picksRecords() }
+func (o *Options) hasFilter() bool { return o.hasRange() || o.testsContent() || o.picksRecords() }
 
-// filterFlags returns the ranges and --where as they would appear on a command line.
+// filterFlags returns the selectors as they would appear on a command line.
 func (o *Options) filterFlags() string {
+	keys := ""
+	for _, key := range lists.Head(o.Keys, maxKeyNotes) {
+		keys += " --key " + visible.Word(key)
+	}
+	if more := len(o.Keys) - maxKeyNotes; more > 0 {
+		keys += " and " + words.Count(more, "more key", "more keys")
+	}
 	return strings.TrimSpace(words.Prefixed(" --offsets ", o.Offsets.String()) + words.Prefixed(" --positions ", o.Positions.String()) +
 		words.Prefixed(" --times ", o.Times.String()) + words.Prefixed(" --epochs ", o.Epochs.String()) +
-		words.When(o.Lost, " --lost") + words.When(o.Committed, " --committed") + words.If(o.Where == "", "", " --where "+visible.Word(string(o.Where))))
+		words.When(o.Lost, " --lost") + words.When(o.Committed, " --committed") + keys + words.If(o.Where == "", "", " --where "+visible.Word(string(o.Where))))
 }
 
 // canMatch reports whether files of kind k have every value that the given ranges test: offset,

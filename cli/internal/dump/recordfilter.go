@@ -3,6 +3,7 @@ package dump
 import (
 	"context"
 
+	"kafsck/batch"
 	"kafsck/export"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
@@ -11,9 +12,10 @@ import (
 	"kafsck/internal/search"
 	"kafsck/query"
 	"kafsck/replica"
+	"kafsck/segment"
 )
 
-// RecordFilter is --where for the commands that have only records. A nil filter keeps all records.
+// RecordFilter is --where and --key for the commands that have only records. A nil filter keeps all records.
 type RecordFilter = whereFilter
 
 // exportedRecords is what a RecordFilter reuses from one exported record to the next.
@@ -26,9 +28,9 @@ type exportedRecords struct {
 	transactionOf func(*records.Record) visibility.TransactionState
 }
 
-// NewRecordFilter compiles the expression, or returns nil if it is empty. values is how keys and values are printed.
-func NewRecordFilter(expr Expression, values ValueFormat) (*RecordFilter, error) {
-	f, err := newWhereFilter(&Options{Selectors: Selectors{Where: expr}, Values: values, Records: true})
+// NewRecordFilter compiles --where and --key, or returns nil without them. values is how keys and values are printed.
+func NewRecordFilter(s Selectors, values ValueFormat) (*RecordFilter, error) {
+	f, err := newWhereFilter(&Options{Selectors: s, Values: values, Records: true})
 	if f == nil || err != nil {
 		return nil, err
 	}
@@ -76,16 +78,48 @@ func (w *RecordFilter) SearchAhead(ctx context.Context, sources []*export.Source
 				file = &search.File{Log: w.logOfExport(s.At, content.Path), Content: content}
 			}
 			header, result, found := reader.At(file, b.Position)
-			isSame := found && header.CRC == b.CRC // A running broker may have replaced the file.
-			if !isSame || result.Err != nil || len(result.Untested) > 0 {
+			if !found || header.CRC != b.CRC { // A running broker may have replaced the file.
 				return nil, false
 			}
-			w.doubts.Caveats.Add(result.Caveats)
-			*dropped += result.Searched - int64(len(result.Hits))
-			return result.Hits, true
+			return w.hitsOf(&result, dropped)
 		}
 	}
 	return reader.Close
+}
+
+// SearchInTurn is SearchAhead on one core. It tests the bytes that the source has just read, and so reads nothing twice.
+func (w *RecordFilter) SearchInTurn(s *export.Source, dropped *int64) {
+	if w == nil || w.needsTransactions() || s.Log.Partition.Collected != nil {
+		return
+	}
+	matcher := w.search.Matcher()
+	var frame segment.Frame
+	var log search.Log
+	s.Select = func(b *replica.Block) ([]int32, bool) {
+		raw, err := s.Log.ReadBlock(b, frame.Raw)
+		if err != nil {
+			return nil, false // The source meets the error too.
+		}
+		view, err := batch.ParseView(raw)
+		if err != nil {
+			return nil, false
+		}
+		if file := s.Log.Segments[b.Segment].Log.Path; log.At.File != file {
+			log = w.logOfExport(s.At, file)
+		}
+		frame = segment.Frame{Kind: segment.Batch, Pos: b.Position, Len: b.Length, Claimed: b.Length, Batch: view, Raw: raw}
+		return w.hitsOf(&matcher.Frame(&log, &frame).Result, dropped)
+	}
+}
+
+// hitsOf returns false unless a search has tested all records of a batch.
+func (w *RecordFilter) hitsOf(result *search.Result, dropped *int64) ([]int32, bool) {
+	if result.Err != nil || len(result.Untested) > 0 {
+		return nil, false
+	}
+	w.doubts.Caveats.Add(result.Caveats)
+	*dropped += result.Searched - int64(len(result.Hits))
+	return result.Hits, true
 }
 
 // needsTransactions reports whether the condition uses transactionState.

@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -38,11 +39,7 @@ func (l *logDump) records(ctx context.Context, p *search.Part) {
 
 // matches prints the records that the search has found in a frame.
 func (l *logDump) matches(ctx context.Context, p *search.Part) {
-	l.searched += p.Searched
-	if l.where != nil {
-		l.where.doubts.Untested.Merge(p.Untested)
-	}
-	l.caveats.Add(p.Caveats)
+	l.countSearched(p)
 	if l.window.skipsAll(len(p.Hits)) {
 		return
 	}
@@ -57,6 +54,14 @@ func (l *logDump) matches(ctx context.Context, p *search.Part) {
 	if p.Err != nil {
 		l.undecoded(p.Err)
 	}
+}
+
+func (l *logDump) countSearched(p *search.Part) {
+	l.searched += p.Searched
+	if l.where != nil {
+		l.where.doubts.Untested.Merge(p.Untested)
+	}
+	l.caveats.Add(p.Caveats)
 }
 
 // countUnjudged counts the records of a frame that lack what a filter tests. It is for a frame whose records are not printed, so
@@ -89,6 +94,7 @@ func (l *logDump) record(ctx context.Context, r *records.Record) {
 	} else if l.where.needsTransactions() {
 		rec.Visibility.Transaction = l.file.TransactionState(rec, r)
 	}
+	l.where.Shown(r.Key)
 	l.printDeferredBatch()
 	s := &l.sum
 	s.Shown++
@@ -114,7 +120,7 @@ func (l *logDump) record(ctx context.Context, r *records.Record) {
 // markedFile describes a file, and prepares the marks of its records. The files of one listing or one directory share what
 // those read.
 func (d *Dumper) markedFile(ctx context.Context, t *target) *LogFile {
-	f := &LogFile{File: d.searchFile(t, d.schemas), Dir: t.owner.dir, listing: d.listing, target: t}
+	f := &LogFile{File: d.searchFile(t, d.schemas), Dir: t.owner.dir, listing: cmp.Or(t.listing, d.listing), target: t}
 	var dirs []string
 	if f.listing == nil && f.Dir != nil {
 		dirs = []string{f.Dir.HostPath}
@@ -124,6 +130,7 @@ func (d *Dumper) markedFile(ctx context.Context, t *target) *LogFile {
 		d.marker = NewMarker(&Inputs{App: d.App, Options: d.Options, Failed: d.failed, fileDirs: dirs}, d.where)
 	}
 	d.marker.Serve(ctx, f)
+	d.lostOwners.restrict(f)
 	return f
 }
 

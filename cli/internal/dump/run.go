@@ -42,6 +42,10 @@ type Options struct {
 	LostRecords LostRecords
 	// MayMissLost is set if the inputs cannot show that no other record is lost.
 	MayMissLost bool
+	// Named are the arguments that are files.
+	Named []string
+	// LeftOut gets what Committed leaves out although it may be committed.
+	LeftOut LeftOut
 }
 
 // selective reports whether a partition filter or a range was given.
@@ -123,10 +127,10 @@ func (d *Dumper) Finish(ctx context.Context) error {
 		}
 	}
 	if d.SkipsEarlierEvidence && d.where.asksRecords() {
-		d.out.Note("Only the newest evidence was searched. kafsck grep '' --where also searches the earlier ones, which have the lost records.")
+		d.out.Note("Only the newest evidence was searched. kafsck grep '' %s also searches the earlier ones, which have the lost records.", d.where.flag)
 	}
 	if d.skipsPrestart && d.where.asksRecords() {
-		d.out.Note("The records that kafsck prestart has kept were not searched. kafsck grep '' --where also searches those.")
+		d.out.Note("The records that kafsck prestart has kept were not searched. kafsck grep '' %s also searches those.", d.where.flag)
 	}
 	if d.SkipsEarlierEvidence && d.mayBeInEarlierEvidence {
 		d.out.Note("This is the newest evidence. kafsck grep '' --offsets %s also searches the earlier ones, which have the lost records.", d.Offsets.String())
@@ -139,6 +143,8 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	}
 	sum.NotAsked = d.where.skippedKinds()
 	d.where.printSkipped(d.out)
+	d.where.ReportKeys(a)
+	d.LeftOut.Report(a)
 	d.schemas.Report(a)
 	d.schemas.NoteCaveats(a, d.caveats)
 	d.unsearched.Report(a)

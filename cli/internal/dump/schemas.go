@@ -96,7 +96,7 @@ func (s *Schemas) Report(a *console.App) {
 	if s.Unsearched() > 0 {
 		failures = s.where.doubts.Untested
 		a.Fail(exit.Incomplete)
-		a.Complain("--where may have missed records, because it could not look into %s:", words.Records(failures.Total()))
+		a.Complain("%s may have missed records, because it could not look into %s:", s.where.flag, words.Records(failures.Total()))
 	} else if len(failures) > 0 {
 		a.Complain("%s could not be decoded:", words.Records(failures.Total()))
 	}

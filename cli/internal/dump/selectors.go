@@ -3,11 +3,10 @@ package dump
 import (
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/search"
 	"kafsck/logdir"
 )
 
@@ -24,28 +23,24 @@ type Selectors struct {
 	Lost        bool
 }
 
-// Complete refuses selectors that exclude each other, and adds the keys to Where.
-func (s *Selectors) Complete() error {
+// Check refuses selectors that exclude each other.
+func (s *Selectors) Check() error {
 	if s.First > 0 && s.Last > 0 {
 		return exit.Usagef("--first and --last cannot be combined")
 	}
 	if len(s.Keys) == 0 {
 		return nil
 	}
-	if _, err := NewRecordFilter(s.Where, ""); err != nil { // the error points into the text as it was typed
-		return err
-	}
-	var tests []string
-	for _, key := range s.Keys {
-		tests = append(tests, "key == "+strconv.Quote(key))
-	}
-	condition := strings.Join(tests, " || ")
-	if s.Where != "" {
-		condition = fmt.Sprintf("(%s) && (%s)", condition, s.Where)
-	}
-	s.Where = Expression(condition)
-	s.Keys = nil
-	return nil
+	_, err := NewRecordFilter(Selectors{Where: s.Where}, "") // Only records have keys.
+	return err
+}
+
+// testsContent reports whether --key or --where was given.
+func (s *Selectors) testsContent() bool { return len(s.Keys) > 0 || s.Where != "" }
+
+// Ranges returns a description of a log that has only the ranges.
+func (s *Selectors) Ranges() search.Log {
+	return search.Log{Offsets: s.Offsets.Range, Times: s.Times.Range, Epochs: s.Epochs.Range}
 }
 
 // Limit returns how many records of each log are selected, or 0 for all.

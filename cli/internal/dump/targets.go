@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"kafsck/checkpoint"
@@ -35,6 +36,8 @@ type Dumper struct {
 	search *search.Search // nil unless records are tested by --where, or counted for --first or --last
 	reader *search.Reader
 	window Window // of the current log
+
+	lostOwners lostOwners // of the current replica; nil without --lost
 
 	marker  *Marker      // of the current listing or directory
 	listing *logdir.Case // nil for a file that was named by itself
@@ -74,6 +77,10 @@ type target struct {
 	baseOffset     int64 // from the file's name; -1 if the name has none
 	nextBaseOffset int64 // that of the log's next segment; 0 if it is unknown
 	from           int64 // the position at which a search begins
+	// found is what the search for --last has kept of the file, or nil.
+	found *search.Found
+	// listing is set for --lost, whose files come from several.
+	listing *logdir.Case
 	// keptOf is set if the file is no segment, but joins the records that a bundle has of this log.
 	keptOf *replica.Log
 	// coverage is shared by the files of a directory. It is nil for a file that was named by itself.
@@ -130,6 +137,7 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 		return
 	}
 	files, dirs := in.split(args)
+	d.Named = files
 	var aroundFiles []string
 	for _, arg := range files {
 		if d.stopped(ctx) {
@@ -374,6 +382,7 @@ func (d *Dumper) partition(ctx context.Context, p *logdir.Partition, unanswered 
 func (o *Options) targetsOf(p *logdir.Partition) (targets []*target, skipped int) {
 	owner := ownerOfPartition(p)
 	next := nextBaseOffsets(p)
+	isInLog := o.filesInOrder(p)
 	for f := range p.AllFiles() {
 		switch f.Kind {
 		case logdir.KindLog, logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex:
@@ -388,7 +397,7 @@ func (o *Options) targetsOf(p *logdir.Partition) (targets []*target, skipped int
 				continue
 			}
 		}
-		if t := o.targetOf(f, owner); t != nil {
+		if t := o.targetOf(f, owner); t != nil && isInLog(f) {
 			if isLiveSegment(f) {
 				t.nextBaseOffset = next[segmentName{f.BaseOffset, f.Suffix}]
 			}
@@ -396,6 +405,26 @@ func (o *Options) targetsOf(p *logdir.Partition) (targets []*target, skipped int
 		}
 	}
 	return targets, skipped
+}
+
+// filesInOrder returns a test for the files in which --first, --last and --committed select. Those are the segments that a
+// broker would load, as for export, because other files have no place in the order of the log.
+func (o *Options) filesInOrder(p *logdir.Partition) func(*logdir.File) bool {
+	if !o.picksRecords() || o.Lost {
+		return func(*logdir.File) bool { return true }
+	}
+	if !slices.ContainsFunc(p.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap }) {
+		return isLiveSegment
+	}
+	sources, err := replica.View(p)
+	if err != nil { // The search reports the file that cannot be read.
+		return func(f *logdir.File) bool {
+			return isLiveSegment(f) || (f.Kind == logdir.KindLog && f.Suffix == logdir.Swap)
+		}
+	}
+	return func(f *logdir.File) bool {
+		return slices.ContainsFunc(sources[0].Segments, func(s *logdir.Segment) bool { return s.Log == f })
+	}
 }
 
 func isLiveSegment(f *logdir.File) bool {
@@ -417,8 +446,6 @@ func (o *Options) targetOf(f *logdir.File, owner fileOwner) *target {
 		return nil
 	case !f.Mode.IsRegular() || f.Err != nil:
 		return nil
-	case o.picksRecords() && !o.Lost && !isLiveSegment(f):
-		return nil // Other files have no place in the order of the log.
 	case o.OnlyValues && !kind.isLog():
 		return nil
 	case kind.isIndex():

@@ -16,7 +16,7 @@ import (
 	"kafsck/segment"
 )
 
-// whereFilter applies --where to each line before it is shown or counted. A nil filter matches everything.
+// whereFilter applies --where and --key to each line before it is shown or counted. A nil filter matches everything.
 type whereFilter struct {
 	*query.Condition
 	matcher *query.Matcher
@@ -26,6 +26,9 @@ type whereFilter struct {
 	lacking map[*query.Kind]bool // kinds of lines that were skipped because they lack a field of the condition
 
 	comparesBatchTime bool
+
+	keys *keySet
+	flag string // by which messages name the filter
 
 	schemas  *Schemas
 	search   *search.Search // tests the records
@@ -52,15 +55,15 @@ func (w *Expression) Set(s string) error {
 // shownNames is the number of field names that an error message suggests.
 const shownNames = 8
 
-// newWhereFilter compiles the expression of --where. It returns nil if there is none. A field that only records have
+// newWhereFilter compiles --where and --key. It returns nil if there is neither. A field that only records have
 // sets opt.Records.
 func newWhereFilter(opt *Options) (*whereFilter, error) {
-	if opt.Where == "" {
+	if !opt.testsContent() {
 		return nil, nil
 	}
-	compile := query.Compile
-	if opt.Values == ValueFormat(report.ValueBase64) {
-		compile = query.CompileForBase64
+	keys := newKeySet(opt.Keys)
+	compile := func(expression string, kinds []*query.Kind) (*query.Condition, error) {
+		return query.CompileWithKeys(expression, keys.searched, kinds, opt.Values == ValueFormat(report.ValueBase64))
 	}
 	c, err := compile(string(opt.Where), dumpedKinds(opt.Records))
 	if err != nil && !opt.Records {
@@ -76,7 +79,8 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 	if err != nil {
 		return nil, whereUsageError(err)
 	}
-	w := &whereFilter{Condition: c, matcher: c.Matcher(), records: opt.Records, lacking: map[*query.Kind]bool{}}
+	w := &whereFilter{Condition: c, matcher: c.Matcher(), keys: keys, records: opt.Records, lacking: map[*query.Kind]bool{}}
+	w.flag = words.If(opt.Where == "", "--key", "--where")
 	w.comparesBatchTime = c.ComparesTime(query.Batch)
 	w.search = search.New(search.Query{Where: c})
 	return w, nil

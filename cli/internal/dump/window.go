@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"kafsck/internal/search"
 )
 
 // RecordCount is the value of --first or --last. It is 0 without the flag.
@@ -59,6 +61,7 @@ func (d *Dumper) hasEnough() bool { return d.First > 0 && d.window.IsFull() }
 // writeValues.
 func (d *Dumper) dumpFiles(ctx context.Context, targets []*target) {
 	if d.values != nil {
+		d.valueLogs.keepsEarlierApart = d.Last > 0
 		d.valueLogs.add(targets, d.listing)
 		return
 	}
@@ -80,17 +83,19 @@ func (d *Dumper) dumpWindow(ctx context.Context, targets []*target, limit int64)
 			return
 		}
 		d.dumpFile(ctx, t)
+		t.found = nil
 	}
 }
 
-// lastFiles returns the files that have the records of --last, and moves the window to those records. A log can
-// only be read forwards, so these files are read twice.
+// lastFiles returns the files that have the records of --last, and moves the window to those records.
 func (d *Dumper) lastFiles(ctx context.Context, targets []*target) []*target {
 	var count int64
+	room := search.KeptBytes()
 	for i, t := range slices.Backward(targets) {
 		file := d.markedFile(ctx, t)
-		count += d.LastHits(ctx, d.reader, file, d.window.Limit-count).Count
+		count += d.LastHits(ctx, d.reader, file, d.window.Limit-count, &room).Count
 		t.from = file.From
+		t.found = file.Found
 		if count >= d.window.Limit {
 			d.window.Skip = count - d.window.Limit
 			d.window.isFilled = true

@@ -274,8 +274,7 @@ func pastDamage(p *incident.Partition, log *replica.Log, to int64) int64 {
 // keepsLost applies the filters to a lost record, and counts the restorable records that they drop.
 func (x *Exporter) keepsLost(_ *export.Source, r *export.Record) bool {
 	keeps := x.keeps(r)
-	isUndecided := x.o.Committed && r.State == export.Unknown
-	if x.o.Only != nil && keeps && !isUndecided {
+	if x.o.Only != nil && keeps && !x.isUndecided(r) {
 		x.o.Only(r)
 		return false
 	}

@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
 )
 
 // batchSizeFlag is --max-batch-size, in bytes; 0 is the default.
@@ -50,12 +51,19 @@ type Options struct {
 	Redact     bool
 	Values
 	Schemas input.FileList
+	// SegmentsOf are the real paths of the partition directories that stand for all their segments as PATHs.
+	SegmentsOf []string
 	// Picked, if set, limits the export to the records that were chosen in the browser.
 	Picked Picks
 	// Only, if set, gets the lost records in place of the output, each at least once.
 	Only func(*export.Record)
 	// Limits, if set, gets the lines that say why Only may not have got every lost record.
 	Limits func(lines []string)
+}
+
+// NamesSegmentsOf reports whether the segments of a directory were named, and not the directory itself.
+func (o *Options) NamesSegmentsOf(dir *logdir.Partition) bool {
+	return slices.Contains(o.SegmentsOf, dir.HostPath)
 }
 
 // Values is --value-format.

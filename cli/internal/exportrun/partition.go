@@ -61,6 +61,15 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	extent := p.ExtentOf(c)
 	start := dump.FirstServed(p, c)
 	out.From, out.To, out.LogEnd = start, c.Log.LogEndOffset, c.Log.LogEndOffset
+	if o.NamesSegmentsOf(c.Log.Partition) && !o.Committed {
+		out.From = min(start, firstOffset(c))
+	}
+	if x.around = x.findAround(ctx, c); x.around != nil {
+		defer func() {
+			x.around.Close()
+			x.around = nil
+		}()
+	}
 	offsets := &o.Offsets
 	if !offsets.Given && !o.BelowStart {
 		out.BelowStart = p.EarlierOf(c, out.From).From < out.From
@@ -77,13 +86,19 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		}
 	}
 	if o.Committed {
-		out.From = max(out.From, start)
-		if stable, cut := c.Log.LastStableOffset(); stable < out.To {
-			out.To = stable
-			out.StoppedAt = fmt.Sprintf("at the last stable offset, %d, where a transaction is open; the log ends at %d", stable, out.LogEnd)
-			if cut {
-				out.StoppedAt = fmt.Sprintf("at the checkpointed high watermark, %d, which may be 5 s old; the log ends at %d, and without --committed the rest is exported too", stable, out.LogEnd)
-			}
+		stable := dump.StableOf(p, c)
+		if x.around != nil {
+			stable = x.around.Stable(ctx)
+		}
+		out.From = max(out.From, start, stable.From)
+		if stable.To < out.To {
+			out.To = stable.To
+			out.StoppedAt = stable.End
+			defer func() {
+				if out.StoppedAt == stable.End { // --first may stop earlier
+					x.leftOut.AddEnd(c.Dir, stable.End)
+				}
+			}()
 		}
 	}
 	out.To = max(out.To, out.From)
@@ -113,14 +128,25 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	out.From = sources[0].From
 	x.noteRemoved(ctx, p, c, out)
 	branches := x.branchSources(p, c, hanging)
-	if len(branches) == 0 || o.Limit() > 0 {
-		sources = x.setWindowFromEnd(ctx, sources)
-		out.From = sources[0].From
+	x.window = dump.Window{Limit: o.Limit()}
+	switch {
+	case o.Last > 0:
+		records, read := x.lastRecords(ctx, sources, out)
+		return x.write(p, out, records, read...)
+	case len(branches) == 0 || o.First > 0:
 		defer x.where.SearchAhead(ctx, sources, &out.Filtered)()
-		return x.write(p, out, recordsOf(ctx, sources, nil), sources...)
+		return x.write(p, out, x.selected(ctx, recordsOf(ctx, sources, nil), out), sources...)
 	}
 	out.Why += ", and the records that a leader change has left only in other directories"
-	return x.write(p, out, withBranches(ctx, sources, branches, src.Everything()), slices.Concat(sources, branches)...)
+	return x.write(p, out, x.selected(ctx, withBranches(ctx, sources, branches, src.Everything()), out), slices.Concat(sources, branches)...)
+}
+
+// findAround returns nil unless the answer needs the directory around some named segments.
+func (x *Exporter) findAround(ctx context.Context, c *incident.Copy) *dump.Around {
+	if !x.o.Committed && !c.Log.HasTransactions() {
+		return nil
+	}
+	return dump.FindAround(ctx, x.app, c.Log, x.o.Input.Brokers)
 }
 
 // release closes the files of a partition until they are read again.
@@ -242,32 +268,14 @@ func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 	if c.Broker.Known {
 		at.Broker = c.Broker.ID
 	}
-	return &export.Source{Log: c.Log, At: at, Served: p.Served(), Hanging: hanging(c), Compacted: compacted(p, c), MaxBatchBytes: int64(x.o.MaxBatch)}
+	s := &export.Source{Log: c.Log, At: at, Served: p.Served(), Compacted: compacted(p, c), MaxBatchBytes: int64(x.o.MaxBatch)}
+	if !c.Log.Partition.NamedFiles { // The marker may be in a segment that was not named.
+		s.Hanging = hanging(c)
+	}
+	return s
 }
 
-// keeps reports whether a record passes the filters. Without --lost, its source has already applied
-// --offsets.
-func (x *Exporter) keeps(r *export.Record) bool {
-	o := x.o
-	isPicked := !o.Lost || o.Picked == nil || covers(o.Picked[r.Partition], r.Offset)
-	isOfBroker := len(o.Brokers) == 0 || slices.Contains(o.Brokers, r.Broker)
-	if !isPicked || !isOfBroker {
-		return false
-	}
-	if o.Lost && !o.Offsets.Contains(r.Offset) {
-		return false
-	}
-	x.unjudged.CountUnjudged(o.Times.Range, o.Epochs.Range, r.Timestamp, r.LeaderEpoch)
-	switch {
-	case !o.Times.Contains(r.Timestamp) || !o.Epochs.Contains(int64(r.LeaderEpoch)):
-		return false
-	case o.Committed && (r.Control || r.State != export.None && r.State != export.Committed && r.State != export.Unknown):
-		return false
-	}
-	return x.where.Keeps(r)
-}
-
-// write writes the records of a partition, and reports the records that the sources had to skip.
+// write writes the selected records of a partition, and reports the records that the sources had to skip.
 func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, records iter.Seq2[*export.Record, error], sources ...*export.Source) error {
 	w, err := x.target.partition(p, out)
 	if err != nil {
@@ -288,11 +296,7 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 		if err != nil {
 			return err
 		}
-		if !x.o.Lost && !x.keeps(r) {
-			out.Filtered++
-			continue
-		}
-		if x.o.Committed && r.State == export.Unknown {
+		if x.isUndecided(r) {
 			out.Undecided.Add(r.Offset)
 			continue
 		}
@@ -320,6 +324,7 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			return fmt.Errorf("writing the result: %w", err)
 		}
 		out.Records++
+		x.where.Shown(r.Key)
 		if r.Overlaps {
 			out.Overlaps.Add(r.Offset)
 		}

@@ -72,5 +72,5 @@ func (x *Exporter) exportPicked(ctx context.Context, p *incident.Partition, out 
 		return nil
 	}
 	picked := func(s *export.Source, r *export.Record) bool { return covers(picksOf[s], r.Offset) }
-	return x.write(p, out, recordsOf(ctx, sources, picked), sources...)
+	return x.write(p, out, x.selected(ctx, recordsOf(ctx, sources, picked), out), sources...)
 }

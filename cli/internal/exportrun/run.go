@@ -30,8 +30,12 @@ type Exporter struct {
 	o       *Options
 	target  *Target
 	judge   *incident.TransactionJudge
+	ranges  search.Log
 	where   *dump.RecordFilter
 	schemas *dump.Schemas
+	// around has the outcomes of the current log if that is named segments of a partition directory, and is nil otherwise.
+	around  *dump.Around
+	leftOut dump.LeftOut
 	against string // the real path of the --against directory
 	lacking int    // partitions that are left out, in full or in part, because a bundle lacks detail
 	// hasHeldLoss is set if some copy has lost records that may have been committed.
@@ -73,14 +77,14 @@ type Source struct {
 // New validates --where and --against, and sets the options in opt that the export needs for
 // opening the incident.
 func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Exporter, err error) {
-	x = &Exporter{app: t.App, o: o, target: t, removedTopics: map[string]bool{}}
+	x = &Exporter{app: t.App, o: o, ranges: o.Ranges(), target: t, removedTopics: map[string]bool{}}
 	if o.Format == FormatCSV && o.Out == "" && t.App.JSON {
 		return nil, exit.Usagef("--format csv and --json both write to standard output").Hint("give --out FILE for the CSV")
 	}
 	opt.Transactions, opt.Compare = true, o.Lost
 	opt.Quick = opt.Quick || (o.Limit() > 0 && !o.Lost)
 	c.Errors = append(c.Errors, o.AbsentBrokers(c)...)
-	if x.where, err = dump.NewRecordFilter(o.Where, ""); err == nil && o.Against != "" {
+	if x.where, err = dump.NewRecordFilter(o.Selectors, ""); err == nil && o.Against != "" {
 		err = x.applyAgainst(c, opt)
 	}
 	return x, err
@@ -126,6 +130,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		return exit.ErrInterrupted
 	}
 	a.ComplainAll(s.Errors())
+	x.where.ReportKeys(a)
 	x.schemas.Report(a)
 	x.schemas.NoteCaveats(a, x.unjudged)
 	text.Unsearched = x.schemas.Unsearched()
@@ -248,6 +253,9 @@ func (x *Exporter) finish() error {
 	if x.Written != nil && x.target.writes() {
 		x.Written()
 	}
+	if !x.showsReport() {
+		x.reportLeftOut()
+	}
 	switch {
 	case a.Quiet:
 		return nil
@@ -263,6 +271,40 @@ func (x *Exporter) finish() error {
 		return x.lines.Err()
 	}
 	return text.Print(a.Stdout)
+}
+
+// showsReport reports whether the text of the report goes to standard error or to a terminal.
+func (x *Exporter) showsReport() bool {
+	a := x.app
+	return !a.Quiet && !a.JSON && (!x.target.writes() || console.IsTerminal(a.RawOut))
+}
+
+// reportLeftOut says on standard error what the selection has passed over, for a user who may not see the report.
+func (x *Exporter) reportLeftOut() {
+	if x.o.Only != nil { // dump and grep say that themselves
+		return
+	}
+	var skipped []report.ExportSkipped
+	var incomplete []string
+	var count int64
+	for _, p := range x.text.List {
+		skipped = append(skipped, p.Skipped...)
+		count += p.SkippedN
+		if p.Undecided.Records > 0 {
+			x.leftOut.AddUnknown(p.Dir, p.Undecided.From)
+		}
+		if p.MissingN > 0 {
+			incomplete = append(incomplete, p.Dir)
+		}
+	}
+	x.leftOut.Report(x.app)
+	if count > 0 {
+		k := skipped[0]
+		x.app.Complain("could not export %s; the first is in %s at position %d: %s", words.Count(count, "part of the logs", "parts of the logs"), k.File, k.Position, k.Reason)
+	}
+	if len(incomplete) > 0 {
+		x.app.Complain("some offsets are missing from %s", words.Some(incomplete, 3))
+	}
 }
 
 // bytesToExport estimates for the progress bar how much of a partition will be read again.

@@ -18,8 +18,11 @@ type copyEnd struct {
 }
 
 // follows reports whether the matches of e with higher offsets are later than those of other. After a fork, the newer branch
-// may end lower, and so may the log that Kafka serves beside one that it has given up.
+// may end lower, and so may the log that Kafka serves beside one that it has given up, or a topic that was created again.
 func (e *copyEnd) follows(other *copyEnd) bool {
+	if e.topicID != other.topicID && min(len(e.topicID), len(other.topicID)) > 0 {
+		return false
+	}
 	return e.epoch >= other.epoch && (e.aside == "" || other.aside != "")
 }
 
@@ -45,9 +48,10 @@ func (g *run) keepLast(ctx context.Context, reader *search.Reader, l *log) {
 
 func (g *run) endOf(ctx context.Context, reader *search.Reader, c *logCopy) *copyEnd {
 	e := &copyEnd{logCopy: c, epoch: -1, firstFile: len(c.files)}
+	room := search.KeptBytes()
 	for missing := int64(g.opt.Last); e.firstFile > 0 && missing > 0; {
 		e.firstFile--
-		found := g.opt.LastHits(ctx, reader, &c.files[e.firstFile], missing)
+		found := g.opt.LastHits(ctx, reader, &c.files[e.firstFile], missing, &room)
 		e.offsets = append(e.offsets, found.Offsets...)
 		e.epoch = max(e.epoch, found.Epoch)
 		missing -= found.Count
@@ -76,7 +80,9 @@ func (e *copyEnd) searchFrom(ctx context.Context, offset int64) {
 		return // All of it is searched, since damage may hide a match.
 	}
 	if offset < slices.Min(e.offsets) {
-		e.files[e.firstFile].BeginAt(ctx, offset)
+		if first := &e.files[e.firstFile]; !first.HasFoundFrom(offset) {
+			first.BeginAt(ctx, offset)
+		}
 		for e.firstFile > 0 && offset < e.files[e.firstFile].BaseOffset {
 			e.firstFile--
 			e.files[e.firstFile].BeginAt(ctx, offset)

@@ -24,6 +24,7 @@ type log struct {
 type logCopy struct {
 	dir     string
 	broker  *incident.BrokerRef // nil if unknown
+	topicID string              // "" if unknown
 	aside   string              // why Kafka does not serve these files, such as ".deleted"; "" if it does
 	files   []dump.LogFile
 	names   map[string]bool // of the files
@@ -92,11 +93,14 @@ func (l *log) add(f dump.LogFile) {
 		dir = f.Dir.Origin.Path
 		aside = "prestart"
 	}
+	if f.Dir != nil && f.Dir.LogDir.Broker != nil && f.Dir.LogDir.Broker.IsEarlier {
+		aside = strings.TrimSpace("earlier copy " + aside)
+	}
 	aside = strings.TrimSpace(f.Evidence + " " + aside)
 	i := slices.IndexFunc(l.copies, func(c *logCopy) bool { return c.dir == dir && c.aside == aside && !c.names[f.Content.Name] })
 	if i < 0 {
 		i = len(l.copies)
-		l.copies = append(l.copies, &logCopy{dir: dir, broker: f.Heading.Broker, aside: aside, names: map[string]bool{}})
+		l.copies = append(l.copies, &logCopy{dir: dir, broker: f.Heading.Broker, topicID: f.At.TopicID, aside: aside, names: map[string]bool{}})
 	}
 	l.copies[i].names[f.Content.Name] = true
 	l.copies[i].files = append(l.copies[i].files, f)

@@ -44,6 +44,7 @@ type run struct {
 	app        *console.App
 	opt        *Options
 	pattern    *pattern.Pattern
+	where      *dump.RecordFilter
 	marker     *dump.Marker
 	json       *report.JSON // nil for text
 	text       report.MatchText
@@ -73,7 +74,7 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 	if p.IsEmpty() && !opt.Invert && opt.Limit() > 0 {
 		q.Pattern = nil // The selectors alone choose, so markers count as they do for dump and export.
 	}
-	where, err := dump.NewRecordFilter(opt.Where, opt.Values)
+	where, err := dump.NewRecordFilter(opt.Selectors, opt.Values)
 	if err != nil {
 		return err
 	}
@@ -85,7 +86,7 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 	if err != nil {
 		return err
 	}
-	g := &run{app: a, opt: opt, pattern: p, onTerminal: console.IsTerminal(a.RawOut)}
+	g := &run{app: a, opt: opt, pattern: p, where: where, onTerminal: console.IsTerminal(a.RawOut)}
 	g.text = report.MatchText{Finder: p, Values: values, Colour: g.onTerminal && allowsColour(), Shorten: g.onTerminal && !opt.Full}
 	if a.JSON && !a.Quiet {
 		g.json = a.JSONWriter("grep")
@@ -127,6 +128,7 @@ func (g *run) printMatches(ctx context.Context, s *search.Search, logs []*log) e
 			continue
 		}
 		g.totals.Matches++
+		g.where.Shown(same[0].Key)
 		if g.app.Quiet {
 			break
 		}
@@ -248,6 +250,8 @@ func (g *run) finish(schemas *dump.Schemas, notes []logdir.Note) error {
 			a.Complain(`hint: as in grep -E, | separates alternatives, and \| is the character itself`)
 		}
 	}
+	g.where.ReportKeys(a)
+	g.opt.LeftOut.Report(a)
 	schemas.NoteCaveats(a, g.caveats)
 	if g.opt.Words && totals.Undecoded > 0 && !a.Quiet {
 		a.Complain("warning: -w can miss a word in those records, because the length that is stored before a text may look like a letter; search without -w too")

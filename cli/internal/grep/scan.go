@@ -34,14 +34,17 @@ func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.S
 			readers[i].SkipQuietBatches()
 			defer readers[i].Close()
 		}
-		if g.opt.Last > 0 {
-			for _, l := range logs {
-				g.keepLast(ctx, readers[0], l)
-			}
+		if g.opt.Last == 0 {
+			plan(readers, logs)
 		}
-		g.progress = g.app.NewBar("searching", plan(readers, logs))
+		g.progress = g.app.NewBar("searching", sizeOf(logs...))
 		defer g.progress.Finish()
 		for _, l := range logs {
+			if g.opt.Last > 0 {
+				size := sizeOf(l)
+				g.keepLast(ctx, readers[0], l)
+				g.progress.Add(size - sizeOf(l))
+			}
 			var copies []iter.Seq[*hit]
 			for i, c := range l.copies {
 				copies = append(copies, g.hitsOf(ctx, readers[i], c))
@@ -62,12 +65,22 @@ func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.S
 	}
 }
 
-// plan gives each reader its files, and returns their total size.
-func plan(readers []*search.Reader, logs []*log) (bytes int64) {
+// plan gives each reader its files.
+func plan(readers []*search.Reader, logs []*log) {
 	for _, l := range logs {
 		for i, c := range l.copies {
 			for _, f := range c.files {
 				readers[i].Plan(f.File)
+			}
+		}
+	}
+}
+
+// sizeOf returns the bytes that are to be searched.
+func sizeOf(logs ...*log) (bytes int64) {
+	for _, l := range logs {
+		for _, c := range l.copies {
+			for _, f := range c.files {
 				bytes += max(f.Content.Size-f.From, 0)
 			}
 		}
@@ -89,6 +102,7 @@ func (g *run) hitsOf(ctx context.Context, reader *search.Reader, c *logCopy) ite
 func (g *run) searchFile(ctx context.Context, reader *search.Reader, h *hit, yield func(*hit) bool) bool {
 	file := h.In.file
 	defer g.checkAfterReading(file)
+	defer func() { file.Found = nil }()
 	gaps := search.NewGaps(file.File, func(gap search.Gap) { g.unsearched.Add(file.Heading, gap) })
 	defer gaps.End()
 	for p, err := range reader.Parts(file.File) {
