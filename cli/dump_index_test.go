@@ -129,13 +129,13 @@ func TestDumpRangesOfALog(t *testing.T) {
 		args []string
 		want []string
 	}{
-		{[]string{"--times", "..999"}, nil},
-		{[]string{"--times", "1500"}, []string{"batch 0..1"}},
-		{[]string{"--times", "2001..4999"}, nil},
-		{[]string{"--records", "--times", "2001..4999"}, []string{"batch 2..4", "record 3", "junk"}},
-		{[]string{"--records", "--times", "6000.."}, []string{"batch 2..4", "record 4", "junk", "batch 5..5", "record 5"}},
-		{[]string{"--times", "6001.."}, []string{"junk", "batch 5..5"}},
-		{[]string{"--times", "..4000", "--offsets", "2.."}, nil},
+		{[]string{"--times", "..999"}, []string{"unsearched"}},
+		{[]string{"--times", "1500"}, []string{"batch 0..1", "unsearched"}},
+		{[]string{"--times", "2001..4999"}, []string{"unsearched"}},
+		{[]string{"--records", "--times", "2001..4999"}, []string{"batch 2..4", "record 3", "unsearched", "junk"}},
+		{[]string{"--records", "--times", "6000.."}, []string{"batch 2..4", "record 4", "unsearched", "junk", "batch 5..5", "record 5"}},
+		{[]string{"--times", "6001.."}, []string{"unsearched", "junk", "batch 5..5"}},
+		{[]string{"--times", "..4000", "--offsets", "2.."}, []string{"unsearched"}},
 		{[]string{"--positions", "0"}, []string{"batch 0..1"}},
 		{[]string{"--positions", fmt.Sprintf("%d..%d", len(one)-1, len(one))}, []string{"batch 0..1", "batch 2..4"}},
 		{[]string{"--positions", fmt.Sprint(end)}, []string{"junk"}},
@@ -147,7 +147,7 @@ func TestDumpRangesOfALog(t *testing.T) {
 		for _, path := range []string{file, dir} {
 			code := 0
 			for _, w := range c.want {
-				if w == "junk" {
+				if w == "junk" || w == "unsearched" {
 					code = exit.Findings
 				}
 			}

@@ -61,10 +61,10 @@ func TestDumpRange(t *testing.T) {
 	}{
 		{"3..4", 0, []string{"batch 0..9", "record 3", "record 4"}},
 		{"9..10", 0, []string{"batch 0..9", "record 9", "batch 10..19", "record 10"}},
-		{"29..30", 1, []string{"batch 20..29", "record 29", "junk at 202", "no-record"}},
-		{"35", 1, []string{"junk at 202", "no-record"}},
+		{"29..30", 1, []string{"batch 20..29", "record 29", "unsearched", "junk at 202", "no-record"}},
+		{"35", 1, []string{"unsearched", "junk at 202", "no-record"}},
 		{"41", 0, []string{"batch 40..49", "record 41"}},
-		{"39..40", 1, []string{"junk at 202", "batch 40..49", "record 40", "no-record"}},
+		{"39..40", 1, []string{"unsearched", "junk at 202", "batch 40..49", "record 40", "no-record"}},
 		{"59..", 0, []string{"batch 50..59", "record 59", "zeros at 212"}},
 		{"60..", 0, []string{"zeros at 212", "no-record"}},
 		{"..0", 0, []string{"batch 0..9", "record 0"}},

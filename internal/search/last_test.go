@@ -12,13 +12,8 @@ import (
 	"kafsck/segment"
 )
 
-// gapsOf returns the gaps from a position on. Those at the beginning of a search lack their first offset, so that is left out.
-func gapsOf(t *testing.T, reader *Reader, file *File, from int64) (ends []int64) {
-	gaps := NewGaps(file, func(g Gap) {
-		if end := g.Position + g.Length; end > from {
-			ends = append(ends, end)
-		}
-	})
+func gapsOf(t *testing.T, reader *Reader, file *File) (found []Gap) {
+	gaps := NewGaps(file, func(g Gap) { found = append(found, g) })
 	for p, err := range reader.Parts(file) {
 		if err != nil {
 			t.Fatal(err)
@@ -26,7 +21,24 @@ func gapsOf(t *testing.T, reader *Reader, file *File, from int64) (ends []int64)
 		gaps.Add(p)
 	}
 	gaps.End()
-	return ends
+	return found
+}
+
+// hitsOfLog leaves out the matches in embedded batches, as the commands do.
+func hitsOfLog(t *testing.T, reader *Reader, file *File) []string {
+	var o outcome
+	for p, err := range reader.Parts(file) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p.Frame.Kind == segment.Embedded {
+			continue
+		}
+		for _, r := range p.Matches() {
+			o.addHit(r)
+		}
+	}
+	return o.Hits
 }
 
 func TestFindLastKeepsTheEndOfASearch(t *testing.T) {
@@ -44,8 +56,7 @@ func TestFindLastKeepsTheEndOfASearch(t *testing.T) {
 				batches = append(batches, p.Frame.Pos)
 			}
 		}
-		all := fastSearch(t, reader, file).Hits
-		entire := *file
+		all := hitsOfLog(t, reader, file)
 		startFor := func(back int64) int64 {
 			if back >= int64(len(batches)) {
 				return 0
@@ -55,7 +66,7 @@ func TestFindLastKeepsTheEndOfASearch(t *testing.T) {
 		count := 1 + g.IntN(6)
 		room := []int64{0, 4 * partBytes, 1 << 20}[g.IntN(3)]
 		end := reader.FindLast(file, Last{Count: int64(count), StartFor: startFor, Wants: func(*segment.Frame) bool { return true }, Room: &room})
-		got := fastSearch(t, reader, file).Hits
+		got := hitsOfLog(t, reader, file)
 		if int64(len(got)) != end.Count || len(end.Offsets) != min(count, len(all)) || room < 0 {
 			t.Fatalf("seed %d: %d matches follow, but FindLast gave %+v, and left %d bytes", seed, len(got), end, room)
 		}
@@ -64,7 +75,9 @@ func TestFindLastKeepsTheEndOfASearch(t *testing.T) {
 				t.Fatalf("seed %d: the last matches:\n%s", seed, diff)
 			}
 		}
-		if diff := cmp.Diff(gapsOf(t, reader, &entire, file.From), gapsOf(t, reader, file, 0)); diff != "" {
+		readAgain := *file
+		readAgain.Found = nil
+		if diff := cmp.Diff(gapsOf(t, reader, &readAgain), gapsOf(t, reader, file)); diff != "" {
 			t.Fatalf("seed %d: the gaps from position %d:\n%s", seed, file.From, diff)
 		}
 		if file.Found != nil && len(got) > 0 {

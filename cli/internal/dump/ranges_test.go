@@ -59,20 +59,21 @@ func TestDumpRanges(t *testing.T) {
 	for _, c := range []struct {
 		text        string
 		first, last int64
+		doubtful    string
 	}{
-		{"2026-11-30T01:51:49Z", second, second + 999},
-		{"2026-11-30T02:51:49+01:00..", second, math.MaxInt64},
-		{"2026-11-30T01:51:49.000Z", second, second},
-		{"..2026-11-30T01:51:49.5Z", math.MinInt64, second + 500},
-		{"1796003509000..2026-11-30T01:51:49Z", second, second + 999},
-		{"0..1", 0, 1},
+		{"2026-11-30T01:51:49Z", second, second + 999, ""},
+		{"2026-11-30T02:51:49+01:00..", second, math.MaxInt64, ""},
+		{"2026-11-30T01:51:49.000Z", second, second, ""},
+		{"..2026-11-30T01:51:49.5Z", math.MinInt64, second + 500, ""},
+		{"1796003509000..2026-11-30T01:51:49Z", second, second + 999, ""},
+		{"0..1", 0, 1, "0..1"},
 	} {
 		var r TimeRange
-		if err := r.Set(c.text); err != nil || r != (TimeRange{bounds: between(c.first, c.last)}) {
+		if err := r.Set(c.text); err != nil || r != (TimeRange{bounds: between(c.first, c.last), doubtful: c.doubtful}) {
 			t.Errorf("%q: %+v, %v", c.text, r, err)
 		}
 		var again TimeRange
-		if err := again.Set(r.String()); err != nil || again != r {
+		if err := again.Set(r.String()); err != nil || again != (TimeRange{bounds: r.bounds}) {
 			t.Errorf("%q: %s reads as %+v, %v", c.text, r.String(), again, err)
 		}
 	}
