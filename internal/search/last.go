@@ -193,7 +193,7 @@ func sizeOf(p *Part) int64 { return partBytes + int64(len(p.Frame.Raw)+4*len(p.H
 // appendPart appends a copy of a part. One without a match or a fault becomes a summary, or joins the last one.
 func (t *tail) appendPart(list []*Part, p *Part) []*Part {
 	isSummary := len(p.Hits) == 0 && p.Fault() == "" && p.Frame.Damage == nil
-	if isSummary && len(list) > 0 && list[len(list)-1].join(p) {
+	if isSummary && canGrow(list) && list[len(list)-1].join(p) {
 		return list
 	}
 	frame := *p.Frame
@@ -210,6 +210,16 @@ func (t *tail) appendPart(list []*Part, p *Part) []*Part {
 	kept.payload = nil
 	t.bytes += sizeOf(kept)
 	return append(list, kept)
+}
+
+// canGrow reports whether the last part may stand for more frames. A summary of messages has only its last offset, but a gap
+// ends at the first one, so the message that may follow a gap stays alone.
+func canGrow(list []*Part) bool {
+	n := len(list)
+	if n > 0 && list[n-1].Frame.Kind == segment.Legacy {
+		return n > 1 && list[n-2].IsSummary
+	}
+	return n > 0
 }
 
 // join extends a summary by the next frame, and reports whether it could.

@@ -41,6 +41,20 @@ func hitsOfLog(t *testing.T, reader *Reader, file *File) []string {
 	return o.Hits
 }
 
+// framesFrom describes the frames from a position on, as a scan that begins at start finds them.
+func framesFrom(t *testing.T, reader *Reader, file File, start, position int64) (frames [][3]int64) {
+	file.From = start
+	for p, err := range reader.Parts(&file) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f := p.Frame; f.Pos >= position {
+			frames = append(frames, [3]int64{int64(f.Kind), f.Pos, f.Len})
+		}
+	}
+	return frames
+}
+
 func TestFindLastKeepsTheEndOfASearch(t *testing.T) {
 	kept := 0
 	for seed := range fixture.Size(300, 3_000, 30_000) {
@@ -57,11 +71,17 @@ func TestFindLastKeepsTheEndOfASearch(t *testing.T) {
 			}
 		}
 		all := hitsOfLog(t, reader, file)
+		entire := *file
+		// After damage, the offsets before a batch can decide whether it belongs to the log. A scan from the middle does not know
+		// them, so only a start that makes no such difference has one right answer.
 		startFor := func(back int64) int64 {
-			if back >= int64(len(batches)) {
-				return 0
+			for i := int64(len(batches)) - back; i > 0; i-- {
+				start := batches[i]
+				if cmp.Equal(framesFrom(t, reader, entire, start, start), framesFrom(t, reader, entire, 0, start)) {
+					return start
+				}
 			}
-			return batches[len(batches)-int(back)]
+			return 0
 		}
 		count := 1 + g.IntN(6)
 		room := []int64{0, 4 * partBytes, 1 << 20}[g.IntN(3)]
