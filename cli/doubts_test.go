@@ -29,7 +29,7 @@ func changeFile(t *testing.T, path string, later time.Duration, change func([]by
 func TestLogStartComesBackAfterAFailedStart(t *testing.T) {
 	for _, command := range [][]string{{"repair", "--yes"}, {"prestart", "--repair"}} {
 		broker := filepath.Join(doubtfulDisks(t, "failed-start"), "broker-1")
-		expectProse(t, "check", broker, 1, "without a controller", "offsets 0–69")
+		expectProse(t, "check", broker, 1, "has no line for this log", "offsets 0–69")
 		runWith(t, []int{0}, append(command, broker)...)
 		requireContent(t, filepath.Join(broker, "log-start-offset-checkpoint"), "0\n1\norders 0 70\n")
 		requireContent(t, filepath.Join(broker, "orders-0/leader-epoch-checkpoint"), "0\n1\n0 70\n")
