@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/binary"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -55,6 +56,9 @@ func TestLastReadsFromTheEnd(t *testing.T) {
 func TestNamedPartitionIsReadWithoutItsNeighbours(t *testing.T) {
 	const neighbours, checkpointBytes = 300, 4096
 	disk := fixture.Unpack(t, "one-broker/single")
+	for _, dir := range glob(t, disk, "__transaction_state-*") { // After this crash, txns would need all logs to find blocked producers.
+		must(t, os.RemoveAll(dir))
+	}
 	reading := func(verb string) int {
 		before := bytesReadSoFar(t)
 		runWith(t, anyVerdict, verb, disk+"/orders-0")
@@ -66,6 +70,7 @@ func TestNamedPartitionIsReadWithoutItsNeighbours(t *testing.T) {
 	}
 	for i := range neighbours {
 		write(t, fmt.Sprint(disk, "/other-", i, "/leader-epoch-checkpoint"), strings.Repeat("0", checkpointBytes))
+		write(t, fmt.Sprint(disk, "/other-", i, "/", firstSegment), "")
 		write(t, fmt.Sprint(disk, "/documents/", i, ".pdf"), strings.Repeat("x", checkpointBytes))
 	}
 	for verb, read := range alone {

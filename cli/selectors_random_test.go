@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -75,6 +76,17 @@ type pathForm struct {
 	// named are the records in those files, and log has the records that show their outcome.
 	named, log []plainRecord
 	watermark  int64
+	logStart   int64
+}
+
+// checkpointed returns the offset of a partition in a checkpoint, or 0.
+func checkpointed(file, partition string) int64 {
+	dash := strings.LastIndexByte(partition, '-')
+	_, line, found := strings.Cut(contentOf(file), "\n"+partition[:dash]+" "+partition[dash+1:]+" ")
+	if !found {
+		return 0
+	}
+	return sure(strconv.ParseInt(strings.Fields(line)[0], 10, 64))
 }
 
 // pathFormsOf returns functions that each make a form of path for a partition directory.
@@ -82,11 +94,15 @@ func pathFormsOf(t *testing.T, dir string) []func(*rand.Rand) pathForm {
 	logDir, name := filepath.Dir(dir), filepath.Base(dir)
 	segments := glob(t, dir, "*.log")
 	log := readPlainly(segments)
-	dash := strings.LastIndexByte(name, '-')
-	_, line, _ := strings.Cut(contentOf(logDir+"/replication-offset-checkpoint"), "\n"+name[:dash]+" "+name[dash+1:]+" ")
-	watermark := sure(strconv.ParseInt(strings.Fields(line)[0], 10, 64))
+	watermark := checkpointed(logDir+"/replication-offset-checkpoint", name)
+	logStart := checkpointed(logDir+"/log-start-offset-checkpoint", name)
+	for _, file := range sure(filepath.Glob(dir + "/*.deleted")) { // dump and grep show these too, but they are no part of the log
+		must(t, os.Remove(file))
+	}
 	entire := func(watermark int64, args ...string) func(*rand.Rand) pathForm {
-		return func(*rand.Rand) pathForm { return pathForm{args: args, named: log, log: log, watermark: watermark} }
+		return func(*rand.Rand) pathForm {
+			return pathForm{args: args, named: log, log: log, watermark: watermark, logStart: logStart}
+		}
 	}
 	filled := lists.Filter(segments, func(file string) bool { return contentOf(file) != "" })
 	some := func(random *rand.Rand) (files []string, records []plainRecord, content string) {
@@ -104,7 +120,7 @@ func pathFormsOf(t *testing.T, dir string) []func(*rand.Rand) pathForm {
 		entire(math.MaxInt64, linkTree(dir, filepath.Join(t.TempDir(), name))),
 		func(random *rand.Rand) pathForm {
 			files, records, _ := some(random)
-			return pathForm{args: files, named: records, log: log, watermark: watermark}
+			return pathForm{args: files, named: records, log: log, watermark: watermark, logStart: logStart}
 		},
 		func(random *rand.Rand) pathForm {
 			_, records, content := some(random)
@@ -125,8 +141,8 @@ type randomSelection struct {
 	leavesOut bool
 }
 
-func selectAtRandom(random *rand.Rand, form pathForm) (s randomSelection) {
-	s.want = form.named
+func selectAtRandom(random *rand.Rand, form pathForm, omitsDeleted bool) (s randomSelection) {
+	s.want = lists.Without(form.named, func(r plainRecord) bool { return omitsDeleted && r.Offset < form.logStart })
 	pick := func() plainRecord { return form.named[random.IntN(len(form.named))] }
 	sometimes := func(keep func(plainRecord) bool, flags ...string) {
 		if random.IntN(4) == 0 {
@@ -155,7 +171,7 @@ func selectAtRandom(random *rand.Rand, form pathForm) (s randomSelection) {
 		committed, stable := committedOffsets(form.log, form.watermark)
 		s.flags = append(s.flags, "--committed")
 		s.leavesOut = slices.ContainsFunc(s.want, func(r plainRecord) bool { return r.Offset >= stable && !r.Attributes.Control() })
-		s.want = lists.Filter(s.want, func(r plainRecord) bool { return committed[r.Offset] && r.Offset < stable })
+		s.want = lists.Filter(s.want, func(r plainRecord) bool { return committed[r.Offset] && form.logStart <= r.Offset && r.Offset < stable })
 	}
 	if len(form.args) > 1 && form.args[0] != "--partition" { // dump counts in each file
 		return s
@@ -181,8 +197,10 @@ func TestRandomSelectionsAgreeWithAPlainReading(t *testing.T) {
 	for _, seed := range seedsOf(t, uint64(fixture.Size(150, 1_000, 10_000))) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		form := forms[random.IntN(len(forms))](random)
-		s := selectAtRandom(random, form)
 		for _, verb := range selectingCommands {
+			// Unlike the others, export leaves out what Kafka has deleted, unless it is given the files.
+			omitsDeleted := verb[0] == "export" && !strings.HasSuffix(lists.Last(form.args), ".log")
+			s := selectAtRandom(rand.New(rand.NewPCG(seed, 1)), form, omitsDeleted)
 			var want, got []string
 			for _, r := range s.want {
 				if verb[0] != "grep" || !r.Attributes.Control() {
