@@ -142,7 +142,7 @@ type randomSelection struct {
 }
 
 func selectAtRandom(random *rand.Rand, form pathForm, omitsDeleted bool) (s randomSelection) {
-	s.want = lists.Without(form.named, func(r plainRecord) bool { return omitsDeleted && r.Offset < form.logStart })
+	s.want = form.named
 	pick := func() plainRecord { return form.named[random.IntN(len(form.named))] }
 	sometimes := func(keep func(plainRecord) bool, flags ...string) {
 		if random.IntN(4) == 0 {
@@ -161,6 +161,9 @@ func selectAtRandom(random *rand.Rand, form pathForm, omitsDeleted bool) (s rand
 		a, b := field.of(pick()), field.of(pick())
 		first, last := min(a, b), max(a, b)
 		sometimes(func(r plainRecord) bool { return first <= field.of(r) && field.of(r) <= last }, field.flag, fmt.Sprint(first, field.unit+"..", last, field.unit))
+	}
+	if omitsDeleted && !slices.Contains(s.flags, "--offsets") {
+		s.want = lists.Filter(s.want, func(r plainRecord) bool { return r.Offset >= form.logStart })
 	}
 	if key := pick().Key; len(key) > 0 {
 		typed := []string{visible.Quote(string(key)), visible.EscapeQuoted(string(key)), fmt.Sprintf("0x%x", key)}[random.IntN(3)]
@@ -198,7 +201,7 @@ func TestRandomSelectionsAgreeWithAPlainReading(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		form := forms[random.IntN(len(forms))](random)
 		for _, verb := range selectingCommands {
-			// Unlike the others, export leaves out what Kafka has deleted, unless it is given the files.
+			// Unlike the others, export leaves out what Kafka has deleted, unless it is given the files or the offsets.
 			omitsDeleted := verb[0] == "export" && !strings.HasSuffix(lists.Last(form.args), ".log")
 			s := selectAtRandom(rand.New(rand.NewPCG(seed, 1)), form, omitsDeleted)
 			var want, got []string
