@@ -39,6 +39,7 @@ type holder struct {
 	lookup     *visibility.Lookup
 	isLeader   bool
 	isSetAside bool
+	isLoose    bool   // see looseHolder
 	stable     Stable // set only with --committed
 }
 
@@ -115,6 +116,9 @@ func (m *Marker) FactsOf(ctx context.Context, r *records.Record, files ...*LogFi
 	facts, err := best.lookup.Of(ctx, r)
 	if err != nil && ctx.Err() == nil {
 		m.inputs.Failed(best.name, err)
+	}
+	if best.isLoose && facts.Transaction == visibility.Open { // Its marker may be in a file that was not given.
+		facts.Transaction = visibility.Unknown
 	}
 	return facts
 }

@@ -33,7 +33,7 @@ func (m *Marker) looseHolder(ctx context.Context, file *LogFile) *holder {
 		return nil
 	}
 	m.looseLogs = append(m.looseLogs, log)
-	m.loose[dir] = &holder{name: file.At.File, lookup: visibility.NewLookup(log, visibility.Served{}, nil, log.Sparse), stable: stableFrom(0, log)}
+	m.loose[dir] = &holder{isLoose: true, name: file.At.File, lookup: visibility.NewLookup(log, visibility.Served{}, nil, log.Sparse), stable: stableFrom(0, log)}
 	return m.loose[dir]
 }
 
