@@ -8,7 +8,9 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/repair"
@@ -23,16 +25,7 @@ func (r *runbook) rejoinsAlone() bool {
 	oneOfSeveral := c.LacksReplicas() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known
 	needsNewRound := r.Metadata.Absent && r.Folder.isOnDisk() // a folder takes no further PATH
 	widerIncident := r.Stopped || r.predatesRepair() || needsNewRound
-	return oneOfSeveral && !widerIncident && r.isJudgedByItself()
-}
-
-// isJudgedByItself reports whether every log of the one broker among the inputs was checked, and needs at most a repair or a
-// refetch.
-func (r *runbook) isJudgedByItself() bool {
-	lacksOnlyDirectories := len(r.Metadata.OneDisk.Missing) > 0 && len(r.UnreadPaths)+r.restart.FailedReads == 0
-	inPart := (r.Case.Unread > 0 || r.LacksPartitions) && !lacksOnlyDirectories
-	isChecked := !inPart && r.Unfiltered == "" && !r.restart.Unexamined
-	return isChecked && len(r.ownLogs(verdict.NeedsOthers))+len(r.restart.Blocking)+len(r.Dead) == 0
+	return oneOfSeveral && !widerIncident && r.isOpen(starts.OneDisk)
 }
 
 // showsDanger reports whether the inputs show more than files that a plan repairs.
@@ -97,7 +90,7 @@ func (r *runbook) repairAlone() (ends bool) {
 		return false
 	}
 	b := r.Case.Seen.Brokers[0]
-	needsRefetch := len(r.ownLogs(verdict.NeedsRefetch)) > 0 && !r.Metadata.Absent
+	needsRefetch := len(r.ownLogs(decision.Refetch)) > 0 && !r.Metadata.Absent
 	isSick := r.needsOwnRepair() || needsRefetch || r.Planned.hasWork()
 	awaitsStart := len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0
 	wasDown := r.Nodes.IsStopped(b) || awaitsStart
@@ -175,7 +168,7 @@ func (r *runbook) repairOnlyNode() (ends bool) {
 	}
 	isPlain := r.hasPlainDirectoriesOf(brokers[0]) && !r.FolderExists && r.Case.Closing == nil
 	isHeldUp := r.Nodes.IsProvedRunning(brokers[0]) || r.Case.Disks.StopsBroker()
-	if !isPlain || isHeldUp || !r.isJudgedByItself() {
+	if !isPlain || isHeldUp || !r.isOpen(starts.OnlyNode) {
 		return false
 	}
 	r.toStart = brokers

@@ -5,10 +5,20 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
 )
+
+// obstacles returns all that stands in the way of a start.
+func (r *runbook) obstacles() starts.Obstacles {
+	return starts.Find(starts.Facts{Case: r.Case, Metadata: &r.Metadata, IsFiltered: r.Unfiltered != "", LacksPartitions: r.LacksPartitions,
+		HasUnreadPaths: len(r.UnreadPaths) > 0, Dead: r.Dead})
+}
+
+// isOpen reports whether the steps of a route remove every obstacle.
+func (r *runbook) isOpen(route starts.Route) bool { return len(r.obstacles().After(route)) == 0 }
 
 // mayStart is the gate of every start. It reports whether the disks, as they are, show that the start destroys no
 // record that is not saved.

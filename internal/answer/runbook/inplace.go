@@ -8,6 +8,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
@@ -37,7 +38,7 @@ func (x *InPlace) MayChange() func(partition string) bool {
 	isAllowed := x.mayChangeLogs()
 	withheld := map[string]bool{}
 	if r, found := x.loneBroker(); found {
-		for _, l := range r.ownLogs(verdict.NeedsRefetch) {
+		for _, l := range r.ownLogs(decision.Refetch) {
 			withheld[l.Name] = true
 		}
 		for _, a := range r.Planned.Plan.Actions {
@@ -55,7 +56,7 @@ func (x *InPlace) Needless() (ids []string) {
 	if !found {
 		return nil
 	}
-	refetched := logNames(r.ownLogs(verdict.NeedsRefetch))
+	refetched := logNames(r.ownLogs(decision.Refetch))
 	for _, a := range r.Planned.Plan.Actions {
 		if slices.Contains(refetched, a.Partition) {
 			ids = append(ids, a.ID)
@@ -76,7 +77,7 @@ func (x *InPlace) loneBroker() (r *runbook, found bool) {
 
 // leavesRepair reports whether an action was withheld that neither the start nor a refetch makes needless.
 func (r *runbook) leavesRepair() bool {
-	needed := logNames(r.ownLogs(verdict.NeedsRepair))
+	needed := logNames(r.ownLogs(decision.Repair))
 	return slices.ContainsFunc(r.Planned.Plan.Unconfirmed(), func(a *repair.Action) bool {
 		isListed := slices.ContainsFunc(r.restart.OwnLogs, func(l verdict.OwnLog) bool { return l.Name == a.Partition })
 		return !isListed || slices.Contains(needed, a.Partition)
@@ -216,7 +217,7 @@ func (x *InPlace) startAlone(r *runbook) bool {
 	r.Unfiltered = ""
 	switch {
 	case r.Metadata.LoneCopy:
-	case len(r.ownLogs(verdict.NeedsOthers)) > 0 || unread || startFails:
+	case len(r.ownLogs(decision.Comparison)) > 0 || unread || startFails:
 		return false
 	case r.Metadata.Journal:
 		r.addStart(nil, "Start Graylog.")

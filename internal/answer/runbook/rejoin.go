@@ -11,7 +11,9 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -29,11 +31,8 @@ const AllKept = "no end is left out"
 // IfNotAllKept says what to do otherwise.
 const IfNotAllKept = "repeat it with a larger --max-size or --timeout, or with --out on another disk. If that fails too, give kafsck the other replicas before the start"
 
-// ownLogs returns the logs that have a need.
-func (r *runbook) ownLogs(need verdict.Need) []verdict.OwnLog {
-	all := slices.Concat(r.restart.OwnLogs, r.Metadata.OneDisk.Missing)
-	return lists.Filter(all, func(x verdict.OwnLog) bool { return x.Need() == need })
-}
+// ownLogs returns the logs that an obstacle of some kind concerns.
+func (r *runbook) ownLogs(kind decision.Obstacle) []verdict.OwnLog { return r.obstacles().Logs(kind) }
 
 func (r *runbook) logsOf(standing incident.Standing) []verdict.OwnLog {
 	return lists.Filter(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.Standing == standing })
@@ -49,9 +48,7 @@ func logNames(list []verdict.OwnLog) (names []string) {
 func fewLogs(list []verdict.OwnLog) string { return words.Few(logNames(list), examples) }
 
 // needsOwnRepair reports whether the broker has files that neither its start nor a refetch corrects.
-func (r *runbook) needsOwnRepair() bool {
-	return r.restart.NeedsRepair || len(r.ownLogs(verdict.NeedsRepair)) > 0
-}
+func (r *runbook) needsOwnRepair() bool { return r.obstacles().Has(decision.Repair) }
 
 // describeLogs returns the command that shows the leaders of some logs. The tool takes a regular expression.
 func (r *runbook) describeLogs(list []verdict.OwnLog) string {
@@ -72,7 +69,7 @@ func (r *runbook) rejoin() {
 		return
 	}
 	b := r.toStart[0]
-	refetched := r.ownLogs(verdict.NeedsRefetch)
+	refetched := r.ownLogs(decision.Refetch)
 	r.checkOthersServe(b, refetched)
 	r.checkLastInSync(b)
 	r.keepEnds(b)
@@ -228,10 +225,10 @@ func (r *runbook) startBesideLeaders() (ends bool) {
 	c := r.Case
 	stopped := r.Nodes.Stopped()
 	hasBegun := r.Folder.isOnDisk() || c.Closing != nil || len(r.Exports)+len(r.plans()) > 0
-	isFirstVerdict := r.Verb == "" && r.Unfiltered == "" && !hasBegun
-	doubts := c.Unread + c.TornCopies + c.LeftOut + len(c.Seen.Absent) + len(x.Dead) + len(x.MayHaveCrashed)
-	faults := c.Missing().Partitions + len(x.Blocking) + len(x.Forked) + len(x.Hanging) + len(x.MayHang) + len(x.Blocked) + len(x.Failed) + len(r.deletedByUsers())
-	if !isFirstVerdict || len(stopped) != 1 || doubts+faults > 0 {
+	isFirstVerdict := r.Verb == "" && !hasBegun
+	otherWork := len(x.Hanging) + len(x.MayHang) + len(x.Blocked) + len(x.Failed) + len(r.deletedByUsers())
+	isSimple := isFirstVerdict && len(stopped) == 1 && otherWork == 0
+	if !isSimple || !r.isOpen(starts.BesideLeaders) {
 		return false
 	}
 	b := stopped[0]
@@ -240,7 +237,6 @@ func (r *runbook) startBesideLeaders() (ends bool) {
 		return (l.AtStart != incident.FindsIntact && !isHealed) || (l.Broker == b && l.NeedsComparison)
 	})
 	hasOtherFinding := slices.ContainsFunc(x.Unrepaired, func(f finding.Finding) bool { return !check.Has(f.Code, check.ShortLog) })
-	needsMore = needsMore || x.NeedsMoreThanStart || x.NeedsRepair
 	isAmongOthers := len(c.Seen.Brokers) > 1 && !r.FolderExists && !r.Nodes.HasProcess(b)
 	if needsMore || hasOtherFinding || !isAmongOthers {
 		return false

@@ -7,7 +7,9 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -35,8 +37,8 @@ func (r *runbook) askAboutFenced() (ends bool) {
 // checkStart ends the list unless the inputs show that a start keeps all of their records.
 func (r *runbook) checkStart() (ends bool) {
 	x := r.restart
-	if len(x.Blocking) > 0 { // one fault often causes the others
-		r.byHand(&x.Blocking[0])
+	if found := r.obstacles().Of(decision.Finding); len(found) > 0 { // one fault often causes the others
+		r.byHand(found[0].Finding)
 		return r.runAgain()
 	}
 	if left, found := r.unrepairedEpochFile(); found {
@@ -69,30 +71,31 @@ func (r *runbook) unrepairedEpochFile() (repair.Left, bool) {
 // forbidsStart adds the step that removes the first obstacle to a start, and reports whether there is one.
 func (r *runbook) forbidsStart() bool {
 	x := r.restart
-	switch _, _, ordered := x.StartOrder(); {
+	switch left := r.obstacles().After(starts.AllDisks); {
 	case len(r.unseenSinceRebuild()) > 0 && !r.waitsForEvidence():
 		r.addRebuiltNodes()
 	case r.electsBest() && len(r.decisiveDisks())+len(x.Unchecked)+r.Case.Unread == 0:
 		return false // the prediction for each leader checks the steps of electBest
 	case r.waitsForEvidence():
-	case r.Unfiltered != "":
+	case left.Has(decision.Filtered):
 		s := r.add(steps.Inspect, "check all partitions", r.toStart, "Only some partitions were judged, so the start is not checked. Get the remaining steps from all of them.")
 		s.Command, s.Continues = r.Unfiltered, true
-	case x.Unverified:
+	case left.Has(decision.OlderShards):
 		r.add(steps.Inspect, "run the shards again", r.toStart, "These shards are from an earlier release, and do not show what a start loses. Run them again with this one.")
-	case r.Case.Unread > 0:
+	case left.Has(decision.Unread, decision.MissingDirectory):
 		r.addUnread()
-	case len(x.Unchecked) > 0:
+	case left.Has(decision.UncheckedDisks):
 		r.addDisks(verdict.BrokerRefs(x.Unchecked...), words.Plural(len(x.Unchecked), "decides", "decide")+" what the start truncates")
 	case r.Case.LacksReplicas() && r.Case.Seen.WithoutMetadata:
 		r.add(steps.AddInput, "add the other nodes", nil, "Before the start, add the log directories or bundles of the other brokers, and those of the controllers or ZooKeeper, and run this again. They decide what the start truncates.").
 			Instead = r.rebuildOnlyNode()
-	case r.addMetadata():
-	case !x.HasQuorumWithout(func(int32) bool { return false }):
+	case left.Has(decision.NoMetadata):
+		r.addMetadata()
+	case left.Has(decision.NoQuorum):
 		r.add(steps.AddInput, "add the metadata", nil, "Most of the controllers are dead. Run this again on the nodes of this cluster alone, with their metadata logs.")
-	case !ordered && len(x.NoDirectory) > 0:
+	case left.Has(decision.Election) && len(x.NoDirectory) > 0:
 		r.giveDirectories()
-	case !ordered:
+	case left.Has(decision.Election):
 		s := ToElections(&r.Commands)
 		s.Command = r.goOn("predict", "leader", "--out", r.Out(electionsDir))
 		s.Text = "In every order of starts, Kafka may elect a replica that lacks records. " + s.Text
@@ -143,9 +146,9 @@ func (r *runbook) stopEarlyStarts() (ends bool) {
 func (r *runbook) endOnDamagedLeader() (ends bool) {
 	var partitions []string
 	var brokers []incident.BrokerRef
-	for _, x := range r.restart.DamagedLeaders {
+	for _, x := range r.obstacles().Of(decision.DamagedLeader) {
 		if slices.Contains(r.toStart, x.Broker) {
-			partitions = lists.AppendNew(partitions, x.Partition)
+			partitions = lists.AppendNew(partitions, x.Log.Name)
 			brokers = verdict.Union(brokers, x.Broker)
 		}
 	}
@@ -303,19 +306,19 @@ func (r *runbook) controllersFirst() string {
 
 // AfterPrediction returns the steps to follow after kafsck predict start. If a start fails with the given release or
 // configuration, that must be corrected first.
-func AfterPrediction(s State, starts []*incident.BrokerStart, effects verdict.StartEffects) (list steps.List) {
+func AfterPrediction(s State, predicted []*incident.BrokerStart, effects verdict.StartEffects) (list steps.List) {
 	const again = "After the correction above, predict the start again."
-	if i := slices.IndexFunc(starts, func(b *incident.BrokerStart) bool { return b.Advice != "" }); i >= 0 {
-		b, flags := starts[i], []string{"start"}
+	if i := slices.IndexFunc(predicted, func(b *incident.BrokerStart) bool { return b.Advice != "" }); i >= 0 {
+		b, flags := predicted[i], []string{"start"}
 		if b.OldestRelease.Major > 0 {
 			flags = append(flags, "--kafka", b.OldestRelease.String())
 		}
 		addTo(&list, steps.KeepStopped, "keep stopped", []incident.BrokerRef{b.Broker}, "Keep broker %s stopped for now.", b.Broker.Name)
 		return append(list, Inspect(again, s.Again("predict", flags...)))
 	}
-	if i := slices.IndexFunc(starts, func(b *incident.BrokerStart) bool { return b.BlockedBy != nil }); i >= 0 {
+	if i := slices.IndexFunc(predicted, func(b *incident.BrokerStart) bool { return b.BlockedBy != nil }); i >= 0 {
 		r := newRunbook(s)
-		r.byHand(starts[i].BlockedBy)
+		r.byHand(predicted[i].BlockedBy)
 		return append(r.list, Inspect(again, s.Again("predict", "start")))
 	}
 	list = Steps(s)

@@ -1,0 +1,124 @@
+package starts
+
+import (
+	"slices"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
+	"kafsck/internal/base/lists"
+)
+
+// Facts are what a run knows about a start.
+type Facts struct {
+	Case     *verdict.Case
+	Metadata *verdict.Metadata
+	// IsFiltered is set if only some partitions were judged.
+	IsFiltered bool
+	// LacksPartitions is set if a partition that had records is on none of the disks, and HasUnreadPaths if an input could not
+	// be read.
+	LacksPartitions, HasUnreadPaths bool
+	// Dead are the nodes whose disks are gone for good.
+	Dead []int32
+}
+
+// Obstacle is one fact that stands in the way of a start.
+type Obstacle struct {
+	Kind decision.Obstacle
+	// Broker has no name if the obstacle concerns all nodes.
+	Broker incident.BrokerRef
+	// Log and Finding are nil unless it concerns one.
+	Log     *verdict.OwnLog
+	Finding *finding.Finding
+}
+
+// Obstacles is a list of obstacles.
+type Obstacles []Obstacle
+
+// Find returns all obstacles to the start of any node.
+func Find(f Facts) Obstacles {
+	return slices.Concat(f.inInputs(), f.onDisks(), f.inCluster())
+}
+
+// Has reports whether an obstacle has one of the kinds.
+func (l Obstacles) Has(kinds ...decision.Obstacle) bool { return len(l.Of(kinds...)) > 0 }
+
+// Of returns the obstacles that have one of the kinds.
+func (l Obstacles) Of(kinds ...decision.Obstacle) Obstacles {
+	return lists.Filter(l, func(o Obstacle) bool { return slices.Contains(kinds, o.Kind) })
+}
+
+// Without returns the obstacles that have none of the kinds.
+func (l Obstacles) Without(kinds ...decision.Obstacle) Obstacles {
+	return lists.Without(l, func(o Obstacle) bool { return slices.Contains(kinds, o.Kind) })
+}
+
+// Logs returns the logs that the obstacles of a kind concern.
+func (l Obstacles) Logs(kind decision.Obstacle) (logs []verdict.OwnLog) {
+	for _, o := range l.Of(kind) {
+		if o.Log != nil {
+			logs = append(logs, *o.Log)
+		}
+	}
+	return logs
+}
+
+func (l *Obstacles) addIf(applies bool, kind decision.Obstacle) {
+	if applies {
+		*l = append(*l, Obstacle{Kind: kind})
+	}
+}
+
+func (f Facts) inInputs() (l Obstacles) {
+	c := f.Case
+	x := &c.Restart
+	isInPart := c.Unread > 0 || f.LacksPartitions
+	lacksOnlyDirectories := len(f.Metadata.OneDisk.Missing) > 0 && !f.HasUnreadPaths && x.FailedReads == 0
+	hasUnusableMetadata := f.Metadata.ZooKeeper && f.Metadata.Unusable && !c.LacksReplicas()
+	l.addIf(f.IsFiltered, decision.Filtered)
+	l.addIf(x.Unverified, decision.OlderShards)
+	l.addIf(x.Unexamined, decision.UnexaminedLogs)
+	l.addIf(isInPart && !lacksOnlyDirectories, decision.Unread)
+	l.addIf(isInPart && lacksOnlyDirectories, decision.MissingDirectory)
+	l.addIf(len(c.Seen.Absent) > 0, decision.UnseenReplicas)
+	l.addIf(len(x.Unchecked) > 0, decision.UncheckedDisks)
+	l.addIf(x.Stale || (c.Seen.WithoutMetadata && !hasUnusableMetadata), decision.NoMetadata)
+	l.addIf(c.TornCopies+c.LeftOut+len(x.MayHaveCrashed) > 0, decision.Undetermined)
+	return l
+}
+
+var kindOfNeed = map[verdict.Need]decision.Obstacle{
+	verdict.NeedsRepair:  decision.Repair,
+	verdict.NeedsRefetch: decision.Refetch,
+	verdict.NeedsOthers:  decision.Comparison,
+}
+
+func (f Facts) onDisks() (l Obstacles) {
+	x := &f.Case.Restart
+	for found := range lists.Pointers(x.Blocking) {
+		l = append(l, Obstacle{Kind: decision.Finding, Finding: found})
+	}
+	l.addIf(x.NeedsRepair, decision.Repair)
+	for log := range lists.Pointers(slices.Concat(x.OwnLogs, f.Metadata.OneDisk.Missing)) {
+		if kind, isNeeded := kindOfNeed[log.Need()]; isNeeded {
+			l = append(l, Obstacle{Kind: kind, Broker: log.Broker, Log: log})
+		}
+	}
+	return l
+}
+
+func (f Facts) inCluster() (l Obstacles) {
+	x := &f.Case.Restart
+	_, _, isOrdered := x.StartOrder()
+	l.addIf(len(f.Dead)+len(x.Dead) > 0, decision.DeadNode)
+	l.addIf(f.Case.Missing().Partitions > 0, decision.Loss)
+	l.addIf(len(x.Forked) > 0 || x.NeedsMoreThanStart, decision.Divergence)
+	l.addIf(!x.HasQuorumWithout(func(int32) bool { return false }), decision.NoQuorum)
+	l.addIf(!isOrdered, decision.Election)
+	for _, d := range x.DamagedLeaders {
+		log := &verdict.OwnLog{ElectedPartition: incident.ElectedPartition{Name: d.Partition}}
+		l = append(l, Obstacle{Kind: decision.DamagedLeader, Broker: d.Broker, Log: log})
+	}
+	return l
+}

@@ -1,0 +1,43 @@
+package starts
+
+import (
+	"slices"
+	"testing"
+
+	"kafsck/finding"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
+)
+
+var allRoutes = []Route{OneDisk, OnlyNode, BesideLeaders, AllDisks, ChosenLeaders}
+
+func TestWhichRoutesAFactLeavesOpen(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		change func(*Facts)
+		open   []Route
+	}{
+		{"nothing is wrong", func(*Facts) {}, allRoutes},
+		{"a read has failed", func(f *Facts) { f.Case.Unread = 1 }, nil},
+		{"a finding needs a decision", func(f *Facts) { f.Case.Restart.Blocking = []finding.Finding{{Code: finding.NodeIDMismatch}} }, nil},
+		{"only some partitions were judged", func(f *Facts) { f.IsFiltered = true }, []Route{ChosenLeaders}},
+		{"a node is dead", func(f *Facts) { f.Dead = []int32{3} }, []Route{AllDisks, ChosenLeaders}},
+		{"a broker was not read", func(f *Facts) { f.Case.Seen.Absent = []int32{3} }, []Route{OneDisk, OnlyNode, AllDisks, ChosenLeaders}},
+		{"its disk decides what is truncated", func(f *Facts) { f.Case.Restart.Unchecked = []int32{3} }, []Route{OneDisk, OnlyNode}},
+	} {
+		f := Facts{Case: new(verdict.Case), Metadata: new(verdict.Metadata)}
+		c.change(&f)
+		open := slices.DeleteFunc(slices.Clone(allRoutes), func(r Route) bool { return len(Find(f).After(r)) > 0 })
+		if !slices.Equal(open, c.open) {
+			t.Errorf("%s: the routes %v are open, want %v", c.name, open, c.open)
+		}
+	}
+}
+
+func TestAnObstacleThatNoRouteNamesShutsThemAll(t *testing.T) {
+	for _, r := range allRoutes {
+		if len(Obstacles{{Kind: decision.Obstacle("new")}}.After(r)) == 0 {
+			t.Errorf("route %d is open", r)
+		}
+	}
+}

@@ -1,0 +1,35 @@
+package decision
+
+// Obstacle is a kind of fact that keeps a node stopped, unless the steps before its start remove it. The values appear in JSON.
+type Obstacle string
+
+// The obstacles in what was read.
+const (
+	Filtered       Obstacle = "filtered"        // only some partitions were judged
+	Unread         Obstacle = "unread"          // an input could not be read
+	OlderShards    Obstacle = "older-shards"    // shards of an earlier release do not show what a start loses
+	UnexaminedLogs Obstacle = "unexamined-logs" // such shards do not show what each log needs
+	UnseenReplicas Obstacle = "unseen-replicas" // some broker is not among the inputs
+	UncheckedDisks Obstacle = "unchecked-disks" // a missing disk decides what the start truncates
+	NoMetadata     Obstacle = "no-metadata"     // the cluster metadata are missing or older than the logs
+	Undetermined   Obstacle = "undetermined"    // the inputs leave open whether records are lost
+)
+
+// The obstacles on a node's own disks.
+const (
+	Finding          Obstacle = "finding"           // a person has to decide on a finding
+	Repair           Obstacle = "repair"            // a file needs a repair
+	Refetch          Obstacle = "refetch"           // a log has to be fetched again
+	Comparison       Obstacle = "comparison"        // only the other replicas can show that the start of a log is safe
+	MissingDirectory Obstacle = "missing-directory" // a partition that had records has no directory
+)
+
+// The obstacles in the cluster.
+const (
+	DeadNode      Obstacle = "dead-node"      // the disks of a node are gone for good
+	Loss          Obstacle = "loss"           // a leader lacks records
+	Divergence    Obstacle = "divergence"     // replicas differ by more than a lost end, or have no running leader
+	NoQuorum      Obstacle = "no-quorum"      // most voters are dead
+	Election      Obstacle = "election"       // in every order of starts, Kafka may elect a replica that lacks records
+	DamagedLeader Obstacle = "damaged-leader" // a replica that may lead would be truncated at its damage
+)
