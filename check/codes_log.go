@@ -17,7 +17,7 @@ var logCodes = inScope(ScopeReplica, []Code{
 	{Code: finding.OldestSegmentRemoved, Plan: damage, Severities: severities(note, warning, damage), When: "warning if another replica was given with them, and damage if their indexes remain", Meaning: "The oldest segments are missing, and the broker did not finish deleting them itself: leader-epoch-checkpoint still starts at an earlier offset.",
 		How:      "The files were deleted by hand or left out of the copy, or the broker was killed before it updated the checkpoint.",
 		Kafka:    "Starts at the first remaining segment. Once this replica leads, the others delete those records too.",
-		Do:       "No action is needed if the records had expired. Otherwise copy the segments back from another replica before starting this broker. kafsck repair plan does that for a leader whose indexes remain.",
+		Do:       "No action is needed if the records had expired. Otherwise get them back before starting this broker. kafsck repair LOGDIR prints the steps that fetch the log again, and kafsck repair plan copies the segments for a leader whose indexes remain.",
 		DoByHand: "No action is needed if the records had expired. Otherwise copy the segments back from another replica before starting this broker."},
 	{Code: finding.MessageFormatFallsBack, Severities: severities(note), Meaning: "Messages of format 0 or 1 follow batches or messages of a newer format.",
 		How:   "message.format.version (up to Kafka 3.x) was lowered, or a follower with an older inter.broker.protocol.version was sent down-converted messages. Kafka 4.x writes only format 2, so newer segments in an old format came from elsewhere.",

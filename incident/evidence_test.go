@@ -157,6 +157,9 @@ func TestTransactionsOfOneEpoch(t *testing.T) {
 		changed(t, tree, "broker-1"+log, func(s string) string { return cutAt(t, s, 12) })
 		if tc.end < 21 {
 			changed(t, tree, "broker-2/recovery-point-offset-checkpoint", withoutLine("tx-stock 0"))
+			maps.DeleteFunc(tree, func(name string, _ *fstest.MapFile) bool {
+				return strings.HasPrefix(name, "broker-2/tx-stock-0/00000000000000000021.")
+			})
 			changed(t, tree, "broker-2"+log, func(s string) string { return cutAt(t, s, tc.end) })
 		}
 		p := stories(t, incident.Options{Leaders: map[string]int32{"tx-stock-0": 1}}, tree)["tx-stock-0"]

@@ -52,6 +52,7 @@ var repairGroups = []group{
 	{"effect of a repair action", "plan.EffectKind", []entry{
 		{"deleted-records-return", "The log starts earlier than before, so consumers get records that may have been deleted."},
 		{"deleted-keys-return", "A compacted log gets values whose tombstones may be gone."},
+		{"proof-removed", "Offsets stay missing from the log, and a file that shows this is removed or replaced."},
 		{"offsets-reused", "The log ends earlier than before. If this replica leads next, new records get those offsets."},
 		{"unclean-stop", "The clean shutdown marker is removed or emptied, so the broker's last stop counts as a crash."},
 	}},
