@@ -1,0 +1,35 @@
+// Package needs has the one table that says what a finding needs before its broker may start.
+package needs
+
+import "kafsck/finding"
+
+// Need is what has to happen about a finding.
+type Need uint8
+
+// The needs.
+const (
+	// None means that the start neither fails on it nor spreads it.
+	None Need = iota
+	// Start means that the start heals it: it cuts the end of the log off, and a follower fetches that again.
+	Start
+	// Repair means that a plan has to change a file. If it cannot, the finding keeps this need.
+	Repair
+	// Refetch means that the log is wrong before its end, so that a follower has to fetch all of it again.
+	Refetch
+	// Decision means that a person has to act on the finding's advice.
+	Decision
+)
+
+// Of returns the need of a finding. A code that the table lacks needs a decision, because a start needs proof.
+func Of(f *finding.Finding) Need {
+	r, isKnown := table[f.Code]
+	switch {
+	case f.Severity == finding.Note:
+		return None
+	case !isKnown:
+		return Decision
+	case f.Severity == finding.Warning:
+		return r.warning
+	}
+	return r.damage
+}
