@@ -63,7 +63,7 @@ interrupts a repair, and kafsck repair undo reverts it until the broker starts.`
 			r := prestart.Run(cmd.Context(), dirs, o)
 			r.Errors = append(failed, r.Errors...)
 			a.Committed(cmd.Context())
-			printPrestart(a, r, o.Out)
+			printPrestart(a, r, o, args)
 			return nil
 		},
 	}
@@ -119,8 +119,29 @@ func describeShortLogs(logs []prestart.ShortLog) string {
 		", so these committed records are lost unless another replica has them: " + words.Few(names, 3)
 }
 
+// describeShortfall names the limit that a run has hit, and the command that lifts it.
+func describeShortfall(s *prestart.Shortfall, o prestart.Options, args []string) string {
+	out := o.Out
+	flags := []string{"--max-size", fmt.Sprint(s.MaxBytes()>>30+1, "GiB")}
+	cause := "the size limit was reached, and at least " + words.Bytes(s.Bytes) + " are needed"
+	switch s.Cause {
+	case prestart.Failure:
+		return "some ends are missing (" + s.Error + "). Remove that cause and run this again, or give kafsck the other replicas before the start"
+	case prestart.Timeout:
+		cause = "the time limit was reached"
+		flags = append(flags, "--timeout", max(10*o.Timeout, time.Minute).String())
+	case prestart.FreeSpace:
+		cause = "the files may take only 5 % of the free space, and at least " + words.Bytes(s.Bytes) + " are needed. OTHER_DISK is a folder with over " + words.Bytes(s.FreeBytes()) + " free"
+		out = "OTHER_DISK"
+	}
+	if out != "" {
+		flags = append(flags, "--out", out)
+	}
+	return cause + ". Before the start, run: " + runbook.OnPaths(args...)(prestartVerb, flags...)
+}
+
 // printPrestart ignores a failed write, which must not fail the start.
-func printPrestart(a *console.App, r *prestart.Result, out string) {
+func printPrestart(a *console.App, r *prestart.Result, o prestart.Options, args []string) {
 	isComplete := !r.Running && !r.IsIncomplete && len(r.Errors) == 0
 	if a.JSON {
 		line := prestartLine{Type: prestartVerb, Complete: isComplete, Running: r.Running, Kept: []prestartFile{}, Short: []prestartShortLog{}, Unchanged: r.Unchanged,
@@ -156,8 +177,8 @@ func printPrestart(a *console.App, r *prestart.Result, out string) {
 	case len(said) == 0:
 		said = append(said, words.If(len(r.Errors) > 0, "kept nothing", "nothing to keep"))
 	}
-	if out != "" && len(r.Kept)+r.Unchanged > 0 {
-		said = append(said, "collect and recover do not look in "+out+", so after an incident copy its files into a log directory first")
+	if o.Out != "" && len(r.Kept)+r.Unchanged > 0 {
+		said = append(said, "collect and recover do not look in "+o.Out+", so after an incident copy its files into a log directory first")
 	}
 	if len(r.Removed) > 0 {
 		said = append(said, "removed "+words.Count(len(r.Removed), "file that is", "files that are")+" no longer needed")
@@ -171,7 +192,7 @@ func printPrestart(a *console.App, r *prestart.Result, out string) {
 	if isComplete {
 		said = append(said, runbook.AllKept)
 	} else if r.IsIncomplete {
-		said = append(said, runbook.IfNotAllKept)
+		said = append(said, describeShortfall(&r.Shortfall, o, args))
 	}
 	fmt.Fprintln(a.Output(), "kafsck prestart:", visible.Escape(strings.Join(said, "; ")))
 	if len(r.Short) > 0 {

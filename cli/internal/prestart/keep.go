@@ -29,6 +29,7 @@ func (r *Result) keep(reading, finishing context.Context, n *node, opt Options) 
 	var folders []*folder
 	for _, d := range listings {
 		defer d.Close()
+		r.Errors = append(r.Errors, d.Errors...) // a partition that is not listed is not kept
 		if opt.Out == "" || len(folders) == 0 {
 			folders = append(folders, d.folder)
 		}
@@ -220,7 +221,10 @@ func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*log
 		if !isListed && l.shorter != nil {
 			kept = l.shorter
 		}
-		r.IsIncomplete = r.IsIncomplete || l.lacksRecordsAtRisk(kept)
+		if l.lacksRecordsAtRisk(kept) {
+			r.IsIncomplete = true
+			r.Shortfall.add(l, kept)
+		}
 		if isListed {
 			lists.AppendAt(listed, l.out, &l.LogEnd)
 		} else if l.shorter != nil && len(l.shorter.Segments) > 0 {

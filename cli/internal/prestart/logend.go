@@ -44,6 +44,8 @@ type logEnd struct {
 	shorter *bundle.LogEnd
 
 	begun, ended, unchanged bool
+	// isLate is set if the time limit has ended it.
+	isLate bool
 }
 
 // newLogEnd takes the time at which the node's metadata end, or 0.

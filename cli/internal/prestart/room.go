@@ -78,6 +78,13 @@ func (r *room) space(fileSystem uint64, p pass) int64 {
 	return min(r.given, r.byFileSystem[fileSystem])
 }
 
+// isLimitedByFreeSpace reports whether a larger --max-size would give no more room.
+func (r *room) isLimitedByFreeSpace(fileSystem uint64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.byFileSystem[fileSystem] <= r.given
+}
+
 func (r *room) leftByDefault(p pass, clones bool) int64 {
 	switch {
 	case p.asMuchAsFits:

@@ -41,6 +41,7 @@ type Result struct {
 	Unchanged int
 	// IsIncomplete is set if no file has some records that are known to be at risk.
 	IsIncomplete bool
+	Shortfall    Shortfall
 	// Removed and Earlier are the files of earlier runs that were removed, and that stay. Shrunk are among the latter.
 	Removed, Earlier, Shrunk []string
 	// Short are the logs that end below their high watermarks.

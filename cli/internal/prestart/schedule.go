@@ -91,6 +91,7 @@ func (l *logEnd) stop(cause error) {
 	if errors.Is(cause, context.DeadlineExceeded) || errors.Is(cause, context.Canceled) {
 		cause = errTimeout
 	}
+	l.isLate = errors.Is(cause, errTimeout)
 	if !l.isWanted() {
 		return
 	}
