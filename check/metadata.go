@@ -350,11 +350,15 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) (out []finding.Fi
 		return nil
 	}
 	for _, n := range nodes {
-		if n.Dir.Metadata == nil || n.Directory == "" || !n.Known {
+		if n.Dir.Metadata == nil || !n.Dir.HasMeta() || !n.Known {
 			continue
 		}
 		for _, v := range newest.Voters {
 			if v.ID != n.ID || v.DirectoryID.IsZero() || v.DirectoryID.String() == n.Directory {
+				continue
+			}
+			if n.Directory == "" {
+				out = append(out, voterWithoutDirectory(n, v.DirectoryID.String()))
 				continue
 			}
 			f := raise(finding.VoterDirectoryMismatch, warning, onBroker(n.Name, n.Dir.MetaFile.Path), fmt.Sprintf("the quorum has a different directory.id for voter %d", n.ID),
@@ -363,6 +367,16 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) (out []finding.Fi
 		}
 	}
 	return out
+}
+
+// voterWithoutDirectory reports a dynamic voter whose meta.properties has lost the id by which the quorum knows it.
+func voterWithoutDirectory(n MetadataNode, id string) finding.Finding {
+	file := n.Dir.MetaFile.Path
+	f := raise(finding.DirectoryID, damage, onBroker(n.Name, file), "meta.properties lacks the directory.id by which the quorum knows this voter",
+		mismatch(file, "directory.id "+id+", as in the newest metadata", "none"))
+	f.Kafka = "Generates a new id. The node then is only an observer, so the quorum has one voter fewer than it lists."
+	f.Next = "Add the line directory.id=" + id + " to " + file + "."
+	return f
 }
 
 // MetadataFork is an offset at which copies of one metadata log diverge.

@@ -62,6 +62,7 @@ func judging[O any](run func(context.Context, *console.App, *request.Request, *l
 // writeOutput judges the partitions and writes the result in the requested form.
 func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	s.scope.HotCopies = s.inc.HotCopies
+	s.allowTrial(ctx)
 	if v := x.verdict; v != nil {
 		v.Unread = len(s.errors())
 		x.bits = func(p *incident.Partition) verdict.Status {

@@ -193,7 +193,7 @@ func TestStartOfAnotherRelease(t *testing.T) {
 			expect(s, release, "broker-aborts", "4.3")
 		}
 		expect(s, "4.3", "ok", "")
-		s.expect("predict start --kafka 3.5", exit.Findings, "^FAILS", "Next: kafsck predict start --kafka 4.3")
+		s.expect("predict start --kafka 3.5", exit.Findings, "^DO NOT START .*? yet. FAILS", "Next: kafsck predict start --kafka 4.3")
 		s.remove(metadataLog) // bootstrap.checkpoint has the level too
 		expect(s, "3.9", "broker-aborts", "4.3")
 	})

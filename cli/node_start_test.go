@@ -151,7 +151,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	runScene(t, "bootstrap empty", singleNode, func(s scene) {
 		s.replace("bootstrap.checkpoint", "(?s).*", "")
 		s.agree(1, "bootstrap.checkpoint")
-		s.expect("predict start", 1, "^FAILS")
+		s.expect("predict start", 1, "^DO NOT START .*? yet. FAILS")
 	})
 	runScene(t, "controller without identity", threeBrokers, func(s scene) {
 		s.remove("broker-9/meta.properties")
@@ -198,19 +198,19 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 		damage          func(scene)
 		predicted       string
 	}{
-		{"magic in the log", plain, func(s scene) { s.change(metadataLog+segmentZero, func(b []byte) []byte { b[16] = 18; return b }) }, "^MAY FAIL"},
-		{"gap in the log", dynamic, func(s scene) { s.remove(metadataLog + "*031.log"); s.remove(metadataLog + "*064-*") }, "^MAY FAIL.*lacks offsets 31–60"},
-		{"bootstrap without footer", plain, func(s scene) { s.change("bootstrap.checkpoint", func(b []byte) []byte { return b[:len(b)-9] }) }, "^MAY FAIL"},
-		{"directory emptied", plain, func(s scene) { s.remove(metadataLog + "*") }, "^MAY FAIL.*-stray"},
+		{"magic in the log", plain, func(s scene) { s.change(metadataLog+segmentZero, func(b []byte) []byte { b[16] = 18; return b }) }, "^DO NOT START .*? yet. MAY FAIL"},
+		{"gap in the log", dynamic, func(s scene) { s.remove(metadataLog + "*031.log"); s.remove(metadataLog + "*064-*") }, "^DO NOT START .*? yet. MAY FAIL.*lacks offsets 31–60"},
+		{"bootstrap without footer", plain, func(s scene) { s.change("bootstrap.checkpoint", func(b []byte) []byte { return b[:len(b)-9] }) }, "^DO NOT START .*? yet. MAY FAIL"},
+		{"directory emptied", plain, func(s scene) { s.remove(metadataLog + "*") }, "^DO NOT START .*? yet. MAY FAIL.*-stray"},
 		{"dynamic voter with snapshots only", dynamic, func(s scene) { s.remove(metadataLog + "*.log") }, "^DO NOT START.*third-0"},
-		{"dynamic voter with another directory", dynamic, func(s scene) { s.replace("meta.properties", "directory.id=.*", "") }, "^FAILS.*cannot elect a leader"},
-		{"another node id", plain, func(s scene) { s.replace("meta.properties", "node.id=1", "node.id=2") }, "^FAILS.*registered to broker 1"},
+		{"dynamic voter with another directory", dynamic, func(s scene) { s.replace("meta.properties", "directory.id=.*", "") }, "^DO NOT START .*? yet. FAILS.*cannot elect a leader"},
+		{"another node id", plain, func(s scene) { s.replace("meta.properties", "node.id=1", "node.id=2") }, "^DO NOT START .*? yet. FAILS.*registered to broker 1"},
 		{"one disk of another cluster", twoDisks, func(s scene) { s.replace("d1/meta.properties", "cluster.id=.*", "cluster.id="+otherID) }, "FAILS.*this disk of broker 1"},
-		{"metadata disk offline", twoDisks, func(s scene) { s.replace("d0/first-0/partition.metadata", "version: ", "") }, "^FAILS broker 1 stops, because"},
-		{"cleaner checkpoint", plain, func(s scene) { s.replace("cleaner-offset-checkpoint", "^", "x") }, "^FAILS"},
+		{"metadata disk offline", twoDisks, func(s scene) { s.replace("d0/first-0/partition.metadata", "version: ", "") }, "^DO NOT START .*? yet. FAILS broker 1 stops, because"},
+		{"cleaner checkpoint", plain, func(s scene) { s.replace("cleaner-offset-checkpoint", "^", "x") }, "^DO NOT START .*? yet. FAILS"},
 		{"empty cluster id beside others", pair, func(s scene) { s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id=") }, "MAY FAIL.*is empty"},
-		{"broker ahead of its quorum", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `Epoch":2`, `Epoch":7`) }, "^MAY FAIL.*epoch 7"},
-		{"broker that voted for itself", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `votedId":-1`, `votedId":1`) }, "^MAY FAIL"},
+		{"broker ahead of its quorum", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `Epoch":2`, `Epoch":7`) }, "^DO NOT START .*? yet. MAY FAIL.*epoch 7"},
+		{"broker that voted for itself", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `votedId":-1`, `votedId":1`) }, "^DO NOT START .*? yet. MAY FAIL"},
 		{"the only controller fails", threeBrokers, func(s scene) { s.remove("broker-9/meta.properties") }, "BLOCKED brokers 1, 2 and 3"},
 	} {
 		runScene(t, c.name, c.recording, func(s scene) {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -37,14 +38,23 @@ func withZeroedEnd(b []byte) []byte {
 func firstHalf(b []byte) []byte { return b[:len(b)/2] }
 func allZeros(b []byte) []byte  { return make([]byte, len(b)) }
 
+// requiredSteps returns the condition or else the kind of each step that is not optional.
+func requiredSteps(t *testing.T, dir string) (names []string) {
+	for _, s := range askAboutStart(t, dir) {
+		if s.Type == "step" && !s.Optional && s.Kind != "keep-stopped" {
+			names = append(names, cmp.Or(s.Condition.Kind, s.Kind))
+		}
+	}
+	return names
+}
+
 func TestStepsFollowFromWhatTheStartDoes(t *testing.T) {
 	const (
 		killed   = "one-broker/killed/broker-2"
 		single   = "one-broker/single"
 		lastOne  = "unclean-election/stage-b/broker-1"
-		start    = "inspect keep start inspect"
-		twoTests = "inspect inspect keep start inspect"
-		refetch  = "inspect inspect keep manual start inspect"
+		start    = "partitions-led ends-kept start inspect"
+		refetch  = "partitions-led another-leads space-free ends-kept manual start inspect"
 		repair   = "plan repair"
 	)
 	for _, c := range []struct {
@@ -59,12 +69,12 @@ func TestStepsFollowFromWhatTheStartDoes(t *testing.T) {
 		{"short transactional log", killed, editing("payments-0/*.log", -1, firstHalf), 1, start, "!hang"},
 		{"zeros after the metadata", killed, editing("__cluster_metadata-0/*.log", -1, withZeroedEnd), 0, start, "!DAMAGED"},
 		{"zeroed checkpoint", killed, editing("orders-1/leader-epoch-checkpoint", 0, allZeros), 1, repair, "^DO NOT START"},
-		{"flipped bit", killed, editing("orders-1/*.log", 1, withFlippedBit), 1, refetch, `Move orders-1 aside, to be fetched again \(\d+ KiB`},
+		{"flipped bit", killed, editing("orders-1/*.log", 1, withFlippedBit), 1, refetch, `at least \d+ KiB.* Move orders-1 aside`},
 		{"middle segment", killed, removing("orders-0/*.log", 1), 1, refetch, "another broker as Leader of orders-0"},
 		{"oldest segment", killed, removing("orders-1/*.log", 0), 1, refetch, "not by Kafka"},
-		{"directory", killed, removing("orders-0", 0), 2, twoTests, "another broker as Leader of orders-0"},
+		{"directory", killed, removing("orders-0", 0), 2, "partitions-led another-leads space-free ends-kept start inspect", "another broker as Leader of orders-0"},
 		{"earlier incident", "one-broker/later", nil, 2, start, "unclean election"},
-		{"last in sync", lastOne, nil, 0, twoTests, "the start is the cure"},
+		{"last in sync", lastOne, nil, 0, "partitions-led last-copy-safe ends-kept start inspect", "^DO NOT START broker 1 yet: it was the last in-sync replica"},
 		{"directory of the last in sync", lastOne, removing("unclean-demo-0", 0), 2, "manual", "^DO NOT START"},
 		{"directory of a single node", single, removing("orders-0", 0), 2, "manual", "--gone orders-0"},
 	} {
@@ -74,7 +84,7 @@ func TestStepsFollowFromWhatTheStartDoes(t *testing.T) {
 				c.fault(t, dir)
 			}
 			expectProse(t, "verdict", dir, c.code, c.says, "!LOST")
-			if got := strings.Join(stepKinds(t, dir), " "); got != c.steps {
+			if got := strings.Join(requiredSteps(t, dir), " "); got != c.steps {
 				t.Errorf("got the steps %q, want %q", got, c.steps)
 			}
 		})
@@ -96,7 +106,7 @@ func TestRepairOfAVoterWithoutItsVoteChecksTheQuorumFirst(t *testing.T) {
 	removing("__cluster_metadata-0/quorum-state", 0)(t, dir)
 	editing("orders-0/leader-epoch-checkpoint", 0, allZeros)(t, dir)
 	for range 2 { // the second run has nothing to repair
-		expectProse(t, "repair --yes", dir, 1, "Now: For voter-lost-state .* Start broker 2")
+		expectProse(t, "repair --yes", dir, 1, "kafka-metadata-quorum.sh .* Start broker 2")
 	}
 }
 
@@ -114,7 +124,7 @@ func TestRepairCanBeUndoneAfterPrestart(t *testing.T) {
 
 func TestPrestartDoesNotSayGoOnIfAnEndIsLeftOut(t *testing.T) {
 	dir := fixture.Unpack(t, "one-broker/killed/broker-2")
-	expectProse(t, "prestart --max-size 64KiB", dir, 0, "!no end is left out", "--max-size", "--out")
+	expectProse(t, "prestart --max-size 64KiB", dir, 0, "!no end is left out", "--max-size")
 }
 
 func TestDamageIsNoLossBesideAFileOfPrestart(t *testing.T) {

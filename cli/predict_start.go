@@ -58,7 +58,7 @@ kafsck usage shows everything that retention and the cleaner will do.
 Not modelled: a -future directory that its broker takes over as the live one
 because the cluster metadata assign the replica to that log directory
 already (KAFKA-16082).` + pathHelp + exitHelp(
-			"0  the broker starts, and no records are affected",
+			"0  these files show no harm; only the steps permit a start",
 			"1  a log is truncated, a file or directory with records is deleted, a directory becomes -stray, the start can fail,",
 			"   retention empties a log, the broker drops lost records as a follower, or the election decides what is lost",
 			"2  something could not be read, or the metadata are older than the logs (3: both)"),
@@ -97,6 +97,7 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 		return triageCase(ctx, a, r, c, &triageOptions{failOn: finding.Warning}, opt)
 	}
 	opt.Hanging = true
+	opt.Files = true // the decision on a start needs the same findings as in the verdict
 	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err

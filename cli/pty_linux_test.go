@@ -358,7 +358,7 @@ func TestTxnsFitsTheTerminal(t *testing.T) {
 	r.sees("ledger-writer-0")
 	for line := range strings.SplitSeq(r.output(), "\r\n") {
 		line = line[strings.LastIndexByte(line, '\r')+1:] // a line of progress is overwritten
-		if isCommand := strings.HasPrefix(line, "    kaf"); !isCommand && utf8.RuneCountInString(line) > 80 {
+		if isCommand := strings.Contains(line, " kaf"); !isCommand && utf8.RuneCountInString(line) > 80 {
 			t.Errorf("wider than 80 columns: %q", line)
 		}
 	}

@@ -42,7 +42,7 @@ action that drops records or rests on a choice: name those with --confirm.
 
 For a partition or one of its files, no other user topic is read. For any other file,
 the log directory is read as with --quick.` + exitHelp(
-			"0  repaired, or nothing needs a repair",
+			"0  repaired, or nothing needs a repair; only the steps permit a start",
 			"1  something is not repaired: the steps say what to do",
 			"2  something could not be read or written (3: both)",
 			"4  refused: a broker is running, or a file changed meanwhile"),

@@ -76,6 +76,8 @@ func (x *pathRepair) run(ctx context.Context, r *request.Request) (err error) {
 		return err
 	case !runbook.RepairsInPlace:
 		return &exit.Failure{Bits: exit.Refused, Err: errors.New("a repair in place cannot lock a log directory on Windows; nothing was changed. Run this command in WSL")}
+	case x.target.LockedByLink != "":
+		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s: a running broker has locked this directory; nothing was changed. Run this again once it is down", x.target.LockedByLink)}
 	case x.target.Partitions != nil:
 		return x.repair(ctx, x.target.Dirs, true)
 	case x.target.NodeFiles && r.Stated.Last(statement.Quick) == "":
@@ -170,7 +172,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		s.paths.Full = isFullTyped
 		t.ShowsCheckpoints = true
 	}
-	guide := &runbook.InPlace{State: t.State(), Repeat: x.repeat, AllRead: len(s.c.Errors)+len(work.unread) == 0}
+	guide := &runbook.InPlace{State: t.State(), Repeat: x.repeat, IsStatedDown: x.req.Stated.Last(statement.Down) != ""}
 	if alone || x.req.IsFiltered() {
 		guide.Rest = runbook.OnPaths(x.target.LogDirs...)("repair", "--"+quickFlag)
 		guide.Unfiltered = runbook.OnPaths(x.target.LogDirs...)("")
@@ -231,7 +233,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		if err := refuseUnwritable(plan, runbook.OnPaths(plan.Paths...)("repair plan", slices.Concat(x.typedFlags(), []string{"--out", "plan.json"})...), "plan.json"); err != nil {
 			return err
 		}
-		guide.Done, err = applyPlan(ctx, a, plan, apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst, Command: x.command("--yes")})
+		guide.Done, err = applyPlan(ctx, a, plan, apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst || t.LeavesTails(), Command: x.command("--yes")})
 		if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
 			again := x.command("--yes")
 			if len(x.confirm) > 0 {
@@ -250,7 +252,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		}
 		offered = slices.DeleteFunc(offered, (*repair.Action).Carried)
 	}
-	if len(offered)+withheld+plan.Findings() > 0 {
+	if len(offered)+withheld+plan.Findings()+len(t.ShortLogs()) > 0 {
 		a.Fail(exit.Findings)
 	}
 	if guide.Done == nil && len(x.confirm) > 0 {
@@ -258,8 +260,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 			return x.repeat(append(flags, "--confirm", strings.Join(x.confirm, ","))...)
 		}
 	}
-	leavesSegments := withheld > 0 || (x.plan.epochsFirst && repairrun.LeavesDamagedSegments(plan))
-	return x.print(ctx, work, plan, guide.Done, words.When(len(plan.Actions) > 0, "Nothing was changed."), guide.Steps(offered, leavesSegments))
+	return x.print(ctx, work, plan, guide.Done, words.When(len(plan.Actions) > 0, "Nothing was changed."), guide.Steps(offered))
 }
 
 // agrees asks for the offered actions, and reports whether any is to be applied. Those that need confirmation get a

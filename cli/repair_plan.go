@@ -20,6 +20,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/steps"
@@ -236,9 +237,17 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 	notes := len(slices.DeleteFunc(slices.Clone(s.findings), func(f finding.Finding) bool { return f.Severity > finding.Note }))
 	t := &report.RepairPlan{Case: s.c, Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
 	s.scope.HotCopies = s.inc.HotCopies
+	namesActions := o.all || len(o.only) > 0
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
 		Kafsck: version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Confirm: o.confirm, Truncate: cuts, Rescan: scans, Findings: s.findings,
 		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: len(o.only)+len(cuts)+len(scans) == 0,
+		LeavesToStart: func(p *incident.Partition, f *finding.Finding) bool {
+			isLeft := o.inPlace && !namesActions && starts.IsLeftToStart(p, f)
+			if isLeft {
+				t.LeaveToStart(f)
+			}
+			return isLeft
+		},
 		Seen: func(p *incident.Partition) {
 			work.seen(p)
 			t.Add(p)

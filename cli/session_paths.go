@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"io/fs"
 	"slices"
 
 	"kafsck/cli/internal/console"
@@ -29,6 +30,8 @@ func (s *session) newPaths(opt *incident.Options) *report.Paths {
 		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: r.CommandConfig, ReleaseNamed: r.NamesKafka(), Full: r.Full, Proof: s.in.NamesPartitions(), OutDir: r.OutDir(),
 		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: r.TypedPaths(),
 		Accepts: r.Accepts, Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
+		IsDenied:        slices.ContainsFunc(s.errors(), isDenied),
+		NowMs:           presentMs(s.c),
 		ByPartition:     len(s.in.Topics) > 0,
 		LostFound:       runbook.LostFound{Find: input.LostFound(s.c, s.inc.Clusters), ShowsAll: r.Full || s.app.JSON},
 		TakeSteps:       s.app.TakeSteps,
@@ -36,6 +39,8 @@ func (s *session) newPaths(opt *incident.Options) *report.Paths {
 		LacksPartitions: s.lacksPartitions, Nodes: table, WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}
 }
+
+func isDenied(e logdir.PathError) bool { return errors.Is(e.Err, fs.ErrPermission) }
 
 // splitErrors returns the partitions that have no directory, and the paths of the other errors.
 func splitErrors(list []logdir.PathError) (partitions, paths []string) {

@@ -29,7 +29,7 @@ func TestStartHides(t *testing.T) {
 	}
 	expectProse(t, "check", dir, 1, "DAMAGE.*the next start hides offsets 200–")
 	code, out, errs := kafsck("predict", "start", dir)
-	if code != exit.Findings || !strings.HasPrefix(out, "HIDES  after broker 1 starts, orders-0 ends at offset 200.") || strings.Contains(out, "\nOK ") {
+	if code != exit.Findings || !strings.Contains(out, "HIDES  after broker 1 starts, orders-0 ends at offset 200.") || strings.Contains(out, "\nOK ") {
 		t.Errorf("exit code %d\n%s%s", code, out, errs)
 	}
 }

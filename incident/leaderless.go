@@ -49,7 +49,9 @@ func leaderless(cl *Cluster, selects func(topic string, partition int32) bool) m
 			continue
 		}
 		if last := lists.Last(p.Changes); last.Leader < 0 && lastLedMs(cl, p.Changes) < lastStart {
-			awaited[fmt.Sprint(t.Name, "-", id.Partition)] = slices.Concat(last.ISR, last.ELR, last.LastKnownELR)
+			// The last known leader may run, and still wait for the ELR to become empty.
+			down := lists.Without(last.LastKnownELR, func(id int32) bool { return model.IsRunning(cl, id) })
+			awaited[fmt.Sprint(t.Name, "-", id.Partition)] = slices.Concat(last.ISR, last.ELR, down)
 		}
 	}
 	return awaited

@@ -40,6 +40,17 @@ func StandingOf(changes []kraft.Change, broker BrokerRef) Standing {
 	return model.StandingOf(changes, broker)
 }
 
+// IsUnelectable reports whether no clean election can choose a broker before it has caught up.
+func IsUnelectable(state *kraft.Change, broker BrokerRef) bool {
+	return model.IsUnelectable(state, broker)
+}
+
+// HasUnreadReplica reports whether the inputs have one replica of a partition, and there may be others.
+func HasUnreadReplica(p *Partition) bool { return model.HasUnreadReplica(p) }
+
+// IsEntire reports whether a log directory is a broker's own, or a copy of all its files.
+func IsEntire(d *logdir.LogDir) bool { return model.IsEntire(d) }
+
 // LastStart says what the last start of a broker has done to the ends that kafsck prestart kept before it.
 func LastStart(ctx context.Context, cl *Cluster, b *logdir.Broker) KeptEnds {
 	return rejoin.LastStart(ctx, cl, b)

@@ -4,6 +4,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/steps"
 	"kafsck/report/internal/page"
 )
@@ -30,6 +31,8 @@ type stepLine struct {
 	File      string              `json:"file,omitempty"`
 	Later     bool                `json:"later,omitempty"`
 	Optional  bool                `json:"optional,omitempty"`
+	Condition *decision.Condition `json:"condition,omitempty"`
+	Decisions []decision.Start    `json:"decisions,omitempty"`
 }
 
 // Steps writes a line for each step of a runbook.
@@ -39,7 +42,7 @@ func (j *JSON) Steps(list steps.List) {
 		return
 	}
 	for i, s := range list {
-		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead), s.File, s.IsLater, s.Optional})
+		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead), s.File, s.IsLater, s.Optional, s.Condition, s.Decisions})
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/steps"
 )
 
@@ -27,6 +28,7 @@ type verdictLine struct {
 	LeftOut     int              `json:"uncountedPartitions,omitempty"`
 	Stated      []string         `json:"stated,omitempty"`
 	Unseen      verdict.Unseen   `json:"unseen,omitzero"`
+	Start       []decision.Start `json:"start,omitempty"`
 }
 
 type totalsLine struct {
@@ -79,6 +81,7 @@ func (j *JSON) Verdict(c *verdict.Case) { j.Line(verdictLineOf(c)) }
 // VerdictBefore is Verdict for a run that ends with steps. It adds the closing check and the command that goes on.
 func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *Paths) {
 	l := verdictLineOf(c)
+	l.Start = list.Decisions()
 	l.Resume = runbook.Resume(list, Commands(p))
 	if f := Commands(p).Folder; f != nil {
 		l.Stated = f.Stated
@@ -97,7 +100,7 @@ func verdictLineOf(c *verdict.Case) verdictLine {
 		class = max(class, first.Class)
 	}
 	l := verdictLine{"verdict", class.String(), first.Word + " " + first.Text, totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
-		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), "", c.LeftOut, nil, c.Unseen}
+		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), "", c.LeftOut, nil, c.Unseen, nil}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
 	}

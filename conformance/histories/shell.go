@@ -14,7 +14,7 @@ import (
 )
 
 // programs stand in a shell for kafsck and for the tools that need a socket. Each call only prints its words.
-const programs = `for name in kafsck kafsck-restore kafka-{configs,leader-election,reassign-partitions,transactions,topics,consumer-groups,get-offsets,storage,metadata-quorum}.sh; do
+const programs = `for name in kafsck kafsck-restore kafka-{configs,leader-election,reassign-partitions,transactions,topics,consumer-groups,get-offsets,storage,metadata-quorum,log-dirs,broker-api-versions,cluster}.sh; do
 	eval "$name() { printf '%s\\0' $name \"\$@\" >&3; echo >&3; }"
 done
 kafka-delete-records.sh() { printf '%s\0' kafka-delete-records.sh "$(cat)" >&3; echo >&3; }

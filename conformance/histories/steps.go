@@ -189,7 +189,7 @@ func (o *operator) stopFirst(s step, running []int) ([]step, error) {
 
 var (
 	// unfilled matches the inputs that a history does not have, such as server logs.
-	unfilled = regexp.MustCompile(`\b(LOGS|METADATA|LOGDIR|DEVICE|OTHER_DISK|ID)\b`)
+	unfilled = regexp.MustCompile(`\b(LOGS|METADATA|LOGDIR|DEVICE|OTHER_DISK|ID|LEADERS|PARTITION)\b`)
 	logDirs  = regexp.MustCompile(`LOGDIR(\.\.\.)?`)
 	movesLog = regexp.MustCompile(`\bmv -- (\S+)`)
 )

@@ -25,7 +25,7 @@ type group struct {
 
 type entry struct{ code, meaning string }
 
-var groups = slices.Concat([]group{glossary, headlines}, kafkaGroups, verdictGroups, historyGroups, absenceGroups, clientsGroups, brokerGroups, repairGroups, stepGroups, closingGroups)
+var groups = slices.Concat([]group{glossary, headlines}, kafkaGroups, verdictGroups, historyGroups, absenceGroups, clientsGroups, brokerGroups, repairGroups, stepGroups, startGroups, closingGroups)
 
 // Term is one meaning of a code. A word such as "unknown" has several, in different groups.
 type Term struct {

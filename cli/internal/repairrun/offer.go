@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/check"
-	"kafsck/finding"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
@@ -29,11 +27,6 @@ func ChangesManyLogs(plan *repair.Plan) bool {
 		}
 	}
 	return len(changed) > few
-}
-
-// LeavesDamagedSegments reports whether a plan leaves a fault that only a change of the segments repairs.
-func LeavesDamagedSegments(plan *repair.Plan) bool {
-	return slices.ContainsFunc(plan.Left, func(l repair.Left) bool { return check.NeedsSegmentChange(finding.Code(l.Code)) })
 }
 
 // Offer returns the actions that the operator may allow, and marks the others as unconfirmed. Unless segments may be

@@ -1,6 +1,7 @@
 package repairrun
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +10,7 @@ import (
 	"slices"
 
 	"kafsck/cli/internal/place"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -25,11 +27,16 @@ type Target struct {
 	NodeFiles bool
 	// EpochFiles is set if every PATH is a leader-epoch-checkpoint.
 	EpochFiles bool
+	// LockedByLink is the log directory of a running broker that has a link to one of the PATHs, or "".
+	LockedByLink string
 }
 
 // FindTarget resolves the PATHs. A file of Kafka need not exist, because its absence may be the fault.
 func FindTarget(paths []string) (*Target, error) {
 	t := &Target{NodeFiles: true, EpochFiles: true}
+	for _, p := range paths {
+		t.LockedByLink = cmp.Or(t.LockedByLink, lockedAroundLink(p))
+	}
 	var finder place.Finder
 	paths, _ = finder.Directories(paths, place.AllEntries)
 	for _, p := range paths {
@@ -59,6 +66,30 @@ func FindTarget(paths []string) (*Target, error) {
 		t.Partitions = nil
 	}
 	return t, nil
+}
+
+// lockedAroundLink returns the folder in which a path, or its directory, is a symbolic link, if a broker has locked that
+// folder. Kafka follows such a link, so the lock does not lie beside the partition's files.
+func lockedAroundLink(path string) string {
+	for _, link := range []string{filepath.Clean(path), filepath.Dir(filepath.Clean(path))} {
+		if _, err := os.Readlink(link); err != nil {
+			continue
+		}
+		if dir := filepath.Dir(link); isLocked(dir) {
+			return dir
+		}
+	}
+	return ""
+}
+
+func isLocked(dir string) bool {
+	tree, err := rofs.Dir(dir)
+	if err != nil {
+		return false
+	}
+	defer rofs.Close(tree)
+	_, isHeld := (&logdir.LogDir{FS: tree, Root: "."}).LockHolder()
+	return isHeld
 }
 
 // directoryOf returns the directory of a file in a log directory or a partition, and any other path as it is.

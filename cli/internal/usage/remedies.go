@@ -124,8 +124,8 @@ func (r *Report) setCommand(t *Topic, name string, value any) []string {
 // letRun returns the remedy for segments that are already due for deletion. The broker only has to
 // run, and retention deletes them.
 func (r *Report) letRun() []Remedy {
-	m := Remedy{Bytes: sum(r.Replicas, (*Replica).due), Commands: []string{r.Again("predict", "start")},
-		What: "Let the broker run. It checks retention every 5 minutes by default. If it is stopped, see first what else its start does.",
+	m := Remedy{Bytes: sum(r.Replicas, (*Replica).due), Commands: []string{r.Again("predict", "start"), r.Again("")},
+		What: "A running broker deletes these within 5 minutes by default. DO NOT START a stopped one before these commands have checked its start.",
 		Cost: "The due records are deleted permanently. To keep them, raise the retention first."}
 	if slices.ContainsFunc(r.Disks, func(d *Disk) bool { return d.Dir.Live }) {
 		m.What, m.Commands = "Wait for the next check of retention, which comes every 5 minutes by default.", []string{}

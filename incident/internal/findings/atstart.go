@@ -8,6 +8,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/needs"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -18,8 +19,8 @@ import (
 func effectOfStart(c *model.Copy, load check.Loader, list []finding.Finding) (effect model.AtStart) {
 	cutsBatches := false
 	for f := range lists.Pointers(list) {
-		switch {
-		case f.Severity == finding.Note, f.Code == finding.CleanerStuckBefore: // the damage has a finding of its own
+		switch need := needs.Of(f); {
+		case need == needs.None:
 		case check.Has(f.Code, check.Gap), f.Code == finding.IndexOrphan, f.Code == finding.OldestSegmentRemoved:
 			effect = max(effect, model.KeepsHole)
 		case check.Has(f.Code, check.DamagedBytes|check.Tail) && isCutOff(c, load):
@@ -27,9 +28,9 @@ func effectOfStart(c *model.Copy, load check.Loader, list []finding.Finding) (ef
 			cutsBatches = cutsBatches || check.Has(f.Code, check.DamagedBytes)
 		case check.Has(f.Code, check.Tail) && isDamagedOnlyAtEnd(c):
 			effect = max(effect, model.Misreads)
-		case check.Has(f.Code, check.LogEdit|check.Tail), check.Has(f.Code, check.Undecoded) && isDamage(*f):
+		case need == needs.Refetch, check.Has(f.Code, check.Tail):
 			effect = model.KeepsDamage
-		case check.Has(f.Code, check.ShortLog), f.Code == finding.ProducerSnapshotBeyondEnd:
+		case need == needs.Start:
 			effect = max(effect, model.FindsShort)
 		case check.Planned(f):
 			effect = max(effect, model.Misreads)
@@ -41,6 +42,18 @@ func effectOfStart(c *model.Copy, load check.Loader, list []finding.Finding) (ef
 	return effect
 }
 
+// dropsRecords reports whether the start fails on a damaged log, or removes intact batches from it.
+func dropsRecords(c *model.Copy, load check.Loader) bool {
+	if c.AtStart == model.FindsIntact {
+		return false
+	}
+	loaded := load()
+	if loaded == nil {
+		return len(c.Log.Damage(true)) > 0
+	}
+	return loaded.Outcome != broker.OK || loaded.LogEndOffset < c.Log.LogEndOffset
+}
+
 // isCutOff reports whether the start truncates a log at its first damage.
 func isCutOff(c *model.Copy, load check.Loader) bool {
 	dir := c.Log.Partition.LogDir
@@ -48,8 +61,12 @@ func isCutOff(c *model.Copy, load check.Loader) bool {
 		return false
 	}
 	loaded := load()
-	if loaded == nil || loaded.Outcome != broker.OK {
+	if loaded == nil {
 		return false
+	}
+	isEpochFileMalformed := c.Log.Partition.Epochs != nil && c.Log.Partition.Epochs.Malformed != nil
+	if loaded.Outcome != broker.OK { // once that file is repaired, the start cuts a tail of the active segment off
+		return isEpochFileMalformed && hasOnlyActiveTail(c)
 	}
 	// A repair of the recovery points comes first, and the start then passes over the older segments.
 	hasRecoveryPoints := dir.RecoveryPoints != nil && dir.RecoveryPoints.Malformed == nil && len(dir.RecoveryPoints.Entries) > 0
@@ -61,6 +78,13 @@ func isCutOff(c *model.Copy, load check.Loader) bool {
 		return a.From < loaded.LogEndOffset || (!isActive && !hasRecoveryPoints)
 	}
 	return !slices.ContainsFunc(c.Log.Damage(true), stays)
+}
+
+func hasOnlyActiveTail(c *model.Copy) bool {
+	return !slices.ContainsFunc(c.Log.Damage(true), func(a replica.Anomaly) bool {
+		precedesBatches := a.From >= 0 && a.From < c.Log.LogEndOffset
+		return a.Segment != len(c.Log.Segments)-1 || precedesBatches
+	})
 }
 
 // isDamagedOnlyAtEnd reports whether a repair can cut all damage off without leaving a hole.
@@ -87,6 +111,9 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 		}
 	}
 	c.AtStart = effectOfStart(c, load, list)
+	hasLostEnd := slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Code == finding.TornTail || needs.Of(&f) == needs.Start })
+	c.IsEndCutOff = hasLostEnd && isCutOff(c, load)
+	c.DropsRecords = model.StandingIn(p, c.Broker) == model.OnlyReplica && dropsRecords(c, load)
 	list = append(list, undoneDeletion(p, c, s, list)...)
 	hasDamagedBytes := slices.ContainsFunc(list, func(f finding.Finding) bool { return check.Has(f.Code, check.DamagedBytes) })
 	return slices.DeleteFunc(list, func(f finding.Finding) bool {
@@ -94,13 +121,19 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 	})
 }
 
-// compareOldest makes a warning of oldest segments that are gone with their indexes, if another replica was given with its older
-// segments. Whoever copies only the newest segments does so on every broker.
+// compareOldest makes a warning of oldest segments that are gone with their indexes, if this is the broker's own disk, or if
+// another replica was given with its older segments. Whoever copies only the newest segments does so on every broker.
 func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	dir := c.Log.Partition
 	isDeleting := slices.ContainsFunc(dir.Segments, func(x *logdir.Segment) bool { return x.Suffix != logdir.NoSuffix })
 	isExplained := dir.IsLoose() || isDeleting || p.ExtentOf(c).HasRemotePart()
 	if isExplained || model.MayBeDeleting(p, c) {
+		return
+	}
+	if len(p.Live()) == 1 && model.HasUnreadPeer(p) && model.IsEntire(dir.LogDir) {
+		f.Severity = finding.Warning
+		f.Summary = fmt.Sprintf("it lacks %s; its oldest segments were removed, but not by Kafka", words.Offsets(f.At.From, f.At.To))
+		f.AddClaim("the log directory has its .lock file, so it is not a copy of only the newest files")
 		return
 	}
 	for _, other := range p.ReadableLive() {

@@ -68,6 +68,10 @@ type Copy struct {
 	HasMissed bool
 	// AtStart says what a plain start does to a live replica.
 	AtStart AtStart
+	// IsEndCutOff is set if its end is short or damaged, and that start leaves it intact up to a lower end.
+	IsEndCutOff bool
+	// DropsRecords is set if it is the only replica, and that start fails on it or removes intact batches.
+	DropsRecords bool
 	// Fragments counts the segments, batches and bytes that could still be read from a log that had a read
 	// error. It is zero if the log was read without an error.
 	Fragments Extent

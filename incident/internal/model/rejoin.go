@@ -3,8 +3,10 @@ package model
 import (
 	"slices"
 
+	"kafsck/finding"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
+	"kafsck/logdir"
 )
 
 // AtStart says what a plain start does to a log. A higher value needs more from the operator.
@@ -44,6 +46,14 @@ func StandingOf(changes []kraft.Change, broker BrokerRef) Standing {
 	return HasInSyncPeer
 }
 
+// StandingIn is StandingOf, but also knows a cluster's only node whose metadata log is damaged.
+func StandingIn(p *Partition, broker BrokerRef) Standing {
+	if p.Cluster.IsAlone() {
+		return OnlyReplica
+	}
+	return StandingOf(p.Changes, broker)
+}
+
 // LastISR returns the last ISR that had a member.
 func LastISR(changes []kraft.Change) []int32 {
 	for _, c := range slices.Backward(changes) {
@@ -52,6 +62,11 @@ func LastISR(changes []kraft.Change) []int32 {
 		}
 	}
 	return nil
+}
+
+// IsUnelectable reports whether no clean election can choose a broker before it has caught up.
+func IsUnelectable(state *kraft.Change, broker BrokerRef) bool {
+	return !broker.In(state.ISR) && !broker.In(state.ELR)
 }
 
 // UnreadISR returns the members of the last known ISR that are neither among the inputs nor dead.
@@ -65,8 +80,15 @@ type OwnLog struct {
 	AtStart AtStart
 	// IsMisread is set if a checkpoint or an index needs a repair, whatever else is wrong.
 	IsMisread bool
-	Standing  Standing
-	Bytes     int64
+	// IsShort is set if a file shows that it has lost its end, whatever else is wrong. IsTorn is set if it ends in a part of a
+	// batch or in unexplained zeros, so that it may have.
+	IsShort, IsTorn bool
+	// These are those of its Copy.
+	IsEndCutOff, DropsRecords bool
+	// Faults are its findings that need more than a start.
+	Faults   []finding.Finding `cbor:",omitempty"`
+	Standing Standing
+	Bytes    int64
 	// IsCleaned is set if cleaner-offset-checkpoint has a line for it, and HasCleanMarker if its broker has shut down cleanly.
 	IsCleaned, HasCleanMarker bool
 	// RefusesAcks is set if the ISR is below min.insync.replicas without it, and MayRefuseAcks if that setting is not known.
@@ -75,6 +97,12 @@ type OwnLog struct {
 	MayLackOldest bool
 	// NeedsComparison is set if this disk shows that only the other replicas can make its start safe.
 	NeedsComparison bool
+	// IsUnelectable is set if the broker was in neither the ISR nor the ELR. It cannot enter them before it has caught up.
+	IsUnelectable bool
+	// OtherELR are the other eligible leader replicas of a last in-sync replica.
+	OtherELR []int32 `cbor:",omitempty"`
+	// KeepsTombstonesMs is delete.retention.ms if the log is compacted and another replica is in sync, and otherwise nil.
+	KeepsTombstonesMs *int64 `cbor:",omitempty"`
 	// UnreadISR are the other in-sync replicas, if it lacks records that they should have.
 	UnreadISR []int32
 }
@@ -82,13 +110,34 @@ type OwnLog struct {
 // KeptEnds counts the ends of logs that kafsck prestart has kept, by what the start has done to them.
 type KeptEnds struct{ Intact, Truncated, Open int }
 
-// HasUnreadPeer reports whether UnreadISR has a member. It also holds for a single broker of a cluster with ZooKeeper,
-// whose disk does not show the other replicas.
+// HasUnreadPeer reports whether UnreadISR has a member. It also holds for a single broker whose inputs do not show the
+// other replicas, because it uses ZooKeeper or has its metadata log on another disk.
 func HasUnreadPeer(p *Partition) bool {
 	cl := p.Cluster
 	if cl.State != nil {
 		return len(UnreadISR(p)) > 0
 	}
 	isOneBroker := len(cl.Brokers) == 1 && cl.Brokers[0].IDKnown && len(cl.Dead) == 0
-	return isOneBroker && cl.UsesZooKeeper() && p.Ruling.Guess
+	if !isOneBroker || !p.Ruling.Guess {
+		return false
+	}
+	lacksMetadataLog := len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""
+	return cl.UsesZooKeeper() || (lacksMetadataLog && slices.ContainsFunc(cl.Brokers[0].Dirs, IsEntire))
+}
+
+// IsEntire reports whether a log directory is a broker's own, or a copy of all its files. Nobody selects .lock for a copy.
+func IsEntire(d *logdir.LogDir) bool {
+	for f := range d.AllFiles() {
+		if f.Kind == logdir.KindLock {
+			return true
+		}
+	}
+	return false
+}
+
+// HasUnreadReplica reports whether the inputs have one replica of a partition, and there may be others, in sync or not.
+func HasUnreadReplica(p *Partition) bool {
+	last := lists.LastOrNil(p.Changes)
+	isAssignedElsewhere := last != nil && slices.ContainsFunc(last.Replicas, p.Cluster.IsAbsent)
+	return len(p.Live()) == 1 && (isAssignedElsewhere || HasUnreadPeer(p))
 }

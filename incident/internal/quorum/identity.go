@@ -51,7 +51,13 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 		}
 		directory := directoryOf(cl, b, d)
 		if directory != "" {
-			add("directory.id="+directory, "the broker's registration in the cluster metadata")
+			add("directory.id="+directory, "the node's registration in the cluster metadata")
+		}
+		if len(lines) == 0 && d.Metadata != nil {
+			f.ByHand = "Run this again with --broker ID=PATH, where ID is the node.id in server.properties, and PATH is this log directory. " +
+				"kafsck then finds the directory.id, without which a voter can drop out of the quorum."
+			f.Next = f.ByHand
+			continue
 		}
 		if len(lines) == 0 {
 			f.ByHand = "No input has this node's ids. Write a new file with version=1, the node.id from server.properties, and the cluster.id from meta.properties " +
@@ -128,9 +134,16 @@ func otherCluster(inc *model.Inputs, d *logdir.LogDir) (id, from string) {
 	return id, "meta.properties of " + model.BrokerList(words.First(names, 3))
 }
 
-// directoryOf returns the one directory.id that the metadata registers for the broker and that none of its other
-// directories has. It returns "" unless there is exactly one.
+// directoryOf returns the directory.id of a dynamic voter's metadata directory, or else the one that the metadata register for
+// the broker and that none of its other directories has. It returns "" unless there is exactly one.
 func directoryOf(cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir) string {
+	if cl.Metadata != nil && d.Metadata != nil && b.IDKnown {
+		for _, v := range cl.Metadata.Voters {
+			if v.ID == b.ID && !v.DirectoryID.IsZero() {
+				return v.DirectoryID.String()
+			}
+		}
+	}
 	if cl.Metadata == nil || !b.IDKnown || cl.Metadata.Brokers[b.ID] == nil {
 		return ""
 	}

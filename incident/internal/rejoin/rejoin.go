@@ -4,10 +4,13 @@ package rejoin
 
 import (
 	"slices"
+	"strings"
 
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/needs"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/replica"
@@ -23,8 +26,11 @@ func Judge(opt *model.Options, p *model.Partition) {
 			p.HandedOver = append(p.HandedOver, c.Broker)
 		}
 		x := describe(p, c)
-		isOrdinary := x.AtStart == model.FindsIntact && x.Standing <= model.HasInSyncPeer
-		if !isOrdinary || x.MayLackOldest || x.NeedsComparison {
+		// kafsck usage moves the oldest segments off a full disk, so their absence is intended.
+		x.MayLackOldest = x.MayLackOldest && !c.Broker.In(opt.Freed)
+		isIntact := x.AtStart == model.FindsIntact && len(x.Faults) == 0 && !x.IsTorn
+		needsStep := x.MayLackOldest || x.NeedsComparison || x.KeepsTombstonesMs != nil
+		if !isIntact || needsStep || x.Standing > model.HasInSyncPeer {
 			p.OwnLogs = append(p.OwnLogs, x)
 		}
 	}
@@ -33,30 +39,73 @@ func Judge(opt *model.Options, p *model.Partition) {
 func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	dir := c.Log.Partition
 	x := model.OwnLog{Broker: c.Broker, LogDir: dir.LogDir.Path, AtStart: c.AtStart, Bytes: c.Log.Bytes, HasCleanMarker: dir.LogDir.CleanShutdown}
-	x.Standing = model.StandingOf(p.Changes, c.Broker)
-	if p.Cluster.IsAlone() {
-		x.Standing = model.OnlyReplica
-	}
+	x.Standing = model.StandingIn(p, c.Broker)
+	x.IsEndCutOff = c.IsEndCutOff
+	x.DropsRecords = c.DropsRecords
 	_, x.IsCleaned = dir.LogDir.CleanerOffsets.Line(dir)
-	if last := lists.LastOrNil(p.Changes); last != nil {
-		others := len(lists.Without(last.ISR, c.Broker.Is))
-		x.RefusesAcks = others < min(p.MinISR, len(last.Replicas))
-		x.MayRefuseAcks = p.MinISR == 0 && others == 1
-	}
-	if x.AtStart != model.FindsIntact && x.AtStart != model.Misreads {
+	addMembers(&x, p)
+	own := findingsOf(p, c)
+	addFindings(&x, own)
+	// If the directory may be a hot copy, no finding says so. But the steps start the disk as they see it.
+	x.IsShort = x.IsShort || endsBelowHighWatermark(c.Log)
+	if x.IsShort || (x.AtStart != model.FindsIntact && x.AtStart != model.Misreads) {
 		x.UnreadISR = model.UnreadISR(p)
 	}
-	x.MayLackOldest = x.Standing != model.OnlyReplica && slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
-		return f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Note && f.At.Broker == c.Broker.Name
-	})
-	x.IsMisread = slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
-		return f.At.Broker == c.Broker.Name && check.Planned(&f) && !check.Has(f.Code, check.LogEdit)
-	})
+	// Without that file, nothing shows whether it was Kafka that deleted the oldest segments.
+	lacksProofOfStart := dir.EpochsFile == nil && p.ExtentOf(c).Local > 0 && !p.ExtentOf(c).HasRemotePart()
+	x.MayLackOldest = x.Standing != model.OnlyReplica && (x.MayLackOldest || lacksProofOfStart)
+	if x.Standing == model.HasInSyncPeer && p.Compacted() && !c.Log.Empty() {
+		x.KeepsTombstonesMs = new(p.Config().OnBroker(c.Broker.ID).Get(clusterstate.DeleteRetentionMs).Int())
+	}
 	x.NeedsComparison = holdsLostRecords(p, c) || (x.Standing != model.OnlyReplica && hasOpenIncident(p, c))
-	if x.Standing == model.LastInSync && mayLackWhatOthersHave(p, c) {
+	if x.Standing == model.LastInSync && mayLackWhatOthersHave(&x, own) && hasOtherDisk(p, c) {
 		x.NeedsComparison = true
 	}
 	return x
+}
+
+func endsBelowHighWatermark(l *replica.Log) bool {
+	return l.HighWatermark != nil && l.LogEndOffset < *l.HighWatermark
+}
+
+// addMembers adds what the ISR and the ELR say about a replica.
+func addMembers(x *model.OwnLog, p *model.Partition) {
+	last := lists.LastOrNil(p.Changes)
+	if last == nil {
+		return
+	}
+	others := len(lists.Without(last.ISR, x.Broker.Is))
+	x.RefusesAcks = others < min(p.MinISR, len(last.Replicas))
+	x.MayRefuseAcks = p.MinISR == 0 && others == 1
+	x.IsUnelectable = !p.Stale && model.IsUnelectable(last, x.Broker)
+	if x.Standing == model.LastInSync {
+		x.OtherELR = lists.Without(last.ELR, x.Broker.Is)
+	}
+}
+
+// findingsOf returns the findings about a live replica. Its broker may have further directories of the partition.
+func findingsOf(p *model.Partition, c *model.Copy) []finding.Finding {
+	return lists.Filter(p.Findings, func(f finding.Finding) bool {
+		isElsewhere := slices.ContainsFunc(p.Copies, func(other *model.Copy) bool {
+			return other.State != replica.Live && other.Dir != c.Dir && strings.HasPrefix(f.At.File+"/", other.Dir+"/")
+		})
+		return f.At.Broker == c.Broker.Name && !isElsewhere && !check.Has(f.Code, check.Restates)
+	})
+}
+
+func addFindings(x *model.OwnLog, list []finding.Finding) {
+	for f := range lists.Pointers(list) {
+		need := needs.Of(f)
+		isTail := check.Has(f.Code, check.Tail)
+		lacksCommitted := f.At.From >= 0 && f.At.From < f.At.To
+		x.IsShort = x.IsShort || (need == needs.Start && (!isTail || lacksCommitted))
+		x.IsTorn = x.IsTorn || f.Code == finding.TornTail || (isTail && need == needs.Start)
+		x.IsMisread = x.IsMisread || (need == needs.Repair && check.Planned(f))
+		x.MayLackOldest = x.MayLackOldest || (f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Note)
+		if need > needs.Start {
+			x.Faults = append(x.Faults, *f)
+		}
+	}
 }
 
 // holdsLostRecords reports whether the broker has lost records in files that a start removes, such as .deleted segments.
@@ -82,22 +131,17 @@ func hasOpenIncident(p *model.Partition, c *model.Copy) bool {
 	return awaitsHolder || slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && !hasRejoined(x.LeaderEpoch) })
 }
 
-// mayLackWhatOthersHave reports whether the last in-sync replica lacks records from before the others left the ISR. They would
-// truncate theirs once it leads.
-func mayLackWhatOthersHave(p *model.Partition, c *model.Copy) bool {
-	isShort := false
-	for _, f := range p.Findings {
-		if f.At.Broker == c.Broker.Name && check.Has(f.Code, check.DamagedBytes) {
-			return true
-		}
-		isShort = isShort || (f.At.Broker == c.Broker.Name && f.Severity > finding.Note && check.Has(f.Code, check.ShortLog))
-	}
-	var aloneMs int64
-	for _, x := range slices.Backward(p.Changes) {
-		if len(lists.Without(x.ISR, c.Broker.Is)) > 0 {
-			break
-		}
-		aloneMs = x.TimeMs
-	}
-	return c.AtStart >= model.KeepsHole || (isShort && c.Log.MaxTimestamp <= aloneMs+model.ClockMargin.Milliseconds())
+// mayLackWhatOthersHave reports whether the last in-sync replica may lack records from before the others left the ISR. They would
+// truncate theirs once it leads. Producers choose the timestamps, so nothing shows that it has lost only later records.
+func mayLackWhatOthersHave(x *model.OwnLog, own []finding.Finding) bool {
+	hasDamagedBytes := slices.ContainsFunc(own, func(f finding.Finding) bool { return check.Has(f.Code, check.DamagedBytes) })
+	mayBeShort := x.IsShort || x.IsTorn
+	return hasDamagedBytes || mayBeShort || x.AtStart >= model.KeepsHole
+}
+
+// hasOtherDisk reports whether a partition has another replica that is not dead.
+func hasOtherDisk(p *model.Partition, c *model.Copy) bool {
+	return slices.ContainsFunc(lists.Last(p.Changes).Replicas, func(id int32) bool {
+		return !c.Broker.Is(id) && !slices.Contains(p.Cluster.Dead, id)
+	})
 }

@@ -6,27 +6,50 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/admin/needs"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
 
-// unavailablePartitions lists the partitions without a leader.
-const unavailablePartitions = "kafka-topics.sh --bootstrap-server " + kafkacmd.Broker + " --describe --unavailable-partitions"
-
-// rejoinsAlone reports whether the inputs are one broker of a cluster, and no log needs the files of the others before a start.
-func (r *runbook) rejoinsAlone() bool {
+// isOneDisk reports whether the inputs are one broker of several, and nothing shows that the incident concerns the others.
+func (r *runbook) isOneDisk() bool {
 	c := r.Case
 	oneOfSeveral := c.LacksReplicas() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known
 	needsNewRound := r.Metadata.Absent && r.Folder.isOnDisk() // a folder takes no further PATH
 	widerIncident := r.Stopped || r.predatesRepair() || needsNewRound
-	return oneOfSeveral && !widerIncident && r.isOpen(starts.OneDisk)
+	return oneOfSeveral && !widerIncident
 }
+
+// ownRoute returns the route on which the one node among the inputs may start without the files of any other.
+func (r *runbook) ownRoute() starts.Route {
+	isController := len(r.Case.Seen.Brokers) == 0 && len(r.Metadata.Controllers) > 0
+	switch {
+	case r.Metadata.OnlyNode || r.Metadata.Journal || isController:
+		return starts.OnlyNode
+	case r.isOneDisk():
+		return starts.OneDisk
+	}
+	return starts.NoRoute
+}
+
+// staysOnMachine reports whether that node's own machine can remove all obstacles that its route leaves.
+func (r *runbook) staysOnMachine() bool {
+	route := r.ownRoute()
+	left := r.obstacles().After(route).Without(decision.Finding, decision.Repair, decision.OtherDisks, decision.OwnMetadata)
+	if r.inPlace != nil { // a filtered verdict is an analysis
+		left = left.Without(decision.Filtered)
+	}
+	return route != starts.NoRoute && len(left) == 0
+}
+
+// rejoinsAlone reports whether the inputs are one broker of a cluster, and no log needs the files of the others before a start.
+func (r *runbook) rejoinsAlone() bool { return r.ownRoute() == starts.OneDisk && r.staysOnMachine() }
 
 // showsDanger reports whether the inputs show more than files that a plan repairs.
 func (r *runbook) showsDanger() bool {
@@ -79,56 +102,116 @@ func (r *runbook) repairByOneCommand(more ...incident.BrokerRef) {
 
 // repairAlone ends the list with the steps that one broker can take on its own machine.
 func (r *runbook) repairAlone() (ends bool) {
-	switch {
-	case r.repairOwnMetadata():
+	if r.repairOwnMetadata() || (r.hasPlainDirectories() && r.holdForMissing()) {
 		return true
-	case r.hasPlainDirectories() && r.holdForMissing():
-		return true
-	case r.Metadata.OnlyNode:
-		return r.repairOnlyNode()
-	case !r.rejoinsAlone() || r.planNeedsOthers() || r.Case.Disks.StopsBroker():
+	}
+	if len(r.Case.Seen.Brokers) != 1 || !r.staysOnMachine() || r.planNeedsOthers() {
 		return false
 	}
 	b := r.Case.Seen.Brokers[0]
-	needsRefetch := len(r.ownLogs(decision.Refetch)) > 0 && !r.Metadata.Absent
-	isSick := r.needsOwnRepair() || needsRefetch || r.Planned.hasWork()
-	awaitsStart := len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0
-	wasDown := r.Nodes.IsStopped(b) || awaitsStart
-	isRunning := r.Nodes.IsProvedRunning(b) || r.Nodes.HasProcess(b)
-	// Whoever looks at a loss, or at a part of a broker, needs more inputs and not a start.
-	showsLoss := r.Case.Truncated > 0 || r.Case.Seen.Unclean+len(r.restart.ToSave) > 0 || len(r.Case.Events()) > 0
-	isPartial := r.Metadata.OneDisk.IsPartial || r.Metadata.Absent
-	needsInputs := (showsLoss && !wasDown) || (isPartial && !awaitsStart)
-	isAnalysis := isRunning || needsInputs
-	if isAnalysis && !isSick {
-		return isRunning && !showsLoss && r.hasRejoined()
+	if !r.needsWayBack(b) {
+		return r.hasRejoined()
 	}
 	r.toStart = r.Case.Seen.Brokers
 	r.Wait = verdict.Wait{}
 	r.isOnOneMachine = true
-	if isRunning {
+	if r.isRunning(b) {
 		r.stopForOwnDamage(b)
 	}
 	switch {
-	case r.Planned == nil && r.needsOwnRepair() && r.hasPlainDirectoriesOf(b):
+	case r.correctFinding(decision.Finding):
+	case r.Planned == nil && r.obstacles().Has(decision.Repair) && r.hasPlainDirectoriesOf(b):
 		r.repairByOneCommand(b)
-	case (r.Planned != nil || r.needsOwnRepair()) && r.repairInPlace():
-	case needsRefetch && isPartial:
-		r.add(steps.AddInput, "add the other log directories", r.toStart, "Run this again on all log directories of %s, because one fault often damages several logs.", b.Label())
+	case r.appliesPlan() && r.repairInPlace():
 	default:
-		r.adviseOnRest(r.restart.Unrepaired)
-		r.rejoin()
+		r.startOwn()
 	}
 	return true
 }
 
-// hasRejoined reports whether this is the verdict after a start that has truncated nothing, so that no step is left.
+// needsWayBack reports whether the one broker among the inputs gets the steps to its start. Otherwise the run is an analysis.
+func (r *runbook) needsWayBack(b incident.BrokerRef) bool {
+	if r.Metadata.OnlyNode { // the backup of a repair keeps every byte, and no other copy exists
+		isDamaged := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart != incident.FindsIntact })
+		isPlain := r.hasPlainDirectoriesOf(b) && !r.FolderExists && r.Case.Closing == nil
+		isIdle := !r.Nodes.IsProvedRunning(b) && !r.Planned.hasWork()
+		return isDamaged && isPlain && isIdle
+	}
+	awaitsStart := len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0
+	if r.obstacles().Has(decision.OwnMetadata) && !r.Metadata.OneDisk.IsEntire && !awaitsStart {
+		return r.appliesPlan() // such a copy may simply have left the metadata out
+	}
+	isSick := r.appliesPlan() || r.obstacles().Has(decision.Finding, decision.Refetch, decision.MetadataRefetch, decision.NewDisk)
+	asksForMetadata := r.obstacles().Has(decision.OwnMetadata) && !r.Metadata.OneDisk.IsPartial
+	// Whoever looks at a loss, or at a part of a broker, needs more inputs and not a start.
+	needsInputs := (r.showsLoss() && !r.Nodes.IsStopped(b)) || r.Metadata.OneDisk.IsPartial
+	isWanted := awaitsStart || asksForMetadata || !needsInputs
+	return isSick || (isWanted && !r.isRunning(b))
+}
+
+func (r *runbook) showsLoss() bool {
+	return r.Case.Truncated > 0 || r.Case.Seen.Unclean+len(r.restart.ToSave) > 0 || len(r.Case.Events()) > 0
+}
+
+// appliesPlan reports whether a plan has to be applied. One that is only shown does not, if the start or a refetch does its work.
+func (r *runbook) appliesPlan() bool {
+	isAskedFor := r.Planned.hasWork() && (r.Planned.File != "" || len(r.Planned.Flags) > 0)
+	return isAskedFor || r.obstacles().Has(decision.Repair)
+}
+
+// startOwn adds the start of a node whose files need no further repair, or asks for the rest of that node.
+// The verdict and kafsck repair both end with it, so that they cannot disagree.
+func (r *runbook) startOwn() {
+	switch route := r.ownRoute(); {
+	case r.obstacles().Has(decision.OtherDisks):
+		r.add(steps.AddInput, "add the other log directories", r.toStart, "Run this again on all log directories of %s, because one fault often damages several logs.", r.nodes(r.toStart))
+	case r.obstacles().Has(decision.OwnMetadata):
+		r.askForOwnMetadata()
+	case !r.take(route, r.toStart...):
+		r.refuseStart(route)
+	case r.Metadata.Journal:
+		r.addStart(nil, "Start Graylog.")
+	case route == starts.OnlyNode:
+		r.startOnlyNode()
+	default:
+		r.adviseOnRest()
+		r.rejoin(r.toStart[0])
+	}
+}
+
+// startOnlyNode adds the start of a node that cannot fetch what it lacks.
+func (r *runbook) startOnlyNode() {
+	lostRecords := r.Case.Missing().Partitions > 0
+	lacksRecords := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart == incident.KeepsHole || x.EndsEarly() })
+	r.addStart(r.toStart, "%s %s.", words.If(lostRecords || lacksRecords, "If a backup has what is missing, put it back and run this again. Otherwise start", "Start"), r.nodes(r.toStart))
+	r.adviseAfterLoss(lostRecords)
+}
+
+// adviseAfterLoss adds what follows the start of a log that no replica completes.
+func (r *runbook) adviseAfterLoss(lostRecords bool) {
+	if lostRecords {
+		r.list = append(r.list, Inspect("Before the producers write again, see whether a consumer group is now beyond the end of its log.", OnPaths(r.Paths...)("groups")))
+	}
+	if len(r.restart.Hanging)+len(r.restart.MayHang) > 0 {
+		r.add(steps.Abort, "end hanging transactions", nil, "If a transaction still hangs, end it with the commands that this prints.").Command = OnPaths(r.Paths...)("txns")
+	}
+}
+
+// HasRejoined reports whether this is the verdict on a running broker whose start has truncated nothing, so that no step is left.
+func HasRejoined(s State) bool { return newRunbook(s).hasRejoined() }
+
 func (r *runbook) hasRejoined() bool {
-	if r.Verb != "" || r.Case.Status() != 0 {
+	hasNoFault := r.Case.Class() == verdict.OK && r.Case.Status()&verdict.Incomplete == 0
+	isIntact := r.Verb == "" && hasNoFault && !r.showsLoss()
+	if !isIntact || !r.isOneDisk() || !r.isRunning(r.Case.Seen.Brokers[0]) {
 		return false
 	}
 	last := r.Metadata.OneDisk.LastStart()
 	return last.Intact > 0 && last.Truncated == 0
+}
+
+func (r *runbook) isRunning(b incident.BrokerRef) bool {
+	return r.Nodes.IsProvedRunning(b) || r.Nodes.HasProcess(b)
 }
 
 // hasPlainDirectoriesOf is hasPlainDirectories, but allows the statement that this broker is down.
@@ -140,46 +223,26 @@ func (r *runbook) hasPlainDirectoriesOf(b incident.BrokerRef) bool {
 
 // planNeedsOthers reports whether the plan of this run drops records, or rests on a choice.
 func (r *runbook) planNeedsOthers() bool {
-	return r.Planned != nil && len(r.Planned.Plan.Unconfirmed())+len(r.mayHaveDropped()) > 0
+	return r.Planned != nil && r.appliesPlan() && len(r.Planned.Plan.Unconfirmed())+len(r.mayHaveDropped()) > 0
 }
 
-// adviseOnRest adds the advice for the findings that neither a repair, a refetch nor the start corrects.
-func (r *runbook) adviseOnRest(unrepaired []finding.Finding) {
-	rest := lists.Without(unrepaired, func(f finding.Finding) bool {
-		isMissing := f.Code == finding.OldestSegmentRemoved || f.Code == finding.IndexOrphan
+// adviseOnRest adds the advice for the findings that need nothing before the start, and that it does not correct.
+func (r *runbook) adviseOnRest() {
+	rest := lists.Filter(r.restart.Unrepaired, func(f finding.Finding) bool {
 		isOfEarlierStart := f.Code == finding.TruncatedAtStart || f.Code == finding.PrestartFileStays
-		return isMissing || isOfEarlierStart || check.Has(f.Code, check.ShortLog|check.Gap|check.Undecoded)
+		isCovered := isOfEarlierStart || f.Code == finding.MetadataStale // the conditions ask the cluster instead
+		return needs.Of(&f) == needs.None && !isCovered && !check.Has(f.Code, check.Undecoded)
 	})
+	first := len(r.list)
 	switch {
 	case len(rest) == 1 && r.Verb != "check":
 		r.byHand(&rest[0])
 	case len(rest) > 0:
 		r.inspect("check", "See what to do about the findings that no plan repairs.")
 	}
-}
-
-// repairOnlyNode ends the list with the repair or the start of a cluster's only node, if its logs are damaged. The backup of
-// the repair keeps every byte, and no other copy exists.
-func (r *runbook) repairOnlyNode() (ends bool) {
-	brokers := r.Case.Seen.Brokers
-	isDamaged := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart != incident.FindsIntact })
-	if !isDamaged || len(brokers) != 1 || r.Planned != nil {
-		return false
+	for s := range lists.Pointers(r.list[first:]) {
+		s.Optional = true
 	}
-	isPlain := r.hasPlainDirectoriesOf(brokers[0]) && !r.FolderExists && r.Case.Closing == nil
-	isHeldUp := r.Nodes.IsProvedRunning(brokers[0]) || r.Case.Disks.StopsBroker()
-	if !isPlain || isHeldUp || !r.isOpen(starts.OnlyNode) {
-		return false
-	}
-	r.toStart = brokers
-	r.Wait = verdict.Wait{}
-	r.isOnOneMachine = true
-	if r.needsOwnRepair() {
-		r.repairByOneCommand(brokers...)
-	} else {
-		r.startOnlyNode()
-	}
-	return true
 }
 
 // repairOwnMetadata sends a cluster's only node to kafsck repair if a metadata snapshot blocks its start. Only the plan
@@ -241,9 +304,9 @@ func (r *runbook) repairJournal() steps.List {
 		return nil
 	}
 	r.add(steps.KeepStopped, "keep stopped", nil, "Stop Graylog, and keep it stopped. Do not delete the journal, which holds the unprocessed messages.")
-	if !r.repairInPlace() {
+	if !r.repairInPlace() && !r.correctFinding(decision.Finding) {
 		r.correctByHand()
-		r.addStart(nil, "Start Graylog.")
+		r.startOwn()
 	}
 	return r.list
 }

@@ -5,13 +5,23 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 )
 
 // removeCauses adds the corrections by hand that a plan has to wait for, and notes whose start has failed.
 func (r *runbook) removeCauses() (ends bool) {
 	x := r.restart
+	if r.obstacles().Has(decision.Denied) && len(r.Case.Seen.Brokers) <= 1 {
+		r.toStart = verdict.Union(r.toStart, r.withoutRunning(r.Case.Seen.Brokers)...)
+		r.list = append(r.list, Repeat("This user may not read "+words.Few(r.UnreadPaths, examples)+". Run this again as root, or as Kafka's user.", "sudo "+r.Again(r.Verb)))
+		return true
+	}
 	// A plan cannot list a log directory while it holds a folder that cannot be read.
 	if len(x.Blocking) > 0 && x.Blocking[0].Code == finding.ForeignDirectory {
 		r.toStart = verdict.Union(r.toStart, slices.DeleteFunc(verdict.BrokerNamed(x.Blocking[0].At.Broker), r.Nodes.SeemsToServe)...)
@@ -28,6 +38,43 @@ func (r *runbook) removeCauses() (ends bool) {
 		r.byHand(&x.Unrepaired[at])
 	}
 	return false
+}
+
+// correctFinding ends the list with the advice on the first finding that keeps a broker stopped, because one fault often causes
+// the others. It reports whether there is one.
+func (r *runbook) correctFinding(kinds ...decision.Obstacle) (ends bool) {
+	found := r.obstacles().For(r.toStart...).Of(kinds...)
+	if len(found) == 0 {
+		return false
+	}
+	f := found[max(0, slices.IndexFunc(found, func(o starts.Obstacle) bool { return o.Finding.Code == finding.FileUnreadable }))].Finding
+	first := len(r.list)
+	r.byHand(f)
+	if len(r.list) > first {
+		r.addCure(&r.list[first], f)
+	}
+	if r.inPlace == nil {
+		return r.runAgain()
+	}
+	r.toStart = verdict.Union(r.toStart, verdict.BrokerNamed(f.At.Broker)...)
+	r.list = append(r.list, GoOn(r.inPlace.Repeat()))
+	return true
+}
+
+// addCure gives the advice on a finding its command, if the inputs are one node.
+func (r *runbook) addCure(s *steps.Step, f *finding.Finding) {
+	one := &r.Metadata.OneDisk
+	lacksID := f.Code == finding.MetaPropertiesMissing || f.Code == finding.MetaPropertiesMalformed
+	switch {
+	case f.Code == finding.FileUnreadable && one.User != "":
+		dirs := r.ownDirs()
+		s.Text = "As root, give the files back to Kafka's user." + words.When(dirs[0] == anyLogDir, " LOGDIR stands for all log directories of the broker.")
+		s.Command = visible.Command(slices.Concat([]string{"chown", "-RH", one.User}, dirs)...) + " && " + visible.Command(slices.Concat([]string{"chmod", "-R", "u+rwX"}, dirs)...)
+		s.OnBroker = true
+	case lacksID && r.isOneDisk() && r.restart.ClusterID == "":
+		s.Text += " This shows the cluster.id."
+		s.Command = kafkacmd.ClusterID()
+	}
 }
 
 // failedBroker returns the broker of a failed start. It has no name if the log does not show one.

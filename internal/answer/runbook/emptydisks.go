@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -76,19 +78,23 @@ func (r *runbook) formatNewDisks(brokers []incident.BrokerRef) []incident.EmptyD
 		// A stopped leader can differ by records that were never committed.
 		mayLack := slices.ContainsFunc(r.Case.Classes(), func(k verdict.Class) bool { return k > verdict.Warning && k != verdict.Differs })
 		isComplete := d.IsReplicated() && !mayLack
+		if r.route == starts.OneDisk { // the conditions ask the cluster about those
+			d.OnlyInSync = nil
+			isComplete = false
+		}
 		outcome := onlyOnDisk(&d) + words.When(isComplete, "Nothing is lost, because the other replicas are complete. ")
-		switch {
-		case len(d.Paths) == 0:
-		case r.restart.ZooKeeper:
+		if len(d.Paths) == 0 {
+			continue
+		}
+		if r.restart.ZooKeeper {
 			r.add(steps.Format, "prepare the new disk", node, "%sOn %s, give the empty directory to Kafka's user. It needs no format.", outcome, r.nodes(node))
-		default:
-			s := r.add(steps.Format, "format the new disk", node, "%sOn %s, format the new disk as Kafka's user. This leaves its other directories alone.", outcome, r.nodes(node))
+		} else {
+			s := r.add(steps.Format, "format the new disk", node, "%sOn %s, give the empty directory to Kafka's user (chown %s), and format it as that user. This leaves the other directories alone.",
+				outcome, r.nodes(node), cmp.Or(r.Metadata.OneDisk.User, "USER")+" "+strings.Join(d.Origins, " "))
 			s.Command = visible.Command(kafkacmd.Format(cmp.Or(r.restart.ClusterID, q.ClusterID), q.Dynamic && slices.Contains(q.Voters, d.Broker))...)
 			s.OnBroker = true
 		}
-		if len(d.Paths) > 0 {
-			r.removeLostAndFound(node, d.Origins...)
-		}
+		r.removeLostAndFound(node, d.Origins...)
 	}
 	return disks
 }
@@ -112,6 +118,11 @@ func (r *runbook) startOnDisks(brokers []incident.BrokerRef, goal *task.AwaitSta
 	disks := r.formatNewDisks(brokers)
 	r.addStart(brokers, format, args...)
 	share(r.list[first:], goal)
+	r.replaceVoters(disks)
+}
+
+// replaceVoters adds the steps after the start of the dynamic voters that have lost their metadata log.
+func (r *runbook) replaceVoters(disks []incident.EmptyDisk) {
 	for _, d := range disks {
 		if node := verdict.BrokerRefs(d.Broker); d.VoterDirectory != "" {
 			r.add(steps.Manual, "replace the voter", nil, "Remove the voter that %s was on its old disk.", r.nodes(node)).

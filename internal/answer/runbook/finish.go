@@ -11,6 +11,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -46,7 +47,7 @@ func (r *runbook) onlyCorrection() *finding.Finding {
 		return nil
 	}
 	f := &r.restart.Unrepaired[0]
-	if f.Severity <= finding.Warning && (r.isPredicted || len(r.list)+len(r.damagedAndRunning()) > 0) {
+	if f.Severity <= finding.Warning && (r.route != starts.NoRoute || len(r.list)+len(r.damagedAndRunning()) > 0) {
 		return nil
 	}
 	if f.Severity <= finding.Warning && r.Folder.Closes && !isMarkedForDeletion(f) { // its advice came before --close, and has not removed it
@@ -67,7 +68,7 @@ func (r *runbook) isCorrectedByStart(f *finding.Finding) bool {
 
 // isStopped reports whether a finding is on a broker that waits for its start.
 func (r *runbook) isStopped(f *finding.Finding) bool {
-	return r.isPredicted && slices.ContainsFunc(r.toStart, func(b incident.BrokerRef) bool { return b.Name == f.At.Broker })
+	return r.route != starts.NoRoute && slices.ContainsFunc(r.toStart, func(b incident.BrokerRef) bool { return b.Name == f.At.Broker })
 }
 
 // correctBeforeStart adds the advice on a stopped broker, for which it may be too late after the start.

@@ -6,7 +6,8 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/internal/answer/nodes"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
@@ -26,10 +27,16 @@ type InPlace struct {
 	// is the command that checks them too.
 	OtherDisks     int
 	WithOtherDisks string
-	// AllRead is set if no read has failed. Some partitions may have no directory all the same.
-	AllRead bool
+	// IsStatedDown is set if --down was given. A repair assumes that of any broker that does not hold its lock.
+	IsStatedDown bool
 	// Done is nil unless actions were applied.
 	Done *repair.Done
+}
+
+func (x *InPlace) newRunbook() *runbook {
+	r := newRunbook(x.State)
+	r.inPlace = x
+	return r
 }
 
 // MayChange returns whether the segments of a partition may be changed now. They may not if records have to be saved first,
@@ -56,7 +63,7 @@ func (x *InPlace) Needless() (ids []string) {
 	if !found {
 		return nil
 	}
-	refetched := logNames(r.ownLogs(decision.Refetch))
+	refetched := starts.Names(r.ownLogs(decision.Refetch))
 	for _, a := range r.Planned.Plan.Actions {
 		if slices.Contains(refetched, a.Partition) {
 			ids = append(ids, a.ID)
@@ -68,24 +75,14 @@ func (x *InPlace) Needless() (ids []string) {
 	return ids
 }
 
-// loneBroker returns the runbook as it is without a filter, and reports whether the metadata show a broker that rejoins alone.
+// loneBroker reports whether the metadata show a broker that rejoins alone.
 func (x *InPlace) loneBroker() (r *runbook, found bool) {
-	r = newRunbook(x.State)
-	r.Unfiltered = ""
+	r = x.newRunbook()
 	return r, r.rejoinsAlone() && !r.Case.Seen.WithoutMetadata
 }
 
-// leavesRepair reports whether an action was withheld that neither the start nor a refetch makes needless.
-func (r *runbook) leavesRepair() bool {
-	needed := logNames(r.ownLogs(decision.Repair))
-	return slices.ContainsFunc(r.Planned.Plan.Unconfirmed(), func(a *repair.Action) bool {
-		isListed := slices.ContainsFunc(r.restart.OwnLogs, func(l verdict.OwnLog) bool { return l.Name == a.Partition })
-		return !isListed || slices.Contains(needed, a.Partition)
-	})
-}
-
 func (x *InPlace) mayChangeLogs() bool {
-	r := newRunbook(x.State)
+	r := x.newRunbook()
 	if r.Planned.Plan.Quorum != nil {
 		return true // it changes no partition
 	}
@@ -93,9 +90,9 @@ func (x *InPlace) mayChangeLogs() bool {
 		return true // the backup keeps every byte, and no other copy exists
 	}
 	if r.Case.LacksReplicas() {
-		r.Unfiltered = ""
+		isNodeIntact := !slices.ContainsFunc(r.obstacles().Of(decision.Finding), func(o starts.Obstacle) bool { return o.Log == nil })
 		// Without the metadata, only the operator knows whether there is another replica, and has to confirm a loss.
-		return r.rejoinsAlone() || (r.Case.Seen.WithoutMetadata && !lowersWatermark(r.Planned.Plan))
+		return (r.rejoinsAlone() && isNodeIntact) || (r.Case.Seen.WithoutMetadata && !lowersWatermark(r.Planned.Plan))
 	}
 	dropsNothing := !slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return len(a.Loses) > 0 || a.Committed != nil })
 	list := slices.DeleteFunc(Steps(x.State), func(s steps.Step) bool { return s.Kind == steps.Keep && dropsNothing })
@@ -108,10 +105,9 @@ func lowersWatermark(p *repair.Plan) bool {
 	return slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && !a.Confirm })
 }
 
-// Steps returns what remains to be done. waiting are the actions that the operator may still allow, and withheld is set
-// if others were left out because of MayChange.
-func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
-	r := newRunbook(x.State)
+// Steps returns what remains to be done. waiting are the actions that the operator may still allow.
+func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
+	r := x.newRunbook()
 	r.toStart = verdict.Union(changedBy(r.Planned.Plan), r.Nodes.Stopped()...)
 	if len(r.Case.Seen.Brokers) == 1 && !r.Metadata.LoneCopy && !r.Metadata.Journal {
 		r.toStart = slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), r.Nodes.IsProvedRunning)
@@ -125,10 +121,10 @@ func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 		r.checkRestoredQuorum(x.Done.Plan.Quorum)
 	case len(r.Planned.Plan.SkippedLogs()) > 0:
 		r.list = forSkippedLogs(r.Planned.Plan, r.Paths)
-	case r.adoptOtherCluster(), x.rebuildFirst(r), x.correctFirst(r):
+	case r.adoptOtherCluster(), x.rebuildFirst(r), r.correctFinding(decision.Finding):
 	case r.holdForMissing():
-	case (withheld && (!r.rejoinsAlone() || r.leavesRepair())) || !x.startAlone(r):
-		if x.Done == nil && x.Rest == "" {
+	case !x.startOwn(r):
+		if x.Done == nil && x.Rest == "" && !r.rejoinsAlone() {
 			return Steps(x.State)
 		}
 		r.list = ToVerdict(x.Commands)
@@ -138,7 +134,7 @@ func (x *InPlace) Steps(waiting []*repair.Action, withheld bool) steps.List {
 		addTo(&first, steps.KeepStopped, "keep stopped", r.toStart, "Keep %s stopped for now.", r.nodes(r.toStart))
 		r.list = append(first, r.list...)
 	}
-	return Secured(afterLostFound(x.State, r.list), r.CommandConfig)
+	return r.withDecisions(Secured(afterLostFound(x.State, r.list), r.CommandConfig))
 }
 
 // askToApply adds the command that applies the waiting actions. It confirms some only if no others are left, and by
@@ -186,105 +182,39 @@ func (r *runbook) blocks(code finding.Code) bool {
 	return slices.ContainsFunc(r.restart.Blocking, func(f finding.Finding) bool { return f.Code == code })
 }
 
-// harmStart are the findings, apart from Restart.Blocking, with which a start fails or loses records.
-var harmStart = []finding.Code{finding.ForeignDirectory, finding.StartUnsafe, finding.PartitionMetadataMissing, finding.PartitionMetadataMalformed,
-	finding.EpochFileMalformed, finding.EpochFileLacksRemote, finding.IndexNotTrimmed, finding.BadSegmentName, finding.DuplicatePartitionDirs}
-
-// correctFirst adds the correction of the first obstacle that the plan leaves, and reports whether there is one.
-func (x *InPlace) correctFirst(r *runbook) bool {
-	left := r.Planned.Plan.Left
-	at := slices.IndexFunc(left, func(l repair.Left) bool {
-		code := finding.Code(l.Code)
-		return slices.Contains(harmStart, code) || r.blocks(code)
-	})
-	if at < 0 {
-		return false
-	}
-	for _, f := range r.restart.Blocking {
-		r.toStart = verdict.Union(r.toStart, verdict.BrokerNamed(f.At.Broker)...)
-	}
-	l := left[at]
-	r.add(steps.Manual, "correct "+l.Code, r.toStart, "For %s%s: %s", l.Code, words.Prefixed(" of ", l.Partition), l.Next)
-	r.list = append(r.list, GoOn(x.Repeat()))
-	return true
-}
-
-// startAlone adds the start of a node that needs nothing else, and reports whether the inputs are such a node.
-func (x *InPlace) startAlone(r *runbook) bool {
+// startOwn adds what follows the repair of a single node, and reports whether the inputs are such a node.
+func (x *InPlace) startOwn(r *runbook) bool {
+	// The verdict on all logs reads this one in full again, which a quick repair of the rest would not.
+	needsMore := r.obstacles().Has(decision.Repair) || (r.obstacles().Has(decision.Refetch) && x.Rest != "")
 	startFails := x.Done != nil && !x.Done.OK()
-	onlyLacksPartitions := r.LacksPartitions && x.AllRead
-	unread := r.Case.Unread > 0 && !onlyLacksPartitions
-	r.Unfiltered = ""
+	isAnalysis := r.ownRoute() == starts.OneDisk && x.isOnlyAssumedDown(r) && r.showsLoss()
+	isOpen := r.staysOnMachine() && !needsMore && !startFails
 	switch {
 	case r.Metadata.LoneCopy:
-	case len(r.ownLogs(decision.Comparison)) > 0 || unread || startFails:
-		return false
-	case r.Metadata.Journal:
-		r.addStart(nil, "Start Graylog.")
-	case len(r.toStart) == 0:
+	case len(r.toStart) == 0 && !r.Metadata.Journal:
 		afterLoss := len(r.restart.ToSave) + len(r.restart.Readers) + len(r.restart.Hanging)
-		return len(r.Planned.Plan.Left)+afterLoss+r.Case.Unread == 0
-	case r.Metadata.OnlyNode:
-		x.checkRest(r)
-		r.startOnlyNode()
-	case slices.Equal(r.toStart, r.Metadata.Controllers) && len(r.Planned.Plan.Left) == 0:
-		r.addStart(r.toStart, "Start %s.", r.nodes(r.toStart))
-	case r.rejoinsAlone():
-		x.checkRest(r)
-		r.adviseOnRest(lists.Filter(r.restart.Unrepaired, r.isLeftByPlan))
-		r.rejoin()
-		if r.Metadata.Absent { // nothing shows how many disks the broker has
-			lists.LastOrNil(r.list).Text += " If the broker has other disks, they were not checked."
-		}
-	default:
+		return len(r.Planned.Plan.Left)+afterLoss+r.Case.Unread == 0 && !needsMore && !startFails
+	case !isOpen || isAnalysis:
 		return false
-	}
-	return true
-}
-
-func (r *runbook) isLeftByPlan(f finding.Finding) bool {
-	return slices.ContainsFunc(r.Planned.Plan.Left, func(l repair.Left) bool { return finding.Code(l.Code) == f.Code })
-}
-
-// startOnlyNode adds the start of a cluster's only node, which cannot fetch what it lacks.
-func (r *runbook) startOnlyNode() {
-	lostRecords := r.Case.Missing().Partitions > 0 || r.LacksPartitions
-	start := "Start"
-	hasHole := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart == incident.KeepsHole })
-	isLeftShort := r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Left, lacksRecords)
-	if lostRecords || hasHole || isLeftShort {
-		start = "If a backup has what is missing, put it back and run this again. Otherwise start"
-	}
-	if r.LacksPartitions {
-		start = "If the node has more log directories, run this again on all of them. " + start
-	}
-	r.addStart(r.toStart, "%s %s.", start, r.nodes(r.toStart))
-	r.adviseAfterLoss(lostRecords)
-}
-
-// adviseAfterLoss adds what follows the start of a log that no replica completes.
-func (r *runbook) adviseAfterLoss(lostRecords bool) {
-	if lostRecords {
-		r.list = append(r.list, Inspect("Before the producers write again, see whether a consumer group is now beyond the end of its log.", OnPaths(r.Paths...)("groups")))
-	}
-	if len(r.restart.Hanging)+len(r.restart.MayHang) > 0 {
-		r.add(steps.Abort, "end hanging transactions", nil, "If a transaction still hangs, end it with the commands that this prints.").Command = OnPaths(r.Paths...)("txns")
-	}
-}
-
-func lacksRecords(l repair.Left) bool {
-	return check.Has(finding.Code(l.Code), check.Gap|check.ShortLog|check.MetadataFile)
-}
-
-func (x *InPlace) checkRest(r *runbook) {
-	if x.OtherDisks > 0 {
+	case x.OtherDisks > 0 && !r.obstacles().Has(decision.Refetch):
 		disks := words.If(x.OtherDisks == 1, "another disk, which was", words.Comma(x.OtherDisks)+" other disks, which were")
 		s := r.add(steps.Inspect, "check the other disks", r.toStart, "%s has %s not checked. Check all its log directories before any start.", words.Capital(r.nodes(r.toStart)), disks)
 		s.Command = x.WithOtherDisks
 		s.Continues = true
-	} else if x.Rest != "" {
+	case x.Rest != "":
 		s := r.add(steps.Inspect, "check the other partitions", r.toStart, "Check the other partitions too before any start, because one fault often damages several files.")
 		s.Command = x.Rest
 		s.Continues = true
+	default:
+		r.startOwn()
 	}
+	return true
+}
+
+// isOnlyAssumedDown reports whether nothing but the missing lock suggests that the broker waits for a start.
+func (x *InPlace) isOnlyAssumedDown(r *runbook) bool {
+	wasRepaired := x.Done != nil || len(r.repairedBefore()) > 0
+	isSick := r.obstacles().Has(decision.Refetch, decision.MetadataRefetch)
+	isStopped := x.IsStatedDown || len(r.Nodes.Where(func(n nodes.Node) bool { return n.LooksStopped })) > 0
+	return !wasRepaired && !isSick && !isStopped
 }

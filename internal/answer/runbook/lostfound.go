@@ -46,7 +46,7 @@ func afterLostFound(s State, list steps.List) steps.List {
 	folders := r.lostFound()
 	if slices.ContainsFunc(folders, canRestore) {
 		r.restoreNames(folders)
-		return r.list
+		return r.withDecisions(r.list)
 	}
 	givesUp := len(r.WithoutDirectory)+len(r.Metadata.OneDisk.Missing)+len(r.Metadata.EmptyDisks) > 0 || r.HasEmptyFolder
 	isConcerned := givesUp || list.Has(steps.Format, steps.Start)

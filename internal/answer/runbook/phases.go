@@ -50,7 +50,7 @@ func stepsOfPhase(s State) steps.List {
 	case r.Metadata.OneDisk.IsEmpty && r.Verb == "" && r.Case.Unread+len(r.restart.Blocking) == 0:
 		return ForEmptyDisk(true, r.CommandConfig)
 	case r.hasNoBroker():
-		return r.repairWithoutBroker()
+		return r.withDecisions(r.repairWithoutBroker())
 	case r.isIncident():
 		r.toStart = r.downOrRepaired()
 	case s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb):
@@ -113,7 +113,7 @@ func (r *runbook) current() steps.List {
 	r.saveUnprovedFirst()
 	end := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.IsLater || s.Continues })
 	if end < 0 {
-		return Secured(r.list, r.CommandConfig)
+		return r.withDecisions(Secured(r.list, r.CommandConfig))
 	}
 	if r.list[end].IsLater {
 		r.offerToGoOn(end)
@@ -130,7 +130,7 @@ func (r *runbook) current() steps.List {
 		}
 		list = append(list, steps.Step{Kind: s.Kind, Brokers: s.Brokers, Title: s.Title, Text: words.Capital(s.Title) + ".", IsLater: true})
 	}
-	return Secured(list, r.CommandConfig)
+	return r.withDecisions(Secured(list, r.CommandConfig))
 }
 
 // offerToGoOn gives a request for files a way on for the operator who cannot get them. That way never leads to a start,

@@ -18,7 +18,7 @@ const DivergenceWarning = "DO NOT START a stopped broker without the verdict" + 
 // there are none, or if the steps hold a broker back only because nothing was compared.
 func StartWarning(s State, list steps.List) string {
 	if word, brokers := Warning(list); word != "" {
-		return word + " " + brokers + startRisk
+		return word + " " + brokers + words.If(list[0].Why == "", startRisk, ".")
 	}
 	if n := len(s.Wait.MayBeDown); n > 0 && !s.Case.LacksReplicas() && list.Has(steps.KeepStopped) {
 		return "If " + narrate.Brokers(s.Wait.MayBeDown) + words.Plural(n, " is down, keep it", " are down, keep them") + " stopped" + startRisk

@@ -10,7 +10,6 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
 
@@ -129,25 +128,7 @@ func acksCost(list []verdict.Refetch) string {
 	return words.When(mayRefuse, " If server.properties sets min.insync.replicas above 1, acks=all is refused until it is in sync again.")
 }
 
-// forgetBrokerEpoch empties the marker of a clean shutdown, if there is one. The broker then registers as unclean, which takes
-// it out of the eligible leader replicas. The file itself stays, so Kafka recovers no log.
-const forgetBrokerEpoch = "truncate -c -s 0 .kafka_cleanshutdown"
-
-const cleanerOffsets = "cleaner-offset-checkpoint"
-
-// moveCommand returns the command that moves some entries out of a log directory. If ASIDE is a relative path, the final dot
-// makes mv fail. Without it, mv would give that name to a single partition.
-func moveCommand(dir string, names []string) string {
-	command := "cd " + visible.Word(dir) + " && " + forgetBrokerEpoch
-	if len(names) > 0 {
-		command = "mkdir -p ASIDE && " + command + " && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"ASIDE/."})...)
-	}
-	return "(" + command + ")"
-}
-
-// moveAside adds the steps that make the brokers which are about to start fetch some partitions again. The cleaner's
-// checkpoint goes too. With its old offset, the cleaner would skip the fetched records, and remove their tombstones
-// without the values that those delete (LogCleanerManager.cleanableOffsets).
+// moveAside adds the steps that make the brokers which are about to start fetch some partitions again.
 func (r *runbook) moveAside() {
 	type place struct {
 		broker incident.BrokerRef
@@ -178,7 +159,7 @@ func (r *runbook) moveAside() {
 				"ASIDE is the full path of a new, empty folder outside all log directories. Do not delete it, because it may have the only copy of some records. "+
 				"Keep %s running until it has caught up.%s",
 			at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list)+ifUncopied(list))
-		s.Command = moveCommand(anyLogDir, append(names, cleanerOffsets))
+		s.Command = moveCommand(anyLogDir, append(names, cleanerOffsets), slices.ContainsFunc(list, func(x verdict.Refetch) bool { return !x.IsUnelectable }))
 		s.OnBroker = true
 	}
 	if len(uncured) > 0 && len(r.toStart) > 0 {

@@ -16,7 +16,7 @@ func TestMovedPartitionKeepsItsName(t *testing.T) {
 		if err := os.MkdirAll(filepath.Join(desk, "data", "orders-0"), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		shell := exec.Command("sh", "-c", strings.ReplaceAll(moveCommand("data", []string{"orders-0"}), "ASIDE", aside))
+		shell := exec.Command("sh", "-c", strings.ReplaceAll(moveCommand("data", []string{"orders-0"}, true), "ASIDE", aside))
 		shell.Dir = desk
 		shell.Env = append(os.Environ(), "DESK="+desk)
 		output, failure := shell.CombinedOutput()

@@ -62,7 +62,7 @@ func (r *runbook) replaceDead() {
 		return
 	}
 	if r.electsBest() { // those steps wait only for the partitions in which the leader matters
-		r.list = append(r.list, Inspect("Continue only when this prints no partition that a running broker has, or Kafka may elect an empty broker.", unavailablePartitions))
+		r.list = append(r.list, Inspect("Continue only when this prints no partition that a running broker has, or Kafka may elect an empty broker.", r.describe("--unavailable-partitions")))
 	}
 	var before, after string
 	first := len(r.list)

@@ -15,11 +15,13 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/nodes"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
+	"kafsck/repair"
 )
 
 // Commands writes the command lines of steps.
@@ -52,6 +54,12 @@ type Commands struct {
 	LacksPartitions bool
 	// WithoutDirectory names those partitions, and UnreadPaths the inputs that could not be read.
 	WithoutDirectory, UnreadPaths []string
+	// IsDenied is set if the permissions of one of those inputs were the cause.
+	IsDenied bool
+	// NowMs is the present time, or 0.
+	NowMs int64
+	// TryPlan, unless nil, plans the repair of some partitions without writing it. It returns nil if it cannot.
+	TryPlan func(partitions []string) *repair.Plan
 	// HasEmptyFolder is set if one of those inputs looks like an empty log directory.
 	HasEmptyFolder bool
 	LostFound      LostFound
@@ -107,11 +115,15 @@ type runbook struct {
 	lacksEvidence bool
 	// staysTorn is set if the request for better copies has been put off until the other work is done.
 	staysTorn bool
-	// isPredicted is set once checkStart has passed.
-	isPredicted bool
-	// isOnOneMachine is set if the steps concern one broker, and keep what is in danger on its machine. isEmptyDisk is set if
-	// that broker has no log.
-	isOnOneMachine, isEmptyDisk bool
+	// inPlace is nil unless kafsck repair PATH asks.
+	inPlace *InPlace
+	judged  *starts.Judgement
+	// route is the one on which the gate has opened.
+	route starts.Route
+	// isOnOneMachine is set if the steps concern one broker, and keep what is in danger on its machine.
+	isOnOneMachine bool
+	// namesAside is set once a step has explained that placeholder.
+	namesAside bool
 	// newExport is the file that a step of the list exports to, or "".
 	newExport string
 	// exportsLater is set if the export follows the start, and exportsKept if it is now due.
@@ -179,8 +191,13 @@ func (r *runbook) waitsForStart() bool {
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
 func (r *runbook) keepStopped(ended bool) (list steps.List) {
-	isStartTheCure := r.list.Has(steps.Start) && !r.list.Has(steps.Manual) && len(r.logsOf(incident.LastInSync)) == 0
-	if r.isOnOneMachine && (isStartTheCure || r.isPredicted || r.list.Has(steps.Stop)) {
+	var last []verdict.OwnLog
+	if r.isOneDisk() {
+		last = r.judgement().LogsOf(incident.LastInSync)
+	}
+	changesFiles := slices.ContainsFunc(r.list, func(s steps.Step) bool { return (s.Kind == steps.Manual || s.Kind == steps.Format) && !s.Optional })
+	onlyStarts := r.list.Has(steps.Start) && !changesFiles && len(last) == 0
+	if r.isOnOneMachine && (onlyStarts || r.list.Has(steps.Stop)) {
 		return nil
 	}
 	isRunning := func(b incident.BrokerRef) bool { return r.Nodes.HasProcess(b) || slices.Contains(r.Running, b.ID) }
@@ -199,6 +216,8 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 		s := addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped %s.", r.nodes(brokers), words.If(r.list.Has(steps.Start, steps.Repair), "until a step says otherwise", "for now"))
 		s.Nodes = r.nodes(brokers)
 		s.StartCost = r.startCost()
+		isOnlyOne := len(last) > 0 && len(brokers) == 1 && brokers[0] == last[0].Broker
+		s.Why = words.When(isOnlyOne, "it was the last in-sync replica of "+fewLogs(last)+", so a start can delete the only copy")
 	}
 	if n := len(unsure); n > 0 {
 		addTo(&list, steps.KeepStopped, "keep stopped", unsure, "If %s stopped.", narrate.Brokers(unsure)+words.Plural(n, " is down, keep it", " are down, keep them")).IfDown = true
@@ -234,7 +253,7 @@ func Warning(list steps.List) (word, brokers string) {
 	if isCuredByStart(list) {
 		return "KEEP THE EVIDENCE", "first. After that, a start of " + who + " is the remedy"
 	}
-	return "DO NOT START", who + " yet"
+	return "DO NOT START", who + " yet" + words.Prefixed(": ", list[0].Why)
 }
 
 // isCuredByStart reports whether only the keeping comes before one start, which is predicted to lose nothing.

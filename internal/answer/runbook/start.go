@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/starts"
@@ -14,7 +13,6 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
 )
 
 // startPhase ends when evidence shows that every broker runs.
@@ -37,13 +35,8 @@ func (r *runbook) askAboutFenced() (ends bool) {
 // checkStart ends the list unless the inputs show that a start keeps all of their records.
 func (r *runbook) checkStart() (ends bool) {
 	x := r.restart
-	if found := r.obstacles().Of(decision.Finding); len(found) > 0 { // one fault often causes the others
-		r.byHand(found[0].Finding)
-		return r.runAgain()
-	}
-	if left, found := r.unrepairedEpochFile(); found {
-		r.add(steps.Manual, "correct "+left.Code, nil, "A broker cannot start with its %s, and the plan leaves that file: %s.", left.File, left.Why)
-		return r.copyAndRunAgain()
+	if r.correctFinding(decision.Finding, decision.MetadataRefetch) {
+		return true
 	}
 	if len(r.toStart)+len(x.Dead) == 0 && !r.electsBest() && !r.forcesElections() {
 		// Without a start, missing evidence only matters to the restore, which needs the leaders to be certain.
@@ -56,16 +49,11 @@ func (r *runbook) checkStart() (ends bool) {
 	if r.forbidsStart() || r.endOnDamagedLeader() || r.stopEarlyStarts() {
 		return true
 	}
-	r.isPredicted = true
-	return false
-}
-
-// unrepairedEpochFile returns a malformed leader-epoch-checkpoint that the verdict has left to a plan, and the plan has refused.
-func (r *runbook) unrepairedEpochFile() (repair.Left, bool) {
-	if r.Planned == nil || len(r.toStart) == 0 {
-		return repair.Left{}, false
+	route := starts.AllDisks
+	if r.electsBest() {
+		route = starts.ChosenLeaders
 	}
-	return lists.Find(r.Planned.Plan.Left, func(l repair.Left) bool { return l.Code == string(finding.EpochFileMalformed) })
+	return !r.take(route, r.toStart...) && r.refuseStart(route)
 }
 
 // forbidsStart adds the step that removes the first obstacle to a start, and reports whether there is one.
@@ -78,8 +66,7 @@ func (r *runbook) forbidsStart() bool {
 		return false // the prediction for each leader checks the steps of electBest
 	case r.waitsForEvidence():
 	case left.Has(decision.Filtered):
-		s := r.add(steps.Inspect, "check all partitions", r.toStart, "Only some partitions were judged, so the start is not checked. Get the remaining steps from all of them.")
-		s.Command, s.Continues = r.Unfiltered, true
+		r.refuseStart(starts.AllDisks)
 	case left.Has(decision.OlderShards):
 		r.add(steps.Inspect, "run the shards again", r.toStart, "These shards are from an earlier release, and do not show what a start loses. Run them again with this one.")
 	case left.Has(decision.Unread, decision.MissingDirectory):
@@ -308,18 +295,22 @@ func (r *runbook) controllersFirst() string {
 // configuration, that must be corrected first.
 func AfterPrediction(s State, predicted []*incident.BrokerStart, effects verdict.StartEffects) (list steps.List) {
 	const again = "After the correction above, predict the start again."
+	r := newRunbook(s)
+	keepStopped := func(b *incident.BrokerStart) {
+		r.add(steps.KeepStopped, "keep stopped", []incident.BrokerRef{b.Broker}, "Keep broker %s stopped for now.", b.Broker.Name)
+	}
 	if i := slices.IndexFunc(predicted, func(b *incident.BrokerStart) bool { return b.Advice != "" }); i >= 0 {
 		b, flags := predicted[i], []string{"start"}
 		if b.OldestRelease.Major > 0 {
 			flags = append(flags, "--kafka", b.OldestRelease.String())
 		}
-		addTo(&list, steps.KeepStopped, "keep stopped", []incident.BrokerRef{b.Broker}, "Keep broker %s stopped for now.", b.Broker.Name)
-		return append(list, Inspect(again, s.Again("predict", flags...)))
+		keepStopped(b)
+		return r.withDecisions(append(r.list, Inspect(again, s.Again("predict", flags...))))
 	}
 	if i := slices.IndexFunc(predicted, func(b *incident.BrokerStart) bool { return b.BlockedBy != nil }); i >= 0 {
-		r := newRunbook(s)
+		keepStopped(predicted[i])
 		r.byHand(predicted[i].BlockedBy)
-		return append(r.list, Inspect(again, s.Again("predict", "start")))
+		return r.withDecisions(append(r.list, Inspect(again, s.Again("predict", "start"))))
 	}
 	list = Steps(s)
 	switch {

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/closing"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/repair"
@@ -22,7 +23,7 @@ func TestASeparateControllerStartsFirstAfterAnOutage(t *testing.T) {
 		{[]int32{1, 2}, []int32{1, 2}, "Start brokers 1 and 2"},
 		{[]int32{1}, []int32{9}, "Start broker 1"},
 	} {
-		r := &runbook{State: State{Case: new(verdict.Case)}, restart: &verdict.Restart{Voters: c.voters}, toStart: verdict.BrokerRefs(c.down...), isPredicted: true}
+		r := &runbook{State: State{Case: new(verdict.Case)}, restart: &verdict.Restart{Voters: c.voters}, toStart: verdict.BrokerRefs(c.down...), route: starts.AllDisks}
 		r.Case.Seen.Brokers = verdict.BrokerRefs(1, 2)
 		r.startInOrder()
 		if !strings.HasPrefix(r.list[0].Text, c.want) {
@@ -38,23 +39,21 @@ func TestAPatchIsAppliedWhereItWasCopiedTo(t *testing.T) {
 	}
 }
 
-func TestTheGateIsShutUnlessAFactOpensIt(t *testing.T) {
+func TestTheGateOpensOnlyOnARouteWithoutObstacles(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(*runbook)
-		opens  bool
+		route starts.Route
+		list  steps.List
+		opens bool
 	}{
-		"nothing is known":          {func(*runbook) {}, false},
-		"the start was predicted":   {func(r *runbook) { r.isPredicted = true }, true},
-		"there is no other replica": {func(r *runbook) { r.Metadata.OnlyNode = true }, true},
-		"a repair comes first": {func(r *runbook) {
-			r.isPredicted = true
-			r.list = steps.List{{Kind: steps.Repair}}
-		}, false},
+		"no route":                    {starts.NoRoute, nil, false},
+		"one that replaces a node":    {starts.AllDisks, nil, true},
+		"one that cannot replace it":  {starts.OneDisk, nil, false},
+		"a repair has to come before": {starts.AllDisks, steps.List{{Kind: steps.Repair}}, false},
 	} {
 		r := emptyRunbook()
 		r.restart.Dead = []int32{3}
-		c.change(r)
-		if r.mayStart() != c.opens {
+		r.list = c.list
+		if r.take(c.route) != c.opens || (r.route != starts.NoRoute) != c.opens {
 			t.Errorf("%s: the gate is open: %v", name, !c.opens)
 		}
 	}
@@ -66,7 +65,7 @@ func TestAnEarlyClosingCheckStillKeepsTheClientsStopped(t *testing.T) {
 	r.Case.Extension.Needed = true
 	r.Case.Seen.Brokers = verdict.BrokerRefs(1, 2)
 	r.toStart = r.Case.Seen.Brokers
-	r.isPredicted = true
+	r.route = starts.AllDisks
 	r.startInOrder()
 	if !strings.HasPrefix(r.list[0].Text, "Stop any client that runs") {
 		t.Error(r.list[0].Text)
@@ -88,7 +87,7 @@ func TestClientsThatMayRunAreNotHeldBackAfterAPlannedStop(t *testing.T) {
 		r.Attempts = slices.Repeat(attempts.List{attempts.Stop(1)}, stops)
 		r.Case.Seen.Brokers = verdict.BrokerRefs(1)
 		r.toStart = r.Case.Seen.Brokers
-		r.isPredicted = true
+		r.route = starts.AllDisks
 		r.startInOrder()
 		if strings.Contains(r.list[0].Text, "client") != holds {
 			t.Errorf("after %d stops: %s", stops, r.list[0].Text)
@@ -104,7 +103,7 @@ func TestTheWaitBeforeANewDiskIsForSomethingThatHappens(t *testing.T) {
 		}
 		r.Metadata.EmptyDisks = []incident.EmptyDisk{{Broker: 2, IsNew: true}}
 		r.toStart = verdict.BrokerRefs(1, 2)
-		r.isPredicted = true
+		r.route = starts.AllDisks
 		r.startInOrder()
 		if got := r.list[0].Text; !strings.Contains(got, want) {
 			t.Errorf("the first start is %q, want %q in it", got, want)

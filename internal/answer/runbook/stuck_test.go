@@ -8,6 +8,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/attempts"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/repair"
@@ -58,7 +59,7 @@ func TestNoCopyIsAskedForAfterTheStart(t *testing.T) {
 		r := emptyRunbook()
 		r.Folder.Path = folder
 		r.toStart = verdict.BrokerRefs(1)
-		r.isPredicted = true
+		r.route = starts.AllDisks
 		r.restart.Unrepaired = []finding.Finding{*leftover}
 		r.restart.UnrepairedCount = 1
 		r.correctBeforeStart()

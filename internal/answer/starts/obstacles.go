@@ -10,19 +10,6 @@ import (
 	"kafsck/internal/base/lists"
 )
 
-// Facts are what a run knows about a start.
-type Facts struct {
-	Case     *verdict.Case
-	Metadata *verdict.Metadata
-	// IsFiltered is set if only some partitions were judged.
-	IsFiltered bool
-	// LacksPartitions is set if a partition that had records is on none of the disks, and HasUnreadPaths if an input could not
-	// be read.
-	LacksPartitions, HasUnreadPaths bool
-	// Dead are the nodes whose disks are gone for good.
-	Dead []int32
-}
-
 // Obstacle is one fact that stands in the way of a start.
 type Obstacle struct {
 	Kind decision.Obstacle
@@ -36,11 +23,6 @@ type Obstacle struct {
 // Obstacles is a list of obstacles.
 type Obstacles []Obstacle
 
-// Find returns all obstacles to the start of any node.
-func Find(f Facts) Obstacles {
-	return slices.Concat(f.inInputs(), f.onDisks(), f.inCluster())
-}
-
 // Has reports whether an obstacle has one of the kinds.
 func (l Obstacles) Has(kinds ...decision.Obstacle) bool { return len(l.Of(kinds...)) > 0 }
 
@@ -52,6 +34,11 @@ func (l Obstacles) Of(kinds ...decision.Obstacle) Obstacles {
 // Without returns the obstacles that have none of the kinds.
 func (l Obstacles) Without(kinds ...decision.Obstacle) Obstacles {
 	return lists.Without(l, func(o Obstacle) bool { return slices.Contains(kinds, o.Kind) })
+}
+
+// For returns the obstacles that concern some brokers, or all nodes.
+func (l Obstacles) For(brokers ...incident.BrokerRef) Obstacles {
+	return lists.Filter(l, func(o Obstacle) bool { return o.Broker.Name == "" || slices.Contains(brokers, o.Broker) })
 }
 
 // Logs returns the logs that the obstacles of a kind concern.
@@ -76,7 +63,10 @@ func (f Facts) inInputs() (l Obstacles) {
 	isInPart := c.Unread > 0 || f.LacksPartitions
 	lacksOnlyDirectories := len(f.Metadata.OneDisk.Missing) > 0 && !f.HasUnreadPaths && x.FailedReads == 0
 	hasUnusableMetadata := f.Metadata.ZooKeeper && f.Metadata.Unusable && !c.LacksReplicas()
+	l.addIf(f.IsDenied, decision.Denied)
 	l.addIf(f.IsFiltered, decision.Filtered)
+	l.addIf(f.IsOneDisk && f.Metadata.Absent, decision.OwnMetadata)
+	l.addIf(f.Metadata.OneDisk.IsPartial && len(f.Metadata.EmptyDisks) == 0, decision.OtherDisks)
 	l.addIf(x.Unverified, decision.OlderShards)
 	l.addIf(x.Unexamined, decision.UnexaminedLogs)
 	l.addIf(isInPart && !lacksOnlyDirectories, decision.Unread)
@@ -88,22 +78,20 @@ func (f Facts) inInputs() (l Obstacles) {
 	return l
 }
 
-var kindOfNeed = map[verdict.Need]decision.Obstacle{
-	verdict.NeedsRepair:  decision.Repair,
-	verdict.NeedsRefetch: decision.Refetch,
-	verdict.NeedsOthers:  decision.Comparison,
-}
-
-func (f Facts) onDisks() (l Obstacles) {
-	x := &f.Case.Restart
-	for found := range lists.Pointers(x.Blocking) {
-		l = append(l, Obstacle{Kind: decision.Finding, Finding: found})
-	}
-	l.addIf(x.NeedsRepair, decision.Repair)
-	for log := range lists.Pointers(slices.Concat(x.OwnLogs, f.Metadata.OneDisk.Missing)) {
-		if kind, isNeeded := kindOfNeed[log.Need()]; isNeeded {
-			l = append(l, Obstacle{Kind: kind, Broker: log.Broker, Log: log})
+func (f Facts) inLogs() (l Obstacles) {
+	isListed := map[string]bool{}
+	for log := range lists.Pointers(slices.Concat(f.Case.Restart.OwnLogs, f.Metadata.OneDisk.Missing)) {
+		o := f.ofLog(log)
+		if o.Kind != "" {
+			l = append(l, o)
 		}
+		isListed[log.Name] = isListed[log.Name] || log.AtStart != incident.FindsIntact || o.Kind != ""
+	}
+	if f.Plan == nil {
+		return l
+	}
+	for _, name := range lists.SortedKeys(f.Plan.pending) {
+		l.addIf(!isListed[name], decision.Repair)
 	}
 	return l
 }

@@ -15,7 +15,7 @@ const (
 	NoRoute Route = iota
 	// OneDisk starts one broker of several from its own files. The conditions and the kept ends of its logs are the proof.
 	OneDisk
-	// OnlyNode starts a node whose partitions have no other replica, so that it can truncate none.
+	// OnlyNode starts a node that can truncate no other replica: a cluster's only node, a controller, or Graylog.
 	OnlyNode
 	// BesideLeaders starts the one stopped broker among running leaders that have all committed records.
 	BesideLeaders
@@ -29,16 +29,16 @@ const (
 var ofOtherReplicas = []decision.Obstacle{decision.UnseenReplicas, decision.UncheckedDisks, decision.NoMetadata, decision.Undetermined,
 	decision.Loss, decision.Divergence, decision.NoQuorum, decision.Election, decision.DamagedLeader, decision.OlderShards}
 
-// ofEarlierPhases are the obstacles that the phases before the start of a cluster have dealt with: they have compared the
-// replicas, kept or exported the records, and repaired the files.
-var ofEarlierPhases = []decision.Obstacle{decision.UnseenReplicas, decision.UnexaminedLogs, decision.Undetermined, decision.Loss,
-	decision.Divergence, decision.DeadNode, decision.Repair, decision.Refetch, decision.Comparison}
+// ofEarlierPhases are the obstacles that the phases before the start of a cluster have dealt with. They have asked for the
+// disks that matter, compared the replicas, kept or exported the records, and repaired the files.
+var ofEarlierPhases = []decision.Obstacle{decision.UnseenReplicas, decision.UnexaminedLogs, decision.OtherDisks, decision.OwnMetadata, decision.Undetermined,
+	decision.Loss, decision.Divergence, decision.DeadNode, decision.Repair, decision.Refetch, decision.Comparison, decision.NewDisk, decision.FullDisk}
 
 // removes has the obstacles that the steps of each route remove.
 var removes = map[Route][]decision.Obstacle{
-	OneDisk:       slices.Concat(ofOtherReplicas, []decision.Obstacle{decision.MissingDirectory, decision.Refetch, decision.Repair}),
-	OnlyNode:      slices.Concat(ofOtherReplicas, []decision.Obstacle{decision.MissingDirectory, decision.Refetch, decision.Repair}),
-	BesideLeaders: {decision.UnexaminedLogs, decision.OlderShards, decision.NoMetadata, decision.Election, decision.DamagedLeader, decision.Comparison},
+	OneDisk:       slices.Concat(ofOtherReplicas, []decision.Obstacle{decision.MissingDirectory, decision.Refetch, decision.MetadataRefetch, decision.NewDisk}),
+	OnlyNode:      ofOtherReplicas,
+	BesideLeaders: {decision.UnexaminedLogs, decision.OlderShards, decision.NoMetadata, decision.Election, decision.DamagedLeader},
 	AllDisks:      ofEarlierPhases,
 	ChosenLeaders: slices.Concat(ofEarlierPhases, []decision.Obstacle{decision.Filtered, decision.OlderShards, decision.NoMetadata, decision.NoQuorum, decision.Election}),
 }

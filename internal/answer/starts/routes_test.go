@@ -20,6 +20,8 @@ func TestWhichRoutesAFactLeavesOpen(t *testing.T) {
 		{"nothing is wrong", func(*Facts) {}, allRoutes},
 		{"a read has failed", func(f *Facts) { f.Case.Unread = 1 }, nil},
 		{"a finding needs a decision", func(f *Facts) { f.Case.Restart.Blocking = []finding.Finding{{Code: finding.NodeIDMismatch}} }, nil},
+		{"the user may not read a file", func(f *Facts) { f.IsDenied = true }, nil},
+		{"the broker has further disks", func(f *Facts) { f.Metadata.OneDisk.IsPartial = true }, []Route{AllDisks, ChosenLeaders}},
 		{"only some partitions were judged", func(f *Facts) { f.IsFiltered = true }, []Route{ChosenLeaders}},
 		{"a node is dead", func(f *Facts) { f.Dead = []int32{3} }, []Route{AllDisks, ChosenLeaders}},
 		{"a broker was not read", func(f *Facts) { f.Case.Seen.Absent = []int32{3} }, []Route{OneDisk, OnlyNode, AllDisks, ChosenLeaders}},
@@ -27,7 +29,8 @@ func TestWhichRoutesAFactLeavesOpen(t *testing.T) {
 	} {
 		f := Facts{Case: new(verdict.Case), Metadata: new(verdict.Metadata)}
 		c.change(&f)
-		open := slices.DeleteFunc(slices.Clone(allRoutes), func(r Route) bool { return len(Find(f).After(r)) > 0 })
+		j := Judge(f)
+		open := slices.DeleteFunc(slices.Clone(allRoutes), func(r Route) bool { return !j.Allows(r) })
 		if !slices.Equal(open, c.open) {
 			t.Errorf("%s: the routes %v are open, want %v", c.name, open, c.open)
 		}

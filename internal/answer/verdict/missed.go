@@ -22,6 +22,8 @@ type Refetch struct {
 	SourceLeads bool
 	// IsInSync is set if the metadata have the replica in the ISR.
 	IsInSync bool
+	// IsUnelectable is set if they have it in neither the ISR nor the ELR.
+	IsUnelectable bool
 	// Replicas is the assignment.
 	Replicas []int32
 	// RefusesAcks is set if the ISR is below min.insync.replicas without this replica. MayRefuseAcks is set if that
@@ -70,7 +72,8 @@ func (r *Refetches) add(p *incident.Partition) {
 			ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number},
 			Broker:           b, LogDir: m.LogDir, Source: m.Source, SourceLeads: m.SourceLeads, Replicas: replicas, IsInSync: b.In(isr),
 			RefusesAcks: m.RefusesAcks, MayRefuseAcks: p.MinISR == 0 && others == 1, MayBeLoss: MayHaveLost(p),
-			IsDisputed: slices.ContainsFunc(p.Missed, incident.IsDisputed), Disputed: disputedOn(p, b),
+			IsUnelectable: len(replicas) > 0 && incident.IsUnelectable(lists.LastOrNil(p.Changes), b),
+			IsDisputed:    slices.ContainsFunc(p.Missed, incident.IsDisputed), Disputed: disputedOn(p, b),
 		})
 	}
 }
@@ -122,6 +125,7 @@ func (r *Restart) addLateStarts(p *incident.Partition, f *incident.Facts) (found
 		found = true
 		cure := Refetch{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, Broker: own.Broker, LogDir: own.LogDir,
 			Replicas: state.Replicas, IsInSync: own.Broker.In(state.ISR), RefusesAcks: own.RefusesAcks, MayRefuseAcks: own.MayRefuseAcks}
+		cure.IsUnelectable = own.IsUnelectable
 		cure.MayBeUncopied = x.Severity < finding.Damage
 		for _, c := range holders {
 			isDamaged := slices.ContainsFunc(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker == c.Broker && l.AtStart != incident.FindsIntact })

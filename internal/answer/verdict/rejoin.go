@@ -15,17 +15,6 @@ import (
 	"kafsck/logdir"
 )
 
-// Need is what has to be done about one log before its broker starts without the files of the others.
-type Need uint8
-
-// The needs.
-const (
-	NeedsNothing Need = iota
-	NeedsRepair
-	NeedsRefetch
-	NeedsOthers
-)
-
 // OwnLog is a replica and its partition.
 type OwnLog struct {
 	incident.ElectedPartition
@@ -34,25 +23,8 @@ type OwnLog struct {
 	IsMissing bool
 }
 
-// Need chooses the step for a log by what the start does to it.
-func (x OwnLog) Need() Need {
-	hasNoPeer := x.Standing == incident.OnlyReplica || x.Standing == incident.LastInSync
-	switch {
-	case x.NeedsComparison, x.IsMissing && hasNoPeer:
-		return NeedsOthers
-	case x.IsMissing:
-		return NeedsRefetch
-	case x.AtStart == incident.FindsIntact:
-		return NeedsNothing
-	case x.AtStart == incident.KeepsHole && x.Standing == incident.OnlyReplica && !x.IsMisread:
-		return NeedsNothing // nothing can fill it
-	case x.AtStart == incident.Misreads, x.Standing == incident.OnlyReplica:
-		return NeedsRepair
-	case x.AtStart == incident.FindsShort && (hasNoPeer || !x.HasCleanMarker): // with that marker, Kafka takes it for complete
-		return NeedsNothing
-	}
-	return NeedsRefetch
-}
+// EndsEarly reports whether the log has lost its end. The shards of earlier releases have only AtStart.
+func (x OwnLog) EndsEarly() bool { return x.IsShort || x.AtStart == incident.FindsShort }
 
 // OneDisk describes inputs that have the logs of only one broker. It is zero for any others.
 type OneDisk struct {
@@ -63,8 +35,17 @@ type OneDisk struct {
 	// Dirs counts the log directories. IsPartial is set if the broker has further ones, or only parts were given.
 	Dirs      int
 	IsPartial bool
+	// IsEntire is set if the directories were not put together from selected files.
+	IsEntire bool
 	// IsEmpty is set if the directories are formatted, and have nothing else.
 	IsEmpty bool
+	// Free has the free bytes of each directory in Own. User is the owner of the files as UID:GID, or "".
+	Free map[string]int64
+	User string
+	// HasCleanMarker is set if the broker has shut down cleanly. StoppedMs is when its metadata end, or 0.
+	HasCleanMarker bool
+	StoppedMs      int64
+	Voting         Voting
 
 	lastStart func() incident.KeptEnds
 }
@@ -85,6 +66,13 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 	b := brokers[0]
 	x.Dirs = len(b.Dirs)
 	x.IsPartial = incident.HasOtherDisks(cl, b) || slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
+	x.IsEntire = slices.ContainsFunc(b.Dirs, incident.IsEntire)
+	x.Voting = votingOf(cl, b)
+	x.HasCleanMarker = slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdown })
+	if log := cl.Disks[b].Metadata; log != nil {
+		x.StoppedMs = max(log.EndTimeMs, 0)
+	}
+	x.User = userOf(b)
 	if x.IsPartial {
 		return x
 	}
@@ -97,6 +85,7 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 	x.IsEmpty = cl.State == nil && !hasSnapshot && !slices.ContainsFunc(b.Dirs, wasUsed)
 	x.lastStart = sync.OnceValue(func() incident.KeptEnds { return incident.LastStart(context.Background(), cl, b) })
 	x.Own = map[string]string{}
+	x.Free = map[string]int64{}
 	for _, d := range b.Dirs {
 		// A lock file that was copied without its time is newer than what the broker wrote after it.
 		created := d.UnlockedSinceMs()
@@ -104,9 +93,22 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 		isOwn := d.Live || (created > 0 && hasRunSince)
 		if isOwn && d.Collected == nil {
 			x.Own[d.Path] = d.HostPath
+			if d.Space != nil {
+				x.Free[d.Path] = d.Space.Free
+			}
 		}
 	}
 	return x
+}
+
+// userOf returns the owner of a broker's files. It returns "" for root, whose files may be a copy.
+func userOf(b *logdir.Broker) string {
+	for _, d := range b.Dirs {
+		if user := d.User(); user.Known && user.UID != 0 {
+			return fmt.Sprint(user.UID, ":", user.GID)
+		}
+	}
+	return ""
 }
 
 // missingLogs finds the partitions that have a line in a checkpoint, and no directory on any disk of the broker.
@@ -135,6 +137,7 @@ func missingLogs(cl *incident.Cluster, b *logdir.Broker) (list []OwnLog) {
 				}
 				changes := changesOf(cl, e.Topic, e.Partition)
 				x.Standing = incident.StandingOf(changes, x.Broker)
+				x.IsUnelectable = len(changes) > 0 && incident.IsUnelectable(lists.LastOrNil(changes), x.Broker)
 				if cl.State == nil || (len(changes) > 0 && x.Broker.In(lists.Last(changes).Replicas)) {
 					list = append(list, x)
 				}
@@ -167,9 +170,11 @@ func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts, differenc
 	}
 	r.FailedReads += len(p.Errors)
 	r.Unexamined = r.Unexamined || (!f.HasOwnLogs && len(p.Live()) > 0)
-	for i := range p.Findings {
-		if x := &p.Findings[i]; x.Code == finding.TopicIDMismatch || x.Code == finding.EpochFileOfSibling {
-			r.NeedsRepair = r.NeedsRepair || check.Planned(x)
+	for x := range lists.Pointers(p.Findings) {
+		isOfOwnLog := slices.ContainsFunc(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker.Name == x.At.Broker })
+		concernsSeveral := x.Code == finding.TopicIDMismatch || x.Code == finding.EpochFileOfSibling
+		if concernsSeveral && !isOfOwnLog && check.Planned(x) {
+			r.NodeFaults = append(slices.Clip(r.NodeFaults), *x)
 		}
 	}
 	leader := p.Ruling.Leader

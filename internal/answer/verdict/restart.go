@@ -8,6 +8,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/admin/needs"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
@@ -41,8 +42,8 @@ type Restart struct {
 	OwnLogs     []OwnLog
 	Unexamined  bool
 	FailedReads int
-	// NeedsRepair is set if a plan has an action apart from those logs.
-	NeedsRepair bool
+	// NodeFaults are the findings outside those logs that need more than a start, apart from Blocking.
+	NodeFaults []finding.Finding
 	// NeedsMoreThanStart is set if a stopped replica follows no running leader, or replicas differ by more than a lost end.
 	NeedsMoreThanStart bool
 	// DamagedLeaders are the replicas that lead or may be elected, and have damaged bytes inside their logs.
@@ -365,7 +366,9 @@ func (r *Restart) addNodeFindings(list []finding.Finding) {
 		} else if f.Severity >= finding.Damage && !check.Planned(f) && f.Code != finding.TopicsSetAside {
 			r.Blocking = append(slices.Clip(r.Blocking), *f)
 		} else if f.Code != finding.TopicsSetAside {
-			r.NeedsRepair = r.NeedsRepair || check.Planned(f)
+			if needs.Of(f) > needs.Start || check.Planned(f) {
+				r.NodeFaults = append(slices.Clip(r.NodeFaults), *f)
+			}
 			r.addFindings(list[i : i+1])
 		}
 	}

@@ -7,6 +7,9 @@ type Obstacle string
 const (
 	Filtered       Obstacle = "filtered"        // only some partitions were judged
 	Unread         Obstacle = "unread"          // an input could not be read
+	Denied         Obstacle = "denied"          // the user who ran kafsck may not read an input
+	OtherDisks     Obstacle = "other-disks"     // the broker has log directories that were not given
+	OwnMetadata    Obstacle = "own-metadata"    // its metadata log was not given
 	OlderShards    Obstacle = "older-shards"    // shards of an earlier release do not show what a start loses
 	UnexaminedLogs Obstacle = "unexamined-logs" // such shards do not show what each log needs
 	UnseenReplicas Obstacle = "unseen-replicas" // some broker is not among the inputs
@@ -20,8 +23,12 @@ const (
 	Finding          Obstacle = "finding"           // a person has to decide on a finding
 	Repair           Obstacle = "repair"            // a file needs a repair
 	Refetch          Obstacle = "refetch"           // a log has to be fetched again
+	MetadataRefetch  Obstacle = "metadata-refetch"  // the node has lost some of its metadata or its vote
 	Comparison       Obstacle = "comparison"        // only the other replicas can show that the start of a log is safe
 	MissingDirectory Obstacle = "missing-directory" // a partition that had records has no directory
+	EmptyDisk        Obstacle = "empty-disk"        // a log directory is empty, and may only be unmounted
+	NewDisk          Obstacle = "new-disk"          // a new disk has to be prepared
+	FullDisk         Obstacle = "full-disk"         // a disk has no free space
 )
 
 // The obstacles in the cluster.
@@ -32,4 +39,5 @@ const (
 	NoQuorum      Obstacle = "no-quorum"      // most voters are dead
 	Election      Obstacle = "election"       // in every order of starts, Kafka may elect a replica that lacks records
 	DamagedLeader Obstacle = "damaged-leader" // a replica that may lead would be truncated at its damage
+	EarlierStep   Obstacle = "earlier-step"   // the result of an earlier step has to be judged first
 )

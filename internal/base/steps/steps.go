@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -78,6 +79,12 @@ type Step struct {
 	StartCost string `json:"-"`
 	// Asks is the title of a question that Command puts before the later steps, or "".
 	Asks string `json:"-"`
+	// Condition is what the step checks before a start or a stop, or nil.
+	Condition *decision.Condition `json:"-"`
+	// Decisions are those on the Brokers of a KeepStopped or a Start step. Each node has one in a list.
+	Decisions []decision.Start `json:"-"`
+	// Why is the reason for a KeepStopped step, if no finding and no loss states it.
+	Why string `json:"-"`
 	// Task is how kafsck recover takes the step. If it is nil, a person has to.
 	Task task.Task `json:"-"`
 }
@@ -109,6 +116,15 @@ func (l List) Brokers(kind Kind) (ids []int32) {
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
+}
+
+// Decisions returns the decisions on all nodes that the list starts or keeps stopped.
+func (l List) Decisions() []decision.Start {
+	all := []decision.Start{}
+	for _, s := range l {
+		all = append(all, s.Decisions...)
+	}
+	return all
 }
 
 // Next returns the index of the first step that asks for an action, or -1.

@@ -7,7 +7,7 @@ var (
 	helpers  = []string{"internal/formats", "internal/files", "internal/base"}
 	decoders = with(helpers, "batch", "segment", "checkpoint", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest")
 	readers  = with(decoders, "replica", "internal/logs", "internal/logs/epochentries", "internal/logs/logseek", "internal/logs/indexrows", "internal/formats/registry", "internal/formats/readable", "internal/formats/recordjson", "internal/admin/clusterstate")
-	judges   = with(readers, "finding", "broker", "diff", "commitment", "check", "internal/logs/splice", "internal/logs/stored", "internal/admin", "internal/admin/zkstate", "internal/admin/groupreset")
+	judges   = with(readers, "finding", "broker", "diff", "commitment", "check", "internal/logs/splice", "internal/logs/stored", "internal/admin", "internal/admin/zkstate", "internal/admin/groupreset", "internal/admin/needs")
 	answers  = with(judges, "incident", "repair", "internal/answer", "internal/answer/tails")
 )
 
@@ -41,6 +41,7 @@ var product = rules{
 		{"incident", judges},
 
 		{"internal/admin", []string{"broker", "internal/base"}},
+		{"internal/admin/needs", []string{"finding"}},
 		{"internal/admin/zkstate", with(decoders, "broker", "internal/admin/clusterstate")},
 		{"internal/logs/splice", with(readers, "diff")},
 		{"internal/logs/stored", with(readers, "broker")},

@@ -32,10 +32,14 @@ type BuildOptions struct {
 	MissingFiles bool
 	// EpochsFirst leaves the segments of a log alone while its leader-epoch-checkpoint needs a repair.
 	EpochsFirst bool
+	// LeavesToStart, unless nil, reports whether a finding gets no action, because the broker's start heals it.
+	LeavesToStart func(p *incident.Partition, f *finding.Finding) bool
 	// Only and Skip are as in Plan.Select. A name that matches no action is an *Unnamed error.
 	Only, Skip []string
 	// Confirm has the names that the user is going to confirm. Some actions are planned only if Confirm or Only has their kind.
 	Confirm []string
+	// Partitions, unless nil, selects the partitions to judge, by their index in Incident.Refs.
+	Partitions func(index int) bool
 	// SpareRunning leaves out the actions on running brokers if a stopped one has any, so that brokers are repaired one
 	// at a time.
 	SpareRunning bool
@@ -90,13 +94,18 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 		return b.planQuorum(opt.Findings)
 	}
 	b.addFindings(opt.Findings)
-	for p := range inc.Partitions(ctx) {
+	for p := range inc.SomePartitions(ctx, func(i int) bool { return opt.Partitions == nil || opt.Partitions(i) }) {
 		if opt.Seen != nil {
 			opt.Seen(p)
 		}
 		p = new(*p)                           // noteCrash may drop results that the caller has seen
 		p.Findings = slices.Clone(p.Findings) // they stay in memory, so drop the spare capacity
+		first := len(b.findings)
 		b.addFindings(p.Findings)
+		for _, x := range b.findings[first:] {
+			x.isLeftToStart = opt.LeavesToStart != nil && opt.LeavesToStart(p, x.Finding)
+			x.answered = x.answered || x.isLeftToStart
+		}
 		if !b.noteCrash(p) {
 			b.planPartition(p)
 		}
@@ -203,7 +212,9 @@ type locatedFinding struct {
 	target   *assemble.Target
 	dir      *logdir.Partition // nil if it concerns the log directory
 	answered bool
-	refusal  string // why a planner declined to repair it; "" for the usual reason
+	// isLeftToStart is set if it gets no action, although it shows that its log is not intact.
+	isLeftToStart bool
+	refusal       string // why a planner declined to repair it; "" for the usual reason
 }
 
 // addFindings indexes findings by directory and partition.
@@ -240,7 +251,8 @@ func (b *builder) findingsOfRoot(t *assemble.Target, codes ...finding.Code) []*l
 func (b *builder) wants(x *locatedFinding, codes ...finding.Code) bool {
 	missing := slices.Contains([]finding.Code{finding.EpochFileMissing, finding.IndexMissing, finding.TimeIndexMissing, finding.TxnIndexMismatch}, x.Code)
 	evenAsNote := b.All || b.MissingFiles && missing
-	return slices.Contains(codes, x.Code) && (evenAsNote || x.Severity > finding.Note)
+	isWanted := !x.isLeftToStart && (evenAsNote || x.Severity > finding.Note)
+	return isWanted && slices.Contains(codes, x.Code)
 }
 
 // addTo describes an action and appends it. The most severe of the findings that it repairs is its first evidence.

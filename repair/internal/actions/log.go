@@ -29,7 +29,8 @@ func (w *dirPlanner) repairLog() {
 	dir := w.dir
 	// In the copy of a running broker, a harmless tail is a write that was under way.
 	tails := lists.Filter(w.findingsByDir[dir], func(x *locatedFinding) bool {
-		return slices.Contains(tailCodes, x.Code) && (!c.Hot() || w.wants(x, x.Code))
+		isTail := slices.Contains(tailCodes, x.Code) && !x.isLeftToStart
+		return isTail && (!c.Hot() || w.wants(x, x.Code))
 	})
 	list := append(tails, w.findingsIn(dir, logCodes...)...)
 	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == finding.IndexOrphan && x.Severity < finding.Loss })

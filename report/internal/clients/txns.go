@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -392,8 +393,20 @@ func (t *Txns) exportFile(p *incident.Partition, x *incident.OpenTransaction) st
 func (t *Txns) Print(w io.Writer) error {
 	var out page.Lines
 	say := out.Wrapf
-	out.Add(page.MixedHeadline(t.Paths)...)
 	scope := t.Scope
+	state := page.State(t.Paths, scope, "txns")
+	lost := state.Case.Missing()
+	var warning string
+	if lost.Partitions > 0 || state.Wait.Forbids() { // without such a reason, this verb has read too little to speak of a start
+		warning = runbook.StartWarning(state, runbook.Steps(state))
+	}
+	if warning != "" {
+		out.Add(steps.Wrap("", warning)...)
+	}
+	if lost.Partitions > 0 {
+		say("LOST    ", "records of %s are missing, and with them any transactions that they had", words.Partitions(lost.Partitions))
+	}
+	out.Add(page.MixedHeadline(t.Paths)...)
 	n := scope.Partitions
 	of := func(k int) string {
 		return words.Comma(k) + " of " + words.Partitions(n)
@@ -420,7 +433,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("CONFLICT ", "%s at which replicas hold different markers", words.Quantity(t.contrary, "offset"))
 	}
 	if t.open > 0 {
-		say("OPEN    ", "%s in %s%s", words.Transactions(t.open), of(t.opens), words.When(len(t.Blocked) == 0, ", which is normal while a producer is running"))
+		say("OPEN    ", "%s in %s%s", words.Transactions(t.open), of(t.opens), words.When(len(t.Blocked) == 0 && warning == "", ", which is normal while a producer is running"))
 	}
 	if t.open+t.sure+t.likely > 0 && len(t.stops) == 1 && t.stops[0] != "" {
 		say("        ", "Consumers with read_committed stop at %s.", t.stops[0])
@@ -479,7 +492,7 @@ func (t *Txns) Print(w io.Writer) error {
 	}
 	out.Add(page.CheckedLine(scope))
 	out.Add(hint...)
-	if t.missing+t.missed+t.contrary+len(t.Blocked) > 0 {
+	if t.missing+t.missed+t.contrary+len(t.Blocked)+lost.Partitions > 0 || warning != "" {
 		out.Add(runbook.ToVerdict(page.Commands(t.Paths)).Lines(false)...)
 	}
 	return page.Write(w, out)

@@ -52,6 +52,13 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		s.steps = page.Steps(t.Paths, t.Scope, "")
 		s.top, told = t.warnings(s.steps)
 	}
+	decisionLines := 0
+	if word, _ := runbook.Warning(s.steps); word != "" {
+		decisionLines = len(s.top)
+	}
+	if len(s.steps) == 0 && !v.LossOnly && runbook.HasRejoined(page.State(t.Paths, t.Scope, "")) {
+		s.bottom = append(s.bottom, "Nothing is left to do on this broker.")
+	}
 	if v.Class() > verdict.Warning && len(told) == 0 { // an all-clear has it among its reservations
 		for _, l := range narrate.UnjudgedElections(v) {
 			s.top = append(s.top, headline(l.Label, l.Text)...)
@@ -75,7 +82,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		case h.BeforeRepair:
 			s.sections = append(s.sections, section{word: h.Word, headline: h.Text})
 		case h.Stall:
-			s.top = append(headline(h.Word, visible.Escape(h.Text)), s.top...)
+			s.top = slices.Insert(s.top, decisionLines, headline(h.Word, visible.Escape(h.Text))...)
 		case k == verdict.OK:
 			s.top = append(append(s.top, headline(h.Word, h.Text)...), t.conditionLines()...)
 		case k == verdict.Damaged || k == verdict.Warning:

@@ -73,6 +73,12 @@ type Paths struct {
 	LacksPartitions bool
 	// WithoutDirectory names those partitions, and UnreadPaths the inputs that could not be read.
 	WithoutDirectory, UnreadPaths []string
+	// IsDenied is set if the permissions of one of those inputs were the cause.
+	IsDenied bool
+	// NowMs is the present time, or 0.
+	NowMs int64 `json:"-"`
+	// TryPlan, unless nil, plans the repair of some partitions without writing it. It returns nil if it cannot.
+	TryPlan func(partitions []string) *repair.Plan `json:"-"`
 	// HasEmptyFolder is set if one of those inputs looks like an empty log directory.
 	HasEmptyFolder bool
 	// LostFound looks into the lost+found folders of the inputs.

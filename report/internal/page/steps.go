@@ -24,6 +24,9 @@ func Commands(p *Paths) runbook.Commands {
 		Progress: p.Progress, Paths: p.Inputs, Before: p.Before, NewFolder: p.NewFolder, FolderExists: p.FolderExists, Accepts: p.Accepts, Bundles: p.Bundles, Unsure: p.Unsure}
 	c.CommandConfig = p.CommandConfig
 	c.LostFound = p.LostFound
+	c.IsDenied = p.IsDenied
+	c.NowMs = p.NowMs
+	c.TryPlan = p.TryPlan
 	c.Stopped = p.Stopped
 	c.Down = p.Down
 	c.Freed = p.Freed

@@ -11,8 +11,10 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -56,6 +58,41 @@ type RepairPlan struct {
 	undetermined int // partitions
 	// undeterminedWhy names the first undetermined partition and the cause.
 	undeterminedWhy string
+	// leftToStart has the logs whose ends the plan leaves alone, and says of each whether it has lost records.
+	leftToStart map[string]bool
+}
+
+// LeaveToStart notes a finding that gets no action, because the broker's start heals it.
+func (t *RepairPlan) LeaveToStart(f *finding.Finding) {
+	if t.leftToStart == nil {
+		t.leftToStart = map[string]bool{}
+	}
+	t.leftToStart[f.At.Partition] = t.leftToStart[f.At.Partition] || f.Severity > finding.Note
+}
+
+// LeavesTails reports whether LeaveToStart was called.
+func (t *RepairPlan) LeavesTails() bool { return len(t.leftToStart) > 0 }
+
+// ShortLogs returns the logs that have lost records, and are left to the start.
+func (t *RepairPlan) ShortLogs() []string {
+	return lists.Filter(lists.SortedKeys(t.leftToStart), func(name string) bool { return t.leftToStart[name] })
+}
+
+func (t *RepairPlan) lostEndLines() []string {
+	if ends := t.lostEnds(); ends != "" {
+		return page.Wrap("  ", ends)
+	}
+	return nil
+}
+
+// lostEnds describes ShortLogs, or returns "".
+func (t *RepairPlan) lostEnds() string {
+	logs := t.ShortLogs()
+	if len(logs) == 0 {
+		return ""
+	}
+	peers := narrate.UnreadPeers(page.State(t.Paths, t.Scope, "").Case)
+	return words.Few(logs, 3) + words.Plural(len(logs), " has lost its end", " have lost their ends") + ", which no repair can bring back from this disk." + words.Prefixed(" ", peers)
 }
 
 // Add adds a judged partition, so that the plan can be related to its forks and losses.
@@ -214,7 +251,13 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 			label = "NOT KNOWN  "
 			head = "nothing needs a repair in what could be read"
 		}
-		out := page.Lines(page.Wrap(label, head))
+		var out page.Lines
+		if ends := t.lostEnds(); ends != "" && len(p.Left)+t.Scope.Errors == 0 {
+			out = page.Wrap("NO REPAIR  ", ends)
+		} else {
+			out = page.Wrap(label, head)
+			out.Add(t.lostEndLines()...)
+		}
 		out.Add(alreadyLost(cost)...)
 		if t.LacksWatermarks {
 			out.Wrap("  ", "An empty or missing replication-offset-checkpoint needs no repair. It is left to Kafka, which writes it again once the in-sync replicas have fetched. "+
@@ -233,6 +276,7 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 	}
 	out := page.Lines(page.Wrap("PLAN  ", words.Quantity(len(p.Actions), "action")+t.costClause(cost, ", ")))
 	out.Add(t.costLines(cost)...)
+	out.Add(t.lostEndLines()...)
 	if list := p.Unconfirmed(); len(list) > 0 && t.InPlace {
 		out.Wrapf("  ", "%s %s confirmation, which --yes does not give.", actionIDs(list), words.Plural(len(list), "needs", "need"))
 	} else if len(list) > 0 && t.Paths.TakeSteps == nil {
@@ -249,7 +293,7 @@ func (t *RepairPlan) costClause(cost *planverdict.RepairCost, separator string) 
 		head += separator + "deleting " + droppedPhrase(cost)
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.RestoreMetadata }):
 		head += "; the cluster metadata is restored, but its latest changes may be missing"
-	case len(cost.GoneAt) > 0, t.Paths.LacksPartitions, slices.ContainsFunc(p.Left, leavesRecordsMissing), slices.ContainsFunc(p.Actions, removesProof):
+	case len(cost.GoneAt)+len(t.ShortLogs()) > 0, t.Paths.LacksPartitions, slices.ContainsFunc(p.Left, leavesRecordsMissing), slices.ContainsFunc(p.Actions, removesProof):
 		head += separator + "deleting no record; any missing records stay missing"
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
 		head += separator + "deleting no complete record" // the records of a partly written batch are already lost

@@ -9,9 +9,11 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
@@ -96,9 +98,14 @@ func (t *Starts) Print(w io.Writer) error {
 		}
 	}
 	foot := slices.Concat(page.RebuildLines(scope), terminal.Render(t.limits()), []string{page.CheckedLine(scope)})
-	next := page.PredictedSteps(paths, scope, t.Brokers, t.tally.Effects).Lines(page.ShowsAll(paths))
+	list := page.PredictedSteps(paths, scope, t.Brokers, t.tally.Effects)
+	next := list.Lines(page.ShowsAll(paths))
+	var warning []string
+	if word, brokers := runbook.Warning(list); word != "" {
+		warning = steps.Wrap(word+" ", brokers+".")
+	}
 	lines := func() []string {
-		return slices.Concat(terminal.Render(head), page.Paragraphs(terminal.Render(body), foot), next)
+		return slices.Concat(warning, terminal.Render(head), page.Paragraphs(terminal.Render(body), foot), next)
 	}
 	if affected, example := t.affected(); !t.All && page.ShouldFold(paths, affected, lines()) {
 		body = append(t.summary(), context...)
@@ -174,9 +181,19 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 		out.Gap()
 		out.Table(2, t.table(rows))
 	}
-	if quiet := sum.Dirs - len(t.parts[b]); quiet > 0 && b.Doubt == "" && !t.Scope.Wait().Doubts() {
+	if quiet := sum.Dirs - len(t.parts[b]); quiet > 0 && t.seesAllRisks(b) {
 		out.Text(2, "No records are at risk in %s; --all lists them.", words.Count(quiet, "partition directory", "partition directories"))
 	}
+}
+
+func (t *Starts) seesAllRisks(b *incident.BrokerStart) bool {
+	return b.Doubt == "" && !t.Scope.Wait().Doubts() && !t.lacksOtherBrokers()
+}
+
+// lacksOtherBrokers reports whether the inputs are one broker of several, whose leaders decide what it truncates.
+func (t *Starts) lacksOtherBrokers() bool {
+	c := page.State(t.Paths, t.Scope, "predict start").Case
+	return c.LacksReplicas() && len(c.Seen.Absent) > 0
 }
 
 // dir describes one log directory, and its metadata log if the start changes that.

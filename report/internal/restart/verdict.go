@@ -66,8 +66,8 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 // depends on a condition, which an ONLY IF line then states.
 // One broker of several is never OK, because a loss shows only beside the other replicas.
 func (t *Starts) okWord() string {
-	if c := page.State(t.Paths, t.Scope, "predict start").Case; c.LacksReplicas() && len(c.Seen.Absent) > 0 {
-		return c.Word(verdict.OK)
+	if t.lacksOtherBrokers() {
+		return page.State(t.Paths, t.Scope, "predict start").Case.Word(verdict.OK)
 	}
 	return words.If(len(t.conditions()) > 0, t.Scope.Quick.Word("OK?"), page.OkWord(t.Scope))
 }
@@ -166,6 +166,8 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 		return out, ok
 	case sum.Zeros.Logs > 0:
 		ok.prose = zerosProse(&sum.Zeros)
+	case t.lacksOtherBrokers():
+		ok.prose = "it loads all its records, and the leaders then decide what it truncates"
 	default:
 		ok.prose = verdict.StartEffects(0).Meaning()
 	}

@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/answer/starts"
+	"kafsck/repair"
+)
+
+// allowTrial lets the steps plan the repair of some logs before they ask for it. The plan is made once, and never written.
+// Bundles and shards lack the files for that.
+func (s *session) allowTrial(ctx context.Context) {
+	if s.merged != nil || s.scope.Bundles != "" || s.shard.Count > 0 {
+		return
+	}
+	var plan *repair.Plan
+	var wasTried bool
+	s.paths.TryPlan = func(partitions []string) *repair.Plan {
+		if wasTried {
+			return plan
+		}
+		wasTried = true
+		refs := s.inc.Refs()
+		slices.Sort(partitions)
+		// If this fails, the steps ask for the repair, which then reports the cause.
+		plan, _ = repair.Build(ctx, s.inc.With(func(o *incident.Options) { o.GivenDisksOnly = true }), repair.BuildOptions{
+			Kafsck: version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(),
+			Findings: append([]finding.Finding{}, s.findings...), MissingFiles: true, LeavesToStart: starts.IsLeftToStart,
+			Partitions: func(i int) bool {
+				_, isNamed := slices.BinarySearch(partitions, refs[i].Name)
+				return isNamed
+			},
+		})
+		return plan
+	}
+}

@@ -1,0 +1,109 @@
+package runbook
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/starts"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+// The steps of this file move files out of a log directory, so that its broker fetches them again.
+
+// cleanerOffsets has to leave with a compacted log. With its old offset, the cleaner would skip the fetched records, and remove
+// their tombstones without the values that those delete (LogCleanerManager.cleanableOffsets).
+const cleanerOffsets = "cleaner-offset-checkpoint"
+
+// emptyMarker empties the marker of a clean shutdown, if there is one. The broker then registers as unclean, which takes
+// it out of the eligible leader replicas. The file itself stays, so Kafka recovers no log.
+const emptyMarker = "truncate -c -s 0 .kafka_cleanshutdown"
+
+// moveCommand returns the command that moves some entries out of a log directory. It refuses a relative ASIDE, which could
+// become a folder in the log directory, and stop the start.
+func moveCommand(dir string, names []string, emptiesMarker bool) string {
+	command := "cd " + visible.Word(dir) + words.When(emptiesMarker, " && "+emptyMarker)
+	if len(names) > 0 {
+		command = "case ASIDE in /*) mkdir -p ASIDE && " + command + " && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"ASIDE/."})...) +
+			";; *) echo 'Give the full path.' >&2; false;; esac"
+	}
+	return "(" + command + ")"
+}
+
+// addMove adds the move out of one log directory of the only broker among the inputs.
+func (r *runbook) addMove(b incident.BrokerRef, title, text, dir string, names []string, emptiesMarker bool) *steps.Step {
+	path := cmp.Or(r.Metadata.OneDisk.Own[dir], anyLogDir)
+	if len(names) > 0 && !r.namesAside {
+		text += " ASIDE is the full path of a new folder outside all log directories; keep it. On another disk, it needs room for those files."
+		r.namesAside = true
+	}
+	text += words.When(path == anyLogDir && r.Metadata.OneDisk.Dirs > 1, " Here LOGDIR is only "+dir+".")
+	s := r.add(steps.Manual, title, []incident.BrokerRef{b}, "%s", text)
+	s.Command = moveCommand(path, names, emptiesMarker)
+	s.OnBroker = true
+	return s
+}
+
+func byLogDir(logs []verdict.OwnLog) (groups lists.Groups[string, verdict.OwnLog]) {
+	for _, x := range logs {
+		groups.Add(x.LogDir, x)
+	}
+	return groups
+}
+
+// entriesOf returns what has to leave a log directory with some of its logs.
+func entriesOf(logs []verdict.OwnLog) []string {
+	names := starts.Names(lists.Without(logs, func(x verdict.OwnLog) bool { return x.IsMissing }))
+	if slices.ContainsFunc(logs, func(x verdict.OwnLog) bool { return x.IsCleaned }) {
+		return append(names, cleanerOffsets)
+	}
+	return names
+}
+
+// refetchOwn adds one move for each log directory in which logs have to be fetched again.
+func (r *runbook) refetchOwn(b incident.BrokerRef) {
+	groups := byLogDir(r.ownLogs(decision.Refetch))
+	for dir, logs := range groups.All {
+		emptiesMarker := r.judgement().EmptiesMarker(logs)
+		present := lists.Without(logs, func(x verdict.OwnLog) bool { return x.IsMissing })
+		hasBadBatch := slices.ContainsFunc(present, func(x verdict.OwnLog) bool { return x.AtStart == incident.KeepsDamage })
+		var costs []verdict.Refetch
+		for _, x := range present {
+			costs = append(costs, verdict.Refetch{ElectedPartition: x.ElectedPartition, RefusesAcks: x.RefusesAcks, MayRefuseAcks: x.MayRefuseAcks})
+		}
+		text := "Move " + fewLogs(present) + " aside, to be fetched again. After a plain start, consumers would " + words.If(hasBadBatch, "stop at the damage", "lose those records") + " once it leads."
+		if len(present) == 0 {
+			text = "Remove the state that Kafka has of " + fewLogs(logs) + ", which it fetches again."
+		}
+		if names := entriesOf(logs); len(names) > 0 || (emptiesMarker && logs[0].HasCleanMarker) {
+			r.addMove(b, refetchTitle(b), text+acksCost(costs), dir, names, emptiesMarker)
+		}
+	}
+}
+
+// offerRefetch adds the move of the logs whose oldest segments may have been deleted by hand. The files do not show that.
+func (r *runbook) offerRefetch(b incident.BrokerRef) {
+	groups := byLogDir(r.judgement().MayLackOldest())
+	for dir, logs := range groups.All {
+		text := "Only if old segments of " + fewLogs(logs) + " were deleted by hand, move that log aside. Otherwise, once this broker leads, all replicas delete those records."
+		names := entriesOf(logs)
+		if len(logs) > maxGone {
+			text += " PARTITION... are those directories."
+			names = slices.Replace(names, 0, len(logs), "PARTITION...")
+		}
+		r.addMove(b, refetchTitle(b), text, dir, names, r.judgement().EmptiesMarker(logs)).Optional = true
+	}
+}
+
+// refetchMetadata adds the move of the node's damaged metadata files.
+func (r *runbook) refetchMetadata(b incident.BrokerRef) {
+	if names := r.judgement().MovedMetadata(); len(names) > 0 {
+		text := "Move " + words.Few(names, examples) + " aside. The node gets the metadata from the controllers again."
+		r.addMove(b, "move the damaged metadata aside", text, r.Metadata.OneDisk.Voting.LogDir, names, false)
+	}
+}

@@ -1,0 +1,164 @@
+package runbook
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+// This file has the command of each kind of condition, and the output with which it holds.
+
+// AllKept is what kafsck prestart says if it has kept all records that are known to be at risk.
+const AllKept = "no end is left out"
+
+const otherwiseRecover = "Otherwise start no broker, and run kafsck recover, or give kafsck the disks of all nodes."
+
+// largeRefetch is the size from which a refetch can slow down the clients of its leader.
+const largeRefetch = 1 << 30
+
+// checkConditions adds a step for each condition of a broker's start or stop.
+func (r *runbook) checkConditions(b incident.BrokerRef, conditions ...decision.Condition) {
+	for _, c := range conditions {
+		map[decision.ConditionKind]func(incident.BrokerRef, decision.Condition) *steps.Step{
+			decision.PartitionsLed: r.checkPartitionsLed,
+			decision.BrokersRun:    r.checkBrokersRun,
+			decision.VotersFollow:  r.checkVotersFollow,
+			decision.AnotherLeads:  r.checkAnotherLeads,
+			decision.LastCopySafe:  r.checkLastCopy,
+			decision.SpaceFree:     r.checkSpace,
+			decision.EndsKept:      r.keepEnds,
+			decision.OthersInSync:  r.checkOthersInSync,
+			decision.QuorumStands:  r.checkQuorumStands,
+		}[c.Kind](b, c).Condition = &c
+	}
+}
+
+// addCheck adds a step whose command only shows the cluster.
+func (r *runbook) addCheck(title, command, format string, args ...any) *steps.Step {
+	s := r.add(steps.Inspect, title, nil, format, args...)
+	s.Command = command
+	return s
+}
+
+func (r *runbook) describe(args ...string) string {
+	return visible.Command(kafkacmd.Describe(r.restart.Release, args...)...)
+}
+
+// describeLogs returns the command that shows the leaders of some partitions. The tool takes a regular expression.
+func (r *runbook) describeLogs(partitions []string) string {
+	if topics := fewTopics(partitions); len(topics) > 0 {
+		return r.describe("--topic", strings.Join(topics, "|"))
+	}
+	return r.describe()
+}
+
+// fewTopics returns the topics of some partitions, or nil if they are too many for a command.
+func fewTopics(partitions []string) (topics []string) {
+	for _, name := range partitions {
+		if topics = lists.AppendNew(topics, parse.Topic(name)); len(topics) > maxGone {
+			return nil
+		}
+	}
+	return topics
+}
+
+func (r *runbook) checkPartitionsLed(b incident.BrokerRef, c decision.Condition) *steps.Step {
+	var allowed []string
+	if c.Except != "" {
+		allowed = append(allowed, fmt.Sprintf(`lines with "%s: %s" alone`, words.If(c.Except == decision.OnlyInSync, "Isr", "Replicas"), b.Name))
+	}
+	if len(c.Partitions) > 0 {
+		allowed = append(allowed, words.Few(c.Partitions, examples))
+	}
+	s := r.addCheck("check that the partitions have leaders", r.describe("--unavailable-partitions"),
+		"%s the partitions without a leader, as a user who may see all topics. Go on if this succeeds and lists nothing%s. %s",
+		words.If(r.Case.Seen.WithoutMetadata, "If there are other brokers, list", "List"), words.Prefixed(" but ", words.List(allowed)), otherwiseRecover)
+	if len(c.Nodes) > 0 {
+		s.Instead = []steps.Alternative{{Command: kafkacmd.ListBrokers(),
+			Text: "If " + voters(c.Nodes) + " still down, that command times out, because no quorum exists without this node. Then go on if this lists all other brokers:"}}
+	}
+	return s
+}
+
+func voters(ids []int32) string {
+	return words.Plural(len(ids), "voter ", "voters ") + words.List(strings.Fields(words.Join(ids, " "))) + words.Plural(len(ids), " is", " are")
+}
+
+func (r *runbook) checkBrokersRun(b incident.BrokerRef, _ decision.Condition) *steps.Step {
+	return r.addCheck("check that the other brokers run", kafkacmd.ListBrokers(),
+		"No controller quorum exists without %s, so only check that the other brokers run. Go on if this lists each of them without an error. %s", b.Label(), otherwiseRecover)
+}
+
+func (r *runbook) checkVotersFollow(_ incident.BrokerRef, c decision.Condition) *steps.Step {
+	subject := words.If(len(c.Nodes) > 0, "This voter may have", "If the node is also a controller, it has")
+	others := words.If(len(c.Nodes) > 0, voters(c.Nodes), "all other voters are")
+	return r.addCheck("check the quorum", kafkacmd.DescribeQuorum(),
+		"%s lost a vote or metadata, so check the quorum. Go on only if this shows a Leader, and %s listed with a Lag near 0.", subject, others)
+}
+
+func (r *runbook) checkQuorumStands(b incident.BrokerRef, c decision.Condition) *steps.Step {
+	majority := (len(c.Nodes)+1)/2 + 1
+	return r.addCheck("check the quorum", kafkacmd.DescribeQuorum(),
+		"%s is also a voter, so check that the quorum survives its stop. Go on only if %s%s listed with a Lag near 0. Otherwise start the missing voters first.",
+		words.Capital(b.Label()), words.When(majority < len(c.Nodes), fmt.Sprint("at least ", majority, " of ")), voters(c.Nodes))
+}
+
+func (r *runbook) checkOthersInSync(incident.BrokerRef, decision.Condition) *steps.Step {
+	return r.addCheck("check that the others are in sync", r.describe("--under-replicated-partitions"),
+		"Check that the other brokers can take over. Go on only if each line of this has another broker in Isr.")
+}
+
+func (r *runbook) checkAnotherLeads(b incident.BrokerRef, c decision.Condition) *steps.Step {
+	s := r.addCheck("check that another replica leads", r.describeLogs(c.Partitions), "Go on only if this shows another broker as Leader of %s, and no %s in Isr%s.",
+		words.Few(c.Partitions, examples), b.Name, words.When(c.OutsideELR, " or Elr"))
+	if r.Case.Seen.WithoutMetadata {
+		s.Instead = []steps.Alternative{{Text: "Only if there is no other replica, repair this one instead:", Command: r.Again("repair")}}
+	}
+	return s
+}
+
+func (r *runbook) checkLastCopy(b incident.BrokerRef, c decision.Condition) *steps.Step {
+	s := r.addCheck("check the last in-sync replicas", r.describeLogs(c.Partitions), `%s was the last in-sync replica of %s. Go on if this shows "Leader: none" or -1 there.`,
+		words.Capital(b.Label()), words.Few(c.Partitions, examples))
+	if len(c.Nodes) > 0 {
+		s.Text += " After this crash, Kafka also waits for " + narrate.Brokers(verdict.BrokerRefs(c.Nodes...)) + " as an eligible leader replica (Elr)."
+	}
+	s.Instead = []steps.Alternative{{Text: "If another broker leads, the start can truncate the only copy. Save the records first:",
+		Command: r.Again("export", "--partition", strings.Join(c.Partitions, ","), "--out", r.Out("last-copy.jsonl"))}}
+	return s
+}
+
+func (r *runbook) checkSpace(_ incident.BrokerRef, c decision.Condition) *steps.Step {
+	free := "the free space that df shows for " + cmp.Or(r.Metadata.OneDisk.Own[c.LogDir], anyLogDir)
+	if bytes, isKnown := r.Metadata.OneDisk.Free[c.LogDir]; isKnown {
+		free = "the " + words.Bytes(bytes) + " that are free"
+	}
+	s := r.addCheck("check the free space", visible.Command(kafkacmd.DescribeLogDirs(fewTopics(c.Partitions))...),
+		"Go on only if the size of %s on the leader%s fits into %s, plus what is moved to another disk.",
+		words.Few(c.Partitions, examples), words.When(c.Bytes > 0, ", at least "+words.Bytes(c.Bytes)+","), free)
+	if c.Bytes >= largeRefetch {
+		s.Text += " To spare the clients, throttle it with leader.replication.throttled.rate and .replicas; kafsck predict catchup on the leader's files prints those commands."
+	}
+	return s
+}
+
+// keepEnds adds kafsck prestart, whose exit code is always 0.
+func (r *runbook) keepEnds(b incident.BrokerRef, _ decision.Condition) *steps.Step {
+	dirs := r.ownDirs()
+	s := r.add(steps.Keep, "keep the ends of the logs", []incident.BrokerRef{b}, "On %s, save the newest records, which a start can truncate. Go on if this says %q.%s", b.Label(), AllKept,
+		words.When(dirs[0] == anyLogDir, " LOGDIR stands for all its own log directories, never for a copy."))
+	s.Command = OnPaths(dirs...)("prestart")
+	s.OnBroker = true
+	return s
+}

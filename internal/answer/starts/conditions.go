@@ -1,0 +1,145 @@
+package starts
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
+	"kafsck/internal/base/lists"
+)
+
+// Names returns the names of some logs.
+func Names(logs []verdict.OwnLog) (names []string) {
+	for _, x := range logs {
+		names = append(names, x.Name)
+	}
+	return names
+}
+
+// LogsOf returns the logs with some standing.
+func (j *Judgement) LogsOf(standing incident.Standing) []verdict.OwnLog {
+	return lists.Filter(j.facts.Case.Restart.OwnLogs, func(x verdict.OwnLog) bool { return x.Standing == standing })
+}
+
+// StartConditions returns what the cluster has to show before a start on the route OneDisk, in the order in which to check it.
+// One disk cannot show what happened after its broker went down. EndsKept follows, and covers the rest.
+func (j *Judgement) StartConditions() []decision.Condition {
+	voting := &j.facts.Metadata.OneDisk.Voting
+	list := []decision.Condition{{Kind: decision.BrokersRun}}
+	if !voting.IsNeeded() { // otherwise no leader has changed since this node went down
+		list = slices.Concat([]decision.Condition{j.partitionsLed()}, j.votersFollow(), j.anotherLeads(), j.lastCopySafe())
+	}
+	return slices.Concat(list, j.spaceFree())
+}
+
+// StopConditions returns what has to hold before the one broker among the inputs is stopped.
+func (j *Judgement) StopConditions() []decision.Condition {
+	list := []decision.Condition{{Kind: decision.OthersInSync}}
+	if voting := &j.facts.Metadata.OneDisk.Voting; voting.IsVoter && !voting.IsNeeded() {
+		list = append(list, decision.Condition{Kind: decision.QuorumStands, Nodes: voting.Others})
+	}
+	return list
+}
+
+func (j *Judgement) partitionsLed() decision.Condition {
+	c := decision.Condition{Kind: decision.PartitionsLed, Partitions: Names(j.LogsOf(incident.LastInSync))}
+	if voting := &j.facts.Metadata.OneDisk.Voting; voting.WasNeeded() {
+		c.Nodes = voting.Fenced
+	}
+	isUnknown := j.facts.Case.Seen.WithoutMetadata
+	mayBeShort := slices.ContainsFunc(j.facts.Case.Restart.OwnLogs, func(x verdict.OwnLog) bool { return x.EndsEarly() || x.IsTorn })
+	switch {
+	case isUnknown && !mayBeShort && !j.Obstacles.Has(decision.NewDisk):
+		c.Except = decision.OnlyInSync
+	case isUnknown || len(j.LogsOf(incident.OnlyReplica)) > 0:
+		c.Except = decision.OnlyReplica
+	}
+	return c
+}
+
+// votersFollow concerns a node that may have forgotten a vote, or records that it had confirmed to a leader. If all other
+// voters follow one leader without lag, none is a candidate, and none lacks a committed record.
+func (j *Judgement) votersFollow() []decision.Condition {
+	voting := &j.facts.Metadata.OneDisk.Voting
+	hasForgotten := slices.ContainsFunc(j.Obstacles.Of(decision.MetadataRefetch), func(o Obstacle) bool { return !j.facts.losesOnlySnapshots(o.Finding) })
+	hasNewLog := slices.ContainsFunc(j.facts.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return d.HadMetadata })
+	if !voting.MayVote() || (!hasForgotten && !hasNewLog) {
+		return nil
+	}
+	return []decision.Condition{{Kind: decision.VotersFollow, Nodes: voting.Others}}
+}
+
+func (j *Judgement) anotherLeads() []decision.Condition {
+	moved := slices.Concat(j.Obstacles.Logs(decision.Refetch), j.MayLackOldest())
+	if len(moved) == 0 {
+		return nil
+	}
+	return []decision.Condition{{Kind: decision.AnotherLeads, Partitions: Names(moved), OutsideELR: mayBeElected(moved) && !j.EmptiesMarker(moved)}}
+}
+
+// MayLackOldest returns the logs that have to be fetched again only if their oldest segments were deleted by hand.
+func (j *Judgement) MayLackOldest() []verdict.OwnLog {
+	return lists.Filter(j.unmoved(), func(x verdict.OwnLog) bool {
+		return x.MayLackOldest && x.Standing <= incident.HasInSyncPeer && j.facts.canCheckLeader(&x)
+	})
+}
+
+// unmoved returns the logs that are not certain to be fetched again.
+func (j *Judgement) unmoved() []verdict.OwnLog {
+	isMoved := map[string]bool{}
+	for _, x := range j.Obstacles.Logs(decision.Refetch) {
+		isMoved[x.Name] = true
+	}
+	return lists.Without(j.facts.Case.Restart.OwnLogs, func(x verdict.OwnLog) bool { return isMoved[x.Name] })
+}
+
+// EmptiesMarker reports whether .kafka_cleanshutdown has to be emptied when some logs are moved aside. The broker then leaves
+// the ELR of all its partitions (ReplicationControlManager.handleBrokerShutdown). So that is done only if it may be in the ELR
+// of a moved one, and if no other partition would then wait for another broker.
+func (j *Judgement) EmptiesMarker(moved []verdict.OwnLog) bool {
+	takesOffline := slices.ContainsFunc(j.LogsOf(incident.LastInSync), func(x verdict.OwnLog) bool { return x.HasCleanMarker && len(x.OtherELR) > 0 })
+	return mayBeElected(moved) && !takesOffline
+}
+
+func mayBeElected(logs []verdict.OwnLog) bool {
+	return slices.ContainsFunc(logs, func(x verdict.OwnLog) bool { return !x.IsUnelectable })
+}
+
+func (j *Judgement) lastCopySafe() []decision.Condition {
+	last := j.LogsOf(incident.LastInSync)
+	if len(last) == 0 {
+		return nil
+	}
+	c := decision.Condition{Kind: decision.LastCopySafe, Partitions: Names(last)}
+	for _, x := range last {
+		if !x.HasCleanMarker { // its start takes it out of the ELR, and the last known leader is elected only if that is empty
+			c.Nodes = lists.AppendNew(c.Nodes, x.OtherELR...)
+		}
+	}
+	return []decision.Condition{c}
+}
+
+// spaceFree has a condition for each log directory in which logs are fetched again.
+func (j *Judgement) spaceFree() (list []decision.Condition) {
+	var byDir lists.Groups[string, verdict.OwnLog]
+	for _, x := range j.Obstacles.Logs(decision.Refetch) {
+		byDir.Add(x.LogDir, x)
+	}
+	for dir, logs := range byDir.All {
+		c := decision.Condition{Kind: decision.SpaceFree, Partitions: Names(logs), LogDir: dir}
+		for _, x := range logs {
+			c.Bytes += x.Bytes
+		}
+		list = append(list, c)
+	}
+	return list
+}
+
+// MayHaveMissedTombstones returns the compacted logs whose leaders may have removed tombstones that this broker has never fetched.
+func (j *Judgement) MayHaveMissedTombstones(nowMs int64) []verdict.OwnLog {
+	stoppedMs := j.facts.Metadata.OneDisk.StoppedMs
+	return lists.Filter(j.unmoved(), func(x verdict.OwnLog) bool {
+		return x.KeepsTombstonesMs != nil && stoppedMs > 0 && nowMs-stoppedMs > *x.KeepsTombstonesMs
+	})
+}

@@ -1,0 +1,110 @@
+package starts
+
+import (
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
+	"kafsck/repair"
+)
+
+// Facts are what a run knows about a start.
+type Facts struct {
+	Case     *verdict.Case
+	Metadata *verdict.Metadata
+	// Plan is nil if no repair was planned. The findings then say what a plan may repair.
+	Plan *Plan
+	// TryPlan, unless nil, plans the repair of some partitions without writing it. It returns nil if it cannot.
+	TryPlan func(partitions []string) *repair.Plan
+	// IsOneDisk is set if the inputs are one broker of several, and nothing shows that the incident concerns the others.
+	IsOneDisk bool
+	// IsFiltered is set if only some partitions were judged.
+	IsFiltered bool
+	// LacksPartitions is set if a partition that had records is on none of the disks. HasUnreadPaths is set if an input could
+	// not be read, and IsDenied if its permissions were the cause.
+	LacksPartitions, HasUnreadPaths, IsDenied bool
+	// Dead are the nodes whose disks are gone for good.
+	Dead []int32
+}
+
+// Plan is what a repair plan says about the findings.
+type Plan struct {
+	// IsApplied is set once the allowed actions have been carried out.
+	IsApplied bool
+
+	// pending and done have the partitions with an action that is still to be carried out, and with one that has been. The
+	// name "" stands for the log directory.
+	pending, done map[string]bool
+	left          map[leftKey]leftFinding
+}
+
+type leftKey struct {
+	code      finding.Code
+	partition string
+}
+
+type leftFinding struct {
+	brokers []int32
+	// isOfAny is set if the plan does not say whose finding it is.
+	isOfAny bool
+	advice  string
+}
+
+// NewPlan indexes a plan. isApplied is set if its allowed actions have been carried out.
+func NewPlan(p *repair.Plan, isApplied bool) *Plan {
+	x := &Plan{IsApplied: isApplied, pending: map[string]bool{}, done: map[string]bool{}, left: map[leftKey]leftFinding{}}
+	for a := range lists.Pointers(p.Actions) {
+		if isApplied && a.Carried() {
+			x.done[a.Partition] = true
+		} else {
+			x.pending[a.Partition] = true
+		}
+	}
+	for _, l := range p.Left {
+		key := leftKey{finding.Code(l.Code), l.Partition}
+		left := x.left[key]
+		left.advice = l.Next
+		if l.Root != nil && p.Roots[*l.Root].Broker != nil {
+			left.brokers = append(left.brokers, *p.Roots[*l.Root].Broker)
+		} else {
+			left.isOfAny = true
+		}
+		x.left[key] = left
+	}
+	return x
+}
+
+// leaves returns a finding with the plan's advice if the plan has no action for it, and otherwise nil. p may be nil.
+func (p *Plan) leaves(f finding.Finding) *finding.Finding {
+	if p == nil {
+		return nil
+	}
+	left, isLeft := p.left[leftKey{f.Code, f.At.Partition}]
+	broker := brokerOf(&f)
+	isOfOther := broker.Known && !left.isOfAny && !broker.In(left.brokers)
+	if !isLeft || isOfOther {
+		return nil
+	}
+	f.ByHand = left.advice
+	return &f
+}
+
+// brokerOf returns the broker of a finding. It has no name if the finding has none.
+func brokerOf(f *finding.Finding) incident.BrokerRef {
+	if named := verdict.BrokerNamed(f.At.Broker); len(named) > 0 {
+		return named[0]
+	}
+	return incident.BrokerRef{}
+}
+
+// unrepaired returns a finding that needs a repair if it gets none, and otherwise nil.
+func (f Facts) unrepaired(x finding.Finding, isPlanned bool) *finding.Finding {
+	if left := f.Plan.leaves(x); left != nil {
+		return left
+	}
+	wasRepaired := f.Plan != nil && f.Plan.IsApplied
+	if isPlanned || wasRepaired {
+		return nil
+	}
+	return &x
+}
