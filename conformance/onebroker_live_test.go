@@ -7,11 +7,13 @@ import (
 	"testing"
 )
 
-// TestLiveOneBrokerAlone runs lab/onebroker with KRaft, on a single node and with ZooKeeper.
+// TestLiveOneBrokerAlone runs lab/onebroker on each kind of cluster.
 func TestLiveOneBrokerAlone(t *testing.T) {
 	for _, args := range [][]string{
 		{"target/lab", t.TempDir(), "20940"},
 		{"target/lab", t.TempDir(), "20920", "--single"},
+		{"target/lab", t.TempDir(), "20900", "--dynamic"},
+		{"target/lab", t.TempDir(), "20910", "--controller"},
 		{"target/lab-3.9.1", t.TempDir(), "20950", "--zookeeper"},
 	} {
 		cmd := exec.Command("python3", append([]string{"-B", "-m", "onebroker", buildKafsck(t)}, args...)...)

@@ -1,4 +1,4 @@
-"""python3 -m onebroker KAFSCK LIBS WORK PORT [--zookeeper | --single] [INCIDENT...]
+"""python3 -m onebroker KAFSCK LIBS WORK PORT [--zookeeper | --single | --dynamic | --controller] [INCIDENT...]
 
 Plays the incidents one after another on a cluster under traffic. After each, the broker leads, and must serve every
 acknowledged record that an intact batch held."""
@@ -20,13 +20,19 @@ MAX_COMMANDS = 3
 def play(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
     """Return the incident's row of the table."""
     print("===", incident.__name__, flush=True)
+    scene.reset()
     incident(scene)
     if isinstance(scene.lab, ZooKeeperCluster):  # a start fails until the old session has expired
         time.sleep(ZooKeeperCluster.session_ms / 1000 + 2)
     operator = Operator(kafsck, scene, Path(scene.lab.root, incident.__name__))
     lines = operator.recover()
     print(operator.after_start, flush=True)
-    assert operator.commands <= MAX_COMMANDS, operator.commands
+    assert operator.commands <= MAX_COMMANDS + bool(operator.stated), operator.commands
+    assert not scene.remedies, "no step has checked these conditions"
+    assert scene.expected_advice in " ".join(operator.texts)
+    assert operator.has_started != (incident in incidents.HELD_BACK)
+    if not operator.has_started:
+        incidents.HELD_BACK[incident](scene)
     unread = scene.unread()
     if incident in incidents.TRAPS:
         assert unread, "the trap has truncated nothing"
@@ -54,8 +60,9 @@ def main(kafsck: str, libs: str, work: str, port: str, *words: str) -> None:
         lab = ZooKeeperCluster(work, libs, port=int(port), controller=9, config=config, quiet=True)
         chosen = incidents.WITH_ZOOKEEPER
     else:
-        lab = Cluster(work, libs, nodes=nodes, port=int(port), config=config, quiet=True)
-        chosen = incidents.ON_SINGLE_NODE if "--single" in words else incidents.WITH_KRAFT
+        controller = 9 if "--controller" in words else None
+        lab = Cluster(work, libs, nodes=nodes, port=int(port), config=config, quiet=True, controller=controller, dynamic="--dynamic" in words)
+        chosen = next((incidents.BY_FLAG[word] for word in words if word in incidents.BY_FLAG), incidents.WITH_KRAFT)
     chosen = [incident for incident in chosen if incident.__name__ in words] or chosen
     try:
         lab.up()

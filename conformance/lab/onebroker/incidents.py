@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from onebroker import conditions
 from onebroker.scene import REPLICATED, SICK, SOLO, Scene
 
 OTHERS = (1, 3)
@@ -75,16 +76,24 @@ def power_cut_and_checkpoints(s: Scene) -> None:
     zero(s, "replication-offset-checkpoint", "recovery-point-offset-checkpoint")
 
 
-def flipped_bit(s: Scene) -> None:
-    """The broker keeps running, unless it is the only one."""
-    log = segments(s.data / "orders-0")[1]
+def flip(partition: Path) -> bytes:
+    """Damage one batch of an older segment, and return it as it was."""
+    log = segments(partition)[1]
     data = bytearray(log.read_bytes())
     start, end = list(positions(bytes(data)))[3:5]
-    if len(s.nodes) == 1:
-        kill(s)
-        s.destroyed += bytes(data[start:end])
+    batch = bytes(data[start:end])
     data[end - 3] ^= 4
     rewrite(log, bytes(data))
+    return batch
+
+
+def flipped_bit(s: Scene) -> None:
+    """The broker keeps running, unless it is the only one."""
+    if len(s.nodes) == 1:
+        kill(s)
+        s.destroyed += flip(s.data / "orders-0")
+    else:
+        flip(s.data / "orders-0")
 
 
 def flipped_bit_on_follower(s: Scene) -> None:
@@ -102,6 +111,108 @@ def middle_segment(s: Scene) -> None:
 def oldest_segment(s: Scene) -> None:
     kill(s)
     segments(s.data / "orders-0")[0].unlink()
+
+
+def emptied_oldest_segment(s: Scene) -> None:
+    clean_stop(s)
+    segments(s.data / "orders-0")[0].write_bytes(b"")
+
+
+def compacted_segment(s: Scene) -> None:
+    clean_stop(s)
+    segments(s.data / "users-0")[1].unlink()
+
+
+def oldest_with_indexes(s: Scene) -> None:
+    """The broker keeps running, so its lock shows that this is no partial copy."""
+    oldest = segments(s.data / "orders-0")[0]
+    for file in oldest.parent.glob(oldest.stem + ".*"):
+        file.unlink()
+
+
+def oldest_with_epochs(s: Scene) -> None:
+    """The files leave a doubt, which only the operator can settle."""
+    clean_stop(s)
+    oldest_with_indexes(s)
+    (s.data / "orders-0/leader-epoch-checkpoint").unlink()
+    s.was_deleted_by_hand = True
+
+
+def empty_meta_properties(s: Scene) -> None:
+    def is_voter() -> bool:
+        words = ["--bootstrap-server", s.lab.bootstrap(), "describe", "--replication"]
+        return SICK in conditions.following(conditions.output(s, "kafka-metadata-quorum.sh", words))
+
+    clean_stop(s)
+    (s.data / "meta.properties").write_bytes(b"")
+    s.after_start = lambda: s.lab.until("the node to be a voter again", is_voter, step=2)
+
+
+def empty_quorum_state(s: Scene) -> None:
+    kill(s)
+    (s.data / "__cluster_metadata-0/quorum-state").write_bytes(b"")
+
+
+def long_absence(s: Scene) -> None:
+    s.lab.create("brief", {0: [SICK, *OTHERS]}, cleanup_policy="compact", delete_retention_ms=5000)
+    s.write(s.lab.client(), "brief", 4)
+    clean_stop(s)
+    time.sleep(10)
+    s.expected_advice = "delete.retention.ms of brief-0"
+
+
+def flipped_bit_with_voter_down(s: Scene) -> None:
+    """A stop would end the quorum, so the other voter has to come back first."""
+
+    def start_voter() -> None:
+        s.start(1)
+        s.wait_in_sync()
+
+    s.lab.stop(1)
+    flipped_bit(s)
+    s.remedies["quorum-stands"] = start_voter
+
+
+def refetch_during_maintenance(s: Scene) -> None:
+    """Only this broker can lead one partition, and the refetch of another must not prevent that."""
+
+    def end_maintenance() -> None:
+        s.lab.wait_leader("duo", SICK)
+        s.start(1)
+        s.lab.wait_isr("loose", [SICK, 3])
+
+    s.lab.create("duo", {0: [SICK, 1]}, min_insync_replicas=2)
+    s.lab.create("loose", {0: [SICK, 3]}, internal_segment_bytes=8192)
+    s.topics += ["duo", "loose"]
+    with s.turn:
+        s.write(s.lab.client(), "duo", 10)
+        s.write(s.lab.client(), "loose", 400)
+    s.lab.stop(1)
+    time.sleep(ALONE_SECONDS)
+    clean_stop(s)
+    flip(s.data / "loose-0")
+    s.after_start = end_maintenance
+
+
+def short_last_replica(s: Scene) -> None:
+    """The follower stops, and the leader then loses records that both had. A start would truncate the follower."""
+    with s.turn:
+        s.lab.create("last", {0: [SICK, 3]})
+        s.topics.append("last")
+        s.write(s.lab.client(), "last", 40)
+    s.lab.stop(3)
+    time.sleep(CHECKPOINT_SECONDS)
+    kill(s)
+    tear(s.data / "last-0", 5)
+    zero(s, "replication-offset-checkpoint")
+
+
+def follower_first(s: Scene) -> None:
+    s.start(3)
+    force_leaders(s)
+    s.start(SICK)
+    s.wait_in_sync()
+    s.lab.wait_isr("last", [SICK, 3])
 
 
 def metadata_tail(s: Scene) -> None:
@@ -169,8 +280,14 @@ def unclean_election(s: Scene) -> None:
 Incident = Callable[[Scene], None]
 # After these, the start truncates the last copy of some records, so a file has to have them.
 TRAPS: list[Incident] = [shorter_ones_first, unclean_election]
+# After these, no step may start the broker from its own files. The second function ends the incident.
+HELD_BACK: dict[Incident, Incident] = {short_last_replica: follower_first}
 WITH_ZOOKEEPER: list[Incident] = [checkpoints, power_cut, flipped_bit, oldest_segment]
-ON_SINGLE_NODE: list[Incident] = [kill, power_cut, metadata_tail, flipped_bit]
+BY_FLAG: dict[str, list[Incident]] = {
+    "--single": [kill, power_cut, metadata_tail, flipped_bit],
+    "--dynamic": [empty_meta_properties],
+    "--controller": [refetch_during_maintenance, short_last_replica],
+}
 WITH_KRAFT: list[Incident] = [
     kill,
     clean_stop,
@@ -178,7 +295,14 @@ WITH_KRAFT: list[Incident] = [
     power_cut_and_checkpoints,
     flipped_bit_on_follower,
     middle_segment,
+    emptied_oldest_segment,
+    compacted_segment,
+    oldest_with_indexes,
+    oldest_with_epochs,
+    flipped_bit_with_voter_down,
     metadata_tail,
+    empty_quorum_state,
+    long_absence,
     emptied_disk,
     unclean_election,
     stop_after_crash_of_all,

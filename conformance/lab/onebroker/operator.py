@@ -9,11 +9,10 @@ import time
 from pathlib import Path
 from typing import Any
 
+from onebroker import conditions
 from onebroker.scene import SICK, Scene
 
 Line = dict[str, Any]
-
-TOOLS = {"kafka-topics.sh": "org.apache.kafka.tools.TopicCommand", "kafka-metadata-quorum.sh": "org.apache.kafka.tools.MetadataQuorumCommand"}
 
 
 class Operator:
@@ -24,6 +23,8 @@ class Operator:
         self.commands = 0  # those of kafsck, until the start
         self.has_started = False
         self.after_start = ""
+        self.stated: list[str] = []  # the flags that a step has asked for
+        self.texts: list[str] = []  # of all steps that were read
         (desk / "aside").mkdir(parents=True)
 
     def run(self, *words: str) -> str:
@@ -50,16 +51,24 @@ class Operator:
         while steps:
             step = steps.pop(0)
             print(step["kind"], step["command"] or step["text"], flush=True)
+            self.texts.append(step["text"])
+            if step["kind"] == "add-input":  # this operator has no other machine's files
+                break
             if step["continues"]:
-                steps = self.repair(shlex.split(step["command"])[1:])
-            else:
+                steps = self.go_on(shlex.split(step["command"])[1:])
+            elif not step.get("optional") or (self.scene.was_deleted_by_hand and "mv --" in step["command"]):
                 self.take(step)
-        assert self.has_started, "no step starts the broker"
         return screen.count("\n")
+
+    def go_on(self, words: list[str]) -> list[Line]:
+        words += self.stated
+        if words[0] == "repair":
+            return self.repair(words)
+        self.commands += 1
+        return self.lines("step", *words)
 
     def repair(self, words: list[str]) -> list[Line]:
         """Answer every question of kafsck repair with yes, for which a pipe needs flags."""
-        assert words[0] == "repair", words
         self.commands += 1
         actions = self.lines("repair-plan", *words, "--dry-run")[0]["actions"]
         kinds = {action["kind"] for action in actions if action.get("confirm")}
@@ -67,6 +76,7 @@ class Operator:
 
     def start(self) -> None:
         self.scene.start(SICK)
+        self.scene.after_start()
         self.scene.wait_in_sync()
         self.has_started = True
         time.sleep(3)  # for the other partitions
@@ -81,8 +91,10 @@ class Operator:
             self.commands += 1
             said = self.run(*words)
             assert re.findall(r'"(.*?)"', step["text"])[0] in said, said
-        elif program in TOOLS:
-            lab.until(step["text"], lambda: self.holds(step, program, words), step=2)
+        elif "condition" in step:
+            self.check(step, program, words)
+        elif "--broker ID=PATH" in step["text"]:
+            self.stated = ["--broker", f"{SICK}={self.scene.data}"]
         elif step["kind"] == "format":
             lab.format_node(SICK)
         elif command:
@@ -94,20 +106,21 @@ class Operator:
         else:
             assert step["kind"] == "keep-stopped", step
 
-    def holds(self, step: Line, tool: str, words: list[str]) -> bool:
-        """Check the condition of a step on the output of Kafka's tool."""
-        shown = subprocess.run([*self.scene.lab.java(), TOOLS[tool], *words], capture_output=True, text=True, check=True).stdout
-        rows = [dict(re.findall(r"(\w+): (\S*)", line)) for line in shown.splitlines() if "Partition:" in line]
-        if "--replication" in words:
-            return "Leader" in shown
-        if "--topic" not in words:
-            return all(any(f'"{column}: {row[column]}"' in step["text"] for column in ("Replicas", "Isr")) for row in rows)
-        others_lead = bool(rows) and all(row["Leader"].isdigit() and str(SICK) not in row["Isr"].split(",") for row in rows)
-        for choice in step["instead"]:
-            if others_lead and choice["command"].startswith("kafsck export"):
-                self.commands += 1
-                self.run(*shlex.split(choice["command"])[1:])
-        return others_lead
+    def check(self, step: Line, tool: str, words: list[str]) -> None:
+        """Wait until the output of Kafka's tool shows that the condition of a step holds."""
+        condition = step["condition"]
+
+        def holds() -> bool:
+            return conditions.holds(self.scene, condition, conditions.output(self.scene, tool, words))
+
+        if condition["kind"] == "last-copy-safe" and not holds():
+            self.commands += 1
+            self.run(*shlex.split(step["instead"][0]["command"])[1:])
+            return
+        if remedy := self.scene.remedies.pop(condition["kind"], None):
+            assert not holds(), "the condition holds although its cause is present"
+            remedy()
+        self.scene.lab.until(step["text"], holds, 120, 2)
 
     def kept(self) -> set[str]:
         """Return the values in the files of kafsck prestart."""

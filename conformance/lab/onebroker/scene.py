@@ -3,6 +3,7 @@
 import functools
 import json
 import threading
+from collections.abc import Callable
 from pathlib import Path
 
 from kafkalab import Client, Cluster
@@ -20,6 +21,7 @@ class Scene:
         self.acks = Path(lab.root, "acks.jsonl")
         self.topics = [*REPLICATED, SOLO]
         self.destroyed = b""  # what a fault has taken from the last copy
+        self.reset()
         self.rounds = 0
         self.turn = threading.Lock()
         self.ended = threading.Event()
@@ -32,6 +34,13 @@ class Scene:
         self.write(lab.client(), "orders", 400)
         self.traffic = threading.Thread(target=self.keep_writing, daemon=True)
         self.traffic.start()
+
+    def reset(self) -> None:
+        """Drop what the last incident has arranged."""
+        self.was_deleted_by_hand = False
+        self.remedies: dict[str, Callable[[], None]] = {}  # for the kinds of conditions that must not hold at first
+        self.after_start: Callable[[], None] = lambda: None
+        self.expected_advice = ""
 
     def write(self, client: Client, topic: str, count: int) -> None:
         """Write records with values and keys of their own. Those of a transaction count only after its commit."""
