@@ -50,12 +50,12 @@ func requiredSteps(t *testing.T, dir string) (names []string) {
 
 func TestStepsFollowFromWhatTheStartDoes(t *testing.T) {
 	const (
-		killed   = "one-broker/killed/broker-2"
-		single   = "one-broker/single"
-		lastOne  = "unclean-election/stage-b/broker-1"
-		start    = "partitions-led ends-kept start inspect"
-		refetch  = "partitions-led another-leads space-free ends-kept manual start inspect"
-		repair   = "plan repair"
+		killed  = "one-broker/killed/broker-2"
+		single  = "one-broker/single"
+		lastOne = "unclean-election/stage-b/broker-1"
+		start   = "partitions-led ends-kept start inspect"
+		refetch = "partitions-led another-leads space-free ends-kept manual start inspect"
+		repair  = "plan repair"
 	)
 	for _, c := range []struct {
 		name, recording string
