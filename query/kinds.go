@@ -153,6 +153,7 @@ var recordFields = slices.Concat(decodedFields, []Field{
 	num("offset", "", func(l *Line) int64 { return l.Record.Offset }),
 	sizeOf("keySize", recordKey),
 	sizeOf("valueSize", recordValue),
+	num("recordBytes", "size of the record before compression, in bytes; JSON does not have it", func(l *Line) int64 { return l.Record.Len }),
 	hashOf("keySha256", recordKey),
 	hashOf("valueSha256", recordValue),
 	{Name: "headers", Type: Number, Doc: "the number of headers; headers[\"name\"] or header(\"name\") is the value of the last header with that name, as text",
