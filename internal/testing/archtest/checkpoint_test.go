@@ -31,7 +31,7 @@ var mayReadStoredEpochs = map[string][]string{
 	"they store the file": {"cli/internal/collect", "cli/internal/shard/partition.go"},
 	"they run without a pass over the batches": {
 		"incident/internal/history/partition.go", "incident/internal/model/lostdisks.go", "incident/internal/topics/logstarts.go",
-		"internal/logs/keptend/compare.go", "internal/logs/visibility/placement.go",
+		"internal/logs/keptend/compare.go", "internal/logs/visibility/placement.go", "tui/internal/logmap/evidence.go",
 	},
 	"they read that of the metadata log": {"incident/internal/quorum"},
 }

@@ -1,0 +1,131 @@
+package logmap
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
+)
+
+// Kind is what happened at an event. At one offset, the events are in this order.
+type Kind uint8
+
+// The kinds of event.
+const (
+	Gap Kind = iota
+	Damage
+	NewEpoch
+	Loss
+	Watermark
+)
+
+// Event is a notable place in a log.
+type Event struct {
+	Kind  Kind
+	Level narrate.Level
+	Text  string // not escaped
+	// Offset is where the event begins. For Damage it may be an estimate, and Segment and Position locate the bytes.
+	Offset   int64
+	Segment  int
+	Position int64
+
+	end    int64 // the offset after a gap or a loss that this log holds, and else 0
+	length int64 // of damage, in bytes
+	epoch  int32
+	// isInRecords is set for damage that only the decoding of a batch shows.
+	isInRecords bool
+}
+
+func epochEvent(epoch int32, offset int64) Event {
+	text := fmt.Sprintf("leader epoch %d begins at offset %d", epoch, offset)
+	return Event{Kind: NewEpoch, Offset: offset, Text: text, epoch: epoch}
+}
+
+func gapEvent(from, to int64, level narrate.Level) Event {
+	return Event{Kind: Gap, Level: level, Offset: from, end: to, Text: "gap: no batch has " + words.Offsets(from, to)}
+}
+
+// damageEvent takes -1 for an offset that is not known.
+func damageEvent(what string, level narrate.Level, segment int, position, length, offset int64) Event {
+	text := fmt.Sprintf("%s at position %d (%s)", what, position, words.Bytes(length))
+	return Event{Kind: Damage, Level: level, Text: text, Offset: offset, Segment: segment, Position: position, length: length}
+}
+
+// identity is equal for the reports of one event from several sources.
+type identity struct {
+	kind    Kind
+	segment int
+	number  int64
+}
+
+func (e *Event) identity() identity {
+	switch e.Kind {
+	case Damage:
+		return identity{e.Kind, e.Segment, e.Position}
+	case Gap:
+		return identity{kind: e.Kind, number: e.end}
+	}
+	return identity{kind: e.Kind, number: e.Offset}
+}
+
+// inOrder sorts the events, and keeps the first report of each.
+func inOrder(events []Event) []Event {
+	seen := map[identity]bool{}
+	events = slices.DeleteFunc(events, func(e Event) bool {
+		isRepeated := seen[e.identity()]
+		seen[e.identity()] = true
+		return isRepeated
+	})
+	slices.SortStableFunc(events, func(a, b Event) int {
+		return cmp.Or(cmp.Compare(a.Offset, b.Offset), cmp.Compare(a.Kind, b.Kind), a.Segment-b.Segment, cmp.Compare(a.Position, b.Position))
+	})
+	return events
+}
+
+// Cursor is the selected row of a list.
+type Cursor struct {
+	Segment  int
+	Position int64
+	// Offset is -1 unless the row is a record of an intact batch.
+	Offset int64
+	// Reached is the event that has led to this row, or nil.
+	Reached *Event
+}
+
+// Step returns the index in m.Events of the next event after the cursor, or of the previous one if step is -1. It returns -1
+// if there is none.
+func (m *Map) Step(from Cursor, step int) int {
+	if from.Reached != nil {
+		at := slices.IndexFunc(m.Events, func(e Event) bool { return e.identity() == from.Reached.identity() })
+		switch {
+		case at >= 0 && at+step == len(m.Events):
+			return -1
+		case at >= 0:
+			return at + step
+		}
+	}
+	events := slices.All(m.Events)
+	if step < 0 {
+		events = slices.Backward(m.Events)
+	}
+	for i, e := range events {
+		if m.sideOf(&e, from) == step {
+			return i
+		}
+	}
+	return -1
+}
+
+// sideOf returns -1 for an event before the cursor, 1 for one after it, and 0 for one in its row.
+func (m *Map) sideOf(e *Event, c Cursor) int {
+	if e.Kind == Damage {
+		return cmp.Or(cmp.Compare(e.Segment, c.Segment), cmp.Compare(e.Position, c.Position))
+	}
+	offset := c.Offset
+	if offset < 0 {
+		offset = m.offsetAt(m.extent.byteOf(c.Segment, c.Position))
+	}
+	return cmp.Compare(e.Offset, offset)
+}
