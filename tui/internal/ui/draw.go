@@ -13,8 +13,13 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// gutter is the width before the first cell: cursor or mark, level, a space.
-const gutter = 3
+// gutter returns the width before the first cell: cursor or mark, level, a bracket if the rows have one, and a space.
+func (t *Table) gutter() int {
+	if t.Rows.Bracket != nil {
+		return 4
+	}
+	return 3
+}
 
 // columnGap has two spaces, since one would join a number to the next cell.
 const columnGap = "  "
@@ -56,11 +61,12 @@ type placedColumn struct{ index, width int }
 // layout chooses the columns that fit: first the fixed ones, then a run of the others that includes the selected
 // column.
 func (t *Table) layout(w int) []placedColumn {
-	room := w - gutter
+	room := w - t.gutter()
+	widths := t.widthsIn(room)
 	fixedWidth := 0
 	var out []placedColumn
 	for c := 0; c < t.fixed && c < len(t.Rows.Columns); c++ {
-		n := min(t.widths[c], max(room*2/3-fixedWidth, 6))
+		n := min(widths[c], max(room*2/3-fixedWidth, 6))
 		out = append(out, placedColumn{c, n})
 		fixedWidth += n + len(columnGap)
 	}
@@ -72,15 +78,18 @@ func (t *Table) layout(w int) []placedColumn {
 		rest := room - fixedWidth
 		list := out[:len(out):len(out)]
 		for c := t.left; c < len(t.Rows.Columns) && rest > 0; c++ {
-			n := min(t.widths[c], rest)
-			if n < t.widths[c] && c > t.left && n < t.Rows.Columns[c].minUsefulWidth() {
+			if widths[c] == 0 && t.Rows.Columns[c].isOptional {
+				continue
+			}
+			n := min(widths[c], rest)
+			if n < widths[c] && c > t.left && n < t.Rows.Columns[c].minUsefulWidth() {
 				break
 			}
 			list = append(list, placedColumn{c, n})
 			rest -= n + len(columnGap)
 		}
 		last := lists.Last(list)
-		if (t.Col > last.index || last.index == t.Col && last.width < t.widths[t.Col]) && t.left < t.Col {
+		if (t.Col > last.index || last.index == t.Col && last.width < widths[t.Col]) && t.left < t.Col {
 			t.left++
 			continue
 		}
@@ -132,7 +141,7 @@ func (t *Table) head(shown []placedColumn, w int, st *Theme) string {
 		}
 		names = append(names, style.Render(col.align(name, p.width)))
 	}
-	head := strings.Repeat(" ", gutter) + strings.Join(names, columnGap)
+	head := strings.Repeat(" ", t.gutter()) + strings.Join(names, columnGap)
 	if last := lists.Last(shown).index; last < len(t.Rows.Columns)-1 {
 		return Fit(ansi.Truncate(head, w-1, ""), w-1) + st.Dim.Render("›")
 	}
@@ -152,17 +161,33 @@ func (t *Table) line(i int, shown []placedColumn, w int, st *Theme) string {
 	}
 	var b strings.Builder
 	plain := st.Text
-	if selected {
+	symbol := LevelStyle(st, l, selected).Render(l.Symbol())
+	faded := ""
+	if t.Rows.Faded != nil {
+		faded = t.Rows.Faded(row)
+	}
+	switch {
+	case selected:
 		plain = st.Selected
+	case faded != "":
+		plain = st.Dim
+	}
+	if faded != "" && l == narrate.LevelNone {
+		symbol = plain.Render(faded)
 	}
 	if t.Marks[row] && !selected {
 		b.WriteString(st.marked.Render(sign))
 	} else {
 		b.WriteString(plain.Render(sign))
 	}
-	b.WriteString(LevelStyle(st, l, selected).Render(l.Symbol()))
+	b.WriteString(symbol)
+	if t.Rows.Bracket != nil && selected {
+		b.WriteString(plain.Render(t.Rows.Bracket(row)))
+	} else if t.Rows.Bracket != nil {
+		b.WriteString(st.Dim.Render(t.Rows.Bracket(row)))
+	}
 	b.WriteString(plain.Render(" "))
-	used := gutter
+	used := t.gutter()
 	for k, p := range shown {
 		if k > 0 {
 			b.WriteString(plain.Render(columnGap))
@@ -210,6 +235,9 @@ func LevelStyle(st *Theme, l narrate.Level, selected bool) Style {
 // align escapes a cell and fits it to w cells.
 func (c *Column) align(raw string, w int) string {
 	text := visible.Escape(raw)
+	if c.hasSpareMillis && Width(text) > w {
+		text = millis.ReplaceAllString(text, "")
+	}
 	if c.isTime {
 		text = shortenTime(text, w)
 	}

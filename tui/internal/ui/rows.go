@@ -16,6 +16,10 @@ type Rows struct {
 	Columns []Column
 	// Severity gives a row its letter and decides whether it counts as a fault. Optional.
 	Severity func(row int) narrate.Level
+	// Faded returns a letter for a row that matters less, and else "". It stands where the row has no level. Optional.
+	Faded func(row int) string
+	// Bracket returns the sign that joins a row to the others of its group. Optional.
+	Bracket func(row int) string
 	// JSON returns the row as --json would print it. The default is an object of the cells.
 	JSON func(row int) any
 	// Path returns the row's files or directories, quoted for a shell. Optional.
@@ -81,6 +85,9 @@ type Column struct {
 	value   func(row int) any
 	SortKey func(row int) any // replaces value for sorting
 	level   func(row int) narrate.Level
+
+	isOptional, hasSpareMillis bool // see IfRoom and MillisIfRoom
+	enough                     int  // see ContentWith
 }
 
 const maxCell = 48
