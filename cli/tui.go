@@ -183,10 +183,16 @@ func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 		return nil, err
 	}
 	schemas := b.schemas.orFound(ctx, quiet, c)
+	around := &surroundings{app: quiet, cases: map[string]*logdir.Case{}}
+	closeAll := func() {
+		around.close()
+		s.close()
+	}
 	return &tui.Source{
 		Quick: true, Selects: b.req.Input.Selects, Commands: report.Commands(s.paths), Closing: s.scope.Closing, BeforeRepair: s.scope.BeforeRepair,
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.req.Input.Selects),
-		Typed: s.paths.Typed, Close: s.close, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
+		Typed: s.paths.Typed, Close: closeAll, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
+		Named: namedDirectory(c, b.req.Paths), DirectoryOf: around.of,
 	}, nil
 }
 

@@ -37,7 +37,7 @@ var (
 var browserScreens = []browserScreen{
 	{"topics", "busy/incident", nil, `^›L \S+ +LOST .* brokers (\d+), (\d+) +broker (\d+)`},
 	{"partitions", "busy/incident", [][2]string{toOrders, {"Enter", "has none"}}, `^›L (\S+) +LOST .* (\d+) +(\d+)(?: +[\d.]+ KiB|$)`},
-	{"lost-records", "busy/incident", [][2]string{toOrders, toLostRecords}, `^›L (\S+) +(\d+) `},
+	{"lost-records", "busy/incident", [][2]string{toOrders, toLostRecords}, `^›L┌ (\S+) +(\d+) `},
 	{"search", "busy/incident", [][2]string{toOrders, {"f", "find key"}, {"k52", ": k52"}, {"Enter", "in topic orders."}}, `^›  (\S+) +(\d+) `},
 	{"groups", "busy/incident", [][2]string{{"U", "log end"}}, `^›! (\S+) +\S+ +(\d+) +(\d+) `},
 	{"partition", "unclean-election/stage-b", [][2]string{toPartition}, `offsets (\d+)–\d+; still on broker (\d+)`},
@@ -54,7 +54,7 @@ var browserScreens = []browserScreen{
 	{"files", "unclean-election/stage-b", [][2]string{toPartition, toSegments, {"Tab", "offset index"}}, ""},
 	{"batches", "unclean-election/stage-b", [][2]string{toPartition, toSegments, {"Enter", "codec"}}, `^› +(\d+) +(\d+) +(\d+) `},
 	{"batch", "unclean-election/stage-b", [][2]string{toPartition, {"b", "valueLength"}}, `^offsets (\d+)–(\d+)  epoch (\d+) `},
-	{"records", "unclean-election/stage-b", [][2]string{toPartition, {"Enter", "value: onlyleader-1"}}, `^›L +(\d+) `},
+	{"records", "unclean-election/stage-b", [][2]string{toPartition, {"Enter", "value: onlyleader-1"}}, `^›L┌ +(\d+) `},
 	{"transactions", "transactions/stage1-killed", [][2]string{{"p", "1/5"}, {"G", "5/5"}, {"Enter", "high watermark"}, {"T", "transactional id"}}, `^›[n·] +(aborted|committed) +(\d+) +(\d+) +(\d+) +(\d+) `},
 	{"all-transactions", "transactions/stage1-killed", [][2]string{{"T", "last stable"}}, `^›n (\S+) +\d+ +(\d+) `},
 	{"epochs", "divergence/stage-b", [][2]string{toPartition, toSegments, {"E", "as written"}}, `^›. +(\d+) `},

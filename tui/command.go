@@ -97,7 +97,8 @@ func (a *app) completeCommand(text string) []string {
 	return slices.Compact(out)
 }
 
-// runCommand runs a command line. It accepts an unambiguous prefix of a command's name, and a number for :goto.
+// runCommand runs a command line. It accepts an unambiguous prefix of a command's name, a number for :goto, and a
+// time for :time.
 func (a *app) runCommand(text string) error {
 	name, arg, _ := strings.Cut(strings.TrimSpace(text), " ")
 	if name == "" {
@@ -105,6 +106,9 @@ func (a *app) runCommand(text string) error {
 	}
 	if isNumber(text) {
 		name = "goto"
+		arg = text
+	} else if isTime(text) {
+		name = "time"
 		arg = text
 	}
 	e := a.top()
@@ -126,6 +130,8 @@ func (a *app) runCommand(text string) error {
 	}
 	if i < 0 && name == "goto" {
 		return errors.New("open a partition or its records first")
+	} else if i < 0 && name == "time" {
+		return errors.New("open the records or the batches of a log first")
 	} else if i < 0 {
 		return fmt.Errorf("there is no command %s here; :help lists them", name)
 	}
@@ -135,6 +141,12 @@ func (a *app) runCommand(text string) error {
 func isNumber(text string) bool {
 	_, err := parse.Number(text)
 	return err == nil
+}
+
+func isTime(text string) bool {
+	text = strings.TrimSpace(text)
+	_, err := parse.Time(text)
+	return err == nil || parse.IsUndated(text)
 }
 
 // releaseCommand implements ":kafka 3.9", which makes the screens redo their predictions for that release.

@@ -85,7 +85,7 @@ func TestNumbersGoToOffsets(t *testing.T) {
 
 func TestTimesAsTheTableShowsThem(t *testing.T) {
 	s := onLog(t, "unclean-demo-0")
-	shown := regexp.MustCompile(`(?m)^› +100 +0  (Nov 30 01:52:09) `).FindStringSubmatch(s.goesTo("100G", "100").view())
+	shown := regexp.MustCompile(`(?m)^› ┌ +100 +0  (Nov 30 01:52:09)\.416 `).FindStringSubmatch(s.goesTo("100G", "100").view())
 	if shown == nil {
 		t.Fatalf("the table shows another time:\n%s", s.view())
 	}

@@ -111,5 +111,6 @@ func (a *app) openFullHelp() {
 	for l := narrate.LevelOK; l < narrate.Levels; l++ {
 		lines = append(lines, "  "+ui.Fit(l.Symbol(), 18)+" "+l.Word())
 	}
+	lines = append(lines, "  "+ui.Fit("a", 18)+" aborted record", "  "+ui.Fit("m", 18)+" marker, or another control record")
 	a.overlay = &overlay{title: "Help", lines: lines, copyText: strings.Join(lines, "\n"), headed: true}
 }

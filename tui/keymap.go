@@ -41,7 +41,7 @@ var globalKeys = []ui.Binding{
 	{Keys: []string{"ctrl+d"}, Intent: ui.HalfDown, Help: "half a page down"},
 	{Keys: []string{"home", "g"}, Intent: ui.Top, Help: "to the first row"},
 	{Keys: []string{"end", "G"}, Intent: ui.Bottom, Help: "to the last row"},
-	{Keys: strings.Split("123456789", ""), Intent: typeOffset, Help: "go to an offset: 500G, or :500; 50% goes to the middle, and 10j or 10k moves by ten rows"},
+	{Keys: strings.Split("123456789", ""), Intent: typeOffset, Help: "go to an offset or a time: 500G, :500, :08:33; 50% goes to the middle, 10j or 10k by ten rows"},
 	{Keys: []string{"enter"}, Intent: ui.Open, Help: "open what is selected"},
 	{Keys: []string{"tab"}, Intent: ui.NextPane, Help: "next part of the screen"},
 	{Keys: []string{"shift+tab"}, Intent: ui.PrevPane, Help: "previous part of the screen"},

@@ -10,10 +10,10 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/logmap"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -33,6 +33,7 @@ type listScreen struct {
 
 	window ui.Window[*row]
 	opened bool
+	shape  shape
 	// narrowed is what z switches: see source.hides.
 	narrowed    bool
 	typedOffset bool // the user has asked for the offset of the pending jump
@@ -50,7 +51,9 @@ func newReplica(w *state.Session, r batches.RecordsRoute) *listScreen {
 	}
 	s := newList(w, scope, columns{})
 	s.sources, s.first = sources{newSource(p, log, log.State(), w.Decoders)}, target{r.Target, log.At, r.Offset}
+	s.sources[0].survey = logmap.NewSurvey(log.Segments)
 	if p != nil {
+		s.shape.analysis = p.analysed
 		s.siblings = w.Indexes(state.Scope{Topic: scope.Topic, Partition: -1})
 	}
 	s.narrow(s.isMetadata())
@@ -70,7 +73,8 @@ func NewLost(w *state.Session, scope state.Scope, offset int64) ui.Screen {
 func newList(w *state.Session, scope state.Scope, with columns) *listScreen {
 	s := &listScreen{table: newTable(w, scope, with), first: listStart, round: w.Round}
 	s.window = ui.NewWindow[*row](&s.Viewport, windowRows)
-	s.UnsortableWhy = "this list is read as you scroll, so it cannot be sorted; search it with /"
+	s.showsBatches = true
+	s.UnsortableWhy = "this list is read as you scroll, so it cannot be sorted; / searches, B finds the largest"
 	return s
 }
 
@@ -96,7 +100,7 @@ func (s *listScreen) Command() string {
 	if s.lost {
 		return s.session.Command("export", append([]string{"--lost"}, s.session.Flags(s.scope)...)...)
 	}
-	return cmp.Or(s.dumpCommand(), visible.Command("kafsck", "dump", "--records", s.session.Typed(s.sources[0].log.Dir().Dir)))
+	return cmp.Or(s.dumpCommand(), "kafsck dump --records "+s.session.Quoted(s.sources[0].paths()...))
 }
 
 func (s *listScreen) Bindings() []ui.Binding {
@@ -107,7 +111,8 @@ func (s *listScreen) Bindings() []ui.Binding {
 		}
 	}
 	batchKeys := []ui.Binding{ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "previous batch", "to the previous batch", toBatch(false))}
-	return slices.Concat(state.SummaryKeys(s.scope.Topic), s.recordKeys(s.area()), batchKeys, s.partitionKeys(), []ui.Binding{s.enterKey()})
+	shapeKeys := append(s.eventKeys(), s.largestKey())
+	return slices.Concat(state.SummaryKeys(s.scope.Topic), s.recordKeys(s.area()), shapeKeys, batchKeys, s.partitionKeys(), []ui.Binding{s.enterKey()})
 }
 
 func (s *listScreen) Start() ui.Task {
@@ -161,7 +166,10 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 			s.Select(len(v.rows), len(v.rows))
 		}
 		s.show(v.rows)
-		s.reportMiss(v, ctl)
+		if !s.landOnEvent() {
+			s.reportMiss(v, ctl)
+		}
+		s.explore(ctl)
 		if s.typedOffset && v.to.Kind == logseek.Offset {
 			log := s.sources[0].log
 			batches.ExplainOffset(s.session, log.Dir(), log.State(), v.to.N, ctl)
@@ -171,6 +179,9 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		s.unread = readError(v.err)
 		s.window.Extend(v.rows, v.backwards, v.last)
 		s.show(s.window.Items)
+	case explored:
+		s.shape.finishExploring(v)
+		return nil
 	case error:
 		s.loading, s.unread = false, v
 	default:
@@ -197,6 +208,8 @@ func (s *listScreen) reportMiss(j jumped, ctl ui.Control) {
 		ctl.Warn("no record is that late; the last has %s UTC", shortTime(s.nearestRecord().Timestamp))
 	case j.missed:
 		ctl.Warn("the list ends before that place; this is its last row")
+	case j.to.Kind == logseek.Time: // A time of day has been given a date, which the user should see.
+		ctl.Notify("the first record from %s UTC on", shortTime(j.to.N))
 	case j.to.Kind == logseek.Offset && r.record != nil && r.record.Offset != j.to.N:
 		ctl.Warn("no record here has offset %d; this is the next one", j.to.N)
 	}
@@ -274,16 +287,24 @@ func (s *listScreen) narrow(on bool) {
 
 // toMatch goes to the next record of this list that the last search has found.
 func (s *listScreen) toMatch(step int, ctl ui.Control) ui.Task {
-	hits := slices.All(s.lastSearch.rows)
-	if step < 0 {
-		hits = slices.Backward(s.lastSearch.rows)
+	type match struct {
+		source int
+		offset int64
 	}
-	here := s.nearestRecord()
-	for _, hit := range hits {
-		index := slices.IndexFunc(s.sources, hit.isIn)
-		if index >= 0 && cmp.Or(cmp.Compare(index, s.selected().source.index), cmp.Compare(hit.record.Offset, here.Offset)) == step {
-			return s.jump(index, offsetTarget(hit.record.Offset), ctl)
+	isAfter := func(a, b match) bool {
+		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.offset, b.offset)) == step
+	}
+	here := match{s.selected().source.index, s.nearestRecord().Offset}
+	nearest := match{source: -1}
+	for _, hit := range s.lastSearch.rows { // The largest records are not in the order of the log.
+		m := match{slices.IndexFunc(s.sources, hit.isIn), hit.record.Offset}
+		isNearer := nearest.source < 0 || isAfter(nearest, m)
+		if m.source >= 0 && isAfter(m, here) && isNearer {
+			nearest = m
 		}
+	}
+	if nearest.source >= 0 {
+		return s.jump(nearest.source, offsetTarget(nearest.offset), ctl)
 	}
 	ctl.Notify("%s. %s", ui.NoFurtherMatch, s.lastSearch.incomplete())
 	return nil
@@ -374,13 +395,19 @@ func (s *listScreen) Commands() []ui.Command {
 	if r := s.selected(); r != nil {
 		log = log.AtSegment(r.at.segment)
 	}
-	return batches.LogCommands(log, nearMs, func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
+	goTo := func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
 		if t.Kind == logseek.Offset {
 			s.typedOffset = true
 			return s.jump(0, offsetTarget(t.N), ctl)
 		}
 		return s.jump(0, target{t, l.At, -1}, ctl)
-	})
+	}
+	commands := batches.LogCommands(log, nearMs, goTo)
+	at := slices.IndexFunc(commands, func(c ui.Command) bool { return c.Name == "time" })
+	commands[at].Run = func(arg string, ctl ui.Control) error {
+		return batches.LogCommands(log, s.dayOf(arg, nearMs), goTo)[at].Run(arg, ctl)
+	}
+	return commands
 }
 
 // inPartition reports whether a lost range is in the selected record's partition.
@@ -442,5 +469,5 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 	if s.narrowed && !s.lost {
 		empty = words.If(s.isMetadata(), "This log has no record but NO_OP.", "No record of this log has a fault.") + " Press z to show all."
 	}
-	return s.view(head, words.If(s.unread != nil, "", empty), w, h, st)
+	return s.view(s.withMap(head, w, h, st), words.If(s.unread != nil, "", empty), w, h, st)
 }

@@ -39,7 +39,11 @@ func drain(t *testing.T, task ui.Task, take func(any) ui.Task) {
 // analysed returns the session for a stage of a recording, such as "divergence/stage-b".
 func analysed(t *testing.T, name string) *state.Session {
 	recording, stage, _ := strings.Cut(name, "/")
-	c, err := logdir.Discover([]string{fixture.Unpack(t, filepath.Join(recording, stage))}, logdir.Options{})
+	return analysedIn(t, fixture.Unpack(t, filepath.Join(recording, stage)))
+}
+
+func analysedIn(t *testing.T, dir string) *state.Session {
+	c, err := logdir.Discover([]string{dir}, logdir.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

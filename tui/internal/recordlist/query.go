@@ -1,6 +1,7 @@
 package recordlist
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"strings"
@@ -25,6 +26,10 @@ type Query struct {
 	condition *query.Condition
 	pattern   *pattern.Pattern // set for a text
 	after     *row             // unless it is nil, only the records after it match
+	// largest keeps only the largest matches. If nothing else is set, all records match.
+	largest bool
+	// isOfColumns means that the condition was typed as comparisons of columns.
+	isOfColumns bool
 }
 
 var errEmptyQuery = errors.New("type what to look for")
@@ -70,12 +75,15 @@ func WhereQuery(expression string) (Query, error) {
 	return Query{text: expression, condition: c}, nil
 }
 
-func (q Query) isKey() bool  { return q.keys != nil }
-func (q Query) isText() bool { return q.keys == nil && q.condition == nil }
+func (q Query) matchesAll() bool { return q.largest && q.text == "" }
+func (q Query) isKey() bool      { return q.keys != nil }
+func (q Query) isText() bool     { return q.keys == nil && q.condition == nil }
 
 // phrase completes "3 records …".
 func (q Query) phrase() string {
 	switch {
+	case q.matchesAll():
+		return ""
 	case q.isKey():
 		return "with key " + q.text
 	case q.isText():
@@ -84,13 +92,19 @@ func (q Query) phrase() string {
 	return "where " + q.text
 }
 
-// command returns the verb and the arguments that find the same records.
-func (q Query) command() (verb string, args []string) {
+// command returns the verb and the arguments that find the same records, if they have at least leastBytes.
+func (q Query) command(leastBytes int64) (verb string, args []string) {
+	size := words.When(leastBytes > 0, "recordBytes >= "+ui.Itoa(leastBytes))
+	dump := []string{"--records", "--full", "--where"}
 	switch {
+	case q.matchesAll():
+		return "dump", append(dump, cmp.Or(size, "recordBytes > 0"))
 	case q.isKey():
-		return "dump", []string{"--records", "--full", "--where", q.keyCondition()}
+		return "dump", append(dump, q.keyCondition()+words.Prefixed(" && ", size))
 	case !q.isText():
-		return "dump", []string{"--records", "--full", "--where", q.text}
+		return "dump", append(dump, words.If(size == "", q.text, "("+q.text+") && "+size))
+	case size != "":
+		args = []string{"--where", size}
 	}
 	if q.pattern != nil && ui.IgnoresCase(q.text) {
 		args = append(args, "-i")

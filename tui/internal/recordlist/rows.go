@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/record"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/visibility"
 	"kafsck/segment"
 	"kafsck/tui/internal/ui"
 )
@@ -100,7 +101,20 @@ func brokersText(brokers []string) string {
 }
 
 // columns says which optional columns a table has.
-type columns struct{ partition, brokers bool }
+type columns struct {
+	partition, brokers bool
+	// details adds the milliseconds and the size where there is room. Copied and saved rows lack them, so that they do not
+	// depend on the window.
+	details bool
+	// size adds the size in any case.
+	size bool
+}
+
+// The value keeps this much room before the details get any. That of Kafka's own records includes their type and key.
+const (
+	usefulValue    = 24
+	usefulOwnValue = 56
+)
 
 // tableRows turns rows into the content of a table.
 func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *ui.Rows {
@@ -110,8 +124,12 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 		list = append(list, ui.TextColumn("partition", 24, func(i int) string { return rows[i].source.at.Partition }))
 	}
 	list = append(list, ui.IntColumn("offset", func(i int) int64 { return rows[i].record.Offset }).Unless(isGap, ""))
+	afterOffset := len(list)
 	list = append(list, ui.OptionalColumn("epoch", ui.Itoa, "-", func(i int) int64 { return int64(rows[i].record.Header().PartitionLeaderEpoch) }).Unless(isGap, ""))
 	when := ui.TimeColumn("time", shortTime, func(i int) int64 { return rows[i].record.Timestamp }).Unless(isGap, "")
+	if with.details {
+		when = when.ShownAs(func(i int) string { return exactTime(rows[i].record.Timestamp) }).Unless(isGap, "").MillisIfRoom()
+	}
 	when.Min = 0
 	when.Unit = "(UTC)"
 	list = append(list, when)
@@ -126,11 +144,21 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 	if !own && slices.ContainsFunc(rows, func(r *row) bool { return r.record != nil && r.record.Header().Attributes.Transactional() }) {
 		list = append(list, ui.TextColumn("transaction", 0, func(i int) string { return transactionCell(rows[i]) }))
 	}
-	value := ui.TextColumn("value", 200, func(i int) string { return rows[i].valueCell() }).Growing()
+	switch size := ui.CountColumn("size", func(i int) int64 { return rows[i].record.Len }).Unless(isGap, ""); {
+	case with.size: // beside the offset, where the narrowest window has it too
+		list = slices.Insert(list, afterOffset, size)
+	case with.details:
+		list = append(list, size.IfRoom())
+	}
+	value := ui.TextColumn("value", 200, func(i int) string { return rows[i].valueCell() }).Growing().ContentWith(usefulValue)
+	if own {
+		value = value.ContentWith(usefulOwnValue)
+	}
 	return &ui.Rows{
 		Count:    len(rows),
 		Columns:  append(list, value.Coloured(func(i int) narrate.Level { return rows[i].level })),
 		Severity: func(i int) narrate.Level { return rows[i].severity() },
+		Faded:    func(i int) string { return rows[i].fadedAs() },
 		Path:     func(i int) string { return quoted(rows[i].file()) },
 		JSON:     func(i int) any { return rows[i].json(rows[i].record) },
 	}
@@ -158,6 +186,40 @@ func shortTime(ms int64) string {
 		return t.Format("Jan 02 15:04:05")
 	}
 	return ui.Timestamp(ms)
+}
+
+// exactTime adds the milliseconds to shortTime.
+func exactTime(ms int64) string {
+	if t := time.UnixMilli(ms).UTC(); ms >= 0 && t.Year() <= 9999 {
+		return t.Format("Jan 02 15:04:05.000")
+	}
+	return ui.Timestamp(ms)
+}
+
+// fadedAs returns the letter of a record that no read_committed consumer gets: m for a marker, and a if it is aborted.
+func (r *row) fadedAs() string {
+	switch {
+	case r.record != nil && r.record.IsControl():
+		return "m"
+	case r.inTransaction() && r.outcome() == visibility.Aborted:
+		return "a"
+	}
+	return ""
+}
+
+// bracket shows where the batch of a record begins and ends.
+func (r *row) bracket() string {
+	if r.record == nil {
+		return " "
+	}
+	isLast := r.at.nth == int(r.record.Header().RecordCount)-1
+	if r.record.Legacy != nil { // A wrapper has the offset of its last message.
+		isLast = r.record.Offset == r.record.Frame.Legacy.Offset
+	}
+	if r.at.nth == 0 {
+		return words.If(isLast, "╶", "┌")
+	}
+	return words.If(isLast, "└", "│")
 }
 
 func transactionCell(r *row) string {

@@ -40,7 +40,11 @@ func (s *searchScreen) SaveOffer() (state.SaveOffer, error) {
 	if len(s.marked) > 0 {
 		return s.offerMarked()
 	}
-	offer, err := offerRows(s.rows)
+	rows := s.rows
+	if s.query.largest {
+		rows = inLogOrder(slices.Values(rows))
+	}
+	offer, err := offerRows(rows)
 	offer.What, offer.FileName = words.Records(len(s.rows))+" found", "found.jsonl"
 	offer.Caveat = cmp.Or(s.incomplete(), offer.Caveat)
 	return offer, err

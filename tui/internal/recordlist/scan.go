@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/internal/answer/record"
+	"kafsck/internal/base/words"
 	"kafsck/internal/search"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -51,6 +52,8 @@ type scan struct {
 	current []*row
 	seen    map[content]int // index into current
 	seed    maphash.Seed
+	// tooSmall is the size up to which no further record is among the largest.
+	tooSmall int64
 }
 
 // content identifies a record across the replicas of a partition.
@@ -72,7 +75,7 @@ func searchTask(q Query, logs sources, partitions []*partition) ui.Task {
 		for _, log := range logs {
 			total += log.size()
 		}
-		s.progress = ui.Progress(ctx, "searching", total, true)
+		s.progress = ui.Progress(ctx, words.If(q.largest, "finding the largest", "searching"), total, true)
 		s.engine = search.New(s.prepared)
 		s.reader = s.engine.Reader(ctx, 1)
 		defer s.reader.Close()
@@ -112,7 +115,8 @@ func (s *scan) search(ctx context.Context, copies sources) {
 		complete = complete && err == nil
 	}
 	hits := s.sorted()
-	if s.query.isKey() && complete && !s.full && len(copies) > 1 && len(hits) > 0 {
+	hasAll := complete && !s.full && !s.query.largest
+	if s.query.isKey() && hasAll && len(copies) > 1 && len(hits) > 0 {
 		newest := newestOnEachReplica(hits, copies)
 		for i, r := range hits {
 			changed := *r
@@ -128,9 +132,16 @@ func (s *scan) add(log *source, at place, r *record.Record) bool {
 	if after := s.query.after; after != nil && !after.precedes(log, at) {
 		return true
 	}
+	if r.Len < s.tooSmall {
+		return true
+	}
 	id := s.contentOf(r)
+	i, known := s.seen[id]
+	if !known && s.query.largest && r.Len == s.tooSmall {
+		return true
+	}
 	s.changed = true
-	if i, known := s.seen[id]; known {
+	if known {
 		changed := *s.current[i] // the screen may still be using the old row
 		changed.holders, changed.lost = append(slices.Clip(changed.holders), log), changed.lost || log.isLost(r.Offset)
 		s.current[i] = &changed
@@ -142,6 +153,9 @@ func (s *scan) add(log *source, at place, r *record.Record) bool {
 	hit := recordRow(log, at, r, keptHitBytes)
 	hit.holders, hit.value = []*source{log}, cmp.Or(s.query.excerpt(&log.decoder, r), hit.value)
 	s.seen[id], s.current = len(s.current), append(s.current, hit)
+	if s.query.largest && len(s.rows)+len(s.current) == 2*largestRows {
+		s.dropSmall()
+	}
 	return true
 }
 
@@ -165,6 +179,9 @@ func (s *scan) sorted() []*row {
 func (s *scan) snapshot() found {
 	f := s.found
 	f.rows = slices.Concat(s.rows, s.sorted())
+	if s.query.largest {
+		f.rows = largestOf(f.rows)
+	}
 	f.Untested = slices.Clone(s.Untested)
 	return f
 }

@@ -47,20 +47,21 @@ func NewSearch(w *state.Session, scope state.Scope, q Query) ui.Screen {
 func newSearch(w *state.Session, scope state.Scope, q Query, in *area) *searchScreen {
 	s := &searchScreen{query: q, area: in}
 	oneLog := in != nil && len(in.logs) <= 1
-	s.table = newTable(w, scope, columns{partition: !oneLog && len(w.Indexes(scope)) > 1, brokers: in == nil})
+	s.table = newTable(w, scope, columns{partition: !oneLog && len(w.Indexes(scope)) > 1, brokers: in == nil, size: q.largest})
 	s.ShowMatches(words.If(q.isText(), q.text, ""))
 	return s
 }
 
 // SearchKey binds / to a search of all replicas in a scope.
 func SearchKey(w *state.Session, scope state.Scope) ui.Binding {
-	return searchKey(w.Describe(scope), func(q Query) ui.Screen { return NewSearch(w, scope, q) })
+	return searchKey(w.Describe(scope), func() int64 { return -1 }, func(q Query) ui.Screen { return NewSearch(w, scope, q) })
 }
 
-func searchKey(where string, open func(Query) ui.Screen) ui.Binding {
-	return ui.Key("/", "search", "search keys/values/headers, for a text, a regular expression or =condition", func(ctl ui.Control) {
-		ctl.Ask(ui.Question{Prompt: "search " + where + ": ", Hint: "text, regular expression or =condition", Answer: func(text string) error {
-			q, err := TextQuery(text)
+// searchKey takes from nearMs the day of a time without a date.
+func searchKey(where string, nearMs func() int64, open func(Query) ui.Screen) ui.Binding {
+	return ui.Key("/", "search", "search keys/values/headers, for a text, a regular expression, column == value or =condition", func(ctl ui.Control) {
+		ctl.Ask(ui.Question{Prompt: "search " + where + ": ", Hint: "text, regular expression, column == value or =condition", Answer: func(text string) error {
+			q, err := filterQuery(text, nearMs())
 			if err == nil {
 				ctl.Push(open(q))
 			}
@@ -70,6 +71,9 @@ func searchKey(where string, open func(Query) ui.Screen) ui.Binding {
 }
 
 func (s *searchScreen) Title() string {
+	if s.query.largest {
+		return "largest"
+	}
 	return words.If(s.query.isKey(), "key "+s.query.text, "search")
 }
 
@@ -86,16 +90,20 @@ func (s *searchScreen) Command() string {
 	if r := s.selected(); r != nil && r.source.decoder.IsOwn() && q.isKey() && string(q.keys[0]) == q.text {
 		q.keys = nil // a group or a topic is only a part of such a key
 	}
-	verb, args := q.command()
+	var leastBytes int64
+	if q.largest && len(s.rows) > 0 {
+		leastBytes = lists.Last(s.rows).record.Len
+	}
+	verb, args := q.command(leastBytes)
 	flags := slices.Concat(s.schemaFlags(), args)
 	if s.area == nil {
 		return s.session.Command(verb, append(flags, s.session.Flags(s.scope)...)...)
 	}
-	command := append([]string{"kafsck", verb}, flags...)
+	var paths []string
 	for _, log := range s.area.logs {
-		command = lists.AppendNew(command, s.session.Typed(log.log.Dir().Dir))
+		paths = lists.AppendNew(paths, log.paths()...)
 	}
-	return visible.Command(command...)
+	return visible.Command(append([]string{"kafsck", verb}, flags...)...) + " " + s.session.Quoted(paths...)
 }
 
 func (s *searchScreen) Bindings() (keys []ui.Binding) {
@@ -108,7 +116,7 @@ func (s *searchScreen) Bindings() (keys []ui.Binding) {
 			ctl.Push(newSearch(s.session, wider, s.query, nil))
 		}))
 	}
-	return append(append(keys, s.recordKeys(s.area)...), ui.Key("r", "in its log", "show this record in its log", s.onRow(func(r *row, ctl ui.Control) {
+	return append(slices.Concat(keys, s.recordKeys(s.area), s.largestKeys()), ui.Key("r", "in its log", "show this record in its log", s.onRow(func(r *row, ctl ui.Control) {
 		list := newReplica(s.session, batches.RecordsRoute{Log: r.source.log.AtSegment(r.at.segment), Target: logseek.Position.At(r.at.position), Offset: r.record.Offset})
 		list.lastSearch = s
 		list.fromResults = true
@@ -253,9 +261,9 @@ func (s *searchScreen) incomplete() string {
 func (s *searchScreen) View(w, h int, st *ui.Theme) string {
 	count := "No records"
 	if n := len(s.rows); n > 0 {
-		count = words.Records(n)
+		count = words.If(s.query.largest, countLargest(n), words.Records(n))
 	}
-	text := count + " " + s.query.phrase() + " in " + s.where() + words.If(s.running, " so far.", ".")
+	text := count + words.Prefixed(" ", s.query.phrase()) + " in " + s.where() + words.If(s.running, " so far.", ".")
 	if s.found.done && len(s.rows) == 0 {
 		text += " Searched " + words.Records(s.found.searched-s.found.Untested.Total()) + "."
 	}
@@ -269,6 +277,9 @@ func (s *searchScreen) View(w, h int, st *ui.Theme) string {
 	empty := ""
 	if wider, ok := s.wider(); ok && !s.running && len(s.rows) == 0 {
 		empty = "Press a to search " + words.If(wider.Partition >= 0, "all replicas of ", "") + s.session.Describe(wider) + "."
+	}
+	if s.query.isOfColumns && !s.running && len(s.rows) == 0 {
+		empty = strings.TrimSpace(empty + " To find what you typed as a text, use :search.")
 	}
 	return s.view(head, empty, w, h, st)
 }

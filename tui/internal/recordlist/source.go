@@ -18,6 +18,7 @@ import (
 	"kafsck/query"
 	"kafsck/replica"
 	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/logmap"
 	"kafsck/tui/internal/state"
 )
 
@@ -34,6 +35,8 @@ type source struct {
 	lost      []state.LostRange // the lost ranges that this log holds
 
 	narrowed atomic.Bool // see hides
+	// survey notes what is read, for the map. It is nil unless a list shows all of the log.
+	survey *logmap.Survey
 
 	boundsLock sync.Mutex
 	bounds     map[int][]int64 // known frame boundaries by segment, for logs without an index
@@ -167,6 +170,17 @@ func (s *source) covers(offset int64) bool {
 }
 
 func (s *source) bounded() bool { return s.to != math.MaxInt64 }
+
+// paths returns the shown paths that name the log in a command. The folder of named files may have others, or be no partition.
+func (s *source) paths() (paths []string) {
+	if dir := s.log.Dir(); !dir.NamedFiles {
+		return []string{dir.Dir}
+	}
+	for _, seg := range s.log.Segments {
+		paths = append(paths, seg.Log.Path)
+	}
+	return paths
+}
 
 // label names the log: "orders-0 on broker 1".
 func (s *source) label() string {

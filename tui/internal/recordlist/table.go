@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -27,6 +28,8 @@ type table struct {
 	rows    []*row
 	marked  map[rowID]*row
 	preview preview
+	// showsBatches is set if the rows follow each other in their logs.
+	showsBatches bool
 	// lastSearch has the matches that n and N go to in a log; nil means that they go to faults.
 	lastSearch *searchScreen
 
@@ -48,10 +51,25 @@ func (t *table) selected() *row {
 	return nil
 }
 
+// selectedTime returns the timestamp of the selected record or the nearest before it, or -1.
+func (t *table) selectedTime() int64 {
+	for _, r := range slices.Backward(t.rows[:t.Row()+1]) {
+		if r.record != nil {
+			return r.record.Timestamp
+		}
+	}
+	return -1
+}
+
 // show hands rows to the table and marks them.
 func (t *table) show(rows []*row) {
 	t.rows = rows
-	content := tableRows(rows, t.with, t.session.Quoted)
+	with := t.with
+	with.details = true
+	content := tableRows(rows, with, t.session.Quoted)
+	if t.showsBatches {
+		content.Bracket = func(i int) string { return rows[i].bracket() }
+	}
 	value := len(content.Columns) - 1
 	content.Columns[value].FullText = func(i int) string { return t.longValue(rows[i]) }
 	if t.Col == len(t.Rows.Columns)-1 { // the cursor stays on the value when other columns come or go
@@ -150,7 +168,7 @@ func (t *table) recordOf(r *row) *record.Record {
 // nil.
 func (t *table) recordKeys(in *area) []ui.Binding {
 	return []ui.Binding{
-		searchKey(words.If(in == nil, t.session.Describe(t.scope), "this list"), func(q Query) ui.Screen { return t.search(q, in) }),
+		searchKey(words.If(in == nil, t.session.Describe(t.scope), "this list"), t.selectedTime, func(q Query) ui.Screen { return t.search(q, in) }),
 		state.FindKeyBinding,
 		ui.Key("d", "compare", "compare with the leader, at this offset", t.onRow(t.compare)),
 		{Keys: []string{"e", "w"}, Intent: ui.SaveRecords, Help: "save records: the marked ones, or else the list", Hint: "save"},
@@ -247,8 +265,10 @@ func (t *table) Partition() int {
 }
 
 // markedRows returns the marked rows in the order of their logs.
-func (t *table) markedRows() []*row {
-	return slices.SortedFunc(maps.Values(t.marked), func(a, b *row) int {
+func (t *table) markedRows() []*row { return inLogOrder(maps.Values(t.marked)) }
+
+func inLogOrder(rows iter.Seq[*row]) []*row {
+	return slices.SortedFunc(rows, func(a, b *row) int {
 		return cmp.Or(a.source.index-b.source.index, a.at.compare(b.at))
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
 	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/logmap"
 	"kafsck/tui/internal/ui"
 )
 
@@ -51,7 +52,8 @@ type walker struct {
 	gap    func(place, gap) bool
 
 	decompressor *batch.Decompressor
-	beyond       int // consecutive batches after the source's offsets
+	surveyed     *logmap.Walk // nil unless the source has a map
+	beyond       int          // consecutive batches after the source's offsets
 }
 
 // walk reads records, starting at from, and reports whether it reached the end of the source.
@@ -63,8 +65,13 @@ func (w *walker) walk(ctx context.Context, from place) (ended bool, err error) {
 	frames, stopped := w.filedFrames, false
 	if w.source.inBundle() {
 		frames = w.bundledFrames
+	} else if w.source.survey != nil {
+		w.surveyed = w.source.survey.Walk()
 	}
 	err = frames(ctx, from, func(at place, f *segment.Frame) bool {
+		if w.surveyed != nil {
+			w.surveyed.Add(at.segment, f)
+		}
 		if w.leftRange(f) {
 			return false
 		}
@@ -113,6 +120,8 @@ func (w *walker) frame(at, from place, f *segment.Frame) bool {
 	level := narrate.LevelDamage
 	if errors.Is(err, batch.ErrTooLarge) {
 		level = narrate.LevelUnread
+	} else if w.surveyed != nil {
+		w.surveyed.AddUndecodable(at.segment, f)
 	}
 	return w.gap(at, gap{level, "the rest of this batch cannot be decoded: " + err.Error()})
 }

@@ -251,12 +251,19 @@ type Source struct {
 	Closing *verdict.Closing
 	// BeforeRepair is as in the verdict.
 	BeforeRepair []verdict.LostTail
+	// Named is the partition directory that is the only PATH, or nil. The inputs then include its log directory.
+	Named *logdir.Partition
+	// DirectoryOf, if set, lists the partition directory in which some named segments lie, or returns nil. It reads files.
+	DirectoryOf func(named *logdir.Partition) *logdir.Partition
 	// Selects is the filter of --topic and --partition; nil selects all.
 	Selects func(topic string, partition int32) bool
 }
 
 // SingleDirectory returns the directory if the user named just one partition, metadata log or segment, and else nil.
 func (w *Session) SingleDirectory() *logdir.Partition {
+	if w.Source.Named != nil {
+		return w.Source.Named
+	}
 	var dirs []*logdir.Partition
 	for _, d := range w.Source.Incident.Case.LogDirs() {
 		if !d.Bare && !d.Partial || d.Collected != nil {
