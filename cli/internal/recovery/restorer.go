@@ -9,36 +9,21 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
 
 	"kafsck/cli/internal/input"
-	"kafsck/internal/base/buildinfo"
+	"kafsck/cli/internal/restorer"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/formats/restorecall"
 )
 
-const restoreProgram = "kafsck-restore"
-
-// findRestorer looks for the kafsck-restore of this build beside this program, and then on the PATH.
-func (r *recovery) findRestorer(ctx context.Context) error {
-	if r.restorer != "" {
-		return nil
+func (r *recovery) findRestorer(ctx context.Context) (err error) {
+	if r.restorer == "" {
+		r.restorer, err = restorer.Find(ctx, r.app.Version)
 	}
-	places := []string{restoreProgram}
-	if self, err := os.Executable(); err == nil {
-		places = []string{filepath.Join(filepath.Dir(self), restoreProgram), restoreProgram}
-	}
-	for _, path := range places {
-		version, err := exec.CommandContext(ctx, path, "--"+restorecall.Flag, restorecall.WantResult, "--version").Output()
-		if err == nil && string(version) == fmt.Sprintln(restoreProgram, buildinfo.This()) {
-			r.restorer = path
-			return nil
-		}
-	}
-	return fmt.Errorf("the work on the running cluster needs %s %s, which is neither beside kafsck nor on the PATH", restoreProgram, r.app.Version)
+	return err
 }
 
 // runRestorer decodes the answer of kafsck-restore, and returns its exit code.
@@ -64,7 +49,7 @@ func (r *recovery) runRestorer(ctx context.Context, e *evidence, want string, ar
 	out, err := cmd.Output()
 	code = cmd.ProcessState.ExitCode()
 	if json.Unmarshal(out, answer) != nil {
-		return code, fmt.Errorf("%s has ended without a result (%v)", restoreProgram, err)
+		return code, fmt.Errorf("%s has ended without a result (%v)", restorer.Program, err)
 	}
 	return code, ctx.Err()
 }

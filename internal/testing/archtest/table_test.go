@@ -100,7 +100,7 @@ var product = rules{
 	Forbidden: map[string]string{
 		"testing":   "test helpers belong in _test.go files, internal/testing/logtest or internal/testing/fixture",
 		"io/ioutil": "use io and os",
-		"os/exec":   "only kafsck recover starts other programs",
+		"os/exec":   "only kafsck recover and --bootstrap-server start other programs",
 		"plugin":    "kafsck is one static binary",
 		"unsafe":    "decode with internal/formats/wire, which checks every bound",
 		"net/http":  "kafsck talks to no network",
@@ -111,7 +111,7 @@ var product = rules{
 	Exempt: map[string][]string{
 		"net":      {"cmd/kafsck-restore/internal/clientconfig"},
 		"net/http": {"cmd/kafsck-restore/internal/clientconfig"},
-		"os/exec":  {"cli/internal/remote", "cli/internal/recovery"},
+		"os/exec":  {"cli/internal/remote", "cli/internal/recovery", "cli/internal/restorer"},
 	},
 
 	// Libraries names each module outside the standard library with the
