@@ -9,6 +9,7 @@ import (
 	"kafsck/check"
 	"kafsck/incident"
 	"kafsck/internal/answer/dumprecord"
+	"kafsck/internal/answer/throttle"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -106,7 +107,7 @@ type (
 	Salvage           = recovery.Salvage
 	Scope             = page.Scope
 	Starts            = restart.Starts
-	ThrottleCommand   = restart.ThrottleCommand
+	ThrottleCommand   = throttle.Command
 	Timeline          = history.Timeline
 	Triage            = diagnosis.Triage
 	Txns              = clients.Txns
@@ -167,5 +168,5 @@ func NewKafka(w io.Writer, opt KafkaOptions) *Kafka { return dumptext.NewKafka(w
 
 // ThrottleCommands returns the commands that set and remove a throttle on a release.
 func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleCommand {
-	return restart.ThrottleCommands(p, v)
+	return throttle.Commands(p, v)
 }

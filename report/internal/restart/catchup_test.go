@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/answer/throttle"
 )
 
 func follower(topic string, number int32, id int32, way broker.Way, fetch int64) (f incident.TimedCatchup) {
@@ -37,7 +38,7 @@ func TestThrottleRatesByRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 		entities := map[string][]string{}
-		for _, c := range ThrottleCommands(plan, version) {
+		for _, c := range throttle.Commands(plan, version) {
 			entities[c.Purpose] = append(entities[c.Purpose], c.Entity)
 		}
 		if !slices.Equal(entities["set"], want) || !slices.Equal(entities["remove"], want) {
