@@ -1,4 +1,4 @@
-// Package restorecall defines what kafsck-restore answers when kafsck recover calls it. Both programs are of one build,
+// Package restorecall defines what kafsck-restore answers when kafsck calls it. Both programs are of one build,
 // so the format is neither stored nor stable.
 package restorecall
 

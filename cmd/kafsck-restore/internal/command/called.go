@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -17,32 +18,45 @@ import (
 // healthTimeout is short, because the caller asks again.
 const healthTimeout = 10 * time.Second
 
-// runCalled is runAll for kafsck recover; see package restorecall.
+// runCalled is runAll for kafsck; see package restorecall.
 func (s *session) runCalled(ctx context.Context) (code int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	var question restorecall.Question
+	if s.answer == restorecall.WantSurvey {
+		if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
+			return 0, fmt.Errorf("reading the question: %w", err)
+		}
+	}
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin) // after an error, the caller is gone too
 		cancel()
 	}()
-	if s.answer == restorecall.WantCluster {
-		return 0, s.printHealth(ctx)
+	switch s.answer {
+	case restorecall.WantCluster:
+		return 0, s.printAnswer(ctx, healthTimeout, func(ctx context.Context) (any, error) { return s.client.Health(ctx) })
+	case restorecall.WantSurvey:
+		return 0, s.printAnswer(ctx, restorecall.SurveyTime, func(ctx context.Context) (any, error) { return s.client.Survey(ctx, &question) })
 	}
 	return s.runAll(ctx)
 }
 
-func (s *session) printHealth(ctx context.Context) error {
+// printAnswer prints what a read of the cluster returns within a time.
+func (s *session) printAnswer(ctx context.Context, limit time.Duration, read func(context.Context) (any, error)) error {
 	if err := s.connect(); err != nil {
 		return err
 	}
 	defer s.client.Close()
-	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	health, err := s.client.Health(ctx)
+	answer, err := read(ctx)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("no complete answer within %v", limit)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot use %s with %s: %w. %s", strings.Join(s.bootstrap, ","), s.protocol, err, cluster.Advice(err))
 	}
-	return json.NewEncoder(s.stdout).Encode(health)
+	return json.NewEncoder(s.stdout).Encode(answer)
 }
 
 // printForCaller is print in JSON.

@@ -153,7 +153,7 @@ func newFlags(o *options) *pflag.FlagSet {
 	f.BoolVarP(&o.quiet, "quiet", "q", false, "show no progress")
 	f.BoolVarP(&o.help, "help", "h", false, "show this help")
 	f.BoolVar(&o.version, "version", false, "show the version")
-	f.StringVar(&o.answer, restorecall.Flag, "", "answer kafsck recover in JSON")
+	f.StringVar(&o.answer, restorecall.Flag, "", "answer kafsck in JSON")
 	f.Lookup(restorecall.Flag).Hidden = true
 	return f
 }
@@ -188,6 +188,8 @@ func parseArguments(args []string) (*options, error) {
 		return nil, exit.Usagef("%v", err)
 	case o.help || o.version:
 		return o, nil
+	case o.answer == restorecall.WantSurvey:
+		return o, o.checkAddresses()
 	case o.flags.NArg() != 1 || o.flags.Arg(0) == "":
 		return nil, exit.Usagef("give an incident's folder or one export, the file that kafsck export --lost --out wrote")
 	case len(o.bootstrap) == 0:

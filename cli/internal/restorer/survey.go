@@ -1,0 +1,73 @@
+package restorer
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os/exec"
+	"strings"
+	"time"
+
+	"kafsck/internal/base/exit"
+	"kafsck/internal/formats/restorecall"
+)
+
+// Cluster says how to reach a running cluster.
+type Cluster struct {
+	Bootstrap string
+	// CommandConfig is the file with the client properties, or "".
+	CommandConfig string
+	// Version is that of kafsck.
+	Version string
+}
+
+// graceTime is how much longer than its own limit the program gets.
+const graceTime = 5 * time.Second
+
+// Survey asks the cluster about one broker. The error is an *exit.UsageError if the address or the properties are wrong.
+func (c Cluster) Survey(ctx context.Context, q *restorecall.Question) (*restorecall.Survey, error) {
+	path, err := Find(ctx, c.Version)
+	if err != nil {
+		return nil, err
+	}
+	args := []string{"--" + restorecall.Flag, restorecall.WantSurvey, "--bootstrap-server", c.Bootstrap}
+	if c.CommandConfig != "" {
+		args = append(args, "--command-config", c.CommandConfig)
+	}
+	ctx, cancel := context.WithTimeout(ctx, restorecall.SurveyTime+graceTime)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, path, args...)
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	cmd.WaitDelay = time.Second
+	stdin, err := cmd.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	go func() { _ = json.NewEncoder(stdin).Encode(q) }() // a program that does not read it says why
+	out, err := cmd.Output()
+	survey := new(restorecall.Survey)
+	switch complaint := lastComplaint(stderr.String()); {
+	case cmd.ProcessState.ExitCode() == exit.Usage:
+		return nil, exit.Usagef("%s", complaint)
+	case err != nil && complaint != "":
+		return nil, errors.New(complaint)
+	case err != nil || json.Unmarshal(out, survey) != nil:
+		return nil, fmt.Errorf("%s has ended without a result (%v)", Program, err)
+	case q.ClusterID != "" && survey.ClusterID != q.ClusterID:
+		return nil, exit.Usagef("--bootstrap-server leads to the cluster %q, but these directories are of %q", survey.ClusterID, q.ClusterID)
+	}
+	return survey, nil
+}
+
+// lastComplaint returns the error with which the program has ended. Notes may precede it, and a hint at its own help may follow.
+func lastComplaint(stderr string) (complaint string) {
+	for line := range strings.Lines(stderr) {
+		if text, found := strings.CutPrefix(line, Program+": "); found {
+			complaint = strings.TrimSpace(text)
+		}
+	}
+	return complaint
+}

@@ -1,0 +1,107 @@
+package restorecall
+
+import (
+	"slices"
+	"time"
+)
+
+// WantSurvey is the value of Flag that asks about one broker. The Question is the first value on the standard input.
+const WantSurvey = "survey"
+
+// The time limits of a survey.
+const (
+	// AnswerTime is how long one request may take.
+	AnswerTime = 10 * time.Second
+	// SessionTime is how long the cluster gets to notice that a broker is down. A session lasts 9 seconds by default, and 18
+	// with ZooKeeper.
+	SessionTime = 30 * time.Second
+	// SurveyTime limits all of it.
+	SurveyTime = 90 * time.Second
+)
+
+// Question asks what the running cluster knows about one broker.
+type Question struct {
+	// ClusterID is "" if the disks do not show it. Another cluster answers only with its id.
+	ClusterID string
+	Broker    int32
+	// Starts has the partitions on the broker's disks, each with the base offset of its first segment.
+	Starts map[string]int64
+	// AwaitsSession is set if the broker is down, and the cluster is able to notice that.
+	AwaitsSession bool
+}
+
+// Survey is the answer to a Question.
+type Survey struct {
+	ClusterID string
+	Broker    int32
+	// Brokers are registered and not fenced. Silent are those of them that do not answer.
+	Brokers, Silent []int32
+	// Partitions has those of the question and those that are assigned to the broker, if the user may see them.
+	Partitions map[string]*Partition
+	// Leaderless are the other partitions without a leader that answers.
+	Leaderless []string
+	// Quorum is nil with ZooKeeper, without a quorum, and if the user may not describe the cluster.
+	Quorum *Quorum
+}
+
+// IsUp reports whether a broker is registered and answers.
+func (s *Survey) IsUp(id int32) bool {
+	return slices.Contains(s.Brokers, id) && !slices.Contains(s.Silent, id)
+}
+
+// LeadersBytes returns the size of a partition on its leader, or nil if that is not known.
+func (s *Survey) LeadersBytes(partition string) *int64 {
+	if p := s.Partitions[partition]; p != nil && p.Log != nil {
+		return p.Log.Bytes
+	}
+	return nil
+}
+
+// Partition is the state of a partition.
+type Partition struct {
+	// TopicID is "" if the brokers are too old to report it.
+	TopicID string `json:",omitempty"`
+	// Leader is -1 if there is none.
+	Leader, LeaderEpoch int32
+	Replicas, ISR       []int32
+	ELR                 []int32 `json:",omitempty"`
+	IsELRUnknown        bool    `json:",omitempty"`
+	// Log is nil if there is no leader, or if it has not answered. Failure then says why not.
+	Log     *Log   `json:",omitempty"`
+	Failure string `json:",omitempty"`
+	// Ends has the log end offset of each running replica, if there is no leader.
+	Ends map[int32]int64 `json:",omitempty"`
+}
+
+// Log is the log of a leader, with the offsets [Start, End). End is not limited by the high watermark.
+type Log struct {
+	Start, End int64
+	// Epochs is its leader epoch cache, oldest first. LacksOldest is set if that has more entries than were asked for.
+	Epochs      []Epoch
+	LacksOldest bool `json:",omitempty"`
+	// Bytes is nil if the user may not describe the cluster.
+	Bytes *int64 `json:",omitempty"`
+	// Retention is set if the broker's log starts later than this one, and only local retention removes records from the topic.
+	Retention *Retention `json:",omitempty"`
+}
+
+// Epoch is where a leader epoch starts.
+type Epoch struct {
+	Epoch int32
+	Start int64
+}
+
+// Retention says which records a replica may have deleted by itself.
+type Retention struct {
+	// Unexpired is the first offset that is younger than retention.ms, or the log end offset.
+	Unexpired int64
+	// Bytes is retention.bytes, or -1.
+	Bytes int64
+}
+
+// Quorum is the state of the KRaft quorum.
+type Quorum struct {
+	Voters []int32
+	// Following are the leader, and the voters that have lately fetched all of its log.
+	Following []int32
+}
