@@ -28,6 +28,7 @@ type (
 	Continuation      = plan.Continuation
 	Apart             = plan.Apart
 	BuildOptions      = actions.BuildOptions
+	Refetched         = actions.Refetched
 	CarveOptions      = carve.CarveOptions
 	CarvePlanOptions  = carve.CarvePlanOptions
 	CarvedGap         = carve.CarvedGap
@@ -129,6 +130,7 @@ const (
 	Metadata            = epochfile.Metadata
 	MetadataDir         = actions.MetadataDir
 	MoveAside           = plan.MoveAside
+	Refetch             = plan.Refetch
 	PlanVersion         = plan.PlanVersion
 	Quarantine          = plan.Quarantine
 	Rebuild             = plan.Rebuild

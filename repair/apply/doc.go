@@ -9,6 +9,7 @@
 //	patch_write.go, patch.go         the part of a plan for one node, as a file that is applied there
 //	unlisted.go                      the inputs that a patch finds only on its node
 //	backup.go, journal.go, moves.go  its originals, and the way there and back
+//	refetch.go                       a log that is moved aside, perhaps to another disk
 //	hold.go, lock.go, standin.go     keeping other runs and Kafka out
 //	undo.go, unchanged.go            reverting it, unless a broker has run since
 //	system.go                        every operation that changes the file system

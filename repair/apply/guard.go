@@ -79,6 +79,8 @@ func (x *run) sameIdentity(r *root) error {
 				}
 			}
 			return nonsense("it changes the valid meta.properties of %s; node, cluster and directory ids must be changed by hand", r.Name)
+		case name == cleanerFile && slices.ContainsFunc(x.l.todo, isRefetch):
+			// With its old line, the cleaner would skip the fetched records. Without any, it only cleans the logs again.
 		case dir == "" && slices.Contains(offsetFiles, file):
 			old, err := x.small(r, in)
 			if err != nil {

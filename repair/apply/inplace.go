@@ -53,7 +53,7 @@ func (x *run) runInPlace(ctx context.Context) (*Done, error) {
 	}
 	began := false
 	if list, err = x.prepare(ctx, written); err == nil {
-		began, err = forward.follow(x.sys, list, func() error { return cmp.Or(x.stillListed(), ctx.Err()) })
+		began, err = forward.follow(x.sys, list, func() error { return cmp.Or(x.stillListed(), x.mayRefetch(), ctx.Err()) })
 	}
 	switch {
 	case err == nil:
@@ -162,6 +162,11 @@ func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, err
 		hasLocks = true
 		if complete && shut { // nothing is left to move, and a node whose gate is open may have run
 			return nil
+		}
+		if allIn(list, stateReady) {
+			if err := x.mayRefetch(); err != nil {
+				return err
+			}
 		}
 		return cmp.Or(unchanged(ctx, list, words.If(complete, notAgain, goOn)), ctx.Err())
 	})

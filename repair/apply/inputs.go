@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/repair"
@@ -219,6 +220,7 @@ func (w *walk) folder(dir, name string) (err error) {
 		isAtTopOfPatch := name == "." && w.l.plan.Patch != nil
 		switch {
 		case listed && !e.IsDir(), logdir.IsRepairFile(child):
+		case w.inPlace && !e.IsDir() && bundle.IsPrestartFile(child): // the ends of the logs are kept between the plan and its run
 		case !listed && isAtTopOfPatch && w.isBesidePatch(e):
 			r.others[child] = true
 		case e.IsDir():

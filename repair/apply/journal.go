@@ -64,6 +64,8 @@ type journal struct {
 	Moves   []move           `json:"moves"`
 	Removed []string         `json:"removedFolders,omitempty"`
 	Made    []string         `json:"madeFolders,omitempty"`
+	// Aside is the folder on another disk that takes the files of the removed folders, or "".
+	Aside string `json:"aside,omitempty"`
 	// Stays and Folders list the files and folders that the repair leaves unchanged, so that later writes by others can
 	// be detected.
 	Stays   []stay   `json:"stays"`

@@ -129,7 +129,7 @@ func (x *run) verifyLosses(ctx context.Context) error {
 			continue
 		}
 		for _, g := range x.l.logs(r) {
-			if !g.changed() {
+			if !g.changed() || x.l.refetches(r, g.dir) {
 				continue
 			}
 			if err := x.verifyGone(ctx, g); err != nil {

@@ -19,7 +19,7 @@ func (j *journal) forward(sys system) error {
 		if !m.Old {
 			continue
 		}
-		if err := moveOut(sys, j.inRoot(m.File), j.dir.path(oldFolder, m.File)); err != nil {
+		if err := moveOut(sys, j.inRoot(m.File), j.original(m.File)); err != nil {
 			return err
 		}
 	}
@@ -49,7 +49,10 @@ func (j *journal) forward(sys system) error {
 			return err
 		}
 	}
-	return j.syncFolders(sys)
+	if err := j.syncFolders(sys); err != nil {
+		return err
+	}
+	return j.offload(sys)
 }
 
 // moveOut moves a file into the backup, unless it is there already.
@@ -124,6 +127,9 @@ func (j *journal) syncFolders(sys system) error {
 
 // backward puts the originals back.
 func (j *journal) backward(sys system) error {
+	if err := j.reload(sys); err != nil {
+		return err
+	}
 	for _, s := range j.Splices {
 		if err := overwrite(sys, j.inRoot(s.File), j.dir.path(cutFolder, s.savedName(s.File)), s.At, s.OldSize); err != nil {
 			return err

@@ -66,6 +66,7 @@ func (x *run) prepare(ctx context.Context, written []*root) (list []*journal, er
 func (x *run) beginBackup(r *root, written []*root) (*journal, error) {
 	j := &journal{dir: r.backup, Type: "repair-journal", Version: journalVersion, Plan: x.l.plan.ID, State: stateStage, Root: r.host, Partition: r.Partition,
 		Name: r.Name, CreatedRoots: x.created, Command: x.opt.Command, Partial: x.l.plan.Patch != nil && !r.Partition}
+	j.Aside = x.asideOf(r)
 	j.WorkDir, _ = os.Getwd() // it only helps to repeat the command
 	for _, o := range written {
 		j.All = append(j.All, o.backup)

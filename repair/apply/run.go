@@ -50,6 +50,11 @@ type Options struct {
 	Command []string
 	// LeaveTails accepts that the next start truncates bytes after the last intact batch of a repaired log.
 	LeaveTails bool
+	// MayRefetch is called directly before a run with a refetch changes anything, and its error stops that run. Without
+	// it, such a plan is refused.
+	MayRefetch func(partitions []string) error
+	// Aside is the absolute path of a folder on another disk that takes the logs of a refetch, or "".
+	Aside string
 	// KeepOut are further paths below which nothing may be made.
 	KeepOut []string
 	// Kafsck is the version of kafsck that performs the repair.
@@ -167,6 +172,9 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 	}
 	if len(x.l.todo) == 0 {
 		return &x.done, nothingToDo(x.l)
+	}
+	if err := x.refuseUnasked(); err != nil {
+		return nil, err
 	}
 	if opt.InPlace {
 		return x.runInPlace(ctx)

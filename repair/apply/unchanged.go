@@ -64,7 +64,7 @@ type differences struct {
 func (d *differences) moves(ctx context.Context) error {
 	j := d.j
 	for _, m := range j.Moves {
-		at, old := j.inRoot(m.File), j.dir.path(oldFolder, m.File)
+		at, old := j.inRoot(m.File), j.original(m.File)
 		there, thereErr := exists(at)
 		aside, asideErr := exists(old)
 		waits, waitsErr := exists(j.waiting(m.File))

@@ -148,7 +148,7 @@ func (u *Undone) count(j *journal) error {
 		u.Files += len(j.Removed)
 	}
 	for _, m := range j.Moves {
-		aside, asideErr := exists(j.dir.path(oldFolder, m.File))
+		aside, asideErr := exists(j.original(m.File))
 		waits, waitsErr := exists(j.waiting(m.File))
 		if err := cmp.Or(asideErr, waitsErr); err != nil {
 			return err

@@ -64,7 +64,10 @@ func unfinishedIn(logDir string) *Unfinished {
 }
 
 // Finish completes an interrupted repair from its journals, for a run whose plan was never saved.
-func (u Unfinished) Finish(ctx context.Context) (*Done, error) {
+func (u Unfinished) Finish(ctx context.Context) (*Done, error) { return u.FinishAsking(ctx, nil) }
+
+// FinishAsking is Finish with Options.MayRefetch, which a refetch needs unless its move has begun.
+func (u Unfinished) FinishAsking(ctx context.Context, mayRefetch func(partitions []string) error) (*Done, error) {
 	backups := backupsAround(filepath.Clean(u.LogDir.HostPath))
 	at := slices.IndexFunc(backups, func(b backup) bool { return b.plan() == u.Plan })
 	if at < 0 {
@@ -78,7 +81,7 @@ func (u Unfinished) Finish(ctx context.Context) (*Done, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &run{sys: disk{}, inPlace: true}
+	x := &run{sys: disk{}, inPlace: true, opt: Options{MayRefetch: mayRefetch}}
 	if err := json.Unmarshal(record, &x.done); err != nil || x.done.Plan == nil {
 		return nil, refused("%s is damaged. Revert the repair with kafsck repair undo %s; nothing was changed", first.dir.file(reportName), first.dir)
 	}

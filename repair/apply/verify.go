@@ -17,6 +17,9 @@ import (
 // gone, and the predicted broker start. It reads the changed logs as a quick run does.
 func (x *run) verify(ctx context.Context) error {
 	x.countBytes()
+	if x.l.onlyRefetches() {
+		return nil
+	}
 	x.unread = map[at][]logdir.UnreadRange{}
 	var findings []func() error
 	for _, r := range x.l.roots {

@@ -19,7 +19,7 @@ import (
 func (x *run) verifyFindings(ctx context.Context, r *root) error {
 	partitions := map[string]bool{}
 	for _, a := range x.l.todo {
-		if x.l.roots[a.Root] == r && a.Partition != "" {
+		if x.l.roots[a.Root] == r && a.Partition != "" && !isRefetch(a) {
 			partitions[a.Partition] = true
 		}
 	}

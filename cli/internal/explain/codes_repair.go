@@ -26,6 +26,7 @@ var repairGroups = []group{
 		{"lower-recovery", "Lowers the recovery point and removes the clean shutdown marker, so that the next start scans the log."},
 		{"remove-file", "Moves a file that Kafka does not need to the backup."},
 		{"move-aside", "Moves an entire directory to the backup."},
+		{"refetch", "Moves a log to the backup while another broker leads it, so that it is fetched again. Only repair --bootstrap-server plans it."},
 		{"salvage", "Assembles a partition's log from several copies."},
 		{"restore-metadata", "Restores a voter's metadata log from the newest copy of any node, and appends the voters of --controller."},
 		{"adopt", "Makes the log of a deleted or -stray topic a replica of the new topic with its name."},

@@ -58,6 +58,8 @@ type BuildOptions struct {
 	Typed func(shown string) string
 	// Seen, unless nil, is called for each partition once it is judged.
 	Seen func(p *incident.Partition)
+	// Refetch, unless nil, chooses the logs that are moved aside instead of repaired. It gets the plan without those moves.
+	Refetch func(draft *plan.Plan) []Refetched
 	// Hash is called with the total size of the inputs before hashing, Progress with the bytes hashed.
 	Hash     func(total int64)
 	Progress func(bytes int64)
@@ -141,6 +143,9 @@ func (b *builder) complete() (*plan.Plan, error) {
 	opt := b.BuildOptions
 	for _, t := range b.Roots { // a name in Skip may have a broker's id
 		b.Plan.Roots = append(b.Plan.Roots, t.Spec)
+	}
+	if err := b.planRefetches(); err != nil {
+		return nil, err
 	}
 	if err := b.Plan.Select(opt.Only, slices.Concat(opt.Skip, b.spared())); err != nil {
 		return nil, err

@@ -46,6 +46,7 @@ var wordings = map[plan.Kind]wording{
 	plan.WriteMetaProperties: {"meta.properties with %s", ""},
 	plan.WriteQuorumState:    {"quorum-state with raft epoch %s and no vote", "no other node votes, so a forgotten vote cannot elect a second leader"},
 	plan.MoveAside:           {"moves %s out of the log directory", ""},
+	plan.Refetch:             {"%s, so that the broker fetches the log again", ""},
 	plan.RestoreMetadata:     {"%s", "no intact copy among the inputs is newer"},
 }
 

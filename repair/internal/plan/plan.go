@@ -144,6 +144,7 @@ const (
 	LowerRecovery       Kind = "lower-recovery"   // removes the clean shutdown marker and lowers recovery points, so that the broker scans
 	RemoveFile          Kind = "remove-file"      // a stray file of no use
 	MoveAside           Kind = "move-aside"       // a whole directory
+	Refetch             Kind = "refetch"          // moves a log aside that another broker leads, so that it is fetched again
 	SalvageLog          Kind = "salvage"          // a partition put together from what several copies hold
 	RestoreMetadata     Kind = "restore-metadata" // a voter's metadata log, from another node's copy
 	WriteDirectory      Kind = "write-directory"  // the files of a new log directory itself

@@ -167,7 +167,7 @@ func (v *validator) hasRoot(root int) bool { return root >= 0 && root < len(v.Ro
 func (v *validator) input(root int, file string) *PlanInput { return v.files[At(root, file)] }
 
 var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Extend, Reorder, SplitSegment, FixLine, RewriteOffsets,
-	WritePartitionMeta, WriteMetaProperties, WriteQuorumState, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory, RestoreMetadata, Adopt, RebuildMetadata}
+	WritePartitionMeta, WriteMetaProperties, WriteQuorumState, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, Refetch, SalvageLog, WriteDirectory, RestoreMetadata, Adopt, RebuildMetadata}
 
 func (v *validator) checkActions() error {
 	for i := range v.Actions {
@@ -199,6 +199,8 @@ func (v *validator) checkActions() error {
 			return malformed(at, "it is marked as confirmed, but needs no confirmation")
 		case len(a.Loses) > 0 && !a.Confirm:
 			return malformed(at, "it loses records, so \"confirm\" must be true")
+		case a.Kind == Refetch && (!a.Confirm || slices.ContainsFunc(a.Edits, a.exceedsRefetch)):
+			return malformed(at, "it must be confirmed, and may only remove its directory and %s, and empty %s", CleanerOffsets, CleanMarker)
 		case a.HasEffect(KeysReturn) && !a.Confirm:
 			return malformed(at, "it brings deleted keys back, so \"confirm\" must be true")
 		}
@@ -220,6 +222,16 @@ func (v *validator) checkActions() error {
 		}
 	}
 	return nil
+}
+
+func (a *Action) mayMoveEmptyFolder() bool { return a.MovesForeignFolders() || a.Kind == Refetch }
+
+// exceedsRefetch reports whether an edit does more than a refetch needs.
+func (a *Action) exceedsRefetch(e Edit) bool {
+	if e.Op == Write {
+		return e.File != CleanMarker || e.Text == nil || *e.Text != ""
+	}
+	return e.Op != Remove || (e.File != a.Dir && e.File != CleanerOffsets)
 }
 
 // opFields lists the optional fields of Edit that each op may have.
@@ -247,7 +259,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 		return fmt.Sprintf("%s needs the field %q", op, opFields[op][0])
 	case op == Write && len(*e.Text) > MaxTextFile:
 		return "the text is too long"
-	case !known && (op == Rename || op == Remove && !v.folders[At(a.Root, e.File)] && !a.MovesForeignFolders()):
+	case !known && (op == Rename || op == Remove && !v.folders[At(a.Root, e.File)] && !a.mayMoveEmptyFolder()):
 		return "there is no such input file to " + string(op)
 	case op == Rename && !v.inside(a.Root, e.To):
 		return fmt.Sprintf("the new name %q is not a path below root %d", e.To, a.Root)
