@@ -60,7 +60,7 @@ func readRequest(cmd *cobra.Command, args []string) (*request.Request, error) {
 	}
 	for _, row := range statement.Table {
 		// A switch that is set to false is a statement too, because it takes back the one in a folder.
-		if !flags.Changed(string(row.Flag)) {
+		if !flags.Changed(string(row.Flag)) || !isStatement(cmd, row.Flag) {
 			continue
 		}
 		for _, value := range valuesOf(flags.Lookup(string(row.Flag))) {
@@ -72,10 +72,18 @@ func readRequest(cmd *cobra.Command, args []string) (*request.Request, error) {
 	if flags.Changed(string(statement.Manifest)) && r.Input.Manifest == "" {
 		return nil, exit.Usagef("--manifest needs the name of a checksum file")
 	}
+	if isStatement(cmd, statement.Bootstrap) && flags.Changed(string(statement.Bootstrap)) && r.Bootstrap == "" {
+		return nil, exit.Usagef("--bootstrap-server needs the HOST:PORT of a running broker")
+	}
 	if flags.Changed(keepFlag) && r.Keep == "" {
 		return nil, exit.Usagef("--keep needs the name of a folder, such as incident-1")
 	}
 	return r, nil
+}
+
+// isStatement reports whether a command has a flag of the table. The --bootstrap-server of kafsck recover is its own.
+func isStatement(cmd *cobra.Command, flag statement.Flag) bool {
+	return cmd.Flags().Lookup(string(flag)) != nil && (flag != statement.Bootstrap || cmd.Name() != "recover")
 }
 
 // parseRequest reads flags that were stored as words. The request has no PATHs.
@@ -96,7 +104,7 @@ func verbName(cmd *cobra.Command) string {
 func listVerbs(cmd *cobra.Command, verbs request.Verbs) {
 	takes := map[statement.Flag]bool{}
 	for _, row := range statement.Table {
-		if cmd.Flags().Lookup(string(row.Flag)) != nil {
+		if isStatement(cmd, row.Flag) {
 			takes[row.Flag] = true
 		}
 	}

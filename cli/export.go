@@ -117,6 +117,7 @@ an error or an interrupt leaves no file.
 	f.Var(&o.Values, "value-format", "\"base64\" writes keys and values as bytes; \"text\" also adds their text, and \"schema\" their decoded form")
 	addSchemasFlag(f, &o.Schemas)
 	addJudgeFlags(f)
+	addBootstrapFlag(f)
 	addGradeFlags(f)
 	addFullFlag(f)
 	return cmd

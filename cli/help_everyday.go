@@ -15,7 +15,7 @@ import (
 // that is not listed shows all of its own. --help-all shows everything.
 var everydayFlags = map[string]string{
 	"kafsck":                 "quick topic json version",
-	"kafsck verdict":         "quick topic partition server-log dead keep close before full json",
+	"kafsck verdict":         "quick bootstrap-server topic partition server-log dead keep close before full json",
 	"kafsck check":           "level topic partition fail-on full json",
 	"kafsck collect":         "out quick since rate tails",
 	"kafsck diff":            "topic partition leader records quick full json",
@@ -31,6 +31,7 @@ var everydayFlags = map[string]string{
 	"kafsck predict leader":  "topic partition out full json",
 	"kafsck predict start":   "kafka server-properties topic full json",
 	"kafsck recover":         "nodes via bootstrap-server command-config yes stopped dead",
+	"kafsck repair":          "yes dry-run confirm bootstrap-server command-config quick topic partition kafka skip full json",
 	"kafsck repair apply":    "patches in-place confirm",
 	"kafsck repair plan":     "out topic partition quick dead adopt full",
 	"kafsck report":          "out topic server-log acks known records",

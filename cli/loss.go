@@ -14,6 +14,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -50,6 +51,7 @@ which partitions were truncated, by how many offsets, and after which election.`
 	addInputFlags(cmd.Flags())
 	addManifestFlag(cmd.Flags())
 	addJudgeFlags(cmd.Flags())
+	addBootstrapFlag(cmd.Flags())
 	addGradeFlags(cmd.Flags())
 	addFullFlag(cmd.Flags())
 	addShardFlag(cmd.Flags())
@@ -60,8 +62,8 @@ func runLoss(ctx context.Context, a *console.App, r *request.Request, o *lossOpt
 	if o.csv && (a.JSON || r.Shard.Count > 0) {
 		return exit.Usagef("--csv cannot be combined with --json or --shard")
 	}
-	if o.csv {
-		if err := refuseServerLogsAlone(ctx, a, r, "--csv"); err != nil {
+	if o.csv || r.Bootstrap != "" {
+		if err := refuseServerLogsAlone(ctx, a, r, words.If(o.csv, "--csv", "--bootstrap-server")); err != nil {
 			return err
 		}
 	} else if isAnswered, err := answerFromServerLogs(ctx, a, r, "loss"); isAnswered || err != nil {

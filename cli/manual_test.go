@@ -108,7 +108,7 @@ func TestManualHidesNoCommand(t *testing.T) {
 				continue
 			}
 			for _, m := range localCommand.FindAllStringSubmatch(block[2], -1) {
-				if m[1] != "tui" && m[1] != "recover" {
+				if m[1] != "tui" && m[1] != "recover" && !strings.Contains(m[0], "--bootstrap-server") {
 					t.Errorf("%s: %q needs no cluster; put it in a console block, so that it is tested", page, m[0])
 				}
 			}

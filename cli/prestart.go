@@ -110,6 +110,19 @@ type prestartFile struct {
 	LeftOut int    `json:"leftOut"`
 }
 
+func prestartLineOf(r *prestart.Result) prestartLine {
+	line := prestartLine{Type: prestartVerb, Complete: r.IsComplete(), Running: r.Running, Kept: []prestartFile{}, Short: []prestartShortLog{}, Unchanged: r.Unchanged,
+		Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...),
+		Shrunk: append([]string{}, r.Shrunk...), Repaired: append([]string{}, r.Repaired...), Effects: r.Returning}
+	for _, k := range r.Kept {
+		line.Kept = append(line.Kept, prestartFile(k))
+	}
+	for _, l := range r.Short {
+		line.Short = append(line.Short, prestartShortLog(l))
+	}
+	return line
+}
+
 func describeShortLogs(logs []prestart.ShortLog) string {
 	var names []string
 	for _, l := range logs {
@@ -142,20 +155,10 @@ func describeShortfall(s *prestart.Shortfall, o prestart.Options, args []string)
 
 // printPrestart ignores a failed write, which must not fail the start.
 func printPrestart(a *console.App, r *prestart.Result, o prestart.Options, args []string) {
-	isComplete := !r.Running && !r.IsIncomplete && len(r.Errors) == 0
 	if a.JSON {
-		line := prestartLine{Type: prestartVerb, Complete: isComplete, Running: r.Running, Kept: []prestartFile{}, Short: []prestartShortLog{}, Unchanged: r.Unchanged,
-			Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...),
-			Shrunk: append([]string{}, r.Shrunk...), Repaired: append([]string{}, r.Repaired...), Effects: r.Returning}
-		for _, k := range r.Kept {
-			line.Kept = append(line.Kept, prestartFile(k))
-		}
-		for _, l := range r.Short {
-			line.Short = append(line.Short, prestartShortLog(l))
-		}
 		j := a.JSONWriter(prestartVerb)
 		j.Errors(r.Errors)
-		j.Line(line)
+		j.Line(prestartLineOf(r))
 		j.Summary(&report.Scope{Errors: len(r.Errors)}, 0, false)
 		return
 	}
@@ -189,7 +192,7 @@ func printPrestart(a *console.App, r *prestart.Result, o prestart.Options, args 
 	if len(r.Earlier) > 0 {
 		said = append(said, words.Count(len(r.Earlier), "earlier file stays", "earlier files stay"))
 	}
-	if isComplete {
+	if r.IsComplete() {
 		said = append(said, runbook.AllKept)
 	} else if r.IsIncomplete {
 		said = append(said, describeShortfall(&r.Shortfall, o, args))

@@ -16,6 +16,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
 	"kafsck/cli/internal/request"
+	"kafsck/cli/internal/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -71,6 +72,9 @@ the log directory is read as with --quick.` + exitHelp(
 	addKafkaFlag(f, "the `RELEASE` of Kafka that will run on the result (default: inferred from the files)")
 	addInputFlags(f)
 	addJudgeFlags(f)
+	addBootstrapFlag(f)
+	f.StringVar(&x.aside, asideFlag, "", "with --bootstrap-server: move the logs that are fetched again into this `FOLDER` on another disk")
+	f.Var(new(input.FileList), string(statement.Saved), "with --bootstrap-server: an export `FILE` that has the records which only this broker has (repeatable)")
 	addRemoteSegmentsFlag(f)
 	addFullFlag(f)
 	cmd.AddCommand(newRepairEpochsCommand(a))

@@ -14,10 +14,12 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/prestart"
 	"kafsck/cli/internal/repairrun"
 	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/statement"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
@@ -36,6 +38,7 @@ type pathRepair struct {
 	yes     bool
 	dryRun  bool
 	confirm []string
+	aside   string
 
 	// mistyped is the answer if the first argument is no path and resembles a command, and otherwise nil.
 	mistyped error
@@ -47,6 +50,8 @@ type pathRepair struct {
 
 	// unshown is the plan if the text of the result stands for it.
 	unshown *report.RepairPlan
+	// kept is nil unless this run has kept the ends of the logs.
+	kept *prestart.Result
 }
 
 func (x *pathRepair) run(ctx context.Context, r *request.Request) (err error) {
@@ -96,6 +101,9 @@ func (x *pathRepair) command(flags ...string) []string {
 	for _, arg := range x.args {
 		line = append(line, input.NotFlag(arg))
 	}
+	if x.aside != "" {
+		line = append(line, "--"+asideFlag, x.aside)
+	}
 	return slices.Concat(line, x.typedFlags(), x.plan.asked(), flags)
 }
 
@@ -135,6 +143,10 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	if !slices.ContainsFunc(s.c.LogDirs(), func(d *logdir.LogDir) bool { return d.Collected == nil }) && s.scope.Bundles != "" {
 		return exit.Usagef("a bundle cannot be repaired in place").Hint("plan a patch with %s", s.paths.Again("repair", "plan", "--out", "plan.json"))
 	}
+	if err := x.checkAside(s); err != nil {
+		return err
+	}
+	x.plan.movesAside = s.question != nil && !alone
 	work := s.planning()
 	if len(s.paths.Unfinished) > 0 {
 		return x.finish(ctx, work)
@@ -173,12 +185,13 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		t.ShowsCheckpoints = true
 	}
 	guide := &runbook.InPlace{State: t.State(), Repeat: x.repeat, IsStatedDown: x.req.Stated.Last(statement.Down) != ""}
+	quickly := append([]string{"--" + quickFlag}, s.clusterFlags()...)
 	if alone || x.req.IsFiltered() {
-		guide.Rest = runbook.OnPaths(x.target.LogDirs...)("repair", "--"+quickFlag)
+		guide.Rest = runbook.OnPaths(x.target.LogDirs...)("repair", quickly...)
 		guide.Unfiltered = runbook.OnPaths(x.target.LogDirs...)("")
 	}
 	guide.OtherDisks = s.inc.OtherDisks()
-	guide.WithOtherDisks = runbook.OnPaths(append(slices.Clone(x.target.LogDirs), "LOGDIR...")...)("repair", "--"+quickFlag)
+	guide.WithOtherDisks = runbook.OnPaths(append(slices.Clone(x.target.LogDirs), "LOGDIR...")...)("repair", quickly...)
 	return x.carryOut(ctx, work, t, guide)
 }
 
@@ -204,7 +217,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 	mayChange := func(partition string) bool { // a new offset checkpoint brings the other partitions into the plan
 		return isAllowed(partition) && (x.target.Partitions == nil || slices.Contains(x.target.Partitions, partition))
 	}
-	if err := plan.Confirm(x.confirm...); err != nil && len(plan.Actions) > 0 {
+	if err := plan.Confirm(x.confirmable(plan)...); err != nil && len(plan.Actions) > 0 {
 		return exit.Usagef("--confirm: %v", err)
 	}
 	needless := guide.Needless()
@@ -214,6 +227,14 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 			return err
 		}
 	}
+	if err := x.checkRoomAside(plan, guide); err != nil {
+		return err
+	}
+	keepsEnds := guide.KeepsEnds()
+	if guide.Case.Asked.Survey != nil {
+		a.Fail(verdict.StatusOf(guide.Case.Gone.Partitions > 0, len(guide.Case.Asked.Uncompared()) > 0))
+	}
+	t.KeepsEnds = keepsEnds
 	// Offer changes which actions count as confirmed, so it has to follow the text of the plan.
 	mustWait := slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() && !mayChange(a.Partition) })
 	if x.yes && !mustWait && t.NeedsNoReview() {
@@ -229,11 +250,21 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		why := words.Quantity(withheld, "action") + " must wait, because segments are changed only after the replicas have been compared and their records kept"
 		fmt.Fprintf(a.Output(), "\n%s\n", strings.Join(steps.Wrap("NOT YET  ", why), "\n"))
 	}
-	if !x.dryRun && x.agrees(ctx, offered) {
+	applies := !x.dryRun && x.agrees(ctx, offered)
+	if keepsEnds {
+		isOnlyWork := len(offered) == 0 && !x.dryRun
+		guide.WaitsToKeep = !applies && (!isOnlyWork || !x.agreesToKeep(ctx))
+	}
+	if keepsEnds && !guide.WaitsToKeep {
+		x.keepEnds(ctx, guide)
+		applies = applies && !guide.HasOnlyCopies()
+	}
+	if applies {
 		if err := refuseUnwritable(plan, runbook.OnPaths(plan.Paths...)("repair plan", slices.Concat(x.typedFlags(), []string{"--out", "plan.json"})...), "plan.json"); err != nil {
 			return err
 		}
-		guide.Done, err = applyPlan(ctx, a, plan, apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst || t.LeavesTails(), Command: x.command("--yes")})
+		guide.Done, err = applyPlan(ctx, a, plan, apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst || t.LeavesTails(), Command: x.command("--yes"),
+			Aside: x.aside, MayRefetch: askAgain(ctx, work.s, guide)})
 		if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
 			again := x.command("--yes")
 			if len(x.confirm) > 0 {
@@ -260,7 +291,11 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 			return x.repeat(append(flags, "--confirm", strings.Join(x.confirm, ","))...)
 		}
 	}
-	return x.print(ctx, work, plan, guide.Done, words.When(len(plan.Actions) > 0, "Nothing was changed."), guide.Steps(offered))
+	list := guide.Steps(offered)
+	if guide.Case.Asked.Survey != nil && !list.Has(steps.Start) {
+		a.Fail(exit.Findings)
+	}
+	return x.print(ctx, work, plan, guide.Done, words.When(len(plan.Actions) > 0, words.If(x.kept == nil, "Nothing was changed.", "No log was changed.")), list)
 }
 
 // agrees asks for the offered actions, and reports whether any is to be applied. Those that need confirmation get a
@@ -283,7 +318,7 @@ func (x *pathRepair) finish(ctx context.Context, work *planning) error {
 	if !agreed {
 		return x.print(ctx, work, nil, nil, "Nothing was changed.", runbook.AfterInterruption(report.Commands(s.paths)))
 	}
-	done, err := u.Finish(ctx)
+	done, err := u.FinishAsking(ctx, askBeforeFinishing(s))
 	if err != nil {
 		return applyFailure(ctx, err)
 	}
@@ -303,6 +338,9 @@ func (x *pathRepair) print(ctx context.Context, work *planning, plan *repair.Pla
 	return work.print(ctx, "repair", func(j *report.JSON) {
 		if plan != nil {
 			j.RepairPlan(plan)
+		}
+		if x.kept != nil {
+			j.Line(prestartLineOf(x.kept))
 		}
 		if done != nil {
 			j.Applied(done)

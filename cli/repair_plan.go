@@ -44,6 +44,8 @@ type repairPlanOptions struct {
 	voters    []repair.Controller
 	// epochsFirst is repair.BuildOptions.EpochsFirst.
 	epochsFirst bool
+	// movesAside is set if the logs that have to be fetched again get an action, as far as the running cluster allows.
+	movesAside bool
 	// inPlace is set if a node will start on these very files, so that no fault can be blamed on copying them.
 	inPlace bool
 }
@@ -238,8 +240,16 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 	t := &report.RepairPlan{Case: s.c, Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
 	s.scope.HotCopies = s.inc.HotCopies
 	namesActions := o.all || len(o.only) > 0
+	var refetches func(*repair.Plan) []repair.Refetched
+	if o.movesAside {
+		refetches = func(draft *repair.Plan) []repair.Refetched {
+			t.Plan = draft
+			return (&runbook.InPlace{State: t.State()}).Refetches()
+		}
+	}
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
-		Kafsck: version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Confirm: o.confirm, Truncate: cuts, Rescan: scans, Findings: s.findings,
+		Refetch: refetches,
+		Kafsck:  version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Confirm: o.confirm, Truncate: cuts, Rescan: scans, Findings: s.findings,
 		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: len(o.only)+len(cuts)+len(scans) == 0,
 		LeavesToStart: func(p *incident.Partition, f *finding.Finding) bool {
 			isLeft := o.inPlace && !namesActions && starts.IsLeftToStart(p, f)

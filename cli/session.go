@@ -17,6 +17,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -43,6 +44,9 @@ type session struct {
 	findings []finding.Finding
 	// late are reads that failed after the partitions were judged; see changes.
 	late []logdir.PathError
+	// question is nil without --bootstrap-server. isUnanswered is set if the cluster could not be asked.
+	question     *restorecall.Question
+	isUnanswered bool
 	// diffRecords is nil without diff --records.
 	diffRecords *report.DiffRecords
 
@@ -160,6 +164,9 @@ func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 		return err
 	}
 	if err := cmp.Or(s.checkGiven("--down", opt.Down), s.checkGiven("--running", opt.Running), s.checkGiven("--new-disk", opt.NewDisks), s.checkDisputed(opt.Disputed)); err != nil {
+		return err
+	}
+	if err := s.askCluster(ctx); err != nil {
 		return err
 	}
 	if !s.metadataFirst {

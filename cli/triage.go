@@ -84,6 +84,7 @@ func (o *triageOptions) addFlags(f *pflag.FlagSet) {
 	addInputFlags(f)
 	addManifestFlag(f)
 	addJudgeFlags(f)
+	addBootstrapFlag(f)
 	addGradeFlags(f)
 	addAllFlag(f, &o.all)
 	addFailOnFlag(f, &o.failOn)
@@ -101,6 +102,11 @@ func (o *triageOptions) addFlags(f *pflag.FlagSet) {
 
 // runVerdict is kafsck PATH.
 func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *triageOptions) error {
+	if r.Bootstrap != "" {
+		if err := refuseServerLogsAlone(ctx, a, r, "--bootstrap-server"); err != nil {
+			return err
+		}
+	}
 	if isAnswered, err := answerFromServerLogs(ctx, a, r, "triage"); isAnswered || err != nil {
 		return err
 	}
@@ -118,6 +124,9 @@ func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *tria
 
 // answerOnEmptyDisk ends with the error of inputs without data, and with the way back for a broker that has lost its disk.
 func answerOnEmptyDisk(a *console.App, r *request.Request) error {
+	if r.Bootstrap != "" {
+		goOffline(a, errNoTopic)
+	}
 	why := "the folder is empty"
 	folders := input.LostFoundAt(r.Paths)
 	if at := slices.IndexFunc(folders, func(f unnamed.Folder) bool { return len(f.Logs) > 0 }); at >= 0 {
@@ -148,6 +157,7 @@ func triageCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	}
 	// The script is about the incident, so what the verdict says of that is no failure.
 	a.Bits = 0
+	a.Fail(verdict.StatusOf(false, s.isUnanswered))
 	_, err = fmt.Fprint(a.Stdout, report.Script(s.paths, &s.scope))
 	return err
 }

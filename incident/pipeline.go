@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"kafsck/incident/internal/asked"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/findings"
@@ -115,6 +116,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 		findings.ReportComparison(p)
 		findings.ReportMissed(p)
 	}
+	succeeded(p, asked.Compare(opt, p, losses))
 }
 
 // CompareReplicas sets the Divergences of a partition that was judged without Options.Compare. The error is a failed read.

@@ -119,6 +119,8 @@ const (
 	NoteNoLeader
 	// NoteSettings names settings of server.properties that could not be used.
 	NoteSettings
+	// NoteCluster says why the running cluster could not be asked.
+	NoteCluster
 )
 
 var noteNames = map[NoteKind]string{
@@ -143,6 +145,7 @@ var noteNames = map[NoteKind]string{
 	NoteNoLeader:     "no-leader",
 	NoteAcks:         "acks",
 	NoteSettings:     "settings",
+	NoteCluster:      "cluster",
 }
 
 func (k NoteKind) String() string {

@@ -29,6 +29,7 @@ type verdictLine struct {
 	Stated      []string         `json:"stated,omitempty"`
 	Unseen      verdict.Unseen   `json:"unseen,omitzero"`
 	Start       []decision.Start `json:"start,omitempty"`
+	Done        bool             `json:"done,omitempty"`
 }
 
 type totalsLine struct {
@@ -89,6 +90,8 @@ func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *Paths) {
 	if word, _ := runbook.Warning(list); word == "" {
 		l.KeepStopped = []brokerID{}
 	}
+	l.Done = c.IsDone()
+	j.comparisons(&c.Asked)
 	j.closing(c.Closing)
 	j.Line(l)
 }
@@ -100,7 +103,7 @@ func verdictLineOf(c *verdict.Case) verdictLine {
 		class = max(class, first.Class)
 	}
 	l := verdictLine{"verdict", class.String(), first.Word + " " + first.Text, totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
-		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), "", c.LeftOut, nil, c.Unseen, nil}
+		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), "", c.LeftOut, nil, c.Unseen, nil, false}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
 	}

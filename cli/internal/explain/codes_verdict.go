@@ -25,6 +25,7 @@ var verdictGroups = []group{
 		{"broker", "A --broker flag was ignored."},
 		{"name", "A file or directory has a name that Kafka would not have given it."},
 		{"settings", "A timing setting of server.properties is a variable, so its default was assumed."},
+		{"cluster", "The running cluster has not answered, so the result is from the files alone."},
 		{"limit", "Some folders were skipped, because they are too many or nested too deeply."},
 		{"server-log", "The note is about a file given with --server-log."},
 		{"assumed", "Logs that were named together are taken as copies of one partition, although their names do not show that."},
@@ -55,6 +56,7 @@ var verdictGroups = []group{
 		{"flag", "--leader names it."},
 		{"metadata", "The newest cluster metadata among the inputs names it, or shows that there is no leader."},
 		{"guess", "The metadata is missing or out of date, and the leader epochs or the server logs point to this replica."},
+		{"cluster", "The running cluster names the leader; see --bootstrap-server."},
 		{"tie-break", "Several replicas have the latest leader epoch, so kafsck chose by log length and then by broker id."},
 	}},
 	{"answer to \"was it committed?\"", "commitment.Grade", []entry{

@@ -66,6 +66,9 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 	if len(p.Losses)+len(p.Unreadable) == 0 && slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return !c.Readable() }) {
 		return nil, "a copy could not be read"
 	}
+	if own, why := besideRunningLeader(p); own != nil {
+		return own, why
+	}
 	if crash := p.PendingCrash(); crash != nil && crash.Shortest != nil && p.LossBaseline() != nil {
 		return p.LossBaseline(), "the shortest log that Kafka may elect after the crash"
 	}
@@ -135,6 +138,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	if last := p.Metadata.Last(); last != nil && p.Ruling.Judged && (verdict.HadUncleanElection(p) || verdict.Diverges(p)) {
 		described.LeaderEpoch = &last.LeaderEpoch
 	}
+	describeRunningLeader(p, a, described)
 	if !text.Redacted {
 		described.Groups = x.Inc.GroupReaders(ctx, p)
 		described.Resumed = x.Inc.Groups(ctx).Resumed(p)
@@ -169,7 +173,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		}
 	}
 	_, awaited := verdict.AwaitedLeader(p)
-	for l := range incident.Pieces(slices.Concat(p.Losses, p.Unreadable, awaited)) {
+	for l := range incident.Pieces(slices.Concat(p.Losses, p.Unreadable, awaited, truncatedTail(p))) {
 		if len(o.Grades) > 0 && !slices.Contains(o.Grades, l.Committed) {
 			text.OtherGrades.Add(l)
 			if l.Counts() {
@@ -239,13 +243,18 @@ func (x *Exporter) writeLost(ctx context.Context, p *incident.Partition, out *re
 			}
 		}
 	}
+	unread := p.RemotePartOf(log).Span
+	if isLeaderUnread(p) {
+		against.From = log.Log.LogEndOffset
+		unread = replica.Span{To: log.Log.LogEndOffset}
+	}
 	wanted := x.withOwnMarkers(ctx, p, sources)
 	x.setWindow(ctx, sources, wanted)
 	records := compare(ctx, sources, wanted, against)
-	return x.write(p, out, notComparedIn(p.RemotePartOf(log).Span, records), sources...)
+	return x.write(p, out, notComparedIn(unread, records), sources...)
 }
 
-// notComparedIn withdraws the mark Absent at the offsets of a log's remote part, where the record's retry would be.
+// notComparedIn withdraws the mark Absent at the offsets of a log that were not read, where the record's retry would be.
 func notComparedIn(remote replica.Span, records iter.Seq2[*export.Record, error]) iter.Seq2[*export.Record, error] {
 	return func(yield func(*export.Record, error) bool) {
 		for r, err := range records {

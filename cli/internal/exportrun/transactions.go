@@ -82,6 +82,12 @@ func splitTransactions(ctx context.Context, p *incident.Partition, leader *incid
 	if len(found) == 0 {
 		return nil, nil
 	}
+	if isLeaderUnread(p) { // the restore looks for the marker
+		for i := range found {
+			found[i].cause = export.CauseMarkerLost
+		}
+		return found, nil
+	}
 	for i, c := range found {
 		since = min(since, c.from)
 		if c.to < leader.Log.TransactionsFrom() { // the bundle may not list it, so the restore has to look

@@ -42,6 +42,7 @@ type pass struct {
 
 // passes are in the order of risk.
 var passes = []pass{
+	{risk: writtenAlone, concerns: func(l *logEnd) bool { return l.isTruncated }, withCoordinators: true, batches: (*logEnd).truncated},
 	{risk: writtenAlone, concerns: (*logEnd).wasAlone, withCoordinators: true, batches: func(l *logEnd) wants { return l.whileAlone(0) }},
 	{risk: writtenAlone, concerns: (*logEnd).wasAlone, withCoordinators: true, batches: func(l *logEnd) wants { return l.whileAlone(l.delay) }},
 	{risk: aboveWatermark, concerns: func(l *logEnd) bool { return l.atRisk && l.HighWatermark != nil }, withCoordinators: true, batches: (*logEnd).aboveWatermark},
@@ -79,6 +80,10 @@ func (l *logEnd) whileAlone(delay time.Duration) wants {
 		rolledAfter = i
 	}
 	return either(l.since(l.aloneMs-delay.Milliseconds()), func(b keptend.Batch) bool { return b.Epoch >= l.aloneEpoch || b.Segment > rolledAfter })
+}
+
+func (l *logEnd) truncated() wants {
+	return func(b keptend.Batch) bool { return b.End > l.truncatedFrom }
 }
 
 func (l *logEnd) aboveWatermark() wants {

@@ -38,7 +38,7 @@ func (r *Result) keep(reading, finishing context.Context, n *node, opt Options) 
 	var logs []*logEnd
 	var outputs []*output
 	for _, d := range listings {
-		for _, l := range n.logsOf(d) {
+		for _, l := range n.logsOf(d, opt.Truncated) {
 			if len(outputs) == 0 || lists.Last(outputs).path != d.folder.path {
 				outputs = append(outputs, n.newOutput(d, l, room, opt.Version))
 			}
@@ -102,11 +102,12 @@ func (r *Result) list(ctx context.Context, n *node, opt Options) (list []listing
 }
 
 // logsOf returns the logs that the start can truncate, and those of the coordinators.
-func (n *node) logsOf(d listing) (logs []*logEnd) {
+func (n *node) logsOf(d listing, truncated map[string]int64) (logs []*logEnd) {
 	for p := range d.AllPartitions() {
 		e := n.exposureOf(d.dir, p.Topic, p.Partition)
 		l := newLogEnd(p, e, n.metadataMs())
-		l.atRisk = e.mayTruncate(d.dir)
+		l.truncatedFrom, l.isTruncated = truncated[l.Partition]
+		l.atRisk = e.mayTruncate(d.dir) || l.isTruncated
 		l.LastMinute = e.replicated && !l.atRisk
 		l.Stop = bundle.UncleanStop
 		if d.dir.clean {
@@ -179,11 +180,16 @@ func (n *node) findEarlierEnds(logs []*logEnd, folders []*folder, hasMaxSize boo
 						l.out.room.forMinutes = unlimited
 					}
 				}
-				e.mayGrow = e.mayGrow || (end.LastMinute && l.atRisk)
+				e.mayGrow = e.mayGrow || (end.LastMinute && l.atRisk) || l.lacksTruncated(end)
 				l.earlier = append(l.earlier, e)
 			}
 		}
 	}
+}
+
+// lacksTruncated reports whether an end begins after the offset from which the start is known to truncate.
+func (l *logEnd) lacksTruncated(end *bundle.LogEnd) bool {
+	return l.isTruncated && (len(end.Segments) == 0 || end.Segments[0].Base > l.truncatedFrom)
 }
 
 // isClearlyMore keeps a crash loop from adding a file for every few bytes that it can gain.
@@ -229,6 +235,7 @@ func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*log
 			lists.AppendAt(listed, l.out, &l.LogEnd)
 		} else if l.shorter != nil && len(l.shorter.Segments) > 0 {
 			r.Unchanged++
+			r.noteFrom(l.shorter)
 		}
 	}
 	finish := func(o *output) (int64, error) {
@@ -245,9 +252,19 @@ func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*log
 			r.fail(o.path, fmt.Errorf("nothing was kept: %w", segment.PlainCause(done.err)))
 		case isWorthIt[o]:
 			kept := lists.Filter(listed[o], func(l *bundle.LogEnd) bool { return len(l.Segments) > 0 })
+			r.noteFrom(kept...)
 			r.Kept = append(r.Kept, Kept{File: o.name, Logs: len(kept), Bytes: done.value, LeftOut: len(short)})
 		case len(short) > 0:
 			r.fail(o.path, errors.New("nothing was kept of "+words.Quantity(len(short), "log")+": "+short[0].LeftOut))
 		}
+	}
+}
+
+func (r *Result) noteFrom(ends ...*bundle.LogEnd) {
+	if r.From == nil {
+		r.From = map[string]int64{}
+	}
+	for _, end := range ends {
+		r.From[end.Partition] = end.Segments[0].Base
 	}
 }

@@ -24,6 +24,9 @@ type logEnd struct {
 	out    *output
 	// atRisk is the result of mayTruncate. isEvidence is set for a coordinator's log if any log is at risk.
 	atRisk, isEvidence bool
+	// isTruncated is set if the start is known to truncate it at truncatedFrom.
+	isTruncated   bool
+	truncatedFrom int64
 	// earlier are the ends in earlier files on which this start can rely, if the log is unchanged.
 	earlier []earlierEnd
 	// writtenMs is the time of the last write by the broker's clock, and newestMs by the producers'.

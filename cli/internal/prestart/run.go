@@ -22,6 +22,8 @@ type Options struct {
 	MaxBytes *int64
 	Timeout  time.Duration
 	Repair   bool
+	// Truncated has the offsets from which the start is known to truncate some logs. Those records come first.
+	Truncated map[string]int64
 	// Properties are the files that have named the log directories.
 	Properties []clusterstate.Properties
 	// Version is that of kafsck, and Command is this run's command line, which the journal of a repair stores.
@@ -37,6 +39,8 @@ type Options struct {
 type Result struct {
 	Running bool // a broker uses the directories
 	Kept    []Kept
+	// From has the first offset of each end that a new or an earlier file has.
+	From map[string]int64
 	// Unchanged counts the logs whose ends an earlier file has.
 	Unchanged int
 	// IsIncomplete is set if no file has some records that are known to be at risk.
@@ -52,6 +56,9 @@ type Result struct {
 	Returning []repair.Effect
 	Errors    []logdir.PathError
 }
+
+// IsComplete reports whether the files have all records that are known to be at risk.
+func (r *Result) IsComplete() bool { return !r.Running && !r.IsIncomplete && len(r.Errors) == 0 }
 
 // Kept describes a new file.
 type Kept struct {

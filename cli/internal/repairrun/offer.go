@@ -81,7 +81,7 @@ func Interview(offered []*repair.Action, ask func(question string) bool) bool {
 
 func confirmation(actions []*repair.Action) string {
 	var ids []string
-	risk := "rests on a choice"
+	risk := words.If(actions[0].Kind == repair.Refetch, "leaves this broker without that log until it has fetched it again", "rests on a choice")
 	for _, a := range actions {
 		ids = append(ids, a.ID)
 		if len(a.Loses) > 0 {

@@ -53,7 +53,7 @@ type Request struct {
 	Remote  input.RemoteListFlag
 	// Kafka is the zero value unless a release is named.
 	Kafka                         broker.Version
-	CommandConfig                 string
+	Bootstrap, CommandConfig      string
 	Quick                         bool
 	Known, Saved, Applied, Before input.FileList
 	AcceptLoss                    input.Patterns
@@ -132,6 +132,8 @@ func (r *Request) set(flag statement.Flag, value string) (err error) {
 		err = r.Remote.Set(value)
 	case statement.Kafka:
 		r.Kafka, err = broker.ParseVersion(value)
+	case statement.Bootstrap:
+		r.Bootstrap = value
 	case statement.CommandConfig:
 		r.CommandConfig = value
 	case statement.Quick:

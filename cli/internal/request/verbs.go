@@ -47,6 +47,8 @@ func (v Verbs) takes(verb string, flag statement.Flag, p Purpose) bool {
 	switch flag {
 	case statement.Topic, statement.Partition:
 		return !p.Reinstates
+	case statement.Bootstrap:
+		return verb != "export" || p.Lost
 	case statement.Quick:
 		exportsAll := verb == "export" && !p.Lost && !p.Missing
 		return !p.Reinstates && !exportsAll

@@ -37,6 +37,7 @@ const (
 	MaxTimeout       Flag = "max-transaction-timeout"
 	Kafka            Flag = "kafka"
 	CommandConfig    Flag = "command-config"
+	Bootstrap        Flag = "bootstrap-server"
 	RemoteSegments   Flag = "remote-segments"
 	Manifest         Flag = "manifest"
 	Before           Flag = "before"
@@ -99,6 +100,7 @@ var Table = []Row{
 	{Flag: ServerLogZone, Lifetime: UntilAnyBrokerStarts},
 	{Flag: MaxTimeout, Lifetime: UntilClosed},
 	{Flag: Kafka, Lifetime: UntilClosed, OnlyFromVerdict: true, Portable: true},
+	{Flag: Bootstrap},
 	{Flag: CommandConfig, Lifetime: UntilClosed},
 	{Flag: "prefer"},
 	{Flag: RemoteSegments, Form: Several},

@@ -9,6 +9,7 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/zkstate"
+	"kafsck/internal/formats/restorecall"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -22,6 +23,9 @@ type Cluster struct {
 	Earlier []*logdir.Broker
 	// State is what the controller knew about topics, partitions and brokers; nil if no input has it.
 	State *clusterstate.State
+	// Survey is what the running cluster says about the only broker among the inputs. It is nil unless the caller sets it
+	// before the partitions are judged.
+	Survey *restorecall.Survey
 	// Properties are the server.properties files that the user gave.
 	Properties []clusterstate.Properties
 	// Timing says how long the cluster takes to notice and to record events.

@@ -61,6 +61,7 @@ type RulingBasis string
 const (
 	LeaderByFlag     RulingBasis = "flag"      // --leader names it
 	LeaderByMetadata RulingBasis = "metadata"  // the newest metadata name a leader, or say that there is none
+	LeaderByCluster  RulingBasis = "cluster"   // the running cluster names it
 	LeaderByGuess    RulingBasis = "guess"     // the logs or the server logs point to one replica
 	LeaderByTieBreak RulingBasis = "tie-break" // several replicas have the newest epoch
 )
@@ -156,6 +157,8 @@ type Partition struct {
 	FailedOver bool
 	// OwnLogs are the replicas that are damaged, or have no in-sync peer.
 	OwnLogs []OwnLog `cbor:"-"`
+	// Asked is nil unless the running cluster was asked about the only replica among the inputs.
+	Asked *Asked `cbor:"-"`
 	// HandedOver are the former leaders that have shut down cleanly with a few batches under way.
 	HandedOver []BrokerRef `cbor:",omitempty"`
 	// Hanging lists the transactions that are proved to hang, and whose marker no replica has.

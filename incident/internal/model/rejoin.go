@@ -118,7 +118,8 @@ func HasUnreadPeer(p *Partition) bool {
 		return len(UnreadISR(p)) > 0
 	}
 	isOneBroker := len(cl.Brokers) == 1 && cl.Brokers[0].IDKnown && len(cl.Dead) == 0
-	if !isOneBroker || !p.Ruling.Guess {
+	hasNoLeaderInFiles := p.Ruling.Guess || p.Ruling.Basis == LeaderByCluster
+	if !isOneBroker || !hasNoLeaderInFiles {
 		return false
 	}
 	lacksMetadataLog := len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""

@@ -16,9 +16,9 @@ type clipped struct {
 	end int64
 }
 
-// clip returns a copy of c that ends at end. Finder.Under then finds the truncated records as losses, with c as one of
+// Clip returns a copy of c that ends at end. Finder.Under then finds the truncated records as losses, with c as one of
 // their holders. The copy's Log has only offsets and epochs, so batches must be read through Content.
-func clip(c *model.Copy, end int64) *model.Copy {
+func Clip(c *model.Copy, end int64) *model.Copy {
 	l := c.Log
 	short := &replica.Log{Source: l.Source, LogStartOffset: min(l.LogStartOffset, end), LogStartSource: l.LogStartSource, LogEndOffset: end,
 		HighWatermark: l.HighWatermark, HighWatermarkFile: l.HighWatermarkFile, RecoveryPoint: l.RecoveryPoint,

@@ -39,7 +39,7 @@ func Judge(opt *model.Options, p *model.Partition) {
 func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	dir := c.Log.Partition
 	x := model.OwnLog{Broker: c.Broker, LogDir: dir.LogDir.Path, AtStart: c.AtStart, Bytes: c.Log.Bytes, HasCleanMarker: dir.LogDir.CleanShutdown}
-	x.Standing = model.StandingIn(p, c.Broker)
+	x.Standing = standingOf(p, c)
 	x.IsEndCutOff = c.IsEndCutOff
 	x.DropsRecords = c.DropsRecords
 	_, x.IsCleaned = dir.LogDir.CleanerOffsets.Line(dir)
@@ -57,10 +57,11 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	if x.Standing == model.HasInSyncPeer && p.Compacted() && !c.Log.Empty() {
 		x.KeepsTombstonesMs = new(p.Config().OnBroker(c.Broker.ID).Get(clusterstate.DeleteRetentionMs).Int())
 	}
-	x.NeedsComparison = holdsLostRecords(p, c) || (x.Standing != model.OnlyReplica && hasOpenIncident(p, c))
-	if x.Standing == model.LastInSync && mayLackWhatOthersHave(&x, own) && hasOtherDisk(p, c) {
+	x.NeedsComparison = holdsLostRecords(p, c) || (x.Standing != model.OnlyReplica && !isLedElsewhere(p, c) && hasOpenIncident(p, c))
+	if x.Standing == model.LastInSync && mayLackWhatOthersHave(&x, own, outlastsFollowers(p, c)) && hasOtherDisk(p, c) {
 		x.NeedsComparison = true
 	}
+	applyAnswer(&x, p, c)
 	return x
 }
 
@@ -111,7 +112,10 @@ func addFindings(x *model.OwnLog, list []finding.Finding) {
 // holdsLostRecords reports whether the broker has lost records in files that a start removes, such as .deleted segments.
 func holdsLostRecords(p *model.Partition, c *model.Copy) bool {
 	return slices.ContainsFunc(p.Losses, func(l model.Loss) bool {
-		return l.Counts() && slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool { return x.Broker == c.Broker && x.State != replica.Prestart })
+		return l.Counts() && slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool {
+			isCompared := x.State == replica.Live && isLedElsewhere(p, c)
+			return x.Broker == c.Broker && x.State != replica.Prestart && !isCompared
+		})
 	})
 }
 
@@ -133,15 +137,8 @@ func hasOpenIncident(p *model.Partition, c *model.Copy) bool {
 
 // mayLackWhatOthersHave reports whether the last in-sync replica may lack records from before the others left the ISR. They would
 // truncate theirs once it leads. Producers choose the timestamps, so nothing shows that it has lost only later records.
-func mayLackWhatOthersHave(x *model.OwnLog, own []finding.Finding) bool {
+func mayLackWhatOthersHave(x *model.OwnLog, own []finding.Finding, isLongest bool) bool {
 	hasDamagedBytes := slices.ContainsFunc(own, func(f finding.Finding) bool { return check.Has(f.Code, check.DamagedBytes) })
-	mayBeShort := x.IsShort || x.IsTorn
+	mayBeShort := (x.IsShort || x.IsTorn) && !isLongest
 	return hasDamagedBytes || mayBeShort || x.AtStart >= model.KeepsHole
-}
-
-// hasOtherDisk reports whether a partition has another replica that is not dead.
-func hasOtherDisk(p *model.Partition, c *model.Copy) bool {
-	return slices.ContainsFunc(lists.Last(p.Changes).Replicas, func(id int32) bool {
-		return !c.Broker.Is(id) && !slices.Contains(p.Cluster.Dead, id)
-	})
 }

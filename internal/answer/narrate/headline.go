@@ -100,6 +100,9 @@ type Headline struct {
 // HeadlineOf returns the headline of one class.
 func HeadlineOf(v *verdict.Case, k verdict.Class) Headline {
 	h := Headline{Class: k, Level: ClassLevel(k), Word: v.Word(k), Text: v.Headline(k)}
+	if k == verdict.OK && v.Asked.Survey != nil {
+		h.Word, h.Text = askedHeadline(v)
+	}
 	if k == verdict.OK && (v.NotCompared() || v.Known.AtRisk.Partitions > 0) {
 		h.Level = LevelWarning
 	} else if k == verdict.OK && v.Quick.Used {

@@ -83,7 +83,7 @@ func duplicateLeaderCopy(x *incident.Partition) *incident.Copy {
 
 // RulingProse says who leads and how that is known.
 func RulingProse(x *incident.Partition) string {
-	if crash := x.PendingCrash(); crash != nil && !crash.Single {
+	if crash := x.PendingCrash(); crash != nil && !crash.Single && x.Ruling.Basis != incident.LeaderByCluster {
 		return "nobody: " + MayLead(crash)
 	}
 	if x.Ruling.Leader == nil {

@@ -42,6 +42,7 @@ func (r *runbook) ownRoute() starts.Route {
 func (r *runbook) staysOnMachine() bool {
 	route := r.ownRoute()
 	left := r.obstacles().After(route).Without(decision.Finding, decision.Repair, decision.OtherDisks, decision.OwnMetadata)
+	left = left.Without(decision.LastCopy, decision.Unmet, decision.RunsElsewhere)
 	if r.inPlace != nil { // a filtered verdict is an analysis
 		left = left.Without(decision.Filtered)
 	}
@@ -116,10 +117,15 @@ func (r *runbook) repairAlone() (ends bool) {
 	r.Wait = verdict.Wait{}
 	r.isOnOneMachine = true
 	if r.isRunning(b) {
+		if r.holdStop() {
+			return true
+		}
 		r.stopForOwnDamage(b)
 	}
 	switch {
-	case r.correctFinding(decision.Finding):
+	case r.correctFinding(decision.Finding), r.holdForCluster():
+	case r.repairsWithCluster(b):
+		r.repairWithCluster(b)
 	case r.Planned == nil && r.obstacles().Has(decision.Repair) && r.hasPlainDirectoriesOf(b):
 		r.repairByOneCommand(b)
 	case r.appliesPlan() && r.repairInPlace():
@@ -137,16 +143,20 @@ func (r *runbook) needsWayBack(b incident.BrokerRef) bool {
 		isIdle := !r.Nodes.IsProvedRunning(b) && !r.Planned.hasWork()
 		return isDamaged && isPlain && isIdle
 	}
-	awaitsStart := len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0
+	awaitsStart := len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0 || r.hasAnswer()
 	if r.obstacles().Has(decision.OwnMetadata) && !r.Metadata.OneDisk.IsEntire && !awaitsStart {
 		return r.appliesPlan() // such a copy may simply have left the metadata out
 	}
-	isSick := r.appliesPlan() || r.obstacles().Has(decision.Finding, decision.Refetch, decision.MetadataRefetch, decision.NewDisk)
 	asksForMetadata := r.obstacles().Has(decision.OwnMetadata) && !r.Metadata.OneDisk.IsPartial
 	// Whoever looks at a loss, or at a part of a broker, needs more inputs and not a start.
 	needsInputs := (r.showsLoss() && !r.Nodes.IsStopped(b)) || r.Metadata.OneDisk.IsPartial
 	isWanted := awaitsStart || asksForMetadata || !needsInputs
-	return isSick || (isWanted && !r.isRunning(b))
+	return r.isSick() || (isWanted && !r.isRunning(b))
+}
+
+// isSick reports whether the files of that broker need more than a start.
+func (r *runbook) isSick() bool {
+	return r.appliesPlan() || r.obstacles().Has(decision.Finding, decision.Refetch, decision.MetadataRefetch, decision.NewDisk)
 }
 
 func (r *runbook) showsLoss() bool {

@@ -7,7 +7,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
@@ -67,7 +66,7 @@ func entriesOf(logs []verdict.OwnLog) []string {
 
 // refetchOwn adds one move for each log directory in which logs have to be fetched again.
 func (r *runbook) refetchOwn(b incident.BrokerRef) {
-	groups := byLogDir(r.ownLogs(decision.Refetch))
+	groups := byLogDir(r.leftToMove())
 	for dir, logs := range groups.All {
 		emptiesMarker := r.judgement().EmptiesMarker(logs)
 		present := lists.Without(logs, func(x verdict.OwnLog) bool { return x.IsMissing })

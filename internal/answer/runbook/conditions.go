@@ -29,7 +29,7 @@ const largeRefetch = 1 << 30
 
 // checkConditions adds a step for each condition of a broker's start or stop.
 func (r *runbook) checkConditions(b incident.BrokerRef, conditions ...decision.Condition) {
-	for _, c := range conditions {
+	for _, c := range r.untested(conditions) {
 		map[decision.ConditionKind]func(incident.BrokerRef, decision.Condition) *steps.Step{
 			decision.PartitionsLed: r.checkPartitionsLed,
 			decision.BrokersRun:    r.checkBrokersRun,

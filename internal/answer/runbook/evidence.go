@@ -23,6 +23,7 @@ var evidencePhase = phase{
 	(*runbook).removeCauses,
 	(*runbook).restoreQuorum,
 	(*runbook).adoptOtherCluster,
+	(*runbook).followCluster,
 	(*runbook).repairAlone,
 	always((*runbook).keepDeleted),
 	(*runbook).settleEmptyDisks,

@@ -21,6 +21,9 @@ func (r *runbook) judgement() *starts.Judgement {
 	}
 	f := starts.Facts{Case: r.Case, Metadata: &r.Metadata, IsOneDisk: r.isOneDisk(), IsFiltered: r.Unfiltered != "", LacksPartitions: r.LacksPartitions,
 		HasUnreadPaths: len(r.UnreadPaths) > 0, IsDenied: r.IsDenied, Dead: r.Dead}
+	f.HasUnsaved = r.hasOnlyCopies()
+	f.Kept = r.Online.Kept
+	f.MovesToOtherDisk = r.Online.MovesToOtherDisk
 	if r.Planned != nil {
 		f.Plan = starts.NewPlan(r.Planned.Plan, r.inPlace != nil && r.inPlace.Done != nil)
 	} else if r.ownRoute() != starts.NoRoute {
@@ -60,7 +63,7 @@ func (r *runbook) addStart(brokers []incident.BrokerRef, format string, args ...
 func (r *runbook) refuseStart(route starts.Route) (ends bool) {
 	left := r.obstacles().For(r.toStart...).After(route)
 	switch {
-	case r.correctFinding(decision.Finding, decision.MetadataRefetch):
+	case r.holdForCluster(), r.correctFinding(decision.Finding, decision.MetadataRefetch):
 	case left.Has(decision.Unread, decision.MissingDirectory, decision.Denied):
 		r.addUnread()
 	case left.Has(decision.Filtered):

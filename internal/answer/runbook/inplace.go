@@ -29,6 +29,8 @@ type InPlace struct {
 	WithOtherDisks string
 	// IsStatedDown is set if --down was given. A repair assumes that of any broker that does not hold its lock.
 	IsStatedDown bool
+	// WaitsToKeep is set if the operator has not allowed this run to keep the ends of the logs.
+	WaitsToKeep bool
 	// Done is nil unless actions were applied.
 	Done *repair.Done
 }
@@ -54,7 +56,10 @@ func (x *InPlace) MayChange() func(partition string) bool {
 			}
 		}
 	}
-	return func(partition string) bool { return isAllowed && !withheld[partition] }
+	r := x.newRunbook()
+	return func(partition string) bool {
+		return (isAllowed && !withheld[partition]) || r.isPlannedRefetch(partition)
+	}
 }
 
 // Needless returns the actions on the logs that the steps move aside, unless the plan has no others.
@@ -65,7 +70,7 @@ func (x *InPlace) Needless() (ids []string) {
 	}
 	refetched := starts.Names(r.ownLogs(decision.Refetch))
 	for _, a := range r.Planned.Plan.Actions {
-		if slices.Contains(refetched, a.Partition) {
+		if slices.Contains(refetched, a.Partition) && a.Kind != repair.Refetch {
 			ids = append(ids, a.ID)
 		}
 	}
@@ -78,7 +83,7 @@ func (x *InPlace) Needless() (ids []string) {
 // loneBroker reports whether the metadata show a broker that rejoins alone.
 func (x *InPlace) loneBroker() (r *runbook, found bool) {
 	r = x.newRunbook()
-	return r, r.rejoinsAlone() && !r.Case.Seen.WithoutMetadata
+	return r, r.rejoinsAlone() && (!r.Case.Seen.WithoutMetadata || r.hasAnswer())
 }
 
 func (x *InPlace) mayChangeLogs() bool {
@@ -115,7 +120,9 @@ func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
 	offersOtherRepairs := len(waiting) > 0 && r.Planned.Plan.Quorum == nil
 	switch {
 	case x.Done == nil && !offersOtherRepairs && r.restoreQuorum(): // only a plan file leads on to the start
-	case len(waiting) > 0:
+	case x.Online.Kept.WasTried && r.hasOnlyCopies():
+		r.exportLost()
+	case len(waiting) > 0 || x.WaitsToKeep:
 		x.askToApply(r, waiting)
 	case x.Done != nil && x.Done.Plan.Quorum != nil:
 		r.checkRestoredQuorum(x.Done.Plan.Quorum)
@@ -142,14 +149,14 @@ func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
 func (x *InPlace) askToApply(r *runbook, waiting []*repair.Action) {
 	text := "Review the plan, and apply it."
 	flags := []string{"--yes"}
-	if !slices.ContainsFunc(waiting, (*repair.Action).Carried) {
+	if len(waiting) > 0 && !slices.ContainsFunc(waiting, (*repair.Action).Carried) {
 		var kinds []string
 		for _, a := range waiting {
 			kinds = append(kinds, string(a.Kind))
 		}
 		flags = append(flags, "--confirm", strings.Join(lists.Distinct(kinds), ","))
 		text = "Review the " + words.Plural(len(waiting), "action that needs", "actions that need") + " confirmation. If you accept the consequences, run this."
-		if r.Case.Seen.WithoutMetadata && !r.Metadata.Journal {
+		if r.Case.Seen.WithoutMetadata && !r.Metadata.Journal && !r.hasAnswer() {
 			text += " If there are other replicas, give them to kafsck instead, because they may have the records."
 		}
 	}
@@ -215,6 +222,6 @@ func (x *InPlace) startOwn(r *runbook) bool {
 func (x *InPlace) isOnlyAssumedDown(r *runbook) bool {
 	wasRepaired := x.Done != nil || len(r.repairedBefore()) > 0
 	isSick := r.obstacles().Has(decision.Refetch, decision.MetadataRefetch)
-	isStopped := x.IsStatedDown || len(r.Nodes.Where(func(n nodes.Node) bool { return n.LooksStopped })) > 0
+	isStopped := x.IsStatedDown || r.hasAnswer() || len(r.Nodes.Where(func(n nodes.Node) bool { return n.LooksStopped })) > 0
 	return !wasRepaired && !isSick && !isStopped
 }

@@ -35,9 +35,15 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 	r.refetchOwn(b)
 	r.offerRefetch(b)
 	r.refetchMetadata(b)
-	r.addStart(r.toStart, "Start %s%s, and wait until it is in sync.", b.Label(), words.When(!r.isKnownDown(b), " if it is down"))
+	r.startThrottled(b, func() {
+		r.addStart(r.toStart, "Start %s%s, and wait until it is in sync.", b.Label(), words.When(!r.isKnownDown(b), " if it is down"))
+	})
 	r.replaceVoters(disks)
 	r.adviseAfterLoss(false)
+	if r.hasAnswer() {
+		r.restoreAndCheck()
+		return
+	}
 	s := r.add(steps.Inspect, "check the start", r.toStart, "See whether the start has truncated anything. If you gave prestart --out, add that folder.")
 	s.Command = OnPaths(r.ownDirs()...)("", "--quick")
 	s.OnBroker = true
@@ -68,7 +74,7 @@ func (r *runbook) offerComparison(b incident.BrokerRef) {
 }
 
 func (r *runbook) isKnownDown(b incident.BrokerRef) bool {
-	return r.Nodes.IsStopped(b) || r.list.Has(steps.Stop)
+	return r.Nodes.IsStopped(b) || r.list.Has(steps.Stop) || r.hasAnswer()
 }
 
 // askForOwnMetadata adds the request for a metadata log, without which the start of an only node makes strays of all partitions.
@@ -81,7 +87,7 @@ func (r *runbook) askForOwnMetadata() {
 
 // ownDirs returns the broker's log directories, or a placeholder if the inputs may be copies or only a part.
 func (r *runbook) ownDirs() []string {
-	if x := &r.Metadata.OneDisk; x.Dirs > 0 && len(x.Own) == x.Dirs {
+	if x := &r.Metadata.OneDisk; x.IsWhole() {
 		return slices.Sorted(maps.Values(x.Own))
 	}
 	return []string{anyLogDir}

@@ -46,6 +46,7 @@ type Commands struct {
 	ServerLogs, ReleaseNamed bool
 	// CommandConfig is the file with the client properties for Kafka's tools, or "".
 	CommandConfig string
+	Online        Online
 	// Bundles are the brokers that were given as bundles.
 	Bundles []verdict.BundledBroker
 	// Unsure are the brokers of which neither the files, nor the lock, nor the operator show whether they run.

@@ -75,7 +75,11 @@ func (j *Judgement) anotherLeads() []decision.Condition {
 	if len(moved) == 0 {
 		return nil
 	}
-	return []decision.Condition{{Kind: decision.AnotherLeads, Partitions: Names(moved), OutsideELR: mayBeElected(moved) && !j.EmptiesMarker(moved)}}
+	return []decision.Condition{j.ledElsewhere(moved)}
+}
+
+func (j *Judgement) ledElsewhere(moved []verdict.OwnLog) decision.Condition {
+	return decision.Condition{Kind: decision.AnotherLeads, Partitions: Names(moved), OutsideELR: mayBeElected(moved) && !j.EmptiesMarker(moved)}
 }
 
 // MayLackOldest returns the logs that have to be fetched again only if their oldest segments were deleted by hand.

@@ -25,7 +25,9 @@ func Judge(f Facts) Judgement {
 			inLogs = tried.judgeAgain(inLogs)
 		}
 	}
-	return Judgement{Obstacles: slices.Concat(f.inInputs(), f.ofNodes(), inLogs, f.inCluster()), facts: f}
+	j := Judgement{Obstacles: slices.Concat(f.inInputs(), f.ofNodes(), inLogs, f.inCluster()), facts: f}
+	j.Obstacles = append(j.Obstacles, j.inAnswer()...)
+	return j
 }
 
 // judgeAgain replaces the repairs among some obstacles by what the plan shows.

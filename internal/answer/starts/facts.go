@@ -25,6 +25,11 @@ type Facts struct {
 	LacksPartitions, HasUnreadPaths, IsDenied bool
 	// Dead are the nodes whose disks are gone for good.
 	Dead []int32
+	// HasUnsaved is set if the running cluster lacks records that are neither kept nor exported.
+	HasUnsaved bool
+	Kept       Kept
+	// MovesToOtherDisk is set if the logs that are moved aside free their space.
+	MovesToOtherDisk bool
 }
 
 // Plan is what a repair plan says about the findings.

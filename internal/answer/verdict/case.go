@@ -31,6 +31,7 @@ type Case struct {
 	Restart                  Restart
 	Outlook                  Outlook
 	Unseen                   Unseen
+	Asked                    Asked
 	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
 	Closing *Closing
 	// BeforeRepair are the committed records that an applied plan has found on no replica. The totals lack them, because that
@@ -133,6 +134,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.takeovers.addTakeovers(p, facts)
 	c.Restart.add(p, facts, &advice)
 	c.Seen.add(p)
+	c.Asked.add(p)
 	c.Unseen.Add(p)
 	c.Partial = larger(c.Partial, p.Partial)
 	c.Outlook.add(p, v.Leader)
@@ -242,10 +244,11 @@ func (c *Case) Snapshot() Case {
 // Status returns the exit code of the verdict.
 func (c *Case) Status() Status {
 	unjudged := c.History != nil && c.History.UncleanElections > 0 // only the logs show what they lost
+	status := c.status | c.Asked.status()
 	if c.Unread > 0 || c.Empty || unjudged {
-		return c.Closing.addTo(c.status | Incomplete)
+		return c.Closing.addTo(status | Incomplete)
 	}
-	return c.Closing.addTo(c.status)
+	return c.Closing.addTo(status)
 }
 
 // Class returns the worst class that applies.

@@ -11,6 +11,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/formats/restorecall"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -46,9 +47,14 @@ type OneDisk struct {
 	HasCleanMarker bool
 	StoppedMs      int64
 	Voting         Voting
+	// Survey is nil unless the running cluster has answered.
+	Survey *restorecall.Survey `json:"-" cbor:"-"`
 
 	lastStart func() incident.KeptEnds
 }
+
+// IsWhole reports whether the inputs are the broker's own log directories, and all of them.
+func (x *OneDisk) IsWhole() bool { return x.Dirs > 0 && len(x.Own) == x.Dirs }
 
 // LastStart says what the last start has done to the ends that kafsck prestart kept. Its first call reads those logs.
 func (x *OneDisk) LastStart() incident.KeptEnds {
@@ -73,6 +79,7 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 		x.StoppedMs = max(log.EndTimeMs, 0)
 	}
 	x.User = userOf(b)
+	x.Survey = cl.Survey
 	if x.IsPartial {
 		return x
 	}
@@ -84,6 +91,10 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 	hasSnapshot := len(cl.MetadataCopies) > 0 && cl.MetadataCopies[0].Log.EndOffset > 0
 	x.IsEmpty = cl.State == nil && !hasSnapshot && !slices.ContainsFunc(b.Dirs, wasUsed)
 	x.lastStart = sync.OnceValue(func() incident.KeptEnds { return incident.LastStart(context.Background(), cl, b) })
+	// Without metadata, a partition that was created meanwhile looks like one on a disk that was not given.
+	if cl.State == nil && cl.Survey != nil && len(notOnDisk(cl.Survey, b)) > len(x.Missing) {
+		return x
+	}
 	x.Own = map[string]string{}
 	x.Free = map[string]int64{}
 	for _, d := range b.Dirs {
@@ -91,6 +102,7 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 		created := d.UnlockedSinceMs()
 		hasRunSince := d.HighWatermarks != nil && cl.Disks[b].Window.Times.Of(d.HighWatermarks.File).UnixMilli() > created
 		isOwn := d.Live || (created > 0 && hasRunSince)
+		isOwn = isOwn || (cl.Survey != nil && hasRunIn(d, cl.Disks[b].Window.Times, x.StoppedMs))
 		if isOwn && d.Collected == nil {
 			x.Own[d.Path] = d.HostPath
 			if d.Space != nil {

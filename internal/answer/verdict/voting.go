@@ -37,6 +37,11 @@ func (v *Voting) WasNeeded() bool { return v.IsVoter && !v.isMajority(len(v.Othe
 
 func (v *Voting) isMajority(voters int) bool { return 2*voters > len(v.Others)+1 }
 
+// IsNeededForQuorum reports whether the other voters are no majority without a broker.
+func IsNeededForQuorum(cl *incident.Cluster, b *logdir.Broker) bool {
+	return new(votingOf(cl, b)).IsNeeded()
+}
+
 func votingOf(cl *incident.Cluster, b *logdir.Broker) (v Voting) {
 	if cl.UsesZooKeeper() {
 		return v

@@ -41,3 +41,10 @@ const (
 	DamagedLeader Obstacle = "damaged-leader" // a replica that may lead would be truncated at its damage
 	EarlierStep   Obstacle = "earlier-step"   // the result of an earlier step has to be judged first
 )
+
+// The obstacles that only the running cluster shows.
+const (
+	LastCopy      Obstacle = "last-copy"       // the start would truncate lost records that are neither kept nor exported
+	Unmet         Obstacle = "unmet-condition" // a condition of the start does not hold
+	RunsElsewhere Obstacle = "runs-elsewhere"  // the broker answers, but not from these directories
+)

@@ -52,6 +52,9 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		s.steps = page.Steps(t.Paths, t.Scope, "")
 		s.top, told = t.warnings(s.steps)
 	}
+	if offer := runbook.OfferCluster(s.steps, page.Commands(t.Paths)); offer != "" {
+		s.bottom = append(s.bottom, offer)
+	}
 	decisionLines := 0
 	if word, _ := runbook.Warning(s.steps); word != "" {
 		decisionLines = len(s.top)
@@ -105,7 +108,8 @@ func (t *Triage) sheet(room, bits int) *sheet {
 			}
 		}
 	}
-	if v.Class() == verdict.Warning && bits != 0 && v.Closing == nil {
+	isFromFilesAlone := v.Closing == nil && v.Asked.Survey == nil
+	if v.Class() == verdict.Warning && bits != 0 && isFromFilesAlone {
 		s.bottom = slices.Concat(headline(words.If(v.NotCompared(), v.Word(verdict.OK), ""), words.When(!v.NotCompared(), "Apart from that, ")+v.Headline(verdict.OK)), t.conditionLines(), s.bottom)
 	}
 	// The last notes are the first to be left out for lack of room.
@@ -214,6 +218,9 @@ func (t *Triage) crashCondition(k verdict.Class, items []item) []string {
 }
 
 func (t *Triage) conditionLines() (out []string) {
+	if t.verdict.Asked.Survey != nil { // the cluster has answered them
+		return nil
+	}
 	for _, l := range page.Premises(t.Scope).Reservations(&t.verdict) {
 		out = append(out, headline(l.Label, l.Text)...)
 	}
@@ -229,6 +236,7 @@ func (t *Triage) footer() (out []string, namesDetails bool) {
 	} else {
 		sentences = append(page.Remarks(t.Scope), sentences...)
 	}
+	sentences = append(narrate.ClusterAnswer(&t.verdict), sentences...)
 	hasLongForm := t.Scope.Quorum != "" && page.ShowsAll(t.Paths)
 	if unseen := narrate.UnseenVoters(&t.Scope.Metadata.Quorum); unseen != "" && !hasLongForm {
 		sentences = append(sentences, unseen)

@@ -33,6 +33,8 @@ type Paths struct {
 	ReleaseNamed bool
 	// CommandConfig is the value of --command-config.
 	CommandConfig string
+	// Online is zero without --bootstrap-server.
+	Online runbook.Online `json:"-"`
 	// InFull is the command for the full verdict after a run with --quick, else "".
 	InFull string
 	// Mixed says which brokers belong to which cluster. It is "" if there is only one cluster.

@@ -23,6 +23,7 @@ func Commands(p *Paths) runbook.Commands {
 		LacksPartitions: p.LacksPartitions, WithoutDirectory: p.WithoutDirectory, UnreadPaths: p.UnreadPaths, HasEmptyFolder: p.HasEmptyFolder, Nodes: p.Nodes, Unfinished: p.Unfinished,
 		Progress: p.Progress, Paths: p.Inputs, Before: p.Before, NewFolder: p.NewFolder, FolderExists: p.FolderExists, Accepts: p.Accepts, Bundles: p.Bundles, Unsure: p.Unsure}
 	c.CommandConfig = p.CommandConfig
+	c.Online = p.Online
 	c.LostFound = p.LostFound
 	c.IsDenied = p.IsDenied
 	c.NowMs = p.NowMs

@@ -50,6 +50,8 @@ type RepairPlan struct {
 
 	// InPlace is set if the command that made the plan also applies it, and prints the steps afterwards.
 	InPlace bool
+	// KeepsEnds is set if that command also keeps the ends of the logs.
+	KeepsEnds bool
 	// ShowsCheckpoints is set for a dry run. It shows the entries of each repaired checkpoint, even beside a summary.
 	ShowsCheckpoints bool
 
@@ -160,7 +162,7 @@ func (t *RepairPlan) inputDoubts() []string {
 // laterDoubts returns the warnings that follow the headline.
 func (t *RepairPlan) laterDoubts() page.Lines {
 	p := t.Plan
-	out := page.Lines(page.QuorumLines(t.Scope))
+	out := append(t.clusterLines(), page.QuorumLines(t.Scope)...)
 	if (len(p.Actions) == 0 && p.AfterCrash == nil) || t.repairsHotCopy() {
 		out.Add(page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
 	}
@@ -251,8 +253,12 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 			label = "NOT KNOWN  "
 			head = "nothing needs a repair in what could be read"
 		}
+		if t.KeepsEnds {
+			label = "PLAN  "
+			head = keepsEnds + "; " + head
+		}
 		var out page.Lines
-		if ends := t.lostEnds(); ends != "" && len(p.Left)+t.Scope.Errors == 0 {
+		if ends := t.lostEnds(); ends != "" && !t.KeepsEnds && len(p.Left)+t.Scope.Errors == 0 {
 			out = page.Wrap("NO REPAIR  ", ends)
 		} else {
 			out = page.Wrap(label, head)
@@ -275,6 +281,9 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 		return t.crashVerdict(cost)
 	}
 	out := page.Lines(page.Wrap("PLAN  ", words.Quantity(len(p.Actions), "action")+t.costClause(cost, ", ")))
+	if t.KeepsEnds {
+		out.Wrap("  ", "Before that: "+keepsEnds+".")
+	}
 	out.Add(t.costLines(cost)...)
 	out.Add(t.lostEndLines()...)
 	if list := p.Unconfirmed(); len(list) > 0 && t.InPlace {

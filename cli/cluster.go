@@ -1,0 +1,131 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/restorer"
+	"kafsck/cli/internal/statement"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/formats/restorecall"
+	"kafsck/logdir"
+)
+
+// This file asks the running cluster about the one broker among the inputs.
+
+// addBootstrapFlag follows addJudgeFlags.
+func addBootstrapFlag(f *pflag.FlagSet) {
+	f.String(string(statement.Bootstrap), "", fmt.Sprintf("compare one broker's directories with the running cluster at `HOST:PORT`, through kafsck-restore; it only reads, and waits %v for an answer",
+		restorecall.AnswerTime))
+	f.Lookup(string(statement.CommandConfig)).Usage = "`FILE` with client properties for TLS or SASL, for --bootstrap-server and the printed commands"
+}
+
+// askCluster gives the cluster's answer to the incident. Without one, the run goes on offline, and is incomplete.
+func (s *session) askCluster(ctx context.Context) error {
+	if s.req.Bootstrap == "" {
+		return nil
+	}
+	if err := s.refuseBesideBootstrap(); err != nil {
+		return err
+	}
+	cl := s.inc.Clusters[0]
+	b := lists.Without(cl.Brokers, cl.IsDedicatedController)[0]
+	var err error
+	switch {
+	case !b.IDKnown:
+		err = errors.New("no meta.properties gives the id of this broker")
+	case !b.HasPartitions():
+		err = errNoTopic
+	default:
+		s.question = questionAbout(cl, b)
+		cl.Survey, err = s.survey(ctx)
+	}
+	if _, isUsage := errors.AsType[*exit.UsageError](err); isUsage {
+		return err
+	}
+	if ctx.Err() != nil {
+		return exit.ErrInterrupted
+	}
+	if s.isUnanswered = err != nil; s.isUnanswered {
+		text := goOffline(s.app, err)
+		if s.app.JSON {
+			s.c.Notes = append(s.c.Notes, logdir.Note{Kind: logdir.NoteCluster, Paths: s.req.Paths, Text: text})
+		}
+	}
+	return nil
+}
+
+var errNoTopic = errors.New("a disk without partitions cannot show whether this user may see all of the broker's topics")
+
+// goOffline says why a run has no answer of the cluster, and returns that text.
+func goOffline(a *console.App, cause error) string {
+	text := "this answer is from the files alone, without the cluster: " + cause.Error()
+	a.Complain("%s", text)
+	a.Fail(exit.Incomplete)
+	return text
+}
+
+func (s *session) survey(ctx context.Context) (*restorecall.Survey, error) {
+	return restorer.Cluster{Bootstrap: s.req.Bootstrap, CommandConfig: s.req.CommandConfig, Version: version()}.Survey(ctx, s.question)
+}
+
+// refuseBesideBootstrap refuses the inputs and flags that answer the same questions as the cluster.
+func (s *session) refuseBesideBootstrap() error {
+	brokers := 0
+	for _, cl := range s.inc.Clusters {
+		brokers += len(lists.Without(cl.Brokers, cl.IsDedicatedController))
+	}
+	switch {
+	case s.run != nil || s.req.Keep != "" || len(s.req.Before) > 0:
+		return exit.Usagef("--bootstrap-server takes the directories of one broker, and no folder or earlier evidence of an incident").Hint("kafsck recover takes a folder")
+	case brokers != 1 || len(s.inc.Clusters) != 1:
+		return exit.Usagef("--bootstrap-server takes the directories of one broker, but the inputs have %d", brokers).Hint("leave it out to compare several brokers with each other")
+	case len(s.opt.Leaders) > 0:
+		return exit.Usagef("--bootstrap-server cannot be combined with --leader or --against, because the cluster names the leaders")
+	case s.shard.Count > 0:
+		return exit.Usagef("--bootstrap-server cannot be combined with --shard")
+	}
+	return nil
+}
+
+func questionAbout(cl *incident.Cluster, b *logdir.Broker) *restorecall.Question {
+	q := &restorecall.Question{ClusterID: cl.ID, Broker: b.ID, Starts: map[string]int64{}}
+	for _, d := range b.Dirs {
+		for _, p := range d.Partitions {
+			if p.State == logdir.Live {
+				q.Starts[p.Name()] = firstBase(p)
+			}
+		}
+	}
+	isLocked := slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live })
+	q.AwaitsSession = !isLocked && !verdict.IsNeededForQuorum(cl, b)
+	return q
+}
+
+// firstBase returns the base offset of the oldest segment that has bytes, or 0.
+func firstBase(p *logdir.Partition) int64 {
+	for _, s := range p.Segments {
+		if s.Log != nil && (s.Log.Size > 0 || s == lists.Last(p.Segments)) {
+			return s.BaseOffset
+		}
+	}
+	return 0
+}
+
+// clusterFlags returns the flags with which a command on other PATHs reaches the cluster.
+func (s *session) clusterFlags() []string {
+	if s.req.Bootstrap == "" {
+		return nil
+	}
+	return s.req.Stated.Where(func(x statement.Statement) bool {
+		return x.Flag == statement.Bootstrap || x.Flag == statement.CommandConfig
+	}).Words()
+}

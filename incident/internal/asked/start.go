@@ -1,0 +1,47 @@
+package asked
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
+)
+
+// compareStart reports a replica that begins later than its leader's log. Retention runs on each replica by itself, so that
+// is a hole only if neither the age of those records nor the size of the replica explains it.
+func (c *comparison) compareStart() {
+	leader := c.State.Log
+	first := c.p.ExtentOf(c.own).Local
+	r := leader.Retention
+	isOldest := func(f finding.Finding) bool { return f.Code == finding.OldestSegmentRemoved }
+	isSuspicion := func(f finding.Finding) bool { return isOldest(f) && f.Severity == finding.Note }
+	switch {
+	case first <= leader.Start:
+	case r == nil || c.own.Log.Partition.OmittedSegments() > 0:
+		return
+	case first <= r.Unexpired, r.Bytes >= 0 && c.own.Log.Bytes >= r.Bytes:
+	default:
+		if c.opt.Files && first <= leader.End {
+			c.p.Findings = lists.Without(c.p.Findings, isSuspicion)
+			c.own.AtStart = max(c.own.AtStart, model.KeepsHole)
+			if !slices.ContainsFunc(c.p.Findings, isOldest) {
+				c.p.Findings = append(c.p.Findings, c.lateStart(max(leader.Start, r.Unexpired), first))
+			}
+		}
+		return
+	}
+	c.HasOldest = true
+	c.p.Findings = lists.Without(c.p.Findings, isSuspicion)
+}
+
+func (c *comparison) lateStart(from, to int64) finding.Finding {
+	at := check.Subject{Partition: c.p.Name, TopicID: c.p.TopicID, Broker: c.own.Broker.Name}.At(c.own.Dir)
+	at.From = from
+	at.To = to
+	return finding.Finding{Code: finding.OldestSegmentRemoved, Severity: finding.Warning, Count: 1, At: at, Next: check.Next(finding.OldestSegmentRemoved),
+		Summary: fmt.Sprintf("it lacks %s, which the leader, broker %d, has; the topic's retention does not explain that", words.Offsets(from, to), c.State.Leader)}
+}

@@ -1,0 +1,80 @@
+package model
+
+import (
+	"slices"
+
+	"kafsck/internal/formats/restorecall"
+)
+
+// Outcome is what the running cluster shows about one broker's replica. The values appear in JSON.
+type Outcome string
+
+// The outcomes of a replica that could not be compared.
+const (
+	AskedNotShown   Outcome = "not-shown"   // its topic was deleted, or the user may not see it
+	AskedOtherTopic Outcome = "other-topic" // its topic was created again
+	AskedUnanswered Outcome = "unanswered"  // its leader has not answered
+	AskedUnrelated  Outcome = "unrelated"   // the epochs that are known do not show where it leaves the leader's log
+	AskedUnled      Outcome = "no-leader"   // it has no leader, and waits for another broker
+	// AskedFollowerDown means that it waits for this broker, and another replica has not said where it ends.
+	AskedFollowerDown Outcome = "follower-down"
+)
+
+// The outcomes of a stopped replica.
+const (
+	AskedFollows        Outcome = "follows"         // the leader's log continues it
+	AskedTruncates      Outcome = "truncates"       // its start truncates it
+	AskedPassed         Outcome = "passed"          // the leader's log begins after its end, which neither proves nor excludes a fork
+	AskedLongest        Outcome = "longest"         // it waits for this broker, and no other replica is longer
+	AskedFollowerLonger Outcome = "follower-longer" // it waits for this broker, and another replica has more
+)
+
+// The outcomes of a running replica.
+const (
+	AskedSynced     Outcome = "in-sync"
+	AskedCatchingUp Outcome = "catching-up"
+)
+
+// IsCompared reports whether the replica was compared with all that its start depends on.
+func (o Outcome) IsCompared() bool {
+	return slices.Contains([]Outcome{AskedFollows, AskedTruncates, AskedPassed, AskedLongest, AskedFollowerLonger, AskedSynced, AskedCatchingUp}, o)
+}
+
+// HasLeader reports whether the replica was compared with the log of a leader.
+func (o Outcome) HasLeader() bool {
+	return o.IsCompared() && o != AskedLongest && o != AskedFollowerLonger
+}
+
+// Asked is the comparison of one broker's replica with what the running cluster says about its partition.
+type Asked struct {
+	Outcome Outcome
+	// State is nil if the cluster does not show the topic, or has another one of its name.
+	State *restorecall.Partition
+	// End is the replica's log end offset. Its start truncates [From, End), which begins in the leader epoch Epoch.
+	From, End int64
+	Epoch     int32
+	// MayForkEarlier is set if the leader no longer has the epoch before From.
+	MayForkEarlier bool
+	// IsKept is set if a file of kafsck prestart has [From, End).
+	IsKept bool
+	// HasOldest is set if the leader's start or the retention explains where the replica begins.
+	HasOldest bool
+	// Tail are the truncated records, if an ordinary failover explains them. They are exported like losses, but do not count.
+	Tail []Loss
+}
+
+// Behind returns how many offsets a replica that is catching up still has to fetch.
+func (a *Asked) Behind() int64 {
+	if a.Outcome != AskedCatchingUp {
+		return 0
+	}
+	return max(a.State.Log.End-max(a.End, a.State.Log.Start), 0)
+}
+
+// SurveyOf returns what the running cluster says about a partition, or nil.
+func SurveyOf(p *Partition) *restorecall.Partition {
+	if p.Cluster.Survey == nil {
+		return nil
+	}
+	return p.Cluster.Survey.Partitions[p.Name]
+}

@@ -1,0 +1,125 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
+)
+
+// namedReplicas is how many partitions a sentence about the cluster's answer names.
+const namedReplicas = 3
+
+// askedHeadline is the headline of a verdict that has asked the cluster, and has found no fault.
+func askedHeadline(v *verdict.Case) (word, text string) {
+	a := &v.Asked
+	who := a.Broker.Label()
+	intact := words.If(v.LossOnly, "no loss was found on ", "no damage was found on ") + who
+	behind := len(a.With(incident.AskedCatchingUp))
+	switch {
+	case v.IsDone():
+		return "DONE", who + " is in sync in " + words.Plural(len(a.Replicas), "its only partition", "all "+words.Partitions(len(a.Replicas)))
+	case behind > 0:
+		return "CATCHING UP", who + " is not in sync yet in " + words.Comma(behind) + " of " + words.Partitions(len(a.Replicas))
+	case len(a.Uncompared()) > 0:
+		return verdict.NotComparedWord, intact + ", but " + words.Comma(len(a.Uncompared())) + " of " + words.Partitions(len(a.Replicas)) + " could not be compared"
+	case a.IsLocked:
+		return v.Quick.Word("OK"), intact + ", and it is in sync in the " + words.Partitions(len(a.Replicas)) + " of this run"
+	case len(a.With(incident.AskedFollowerLonger)) > 0:
+		return verdict.AtRisk.Word(), "the start of " + who + " would truncate other replicas"
+	}
+	return v.Quick.Word("OK"), intact + ", and the comparison with the cluster shows no committed record that only it has"
+}
+
+// whyUncompared has the cause for each outcome that is no comparison.
+var whyUncompared = map[incident.AskedOutcome]string{
+	incident.AskedNotShown:     "the topic was deleted, or this user may not see it",
+	incident.AskedOtherTopic:   "the topic was created again, with another id",
+	incident.AskedUnanswered:   "the leader has not answered",
+	incident.AskedUnrelated:    "the leader's epochs do not show where the logs part",
+	incident.AskedUnled:        "there is no leader",
+	incident.AskedFollowerDown: "there is no leader, and another replica is down",
+}
+
+// ClusterAnswer returns the sentences on what the running cluster has shown, apart from the losses.
+func ClusterAnswer(v *verdict.Case) (sentences []string) {
+	a := &v.Asked
+	if a.Survey == nil {
+		return nil
+	}
+	say := func(list []verdict.AskedReplica, format string, describe func(verdict.AskedReplica) string) {
+		if len(list) > 0 {
+			sentences = append(sentences, fmt.Sprintf(format, fewReplicas(list, describe)))
+		}
+	}
+	name := func(x verdict.AskedReplica) string { return x.Name }
+	tails := lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return len(x.Tail) > 0 })
+	say(covered(v), "The leader's log covers the offsets that this broker lacks in %s.", ledBy)
+	say(a.With(incident.AskedCatchingUp), "Still catching up: %s.", distance)
+	say(a.With(incident.AskedFollowerLonger), "A start would truncate a longer replica of %s.", longerFollower)
+	say(tails, "The start "+words.If(a.IsLocked, "has truncated", "truncates")+" %s, as after an ordinary failover. Nothing shows that those records were committed.", tail)
+	say(a.With(incident.AskedPassed), "The leader's log of %s begins after this one ends, so Kafka rebuilds it. That is no loss, but does not exclude one.", name)
+	var byCause lists.Groups[string, verdict.AskedReplica]
+	for _, x := range a.Uncompared() {
+		byCause.Add(whyNotCompared(a, x), x)
+	}
+	for cause, list := range byCause.All {
+		say(list, "Not compared: %s, because "+strings.ReplaceAll(cause, "%", "%%")+".", name)
+	}
+	if len(a.NotOnDisk) > 0 {
+		sentences = append(sentences, "The cluster also assigns "+words.Few(a.NotOnDisk, namedReplicas)+" to this broker, which these directories lack.")
+	}
+	compared := len(a.Replicas) - len(a.Uncompared())
+	return append(sentences, "Compared with the running cluster: the epochs and offsets of "+words.Partitions(compared)+", but no batches.")
+}
+
+func fewReplicas(list []verdict.AskedReplica, describe func(verdict.AskedReplica) string) string {
+	var parts []string
+	for _, x := range list {
+		parts = append(parts, describe(x))
+	}
+	return words.Few(parts, namedReplicas)
+}
+
+func whyNotCompared(a *verdict.Asked, x verdict.AskedReplica) string {
+	if x.Outcome != incident.AskedUnanswered {
+		return whyUncompared[x.Outcome]
+	}
+	if a.Broker.Is(x.State.Leader) && !a.IsLocked {
+		return "the cluster still names this broker as the leader"
+	}
+	return whyUncompared[x.Outcome] + words.When(a.Survey.IsUp(x.State.Leader), " ("+x.State.Failure+")")
+}
+
+// covered returns the short or damaged replicas whose leaders have lost nothing.
+func covered(v *verdict.Case) []verdict.AskedReplica {
+	lacksRecords := map[string]bool{}
+	for _, log := range v.Restart.OwnLogs {
+		lacksRecords[log.Name] = log.EndsEarly() || log.AtStart >= incident.KeepsHole
+	}
+	return lists.Filter(v.Asked.With(incident.AskedFollows), func(x verdict.AskedReplica) bool { return lacksRecords[x.Name] && v.Gone.Partitions == 0 })
+}
+
+func ledBy(x verdict.AskedReplica) string {
+	return fmt.Sprintf("%s (broker %d)", x.Name, x.State.Leader)
+}
+
+func distance(x verdict.AskedReplica) string {
+	if behind := x.Behind(); behind > 0 {
+		return x.Name + " (" + words.Quantity(behind, "offset") + " behind)"
+	}
+	return x.Name + " (about to join the ISR)"
+}
+
+func tail(x verdict.AskedReplica) string {
+	return x.Name + " (" + words.Offsets(*x.Tail[0].From, *lists.Last(x.Tail).To) + ")"
+}
+
+func longerFollower(x verdict.AskedReplica) string {
+	longest := slices.MaxFunc(lists.SortedKeys(x.State.Ends), func(a, b int32) int { return int(x.State.Ends[a] - x.State.Ends[b]) })
+	return fmt.Sprintf("%s (broker %d has %s)", x.Name, longest, words.Offsets(x.End, x.State.Ends[longest]))
+}

@@ -1,0 +1,30 @@
+package report
+
+import (
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+)
+
+type comparisonLine struct {
+	Type          string `json:"type"`
+	Partition     string `json:"partition"`
+	Outcome       string `json:"outcome"`
+	Leader        *int32 `json:"leader"`
+	TruncatesFrom *int64 `json:"truncatesFrom,omitempty"`
+	End           int64  `json:"end"`
+	Behind        int64  `json:"behind,omitempty"`
+}
+
+// comparisons writes what the running cluster has shown about each replica.
+func (j *JSON) comparisons(a *verdict.Asked) {
+	for _, x := range a.Replicas {
+		l := comparisonLine{Type: "cluster-comparison", Partition: x.Name, Outcome: string(x.Outcome), End: x.End, Behind: x.Behind()}
+		if x.State != nil {
+			l.Leader = atLeast0(x.State.Leader)
+		}
+		if x.Outcome == incident.AskedTruncates {
+			l.TruncatesFrom = &x.From
+		}
+		j.Line(l)
+	}
+}
