@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""prestart.py KAFSCK [restart|sick|keeping|cloning]...: what kafsck prestart adds to a start (Linux; needs go). See bench/README.md."""
+"""prestart.py KAFSCK [restart|sick|asked|keeping|cloning]...: what kafsck prestart adds to a start (Linux; needs go). See bench/README.md."""
 import fcntl
+import json
 import os
 import shutil
 import statistics
@@ -87,6 +88,40 @@ def sick_broker(kafsck: Path, work: Path) -> bool:
     return ratio <= MAX_WAY_BACK_RATIO
 
 
+def prepare_answer(kafsck: Path, work: Path, data: Path) -> Path:
+    """Return a kafsck beside which a script answers that another broker continues every log."""
+    listed = subprocess.run([kafsck, "ls", "--quick", "--json", data], capture_output=True, text=True, check=True).stdout
+    lines = [json.loads(line) for line in listed.splitlines()]
+    own = next(line for line in lines if line["type"] == "log-dir")
+    partitions = {}
+    for replica in (line for line in lines if line["type"] == "replica"):
+        entries = (data / replica["dir"] / "leader-epoch-checkpoint").read_text().splitlines()[2:]
+        epochs = [dict(zip(("Epoch", "Start"), map(int, entry.split()), strict=True)) for entry in entries]
+        log = {"Start": replica["logStartOffset"], "End": replica["logEndOffset"], "Epochs": epochs}
+        partitions[replica["partition"]] = {"Leader": 2, "Replicas": [1, 2, 3], "ISR": [2, 3], "Log": log}
+    (work / "answer").write_text(json.dumps({"ClusterID": own["clusterId"], "Broker": own["broker"], "Brokers": [2, 3], "Partitions": partitions}))
+    script = work / "kafsck-restore"
+    script.write_text(f'#!/bin/sh\ncase "$*" in *--version*) exec "{kafsck}-restore" "$@";; esac\ncat "{work}/answer"\n')
+    script.chmod(0o755)
+    return Path(shutil.copy(kafsck, work))
+
+
+def asked_broker(kafsck: Path, work: Path) -> bool:
+    """The one command for that broker, with a prepared answer of the cluster. kafsck-restore has to be beside kafsck."""
+    data = generate(work, "a", 4000)
+    kafsck = prepare_answer(kafsck, work, data)
+    (data / ".kafka_cleanshutdown").unlink(missing_ok=True)
+    os.utime(data / "meta.properties", (1.6e9, 1.6e9))  # otherwise the times look like those of a copy
+    (data / ".lock").touch()
+    os.utime(data / "replication-offset-checkpoint", (time.time() + 1,) * 2)  # so it is the broker's own directory
+    max(data.glob("*/leader-epoch-checkpoint")).write_bytes(bytes(20))
+    verdict = run(work, kafsck, "--quick", data, code=1).cpu
+    repair = run(work, kafsck, "repair", "--quick", "--yes", "--bootstrap-server", "kafka-2:9092", data).cpu
+    assert list(data.glob("prestart-*")), (work / "output.txt").read_text()
+    print(f"repair --bootstrap-server with 4,000 replicas: {repair:.2f} CPU s, {repair / verdict:.1f} times the {verdict:.2f} of the verdict")
+    return repair <= MAX_WAY_BACK_RATIO * verdict
+
+
 def keeps_in_time(kafsck: Path, work: Path, data: Path, max_ratio: float) -> bool:
     """Leave the file of the last round."""
     shutil.rmtree(data / "__cluster_metadata-0")  # without metadata, all of each log is kept
@@ -136,7 +171,7 @@ def cloning(kafsck: Path, work: Path) -> bool:
     return all([keeps_in_time(kafsck, work, data, MAX_CLONE_RATIO), costs_little_later(kafsck, work, data)])
 
 
-PARTS = {"restart": rolling_restart, "sick": sick_broker, "keeping": keeping, "cloning": cloning}
+PARTS = {"restart": rolling_restart, "sick": sick_broker, "asked": asked_broker, "keeping": keeping, "cloning": cloning}
 
 if __name__ == "__main__":
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(PARTS):

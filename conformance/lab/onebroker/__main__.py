@@ -1,16 +1,18 @@
-"""python3 -m onebroker KAFSCK LIBS WORK PORT [--zookeeper | --single | --dynamic | --controller] [INCIDENT...]
+"""python3 -m onebroker KAFSCK LIBS WORK PORT [--zookeeper | --single | --dynamic | --controller] [--ask [--secured]] [INCIDENT...]
 
 Plays the incidents one after another on a cluster under traffic. After each, the broker leads, and must serve every
-acknowledged record that an intact batch held."""
+acknowledged record that an intact batch held. With --ask, kafsck asks the cluster through the kafsck-restore beside it."""
 
 import sys
 import time
 from pathlib import Path
 
 from kafkalab import Cluster
+from secured import Security
 from zookeeper import ZooKeeperCluster
 
 from onebroker import incidents
+from onebroker.asking import AskingOperator
 from onebroker.operator import Operator
 from onebroker.scene import SICK, Scene
 
@@ -47,6 +49,35 @@ def play(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
     return f"| {incident.__name__} | {operator.commands} | {lines} | {len(unread)} |"
 
 
+def play_asking(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
+    """Return the incident's row of the table. What a start truncates is restored, so every record has to be readable."""
+    print("===", incident.__name__, flush=True)
+    scene.reset()
+    incident(scene)
+    if incident is incidents.unclean_election:
+        scene.all_disks = Path(scene.lab.root, "all-disks")
+        scene.lab.snapshot(str(scene.all_disks))
+    operator = AskingOperator(kafsck, scene, Path(scene.lab.root, incident.__name__))
+    operator.recover()
+    assert not scene.remedies, "no step has checked these conditions"
+    assert scene.expected_advice in " ".join(operator.texts)
+    assert operator.has_started != (incident in incidents.HELD_BACK)
+    if not operator.has_started:
+        incidents.HELD_BACK[incident](scene)
+    elif incident is not incidents.hidden_topic:
+        assert operator.result == "DONE", operator.result
+    assert not scene.unread()
+    if incident in incidents.TRAPS:  # only the receipt of this incident accounts for those records
+        for file in scene.data.glob("prestart-*.kafsck"):
+            file.rename(operator.desk / file.name)
+    if scene.all_disks:
+        operator.check_losses()
+        operator.check_read_once("pair")
+    row = f"| {incident.__name__} | {operator.commands} | {operator.checks} | {operator.result or 'held back'} |"
+    print(row, flush=True)
+    return row
+
+
 def main(kafsck: str, libs: str, work: str, port: str, *words: str) -> None:
     nodes = [SICK] if "--single" in words else [1, 2, 3]
     config = {
@@ -63,15 +94,23 @@ def main(kafsck: str, libs: str, work: str, port: str, *words: str) -> None:
         controller = 9 if "--controller" in words else None
         lab = Cluster(work, libs, nodes=nodes, port=int(port), config=config, quiet=True, controller=controller, dynamic="--dynamic" in words)
         chosen = next((incidents.BY_FLAG[word] for word in words if word in incidents.BY_FLAG), incidents.WITH_KRAFT)
+    security = Security(lab) if "--secured" in words else None
+    if security:
+        chosen = incidents.SECURED
+    elif "--ask" in words and chosen is incidents.WITH_KRAFT:
+        chosen = [*incidents.ONLY_ASKED, *chosen]
     chosen = [incident for incident in chosen if incident.__name__ in words] or chosen
     try:
         lab.up()
-        scene = Scene(lab, {"segment.bytes" if "--zookeeper" in words else "internal.segment.bytes": 8192})
+        if security:
+            security.grant()
+        scene = Scene(lab, {"segment.bytes" if "--zookeeper" in words else "internal.segment.bytes": 8192}, security)
         assert not scene.unread()
-        rows = [play(str(Path(kafsck).resolve()), scene, incident) for incident in chosen]
+        rows = [(play_asking if "--ask" in words else play)(str(Path(kafsck).resolve()), scene, incident) for incident in chosen]
         scene.ended.set()
         scene.traffic.join()
-        print("| Incident | Commands | Lines | Records only in a kept file |", *rows, "PASSED", sep="\n")
+        columns = "Checks by eye | Afterwards" if "--ask" in words else "Lines | Records only in a kept file"
+        print(f"| Incident | Commands | {columns} |", *rows, "PASSED", sep="\n")
     finally:
         lab.down()
 

@@ -16,7 +16,7 @@ def output(scene: Scene, tool: str, words: list[str]) -> str:
     done = subprocess.run([*scene.lab.java(), "org.apache.kafka.tools." + TOOLS[tool], *words], capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise RuntimeError(done.stdout + done.stderr)
-    return done.stdout
+    return re.sub(r"(?m)^\[\d{4}-.*\n", "", done.stdout)  # the lab's tools log to the same stream
 
 
 def partitions(shown: str) -> dict[str, dict[str, str]]:

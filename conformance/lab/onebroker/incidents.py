@@ -277,12 +277,40 @@ def unclean_election(s: Scene) -> None:
         s.write(lab.client(), "pair", 4)
 
 
+def leader_has_passed(s: Scene) -> None:
+    """The leader deletes more records than the broker has ever had, so that Kafka rebuilds its replica."""
+    s.lab.create("short", {0: [SICK, *OTHERS]})
+    s.write(s.lab.client(), "short", 10)
+    clean_stop(s)
+    s.write(s.lab.client(), "short", 20)
+    s.lab.call("deleteRecords", topic="short", offset=25)
+
+
+def recreated_topic(s: Scene) -> None:
+    s.lab.create("again", {0: [SICK, *OTHERS]})
+    s.write(s.lab.client(), "again", 10)
+    clean_stop(s)
+    s.lab.call("deleteTopic", topic="again")
+    s.lab.until("the topic to exist again", lambda: s.lab.call("create", False, topic="again", assignment={"0": [*OTHERS, SICK]})["ok"])
+
+
+def hidden_topic(s: Scene) -> None:
+    """The operator may not see the damaged topic, so its move is left to the printed steps."""
+    s.lab.call("deny", principal="User:operator", topic="orders")
+    clean_stop(s)
+    flip(s.data / "orders-0")
+    s.expected_advice = "Move orders-0 aside"
+
+
 Incident = Callable[[Scene], None]
 # After these, the start truncates the last copy of some records, so a file has to have them.
 TRAPS: list[Incident] = [shorter_ones_first, unclean_election]
 # After these, no step may start the broker from its own files. The second function ends the incident.
 HELD_BACK: dict[Incident, Incident] = {short_last_replica: follower_first}
 WITH_ZOOKEEPER: list[Incident] = [checkpoints, power_cut, flipped_bit, oldest_segment]
+# These are played only with --ask.
+ONLY_ASKED: list[Incident] = [leader_has_passed, recreated_topic]
+SECURED: list[Incident] = [flipped_bit, hidden_topic]
 BY_FLAG: dict[str, list[Incident]] = {
     "--single": [kill, power_cut, metadata_tail, flipped_bit],
     "--dynamic": [empty_meta_properties],

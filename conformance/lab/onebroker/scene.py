@@ -7,6 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from kafkalab import Client, Cluster
+from secured import Security
 
 SICK = 2
 REPLICATED = ("orders", "users", "payments")
@@ -14,7 +15,8 @@ SOLO = "solo"  # its only replica is on the sick broker
 
 
 class Scene:
-    def __init__(self, lab: Cluster, small_segments: dict[str, object]) -> None:
+    def __init__(self, lab: Cluster, small_segments: dict[str, object], security: Security | None = None) -> None:
+        self.security = security
         self.lab = lab
         self.nodes: list[int] = lab.s["nodes"]
         self.data = Path(lab.node_dir(SICK))
@@ -41,6 +43,7 @@ class Scene:
         self.remedies: dict[str, Callable[[], None]] = {}  # for the kinds of conditions that must not hold at first
         self.after_start: Callable[[], None] = lambda: None
         self.expected_advice = ""
+        self.all_disks: Path | None = None  # copies from before the start
 
     def write(self, client: Client, topic: str, count: int) -> None:
         """Write records with values and keys of their own. Those of a transaction count only after its commit."""

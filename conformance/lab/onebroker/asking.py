@@ -1,0 +1,108 @@
+"""Takes the printed steps of kafsck with --bootstrap-server, and judges no output by eye unless a step asks for that."""
+
+import json
+import shlex
+from pathlib import Path
+
+from onebroker.operator import Line, Operator
+from onebroker.scene import SICK, Scene
+
+MAX_ROUNDS = 8
+
+
+class AskingOperator(Operator):
+    def __init__(self, kafsck: str, scene: Scene, desk: Path) -> None:
+        super().__init__(kafsck, scene, desk)
+        self.checks = 0  # of Kafka's tools, whose output is judged by eye
+        self.result = ""  # the first word of the last verdict
+        self.lost: list[Line] = []  # as the disk and the running cluster show it before the start
+        self.connection = ["--bootstrap-server", scene.lab.bootstrap() or f"127.0.0.1:{scene.lab.ports(SICK)[0]}"]
+        if scene.security:
+            scene.security.write_properties(desk / "client.properties")
+            self.connection = ["--bootstrap-server", scene.security.bootstrap(), "--command-config", "client.properties"]
+
+    def filled(self, command: str) -> str:
+        return super().filled(command.replace("HOST:9092", self.connection[1]))
+
+    def recover(self) -> int:
+        """Begin with the repair, unless the broker runs and only the verdict can say whether to stop it."""
+        own = [str(self.scene.data), *self.connection]
+        screen = self.run(*own)
+        print(screen, flush=True)
+        self.lost = self.lines("loss", "loss", *own) if self.scene.all_disks else []
+        has_files = any(self.scene.data.iterdir())
+        self.follow(self.go_on(["repair", *own] if has_files and not self.scene.lab.alive(SICK) else own))
+        if self.has_started and not self.result:
+            self.await_verdict(own)
+        return screen.count("\n")
+
+    def follow(self, steps: list[Line]) -> None:
+        while steps:
+            step = steps.pop(0)
+            print(step["kind"], step["text"], step["command"] or "", flush=True)
+            self.texts.append(step["text"])
+            assert len(self.texts) < 10 * MAX_ROUNDS, "the steps do not end"
+            words = shlex.split(self.filled(step["command"] or ""))
+            if step["kind"] == "add-input":
+                break
+            if step["continues"]:
+                self.scene.remedies.pop(step.get("condition", {}).get("kind", ""), lambda: None)()
+                steps = self.go_on(words[1:])
+            elif step["kind"] == "restore":
+                self.restore(words[1:])
+            elif self.has_started and words[:2] == ["kafsck", "--quick"]:
+                self.await_verdict(words[1:])
+            elif not step.get("optional") or (self.scene.was_deleted_by_hand and "mv --" in step["command"]):
+                self.take(step)
+
+    def go_on(self, words: list[str]) -> list[Line]:
+        if self.has_started:
+            return self.lines("step", *words)
+        if words[0] == "repair":
+            print(self.run(*words), flush=True)  # without a terminal, this only shows the plan
+        return super().go_on(words)
+
+    def check(self, step: Line, tool: str, words: list[str]) -> None:
+        self.checks += 1
+        if self.scene.security:  # as a user who may see all topics
+            words = self.as_admin(words)
+        super().check(step, tool, words)
+
+    def as_admin(self, words: list[str]) -> list[str]:
+        plain = [word for word in words if word not in ("--command-config", "client.properties")]
+        return [self.scene.lab.bootstrap() if word == self.connection[1] else word for word in plain]
+
+    def take(self, step: Line) -> None:
+        if step["text"].startswith("As a user who may see all topics"):
+            self.checks += 1
+        else:
+            super().take(step)
+
+    def restore(self, words: list[str]) -> None:
+        kafsck, self.kafsck = self.kafsck, str(Path(self.kafsck).with_name("kafsck-restore"))
+        print(self.run(*words), flush=True)
+        self.kafsck = kafsck
+
+    def await_verdict(self, words: list[str]) -> None:
+        def has_caught_up() -> bool:
+            self.after_start = self.run(*words)
+            return "Still catching up" not in self.after_start
+
+        self.scene.lab.until("the verdict to show the broker in sync", has_caught_up, 120, 2)
+        print(self.after_start, flush=True)
+        self.result = "DONE" if self.after_start.startswith("DONE") else " ".join(self.after_start.split()[:2])
+        self.follow(self.lines("step", *words))
+
+    def check_losses(self) -> None:
+        """The disk and the running cluster must name the same lost ranges as all disks do."""
+
+        def ranges(losses: list[Line]) -> set[tuple[str, int]]:
+            return {(x["partition"], offset) for x in losses if x["committed"] == "yes" for offset in range(x["from"], x["to"])}
+
+        assert ranges(self.lost) == ranges(self.lines("loss", "loss", str(self.scene.all_disks))) != set(), self.lost
+
+    def check_read_once(self, topic: str) -> None:
+        out = self.desk / "once.jsonl"
+        self.scene.lab.consume(topic, isolation="read_committed", out=str(out))
+        values = [json.loads(line)["value"] for line in out.read_text().splitlines()]
+        assert len(values) == len(set(values)), "some record is there twice"
