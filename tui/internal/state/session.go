@@ -83,9 +83,9 @@ func (w *Session) Command(verb string, extra ...string) string {
 	return w.commandLine(verb, extra...)
 }
 
-// Typed is a shown path as the user would type it.
+// Typed is a shown path as the user would type it. Standard input remains "-".
 func (w *Session) Typed(shown string) string {
-	if w.Source == nil || w.Source.Typed == nil {
+	if w.Source == nil || w.Source.Typed == nil || shown == "-" {
 		return shown
 	}
 	return w.Source.Typed(shown)
