@@ -23,15 +23,21 @@ type axis struct {
 // The reasons for an axis of offsets.
 const (
 	noEnd       = "end not read"
+	inBundle    = "from a bundle"
 	noTimes     = "no timestamps"
 	someTimes   = "times missing"
 	oneTime     = "all at one time"
 	unsortedLog = "times unordered"
 )
 
-func chooseAxis(points []point, hasEnd bool) axis {
-	a := axis{whyOffsets: noEnd, hasEnd: hasEnd}
-	if hasEnd {
+func chooseAxis(points []point, hasEnd, isBundle bool) axis {
+	a := axis{hasEnd: hasEnd}
+	switch {
+	case isBundle: // It has no segments to sample.
+		a.whyOffsets = inBundle
+	case !hasEnd:
+		a.whyOffsets = noEnd
+	default:
 		a.whyOffsets = whyNotTime(points)
 	}
 	var latest int64

@@ -26,7 +26,7 @@ func New(s *Survey, e Evidence) *Map {
 	found := s.findings()
 	m := &Map{extent: s.extent, points: pointsOf(append(found.stretches, e.waypoints(s.extent)...))}
 	hasEnd := m.addEnds(s.segments[0].BaseOffset, found.sawEnd, e.Analysed)
-	m.axis = chooseAxis(m.points, hasEnd)
+	m.axis = chooseAxis(m.points, hasEnd, e.Dir.Collected != nil)
 
 	checked := e.checked(s.extent)
 	if e.Analysed != nil && len(checked.rest(s.extent.size())) == 0 {

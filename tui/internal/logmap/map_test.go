@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/rofstest"
@@ -246,6 +247,15 @@ func TestPictures(t *testing.T) {
 		if got := textsOf(m); !slices.Equal(got, c.events) {
 			t.Errorf("%s: the events are %q, want %q", name, got, c.events)
 		}
+	}
+}
+
+func TestABundleDoesNotLackTimestamps(t *testing.T) {
+	source := testLog{batches: 3}.open(t).source
+	source.Partition.Collected = new(bundle.Listing)
+	m := New(NewSurvey(source.Segments), Evidence{Dir: source.Partition, State: replica.Live})
+	if picture := drawn(m, nil); !strings.Contains(picture, "\nfrom a bundle ") {
+		t.Errorf("got\n%s", picture)
 	}
 }
 
