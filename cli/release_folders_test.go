@@ -13,7 +13,7 @@ import (
 // forEachReleasedFolder runs a test on the incident folders that a release left in one state. The incident is an
 // unclean election that lost 30 records. Later bundles are in before-restore and after-restore.
 func forEachReleasedFolder(t *testing.T, state string, test func(t *testing.T, folder string)) {
-	forEachRelease(t, releases[4:], func(t *testing.T, r release) {
+	forEachRelease(t, completeReleases[4:], func(t *testing.T, r release) {
 		t.Chdir(unpackReleased(t, r.fixture+"-folders"))
 		for _, folder := range []string{"from-copies-" + state, "from-bundles-" + state} {
 			t.Run(folder, func(t *testing.T) { test(t, folder) })
@@ -75,7 +75,7 @@ func TestReleasedClosedFolderStaysClosed(t *testing.T) {
 }
 
 func TestReleasedFolderOfRecoverSuppliesItsNodesAndChecksums(t *testing.T) {
-	withReleasedFiles(t, releases[5:], func(t *testing.T) {
+	withReleasedFiles(t, completeReleases[5:], func(t *testing.T) {
 		// Each call of this command fails, so the run has to name every node that the folder remembers.
 		_, out, errs := kafsck("recover", "recovering", "--via", "false")
 		for _, host := range []string{"kafka-1", "kafka-2", "kafka-3"} {
@@ -94,6 +94,23 @@ func TestReleasedFolderOfRecoverSuppliesItsNodesAndChecksums(t *testing.T) {
 			t.Errorf("the checksums do not show the missing file:\n%s%s", out, errs)
 		}
 	})
+}
+
+// The export says itself that its records are unproved, so no step sends them even if it has the name of lost records.
+func TestReleasedExportOfUnprovedRecordsClosesItsFolder(t *testing.T) {
+	for _, name := range []string{"unproved.jsonl", "lost.jsonl"} {
+		t.Run(name, func(t *testing.T) {
+			enterReleasedFiles(t, releaseWithUnproved)
+			if err := os.Rename("unproved/unproved.jsonl", "unproved/"+name); err != nil {
+				t.Fatal(err)
+			}
+			out := requireExit(t, 0, "--close --json unproved")
+			requireClosingLine(t, out, map[string]any{"closed": true, "unprovedTransactions": json.Number("1")})
+			if strings.Contains(out, `"kind":"restore"`) {
+				t.Errorf("a step restores the unproved records:\n%s", out)
+			}
+		})
+	}
 }
 
 // acceptAsReleased stores an --accept-loss as release 2b8ba7c6 did, on the newest evidence of a folder.

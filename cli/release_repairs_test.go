@@ -27,7 +27,7 @@ func forEachReleasedRepair(t *testing.T, inPlace bool, test func(*testing.T, rel
 	if !inPlace {
 		kinds = append(kinds, "salvage")
 	}
-	forEachRelease(t, releases[2:], func(t *testing.T, r release) {
+	forEachRelease(t, completeReleases[2:], func(t *testing.T, r release) {
 		for _, kind := range kinds {
 			t.Run(kind, func(t *testing.T) { test(t, releasedRepair(r.fixture+"-repairs/"+kind)) })
 		}
@@ -131,7 +131,7 @@ func TestReleasedInterruptedRepairsAreFinished(t *testing.T) {
 }
 
 func TestReleasedBundlesWithTailsExtendReplicas(t *testing.T) {
-	forEachRelease(t, releases[2:], func(t *testing.T, release release) {
+	forEachRelease(t, completeReleases[2:], func(t *testing.T, release release) {
 		r := releasedRepair(release.fixture + "-repairs/extend-from-bundles")
 		r.enter(t, "planned")
 		requireExit(t, 1, "repair plan disk/broker-3 bundles --out again.json")
@@ -142,7 +142,7 @@ func TestReleasedBundlesWithTailsExtendReplicas(t *testing.T) {
 
 // forEachReleasedPatch runs a test with the command that applies a released patch to its broker.
 func forEachReleasedPatch(t *testing.T, test func(t *testing.T, r releasedRepair, apply string)) {
-	forEachRelease(t, releases[3:], func(t *testing.T, release release) {
+	forEachRelease(t, completeReleases[3:], func(t *testing.T, release release) {
 		for _, kind := range []string{"repair", "extend"} {
 			t.Run(kind, func(t *testing.T) {
 				r := releasedRepair(release.fixture + "-repairs/" + kind)

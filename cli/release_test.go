@@ -23,7 +23,8 @@ type release struct {
 	schema          lazySchema
 }
 
-var releases = []release{
+// completeReleases have pinned every kind of file that they wrote.
+var completeReleases = []release{
 	pinned("be76247", "release"),
 	pinned("970dd7e", "release-970dd7e"),
 	pinned("ffbeac85", "release-ffbeac85"),
@@ -35,6 +36,12 @@ var releases = []release{
 	pinned("f40b57f3", "release-f40b57f3"),
 	pinned("16d40c89", "release-16d40c89"),
 }
+
+// releaseWithUnproved has pinned only what differs from the release before it: shards, a file of prestart, and a folder
+// with unproved records.
+var releaseWithUnproved = pinned("ffa5eb77", "release-ffa5eb77")
+
+var releases = slices.Concat(completeReleases, []release{releaseWithUnproved})
 
 func pinned(commit, fixture string) release {
 	return release{commit, fixture, compileSchema(filepath.Join(releaseDir, commit, "schema.json"), false)}
@@ -181,7 +188,7 @@ func requireNoFieldLost(t *testing.T, path string, document any) {
 }
 
 func TestReleasedDocumentsOpenWhole(t *testing.T) {
-	withReleasedFiles(t, releases, func(t *testing.T) {
+	withReleasedFiles(t, completeReleases, func(t *testing.T) {
 		requireNoFieldLost(t, "plan.json", &repair.Plan{})
 		requireNoFieldLost(t, "repaired/repair.json", &repair.Done{})
 		if out := requireExit(t, 0, "check --json repaired/broker-1"); !strings.Contains(out, `"kind":"repaired"`) {
@@ -191,14 +198,14 @@ func TestReleasedDocumentsOpenWhole(t *testing.T) {
 }
 
 func TestReleasedPlanApplies(t *testing.T) {
-	withReleasedFiles(t, releases, func(t *testing.T) {
+	withReleasedFiles(t, completeReleases, func(t *testing.T) {
 		requireExit(t, 0, "repair apply plan.json --out again")
 		requireSameFiles(t, "repaired/broker-1", "again/broker-1")
 	})
 }
 
 func TestReleasedJournalIsUndone(t *testing.T) {
-	withReleasedFiles(t, releases, func(t *testing.T) {
+	withReleasedFiles(t, completeReleases, func(t *testing.T) {
 		requireExit(t, 0, "repair apply disk.json --in-place")
 		requireExit(t, 0, "repair undo disk/broker-1")
 		requireSameFiles(t, "copies/broker-1", "disk/broker-1")
@@ -206,7 +213,7 @@ func TestReleasedJournalIsUndone(t *testing.T) {
 }
 
 func TestReleasedManifestVerifies(t *testing.T) {
-	withReleasedFiles(t, releases, func(t *testing.T) {
+	withReleasedFiles(t, completeReleases, func(t *testing.T) {
 		requireExit(t, 0, "manifest copies --verify copies.sha256")
 		write(t, "copies/broker-1/orders-0/leader-epoch-checkpoint", "changed")
 		requireExit(t, 1, "manifest copies --verify copies.sha256")
@@ -215,7 +222,7 @@ func TestReleasedManifestVerifies(t *testing.T) {
 }
 
 func TestReleasedExportsMatch(t *testing.T) {
-	withReleasedFiles(t, releases, func(t *testing.T) {
+	withReleasedFiles(t, completeReleases, func(t *testing.T) {
 		for _, format := range []string{".jsonl", ".parquet"} {
 			requireExit(t, 0, "export --lost incident --out again"+format)
 			old, now := exportedRecords(t, "lost"+format), exportedRecords(t, "again"+format)
@@ -246,7 +253,10 @@ func exportedRecords(t *testing.T, path string) (records []*export.Record) {
 }
 
 // The first release had neither bundles nor shards.
-var releasesWithBundles = releases[1:]
+var (
+	releasesWithBundles = completeReleases[1:]
+	releasesWithShards  = releases[1:]
+)
 
 // lostRanges lists what identifies and grades each loss in JSON output.
 func lostRanges(t *testing.T, output string) (list []lostRange) {
@@ -288,7 +298,7 @@ func TestReleasedBundlesOpen(t *testing.T) {
 }
 
 func TestReleasedBundlesOfLaterVersionsOpen(t *testing.T) {
-	withReleasedFiles(t, releases[2:], func(t *testing.T) {
+	withReleasedFiles(t, completeReleases[2:], func(t *testing.T) {
 		for _, dir := range []string{"bundles-quick", "bundles-zookeeper"} {
 			old := fileText(t, dir+".jsonl")
 			want, now := lostRanges(t, old), requireExit(t, mergedCounts(t, old).ExitCode, "loss --json "+dir)
@@ -310,7 +320,7 @@ func TestReleasedPrestartFileGivesItsRecords(t *testing.T) {
 }
 
 func TestReleasedReceiptClosesItsIncident(t *testing.T) {
-	forEachRelease(t, releases[2:], func(t *testing.T, r release) {
+	forEachRelease(t, completeReleases[2:], func(t *testing.T, r release) {
 		t.Chdir(unpackReleased(t, r.fixture+"-receipt"))
 		requireExit(t, 1, "copies")
 		requireExit(t, 0, "--known lost.jsonl.receipt copies")
@@ -319,7 +329,7 @@ func TestReleasedReceiptClosesItsIncident(t *testing.T) {
 
 // A failure here means that a type which shards carry has lost or changed a field; see cli/internal/shard.
 func TestReleasedShardsMerge(t *testing.T) {
-	withReleasedFiles(t, releasesWithBundles, func(t *testing.T) {
+	withReleasedFiles(t, releasesWithShards, func(t *testing.T) {
 		results, _ := filepath.Glob("shards/*.merged")
 		if len(results) == 0 {
 			t.Fatal("the release left no shards")

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Records what a released binary accepts and writes: COMMIT/flags.txt and ../fixtures/release-COMMIT.tar.zst.
+# If entries are named, the archive holds only those.
 #
-#   testdata/release/record.sh COMMIT /path/to/released/kafsck
+#   testdata/release/record.sh COMMIT /path/to/released/kafsck [ENTRY...]
 set -euo pipefail
 commit=$1
 binary=$(realpath "$2")
+entries=("${@:3}")
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(realpath "$(mktemp -d)")
 trap 'chmod -R u+rwX "$work"; rm -rf "$work"' EXIT
@@ -94,7 +96,17 @@ cp -a ../unclean-election/stage-c prestart
 cp -a ../unclean-election/stage-b/broker-1/prestart-* prestart/broker-1
 kafsck export --lost prestart --out prestart.jsonl
 
+# A folder with an export of unproved records. Its second bundle lists the transaction that a later marker has ended.
+tar -C "$work" -xf "$here/../fixtures/lost-commit.tar.zst"
+kafsck --stopped --keep unproved ../lost-commit/crashed
+mkdir unproved/evidence-2
+kafsck collect ../lost-commit/restarted/broker-1 --out unproved/evidence-2/broker-1.kafsck
+kafsck export --lost --grade unproved --out unproved/unproved.jsonl unproved
+
 # Plans and journals hold absolute paths. The tests put their own directory back in.
-find . -name '*.json' -exec sed -i "s|$PWD|@ROOT@|g" {} +
-tar -C "$work" --format=posix --sort=name --owner=0 --group=0 --numeric-owner -cf - "release-$commit" |
+# A folder has a checksum of source.json, so that keeps its path.
+find . -name '*.json' ! -name source.json -exec sed -i "s|$PWD|@ROOT@|g" {} +
+members=("release-$commit")
+((${#entries[@]} == 0)) || members=("${entries[@]/#/release-$commit/}")
+tar -C "$work" --format=posix --sort=name --owner=0 --group=0 --numeric-owner -cf - "${members[@]}" |
 	zstd -19 -q -f -o "$here/../fixtures/release-$commit.tar.zst"
