@@ -1,14 +1,12 @@
 package planverdict
 
 import (
-	"fmt"
 	"slices"
 
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/replica"
 )
@@ -20,9 +18,9 @@ type RepairCost struct {
 	Reported verdict.Totals
 	// AtRisk is the part of Reported that is saved by extending the shorter replicas.
 	AtRisk verdict.Totals
-	// Gone is the part of Reported that begins at a known offset and is in no copy. GoneAt names its partitions and offsets.
+	// Gone is the part of Reported that begins at a known offset and is in no copy. GoneAt lists those losses.
 	Gone   verdict.Totals
-	GoneAt []string
+	GoneAt []PartitionLoss
 	// Dropped is the part of Reported that the plan removes from a replica. A record that is removed
 	// from several replicas counts once. It does not say who holds the records.
 	Dropped verdict.Totals
@@ -35,6 +33,12 @@ type RepairCost struct {
 	HeldBy        []int32
 
 	losses map[string][]heldLoss // by partition name
+}
+
+// PartitionLoss is a loss with the name of its partition.
+type PartitionLoss struct {
+	Partition string
+	Loss      incident.Loss
 }
 
 // heldLoss is a loss reduced to what Weigh needs.
@@ -76,12 +80,8 @@ func (c *RepairCost) addGone(p *incident.Partition) {
 		if !l.Counts() || l.From == nil || len(l.Copies) > 0 {
 			continue
 		}
-		offsets := fmt.Sprintf("offsets %d and above", *l.From)
-		if l.To != nil {
-			offsets = words.Offsets(*l.From, *l.To)
-		}
 		gone = append(gone, l)
-		c.GoneAt = append(c.GoneAt, offsets+" of "+p.Name)
+		c.GoneAt = append(c.GoneAt, PartitionLoss{p.Name, l})
 	}
 	c.Gone.Add(verdict.Total(p.Topic, gone))
 }

@@ -335,7 +335,12 @@ func alreadyLost(cost *planverdict.RepairCost) []string {
 		return nil
 	}
 	label := words.If(cost.Gone.HasProvedLoss(), "Lost", "Possibly lost")
-	return page.Wrap("  ", label+", and in no copy among these inputs: "+cost.Gone.Phrase()+", at "+words.Few(cost.GoneAt, 3)+".")
+	var places []string
+	for _, x := range cost.GoneAt {
+		ranges := narrate.CountedRanges([]incident.Loss{x.Loss})
+		places = append(places, ranges.Where()+" of "+x.Partition)
+	}
+	return page.Wrap("  ", label+", and in no copy among these inputs: "+cost.Gone.Phrase()+", at "+words.Few(places, 3)+".")
 }
 
 // needless reports whether the plan only truncates followers that Kafka would truncate anyway, and the user did
