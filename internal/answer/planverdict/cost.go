@@ -18,9 +18,9 @@ type RepairCost struct {
 	Reported verdict.Totals
 	// AtRisk is the part of Reported that is saved by extending the shorter replicas.
 	AtRisk verdict.Totals
-	// Gone is the part of Reported that begins at a known offset and is in no copy. GoneAt lists those losses.
-	Gone   verdict.Totals
-	GoneAt []PartitionLoss
+	// Gone and MaybeGone are the parts of Reported that begin at a known offset and are in no copy. Only the records of
+	// Gone are known to have been committed or acknowledged.
+	Gone, MaybeGone GoneRecords
 	// Dropped is the part of Reported that the plan removes from a replica. A record that is removed
 	// from several replicas counts once. It does not say who holds the records.
 	Dropped verdict.Totals
@@ -33,6 +33,19 @@ type RepairCost struct {
 	HeldBy        []int32
 
 	losses map[string][]heldLoss // by partition name
+}
+
+// GoneRecords counts and lists losses that no plan can bring back.
+type GoneRecords struct {
+	Totals verdict.Totals
+	At     []PartitionLoss
+}
+
+func (g *GoneRecords) add(p *incident.Partition, losses []incident.Loss) {
+	g.Totals.Add(verdict.Total(p.Topic, losses))
+	for _, l := range losses {
+		g.At = append(g.At, PartitionLoss{p.Name, l})
+	}
 }
 
 // PartitionLoss is a loss with the name of its partition.
@@ -75,16 +88,14 @@ func (c *RepairCost) Add(p *incident.Partition) {
 }
 
 func (c *RepairCost) addGone(p *incident.Partition) {
-	var gone []incident.Loss
-	for _, l := range p.Losses {
-		if !l.Counts() || l.From == nil || len(l.Copies) > 0 {
-			continue
-		}
-		gone = append(gone, l)
-		c.GoneAt = append(c.GoneAt, PartitionLoss{p.Name, l})
-	}
-	c.Gone.Add(verdict.Total(p.Topic, gone))
+	gone := lists.Filter(p.Losses, func(l incident.Loss) bool { return l.Counts() && l.From != nil && len(l.Copies) == 0 })
+	isProved := func(l incident.Loss) bool { return verdict.Total(p.Topic, []incident.Loss{l}).HasProvedLoss() }
+	c.Gone.add(p, lists.Filter(gone, isProved))
+	c.MaybeGone.add(p, lists.Without(gone, isProved))
 }
+
+// HasGone reports whether some records are or may be lost, whatever the plan does.
+func (c *RepairCost) HasGone() bool { return len(c.Gone.At)+len(c.MaybeGone.At) > 0 }
 
 // Weigh returns a copy of c that also describes the records that plan p drops.
 func (c RepairCost) Weigh(p *repair.Plan) RepairCost {

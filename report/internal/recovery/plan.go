@@ -302,7 +302,7 @@ func (t *RepairPlan) costClause(cost *planverdict.RepairCost, separator string) 
 		head += separator + "deleting " + droppedPhrase(cost)
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.RestoreMetadata }):
 		head += "; the cluster metadata is restored, but its latest changes may be missing"
-	case len(cost.GoneAt)+len(t.ShortLogs()) > 0, t.Paths.LacksPartitions, slices.ContainsFunc(p.Left, leavesRecordsMissing), slices.ContainsFunc(p.Actions, removesProof):
+	case cost.HasGone(), len(t.ShortLogs()) > 0, t.Paths.LacksPartitions, slices.ContainsFunc(p.Left, leavesRecordsMissing), slices.ContainsFunc(p.Actions, removesProof):
 		head += separator + "deleting no record; any missing records stay missing"
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
 		head += separator + "deleting no complete record" // the records of a partly written batch are already lost
@@ -331,16 +331,19 @@ func (t *RepairPlan) costLines(cost *planverdict.RepairCost) (out page.Lines) {
 
 // alreadyLost names the records that no plan can bring back.
 func alreadyLost(cost *planverdict.RepairCost) []string {
-	if len(cost.GoneAt) == 0 {
+	return append(goneLines("Lost", cost.Gone), goneLines("Possibly lost", cost.MaybeGone)...)
+}
+
+func goneLines(label string, gone planverdict.GoneRecords) []string {
+	if len(gone.At) == 0 {
 		return nil
 	}
-	label := words.If(cost.Gone.HasProvedLoss(), "Lost", "Possibly lost")
 	var places []string
-	for _, x := range cost.GoneAt {
+	for _, x := range gone.At {
 		ranges := narrate.CountedRanges([]incident.Loss{x.Loss})
 		places = append(places, ranges.Where()+" of "+x.Partition)
 	}
-	return page.Wrap("  ", label+", and in no copy among these inputs: "+cost.Gone.Phrase()+", at "+words.Few(places, 3)+".")
+	return page.Wrap("  ", label+", and in no copy among these inputs: "+gone.Totals.Phrase()+", at "+words.Few(places, 3)+".")
 }
 
 // needless reports whether the plan only truncates followers that Kafka would truncate anyway, and the user did
