@@ -239,6 +239,22 @@ func TestWhatNoCopyHas(t *testing.T) {
 			replica 1 e0:0..3 ; raw zeros=100 ; records e0:7..10 ; hw 10
 			replica 2 e0:0..3 e0:7..10 ; hw 10`,
 			nil},
+		{"They are a possible loss if the other copy has the same hole", `
+			create 1,2 cleanup.policy=compact
+			replica 1 e0:0..3 ; raw zeros=100 ; records e0:7..10 ; hw 10
+			replica 2 e0:0..3 ; raw zeros=100 ; records e0:7..10 ; hw 10`,
+			[]graded{{3, 7, unknown, nil}}},
+		{"Only the offsets in both holes are possibly lost", `
+			create 1,2 cleanup.policy=compact
+			replica 1 e0:0..3 ; raw zeros=100 ; records e0:7..10 ; hw 10
+			replica 2 e0:0..3 e0:4..5 ; raw zeros=100 ; records e0:7..10 ; hw 10`,
+			[]graded{{4, 5, yes, by("high-watermark")}, {5, 7, unknown, nil}}},
+		{"A copy that ends below the hole shows nothing about it", `
+			create 1,2 cleanup.policy=compact
+			change isr=1
+			replica 1 e0:0..3 ; raw zeros=100 ; records e0:7..10 ; hw 10
+			replica 2 e0:0..2`,
+			[]graded{{3, 7, unknown, nil}}},
 		{"A damaged batch on the abandoned side of a divergence is lost too", forked + "damage batch=7 field=crc ; hw 10",
 			[]graded{{5, 7, yes, by("high-watermark")}, {7, 8, yes, by("high-watermark")}, {8, 10, yes, by("high-watermark")}}},
 

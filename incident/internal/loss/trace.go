@@ -115,20 +115,21 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) (out []model.Loss
 	if !model.HasUnreadableBytes(leader) {
 		return nil, nil
 	}
-	isOnlyCopy := !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c != leader && c.Readable() })
 	for b, err := range diff.Outline(leader.Content(), leader.Log.LogStartOffset, math.MaxInt64) {
 		if err != nil {
 			return nil, err
 		}
-		compacted := p.CompactedAt(b.Last)
-		// In a compacted topic, unreadable bytes prove no loss: their offsets may have been empty, or their records may
-		// have been superseded. Another copy shows which records count. Without one, they are possibly lost.
-		hasNoHeader := b.Flaws&replica.Unreadable != 0
-		isLeftToOtherCopy := compacted && hasNoHeader && !isOnlyCopy
-		if b.Whole() || isLeftToOtherCopy {
+		if b.Whole() {
 			continue
 		}
-		rest, err := heldNowhere(p, leader, replica.Span{From: max(b.Base, leader.Log.LogStartOffset), To: b.Next()})
+		compacted := p.CompactedAt(b.Last)
+		find := heldNowhere
+		// In a compacted topic, unreadable bytes prove no loss: their offsets may have been empty, or their records may
+		// have been superseded. Another copy shows which records count. Where none does, they are possibly lost.
+		if compacted && b.Flaws&replica.Unreadable != 0 {
+			find = coveredNowhere
+		}
+		rest, err := find(p, leader, replica.Span{From: max(b.Base, leader.Log.LogStartOffset), To: b.Next()})
 		if err != nil {
 			return nil, err
 		}
@@ -251,14 +252,38 @@ func gapLosses(p *model.Partition, spans []replica.Span, cause string) (out []mo
 
 // heldNowhere returns the parts of a range for which no other copy has the records that c had there.
 func heldNowhere(p *model.Partition, c *model.Copy, s replica.Span) ([]replica.Span, error) {
-	others := lists.Without(p.Copies, func(o *model.Copy) bool { return o == c || !o.Readable() })
-	holdings, err := splice.Holders(c.Log, s, model.Logs(others)...)
+	holdings, err := splice.Holders(c.Log, s, otherLogs(p, c)...)
 	var held []replica.Span
 	for _, h := range holdings {
 		// Batches of an unknown history are already counted as what that copy holds and the leader lacks.
 		held = append(held, h.Offsets(splice.Same, splice.Unknown)...)
 	}
 	return spans.Gaps(spans.Merge(held), s.From, s.To), err
+}
+
+// coveredNowhere is heldNowhere for a compacted log. It also leaves out the offsets that another copy shows to be empty.
+func coveredNowhere(p *model.Partition, c *model.Copy, s replica.Span) ([]replica.Span, error) {
+	rest, err := heldNowhere(p, c, s)
+	if err != nil || len(rest) == 0 {
+		return nil, err
+	}
+	var empty []replica.Span
+	for _, other := range otherLogs(p, c) {
+		var used []replica.Span
+		for b, err := range other.Outline(s.From, s.To) {
+			if err != nil {
+				return nil, err
+			}
+			used = append(used, replica.Span{From: b.Base, To: b.Next()})
+		}
+		empty = append(empty, spans.Gaps(spans.Merge(used), max(s.From, other.LogStartOffset), min(s.To, other.LogEndOffset))...)
+	}
+	return spans.Intersect(rest, spans.Gaps(spans.Merge(empty), s.From, s.To)), nil
+}
+
+// otherLogs returns the logs of all readable copies but c.
+func otherLogs(p *model.Partition, c *model.Copy) []*replica.Log {
+	return model.Logs(lists.Without(p.Copies, func(o *model.Copy) bool { return o == c || !o.Readable() }))
 }
 
 // watermarksAbove returns the high watermarks at or above end, as proof that lower offsets were committed.
