@@ -209,7 +209,7 @@ func (h *History) reach() {
 			r.Snapshot = s.Source.FileOf(r.From - 1)
 		}
 		r.Oldest, r.OldestMs = r.From, r.FromMs
-		if last := lists.LastOrNil(s.Gaps); last != nil && last.To > r.From {
+		if last := clusterstate.LastGapFrom(s.Gaps, r.From); last != nil {
 			r.From, r.FromMs, r.Snapshot = min(last.To, r.To), -1, ""
 		}
 		h.Reach = r
@@ -225,7 +225,7 @@ func (h *History) reach() {
 			r.OldestMs = s.TimeMs
 		}
 	}
-	if last := lists.LastOrNil(l.Gaps); last != nil && last.To > r.From {
+	if last := clusterstate.LastGapFrom(l.Gaps, r.From); last != nil {
 		r.From, r.Snapshot = last.To, ""
 	}
 	for _, s := range l.Snapshots {

@@ -215,5 +215,5 @@ func hasWholeState(l *kraft.Log) bool {
 			from = s.EndOffset
 		}
 	}
-	return from >= l.StartOffset && !slices.ContainsFunc(l.Gaps, func(g kraft.Gap) bool { return g.To > from })
+	return from >= l.StartOffset && clusterstate.LastGapFrom(l.Gaps, from) == nil
 }

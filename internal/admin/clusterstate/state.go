@@ -131,6 +131,14 @@ func (s *State) Last(topic TopicID, partition int32) *Change {
 	return lists.LastOrNil(p.Changes)
 }
 
+// LastGapFrom returns the last of some ordered gaps if it includes offsets from the given one on, or else nil.
+func LastGapFrom(gaps []Gap, offset int64) *Gap {
+	if last := lists.LastOrNil(gaps); last != nil && last.To > offset {
+		return last
+	}
+	return nil
+}
+
 // HasGapAfter reports whether changes are missing after the last known one of a broker, so that its state is unknown.
 func (s *State) HasGapAfter(broker int32) bool {
 	if s == nil || len(s.Gaps) == 0 {
