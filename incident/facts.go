@@ -27,6 +27,9 @@ type BundledBroker = model.BundledBroker
 // contradict that.
 func IsRunning(cl *Cluster, id int32) bool { return model.IsRunning(cl, id) }
 
+// MayBeRunning is IsRunning, but also holds if a gap in the metadata may hide the broker's return.
+func MayBeRunning(cl *Cluster, id int32) bool { return model.MayBeRunning(cl, id) }
+
 // RecordRange is some records of one partition.
 type RecordRange = model.RecordRange
 

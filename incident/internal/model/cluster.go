@@ -123,19 +123,40 @@ type JoinedCopy struct {
 	Line kraft.Line
 }
 
-// IsRunning reports whether the cluster state shows a broker as registered and not fenced. It is false if the
-// broker's disk is dead, or shows that it has lost power since then.
-func IsRunning(cl *Cluster, id int32) bool {
-	if cl.State == nil || cl.State.Brokers[id] == nil || slices.Contains(cl.Dead, id) {
-		return false
+// service says whether a broker takes part in its cluster.
+type service uint8
+
+const (
+	outOfService service = iota
+	inService
+	// mayHaveReturned means that the broker was last seen out of service, before a gap in the metadata.
+	mayHaveReturned
+)
+
+func serviceOf(cl *Cluster, id int32) service {
+	if cl.State == nil || slices.Contains(cl.Dead, id) {
+		return outOfService
 	}
 	if d := cl.Disks[cl.Broker(id)]; d != nil && d.Window.LostPower {
-		return false
+		return outOfService
 	}
-	events := cl.State.Brokers[id].Events
-	last := events[len(events)-1]
-	return last.Kind != kraft.Unregistered && !last.Fenced
+	if b := cl.State.Brokers[id]; b != nil {
+		if last := b.Events[len(b.Events)-1]; last.Kind != kraft.Unregistered && !last.Fenced {
+			return inService
+		}
+	}
+	if cl.State.HasGapAfter(id) {
+		return mayHaveReturned
+	}
+	return outOfService
 }
+
+// IsRunning reports whether the cluster state shows a broker as registered and not fenced. It is false if the
+// broker's disk is dead, or shows that it has lost power since then. False does not prove that the broker is down.
+func IsRunning(cl *Cluster, id int32) bool { return serviceOf(cl, id) == inService }
+
+// MayBeRunning is IsRunning, but also holds if a gap in the metadata may hide the broker's return.
+func MayBeRunning(cl *Cluster, id int32) bool { return serviceOf(cl, id) != outOfService }
 
 // Broker returns the node with that id, or nil if it is not among the inputs.
 func (cl *Cluster) Broker(id int32) *logdir.Broker {

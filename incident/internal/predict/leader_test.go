@@ -264,6 +264,14 @@ func TestHowTheBestReplicaBecomesLeader(t *testing.T) {
 			replica 2 e0:0..6
 			replica 3 e0:0..6`,
 			course{Stop: brokers(2, 3), Starts: brokers(1, 2, 3), ElectsUncleanly: brokers(1)}},
+		{"And one whose return a gap in the metadata may hide", `
+			create 1,2,3
+			fence 1 ; leader 2 isr=2,3
+			wait ; fence 3 ; gap
+			replica 1 e0:0..10 ; hw 10
+			replica 2 e0:0..6
+			replica 3 e0:0..6`,
+			course{Stop: brokers(2, 3), Starts: brokers(1, 2, 3), ElectsUncleanly: brokers(1)}},
 		{"A worse replica that the controller would elect has to wait", leaderless + `
 			replica 1 e0:0..6
 			replica 2 e0:0..10 ; hw 10`,

@@ -100,7 +100,7 @@ func (e *ElectionPlan) Course() *Course {
 		if x.kind == model.Unclean && x.leader >= 0 {
 			stop[x.leader] = true
 			for _, id := range x.before {
-				if !isDown(cl, id) {
+				if mayBeUp(cl, id) { // if it runs, it is elected instead of the wanted replica
 					stop[id] = true
 				}
 			}
@@ -162,8 +162,17 @@ func (e *ElectionPlan) Course() *Course {
 // isDown reports whether a broker is down. Without a majority of the controllers the metadata cannot record that, so
 // its disk has to show it.
 func isDown(cl *model.Cluster, id int32) bool {
+	return !model.IsRunning(cl, id) || looksStopped(cl, id)
+}
+
+// mayBeUp is the opposite of isDown, except that both hold if a gap in the metadata may hide the broker's return.
+func mayBeUp(cl *model.Cluster, id int32) bool {
+	return model.MayBeRunning(cl, id) && !looksStopped(cl, id)
+}
+
+func looksStopped(cl *model.Cluster, id int32) bool {
 	d := cl.Disks[cl.Broker(id)]
-	return !model.IsRunning(cl, id) || d != nil && d.Window.State == copywindow.Stopped
+	return d != nil && d.Window.State == copywindow.Stopped
 }
 
 // isVoterDown reports whether a controller is down. A dedicated one is assumed to run unless its disk is dead.

@@ -16,6 +16,11 @@ func FromKRaft(log *kraft.Log, name string) *State {
 		Source: Source{Name: name}, StartOffset: max(log.StartOffset, 0), EndOffset: log.EndOffset, EndTimeMs: log.EndTimeMs, Gaps: log.Gaps,
 		Topics: log.Topics, Partitions: log.Partitions, Brokers: log.Brokers, Configs: log.Configs, Features: log.Features, Pauses: log.Pauses,
 	}
+	for _, snapshot := range log.Snapshots {
+		if snapshot.Used {
+			s.SnapshotEnd = max(s.SnapshotEnd, snapshot.EndOffset)
+		}
+	}
 	for _, election := range log.Leaders {
 		s.Controllers = append(s.Controllers, Controller{Offset: election.Offset, TimeMs: election.TimeMs, ID: election.LeaderID})
 	}

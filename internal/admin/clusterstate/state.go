@@ -69,6 +69,8 @@ type State struct {
 	EndTimeMs int64
 	// Gaps are the ranges of offsets that are missing or damaged in the source, in order.
 	Gaps []Gap
+	// SnapshotEnd is the end offset of the newest snapshot that the state rests on, or 0. Gaps below it hide only history.
+	SnapshotEnd int64
 
 	Topics      map[TopicID]*Topic // includes deleted topics
 	Partitions  map[PartitionID]*Partition
@@ -141,11 +143,14 @@ func LastGapFrom(gaps []Gap, offset int64) *Gap {
 
 // HasGapAfter reports whether changes are missing after the last known one of a broker, so that its state is unknown.
 func (s *State) HasGapAfter(broker int32) bool {
-	if s == nil || len(s.Gaps) == 0 {
+	if s == nil {
 		return false
 	}
-	b := s.Brokers[broker]
-	return b == nil || lists.Last(b.Events).Offset < lists.Last(s.Gaps).From
+	knownTo := s.SnapshotEnd
+	if b := s.Brokers[broker]; b != nil {
+		knownTo = max(knownTo, lists.Last(b.Events).Offset+1)
+	}
+	return LastGapFrom(s.Gaps, knownTo) != nil
 }
 
 // PartitionCount returns how many partitions a topic has or had. atLeast is a known lower bound.

@@ -74,6 +74,9 @@ func (s *Server) Read(chroot string) (*Cluster, error) {
 	}
 	state := r.State
 	state.EndOffset, state.EndTimeMs, state.SessionTimeoutMs = s.End+1, s.EndTimeMs, cmp.Or(r.sessionMs, defaultSessionMs)+tickMs
+	if zxid := s.SnapshotZxid(); zxid > 0 {
+		state.SnapshotEnd = zxid + 1
+	}
 	for _, gap := range s.Gaps {
 		state.Gaps = append(state.Gaps, clusterstate.Gap(gap))
 	}

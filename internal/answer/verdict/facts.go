@@ -111,7 +111,7 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 	for _, c := range p.Live() {
 		down := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped || crashed(c.Broker.ID)
 		// An idle broker's files do not show that it is down, and only a running replica can be elected.
-		isFenced := !incident.IsRunning(p.Cluster, c.Broker.ID) && !c.Hot()
+		isFenced := !incident.MayBeRunning(p.Cluster, c.Broker.ID) && !c.Hot()
 		down = down || (isFenced && NeedsUncleanElection(p))
 		for i := range p.Divergences {
 			d := &p.Divergences[i]
@@ -132,7 +132,7 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 		}
 	}
 	for _, id := range append(AbsentBrokers(p), emptyBrokers(p)...) {
-		mayHaveReturned := p.Cluster.IsAbsent(id) && p.Cluster.State.HasGapAfter(id)
+		mayHaveReturned := p.Cluster.IsAbsent(id) && incident.MayBeRunning(p.Cluster, id)
 		if crashed(id) || (!incident.IsRunning(p.Cluster, id) && !mayHaveReturned) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}

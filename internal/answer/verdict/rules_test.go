@@ -81,6 +81,28 @@ func TestWhatTheFullVerdictAdds(t *testing.T) {
 	})
 }
 
+func TestWhichBrokersCountAsStopped(t *testing.T) {
+	const (
+		fenced = "create 1,2 \n fence 2 ; change isr=1 \n"
+		leader = "replica 1 e0:0..10"
+		idle   = "create 1,2 \n change isr=1 \n stop 1 ; leader none isr= \n wait ; fence 2 \n replica 2 e0:0..6 \n"
+	)
+	scenario.Rules[[]int32]{
+		{"An absent broker is stopped if it is fenced", fenced + leader,
+			[]int32{2}},
+		{"A gap in the metadata may hide its return", fenced + "gap \n" + leader,
+			nil},
+		{"A gap before the fencing hides nothing", "create 1,2 \n gap \n fence 2 ; change isr=1 \n" + leader,
+			[]int32{2}},
+		{"An idle replica that needs an unclean election is stopped if it is fenced", idle,
+			[]int32{1, 2}},
+		{"A gap may hide its return too", idle + "gap",
+			nil},
+	}.Check(t, incident.Options{}, func(p *incident.Partition) []int32 {
+		return scenario.IDs(verdict.FactsOf(p).Stopped)
+	})
+}
+
 func TestWhatAHeadlineCounts(t *testing.T) {
 	const leader = "replica 2 e0:0..5 e1:5..7\n"
 	scenario.Rules[verdict.Count]{

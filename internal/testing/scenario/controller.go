@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"kafsck/internal/testing/logtest"
@@ -30,6 +31,7 @@ type controller struct {
 	metadata     []logtest.Batch
 	brokerEpochs map[int32]int64
 	electedMs    []int64 // by leader epoch
+	zeroed       []int64 // the offsets of the batches that cannot be read
 }
 
 // controllerFact reports whether a fact is one that the controller records.
@@ -55,6 +57,10 @@ func (b *builder) controllerFact(word string, args []string) bool {
 		b.record(removeTopic, 0, b.topicID, noTags)
 	case "producers":
 		b.record(producerIDs, 0, int32(1), b.brokerEpochs[1], int64(b.number(args[0])), noTags)
+	case "gap":
+		b.zeroed = append(b.zeroed, int64(len(b.metadata)))
+		b.write(logtest.NoOp())
+		b.write(logtest.NoOp())
 	case "wait":
 		b.nowMs += 10 * minuteMs
 		b.write(logtest.NoOp())
@@ -129,7 +135,11 @@ func (b *builder) write(value []byte) {
 func (c *controller) metadataLog() string {
 	var data []byte
 	for _, batch := range c.metadata {
-		data = append(data, batch.Encode()...)
+		encoded := batch.Encode()
+		if slices.Contains(c.zeroed, batch.BaseOffset) {
+			clear(encoded)
+		}
+		data = append(data, encoded...)
 	}
 	return fmt.Sprintf("topic __cluster_metadata-0 ; segment 0 ; raw hex=%x", data)
 }

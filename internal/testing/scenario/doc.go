@@ -20,6 +20,7 @@
 //	stop N, start N                        The broker shuts down in a controlled way, or a new process starts.
 //	delete                                 The topic is deleted. "create" can then create it again, with a new id.
 //	producers N                            The producer ids below N are handed out.
+//	gap                                    Zeros cover a record of the metadata log here.
 //	wait                                   Ten minutes pass.
 //
 // These facts describe the disks. Any fact of [logtest.Parse] may follow "replica".
