@@ -29,7 +29,7 @@ def play(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
     operator = Operator(kafsck, scene, Path(scene.lab.root, incident.__name__))
     lines = operator.recover()
     print(operator.after_start, flush=True)
-    assert operator.commands <= MAX_COMMANDS + bool(operator.stated), operator.commands
+    assert operator.commands <= MAX_COMMANDS, operator.commands
     assert not scene.remedies, "no step has checked these conditions"
     assert scene.expected_advice in " ".join(operator.texts)
     assert operator.has_started != (incident in incidents.HELD_BACK)

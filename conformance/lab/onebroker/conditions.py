@@ -8,7 +8,12 @@ from typing import Any
 
 from onebroker.scene import SICK, Scene
 
-TOOLS = {"kafka-topics.sh": "TopicCommand", "kafka-metadata-quorum.sh": "MetadataQuorumCommand", "kafka-log-dirs.sh": "LogDirsCommand"}
+TOOLS = {
+    "kafka-topics.sh": "TopicCommand",
+    "kafka-metadata-quorum.sh": "MetadataQuorumCommand",
+    "kafka-log-dirs.sh": "LogDirsCommand",
+    "kafka-cluster.sh": "ClusterTool",
+}
 MAX_LAG = 10
 
 
@@ -26,14 +31,14 @@ def partitions(shown: str) -> dict[str, dict[str, str]]:
 
 def following(shown: str) -> set[int]:
     """Return the voters without lag, or none if there is no leader."""
-    rows = [line.split() for line in shown.splitlines()[1:] if line]
+    rows = [row for row in map(str.split, shown.splitlines()) if row and row[0].isdigit()]
     if not any(row[-1] == "Leader" for row in rows):
         return set()
     return {int(row[0]) for row in rows if row[-1] != "Observer" and int(row[3]) <= MAX_LAG}
 
 
 def size_on_others(shown: str, names: list[str]) -> int:
-    brokers = json.loads(shown[shown.index("{") :])["brokers"]
+    brokers = next(json.loads(line) for line in shown.splitlines() if line.startswith("{"))["brokers"]
     logs = [log for broker in brokers for directory in broker["logDirs"] for log in directory["partitions"]]
     return sum(max(log["size"] for log in logs if log["partition"] == name) for name in names)
 

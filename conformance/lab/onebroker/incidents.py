@@ -158,7 +158,7 @@ def long_absence(s: Scene) -> None:
     s.write(s.lab.client(), "brief", 4)
     clean_stop(s)
     time.sleep(10)
-    s.expected_advice = "delete.retention.ms of brief-0"
+    s.expected_advice = "deleted keys of brief-0"
 
 
 def flipped_bit_with_voter_down(s: Scene) -> None:
@@ -210,6 +210,7 @@ def short_last_replica(s: Scene) -> None:
 def follower_first(s: Scene) -> None:
     s.start(3)
     force_leaders(s)
+    (s.data / "replication-offset-checkpoint").unlink()
     s.start(SICK)
     s.wait_in_sync()
     s.lab.wait_isr("last", [SICK, 3])

@@ -23,7 +23,6 @@ class Operator:
         self.commands = 0  # those of kafsck, until the start
         self.has_started = False
         self.after_start = ""
-        self.stated: list[str] = []  # the flags that a step has asked for
         self.texts: list[str] = []  # of all steps that were read
         (desk / "aside").mkdir(parents=True)
 
@@ -61,7 +60,6 @@ class Operator:
         return screen.count("\n")
 
     def go_on(self, words: list[str]) -> list[Line]:
-        words += self.stated
         if words[0] == "repair":
             return self.repair(words)
         self.commands += 1
@@ -93,8 +91,10 @@ class Operator:
             assert re.findall(r'"(.*?)"', step["text"])[0] in said, said
         elif "condition" in step:
             self.check(step, program, words)
-        elif "--broker ID=PATH" in step["text"]:
-            self.stated = ["--broker", f"{SICK}={self.scene.data}"]
+        elif program == "kafka-cluster.sh":  # the step lists the other lines of a new meta.properties
+            lines = re.findall(r"(?:version|node.id|directory.id)=[\w-]+", step["text"])
+            lines.append("cluster.id=" + conditions.output(self.scene, program, words).split("Cluster ID:")[1].split()[0])
+            (self.scene.data / "meta.properties").write_text("\n".join(lines) + "\n")
         elif step["kind"] == "format":
             lab.format_node(SICK)
         elif command:
