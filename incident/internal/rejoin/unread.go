@@ -31,7 +31,9 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 	if !own.Readable() {
 		return
 	}
-	isReported := opt.Files && own.AtStart != model.FindsIntact && len(p.Live()) == 1
+	mayBeOnlyNode := p.Cluster.State == nil && !p.Cluster.UsesZooKeeper() // its loss must not pass for mere damage
+	hasFinding := opt.Files && own.AtStart != model.FindsIntact
+	isReported := hasFinding && len(p.Live()) == 1 && !mayBeOnlyNode
 	p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool {
 		if isHeldElsewhere(p, &l) || !isOwnFault(p, own, &l) {
 			return false
