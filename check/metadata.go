@@ -350,7 +350,8 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) (out []finding.Fi
 		return nil
 	}
 	for _, n := range nodes {
-		if n.Dir.Metadata == nil || !n.Dir.HasMeta() || !n.Known {
+		isIdentified := n.Known && n.Dir.HasMeta() && n.Dir.Meta.HasNodeID // an empty file has a finding of its own
+		if n.Dir.Metadata == nil || !isIdentified {
 			continue
 		}
 		for _, v := range newest.Voters {
