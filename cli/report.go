@@ -18,6 +18,7 @@ import (
 	"kafsck/cli/internal/request"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
@@ -142,6 +143,9 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 		return doc
 	}
 	add := func(doc *report.Document, p *incident.Partition) {
+		if o.records == 0 {
+			narrate.DropKeys(p)
+		}
 		doc.Add(p)
 		records, err := exportrun.SampleLost(ctx, p, o.records, format, schemas)
 		doc.AddRecords(p, records, err)

@@ -88,8 +88,10 @@ type Finding struct {
 	At       Location
 	Count    int // how many facts of this cause; at least 1
 	// Records is the number of records at stake, for the codes that count them; otherwise 0.
-	Records  int64
-	Summary  string
+	Records int64
+	Summary string
+	// Keys are the first keys of those records. No sentence has them, so that each output can decide whether to print them.
+	Keys     []string `cbor:",omitempty"`
 	Evidence []Evidence
 	// Ranges are the offsets of the facts that are known, in the order of the evidence; it may be cut
 	// short, and is empty where the facts have none.

@@ -22,7 +22,10 @@ func ReportMissed(p *model.Partition) {
 		if !m.IsReplica() { // no broker serves it
 			severity = finding.Note
 		}
-		f := addRangeFinding(p, code, severity, p.HolderOf(m), from, to, fmt.Sprintf("%s: %s", words.Offsets(from, to), m.Summary()), model.Evidencef("%s", m.Evidence()))
+		keyless := *m
+		keyless.Keys = nil
+		f := addRangeFinding(p, code, severity, p.HolderOf(m), from, to, fmt.Sprintf("%s: %s", words.Offsets(from, to), keyless.Summary()), model.Evidencef("%s", m.Evidence()))
 		f.Records = m.Records
+		f.Keys = m.Keys
 	}
 }

@@ -37,6 +37,7 @@ type Finding struct {
 	Count     int          `json:"count"`
 	Records   int64        `json:"records,omitempty"`
 	Summary   string       `json:"summary"`
+	Keys      []string     `json:"keys,omitempty"`
 	Evidence  []claimLine  `json:"evidence"`
 	Places    []placeLine  `json:"places,omitempty"`
 	Kafka     string       `json:"kafka"`
@@ -48,7 +49,7 @@ type Finding struct {
 func FindingOf(f *finding.Finding, broker func(name string) BrokerID) Finding {
 	l := Finding{Type: "finding", Code: f.Code, Severity: f.Severity.String(), Partition: Text(f.At.Partition), TopicID: Text(f.At.TopicID), File: Text(f.At.File),
 		Position: AtLeast0(f.At.Position), Length: AtLeast0(f.At.Length), From: AtLeast0(f.At.From), To: AtLeast0(f.At.To), Epoch: AtLeast0(f.At.Epoch),
-		Count: f.Count, Records: f.Records, Summary: f.Summary, Evidence: []claimLine{}, Kafka: narrate.KafkaDoes(f), Next: f.Next}
+		Count: f.Count, Records: f.Records, Summary: f.Summary, Keys: f.Keys, Evidence: []claimLine{}, Kafka: narrate.KafkaDoes(f), Next: f.Next}
 	if f.At.Broker != "" {
 		l.Broker = broker(f.At.Broker)
 	}

@@ -40,10 +40,14 @@ func (b *builder) batch(v *values) {
 		return
 	}
 	key, value := v.template("key", "k%d"), v.template("value", "v%d")
+	header := v.template("header", "")
 	ts, step, size := v.int("ts", T0+base), v.int("step", 1), v.int("size", 0)
 	for i := range int(records) {
 		offset := base + int64(batch.delta(i))
 		r := Record{Timestamp: ts + step*int64(i), Key: key(offset), Value: value(offset)}
+		if text := header(offset); len(text) > 0 {
+			r.Headers = []Header{{Key: string(text), Value: text}}
+		}
 		for r.Value != nil && int64(len(r.Value)) < size {
 			r.Value = append(r.Value, '.')
 		}

@@ -53,7 +53,7 @@ func LogName(base int64) string { return fmt.Sprintf("%020d.log", base) }
 //	      A partition directory; partition.metadata if there is an id.
 //	segment BASE [suffix=.swap]
 //	      A .log file, empty at first; what follows goes into it.
-//	batch [base=N] [records=N] [epoch=N] [codec=none|gzip|snappy|lz4|zstd] [key=K] [value=V]
+//	batch [base=N] [records=N] [epoch=N] [codec=none|gzip|snappy|lz4|zstd] [key=K] [value=V] [header=H]
 //	      [size=N] [ts=N] [step=N] [pid=N pepoch=N seq=N] [txn] [appendtime=N] [horizon=N]
 //	      [deltas=0,2,5] [lastdelta=N] [maxts=N]
 //	      A batch. base and epoch default to what follows the batch before (of the partition),

@@ -89,6 +89,9 @@ func (t *Check) add(label, topic string, f *finding.Finding) {
 	if len(g.items) < page.FewPartitions || page.ShowsDetail(t.Paths) {
 		t.prove(&it, f)
 	}
+	if keys := narrate.KeysOf(f); keys != "" {
+		it.row("keys", keys)
+	}
 	g.items, g.kafka, g.do = append(g.items, it), append(g.kafka, narrate.KafkaDoes(f)), append(g.do, f.Next)
 	t.counts[f.Severity]++
 }
