@@ -74,6 +74,11 @@ or archive of those. No cluster is needed. Only recover, repair and prestart cha
 	addQuickFlags(cmd)
 	addHelpAllFlags(cmd)
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if typed := cmd.Flags().Args(); !cmd.HasParent() && len(typed) > 0 {
+			if unknown := pathsOrHint(cmd, typed); unknown != nil { // the flags were meant for that command
+				return unknown
+			}
+		}
 		e := exit.Usagef("%s", describeFlagError(err))
 		// A similar flag means something else, as --quiet does for --quick, so it would be bad advice.
 		name, others := flagOfOthers(sections, err)

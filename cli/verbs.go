@@ -39,7 +39,8 @@ var otherNames = map[string][]string{
 	"verdict": {"fsck", "analyse", "analyze", "diagnose", "scan", "status"},
 	"check":   {"verify", "validate"},
 	"diff":    {"compare", "cmp"},
-	"dump":    {"cat", "consume", "head", "inspect", "print", "read", "show", "tail"},
+	"dump":    {"cat", "consume", "head", "inspect", "logs", "print", "read", "show", "tail"},
+	"ls":      {"describe", "get"},
 	"tui":     {"browse", "less", "open", "view"},
 	"usage":   {"df", "du"},
 }
