@@ -63,6 +63,9 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 		f := checkpoint.ParseOffsets(b)
 		line, bad = query.Line{Kind: query.OffsetFile, Offsets: f, Name: string(kind)}, f.Malformed
 		selected := d.selectEntries(line)
+		if text, isText := d.out.(interface{ CountEntries(int) }); isText {
+			text.CountEntries(len(f.Entries))
+		}
 		show = func() { d.out.Offsets(string(t.kind), selected) }
 	case kindPartition:
 		f := checkpoint.ParsePartitionMetadata(b)

@@ -42,10 +42,7 @@ func UnjudgedElections(v *verdict.Case) (out Lines) {
 		return nil
 	}
 	text := words.Partitions(v.Seen.Unclean) + " had an unclean election and may have lost records."
-	if elected := electedUncleanly(v); len(elected) > 0 {
-		text += " It chose " + Brokers(elected) + "."
-	}
-	out.At(LevelWarning, "CAUTION", text+" Add the leaders' disks.")
+	out.At(LevelWarning, "CAUTION", text+" Kafka chose "+brokerIDs(v.Seen.ElectedUncleanly)+". Add the leaders' disks.")
 	return out
 }
 

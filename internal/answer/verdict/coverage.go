@@ -77,6 +77,8 @@ type Seen struct {
 	WithoutMetadata, Lagging bool
 	// Unclean counts the partitions that had an unclean election, and whose leader's log is missing.
 	Unclean int
+	// ElectedUncleanly are the brokers that those elections chose.
+	ElectedUncleanly []int32
 	// Unjudged counts all partitions whose leader's log is missing.
 	Unjudged int
 	// Uncopied counts the partitions whose later segments may not have been copied.
@@ -113,6 +115,11 @@ func (s *Seen) add(p *incident.Partition) {
 	}
 	if !p.Ruling.Judged && HadUncleanElection(p) {
 		s.Unclean++
+		for _, c := range p.Changes {
+			if c.Unclean {
+				s.ElectedUncleanly = sortedIDs(s.ElectedUncleanly, c.Leader)
+			}
+		}
 	}
 	s.Absent = sortedIDs(s.Absent, AbsentBrokers(p)...)
 	s.WithoutMetadata = s.WithoutMetadata || lacksMetadata(p)

@@ -135,10 +135,15 @@ func (c *Case) Headline(k Class) string {
 	case Undetermined:
 		return c.undetermined(n)
 	case NoLeader:
-		if forced := c.headings.forced; forced > 0 {
-			return have + " no leader, and " + words.If(forced < n, words.Comma(forced)+" of them ", "") + words.Plural(forced, "gets", "get") + " none without an unclean election"
+		all := 0
+		for _, count := range c.headings.leaderless {
+			all += count
 		}
-		return have + " no leader; electing the wrong replica would lose records"
+		have = words.Count(max(n, all), "partition has", "partitions have")
+		if forced := c.headings.forced; forced > 0 {
+			return have + " no leader, and " + words.If(forced < max(n, all), words.Comma(forced)+" of them ", "") + words.Plural(forced, "gets", "get") + " none without an unclean election"
+		}
+		return have + " no leader; " + words.When(n < all, "in "+words.Comma(n)+" of them, ") + "electing the wrong replica would lose records"
 	}
 	return c.allClear()
 }
@@ -184,6 +189,9 @@ func (c *Case) undetermined(n int) string {
 // allClear returns the sentence of an OK headline, including its caveats.
 func (c *Case) allClear() string {
 	s, intact := &c.Seen, words.If(c.LossOnly, "no sign of a loss", "nothing is damaged")
+	if c.LacksReplicas() && !c.LossOnly && c.Class() == Warning {
+		intact = "nothing else is damaged"
+	}
 	mayLackInputs := c.MayLackInputs() || c.Unseen.Any()
 	onlyReplicaCrashed := slices.ContainsFunc(c.Crashes.events, func(e CrashEvent) bool { return e.Single > 0 })
 	text := c.NothingLost() + words.When(mayLackInputs || onlyReplicaCrashed, asFarAsShown) + words.If(c.LossOnly, "", ", nothing is damaged")

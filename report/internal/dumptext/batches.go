@@ -50,6 +50,8 @@ type dumpText struct {
 	rows   rowTable     // of the current index file or snapshot
 	// ignored means that a broker does not read the current file.
 	ignored bool
+	// entries counts all entries of the current offset checkpoint.
+	entries int
 }
 
 // The aligned columns of a batch line. The producer and the flags follow them without alignment.

@@ -16,7 +16,7 @@ import (
 // This file prints a broker's small text files as tables.
 
 func (t *dumpText) Epochs(f *checkpoint.EpochFile) {
-	t.version(f.Version, len(f.Entries), f.Malformed)
+	t.version(f.Version, len(f.Entries), len(f.Entries), f.Malformed)
 	rows := page.Table{Header: []string{">epoch", ">start offset"}}
 	for _, e := range f.Entries {
 		rows.Add(strconv.Itoa(int(e.Epoch)), strconv.FormatInt(e.StartOffset, 10))
@@ -34,7 +34,7 @@ var offsetMeaning = map[string]string{
 }
 
 func (t *dumpText) Offsets(kind string, f *checkpoint.OffsetFile) {
-	t.version(f.Version, len(f.Entries), f.Malformed)
+	t.version(f.Version, len(f.Entries), max(t.entries, len(f.Entries)), f.Malformed)
 	rows := page.Table{Header: []string{"topic", ">partition", ">" + cmp.Or(offsetMeaning[kind], "offset")}}
 	for _, e := range f.Entries {
 		rows.Add(valueBare.Show([]byte(e.Topic), t.limit(maxShownValue)), strconv.Itoa(int(e.Partition)), strconv.FormatInt(e.Offset, 10))
@@ -43,8 +43,11 @@ func (t *dumpText) Offsets(kind string, f *checkpoint.OffsetFile) {
 	t.refused(kind, f.Malformed)
 }
 
-func (t *dumpText) version(version, entries int, m *checkpoint.Malformed) {
-	summary := words.Count(entries, "entry", "entries")
+// CountEntries says how many entries the next offset checkpoint has, before any are selected.
+func (t *dumpText) CountEntries(n int) { t.entries = n }
+
+func (t *dumpText) version(version, shown, entries int, m *checkpoint.Malformed) {
+	summary := words.When(shown < entries, words.Comma(shown)+" of ") + words.Count(entries, "entry", "entries")
 	if !unversioned(version, m) {
 		summary = fmt.Sprintf("version %d, %s", version, summary)
 	}

@@ -172,7 +172,7 @@ func describeBroker(m *moment, e *incident.MetadataEvent, h *incident.History) b
 		say(routine, "began to shut down")
 		return !isNext(kraft.Fenced)
 	case incident.BrokerFenced:
-		say(essential, "went down")
+		say(essential, "went down (time of fencing)")
 		if previous != nil && previous.InControlledShutdown {
 			say(important, "shut down")
 		}

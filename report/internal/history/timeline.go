@@ -47,6 +47,7 @@ func (t *Timeline) lines() []string {
 	tab := page.Table{Header: []string{title, "CLOCK", "PARTITION", ">METADATA", "WHAT HAPPENED"}, Wrap: true}
 	ranks := ranksOf(events)
 	rows := shownRows(len(events), t.Limit, func(i int) importance { return ranks[i] })
+	hidden := hiddenElections(events, rows)
 	for _, i := range rows {
 		e := &events[i]
 		at := ""
@@ -56,6 +57,9 @@ func (t *Timeline) lines() []string {
 		says := visible.Clip(visible.Escape(e.Says), maxEventText)
 		if e.Backwards {
 			says += " (its time is earlier than the previous row's; shown in log order)"
+		}
+		if all := hidden[i]; all > 0 {
+			says += "; one of " + words.Partitions(all) + " in this election"
 		}
 		tab.Add(cell(e.TimeMs), clockOf(e), e.Partition, at, says)
 	}
@@ -84,6 +88,32 @@ func (t *Timeline) lines() []string {
 	return out
 }
 
+// occasionOf is the same for the rows that one event has in several partitions.
+func occasionOf(e *incident.TimelineEvent) string {
+	return fmt.Sprint(e.Kind, e.Brokers, e.TimeMs/1000)
+}
+
+// hiddenElections counts all partitions of each unclean election of which some rows are left out. The key is its first shown row.
+func hiddenElections(events []incident.TimelineEvent, shown []int) map[int]int {
+	all := map[string]int{}
+	for e := range lists.Pointers(events) {
+		if e.Kind == incident.TimeUnclean {
+			all[occasionOf(e)]++
+		}
+	}
+	var rows lists.Groups[string, int]
+	for _, i := range shown {
+		rows.Add(occasionOf(&events[i]), i)
+	}
+	counts := map[int]int{}
+	for occasion, list := range rows.All {
+		if all[occasion] > len(list) {
+			counts[list[0]] = all[occasion]
+		}
+	}
+	return counts
+}
+
 // ranksOf weighs the rows. An election has a row for each of its partitions, and a few of those stand for the others.
 func ranksOf(events []incident.TimelineEvent) (ranks []importance) {
 	seen := map[string]int{}
@@ -99,7 +129,7 @@ func ranksOf(events []incident.TimelineEvent) (ranks []importance) {
 		case incident.FeatureSet, incident.TopicCreated:
 			rank = setup
 		}
-		alike := fmt.Sprint(e.Kind, e.Brokers, e.TimeMs/1000)
+		alike := occasionOf(e)
 		seen[alike]++
 		if e.Partition != "" && seen[alike] > page.FewPartitions {
 			rank = routine
