@@ -180,7 +180,8 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
 	}
-	if x.dryRun && repairrun.ChangesManyLogs(plan) {
+	const fewFindings = 3
+	if x.dryRun && (repairrun.ChangesManyLogs(plan) || len(plan.Left) > fewFindings) {
 		s.paths.Full = isFullTyped
 		t.ShowsCheckpoints = true
 	}

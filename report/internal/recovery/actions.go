@@ -31,7 +31,7 @@ func groupSimilar(p *repair.Plan) (out []*actionGroup) {
 		if cut := strings.Index(does, ": "+a.Dir+"/"); a.Dir != "" && cut > 0 {
 			does = does[:cut]
 		}
-		key := [5]string{string(a.Kind), does, a.Why, losesProse(a)}
+		key := [5]string{string(a.Kind), does, a.Why, losesProse(a) + a.Undo}
 		key[1] += strings.Join(newCheckpoints(a), "") // Does may leave out entries
 		for j := range a.Transactions {
 			key[3] += a.Transactions[j].Said()
@@ -59,6 +59,7 @@ func groupSimilar(p *repair.Plan) (out []*actionGroup) {
 // actions shows every action of the plan in detail.
 func (t *RepairPlan) actions() (out []string) {
 	firstWithReason := map[string]string{}
+	said := cautions{}
 	for _, g := range groupSimilar(t.Plan) {
 		a := g.list[0]
 		why := a.Why
@@ -67,7 +68,7 @@ func (t *RepairPlan) actions() (out []string) {
 		} else if len(why) > words.Width() && !page.ShowsAll(t.Paths) {
 			why = "same as " + id
 		}
-		out = append(append(out, ""), t.block(g, why)...)
+		out = append(append(out, ""), t.block(g, why, said)...)
 	}
 	return out
 }
@@ -77,9 +78,10 @@ func (t *RepairPlan) checkpointActions() (out []string) {
 	if !t.ShowsCheckpoints {
 		return nil
 	}
+	said := cautions{}
 	for _, g := range groupSimilar(t.Plan) {
 		if a := g.list[0]; !a.ChangesLogs() && len(checkpointEdits(a)) > 0 {
-			out = append(append(out, ""), t.block(g, a.Why)...)
+			out = append(append(out, ""), t.block(g, a.Why, said)...)
 		}
 	}
 	return out
@@ -91,7 +93,7 @@ const maxTransactions = 4
 // maxDirs is how many directories of a block are named.
 const maxDirs = 6
 
-func (t *RepairPlan) block(g *actionGroup, why string) []string {
+func (t *RepairPlan) block(g *actionGroup, why string, said cautions) []string {
 	a := g.list[0]
 	head := fmt.Sprintf("%-3s %s  %s", a.ID, a.Kind, visible.Escape(t.where(a)))
 	if !a.Carried() {
@@ -123,12 +125,12 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 		say("entry", words.If(showsEntries, words.List(changes), words.Few(changes, maxDirs)))
 	}
 	say("why", why)
-	say("loses", losesProse(a))
-	for _, effect := range a.EffectsSaid() {
+	say("loses", losesProse(a)+words.When(said.first(a.Undo, a) == "", "; "+a.Undo))
+	for _, effect := range said.effects(a) {
 		say("also", effect)
 	}
 	if a.Committed != nil {
-		say("ends", a.Committed.Said())
+		say("ends", said.committed(a))
 	}
 	for i := range a.Transactions {
 		if i == maxTransactions && len(a.Transactions) > maxTransactions+1 {
@@ -165,10 +167,10 @@ func (t *RepairPlan) where(a *repair.Action) string {
 	return a.Dir
 }
 
-// losesProse says which offsets an action drops, and how to undo it.
+// losesProse says which offsets an action drops.
 func losesProse(a *repair.Action) string {
 	if len(a.Loses) == 0 {
-		return "nothing; " + a.Undo
+		return "nothing"
 	}
 	var list words.Phrases
 	for i, l := range a.Loses {
@@ -190,7 +192,7 @@ func losesProse(a *repair.Action) string {
 		}
 		list.Add(one)
 	}
-	return strings.Join(list, "; ") + "; " + a.Undo
+	return strings.Join(list, "; ")
 }
 
 // slowsStart reports whether an action makes the next start read so much more that the operator will notice.

@@ -164,9 +164,10 @@ func (t *Applied) cautions() []string {
 // cautionsOf is cautions for some actions of a plan. rest says where to find those that do not fit.
 func cautionsOf(p *repair.Plan, actions []repair.Action, rest string) []string {
 	var said words.Phrases
+	earlier := cautions{}
 	for _, a := range actions {
 		if a.Committed != nil && (p.AfterCrash == nil || len(a.Loses) > 0) {
-			said.Addf("%s: %s (%s)", a.Partition, a.Committed.Said(), a.ID)
+			said.Addf("%s: %s (%s)", a.Partition, earlier.committed(&a), a.ID)
 		}
 		if dropped := droppedOffsets(p, &a); len(dropped) > 0 && a.Committed == nil {
 			said.Addf("%s: this replica has lost records at %s (%s)", a.Partition, words.Few(dropped, 3), a.ID)

@@ -93,7 +93,7 @@ func (t *RepairPlan) didLines() (out page.Lines) {
 	var dropped words.Phrases
 	for a := range lists.Pointers(actions) {
 		if len(a.Loses) > 0 {
-			dropped.Add(t.where(a) + ": " + losesProse(a))
+			dropped.Add(t.where(a) + ": " + losesProse(a) + "; " + a.Undo)
 		}
 	}
 	return append(out, page.LabelRows("loses", dropped, maxCautions, "repair.json")...)

@@ -15,8 +15,8 @@ import (
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair"
@@ -94,7 +94,12 @@ func (t *RepairPlan) lostEnds() string {
 		return ""
 	}
 	peers := narrate.UnreadPeers(page.State(t.Paths, t.Scope, "").Case)
-	return words.Few(logs, 3) + words.Plural(len(logs), " has lost its end", " have lost their ends") + ", which no repair can bring back from this disk." + words.Prefixed(" ", peers)
+	var topics []string
+	for _, name := range logs {
+		topics = append(topics, parse.Topic(name))
+	}
+	subject := words.If(len(logs) <= 3, words.List(logs), words.Quantity(len(logs), "log")+" of "+words.Few(lists.Distinct(topics), 3))
+	return subject + words.Plural(len(logs), " has lost its end", " have lost their ends") + ", which this disk cannot bring back." + words.Prefixed(" ", peers)
 }
 
 // Add adds a judged partition, so that the plan can be related to its forks and losses.
@@ -191,45 +196,6 @@ func (t *RepairPlan) printInseparable(w io.Writer) error {
 	return page.Write(w, slices.Concat(body, []string{"", page.ScopeLine(t.Scope, checked)}, next))
 }
 
-// maxLeft is how many kinds of unrepaired findings are printed without --full.
-const maxLeft = 6
-
-// leftLines lists the findings that a plan does not repair, and what to do instead. Unless all
-// are asked for, each code is shown once.
-func leftLines(p *repair.Plan, all bool) (out page.Lines) {
-	total, shown := map[string]int{}, map[string]bool{}
-	for _, l := range p.Left {
-		total[l.Code]++
-	}
-	for _, l := range p.Left {
-		where := strings.TrimSpace(planRoot(p, l.Root) + " " + cmp.Or(l.File, l.Partition))
-		code := l.Code
-		if !all {
-			if shown[code] {
-				continue
-			}
-			if len(shown) == maxLeft {
-				return append(out, "  … and "+words.Quantity(len(total)-maxLeft, "more kind")+", all in --json")
-			}
-			shown[code] = true
-			if n := total[code] - 1; n > 0 {
-				where = strings.TrimSpace(where + " and " + words.Comma(n) + " more")
-			}
-		}
-		if where != "" {
-			where = " (" + visible.Escape(where) + ")"
-		}
-		if code == string(finding.AckedRecordsOnlyOn) && p.Saved != "" {
-			l.Why, l.Next = "the records are saved in "+p.Saved+", and the steps restore them", ""
-		}
-		out.Wrap("  ", code+where+": "+l.Why+".")
-		if l.Next != "" {
-			out.Wrap("    -> ", l.Next)
-		}
-	}
-	return out
-}
-
 func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 	p := t.Plan
 	if len(p.Actions) == 0 {
@@ -259,7 +225,7 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 		}
 		var out page.Lines
 		if ends := t.lostEnds(); ends != "" && !t.KeepsEnds && len(p.Left)+t.Scope.Errors == 0 {
-			out = page.Wrap("NO REPAIR  ", ends)
+			out = page.Wrap("NO REPAIR NEEDED  ", ends)
 		} else {
 			out = page.Wrap(label, head)
 			out.Add(t.lostEndLines()...)
@@ -455,14 +421,6 @@ func (t *RepairPlan) flags() (flags []string) {
 		flags = append(flags, "--level", "records")
 	}
 	return append(flags, t.Asked...)
-}
-
-// notRepaired is the section about the findings that the plan leaves, if there are any.
-func notRepaired(p *repair.Plan, all bool) []string {
-	if len(p.Left) == 0 {
-		return nil
-	}
-	return append([]string{"", "Not repaired:"}, leftLines(p, all)...)
 }
 
 func leavesRecordsMissing(l repair.Left) bool {
