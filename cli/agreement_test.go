@@ -25,7 +25,7 @@ func TestVerbsAgreeOnOrdinaryInput(t *testing.T) {
 			})(data)
 			return older
 		})
-		s.expect("--topic k39-tail", 1, `^DO NOT START broker 1 yet\. DIFFER`, "Checked: 4 nodes,")
+		s.expect("--topic k39-tail", 1, `^DO NOT START broker 1 yet: .*? DIFFER`, "Checked: 4 nodes,")
 		s.expect("check --topic k39-tail", 1, "WARNING divergence.*which the leader lacks")
 	})
 	runScene(t, "stale metadata", "below-hw-clean/stage-b", func(s scene) {
@@ -67,7 +67,7 @@ func TestGroupsThatResumedAfterALoss(t *testing.T) {
 	root := fixture.Unpack(t, "busy")
 	// Commits may be gone in both stages: all replicas of an offsets partition crashed.
 	for _, stage := range []string{"incident", "healed"} {
-		expectProse(t, "groups --full", root+"/"+stage, 3, "^READ LOST billing", "read lost offsets", `Get the verdict.* Next: kafsck \S+/`+stage+"$")
+		expectProse(t, "groups --full", root+"/"+stage, 3, "^READ LOST billing", "read lost offsets", `Get the verdict.* [$] kafsck \S+/`+stage+"$")
 	}
 	for _, stage := range []string{"healthy-frozen", "healthy-hot"} {
 		expectProse(t, "groups", root+"/"+stage, 0, "^OK")

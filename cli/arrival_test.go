@@ -107,9 +107,9 @@ func TestCommitFromADeletedTopicProvesNoLoss(t *testing.T) {
 func TestEmptyDiskLeadsToItsFormat(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "arrival/empty-disk")
-	requirePhrases(t, dir, "kafsck bundles", "DO NOT START broker 2", "Now: /", "not mounted", "kafsck --new-disk 2 bundles", "!kafka-storage.sh", "!Start broker")
-	requirePhrases(t, dir, "kafsck --new-disk 2 bundles", "Nothing is lost", "--config server.properties --ignore-formatted Then: Remove the empty folder lost+found",
-		"find -H /srv/kafka/data2 -maxdepth 1 -name lost+found -exec rmdir {} + Then: Start broker 2", "--cluster-id=", "!rm -r", "!NOT READ")
+	requirePhrases(t, dir, "kafsck bundles", "DO NOT START broker 2", "1. /", "not mounted", "kafsck --new-disk 2 bundles", "!kafka-storage.sh", "!Start broker")
+	requirePhrases(t, dir, "kafsck --new-disk 2 bundles", "Nothing is lost", "--config server.properties --ignore-formatted 2. Remove the empty folder lost+found",
+		"find -H /srv/kafka/data2 -maxdepth 1 -name lost+found -exec rmdir {} + 3. Start broker 2", "--cluster-id=", "!rm -r", "!NOT READ")
 }
 
 func TestWhatAnEmptyDiskHeld(t *testing.T) {
@@ -132,7 +132,7 @@ func TestWhatAnEmptyDiskHeld(t *testing.T) {
 
 	// The other brokers have all their disks, so jobs-1 may only have been left out of their copies.
 	dir = emptied("broker-3/d0/*", "*/*/jobs-1")
-	requirePhrases(t, dir, stated+".", "Now: The inputs have no in-sync replica of jobs-1", "!only copy")
+	requirePhrases(t, dir, stated+".", "1. The inputs have no in-sync replica of jobs-1", "!only copy")
 	requirePhrases(t, dir, stated+"--new-disk 3 .", "--gone jobs-1", "!only copy", "!Nothing is lost")
 
 	dir = emptied("*/d1/*")
@@ -143,7 +143,7 @@ func TestWhatAnEmptyDiskHeld(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Nothing shows that a disk is missing, so a new one is only a choice.
-	requirePhrases(t, dir, stated+".", "NOT READ", "Now: broker-3/d2 could not be read", "--new-disk ID", "!--new-disk 3", "!format")
+	requirePhrases(t, dir, stated+".", "NOT READ", "1. broker-3/d2 could not be read", "--new-disk ID", "!--new-disk 3", "!format")
 }
 
 func TestReplacedDisksOfAStoppedCluster(t *testing.T) {
@@ -153,7 +153,7 @@ func TestReplacedDisksOfAStoppedCluster(t *testing.T) {
 	requirePhrases(t, dir, "cp -a combined/stopped a && find a/broker-2/d1 -mindepth 1 -delete && kafsck a", "--new-disk 2", "!no in-sync replica")
 	// The format comes before the copies, after which the disk no longer looks empty.
 	requirePhrases(t, dir, "cp -a combined/stopped b && find b/broker-3/d1 -mindepth 1 -delete && kafsck --new-disk 3 b",
-		"--ignore-formatted Then: Remove the empty folder", "find -H LOGDIR... -maxdepth 1 -name lost+found -exec rmdir {} + Then: Broker 3 has no directory of __consumer_offsets-1, orders-0 and state-0.")
+		"--ignore-formatted 2. Remove the empty folder", "find -H LOGDIR... -maxdepth 1 -name lost+found -exec rmdir {} + 3. Broker 3 has no directory of __consumer_offsets-1, orders-0 and state-0.")
 	// The operator has copied replicas to the new disk, which only the order of the starts still concerns.
 	requirePhrases(t, dir, "for p in __consumer_offsets-1 __transaction_state-0 state-0; "+
 		"do cp -a b/broker-1/*/$p b/broker-3/d1; done; kafsck --new-disk 3 b", "Checked:", "!internal error")

@@ -2,6 +2,9 @@ package cli
 
 import (
 	"context"
+	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +14,7 @@ import (
 	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
@@ -20,6 +24,8 @@ import (
 type diffOptions struct {
 	records dump.RecordCount
 	all     bool
+	// namesCheckpoints is set if every PATH is an offset checkpoint, which stands for its log directory.
+	namesCheckpoints bool
 }
 
 func newDiffCommand(a *console.App) *cobra.Command {
@@ -46,7 +52,10 @@ partition, unless their topic ids differ or their names show different partition
   kafsck diff --records 5 --partition orders-3 copies/
   kafsck diff --partition orders-3 broker-1/ broker-2/`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runDiff) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.namesCheckpoints = !slices.ContainsFunc(args, isOtherThanOffsetCheckpoint)
+			return runVerb(a, cmd, args, o, runDiff)
+		},
 	}
 	cmd.Flags().Var(&o.records, "records", "show the first `N` differing records of each side")
 	addInputFlags(cmd.Flags())
@@ -57,6 +66,10 @@ partition, unless their topic ids differ or their names show different partition
 	addFullFlag(cmd.Flags())
 	addShardFlag(cmd.Flags())
 	return cmd
+}
+
+func isOtherThanOffsetCheckpoint(path string) bool {
+	return !strings.HasSuffix(path, "-offset-checkpoint")
 }
 
 func runDiff(ctx context.Context, a *console.App, r *request.Request, o *diffOptions) error {
@@ -83,6 +96,9 @@ func diffCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 		s.explainErrors()
 		return err
 	}
+	if o.namesCheckpoints && !a.JSON && !a.Quiet {
+		fmt.Fprintln(a.Stdout, "note   this compares the logs beside the checkpoints, and not their entries, which kafsck dump shows")
+	}
 	if o.records > 0 && !a.Quiet {
 		schemas := browserSchemas{}.orFound(ctx, a, c)
 		s.diffRecords = &report.DiffRecords{Paths: s.paths, Limit: int64(o.records), Schemas: schemas.registry, Normal: s.paths.Proof || len(s.inc.Refs()) == 1}
@@ -101,7 +117,13 @@ func diffOutput(s *session, _ shard.Question) verbOutput {
 		text: func() (func(*incident.Partition), func() error) {
 			t := &report.Diff{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale(), Records: s.diffRecords}
 			t.OnTerminal = console.IsTerminal(s.app.RawOut)
-			return t.Add, func() error { s.explainErrors(); return t.Print(s.app.Stdout) }
+			add := func(p *incident.Partition) {
+				if s.diffRecords == nil {
+					narrate.DropKeys(p)
+				}
+				t.Add(p)
+			}
+			return add, func() error { s.explainErrors(); return t.Print(s.app.Stdout) }
 		},
 	}
 }

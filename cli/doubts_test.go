@@ -97,7 +97,7 @@ func TestRecoveryPointStaysBelowATornSegment(t *testing.T) {
 func TestOKNamesItsAssumption(t *testing.T) {
 	disks := doubtfulDisks(t, "stray")
 	for _, verb := range []string{"verdict", "loss"} {
-		expectProse(t, verb, disks, 0, "This assumes that the brokers ran. If all were down: kafsck --stopped ", "!Now:")
+		expectProse(t, verb, disks, 0, "This assumes that the brokers ran. If all were down: kafsck --stopped ", "! 1[.] ")
 		expectProse(t, verb+" --running 1", disks, 0, "!--stopped")
 	}
 }

@@ -15,7 +15,7 @@ func TestExportAsksForAnAbsentReplicaBeforeAnyStart(t *testing.T) {
 	stage := fixture.Unpack(t, "busy/incident")
 	_, out, _ := kafsck("export", "--lost", "--topic", "state", "--out", filepath.Join(t.TempDir(), "lost.jsonl"), stage+"/broker-1", stage+"/broker-5", stage+"/broker-9")
 	out = strings.Join(strings.Fields(out), " ")
-	if !strings.Contains(out, "Now: Add the log directories or the bundle of broker 3") || strings.Contains(out, "all that were ") || strings.Contains(out, "Start broker") {
+	if !strings.Contains(out, "1. Add the log directories or the bundle of broker 3") || strings.Contains(out, "all that were ") || strings.Contains(out, "Start broker") {
 		t.Error(out)
 	}
 }

@@ -206,7 +206,7 @@ func TestPlanAfterUncleanElection(t *testing.T) {
 	incident := fixture.Unpack(t, "busy/incident")
 	paths := []string{"--partition", "orders-0", "--partition", "orders-1", incident}
 	text := runWith(t, anyVerdict, append([]string{"repair", "plan"}, paths...)...)
-	if strings.Contains(text, "kafsck repair apply") || !strings.Contains(text, "\nNext: kafsck "+incident) {
+	if strings.Contains(text, "kafsck repair apply") || !strings.Contains(text, "\n   $ kafsck "+incident) {
 		t.Errorf("the plan advises:\n%s", text)
 	}
 	result := filepath.Join(t.TempDir(), "repaired")

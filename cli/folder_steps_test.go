@@ -17,23 +17,23 @@ func TestTheExportFollowsTheStart(t *testing.T) {
 	const export = "kafsck export --lost --out incident-1/lost.jsonl incident-1"
 	d.expect("kafsck in/stage-b", exit.Findings, "Later: say which brokers were running; start broker 1; save the lost records")
 	d.expect("kafsck --full in/stage-b", exit.Findings, "Later: ", "!kafsck export", "!kafsck-restore", "!--before", "!--known")
-	d.expect("kafsck --keep incident-1 --running 2 in/stage-b", exit.Findings, "Now: Start broker 1", "!DO NOT START", "in force: --running 2")
+	d.expect("kafsck --keep incident-1 --running 2 in/stage-b", exit.Findings, "1. Start broker 1", "!DO NOT START", "in force: --running 2")
 	d.expect("kafsck export -q --lost --out early.jsonl in/stage-b && rm -r in/stage-b && mv in/stage-c in/stage-b", 0)
-	d.expect("kafsck incident-1", exit.Findings, "Next: "+export, "!in force")
-	d.expect(export, 0, "SAVED 100 lost records", "Next: kafsck-restore incident-1", "!Start broker")
+	d.expect("kafsck incident-1", exit.Findings, "$ "+export, "!in force")
+	d.expect(export, 0, "SAVED 100 lost records", "$ kafsck-restore incident-1", "!Start broker")
 	described := func(file string) string { return d.expect("grep lost-partition "+file, 0) }
 	if early, late := described("early.jsonl"), described("incident-1/lost.jsonl"); early != late {
 		t.Errorf("before the start the export says\n%safter it\n%s", early, late)
 	}
-	d.expect("kafsck incident-1", exit.Findings, "Next: kafsck-restore incident-1", "!kafsck export")
+	d.expect("kafsck incident-1", exit.Findings, "$ kafsck-restore incident-1", "!kafsck export")
 	d.expect("kafsck --accept-loss unclean-demo --close incident-1", 0, "CLOSED", "!kafsck-restore")
-	d.expect("echo junk > in/stage-b/broker-1/unclean-demo-0/leader-epoch-checkpoint; kafsck incident-1", exit.Findings, "is closed", "Next: kafsck in/stage-b")
+	d.expect("echo junk > in/stage-b/broker-1/unclean-demo-0/leader-epoch-checkpoint; kafsck incident-1", exit.Findings, "is closed", "$ kafsck in/stage-b")
 }
 
 func TestRecordsThatAreNotKeptAreExportedBeforeTheStart(t *testing.T) {
 	t.Parallel()
 	d := deskWith(t, "unclean-election/stage-b")
-	d.expect("kafsck --keep incident-1 --keep-limit 1KiB --running 2 in", exit.Findings, "DO NOT START", "Next: kafsck export --lost")
+	d.expect("kafsck --keep incident-1 --keep-limit 1KiB --running 2 in", exit.Findings, "DO NOT START", "$ kafsck export --lost")
 }
 
 func TestTheStepsEndIfTheRecordsWereNeverCollected(t *testing.T) {

@@ -73,14 +73,14 @@ func TestFolderRemembers(t *testing.T) {
 	}
 
 	d.expect("kafsck --keep incident-1 in", exit.Findings, "Say whether broker 2 was running")
-	first := d.expect("kafsck --running 2 incident-1", exit.Findings, "Now: Start broker 1")
+	first := d.expect("kafsck --running 2 incident-1", exit.Findings, "1. Start broker 1")
 	before = files()
 	for _, again := range []string{"kafsck incident-1", "kafsck --keep incident-1 in", "kafsck --running 2 incident-1"} {
 		if d.expect(again, exit.Findings) != first || files() != before {
 			t.Errorf("%s has changed the steps or the folder", again)
 		}
 	}
-	d.expect("kafsck in", exit.Findings, "still open", "Next: kafsck --keep incident-1 in")
+	d.expect("kafsck in", exit.Findings, "still open", "$ kafsck --keep incident-1 in")
 
 	d.expect("cp -r incident-1 cut && : > cut/evidence-1.kept/broker-1.tails.kafsck && kafsck cut", exit.Incomplete, "broker-1.tails.kafsck is missing or incomplete", "!Start broker")
 
@@ -89,7 +89,7 @@ func TestFolderRemembers(t *testing.T) {
 	d.expect("kafsck --json moved", exit.Findings, `"resume":"kafsck moved"`, `"kind":"save"`)
 	d.expect("kafsck export --lost --out moved/lost.jsonl moved", 0, "SAVED 100 lost records")
 	d.expect("kafsck export --lost --out moved/lost.jsonl moved", exit.Refused, "kafsck moved gives the next one")
-	d.expect("kafsck moved", exit.Findings, "Now: Start broker 1", "moved/evidence-2", "Later: restore the records; close the incident")
+	d.expect("kafsck moved", exit.Findings, "1. Start broker 1", "moved/evidence-2", "Later: restore the records; close the incident")
 	d.expect("kafsck --close moved", exit.Findings, "NOT CLOSED 100 records")
 }
 
@@ -100,7 +100,7 @@ func TestExportUsesTheEvidenceThatCompletedTheInputs(t *testing.T) {
 	d.expect("cp -r in part && rm -r part/*/__consumer_offsets-* && kafsck --keep incident-1 part", exit.Findings|exit.Incomplete, "incident-1/evidence-2")
 	d.expect("cp -r in incident-1/evidence-2", 0)
 	fakecluster.New(t, filepath.Join(d.dir, "in")).Start(4)
-	d.expect("cp -r in incident-1/evidence-3 && kafsck --running 1,3,4 incident-1 | grep Next:", 0, "kafsck export --lost --out incident-1/lost.jsonl incident-1")
+	d.expect("cp -r in incident-1/evidence-3 && kafsck --running 1,3,4 incident-1 | grep -F '$ '", 0, "kafsck export --lost --out incident-1/lost.jsonl incident-1")
 	d.expect(`kafsck export --lost --out incident-1/lost.jsonl incident-1 >/dev/null; grep -c '"legacy"' incident-1/lost.jsonl`, 0)
 }
 
@@ -124,7 +124,7 @@ func TestClosingCheckMissesWhatAStartDestroyed(t *testing.T) {
 	exhaustiveInParallel(t)
 	d := deskWith(t, "recovery-power-loss")
 	const missing = "NOT CLOSED 1,019 records of the first evidence are missing"
-	d.expect("kafsck --before in/power in/power-restarted", exit.Findings, missing, "Next: kafsck export --missing")
+	d.expect("kafsck --before in/power in/power-restarted", exit.Findings, missing, "$ kafsck export --missing")
 	shellIn(t, d.dir, "kafsck loss --json in/power > first.jsonl; kafsck loss --json in/power-restarted > last.jsonl")
 	d.expect("kafsck --before in/power --known first.jsonl --known last.jsonl in/power-restarted", exit.Findings, missing)
 	d.expect("kafsck --before in/power --accept-loss '*' in/power-restarted", 0, "1,019 accepted")

@@ -162,7 +162,7 @@ func (s lawStage) thresholdsChangeNoAnswer() {
 }
 
 var (
-	nextCommand = regexp.MustCompile(`(?m)^Next: (kafsck .*)`)
+	nextCommand = regexp.MustCompile(`(?m)^1\. .*(?:\n   [^$].*)*\n   \$ (kafsck .*)`)
 	placeholder = regexp.MustCompile(`\b[A-Z]{3,}\b`)
 )
 

@@ -157,7 +157,7 @@ func TestManyPartitions(t *testing.T) {
 	if code != exit.Findings || strings.Count(out, "\n") > 20 {
 		t.Errorf("exit code %d, %d lines:\n%s", code, strings.Count(out, "\n"), out)
 	}
-	if !strings.HasPrefix(out, "DO NOT START broker 1 yet.\nLOST?  6,000 records that may have been committed, in 60 partitions\n") || !strings.Contains(out, "Next: kafsck --keep incident-1") {
+	if !strings.HasPrefix(out, "DO NOT START broker 1 yet: a start can delete records that are not saved yet.\nLOST?  6,000 records that may have been committed, in 60 partitions\n") || !strings.Contains(out, "$ kafsck --keep incident-1") {
 		t.Errorf("got\n%s", out)
 	}
 	_, out, _ = kafsck("loss", "--full", dir)

@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	// A command follows "Next:" or "$". Other lines begin with kafsck only where a sentence wraps.
-	advisedCommand  = regexp.MustCompile(`(?m)^(?:Next:| +\$) kafsck (.*?)(?: +\(.*)?$`)
+	// A command follows "$". Other lines begin with kafsck only where a sentence wraps.
+	advisedCommand  = regexp.MustCompile(`(?m)^ +\$ kafsck (.*?)(?: +\(.*)?$`)
 	placeholderWord = regexp.MustCompile(`^(FILE|ID|LOGS|NEW-COPIES|LOGDIR\.\.\.)$`)
 	printedUndo     = regexp.MustCompile(`repair undo /\S+`)
 	emptyAnswer     = regexp.MustCompile(`^(NOTHING|NO REPAIR|no replica)`)
@@ -22,7 +22,7 @@ var (
 	promisesNoResult = regexp.MustCompile(`what the loss means for the consumer groups|Let a plan check whether`)
 )
 
-// adviceFollower runs the commands that kafsck prints after "Next:", and those that they print.
+// adviceFollower runs the commands that kafsck prints in its steps, and those that they print.
 type adviceFollower struct {
 	*testing.T
 	seen map[string]bool
@@ -31,7 +31,7 @@ type adviceFollower struct {
 }
 
 func (f adviceFollower) follow(from, text string) {
-	_, advice, found := strings.Cut(text, "\nNow:")
+	_, advice, found := strings.Cut(text, "\n1. ")
 	if !found {
 		return
 	}
@@ -39,7 +39,7 @@ func (f adviceFollower) follow(from, text string) {
 	for step, m := range advisedCommand.FindAllStringSubmatch(advice, -1) {
 		command := m[1]
 		args := strings.Fields(strings.ReplaceAll(command, "'", ""))
-		// A plan is applied by the Next of the command that writes it.
+		// A plan is applied by the steps of the command that writes it.
 		if f.seen[command] || slices.ContainsFunc(args, placeholderWord.MatchString) || args[0] == "tui" || strings.HasPrefix(command, "repair apply plan.json") {
 			continue
 		}

@@ -193,7 +193,7 @@ func TestStartOfAnotherRelease(t *testing.T) {
 			expect(s, release, "broker-aborts", "4.3")
 		}
 		expect(s, "4.3", "ok", "")
-		s.expect("predict start --kafka 3.5", exit.Findings, "^DO NOT START .*? yet. FAILS", "Next: kafsck predict start --kafka 4.3")
+		s.expect("predict start --kafka 3.5", exit.Findings, "^DO NOT START .*? FAILS", "[$] kafsck predict start --kafka 4.3")
 		s.remove(metadataLog) // bootstrap.checkpoint has the level too
 		expect(s, "3.9", "broker-aborts", "4.3")
 	})
@@ -266,7 +266,7 @@ func TestAdviceForASingleNode(t *testing.T) {
 		unnamed := scene{s.T, filepath.Join(s.TempDir(), "kafka-b")}
 		s.must(os.CopyFS(unnamed.dir, os.DirFS(s.dir)))
 		unnamed.remove("meta.properties")
-		unnamed.expect("", exit.Findings|exit.Incomplete, `Now: +No meta.properties .* Run this again with --broker ID=PATH`, "!--dead", "!empty disk")
+		unnamed.expect("", exit.Findings|exit.Incomplete, ` 1[.] No meta.properties .* Run this again with --broker ID=PATH`, "!--dead", "!empty disk")
 		numbered := scene{s.T, filepath.Join(s.TempDir(), "volume-2")}
 		s.must(os.Rename(unnamed.dir, numbered.dir))
 		numbered.expect("check", exit.Findings, `node\.id=1,`, "!node.id=2")
@@ -312,7 +312,7 @@ func TestTopicsSetAside(t *testing.T) {
 		setAside(s, "broker-1", "")
 		expect(s, 4, 507)
 		expectExport(s, 507)
-		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "Next: kafsck --keep")
+		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "[$] kafsck --keep")
 		s.expect("--json --keep "+filepath.Join(s.TempDir(), "incident-1"), exit.Findings, "kafsck repair plan --adopt zk-unclean", "kafsck export --stray")
 		s.expect("loss", exit.Findings, "507 records", "!every record")
 		s.expect("repair plan --all", exit.Findings, "NO REPAIR")
@@ -341,7 +341,7 @@ func TestTopicsSetAside(t *testing.T) {
 		if f := s.ask("check").first("leftover-directory"); f.Severity != "loss" {
 			s.Errorf("%+v", f)
 		}
-		s.expect("predict start", exit.Findings, "STRAY", "!loses no record", "Now: .*rename each -stray directory .* before you start", "!Start broker")
+		s.expect("predict start", exit.Findings, "STRAY", "!loses no record", " 1[.] .*rename each -stray directory .* before you start", "!Start broker")
 		s.expect("", exit.Findings, "rename each -stray directory")
 		if _, plan, _ := kafsck("repair", "plan", s.dir); strings.Contains(plan, "move-aside") {
 			s.Errorf("the plan moves the only copy away:\n%s", plan)

@@ -101,7 +101,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 	runScene(t, "only controller wiped", threeBrokers, func(s scene) {
 		s.remove("broker-9/" + metadataLog)
-		s.agree(1, "node 9 is the only voter", "Next: kafsck repair plan")
+		s.agree(1, "node 9 is the only voter", "[$] kafsck repair plan")
 		s.expect("check", 1, "may be the last ones")
 	})
 	runScene(t, "only controller formatted with a new cluster id", threeBrokers, func(s scene) {
@@ -151,7 +151,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	runScene(t, "bootstrap empty", singleNode, func(s scene) {
 		s.replace("bootstrap.checkpoint", "(?s).*", "")
 		s.agree(1, "bootstrap.checkpoint")
-		s.expect("predict start", 1, "^DO NOT START .*? yet. FAILS")
+		s.expect("predict start", 1, "^DO NOT START .*? FAILS")
 	})
 	runScene(t, "controller without identity", threeBrokers, func(s scene) {
 		s.remove("broker-9/meta.properties")
@@ -198,19 +198,19 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 		damage          func(scene)
 		predicted       string
 	}{
-		{"magic in the log", plain, func(s scene) { s.change(metadataLog+segmentZero, func(b []byte) []byte { b[16] = 18; return b }) }, "^DO NOT START .*? yet. MAY FAIL"},
-		{"gap in the log", dynamic, func(s scene) { s.remove(metadataLog + "*031.log"); s.remove(metadataLog + "*064-*") }, "^DO NOT START .*? yet. MAY FAIL.*lacks offsets 31–60"},
-		{"bootstrap without footer", plain, func(s scene) { s.change("bootstrap.checkpoint", func(b []byte) []byte { return b[:len(b)-9] }) }, "^DO NOT START .*? yet. MAY FAIL"},
-		{"directory emptied", plain, func(s scene) { s.remove(metadataLog + "*") }, "^DO NOT START .*? yet. MAY FAIL.*-stray"},
+		{"magic in the log", plain, func(s scene) { s.change(metadataLog+segmentZero, func(b []byte) []byte { b[16] = 18; return b }) }, "^DO NOT START .*? MAY FAIL"},
+		{"gap in the log", dynamic, func(s scene) { s.remove(metadataLog + "*031.log"); s.remove(metadataLog + "*064-*") }, "^DO NOT START .*? MAY FAIL.*lacks offsets 31–60"},
+		{"bootstrap without footer", plain, func(s scene) { s.change("bootstrap.checkpoint", func(b []byte) []byte { return b[:len(b)-9] }) }, "^DO NOT START .*? MAY FAIL"},
+		{"directory emptied", plain, func(s scene) { s.remove(metadataLog + "*") }, "^DO NOT START .*? MAY FAIL.*-stray"},
 		{"dynamic voter with snapshots only", dynamic, func(s scene) { s.remove(metadataLog + "*.log") }, "^DO NOT START.*third-0"},
-		{"dynamic voter with another directory", dynamic, func(s scene) { s.replace("meta.properties", "directory.id=.*", "") }, "^DO NOT START .*? yet. FAILS.*cannot elect a leader"},
-		{"another node id", plain, func(s scene) { s.replace("meta.properties", "node.id=1", "node.id=2") }, "^DO NOT START .*? yet. FAILS.*registered to broker 1"},
+		{"dynamic voter with another directory", dynamic, func(s scene) { s.replace("meta.properties", "directory.id=.*", "") }, "^DO NOT START .*? FAILS.*cannot elect a leader"},
+		{"another node id", plain, func(s scene) { s.replace("meta.properties", "node.id=1", "node.id=2") }, "^DO NOT START .*? FAILS.*registered to broker 1"},
 		{"one disk of another cluster", twoDisks, func(s scene) { s.replace("d1/meta.properties", "cluster.id=.*", "cluster.id="+otherID) }, "FAILS.*this disk of broker 1"},
-		{"metadata disk offline", twoDisks, func(s scene) { s.replace("d0/first-0/partition.metadata", "version: ", "") }, "^DO NOT START .*? yet. FAILS broker 1 stops, because"},
-		{"cleaner checkpoint", plain, func(s scene) { s.replace("cleaner-offset-checkpoint", "^", "x") }, "^DO NOT START .*? yet. FAILS"},
+		{"metadata disk offline", twoDisks, func(s scene) { s.replace("d0/first-0/partition.metadata", "version: ", "") }, "^DO NOT START .*? FAILS broker 1 stops, because"},
+		{"cleaner checkpoint", plain, func(s scene) { s.replace("cleaner-offset-checkpoint", "^", "x") }, "^DO NOT START .*? FAILS"},
 		{"empty cluster id beside others", pair, func(s scene) { s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id=") }, "MAY FAIL.*is empty"},
-		{"broker ahead of its quorum", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `Epoch":2`, `Epoch":7`) }, "^DO NOT START .*? yet. MAY FAIL.*epoch 7"},
-		{"broker that voted for itself", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `votedId":-1`, `votedId":1`) }, "^DO NOT START .*? yet. MAY FAIL"},
+		{"broker ahead of its quorum", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `Epoch":2`, `Epoch":7`) }, "^DO NOT START .*? MAY FAIL.*epoch 7"},
+		{"broker that voted for itself", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `votedId":-1`, `votedId":1`) }, "^DO NOT START .*? MAY FAIL"},
 		{"the only controller fails", threeBrokers, func(s scene) { s.remove("broker-9/meta.properties") }, "BLOCKED brokers 1, 2 and 3"},
 	} {
 		runScene(t, c.name, c.recording, func(s scene) {
@@ -308,7 +308,7 @@ func TestSeverityFollowsTheConsequence(t *testing.T) {
 	runScene(t, "zeros after a sealed time index", "base/P1", func(s scene) {
 		s.change("orders-0/00000000000000000000.timeindex", func(b []byte) []byte { return append(b, make([]byte, 120)...) })
 		s.expect("check", 1, "DAMAGE", "1970")
-		s.expect("predict start", 1, "EXPIRES", "00000000000000000000.timeindex", "Next: kafsck check")
+		s.expect("predict start", 1, "EXPIRES", "00000000000000000000.timeindex", "[$] kafsck repair /")
 		s.expect("repair plan", 1, "rebuild-timeindex")
 		s.remove(".kafka_cleanshutdown")
 		s.remove("recovery-point-offset-checkpoint")

@@ -25,7 +25,7 @@ func TestStepsOnWindowsOfferNoRepairInPlace(t *testing.T) {
 			{"explain", "java.io.IOException: Malformed line in checkpoint file (/" + checkpoint + "): 'junk'"},
 		} {
 			_, out, _ := kafsck(args...)
-			if inPlace.MatchString(out) != runbook.RepairsInPlace || !strings.Contains(out, "Next: kafsck") {
+			if inPlace.MatchString(out) != runbook.RepairsInPlace || !strings.Contains(out, "$ kafsck") {
 				t.Errorf("%q with RepairsInPlace=%v:\n%s", args, runbook.RepairsInPlace, out)
 			}
 		}

@@ -40,7 +40,7 @@ func TestQuestionsPrintNoSteps(t *testing.T) {
 	for _, dir := range stages {
 		for _, verb := range []string{"epochs", "diff", "loss", "history"} {
 			_, text, _ := kafsck(verb, dir)
-			if strings.Contains(text, "\nNext:") || strings.Count(text, "DO NOT ") > 1 {
+			if strings.Contains(text, "\n   $ ") || strings.Count(text, "DO NOT ") > 1 {
 				t.Errorf("%s %s prints a runbook:\n%s", verb, dir, text)
 			}
 			_, lines, _ := kafsck(verb, "--json", dir)

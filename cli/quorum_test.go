@@ -26,7 +26,7 @@ func (s scene) movedFiles(voters ...int) (flags string) {
 func (s scene) restoreByTheSteps(flags string) string {
 	s.Helper()
 	code, text := prose(append(strings.Fields(flags), s.dir)...)
-	if code&exit.Findings == 0 || !strings.HasPrefix(text, "DO NOT START") || !strings.Contains(text, "Next: kafsck repair plan") {
+	if code&exit.Findings == 0 || !strings.HasPrefix(text, "DO NOT START") || !strings.Contains(text, "$ kafsck repair plan") {
 		s.Fatalf("exit code %d: %s", code, text)
 	}
 	plan := filepath.Join(s.TempDir(), "plan.json")
@@ -80,7 +80,7 @@ func TestEmptiedCombinedNodesNeverLead(t *testing.T) {
 			s.must(os.Rename(s.dir+"/../empty-quorum"+node+metadataLog, s.dir+node+metadataLog))
 			s.must(os.Rename(s.dir+node+"late-0", s.dir+node+"late-0.000000000000000000000000000a51de-stray"))
 		}
-		if _, text := prose(s.dir); !strings.Contains(text, "Next: find -H LOGDIR...") || strings.Contains(text, "--dead") {
+		if _, text := prose(s.dir); !strings.Contains(text, "$ find -H LOGDIR...") || strings.Contains(text, "--dead") {
 			s.Error(text)
 		}
 	})
@@ -131,7 +131,7 @@ func TestNewVoters(t *testing.T) {
 		s.expect("check", 0)
 	})
 	runScene(t, "a new controller", "quorum/brokers-only", func(s scene) {
-		s.expect("--dead 1,2,3", exit.Findings, "Next: kafka-storage.sh format .* --no-initial-controllers", "--controller ID@HOST:PORT")
+		s.expect("--dead 1,2,3", exit.Findings, "[$] kafka-storage.sh format .* --no-initial-controllers", "--controller ID@HOST:PORT")
 		_, plan := planOn(s.T, []string{collectNodes(s.T, s.dir)}, "--dead", "1,2,3", "--controller", "7@[::1]:9093")
 		applyPatches(s.T, plan, s.dir)
 		s.expect("--dead 1,2,3 --applied "+plan, 0, `includes \[::1\]:9093`, "Start controller 7 and broker 4", "!format")
@@ -141,7 +141,7 @@ func TestNewVoters(t *testing.T) {
 		flags := s.restoreByTheSteps(s.movedFiles(1, 2, 3))
 		s.remove("node-2*")
 		s.must(os.Rename(old+"/node-2", s.dir+"/node-2"))
-		s.expect(flags, exit.Findings, "controller 2: .*its patch was not applied", "Next: kafsck repair plan", "!Start controller")
+		s.expect(flags, exit.Findings, "controller 2: .*its patch was not applied", "[$] kafsck repair plan", "!Start controller")
 	})
 	runScene(t, "refusals", "quorum/one-survivor", func(s scene) {
 		const plan = "repair plan --dead 1,2 --controller "
@@ -173,7 +173,7 @@ func TestAQuorumThatCanMeetIsQuiet(t *testing.T) {
 	for _, voter := range []string{"1", "2", "3"} {
 		one := scene{t, root + "/moved/node-" + voter}
 		one.expect("", 0, "!DO NOT START", "!--dead")
-		one.expect(root+"/moved/node-4", 0, "^OK", "Voters . and . were not seen", "!Now:")
+		one.expect(root+"/moved/node-4", 0, "^OK", "Voters . and . were not seen", "! 1[.] ")
 	}
 	s := scene{t, root + "/moved"}
 	stays := s.configured("node.id=3 controller.listener.names=controller listeners=controller://:25003")

@@ -77,7 +77,7 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 		if answersLoss := verb == "" || verb == "loss"; strings.Contains("\n"+texts[verb], "\nLOST ") != answersLoss || strings.Contains(texts[verb], "recoverable") != answersLoss {
 			t.Errorf("kafsck %s does not answer its own question:\n%s", verb, texts[verb])
 		}
-		next := words.If(verb == "" || verb == "check", "Next: kafsck --keep", "Verdict and steps: kafsck "+dir)
+		next := words.If(verb == "" || verb == "check", "$ kafsck --keep", "Verdict and steps: kafsck "+dir)
 		for _, want := range []string{" " + words.Comma(committed) + " committed records", next} {
 			if !strings.Contains(texts[verb], want) {
 				t.Errorf("kafsck %s lacks %q:\n%s", verb, want, texts[verb])

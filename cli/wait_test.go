@@ -11,9 +11,9 @@ import (
 	"kafsck/internal/testing/fixture"
 )
 
-var laterStep = regexp.MustCompile(`\nThen: `)
+var laterStep = regexp.MustCompile(`\n2\. `)
 
-var startAdvice = regexp.MustCompile(`(Now|Then): +Start |in any order|No records are at risk|NOTHING TO DO`)
+var startAdvice = regexp.MustCompile(`\d\. Start |in any order|No records are at risk|NOTHING TO DO`)
 
 // While a disk that decides the loss is missing, no verb advises a start, and the next step of each asks for that disk.
 func TestMissingDiskComesFirst(t *testing.T) {
@@ -45,7 +45,7 @@ func TestMissingDiskComesFirst(t *testing.T) {
 					_, verdict, _ := kafsck(strings.Fields(referral)...)
 					out += verdict
 				}
-				_, next, _ := strings.Cut(out, "\nNow:")
+				_, next, _ := strings.Cut(out, "\n1. ")
 				next = laterStep.Split(next, 2)[0]
 				next, _, _ = strings.Cut(next, "Until you have that, you can keep the evidence")
 				if code == 0 || code > 3 || !strings.Contains(next, c.add) || strings.Contains(next, "kafsck") || startAdvice.MatchString(out) {

@@ -7,7 +7,7 @@ func TestOverview(t *testing.T) {
 	s.sees("READ-ONLY", "Looking for Kafka's directories") // before anything is read
 	s.settle()
 	s.sees("LOST: at least 100 committed records in 1 partition; still on broker 1.", "›L unclean-demo  LOST", "Keep broker 1 stopped")
-	s.keys("v").sees("recoverable  all that were counted, from broker 1", "Keep broker 1 stopped", "Now:  ", "kafsck export --lost").keys("esc")
+	s.keys("v").sees("recoverable  all that were counted, from broker 1", "Keep broker 1 stopped", "1. ", "kafsck export --lost").keys("esc")
 	s.keys("F").sees("acked-records-only-on", "Committed records")
 	s.keys("enter").sees("offsets 100–199", "held by broker 1")
 	s.keys("esc", "esc").sees("1 partition ·")

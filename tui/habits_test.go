@@ -194,7 +194,7 @@ func TestCommandsOfTheVerdictStandAlone(t *testing.T) {
 	if len(want) < 2 || !slices.Equal(got, want) || !strings.Contains(s.view(), " \\\n") {
 		t.Errorf("got %q, want %q:\n%s", got, want, s.view())
 	}
-	s.sees("Now:  ")
+	s.sees("1. ")
 
 	lines := wrapCommand(`printf '<%s>' 'a b  c' "d e" f\ g last`, 14)
 	if out, err := exec.Command("sh", "-c", strings.Join(lines, "\n    ")).Output(); err != nil || string(out) != "<a b  c><d e><f g><last>" {

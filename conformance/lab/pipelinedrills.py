@@ -102,7 +102,7 @@ class Drill:
     def run_resets(self, printed: str) -> None:
         """Runs the printed aborts and resets. A reset fails until the sessions of the killed consumers have ended."""
         for line in printed.splitlines():
-            if command := re.fullmatch(r"(?:Next:| +\$)?\s+((?:printf|kafka-consumer-groups\.sh|kafka-transactions\.sh) [-'].*)", line):
+            if command := re.fullmatch(r"(?: +\$)?\s+((?:printf|kafka-consumer-groups\.sh|kafka-transactions\.sh) [-'].*)", line):
                 self.lab.until(command[1], partial(self.succeeds, command[1]), 90, step=3)
 
     def apply(self, *flags: str) -> None:

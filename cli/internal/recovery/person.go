@@ -144,13 +144,13 @@ func menu(held, group steps.List) (lines []string, choices []task.Task) {
 	}
 	lines = list.Lines(true)
 	for _, a := range options {
-		label := "      "
+		label := "   "
 		if a.Task != nil {
 			choices = append(choices, a.Task)
 			label = fmt.Sprintf("  [%d] ", len(choices))
 		}
 		lines = append(lines, steps.Wrap(label, a.Text)...)
-		lines = append(lines, words.If(a.Task == nil, "    $ ", "      ")+visible.Escape(a.Command))
+		lines = append(lines, words.If(a.Task == nil, steps.CommandPrefix, "      ")+visible.Escape(a.Command))
 	}
 	return lines, choices
 }

@@ -48,7 +48,7 @@ ADDS = {
     "save": ("create-topic", "restore"),
     "close": (),
 }
-RESTORE_COMMAND = re.compile(r"^(?:Next: | {4}\$ )((?:kafsck-restore|kafka-\w+\.sh) .*)", re.MULTILINE)
+RESTORE_COMMAND = re.compile(r"^ +\$ ((?:kafsck-restore|kafka-\w+\.sh) .*)", re.MULTILINE)
 # What kafsck txns prints for a hanging transaction, without the checks and the form for old brokers.
 TXNS_COMMAND = re.compile(r"^ {4}(kafsck export .*|kafsck-restore .*|kafka-transactions.sh .* --start-offset \d+)$", re.MULTILINE)
 UNFILLED = re.compile(r"\b(HOST|LOGDIR|DEVICE)\b")

@@ -11,7 +11,7 @@ import (
 const Connection = " --bootstrap-server " + Broker
 
 // Hint is for the first command that connects to the cluster, if there is no file with client properties.
-const Hint = "For TLS or SASL, give kafsck --command-config FILE."
+const Hint = "HOST is a running broker. For TLS or SASL, give kafsck --command-config FILE."
 
 // Secured gives a file with client properties to every tool in a shell line that connects to the placeholder Broker,
 // unless the file is "" or the line has one. The flag follows the address, because some tools refuse it after their

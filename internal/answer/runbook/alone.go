@@ -85,9 +85,9 @@ func (r *runbook) hasPlainDirectories() bool {
 
 func (r *runbook) repairByOneCommand(more ...incident.BrokerRef) {
 	brokers := verdict.Union(r.repaired(), more...)
-	s := r.add(steps.Plan, "plan the repair", brokers, "Repair the files in place. This shows the plan, and asks before it changes anything.")
+	s := r.add(steps.Plan, "plan the repair", brokers, "Repair the files in place.")
 	if r.Case.Seen.WithoutMetadata && r.restart.Plan.Damaged && !r.Metadata.Journal {
-		s.Text = "If other brokers have replicas, add their directories first, because they may have the damaged records. Otherwise repair the files in place. This asks before it changes anything."
+		s.Text = "If other brokers have replicas, add their directories first, because they may have the damaged records. Otherwise repair the files in place."
 	}
 	s.Command = r.Again("repair")
 	s.Continues = true
@@ -95,7 +95,10 @@ func (r *runbook) repairByOneCommand(more ...incident.BrokerRef) {
 	if !RepairsInPlace {
 		s.Text = "Plan a patch for the original. On Windows, a repair in place needs WSL."
 		s.Command = plan
-	} else if !r.Metadata.LoneCopy {
+	} else {
+		s.GoOn("It shows the plan, and asks before it changes anything.")
+	}
+	if RepairsInPlace && !r.Metadata.LoneCopy {
 		s.Instead = []steps.Alternative{{Text: "Or, if these are copies, plan a patch for the original:", Command: plan}}
 	}
 	r.add(steps.Repair, "apply the plan", brokers, "Apply the plan as that command says.")

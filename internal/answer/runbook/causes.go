@@ -68,11 +68,12 @@ func (r *runbook) addCure(s *steps.Step, f *finding.Finding) {
 	switch {
 	case f.Code == finding.FileUnreadable && one.User != "":
 		dirs := r.ownDirs()
-		s.Text = "As root, give the files back to Kafka's user." + words.When(dirs[0] == anyLogDir, " LOGDIR stands for all log directories of the broker.")
+		s.Text = "As root, give the files back to Kafka's user."
+		s.GoOn(words.When(dirs[0] == anyLogDir, "LOGDIR stands for all log directories of the broker."))
 		s.Command = visible.Command(slices.Concat([]string{"chown", "-RH", one.User}, dirs)...) + " && " + visible.Command(slices.Concat([]string{"chmod", "-R", "u+rwX"}, dirs)...)
 		s.OnBroker = true
 	case lacksID && r.isOneDisk() && r.restart.ClusterID == "":
-		s.Text += " This shows the cluster.id."
+		s.Text += " The command only shows the cluster.id."
 		s.Command = kafkacmd.ClusterID()
 	}
 }

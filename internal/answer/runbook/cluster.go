@@ -217,7 +217,8 @@ func (r *runbook) repairsWithCluster(b incident.BrokerRef) bool {
 }
 
 func (r *runbook) repairWithCluster(b incident.BrokerRef) {
-	s := r.add(steps.Plan, "plan the repair", []incident.BrokerRef{b}, "Prepare the start. This shows one plan, and asks before it repairs a file or moves a log aside.")
+	s := r.add(steps.Plan, "plan the repair", []incident.BrokerRef{b}, "Prepare the start.")
+	s.GoOn("It shows one plan, and asks before it repairs a file or moves a log aside.")
 	s.Command = r.goOn("repair")
 	s.Continues = true
 }

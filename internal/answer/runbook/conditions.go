@@ -22,7 +22,7 @@ import (
 // AllKept is what kafsck prestart says if it has kept all records that are known to be at risk.
 const AllKept = "no end is left out"
 
-const otherwiseRecover = "Otherwise start no broker, and run kafsck recover, or give kafsck the disks of all nodes."
+const otherwiseRecover = "Otherwise start no broker; run kafsck recover, or give kafsck the disks of all nodes."
 
 // largeRefetch is the size from which a refetch can slow down the clients of its leader.
 const largeRefetch = 1 << 30
@@ -82,8 +82,8 @@ func (r *runbook) checkPartitionsLed(b incident.BrokerRef, c decision.Condition)
 		allowed = append(allowed, words.Few(c.Partitions, examples))
 	}
 	s := r.addCheck("check that the partitions have leaders", r.describe("--unavailable-partitions"),
-		"%s the partitions without a leader, as a user who may see all topics. Go on if this succeeds and lists nothing%s. %s",
-		words.If(r.Case.Seen.WithoutMetadata, "If there are other brokers, list", "List"), words.Prefixed(" but ", words.List(allowed)), otherwiseRecover)
+		"%s the offline partitions, as a user who may see all topics.", words.If(r.Case.Seen.WithoutMetadata, "If there are other brokers, list", "List"))
+	s.GoOn("Go on if it succeeds and lists nothing" + words.Prefixed(" but ", words.List(allowed)) + ". " + otherwiseRecover)
 	if len(c.Nodes) > 0 {
 		s.Instead = []steps.Alternative{{Command: kafkacmd.ListBrokers(),
 			Text: "If " + voters(c.Nodes) + " still down, that command times out, because no quorum exists without this node. Then go on if this lists all other brokers:"}}
@@ -97,31 +97,34 @@ func voters(ids []int32) string {
 
 func (r *runbook) checkBrokersRun(b incident.BrokerRef, _ decision.Condition) *steps.Step {
 	return r.addCheck("check that the other brokers run", kafkacmd.ListBrokers(),
-		"No controller quorum exists without %s, so only check that the other brokers run. Go on if this lists each of them without an error. %s", b.Label(), otherwiseRecover)
+		"No controller quorum exists without %s, so only check that the other brokers run.", b.Label()).
+		GoOn("Go on if it lists each of them without an error. " + otherwiseRecover)
 }
 
 func (r *runbook) checkVotersFollow(_ incident.BrokerRef, c decision.Condition) *steps.Step {
 	subject := words.If(len(c.Nodes) > 0, "This voter may have", "If the node is also a controller, it has")
 	others := words.If(len(c.Nodes) > 0, voters(c.Nodes), "all other voters are")
 	return r.addCheck("check the quorum", kafkacmd.DescribeQuorum(),
-		"%s lost a vote or metadata, so check the quorum. Go on only if this shows a Leader, and %s listed with a Lag near 0.", subject, others)
+		"%s lost a vote or metadata, so check the quorum.", subject).
+		GoOn("Go on only if it shows a Leader, and " + others + " listed with a Lag near 0.")
 }
 
 func (r *runbook) checkQuorumStands(b incident.BrokerRef, c decision.Condition) *steps.Step {
 	majority := (len(c.Nodes)+1)/2 + 1
 	return r.addCheck("check the quorum", kafkacmd.DescribeQuorum(),
-		"%s is also a voter, so check that the quorum survives its stop. Go on only if %s%s listed with a Lag near 0. Otherwise start the missing voters first.",
-		words.Capital(b.Label()), words.When(majority < len(c.Nodes), fmt.Sprint("at least ", majority, " of ")), voters(c.Nodes))
+		"%s is also a voter, so check that the quorum survives its stop.", words.Capital(b.Label())).
+		GoOn("Go on only if " + words.When(majority < len(c.Nodes), fmt.Sprint("at least ", majority, " of ")) + voters(c.Nodes) +
+			" listed with a Lag near 0. Otherwise start the missing voters first.")
 }
 
 func (r *runbook) checkOthersInSync(incident.BrokerRef, decision.Condition) *steps.Step {
 	return r.addCheck("check that the others are in sync", r.describe("--under-replicated-partitions"),
-		"Check that the other brokers can take over. Go on only if each line of this has another broker in Isr.")
+		"Check that the other brokers can take over.").GoOn("Go on only if each line has another broker in Isr.")
 }
 
 func (r *runbook) checkAnotherLeads(b incident.BrokerRef, c decision.Condition) *steps.Step {
-	s := r.addCheck("check that another replica leads", r.describeLogs(c.Partitions), "Go on only if this shows another broker as Leader of %s, and no %s in Isr%s.",
-		words.Few(c.Partitions, examples), b.Name, words.When(c.OutsideELR, " or Elr"))
+	s := r.addCheck("check that another replica leads", r.describeLogs(c.Partitions), "Check who leads the partitions that are fetched again.")
+	s.GoOn(fmt.Sprintf("Go on only if it shows another broker as Leader of %s, and no %s in Isr%s.", words.Few(c.Partitions, examples), b.Name, words.When(c.OutsideELR, " or Elr")))
 	if r.Case.Seen.WithoutMetadata {
 		s.Instead = []steps.Alternative{{Text: "Only if there is no other replica, repair this one instead:", Command: r.Again("repair")}}
 	}
@@ -129,14 +132,25 @@ func (r *runbook) checkAnotherLeads(b incident.BrokerRef, c decision.Condition) 
 }
 
 func (r *runbook) checkLastCopy(b incident.BrokerRef, c decision.Condition) *steps.Step {
-	s := r.addCheck("check the last in-sync replicas", r.describeLogs(c.Partitions), `%s was the last in-sync replica of %s. Go on if this shows "Leader: none" or -1 there.`,
-		words.Capital(b.Label()), words.Few(c.Partitions, examples))
+	s := r.addCheck("check the last in-sync replicas", r.describeLogs(c.Partitions), "Check the partitions of which %s was the last in-sync replica.", b.Label())
+	s.GoOn(`Go on if it shows "Leader: none" or -1 for ` + words.Few(c.Partitions, examples) + ".")
 	if len(c.Nodes) > 0 {
-		s.Text += " After this crash, Kafka also waits for " + narrate.Brokers(verdict.BrokerRefs(c.Nodes...)) + " as an eligible leader replica (Elr)."
+		s.GoOn("After this crash, Kafka also waits for " + narrate.Brokers(verdict.BrokerRefs(c.Nodes...)) + " as an eligible leader replica (Elr).")
 	}
 	s.Instead = []steps.Alternative{{Text: "If another broker leads, the start can truncate the only copy. Save the records first:",
-		Command: r.Again("export", "--partition", strings.Join(c.Partitions, ","), "--out", r.Out("last-copy.jsonl"))}}
+		Command: r.Again("export", append(selecting(c.Partitions), "--out", r.Out("last-copy.jsonl"))...)}}
 	return s
+}
+
+// selecting returns the flags that select some partitions. If those are too many to read, it selects more.
+func selecting(partitions []string) []string {
+	if len(partitions) <= maxGone {
+		return []string{"--partition", strings.Join(partitions, ",")}
+	}
+	if topics := fewTopics(partitions); len(topics) > 0 {
+		return []string{"--topic", strings.Join(topics, ",")}
+	}
+	return nil
 }
 
 func (r *runbook) checkSpace(_ incident.BrokerRef, c decision.Condition) *steps.Step {
@@ -145,10 +159,11 @@ func (r *runbook) checkSpace(_ incident.BrokerRef, c decision.Condition) *steps.
 		free = "the " + words.Bytes(bytes) + " that are free"
 	}
 	s := r.addCheck("check the free space", visible.Command(kafkacmd.DescribeLogDirs(fewTopics(c.Partitions))...),
-		"Go on only if the size of %s on the leader%s fits into %s, plus what is moved to another disk.",
-		words.Few(c.Partitions, examples), words.When(c.Bytes > 0, ", at least "+words.Bytes(c.Bytes)+","), free)
+		"Check that the leaders' logs fit on this disk.")
+	s.GoOn(fmt.Sprintf("Go on only if the size of %s on the leader%s fits into %s, plus what is moved to another disk.",
+		words.Few(c.Partitions, examples), words.When(c.Bytes > 0, ", at least "+words.Bytes(c.Bytes)+","), free))
 	if c.Bytes >= largeRefetch {
-		s.Text += " To spare the clients, throttle it with leader.replication.throttled.rate and .replicas; kafsck predict catchup on the leader's files prints those commands."
+		s.GoOn("To spare the clients, throttle it with leader.replication.throttled.rate and .replicas; kafsck predict catchup on the leader's files prints those commands.")
 	}
 	return s
 }
@@ -156,8 +171,9 @@ func (r *runbook) checkSpace(_ incident.BrokerRef, c decision.Condition) *steps.
 // keepEnds adds kafsck prestart, whose exit code is always 0.
 func (r *runbook) keepEnds(b incident.BrokerRef, _ decision.Condition) *steps.Step {
 	dirs := r.ownDirs()
-	s := r.add(steps.Keep, "keep the ends of the logs", []incident.BrokerRef{b}, "On %s, save the newest records, which a start can truncate. Go on if this says %q.%s", b.Label(), AllKept,
-		words.When(dirs[0] == anyLogDir, " LOGDIR stands for all its own log directories, never for a copy."))
+	s := r.add(steps.Keep, "keep the ends of the logs", []incident.BrokerRef{b}, "On %s, save the newest records, which a start can truncate.", b.Label())
+	s.GoOn(fmt.Sprintf("Go on if it says %q.", AllKept))
+	s.GoOn(words.When(dirs[0] == anyLogDir, "LOGDIR stands for all its own log directories, never for a copy."))
 	s.Command = OnPaths(dirs...)("prestart")
 	s.OnBroker = true
 	return s

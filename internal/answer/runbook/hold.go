@@ -6,7 +6,9 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
@@ -28,11 +30,9 @@ func (r *runbook) startCost() string {
 			costs = append(costs, cost)
 		}
 	}
-	isUnkept := len(r.unkept()) > 0 || (r.hasUnsaved() && !r.exportsLater)
 	_, _, isOrdered := x.StartOrder()
-	mayFail := len(x.Blocking) > 0 || r.Metadata.Quorum.Outage != nil || len(r.Unfinished) > 0
-	add(mayFail, "fail")
-	add(isUnkept, "delete records that are not saved yet")
+	add(r.mayFail(), "fail")
+	add(r.hasUnkept(), "delete records that are not saved yet")
 	add(r.needsExtension() || !isOrdered, "elect a replica that lacks records")
 	add(len(r.repaired()) > 0, "truncate or spread the damage")
 	add(len(x.Blocked) > 0, "leave "+words.Few(x.Blocked, examples)+" unable to commit")
@@ -44,6 +44,35 @@ func (r *runbook) startCost() string {
 		return unknownCost
 	}
 	return "A start now can " + words.List(costs) + words.If(isChecked, ".", ". More may be at risk.")
+}
+
+// whyStopped gives the main reason against the start of some brokers. last are the logs of a last in-sync replica.
+func (r *runbook) whyStopped(brokers []incident.BrokerRef, last []verdict.OwnLog) string {
+	own := r.obstacles().For(brokers...)
+	_, _, isOrdered := r.restart.StartOrder()
+	switch {
+	case len(last) > 0 && len(brokers) == 1 && brokers[0] == last[0].Broker:
+		return "it was the last in-sync replica of " + words.Few(starts.Names(ofUsersFirst(last)), 1) + ", so a start can delete the only copy"
+	case r.hasUnkept():
+		return "a start can delete records that are not saved yet"
+	case r.needsExtension() || !isOrdered:
+		return "Kafka can elect a replica that lacks records"
+	case own.Has(decision.NewDisk, decision.EmptyDisk):
+		return "a log directory is empty"
+	case r.mayFail():
+		return "a start can fail"
+	case r.isOnOneMachine && own.Has(decision.Refetch):
+		return "a start would keep the damage in " + words.Few(starts.Names(own.Logs(decision.Refetch)), 1)
+	case len(r.repaired()) > 0 || own.Has(decision.Repair):
+		return "the files need a repair first"
+	}
+	return "nothing proves yet that a start is safe"
+}
+
+func (r *runbook) hasUnkept() bool { return len(r.unkept()) > 0 || (r.hasUnsaved() && !r.exportsLater) }
+
+func (r *runbook) mayFail() bool {
+	return len(r.restart.Blocking) > 0 || r.Metadata.Quorum.Outage != nil || len(r.Unfinished) > 0
 }
 
 // Hold returns the warnings against a start, with what the brokers wait for and what a start before that would cost.
@@ -70,6 +99,7 @@ func Hold(warnings, remaining steps.List) steps.List {
 		if len(titles) > 0 {
 			awaited = words.Plural(len(titles), "this step: ", "these steps: ") + strings.Join(lists.Head(titles, maxAwaited), "; ")
 		}
+		s.Why = ""
 		s.Text = "Keep " + s.Nodes + " stopped. " + words.Plural(len(s.Brokers), "It waits", "They wait") + " for " + awaited + ". " + s.StartCost
 	}
 	return warnings

@@ -6,7 +6,6 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
@@ -222,6 +221,7 @@ func (x *InPlace) startOwn(r *runbook) bool {
 func (x *InPlace) isOnlyAssumedDown(r *runbook) bool {
 	wasRepaired := x.Done != nil || len(r.repairedBefore()) > 0
 	isSick := r.obstacles().Has(decision.Refetch, decision.MetadataRefetch)
-	isStopped := x.IsStatedDown || r.hasAnswer() || len(r.Nodes.Where(func(n nodes.Node) bool { return n.LooksStopped })) > 0
+	showsStop := r.Metadata.OneDisk.HasCleanMarker || len(r.Metadata.OneDisk.Own) > 0
+	isStopped := x.IsStatedDown || r.hasAnswer() || showsStop
 	return !wasRepaired && !isSick && !isStopped
 }

@@ -44,12 +44,13 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 		r.restoreAndCheck()
 		return
 	}
-	s := r.add(steps.Inspect, "check the start", r.toStart, "See whether the start has truncated anything. If you gave prestart --out, add that folder.")
+	s := r.add(steps.Inspect, "check the start", r.toStart, "See whether the start has truncated anything.")
+	s.GoOn("If you gave prestart --out, add that folder.")
 	s.Command = OnPaths(r.ownDirs()...)("", "--quick")
 	s.OnBroker = true
 	s.Task = new(task.Notice)
 	if moved := r.ownLogs(decision.Refetch); len(entriesOf(moved)) > 0 {
-		s.Text += " If " + fewLogs(moved) + " does not get in sync, give kafsck the leader's log directory and ASIDE."
+		s.GoOn("If a moved partition does not get in sync, give kafsck the leader's log directory and ASIDE.")
 	}
 }
 
@@ -65,12 +66,17 @@ func (r *runbook) makeRoom(b incident.BrokerRef) {
 // offerComparison names the compacted logs that may have missed tombstones. An old copy looks the same, so it is optional.
 func (r *runbook) offerComparison(b incident.BrokerRef) {
 	if logs := r.judgement().MayHaveMissedTombstones(r.NowMs); len(logs) > 0 {
-		s := r.add(steps.Inspect, "compare the compacted logs", nil, "If %s has been down for longer than delete.retention.ms of %s, it can bring deleted keys back. "+
-			"Then compare it with the leaders: LEADERS are their bundles or copies.", b.Label(), fewLogs(logs))
+		s := r.add(steps.Inspect, "compare the compacted logs", nil, "If %s was down for longer than delete.retention.ms, compare it with the leaders.", b.Label())
+		s.GoOn("It can bring back deleted keys of " + fewLogs(ofUsersFirst(logs)) + ". LEADERS are their bundles or copies.")
 		s.Command = OnPaths(append(slices.Clone(r.Paths), "LEADERS")...)("")
 		s.Optional = true
 		s.Task = new(task.Notice)
 	}
+}
+
+func ofUsersFirst(logs []verdict.OwnLog) []verdict.OwnLog {
+	isInternal := func(x verdict.OwnLog) bool { return verdict.IsInternal(x.Topic) }
+	return slices.Concat(lists.Without(logs, isInternal), lists.Filter(logs, isInternal))
 }
 
 func (r *runbook) isKnownDown(b incident.BrokerRef) bool {
@@ -79,7 +85,8 @@ func (r *runbook) isKnownDown(b incident.BrokerRef) bool {
 
 // askForOwnMetadata adds the request for a metadata log, without which the start of an only node makes strays of all partitions.
 func (r *runbook) askForOwnMetadata() {
-	s := r.add(steps.AddInput, "add the metadata", r.toStart, "No input has __cluster_metadata-0, so the start cannot be checked. Add it: METADATA is this node's metadata.log.dir, or a controller's bundle.")
+	s := r.add(steps.AddInput, "add the metadata", r.toStart, "No input has __cluster_metadata-0, so add it to check the start.")
+	s.GoOn("METADATA is this node's metadata.log.dir, or a controller's bundle.")
 	s.Command = OnPaths(append(slices.Clone(r.Paths), "METADATA")...)("", Progress{Down: ids(r.toStart)}.Flags()...)
 	s.Continues = true
 	s.Instead = r.rebuild("If no node has the metadata any more", "rebuild them from all brokers. ID is each controller's node.id")

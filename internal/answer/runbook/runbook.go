@@ -217,8 +217,7 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 		s := addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped %s.", r.nodes(brokers), words.If(r.list.Has(steps.Start, steps.Repair), "until a step says otherwise", "for now"))
 		s.Nodes = r.nodes(brokers)
 		s.StartCost = r.startCost()
-		isOnlyOne := len(last) > 0 && len(brokers) == 1 && brokers[0] == last[0].Broker
-		s.Why = words.When(isOnlyOne, "it was the last in-sync replica of "+fewLogs(last)+", so a start can delete the only copy")
+		s.Why = r.whyStopped(brokers, last)
 	}
 	if n := len(unsure); n > 0 {
 		addTo(&list, steps.KeepStopped, "keep stopped", unsure, "If %s stopped.", narrate.Brokers(unsure)+words.Plural(n, " is down, keep it", " are down, keep them")).IfDown = true
@@ -252,7 +251,7 @@ func Warning(list steps.List) (word, brokers string) {
 	}
 	who := cmp.Or(list[0].Nodes, narrate.Brokers(verdict.BrokerRefs(list[0].Brokers...)))
 	if isCuredByStart(list) {
-		return "KEEP THE EVIDENCE", "first. After that, a start of " + who + " is the remedy"
+		return "KEEP THE EVIDENCE", "first, and then start " + who
 	}
 	return "DO NOT START", who + " yet" + words.Prefixed(": ", list[0].Why)
 }

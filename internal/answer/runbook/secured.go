@@ -15,7 +15,7 @@ import (
 func Secured(list steps.List, file string) steps.List {
 	takesFile := func(s steps.Step) bool { return strings.Contains(s.Command, kafkacmd.Connection) && !s.OnBroker }
 	if at := slices.IndexFunc(list, takesFile); at >= 0 && file == "" {
-		list[at].Text += " " + kafkacmd.Hint
+		list[at].GoOn(kafkacmd.Hint)
 	}
 	return withFile(list, file)
 }

@@ -4,13 +4,11 @@
 package steps
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/task"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
 )
 
 // Kind says what a step does. The values appear in JSON output and in plans.
@@ -83,10 +81,22 @@ type Step struct {
 	Condition *decision.Condition `json:"-"`
 	// Decisions are those on the Brokers of a KeepStopped or a Start step. Each node has one in a list.
 	Decisions []decision.Start `json:"-"`
-	// Why is the reason for a KeepStopped step, if no finding and no loss states it.
+	// Why is the reason for a KeepStopped step, which the first line of an answer gives. It is "" once Text has the reason.
 	Why string `json:"-"`
+	// Lead is the beginning of Text that comes before the command, if GoOn has added more.
+	Lead string `json:"-"`
 	// Task is how kafsck recover takes the step. If it is nil, a person has to.
 	Task task.Task `json:"-"`
+}
+
+// GoOn adds what the reader needs after the command: the output that lets them go on, or the meaning of a placeholder.
+// Whatever has to be known before the command is run belongs into Text itself.
+func (s *Step) GoOn(text string) *Step {
+	if text != "" {
+		s.Lead = cmp.Or(s.Lead, s.Text)
+		s.Text += " " + text
+	}
+	return s
 }
 
 // Alternative is a command that can replace a step. Text says when to prefer it.
@@ -130,101 +140,4 @@ func (l List) Decisions() []decision.Start {
 // Next returns the index of the first step that asks for an action, or -1.
 func (l List) Next() int {
 	return slices.IndexFunc(l, func(s Step) bool { return s.Kind != KeepStopped && !s.IsPremise })
-}
-
-// The prefixes have the same width, so that sentences and commands line up.
-const (
-	nowPrefix     = "Now:  "
-	nextPrefix    = "Next: "
-	thenPrefix    = "Then: "
-	laterPrefix   = "Later: "
-	commandPrefix = "    $ "
-	indent        = "      "
-)
-
-// Lines lays out the list. "Now:" marks the first action, and "Next:" its command, which scripts look for. One line names
-// the later steps. Unless all is set, those include all that follow a command which prints them again.
-func (l List) Lines(all bool) (out []string) {
-	next := l.Next()
-	for i, s := range l {
-		if s.IsPremise {
-			out = append(out, visible.Escape(s.Text+" "+s.Instead[0].Text+" "+s.Instead[0].Command))
-			continue
-		}
-		out = append(out, Wrap(l.Label(i), s.Text)...)
-		if s.Command != "" {
-			out = append(out, words.If(i == next, nextPrefix, commandPrefix)+visible.Escape(s.Command))
-		}
-		for _, a := range s.Instead {
-			out = append(out, Wrap(indent, a.Text)...)
-			out = append(out, commandPrefix+visible.Escape(a.Command))
-		}
-		later := l[i+1:]
-		if len(later) == 0 {
-			break
-		}
-		if isRepeated := s.Continues && !later[0].IsEpilogue; later[0].IsLater || (isRepeated && !all) {
-			if s.Asks != "" {
-				later = slices.Concat(List{{Title: s.Asks}}, later)
-			}
-			return append(out, later.preview())
-		}
-	}
-	return out
-}
-
-// Label returns the word before a step. A warning before the first action has none.
-func (l List) Label(i int) string {
-	switch next := l.Next(); {
-	case next < 0 || i < next:
-		return ""
-	case i == next:
-		return nowPrefix
-	case l[i].IsLater:
-		return laterPrefix
-	}
-	return thenPrefix
-}
-
-// After returns text, an empty line and Lines.
-func (l List) After(text []string, all bool) []string {
-	text = slices.Clip(text)
-	if len(l) > 0 && (len(text) == 0 || text[len(text)-1] != "") {
-		text = append(text, "")
-	}
-	return append(text, l.Lines(all)...)
-}
-
-// preview names as many of the steps as fit in one line, each title once.
-func (l List) preview() string {
-	var titles []string
-	for _, s := range l {
-		if title := visible.Escape(s.Title); !slices.Contains(titles, title) {
-			titles = append(titles, title)
-		}
-	}
-	for n := len(titles); ; n-- {
-		line := laterPrefix + strings.Join(titles[:n], "; ") + words.If(n < len(titles), "; …", "")
-		if n == 1 || visible.Width(line) <= min(words.Width(), screenWidth) {
-			return line
-		}
-	}
-}
-
-// screenWidth is the width of the screen that a verdict with its steps must fit.
-const screenWidth = 100
-
-// Wrap escapes prose and wraps it for that screen, or for a narrower terminal. The first line begins with first, and
-// the others are indented to match.
-func Wrap(first, prose string) []string {
-	width := min(words.Width(), screenWidth)
-	return visible.Wrap(first, strings.Repeat(" ", min(visible.Width(first), width/2)), visible.Escape(prose), width)
-}
-
-// Height returns how many rows of that screen the lines take. A long command takes several.
-func Height(lines []string) (rows int) {
-	for _, line := range lines {
-		rows += max(1, (visible.Width(line)+screenWidth-1)/screenWidth)
-	}
-	return rows
 }

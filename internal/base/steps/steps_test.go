@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOneStepIsMarkedAndOneLineNamesTheLaterOnes(t *testing.T) {
+func TestStepsAreNumberedAndOneLineNamesTheLaterOnes(t *testing.T) {
 	list := List{
 		{Kind: KeepStopped, Text: "Wait."},
 		{Kind: Stop, Text: "Stop it."},
@@ -14,19 +14,21 @@ func TestOneStepIsMarkedAndOneLineNamesTheLaterOnes(t *testing.T) {
 		{Kind: Start, Title: "start"},
 		{Kind: Close, Title: "close"},
 	}
+	list[2].GoOn("Go on if it says so.")
 	want := `text
 
 Wait.
-Now:  Stop it.
-Then: Save.
-    $ save
-      Or:
-    $ other
+1. Stop it.
+2. Save.
+   $ save
+   Go on if it says so.
+   Or:
+   $ other
 Later: start; close`
 	if got := strings.Join(list.After([]string{"text"}, false), "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	if got := list[2:].Lines(true); got[0] != "Now:  Save." || got[1] != "Next: save" || len(got) != 7 {
+	if got := list[2:].Lines(true); got[0] != "1. Save." || got[1] != "   $ save" || len(got) != 8 {
 		t.Errorf("got %q", got)
 	}
 	list[5].Title = strings.Repeat("long ", 20)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// nextMark begins the line that the operator pastes.
+// nextMark matches a label in place of a numbered step.
 var nextMark = regexp.MustCompile(`\b(Next|Then):`)
 
 // startsOrStops matches an instruction, at the beginning of a sentence or a clause, to start or stop a broker.

@@ -68,7 +68,7 @@ func TestManyTopicsGroupsAndEventsFit(t *testing.T) {
 		words.SetWidth(width)
 		for i, text := range printAll(t, &page.Scope{}, partitions) {
 			if strings.Count(text, "\n") > page.LongestText || !strings.Contains(text, "40,000 committed records") ||
-				!strings.Contains(text, adviceOf(i, "Next: kafsck export --lost --out lost.jsonl copies\n")) {
+				!strings.Contains(text, adviceOf(i, "$ kafsck export --lost --out lost.jsonl copies\n")) {
 				t.Errorf("width %d:\n%s", width, text)
 			}
 			for line := range strings.SplitSeq(text, "\n") {

@@ -82,6 +82,11 @@ func (s *section) status() string {
 	return s.word
 }
 
+// isSecondary reports whether the headline is enough while a worse section comes first. The same steps follow either way.
+func (s *section) isSecondary() bool {
+	return len(s.items) > page.FewPartitions && (s.items[0].class == verdict.Undetermined || s.items[0].class == verdict.NoLeader)
+}
+
 func (s *section) head() []string {
 	if s.headline == "" && s.items[0].isOneLine {
 		return []string{s.status() + " " + visible.Escape(s.items[0].prose)}
@@ -156,6 +161,8 @@ type sheet struct {
 	appendix []string
 	bottom   []string
 	steps    steps.List
+	// hasWarning is set if top begins with the warning against a start.
+	hasWarning bool
 	// referral takes the place of the steps in the answer to a question.
 	referral []string
 	// room is the number of lines that the answer may take unless details were asked for.
@@ -167,7 +174,11 @@ type sheet struct {
 // lines lays out the sheet. If the details do not fit, every section keeps its headline, and the sections take turns
 // filling the remaining lines with their rows.
 func (s *sheet) lines() []string {
-	end := append(page.WithSteps(s.paths, s.bottom, s.steps), s.referral...)
+	list := s.steps
+	if s.hasWarning && s.paths.TakeSteps == nil {
+		list = list.WithoutWarning()
+	}
+	end := append(page.WithSteps(s.paths, s.bottom, list), s.referral...)
 	all := slices.Clone(s.top)
 	for i := range s.sections {
 		all = append(all, s.sections[i].inFull()...)
@@ -209,6 +220,8 @@ func (s *sheet) lines() []string {
 		} else if i == 0 && s.sections[i].namesTopics { // however long the steps are
 			head = append(head, folded[0]...)
 			folded = folded[1:]
+		} else if i > 0 && s.sections[i].isSecondary() {
+			folded = nil
 		}
 		shown, rows, left = append(shown, head), append(rows, folded), left-len(head)
 	}

@@ -58,6 +58,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 	decisionLines := 0
 	if word, _ := runbook.Warning(s.steps); word != "" {
 		decisionLines = len(s.top)
+		s.hasWarning = true
 	}
 	if len(s.steps) == 0 && !v.LossOnly && runbook.HasRejoined(page.State(t.Paths, t.Scope, "")) {
 		s.bottom = append(s.bottom, "Nothing is left to do on this broker.")
@@ -84,6 +85,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: rows})
 		case h.BeforeRepair:
 			s.sections = append(s.sections, section{word: h.Word, headline: h.Text})
+		case h.Stall && s.hasWarning && v.LacksReplicas(): // the disk of a stopped broker only shows who waited before
 		case h.Stall:
 			s.top = slices.Insert(s.top, decisionLines, headline(h.Word, visible.Escape(h.Text))...)
 		case k == verdict.OK:

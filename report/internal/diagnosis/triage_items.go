@@ -119,7 +119,9 @@ func (t *Triage) losses(name string, x *incident.Partition) {
 				t.groupsUnknown = lists.AppendNew(t.groupsUnknown, why)
 			}
 		}
-		it.row("leader", narrate.RulingProse(x))
+		if t.proves() || x.Ruling.Guess {
+			it.row("leader", narrate.RulingProse(x))
+		}
 		t.items = append(t.items, it)
 	}
 	if len(parts) == 0 || !t.proves() {
@@ -321,8 +323,11 @@ func (t *Triage) finding(label string, f *finding.Finding) {
 		t.harmless(f)
 		return
 	}
-	if f.Kafka != "" || f.Severity >= finding.Damage {
+	if t.proves() && (f.Kafka != "" || f.Severity >= finding.Damage) {
 		it.row("Kafka", narrate.KafkaDoes(f))
+	}
+	if keys := narrate.KeysOf(f); keys != "" {
+		it.row("keys", keys)
 	}
 	for i := range f.Evidence {
 		if i < page.FewPartitions || page.ShowsAll(t.Paths) {

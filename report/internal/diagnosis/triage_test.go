@@ -32,7 +32,7 @@ func TestSheetFitsItsRoom(t *testing.T) {
 		}
 		lines := s.lines()
 		got := strings.Join(lines, "\n")
-		if steps.Height(lines) > verdictLines || lines[len(lines)-1] != "Next: kafsck export" {
+		if steps.Height(lines) > verdictLines || lines[len(lines)-1] != "   $ kafsck export" {
 			t.Fatalf("%d lines:\n%s", steps.Height(lines), got)
 		}
 		if strings.Count(got, "proof") < rows && !strings.Contains(got, "Details") {

@@ -99,7 +99,7 @@ func (t *Starts) Print(w io.Writer) error {
 	}
 	foot := slices.Concat(page.RebuildLines(scope), terminal.Render(t.limits()), []string{page.CheckedLine(scope)})
 	list := page.PredictedSteps(paths, scope, t.Brokers, t.tally.Effects)
-	next := list.Lines(page.ShowsAll(paths))
+	next := list.WithoutWarning().Lines(page.ShowsAll(paths))
 	var warning []string
 	if word, brokers := runbook.Warning(list); word != "" {
 		warning = steps.Wrap(word+" ", brokers+".")

@@ -180,12 +180,16 @@ func (w *Session) stepLines() (lines []string) {
 		if !w.Complete && s.Kind != steps.KeepStopped {
 			continue
 		}
-		lines = append(lines, "", list.Label(i)+s.Text)
+		before, after := s.Parts()
+		lines = append(lines, "", list.Label(i)+before)
 		if s.Command != "" {
 			lines = append(lines, ui.Prompt+s.Command)
 		}
+		if after != "" {
+			lines = append(lines, "   "+after)
+		}
 		for _, other := range s.Instead {
-			lines = append(lines, "      "+other.Text, ui.Prompt+other.Command)
+			lines = append(lines, "   "+other.Text, ui.Prompt+other.Command)
 		}
 		if s.Kind == steps.Keep && s.Continues && i+1 < len(list) {
 			var titles []string

@@ -84,7 +84,7 @@ func (s *Theme) UnreadPaths(list []logdir.PathError, w int) (lines []string) {
 }
 
 // Prompt begins a line for Control.Show that is a shell command.
-const Prompt = "    $ "
+const Prompt = "   $ "
 
 // Stack joins lines into a view.
 func Stack(lines []string, more ...string) string { return strings.Join(append(lines, more...), "\n") }

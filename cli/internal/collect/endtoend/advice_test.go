@@ -12,7 +12,7 @@ import (
 
 func TestSuggestedCommandsFitBundles(t *testing.T) {
 	stage := fixture.Unpack(t, "unclean-election/stage-b")
-	kafsck(t, collectAll(t, stage)).want(t, 1, "Next: kafsck --keep", "; collect the ends of the logs")
+	kafsck(t, collectAll(t, stage)).want(t, 1, "$ kafsck --keep", "; collect the ends of the logs")
 	kafsck(t, "--json", "--keep", filepath.Join(t.TempDir(), "incident-1"), "--running", "2", collectAll(t, stage, "--quick")).want(t, 1, "On broker 1, with a copy", "kafsck collect "+stage+"/broker-1 --tails")
 	kafsck(t, collectAll(t, stage, "--quick", "--with-records")).want(t, 1, "start broker 1; save the lost records")
 	bundles := collectAll(t, stage, "--with-records")
@@ -21,7 +21,7 @@ func TestSuggestedCommandsFitBundles(t *testing.T) {
 
 	write(t, stage+"/broker-2/unclean-demo-0/leader-epoch-checkpoint", make([]byte, 20))
 	bundles = collectAll(t, stage)
-	kafsck(t, "--partition", "unclean-demo-0", bundles).want(t, 1, "Next: kafsck collect "+stage+"/broker-1 --tails")
+	kafsck(t, "--partition", "unclean-demo-0", bundles).want(t, 1, "$ kafsck collect "+stage+"/broker-1 --tails")
 	kafsck(t, collectAll(t, stage, "--with-records")).want(t, 1, "; plan the repair")
 }
 

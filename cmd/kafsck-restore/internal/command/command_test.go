@@ -40,7 +40,7 @@ func TestRecordsAreKeptExactly(t *testing.T) {
 	lost[3].Value, lost[3].Codec = make([]byte, 2<<20), batch.LZ4 // it fits only compressed
 	m.save(append(m.lose("__consumer_offsets", "group=5"), lost...), `{"type":"confirmation","arguments":["my copies"]}`)
 
-	want := fmt.Sprintf("Next: kafsck-restore %s --bootstrap-server %s --quiet --execute\n", m.export, m.ListenAddrs()[0])
+	want := fmt.Sprintf("   $ kafsck-restore %s --bootstrap-server %s --quiet --execute\n", m.export, m.ListenAddrs()[0])
 	if got := lastLine(m.run(0)); got != want {
 		t.Errorf("got %swant %s", got, want)
 	}
@@ -48,7 +48,7 @@ func TestRecordsAreKeptExactly(t *testing.T) {
 		t.Fatal("the dry run wrote something")
 	}
 	for range 2 {
-		if got := lastLine(m.run(0, "--execute")); got != "Next: kafsck --known "+m.export+".receipt 'my copies'\n" {
+		if got := lastLine(m.run(0, "--execute")); got != "   $ kafsck --known "+m.export+".receipt 'my copies'\n" {
 			t.Error(got)
 		}
 		live := m.read("orders", 0, fork+1)

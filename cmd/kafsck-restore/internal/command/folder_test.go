@@ -85,7 +85,7 @@ func TestOneCommandFinishesAnIncident(t *testing.T) {
 		t.Error(out)
 	}
 	for range 2 {
-		if out := m.run(0, "--execute"); !strings.HasSuffix(out, "Next: kafsck "+m.dir+"\n") {
+		if out := m.run(0, "--execute"); !strings.HasSuffix(out, "$ kafsck "+m.dir+"\n") {
 			t.Error(out)
 		}
 		if m.isBlocked("n34") || m.isBlocked("exported") || !m.isBlocked("unsaved") {

@@ -84,7 +84,7 @@ func TestATopicThatWasCreatedAgainWithTheDefaults(t *testing.T) {
 	create.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: "t", NumPartitions: 1, ReplicationFactor: 1}}
 	_, err := create.RequestWith(context.Background(), m.client)
 	m.must(err)
-	for partition, want := range []string{"only one replica", "Next: kafka-topics.sh --bootstrap-server " + m.ListenAddrs()[0] + " --alter --topic t --partitions 2\n"} {
+	for partition, want := range []string{"only one replica", "   $ kafka-topics.sh --bootstrap-server " + m.ListenAddrs()[0] + " --alter --topic t --partitions 2\n"} {
 		lost := m.lose("gone", "a=1")
 		lost[0].Partition = fmt.Sprint("t-", partition)
 		m.save(lost, fmt.Sprintf(`{"type":"removed-partition","partition":"t-%d","topicGone":true}`, partition))
