@@ -102,7 +102,7 @@ func TestVerdictTestsTheConditionsOfTheStart(t *testing.T) {
 		{"all hold", func(*askedBroker) {}, 0, []string{"^OK", "but no batches", "kafsck prestart", start, "!" + byEye}},
 		{"the tail of a failover", func(b *askedBroker) { b.forkAt(864) }, 0, []string{"^OK", "truncates orders-1 .offsets 864–865", start}},
 		{"a hidden topic", func(b *askedBroker) { delete(b.Partitions, "orders-1") }, 2, []string{"may not see it", byEye, start}},
-		{"a partition without a leader", func(b *askedBroker) { b.Leaderless = []string{"other-0"} }, 0, []string{"^DO NOT START", "ther-0 has no leader", "!" + start}},
+		{"a partition without a leader", func(b *askedBroker) { b.Leaderless = []string{"other-0"} }, 0, []string{"^DO NOT START", "No broker leads other-0", "!" + start}},
 		{"a session that has not ended", func(b *askedBroker) {
 			b.Brokers = []int32{1, 2, 3}
 			b.Silent = []int32{2}
@@ -171,6 +171,29 @@ func TestRepairMovesALogAside(t *testing.T) {
 	}
 	expectProse(t, "repair undo", b.dir, 0)
 	requireSameContents(t, "after the undo", contentsOf(t, filepath.Join(b.dir, "orders-1")), damaged)
+}
+
+func TestRepairMovesDamagedMetadataAside(t *testing.T) {
+	for _, c := range []struct {
+		moved string
+		fault diskFault
+	}{
+		{"__cluster_metadata-0/quorum-state", editing("__cluster_metadata-0/quorum-state", 0, allZeros)},
+		{"__cluster_metadata-0", editing("__cluster_metadata-0/*.log", -1, withFlippedBit)},
+	} {
+		b := newAskedBroker(t).own()
+		c.fault(t, b.dir)
+		b.Quorum.Following = []int32{1}
+		b.expect("repair --yes --confirm refetch", 1, "voter 3 is not following", "!Start broker 2")
+		b.Quorum.Following = []int32{1, 3}
+		b.expect("verdict", 1, "kafsck repair --bootstrap-server", "!mv --")
+		b.expect("repair --yes --confirm refetch", 0, "REPAIRED /", "Start broker 2", "!mv --")
+		moved := filepath.Join(b.dir, c.moved)
+		isGone := !exists(moved)
+		if expectProse(t, "repair undo", b.dir, 0); !isGone || !exists(moved) {
+			t.Errorf("%s was not moved and put back", c.moved)
+		}
+	}
 }
 
 func TestRepairThrottlesALargeRefetch(t *testing.T) {

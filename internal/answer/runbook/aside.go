@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/repair"
 )
 
 // The steps of this file move files out of a log directory, so that its broker fetches them again.
@@ -101,7 +102,7 @@ func (r *runbook) offerRefetch(b incident.BrokerRef) {
 
 // refetchMetadata adds the move of the node's damaged metadata files.
 func (r *runbook) refetchMetadata(b incident.BrokerRef) {
-	if names := r.judgement().MovedMetadata(); len(names) > 0 {
+	if names := r.judgement().MovedMetadata(); len(names) > 0 && !r.hasMoved(repair.MetadataDir) {
 		text := "Move " + words.Few(names, examples) + " aside. The node gets the metadata from the controllers again."
 		r.addMove(b, "move the damaged metadata aside", text, r.Metadata.OneDisk.Voting.LogDir, names, false)
 	}

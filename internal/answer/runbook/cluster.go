@@ -189,8 +189,8 @@ func (r *runbook) explain(t starts.Test) (cause, remedy string) {
 	case isOfPartitions && slices.Contains(survey.Brokers, survey.Broker):
 		return "the cluster has not noticed yet that " + who + " is down", "Run this again once its session has ended. If that does not happen, the controllers have no quorum; then run kafsck recover."
 	case t.Kind == decision.PartitionsLed:
-		return partitions + words.Plural(len(t.Against), " has", " have") + " no leader, so more than this broker is down",
-			"Run this again once there is one. If other brokers have crashed too, start none, and run kafsck recover, or give kafsck the disks of all nodes."
+		return "no broker leads " + partitions + ", so more than this one is down",
+			"Run this again once there are leaders. If other brokers have crashed too, start none, and run kafsck recover, or give kafsck the disks of all nodes."
 	case t.Kind == decision.AnotherLeads:
 		return "the log of " + partitions + " has to be fetched again, but no other broker leads it, or " + who + " can still be elected",
 			"Run this again once the other replicas are in sync. If none can be, give kafsck their disks."
@@ -213,7 +213,8 @@ func (r *runbook) repairsWithCluster(b incident.BrokerRef) bool {
 	if !r.hasAnswer() || r.Planned != nil || len(r.Bundles) > 0 {
 		return false
 	}
-	return r.isRunning(b) || r.obstacles().Has(decision.Repair) || len(entriesOf(r.judgement().Movable())) > 0
+	moves := len(entriesOf(r.judgement().Movable())) + len(r.judgement().MovableMetadata())
+	return r.isRunning(b) || r.obstacles().Has(decision.Repair) || moves > 0
 }
 
 func (r *runbook) repairWithCluster(b incident.BrokerRef) {

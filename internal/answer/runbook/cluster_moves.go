@@ -35,22 +35,29 @@ func (x *InPlace) Refetches() (list []repair.Refetched) {
 				MovesCleanerOffsets: i == 0 && slices.Contains(entriesOf(logs), cleanerOffsets), EmptiesMarker: i == 0 && j.EmptiesMarker(logs)})
 		}
 	}
+	// The repair of other files is verified by a predicted start, which needs the metadata.
+	isOnlyWork := !slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool {
+		return !slices.ContainsFunc(list, func(log repair.Refetched) bool { return log.Partition == a.Partition })
+	})
+	if files := j.MovableMetadata(); len(files) > 0 && isOnlyWork {
+		metadata := repair.Refetched{LogDir: r.Metadata.OneDisk.Voting.LogDir, Partition: repair.MetadataDir, Files: files, Why: "the quorum has a leader without this node"}
+		for _, o := range j.Obstacles.Of(decision.MetadataRefetch) {
+			metadata.Codes = append(metadata.Codes, o.Finding.Code)
+		}
+		list = append(list, metadata)
+	}
 	return list
 }
 
 // KeepsEnds reports whether this run keeps the ends of the logs. It does if nothing but its own work stands before the start.
-func (x *InPlace) KeepsEnds() bool {
-	r := x.newRunbook()
-	left := r.obstacles().After(starts.OneDisk).Without(decision.Repair, decision.LastCopy)
-	isStopped := r.hasAnswer() && !r.Case.Asked.IsLocked
-	return isStopped && r.isOneDisk() && r.Metadata.OneDisk.IsWhole() && len(left) == 0
-}
+func (x *InPlace) KeepsEnds() bool { return x.newRunbook().judgement().IsLeftToRepair() }
 
 // HasOnlyCopies reports whether some lost records are neither kept nor exported.
 func (x *InPlace) HasOnlyCopies() bool { return x.newRunbook().hasOnlyCopies() }
 
 // WhyNotMove returns the reason against the move of some logs that a newer answer shows, or nil.
-func (x *InPlace) WhyNotMove(newer *restorecall.Survey, partitions []string) error {
+func (x *InPlace) WhyNotMove(newer *restorecall.Survey, logs []string) error {
+	partitions := lists.Without(logs, func(name string) bool { return name == repair.MetadataDir })
 	r := x.newRunbook()
 	j := r.judgement().With(newer)
 	r.Metadata.OneDisk.Survey = newer
@@ -64,6 +71,9 @@ func (x *InPlace) WhyNotMove(newer *restorecall.Survey, partitions []string) err
 		cause, _ := r.explain(failed[0])
 		return errors.New(cause)
 	}
+	if len(partitions) < len(logs) && len(j.MovableMetadata()) == 0 {
+		return errors.New("the cluster no longer shows its quorum")
+	}
 	if movable := starts.Names(j.Movable()); len(lists.Without(partitions, func(name string) bool { return slices.Contains(movable, name) })) > 0 {
 		return fmt.Errorf("the cluster no longer shows the leader's log of %s", words.Few(partitions, examples))
 	}
@@ -75,17 +85,15 @@ func (r *runbook) isPlannedRefetch(partition string) bool {
 	return r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Refetch && a.Partition == partition })
 }
 
+// hasMoved reports whether this run has moved a log aside.
+func (r *runbook) hasMoved(partition string) bool {
+	isMove := func(a repair.Action) bool { return a.Kind == repair.Refetch && a.Partition == partition && a.Carried() }
+	return r.inPlace != nil && r.inPlace.Done != nil && slices.ContainsFunc(r.Planned.Plan.Actions, isMove)
+}
+
 // leftToMove returns the logs that have to be fetched again, and that this run has not dealt with.
 func (r *runbook) leftToMove() []verdict.OwnLog {
-	logs := r.ownLogs(decision.Refetch)
-	if r.inPlace == nil || r.inPlace.Done == nil {
-		return logs
-	}
-	isMoved := map[string]bool{}
-	for a := range lists.Pointers(r.Planned.Plan.Actions) {
-		isMoved[a.Partition] = isMoved[a.Partition] || (a.Kind == repair.Refetch && a.Carried())
-	}
-	return lists.Without(logs, func(x verdict.OwnLog) bool { return isMoved[x.Name] })
+	return lists.Without(r.ownLogs(decision.Refetch), func(x verdict.OwnLog) bool { return r.hasMoved(x.Name) })
 }
 
 // throttleRate is a rate that most networks and disks can spare.

@@ -46,11 +46,29 @@ func (j *Judgement) Failed(conditions []decision.Condition) (list []Test) {
 	return list
 }
 
-// Movable returns the logs that kafsck may move aside itself, because it has seen that the conditions of that move hold.
-func (j *Judgement) Movable() []verdict.OwnLog {
+// IsLeftToRepair reports whether the cluster has answered about a stopped broker's own directories, and nothing stands before
+// its start but what kafsck repair does.
+func (j *Judgement) IsLeftToRepair() bool {
+	a := &j.facts.Case.Asked
 	isOwn := j.facts.IsOneDisk && j.facts.Metadata.OneDisk.IsWhole()
 	isClear := len(j.Obstacles.After(OneDisk).Without(decision.Repair, decision.LastCopy)) == 0
-	if j.facts.Case.Asked.Survey == nil || !isOwn || !isClear {
+	return a.Survey != nil && !a.IsLocked && isOwn && isClear
+}
+
+// MovableMetadata is Movable for the result of MovedMetadata. The node gets those files only from a quorum that has a leader.
+func (j *Judgement) MovableMetadata() []string {
+	if !j.IsLeftToRepair() || j.facts.Metadata.OneDisk.Survey.Quorum == nil {
+		return nil
+	}
+	if slices.ContainsFunc(j.votersFollow(), func(c decision.Condition) bool { return j.Test(c).Result != Holds }) {
+		return nil
+	}
+	return j.MovedMetadata()
+}
+
+// Movable returns the logs that kafsck may move aside itself, because it has seen that the conditions of that move hold.
+func (j *Judgement) Movable() []verdict.OwnLog {
+	if !j.IsLeftToRepair() {
 		return nil
 	}
 	fits := map[string]bool{}

@@ -64,6 +64,11 @@ func NewPlan(p *repair.Plan, isApplied bool) *Plan {
 		} else {
 			x.pending[a.Partition] = true
 		}
+		if a.Kind == repair.Refetch && a.Partition == metadataDir { // the quorum cures these findings, so its conditions remain
+			for _, code := range a.Findings {
+				x.left[leftKey{code: finding.Code(code)}] = leftFinding{isOfAny: true}
+			}
+		}
 	}
 	for _, l := range p.Left {
 		key := leftKey{finding.Code(l.Code), l.Partition}

@@ -207,9 +207,14 @@ func (x *tester) othersInSync(t *Test) {
 	}
 }
 
-// AreLedElsewhere tests AnotherLeads for logs that cannot be judged.
-func AreLedElsewhere(s *restorecall.Survey, partitions []string) bool {
-	t := Test{Condition: decision.Condition{Kind: decision.AnotherLeads, Partitions: partitions}}
-	(&tester{Survey: s}).anotherLeads(&t)
+// AreLedElsewhere tests AnotherLeads for logs that cannot be judged, and VotersFollow if the metadata log is among them.
+func AreLedElsewhere(s *restorecall.Survey, logs []string) bool {
+	x := &tester{Survey: s, Judgement: &Judgement{facts: Facts{Case: new(verdict.Case)}}}
+	t := Test{Condition: decision.Condition{Kind: decision.VotersFollow}}
+	if slices.Contains(logs, metadataDir) {
+		x.voters(&t)
+	}
+	t.Partitions = lists.Without(logs, func(name string) bool { return name == metadataDir })
+	x.anotherLeads(&t)
 	return t.Result == Holds
 }

@@ -14,6 +14,10 @@ import (
 type Refetched struct {
 	// LogDir is its log directory, as the inputs name it.
 	LogDir, Partition string
+	// Files and Codes are set only for the metadata log, whose findings belong to no partition. Files are what leaves the log
+	// directory: that log, or some of its files.
+	Files []string
+	Codes []finding.Code
 	// Why says who has its records.
 	Why string
 	// MovesCleanerOffsets and EmptiesMarker say what becomes of those files of the log directory.
@@ -56,15 +60,20 @@ func (b *builder) vacate(x Refetched) (ids []string) {
 	isOfLog := func(promise plan.Promise) bool { return promise.Root == root && promise.Dir == x.Partition }
 	p.Promises = slices.DeleteFunc(p.Promises, isOfLog)
 	b.Unchanged = slices.DeleteFunc(b.Unchanged, isOfLog)
-	p.Left = slices.DeleteFunc(p.Left, func(l plan.Left) bool { return l.Partition == x.Partition })
+	p.Left = slices.DeleteFunc(p.Left, func(l plan.Left) bool {
+		return l.Partition == x.Partition || (l.Partition == "" && slices.Contains(x.Codes, finding.Code(l.Code)))
+	})
 	return ids
 }
 
 func (b *builder) refetchAction(x Refetched) plan.Action {
 	t := b.ByDir[x.LogDir]
 	a := plan.Action{Kind: plan.Refetch, Root: t.Index, Partition: x.Partition, Dir: x.Partition, Confirm: true}
-	var does []string
-	if t.Live[x.Partition] != nil {
+	does := slices.Clone(x.Files)
+	for _, file := range x.Files {
+		a.AddEdits(assemble.Remove(file))
+	}
+	if len(x.Files) == 0 && t.Live[x.Partition] != nil {
 		a.AddEdits(assemble.Remove(x.Partition))
 		does = append(does, x.Partition)
 	}
@@ -76,6 +85,9 @@ func (b *builder) refetchAction(x Refetched) plan.Action {
 		a.AddEdits(assemble.Write(plan.CleanMarker, ""))
 	}
 	faults := lists.Filter(b.findingsByName[x.Partition], func(f *locatedFinding) bool { return f.Severity > finding.Note })
+	if len(x.Codes) > 0 {
+		faults = lists.Filter(b.findings, func(f *locatedFinding) bool { return f.At.Partition == "" && slices.Contains(x.Codes, f.Code) })
+	}
 	answer(&a, faults...)
 	subject := words.If(len(does) > 0, "moves "+words.List(does)+" aside", "empties "+plan.CleanMarker)
 	assemble.Describe(&a, subject, worstSummary(faults), x.Why)

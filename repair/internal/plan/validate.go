@@ -231,7 +231,9 @@ func (a *Action) exceedsRefetch(e Edit) bool {
 	if e.Op == Write {
 		return e.File != CleanMarker || e.Text == nil || *e.Text != ""
 	}
-	return e.Op != Remove || (e.File != a.Dir && e.File != CleanerOffsets)
+	isMetadataFile := a.Dir == "__cluster_metadata-0" && path.Dir(e.File) == a.Dir
+	isAllowed := e.File == a.Dir || e.File == CleanerOffsets || isMetadataFile
+	return e.Op != Remove || !isAllowed
 }
 
 // opFields lists the optional fields of Edit that each op may have.
