@@ -70,6 +70,9 @@ func ClusterAnswer(v *verdict.Case) (sentences []string) {
 	for cause, list := range byCause.All {
 		say(list, "Not compared: %s, because "+strings.ReplaceAll(cause, "%", "%%")+".", name)
 	}
+	if a.IsInSync() && !v.IsDone() && v.Class() != verdict.OK {
+		sentences = append(sentences, words.Capital(a.Broker.Label())+" is in sync in all its partitions.")
+	}
 	if len(a.NotOnDisk) > 0 {
 		sentences = append(sentences, "The cluster also assigns "+words.Few(a.NotOnDisk, namedReplicas)+" to this broker, which these directories lack.")
 	}

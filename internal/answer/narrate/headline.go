@@ -120,6 +120,9 @@ func Headlines(v *verdict.Case) (list []Headline) {
 			list = append(list, HeadlineOf(v, k))
 		}
 	}
+	if v.IsDone() && !slices.ContainsFunc(list, func(h Headline) bool { return h.Class == verdict.OK }) {
+		list = slices.Insert(list, 0, HeadlineOf(v, verdict.OK))
+	}
 	if deleted != "" {
 		list = append(list, Headline{Level: LevelWarning, Word: "DELETED", Text: deleted, Deleted: true})
 	}

@@ -90,8 +90,11 @@ func (a *Asked) isIncomplete() bool {
 }
 
 // IsDone reports whether a broker is back: in sync everywhere, without a fault, and with no lost record in its kept ends.
+// The doubt that an earlier crash has left is still reported, but nothing on this broker can settle it.
 func (c *Case) IsDone() bool {
-	return !c.LossOnly && c.Asked.IsInSync() && c.Class() == OK && c.Status()&Incomplete == 0
+	isClear := c.Class() == OK && c.Status()&Incomplete == 0
+	hasOnlyOldDoubt := slices.Equal(c.Classes(), []Class{Undetermined}) && c.OnlyCrashed()
+	return !c.LossOnly && c.Asked.IsInSync() && (isClear || hasOnlyOldDoubt)
 }
 
 // checkpointMs is how long a broker that runs takes to write its high watermarks.

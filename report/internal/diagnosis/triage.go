@@ -63,7 +63,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 	if len(s.steps) == 0 && !v.LossOnly && runbook.HasRejoined(page.State(t.Paths, t.Scope, "")) {
 		s.bottom = append(s.bottom, "Nothing is left to do on this broker.")
 	}
-	if v.Class() > verdict.Warning && len(told) == 0 { // an all-clear has it among its reservations
+	if v.Class() > verdict.Warning && len(told) == 0 && !v.IsDone() { // an all-clear has it among its reservations
 		for _, l := range narrate.UnjudgedElections(v) {
 			s.top = append(s.top, headline(l.Label, l.Text)...)
 		}
@@ -220,10 +220,11 @@ func (t *Triage) crashCondition(k verdict.Class, items []item) []string {
 }
 
 func (t *Triage) conditionLines() (out []string) {
-	if t.verdict.Asked.Survey != nil { // the cluster has answered them
-		return nil
+	reservations := page.Premises(t.Scope).Reservations(&t.verdict)
+	if t.verdict.Asked.Survey != nil { // the cluster has answered the others
+		reservations = narrate.UnjudgedElections(&t.verdict)
 	}
-	for _, l := range page.Premises(t.Scope).Reservations(&t.verdict) {
+	for _, l := range reservations {
 		out = append(out, headline(l.Label, l.Text)...)
 	}
 	return out
