@@ -64,12 +64,17 @@ def play_asking(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
     assert operator.has_started != (incident in incidents.HELD_BACK)
     if not operator.has_started:
         incidents.HELD_BACK[incident](scene)
-    elif incident is not incidents.hidden_topic:
+    elif incident is incidents.flipped_bit and len(scene.nodes) == 1:  # no other replica had that batch
+        assert operator.result == "LOST", operator.result
+    elif incident is incidents.hidden_topic:
+        assert operator.result == "NOT COMPARED", operator.result
+    else:
         assert operator.result == "DONE", operator.result
     assert not scene.unread()
     if incident in incidents.TRAPS:  # only the receipt of this incident accounts for those records
         for file in scene.data.glob("prestart-*.kafsck"):
             file.rename(operator.desk / file.name)
+    scene.receipts += operator.desk.glob("*.receipt")
     if scene.all_disks:
         operator.check_losses()
         operator.check_read_once("pair")

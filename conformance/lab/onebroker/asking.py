@@ -1,6 +1,7 @@
 """Takes the printed steps of kafsck with --bootstrap-server, and judges no output by eye unless a step asks for that."""
 
 import json
+import re
 import shlex
 from pathlib import Path
 
@@ -14,7 +15,7 @@ class AskingOperator(Operator):
     def __init__(self, kafsck: str, scene: Scene, desk: Path) -> None:
         super().__init__(kafsck, scene, desk)
         self.checks = 0  # of Kafka's tools, whose output is judged by eye
-        self.result = ""  # the first word of the last verdict
+        self.result = ""  # the status word of the last verdict
         self.lost: list[Line] = []  # as the disk and the running cluster show it before the start
         self.connection = ["--bootstrap-server", scene.lab.bootstrap() or f"127.0.0.1:{scene.lab.ports(SICK)[0]}"]
         if scene.security:
@@ -84,13 +85,15 @@ class AskingOperator(Operator):
         self.kafsck = kafsck
 
     def await_verdict(self, words: list[str]) -> None:
+        words = [*words, *(f"--known={receipt}" for receipt in self.scene.receipts)]
+
         def has_caught_up() -> bool:
             self.after_start = self.run(*words)
             return "Still catching up" not in self.after_start
 
         self.scene.lab.until("the verdict to show the broker in sync", has_caught_up, 120, 2)
         print(self.after_start, flush=True)
-        self.result = "DONE" if self.after_start.startswith("DONE") else " ".join(self.after_start.split()[:2])
+        self.result = re.split("[^A-Z? ]", self.after_start)[0].strip()
         self.follow(self.lines("step", *words))
 
     def check_losses(self) -> None:

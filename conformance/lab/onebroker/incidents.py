@@ -155,6 +155,7 @@ def empty_quorum_state(s: Scene) -> None:
 
 def long_absence(s: Scene) -> None:
     s.lab.create("brief", {0: [SICK, *OTHERS]}, cleanup_policy="compact", delete_retention_ms=5000)
+    s.idle.append("brief")
     s.write(s.lab.client(), "brief", 4)
     clean_stop(s)
     time.sleep(10)
@@ -240,7 +241,7 @@ def stop_after_crash_of_all(s: Scene) -> None:
 
 def force_leaders(s: Scene) -> None:
     def has_leaders() -> bool:
-        topics = [topic for topic in (*s.topics, "__transaction_state") if topic != SOLO and s.lab.part(topic)["leader"] not in OTHERS]
+        topics = [topic for topic in (*s.topics, *s.idle, "__transaction_state") if topic != SOLO and s.lab.part(topic)["leader"] not in OTHERS]
         for topic in topics:
             s.lab.call("elect", topic=topic, type="unclean")
         return not topics
@@ -281,6 +282,7 @@ def unclean_election(s: Scene) -> None:
 def leader_has_passed(s: Scene) -> None:
     """The leader deletes more records than the broker has ever had, so that Kafka rebuilds its replica."""
     s.lab.create("short", {0: [SICK, *OTHERS]})
+    s.idle.append("short")
     s.write(s.lab.client(), "short", 10)
     clean_stop(s)
     s.write(s.lab.client(), "short", 20)
@@ -289,6 +291,7 @@ def leader_has_passed(s: Scene) -> None:
 
 def recreated_topic(s: Scene) -> None:
     s.lab.create("again", {0: [SICK, *OTHERS]})
+    s.idle.append("again")
     s.write(s.lab.client(), "again", 10)
     clean_stop(s)
     s.lab.call("deleteTopic", topic="again")

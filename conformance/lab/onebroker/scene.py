@@ -23,6 +23,8 @@ class Scene:
         self.acks = Path(lab.root, "acks.jsonl")
         self.topics = [*REPLICATED, SOLO]
         self.destroyed = b""  # what a fault has taken from the last copy
+        self.idle: list[str] = []  # the further topics, whose records are not checked
+        self.receipts: list[Path] = []  # of the restores so far
         self.reset()
         self.rounds = 0
         self.turn = threading.Lock()
