@@ -83,6 +83,8 @@ type OwnLog struct {
 	// IsShort is set if a file shows that it has lost its end, whatever else is wrong. IsTorn is set if it ends in a part of a
 	// batch or in unexplained zeros, so that it may have.
 	IsShort, IsTorn bool
+	// MayLackMarker is set if a short log ends in an open transaction.
+	MayLackMarker bool
 	// These are those of its Copy.
 	IsEndCutOff, DropsRecords bool
 	// Faults are its findings that need more than a start.

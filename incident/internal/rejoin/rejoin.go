@@ -48,6 +48,7 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	addFindings(&x, own)
 	// If the directory may be a hot copy, no finding says so. But the steps start the disk as they see it.
 	x.IsShort = x.IsShort || endsBelowHighWatermark(c.Log)
+	x.MayLackMarker = x.IsShort && c.Log.Txns != nil && len(c.Log.Txns.Open) > 0
 	if x.IsShort || (x.AtStart != model.FindsIntact && x.AtStart != model.Misreads) {
 		x.UnreadISR = model.UnreadISR(p)
 	}

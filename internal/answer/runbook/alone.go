@@ -144,7 +144,8 @@ func (r *runbook) needsWayBack(b incident.BrokerRef) bool {
 		isDamaged := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart != incident.FindsIntact })
 		isPlain := r.hasPlainDirectoriesOf(b) && !r.FolderExists && r.Case.Closing == nil
 		isIdle := !r.Nodes.IsProvedRunning(b) && !r.Planned.hasWork()
-		return isDamaged && isPlain && isIdle
+		isSimple := isPlain && (r.obstacles().Has(decision.Repair) || !r.mayLackMarker()) // only the closing check finds such a transaction
+		return isDamaged && isSimple && isIdle
 	}
 	awaitsStart := len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0 || r.hasAnswer()
 	if r.obstacles().Has(decision.OwnMetadata) && !r.Metadata.OneDisk.IsEntire && !awaitsStart {
@@ -205,9 +206,13 @@ func (r *runbook) adviseAfterLoss(lostRecords bool) {
 	if lostRecords {
 		r.list = append(r.list, Inspect("Before the producers write again, see whether a consumer group is now beyond the end of its log.", OnPaths(r.Paths...)("groups")))
 	}
-	if len(r.restart.Hanging)+len(r.restart.MayHang) > 0 {
+	if len(r.restart.Hanging)+len(r.restart.MayHang) > 0 || (lostRecords && r.mayLackMarker()) {
 		r.add(steps.Abort, "end hanging transactions", nil, "If a transaction still hangs, end it with the commands that this prints.").Command = OnPaths(r.Paths...)("txns")
 	}
+}
+
+func (r *runbook) mayLackMarker() bool {
+	return slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.MayLackMarker })
 }
 
 // HasRejoined reports whether this is the verdict on a running broker whose start has truncated nothing, so that no step is left.
