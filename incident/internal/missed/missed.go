@@ -255,6 +255,14 @@ func (x *pair) addUndeleted() error {
 	return err
 }
 
+// endsAtCleanerOffset reports whether a gap ends where the witness's cleaner has stopped. Since Kafka 4.0, the cleaner keeps the
+// last batch of its round even if that is empty (Cleaner.cleanInto), so it may not have made this gap.
+func (x *pair) endsAtCleanerOffset(g *gap) bool {
+	dir := x.witness.Log.Partition
+	offset, found := dir.LogDir.CleanerOffsets.Line(dir)
+	return found && offset == g.To
+}
+
 func (x *pair) addValues(s replica.Span, gaps gapSummary, lacksBatch bool) {
 	if gaps.last == nil || gaps.last.From <= s.From {
 		return
@@ -268,7 +276,8 @@ func (x *pair) addValues(s replica.Span, gaps gapSummary, lacksBatch bool) {
 	if g.From < s.To {
 		g = gaps.last
 	}
-	m := x.entry(model.KeysReturn, lacksBatch || !g.absence.isKnown || g.absence.precedesLoss, g)
+	mayLackBatch := lacksBatch || x.endsAtCleanerOffset(g) || x.endsAtCleanerOffset(gaps.last)
+	m := x.entry(model.KeysReturn, mayLackBatch || !g.absence.isKnown || g.absence.precedesLoss, g)
 	m.Ranges = append(m.Ranges, s)
 	m.Values = append(m.Values, s)
 	m.Records += s.To - s.From

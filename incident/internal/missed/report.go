@@ -107,7 +107,12 @@ func isFit(p *model.Partition, c *model.Copy) bool {
 	lacksRecords := slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool {
 		return d.Bad >= 0 && [2]*model.Copy{d.A, d.B}[d.Bad] == c && !d.CopiedLater
 	})
-	isDamaged := lacksRecords || (len(c.Log.Damage(true)) > 0 && !c.Hot())
+	isDamage := func(a replica.Anomaly) bool { // a preallocated segment ends in zeros while its broker runs
+		isLast := a.Segment == len(c.Log.Segments)-1
+		hasAllCommitted := c.Log.HighWatermark == nil || *c.Log.HighWatermark <= c.Log.LogEndOffset
+		return a.Kind != replica.ZeroTail || !isLast || !hasAllCommitted
+	}
+	isDamaged := lacksRecords || (slices.ContainsFunc(c.Log.Damage(true), isDamage) && !c.Hot())
 	isStopped := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped
 	return !c.HasMissed && !isDamaged && !isStopped
 }
