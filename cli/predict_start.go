@@ -114,14 +114,10 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 	starts.RetentionAtMs = presentMs(c)
 	defer noteDemoDate(a, c)
 	s.inc.ExpectStarts(starts)
-	s.findNodeFaults()
+	s.scope.NodeFindings = nil // the predicted starts can change them
+	s.addNodeFaults(s.inc.Findings())
 	var tally verdict.StartTally
 	s.scope.DirsCondition = narrate.DirsCondition(starts.Brokers)
-	if missing := s.inc.MissingPartitions(); len(missing) > 0 {
-		s.inc.Errors = append(s.inc.Errors, missing...)
-		s.scope.Errors += len(missing)
-		a.Fail(exit.Incomplete)
-	}
 	for _, b := range starts.Brokers {
 		a.Fail(verdict.StartStatus(tally.AddNode(b)))
 		for _, failed := range b.Errors {

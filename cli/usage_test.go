@@ -254,7 +254,7 @@ func TestStartPredictsExpiryOfTimestampsInSeconds(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "server.properties")
 		write(t, file, tc.properties+"\n")
 		code, stdout, _ := kafsck("predict", "start", "--server-properties", file, logtest.Dir(t, tc.spec))
-		if (code == 1) != tc.expires || strings.Contains(stdout, "1970") != tc.expires || strings.Contains(stdout, "loses no record") == tc.expires {
+		if (code == 1) != tc.expires || strings.Contains(stdout, "1970") != tc.expires || strings.Contains(stdout, "can load its own logs") == tc.expires {
 			t.Errorf("%q: exit code %d\n%s", tc.properties, code, stdout)
 		}
 	}

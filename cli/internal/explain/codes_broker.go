@@ -14,6 +14,7 @@ func startHeadlines() group {
 			g.entries = append(g.entries, entry{effect.Word(), strings.ToUpper(meaning[:1]) + meaning[1:] + "."})
 		}
 	}
+	g.entries = append(g.entries, entry{"LOADS", "The broker's own logs load without a loss, but the steps have work to do before it may start."})
 	return g
 }
 

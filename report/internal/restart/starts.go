@@ -91,14 +91,15 @@ func (t *Starts) Print(w io.Writer) error {
 	t.comparedWithLoss(&context)
 	context.Verbatim(page.HotCopyLines(scope, "Half-copied files are not counted as damage. An exact prediction needs the files of a stopped broker.")...)
 	t.expiresByDefault(&context)
-	body := append(t.verdicts(), context...)
+	list := page.PredictedSteps(paths, scope, t.Brokers, t.tally.Effects)
+	isHeldBack := list.Has(steps.Keep, steps.Save, steps.Plan, steps.Manual, steps.Elect) && !t.lacksOtherBrokers()
+	body := append(t.verdicts(isHeldBack), context...)
 	for _, b := range t.Brokers {
 		if t.showsBlock(b) {
 			t.block(&body, b)
 		}
 	}
 	foot := slices.Concat(page.RebuildLines(scope), terminal.Render(t.limits()), []string{page.CheckedLine(scope)})
-	list := page.PredictedSteps(paths, scope, t.Brokers, t.tally.Effects)
 	next := list.WithoutWarning().Lines(page.ShowsAll(paths))
 	var warning []string
 	if word, brokers := runbook.Warning(list); word != "" {

@@ -23,7 +23,8 @@ type safeStart struct {
 }
 
 // verdicts returns the headlines of all brokers. Brokers whose start is safe share one headline.
-func (t *Starts) verdicts() (out narrate.Blocks) {
+// isHeldBack is set if the steps have work to do before any start.
+func (t *Starts) verdicts(isHeldBack bool) (out narrate.Blocks) {
 	var fine lists.Groups[safeStart, incident.BrokerRef]
 	for _, b := range t.Brokers {
 		lines, ok := t.verdict(b)
@@ -56,6 +57,10 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 			who = nodes("controller", refs)
 		case k.bare:
 			who, verb = "the copied part of "+who, words.Plural(n, "loads", "load")
+		}
+		if isHeldBack && !k.controller && !k.bare {
+			out.Headline("LOADS", "%s can load %s own logs, but that does not make a start safe; see the steps", who, words.Plural(n, "its", "their"))
+			continue
 		}
 		out.Headline(t.okWord(), "%s %s; %s", who, verb, k.prose)
 	}
