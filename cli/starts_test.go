@@ -103,6 +103,24 @@ func TestAllCommandsAgreeOnAStart(t *testing.T) {
 	}
 }
 
+func TestPredictStartGivesNoAllClearAgainstTheSteps(t *testing.T) {
+	dir := fixture.Unpack(t, "one-broker/killed")
+	for _, file := range glob(t, dir, "broker-1/orders-0/00000000000000000000.*") {
+		must(t, os.Remove(file))
+	}
+	expectProse(t, "predict start --stopped", dir, 0, "^DO NOT START", "LOADS", "!loses no record")
+}
+
+func TestTheOnlyReplicaLacksItsOldestSegments(t *testing.T) {
+	dir := fixture.Unpack(t, "one-broker/single")
+	for _, file := range glob(t, dir, "orders-0/00000000000000000000.*") {
+		must(t, os.Remove(file))
+	}
+	expectProse(t, "verdict", dir, 0, "^OK") // it may be a copy of only the newest files
+	must(t, os.WriteFile(filepath.Join(dir, ".lock"), nil, 0o644))
+	expectProse(t, "verdict", dir, 1, "removed, but not by Kafka")
+}
+
 // checkAgreement returns the verdict after the repair that it asks for.
 func checkAgreement(t *testing.T, dir string, isReplicated bool) startAnswer {
 	id := map[bool]string{true: "2", false: "1"}[isReplicated]

@@ -130,7 +130,8 @@ func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	if isExplained || model.MayBeDeleting(p, c) {
 		return
 	}
-	if len(p.Live()) == 1 && model.HasUnreadPeer(p) && model.IsEntire(dir.LogDir) {
+	isOnlyCopy := len(p.Live()) == 1 && (model.HasUnreadPeer(p) || model.StandingIn(p, c.Broker) == model.OnlyReplica)
+	if isOnlyCopy && model.IsEntire(dir.LogDir) {
 		f.Severity = finding.Warning
 		f.Summary = fmt.Sprintf("it lacks %s; its oldest segments were removed, but not by Kafka", words.Offsets(f.At.From, f.At.To))
 		f.AddClaim("the log directory has its .lock file, so it is not a copy of only the newest files")
