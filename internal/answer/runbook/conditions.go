@@ -22,7 +22,7 @@ import (
 // AllKept is what kafsck prestart says if it has kept all records that are known to be at risk.
 const AllKept = "no end is left out"
 
-const otherwiseRecover = "Otherwise start no broker; run kafsck recover, or give kafsck the disks of all nodes."
+const otherwiseRecover = "Otherwise start no broker, and run kafsck recover."
 
 // largeRefetch is the size from which a refetch can slow down the clients of its leader.
 const largeRefetch = 1 << 30
@@ -173,7 +173,7 @@ func (r *runbook) keepEnds(b incident.BrokerRef, _ decision.Condition) *steps.St
 	dirs := r.ownDirs()
 	s := r.add(steps.Keep, "keep the ends of the logs", []incident.BrokerRef{b}, "On %s, save the newest records, which a start can truncate.", b.Label())
 	s.GoOn(fmt.Sprintf("Go on if it says %q.", AllKept))
-	s.GoOn(words.When(dirs[0] == anyLogDir, "LOGDIR stands for all its own log directories, never for a copy."))
+	s.GoOn(words.When(dirs[0] == anyLogDir, "LOGDIR is all its log directories, never a copy."))
 	s.Command = OnPaths(dirs...)("prestart")
 	s.OnBroker = true
 	return s

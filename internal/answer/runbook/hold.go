@@ -60,7 +60,7 @@ func (r *runbook) whyStopped(brokers []incident.BrokerRef, last []verdict.OwnLog
 	case own.Has(decision.NewDisk, decision.EmptyDisk):
 		return "a log directory is empty"
 	case r.mayFail():
-		return "a start can fail"
+		return "a start can fail, or put records out of reach"
 	case r.isOnOneMachine && own.Has(decision.Refetch):
 		return "a start would keep the damage in " + words.Few(starts.Names(own.Logs(decision.Refetch)), 1)
 	case len(r.repaired()) > 0 || own.Has(decision.Repair):

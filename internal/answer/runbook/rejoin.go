@@ -45,7 +45,7 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 		return
 	}
 	s := r.add(steps.Inspect, "check the start", r.toStart, "See whether the start has truncated anything.")
-	s.GoOn("If you gave prestart --out, add that folder.")
+	s.GoOn("Add any folder of prestart --out.")
 	s.Command = OnPaths(r.ownDirs()...)("", "--quick")
 	s.OnBroker = true
 	s.Task = new(task.Notice)
@@ -66,8 +66,8 @@ func (r *runbook) makeRoom(b incident.BrokerRef) {
 // offerComparison names the compacted logs that may have missed tombstones. An old copy looks the same, so it is optional.
 func (r *runbook) offerComparison(b incident.BrokerRef) {
 	if logs := r.judgement().MayHaveMissedTombstones(r.NowMs); len(logs) > 0 {
-		s := r.add(steps.Inspect, "compare the compacted logs", nil, "If %s was down for longer than delete.retention.ms, compare it with the leaders.", b.Label())
-		s.GoOn("It can bring back deleted keys of " + fewLogs(ofUsersFirst(logs)) + ". LEADERS are their bundles or copies.")
+		s := r.add(steps.Inspect, "compare the compacted logs", nil, "If %s was down longer than delete.retention.ms, compare the leaders' files.", b.Label())
+		s.GoOn("Deleted keys of " + words.Few(starts.Names(ofUsersFirst(logs)), 1) + " can return.")
 		s.Command = OnPaths(append(slices.Clone(r.Paths), "LEADERS")...)("")
 		s.Optional = true
 		s.Task = new(task.Notice)
