@@ -29,7 +29,7 @@ func (r *runbook) saveDisputed(list []verdict.Refetch) bool {
 		return false
 	}
 	if !r.collectRecords(holders) {
-		s := r.add(steps.Save, "save the disputed records", holders, "Save the values of %s that only some replicas have, so that their owners can look at them.", refetchedNames(list))
+		s := r.add(steps.Save, "save the disputed records", holders, "Save the disputed records of %s, so that their owners can look at them.", refetchedNames(list))
 		r.runs(s, task.Export, "--lost", "--out", r.Out(lostFile))
 		s.Continues = true
 	}

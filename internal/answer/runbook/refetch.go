@@ -72,9 +72,6 @@ func (r *runbook) refetchRunning() (ends bool) {
 	}
 	b := curable[at].Broker
 	own := lists.Filter(curable, func(x verdict.Refetch) bool { return x.Broker == b })
-	if r.saveDisputed(own) {
-		return true
-	}
 	r.add(steps.Stop, refetchTitle(b), []incident.BrokerRef{b}, "Stop %s. The next steps move its directories of %s aside, so that it fetches them again.%s",
 		b.Label(), refetchedNames(own), r.stopCost(b, own)+ifUncopied(own))
 	return r.copyAndRunAgain(Progress{Down: []int32{b.ID}}.Flags()...) // its files do not always show that it has stopped
@@ -151,9 +148,6 @@ func (r *runbook) moveAside() {
 		}
 	}
 	for at, list := range places.All {
-		if !r.list.Has(steps.Save) {
-			r.saveDisputed(list)
-		}
 		var names []string
 		var sources []incident.BrokerRef
 		for _, x := range list {

@@ -33,8 +33,8 @@ type Refetch struct {
 	MayBeUncopied bool
 	// MayBeLoss is set if the leader may instead have lost some of the records.
 	MayBeLoss bool
-	// IsDisputed is set if the operator has to say which replica of the partition is wrong. Disputed are the values that this
-	// one gives up. Even without a dispute, the other replica may have lost the records that replaced them.
+	// IsDisputed is set if the operator has to say which replica of the partition is wrong. Disputed are the values in question
+	// that this one has.
 	IsDisputed bool
 	Disputed   []incident.RecordRange
 }
@@ -80,7 +80,7 @@ func (r *Refetches) add(p *incident.Partition) {
 
 func disputedOn(p *incident.Partition, b incident.BrokerRef) (list []incident.RecordRange) {
 	for _, m := range p.Missed {
-		if m.Holder.Broker != b {
+		if m.Holder.Broker != b || !incident.IsDisputed(m) {
 			continue
 		}
 		for _, s := range m.Values {
