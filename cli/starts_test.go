@@ -111,6 +111,11 @@ func TestPredictStartGivesNoAllClearAgainstTheSteps(t *testing.T) {
 	expectProse(t, "predict start --stopped", dir, 0, "^DO NOT START", "LOADS", "!loses no record")
 }
 
+func TestAPlanThatTheStepsSkipSaysSo(t *testing.T) {
+	dir := fixture.Unpack(t, "recovery-power-loss/power/broker-2")
+	expectProse(t, "repair plan", dir, 1, "^NO REPAIR NEEDED the steps below", "Start broker 2")
+}
+
 func TestTheOnlyReplicaLacksItsOldestSegments(t *testing.T) {
 	dir := fixture.Unpack(t, "one-broker/single")
 	for _, file := range glob(t, dir, "orders-0/00000000000000000000.*") {

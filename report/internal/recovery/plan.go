@@ -122,7 +122,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	cost := t.cost.Weigh(p)
 	scope := t.Scope
 	paths := t.Paths
-	out := page.Lines(slices.Concat(t.inputDoubts(), t.verdict(&cost), t.laterDoubts()))
+	out := page.Lines(slices.Concat(t.inputDoubts(), t.leftToSteps(), t.verdict(&cost), t.laterDoubts()))
 	body, next := t.actions(), t.next()
 	detailed := paths.Full || paths.Proof
 	body = append(body, notRepaired(p, detailed)...)
@@ -157,6 +157,20 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	}
 	out.Add(next...)
 	return page.Write(w, out)
+}
+
+// leftToSteps warns against a plan that is only shown, if the steps reach the start without it.
+func (t *RepairPlan) leftToSteps() []string {
+	isOnlyShown := !t.InPlace && t.Out == "" && len(t.Plan.Actions) > 0
+	if !isOnlyShown || t.needless() {
+		return nil
+	}
+	list := t.Steps()
+	startsNow := slices.ContainsFunc(list, func(s steps.Step) bool { return s.Kind == steps.Start && !s.IsLater })
+	if !startsNow || list.Has(steps.Plan, steps.Repair) {
+		return nil
+	}
+	return page.Wrap("NO REPAIR NEEDED  ", "the steps below reach the start without this plan")
 }
 
 // inputDoubts says which inputs are missing or doubtful, and may change the plan.
