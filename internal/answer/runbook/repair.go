@@ -232,6 +232,8 @@ func (r *runbook) applyPlanned() {
 	switch p := r.Planned; {
 	case len(p.forksToChoose()) > 0 && slices.Contains(p.Flags, "--truncate"):
 		r.add(steps.Manual, "truncate the followers", nil, "This plan cannot truncate the diverged followers. Do what it says about them above.")
+	case slices.ContainsFunc(p.forksToChoose(), isGuessed) && r.lacksEvidence: // the input that was asked for names the leader
+		r.add(steps.Plan, "plan the repair", r.toStart, "Plan the repair again with that input.")
 	case slices.ContainsFunc(p.forksToChoose(), isGuessed):
 		r.askForLeader()
 	case len(p.forksToChoose()) > 0:
