@@ -275,7 +275,9 @@ func (r *liveRun) starts(x *liveCase) string {
 		}
 		code, text := run(r.kafsck, "predict", "start", "--kafka", r.kafka, d.runs)
 		// A gap in the log of one broker leaves a loss undetermined, which adds 2 to the exit code.
-		if code > 3 || !strings.Contains(text, "broker "+fmt.Sprint(d.node)+" starts") {
+		who := "broker " + fmt.Sprint(d.node)
+		loads := strings.Contains(text, who+" starts") || strings.Contains(text, who+" can load its own logs")
+		if code > 3 || !loads {
 			return text
 		}
 	}

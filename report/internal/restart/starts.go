@@ -92,7 +92,8 @@ func (t *Starts) Print(w io.Writer) error {
 	context.Verbatim(page.HotCopyLines(scope, "Half-copied files are not counted as damage. An exact prediction needs the files of a stopped broker.")...)
 	t.expiresByDefault(&context)
 	list := page.PredictedSteps(paths, scope, t.Brokers, t.tally.Effects)
-	isHeldBack := list.Has(steps.Keep, steps.Save, steps.Plan, steps.Manual, steps.Elect) && !t.lacksOtherBrokers()
+	due := steps.List(lists.Without(list, func(s steps.Step) bool { return s.IsLater }))
+	isHeldBack := due.Has(steps.Keep, steps.Save, steps.Plan, steps.Manual, steps.Elect) && !t.lacksOtherBrokers()
 	body := append(t.verdicts(isHeldBack), context...)
 	for _, b := range t.Brokers {
 		if t.showsBlock(b) {
