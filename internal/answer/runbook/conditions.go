@@ -22,7 +22,7 @@ import (
 // AllKept is what kafsck prestart says if it has kept all records that are known to be at risk.
 const AllKept = "no end is left out"
 
-const otherwiseRecover = "Otherwise start no broker, and run kafsck recover."
+const otherwiseRecover = "Otherwise start no broker; run kafsck recover."
 
 // largeRefetch is the size from which a refetch can slow down the clients of its leader.
 const largeRefetch = 1 << 30

@@ -44,7 +44,7 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 		r.restoreAndCheck()
 		return
 	}
-	s := r.add(steps.Inspect, "check the start", r.toStart, "See whether the start has truncated anything.")
+	s := r.add(steps.Inspect, "check the start", r.toStart, "Check whether the start truncated anything.")
 	s.GoOn("Add any folder of prestart --out.")
 	s.Command = OnPaths(r.ownDirs()...)("", "--quick")
 	s.OnBroker = true
