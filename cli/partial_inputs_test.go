@@ -26,7 +26,7 @@ func TestPartOfABusyCluster(t *testing.T) {
 		says, never string
 	}{
 		{"--topic safe busy/incident/broker-5 busy/incident/broker-9", 2, "only broker 1 is known to have all committed records", "whoever is elected"},
-		{"--topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "Keep brokers 1 and 3 stopped", "OK"},
+		{"--topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "DO NOT START brokers 1 and 3 yet", "OK"},
 		{"predict start --topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "KEEP STOPPED", "OK broker 1"},
 		{"--topic safe busy/incident/broker-3 busy/incident/broker-9", 2, "Add the log directories or the bundle of broker 1", "whoever is elected"},
 		{"--topic orders busy/incident/broker-1 busy/incident/broker-3", 0, "ONLY IF no election has happened", "LOST"},
@@ -42,9 +42,9 @@ func TestPartOfABusyCluster(t *testing.T) {
 		{"loss busy/healed", 3, "in 33 partitions; in 15 of them the loss is not proved", "in 33 partitions cause"},
 		{"busy/healthy-hot/broker-1 busy/healthy-hot/broker-3", 3, "whether anything is lost in 15 partitions", "has lost records:"},
 		{"groups busy/healthy-hot", 0, "10 are ahead of the copied logs", "every group can resume"},
-		{"busy/incident/broker-5", 3, "Keep brokers 1 and 3 stopped", "Keep broker 1 stopped"},
+		{"busy/incident/broker-5", 3, "DO NOT START brokers 1 and 3 yet", "DO NOT START broker 1 "},
 		{"loss busy/incident", 3, "in 8 other partitions; 6 have no leader", "5 have"},
-		{"loss busy/incident", 3, "NO LEADER 8 partitions have no leader", "7 partitions have"},
+		{"loss busy/incident", 3, "NO LEADER 14 partitions have no leader; in 8 of them", "7 partitions have"},
 		{"--topic orders busy/incident/broker-5", 1, "bundles of brokers 1 and 3, which may change what is lost", "OK"},
 		{"--topic orders --acks busy/acks.jsonl busy/healthy-frozen", 2, "acknowledged after the copy", "LOST"},
 		{"loss --acks busy/acks.jsonl alone/orders-0", 2, "acknowledged after the copy", "LOST"},

@@ -232,8 +232,6 @@ func (r *runbook) applyPlanned() {
 	switch p := r.Planned; {
 	case len(p.forksToChoose()) > 0 && slices.Contains(p.Flags, "--truncate"):
 		r.add(steps.Manual, "truncate the followers", nil, "This plan cannot truncate the diverged followers. Do what it says about them above.")
-	case slices.ContainsFunc(p.forksToChoose(), isGuessed) && r.lacksEvidence: // the input that was asked for names the leader
-		r.add(steps.Plan, "plan the repair", r.toStart, "Plan the repair again with that input.")
 	case slices.ContainsFunc(p.forksToChoose(), isGuessed):
 		r.askForLeader()
 	case len(p.forksToChoose()) > 0:
@@ -286,12 +284,20 @@ func isGuessed(f verdict.Fork) bool { return f.Guess }
 // askForLeader adds the choice between two histories, because a guessed leader is no reason to truncate the other replica.
 func (r *runbook) askForLeader() {
 	f, _ := lists.Find(r.Planned.Forks, isGuessed)
+	var choices []steps.Alternative
+	for _, leader := range []string{f.Leader, fmt.Sprint(f.Follower)} {
+		choices = append(choices, r.alternative("If broker "+leader+" leads "+f.Partition+":", task.Verdict, "--leader", f.Partition+"="+leader))
+	}
+	if at := slices.IndexFunc(r.list, asksForFiles); at >= 0 && r.Case.Seen.WithoutMetadata { // the metadata would name it
+		r.list[at].Text += " Without that, name the leader, which kafka-topics.sh --describe shows."
+		r.list[at].Instead = append(r.list[at].Instead, choices...)
+		r.add(steps.Plan, "plan the repair", r.toStart, "Plan the repair again.")
+		return
+	}
 	s := r.add(steps.AddInput, "name the leader", nil, "The replicas of %s have diverged, and the files do not show which one leads. "+
 		"kafka-topics.sh --describe does. The other one is then saved and truncated.", f.Partition)
 	s.Question = true
-	for _, leader := range []string{f.Leader, fmt.Sprint(f.Follower)} {
-		s.Instead = append(s.Instead, r.alternative("If broker "+leader+" leads:", task.Verdict, "--leader", f.Partition+"="+leader))
-	}
+	s.Instead = choices
 }
 
 // historyChoice words the step that plans the truncation of diverged followers, and returns those followers.
