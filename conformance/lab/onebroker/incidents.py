@@ -236,6 +236,9 @@ def stop_after_crash_of_all(s: Scene) -> None:
             s.lab.kill(node)
         s.start(*s.nodes)
         s.wait_in_sync()
+        for topic in s.topics:  # a replica that has not been in sync since the crash would need the others
+            s.lab.wait_isr(topic, s.lab.part(topic)["replicas"])
+        time.sleep(CHECKPOINT_SECONDS)
     clean_stop(s)
 
 
