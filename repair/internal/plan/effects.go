@@ -96,8 +96,10 @@ func (c *PlanCommitted) Said() string {
 	default:
 		s += "No other replica among the inputs has " + words.When(c.Part, "all of ") + "these records. "
 	}
+	var others words.Phrases
 	for _, o := range c.Others {
-		s += fmt.Sprintf("Broker %d has different records at %s. ", o.Broker, words.Offsets(o.From, o.To))
+		others.Addf("broker %d at %s", o.Broker, words.Offsets(o.From, o.To))
 	}
+	s += words.When(len(others) > 0, "Different records are on "+words.List(others)+". ")
 	return s + "If this replica becomes leader, it reuses those offsets for new records, and consumers that are already past them miss the new records"
 }

@@ -137,7 +137,7 @@ func (t *RepairPlan) block(g *actionGroup, why string, said cautions) []string {
 			say("", fmt.Sprintf("… and %d more transactions (--json)", len(a.Transactions)-i))
 			break
 		}
-		say(words.When(i == 0, "txns"), a.Transactions[i].Said())
+		say(words.When(i == 0, "txns"), said.transaction(a, &a.Transactions[i]))
 	}
 	if a.Reads != nil && (page.ShowsDetail(t.Paths) || slowsStart(a)) {
 		say("start", readsProse(a))

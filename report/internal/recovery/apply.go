@@ -173,7 +173,7 @@ func cautionsOf(p *repair.Plan, actions []repair.Action, rest string) []string {
 			said.Addf("%s: this replica has lost records at %s (%s)", a.Partition, words.Few(dropped, 3), a.ID)
 		}
 		for j := range a.Transactions {
-			said.Addf("%s: %s (%s)", a.Partition, a.Transactions[j].Said(), a.ID)
+			said.Addf("%s: %s (%s)", a.Partition, earlier.transaction(&a, &a.Transactions[j]), a.ID)
 		}
 	}
 	return append(page.LabelRows("caution", said, maxCautions, rest), sideEffects(actions)...)

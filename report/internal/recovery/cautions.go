@@ -6,6 +6,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
+	"kafsck/replica"
 )
 
 // cautions has the id of the action with which each kind of caution was printed. Later actions only add their offsets.
@@ -48,4 +49,15 @@ func (c cautions) committed(a *repair.Action) string {
 		return text
 	}
 	return x.Said()
+}
+
+// transaction describes the changed outcome of a transaction. What to do about a hanging one is said once.
+func (c cautions) transaction(a *repair.Action, t *repair.PlanTxn) string {
+	if t.Now != string(replica.TransactionOpen) {
+		return t.Said()
+	}
+	if id := c.first("hanging "+t.Was, a); id != "" {
+		return fmt.Sprintf("the transaction of producer %d at %s will hang too; see %s", t.ProducerID, words.Offsets(t.From, t.To), id)
+	}
+	return t.Said()
 }
