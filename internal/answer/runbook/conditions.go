@@ -92,7 +92,7 @@ func (r *runbook) checkPartitionsLed(b incident.BrokerRef, c decision.Condition)
 }
 
 func voters(ids []int32) string {
-	return words.Plural(len(ids), "voter ", "voters ") + words.List(strings.Fields(words.Join(ids, " "))) + words.Plural(len(ids), " is", " are")
+	return words.Plural(len(ids), "voter ", "voters ") + words.List(words.Each(ids)) + words.Plural(len(ids), " is", " are")
 }
 
 func (r *runbook) checkBrokersRun(b incident.BrokerRef, _ decision.Condition) *steps.Step {

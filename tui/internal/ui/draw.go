@@ -236,7 +236,7 @@ func LevelStyle(st *Theme, l narrate.Level, selected bool) Style {
 func (c *Column) align(raw string, w int) string {
 	text := visible.Escape(raw)
 	if c.hasSpareMillis && Width(text) > w {
-		text = millis.ReplaceAllString(text, "")
+		text = millis().ReplaceAllString(text, "")
 	}
 	if c.isTime {
 		text = shortenTime(text, w)

@@ -1,13 +1,14 @@
 package ui
 
 import (
-	"regexp"
 	"slices"
+
+	"kafsck/internal/base/lazy"
 )
 
 const millisWidth = len(".000")
 
-var millis = regexp.MustCompile(`\.\d{3}$`)
+var millis = lazy.Regexp(`\.\d{3}$`)
 
 // IfRoom leaves the column out of a table that is too narrow, unless it is selected or sorts the rows.
 func (c Column) IfRoom() Column {
