@@ -5,48 +5,45 @@ package conformance
 import (
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"testing"
 )
 
-// TestLiveOneBrokerAlone runs lab/onebroker on each kind of cluster.
-func TestLiveOneBrokerAlone(t *testing.T) {
-	for _, args := range [][]string{
-		{"target/lab", t.TempDir(), "20940"},
-		{"target/lab", t.TempDir(), "20920", "--single"},
-		{"target/lab", t.TempDir(), "20900", "--dynamic"},
-		{"target/lab", t.TempDir(), "20910", "--controller"},
-		{"target/lab-3.9.1", t.TempDir(), "20950", "--zookeeper"},
-	} {
-		cmd := exec.Command("python3", append([]string{"-B", "-m", "onebroker", buildKafsck(t)}, args...)...)
-		cmd.Env = append(cmd.Environ(), "PYTHONPATH=lab")
-		out, err := cmd.CombinedOutput()
-		if t.Logf("%s", out); err != nil {
-			t.Fatal(err)
-		}
-	}
+// oneBrokerClusters are the kinds of clusters of lab/onebroker.
+var oneBrokerClusters = []struct {
+	name, libs, port string
+	flags            []string
+	needsAddress     bool
+}{
+	{name: "combined", libs: "lab", port: "20940"},
+	{name: "single", libs: "lab", port: "20920", flags: []string{"--single"}},
+	{name: "dynamic", libs: "lab", port: "20900", flags: []string{"--dynamic"}},
+	{name: "controller", libs: "lab", port: "20910", flags: []string{"--controller"}},
+	{name: "secured", libs: "lab", port: "20940", flags: []string{"--secured"}, needsAddress: true},
+	{name: "zookeeper", libs: "lab-3.9.1", port: "20950", flags: []string{"--zookeeper"}},
 }
 
+// TestLiveOneBrokerAlone runs lab/onebroker on each kind of cluster.
+func TestLiveOneBrokerAlone(t *testing.T) { runOneBroker(t, false) }
+
 // TestLiveOneBrokerAsksTheCluster plays those incidents with --bootstrap-server.
-func TestLiveOneBrokerAsksTheCluster(t *testing.T) {
+func TestLiveOneBrokerAsksTheCluster(t *testing.T) { runOneBroker(t, true) }
+
+func runOneBroker(t *testing.T, asks bool) {
 	programs := t.TempDir()
 	if out, err := exec.Command("go", "-C", "..", "build", "-o", programs, ".", "./cmd/kafsck-restore").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	for _, args := range [][]string{
-		{"target/lab", t.TempDir(), "20940"},
-		{"target/lab", t.TempDir(), "20920", "--single"},
-		{"target/lab", t.TempDir(), "20900", "--dynamic"},
-		{"target/lab", t.TempDir(), "20910", "--controller"},
-		{"target/lab", t.TempDir(), "20940", "--secured"},
-		{"target/lab-3.9.1", t.TempDir(), "20950", "--zookeeper"},
-	} {
-		cmd := exec.Command("python3", slices.Concat([]string{"-B", "-m", "onebroker", filepath.Join(programs, "kafsck")}, args, []string{"--ask"})...)
-		cmd.Env = append(cmd.Environ(), "PYTHONPATH=lab")
-		out, err := cmd.CombinedOutput()
-		if t.Logf("%s", out); err != nil {
-			t.Fatal(err)
+	for _, cluster := range oneBrokerClusters {
+		if cluster.needsAddress && !asks {
+			continue
 		}
+		t.Run(cluster.name, func(t *testing.T) {
+			args := []string{"-m", "onebroker", filepath.Join(programs, "kafsck"), "../target/" + cluster.libs, labFolder(t), cluster.port}
+			if asks {
+				args = append(args, "--ask")
+			}
+			runInLab(t, append(args, cluster.flags...)...)
+		})
 	}
 }
 

@@ -4,6 +4,7 @@ package conformance
 
 import (
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,29 +17,30 @@ func TestLiveRestoreDrills(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	applications := " 1 2 --libs target/lab-streams --work " + t.TempDir()
-	pipeline := " 1 2 3 --libs target/lab --work " + t.TempDir()
+	applications := " 1 2 --libs ../target/lab-streams --work WORK"
+	pipeline := " 1 2 3 --libs ../target/lab --work WORK"
 	for name, line := range map[string]string{
-		"login":             "lab/restoredrills.py login 1 --libs target/lab",
-		"leaders":           "lab/restoreleaders.py --libs target/lab",
-		"once":              "lab/restoredrills.py once 1 2 3 --libs target/lab",
-		"once on 2.8":       "lab/restoredrills.py once 4 5 6 --libs target/lab-2.8.2 --client-libs target/lab --zookeeper",
-		"once on 2.4":       "lab/restoredrills.py once 7 --libs target/lab-2.4.1 --client-libs target/lab --zookeeper",
-		"once without ids":  "lab/restoredrills.py once 8 --libs target/lab-3.9.1 --zookeeper --config inter.broker.protocol.version=2.7",
-		"pipeline on 3.9":   "lab/pipelinedrills.py unclean 4 --libs target/lab-3.9.1 --work " + t.TempDir(),
-		"pipeline, restore": "lab/pipelinedrills.py restore" + pipeline,
-		"pipeline, unclean": "lab/pipelinedrills.py unclean" + pipeline,
-		"pipeline, power":   "lab/pipelinedrills.py power" + pipeline,
-		"pipeline, adopt":   "lab/pipelinedrills.py adopt" + pipeline,
-		"streams, unclean":  "lab/streamsdrill.py unclean" + applications,
-		"streams, power":    "lab/streamsdrill.py power" + applications,
-		"streams, deleted":  "lab/streamsdrill.py deleted" + applications,
+		"login":             "restoredrills.py login 1 --libs ../target/lab",
+		"leaders":           "restoreleaders.py --libs ../target/lab",
+		"once":              "restoredrills.py once 1 2 3 --libs ../target/lab",
+		"once on 2.8":       "restoredrills.py once 4 5 6 --libs ../target/lab-2.8.2 --client-libs ../target/lab --zookeeper",
+		"once on 2.4":       "restoredrills.py once 7 --libs ../target/lab-2.4.1 --client-libs ../target/lab --zookeeper",
+		"once without ids":  "restoredrills.py once 8 --libs ../target/lab-3.9.1 --zookeeper --config inter.broker.protocol.version=2.7",
+		"pipeline on 3.9":   "pipelinedrills.py unclean 4 --libs ../target/lab-3.9.1 --work WORK",
+		"pipeline, restore": "pipelinedrills.py restore" + pipeline,
+		"pipeline, unclean": "pipelinedrills.py unclean" + pipeline,
+		"pipeline, power":   "pipelinedrills.py power" + pipeline,
+		"pipeline, adopt":   "pipelinedrills.py adopt" + pipeline,
+		"streams, unclean":  "streamsdrill.py unclean" + applications,
+		"streams, power":    "streamsdrill.py power" + applications,
+		"streams, deleted":  "streamsdrill.py deleted" + applications,
 	} {
 		t.Run(name, func(t *testing.T) {
-			out, err := exec.Command("python3", append(strings.Fields("-B "+line), "--bin", binaries)...).CombinedOutput()
-			if t.Logf("%s", out); err != nil {
-				t.Fatal(err)
+			args := append(strings.Fields(line), "--bin", binaries)
+			if at := slices.Index(args, "WORK"); at >= 0 {
+				args[at] = labFolder(t)
 			}
+			runInLab(t, args...)
 		})
 	}
 }
