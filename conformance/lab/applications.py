@@ -44,6 +44,8 @@ class Applications:
         self.acknowledged: list[str] = []  # the clicks
         self.profiles: dict[str, str] = {}  # the last acknowledged value of each key
         self.billed: list[str] = []
+        self.billed_at: set[tuple[int, int]] = set()  # partitions and offsets
+        self.written_at: dict[str, tuple[int, int]] = {}  # where each acknowledged click was written
         root.mkdir()
         for name in "source.txt", "sink.txt":
             (root / name).touch()
@@ -123,9 +125,10 @@ class Applications:
         self.clicked_ms.append(time.time() * 1000)
         value = f"{self.sent} {page}"
 
-        def note_click(error: object, _: object) -> None:
+        def note_click(error: object, message: Any) -> None:
             if not error:
                 self.acknowledged.append(value)
+                self.written_at[value] = (message.partition(), message.offset())
 
         producer.produce("clicks", value, f"user{self.chance.randrange(200)}", **where, on_delivery=note_click)
 
@@ -155,6 +158,7 @@ class Applications:
         while BILLING in self.wanted:
             if (message := consumer.poll(0.3)) is not None and not message.error():
                 self.billed.append(message.value().decode())
+                self.billed_at.add((message.partition(), message.offset()))
         consumer.close()
 
     def read(self, *topics: str) -> dict[str, list[tuple[str, str]]]:
@@ -179,6 +183,10 @@ class Applications:
     def clicks_seen(self) -> dict[str, Counter[str]]:
         """Return how often the groups without state have processed each click."""
         return {BILLING: Counter(self.billed), SINK: Counter((self.root / "sink.txt").read_text().splitlines())}
+
+    def unbilled_at_unread_offsets(self, readable: Counter[str]) -> int:
+        """Count the clicks that "billing" has missed, apart from those at offsets where it had read an earlier record."""
+        return sum(self.written_at.get(click) not in self.billed_at for click in set(readable) - set(self.billed))
 
     def counts(self) -> dict[str, Counter[str]]:
         """Return how many clicks of each page each application has processed."""
