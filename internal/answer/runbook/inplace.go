@@ -131,7 +131,9 @@ func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
 	case r.holdForMissing():
 	case !x.startOwn(r):
 		if x.Done == nil && x.Rest == "" && !r.rejoinsAlone() {
-			return Steps(x.State)
+			if list := Steps(x.State); !r.leavesQuestionToFolder(list) {
+				return list
+			}
 		}
 		r.list = ToVerdict(x.Commands)
 	}

@@ -18,6 +18,12 @@ func (r *runbook) mustAskWhoRuns() bool {
 	return len(r.Unsure) > 0 && len(r.Down) == 0 && len(r.toStart)+len(r.restart.Dead) > 0
 }
 
+// leavesQuestionToFolder reports whether a list starts a broker before the incident's folder has asked which brokers run.
+// A repair in place opens no folder, so it must leave that start to the verdict.
+func (r *runbook) leavesQuestionToFolder(list steps.List) bool {
+	return r.mustAskWhoRuns() && list.Has(steps.Keep) && list.Has(steps.Start)
+}
+
 // askWhoRuns ends the list with a question if the steps depend on brokers that may be running or not. Without a folder,
 // which keeps the answer, it asks only if a log shows that its broker has lost power.
 func (r *runbook) askWhoRuns() (ends bool) {
