@@ -32,9 +32,10 @@ type Coordinator struct {
 
 // producerStates are the transactional states of one producer id.
 type producerStates struct {
-	latest    internaltopic.Transaction   // the state of the transactional id that last had this producer id
-	decisions []internaltopic.Transaction // PrepareCommit and PrepareAbort, by UpdateMs
-	isLost    bool                        // see Coordinator.HasLost
+	latest     internaltopic.Transaction   // the state of the transactional id that last had this producer id
+	decisions  []internaltopic.Transaction // PrepareCommit and PrepareAbort, by UpdateMs
+	isLost     bool                        // see Coordinator.HasLost
+	hasExpired bool                        // see Coordinator.HasExpired
 }
 
 // Latest is the newest state of the transactional id that had a producer id last.
@@ -49,6 +50,13 @@ func (w *Coordinator) Latest(producer int64) (internaltopic.Transaction, bool) {
 func (w *Coordinator) HasLost(producer int64) bool {
 	p := w.producers[producer]
 	return p != nil && p.isLost
+}
+
+// HasExpired reports whether a tombstone follows the state that Latest returns. Kafka writes one for an idle transactional
+// id, and a plan writes one for an id whose markers the partitions reject.
+func (w *Coordinator) HasExpired(producer int64) bool {
+	p := w.producers[producer]
+	return p != nil && p.hasExpired
 }
 
 // TransactionalID returns the transactional id that last had a producer id, or "" if that is unknown.
@@ -138,6 +146,7 @@ func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Clus
 			if s.latest.UpdateMs >= p.latest.UpdateMs {
 				p.latest = s.latest
 				p.isLost = s.isLost()
+				p.hasExpired = s.hasExpired
 			}
 		}
 		for _, d := range s.decisions {
@@ -173,6 +182,7 @@ type statesOfID struct {
 	home        *InternalPartition
 	holders     []*InternalCopy
 	leaderEpoch int32 // of the record with latest
+	hasExpired  bool  // its last record in the authoritative copy is a tombstone
 }
 
 func (s *statesOfID) isLost() bool {
@@ -192,12 +202,18 @@ type stateCollector struct {
 
 func (c *stateCollector) record(r *internalRecord) {
 	t, ok := r.Transaction()
-	if !ok || t.Deleted {
-		return // the id has expired, but its earlier states still describe its transactions
+	if !ok {
+		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.ids[t.TransactionalID]
+	if s != nil && c.read.from {
+		s.hasExpired = t.Deleted
+	}
+	if t.Deleted {
+		return // its earlier states still describe its transactions
+	}
 	if s == nil {
 		t.TransactionalID = strings.Clone(t.TransactionalID)
 		s = &statesOfID{latest: t}

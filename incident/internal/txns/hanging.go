@@ -148,7 +148,7 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 		return
 	}
 	settled, hot := model.SettledBeforeMs(j.p.Cluster)
-	mayGetMarker := !truncated && !j.precedesLostEnd(c, x, settled)
+	mayGetMarker := !truncated && !j.precedesLostEnd(c, x, settled) && !j.coordinator.HasExpired(x.ProducerID)
 	isRecent := hot && x.LastMs >= settled-limit
 	if mayGetMarker && isRecent && !j.unchangedSince(c, x, settled) {
 		x.Why = "it was open while running brokers were copied, so its marker may have come later"
@@ -325,6 +325,8 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	// The log may lack many transactions, so this decision need not be the one about x.
 	d, decided := w.Decided(&x.Transaction, j.p)
 	switch {
+	case w.HasExpired(x.ProducerID):
+		return hangs("its transactional id has expired, so nothing will write a marker (its last state was %s)", state)
 	case decided && s.UpdateMs <= d.UpdateMs && s.Status == d.Status:
 		if j.byLostState(c, x, state) {
 			return true
