@@ -50,3 +50,31 @@ func TestTransactionHangsOnceItsIDHasExpired(t *testing.T) {
 		}
 	}
 }
+
+// The last batch of tx-orders-0 is a COMMIT marker. A ZooKeeper broker's disk does not show who else has the partition.
+func TestMarkerInATornEndMayBeOnAnotherReplica(t *testing.T) {
+	const markerBytes = 78
+	for name, c := range map[string]struct {
+		kept, zeros int
+		hangs       bool
+	}{
+		"nothing shows a lost end": {hangs: true},
+		"a part of the marker":     {kept: 40},
+		"zeros in its place":       {zeros: markerBytes},
+	} {
+		tree := fstest.MapFS{}
+		part(t, tree, "transactions", "stage1-killed/broker-2", "copy")
+		maps.DeleteFunc(tree, func(name string, _ *fstest.MapFile) bool {
+			return strings.Contains(name, "__cluster_metadata") || strings.HasSuffix(name, "replication-offset-checkpoint")
+		})
+		tree["copy/meta.properties"] = &fstest.MapFile{Data: []byte("version=0\nbroker.id=2\n")}
+		segment := lastSegment(t, tree, "/tx-orders-0/", func([]byte) bool { return true })
+		data := tree[segment].Data
+		data = slices.Concat(data[:len(data)-markerBytes+c.kept], make([]byte, c.zeros))
+		tree[segment] = &fstest.MapFile{Data: data, ModTime: tree[segment].ModTime}
+		got := said(judgeTransactions(t, rofs.FromFS(tree))["tx-orders-0"].Copies[0])
+		if !strings.Contains(got, "0@130") || strings.Contains(got, "0@130 hanging") != c.hangs {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}

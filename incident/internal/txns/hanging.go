@@ -82,10 +82,12 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 func (j *hanging) mayFetchMarker(c *model.Copy, t *replica.Transaction) bool {
 	isShort := c.Log.HighWatermark != nil && *c.Log.HighWatermark > c.Log.LogEndOffset
 	mayHaveLostEnd := !c.Log.Partition.LogDir.CleanShutdown && !c.Log.Partition.LogDir.InUse()
-	isRecent := t.LastMs >= c.Log.MaxTimestamp-j.opt.MaxTimeout.Milliseconds() && c.EpochAt(t.Last) == c.Log.Lineage.Latest()
+	lastMs := max(t.LastMs, t.BeforeMs) // a producer can give its records older times
+	isRecent := lastMs >= c.Log.MaxTimestamp-j.opt.MaxTimeout.Milliseconds() && c.EpochAt(t.Last) == c.Log.Lineage.Latest()
 	hasPeer := len(j.p.Live()) == 1 && model.HasUnreadPeer(j.p)
 	mayHaveLostEnd = mayHaveLostEnd && j.p.Cluster.State != nil // otherwise the other replicas are a guess too
-	mayLackEnd := isShort || (mayHaveLostEnd && copiedMs(c)-t.LastMs <= j.p.Cluster.Timing.Unflushed().LongestMs)
+	isCut := j.lost.source.Inputs.PowerCutSign(j.p, c) != nil
+	mayLackEnd := isShort || isCut || (mayHaveLostEnd && copiedMs(c)-lastMs <= j.p.Cluster.Timing.Unflushed().LongestMs)
 	return hasPeer && isRecent && mayLackEnd
 }
 
