@@ -8,8 +8,8 @@
 
 The operator treats each application as the dry run of kafsck-restore says. With an odd seed, the operator takes the offer
 of --spare, and the default Streams application must end the unclean election with the exact count, apart from the
-unread records that it has deleted itself. With an even seed, the operator allows duplicates. Each other count must
-agree with the positions, the offsets and the time span in the receipts.
+unread records that it has deleted itself. With an even seed, or if the dry run says that it cannot be spared, the operator
+allows duplicates. Each other count must agree with the positions, the offsets and the time span in the receipts.
 
 One failure is known, and does not change the exit code: KNOWN_SKIP below has its cause.
 
@@ -62,6 +62,7 @@ class Owner(Operator):
     repeated: dict[str, int]  # how many clicks the groups without state had processed twice by then
     ahead: Counter[str]  # the offsets between the stated positions of each application and the log ends after the restore
     retried: Counter[str]  # the second copies of clicks that their producer had written before the restore
+    could_not_spare = False
 
     def by_hand(self, step: Step) -> None:
         if step.kind == "restart-clients":
@@ -103,6 +104,7 @@ class Owner(Operator):
             self.dry_run(chosen.replace(" --execute", ""))
             if any("cannot be spared" in line for line in self.lines.values()):
                 chosen = offers[0]
+                self.could_not_spare = True
             if lagging := [name for name, line in self.lines.items() if "let it catch up" in line]:
                 self.applications.start(*lagging)
                 self.applications.catch_up(*lagging)
@@ -240,7 +242,7 @@ class Drill:
             "lines missing": (len(set((apps.root / "source.txt").read_text().split()) - set(lines)), self.gone["lines"]),
         }
         for name, got in apps.counts().items():
-            exact = name == "alo" and self.fault == "unclean" and self.draw.seed % 2
+            exact = name == "alo" and self.fault == "unclean" and self.draw.seed % 2 and not owner.could_not_spare
             twice = (got - pages(written + owner.retried)).total() - owner.repeated.get(name, 0)
             figures[f"{name} twice"] = (max(twice, 0), 0 if exact else self.may_repeat(owner, name))
             missed = (pages(Counter(set(readable))) - got).total()
@@ -251,6 +253,7 @@ class Drill:
         text = "; ".join(f"{name} {found} (limit {limit})" for name, (found, limit) in figures.items())
         text += f"; lines twice {lines.total() - len(lines)}; repeated before the restore {owner.repeated}; settings changed {sorted(changed)}"
         harmed = sum(max(found - limit, 0) for name, (found, limit) in figures.items() if name.startswith(("clicks", "profiles", "lines")))
+        text += "; an application could not be spared" * owner.could_not_spare
         text += f"; {HARMED}={harmed}" * bool(harmed)
         exceeded = [name for name, (found, limit) in figures.items() if found > limit]
         if self.fault == "unclean" and exceeded == [f"{BILLING} missed"]:
