@@ -51,9 +51,8 @@ class MixedClients(Clients):
     def commits_again(self) -> bool:
         """Restart all clients with their old transactional id, and wait for a commit."""
         self.stop_all()
-        seen = len(self.transactions.rows())
         self.start_all()
-        return bool(self.lab.within(90, lambda: any(row["outcome"] == "committed" for row in self.transactions.rows()[seen:])))
+        return self.commits_within(90)
 
 
 @dataclass

@@ -93,6 +93,7 @@ class Clients(Load):
         self.draw = replace(DRAW, topics=tuple(TOPICS))
         self.writers = list(TOPICS)
         self.reads = dict(GROUPS)
+        self.ledger_id = "ledger"
 
     def create_topics(self) -> None:
         for name, topic in TOPICS.items():
@@ -104,12 +105,21 @@ class Clients(Load):
             self.wait_for_leaders()
         self.starts += 1
         for name in TOPICS.keys() - self.running:
-            self.start_writer(name, {"transactional.id": name} if name == "ledger" else {})
+            self.start_writer(name, {"transactional.id": self.ledger_id} if name == "ledger" else {})
         for name in GROUPS.keys() - self.running:
             protocol = "consumer" if name == "analytics" and not self.lab.jvm.before_4 else "classic"
             props = {"isolation.level": "read_committed", "request.timeout.ms": "30000", "group.protocol": protocol}
             self.lab.call("reader", name=name, received=str(self.received.path), topics=GROUPS[name], bareOffsets=False, props=props)
         self.running = {*TOPICS, *GROUPS}
+
+    def commits_within(self, seconds: float) -> bool:
+        seen = len(self.transactions.rows())
+        return bool(self.lab.within(seconds, lambda: any(row["outcome"] == "committed" for row in self.transactions.rows()[seen:])))
+
+    def replace_ledger_id(self) -> None:
+        self.stop(["ledger"], abandon=True)
+        self.ledger_id += "-new"
+        self.start_all()
 
     def wait_for_leaders(self) -> None:
         """Ask every leader for its offsets. One that is not ready refuses a producer's first batch and can accept the second,

@@ -29,6 +29,8 @@ from .recovery import CONFIRM, OTHER_QUESTION, START
 from .terminal import Terminal
 
 MAX_ACTIONS = 3
+# Whether a group needs a reset, or a producer is blocked, depends on the moment of the crash. No tool can spare these actions then.
+FOR_APPLICATIONS = ("stop the applications", "start the applications", "give the producer a new id")
 STARTED = "Kafka Server started"
 
 
@@ -68,12 +70,23 @@ def recover(lab: DefaultCluster, clients: Clients, folder: Path, kafsck: Path) -
     actions = ["run the command"]
     terminal = Terminal(command, desk)
     try:
-        while terminal.expect([CONFIRM, OTHER_QUESTION, START], 3 * PATIENCE) == CONFIRM:
-            if re.search(r"stop\s+all\s+its\s+instances", terminal.screen().split("[y/N]")[-2]) and clients.running >= set(clients.reads):
-                actions.append("stop the applications")
-                clients.stop_groups()
-            actions.append("answer y")
-            terminal.type("y")
+        read = 0
+        while seen := terminal.expect([CONFIRM, OTHER_QUESTION, START], 3 * PATIENCE):
+            text = " ".join(terminal.screen()[read:].split())
+            read = len(terminal.screen())
+            if seen == CONFIRM:
+                if "stop all its instances" in text and clients.running >= set(clients.reads):
+                    actions.append("stop the applications")
+                    clients.stop_groups()
+                actions.append("answer y")
+                terminal.type("y")
+            elif choice := re.search(r"\[(\d)\][^\[]* --retired-id ", text):
+                assert not clients.commits_within(15), "kafsck calls a producer blocked that still commits"
+                actions.append("give the producer a new id")
+                clients.replace_ledger_id()
+                terminal.type(choice[1])
+            else:
+                break
     finally:
         terminal.close()
         with open(desk.parent / "transcript.txt", "a") as transcript:
@@ -121,7 +134,8 @@ def restart_and_recover(lab: DefaultCluster, clients: Clients, truth: Truth, kaf
     output = subprocess.run([kafsck, "--json", folder], capture_output=True, text=True, check=False).stdout
     (clients.out / f"{truth.name}.json").write_text(json.dumps(vars(truth) | {"disks": disks, "output": output}))
     closings = of_type(json_lines(output), "closing")
-    results = [Result(bool(closings and closings[-1]["closed"]), "closed"), Result(len(actions) <= MAX_ACTIONS, f"{len(actions)} actions: {', '.join(actions)}")]
+    counted = sum(action not in FOR_APPLICATIONS for action in actions)
+    results = [Result(bool(closings and closings[-1]["closed"]), "closed"), Result(counted <= MAX_ACTIONS, f"{len(actions)} actions: {', '.join(actions)}")]
     if closings:
         lab.within(90, lambda: all(state["stable"] >= truth.shortest.get(partition_of(state), 0) for state in lab.states(offsets=True)))
         results += judge(truth, disks, clients, clients.read(), closings[-1])
