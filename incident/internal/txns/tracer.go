@@ -307,7 +307,11 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 			if !slices.ContainsFunc(ranges, func(r lostRange) bool { return p.from < r.to && max(x.Last, x.Marker) >= r.from }) {
 				continue
 			}
-			p.saved, p.cutShort = x.Records, x.Marker < 0
+			p.saved = x.Records
+			p.cutShort = x.Marker < 0 || l.mayBeLaterAbort(holder, &x)
+			if p.cutShort {
+				p.markerMs = -1
+			}
 			if x.SpansEpochs() {
 				p.afterCut = true
 				p.epochFrom = lastEpochFrom(holder, &x)
@@ -325,6 +329,13 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		}
 	}
 	return out, nil
+}
+
+// mayBeLaterAbort reports whether a holder may have lost the marker of x too, before it got the ABORT that ends x there.
+// A second crash or election can then take that ABORT from the leader, and leave it in a lost range.
+func (l *tracedLog) mayBeLaterAbort(holder *replica.Log, x *replica.Transaction) bool {
+	isAborted := x.State == replica.TransactionAborted && x.First >= 0
+	return isAborted && mayBeCutBetween(l.history, l.holders[holder], x.Last, x.Marker)
 }
 
 // beginAlike reports whether two parts with the same first offset begin with the same batch. Another fork has another
