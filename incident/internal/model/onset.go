@@ -19,10 +19,10 @@ func (o *Onset) Add(p *Partition) {
 	if p.Cluster == nil || p.Cluster.State == nil {
 		return
 	}
-	raise := func(ms int64) { *o = max(*o, Onset(ms)) }
+	raise := func(ms int64) { *o = max(*o, Onset(p.sinceOpenCrash(ms))) }
 	endMs := p.Cluster.State.EndTimeMs
 	for _, c := range p.Crashes {
-		if !c.Past && !c.Single && c.SettledBy != SettledByCleanStart {
+		if c.isFault() {
 			raise(c.FirstMs())
 		}
 	}
@@ -43,6 +43,21 @@ func (o *Onset) Add(p *Partition) {
 			raise(max(run.Down.TimeMs, run.Registered.TimeMs))
 		}
 	}
+}
+
+func (c *Crash) isFault() bool { return !c.Past && !c.Single && c.SettledBy != SettledByCleanStart }
+
+// sinceOpenCrash moves the time of a fault back to each earlier crash after which the replicas had not been in sync again.
+// A broker that keeps crashing after a power cut thus begins no new incident.
+func (p *Partition) sinceOpenCrash(ms int64) int64 {
+	for _, c := range slices.Backward(p.Crashes) {
+		overMs := p.CrashOverMs(&c)
+		isOpen := overMs == 0 || overMs > ms
+		if c.isFault() && isOpen && c.FirstMs() > 0 {
+			ms = min(ms, c.FirstMs())
+		}
+	}
+	return ms
 }
 
 // Follows reports whether the fault began after a time, which is 0 if it has not come yet.
