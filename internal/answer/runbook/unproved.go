@@ -48,11 +48,20 @@ func (r *runbook) uncollectedUnproved() []incident.BrokerRef {
 		}
 	}
 	for _, x := range r.unsavedUnproved() {
-		if x.InBundle {
+		if x.InBundle && !r.isExportable(&x) {
 			holders = verdict.Union(holders, x.Holders...)
 		}
 	}
 	return r.visits(func(v incident.Visit) bool { return v.Records && slices.Contains(holders, v.Broker) })
+}
+
+// isExportable reports whether the closing check has found those records in some evidence, from which the export reads them.
+func (r *runbook) isExportable(x *incident.RecordRange) bool {
+	return r.check() != nil && slices.ContainsFunc(r.check().Unsaved, func(g closing.Gap) bool {
+		isSameLog := g.Partition.Name == x.Partition && g.Partition.TopicID == x.TopicID
+		covers := g.From <= x.From && x.To <= g.To
+		return isSameLog && covers && slices.Contains(x.Epochs, g.Epoch)
+	})
 }
 
 // uncollectedRanges returns those of the closing check that a visit can still fetch, also if collect --tails would not.
