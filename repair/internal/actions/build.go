@@ -202,6 +202,8 @@ type dirFacts struct {
 	isTiered         bool // that is proved
 	isIntact         bool // see dirPlanner.isIntact
 	isEmptiedByStart bool // see extent.Extent
+	// isShort is set if a credible high watermark is above the log end.
+	isShort bool
 	// These are for checkpoints that are written again. newStart is nil unless the old line is lost.
 	newStart                    *assemble.NewLogStart
 	recoveryPoint, cleanedBelow int64

@@ -141,6 +141,8 @@ func (f *dirFacts) newLine(name string, entry int64) int64 {
 		return noEntry
 	case name == plan.RecoveryPoints:
 		return min(f.recoveryPoint, f.repairedEnd)
+	case name == plan.HighWatermarks && f.isShort && f.repairedEnd == f.end:
+		return entry // it may be the only proof of a loss, and Kafka lowers it to the log end by itself
 	case entry < f.first || entry > f.end:
 		return noEntry
 	case name == plan.CleanerOffsets:

@@ -82,8 +82,9 @@ func TestFilesBesideLog(t *testing.T) {
 		{"Nor do zeros, or an older entry after them", []string{"[topic t-0] " + intact + watermarks("0\n1\nt 0 40\n\x00\x00\nt 0 9\n")}, checkpoints, "write replication: 0 1 t 0 40"},
 		{"An entry that may have lost digits does not stay", []string{"[topic t-0] " + intact + watermarks("0\n2\nt 0 4")}, checkpoints, "write replication: 0 0"},
 		{"A high watermark that cannot be read is left out, not guessed", []string{intact + " [file ../replication-offset-checkpoint text=bad]"}, checkpoints, "write replication: 0 0"},
+		{"A line above the log end stays as the proof of a loss", []string{"[topic t-0] " + intact + watermarks("0\n2\nt 0 50\nbad\n")}, checkpoints, "write replication: 0 1 t 0 50"},
 		{"A line of a malformed file stays if it is at the log end", []string{"[topic t-0] " + intact + watermarks("0\n3\nt 0 40\nu 0 1\nbad\n")}, checkpoints, "write replication: 0 1 t 0 40"},
-		{"A line above the log end does not stay", []string{"[topic t-0] " + intact + watermarks("0\n3\nt 0 41\nu 0 1\nbad\n")}, checkpoints, "write replication: 0 0"},
+		{"A line above the log end does not stay if lines follow the damage", []string{"[topic t-0] " + intact + watermarks("0\n3\nt 0 41\nbad\nu 0 1\n")}, checkpoints, "write replication: 0 0"},
 
 		{"A changed log removes the clean shutdown marker", []string{damaged + " clean", intact}, marker, "remove " + marker},
 		{"The marker stays, without its broker epoch, if a start without it would truncate another log",
