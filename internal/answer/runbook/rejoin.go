@@ -67,7 +67,7 @@ func (r *runbook) makeRoom(b incident.BrokerRef) {
 func (r *runbook) offerComparison(b incident.BrokerRef) {
 	if logs := r.judgement().MayHaveMissedTombstones(r.NowMs); len(logs) > 0 {
 		s := r.add(steps.Inspect, "compare the compacted logs", nil, "If %s was down longer than delete.retention.ms, compare the leaders' files.", b.Label())
-		s.GoOn("Deleted keys of " + words.Few(starts.Names(ofUsersFirst(logs)), 1) + " can return.")
+		s.GoOn("Deleted keys of " + words.Few(starts.Names(ofUsersFirst(logs)), 1) + " can return. LEADERS are their bundles.")
 		s.Command = OnPaths(append(slices.Clone(r.Paths), "LEADERS")...)("")
 		s.Optional = true
 		s.Task = new(task.Notice)
