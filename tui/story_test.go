@@ -32,17 +32,17 @@ var lossOfOnePartition = regexp.MustCompile(`LOST ([\d,]+ committed records? (?:
 
 var someLeaderless = regexp.MustCompile(`(?:other partitions;|NO LEADER) (\d+) (?:partitions )?have no leader`)
 
-// leaderlessInAll adds up the partitions without a leader, because a verdict counts those in doubt separately.
+// leaderlessInAll states how many partitions have no leader. NO LEADER includes those in doubt, and is left out if all are.
 func leaderlessInAll(verdict string) string {
-	sum := 0
+	total := 0
 	for _, m := range someLeaderless.FindAllStringSubmatch(verdict, -1) {
 		n, _ := strconv.Atoi(m[1]) // the pattern matches only digits
-		sum += n
+		total = max(total, n)
 	}
-	if sum == 0 {
+	if total == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" In all, %d partitions have no leader.", sum)
+	return fmt.Sprintf(" In all, %d partitions have no leader.", total)
 }
 
 // viewsOf returns the text of every view of an incident, on one line each.
